@@ -29,19 +29,21 @@ var newerThan418 = map[string][]string{
 // timeless matches the names that need no entry: errors, signals, sizes, and the bits of a file's mode.
 var timeless = regexp.MustCompile(`^(E[A-Z0-9]+|SIG[A-Z0-9]+|Sizeof\w+|S_I[A-Z]+|\w+_MAGIC)$`)
 
-// TestKernelInterfaces fails on a system call, flag or option that nobody has checked against Linux 4.18. It leaves out the
-// BPF data path, which probes the kernel before it loads.
+// TestKernelInterfaces fails on a system call, flag or option that nobody has checked against Linux
+// 4.18. It leaves out the BPF data path, which probes the kernel before it loads.
 func TestKernelInterfaces(t *testing.T) {
 	const list = "testdata/linux-4.18.txt"
 	text, err := os.ReadFile(list)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	old := strings.Fields(string(text))
 	visit := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "datapath/") {
 			return err
 		}
+
 		names, err := kernelNames(path)
 		for _, name := range names {
 			if !timeless.MatchString(name) && !slices.Contains(old, name) && !slices.Contains(newerThan418[name], path) {
@@ -49,8 +51,10 @@ func TestKernelInterfaces(t *testing.T) {
 					"If not, write a fallback, and add it to newerThan418 and docs/kernels.md.", path, name, list)
 			}
 		}
+
 		return err
 	}
+
 	for _, folder := range []string{".", "../cmd"} {
 		if err := filepath.WalkDir(folder, visit); err != nil {
 			t.Error(err)
@@ -64,6 +68,7 @@ func kernelNames(path string) (names []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ast.Inspect(file, func(n ast.Node) bool {
 		if s, ok := n.(*ast.SelectorExpr); ok {
 			if x, ok := s.X.(*ast.Ident); ok && (x.Name == "unix" || x.Name == "syscall") {
@@ -72,6 +77,7 @@ func kernelNames(path string) (names []string, err error) {
 		}
 		return true
 	})
+
 	slices.Sort(names)
 	return slices.Compact(names), nil
 }

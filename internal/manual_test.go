@@ -29,12 +29,14 @@ var (
 
 func TestLinks(t *testing.T) {
 	t.Parallel()
+
 	pages := map[string]map[string]string{}
 	check := func(from, file, fragment string) {
 		if _, err := fs.Stat(repository, file); err != nil {
 			t.Errorf("%s: %s does not exist", from, file)
 			return
 		}
+
 		if fragment == "" {
 			return
 		}
@@ -45,10 +47,12 @@ func TestLinks(t *testing.T) {
 			t.Errorf("%s: %s has no heading #%s", from, file, fragment)
 		}
 	}
+
 	for _, name := range sourceFiles(t, ".md") {
 		if name == "internal/proxy/proxyconf/reference.md" { // the start of a generated page, where its links are checked
 			continue
 		}
+
 		prose := codeSpan.ReplaceAllString(fenced.ReplaceAllString(readText(t, name), ""), "")
 		for _, m := range link.FindAllStringSubmatch(prose, -1) {
 			file, fragment, _ := strings.Cut(m[1], "#")
@@ -58,6 +62,7 @@ func TestLinks(t *testing.T) {
 			check(name, path.Join(path.Dir(name), file), fragment)
 		}
 	}
+
 	for _, name := range sourceFiles(t, ".go", ".c", ".h", ".sh", ".yaml") {
 		for line := range strings.Lines(readText(t, name)) {
 			if !strings.Contains(line, "docs/") { // spares the pattern most lines
@@ -73,12 +78,14 @@ func TestLinks(t *testing.T) {
 // TestReadmeFigures finds each number of README's table in the section that its row links to. README may round it.
 func TestReadmeFigures(t *testing.T) {
 	t.Parallel()
+
 	rows := 0
 	for row := range strings.Lines(sections(readText(t, "README.md"))["figures"]) {
 		m := link.FindStringSubmatch(row)
 		if m == nil {
 			continue
 		}
+
 		rows++
 		file, fragment, _ := strings.Cut(m[1], "#")
 		measured := numbers(spread.ReplaceAllString(sections(readText(t, file))[fragment], ""))
@@ -92,6 +99,7 @@ func TestReadmeFigures(t *testing.T) {
 			}
 		}
 	}
+
 	if rows == 0 {
 		t.Error("README.md has no figures")
 	}
@@ -116,6 +124,7 @@ func sections(page string) map[string]string {
 		}
 		found[name] = texts[i]
 	}
+
 	return found
 }
 
@@ -127,12 +136,14 @@ func anchorRune(r rune) rune {
 	case r == '-', r == '_', unicode.IsLetter(r), unicode.IsNumber(r):
 		return unicode.ToLower(r)
 	}
+
 	return -1
 }
 
 // sourceFiles returns the repository's files with these extensions. It needs no git, so it skips what builds create.
 func sourceFiles(t *testing.T, extensions ...string) []string {
 	t.Helper()
+
 	var names []string
 	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
@@ -143,9 +154,11 @@ func sourceFiles(t *testing.T, extensions ...string) []string {
 		case entry.Type().IsRegular() && slices.Contains(extensions, path.Ext(name)):
 			names = append(names, name)
 		}
+
 		return nil
 	})
 	must.NoError(t, err)
+
 	return names
 }
 

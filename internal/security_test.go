@@ -15,6 +15,7 @@ func TestSecurityPageNamesRealTests(t *testing.T) {
 	must.NoError(t, err)
 	tests, err := exec.Command("grep", "-rh", "--include=*_test.go", "^func Test", ".", "../cmd", "../test").Output()
 	must.NoError(t, err)
+
 	for _, m := range regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(string(page), -1) {
 		if !strings.Contains(string(tests), "func "+m[1]+"(") {
 			t.Errorf("SECURITY.md names %s, which does not exist", m[1])

@@ -1,5 +1,6 @@
-// Command ipvsadm is ipvsadm, ipvsadm-save and ipvsadm-restore on Drover's data path. drover answers to these names too, but
-// starts more slowly, because it initializes the libraries of all its parts.
+// Command ipvsadm is ipvsadm, ipvsadm-save and ipvsadm-restore on Drover's data path. drover
+// answers to these names too, but starts more slowly, because it initializes the libraries of all
+// its parts.
 package main
 
 import (
@@ -23,14 +24,17 @@ func findDrover() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	folder := filepath.Dir(own)
 	if prefix, installed := strings.CutSuffix(folder, "/lib/drover"); installed { // by deploy/install.sh
 		folder = prefix + "/sbin"
 	}
+
 	for _, name := range []string{filepath.Join(folder, "drover"), "drover"} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path, nil
 		}
 	}
+
 	return "", fmt.Errorf("the program drover is neither in %s nor in PATH", folder)
 }

@@ -27,10 +27,12 @@ func TestImports(t *testing.T) {
 		"github.com/vishvananda/netlink", "github.com/vishvananda/netns", "go4.org/netipx",
 		"golang.org/x/net", "golang.org/x/sync", "golang.org/x/sys", "golang.org/x/text",
 	}
+
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{.ImportPath}} {{with .Module}}{{.Path}}{{end}}").Output()
 	if err != nil || !strings.Contains(string(out), " github.com/cilium/ebpf\n") {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}
+
 	for line := range strings.Lines(string(out)) {
 		path, module, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if module != "" && !slices.Contains(allowed, module) || path == "net/http" || path == "crypto/tls" {
@@ -49,9 +51,11 @@ func TestFindsDrover(t *testing.T) {
 		out, _ := cmd.CombinedOutput() // the output has the reason
 		return strings.ReplaceAll(string(out), root, "")
 	}
+
 	sh(`mkdir -p $R/sbin $R/lib/drover $R/bin $R/path; cp "$0" $R/lib/drover/ipvsadm; cd $R
 		ln lib/drover/ipvsadm bin/; ln -s ../lib/drover/ipvsadm sbin/
 		printf '#!/bin/sh\necho "$0 $1 $2" >&3\n' >path/drover; chmod +x path/drover`)
+
 	for _, row := range []struct{ name, line, want string }{
 		{"nowhere", "PATH= $R/sbin/ipvsadm", "start the backup sync daemon: the program drover is neither in /sbin nor in PATH\n"},
 		{"in PATH", "PATH=$R/path $R/sbin/ipvsadm", "/path/drover sync daemon\n"},
@@ -71,10 +75,12 @@ func TestInstall(t *testing.T) {
 			PROGRAM=big IPVSADM_PROGRAM=$small PAGES=. DESTDIR=. PREFIX=/usr "$0" drover drover-ipvsadm
 			echo $(cat usr/sbin/drover usr/sbin/ipvsadm-save)
 		done`
+
 	install, err := filepath.Abs("../../deploy/install.sh")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, install)
 	cmd.Dir = t.TempDir()
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "big small\nbig big\n" {

@@ -18,10 +18,12 @@ func OpenAtHome(folder string) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := s.CheckAddress(); err != nil {
 		s.Close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -42,6 +44,7 @@ func checkAddress(self Machine, own []net.Addr) error {
 	}) {
 		return nil
 	}
+
 	return fmt.Errorf("%w, %v: if it has moved, run drover cluster move. If it is only a copy of %s, run drover cluster leave --force, and join again",
 		ErrElsewhere, want, self.Name)
 }

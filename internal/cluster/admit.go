@@ -21,10 +21,12 @@ func (s *Session) Admit(ctx context.Context, request JoinRequest) (Welcome, erro
 	if err := s.CheckToken(request); err != nil {
 		return Welcome{}, err
 	}
+
 	key, err := s.authorityKey()
 	if err != nil {
 		return Welcome{}, err
 	}
+
 	var m Machine
 	if _, err := s.ChangeRoster(ctx, func(r *Roster) (err error) {
 		m, err = s.register(r, request)
@@ -32,17 +34,19 @@ func (s *Session) Admit(ctx context.Context, request JoinRequest) (Welcome, erro
 	}); err != nil {
 		return Welcome{}, err
 	}
+
 	w, err := s.welcome()
 	if err != nil {
 		return Welcome{}, err
 	}
+
 	w.ID = m.ID
 	w.Certificate, err = issue(s.authority(), key, m)
 	return w, err
 }
 
-// CheckToken returns an error unless the request may use its token. It reads only the disk, so that a stranger can't keep
-// the store busy.
+// CheckToken returns an error unless the request may use its token. It reads only the disk, so that
+// a stranger can't keep the store busy.
 func (s *Session) CheckToken(request JoinRequest) error {
 	now, err := s.asDirector()
 	if err == nil {
@@ -60,10 +64,12 @@ func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error
 	if !t.pins(keyOf(s.authority()), s.self.public()) {
 		return nil, ErrForeignToken
 	}
+
 	at := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Hash == signed.Hash(t.secret[:]) })
 	if at < 0 {
 		return nil, refuse("the cluster does not know this token: %s", getNewToken)
 	}
+
 	i := &r.Invitations[at]
 	switch user, member := r.byID(i.UsedBy); {
 	case i.By != s.self.ID: // only this director's disk is sure to know of its use
@@ -75,6 +81,7 @@ func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error
 	case r.Authorities.Count > 0 && !request.Rotates:
 		return nil, refuse("this cluster has replaced its CA: upgrade this machine to Drover 0.4.0 or later")
 	}
+
 	return i, nil
 }
 
@@ -86,34 +93,49 @@ func (s *Session) register(r *Roster, request JoinRequest) (Machine, error) {
 	if i.UsedBy != "" {
 		return r.member(i.UsedBy)
 	}
+
 	if ahead := time.Until(request.Time); ahead > maxClockDifference {
-		return Machine{}, refuse("this machine's clock is %v ahead of the director's: fix NTP first", ahead.Round(time.Second))
+		return Machine{}, refuse("this machine's clock is %v ahead of the director's: fix NTP first",
+			ahead.Round(time.Second))
 	} else if ahead < -maxClockDifference {
-		return Machine{}, refuse("this machine's clock is %v behind the director's: fix NTP first", ahead.Abs().Round(time.Second))
+		return Machine{}, refuse("this machine's clock is %v behind the director's: fix NTP first",
+			ahead.Abs().Round(time.Second))
 	}
+
 	m := Machine{
-		ID: newMachineID(), Name: request.Name, Address: request.Address, Roles: i.Roles, Joined: time.Now().UTC(),
-		SigningKey: request.SigningKey, EncryptionKey: request.EncryptionKey,
+		ID:            newMachineID(),
+		Name:          request.Name,
+		Address:       request.Address,
+		Roles:         i.Roles,
+		Joined:        time.Now().UTC(),
+		SigningKey:    request.SigningKey,
+		EncryptionKey: request.EncryptionKey,
 	}
+
 	if err := m.check(); err != nil {
 		return Machine{}, refusal(err.Error())
 	}
+
 	i.UsedBy = m.ID
 	if request.Replace != "" {
 		if err := s.replace(r, request.Replace, m); err != nil {
 			return Machine{}, err
 		}
 	}
+
 	for _, other := range r.Machines {
 		switch {
 		case strings.EqualFold(other.Name, m.Name):
-			return Machine{}, refuse("%s is a member already: choose another --name, or take its place with --replace %s", other.Name, other.ID)
+			return Machine{}, refuse("%s is a member already: choose another --name, or take its place with --replace %s",
+				other.Name, other.ID)
 		case other.Address == m.Address:
-			return Machine{}, refuse("%s has the address %v: choose another, or take its place with --replace %s", other.Name, m.Address, other.ID)
+			return Machine{}, refuse("%s has the address %v: choose another, or take its place with --replace %s",
+				other.Name, m.Address, other.ID)
 		case other.SigningKey.Equal(m.SigningKey):
 			return Machine{}, refuse("%s has the same key", other.Name)
 		}
 	}
+
 	r.Machines = append(r.Machines, m)
 	return m, nil
 }
@@ -130,6 +152,7 @@ func (s *Session) replace(r *Roster, id string, m Machine) error {
 	case slices.ContainsFunc(old.Roles, func(role Role) bool { return !m.Has(role) }):
 		return refuse("%s has a role that this token lacks: run drover cluster remove %s on a director", old.Name, id)
 	}
+
 	r.Remove(id)
 	return nil
 }
@@ -140,6 +163,7 @@ func (s *Session) welcome() (Welcome, error) {
 	if err != nil {
 		return Welcome{}, err
 	}
+
 	w := Welcome{Authority: s.authority().Raw, Revoked: s.Roster().Revoked}
 	for _, name := range names {
 		v, err := s.stored(name)
@@ -148,5 +172,6 @@ func (s *Session) welcome() (Welcome, error) {
 		}
 		w.Documents = append(w.Documents, v.Raw)
 	}
+
 	return w, nil
 }

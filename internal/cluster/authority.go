@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// authorityName is the document with the seed of the CA's key, and more during a rotation. It is encrypted for directors.
+	// authorityName is the document with the seed of the CA's key, and more during a rotation. It
+	// is encrypted for directors.
 	authorityName = "ca"
 
 	day = 24 * time.Hour
@@ -35,16 +36,22 @@ func newAuthority(id string) (*x509.Certificate, ed25519.PrivateKey, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "Drover cluster " + cmp.Or(id, clusterID(public))},
-		NotBefore: time.Unix(0, 0),
-		NotAfter:  time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never: RFC 5280, Section 4.1.2.5
-		KeyUsage:  x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
+		Subject:               pkix.Name{CommonName: "Drover cluster " + cmp.Or(id, clusterID(public))},
+		NotBefore:             time.Unix(0, 0),
+		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never: RFC 5280, Section 4.1.2.5
+		KeyUsage:              x509.KeyUsageCertSign,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	certificate, err := x509.ParseCertificate(der)
 	return certificate, private, err
 }
@@ -84,11 +91,13 @@ func (s *Session) authorityKey() (ed25519.PrivateKey, error) {
 	if len(d.Data) == 0 || len(d.Data)%ed25519.SeedSize != 0 {
 		return nil, damaged(documentFile(s.folder, authorityName))
 	}
+
 	for seed := range slices.Chunk(d.Data, ed25519.SeedSize) {
 		if key := ed25519.NewKeyFromSeed(seed); keyOf(s.authority()).Equal(key.Public()) {
 			return key, nil
 		}
 	}
+
 	return nil, ErrNoAuthority
 }
 
@@ -98,14 +107,17 @@ func (s *Session) Issue(id string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := now.roster.member(id)
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := s.authorityKey()
 	if err != nil {
 		return nil, err
 	}
+
 	return issue(s.authority(), key, m)
 }
 
@@ -119,12 +131,17 @@ func (s *Session) Install(der []byte) error {
 
 func (i identity) checkCertificate(der []byte, authority *x509.Certificate) error {
 	c, err := x509.ParseCertificate(der)
-	if err != nil || c.CheckSignatureFrom(authority) != nil || c.Subject.CommonName != i.ID || !i.public().Equal(keyOf(c)) {
+	if err != nil ||
+		c.CheckSignatureFrom(authority) != nil ||
+		c.Subject.CommonName != i.ID ||
+		!i.public().Equal(keyOf(c)) {
 		return errors.New("the director has sent a certificate that is not for this machine")
 	}
+
 	if now := time.Now(); now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return errors.New("the new certificate is not valid at this time: check the clocks here and on the director")
 	}
+
 	return nil
 }
 
@@ -137,7 +154,8 @@ func (s *Session) Certificate() *x509.Certificate {
 	return c
 }
 
-// RenewalDue reports whether this machine's certificate is 10 days old, is from the future, or has another address or CA.
+// RenewalDue reports whether this machine's certificate is 10 days old, is from the future, or has
+// another address or CA.
 func (s *Session) RenewalDue() bool {
 	c := s.Certificate()
 	now := time.Now()
@@ -163,10 +181,12 @@ func readCertificate(path string) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if block, _ := pem.Decode(data); block != nil {
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil {
 			return c, nil
 		}
 	}
+
 	return nil, damaged(path)
 }

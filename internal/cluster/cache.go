@@ -19,6 +19,7 @@ type memo[K comparable, V any] struct {
 func (m *memo[K, V]) load(key K) (V, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	v, ok := m.values[key]
 	return v, ok
 }
@@ -26,13 +27,16 @@ func (m *memo[K, V]) load(key K) (V, bool) {
 func (m *memo[K, V]) store(key K, v V) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.values == nil || len(m.values) >= maxRemembered {
 		m.values = map[K]V{}
 	}
+
 	m.values[key] = v
 }
 
-// settleTime is the age from which a file is cached. Timestamps are coarse, so a younger file may change and keep its ctime.
+// settleTime is the age from which a file is cached. Timestamps are coarse, so a younger file may
+// change and keep its ctime.
 var settleTime = 2 * time.Second
 
 // A fileCache keeps parsed files by path. It notices each change at once, at the cost of one stat.
@@ -50,13 +54,16 @@ func (c *fileCache[T]) read(path string, parse func(path string) (T, error)) (T,
 	if unix.Stat(path, &now) != nil {
 		return parse(path) // which words the error
 	}
+
 	if f, ok := c.load(path); ok && f.inode == now.Ino && f.ctime == now.Ctim {
 		return f.value, nil
 	}
+
 	settled := time.Since(time.Unix(now.Ctim.Unix())) >= settleTime
 	value, err := parse(path)
 	if err == nil && settled {
 		c.store(path, cachedFile[T]{now.Ino, now.Ctim, value})
 	}
+
 	return value, err
 }

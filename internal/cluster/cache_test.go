@@ -13,6 +13,7 @@ import (
 
 func TestFileCacheReadsOnlyChanges(t *testing.T) {
 	defer func(old time.Duration) { settleTime = old }(settleTime)
+
 	var cache fileCache[string]
 	var got []string
 	path := filepath.Join(t.TempDir(), "file")
@@ -20,13 +21,16 @@ func TestFileCacheReadsOnlyChanges(t *testing.T) {
 		if change != nil {
 			t.Fatal(change)
 		}
+
 		text, _ := cache.read(path, func(path string) (string, error) {
 			data, err := os.ReadFile(path)
 			got = append(got, "read")
 			return string(data), err
 		})
+
 		got = append(got, text)
 	}
+
 	settleTime = time.Hour
 	read(os.WriteFile(path, []byte("a"), 0o600))
 	read(nil)
@@ -37,6 +41,7 @@ func TestFileCacheReadsOnlyChanges(t *testing.T) {
 	time.Sleep(20 * time.Millisecond) // the kernel's clock for files ticks
 	read(os.WriteFile(path, []byte("c"), 0o600))
 	read(os.Remove(path))
+
 	want := []string{"read", "a", "read", "a", "read", "a", "a", "read", "b", "read", "c", "read", ""}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -48,6 +53,7 @@ func TestMemoIsBounded(t *testing.T) {
 	for i := range maxRemembered + 2 {
 		m.store(i, true)
 	}
+
 	if len(m.values) != 2 {
 		t.Errorf("it has %d values", len(m.values))
 	}

@@ -22,6 +22,7 @@ func (s *Session) ChangeRoster(ctx context.Context, change func(*Roster) error) 
 	if _, err := s.asDirector(); err != nil {
 		return Roster{}, err
 	}
+
 	err := store.ErrChanged
 	for attempt := 0; errors.Is(err, store.ErrChanged) && attempt < maxAttempts; attempt++ {
 		err = s.changeRoster(ctx, change)
@@ -29,6 +30,7 @@ func (s *Session) ChangeRoster(ctx context.Context, change func(*Roster) error) 
 	if err != nil {
 		return Roster{}, err
 	}
+
 	_ = s.reencrypt(ctx) // the change has happened all the same
 	return s.Roster(), nil
 }
@@ -38,27 +40,33 @@ func (s *Session) changeRoster(ctx context.Context, change func(*Roster) error) 
 	if err != nil {
 		return err
 	}
+
 	if err := all[0].blocks(); err != nil {
 		return fmt.Errorf("roster: %w", err)
 	}
+
 	now, err := s.asDirector()
 	if err != nil {
 		return err
 	}
+
 	v, err := s.nextRoster(now, now.version.Next(), change)
 	if err != nil || bytes.Equal(v.Payload, now.version.Payload) {
 		return err
 	}
+
 	conditions := map[string]store.Version{documentPrefix + rosterName: all[0].version}
 	if len(v.Succession) > len(now.version.Succession) { // what a leaving director signs meanwhile would not be vouched for
 		for _, f := range all[:min(len(all), maxDocuments)] {
 			conditions[documentPrefix+f.name] = f.version
 		}
 	}
+
 	err = s.commit(ctx, v, conditions)
 	if errors.Is(err, store.ErrUnavailable) {
 		return unconfirmedError{err, v.Raw}
 	}
+
 	return err
 }
 
@@ -69,10 +77,12 @@ func (s *Session) ChangeRosterOffline(change func(*Roster) error) (Roster, error
 	if err != nil {
 		return Roster{}, err
 	}
+
 	v, err := s.nextRoster(now, now.version.Next(), change)
 	if err == nil {
 		err = s.AcceptRoster(v.Raw)
 	}
+
 	return s.Roster(), err
 }
 
@@ -84,19 +94,23 @@ func (s *Session) nextRoster(now *view, h signed.Header, change func(*Roster) er
 			return signed.Version{}, err
 		}
 	}
+
 	if err := r.settle(now.roster); err != nil {
 		return signed.Version{}, err
 	}
+
 	directors := r.directors()
 	if !directors.Equal(now.version.Succession.Directors()) {
 		if err := s.vouch(&r); err != nil {
 			return signed.Version{}, err
 		}
 	}
+
 	payload, err := json.Marshal(r)
 	if err != nil {
 		return signed.Version{}, err
 	}
+
 	h.Succession = now.version.Succession.Extend(s.self.SigningKey, s.self.ID, directors, payload)
 	return s.self.seal(now.roster, rosterName, h, payload, nil)
 }
@@ -107,19 +121,23 @@ func (s *Session) vouch(r *Roster) error {
 	if err != nil {
 		return err
 	}
+
 	vouched := map[string]string{}
 	directors := r.directors()
 	maps.Copy(vouched, r.Vouched)
+
 	for _, name := range names[1:] {
 		v, err := s.stored(name)
 		if err != nil {
 			return err
 		}
+
 		delete(vouched, name)
 		if directors[v.By] == nil {
 			vouched[name] = v.Hash
 		}
 	}
+
 	r.Vouched = vouched
 	return nil
 }

@@ -52,19 +52,24 @@ func TestJoinWithWrongClocks(t *testing.T) {
 			candidate := cluster.NewCandidate()
 			var token cluster.Token
 			onMember(t, d1, 0, func(t *testing.T, s *cluster.Session) { token = invite(t, s, time.Hour) })
+
 			join := func(joiner, director time.Duration) (err error) {
 				var request cluster.JoinRequest
 				var welcome cluster.Welcome
+
 				onMember(t, d1, joiner, func(t *testing.T, s *cluster.Session) {
 					must.NoError(t, handshake(t, token.TLS(), s))
 					request = candidate.Request(token, "rs1", newAddress, "")
 				})
+
 				onMember(t, d1, director, func(t *testing.T, s *cluster.Session) { welcome, err = s.Admit(t.Context(), request) })
 				if err == nil {
 					withClock(t, joiner, func(t *testing.T) { err = candidate.Save(t.TempDir(), token, welcome) })
 				}
+
 				return err
 			}
+
 			wantText(t, "joining", join(row.joiner, row.director), row.want)
 			if row.want != "" {
 				wantText(t, "the same token with right clocks", join(0, 0), "")

@@ -26,7 +26,8 @@ type Credentials struct {
 
 var _ trust.Negotiating = (*Credentials)(nil)
 
-// NewCredentials returns the credentials of the machine with this cluster folder and key file. One of them may be missing.
+// NewCredentials returns the credentials of the machine with this cluster folder and key file. One
+// of them may be missing.
 func NewCredentials(folder string, file trust.KeyFile) *Credentials {
 	return &Credentials{folder: folder, file: file}
 }
@@ -35,15 +36,18 @@ func NewCredentials(folder string, file trust.KeyFile) *Credentials {
 func (c *Credentials) member() *Session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.session == nil || !c.session.stillMember() {
 		var err error
 		if c.session, err = load(c.folder); err != nil { // the agent reports a damaged folder
 			return nil
 		}
 	}
+
 	if m := c.session.Self(); c.session.Err() != nil || c.file.Role == trust.Director && !m.Has(Director) {
 		return nil
 	}
+
 	return c.session
 }
 
@@ -58,29 +62,36 @@ func (c *Credentials) ClientTLS(peer trust.Role, address netip.Addr) (*tls.Confi
 	if s == nil {
 		return c.file.TLS(peer)
 	}
+
 	config, err := s.OpenTLS()
 	if err != nil {
 		return nil, err
 	}
+
 	own := &config.Certificates[0]
 	config.ServerName, config.InsecureSkipVerify = s.self.Cluster, true // VerifyConnection checks the server
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
+
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		there := slices.DeleteFunc(s.Roster().Machines, func(m Machine) bool { return m.Address.Addr() != address })
 		m, _ := s.Identify(state)
 		if len(there) > 0 && !slices.ContainsFunc(there, func(o Machine) bool { return o.ID == m.ID }) {
 			return untrusted{fmt.Errorf("it lacks the certificate of %s, which has this address", there[0].Name)}
 		}
+
 		if s.certifies(state) {
 			return s.checkRole(peer, state)
 		}
+
 		shared, err := c.file.TLS(peer)
 		if err != nil {
 			return untrusted{fmt.Errorf("%w: run drover cluster join there", ErrStranger)}
 		}
+
 		own = &shared.Certificates[0]
 		return shared.VerifyConnection(state)
 	}
+
 	return config, nil
 }
 
@@ -90,10 +101,12 @@ func (c *Credentials) ServerTLS(peer trust.Role, hello *tls.ClientHelloInfo) (*t
 	if s == nil || hello.ServerName != s.self.Cluster {
 		return c.file.TLS(peer)
 	}
+
 	config, err := s.ServerTLS()
 	if err != nil {
 		return nil, err
 	}
+
 	config.VerifyConnection = func(state tls.ConnectionState) error { return s.checkRole(peer, state) }
 	return config, nil
 }
@@ -109,16 +122,19 @@ func (c *Credentials) Recheck(peer trust.Role, state tls.ConnectionState) error 
 	case s == nil:
 		return untrusted{ErrNotMember}
 	}
+
 	shared, err := c.file.TLS(peer)
 	if err != nil {
 		return untrusted{err}
 	}
+
 	return shared.VerifyConnection(state)
 }
 
 // certifies reports whether the peer claims to have a certificate of this cluster.
 func (s *Session) certifies(state tls.ConnectionState) bool {
-	return len(state.PeerCertificates) > 0 && slices.Equal(state.PeerCertificates[0].RawIssuer, s.authority().RawSubject)
+	return len(state.PeerCertificates) > 0 &&
+		slices.Equal(state.PeerCertificates[0].RawIssuer, s.authority().RawSubject)
 }
 
 // checkRole checks that the peer is a member that may act in the role. Every member runs an agent.
@@ -130,6 +146,7 @@ func (s *Session) checkRole(peer trust.Role, state tls.ConnectionState) error {
 	if err != nil {
 		return untrusted{err}
 	}
+
 	return nil
 }
 

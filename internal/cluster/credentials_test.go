@@ -18,6 +18,7 @@ import (
 // connect starts an agent's listener, and returns a function that asks it over one connection.
 func connect(t *testing.T, director, agent trust.Credentials) func() error {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	ctx, stop := context.WithCancel(t.Context())
@@ -25,12 +26,14 @@ func connect(t *testing.T, director, agent trust.Credentials) func() error {
 	go func() {
 		done <- trust.Serve(ctx, l, agent, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("1")) }), slog.New(slog.DiscardHandler))
 	}()
+
 	client := trust.NewClient(director, trust.Agent, l.Addr().(*net.TCPAddr).AddrPort(), 100)
 	t.Cleanup(func() {
 		client.Close()
 		stop()
 		must.NoError(t, <-done)
 	})
+
 	return func() error { return client.Ask(ctx, "/", 1, new(int)) }
 }
 
@@ -84,6 +87,7 @@ func TestRemovalEndsOpenConnections(t *testing.T) {
 	rs1 := c.Add("rs1", cluster.Server)
 	rs2 := c.Add("rs2", cluster.Server)
 	directorKey, agentKey := keyFiles(t)
+
 	// The copies never hear of their removal.
 	toRemoved := connect(t, cluster.NewCredentials(d1.Folder(), directorKey), cluster.NewCredentials(copyFolder(t, rs2), agentKey))
 	fromRemoved := connect(t, cluster.NewCredentials(copyFolder(t, d2), directorKey), cluster.NewCredentials(rs1.Folder(), agentKey))
@@ -91,6 +95,7 @@ func TestRemovalEndsOpenConnections(t *testing.T) {
 	must.NoError(t, fromRemoved())
 	c.Remove(d2)
 	c.Remove(rs2)
+
 	for _, when := range []string{"the open connection", "a new connection"} {
 		wantError(t, when, toRemoved(), cluster.ErrRevoked)
 		if fromRemoved() == nil {

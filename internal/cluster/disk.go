@@ -37,6 +37,7 @@ func lockFolder(folder string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for err = unix.EINTR; errors.Is(err, unix.EINTR); {
 		err = unix.Flock(int(f.Fd()), unix.LOCK_EX)
 	}
@@ -44,6 +45,7 @@ func lockFolder(folder string) (unlock func(), err error) {
 		f.Close()
 		return nil, fmt.Errorf("lock %s: %w", folder, err)
 	}
+
 	return func() {
 		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child that is being started may share the descriptor
 		f.Close()
@@ -62,10 +64,12 @@ func readDocument(path string) (signed.Version, error) {
 	} else if err != nil {
 		return signed.Version{}, err
 	}
+
 	v, err := signed.Parse(raw)
 	if errors.Is(err, signed.ErrMalformed) {
 		err = damaged(path)
 	}
+
 	return v, err
 }
 
@@ -78,6 +82,7 @@ func (s *Session) storedNames() ([]string, error) {
 			names = append(names, name)
 		}
 	}
+
 	return names, err
 }
 
@@ -101,14 +106,17 @@ type view struct {
 func (s *Session) reload() (*view, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.err != nil { // the folder may belong to another cluster
 		return s.view, s.err
 	}
+
 	path := documentFile(s.folder, rosterName)
 	raw, err := s.files.read(path, os.ReadFile)
 	if err != nil {
 		return s.view, err
 	}
+
 	revoked, err := s.files.read(filepath.Join(s.folder, revokedFile), os.ReadFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return s.view, err
@@ -116,24 +124,29 @@ func (s *Session) reload() (*view, error) {
 	if s.view != nil && bytes.Equal(raw, s.view.version.Raw) && bytes.Equal(revoked, s.view.revoked) {
 		return s.view, nil
 	}
+
 	v := &view{revoked: revoked}
 	v.version, err = signed.Parse(raw)
 	if err != nil || v.version.Cluster != s.self.Cluster || json.Unmarshal(v.version.Payload, &v.roster) != nil {
 		return s.view, damaged(path)
 	}
+
 	if v.authorities, err = x509.ParseCertificates(bytes.Join(v.roster.Authorities.Certificates, nil)); err != nil {
 		return s.view, damaged(path)
 	}
+
 	v.roster.Serial = v.version.Serial
 	for id := range strings.FieldsSeq(string(revoked)) {
 		v.roster.Remove(id)
 	}
+
 	s.view = v
 	if m, ok := v.roster.byID(s.self.ID); ok {
 		s.machine = m
 	} else {
 		s.endLocked(ErrRemoved)
 	}
+
 	s.notifyLocked()
 	return v, nil
 }

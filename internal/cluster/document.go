@@ -62,13 +62,16 @@ func (s *Session) Write(ctx context.Context, name string, data []byte, previous 
 	if len(data) > MaxDocumentSize {
 		return Document{}, fmt.Errorf("document %s has %d bytes: expected at most %d", name, len(data), MaxDocumentSize)
 	}
+
 	if err := checkDocumentName(name); err != nil {
 		return Document{}, err
 	}
+
 	v, err := s.write(ctx, name, data, previous, readers)
 	if err != nil {
 		return Document{}, fmt.Errorf("document %s: %w", name, err)
 	}
+
 	return Document{Data: slices.Clone(data), Serial: v.Serial, Era: v.Era, By: v.ByName, ByID: v.By, At: v.At}, nil
 }
 
@@ -76,31 +79,41 @@ func (s *Session) write(ctx context.Context, name string, data []byte, previous 
 	if _, err := s.asDirector(); err != nil {
 		return signed.Version{}, err
 	}
+
 	for attempt := 1; ; attempt++ {
 		roster := s.fetch(ctx, rosterName)
 		if err := roster.blocks(); err != nil {
 			return signed.Version{}, fmt.Errorf("roster: %w", err)
 		}
+
 		old := s.fetch(ctx, name)
 		if err := old.blocks(); err != nil {
 			return signed.Version{}, err
 		}
+
 		if old.newest.Serial != previous.Serial || old.newest.Era != previous.Era {
 			return signed.Version{}, store.ErrChanged
 		}
+
 		if names, _ := s.storedNames(); old.newest.Serial == 0 && len(names) >= maxDocuments {
 			return signed.Version{}, fmt.Errorf("a cluster has at most %d documents", maxDocuments)
 		}
+
 		h := old.newest.Next()
 		if old.newest.Serial == 0 { // members may have one by this name from before a restore
 			h.Era = roster.newest.Era
 		}
+
 		v, err := s.seal(name, h, data, readers)
 		if err != nil {
 			return signed.Version{}, err
 		}
+
 		// The condition on the roster keeps a signer or a reader out that has just been removed.
-		err = s.commit(ctx, v, map[string]store.Version{documentPrefix + rosterName: roster.version, documentPrefix + name: old.version})
+		err = s.commit(ctx, v, map[string]store.Version{
+			documentPrefix + rosterName: roster.version,
+			documentPrefix + name:       old.version,
+		})
 		if !errors.Is(err, store.ErrChanged) || attempt == maxAttempts {
 			return v, err
 		}
@@ -112,10 +125,12 @@ func (s *Session) commit(ctx context.Context, v signed.Version, conditions map[s
 	if _, err := s.store.Commit(ctx, store.Txn{If: conditions, Put: map[string][]byte{documentPrefix + v.Name: v.Raw}}); err != nil {
 		return err
 	}
+
 	_, _, err := s.accept(v.Name, v.Raw)
 	if errors.Is(err, ErrRemoved) { // the watch was quicker to see that this director has removed itself
 		return nil
 	}
+
 	return err
 }
 
@@ -125,9 +140,11 @@ func (s *Session) asDirector() (*view, error) {
 	if err = cmp.Or(err, s.Err()); err != nil {
 		return nil, err
 	}
+
 	if m, _ := now.roster.byID(s.self.ID); !m.Has(Director) {
 		return nil, ErrNotDirector
 	}
+
 	return now, nil
 }
 
@@ -152,16 +169,19 @@ func (s *Session) fetch(ctx context.Context, name string) fetched {
 	if err != nil {
 		return fetched{err: err}
 	}
+
 	value, err := s.store.Get(ctx, documentPrefix+name)
 	if err != nil {
 		return fetched{newest: before, err: err}
 	}
+
 	if name != rosterName && len(value.Data) > 0 && string(value.Data) != string(before.Raw) {
 		// Its signer may have joined or left a moment ago.
 		if err := s.fetch(ctx, rosterName).err; errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil {
 			return fetched{newest: before, err: cmp.Or(err, ctx.Err())}
 		}
 	}
+
 	return s.judge(name, before, value)
 }
 
@@ -173,6 +193,7 @@ func (s *Session) judge(name string, before signed.Version, value store.Value) f
 			err = ErrStale
 		}
 	}
+
 	return fetched{newest, value.Version, err}
 }
 

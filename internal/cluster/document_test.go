@@ -22,6 +22,7 @@ func TestFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Add("d1", cluster.Director)
+
 		rs1 := c.Add("rs1", cluster.Server)
 		seen := make(chan string, 100)
 		go func() {
@@ -30,6 +31,7 @@ func TestFollow(t *testing.T) {
 				seen <- fmt.Sprintf("%d %s %s %t", d.Serial, d.Data, d.By, d.Err == nil)
 			}
 		}()
+
 		synctest.Wait()
 		write(t, d1, "config", "one")
 		write(t, d1, "other", "x")
@@ -38,15 +40,18 @@ func TestFollow(t *testing.T) {
 		c.Cut(rs1, false)
 		plant(t, c, "config", nil)
 		must.NoError(t, cluster.Wipe(rs1.Folder()))
+
 		var got []string
 		for line := range seen {
 			got = append(got, line)
 		}
+
 		// Between "one" while cut off and "two", it may or may not yield "two" with the old error.
 		got = slices.Compact(slices.DeleteFunc(got, func(line string) bool { return line == "2 two d1 false" }))
 		if want := []string{"0   true", "1 one d1 true", "1 one d1 false", "2 two d1 true"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+
 		wantError(t, "after Wipe", rs1.Err(), cluster.ErrNotMember)
 	})
 }
@@ -73,6 +78,7 @@ func TestWritersDoNotOverwriteEachOther(t *testing.T) {
 				}
 			})
 		}
+
 		writers.Wait()
 		wantDocument(t, d2, "count", "xxxxxxxxxxxx", nil)
 	})
@@ -84,11 +90,13 @@ func TestEncryptionFollowsMembers(t *testing.T) {
 		d1 := c.Add("d1", cluster.Director)
 		rs1 := c.Add("rs1", cluster.Server)
 		witness := c.Add("w", cluster.Witness)
+
 		write(t, d1, "password", "swordfish", cluster.Server)
 		wantDocument(t, witness, "password", "", cluster.ErrNotReader)
 		wantDocument(t, rs1, "ca", "", cluster.ErrNotReader)
 		wantDocument(t, c.Add("rs2", cluster.Server), "password", "swordfish", nil)
 		c.Remove(rs1)
+
 		parts := bytes.SplitN(raw(t, d1, "password"), []byte("\n"), 3)
 		_, err := rs1.Decrypt(parts[2])
 		wantError(t, "a removed reader", err, cluster.ErrNotReader)
@@ -102,6 +110,7 @@ func TestUnknownFieldsStay(t *testing.T) {
 	var r cluster.Roster
 	must.NoError(t, json.Unmarshal([]byte(`{"machines":[{"id":"m-1","zone":"a"}],"paused":true,"racks":[1,2]}`), &r))
 	r.Paused = false
+
 	data, err := json.Marshal(r)
 	must.NoError(t, err)
 	if !bytes.Contains(data, []byte(`"zone":"a"`)) || !bytes.Contains(data, []byte(`"racks":[1,2]`)) || bytes.Contains(data, []byte("paused")) {
@@ -119,6 +128,7 @@ func TestOpensFolderOfVersion1(t *testing.T) {
 	if r := s.Roster(); s.Self().Name != "d1" || len(r.Machines) != 2 || len(r.Revoked) != 1 {
 		t.Errorf("got %+v", r)
 	}
+
 	_, err := s.ChangeRoster(t.Context(), pause)
 	must.NoError(t, err)
 	certificate, err := s.Issue(s.Self().ID)
@@ -131,9 +141,11 @@ func TestWriteLimits(t *testing.T) {
 		d1, err := cluster.OpenOn(found(t), &lagging{Store: memory.New().Client()})
 		must.NoError(t, err)
 		defer d1.Close()
+
 		for i := range 98 { // besides the roster and the CA's key
 			write(t, d1, fmt.Sprint(i), "x")
 		}
+
 		for _, row := range []struct {
 			name, document string
 			size           int

@@ -20,14 +20,25 @@ const (
 
 func (s *Session) etcdOptions() etcd.Options {
 	if len(s.current().roster.Endpoints) == 0 {
-		return etcd.Options{Endpoints: s.voters, Owner: s.self.ID, TLS: func() (*tls.Config, error) { return s.ClientTLS("") }}
+		return etcd.Options{
+			Endpoints: s.voters,
+			Owner:     s.self.ID,
+			TLS:       func() (*tls.Config, error) { return s.ClientTLS("") },
+		}
 	}
-	o := etcd.Options{Endpoints: func() []string { return s.current().roster.Endpoints }, Owner: s.self.ID, Prefix: "drover/" + s.self.Cluster + "/"}
+
+	o := etcd.Options{
+		Endpoints: func() []string { return s.current().roster.Endpoints },
+		Owner:     s.self.ID,
+		Prefix:    "drover/" + s.self.Cluster + "/",
+	}
+
 	for _, name := range []string{EtcdAuthorityFile, EtcdClientFile} {
 		if _, err := os.Stat(filepath.Join(s.folder, name)); !errors.Is(err, fs.ErrNotExist) {
 			o.TLS = s.outsideTLS
 		}
 	}
+
 	return o
 }
 
@@ -41,6 +52,7 @@ func (s *Session) voters() []string {
 			addresses = append(addresses, m.EtcdAddress().String())
 		}
 	}
+
 	return addresses
 }
 
@@ -55,11 +67,13 @@ func (s *Session) outsideTLS() (*tls.Config, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	path = filepath.Join(s.folder, EtcdClientFile)
 	if pair, err := tls.LoadX509KeyPair(path, path); err == nil {
 		config.Certificates = []tls.Certificate{pair}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	return config, nil
 }

@@ -28,15 +28,19 @@ func (s *Session) export(to age.Recipient) ([]byte, error) {
 	if _, err := s.asDirector(); err != nil {
 		return nil, err
 	}
+
 	w, err := s.welcome()
 	if err != nil {
 		return nil, err
 	}
+
 	w.Certificate = s.Certificate().Raw
+
 	data, err := json.Marshal(export{s.self, w})
 	if err != nil {
 		return nil, err
 	}
+
 	return encrypt(data, to)
 }
 
@@ -47,21 +51,26 @@ func Import(folder string, sealed []byte, passphrase string) error {
 	if err != nil {
 		return err
 	}
+
 	data, err := decrypt(sealed, key)
 	var e export
 	if err != nil || json.Unmarshal(data, &e) != nil || len(e.Identity.SigningKey) != ed25519.PrivateKeySize {
 		return errors.New("the password is wrong, or this is not a director's export")
 	}
+
 	if err := install(folder, e.Identity, e.Welcome); err != nil {
 		return err
 	}
+
 	s, err := load(folder)
 	if err != nil {
 		return err
 	}
+
 	certificate, err := s.Issue(s.self.ID) // the saved one may have expired
 	if err != nil {
 		return err
 	}
+
 	return s.Install(certificate)
 }

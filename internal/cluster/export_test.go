@@ -32,6 +32,7 @@ func SignAnyway(t *testing.T, s *Session, name string, change func(*Roster)) []b
 		payload = got(json.Marshal(r))(t)
 		h.Succession = old.Succession.Extend(s.self.SigningKey, s.self.ID, r.directors(), payload)
 	}
+
 	return got(s.self.seal(r, name, h, payload, nil))(t).Raw
 }
 

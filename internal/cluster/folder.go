@@ -71,6 +71,7 @@ func readIdentity(folder string) (identity, error) {
 	} else if err != nil {
 		return identity{}, err
 	}
+
 	var i identity
 	switch err := json.Unmarshal(data, &i); {
 	case i.Format > identityFormat:
@@ -78,6 +79,7 @@ func readIdentity(folder string) (identity, error) {
 	case err != nil || i.ID == "" || len(i.SigningKey) != ed25519.PrivateKeySize || i.decrypter() == nil:
 		return identity{}, damaged(path)
 	}
+
 	return i, nil
 }
 
@@ -90,43 +92,54 @@ func install(folder string, self identity, w Welcome) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
+
 	unlock, err := lockFolder(folder)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	if _, err := readIdentity(folder); err == nil {
 		return ErrMember
 	} else if !errors.Is(err, ErrNotMember) {
 		return err
 	}
+
 	documents := filepath.Join(folder, documentsFolder)
+
 	// An attempt that was cut short may have left documents of another cluster.
 	if err := errors.Join(os.Chmod(folder, 0o700), os.RemoveAll(documents), os.Mkdir(documents, 0o700)); err != nil {
 		return err
 	}
+
 	for _, raw := range w.Documents {
 		v, err := signed.Parse(raw)
 		if err != nil || !documentName.MatchString(v.Name) {
 			return errors.New("the director has sent a document that this machine can't read: upgrade both to the same version")
 		}
+
 		if err := atomicfile.Write(documentFile(folder, v.Name), raw, 0o600); err != nil {
 			return err
 		}
 	}
+
 	if err := writeRevoked(folder, w.Revoked); err != nil {
 		return err
 	}
+
 	if err := atomicfile.Write(AuthorityFile(folder), certificatePEM(w.Authority), 0o600); err != nil {
 		return err
 	}
+
 	if err := writeCertificate(folder, w.Certificate, self.SigningKey); err != nil {
 		return err
 	}
+
 	data, err := json.Marshal(self)
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Write(filepath.Join(folder, identityFile), data, 0o600)
 }
 
@@ -139,18 +152,22 @@ func Wipe(folder string) error {
 		return err
 	}
 	defer unlock()
+
 	if err := os.RemoveAll(filepath.Join(folder, identityFile)); err != nil {
 		return err
 	}
+
 	entries, err := os.ReadDir(folder)
 	for _, entry := range entries {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(folder, entry.Name())))
 	}
+
 	return err
 }
 
-// EtcdFolder returns the folder of etcd's data for a generation of the cluster. Only that of the roster's generation is used, so
-// a machine that was away during a recovery never runs its old data.
+// EtcdFolder returns the folder of etcd's data for a generation of the cluster. Only that of the
+// roster's generation is used, so a machine that was away during a recovery never runs its old
+// data.
 func EtcdFolder(folder string, generation int) string {
 	return filepath.Join(folder, "etcd", strconv.Itoa(generation))
 }

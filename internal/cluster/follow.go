@@ -21,6 +21,7 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 			yield(Document{Err: err})
 			return
 		}
+
 		var last string
 		var newest signed.Version
 		for range s.changes(ctx) {
@@ -28,14 +29,17 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 			heard := s.heard
 			fault := cmp.Or(s.away, s.faults[name])
 			s.mu.Unlock()
+
 			v, err := s.stored(name)
 			if !s.stillMember() { // a wiped folder is not an empty document
 				return
 			}
+
 			fault = cmp.Or(err, fault)
 			if v.Serial > 0 {
 				newest = v
 			}
+
 			if state := fmt.Sprint(newest.Hash, fault); state != last && (heard || newest.Serial > 0) {
 				last = state
 				if !yield(s.open(name, newest, fault)) {
@@ -60,9 +64,11 @@ func (s *Session) changes(ctx context.Context) iter.Seq[struct{}] {
 			s.mu.Lock()
 			changed := s.changed
 			s.mu.Unlock()
+
 			if !yield(struct{}{}) {
 				return
 			}
+
 			select {
 			case <-changed:
 			case <-ctx.Done():
@@ -80,10 +86,12 @@ func (s *Session) watchStore(ctx context.Context) {
 		if !s.stillMember() {
 			return
 		}
+
 		faults := s.Faults()
 		if state.Err == nil {
 			faults = s.take(ctx, state)
 		}
+
 		s.mu.Lock()
 		s.heard = true
 		s.away = state.Err
@@ -105,6 +113,7 @@ func (s *Session) take(ctx context.Context, state store.State) map[string]error 
 			faults[name] = err
 		}
 	}
+
 	return faults
 }
 
@@ -117,5 +126,6 @@ func (s *Session) namesWith(state store.State) []string {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }

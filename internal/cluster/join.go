@@ -17,45 +17,69 @@ func Init(folder string, founder Machine, change func(*Roster)) error {
 	if err := checkRoles(founder.Roles); err != nil {
 		return err
 	}
+
 	if !founder.Has(Director) {
 		return errors.New("a cluster begins on a director: run this there, and join this machine afterwards")
 	}
+
 	authority, key, err := newAuthority("")
 	if err != nil {
 		return err
 	}
+
 	self := newIdentity()
 	self.Cluster = clusterID(keyOf(authority))
 	self.ID = newMachineID()
 	r := Roster{Machines: []Machine{{
-		ID: self.ID, Name: founder.Name, Address: founder.Address, Roles: founder.Roles, Joined: time.Now().UTC(),
-		SigningKey: self.public(), EncryptionKey: self.decrypter().Recipient().String(),
+		ID:            self.ID,
+		Name:          founder.Name,
+		Address:       founder.Address,
+		Roles:         founder.Roles,
+		Joined:        time.Now().UTC(),
+		SigningKey:    self.public(),
+		EncryptionKey: self.decrypter().Recipient().String(),
 	}}}
+
 	if change != nil {
 		change(&r)
 	}
+
 	if err := r.settle(Roster{}); err != nil {
 		return err
 	}
+
 	r.Machines[0].Voter = len(r.Endpoints) == 0
+
 	payload, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
-	first := signed.Header{Serial: 1, Succession: signed.Succession{}.Extend(self.SigningKey, self.ID, r.directors(), payload)}
+
+	first := signed.Header{
+		Serial:     1,
+		Succession: signed.Succession{}.Extend(self.SigningKey, self.ID, r.directors(), payload),
+	}
+
 	roster, err := self.seal(r, rosterName, first, payload, nil)
 	if err != nil {
 		return err
 	}
+
 	secret, err := self.seal(r, authorityName, signed.Header{Serial: 1}, key.Seed(), []Role{Director})
 	if err != nil {
 		return err
 	}
+
 	certificate, err := issue(authority, key, r.Machines[0])
 	if err != nil {
 		return err
 	}
-	return install(folder, self, Welcome{Authority: authority.Raw, Certificate: certificate, Documents: [][]byte{roster.Raw, secret.Raw}})
+
+	return install(folder, self, Welcome{
+		Authority:   authority.Raw,
+		Certificate: certificate,
+		Documents:   [][]byte{roster.Raw, secret.Raw},
+	})
 }
 
 // A Candidate is a machine that wants to join. Its keys are in memory until Save.
@@ -97,23 +121,29 @@ func (c *Candidate) Save(folder string, t Token, w Welcome) error {
 	if err != nil || len(w.Documents) == 0 {
 		return errWelcome
 	}
+
 	v, err := signed.Parse(w.Documents[0])
 	if err != nil {
 		return errors.Join(errWelcome, err)
 	}
+
 	var r Roster
 	if json.Unmarshal(v.Payload, &r) != nil || v.Name != rosterName {
 		return errWelcome
 	}
+
 	_, pinned := r.first(func(m Machine) bool { return m.Has(Director) && t.pins(keyOf(authority), m.SigningKey) })
 	if m, _ := r.byID(w.ID); !pinned || !m.SigningKey.Equal(c.self.public()) {
 		return errWelcome
 	}
+
 	self := c.self
 	self.Cluster = v.Cluster
 	self.ID = w.ID
+
 	if err := self.checkCertificate(w.Certificate, authority); err != nil {
 		return err
 	}
+
 	return install(folder, self, w)
 }

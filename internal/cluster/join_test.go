@@ -39,9 +39,11 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		good := invite(t, d1, time.Hour)
 		ofOther := invite(t, d2, time.Hour)
 		foreign := invite(t, clustertest.New(t).Director(), time.Hour)
+
 		time.Sleep(2 * time.Second)
 		before := raw(t, d1, "roster")
 		type request = cluster.JoinRequest
+
 		for _, row := range []struct {
 			want   string
 			change func(*request)
@@ -78,9 +80,11 @@ func TestRefusalsChangeNothing(t *testing.T) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
 		}
+
 		if !bytes.Equal(raw(t, d1, "roster"), before) {
 			t.Error("a refusal has changed the roster")
 		}
+
 		_, err := d1.Admit(t.Context(), cluster.NewCandidate().Request(good, "rs1", newAddress, rs1.Self().ID))
 		must.NoError(t, err)
 		<-rs1.Done()
@@ -150,10 +154,12 @@ func handshake(t *testing.T, client *tls.Config, server *cluster.Session) error 
 	must.NoError(t, err)
 	near, far := net.Pipe()
 	defer near.Close()
+
 	go func() {
 		defer far.Close()
 		_ = tls.Server(far, config).Handshake()
 	}()
+
 	must.NoError(t, near.SetDeadline(time.Now().Add(time.Second))) // a pipe has no buffer for the client's alert
 	return tls.Client(near, client).Handshake()
 }
@@ -174,6 +180,7 @@ func TestCertificatesAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
 		must.NoError(t, cluster.Init(folder, cluster.Machine{Name: "d1", Address: newAddress, Roles: []cluster.Role{cluster.Director}}, nil))
+
 		for _, row := range []struct {
 			wait time.Duration
 			due  bool
@@ -194,6 +201,7 @@ func TestCertificatesAge(t *testing.T) {
 			if s.RenewalDue() != row.due {
 				t.Errorf("after %v: RenewalDue = %t", row.wait, !row.due)
 			}
+
 			certificate, err := s.Issue(s.Self().ID)
 			must.NoError(t, err)
 			must.NoError(t, s.Install(certificate))

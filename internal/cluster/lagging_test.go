@@ -44,11 +44,13 @@ func (l *lagging) Commit(ctx context.Context, txn store.Txn) (store.State, error
 // lag returns a copy of a member whose watch lags.
 func lag(t *testing.T, s *cluster.Session) (*cluster.Session, *lagging) {
 	t.Helper()
+
 	synctest.Wait()
 	l := &lagging{Store: s.Store()}
 	slow, err := cluster.OpenOn(copyFolder(t, s), l)
 	must.NoError(t, err)
 	t.Cleanup(slow.Close)
+
 	return slow, l
 }
 
@@ -71,6 +73,7 @@ func TestWriteLeavesOutReaderThatWasJustRemoved(t *testing.T) {
 		d1, l := lag(t, c.Director())
 		l.beforeCommit = func() { c.Remove(rs1) }
 		write(t, d1, "password", "swordfish", cluster.Server)
+
 		v, err := signed.Parse(raw(t, d1, "password"))
 		must.NoError(t, err)
 		_, err = rs1.Decrypt(v.Payload)
@@ -83,6 +86,7 @@ func TestLastWriteOfLeavingDirectorStaysValid(t *testing.T) {
 		c := clustertest.New(t)
 		d2 := c.Add("d2", cluster.Director)
 		write(t, d2, "config", "one")
+
 		d1, l := lag(t, c.Add("d1", cluster.Director))
 		l.beforeCommit = func() { write(t, d2, "config", "two") }
 		_, err := d1.ChangeRoster(t.Context(), remove(d2.Self().ID))
@@ -101,6 +105,7 @@ func TestFollowersYieldEachVersionOnceFromDisk(t *testing.T) {
 				documents = append(documents, d.Serial)
 			}
 		})
+
 		synctest.Wait()
 		write(t, d1, "config", "one")
 		invite(t, d1, time.Hour)

@@ -47,11 +47,13 @@ func raw(t *testing.T, s *cluster.Session, name string) []byte {
 // plant changes a document in the store behind the members' backs. nil deletes it.
 func plant(t *testing.T, c *clustertest.Cluster, name string, data []byte) {
 	t.Helper()
+
 	synctest.Wait()
 	txn := store.Txn{Put: map[string][]byte{"doc/" + name: data}}
 	if data == nil {
 		txn = store.Txn{Delete: []string{"doc/" + name}}
 	}
+
 	_, err := c.Server.Client().Commit(t.Context(), txn)
 	must.NoError(t, err)
 	synctest.Wait()
@@ -92,13 +94,16 @@ func TestLyingStore(t *testing.T) {
 		d1 := c.Add("d1", cluster.Director)
 		rs1 := c.Add("rs1", cluster.Server)
 		stranger := clustertest.New(t).Director()
+
 		write(t, d1, "config", "one")
 		first := raw(t, d1, "config")
 		write(t, d1, "config", "two")
+
 		for range 3 {
 			write(t, d1, "other", "x")
 			write(t, stranger, "config", "x")
 		}
+
 		late := c.Add("rs2", cluster.Server) // has never seen the first version
 		for _, row := range []struct {
 			name string
@@ -116,9 +121,11 @@ func TestLyingStore(t *testing.T) {
 		} {
 			t.Log(row.name)
 			plant(t, c, "config", row.data)
+
 			for _, s := range []*cluster.Session{d1, late, c.Reopen(rs1)} {
 				wantDocument(t, s, "config", "two", row.want)
 			}
+
 			wantError(t, "Faults", rs1.Faults()["config"], row.want)
 			must.NoError(t, d1.Repair(t.Context()))
 			wantDocument(t, rs1, "config", "two", nil)
@@ -133,6 +140,7 @@ func TestServerCannotChangeRoster(t *testing.T) {
 		rs1 := c.Add("rs1", cluster.Server)
 		_, err := rs1.ChangeRoster(t.Context(), pause)
 		wantError(t, "ChangeRoster", err, cluster.ErrNotDirector)
+
 		for _, change := range []func(*cluster.Roster){
 			func(r *cluster.Roster) { r.Remove(d1.Self().ID); r.Machines[0].Roles[0] = cluster.Director },
 			func(r *cluster.Roster) { r.Machines[1].Roles[0] = cluster.Director },
@@ -140,6 +148,7 @@ func TestServerCannotChangeRoster(t *testing.T) {
 		} {
 			wantError(t, "a server's roster", d1.AcceptRoster(cluster.SignAnyway(t, rs1, "roster", change)), cluster.ErrForged)
 		}
+
 		if r := d1.Roster(); len(r.With(cluster.Director)) != 1 || len(r.Revoked) > 0 {
 			t.Errorf("the roster has changed: %+v", r)
 		}

@@ -41,9 +41,11 @@ func ParseRoles(list string) ([]Role, error) {
 			roles = append(roles, role)
 		}
 	}
+
 	if err := checkRoles(roles); err != nil {
 		return nil, err
 	}
+
 	return roles, nil
 }
 
@@ -52,11 +54,13 @@ func checkRoles(roles []Role) error {
 	if len(roles) == 0 {
 		return errors.New("no role: " + expected)
 	}
+
 	for _, role := range roles {
 		if !slices.Contains(allRoles, role) {
 			return fmt.Errorf("role %.40q: %s", role, expected)
 		}
 	}
+
 	return nil
 }
 
@@ -98,18 +102,27 @@ func (m Machine) check() error {
 	if err := CheckName(m.Name); err != nil {
 		return err
 	}
+
 	a := m.Address
-	if !a.IsValid() || a.Addr().IsUnspecified() || a.Addr().IsMulticast() || a.Addr().Zone() != "" || a.Port() == 0 || a.Port() == 65535 {
+	if !a.IsValid() ||
+		a.Addr().IsUnspecified() ||
+		a.Addr().IsMulticast() ||
+		a.Addr().Zone() != "" ||
+		a.Port() == 0 ||
+		a.Port() == 65535 {
 		return fmt.Errorf("address %.70q: expected an address and a port that other machines can reach", a)
 	}
+
 	_, err := age.ParseX25519Recipient(m.EncryptionKey)
 	if err != nil || len(m.SigningKey) != ed25519.PublicKeySize {
 		return fmt.Errorf("the keys of %s are damaged", m.Name)
 	}
+
 	// age finds a point of low order only when it encrypts, and one such key would block every encrypted document.
 	if _, err := Encrypt(nil, m); err != nil {
 		return fmt.Errorf("the keys of %s are damaged", m.Name)
 	}
+
 	return nil
 }
 

@@ -22,25 +22,30 @@ func (s *Session) fetchAll(ctx context.Context) ([]named, error) {
 	for _, name := range s.namesWith(store.State{}) {
 		before[name], _ = s.stored(name) // judge reports a damaged one
 	}
+
 	state, err := s.store.List(ctx, documentPrefix)
 	if err != nil {
 		return nil, err
 	}
+
 	var all []named
 	for _, name := range s.namesWith(state) {
 		value := state.Find(documentPrefix + name)
 		all = append(all, named{name, s.judge(name, before[name], value), value.Data})
 	}
+
 	return all, nil
 }
 
-// Repair puts the documents from disk into a store that has lost them or has older ones. Any member can do that. A
-// director also replaces forgeries, and encrypts documents for their current readers. Repair returns what remains wrong.
+// Repair puts the documents from disk into a store that has lost them or has older ones. Any member
+// can do that. A director also replaces forgeries, and encrypts documents for their current
+// readers. Repair returns what remains wrong.
 func (s *Session) Repair(ctx context.Context) error {
 	all, err := s.fetchAll(ctx)
 	if err != nil {
 		return err
 	}
+
 	_, err = s.asDirector()
 	director := err == nil
 	var faults []error
@@ -53,6 +58,7 @@ func (s *Session) Repair(ctx context.Context) error {
 		case f.name == rosterName || s.current().roster.authorizes(f.newest): // or a director would delete it again
 			_, err = store.Put(ctx, s.store, documentPrefix+f.name, f.newest.Raw, f.version)
 		}
+
 		if errors.Is(err, store.ErrUnavailable) {
 			return err
 		}
@@ -60,24 +66,28 @@ func (s *Session) Repair(ctx context.Context) error {
 			faults = append(faults, fmt.Errorf("document %s: %w", f.name, err))
 		}
 	}
+
 	if director {
 		faults = append(faults, s.reencrypt(ctx))
 	}
+
 	return errors.Join(faults...)
 }
 
-// CheckRepair returns nil if any member may replace old with raw in the store: a director has signed raw, it is newer than
-// old, and this machine knows no newer version.
+// CheckRepair returns nil if any member may replace old with raw in the store: a director has
+// signed raw, it is newer than old, and this machine knows no newer version.
 func (s *Session) CheckRepair(name string, old, raw []byte) error {
 	if err := checkDocumentName(name); err != nil {
 		return err
 	}
+
 	before, _ := signed.Parse(old) // what is no document counts as missing
 	v, _ := signed.Parse(raw)
 	newest, _, err := s.accept(name, raw)
 	if err != nil || v.Hash != newest.Hash || v.Compare(before) != signed.Newer {
 		return fmt.Errorf("document %s: expected a newer version that a director has signed", name)
 	}
+
 	return nil
 }
 
@@ -96,6 +106,7 @@ func (s *Session) reencrypt(ctx context.Context) error {
 			faults = append(faults, fmt.Errorf("document %s: %w", name, err))
 		}
 	}
+
 	return errors.Join(faults...)
 }
 
@@ -104,14 +115,17 @@ func (s *Session) reencryptOne(ctx context.Context, name string) error {
 	if err != nil || len(v.Readers) == 0 {
 		return err
 	}
+
 	readers := convert[Role](v.Readers)
 	if _, hash := s.current().roster.recipients(readers); hash == v.Recipients {
 		return nil
 	}
+
 	data, err := s.Decrypt(v.Payload)
 	if err == nil {
 		_, err = s.write(ctx, name, data, Document{Serial: v.Serial, Era: v.Era}, readers)
 	}
+
 	return err
 }
 
@@ -122,10 +136,12 @@ func (s *Session) Overrule(ctx context.Context, change func(*Roster) error) erro
 	if _, err := s.asDirector(); err != nil {
 		return err
 	}
+
 	all, err := s.fetchAll(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, f := range all {
 		if f.newest.Serial == 0 {
 			continue
@@ -134,6 +150,7 @@ func (s *Session) Overrule(ctx context.Context, change func(*Roster) error) erro
 			return fmt.Errorf("document %s: %w", f.name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -142,12 +159,14 @@ func (s *Session) overrule(ctx context.Context, f named, change func(*Roster) er
 	if err != nil {
 		return err
 	}
+
 	// The clock puts it after eras that a director from a backup does not know of.
 	h := signed.Header{Era: max(f.newest.Era+1, time.Now().UnixMilli()), Serial: f.newest.Serial + 1}
 	other, _ := signed.Parse(f.raw)
 	if errors.Is(f.err, ErrForked) {
 		h.Serial = max(h.Serial, other.Serial+1)
 	}
+
 	var v signed.Version
 	if f.name == rosterName {
 		v, err = s.nextRoster(now, h, func(r *Roster) error {
@@ -162,8 +181,10 @@ func (s *Session) overrule(ctx context.Context, f named, change func(*Roster) er
 	} else {
 		v, err = s.seal(f.name, h, d.Data, convert[Role](f.newest.Readers))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return s.commit(ctx, v, nil)
 }

@@ -15,6 +15,7 @@ func TestOnlyDirectorsRepairForgeries(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Director()
 		rs1 := c.Add("rs1", cluster.Server)
+
 		write(t, d1, "lost", "one")
 		plant(t, c, "lost", nil)
 		plant(t, c, "forged", []byte("x"))
@@ -34,9 +35,11 @@ func TestOverruleCancelsTokensAndSignsNoForgery(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Director()
 		token := invite(t, d1, time.Hour)
+
 		plant(t, c, "forged", []byte("x"))
 		must.NoError(t, d1.Overrule(t.Context(), nil))
 		wantDocument(t, d1, "forged", "", cluster.ErrForged)
+
 		_, err := d1.Admit(t.Context(), cluster.NewCandidate().Request(token, "rs1", newAddress, ""))
 		wantText(t, "Admit", err, "does not know this token")
 	})

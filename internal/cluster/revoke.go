@@ -22,7 +22,12 @@ func (s *Session) Revoke(ctx context.Context, id string) (offline, err error) {
 	if _, err := s.asDirector(); err != nil {
 		return nil, err
 	}
-	remove := func(r *Roster) error { r.Remove(id); return nil }
+
+	remove := func(r *Roster) error {
+		r.Remove(id)
+		return nil
+	}
+
 	var sent unconfirmedError
 	for again := true; again; again = sleep.For(ctx, pollInterval) == nil {
 		_, offline = s.ChangeRoster(ctx, remove)
@@ -31,9 +36,11 @@ func (s *Session) Revoke(ctx context.Context, id string) (offline, err error) {
 		}
 		errors.As(offline, &sent)
 	}
+
 	// The store may have taken that version, and then a second one would be a fork.
 	if s.AcceptRoster(sent.roster) != nil || !slices.Contains(s.Roster().Revoked, id) {
 		_, err = s.ChangeRosterOffline(remove)
 	}
+
 	return offline, err
 }

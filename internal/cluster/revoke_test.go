@@ -35,8 +35,10 @@ func TestRevokeNeedsNoStore(t *testing.T) {
 				d, err := cluster.OpenOn(c.Director().Folder(), etcd)
 				must.NoError(t, err)
 				defer d.Close()
+
 				ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
 				defer cancel()
+
 				if _, err := rs1.Revoke(ctx, d.Self().ID); !errors.Is(err, cluster.ErrNotDirector) || ctx.Err() != nil {
 					t.Errorf("on a server: got %v", err)
 				}
@@ -46,6 +48,7 @@ func TestRevokeNeedsNoStore(t *testing.T) {
 				if answer == store.ErrUnavailable {
 					plant(t, c, "roster", etcd.last)
 				}
+
 				must.NoError(t, c.Director().Repair(t.Context())) // it would report a fork
 				<-rs1.Done()
 			})
@@ -57,6 +60,7 @@ func TestCheckRepair(t *testing.T) {
 	c := clustertest.New(t)
 	d := c.Director()
 	old := d.SignedRoster()
+
 	c.Change(func(r *cluster.Roster) { r.Paused = true })
 	newest := d.SignedRoster()
 	for name, row := range map[string]struct {

@@ -55,7 +55,9 @@ func (r Roster) first(match func(Machine) bool) (Machine, bool) {
 
 // With returns the machines that have any of the roles.
 func (r Roster) With(roles ...Role) []Machine {
-	return slices.DeleteFunc(slices.Clone(r.Machines), func(m Machine) bool { return !slices.ContainsFunc(roles, m.Has) })
+	return slices.DeleteFunc(slices.Clone(r.Machines), func(m Machine) bool {
+		return !slices.ContainsFunc(roles, m.Has)
+	})
 }
 
 // Remove takes a machine out for good, with the tokens that it made.
@@ -72,9 +74,11 @@ func (r Roster) member(id string) (Machine, error) {
 	if m, ok := r.byID(id); ok {
 		return m, nil
 	}
+
 	if slices.Contains(r.Revoked, id) {
 		return Machine{}, fmt.Errorf("%s: %w", id, ErrRevoked)
 	}
+
 	return Machine{}, ErrStranger
 }
 
@@ -97,9 +101,11 @@ func (r Roster) clone() Roster {
 	r.Revoked = slices.Clone(r.Revoked)
 	r.Endpoints = slices.Clone(r.Endpoints)
 	r.Vouched = maps.Clone(r.Vouched)
+
 	for i := range r.Machines {
 		r.Machines[i].Roles = slices.Clone(r.Machines[i].Roles)
 	}
+
 	return r
 }
 
@@ -108,6 +114,7 @@ func (r *Roster) settle(old Roster) error {
 	for _, id := range slices.Concat(old.Revoked, r.Revoked) {
 		r.Remove(id)
 	}
+
 	for _, was := range old.Machines {
 		switch m, stays := r.byID(was.ID); {
 		case !stays:
@@ -116,25 +123,31 @@ func (r *Roster) settle(old Roster) error {
 			return fmt.Errorf("%s knows the directors' secrets: remove it, and join it again in its new role", m.Name)
 		}
 	}
+
 	if len(r.With(Director)) == 0 {
 		return errors.New("the cluster needs a director: join another one first")
 	}
 	if len(r.Machines) > maxMachines {
 		return fmt.Errorf("a cluster has at most %d machines", maxMachines)
 	}
+
 	for i, m := range r.Machines {
 		if was, _ := old.byID(m.ID); was.ID != "" && was.Name == m.Name && was.Address == m.Address {
 			continue
 		}
+
 		if err := m.check(); err != nil {
 			return err
 		}
+
 		for j, other := range r.Machines {
-			if i != j && (m.ID == other.ID || strings.EqualFold(m.Name, other.Name) || m.Address == other.Address || m.SigningKey.Equal(other.SigningKey)) {
+			if i != j &&
+				(m.ID == other.ID || strings.EqualFold(m.Name, other.Name) || m.Address == other.Address || m.SigningKey.Equal(other.SigningKey)) {
 				return fmt.Errorf("%s has the name, address or key of %s (%s)", m.Name, other.Name, other.ID)
 			}
 		}
 	}
+
 	return nil
 }
 

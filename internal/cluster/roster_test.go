@@ -28,7 +28,9 @@ func TestRosterRefusesChanges(t *testing.T) {
 	c := clustertest.New(t)
 	d1 := c.Add("d1", cluster.Director)
 	_ = c.Add("d2", cluster.Director)
+
 	before := d1.SignedRoster()
+
 	for _, row := range []struct {
 		name, want string
 		change     func(*cluster.Roster)
@@ -39,9 +41,13 @@ func TestRosterRefusesChanges(t *testing.T) {
 		{"a demoted director", "knows the directors' secrets", func(r *cluster.Roster) { r.Machines[1].Roles[0] = cluster.Server }},
 		{"too many", "at most 1000", func(r *cluster.Roster) { r.Machines = append(r.Machines, make([]cluster.Machine, 999)...) }},
 	} {
-		_, err := d1.ChangeRoster(t.Context(), func(r *cluster.Roster) error { row.change(r); return nil })
+		_, err := d1.ChangeRoster(t.Context(), func(r *cluster.Roster) error {
+			row.change(r)
+			return nil
+		})
 		wantText(t, row.name, err, row.want)
 	}
+
 	wantEqual(t, "the roster", d1.SignedRoster(), before)
 }
 

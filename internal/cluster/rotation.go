@@ -61,7 +61,9 @@ func (s *Session) authorities() []*x509.Certificate {
 func (s *Session) authority() *x509.Certificate { return s.authorities()[0] }
 
 func (s *Session) certified(c *x509.Certificate) bool {
-	return slices.ContainsFunc(s.authorities(), func(ca *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil })
+	return slices.ContainsFunc(s.authorities(), func(ca *x509.Certificate) bool {
+		return c.CheckSignatureFrom(ca) == nil
+	})
 }
 
 // AuthoritiesPEM returns the certificates of the CAs that are accepted. The first issues.
@@ -78,14 +80,17 @@ func (s *Session) AdvanceAuthority(ctx context.Context, from Rotation) error {
 	if err != nil {
 		return err
 	}
+
 	roster := s.Roster()
 	if roster.Authorities.Rotation != from {
 		return ErrOvertaken
 	}
+
 	key, err := s.authorityKey()
 	if err != nil {
 		return err
 	}
+
 	list := roster.Authorities.Certificates
 	switch from.Step {
 	case Idle: // the key is stored before the roster names it, and beside that of a command that may be quicker
@@ -96,26 +101,34 @@ func (s *Session) AdvanceAuthority(ctx context.Context, from Rotation) error {
 		if err != nil {
 			return err
 		}
+
 		list = [][]byte{s.authority().Raw, ca.Raw}
+
 	case Accept:
 		list = [][]byte{list[1], list[0]}
+
 	case Use:
 		list = list[:1]
+
 	case Retire:
 		if _, err := s.write(ctx, authorityName, key.Seed(), keys, []Role{Director}); err != nil {
 			return err
 		}
 	}
+
 	_, err = s.ChangeRoster(ctx, func(r *Roster) error {
 		if r.Authorities.Rotation != from {
 			return ErrOvertaken
 		}
+
 		r.Authorities = (Authorities{from.Next(roster), list})
 		if r.Authorities.Step == Use {
 			r.Invitations = nil // tokens pin the old CA
 		}
+
 		return nil
 	})
+
 	return err
 }
 

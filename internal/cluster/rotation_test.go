@@ -40,6 +40,7 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 			from := d1.Roster().Authorities.Rotation
 			must.NoError(t, d1.AdvanceAuthority(ctx, from))
 			wantError(t, "a second command", d1.AdvanceAuthority(ctx, from), cluster.ErrOvertaken)
+
 			r := d1.Roster()
 			keys, _ := d1.Stored("ca")
 			wantEqual(t, "state", []any{r.Authorities.Step, d1.RenewalDue(), len(keys.Data) / 32, len(r.Invitations)}, []any{row.step, row.due, row.keys, row.invited})

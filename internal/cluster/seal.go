@@ -24,6 +24,7 @@ func Encrypt(data []byte, to ...Machine) ([]byte, error) {
 		}
 		recipients = append(recipients, recipient)
 	}
+
 	return encrypt(data, recipients...)
 }
 
@@ -33,9 +34,11 @@ func encrypt(data []byte, to ...age.Recipient) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := w.Write(data); err != nil {
 		return nil, err
 	}
+
 	err = w.Close()
 	return sealed.Bytes(), err
 }
@@ -65,6 +68,7 @@ func (r Roster) recipients(readers []Role) ([]Machine, string) {
 	for _, m := range machines {
 		keys = append(keys, m.EncryptionKey)
 	}
+
 	slices.Sort(keys)
 	return machines, signed.Hash([]byte(strings.Join(keys, " ")))
 }
@@ -93,16 +97,19 @@ func (i identity) seal(r Roster, name string, h signed.Header, data []byte, read
 	h.By = i.ID
 	h.ByName = self.Name
 	h.At = time.Now().UTC()
+
 	if len(readers) > 0 {
 		machines, hash := r.recipients(readers)
 		sealed, err := Encrypt(data, machines...)
 		if err != nil {
 			return signed.Version{}, err
 		}
+
 		data = sealed
 		h.Readers = convert[string](readers)
 		h.Recipients = hash
 	}
+
 	return signed.Sign(i.SigningKey, h, data)
 }
 
@@ -117,10 +124,12 @@ func (s *Session) decryptDocument(name string, v signed.Version) (data []byte, e
 	if p, ok := s.plaintexts.load(name); ok && p.hash == v.Hash {
 		return slices.Clone(p.data), nil
 	}
+
 	data, err = s.Decrypt(v.Payload)
 	if err == nil {
 		s.plaintexts.store(name, plaintext{v.Hash, slices.Clone(data)})
 	}
+
 	return data, err
 }
 
@@ -131,8 +140,10 @@ func (s *Session) open(name string, v signed.Version, fault error) Document {
 	if len(v.Readers) > 0 {
 		d.Data, err = s.decryptDocument(name, v)
 	}
+
 	if err = cmp.Or(err, fault); err != nil {
 		d.Err = fmt.Errorf("document %s: %w", name, err)
 	}
+
 	return d
 }

@@ -54,6 +54,7 @@ func Open(folder string) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s.etcd = etcd.Dial(s.etcdOptions())
 	s.start(s.etcd)
 	return s, nil
@@ -87,13 +88,16 @@ func load(folder string) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Session{folder: folder, self: self, done: make(chan struct{}), changed: make(chan struct{})}
 	if s.firstAuthority, err = readCertificate(AuthorityFile(folder)); err != nil {
 		return nil, err
 	}
+
 	if _, err := s.reload(); err != nil {
 		return nil, err
 	}
+
 	return s, s.Err()
 }
 
@@ -102,6 +106,7 @@ func (s *Session) start(on store.Store) {
 	ctx, s.stop = context.WithCancel(context.Background())
 	s.store = on
 	s.running.Go(func() { s.watchStore(ctx) })
+
 	s.running.Go(func() {
 		for sleep.ToTick(ctx, pollInterval) == nil && s.stillMember() {
 			s.current()
@@ -111,10 +116,13 @@ func (s *Session) start(on store.Store) {
 
 // stillMember ends the session if the folder was wiped, and reports whether the session goes on.
 func (s *Session) stillMember() bool {
-	self, err := s.identities.read(filepath.Join(s.folder, identityFile), func(string) (identity, error) { return readIdentity(s.folder) })
+	self, err := s.identities.read(filepath.Join(s.folder, identityFile), func(string) (identity, error) {
+		return readIdentity(s.folder)
+	})
 	if errors.Is(err, ErrNotMember) || err == nil && self.ID != s.self.ID {
 		s.end(ErrNotMember)
 	}
+
 	return s.Err() == nil
 }
 

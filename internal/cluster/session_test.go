@@ -101,6 +101,7 @@ func TestStatements(t *testing.T) {
 		if m, data, err := rs1.Verify("a", statement); err != nil || m.Name != "rs2" || string(data) != "one\ntwo" {
 			t.Fatalf("Verify = %s, %q, %v", m.Name, data, err)
 		}
+
 		for what, bad := range map[string][]byte{
 			"another key":                  rs2.Sign("b", nil),
 			"changed data":                 append(rs2.Sign("a", nil), 'x'),
@@ -115,6 +116,7 @@ func TestStatements(t *testing.T) {
 				}
 			}
 		}
+
 		c.Remove(rs2)
 		_, _, err := rs1.Verify("a", statement)
 		wantError(t, "a removed author", err, cluster.ErrRevoked)

@@ -24,6 +24,7 @@ func (s Source) While(ctx context.Context, run func(context.Context, *Session) e
 	if s.Await == nil {
 		s.Await = Await
 	}
+
 	for ctx.Err() == nil {
 		session, err := s.Await(ctx, s.Folder)
 		if err == nil {
@@ -33,16 +34,20 @@ func (s Source) While(ctx context.Context, run func(context.Context, *Session) e
 			return err
 		}
 	}
+
 	return nil
 }
 
 func (s *Session) during(ctx context.Context, run func(context.Context, *Session) error) error {
 	defer s.Close()
+
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	go func() {
 		<-s.Done()
 		stop()
 	}()
+
 	return run(ctx, s)
 }

@@ -26,10 +26,12 @@ func (s *Session) Verify(key string, statement []byte) (Machine, []byte, error) 
 	if err != nil {
 		return Machine{}, nil, fmt.Errorf("the author of %.100q: %w", key, err)
 	}
+
 	signature, err := base64.StdEncoding.AppendDecode(nil, text)
 	if err != nil || !s.verify(m.SigningKey, s.statement(m.ID, key, data), signature) {
 		return Machine{}, nil, fmt.Errorf("%.100q: %w", key, errSignature)
 	}
+
 	return m, data, nil
 }
 
@@ -41,6 +43,7 @@ func (s *Session) verify(key ed25519.PublicKey, message, signature []byte) bool 
 	if valid {
 		s.verified.store(sum, struct{}{})
 	}
+
 	return valid
 }
 

@@ -15,6 +15,7 @@ func (s *Session) OpenTLS() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{{Certificate: [][]byte{c.Raw, s.authority().Raw}, PrivateKey: s.self.SigningKey, Leaf: c}},
@@ -30,6 +31,7 @@ func (s *Session) ServerTLS() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config.ClientAuth = tls.RequireAnyClientCert
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		m, err := s.Peer(state)
@@ -38,6 +40,7 @@ func (s *Session) ServerTLS() (*tls.Config, error) {
 		}
 		return err
 	}
+
 	return config, nil
 }
 
@@ -47,6 +50,7 @@ func (s *Session) ClientTLS(id string) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config.InsecureSkipVerify = true // VerifyConnection checks the roster, not a host name
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		m, err := s.Identify(state)
@@ -55,6 +59,7 @@ func (s *Session) ClientTLS(id string) (*tls.Config, error) {
 		}
 		return err
 	}
+
 	return config, nil
 }
 
@@ -65,11 +70,13 @@ func (s *Session) Peer(state tls.ConnectionState) (Machine, error) {
 	if err != nil {
 		return Machine{}, err
 	}
+
 	c := state.PeerCertificates[0]
 	now := time.Now()
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return Machine{}, fmt.Errorf("%s: %w", m.Name, ErrExpired)
 	}
+
 	return m, nil
 }
 
@@ -79,17 +86,21 @@ func (s *Session) Identify(state tls.ConnectionState) (Machine, error) {
 	if len(state.PeerCertificates) == 0 {
 		return Machine{}, ErrStranger
 	}
+
 	c := state.PeerCertificates[0]
 	m, err := s.current().roster.member(c.Subject.CommonName)
-	// A former director still has the CA's key, so the roster's key decides. Only a removed machine is known by the CA alone.
+	// A former director still has the CA's key, so the roster's key decides. Only a removed machine
+	// is known by the CA alone.
 	if err == nil && !m.SigningKey.Equal(keyOf(c)) || err != nil && !s.certified(c) {
 		return Machine{}, ErrStranger
 	}
+
 	return m, err
 }
 
-// MayAsk returns nil if the cluster port should read a client's request. A present or removed member may always ask. A client
-// without a certificate wants to join, and may ask only while a token of this machine has not expired.
+// MayAsk returns nil if the cluster port should read a client's request. A present or removed
+// member may always ask. A client without a certificate wants to join, and may ask only while a
+// token of this machine has not expired.
 func (s *Session) MayAsk(state tls.ConnectionState) error {
 	if len(state.PeerCertificates) > 0 {
 		if _, err := s.Identify(state); !errors.Is(err, ErrRevoked) {
@@ -97,9 +108,11 @@ func (s *Session) MayAsk(state tls.ConnectionState) error {
 		}
 		return nil
 	}
+
 	valid := func(i Invitation) bool { return i.By == s.self.ID && !time.Now().After(i.Expires) }
 	if !slices.ContainsFunc(s.Roster().Invitations, valid) {
 		return refuse("this token has expired, or was withdrawn: %s", getNewToken)
 	}
+
 	return nil
 }

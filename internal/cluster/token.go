@@ -71,23 +71,34 @@ func (s *Session) Invite(ctx context.Context, roles []Role, ttl time.Duration) (
 	if err := checkRoles(roles); err != nil {
 		return Token{}, err
 	}
+
 	if ttl <= 0 || ttl > maxTokenLife {
 		return Token{}, fmt.Errorf("a token can't last %v: expected more than 0, and at most 30 days", ttl)
 	}
+
 	t := Token{pin: pinOf(keyOf(s.authority()), s.self.public())}
 	_, _ = rand.Read(t.secret[:]) // it never fails
+
 	_, err := s.ChangeRoster(ctx, func(r *Roster) error {
 		// A record stays for a day longer, so that a late user is told why.
 		r.Invitations = slices.DeleteFunc(r.Invitations, func(i Invitation) bool { return time.Since(i.Expires) > day })
 		if len(r.Invitations) >= maxInvitations {
 			return fmt.Errorf("the cluster has %d tokens: wait until some have expired", maxInvitations)
 		}
-		r.Invitations = append(r.Invitations, Invitation{Hash: signed.Hash(t.secret[:]), Roles: roles, By: s.self.ID, Expires: time.Now().Add(ttl).UTC()})
+
+		r.Invitations = append(r.Invitations, Invitation{
+			Hash:    signed.Hash(t.secret[:]),
+			Roles:   roles,
+			By:      s.self.ID,
+			Expires: time.Now().Add(ttl).UTC(),
+		})
+
 		return nil
 	})
 	if err != nil {
 		return Token{}, err
 	}
+
 	return t, nil
 }
 
@@ -99,7 +110,10 @@ func (t Token) String() string {
 // ParseToken reverses String. It skips the blanks, line breaks and invisible characters that a mail or a chat adds. Its
 // error does not quote the text.
 func ParseToken(text string) (Token, error) {
-	text = strings.ToLower(strings.Join(strings.FieldsFunc(text, func(c rune) bool { return unicode.In(c, unicode.White_Space, unicode.Cf) }), ""))
+	text = strings.ToLower(strings.Join(strings.FieldsFunc(text, func(c rune) bool {
+		return unicode.In(c, unicode.White_Space, unicode.Cf)
+	}), ""))
+
 	var t Token
 	if parts := strings.Split(text, "."); len(parts) == 3 {
 		pin, _ := readable.DecodeString(parts[1]) // the comparison below finds all faults
@@ -107,9 +121,11 @@ func ParseToken(text string) (Token, error) {
 		copy(t.pin[:], pin)
 		copy(t.secret[:], secret)
 	}
+
 	if t.String() != text {
 		return Token{}, errors.New("the token is damaged: expected 82 characters, the first of which are d1")
 	}
+
 	return t, nil
 }
 

@@ -12,18 +12,22 @@ func unmarshalWith[T any](data []byte, known *T, unknown *map[string]json.RawMes
 	if err := json.Unmarshal(data, known); err != nil {
 		return err
 	}
+
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(data, &fields); err != nil {
 		return err
 	}
+
 	for field := range reflect.TypeFor[T]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		delete(fields, name)
 	}
+
 	*unknown = nil
 	if len(fields) > 0 {
 		*unknown = fields
 	}
+
 	return nil
 }
 
@@ -33,9 +37,11 @@ func marshalWith(known any, unknown map[string]json.RawMessage) ([]byte, error) 
 	if err != nil || len(unknown) == 0 {
 		return data, err
 	}
+
 	fields := maps.Clone(unknown)
 	if err := json.Unmarshal(data, &fields); err != nil {
 		return nil, err
 	}
+
 	return json.Marshal(fields)
 }

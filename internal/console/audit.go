@@ -15,10 +15,12 @@ func (c *Console) record(change control.Change) {
 	log := c.options.Log
 	if change.Error != "" {
 		file = &c.refused
-		log.Warn("Refused", "operation", change.Operation, "user", change.Name, "address", change.From, "error", change.Error)
+		log.Warn("Refused",
+			"operation", change.Operation, "user", change.Name, "address", change.From, "error", change.Error)
 	} else {
 		log.Info(change.Name+" "+change.What, "address", change.From)
 	}
+
 	if _, err := file.Add(change); err != nil {
 		log.Error("can't write the audit file", "error", err)
 	}
@@ -26,7 +28,9 @@ func (c *Console) record(change control.Change) {
 
 func (c *Console) auditRoutes() []control.Route {
 	return []control.Route{control.Typed(control.Op{
-		Pattern: "GET /console/audit", Name: "listAccountChanges", Role: control.Administrator,
+		Pattern: "GET /console/audit",
+		Name:    "listAccountChanges",
+		Role:    control.Administrator,
 		Summary: "List logins, and changes of users, sessions and tokens",
 	}, c.listAudit)}
 }
@@ -41,6 +45,7 @@ func (c *Console) listAudit(_ context.Context, q auditQuery) (audit.Trail, error
 	if q.Refused {
 		file = &c.refused
 	}
+
 	t, err := file.Read()
 	t.Entries = t.Entries[max(0, len(t.Entries)-cmp.Or(int(q.Limit), 100)):]
 	return t, err

@@ -28,15 +28,21 @@ const (
 
 const authorityYears = 30
 
-// authorityTemplate describes an authority that can sign only server certificates, and only for this machine's names and
-// those below them (RFC 5280, Section 4.2.1.10). It may sign any address, because a director's addresses change.
+// authorityTemplate describes an authority that can sign only server certificates, and only for
+// this machine's names and those below them (RFC 5280, Section 4.2.1.10). It may sign any address,
+// because a director's addresses change.
 func authorityTemplate(now time.Time) *x509.Certificate {
 	return &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "Drover console CA " + rand.Text()[:8]}, // clients find an issuer by its name
-		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(authorityYears, 0, 0),
-		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
-		ExtKeyUsage:         []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		PermittedDNSDomains: hostNames(), PermittedDNSDomainsCritical: true,
+		Subject:                     pkix.Name{CommonName: "Drover console CA " + rand.Text()[:8]}, // clients find an issuer by its name
+		NotBefore:                   now.AddDate(0, 0, -1),
+		NotAfter:                    now.AddDate(authorityYears, 0, 0),
+		KeyUsage:                    x509.KeyUsageCertSign,
+		BasicConstraintsValid:       true,
+		IsCA:                        true,
+		MaxPathLenZero:              true,
+		ExtKeyUsage:                 []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		PermittedDNSDomains:         hostNames(),
+		PermittedDNSDomainsCritical: true,
 	}
 }
 
@@ -48,14 +54,17 @@ func (c *certificate) publish(authority *tls.Certificate, served *x509.Certifica
 			return err
 		}
 	}
+
 	text := certificatePEM(authority.Leaf.Raw)
 	if served.CheckSignatureFrom(authority.Leaf) != nil {
 		text = append(text, certificatePEM(served.Raw)...)
 	}
+
 	path := filepath.Join(c.State, trustFile)
 	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
 		return nil
 	}
+
 	return atomicfile.Write(path, text, 0o644)
 }
 
@@ -66,9 +75,11 @@ func (c *certificate) readPair(name string, now time.Time) (*tls.Certificate, er
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	if pair, err := tls.X509KeyPair(text, text); err == nil && now.AddDate(0, 0, renewalDays).Before(pair.Leaf.NotAfter) {
 		return &pair, nil
 	}
+
 	return nil, nil
 }
 
@@ -78,9 +89,11 @@ func (c *certificate) writePair(name string, template *x509.Certificate, issuer 
 	if err != nil {
 		return nil, err
 	}
+
 	if err := atomicfile.Write(filepath.Join(c.State, name), text, 0o600); err != nil {
 		return nil, err
 	}
+
 	pair, err := tls.X509KeyPair(text, text)
 	return &pair, err
 }
@@ -91,6 +104,7 @@ func sign(template *x509.Certificate, issuer *tls.Certificate) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	parent := template
 	signer := any(key)
 	chain := []byte(nil)
@@ -99,10 +113,12 @@ func sign(template *x509.Certificate, issuer *tls.Certificate) ([]byte, error) {
 		signer = issuer.PrivateKey
 		chain = certificatePEM(issuer.Leaf.Raw)
 	}
+
 	public, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	return slices.Concat(certificatePEM(public), chain, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})), err
 }

@@ -45,7 +45,9 @@ func (c *certificate) refresh(now time.Time) error {
 	if err != nil && err.Error() != c.complaint {
 		c.Log.Error("can't use the certificate", "error", err)
 	}
+
 	c.complaint = fmt.Sprint(err)
+
 	old := c.current.Load()
 	if err != nil && old == nil {
 		if next, err = c.selfSigned(now); err != nil {
@@ -55,9 +57,11 @@ func (c *certificate) refresh(now time.Time) error {
 	if err == nil {
 		c.current.Store(&next)
 		if old == nil || !old.Leaf.Equal(next.Leaf) {
-			c.Log.Info("Using a certificate", "issuer", next.Leaf.Issuer.CommonName, "expires", next.Leaf.NotAfter.Format(time.DateOnly), "fingerprint", c.fingerprint())
+			c.Log.Info("Using a certificate",
+				"issuer", next.Leaf.Issuer.CommonName, "expires", next.Leaf.NotAfter.Format(time.DateOnly), "fingerprint", c.fingerprint())
 		}
 	}
+
 	return nil
 }
 
@@ -66,10 +70,12 @@ func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	key, err := input.ReadKeys(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	pair, err := tls.X509KeyPair(cert, key)
 	return pair, input.Explain(err, string(cert)+string(key))
 }
@@ -86,22 +92,27 @@ func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	authority, authorityErr := c.readPair(authorityFile, now)
 	if cert == nil {
 		template := serverTemplate(now)
 		if authority != nil && len(authority.Leaf.PermittedDNSDomains) > 0 {
 			template.DNSNames = authority.Leaf.PermittedDNSDomains // a new host name would make the whole certificate invalid
 		}
+
 		if cert, err = c.writePair(selfSignedFile, template, authority); err != nil {
 			return tls.Certificate{}, err
 		}
 	}
+
 	if authorityErr == nil {
 		authorityErr = c.publish(authority, cert.Leaf, now)
 	}
 	if authorityErr != nil && !c.unpublished { // browsers don't need it
-		c.Log.Error("can't write the certificate for clients", "file", filepath.Join(c.State, trustFile), "error", authorityErr)
+		c.Log.Error("can't write the certificate for clients",
+			"file", filepath.Join(c.State, trustFile), "error", authorityErr)
 	}
+
 	c.unpublished = authorityErr != nil
 	return *cert, nil
 }
@@ -109,17 +120,22 @@ func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
 // serverTemplate describes a certificate for this machine's name and addresses.
 func serverTemplate(now time.Time) *x509.Certificate {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "Drover console"}, DNSNames: hostNames(),
-		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, selfSignedDays),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		Subject:               pkix.Name{CommonName: "Drover console"},
+		DNSNames:              hostNames(),
+		NotBefore:             now.AddDate(0, 0, -1),
+		NotAfter:              now.AddDate(0, 0, selfSignedDays),
+		KeyUsage:              x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
 	}
+
 	addresses, _ := net.InterfaceAddrs() // without them, clients go by the name
 	for _, a := range addresses {
 		if network, ok := a.(*net.IPNet); ok && !network.IP.IsLinkLocalUnicast() {
 			template.IPAddresses = append(template.IPAddresses, network.IP)
 		}
 	}
+
 	return template
 }
 

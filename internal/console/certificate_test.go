@@ -17,10 +17,12 @@ import (
 func (s *site) shakes(trusted string, version uint16) bool {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(s.text(trusted)))
+
 	conn, err := tls.Dial("tcp", s.host, &tls.Config{RootCAs: roots, MinVersion: version, MaxVersion: version})
 	if err == nil {
 		conn.Close()
 	}
+
 	return err == nil
 }
 
@@ -34,6 +36,7 @@ func TestTLSVersions(t *testing.T) {
 
 func TestOwnCertificate(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	own, err := sign(serverTemplate(time.Now()), nil)
 	must.NoError(t, err)
@@ -55,6 +58,7 @@ func TestSelfSignedIsRenewed(t *testing.T) {
 
 func TestClientsTrustRenewals(t *testing.T) {
 	t.Parallel()
+
 	for name, upgraded := range map[string]bool{"a new console": false, "a console that had no authority": true} {
 		t.Run(name, func(t *testing.T) {
 			now := time.Now()
@@ -65,14 +69,17 @@ func TestClientsTrustRenewals(t *testing.T) {
 				before, err = c.writePair(selfSignedFile, serverTemplate(now), nil)
 				must.NoError(t, err)
 			}
+
 			must.NoError(t, c.refresh(now))
 			equal(t, "an upgrade keeps the certificate", true, !upgraded || before.Leaf.Equal(c.current.Load().Leaf))
 			copied, err := os.ReadFile(filepath.Join(c.State, trustFile))
 			must.NoError(t, err)
 			equal(t, "the file for clients has a key", false, strings.Contains(string(copied), "PRIVATE"))
+
 			roots := x509.NewCertPool()
 			seen := map[string]bool{}
 			roots.AppendCertsFromPEM(copied)
+
 			for range 5 {
 				must.NoError(t, c.refresh(now))
 				seen[c.fingerprint()] = true
@@ -80,6 +87,7 @@ func TestClientsTrustRenewals(t *testing.T) {
 				must.NoError(t, err)
 				now = now.AddDate(0, 0, 800)
 			}
+
 			equal(t, "certificates", 5, len(seen))
 		})
 	}
@@ -87,22 +95,28 @@ func TestClientsTrustRenewals(t *testing.T) {
 
 func TestAuthorityIsLimited(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
 	must.NoError(t, c.refresh(now))
+
 	authority, err := c.readPair(authorityFile, now)
 	must.NoError(t, err)
 	roots := x509.NewCertPool()
 	roots.AddCert(authority.Leaf)
+
 	trusted := func(name string, usage x509.ExtKeyUsage) bool {
 		template := serverTemplate(now)
 		template.DNSNames = []string{name}
 		template.ExtKeyUsage = []x509.ExtKeyUsage{usage}
+
 		pair, err := c.writePair("other.pem", template, authority)
 		must.NoError(t, err)
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: template.ExtKeyUsage})
+
 		return err == nil
 	}
+
 	equal(t, "its own name", true, trusted("localhost", x509.ExtKeyUsageServerAuth))
 	equal(t, "another site", false, trusted("www.example.com", x509.ExtKeyUsageServerAuth))
 	equal(t, "a client", false, trusted("localhost", x509.ExtKeyUsageClientAuth))
@@ -110,13 +124,16 @@ func TestAuthorityIsLimited(t *testing.T) {
 
 func TestRenewalAfterRename(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
 	template := authorityTemplate(now)
 	template.PermittedDNSDomains = []string{"old.example.com"}
+
 	authority, err := c.writePair(authorityFile, template, nil)
 	must.NoError(t, err)
 	must.NoError(t, c.refresh(now))
+
 	roots := x509.NewCertPool()
 	roots.AddCert(authority.Leaf)
 	_, err = c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "old.example.com"})
@@ -125,9 +142,11 @@ func TestRenewalAfterRename(t *testing.T) {
 
 func TestBrowsersNeedNoTrustFile(t *testing.T) {
 	t.Parallel()
+
 	var log strings.Builder
 	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}}
 	must.NoError(t, os.Mkdir(filepath.Join(c.State, trustFile), 0o700))
+
 	for range 3 {
 		must.NoError(t, c.refresh(time.Now()))
 		equal(t, "errors in the log", 1, strings.Count(log.String(), "level=ERROR"))

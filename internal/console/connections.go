@@ -36,23 +36,28 @@ func newConnections() *connections {
 	return &connections{open: map[net.Conn]*connection{}, bySource: map[string]int{}}
 }
 
-// admit registers a new connection, and closes an old one if the console is at its limit. It returns false if the client's
-// source address already has the most connections allowed (connectionsPerSource).
+// admit registers a new connection, and closes an old one if the console is at its limit. It
+// returns false if the client's source address already has the most connections allowed
+// (connectionsPerSource).
 func (cs *connections) admit(conn net.Conn) bool {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+
 	from := source(addressOf(conn.RemoteAddr().String()))
 	if cs.bySource[from] == connectionsPerSource {
 		return false
 	}
+
 	if len(cs.open) == maxConnections {
 		old := slices.MinFunc(slices.Collect(maps.Values(cs.open)), cs.closeFirst)
 		cs.remove(old)
 		old.Close()
 	}
+
 	cs.accepted++
 	cs.bySource[from]++
 	cs.open[conn] = &connection{Conn: conn, source: from, number: cs.accepted}
+
 	return true
 }
 
@@ -65,6 +70,7 @@ func (cs *connections) closeFirst(a, b *connection) int {
 	case a.loggedIn:
 		return 1
 	}
+
 	return -1
 }
 
@@ -79,6 +85,7 @@ func (cs *connections) remove(c *connection) {
 func (cs *connections) closed(conn net.Conn) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+
 	if c := cs.open[conn]; c != nil {
 		cs.remove(c)
 	}
@@ -87,6 +94,7 @@ func (cs *connections) closed(conn net.Conn) {
 func (cs *connections) markLoggedIn(conn net.Conn) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+
 	if c := cs.open[conn]; c != nil {
 		c.loggedIn = true
 	}

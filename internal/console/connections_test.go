@@ -32,6 +32,7 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 
 func TestClosedConnectionsAreForgotten(t *testing.T) {
 	t.Parallel()
+
 	cs := newConnections()
 	a, b := net.Pipe()
 	equal(t, "admitted", true, cs.admit(a) && cs.admit(b))

@@ -1,5 +1,6 @@
-// Package console serves the cluster's monitor to browsers over HTTPS. It logs users in, and passes their requests on to
-// the director, which decides what each role may do. See docs/design/privileges.md#the-console.
+// Package console serves the cluster's monitor to browsers over HTTPS. It logs users in, and passes
+// their requests on to the director, which decides what each role may do. See
+// docs/design/privileges.md#the-console.
 package console
 
 import (
@@ -67,6 +68,7 @@ func Open(o Options) (*Console, error) {
 	if err := ownFolder(o.State); err != nil {
 		return nil, err
 	}
+
 	shell, err := control.Listen(shellSocket(o.State))
 	if errors.Is(err, control.ErrRunning) {
 		return nil, fmt.Errorf("another console is already using %s", o.State)
@@ -74,14 +76,26 @@ func Open(o Options) (*Console, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &Console{
-		options: o, now: time.Now, shell: shell, director: transport(o.Director), certificate: &certificate{Options: o},
-		cost: defaultCost, strangers: newLane(), known: newLane(), requests: quota{each: requestsPerUser}, connections: newConnections(),
-		directory: directory.Open(o.Logins, o.Log), lookups: quota{each: 4 * laneLength}, lookupsOf: quota{each: laneShare},
-		link:    newLink(o.Director),
-		done:    audit.Log{Path: filepath.Join(o.State, "audit.jsonl")},
-		refused: audit.Log{Path: filepath.Join(o.State, "refused.jsonl")},
+		options:     o,
+		now:         time.Now,
+		shell:       shell,
+		director:    transport(o.Director),
+		certificate: &certificate{Options: o},
+		cost:        defaultCost,
+		strangers:   newLane(),
+		known:       newLane(),
+		requests:    quota{each: requestsPerUser},
+		connections: newConnections(),
+		directory:   directory.Open(o.Logins, o.Log),
+		lookups:     quota{each: 4 * laneLength},
+		lookupsOf:   quota{each: laneShare},
+		link:        newLink(o.Director),
+		done:        audit.Log{Path: filepath.Join(o.State, "audit.jsonl")},
+		refused:     audit.Log{Path: filepath.Join(o.State, "refused.jsonl")},
 	}
+
 	c.store, err = openStore(filepath.Join(o.State, "accounts.json"))
 	if err == nil {
 		err = c.certificate.refresh(c.now())
@@ -89,6 +103,7 @@ func Open(o Options) (*Console, error) {
 	if err != nil {
 		return nil, errors.Join(err, shell.Close())
 	}
+
 	c.sessions.load(filepath.Join(o.State, "sessions.json"), o.Log)
 	return c, nil
 }
@@ -99,6 +114,7 @@ func ownFolder(path string) error {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return err
 	}
+
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
@@ -106,5 +122,6 @@ func ownFolder(path string) error {
 	if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
 		return fmt.Errorf("%s belongs to another user: use systemctl start drover-console, or another --state", path)
 	}
+
 	return nil
 }

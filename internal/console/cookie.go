@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The names of the console's cookies. Because of the prefix __Host-, browsers accept them only over HTTPS, and only from
-// this very host.
+// The names of the console's cookies. Because of the prefix __Host-, browsers accept them only over
+// HTTPS, and only from this very host.
 //
 // Ports don't separate cookies (RFC 6265, Section 8.5), so consoles under one host name would overwrite each other's.
 // Each cookie therefore has a twin whose name ends with the console's own suffix. The plain name is for scripts.
@@ -17,8 +17,8 @@ const (
 	deviceCookie  = "__Host-drover-device"
 )
 
-// cookieSuffix returns a text that differs between consoles, and stays the same through restarts. The port would not do,
-// because tunnels and proxies change it.
+// cookieSuffix returns a text that differs between consoles, and stays the same through restarts.
+// The port would not do, because tunnels and proxies change it.
 func cookieSuffix(o Options) string {
 	machine, _ := os.ReadFile("/etc/machine-id") // without it, the name tells machines apart
 	state, _ := filepath.Abs(o.State)
@@ -51,7 +51,12 @@ func (v *visit) deleteCookie(name string) {
 
 func (v *visit) writeCookie(name, value string, life time.Duration) {
 	http.SetCookie(v.w, &http.Cookie{
-		Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()),
-		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name:     name,
+		Value:    value,
+		Path:     "/",
+		MaxAge:   int(life.Seconds()),
+		Secure:   true,
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
 	})
 }

@@ -31,12 +31,14 @@ func TestFaultsOfDirectory(t *testing.T) {
 // TestDirectoryIsReported: the director hears of a fault and of its end, and otherwise of nothing.
 func TestDirectoryIsReported(t *testing.T) {
 	t.Parallel()
+
 	reports := make(chan bool, 10)
 	s := newStillSite(t, control.Typed(control.Op{Pattern: "PUT /v1/accounts/directory", Role: control.Reader, ReadOnly: true},
 		func(_ context.Context, f status.DirectoryFaults) (control.None, error) {
 			reports <- f.Settings
 			return control.None{}, nil
 		}))
+
 	faulty := s.reportDirectory(t.Context(), false)
 	must.NoError(t, os.WriteFile(s.options.Logins, []byte("nonsense {\n"), 0o600))
 	_ = s.directory.Reload() // the fault is in its status
@@ -44,9 +46,11 @@ func TestDirectoryIsReported(t *testing.T) {
 	must.NoError(t, os.Remove(s.options.Logins))
 	must.NoError(t, s.directory.Reload())
 	s.reportDirectory(t.Context(), s.reportDirectory(t.Context(), faulty))
+
 	var got []bool
 	for range len(reports) {
 		got = append(got, <-reports)
 	}
+
 	equal(t, "reports", []bool{true, false}, got)
 }

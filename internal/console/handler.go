@@ -34,19 +34,33 @@ func Routes() []control.Route {
 func (c *Console) publicRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /console/state", Name: "getState", Role: control.Reader,
+			Pattern: "GET /console/state",
+			Name:    "getState",
+			Role:    control.Reader,
 			Summary: "Show who is logged in (needs no login)",
 		}, c.state),
 		control.Typed(control.Op{
-			Pattern: "POST /console/setup", Name: "setUp", Role: control.Reader, Secret: true, Limit: smallRequest,
+			Pattern: "POST /console/setup",
+			Name:    "setUp",
+			Role:    control.Reader,
+			Secret:  true,
+			Limit:   smallRequest,
 			Summary: "Create the first administrator, and log in (needs no login)",
 		}, c.setUp),
 		control.Typed(control.Op{
-			Pattern: "POST /console/login", Name: "logIn", Role: control.Reader, Secret: true, Limit: smallRequest,
+			Pattern: "POST /console/login",
+			Name:    "logIn",
+			Role:    control.Reader,
+			Secret:  true,
+			Limit:   smallRequest,
 			Summary: "Log in (needs no login)",
 		}, c.logIn),
 		control.Typed(control.Op{
-			Pattern: "POST /console/login/kerberos", Name: "logInByTicket", Role: control.Reader, Secret: true, Limit: smallRequest,
+			Pattern: "POST /console/login/kerberos",
+			Name:    "logInByTicket",
+			Role:    control.Reader,
+			Secret:  true,
+			Limit:   smallRequest,
 			Summary: "Log in with a Kerberos ticket, by SPNEGO (needs no login)",
 		}, c.logInByTicket),
 	}
@@ -61,19 +75,23 @@ func (c *Console) handler() http.Handler {
 	for _, route := range c.publicRoutes() {
 		mux.Handle(route.Pattern, control.Handler([]control.Route{route}, nil))
 	}
+
 	mux.Handle("/console/", c.loggedIn(control.Gate{Routes: c.privateRoutes(), Record: c.record}.Handler()))
 	mux.Handle("/v1/", c.loggedIn(c.proxy()))
 	mux.Handle("/metrics", c.loggedIn(c.proxy()))
 	mux.Handle("/", builtPage())
+
 	suffix := cookieSuffix(c.options)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range securityHeaders {
 			w.Header().Set(name, value)
 		}
+
 		if err := checkOrigin(r); err != nil {
 			refuse(w, err)
 			return
 		}
+
 		v := &visit{w: w, r: r, from: addressOf(r.RemoteAddr), cookieSuffix: suffix}
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitKey{}, v)))
 	})
@@ -89,12 +107,15 @@ func checkOrigin(r *http.Request) *control.Error {
 		}
 		return control.Refuse(http.StatusForbidden, message)
 	}
+
 	if _, ok := bearer(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil
 	}
+
 	if media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); media != "application/json" {
 		return control.Invalid("Content-Type", "Content-Type: expected application/json")
 	}
+
 	return nil
 }
 

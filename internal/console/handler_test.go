@@ -15,21 +15,25 @@ import (
 // TestRoles calls every route as everybody. A route that is not listed here must be for administrators.
 func TestRoles(t *testing.T) {
 	t.Parallel()
+
 	public := strings.Fields("getState setUp logIn logInByTicket")
 	personal := strings.Fields("logOut touchSession listSessions endSession endOtherSessions changePassword offerTOTPKey enableTOTP disableTOTP")
 	proxies := map[string]string{"viewer": "listProxies getProxy", "operator": "listProxies getProxy setProxyOverride"}
+
 	s := newSite(t)
 	admin := s.admin()
 	callers := map[string]*browser{
 		"stranger": s.browser(), "token": admin.program(NewToken{"all", control.Administrator, nil, 1}),
 		"viewer": admin.add("viewer", control.Reader), "operator": admin.add("operator", control.Operator), "admin": admin,
 	}
+
 	for name, b := range callers {
 		user := name != "stranger" && name != "token"
 		for _, route := range Routes() {
 			if user && b.call("GET /v1/whoami", nil) != "ok" {
 				b.logIn("ok", name, password)
 			}
+
 			want := name == "admin" || slices.Contains(public, route.Op.Name) || user && slices.Contains(personal, route.Op.Name) ||
 				slices.Contains(strings.Fields(proxies[name]), route.Op.Name)
 			code := b.call(route.Pattern, nil)
@@ -42,9 +46,11 @@ func TestRoles(t *testing.T) {
 
 func TestBadInputChangesNothing(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	admin.add("ops", control.Operator)
+
 	before := s.text("accounts.json")
 	admin.want("invalid", "POST /console/users", NewUser{"x", control.Root, password})
 	admin.want("name_taken", "POST /console/users", NewUser{"ops", control.Reader, password})
@@ -65,11 +71,13 @@ func TestBadInputChangesNothing(t *testing.T) {
 
 func TestTokens(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	scoped := admin.program(NewToken{"scoped", control.Reader, []string{"/v1/whoami"}, 1})
 	revoked := admin.program(NewToken{"revoked", control.Operator, nil, 1})
 	orphan := admin.add("leaver", control.Administrator).program(NewToken{"orphan", control.Reader, nil, 1})
+
 	equal(t, "prefix", "Bearer drover_", scoped.header.Get("Authorization")[:14])
 	seen := get[http.Header](revoked, "GET /v1/whoami", nil)
 	equal(t, "what the director sees", "token:revoked operate", seen.Get("Drover-User")+" "+seen.Get("Drover-Role")+seen.Get("Authorization"))
@@ -88,9 +96,11 @@ func TestTokens(t *testing.T) {
 // TestTokenOfAProxy: a single sign-on proxy adds its own bearer token to each request of a browser.
 func TestTokenOfAProxy(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	stranger := s.browser()
+
 	admin.header = http.Header{"Authorization": {"Bearer eyJ.proxy"}, "Content-Type": {"application/json"}}
 	stranger.header = admin.header.Clone()
 	admin.reads("ok")
@@ -103,6 +113,7 @@ func TestTokenOfAProxy(t *testing.T) {
 
 func TestCrossSiteRequests(t *testing.T) {
 	t.Parallel()
+
 	admin := newSite(t).admin()
 	for _, row := range []struct{ header, value, want string }{
 		{"Sec-Fetch-Site", "cross-site", "forbidden"},
@@ -119,6 +130,7 @@ func TestCrossSiteRequests(t *testing.T) {
 
 func TestHeaders(t *testing.T) {
 	t.Parallel()
+
 	admin := newSite(t).admin()
 	for _, path := range []string{"/v1/whoami", "/console/state", "/missing", "/"} {
 		admin.call("GET "+path, nil)
@@ -130,6 +142,7 @@ func TestHeaders(t *testing.T) {
 			t.Errorf("%s: %v", path, h)
 		}
 	}
+
 	equal(t, "the page was compressed", true, admin.last.Uncompressed)
 	admin.header.Set("If-None-Match", admin.last.Header.Get("ETag"))
 	equal(t, "status", http.StatusNotModified, admin.want("ok", "GET /", nil).last.StatusCode)
@@ -137,16 +150,19 @@ func TestHeaders(t *testing.T) {
 
 func TestProxyNamesTheUser(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	viewer := s.admin().add("viewer", control.Reader)
 	viewer.header = http.Header{
 		"Drover-User": {"admin"}, "Drover-Role": {"administer"}, "Drover-From": {"192.0.2.1"}, "X-Forwarded-For": {"192.0.2.1"},
 		"Connection": {"Drover-User, Drover-Role, Drover-From"}, "Drover-Reason": {"why"},
 	}
+
 	equal(t, "what the director sees", http.Header{
 		"Drover-User": {"viewer"}, "Drover-Role": {"read"}, "Drover-From": {"127.0.1.2"}, "Drover-Reason": {"why"},
 		"Accept-Encoding": {"gzip"}, "Connection": {"close"},
 	}, get[http.Header](viewer, "GET /v1/whoami", nil))
+
 	viewer.header.Del("Connection")
 	viewer.want("forbidden", "GET /console/users", nil)
 	must.NoError(t, os.Remove(s.file("director.sock")))

@@ -57,21 +57,25 @@ type place struct {
 // the queue, or the client's share of it, is full.
 func (l place) hash(ctx context.Context, password, salt string, c cost) (passwordHash, error) {
 	defer l.shares.leave(l.client)
+
 	if !l.shares.enter(l.client) {
 		return passwordHash{}, errBusy
 	}
+
 	select {
 	case l.waiting <- struct{}{}:
 		defer func() { <-l.waiting }()
 	default:
 		return passwordHash{}, errBusy
 	}
+
 	select {
 	case l.working <- struct{}{}:
 		defer func() { <-l.working }()
 	case <-ctx.Done():
 		return passwordHash{}, errBusy
 	}
+
 	sum := argon2.IDKey([]byte(password), []byte(salt), c.Passes, c.Memory, 1, 32)
 	l.freeMemory() // or the collector lets several of these blocks pile up
 	return passwordHash{c, salt, hex.EncodeToString(sum)}, nil

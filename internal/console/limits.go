@@ -28,7 +28,8 @@ var (
 	perTicket  = rule{"ticket", 10, time.Minute}
 )
 
-// A budget identifies one counter of failed password attempts: a rate limit, applied to one address, account or browser.
+// A budget identifies one counter of failed password attempts: a rate limit, applied to one
+// address, account or browser.
 type budget struct {
 	rule
 	key string
@@ -41,15 +42,18 @@ type limits struct {
 	until map[budget]time.Time // when all failures are forgotten
 }
 
-// charge counts a password attempt against each rate limit (budget) in advance, so that parallel attempts count too. If a
-// budget is used up, it counts nothing and returns how long to wait. The exception is a client without recent failures,
-// which always gets an attempt. budgets[0] must be the client's own budget.
+// charge counts a password attempt against each rate limit (budget) in advance, so that parallel
+// attempts count too. If a budget is used up, it counts nothing and returns how long to wait. The
+// exception is a client without recent failures, which always gets an attempt. budgets[0] must be
+// the client's own budget.
 func (l *limits) charge(now time.Time, budgets ...budget) (wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for _, b := range budgets {
 		wait = max(wait, l.debt(now, b)-time.Duration(b.burst-1)*b.interval)
 	}
+
 	// A client without recent failures always gets an attempt, so an attacker can't lock an account by using up its
 	// budget.
 	if wait > 0 && l.debt(now, budgets[0]) > 0 {
@@ -58,9 +62,11 @@ func (l *limits) charge(now time.Time, budgets ...budget) (wait time.Duration) {
 	if l.until == nil {
 		l.until = map[budget]time.Time{}
 	}
+
 	for _, b := range budgets {
 		l.until[b] = now.Add(min(l.debt(now, b), time.Duration(b.burst)*b.interval) + b.interval)
 	}
+
 	return 0
 }
 
@@ -77,6 +83,7 @@ func (l *limits) debt(now time.Time, b budget) time.Duration { return max(0, l.u
 func (l *limits) refund(now time.Time, budgets ...budget) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for _, b := range budgets {
 		if debt := l.debt(now, b) - b.interval; debt > 0 {
 			l.until[b] = now.Add(debt)
@@ -122,9 +129,11 @@ type quota struct {
 func (q *quota) enter(client string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.open == nil {
 		q.open = map[string]int{}
 	}
+
 	q.open[client]++
 	return q.open[client] <= q.each
 }
@@ -132,6 +141,7 @@ func (q *quota) enter(client string) bool {
 func (q *quota) leave(client string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	q.open[client]--
 	if q.open[client] == 0 {
 		delete(q.open, client)

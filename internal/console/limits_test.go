@@ -8,6 +8,7 @@ import (
 
 func TestOnlyFailuresCount(t *testing.T) {
 	t.Parallel()
+
 	var l limits
 	now := time.Now()
 	b := budget{perSource, "a"}
@@ -16,6 +17,7 @@ func TestOnlyFailuresCount(t *testing.T) {
 		l.refund(now, b)
 		equal(t, fmt.Sprint("wait after failures: ", failures), 0, l.charge(now, b))
 	}
+
 	equal(t, "wait after 10", time.Minute, l.charge(now, b))
 }
 

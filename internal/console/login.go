@@ -30,10 +30,17 @@ func (c *Console) logIn(ctx context.Context, in Login) (none control.None, err e
 	if name, ok := c.memberName(in.User); ok {
 		return none, c.logInMember(ctx, name, in)
 	}
+
 	v := visitOf(ctx)
 	u := c.store.read().Users[in.User]
 	err = c.checkLogin(ctx, in, u)
-	entry := control.Change{Caller: control.Caller{Name: in.User, From: v.from.String(), Role: u.Role}, Operation: "logIn", What: "logged in"}
+
+	entry := control.Change{
+		Caller:    control.Caller{Name: in.User, From: v.from.String(), Role: u.Role},
+		Operation: "logIn",
+		What:      "logged in",
+	}
+
 	switch {
 	case err == nil:
 		c.startSession(v, in.User, u.Password, u.LastLogin)
@@ -41,17 +48,21 @@ func (c *Console) logIn(ctx context.Context, in Login) (none control.None, err e
 		if u.TOTP.Key != "" {
 			c.codeUsed.Store(true)
 		}
+
 	case errors.Is(err, errWrongLogin), errors.Is(err, errWrongCode):
 		if u.Role == 0 {
 			entry.Name = "(unknown)" // people type their password into the wrong field
 		}
+
 		entry.What = "tried to log in"
 		entry.Error = err.Error()
 		c.record(entry)
 		c.failures.Add(1)
+
 	case !errors.Is(err, errCodeNeeded): // over a limit: only counted, so that a flood can't keep the disk busy
 		c.failures.Add(1)
 	}
+
 	return none, err
 }
 
@@ -65,6 +76,7 @@ func (c *Console) checkLogin(ctx context.Context, in Login, u account) error {
 	if !right {
 		return errWrongLogin
 	}
+
 	return c.store.note(editUser(in.User, func(current *account) error {
 		if current.Password != u.Password { // it has changed meanwhile
 			return errWrongLogin
@@ -86,6 +98,7 @@ func (c *Console) admit(v *visit, in Login, u account) (place, []budget) {
 	case same(v.cookie(deviceCookie), signDevice(device, u.Password)) && u.Role != 0:
 		return place{c.known, in.User}, []budget{{perDevice, device}}
 	}
+
 	return place{c.strangers, source(v.from)}, []budget{{perSource, source(v.from)}, {perAccount, digest(in.User)}}
 }
 
@@ -103,13 +116,16 @@ func (c *Console) checkCode(v *visit, in Login, f *secondFactor) error {
 	case in.Code == "":
 		return errCodeNeeded
 	}
+
 	b := budget{perCode, in.User}
 	if wait := c.limits.charge(c.now(), b); wait > 0 {
 		return tooManyTries(v, wait)
 	}
+
 	if !f.useCode(in.Code, c.now()) {
 		return errWrongCode
 	}
+
 	c.limits.refund(c.now(), b)
 	return nil
 }

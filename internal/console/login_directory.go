@@ -27,14 +27,18 @@ func (c *Console) memberName(typed string) (string, bool) {
 func (c *Console) logInMember(ctx context.Context, name string, in Login) error {
 	v := visitOf(ctx)
 	asked := c.now()
+
 	p, budgets := c.admit(v, in, c.store.user(memberPrefix+name))
-	u, err := c.checkMemberPassword(ctx, budgets, in.Password, func() (directory.User, error) { return c.directory.Find(ctx, name) })
+	u, err := c.checkMemberPassword(ctx, budgets, in.Password, func() (directory.User, error) {
+		return c.directory.Find(ctx, name)
+	})
 	if errors.Is(err, errWrongLogin) { // takes as long as a wrong local login, and counts like one
 		_, _ = c.verify(ctx, p, passwordHash{}, "", budgets[0])
 	}
 	if err == nil {
 		err = c.startMember(v, u, asked, in.Code)
 	}
+
 	c.recordMemberLogin(v, u, "logIn", "LDAP", err)
 	return err
 }
@@ -48,30 +52,38 @@ func (c *Console) checkMemberPassword(ctx context.Context, budgets []budget, pas
 	if wait := c.limits.wait(c.now(), client); wait > 0 {
 		return u, tooManyTries(v, wait)
 	}
+
 	leave, ok := c.enterDirectory(client)
 	defer leave()
+
 	if !ok {
 		return u, errBusy
 	}
+
 	if u, err = find(); err != nil {
 		return u, errDirectoryDown
 	}
+
 	charged := []budget{{perBind, client.key}}
 	if len(budgets) > 1 { // by ID, because many spellings find one entry
 		charged = append(charged, budget{perAccount, cmp.Or(u.ID, budgets[1].key)})
 	}
+
 	if wait := c.limits.charge(c.now(), charged...); wait > 0 {
 		return u, tooManyTries(v, wait)
 	}
+
 	// The bind outlasts a client that hangs up, or such guesses would not count.
 	right, err := c.directory.Verify(context.WithoutCancel(ctx), u, password)
 	if !right && err == nil {
 		return u, errWrongLogin
 	}
+
 	c.limits.refund(c.now(), charged...)
 	if err != nil {
 		return u, errDirectoryDown
 	}
+
 	return u, nil
 }
 
@@ -94,10 +106,12 @@ func (c *Console) startMember(v *visit, u directory.User, asked time.Time, code 
 		if _, known := a.Members[u.ID]; !known && len(a.Members) >= maxAccounts {
 			return control.Conflict("%d users of the directory have logged in here: an administrator must remove one", maxAccounts)
 		}
+
 		a.applyLookup(u.ID, u, asked, c.now())
 		if a.memberID(name) != u.ID || a.Members[u.ID].Role == 0 {
 			return errWrongLogin // it has changed meanwhile
 		}
+
 		return a.editMember(u.ID, func(current *account) error {
 			was = *current
 			current.LastLogin = Use{c.now(), v.from.String()}
@@ -107,19 +121,27 @@ func (c *Console) startMember(v *visit, u directory.User, asked time.Time, code 
 	if err != nil {
 		return err
 	}
+
 	c.startSession(v, name, was.Password, was.LastLogin)
 	if was.TOTP.Key != "" {
 		c.codeUsed.Store(true)
 	}
+
 	return nil
 }
 
 // recordMemberLogin audits a login. Unlike the browser, the audit trail learns why the directory has refused it.
 func (c *Console) recordMemberLogin(v *visit, u directory.User, operation, source string, err error) {
-	entry := control.Change{Caller: control.Caller{Name: "(unknown)", From: v.from.String(), Role: u.Role}, Operation: operation, What: "logged in by " + source}
+	entry := control.Change{
+		Caller:    control.Caller{Name: "(unknown)", From: v.from.String(), Role: u.Role},
+		Operation: operation,
+		What:      "logged in by " + source,
+	}
+
 	if u.ID != "" {
 		entry.Name = memberPrefix + u.Name
 	}
+
 	switch {
 	case err == nil:
 		c.record(entry)
@@ -143,5 +165,6 @@ func (c *Console) verifyMember(ctx context.Context, name, password string) (bool
 	if errors.Is(err, errWrongLogin) {
 		return false, nil
 	}
+
 	return err == nil, err
 }

@@ -61,15 +61,18 @@ func TestLoginByDirectory(t *testing.T) {
 
 func TestLimitOfAMemberFollowsARename(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	known := s.admin().logIn("ok", "ann", password)
+
 	for _, guesser := range []*browser{s.browser(), s.browser()} {
 		for range 10 {
 			guesser.logIn("wrong_login", "ann", "guess")
 		}
 		guesser.logIn("too_many_tries", "ann", password).logIn("too_many_tries", "admin", password)
 	}
+
 	known.logIn("wrong_login", "ann", "typo").logIn("ok", "ann", password)
 	server.SetPerson(ann.ID, "ann.lee")
 	s.browser().logIn("wrong_login", "ann.lee", "guess").logIn("too_many_tries", "ann.lee", password)
@@ -77,47 +80,57 @@ func TestLimitOfAMemberFollowsARename(t *testing.T) {
 
 func TestAFrozenDirectoryBlocksNoLocalLogin(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	_ = s.admin()
+
 	office := s.browser()
 	var logins sync.WaitGroup
 	defer logins.Wait()
+
 	var waiting atomic.Int32
 	thaw := make(chan uint16)
 	defer close(thaw)
+
 	server.Hook(annDN, func() uint16 {
 		if waiting.Add(1) > laneShare {
 			return 0
 		}
 		return <-thaw
 	})
+
 	for range laneShare {
 		tab := *office
 		logins.Go(func() {
 			equal(t, "a login that has waited", "ok", tab.call("POST /console/login", Login{User: "ann", Password: password}))
 		})
 	}
+
 	must.Eventually(t, "the logins wait", func() bool { return waiting.Load() == laneShare || t.Failed() })
 	office.logIn("busy", "ann", password).logIn("ok", "admin", password)
 }
 
 func TestLeavingDuringALogin(t *testing.T) {
 	t.Parallel()
+
 	for name, enrolled := range map[string]bool{"with a second factor": true, "without": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newStillSite(t)
 			server := s.withDirectory("")
+
 			b := s.admin().logIn("ok", "ann", password)
 			if enrolled {
 				b.enroll()
 			}
+
 			server.Hook(annDN, func() uint16 {
 				server.SetMembers(directorytest.Admins)
 				s.pass(time.Second)
 				s.recheckMembers(t.Context())
 				return 0
 			})
+
 			b.logIn("wrong_login", "ann", password).reads("unauthorized")
 		})
 	}
@@ -125,10 +138,12 @@ func TestLeavingDuringALogin(t *testing.T) {
 
 func TestLoginByTicket(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	kdc := directorytest.NewKDC(t, "HTTP/lvs1")
 	server := s.withDirectory(kdc.Settings())
 	b := s.browser()
+
 	server.SetPerson("uuid-2", "out")
 	const route = "POST /console/login/kerberos"
 	try := func(want, user, code string) *browser {
@@ -136,16 +151,20 @@ func TestLoginByTicket(t *testing.T) {
 		b.header.Set("Authorization", "Negotiate "+kdc.Token(directorytest.Ticket{User: user}))
 		return b.want(want, route, TicketLogin{code})
 	}
+
 	try("not_found", "ann", "") // a local administrator comes first
 	equal(t, "challenge", "Negotiate", s.admin().want("no_ticket", route, TicketLogin{}).last.Header.Get("WWW-Authenticate"))
 	try("wrong_ticket", "out", "").reads("unauthorized")
+
 	_, recovery := try("ok", "ann", "").enroll()
 	try("code_needed", "ann", "")
 	try("ok", "ann", recovery[0]).is("ldap:ann administer")
 	server.Fail(directorytest.Searcher, ldap.LDAPResultUnavailable)
 	try("directory_down", "ann", "")
+
 	for range 9 {
 		try("wrong_ticket", "ann/admin", "")
 	}
+
 	try("too_many_tries", "ann", "").logIn("ok", "admin", password)
 }

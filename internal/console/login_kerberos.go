@@ -24,18 +24,22 @@ type TicketLogin struct {
 func (c *Console) logInByTicket(ctx context.Context, in TicketLogin) (none control.None, err error) {
 	v := visitOf(ctx)
 	asked := c.now()
+
 	if !c.directory.Kerberos() || c.store.empty() {
 		return none, control.NotFound("", "logins by Kerberos are off")
 	}
+
 	scheme, token, _ := strings.Cut(v.r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Negotiate") {
 		v.w.Header().Set("WWW-Authenticate", "Negotiate")
 		return none, errNoTicket
 	}
+
 	u, err := c.checkTicket(ctx, token)
 	if err == nil {
 		err = c.startMember(v, u, asked, in.Code)
 	}
+
 	c.recordMemberLogin(v, u, "logInByTicket", "Kerberos", err)
 	return none, err
 }
@@ -47,12 +51,15 @@ func (c *Console) checkTicket(ctx context.Context, token string) (u directory.Us
 	client := budget{perTicket, source(v.from)}
 	leave, ok := c.enterDirectory(client)
 	defer leave()
+
 	if !ok {
 		return u, errBusy
 	}
+
 	if wait := c.limits.charge(c.now(), client); wait > 0 {
 		return u, tooManyTries(v, wait)
 	}
+
 	u, err = c.directory.Accept(ctx, token, v.from)
 	switch {
 	case errors.Is(err, directory.ErrDown):
@@ -62,6 +69,7 @@ func (c *Console) checkTicket(ctx context.Context, token string) (u directory.Us
 	case u.Role == 0:
 		return u, errWrongTicket
 	}
+
 	c.limits.refund(c.now(), client)
 	return u, err
 }

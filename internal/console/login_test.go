@@ -35,12 +35,15 @@ func TestSetup(t *testing.T) {
 
 func TestLimitOfAnAddress(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
+
 	guesser := s.browser()
 	for i := range 10 {
 		guesser.logIn("wrong_login", fmt.Sprint("user", i), password)
 	}
+
 	guesser.logIn("too_many_tries", "admin", password)
 	equal(t, "Retry-After", "60", guesser.last.Header.Get("Retry-After"))
 	equal(t, "failures", 11, s.failures.Load())
@@ -53,14 +56,17 @@ func TestLimitOfAnAddress(t *testing.T) {
 
 func TestLimitOfAnAccount(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.admin()
+
 	for _, name := range []string{"admin", "nobody"} { // the limit does not tell who exists
 		for range 10 {
 			s.browser().logIn("wrong_login", name, "guess").logIn("wrong_login", name, "guess")
 		}
 		s.browser().logIn("wrong_login", name, "guess").logIn("too_many_tries", name, "guess")
 	}
+
 	s.browser().logIn("ok", "admin", password)
 }
 
@@ -94,6 +100,7 @@ func (b *browser) enroll() (app func(off time.Duration) string, recovery []strin
 		must.NoError(b.site.t, err)
 		return code
 	}
+
 	b.want("wrong_code", "POST /console/totp/on", TOTPOn{password, "1"})
 	b.want("wrong_password", "POST /console/totp/on", TOTPOn{"guess", app(0)})
 	return app, get[[]string](b, "POST /console/totp/on", TOTPOn{password, app(0)})
@@ -101,15 +108,18 @@ func (b *browser) enroll() (app func(off time.Duration) string, recovery []strin
 
 func TestTOTP(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	other := s.browser().logIn("ok", "admin", password)
 	app, recovery := admin.enroll()
+
 	other.logIn("wrong_login", "admin", "guess").logIn("code_needed", "admin", password).reads("unauthorized")
 	try := func(want, code string) {
 		t.Helper()
 		s.browser().want(want, "POST /console/login", Login{"admin", password, code})
 	}
+
 	try("wrong_code", app(0)) // used to turn it on
 	s.pass(time.Hour)
 	try("wrong_code", app(-time.Minute))
@@ -122,6 +132,7 @@ func TestTOTP(t *testing.T) {
 	try("wrong_code", "guess")
 	try("too_many_tries", app(30*time.Second))
 	try("ok", recovery[1])
+
 	fresh, err := NewShell(s.folder).Reset(t.Context(), Reset{User: "admin"}) // lifts the limit
 	must.NoError(t, err)
 	other.want("ok", "POST /console/login", Login{"admin", fresh, app(30 * time.Second)})
@@ -131,11 +142,13 @@ func TestTOTP(t *testing.T) {
 
 func TestLostPhone(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.admin().enroll()
 	shell := NewShell(s.folder)
 	_, err := shell.Reset(t.Context(), Reset{User: "adm"})
 	equal(t, "error", `there is no user "adm": the users are admin`, fmt.Sprint(err))
+
 	fresh, err := shell.Reset(t.Context(), Reset{User: "admin"})
 	must.NoError(t, err)
 	s.browser().logIn("wrong_login", "admin", password).logIn("code_needed", "admin", fresh)

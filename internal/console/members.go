@@ -37,6 +37,7 @@ func (a *accounts) memberID(name string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -57,19 +58,24 @@ func (a *accounts) editMember(id string, change func(*account) error) error {
 	if err := change(&u); err != nil {
 		return err
 	}
+
 	if u.Role != m.Role || u.Password != (passwordHash{Salt: m.Salt}) {
 		return errFromDirectory
 	}
+
 	m.LastLogin = u.LastLogin
 	a.Members[id] = m
+
 	if u.TOTP.Key == "" {
 		delete(a.Factors, id)
 		return nil
 	}
+
 	_, known := a.Factors[id]
 	if !known && len(a.Factors) >= maxAccounts {
 		return checkRoom("", false, len(a.Factors))
 	}
+
 	a.Factors[id] = u.TOTP
 	return nil
 }
@@ -81,6 +87,7 @@ func (a *accounts) applyLookup(id string, u directory.User, at, now time.Time) {
 	if last := cmp.Or(m.Checked, a.left[id]); last.After(at) && !last.After(now) {
 		return
 	}
+
 	if u.Role == 0 {
 		a.left[id] = at
 		delete(a.Members, id)
@@ -89,15 +96,19 @@ func (a *accounts) applyLookup(id string, u directory.User, at, now time.Time) {
 		}
 		return
 	}
+
 	if m.Salt == "" {
 		m.Salt = rand.Text()
 	}
+
 	m.Name = memberPrefix + u.Name
 	m.Role = u.Role
 	m.Checked = at
+
 	if former := a.memberID(m.Name); former != id { // the name may have passed to another person
 		delete(a.Members, former)
 	}
+
 	a.Members[id] = m
 }
 

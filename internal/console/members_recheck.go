@@ -22,6 +22,7 @@ func (c *Console) followDirectory(ctx context.Context) {
 			c.directory.Probe(ctx)
 			c.recheckMembers(ctx)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -34,24 +35,29 @@ func (c *Console) followDirectory(ctx context.Context) {
 func (c *Console) recheckMembers(ctx context.Context) {
 	before := c.store.read()
 	asked := c.now()
+
 	names := map[string]string{}
 	for _, t := range before.Tokens {
 		if t.ByID != "" { // it may come from another console
 			names[t.ByID] = t.By
 		}
 	}
+
 	for id, m := range before.Members {
 		if m.Role != 0 {
 			names[id] = m.Name
 		}
 	}
+
 	if len(names) == 0 {
 		return
 	}
+
 	found, err := c.directory.FindIDs(ctx, slices.Collect(maps.Keys(names))...)
 	if err != nil {
 		return // the lookups age, and access ends with the grace time
 	}
+
 	var changes []string
 	_ = c.store.note(func(a *accounts) error { // with a full disk, a revocation must still take effect
 		for id, u := range found {
@@ -59,15 +65,20 @@ func (c *Console) recheckMembers(ctx context.Context) {
 			if !known && before.Members[id].Role != 0 { // an administrator has just removed it
 				continue
 			}
+
 			a.applyLookup(id, u, asked, c.now())
+
 			if role := a.Members[id].Role; was.Role != 0 && role == 0 {
 				changes = append(changes, fmt.Sprintf("ended the access of %s: %s", was.Name, u.Refusal))
 			} else if was.Role != 0 && role != was.Role {
-				changes = append(changes, fmt.Sprintf("changed the user %s: role %s (was %s)", was.Name, role, was.Role))
+				changes = append(changes, fmt.Sprintf("changed the user %s: role %s (was %s)",
+					was.Name, role, was.Role))
 			}
 		}
+
 		return nil
 	})
+
 	for _, what := range slices.Concat(changes, c.revokeTokens(ctx, before.Tokens, found)) {
 		c.record(control.Change{Caller: asDirectory, Operation: "recheckUsers", What: what})
 	}
@@ -83,9 +94,11 @@ func (c *Console) revokeTokens(ctx context.Context, tokens map[string]Token, fou
 			changes = append(changes, fmt.Sprintf("revoked the token %s of %s", t.Name, t.By))
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil
 	}
+
 	err := c.change(control.WithCaller(ctx, asDirectory), func(a *accounts) error {
 		for _, key := range keys {
 			delete(a.Tokens, key)
@@ -96,5 +109,6 @@ func (c *Console) revokeTokens(ctx context.Context, tokens map[string]Token, fou
 		c.options.Log.Warn("can't delete the tokens of a user who has lost their role; they don't work meanwhile", "error", err)
 		return nil
 	}
+
 	return changes
 }

@@ -50,13 +50,16 @@ func TestAccessFollowsTheGroups(t *testing.T) {
 
 func TestTheConsoleRechecksByItself(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	b := s.admin().logIn("ok", "ann", password)
+
 	s.stop()
 	server.SetMembers(directorytest.Admins)
 	s.serve = (*Console).Serve
 	s.start()
+
 	// Don't poll with requests: the console cuts off one that is under way when its session ends.
 	must.Eventually(t, "the access ends", func() bool { return len(s.store.read().Members) == 0 })
 	b.reads("unauthorized")
@@ -64,20 +67,24 @@ func TestTheConsoleRechecksByItself(t *testing.T) {
 
 func TestAccessEndsWithTheGraceTime(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	b := s.admin().logIn("ok", "ann", password)
 	program := b.program(NewToken{"ci", control.Reader, nil, 1})
+
 	for _, dn := range []string{annDN, directorytest.Searcher} {
 		server.Fail(dn, ldap.LDAPResultUnavailable)
 		s.browser().logIn("directory_down", "ann", password).logIn("ok", "admin", password)
 	}
+
 	for _, want := range []string{"ok", "ok", "unauthorized"} {
 		s.pass(5 * time.Minute)
 		s.recheckMembers(t.Context())
 		b.reads(want)
 		program.reads(want)
 	}
+
 	server.Fail(directorytest.Searcher, 0)
 	s.recheckMembers(t.Context())
 	program.reads("ok")
@@ -85,20 +92,24 @@ func TestAccessEndsWithTheGraceTime(t *testing.T) {
 
 func TestARecheckBringsNoRemovedMemberBack(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	admin := s.admin()
+
 	s.browser().logIn("ok", "ann", password)
 	server.Hook(directorytest.People, sync.OnceValue(func() uint16 {
 		equal(t, "removal", "ok", admin.call("DELETE /console/users?name=ldap:ann", nil))
 		return 0
 	}))
+
 	s.recheckMembers(t.Context())
 	equal(t, "members", map[string]member{}, s.store.read().Members)
 }
 
 func TestAMembersTokenFromAnotherConsole(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	s.withDirectory("")
 	program := s.admin().logIn("ok", "ann", password).program(NewToken{"ci", control.Reader, nil, 1})

@@ -18,6 +18,7 @@ var ann = directory.User{ID: "uuid-1", Name: "ann", Role: control.Administrator}
 
 func TestALateLookupBringsNoRoleBack(t *testing.T) {
 	t.Parallel()
+
 	a := new(accounts).clone()
 	now := time.Now()
 	demoted := ann
@@ -37,7 +38,10 @@ func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 	b, _ := siteIn(t, c, "lb2")
 	admin := a.admin()
 	lookUp := func(s *site) {
-		must.NoError(t, s.store.update(func(all *accounts) error { all.applyLookup(ann.ID, ann, s.now(), s.now()); return nil }))
+		must.NoError(t, s.store.update(func(all *accounts) error {
+			all.applyLookup(ann.ID, ann, s.now(), s.now())
+			return nil
+		}))
 	}
 	lookUp(a)
 	must.NoError(t, a.store.update(func(all *accounts) error {
@@ -62,14 +66,17 @@ func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 
 func TestTheNextOwnerOfANameInheritsNothing(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	first := s.admin().logIn("ok", "ann", password)
 	_, recovery := first.enroll()
+
 	server.SetMembers(directorytest.Admins, server.SetPerson(ann.ID, "ann.lee"), server.SetPerson("uuid-2", "ann"))
 	second := s.browser().logIn("ok", "ann", password)
 	equal(t, "members", []string{"uuid-2"}, slices.Collect(maps.Keys(s.store.read().Members)))
 	first.reads("unauthorized")
+
 	login := Login{"ann.lee", password, recovery[0]}
 	first.logIn("code_needed", "ann.lee", password).want("ok", "POST /console/login", login).want("wrong_code", "POST /console/login", login)
 	second.want("ok", "PUT /console/users", UserChange{Name: "ldap:ann.lee", ResetTOTP: true})
@@ -78,14 +85,17 @@ func TestTheNextOwnerOfANameInheritsNothing(t *testing.T) {
 
 func TestRoomForMembers(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	b := s.admin().logIn("ok", "ann", password)
+
 	server.SetMembers(directorytest.Viewers, server.SetPerson("uuid-2", "vic"))
 	s.edit(func(a *accounts) {
 		for i := range 499 {
 			a.Members[fmt.Sprint(i)] = member{}
 		}
 	})
+
 	b.logIn("conflict", "vic", password).logIn("ok", "ann", password)
 }

@@ -27,10 +27,12 @@ func memory() (m runtime.MemStats) {
 // TestSlowHashMemory checks that unknown users cost a whole hash each, and that their hashes don't overlap.
 func TestSlowHashMemory(t *testing.T) {
 	tier.Slow(t)
+
 	const logins, block = 5, 64 << 20
 	c := &Console{now: time.Now, cost: defaultCost}
 	l := newLane()
 	before := memory()
+
 	var all sync.WaitGroup
 	for i := range logins {
 		all.Go(func() {
@@ -40,6 +42,7 @@ func TestSlowHashMemory(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	after := memory()
 	equal(t, "hashes", logins, (after.TotalAlloc-before.TotalAlloc)/block)
@@ -51,38 +54,47 @@ func TestSlowHashMemory(t *testing.T) {
 // TestSlowAnHourLeaksNothing has one reader follow 3,600 updates, while others come and go every 10 of them.
 func TestSlowAnHourLeaksNothing(t *testing.T) {
 	tier.Slow(t)
+
 	s := newSite(t)
 	wall := s.admin().add("wall", control.Reader)
 	stream := wall.open("GET /v1/stream", nil)
 	defer stream.Close()
+
 	updates := bufio.NewScanner(stream)
 	run := func(seconds int) {
 		for second := range seconds {
 			if !updates.Scan() {
 				t.Fatal("the stream has ended: ", updates.Err())
 			}
+
 			s.pass(time.Second)
 			if second%10 == 0 {
 				s.comeAndGo(wall, second%120 == 0)
 			}
 		}
+
 		must.Eventually(t, "only one stream is open", func() bool { return s.streams.Load() == 1 })
 	}
+
 	usage := func() (heap, goroutines, files int) {
 		open, _ := os.ReadDir("/proc/self/fd")
 		return int(memory().HeapAlloc), runtime.NumGoroutine(), len(open)
 	}
+
 	run(120)
 	heap, goroutines, files := usage()
 	run(3600)
+
 	var h, g, f int
 	defer func() {
 		t.Logf("heap %d to %d bytes, goroutines %d to %d, files %d to %d", heap, h, goroutines, g, files, f)
 	}()
+
 	must.Eventually(t, "all is given back", func() bool {
 		h, g, f = usage()
 		return h < heap+256<<10 && g <= goroutines && f <= files
 	})
+
 	s.pass(sessionLife)
 	must.Eventually(t, "sessions and failures are forgotten", func() bool {
 		s.limits.mu.Lock()
@@ -99,6 +111,7 @@ func (s *site) comeAndGo(user *browser, logIn bool) {
 	} else {
 		b.Jar = user.Jar
 	}
+
 	b.header.Set("Connection", "close")
 	stream := b.open("GET /v1/stream", nil)
 	equal(s.t, "status", 200, b.last.StatusCode)
@@ -113,6 +126,7 @@ func TestConnectionsOfOneAddress(t *testing.T) {
 		must.NoError(t, err)
 		defer conn.Close()
 	}
+
 	equal(t, "one more gets through", false, s.shakes("self-signed.pem", 0))
 	s.admin().reads("ok")
 }

@@ -38,14 +38,17 @@ func newPage() page {
 		if entry.IsDir() {
 			return nil
 		}
+
 		plain, _ := dist.ReadFile(name)
 		var packed bytes.Buffer
 		w := gzip.NewWriter(&packed)
 		_, _ = w.Write(plain)
 		_ = w.Close()
 		p[strings.TrimPrefix(name, "dist")] = file{mime.TypeByExtension(path.Ext(name)), `W/"` + digest(string(plain)) + `"`, plain, packed.Bytes()}
+
 		return nil
 	})
+
 	p["/"] = p["/index.html"]
 	return p
 }
@@ -56,15 +59,18 @@ func (p page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, control.NotFound("", "%s %s: no such request", r.Method, r.URL.Path))
 		return
 	}
+
 	h := w.Header()
 	content := f.plain
 	h.Set("Content-Type", f.media)
 	h.Set("Cache-Control", "no-cache")
 	h.Set("ETag", f.etag)
 	h.Set("Vary", "Accept-Encoding")
+
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		h.Set("Content-Encoding", "gzip")
 		content = f.packed
 	}
+
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
 }

@@ -41,21 +41,28 @@ func transport(socket string) *http.Transport {
 // proxy passes the requests of a caller on to the director.
 func (c *Console) proxy() http.Handler {
 	proxy := &httputil.ReverseProxy{
-		Transport: c.director, Rewrite: onBehalf, ModifyResponse: c.addMetrics,
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) { refuse(w, unreachable(err)) },
-		ErrorLog:     slog.NewLogLogger(c.options.Log.Handler(), slog.LevelDebug),
+		Transport:      c.director,
+		Rewrite:        onBehalf,
+		ModifyResponse: c.addMetrics,
+		ErrorHandler:   func(w http.ResponseWriter, _ *http.Request, err error) { refuse(w, unreachable(err)) },
+		ErrorLog:       slog.NewLogLogger(c.options.Log.Handler(), slog.LevelDebug),
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller := control.CallerOf(r.Context())
 		defer c.requests.leave(caller.Name)
+
 		if !c.requests.enter(caller.Name) {
-			refuse(w, control.Refuse(http.StatusTooManyRequests, fmt.Sprintf("%s has %d requests open: close some pages", caller.Name, requestsPerUser)))
+			refuse(w, control.Refuse(http.StatusTooManyRequests, fmt.Sprintf("%s has %d requests open: close some pages",
+				caller.Name, requestsPerUser)))
 			return
 		}
+
 		checked := checkedWriter{w, func() bool {
 			current, err := c.authenticate(visitOf(r.Context()))
 			return err == nil && current == caller
 		}}
+
 		checked.extend()
 		w.Header().Set("X-Accel-Buffering", "no") // or nginx holds a stream back until its buffer is full
 		proxy.ServeHTTP(checked, r)
@@ -71,11 +78,13 @@ func onBehalf(p *httputil.ProxyRequest) {
 	h.Set(control.HeaderUser, url.PathEscape(caller.Name))
 	h.Set(control.HeaderFrom, url.PathEscape(caller.From))
 	h.Set(control.HeaderRole, caller.Role.String())
+
 	if p.In.URL.Path != "/metrics" { // addMetrics needs plain text
 		for _, name := range []string{"Accept", "Accept-Encoding", "Content-Type", control.HeaderReason} {
 			h[name] = p.In.Header[name]
 		}
 	}
+
 	p.Out.Header = h
 	p.Out.Trailer = nil
 }
@@ -84,16 +93,19 @@ func unreachable(err error) *control.Error {
 	if !errors.Is(err, fs.ErrPermission) {
 		return refusal(http.StatusServiceUnavailable, "director_down", "the director does not answer: see systemctl status drover")
 	}
+
 	name := strconv.Itoa(os.Geteuid())
 	if u, err := user.LookupId(name); err == nil {
 		name = u.Username
 	}
+
 	return refusal(http.StatusServiceUnavailable, "director_closed",
 		`the director does not let the console in: add "api_user `+name+` administer delegate" to the drover block of keepalived.conf, and reload`)
 }
 
-// A checkedWriter is a ResponseWriter that checks the caller's login before each write. So a streamed response ends when the
-// caller's session or token ends, or when the caller's role changes.
+// A checkedWriter is a ResponseWriter that checks the caller's login before each write. So a
+// streamed response ends when the caller's session or token ends, or when the caller's role
+// changes.
 type checkedWriter struct {
 	http.ResponseWriter
 	allowed func() bool
@@ -126,13 +138,16 @@ func (c *Console) addMetrics(r *http.Response) error {
 	if r.Request.URL.Path != "/metrics" || r.StatusCode != http.StatusOK {
 		return nil
 	}
+
 	var own bytes.Buffer
 	fmt.Fprintf(&own, ownMetrics, c.failures.Load(), c.certificate.current.Load().Leaf.NotAfter.Unix())
 	c.directory.Status().WriteMetrics(&own)
 	r.Header.Del("Content-Length")
+
 	r.Body = struct {
 		io.Reader
 		io.Closer
 	}{io.MultiReader(r.Body, &own), r.Body}
+
 	return nil
 }

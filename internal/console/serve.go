@@ -22,30 +22,37 @@ func (c *Console) Serve(ctx context.Context, l net.Listener) error {
 	if s := c.setupInfo(); s.Token != "" {
 		c.options.Log.Info("There are no users yet: open the console and enter this set-up token", "token", s.Token)
 	}
+
 	server := c.server()
 	all, ctx := errgroup.WithContext(ctx)
 	all.Go(func() error {
 		return control.Serve(ctx, c.shell, control.Gate{Routes: c.shellRoutes(), Record: c.record}.Handler())
 	})
+
 	all.Go(func() error {
 		c.learnVIPs(ctx)
 		return server.ServeTLS(l, "", "")
 	})
+
 	all.Go(func() error {
 		c.followShared(ctx)
 		return nil
 	})
+
 	all.Go(func() error {
 		c.followDirectory(ctx)
 		return nil
 	})
+
 	all.Go(func() error {
 		c.upkeep(ctx)
 		return server.Close()
 	})
+
 	if err := all.Wait(); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
+
 	return nil
 }
 
@@ -58,11 +65,15 @@ func (c *Console) server() *http.Server {
 				tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
 				tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
 			},
-			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.certificate.current.Load(), nil },
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+				return c.certificate.current.Load(), nil
+			},
 		},
 		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams: requestsPerUser, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10,
-			WriteByteTimeout: time.Minute,
+			MaxConcurrentStreams:          requestsPerUser,
+			MaxReadFrameSize:              16 << 10,
+			MaxReceiveBufferPerConnection: 128 << 10,
+			WriteByteTimeout:              time.Minute,
 		},
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       time.Minute,
@@ -87,10 +98,12 @@ func (c *Console) server() *http.Server {
 // tcpOf returns the TCP connection below TLS. Unlike the TLS connection, it closes without waiting for the client.
 func tcpOf(conn net.Conn) net.Conn { return conn.(*tls.Conn).NetConn() }
 
-// upkeep periodically reloads the TLS certificate and the directory's settings, reports the directory's faults, fetches the
-// director's VIPs, and drops expired sessions and counts of failed logins. It runs until ctx ends.
+// upkeep periodically reloads the TLS certificate and the directory's settings, reports the
+// directory's faults, fetches the director's VIPs, and drops expired sessions and counts of failed
+// logins. It runs until ctx ends.
 func (c *Console) upkeep(ctx context.Context) {
 	defer c.sessions.save()
+
 	faulty := false
 	for tick, save := time.Tick(upkeepInterval), time.Tick(activitySaved); ; {
 		select {
@@ -100,6 +113,7 @@ func (c *Console) upkeep(ctx context.Context) {
 			c.sessions.save()
 		case <-tick:
 		}
+
 		_ = c.certificate.refresh(c.now()) // it fails only while there is no certificate at all
 		_ = c.directory.Reload()           // it logs a faulty file
 		c.limits.sweep(c.now())

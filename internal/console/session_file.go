@@ -51,6 +51,7 @@ func (t *sessions) load(path string, log *slog.Logger) {
 	t.file.path = path
 	t.file.log = log
 	t.byID = map[string]*session{}
+
 	var stored storedSessions
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -60,9 +61,11 @@ func (t *sessions) load(path string, log *slog.Logger) {
 		err = json.Unmarshal(text, &stored)
 	}
 	if err != nil || stored.Format != sessionsFormat {
-		log.Warn("can't use the stored sessions: users must log in again", "file", path, "format", stored.Format, "error", err)
+		log.Warn("can't use the stored sessions: users must log in again",
+			"file", path, "format", stored.Format, "error", err)
 		return
 	}
+
 	for _, s := range stored.Sessions {
 		t.byID[s.ID] = &session{Session: s.Session, password: s.Password, previous: s.Previous}
 	}
@@ -72,8 +75,10 @@ func (t *sessions) load(path string, log *slog.Logger) {
 // ended.
 func (t *sessions) save() {
 	f := &t.file
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	text, err := json.Marshal(t.stored())
 	if bytes.Equal(text, f.saved) {
 		return
@@ -81,19 +86,23 @@ func (t *sessions) save() {
 	if err == nil {
 		err = atomicfile.Write(f.path, text, 0o600)
 	}
+
 	f.saved = text
 	if err != nil {
-		f.log.Warn("can't save the sessions: after a restart, users must log in again", "error", errors.Join(err, os.Remove(f.path)))
+		f.log.Warn("can't save the sessions: after a restart, users must log in again",
+			"error", errors.Join(err, os.Remove(f.path)))
 	}
 }
 
 func (t *sessions) stored() storedSessions {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	out := storedSessions{Format: sessionsFormat}
 	for _, s := range t.byID {
 		out.Sessions = append(out.Sessions, storedSession{s.Session, s.password, s.previous})
 	}
+
 	slices.SortFunc(out.Sessions, func(a, b storedSession) int { return strings.Compare(a.ID, b.ID) })
 	return out
 }

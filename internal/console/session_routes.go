@@ -9,23 +9,34 @@ import (
 func (c *Console) sessionRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "POST /console/logout", Name: "logOut", Role: control.Reader,
+			Pattern: "POST /console/logout",
+			Name:    "logOut",
+			Role:    control.Reader,
 			Summary: "End this session",
 		}, c.logOut),
 		control.Typed(control.Op{
-			Pattern: "POST /console/touch", Name: "touchSession", Role: control.Reader, ReadOnly: true,
-			Summary: "Report that the user is active",
+			Pattern:  "POST /console/touch",
+			Name:     "touchSession",
+			Role:     control.Reader,
+			ReadOnly: true,
+			Summary:  "Report that the user is active",
 		}, func(_ context.Context, none control.None) (control.None, error) { return none, nil }),
 		control.Typed(control.Op{
-			Pattern: "GET /console/sessions", Name: "listSessions", Role: control.Reader,
+			Pattern: "GET /console/sessions",
+			Name:    "listSessions",
+			Role:    control.Reader,
 			Summary: "List your sessions; administrators see everybody's",
 		}, c.listSessions),
 		control.Typed(control.Op{
-			Pattern: "DELETE /console/sessions", Name: "endSession", Role: control.Reader,
+			Pattern: "DELETE /console/sessions",
+			Name:    "endSession",
+			Role:    control.Reader,
 			Summary: "End one of the sessions that you see",
 		}, c.endSession),
 		control.Typed(control.Op{
-			Pattern: "DELETE /console/sessions/others", Name: "endOtherSessions", Role: control.Reader,
+			Pattern: "DELETE /console/sessions/others",
+			Name:    "endOtherSessions",
+			Role:    control.Reader,
 			Summary: "End all sessions that you see, except this one",
 		}, c.endOtherSessions),
 	}
@@ -63,6 +74,7 @@ func (c *Console) endSession(ctx context.Context, q sessionQuery) (none control.
 	if len(found) == 0 {
 		return none, control.NotFound("id", "there is no such session: it may have ended already")
 	}
+
 	c.sessions.end(match)
 	control.Did(ctx, "ended the session of %s from %s", found[0].User, found[0].From)
 	return none, nil
@@ -74,6 +86,7 @@ func (c *Console) endOtherSessions(ctx context.Context, none control.None) (cont
 	if len(c.sessions.list(match)) == 0 {
 		return none, control.NotFound("", "there are no other sessions")
 	}
+
 	c.sessions.end(match)
 	control.Did(ctx, "ended all other sessions")
 	return none, nil

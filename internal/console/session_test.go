@@ -14,6 +14,7 @@ import (
 
 func TestSessionCookie(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	copied := s.browser()
@@ -29,6 +30,7 @@ func TestSessionCookie(t *testing.T) {
 
 func TestSessionExpires(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	idle := admin.add("idle", control.Operator)
@@ -39,6 +41,7 @@ func TestSessionExpires(t *testing.T) {
 		wall.reads("ok")
 		equal(t, "the idle user is in", minutes < 30, idle.call("GET /v1/whoami", nil) == "ok")
 	}
+
 	s.pass(20 * time.Minute)
 	admin.reads("unauthorized")
 	wall.reads("unauthorized")
@@ -64,6 +67,7 @@ func TestSessionsOfOthers(t *testing.T) {
 
 func TestStreamEndsWithItsSession(t *testing.T) {
 	t.Parallel()
+
 	for name, end := range map[string]func(admin, user *browser){
 		"logout":  func(_, user *browser) { user.want("ok", "POST /console/logout", nil) },
 		"idle":    func(admin, _ *browser) { admin.site.pass(30 * time.Minute) },
@@ -78,6 +82,7 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 			user := admin.add("ops", control.Operator)
 			stream := user.open("GET /v1/stream", nil)
 			defer stream.Close()
+
 			_, err := io.CopyN(io.Discard, stream, 3000)
 			must.NoError(t, err)
 			end(admin, user)
@@ -90,12 +95,14 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 
 func TestTwoConsolesOnOneHost(t *testing.T) {
 	t.Parallel()
+
 	first := newSite(t).admin()
 	other := newSite(t)
 	second := other.browser()
 	second.Jar = first.Jar
 	second.want("ok", "POST /console/setup", Setup{other.setupInfo().Token, "admin", password}).reads("ok")
 	first.reads("ok")
+
 	script := other.browser() // knows only the name without a suffix
 	script.header.Set("Cookie", "__Host-drover-session="+second.logIn("ok", "admin", password).last.Cookies()[0].Value)
 	script.reads("ok")
@@ -139,6 +146,7 @@ func TestSessionsOutliveTheConsole(t *testing.T) {
 
 func TestSessionFromTheFuture(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	s.stop()
@@ -149,25 +157,32 @@ func TestSessionFromTheFuture(t *testing.T) {
 
 func TestOneSessionTooManyEndsTheIdlest(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	admin := s.admin()
 	s.pass(time.Second)
+
 	oldest := admin.add("wall", control.Reader)
 	idlest := s.browser()
 	script := s.browser()
+
 	s.pass(time.Second)
 	idlest.logIn("ok", "wall", password)
 	s.pass(time.Second)
 	oldest.reads("ok")
 	script.Jar = nil
+
 	for range 19 {
 		script.logIn("ok", "wall", password)
 	}
+
 	idlest.reads("unauthorized")
 	admin.reads("ok")
+
 	var current []bool
 	for _, session := range get[[]Session](oldest, "GET /console/sessions", nil) {
 		current = append(current, session.Current)
 	}
+
 	equal(t, "which session is the caller's", []bool{0: true, 19: false}, current)
 }

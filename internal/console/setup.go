@@ -22,14 +22,17 @@ type setup struct {
 	expires time.Time
 }
 
-// current returns the token that creates the first administrator, and when it expires. It first replaces an expired token.
+// current returns the token that creates the first administrator, and when it expires. It first
+// replaces an expired token.
 func (s *setup) current(now time.Time) (string, time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if !now.Before(s.expires) {
 		s.token = typedSecret()
 		s.expires = now.Add(setupLife)
 	}
+
 	return s.token, s.expires
 }
 
@@ -56,18 +59,22 @@ func (c *Console) setUp(ctx context.Context, in Setup) (none control.None, err e
 	if token == "" {
 		return none, errSetUp
 	}
+
 	if !same(normalize(in.Token), normalize(token)) {
 		c.failures.Add(1)
 		return none, refusal(http.StatusForbidden, "wrong_token", "the token is wrong or has expired: drover console setup prints the current one").At("token")
 	}
+
 	if err := checkName("user", in.User); err != nil {
 		return none, err
 	}
+
 	v := visitOf(ctx)
 	u := account{Role: control.Administrator, LastLogin: Use{c.now(), v.from.String()}}
 	if u.Password, err = c.newPassword(ctx, "password", in.Password); err != nil {
 		return none, err
 	}
+
 	err = c.change(ctx, func(a *accounts) error {
 		if len(a.Users) > 0 {
 			return errSetUp
@@ -78,7 +85,13 @@ func (c *Console) setUp(ctx context.Context, in Setup) (none control.None, err e
 	if err != nil {
 		return none, err
 	}
+
 	c.startSession(v, in.User, u.Password, Use{})
-	c.record(control.Change{Caller: control.Caller{Name: in.User, From: v.from.String(), Role: u.Role}, Operation: "setUp", What: "set up the console"})
+	c.record(control.Change{
+		Caller:    control.Caller{Name: in.User, From: v.from.String(), Role: u.Role},
+		Operation: "setUp",
+		What:      "set up the console",
+	})
+
 	return none, nil
 }

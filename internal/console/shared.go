@@ -68,20 +68,31 @@ func newLink(socket string) *link {
 func (l *link) fetch(ctx context.Context, q status.AccountsQuery) (*sharedAccounts, error) {
 	ctx, cancel := context.WithTimeout(ctx, sharedTimeout)
 	defer cancel()
+
 	var got status.SharedAccounts
 	if err := l.client.Call(ctx, "GET /v1/accounts", q, &got); err != nil {
 		return nil, err
 	}
-	s := &sharedAccounts{Format: sharedFormat, Users: map[string]account{}, Tokens: map[string]Token{}, director: got.Director, version: got.Version}
+
+	s := &sharedAccounts{
+		Format:   sharedFormat,
+		Users:    map[string]account{},
+		Tokens:   map[string]Token{},
+		director: got.Director,
+		version:  got.Version,
+	}
+
 	if got.Data == "" {
 		return s, nil
 	}
+
 	err := json.Unmarshal([]byte(got.Data), s)
 	if s.Format > sharedFormat {
 		return nil, errors.New("the shared accounts are from a newer Drover")
 	} else if err != nil || s.ID == "" || len(s.Users) == 0 || s.Tokens == nil {
 		return nil, errors.New("the shared accounts are damaged")
 	}
+
 	return s, nil
 }
 
@@ -91,15 +102,19 @@ func (l *link) put(ctx context.Context, s *sharedAccounts, next *accounts) error
 		entry := sharedChange{s.logged() + 1, control.CallerOf(ctx), s.director, what}
 		s.Log = append(s.Log[max(0, len(s.Log)-keptChanges+1):], entry)
 	}
+
 	s.Users = next.Users
 	s.Tokens = next.Tokens
 	s.Factors = next.Factors
+
 	data, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sharedTimeout)
 	defer cancel()
+
 	return l.client.Call(ctx, "PUT /v1/accounts", status.SharedAccounts{Version: s.version, Data: string(data)}, new(status.SharedAccounts))
 }
 
@@ -111,6 +126,7 @@ func retrying(exchange func() error) (err error) {
 			break
 		}
 	}
+
 	return err
 }
 
@@ -118,9 +134,11 @@ func retrying(exchange func() error) (err error) {
 func (c *Console) change(ctx context.Context, change func(*accounts) error) error {
 	c.link.mu.Lock()
 	defer c.link.mu.Unlock()
+
 	if c.store.read().Shared.ID == "" {
 		return c.store.update(change)
 	}
+
 	return c.changeShared(ctx, change)
 }
 
@@ -130,20 +148,25 @@ func (c *Console) changeShared(ctx context.Context, change func(*accounts) error
 		if err != nil {
 			return notShared(err)
 		}
+
 		if s.ID != c.store.read().Shared.ID { // the director has left the cluster
 			return c.store.update(func(a *accounts) error {
 				a.Shared = sharing{}
 				return change(a)
 			})
 		}
+
 		c.adopt(s)
+
 		next := c.store.read().clone()
 		if err := change(next); err != nil {
 			return err
 		}
+
 		if err := c.link.put(ctx, s, next); err != nil {
 			return notShared(err)
 		}
+
 		c.adopt(s)
 		return nil
 	})
@@ -165,6 +188,7 @@ func (c *Console) adopt(s *sharedAccounts) {
 		c.link.owed = a.replaceBy(s)
 		return nil
 	})
+
 	for _, e := range s.Log {
 		if was.ID == s.ID && e.Number > was.Logged && e.Director != s.director {
 			c.record(control.Change{Caller: e.By, Operation: "shareAccounts", What: e.What + " on " + e.Director})
@@ -178,6 +202,7 @@ func (c *Console) followShared(ctx context.Context) {
 		if err := c.syncShared(ctx); err != nil {
 			c.options.Log.Debug("Can't get the shared accounts", "error", err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -191,14 +216,17 @@ func (c *Console) followShared(ctx context.Context) {
 func (c *Console) syncShared(ctx context.Context) error {
 	c.link.mu.Lock()
 	defer c.link.mu.Unlock()
+
 	own := c.store.read()
 	if own.Shared.ID == "" && len(own.Users) > 0 {
 		return nil
 	}
+
 	s, err := c.link.fetch(ctx, status.AccountsQuery{Known: c.link.known})
 	if err != nil {
 		return err
 	}
+
 	if s.version != c.link.known && s.ID != "" && (s.ID == own.Shared.ID || len(own.Users) == 0) {
 		if s.logged() < own.Shared.Logged { // the director's copy may lag behind this console's own change
 			s, err = c.link.fetch(ctx, status.AccountsQuery{Fresh: true})
@@ -206,12 +234,15 @@ func (c *Console) syncShared(ctx context.Context) error {
 				return err
 			}
 		}
+
 		c.adopt(s)
 	}
+
 	c.link.known = s.version
 	c.link.owed = c.codeUsed.Swap(false) || c.link.owed
 	if !c.link.owed || own.Shared.ID == "" {
 		return nil
 	}
+
 	return c.changeShared(ctx, func(*accounts) error { return nil })
 }

@@ -14,6 +14,7 @@ func accountWith(role control.Role, salt string) account {
 // TestMergeGivesNoRoleBack: while the console did not share, the cluster has demoted bob.
 func TestMergeGivesNoRoleBack(t *testing.T) {
 	t.Parallel()
+
 	const low, high = control.Reader, control.Administrator
 	both := Token{Name: "both", Role: low, By: "bob"}
 	next, list := merge(&sharedAccounts{
@@ -25,6 +26,7 @@ func TestMergeGivesNoRoleBack(t *testing.T) {
 		Tokens:  map[string]Token{"a": both, "b": {Name: "high", Role: high, By: "bob"}, "c": {Name: "low", Role: low, By: "kim"}},
 		Factors: map[string]secondFactor{"x": {Key: "here"}, "y": {Key: "here"}},
 	})
+
 	equal(t, "list", []SharedAccount{
 		{"user", "bob", low, "both", ""},
 		{"user", "kim", high, "cluster", ""},
@@ -34,12 +36,14 @@ func TestMergeGivesNoRoleBack(t *testing.T) {
 		{"token", "both", low, "both", ""},
 		{"token", "low", low, "here", ""},
 	}, list)
+
 	equal(t, "tokens", map[string]Token{"a": both, "c": {Name: "low", Role: low, By: "kim@lb23"}}, next.Tokens)
 	equal(t, "factors", map[string]secondFactor{"x": {Key: "cluster"}, "y": {Key: "here"}}, next.Factors)
 }
 
 func TestUsedCodesStayUsed(t *testing.T) {
 	t.Parallel()
+
 	two, one := []string{"a", "b"}, []string{"b"}
 	theirs := secondFactor{"key", 5, two}
 	for name, row := range map[string]struct {
@@ -63,23 +67,28 @@ func TestUsedCodesStayUsed(t *testing.T) {
 
 func TestSharingKeepsWhatLoginsHaveNoted(t *testing.T) {
 	t.Parallel()
+
 	early := Use{time.Unix(1, 0), "a"}
 	late := Use{time.Unix(2, 0), "b"}
 	changed := passwordHash{Salt: "new"}
+
 	a := accounts{
 		Users:  map[string]account{"here": {LastLogin: late, rescue: "x"}, "there": {LastLogin: early, rescue: "x"}},
 		Tokens: map[string]Token{"here": {LastUsed: late}, "there": {LastUsed: early}},
 	}
+
 	a.replaceBy(&sharedAccounts{
 		Users:  map[string]account{"here": {LastLogin: early}, "there": {LastLogin: late, Password: changed}},
 		Tokens: map[string]Token{"here": {LastUsed: early}, "there": {LastUsed: late}},
 	})
+
 	equal(t, "users", map[string]account{"here": {LastLogin: late, rescue: "x"}, "there": {LastLogin: late, Password: changed}}, a.Users)
 	equal(t, "tokens", map[string]Token{"here": {LastUsed: late}, "there": {LastUsed: late}}, a.Tokens)
 }
 
 func TestDescribeChanges(t *testing.T) {
 	t.Parallel()
+
 	on := secondFactor{Key: "key"}
 	equal(t, "changes", []string{
 		"added the user new with the role read",

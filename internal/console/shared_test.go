@@ -18,6 +18,7 @@ import (
 // siteIn returns a console whose director is a member of c.
 func siteIn(t *testing.T, c *clustertest.Cluster, name string) (*site, *cluster.Session) {
 	t.Helper()
+
 	session := c.Add(name, cluster.Director)
 	part := shared.New(cluster.Source{Folder: session.Folder(), Await: func(ctx context.Context, _ string) (*cluster.Session, error) {
 		if session.Err() != nil {
@@ -25,9 +26,11 @@ func siteIn(t *testing.T, c *clustertest.Cluster, name string) (*site, *cluster.
 		}
 		return session, ctx.Err()
 	}})
+
 	done := make(chan error)
 	go func() { done <- part.Run(t.Context()) }()
 	t.Cleanup(func() { must.NoError(t, <-done) })
+
 	s := newSite(t, part.Routes()...)
 	must.Eventually(t, "the director serves accounts", func() bool { return s.syncShared(t.Context()) == nil })
 	return s, session
@@ -96,18 +99,22 @@ func TestConsolesShareAccounts(t *testing.T) {
 
 func TestARecoveryCodeWorksOnceInTheCluster(t *testing.T) {
 	t.Parallel()
+
 	c := clustertest.New(t)
 	a, link := siteIn(t, c, "lb1")
 	b, _ := siteIn(t, c, "lb2")
+
 	a.admin()
 	must.NoError(t, a.store.update(editUser("admin", func(u *account) error {
 		u.TOTP = secondFactor{Key: "AAAAAAAA", Recovery: []string{digest("aaaabbbbccccdddd"), digest("another")}}
 		return nil
 	})))
+
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
 	must.NoError(t, err)
 	b.learns("the user", func(all *accounts) bool { return len(all.Users) == 1 })
 	c.Cut(link, true)
+
 	login := Login{"admin", password, "aaaa-bbbb-cccc-dddd"}
 	a.browser().want("ok", "POST /console/login", login)
 	c.Cut(link, false)
@@ -119,13 +126,18 @@ func TestARecoveryCodeWorksOnceInTheCluster(t *testing.T) {
 
 func TestSharedAccountsOfFormat1Open(t *testing.T) {
 	t.Parallel()
+
 	sample, err := os.ReadFile("testdata/shared-accounts-1.json")
 	must.NoError(t, err)
+
 	s := newSite(t, control.Route{Pattern: "GET /v1/accounts", Handle: func(w http.ResponseWriter, _ *http.Request) error {
 		control.Answer(w, http.StatusOK, status.SharedAccounts{Director: "lb2", Version: "0.1", Data: string(sample)})
 		return nil
 	}})
+
 	s.learns("the sample", func(all *accounts) bool {
-		return all.Users["alice"].Password.Memory == 65536 && all.Tokens["ab"].By == "alice" && all.Shared == sharing{"A", 2}
+		return all.Users["alice"].Password.Memory == 65536 &&
+			all.Tokens["ab"].By == "alice" &&
+			all.Shared == sharing{"A", 2}
 	})
 }

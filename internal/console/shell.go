@@ -35,8 +35,8 @@ func (c *Console) shellRoutes() []control.Route {
 	}
 }
 
-// SetupInfo is what an operator needs to open a new console in a browser: the token that creates the first administrator,
-// and the fingerprint of the TLS certificate.
+// SetupInfo is what an operator needs to open a new console in a browser: the token that creates
+// the first administrator, and the fingerprint of the TLS certificate.
 type SetupInfo struct {
 	Token       string    `json:"token,omitempty"` // absent once there is a user
 	Expires     time.Time `json:"expires,omitzero"`
@@ -62,15 +62,19 @@ func (c *Console) reset(ctx context.Context, in Reset) (string, error) {
 	case len(users) == 0:
 		return "", control.Conflict("there are no users yet: run drover console setup")
 	case !slices.Contains(users, in.User):
-		return "", control.NotFound("user", "there is no user %.64q: the users are %s", in.User, strings.Join(users, ", "))
+		return "", control.NotFound("user", "there is no user %.64q: the users are %s",
+			in.User, strings.Join(users, ", "))
 	}
+
 	password := typedSecret()
 	hash, err := c.newPassword(ctx, "", password)
 	if err != nil {
 		return "", err
 	}
+
 	control.Did(ctx, "reset the password of %s", in.User)
 	c.limits.forgive(budget{perCode, in.User})
+
 	return password, c.change(ctx, editUser(in.User, func(u *account) error {
 		u.Password = hash
 		u.rescue = digest(password)
@@ -92,11 +96,19 @@ func (c *Console) traceLogin(ctx context.Context, in LoginCheck) ([]directory.St
 	name, _ := c.memberName(in.User)
 	steps := c.directory.Check(ctx, name, in.Password)
 	if _, local := c.store.read().Users[name]; local {
-		steps = append(steps, directory.Step{Name: "name", Detail: "a local user has this name: the directory's user types " + memberPrefix + name})
+		steps = append(steps, directory.Step{
+			Name:   "name",
+			Detail: "a local user has this name: the directory's user types " + memberPrefix + name,
+		})
 	}
+
 	if c.store.empty() {
-		steps = append(steps, directory.Step{Name: "console", Error: "it needs a local administrator first: run drover console setup"})
+		steps = append(steps, directory.Step{
+			Name:  "console",
+			Error: "it needs a local administrator first: run drover console setup",
+		})
 	}
+
 	return steps, nil
 }
 

@@ -54,6 +54,7 @@ func newStillSite(t *testing.T, more ...control.Route) *site {
 	return startSite(t, func(c *Console, ctx context.Context, l net.Listener) error {
 		server := c.server()
 		defer server.Close()
+
 		go func() { _ = server.ServeTLS(l, "", "") }()
 		return control.Serve(ctx, c.shell, control.Handler(c.shellRoutes(), nil))
 	}, more)
@@ -63,9 +64,11 @@ func startSite(t *testing.T, serve func(*Console, context.Context, net.Listener)
 	folder, err := os.MkdirTemp("", "console") // t.TempDir may be too long for a socket
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, os.RemoveAll(folder)) })
+
 	s := &site{t: t, folder: folder, serve: serve}
 	s.listen("director.sock", append(s.directorRoutes(), more...)...)
 	s.start()
+
 	return s
 }
 
@@ -87,10 +90,12 @@ func (s *site) directorRoutes() []control.Route {
 		{Pattern: "GET /v1/stream", Handle: func(w http.ResponseWriter, _ *http.Request) (err error) {
 			s.streams.Add(1)
 			defer s.streams.Add(-1)
+
 			for w.Header().Set("Content-Type", "text/event-stream"); err == nil; time.Sleep(time.Millisecond) {
 				fmt.Fprintf(w, "data: %01000d\n", 0)
 				err = http.NewResponseController(w).Flush()
 			}
+
 			return nil
 		}},
 	}
@@ -99,6 +104,7 @@ func (s *site) directorRoutes() []control.Route {
 func (s *site) start() {
 	log, err := os.Create(s.file("log"))
 	must.NoError(s.t, err)
+
 	c, err := Open(Options{
 		Name: "lvs1", State: s.folder, Director: s.file("director.sock"), Cert: s.file("own.crt"), Key: s.file("own.key"),
 		Logins: s.file("logins.conf"), Proxies: s.findProxies, Log: slog.New(slog.NewTextHandler(log, nil)),
@@ -109,6 +115,7 @@ func (s *site) start() {
 	c.cost = cost{1, 8}
 	c.strangers.freeMemory = func() {}
 	c.known.freeMemory = func() {}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(s.t, err)
 	ctx, cancel := context.WithCancel(s.t.Context())
@@ -116,6 +123,7 @@ func (s *site) start() {
 	go func() { done <- s.serve(c, ctx, l) }()
 	s.Console = c
 	s.host = l.Addr().String()
+
 	s.stop = sync.OnceFunc(func() {
 		cancel()
 		must.NoError(s.t, <-done)
@@ -162,29 +170,35 @@ func (b *browser) program(token NewToken) *browser {
 
 func (b *browser) open(route string, body any) io.ReadCloser {
 	b.site.t.Helper()
+
 	method, path, _ := strings.Cut(route, " ")
 	var text []byte
 	if body != nil {
 		text, _ = json.Marshal(body)
 	}
+
 	r, err := http.NewRequest(method, "https://"+b.site.host+path, strings.NewReader(string(text)))
 	must.NoError(b.site.t, err)
 	r.Header = b.header.Clone()
 	b.last, err = b.Do(r)
 	must.NoError(b.site.t, err)
+
 	return b.last.Body
 }
 
 // call returns "ok", or the code of the refusal.
 func (b *browser) call(route string, body any) string {
 	b.site.t.Helper()
+
 	answer := b.open(route, body)
 	defer answer.Close()
+
 	b.body, _ = io.ReadAll(answer)
 	e := control.Error{Code: "ok"}
 	if b.last.StatusCode >= http.StatusBadRequest {
 		must.NoError(b.site.t, json.Unmarshal(b.body, &e))
 	}
+
 	return e.Code
 }
 
@@ -233,17 +247,22 @@ func (s *site) text(name string) string {
 }
 
 func (s *site) edit(change func(*accounts)) {
-	must.NoError(s.t, s.store.update(func(a *accounts) error { change(a); return nil }))
+	must.NoError(s.t, s.store.update(func(a *accounts) error {
+		change(a)
+		return nil
+	}))
 }
 
 // trail returns the audit entries of one operation.
 func (s *site) trail(file *audit.Log, operation string) (lines []string) {
 	trail, err := file.Read()
 	must.NoError(s.t, err)
+
 	for _, e := range trail.Entries {
 		if e.Operation == operation {
 			lines = append(lines, strings.TrimSuffix(e.Name+" "+e.What+": "+e.Error, ": "))
 		}
 	}
+
 	return lines
 }

@@ -21,17 +21,23 @@ const proxyTimeout = 10 * time.Second
 func (c *Console) siteRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /console/proxies", Name: "listProxies", Role: control.Reader,
+			Pattern: "GET /console/proxies",
+			Name:    "listProxies",
+			Role:    control.Reader,
 			Summary: "List this machine's layer-7 proxies, with their problems and rates",
 		}, func(ctx context.Context, _ control.None) ([]*proxy.Summary, error) {
 			return proxy.Summaries(ctx, c.proxies()), nil
 		}),
 		control.Typed(control.Op{
-			Pattern: "GET /console/proxy", Name: "getProxy", Role: control.Reader,
+			Pattern: "GET /console/proxy",
+			Name:    "getProxy",
+			Role:    control.Reader,
 			Summary: "Show a proxy's pools, and the statistics of its sites",
 		}, c.getProxy),
 		control.Typed(control.Op{
-			Pattern: "PUT /console/proxy/override", Name: "setProxyOverride", Role: control.Operator,
+			Pattern: "PUT /console/proxy/override",
+			Name:    "setProxyOverride",
+			Role:    control.Operator,
 			Summary: "Set or clear the override of a server in a proxy's pool",
 		}, c.setProxyOverride),
 	}
@@ -48,10 +54,12 @@ func (c *Console) proxies() []*proxy.Client {
 func (c *Console) withProxy(ctx context.Context, name string, do func(context.Context, *proxy.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
+
 	for _, client := range c.proxies() {
 		if client.Name != name {
 			continue
 		}
+
 		switch err := do(ctx, client); {
 		case errors.Is(err, proxy.ErrNotRunning):
 		case err == nil || errors.As(err, new(*control.Error)):
@@ -62,6 +70,7 @@ func (c *Console) withProxy(ctx context.Context, name string, do func(context.Co
 			return refusal(http.StatusServiceUnavailable, "proxy_down", fmt.Sprintf("the proxy %s does not answer: %v", name, err))
 		}
 	}
+
 	return control.NotFound("proxy", "no proxy named %q is running on this machine", name)
 }
 
@@ -82,12 +91,15 @@ func (c *Console) getProxy(ctx context.Context, q proxyQuery) (view *ProxyView, 
 		if err != nil {
 			return err
 		}
+
 		r, err := client.Sites(ctx, q.Query)
 		if err == nil {
 			view = &ProxyView{*s, *r}
 		}
+
 		return err
 	})
+
 	return view, err
 }
 
@@ -97,7 +109,8 @@ type ProxyOverride struct {
 	proxy.OverrideRequest
 }
 
-// setProxyOverride acts on behalf of the user, so the proxy's api_user line limits the role, and its audit names the user.
+// setProxyOverride acts on behalf of the user, so the proxy's api_user line limits the role, and
+// its audit names the user.
 func (c *Console) setProxyOverride(ctx context.Context, r ProxyOverride) (servers []status.ServerID, err error) {
 	err = c.withProxy(ctx, r.Proxy, func(ctx context.Context, client *proxy.Client) (err error) {
 		servers, err = client.Override(control.OnBehalf(ctx, control.CallerOf(ctx)), r.OverrideRequest)
@@ -106,5 +119,6 @@ func (c *Console) setProxyOverride(ctx context.Context, r ProxyOverride) (server
 	if err == nil {
 		control.Did(ctx, "changed the override of %s in proxy %s", r.RealServer, r.Proxy)
 	}
+
 	return servers, err
 }

@@ -24,9 +24,11 @@ func TestOverrideReachesTheNamedProxy(t *testing.T) {
 	for _, name := range []string{"blog", "shop"} {
 		s.listen(name, control.Typed(control.Op{Pattern: "PUT /v1/override", Role: control.Operator},
 			func(ctx context.Context, r proxy.OverrideRequest) ([]status.ServerID, error) {
-				calls <- fmt.Sprintf("%s: %s by %s %s", name, r.RealServer, control.CallerOf(ctx).Name, control.CallerOf(ctx).Role)
+				calls <- fmt.Sprintf("%s: %s by %s %s",
+					name, r.RealServer, control.CallerOf(ctx).Name, control.CallerOf(ctx).Role)
 				return nil, nil
 			}))
+
 		clients = append(clients, proxy.NewClient(name, s.file(name)))
 	}
 	s.findProxies = func() []*proxy.Client { return clients }

@@ -71,8 +71,8 @@ type store struct {
 	current atomic.Pointer[accounts]
 }
 
-// openStore loads the accounts file, or starts empty if it does not exist. A damaged file is an error, because a console
-// without accounts would offer to create the first administrator again.
+// openStore loads the accounts file, or starts empty if it does not exist. A damaged file is an
+// error, because a console without accounts would offer to create the first administrator again.
 func openStore(path string) (*store, error) {
 	var a accounts
 	text, err := os.ReadFile(path)
@@ -88,6 +88,7 @@ func openStore(path string) (*store, error) {
 			return nil, fmt.Errorf("%s is damaged: restore it, or move it away to set the console up again", path)
 		}
 	}
+
 	s := &store{path: path}
 	s.current.Store(&a)
 	return s, nil
@@ -110,8 +111,9 @@ func (s *store) update(change func(*accounts) error) error {
 	})
 }
 
-// note applies a change to the accounts and tries to save it. Unlike update, it keeps the change in memory even if it can't
-// be saved. It records logins and token use, where a full disk must not lock users out.
+// note applies a change to the accounts and tries to save it. Unlike update, it keeps the change in
+// memory even if it can't be saved. It records logins and token use, where a full disk must not
+// lock users out.
 func (s *store) note(change func(*accounts) error) error {
 	return s.swap(func(a *accounts) error {
 		err := change(a)
@@ -125,10 +127,12 @@ func (s *store) note(change func(*accounts) error) error {
 func (s *store) swap(change func(*accounts) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	next := s.read().clone()
 	if err := change(next); err != nil {
 		return err
 	}
+
 	s.current.Store(next)
 	return nil
 }
@@ -141,6 +145,7 @@ func (s *store) save(a *accounts) error {
 	if err != nil {
 		return fmt.Errorf("save the accounts: %w", err)
 	}
+
 	return nil
 }
 
@@ -150,10 +155,12 @@ func editUser(name string, change func(*account) error) func(*accounts) error {
 		if id := a.memberID(name); id != "" {
 			return a.editMember(id, change)
 		}
+
 		u, ok := a.Users[name]
 		if !ok {
 			return noUser(name)
 		}
+
 		err := change(&u)
 		a.Users[name] = u
 		return err

@@ -13,11 +13,13 @@ import (
 
 func TestRestart(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	program := admin.program(NewToken{"deploy", control.Operator, nil, 1})
 	_, recovery := admin.enroll()
 	admin.want("ok", "POST /console/login", Login{"admin", password, recovery[0]})
+
 	before := s.setupInfo()
 	_, err := Open(s.options)
 	equal(t, "a second console", "another console is already using "+s.folder, fmt.Sprint(err))
@@ -31,8 +33,10 @@ func TestRestart(t *testing.T) {
 
 func TestUnusableAccounts(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.stop()
+
 	for text, want := range map[string]string{"": "damaged", "null": "damaged", `{"format":1}`: "damaged", `{"format":2,"users":[]}`: "newer Drover"} {
 		must.NoError(t, os.WriteFile(s.file("accounts.json"), []byte(text), 0o600))
 		_, err := Open(s.options)
@@ -44,12 +48,15 @@ func TestUnusableAccounts(t *testing.T) {
 
 func TestLoginNeedsNoDisk(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
+
 	for _, name := range []string{"accounts.json", "audit.jsonl"} {
 		must.NoError(t, os.Remove(s.file(name)))
 		must.NoError(t, os.Mkdir(s.file(name), 0o700))
 	}
+
 	admin.want("internal", "POST /console/users", NewUser{"ops", control.Operator, password})
 	s.browser().logIn("wrong_login", "ops", password).logIn("ok", "admin", password)
 }

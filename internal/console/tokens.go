@@ -23,15 +23,21 @@ const (
 func (c *Console) tokenRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /console/tokens", Name: "listTokens", Role: control.Administrator,
+			Pattern: "GET /console/tokens",
+			Name:    "listTokens",
+			Role:    control.Administrator,
 			Summary: "List the API tokens",
 		}, c.listTokens),
 		control.Typed(control.Op{
-			Pattern: "POST /console/tokens", Name: "createToken", Role: control.Administrator,
+			Pattern: "POST /console/tokens",
+			Name:    "createToken",
+			Role:    control.Administrator,
 			Summary: "Create an API token",
 		}, c.createToken),
 		control.Typed(control.Op{
-			Pattern: "DELETE /console/tokens", Name: "revokeToken", Role: control.Administrator,
+			Pattern: "DELETE /console/tokens",
+			Name:    "revokeToken",
+			Role:    control.Administrator,
 			Summary: "Revoke an API token",
 		}, c.revokeToken),
 	}
@@ -65,6 +71,7 @@ func (c *Console) tokenCaller(v *visit, secret string) (none control.Caller, _ *
 	case len(t.Paths) > 0 && !slices.Contains(t.Paths, path):
 		return none, control.Refuse(http.StatusForbidden, "this token works only for "+strings.Join(t.Paths, ", "))
 	}
+
 	if now.Sub(t.LastUsed.Time) >= time.Minute {
 		t.LastUsed = Use{now, v.from.String()}
 		_ = c.store.note(func(a *accounts) error { // it returns only this function's error
@@ -74,11 +81,14 @@ func (c *Console) tokenCaller(v *visit, secret string) (none control.Caller, _ *
 			return nil
 		})
 	}
+
 	return control.Caller{Name: "token:" + t.Name, From: v.from.String(), Role: t.Role}, nil
 }
 
 func (c *Console) listTokens(context.Context, control.None) ([]Token, error) {
-	return slices.SortedFunc(maps.Values(c.store.read().Tokens), func(a, b Token) int { return cmp.Compare(a.Name, b.Name) }), nil
+	return slices.SortedFunc(maps.Values(c.store.read().Tokens), func(a, b Token) int {
+		return cmp.Compare(a.Name, b.Name)
+	}), nil
 }
 
 // A NewToken is a token to create.
@@ -93,15 +103,18 @@ func (t NewToken) check() error {
 	if t.Days < 1 || t.Days > longestToken {
 		return control.Invalid("days", "days %d: expected 1 to %d", t.Days, longestToken)
 	}
+
 	var described struct{ Paths map[string]struct{} }
 	if err := json.Unmarshal([]byte(api.Description), &described); err != nil {
 		return err
 	}
+
 	for _, path := range t.Paths {
 		if _, ok := described.Paths[path]; !ok {
 			return control.Invalid("paths", "path %.64q: expected one of the API, such as /metrics or /v1/drain", path)
 		}
 	}
+
 	return cmp.Or(checkName("name", t.Name), checkRole(t.Role))
 }
 
@@ -115,12 +128,19 @@ func (c *Console) createToken(ctx context.Context, in NewToken) (CreatedToken, e
 	if err := in.check(); err != nil {
 		return CreatedToken{}, err
 	}
+
 	slices.Sort(in.Paths)
 	t := CreatedToken{Secret: tokenPrefix + rand.Text(), Token: Token{
-		Name: in.Name, Role: in.Role, Paths: slices.Compact(in.Paths), By: control.CallerOf(ctx).Name, Expires: c.now().AddDate(0, 0, in.Days),
+		Name:    in.Name,
+		Role:    in.Role,
+		Paths:   slices.Compact(in.Paths),
+		By:      control.CallerOf(ctx).Name,
+		Expires: c.now().AddDate(0, 0, in.Days),
 	}}
+
 	t.ByID = c.store.read().memberID(t.By)
 	control.Did(ctx, "created the token %s with the role %s", t.Name, t.Role)
+
 	return t, c.administer(ctx, func(a *accounts) error {
 		err := checkRoom(t.Name, a.tokenKey(t.Name) != "", len(a.Tokens))
 		a.Tokens[digest(t.Secret)] = t.Token
@@ -134,6 +154,7 @@ func (c *Console) revokeToken(ctx context.Context, q nameQuery) (none control.No
 		if key == "" {
 			return control.NotFound("name", "there is no token %.64q", q.Name)
 		}
+
 		delete(a.Tokens, key)
 		control.Did(ctx, "revoked the token %s", q.Name)
 		return nil

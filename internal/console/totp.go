@@ -37,6 +37,7 @@ func (f *secondFactor) useCode(code string, now time.Time) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -51,15 +52,24 @@ func (f *secondFactor) useRecoveryCode(code string) bool {
 func (c *Console) totpRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "POST /console/totp/key", Name: "offerTOTPKey", Role: control.Reader, ReadOnly: true,
-			Summary: "Get a new key for your authenticator app",
+			Pattern:  "POST /console/totp/key",
+			Name:     "offerTOTPKey",
+			Role:     control.Reader,
+			ReadOnly: true,
+			Summary:  "Get a new key for your authenticator app",
 		}, c.offerKey),
 		control.Typed(control.Op{
-			Pattern: "POST /console/totp/on", Name: "enableTOTP", Role: control.Reader, Secret: true,
+			Pattern: "POST /console/totp/on",
+			Name:    "enableTOTP",
+			Role:    control.Reader,
+			Secret:  true,
 			Summary: "Turn two-factor login on, end your other sessions, and get recovery codes",
 		}, c.enableTOTP),
 		control.Typed(control.Op{
-			Pattern: "POST /console/totp/off", Name: "disableTOTP", Role: control.Reader, Secret: true,
+			Pattern: "POST /console/totp/off",
+			Name:    "disableTOTP",
+			Role:    control.Reader,
+			Secret:  true,
 			Summary: "Turn two-factor login off",
 		}, c.disableTOTP),
 	}
@@ -72,18 +82,24 @@ type TOTPKey struct {
 }
 
 func (c *Console) offerKey(ctx context.Context, _ control.None) (TOTPKey, error) {
-	key, err := totp.Generate(totp.GenerateOpts{Issuer: "Drover", AccountName: control.CallerOf(ctx).Name + "@" + c.options.Name})
+	key, err := totp.Generate(totp.GenerateOpts{
+		Issuer:      "Drover",
+		AccountName: control.CallerOf(ctx).Name + "@" + c.options.Name,
+	})
 	if err != nil {
 		return TOTPKey{}, err
 	}
+
 	picture, err := key.Image(qrSize, qrSize)
 	if err != nil {
 		return TOTPKey{}, err
 	}
+
 	var file bytes.Buffer
 	if err := png.Encode(&file, picture); err != nil {
 		return TOTPKey{}, err
 	}
+
 	c.sessions.with(visitOf(ctx).sessionID(), func(s *session) { s.totpKey = key.Secret() })
 	return TOTPKey{key.Secret(), "data:image/png;base64," + base64.StdEncoding.EncodeToString(file.Bytes())}, nil
 }
@@ -98,6 +114,7 @@ func (c *Console) enableTOTP(ctx context.Context, in TOTPOn) (codes []string, er
 	var f secondFactor
 	own := visitOf(ctx).sessionID()
 	name := control.CallerOf(ctx).Name
+
 	c.sessions.with(own, func(s *session) { f.Key = s.totpKey })
 	if f.Key == "" {
 		return nil, control.Conflict("get a key for your authenticator app first")
@@ -105,17 +122,21 @@ func (c *Console) enableTOTP(ctx context.Context, in TOTPOn) (codes []string, er
 	if !f.useCode(in.Code, c.now()) {
 		return nil, errWrongCode
 	}
+
 	for range recoveryCodes {
 		code := typedSecret()
 		codes = append(codes, code)
 		f.Recovery = append(f.Recovery, digest(normalize(code)))
 	}
+
 	if err := c.editSelf(ctx, in.Password, func(u *account) error { u.TOTP = f; return nil }); err != nil {
 		return nil, err
 	}
+
 	c.sessions.with(own, func(s *session) { s.totpKey = "" })
 	c.sessions.end(func(s *session) bool { return s.User == name && s.ID != own })
 	control.Did(ctx, "turned two-factor login on")
+
 	return codes, nil
 }
 

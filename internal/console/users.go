@@ -18,23 +18,35 @@ const maxAccounts = 500
 func (c *Console) userRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /console/users", Name: "listUsers", Role: control.Administrator,
+			Pattern: "GET /console/users",
+			Name:    "listUsers",
+			Role:    control.Administrator,
 			Summary: "List the users",
 		}, c.listUsers),
 		control.Typed(control.Op{
-			Pattern: "POST /console/users", Name: "addUser", Role: control.Administrator, Secret: true,
+			Pattern: "POST /console/users",
+			Name:    "addUser",
+			Role:    control.Administrator,
+			Secret:  true,
 			Summary: "Add a user",
 		}, c.addUser),
 		control.Typed(control.Op{
-			Pattern: "PUT /console/users", Name: "changeUser", Role: control.Administrator, Secret: true,
+			Pattern: "PUT /console/users",
+			Name:    "changeUser",
+			Role:    control.Administrator,
+			Secret:  true,
 			Summary: "Change another user, and revoke their tokens that have a higher role",
 		}, c.changeUser),
 		control.Typed(control.Op{
-			Pattern: "DELETE /console/users", Name: "removeUser", Role: control.Administrator,
+			Pattern: "DELETE /console/users",
+			Name:    "removeUser",
+			Role:    control.Administrator,
 			Summary: "Remove another user, with their sessions and tokens",
 		}, c.removeUser),
 		control.Typed(control.Op{
-			Pattern: "GET /console/directory", Name: "getDirectory", Role: control.Administrator,
+			Pattern: "GET /console/directory",
+			Name:    "getDirectory",
+			Role:    control.Administrator,
 			Summary: "Show whether the directory's servers answer",
 		}, func(context.Context, control.None) (directory.Status, error) { return c.directory.Status(), nil }),
 	}
@@ -59,10 +71,12 @@ func (c *Console) listUsers(context.Context, control.None) (list []User, _ error
 	for _, m := range a.Members {
 		members = append(members, m.Name)
 	}
+
 	slices.Sort(members)
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(a.Users)), members) {
 		list = append(list, a.user(name).public(name))
 	}
+
 	return list, nil
 }
 
@@ -75,6 +89,7 @@ func checkName(field, name string) error {
 	case !namePattern.MatchString(name):
 		return refusal(http.StatusBadRequest, "bad_name", "a name has 1 to 64 characters: lower-case letters and digits, and after the first also . _ @ -").At(field)
 	}
+
 	return nil
 }
 
@@ -93,6 +108,7 @@ func checkRoom(name string, taken bool, count int) error {
 	case count >= maxAccounts:
 		return control.Conflict("the limit of %d is reached: remove one first", maxAccounts)
 	}
+
 	return nil
 }
 
@@ -107,10 +123,12 @@ func (c *Console) addUser(ctx context.Context, in NewUser) (_ User, err error) {
 	if err := cmp.Or(checkName("name", in.Name), checkRole(in.Role)); err != nil {
 		return User{}, err
 	}
+
 	u := account{Role: in.Role}
 	if u.Password, err = c.newPassword(ctx, "password", in.Password); err != nil {
 		return User{}, err
 	}
+
 	control.Did(ctx, "added the user %s with the role %s", in.Name, in.Role)
 	return u.public(in.Name), c.administer(ctx, func(a *accounts) error {
 		err := checkRoom(in.Name, a.Users[in.Name].Role != 0, len(a.Users))
@@ -136,17 +154,21 @@ func (c *Console) changeUser(ctx context.Context, in UserChange) (none control.N
 		}
 		more = ", new password"
 	}
+
 	if in.ResetTOTP {
 		more += ", two-factor login off"
 	}
+
 	return none, c.administer(ctx, editUser(in.Name, func(u *account) error {
 		if in.ResetTOTP {
 			u.TOTP = secondFactor{}
 		}
+
 		before := u.Role
 		u.Role = cmp.Or(in.Role, u.Role)
 		u.Password = cmp.Or(hash, u.Password)
 		control.Did(ctx, "changed the user %s: role %s (was %s)%s", in.Name, u.Role, before, more)
+
 		return cmp.Or(notSelf(ctx, in.Name), checkRole(u.Role))
 	}))
 }
@@ -163,6 +185,7 @@ func (c *Console) removeUser(ctx context.Context, q nameQuery) (none control.Non
 		} else if _, ok := a.Users[q.Name]; !ok {
 			return noUser(q.Name)
 		}
+
 		delete(a.Users, q.Name)
 		control.Did(ctx, "removed the user %s", q.Name)
 		return notSelf(ctx, q.Name)
@@ -170,6 +193,7 @@ func (c *Console) removeUser(ctx context.Context, q nameQuery) (none control.Non
 	if err != nil || id == "" {
 		return none, err
 	}
+
 	return none, c.store.note(func(a *accounts) error { // a change of the shared accounts leaves the members alone
 		delete(a.Members, id)
 		return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// ownerPriority is the VRRP priority of the address owner: the machine whose real addresses the virtual router uses (RFC
-// 9568, Section 5.2.4).
+// ownerPriority is the VRRP priority of the address owner: the machine whose real addresses the
+// virtual router uses (RFC 9568, Section 5.2.4).
 const ownerPriority = 255
 
 // onVIP reports whether a client has connected to a VIP. VIPs face the site's visitors, who should not see a login
@@ -30,21 +30,25 @@ func (c *Console) learnVIPs(ctx context.Context) {
 	if c.options.OnVIPs {
 		return
 	}
+
 	routers, err := askList[status.RouterStatus](ctx, c, "/v1/vrrp")
 	routes, bgpErr := askList[status.BGPRoute](ctx, c, "/v1/bgp/routes")
 	if err = cmp.Or(err, bgpErr); err != nil {
 		c.options.Log.Debug("Can't ask the director for its VIPs", "error", err)
 		return
 	}
+
 	var vips []netip.Addr
 	for i := range routers {
 		if routers[i].Base != ownerPriority {
 			vips = append(vips, routers[i].Addresses...)
 		}
 	}
+
 	for i := range routes {
 		vips = append(vips, routes[i].VIP)
 	}
+
 	if old := c.vips.Swap(&vips); len(vips) > 0 && (old == nil || len(*old) == 0) {
 		c.options.Log.Info("The console does not answer on VIPs: use the director's own address, or start it with --on-vips")
 	}
@@ -56,18 +60,21 @@ func askList[T any](ctx context.Context, c *Console, path string) (list []T, err
 	if err != nil {
 		return nil, err
 	}
+
 	client := http.Client{Transport: c.director, Timeout: 5 * time.Second}
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	if response.StatusCode == http.StatusNotFound {
 		return nil, nil
 	}
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("HTTP status %d", response.StatusCode)
 	}
+
 	err = json.NewDecoder(response.Body).Decode(&list)
 	return list, err
 }

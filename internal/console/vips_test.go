@@ -19,6 +19,7 @@ func answer(pattern, text string) control.Route {
 
 func TestLearnsVIPs(t *testing.T) {
 	t.Parallel()
+
 	vrrp := answer("GET /v1/vrrp", `[{"addresses":["192.0.2.100"]}]`)
 	for want, routes := range map[string][]control.Route{
 		"&[192.0.2.100 198.51.100.100]": {vrrp, answer("GET /v1/bgp/routes", `[{"vip":"198.51.100.100"}]`)},
@@ -32,6 +33,7 @@ func TestLearnsVIPs(t *testing.T) {
 
 func TestNoAnswerOnAVIP(t *testing.T) {
 	t.Parallel()
+
 	for priority, answers := range map[int]bool{100: false, ownerPriority: true} {
 		s := newStillSite(t, answer("GET /v1/vrrp", fmt.Sprintf(`[{"addresses":["127.0.0.1"],"priority_configured":%d}]`, priority)))
 		s.learnVIPs(t.Context())

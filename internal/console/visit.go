@@ -31,11 +31,13 @@ func addressOf(remote string) netip.Addr {
 
 func (v *visit) sessionID() string { return digest(v.cookie(sessionCookie)) }
 
-// bearer returns the token that authenticates the request. Beside a session cookie, only a token in the console's own form
-// counts, because single sign-on proxies add theirs to a browser's requests.
+// bearer returns the token that authenticates the request. Beside a session cookie, only a token in
+// the console's own form counts, because single sign-on proxies add theirs to a browser's requests.
 func bearer(r *http.Request) (token string, ok bool) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	hasSession := slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool { return strings.HasPrefix(c.Name, sessionCookie) })
+	hasSession := slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool {
+		return strings.HasPrefix(c.Name, sessionCookie)
+	})
 	return token, strings.EqualFold(scheme, "Bearer") && (!hasSession || strings.HasPrefix(token, tokenPrefix))
 }
 
@@ -49,9 +51,11 @@ func (c *Console) loggedIn(next http.Handler) http.Handler {
 			refuse(w, err)
 			return
 		}
+
 		if conn, ok := r.Context().Value(connKey{}).(net.Conn); ok {
 			c.connections.markLoggedIn(conn)
 		}
+
 		next.ServeHTTP(w, r.WithContext(control.WithCaller(r.Context(), caller)))
 	})
 }
@@ -60,20 +64,24 @@ func (c *Console) authenticate(v *visit) (control.Caller, *control.Error) {
 	if token, ok := bearer(v.r); ok {
 		return c.tokenCaller(v, token)
 	}
+
 	var caller control.Caller
 	c.sessions.with(v.sessionID(), func(s *session) {
 		if !c.alive(s) {
 			return
 		}
+
 		caller = control.Caller{Name: s.User, From: v.from.String(), Role: c.store.user(s.User).Role}
 		// An open page keeps reading by itself. That counts as activity only for viewers, such as a screen on the wall.
 		if v.r.Method != http.MethodGet || caller.Role == control.Reader {
 			s.Active = c.now()
 		}
 	})
+
 	if caller.Role == 0 {
 		return caller, control.Refuse(http.StatusUnauthorized, "log in first, or send an API token")
 	}
+
 	return caller, nil
 }
 
@@ -88,12 +96,19 @@ type State struct {
 }
 
 func (c *Console) state(ctx context.Context, _ control.None) (State, error) {
-	state := State{Host: c.options.Name, NeedsSetup: c.store.empty(), Directory: c.directory.On(), Kerberos: c.directory.Kerberos()}
+	state := State{
+		Host:       c.options.Name,
+		NeedsSetup: c.store.empty(),
+		Directory:  c.directory.On(),
+		Kerberos:   c.directory.Kerberos(),
+	}
+
 	c.sessions.with(visitOf(ctx).sessionID(), func(s *session) {
 		if c.alive(s) {
 			state.User = new(c.store.user(s.User).public(s.User))
 			state.Previous = s.previous
 		}
 	})
+
 	return state, nil
 }

@@ -17,6 +17,7 @@ func (d *Daemon) recorder() func(control.Change) {
 		if c.Error != "" {
 			return
 		}
+
 		e := Event{State: "CHANGED", Message: c.Name + " (" + c.From + ") " + c.What}
 		if c.Reason != "" {
 			e.Message += ": " + c.Reason
@@ -26,6 +27,7 @@ func (d *Daemon) recorder() func(control.Change) {
 			e.Level = slog.LevelError
 			e.Message = e.Message + ", but the audit file can't be written: " + err.Error()
 		}
+
 		d.emit("agent", e)
 	}
 }

@@ -40,7 +40,8 @@ type Daemon struct {
 	mu  sync.Mutex      // protects what follows; one reload at a time
 	ctx context.Context //nolint:containedctx // Run's context, for the parts that a reload starts
 
-	// findings is written under mu, and read without it: a part may ask for a Snapshot while the holder of mu waits for it to end.
+	// findings is written under mu, and read without it: a part may ask for a Snapshot while the
+	// holder of mu waits for it to end.
 	findings atomic.Pointer[[]syntax.Finding]
 }
 
@@ -64,6 +65,7 @@ func New(o Options) (*Daemon, error) {
 	if d.options.Supervisor == nil {
 		d.options.Supervisor = &Supervisor{}
 	}
+
 	d.findings.Store(new([]syntax.Finding))
 	d.audit = d.recorder()
 	d.options.Kinds = append([]Kind{ownKind(d)}, o.Kinds...)
@@ -72,10 +74,21 @@ func New(o Options) (*Daemon, error) {
 		if err := os.MkdirAll(folder, 0o700); err != nil {
 			return nil, err
 		}
+
 		emit := func(e Event) { d.emit(k.Name, e) }
-		p := k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Emit: emit, Snapshot: d.Snapshot, Settings: d.settings, Part: d.partNamed, Audit: d.audit})
+		p := k.make(Host{
+			Log:      o.Log.With("part", k.Name),
+			State:    folder,
+			Emit:     emit,
+			Snapshot: d.Snapshot,
+			Settings: d.settings,
+			Part:     d.partNamed,
+			Audit:    d.audit,
+		})
+
 		d.runners = append(d.runners, newRunner(k, p, emit))
 	}
+
 	return d, nil
 }
 
@@ -84,6 +97,7 @@ func New(o Options) (*Daemon, error) {
 func (d *Daemon) Run(ctx context.Context) error {
 	d.mu.Lock()
 	d.ctx = ctx
+
 	blocks, findings, err := read(d.options.Kinds, d.options.File, d.options.Config)
 	if err == nil {
 		d.report(findings)
@@ -91,20 +105,25 @@ func (d *Daemon) Run(ctx context.Context) error {
 			d.emit("agent", Event{State: "FAILED", Level: slog.LevelError, Message: err.Error()})
 		}
 	}
+
 	d.mu.Unlock()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
+
 	d.options.Supervisor.Ready()
 	d.beat(ctx)
 	d.options.Supervisor.Stopping()
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	for _, r := range d.runners {
 		if r.stop != nil {
 			<-r.ended
 		}
 	}
+
 	return nil
 }
 
@@ -115,6 +134,7 @@ func (d *Daemon) beat(ctx context.Context) {
 		if !stuck {
 			d.options.Supervisor.Beat()
 		}
+
 		select {
 		case <-sleep.Tick(time.Second):
 		case <-ctx.Done():
@@ -127,18 +147,23 @@ func (d *Daemon) beat(ctx context.Context) {
 func (d *Daemon) Reload() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.ctx == nil || d.ctx.Err() != nil {
 		return errors.New("the daemon is about to begin or to end")
 	}
+
 	d.options.Supervisor.Reloading()
 	defer d.options.Supervisor.Ready()
+
 	blocks, findings, err := read(d.options.Kinds, d.options.File, d.options.Config)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
+
 	if wrong := keyword.Errors(findings); len(wrong) > 0 {
 		return errors.Join(ErrRefused, joined(wrong))
 	}
+
 	d.report(findings)
 	return d.apply(blocks)
 }
@@ -146,6 +171,7 @@ func (d *Daemon) Reload() error {
 // report stores the errors and warnings of the configuration for the status, and emits an event for each.
 func (d *Daemon) report(findings []syntax.Finding) {
 	d.findings.Store(&findings)
+
 	for _, f := range findings {
 		e := Event{State: "WRONG", Level: slog.LevelError, Message: f.String()}
 		if f.Advice {
@@ -159,8 +185,9 @@ func (d *Daemon) report(findings []syntax.Finding) {
 // Clear removes what the parts set up during an earlier run of the daemon. Don't call it on a running daemon.
 func (d *Daemon) Clear() error { return d.apply(nil) }
 
-// apply passes each block of drover.conf to its part, and removes the parts whose block is gone. It keeps a marker file for
-// each configured part, so that it also notices a block that was deleted while no daemon ran.
+// apply passes each block of drover.conf to its part, and removes the parts whose block is gone. It
+// keeps a marker file for each configured part, so that it also notices a block that was deleted
+// while no daemon ran.
 func (d *Daemon) apply(blocks map[string]block) error {
 	var failed []error
 	for _, r := range d.runners {
@@ -171,10 +198,13 @@ func (d *Daemon) apply(blocks map[string]block) error {
 		case b.settings != nil:
 			failed = append(failed, os.WriteFile(mark, nil, 0o600))
 			r.set(d.ctx, b.settings)
+
 		case b.present:
 			r.become("failed", errors.New("its block in "+d.options.File+" can't be used"))
+
 		case marked && len(keyword.Errors(*d.findings.Load())) > 0: // its block may be the one that is misspelt, or in the file that is missing
 			r.become("failed", errors.New("its block is missing and "+d.options.File+" has mistakes: what it has set up stays"))
+
 		case marked || r.stop != nil:
 			err := r.remove()
 			if err == nil {
@@ -185,6 +215,7 @@ func (d *Daemon) apply(blocks map[string]block) error {
 			}
 		}
 	}
+
 	return errors.Join(failed...)
 }
 
@@ -218,8 +249,10 @@ func (d *Daemon) Snapshot() Snapshot {
 			s.Findings = append(s.Findings, f.String())
 		}
 	}
+
 	for _, r := range d.runners {
 		s.Parts = append(s.Parts, r.status())
 	}
+
 	return s
 }

@@ -48,6 +48,7 @@ func (r *recorder) Run(ctx context.Context) error {
 	if r.now.Bad {
 		return errors.New("it is bad")
 	}
+
 	<-ctx.Done()
 	r.note("end")
 	return nil
@@ -79,12 +80,15 @@ type trial struct {
 
 func newTrial(t *testing.T, config string, kinds ...Kind) *trial {
 	t.Helper()
+
 	folder := t.TempDir()
 	r := &trial{t: t, file: filepath.Join(folder, "drover.conf")}
 	r.write(config)
+
 	d, err := New(Options{Kinds: kinds, File: r.file, State: filepath.Join(folder, "state"), Log: slog.New(slog.DiscardHandler)})
 	must.NoError(t, err)
 	r.Daemon = d
+
 	return r
 }
 
@@ -98,6 +102,7 @@ func (r *trial) write(config string) {
 // run runs the daemon while f looks at it.
 func (r *trial) run(f func()) {
 	r.t.Helper()
+
 	ctx, cancel := context.WithCancel(r.t.Context())
 	ended := make(chan error)
 	go func() { ended <- r.Run(ctx) }()
@@ -112,6 +117,7 @@ func (r *trial) run(f func()) {
 // TestReload: a part gets only its own changes, and a mistake changes nothing.
 func TestReload(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var one, two []string
 		r := newTrial(t, "one { size 2 }\ntwo { }\n", kind("one", &one, nil), kind("two", &two, nil))
@@ -120,16 +126,19 @@ func TestReload(t *testing.T) {
 			if err := r.Reload(); err != nil {
 				t.Error(err)
 			}
+
 			r.write("one {\n size 10\n}\n")
 			err := r.Reload()
 			if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), `drover.conf:2: size: "10": expected a number from 1 to 9`) {
 				t.Errorf("a reload with a mistake: %v", err)
 			}
+
 			r.write("one {\n size 3\n}\n")
 			if err := r.Reload(); err != nil {
 				t.Error(err)
 			}
 		})
+
 		if diff := cmp.Diff([]string{"set 2", "run", "set 3", "end"}, one); diff != "" {
 			t.Errorf("one (-want +got):\n%s", diff)
 		}
@@ -142,6 +151,7 @@ func TestReload(t *testing.T) {
 // TestStart: a block that can't be used keeps no other part from running; it is shown.
 func TestStart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var one, two []string
 		r := newTrial(t, "one {\n siez 2\n}\ntwo {\n}\n", kind("one", &one, nil), kind("two", &two, nil))
@@ -157,10 +167,11 @@ func TestStart(t *testing.T) {
 	})
 }
 
-// TestRemovedWhileStopped: a block that is taken out while no daemon runs is taken back at the next start. A mistake that
-// hides the block takes nothing back: that would be a server without its VIP.
+// TestRemovedWhileStopped: a block that is taken out while no daemon runs is taken back at the next
+// start. A mistake that hides the block takes nothing back: that would be a server without its VIP.
 func TestRemovedWhileStopped(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct{ name, config, want string }{
 		{"taken out", "agent { }", "set 1, run, end, remove"},
 		{"an empty file", "", "set 1, run, end"},
@@ -174,6 +185,7 @@ func TestRemovedWhileStopped(t *testing.T) {
 			r.run(func() {})
 			r.write(row.config)
 			r.options.Kinds = []Kind{k}
+
 			again, err := New(r.options)
 			must.NoError(t, err)
 			r.Daemon = again
@@ -188,6 +200,7 @@ func TestRemovedWhileStopped(t *testing.T) {
 // TestAskedTwice: a part is not stuck just because somebody else is asking it.
 func TestAskedTwice(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		hang := make(chan struct{})
 		r := newTrial(t, "one {\n}\n", kind("one", new([]string), hang))
@@ -203,6 +216,7 @@ func TestAskedTwice(t *testing.T) {
 // TestFailingPart: it is started again after pauses that grow, and the others go on.
 func TestFailingPart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var notes []string
 		r := newTrial(t, "one {\n bad\n}\n", kind("one", &notes, nil))
@@ -219,6 +233,7 @@ func TestFailingPart(t *testing.T) {
 // TestStuckPart: a part that does not answer is shown as stuck until it answers again.
 func TestStuckPart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var notes []string
 		hang := make(chan struct{})
@@ -228,6 +243,7 @@ func TestStuckPart(t *testing.T) {
 			if got := r.Snapshot().Parts[1].State; got != "stuck" {
 				t.Errorf("the part is %s", got)
 			}
+
 			close(hang)
 			synctest.Wait()
 			if got := r.Snapshot().Parts[1].State; got != "running" {
@@ -240,11 +256,13 @@ func TestStuckPart(t *testing.T) {
 // TestNotify: the program runs for warnings and errors, including those from before the start, and for nothing else.
 func TestNotify(t *testing.T) {
 	t.Parallel()
+
 	heard := filepath.Join(t.TempDir(), "heard")
 	must.NoError(t, os.WriteFile(heard, nil, 0o600))
 	r := newTrial(t, "agent {\n notify /bin/sh -c 'echo \"$0\" >> "+heard+"'\n script_user root\n}\n")
 	r.emit("one", Event{State: "DONE", Message: "nothing special"})
 	r.emit("one", Event{State: "WRONG", Message: "fire; rm", Level: slog.LevelError})
+
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- r.Run(ctx) }()
@@ -254,6 +272,7 @@ func TestNotify(t *testing.T) {
 			t.Error(err)
 		}
 	}()
+
 	for text, deadline := "", time.Now().Add(time.Minute); !strings.Contains(text, `"message":"fire; rm"`); {
 		time.Sleep(100 * time.Millisecond)
 		read, err := os.ReadFile(heard)
@@ -267,6 +286,7 @@ func TestNotify(t *testing.T) {
 // TestWarnings: a doubtful line stops nothing, at the start or at a reload. It reaches the status and the events.
 func TestWarnings(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var one, two []string
 		r := newTrial(t, "one {\n size 2\n size 3\n}\ntwo {\n}\n", kind("one", &one, nil), kind("two", &two, nil))
@@ -275,21 +295,25 @@ func TestWarnings(t *testing.T) {
 			if err := r.Reload(); err != nil {
 				t.Error(err)
 			}
+
 			want := r.file + ":3: size: it is given twice, so line 2 is ignored: remove one of them"
 			s := r.Snapshot()
 			if len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) || s.RetentionInDoubt {
 				t.Errorf("errors %q, warnings %q", s.Findings, s.Warnings)
 			}
+
 			var logged []string
 			for _, e := range r.Events(t.Context(), 0, false) {
 				if e.State == "DOUBTFUL" {
 					logged = append(logged, e.Message)
 				}
 			}
+
 			if diff := cmp.Diff([]string{want, want}, logged); diff != "" {
 				t.Errorf("events (-want +got):\n%s", diff)
 			}
 		})
+
 		if got := strings.Join(append(one, two...), ", "); got != "set 3, run, set 4, end, set 1, run, end, remove" {
 			t.Errorf("the parts noted: %s", got)
 		}
@@ -298,10 +322,12 @@ func TestWarnings(t *testing.T) {
 
 func TestRetentionInDoubt(t *testing.T) {
 	t.Parallel()
+
 	table := keyword.Table[int]{{Name: "keep", Read: func(_ *int, l *keyword.Line) error {
 		_, _, err := l.Retention("nothing expires")
 		return err
 	}}}
+
 	for value, want := range map[string]bool{"6m": true, "30min": false, "30d": false} {
 		var d Daemon
 		findings := table.Read(new(int), []syntax.Statement{{Words: []string{"keep", value}}})

@@ -37,8 +37,8 @@ type Director struct {
 	emitting  sync.Mutex // log, journal and listeners get events in the same order
 	reloading sync.Mutex // the file that was read last is the one in effect
 
-	// The token in turn protects what follows, and keeps a snapshot from showing half a reload. Run has it while the parts
-	// start and stop.
+	// The token in turn protects what follows, and keeps a snapshot from showing half a reload. Run
+	// has it while the parts start and stop.
 	turn     chan struct{}
 	file     *config.Config
 	config   *config.Config // file, with the found servers
@@ -50,9 +50,14 @@ func NewDirector(o DirectorOptions) *Director {
 	if o.Supervisor == nil {
 		o.Supervisor = &Supervisor{}
 	}
+
 	return &Director{
-		options: o, journal: newJournal[status.Event](directorEvents), started: time.Now(),
-		stopping: make(chan struct{}), stopped: make(chan struct{}), turn: make(chan struct{}, 1),
+		options:  o,
+		journal:  newJournal[status.Event](directorEvents),
+		started:  time.Now(),
+		stopping: make(chan struct{}),
+		stopped:  make(chan struct{}),
+		turn:     make(chan struct{}, 1),
 	}
 }
 
@@ -101,6 +106,7 @@ func startVital(ctx context.Context, p DirectorPart, ended func()) (stop func() 
 		result <- p.Run(ctx)
 		ended()
 	}()
+
 	return func() error {
 		cancel()
 		return <-result
@@ -117,6 +123,7 @@ func (d *Director) beat(ctx context.Context) {
 			}
 			d.options.Supervisor.Beat()
 		}
+
 		select {
 		case <-sleep.Tick(time.Second):
 		case <-ctx.Done():
@@ -134,8 +141,11 @@ func (d *Director) inTurn(ctx context.Context, f func()) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	defer func() { d.turn <- struct{}{} }()
+
 	f()
+
 	select {
 	case <-d.stopping: // some parts may not have answered
 		return status.ErrEnded

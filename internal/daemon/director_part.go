@@ -11,13 +11,15 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
-// A DirectorPart is one job of a director. Its settings are the whole keepalived.conf, and it runs whether or not the file
-// has keywords for it. Its status appears in the snapshot's list of parts, unless it is a status.Section.
+// A DirectorPart is one job of a director. Its settings are the whole keepalived.conf, and it runs
+// whether or not the file has keywords for it. Its status appears in the snapshot's list of parts,
+// unless it is a status.Section.
 //
 // It may also be a Router, a prometheus.Collector, a Listener or a Summarizer.
 type DirectorPart = Part[*config.Config]
 
-// A Listener is a part that receives every event of the director, in order, through its Emit method, which must not block.
+// A Listener is a part that receives every event of the director, in order, through its Emit
+// method, which must not block.
 type Listener interface{ Emit(status.Event) }
 
 // A Restater is a part that receives the events marked Restated, in order with the others. Restate must not block.
@@ -45,15 +47,32 @@ type DirectorHost struct {
 
 // Host returns the DirectorHost to pass to the constructors of the director's parts.
 func (d *Director) Host() DirectorHost {
-	return DirectorHost{Log: d.options.Log, State: d.options.State, Emit: d.Emit, Snapshot: d.Snapshot, Events: d.Events, Stopping: d.stopping, Stopped: d.stopped}
+	return DirectorHost{
+		Log:      d.options.Log,
+		State:    d.options.State,
+		Emit:     d.Emit,
+		Snapshot: d.Snapshot,
+		Events:   d.Events,
+		Stopping: d.stopping,
+		Stopped:  d.stopped,
+	}
 }
 
-// Add adds a part before Run, and returns it. If its Run fails or panics, it is started again. If another method panics, or
-// Status hangs, the snapshot says so. None of this disturbs the other parts.
+// Add adds a part before Run, and returns it. If its Run fails or panics, it is started again. If
+// another method panics, or Status hangs, the snapshot says so. None of this disturbs the other
+// parts.
 func Add[P DirectorPart](d *Director, name string, p P) P {
 	emit := func(e Event) {
-		d.Emit(status.Event{Kind: status.KindPart, State: e.State, Level: e.Level, Part: name, Message: "Part " + name + " has failed", Reason: e.Message})
+		d.Emit(status.Event{
+			Kind:    status.KindPart,
+			State:   e.State,
+			Level:   e.Level,
+			Part:    name,
+			Message: "Part " + name + " has failed",
+			Reason:  e.Message,
+		})
 	}
+
 	d.runners = append(d.runners, newRunner(Kind{Name: name}, typed[*config.Config]{p}, emit))
 	d.parts = append(d.parts, p)
 	return p

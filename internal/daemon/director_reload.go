@@ -21,10 +21,13 @@ func (d *Director) Reload(ctx context.Context, cause status.Cause) error {
 	if _, err := d.Config(ctx); err != nil { // the first Load is Run's
 		return err
 	}
+
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
+
 	began := time.Now()
 	c, refusal := d.options.Load()
+
 	// A file that Load has accepted takes effect, even if the caller has left.
 	err := d.inTurn(context.WithoutCancel(ctx), func() {
 		e := status.Event{Kind: status.KindReload, By: cause.By, From: cause.From, Reason: cause.Reason}
@@ -40,8 +43,10 @@ func (d *Director) Reload(ctx context.Context, cause status.Cause) error {
 			e.Reason = refusal.Error()
 			e.Message = "The new configuration is refused, the old one stays in force"
 		}
+
 		d.Emit(e)
 	})
+
 	return cmp.Or(refusal, err)
 }
 
@@ -51,12 +56,15 @@ func (d *Director) use(c *config.Config, began time.Time) (message string) {
 	for _, p := range d.vital {
 		p.Set(c)
 	}
+
 	for _, r := range d.runners {
 		r.guard("Set", func() { r.part.set(c) })
 	}
+
 	d.reloaded = status.Reloaded{At: began, Took: time.Since(began), Rejected: d.reloaded.Rejected}
 	for _, s := range partsThatAre[Summarizer](d) {
 		message, d.reloaded.Added, d.reloaded.Removed = s.Summary()
 	}
+
 	return cmp.Or(message, "The configuration was read")
 }

@@ -19,28 +19,34 @@ func (d *Director) Snapshot(ctx context.Context) (*status.Snapshot, error) {
 		s.Router = d.config.Global.RouterID
 		s.Reload = d.reloaded
 		s.KeyFiles = d.config.KeyFiles()
+
 		for _, p := range d.vital {
 			if fill, ok := p.Status().(status.Section); ok {
 				fill(s)
 			}
 		}
+
 		s.At = time.Now()
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	for _, r := range d.runners {
 		part := r.reported()
 		if fill, ok := part.Status.(status.Section); ok {
 			part.Status = nil
 			r.guard("Section", func() { fill(s) })
 		}
+
 		r.markFailure(&part)
 		s.Parts = append(s.Parts, part)
 	}
+
 	if s.Verdict.Level == "" {
 		s.Verdict = missingVerdict(s.Parts)
 	}
+
 	return s, nil
 }
 
@@ -53,6 +59,7 @@ func missingVerdict(parts []PartStatus) status.Verdict {
 			return status.Verdict{Level: status.Warning, Sentence: sentence, Problems: []status.Problem{}}
 		}
 	}
+
 	return status.Verdict{}
 }
 
@@ -60,22 +67,29 @@ func missingVerdict(parts []PartStatus) status.Verdict {
 func (d *Director) Emit(e status.Event) {
 	d.emitting.Lock()
 	defer d.emitting.Unlock()
+
 	if e.Restated {
 		for _, r := range partsThatAre[Restater](d) {
 			r.Restate(e)
 		}
 		return
 	}
+
 	logEvent(d.options.Log, &e)
 	e.Time = time.Now()
-	d.journal.add(func(seq uint64) status.Event { e.Seq = seq; return e })
+
+	d.journal.add(func(seq uint64) status.Event {
+		e.Seq = seq
+		return e
+	})
+
 	for _, l := range partsThatAre[Listener](d) {
 		l.Emit(e)
 	}
 }
 
-// Events returns the events after the one numbered seq. With wait, it blocks until there is one or ctx ends; the error is
-// status.ErrEnded if the director has stopped meanwhile.
+// Events returns the events after the one numbered seq. With wait, it blocks until there is one or
+// ctx ends; the error is status.ErrEnded if the director has stopped meanwhile.
 func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]status.Event, error) {
 	events := d.journal.read(ctx, seq, wait)
 	select {
@@ -85,5 +99,6 @@ func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]status.
 		}
 	default:
 	}
+
 	return events, nil
 }

@@ -13,8 +13,8 @@ type Finder interface {
 	WithFound(file *config.Config) *config.Config
 }
 
-// A ServerSetter is a part that follows the found servers between reloads. SetServers gets a configuration that differs from
-// the previous one in its real servers only.
+// A ServerSetter is a part that follows the found servers between reloads. SetServers gets a
+// configuration that differs from the previous one in its real servers only.
 type ServerSetter interface{ SetServers(*config.Config) }
 
 // adopt makes file, with the found servers, the configuration in effect, and returns that.
@@ -27,8 +27,8 @@ func (d *Director) adopt(file *config.Config) *config.Config {
 	return d.config
 }
 
-// RefreshServers puts a change of the found servers into effect. It is no reload: the file is not read, and VRRP and the
-// other parts that are no ServerSetter don't notice.
+// RefreshServers puts a change of the found servers into effect. It is no reload: the file is not
+// read, and VRRP and the other parts that are no ServerSetter don't notice.
 func (d *Director) RefreshServers(ctx context.Context) error {
 	return d.inTurn(ctx, func() {
 		c := d.adopt(d.file)
@@ -37,6 +37,7 @@ func (d *Director) RefreshServers(ctx context.Context) error {
 				s.SetServers(c)
 			}
 		}
+
 		for _, r := range d.runners {
 			if s, ok := r.part.self().(ServerSetter); ok {
 				r.guard("SetServers", func() { s.SetServers(c) })

@@ -8,7 +8,8 @@ import (
 	"unicode"
 )
 
-// An Event is something that happened in an agent. Events are logged, listed by the API, and passed to the notify program.
+// An Event is something that happened in an agent. Events are logged, listed by the API, and passed
+// to the notify program.
 type Event struct {
 	Seq     uint64     `json:"seq"` // counts from 1 since the daemon started
 	Time    time.Time  `json:"time"`
@@ -25,6 +26,7 @@ func (e Event) Text() string {
 	if e.Subject != "" && !strings.Contains(text, e.Subject) {
 		text = e.Subject + ": " + text
 	}
+
 	return strings.Map(func(c rune) rune {
 		if unicode.IsControl(c) || c == unicode.ReplacementChar {
 			return '?'
@@ -45,11 +47,17 @@ func (d *Daemon) emit(part string, e Event) {
 	if e.Time.IsZero() {
 		e.Time = time.Now()
 	}
-	d.journal.add(func(seq uint64) Event { e.Seq = seq; return e })
+
+	d.journal.add(func(seq uint64) Event {
+		e.Seq = seq
+		return e
+	})
+
 	attributes := []any{"part", part, "state", e.State}
 	if e.Subject != "" {
 		attributes = append(attributes, "subject", e.Subject)
 	}
+
 	d.options.Log.Log(context.Background(), e.Level, e.Message, attributes...)
 }
 

@@ -23,7 +23,10 @@ func NewEventLog(log *slog.Logger) *EventLog {
 func (l *EventLog) Emit(e status.Event) {
 	logEvent(l.log, &e)
 	e.Time = time.Now()
-	l.journal.add(func(seq uint64) status.Event { e.Seq = seq; return e })
+	l.journal.add(func(seq uint64) status.Event {
+		e.Seq = seq
+		return e
+	})
 }
 
 // Events returns the events after the one numbered seq. With wait, it blocks until there is one or ctx ends.
@@ -40,5 +43,6 @@ func logEvent(log *slog.Logger, e *status.Event) {
 			values = append(values, v.name, v.value)
 		}
 	}
+
 	log.Log(context.Background(), e.Level, e.Message, values...)
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A Failure is why a part can't do its job. A part whose Status returns a *Failure is shown as failed, but is not restarted.
+// A Failure is why a part can't do its job. A part whose Status returns a *Failure is shown as
+// failed, but is not restarted.
 type Failure struct {
 	Reason string
 	Since  time.Time
@@ -18,6 +19,7 @@ type Failure struct {
 func (r *runner) guard(method string, f func()) (ok bool) {
 	defer func() {
 		fault := recover()
+
 		r.mu.Lock()
 		_, known := r.panics[method]
 		if ok {
@@ -26,10 +28,16 @@ func (r *runner) guard(method string, f func()) (ok bool) {
 			r.panics[method] = Failure{Reason: fmt.Sprintf("%s panicked: %v", method, fault), Since: time.Now()}
 		}
 		r.mu.Unlock()
+
 		if !ok && !known { // Status is called every second, so only the first panic is an event
-			r.emit(Event{State: "FAILED", Level: slog.LevelError, Message: fmt.Sprintf("%s panicked: %v\n%s", method, fault, debug.Stack())})
+			r.emit(Event{
+				State:   "FAILED",
+				Level:   slog.LevelError,
+				Message: fmt.Sprintf("%s panicked: %v\n%s", method, fault, debug.Stack()),
+			})
 		}
 	}()
+
 	f()
 	return true
 }
@@ -38,15 +46,18 @@ func (r *runner) guard(method string, f func()) (ok bool) {
 func (r *runner) markFailure(s *PartStatus) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	failure, _ := s.Status.(*Failure)
 	if failure != nil {
 		s.Status = nil
 	}
+
 	for _, f := range r.panics {
 		if failure == nil || f.Since.Before(failure.Since) {
 			failure = &f
 		}
 	}
+
 	if failure != nil && s.State == "running" {
 		s.State = "failed"
 		s.Error = failure.Reason

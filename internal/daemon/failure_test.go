@@ -43,18 +43,21 @@ func (p *panicky) Status() any {
 // TestPanics: a panic marks the part as failed and causes one event. The part recovers when the method works again.
 func TestPanics(t *testing.T) {
 	t.Parallel()
+
 	for _, method := range []string{"Set", "Status", "Section"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStage()
 			p := Add(s.Director, "verdict", &panicky{})
 			p.in.Store(method)
 			defer s.start(t)()
+
 			reloadAndLook := func() *status.Snapshot {
 				must.NoError(t, s.Reload(t.Context(), status.Cause{}))
 				snapshot, err := s.Snapshot(t.Context())
 				must.NoError(t, err)
 				return snapshot
 			}
+
 			for range 3 {
 				got := reloadAndLook()
 				if part := got.Parts[0]; part.State != "failed" || part.Error != method+" panicked: oh" {
@@ -64,10 +67,12 @@ func TestPanics(t *testing.T) {
 					t.Errorf("%s: the verdict is %+v", method, got.Verdict)
 				}
 			}
+
 			events, _ := s.Events(t.Context(), 0, false)
 			if n := strings.Count(fmt.Sprint(events), "Part verdict has failed"); n != 1 {
 				t.Errorf("%s: %d events about the panic, want 1", method, n)
 			}
+
 			p.in.Store("")
 			if part := reloadAndLook().Parts[0]; part.State != "running" {
 				t.Errorf("%s: afterwards the part is %+v", method, part)
@@ -79,9 +84,11 @@ func TestPanics(t *testing.T) {
 // TestMetricsPortTaken: an agent reports a port that is taken, and serves it once it is free.
 func TestMetricsPortTaken(t *testing.T) {
 	t.Parallel()
+
 	other, err := net.Listen("tcp", "127.0.0.3:0") // on 127.0.0.1, another test could take the port once it is free
 	must.NoError(t, err)
 	defer other.Close()
+
 	r := newTrial(t, "agent {\n metrics_address "+other.Addr().String()+"\n}\n")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	ended := make(chan error)
@@ -92,10 +99,12 @@ func TestMetricsPortTaken(t *testing.T) {
 			t.Errorf("the agent ended with %v", err)
 		}
 	}()
+
 	events := r.Events(ctx, 0, true)
 	if len(events) == 0 || !strings.Contains(events[0].Message, "address already in use") {
 		t.Fatalf("events: %+v", events)
 	}
+
 	await := func(what string, ok func() bool) {
 		t.Helper()
 		for ; !ok(); time.Sleep(10 * time.Millisecond) {
@@ -104,11 +113,14 @@ func TestMetricsPortTaken(t *testing.T) {
 			}
 		}
 	}
+
 	await("its failure", func() bool { return r.Snapshot().Parts[0].State == "failed" })
 	other.Close()
+
 	await("the metrics", func() bool { // the part counts as running before it listens
 		response, err := http.Get("http://" + other.Addr().String() + "/metrics")
 		return err == nil && response.Body.Close() == nil
 	})
+
 	await("its recovery", func() bool { return r.Snapshot().Parts[0].State == "running" })
 }

@@ -25,14 +25,16 @@ func (l latecomer) Run(ctx context.Context) error {
 	return nil
 }
 
-// TestPartAsksWhileItStops removes the part by a reload, and then stops the daemon. Either would hang if the host's answers waited
-// for it.
+// TestPartAsksWhileItStops removes the part by a reload, and then stops the daemon. Either would
+// hang if the host's answers waited for it.
 func TestPartAsksWhileItStops(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var asked int
 		late := NewKind("late", "ask late", table, func() settings { return settings{} }, nil,
 			func(h Host) Part[settings] { return latecomer{h, &asked} })
+
 		r := newTrial(t, "late {\n}\n", late)
 		r.run(func() {
 			for _, config := range []string{"agent {\n}\n", "late {\n}\n"} {
@@ -43,6 +45,7 @@ func TestPartAsksWhileItStops(t *testing.T) {
 				synctest.Wait()
 			}
 		})
+
 		if asked != 2 {
 			t.Errorf("the part got %d answers, want 2", asked)
 		}

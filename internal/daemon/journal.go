@@ -19,15 +19,17 @@ func newJournal[E any](length int) *journal[E] {
 	return &journal[E]{length: length, grown: make(chan struct{})}
 }
 
-// add stores a new event, and drops the oldest if the journal is full. It gets the event by calling the given function with
-// the next sequence number.
+// add stores a new event, and drops the oldest if the journal is full. It gets the event by calling
+// the given function with the next sequence number.
 func (j *journal[E]) add(numbered func(seq uint64) E) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	j.seq++
 	if len(j.events) == j.length {
 		j.events = j.events[1:]
 	}
+
 	j.events = append(j.events, numbered(j.seq))
 	close(j.grown)
 	j.grown = make(chan struct{})
@@ -36,6 +38,7 @@ func (j *journal[E]) add(numbered func(seq uint64) E) {
 func (j *journal[E]) after(seq uint64) ([]E, <-chan struct{}) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	newer := int(min(j.seq-min(seq, j.seq), uint64(len(j.events))))
 	return append([]E{}, j.events[len(j.events)-newer:]...), j.grown
 }
@@ -47,6 +50,7 @@ func (j *journal[E]) read(ctx context.Context, seq uint64, wait bool) []E {
 		if len(events) > 0 || !wait {
 			return events
 		}
+
 		select {
 		case <-grown:
 		case <-ctx.Done():

@@ -25,9 +25,13 @@ type own struct {
 }
 
 var ownKeywords = keyword.Table[own]{
-	keyword.Text("metrics_address", "HOST:PORT", "serve Prometheus metrics at a loopback address", func(o *own) *string { return &o.Metrics }),
+	keyword.Text("metrics_address", "HOST:PORT", "serve Prometheus metrics at a loopback address", func(o *own) *string {
+		return &o.Metrics
+	}),
 	{
-		Name: "notify", Values: "PROGRAM [ARGUMENT...]", Help: "run a program for each event of level WARN or ERROR, with the event as JSON in its last argument",
+		Name:   "notify",
+		Values: "PROGRAM [ARGUMENT...]",
+		Help:   "run a program for each event of level WARN or ERROR, with the event as JSON in its last argument",
 		Read: func(o *own, l *keyword.Line) error {
 			var err error
 			o.Notify, err = l.Texts()
@@ -37,17 +41,21 @@ var ownKeywords = keyword.Table[own]{
 			return err
 		},
 	},
-	keyword.Text("script_user", "USER", "that the program runs as; default: keepalived_script, or else root", func(o *own) *string { return &o.User }),
+	keyword.Text("script_user", "USER", "that the program runs as; default: keepalived_script, or else root", func(o *own) *string {
+		return &o.User
+	}),
 }
 
 func (o *own) check() error {
 	if o.Metrics == "" {
 		return nil
 	}
+
 	a, err := netip.ParseAddrPort(strings.Replace(o.Metrics, "localhost:", "127.0.0.1:", 1))
 	if err != nil || !a.Addr().IsLoopback() {
 		return fmt.Errorf("metrics_address %q: expected HOST:PORT with a loopback address, such as 127.0.0.1:9101", o.Metrics)
 	}
+
 	return nil
 }
 
@@ -72,6 +80,7 @@ type ownPart struct {
 func (p *ownPart) Set(o own) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.settings = o
 	if p.restart != nil {
 		p.restart()
@@ -92,9 +101,11 @@ func (p *ownPart) Run(ctx context.Context) error {
 		with, cancel := context.WithCancel(ctx)
 		p.restart = cancel
 		p.mu.Unlock()
+
 		p.run(with, settings)
 		cancel()
 	}
+
 	return nil
 }
 
@@ -103,12 +114,14 @@ func (p *ownPart) run(ctx context.Context, o own) {
 	if o.Metrics != "" {
 		var serving sync.WaitGroup
 		defer serving.Wait()
+
 		serving.Go(func() {
 			p.port.Serve(ctx, o.Metrics, http.HandlerFunc(p.daemon.serveMetrics), p.host.Log, func(reason string) {
 				p.host.Emit(Event{State: "FAILED", Level: slog.LevelError, Message: reason})
 			})
 		})
 	}
+
 	for ctx.Err() == nil {
 		p.notifyPending(ctx, o)
 	}
@@ -130,6 +143,7 @@ func (p *ownPart) notifyPending(ctx context.Context, o own) {
 				p.host.Log.Error("can't tell the notify program", "error", err)
 			}
 		}
+
 		p.handled = e.Seq
 	}
 }
@@ -139,10 +153,17 @@ func runFor(ctx context.Context, o own, e Event) error {
 	if err != nil {
 		return err
 	}
-	c := script.Command{Args: append(append([]string(nil), o.Notify...), string(text)), User: o.User, Timeout: scriptTimeout}
+
+	c := script.Command{
+		Args:    append(append([]string(nil), o.Notify...), string(text)),
+		User:    o.User,
+		Timeout: scriptTimeout,
+	}
+
 	exit, err := script.Run(ctx, c)
 	if err == nil && exit.Status != 0 {
 		err = errors.New(exit.String())
 	}
+
 	return err
 }

@@ -1,6 +1,6 @@
-// Package daemon runs the parts of a daemon: each has its own settings, goroutine and status. Starting, stopping, reloading,
-// events, the socket for commands and the supervisor's watchdog are the same for all. A Daemon runs those of an agent, a
-// Director those of a director.
+// Package daemon runs the parts of a daemon: each has its own settings, goroutine and status.
+// Starting, stopping, reloading, events, the socket for commands and the supervisor's watchdog are
+// the same for all. A Daemon runs those of an agent, a Director those of a director.
 package daemon
 
 import (
@@ -15,7 +15,8 @@ import (
 
 // A Part is one job of a daemon, with settings of type C.
 //
-// It may also implement Router to serve API routes, prometheus.Collector to export metrics, or Remover to undo its set-up.
+// It may also implement Router to serve API routes, prometheus.Collector to export metrics, or
+// Remover to undo its set-up.
 type Part[C any] interface {
 	// Set receives the settings: before Run, and again at each reload that changes them. It returns at once.
 	Set(settings C)
@@ -71,20 +72,29 @@ type typed[C any] struct{ Part[C] }
 func (t typed[C]) set(settings any) { t.Set(settings.(C)) }
 func (t typed[C]) self() any        { return t.Part }
 
-// NewKind returns the description of a part that an agent can run. The function defaults returns the settings of an empty
-// block. The function check, which may be nil, completes and validates the settings; its error is shown at the block's line.
+// NewKind returns the description of a part that an agent can run. The function defaults returns
+// the settings of an empty block. The function check, which may be nil, completes and validates the
+// settings; its error is shown at the block's line.
 func NewKind[C any](name, help string, table keyword.Table[C], defaults func() C, check func(*C) error, start func(Host) Part[C]) Kind {
 	return Kind{
-		Name: name, Help: help, Entries: table.Entries(),
+		Name:    name,
+		Help:    help,
+		Entries: table.Entries(),
 		read: func(statements []syntax.Statement) (any, []syntax.Finding) {
 			settings := defaults()
 			lines, findings := merge(statements)
 			findings = append(findings, table.Read(&settings, lines)...)
 			if check != nil && len(keyword.Errors(findings)) == 0 {
 				if err := check(&settings); err != nil {
-					findings = append(findings, syntax.Finding{At: statements[0].At, Severity: syntax.Error, Keyword: name, Reason: err.Error()})
+					findings = append(findings, syntax.Finding{
+						At:       statements[0].At,
+						Severity: syntax.Error,
+						Keyword:  name,
+						Reason:   err.Error(),
+					})
 				}
 			}
+
 			return settings, findings
 		},
 		make: func(h Host) part { return typed[C]{start(h)} },
@@ -98,11 +108,13 @@ func merge(blocks []syntax.Statement) (lines []syntax.Statement, warnings []synt
 	for i := range blocks {
 		b := &blocks[i]
 		lines = append(lines, b.Block...)
+
 		if line, seen := first[b.At.File]; !seen {
 			first[b.At.File] = b.At.Line
 		} else if !b.Conditional {
 			warnings = append(warnings, b.Advise(fmt.Sprintf("it is merged with the block in line %d: write them as one", line)))
 		}
 	}
+
 	return lines, warnings
 }

@@ -20,6 +20,7 @@ type MetricsPort struct{ failure atomic.Pointer[Failure] }
 // Serve serves handler at address until ctx ends. It calls failed once for each new error.
 func (p *MetricsPort) Serve(ctx context.Context, address string, handler http.Handler, log *slog.Logger, failed func(reason string)) {
 	defer p.failure.Store(nil)
+
 	for {
 		l, err := net.Listen("tcp", address)
 		if err == nil {
@@ -28,14 +29,17 @@ func (p *MetricsPort) Serve(ctx context.Context, address string, handler http.Ha
 			}
 			err = control.Serve(ctx, l, handler)
 		}
+
 		if ctx.Err() != nil || err == nil {
 			return
 		}
+
 		reason := "can't serve metrics: " + err.Error() + "; free the port, or choose another"
 		if last := p.failure.Load(); last == nil || last.Reason != reason {
 			p.failure.Store(&Failure{Reason: reason, Since: time.Now()})
 			failed(reason)
 		}
+
 		select {
 		case <-time.After(listenInterval):
 		case <-ctx.Done():

@@ -23,7 +23,9 @@ const maxStatements = 100_000
 func statementsOf(file string, o syntax.Options) ([]syntax.Statement, []syntax.Finding, error) {
 	o.MaxStatements = maxStatements
 	statements, findings, err := syntax.Read(file, o)
-	return statements, slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }), err
+	return statements, slices.DeleteFunc(findings, func(f syntax.Finding) bool {
+		return f.Severity == syntax.Note
+	}), err
 }
 
 // names returns the keywords that begin the block of this kind.
@@ -36,14 +38,18 @@ func (k Kind) names() []string {
 
 // blockOf parses the statements that belong to this kind of part, and returns the block with its errors and warnings.
 func (k Kind) blockOf(statements []syntax.Statement) (block, []syntax.Finding) {
-	own := slices.DeleteFunc(slices.Clone(statements), func(s syntax.Statement) bool { return !slices.Contains(k.names(), s.Keyword()) })
+	own := slices.DeleteFunc(slices.Clone(statements), func(s syntax.Statement) bool {
+		return !slices.Contains(k.names(), s.Keyword())
+	})
 	if len(own) == 0 {
 		return block{}, nil
 	}
+
 	settings, findings := k.read(own)
 	if len(keyword.Errors(findings)) > 0 {
 		settings = nil
 	}
+
 	return block{true, settings}, findings
 }
 
@@ -53,11 +59,15 @@ func read(kinds []Kind, file string, o syntax.Options) (map[string]block, []synt
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if len(statements) == 0 && len(keyword.Errors(findings)) == 0 { // as an editor leaves it on a full disk
 		findings = append(findings, syntax.Finding{
-			At: syntax.Position{File: file, Line: 1}, Severity: syntax.Error, Reason: "expected a block; for an agent without a job, write agent { }",
+			At:       syntax.Position{File: file, Line: 1},
+			Severity: syntax.Error,
+			Reason:   "expected a block; for an agent without a job, write agent { }",
 		})
 	}
+
 	blocks := map[string]block{}
 	var names []string
 	for _, k := range kinds {
@@ -66,17 +76,24 @@ func read(kinds []Kind, file string, o syntax.Options) (map[string]block, []synt
 		findings = append(findings, found...)
 		names = append(names, k.names()...)
 	}
+
 	for _, s := range statements {
 		if !slices.Contains(names, s.Keyword()) {
 			findings = append(findings, syntax.Finding{
-				At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: "unknown block", Suggestion: syntax.Nearest(s.Keyword(), names),
+				At:         s.At,
+				Severity:   syntax.Error,
+				Keyword:    s.Keyword(),
+				Reason:     "unknown block",
+				Suggestion: syntax.Nearest(s.Keyword(), names),
 			})
 		}
 	}
+
 	return blocks, syntax.Shown(findings), nil
 }
 
-// Check returns the parts that a configuration names, with its errors and warnings. It fails only if the file can't be read.
+// Check returns the parts that a configuration names, with its errors and warnings. It fails only
+// if the file can't be read.
 func Check(kinds []Kind, file string, o syntax.Options) (parts []string, findings []syntax.Finding, err error) {
 	kinds = append([]Kind{ownKind(nil)}, kinds...)
 	blocks, findings, err := read(kinds, file, o)
@@ -85,6 +102,7 @@ func Check(kinds []Kind, file string, o syntax.Options) (parts []string, finding
 			parts = append(parts, k.Name)
 		}
 	}
+
 	return parts, findings, err
 }
 
@@ -99,19 +117,24 @@ func Settings[C any](k Kind, file string, o syntax.Options, warn ...func(syntax.
 	if err != nil {
 		return none, err
 	}
+
 	b, found := k.blockOf(statements)
 	findings = append(findings, found...)
 	if wrong := keyword.Errors(findings); len(wrong) > 0 {
 		return none, joined(wrong)
 	}
+
 	if !b.present {
-		return none, fmt.Errorf("%s: %w %s { ... }: drover agent keywords lists what goes in it", file, ErrNoBlock, k.Name)
+		return none, fmt.Errorf("%s: %w %s { ... }: drover agent keywords lists what goes in it",
+			file, ErrNoBlock, k.Name)
 	}
+
 	for _, report := range warn {
 		for _, f := range findings {
 			report(f)
 		}
 	}
+
 	return b.settings.(C), nil
 }
 
@@ -136,6 +159,7 @@ have blanks, "include FILE", and lines that begin with @NAME for the machine of 
 TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes, or a number with K, M, G or T.
 [Values](../limits.md#values) has the whole grammar, also of PATTERN, and lists the warnings.
 `)
+
 	for _, k := range append([]Kind{ownKind(nil)}, kinds...) {
 		fmt.Fprintf(out, "\n## %s\n\nThis block has the agent %s.\n", k.Name, k.Help)
 		if k.Alias != "" {
@@ -143,5 +167,6 @@ TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes
 		}
 		keyword.WriteEntries(out, k.Name, k.Entries)
 	}
+
 	return out.Flush()
 }

@@ -48,6 +48,7 @@ func newRunner(kind Kind, p part, emit func(Event)) *runner {
 func (r *runner) become(state string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.state = state
 	r.err = ""
 	r.since = time.Now()
@@ -73,14 +74,18 @@ func (r *runner) set(ctx context.Context, settings any) {
 	if r.stop != nil && reflect.DeepEqual(settings, r.currentSettings()) {
 		return
 	}
+
 	r.storeSettings(settings)
 	r.guard("Set", func() { r.part.set(settings) })
+
 	if r.stop != nil {
 		return
 	}
+
 	ctx, r.stop = context.WithCancel(ctx)
 	r.ended = make(chan struct{})
 	r.become("running", nil)
+
 	go func() {
 		defer close(r.ended)
 		r.keepRunning(ctx)
@@ -95,10 +100,12 @@ func (r *runner) remove() error {
 		r.stop = nil
 		r.storeSettings(nil)
 	}
+
 	r.become("off", nil)
 	if remover, ok := r.part.self().(Remover); ok {
 		return remover.Remove()
 	}
+
 	return nil
 }
 
@@ -106,19 +113,27 @@ func (r *runner) keepRunning(ctx context.Context) {
 	for pause := shortestPause; ctx.Err() == nil; pause = min(2*pause, longestPause) {
 		begin := time.Now()
 		err := r.once(ctx)
+
 		if ctx.Err() != nil {
 			return
 		}
 		if time.Since(begin) > longestPause {
 			pause = shortestPause
 		}
+
 		r.become("failed", err)
-		r.emit(Event{State: "FAILED", Level: slog.LevelError, Message: fmt.Sprintf("%v; it is started again in %v", err, pause)})
+		r.emit(Event{
+			State:   "FAILED",
+			Level:   slog.LevelError,
+			Message: fmt.Sprintf("%v; it is started again in %v", err, pause),
+		})
+
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
+
 		r.become("running", nil)
 	}
 }
@@ -130,9 +145,11 @@ func (r *runner) once(ctx context.Context) (err error) {
 			err = fmt.Errorf("it panicked: %v\n%s", fault, debug.Stack())
 		}
 	}()
+
 	if err := r.part.Run(ctx); err != nil {
 		return err
 	}
+
 	return errors.New("it ended without being told to")
 }
 
@@ -146,38 +163,48 @@ func (r *runner) status() PartStatus {
 	return s
 }
 
-// reported calls the part's Status method, and returns the result together with the part's run state, such as "running". If
-// the call exceeds statusTimeout, the state is "stuck" and the previous result is used.
+// reported calls the part's Status method, and returns the result together with the part's run
+// state, such as "running". If the call exceeds statusTimeout, the state is "stuck" and the
+// previous result is used.
 func (r *runner) reported() PartStatus {
 	r.mu.Lock()
 	s := PartStatus{Name: r.kind.Name, State: r.state, Error: r.err, Since: r.since}
+
 	if r.asking == nil && r.state != "off" {
 		r.asking = make(chan struct{})
 		go r.ask()
 	}
+
 	answered := r.asking // concurrent callers share one call
 	r.mu.Unlock()
+
 	if s.State == "off" {
 		return s
 	}
+
 	select {
 	case <-answered:
 	case <-time.After(statusTimeout):
 		s.State = "stuck"
 	}
+
 	r.mu.Lock()
 	s.Status = r.last
 	r.mu.Unlock()
+
 	return s
 }
 
 func (r *runner) ask() {
 	var answer any
 	ok := r.guard("Status", func() { answer = r.part.Status() })
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	close(r.asking)
 	r.asking = nil
+
 	if ok {
 		r.last = answer
 	}

@@ -17,7 +17,12 @@ const longestWait = 30 * time.Second
 // Handler returns the HTTP handler for the control socket, with the routes of the daemon and of its parts.
 func (d *Daemon) Handler() http.Handler {
 	routes := []control.Route{
-		control.Typed(control.Op{Pattern: "GET /v1/status", Name: "getStatus", Role: control.Reader, Summary: "Show the agent and its parts"},
+		control.Typed(control.Op{
+			Pattern: "GET /v1/status",
+			Name:    "getStatus",
+			Role:    control.Reader,
+			Summary: "Show the agent and its parts",
+		},
 			func(context.Context, control.None) (Snapshot, error) { return d.Snapshot(), nil }),
 		control.Typed(control.Op{Pattern: "GET /v1/events", Name: "listEvents", Role: control.Reader, Summary: "List the agent's events"}, d.getEvents),
 		control.Typed(control.Op{Pattern: "POST /v1/reload", Name: "reloadConfig", Role: control.Administrator, Summary: "Read drover.conf again"}, d.postReload),
@@ -27,11 +32,13 @@ func (d *Daemon) Handler() http.Handler {
 				return nil
 			}),
 	}
+
 	for _, r := range d.runners {
 		if router, ok := r.part.self().(Router); ok {
 			routes = append(routes, router.Routes()...)
 		}
 	}
+
 	return control.Gate{Routes: routes, Record: d.audit}.Handler()
 }
 
@@ -59,19 +66,23 @@ func (d *Daemon) serveMetrics(w http.ResponseWriter, request *http.Request) {
 	registry := prometheus.NewRegistry()
 	up := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "drover_agent_part_up", Help: "1 while the part runs."}, []string{"part"})
 	registry.MustRegister(up)
+
 	for _, r := range d.runners {
 		s := r.status()
 		if s.State == "off" {
 			continue
 		}
+
 		value := 0.0
 		if s.State == "running" {
 			value = 1
 		}
+
 		up.WithLabelValues(s.Name).Set(value)
 		if collector, ok := r.part.self().(prometheus.Collector); ok && s.State != "stuck" {
 			registry.MustRegister(collector)
 		}
 	}
+
 	promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, request)
 }

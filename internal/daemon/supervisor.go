@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A Supervisor reports the daemon's state to systemd, as sd_notify(3) describes: a datagram of VARIABLE=VALUE lines to the socket
-// that NOTIFY_SOCKET names. The zero value sends nothing.
+// A Supervisor reports the daemon's state to systemd, as sd_notify(3) describes: a datagram of
+// VARIABLE=VALUE lines to the socket that NOTIFY_SOCKET names. The zero value sends nothing.
 type Supervisor struct {
 	socket string
 	every  time.Duration // the interval between watchdog messages; 0 without a watchdog
@@ -27,6 +27,7 @@ func NewSupervisor(getenv func(string) string) *Supervisor {
 	if err == nil && (pid == "" || pid == strconv.Itoa(unix.Getpid())) {
 		s.every = time.Duration(microseconds) * time.Microsecond / 3
 	}
+
 	return s
 }
 
@@ -67,10 +68,12 @@ func (s *Supervisor) send(text string) {
 	if s.socket == "" {
 		return
 	}
+
 	c, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: s.socket, Net: "unixgram"})
 	if err != nil {
 		return
 	}
 	defer c.Close()
+
 	_, _ = c.Write([]byte(text))
 }

@@ -30,7 +30,8 @@ type Options struct {
 	releases bool // the run can take over from a killed release
 }
 
-// A Run is one command that changes a site. A function named Prepare... returns it, even with an error, and changes nothing.
+// A Run is one command that changes a site. A function named Prepare... returns it, even with an
+// error, and changes nothing.
 type Run struct {
 	Site     site.Site // with the names of all machines
 	Facts    survey.Machines
@@ -55,48 +56,64 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 	if err := r.Site.ReadSecrets(); err != nil {
 		return r, err
 	}
+
 	sources, err := sourcesOf(s, o.Program)
 	if err != nil {
 		return r, err
 	}
+
 	if err := r.survey(ctx, d, o); err != nil {
 		return r, err
 	}
+
 	r.Findings = append(survey.Check(r.Site, r.Facts), checkHistory(r.Site, r.before, r.Facts)...)
 	for i, f := range r.Findings {
 		if f.Check == survey.Untested && o.Untested {
 			r.Findings[i].Stops = false
 		}
 	}
+
 	r.checkFolder()
 	install, upgrade := r.installTasks(sources, o.Program)
+
 	if r.stopped() {
 		return r, ErrStopped
 	}
+
 	r.leaving = findLeaving(ctx, d, r.Site, r.before, r.Facts)
 	if err := r.makePlan(install, upgrade); err != nil {
 		return r, err
 	}
+
 	r.Closing = r.addresses()
 	return r, r.inspect(ctx, o)
 }
 
 // inspect finds the tasks that are needed, and runs their guards.
 func (r *Run) inspect(ctx context.Context, o Options) (err error) {
-	r.engine = &plan.Engine{Shells: map[string]plan.Shell{plan.Local: host.Local()}, State: plan.State, Locks: plan.Locks, Report: o.Report}
+	r.engine = &plan.Engine{
+		Shells: map[string]plan.Shell{plan.Local: host.Local()},
+		State:  plan.State,
+		Locks:  plan.Locks,
+		Report: o.Report,
+	}
+
 	for _, c := range r.contacts {
 		r.engine.Shells[c.Name] = c.host
 	}
+
 	for _, c := range r.leaving {
 		if c.host != nil {
 			r.engine.Shells[recipe.LeavingName(c.Machine)] = c.host
 		}
 	}
+
 	r.Needed, err = r.engine.Needed(ctx, r.work)
 	r.Needed = slices.Concat(r.Needed, r.pages, r.last)
 	if err != nil {
 		return errors.Join(err, ErrStopped)
 	}
+
 	return nil
 }
 
@@ -107,21 +124,26 @@ func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error)
 	} else if err != nil {
 		return err
 	}
+
 	if !o.ReadOnly {
 		if err := r.lock(ctx, o.Waiting); err != nil {
 			return err
 		}
 	}
+
 	if err := look(ctx, r.contacts); err != nil {
 		return err
 	}
+
 	r.before = latest(r.contacts)
 	r.Site.Machines = name(r.contacts)
 	r.before = findMoved(r.Site, r.before, r.contacts)
 	placeBackups(&r.Site, r.before)
+
 	if err := r.Site.Validate(); err != nil {
 		return err
 	}
+
 	r.Facts, err = probe(ctx, r.Site, r.contacts)
 	return err
 }
@@ -133,13 +155,16 @@ func (r *Run) lock(ctx context.Context, waiting func(string)) error {
 		if slices.Contains(locked, c.Destination()) {
 			return fmt.Errorf("two machines have the ssh destination %s", c.Destination())
 		}
+
 		unlock, err := plan.Lock(ctx, c.host, plan.Locks, func() { waiting(c.Label()) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Label(), err)
 		}
+
 		r.unlocks = append(r.unlocks, unlock)
 		locked = append(locked, c.Destination())
 	}
+
 	return nil
 }
 
@@ -164,11 +189,14 @@ func (r *Run) checkFolder() {
 	if r.Site.App == site.Folder && applied == nil {
 		folders = append(folders, r.Site.Folder)
 	}
+
 	for _, e := range r.Site.Extras {
-		if applied == nil || !slices.ContainsFunc(applied.Extras, func(old site.Extra) bool { return old.Name == e.Name }) {
+		if applied == nil ||
+			!slices.ContainsFunc(applied.Extras, func(old site.Extra) bool { return old.Name == e.Name }) {
 			folders = append(folders, e.Folder)
 		}
 	}
+
 	for _, folder := range folders {
 		if _, err := os.ReadDir(folder); err != nil {
 			r.Findings = append(r.Findings, stop("", "folder", "The app's folder can't be read: %v", err))
@@ -192,6 +220,7 @@ func (r *Run) installTasks(sources map[string]source, p Program) (install, upgra
 			install = append(install, installTask(m.Name, sources[f.Arch]))
 		}
 	}
+
 	return install, upgrade
 }
 
@@ -200,10 +229,12 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 	for _, c := range r.leaving {
 		change.Leaving = append(change.Leaving, recipe.Leaving{Machine: c.Machine, Answers: c.host != nil})
 	}
+
 	work, err := change.Plan()
 	if err != nil {
 		return err
 	}
+
 	r.work = append(plan.Plan{{Title: "Install Drover", Tasks: install}}, work...)
 	for _, phase := range r.work {
 		for i, t := range phase.Tasks {
@@ -215,12 +246,18 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 			}
 		}
 	}
+
 	for _, path := range r.Site.Keep {
-		r.Findings = append(r.Findings, survey.Finding{Check: "keep", Text: path + " stays as it is. Make changes of the site in it yourself."})
+		r.Findings = append(r.Findings, survey.Finding{
+			Check: "keep",
+			Text:  path + " stays as it is. Make changes of the site in it yourself.",
+		})
 	}
+
 	r.Findings = append(r.Findings, r.notes()...)
 	r.pages = proof.Pages(r.Site, r.Facts)
 	r.last = proof.Health(r.Site, r.Facts)
+
 	return nil
 }
 
@@ -240,11 +277,13 @@ func (r *Run) Destination(machine string) string {
 			return c.Destination()
 		}
 	}
+
 	for _, c := range r.leaving {
 		if recipe.LeavingName(c.Machine) == machine {
 			return c.Destination()
 		}
 	}
+
 	return machine
 }
 

@@ -39,9 +39,11 @@ func dial(ctx context.Context, d *host.Dialer, machines []site.Machine) ([]*cont
 			}
 			err = fmt.Errorf("%w\nMake this work first: %s", err, shell.Quote(command...))
 		}
+
 		if err != nil {
 			return &plan.TaskError{Machine: m.Destination(), Title: "log in", Err: err}
 		}
+
 		return nil
 	})
 }
@@ -68,8 +70,10 @@ func probe(ctx context.Context, s site.Site, contacts []*contact) (survey.Machin
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Name, err)
 		}
+
 		return nil
 	})
+
 	return factsOf(contacts), err
 }
 
@@ -91,6 +95,7 @@ func latest(contacts []*contact) (newest site.Site) {
 			}
 		}
 	}
+
 	return newest
 }
 
@@ -105,21 +110,26 @@ func name(contacts []*contact) []site.Machine {
 		}
 		machines[i] = c.Machine
 	}
+
 	for i, c := range contacts {
 		if c.Name != "" {
 			continue
 		}
+
 		name, err := site.ParseName(c.facts.Hostname)
 		if err != nil || name == "localhost" {
 			name = "server"
 		}
+
 		if name == "server" || slices.ContainsFunc(contacts, func(o *contact) bool {
 			return o != c && (strings.EqualFold(o.facts.Hostname, name) || strings.EqualFold(o.Name, name))
 		}) {
 			name = fmt.Sprintf("%.58s-%d", name, c.Address.As4()[3])
 		}
+
 		c.Name = name
 		machines[i].Name = name
 	}
+
 	return machines
 }

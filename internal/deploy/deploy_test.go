@@ -25,14 +25,18 @@ func address(host int) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, by
 func running(hosts ...int) (site.Site, survey.Machines) {
 	s := site.Site{VIP: address(100), App: site.WordPress, Serial: 2}
 	facts := survey.Machines{}
+
 	for _, host := range hosts {
 		s.Machines = append(s.Machines, site.Machine{Address: address(host), Name: fmt.Sprint("rs", host), Roles: []site.Role{site.Web, site.Database}})
 	}
+
 	record := s
 	record.Machines = slices.Clone(s.Machines)
+
 	for _, m := range s.Machines {
 		facts[m.Name] = survey.Facts{Applied: &record, Drover: survey.Drover{Member: true}}
 	}
+
 	return s, facts
 }
 
@@ -43,10 +47,12 @@ func TestNames(t *testing.T) {
 		f := survey.Facts{Hostname: hostname, Applied: facts["rs11"].Applied}
 		contacts = append(contacts, &contact{Machine: site.Machine{Address: address(11 + i)}, facts: f})
 	}
+
 	var got []string
 	for _, m := range name(contacts) {
 		got = append(got, m.Name)
 	}
+
 	if diff := cmp.Diff([]string{"rs11", "web", "debian-13", "debian-14", "server-15"}, got); diff != "" {
 		t.Error(diff)
 	}
@@ -64,6 +70,7 @@ func TestCheckHistory(t *testing.T) {
 		s, facts := running(11, 12)
 		before := *facts["rs11"].Applied
 		change(&s, &before, facts)
+
 		got := checkHistory(s, before, facts)
 		if (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("got %v, want %q", got, want)
@@ -74,6 +81,7 @@ func TestCheckHistory(t *testing.T) {
 func TestBackupsStayInPlace(t *testing.T) {
 	before, _ := running(11, 12, 13)
 	before.Machines[2].Roles = []site.Role{site.Backup}
+
 	for want, hosts := range map[string][]int{"rs13": {11, 12, 13, 14}, "rs12": {11, 12}} {
 		s, _ := running(hosts...)
 		placeBackups(&s, before)
@@ -121,9 +129,11 @@ func TestSources(t *testing.T) {
 	for _, file := range []string{program, deb} {
 		must.NoError(t, os.WriteFile(file, []byte(file), 0o644))
 	}
+
 	p := Program{Path: program, Arch: "amd64", Sources: map[string]fs.FS{"deploy": fstest.MapFS{"systemd/a.service": {}}}}
 	sources, err := sourcesOf(site.Site{Packages: []string{deb}}, p)
 	must.NoError(t, err)
+
 	for arch, want := range map[string][]string{"amd64": {"program", "deploy/systemd/a.service"}, "arm64": {"drover.deb"}} {
 		stream, _ := installTask("rs1", sources[arch]).Stdin.Open()
 		var got []string
@@ -134,6 +144,7 @@ func TestSources(t *testing.T) {
 			}
 			got = append(got, header.Name)
 		}
+
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", arch, diff)
 		}
@@ -175,9 +186,11 @@ func TestFindMoved(t *testing.T) {
 		s.Machines[0].Address = address(21)
 		s.Machines[1].Address = address(c.other)
 		before.Machines[0].Address = address(c.last)
+
 		m := &contact{Machine: s.Machines[0], facts: facts["rs11"]}
 		m.facts.Drover.Member = c.member
 		before = findMoved(s, before, []*contact{m})
+
 		found := fmt.Sprint(checkHistory(s, before, facts))
 		if (m.facts.MovedFrom == address(11)) != c.moved || strings.Contains(found, "with another address") == c.moved {
 			t.Errorf("%s: moved from %v, with %s", c.name, m.facts.MovedFrom, found)

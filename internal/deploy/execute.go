@@ -13,11 +13,12 @@ import (
 
 // Drifts reports whether the machines differ from the site's file, or from each other.
 func (r *Run) Drifts() bool {
-	return len(r.Needed.Changes()) > 0 || slices.ContainsFunc(r.Findings, func(f survey.Finding) bool { return f.Check == survey.Drift })
+	return len(r.Needed.Changes()) > 0 ||
+		slices.ContainsFunc(r.Findings, func(f survey.Finding) bool { return f.Check == survey.Drift })
 }
 
-// Apply carries out the plan, and then the proof. If nothing is needed, it changes nothing on the machines. The error may be
-// a *plan.UndoError.
+// Apply carries out the plan, and then the proof. If nothing is needed, it changes nothing on the
+// machines. The error may be a *plan.UndoError.
 func (r *Run) Apply(ctx context.Context) (err error) {
 	switch {
 	case !r.applies:
@@ -29,9 +30,11 @@ func (r *Run) Apply(ctx context.Context) (err error) {
 	default:
 		err = r.change(ctx)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return cmp.Or(r.engine.Run(ctx, r.last), r.missed)
 }
 
@@ -40,12 +43,15 @@ func (r *Run) setUp(ctx context.Context) error {
 	if err := r.record(ctx, "pending"); err != nil {
 		return err
 	}
+
 	if err := r.engine.Run(ctx, r.work); err != nil {
 		return err
 	}
+
 	if err := r.record(ctx, "applied"); err != nil {
 		return err
 	}
+
 	return r.engine.Run(ctx, r.pages)
 }
 
@@ -56,9 +62,11 @@ func (r *Run) change(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := r.record(ctx, "pending"); err != nil {
 		return err
 	}
+
 	err := r.engine.Try(ctx, slices.Concat(r.work, r.pages))
 	undo, ok := errors.AsType[*plan.UndoError](err)
 	if ok && undo.Failed == nil && recipe.SameMachines(r.Site, r.Facts) {
@@ -67,6 +75,7 @@ func (r *Run) change(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	return r.record(ctx, "applied")
 }
 
@@ -80,9 +89,11 @@ func (r *Run) operate(ctx context.Context) error {
 	if len(r.work) == 0 { // so a killed run's journal stays
 		return nil
 	}
+
 	if err := r.engine.Try(ctx, r.work); err != nil {
 		return err
 	}
+
 	return r.engine.Commit(ctx)
 }
 

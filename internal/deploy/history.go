@@ -30,6 +30,7 @@ func checkHistory(s, before site.Site, facts survey.Machines) (found []survey.Fi
 	for _, m := range s.Machines {
 		f := facts[m.Name]
 		running = running || f.Drover.Member
+
 		was, listed := before.At(m.Address)
 		switch own := recordOf(f); {
 		case !f.Drover.Member:
@@ -46,9 +47,11 @@ func checkHistory(s, before site.Site, facts survey.Machines) (found []survey.Fi
 				"then reinstall it, and add the new line.", was.Name, was.RolesText()))
 		}
 	}
+
 	if !running || len(found) > 0 {
 		return found
 	}
+
 	for _, v := range []struct {
 		keyword  string
 		was, now any
@@ -60,15 +63,19 @@ func checkHistory(s, before site.Site, facts survey.Machines) (found []survey.Fi
 		{"web_server", before.WebServer, s.WebServer},
 	} {
 		if v.was != v.now {
-			found = append(found, stop("", "history", "The site runs with %s %v, and deploy does not change that to %v.", v.keyword, v.was, v.now))
+			found = append(found, stop("", "history", "The site runs with %s %v, and deploy does not change that to %v.",
+				v.keyword, v.was, v.now))
 		}
 	}
+
 	return found
 }
 
 // sameRoles compares the roles that a machine has in the cluster.
 func sameRoles(a, b site.Machine) bool {
-	return !slices.ContainsFunc([]site.Role{site.Director, site.Web, site.Database}, func(r site.Role) bool { return a.Has(r) != b.Has(r) })
+	return !slices.ContainsFunc([]site.Role{site.Director, site.Web, site.Database}, func(r site.Role) bool {
+		return a.Has(r) != b.Has(r)
+	})
 }
 
 // placeBackups gives a machine the role Backup if the site has no place for its backups, as after that machine's line
@@ -77,18 +84,20 @@ func placeBackups(s *site.Site, before site.Site) {
 	if s.App == site.None || s.Backups != "" || len(s.With(site.Backup)) > 0 {
 		return
 	}
+
 	store := defaultStore(*s)
 	for _, m := range before.With(site.Backup) {
 		if _, stays := s.At(m.Address); stays {
 			store = m
 		}
 	}
+
 	i := slices.IndexFunc(s.Machines, func(m site.Machine) bool { return m.Address == store.Address })
 	s.Machines[i].Roles = append(slices.Clone(s.Machines[i].Roles), site.Backup)
 }
 
-// findLeaving returns the machines whose lines are gone. A machine that does not answer, or that is no longer the site's,
-// has no host. So has the former self of a machine that was reinstalled.
+// findLeaving returns the machines whose lines are gone. A machine that does not answer, or that is
+// no longer the site's, has no host. So has the former self of a machine that was reinstalled.
 func findLeaving(ctx context.Context, d *host.Dialer, s, before site.Site, facts survey.Machines) (leaving []*contact) {
 	for _, m := range before.Machines {
 		now, stays := s.At(m.Address)
@@ -96,20 +105,25 @@ func findLeaving(ctx context.Context, d *host.Dialer, s, before site.Site, facts
 			leaving = append(leaving, &contact{Machine: m})
 		}
 	}
+
 	_ = plan.Each(leaving, func(_ int, c *contact) error {
 		if _, stays := s.At(c.Address); stays {
 			return nil
 		}
+
 		h, err := d.Dial(ctx, c.Destination())
 		if err != nil {
 			return nil
 		}
+
 		if f, err := survey.Take(ctx, h, plan.State); err == nil && f.Holds(c.Address) && recordOf(f) != nil && recordOf(f).VIP == s.VIP {
 			c.host = h
 			c.facts = f
 		}
+
 		return nil
 	})
+
 	return leaving
 }
 
@@ -122,6 +136,7 @@ func ranBefore(m site.Machine, facts survey.Machines) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -130,6 +145,7 @@ func (r *Run) record(ctx context.Context, as string) error {
 	s := r.Site
 	s.Serial = r.before.Serial + 1
 	script := "mkdir -p " + plan.State + "\ncd " + plan.State + "\n"
+
 	if as == "pending" { // the next run has to go on with the removals
 		s.Machines = slices.Clone(s.Machines)
 		for _, c := range r.leaving {
@@ -140,10 +156,13 @@ func (r *Run) record(ctx context.Context, as string) error {
 	} else {
 		s.Serial++
 	}
-	script += fmt.Sprintf("printf '%%s\\n' %s >record.new\nsync record.new\nmv record.new %s.json\n", shell.Quote(s.Record()), as)
+
+	script += fmt.Sprintf("printf '%%s\\n' %s >record.new\nsync record.new\nmv record.new %s.json\n",
+		shell.Quote(s.Record()), as)
 	if as == "applied" {
 		script += "rm -rf undo pending.json\n" // with the record, so that no failure undoes what that has
 	}
+
 	return r.everywhere(ctx, "store the site's record", script)
 }
 

@@ -42,9 +42,11 @@ type Request struct {
 func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Machines, error) {
 	s := r.Site
 	s.Closed = true
+
 	if err := askFirst(&s, r.Ask); err != nil {
 		return s, nil, err
 	}
+
 	contacts, err := dial(ctx, d, assignRoles(s, r.Directors, r.Servers))
 	if err == nil {
 		err = look(ctx, contacts)
@@ -52,12 +54,15 @@ func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Mac
 	if err != nil {
 		return s, nil, err
 	}
+
 	for _, c := range contacts {
 		if err := c.findAddress(s.VIP); err != nil {
 			return s, nil, err
 		}
 	}
+
 	s.Machines = name(contacts)
+
 	for _, ask := range []func() error{
 		func() error { return askExisting(&s, contacts, r.Ask) },
 		func() error { return askVIPs(ctx, &s, contacts, r.Ask) },
@@ -67,19 +72,23 @@ func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Mac
 			return s, nil, err
 		}
 	}
+
 	runs := func(unit string) bool {
 		return slices.ContainsFunc(contacts, func(c *contact) bool { return slices.Contains(c.facts.Units, unit) })
 	}
 	if s.WebServer == "" && runs("nginx") && !runs("apache2") {
 		s.WebServer = site.Nginx
 	}
+
 	if s.App == site.Folder || s.App == site.Existing { // PHP keeps sessions in local files
 		s.Persistence = 30 * time.Minute
 	}
+
 	s.Complete(r.Folder)
 	if err := s.Validate(); err != nil {
 		return s, nil, err
 	}
+
 	facts, err := probe(ctx, s, contacts)
 	return s, facts, err
 }
@@ -99,33 +108,52 @@ func SetApp(s *site.Site, value string) (err error) {
 		s.Folder, err = site.ParsePath(value)
 		return err
 	}
+
 	if s.App, err = site.OneOf(site.WordPress, site.Shop, site.Existing, site.None, site.Folder)(value); err != nil {
 		return fmt.Errorf("expected wordpress, shop, existing, none, or a folder such as ./site, not %q", value)
 	}
+
 	return nil
 }
 
 func askFirst(s *site.Site, ask func(Question) error) (err error) {
 	if !s.VIP.IsValid() {
-		err = ask(Question{Text: "An unused address for visitors", Flag: "--vip", Accept: into(&s.VIP, site.ParseAddress)})
+		err = ask(Question{
+			Text:   "An unused address for visitors",
+			Flag:   "--vip",
+			Accept: into(&s.VIP, site.ParseAddress),
+		})
 	}
+
 	if err == nil && s.App == "" {
-		err = ask(Question{Text: "The app: wordpress, shop, existing, none, or ./FOLDER", Flag: "--app", Accept: func(a string) error { return SetApp(s, a) }})
+		err = ask(Question{
+			Text:   "The app: wordpress, shop, existing, none, or ./FOLDER",
+			Flag:   "--app",
+			Accept: func(a string) error { return SetApp(s, a) },
+		})
 	}
+
 	if err == nil && s.App == site.Folder && s.Folder == "" {
 		err = ask(Question{Text: "The app's folder", Flag: "--folder", Accept: into(&s.Folder, site.ParsePath)})
 	}
 	if err == nil && s.HTTPS == "acme" && s.Domain == "" {
-		err = ask(Question{Text: "The name for the certificate", Flag: "--domain", Accept: into(&s.Domain, site.ParseDomain)})
+		err = ask(Question{
+			Text:   "The name for the certificate",
+			Flag:   "--domain",
+			Accept: into(&s.Domain, site.ParseDomain),
+		})
 	}
+
 	return err
 }
 
-// assignRoles returns machines without addresses. Unless there are separate directors, the first two servers direct too.
+// assignRoles returns machines without addresses. Unless there are separate directors, the first
+// two servers direct too.
 func assignRoles(s site.Site, directors, servers []string) (machines []site.Machine) {
 	for _, destination := range directors {
 		machines = append(machines, site.Machine{SSH: destination, Roles: []site.Role{site.Director}})
 	}
+
 	for i, destination := range servers {
 		var roles []site.Role
 		switch onlyDirectors := len(s.Servers) > 0 && len(directors) == 0; {
@@ -136,11 +164,14 @@ func assignRoles(s site.Site, directors, servers []string) (machines []site.Mach
 		default:
 			roles = []site.Role{site.Web, site.Database}
 		}
+
 		if len(directors) == 0 && i < 2 && roles[0] != site.Director {
 			roles = slices.Insert(roles, 0, site.Director)
 		}
+
 		machines = append(machines, site.Machine{SSH: destination, Roles: roles})
 	}
+
 	return machines
 }
 
@@ -157,14 +188,17 @@ func (c *contact) findAddress(vip netip.Addr) error {
 			far = address
 		}
 	}
+
 	c.Address = cmp.Or(near, far, typed)
 	if !c.Address.Is4() {
 		return fmt.Errorf("%s: found no IPv4 address; is iproute2 installed there?", c.SSH)
 	}
+
 	c.facts.Locate(c.Address)
 	if c.SSH == c.Address.String() {
 		c.SSH = ""
 	}
+
 	return nil
 }
 
@@ -173,22 +207,27 @@ func askExisting(s *site.Site, contacts []*contact, ask func(Question) error) er
 	if s.App != site.Existing {
 		return nil
 	}
+
 	if !s.From.IsValid() {
 		q := Question{Text: "The server that runs the site", Flag: "--from", Accept: into(&s.From, site.ParseAddress)}
 		if running := slices.DeleteFunc(slices.Clone(contacts), func(c *contact) bool { return len(c.facts.Database.Databases) == 0 }); len(running) == 1 {
 			q.Default = running[0].Address.String()
 		}
+
 		if err := ask(q); err != nil {
 			return err
 		}
 	}
+
 	i := slices.IndexFunc(contacts, func(c *contact) bool { return c.Address == s.From })
 	if i < 0 {
 		return fmt.Errorf("%s runs the site, so name it among the machines too", s.From)
 	}
+
 	if s.Folder != "" {
 		return nil
 	}
+
 	q := Question{Text: "The site's folder there", Flag: "--folder", Accept: into(&s.Folder, site.ParsePath)}
 	q.Default = commonFolder(contacts[i].facts.DocumentRoots)
 	return ask(q)
@@ -202,11 +241,13 @@ func commonFolder(roots []string) string {
 	if hasAll("/var/www") {
 		return "/var/www"
 	}
+
 	for folder := path.Clean(roots[0]); len(folder) > 1; folder = path.Dir(folder) {
 		if hasAll(folder) {
 			return folder
 		}
 	}
+
 	return ""
 }
 
@@ -215,17 +256,22 @@ func askVIPs(ctx context.Context, s *site.Site, contacts []*contact, ask func(Qu
 	if s.App == site.None || s.WriterVIP.IsValid() && s.ReaderVIP.IsValid() {
 		return nil
 	}
+
 	first := contacts[0]
 	var free []netip.Addr
 	for a := s.VIP.Next(); len(free) < vipCandidates && survey.IsHost(first.facts.Prefix, a); a = a.Next() {
 		free = append(free, a)
 	}
+
 	if err := first.facts.Probe(ctx, first.host, free); err != nil {
 		return fmt.Errorf("%s: %w", first.Name, err)
 	}
+
 	if !first.facts.Prefix.Contains(s.VIP) {
-		return fmt.Errorf("the VIP %s is not in %s, the subnet of %s: choose an unused address there", s.VIP, first.facts.Prefix.Masked(), first.Name)
+		return fmt.Errorf("the VIP %s is not in %s, the subnet of %s: choose an unused address there",
+			s.VIP, first.facts.Prefix.Masked(), first.Name)
 	}
+
 	for _, vip := range []struct {
 		at         *netip.Addr
 		text, flag string
@@ -233,16 +279,19 @@ func askVIPs(ctx context.Context, s *site.Site, contacts []*contact, ask func(Qu
 		free = slices.DeleteFunc(free, func(a netip.Addr) bool {
 			return first.facts.Neighbors[a] != "" || first.facts.Holds(a) || slices.Contains(s.VIPs(), a)
 		})
+
 		q := Question{Text: vip.text, Flag: vip.flag, Accept: into(vip.at, site.ParseAddress)}
 		if len(free) > 0 {
 			q.Default = free[0].String()
 		}
+
 		if !vip.at.IsValid() {
 			if err := ask(q); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -255,15 +304,23 @@ func askBackups(s *site.Site, ask func(Question) error) error {
 		} else if err = s.SetBackups(strings.Fields(answer)); err != nil {
 			return errors.New("backups: " + err.Error() + "; one of the machines will do too")
 		}
+
 		return nil
 	}
+
 	switch {
 	case s.Backups != "":
 		return accept(s.Backups)
 	case s.App == site.None:
 		return nil
 	}
-	return ask(Question{Text: "The machine or repository for backups", Flag: "--backups", Default: defaultStore(*s).Name, Accept: accept})
+
+	return ask(Question{
+		Text:    "The machine or repository for backups",
+		Flag:    "--backups",
+		Default: defaultStore(*s).Name,
+		Accept:  accept,
+	})
 }
 
 // goesBy reports whether text is the machine's name, its address, or its destination with or without the user.

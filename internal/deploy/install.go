@@ -50,24 +50,30 @@ func sourcesOf(s site.Site, p Program) (map[string]source, error) {
 		if m == nil {
 			return nil, fmt.Errorf("package %s: expected a name such as drover_0.3.0_arm64.deb", file)
 		}
+
 		if other, ok := all[m[2]]; ok && other.sources == nil {
 			return nil, fmt.Errorf("%s and %s are both for %s: keep one package line", other.path, file, m[2])
 		}
+
 		all[m[2]] = source{path: file, version: m[1]}
 	}
+
 	for arch, src := range all {
 		f, err := os.Open(src.path)
 		if err != nil {
 			return nil, err
 		}
+
 		hash := sha256.New()
 		_, err = io.Copy(hash, f)
 		if err := errors.Join(err, f.Close()); err != nil {
 			return nil, err
 		}
+
 		src.sha256 = fmt.Sprintf("%x", hash.Sum(nil))
 		all[arch] = src
 	}
+
 	return all, nil
 }
 
@@ -92,12 +98,14 @@ func needsInstall(f survey.Facts, sources map[string]source, p Program) (bool, e
 		return false, fmt.Errorf("it is %s, and this Drover is for %s. Build the packages with make packages, and add the line: package drover_%s_%[1]s.deb",
 			f.Arch, p.Arch, withoutCommit(p.Version))
 	case slices.Compare(release(d.Version), release(src.version)) > 0:
-		return false, fmt.Errorf("it has Drover %s, and deploy does not downgrade to %s. Use the newer one here", d.Version, src.version)
+		return false, fmt.Errorf("it has Drover %s, and deploy does not downgrade to %s. Use the newer one here",
+			d.Version, src.version)
 	case d.Damaged:
 		return true, nil
 	case d.Installed.Source != "":
 		return d.Installed.Source != src.sha256 || d.Installed.Program != d.SHA256 || !packaged, nil
 	}
+
 	// A package of the same commit is the same Drover, although it is stripped.
 	return !packaged || d.SHA256 != src.sha256 && d.Version != src.version, nil
 }
@@ -113,9 +121,13 @@ func installTask(machine string, src source) plan.Task {
 	if src.sources != nil {
 		payload = "program"
 	}
+
 	return plan.Task{
-		Title: "install Drover " + src.version, Machine: machine, Done: "false",
-		Script: fmt.Sprintf("state=%s source=%s payload=%s release=%s\n%s", plan.State, src.sha256, payload, shell.Quote(withoutCommit(src.version)), installScript),
+		Title:   "install Drover " + src.version,
+		Machine: machine,
+		Done:    "false",
+		Script: fmt.Sprintf("state=%s source=%s payload=%s release=%s\n%s",
+			plan.State, src.sha256, payload, shell.Quote(withoutCommit(src.version)), installScript),
 		Manual: "# Copy Drover's package here (make packages builds it), and:\napt-get install -y ./drover_*.deb",
 		Stdin: &plan.Source{Open: func() (io.ReadCloser, error) {
 			r, w := io.Pipe()
@@ -133,6 +145,7 @@ func (src source) writeTar(w io.Writer, payload string) error {
 			return err
 		}
 		defer f.Close()
+
 		info, err := f.Stat()
 		if err == nil {
 			err = archive.WriteHeader(&tar.Header{Name: as, Size: info.Size(), Mode: 0o755})
@@ -140,8 +153,10 @@ func (src source) writeTar(w io.Writer, payload string) error {
 		if err == nil {
 			_, err = io.Copy(archive, f)
 		}
+
 		return err
 	}
+
 	err := add(os.DirFS(filepath.Dir(src.path)), filepath.Base(src.path), payload)
 	for folder, files := range src.sources {
 		err = cmp.Or(err, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -151,5 +166,6 @@ func (src source) writeTar(w io.Writer, payload string) error {
 			return add(files, name, path.Join(folder, name))
 		}))
 	}
+
 	return cmp.Or(err, archive.Close())
 }

@@ -19,13 +19,16 @@ type lineWriter struct {
 
 func (w *lineWriter) Write(p []byte) (int, error) {
 	const maxLine = 1 << 16
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for w.rest = append(w.rest, p...); bytes.Contains(w.rest, []byte("\n")) || len(w.rest) > maxLine; {
 		if err := w.flushLine(); err != nil {
 			return 0, err
 		}
 	}
+
 	return len(p), nil
 }
 
@@ -40,8 +43,10 @@ func (w *lineWriter) flushLine() error {
 func (w *lineWriter) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if len(w.rest) == 0 {
 		return nil
 	}
+
 	return w.flushLine()
 }

@@ -27,20 +27,22 @@ var logs = map[string]string{
 // ParseLog parses a kind of log.
 var ParseLog = site.OneOf(slices.Sorted(maps.Keys(logs))...)
 
-// logFunctions start each reader in the background. Without a terminal, nothing would tell them that ssh has gone, so the
-// script ends them when its input ends.
+// logFunctions start each reader in the background. Without a terminal, nothing would tell them
+// that ssh has gone, so the script ends them when its input ends.
 const logFunctions = `readers=
 started() { if [ -n "$follow" ]; then readers="$readers $!"; else wait $!; fi; }
 journal() { journalctl -q --no-hostname -o short-iso -n $lines ${follow:+-f} "$@" & started; }
 files() { for file; do if [ -e "$file" ]; then tail -n $lines ${follow:+-F} "$file" & started; fi; done; }
 `
 
-// Logs prints the last lines of a kind of log from the named machines, or from all. With follow, it goes on until ctx ends.
+// Logs prints the last lines of a kind of log from the named machines, or from all. With follow, it
+// goes on until ctx ends.
 func (v *Session) Logs(ctx context.Context, kind string, on []string, lines uint, follow bool, stdout, stderr io.Writer) error {
 	targets, err := v.targets(Command{On: on, All: true, Root: true})
 	if err != nil {
 		return err
 	}
+
 	script := fmt.Sprintf("lines=%d\n%s%s\n", lines, logFunctions, logs[kind])
 	mu := new(sync.Mutex)
 	read := func(c *contact, script string, stdin io.Reader) error {
@@ -50,14 +52,17 @@ func (v *Session) Logs(ctx context.Context, kind string, on []string, lines uint
 		}
 		return err
 	}
+
 	if !follow {
 		for _, c := range targets {
 			err = errors.Join(err, read(c, "follow=\n"+script, nil))
 		}
 		return err
 	}
+
 	endless, end := io.Pipe()
 	defer end.Close()
+
 	_ = plan.Each(targets, func(_ int, c *contact) error {
 		err := read(c, "follow=yes\n"+script+"cat >/dev/null\n[ -z \"$readers\" ] || kill $readers", endless)
 		if err != nil && ctx.Err() == nil {
@@ -65,10 +70,13 @@ func (v *Session) Logs(ctx context.Context, kind string, on []string, lines uint
 			defer mu.Unlock()
 			fmt.Fprintln(stderr, err)
 		}
+
 		return nil
 	})
+
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	return errors.New("no machine is left to follow")
 }

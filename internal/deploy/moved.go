@@ -13,14 +13,17 @@ func findMoved(s, before site.Site, contacts []*contact) site.Site {
 	for _, m := range contacts {
 		f := &m.facts
 		named := func(other site.Machine) bool { return other.Name == m.Name }
+
 		if !f.Drover.Member || f.Applied == nil {
 			continue
 		}
+
 		i := slices.IndexFunc(f.Applied.Machines, named)
 		j := slices.IndexFunc(before.Machines, named)
 		if i < 0 || j < 0 {
 			continue
 		}
+
 		old := f.Applied.Machines[i].Address
 		_, listed := s.At(old)
 		_, taken := f.Applied.At(m.Address)
@@ -29,5 +32,6 @@ func findMoved(s, before site.Site, contacts []*contact) site.Site {
 			before.Machines[j].Address = m.Address
 		}
 	}
+
 	return before
 }

@@ -12,17 +12,31 @@ func (r *Run) notes() (notes []survey.Finding) {
 		if s.WriterVIP.IsValid() {
 			text += " They reach the database too, on 3306 and 3307: name its outside clients with database_clients NETWORK."
 		}
-		notes = append(notes, survey.Finding{Check: "other_ports", Text: text + " To close the ports, add the line: other_ports closed"})
+
+		notes = append(notes, survey.Finding{
+			Check: "other_ports",
+			Text:  text + " To close the ports, add the line: other_ports closed",
+		})
 	}
+
 	if r.before.HTTPS != "" && !r.before.Closed && r.Site.HTTPS != "" {
-		notes = append(notes, survey.Finding{Check: "https", Text: "Port 80 believes X-Forwarded-Proto only from the site's own proxy. A CDN must connect to port 443."})
+		notes = append(notes, survey.Finding{
+			Check: "https",
+			Text:  "Port 80 believes X-Forwarded-Proto only from the site's own proxy. A CDN must connect to port 443.",
+		})
 	}
+
 	if text := r.storeNote(); text != "" {
 		notes = append(notes, survey.Finding{Check: "backups", Text: text})
 	}
+
 	if len(r.leaving) > 0 { // also before the run, which may fail after the removal
-		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, run: drover deploy rotate"})
+		notes = append(notes, survey.Finding{
+			Check: "secrets",
+			Text:  "A removed machine still knows the shared secrets. Afterwards, run: drover deploy rotate",
+		})
 	}
+
 	return notes
 }
 
@@ -39,5 +53,6 @@ func (r *Run) storeNote() string {
 		return next[0].Name + " stores the backups and also serves the site. Root there can erase them despite append_only. " +
 			"Give the role backup to a machine that has no other role."
 	}
+
 	return ""
 }

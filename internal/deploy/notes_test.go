@@ -18,6 +18,7 @@ func TestNotes(t *testing.T) {
 			r.Site.Machines[1].Roles = append(roles, site.Backup)
 		}
 	}
+
 	for name, row := range map[string]struct {
 		edit func(*Run)
 		want string
@@ -42,6 +43,7 @@ func TestNotes(t *testing.T) {
 		r.Site.HTTPS = "acme"
 		r.Site.Machines[0].Roles = []site.Role{site.Director}
 		row.edit(r)
+
 		text := fmt.Sprint(r.notes(), r.addresses())
 		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|drover deploy rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
 			t.Errorf("%s: got %s", name, text)

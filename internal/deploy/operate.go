@@ -21,6 +21,7 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 	if err := r.survey(ctx, d, o); err != nil {
 		return r, err
 	}
+
 	for _, c := range r.contacts {
 		switch {
 		case c.facts.Pending != nil:
@@ -31,6 +32,7 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 			return r, fmt.Errorf("the site's file has changes that %s lacks:\nrun drover deploy apply first, or take them back", c.Name)
 		}
 	}
+
 	return r, nil
 }
 
@@ -44,6 +46,7 @@ func sameSite(a, b site.Site) bool {
 		}
 		return s.Record()
 	}
+
 	return record(a) == record(b)
 }
 
@@ -54,6 +57,7 @@ func choose(s site.Site, names []string) (chosen []site.Machine, err error) {
 			return nil, fmt.Errorf("the site has no machine %q: see drover deploy status", name)
 		}
 	}
+
 	return slices.DeleteFunc(slices.Clone(s.Machines), func(m site.Machine) bool {
 		return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return goesBy(m, name) })
 	}), nil
@@ -65,23 +69,32 @@ func PrepareReboot(ctx context.Context, d *host.Dialer, s site.Site, names []str
 	if err != nil {
 		return r, err
 	}
+
 	machines, err := choose(r.Site, names)
 	if err != nil {
 		return r, err
 	}
+
 	id, _ := os.ReadFile("/etc/machine-id")
 	hostname, _ := os.Hostname()
 	for _, m := range machines {
 		if f := r.Facts[m.Name]; f.ID+"\n" == string(id) && strings.HasPrefix(hostname+".", f.Hostname+".") {
 			return r, fmt.Errorf("this command runs on %s, so it can't reboot that machine:\nname the others, or run it elsewhere", m.Name)
 		}
+
 		if m.Has(site.Director) && len(s.With(site.Director)) == 1 {
-			r.Findings = append(r.Findings, survey.Finding{Machine: m.Name, Check: "reboot", Text: "it is the only director, so the site is down while it reboots."})
+			r.Findings = append(r.Findings, survey.Finding{
+				Machine: m.Name,
+				Check:   "reboot",
+				Text:    "it is the only director, so the site is down while it reboots.",
+			})
 		}
 	}
+
 	r.work = recipe.Reboot(r.Site, r.Facts, machines)
 	r.last = proof.Pages(r.Site, r.Facts)
 	r.Summary = "The machines are updated and rebooted"
+
 	return r, r.inspect(ctx, o)
 }
 
@@ -91,16 +104,20 @@ func PrepareRotate(ctx context.Context, d *host.Dialer, s site.Site, keepAppPass
 	if err != nil {
 		return r, err
 	}
+
 	r.work = recipe.Rotate(r.Site, r.Facts, keepAppPasswords)
 	r.last = append(proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)...)
 	r.Summary = "The passwords and keys are new"
+
 	r.Closing = []string{
 		"Unchanged the files that the site's file names, HTTPS keys, console accounts,",
 		"          the database's root, and the apps' own users and salts",
 	}
+
 	if keepAppPasswords || s.App == site.Existing {
 		r.Closing = append(r.Closing, "Unchanged the apps' passwords for the database")
 	}
+
 	return r, r.inspect(ctx, o)
 }
 
@@ -109,26 +126,31 @@ func PrepareTestAlerts(ctx context.Context, d *host.Dialer, s site.Site, o Optio
 	if len(s.AlertMail)+len(s.Webhooks) == 0 {
 		return &Run{Site: s}, errors.New("the site has no alerts: add a line alert_mail or alert_webhook, and apply")
 	}
+
 	r, err := open(ctx, d, s, o)
 	if err != nil {
 		return r, err
 	}
+
 	r.last = recipe.TestAlerts(r.Site)
 	r.Summary = "Each director has sent a test alert"
 	return r, r.inspect(ctx, o)
 }
 
-// PrepareRemove plans to take the site off its machines. It leaves out those that don't answer, and Apply then fails at its end.
+// PrepareRemove plans to take the site off its machines. It leaves out those that don't answer, and
+// Apply then fails at its end.
 func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, error) {
 	r := &Run{Site: s}
 	v, err := Visit(ctx, d, s)
 	if err != nil {
 		return r, err
 	}
+
 	r.Site = v.Site
 	r.Facts = factsOf(v.contacts)
 	r.before = latest(v.contacts)
 	placeBackups(&r.Site, r.before)
+
 	var machines []site.Machine
 	var missed []string
 	for i, c := range v.contacts {
@@ -147,20 +169,24 @@ func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) 
 			machines = append(machines, m)
 		}
 	}
+
 	for _, m := range r.before.Machines {
 		if _, listed := s.At(m.Address); !listed {
 			return r, fmt.Errorf("the site also runs on %s: put its line back, or apply first", m.Address)
 		}
 	}
+
 	if len(missed) > 0 {
 		r.missed = fmt.Errorf("can't log in to %s, which may still serve the site", strings.Join(missed, ", "))
 		r.Findings = append(r.Findings, survey.Finding{Check: "remove", Text: "Deploy " + r.missed.Error() + "."})
 	}
+
 	if !o.ReadOnly {
 		if err := r.lock(ctx, o.Waiting); err != nil {
 			return r, err
 		}
 	}
+
 	// In last, because a removal has nothing to go back to.
 	r.last, r.Closing = recipe.Remove(r.Site, r.Facts, machines)
 	r.Summary = "The site is removed"
@@ -169,5 +195,6 @@ func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) 
 		r.Summary = "No machine has this site"
 		r.Closing = nil
 	}
+
 	return r, r.inspect(ctx, o)
 }

@@ -13,22 +13,28 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestDirectorCanRestart runs the package's check, with scripts in place of systemctl, the director and the new program.
+// TestDirectorCanRestart runs the package's check, with scripts in place of systemctl, the director
+// and the new program.
 func TestDirectorCanRestart(t *testing.T) {
 	t.Parallel()
+
 	const goesOn = ", so the old director goes on.\n"
 	folder := t.TempDir()
 	director := exec.CommandContext(t.Context(), "sleep", "600")
 	director.Env = []string{"SITE=a b"}
 	must.NoError(t, director.Start())
 	t.Cleanup(func() { _ = director.Wait() })
+
 	must.Eventually(t, "its command line", func() bool {
 		return len(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/environ", director.Process.Pid)))) > 0
 	})
 	write := func(name, script string) { // by a child, because Linux refuses to run a file that a forked test still has open
-		must.Run(t, "sh", "-c", `printf '#!/bin/sh\n%s\n' "$1" >"$0"; chmod +x "$0"`, filepath.Join(folder, name), script)
+		must.Run(t, "sh", "-c", `printf '#!/bin/sh\n%s\n' "$1" >"$0"; chmod +x "$0"`,
+			filepath.Join(folder, name), script)
 	}
+
 	write("systemctl", "echo $PID")
+
 	for _, row := range []struct {
 		name, program, want string
 		stopped, restarts   bool
@@ -55,6 +61,7 @@ func TestDirectorCanRestart(t *testing.T) {
 		if row.name == "a hang" {
 			cmd.Env = append(cmd.Env, "DROVER_CHECK_SECONDS=0.1")
 		}
+
 		out, err := cmd.CombinedOutput()
 		diff := cmp.Diff(row.want, strings.TrimPrefix(string(out), "drover: Killed\n"))
 		if diff != "" || row.restarts != (err == nil) {

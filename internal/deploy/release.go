@@ -32,47 +32,59 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 	if entries, err := os.ReadDir(want.Folder); want.Folder != "" && len(entries) == 0 {
 		return &Run{Site: s}, cmp.Or(err, fmt.Errorf("%s is empty: expected the app's files", want.Folder))
 	}
+
 	if err := checkPrivate(s, want.Folder); err != nil {
 		return &Run{Site: s}, err
 	}
+
 	o.releases = want.Folder != ""
+
 	r, err := open(ctx, d, s, o)
 	if err != nil {
 		return r, err
 	}
+
 	keyErr := r.Site.ReadKey()
 	x, err := recipe.NewReleaser(r.Site, r.Facts, want.Site)
 	if err != nil {
 		return r, err
 	}
+
 	to, err := x.Previous()
 	r.Closing = []string{"Only the code went back. The database and the writable files are unchanged."}
 	if want.Folder != "" {
 		if x.Current() == 1 && keyErr != nil { // the first release writes drover.conf
 			return r, keyErr
 		}
+
 		err = r.checkUnshared(ctx, x, want)
 		r.work, to = x.Stage(want.Folder)
 		r.noteShared(x, want.Folder)
+
 		r.Closing = []string{"To go back: drover deploy rollback"}
 		if want.Site != "" {
 			r.Closing[0] += " --site " + want.Site
 		}
 	}
+
 	if err != nil {
 		return r, err
 	}
+
 	var throughVIP plan.Plan
 	if want.Site == "" {
 		throughVIP = proof.ThroughVIP(r.Site)
 	}
+
 	r.work = slices.Concat(r.work, x.Switch(to, throughVIP), x.FreeCache())
 	r.Summary = fmt.Sprintf("Release %d is live", to)
+
 	report := o.Report
 	o.Report = func(e plan.Event) {
 		r.Migrated = r.Migrated || e.Title == recipe.MigrationTitle
 		report(e)
 	}
+
 	return r, r.inspect(ctx, o)
 }
 
@@ -82,6 +94,7 @@ func checkPrivate(s site.Site, folder string) error {
 	if err != nil {
 		return nil // there is nothing to upload
 	}
+
 	for _, file := range s.SecretFiles() {
 		parent, err := filepath.EvalSymlinks(file)
 		for err == nil && parent != filepath.Dir(parent) {
@@ -91,6 +104,7 @@ func checkPrivate(s site.Site, folder string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -103,6 +117,7 @@ func (r *Run) noteShared(x *recipe.Releaser, folder string) {
 		note("After this release, the app can change only its writable paths: %s. The rest of %s is no longer served; it stays as release 1.",
 			cmp.Or(strings.Join(paths, ", "), "it has none"), home)
 	}
+
 	if both := slices.DeleteFunc(paths, func(p string) bool { return !exists(folder, p) }); len(both) > 0 {
 		note("Your copy of a writable path counts only if the site lacks it: %s.", strings.Join(both, ", "))
 	}
@@ -118,15 +133,18 @@ func (r *Run) checkUnshared(ctx context.Context, x *recipe.Releaser, want Releas
 	if want.DropFiles {
 		return nil
 	}
+
 	source := x.Unshared()
 	c := r.contacts[slices.IndexFunc(r.contacts, func(c *contact) bool { return c.Name == source.Machine })]
 	lost := &lostFiles{folder: want.Folder}
 	if err := c.host.Run(ctx, source.Script, nil, lost); err != nil {
 		return &plan.TaskError{Machine: c.Name, Title: "list the site's files", Err: err}
 	}
+
 	if lost.count == 0 {
 		return nil
 	}
+
 	slices.Sort(lost.places)
 	return fmt.Errorf("the site has files that the release lacks, %d in all:\n  %s\n"+
 		"Copy them into your folder, or name them in a line: writable PATH\nTo go on without them, pass --drop-files\n%w",
@@ -148,19 +166,24 @@ func (l *lostFiles) Write(p []byte) (int, error) {
 	if len(l.rest) > maxName {
 		return 0, errors.New("a name is too long")
 	}
+
 	for _, raw := range names[:len(names)-1] {
 		name := path.Clean("/" + string(raw))[1:]
 		if exists(l.folder, name) {
 			continue
 		}
+
 		for path.Dir(name) != "." && !exists(l.folder, path.Dir(name)) {
 			name = path.Dir(name)
 		}
+
 		name = strings.ReplaceAll(host.Printable(name), "\n", "?")
 		l.count++
+
 		if len(l.places) < maxPlaces && !slices.Contains(l.places, name) {
 			l.places = append(l.places, name)
 		}
 	}
+
 	return len(p), nil
 }

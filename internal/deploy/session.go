@@ -32,9 +32,11 @@ func Visit(ctx context.Context, d *host.Dialer, s site.Site) (*Session, error) {
 		c.err = look(ctx, []*contact{c})
 		return c.err
 	})
+
 	if !slices.ContainsFunc(contacts, func(c *contact) bool { return c.err == nil }) {
 		return nil, errors.Join(dialErr, lookErr)
 	}
+
 	s.Machines = name(contacts)
 	return &Session{s, contacts}, nil
 }
@@ -54,6 +56,7 @@ func (v *Session) Run(ctx context.Context, c Command, stdin io.Reader, stdout, s
 	if len(c.Words) == 1 {
 		c.Words = []string{"sh", "-c", c.Words[0]}
 	}
+
 	script := "cd\nexec " + shell.Quote(c.Words...)
 	if !c.Root {
 		enter, err := recipe.Enter(v.Site, c.Site)
@@ -62,13 +65,16 @@ func (v *Session) Run(ctx context.Context, c Command, stdin io.Reader, stdout, s
 		}
 		script = enter + "\nexec runuser -u www-data -- env -- " + shell.Quote(c.Words...)
 	}
+
 	targets, err := v.targets(c)
 	if err != nil {
 		return 0, err
 	}
+
 	if t := targets[0]; len(targets) == 1 && t.err == nil && !c.All {
 		return t.host.Stream(ctx, script, stdin, stdout, stderr)
 	}
+
 	worst := 0
 	mu := new(sync.Mutex)
 	for _, t := range targets {
@@ -76,6 +82,7 @@ func (v *Session) Run(ctx context.Context, c Command, stdin io.Reader, stdout, s
 		worst = max(worst, status)
 		err = errors.Join(err, failure)
 	}
+
 	return worst, err
 }
 
@@ -84,6 +91,7 @@ func (v *Session) targets(c Command) ([]*contact, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []*contact
 	for _, t := range v.contacts {
 		fits := c.Root || t.Has(site.Web)
@@ -97,9 +105,11 @@ func (v *Session) targets(c Command) ([]*contact, error) {
 			return []*contact{t}, nil
 		}
 	}
+
 	if len(all) == 0 {
 		return nil, errors.New("no server of the site answers: see drover deploy status")
 	}
+
 	return all, nil
 }
 
@@ -108,13 +118,16 @@ func (v *Session) stream(ctx context.Context, c *contact, script string, stdin i
 	if c.err != nil {
 		return 0, &plan.TaskError{Machine: c.Name, Title: "log in", Err: c.err}
 	}
+
 	width := 0
 	for _, m := range v.Site.Machines {
 		width = max(width, len(m.Name))
 	}
+
 	prefix := fmt.Sprintf("%-*s ", width+1, c.Name+":")
 	out := &lineWriter{to: stdout, prefix: prefix, mu: mu}
 	errs := &lineWriter{to: stderr, prefix: prefix, mu: mu}
 	status, err := c.host.Stream(ctx, script, stdin, out, errs)
+
 	return status, cmp.Or(err, out.Close(), errs.Close())
 }

@@ -25,6 +25,7 @@ func session() *Session {
 	s, facts := running(11, 12, 13, 114)
 	s.Machines[0].Roles = []site.Role{site.Director}
 	s.Jobs = []site.Job{{Name: "a"}}
+
 	v := &Session{Site: s}
 	for _, m := range s.Machines {
 		f := facts[m.Name]
@@ -32,6 +33,7 @@ func session() *Session {
 		f.Units = []string{"cron"}
 		v.contacts = append(v.contacts, &contact{Machine: m, host: host.Local(), facts: f})
 	}
+
 	v.contacts[1].err = errors.New("no route")
 	return v
 }
@@ -50,6 +52,7 @@ func TestTargets(t *testing.T) {
 		for _, target := range targets {
 			got += target.Name + " "
 		}
+
 		got += fmt.Sprint(err)
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%+v: got %s, want %s", c, got, want)
@@ -78,10 +81,12 @@ func TestStatus(t *testing.T) {
 		`{"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
 	v := session()
 	got := Status{Jobs: []JobStatus{{Name: "a"}}}
+
 	v.contacts[2].facts.Database = survey.Database{Running: true, Writable: true}
 	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\nbackup 2026-01-02T00:00:00Z\ndirector", "job a 8 0\nbackup 2026-01-01T00:00:00Z\nproblem 500"} {
 		got.add(v.Site, v.contacts[i], answer)
 	}
+
 	want := Status{
 		Problems: []string{"A: b; c.", "rs12 does not answer: no route", "rs114: 500"}, Notices: []string{"D: e."},
 		Machines: []MachineStatus{
@@ -92,9 +97,11 @@ func TestStatus(t *testing.T) {
 		},
 		Jobs: []JobStatus{{"a", "rs13", time.Unix(9, 0), 1}}, Backup: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC),
 	}
+
 	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	for _, answer := range []string{"director", "director {}", "problem no copy", "run unfinished"} {
 		var s Status
 		s.add(v.Site, v.contacts[0], answer)
@@ -112,6 +119,7 @@ func TestStatusWithoutBackup(t *testing.T) {
 		if len(s.Problems) != 1 || !strings.HasPrefix(s.Problems[0], "rs13 can't list any backup") {
 			t.Errorf("%q gives the problems %q", answer, s.Problems)
 		}
+
 		s, c.facts.Applied.App = Status{}, site.None
 		s.add(v.Site, c, answer)
 		if len(s.Problems) != 0 {

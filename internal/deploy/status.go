@@ -66,6 +66,7 @@ func (v *Session) Status(ctx context.Context) Status {
 	for _, job := range v.Site.AllJobs() {
 		s.Jobs = append(s.Jobs, JobStatus{Name: job.Name})
 	}
+
 	answers := make([]string, len(v.contacts))
 	facts := factsOf(v.contacts)
 	_ = plan.Each(v.contacts, func(i int, c *contact) error {
@@ -74,23 +75,30 @@ func (v *Session) Status(ctx context.Context) Status {
 			m, _ := applied.At(c.Address) // with the roles that it has, and not those in the file
 			script += "(\n" + recipe.ProblemsScript(*applied, facts, m) + ") 2>&1 | sed 's/^/problem /'"
 		}
+
 		if c.err == nil {
 			answers[i], c.err = c.host.Output(ctx, script)
 		}
+
 		return nil
 	})
+
 	placeBackups(&v.Site, latest(v.contacts))
 	for i, c := range v.contacts {
 		s.add(v.Site, c, answers[i])
 	}
+
 	for _, job := range s.Jobs {
 		if job.Status != 0 {
-			s.problem("The job %s has failed on %s, with status %d: see drover deploy logs cron.", job.Name, job.Machine, job.Status)
+			s.problem("The job %s has failed on %s, with status %d: see drover deploy logs cron.",
+				job.Name, job.Machine, job.Status)
 		}
 	}
+
 	for _, r := range recipe.Releases(v.Site, facts) {
 		s.Releases = append(s.Releases, ReleaseStatus{r.App, r.Current, r.Kept})
 	}
+
 	return s
 }
 
@@ -109,6 +117,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	m := MachineStatus{Name: c.Name, Address: c.Address, Answers: c.err == nil, Version: c.facts.Drover.Version}
 	f := c.facts
 	defer func() { s.Machines = append(s.Machines, m) }()
+
 	switch {
 	case c.err != nil:
 		s.problem("%s does not answer: %v", c.Name, c.err)
@@ -121,6 +130,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	case !sameSite(*f.Applied, want):
 		addOnce(&s.Notices, "The site's file has changes that are not applied.")
 	}
+
 	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {
 		s.problem("cron does not run on %s: run drover deploy apply.", c.Name)
 	}
@@ -130,6 +140,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	if c.Has(site.Database) {
 		m.Database = roleOf(f.Database)
 	}
+
 	var newest time.Time
 	for line := range strings.Lines(answer) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
@@ -151,15 +162,17 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 			}
 		}
 	}
+
 	s.addBackup(c, newest)
 }
 
-// addBackup adds the newest backup that a machine has listed. The agents' reports are not enough: an agent may still use a
-// connection to the repository that a restore could not open.
+// addBackup adds the newest backup that a machine has listed. The agents' reports are not enough:
+// an agent may still use a connection to the repository that a restore could not open.
 func (s *Status) addBackup(c *contact, newest time.Time) {
 	if newest.After(s.Backup) {
 		s.Backup = newest
 	}
+
 	applied := c.facts.Applied
 	if m, _ := applied.At(c.Address); newest.IsZero() && m.Has(site.Database) && applied.App != site.None {
 		s.problem(`%s can't list any backup: run "drover backup list" there to see why.`, c.Name)
@@ -173,6 +186,7 @@ func roleOf(d survey.Database) string {
 	case d.Writable:
 		return "primary"
 	}
+
 	return "replica"
 }
 
@@ -198,6 +212,7 @@ func (s *Status) addVerdict(machine, text string) string {
 		s.problem("The director on %s does not answer: run drover deploy apply.", machine)
 		return "stopped"
 	}
+
 	for _, p := range snapshot.Verdict.Problems {
 		list := &s.Problems
 		if p.Level == status.Notice {
@@ -207,5 +222,6 @@ func (s *Status) addVerdict(machine, text string) string {
 			*list = append(*list, p.What+": "+strings.TrimPrefix(p.Why+"; ", "; ")+p.Advice+".")
 		}
 	}
+
 	return host.Printable(snapshot.VRRP[0].State)
 }

@@ -24,21 +24,27 @@ func NewEditor(loader *configfile.Loader, getenv func(string) string) (*configfi
 	if err != nil {
 		return nil, err
 	}
+
 	socket, err := RunFile(".sock")
 	if err != nil {
 		return nil, err
 	}
+
 	e := &configfile.Editor{Loader: loader, Folder: besideState(state.Path, changesSuffix)}
 	e.ReloadOthers = func(ctx context.Context, by control.Caller) error {
 		ctx = control.WithReason(ctx, strings.TrimSuffix(by.Name+" changed the file: "+by.Reason, ": "))
 		return proxy.ReloadReaders(ctx, proxy.Places{Getenv: getenv, UID: os.Geteuid()}.Find(), loader.File)
 	}
+
 	if c, err := net.DialTimeout("unix", socket, time.Second); err == nil {
 		return e, c.Close() // a director is still running, which Run will report
 	}
+
 	if err := adoptChanges(state); err != nil {
-		loader.Log.Error("the earlier versions and audit trail are not shown: move their folder by hand", "to", e.Folder, "error", err)
+		loader.Log.Error("the earlier versions and audit trail are not shown: move their folder by hand",
+			"to", e.Folder, "error", err)
 	}
+
 	e.Recover()
 	return e, nil
 }
@@ -52,12 +58,17 @@ func allowChanges(s *api.Server, o *Options, socket string) {
 	o.Editor.Reload = func(ctx context.Context, by control.Caller) error {
 		return s.Director.Reload(ctx, status.Cause{By: by.Name, From: by.From, Reason: by.Reason})
 	}
+
 	o.Editor.Record = func(c control.Change) {
 		s.Changes.Record(c)
+
 		if c.Error != "" {
 			s.Director.Emit(status.Event{
-				Kind: status.KindReload, State: "REFUSED", Level: slog.LevelError,
-				Message: "The unconfirmed configuration was not rolled back", Reason: c.Error,
+				Kind:    status.KindReload,
+				State:   "REFUSED",
+				Level:   slog.LevelError,
+				Message: "The unconfirmed configuration was not rolled back",
+				Reason:  c.Error,
 			})
 		}
 	}
@@ -78,6 +89,7 @@ func (p *apiPart) Set(c *config.Config) {
 			grants = append(grants, g)
 		}
 	}
+
 	if err := p.access.Set(grants); err != nil {
 		p.log.Error("api_user and api_group can't connect: give them access to the socket with chgrp", "error", err)
 	}

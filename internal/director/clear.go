@@ -17,13 +17,16 @@ func Clear(getenv func(string) string) (removed int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	if c, err := net.DialTimeout("unix", socket, time.Second); err == nil {
 		return 0, errors.Join(c.Close(), fmt.Errorf("%w: stop it first", api.ErrRunning))
 	}
+
 	state, err := LastState(getenv)
 	if err != nil {
 		return 0, err
 	}
+
 	removed, err = pools.Clear(state, func() (pools.Table, error) {
 		t, err := active.Open(true)
 		if err != nil {
@@ -31,5 +34,6 @@ func Clear(getenv func(string) string) (removed int, err error) {
 		}
 		return t, nil
 	})
+
 	return removed, unlessNotLoaded(err)
 }

@@ -33,7 +33,8 @@ type dataPath struct {
 	allow   *allow.Part
 	standby startStandby
 
-	// Attaching XDP may reset a link. Only a director that loads the data path does that, and only until VRRP and BGP begin.
+	// Attaching XDP may reset a link. Only a director that loads the data path does that, and only
+	// until VRRP and BGP begin.
 	loaded  atomic.Bool
 	routing atomic.Bool
 
@@ -48,30 +49,37 @@ func (p *dataPath) open() (active.Table, error) {
 	if err := p.upgrade(); err != nil {
 		return nil, err
 	}
+
 	t, err := active.Open(true)
 	if err == nil {
 		t.ReportRepairs(p.logRepairs)
 		p.chooser.notice()
 	}
+
 	return t, err
 }
 
-// upgrade replaces the BPF programs that another version of Drover has loaded with ours. After one success it does nothing:
-// if someone loads another version while this director runs, we assume that they mean it.
+// upgrade replaces the BPF programs that another version of Drover has loaded with ours. After one
+// success it does nothing: if someone loads another version while this director runs, we assume
+// that they mean it.
 func (p *dataPath) upgrade() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.current {
 		return nil
 	}
+
 	done, err := active.Upgrade(false)
 	if err != nil && !errors.Is(err, datapath.ErrNotLoaded) {
 		return fmt.Errorf("upgrade the data path from another version: %w", err)
 	}
+
 	p.current = true
 	if err == nil && !done.Already {
 		p.log.Info("upgraded the data path from another version: no connection was lost")
 	}
+
 	return nil
 }
 
@@ -82,6 +90,7 @@ func (p *dataPath) openOrLoad() (pools.Table, error) {
 		if err := p.loadChosen(); err != nil {
 			return nil, err
 		}
+
 		p.allow.Restore() // before the first service
 		t, err = p.open()
 		if err == nil {
@@ -90,9 +99,11 @@ func (p *dataPath) openOrLoad() (pools.Table, error) {
 			}
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	return t, nil
 }
 
@@ -112,7 +123,8 @@ func (p *dataPath) loadChosen() error {
 	return nil
 }
 
-// lookupService returns a service's flags, or lvs.ErrNoService if it is not in the data path, or no data path is loaded.
+// lookupService returns a service's flags, or lvs.ErrNoService if it is not in the data path, or no
+// data path is loaded.
 func lookupService(k lvs.ServiceKey) (lvs.ServiceFlags, error) {
 	t, err := active.Open(false)
 	if errors.Is(err, datapath.ErrNotLoaded) {
@@ -122,10 +134,12 @@ func lookupService(k lvs.ServiceKey) (lvs.ServiceFlags, error) {
 		return 0, err
 	}
 	defer t.Close() //nolint:errcheck // only read
+
 	s, err := t.Service(k)
 	if errors.Is(err, lvs.ErrServiceNotDefined) {
 		return 0, lvs.ErrNoService
 	}
+
 	return s.Flags, err
 }
 
@@ -143,25 +157,31 @@ func resetInBackground(ctx context.Context, logger *slog.Logger) func(lvs.Servic
 // forPools returns the options that connect the pools to the data path and the state file.
 func (p *dataPath) forPools(ctx context.Context, state pools.Store) pools.Options {
 	return pools.Options{
-		Open: p.openOrLoad, Lookup: lookupService, Reset: resetInBackground(ctx, p.log), Inherited: p.chooser.inherited, Store: state,
-		Suspects: active.ReadSuspects,
+		Open:      p.openOrLoad,
+		Lookup:    lookupService,
+		Reset:     resetInBackground(ctx, p.log),
+		Inherited: p.chooser.inherited,
+		Store:     state,
+		Suspects:  active.ReadSuspects,
 	}
 }
 
 func openConnections() peersync.Table { return active.NewMirror() }
 
-// countConnections recounts the entries of the connection table, for the metrics. It returns their number, and how many real
-// servers have connection counters that disagree with the recount.
+// countConnections recounts the entries of the connection table, for the metrics. It returns their
+// number, and how many real servers have connection counters that disagree with the recount.
 func countConnections() (api.AuditResult, error) {
 	t, err := active.Open(false)
 	if err != nil {
 		return api.AuditResult{}, err
 	}
 	defer t.Close()
+
 	a, err := t.Audit()
 	if err != nil {
 		return api.AuditResult{}, err
 	}
+
 	return api.AuditResult{Connections: a.Connections, Drifts: len(a.Drifts)}, nil
 }
 

@@ -15,9 +15,11 @@ func (p *dataPath) withAccess(change bool, f func(allow.Table) error) error {
 	if !change {
 		return unlessNotLoaded(active.With(false, func(t active.Table) error { return f(t) }))
 	}
+
 	t, err := p.open()
 	if err != nil {
 		return unlessNotLoaded(err)
 	}
+
 	return errors.Join(f(t), t.Close())
 }

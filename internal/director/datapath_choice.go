@@ -21,21 +21,26 @@ func CanServe(c *config.Config, flag active.Kind, getenv func(string) string) er
 	if len(c.VirtualServers) == 0 {
 		return nil
 	}
+
 	state, err := stateFile(getenv("STATE_DIRECTORY"))
 	if err != nil {
 		return err
 	}
+
 	choice, err := active.Choose(preferenceOf(c, flag, hasRun(state)))
 	if err != nil {
 		return err
 	}
+
 	return active.Check(choice)
 }
 
 // hasRun reports whether a director has left a state file here. Without a record of its data path, that was BPF.
 func hasRun(state pools.Store) bool {
 	older, _ := filepath.Glob(state.LegacyGlob) // the pattern is valid or empty
-	return slices.ContainsFunc(slices.Concat([]string{state.Path}, state.LegacyPaths, older), func(path string) bool { return !modTime(path).IsZero() })
+	return slices.ContainsFunc(slices.Concat([]string{state.Path}, state.LegacyPaths, older), func(path string) bool {
+		return !modTime(path).IsZero()
+	})
 }
 
 func preferenceOf(c *config.Config, flag active.Kind, hasRun bool) active.Preference {
@@ -61,22 +66,27 @@ func newChooser(log *slog.Logger, flag active.Kind, state pools.Store) *chooser 
 	return &chooser{log: log, flag: flag, hasRun: hasRun(state)}
 }
 
-// Set logs the choice when it is first made. A preference for another data path than the running one waits for the next boot.
+// Set logs the choice when it is first made. A preference for another data path than the running
+// one waits for the next boot.
 func (p *chooser) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.preference = preferenceOf(c, p.flag, p.hasRun)
 	if len(c.VirtualServers) == 0 {
 		return
 	}
+
 	choice, err := p.chooseLocked()
 	if err != nil {
 		return // the pools report it
 	}
+
 	if p.running.Kind == active.Auto {
 		p.running = choice
 		p.log.Info("the data path is "+choice.Kind.Name(), "because", choice.Why)
 	}
+
 	if want := p.preference.Kind; want == active.Auto || want == choice.Kind {
 		err = active.Keep()
 	} else {
@@ -84,6 +94,7 @@ func (p *chooser) Set(c *config.Config) {
 			"running", choice.Kind, "asked", want)
 		err = active.Prefer(want)
 	}
+
 	if err != nil {
 		p.log.Warn("can't record the data path for the next boot", "error", err)
 	}
@@ -107,8 +118,10 @@ func (p *chooser) chooseLocked() (active.Choice, error) {
 // notice records which data path runs. Call it only while one is loaded.
 func (p *chooser) notice() {
 	now := active.Current()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if now.Kind != p.running.Kind {
 		p.running = now
 		p.log.Info("the data path is "+now.Kind.Name(), "because", now.Why)
@@ -132,6 +145,9 @@ func (*chooser) Run(ctx context.Context) error {
 func (p *chooser) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	running := p.running
-	return status.Section(func(s *status.Snapshot) { s.DataPath = status.DataPath{Kind: string(running.Kind), Why: running.Why} })
+	return status.Section(func(s *status.Snapshot) {
+		s.DataPath = status.DataPath{Kind: string(running.Kind), Why: running.Why}
+	})
 }

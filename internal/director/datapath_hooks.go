@@ -29,15 +29,18 @@ func (p *dataPath) reconcile(also ...string) (*datapath.Health, error) {
 	return h, err
 }
 
-// logRepairs logs the hooks and sysctls that datapath.Reconcile has restored. It also logs each problem that Reconcile could
-// not repair, once, when the problem begins.
+// logRepairs logs the hooks and sysctls that datapath.Reconcile has restored. It also logs each
+// problem that Reconcile could not repair, once, when the problem begins.
 func (p *dataPath) logRepairs(h *datapath.Health) {
 	for _, i := range h.Attached {
-		p.log.Info("attached the data path to an interface that had no hook", "interface", i.Name, "hook", i.Hook, "why", i.Why)
+		p.log.Info("attached the data path to an interface that had no hook",
+			"interface", i.Name, "hook", i.Hook, "why", i.Why)
 	}
+
 	if h.SetSysctls {
 		p.log.Warn("a sysctl of lo that the data path needs was changed: set it to 1 again")
 	}
+
 	problems := h.Problems()
 	logged := p.problems.Swap(&problems)
 	for _, problem := range problems {

@@ -13,8 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A lender gives the SYN proxy a packet each second, because it can repeat a SYN or SYN-ACK only in a borrowed one, and an
-// idle host may send none. Without syn_proxy, the lender sleeps.
+// A lender gives the SYN proxy a packet each second, because it can repeat a SYN or SYN-ACK only in
+// a borrowed one, and an idle host may send none. Without syn_proxy, the lender sleeps.
 type lender struct {
 	lend    func() error // datapath.Lend
 	needed  atomic.Bool
@@ -26,7 +26,9 @@ func newLender(lend func() error) *lender {
 }
 
 func (l *lender) Set(c *config.Config) {
-	l.needed.Store(slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool { return v.Template.Flags&lvs.SynProxy != 0 }))
+	l.needed.Store(slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool {
+		return v.Template.Flags&lvs.SynProxy != 0
+	}))
 	select {
 	case l.changed <- struct{}{}:
 	default:
@@ -41,6 +43,7 @@ func (l *lender) Run(ctx context.Context) error {
 		if l.needed.Load() {
 			tick = sleep.Tick(time.Second)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil

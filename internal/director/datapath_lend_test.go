@@ -16,7 +16,10 @@ import (
 func TestLender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lent atomic.Int32
-		l := newLender(func() error { lent.Add(1); return fs.ErrNotExist })
+		l := newLender(func() error {
+			lent.Add(1)
+			return fs.ErrNotExist
+		})
 		go func() {
 			if err := l.Run(t.Context()); err != nil {
 				t.Error(err)

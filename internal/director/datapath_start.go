@@ -10,8 +10,9 @@ import (
 	"github.com/drover-lvs/drover/internal/director/failover"
 )
 
-// startStandby is the part that has the VIPs until the virtual routers speak for them. A new data path gets them before its first
-// service. Otherwise a booting director that is also a real server would balance the MASTER's packets again, for a moment.
+// startStandby is the part that has the VIPs until the virtual routers speak for them. A new data
+// path gets them before its first service. Otherwise a booting director that is also a real server
+// would balance the MASTER's packets again, for a moment.
 type startStandby struct {
 	first sync.Once
 	vips  atomic.Pointer[[]failover.VIP]

@@ -22,30 +22,36 @@ func (p *dataPath) forRouters(vrrpOnly bool) failover.DataPath {
 	return path
 }
 
-// balance sets in the data path which VIPs are on standby (another director is MASTER), and how long it may answer for the
-// others without a renewal. It writes only if the caller reports a change or the data path's state differs, and returns the
-// VIPs that it found in the wrong state. It does nothing if no data path is loaded. A write also makes the data path rescan
-// the VMACs. It implements failover.DataPath.Balance.
+// balance sets in the data path which VIPs are on standby (another director is MASTER), and how
+// long it may answer for the others without a renewal. It writes only if the caller reports a
+// change or the data path's state differs, and returns the VIPs that it found in the wrong state.
+// It does nothing if no data path is loaded. A write also makes the data path rescan the VMACs. It
+// implements failover.DataPath.Balance.
 func (p *dataPath) balance(vips []failover.VIP, changed bool) (mismatched []netip.Addr, err error) {
 	p.standby.take() // this call is newer
+
 	all := make([]datapath.VIP, len(vips))
 	for i, v := range vips {
 		all[i] = datapath.VIP(v)
 	}
+
 	if !changed {
 		mismatched, err = active.MismatchedVIPs(all)
 		if err != nil || len(mismatched) == 0 {
 			return nil, unlessNotLoaded(err)
 		}
 	}
+
 	t, err := p.open()
 	if err == nil {
 		err = errors.Join(t.SetVIPs(all), t.Close())
 	}
+
 	err = unlessNotLoaded(err)
 	if err != nil && changed {
 		mismatched, _ = active.MismatchedVIPs(all) // the first error is more useful
 	}
+
 	return mismatched, err
 }
 
@@ -74,8 +80,8 @@ func noteSyncBehind(logger *slog.Logger) {
 	}
 }
 
-// renewLeases lets the data path answer for the given VIPs for another period (lasts). If the director dies, the renewals
-// end, and the data path stops answering for them.
+// renewLeases lets the data path answer for the given VIPs for another period (lasts). If the
+// director dies, the renewals end, and the data path stops answering for them.
 func renewLeases(vips []netip.Addr, lasts time.Duration) error {
 	err := active.RenewLeases(vips, lasts)
 	if errors.Is(err, fs.ErrNotExist) { // no data path is loaded

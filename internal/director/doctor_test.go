@@ -24,10 +24,12 @@ func TestDoctorRoutes(t *testing.T) {
 			}
 			return &examine.Report{Machine: "lvs1"}, nil
 		})
+
 		post := func(route int, body, want string) {
 			w := httptest.NewRecorder()
 			r := httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader(body))
 			r.Header.Set("Content-Type", "application/json")
+
 			err := routes[route].Handle(w, r)
 			got := w.Body.String()
 			if err != nil {
@@ -37,6 +39,7 @@ func TestDoctorRoutes(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", body, got, want)
 			}
 		}
+
 		go post(0, "", "lvs1")
 		go post(0, "", "lvs1")
 		go post(1, `{"url":"http://a/"}`, "examined http://a/")
@@ -48,6 +51,7 @@ func TestDoctorRoutes(t *testing.T) {
 		if len(asked) != 2 {
 			t.Errorf("%d examinations, want 2", len(asked))
 		}
+
 		post(1, `{"url":"http://b/"}`, "examined http://b/")
 	})
 }

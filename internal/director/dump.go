@@ -30,8 +30,12 @@ const defaultUmask fs.FileMode = 0o177
 
 // Signals has the director's signals, by the names that "keepalived --signum" takes.
 var Signals = map[string]unix.Signal{
-	"STOP": unix.SIGTERM, "RELOAD": unix.SIGHUP, "DATA": unix.SIGUSR1, "STATS": unix.SIGUSR2,
-	"STATS_CLEAR": statsClear, "JSON": rtmin2,
+	"STOP":        unix.SIGTERM,
+	"RELOAD":      unix.SIGHUP,
+	"DATA":        unix.SIGUSR1,
+	"STATS":       unix.SIGUSR2,
+	"STATS_CLEAR": statsClear,
+	"JSON":        rtmin2,
 }
 
 // DumpConfig writes a configuration as "keepalived -d" logs it: in the format of the dumps, without runtime state.

@@ -14,6 +14,7 @@ import (
 // TestDumpMode wants the modes that keepalived 2.2.7 gives its dumps.
 func TestDumpMode(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name       string
 		flag, file *fs.FileMode
@@ -36,6 +37,7 @@ func TestDumpMode(t *testing.T) {
 
 func TestDumpPathWithoutTMPDIR(t *testing.T) {
 	t.Parallel()
+
 	for _, value := range []string{"", "relative"} {
 		d := dump{name: "keepalived.data"}
 		got := d.path(&Options{Getenv: func(string) string { return value }}, &config.Process{})

@@ -39,10 +39,12 @@ func (r *Running) Reads(file string) bool {
 func AskRunning(ctx context.Context) Running {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
+
 	socket, err := RunFile(".sock")
 	if err != nil {
 		return Running{Err: err}
 	}
+
 	client := api.NewClient(socket)
 	now, err := client.Status(ctx)
 	switch {
@@ -51,12 +53,13 @@ func AskRunning(ctx context.Context) Running {
 	case err != nil:
 		return Running{Err: err}
 	}
+
 	version, err := client.Version(ctx)
 	return Running{now, version, err}
 }
 
-// Foretell says what would happen if a director started with c, in place of the running one. With run, it runs the tracked
-// scripts and the health checks.
+// Foretell says what would happen if a director started with c, in place of the running one. With
+// run, it runs the tracked scripts and the health checks.
 func Foretell(ctx context.Context, c *config.Config, running Running, run bool) *plan.Restart {
 	f := foresee(ctx, c, running.Snapshot, run)
 	r := plan.Foretell(c, &f, running.Snapshot)
@@ -66,21 +69,26 @@ func Foretell(ctx context.Context, c *config.Config, running Running, run bool) 
 			r = plan.Foretell(c, &f, later)
 		}
 	}
+
 	for _, d := range discoverconf.Of(c) {
 		r.Found(d.Name, d.At, d.Refuses)
 	}
+
 	if run {
 		r.Untried(c, &f)
 	}
+
 	if s := c.Global.Process.Startup.Script; s != nil && r.Harm != plan.Harmless {
 		r.Add(plan.Harmless, s.At, "startup_script", "the check does not run it: it may create what is missing here")
 	}
+
 	if running.Reads(c.File) {
 		r.Dropped(c)
 	}
 	if running.Err != nil {
 		r.Add(plan.Harmless, syntax.Position{File: c.File, Line: 1}, "", "can't compare with the running director: %v", running.Err)
 	}
+
 	r.Findings = append(r.Findings, c.Changes(running.Version)...)
 	return r
 }
@@ -88,11 +96,13 @@ func Foretell(ctx context.Context, c *config.Config, running Running, run bool) 
 func foresee(ctx context.Context, c *config.Config, now *status.Snapshot, run bool) (f status.Forecast) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
+
 	bfd := func(name string) *status.NeighbourStatus { return sessionOf(c, now, name) }
 	var both sync.WaitGroup
 	both.Go(func() { f.Pools = pools.Foresee(ctx, c, run, bfd) })
 	f.Routers = failover.Foresee(ctx, c, run, bfd)
 	both.Wait()
+
 	return f
 }
 
@@ -107,6 +117,7 @@ func sessionOf(c *config.Config, now *status.Snapshot, name string) *status.Neig
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -34,6 +34,7 @@ func TestAskRunning(t *testing.T) {
 	if r := AskRunning(t.Context()); r != (Running{}) {
 		t.Errorf("without a director: %+v", r)
 	}
+
 	answers := fakeDirector(t)
 	for metrics, version := range map[string]string{
 		"# HELP\n" + `drover_build_info{version="0.2.0"} 1`: "0.2.0", `drover_build_info{version="0.3.0+7b0bdf57"} 1`: "0.3.0", "other 1": "",
@@ -45,6 +46,7 @@ func TestAskRunning(t *testing.T) {
 			t.Errorf("%s: got %+v", metrics, r)
 		}
 	}
+
 	answers <- "no JSON"
 	if r := AskRunning(t.Context()); r.Snapshot != nil || r.Err == nil {
 		t.Errorf("a wrong answer: %+v", r)
@@ -53,6 +55,7 @@ func TestAskRunning(t *testing.T) {
 
 func TestForetell(t *testing.T) {
 	t.Parallel()
+
 	c, _ := configtest.Load(t, strings.ReplaceAll("bfd_instance b {;neighbor_ip 192.0.2.2;};virtual_server 192.0.2.100 80 {;protocol TCP;"+
 		"quorum_down /bin/true;real_server 192.0.2.11 80 {;BFD_CHECK {;name b;};};}", ";", "\n"))
 	session := func(name, neighbour string) Running {
@@ -61,6 +64,7 @@ func TestForetell(t *testing.T) {
 	serving := func(c *config.Config) Running {
 		return Running{Snapshot: &status.Snapshot{Config: c.File, VirtualServers: []status.VirtualStatus{{Quorum: true, Service: []string{"s"}}}}}
 	}
+
 	other, _ := configtest.Load(t, "")
 	for name, row := range map[string]struct {
 		running Running
@@ -81,6 +85,7 @@ func TestForetell(t *testing.T) {
 		for _, f := range Foretell(t.Context(), c, row.running, row.run).Findings {
 			got += f.Reason[:min(len(f.Reason), max(len(row.want), 1))]
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -89,6 +94,7 @@ func TestForetell(t *testing.T) {
 
 func TestForetellFoundServers(t *testing.T) {
 	t.Parallel()
+
 	c, _ := configtest.Load(t, strings.ReplaceAll("virtual_server 192.0.2.100 80 {;protocol TCP;};drover {;discover web {;service 192.0.2.100 80;"+
 		"file /web.json;network 198.51.100.0/24;real_server 80 {;TCP_CHECK {;};};};}", ";", "\n"), discoverconf.Part)
 	found := []status.Discovery{{Name: "web", Servers: []status.FoundServer{{Address: netip.MustParseAddr("203.0.113.1")}}}}
@@ -109,11 +115,13 @@ func TestForetellAsksAgain(t *testing.T) {
 			VirtualServers: []status.VirtualStatus{{Name: vs.Name, Quorum: true, Servers: []status.ServerStatus{{Name: vs.RealServers[0].Name, Weight: weight}}}},
 		}
 	}
+
 	judge := func(when string, want plan.Harm) {
 		if r := Foretell(t.Context(), c, Running{Snapshot: snapshot(1)}, true); r.Harm != want {
 			t.Errorf("%s: got %+v, want harm %d", when, r, want)
 		}
 	}
+
 	judge("the director has gone", plan.Loses)
 	answers := fakeDirector(t)
 	for weight, want := range []plan.Harm{plan.Flawed, plan.Loses} {

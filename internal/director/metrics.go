@@ -21,9 +21,11 @@ func checkMetricsAddress(address string) error {
 	if err == nil {
 		_, err = net.LookupPort("tcp", port)
 	}
+
 	if ip := net.ParseIP(host); err != nil || (host != "localhost" && (ip == nil || !ip.IsLoopback())) {
 		return fmt.Errorf("%q: %w", address, ErrMetricsAddress)
 	}
+
 	return nil
 }
 
@@ -40,8 +42,16 @@ func (*metricsPart) Set(*config.Config) {}
 
 func (p *metricsPart) Run(ctx context.Context) error {
 	p.port.Serve(ctx, p.address, p.handler, p.host.Log, func(reason string) {
-		p.host.Emit(status.Event{Kind: status.KindPart, State: "FAILED", Level: slog.LevelError, Part: "metrics", Message: "Part metrics has failed", Reason: reason})
+		p.host.Emit(status.Event{
+			Kind:    status.KindPart,
+			State:   "FAILED",
+			Level:   slog.LevelError,
+			Part:    "metrics",
+			Message: "Part metrics has failed",
+			Reason:  reason,
+		})
 	})
+
 	return nil
 }
 

@@ -10,23 +10,27 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 )
 
-// writePIDFiles writes the file of --pid, and the one that keepalived has with instance, net_namespace or use_pid_dir. The
-// returned function removes them.
+// writePIDFiles writes the file of --pid, and the one that keepalived has with instance,
+// net_namespace or use_pid_dir. The returned function removes them.
 func writePIDFiles(given string, p *config.Process, log *slog.Logger) (remove func()) {
 	named := p.PIDFile()
 	if named != "" {
 		_ = os.MkdirAll(filepath.Dir(named), 0o755) // WriteFile reports the failure
 	}
+
 	written := slices.DeleteFunc([]string{given, named}, func(path string) bool {
 		if path == "" {
 			return true
 		}
+
 		err := os.WriteFile(path, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o644)
 		if err != nil {
 			log.Error("can't write the PID file: the director runs without it", "error", err)
 		}
+
 		return err != nil
 	})
+
 	return func() {
 		for _, path := range written {
 			_ = os.Remove(path) // it is the last thing that is done

@@ -64,15 +64,25 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.sync.RunDaemon = active.RunSyncDaemon
 	p.sync.Services = readServices
 	p.sync.NoteBehind = func() { noteSyncBehind(o.Log) }
-	hooks := hookwatch.New(path.forHooks(o.Loader.VRRPOnly, func(unable map[string]bool) { p.routers.SetUnable(unable) }))
+	hooks := hookwatch.New(path.forHooks(o.Loader.VRRPOnly, func(unable map[string]bool) {
+		p.routers.SetUnable(unable)
+	}))
 	daemon.AddVital(d, hooks.Gate())
 	outages := reach.New(reach.Options{
-		Pools: p.pools.Status, Routers: func() any { return p.routers.Status() }, SetCutOff: func(names map[string]bool) { p.routers.SetCutOff(names) },
+		Pools:     p.pools.Status,
+		Routers:   func() any { return p.routers.Status() },
+		SetCutOff: func(names map[string]bool) { p.routers.SetCutOff(names) },
 	})
 	routes := daemon.AddVital(d, anycast.New(host, anycast.Options{
-		Sync: p.sync, Pools: p.pools, DataPath: []anycast.Reporter{path.chooser, hooks, outages}, FollowBFD: p.bfd.Follow, DrainFile: besideState(state.Path, drainSuffix),
-		InterfaceTo: hookwatch.InterfaceTo, CountOwned: countOwned, EndOrphans: endOrphans,
-		KeepLocal: func(needed []netip.Addr) { p.routers.KeepLocal(needed) },
+		Sync:        p.sync,
+		Pools:       p.pools,
+		DataPath:    []anycast.Reporter{path.chooser, hooks, outages},
+		FollowBFD:   p.bfd.Follow,
+		DrainFile:   besideState(state.Path, drainSuffix),
+		InterfaceTo: hookwatch.InterfaceTo,
+		CountOwned:  countOwned,
+		EndOrphans:  endOrphans,
+		KeepLocal:   func(needed []netip.Addr) { p.routers.KeepLocal(needed) },
 	}))
 	p.routers = daemon.AddVital(d, failover.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	daemon.Add(d, "discover", newDiscover(d, o, state, p.pools))
@@ -82,7 +92,11 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
 	subagent := daemon.Add(d, "snmp", snmp.New(host, o.SNMP, snmp.Sources{
-		Version: o.Version, VRRP: p.routers.Running, Pools: p.pools.Running, Services: readServices, Host: snmp.ReadHost,
+		Version:  o.Version,
+		VRRP:     p.routers.Running,
+		Pools:    p.pools.Running,
+		Services: readServices,
+		Host:     snmp.ReadHost,
 	}))
 	p.routers.OnInvalid = subagent.Invalid
 	daemon.Add(d, "hookwatch", hooks)

@@ -26,6 +26,7 @@ func newDiscover(d *daemon.Director, o *Options, state pools.Store, checked *poo
 		} else if err != nil {
 			return nil, nil, err
 		}
+
 		ctx, end := context.WithCancel(ctx)
 		go func() {
 			select {
@@ -35,17 +36,30 @@ func newDiscover(d *daemon.Director, o *Options, state pools.Store, checked *poo
 			end()
 			session.Close()
 		}()
+
 		registry, err := agents.New(session, folder)
 		if err != nil {
 			o.Log.Error("can't read the stored offers, so the cluster's count", "error", err)
 		}
+
 		return registry, ctx, nil
 	}
+
 	health := func(name string) discovery.Health { return checked.FoundHealth(name) }
 	inUse := func(name string) (used discovery.InUse, err error) {
 		leavers := checked.FoundLeavers(name)
-		err = active.With(false, func(t active.Table) error { used, err = leavers.InUse(t); return err })
+		err = active.With(false, func(t active.Table) error {
+			used, err = leavers.InUse(t)
+			return err
+		})
 		return used, unlessNotLoaded(err)
 	}
-	return discover.New(d.Host(), discover.Options{Folder: folder, Open: open, Refresh: d.RefreshServers, Health: health, InUse: inUse})
+
+	return discover.New(d.Host(), discover.Options{
+		Folder:  folder,
+		Open:    open,
+		Refresh: d.RefreshServers,
+		Health:  health,
+		InUse:   inUse,
+	})
 }

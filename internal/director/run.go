@@ -1,5 +1,5 @@
-// Package director is the process behind "drover director". It assembles the parts, and connects them to the data path, the
-// API socket and signals.
+// Package director is the process behind "drover director". It assembles the parts, and connects
+// them to the data path, the API socket and signals.
 package director
 
 import (
@@ -50,6 +50,7 @@ func Run(ctx context.Context, o *Options) error {
 			return err
 		}
 	}
+
 	l, err := listen()
 	if errors.Is(err, api.ErrRunning) && o.Process.Instance != "" {
 		return fmt.Errorf("%w; a network namespace can have only one, even with instance: include both files in one, or give each its own net_namespace", err)
@@ -59,6 +60,7 @@ func Run(ctx context.Context, o *Options) error {
 	}
 	defer l.Close()
 	defer writePIDFiles(o.PIDFile, &o.Process, o.Log)()
+
 	return serve(ctx, o, l)
 }
 
@@ -69,7 +71,12 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 	}
 	defer datapath.KeepOpen()()
 	supervisor := daemon.NewSupervisor(o.Getenv)
-	d := daemon.NewDirector(daemon.DirectorOptions{Load: o.Loader.Load, State: filepath.Dir(state.Path), Log: o.Log, Supervisor: supervisor})
+	d := daemon.NewDirector(daemon.DirectorOptions{
+		Load:       o.Loader.Load,
+		State:      filepath.Dir(state.Path),
+		Log:        o.Log,
+		Supervisor: supervisor,
+	})
 	metrics := &metricsPart{host: d.Host(), address: o.Metrics}
 	if o.Metrics != "" {
 		daemon.Add(d, "metrics", metrics) // before the verdict, which reads its status
@@ -95,15 +102,18 @@ func handleSignals(ctx context.Context, stop func(), d *daemon.Director, supervi
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, unix.SIGHUP, unix.SIGTERM, unix.SIGINT)
 	defer signal.Stop(signals)
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
+
 		case s := <-signals:
 			if s != unix.SIGHUP {
 				stop()
 				return
 			}
+
 			supervisor.Reloading()
 			_ = d.Reload(ctx, status.Cause{}) // Reload reports its own errors
 			supervisor.Ready()

@@ -43,15 +43,19 @@ func listen() (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(socket), 0o755); err != nil {
 		return nil, err
 	}
+
 	l, err := api.Listen(socket)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := os.Chmod(socket, 0o660); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
+
 	return l, nil
 }

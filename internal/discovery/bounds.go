@@ -20,6 +20,7 @@ func CheckJSON[T string | []byte](text T) error {
 		list    bool
 		members int
 	}
+
 	open := make([]level, 1, maxDepth)
 	elements := 0
 	for i := 0; i < len(text); i++ {
@@ -31,27 +32,33 @@ func CheckJSON[T string | []byte](text T) error {
 					i++
 				}
 			}
+
 			if i-start > maxString {
 				return fmt.Errorf("expected strings of at most %d MiB", maxString>>20)
 			}
+
 		case ']', '}':
 			open = open[:max(len(open)-1, 1)]
+
 		case '[', '{':
 			open = append(open, level{list: c == '['})
 			if len(open) > maxDepth {
 				return fmt.Errorf("expected fewer than %d levels of JSON", maxDepth)
 			}
 			fallthrough
+
 		case ',':
 			inner := &open[len(open)-1]
 			if inner.list {
 				elements++
 			}
+
 			inner.members++
 			if inner.members > MaxRecords || elements > maxElements {
 				return ErrTooMany
 			}
 		}
 	}
+
 	return nil
 }

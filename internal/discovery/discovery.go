@@ -1,5 +1,6 @@
-// Package discovery turns what a registry lists into the servers of a pool. The limits, the guard against mass removal and
-// the copy on disk are the same for every registry, and know nothing of the layer that the pool works on.
+// Package discovery turns what a registry lists into the servers of a pool. The limits, the guard
+// against mass removal and the copy on disk are the same for every registry, and know nothing of
+// the layer that the pool works on.
 package discovery
 
 import (
@@ -9,8 +10,9 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// A Server is a server that a registry lists. A source sets Address, and what it knows of Port, Weight with HasWeight, Backup
-// and By (the name of a pod or node). It may list a server twice, in any order, and leaves the other fields empty.
+// A Server is a server that a registry lists. A source sets Address, and what it knows of Port,
+// Weight with HasWeight, Backup and By (the name of a pod or node). It may list a server twice, in
+// any order, and leaves the other fields empty.
 type Server = status.FoundServer
 
 // A Registry knows which servers offer a name.
@@ -27,8 +29,8 @@ type Listing struct {
 	Skipped []string
 	// Sampled means that the registry sends a part of its list each time, so Servers has those of several answers.
 	Sampled bool
-	// Removed reports whether an operator has removed a server that is not listed. The guard lets such a server go. It may
-	// be nil.
+	// Removed reports whether an operator has removed a server that is not listed. The guard lets
+	// such a server go. It may be nil.
 	Removed func(Server) bool
 	// Err says why the registry may be out of date. Stale means that it has no list at all, so Servers is ignored.
 	Err   error

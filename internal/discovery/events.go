@@ -16,27 +16,34 @@ func changes(name string, was, is []Server) (events []status.Event) {
 	if slices.Equal(was, is) {
 		return nil
 	}
+
 	counts, summaries := map[string]int{}, map[string]int{}
 	add := func(s Server, state string, level slog.Level, what string) {
 		e := status.Event{Kind: status.KindFound, State: state, Level: level}
 		counts[state]++
 		if counts[state] <= maxEvents {
-			e.By, e.Reason, e.Message = s.By, s.Refused, fmt.Sprintf("Server %s %s in discover %s", s.Title(), what, name)
+			e.By, e.Reason, e.Message = s.By, s.Refused, fmt.Sprintf("Server %s %s in discover %s",
+				s.Title(), what, name)
 			events = append(events, e)
 			return
 		} else if counts[state] == maxEvents+1 {
 			summaries[state] = len(events)
 			events = append(events, e)
 		}
-		events[summaries[state]].Message = fmt.Sprintf("The same for %d more in discover %s: each %s", counts[state]-maxEvents, name, what)
+
+		events[summaries[state]].Message = fmt.Sprintf("The same for %d more in discover %s: each %s",
+			counts[state]-maxEvents, name, what)
 	}
+
 	before := map[key]Server{}
 	for _, s := range was {
 		before[keyOf(&s)] = s
 	}
+
 	for _, s := range is {
 		old, known := before[keyOf(&s)]
 		delete(before, keyOf(&s))
+
 		switch {
 		case s.Refused != "" && s.Refused != old.Refused:
 			add(s, "REFUSED", slog.LevelWarn, "is refused")
@@ -53,10 +60,12 @@ func changes(name string, was, is []Server) (events []status.Event) {
 			add(s, "BACK", slog.LevelInfo, "is back")
 		}
 	}
+
 	for _, s := range was {
 		if _, gone := before[keyOf(&s)]; gone {
 			add(s, "REMOVED", slog.LevelInfo, "is removed")
 		}
 	}
+
 	return events
 }

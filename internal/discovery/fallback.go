@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// ranks are the classes of servers. Those of one class serve only while all of the earlier ones are down. A leaving server is
-// in none of them.
+// ranks are the classes of servers. Those of one class serve only while all of the earlier ones are
+// down. A leaving server is in none of them.
 var ranks = []status.Fallback{"", status.ToBackups, status.ToDrained}
 
 func rankOf(s *Server) int {
@@ -21,11 +21,12 @@ func rankOf(s *Server) int {
 	case s.Backup:
 		return 1
 	}
+
 	return 0
 }
 
-// chooseFallback picks the first class with a server that is up. A server without a result yet keeps its class in service,
-// but does not bring it back.
+// chooseFallback picks the first class with a server that is up. A server without a result yet
+// keeps its class in service, but does not bring it back.
 func (l *List) chooseFallback(health Health) {
 	current := slices.Index(ranks, l.Fallback)
 	first := len(ranks)
@@ -37,6 +38,7 @@ func (l *List) chooseFallback(health Health) {
 			}
 		}
 	}
+
 	if first < len(ranks) {
 		l.Fallback = ranks[first]
 	} else if !slices.ContainsFunc(l.Servers, func(s Server) bool { return s.Refused == "" && rankOf(&s) == current }) {
@@ -53,6 +55,7 @@ func (l *List) Found() []config.Found {
 		if s.Refused != "" {
 			continue
 		}
+
 		f := config.Found{Addr: s.Endpoint(), Weight: s.Weight, HasWeight: s.HasWeight, Leaving: leaves(*s)}
 		if rankOf(s) > serving {
 			f.Weight = 0
@@ -60,7 +63,9 @@ func (l *List) Found() []config.Found {
 		} else if s.Drained() {
 			f.HasWeight = false
 		}
+
 		found = append(found, f)
 	}
+
 	return found
 }

@@ -25,6 +25,7 @@ func Load[T any](path string) (none T, _ error) {
 	} else if err != nil {
 		return none, err
 	}
+
 	var f file[T]
 	err = json.Unmarshal(text, &f)
 	if f.Version > fileVersion {
@@ -32,6 +33,7 @@ func Load[T any](path string) (none T, _ error) {
 	} else if err != nil {
 		return none, fmt.Errorf("read %s: %w", path, err)
 	}
+
 	return f.Data, nil
 }
 
@@ -41,8 +43,10 @@ func Save[T any](path string, data T) error {
 	if err != nil {
 		return err
 	}
+
 	if err := privsep.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
+
 	return privsep.WriteFile(path, text)
 }

@@ -29,8 +29,9 @@ type Options struct {
 	Changed func(context.Context)            // puts what Found returns into effect
 }
 
-// A Follower keeps the servers of the discover blocks of a director or a proxy. It stores each list, so a process starts with
-// its servers while the registry is away. Any goroutine may call its methods.
+// A Follower keeps the servers of the discover blocks of a director or a proxy. It stores each
+// list, so a process starts with its servers while the registry is away. Any goroutine may call its
+// methods.
 type Follower struct {
 	options Options
 	wake    chan struct{} // a block is due
@@ -71,21 +72,24 @@ var (
 	errBroken   = errors.New("the source's settings have a mistake: run drover config check")
 )
 
-// Set replaces the blocks. One that keeps its name keeps its servers, and its watch too unless its source has changed. The
-// caller puts what Found then returns into effect.
+// Set replaces the blocks. One that keeps its name keeps its servers, and its watch too unless its
+// source has changed. The caller puts what Found then returns into effect.
 func (f *Follower) Set(settings []*discoverconf.Discover) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	var blocks []*block
 	for _, d := range settings {
 		b := cmp.Or(f.block(d.Name), &block{})
 		blocks = append(blocks, b)
+
 		if b.settings == d {
 			continue
 		}
 		if b.settings == nil {
 			f.load(b, d.Name)
 		}
+
 		if b.settings == nil || !reflect.DeepEqual(b.settings.Source, d.Source) {
 			b.endWatch()
 			b.latest = Failed(nil)
@@ -95,6 +99,7 @@ func (f *Follower) Set(settings []*discoverconf.Discover) {
 				b.latest.Err = errNoAnswer
 			}
 		}
+
 		b.settings = d
 		b.due = true
 		limits := LimitsOf(d)
@@ -105,11 +110,13 @@ func (f *Follower) Set(settings []*discoverconf.Discover) {
 		b.dateError()
 		signal(f.wake)
 	}
+
 	for _, b := range f.blocks {
 		if !slices.Contains(blocks, b) {
 			b.endWatch()
 		}
 	}
+
 	f.blocks = blocks
 }
 
@@ -127,8 +134,10 @@ func (f *Follower) path(name string) string {
 func (f *Follower) load(b *block, name string) {
 	var err error
 	if b.saved, err = Load[[]Server](f.path(name)); err != nil {
-		f.options.Log.Error("can't read the found servers, so they wait for the registry", "discover", name, "error", err)
+		f.options.Log.Error("can't read the found servers, so they wait for the registry",
+			"discover", name, "error", err)
 	}
+
 	b.list.Servers = b.saved
 	b.list.chooseFallback(unchecked)
 }
@@ -152,6 +161,7 @@ func (b *block) dateError() {
 func (f *Follower) Put(name string, l Listing) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if b := f.block(name); b != nil && b.settings.Source.Kind == "" {
 		f.put(b, l)
 	}
@@ -170,9 +180,11 @@ func (f *Follower) put(b *block, l Listing) {
 func (f *Follower) Found() map[string][]config.Found {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	found := make(map[string][]config.Found, len(f.blocks))
 	for _, b := range f.blocks {
 		found[b.settings.Name] = b.found
 	}
+
 	return found
 }

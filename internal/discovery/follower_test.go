@@ -64,23 +64,31 @@ func startFollowing(t *testing.T, folder string) *following {
 			return nil, errors.New("no data path")
 		},
 	})
+
 	f.Set(webBlock("/a", 9))
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { f.Run(ctx) })
-	f.stop = func() { cancel(); running.Wait() }
+
+	f.stop = func() {
+		cancel()
+		running.Wait()
+	}
 	t.Cleanup(f.stop)
+
 	return f
 }
 
 // want checks the servers and the codes of the problems, a little later.
 func (f *following) want(servers, codes string) {
 	f.t.Helper()
+
 	time.Sleep(10 * time.Second)
 	var got string
 	for _, s := range f.Found()["web"] {
 		got += string(s.Addr.Addr().As4()[3])
 	}
+
 	var problems []string
 	problem.OfRegistry(&f.Status()[0], time.Now(), func(code status.Code, _ time.Time, _ status.Values) { problems = append(problems, string(code)) })
 	if got != servers || strings.Join(problems, " ") != codes {

@@ -22,6 +22,7 @@ func listing(text string) (l Listing) {
 			l.Servers = append(l.Servers, servers(string(c))...)
 		}
 	}
+
 	return l
 }
 
@@ -32,6 +33,7 @@ func inPool(l *List) (text string) {
 		if s.Refused != "" {
 			continue
 		}
+
 		text += s.By
 		if !s.Held.IsZero() {
 			text += "?"
@@ -39,8 +41,10 @@ func inPool(l *List) (text string) {
 		if found[0].HasWeight && found[0].Weight == 0 {
 			text += "0"
 		}
+
 		found = found[1:]
 	}
+
 	return text
 }
 
@@ -49,6 +53,7 @@ func TestGuardWithChecks(t *testing.T) {
 		after                  time.Duration
 		listed, up, down, want string // other servers are unchecked
 	}
+
 	const s, long = time.Second, time.Minute
 	for _, row := range []struct {
 		name  string
@@ -86,6 +91,7 @@ func TestGuardWithChecks(t *testing.T) {
 					}
 					return pool.Unchecked
 				})
+
 				l.DropIdle(now.Add(countEvery), nil)
 				if got := inPool(&l); got != s.want {
 					t.Fatalf("step %d: got %s, want %s", i, got, s.want)
@@ -105,6 +111,7 @@ func TestTidy(t *testing.T) {
 		for _, s := range tidy(listed, port, nil, time.Time{}).Servers {
 			got += fmt.Sprintf("%s=%d ", s.Title(), s.Weight)
 		}
+
 		if got != want {
 			t.Errorf("with port %d: got %q, want %q", port, got, want)
 		}

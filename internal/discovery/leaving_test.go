@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A moment is a look at the registry, the checks and the connections. Servers that are neither up nor down are unchecked.
+// A moment is a look at the registry, the checks and the connections. Servers that are neither up
+// nor down are unchecked.
 type moment struct {
 	after                        time.Duration
 	listed, up, down, used, want string
@@ -30,6 +31,7 @@ func inUse(letters string) InUse {
 // play applies the moments to an empty list. In want, ">" follows a leaving server; see inPool for the rest.
 func play(t *testing.T, most int, moments []moment) {
 	t.Helper()
+
 	var l List
 	now := time.Unix(1e9, 0)
 	limits := Limits{Max: most, Refuses: func(netip.AddrPort) string { return "" }}
@@ -39,6 +41,7 @@ func play(t *testing.T, most int, moments []moment) {
 		if m.listed == "(away)" {
 			latest = Failed(errors.New("away"))
 		}
+
 		l.DropIdle(now, inUse(m.used))
 		l.Update(now, latest, limits, func(at netip.AddrPort) pool.Health {
 			if letter := rune(at.Addr().As4()[3]); strings.ContainsRune(m.up, letter) {
@@ -48,6 +51,7 @@ func play(t *testing.T, most int, moments []moment) {
 			}
 			return pool.Unchecked
 		})
+
 		got := ""
 		for _, f := range l.Found() {
 			got += string(f.Addr.Addr().As4()[3])
@@ -58,6 +62,7 @@ func play(t *testing.T, most int, moments []moment) {
 				got += "0"
 			}
 		}
+
 		if got != m.want {
 			t.Fatalf("moment %d: got %s, want %s", i, got, m.want)
 		}
@@ -135,6 +140,7 @@ func TestLeavingOverARestart(t *testing.T) {
 func TestLeavingEvents(t *testing.T) {
 	listed, leaving := servers("a"), servers("a")
 	leaving[0].Leaving = time.Unix(1e9, 0)
+
 	got := ""
 	lists := [][]Server{listed, leaving, listed, leaving, append(servers("b"), leaving...), nil}
 	for i := range lists[1:] {
@@ -142,6 +148,7 @@ func TestLeavingEvents(t *testing.T) {
 			got += fmt.Sprint(e.By, " ", e.State, ", ")
 		}
 	}
+
 	if want := "a LEAVING, a BACK, a LEAVING, b FOUND, b REMOVED, a REMOVED, "; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

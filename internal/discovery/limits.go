@@ -22,9 +22,10 @@ type Limits struct {
 // LimitsOf returns the limits of a discover block.
 func LimitsOf(d *discoverconf.Discover) Limits { return Limits{Refuses: d.Refuses, Max: d.Max} }
 
-// admit returns the listed servers sorted by address, with Refused set on those beyond the limits. The servers that the
-// previous list has admitted come first, so a new one never pushes a working one out. Held and leaving servers don't count for
-// Max, or they would keep their own replacements out.
+// admit returns the listed servers sorted by address, with Refused set on those beyond the limits.
+// The servers that the previous list has admitted come first, so a new one never pushes a working
+// one out. Held and leaving servers don't count for Max, or they would keep their own replacements
+// out.
 func (l Limits) admit(listed, previous []Server) []Server {
 	incumbent := make(map[key]bool, len(previous))
 	for i := range previous {
@@ -91,5 +92,6 @@ func Merge(file *config.Config, lists []status.Discovery) *config.Config {
 			found[d.Name] = l.Found()
 		}
 	}
+
 	return file.WithFound(found)
 }

@@ -25,7 +25,8 @@ type InUse = map[netip.AddrPort]bool
 func allUp(netip.AddrPort) pool.Health     { return pool.Up }
 func unchecked(netip.AddrPort) pool.Health { return pool.Unchecked }
 
-// A List is the servers of one name, as far as we believe the registry. It has no clock, and is not safe for concurrent use.
+// A List is the servers of one name, as far as we believe the registry. It has no clock, and is not
+// safe for concurrent use.
 type List struct {
 	// Servers is sorted by address. Update replaces it, and never modifies it.
 	Servers  []Server
@@ -52,22 +53,26 @@ func (l *List) Update(now time.Time, latest Listing, limits Limits, health Healt
 	if slices.ContainsFunc(was, leaves) { // they count for nothing, until the registry lists them again
 		l.Servers = slices.DeleteFunc(slices.Clone(was), leaves)
 	}
+
 	l.checks = l.checks.note(now, l.Servers, health)
 	limits.checks = l.checks
+
 	if latest.Stale {
 		l.Servers = limits.admit(l.Servers, l.Servers)
 	} else {
 		l.Servers = l.guard(now, latest, limits, trusted)
 	}
+
 	l.Servers = withLeaving(now, was, l.Servers, latest, limits, health)
 	l.chooseFallback(trusted)
 }
 
-// guard returns the next servers. Those that the registry has dropped and that must stay have Held set. It counts working
-// servers, not records, so a list of dead addresses replaces nothing.
+// guard returns the next servers. Those that the registry has dropped and that must stay have Held
+// set. It counts working servers, not records, so a list of dead addresses replaces nothing.
 func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health) []Server {
 	next := limits.admit(latest.Servers, l.Servers)
 	missing := l.missing(latest, limits)
+
 	serves := func(s Server) bool { return s.Refused == "" && !s.Drained() && health(s.Endpoint()) == pool.Up }
 	after := count(next, serves)
 	if after == 0 {
@@ -75,15 +80,20 @@ func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health
 	} else if l.servingSince.IsZero() {
 		l.servingSince = now
 	}
+
 	if after > 0 {
 		// After an outage of our own, a dropped server may merely be slower to pass its checks than a listed one.
 		settled := now.Sub(l.servingSince) >= guardWindow
-		missing = slices.DeleteFunc(missing, func(s Server) bool { return s.Drained() || settled && health(s.Endpoint()) == pool.Down })
+		missing = slices.DeleteFunc(missing, func(s Server) bool {
+			return s.Drained() || settled && health(s.Endpoint()) == pool.Down
+		})
 	}
+
 	l.lengths = slices.DeleteFunc(l.lengths, func(e length) bool { return now.Sub(e.at) > guardWindow })
 	if len(missing) == 0 {
 		return next
 	}
+
 	began := now
 	for i := range missing {
 		missing[i].Held = cmp.Or(missing[i].Held, now)
@@ -91,18 +101,21 @@ func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health
 			began = missing[i].Held
 		}
 	}
+
 	// Servers that came after the first one left are replacements: they count for after, and not for before.
 	before := len(missing) + count(next, func(s Server) bool { return s.Since.Before(began) && l.has(&s) && serves(s) })
 	if l.believes(before, after) {
 		l.lengths = append(l.lengths, length{now, before})
 		return next
 	}
+
 	if len(missing) > limits.Max { // a registry that keeps changing its mind must not fill the pool
 		slices.SortStableFunc(missing, func(a, b Server) int {
 			return cmp.Or(cmp.Compare(health(b.Endpoint()), health(a.Endpoint())), a.Held.Compare(b.Held))
 		})
 		missing = missing[:limits.Max]
 	}
+
 	return limits.admit(slices.Concat(latest.Servers, missing), l.Servers)
 }
 
@@ -127,16 +140,21 @@ func (l *List) missing(latest Listing, limits Limits) (missing []Server) {
 	for i := range latest.Servers {
 		listed[keyOf(&latest.Servers[i])] = true
 	}
+
 	for _, s := range l.Servers {
-		if s.Refused == "" && !listed[keyOf(&s)] && limits.Refuses(s.Endpoint()) == "" && (latest.Removed == nil || !latest.Removed(s)) {
+		if s.Refused == "" &&
+			!listed[keyOf(&s)] &&
+			limits.Refuses(s.Endpoint()) == "" &&
+			(latest.Removed == nil || !latest.Removed(s)) {
 			missing = append(missing, s)
 		}
 	}
+
 	return missing
 }
 
-// believes reports whether a list may shrink like this. One server may always go unless it is the last, or no server could
-// leave a pool of three.
+// believes reports whether a list may shrink like this. One server may always go unless it is the
+// last, or no server could leave a pool of three.
 func (l *List) believes(before, after int) bool {
 	for _, e := range l.lengths {
 		before = max(before, e.servers)
@@ -147,5 +165,7 @@ func (l *List) believes(before, after int) bool {
 
 // Unsettled reports whether time, or a result of a check, can change the list.
 func (l *List) Unsettled() bool {
-	return slices.ContainsFunc(l.Servers, func(s Server) bool { return !s.Held.IsZero() || s.Refused == "" && rankOf(&s) > 0 })
+	return slices.ContainsFunc(l.Servers, func(s Server) bool {
+		return !s.Held.IsZero() || s.Refused == "" && rankOf(&s) > 0
+	})
 }

@@ -26,6 +26,7 @@ func letters(list []Server) (text string) {
 			text += "?"
 		}
 	}
+
 	return text
 }
 
@@ -34,6 +35,7 @@ func TestList(t *testing.T) {
 		after                 time.Duration
 		listed, removed, want string
 	}
+
 	const away = "(away)"
 	for _, row := range []struct {
 		name  string
@@ -59,6 +61,7 @@ func TestList(t *testing.T) {
 				}
 				return ""
 			}}
+
 			var l List
 			now := time.Unix(1e9, 0)
 			for i, s := range row.steps {
@@ -67,6 +70,7 @@ func TestList(t *testing.T) {
 				if s.listed == away {
 					listing = Listing{Stale: true, Err: errors.New("away")}
 				}
+
 				l.Update(now, listing, limits, allUp)
 				l.DropIdle(now.Add(countEvery), nil)
 				if letters(l.Servers) != s.want {
@@ -81,6 +85,7 @@ func TestOneServerForAnAddress(t *testing.T) {
 	first, second := servers("b"), servers("b")
 	second[0].ID = "a"
 	second[0].By = "a"
+
 	got := Limits{Max: 9, Refuses: func(netip.AddrPort) string { return "" }}.admit(append(second, first...), first)
 	if letters(got) != "a!b" || got[0].Refused != "b has the same address" {
 		t.Errorf("got %+v", got)

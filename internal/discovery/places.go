@@ -8,7 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config/pool"
 )
 
-// Only a server with a place is checked. So a dead one must give up its place before we know whether the next one lives.
+// Only a server with a place is checked. So a dead one must give up its place before we know
+// whether the next one lives.
 const (
 	deadAfter    = 10 * time.Second // of failed checks; then a server gives up its place
 	drainedAfter = time.Minute      // of weight 0; likewise, although it passes its checks
@@ -50,6 +51,7 @@ func (f findings) note(now time.Time, servers []Server, health Health) findings 
 		if s.Refused == "" && s.Drained() {
 			next.drained[keyOf(s)] = cmp.Or(f.drained[keyOf(s)], now)
 		}
+
 		o, failed := f.outages[keyOf(s)]
 		switch h := health(s.Endpoint()); {
 		case s.Refused != "" && failed:
@@ -64,6 +66,7 @@ func (f findings) note(now time.Time, servers []Server, health Health) findings 
 			next.outages[keyOf(s)] = outage{first: now, last: now}
 		}
 	}
+
 	return next
 }
 
@@ -84,6 +87,7 @@ func (f findings) claimOf(s *Server, hasPlace, serving bool) claim {
 	case failed && f.now.Sub(o.first) >= deadAfter:
 		return dead
 	}
+
 	return keeps
 }
 
@@ -92,11 +96,13 @@ func (f findings) beyond(places int, servers []*Server, hasPlace map[key]bool) (
 	if len(servers) <= places {
 		return nil
 	}
+
 	type bid struct {
 		*Server
 		claim  claim
 		failed time.Time // those that wait take turns
 	}
+
 	serving := slices.ContainsFunc(servers, func(s *Server) bool { return f.up[keyOf(s)] && !s.Drained() })
 	bids := make([]bid, len(servers))
 	for i, s := range servers {
@@ -105,9 +111,11 @@ func (f findings) beyond(places int, servers []*Server, hasPlace map[key]bool) (
 			bids[i].failed = f.outages[keyOf(s)].last
 		}
 	}
+
 	slices.SortStableFunc(bids, func(a, b bid) int {
 		return cmp.Or(cmp.Compare(a.claim, b.claim), a.failed.Compare(b.failed), rankOf(a.Server)-rankOf(b.Server))
 	})
+
 	// Drained servers serve while no other does. So each stays beside its replacement until one of those works.
 	standIns := 0
 	for i, b := range bids {
@@ -121,5 +129,6 @@ func (f findings) beyond(places int, servers []*Server, hasPlace map[key]bool) (
 			refused = append(refused, b.Server)
 		}
 	}
+
 	return refused
 }

@@ -32,10 +32,12 @@ func (f *Follower) Run(ctx context.Context) {
 
 	for ctx.Err() == nil {
 		f.eachBlock(func(b *block) { f.watch(ctx, b, &background) })
+
 		var again <-chan time.Time
 		if pause := f.update(ctx); pause > 0 {
 			again = time.After(pause)
 		}
+
 		signal(unsaved)
 		select {
 		case <-ctx.Done():
@@ -48,6 +50,7 @@ func (f *Follower) Run(ctx context.Context) {
 func (f *Follower) eachBlock(visit func(*block)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	for _, b := range f.blocks {
 		visit(b)
 	}
@@ -64,12 +67,14 @@ func (f *Follower) watch(ctx context.Context, b *block, background *sync.WaitGro
 	if b.stop != nil {
 		return
 	}
+
 	ctx, b.stop = context.WithCancel(ctx)
 	settings := b.settings
 	background.Go(func() {
 		put := func(l Listing) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
+
 			if ctx.Err() == nil { // else the block may have another source
 				f.put(b, l)
 			}
@@ -79,6 +84,7 @@ func (f *Follower) watch(ctx context.Context, b *block, background *sync.WaitGro
 				put(Failed(fmt.Errorf("the source has failed, until a restart: %v", cause)))
 			}
 		}()
+
 		if registry := f.options.Open(&settings.Source); registry != nil {
 			for l := range registry.Watch(ctx, settings.Name) {
 				put(l)
@@ -93,18 +99,21 @@ func (f *Follower) update(ctx context.Context) (pause time.Duration) {
 	for _, b := range f.currentBlocks() {
 		f.judge(b)
 	}
+
 	f.eachBlock(func(b *block) {
 		changed = changed || !slices.Equal(b.found, b.applied)
 		unsettled = unsettled || b.list.Unsettled()
 		b.applied = b.found
 		pause = settledEvery
 	})
+
 	if changed {
 		f.options.Changed(ctx)
 	}
 	if unsettled {
 		return unsettledEvery
 	}
+
 	return pause
 }
 
@@ -170,10 +179,12 @@ func (f *Follower) save() {
 		servers := b.list.Servers
 		saved := b.saved
 		f.mu.Unlock()
+
 		var err error
 		if !slices.Equal(servers, saved) {
 			err = Save(f.path(name), servers)
 		}
+
 		f.mu.Lock()
 		b.saveErr = nil
 		if err != nil {
@@ -181,6 +192,7 @@ func (f *Follower) save() {
 		} else {
 			b.saved = servers
 		}
+
 		b.dateError()
 		f.mu.Unlock()
 	}

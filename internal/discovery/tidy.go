@@ -15,32 +15,43 @@ import (
 const (
 	// MaxListed is the most servers that a source may list, refused ones included.
 	MaxListed = 20_000
-	// MaxSkipped is how many lines of Listing.Skipped the status shows. It only counts the others, so they may be empty.
+	// MaxSkipped is how many lines of Listing.Skipped the status shows. It only counts the others,
+	// so they may be empty.
 	MaxSkipped = 10
 	maxName    = 64 // characters
 	maxWeight  = 65535
 )
 
-// tidy turns what a source has yielded into records like the agents': one for each address and port, with an ID, and with
-// Since from the previous list. A port other than 0 replaces the registry's.
+// tidy turns what a source has yielded into records like the agents': one for each address and
+// port, with an ID, and with Since from the previous list. A port other than 0 replaces the
+// registry's.
 func tidy(l Listing, port uint16, previous []Server, now time.Time) Listing {
 	known := make(map[netip.AddrPort]*Server, len(previous))
 	for i := range previous {
 		known[previous[i].Endpoint()] = &previous[i]
 	}
+
 	servers := make([]Server, 0, len(l.Servers))
 	index := make(map[netip.AddrPort]int, len(l.Servers))
 	for i := range l.Servers {
 		listed := &l.Servers[i]
-		s := Server{Address: listed.Address.Unmap().WithZone(""), Port: cmp.Or(port, listed.Port), Backup: listed.Backup, Since: now}
+		s := Server{
+			Address: listed.Address.Unmap().WithZone(""),
+			Port:    cmp.Or(port, listed.Port),
+			Backup:  listed.Backup,
+			Since:   now,
+		}
+
 		s.HasWeight = listed.HasWeight
 		if s.HasWeight {
 			s.Weight = min(max(listed.Weight, 0), maxWeight)
 		}
+
 		s.ID = s.Where()
 		if known[s.Endpoint()] != nil {
 			s.Since = known[s.Endpoint()].Since
 		}
+
 		s.By = cmp.Or(fmt.Sprintf("%.*s", maxName, printable(listed.By)), s.ID)
 		if at, twice := index[s.Endpoint()]; !twice {
 			index[s.Endpoint()] = len(servers)
@@ -49,6 +60,7 @@ func tidy(l Listing, port uint16, previous []Server, now time.Time) Listing {
 			*other = s // whatever the order of the records
 		}
 	}
+
 	l.Servers = servers
 	return l
 }

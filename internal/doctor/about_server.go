@@ -37,21 +37,26 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 	values["port"] = strconv.Itoa(int(s.to.Port()))
 	values["check"] = f.checkCommand(s)
 	f.routerValues(s.vip.Addr(), values)
+
 	switch code {
 	case problem.ServerLacksVIP, problem.TunnelNoEnd, problem.TunnelSilent:
 		values["command"] = s.realServerCommand()
+
 	case problem.ServerVIPNetmask:
 		values["source"] = f.sender(r.device, r.source, addr).String()
 		values["command"] = "ip address flush dev lo to " + values["vip"] + "/32 && " + s.realServerCommand()
+
 	case problem.ServerBehindRouter, problem.DirectRouteLost:
 		values["gateway"] = r.gateway.String()
 		values["machine"] = ""
+
 	case problem.PortNotTranslated:
 		written := f.writtenPort(s)
 		values["written"] = strconv.Itoa(int(written.Server.Port()))
 		values["where"] = where(written.At)
 		values["machine"] = ""
 		delete(values, "address") // it concerns all servers of the service
+
 	case problem.NATGateway:
 		values["gateway"] = f.gatewayFor(s).String()
 		values["command"] = "ip route replace default via " + values["gateway"]
@@ -61,6 +66,7 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 			values["text"] = rule.Text
 		}
 	}
+
 	return f.describe(code, values)
 }
 
@@ -71,6 +77,7 @@ func (f *Facts) checkCommand(s *server) string {
 	if at.Port() == 0 {
 		command = "drover doctor --vip " + at.Addr().String()
 	}
+
 	switch s.forwarding {
 	case lvs.Masquerade:
 		if gateway := f.gatewayFor(s); gateway.IsValid() {
@@ -82,6 +89,7 @@ func (f *Facts) checkCommand(s *server) string {
 	case lvs.Tunnel:
 		return command + " --mode tun"
 	}
+
 	return command + " --mode dr"
 }
 
@@ -102,11 +110,13 @@ func (f *Facts) writtenPort(s *server) *config.Pitfall {
 	if f.Config == nil {
 		return nil
 	}
+
 	for _, p := range f.Config.Pitfalls() {
 		if p.Service == s.vip && p.Server.Addr() == s.to.Addr() {
 			return &p
 		}
 	}
+
 	return nil
 }
 
@@ -115,12 +125,14 @@ func (f *Facts) writtenPort(s *server) *config.Pitfall {
 func (f *Facts) gatewayFor(s *server) netip.Addr {
 	network := f.Host.networkOf(s.to.Addr()).Prefix
 	r := f.Host.routes[s.to.Addr()]
+
 	for _, a := range f.Host.Addresses {
 		state := f.vips[a.Prefix.Addr()]
 		if state.instance != nil && !state.served && network.Contains(a.Prefix.Addr()) {
 			return a.Prefix.Addr()
 		}
 	}
+
 	return f.sender(r.device, r.source, s.to.Addr())
 }
 
@@ -134,5 +146,6 @@ func (s *server) realServerCommand() string {
 	if s.forwarding == lvs.Tunnel && s.dest.TunnelType == lvs.GUE {
 		command += " --tunnel-port " + strconv.Itoa(int(s.dest.TunnelPort))
 	}
+
 	return command
 }

@@ -18,15 +18,18 @@ func Advise(ctx context.Context, c *config.Config) []syntax.Finding {
 	if len(c.VirtualServers) == 0 {
 		return nil
 	}
+
 	f := &Facts{At: time.Now()}
 	if loaded, err := new(DataPath).Read(ctx); err == nil {
 		f.Marks = loaded.Marks
 		f.Access = loaded.Access
 	}
+
 	if host, err := readHost(); err == nil && !firewall.ReadGeneration().Empty {
 		f.Host = host
 		f.Firewall, _ = firewall.Read(ctx)
 	}
+
 	return f.advise(c)
 }
 
@@ -41,6 +44,7 @@ func (f *Facts) advise(c *config.Config) (findings []syntax.Finding) {
 			service.Destinations = append(service.Destinations, d)
 			servers = append(servers, d.Addr.Addr())
 		}
+
 		for _, service.ServiceKey = range v.Services {
 			f.Services = append(f.Services, service)
 			for _, at := range f.entrances(service.ServiceKey) {
@@ -48,15 +52,24 @@ func (f *Facts) advise(c *config.Config) (findings []syntax.Finding) {
 			}
 		}
 	}
+
 	if f.Firewall != nil {
 		f.Host.readRoutes(servers)
 	}
+
 	for _, p := range Bypassed(f) {
 		reason := p.What + ": " + p.Why + "; " + p.Advice
-		found := syntax.Finding{At: lines[p.Values["service"]], Severity: syntax.Warning, Keyword: "virtual_server", Reason: reason, Advice: true}
+		found := syntax.Finding{
+			At:       lines[p.Values["service"]],
+			Severity: syntax.Warning,
+			Keyword:  "virtual_server",
+			Reason:   reason,
+			Advice:   true,
+		}
 		if !slices.Contains(findings, found) {
 			findings = append(findings, found)
 		}
 	}
+
 	return findings
 }

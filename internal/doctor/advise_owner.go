@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks and DNS over UDP are root's.
+// AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks
+// and DNS over UDP are root's.
 func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
 	var at syntax.Position
 	bgp := bgpconf.Of(c)
@@ -25,11 +26,13 @@ func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
 	default:
 		return nil
 	}
+
 	user, name := privsep.WorkerUser()
 	return AdviseOwner(ctx, at, user, "BGP sessions and DNS answers over TCP belong to "+name+": allow that user too")
 }
 
-// AdviseOwner warns if this host's firewall treats a user's sockets unlike root's. advice says which sockets, and what to do.
+// AdviseOwner warns if this host's firewall treats a user's sockets unlike root's. advice says
+// which sockets, and what to do.
 func AdviseOwner(ctx context.Context, at syntax.Position, user privsep.User, advice string) []syntax.Finding {
 	rule := firewall.OwnerRule(ctx, user.UID, user.GID)
 	if rule == "" {

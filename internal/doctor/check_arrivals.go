@@ -27,15 +27,16 @@ type arrivals struct {
 	steady  time.Time     // since when packets have come without a silence; zero if none has come
 	gap     time.Duration // the longest recent pause that was no finding
 	gapAt   time.Time
-	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end of a flood is no finding.
+	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end
+	// of a flood is no finding.
 	servedAt time.Time
 	client   netip.Addr // of the last sampled connection that was served
 	opened   opened
 	volume   volume
 }
 
-// stopped reports whether steady traffic has paused for twice as long as it ever does. That stays a finding for as long as
-// the traffic had lasted, but for at least a minute and at most a day.
+// stopped reports whether steady traffic has paused for twice as long as it ever does. That stays a
+// finding for as long as the traffic had lasted, but for at least a minute and at most a day.
 func (a *arrivals) stopped(now time.Time) bool {
 	silence, lasted := now.Sub(a.last), a.last.Sub(a.steady)
 	return !a.steady.IsZero() && lasted >= leastSteady && a.last.Sub(a.servedAt) < recently &&
@@ -47,15 +48,18 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 	grown := packets > a.packets // ipvsadm -Z lowers it
 	a.packets = packets
 	a.polled = now
+
 	if !grown {
 		return
 	}
+
 	gap := now.Sub(a.last)
 	starting := a.steady.IsZero() && gap < recently // clients take a moment to find a new director
 	if !a.stopped(now) && !starting && (gap >= a.gap || now.Sub(a.gapAt) > gapMemory) {
 		a.gap = gap
 		a.gapAt = now
 	}
+
 	a.last = now
 	if a.steady.IsZero() {
 		a.steady = now
@@ -71,13 +75,15 @@ func lastServedClient(samples []sample) netip.Addr {
 	return netip.Addr{}
 }
 
-// countArrivals returns the past of each service whose packets this director expects, updated from that of the last poll.
+// countArrivals returns the past of each service whose packets this director expects, updated from
+// that of the last poll.
 func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals {
 	all := map[string]*arrivals{}
 	for _, s := range f.servers {
 		if s.service == nil || f.vips[s.vip.Addr()].standby || config.IsCheckMark(s.service.Mark) {
 			continue
 		}
+
 		name := s.service.ServiceKey.String()
 		if all[name] == nil {
 			all[name] = cmp.Or(before[name], &arrivals{packets: s.service.Stats.InPkts, polled: f.At, last: f.At})
@@ -87,6 +93,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 			all[name].count(s.service.Stats.InPkts, f.At)
 			all[name].countVolume(s, f.At)
 		}
+
 		a := all[name]
 		if s.protocol == lvs.TCP {
 			a.servedAt = later(a.servedAt, later(s.history.servedAt, s.openedAt))
@@ -95,11 +102,13 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 			a.servedAt = a.last
 		}
 	}
+
 	return all
 }
 
-// onlyChecksSince reports whether all that a server's service has got since a time may be the requests of client_check.
-// A NAT server's own packets refresh an entry too, so an earlier time than the last poll would find clients that have gone.
+// onlyChecksSince reports whether all that a server's service has got since a time may be the
+// requests of client_check. A NAT server's own packets refresh an entry too, so an earlier time
+// than the last poll would find clients that have gone.
 func (f *Facts) onlyChecksSince(s *server, since time.Time) bool {
 	const jitter = 100 * time.Millisecond
 	return len(f.Senders) > 0 && s.protocol == lvs.TCP && !slices.ContainsFunc(*s.siblings, func(other *server) bool {
@@ -107,21 +116,26 @@ func (f *Facts) onlyChecksSince(s *server, since time.Time) bool {
 	})
 }
 
-// checkArrivals finds the services whose traffic has stopped or fallen. With BGP, the routers may rightly prefer another director.
+// checkArrivals finds the services whose traffic has stopped or fallen. With BGP, the routers may
+// rightly prefer another director.
 func checkArrivals(f *Facts) (problems []status.Problem) {
 	if f.bgp() != nil {
 		return nil
 	}
+
 	for _, s := range f.servers {
 		if !s.serving() {
 			continue
 		}
+
 		a := f.arrivals[s.service.ServiceKey.String()]
 		if a == nil || !a.stopped(f.At) && a.volume.fellAt.IsZero() {
 			continue
 		}
+
 		values := status.Values{"service": s.vip.String(), "vip": s.vip.Addr().String()}
 		f.routerValues(s.vip.Addr(), values)
+
 		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
 		if !a.stopped(f.At) {
 			values["rate"] = fmt.Sprintf("%.1f", a.volume.rate)
@@ -129,6 +143,7 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 			problems = append(problems, f.describe(problem.TrafficFell, values))
 			continue
 		}
+
 		values["lasted"] = a.last.Sub(a.steady).Round(time.Second).String()
 		values["client"] = "a client"
 		values["client"+problem.InChinese] = "客户端"
@@ -138,7 +153,9 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 			values["machine"] = a.client.String()
 			values["machine"+problem.InChinese] = ""
 		}
+
 		problems = append(problems, f.describe(problem.TrafficStopped, values))
 	}
+
 	return problems
 }

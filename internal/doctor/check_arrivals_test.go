@@ -32,6 +32,7 @@ func (r *router) echo(p probe.SYN) probe.Answer {
 	if r.divertsTo != (probe.MAC{}) && p.To.Addr() == vip.Addr() {
 		return probe.Answer{Outcome: probe.Diverted, From: r.divertsTo}
 	}
+
 	return probe.Answer{Outcome: probe.Accepted}
 }
 
@@ -42,6 +43,7 @@ func TestArrivals(t *testing.T) {
 		seconds time.Duration
 		want    string
 	}
+
 	const stopped, withheld = "warning traffic_stopped 192.0.2.254", " router_withholds 192.0.2.254"
 	const fell = "warning traffic_fell 192.0.2.254"
 	clients := from(farAway)
@@ -49,8 +51,18 @@ func TestArrivals(t *testing.T) {
 	checked := func(s *site) {
 		s.SetMachines(&status.Snapshot{Peers: []status.Peer{{Address: sender}}, ClientChecks: make([]status.ClientCheck, 1)})
 	}
-	busy := func(s *site) { clients(s); clients(s); clients(s) }
-	sampled := func(s *site) { clients(s); sampling(3, always(isServed))(s) }
+
+	busy := func(s *site) {
+		clients(s)
+		clients(s)
+		clients(s)
+	}
+
+	sampled := func(s *site) {
+		clients(s)
+		sampling(3, always(isServed))(s)
+	}
+
 	retransmit := func(s *site) { s.conns[len(s.conns)-1].last = time.Now() }
 	steady := step{idle, clients, 20, ""}
 	stale := func(s *site) { s.router.stale = true }
@@ -100,6 +112,7 @@ func TestArrivals(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := dr()
 			withRouter(s)
+
 			w := s.watch()
 			for i, step := range steps {
 				step.edit(s)
@@ -130,7 +143,8 @@ func TestRouterProbesAreRare(t *testing.T) {
 	}
 }
 
-// TestOneLookAtTheRouter: a look without a past blames the router, unless a client is served or a Watch has acquitted it.
+// TestOneLookAtTheRouter: a look without a past blames the router, unless a client is served or a
+// Watch has acquitted it.
 func TestOneLookAtTheRouter(t *testing.T) {
 	for name, row := range map[string]struct {
 		edit func(*site)
@@ -145,11 +159,13 @@ func TestOneLookAtTheRouter(t *testing.T) {
 			withRouter(s)
 			s.router.stale = true
 			row.edit(s)
+
 			f := &Facts{Director: s.Director, Host: s.host, At: time.Now()}
 			f.derive()
 			if _, err := f.look(s, f.At, nil); err != nil {
 				t.Fatal(err)
 			}
+
 			f.routers = f.deliveries(nil)
 			f.probeRouters(t.Context(), s, f.quietVIPs())
 			if len(checkRouters(f)) != row.want {
@@ -187,6 +203,7 @@ func TestNoProbesEndsARoutersFinding(t *testing.T) {
 		s := dr()
 		withRouter(s)
 		s.router.stale = true
+
 		w := s.watch()
 		_, before := run(t, w, s, idle, 5*time.Second, false)
 		if _, after := run(t, w, s, idle, 2*time.Second, true); len(before) != 1 || len(after) != 0 {

@@ -29,6 +29,7 @@ func checkBGP(f *Facts) (problems []status.Problem) {
 	if bgp == nil {
 		return nil
 	}
+
 	var foreign []netip.Addr
 	for i := range bgp.Neighbors {
 		for _, hop := range []netip.Addr{bgp.Neighbors[i].NextHop4, bgp.Neighbors[i].NextHop6} {
@@ -39,10 +40,12 @@ func checkBGP(f *Facts) (problems []status.Problem) {
 			}
 		}
 	}
+
 	if vip := f.Host.loop; vip.IsValid() {
 		command := fmt.Sprintf("ip address add %s dev lo", netip.PrefixFrom(vip, vip.BitLen()))
 		problems = append(problems, f.describe(problem.BGPLoop, status.Values{"vip": vip.String(), "command": command}))
 	}
+
 	return problems
 }
 
@@ -53,35 +56,42 @@ func checkAnnouncedMethods(f *Facts) (problems []status.Problem) {
 		at := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding == lvs.Masquerade })
 		if at >= 0 && s.Flags&lvs.ECMP != 0 {
 			problems = append(problems, f.describe(problem.BGPTranslates, status.Values{
-				"service": s.ServiceKey.String(), "server": s.Destinations[at].Addr.String(), "method": s.Destinations[at].Forwarding.String(),
+				"service": s.ServiceKey.String(),
+				"server":  s.Destinations[at].Addr.String(),
+				"method":  s.Destinations[at].Forwarding.String(),
 			}))
 		}
 	}
+
 	return problems
 }
 
-// readLoop looks for an announced VIP that the host would forward. The data path leaves it the packets that match no service,
-// and the router returns them until their TTL ends.
+// readLoop looks for an announced VIP that the host would forward. The data path leaves it the
+// packets that match no service, and the router returns them until their TTL ends.
 func (h *Host) readLoop(bgp *bgpconf.BGP) {
 	if bgp == nil {
 		return
 	}
+
 	for i := range bgp.Neighbors {
 		n := &bgp.Neighbors[i]
 		found, err := netlink.RouteGet(n.Addr.Addr().AsSlice())
 		if err != nil || len(found) == 0 || found[0].Type != unix.RTN_UNICAST {
 			continue
 		}
+
 		// For IPv4 the lookup itself fails on an interface that does not forward.
 		forwards6, _ := sysctl.Get("net/ipv6/conf/all/forwarding")
 		for _, vip := range bgp.VIPs {
 			if h.Holds(vip.Addr) || !n.Carries(vip.Addr) || vip.Addr.Is6() && forwards6 != "1" {
 				continue
 			}
+
 			arriving := &netlink.RouteGetOptions{IifIndex: found[0].LinkIndex}
 			if vip.Addr.Is4() == n.Addr.Addr().Is4() {
 				arriving.SrcAddr = n.Addr.Addr().AsSlice()
 			}
+
 			onward, err := netlink.RouteGetWithOptions(vip.Addr.AsSlice(), arriving)
 			if err == nil && len(onward) > 0 && isToRouter(&onward[0]) {
 				h.loop = vip.Addr

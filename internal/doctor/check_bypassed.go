@@ -19,7 +19,9 @@ import (
 func checkBypassed(f *Facts) []status.Problem {
 	return slices.DeleteFunc(slices.Clone(f.bypassed), func(p status.Problem) bool {
 		return p.Code == problem.SNATIgnored && !slices.ContainsFunc(f.servers, func(s *server) bool {
-			undecided := s.probed.forwarded == probe.NotSent && s.history.servedAt.IsZero() && f.inferredCause(s, status.Values{}) == ""
+			undecided := s.probed.forwarded == probe.NotSent &&
+				s.history.servedAt.IsZero() &&
+				f.inferredCause(s, status.Values{}) == ""
 			return undecided && s.serving() && f.remote(s) && s.vip.String() == p.Values["service"]
 		})
 	})
@@ -31,16 +33,24 @@ func Bypassed(f *Facts) (problems []status.Problem) {
 	if f.IPVS {
 		return nil
 	}
+
 	add := func(code status.Code, at netip.AddrPort, rule firewall.Place) {
-		problems = append(problems, f.describe(code, status.Values{"service": at.String(), "rule": rule.Name(), "text": rule.Text}))
+		problems = append(problems, f.describe(code, status.Values{
+			"service": at.String(),
+			"rule":    rule.Name(),
+			"text":    rule.Text,
+		}))
 	}
+
 	for _, at := range f.NeedFTPHelper(lvs.FullNAT) {
 		add(problem.NATFTP, at, firewall.Place{})
 	}
+
 	var keys []lvs.ServiceKey
 	for i := range f.Services {
 		for _, k := range f.entrances(f.Services[i].ServiceKey) {
 			keys = append(keys, k)
+
 			nat := slices.DeleteFunc(slices.Clone(f.Services[i].Destinations), func(d lvs.Destination) bool {
 				return d.Forwarding != lvs.Masquerade || f.Host.Holds(d.Addr.Addr()) || d.Addr.Addr().IsLoopback()
 			})
@@ -50,15 +60,24 @@ func Bypassed(f *Facts) (problems []status.Problem) {
 					break
 				}
 			}
+
 			if f.Firewall != nil {
-				first := firewall.Packet{Protocol: k.Protocol, From: farClient(k.Addr.Addr()), To: k.Addr, In: f.frontOf(k.Addr.Addr())}
+				first := firewall.Packet{
+					Protocol: k.Protocol,
+					From:     farClient(k.Addr.Addr()),
+					To:       k.Addr,
+					In:       f.frontOf(k.Addr.Addr()),
+				}
+
 				if rule, found := f.Firewall.DestinationNAT(first); found {
 					add(problem.DNATBypassed, k.Addr, rule)
 				}
 			}
 		}
 	}
-	// A deployed database has the same firewall on its servers, and examineDeployed says whether the director lets visitors in.
+
+	// A deployed database has the same firewall on its servers, and examineDeployed says whether
+	// the director lets visitors in.
 	return append(problems, f.unenforced(slices.DeleteFunc(keys, f.deployed.isDatabase))...)
 }
 
@@ -98,6 +117,7 @@ func (f *Facts) NeedFTPHelper(method lvs.Forwarding) (services []netip.AddrPort)
 			services = append(services, s.Addr)
 		}
 	}
+
 	return services
 }
 
@@ -106,7 +126,9 @@ func (f *Facts) lacksFTPData(k lvs.ServiceKey) bool {
 	const ftp, firstPassive = 21, 1024
 	return k.Protocol == lvs.TCP && k.Addr.Port() == ftp && !slices.ContainsFunc(f.Services, func(s lvs.ServiceState) bool {
 		return s.Flags&lvs.Persistent != 0 && slices.ContainsFunc(f.entrances(s.ServiceKey), func(at lvs.ServiceKey) bool {
-			return at.Protocol == lvs.TCP && at.Addr.Addr() == k.Addr.Addr() && (at.Addr.Port() == 0 || at.Addr.Port() >= firstPassive)
+			return at.Protocol == lvs.TCP &&
+				at.Addr.Addr() == k.Addr.Addr() &&
+				(at.Addr.Port() == 0 || at.Addr.Port() >= firstPassive)
 		})
 	})
 }
@@ -117,48 +139,75 @@ func (f *Facts) unenforced(services []lvs.ServiceKey) []status.Problem {
 	if f.Firewall == nil || f.Firewall.Bypassed().Count == 0 {
 		return nil
 	}
+
 	host := firewall.Host{Services: services, Interfaces: slices.Sorted(maps.Keys(f.Host.links))}
 	wanted, _, err := f.Firewall.Access(host)
 	if err != nil || len(wanted) == 0 {
 		return nil
 	}
+
 	var present []lvs.AccessRule
 	if f.Access != nil {
 		if present, err = f.Access(); err != nil {
 			return nil
 		}
 	}
+
 	for _, r := range uncovered(wanted, present, mostTried) {
 		for _, k := range services {
-			if k.Addr.Addr() != r.VIP || r.Protocol != lvs.ProtocolNone && (k.Protocol != r.Protocol || k.Addr.Port() != r.Port) {
+			if k.Addr.Addr() != r.VIP ||
+				r.Protocol != lvs.ProtocolNone && (k.Protocol != r.Protocol || k.Addr.Port() != r.Port) {
 				continue
 			}
+
 			for _, client := range []netip.Addr{r.Source.Addr(), netipx.PrefixLastIP(r.Source), farClient(r.VIP)} {
-				p := lvs.MarkedPacket{Protocol: k.Protocol, From: netip.AddrPortFrom(client, 1024), To: k.Addr, Interface: cmp.Or(r.Interface, f.frontOf(r.VIP))}
-				if client.IsGlobalUnicast() && r.Source.Contains(client) && lvs.Denied(wanted, p, f.At) && !lvs.Denied(present, p, f.At) {
+				p := lvs.MarkedPacket{
+					Protocol:  k.Protocol,
+					From:      netip.AddrPortFrom(client, 1024),
+					To:        k.Addr,
+					Interface: cmp.Or(r.Interface, f.frontOf(r.VIP)),
+				}
+				if client.IsGlobalUnicast() &&
+					r.Source.Contains(client) &&
+					lvs.Denied(wanted, p, f.At) &&
+					!lvs.Denied(present, p, f.At) {
 					return []status.Problem{f.describe(problem.DropBypassed, status.Values{
-						"service": k.Addr.String(), "rule": r.Reason, "clients": r.Source.String(), "command": "drover acl import",
+						"service": k.Addr.String(),
+						"rule":    r.Reason,
+						"clients": r.Source.String(),
+						"command": "drover acl import",
 					})}
 				}
 			}
 		}
 	}
+
 	return nil
 }
 
 // uncovered returns up to most of the wanted rules that deny, and have no twin among the present ones.
 func uncovered(wanted, present []lvs.AccessRule, most int) (rules []lvs.AccessRule) {
 	essence := func(r lvs.AccessRule) lvs.AccessRule {
-		return lvs.AccessRule{Deny: r.Deny, Source: r.Source, VIP: r.VIP, Protocol: r.Protocol, Port: r.Port, Interface: r.Interface}
+		return lvs.AccessRule{
+			Deny:      r.Deny,
+			Source:    r.Source,
+			VIP:       r.VIP,
+			Protocol:  r.Protocol,
+			Port:      r.Port,
+			Interface: r.Interface,
+		}
 	}
+
 	have := map[lvs.AccessRule]bool{}
 	for _, r := range present {
 		have[essence(r)] = true
 	}
+
 	for _, r := range wanted {
 		if r.Deny && !have[essence(r)] && r.Interface != "lo" && len(rules) < most {
 			rules = append(rules, r)
 		}
 	}
+
 	return rules
 }

@@ -47,7 +47,13 @@ func (f *Facts) settingsOf(s *server) settings {
 
 // words returns the settings as keepalived.conf and ip write them.
 func (s settings) words() []string {
-	kinds := map[lvs.Forwarding]string{lvs.Masquerade: "NAT", lvs.DirectRoute: "DR", lvs.Tunnel: "TUN", lvs.FullNAT: "FNAT"}
+	kinds := map[lvs.Forwarding]string{
+		lvs.Masquerade:  "NAT",
+		lvs.DirectRoute: "DR",
+		lvs.Tunnel:      "TUN",
+		lvs.FullNAT:     "FNAT",
+	}
+
 	proxy := map[bool]string{true: "proxy_protocol", false: "no proxy_protocol"}
 	return []string{
 		"lb_kind " + kinds[s.forwarding], fmt.Sprint("port ", s.port), proxy[s.proxy], "lb_algo " + s.scheduler, fmt.Sprint("uthreshold ", s.threshold),
@@ -65,7 +71,8 @@ func (u *setUp) difference() (before, after string) {
 	return old[i], now[i]
 }
 
-// setUps returns the set-up of each server that is or was in a service, and notes how it differs from that of the last poll.
+// setUps returns the set-up of each server that is or was in a service, and notes how it differs
+// from that of the last poll.
 func (f *Facts) setUps(before map[placement]setUp) map[placement]setUp {
 	all := make(map[placement]setUp, len(before))
 	for _, s := range f.servers {
@@ -74,17 +81,22 @@ func (f *Facts) setUps(before map[placement]setUp) map[placement]setUp {
 		if _, twice := all[id]; twice || !known && s.service == nil {
 			continue
 		}
+
 		if s.service != nil {
 			now := f.settingsOf(s)
 			now.toServer, now.toClients = cmp.Or(now.toServer, u.toServer), cmp.Or(now.toClients, u.toClients) // a route may be gone
+
 			if known && now != u.settings {
 				u.old = u.settings
 				u.at = f.At
 			}
+
 			u.settings = now
 		}
+
 		all[id] = u
 	}
+
 	return all
 }
 
@@ -95,17 +107,28 @@ func (f *Facts) afterChanges(setUps map[placement]setUp, problems []status.Probl
 		u := setUps[placement{s.protocol, s.vip, s.to.Addr()}]
 		follows := func(p status.Problem) bool {
 			delay := p.Since.Sub(u.at)
-			return keepsClientsOut(&p) && len(p.Causes) > 0 && p.Values["service"] == s.vip.String() && delay >= 0 && delay < changeTime
+			return keepsClientsOut(&p) &&
+				len(p.Causes) > 0 &&
+				p.Values["service"] == s.vip.String() &&
+				delay >= 0 &&
+				delay < changeTime
 		}
 		if u.at.IsZero() || !slices.ContainsFunc(problems, follows) {
 			continue
 		}
+
 		before, after := u.difference()
-		p := f.describe(problem.ServiceChanged, status.Values{"service": s.vip.String(), "before": before, "after": after})
+		p := f.describe(problem.ServiceChanged, status.Values{
+			"service": s.vip.String(),
+			"before":  before,
+			"after":   after,
+		})
+
 		p.Since = u.at
 		if !slices.ContainsFunc(found, func(other status.Problem) bool { return other.What == p.What }) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }

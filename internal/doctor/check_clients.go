@@ -26,24 +26,39 @@ func checkLocalClients(f *Facts) (problems []status.Problem) {
 		var stuck []handshake
 		switch {
 		case !s.serving(), s.forwarding == lvs.FullNAT:
+
 		case !s.forwarding.Translates():
 			// A server that lacks the VIP and forwards IP returns our probe, which then looks like a request.
-			own := checksViaVIP || slices.ContainsFunc(*s.siblings, func(other *server) bool { return other.probed.forwarded == probe.Silent })
-			stuck = slices.DeleteFunc(s.local.stuck(f.At, since), func(h handshake) bool { return own && h.client != s.vip.Addr() })
+			own := checksViaVIP ||
+				slices.ContainsFunc(*s.siblings, func(other *server) bool {
+					return other.probed.forwarded == probe.Silent
+				})
+
+			stuck = slices.DeleteFunc(s.local.stuck(f.At, since), func(h handshake) bool {
+				return own && h.client != s.vip.Addr()
+			})
+
 		case s.failures == 0 && !s.flooded():
 			stuck = s.near.stuck(f.At, since)
 			code = problem.NATClientOnServerNetwork
+
 			// With one network, near clients are usual, and the servers may have routes for them.
-			if !f.twoNetworks(s) && !slices.ContainsFunc(stuck, s.unanswered) && (!s.far.servedAt.After(since) || len(s.far.halfOpen) > 0) {
+			if !f.twoNetworks(s) &&
+				!slices.ContainsFunc(stuck, s.unanswered) &&
+				(!s.far.servedAt.After(since) || len(s.far.halfOpen) > 0) {
 				stuck = nil
 			}
 		}
+
 		if len(stuck) > 0 {
 			problems = append(problems, f.describe(code, status.Values{
-				"service": s.vip.String(), "client": stuck[0].client.String(), "network": f.Host.networkOf(s.to.Addr()).Prefix.Masked().String(),
+				"service": s.vip.String(),
+				"client":  stuck[0].client.String(),
+				"network": f.Host.networkOf(s.to.Addr()).Prefix.Masked().String(),
 			}))
 		}
 	}
+
 	return problems
 }
 
@@ -54,15 +69,18 @@ func checkTunnelMTU(f *Facts) (problems []status.Problem) {
 		gap    = 150 * time.Millisecond // less than TCP's least retransmission timeout
 		rounds = 4
 	)
+
 	type flow struct{ from, to netip.AddrPort }
 	tunnelled := map[netip.Addr]bool{}
 	last := map[flow]time.Time{}
 	count := map[flow]int{}
+
 	for _, s := range f.servers {
 		if s.forwarding == lvs.Tunnel && s.protocol == lvs.TCP {
 			tunnelled[s.vip.Addr()] = true
 		}
 	}
+
 	for _, i := range f.incidents {
 		at := flow{i.From, i.To}
 		if i.Counter != "too_big" || !tunnelled[i.To.Addr()] || i.At.Sub(last[at]) < gap {
@@ -71,6 +89,7 @@ func checkTunnelMTU(f *Facts) (problems []status.Problem) {
 		if i.At.Sub(last[at]) > time.Minute { // a client forgets the path's MTU after some minutes
 			count[at] = 0
 		}
+
 		last[at] = i.At
 		count[at]++
 		if count[at] >= rounds && f.At.Sub(i.At) < recently {
@@ -79,6 +98,7 @@ func checkTunnelMTU(f *Facts) (problems []status.Problem) {
 			problems = append(problems, f.describe(problem.TunnelICMPFiltered, values))
 		}
 	}
+
 	return problems
 }
 
@@ -97,17 +117,24 @@ func checkPersistence(f *Facts) (problems []status.Problem) {
 				serving++
 			}
 		}
+
 		if s.Flags&lvs.Persistent != 0 && templates == 1 && open >= enough && serving > 1 {
 			values := status.Values{
-				"service": s.ServiceKey.String(), "count": strconv.Itoa(int(open)), "timeout": strconv.Itoa(int(s.Timeout.Seconds())),
-				"client": "one client", "client" + problem.InChinese: "一个客户端",
+				"service":                    s.ServiceKey.String(),
+				"count":                      strconv.Itoa(int(open)),
+				"timeout":                    strconv.Itoa(int(s.Timeout.Seconds())),
+				"client":                     "one client",
+				"client" + problem.InChinese: "一个客户端",
 			}
+
 			if at := slices.IndexFunc(f.servers, func(rs *server) bool { return rs.service == s && rs.persistent.IsValid() }); at >= 0 {
 				values["client"] = f.servers[at].persistent.String()
 				values["client"+problem.InChinese] = ""
 			}
+
 			problems = append(problems, f.describe(problem.PersistenceOneClient, values))
 		}
 	}
+
 	return problems
 }

@@ -35,17 +35,19 @@ func (d deployment) isDatabase(k lvs.ServiceKey) bool {
 	return k.Addr.Port() == 3306 && (k.Addr.Addr() == d.WriterVIP || k.Addr.Addr() == d.ReaderVIP)
 }
 
-// examineDeployed returns a problem if visitors reach more of a deployed site than it publishes. It tries the VIPs that this
-// host holds with accepts, and judges the others by the configuration.
+// examineDeployed returns a problem if visitors reach more of a deployed site than it publishes. It
+// tries the VIPs that this host holds with accepts, and judges the others by the configuration.
 func (f *Facts) examineDeployed(accepts func(netip.Addr) (bool, error)) ([]status.Problem, error) {
 	d := f.deployed
 	if _, directs := f.vips[d.VIP]; !d.VIP.IsValid() || !directs || f.Config == nil {
 		return nil, nil
 	}
+
 	open, err := f.openDatabases()
 	if err != nil {
 		return nil, fmt.Errorf("read the access rules: %w", err)
 	}
+
 	var vips, ports []string
 	for _, vip := range []netip.Addr{d.VIP, d.WriterVIP, d.ReaderVIP} {
 		reached := vip.IsValid() && !f.Config.VRRP.Filters(vip)
@@ -54,11 +56,13 @@ func (f *Facts) examineDeployed(accepts func(netip.Addr) (bool, error)) ([]statu
 				return nil, fmt.Errorf("probe %v: %w", vip, err)
 			}
 		}
+
 		if reached {
 			vips = append(vips, vip.String())
 			ports = append(ports, listeners("/proc/thread-self/net", vip)...)
 		}
 	}
+
 	slices.Sort(ports)
 	if len(vips) > 0 {
 		open = append(open, fmt.Sprintf("%s (%s)", strings.Join(vips, ", "), strings.Join(slices.Compact(ports), "; ")))
@@ -66,15 +70,17 @@ func (f *Facts) examineDeployed(accepts func(netip.Addr) (bool, error)) ([]statu
 	if len(open) == 0 {
 		return nil, nil
 	}
+
 	code := problem.SiteOpen
 	if d.Closed {
 		code = problem.SiteNotClosed
 	}
+
 	return []status.Problem{f.describe(code, status.Values{"ports": strings.Join(open, " and ")})}, nil
 }
 
-// openDatabases returns the database's services that take clients whom no allow line names. On ip_vs, those lines are part
-// of the rules of no_accept, which the caller tries.
+// openDatabases returns the database's services that take clients whom no allow line names. On
+// ip_vs, those lines are part of the rules of no_accept, which the caller tries.
 func (f *Facts) openDatabases() (open []string, err error) {
 	var rules []lvs.AccessRule
 	if f.Access != nil {
@@ -82,6 +88,7 @@ func (f *Facts) openDatabases() (open []string, err error) {
 			return nil, err
 		}
 	}
+
 	for i := range f.Config.VirtualServers {
 		v := &f.Config.VirtualServers[i]
 		for _, k := range v.Services {
@@ -90,6 +97,7 @@ func (f *Facts) openDatabases() (open []string, err error) {
 			}
 		}
 	}
+
 	return open, nil
 }
 
@@ -101,8 +109,16 @@ func (f *Facts) admitsOthers(rules []lvs.AccessRule, k lvs.ServiceKey, allowed [
 			clients = append(clients, r.Source.Addr(), netipx.PrefixLastIP(r.Source))
 		}
 	}
+
 	return slices.ContainsFunc(clients, func(client netip.Addr) bool {
-		p := lvs.MarkedPacket{Protocol: k.Protocol, From: netip.AddrPortFrom(client, 1024), To: k.Addr, Interface: f.frontOf(k.Addr.Addr())}
-		return !slices.ContainsFunc(allowed, func(n netip.Prefix) bool { return n.Contains(client) }) && !lvs.Denied(rules, p, f.At)
+		p := lvs.MarkedPacket{
+			Protocol:  k.Protocol,
+			From:      netip.AddrPortFrom(client, 1024),
+			To:        k.Addr,
+			Interface: f.frontOf(k.Addr.Addr()),
+		}
+
+		return !slices.ContainsFunc(allowed, func(n netip.Prefix) bool { return n.Contains(client) }) &&
+			!lvs.Denied(rules, p, f.At)
 	})
 }

@@ -20,15 +20,18 @@ func TestDeployedSite(t *testing.T) {
 	rule := func(deny bool, source string) lvs.AccessRule {
 		return lvs.AccessRule{Deny: deny, Source: network(source), VIP: at, Protocol: lvs.TCP, Port: 3306}
 	}
+
 	type scene struct {
 		Facts
 		rules              []lvs.AccessRule
 		accepts            bool
 		rulesErr, probeErr error
 	}
+
 	const database, daemons = "site_not_closed 192.0.2.100:3306", "site_not_closed 192.0.2.100, 192.0.2.100"
 	record := filepath.Join(t.TempDir(), "applied.json")
 	must.NoError(t, os.WriteFile(record, []byte(`{"VIP":"192.0.2.100","WriterVIP":"192.0.2.100","ReaderVIP":"","Closed":true}`), 0o600))
+
 	for name, row := range map[string]struct {
 		edit func(*scene)
 		want string
@@ -76,14 +79,17 @@ func TestDeployedSite(t *testing.T) {
 		s.Host = Host{Addresses: []Address{{network("192.0.2.100/32"), "eth0"}}, links: map[string]link{"eth0": {arp: true}}}
 		s.Access = func() ([]lvs.AccessRule, error) { return s.rules, s.rulesErr }
 		row.edit(s)
+
 		problems, err := s.examineDeployed(func(netip.Addr) (bool, error) { return s.accepts, s.probeErr })
 		got := ""
 		if err != nil {
 			got = err.Error()
 		}
+
 		for _, p := range problems {
 			got, _, _ = strings.Cut(string(p.Code)+" "+p.Values["ports"], " (")
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
@@ -99,6 +105,7 @@ func TestListeners(t *testing.T) {
 	} {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
+
 	if got := fmt.Sprint(listeners(folder, vip.Addr()), listeners(t.TempDir(), vip.Addr())); got != "[TCP 22, 80, 3306 UDP 53] []" {
 		t.Error(got)
 	}

@@ -14,10 +14,20 @@ import (
 
 // dropCodes maps the counters of drops whose cause lies on the director to their problems.
 var dropCodes = map[string]status.Code{
-	"access": problem.AccessDenies, "limit": problem.LimitDenies, "unreachable": problem.NoServerAccepts, "no_connection": problem.ConnectionsExpire,
-	"no_route": problem.DirectorDrops, "no_source": problem.DirectorDrops, "table_full": problem.DirectorDrops, "bucket_full": problem.DirectorDrops,
-	"half_open": problem.DirectorDrops, "overload": problem.DirectorDrops, "tunnel_mtu": problem.DirectorDrops, "loopback": problem.DirectorDrops,
-	"resize": problem.DirectorDrops, "internal": problem.DirectorDrops,
+	"access":        problem.AccessDenies,
+	"limit":         problem.LimitDenies,
+	"unreachable":   problem.NoServerAccepts,
+	"no_connection": problem.ConnectionsExpire,
+	"no_route":      problem.DirectorDrops,
+	"no_source":     problem.DirectorDrops,
+	"table_full":    problem.DirectorDrops,
+	"bucket_full":   problem.DirectorDrops,
+	"half_open":     problem.DirectorDrops,
+	"overload":      problem.DirectorDrops,
+	"tunnel_mtu":    problem.DirectorDrops,
+	"loopback":      problem.DirectorDrops,
+	"resize":        problem.DirectorDrops,
+	"internal":      problem.DirectorDrops,
 }
 
 // regularFor is how long after its last served connection a denied client is missed. Later the ban counts as intended.
@@ -38,14 +48,22 @@ func checkDrops(f *Facts) (problems []status.Problem) {
 		if len(d.repeated) < leastFailures || d.last.At.Sub(d.first.At) < leastSpan || over {
 			continue
 		}
+
 		values := status.Values{
-			"service": d.server.vip.String(), "vip": d.server.vip.Addr().String(), "count": strconv.Itoa(len(d.repeated)),
-			"counter": d.last.Counter, "reason": d.last.Help, "flow": d.last.From.String(), "protocol": strings.ToLower(d.last.Protocol.String()),
+			"service":  d.server.vip.String(),
+			"vip":      d.server.vip.Addr().String(),
+			"count":    strconv.Itoa(len(d.repeated)),
+			"counter":  d.last.Counter,
+			"reason":   d.last.Help,
+			"flow":     d.last.From.String(),
+			"protocol": strings.ToLower(d.last.Protocol.String()),
 		}
+
 		if code := f.dropProblem(d, values); code != "" {
 			problems = append(problems, f.describe(code, values))
 		}
 	}
+
 	return problems
 }
 
@@ -62,11 +80,13 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 			client = from.Addr()
 		}
 	}
+
 	byRule := code == problem.AccessDenies || code == problem.LimitDenies
 	values["client"] = client.String()
 	if byRule && passed > 0 || regulars < leastFailures {
 		values[problem.Tentative] = "true"
 	}
+
 	past := f.arrivals[d.server.service.ServiceKey.String()]
 	switch {
 	case code == problem.NoServerAccepts && !slices.ContainsFunc(*d.server.siblings, (*server).serving): // the pool is empty
@@ -77,6 +97,7 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 	case d.server.service.Stats.InPkts == 0:
 		return problem.OnlyDeniedClients
 	}
+
 	return ""
 }
 
@@ -86,10 +107,12 @@ func (f *Facts) groupDrops() (groups []*drops) {
 		siblings *[]*server
 		counter  string
 	}
+
 	type end struct {
 		protocol lvs.Protocol
 		addr     netip.AddrPort
 	}
+
 	byKey := map[key]*drops{}
 	byEnd := map[end]*server{}
 	for _, s := range f.servers {
@@ -98,6 +121,7 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			byEnd[end{s.protocol, s.to}] = s
 		}
 	}
+
 	for _, i := range f.incidents {
 		s := byEnd[end{i.Protocol, i.To}]
 		client := i.From
@@ -105,19 +129,23 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			s = byEnd[end{i.Protocol, i.Server}]
 			client = i.To
 		}
+
 		if s == nil || dropCodes[i.Counter] == "" || f.At.Sub(i.At) >= recently {
 			continue
 		}
+
 		forgotten := i.Counter == "no_connection"
 		if forgotten && (i.Closes || !f.open[[2]netip.AddrPort{i.From, i.To}]) { // it may never have had an entry here
 			continue
 		}
+
 		d := byKey[key{s.siblings, i.Counter}]
 		if d == nil {
 			d = &drops{server: s, first: i, began: map[netip.AddrPort]time.Time{}, repeated: map[netip.AddrPort]bool{}}
 			byKey[key{s.siblings, i.Counter}] = d
 			groups = append(groups, d)
 		}
+
 		d.last = i
 		if d.began[client].IsZero() {
 			d.began[client] = i.At
@@ -126,6 +154,7 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			d.repeated[client] = true
 		}
 	}
+
 	return groups
 }
 
@@ -139,10 +168,12 @@ func (f *Facts) passedSince(s *server, since time.Time) (n int) {
 		}
 		return 0
 	}
+
 	for _, sibling := range *s.siblings {
 		n += len(slices.DeleteFunc(slices.Clone(f.sampled[sibling]), func(v sample) bool {
 			return v.failed() || !v.FromClient.ACK || !v.Began.After(since)
 		}))
 	}
+
 	return n
 }

@@ -14,12 +14,14 @@ import (
 func dropping(counter string, client byte, repeats bool, served int) func(*site) {
 	var incidents []Incident
 	port := uint16(1024)
+
 	return func(s *site) {
 		sampling(served, func(int) (exchange, byte) { return isServed, 99 })(s)
 		first := port
 		if repeats {
 			first -= 2
 		}
+
 		for port += 2; first < port; first++ {
 			from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{203, 0, 113, client}), first)
 			i := Incident{At: time.Now(), Counter: counter, Protocol: s.Services[0].Protocol, From: from, To: vip}
@@ -28,8 +30,10 @@ func dropping(counter string, client byte, repeats bool, served int) func(*site)
 				i.To = from
 				i.Server = s.Services[0].Destinations[0].Addr
 			}
+
 			incidents = append(incidents, i)
 		}
+
 		s.IncidentCount = uint64(len(incidents))
 		s.Incidents = func() ([]Incident, error) { return incidents, nil }
 	}
@@ -68,6 +72,7 @@ func TestDrops(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := dr()
 			row.setUp(s)
+
 			w := s.watch()
 			switch {
 			case s.Services[0].Protocol == lvs.UDP: // only its traffic shows that it had clients
@@ -75,6 +80,7 @@ func TestDrops(t *testing.T) {
 			case !s.neverServed:
 				run(t, w, s, sampling(3, always(isServed)), 3*time.Second, false)
 			}
+
 			run(t, w, s, row.traffic, row.seconds*time.Second, false)
 			if got := outline(t, w); got != row.want {
 				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
@@ -102,6 +108,7 @@ func TestExpiredConnections(t *testing.T) {
 			s := dr()
 			var incidents []Incident
 			s.Incidents = func() ([]Incident, error) { return incidents, nil }
+
 			w := s.watch()
 			run(t, w, s, func(s *site) {
 				sampling(1, always(row.exchange))(s)
@@ -109,6 +116,7 @@ func TestExpiredConnections(t *testing.T) {
 				c.Client = netip.AddrPortFrom(c.Client.Addr(), uint16(len(s.samples)))
 				incidents = append(incidents, Incident{At: time.Now(), Counter: "no_connection", Protocol: lvs.TCP, From: c.Client, To: vip, Closes: row.closes})
 			}, 6*time.Second, false)
+
 			if got := outline(t, w); got != row.want {
 				t.Errorf("%s: got %q, want %q", name, got, row.want)
 			}
@@ -120,8 +128,10 @@ func TestUDPPassesUnlessAWatchSawItStop(t *testing.T) {
 	s := dr()
 	since := time.Now()
 	s.Services[0].Protocol = lvs.UDP
+
 	f := &Facts{Director: s.Director, Host: s.host}
 	f.derive()
+
 	for past, want := range map[*arrivals]int{nil: 1, {last: since}: 0, {last: since.Add(3 * time.Second)}: 1} {
 		f.arrivals = map[string]*arrivals{s.Services[0].ServiceKey.String(): past}
 		if got := f.passedSince(f.servers[0], since); got != want {

@@ -14,19 +14,28 @@ func checkFailover(f *Facts) (problems []status.Problem) {
 		for _, script := range r.FailingScripts {
 			if r.State == "MASTER" {
 				problems = append(problems, f.describe(problem.TrackScriptFailing, status.Values{
-					"instance": r.Name, "script": script.Name, "weight": strconv.Itoa(script.Weight), "reason": script.Reason,
+					"instance": r.Name,
+					"script":   script.Name,
+					"weight":   strconv.Itoa(script.Weight),
+					"reason":   script.Reason,
 					"priority": strconv.Itoa(r.Priority),
 				}))
 			}
 		}
 	}
+
 	if f.Config == nil {
 		return problems
 	}
+
 	for _, p := range f.Config.Pitfalls() {
 		if p.Instance != "" {
-			problems = append(problems, f.describe(problem.NoPreemptIgnored, status.Values{"instance": p.Instance, "where": where(p.At)}))
+			problems = append(problems, f.describe(problem.NoPreemptIgnored, status.Values{
+				"instance": p.Instance,
+				"where":    where(p.At),
+			}))
 		}
 	}
+
 	return problems
 }

@@ -12,13 +12,18 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
-var forwardingSettings = map[lvs.Family]string{lvs.IPv4: "net/ipv4/ip_forward", lvs.IPv6: "net/ipv6/conf/all/forwarding"}
+var forwardingSettings = map[lvs.Family]string{
+	lvs.IPv4: "net/ipv4/ip_forward",
+	lvs.IPv6: "net/ipv6/conf/all/forwarding",
+}
 
-// checkForwarding finds NAT services under ip_vs on a host that does not forward the replies. BPF needs no such setting.
+// checkForwarding finds NAT services under ip_vs on a host that does not forward the replies. BPF
+// needs no such setting.
 func checkForwarding(f *Facts) (problems []status.Problem) {
 	if !f.IPVS {
 		return nil
 	}
+
 	remoteNAT := func(d lvs.Destination) bool { return d.Forwarding == lvs.Masquerade && !f.Host.Holds(d.Addr.Addr()) }
 	for family := range forwardingSettings {
 		at := slices.IndexFunc(f.Services, func(s lvs.ServiceState) bool {
@@ -27,28 +32,35 @@ func checkForwarding(f *Facts) (problems []status.Problem) {
 		if at < 0 {
 			continue
 		}
+
 		if name := ForwardingOff(family); name != "" {
 			problems = append(problems, f.describe(problem.ForwardingOff, status.Values{
-				"service": f.Services[at].ServiceKey.String(), "setting": name, "command": "sysctl -w " + name + "=1",
+				"service": f.Services[at].ServiceKey.String(),
+				"setting": name,
+				"command": "sysctl -w " + name + "=1",
 			}))
 		}
 	}
+
 	return problems
 }
 
-// checkBackupOnly finds a director that attracts the packets of a VIP while ip_vs forwards none. A backup that is also a
-// real server has the VIP too, but does not announce it.
+// checkBackupOnly finds a director that attracts the packets of a VIP while ip_vs forwards none. A
+// backup that is also a real server has the VIP too, but does not announce it.
 func checkBackupOnly(f *Facts) []status.Problem {
 	if !f.BackupOnly {
 		return nil
 	}
+
 	for i := range f.Services {
 		if s := &f.Services[i]; s.Mark == 0 && f.Host.announces(s.Addr.Addr()) != "" {
 			return []status.Problem{f.describe(problem.BackupOnly, status.Values{
-				"service": s.ServiceKey.String(), "command": "sysctl -w net.ipv4.vs.backup_only=0",
+				"service": s.ServiceKey.String(),
+				"command": "sysctl -w net.ipv4.vs.backup_only=0",
 			})}
 		}
 	}
+
 	return nil
 }
 
@@ -70,8 +82,9 @@ func forwardsOnSome(family lvs.Family) bool {
 	})
 }
 
-// SourceNAT returns a function that reports whether a problem is only apparent, because netfilter translates the source of
-// what ip_vs sends to the service's servers. Those servers need no gateway, but probes don't pass the firewall.
+// SourceNAT returns a function that reports whether a problem is only apparent, because netfilter
+// translates the source of what ip_vs sends to the service's servers. Those servers need no
+// gateway, but probes don't pass the firewall.
 func SourceNAT(f *Facts) func(status.Problem) bool {
 	translating := sync.OnceValue(func() []status.Problem {
 		if tracked, _ := sysctl.Get("net/ipv4/vs/conntrack"); tracked == "" || tracked == "0" { // ip_vs skips source NAT too
@@ -81,6 +94,7 @@ func SourceNAT(f *Facts) func(status.Problem) bool {
 		asBPF.IPVS = false
 		return Bypassed(&asBPF)
 	})
+
 	return func(p status.Problem) bool {
 		return f.IPVS && p.Code == problem.NATGateway && slices.ContainsFunc(translating(), func(b status.Problem) bool {
 			return b.Code == problem.SNATIgnored && b.Values["service"] == p.Values["service"]

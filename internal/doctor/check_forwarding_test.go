@@ -9,6 +9,7 @@ import (
 
 func TestBackupOnly(t *testing.T) {
 	t.Parallel()
+
 	key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 	for _, c := range []struct {
 		backupOnly bool

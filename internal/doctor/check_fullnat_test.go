@@ -50,10 +50,12 @@ func TestWatchFullNAT(t *testing.T) {
 				s := newSite(lvs.FullNAT, "192.0.2.")
 				s.Services[0].Local = lvs.NewLocalAddresses(local)
 				s.host.Addresses = append(s.host.Addresses, Address{netip.PrefixFrom(local, 32), "eth0"})
+
 				for _, m := range s.machines { // what DR and NAT need
 					m.lacksVIP = true
 					m.noRouteBack = true
 				}
+
 				row.fault(s)
 				seen, _ := run(t, s.watch(), s, from(row.client), 20*time.Second, false)
 				if diff := cmp.Diff(row.want, seen); diff != "" {

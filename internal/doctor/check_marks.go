@@ -16,13 +16,25 @@ func checkMarks(f *Facts) (problems []status.Problem) {
 	for i := range f.Services {
 		s := &f.Services[i]
 		sets := func(r lvs.MarkRule) bool {
-			return r.Value != 0 && r.Value&r.Mask&^s.Mark == 0 && (r.Value == s.Mark || r.Mask != ^uint32(0)) && (r.Family() == 0 || r.Family() == s.Family)
+			return r.Value != 0 &&
+				r.Value&r.Mask&^s.Mark == 0 &&
+				(r.Value == s.Mark || r.Mask != ^uint32(0)) &&
+				(r.Family() == 0 || r.Family() == s.Family)
 		}
 		// A program on this host can mark its own packets.
-		if f.IPVS || s.Mark == 0 || config.IsCheckMark(s.Mark) || slices.ContainsFunc(f.Marks, sets) || s.Stats.Rate.InBPS > 0 {
+		if f.IPVS ||
+			s.Mark == 0 ||
+			config.IsCheckMark(s.Mark) ||
+			slices.ContainsFunc(f.Marks, sets) ||
+			s.Stats.Rate.InBPS > 0 {
 			continue
 		}
-		problems = append(problems, f.describe(problem.MarkUnset, status.Values{"mark": strconv.Itoa(int(s.Mark)), "command": "drover mark import"}))
+
+		problems = append(problems, f.describe(problem.MarkUnset, status.Values{
+			"mark":    strconv.Itoa(int(s.Mark)),
+			"command": "drover mark import",
+		}))
 	}
+
 	return problems
 }

@@ -26,8 +26,9 @@ type tally struct {
 	since    int // served connections since the last failure
 }
 
-// tallyOf sums up samples, oldest first. Beside served connections, those that wait may be long polls, and those that are
-// denied may be dead links. Those of new clients that are unfinished may be forged, and those that are closed may be scans.
+// tallyOf sums up samples, oldest first. Beside served connections, those that wait may be long
+// polls, and those that are denied may be dead links. Those of new clients that are unfinished may
+// be forged, and those that are closed may be scans.
 func tallyOf(samples []sample) (t tally) {
 	lastServed := -1
 	for i, v := range samples {
@@ -35,6 +36,7 @@ func tallyOf(samples []sample) (t tally) {
 			lastServed = i
 		}
 	}
+
 	for i, v := range samples {
 		switch {
 		case v.outcome == served && len(t.failures) > 0:
@@ -50,20 +52,25 @@ func tallyOf(samples []sample) (t tally) {
 			}
 		}
 	}
+
 	return t
 }
 
-// failing reports whether enough connections fail for a finding: all of the latest, a fifth of those of regular clients, or
-// a quarter of many.
+// failing reports whether enough connections fail for a finding: all of the latest, a fifth of
+// those of regular clients, or a quarter of many.
 func (t *tally) failing() bool {
 	failed, served := len(t.failures), len(t.served)
 	if failed < leastFailures || t.failures[failed-1].Began.Sub(t.failures[0].Began) < leastSpan || t.recovered() {
 		return false
 	}
+
 	if !slices.ContainsFunc(t.failures, func(v sample) bool { return v.outcome != denied || v.Client.Addr() != t.failures[0].Client.Addr() }) {
 		return false // one client asks for what it can't have
 	}
-	return served == 0 || t.regular >= leastFailures && 4*t.regular >= served || failed >= manyFailures && 3*failed >= served
+
+	return served == 0 ||
+		t.regular >= leastFailures && 4*t.regular >= served ||
+		failed >= manyFailures && 3*failed >= served
 }
 
 // recovered reports whether far more connections in a row were served than between two failures. A stall shows late, so
@@ -87,6 +94,7 @@ func (t *tally) commonest() []sample {
 			best = v.outcome
 		}
 	}
+
 	return byOutcome[best]
 }
 
@@ -98,7 +106,8 @@ func (t *tally) onlyClient() (netip.Addr, bool) {
 	return client, t.regular > 0 && len(t.served) >= leastFailures && !slices.ContainsFunc(t.failures, isOther) && !slices.ContainsFunc(t.served, isSame)
 }
 
-// checkOutcomes finds the services whose sampled connections fail. It compares the servers, and the clients, to see where.
+// checkOutcomes finds the services whose sampled connections fail. It compares the servers, and the
+// clients, to see where.
 func checkOutcomes(f *Facts) (problems []status.Problem) {
 	for _, s := range f.servers {
 		if s == (*s.siblings)[0] && !f.vips[s.vip.Addr()].standby {
@@ -112,36 +121,56 @@ func (f *Facts) outcomesOf(servers []*server) (problems []status.Problem) {
 	servers = slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
 		return len(f.sampled[s]) == 0 || !s.serving() || s.failsCheck() // a failing check will take it out
 	})
+
 	var all []sample
 	for _, s := range servers {
 		all = append(all, f.sampled[s]...)
 	}
+
 	slices.SortStableFunc(all, func(a, b sample) int { return a.Began.Compare(b.Began) })
+
 	if total := tallyOf(all); total.failing() {
 		failsNone := func(s *server) bool {
 			return !slices.ContainsFunc(f.sampled[s], sample.failed) &&
-				slices.ContainsFunc(f.sampled[s], func(v sample) bool { return v.outcome == served && v.Began.After(total.failures[0].Began) })
+				slices.ContainsFunc(f.sampled[s], func(v sample) bool {
+					return v.outcome == served && v.Began.After(total.failures[0].Began)
+				})
 		}
-		hit := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return !slices.ContainsFunc(f.sampled[s], sample.failed) })
+
+		hit := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
+			return !slices.ContainsFunc(f.sampled[s], sample.failed)
+		})
 		if client, alone := total.onlyClient(); alone && len(hit) > 1 {
 			return []status.Problem{f.aboutClient(client, hit, &total)}
 		}
+
 		if len(hit) > 1 && !slices.ContainsFunc(servers, failsNone) {
 			return []status.Problem{f.aboutOutcomes(hit, &total)}
 		}
 	}
+
 	for _, s := range servers {
 		if t := tallyOf(f.sampled[s]); t.failing() {
 			problems = append(problems, f.aboutOutcomes([]*server{s}, &t))
 		}
 	}
+
 	return problems
 }
 
 var outcomeCodes = map[outcome]status.Code{
-	unfinished: problem.ClientsStuck, stuck: problem.ClientsStuck, refused: problem.ClientsRefused, repliesLost: problem.RepliesLost,
-	tooLarge: problem.LargePacketsLost, closedEmpty: problem.ClientsClosed, stalled: problem.ClientsStalled, waiting: problem.ClientsStalled,
-	rejected: problem.ProxyProtocolRejected, serverError: problem.ServerErrors, denied: problem.ServerErrors, lossy: problem.PacketsLost,
+	unfinished:  problem.ClientsStuck,
+	stuck:       problem.ClientsStuck,
+	refused:     problem.ClientsRefused,
+	repliesLost: problem.RepliesLost,
+	tooLarge:    problem.LargePacketsLost,
+	closedEmpty: problem.ClientsClosed,
+	stalled:     problem.ClientsStalled,
+	waiting:     problem.ClientsStalled,
+	rejected:    problem.ProxyProtocolRejected,
+	serverError: problem.ServerErrors,
+	denied:      problem.ServerErrors,
+	lossy:       problem.PacketsLost,
 }
 
 // aboutOutcomes returns the problem for the commonest failure at one server, or at several alike.
@@ -156,19 +185,25 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 	values["port"] = strconv.Itoa(int(last.Destination.Port()))
 	values["vport"] = strconv.Itoa(int(last.Virtual.Port()))
 	values["url"] = "http://" + last.Destination.String() + "/"
+
 	if last.outcome == closedEmpty && s.service.Flags&lvs.ProxyProtocol != 0 {
 		code = problem.ProxyProtocolRejected
 	}
+
 	switch {
 	case code == problem.RepliesLost:
 		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
 	case len(servers) > 1 && (code == problem.LargePacketsLost || code == problem.PacketsLost): // they share the director's links
 		delete(values, "machine")
 	}
+
 	anyoneCanCause := slices.Contains([]outcome{unfinished, stuck, repliesLost, closedEmpty, rejected}, last.outcome)
-	if t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause) || last.outcome == waiting || last.outcome == denied {
+	if t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause) ||
+		last.outcome == waiting ||
+		last.outcome == denied {
 		values[problem.Tentative] = "true"
 	}
+
 	return f.describe(code, values)
 }
 
@@ -185,24 +220,32 @@ func (f *Facts) tallyValues(servers []*server, t *tally) status.Values {
 	const mostNamed = 4
 	s := servers[0]
 	values := status.Values{
-		"service": s.vip.String(), "vip": s.vip.Addr().String(), "check": f.checkCommand(s),
-		"count": strconv.Itoa(len(t.failures)), "total": strconv.Itoa(len(t.failures) + len(t.served)),
+		"service": s.vip.String(),
+		"vip":     s.vip.Addr().String(),
+		"check":   f.checkCommand(s),
+		"count":   strconv.Itoa(len(t.failures)),
+		"total":   strconv.Itoa(len(t.failures) + len(t.served)),
 	}
+
 	var addresses []string
 	for _, s := range servers[:min(len(servers), mostNamed)] {
 		addresses = append(addresses, s.to.Addr().String())
 	}
+
 	if len(servers) > mostNamed {
 		addresses = append(addresses, "...")
 	}
+
 	f.routerValues(s.vip.Addr(), values)
 	values["servers"] = strings.Join(addresses, ", ")
 	if len(servers) == 1 {
 		f.serverValues(s.to.Addr(), values)
 		return values
 	}
+
 	values["server"] = "its servers"
 	values["server"+problem.InChinese] = "后端服务器"
 	values["machine"] = f.name(s.to.Addr())
+
 	return values
 }

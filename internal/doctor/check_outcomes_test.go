@@ -61,6 +61,7 @@ func sampling(perSecond int, p pattern) func(*site) {
 			s.samples = append(s.samples, c)
 			s.Services[0].Stats.InPkts++
 		}
+
 		s.Samples = func() ([]lvs.Sample, error) { return s.samples, nil }
 	}
 }
@@ -68,14 +69,17 @@ func sampling(perSecond int, p pattern) func(*site) {
 // outline returns the problems of one more poll, as "level code machine".
 func outline(t *testing.T, w *Watch) string {
 	t.Helper()
+
 	result, err := w.Poll(t.Context(), false)
 	if err != nil || result.Blind != nil {
 		t.Fatal(err, result.Blind)
 	}
+
 	var lines []string
 	for _, p := range result.Problems {
 		lines = append(lines, fmt.Sprint(p.Level, " ", p.Code, " ", p.Machine, " ", p.Values["servers"]))
 	}
+
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
@@ -91,6 +95,7 @@ func TestSampledOutcomes(t *testing.T) {
 	status400 := sides(request(0), answer("400"))
 	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
 	ungreeted := leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
+
 	late := edited(isServed, func(c *lvs.Side, _ time.Time) { c.Waited = answerTime })
 	status404 := sides(request(0), answer("404"))
 	isMute := sides(lvs.Side{SYNs: 1, ACK: true}, unseen)
@@ -216,6 +221,7 @@ func TestFirewallAddedForTheDirector(t *testing.T) {
 		w := s.watch()
 		run(t, w, s, sampling(3, always(isServed)), 5*time.Second, false)
 		s.machines[1].ignoresDirector = true
+
 		during, _ := run(t, w, s, sampling(3, always(isServed)), 40*time.Second, false)
 		if after, _ := run(t, w, s, idle, 40*time.Second, false); len(during)+len(after) > 0 {
 			t.Errorf("reported %q, and after the traffic %q", during, after)
@@ -245,11 +251,13 @@ func TestChangeBeforeAFault(t *testing.T) {
 			row.edit(s)
 			run(t, w, s, sampling(3, always(isServed)), row.delay, false)
 			run(t, w, s, sampling(3, always(isClosed)), 8*time.Second, false)
+
 			result, _ := w.Poll(t.Context(), false)
 			var got string
 			for _, p := range result.Problems[1:] {
 				got += p.Evidence
 			}
+
 			if got != row.want {
 				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 			}
@@ -263,6 +271,7 @@ func TestOneStuckClientIsAWarning(t *testing.T) {
 		w := s.watch()
 		run(t, w, s, from(farAway), 5*time.Second, false)
 		s.machines[1].off = true
+
 		for _, want := range []string{"warning", "warning", "critical"} {
 			from(farAway)(s)
 			run(t, w, s, idle, 7*time.Second, false)

@@ -40,30 +40,36 @@ func (s *server) lastMinute() uint64 {
 	return s.dest.Stats.Conns - s.readings[0].conns
 }
 
-// checkPortReuse finds the servers that get more FULLNAT connections in a minute than there are ports. Services share the
-// ports if they have the same server and local addresses.
+// checkPortReuse finds the servers that get more FULLNAT connections in a minute than there are
+// ports. Services share the ports if they have the same server and local addresses.
 func checkPortReuse(f *Facts) (problems []status.Problem) {
 	type pair struct {
 		to    netip.AddrPort
 		local netip.Addr // the first; zero for the host's own
 	}
+
 	conns := map[pair]uint64{}
 	for _, s := range f.servers {
 		if f.LocalPorts == 0 || !s.usesLocalPorts() || s.to.Port() == 0 || !f.remote(s) {
 			continue
 		}
+
 		key := pair{to: s.to}
 		local := s.localAddresses()
 		if len(local) > 0 {
 			key.local = local[0]
 		}
+
 		ports := f.LocalPorts * max(len(local), 1)
 		conns[key] += s.lastMinute()
 		if conns[key] > uint64(ports) {
 			problems = append(problems, f.describe(problem.LocalPortsReused, status.Values{
-				"service": s.vip.String(), "server": s.to.String(), "ports": strconv.Itoa(ports),
+				"service": s.vip.String(),
+				"server":  s.to.String(),
+				"ports":   strconv.Itoa(ports),
 			}))
 		}
 	}
+
 	return problems
 }

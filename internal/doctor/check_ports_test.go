@@ -19,12 +19,14 @@ func fullNATFacts(services int, local ...netip.Addr) *Facts {
 
 func TestPortReuse(t *testing.T) {
 	t.Parallel()
+
 	perSecond := func(n uint64) func(uint64) uint64 { return func(s uint64) uint64 { return 5000 + n*s } }
 	a := netip.MustParseAddr("198.51.100.200")
 	b := netip.MustParseAddr("198.51.100.201")
 	apart, udp := fullNATFacts(2, a), fullNATFacts(1)
 	apart.servers[1].service.Local = lvs.NewLocalAddresses(b)
 	udp.servers[0].protocol = lvs.UDP
+
 	for name, row := range map[string]struct {
 		*Facts
 		conns func(second uint64) uint64
@@ -46,6 +48,7 @@ func TestPortReuse(t *testing.T) {
 				s.countConnections(time.Unix(int64(second), 0))
 			}
 		}
+
 		if got := checkPortReuse(row.Facts); len(got) != row.want {
 			t.Errorf("%s: got %v, want %d problems", name, got, row.want)
 		}
@@ -54,6 +57,7 @@ func TestPortReuse(t *testing.T) {
 
 func TestPortReuseInOneLook(t *testing.T) {
 	t.Parallel()
+
 	for stats, want := range map[lvs.Stats]int{{Conns: 601, Rate: lvs.Rate{CPS: 11}}: 1, {Conns: 600, Rate: lvs.Rate{CPS: 11}}: 0, {Conns: 601, Rate: lvs.Rate{CPS: 10}}: 0} {
 		f := fullNATFacts(1)
 		f.servers[0].dest.Stats = stats
@@ -65,6 +69,7 @@ func TestPortReuseInOneLook(t *testing.T) {
 
 func TestAnnouncedServiceTranslates(t *testing.T) {
 	t.Parallel()
+
 	for method, want := range map[lvs.Forwarding]int{lvs.FullNAT: 0, lvs.Masquerade: 1, lvs.DirectRoute: 0, lvs.Tunnel: 0} {
 		plain := lvs.ServiceState{Destinations: []lvs.Destination{{Forwarding: method}, {Forwarding: lvs.DirectRoute}}}
 		announced := plain

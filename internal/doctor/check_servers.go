@@ -20,6 +20,7 @@ func checkServers(f *Facts) (problems []status.Problem) {
 		if !f.remote(s) {
 			continue
 		}
+
 		values := status.Values{}
 		code := f.probedCause(s)
 		if code == "" && s.serving() {
@@ -32,6 +33,7 @@ func checkServers(f *Facts) (problems []status.Problem) {
 			problems = append(problems, f.aboutServer(code, s, values))
 		}
 	}
+
 	return problems
 }
 
@@ -40,20 +42,23 @@ var needClients = []status.Code{
 	problem.ServerLacksVIP, problem.ServerNotListening, problem.NATGateway, problem.TunnelSilent, problem.ServerNoReturnRoute,
 }
 
-// answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE, OpenVPN, RADIUS, STUN and SIP.
+// answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE,
+// OpenVPN, RADIUS, STUN and SIP.
 var answeredUDP = []uint16{53, 123, 161, 443, 500, 1194, 1812, 1813, 3478, 4500, 5060}
 
-// weigh returns the code for such a problem, and makes it tentative until several clients fail. A TCP probe that has never passed
-// proves nothing about a UDP service that may be one-way.
+// weigh returns the code for such a problem, and makes it tentative until several clients fail. A
+// TCP probe that has never passed proves nothing about a UDP service that may be one-way.
 func (f *Facts) weigh(code status.Code, s *server, values status.Values) status.Code {
 	if s.protocol == lvs.UDP && !s.everPassed && !slices.Contains(answeredUDP, s.vip.Port()) {
 		return problem.UDPUnproven
 	}
+
 	hung := f.hung(s) && s.halfOpen() >= leastFailures
 	s.clientsFail = s.clientsFail || hung || s.udp.silent(f.At) || len(tallyOf(f.sampled[s]).failures) >= leastFailures
 	if !s.clientsFail {
 		values[problem.Tentative] = "true"
 	}
+
 	return code
 }
 
@@ -88,20 +93,23 @@ func (f *Facts) probedCause(s *server) status.Code {
 	case s.forwarding == lvs.Tunnel:
 		return problem.TunnelSilent
 	}
+
 	return problem.ServerLacksVIP
 }
 
-// outage returns the code for a server that fails at its own address too. It returns "" if that is for a health check to
-// report, or if the server may merely firewall the director.
+// outage returns the code for a server that fails at its own address too. It returns "" if that is
+// for a health check to report, or if the server may merely firewall the director.
 func (f *Facts) outage(s *server) status.Code {
 	if s.health != nil && len(s.health.Checks) > 0 {
 		passedSince := func(c status.CheckStatus) bool {
 			return c.Up && c.Failures == 0 && (!f.watched || c.At.After(s.failing.Add(c.Took)))
 		}
-		if !s.health.Alive || slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) }) {
+		if !s.health.Alive ||
+			slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) }) {
 			return ""
 		}
 	}
+
 	switch {
 	case s.probed.direct == probe.Refused && s.service.Mark != 0 && s.entries == 0: // a mark may include ports that are not in use
 	case s.probed.direct == probe.Refused && (!f.watched || s.dest.Stats.Conns > 0):
@@ -109,22 +117,28 @@ func (f *Facts) outage(s *server) status.Code {
 	case s.probed.direct != probe.Refused && f.hung(s), s.probed.absent && !f.watched:
 		return problem.ServerUnreachable
 	}
+
 	return ""
 }
 
-// acquitted reports whether clients were served while probes failed. Then the server treats the director differently from
-// its clients. It stays acquitted until real clients hang, or are refused like the probes. If the probes used to pass,
-// only a new connection counts, because a firewall may let the old ones go on.
+// acquitted reports whether clients were served while probes failed. Then the server treats the
+// director differently from its clients. It stays acquitted until real clients hang, or are refused
+// like the probes. If the probes used to pass, only a new connection counts, because a firewall may
+// let the old ones go on.
 func (f *Facts) acquitted(s *server) bool {
 	const slack = 2 * time.Second
-	served := !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack)) || s.failures > 0 && s.openedAt.After(s.failing)
+	served := !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack)) ||
+		s.failures > 0 && s.openedAt.After(s.failing)
 	if !served && !slices.Contains(f.Acquitted, s.key()) {
 		return false
 	}
+
 	if s.probed.forwarded == probe.Refused { // a refused client does not repeat its SYN, so it looks like a scan
 		return !f.hung(s)
 	}
-	return !f.hung(s) || !s.looksReal(slices.Concat(s.far.stuck(f.At, s.history.servedAt), s.near.stuck(f.At, s.history.servedAt)))
+
+	return !f.hung(s) ||
+		!s.looksReal(slices.Concat(s.far.stuck(f.At, s.history.servedAt), s.near.stuck(f.At, s.history.servedAt)))
 }
 
 // hung reports whether the server's latest handshakes are stuck, in numbers that don't suggest a flood.
@@ -146,6 +160,7 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 	if len(stuck) == 0 {
 		return ""
 	}
+
 	values["count"] = strconv.Itoa(len(stuck))
 	values["client"] = stuck[0].client.String()
 	unanswered := slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !s.unanswered(h) })
@@ -163,6 +178,7 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 	case !nat && s.probedAfter(stuck) && s.looksReal(stuck) && (!f.watched || !s.mayBeScan(stuck)):
 		return problem.ServerNoReturnRoute
 	}
+
 	return ""
 }
 
@@ -174,9 +190,13 @@ func (s *server) mayBeScan(stuck []handshake) bool {
 	if len(stuck) == 0 {
 		return false
 	}
+
 	first := slices.MinFunc(stuck, func(a, b handshake) int { return a.first.Compare(b.first) }).first
 	last := slices.MaxFunc(stuck, func(a, b handshake) int { return a.last.Compare(b.last) }).last
-	allStuck := !slices.ContainsFunc(*s.siblings, func(other *server) bool { return other.serving() && other.halfOpen() == 0 })
+	allStuck := !slices.ContainsFunc(*s.siblings, func(other *server) bool {
+		return other.serving() && other.halfOpen() == 0
+	})
+
 	return !s.history.servedAt.IsZero() && allStuck && last.Sub(first) < burst
 }
 
@@ -192,13 +212,16 @@ func (s *server) looksReal(stuck []handshake) bool {
 		}
 		severalClients = severalClients || h.client != stuck[0].client
 	}
+
 	siblingServes := slices.ContainsFunc(*s.siblings, func(other *server) bool {
 		return other != s && other.far.servedAt.After(s.far.servedAt) && other.halfOpen()*outnumber <= len(stuck)
 	})
-	spreads := severalClients || s.service != nil && s.service.Flags&lvs.Persistent == 0 && slices.Contains(spreadingSchedulers, s.service.Scheduler)
+	spreads := severalClients ||
+		s.service != nil && s.service.Flags&lvs.Persistent == 0 && slices.Contains(spreadingSchedulers, s.service.Scheduler)
 	if siblingServes && spreads && len(stuck) >= 2 {
 		return true
 	}
+
 	return !s.flooded() && (repeated >= 2 || repeated == 1 && siblingServes)
 }
 
@@ -211,20 +234,26 @@ func (f *Facts) unproven() (gaps []Gap) {
 		if !s.serving() || !f.remote(s) || f.probedCause(s) != "" || f.inferredCause(s, status.Values{}) != "" {
 			continue
 		}
+
 		if t := tallyOf(f.sampled[s]); t.failing() {
 			continue
 		}
+
 		if n := len(f.stuck(s)); n > 0 {
 			gaps = append(gaps, Gap{
-				English: fmt.Sprintf("%v of %v: its latest handshakes are stuck (%d), but that proves no fault; run the doctor again while clients connect", s.to.Addr(), s.vip, n),
+				English: fmt.Sprintf("%v of %v: its latest handshakes are stuck (%d), but that proves no fault; run the doctor again while clients connect",
+					s.to.Addr(), s.vip, n),
 				Chinese: fmt.Sprintf("%v 的服务器 %v：最近有 %d 次握手未完成，但还不足以判定故障；请在有客户端连接时再诊断一次", s.vip, s.to.Addr(), n),
 				Server:  s.to.Addr(),
 			})
+
 			continue
 		}
+
 		if !s.history.servedAt.IsZero() || s.protocol != lvs.TCP && s.dest.Stats.OutPkts > 0 {
 			continue
 		}
+
 		add := func(english, chinese string) {
 			gaps = append(gaps, Gap{
 				English: fmt.Sprintf("%v of %v: no client is known to be served, and %s", s.to.Addr(), s.vip, english),
@@ -232,6 +261,7 @@ func (f *Facts) unproven() (gaps []Gap) {
 				Server:  s.to.Addr(),
 			})
 		}
+
 		switch {
 		case s.probed.at.IsZero() || s.probed.answers == answers{}:
 			add("it was not probed", "没有探测它")
@@ -241,6 +271,7 @@ func (f *Facts) unproven() (gaps []Gap) {
 			add("no probe can test its gateway", "探测无法验证它的网关")
 		}
 	}
+
 	return gaps
 }
 

@@ -24,6 +24,7 @@ func (s *server) countUDP(now time.Time) {
 	if s.protocol != lvs.UDP || !s.forwarding.Translates() || s.service == nil || s.service.Flags&lvs.OnePacket != 0 {
 		return
 	}
+
 	d := &s.udp
 	stats := &s.dest.Stats
 	switch {
@@ -35,6 +36,7 @@ func (s *server) countUDP(now time.Time) {
 	case stats.InPkts > d.in && (!d.repliedAt.IsZero() || slices.Contains(answeredUDP, s.vip.Port())):
 		d.asked = append(d.asked[max(len(d.asked)+1-silentPolls, 0):], now)
 	}
+
 	d.in = stats.InPkts
 	d.out = stats.OutPkts
 }
@@ -49,11 +51,14 @@ func checkUDP(f *Facts) (problems []status.Problem) {
 		if !s.serving() || s.failsCheck() || !s.udp.silent(f.At) {
 			continue
 		}
+
 		values := status.Values{}
 		if f.At.Sub(s.udp.repliedAt) >= clientsRemembered { // a server may ignore a scan
 			values[problem.Tentative] = "true"
 		}
+
 		problems = append(problems, f.aboutServer(problem.UDPUnanswered, s, values))
 	}
+
 	return problems
 }

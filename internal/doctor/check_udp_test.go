@@ -17,6 +17,7 @@ func TestUDPReplies(t *testing.T) {
 			stats.OutPkts = stats.OutPkts + replies
 		}
 	}
+
 	const silent = " udp_unanswered 198.51.100.12"
 	for _, row := range []struct {
 		name          string
@@ -40,6 +41,7 @@ func TestUDPReplies(t *testing.T) {
 			s := row.site()
 			s.Services[0].Protocol = lvs.UDP
 			s.Services[0].Addr = netip.AddrPortFrom(vip.Addr(), row.port)
+
 			w := s.watch()
 			run(t, w, s, row.before, 6*time.Second, false)
 			run(t, w, s, row.after, row.seconds*time.Second, false)

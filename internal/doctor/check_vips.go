@@ -26,19 +26,23 @@ func checkVIPs(f *Facts) (problems []status.Problem) {
 			}
 			problems = append(problems, f.describe(code, values))
 		}
+
 		for _, mac := range f.owners[vip] {
 			values := status.Values{"vip": vip.String(), "mac": mac.String()}
 			if code := f.rival(vip, mac, values); code != "" {
 				if code != problem.VRRPFiltered && f.stillArrives(vip) {
 					values[problem.Tentative] = "true"
 				}
+
 				if d := f.routers[vip]; code == problem.VIPDuplicate && d != nil && d.mac == mac {
 					values["machine"] = f.Host.defaultRoute(vip).gateway.String()
 				}
+
 				problems = append(problems, f.describe(code, values))
 			}
 		}
 	}
+
 	return problems
 }
 
@@ -51,12 +55,16 @@ func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
 		values["interface"], values["command"] = f.strayVIP(vip)
 		return problem.VIPOnBackup
 	}
+
 	if !state.served || state.configured || f.Host.Holds(vip) || f.Host.routes[vip].local {
 		return ""
 	}
+
 	owners, probed := f.owners[vip]
 	values["interface"] = cmp.Or(f.Host.networkOf(vip).Interface, f.Host.routes[vip].device, "lo")
-	values["command"] = fmt.Sprintf("ip address add %s dev %s", values["address_line"], shell.Quote(values["interface"]))
+	values["command"] = fmt.Sprintf("ip address add %s dev %s",
+		values["address_line"], shell.Quote(values["interface"]))
+
 	switch {
 	case len(owners) > 0, state.routed: // another director has it, or a router sends it here
 		return ""
@@ -65,13 +73,15 @@ func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
 	case !state.packets && (!f.probing || !f.Host.networkOf(vip).Prefix.IsValid()):
 		return problem.VIPUnused
 	}
+
 	return ""
 }
 
 const hideFromARP = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
 
-// strayVIP returns the interface that has a VIP of another director, and the command that ends its ARP answers. A host that
-// is also a real server needs the address, and a local route may cover other addresses, so these are only hidden.
+// strayVIP returns the interface that has a VIP of another director, and the command that ends its
+// ARP answers. A host that is also a real server needs the address, and a local route may cover
+// other addresses, so these are only hidden.
 func (f *Facts) strayVIP(vip netip.Addr) (device, command string) {
 	device = f.Host.announces(vip)
 	if device == "" {
@@ -79,12 +89,15 @@ func (f *Facts) strayVIP(vip netip.Addr) (device, command string) {
 		if at < 0 {
 			return f.Host.routes[vip].device, hideFromARP
 		}
+
 		device = f.Host.Addresses[at].Interface
 		if slices.ContainsFunc(f.servers, func(s *server) bool { return f.Host.Holds(s.to.Addr()) }) {
 			return device, hideFromARP
 		}
 	}
-	return device, fmt.Sprintf("ip address flush dev %s to %v", shell.Quote(device), netip.PrefixFrom(vip, vip.BitLen()))
+
+	return device, fmt.Sprintf("ip address flush dev %s to %v",
+		shell.Quote(device), netip.PrefixFrom(vip, vip.BitLen()))
 }
 
 // rival returns the code for another machine that answers ARP or NDP for a VIP, or "".
@@ -102,6 +115,7 @@ func (f *Facts) rival(vip netip.Addr, mac probe.MAC, values status.Values) statu
 	case state.router != nil && len(state.router.Alarms) > 0: // VRRP knows, and can say more
 		return ""
 	}
+
 	return problem.VIPDuplicate
 }
 
@@ -113,28 +127,40 @@ func (f *Facts) serverWith(vip netip.Addr, mac probe.MAC) *server {
 			return s
 		}
 	}
+
 	return nil
 }
 
-// filtersVRRP reports whether the host's firewall drops the adverts for a VIP's instance, and then adds the rule to values.
+// filtersVRRP reports whether the host's firewall drops the adverts for a VIP's instance, and then
+// adds the rule to values.
 func (f *Facts) filtersVRRP(vip netip.Addr, values status.Values) bool {
 	in := f.vips[vip].instance
 	if f.Firewall == nil {
 		return false
 	}
-	advert := firewall.Packet{Protocol: firewall.VRRP, From: vip.Next(), To: netip.AddrPortFrom(in.Multicast, 0), In: in.Interface}
+
+	advert := firewall.Packet{
+		Protocol: firewall.VRRP,
+		From:     vip.Next(),
+		To:       netip.AddrPortFrom(in.Multicast, 0),
+		In:       in.Interface,
+	}
+
 	if in.Family == lvs.IPv6 {
 		advert.From = netip.MustParseAddr("fe80::1")
 	}
+
 	if len(in.Peers) > 0 {
 		advert.From = in.Peers[0].Addr
 		advert.To = netip.AddrPortFrom(cmp.Or(in.Source, f.sender(in.Interface, netip.Addr{}, advert.From)), 0)
 	}
+
 	rule, denied := f.Firewall.Denies(advert)
 	if denied {
 		values["instance"] = in.Name
 		values["rule"] = rule.Name()
 		values["text"] = rule.Text
 	}
+
 	return denied
 }

@@ -29,15 +29,19 @@ func TestWayToSilentServers(t *testing.T) {
 		for i, reason := range row.reasons {
 			pool.Servers = append(pool.Servers, status.ServerStatus{Address: s.Services[0].Destinations[i].Addr, Alive: reason == "", Reason: reason})
 		}
+
 		s.Pools = []status.VirtualStatus{pool}
 		s.Services[0].Destinations = nil
 		row.edit(s)
+
 		f := &Facts{Director: s.Director, Host: s.host}
 		got := ""
 		f.derive()
+
 		for _, p := range checkWay(f) {
 			got += p.Evidence
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}

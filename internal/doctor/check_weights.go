@@ -18,9 +18,11 @@ func checkWeights(f *Facts) (problems []status.Problem) {
 			pools[key] = &f.Pools[i]
 		}
 	}
+
 	for i := range f.Services {
 		s := &f.Services[i]
 		key := s.Text()
+
 		pool := pools[key]
 		name := key
 		expected := true
@@ -28,23 +30,37 @@ func checkWeights(f *Facts) (problems []status.Problem) {
 			name = pool.Name
 			expected = slices.ContainsFunc(pool.Servers, func(rs status.ServerStatus) bool { return rs.Weight > 0 })
 		}
+
 		if expected && !slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Weight > 0 }) {
-			problems = append(problems, f.describe(problem.NoServer, status.Values{"service": name, "count": strconv.Itoa(len(s.Destinations))}))
+			problems = append(problems, f.describe(problem.NoServer, status.Values{
+				"service": name,
+				"count":   strconv.Itoa(len(s.Destinations)),
+			}))
 		}
+
 		for _, d := range s.Destinations {
 			if !d.Drain || d.Weight > 0 {
 				continue
 			}
-			values := status.Values{"service": name, "key": key, "server": d.Addr.String(), "address": d.Addr.Addr().String()}
+
+			values := status.Values{
+				"service": name,
+				"key":     key,
+				"server":  d.Addr.String(),
+				"address": d.Addr.Addr().String(),
+			}
+
 			if rs := configured(pool, d); rs != nil {
 				if rs.Weight == 0 || rs.Leaving || rs.Override != nil && rs.Override.Disabled {
 					continue
 				}
 				values["name"] = rs.Name
 			}
+
 			problems = append(problems, f.describe(problem.ServerDrained, values))
 		}
 	}
+
 	return problems
 }
 
@@ -53,11 +69,13 @@ func configured(pool *status.VirtualStatus, d lvs.Destination) *status.ServerSta
 	if pool == nil {
 		return nil
 	}
+
 	for i := range pool.Servers {
 		rs := &pool.Servers[i]
 		if rs.Address == d.Addr || !d.Forwarding.Translates() && rs.Address.Addr() == d.Addr.Addr() {
 			return rs
 		}
 	}
+
 	return nil
 }

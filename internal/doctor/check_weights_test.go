@@ -46,6 +46,7 @@ func TestWatchComparesThePoolsWithTheDataPath(t *testing.T) {
 						d.Drain = true
 					}
 				}
+
 				row.edit(s)
 				seen, _ := run(t, s.watch(), s, idle, row.lasts, true)
 				if diff := cmp.Diff(row.want, strings.Join(seen, ", ")); diff != "" {
@@ -60,11 +61,14 @@ func TestFewStuckHandshakesAreAGap(t *testing.T) {
 	s := dr()
 	f := &Facts{Director: s.Director, Host: s.host, At: time.Now()}
 	f.derive()
+
 	for _, rs := range f.servers {
 		rs.history.servedAt = f.At.Add(-time.Minute)
 	}
+
 	began := f.At.Add(-5 * time.Second)
 	f.servers[1].far.halfOpen = []handshake{{farAway, began, began}}
+
 	gaps := f.unproven()
 	if len(gaps) != 1 || gaps[0].Server != s.machines[1].addr || !strings.Contains(gaps[0].English, "stuck") {
 		t.Errorf("got %v, want the server with the stuck handshake", gaps)

@@ -47,6 +47,7 @@ func TestChecks(t *testing.T) {
 			}
 		}
 	}
+
 	persistent := func(templates ...uint32) func(*Facts) {
 		return func(f *Facts) {
 			f.Services[0].Flags = lvs.Persistent
@@ -56,6 +57,7 @@ func TestChecks(t *testing.T) {
 			}
 		}
 	}
+
 	inState := func(state string) func(*Facts) {
 		return func(f *Facts) { f.Routers = []status.RouterStatus{{Name: "VI_1", State: state}} }
 	}
@@ -91,10 +93,12 @@ func TestChecks(t *testing.T) {
 			f.Config = loadConfig(t, row.config)
 			row.edit(f)
 			f.derive()
+
 			var got []string
 			for _, p := range f.judge() {
 				got = append(got, string(p.Code)+": "+p.Command)
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -108,6 +112,7 @@ func TestAdviseOfFTP(t *testing.T) {
 	if len(findings) != 1 || findings[0].At.Line != 8 || config.ExitStatus(c, findings, false) != config.StatusFine {
 		t.Errorf("want advice about line 8, got %v", findings)
 	}
+
 	for _, method := range []string{"DR", "NAT", "FNAT\npersistence_timeout 300"} {
 		if findings := new(Facts).advise(loadConfig(t, virtualServer(method, "21", "21"))); findings != nil {
 			t.Errorf("with %s: %v", method, findings)

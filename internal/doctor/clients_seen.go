@@ -20,6 +20,7 @@ func (f *Facts) Clients() status.Clients {
 			return status.ClientsSeen
 		}
 	}
+
 	return f.noClients()
 }
 
@@ -28,18 +29,21 @@ func (f *Facts) noClients() status.Clients {
 	if len(f.Services) == 0 {
 		return ""
 	}
+
 	for i := range f.Services {
 		if !f.standsBy(&f.Services[i]) {
 			return status.ClientsNone
 		}
 	}
+
 	return status.ClientsStandby
 }
 
 // standsBy reports whether all VIPs of a service are another director's.
 func (f *Facts) standsBy(s *lvs.ServiceState) bool {
 	entrances := f.entrances(s.ServiceKey)
-	return len(entrances) > 0 && !slices.ContainsFunc(entrances, func(at lvs.ServiceKey) bool { return !f.vips[at.Addr.Addr()].standby })
+	return len(entrances) > 0 &&
+		!slices.ContainsFunc(entrances, func(at lvs.ServiceKey) bool { return !f.vips[at.Addr.Addr()].standby })
 }
 
 // A clientWatch remembers when the services last got a packet. Health checks and probes pass no service.
@@ -56,14 +60,18 @@ func (w *clientWatch) update(f *Facts) status.Clients {
 	for i := range f.Services {
 		packets += f.Services[i].Stats.InPkts
 	}
+
 	if w.polled && packets > w.packets || !w.polled && f.Clients() == status.ClientsSeen {
 		w.seenAt = f.At
 	}
+
 	w.polled = true
 	w.packets = packets
+
 	none := f.noClients()
 	if none == status.ClientsNone && f.At.Sub(w.seenAt) < clientsRemembered {
 		return status.ClientsSeen
 	}
+
 	return none
 }

@@ -18,6 +18,7 @@ func TestClientsSeen(t *testing.T) {
 		standby          int // of the two VIPs
 		want             status.Clients
 	}
+
 	for name, polls := range map[string][]poll{
 		"no packet":                   {{want: none}, {second: 1, want: none}},
 		"a packet counts for a while": {{want: none}, {1, 1, 0, 0, 0, seen}, {300, 1, 1, 0, 0, seen}, {301, 1, 1, 0, 0, none}},
@@ -39,14 +40,17 @@ func TestClientsSeen(t *testing.T) {
 				s.Stats.InPkts = p.packets
 				f.Services, f.vips[s.Addr.Addr()] = append(f.Services, s), vipState{standby: i < p.standby}
 			}
+
 			if got := w.update(f); got != p.want {
 				t.Errorf("%s, second %d: got %q, want %q", name, p.second, got, p.want)
 			}
 		}
 	}
+
 	if got := new(Facts).Clients(); got != "" {
 		t.Errorf("without a service: got %q", got)
 	}
+
 	marked := &Facts{Director: Director{Services: make([]lvs.ServiceState, 1)}}
 	marked.Services[0].Mark = 1
 	if marked.Clients() != none {

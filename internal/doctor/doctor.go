@@ -38,7 +38,11 @@ func explainedBy(problems []status.Problem) func(symptom status.Problem) bool {
 			agree := func(name string) bool {
 				return p.Values[name] == "" || symptom.Values[name] == "" || p.Values[name] == symptom.Values[name]
 			}
-			return keepsClientsOut(&p) && p.Values["service"]+p.Values["vip"] != "" && agree("service") && agree("vip") && agree("address")
+			return keepsClientsOut(&p) &&
+				p.Values["service"]+p.Values["vip"] != "" &&
+				agree("service") &&
+				agree("vip") &&
+				agree("address")
 		})
 	}
 }
@@ -88,54 +92,79 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &Report{Facts: f}
 	note := func(english, chinese string, err error) {
 		if err != nil {
-			r.Unknown = append(r.Unknown, Gap{English: english + ": " + err.Error(), Chinese: chinese + "：" + err.Error()})
+			r.Unknown = append(r.Unknown, Gap{
+				English: english + ": " + err.Error(),
+				Chinese: chinese + "：" + err.Error(),
+			})
 		}
 	}
+
 	soon, cancel := context.WithTimeout(ctx, rulesTimeout)
 	defer cancel()
+
 	f.Firewall, err = firewall.Read(soon)
 	if err != nil && soon.Err() != nil {
-		r.Unknown = append(r.Unknown, Gap{English: "netfilter's rules took too long to read", Chinese: "读取 netfilter 规则超时", Unfinished: true})
+		r.Unknown = append(r.Unknown, Gap{
+			English:    "netfilter's rules took too long to read",
+			Chinese:    "读取 netfilter 规则超时",
+			Unfinished: true,
+		})
 	} else {
 		note("netfilter's rules", "netfilter 规则", err)
 	}
+
 	if f.IPVS && f.Firewall != nil && f.Marks == nil {
 		f.Marks, _, _ = f.Firewall.Marks(slices.Collect(maps.Keys(f.Host.links))) // without them, marked services are unknown
 	}
+
 	f.derive()
 	began := time.Now()
+
 	for _, s := range f.servers {
 		s.countReplies(f.At)
 	}
+
 	seen, err := f.look(source, began, nil)
 	note("the connections", "连接表", err)
 	f.routers = f.deliveries(nil)
+
 	if !o.NoProbes {
 		vips := slices.SortedFunc(maps.Keys(f.vips), netip.Addr.Compare)
 		note("probes", "探测", f.probe(ctx, openNetwork, f.servers[:min(len(f.servers), mostProbed)], vips[:min(len(vips), mostProbed)], f.quietVIPs()))
 		r.Unknown = append(r.Unknown, beyondLimit(len(f.servers), len(vips))...)
+
 		open, err := f.examineDeployed(probe.Accepts)
 		if err != nil {
-			r.Unknown = append(r.Unknown, Gap{English: err.Error(), Chinese: err.Error(), Unfinished: f.deployed.Closed})
+			r.Unknown = append(r.Unknown, Gap{
+				English:    err.Error(),
+				Chinese:    err.Error(),
+				Unfinished: f.deployed.Closed,
+			})
 		}
+
 		o.Checks = append(slices.Clone(o.Checks), func(*Facts) []status.Problem { return open })
 	}
+
 	f.bypassed = Bypassed(f) // after the probes, because it is slow with a large firewall
 	if len(seen) > 0 {
 		_ = sleep.For(ctx, secondLook-time.Since(began)) // we return ctx.Err() below
 	}
+
 	f.At = time.Now()
 	if err == nil {
 		_, err = f.look(source, f.At, seen)
 		note("the connections", "连接表", err)
 	}
+
 	f.readIncidents()
 	note("the sampled connections", "抽样的连接", f.readSamples())
 	r.Problems = f.judge(o.Checks...)
 	r.Unknown = append(r.Unknown, f.unproven()...)
+
 	return r, ctx.Err()
 }
 
@@ -144,8 +173,10 @@ func beyondLimit(servers, vips int) []Gap {
 	if max(servers, vips) <= mostProbed {
 		return nil
 	}
+
 	return []Gap{{
-		English:    fmt.Sprintf("it probes at most %d real servers and as many VIPs, and the services have %d and %d", mostProbed, servers, vips),
+		English: fmt.Sprintf("it probes at most %d real servers and as many VIPs, and the services have %d and %d",
+			mostProbed, servers, vips),
 		Chinese:    fmt.Sprintf("真实服务器和 VIP 各最多探测 %d 个，而这些服务分别有 %d 个和 %d 个", mostProbed, servers, vips),
 		Unfinished: true,
 	}}
@@ -156,7 +187,14 @@ func readFacts(ctx context.Context, source Source, readHost func() (Host, error)
 	if err != nil {
 		return nil, fmt.Errorf("read the services: %w", err)
 	}
-	f := &Facts{Director: *director, At: time.Now(), owners: map[netip.Addr][]probe.MAC{}, macs: map[netip.Addr]probe.MAC{}}
+
+	f := &Facts{
+		Director: *director,
+		At:       time.Now(),
+		owners:   map[netip.Addr][]probe.MAC{},
+		macs:     map[netip.Addr]probe.MAC{},
+	}
+
 	f.deployed = readDeployment(deployRecord)
 	f.Host, err = readHost()
 	return f, err
@@ -166,9 +204,11 @@ func readFacts(ctx context.Context, source Source, readHost func() (Host, error)
 func (f *Facts) derive() {
 	f.classifyVIPs()
 	f.listServers()
+
 	for _, s := range f.servers { // a firewall mark's VIP is no sender either
 		f.vips[s.vip.Addr()] = f.vips[s.vip.Addr()]
 	}
+
 	if len(f.Host.routes) == 0 {
 		f.Host.readRoutes(f.addresses())
 		f.Host.readLoop(f.bgp())
@@ -183,15 +223,18 @@ func (f *Facts) probe(ctx context.Context, open func(arpOnly bool) (network, err
 	if len(servers)+len(vips)+len(routed) == 0 {
 		return nil
 	}
+
 	n, err := open(len(servers)+len(routed) == 0 && !slices.ContainsFunc(vips, netip.Addr.Is6))
 	if err != nil {
 		f.probing = false
 		return err
 	}
 	defer n.Close()
+
 	f.probeVIPs(ctx, n, vips)
 	f.probeServers(ctx, n, servers)
 	f.probeRouters(ctx, n, routed)
+
 	return nil
 }
 
@@ -218,12 +261,15 @@ func (f *Facts) judge(more ...Check) (problems []status.Problem) {
 			}
 		}
 	}
+
 	for _, check := range slices.Concat(checks, more) {
 		add(check(f))
 	}
+
 	for _, check := range symptomChecks {
 		add(slices.DeleteFunc(check(f), explainedBy(problems)))
 	}
+
 	slices.SortStableFunc(problems, problem.Compare)
 	return problems
 }

@@ -36,7 +36,8 @@ type Director struct {
 	SharedPorts bool
 	// LocalPorts is how many ports FULLNAT has for each local address and server; 0 if that is unknown.
 	LocalPorts int
-	// Access returns Drover's access rules. The doctor calls it only if netfilter denies some clients, or on a deployed site.
+	// Access returns Drover's access rules. The doctor calls it only if netfilter denies some
+	// clients, or on a deployed site.
 	Access func() ([]lvs.AccessRule, error)
 	// Timeouts are those from which a connection's Expires counts down. Zero means ip_vs's default.
 	Timeouts lvs.Timeouts
@@ -71,9 +72,11 @@ func (d *Director) SetMachines(s *status.Snapshot) {
 			}
 		}
 	}
+
 	for i := range s.Peers {
 		d.Senders[s.Peers[i].Address] = true
 	}
+
 	checked := func(v config.VirtualServer) bool { return v.ClientCheck != nil }
 	if len(s.ClientChecks) == 0 && (d.Config == nil || !slices.ContainsFunc(d.Config.VirtualServers, checked)) {
 		d.Senders = nil

@@ -100,10 +100,12 @@ func readHost() (Host, error) {
 	h.onLink = map[linkAddress]bool{}
 	h.found = map[netip.Addr]route{}
 	h.filtered = map[netip.Addr]bool{}
+
 	links, err := rtnl.Links()
 	if err != nil {
 		return h, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	names := map[int]string{}
 	for _, l := range links {
 		a := l.Attrs()
@@ -112,13 +114,16 @@ func readHost() (Host, error) {
 			found.MAC = probe.MAC(a.HardwareAddr)
 			found.arp = a.Flags&net.FlagUp != 0 && a.RawFlags&(unix.IFF_NOARP|unix.IFF_LOOPBACK) == 0
 		}
+
 		names[a.Index] = a.Name
 		h.links[a.Name] = found
 	}
+
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {
 		return h, fmt.Errorf("list addresses: %w", err)
 	}
+
 	for _, a := range addresses {
 		if a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 { // an answer to a probe would make DAD fail
 			bits, _ := a.Mask.Size()
@@ -126,6 +131,7 @@ func readHost() (Host, error) {
 			h.held[addrOf(a.IP)], h.onLink[linkAddress{a.LinkIndex, addrOf(a.IP)}] = true, true
 		}
 	}
+
 	return h, nil
 }
 
@@ -135,7 +141,9 @@ func (h *Host) readRoutes(to []netip.Addr) {
 	for name, l := range h.links {
 		names[l.Index] = name
 	}
+
 	slices.SortFunc(to, netip.Addr.Compare)
+
 	for _, addr := range slices.Compact(to) {
 		if r, known := h.found[addr]; known {
 			if r != (route{}) {
@@ -149,6 +157,7 @@ func (h *Host) readRoutes(to []netip.Addr) {
 			if via, ok := r.Via.(*netlink.Via); ok {
 				gateway = via.Addr
 			}
+
 			h.routes[addr] = route{names[r.LinkIndex], addrOf(gateway), addrOf(r.Src), r.Type == unix.RTN_LOCAL}
 			h.found[addr] = h.routes[addr]
 		}

@@ -39,6 +39,7 @@ func TestHiddenVIPOnBackup(t *testing.T) {
 		row.edit(f)
 		f.derive()
 		f.findExposed(func(_ netip.Addr, device string) bool { return row.answers && device == "eth0" })
+
 		values := status.Values{"address_line": "192.0.2.100/32"}
 		found := f.placement(vip.Addr(), values) == problem.VIPOnBackup
 		if found != (row.want != "") || values["command"] != row.want || found && values["interface"] != "lo" {

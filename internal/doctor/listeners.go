@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// listeners returns the ports on which this host's programs listen at an IPv4 address, as in "TCP 22, 80". The folder is
-// the network namespace's in /proc.
+// listeners returns the ports on which this host's programs listen at an IPv4 address, as in
+// "TCP 22, 80". The folder is the network namespace's in /proc.
 func listeners(folder string, addr netip.Addr) (lists []string) {
 	own := fmt.Sprintf("%08X", binary.NativeEndian.Uint32(addr.AsSlice()))
 	for _, protocol := range []struct{ name, state string }{{"tcp", "0A"}, {"udp", "07"}} {
@@ -27,10 +27,12 @@ func listeners(folder string, addr netip.Addr) (lists []string) {
 				}
 			}
 		}
+
 		slices.Sort(ports)
 		if len(ports) > 0 {
 			lists = append(lists, strings.ToUpper(protocol.name)+" "+strings.ReplaceAll(strings.Trim(fmt.Sprint(slices.Compact(ports)), "[]"), " ", ", "))
 		}
 	}
+
 	return lists
 }

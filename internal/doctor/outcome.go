@@ -49,8 +49,9 @@ func outcomeOf(s *lvs.Sample, now time.Time) outcome {
 	return o
 }
 
-// slowedByLoss reports whether a connection has lost three segments, and a tenth of all, and was still at work seconds after
-// its start. A sender's repeats and the receiver's gaps show the same losses.
+// slowedByLoss reports whether a connection has lost three segments, and a tenth of all, and was
+// still at work seconds after its start. A sender's repeats and the receiver's gaps show the same
+// losses.
 func slowedByLoss(s *lvs.Sample) bool {
 	client, server := &s.FromClient, &s.FromServer
 	lost := max(client.Resent, server.Gaps) + max(server.Resent, client.Gaps)
@@ -68,9 +69,11 @@ func progressOf(s *lvs.Sample, now time.Time) outcome {
 	case !client.ACK, proxied && server.Packets == 0 && client.Acked == 0:
 		return handshakeOutcome(s, now)
 	}
+
 	if o := lossOutcome(s, now); o != undecided {
 		return o
 	}
+
 	asked := later(client.SentAt, s.Began)
 	direct := server.Packets == 0
 	left := client.FIN || client.RST
@@ -89,6 +92,7 @@ func progressOf(s *lvs.Sample, now time.Time) outcome {
 	case !client.FIN, !direct && client.Bytes > 0: // a client may close its half, and wait
 		return waiting
 	}
+
 	return undecided
 }
 
@@ -101,6 +105,7 @@ func handshakeOutcome(s *lvs.Sample, now time.Time) outcome {
 	case s.FromServer.SYNs > 0:
 		return repliesLost
 	}
+
 	return stuck
 }
 
@@ -113,6 +118,7 @@ func lossOutcome(s *lvs.Sample, now time.Time) outcome {
 		}
 		return small
 	}
+
 	switch {
 	case server.Repeats >= lostAfter && client.Acked < server.Bytes:
 		return bySize(server, repliesLost)
@@ -121,6 +127,7 @@ func lossOutcome(s *lvs.Sample, now time.Time) outcome {
 	case client.Gap && !s.Left && now.Sub(client.LastAt) >= answerTime, client.Gap && (client.FIN || client.RST) && client.Acked == 0:
 		return tooLarge // the short end of an answer has arrived, and what came before it has not
 	}
+
 	return undecided
 }
 
@@ -134,6 +141,7 @@ func answerOutcome(server *lvs.Side) outcome {
 	case http && strings.HasPrefix(server.Status, "4") && server.Status != "401" && server.Status != "407":
 		return denied
 	}
+
 	return served
 }
 
@@ -147,5 +155,6 @@ func needsAnswer(client *lvs.Side) bool {
 // answeredLate reports whether the first answer has taken so long that its client counted as waiting.
 func answeredLate(s *lvs.Sample) bool {
 	client := &s.FromClient
-	return client.Waited >= answerTime || client.Acked == 0 && s.FromServer.SentAt.Sub(later(client.SentAt, s.Began)) >= answerTime
+	return client.Waited >= answerTime ||
+		client.Acked == 0 && s.FromServer.SentAt.Sub(later(client.SentAt, s.Began)) >= answerTime
 }

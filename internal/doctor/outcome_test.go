@@ -20,6 +20,7 @@ func sides(client, server lvs.Side) exchange {
 		if s != (lvs.Side{}) {
 			s.Packets = 1
 		}
+
 		return c, s
 	}
 }

@@ -32,7 +32,8 @@ type delivery struct {
 
 func routerKey(vip netip.Addr) string { return "router " + vip.String() }
 
-// deliveries returns an entry for each VIP that this director announces by ARP or NDP, updated from that of the last poll.
+// deliveries returns an entry for each VIP that this director announces by ARP or NDP, updated from
+// that of the last poll.
 func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*delivery {
 	all := map[netip.Addr]*delivery{}
 	for _, s := range f.servers {
@@ -40,26 +41,33 @@ func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*deli
 		if s.service == nil || f.vips[vip].standby || !f.Host.defaultRoute(vip).gateway.IsValid() {
 			continue
 		}
+
 		d := all[vip]
 		if d == nil {
 			if f.Host.announces(vip) != f.Host.defaultRoute(vip).device || f.bgp() != nil {
 				continue
 			}
+
 			d = before[vip]
 			if d == nil {
 				d = &delivery{acquitted: slices.Contains(f.Acquitted, routerKey(vip))}
 			}
+
 			all[vip] = d
 			d.stopped = false
 		}
+
 		if a := f.arrivals[s.service.ServiceKey.String()]; a != nil && !a.steady.IsZero() {
 			d.packetAt = later(d.packetAt, a.last)
 			d.stopped = d.stopped || a.stopped(f.At)
-		} else if !f.watched && (s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0 || f.At.Sub(s.history.servedAt) < quietTime) {
+		} else if !f.watched &&
+			(s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0 || f.At.Sub(s.history.servedAt) < quietTime) {
 			d.packetAt = f.At
 		}
+
 		d.acquitted = d.acquitted || d.failures > 0 && d.packetAt.Sub(d.failing) > quietTime && !d.everPassed
 	}
+
 	return all
 }
 
@@ -70,8 +78,9 @@ func (f *Facts) quietVIPs() []netip.Addr {
 	})
 }
 
-// dueRouters returns the VIPs whose router a Watch should probe: at first, when their packets pause, and after a failure.
-// A routine probe waits for those of the servers, which open the same sockets.
+// dueRouters returns the VIPs whose router a Watch should probe: at first, when their packets
+// pause, and after a failure. A routine probe waits for those of the servers, which open the same
+// sockets.
 func dueRouters(f *Facts, withServers bool) (due []netip.Addr) {
 	for vip, d := range f.routers {
 		quiet := f.At.Sub(d.packetAt) >= quietTime
@@ -83,8 +92,10 @@ func dueRouters(f *Facts, withServers bool) (due []netip.Addr) {
 		default:
 			continue
 		}
+
 		due = append(due, vip)
 	}
+
 	return due[:min(len(due), probesPerPoll)]
 }
 
@@ -99,10 +110,19 @@ func (f *Facts) probeRouters(ctx context.Context, n network, vips []netip.Addr) 
 			queries[vip] = q
 		}
 	}
+
 	owners := n.Resolve(ctx, slices.Collect(maps.Values(queries)))
 	echo := func(q probe.Query, from, to netip.Addr) probe.SYN {
-		return probe.SYN{Link: q.Link.Index, NextHop: owners[q][0], From: from, To: netip.AddrPortFrom(to, 0), Ping: true, Returns: true}
+		return probe.SYN{
+			Link:    q.Link.Index,
+			NextHop: owners[q][0],
+			From:    from,
+			To:      netip.AddrPortFrom(to, 0),
+			Ping:    true,
+			Returns: true,
+		}
 	}
+
 	var echoes []probe.SYN
 	for vip, q := range queries {
 		if len(owners[q]) > 0 {
@@ -110,6 +130,7 @@ func (f *Facts) probeRouters(ctx context.Context, n network, vips []netip.Addr) 
 			echoes = append(echoes, echo(q, q.Sender, vip), echo(q, vip, q.Sender))
 		}
 	}
+
 	got := n.Knock(ctx, echoes)
 	for vip, q := range queries {
 		macs, sent := owners[q]
@@ -148,12 +169,15 @@ func checkRouters(f *Facts) (problems []status.Problem) {
 		if d.failures == 0 || d.failures == 1 && f.watched || d.acquitted || d.packetAt.Sub(d.failing) > quietTime {
 			continue
 		}
+
 		values := status.Values{"vip": vip.String(), "interface": f.Host.defaultRoute(vip).device}
 		f.routerValues(vip, values)
+
 		values["machine"] = values["router"]
 		if !d.stopped && (!d.everPassed || f.At.Sub(d.packetAt) >= clientsRemembered) {
 			values[problem.Tentative] = "true"
 		}
+
 		code := problem.RouterWithholds
 		if d.silent {
 			code = problem.GatewaySilent
@@ -162,8 +186,10 @@ func checkRouters(f *Facts) (problems []status.Problem) {
 			values["server"] = f.serverName(s.to.Addr())
 			values["mac"] = d.divertsTo.String()
 		}
+
 		problems = append(problems, f.describe(code, values))
 	}
+
 	return problems
 }
 

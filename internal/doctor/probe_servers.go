@@ -49,18 +49,22 @@ func (s *server) hasTCPPort() bool { return s.protocol == lvs.TCP && s.vip.Port(
 func (s *server) record(r result) {
 	same := s.probed.answers == r.answers && s.failures > 0
 	s.probed = r
+
 	switch {
 	case s.passed():
 		if s.failures > 0 {
 			s.since = r.at
 			s.joined = r.at
 		}
+
 		s.failures = 0
 		s.everPassed = true
 		s.clientsFail = false
+
 	case same:
 		s.failures = s.failures + 1
 		s.since = r.at
+
 	default:
 		s.failures = 1
 		s.failing = r.at
@@ -78,11 +82,13 @@ func (f *Facts) sender(device string, preferred, like netip.Addr) netip.Addr {
 	if usable(preferred) {
 		return preferred
 	}
+
 	for _, a := range f.Host.Addresses {
 		if a.Interface == device && usable(a.Prefix.Addr()) {
 			return a.Prefix.Addr()
 		}
 	}
+
 	return netip.Addr{}
 }
 
@@ -107,6 +113,7 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 			queries = append(queries, q)
 		}
 	}
+
 	owners := n.Resolve(ctx, queries)
 	asStranger := func(q probe.Query) probe.Query {
 		return probe.Query{Link: q.Link, Sender: probe.Stranger, Target: q.Target}
@@ -116,6 +123,7 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 			again = append(again, q, asStranger(q)) // both, because the server may be starting up
 		}
 	}
+
 	second := n.Resolve(ctx, again)
 	for s, q := range queryOf {
 		_, sent := owners[q]
@@ -125,11 +133,13 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 			results[s].cutOff = len(second[asStranger(q)]) > 0
 			continue
 		}
+
 		hops[s] = macs[0]
 		if q.Target == s.to.Addr() {
 			f.macs[q.Target] = macs[0]
 		}
 	}
+
 	return hops
 }
 
@@ -138,7 +148,14 @@ func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 	withPort := func(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr(), cmp.Or(a.Port(), 80)) }
 	r := f.Host.routes[s.to.Addr()]
 	vip := s.vip.Addr()
-	direct = probe.SYN{Link: f.Host.links[r.device].Index, NextHop: hop, From: f.sender(r.device, r.source, s.to.Addr()), To: withPort(s.to)}
+
+	direct = probe.SYN{
+		Link:    f.Host.links[r.device].Index,
+		NextHop: hop,
+		From:    f.sender(r.device, r.source, s.to.Addr()),
+		To:      withPort(s.to),
+	}
+
 	forwarded = direct
 	switch s.forwarding {
 	case lvs.Masquerade:
@@ -146,22 +163,34 @@ func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 		if !f.twoNetworks(s) {
 			forwarded.From = netip.Addr{}
 		}
+
 	case lvs.FullNAT: // clients come from the director too, so the direct probe is like theirs
 		forwarded.From = netip.Addr{}
+
 	case lvs.Tunnel:
-		forwarded.Tunnel = probe.Tunnel{From: direct.From, To: s.to.Addr(), Type: s.dest.TunnelType, Port: s.dest.TunnelPort, Flags: s.dest.TunnelFlags}
+		forwarded.Tunnel = probe.Tunnel{
+			From:  direct.From,
+			To:    s.to.Addr(),
+			Type:  s.dest.TunnelType,
+			Port:  s.dest.TunnelPort,
+			Flags: s.dest.TunnelFlags,
+		}
+
 		fallthrough
+
 	default:
 		forwarded.From = f.sender(r.device, r.source, vip)
 		forwarded.To = withPort(s.vip)
 		forwarded.ToVIP = true
 	}
+
 	if !direct.From.IsValid() {
 		return probe.SYN{}, probe.SYN{}
 	}
 	if !forwarded.From.IsValid() {
 		return direct, probe.SYN{}
 	}
+
 	return direct, forwarded
 }
 
@@ -170,7 +199,12 @@ func (f *Facts) twoNetworks(s *server) bool {
 	vip := s.vip.Addr()
 	r := f.Host.routes[s.to.Addr()]
 	front := f.frontOf(vip)
-	return front != "" && front != r.device && f.Host.Holds(vip) && !r.gateway.IsValid() && vip.Is4() == s.to.Addr().Is4()
+
+	return front != "" &&
+		front != r.device &&
+		f.Host.Holds(vip) &&
+		!r.gateway.IsValid() &&
+		vip.Is4() == s.to.Addr().Is4()
 }
 
 // mayHaveWideMask reports whether a server's failing checks could be due to a VIP on lo that covers the director too.
@@ -185,6 +219,7 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 	for _, s := range servers {
 		results[s] = &result{at: time.Now()}
 	}
+
 	type probes struct{ direct, forwarded, ping probe.SYN }
 	sent := map[*server]probes{}
 	var all []probe.SYN
@@ -197,18 +232,22 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 		} else if !s.serving() {
 			continue
 		}
+
 		sent[s] = p
 		all = append(all, p.direct, p.forwarded, p.ping)
 	}
+
 	got := n.Knock(ctx, slices.DeleteFunc(all, func(p probe.SYN) bool { return p == probe.SYN{} }))
 	if f.uses(lvs.Tunnel) {
 		f.readIncidents()
 	}
+
 	for s, p := range sent {
 		r := results[s]
 		r.direct, r.forwarded = got[p.direct].Outcome, f.outcome(s, p.forwarded, got[p.forwarded], n.Port())
 		r.cutOff = got[p.ping].Outcome == probe.Silent && r.direct == probe.Silent && r.forwarded == probe.Silent
 	}
+
 	for s, r := range results {
 		if ctx.Err() == nil {
 			s.record(*r)
@@ -238,5 +277,6 @@ func (f *Facts) outcome(s *server, sent probe.SYN, a probe.Answer, port uint16) 
 			return probe.Silent
 		}
 	}
+
 	return a.Outcome
 }

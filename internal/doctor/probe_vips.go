@@ -23,11 +23,13 @@ func (f *Facts) vipQuery(vip netip.Addr) (probe.Query, bool) {
 	case !held && (state.configured || f.Host.routes[vip].local):
 		return probe.Query{}, false
 	}
+
 	q := probe.Query{Link: f.Host.links[network.Interface].Link, Target: vip, Ours: held}
 	q.Sender = f.sender(network.Interface, network.Prefix.Addr(), vip)
 	if vip.Is4() {
 		q.Sender = cmp.Or(q.Sender, probe.Stranger)
 	}
+
 	return q, q.Sender.IsValid()
 }
 
@@ -40,6 +42,7 @@ func (f *Facts) proxyQuery(q probe.Query) probe.Query {
 			control.Sender = addr
 		}
 	}
+
 	return control
 }
 
@@ -51,10 +54,12 @@ func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
 			queries = append(queries, q)
 		}
 	}
+
 	ours := map[probe.MAC]bool{}
 	for _, l := range f.Host.links {
 		ours[l.MAC] = true
 	}
+
 	owners := n.Resolve(ctx, queries)
 	for q := range owners {
 		owners[q] = slices.DeleteFunc(owners[q], func(m probe.MAC) bool { return ours[m] })
@@ -62,10 +67,13 @@ func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
 			controls = append(controls, f.proxyQuery(q))
 		}
 	}
+
 	proxies := n.Resolve(ctx, controls)
 	for q, macs := range owners {
 		if ctx.Err() == nil {
-			f.owners[q.Target] = slices.DeleteFunc(macs, func(m probe.MAC) bool { return q.Ours && slices.Contains(proxies[f.proxyQuery(q)], m) })
+			f.owners[q.Target] = slices.DeleteFunc(macs, func(m probe.MAC) bool {
+				return q.Ours && slices.Contains(proxies[f.proxyQuery(q)], m)
+			})
 		}
 	}
 }

@@ -43,52 +43,75 @@ func traitsOf(samples []lvs.Sample, now time.Time) map[netip.AddrPort]traits {
 	for i := range samples {
 		if c := &samples[i]; outcomeOf(c, now) == served {
 			h := all[c.Virtual]
-			all[c.Virtual] = traits{greets: h.greets || c.FromClient.Greeted, polls: h.polls || answeredLate(c), web: h.web || needsAnswer(&c.FromClient)}
+			all[c.Virtual] = traits{
+				greets: h.greets || c.FromClient.Greeted,
+				polls:  h.polls || answeredLate(c),
+				web:    h.web || needsAnswer(&c.FromClient),
+			}
 		}
 	}
+
 	return all
 }
 
-// readSamples fills in f.sampled, f.known and f.open. A failure that a scan or a one-way protocol would explain becomes undecided.
+// readSamples fills in f.sampled, f.known and f.open. A failure that a scan or a one-way protocol
+// would explain becomes undecided.
 func (f *Facts) readSamples() error {
 	if f.Samples == nil {
 		return nil
 	}
+
 	samples, err := f.Samples()
 	if err != nil {
 		return fmt.Errorf("read the sampled connections: %w", err)
 	}
+
 	byPath := map[path]*server{}
 	for _, s := range f.servers {
 		byPath[s.path] = s
 	}
+
 	f.sampled = map[*server][]sample{}
 	f.known = map[clientKey]clientHistory{}
 	f.open = map[[2]netip.AddrPort]bool{}
+
 	now := time.Now()
 	traits := traitsOf(samples, now)
 	for i := range samples {
 		c := &samples[i]
-		s := f.serverOf(&lvs.Connection{Protocol: lvs.TCP, Virtual: c.Virtual, Destination: c.Destination, Forwarding: c.Forwarding}, byPath)
+		s := f.serverOf(&lvs.Connection{
+			Protocol:    lvs.TCP,
+			Virtual:     c.Virtual,
+			Destination: c.Destination,
+			Forwarding:  c.Forwarding,
+		}, byPath)
 		if s == nil || s.service == nil || f.Senders[c.Client.Addr()] {
 			continue
 		}
+
 		who := clientKey{c.Client.Addr(), c.Virtual}
 		known := f.known[who]
 		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[c.Virtual])
+
 		if c.FromClient.ACK && (c.FromClient.SYNs > 0 || c.FromServer.SYNs > 0) {
 			known.connected = c.Began
 			s.openedAt = later(s.openedAt, c.Began)
-			f.open[[2]netip.AddrPort{c.Client, c.Virtual}] = !c.FromClient.FIN && !c.FromClient.RST && !c.FromServer.FIN && !c.FromServer.RST
+			f.open[[2]netip.AddrPort{c.Client, c.Virtual}] = !c.FromClient.FIN &&
+				!c.FromClient.RST &&
+				!c.FromServer.FIN &&
+				!c.FromServer.RST
 		}
+
 		if v.outcome == served || v.outcome == lossy {
 			known.served = c.Began
 		}
+
 		f.known[who] = known
 		if now.Sub(c.Began) < recently && c.Began.After(s.joined) {
 			f.sampled[s] = append(f.sampled[s], v)
 		}
 	}
+
 	return nil
 }
 
@@ -102,10 +125,12 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 		if s.service.Flags&lvs.ProxyProtocol == 0 {
 			v.outcome = served
 		}
+
 	case unfinished, stuck, refused, repliesLost:
 		v.regular = !known.connected.IsZero() && !client.BareSYN
 		onePort := s.service.Mark == 0 && s.vip.Port() != 0
 		counts = v.regular || onePort && !client.BareSYN && (v.outcome != unfinished || v.FromServer.SYNs == 0)
+
 	case closedEmpty, stalled, waiting:
 		switch {
 		case client.Bytes > 0:
@@ -114,16 +139,22 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 			counts = h.web && v.regular && (!client.FIN || client.Acked == 0)
 			v.outcome = waiting
 		}
+
 		counts = counts && (v.outcome != waiting || !h.polls)
+
 	case aborted:
 		counts = v.regular && needsAnswer(client)
 		v.outcome = stalled
+
 	case denied: // a scanner asks for pages that don't exist
 		counts = v.regular
+
 	case undecided, served, tooLarge, serverError, lossy:
 	}
+
 	if !counts {
 		v.outcome = undecided
 	}
+
 	return v
 }

@@ -63,24 +63,29 @@ func (f *Facts) classifyVIPs() {
 		edit(&state)
 		f.vips[vip] = state
 	}
+
 	routers := map[string]*status.RouterStatus{}
 	for i := range f.Routers {
 		routers[f.Routers[i].Name] = &f.Routers[i]
 	}
+
 	if f.Config != nil {
 		for _, a := range f.Config.VRRP.StaticAddresses {
 			change(a.Prefix.Addr(), func(v *vipState) { v.configured = true })
 		}
+
 		if bgp := bgpconf.Of(f.Config); bgp != nil { // routers send these here, so no interface needs them
 			for _, vip := range bgp.VIPs {
 				change(vip.Addr, func(v *vipState) { v.configured = true })
 			}
 		}
+
 		for _, l := range f.Config.Local { // so that no probe is sent from it
 			if l.Instance != "" {
 				change(l.Addr, func(*vipState) {})
 			}
 		}
+
 		for i := range f.Config.VRRP.Instances {
 			in := &f.Config.VRRP.Instances[i]
 			for _, a := range slices.Concat(in.VIPs, in.Excluded) {
@@ -88,20 +93,24 @@ func (f *Facts) classifyVIPs() {
 					v.instance = in
 					v.configured = true
 					v.standby = !f.Host.Holds(a.Prefix.Addr())
+
 					if v.router == nil || v.router.State != "MASTER" { // several instances may share it
 						v.router = routers[in.Name]
 					}
+
 					v.standby = v.standby || v.router != nil && v.router.State != "MASTER"
 				})
 			}
 		}
 	}
+
 	for _, vip := range f.Standby {
 		change(vip, func(v *vipState) {
 			v.standby = true
 			v.configured = true
 		})
 	}
+
 	for i := range f.Services {
 		if s := &f.Services[i]; s.Mark == 0 {
 			change(s.Addr.Addr(), func(v *vipState) {
@@ -117,16 +126,25 @@ func (f *Facts) entrances(k lvs.ServiceKey) (found []lvs.ServiceKey) {
 	if k.Mark == 0 {
 		return []lvs.ServiceKey{k}
 	}
+
 	for _, r := range f.Marks {
 		if r.Value != k.Mark || !r.Destination.IsSingleIP() || r.Family() != k.Family {
 			continue
 		}
-		at := lvs.ServiceKey{Protocol: cmp.Or(r.Protocol, lvs.TCP), Addr: netip.AddrPortFrom(r.Destination.Addr(), 0), Family: k.Family}
+
+		at := lvs.ServiceKey{
+			Protocol: cmp.Or(r.Protocol, lvs.TCP),
+			Addr:     netip.AddrPortFrom(r.Destination.Addr(), 0),
+			Family:   k.Family,
+		}
+
 		if r.Ports.First == r.Ports.Last {
 			at.Addr = netip.AddrPortFrom(at.Addr.Addr(), r.Ports.First)
 		}
+
 		found = append(found, at)
 	}
+
 	return found
 }
 
@@ -139,13 +157,16 @@ func (f *Facts) listServers() {
 		if groups[at] == nil {
 			groups[at] = new([]*server)
 		}
+
 		if byPath[p] == nil {
 			byPath[p] = &server{path: p, service: service, dest: d, siblings: groups[at], history: &history{}}
 			f.servers = append(f.servers, byPath[p])
 			*groups[at] = append(*groups[at], byPath[p])
 		}
+
 		return byPath[p]
 	}
+
 	for i := range f.Services {
 		for _, at := range f.entrances(f.Services[i].ServiceKey) {
 			for _, d := range slices.Backward(f.Services[i].Destinations) {
@@ -153,6 +174,7 @@ func (f *Facts) listServers() {
 			}
 		}
 	}
+
 	methods := map[string]lvs.Forwarding{"Route": lvs.DirectRoute, "Tunnel": lvs.Tunnel, "FullNat": lvs.FullNAT}
 	for i := range f.Pools {
 		pool := &f.Pools[i]
@@ -184,10 +206,12 @@ func (f *Facts) addresses() (all []netip.Addr) {
 	for _, s := range f.servers {
 		all = append(all, s.to.Addr(), elsewhere(s.vip.Addr()))
 	}
+
 	for vip, state := range f.vips {
 		if state.served && !f.Host.Holds(vip) {
 			all = append(all, vip)
 		}
 	}
+
 	return all
 }

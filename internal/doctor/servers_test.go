@@ -18,6 +18,7 @@ func TestWatchOfRemovedServer(t *testing.T) {
 				from(farAway)(s)
 				s.machines[0].off = true
 				from(farAway)(s)
+
 				service := &s.Services[0]
 				down := status.ServerStatus{Address: service.Destinations[0].Addr, Forwarding: name, Checks: []status.CheckStatus{{Failures: 2}}}
 				s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{down}}}

@@ -66,6 +66,7 @@ func newSite(method lvs.Forwarding, network string) *site {
 			{netip.PrefixFrom(director, 24), "eth0"}, {netip.MustParsePrefix("198.51.100.1/24"), "eth1"}, {netip.PrefixFrom(vip.Addr(), 32), "eth0"},
 		},
 	}}
+
 	service := lvs.ServiceState{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Protocol: lvs.TCP, Addr: vip, Family: lvs.IPv4}, Scheduler: "rr"}}
 	for i, host := range []string{"11", "12", "13"} {
 		m := &machine{addr: netip.MustParseAddr(network + host), mac: probe.MAC{2, 5: byte(11 + i)}}
@@ -74,6 +75,7 @@ func newSite(method lvs.Forwarding, network string) *site {
 		s.host.routes[m.addr] = route{device: own.Interface, source: own.Prefix.Addr()}
 		service.Destinations = append(service.Destinations, lvs.Destination{Addr: netip.AddrPortFrom(m.addr, 80), Forwarding: method, Weight: 1})
 	}
+
 	s.Services = []lvs.ServiceState{service}
 	return s
 }
@@ -102,11 +104,13 @@ func (s *site) connect(client netip.Addr, forged bool) {
 	s.turn++
 	s.Services[0].Stats.InPkts++
 	s.Services[0].Stats.Conns++
+
 	m := s.machines[s.turn%3]
 	d := &s.Services[0].Destinations[s.turn%3]
 	c := &connection{last: time.Now(), Connection: lvs.Connection{
 		Protocol: lvs.TCP, Client: netip.AddrPortFrom(client, uint16(s.turn)), Virtual: vip, Destination: d.Addr, Forwarding: d.Forwarding, State: lvs.StateSynRecv,
 	}}
+
 	nat := d.Forwarding == lvs.Masquerade
 	works := m.works() && (nat || !s.host.Holds(client)) && (!nat || !s.host.networkOf(m.addr).Prefix.Contains(client))
 	if d.Forwarding == lvs.FullNAT {
@@ -115,11 +119,13 @@ func (s *site) connect(client netip.Addr, forged bool) {
 		local := append(s.Services[0].Local.Of(lvs.IPv4), s.host.routes[m.addr].source)[0]
 		c.Local = netip.AddrPortFrom(local, c.Client.Port())
 	}
+
 	d.Stats.Conns++
 	if works && nat {
 		d.Stats.OutPkts = d.Stats.OutPkts + 1
 		d.Stats.Rate.OutBPS = 1
 	}
+
 	switch {
 	case forged:
 	case works:
@@ -127,6 +133,7 @@ func (s *site) connect(client netip.Addr, forged bool) {
 	default:
 		c.repeats = 3
 	}
+
 	s.conns = append(s.conns, c)
 }
 
@@ -137,16 +144,19 @@ func (s *site) Connections(yield func(lvs.Connection) bool) error {
 		for ; c.repeats > 0 && time.Since(c.last) >= time.Second; c.repeats-- {
 			c.last = c.last.Add(time.Second)
 		}
+
 		c.Expires = lvs.DefaultTCPTimeouts[c.State] - time.Since(c.last)
 		listed := c.Connection
 		if s.IPVS { // as in /proc/net/ip_vs_conn
 			listed.Forwarding = 0
 			listed.Expires = c.Expires.Truncate(time.Second)
 		}
+
 		if c.Expires > 0 && !yield(listed) {
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -160,12 +170,14 @@ func (s *site) Resolve(_ context.Context, queries []probe.Query) map[probe.Query
 				macs = append(macs, m.mac)
 			}
 		}
+
 		if q.Target == vip.Addr() {
 			macs = append(macs, s.others...)
 		}
 		if s.proxy || q.Target == gateway && !s.router.off {
 			macs = append(macs, probe.MAC{2, 5: 254})
 		}
+
 		owners[q] = macs
 		if q.Ours {
 			wait = max(wait, 250*time.Millisecond)
@@ -173,6 +185,7 @@ func (s *site) Resolve(_ context.Context, queries []probe.Query) map[probe.Query
 			wait = 750 * time.Millisecond
 		}
 	}
+
 	time.Sleep(wait)
 	return owners
 }
@@ -185,6 +198,7 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 			answers[p] = s.router.echo(p)
 			continue
 		}
+
 		s.syns++
 		m := s.machines[slices.IndexFunc(s.machines, func(m *machine) bool { return m.mac == p.NextHop })]
 		a := probe.Answer{Outcome: probe.Accepted, Link: p.Link, From: m.mac}
@@ -197,8 +211,10 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 		case m.closed, toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:
 			a.Outcome = probe.Refused
 		}
+
 		answers[p] = a
 	}
+
 	time.Sleep(wait)
 	return answers
 }

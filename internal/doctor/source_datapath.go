@@ -20,28 +20,34 @@ func (*DataPath) Read(ctx context.Context) (*Director, error) {
 	if active.Current().Kind == active.IPVS {
 		return IPVS{}.Read(ctx)
 	}
+
 	d := &Director{Access: accessRules, Incidents: readIncidents, Samples: readSamples}
 	err := datapath.With(false, func(t *datapath.Table) (err error) {
 		if d.Services, err = t.Services(); err != nil {
 			return err
 		}
+
 		if d.Marks, err = t.Marks(); err != nil {
 			return fmt.Errorf("list mark rules: %w", err)
 		}
+
 		d.SharedPorts = slices.ContainsFunc(d.Services, hasFullNAT) && t.SharesPorts()
 		if d.IncidentCount, err = t.IncidentCount(); err != nil {
 			return fmt.Errorf("read the flight recorder: %w", err)
 		}
+
 		d.Standby, err = t.Standby()
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	if slices.ContainsFunc(d.Services, hasFullNAT) {
 		plan, _ := datapath.LocalPorts() // a range that can't be read has failed the commit
 		d.LocalPorts = plan.Count
 	}
+
 	return d, nil
 }
 
@@ -51,6 +57,7 @@ func (*DataPath) Connections(yield func(lvs.Connection) bool) error {
 	if active.Current().Kind == active.IPVS {
 		return IPVS{}.Connections(yield)
 	}
+
 	return datapath.With(false, func(t *datapath.Table) error {
 		return t.EachIdle(func(c lvs.Connection, idle time.Duration) bool {
 			c.Expires = timeoutOf(c.State, lvs.Timeouts{}) - idle
@@ -71,14 +78,26 @@ func readIncidents() (found []Incident, err error) {
 	err = datapath.With(false, func(t *datapath.Table) error {
 		events, _, err := t.Incidents()
 		for _, e := range events {
-			i := Incident{At: e.At, Counter: e.Outcome.Name, Help: e.Outcome.Help, Protocol: e.Protocol, From: e.From, To: e.To, Closes: e.Closes}
+			i := Incident{
+				At:       e.At,
+				Counter:  e.Outcome.Name,
+				Help:     e.Outcome.Help,
+				Protocol: e.Protocol,
+				From:     e.From,
+				To:       e.To,
+				Closes:   e.Closes,
+			}
+
 			if e.Reply {
 				i.Server = e.Server
 			}
+
 			found = append(found, i)
 		}
+
 		return err
 	})
+
 	return found, err
 }
 

@@ -19,10 +19,12 @@ func (IPVS) Read(context.Context) (*Director, error) {
 	if err == nil {
 		d.Timeouts, err = ipvs.Timeouts()
 	}
+
 	if ipvs.BackupOnly() {
 		daemons, _ := ipvs.SyncDaemons{}.Daemons() // none after an error
 		d.BackupOnly = slices.ContainsFunc(daemons, func(s lvs.SyncDaemon) bool { return s.Role == lvs.SyncBackup })
 	}
+
 	return d, err
 }
 

@@ -40,8 +40,8 @@ type history struct {
 	readings []reading // see countConnections
 }
 
-// traffic is what the last look at the connection table has shown of a server. Clients are local (this host), near (on the
-// server's network) or far.
+// traffic is what the last look at the connection table has shown of a server. Clients are local
+// (this host), near (on the server's network) or far.
 type traffic struct {
 	local, near, far clients
 	clientAt         time.Time        // the last packet of a connection that is not client_check's
@@ -111,6 +111,7 @@ func timeoutOf(state lvs.State, t lvs.Timeouts) time.Duration {
 	case lvs.StateFinWait:
 		return cmp.Or(t.TCPFin, usual)
 	}
+
 	return usual
 }
 
@@ -127,13 +128,16 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 			byPath[s.path], networks[s.to.Addr()] = s, f.Host.networkOf(s.to.Addr()).Prefix
 		}
 	}
+
 	if len(byPath) == 0 {
 		return nil, nil
 	}
+
 	seen := firstSYNs{}
 	left := sampleSize
 	err := source.Connections(func(c lvs.Connection) bool {
 		left--
+
 		s := f.serverOf(&c, byPath)
 		if s != nil && c.Template {
 			s.persistent = c.Client.Addr()
@@ -141,11 +145,14 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		if s == nil || c.Template || s.isPeers(&c) {
 			return left > 0
 		}
+
 		if f.Senders[c.Client.Addr()] {
 			s.checks = append(s.checks, c.Client)
 			return left > 0
 		}
+
 		s.entries++
+
 		group := &s.far
 		client := c.Client.Addr()
 		if f.Host.Holds(client) {
@@ -153,8 +160,10 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		} else if networks[s.to.Addr()].Contains(client) {
 			group = &s.near
 		}
+
 		last := now.Add(-max(timeoutOf(c.State, f.Timeouts)-c.Expires, 0))
 		s.clientAt = later(s.clientAt, last)
+
 		switch c.State {
 		case lvs.StateSynRecv, lvs.StateSynAck:
 			id := [2]netip.AddrPort{c.Client, c.Virtual}
@@ -169,8 +178,10 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 				s.history.servedAt = later(s.history.servedAt, last)
 			}
 		}
+
 		return left > 0
 	})
+
 	return seen, err
 }
 
@@ -180,6 +191,7 @@ func (f *Facts) serverOf(c *lvs.Connection, byPath map[path]*server) *server {
 	if f.IPVS {
 		methods = []lvs.Forwarding{lvs.Masquerade, lvs.DirectRoute, lvs.Tunnel}
 	}
+
 	for _, vip := range []netip.AddrPort{c.Virtual, netip.AddrPortFrom(c.Virtual.Addr(), 0)} {
 		for _, method := range methods {
 			if s := byPath[pathOf(c.Protocol, vip, c.Destination, method)]; s != nil {
@@ -187,6 +199,7 @@ func (f *Facts) serverOf(c *lvs.Connection, byPath map[path]*server) *server {
 			}
 		}
 	}
+
 	return nil
 }
 

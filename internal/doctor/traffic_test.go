@@ -16,9 +16,11 @@ func TestLookAtIPVS(t *testing.T) {
 				s.IPVS = true
 				s.machines[1].noRouteBack = true
 				s.connect(farAway, forged)
+
 				f := &Facts{Director: s.Director, Host: s.host}
 				f.derive()
 				time.Sleep(100 * time.Millisecond)
+
 				seen, _ := f.look(s, time.Now(), nil)
 				time.Sleep(2850 * time.Millisecond) // the rounding of Expires differs most
 				_, _ = f.look(s, time.Now(), seen)

@@ -14,8 +14,8 @@ const (
 	volumeMemory = time.Hour       // how long a low rate counts as usual
 )
 
-// countVolume notes the new connections of a server's service. Silence is another finding, and the end of a flood is none,
-// so a new past begins after both.
+// countVolume notes the new connections of a server's service. Silence is another finding, and the
+// end of a flood is none, so a new past begins after both.
 func (a *arrivals) countVolume(s *server, now time.Time) {
 	var checks []netip.AddrPort
 	halfOpen, entries := 0, 0
@@ -24,12 +24,15 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 		entries = entries + sibling.entries
 		checks = append(checks, sibling.checks...)
 	}
+
 	a.opened.count(s.service.Stats.Conns, checks)
+
 	paused := now.Sub(a.last) >= leastSilence && a.volume.fellAt.IsZero()
 	if a.steady.IsZero() || paused || a.stopped(now) || 5*halfOpen > entries {
 		a.volume = volume{}
 		return
 	}
+
 	a.volume.count(a.opened.byClients, now)
 }
 
@@ -48,9 +51,11 @@ func (o *opened) count(all uint64, checks []netip.AddrPort) {
 			o.pending++
 		}
 	}
+
 	if all < o.all { // after ipvsadm -Z
 		o.all = 0
 	}
+
 	ours := min(o.pending, all-o.all)
 	o.byClients = o.byClients + all - o.all - ours
 	o.pending = o.pending - ours
@@ -80,15 +85,18 @@ func (v *volume) count(conns uint64, now time.Time) {
 	} else if sleep.Elapsed(v.readings[n-1].at, now, readingGap) {
 		v.readings = append(v.readings, current)
 	}
+
 	middle, _ := v.before(now.Add(-recently))
 	first, at := v.before(middle.at.Add(-leastSteady))
 	if at < 0 {
 		return
 	}
+
 	v.readings = slices.Delete(v.readings, 0, at)
 	if v.fellAt.IsZero() {
 		v.learn(first.rateTo(middle), now)
 	}
+
 	latest, _ := v.before(now.Add(-readingGap))
 	v.rate = middle.rateTo(current)
 	switch lasted := min(max(v.fellAt.Sub(v.began), time.Minute), volumeMemory); {
@@ -102,8 +110,9 @@ func (v *volume) count(conns uint64, now time.Time) {
 	}
 }
 
-// hasFallen reports whether a rate is under two thirds of the usual one, and by more than chance explains: by three standard
-// deviations, if clients come at random. The usual rate is a count too, of leastSteady.
+// hasFallen reports whether a rate is under two thirds of the usual one, and by more than chance
+// explains: by three standard deviations, if clients come at random. The usual rate is a count too,
+// of leastSteady.
 func hasFallen(usual, rate float64, span time.Duration) bool {
 	expected := usual * span.Seconds()
 	got := rate * span.Seconds()
@@ -120,6 +129,7 @@ func (v *volume) learn(rate float64, now time.Time) {
 		v.least = [2]float64{rate, v.least[0]}
 		v.turnedAt = now
 	}
+
 	v.least[0] = min(v.least[0], rate)
 }
 

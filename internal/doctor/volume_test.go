@@ -13,6 +13,7 @@ func TestVolume(t *testing.T) {
 		rate, seconds int
 		fallen        bool
 	}
+
 	steady := step{8, 20, false}
 	for name, steps := range map[string][]step{
 		"it halves":              {steady, {4, 10, false}, {4, 7, true}, {4, 50, true}, {4, 15, false}, {4, 100, false}},
@@ -38,6 +39,7 @@ func TestVolume(t *testing.T) {
 				now = now.Add(time.Second)
 				v.count(conns, now)
 			}
+
 			if v.fellAt.IsZero() == s.fallen || len(v.readings) > 12 {
 				t.Errorf("%s, step %d: fallen is %v, with %d readings", name, i, !s.fallen, len(v.readings))
 			}
@@ -58,6 +60,7 @@ func TestVolumeIgnoresChance(t *testing.T) {
 			for ; next < float64(second); conns++ {
 				next += random.ExpFloat64() / (peak * (0.55 - 0.45*math.Cos(2*math.Pi*next/day)))
 			}
+
 			v.count(conns, began.Add(time.Duration(second)*time.Second))
 			if !v.fellAt.IsZero() {
 				t.Fatalf("with a peak of %v, a fall at second %d: from %v to %v", peak, second, v.usual(), v.rate)
@@ -85,6 +88,7 @@ func TestOpenedLeavesOutChecks(t *testing.T) {
 		for _, port := range step.ports {
 			checks = append(checks, netip.AddrPortFrom(director, port))
 		}
+
 		o.count(step.all, checks)
 		if o.byClients != step.want {
 			t.Errorf("%s: %d connections, want %d", step.name, o.byClients, step.want)

@@ -18,13 +18,23 @@ import (
 // holds says how long a problem must last before a Watch reports it, so that a change in progress raises no alarm.
 // Problems that rest on a server's probes need two failures instead.
 var holds = map[status.Code]time.Duration{
-	problem.VIPNotHeld: 3 * time.Second, problem.VIPUnused: time.Minute, problem.VIPOnBackup: 2 * time.Second,
-	problem.ServerAnswersARP: 2 * time.Second, problem.VIPDuplicate: 3 * time.Second, problem.VRRPFiltered: time.Second,
-	problem.ServerNoReturnRoute: 2 * time.Second, problem.MarkUnset: 3 * time.Second, problem.SNATIgnored: 3 * time.Second,
-	problem.TrackScriptFailing: 5 * time.Second, problem.VerdictIncomplete: 5 * time.Second,
-	problem.NoServer: 3 * time.Second, problem.ServerDrained: 3 * time.Second,
+	problem.VIPNotHeld:          3 * time.Second,
+	problem.VIPUnused:           time.Minute,
+	problem.VIPOnBackup:         2 * time.Second,
+	problem.ServerAnswersARP:    2 * time.Second,
+	problem.VIPDuplicate:        3 * time.Second,
+	problem.VRRPFiltered:        time.Second,
+	problem.ServerNoReturnRoute: 2 * time.Second,
+	problem.MarkUnset:           3 * time.Second,
+	problem.SNATIgnored:         3 * time.Second,
+	problem.TrackScriptFailing:  5 * time.Second,
+	problem.VerdictIncomplete:   5 * time.Second,
+	problem.NoServer:            3 * time.Second,
+	problem.ServerDrained:       3 * time.Second,
 	// The probes may yet name the cause of these.
-	problem.ClientsStuck: 2 * time.Second, problem.ClientsRefused: 2 * time.Second, problem.ServersCutOff: 2 * time.Second,
+	problem.ClientsStuck:   2 * time.Second,
+	problem.ClientsRefused: 2 * time.Second,
+	problem.ServersCutOff:  2 * time.Second,
 }
 
 // A Watch examines a running director again and again. It remembers what it has seen, and so needs few probes. It is
@@ -63,6 +73,7 @@ func NewWatch(source Source) *Watch {
 	rules := ruleCache{generation: firewall.ReadGeneration, read: firewall.Read}
 	host := &hostCache{}
 	sessions := &sessionCache{}
+
 	return &Watch{source: source, readHost: host.read, open: sessions.open, rules: rules, close: func() {
 		host.watcher.Close()
 		sessions.close()
@@ -91,29 +102,35 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 		f = &Facts{At: time.Now()}
 		return Result{Problems: w.lasting(f.At, f.incomplete(err))}, err
 	}
+
 	f.derive()
 	w.recall(f, noProbes)
+
 	var lookErr, sampleErr, probeErr error
 	if w.hasNews(f) {
 		w.syns, lookErr = f.look(w.source, time.Now(), w.syns)
 		f.readIncidents()
 		sampleErr = f.readSamples()
 	}
+
 	w.recallTraffic(f, noProbes)
 	work := time.Since(began)
 	rulesErr := w.rules.update(ctx, f)
+
 	if !noProbes {
 		servers := dueServers(f)
 		vips := w.dueVIPs(f)
 		if probeErr = f.probe(ctx, w.open, servers, vips, dueRouters(f, len(servers) > 0)); probeErr != nil {
 			vips = nil // they stay due, so that the error lasts
 		}
+
 		for _, vip := range vips {
 			h := w.vips[vip]
 			h.owners, h.known = f.owners[vip]
 			h.probedAt = f.At
 		}
 	}
+
 	for _, s := range f.servers {
 		if s.failures == 1 { // one lost probe proves nothing
 			unconfirmed := *s.history
@@ -122,21 +139,25 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 			s.history = &unconfirmed
 		}
 	}
+
 	began = time.Now()
 	r := Result{Blind: errors.Join(lookErr, sampleErr, probeErr, rulesErr), Clients: w.clients.update(f)}
 	r.Problems = w.lasting(f.At, append(slices.DeleteFunc(f.judge(checkWeights), SourceNAT(f)), f.incomplete(r.Blind)...))
 	w.setUps = f.setUps(w.setUps)
 	r.Problems = append(r.Problems, f.afterChanges(w.setUps, r.Problems)...)
+
 	for _, s := range f.servers {
 		if s.failures > 0 && f.acquitted(s) {
 			r.Acquitted = append(r.Acquitted, s.key())
 		}
 	}
+
 	for vip, d := range f.routers {
 		if d.acquitted {
 			r.Acquitted = append(r.Acquitted, routerKey(vip))
 		}
 	}
+
 	r.Work = work + time.Since(began)
 	return r, nil
 }
@@ -155,10 +176,12 @@ func (w *Watch) hasNews(f *Facts) bool {
 	for i := range f.Services {
 		packets += f.Services[i].Stats.InPkts
 	}
+
 	if packets != w.packets || w.packetAt.IsZero() {
 		w.packets = packets
 		w.packetAt = f.At
 	}
+
 	return len(w.syns) > 0 || f.At.Sub(w.packetAt) < recently
 }
 
@@ -167,20 +190,25 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 	histories := map[path]*history{}
 	vips := map[netip.Addr]*vipHistory{}
 	f.watched = true
+
 	for _, s := range f.servers {
 		h := w.histories[s.path]
 		if h == nil || s.serving() && !h.inService {
 			h = &history{since: f.At, joined: f.At, everPassed: h != nil && h.everPassed}
 		}
+
 		h.inService = s.serving()
 		if noProbes || !s.worthProbing() {
 			h.probed = result{}
 			h.failures = 0
 		}
+
 		if mac, known := w.macs[s.to.Addr()]; known {
 			f.macs[s.to.Addr()] = mac
 		}
+
 		s.history = h
+
 		if !f.vips[s.vip.Addr()].standby {
 			histories[s.path] = h
 			s.countReplies(f.At)
@@ -188,29 +216,35 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 			s.countConnections(f.At)
 		}
 	}
+
 	for vip, state := range f.vips {
 		h := cmp.Or(w.vips[vip], &vipHistory{})
 		held := f.Host.Holds(vip)
 		if _, probed := f.vipQuery(vip); held != h.held || !probed || noProbes {
 			*h = vipHistory{held: held, everHeld: h.everHeld || held}
 		}
+
 		if h.known {
 			f.owners[vip] = h.owners
 		}
+
 		state.routed = state.packets && !h.everHeld
 		f.vips[vip] = state
 		vips[vip] = h
 	}
+
 	w.histories = histories
 	w.vips = vips
 	w.macs = f.macs
 }
 
-// recallTraffic adds the past of the services and their routers to the facts. Call it after the look at the connections.
+// recallTraffic adds the past of the services and their routers to the facts. Call it after the
+// look at the connections.
 func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 	if noProbes {
 		w.routers = nil
 	}
+
 	f.arrivals = f.countArrivals(w.arrivals)
 	f.routers = f.deliveries(w.routers)
 	w.arrivals = f.arrivals
@@ -228,6 +262,7 @@ func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status
 			kept = append(kept, p)
 		}
 	}
+
 	w.since = since
 	return kept
 }

@@ -20,7 +20,9 @@ const (
 )
 
 func (s *server) failsCheck() bool {
-	return s.health != nil && !s.health.Standby && slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return c.Failures > 0 })
+	return s.health != nil &&
+		!s.health.Standby &&
+		slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return c.Failures > 0 })
 }
 
 // worthProbing reports whether a server gets connections, or is down for a reason that a probe may find.
@@ -48,24 +50,33 @@ func dueServers(f *Facts) []*server {
 			routine = append(routine, s)
 		}
 	}
+
 	for _, list := range [][]*server{urgent, routine} {
 		slices.SortStableFunc(list, func(a, b *server) int { return a.probed.at.Compare(b.probed.at) })
 	}
+
 	due := append(urgent, routine...)
 	return due[:min(len(due), max(probesPerPoll, len(f.servers)/pollsPerRound))]
 }
 
-// dueVIPs returns the VIPs whose next probe is due. A VIP with the wrong owners is due at each poll until that is reported.
+// dueVIPs returns the VIPs whose next probe is due. A VIP with the wrong owners is due at each poll
+// until that is reported.
 func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
 	due := slices.DeleteFunc(slices.Collect(maps.Keys(w.vips)), func(vip netip.Addr) bool {
 		h := w.vips[vip]
 		_, probed := f.vipQuery(vip)
+
 		wrong := h.known && h.held == (len(h.owners) > 0)
 		if !wrong {
 			h.rightAt = f.At
 		}
-		return !probed || !sleep.Elapsed(h.probedAt, f.At, suspectInterval) && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
+
+		return !probed ||
+			!sleep.Elapsed(h.probedAt, f.At, suspectInterval) && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
 	})
-	slices.SortFunc(due, func(a, b netip.Addr) int { return cmp.Or(w.vips[a].probedAt.Compare(w.vips[b].probedAt), a.Compare(b)) })
+
+	slices.SortFunc(due, func(a, b netip.Addr) int {
+		return cmp.Or(w.vips[a].probedAt.Compare(w.vips[b].probedAt), a.Compare(b))
+	})
 	return due[:min(len(due), probesPerPoll)]
 }

@@ -15,6 +15,7 @@ func TestLargeSiteIsProbedInFewPolls(t *testing.T) {
 		addr := netip.AddrFrom4([4]byte{198, 18, byte(i >> 8), byte(i)})
 		s.Services[0].Destinations = append(s.Services[0].Destinations, lvs.Destination{Addr: netip.AddrPortFrom(addr, 80), Weight: 1})
 	}
+
 	f := &Facts{Director: s.Director, Host: s.host, At: time.Now()}
 	f.derive()
 	if got := len(dueServers(f)); got != 200 {

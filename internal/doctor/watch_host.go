@@ -31,17 +31,22 @@ func (c *hostCache) read() (Host, error) {
 		c.watcher, _ = rtnl.Watch(rtnl.Link|rtnl.Address|rtnl.Route|rtnl.Rule|rtnl.Setting, c.isRenewal)
 		stale = true
 	}
+
 	if stale {
 		c.host.Store(nil)
+
 		h, err := readHost()
 		if err != nil {
 			return h, err
 		}
+
 		c.readAt = time.Now()
 		c.host.Store(&h)
 	}
+
 	h := *c.host.Load()
 	h.Name = namespace.Machine()
 	h.routes = map[netip.Addr]route{}
+
 	return h, nil
 }

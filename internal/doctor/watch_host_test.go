@@ -21,6 +21,7 @@ func TestHostCache(t *testing.T) {
 	defer func() { c.watcher.Close() }()
 	await := func(what string, done func(*Host) bool) {
 		t.Helper()
+
 		must.Eventually(t, what, func() bool {
 			c.readAt = time.Now() // only a notice may end the wait
 			h, err := c.read()
@@ -60,16 +61,19 @@ func TestKeptSession(t *testing.T) {
 	far := links.Other(t)
 	links.AddVethTo(t, "a", "b", far)
 	far(func() { links.AddAddress(t, "b", "192.0.2.100/24") })
+
 	a := links.Device(t, "a").Attrs()
 	q := probe.Query{Link: probe.Link{Index: a.Index, MAC: probe.MAC(a.HardwareAddr)}, Sender: netip.MustParseAddr("192.0.2.1"), Target: netip.MustParseAddr("192.0.2.100")}
 	var kept, late sessionCache
 	defer kept.close()
 	defer late.close()
+
 	owners := func(c *sessionCache) int {
 		n := must.Get(c.open(true))
 		defer n.Close()
 		return len(n.Resolve(t.Context(), []probe.Query{q})[q])
 	}
+
 	must.Eventually(t, "two answers", func() bool { return owners(&kept) == 1 && owners(&late) == 1 }) // both sockets get the second
 	session := kept.arp
 	far(func() { must.NoError(t, netlink.LinkSetARPOff(links.Device(t, "b"))) })
@@ -77,6 +81,7 @@ func TestKeptSession(t *testing.T) {
 	if n := owners(&kept); n != 0 || kept.arp != session {
 		t.Errorf("a silent address has %d owners; the session is the same: %t", n, kept.arp == session)
 	}
+
 	kept.close()
 	if kept.arp.Close() == nil {
 		t.Error("the session is still open")

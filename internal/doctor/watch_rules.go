@@ -39,6 +39,7 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 			c.ruleset = nil
 			c.err = nil
 			c.failures = 0
+
 		case g != c.seen || c.readAt.IsZero() || c.failures == 1 || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
 			c.seen = g
 			c.readAt = began
@@ -50,14 +51,18 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 				c.failures = 0
 			}
 		}
+
 		f.Firewall = c.ruleset
 		c.bypassed = Bypassed(f)
 		c.next = began.Add(min(max(rulesInterval, rulesShare*time.Since(began)), 5*time.Minute))
 	}
+
 	f.Firewall = c.ruleset
 	f.bypassed = c.bypassed
+
 	if c.failures < 2 {
 		return nil
 	}
+
 	return c.err
 }

@@ -2,8 +2,9 @@ package doctor
 
 import "github.com/drover-lvs/drover/internal/doctor/probe"
 
-// A sessionCache keeps the socket for ARP open for a Watch, which asks for its VIPs every few seconds: closing a packet
-// socket blocks for milliseconds. It does not keep the others, because each IP packet of the host would pass their filters.
+// A sessionCache keeps the socket for ARP open for a Watch, which asks for its VIPs every few
+// seconds: closing a packet socket blocks for milliseconds. It does not keep the others, because
+// each IP packet of the host would pass their filters.
 type sessionCache struct{ arp *probe.Session }
 
 type keptSession struct{ *probe.Session }
@@ -19,6 +20,7 @@ func (c *sessionCache) open(arpOnly bool) (_ network, err error) {
 	default:
 		c.arp.Discard()
 	}
+
 	return keptSession{c.arp}, err
 }
 

@@ -68,12 +68,15 @@ func dropVIP(s *site) { s.host.Addresses = s.host.Addresses[:2] }
 // run polls as the director does, and returns every problem that was reported, as "code address".
 func run(t *testing.T, w *Watch, s *site, traffic func(*site), d time.Duration, noProbes bool) (seen, last []string) {
 	t.Helper()
+
 	for end, next := time.Now().Add(d), time.Now(); time.Now().Before(end); {
 		for ; !next.After(time.Now()); next = next.Add(time.Second) {
 			traffic(s)
 		}
+
 		time.Sleep(10 * time.Millisecond)
 		began := time.Now()
+
 		result, err := w.Poll(t.Context(), noProbes)
 		if err != nil || result.Blind != nil {
 			t.Fatal(err, result.Blind)
@@ -81,15 +84,18 @@ func run(t *testing.T, w *Watch, s *site, traffic func(*site), d time.Duration, 
 		if time.Now().After(end) {
 			break
 		}
+
 		last = nil
 		for _, p := range result.Problems {
 			if p.Code != problem.TrafficStopped { // most tests stop their traffic, and TestArrivals has this code
 				last = append(last, strings.TrimSpace(string(p.Code)+" "+p.Values["address"]))
 			}
 		}
+
 		seen = append(seen, last...)
 		time.Sleep(time.Second - time.Since(began))
 	}
+
 	slices.Sort(seen)
 	return slices.Compact(seen), last
 }
@@ -162,6 +168,7 @@ func TestWatchNamesTheCause(t *testing.T) {
 				s := row.site()
 				w := s.watch()
 				before, _ := run(t, w, s, clients, 7*time.Second, false)
+
 				row.fault(s)
 				seen, last := run(t, w, s, row.traffic, 10*time.Second, false)
 				if diff := cmp.Diff([][]string{nil, {row.want}, {row.want}}, [][]string{before, seen, last}); diff != "" {
@@ -174,7 +181,11 @@ func TestWatchNamesTheCause(t *testing.T) {
 
 // TestWatchRaisesNoFalseAlarm runs sound sites that look like broken ones.
 func TestWatchRaisesNoFalseAlarm(t *testing.T) {
-	both := func(s *site) { flood(15)(s); s.connect(farAway, false) }
+	both := func(s *site) {
+		flood(15)(s)
+		s.connect(farAway, false)
+	}
+
 	broken := func(s *site) { s.machines[1].lacksVIP = true }
 	for _, row := range []struct {
 		name    string
@@ -194,6 +205,7 @@ func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 		{"two scans", dr, idle, func() func(*site) {
 			first := after(3, flood(6))
 			second := 0
+
 			return func(s *site) {
 				first(s)
 				second++
@@ -228,6 +240,7 @@ func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := row.site()
 				row.setUp(s)
+
 				w := s.watch()
 				during, _ := run(t, w, s, row.traffic, 35*time.Second, false)
 				if after, _ := run(t, w, s, idle, 65*time.Second, false); len(during)+len(after) > 0 {
@@ -246,14 +259,17 @@ func TestWatchProbes(t *testing.T) {
 		if s.syns != 2*2*3 {
 			t.Errorf("%d SYNs in a minute, want two for each server every 30 s", s.syns)
 		}
+
 		s.machines[1].lacksVIP = true
 		s.syns = 0
 		_, last := run(t, w, s, from(farAway), 10*time.Second, true)
 		if diff := cmp.Diff([]string{"handshakes_stuck 192.0.2.12"}, last); diff != "" || s.syns > 0 {
 			t.Errorf("with no_probes: %d SYNs, and (-want +got):\n%s", s.syns, diff)
 		}
+
 		run(t, w, s, from(farAway), 10*time.Second, false)
 		s.machines[1].lacksVIP = false
+
 		seen, last := run(t, w, s, idle, 10*time.Second, false)
 		if diff := cmp.Diff([][]string{{"server_lacks_vip 192.0.2.12"}, nil}, [][]string{seen, last}); diff != "" {
 			t.Errorf("after the repair (-want +got):\n%s", diff)
@@ -267,9 +283,11 @@ func TestWatchTellsClientsFromAScan(t *testing.T) {
 		s := dr()
 		w := s.watch()
 		run(t, w, s, from(farAway), 5*time.Second, false)
+
 		for _, m := range s.machines {
 			m.noRouteBack = true
 		}
+
 		if _, last := run(t, w, s, from(farAway), 10*time.Second, false); len(last) != 3 {
 			t.Errorf("got %q, want a problem for each server", last)
 		}
@@ -284,9 +302,11 @@ func TestRefusedClientsEndAnAcquittal(t *testing.T) {
 		for range s.machines {
 			s.connect(farAway, false)
 		}
+
 		for _, m := range s.machines {
 			m.ownAddressOnly = true
 		}
+
 		refused := func(s *site) { s.connect(farAway, true) }
 		_, last := run(t, s.watch(), s, refused, 10*time.Second, false)
 		if len(last) != len(s.machines) || !strings.Contains(last[0], "server_not_listening") {
@@ -302,6 +322,7 @@ func TestOneLookUsesTheWatchsAcquittal(t *testing.T) {
 		s.machines[1].ignoresDirector = true
 		w := s.watch()
 		run(t, w, s, from(farAway), 8*time.Second, false)
+
 		result, _ := w.Poll(t.Context(), false)
 		for want, acquitted := range [][]string{result.Acquitted, nil} {
 			f := &Facts{Director: s.Director, Host: s.host, At: time.Now(), macs: map[netip.Addr]probe.MAC{}}
@@ -328,15 +349,18 @@ func TestWatchReportsWhatItCannotSee(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := dr().watch()
 			blind(w)
+
 			var polls []Result
 			for range 11 {
 				time.Sleep(time.Second)
 				result, _ := w.Poll(t.Context(), false)
 				polls = append(polls, result)
 			}
+
 			early, last := polls[2].Problems, polls[10].Problems
 			if len(early) > 0 || len(last) != 1 || last[0].Code != problem.VerdictIncomplete {
-				t.Errorf("%s: got %v after 3 s, and %v after 11 s; want none, and then verdict_incomplete", name, early, last)
+				t.Errorf("%s: got %v after 3 s, and %v after 11 s; want none, and then verdict_incomplete",
+					name, early, last)
 			}
 		})
 	}

@@ -17,6 +17,7 @@ func (t *Table) changeService(k lvs.ServiceKey, missing error, f func(*staged) e
 		if s.desired == nil && missing != nil {
 			return missing
 		}
+
 		return f(s)
 	})
 }
@@ -33,9 +34,11 @@ func (t *Table) AddService(to lvs.Service) error {
 		if s.desired != nil {
 			return lvs.ErrServiceExists
 		}
+
 		if err := t.putService(s, to); err != nil {
 			return err
 		}
+
 		s.desired = &lvs.ServiceState{Service: s.actual.Service}
 		return nil
 	})
@@ -67,14 +70,17 @@ func (t *Table) Flush() error {
 		if err != nil {
 			return err
 		}
+
 		for i := range all {
 			if t.tx.services[all[i].ServiceKey] == nil {
 				t.tx.add(all[i].ServiceKey, &all[i])
 			}
 		}
+
 		for _, s := range t.tx.order {
 			s.desired = nil
 		}
+
 		return nil
 	})
 }
@@ -85,9 +91,11 @@ func (t *Table) AddDestination(k lvs.ServiceKey, d lvs.Destination) error {
 		if indexOf(s.desired, d.Addr) >= 0 {
 			return lvs.ErrDestinationExists
 		}
+
 		if err := t.offerServer(s, d); err != nil {
 			return err
 		}
+
 		s.desired.Destinations = slices.Insert(s.desired.Destinations, 0, d)
 		return nil
 	})
@@ -100,9 +108,11 @@ func (t *Table) EditDestination(k lvs.ServiceKey, d lvs.Destination) error {
 		if i < 0 {
 			return lvs.ErrNoDestination
 		}
+
 		if err := t.offerServer(s, d); err != nil {
 			return err
 		}
+
 		s.desired.Destinations[i] = d
 		return nil
 	})

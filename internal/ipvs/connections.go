@@ -27,6 +27,7 @@ func Connections(visit func(lvs.Connection) bool) error {
 		return fmt.Errorf("list the connections of ip_vs: %w", err)
 	}
 	defer file.Close()
+
 	return readConnections(file, visit)
 }
 
@@ -40,10 +41,12 @@ func readConnections(r io.Reader, visit func(lvs.Connection) bool) error {
 		if len(fields) == 0 {
 			continue
 		}
+
 		protocol, known := protocols[fields[0]]
 		if !known {
 			continue
 		}
+
 		c, err := parseConnection(protocol, fields[1:])
 		if err != nil {
 			return fmt.Errorf("read the connection %q of ip_vs: %w", lines.Text(), err)
@@ -52,9 +55,11 @@ func readConnections(r io.Reader, visit func(lvs.Connection) bool) error {
 			return nil
 		}
 	}
+
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("list the connections of ip_vs: %w", err)
 	}
+
 	return nil
 }
 
@@ -64,12 +69,14 @@ func parseConnection(protocol lvs.Protocol, fields []string) (lvs.Connection, er
 	if len(fields) < 8 {
 		return c, errors.New("expected at least 9 columns")
 	}
+
 	for i, to := range []*netip.AddrPort{&c.Client, &c.Virtual, &c.Destination} {
 		var err error
 		if *to, err = parseEndpoint(fields[2*i], fields[2*i+1]); err != nil {
 			return c, err
 		}
 	}
+
 	seconds, err := strconv.ParseUint(fields[7], 10, 64)
 	if err != nil {
 		return c, err
@@ -77,6 +84,7 @@ func parseConnection(protocol lvs.Protocol, fields []string) (lvs.Connection, er
 	if seconds < 1<<31 { // the difference wraps around for an entry whose timer is due
 		c.Expires = time.Duration(seconds) * time.Second
 	}
+
 	// Linux 4.18 lists a UDP template with the state of a UDP flow.
 	c.Template = c.Client.Port() == 0 && (fields[6] == "NONE" || fields[6] == "ASSURED" || protocol == lvs.UDP)
 	for state := range lvs.SCTPRejected + 1 { // the highest of all protocols
@@ -84,10 +92,12 @@ func parseConnection(protocol lvs.Protocol, fields []string) (lvs.Connection, er
 			c.State = state
 		}
 	}
+
 	if len(fields) > 9 {
 		c.PEName = fields[8]
 		c.PEData = fields[9]
 	}
+
 	return c, nil
 }
 
@@ -97,9 +107,11 @@ func parseEndpoint(address, port string) (netip.AddrPort, error) {
 	if err != nil {
 		return netip.AddrPort{}, err
 	}
+
 	if raw, err := hex.DecodeString(address); err == nil && len(raw) == 4 {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(raw)), uint16(number)), nil
 	}
+
 	addr, err := netip.ParseAddr(address)
 	return netip.AddrPortFrom(addr, uint16(number)), err
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A DaemonKeeper keeps a sync daemon working. The kernel binds a daemon to the index of its interface. If the interface is
-// deleted and created again, the kernel still lists the daemon, but that sends and receives nothing.
+// A DaemonKeeper keeps a sync daemon working. The kernel binds a daemon to the index of its
+// interface. If the interface is deleted and created again, the kernel still lists the daemon, but
+// that sends and receives nothing.
 type DaemonKeeper struct {
 	daemon  lvs.SyncDaemon
 	daemons interface {
@@ -34,5 +35,6 @@ func (k *DaemonKeeper) Ensure() error {
 		}
 		k.index = on.Index
 	}
+
 	return k.daemons.Ensure(k.daemon)
 }

@@ -11,11 +11,19 @@ import (
 // daemonCalls records an E for each Ensure, and an S for each StopDaemon.
 type daemonCalls string
 
-func (c *daemonCalls) Ensure(lvs.SyncDaemon) error   { *c += "E"; return nil }
-func (c *daemonCalls) StopDaemon(lvs.SyncRole) error { *c += "S"; return nil }
+func (c *daemonCalls) Ensure(lvs.SyncDaemon) error {
+	*c += "E"
+	return nil
+}
+
+func (c *daemonCalls) StopDaemon(lvs.SyncRole) error {
+	*c += "S"
+	return nil
+}
 
 func TestDaemonFollowsItsInterface(t *testing.T) {
 	t.Parallel()
+
 	var calls daemonCalls
 	k := DaemonKeeper{daemons: &calls}
 	for _, step := range []struct {
@@ -29,6 +37,7 @@ func TestDaemonFollowsItsInterface(t *testing.T) {
 			}
 			return &net.Interface{Index: step.index}, nil
 		}
+
 		if err := k.Ensure(); err != nil || calls != step.want {
 			t.Errorf("index %d: calls %q, error %v; want %q", step.index, calls, err, step.want)
 		}

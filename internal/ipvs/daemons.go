@@ -25,7 +25,10 @@ const (
 )
 
 var daemonErrors = meanings{
-	unix.EEXIST: lvs.ErrDaemonRuns, unix.ESRCH: lvs.ErrNoDaemon, unix.ENODEV: lvs.ErrNoDevice, unix.ENETUNREACH: lvs.ErrUnreachable,
+	unix.EEXIST:      lvs.ErrDaemonRuns,
+	unix.ESRCH:       lvs.ErrNoDaemon,
+	unix.ENODEV:      lvs.ErrNoDevice,
+	unix.ENETUNREACH: lvs.ErrUnreachable,
 }
 
 // SyncDaemons controls the kernel's sync daemons. Without the module it acts as if none ran.
@@ -36,6 +39,7 @@ func (SyncDaemons) Daemons() ([]lvs.SyncDaemon, error) {
 	if !Loaded() {
 		return nil, nil
 	}
+
 	var all []lvs.SyncDaemon
 	err := daemonRequest(cmdGetDaemon, netlink.Dump, nil, func(i int, a *netlink.AttributeDecoder) {
 		for len(all) <= i {
@@ -43,6 +47,7 @@ func (SyncDaemons) Daemons() ([]lvs.SyncDaemon, error) {
 		}
 		decodeDaemon(&all[i], a)
 	})
+
 	slices.SortFunc(all, func(a, b lvs.SyncDaemon) int { return cmp.Compare(a.Role, b.Role) })
 	return all, err
 }
@@ -61,7 +66,9 @@ func (SyncDaemons) StopDaemon(role lvs.SyncRole) error {
 	if !Loaded() {
 		return lvs.ErrNoDaemon
 	}
-	return daemonRequest(cmdDelDaemon, netlink.Acknowledge, func(e *netlink.AttributeEncoder) { e.Uint32(daemonRole, uint32(role)) }, nil)
+	return daemonRequest(cmdDelDaemon, netlink.Acknowledge, func(e *netlink.AttributeEncoder) {
+		e.Uint32(daemonRole, uint32(role))
+	}, nil)
 }
 
 // Ensure has a daemon run with exactly these settings, which must be complete. It keeps one that already does, such as
@@ -71,9 +78,11 @@ func (s SyncDaemons) Ensure(d lvs.SyncDaemon) error {
 	if err != nil || slices.Contains(running, d) {
 		return err
 	}
+
 	if err := s.StopDaemon(d.Role); err != nil && !errors.Is(err, lvs.ErrNoDaemon) {
 		return err
 	}
+
 	return explainRefusal(s.StartDaemon(d))
 }
 
@@ -89,7 +98,9 @@ func explainRefusal(err error) error {
 }
 
 func startDaemon(d lvs.SyncDaemon) error {
-	return daemonRequest(cmdNewDaemon, netlink.Acknowledge, func(e *netlink.AttributeEncoder) { encodeDaemon(e, d) }, nil)
+	return daemonRequest(cmdNewDaemon, netlink.Acknowledge, func(e *netlink.AttributeEncoder) {
+		encodeDaemon(e, d)
+	}, nil)
 }
 
 func daemonRequest(command uint8, flags netlink.HeaderFlags, fill func(*netlink.AttributeEncoder), read func(int, *netlink.AttributeDecoder)) error {
@@ -103,14 +114,17 @@ func encodeDaemon(e *netlink.AttributeEncoder, d lvs.SyncDaemon) {
 	e.Uint32(daemonRole, uint32(d.Role))
 	e.String(daemonInterface, d.Interface)
 	e.Uint32(daemonSyncID, uint32(d.SyncID))
+
 	if d.MaxLen != 0 {
 		e.Uint16(daemonMaxLen, d.MaxLen)
 	}
+
 	if d.Group.Is4() {
 		e.Bytes(daemonGroup4, d.Group.AsSlice())
 	} else if d.Group.Is6() {
 		e.Bytes(daemonGroup6, d.Group.AsSlice())
 	}
+
 	if d.Port != 0 {
 		e.Uint16(daemonPort, d.Port)
 	}

@@ -34,6 +34,7 @@ func (f *fakeKernel) record(format string, args ...any) error {
 			return err
 		}
 	}
+
 	f.log = append(f.log, change)
 	return nil
 }
@@ -47,6 +48,7 @@ func (f *fakeKernel) String() string {
 			lines = append(lines, fmt.Sprintf("%s %s=%d", s.Text(), d.Addr, d.Weight))
 		}
 	}
+
 	slices.Sort(lines)
 	return fmt.Sprintln(strings.Join(lines, "\n"), f.limits, f.sysctls)
 }
@@ -82,14 +84,17 @@ func (f *fakeKernel) putService(to lvs.Service, exists bool) error {
 	case !slices.Contains([]string{"rr", "wrr"}, to.Scheduler):
 		return lvs.ErrNoScheduler
 	}
+
 	if err := f.record("service %s %s", to.Text(), to.Scheduler); err != nil {
 		return err
 	}
+
 	if exists {
 		s.Service = to
 	} else {
 		f.table = append(f.table, lvs.ServiceState{Service: to})
 	}
+
 	return nil
 }
 
@@ -100,6 +105,7 @@ func (f *fakeKernel) deleteService(k lvs.ServiceKey) error {
 	if err := f.record("delete %s", k.Text()); err != nil {
 		return err
 	}
+
 	f.table = slices.DeleteFunc(f.table, func(s lvs.ServiceState) bool { return s.ServiceKey == k })
 	return nil
 }
@@ -119,18 +125,22 @@ func (f *fakeKernel) putServer(k lvs.ServiceKey, d lvs.Destination, exists bool)
 	case d.Addr.Addr().IsMulticast():
 		return lvs.ErrInvalidDestination
 	}
+
 	if err := f.record("server %s=%d", d.Addr, d.Weight); err != nil {
 		return err
 	}
+
 	d.Drain = false
 	if f.onlyIPIP {
 		d.TunnelType = lvs.IPIP
 	}
+
 	if exists {
 		s.Destinations[i] = d
 	} else {
 		s.Destinations = slices.Insert(s.Destinations, 0, d)
 	}
+
 	return nil
 }
 
@@ -143,10 +153,12 @@ func (f *fakeKernel) deleteServer(k lvs.ServiceKey, addr netip.AddrPort) error {
 	if err := f.record("delete %s", addr); err != nil {
 		return err
 	}
+
 	s.Destinations = slices.Delete(s.Destinations, i, i+1)
 	if f.sysctls["expire_nodest_conn"] != "0" {
 		f.conns = slices.DeleteFunc(f.conns, func(c lvs.Connection) bool { return c.Destination == addr && c.Virtual == k.Addr })
 	}
+
 	return nil
 }
 

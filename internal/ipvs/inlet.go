@@ -16,7 +16,14 @@ import (
 )
 
 // inletDaemon is the backup daemon that an inlet starts if none runs. On lo, no other host can reach it.
-var inletDaemon = lvs.SyncDaemon{Role: lvs.SyncBackup, Interface: "lo", MaxLen: 1472, Group: connsync.DefaultGroup, Port: 8847, TTL: 1}
+var inletDaemon = lvs.SyncDaemon{
+	Role:      lvs.SyncBackup,
+	Interface: "lo",
+	MaxLen:    1472,
+	Group:     connsync.DefaultGroup,
+	Port:      8847,
+	TTL:       1,
+}
 
 var errBackupOnly = errors.New(`ip_vs takes connections only through a backup daemon, which would stop all forwarding: run "sysctl -w net.ipv4.vs.backup_only=0"`)
 
@@ -50,16 +57,20 @@ func (i *inlet) daemon() (lvs.SyncDaemon, error) {
 	if err != nil {
 		return lvs.SyncDaemon{}, err
 	}
+
 	i.started = true // it may be left from a killed process
 	if at := slices.IndexFunc(running, func(d lvs.SyncDaemon) bool { return d.Role == lvs.SyncBackup }); at >= 0 {
 		return running[at], nil
 	}
+
 	if BackupOnly() {
 		return lvs.SyncDaemon{}, errBackupOnly
 	}
+
 	if err := startDaemon(inletDaemon); err != nil {
 		return lvs.SyncDaemon{}, fmt.Errorf("start the kernel's backup daemon on lo: %w", explainRefusal(err))
 	}
+
 	return inletDaemon, nil
 }
 
@@ -68,11 +79,13 @@ func (i *inlet) send(connections []lvs.SyncedConnection) error {
 	if err != nil {
 		return err
 	}
+
 	conn, err := localSender(d)
 	if err != nil {
 		return fmt.Errorf("reach the kernel's backup daemon on %s: %w", d.Interface, err)
 	}
 	defer conn.Close()
+
 	for n, message := range connsync.Pack(d, connections) {
 		if n%inletBurst == inletBurst-1 {
 			time.Sleep(inletPause)
@@ -81,6 +94,7 @@ func (i *inlet) send(connections []lvs.SyncedConnection) error {
 			return fmt.Errorf("pass connections to the kernel's backup daemon on %s: %w", d.Interface, err)
 		}
 	}
+
 	return nil
 }
 
@@ -90,14 +104,17 @@ func localSender(d lvs.SyncDaemon) (*net.UDPConn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	network := "udp4"
 	if d.Group.Is6() {
 		network = "udp6"
 	}
+
 	conn, err := net.ListenUDP(network, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	if d.Group.Is6() {
 		p := ipv6.NewPacketConn(conn)
 		err = errors.Join(p.SetMulticastInterface(device), p.SetMulticastHopLimit(0), p.SetMulticastLoopback(true))
@@ -105,8 +122,10 @@ func localSender(d lvs.SyncDaemon) (*net.UDPConn, error) {
 		p := ipv4.NewPacketConn(conn)
 		err = errors.Join(p.SetMulticastInterface(device), p.SetMulticastTTL(0), p.SetMulticastLoopback(true))
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	return conn, nil
 }

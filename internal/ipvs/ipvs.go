@@ -38,13 +38,16 @@ func withClient[T any](read func(netlinkipvs.Client) (T, error)) (none T, _ erro
 	if !Loaded() { // asking for the netlink family would load it
 		return none, ErrNotLoaded
 	}
+
 	client, err := netlinkipvs.New()
 	if err != nil {
 		return none, fmt.Errorf("connect to ip_vs: %w", err)
 	}
+
 	if closer, ok := client.(io.Closer); ok {
 		defer closer.Close()
 	}
+
 	return read(client)
 }
 
@@ -59,6 +62,7 @@ func readServices(client lister) ([]lvs.ServiceState, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the services of ip_vs: %w", err)
 	}
+
 	var all []lvs.ServiceState
 	for i := range services {
 		state, err := withServers(client, &services[i])
@@ -67,6 +71,7 @@ func readServices(client lister) ([]lvs.ServiceState, error) {
 		}
 		all = append(all, state)
 	}
+
 	return all, nil
 }
 
@@ -76,51 +81,74 @@ func withServers(client lister, s *netlinkipvs.ServiceExtended) (lvs.ServiceStat
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return state, fmt.Errorf("list the real servers of %s: %w", state.ServiceKey, err)
 	}
+
 	for k := range servers {
 		state.Destinations = append(state.Destinations, destinationOf(&servers[k]))
 	}
+
 	return state, nil
 }
 
 func serviceOf(s *netlinkipvs.ServiceExtended) lvs.Service {
 	out := lvs.Service{
 		ServiceKey: lvs.ServiceKey{Mark: s.FWMark, Family: lvs.IPv4},
-		Scheduler:  s.Scheduler, Flags: lvs.ServiceFlags(s.Flags &^ netlinkipvs.ServiceHashed), Stats: statsOf(&s.Stats64),
+		Scheduler:  s.Scheduler,
+		Flags:      lvs.ServiceFlags(s.Flags &^ netlinkipvs.ServiceHashed),
+		Stats:      statsOf(&s.Stats64),
 	}
+
 	if s.Family == netlinkipvs.INET6 {
 		out.Family = lvs.IPv6
 	}
+
 	if s.FWMark == 0 {
 		out.Protocol = lvs.Protocol(s.Protocol)
 		out.Addr = netip.AddrPortFrom(s.Address, s.Port)
 	}
+
 	if out.Flags&lvs.Persistent != 0 {
 		out.Timeout = time.Duration(s.Timeout) * time.Second
 	}
+
 	if s.Netmask.Is4() {
 		out.Netmask, _ = netip.AddrFromSlice(s.Netmask.AsSlice())
 	} else if s.Netmask.Is6() {
 		out.PrefixLen = s.Netmask.Bits()
 	}
+
 	return out
 }
 
 func destinationOf(d *netlinkipvs.DestinationExtended) lvs.Destination {
 	return lvs.Destination{
-		Addr: netip.AddrPortFrom(d.Address, d.Port), Forwarding: lvs.Forwarding(d.FwdMethod), Weight: int32(d.Weight),
-		Upper: d.UpperThreshold, Lower: d.LowerThreshold,
-		TunnelType: lvs.TunnelType(d.TunnelType), TunnelPort: d.TunnelPort, TunnelFlags: lvs.TunnelFlags(d.TunnelFlags),
-		ActiveConns: d.ActiveConnections, InactConns: d.InactiveConnections, PersistConns: d.PersistentConnections,
-		Stats: statsOf(&d.Stats64),
+		Addr:         netip.AddrPortFrom(d.Address, d.Port),
+		Forwarding:   lvs.Forwarding(d.FwdMethod),
+		Weight:       int32(d.Weight),
+		Upper:        d.UpperThreshold,
+		Lower:        d.LowerThreshold,
+		TunnelType:   lvs.TunnelType(d.TunnelType),
+		TunnelPort:   d.TunnelPort,
+		TunnelFlags:  lvs.TunnelFlags(d.TunnelFlags),
+		ActiveConns:  d.ActiveConnections,
+		InactConns:   d.InactiveConnections,
+		PersistConns: d.PersistentConnections,
+		Stats:        statsOf(&d.Stats64),
 	}
 }
 
 func statsOf(s *netlinkipvs.Stats) lvs.Stats {
 	return lvs.Stats{
-		Conns: s.Connections, InPkts: s.IncomingPackets, OutPkts: s.OutgoingPackets, InBytes: s.IncomingBytes, OutBytes: s.OutgoingBytes,
+		Conns:    s.Connections,
+		InPkts:   s.IncomingPackets,
+		OutPkts:  s.OutgoingPackets,
+		InBytes:  s.IncomingBytes,
+		OutBytes: s.OutgoingBytes,
 		Rate: lvs.Rate{
-			CPS: s.ConnectionRate, InPPS: s.IncomingPacketRate, OutPPS: s.OutgoingPacketRate,
-			InBPS: s.IncomingByteRate, OutBPS: s.OutgoingByteRate,
+			CPS:    s.ConnectionRate,
+			InPPS:  s.IncomingPacketRate,
+			OutPPS: s.OutgoingPacketRate,
+			InBPS:  s.IncomingByteRate,
+			OutBPS: s.OutgoingByteRate,
 		},
 	}
 }

@@ -30,6 +30,7 @@ SCTP CB007102 D431 C0000264 0050 C000020B 0050 INIT1            3
 UDP 2001:0db8:0000:0000:0000:0000:0000:0002 13C4 2001:0db8:0000:0000:0000:0000:0000:0100 13C4 C000020B 13C4 UDP             299 sip call1
 UDP CB007102 0000 C0000264 0035 2001:0db8:0000:0000:0000:0000:0000:0011 0035 UDP              30
 `
+
 	want := []lvs.Connection{
 		{Protocol: lvs.TCP, Client: at("203.0.113.2:54321"), Virtual: at("192.0.2.100:80"), Destination: at("192.0.2.11:8080"), State: lvs.StateSynRecv, Expires: 59 * time.Second},
 		{Protocol: lvs.TCP, Client: at("203.0.113.2:0"), Virtual: at("192.0.2.100:80"), Destination: at("192.0.2.11:80"), Template: true},
@@ -38,14 +39,20 @@ UDP CB007102 0000 C0000264 0035 2001:0db8:0000:0000:0000:0000:0000:0011 0035 UDP
 		{Protocol: lvs.UDP, Client: at("[2001:db8::2]:5060"), Virtual: at("[2001:db8::100]:5060"), Destination: at("192.0.2.11:5060"), Expires: 299 * time.Second, PEName: "sip", PEData: "call1"},
 		{Protocol: lvs.UDP, Client: at("203.0.113.2:0"), Virtual: at("192.0.2.100:53"), Destination: at("[2001:db8::11]:53"), Template: true, Expires: 30 * time.Second},
 	}
+
 	var got []lvs.Connection
-	collect := func(c lvs.Connection) bool { got = append(got, c); return true }
+	collect := func(c lvs.Connection) bool {
+		got = append(got, c)
+		return true
+	}
+
 	if err := readConnections(strings.NewReader(table), collect); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, got, addresses); diff != "" {
 		t.Errorf("connections (-want +got):\n%s", diff)
 	}
+
 	for _, line := range []string{"TCP CB007102 D431", "TCP CB0071 D431 C0000264 0050 C000020B 0050 CLOSE 1"} {
 		if readConnections(strings.NewReader(line), collect) == nil {
 			t.Errorf("%q was accepted", line)
@@ -58,6 +65,7 @@ func TestTemplateNamesItsMark(t *testing.T) {
 	for _, k := range []lvs.ServiceKey{{Mark: 1, Family: lvs.IPv4}, {Mark: 7, Family: lvs.IPv4}, {Mark: 1, Family: lvs.IPv6}, {Mark: 7, Family: lvs.IPv6}} {
 		services = append(services, lvs.ServiceState{Service: lvs.Service{ServiceKey: k}, Destinations: []lvs.Destination{server(1, 1)}})
 	}
+
 	for _, virtual := range []string{"0.0.0.7:0", "[0:7::]:0"} {
 		c := lvs.Connection{Template: true, Virtual: at(virtual), Destination: at("192.0.2.1:0")}
 		if s := directoryOf(services).resolve(&c); s == nil || s.Mark != 7 {
@@ -97,6 +105,7 @@ func TestReadServices(t *testing.T) {
 			ActiveConnections: 3, Stats64: netlinkipvs.Stats{Connections: 4, IncomingPackets: 5},
 		}}},
 	})
+
 	want := []lvs.ServiceState{
 		{
 			Service: lvs.Service{
@@ -107,6 +116,7 @@ func TestReadServices(t *testing.T) {
 		},
 		{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 7, Family: lvs.IPv6}, Scheduler: "sh", PrefixLen: 64}},
 	}
+
 	if diff := cmp.Diff(want, got, addresses); err != nil || diff != "" {
 		t.Errorf("error %v, services (-want +got):\n%s", err, diff)
 	}

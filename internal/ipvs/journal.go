@@ -39,6 +39,7 @@ func (t *Table) writeUndo(u undo) (err error) {
 			return fmt.Errorf("begin the journal of ip_vs: %w", err)
 		}
 	}
+
 	line, err := json.Marshal(u)
 	if err == nil { // a line end goes first too, because a full disk may have cut off the line before
 		_, err = t.tx.journal.Write(fmt.Appendf(nil, "\n%s\n", line))
@@ -46,6 +47,7 @@ func (t *Table) writeUndo(u undo) (err error) {
 	if err != nil {
 		return fmt.Errorf("write the journal of ip_vs: %w", err)
 	}
+
 	return nil
 }
 
@@ -62,9 +64,11 @@ func (t *Table) endJournal() error {
 	if t.tx.journal == nil {
 		return nil
 	}
+
 	if err := os.Remove(t.tx.journal.Name()); err != nil {
 		return err
 	}
+
 	_ = t.tx.journal.Close() // the transaction is committed
 	t.tx.journal = nil
 	return nil
@@ -75,9 +79,11 @@ func (t *Table) putTimeouts(to lvs.Timeouts) error {
 	if err != nil || before == to {
 		return err
 	}
+
 	if err := t.writeUndo(undo{Timeouts: before}); err != nil {
 		return err
 	}
+
 	return t.kernel.setTimeouts(to)
 }
 
@@ -96,14 +102,17 @@ func (t *Table) writeSetting(name, value string) error {
 	if err != nil || before == value {
 		return err
 	}
+
 	if err := t.writeUndo(undo{Setting: name, Value: before}); err != nil {
 		return err
 	}
+
 	return t.kernel.set(name, value)
 }
 
-// repair undoes the changes in the journal, the last one first, and removes it. It can be killed and run again. It gives
-// up on what the kernel refuses, so that one bad line can't block all later changes.
+// repair undoes the changes in the journal, the last one first, and removes it. It can be killed
+// and run again. It gives up on what the kernel refuses, so that one bad line can't block all later
+// changes.
 func (t *Table) repair() error {
 	path := filepath.Join(t.folder, journalFile)
 	text, err := os.ReadFile(path)
@@ -113,6 +122,7 @@ func (t *Table) repair() error {
 	if err != nil {
 		return err
 	}
+
 	var failed []error
 	for _, line := range slices.Backward(bytes.Split(text, []byte("\n"))) {
 		var u undo
@@ -120,6 +130,7 @@ func (t *Table) repair() error {
 			failed = append(failed, t.undo(u))
 		}
 	}
+
 	return errors.Join(append(failed, os.Remove(path))...)
 }
 
@@ -135,11 +146,13 @@ func (t *Table) undo(u undo) error {
 	case u.Key == lvs.ServiceKey{}: // a kind of line that this version does not know
 		return nil
 	}
+
 	s := &staged{key: u.Key, desired: u.Service, journaled: true}
 	if now, err := t.kernel.service(u.Key); err == nil {
 		s.actual = &now
 	} else if !errors.Is(err, lvs.ErrNoService) {
 		return err
 	}
+
 	return t.converge(s)
 }

@@ -44,10 +44,12 @@ func dial() (*netlinkKernel, error) {
 	if !Loaded() {
 		return nil, ErrNotLoaded
 	}
+
 	client, err := netlinkipvs.New()
 	if err != nil {
 		return nil, fmt.Errorf("connect to ip_vs: %w", err)
 	}
+
 	return &netlinkKernel{client: client}, nil
 }
 
@@ -56,10 +58,12 @@ func (n *netlinkKernel) close() error {
 	if closer, ok := n.client.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
 	}
+
 	if n.writer != nil {
 		err = errors.Join(err, n.writer.close())
 		n.writer = nil
 	}
+
 	return err
 }
 
@@ -67,9 +71,22 @@ func (n *netlinkKernel) close() error {
 type meanings map[unix.Errno]error
 
 var (
-	commonErrors  = meanings{unix.EPERM: lvs.ErrPermission, unix.EINVAL: lvs.ErrInvalidDestination, unix.ENOMEM: lvs.ErrMemory, unix.ERANGE: lvs.ErrRange}
-	serviceErrors = meanings{unix.EEXIST: lvs.ErrServiceExists, unix.ESRCH: lvs.ErrNoService, unix.ENOENT: lvs.ErrNoScheduler}
-	serverErrors  = meanings{unix.EEXIST: lvs.ErrDestinationExists, unix.ESRCH: lvs.ErrServiceNotDefined, unix.ENOENT: lvs.ErrNoDestination}
+	commonErrors = meanings{
+		unix.EPERM:  lvs.ErrPermission,
+		unix.EINVAL: lvs.ErrInvalidDestination,
+		unix.ENOMEM: lvs.ErrMemory,
+		unix.ERANGE: lvs.ErrRange,
+	}
+	serviceErrors = meanings{
+		unix.EEXIST: lvs.ErrServiceExists,
+		unix.ESRCH:  lvs.ErrNoService,
+		unix.ENOENT: lvs.ErrNoScheduler,
+	}
+	serverErrors = meanings{
+		unix.EEXIST: lvs.ErrDestinationExists,
+		unix.ESRCH:  lvs.ErrServiceNotDefined,
+		unix.ENOENT: lvs.ErrNoDestination,
+	}
 )
 
 // of returns the error of package lvs that err stands for, or else err.
@@ -77,12 +94,14 @@ func (m meanings) of(err error) error {
 	if err == nil {
 		return nil
 	}
+
 	errno, _ := errors.AsType[unix.Errno](err)
 	for _, known := range []meanings{m, commonErrors} {
 		if meaning := known[errno]; meaning != nil {
 			return meaning
 		}
 	}
+
 	return err
 }
 
@@ -100,14 +119,17 @@ func (n *netlinkKernel) service(k lvs.ServiceKey) (lvs.ServiceState, error) {
 			return lvs.ServiceState{}, serviceErrors.of(err)
 		}
 	}
+
 	s, err := n.client.Service(keyFor(k))
 	if err != nil {
 		return lvs.ServiceState{}, serviceErrors.of(err)
 	}
+
 	state, err := withServers(n.client, &s)
 	if err != nil {
 		return state, err
 	}
+
 	return state, n.readEngine(&state.Service)
 }
 
@@ -121,6 +143,7 @@ func (n *netlinkKernel) write(f func(*writer) error) (err error) {
 			return err
 		}
 	}
+
 	return f(n.writer)
 }
 
@@ -145,7 +168,11 @@ func (n *netlinkKernel) putServer(k lvs.ServiceKey, d lvs.Destination, exists bo
 }
 
 func (n *netlinkKernel) deleteServer(k lvs.ServiceKey, addr netip.AddrPort) error {
-	server := netlinkipvs.Destination{Family: familyFor(lvs.FamilyOf(addr.Addr())), Address: addr.Addr(), Port: addr.Port()}
+	server := netlinkipvs.Destination{
+		Family:  familyFor(lvs.FamilyOf(addr.Addr())),
+		Address: addr.Addr(),
+		Port:    addr.Port(),
+	}
 	return serverErrors.of(n.client.RemoveDestination(keyFor(k), server))
 }
 
@@ -160,7 +187,11 @@ func (n *netlinkKernel) timeouts() (lvs.Timeouts, error) {
 }
 
 func (n *netlinkKernel) setTimeouts(t lvs.Timeouts) error {
-	return commonErrors.of(n.client.SetConfig(netlinkipvs.Config{TCPTimeout: seconds(t.TCP), TCPFinTimeout: seconds(t.TCPFin), UDPTimeout: seconds(t.UDP)}))
+	return commonErrors.of(n.client.SetConfig(netlinkipvs.Config{
+		TCPTimeout:    seconds(t.TCP),
+		TCPFinTimeout: seconds(t.TCPFin),
+		UDPTimeout:    seconds(t.UDP),
+	}))
 }
 
 const settingsFolder = "net/ipv4/vs/"
@@ -182,6 +213,10 @@ func familyFor(f lvs.Family) netlinkipvs.AddressFamily {
 
 func keyFor(k lvs.ServiceKey) netlinkipvs.Service {
 	return netlinkipvs.Service{
-		Family: familyFor(k.Family), FWMark: k.Mark, Protocol: netlinkipvs.Protocol(k.Protocol), Address: k.Addr.Addr(), Port: k.Addr.Port(),
+		Family:   familyFor(k.Family),
+		FWMark:   k.Mark,
+		Protocol: netlinkipvs.Protocol(k.Protocol),
+		Address:  k.Addr.Addr(),
+		Port:     k.Addr.Port(),
 	}
 }

@@ -38,7 +38,12 @@ const (
 
 // NewMirror returns a Mirror for the network namespace of the threads that call it.
 func NewMirror() *Mirror {
-	m := &Mirror{connect: func() (kernel, error) { return dial() }, entries: map[flow]*entry{}, timeouts: lvs.DefaultTimeouts}
+	m := &Mirror{
+		connect:  func() (kernel, error) { return dial() },
+		entries:  map[flow]*entry{},
+		timeouts: lvs.DefaultTimeouts,
+	}
+
 	m.send = m.inlet.send
 	return m
 }
@@ -61,10 +66,13 @@ func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 		return err
 	}
 	defer k.close() //nolint:errcheck // only read
+
 	if m.timeouts, err = k.timeouts(); err != nil {
 		return err
 	}
+
 	m.pass++
+
 	var due []lvs.Connection
 	var count int64
 	err = k.connections(func(c lvs.Connection) bool {
@@ -77,12 +85,14 @@ func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 	if err != nil {
 		return err
 	}
+
 	m.count.Store(count)
 	for id, e := range m.entries {
 		if e.pass < m.pass-1 { // the kernel adds an adopted connection a moment later
 			delete(m.entries, id)
 		}
 	}
+
 	return m.share(k, due, f)
 }
 
@@ -91,7 +101,9 @@ func isWorthSharing(c *lvs.Connection) bool {
 	if c.Protocol == lvs.SCTP && !c.Template {
 		return lvs.SCTPSynced(c.State)
 	}
-	return c.Template || c.Protocol != lvs.TCP || c.State != lvs.StateSynRecv && c.State != lvs.StateSynSent && c.State != lvs.StateNone
+	return c.Template ||
+		c.Protocol != lvs.TCP ||
+		c.State != lvs.StateSynRecv && c.State != lvs.StateSynSent && c.State != lvs.StateNone
 }
 
 // see records a connection, and reports whether the peers need an update on it.
@@ -100,9 +112,12 @@ func (m *Mirror) see(c *lvs.Connection, now time.Time) bool {
 	if e == nil {
 		return isWorthSharing(c)
 	}
+
 	e.ownEnd = now.Add(c.Expires)
 	e.pass = m.pass
-	changed := e.shared.Destination != c.Destination || c.Protocol != lvs.UDP && !c.Template && e.shared.State != c.State
+	changed := e.shared.Destination != c.Destination ||
+		c.Protocol != lvs.UDP && !c.Template && e.shared.State != c.State
+
 	return changed || e.ownEnd.Sub(e.peerEnd) > max(c.Expires/4, slack)
 }
 
@@ -115,27 +130,41 @@ func (m *Mirror) share(k kernel, due []lvs.Connection, f func(lvs.SyncedConnecti
 		if m.directory != nil {
 			s = m.directory.resolve(c)
 		}
+
 		if age := time.Since(m.listedAt); !fresh && (age > directoryLife || s == nil && age > time.Second) {
 			services, err := k.services()
 			if err != nil {
 				return err
 			}
+
 			m.directory = directoryOf(services)
 			m.listedAt = time.Now()
 			fresh = true
 			s = m.directory.resolve(c)
 		}
+
 		if s == nil {
 			continue
 		}
+
 		shared := lvs.SyncedConnection{
-			Protocol: c.Protocol, Client: c.Client, Virtual: c.Virtual, Destination: c.Destination, Mark: s.Mark,
-			Forwarding: c.Forwarding, State: c.State, Timeout: max(c.Expires, time.Second), Template: c.Template,
-			Inactive: !c.Active, NoOutput: c.Forwarding != lvs.Masquerade,
+			Protocol:    c.Protocol,
+			Client:      c.Client,
+			Virtual:     c.Virtual,
+			Destination: c.Destination,
+			Mark:        s.Mark,
+			Forwarding:  c.Forwarding,
+			State:       c.State,
+			Timeout:     max(c.Expires, time.Second),
+			Template:    c.Template,
+			Inactive:    !c.Active,
+			NoOutput:    c.Forwarding != lvs.Masquerade,
 		}
+
 		m.remember(shared)
 		f(shared)
 	}
+
 	return nil
 }
 
@@ -144,9 +173,9 @@ func (m *Mirror) remember(c lvs.SyncedConnection) {
 	m.entries[flow{c.Protocol, c.Client, c.Virtual}] = &entry{shared: c, peerEnd: end, ownEnd: end, pass: m.pass}
 }
 
-// Adopt passes the connections of other directors to the kernel, and returns how many. It skips a copy whose last packet
-// is older than that of the entry here. The kernel binds a connection to its server when
-// that appears.
+// Adopt passes the connections of other directors to the kernel, and returns how many. It skips a
+// copy whose last packet is older than that of the entry here. The kernel binds a connection to its
+// server when that appears.
 func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	var news []lvs.SyncedConnection
 	for _, c := range connections {
@@ -155,15 +184,19 @@ func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 			news = append(news, c)
 		}
 	}
+
 	if len(news) == 0 {
 		return 0, nil
 	}
+
 	if err := m.send(news); err != nil {
 		return 0, err
 	}
+
 	for _, c := range news {
 		m.remember(c)
 	}
+
 	return len(news), nil
 }
 
@@ -177,6 +210,7 @@ func (m *Mirror) isNewer(c *lvs.SyncedConnection, e *entry) bool {
 	if c.State != e.shared.State || c.Destination != e.shared.Destination {
 		return gain > -slack
 	}
+
 	return gain > 0
 }
 
@@ -191,5 +225,6 @@ func (m *Mirror) timeoutOf(p lvs.Protocol, s lvs.State) time.Duration {
 	case int(s) < lvs.TCPStates:
 		return lvs.DefaultTCPTimeouts[s]
 	}
+
 	return 0
 }

@@ -20,21 +20,26 @@ func LoadModule() error {
 	if Loaded() {
 		return nil
 	}
+
 	if client, err := netlinkipvs.New(); err == nil { // asking for the netlink family loads it on most kernels
 		if closer, ok := client.(io.Closer); ok {
 			return closer.Close()
 		}
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), modprobeTimeout)
 	defer cancel()
+
 	if output, err := exec.CommandContext(ctx, "modprobe", "ip_vs").CombinedOutput(); err != nil {
 		reason, _, _ := strings.Cut(strings.TrimSpace(string(output)), "\n")
 		if reason == "" {
 			reason = err.Error()
 		}
-		return fmt.Errorf(`%w, and "modprobe ip_vs" fails: %s; install the modules of the running kernel`, ErrNotLoaded, reason)
+		return fmt.Errorf(`%w, and "modprobe ip_vs" fails: %s; install the modules of the running kernel`,
+			ErrNotLoaded, reason)
 	}
+
 	return nil
 }
 
@@ -45,10 +50,12 @@ func HasServices() bool {
 		return false
 	}
 	defer file.Close()
+
 	const headings = 3
 	lines := bufio.NewScanner(file)
 	for range headings {
 		lines.Scan()
 	}
+
 	return lines.Scan()
 }

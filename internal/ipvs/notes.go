@@ -14,8 +14,8 @@ import (
 
 const notesFile = "notes.json"
 
-// leaveQuiescent is the sysctl that makes persistent clients leave servers of weight 0. ip_vs has no such switch for one
-// server, so it is on while a server of a persistent service is draining.
+// leaveQuiescent is the sysctl that makes persistent clients leave servers of weight 0. ip_vs has
+// no such switch for one server, so it is on while a server of a persistent service is draining.
 const leaveQuiescent = "expire_quiescent_template"
 
 // notes hold what ip_vs can't store.
@@ -39,11 +39,13 @@ func (t *Table) readNotes() *notes {
 	if t.notes != nil {
 		return t.notes
 	}
+
 	t.notes = &notes{}
 	text, err := os.ReadFile(filepath.Join(t.folder, notesFile))
 	if err == nil && json.Unmarshal(text, t.notes) != nil {
 		t.notes = &notes{}
 	}
+
 	if t.notes.Servers == nil {
 		t.notes.Servers = map[string]map[netip.AddrPort]note{}
 	}
@@ -53,6 +55,7 @@ func (t *Table) readNotes() *notes {
 	if t.notes.Overridden == nil {
 		t.notes.Overridden = map[string]string{}
 	}
+
 	return t.notes
 }
 
@@ -88,19 +91,25 @@ func (t *Table) updateNotes() error {
 			n.changed = true
 		}
 	}
+
 	if !n.changed {
 		return nil
 	}
+
 	if err := t.overrideForDrains(n); err != nil && t.Warn != nil { // a container's /proc/sys is read-only
-		t.Warn(fmt.Sprintf("can't change net.ipv4.vs.%s, which makes persistent clients leave a draining server: %v", leaveQuiescent, err))
+		t.Warn(fmt.Sprintf("can't change net.ipv4.vs.%s, which makes persistent clients leave a draining server: %v",
+			leaveQuiescent, err))
 	}
+
 	text, err := json.Marshal(n)
 	if err != nil {
 		return err
 	}
+
 	if err := atomicfile.Write(filepath.Join(t.folder, notesFile), text, 0o600); err != nil {
 		return fmt.Errorf("record the draining servers: %w", err)
 	}
+
 	n.changed = false
 	return nil
 }
@@ -109,11 +118,13 @@ func notesOf(s *staged, old map[netip.AddrPort]note) map[netip.AddrPort]note {
 	if s.desired == nil {
 		return nil
 	}
+
 	now := map[netip.AddrPort]note{}
 	for _, d := range s.desired.Destinations {
 		if d.Weight > 0 {
 			continue
 		}
+
 		n := note{Drain: d.Drain, Persistent: d.Drain && s.desired.Flags&lvs.Persistent != 0}
 		if i := indexOf(s.before, d.Addr); i >= 0 {
 			n.LastWeight = s.before.Destinations[i].Weight
@@ -121,10 +132,12 @@ func notesOf(s *staged, old map[netip.AddrPort]note) map[netip.AddrPort]note {
 				n.LastWeight = old[d.Addr].LastWeight
 			}
 		}
+
 		if n != (note{}) {
 			now[d.Addr] = n
 		}
 	}
+
 	return now
 }
 
@@ -137,6 +150,7 @@ func (t *Table) overrideForDrains(n *notes) error {
 			needed = needed || s.Persistent
 		}
 	}
+
 	switch own, overridden := n.Overridden[leaveQuiescent]; {
 	case needed && !overridden:
 		own, err := t.kernel.setting(leaveQuiescent)
@@ -146,12 +160,15 @@ func (t *Table) overrideForDrains(n *notes) error {
 		if err != nil {
 			return err
 		}
+
 		n.Overridden[leaveQuiescent] = own
+
 	case overridden && !needed:
 		if err := t.writeSetting(leaveQuiescent, own); err != nil {
 			return err
 		}
 		delete(n.Overridden, leaveQuiescent)
 	}
+
 	return nil
 }

@@ -24,14 +24,16 @@ func directoryOf(services []lvs.ServiceState) *directory {
 			d.byAddress[s.ServiceKey] = s
 		}
 	}
+
 	return d
 }
 
-// resolve returns the service that has a connection's server, and sets the connection's forwarding method. It returns nil
-// if the server is deleted. Of several firewall-mark services with the same server, it can only return the first,
-// except for a template, which names its mark.
+// resolve returns the service that has a connection's server, and sets the connection's forwarding
+// method. It returns nil if the server is deleted. Of several firewall-mark services with the same
+// server, it can only return the first, except for a template, which names its mark.
 func (d *directory) resolve(c *lvs.Connection) *lvs.ServiceState {
 	c.Active = c.Protocol != lvs.UDP && c.State == lvs.StateEstablished && !c.Template
+
 	family := lvs.FamilyOf(c.Virtual.Addr())
 	for _, port := range servicePorts(c.Virtual.Port()) {
 		key := lvs.ServiceKey{Protocol: c.Protocol, Addr: netip.AddrPortFrom(c.Virtual.Addr(), port), Family: family}
@@ -39,6 +41,7 @@ func (d *directory) resolve(c *lvs.Connection) *lvs.ServiceState {
 			return s
 		}
 	}
+
 	for _, s := range d.byMark {
 		if c.Protocol == lvs.ProtocolNone && binary.BigEndian.Uint32(c.Virtual.Addr().AsSlice()) != s.Mark {
 			continue
@@ -47,6 +50,7 @@ func (d *directory) resolve(c *lvs.Connection) *lvs.ServiceState {
 			return s
 		}
 	}
+
 	return nil
 }
 
@@ -72,6 +76,7 @@ func takeForwarding(c *lvs.Connection, s *lvs.ServiceState) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -79,7 +84,9 @@ func takeForwarding(c *lvs.Connection, s *lvs.ServiceState) bool {
 // may have port 0. Persistence and FTP keep every port but the service's own, whatever the server's port is.
 func goesTo(c *lvs.Connection, s *lvs.Service, server netip.AddrPort) bool {
 	port := c.Destination.Port()
-	kept := (s.Flags&lvs.Persistent != 0 || s.Addr.Port() == ftpPort) && port == c.Virtual.Port() && port != s.Addr.Port()
+	kept := (s.Flags&lvs.Persistent != 0 || s.Addr.Port() == ftpPort) &&
+		port == c.Virtual.Port() &&
+		port != s.Addr.Port()
 	return c.Destination.Addr() == server.Addr() && (port == server.Port() || server.Port() == 0 || port == 0 || kept)
 }
 
@@ -90,6 +97,7 @@ func (t *Table) EachConnection(k *lvs.ServiceKey, visit func(lvs.Connection) boo
 	if err != nil {
 		return err
 	}
+
 	d := directoryOf(services)
 	return t.kernel.connections(func(c lvs.Connection) bool {
 		if s := d.resolve(&c); k != nil && (s == nil || s.ServiceKey != *k) {
@@ -104,17 +112,22 @@ func (t *Table) candidates(k *lvs.ServiceKey) ([]lvs.ServiceState, error) {
 	if k == nil {
 		return t.kernel.services()
 	}
+
 	own, err := t.kernel.service(*k)
 	if err != nil || k.Mark == 0 && k.Addr.Port() != 0 && k.Addr.Port() != ftpPort {
 		return []lvs.ServiceState{own}, err
 	}
+
 	all, err := t.kernel.services()
 	return append([]lvs.ServiceState{own}, all...), err
 }
 
 // Connections returns all connections and persistence templates.
 func (t *Table) Connections() (all []lvs.Connection, err error) {
-	err = t.EachConnection(nil, func(c lvs.Connection) bool { all = append(all, c); return true })
+	err = t.EachConnection(nil, func(c lvs.Connection) bool {
+		all = append(all, c)
+		return true
+	})
 	return all, err
 }
 
@@ -129,9 +142,11 @@ func (t *Table) server(k lvs.ServiceKey, addr netip.AddrPort) (lvs.ServiceState,
 	if err != nil {
 		return s, lvs.Destination{}, err
 	}
+
 	if i := indexOf(&s, addr); i >= 0 {
 		return s, s.Destinations[i], nil
 	}
+
 	return s, lvs.Destination{}, lvs.ErrNoDestination
 }
 
@@ -141,12 +156,14 @@ func (t *Table) connectionsOf(k lvs.ServiceKey, server netip.AddrPort, match fun
 	if err != nil {
 		return nil, err
 	}
+
 	err = t.EachConnection(&k, func(c lvs.Connection) bool {
 		if !c.Template && goesTo(&c, &s.Service, server) && match(&c) {
 			all = append(all, c)
 		}
 		return true
 	})
+
 	return all, err
 }
 
@@ -160,10 +177,12 @@ func isOpen(c *lvs.Connection) bool {
 	case c.State == lvs.StateFinWait:
 		return c.Forwarding == lvs.Masquerade
 	}
+
 	return c.State != lvs.StateTimeWait && c.State != lvs.StateClose && c.State != lvs.StateLastAck
 }
 
-// CountOpen counts a server's connections that are still in use. Errors: lvs.ErrServiceNotDefined, lvs.ErrNoDestination.
+// CountOpen counts a server's connections that are still in use. Errors: lvs.ErrServiceNotDefined,
+// lvs.ErrNoDestination.
 func (t *Table) CountOpen(k lvs.ServiceKey, server netip.AddrPort) (int, error) {
 	open, err := t.connectionsOf(k, server, isOpen)
 	return len(open), err
@@ -187,17 +206,20 @@ const (
 	expireInterval = 20 * time.Millisecond
 )
 
-// expire removes all of a server's connections if some match, and returns those. ip_vs has no command for that, but with
-// expire_nodest_conn it removes the connections of a deleted server: at once since Linux 5.9, and before that at their
-// next packet. So the server is deleted for a moment, in a transaction that is then undone.
+// expire removes all of a server's connections if some match, and returns those. ip_vs has no
+// command for that, but with expire_nodest_conn it removes the connections of a deleted server: at
+// once since Linux 5.9, and before that at their next packet. So the server is deleted for a
+// moment, in a transaction that is then undone.
 func (t *Table) expire(k lvs.ServiceKey, server netip.AddrPort, match func(*lvs.Connection) bool) ([]lvs.Connection, error) {
 	found, err := t.connectionsOf(k, server, match)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
+
 	if err := t.Begin(); err != nil {
 		return nil, err
 	}
+
 	s, err := t.stage(k)
 	if err == nil {
 		err = t.writeSetting("expire_nodest_conn", "1")
@@ -205,10 +227,12 @@ func (t *Table) expire(k lvs.ServiceKey, server netip.AddrPort, match func(*lvs.
 	if err == nil {
 		err = t.dropServer(s, server)
 	}
+
 	for polls, left := 0, true; err == nil && left && polls < expirePolls; polls++ {
 		time.Sleep(expireInterval)
 		left, err = t.holdsAny(found)
 	}
+
 	return found, errors.Join(err, t.rollBack())
 }
 
@@ -217,10 +241,12 @@ func (t *Table) holdsAny(connections []lvs.Connection) (found bool, err error) {
 	for i := range connections {
 		wanted[flowOf(&connections[i])] = connections[i].Destination
 	}
+
 	err = t.kernel.connections(func(c lvs.Connection) bool {
 		found = wanted[flowOf(&c)] == c.Destination
 		return !found
 	})
+
 	return found, err
 }
 

@@ -14,11 +14,13 @@ func TestOwnerOfConnection(t *testing.T) {
 	service := func(k lvs.ServiceKey, flags lvs.ServiceFlags, server string) lvs.ServiceState {
 		return lvs.ServiceState{Service: lvs.Service{ServiceKey: k, Flags: flags}, Destinations: []lvs.Destination{{Addr: at(server)}}}
 	}
+
 	h := newHost(t)
 	h.table = []lvs.ServiceState{
 		service(key(8080), 0, "192.0.2.1:8080"), service(key(21), lvs.Persistent, "192.0.2.1:21"), service(key(0), lvs.Persistent, "192.0.2.2:80"),
 		service(mark(6), 0, "192.0.2.3:80"), service(mark(7), lvs.Persistent, "192.0.2.3:80"),
 	}
+
 	for name, row := range map[string]struct {
 		line string
 		want lvs.ServiceKey
@@ -38,17 +40,20 @@ func TestOwnerOfConnection(t *testing.T) {
 		if s := directoryOf(h.table).resolve(&h.conns[0]); s == nil || s.ServiceKey != row.want {
 			t.Errorf("%s: it is synced for %v, want %v", name, s, row.want)
 		}
+
 		h.do(func(table *Table) error {
 			for _, s := range h.table {
 				want := 0
 				if s.ServiceKey == row.want {
 					want = row.open
 				}
+
 				got, err := table.CountOpen(s.ServiceKey, s.Destinations[0].Addr)
 				if got != want || err != nil {
 					t.Errorf("%s: %v has %d open, %v; want %d", name, s.ServiceKey, got, err, want)
 				}
 			}
+
 			return nil
 		})
 	}
@@ -70,13 +75,16 @@ func TestDrainWithReadOnlySysctls(t *testing.T) {
 		}
 		return nil
 	}
+
 	drained := server(2, 0)
 	drained.Drain = true
+
 	var warning string
 	h.do(func(table *Table) error {
 		table.Warn = func(text string) { warning = text }
 		return errors.Join(table.EditService(lvs.Service{ServiceKey: web, Scheduler: "rr", Flags: lvs.Persistent}), table.EditDestination(web, drained))
 	})
+
 	if d := h.find(web).Destinations[0]; d.Weight != 0 || !strings.Contains(warning, leaveQuiescent) {
 		t.Errorf("weight %d, warning %q", d.Weight, warning)
 	}

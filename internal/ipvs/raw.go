@@ -60,19 +60,26 @@ func (r *raw) request(command uint8, flags netlink.HeaderFlags, nest uint16, fil
 	if err := r.connect(); err != nil {
 		return err
 	}
+
 	e := netlink.NewAttributeEncoder()
 	if fill != nil {
-		e.Nested(nest, func(inner *netlink.AttributeEncoder) error { fill(inner); return nil })
+		e.Nested(nest, func(inner *netlink.AttributeEncoder) error {
+			fill(inner)
+			return nil
+		})
 	}
+
 	data, err := e.Encode()
 	if err != nil {
 		return err
 	}
+
 	message := genetlink.Message{Header: genetlink.Header{Command: command, Version: r.family.Version}, Data: data}
 	answers, err := r.conn.Execute(message, r.family.ID, netlink.Request|flags)
 	for i := 0; i < len(answers) && err == nil && read != nil; i++ {
 		err = decode(answers[i].Data, nest, func(a *netlink.AttributeDecoder) { read(i, a) })
 	}
+
 	return err
 }
 
@@ -80,13 +87,16 @@ func (r *raw) connect() error {
 	if r.conn != nil {
 		return nil
 	}
+
 	conn, err := genetlink.Dial(nil)
 	if err != nil {
 		return fmt.Errorf("connect to ip_vs: %w", err)
 	}
+
 	if r.family, err = conn.GetFamily("IPVS"); err != nil {
 		return errors.Join(fmt.Errorf("connect to ip_vs: %w", err), conn.Close())
 	}
+
 	r.conn = conn
 	return nil
 }
@@ -96,10 +106,12 @@ func decode(data []byte, nest uint16, read func(*netlink.AttributeDecoder)) erro
 	if err != nil {
 		return err
 	}
+
 	for outer.Next() {
 		if outer.Type() != nest {
 			continue
 		}
+
 		outer.Nested(func(inner *netlink.AttributeDecoder) error {
 			for inner.Next() {
 				read(inner)
@@ -107,6 +119,7 @@ func decode(data []byte, nest uint16, read func(*netlink.AttributeDecoder)) erro
 			return nil
 		})
 	}
+
 	return outer.Err()
 }
 
@@ -116,6 +129,7 @@ func encodeKey(e *netlink.AttributeEncoder, s netlinkipvs.Service) {
 		e.Uint32(serviceMark, s.FWMark)
 		return
 	}
+
 	e.Uint16(serviceProtocol, uint16(s.Protocol))
 	e.Bytes(serviceAddress, s.Address.AsSlice())
 	e.Bytes(servicePort, binary.BigEndian.AppendUint16(nil, s.Port))
@@ -135,6 +149,7 @@ func (r *raw) readEngine(s *lvs.Service) error {
 	if s.Flags&lvs.Persistent == 0 || s.Protocol == lvs.TCP {
 		return nil
 	}
+
 	fill := func(e *netlink.AttributeEncoder) { encodeKey(e, keyFor(s.ServiceKey)) }
 	err := serviceErrors.of(r.request(cmdGetService, 0, attrService, fill, func(_ int, a *netlink.AttributeDecoder) {
 		if a.Type() == serviceEngine {
@@ -144,5 +159,6 @@ func (r *raw) readEngine(s *lvs.Service) error {
 	if errors.Is(err, lvs.ErrNoService) { // it was deleted meanwhile
 		return nil
 	}
+
 	return err
 }

@@ -21,8 +21,13 @@ func readTimeouts(client netlinkipvs.Client) (lvs.Timeouts, error) {
 	if err != nil {
 		return lvs.Timeouts{}, fmt.Errorf("read the timeouts of ip_vs: %w", err)
 	}
+
 	duration := func(n uint32) time.Duration { return time.Duration(n) * time.Second }
-	return lvs.Timeouts{TCP: duration(c.TCPTimeout), TCPFin: duration(c.TCPFinTimeout), UDP: duration(c.UDPTimeout)}, nil
+	return lvs.Timeouts{
+		TCP:    duration(c.TCPTimeout),
+		TCPFin: duration(c.TCPFinTimeout),
+		UDP:    duration(c.UDPTimeout),
+	}, nil
 }
 
 // BackupOnly reports whether net.ipv4.vs.backup_only is set. ip_vs then forwards nothing while a backup daemon runs.
@@ -49,5 +54,6 @@ func parseFTPPorts(text string) (ports []uint16) {
 			}
 		}
 	}
+
 	return ports
 }

@@ -20,11 +20,13 @@ func (h *host) store(name, text string) {
 func TestJournalAfterAShortWrite(t *testing.T) {
 	h := newHost(t)
 	want := h.String()
+
 	h.do(func(table *Table) error {
 		err := errors.Join(table.Begin(), table.AddDestination(web, server(3, 1)))
 		_, cut := table.tx.journal.WriteString(`{"key":{"Prot`) // as a full disk leaves it
 		return errors.Join(err, cut, table.AddDestination(key(81), server(3, 1)))
 	})
+
 	if diff := cmp.Diff(want, h.String()); diff != "" {
 		t.Errorf("without a commit (-want +got):\n%s", diff)
 	}
@@ -57,6 +59,7 @@ func TestSamplesOpen(t *testing.T) {
 	h.do(replaceAll)
 	h.storeSample(journalFile)
 	h.storeSample(notesFile)
+
 	h.do(func(table *Table) error {
 		n := table.readNotes()
 		drained := note{Drain: true, Persistent: true, LastWeight: 5}
@@ -65,6 +68,7 @@ func TestSamplesOpen(t *testing.T) {
 		}
 		return nil
 	})
+
 	if diff := cmp.Diff(want, h.String()); diff != "" {
 		t.Errorf("after the journal (-want +got):\n%s", diff)
 	}

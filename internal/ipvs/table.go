@@ -35,6 +35,7 @@ func Open(folder string, unlock func()) (*Table, error) {
 		}
 		return nil, err
 	}
+
 	return open(k, folder, unlock)
 }
 
@@ -45,6 +46,7 @@ func open(k kernel, folder string, unlock func()) (*Table, error) {
 			return nil, errors.Join(fmt.Errorf("undo an interrupted change of ip_vs: %w", err), t.Close())
 		}
 	}
+
 	return t, nil
 }
 
@@ -61,8 +63,8 @@ func (t *Table) Close() error {
 // Writable returns true: a Table can store services.
 func (*Table) Writable() bool { return true }
 
-// Services returns all services with their servers, in the kernel's order. In a transaction it shows the kernel's state,
-// not the caller's changes.
+// Services returns all services with their servers, in the kernel's order. In a transaction it
+// shows the kernel's state, not the caller's changes.
 func (t *Table) Services() ([]lvs.ServiceState, error) {
 	all, err := t.kernel.services()
 	for i := range all {
@@ -76,6 +78,7 @@ func (t *Table) Service(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	if t.tx == nil {
 		return t.read(k)
 	}
+
 	s, err := t.stage(k)
 	if err != nil {
 		return lvs.ServiceState{}, err
@@ -83,6 +86,7 @@ func (t *Table) Service(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	if s.desired == nil {
 		return lvs.ServiceState{}, lvs.ErrNoService
 	}
+
 	return *clone(s.desired), nil
 }
 
@@ -119,6 +123,7 @@ func (t *Table) Setting(name string) (int32, error) {
 			return 0, err
 		}
 	}
+
 	value, err := strconv.ParseInt(text, 10, 32)
 	return int32(value), err
 }
@@ -128,6 +133,7 @@ func (t *Table) Set(name string, value int32) error {
 	if _, err := t.Setting(name); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: this kernel's ip_vs has no such setting", name)
 	}
+
 	return t.change(func() error {
 		t.tx.settings[name] = strconv.Itoa(int(value))
 		return nil

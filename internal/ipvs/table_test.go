@@ -37,6 +37,7 @@ func newHost(t *testing.T) *host {
 		return errors.Join(t.AddService(lvs.Service{ServiceKey: web, Scheduler: "rr"}), t.AddDestination(web, server(1, 1)), t.AddDestination(web, server(2, 5)),
 			t.AddService(lvs.Service{ServiceKey: key(81), Scheduler: "rr"}), t.AddDestination(key(81), server(1, 1)))
 	})
+
 	h.log = nil
 	return h
 }
@@ -95,8 +96,10 @@ func TestRefusalLeavesTheRest(t *testing.T) {
 	multicast := lvs.Destination{Addr: netip.MustParseAddrPort("224.0.0.1:80")}
 	gue.Forwarding = lvs.Tunnel
 	gue.TunnelType = lvs.GUE
+
 	h.do(func(table *Table) error {
 		_ = table.Begin()
+
 		for want, err := range map[error]error{
 			lvs.ErrNoScheduler: table.AddService(lvs.Service{ServiceKey: key(90), Scheduler: "twos"}), lvs.ErrInvalidDestination: table.AddDestination(web, multicast),
 			lvs.ErrDestinationExists: table.AddDestination(web, server(1, 1)), lvs.ErrServiceNotDefined: table.AddDestination(key(91), server(1, 1)),
@@ -107,11 +110,14 @@ func TestRefusalLeavesTheRest(t *testing.T) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		}
+
 		if err := table.AddDestination(web, gue); !errors.As(err, new(*lvs.UnsupportedError)) {
 			t.Errorf("a tunnel that the kernel ignores: %v", err)
 		}
+
 		return errors.Join(table.AddDestination(web, server(3, 1)), table.Commit())
 	})
+
 	if diff := cmp.Diff([]string{"server 192.0.2.4:80=1", "delete 192.0.2.4:80", "server 192.0.2.3:80=1"}, h.log); diff != "" {
 		t.Errorf("changes (-want +got):\n%s", diff)
 	}
@@ -123,28 +129,35 @@ func TestKilled(t *testing.T) {
 	for n := range changes * 2 {
 		h := newHost(t)
 		want := h.String()
+
 		killAfter := func(left int, f func(*Table) error) {
 			h.before = func(string) error {
 				if s := h.find(web); !slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Weight > 0 }) {
 					t.Errorf("the pool is empty after %q", h.log)
 				}
+
 				left--
 				if left < 0 {
 					runtime.Goexit()
 				}
+
 				return nil
 			}
+
 			done := make(chan struct{})
 			go func() {
 				defer close(done)
 				_ = h.try(f)
 			}()
+
 			<-done
 		}
+
 		killAfter(n/2, replaceAll)
 		if !Interrupted(h.folder) {
 			t.Fatalf("after %d changes: no journal", n/2)
 		}
+
 		killAfter(n%2, func(*Table) error { return nil })
 		killAfter(100, func(*Table) error { return nil })
 		if diff := cmp.Diff(want, h.String()); diff != "" || Interrupted(h.folder) {
@@ -156,15 +169,18 @@ func TestKilled(t *testing.T) {
 func TestFailedOrAbandoned(t *testing.T) {
 	h := newHost(t)
 	want := h.String()
+
 	h.before = func(change string) error {
 		if change == "expire_nodest_conn=1" {
 			return lvs.ErrPermission
 		}
 		return nil
 	}
+
 	if err := h.try(replaceAll); !errors.Is(err, lvs.ErrPermission) || h.String() != want {
 		t.Errorf("a failed commit: %v, and\n%s", err, h)
 	}
+
 	h.do(func(t *Table) error { return errors.Join(t.Begin(), t.AddDestination(web, server(3, 1))) })
 	if h.String() != want {
 		t.Errorf("without a commit:\n%s", h)
@@ -178,6 +194,7 @@ func TestWait(t *testing.T) {
 			return errors.Join(t.Begin(), t.EditDestination(key(81), server(1, int32(weight))), t.EditService(lvs.Service{ServiceKey: key(81), Scheduler: "rr", Flags: flags}), t.Commit())
 		})
 	}
+
 	const edit = "service tcp/192.0.2.100:81 rr"
 	want := []string{edit, "nft with 1 rules", "server 192.0.2.1:80=0", "server 192.0.2.1:80=1", edit, "nft with 0 rules"}
 	if diff := cmp.Diff(want, h.log); diff != "" {
@@ -192,15 +209,19 @@ func TestDrain(t *testing.T) {
 	h.do(func(t *Table) error {
 		return errors.Join(t.EditService(lvs.Service{ServiceKey: web, Scheduler: "rr", Flags: lvs.Persistent, Timeout: time.Minute}), t.EditDestination(web, drained))
 	})
+
 	h.do(func(table *Table) error {
 		s, _ := table.Service(web)
 		last, _ := table.LastWeight(web, drained.Addr)
 		own, _ := table.Setting(leaveQuiescent)
 		if !s.Destinations[0].Drain || last != 5 || own != 0 || h.sysctls[leaveQuiescent] != "1" {
-			t.Errorf("during a drain: %+v, last weight %d, the operator's setting %d, the kernel's %v", s.Destinations[0], last, own, h.sysctls)
+			t.Errorf("during a drain: %+v, last weight %d, the operator's setting %d, the kernel's %v",
+				s.Destinations[0], last, own, h.sysctls)
 		}
+
 		return errors.Join(table.EditDestination(web, server(2, 5)), table.EditDestination(web, server(2, 0)))
 	})
+
 	h.do(func(table *Table) error {
 		s, err := table.Service(web)
 		if s.Destinations[0].Drain || h.sysctls[leaveQuiescent] != "0" {
@@ -221,10 +242,12 @@ func TestReset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHost(t)
 		want := h.String()
+
 		h.conns = []lvs.Connection{
 			connection(1, web, 1, lvs.StateEstablished), connection(2, web, 1, lvs.StateFinWait),
 			connection(3, web, 2, lvs.StateEstablished), connection(4, key(81), 1, lvs.StateEstablished),
 		}
+
 		h.do(func(table *Table) error {
 			open, _ := table.CountOpen(web, server(1, 0).Addr)
 			reset, err := table.Reset(web, server(1, 0).Addr)
@@ -233,6 +256,7 @@ func TestReset(t *testing.T) {
 			}
 			return err
 		})
+
 		if len(h.conns) != 2 || h.String() != want {
 			t.Errorf("afterwards: %+v\n%s", h.conns, h)
 		}
@@ -245,8 +269,10 @@ func TestMirror(t *testing.T) {
 		m := NewMirror()
 		m.connect = func() (kernel, error) { return h.fakeKernel, nil }
 		m.send = func([]lvs.SyncedConnection) error { return nil }
+
 		expect := func(when string, all bool, want ...uint16) {
 			t.Helper()
+
 			var got []uint16
 			add := func(c lvs.SyncedConnection) { got = append(got, c.Client.Port()) }
 			next := 0
@@ -258,6 +284,7 @@ func TestMirror(t *testing.T) {
 				t.Errorf("%s: got %v, %d, %v; want %v", when, got, next, err, want)
 			}
 		}
+
 		adopt := func(client uint16, state lvs.State, idle time.Duration) int {
 			c := connection(client, web, 1, state)
 			n, _ := m.Adopt([]lvs.SyncedConnection{{
@@ -265,6 +292,7 @@ func TestMirror(t *testing.T) {
 			}})
 			return n
 		}
+
 		h.conns = []lvs.Connection{connection(1, web, 1, lvs.StateEstablished), connection(2, web, 1, lvs.StateEstablished), connection(3, web, 1, lvs.StateSynRecv)}
 		expect("at first", false, 1, 2)
 		expect("unchanged", false)
@@ -274,12 +302,14 @@ func TestMirror(t *testing.T) {
 		expect("one is in use, one idle", false, 1)
 		h.conns[0] = connection(1, web, 1, lvs.StateFinWait)
 		expect("closed", false, 1)
+
 		stale := adopt(1, lvs.StateEstablished, time.Minute)
 		newer := adopt(2, lvs.StateEstablished, 0)
 		unknown := adopt(4, lvs.StateEstablished, 0)
 		if stale != 0 || newer != 1 || unknown != 1 {
 			t.Errorf("adopted: %d stale, %d newer, %d unknown", stale, newer, unknown)
 		}
+
 		h.conns[1] = connection(2, web, 1, lvs.StateEstablished)
 		h.conns[2] = connection(4, web, 1, lvs.StateEstablished)
 		expect("adopted", false)

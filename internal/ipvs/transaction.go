@@ -38,9 +38,11 @@ func (t *Table) Begin() error {
 	if t.unlock == nil {
 		return errReadOnly
 	}
+
 	if err := t.rollBack(); err != nil {
 		return err
 	}
+
 	t.tx = &transaction{services: map[lvs.ServiceKey]*staged{}, settings: map[string]string{}}
 	return nil
 }
@@ -50,9 +52,11 @@ func (t *Table) Commit() error {
 	if t.tx == nil {
 		return nil
 	}
+
 	if err := t.finish(); err != nil {
 		return errors.Join(err, t.rollBack())
 	}
+
 	t.tx = nil
 	return nil
 }
@@ -64,19 +68,23 @@ func (t *Table) finish() error {
 			return err
 		}
 	}
+
 	for _, to := range t.tx.timeouts {
 		if err := t.putTimeouts(to); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(t.tx.settings)) {
 		if err := t.putSetting(name, t.tx.settings[name]); err != nil {
 			return err
 		}
 	}
+
 	if err := t.updateNotes(); err != nil {
 		return err
 	}
+
 	return t.endJournal()
 }
 
@@ -85,15 +93,18 @@ func (t *Table) change(f func() error) error {
 	if t.tx != nil {
 		return f()
 	}
+
 	if err := t.Begin(); err != nil {
 		return err
 	}
+
 	if err := f(); err != nil {
 		if undoErr := t.rollBack(); undoErr != nil {
 			return errors.Join(err, undoErr)
 		}
 		return err
 	}
+
 	return t.Commit()
 }
 
@@ -102,6 +113,7 @@ func (t *Table) stage(k lvs.ServiceKey) (*staged, error) {
 	if s := t.tx.services[k]; s != nil {
 		return s, nil
 	}
+
 	state, err := t.read(k)
 	if errors.Is(err, lvs.ErrNoService) {
 		return t.tx.add(k, nil), nil
@@ -109,6 +121,7 @@ func (t *Table) stage(k lvs.ServiceKey) (*staged, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return t.tx.add(k, &state), nil
 }
 
@@ -130,9 +143,11 @@ func clone(s *lvs.ServiceState) *lvs.ServiceState {
 func (t *Table) rollBack() error {
 	tx := t.tx
 	t.tx = nil
+
 	if tx == nil || tx.journal == nil {
 		return nil
 	}
+
 	t.notes = nil // they may hold changes that were not saved
 	return errors.Join(tx.journal.Close(), t.repair())
 }

@@ -56,28 +56,34 @@ func (w *writer) find(k lvs.ServiceKey) error {
 func (w *writer) putService(command uint8, s lvs.Service) error {
 	s = withDefaults(s)
 	w.begin(command, unix.NLM_F_ACK)
+
 	w.nest(attrService, func() {
 		w.key(s.ServiceKey)
 		w.text(serviceScheduler, s.Scheduler)
+
 		if s.PE != "" {
 			w.text(serviceEngine, s.PE)
 		}
+
 		w.nest(serviceFlags, func() { // the flags, and the mask of those to set
 			w.request = binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint32(w.request, uint32(s.Flags)), math.MaxUint32)
 		})
 		w.uint32(serviceTimeout, seconds(s.Timeout))
+
 		if s.Family == lvs.IPv6 {
 			w.uint32(serviceNetmask, uint32(s.PrefixLen))
 		} else {
 			w.address(serviceNetmask, s.Netmask)
 		}
 	})
+
 	return w.send()
 }
 
 func (w *writer) putServer(command uint8, k lvs.ServiceKey, d *lvs.Destination) error {
 	w.begin(command, unix.NLM_F_ACK)
 	w.nest(attrService, func() { w.key(k) })
+
 	w.nest(attrServer, func() {
 		w.uint16(serverFamily, uint16(familyFor(lvs.FamilyOf(d.Addr.Addr()))))
 		w.address(serverAddress, d.Addr.Addr())
@@ -86,12 +92,14 @@ func (w *writer) putServer(command uint8, k lvs.ServiceKey, d *lvs.Destination) 
 		w.uint32(serverWeight, uint32(d.Weight))
 		w.uint32(serverUpper, d.Upper)
 		w.uint32(serverLower, d.Lower)
+
 		if d.TunnelType != lvs.IPIP || d.TunnelPort != 0 || d.TunnelFlags != 0 {
 			w.nest(serverTunnelType, func() { w.request = append(w.request, byte(d.TunnelType)) })
 			w.port(serverTunnelPort, d.TunnelPort)
 			w.uint16(serverTunnelFlags, uint16(d.TunnelFlags))
 		}
 	})
+
 	return w.send()
 }
 
@@ -101,6 +109,7 @@ func (w *writer) key(k lvs.ServiceKey) {
 		w.uint32(serviceMark, k.Mark)
 		return
 	}
+
 	w.uint16(serviceProtocol, uint16(k.Protocol))
 	w.address(serviceAddress, k.Addr.Addr())
 	w.port(servicePort, k.Addr.Port())
@@ -121,6 +130,7 @@ func (w *writer) nest(kind uint16, fill func()) {
 	w.request = binary.NativeEndian.AppendUint16(append(w.request, 0, 0), kind)
 	fill()
 	binary.NativeEndian.PutUint16(w.request[at:], uint16(len(w.request)-at))
+
 	for len(w.request)%4 != 0 {
 		w.request = append(w.request, 0)
 	}
@@ -146,19 +156,23 @@ func (w *writer) text(kind uint16, s string) {
 	w.nest(kind, func() { w.request = append(append(w.request, s...), 0) })
 }
 
-// send sends the request, and returns the kernel's error number. The kernel has answered by the time that the write returns.
+// send sends the request, and returns the kernel's error number. The kernel has answered by the
+// time that the write returns.
 func (w *writer) send() error {
 	binary.NativeEndian.PutUint32(w.request, uint32(len(w.request)))
 	if _, err := unix.Write(w.fd, w.request); err != nil {
 		return fmt.Errorf("send to ip_vs: %w", err)
 	}
+
 	n, err := unix.Read(w.fd, w.answer[:])
 	if err != nil || n < unix.NLMSG_HDRLEN+4 {
 		return fmt.Errorf("read the answer of ip_vs: %w", cmp.Or(err, errors.New("it is too short")))
 	}
+
 	code := int32(binary.NativeEndian.Uint32(w.answer[unix.NLMSG_HDRLEN:]))
 	if binary.NativeEndian.Uint16(w.answer[4:]) == unix.NLMSG_ERROR && code != 0 {
 		return unix.Errno(-code)
 	}
+
 	return nil
 }

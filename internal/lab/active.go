@@ -7,16 +7,18 @@ import (
 	"path/filepath"
 )
 
-// MaxActive is the most directors in a lab with Config.Active. Their host numbers end below those of client and servers.
+// MaxActive is the most directors in a lab with Config.Active. Their host numbers end below those
+// of client and servers.
 const MaxActive = 8
 
-// planActive names the directors. If the layout leaves the back network unused, the VIPs come from there, so that only a
-// route leads to them.
+// planActive names the directors. If the layout leaves the back network unused, the VIPs come from
+// there, so that only a route leads to them.
 func (t *Topology) planActive(cfg Config) {
 	t.directors = nil
 	for i := range cfg.Directors {
 		t.directors = append(t.directors, fmt.Sprintf("%s%d", Director, i+1))
 	}
+
 	if cfg.Layout == Router {
 		for i, prefix := range backNet.only(cfg.Family).Prefixes {
 			t.VIPs[i] = host(prefix, vipHost)
@@ -33,6 +35,7 @@ func (l *Lab) StartDaemon(ctx context.Context, node, name string, cmd *exec.Cmd)
 		l.processes = append(l.processes, p)
 		return l.save(ctx)
 	})
+
 	return p, err
 }
 
@@ -42,8 +45,10 @@ func (l *Lab) CutPower(ctx context.Context, director string) error {
 	if err := l.Unplug(director); err != nil {
 		return err
 	}
+
 	if err := l.KillServer(ctx, director); err != nil {
 		return err
 	}
+
 	return l.Do(director, unloadDataPath)
 }

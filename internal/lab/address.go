@@ -21,11 +21,13 @@ func (l *Lab) address(context.Context) error {
 			return fmt.Errorf("address %s: %w", p.Node, err)
 		}
 	}
+
 	for _, r := range l.Topology.routes {
 		if err := l.Do(r.node, r.add); err != nil {
 			return fmt.Errorf("route %v on %s: %w", r.to, r.node, err)
 		}
 	}
+
 	return nil
 }
 
@@ -36,14 +38,17 @@ func (l *Lab) placeVIPs(context.Context) error {
 			return fmt.Errorf("VIP on %s: %w", Director, err)
 		}
 	}
+
 	if l.Config.Mode.Translates() {
 		return nil
 	}
+
 	for _, rs := range Servers {
 		if err := l.Do(rs, l.upServer); err != nil {
 			return fmt.Errorf("VIP on %s: %w", rs, err)
 		}
 	}
+
 	return nil
 }
 
@@ -55,12 +60,14 @@ func (l *Lab) upServer() error {
 	if err != nil {
 		return err
 	}
+
 	cfg := realserver.Config{VIPs: l.Topology.VIPs, Record: record}
 	if l.Config.Mode == TUN {
 		cfg.Tunnel = realserver.XDP
 		cfg.Ports = []uint16{TunnelPort}
 		cfg.Interfaces = []string{"eth0"}
 	}
+
 	_, err = realserver.Up(cfg) // only the kernel's tunnel devices give warnings
 	return err
 }
@@ -70,18 +77,22 @@ func (l *Lab) addressPort(p Port) error {
 	if err != nil {
 		return err
 	}
+
 	if err := netlink.LinkSetUp(link); err != nil {
 		return err
 	}
+
 	for _, prefix := range p.Addrs {
 		addr := addrOf(prefix)
 		if l.Topology.offlink && slices.Contains(Servers, p.Node) {
 			addr.Flags |= unix.IFA_F_NOPREFIXROUTE
 		}
+
 		if err := netlink.AddrAdd(link, addr); err != nil {
 			return fmt.Errorf("add %v: %w", prefix, err)
 		}
 	}
+
 	return nil
 }
 
@@ -92,16 +103,19 @@ func (l *Lab) addVIPs() error {
 	if err != nil {
 		return err
 	}
+
 	for _, vip := range l.Topology.VIPs {
 		addr := addrOf(netip.PrefixFrom(vip, vip.BitLen()))
 		if vip.Is6() {
 			addr.ValidLft = math.MaxUint32
 			addr.PreferedLft = 0
 		}
+
 		if err := netlink.AddrAdd(link, addr); err != nil {
 			return fmt.Errorf("add %v: %w", vip, err)
 		}
 	}
+
 	return nil
 }
 
@@ -110,6 +124,7 @@ func (r route) add() error {
 	if err != nil {
 		return err
 	}
+
 	return netlink.RouteAdd(&netlink.Route{
 		LinkIndex: link.Attrs().Index,
 		Dst:       ipNet(r.to),

@@ -110,8 +110,9 @@ type Config struct {
 	Directors int `json:"directors"`
 	// Active makes up to MaxActive directors, for package fleet to configure and start. No director holds the VIPs.
 	Active bool `json:"active,omitempty"`
-	// Keepalived is the path of a keepalived.conf that `drover director` keeps on each director; empty: there is none. Two
-	// directors read those of its lines too that begin with "@director1" or "@director2".
+	// Keepalived is the path of a keepalived.conf that `drover director` keeps on each director;
+	// empty: there is none. Two directors read those of its lines too that begin with "@director1"
+	// or "@director2".
 	Keepalived string `json:"keepalived,omitempty"`
 	// OwnVRRP says that Keepalived has the virtual routers of two directors. Without, the lab makes them.
 	OwnVRRP bool `json:"own_vrrp,omitempty"`
@@ -145,18 +146,22 @@ func (c Config) complete() (Config, error) {
 	if c.LAMP != nil {
 		return c.completeLAMP()
 	}
+
 	setDefault(&c.Mode, DR)
 	setDefault(&c.Family, Both)
 	setDefault(&c.MTU, defaultMTU)
 	setDefault(&c.Server, Builtin)
 	setDefault(&c.Directors, 1)
+
 	if err := CheckName(c.Name); err != nil {
 		return c, err
 	}
+
 	fitting, ok := layouts[c.Mode]
 	if !ok {
 		return c, fmt.Errorf("%w: mode %q: expected dr, nat, tun or fnat", ErrConfig, c.Mode)
 	}
+
 	setDefault(&c.Layout, fitting[0])
 	if !slices.Contains(fitting, c.Layout) {
 		return c, fmt.Errorf("%w: layout %q: mode %s has %s", ErrConfig, c.Layout, c.Mode, join(fitting))
@@ -164,6 +169,7 @@ func (c Config) complete() (Config, error) {
 	if !slices.Contains([]Family{Both, V4, V6}, c.Family) {
 		return c, fmt.Errorf("%w: family %q: expected v4, v6 or both", ErrConfig, c.Family)
 	}
+
 	least := minMTU6
 	if c.Family == V4 {
 		least = minMTU4
@@ -175,7 +181,8 @@ func (c Config) complete() (Config, error) {
 		return c, fmt.Errorf("%w: server %q: expected drover or nginx", ErrConfig, c.Server)
 	}
 	if c.Active && (c.Mode == NAT || c.Layout == OneArm || c.Directors < 1 || c.Directors > MaxActive) {
-		return c, fmt.Errorf("%w: active directors: expected 1 to %d, a router, and dr, tun or fnat", ErrConfig, MaxActive)
+		return c, fmt.Errorf("%w: active directors: expected 1 to %d, a router, and dr, tun or fnat",
+			ErrConfig, MaxActive)
 	}
 	if !c.Active && (c.Directors < 1 || c.Directors > len(Directors)) {
 		return c, fmt.Errorf("%w: %d directors: expected 1 or %d", ErrConfig, c.Directors, len(Directors))
@@ -183,6 +190,7 @@ func (c Config) complete() (Config, error) {
 	if c.Services && c.Keepalived != "" {
 		return c, fmt.Errorf("%w: expected the lab's services or a keepalived.conf, not both", ErrConfig)
 	}
+
 	return c, nil
 }
 
@@ -204,7 +212,9 @@ func join[T ~string](words []T) string {
 		default:
 			text += ", "
 		}
+
 		text += string(w)
 	}
+
 	return text
 }

@@ -29,8 +29,8 @@ type helper struct {
 	SiteURL string  `json:"site_url,omitempty"` // of the site's relay
 }
 
-// stop ends the helper process. It sends SIGINT first: after SIGTERM alone, an agent would wait for its directors to drain
-// it.
+// stop ends the helper process. It sends SIGINT first: after SIGTERM alone, an agent would wait for
+// its directors to drain it.
 func (h helper) stop() error {
 	if p, err := os.FindProcess(h.PID); err == nil && h.Alive() {
 		_ = p.Signal(os.Interrupt) // it may have just ended
@@ -57,6 +57,7 @@ func (l *Lab) Consoles(ctx context.Context) (consoles []Console) {
 			consoles = append(consoles, c)
 		}
 	}
+
 	return consoles
 }
 
@@ -65,17 +66,19 @@ func (l *Lab) askConsole(ctx context.Context, c *Console) error {
 	if l.Config.LAMP == nil {
 		args = append(args, "--state", l.nodeFile(c.Node, "console"))
 	}
+
 	out, err := l.Exec(ctx, c.Node, args...)
 	if err != nil {
 		return err
 	}
+
 	return json.Unmarshal(out, c)
 }
 
 func (l *Lab) nodeFile(node, name string) string { return filepath.Join(l.folder, node+"."+name) }
 
-// startHelper starts cmd, a helper process such as a console or an agent, on the lab node h.Node. It records the process in
-// the lab's saved state.
+// startHelper starts cmd, a helper process such as a console or an agent, on the lab node h.Node.
+// It records the process in the lab's saved state.
 func (l *Lab) startHelper(ctx context.Context, h helper, cmd *exec.Cmd) (err error) {
 	if h.Process, err = l.spawn(h.Node, l.logFile(h.Node+"."+h.Job), cmd); err != nil {
 		return fmt.Errorf("start the %s of %s: %w", h.Job, h.Node, err)
@@ -92,6 +95,7 @@ func (l *Lab) startConsoles(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for _, node := range l.Topology.directors {
 		for l.askConsole(ctx, &Console{Node: node}) != nil && ctx.Err() == nil {
 			if i := slices.IndexFunc(l.helpers, func(h helper) bool { return !h.Alive() }); i >= 0 {
@@ -101,6 +105,7 @@ func (l *Lab) startConsoles(ctx context.Context) error {
 			time.Sleep(50 * time.Millisecond)
 		}
 	}
+
 	return nil
 }
 
@@ -110,13 +115,16 @@ func (l *Lab) startConsole(ctx context.Context, node string) error {
 	if err := errors.Join(os.Chmod(l.folder, 0o755), os.MkdirAll(state, 0o700), os.Chown(state, consoleUser, consoleUser)); err != nil {
 		return err
 	}
+
 	program, err := os.Open(l.Config.Program) // it may be in a folder that the console's user can't enter
 	if err != nil {
 		return err
 	}
 	defer program.Close()
+
 	return l.startHelper(ctx, job(node, "console"), &exec.Cmd{
-		Path: "/proc/self/fd/3", ExtraFiles: []*os.File{program},
+		Path:       "/proc/self/fd/3",
+		ExtraFiles: []*os.File{program},
 		Args: []string{
 			"drover", "console", "-l", "--host-name", node, "--state", state,
 			"--cert", filepath.Join(state, "console.crt"), "--key", filepath.Join(state, "console.key"),

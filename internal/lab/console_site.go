@@ -52,18 +52,20 @@ virtual_server %v %d {
 `
 )
 
-// writeSite prepares a lab with consoles. It creates the keys for directors and agents, and writes a separate configuration
-// file for each director, which that director's console may edit.
+// writeSite prepares a lab with consoles. It creates the keys for directors and agents, and writes
+// a separate configuration file for each director, which that director's console may edit.
 func (l *Lab) writeSite(context.Context) error {
 	if _, err := trust.MakeKeys(l.folder); err != nil {
 		return err
 	}
+
 	var peers, sync string
 	if l.Config.Directors > 1 {
 		for _, node := range l.Topology.directors {
 			peers += fmt.Sprintf("        director %v\n", l.Topology.Addr(node, l.firstFamily()))
 		}
 	}
+
 	if l.Config.Directors > 1 && l.Config.Keepalived == "" {
 		key := filepath.Join(l.folder, "sync.key")
 		if err := os.WriteFile(key, []byte(rand.Text()+rand.Text()), 0o600); err != nil {
@@ -71,12 +73,14 @@ func (l *Lab) writeSite(context.Context) error {
 		}
 		sync = fmt.Sprintf(siteSync, key)
 	}
+
 	for _, node := range l.Topology.directors {
 		head := fmt.Sprintf(siteHead, node, consoleUser, filepath.Join(l.folder, trust.Director.FileName()), peers, sync)
 		if err := os.WriteFile(l.nodeFile(node, "conf"), []byte(head+l.siteBody()), 0o644); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -98,9 +102,11 @@ func (l *Lab) siteBody() (text string) {
 	case c.Keepalived != "":
 		text = "include " + c.Keepalived + "\n"
 	}
+
 	if l.Config.Keepalived != "" {
 		return text
 	}
+
 	return text + l.siteService(tcpPorts[0], "wrr", 3, 2, 1) + l.siteService(tcpPorts[1], "wlc", 1, 1)
 }
 
@@ -115,14 +121,17 @@ func (l *Lab) siteService(port int, scheduler string, weights ...int) string {
 func (l *Lab) startAgents(ctx context.Context) error {
 	for _, node := range Servers {
 		file := l.nodeFile(node, "conf")
-		text := fmt.Sprintf("directors {\n    key_file %s\n    name %s\n}\n", filepath.Join(l.folder, trust.Agent.FileName()), node)
+		text := fmt.Sprintf("directors {\n    key_file %s\n    name %s\n}\n",
+			filepath.Join(l.folder, trust.Agent.FileName()), node)
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			return err
 		}
+
 		cmd := exec.Command(l.Config.Program, "agent", "-l", "-f", file, "--state", l.nodeFile(node, "agent"))
 		if err := l.startHelper(ctx, job(node, "agent"), cmd); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -31,17 +31,21 @@ func (l *Lab) URL(family Family, path string) (string, error) {
 			family = V6
 		}
 	}
+
 	if family != V4 && family != V6 {
 		return "", fmt.Errorf("%w: family %q: expected v4 or v6", ErrConfig, family)
 	}
+
 	vip := l.Topology.VIP(family)
 	if !vip.IsValid() {
 		return "", fmt.Errorf("%w: lab %q has no %s addresses", ErrConfig, l.Config.Name, family)
 	}
+
 	host := vip.String()
 	if vip.Is6() {
 		host = "[" + host + "]"
 	}
+
 	return "http://" + host + "/" + strings.TrimPrefix(path, "/"), nil
 }
 
@@ -51,21 +55,26 @@ func (l *Lab) Curl(ctx context.Context, url string) (Answer, error) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		return Answer{}, errors.New("curl is not installed (apt-get install curl)")
 	}
+
 	const form = "%header{x-server}\t%{http_code}\t%{size_download}\t%{time_total}"
 	out, err := l.Exec(ctx, Client, "curl", "--silent", "--show-error", "--globoff", "--noproxy", "*",
 		"--connect-timeout", "3", "--max-time", "30", "--output", "/dev/null", "--write-out", form, url)
+
 	exit := (*exec.ExitError)(nil)
 	if err != nil && !errors.As(err, &exit) {
 		return Answer{}, err
 	}
+
 	fields := strings.Split(string(out), "\t")
 	if len(fields) != 4 {
 		return Answer{}, cmp.Or(err, fmt.Errorf("curl printed %q", out))
 	}
+
 	answer := Answer{Server: fields[0], Code: fields[1], Bytes: fields[2], Seconds: fields[3]}
 	if err != nil {
 		_, answer.Error, _ = strings.Cut(err.Error(), "curl: ")
 	}
+
 	return answer, nil
 }
 
@@ -82,13 +91,16 @@ func Count(answers []Answer) []Tally {
 		if a.Failed() {
 			continue
 		}
+
 		i, found := slices.BinarySearchFunc(tallies, a.Server, func(t Tally, name string) int {
 			return cmp.Compare(t.Server, name)
 		})
 		if !found {
 			tallies = slices.Insert(tallies, i, Tally{Server: a.Server})
 		}
+
 		tallies[i].Answers++
 	}
+
 	return tallies
 }

@@ -19,25 +19,30 @@ import (
 // systemd's default.
 const directorLimit = 90 * time.Second
 
-// startDirectors runs `drover director` on each director node, if the lab has a configuration file for directors. For two
-// directors, it first writes their VRRP configuration, unless their own files have it.
+// startDirectors runs `drover director` on each director node, if the lab has a configuration file
+// for directors. For two directors, it first writes their VRRP configuration, unless their own
+// files have it.
 func (l *Lab) startDirectors(ctx context.Context) error {
 	if l.Config.Active {
 		return nil
 	}
+
 	if l.Config.Directors > 1 && !l.Config.OwnVRRP && !l.Config.Console && !l.Config.Services {
 		if err := os.WriteFile(l.vrrpFile(), []byte(l.Config.vrrp()), 0o644); err != nil {
 			return fmt.Errorf("write the virtual routers: %w", err)
 		}
 	}
+
 	if l.DirectorFile(Director) == "" {
 		return nil
 	}
+
 	for _, director := range l.Topology.directors {
 		if err := l.startDirector(ctx, director); err != nil {
 			return fmt.Errorf("start the %s: %w", director, err)
 		}
 	}
+
 	return nil
 }
 
@@ -51,6 +56,7 @@ func (l *Lab) DirectorFile(node string) string {
 	if l.Config.Directors > 1 && !l.Config.OwnVRRP {
 		return l.vrrpFile()
 	}
+
 	return l.Config.Keepalived
 }
 
@@ -64,25 +70,30 @@ func (l *Lab) startDirectorWith(ctx context.Context, director, file string) erro
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) { // left by an earlier director
 		return err
 	}
+
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		return err
 	}
 	defer socket.Close()
+
 	cmd := exec.Command(l.Config.Program, "director", "-l", "-f", file)
 	if l.Config.Directors > 1 {
 		cmd.Args = append(cmd.Args, "-i", director)
 	}
+
 	cmd.Env = append(os.Environ(), "PATH="+l.programFolder()+":"+os.Getenv("PATH"), "NOTIFY_SOCKET="+path)
 	if err := l.startProcess(ctx, director, cmd); err != nil {
 		return err
 	}
+
 	process := l.processes[len(l.processes)-1]
 	text := make([]byte, 4096)
 	for deadline := time.Now().Add(directorLimit); time.Now().Before(deadline) && ctx.Err() == nil; {
 		if err := socket.SetReadDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
 			return err
 		}
+
 		n, err := socket.Read(text)
 		switch {
 		case err == nil && strings.Contains(string(text[:n]), "READY=1"):
@@ -93,6 +104,7 @@ func (l *Lab) startDirectorWith(ctx context.Context, director, file string) erro
 			return errors.New(l.lastLog(director))
 		}
 	}
+
 	return errors.Join(fmt.Errorf("not ready after %v: %s", directorLimit, l.lastLog(director)), ctx.Err())
 }
 
@@ -104,10 +116,12 @@ func forgetDaemons(cookie uint64) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
+
 	for _, e := range entries {
 		if ours.MatchString(e.Name()) {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(pins.RunFolder(), e.Name())))
 		}
 	}
+
 	return err
 }

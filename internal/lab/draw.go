@@ -14,34 +14,43 @@ func (s Status) Draw(w io.Writer) error {
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "lab %q: mode %s, layout %s, MTU %d\n", s.Name, s.Mode, s.Layout, s.MTU)
 	fmt.Fprintf(&text, "VIP %s\n", strings.Join(cells(s.VIPs), "  "))
+
 	if len(s.Gateways) > 0 {
 		fmt.Fprintf(&text, "servers' gateway %s\n", strings.Join(cells(s.Gateways), "  "))
 	}
+
 	fmt.Fprintf(&text, "path: %s\n", s.Path)
+
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, n := range s.Networks {
 		fmt.Fprint(table, "\t\t\t\t\n")
 		fmt.Fprintf(table, "%s\t\t%s\t\n", n.Name, strings.Join(cells(n.Prefixes), "\t"))
 		s.drawPorts(table, n)
 	}
+
 	fmt.Fprint(table, "\t\t\t\t\n")
 	s.drawProcesses(table)
+
 	if err := table.Flush(); err != nil {
 		return err
 	}
+
 	for _, node := range s.Missing {
 		fmt.Fprintf(&text, "%s-%s: the namespace is missing\n", s.Name, node)
 	}
+
 	for _, vip := range s.VIPs {
 		if masters := s.Masters[vip]; len(masters) > 1 {
 			fmt.Fprintf(&text, "Problem: %s both hold %v: see drover vrrp there\n", join(masters), vip)
 		}
 	}
+
 	for line := range strings.Lines(text.String()) {
 		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -54,6 +63,7 @@ func (s Status) drawPorts(w io.Writer, n Network) {
 		if i == len(ports)-1 {
 			branch = "└─"
 		}
+
 		holds := ""
 		switch {
 		case p.Node == Director && p.Interface == "eth0":
@@ -65,25 +75,30 @@ func (s Status) drawPorts(w io.Writer, n Network) {
 		case !s.Mode.Translates() && slices.Contains(Servers, p.Node):
 			holds = "VIP on lo"
 		}
+
 		var addrs []string
 		for _, a := range p.Addrs {
 			addrs = append(addrs, a.Addr().String())
 		}
+
 		fmt.Fprintf(w, "%s %s %s\t%v\t%s\t%s\n", branch, p.Node, p.Interface, p.MAC, strings.Join(addrs, "\t"), holds)
 	}
 }
 
-// role returns a director's label in the drawing of a lab with two directors: "VIP as MASTER", "no VIP", or "VIP by VRRP" if
-// the MASTER is unknown. address is the word for the address that VRRP moves: "VIP" or "gateway".
+// role returns a director's label in the drawing of a lab with two directors: "VIP as MASTER",
+// "no VIP", or "VIP by VRRP" if the MASTER is unknown. address is the word for the address that
+// VRRP moves: "VIP" or "gateway".
 func (s Status) role(node, address string) string {
 	if s.Masters == nil {
 		return address + " by VRRP"
 	}
+
 	for _, masters := range s.Masters {
 		if slices.Contains(masters, node) {
 			return address + " as MASTER"
 		}
 	}
+
 	return "no " + address
 }
 
@@ -95,6 +110,7 @@ func (s Status) drawProcesses(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s\t%s\tpid %d\t%s\t\n", p.Node, s.program(p.Node), p.PID, word)
 	}
+
 	for _, node := range s.Stopped {
 		fmt.Fprintf(w, "%s\t%s\t-\tstopped\t\n", node, s.program(node))
 	}
@@ -107,6 +123,7 @@ func (s Status) program(node string) string {
 	case slices.Contains(s.directors, node):
 		return "drover"
 	}
+
 	return string(s.Server)
 }
 

@@ -29,6 +29,7 @@ func echo(socket echoSocket, name string) error {
 		if err != nil {
 			return err
 		}
+
 		// A client that is gone, or an answer that is too long, is the client's loss alone.
 		_ = socket.send(append([]byte(name+" "), buffer[:n]...), asked, client)
 	}
@@ -41,11 +42,13 @@ func listenEcho4() (echoSocket, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	socket := echo4{ipv4.NewPacketConn(conn)}
 	if err := socket.SetControlMessage(ipv4.FlagDst, true); err != nil {
 		conn.Close()
 		return nil, err
 	}
+
 	return socket, nil
 }
 
@@ -69,11 +72,13 @@ func listenEcho6() (echoSocket, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	socket := echo6{ipv6.NewPacketConn(conn)}
 	if err := socket.SetControlMessage(ipv6.FlagDst, true); err != nil {
 		conn.Close()
 		return nil, err
 	}
+
 	return socket, nil
 }
 

@@ -40,12 +40,14 @@ func (l *Lab) Command(ctx context.Context, name string, args ...string) *exec.Cm
 			name = own
 		}
 	}
+
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Env = append(os.Environ(), "PATH="+l.programFolder()+":"+os.Getenv("PATH"))
 	return cmd
 }
 
-// CommandOn is like Command, but if node is a Debian machine, it runs the program that is installed there, not the host's.
+// CommandOn is like Command, but if node is a Debian machine, it runs the program that is installed
+// there, not the host's.
 func (l *Lab) CommandOn(ctx context.Context, node string, args ...string) *exec.Cmd {
 	if slices.Contains(l.Machines(), node) {
 		return l.Machine(node).Command(ctx, args...)
@@ -70,19 +72,23 @@ func (l *Lab) Exec(ctx context.Context, node string, args ...string) ([]byte, er
 	if len(args) == 0 {
 		return nil, fmt.Errorf("%w: no command to run in %s", ErrConfig, node)
 	}
+
 	var stdout, stderr bytes.Buffer
 	cmd := l.CommandOn(ctx, node, args...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
+
 	err := l.Start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()
 	}
+
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		err = fmt.Errorf("%w: %s", err, strings.TrimSpace(stderr.String()))
 	}
 	if err != nil {
 		return stdout.Bytes(), fmt.Errorf("run %s in %s: %w", strings.Join(args, " "), node, err)
 	}
+
 	return stdout.Bytes(), nil
 }

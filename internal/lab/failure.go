@@ -15,17 +15,19 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/process"
 )
 
-// QuietPorts keeps the real servers from refusing clients on these TCP ports of the VIPs. It does nothing in the modes in
-// which the servers hold no VIP.
+// QuietPorts keeps the real servers from refusing clients on these TCP ports of the VIPs. It does
+// nothing in the modes in which the servers hold no VIP.
 func (l *Lab) QuietPorts(ports ...uint16) error {
 	if l.Config.Mode.Translates() {
 		return nil
 	}
+
 	for _, rs := range Servers {
 		if err := l.Do(rs, func() error { return addQuietPorts(ports) }); err != nil {
 			return fmt.Errorf("quiet ports on %s: %w", rs, err)
 		}
 	}
+
 	return nil
 }
 
@@ -34,14 +36,17 @@ func addQuietPorts(ports []uint16) error {
 	if err != nil {
 		return err
 	}
+
 	cfg, err := realserver.Config{Record: record, QuietPorts: ports}.Keeping()
 	if err != nil {
 		return err
 	}
+
 	warnings, err := realserver.Up(cfg)
 	if err == nil && len(warnings) > 0 {
 		return errors.New(warnings[0])
 	}
+
 	return err
 }
 
@@ -56,12 +61,14 @@ func (l *Lab) KillServer(ctx context.Context, node string) error {
 				return fmt.Errorf("node %s: %w", node, err)
 			}
 		}
+
 		l.forget(node)
 		return l.save(ctx)
 	})
 }
 
-// Unplug takes a node's switch ports down. To the other nodes that looks like a power cut: nothing answers, not even ARP.
+// Unplug takes a node's switch ports down. To the other nodes that looks like a power cut: nothing
+// answers, not even ARP.
 func (l *Lab) Unplug(node string) error { return l.setPorts(node, netlink.LinkSetDown) }
 
 // Plug undoes Unplug.
@@ -73,6 +80,7 @@ func (l *Lab) setPorts(node string, set func(netlink.Link) error) error {
 			if p.Node != node {
 				continue
 			}
+
 			link, err := netlink.LinkByName(p.BridgePort())
 			if err == nil {
 				err = set(link)
@@ -81,26 +89,32 @@ func (l *Lab) setPorts(node string, set func(netlink.Link) error) error {
 				return fmt.Errorf("set link %s: %w", p.BridgePort(), err)
 			}
 		}
+
 		return nil
 	})
 }
 
-// Accepted returns how many TCP handshakes a node's kernel has completed as a server. Health checks and probes count too.
+// Accepted returns how many TCP handshakes a node's kernel has completed as a server. Health checks
+// and probes count too.
 func (l *Lab) Accepted(node string) (n int, err error) {
 	err = l.Do(node, func() error {
 		text, err := os.ReadFile("/proc/thread-self/net/snmp")
 		if err != nil {
 			return err
 		}
+
 		_, tcp, _ := strings.Cut(string(text), "\nTcp:") // a line of names, and a line of values
 		names, values, _ := strings.Cut(tcp, "\nTcp:")
+
 		column := slices.Index(strings.Fields(names), "PassiveOpens")
 		numbers := strings.Fields(values)
 		if column < 0 || column >= len(numbers) {
 			return errors.New("/proc/net/snmp has no PassiveOpens")
 		}
+
 		n, err = strconv.Atoi(numbers[column])
 		return err
 	})
+
 	return n, err
 }

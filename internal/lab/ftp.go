@@ -36,10 +36,13 @@ type ftpSession struct {
 func (s *ftpSession) run() {
 	defer s.control.Close()
 	defer func() { s.data.Close() }()
+
 	if s.control.SetDeadline(s.deadline) != nil {
 		return
 	}
+
 	s.reply("220 " + s.name)
+
 	for lines := bufio.NewScanner(s.control); lines.Scan(); {
 		switch command, _, _ := strings.Cut(strings.ToUpper(lines.Text()), " "); command {
 		case "USER":
@@ -67,16 +70,20 @@ func (s *ftpSession) reply(line string) { fmt.Fprintf(s.control, "%s\r\n", line)
 func (s *ftpSession) passive(command string) string {
 	s.data.Close()
 	local := s.control.LocalAddr().(*net.TCPAddr).IP
+
 	var err error
 	s.data, err = net.ListenTCP("tcp", &net.TCPAddr{IP: local})
 	if err != nil || s.data.SetDeadline(s.deadline) != nil {
 		return "425 Can't open a data port"
 	}
+
 	port := s.data.Addr().(*net.TCPAddr).Port
 	if command == "EPSV" {
 		return fmt.Sprintf("229 Entering Extended Passive Mode (|||%d|)", port)
 	}
-	return fmt.Sprintf("227 Entering Passive Mode (%s,%d,%d)", strings.ReplaceAll(local.String(), ".", ","), port>>8, port&0xff)
+
+	return fmt.Sprintf("227 Entering Passive Mode (%s,%d,%d)",
+		strings.ReplaceAll(local.String(), ".", ","), port>>8, port&0xff)
 }
 
 // list sends the listing over the data connection, and returns the last reply.
@@ -86,6 +93,7 @@ func (s *ftpSession) list() string {
 		return "425 No data connection"
 	}
 	defer conn.Close()
+
 	s.reply("150 Here is the listing")
 	fmt.Fprintf(conn, "%s\r\n", s.name)
 	return "226 Done"

@@ -37,8 +37,8 @@ type Lab struct {
 // Up builds a lab: namespaces, links, addresses, VIPs, and a server process on each real server. The director gets the
 // VIPs, and in modes DR and TUN the servers do too.
 //
-// `drover director` runs only if the lab has a keepalived.conf, services, consoles, or two directors, which need VRRP for
-// the VIPs. Otherwise Up loads no data path and adds no services.
+// `drover director` runs only if the lab has a keepalived.conf, services, consoles, or two
+// directors, which need VRRP for the VIPs. Otherwise Up loads no data path and adds no services.
 //
 // If Up fails or ctx ends, it removes what it has made. Its errors may wrap ErrConfig and ErrUp.
 func Up(ctx context.Context, cfg Config) (_ *Lab, err error) {
@@ -46,20 +46,24 @@ func Up(ctx context.Context, cfg Config) (_ *Lab, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := checkMachine(&cfg); err != nil {
 		return nil, err
 	}
+
 	l := &Lab{
 		Config:     cfg,
 		Topology:   plan(cfg),
 		folder:     filepath.Join(stateRoot, cfg.Name),
 		namespaces: map[string]uint64{},
 	}
+
 	if err := withStateLock(func() error { return os.Mkdir(l.folder, 0o755) }); errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("lab %q is %w", cfg.Name, ErrUp)
 	} else if err != nil {
 		return nil, fmt.Errorf("make state folder: %w", err)
 	}
+
 	unlock, err := l.lock()
 	if err != nil {
 		return nil, err
@@ -70,9 +74,11 @@ func Up(ctx context.Context, cfg Config) (_ *Lab, err error) {
 			err = errors.Join(err, l.takeDown())
 		}
 	}()
+
 	if err := l.build(ctx); err != nil {
 		return nil, err
 	}
+
 	return l, nil
 }
 
@@ -82,18 +88,22 @@ func checkMachine(cfg *Config) error {
 	if os.Geteuid() != 0 {
 		return errors.New("a lab needs root: it makes network namespaces")
 	}
+
 	if cfg.Server == Nginx && cfg.LAMP == nil {
 		if err := findNginx(); err != nil {
 			return err
 		}
 	}
+
 	if cfg.Program != "" {
 		return nil
 	}
+
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find own program: %w", err)
 	}
+
 	cfg.Program = program
 	return nil
 }
@@ -108,6 +118,7 @@ func (l *Lab) build(ctx context.Context) error {
 		l.connect,
 		l.address,
 	}
+
 	switch {
 	case l.Config.LAMP != nil:
 		steps = append(steps, l.makeDisks, l.startSiteRelay)
@@ -118,9 +129,11 @@ func (l *Lab) build(ctx context.Context) error {
 	default:
 		steps = append(steps, l.placeVIPs, l.startServers, l.startDirectors)
 	}
+
 	if l.Config.Console {
 		steps = append(steps, l.startRelays, l.startVisitors)
 	}
+
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
@@ -129,6 +142,7 @@ func (l *Lab) build(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -143,11 +157,13 @@ func (l *Lab) linkPrograms(context.Context) error {
 	if err := os.Mkdir(l.programFolder(), 0o755); err != nil {
 		return fmt.Errorf("make program folder: %w", err)
 	}
+
 	for _, name := range []string{"drover", "ipvsadm", "ipvsadm-save", "ipvsadm-restore"} {
 		if err := os.Symlink(l.Config.Program, filepath.Join(l.programFolder(), name)); err != nil {
 			return fmt.Errorf("link program: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -188,6 +204,7 @@ func (l *Lab) Down() error {
 		return err
 	}
 	defer unlock()
+
 	l.refresh()
 	return l.takeDown()
 }
@@ -197,22 +214,27 @@ func (l *Lab) takeDown() error {
 	for _, p := range l.processes {
 		failed = append(failed, p.stop())
 	}
+
 	for _, h := range l.helpers {
 		failed = append(failed, h.stop())
 	}
+
 	failed = append(failed, l.removeDisks())
 	for name, cookie := range l.namespaces {
 		failed = append(failed, syncdaemon.At(pins.RunFolder(), cookie).StopAll(), l.ifOurs(name, unloadDataPath), l.ifOurs(name, downServer))
 	}
+
 	// Remove the links next. A program left running in a node keeps the namespace alive after its name is deleted, and
 	// that namespace should be empty.
 	failed = append(failed, l.disconnect())
 	for name, cookie := range l.namespaces {
 		failed = append(failed, l.ifOurs(name, func() error { return deleteNamespace(name) }), realserver.Forget(cookie), forgetDaemons(cookie))
 	}
+
 	if err := errors.Join(failed...); err != nil {
 		return fmt.Errorf("take down lab %q: %w", l.Config.Name, err)
 	}
+
 	return withStateLock(l.removeState)
 }
 

@@ -45,14 +45,18 @@ func TestDownLeavesNothing(t *testing.T) {
 			if left := leftovers(t, l); len(left) == 0 {
 				t.Fatal("leftovers sees nothing of a lab that is up")
 			}
+
 			test.damage(t, l)
+
 			// As `drover lab down` does it: another process, which knows the state file alone.
 			other, err := Open(l.Config.Name)
 			must.NoError(t, err)
+
 			for range 2 {
 				must.NoError(t, other.Down())
 				checkNothingLeft(t, l)
 			}
+
 			if _, err := Open(l.Config.Name); !errors.Is(err, ErrNotUp) {
 				t.Errorf("Open after Down: %v, want ErrNotUp", err)
 			}
@@ -68,6 +72,7 @@ func TestDownSparesANamespaceMadeAgain(t *testing.T) {
 	if _, err := createNamespace(name); err != nil {
 		t.Fatal(err)
 	}
+
 	must.NoError(t, l.Down())
 	deleteByHand(t, name) // fails if it is gone
 	checkNothingLeft(t, l)
@@ -80,22 +85,27 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 		if _, err := createNamespace(foreign); err != nil {
 			t.Fatal(err)
 		}
+
 		_, err := Up(t.Context(), cfg)
 		if !errors.Is(err, fs.ErrExist) || errors.Is(err, ErrUp) {
 			t.Errorf("Up: %v, want that the namespace exists", err)
 		}
+
 		deleteByHand(t, foreign) // fails if Up took it away
 		checkNothingLeft(t, named(cfg))
 	})
+
 	t.Run("nginx missing", func(t *testing.T) {
 		t.Setenv("PATH", t.TempDir())
 		checkFailedUp(t, t.Context(), Config{Server: Nginx}, "nginx is not installed (apt-get install nginx)")
 	})
+
 	t.Run("the server ends at once", func(t *testing.T) {
 		program := filepath.Join(t.TempDir(), "broken")
 		must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho no luck >&2; exit 3\n"), 0o700))
 		checkFailedUp(t, t.Context(), Config{Program: program}, "start server rs1: it does not listen: no luck")
 	})
+
 	t.Run("interrupted", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -105,11 +115,13 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 
 func checkFailedUp(t *testing.T, ctx context.Context, cfg Config, want string) {
 	t.Helper()
+
 	cfg.Name = testName()
 	_, err := Up(ctx, cfg)
 	if err == nil {
 		t.Fatal("Up succeeded")
 	}
+
 	check(t, "error", want, err.Error())
 	checkNothingLeft(t, named(cfg))
 }
@@ -125,6 +137,7 @@ func TestUpTwice(t *testing.T) {
 	if _, err := Up(t.Context(), l.Config); !errors.Is(err, ErrUp) {
 		t.Fatalf("second Up: %v, want ErrUp", err)
 	}
+
 	after, err := os.ReadFile(l.stateFile())
 	must.NoError(t, err)
 	check(t, "state", string(before), string(after))
@@ -139,6 +152,7 @@ func TestTwoLabs(t *testing.T) {
 	must.NoError(t, first.Down())
 	checkNothingLeft(t, first)
 	askServer(t, second, "rs3", second.Topology.Addr("rs3", V6))
+
 	for _, p := range second.Status().Processes {
 		if !p.Alive {
 			t.Errorf("the server of %s went with the other lab", p.Node)
@@ -155,6 +169,7 @@ func TestNginx(t *testing.T) {
 		must.NoError(t, os.Symlink(own, filepath.Join(folder, "nginx")))
 		t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 	}
+
 	l := upLab(t, Config{Server: Nginx})
 	for _, addr := range []string{"192.0.2.13", "[2001:db8:2::13]"} {
 		got, err := l.Exec(t.Context(), Client, "curl", "-sSg", "http://"+addr+"/")
@@ -163,6 +178,7 @@ func TestNginx(t *testing.T) {
 			t.Errorf("nginx at %s answered %q", addr, got)
 		}
 	}
+
 	must.NoError(t, l.Down())
 	checkNothingLeft(t, l)
 }
@@ -196,12 +212,15 @@ func deleteByHand(t *testing.T, name string) {
 
 func checkNothingLeft(t *testing.T, l *Lab) {
 	t.Helper()
+
 	left := leftovers(t, l)
+
 	// A process of this one is reaped by a goroutine, a moment after its end.
 	for deadline := time.Now().Add(10 * time.Second); len(left) > 0 && time.Now().Before(deadline); {
 		time.Sleep(10 * time.Millisecond)
 		left = leftovers(t, l)
 	}
+
 	if len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
@@ -210,23 +229,28 @@ func checkNothingLeft(t *testing.T, l *Lab) {
 // leftovers lists the lab's namespaces, mounts, files and processes.
 func leftovers(t *testing.T, l *Lab) []string {
 	t.Helper()
+
 	var left []string
 	for _, pattern := range []string{filepath.Join(netnsFolder, l.Config.Name+"-*"), l.folder} {
 		found, err := filepath.Glob(pattern)
 		must.NoError(t, err)
 		left = append(left, found...)
 	}
+
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	must.NoError(t, err)
+
 	for line := range strings.Lines(string(mounts)) {
 		if strings.Contains(line, "/"+l.Config.Name+"-") || strings.Contains(line, l.folder) {
 			left = append(left, line)
 		}
 	}
+
 	for _, p := range l.processes {
 		if unix.Kill(p.PID, 0) == nil {
 			left = append(left, "process "+strconv.Itoa(p.PID))
 		}
 	}
+
 	return left
 }

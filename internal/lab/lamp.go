@@ -8,8 +8,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// LAMP configures a lab of Debian machines that serve a web site with MariaDB. Such a lab always forwards by DR, uses IPv4,
-// and has the layout Router: directors and servers share one network, with a router between it and the client.
+// LAMP configures a lab of Debian machines that serve a web site with MariaDB. Such a lab always
+// forwards by DR, uses IPv4, and has the layout Router: directors and servers share one network,
+// with a router between it and the client.
 type LAMP struct {
 	Servers  int  `json:"servers"`  // 2 or 3
 	Combined bool `json:"combined"` // the first two servers are the directors too
@@ -59,6 +60,7 @@ func (c Config) completeLAMP() (Config, error) {
 	c.Family = V4
 	c.MTU = defaultMTU
 	c.Directors = len(Directors)
+
 	if c.Server != Apache && c.Server != Nginx {
 		return c, fmt.Errorf("%w: server %q: expected apache or nginx", ErrConfig, c.Server)
 	}
@@ -68,12 +70,15 @@ func (c Config) completeLAMP() (Config, error) {
 	if !c.LAMP.Bare && (c.LAMP.Servers < 2 || c.LAMP.Servers > len(Servers)) {
 		return c, fmt.Errorf("%w: %d servers: expected 2 or %d", ErrConfig, c.LAMP.Servers, len(Servers))
 	}
+
 	if app := c.LAMP.App; app != "" && app != Shop && app != WordPress {
 		return c, fmt.Errorf("%w: app %q: expected shop or wordpress", ErrConfig, app)
 	}
+
 	if !c.LAMP.Release().RunsLAMP() {
 		return c, fmt.Errorf("%w: %s: expected 12 or 13", ErrConfig, c.LAMP.Debian)
 	}
+
 	return c, CheckName(c.Name)
 }
 
@@ -87,14 +92,17 @@ func (s LAMP) plan() *Topology {
 		forwards:  map[string]bool{},
 		directors: s.DirectorNodes(),
 	}
+
 	t.attachRouter(clients, front)
 	if !s.Combined && !s.Bare {
 		t.attachDirectors(front)
 		t.directorRoutes(front, Gate)
 	}
+
 	for i, rs := range s.ServerNodes() {
 		t.attach(rs, front, serverHost+1+i)
 		t.defaultRoute(rs, front, Gate)
 	}
+
 	return t
 }

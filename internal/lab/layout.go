@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// plan returns the topology for a Config whose defaults are filled in. The layouts are these; front and back are networks:
+// plan returns the topology for a Config whose defaults are filled in. The layouts are these; front
+// and back are networks:
 //
 //	router:         client -- router -- front{director, rs1, rs2, rs3}
 //	gateway:        client -- router -- front -- director -- back{rs1, rs2, rs3}
@@ -18,17 +19,21 @@ func plan(cfg Config) *Topology {
 	if cfg.LAMP != nil {
 		return cfg.LAMP.plan()
 	}
+
 	t := &Topology{forwards: map[string]bool{}, directors: []string{Director}}
 	if cfg.Directors == len(Directors) {
 		t.directors = Directors
 	}
+
 	front := frontNet.only(cfg.Family)
 	for _, prefix := range front.Prefixes {
 		t.VIPs = append(t.VIPs, host(prefix, vipHost))
 	}
+
 	if cfg.Active {
 		t.planActive(cfg)
 	}
+
 	switch cfg.Layout {
 	case Router:
 		t.planRouter(clientsNet.only(cfg.Family), front)
@@ -41,10 +46,12 @@ func plan(cfg Config) *Topology {
 	case Remote:
 		t.planRemote(clientsNet.only(cfg.Family), front, backNet.only(cfg.Family))
 	}
+
 	if cfg.Mode == FNAT {
 		there, _, _ := strings.Cut(t.Path, ",")
 		t.Path = there + " and back the same way"
 	}
+
 	return t
 }
 
@@ -67,6 +74,7 @@ func (t *Topology) planGateway(clients, front, back Network) {
 	t.forwardDirectors()
 	t.directorRoutes(front, Gate)
 	t.serverRoutes(back, Director)
+
 	for _, prefix := range back.Prefixes {
 		t.route(Gate, prefix, front, Director)
 	}
@@ -77,10 +85,12 @@ func (t *Topology) planOneArm(front Network, mode Mode) {
 	t.attach(Client, front, clientHost)
 	t.attachDirectors(front)
 	t.attachServers(front)
+
 	if mode != NAT {
 		t.Path = "client > director > server, server > client"
 		return
 	}
+
 	t.Path = "client > director > server and back the same way"
 	t.forwardDirectors()
 	t.offlink = true
@@ -151,6 +161,7 @@ func (t *Topology) serverRoutes(n Network, gateway string) {
 			t.Gateways = append(t.Gateways, host(prefix, vipHost))
 		}
 	}
+
 	for _, rs := range Servers {
 		t.defaultRoute(rs, n, gateway)
 	}
@@ -176,5 +187,6 @@ func (t *Topology) route(node string, to netip.Prefix, n Network, gateway string
 			next.Addrs = append(next.Addrs, netip.PrefixFrom(host(prefix, vipHost), prefix.Bits()))
 		}
 	}
+
 	t.routes = append(t.routes, route{node, from.Interface, to, next.addrLike(to.Addr())})
 }

@@ -35,21 +35,26 @@ func TestPlan(t *testing.T) {
 // checkPlan compares the drawing, the routes and, of two directors, the virtual routers.
 func checkPlan(t *testing.T, cfg Config) {
 	t.Helper()
+
 	cfg, err := cfg.complete()
 	must.NoError(t, err)
 	var text strings.Builder
 	topology := plan(cfg)
 	must.NoError(t, (Status{Config: cfg, Topology: topology}).Draw(&text))
+
 	for _, r := range topology.routes {
 		fmt.Fprintf(&text, "route %s %s: %v via %v\n", r.node, r.iface, r.to, r.via)
 	}
+
 	if cfg.Directors > 1 {
 		fmt.Fprintf(&text, "\n%s", cfg.vrrp())
 	}
+
 	golden := filepath.Join("testdata", strings.TrimPrefix(t.Name(), "TestPlan/")+".txt")
 	if *update {
 		must.NoError(t, os.WriteFile(golden, []byte(text.String()), 0o644))
 	}
+
 	want, err := os.ReadFile(golden)
 	must.NoError(t, err)
 	if diff := cmp.Diff(string(want), text.String()); diff != "" {
@@ -113,12 +118,14 @@ func TestLayouts(t *testing.T) {
 						}
 						continue
 					}
+
 					askServer(t, l, rs, addr)
 					client := l.Topology.Addr(Client, family)
 					checkNextHop(t, l, Client, addr, test.request)
 					checkNextHop(t, l, rs, client, test.reply)
 				}
 			}
+
 			checkMTU(t, l)
 		})
 	}
@@ -127,16 +134,19 @@ func TestLayouts(t *testing.T) {
 // askServer asks on both HTTP ports and over UDP, from the client.
 func askServer(t *testing.T, l *Lab, rs string, addr netip.Addr) {
 	t.Helper()
+
 	for _, port := range tcpPorts {
 		url := fmt.Sprintf("http://%s/", net.JoinHostPort(addr.String(), fmt.Sprint(port)))
 		got, err := l.Exec(t.Context(), Client, "curl", "-sSg", "--max-time", "30", url)
 		must.NoError(t, err)
+
 		client := l.Topology.Addr(Client, familyOf(addr))
 		want := fmt.Sprintf("%s: client %s", rs, strings.TrimSuffix(netip.AddrPortFrom(client, 0).String(), "0"))
 		if !strings.HasPrefix(string(got), want) {
 			t.Errorf("%s answered %q, want it to begin with %q", url, got, want)
 		}
 	}
+
 	if got, want := askUDP(t, l, addr), rs+" hello"; got != want {
 		t.Errorf("UDP to %v answered %q, want %q", addr, got, want)
 	}
@@ -145,6 +155,7 @@ func askServer(t *testing.T, l *Lab, rs string, addr netip.Addr) {
 // askUDP sends "hello" from the client. The socket takes an answer only from the address asked.
 func askUDP(t *testing.T, l *Lab, addr netip.Addr) string {
 	t.Helper()
+
 	answer := make([]byte, 100)
 	err := l.Do(Client, func() error {
 		conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(addr, udpPort)))
@@ -152,17 +163,20 @@ func askUDP(t *testing.T, l *Lab, addr netip.Addr) string {
 			return err
 		}
 		defer conn.Close()
+
 		if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
 			return err
 		}
 		if _, err := conn.Write([]byte("hello")); err != nil {
 			return err
 		}
+
 		n, err := conn.Read(answer)
 		answer = answer[:n]
 		return err
 	})
 	must.NoError(t, err)
+
 	return string(answer)
 }
 
@@ -176,6 +190,7 @@ func familyOf(a netip.Addr) Family {
 // checkNextHop asks the node's routing table for the way to an address.
 func checkNextHop(t *testing.T, l *Lab, node string, to netip.Addr, want string) {
 	t.Helper()
+
 	var hop netip.Addr
 	err := l.Do(node, func() error {
 		routes, err := netlink.RouteGet(to.AsSlice())
@@ -185,6 +200,7 @@ func checkNextHop(t *testing.T, l *Lab, node string, to netip.Addr, want string)
 		return err
 	})
 	must.NoError(t, err)
+
 	wantHops := []netip.Addr{{}}
 	if want != "" {
 		wantHops = nil
@@ -194,16 +210,19 @@ func checkNextHop(t *testing.T, l *Lab, node string, to netip.Addr, want string)
 			}
 		}
 	}
+
 	for _, w := range wantHops {
 		if w == hop.Unmap() {
 			return
 		}
 	}
+
 	t.Errorf("next hop from %s to %v is %v, want one of %v", node, to, hop, wantHops)
 }
 
 func checkMTU(t *testing.T, l *Lab) {
 	t.Helper()
+
 	for _, p := range l.Topology.Ports {
 		err := l.Do(p.Node, func() error {
 			link, err := netlink.LinkByName(p.Interface)

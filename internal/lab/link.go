@@ -12,23 +12,27 @@ import (
 	"github.com/vishvananda/netns"
 )
 
-// connect makes a bridge per network in the namespace that holds the bridges (Segment), and wires every node's interfaces to
-// them. It sets the nodes' sysctls first, because an interface inherits the defaults when it is created.
+// connect makes a bridge per network in the namespace that holds the bridges (Segment), and wires
+// every node's interfaces to them. It sets the nodes' sysctls first, because an interface inherits
+// the defaults when it is created.
 func (l *Lab) connect(ctx context.Context) error {
 	for _, node := range l.Topology.Nodes {
 		if err := l.Do(node, func() error { return l.prepareNode(node) }); err != nil {
 			return fmt.Errorf("prepare %s: %w", node, err)
 		}
 	}
+
 	return l.Do(Segment, func() error {
 		if err := setSysctls(segmentSysctls); err != nil {
 			return err
 		}
+
 		for _, n := range l.Topology.Networks {
 			if err := l.addBridge(n); err != nil {
 				return fmt.Errorf("make network %s: %w", n.Name, err)
 			}
 		}
+
 		for _, p := range l.Topology.Ports {
 			if err := l.plug(p); err != nil {
 				return fmt.Errorf("connect %s to %s: %w", p.Node, p.Network, err)
@@ -37,6 +41,7 @@ func (l *Lab) connect(ctx context.Context) error {
 				return err
 			}
 		}
+
 		return nil
 	})
 }
@@ -53,7 +58,8 @@ func (l *Lab) disconnect() error {
 	})
 }
 
-// unplug deletes the veth pair of a node's interface, if it exists. Call it in the network namespace that holds the bridges.
+// unplug deletes the veth pair of a node's interface, if it exists. Call it in the network
+// namespace that holds the bridges.
 func (p Port) unplug() error {
 	link, err := netlink.LinkByName(p.BridgePort())
 	if errors.As(err, &netlink.LinkNotFoundError{}) {
@@ -62,9 +68,11 @@ func (p Port) unplug() error {
 	if err != nil {
 		return fmt.Errorf("find link %s: %w", p.BridgePort(), err)
 	}
+
 	if err := netlink.LinkDel(link); err != nil {
 		return fmt.Errorf("delete link %s: %w", p.BridgePort(), err)
 	}
+
 	return nil
 }
 
@@ -74,39 +82,50 @@ func (l *Lab) addBridge(n Network) error {
 		LinkAttrs:         netlink.LinkAttrs{Name: n.Name, MTU: l.Config.MTU, TxQLen: -1},
 		MulticastSnooping: &snooping,
 	}
+
 	if err := netlink.LinkAdd(bridge); err != nil {
 		return err
 	}
+
 	return netlink.LinkSetUp(bridge)
 }
 
-// plug creates the veth pair that connects a node's interface to its network's bridge. Call it in the network namespace that
-// holds the bridges.
+// plug creates the veth pair that connects a node's interface to its network's bridge. Call it in
+// the network namespace that holds the bridges.
 func (l *Lab) plug(p Port) error {
 	node, err := netns.GetFromPath(filepath.Join(netnsFolder, l.Namespace(p.Node)))
 	if err != nil {
 		return err
 	}
 	defer node.Close()
+
 	bridge, err := netlink.LinkByName(p.Network)
 	if err != nil {
 		return err
 	}
+
 	veth := netlink.NewVeth(netlink.LinkAttrs{
-		Name: p.BridgePort(), MTU: l.Config.MTU, MasterIndex: bridge.Attrs().Index, TxQLen: -1,
+		Name:        p.BridgePort(),
+		MTU:         l.Config.MTU,
+		MasterIndex: bridge.Attrs().Index,
+		TxQLen:      -1,
 	})
+
 	veth.PeerName = p.Interface
 	veth.PeerHardwareAddr = net.HardwareAddr(p.MAC)
 	veth.PeerNamespace = netlink.NsFd(node)
 	veth.PeerMTU = uint32(l.Config.MTU)
+
 	if err := netlink.LinkAdd(veth); err != nil {
 		return err
 	}
+
 	if l.Config.Tuned {
 		if err := l.tune(p); err != nil {
 			return err
 		}
 	}
+
 	return netlink.LinkSetUp(veth)
 }
 
@@ -123,8 +142,10 @@ func (l *Lab) tune(p Port) error {
 	if err := TXChecksum.Set(p.BridgePort(), false); err != nil {
 		return err
 	}
+
 	if err := GRO.Set(p.BridgePort(), slices.Contains(l.Topology.directors, p.Node)); err != nil {
 		return err
 	}
+
 	return l.Do(p.Node, func() error { return TXChecksum.Set(p.Interface, false) })
 }

@@ -26,13 +26,16 @@ func (l *Lab) lock() (unlock func(), err error) {
 		if err != nil {
 			return nil, fmt.Errorf("lock lab %q: %w", l.Config.Name, err)
 		}
+
 		if err := unix.Flock(int(file.Fd()), unix.LOCK_EX); err != nil {
 			file.Close()
 			return nil, fmt.Errorf("lock lab %q: %w", l.Config.Name, err)
 		}
+
 		if isAt(file, path) {
 			return func() { file.Close() }, nil
 		}
+
 		file.Close() // the last holder took the lab down
 	}
 }
@@ -47,14 +50,16 @@ func withStateLock(f func() error) error {
 	return f()
 }
 
-// lockState locks stateRoot, the folder that holds the state of all labs, and creates it if needed. Hold the lock briefly,
-// because it blocks other labs. unlock removes the folder if no lab is left.
+// lockState locks stateRoot, the folder that holds the state of all labs, and creates it if needed.
+// Hold the lock briefly, because it blocks other labs. unlock removes the folder if no lab is left.
 func lockState() (unlock func(), err error) {
 	for {
 		if err := os.MkdirAll(stateRoot, 0o755); err != nil {
 			return nil, fmt.Errorf("make state folder: %w", err)
 		}
+
 		_ = os.Chmod(stateRoot, 0o711) // any user who can read the folder could lock it; it may be gone already
+
 		folder, err := os.Open(stateRoot)
 		if errors.Is(err, fs.ErrNotExist) { // its last owner has just removed it
 			continue
@@ -62,14 +67,17 @@ func lockState() (unlock func(), err error) {
 		if err != nil {
 			return nil, fmt.Errorf("lock state folder: %w", err)
 		}
+
 		if err := unix.Flock(int(folder.Fd()), unix.LOCK_EX); err != nil {
 			folder.Close()
 			return nil, fmt.Errorf("lock state folder: %w", err)
 		}
+
 		if !isAt(folder, stateRoot) { // the lock is on a folder that is gone
 			folder.Close()
 			continue
 		}
+
 		return func() {
 			// Both calls fail while the folder is not empty, as intended.
 			_ = os.Remove(stateRoot)

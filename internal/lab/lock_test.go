@@ -13,6 +13,7 @@ func TestLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	down := make(chan error, 1)
 	go func() { down <- busy.Down() }()
 	late := time.AfterFunc(2*time.Minute, unlock)
@@ -25,6 +26,7 @@ func TestLock(t *testing.T) {
 	if !busy.processes[0].Alive() {
 		t.Error("Down did not wait for the lock")
 	}
+
 	unlock()
 	if err := <-down; err != nil {
 		t.Error(err)

@@ -24,8 +24,9 @@ func (l *Lab) Machines() []string {
 	return slices.DeleteFunc(slices.Clone(l.Topology.Nodes), func(node string) bool { return node == Gate })
 }
 
-// Machine returns the Debian machine of a node that Lab.Machines lists. Up neither creates nor boots it: the caller creates
-// its disk with Machine.Create, and then boots it with Lab.StartServer.
+// Machine returns the Debian machine of a node that Lab.Machines lists. Up neither creates nor
+// boots it: the caller creates its disk with Machine.Create, and then boots it with
+// Lab.StartServer.
 func (l *Lab) Machine(node string) debian.Machine {
 	return debian.Machine{Name: node, Folder: filepath.Join(l.disks, node)}
 }
@@ -39,6 +40,7 @@ func (l *Lab) makeDisks(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make a folder for the machines: %w", err)
 	}
+
 	return l.save(ctx)
 }
 
@@ -63,6 +65,7 @@ func (l *Lab) powerOff(node string) error {
 			err = errors.Join(err, p.stop())
 		}
 	}
+
 	return err
 }
 
@@ -78,16 +81,19 @@ func (l *Lab) powerOn(ctx context.Context, node string) error {
 		func() error { return l.Do(Segment, func() error { return l.plug(port) }) },
 		func() error { return l.Do(node, func() error { return l.addressPort(port) }) },
 	}
+
 	for _, r := range l.Topology.routes {
 		if r.node == node {
 			steps = append(steps, func() error { return l.Do(node, r.add) })
 		}
 	}
+
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return fmt.Errorf("connect %s: %w", node, err)
 		}
 	}
+
 	boot := l.Machine(node).Boot(debian.Free)
 	boot.Env = append(boot.Env, l.rebootHook(node))
 	return l.startProcess(ctx, node, boot)
@@ -97,15 +103,18 @@ func (l *Lab) powerOn(ctx context.Context, node string) error {
 func (l *Lab) AwaitBoot(ctx context.Context, node string) error {
 	ctx, stop := context.WithTimeout(ctx, bootLimit)
 	defer stop()
+
 	for l.Machine(node).Booted(ctx) != nil {
 		if !slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node && p.Alive() }) {
 			return fmt.Errorf("boot %s: %s", node, l.lastLog(node))
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("boot %s: %w", node, ctx.Err())
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
+
 	return nil
 }

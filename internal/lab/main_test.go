@@ -23,6 +23,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == "lab" && os.Args[2] == "serve" {
 		exitWith(ServeCommand(os.Args[3:]))
 	}
+
 	os.Exit(leftover.Tests(m))
 }
 
@@ -39,6 +40,7 @@ func fakeNginx(args []string) error {
 	if len(args) != 6 || args[0] != "-p" || args[2] != "-c" {
 		return fmt.Errorf("nginx: arguments %q", args)
 	}
+
 	config, err := os.ReadFile(args[3])
 	if err != nil {
 		return err
@@ -46,15 +48,18 @@ func fakeNginx(args []string) error {
 	if !strings.Contains(string(config), "listen 80;") {
 		return fmt.Errorf("nginx: no port 80 in %s", config)
 	}
+
 	return http.ListenAndServe(":80", Handler(filepath.Base(args[1])))
 }
 
 // upLab makes a lab with a name of its own, and takes it down with the test.
 func upLab(t *testing.T, cfg Config) *Lab {
 	t.Helper()
+
 	cfg.Name = testName()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
+
 	l, err := Up(ctx, cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -64,6 +69,7 @@ func upLab(t *testing.T, cfg Config) *Lab {
 			t.Error(err)
 		}
 	})
+
 	return l
 }
 

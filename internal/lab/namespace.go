@@ -22,15 +22,18 @@ func createNamespace(name string) (cookie uint64, err error) {
 	if err := withStateLock(shareNamespaces); err != nil {
 		return 0, err
 	}
+
 	err = namespace.OnOwnThread(func() error {
 		ns, err := netns.NewNamed(name) // moves this thread into it
 		if err != nil {
 			return fmt.Errorf("create namespace %s: %w", name, err)
 		}
 		defer ns.Close()
+
 		cookie, err = namespace.Cookie()
 		return err
 	})
+
 	return cookie, err
 }
 
@@ -40,6 +43,7 @@ func shareNamespaces() error {
 	if err := os.MkdirAll(netnsFolder, 0o755); err != nil {
 		return fmt.Errorf("make the folder of namespaces: %w", err)
 	}
+
 	share := func() error { return unix.Mount("", netnsFolder, "none", unix.MS_SHARED|unix.MS_REC, "") }
 	err := share()
 	if errors.Is(err, unix.EINVAL) { // it is no mount point yet
@@ -48,9 +52,11 @@ func shareNamespaces() error {
 			err = share()
 		}
 	}
+
 	if err != nil {
 		return fmt.Errorf("share %s: %w", netnsFolder, err)
 	}
+
 	return nil
 }
 
@@ -61,6 +67,7 @@ func (l *Lab) ifOurs(name string, fn func() error) error {
 	if !ok {
 		return nil
 	}
+
 	return namespace.OnOwnThread(func() error {
 		err := enterNamespace(name)
 		// EINVAL: a name without its mount, as after a boot where /run is on disk.
@@ -70,10 +77,12 @@ func (l *Lab) ifOurs(name string, fn func() error) error {
 		if err != nil {
 			return err
 		}
+
 		found, err := namespace.Cookie()
 		if err != nil || found != made {
 			return err
 		}
+
 		return fn()
 	})
 }
@@ -94,9 +103,11 @@ func enterNamespace(name string) error {
 		return fmt.Errorf("open namespace %s: %w", name, err)
 	}
 	defer ns.Close()
+
 	if err := netns.Set(ns); err != nil {
 		return fmt.Errorf("enter namespace %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -107,14 +118,18 @@ func ownSysfs() error {
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		return fmt.Errorf("unshare mount namespace: %w", err)
 	}
+
 	if err := unix.Mount("", "/", "", unix.MS_SLAVE|unix.MS_REC, ""); err != nil {
 		return fmt.Errorf("keep mounts private: %w", err)
 	}
+
 	if err := unix.Unmount("/sys", unix.MNT_DETACH); err != nil && !errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("unmount /sys: %w", err)
 	}
+
 	if err := unix.Mount("sysfs", "/sys", "sysfs", 0, ""); err != nil {
 		return fmt.Errorf("mount /sys: %w", err)
 	}
+
 	return nil
 }

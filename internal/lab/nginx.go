@@ -29,27 +29,33 @@ func (l *Lab) startNginx(ctx context.Context, rs string) error {
 	if err := os.MkdirAll(prefix, 0o755); err != nil {
 		return err
 	}
+
 	file := filepath.Join(prefix, "nginx.conf")
 	if err := os.WriteFile(file, []byte(nginxConfig(rs, l.Config.Family)), 0o644); err != nil {
 		return err
 	}
+
 	cmd := exec.Command("nginx", "-p", prefix, "-c", file, "-e", "stderr")
 	if err := l.startProcess(ctx, rs, cmd); err != nil {
 		return err
 	}
+
 	nginx := l.processes[len(l.processes)-1]
 	deadline := time.Now().Add(startLimit)
 	for {
 		if !nginx.Alive() {
 			return fmt.Errorf("nginx ended: %s", l.lastLog(rs))
 		}
+
 		err := l.Do(rs, l.tryConnect)
 		if err == nil {
 			return nil
 		}
+
 		if time.Now().After(deadline) {
 			return fmt.Errorf("nginx does not listen: %w", err)
 		}
+
 		if err := sleep.For(ctx, 20*time.Millisecond); err != nil {
 			return err
 		}
@@ -63,10 +69,12 @@ func (l *Lab) tryConnect() error {
 	if l.Config.Family == V6 {
 		host = "::1"
 	}
+
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(host, strconv.Itoa(tcpPorts[0])), time.Second)
 	if err != nil {
 		return err
 	}
+
 	return conn.Close()
 }
 
@@ -82,6 +90,7 @@ func nginxConfig(name string, family Family) string {
 			listen.WriteString("    listen [::]:" + strconv.Itoa(port) + " ipv6only=on;\n")
 		}
 	}
+
 	return `daemon off;
 master_process off;
 user root;

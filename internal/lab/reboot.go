@@ -12,16 +12,19 @@ func (l *Lab) rebootHook(node string) string {
 	return "ON_REBOOT=" + strings.Join([]string{l.Config.Program, "lab", "reboot", l.Config.Name, node}, "\n")
 }
 
-// Reboot implements `drover lab reboot`. It boots a machine again that has shut down for a reboot, and whose boot script
-// has this PID. It does nothing if the machine was stopped or started in the meantime.
+// Reboot implements `drover lab reboot`. It boots a machine again that has shut down for a reboot,
+// and whose boot script has this PID. It does nothing if the machine was stopped or started in the
+// meantime.
 func (l *Lab) Reboot(ctx context.Context, node string, pid int) error {
 	return l.changeServer(node, func() error {
 		if !slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node && p.PID == pid && p.Alive() }) {
 			return nil
 		}
+
 		if err := l.powerOff(node); err != nil {
 			return err
 		}
+
 		l.forget(node)
 		return l.powerOn(ctx, node)
 	})

@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// startRelays lets a browser on the host reach the consoles, without a link or a route into the lab. Each director gets a
-// loopback address of its own, because browsers share cookies between the ports of one address.
+// startRelays lets a browser on the host reach the consoles, without a link or a route into the
+// lab. Each director gets a loopback address of its own, because browsers share cookies between the
+// ports of one address.
 func (l *Lab) startRelays(ctx context.Context) error {
 	for i, node := range l.Topology.directors {
 		record := func(h *helper, at net.Addr) { h.Console = Console{Node: node, URL: "https://" + at.String()} }
@@ -21,6 +22,7 @@ func (l *Lab) startRelays(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -31,8 +33,8 @@ func (l *Lab) startSiteRelay(ctx context.Context) error {
 	return l.startRelay(ctx, net.IPv4(127, 0, 0, 1), Client, netip.AddrPortFrom(l.Topology.VIP(V4), 80).String(), record)
 }
 
-// SiteURL returns where a browser on the host reaches the site of a LAMP lab: WordPress if it has that, or else the shop.
-// It returns "" in other labs.
+// SiteURL returns where a browser on the host reaches the site of a LAMP lab: WordPress if it has
+// that, or else the shop. It returns "" in other labs.
 func (l *Lab) SiteURL() string {
 	for _, h := range l.helpers {
 		if h.SiteURL != "" {
@@ -42,27 +44,32 @@ func (l *Lab) SiteURL() string {
 	return ""
 }
 
-// startRelay listens on a host address, and passes the socket to a new relay process. That process runs in the bridges'
-// namespace (Segment), which never reboots. It forwards each connection from inside node to target, or to the console if
-// target is empty. The callback record stores the listener's address in the process's entry in the lab's state.
+// startRelay listens on a host address, and passes the socket to a new relay process. That process
+// runs in the bridges' namespace (Segment), which never reboots. It forwards each connection from
+// inside node to target, or to the console if target is empty. The callback record stores the
+// listener's address in the process's entry in the lab's state.
 func (l *Lab) startRelay(ctx context.Context, address net.IP, node, target string, record func(*helper, net.Addr)) error {
 	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: address})
 	if err != nil {
 		return err
 	}
 	defer listener.Close()
+
 	socket, err := listener.File()
 	if err != nil {
 		return err
 	}
 	defer socket.Close()
+
 	cmd := exec.Command(l.Config.Program, "lab", "relay", l.Namespace(node))
 	if target != "" {
 		cmd.Args = append(cmd.Args, target)
 	}
+
 	cmd.ExtraFiles = []*os.File{socket}
 	h := job(Segment, "relay-"+node)
 	record(&h, listener.Addr())
+
 	return l.startHelper(ctx, h, cmd)
 }
 
@@ -73,6 +80,7 @@ func Relay(namespace, target string) error {
 	if err != nil {
 		return fmt.Errorf("only lab up can start a relay: %w", err)
 	}
+
 	for {
 		browser, err := listener.Accept()
 		if err != nil {
@@ -84,14 +92,17 @@ func Relay(namespace, target string) error {
 
 func relay(browser net.Conn, namespace, target string) {
 	defer browser.Close()
+
 	server, err := dialIn(namespace, target)
 	if err != nil {
 		return // the browser sees that the machine is down
 	}
+
 	go func() {
 		defer server.Close()
 		_, _ = io.Copy(server, browser) // until either side hangs up
 	}()
+
 	_, _ = io.Copy(browser, server)
 }
 

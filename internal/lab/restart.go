@@ -11,6 +11,7 @@ func (l *Lab) Listen(ctx context.Context, node string, addresses ...string) erro
 	if l.Config.Server != Builtin {
 		return fmt.Errorf("%w: server %q: expected %s", ErrConfig, l.Config.Server, Builtin)
 	}
+
 	return l.changeServer(node, func() error {
 		if err := l.stopProcesses(ctx, node); err != nil {
 			return err

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// The UDP port on which a lab's servers echo. Once `drover lab serve` listens, it writes readyWord to descriptor readyFD.
+// The UDP port on which a lab's servers echo. Once `drover lab serve` listens, it writes readyWord
+// to descriptor readyFD.
 const (
 	udpPort   = 53
 	readyWord = "ready"
@@ -37,13 +38,16 @@ func ServeCommand(args []string) error {
 	if len(args) == 0 {
 		return fmt.Errorf("%w: lab serve: expected one name", ErrConfig)
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+
 	return serve(ctx, args[0], args[1:], func() {
 		var file syscall.Stat_t
 		if syscall.Fstat(readyFD, &file) != nil || file.Mode&syscall.S_IFMT != syscall.S_IFIFO {
 			return // started by hand: that descriptor is one of our own
 		}
+
 		readyPipe := os.NewFile(readyFD, "ready")
 		_, _ = readyPipe.WriteString(readyWord) // lab up may have ended
 		readyPipe.Close()
@@ -55,29 +59,36 @@ func ServeCommand(args []string) error {
 func serve(ctx context.Context, name string, addresses []string, ready func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	server := &http.Server{Handler: Handler(name), ReadHeaderTimeout: 10 * time.Second}
 	defer server.Close()
+
 	if len(addresses) == 0 {
 		for _, port := range tcpPorts {
 			addresses = append(addresses, ":"+strconv.Itoa(port))
 		}
 	}
+
 	for _, address := range addresses {
 		network := "tcp"
 		if strings.HasPrefix(address, "[") { // "[::]:80" must leave IPv4 alone
 			network = "tcp6"
 		}
+
 		listener, err := net.Listen(network, address)
 		if err != nil {
 			return fmt.Errorf("serve HTTP: %w", err)
 		}
 		defer listener.Close()
+
 		if listener.Addr().(*net.TCPAddr).Port == ftpPort {
 			go func() { cancel(serveFTP(listener, name)) }()
 			continue
 		}
+
 		go func() { cancel(server.Serve(listener)) }()
 	}
+
 	for _, listen := range []func() (echoSocket, error){listenEcho4, listenEcho6} {
 		socket, err := listen()
 		if errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL) {
@@ -87,13 +98,17 @@ func serve(ctx context.Context, name string, addresses []string, ready func()) e
 			return fmt.Errorf("serve UDP: %w", err)
 		}
 		defer socket.Close()
+
 		go func() { cancel(echo(socket, name)) }()
 	}
+
 	ready()
 	<-ctx.Done()
+
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		return cause
 	}
+
 	return nil
 }
 
@@ -109,8 +124,10 @@ func Handler(name string) http.Handler {
 		local := r.Context().Value(http.LocalAddrContextKey)
 		fmt.Fprintf(w, "%s: client %s, address %v\n", name, r.RemoteAddr, local)
 	})
+
 	mux.HandleFunc("GET /bytes/{n}", sendBytes)
 	mux.HandleFunc("POST "+SlowPath, sendSlowly)
+
 	mux.HandleFunc("POST /", func(w http.ResponseWriter, r *http.Request) {
 		sum := sha256.New()
 		n, err := io.Copy(sum, r.Body)
@@ -118,8 +135,10 @@ func Handler(name string) http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+
 		fmt.Fprintf(w, "%x %d\n", sum.Sum(nil), n)
 	})
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(ServerHeader, name)
 		mux.ServeHTTP(w, r)
@@ -132,8 +151,10 @@ func sendBytes(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("expected 0 to %d bytes", maxBytes), http.StatusBadRequest)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.Itoa(n))
+
 	period := Pattern(0, patternPeriod*128)
 	for n > 0 {
 		sent, err := w.Write(period[:min(n, len(period))])

@@ -26,11 +26,13 @@ func (l *Lab) startServers(ctx context.Context) error {
 	if l.Config.Server == Nginx {
 		start = l.startNginx
 	}
+
 	for _, rs := range Servers {
 		if err := start(ctx, rs); err != nil {
 			return fmt.Errorf("start server %s: %w", rs, err)
 		}
 	}
+
 	return nil
 }
 
@@ -45,20 +47,25 @@ func (l *Lab) startBuiltinOn(ctx context.Context, rs string, addresses []string)
 		return err
 	}
 	defer ready.Close()
+
 	cmd := exec.Command(l.Config.Program, append([]string{"lab", "serve", rs}, addresses...)...)
 	cmd.ExtraFiles = []*os.File{readyPipe}
+
 	err = l.startProcess(ctx, rs, cmd)
 	readyPipe.Close()
 	if err != nil {
 		return err
 	}
+
 	if err := ready.SetReadDeadline(time.Now().Add(startLimit)); err != nil {
 		return err
 	}
+
 	word, err := io.ReadAll(ready)
 	if err != nil || string(word) != readyWord {
 		return errors.Join(fmt.Errorf("it does not listen: %s", l.lastLog(rs)), err)
 	}
+
 	return nil
 }
 
@@ -79,18 +86,22 @@ func (l *Lab) spawn(node, logFile string, cmd *exec.Cmd) (Process, error) {
 		return Process{}, err
 	}
 	defer log.Close()
+
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.Dir, cmd.Env = "/", append(cmd.Environ(), namespace.NodeVariable+"="+node)
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setsid = true
+
 	if err := l.Do(node, cmd.Start); err != nil {
 		return Process{}, err
 	}
+
 	process, err := identify(node, cmd.Process.Pid)
 	if err != nil {
 		return Process{}, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
+
 	// Reap the child if it ends before this program does. Its state is looked up by PID and start time.
 	go func() { _ = cmd.Wait() }()
 	return process, nil
@@ -126,9 +137,11 @@ func (l *Lab) stopProcesses(ctx context.Context, node string) error {
 			failed = errors.Join(failed, p.stop())
 		}
 	}
+
 	if failed != nil {
 		return failed
 	}
+
 	l.forget(node)
 	return l.save(ctx)
 }
@@ -140,7 +153,9 @@ func (l *Lab) StartServer(ctx context.Context, node string) error {
 		if slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node && p.Alive() }) {
 			return nil
 		}
+
 		l.forget(node)
+
 		switch {
 		case l.Config.LAMP != nil:
 			return l.powerOn(ctx, node)
@@ -149,6 +164,7 @@ func (l *Lab) StartServer(ctx context.Context, node string) error {
 		case l.Config.Server == Nginx:
 			return l.startNginx(ctx, node)
 		}
+
 		return l.startBuiltin(ctx, node)
 	})
 }
@@ -166,6 +182,7 @@ func (l *Lab) Stoppable() []string {
 	case l.DirectorFile(Director) != "":
 		return slices.Concat(Servers, l.Topology.directors)
 	}
+
 	return Servers
 }
 
@@ -183,6 +200,7 @@ func (l *Lab) locked(change func() error) error {
 		return err
 	}
 	defer unlock()
+
 	l.refresh()
 	return change()
 }

@@ -18,6 +18,7 @@ func (l *Lab) writeServices(context.Context) error {
 			return fmt.Errorf("write the services: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -26,6 +27,7 @@ func (c Config) services() (text string) {
 	if c.Directors > 1 {
 		text = c.vrrp()
 	}
+
 	t := plan(c)
 	method := strings.ToUpper(string(c.Mode))
 	if c.Mode == FNAT {
@@ -36,15 +38,19 @@ func (c Config) services() (text string) {
 		text = text + "}\n"
 		method = method + "\n    laddr_group_name local"
 	}
+
 	for _, family := range []Family{V4, V6} {
 		if !t.VIP(family).IsValid() {
 			continue
 		}
+
 		var servers strings.Builder
 		for _, rs := range Servers {
 			fmt.Fprintf(&servers, siteServer, t.Addr(rs, family), tcpPorts[0], 1)
 		}
+
 		text += fmt.Sprintf(siteService, t.VIP(family), tcpPorts[0], method, "rr", &servers)
 	}
+
 	return text
 }

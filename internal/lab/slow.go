@@ -20,14 +20,17 @@ func sendSlowly(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	asked := make(chan struct{})
 	go func() {
 		defer close(asked)
 		_, _ = io.Copy(io.Discard, r.Body) // a client that left is noticed below
 	}()
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	ticker := time.NewTicker(SlowPause)
 	defer ticker.Stop()
+
 	for sent := 0; ; sent += SlowPiece {
 		_, err := w.Write(Pattern(sent, SlowPiece))
 		if err == nil {
@@ -36,6 +39,7 @@ func sendSlowly(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return // the client left
 		}
+
 		select {
 		case <-asked:
 			return

@@ -28,9 +28,11 @@ func (l *Lab) save(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("save state: %w", err)
 	}
+
 	if err := atomicfile.Write(l.stateFile(), append(text, '\n'), 0o644); err != nil {
 		return fmt.Errorf("save state: %w", err)
 	}
+
 	return nil
 }
 
@@ -49,10 +51,12 @@ func Open(name string) (*Lab, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
+
 	l := &Lab{Config: Config{Name: name}, folder: filepath.Join(stateRoot, name)}
 	if _, err := os.Stat(l.folder); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("lab %q is %w", name, ErrNotUp)
 	}
+
 	text, err := os.ReadFile(l.stateFile())
 	if errors.Is(err, fs.ErrNotExist) { // Up was killed before its first step
 		l.Topology = &Topology{}
@@ -61,21 +65,24 @@ func Open(name string) (*Lab, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read state: %w", err)
 	}
+
 	var s state
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("read state %s: %w", l.stateFile(), err)
 	}
+
 	l.Config = s.Config
 	l.namespaces = s.Namespaces
 	l.processes = s.Processes
 	l.disks = s.Disks
 	l.helpers = s.Helpers
 	l.Topology = plan(l.Config)
+
 	return l, nil
 }
 
-// refresh reloads the namespaces and processes from the state file, which other processes may have changed. The caller must
-// hold this lab's file lock (Lab.lock).
+// refresh reloads the namespaces and processes from the state file, which other processes may have
+// changed. The caller must hold this lab's file lock (Lab.lock).
 func (l *Lab) refresh() {
 	segment := l.Namespace(Segment) // a later lab of the same name has another cookie
 	if now, err := Open(l.Config.Name); err == nil && now.namespaces[segment] == l.namespaces[segment] {

@@ -36,19 +36,23 @@ func (l *Lab) Status() Status {
 	for _, p := range l.processes {
 		s.Processes = append(s.Processes, ProcessStatus{p, p.Alive()})
 	}
+
 	for _, node := range append([]string{Segment}, l.Topology.Nodes...) {
 		if _, err := os.Stat(filepath.Join(netnsFolder, l.Namespace(node))); err != nil {
 			s.Missing = append(s.Missing, node)
 		}
 	}
+
 	for _, node := range l.Stoppable() {
 		if !slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node }) {
 			s.Stopped = append(s.Stopped, node)
 		}
 	}
+
 	if len(l.Topology.directors) > 1 && os.Geteuid() == 0 {
 		s.Masters = l.masters()
 	}
+
 	return s
 }
 
@@ -62,6 +66,7 @@ func (l *Lab) masters() map[netip.Addr][]string {
 			addresses, err = rtnl.Addresses(nil, netlink.FAMILY_ALL)
 			return err
 		})
+
 		for _, vip := range l.Topology.VIPs {
 			const lo = 1 // a director that is a server too has the VIP there
 			if slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != lo && a.IP.Equal(vip.AsSlice()) }) {
@@ -69,5 +74,6 @@ func (l *Lab) masters() map[netip.Addr][]string {
 			}
 		}
 	}
+
 	return masters
 }

@@ -11,7 +11,8 @@ import (
 
 type setting struct{ name, value string }
 
-// segmentSysctls turn IPv6 off in the namespace that holds the bridges, so that bridges and their ports get no addresses.
+// segmentSysctls turn IPv6 off in the namespace that holds the bridges, so that bridges and their
+// ports get no addresses.
 var segmentSysctls = []setting{
 	{"net/ipv6/conf/all/disable_ipv6", "1"},
 	{"net/ipv6/conf/default/disable_ipv6", "1"},
@@ -38,25 +39,30 @@ func (l *Lab) prepareNode(node string) error {
 	if l.Topology.forwards[node] {
 		forward = "1"
 	}
+
 	var all []setting
 	for _, where := range []string{"all", "default"} {
 		for _, s := range perInterface {
 			all = append(all, setting{fmt.Sprintf(s.name, where), s.value})
 		}
+
 		all = append(all,
 			setting{"net/ipv6/conf/" + where + "/disable_ipv6", disable6},
 			setting{"net/ipv6/conf/" + where + "/forwarding", forward},
 		)
 	}
+
 	// ip_forward resets other values (ip-sysctl.rst), so it goes first.
 	all = slices.Insert(all, 0, setting{"net/ipv4/ip_forward", forward})
 	if err := setSysctls(all); err != nil {
 		return err
 	}
+
 	lo, err := netlink.LinkByName("lo")
 	if err != nil {
 		return fmt.Errorf("find lo: %w", err)
 	}
+
 	return netlink.LinkSetUp(lo)
 }
 

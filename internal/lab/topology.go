@@ -21,7 +21,8 @@ var Directors = []string{"director1", "director2"}
 // Servers are the nodes that are real servers.
 var Servers = []string{"rs1", "rs2", "rs3"}
 
-// A Network is one Ethernet segment of a lab. It is a bridge with the network's name, in a namespace that holds all bridges.
+// A Network is one Ethernet segment of a lab. It is a bridge with the network's name, in a
+// namespace that holds all bridges.
 type Network struct {
 	Name     string         `json:"name"`
 	Prefixes []netip.Prefix `json:"prefixes"`
@@ -125,6 +126,7 @@ func (n Network) only(f Family) Network {
 			kept = append(kept, p)
 		}
 	}
+
 	n.Prefixes = kept
 	return n
 }
@@ -147,19 +149,23 @@ func (t *Topology) attach(node string, n Network, number int) {
 		Network: n.Name,
 		MAC:     MAC{0x02, 0, 0, 0, n.number, byte(number)}, // 02: locally administered
 	}
+
 	taken := 0
 	for _, p := range t.Ports {
 		if p.Node == node {
 			taken++
 		}
 	}
+
 	port.Interface = fmt.Sprintf("eth%d", taken)
 	if taken == 0 {
 		t.Nodes = append(t.Nodes, node)
 	}
+
 	for _, prefix := range n.Prefixes {
 		port.Addrs = append(port.Addrs, netip.PrefixFrom(host(prefix, number), prefix.Bits()))
 	}
+
 	t.Ports = append(t.Ports, port)
 }
 
@@ -195,5 +201,6 @@ func (t *Topology) Addr(node string, f Family) netip.Addr {
 			}
 		}
 	}
+
 	return netip.Addr{}
 }

@@ -31,12 +31,15 @@ func TestOnlyTheDirectorAnswersForTheVIP(t *testing.T) {
 			if layout == OneArm {
 				asker = Client
 			}
+
 			for _, vip := range l.Topology.VIPs {
 				check(t, vip.String(), []string{Director}, whoAnswers(t, l, asker, frontNet.Name, vip, 1))
 			}
+
 			if layout == TwoInterface { // the servers are on another segment
 				return
 			}
+
 			err := l.Do("rs2", func() error {
 				return setSysctls([]setting{{"net/ipv4/conf/all/arp_ignore", "0"}})
 			})
@@ -58,6 +61,7 @@ func TestServersAnswerFromTheVIP(t *testing.T) {
 			if err != nil {
 				return err
 			}
+
 			return netlink.NeighSet(&netlink.Neigh{
 				LinkIndex: link.Attrs().Index, IP: vip.AsSlice(),
 				HardwareAddr: net.HardwareAddr(port.MAC), State: netlink.NUD_PERMANENT,
@@ -65,6 +69,7 @@ func TestServersAnswerFromTheVIP(t *testing.T) {
 		})
 		must.NoError(t, err)
 		askServer(t, l, "rs3", vip)
+
 		url, err := l.URL(familyOf(vip), "/bytes/1000000")
 		must.NoError(t, err)
 		answer, err := l.Curl(t.Context(), url)
@@ -81,10 +86,11 @@ func check(t *testing.T, what string, want, got any) {
 	}
 }
 
-// whoAnswers asks a network for the owner of an address and returns the nodes that answered, in order. It waits long for
-// the expected number of answers, and briefly for any more.
+// whoAnswers asks a network for the owner of an address and returns the nodes that answered, in
+// order. It waits long for the expected number of answers, and briefly for any more.
 func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, expected int) []string {
 	t.Helper()
+
 	from, _ := l.Topology.Port(asker, network)
 	var macs []string
 	err := l.Do(asker, func() error {
@@ -92,11 +98,13 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 		if err != nil {
 			return err
 		}
+
 		conn, err := packet.Listen(link, packet.Raw, unix.ETH_P_ALL, nil)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
+
 		question, to := solicitation(from, addr)
 		if _, err := conn.WriteTo(question, &packet.Addr{HardwareAddr: to}); err != nil {
 			return err
@@ -104,6 +112,7 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 		if err := conn.SetReadDeadline(time.Now().Add(30 * time.Second)); err != nil {
 			return err
 		}
+
 		frame := make([]byte, 2000)
 		for {
 			n, _, err := conn.ReadFrom(frame)
@@ -113,6 +122,7 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 			if err != nil {
 				return err
 			}
+
 			if mac := answers(frame[:n], addr); mac != "" {
 				macs = append(macs, mac)
 				if len(macs) < expected {
@@ -125,12 +135,14 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 		}
 	})
 	must.NoError(t, err)
+
 	var nodes []string
 	for _, p := range l.Topology.Ports {
 		if slices.Contains(macs, p.MAC.String()) {
 			nodes = append(nodes, p.Node)
 		}
 	}
+
 	return nodes
 }
 
@@ -150,10 +162,12 @@ func solicitation(from Port, target netip.Addr) ([]byte, net.HardwareAddr) {
 				DstHwAddress: make([]byte, 6), DstProtAddress: target.AsSlice(),
 			}), to
 	}
+
 	low := target.As16()
 	to := net.HardwareAddr{0x33, 0x33, 0xff, low[13], low[14], low[15]}
 	group := netip.MustParseAddr("ff02::1:ff00:0").As16()
 	copy(group[13:], low[13:])
+
 	ip := &layers.IPv6{
 		Version: 6, NextHeader: layers.IPProtocolICMPv6, HopLimit: 255, SrcIP: source, DstIP: group[:],
 	}
@@ -161,6 +175,7 @@ func solicitation(from Port, target netip.Addr) ([]byte, net.HardwareAddr) {
 	if err := icmp.SetNetworkLayerForChecksum(ip); err != nil {
 		panic(err) // only for a layer that is not IP
 	}
+
 	return serialize(
 		&layers.Ethernet{SrcMAC: mac, DstMAC: to, EthernetType: layers.EthernetTypeIPv6}, ip, icmp,
 		&layers.ICMPv6NeighborSolicitation{
@@ -186,9 +201,11 @@ func answers(frame []byte, addr netip.Addr) string {
 			return net.HardwareAddr(arp.SourceHwAddress).String()
 		}
 	}
+
 	advert, ok := p.Layer(layers.LayerTypeICMPv6NeighborAdvertisement).(*layers.ICMPv6NeighborAdvertisement)
 	if ok && advert.TargetAddress.Equal(addr.AsSlice()) {
 		return strings.ToLower(p.LinkLayer().LinkFlow().Src().String())
 	}
+
 	return ""
 }

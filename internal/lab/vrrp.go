@@ -35,11 +35,13 @@ func (c Config) vrrp() string {
 	if c.Keepalived != "" {
 		fmt.Fprintf(&text, "include %s\n", c.Keepalived)
 	}
+
 	t := plan(c)
 	interval := "0.1"
 	if c.Services { // people study this lab, so a busy machine must not move its VIPs
 		interval = "0.5"
 	}
+
 	var members []string
 	for i, vip := range t.VIPs {
 		name := "4"
@@ -48,16 +50,21 @@ func (c Config) vrrp() string {
 			name = "6"
 			addresses = "        fe80::100/64\n" + addresses
 		}
+
 		back := ""
 		if i < len(t.Gateways) && t.Gateways[i] != vip {
 			back = fmt.Sprintf(vrrpBack, t.Gateways[i])
 		}
+
 		fmt.Fprintf(&text, vrrpInstance, name, 51+i, addresses, back, interval)
 		members = append(members, "VI_"+name)
 	}
+
 	if c.Services && len(members) == 1 { // a sync group would ignore the weights of trackers
 		return text.String()
 	}
-	fmt.Fprintf(&text, "\nvrrp_sync_group VIPS {\n    group {\n        %s\n    }\n}\n", strings.Join(members, "\n        "))
+
+	fmt.Fprintf(&text, "\nvrrp_sync_group VIPS {\n    group {\n        %s\n    }\n}\n",
+		strings.Join(members, "\n        "))
 	return text.String()
 }

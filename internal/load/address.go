@@ -15,10 +15,12 @@ const resolveTimeout = 10 * time.Second
 func Resolve(ctx context.Context, host, port string) (netip.AddrPort, error) {
 	lookup, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
+
 	hosts, err := net.DefaultResolver.LookupHost(lookup, host)
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("find the address: %w", err)
 	}
+
 	chosen := hosts[0]
 	for i := 0; len(hosts) > 1 && i < len(hosts) && lookup.Err() == nil; i++ {
 		dialer := net.Dialer{Timeout: resolveTimeout / 5}
@@ -28,6 +30,7 @@ func Resolve(ctx context.Context, host, port string) (netip.AddrPort, error) {
 			break
 		}
 	}
+
 	address, err := netip.ParseAddrPort(net.JoinHostPort(chosen, port))
 	return netip.AddrPortFrom(address.Addr().Unmap(), address.Port()), err
 }

@@ -59,6 +59,7 @@ func (c Cause) Text() string {
 	case NotSent:
 		return "not sent: it waited too long for its turn"
 	}
+
 	return "other error"
 }
 
@@ -73,6 +74,7 @@ func causeOfStatus(status int) Cause {
 	case status >= 400:
 		return Status4xx
 	}
+
 	return ""
 }
 
@@ -83,6 +85,7 @@ func causeOf(err error, connected bool) (cause Cause, detail string) {
 		return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 	}
 	netError, _ := errors.AsType[net.Error](err)
+
 	timeout := is(context.DeadlineExceeded) || netError != nil && netError.Timeout()
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
 	switch {
@@ -110,5 +113,6 @@ func causeOf(err error, connected bool) (cause Cause, detail string) {
 		_, detail, _ = strings.Cut(err.Error(), "tls: ")
 		return TLS, detail
 	}
+
 	return Other, err.Error()
 }

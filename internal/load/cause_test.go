@@ -20,9 +20,11 @@ import (
 // oneRequest returns the errors of a test with one request.
 func oneRequest(t *testing.T, o Options) []Failure {
 	t.Helper()
+
 	o.Rate = 1
 	o.Duration = time.Second
 	o.Timeout = time.Minute
+
 	r, err := Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +32,7 @@ func oneRequest(t *testing.T, o Options) []Failure {
 	if r.Requests != 1 {
 		t.Fatalf("%d requests", r.Requests)
 	}
+
 	return r.Errors
 }
 
@@ -57,9 +60,11 @@ func TestCausesOfAnswers(t *testing.T) {
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, _, _ := http.NewResponseController(w).Hijack()
 		defer conn.Close()
+
 		if r.URL.Path == "/reset" {
 			_ = conn.(*net.TCPConn).SetLinger(0)
 		}
+
 		_, _ = io.WriteString(conn, map[string]string{
 			"/":         "HTTP/1.1 204 No Content\r\n\r\n",
 			"/half":     "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf",
@@ -67,12 +72,14 @@ func TestCausesOfAnswers(t *testing.T) {
 			"/location": "HTTP/1.1 302 Found\r\nLocation: http://[\r\n\r\n",
 		}[r.URL.Path])
 	})
+
 	plain := httptest.NewServer(handler)
 	secure := httptest.NewUnstartedServer(handler)
 	secure.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)
 	secure.StartTLS()
 	defer plain.Close()
 	defer secure.Close()
+
 	for _, row := range []struct {
 		name, want string
 		options    Options

@@ -37,6 +37,7 @@ func (h *histogram) add(d time.Duration, times uint64) {
 		h.buckets = map[int]uint64{}
 		h.min = d
 	}
+
 	h.buckets[int(math.Log(float64(max(d, 1)))/math.Log(bucketGrowth))] += times
 	h.count += times
 	h.sum += float64(d) * float64(times)
@@ -49,6 +50,7 @@ func (h *histogram) percentiles() Percentiles {
 	if h.count == 0 {
 		return Percentiles{}
 	}
+
 	order := slices.Sorted(maps.Keys(h.buckets))
 	at := func(perMille uint64) time.Duration {
 		var seen uint64
@@ -58,10 +60,19 @@ func (h *histogram) percentiles() Percentiles {
 				return min(h.max, time.Duration(math.Pow(bucketGrowth, float64(bucket+1))))
 			}
 		}
+
 		return h.max
 	}
+
 	return Percentiles{
-		Min: h.min, Mean: time.Duration(h.sum / float64(h.count)), Max: h.max,
-		P50: at(500), P75: at(750), P90: at(900), P95: at(950), P99: at(990), P999: at(999),
+		Min:  h.min,
+		Mean: time.Duration(h.sum / float64(h.count)),
+		Max:  h.max,
+		P50:  at(500),
+		P75:  at(750),
+		P90:  at(900),
+		P95:  at(950),
+		P99:  at(990),
+		P999: at(999),
 	}
 }

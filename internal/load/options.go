@@ -66,9 +66,11 @@ func (o Options) withDefaults() Options {
 	o.Method = cmp.Or(o.Method, http.MethodGet)
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	o.Connections = cmp.Or(o.Connections, DefaultConnections)
+
 	if o.Dial == nil {
 		o.Dial = (&net.Dialer{KeepAlive: -1}).DialContext
 	}
+
 	return o
 }
 
@@ -78,6 +80,7 @@ func (o Options) Check() error {
 	if _, err := ParseURL(o.URL); err != nil {
 		return err
 	}
+
 	switch {
 	case o.Rate < 1 || o.Rate > MaxRate:
 		return fmt.Errorf("rate %d: expected 1 to %d requests a second", o.Rate, MaxRate)
@@ -94,6 +97,7 @@ func (o Options) Check() error {
 	case !httpguts.ValidHostHeader(o.Header.Get("Host")):
 		return fmt.Errorf("host %q: expected a name such as www.example.com", o.Header.Get("Host"))
 	}
+
 	for name, values := range o.Header {
 		for _, value := range values {
 			if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
@@ -101,5 +105,6 @@ func (o Options) Check() error {
 			}
 		}
 	}
+
 	return nil
 }

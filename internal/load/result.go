@@ -27,7 +27,8 @@ type Result struct {
 	Failed    uint64 `json:"failed"`
 	// Unfinished counts the requests that were due and had not ended at the interrupt.
 	Unfinished uint64 `json:"unfinished"`
-	// Resent counts how often a request was sent again, because the server had closed a reused connection without an answer.
+	// Resent counts how often a request was sent again, because the server had closed a reused
+	// connection without an answer.
 	Resent uint64 `json:"resent,omitzero"`
 	// Throughput is the successful requests per second.
 	Throughput      float64 `json:"throughput"`

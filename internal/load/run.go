@@ -8,8 +8,8 @@ import (
 	vegeta "github.com/tsenart/vegeta/v12/lib"
 )
 
-// Run runs one test. If ctx ends first, Run aborts the requests in flight and returns what it has measured. It returns an
-// error only for invalid options; failed requests are part of the result.
+// Run runs one test. If ctx ends first, Run aborts the requests in flight and returns what it has
+// measured. It returns an error only for invalid options; failed requests are part of the result.
 func Run(ctx context.Context, o Options) (*Result, error) {
 	if err := o.Check(); err != nil {
 		return nil, err

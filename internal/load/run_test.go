@@ -30,31 +30,39 @@ func (p *pipes) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-func (p *pipes) Close() error   { p.once.Do(func() { close(p.conns) }); return nil }
+func (p *pipes) Close() error {
+	p.once.Do(func() { close(p.conns) })
+	return nil
+}
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // runAgainst runs a test against a handler. Call it inside synctest.Test.
 func runAgainst(ctx context.Context, t *testing.T, o Options, handler http.HandlerFunc) *Result {
 	t.Helper()
+
 	listener := &pipes{conns: make(chan net.Conn)}
 	server := &http.Server{Handler: handler}
 	go func() { _ = server.Serve(listener) }()
 	defer time.Sleep(time.Hour) // handlers end
 	defer server.Close()
+
 	o.URL = "http://site.example/page"
 	o.Dial = func(_ context.Context, _, address string) (net.Conn, error) {
 		if address != "site.example:80" {
 			t.Errorf("connected to %s", address)
 			return nil, errors.New("wrong address")
 		}
+
 		near, far := net.Pipe()
 		listener.conns <- far
 		return near, nil
 	}
+
 	r, err := Run(ctx, o)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return r
 }
 
@@ -77,6 +85,7 @@ func TestSteadyLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const d = 30 * time.Millisecond
 		var progress []uint64
+
 		o := Options{Rate: 40, Duration: 2500 * time.Millisecond, Progress: func(p Progress) { progress = append(progress, p.Requests) }}
 		start := time.Now()
 		same := Percentiles{d, d, d, d, d, d, d, d, d}
@@ -85,6 +94,7 @@ func TestSteadyLoad(t *testing.T) {
 			PeakConnections: 2, MaxConnections: 1000, Latency: same, Response: same, Statuses: map[int]uint64{200: 100},
 			Errors: []Failure{}, Servers: []Share{}, Seconds: []Second{{40, 0, d, d, d}, {40, 0, d, d, d}, {20, 0, d, d, d}},
 		}
+
 		if diff := cmp.Diff(want, runAgainst(t.Context(), t, o, taking(d))); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -99,7 +109,8 @@ func TestKeepAliveIsOffByDefault(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := runAgainst(t.Context(), t, Options{Rate: 20, Duration: time.Second, KeepAlive: keepAlive}, taking(time.Millisecond))
 			if r.Connections != want || r.Succeeded != 20 {
-				t.Errorf("keep-alive %v: %d answers on %d connections, want 20 on %d", keepAlive, r.Succeeded, r.Connections, want)
+				t.Errorf("keep-alive %v: %d answers on %d connections, want 20 on %d",
+					keepAlive, r.Succeeded, r.Connections, want)
 			}
 		})
 	}
@@ -156,6 +167,7 @@ func TestInterruptKeepsWhatWasMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(2050*time.Millisecond, cancel)
+
 		r := runAgainst(ctx, t, Options{Rate: 10, Duration: time.Minute}, taking(time.Second))
 		got := []any{r.Interrupted, r.Duration, r.Succeeded, r.Failed, r.Unfinished}
 		if diff := cmp.Diff([]any{true, 2050 * time.Millisecond, uint64(11), uint64(0), uint64(10)}, got); diff != "" {
@@ -172,6 +184,7 @@ func TestRequestIsAsAsked(t *testing.T) {
 			body, _ := io.ReadAll(r.Body)
 			got = fmt.Sprint(r.Method, " ", r.Host, r.URL, " ", r.Header, " ", string(body))
 		})
+
 		if want := "PUT shop.example/page map[Connection:[close] Content-Length:[3] User-Agent:[test]] a=1"; got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
@@ -200,10 +213,12 @@ func TestSharesByHeader(t *testing.T) {
 			time.Sleep([]time.Duration{10, 10, 50, 1}[i] * time.Millisecond)
 			w.WriteHeader([]int{200, 404, 200, 503}[i])
 		})
+
 		var got []string
 		for _, s := range r.Servers {
 			got = append(got, fmt.Sprint(s.Server, " ", s.Count, s.Share, s.Latency.P99))
 		}
+
 		if diff := cmp.Diff([]string{"(no header) 2 0.25 0s", "a 4 0.5 10ms", "b? 2 0.25 50ms"}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -219,6 +234,7 @@ func TestTallyIsBounded(t *testing.T) {
 	for i := range 1000 {
 		sum.add(Sample{Status: 200, Server: fmt.Sprint(i, strings.Repeat("x", 1000))})
 	}
+
 	r := sum.result(&transport{})
 	if len(r.Servers) != maxServers+1 || len(r.Servers[1].Server) != maxText || len(sum.open) > 0 {
 		t.Errorf("%d servers, the first named %s; %d open seconds", len(r.Servers), r.Servers[1].Server, len(sum.open))
@@ -233,6 +249,7 @@ func TestPercentilesAreCloseAndReal(t *testing.T) {
 	for i := range 990 {
 		h.add(time.Duration(i+1)*time.Microsecond, 1)
 	}
+
 	h.add(time.Second, 10)
 	p := h.percentiles()
 	for want, got := range map[time.Duration]time.Duration{500e3: p.P50, 750e3: p.P75, 900e3: p.P90, 950e3: p.P95, 990e3: p.P99, 1e9: p.P999} {

@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// timerSlack is how much too long Go's timers sleep in an idle process. The schedule wakes that much early, or the slack
-// would count as latency.
+// timerSlack is how much too long Go's timers sleep in an idle process. The schedule wakes that
+// much early, or the slack would count as latency.
 const timerSlack = time.Millisecond
 
 // A schedule says when each request is due. It implements vegeta.Pacer.
@@ -43,9 +43,11 @@ func (s *schedule) Pace(_ time.Duration, sent uint64) (wait time.Duration, stop 
 	if sent >= s.total || time.Now().After(s.end) {
 		return 0, true
 	}
+
 	if wait := time.Until(s.due(sent)) - timerSlack; wait > 0 {
 		return 0, sleep.For(s.ctx, wait) != nil
 	}
+
 	return 0, s.ctx.Err() != nil
 }
 

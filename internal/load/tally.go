@@ -40,10 +40,20 @@ type serverTally struct {
 
 func newTally(o *Options, plan *schedule) *tally {
 	return &tally{
-		options: o, plan: plan, failures: map[Cause]*Failure{}, servers: map[string]*serverTally{}, open: map[int]*histogram{},
+		options:  o,
+		plan:     plan,
+		failures: map[Cause]*Failure{},
+		servers:  map[string]*serverTally{},
+		open:     map[int]*histogram{},
 		sum: Result{
-			Started: plan.start, Rate: o.Rate, Duration: o.Duration, MaxConnections: o.Connections,
-			Statuses: map[int]uint64{}, Errors: []Failure{}, Servers: []Share{}, Seconds: []Second{},
+			Started:        plan.start,
+			Rate:           o.Rate,
+			Duration:       o.Duration,
+			MaxConnections: o.Connections,
+			Statuses:       map[int]uint64{},
+			Errors:         []Failure{},
+			Servers:        []Share{},
+			Seconds:        []Second{},
 		},
 	}
 }
@@ -52,16 +62,20 @@ func (t *tally) add(s Sample) {
 	if t.options.Each != nil {
 		t.options.Each(s)
 	}
+
 	t.sum.Requests++
 	t.sum.Bytes += s.Bytes
+
 	if s.Cause == "" {
 		t.addSuccess(s)
 	} else {
 		t.addFailures(s, 1)
 	}
+
 	if s.Status != 0 {
 		t.addAnswer(s)
 	}
+
 	if s.timed() {
 		t.latency.add(s.Latency, 1)
 		t.recent.add(s.Latency, 1)
@@ -69,6 +83,7 @@ func (t *tally) add(s Sample) {
 			t.response.add(s.Latency-s.Wait, 1)
 		}
 	}
+
 	t.addToSecond(s, 1)
 }
 
@@ -80,6 +95,7 @@ func (t *tally) addSuccess(s Sample) {
 	if t.sum.Succeeded == 0 {
 		t.first = end
 	}
+
 	t.first = min(t.first, end)
 	t.last = max(t.last, end)
 	t.sum.Succeeded++
@@ -94,6 +110,7 @@ func (t *tally) addFailures(s Sample, times uint64) {
 		}
 		t.failures[s.Cause] = &Failure{Cause: s.Cause, Text: text}
 	}
+
 	t.failures[s.Cause].Count += times
 	t.sum.Failed += times
 }
@@ -106,6 +123,7 @@ func (t *tally) addAnswer(s Sample) {
 	if t.options.ServerHeader == "" {
 		return
 	}
+
 	name := cmp.Or(Printable(s.Server), Unnamed)
 	if t.servers[name] == nil && len(t.servers) >= maxServers {
 		name = Others
@@ -113,6 +131,7 @@ func (t *tally) addAnswer(s Sample) {
 	if t.servers[name] == nil {
 		t.servers[name] = &serverTally{}
 	}
+
 	t.servers[name].answers++
 	if s.timed() {
 		t.servers[name].latency.add(s.Latency, 1)
@@ -125,12 +144,14 @@ func (t *tally) addToSecond(s Sample, times uint64) {
 		t.open[len(t.sum.Seconds)] = &histogram{}
 		t.sum.Seconds = append(t.sum.Seconds, Second{})
 	}
+
 	second := &t.sum.Seconds[n]
 	if s.Cause == "" {
 		second.Succeeded += times
 	} else {
 		second.Failed += times
 	}
+
 	if s.timed() {
 		t.open[n].add(s.Latency, times)
 	}

@@ -10,9 +10,14 @@ import (
 // progress describes the test so far, and starts the next interval.
 func (t *tally) progress() Progress {
 	p := Progress{
-		Elapsed: time.Since(t.plan.start), Requests: t.sum.Requests, Failed: t.sum.Failed, Waiting: t.waiting(),
-		Succeeded: t.recentSucceeded, P99: t.recent.percentiles().P99,
+		Elapsed:   time.Since(t.plan.start),
+		Requests:  t.sum.Requests,
+		Failed:    t.sum.Failed,
+		Waiting:   t.waiting(),
+		Succeeded: t.recentSucceeded,
+		P99:       t.recent.percentiles().P99,
 	}
+
 	t.recent = histogram{}
 	t.recentSucceeded = 0
 	return p
@@ -38,28 +43,41 @@ func (t *tally) result(wire *transport) *Result {
 	if t.plan.ctx.Err() == nil {
 		t.addUnsent()
 	}
+
 	for n := range t.open {
 		t.closeSecond(n)
 	}
+
 	r := &t.sum
 	if r.Requests < t.plan.total {
 		r.Interrupted = true
 		r.Unfinished = t.waiting()
 		r.Duration = min(r.Duration, time.Since(t.plan.start))
 	}
+
 	r.Connections = wire.opened.Load()
 	r.PeakConnections = min(wire.peak, r.MaxConnections)
 	r.Resent = wire.resent.Load()
 	r.Latency = t.latency.percentiles()
 	r.Response = t.response.percentiles()
 	r.Throughput = float64(r.Succeeded) / max(r.Duration, t.last-t.first, time.Millisecond).Seconds()
+
 	for _, f := range t.failures {
 		r.Errors = append(r.Errors, *f)
 	}
-	slices.SortFunc(r.Errors, func(a, b Failure) int { return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause)) })
+
+	slices.SortFunc(r.Errors, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
+	})
+
 	for _, name := range slices.Sorted(maps.Keys(t.servers)) {
-		r.Servers = append(r.Servers, Share{Server: name, Count: t.servers[name].answers, Latency: new(t.servers[name].latency.percentiles())})
+		r.Servers = append(r.Servers, Share{
+			Server:  name,
+			Count:   t.servers[name].answers,
+			Latency: new(t.servers[name].latency.percentiles()),
+		})
 	}
+
 	Apportion(r.Servers)
 	return r
 }
@@ -69,8 +87,10 @@ func Apportion(shares []Share) (total uint64) {
 	for _, s := range shares {
 		total += s.Count
 	}
+
 	for i := range shares {
 		shares[i].Share = float64(shares[i].Count) / float64(max(1, total))
 	}
+
 	return total
 }

@@ -61,9 +61,11 @@ func newTransport(o *Options, plan *schedule) *transport {
 		MaxIdleConnsPerHost:    o.Connections,
 		MaxResponseHeaderBytes: maxHeaderBytes,
 	}
+
 	if o.KeepAlive {
 		t.base.MaxConnsPerHost = o.Connections
 	}
+
 	return t
 }
 
@@ -71,16 +73,21 @@ func newTransport(o *Options, plan *schedule) *transport {
 func (t *transport) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithDeadline(t.plan.ctx, ctx.Value(deadlineKey{}).(time.Time))
 	defer cancel()
+
 	conn, err := t.options.Dial(ctx, network, cmp.Or(t.options.Address, address))
 	if err != nil {
 		return nil, err
 	}
+
 	t.opened.Add(1)
-	// End with a reset. After a FIN the port stays in TIME_WAIT here, so ports run out. A director in DR mode keeps its entry
-	// too, and sends the port's next connection to the same server without scheduling or counting it.
+
+	// End with a reset. After a FIN the port stays in TIME_WAIT here, so ports run out. A director
+	// in DR mode keeps its entry too, and sends the port's next connection to the same server
+	// without scheduling or counting it.
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // it fails only on a closed connection
 	}
+
 	return conn, nil
 }
 
@@ -142,14 +149,20 @@ func (e *exchange) Close() error {
 	return e.body.Close()
 }
 
-// sample joins vegeta's result with its exchange. finished is false if the test was interrupted before the request ended.
+// sample joins vegeta's result with its exchange. finished is false if the test was interrupted
+// before the request ended.
 func (t *transport) sample(r *vegeta.Result) (s Sample, finished bool) {
 	t.mu.Lock()
 	e := cmp.Or(t.exchanges[r.Seq], &exchange{})
 	delete(t.exchanges, r.Seq)
 	t.mu.Unlock()
 
-	s = Sample{Due: t.plan.offset(r.Seq), Wait: max(0, r.Timestamp.Sub(t.plan.due(r.Seq))), Status: int(r.Code), Bytes: e.bytes}
+	s = Sample{
+		Due:    t.plan.offset(r.Seq),
+		Wait:   max(0, r.Timestamp.Sub(t.plan.due(r.Seq))),
+		Status: int(r.Code),
+		Bytes:  e.bytes,
+	}
 	s.Latency = s.Wait + r.Latency
 	switch {
 	case e.err != nil:

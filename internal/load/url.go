@@ -18,9 +18,11 @@ func ParseURL(text string) (*url.URL, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
 		return nil, errors.New("URL: expected http://HOST[:PORT]/PATH or https://HOST[:PORT]/PATH")
 	}
+
 	if n, err := strconv.ParseUint(Port(u), 10, 16); err != nil || n == 0 {
 		return nil, fmt.Errorf("URL: port %s: expected 1 to 65535", u.Port())
 	}
+
 	return u, nil
 }
 
@@ -49,5 +51,6 @@ func escapeQuery(query string) string {
 			out.WriteByte(c)
 		}
 	}
+
 	return out.String()
 }

@@ -16,6 +16,7 @@ func LatencyText(d time.Duration) string {
 	case ms < 999.5:
 		return fmt.Sprintf("%.3g ms", ms)
 	}
+
 	return fmt.Sprintf("%.3g s", d.Seconds())
 }
 
@@ -29,11 +30,12 @@ func PercentText(share float64) string {
 	case share == 0 || share == 1:
 		return fmt.Sprintf("%.0f%%", 100*share)
 	}
+
 	return fmt.Sprintf("%.1f%%", 100*share)
 }
 
-// Printable returns a short copy of a server's text, without control characters. It escapes bytes that are not UTF-8, so
-// that two names in another encoding stay apart.
+// Printable returns a short copy of a server's text, without control characters. It escapes bytes
+// that are not UTF-8, so that two names in another encoding stay apart.
 func Printable(text string) string {
 	var out strings.Builder
 	for n := 0; text != "" && n < maxText; n++ {
@@ -46,7 +48,9 @@ func Printable(text string) string {
 		default:
 			out.WriteByte('?')
 		}
+
 		text = text[size:]
 	}
+
 	return strings.TrimSpace(out.String())
 }

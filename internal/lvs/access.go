@@ -42,6 +42,7 @@ func (r AccessRule) Scope() int {
 	if r.Interface != "" {
 		scope++
 	}
+
 	return scope
 }
 
@@ -79,6 +80,7 @@ func Denied(rules []AccessRule, p MarkedPacket, now time.Time) bool {
 			best = &rules[i]
 		}
 	}
+
 	return best != nil && best.Deny
 }
 

@@ -26,12 +26,15 @@ func NewLocalAddresses(addrs ...netip.Addr) LocalAddresses {
 	for i, a := range addrs {
 		sorted[i] = a.Unmap().WithZone("")
 	}
+
 	slices.SortFunc(sorted, netip.Addr.Compare)
+
 	var packed []byte
 	for _, a := range slices.Compact(sorted) {
 		bytes := a.As16()
 		packed = append(packed, bytes[:]...)
 	}
+
 	return LocalAddresses{string(packed)}
 }
 
@@ -90,6 +93,7 @@ func (l *LocalAddresses) UnmarshalText(text []byte) error {
 		}
 		addrs = append(addrs, a)
 	}
+
 	*l = NewLocalAddresses(addrs...)
 	return nil
 }

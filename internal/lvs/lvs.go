@@ -34,6 +34,7 @@ func (p Protocol) String() string {
 	case SCTP:
 		return "SCTP"
 	}
+
 	return fmt.Sprintf("Protocol(%d)", uint8(p))
 }
 
@@ -81,7 +82,8 @@ const (
 	SchedFlag2 ServiceFlags = 0x10 // sh-port, mh-port, flag-2
 	SchedFlag3 ServiceFlags = 0x20 // flag-3
 
-	// Waits is Drover's own. A new connection that finds no server is dropped instead of refused, so its client tries again.
+	// Waits is Drover's own. A new connection that finds no server is dropped instead of refused,
+	// so its client tries again.
 	Waits ServiceFlags = 0x10000
 
 	// SynProxy makes the director complete a client's TCP handshake before it picks a server. It needs NAT or FULLNAT.
@@ -89,12 +91,14 @@ const (
 	// ProxyProtocol sends a PROXY protocol v2 header before the first byte of each TCP connection. It needs FULLNAT.
 	ProxyProtocol ServiceFlags = 0x40000
 
-	// QuickProbe makes the data path report servers that refuse or ignore SYNs, hold back a connection's first refusal, and
-	// schedule a repeated SYN afresh if its server is out. It has no effect in ip_vs.
+	// QuickProbe makes the data path report servers that refuse or ignore SYNs, hold back a
+	// connection's first refusal, and schedule a repeated SYN afresh if its server is out. It has
+	// no effect in ip_vs.
 	QuickProbe ServiceFlags = 0x80000
 
-	// ECMP marks a service that several directors serve at once, so that a packet of any connection may arrive here. Hashes
-	// depend only on the servers' addresses and current weights, and packets of unknown connections never reach the host.
+	// ECMP marks a service that several directors serve at once, so that a packet of any connection
+	// may arrive here. Hashes depend only on the servers' addresses and current weights, and
+	// packets of unknown connections never reach the host.
 	ECMP ServiceFlags = 0x100000
 )
 
@@ -150,6 +154,7 @@ func (f Forwarding) String() string {
 	case FullNAT:
 		return "FullNat"
 	}
+
 	return fmt.Sprintf("Forwarding(%d)", uint8(f))
 }
 
@@ -244,6 +249,7 @@ func StateName(p Protocol, s State) string {
 	case int(s) < len(tcpStateNames):
 		return tcpStateNames[s]
 	}
+
 	return "ERR!"
 }
 

@@ -25,6 +25,7 @@ func (r PortRange) String() string {
 	case r.First == r.Last:
 		return strconv.Itoa(int(r.First))
 	}
+
 	return fmt.Sprintf("%d-%d", r.First, r.Last)
 }
 
@@ -34,11 +35,13 @@ func ParsePortRange(text string) (PortRange, error) {
 	if !ranged {
 		last = first
 	}
+
 	a, errA := strconv.ParseUint(first, 10, 16)
 	b, errB := strconv.ParseUint(last, 10, 16)
 	if errA != nil || errB != nil || a > b || b == 0 {
 		return PortRange{}, fmt.Errorf("ports %q: expected N or N-M, 1 to 65535", text)
 	}
+
 	return PortRange{uint16(a), uint16(b)}, nil
 }
 
@@ -72,13 +75,16 @@ func (r MarkRule) Check() error {
 			return errors.New("source and destination are of different families")
 		}
 	}
+
 	if r.Only != 0 && family != r.Only {
 		return errors.New("its addresses are not of the family that it is for")
 	}
+
 	ports := !r.Ports.All() || !r.SourcePorts.All()
 	if ports && !r.Protocol.HasPorts() && r.Protocol != ProtocolNone {
 		return fmt.Errorf("ports need tcp, udp or sctp, not %s", r.Protocol)
 	}
+
 	return nil
 }
 
@@ -108,5 +114,6 @@ func Mark(rules []MarkRule, p MarkedPacket) uint32 {
 			mark = mark&^r.Mask ^ r.Value
 		}
 	}
+
 	return mark
 }

@@ -15,6 +15,7 @@ func ParseServiceKey(text string) (ServiceKey, error) {
 		kind = "tcp"
 		rest = text
 	}
+
 	switch kind {
 	case "tcp":
 		return parseAddrKey(text, rest, TCP)
@@ -27,6 +28,7 @@ func ParseServiceKey(text string) (ServiceKey, error) {
 	case "mark6":
 		return parseMarkKey(text, rest, IPv6)
 	}
+
 	return ServiceKey{}, fmt.Errorf("service %q: expected tcp/VIP:PORT, udp/VIP:PORT, sctp/VIP:PORT, mark/N or mark6/N", text)
 }
 
@@ -54,5 +56,6 @@ func (k ServiceKey) Text() string {
 	case k.Mark != 0:
 		return fmt.Sprintf("mark/%d", k.Mark)
 	}
+
 	return strings.ToLower(k.Protocol.String()) + "/" + k.Addr.String()
 }

@@ -15,6 +15,7 @@ func TestParseServiceKey(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %s", test.in, k.Text(), err, test.out)
 		}
 	}
+
 	for in, want := range map[string]string{
 		"192.0.2.1":          `service "192.0.2.1": expected VIP:PORT, of IPv6 [VIP]:PORT`,
 		"tcp/2001:db8::1:80": `service "tcp/2001:db8::1:80": expected VIP:PORT, of IPv6 [VIP]:PORT`,

@@ -26,7 +26,8 @@ type Side struct {
 	Status  string    // a server's three bytes where HTTP has the status
 	SentAt  time.Time // its last data
 
-	// Repeats is how often it has sent the same segment again since its last new data. RepeatSize is that segment's size.
+	// Repeats is how often it has sent the same segment again since its last new data. RepeatSize
+	// is that segment's size.
 	Repeats, RepeatSize int
 	Resent              int // all segments that it has sent again
 

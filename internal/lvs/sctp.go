@@ -2,7 +2,8 @@ package lvs
 
 import "time"
 
-// The SCTP states, as enum sctp_state of the data path numbers them. None, established and closed are the same as for TCP.
+// The SCTP states, as enum sctp_state of the data path numbers them. None, established and closed
+// are the same as for TCP.
 const (
 	SCTPNone             = StateNone
 	SCTPEstablished      = StateEstablished
@@ -27,10 +28,20 @@ var SCTPStates = [...]State{
 }
 
 var sctpStateNames = map[State]string{
-	SCTPNone: "NONE", SCTPInit1: "INIT1", SCTPInit: "INIT", SCTPCookieSent: "C-SENT", SCTPCookieReplied: "C-REPLIED",
-	SCTPCookieWait: "C-WAIT", SCTPCookie: "COOKIE", SCTPCookieEchoed: "C-ECHOED", SCTPEstablished: "ESTABLISHED",
-	SCTPShutdownSent: "S-SENT", SCTPShutdownReceived: "S-RECEIVED", SCTPShutdownAckSent: "S-ACK-SENT",
-	SCTPRejected: "REJECTED", SCTPClosed: "CLOSED",
+	SCTPNone:             "NONE",
+	SCTPInit1:            "INIT1",
+	SCTPInit:             "INIT",
+	SCTPCookieSent:       "C-SENT",
+	SCTPCookieReplied:    "C-REPLIED",
+	SCTPCookieWait:       "C-WAIT",
+	SCTPCookie:           "COOKIE",
+	SCTPCookieEchoed:     "C-ECHOED",
+	SCTPEstablished:      "ESTABLISHED",
+	SCTPShutdownSent:     "S-SENT",
+	SCTPShutdownReceived: "S-RECEIVED",
+	SCTPShutdownAckSent:  "S-ACK-SENT",
+	SCTPRejected:         "REJECTED",
+	SCTPClosed:           "CLOSED",
 }
 
 // SCTPTimeout returns the timeout of an SCTP state. Neither ip_vs nor Drover has a setting for it.
@@ -43,6 +54,7 @@ func SCTPTimeout(s State) time.Duration {
 	case SCTPEstablished:
 		return 15 * time.Minute
 	}
+
 	return 61 * time.Second
 }
 

@@ -30,10 +30,12 @@ func (p *Proxy) serveAgentCheck(l net.Listener) func() {
 				time.Sleep(100 * time.Millisecond)
 				continue
 			}
+
 			slots <- struct{}{}
 			go func() {
 				defer func() { <-slots }()
 				defer c.Close()
+
 				_ = c.SetDeadline(time.Now().Add(agentTimeout))
 				line, _ := bufio.NewReader(io.LimitReader(c, agentLine)).ReadString('\n')
 				name, server, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -42,11 +44,13 @@ func (p *Proxy) serveAgentCheck(l net.Listener) func() {
 			}()
 		}
 	}()
+
 	return nil
 }
 
-// agentAnswer returns the state of a server in HAProxy's words. A name has the state of its best address. Each answer sets
-// both the administrative state and the health, because HAProxy keeps whichever an answer leaves out.
+// agentAnswer returns the state of a server in HAProxy's words. A name has the state of its best
+// address. Each answer sets both the administrative state and the health, because HAProxy keeps
+// whichever an answer leaves out.
 func agentAnswer(pool *upstream.PoolStatus, server string) string {
 	answer := "down #unknown server"
 	best := int64(-4)
@@ -55,6 +59,7 @@ func agentAnswer(pool *upstream.PoolStatus, server string) string {
 		if s.Host != server && s.Name != server {
 			continue
 		}
+
 		rank := s.Share
 		text := fmt.Sprintf("ready up %d%%", max(s.Share/10/int64(max(s.Configured, 1)), 1))
 		switch {
@@ -68,10 +73,12 @@ func agentAnswer(pool *upstream.PoolStatus, server string) string {
 			rank = -1
 			text = "drain up"
 		}
+
 		if rank > best {
 			answer = text
 			best = rank
 		}
 	}
+
 	return answer
 }

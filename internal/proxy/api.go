@@ -30,7 +30,12 @@ const (
 
 func (p *Proxy) routes() []control.Route {
 	return []control.Route{
-		control.Typed(control.Op{Pattern: getStatus, Name: "getStatus", Role: control.Reader, Summary: "Show the proxy and its pools"},
+		control.Typed(control.Op{
+			Pattern: getStatus,
+			Name:    "getStatus",
+			Role:    control.Reader,
+			Summary: "Show the proxy and its pools",
+		},
 			func(context.Context, control.None) (*Status, error) { return p.Status(), nil }),
 		control.Typed(control.Op{Pattern: getSummary, Name: "getSummary", Role: control.Reader, Summary: "Show the proxy's problems and rates"}, p.getSummary),
 		control.Typed(control.Op{Pattern: getSites, Name: "getSites", Role: control.Reader, Summary: "Show the statistics of the sites"}, p.getSites),
@@ -52,9 +57,11 @@ func listenControl(path string) (*socket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the control socket: %w", err)
 	}
+
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
+
 	l.(*net.UnixListener).SetUnlinkOnClose(false)
 	return socketOf(l)
 }
@@ -65,22 +72,27 @@ func (p *Proxy) serveControl() error {
 	if err != nil {
 		return err
 	}
+
 	gate := control.Gate{Routes: p.routes(), Fail: translate, Grants: p.access.Grants, Record: p.recorder()}.Handler()
 	p.control.serve(l, service{serve: func(l net.Listener) func() {
 		ctx, leave := context.WithCancel(context.Background())
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			p.calls.RLock()
 			defer p.calls.RUnlock()
+
 			waiting, cancel := context.WithCancel(r.Context())
 			defer cancel()
 			defer context.AfterFunc(ctx, cancel)()
+
 			w.Header().Set("Connection", "close") // the next call may be for a successor
 			gate.ServeHTTP(w, r.WithContext(waiting))
 			_ = http.NewResponseController(w).Flush()
 		})
+
 		go func() { _ = control.Serve(context.Background(), l, handler) }() // it ends when l is closed
 		return leave
 	}})
+
 	return nil
 }
 
@@ -93,6 +105,7 @@ func translate(err error) *control.Error {
 	case errors.Is(err, status.ErrNoServer):
 		return control.NotFound("real_server", "%v", err)
 	}
+
 	return nil
 }
 
@@ -105,10 +118,16 @@ func (p *Proxy) recorder() func(control.Change) {
 			return err
 		}
 	}
+
 	return func(c control.Change) {
 		if err := add(c); err != nil && c.Error == "" {
 			p.emit(status.Event{
-				Kind: status.KindChange, State: "UNAUDITED", Level: slog.LevelError, By: c.Name, From: c.From, Reason: err.Error(),
+				Kind:    status.KindChange,
+				State:   "UNAUDITED",
+				Level:   slog.LevelError,
+				By:      c.Name,
+				From:    c.From,
+				Reason:  err.Error(),
 				Message: c.Name + " " + c.What + ", but the audit file can't be written",
 			})
 		}
@@ -162,11 +181,14 @@ func (p *Proxy) putOverride(ctx context.Context, r OverrideRequest) ([]status.Se
 	if r.Weight != nil && (*r.Weight < 0 || *r.Weight > 65535) {
 		return nil, control.Invalid("weight", "weight %d: expected 0 to 65535", *r.Weight)
 	}
+
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	if p.ended {
 		return nil, errEnded
 	}
+
 	var result status.Override
 	servers, err := p.pools.Override(r.ServerQuery, causeOf(ctx), func(o status.Override) status.Override {
 		if r.Clear {
@@ -178,6 +200,7 @@ func (p *Proxy) putOverride(ctx context.Context, r OverrideRequest) ([]status.Se
 		if r.Weight != nil {
 			o.Weight = r.Weight
 		}
+
 		o.Until = r.Until
 		result = o
 		return o
@@ -185,5 +208,6 @@ func (p *Proxy) putOverride(ctx context.Context, r OverrideRequest) ([]status.Se
 	if err == nil {
 		control.Did(ctx, "set %s to %s", r.RealServer, cmp.Or(result.Text(), "as configured"))
 	}
+
 	return servers, err
 }

@@ -23,6 +23,7 @@ func TestOverrides(t *testing.T) {
 	state := func(server string) string {
 		c := must.Get(dial(agent))
 		defer c.Close()
+
 		fmt.Fprintln(c, "web", server)
 		return strings.TrimSpace(string(must.Get(io.ReadAll(c))))
 	}
@@ -64,6 +65,7 @@ func TestVerdictOfPools(t *testing.T) {
 	silent, disabled := up, down
 	silent.Unanswered = silentAfter
 	disabled.Override = &status.Override{Disabled: true}
+
 	servers := func(s ...upstream.ServerStatus) []upstream.ServerStatus { return s }
 	serves := &status.SorryStatus{Serves: true}
 	for _, row := range []struct {
@@ -82,12 +84,15 @@ func TestVerdictOfPools(t *testing.T) {
 	} {
 		s := &Status{At: now, Pools: []upstream.PoolStatus{row.pool}}
 		judge(s, &facts{})
+
 		got := string(s.Verdict.Level)
 		for _, p := range s.Verdict.Problems {
 			got += " " + strings.TrimPrefix(string(p.Code), "proxy_")
 		}
+
 		expect(t, "verdict", got, row.want)
 	}
+
 	s := &Status{At: now, Unresolved: []upstream.NameStatus{{Name: "app.example", Error: "no such host"}}}
 	judge(s, &facts{})
 	expect(t, "a name", strings.HasPrefix(s.Verdict.Sentence, "The proxy can't resolve app.example: no such host"), true)
@@ -109,6 +114,7 @@ func TestRunFolders(t *testing.T) {
 		p := Places{UID: row.uid, Getenv: func(name string) string { return map[string]string{row.variable: row.value}[name] }}
 		expect(t, row.variable, p.runFolders()[0], row.want)
 	}
+
 	a, b := NameFor("站点", "/a"), NameFor("站点", "/b")
 	if a == b || CheckName(a) != nil || CheckName("../x") == nil {
 		t.Errorf("the names are %q and %q", a, b)

@@ -26,9 +26,11 @@ func judgeCertificates(s *Status, _ *facts) {
 	for i := range s.Certificates {
 		judgeCertificate(s, &s.Certificates[i])
 	}
+
 	for _, u := range s.Uncovered {
 		s.add(problem.ProxyNameUncovered, time.Time{}, status.Values{"name": u.Name, "site": u.Site})
 	}
+
 	for _, peer := range s.Peers {
 		if peer.Error != "" {
 			s.add(problem.ProxyPeerFails, peer.ErrorSince, status.Values{"peer": peer.Address, "reason": peer.Error})
@@ -41,6 +43,7 @@ func judgeCertificate(s *Status, c *certs.Status) {
 	if name == "" {
 		name = c.Names[0]
 	}
+
 	add := func(code status.Code, since time.Time, key string, date time.Time) {
 		values := status.Values{"name": name, "reason": cmp.Or(c.Error, c.StoreError)}
 		if key != "" {
@@ -48,12 +51,14 @@ func judgeCertificate(s *Status, c *certs.Status) {
 		}
 		s.add(code, since, values)
 	}
+
 	if c.ChainError != "" {
 		s.add(problem.ProxyChainBroken, time.Time{}, status.Values{"name": name, "reason": c.ChainError})
 	}
 	if c.Overdue && c.Error != "" {
 		add(problem.ProxyCertificateOverdue, c.ErrorSince, "", time.Time{})
 	}
+
 	switch c.State {
 	case certs.Expired:
 		add(problem.ProxyCertificateExpired, c.NotAfter, "date", c.NotAfter)
@@ -64,6 +69,7 @@ func judgeCertificate(s *Status, c *certs.Status) {
 	case certs.Early:
 		add(problem.ProxyCertificateEarly, time.Time{}, "date", c.NotBefore)
 	}
+
 	switch {
 	case c.State == certs.Missing && c.Error == "":
 		add(problem.ProxyCertificatePending, time.Time{}, "", time.Time{})

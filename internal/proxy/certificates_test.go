@@ -27,9 +27,11 @@ func TestCertificatesInVerdict(t *testing.T) {
 		s := &Status{}
 		got := []string{}
 		judgeCertificate(s, &c)
+
 		for _, p := range s.problems {
 			got = append(got, fmt.Sprint(p.Level, " ", strings.TrimPrefix(string(p.Code), "proxy_")))
 		}
+
 		expect(t, "the problems", strings.Join(got, ", "), want)
 	}
 }

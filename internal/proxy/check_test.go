@@ -26,10 +26,12 @@ func TestCheckFilesNamesEveryBadFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var lines []int
 	for _, f := range CheckFiles("f", c) {
 		lines = append(lines, f.At.Line)
 	}
+
 	if want := []int{2, 4, 7, 8}; !slices.Equal(lines, want) {
 		t.Errorf("got errors in lines %v, want %v", lines, want)
 	}
@@ -38,11 +40,13 @@ func TestCheckFilesNamesEveryBadFile(t *testing.T) {
 func TestCheckWithoutRoot(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("NOTIFY_SOCKET", dir+"/notify")
+
 	c, _, err := proxyconf.Parse("f", fmt.Sprintf("drover { site * { files %s/ours\npath /a { files %[1]s/theirs }\npath /b { files %[1]s/gone } } }", dir))
 	if err := errors.Join(err, os.WriteFile(dir+"/notify", nil, 0o644),
 		os.Symlink(".", dir+"/ours"), os.Symlink(".", dir+"/theirs"), os.Lchown(dir+"/theirs", privsep.Nobody.UID, -1)); err != nil {
 		t.Fatal(err)
 	}
+
 	got := strings.ReplaceAll(fmt.Sprint(CheckWithoutRoot("f", c)), "f:1: a proxy that root starts may be unable to use "+dir, "")
 	expect(t, "the notes", got, "[/notify: open it to all users, or add --user root "+
 		"/theirs: the link theirs belongs to user 65534: if it is right, run chown -h root on it]")

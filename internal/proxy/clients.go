@@ -30,7 +30,13 @@ type clientListener struct {
 }
 
 func (p *Proxy) newClientListener(listener net.Listener, c *model.Config, l model.Listener) *clientListener {
-	return &clientListener{Listener: listener, limiter: &p.clients, senders: l.AcceptProxy, timeout: c.HeaderTimeout, closed: make(chan struct{})}
+	return &clientListener{
+		Listener: listener,
+		limiter:  &p.clients,
+		senders:  l.AcceptProxy,
+		timeout:  c.HeaderTimeout,
+		closed:   make(chan struct{}),
+	}
 }
 
 func (l *clientListener) Accept() (net.Conn, error) {
@@ -38,18 +44,22 @@ func (l *clientListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &clientConn{limiter: l.limiter}
 	if conn, ok := accepted.(*net.TCPConn); ok {
 		c.Conn = tcp.New(conn)
 	} else {
 		c.Conn = unixConn{accepted.(*net.UnixConn)}
 	}
+
 	peer := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	c.slot.SetClient(peer)
 	l.limiter.Acquire(&c.slot, c, l.closed)
+
 	if !slices.ContainsFunc(l.senders, func(p netip.Prefix) bool { return p.Contains(peer) }) {
 		return c, nil
 	}
+
 	return proxiedConn{proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.REQUIRE), proxyproto.SetReadHeaderTimeout(l.timeout)), c}, nil
 }
 
@@ -86,12 +96,15 @@ func clientOf(conn net.Conn) *clientConn {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}
+
 	if replay, ok := conn.(*replayConn); ok {
 		conn = replay.halfCloser
 	}
+
 	if proxied, ok := conn.(proxiedConn); ok {
 		conn = proxied.tcp
 	}
+
 	return conn.(*clientConn)
 }
 
@@ -154,10 +167,12 @@ func (c *replayConn) Read(p []byte) (int, error) {
 	if len(c.unread) == 0 {
 		return c.halfCloser.Read(p)
 	}
+
 	n := copy(p, c.unread)
 	c.unread = c.unread[n:]
 	if len(c.unread) == 0 {
 		c.unread = nil // frees them
 	}
+
 	return n, nil
 }

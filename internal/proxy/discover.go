@@ -25,7 +25,10 @@ const (
 
 func (p *Proxy) newFollower() *discovery.Follower {
 	return discovery.NewFollower(discovery.Options{
-		Folder: filepath.Join(p.options.State, foundFolder), Log: p.options.Log, Emit: p.emit, Open: sources.Open,
+		Folder:  filepath.Join(p.options.State, foundFolder),
+		Log:     p.options.Log,
+		Emit:    p.emit,
+		Open:    sources.Open,
 		Health:  func(pool string) discovery.Health { return p.pools.Health(pool) },
 		InUse:   func(pool string) (discovery.InUse, error) { return p.pools.InUse(pool), nil },
 		Changed: func(context.Context) { p.pools.Refresh() },
@@ -48,6 +51,7 @@ func (s *Status) markFound() {
 		for i := range d.Servers {
 			records[d.Servers[i].Endpoint()] = &d.Servers[i]
 		}
+
 		for i := range s.Pools {
 			for j := range s.Pools[i].Servers {
 				if server := &s.Pools[i].Servers[j]; server.Discovered && s.Pools[i].Name == d.Name {
@@ -93,6 +97,7 @@ func (p *Proxy) postForget(ctx context.Context, r status.ForgetRequest) ([]statu
 	case listed:
 		return nil, control.Conflict("can't forget %s: %v", r.Server, discovery.ErrListed)
 	}
+
 	return nil, control.NotFound("server", "%q: no discover block has found such a server; see drover status", r.Server)
 }
 

@@ -44,9 +44,13 @@ const (
 
 func TestSlowExhaustion(t *testing.T) {
 	tier.Slow(t)
+
 	for _, row := range exhaustions {
 		if !row.ownOnly || !engine.IsStandard() {
-			t.Run(row.name, func(t *testing.T) { t.Parallel(); row.run(t) })
+			t.Run(row.name, func(t *testing.T) {
+				t.Parallel()
+				row.run(t)
+			})
 		}
 	}
 }
@@ -58,13 +62,16 @@ func (e exhaustion) run(t *testing.T) {
 			fmt.Fprint(w, "a")
 			return
 		}
+
 		running.Add(1)
 		defer running.Add(-1)
+
 		reached.Add(1)
 		_, err := io.Copy(io.Discard, r.Body)
 		for part := make([]byte, 16<<10); r.URL.Path == "/endless" && err == nil; {
 			_, err = w.Write(part)
 		}
+
 		if r.URL.Path == "/wait" {
 			<-r.Context().Done()
 		}
@@ -78,7 +85,10 @@ func (e exhaustion) run(t *testing.T) {
 	var clients sync.WaitGroup
 	flooders := []*flooder{newFlooder(t, f.address, e.http1), newFlooder(t, f.address, e.http1)}
 	for _, c := range flooders {
-		clients.Go(func() { e.send(c); _ = c.out.Flush() })
+		clients.Go(func() {
+			e.send(c)
+			_ = c.out.Flush()
+		})
 	}
 	const visitor = "GET /visitor HTTP/1.1\r\nHost: x\r\n\r\n"
 	expect(t, "a visitor meanwhile", once(f.address, visitor), "a")
@@ -124,10 +134,12 @@ type flooder struct {
 func newFlooder(t *testing.T, address string, http1 bool) *flooder {
 	c := &flooder{conn: must.Get(dial(address))}
 	t.Cleanup(func() { c.Close() })
+
 	c.out = bufio.NewWriter(c.Conn)
 	if engine.IsStandard() { // whose ends differ, and may never come
 		must.NoError(t, c.SetDeadline(time.Now().Add(1200*time.Millisecond)))
 	}
+
 	if !http1 {
 		c.Framer = h2.NewFramer(c.out, c.in)
 		c.AllowIllegalWrites = true
@@ -135,6 +147,7 @@ func newFlooder(t *testing.T, address string, http1 bool) *flooder {
 		c.text(h2.ClientPreface)
 		c.frame(h2.FrameSettings, 0, 0, "")
 	}
+
 	return c
 }
 
@@ -157,7 +170,8 @@ func literal(name, value string) string {
 	return b.String()
 }
 
-// await reads until an event has come, and after a GOAWAY until the connection has ended. It returns the kinds of events.
+// await reads until an event has come, and after a GOAWAY until the connection has ended. It
+// returns the kinds of events.
 func (c *flooder) await(want string) (seen []string, ok bool) {
 	events := map[string]bool{}
 	for !events["closed"] && !events["timeout"] && (!events[want] || strings.HasPrefix(want, "GOAWAY")) {
@@ -190,5 +204,6 @@ func (c *flooder) next() string {
 			return f.Header().Type.String()
 		}
 	}
+
 	return map[bool]string{false: "closed", true: "timeout"}[os.IsTimeout(err)]
 }

@@ -18,6 +18,7 @@ func TestTwoFramingsEndTheConnection(t *testing.T) {
 	certificate := filepath.Join(t.TempDir(), "pem")
 	writeCertificate(t, certificate, "a")
 	start(t, site(plain+"\nlisten "+secure+" tls\ncertificate "+certificate+"\nheader Connection keep-alive", addressOf(backend(t, "a"))))
+
 	for _, row := range []struct {
 		name, requests string
 		answers        int // with that to one more request
@@ -38,6 +39,7 @@ func TestTwoFramingsEndTheConnection(t *testing.T) {
 			if address == secure {
 				c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
 			}
+
 			fmt.Fprint(c, strings.ReplaceAll(row.requests+"GET / HTTP/1.0|Content-Length: 0||", "|", "\r\n"))
 			expect(t, row.name, strings.Count(string(must.Get(io.ReadAll(c))), " 200 OK"), row.answers)
 			c.Close()

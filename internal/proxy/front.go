@@ -39,9 +39,11 @@ type webFront struct {
 func (p *Proxy) webService(c *model.Config, site *model.Site, l model.Listener) service {
 	s := service{address: l.Address, protocol: "http", where: position(site)}
 	s.settings = frontSettings{l.TLS, c.StandardEngine, fmt.Sprint(l.AcceptProxy), c.MaxHeader, c.HeaderTimeout, c.IdleTimeout}
+
 	if l.TLS {
 		s.protocol = "https"
 	}
+
 	s.serve = func(listener net.Listener) func() { return p.serveWeb(c, l, p.newClientListener(listener, c, l)) }
 	return s
 }
@@ -50,13 +52,16 @@ func (p *Proxy) webService(c *model.Config, site *model.Site, l model.Listener) 
 func (p *Proxy) serveWeb(c *model.Config, l model.Listener, clients net.Listener) (retire func()) {
 	f := p.newFront(c, l)
 	f.Start(clients)
+
 	return func() {
 		clients.Close()
 		f.draining.Store(true)
+
 		grace := idleGrace
 		if p.stopping() {
 			grace = idleGraceStop
 		}
+
 		p.retiring.Go(func() { f.drain(p.hurry, grace, p.options.DrainTimeout) })
 	}
 }
@@ -81,18 +86,26 @@ func (p *Proxy) stopping() bool {
 
 func (p *Proxy) newFront(c *model.Config, l model.Listener) *webFront {
 	f := &webFront{certs: p.certs}
-	s := front.Settings{MaxHeader: c.MaxHeader, HeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout, Log: p.options.Log}
+	s := front.Settings{
+		MaxHeader:     c.MaxHeader,
+		HeaderTimeout: c.HeaderTimeout,
+		IdleTimeout:   c.IdleTimeout,
+		Log:           p.options.Log,
+	}
+
 	s.Open = func(socket net.Conn) message.Handler {
 		return &webClient{f, clientOf(socket), p.handler.Open(l.Address, socket)}
 	}
 	if l.TLS {
 		s.TLS = p.certs.TLS(l.Address)
 	}
+
 	if c.StandardEngine {
 		f.Engine = front.NewStandard(s)
 	} else {
 		f.Engine = front.New(s)
 	}
+
 	return f
 }
 
@@ -107,12 +120,17 @@ func (c *webClient) Serve(w message.Client, r *message.Request) {
 	slot := &c.conn.slot
 	yields := c.conn.limiter.MustYield(slot)
 	upgrade := r.Header.Has("Upgrade")
+
 	slot.Begin()
-	// No "Connection: close" answers a cancelled request or an upgrade, so a series of those could keep the slot for ever.
+
+	// No "Connection: close" answers a cancelled request or an upgrade, so a series of those could
+	// keep the slot for ever.
 	defer func() { slot.End(r.Context.Err() == nil && (!yields || !upgrade)) }()
+
 	if (c.front.draining.Load() || yields) && !upgrade {
 		w.CloseAfter()
 	}
+
 	if r.Target == "*" && r.Method == http.MethodOptions {
 		w.Header().Set("Date", message.Date())
 	} else if !c.front.certs.ServeChallenge(w, r) { // ahead of all guards and redirects
@@ -120,20 +138,24 @@ func (c *webClient) Serve(w message.Client, r *message.Request) {
 	}
 }
 
-// drain waits until the front's connections have ended. It closes the idle ones after grace, and the rest after timeout or
-// when ctx ends. Shutdown alone would drop the requests that are on their way.
+// drain waits until the front's connections have ended. It closes the idle ones after grace, and
+// the rest after timeout or when ctx ends. Shutdown alone would drop the requests that are on their
+// way.
 func (f *webFront) drain(ctx context.Context, grace, timeout time.Duration) {
 	ctx, done := context.WithTimeout(ctx, max(timeout, grace))
 	defer done()
+
 	go func() {
 		f.Wait()
 		done()
 	}()
+
 	select {
 	case <-ctx.Done():
 	case <-time.After(grace):
 		f.Shutdown()
 		<-ctx.Done()
 	}
+
 	f.Close()
 }

@@ -27,27 +27,34 @@ func writeCertificate(t *testing.T, path, name string) {
 func TestProtocolsAndCertificates(t *testing.T) {
 	secure := freePort(t)
 	plain := freePort(t)
+
 	folder := t.TempDir()
 	blocks := site(plain, addressOf(backend(t, "a")))
 	for _, name := range []string{"one.example", "two.example"} {
 		writeCertificate(t, filepath.Join(folder, name), name)
 		blocks += fmt.Sprintf("site %s {\nlisten %s tls\ncertificate %s/%[1]s\npool web\n}\n", name, secure, folder)
 	}
+
 	f := start(t, blocks)
 	get := func(url, name string, enable func(*http.Protocols, bool)) string {
 		transport := &http.Transport{Protocols: new(http.Protocols), TLSClientConfig: &tls.Config{ServerName: name, InsecureSkipVerify: true}}
 		defer transport.CloseIdleConnections()
+
 		enable(transport.Protocols, true)
 		request := must.Get(http.NewRequest("GET", url, nil))
 		request.Host = name
+
 		r := must.Get(transport.RoundTrip(request))
 		defer r.Body.Close()
+
 		got := r.Proto + " " + string(must.Get(io.ReadAll(r.Body)))
 		if r.TLS != nil {
 			got += " " + r.TLS.PeerCertificates[0].DNSNames[0]
 		}
+
 		return got
 	}
+
 	expect(t, "h2c", get("http://"+plain, "x", (*http.Protocols).SetUnencryptedHTTP2), "HTTP/2.0 a")
 	expect(t, "TLS", get("https://"+secure, "one.example", (*http.Protocols).SetHTTP1), "HTTP/1.1 a one.example")
 	expect(t, "h2", get("https://"+secure, "two.example", (*http.Protocols).SetHTTP2), "HTTP/2.0 a two.example")
@@ -64,6 +71,7 @@ func TestReloadChangesTheEngine(t *testing.T) {
 		defer c.Close()
 		return c.send("POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n") == "a" && !c.closes
 	}
+
 	expect(t, "standard", keepsAfterChunks(), false)
 	l := startLoad(t, f.address)
 	l.await(50)
@@ -79,10 +87,12 @@ func TestProxyProtocol(t *testing.T) {
 	f := start(t, site(listen+" accept_proxy 127.0.0.0/8", a))
 	silent := must.Get(dial(listen)) // must not hold up the others
 	defer silent.Close()
+
 	expect(t, "with a header", once(listen, header+request), "203.0.113.7")
 	if got := once(listen, request); got == "127.0.0.1" {
 		t.Error("a sender was served without a header")
 	}
+
 	f.reload(site(listen+" accept_proxy 192.0.2.0/24", a))
 	expect(t, "another peer", once(listen, request), "127.0.0.1")
 	expect(t, "another peer with a header", once(listen, header+request), "400 <nil>")
@@ -119,15 +129,18 @@ func TestAddressThatIsNotLocal(t *testing.T) {
 
 func TestSlowClientsStayUnderMemoryCap(t *testing.T) {
 	tier.Slow(t)
+
 	const clients, limit = 5000, 256 << 10 // kB
 	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nheader_timeout 10m\n}\n")
 	pid := f.upgrade() // so that it has a process to itself
+
 	<-f.ended
 	for range clients {
 		c := must.Get(dial(f.address))
 		defer c.Close()
 		fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: x\r\nCookie: "+strings.Repeat("x", 8<<10))
 	}
+
 	must.Eventually(t, "all are accepted", func() bool { return must.Get(f.api.Status(t.Context())).Connections.Open == clients })
 	expect(t, "a further client", once(f.address, plainGet), "a")
 	_, line, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")

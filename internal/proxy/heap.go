@@ -31,10 +31,12 @@ func StartPacer() *Pacer {
 func (p *Pacer) adjust() {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(samples)
+
 	var live int64
 	for _, s := range samples {
 		live += int64(s.Value.Uint64())
 	}
+
 	debug.SetGCPercent(gcPercent(live, p.sites.Load()))
 	runtime.AddCleanup(new(*byte), (*Pacer).adjust, p) // runs after the next collection
 }

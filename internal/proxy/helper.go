@@ -45,12 +45,13 @@ type helperOptions struct {
 	upgrades      bool // the socket is inherited, and may have the ACL of an earlier file
 }
 
-// NewHelper returns the process that keeps root for a proxy. It reads the configuration itself, with load, and opens or runs
-// only what that names.
+// NewHelper returns the process that keeps root for a proxy. It reads the configuration itself,
+// with load, and opens or runs only what that names.
 func NewHelper[S any](load func(source S) (c *model.Config, warnings []string, err error)) privsep.Helper[HelperSettings[S]] {
 	return privsep.Helper[HelperSettings[S]]{Name: "drover-helper", SetUp: func(s HelperSettings[S], calls privsep.Handlers) {
 		h := &helper{helperOptions: s.helperOptions}
 		h.files = privsep.Policy{UID: s.uid, Rights: h.rights, Below: h.below}
+
 		loadConfig.Handle(calls, func(context.Context, privsep.None, []*os.File) (l loaded, err error) {
 			l.Config, l.Warnings, err = load(s.source)
 			if err == nil {
@@ -58,8 +59,10 @@ func NewHelper[S any](load func(source S) (c *model.Config, warnings []string, e
 				defer h.mu.Unlock()
 				h.next = namedBy(l.Config)
 			}
+
 			return l, err
 		})
+
 		h.handle(calls)
 	}}
 }
@@ -82,6 +85,7 @@ func (h *helper) handle(calls privsep.Handlers) {
 		}
 		return all
 	})
+
 	commitConfig.Handle(calls, h.commit)
 	bindPort.Handle(calls, func(_ context.Context, b binding) (*os.File, error) {
 		if !slices.ContainsFunc(h.named(), func(n named) bool { return n.ports[b.Address] }) {
@@ -89,6 +93,7 @@ func (h *helper) handle(calls privsep.Handlers) {
 		}
 		return b.open()
 	})
+
 	trail := audit.In(h.state)
 	trail.Done.Open = h.files.Open
 	trail.Refused.Open = h.files.Open
@@ -124,6 +129,7 @@ func (h *helper) below(root, name string) (rights privsep.Rights) {
 			rights |= privsep.Read
 		}
 	}
+
 	return rights
 }
 
@@ -131,18 +137,22 @@ func (h *helper) below(root, name string) (rights privsep.Rights) {
 func (h *helper) commit(context.Context, privsep.None, []*os.File) (none privsep.None, _ error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.previous = h.current
 	h.current = h.next
 	go debug.FreeOSMemory() // the helper is idle until the next reload
+
 	socket, err := h.files.Open(h.socket, unix.O_PATH, 0)
 	if err != nil {
 		return none, fmt.Errorf("%s: %w", h.socket, err)
 	}
 	defer socket.Close()
+
 	h.access.Socket = fmt.Sprint("/proc/self/fd/", socket.Fd())
 	if h.upgrades && len(h.current.grants) == 0 {
 		removeACL(h.access.Socket)
 	}
+
 	h.upgrades = false
 	return none, h.access.Set(h.current.grants)
 }

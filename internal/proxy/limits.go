@@ -28,10 +28,12 @@ func (p *Proxy) setLimits(c *model.Config) {
 		if possible := max(int(min(files.Cur, 1<<30))-spareFiles, 32) / 2; possible < connections {
 			connections = possible
 			if c.MaxConnections > 0 {
-				p.options.Log.Warn("max_connections is lowered to fit the limit on open files: raise ulimit -n", "connections", possible)
+				p.options.Log.Warn("max_connections is lowered to fit the limit on open files: raise ulimit -n",
+					"connections", possible)
 			}
 		}
 	}
+
 	p.clients.SetLimit(connections)
 	if p.options.Pacer != nil {
 		p.options.Pacer.sites.Store(int64(len(c.Sites)))

@@ -37,10 +37,13 @@ func TestMain(m *testing.M) {
 	if len(os.Args) != 3 || os.Args[1] != "proxy" && os.Args[1] != "separate" {
 		os.Exit(m.Run())
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), unix.SIGTERM)
 	defer stop()
+
 	o := optionsIn(os.Args[2])
 	o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
+
 	var err error
 	o.Predecessor, err = Inherit()
 	if err == nil {
@@ -49,6 +52,7 @@ func TestMain(m *testing.M) {
 			o.Log = slog.Default()
 			defer must.Get(Separate(&o, testHelper, o.File, privsep.Nobody))()
 		}
+
 		var p *Proxy
 		p, err = Start(o)
 		if err == nil {
@@ -95,6 +99,7 @@ func site(listen string, servers ...string) string {
 func freePort(t *testing.T) string {
 	fd := must.Get(unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0))
 	t.Cleanup(func() { unix.Close(fd) })
+
 	must.NoError(t, errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})))
 	return fmt.Sprint("127.0.0.1:", must.Get(unix.Getsockname(fd)).(*unix.SockaddrInet4).Port)
 }
@@ -102,6 +107,7 @@ func freePort(t *testing.T) string {
 func start(t *testing.T, blocks string) *fixture {
 	f := &fixture{t: t, folder: must.Get(os.MkdirTemp("", "proxy"))} // short, for the socket
 	t.Cleanup(func() { _ = os.RemoveAll(f.folder) })
+
 	f.write(blocks)
 	f.run()
 	return f
@@ -109,20 +115,33 @@ func start(t *testing.T, blocks string) *fixture {
 
 func (f *fixture) run() {
 	f.t.Helper()
+
 	o := optionsIn(f.folder)
 	p, err := Start(o)
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { defer close(ended); p.Run(ctx) }()
+	go func() {
+		defer close(ended)
+		p.Run(ctx)
+	}()
+
 	f.Proxy = p
 	f.api = NewClient("test", o.Socket)
 	f.address = p.Status().Listeners[0].Address
 	f.ended = ended
-	f.stop = func() { cancel(); <-ended }
-	f.t.Cleanup(func() { p.cut(); f.stop() })
+
+	f.stop = func() {
+		cancel()
+		<-ended
+	}
+	f.t.Cleanup(func() {
+		p.cut()
+		f.stop()
+	})
 }
 
 func (f *fixture) write(blocks string) {
@@ -142,12 +161,18 @@ func (f *fixture) reload(blocks string) {
 // upgrade returns the PID of the successor, which ends with the test.
 func (f *fixture) upgrade() int {
 	f.t.Helper()
+
 	next, err := f.api.Upgrade(f.t.Context())
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	process := must.Get(os.FindProcess(next.PID))
-	f.t.Cleanup(func() { _ = process.Kill(); _, _ = process.Wait() })
+	f.t.Cleanup(func() {
+		_ = process.Kill()
+		_, _ = process.Wait()
+	})
+
 	return next.PID
 }
 
@@ -175,6 +200,7 @@ func backend(t *testing.T, name string) *httptest.Server {
 		case r.Header.Get("Upgrade") != "":
 			c, buffered, _ := http.NewResponseController(w).Hijack()
 			defer c.Close()
+
 			fmt.Fprint(c, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
 			_, _ = io.Copy(c, buffered)
 		case r.URL.Path == "/client":
@@ -184,6 +210,7 @@ func backend(t *testing.T, name string) *httptest.Server {
 		}
 	}))
 	t.Cleanup(s.Close)
+
 	return s
 }
 
@@ -212,10 +239,12 @@ func (c *conn) send(request string) string {
 	if err != nil {
 		return err.Error()
 	}
+
 	body, err := io.ReadAll(r.Body)
 	if err != nil || r.StatusCode != http.StatusOK {
 		return fmt.Sprint(r.StatusCode, " ", err)
 	}
+
 	return string(body)
 }
 
@@ -241,12 +270,14 @@ type load struct {
 func startLoad(t *testing.T, address string) *load {
 	l := &load{t: t}
 	t.Cleanup(l.stop)
+
 	for i := range 6 {
 		l.clients.Go(func() {
 			for !l.stopped.Load() && l.connection(address, i < 4) {
 			}
 		})
 	}
+
 	l.clients.Go(func() { l.http2(address) })
 	return l
 }
@@ -255,6 +286,7 @@ func (l *load) http2(address string) {
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
+
 	for !l.stopped.Load() {
 		r, err := transport.RoundTrip(must.Get(http.NewRequest("GET", "http://"+address, nil)))
 		if err != nil || r.StatusCode != http.StatusOK {
@@ -272,6 +304,7 @@ func (l *load) connection(address string, keep bool) bool {
 		return false
 	}
 	defer c.Close()
+
 	for more := true; more; more = keep && !c.closes && !l.stopped.Load() {
 		if got := c.send(plainGet); len(got) != 1 {
 			l.t.Errorf("request %d has failed: %s", l.answers.Load(), got)
@@ -279,9 +312,11 @@ func (l *load) connection(address string, keep bool) bool {
 		}
 		l.answers.Add(1)
 	}
+
 	if !keep {
 		time.Sleep(time.Millisecond) // spares the machine's ports
 	}
+
 	return true
 }
 

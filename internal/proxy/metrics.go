@@ -43,8 +43,16 @@ func (p *Proxy) serveMetrics(l net.Listener) func() {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collector{p}, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, ErrorHandling: promhttp.ContinueOnError}))
-	server := &http.Server{Handler: mux, ReadTimeout: scrapeTimeout, WriteTimeout: scrapeTimeout, MaxHeaderBytes: 16 << 10}
+	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{
+		MaxRequestsInFlight: 4,
+		ErrorHandling:       promhttp.ContinueOnError,
+	}))
+	server := &http.Server{
+		Handler:        mux,
+		ReadTimeout:    scrapeTimeout,
+		WriteTimeout:   scrapeTimeout,
+		MaxHeaderBytes: 16 << 10,
+	}
 	server.SetKeepAlivesEnabled(false) // after an upgrade, the next scrape must reach the successor
 
 	go func() { _ = server.Serve(netutil.LimitListener(l, scrapers)) }() // it ends when l is closed
@@ -70,20 +78,25 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	gauge(openConnections, s.Connections.Open)
 	gauge(connectionLimit, s.Connections.Limit)
 	counter(lostLines, s.AccessLog.Lost)
+
 	problems := map[[2]string]int{}
 	for _, p := range s.problems {
 		problems[[2]string{string(p.Code), string(p.Level)}]++
 	}
+
 	for labels, n := range problems {
 		gauge(problemCount, n, labels[:]...)
 	}
+
 	for labels, end := range expiries(s.Certificates) {
 		traffic.Send(out, certificateEnd, prometheus.GaugeValue, float64(end), labels[:]...)
 	}
+
 	for i := range s.Pools {
 		pool := &s.Pools[i]
 		gauge(poolQuorum, oneIf(pool.Quorum), pool.Name)
 		gauge(poolQueued, pool.Queued, pool.Name)
+
 		for j := range pool.Servers {
 			server := &pool.Servers[j]
 			gauge(serverUp, oneIf(server.Alive), pool.Name, server.Name)
@@ -95,6 +108,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 			counter(serverFailures, server.Failures, pool.Name, server.Name)
 		}
 	}
+
 	collectDiscoveries(gauge, s.Discoveries)
 	c.meter.Collect(out)
 }
@@ -111,6 +125,7 @@ func expiries(list []certs.Status) map[[2]string]int64 {
 		}
 		ends[[2]string{name, c.File}] = max(c.NotAfter.Unix(), 0)
 	}
+
 	return ends
 }
 

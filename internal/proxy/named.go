@@ -32,29 +32,36 @@ func namedBy(c *model.Config) named {
 			n.allow(privsep.Delete, path)
 		}
 	}
+
 	n.allow(privsep.Read, c.ACME.CAFile)
 	if c.AccessLog.Path != "-" {
 		n.allow(privsep.Append, c.AccessLog.Path)
 	}
+
 	if c.Peers.Listen.IsValid() {
 		key := certs.KeyOf(c.Peers).Path
 		n.allow(privsep.Read, key, key+keyring.Next, key+keyring.Retiring)
 	}
+
 	for i := range c.Sites {
 		site := &c.Sites[i]
 		for _, pair := range site.Certificates {
 			n.allow(privsep.Read, pair.File, pair.KeyFile)
 		}
+
 		n.addGuards(&site.Guards)
 		n.addActions(&site.Default)
+
 		for j := range site.Rules {
 			n.addGuards(&site.Rules[j].Guards)
 			n.addActions(&site.Rules[j].Actions)
 		}
 	}
+
 	for i := range c.Pools {
 		n.addPool(&c.Pools[i])
 	}
+
 	return n
 }
 
@@ -85,20 +92,24 @@ func (n named) addActions(a *model.Actions) {
 	if a.Answer != nil {
 		n.allow(privsep.Read, a.Answer.File)
 	}
+
 	for _, page := range a.ErrorPages {
 		n.allow(privsep.Read, page.File)
 	}
+
 	if a.TryFiles != nil {
 		n.allow(privsep.Look, a.TryFiles.Root)
 	}
 	if a.FastCGI != nil {
 		n.allow(privsep.Look, a.FastCGI.Root)
 	}
+
 	if f := a.Files; f != nil {
 		n.allow(privsep.Look, f.Root)
 		if f.OuterLinks {
 			n.allow(privsep.Leave, f.Root)
 		}
+
 		for _, name := range append([]string{"./.well-known", f.Fallback}, f.Index...) {
 			n.roots[f.Root] = append(n.roots[f.Root], strings.Split(name, "/")...)
 		}
@@ -118,13 +129,16 @@ func (n named) addPool(p *model.Pool) {
 	if p.TLS != nil {
 		n.allow(privsep.Read, p.TLS.CAFile)
 	}
+
 	for i := range p.Servers {
 		n.allow(privsep.Connect, p.Servers[i].Socket)
 		n.addChecks(p.Servers[i].Checks)
 	}
+
 	if p.Sorry != nil {
 		n.allow(privsep.Connect, p.Sorry.Socket)
 	}
+
 	if p.Discover != nil {
 		n.addChecks(p.Discover.Server.Checks)
 		n.addSource(&p.Discover.Settings.Source)
@@ -145,6 +159,7 @@ func (n named) addSource(s *discoverconf.Source) {
 		n.allow(privsep.Read, c.CAFile, c.CertFile, c.KeyFile, c.TokenFile, c.PasswordFile)
 	}
 	n.allow(privsep.Read, s.File)
+
 	if s.URL != nil {
 		client(s.URL.HTTPClient)
 	}
@@ -154,6 +169,7 @@ func (n named) addSource(s *discoverconf.Source) {
 	if s.ZooKeeper != nil {
 		n.allow(privsep.Read, s.ZooKeeper.PasswordFile)
 	}
+
 	if s.Kubernetes != nil {
 		client(s.Kubernetes.HTTPClient)
 		if s.Kubernetes.Server == "" {
@@ -178,5 +194,6 @@ func (o *helperOptions) ownRights(path string) privsep.Rights {
 	case path == absolute(store), path == absolute(o.state):
 		return privsep.Look
 	}
+
 	return 0
 }

@@ -32,6 +32,7 @@ func fillFiles(v reflect.Value, place string) (files []string) {
 			files = append(files, fillFiles(v.Field(i), place+"/"+v.Type().Field(i).Name)...)
 		}
 	}
+
 	return files
 }
 
@@ -40,6 +41,7 @@ func TestHelperKnowsEveryFileOfTheModel(t *testing.T) {
 	files := fillFiles(reflect.ValueOf(&c).Elem(), "")
 	expect(t, "the peers' key without peers", namedBy(&c).files[c.Peers.KeyFile], privsep.Rights(0))
 	must.Get(0, c.Peers.Listen.UnmarshalText([]byte("192.0.2.1:7000")))
+
 	n := namedBy(&c)
 	for _, file := range append(files, kubernetes.Account+"/token") {
 		expect(t, file, n.files[file], privsep.Read|privsep.Look)
@@ -52,6 +54,7 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 		AccessLog: model.AccessLog{Path: "/log"},
 		Sites:     []model.Site{{Default: model.Actions{Files: &model.Files{Root: "/www", Index: []string{".index"}, Fallback: "/.app/a"}}}},
 	})
+
 	const all = privsep.Read | privsep.Write | privsep.Delete
 	for path, want := range map[string]privsep.Rights{
 		"/log": privsep.Append | privsep.Look, "/www": privsep.Look, "/www/a": 0, "": 0, "/run/sock": privsep.Delete, "state": privsep.Delete,
@@ -61,11 +64,14 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 	} {
 		expect(t, path, h.rights(path), want)
 	}
+
 	for name, want := range map[string]bool{"./a": true, "./.well-known/a": true, "./b/.index": true, "./.app/a": true, "./.git/a": false, "../a": false} {
 		expect(t, name, h.below("/www", name)&privsep.Read != 0, want)
 	}
+
 	expect(t, "another folder", h.below("/", "a")&privsep.Read != 0, false)
 	h.socket = t.TempDir()
+
 	for _, want := range []bool{true, true, false} {
 		must.Get(h.commit(t.Context(), privsep.None{}, nil))
 		h.next = named{}
@@ -77,6 +83,7 @@ func TestConfigurationArrivesWhole(t *testing.T) {
 	const file = "proxyconf/testdata/all.conf"
 	h := must.Get(testHelper.Start(HelperSettings[string]{source: file}))
 	defer h.Close()
+
 	want, _, _ := proxyconf.Load(file, syntax.Options{})
 	expect(t, "equal", reflect.DeepEqual(must.Get(loadConfig.Call(t.Context(), h, privsep.None{})).Config, want), true)
 	_, err := bindPort.Call(t.Context(), h, binding{Address: freePort(t)}, "")

@@ -59,6 +59,7 @@ func (p Places) runFolders() []string {
 	case p.UID == 0:
 		return []string{rootFolder, unitFolder}
 	}
+
 	folders := []string{p.tmpFolder(), unitFolder}
 	if session := p.Getenv("XDG_RUNTIME_DIR"); p.owns(session) {
 		folders = slices.Insert(folders, 0, filepath.Join(session, "drover-proxy"))
@@ -68,6 +69,7 @@ func (p Places) runFolders() []string {
 			folders = slices.Insert(folders, 0, filepath.Join(session, "drover-proxy"))
 		}
 	}
+
 	return folders
 }
 
@@ -91,18 +93,21 @@ func (p Places) Socket(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	folder := p.runFolders()[0]
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", fmt.Errorf("%w: set DROVER_RUN to a folder for the control socket", err)
 	}
+
 	if folder == p.tmpFolder() && !p.owns(folder) {
 		return "", fmt.Errorf("%s is not yours alone: set DROVER_RUN to a folder for the control socket", folder)
 	}
+
 	return filepath.Join(folder, prefix+name+".sock"), nil
 }
 
-// State returns the default state folder of a proxy, and creates it. A user without a home gets one beside the socket, which
-// a reboot may remove.
+// State returns the default state folder of a proxy, and creates it. A user without a home gets one
+// beside the socket, which a reboot may remove.
 func (p Places) State(name string) (string, error) {
 	var folder string
 	switch {
@@ -116,9 +121,11 @@ func (p Places) State(name string) (string, error) {
 	case p.Getenv("HOME") != "":
 		folder = filepath.Join(p.Getenv("HOME"), ".local/state/drover-proxy")
 	}
+
 	if folder != "" && os.MkdirAll(filepath.Join(folder, name), 0o700) == nil {
 		return filepath.Join(folder, name), nil
 	}
+
 	folder = filepath.Join(p.runFolders()[0], name)
 	return folder, os.MkdirAll(folder, 0o700)
 }
@@ -131,10 +138,12 @@ func (p Places) findIn(folders []string) (found []*Client) {
 	if err != nil {
 		return nil // no proxy could have started
 	}
+
 	for _, folder := range folders {
 		if folder == p.tmpFolder() && !p.owns(folder) {
 			continue
 		}
+
 		entries, _ := os.ReadDir(folder) // most don't exist
 		for _, entry := range entries {
 			if name, ok := strings.CutPrefix(entry.Name(), prefix); ok && entry.Type() == fs.ModeSocket {
@@ -142,6 +151,7 @@ func (p Places) findIn(folders []string) (found []*Client) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -153,14 +163,17 @@ func (p Places) FindAll() []*Client {
 	return p.findIn(append(p.runFolders(), rootFolder))
 }
 
-// AdviseOnAccess adds the remedy to an error about a file that this process may not read. Other errors stay as they are.
+// AdviseOnAccess adds the remedy to an error about a file that this process may not read. Other
+// errors stay as they are.
 func AdviseOnAccess(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
+
 	group := strconv.Itoa(os.Getegid())
 	if g, err := user.LookupGroupId(group); err == nil {
 		group = g.Name
 	}
+
 	return fmt.Errorf("%w: as root, let the proxy read it with chgrp %s and chmod g+r, and its folders with g+x", err, group)
 }

@@ -17,7 +17,11 @@ func socketBackend(t *testing.T, h http.HandlerFunc) string {
 	l := must.Get(net.Listen("unix", folder+"/s"))
 	server := &http.Server{Handler: h}
 	go func() { _ = server.Serve(l) }()
-	t.Cleanup(func() { server.Close(); _ = os.RemoveAll(folder) })
+	t.Cleanup(func() {
+		server.Close()
+		_ = os.RemoveAll(folder)
+	})
+
 	return "unix:" + folder + "/s"
 }
 

@@ -24,24 +24,34 @@ func Inherit() (*Predecessor, error) {
 	if os.Getenv(upgradeVariable) == "" {
 		return nil, nil
 	}
+
 	if err := os.Unsetenv(upgradeVariable); err != nil {
 		return nil, err
 	}
+
 	descriptor := firstDescriptor - 1
 	next := func(name string) *os.File {
 		descriptor++
 		unix.CloseOnExec(descriptor)
 		return os.NewFile(uintptr(descriptor), name)
 	}
-	p := &Predecessor{channel: next("predecessor"), control: &socket{file: next("control")}, sockets: map[string]*socket{}}
+
+	p := &Predecessor{
+		channel: next("predecessor"),
+		control: &socket{file: next("control")},
+		sockets: map[string]*socket{},
+	}
+
 	p.in = json.NewDecoder(p.channel)
 	var o offer
 	if err := p.in.Decode(&o); err != nil {
 		return nil, fmt.Errorf("take over from the old proxy: %w", err)
 	}
+
 	for _, address := range o.Addresses {
 		p.sockets[address] = &socket{file: next(address)}
 	}
+
 	p.memory = o.Memory
 	return p, nil
 }

@@ -1,5 +1,5 @@
-// Package proxy is the process of the layer-7 proxy: its listeners, reloads, upgrades, control socket and verdict. Package
-// forward handles the requests, and package upstream has the pools.
+// Package proxy is the process of the layer-7 proxy: its listeners, reloads, upgrades, control
+// socket and verdict. Package forward handles the requests, and package upstream has the pools.
 package proxy
 
 import (
@@ -111,22 +111,37 @@ func Start(o Options) (p *Proxy, err error) {
 	if o.Supervisor == nil {
 		o.Supervisor = &daemon.Supervisor{}
 	}
+
 	p = &Proxy{
-		options: o, started: time.Now(), events: daemon.NewEventLog(o.Log), access: control.Access{Socket: o.Socket},
-		sockets: map[string]*socket{}, replaced: make(chan struct{}), abandoned: make(chan struct{}),
+		options:   o,
+		started:   time.Now(),
+		events:    daemon.NewEventLog(o.Log),
+		access:    control.Access{Socket: o.Socket},
+		sockets:   map[string]*socket{},
+		replaced:  make(chan struct{}),
+		abandoned: make(chan struct{}),
 	}
+
 	p.hurry, p.cut = context.WithCancel(context.Background())
+
 	var memory upstream.Memory
 	if o.Predecessor != nil {
 		memory = o.Predecessor.memory
 		p.control = o.Predecessor.control
 		p.sockets = o.Predecessor.sockets
 	}
+
 	p.follower = p.newFollower()
 	p.pools = upstream.New(upstream.Options{Emit: p.emit, Found: p.follower.Found, Memory: memory})
 	p.meter = traffic.NewMeter(p.started)
 	p.handler = forward.New(forward.Options{Pools: p.pools, Log: o.Log, Observe: p.observe})
-	p.certs = certs.New(certs.Options{Folder: filepath.Join(o.State, certificatesFolder), Log: o.Log, Advise: AdviseOnAccess})
+
+	p.certs = certs.New(certs.Options{
+		Folder: filepath.Join(o.State, certificatesFolder),
+		Log:    o.Log,
+		Advise: AdviseOnAccess,
+	})
+
 	if err = p.start(); err != nil {
 		p.handler.Close()
 		p.accessLog.Set(nil)
@@ -134,6 +149,7 @@ func Start(o Options) (p *Proxy, err error) {
 		o.Predecessor.Refuse(err)
 		return nil, err
 	}
+
 	o.Predecessor.takeOver(o.Version)
 	o.Supervisor.Ready()
 	return p, nil
@@ -142,19 +158,24 @@ func Start(o Options) (p *Proxy, err error) {
 func (p *Proxy) start() (err error) {
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	c, err := p.options.Load()
 	if err != nil {
 		return refusal{AdviseOnAccess(err)}
 	}
+
 	if p.control == nil {
 		if p.control, err = listenControl(p.options.Socket); err != nil {
 			return err
 		}
 	}
+
 	if err := p.options.dropRoot(); err != nil {
 		return err
 	}
+
 	p.restoreOverrides()
+
 	if p.options.Predecessor != nil && len(c.Access) == 0 { // the socket may have the ACL of an earlier file
 		defer func() {
 			if err == nil {
@@ -162,9 +183,11 @@ func (p *Proxy) start() (err error) {
 			}
 		}()
 	}
+
 	if err := p.apply(c); err != nil {
 		return err
 	}
+
 	return p.serveControl()
 }
 
@@ -214,6 +237,7 @@ func (p *Proxy) Run(ctx context.Context) {
 func (p *Proxy) watch(ctx context.Context) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+
 	var announced announcer
 	for {
 		select {
@@ -240,6 +264,7 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 			p.waitForClients(p.hurry) // Close ends the tunnels that are left
 		}
 	}()
+
 	timeout := p.options.StopTimeout
 	if replaced {
 		select {
@@ -251,14 +276,17 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 			p.cut()
 		}
 	}
+
 	select {
 	case <-done:
 	case <-time.After(timeout):
 	}
+
 	p.cut()
 	<-done
 	p.handler.Close()
 	p.accessLog.Set(nil)
+
 	p.calls.Lock() // waits until the answer to "upgrade" is sent
 	defer p.calls.Unlock()
 }
@@ -272,6 +300,7 @@ func (p *Proxy) closeSockets(unlink bool) {
 		s.close()
 		delete(p.sockets, address)
 	}
+
 	if p.control != nil {
 		if unlink {
 			_ = privsep.Remove(p.options.Socket) // the next start replaces a stale one

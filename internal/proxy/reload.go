@@ -24,9 +24,11 @@ var errEnded = errors.New("this proxy is ending: try again")
 func (p *Proxy) Reload(cause status.Cause) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	if p.ended {
 		return errEnded
 	}
+
 	began := time.Now()
 	c, err := p.options.Load()
 	if err == nil {
@@ -34,6 +36,7 @@ func (p *Proxy) Reload(cause status.Cause) error {
 	} else {
 		err = AdviseOnAccess(err)
 	}
+
 	e := status.Event{Kind: status.KindReload, By: cause.By, From: cause.From, Reason: cause.Reason}
 	p.update(func(f *facts) {
 		f.reload = status.Reloaded{At: began, Took: time.Since(began), Rejected: f.reload.Rejected}
@@ -51,6 +54,7 @@ func (p *Proxy) Reload(cause status.Cause) error {
 		e.State = "DONE"
 		e.Message = "The configuration was read: " + english.Count(len(c.Sites), "site") + ", " + english.Count(len(c.Pools), "pool")
 	}
+
 	p.emit(e)
 	return err
 }
@@ -77,18 +81,35 @@ func (p *Proxy) services(c *model.Config) (all []service) {
 			sites[l.Address] = append(sites[l.Address], &c.Sites[i])
 		}
 	}
+
 	for _, address := range addresses {
 		all = append(all, p.siteService(c, address, sites[address]))
 	}
+
 	if c.Peers.Listen.IsValid() {
 		all = append(all, p.peerService(c.Peers))
 	}
+
 	if c.Metrics != "" {
-		all = append(all, service{address: c.Metrics, protocol: "metrics", where: "metrics", settings: "metrics", serve: p.serveMetrics})
+		all = append(all, service{
+			address:  c.Metrics,
+			protocol: "metrics",
+			where:    "metrics",
+			settings: "metrics",
+			serve:    p.serveMetrics,
+		})
 	}
+
 	if c.AgentCheck != "" {
-		all = append(all, service{address: c.AgentCheck, protocol: "agent-check", where: "agent_check", settings: "agent", serve: p.serveAgentCheck})
+		all = append(all, service{
+			address:  c.AgentCheck,
+			protocol: "agent-check",
+			where:    "agent_check",
+			settings: "agent",
+			serve:    p.serveAgentCheck,
+		})
 	}
+
 	return all
 }
 
@@ -152,49 +173,59 @@ func shownAddress(l net.Listener) string {
 	return l.Addr().String()
 }
 
-// bind returns the socket of each service, and a listener for each that is new or has changed. After an error, all is as
-// it was.
+// bind returns the socket of each service, and a listener for each that is new or has changed.
+// After an error, all is as it was.
 func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Listener, error) {
 	sockets := map[string]*socket{}
 	listeners := map[string]net.Listener{}
+
 	leaving := maps.Clone(p.sockets)
 	for _, s := range services {
 		delete(leaving, s.address)
 	}
+
 	open := func(s service) (err error) {
 		if sockets[s.address] != nil {
 			return errors.New("the file uses it twice")
 		}
+
 		socket := p.sockets[s.address]
 		if socket == nil {
 			if socket, err = p.listen(s.address, slices.Collect(maps.Values(leaving))); err != nil {
 				return err
 			}
 		}
+
 		sockets[s.address] = socket
 		if socket.settings != s.settings {
 			if listeners[s.address], err = net.FileListener(socket.file); err != nil {
 				delete(listeners, s.address)
 			}
 		}
+
 		return err
 	}
+
 	for _, s := range services {
 		err := open(s)
 		if err == nil {
 			continue
 		}
+
 		for _, l := range listeners {
 			l.Close()
 		}
+
 		for address, socket := range sockets {
 			if p.sockets[address] == nil {
 				unlinkSocket(address)
 				socket.close()
 			}
 		}
+
 		return nil, nil, fmt.Errorf("%s: can't listen on %s: %w", s.where, s.address, explainBind(err))
 	}
+
 	return sockets, listeners, nil
 }
 
@@ -216,5 +247,6 @@ func grantsOf(c *model.Config) (grants []control.Grant) {
 			grants = append(grants, g)
 		}
 	}
+
 	return grants
 }

@@ -30,6 +30,7 @@ func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
 	f := start(t, site(listen, a))
 	tunnel := must.Get(dial(f.address))
 	defer tunnel.Close()
+
 	expect(t, "the WebSocket opens", tunnel.send("GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"), "101 <nil>")
 	echoes := func(text string) {
 		t.Helper()
@@ -37,6 +38,7 @@ func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
 		line, _ := tunnel.in.ReadString('\n')
 		expect(t, "the WebSocket's echo", line, text+"\n")
 	}
+
 	l := startLoad(t, f.address)
 	for i := range 20 { // each renames the pool and changes its server, and each second one replaces the HTTP server
 		blocks := strings.ReplaceAll(site(listen, []string{a, b}[i%2]), "web", fmt.Sprint("web", i))
@@ -44,6 +46,7 @@ func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
 		l.await(20)
 		echoes(fmt.Sprint("reload ", i))
 	}
+
 	pid := f.upgrade()
 	l.await(200)
 	echoes("upgraded")
@@ -58,6 +61,7 @@ func TestFailedUpgradeLeavesOldProcessServing(t *testing.T) {
 	blocks := site(freePort(t), addressOf(backend(t, "a")))
 	f := start(t, blocks)
 	f.write("pool {\n}\n")
+
 	for _, row := range []struct{ program, want string }{
 		{os.Args[0], "conf:2"}, {"/bin/false", "exit status 1"}, {"/nonexistent", "no such file"},
 	} {
@@ -85,10 +89,12 @@ func TestRefusedReloadChangesNothing(t *testing.T) {
 		if _, err := f.api.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: got %v, want %q in it", row.name, err, row.want)
 		}
+
 		expect(t, row.name, once(listen, plainGet), "a")
 		expect(t, row.name, strings.HasSuffix(once(second, plainGet), "refused"), true)
 		expect(t, row.name, f.codes(), "warning proxy_reload_refused")
 	}
+
 	f.reload(site(second, b))
 	expect(t, "the new port", once(second, plainGet), "b")
 	expect(t, "the old port is closed", strings.HasSuffix(once(listen, plainGet), "refused"), true)
@@ -99,11 +105,14 @@ func TestAddressCanOverlapWithOneThatLeaves(t *testing.T) {
 	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 	old := must.Get(socketOf(l))
 	defer old.close()
+
 	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Fatal("two sockets have one address")
 	}
+
 	next := must.Get(new(Proxy).listen(l.Addr().String(), []*socket{old}))
 	defer next.close()
+
 	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Error("the port stays shared")
 	}
@@ -117,13 +126,20 @@ func TestStopLetsRequestFinish(t *testing.T) {
 		fmt.Fprint(w, "late")
 	}))
 	defer slow.Close()
+
 	f := start(t, site(freePort(t), addressOf(slow)))
 	go func() {
 		defer close(answer)
+
 		<-arrived
 		go f.stop()
-		must.Eventually(t, "the control socket is gone", func() bool { _, err := os.Stat(f.options.Socket); return err != nil })
+
+		must.Eventually(t, "the control socket is gone", func() bool {
+			_, err := os.Stat(f.options.Socket)
+			return err != nil
+		})
 	}()
+
 	expect(t, "the answer", once(f.address, plainGet), "late")
 	<-f.ended
 }

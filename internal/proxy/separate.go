@@ -18,17 +18,20 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// Separate starts the helper of a proxy that root has started, and makes o use it. Start then turns this whole process into
-// the user, before it accepts a connection. source goes to the helper's load function. Call stop last.
+// Separate starts the helper of a proxy that root has started, and makes o use it. Start then turns
+// this whole process into the user, before it accepts a connection. source goes to the helper's
+// load function. Call stop last.
 func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], source S, user privsep.User) (stop func(), err error) {
 	h, err := helper.Start(HelperSettings[S]{source, helperOptions{o.Socket, o.State, o.Command, user.UID, o.Predecessor != nil}})
 	if err != nil {
 		return nil, err
 	}
+
 	privsep.UseFilesOf(h)
 	checker.UseHelper(h)
 	o.helper = h
 	o.user = user
+
 	o.Load = func() (*model.Config, error) {
 		l, err := loadConfig.Call(context.Background(), h, privsep.None{})
 		for _, warning := range l.Warnings {
@@ -36,6 +39,7 @@ func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], sourc
 		}
 		return l.Config, err
 	}
+
 	return h.Close, nil
 }
 
@@ -47,41 +51,56 @@ func (o *Options) dropRoot() error {
 	if os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != "" {
 		_, _ = x509.SystemCertPool() // Go reads them once, and they may be root's
 	}
+
 	if warning, err := privsep.Drop(o.user); err != nil {
 		return err
 	} else if warning != "" {
 		o.Log.Warn("The proxy " + warning)
 		return nil
 	}
+
 	for path, mode := range systemFiles() {
 		if errors.Is(unix.Access(path, mode), unix.EACCES) {
 			o.Log.Warn("The proxy's user can't use a file that it needs: open it to that user, or add --user root", "path", path)
 		}
 	}
+
 	for _, file := range []string{o.File, o.Command[0]} {
 		if path := writable(file); path != "" {
 			o.Log.Warn("The proxy's user can change what root reads or runs: let only root write it", "path", path)
 		}
 	}
+
 	return nil
 }
 
 // systemFiles returns the files that the proxy uses without its helper, each with the access that it needs.
 func systemFiles() map[string]uint32 {
-	return map[string]uint32{"/etc/hosts": unix.R_OK, "/etc/resolv.conf": unix.R_OK, os.Getenv("NOTIFY_SOCKET"): unix.W_OK}
+	return map[string]uint32{
+		"/etc/hosts":               unix.R_OK,
+		"/etc/resolv.conf":         unix.R_OK,
+		os.Getenv("NOTIFY_SOCKET"): unix.W_OK,
+	}
 }
 
-// CheckWithoutRoot returns notes on the files that a proxy may be unable to use once it has dropped root. They stand in line 1 of file.
+// CheckWithoutRoot returns notes on the files that a proxy may be unable to use once it has dropped
+// root. They stand in line 1 of file.
 func CheckWithoutRoot(file string, c *model.Config) (notes []syntax.Finding) {
 	note := func(path string, cure any) {
 		reason := fmt.Sprintf("a proxy that root starts may be unable to use %s: %v", path, cure)
-		notes = append(notes, syntax.Finding{At: syntax.Position{File: file, Line: 1}, Severity: syntax.Note, Reason: reason})
+		notes = append(notes, syntax.Finding{
+			At:       syntax.Position{File: file, Line: 1},
+			Severity: syntax.Note,
+			Reason:   reason,
+		})
 	}
+
 	for path, access := range systemFiles() {
 		if info, err := os.Stat(path); err == nil && uint32(info.Mode())&access == 0 {
 			note(path, "open it to all users, or add --user root")
 		}
 	}
+
 	for path := range namedBy(c).files {
 		if f, err := (privsep.Policy{UID: privsep.Nobody.UID}).Open(path, unix.O_PATH, 0); err == nil {
 			f.Close()
@@ -89,6 +108,7 @@ func CheckWithoutRoot(file string, c *model.Config) (notes []syntax.Finding) {
 			note(path, err)
 		}
 	}
+
 	slices.SortFunc(notes, func(a, b syntax.Finding) int { return strings.Compare(a.Reason, b.Reason) })
 	return notes
 }
@@ -101,5 +121,6 @@ func writable(file string) string {
 			return path
 		}
 	}
+
 	return ""
 }

@@ -49,6 +49,7 @@ func (f *fixture) shell(script string) string {
 func (f *fixture) spawn(program string, args ...string) *exec.Cmd {
 	log := must.Get(os.Create(f.folder + "/stderr"))
 	defer log.Close()
+
 	cmd := exec.Command(program, args...)
 	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+f.folder)
@@ -61,10 +62,12 @@ func (f *fixture) spawn(program string, args ...string) *exec.Cmd {
 			f.t.Log(f.shell("cat stderr"))
 		}
 	})
+
 	must.Eventually(f.t, "the proxy answers", func() bool {
 		_, err := f.api.Status(f.t.Context())
 		return err == nil
 	})
+
 	return cmd
 }
 
@@ -171,11 +174,13 @@ func TestUpgradeWithoutRoot(t *testing.T) {
 // TestSlowReleasedProxyDropsRoot upgrades to a program that only root can run, and back.
 func TestSlowReleasedProxyDropsRoot(t *testing.T) {
 	tier.Slow(t)
+
 	f := rootOnly(t)
 	old := release.Program(t, release.V030)
 	listen := freePort(t)
 	secure := freePort(t)
 	disabled := addressOf(backend(t, "disabled"))
+
 	must.Get(0, binary.Install(filepath.Join(f.folder, "built")))
 	f.shell("install -m 700 built new; ln -s " + old + " drover")
 	writeCertificate(t, f.folder+"/key", "one.example")
@@ -183,6 +188,7 @@ func TestSlowReleasedProxyDropsRoot(t *testing.T) {
 	f.api = NewClient("main", f.folder+"/proxy/"+must.Get(socketPrefix())+"main.sock")
 	f.spawn(f.folder+"/drover", "proxy", "-f", f.folder+"/conf", "--name", "main")
 	f.disable(disabled)
+
 	l := startLoad(t, listen)
 	f.shell("ln -sf new drover")
 	pid := f.upgrade()

@@ -24,10 +24,12 @@ type socket struct {
 // socketOf takes over a listener's socket.
 func socketOf(l net.Listener) (*socket, error) {
 	defer l.Close()
+
 	raw, err := l.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return nil, err
 	}
+
 	// With l.File, starting a successor would put the socket into blocking mode, for this process too.
 	var copied int
 	var dupErr error
@@ -35,6 +37,7 @@ func socketOf(l net.Listener) (*socket, error) {
 	if err = errors.Join(err, dupErr); err != nil {
 		return nil, err
 	}
+
 	return &socket{file: os.NewFile(uintptr(copied), l.Addr().String())}, nil
 }
 
@@ -45,6 +48,7 @@ func (p *Proxy) listen(address string, leaving []*socket) (*socket, error) {
 	if h := p.options.helper; h != nil {
 		open = func(b binding) (*os.File, error) { return bindPort.Call(context.Background(), h, b, address) }
 	}
+
 	file, err := open(binding{Address: address})
 	if errors.Is(err, unix.EADDRINUSE) && len(leaving) > 0 {
 		// SO_REUSEPORT is set only for this moment, so that a second proxy on the same port is still an error.
@@ -54,9 +58,11 @@ func (p *Proxy) listen(address string, leaving []*socket) (*socket, error) {
 		}
 		file, err = open(binding{Address: address, Shared: true})
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	s := &socket{file: file}
 	s.sharePort(0)
 	return s, nil
@@ -73,10 +79,12 @@ func (b binding) open() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := socketOf(l)
 	if err != nil {
 		return nil, err
 	}
+
 	return s.file, nil
 }
 
@@ -84,15 +92,18 @@ func (b binding) listen() (net.Listener, error) {
 	if path, ok := socketPath(b.Address); ok {
 		return listenUnix(path)
 	}
+
 	option := unix.SO_REUSEADDR
 	if b.Shared {
 		option = unix.SO_REUSEPORT
 	}
+
 	config := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error {
 		return errors.Join(setOption(raw, unix.SOL_IP, unix.IP_FREEBIND, 1), setOption(raw, unix.SOL_SOCKET, option, 1))
 	}}
 	config.SetMultipathTCP(false) // layer 4 in front would send the subflows to different nodes
 	l, err := config.Listen(context.Background(), "tcp", b.Address)
+
 	return l, cmp.Or(errors.Unwrap(err), err) // without the address
 }
 
@@ -113,10 +124,12 @@ func (s *socket) sharePort(on int) {
 func explainBind(err error) error {
 	switch {
 	case errors.Is(err, unix.EADDRINUSE):
-		return fmt.Errorf("%w: stop the program that has the port (ss -ltnp shows it), or choose another", unix.EADDRINUSE)
+		return fmt.Errorf("%w: stop the program that has the port (ss -ltnp shows it), or choose another",
+			unix.EADDRINUSE)
 	case errors.Is(err, unix.EACCES):
 		return errors.New("a port below 1024 needs CAP_NET_BIND_SERVICE: choose a higher one, or use drover-proxy.service")
 	}
+
 	return err
 }
 
@@ -135,6 +148,7 @@ func (s *socket) stop() {
 	if s.retire != nil {
 		s.retire()
 	}
+
 	s.settings = nil
 	s.listener = nil
 	s.retire = nil

@@ -68,9 +68,18 @@ func (p *Proxy) Status() *Status {
 	f := p.currentFacts()
 	now := time.Now()
 	s := &Status{
-		Name: p.options.Name, PID: os.Getpid(), Version: p.options.Version, At: now, Started: p.started, Config: p.options.File,
-		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: ConnectionStatus(p.clients.Status(now)), Sites: len(f.config.Sites),
+		Name:        p.options.Name,
+		PID:         os.Getpid(),
+		Version:     p.options.Version,
+		At:          now,
+		Started:     p.started,
+		Config:      p.options.File,
+		Reload:      f.reload,
+		Listeners:   markAbsent(f.listeners),
+		Connections: ConnectionStatus(p.clients.Status(now)),
+		Sites:       len(f.config.Sites),
 	}
+
 	s.Warnings = f.config.Warnings
 	s.Machine, _ = os.Hostname() // it only labels the advice
 	s.Pools, s.Unresolved = p.pools.Status()
@@ -80,9 +89,11 @@ func (p *Proxy) Status() *Status {
 	s.Recent, s.failures = p.meter.Recent(now)
 	s.bufferFault, s.passwordFault = p.handler.Faults()
 	s.AccessLog = p.accessLog.Status()
+
 	if h := p.options.helper; h != nil && h.Err() != nil {
 		f.helper.reason = h.Err().Error()
 	}
+
 	judge(s, &f)
 	return s
 }
@@ -96,15 +107,18 @@ func markAbsent(listeners []ListenerStatus) []ListenerStatus {
 		if err != nil || at.Addr().IsUnspecified() || at.Addr().IsLoopback() {
 			continue
 		}
+
 		if local == nil {
 			if local, err = net.InterfaceAddrs(); err != nil {
 				break
 			}
 		}
+
 		listeners[i].Absent = !slices.ContainsFunc(local, func(a net.Addr) bool {
 			network, ok := a.(*net.IPNet)
 			return ok && network.IP.Equal(at.Addr().AsSlice())
 		})
 	}
+
 	return listeners
 }

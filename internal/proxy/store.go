@@ -51,17 +51,21 @@ func readOverrides(path string) (upstream.Overrides, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	var s stored
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	if s.Version != stateVersion {
 		return nil, fmt.Errorf("%s has version %d: expected %d", path, s.Version, stateVersion)
 	}
+
 	overrides := upstream.Overrides{}
 	for _, o := range s.Overrides {
 		overrides[status.ServerID{VirtualServer: o.Pool, RealServer: o.Server}] = o.Override
 	}
+
 	return overrides, nil
 }
 
@@ -71,20 +75,25 @@ func (p *Proxy) saveOverrides(overrides upstream.Overrides) error {
 	for id, o := range overrides {
 		s.Overrides = append(s.Overrides, storedOverride{id.VirtualServer, id.RealServer, o})
 	}
+
 	slices.SortFunc(s.Overrides, func(a, b storedOverride) int {
 		return cmp.Or(cmp.Compare(a.Pool, b.Pool), cmp.Compare(a.Server, b.Server))
 	})
+
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err
 	}
+
 	path := filepath.Join(p.options.State, stateFile)
 	if p.currentFacts().state.reason != "" {
 		_ = privsep.Rename(path, path+unreadSuffix) // if this fails, so does the write
 	}
+
 	if err := privsep.WriteFile(path, append(text, '\n')); err != nil {
 		return fmt.Errorf("nothing has changed, because the override can't be stored: %w", err)
 	}
+
 	p.update(func(f *facts) { f.state = failure{} })
 	return nil
 }

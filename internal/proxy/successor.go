@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// successors are the processes that upgrades have started. If there is a helper, they are its children, and begin as root.
+// successors are the processes that upgrades have started. If there is a helper, they are its
+// children, and begin as root.
 type successors struct{ byPID sync.Map }
 
 // A reaping waits for a successor's end.
@@ -29,9 +30,11 @@ func (s *successors) start(command []string, files []*os.File) (pid int, err err
 	cmd.ExtraFiles = files
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WATCHDOG_PID=") })
 	cmd.Env = append(cmd.Env, upgradeVariable+"=1")
+
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}
+
 	s.byPID.Store(cmd.Process.Pid, cmd)
 	return cmd.Process.Pid, nil
 }
@@ -43,14 +46,17 @@ func (s *successors) reap(ctx context.Context, r reaping) string {
 	if !ok {
 		return ""
 	}
+
 	if r.Kill {
 		defer time.AfterFunc(r.Grace, func() { _ = cmd.Process.Kill() }).Stop()
 	}
+
 	ended := make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // the state says it
 		close(ended)
 	}()
+
 	select {
 	case <-ended:
 		return cmd.ProcessState.String()

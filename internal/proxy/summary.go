@@ -24,7 +24,8 @@ const (
 	reloadTimeout  = time.Minute
 )
 
-// A Summary is what the agent and the console ask of a proxy every few seconds. It stays small with any number of sites.
+// A Summary is what the agent and the console ask of a proxy every few seconds. It stays small with
+// any number of sites.
 type Summary struct {
 	status.ProxySummary
 	Config   string           `json:"config,omitempty"` // the file; absent if flags configure the proxy
@@ -45,6 +46,7 @@ func (p *Proxy) getSummary(context.Context, control.None) (Summary, error) {
 func (c *Client) Summary(ctx context.Context) *Summary {
 	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
 	defer cancel()
+
 	s := &Summary{}
 	if err := c.Call(ctx, getSummary, nil, s); errors.Is(err, ErrNotRunning) {
 		return nil
@@ -56,9 +58,11 @@ func (c *Client) Summary(ctx context.Context) *Summary {
 			code = problem.ProxyClosed
 			values["user"] = userName()
 		}
+
 		s = &Summary{Error: err.Error(), Problems: []status.Problem{problem.Describe(code, time.Time{}, values)}}
 		s.Sites = []status.SiteRates{}
 	}
+
 	s.Name = c.Name
 	return s
 }
@@ -78,30 +82,37 @@ func Summaries(ctx context.Context, clients []*Client) []*Summary {
 	for i, c := range clients {
 		asking.Go(func() { all[i] = c.Summary(ctx) })
 	}
+
 	asking.Wait()
 	return slices.DeleteFunc(all, func(s *Summary) bool { return s == nil })
 }
 
-// ReloadReaders reloads the proxies whose configuration is the given file, and returns their refusals. It skips a proxy that
-// doesn't say which file it reads, so that one that hangs can't block every change. Its verdict shows that it hangs.
+// ReloadReaders reloads the proxies whose configuration is the given file, and returns their
+// refusals. It skips a proxy that doesn't say which file it reads, so that one that hangs can't
+// block every change. Its verdict shows that it hangs.
 func ReloadReaders(ctx context.Context, clients []*Client, file string) (refused error) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
+
 	ours, err := os.Stat(file)
 	if err != nil {
 		return err
 	}
+
 	for _, c := range clients {
 		s := c.Summary(ctx)
 		if s == nil {
 			continue
 		}
+
 		if theirs, err := os.Stat(s.Config); err != nil || !os.SameFile(ours, theirs) {
 			continue
 		}
+
 		if _, err := c.Reload(ctx); err != nil && !errors.Is(err, ErrNotRunning) {
 			refused = errors.Join(refused, fmt.Errorf("proxy %s refuses the file: %w", c.Name, err))
 		}
 	}
+
 	return refused
 }

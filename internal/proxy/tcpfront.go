@@ -44,29 +44,35 @@ func (p *Proxy) siteService(c *model.Config, address string, sites []*model.Site
 	if !slices.ContainsFunc(sites, func(s *model.Site) bool { return s.TCP }) {
 		return p.webService(c, sites[0], first)
 	}
+
 	s := service{address: address, protocol: "tcp", where: position(sites[0])}
 	settings := tcpSettings{fmt.Sprint(first.AcceptProxy), c.HeaderTimeout, len(sites) > 1 || first.TLS || needsName(sites[0]), nil}
 	web := slices.IndexFunc(sites, func(s *model.Site) bool { return !s.TCP })
 	if web >= 0 {
 		s.protocol, settings.web = "tcp+https", p.webService(c, sites[web], listenerOf(sites[web], address)).settings
 	}
+
 	s.settings = settings
 	s.serve = func(listener net.Listener) func() {
 		f := &tcpFront{tcpSettings: settings, proxy: p, address: address, tls: p.certs.TLSWithoutHTTP(address)}
 		clients := p.newClientListener(listener, c, first)
+
 		retireWeb := func() {}
 		if web >= 0 {
 			f.web = &webQueue{Listener: listener, conns: make(chan net.Conn)}
 			retireWeb = p.serveWeb(c, listenerOf(sites[web], address), f.web)
 		}
+
 		var accepting sync.WaitGroup
 		accepting.Go(func() { f.accept(clients) })
+
 		return func() {
 			clients.Close()
 			retireWeb()
 			p.retiring.Go(accepting.Wait)
 		}
 	}
+
 	return s
 }
 
@@ -74,8 +80,9 @@ func listenerOf(s *model.Site, address string) model.Listener {
 	return s.Listen[slices.IndexFunc(s.Listen, func(l model.Listener) bool { return l.Address == address })]
 }
 
-// needsName reports whether the name in a ClientHello matters to a site that is alone on its address. If not, nothing is awaited
-// from the client: in MySQL, SSH and SMTP the server speaks first.
+// needsName reports whether the name in a ClientHello matters to a site that is alone on its
+// address. If not, nothing is awaited from the client: in MySQL, SSH and SMTP the server speaks
+// first.
 func needsName(s *model.Site) bool {
 	return !slices.Contains(s.Hosts, "*") || slices.ContainsFunc(s.Rules, func(r model.Rule) bool {
 		return slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Host })
@@ -93,6 +100,7 @@ func (f *tcpFront) accept(clients net.Listener) {
 			_ = sleep.For(f.proxy.hurry, acceptPause)
 			continue
 		}
+
 		f.sorting.Add(1)
 		go func() {
 			client, ok := f.sort(conn)
@@ -103,6 +111,7 @@ func (f *tcpFront) accept(clients net.Listener) {
 			}
 		}()
 	}
+
 	if f.web != nil {
 		f.sorting.Wait()
 		close(f.web.conns)
@@ -112,6 +121,7 @@ func (f *tcpFront) accept(clients net.Listener) {
 // sort finds out whom a connection is for. Unless that is a TCP site, it disposes of the connection.
 func (f *tcpFront) sort(conn net.Conn) (_ forward.TCPClient, isTCP bool) {
 	defer context.AfterFunc(f.proxy.hurry, func() { conn.Close() })()
+
 	var hello sni.Hello
 	err := awaitProxyHeader(conn)
 	if err == nil && f.readsHello {
@@ -121,7 +131,14 @@ func (f *tcpFront) sort(conn net.Conn) (_ forward.TCPClient, isTCP bool) {
 		conn.Close()
 		return forward.TCPClient{}, false
 	}
-	client := forward.TCPClient{Conn: &replayConn{conn.(halfCloser), hello.Bytes}, Listener: f.address, Name: hello.Name, Timeout: f.headerTimeout}
+
+	client := forward.TCPClient{
+		Conn:     &replayConn{conn.(halfCloser), hello.Bytes},
+		Listener: f.address,
+		Name:     hello.Name,
+		Timeout:  f.headerTimeout,
+	}
+
 	switch site := f.proxy.handler.Site(f.address, hello.Name); {
 	case f.web != nil && (site == nil || !site.TCP):
 		f.web.add(f.proxy.hurry, client.Conn)
@@ -133,18 +150,21 @@ func (f *tcpFront) sort(conn net.Conn) (_ forward.TCPClient, isTCP bool) {
 	default:
 		client.Conn = tls.Server(client.Conn, f.tls)
 	}
+
 	return client, true
 }
 
 func (f *tcpFront) answerChallenge(conn net.Conn) {
 	secure := tls.Server(conn, f.proxy.certs.TLS(f.address))
 	defer secure.Close()
+
 	_ = secure.SetDeadline(time.Now().Add(f.headerTimeout))
 	_ = secure.Handshake() // the authority reports a failure
 }
 
-// A webQueue is the listener of an HTTPS server behind a tcpFront. It ends when its channel is closed, not with Close, so that a
-// client whose ClientHello is on its way during an upgrade is still served.
+// A webQueue is the listener of an HTTPS server behind a tcpFront. It ends when its channel is
+// closed, not with Close, so that a client whose ClientHello is on its way during an upgrade is
+// still served.
 type webQueue struct {
 	net.Listener
 	conns chan net.Conn

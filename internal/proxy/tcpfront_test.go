@@ -21,11 +21,16 @@ import (
 func serveTCP(t *testing.T, serve func(net.Conn)) string {
 	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 	t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			go func() { defer c.Close(); serve(c) }()
+			go func() {
+				defer c.Close()
+				serve(c)
+			}()
 		}
 	}()
+
 	return realServer(l.Addr().String())
 }
 
@@ -69,12 +74,14 @@ func tcpSite(names, lines string) string { return block("site "+names, "mode tcp
 // talk sends a text, closes its half, and returns all that comes.
 func talk(c net.Conn, text string) string {
 	defer c.Close()
+
 	fmt.Fprint(c, text)
 	if c, ok := c.(*conn); ok {
 		_ = c.Conn.(interface{ CloseWrite() error }).CloseWrite()
 		all, _ := io.ReadAll(c.in)
 		return string(all)
 	}
+
 	_ = c.(*tls.Conn).CloseWrite()
 	all, _ := io.ReadAll(c)
 	return string(all)
@@ -125,6 +132,7 @@ func TestTCP(t *testing.T) {
 			if !strings.HasPrefix(c.site, "accept_proxy") && !strings.HasPrefix(c.site, "tls") {
 				c.site = ";" + c.site
 			}
+
 			c.pool = strings.Replace(c.pool, dead, realServer(freePort(t)), 1)
 			f := start(t, block("proxy", "access_log "+log+" json")+block("pool p", c.pool)+tcpSite("*", "listen 127.0.0.1:0 "+c.site))
 			expect(t, "answer", talk(f.dial(), c.send), c.want)
@@ -132,6 +140,7 @@ func TestTCP(t *testing.T) {
 			if c.logged != "" {
 				must.Eventually(t, "the connection is counted", func() bool { return must.Get(f.getSites(t.Context(), traffic.Query{})).Requests == 1 })
 			}
+
 			f.stop()
 			got := string(must.Get(os.ReadFile(log)))
 			if (got == "") != (c.logged == "") || got != "" && !strings.Contains(got, `"status":`+c.logged) {
@@ -150,7 +159,9 @@ func TestTCPByName(t *testing.T) {
 		tcpSite("end.example", listen+" tls;pool b;certificate "+pemFile(t, "end.example"))+
 		block("site example.com", listen+" tls;pool web;certificate "+pemFile(t, "example.com"))+
 		tcpSite("*", listen+";pool rest"))
+
 	expect(t, "protocol", f.Status().Listeners[0].Protocol, "tcp+https")
+
 	for name, want := range map[string]string{
 		"X.Pass.example": "server.example a\npingbye", "no.pass.example": "", "end.example": "end.example b\npingbye",
 		"other.example": "server.example rest\npingbye", "": "server.example rest\npingbye",
@@ -162,6 +173,7 @@ func TestTCPByName(t *testing.T) {
 		}
 		expect(t, name, got, want)
 	}
+
 	authority := tls.Client(f.dial().Conn, &tls.Config{ServerName: "end.example", InsecureSkipVerify: true, NextProtos: []string{"acme-tls/1"}})
 	expect(t, "an authority gets only a challenge's certificate", authority.Handshake() != nil, true)
 	secure := askFor("example.com", f.dial().Conn)
@@ -202,6 +214,7 @@ func TestTCPQueueAndHash(t *testing.T) {
 	f := start(t, pools+tcpSite("*", listen+";pool one"))
 	first := f.dial()
 	first.line()
+
 	second := f.dial()
 	f.awaitOpen(2)
 	first.Close()
@@ -219,6 +232,7 @@ func TestTCPOverChanges(t *testing.T) {
 	expect(t, "HTTP", old.send(plainGet), "w")
 	f.reload(plain)
 	expect(t, "an old HTTP connection", old.send(plainGet), "404 <nil>")
+
 	held := f.dial()
 	expect(t, "TCP", held.line(), "a\n")
 	f.reload(web)
@@ -226,6 +240,7 @@ func TestTCPOverChanges(t *testing.T) {
 	f.write(plain)
 	f.upgrade()
 	expect(t, "the successor", talk(f.dial(), "1"), "a\n1bye")
+
 	large := strings.Repeat("0123456789", 5000)
 	expect(t, "the held connection", talk(held, large) == large+"bye", true)
 	<-f.ended
@@ -248,6 +263,7 @@ func TestHelloDuringUpgrade(t *testing.T) {
 	f := start(t, block("proxy", "header_timeout 1min")+tcpSite("a.example", listen)+
 		block("site *", listen+" tls;status 200 text w;certificate "+pemFile(t, "example.com")))
 	secure := askFor("example.com", f.dial().Conn)
+
 	f.awaitOpen(1)
 	f.upgrade()
 	expect(t, "answer", (&conn{Conn: secure, in: bufio.NewReader(secure)}).send(plainGet), "w")
@@ -256,12 +272,14 @@ func TestHelloDuringUpgrade(t *testing.T) {
 
 func TestTCPEviction(t *testing.T) {
 	t.Parallel() // a victim must be idle for a second
+
 	listen := "listen " + freePort(t)
 	f := start(t, block("proxy", "header_timeout 1h;max_connections 2")+block("pool p", serveTCP(t, greeter("a")))+
 		tcpSite("*", listen+";pool p")+tcpSite("a.example", listen))
 	joined := f.dial()
 	fmt.Fprint(joined, "1")
 	joined.line()
+
 	silent := f.dial()
 	expect(t, "a third client", talk(f.dial(), "3"), "a\n3bye")
 	expect(t, "the silent one", silent.line(), "")

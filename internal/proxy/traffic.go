@@ -38,6 +38,7 @@ func openAccessLog(settings model.AccessLog) (*traffic.File, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("access_log: %w", err)
 	}
+
 	return f, nil
 }
 
@@ -45,9 +46,11 @@ func openAccessLog(settings model.AccessLog) (*traffic.File, error) {
 func (p *Proxy) ReopenLog() {
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	if p.ended {
 		return
 	}
+
 	if f, err := openAccessLog(p.currentFacts().config.AccessLog); err != nil {
 		p.options.Log.Error("can't reopen the access log", "error", err)
 	} else {
@@ -63,10 +66,12 @@ func (p *Proxy) forgetServers(s *Status) {
 		for j := range pool.Servers {
 			current[traffic.Server{Pool: pool.Name, Address: pool.Servers[j].Name}] = true
 		}
+
 		if pool.Sorry != nil {
 			current[traffic.Server{Pool: pool.Name, Address: pool.Sorry.Name}] = true
 		}
 	}
+
 	p.meter.KeepServers(current)
 }
 
@@ -78,18 +83,27 @@ func judgeTraffic(s *Status, _ *facts) {
 			causes[p.Values["pool"]] = p.What
 		}
 	}
+
 	for _, failure := range s.failures {
 		code := problem.ProxySiteFailing
 		if failure.Partial {
 			code = problem.ProxySiteUnanswered
 		}
+
 		s.add(code, time.Time{}, status.Values{
-			"site": failure.Site, "errors": strconv.FormatUint(failure.Errors, 10), "requests": strconv.FormatUint(failure.Requests, 10),
+			"site":     failure.Site,
+			"errors":   strconv.FormatUint(failure.Errors, 10),
+			"requests": strconv.FormatUint(failure.Requests, 10),
 		})
+
 		s.problems[len(s.problems)-1].Cause = causes[failure.Pool]
 	}
+
 	if s.At.Sub(s.AccessLog.LastLost) < lossShownFor {
-		s.add(problem.ProxyLogLost, time.Time{}, status.Values{"count": strconv.FormatUint(s.AccessLog.Lost, 10), "reason": s.AccessLog.Reason})
+		s.add(problem.ProxyLogLost, time.Time{}, status.Values{
+			"count":  strconv.FormatUint(s.AccessLog.Lost, 10),
+			"reason": s.AccessLog.Reason,
+		})
 	}
 }
 
@@ -98,6 +112,7 @@ func (p *Proxy) getSites(_ context.Context, q traffic.Query) (*traffic.Report, e
 	if r := p.meter.Report(time.Now(), q); r != nil {
 		return r, nil
 	}
+
 	for _, site := range p.currentFacts().config.Sites {
 		if slices.Contains(site.Hosts, route.ASCIIHost(q.Site)) {
 			if r := p.meter.Report(time.Now(), traffic.Query{Site: site.Hosts[0]}); r != nil {
@@ -105,6 +120,7 @@ func (p *Proxy) getSites(_ context.Context, q traffic.Query) (*traffic.Report, e
 			}
 		}
 	}
+
 	return nil, control.NotFound("site", `there is no site %q: "drover proxy sites" lists them`, q.Site)
 }
 

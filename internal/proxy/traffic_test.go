@@ -90,6 +90,7 @@ func TestReloadReaders(t *testing.T) {
 	f := start(t, blocks)
 	file := filepath.Join(f.folder, "conf")
 	clients := []*Client{NewClient("dead", f.folder+"/none"), f.api}
+
 	f.write(blocks + "nonsense\n")
 	expect(t, "another file", ReloadReaders(t.Context(), clients, os.Args[0]), nil)
 	expect(t, "refused", ReloadReaders(t.Context(), clients, file) != nil, true)

@@ -39,6 +39,7 @@ func TestLingeringEnds(t *testing.T) {
 					time.Sleep(pause)
 				}
 			}()
+
 			start := time.Now()
 			linger(pipeEnd{proxy})
 			expect(t, fmt.Sprint("pauses of ", pause), time.Since(start), want)
@@ -51,12 +52,15 @@ func TestEarlyAnswerOutlivesTheUpload(t *testing.T) {
 	const size = 32 << 20 // more than the sockets hold
 	listen := freePort(t)
 	start(t, site(listen+" accept_proxy 127.0.0.1\nmax_body 1M", addressOf(backend(t, "a"))))
+
 	c := must.Get(dial(listen))
 	defer c.Close()
+
 	fmt.Fprintf(c, "PROXY TCP4 203.0.113.7 192.0.2.1 4000 80\r\nPOST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", size)
 	for part, sent := make([]byte, 1<<20), 0; sent < size; sent += len(part) {
 		must.Get(c.Write(part))
 	}
+
 	expect(t, "response", c.send(""), "413 <nil>")
 	must.Eventually(t, "it lingers", func() bool { return len(lingering) > 0 })
 	c.Close()
@@ -76,21 +80,26 @@ func TestFilesAndRanges(t *testing.T) {
 	folder := t.TempDir()
 	listen := freePort(t)
 	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
+
 	c := must.Get(dial(listen))
 	defer c.Close()
+
 	for _, size := range []int{0, 10, static.Small - 1, static.Small, 5 << 20} {
 		content := make([]byte, size)
 		rand.Read(content)
 		must.NoError(t, os.WriteFile(filepath.Join(folder, "a"), content, 0o600))
+
 		ask := func(method, header string) (*http.Response, []byte) {
 			fmt.Fprint(c, method, " /a HTTP/1.1\r\nHost: x\r\n", header, "\r\n")
 			r := must.Get(http.ReadResponse(c.in, &http.Request{Method: method}))
 			return r, must.Get(io.ReadAll(r.Body))
 		}
+
 		whole, body := ask("GET", "")
 		expect(t, fmt.Sprint(size, " bytes"), bytes.Equal(body, content), true)
 		head, _ := ask("HEAD", "")
 		expect(t, "HEAD", head.ContentLength, int64(size))
+
 		unchanged, _ := ask("GET", "If-Modified-Since: "+whole.Header.Get("Last-Modified")+"\r\n")
 		expect(t, "a condition", unchanged.StatusCode, http.StatusNotModified)
 		if size > 0 {
@@ -106,11 +115,14 @@ func TestSmallReadsAreNoFlood(t *testing.T) {
 	listen := freePort(t)
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "a"), make([]byte, 30<<20), 0o600))
 	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
+
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
+
 	r := must.Get(transport.RoundTrip(must.Get(http.NewRequest("GET", "http://"+listen+"/a", nil))))
 	defer r.Body.Close()
+
 	_, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, r.Body, make([]byte, 4<<10))
 	expect(t, "the download's error", err, nil)
 }
@@ -127,26 +139,30 @@ func TestStalledUploadHoldsUpNoOther(t *testing.T) {
 	}))
 	defer server.Close()
 	defer close(end)
+
 	f := start(t, site(freePort(t), addressOf(server)))
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
+
 	client := &http.Client{Transport: transport, Timeout: 30 * time.Second}
 	stalled := new(countedReader)
 	go func() {
 		_, _ = transport.RoundTrip(must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled))) // has no timeout
 	}()
 	<-arrived
+
 	for before := int64(-1); before != stalled.Load(); { // until the first upload stands still
 		before = stalled.Load()
 		must.Get(client.Post("http://"+f.address, "", bytes.NewReader(make([]byte, 2<<20)))).Body.Close()
 	}
 }
 
-// twoWorkers starts an application that has one connection in each of two workers, as gunicorn does. It answers /file with the
-// file, and all else with the size of the request's body.
+// twoWorkers starts an application that has one connection in each of two workers, as gunicorn
+// does. It answers /file with the file, and all else with the size of the request's body.
 func twoWorkers(t *testing.T, file string, served *atomic.Int64) string {
 	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 	t.Cleanup(func() { l.Close() })
+
 	for range 2 {
 		go func() {
 			for c, err := l.Accept(); err == nil; c, err = l.Accept() {
@@ -157,17 +173,22 @@ func twoWorkers(t *testing.T, file string, served *atomic.Int64) string {
 					if r.URL.Path == "/file" {
 						body = file
 					}
-					fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+
+					fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s",
+						len(body), body)
 					served.Add(1)
 				}
+
 				c.Close()
 			}
 		}()
 	}
+
 	return l.Addr().String()
 }
 
-// dialFromAfar connects with the segments and buffers of a distant client. Those of the loopback interface hold megabytes.
+// dialFromAfar connects with the segments and buffers of a distant client. Those of the loopback
+// interface hold megabytes.
 func dialFromAfar(t *testing.T, address string) *conn {
 	dialer := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(fd uintptr) {
@@ -175,8 +196,10 @@ func dialFromAfar(t *testing.T, address string) *conn {
 			must.NoError(t, unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<10))
 		})
 	}}
+
 	c := must.Get(dialer.Dial("tcp", address))
 	t.Cleanup(func() { c.Close() })
+
 	must.NoError(t, c.SetDeadline(time.Now().Add(5*time.Minute)))
 	return &conn{Conn: c, in: bufio.NewReader(c)}
 }
@@ -184,12 +207,14 @@ func dialFromAfar(t *testing.T, address string) *conn {
 // The clients stand still until the page has come, so it can't have waited for any of them.
 func TestSlowTransfersDelayNoPage(t *testing.T) {
 	tier.Slow(t)
+
 	const clients, limit = 1000, 256 << 10 // kB
 	file := strings.Repeat("0123456789", 60_000)
 	half := strings.Repeat("x", 150_000)
 	var served atomic.Int64
 	f := start(t, site(freePort(t)+"\nbuffer_requests\ntimeout 10m", twoWorkers(t, file, &served)))
 	pid := f.upgrade() // so that it has a process to itself
+
 	<-f.ended
 	var uploads, downloads []*conn
 	for i := range int64(clients) {
@@ -204,10 +229,12 @@ func TestSlowTransfersDelayNoPage(t *testing.T) {
 			expect(t, "a page", once(f.address, plainGet), "0")
 		}
 	}
+
 	for i := range clients {
 		expect(t, "an upload", uploads[i].send(half), fmt.Sprint(2*len(half)))
 		expect(t, "a download is whole", downloads[i].send("") == file, true)
 	}
+
 	_, line, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")
 	var peak int
 	must.Get(fmt.Sscan(line, &peak))

@@ -21,8 +21,9 @@ func socketPath(address string) (path string, ok bool) {
 	return path, ok && strings.HasPrefix(path, "/")
 }
 
-// listenUnix makes a socket that every user may connect to, as nginx does. It replaces one that a dead process has left, and no
-// other file. Its errors wrap no errno, because explainBind's advice is for ports.
+// listenUnix makes a socket that every user may connect to, as nginx does. It replaces one that a
+// dead process has left, and no other file. Its errors wrap no errno, because explainBind's advice
+// is for ports.
 func listenUnix(path string) (net.Listener, error) {
 	address := &net.UnixAddr{Net: "unix", Name: path}
 	l, err := net.ListenUnix("unix", address)
@@ -32,6 +33,7 @@ func listenUnix(path string) (net.Listener, error) {
 			l, err = net.ListenUnix("unix", address)
 		}
 	}
+
 	if errors.Is(err, unix.EADDRINUSE) {
 		return nil, errors.New("the file is in use, or is no socket: stop the program that has it (ss -lxp shows it), or choose another")
 	} else if errno, ok := errors.AsType[unix.Errno](err); ok {
@@ -39,10 +41,12 @@ func listenUnix(path string) (net.Listener, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	if err := openToAll(path); err != nil {
 		l.Close()
 		return nil, err
 	}
+
 	l.SetUnlinkOnClose(false)
 	return l, nil
 }
@@ -51,23 +55,28 @@ func isStale(path string) bool {
 	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSocket {
 		return false
 	}
+
 	conn, err := net.Dial("unix", path)
 	if err == nil {
 		conn.Close()
 	}
+
 	return errors.Is(err, unix.ECONNREFUSED)
 }
 
-// openToAll changes the mode of a socket. The helper is root, and whoever may write the folder could swap the socket for a link.
+// openToAll changes the mode of a socket. The helper is root, and whoever may write the folder
+// could swap the socket for a link.
 func openToAll(path string) error {
 	file, err := os.OpenFile(path, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	if info, err := file.Stat(); err != nil || info.Mode().Type() != fs.ModeSocket {
 		return cmp.Or(err, errors.New("another program has replaced the socket"))
 	}
+
 	return os.Chmod(fmt.Sprint("/proc/self/fd/", file.Fd()), 0o666)
 }
 
@@ -78,8 +87,9 @@ func unlinkSocket(address string) {
 	}
 }
 
-// A unixConn is a client of a Unix socket. Both its ends have the address 0.0.0.0, which no TCP client has. With 127.0.0.1, the
-// visitors behind a proxy in front would pass the guards that are meant for this machine's users.
+// A unixConn is a client of a Unix socket. Both its ends have the address 0.0.0.0, which no TCP
+// client has. With 127.0.0.1, the visitors behind a proxy in front would pass the guards that are
+// meant for this machine's users.
 type unixConn struct{ *net.UnixConn }
 
 var noAddress = &net.TCPAddr{IP: net.IPv4zero}

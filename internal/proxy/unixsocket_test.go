@@ -17,6 +17,7 @@ import (
 func dialUnix(t *testing.T, path string) *conn {
 	c := must.Get(net.Dial("unix", path))
 	t.Cleanup(func() { c.Close() })
+
 	must.NoError(t, c.SetDeadline(time.Now().Add(time.Minute)))
 	return &conn{Conn: c, in: bufio.NewReader(c)}
 }
@@ -31,6 +32,7 @@ func TestUnixClients(t *testing.T) {
 	folder := t.TempDir()
 	large := strings.Repeat("x", 100<<10)
 	must.NoError(t, os.WriteFile(folder+"/client", []byte(large), 0o600))
+
 	const get = "GET /client HTTP/1.1\r\nHost: example.com\r\nX-Forwarded-For: 192.0.2.9\r\n\r\n"
 	for name, c := range map[string]struct{ proxy, more, first, want string }{
 		"not trusted":      {"trusted_proxies 127.0.0.1", "", "", "0.0.0.0"},
@@ -91,6 +93,7 @@ func TestUnixSocketWithHelper(t *testing.T) {
 func TestOpenToAllFollowsNoLink(t *testing.T) {
 	folder := t.TempDir()
 	defer must.Get(net.Listen("unix", folder+"/other")).Close()
+
 	must.NoError(t, os.Symlink("other", folder+"/link"))
 	expect(t, "error", fmt.Sprint(openToAll(folder+"/link")), "another program has replaced the socket")
 }

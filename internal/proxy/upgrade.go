@@ -48,14 +48,16 @@ type Successor struct {
 	Version string `json:"version"`
 }
 
-// Upgrade starts Options.Command, and hands the listening sockets to it. Then Run ends, once the requests and tunnels of
-// this process have. If the new process fails, this one goes on.
+// Upgrade starts Options.Command, and hands the listening sockets to it. Then Run ends, once the
+// requests and tunnels of this process have. If the new process fails, this one goes on.
 func (p *Proxy) Upgrade(cause status.Cause) (Successor, error) {
 	p.changing.Lock()
 	defer p.changing.Unlock()
+
 	if p.ended {
 		return Successor{}, errEnded
 	}
+
 	e := status.Event{Kind: KindUpgrade, By: cause.By, From: cause.From, Reason: cause.Reason}
 	next, err := p.handOver()
 	if err != nil {
@@ -65,8 +67,10 @@ func (p *Proxy) Upgrade(cause status.Cause) (Successor, error) {
 		e.Reason = err.Error()
 		e.Message = "The upgrade has failed, the old program goes on"
 		p.emit(e)
+
 		return next, err
 	}
+
 	e.State = "DONE"
 	e.Message = fmt.Sprintf("Process %d has taken over; this one finishes its requests", next.PID)
 	p.emit(e)
@@ -74,6 +78,7 @@ func (p *Proxy) Upgrade(cause status.Cause) (Successor, error) {
 	close(p.replaced)
 	p.closeSockets(false)
 	p.options.Predecessor.release()
+
 	return next, nil
 }
 
@@ -81,27 +86,33 @@ func (p *Proxy) handOver() (Successor, error) {
 	if os.Getpid() == 1 {
 		return Successor{}, errors.New("the proxy is the first process of a container, which would end with it: replace the container")
 	}
+
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return Successor{}, err
 	}
+
 	ours := os.NewFile(uintptr(pair[0]), "successor")
 	theirs := os.NewFile(uintptr(pair[1]), "predecessor")
+
 	o := offer{Memory: p.pools.Memory()}
 	files := []*os.File{theirs, p.control.file}
 	for address, s := range p.sockets {
 		o.Addresses = append(o.Addresses, address)
 		files = append(files, s.file)
 	}
+
 	pid, err := p.startSuccessor(files)
 	theirs.Close()
 	if err != nil {
 		ours.Close()
 		return Successor{}, fmt.Errorf("start the new program: %w", err)
 	}
+
 	var r reply
 	out := json.NewEncoder(ours)
 	in := json.NewDecoder(ours)
+
 	_ = ours.SetDeadline(time.Now().Add(upgradeTimeout))
 	err = out.Encode(o)
 	if err == nil {
@@ -111,9 +122,11 @@ func (p *Proxy) handOver() (Successor, error) {
 		ours.Close()
 		return Successor{}, p.abort(pid, r, err)
 	}
+
 	_ = ours.SetDeadline(time.Time{})
 	p.options.Supervisor.HandOver(pid)
 	_ = out.Encode(struct{}{}) // the read reports a successor that has died
+
 	go func() {
 		defer ours.Close()
 		if in.Decode(&struct{}{}) != nil {
@@ -122,6 +135,7 @@ func (p *Proxy) handOver() (Successor, error) {
 		}
 		p.reapSuccessor(reaping{PID: pid}) // it is not the main process any more
 	}()
+
 	return Successor{pid, r.Version}, nil
 }
 
@@ -131,13 +145,16 @@ func (p *Proxy) abort(pid int, r reply, err error) error {
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // it is ending, and its status says why
 		end.Grace = time.Second
 	}
+
 	program := p.options.Command[0]
 	state := p.reapSuccessor(end)
+
 	switch {
 	case r.Error != "":
 		return errors.New(r.Error)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%s was not ready after %v", program, upgradeTimeout)
 	}
+
 	return fmt.Errorf("%s has ended before it took over (%v)", program, state)
 }

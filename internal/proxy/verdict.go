@@ -29,14 +29,24 @@ func judge(s *Status, f *facts) {
 	for _, j := range judges {
 		j(s, f)
 	}
+
 	slices.SortStableFunc(s.problems, problem.Compare)
+
 	shown := min(len(s.problems), mostProblems)
-	s.Verdict = status.Verdict{Level: status.OK, Sentence: healthySentence(s), Problems: s.problems[:shown], More: len(s.problems) - shown}
+	s.Verdict = status.Verdict{
+		Level:    status.OK,
+		Sentence: healthySentence(s),
+		Problems: s.problems[:shown],
+		More:     len(s.problems) - shown,
+	}
+
 	if shown == 0 {
 		return
 	}
+
 	worst := &s.problems[0]
 	s.Verdict.Level = worst.Level
+
 	if worst.Level != status.Notice {
 		s.Verdict.Sentence = strings.TrimSuffix(worst.What+": "+worst.Why, ": ") + "; " + worst.Advice + "."
 	}
@@ -47,7 +57,8 @@ func (s *Status) add(code status.Code, since time.Time, values status.Values) {
 	s.problems = append(s.problems, problem.Describe(code, since, values))
 }
 
-// healthySentence returns the sentence of a verdict without problems. It doesn't call a server up that nothing has tried.
+// healthySentence returns the sentence of a verdict without problems. It doesn't call a server up
+// that nothing has tried.
 func healthySentence(s *Status) string {
 	untried := 0
 	for i := range s.Pools {
@@ -57,22 +68,30 @@ func healthySentence(s *Status) string {
 			}
 		}
 	}
+
 	if untried > 0 {
-		return fmt.Sprintf("The proxy has found no problem, but has not tried %s yet.", english.Count(untried, "server"))
+		return fmt.Sprintf("The proxy has found no problem, but has not tried %s yet.",
+			english.Count(untried, "server"))
 	}
-	return fmt.Sprintf("All is well: the proxy serves %s with %s.", english.Count(s.Sites, "site"), english.Count(len(s.Pools), "pool"))
+
+	return fmt.Sprintf("All is well: the proxy serves %s with %s.",
+		english.Count(s.Sites, "site"), english.Count(len(s.Pools), "pool"))
 }
 
 func judgeProcess(s *Status, f *facts) {
 	failures := map[status.Code]failure{
-		problem.ProxyReloadRefused: {f.reload.At, f.reload.Error}, problem.ProxyUpgradeFailed: f.upgrade, problem.ProxyStateLost: f.state,
-		problem.ProxyHelperEnded: f.helper,
+		problem.ProxyReloadRefused: {f.reload.At, f.reload.Error},
+		problem.ProxyUpgradeFailed: f.upgrade,
+		problem.ProxyStateLost:     f.state,
+		problem.ProxyHelperEnded:   f.helper,
 	}
+
 	for code, failed := range failures {
 		if failed.reason != "" {
 			s.add(code, failed.at, status.Values{"reason": failed.reason})
 		}
 	}
+
 	if s.At.Sub(s.Connections.LastFull) < recently {
 		s.add(problem.ProxyConnectionsFull, time.Time{}, status.Values{"limit": strconv.Itoa(s.Connections.Limit)})
 	}
@@ -82,6 +101,7 @@ func judgeProcess(s *Status, f *facts) {
 	if s.At.Sub(s.passwordFault.At) < recently {
 		s.add(problem.ProxyPasswordsUnread, time.Time{}, status.Values{"reason": s.passwordFault.Reason})
 	}
+
 	for _, l := range s.Listeners {
 		if l.Absent {
 			s.add(problem.ProxyAddressAbsent, time.Time{}, status.Values{"address": l.Address})
@@ -91,8 +111,13 @@ func judgeProcess(s *Status, f *facts) {
 
 func judgePools(s *Status, _ *facts) {
 	for _, n := range s.Unresolved {
-		s.add(problem.ProxyNameUnresolved, n.Since, status.Values{"name": n.Name, "reason": n.Error, "addresses": strconv.Itoa(n.Addresses)})
+		s.add(problem.ProxyNameUnresolved, n.Since, status.Values{
+			"name":      n.Name,
+			"reason":    n.Error,
+			"addresses": strconv.Itoa(n.Addresses),
+		})
 	}
+
 	for i := range s.Pools {
 		pool := &s.Pools[i]
 		answering := false
@@ -101,18 +126,25 @@ func judgePools(s *Status, _ *facts) {
 			judgeServer(s, pool.Name, server)
 			answering = answering || server.Serves() && server.Unanswered < silentAfter
 		}
+
 		var since time.Time
 		if !pool.Quorum {
 			since = pool.Since
 		}
+
 		switch sorry := pool.Sorry != nil && pool.Sorry.Serves; {
 		case sorry && !pool.SorryRefuses:
 			s.add(problem.ProxySorryServes, since, status.Values{"pool": pool.Name})
 		case sorry || !answering:
 			s.add(problem.ProxyPoolDown, since, status.Values{"pool": pool.Name})
 		case !pool.Quorum:
-			s.add(problem.ProxyQuorumLost, since, status.Values{"pool": pool.Name, "weight": strconv.Itoa(pool.Sum), "quorum": strconv.Itoa(pool.Needed)})
+			s.add(problem.ProxyQuorumLost, since, status.Values{
+				"pool":   pool.Name,
+				"weight": strconv.Itoa(pool.Sum),
+				"quorum": strconv.Itoa(pool.Needed),
+			})
 		}
+
 		if s.At.Sub(pool.LastFull) < recently {
 			s.add(problem.ProxyPoolFull, time.Time{}, status.Values{"pool": pool.Name})
 		}
@@ -141,6 +173,7 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 		s.add(problem.ProxyServerSilent, time.Time{}, values)
 		return
 	}
+
 	if o := server.Override; o != nil {
 		values["override"] = o.Text()
 		values["by"] = o.By
@@ -150,7 +183,8 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 
 func hasFailed(c status.CheckStatus) bool { return c.HasRun && !c.Up }
 
-// An announcer emits an event when a problem begins or ends. It holds the problems that have begun, by code and subject.
+// An announcer emits an event when a problem begins or ends. It holds the problems that have begun,
+// by code and subject.
 type announcer map[[2]string]status.Problem
 
 func (a *announcer) update(problems []status.Problem, emit func(status.Event)) {
@@ -159,17 +193,29 @@ func (a *announcer) update(problems []status.Problem, emit func(status.Event)) {
 	for _, p := range problems {
 		key := [2]string{string(p.Code), p.What}
 		next[key] = p
+
 		if _, known := (*a)[key]; !known {
 			emit(status.Event{
-				Kind: status.KindProblem, State: status.ProblemRaised, Level: levels[p.Level], Problem: &p,
-				Message: p.What, Reason: strings.TrimPrefix(p.Why+"; "+p.Advice, "; "),
+				Kind:    status.KindProblem,
+				State:   status.ProblemRaised,
+				Level:   levels[p.Level],
+				Problem: &p,
+				Message: p.What,
+				Reason:  strings.TrimPrefix(p.Why+"; "+p.Advice, "; "),
 			})
 		}
 	}
+
 	for key, p := range *a {
 		if _, stays := next[key]; !stays {
-			emit(status.Event{Kind: status.KindProblem, State: status.ProblemCleared, Problem: &p, Message: "Cleared: " + p.What})
+			emit(status.Event{
+				Kind:    status.KindProblem,
+				State:   status.ProblemCleared,
+				Problem: &p,
+				Message: "Cleared: " + p.What,
+			})
 		}
 	}
+
 	*a = next
 }

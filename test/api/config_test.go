@@ -69,6 +69,7 @@ func TestConfiguration(t *testing.T) {
 // runs waits until the file, with all its secrets, and the data path have a scheduler, and the audit has a text.
 func (s *site) runs(scheduler, audited string) {
 	s.t.Helper()
+
 	system.Eventually(s.t, system.Limit, func() string {
 		file, _ := os.ReadFile(s.file)
 		table := s.Run("director", "ipvsadm -Sn")
@@ -77,6 +78,7 @@ func (s *site) runs(scheduler, audited string) {
 			strings.Contains(table, "-s "+scheduler) && strings.Contains(changes, audited) {
 			return ""
 		}
+
 		return fmt.Sprintf("want %s and %q:\n%s%s%s", scheduler, audited, file, table, changes)
 	})
 }

@@ -34,24 +34,29 @@ func newBrowser(t *testing.T, c lab.Console) browser {
 		}
 		return nil
 	}}
+
 	return browser{t, c.URL, &http.Client{Jar: jar, Timeout: 3 * system.Limit, Transport: &http.Transport{TLSClientConfig: pinned}}}
 }
 
 // ask returns the status and the body. The fields are names and values in turn.
 func (b browser) ask(route string, fields ...any) string {
 	b.t.Helper()
+
 	var body []byte
 	for object := (map[string]any{}); len(fields) > 0; fields = fields[2:] {
 		object[fields[0].(string)] = fields[1]
 		body, _ = json.Marshal(object)
 	}
+
 	method, path, _ := strings.Cut(route, " ")
 	r, err := http.NewRequest(method, b.url+path, bytes.NewReader(body))
 	must.NoError(b.t, err)
 	r.Header.Set("Content-Type", "application/json")
+
 	answer, err := b.client.Do(r)
 	must.NoError(b.t, err)
 	defer answer.Body.Close()
+
 	body, err = io.ReadAll(answer.Body)
 	must.NoError(b.t, err)
 	return fmt.Sprintf("%s\n%s", answer.Status, body)
@@ -66,6 +71,7 @@ func (b browser) gets(want, route string, fields ...any) {
 
 func (b browser) awaits(want, route string) {
 	b.t.Helper()
+
 	system.Eventually(b.t, 3*system.Limit, func() string {
 		if got := b.ask(route); !strings.Contains(got, want) {
 			return fmt.Sprintf("%s: got %.500s, want %q", route, got, want)
@@ -98,6 +104,7 @@ func TestConsole(t *testing.T) {
 			user.gets("200 OK", "POST /console/login", "user", role, "password", password)
 			refusal = "403 Forbidden"
 		}
+
 		for _, route := range director.Routes() {
 			if route.Role() > role {
 				user.gets(refusal, route.Pattern)

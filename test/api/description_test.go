@@ -52,20 +52,25 @@ type schema struct {
 
 func readDescription(t *testing.T, text string) *description {
 	t.Helper()
+
 	d := &description{operations: map[string]*operation{}, validator: jsonschema.NewCompiler()}
 	must.NoError(t, json.Unmarshal([]byte(text), d))
+
 	for at, methods := range d.Paths {
 		for method, o := range methods {
 			o.method, o.path, d.operations[o.Name] = method, at, o
 		}
 	}
+
 	whole, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
 	must.NoError(t, err)
+
 	for _, s := range whole.(object)["components"].(object)["schemas"].(object) {
 		if s := s.(object); s["properties"] != nil {
 			s["additionalProperties"] = false // clients must allow new fields, but we describe all of ours
 		}
 	}
+
 	d.validator.AssertFormat()
 	must.NoError(t, d.validator.AddResource("urn:drover", whole))
 	return d
@@ -85,10 +90,12 @@ func (d *description) validate(o *operation, status int, media, body string) err
 	if status != 200 {
 		at = "components/responses/Refusal"
 	}
+
 	s, err := d.validator.Compile("urn:drover#/" + path.Join(at, "content", escape(media), "schema"))
 	if err != nil {
 		return err
 	}
+
 	values := []string{body}
 	switch media {
 	case "text/plain":
@@ -98,6 +105,7 @@ func (d *description) validate(o *operation, status int, media, body string) err
 	case "text/event-stream":
 		_, values[0], _ = strings.Cut(body, "data:")
 	}
+
 	for _, text := range values {
 		value, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
 		if err == nil {
@@ -107,6 +115,7 @@ func (d *description) validate(o *operation, status int, media, body string) err
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -115,15 +124,18 @@ func (o *operation) request() *schema {
 	if o.RequestBody != nil {
 		return o.RequestBody.Content["application/json"].Schema
 	}
+
 	s := &schema{Type: "object", Properties: map[string]*schema{}}
 	for _, p := range o.Parameters {
 		if p.Name == "wait" { // it would hold the test up for 30 s
 			continue
 		}
+
 		s.Properties[p.Name] = p.Schema
 		if p.Required {
 			s.Required = append(s.Required, p.Name)
 		}
 	}
+
 	return s
 }

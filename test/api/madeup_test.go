@@ -17,14 +17,16 @@ import (
 
 var rounds = flag.Int("rounds", 8, "how many made-up requests each route gets")
 
-// TestSlowMadeUp calls every route with values made up from the description: fitting ones first, then odd ones too. call
-// judges the answers. A refused change must leave everything as it was.
+// TestSlowMadeUp calls every route with values made up from the description: fitting ones first,
+// then odd ones too. call judges the answers. A refused change must leave everything as it was.
 func TestSlowMadeUp(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t)
 	_, err := s.Ask(lab.V4) // a connection, for the routes that list them
 	must.NoError(t, err)
+
 	saved := get[object](s, root, "saveDataPath", nil)
 	unanswered := maps.Clone(s.operations)
 	for round := range *rounds {
@@ -40,10 +42,12 @@ func TestSlowMadeUp(t *testing.T) {
 			}
 		}
 	}
+
 	t.Logf("of %d routes, these have only refused: %s", len(s.operations), slices.Sorted(maps.Keys(unanswered)))
 }
 
-// callWatched reports a refusal that changes something. The director also changes things by itself, so it must do so every time.
+// callWatched reports a refusal that changes something. The director also changes things by itself,
+// so it must do so every time.
 func (s *site) callWatched(o *operation, in any, saved object) (status int) {
 	state := func() (all string) {
 		for _, name := range []string{"saveDataPath", "listOverrides", "getConfigHistory"} {
@@ -52,8 +56,10 @@ func (s *site) callWatched(o *operation, in any, saved object) (status int) {
 				all += body
 			}
 		}
+
 		return all
 	}
+
 	for range 10 {
 		before := state()
 		status, _ = s.call(root, o.Name, in)
@@ -62,6 +68,7 @@ func (s *site) callWatched(o *operation, in any, saved object) (status int) {
 		}
 		get[any](s, root, "restoreDataPath", saved)
 	}
+
 	s.t.Errorf("%s %.80v is refused, but changes something", o.Name, in)
 	return status
 }
@@ -101,10 +108,12 @@ func (m maker) value(name string, s *schema) any {
 	if s.Ref != "" {
 		s = m.Components.Schemas[path.Base(s.Ref)]
 	}
+
 	kind := s.Type
 	if kinds, ok := kind.([]any); ok {
 		kind = kinds[0]
 	}
+
 	switch known := slices.Concat(s.Enum, s.Examples); {
 	case m.sometimes(25):
 		return m.pick(odd["wrong"])
@@ -121,6 +130,7 @@ func (m maker) value(name string, s *schema) any {
 	case fitting[name] != nil:
 		return fitting[name]
 	}
+
 	return map[any]any{"string": "x", "integer": 1, "number": 1, "boolean": true}[kind]
 }
 
@@ -131,5 +141,6 @@ func (m maker) object(s *schema) object {
 			fields[name] = m.value(name, s.Properties[name])
 		}
 	}
+
 	return fields
 }

@@ -24,8 +24,9 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowRollingUpgrade: on a site of 0.2.0, one director and its console get this version. They open the users, tokens, certificate,
-// audit and history that the release has stored, and work beside its other director and its agents, with keys that it has made.
+// TestSlowRollingUpgrade: on a site of 0.2.0, one director and its console get this version. They
+// open the users, tokens, certificate, audit and history that the release has stored, and work
+// beside its other director and its agents, with keys that it has made.
 func TestSlowRollingUpgrade(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -89,9 +90,11 @@ func sideBySide(c *system.Cluster, current, old browser) {
 				b.awaits(`"router_id":"`+other+`"`, "GET /v1/directors")
 			}
 		}
+
 		b.awaits(`"name":"rs3"`, "GET /v1/machines")
 		b.awaits("203.0.113.10", "GET /v1/connections")
 	}
+
 	current.awaits(`"state":"MASTER"`, "GET /v1/vrrp")
 	old.awaits(`"state":"BACKUP"`, "GET /v1/vrrp")
 	current.gets("200 OK", "POST /v1/drain", "service", "192.0.2.100:80", "server", "192.0.2.13:80", "reason", "from the new one")
@@ -100,6 +103,7 @@ func sideBySide(c *system.Cluster, current, old browser) {
 	current.awaits("from the old one", "GET /v1/overrides")
 	current.gets("200 OK", "POST /v1/failover", "instance", "VI_4")
 	old.awaits(`"state":"MASTER"`, "GET /v1/vrrp")
+
 	system.Eventually(current.t, system.Limit, func() string {
 		if _, err := c.Ask(lab.V4); err != nil {
 			return err.Error()
@@ -114,16 +118,23 @@ func askOldAgent(t *testing.T, c *system.Cluster, keyFile string) {
 	must.NoError(t, err)
 	settings, err := key.TLS(trust.Agent)
 	must.NoError(t, err)
+
 	dial := func(_ context.Context, network, address string) (conn net.Conn, err error) {
-		err = c.Do("director1", func() error { conn, err = net.Dial(network, address); return err })
+		err = c.Do("director1", func() error {
+			conn, err = net.Dial(network, address)
+			return err
+		})
 		return tls.Client(conn, settings), err
 	}
+
 	client := http.Client{Timeout: system.Limit, Transport: &http.Transport{DialTLSContext: dial, DisableKeepAlives: true}}
 	question, err := json.Marshal(wire.Question{Director: "lvs3", Unused: wire.Unused{{Server: "db2", Reason: "it is disabled"}}})
 	must.NoError(t, err)
+
 	response, err := client.Post("https://192.0.2.11:8850"+wire.ReportPath, "application/json", bytes.NewReader(question))
 	must.NoError(t, err)
 	defer response.Body.Close()
+
 	var r wire.Report
 	if err := json.NewDecoder(response.Body).Decode(&r); err != nil || r.Name != "rs1" {
 		t.Errorf("got %s and the report of %q (%v), want that of rs1", response.Status, r.Name, err)
@@ -143,6 +154,7 @@ func answer[Out any](b browser, route string, fields ...any) (out Out) {
 // entries returns the list that a route answers with, or the list in its object. It must not be empty.
 func entries(b browser, route string) (list []json.RawMessage) {
 	b.t.Helper()
+
 	raw := answer[json.RawMessage](b, route)
 	var object map[string]json.RawMessage
 	if json.Unmarshal(raw, &object) == nil {
@@ -152,9 +164,11 @@ func entries(b browser, route string) (list []json.RawMessage) {
 			}
 		}
 	}
+
 	if err := json.Unmarshal(raw, &list); err != nil || len(list) == 0 {
 		b.t.Fatalf("%s: got %.500s, want a list", route, raw)
 	}
+
 	return list
 }
 

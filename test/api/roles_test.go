@@ -17,7 +17,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// forOperators are the changes that need less than an administrator. The list is here so that nobody extends it by mistake.
+// forOperators are the changes that need less than an administrator. The list is here so that
+// nobody extends it by mistake.
 var forOperators = []string{
 	"setOverride", "failover", "drainDirector", "resumeDirector", "drainServer", "undrainServer", "resetConnections", "setWeight", "startSwitchover", "startFailover",
 	"pauseCluster", "resumeCluster",
@@ -39,7 +40,8 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-// everyRouteWithEveryRole calls as local users, and as a delegate's users. Each attempt at a change must be in the audit.
+// everyRouteWithEveryRole calls as local users, and as a delegate's users. Each attempt at a change
+// must be in the audit.
 func (s *site) everyRouteWithEveryRole() {
 	m := maker{s.description, rand.New(rand.NewPCG(1, 1)), 0}
 	attempts := map[string]int{}
@@ -47,11 +49,13 @@ func (s *site) everyRouteWithEveryRole() {
 		if o.Audited && (o.Role == "read" || o.Role == "operate" && !slices.Contains(forOperators, o.Name)) {
 			s.t.Errorf("%s changes something with the role %s", o.Name, o.Role)
 		}
+
 		try := func(who account, role string, headers ...string) {
 			request := m.value("", o.request())
 			if o.Name == "explainPacket" && who != accounts["read"] {
 				request = object{} // each valid request loads the BPF programs, and the role is checked first
 			}
+
 			code, body := s.call(who, o.Name, request, append(headers, control.HeaderReason, "table")...)
 			allowed := slices.Index(roles, role) >= slices.Index(roles, o.Role)
 			if strings.HasPrefix(o.path, "/v1/accounts") { // it also needs a delegate that acts for no user
@@ -64,12 +68,15 @@ func (s *site) everyRouteWithEveryRole() {
 				attempts[o.Name]++
 			}
 		}
+
 		for _, role := range roles {
 			try(accounts[role], role)
 		}
+
 		try(console, "read", control.HeaderUser, "bob", control.HeaderRole, "read")
 		try(console, "operate", control.HeaderUser, "bob", control.HeaderRole, "root") // never more than the delegate has
 	}
+
 	audited := map[string]int{}
 	for _, refused := range []bool{false, true} {
 		trail := get[audit.Trail](s, root, "listChanges", object{"refused": refused, "limit": 10000})
@@ -79,6 +86,7 @@ func (s *site) everyRouteWithEveryRole() {
 			}
 		}
 	}
+
 	if diff := cmp.Diff(attempts, audited); diff != "" {
 		s.t.Errorf("attempts at changes (-made +audited):\n%s", diff)
 	}
@@ -94,14 +102,19 @@ func (s *site) delegates() {
 	if got := get[control.Caller](s, root, "getCaller", nil, headers...); got.Role != control.Administrator {
 		s.t.Errorf("root passes the role %s on", got.Role)
 	}
+
 	get[any](s, console, "setOverride", weigh, headers...)
 	want := control.Caller{Name: "王", From: "203.0.113.7", Via: "uid 64004", Role: control.Operator, Reason: "new disk"}
 	if got := get[audit.Trail](s, root, "listChanges", nil).Entries; len(got) != 1 || got[0].Caller != want {
 		s.t.Errorf("the audit has %+v, want %+v", got, want)
 	}
+
 	events := get[[]status.Event](s, root, "listEvents", nil)
 	if !slices.ContainsFunc(events, func(e status.Event) bool {
-		return e.Message == "王 gave weight 5 to 192.0.2.12" && e.By == want.Name && e.From == want.From && e.Reason == want.Reason
+		return e.Message == "王 gave weight 5 to 192.0.2.12" &&
+			e.By == want.Name &&
+			e.From == want.From &&
+			e.Reason == want.Reason
 	}) {
 		s.t.Errorf("the change is not in the events: %+v", events)
 	}

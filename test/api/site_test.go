@@ -82,11 +82,13 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
+
 	s := &site{t: t, file: filepath.Join(t.TempDir(), "keepalived.conf"), clients: map[account]*http.Client{}}
 	must.NoError(t, os.WriteFile(s.file, []byte(siteConfig), 0o600))
 	s.Cluster = system.NewCluster(t, lab.Config{Keepalived: s.file, Family: lab.V4})
 	s.socket = strings.TrimSpace(s.Run("director", "drover api socket"))
 	s.description = readDescription(t, s.Run("director", "drover api description"))
+
 	return s
 }
 
@@ -106,12 +108,14 @@ func (s *site) dial(who account) (c net.Conn, err error) {
 		return nil, err
 	}
 	defer folder.Close()
+
 	become := func(call uintptr, id int) error { // unix.Setresuid would change all threads
 		if _, _, errno := unix.RawSyscall(call, 0, uintptr(id), 0); errno != 0 {
 			return errno
 		}
 		return nil
 	}
+
 	err = s.Do("director", func() error {
 		err := errors.Join(unix.Setgroups([]int{who.group}), become(unix.SYS_SETRESGID, who.uid), become(unix.SYS_SETRESUID, who.uid))
 		if err == nil {
@@ -119,5 +123,6 @@ func (s *site) dial(who account) (c net.Conn, err error) {
 		}
 		return errors.Join(err, become(unix.SYS_SETRESUID, 0), become(unix.SYS_SETRESGID, 0), unix.Setgroups(nil))
 	})
+
 	return c, err
 }

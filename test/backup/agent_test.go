@@ -27,26 +27,33 @@ func (s *site) runWithClock(kind catalog.Kind, off time.Duration) *backup.Made {
 	s.configure()
 	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
 	must.NoError(s.t, err)
+
 	site, err := backup.Open(context.Background(), c, s.path("state/backup"))
 	must.NoError(s.t, err)
 	defer site.Close()
+
 	site.Now = func() time.Time { return time.Now().Add(off) }
 	m, err := site.Run(s.t.Context(), kind)
 	must.NoError(s.t, err)
+
 	return m
 }
 
 func TestSchedule(t *testing.T) {
 	t.Parallel()
+
 	const day = 24 * time.Hour
 	ago := func(d time.Duration) string { return strings.ToLower(time.Now().Add(-d).Format("Monday 15:04\n")) }
 	for off, want := range map[time.Duration]catalog.Kind{-30 * day: catalog.Full, -4 * day: catalog.Differential, -2 * day: catalog.Incremental, 400 * day: catalog.Full} {
 		s := newSite(t)
 		s.lines = "full " + ago(5*day) + "differential " + ago(3*day) + "incremental " + ago(day)
 		s.runWithClock(catalog.Full, off)
+
 		stop := s.agent()
 		s.waitForStatus("the agent has proven a backup", func(st backup.PartState) bool { return st.Proven != nil })
-		// status asks the agent before it reads the repository, so Running in that answer may be from before the verify.
+
+		// status asks the agent before it reads the repository, so Running in that answer may be
+		// from before the verify.
 		must.Eventually(t, "the verify has ended", func() bool { return ask[backup.PartState](s, "status").Running == "" })
 		all := s.list()
 		same(t, "backups", 2, len(all))
@@ -57,9 +64,11 @@ func TestSchedule(t *testing.T) {
 
 func TestAgentRetries(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	metrics := "127.0.0.1:9101"
 	s.lines = "takeover 1s\nfolder " + s.path("late") + "\n}\nagent {\nmetrics_address " + metrics
+
 	stop := s.agent()
 	s.waitForStatus("the agent reports the missing folder", func(st backup.PartState) bool { return st.Problems["backup"] != "" })
 	says(t, s.sh("curl -s --noproxy '*' http://"+metrics+"/metrics"), `drover_backup_failing{task="backup"} 1`, "drover_backup_last_timestamp_seconds 0")

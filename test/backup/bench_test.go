@@ -26,6 +26,7 @@ func TestBench(t *testing.T) {
 	s := newShop(t)
 	s.sh("head -c 75M /dev/urandom | base64 | split -b 20K -a 4 - srv/www/page")
 	s.sql("USE shop; CREATE TABLE big (id INT PRIMARY KEY) SELECT seq id, MD5(seq) a, SHA2(seq, 512) b FROM seq_1_to_400000")
+
 	var ours, plain [3]rounds.Values
 	measure := func(into *[3]rounds.Values, backUp, restore func()) {
 		took, stall := s.whileWriting(backUp)
@@ -35,16 +36,19 @@ func TestBench(t *testing.T) {
 			into[i] = append(into[i], d.Seconds())
 		}
 	}
+
 	for range options.Rounds {
 		s.sh("rm -rf plain repo look; mkdir plain")
 		s.sql("RESET MASTER")
 		measure(&ours, func() { s.run("full") }, func() { s.drover("restore", "--into=look") })
 		measure(&plain, func() { s.sh(plainBackup) }, func() { s.sh(plainRestore) })
 	}
+
 	table := rounds.Table{Title: "5,200 files (100 MiB) and 400,000 rows, on tmpfs", Columns: []string{"seconds", "Drover", "plain programs", "ratio"}}
 	for i, name := range []string{"full backup", "longest INSERT during it", "restore into a folder"} {
 		table.Row(map[string]any{"case": name, "drover": ours[i], "plain": plain[i]}, name, ours[i].Text(2), plain[i].Text(2), ours[i].Over(plain[i]).Text(2))
 	}
+
 	must.NoError(t, table.Print(os.Stdout))
 }
 
@@ -63,6 +67,7 @@ func (s *site) whileWriting(job func()) (took, stall time.Duration) {
 			}
 		}
 	}()
+
 	started := time.Now()
 	job()
 	return time.Since(started), <-slowest

@@ -34,6 +34,7 @@ func (s *site) replica(options ...string) *site {
 	r.www = s.www
 	must.NoError(s.t, r.db.Follow(s.t.Context(), s.db))
 	r.catchUp(s)
+
 	return r
 }
 
@@ -45,14 +46,17 @@ func (s *site) catchUp(primary *site) {
 	}
 }
 
-// vouch has a replica's agent note in the repository that its server has no filter. The primary then restores by renaming.
+// vouch has a replica's agent note in the repository that its server has no filter. The primary
+// then restores by renaming.
 func (s *site) vouch() {
 	s.lines += "server_name replica\nfull never\nincremental never\nverify never\ntakeover 1h\n"
 	stop := s.agent()
+
 	must.Eventually(s.t, "the agent has left its note", func() bool {
 		note, _ := os.ReadFile(s.repository + "/servers/replica.json")
 		return strings.Contains(string(note), `"server_id": 2`)
 	})
+
 	stop(syscall.SIGTERM)
 }
 
@@ -66,16 +70,20 @@ func TestSlowRestoreByRefill(t *testing.T) {
 
 func restoreThroughSQL(t *testing.T, vouched bool) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.sql(everything)
 	s.sql(either(onlyMariaDB, onlyMySQL))
+
 	replica := s.replica()
 	if vouched {
 		s.lines = "takeover 1h"
 		replica.vouch()
 	}
+
 	s.sql("SET GLOBAL binlog_format=MIXED") // MariaDB's default
 	replica.sql("STOP REPLICA; SET GLOBAL binlog_format=MIXED; START REPLICA")
+
 	state := func(s *site) string {
 		return s.dump() + s.sql("USE shop; SELECT CAST(f AS DOUBLE) FROM `odd ``名字'; -`; SELECT * FROM a_outer; "+
 			either("SELECT cents, row_end FROM prices FOR SYSTEM_TIME ALL ORDER BY 1; SELECT DEFAULT(body) FROM likes; ",
@@ -83,8 +91,10 @@ func restoreThroughSQL(t *testing.T, vouched bool) {
 			"SELECT HEX(vote), HEX(tags), HEX(code), HEX(DEFAULT(vote)), HEX(DEFAULT(tags)), HEX(DEFAULT(icon)), HEX(DEFAULT(wide)), HEX(DEFAULT(raw)), "+
 			"DEFAULT(east)+0e0 FROM likes")
 	}
+
 	want := state(s)
 	same(t, "notes", nil, s.run("full").Notes)
+
 	restore := func(arguments ...string) (aside string) {
 		t.Helper()
 		result := ask[backup.Restored](s, append([]string{"restore"}, arguments...)...)
@@ -93,6 +103,7 @@ func restoreThroughSQL(t *testing.T, vouched bool) {
 		same(t, "the replica", want, state(replica))
 		return string(result.Items[0].Aside)
 	}
+
 	s.sql("UPDATE shop.orders SET note='oops'")
 	aside := restore("--table=shop.orders")
 	same(t, "the replica keeps it too", vouched, replica.sql("SHOW TABLES FROM "+aside) != "")
@@ -165,12 +176,14 @@ func TestPointInTime(t *testing.T) {
 func TestSlowProofUnderLoad(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	s.sql("USE shop; CREATE TABLE hits (n INT) ENGINE=MyISAM; CREATE TABLE aria (n INT) ENGINE=" + either("Aria", "ARCHIVE") + "; CREATE TABLE x SELECT 1 n; CREATE TABLE y SELECT 2 n")
 	ctx, stop := context.WithCancel(t.Context())
 	var group sync.WaitGroup
 	defer group.Wait()
 	defer stop()
+
 	for _, statement := range []string{
 		"INSERT orders (note) VALUES (RAND())", "UPDATE orders SET note=RAND() WHERE id=7", "INSERT hits VALUES (1)", "INSERT aria VALUES (1)",
 		"DO SLEEP(0.15); RENAME TABLE x TO z, y TO x, z TO y",
@@ -182,12 +195,15 @@ func TestSlowProofUnderLoad(t *testing.T) {
 			}
 		})
 	}
+
 	for _, kind := range []string{"full", "differential"} {
 		t.Log(s.run(kind).WhyFull)
 	}
+
 	s.sql("DROP TABLE shop.x, shop.y") // without renames, the next one stays incremental
 	same(t, "why full", "", s.run("incremental").WhyFull)
 	stop()
+
 	rows := int64(510)
 	for _, v := range ask[[]backup.Verified](s, "verify", "all") {
 		notes := fmt.Sprint(v.Notes)
@@ -195,6 +211,7 @@ func TestSlowProofUnderLoad(t *testing.T) {
 			t.Errorf("want more than %d rows compared, with all of orders and customers: %+v", rows, v)
 		}
 	}
+
 	group.Wait()
 	must.Eventually(t, "the writers have ended", func() bool { return s.sql("SELECT id FROM information_schema.processlist WHERE db='shop'") == "" })
 	want := s.dump()
@@ -205,16 +222,20 @@ func TestSlowProofUnderLoad(t *testing.T) {
 // TestThrowAwayServer: it has no network, and ends with drover.
 func TestThrowAwayServer(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.run("full")
+
 	// The restore stops at its first write, with the throw-away server running.
 	lock, err := s.db.DB.Conn(t.Context())
 	must.NoError(t, err)
 	defer lock.Close()
+
 	_, err = lock.ExecContext(t.Context(), "FLUSH TABLES WITH READ LOCK")
 	must.NoError(t, err)
 	cmd, _, _ := s.start("backup", "restore", "--database=shop")
 	must.Eventually(t, "the restore waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "drover_new") })
+
 	server := s.processes(either("--skip-slave-start", "--skip-replica-start"))
 	same(t, "throw-away servers", 1, len(server))
 	same(t, "its addresses", "", s.sh("cat "+server[0]+"/net/fib_trie"))
@@ -226,14 +247,17 @@ func TestThrowAwayServer(t *testing.T) {
 // TestKillInSwitch: the server finishes or undoes a switch by itself, with its triggers.
 func TestKillInSwitch(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.run("full")
+
 	then := s.dump()
 	for _, victim := range []string{"server", "drover"} {
 		s.order("later")
 		now := s.dump()
 		early := s.hold("shop.customers")
 		cmd, _, _ := s.start("backup", "restore", "--database=shop")
+
 		must.Eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
 		reader := s.hold(s.sql("SHOW DATABASES LIKE 'drover_new%'") + ".customers") // the rename waits for it, with the trigger dropped
 		must.NoError(t, early.Rollback())
@@ -249,11 +273,13 @@ func TestKillInSwitch(t *testing.T) {
 			then = now
 			continue
 		}
+
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if onMySQL { // the rename goes on waiting
 			must.NoError(t, reader.Rollback())
 		}
+
 		s.settle()
 		_ = reader.Rollback()
 		if got := s.dump(); got != then {

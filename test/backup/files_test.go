@@ -10,6 +10,7 @@ import (
 
 func TestKinds(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	var ids []string
 	for i, step := range []struct {
@@ -22,16 +23,20 @@ func TestKinds(t *testing.T) {
 		if step.parent >= 0 {
 			same(t, "base", ids[step.parent], m.Parent)
 		}
+
 		same(t, "new files in the archive", int64(i-step.parent), m.Files.Archive.Size/100000)
 		s.keep(m.ID)
 		s.sh("cd repo/" + m.ID + "; sha256sum -c SHA256SUMS; zstd -dc files.tar.zst | tar -t")
 	}
+
 	for _, depth := range []string{"hashes", "unpack"} {
 		s.drover("verify", "all", "--depth", depth)
 	}
+
 	says(t, s.drover("status"), "last proven restore: never")
 	s.drover("verify", "all")
 	same(t, "proven", ids[4], ask[backup.Status](s, "status").Proven.ID)
+
 	for _, id := range ids {
 		s.keep("before")
 		aside := ask[backup.Restored](s, "restore", "--all", id).Items[0].Aside
@@ -42,6 +47,7 @@ func TestKinds(t *testing.T) {
 
 func TestBadBaseGivesFull(t *testing.T) {
 	t.Parallel()
+
 	for why, spoil := range map[string]func(s *site, full string){
 		"the first change is in bytes 0 to": func(s *site, full string) { s.flip(full+"/files.tar.zst", 30) },
 		"does not match its checksum":       func(s *site, full string) { s.flip(full+"/backup.json", 60) },
@@ -62,12 +68,14 @@ func TestBadBaseGivesFull(t *testing.T) {
 
 func TestRestoreFolder(t *testing.T) {
 	t.Parallel()
+
 	for _, mountPoint := range []bool{false, true} {
 		s := newSite(t)
 		s.lines = "exclude *.log " + s.www + "/cache"
 		if mountPoint {
 			s.mount("srv/www", "10M")
 		}
+
 		s.sh("cd srv/www; mkdir -p cache up/2026/12 z; echo a > a; ln a z/linked; echo c > cache/c; echo l > up/x.log; echo p > up/2026/12/p; chown -R 33:33 up; chmod 750 up/2026")
 		s.run("full")
 		s.run("incremental")
@@ -87,17 +95,20 @@ func TestRestoreFolder(t *testing.T) {
 
 func TestRetention(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	for _, kind := range []string{"full", "incremental", "full"} {
 		s.sql("FLUSH BINARY LOGS")
 		s.run(kind)
 	}
+
 	s.order("after")
 	want := s.dump()
 	s.lines = "keep_full 9\nkeep_full 1"
 	says(t, s.drover("prune"), "removed 0 backups and 0 binary logs")
 	s.lines = "keep_full 1"
 	says(t, s.drover("prune", "--dry-run"), "would remove 2 backups and 2 binary logs")
+
 	first := s.list()[0].ID
 	s.sh(`sed -i 's/"version": /&9/' repo/` + first + "/backup.json")
 	says(t, s.exits(1, "prune"), "a newer Drover wrote it")
@@ -110,11 +121,13 @@ func TestRetention(t *testing.T) {
 
 func TestWrongInput(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	says(t, s.exits(1, "verify"), "has no backups yet")
 	s.run("full")
 	s.sh("echo two > srv/www/index.php")
 	s.keep("before")
+
 	for _, c := range []struct {
 		status    int
 		want      string
@@ -137,6 +150,7 @@ func TestWrongInput(t *testing.T) {
 	} {
 		says(t, s.exits(c.status, c.arguments...), c.want)
 	}
+
 	for line, want := range map[string]string{
 		"folder " + s.www + "/img":       "overlaps",
 		"folder " + s.repository:         "outside",
@@ -148,6 +162,7 @@ func TestWrongInput(t *testing.T) {
 		s.lines = line
 		says(t, s.exits(2, "run"), want)
 	}
+
 	same(t, "files", "", s.differs("before"))
 	same(t, "beside the files", "www", s.sh("ls -A srv"))
 }

@@ -57,28 +57,35 @@ func TestSlowReplicasWithFilters(t *testing.T) {
 func TestSlowFilteredLogs(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t, "--binlog-do-db=shop")
 	replica := s.replica()
 	s.sql("CREATE DATABASE forum; USE forum; CREATE TABLE posts SELECT 0 id")
+
 	id := s.run("full").ID
 	s.sql("INSERT forum.posts SELECT seq FROM " + upTo(100))
 	s.order("in the logs")
+
 	want := s.dump()
 	then := mark()
 	s.sql("DELETE FROM shop.orders")
+
 	for _, what := range []string{"--database=forum", "--mariadb"} {
 		says(t, s.exits(1, "restore", what, "--to", then), `binlog_do_db kept the changes to "forum" out`)
 	}
+
 	says(t, s.drover("restore", "--database=forum", "--to", then, "--beside"), "binlog_do_db")
 	same(t, "posts", "101", s.sql("SELECT COUNT(*) FROM forum.posts"))
 	says(t, s.drover("restore", "--database=forum"), "no replica gets")
 	same(t, "posts", "1", s.sql("SELECT COUNT(*) FROM forum.posts"))
+
 	for _, to := range []string{then, "end"} { // the second replays the first
 		s.drover("restore", "--database=shop", "--to", to)
 		same(t, "the primary", want, s.dump())
 		replica.catchUp(s)
 		same(t, "the replica", want, replica.dump())
 	}
+
 	s.whileOrdering(func() { s.drover("restore", "--database=shop", id) })
 	replica.catchUp(s)
 	same(t, "the replica, after a restore under load", s.dump(), replica.dump())
@@ -98,11 +105,13 @@ func (s *site) whileRunning(statements string, work func()) {
 	var group sync.WaitGroup
 	defer group.Wait()
 	defer done.Store(true)
+
 	group.Go(func() {
 		for !done.Load() {
 			_, _ = s.db.SQL(s.t.Context(), "USE shop; DO SLEEP(0.002); "+statements)
 		}
 	})
+
 	work()
 }
 
@@ -110,16 +119,20 @@ func (s *site) whileRunning(statements string, work func()) {
 func TestSlowCrashInRefill(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t, "--binlog-do-db=shop")
 	s.run("full")
 	want := s.dump()
 	s.order("later")
+
 	early := s.hold("shop.customers")
 	cmd, _, _ := s.start("backup", "restore", "--database=shop")
 	must.Eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
+
 	staged, err := s.db.DB.Conn(t.Context())
 	must.NoError(t, err)
 	defer staged.Close()
+
 	_, err = staged.ExecContext(t.Context(), "LOCK TABLES "+s.sql("SHOW DATABASES LIKE 'drover_new%'")+".orders WRITE")
 	must.NoError(t, err)
 	must.NoError(t, early.Rollback())
@@ -132,6 +145,7 @@ func TestSlowCrashInRefill(t *testing.T) {
 	if _, err := s.db.SQL(t.Context(), "INSERT shop.orders VALUES ()"); err == nil {
 		t.Fatal("the site can write to a table that is not filled")
 	}
+
 	s.sql(either("USE shop; CREATE OR REPLACE", "USE shop; DROP TABLE drover_waiting1; CREATE") + " TABLE customers SELECT 77 id") // as if the crash had come later, and the site had written since
 	s.run("incremental")
 	same(t, "shop", want, s.dump())

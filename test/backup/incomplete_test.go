@@ -15,14 +15,17 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// incomplete takes a backup that must lack exactly these things, each written as "kind path" with the path from the site's folder.
+// incomplete takes a backup that must lack exactly these things, each written as "kind path" with
+// the path from the site's folder.
 func (s *site) incomplete(kind string, want ...string) (m backup.Made) {
 	s.t.Helper()
+
 	must.NoError(s.t, json.NewDecoder(strings.NewReader(s.exits(1, "run", kind, "--json"))).Decode(&m))
 	var got []string
 	for _, l := range m.Lacks {
 		got = append(got, strings.TrimSpace(string(l.Kind)+" "+strings.TrimPrefix(string(l.Path), s.folder+"/")))
 	}
+
 	same(s.t, "lacks", want, got)
 	s.sh(`grep -q '^  "partial": true' repo/` + m.ID + "/backup.json") // which Drover 0.2.0 and the script read
 	return m
@@ -69,15 +72,18 @@ func TestMissingMount(t *testing.T) {
 
 func TestSuddenShrink(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.sh("cd srv/www; touch $(seq 100); truncate -s 11M video")
 	s.run("full")
 	s.sh("cd srv/www; rm $(seq 40)")
 	s.run("incremental")
 	s.sh("cd srv/www; rm $(seq 41 80)")
+
 	for range 2 {
 		says(t, s.incomplete("incremental", "shrink srv/www").Problems[0], "from 63 files to 23")
 	}
+
 	s.drover("run", "--accept")
 	s.sh(": > srv/www/video")
 	says(t, s.incomplete("incremental", "shrink srv/www").Problems[0], "bytes to 9")
@@ -89,17 +95,21 @@ func TestSuddenShrink(t *testing.T) {
 
 func TestLinksOutOfTheFolder(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.sh("mkdir shared; echo picture > shared/a; cd srv/www; ln -s img inside; ln -s /etc/passwd /usr/share .; ln -s ../gone")
 	says(t, s.drover("run"), "files of the system", "/etc/passwd, /usr/share", "to nothing: "+s.path("srv/gone"))
 	s.sh("ln -s ../../shared srv/www/uploads")
+
 	last := s.incomplete("incremental", "link shared").ID
 	says(t, s.exits(1, "restore", "--folder", s.www+"/uploads"), "is only a link", "is not in the backup")
 	s.sh("rm srv/www/inside")
 	says(t, s.drover("restore", "--folder", s.www+"/inside"), "is only a link", s.www+"/img")
+
 	for _, what := range []string{"--all", "--folder=" + s.www} {
 		says(t, s.drover("restore", what, "--dry-run"), "from "+last, "incomplete: the link")
 	}
+
 	same(t, "what another folder lacks", nil, ask[backup.Restored](s, "restore", "--folder", s.www+"/img", "--dry-run").Lacks)
 	for _, s.lines = range []string{"exclude " + s.path("shared"), "folder " + s.path("shared")} {
 		s.run("incremental")
@@ -114,6 +124,7 @@ func (s *site) runAfter(prefix string) string {
 
 func TestUnreadableFile(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.lines = "keep_full 1"
 	complete := s.run("full").ID
@@ -153,13 +164,17 @@ func TestSlowDatabaseLacks(t *testing.T) {
 // The agent keeps one incomplete backup, however often it retries, and takes a complete one as soon as it can.
 func TestAgentWithIncompleteSite(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.lines = "takeover 1s"
 	s.sh("mkdir shared; ln -s ../../shared srv/www/uploads")
+
 	stop := s.agent()
 	s.waitForStatus("it has retried, and tried a restore", func(st backup.PartState) bool {
-		return strings.HasPrefix(st.Problems["backup"], "the link") && slices.ContainsFunc(st.Recent, func(b backup.Summary) bool { return b.Proven })
+		return strings.HasPrefix(st.Problems["backup"], "the link") &&
+			slices.ContainsFunc(st.Recent, func(b backup.Summary) bool { return b.Proven })
 	})
+
 	st := ask[backup.PartState](s, "status")
 	same(t, "backups", 1, st.Backups)
 	same(t, "a complete or proven one", false, st.Last != nil || st.Proven != nil || st.Incomplete == nil)

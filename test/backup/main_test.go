@@ -37,6 +37,7 @@ var shared = sync.OnceValues(func() (string, error) {
 	if err := database.UseMySQL(); err != nil {
 		return "", err
 	}
+
 	ssh, err := exec.LookPath("ssh")
 	if err == nil {
 		err = os.WriteFile(folder+"/ssh", []byte("#!/bin/sh\nexec "+ssh+" -F none -oGlobalKnownHostsFile=none \"$@\"\n"), 0o755)
@@ -47,6 +48,7 @@ var shared = sync.OnceValues(func() (string, error) {
 	if err := binary.Install(folder + "/drover"); err != nil {
 		return "", err
 	}
+
 	return folder, database.Install(context.Background(), folder+"/data")
 })
 

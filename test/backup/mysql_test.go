@@ -15,10 +15,12 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestMySQLAsInstalled: no GTIDs, a server that is not root, and at first no clone plugin. A clone leaves MyISAM and CSV tables empty.
+// TestMySQLAsInstalled: no GTIDs, a server that is not root, and at first no clone plugin. A clone
+// leaves MyISAM and CSV tables empty.
 func TestMySQLAsInstalled(t *testing.T) {
 	onlyOn(t, "MySQL")
 	t.Parallel()
+
 	s := newSite(t)
 	s.sh("mkdir db files; cp -a " + sharedPath(t, "data") + " db/; chown -R mysql db files")
 	s.mount("files", "200M") // another file system than the work folder's
@@ -29,6 +31,7 @@ func TestMySQLAsInstalled(t *testing.T) {
 		"CREATE TABLE hits (n INT PRIMARY KEY) ENGINE=MyISAM SELECT seq n FROM " + upTo(900) + "; CREATE TABLE sheet (n INT NOT NULL) ENGINE=CSV SELECT 7 n")
 	says(t, s.exits(1, "run", "full"), "INSTALL PLUGIN clone")
 	s.sql("INSTALL PLUGIN clone SONAME 'mysql_clone.so'; SET PERSIST max_connections=77")
+
 	full := s.run("full")
 	var made backup.Made
 	s.whileRunning("UPDATE hits SET n=n+1000 ORDER BY n LIMIT 1; INSERT orders (note) VALUES ('meanwhile')", func() { made = s.run("incremental") })
@@ -36,6 +39,7 @@ func TestMySQLAsInstalled(t *testing.T) {
 	if size := made.Database.Archive.Size; size > full.Database.Archive.Size/2 {
 		t.Errorf("the increment has %d bytes, and its base %d", size, full.Database.Archive.Size)
 	}
+
 	same(t, "left behind", "", s.sh("ls files"))
 	want := s.dump()
 	then := mark()
@@ -52,6 +56,7 @@ func TestSlowMySQLWithoutLogs(t *testing.T) {
 	onlyOn(t, "MySQL")
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t, "--skip-log-bin")
 	s.sql("CREATE TABLE shop.hits (n INT) ENGINE=MyISAM; INSERT shop.hits VALUES (1)")
 	want := s.dump()
@@ -66,6 +71,7 @@ func TestSlowMySQLDamagedTables(t *testing.T) {
 	onlyOn(t, "MySQL")
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t, "--innodb-buffer-pool-load-at-startup=0")
 	s.sql("USE shop; CREATE TABLE `no-file` SELECT 1 n; CREATE TABLE packed (n INT) ROW_FORMAT=COMPRESSED; INSERT packed VALUES (1)")
 	whole, want := s.run("full").ID, s.dump()
@@ -82,6 +88,7 @@ func TestSlowMySQLDamagedTables(t *testing.T) {
 func TestSlowBackupOfAnotherServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	e := s.run("full").Entry
 	records, _ := filepath.Glob(s.repository + "/binlog/*/*/log.json")
@@ -92,12 +99,15 @@ func TestSlowBackupOfAnotherServer(t *testing.T) {
 		must.NoError(t, json.Unmarshal(text, &head))
 		same(t, "the format of "+name, either(1, 2), head.Version)
 	}
+
 	place, err := store.Open(t.Context(), store.Config{Path: s.repository})
 	must.NoError(t, err)
+
 	relabel := func(version string) {
 		e.Database.Version = version
 		must.NoError(t, e.Commit(t.Context(), &archive.Repository{Store: place}))
 	}
+
 	want := s.dump()
 	if onMySQL {
 		series := map[bool]string{true: "8.0", false: "8.4"}[strings.HasPrefix(e.Database.Version, "8.4")]
@@ -106,6 +116,7 @@ func TestSlowBackupOfAnotherServer(t *testing.T) {
 		says(t, s.exits(1, "verify"), "the mysqld in PATH is MySQL 8.", "use MySQL "+series)
 		same(t, "the backup's problem", "", s.list()[0].Problem)
 	}
+
 	relabel(either("8.4.2", "10.11.6-MariaDB"))
 	says(t, s.exits(1, "restore", "--database=shop"), either("backup of MySQL 8.4.2", "backup of MariaDB 10.11.6"), "but this server is "+flavorName)
 	same(t, "shop", want, s.dump())
@@ -116,6 +127,7 @@ func TestSlowBackupOfAnotherServer(t *testing.T) {
 func TestMySQLWithoutMyISAM(t *testing.T) {
 	onlyOn(t, "MySQL")
 	t.Parallel()
+
 	s := newShop(t, "--disabled-storage-engines=MyISAM,MEMORY")
 	s.sql("CREATE USER follower; GRANT REPLICATION SLAVE ON *.* TO follower")
 	want := s.dump()

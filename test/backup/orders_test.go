@@ -25,6 +25,7 @@ type director struct {
 func (d director) ask(key trust.Role, path string, question, answer any) error {
 	client := trust.NewClient(trust.KeyFile{Path: d.path(key.FileName()), Role: key}, trust.Agent, d.port, wire.MaxReportSize)
 	defer client.Close()
+
 	client.Timeout = time.Minute
 	return client.Ask(d.t.Context(), path, question, answer)
 }
@@ -56,8 +57,13 @@ func (d director) send(path string, q any) (reply wire.Reply) {
 // finish sends an order again and again, until it has ended.
 func (d director) finish(q wire.Request) wire.Record {
 	d.t.Helper()
+
 	var reply wire.Reply
-	must.Eventually(d.t, "the order ends", func() bool { reply = d.send(wire.OrderPath, q); return reply.Record.State != wire.Running })
+	must.Eventually(d.t, "the order ends", func() bool {
+		reply = d.send(wire.OrderPath, q)
+		return reply.Record.State != wire.Running
+	})
+
 	same(d.t, "the error", "", reply.Refusal+reply.Record.Error)
 	return reply.Record
 }
@@ -124,12 +130,15 @@ func TestOrders(t *testing.T) {
 
 func TestFullDiskIsReported(t *testing.T) {
 	t.Parallel()
+
 	d := director{newSite(t), freePort()}
 	d.mount("srv/www", "1M")
 	d.sh("head -c 1M /dev/zero > srv/www/big")
+
 	_, err := trust.MakeKeys(d.folder)
 	must.NoError(t, err)
 	d.startAgent("")
+
 	must.Eventually(t, "the report names the disk", func() bool {
 		var r wire.Report
 		must.NoError(t, d.ask(trust.Director, wire.ReportPath, wire.Question{}, &r))

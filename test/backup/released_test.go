@@ -7,7 +7,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowReleasedRepository goes on with the repository and the state of 0.2.0. That version then reads what this one has added.
+// TestSlowReleasedRepository goes on with the repository and the state of 0.2.0. That version then
+// reads what this one has added.
 func TestSlowReleasedRepository(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -20,7 +20,9 @@ func (s *site) bySSH() *remote {
 	r.start()
 	login, err := sshd.NewLogin(s.t.Context(), s.path("login"), r.Server)
 	must.NoError(s.t, err)
-	s.repository = fmt.Sprintf("ssh://root@%s%s {\nkey %s\nknown_hosts %s\n}", r.options.Listen, s.path("repo"), login.Key, login.KnownHosts)
+	s.repository = fmt.Sprintf("ssh://root@%s%s {\nkey %s\nknown_hosts %s\n}",
+		r.options.Listen, s.path("repo"), login.Key, login.KnownHosts)
+
 	return r
 }
 
@@ -36,6 +38,7 @@ func (r *remote) port() string { return fmt.Sprint(r.options.Listen.Port()) }
 // cut stops the packets to the server (dport) or from it (sport), in the tests' network namespace.
 func (r *remote) cut(direction string) (mend func()) {
 	table := "inet cut" + r.port()
-	r.site.sh(fmt.Sprintf("nft 'add table %[1]s; add chain %[1]s in { type filter hook input priority 0; }; add rule %[1]s in tcp %s %s drop'", table, direction, r.port()))
+	r.site.sh(fmt.Sprintf("nft 'add table %[1]s; add chain %[1]s in { type filter hook input priority 0; }; add rule %[1]s in tcp %s %s drop'",
+		table, direction, r.port()))
 	return func() { r.site.sh("nft delete table " + table) }
 }

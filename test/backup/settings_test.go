@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowUnusualServer: the configuration repeats none of the server's settings, and a restore to a time is exact all the same.
+// TestSlowUnusualServer: the configuration repeats none of the server's settings, and a restore to
+// a time is exact all the same.
 func TestSlowUnusualServer(t *testing.T) {
 	tier.Slow(t)
 	sharedPath(t, "")
@@ -64,6 +65,7 @@ func TestSlowUnusualServer(t *testing.T) {
 // TestRootWithPassword: since MariaDB 11.4, a client that has a password insists on TLS.
 func TestRootWithPassword(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.sh("echo secret > password")
 	s.sql(`CREATE USER saver@localhost IDENTIFIED BY 'secret';
@@ -82,12 +84,14 @@ func TestRootWithPassword(t *testing.T) {
 func TestSlowRefusals(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t, "--binlog-format=STATEMENT")
 	s.sql(`CREATE DATABASE crm; USE crm; CREATE TABLE people (id CHAR(36) DEFAULT (UUID())); SET GLOBAL log_bin_trust_function_creators=1;
 		CREATE FUNCTION one() RETURNS INT RETURN 1; SET GLOBAL log_bin_trust_function_creators=0`)
 	s.run("full")
 	s.sql("INSERT crm.people VALUES ()")
 	s.order("about UUID()")
+
 	before := mark()
 	s.sql("INSERT shop.orders (note) VALUES (SYSDATE(6))")
 	want := s.dump()

@@ -62,10 +62,12 @@ func (s *site) startDatabase(id int, options ...string) *site {
 			options = append(options, "--plugin-load-add=mysql_clone.so")
 		}
 	}
+
 	var err error
 	s.db, err = database.Start(s.t.Context(), database.Options{Folder: s.path("db"), ID: id, Listen: freePort(), Arguments: options})
 	must.NoError(s.t, err)
 	s.t.Cleanup(func() { s.db.Close() })
+
 	return s
 }
 
@@ -78,6 +80,7 @@ func newShop(t *testing.T, options ...string) *site {
 			FOREIGN KEY (customer) REFERENCES customers (id) ON DELETE CASCADE);
 		CREATE TRIGGER counted AFTER INSERT ON orders FOR EACH ROW UPDATE customers SET orders=orders+1 WHERE id=NEW.customer;
 		INSERT orders (note) SELECT MD5(seq) FROM ` + upTo(500))
+
 	return s
 }
 
@@ -89,12 +92,15 @@ func (s *site) encrypt() {
 
 func (s *site) sh(script string) string {
 	s.t.Helper()
+
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = s.folder
+
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", script, err, out)
 	}
+
 	return strings.TrimSpace(string(out))
 }
 
@@ -105,7 +111,8 @@ func (s *site) sql(statements string) string {
 	return out
 }
 
-// incidental is what may differ in dumps of the same data. MySQL keeps the semicolon after a trigger, event or routine in a batch of statements.
+// incidental is what may differ in dumps of the same data. MySQL keeps the semicolon after a
+// trigger, event or routine in a batch of statements.
 var incidental = regexp.MustCompile(` AUTO_INCREMENT=\d+|DISABLE ON (SLAVE|REPLICA)|ENABLE|;? (\*/ ?)?;;`)
 
 // dump is the database shop as the server's own dump program sees it.
@@ -143,12 +150,14 @@ func (s *site) start(arguments ...string) (cmd *exec.Cmd, stdout, stderr *bytes.
 	cmd.Stderr = stderr
 	must.NoError(s.t, cmd.Start())
 	s.t.Cleanup(func() { _ = cmd.Process.Kill() })
+
 	return cmd, stdout, stderr
 }
 
 // exits runs drover backup, and returns its output; with status 0, only stdout.
 func (s *site) exits(status int, arguments ...string) string {
 	s.t.Helper()
+
 	cmd, stdout, stderr := s.start(append([]string{"backup"}, arguments...)...)
 	err := cmd.Wait()
 	if cmd.ProcessState.ExitCode() != status {
@@ -157,6 +166,7 @@ func (s *site) exits(status int, arguments ...string) string {
 	if status == 0 {
 		return stdout.String()
 	}
+
 	return stdout.String() + stderr.String()
 }
 
@@ -192,6 +202,7 @@ func (s *site) agent() (stop func(syscall.Signal) string) {
 			s.t.Log(log)
 		}
 	})
+
 	return stop
 }
 
@@ -203,7 +214,8 @@ func (s *site) flip(name string, at int64) {
 	must.NoError(s.t, os.WriteFile(s.path("repo/"+name), data, 0o600))
 }
 
-// processes returns the folders in /proc of those that drover has started for this site, and whose command line has a text.
+// processes returns the folders in /proc of those that drover has started for this site, and whose
+// command line has a text.
 func (s *site) processes(text string) (found []string) {
 	all, _ := filepath.Glob("/proc/[0-9]*")
 	for _, p := range all {
@@ -212,5 +224,6 @@ func (s *site) processes(text string) (found []string) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }

@@ -58,16 +58,19 @@ func killSSHD(r *trial) {
 	server := r.bySSH()
 	returns := r.IntN(3) > 0
 	r.took *= 2
+
 	r.during(func(*os.Process, <-chan struct{}) {
 		server.Stop()
 		if returns {
 			server.start()
 		}
 	})
+
 	server.Stop()
 }
 
-// cutNetwork drops packets for a second, or until the job gives up. That takes three minutes, so only longer series try it.
+// cutNetwork drops packets for a second, or until the job gives up. That takes three minutes, so
+// only longer series try it.
 func (r *trial) cutNetwork(direction string) {
 	server := r.bySSH()
 	outage := time.Second
@@ -75,6 +78,7 @@ func (r *trial) cutNetwork(direction string) {
 	if r.IntN(3) > 0 && r.seed >= 5 {
 		outage = 4 * time.Minute
 	}
+
 	r.during(func(_ *os.Process, ended <-chan struct{}) {
 		defer server.cut(direction)()
 		select {
@@ -82,6 +86,7 @@ func (r *trial) cutNetwork(direction string) {
 		case <-time.After(outage):
 		}
 	})
+
 	server.Stop()
 }
 
@@ -116,6 +121,7 @@ func changeByte(r *trial) {
 	if r.job[0] == "run" {
 		r.job[1] = "incremental"
 	}
+
 	says(r.t, r.undisturbed(), f.Name+" is damaged", fmt.Sprintf("in bytes %d to", at-at%f.Block))
 	same(r.t, "the job passed", r.job[0] == "run", r.passed)
 }
@@ -124,16 +130,19 @@ func wrongPassword(r *trial) {
 	r.sql(`CREATE USER saver@localhost IDENTIFIED BY 'right # "one'; GRANT ALL ON *.* TO saver@localhost`)
 	r.dbLines = "user saver\npassword_file " + r.path("password")
 	r.sh("echo mistaken > password")
+
 	output := r.undisturbed()
 	if r.job[0] != "verify" {
 		says(r.t, output, "check user and password_file")
 		same(r.t, "the job passed, or showed the password", false, r.passed || strings.Contains(output, "mistaken"))
 	}
+
 	r.sh(`echo 'right # "one' > password`)
 }
 
-// setClock takes a backup while the clock is years off, and then puts the clock right. A test must not set the machine's clock:
-// Drover gets another, and tar's snapshot file gets the date that tar would have written.
+// setClock takes a backup while the clock is years off, and then puts the clock right. A test must
+// not set the machine's clock: Drover gets another, and tar's snapshot file gets the date that tar
+// would have written.
 func setClock(r *trial) {
 	off := time.Duration(r.IntN(7000)-2000) * 24 * time.Hour
 	r.lines += "keep_full 1\nkeep_for 7d\n"
@@ -143,6 +152,7 @@ func setClock(r *trial) {
 	if r.job[0] == "restore" {
 		r.job = append(r.job, r.first.ID)
 	}
+
 	r.undisturbed()
 	same(r.t, "the job passed", true, r.passed)
 }

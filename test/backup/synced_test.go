@@ -39,11 +39,13 @@ func (s *site) sync(name, origin string) {
 
 func TestStaleServerLeavesBackups(t *testing.T) {
 	t.Parallel()
+
 	receiver, origin := newSite(t), newSite(t)
 	receiver.sync("a", "b")
 	origin.sync("b", "b")
 	receiver.sh("mkdir repo")
 	origin.repository = receiver.repository
+
 	const lines = "verify never\nincremental never\nserver_name "
 	receiver.lines, origin.lines = lines+"a", lines+"b" // the name alone would choose the receiver
 	receiver.agent()
@@ -57,19 +59,23 @@ func TestStaleServerLeavesBackups(t *testing.T) {
 
 func TestRestoreNamesNestedTrees(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.sync("a", "b")
 	says(t, s.incomplete("full", "stale srv/www", "stale srv/www/uploads").Problems[0], "file sync is not running")
 	s.sync("a", "a")
 	s.run("full")
+
 	want := []backup.NestedTree{{Name: "uploads", Path: s.www + "/uploads"}}
 	same(t, "nested trees", want, ask[backup.Restored](s, "restore", "--folder", s.www, "--dry-run").Nested)
 	same(t, "in the tree itself", nil, ask[backup.Restored](s, "restore", "--folder", s.www+"/uploads", "--dry-run").Nested)
 	same(t, "in a copy", nil, ask[backup.Restored](s, "restore", "--folder", s.www, "--beside").Nested)
+
 	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
 	must.NoError(t, err)
 	agent := order.Machine{Backup: &c, Backups: backup.PartState{State: s.path("state/backup")}}
 	agent.Files.Trees = []filesync.TreeStatus{{Name: "site", Path: disk.Text(s.www)}, {Name: "uploads", Path: disk.Text(s.www + "/uploads")}}
+
 	plan, err := agent.Preflight(t.Context(), wire.Order{Restore: &wire.Restore{Folder: s.www, Over: true}})
 	must.NoError(t, err)
 	same(t, "for the console's dialog", want, plan.Restore.Nested)

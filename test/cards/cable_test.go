@@ -106,6 +106,7 @@ var monitor = sync.OnceValue(func() *os.File {
 		go printErrors(port)
 		return port
 	}
+
 	panic("the machine has no monitor: start the tests with run.sh")
 })
 

@@ -84,5 +84,6 @@ func (s *site) changeQueues() error {
 			return fmt.Errorf("ethtool -L %s: %s", c.name, strings.TrimSpace(output))
 		}
 	}
+
 	return nil
 }

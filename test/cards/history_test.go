@@ -102,6 +102,7 @@ func (n network) probe(address netip.Addr) (stop func() time.Duration) {
 				answered = time.Now()
 			}
 		}
+
 		result <- longest
 	}()
 

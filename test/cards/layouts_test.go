@@ -73,6 +73,7 @@ func judge(t *testing.T, l Layout, alwaysAsk bool) (judged bool) {
 				s.logState()
 			}
 		})
+
 		checkKernelLog(t)
 	}
 	if ours.err == nil && !alwaysAsk && !*onlyJudge {

@@ -104,6 +104,7 @@ func (n network) run(node, line string, input ...string) string {
 // set writes settings below /proc/sys/net, each given as path=value.
 func (n network) set(node string, settings ...string) {
 	n.Helper()
+
 	n.do(node, func() (err error) {
 		for _, setting := range settings {
 			path, value, _ := strings.Cut(setting, "=")

@@ -85,6 +85,7 @@ func (c connection) exchange() error {
 	if err := devices.Transfer(c.server, c.client, payload); err != nil {
 		return fmt.Errorf("download: %w", err)
 	}
+
 	return nil
 }
 

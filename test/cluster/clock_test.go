@@ -13,11 +13,12 @@ import (
 	"github.com/drover-lvs/drover/test/binary/clock"
 )
 
-// TestSlowWrongClocks makes the machines' clocks jump while a contender holds the lock. It needs a drover that was built with
-// this file's tag.
+// TestSlowWrongClocks makes the machines' clocks jump while a contender holds the lock. It needs a
+// drover that was built with this file's tag.
 func TestSlowWrongClocks(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	s := newLockSite(t)
+
 	// Certificates allow for a day, so the site must go on. Each machine jumps both ways, and so etcd's leader does.
 	for i, by := range []time.Duration{10 * time.Hour, -10 * time.Hour} {
 		s.try(uint64(i), func() {
@@ -28,7 +29,9 @@ func TestSlowWrongClocks(t *testing.T) {
 			s.awaitGrants(s.contenders[3])
 		})
 	}
-	// A machine that boots in another year may drop out. The others must go on, and it must return when its clock is set.
+
+	// A machine that boots in another year may drop out. The others must go on, and it must return
+	// when its clock is set.
 	for i, ahead := range [][]time.Duration{{year, 0}, {-year, 0}, {0, year}, {0, -year}} {
 		s.shiftClocks(0, 0, 0, 0)
 		s.try(uint64(2+i), func() {
@@ -42,6 +45,7 @@ func TestSlowWrongClocks(t *testing.T) {
 			s.awaitGrants(s.contenders...)
 		})
 	}
+
 	s.Settle()
 }
 
@@ -55,8 +59,10 @@ func (s *Site) shiftClocks(ahead ...time.Duration) {
 // wantClock checks the time that the machine writes into a lock.
 func (m *Machine) wantClock(ahead time.Duration) {
 	m.site.t.Helper()
+
 	var holders []lock.Holder
 	m.site.Must(json.Unmarshal([]byte(m.Run("drover lock clock -- drover locks --json")), &holders))
+
 	own := holders[slices.IndexFunc(holders, func(h lock.Holder) bool { return h.Name == "clock" })]
 	if got := time.Until(own.Since); (got - ahead).Abs() > limit {
 		m.site.t.Fatalf("the clock of %s is %v ahead, want %v", m.Name, got, ahead)

@@ -24,12 +24,14 @@ func voters(m *Machine) (names []string, leader string) {
 			names = append(names, member.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return names, leader
 }
 
 func (m *Machine) awaitVoters(want ...string) {
 	m.site.t.Helper()
+
 	m.site.Eventually(func() error {
 		if got, _ := voters(m); !slices.Equal(got, want) {
 			return fmt.Errorf("%s sees the voters %v, want %v", m.Name, got, want)
@@ -66,7 +68,8 @@ func TestSlowVotersFollowMembers(t *testing.T) {
 		rs1, rs2 = rs2, rs1 // from here on, rs1 is the server that votes
 	}
 	lvs1.awaitVoters("lvs1", "lvs2", rs1.Name)
-	t.Logf("resident MB: outside %d, client %d, voters %d and %d", outside, rs2.memory("VmRSS"), lvs1.memory("VmHWM"), lvs2.memory("VmHWM"))
+	t.Logf("resident MB: outside %d, client %d, voters %d and %d",
+		outside, rs2.memory("VmRSS"), lvs1.memory("VmHWM"), lvs2.memory("VmHWM"))
 	if added := lvs1.memory("VmHWM") - outside; added > 80 {
 		t.Errorf("a voter adds %d MB, want at most 80", added)
 	}
@@ -111,6 +114,7 @@ func TestSlowLeaderDies(t *testing.T) {
 
 func TestSlowFiveVoters(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server", "rs2:server", "rs3:server", "rs4:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]
 	const ask = "echo 'cluster { voters 5 }' > drover.conf; drover agent reload"

@@ -52,6 +52,7 @@ func TestSlowMachinesMove(t *testing.T) {
 
 func TestSlowOnlyVoterMoves(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server")
 	s.Machines[0].moveAsAdvised()
 	s.Settle()
@@ -81,6 +82,7 @@ func TestSlowDiskErrors(t *testing.T) {
 	last := lvs.fence()
 	recovers := func() {
 		t.Helper()
+
 		s.Settle()
 		before := last
 		last = lvs.fence()

@@ -39,20 +39,24 @@ virtual_server 192.0.2.100 80 {
 // serve runs a drover command on the machine until the returned function kills it, or the test ends.
 func (m *Machine) serve(args ...string) (kill func()) {
 	m.site.t.Helper()
+
 	log, err := os.OpenFile(m.Home+".log", os.O_WRONLY|os.O_APPEND, 0)
 	m.site.Must(err)
 	defer log.Close()
+
 	cmd := exec.Command(Program, args...)
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+m.Home)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	m.site.Must(m.Start(cmd))
+
 	end := func(signal syscall.Signal) {
 		_ = cmd.Process.Signal(signal)
 		_ = cmd.Wait()
 	}
 	m.site.t.Cleanup(func() { end(syscall.SIGTERM) })
+
 	return func() { end(syscall.SIGKILL) }
 }
 
@@ -79,7 +83,8 @@ func TestSlowOneConfiguration(t *testing.T) {
 	kill := lb2.startDirector()
 	const model = "drover config show -f k.conf -i lb2"
 	change := func(from, to, flags string) string {
-		return fmt.Sprintf("drover config get | sed 's/algo %s/algo %s/' > new.conf; drover config apply new.conf %s", from, to, flags)
+		return fmt.Sprintf("drover config get | sed 's/algo %s/algo %s/' > new.conf; drover config apply new.conf %s",
+			from, to, flags)
 	}
 
 	before := lb2.Run(model)
@@ -119,12 +124,14 @@ const ask = `ask() { curl -sk -b jar -c jar -w ' %{http_code}' -H 'Content-Type:
 
 func sharedAccounts(s *Site, lb1, lb2 *Machine) {
 	s.t.Helper()
+
 	for _, m := range []*Machine{lb1, lb2} {
 		m.serve("console", "-l", "--state", "console", "--listen", "127.0.0.1:8443")
 		m.Await("drover console setup --state console")
 		m.Await(ask+`token=$(drover console setup --state console | awk '/token/ {print $3}')
 			ask setup '{"token":"'$token'","user":"admin","password":"password of `+m.Name+`"}'`, "200")
 	}
+
 	lb1.Run("drover console share --state console")
 	lb2.Run("drover console share --state console", "user admin@lb2 administer here, renamed from admin")
 	lb2.Run(ask+`ask login '{"user":"admin@lb2","password":"password of lb2"}'; ask users '' -X GET`, `"name":"admin@lb2"`)

@@ -41,6 +41,7 @@ func (c *contender) contend(ctx context.Context, id int, random *rand.Rand, star
 	if c.command {
 		take = c.takeByCommand
 	}
+
 	waits := []time.Duration{0, 300 * time.Millisecond, 3 * time.Second, lock.Forever}
 	for misses := 0; sleep.For(ctx, time.Duration(random.IntN(400))*time.Millisecond) == nil; {
 		g := grant{contender: id, shared: random.IntN(2) == 0, asked: time.Since(start)}
@@ -48,30 +49,36 @@ func (c *contender) contend(ctx context.Context, id int, random *rand.Rand, star
 		if misses >= len(waits) { // a slow queue outlasts every short wait, and a grant must not depend on luck
 			wait = lock.Forever
 		}
+
 		h, err := take(ctx, lock.Request{Name: "job", Shared: g.shared, Wait: wait})
 		if err != nil {
 			misses++
 			c.missed.Store(fmt.Sprint(time.Now().Format(time.TimeOnly), " ", err))
 			continue
 		}
+
 		misses = 0
 		g.token = h.token
 		g.got = time.Since(start)
 		c.grants.Add(1)
+
 		for checks := 1 + random.IntN(4); ; checks-- {
 			time.Sleep(10 * time.Millisecond)
 			at, safe := h.check()
 			g.held = max(g.held, at.Sub(start))
+
 			keep := c.keep.Load()
 			c.keeping.Store(keep)
 			if !safe || ctx.Err() != nil || (checks <= 1 && !keep) {
 				break
 			}
 		}
+
 		c.keeping.Store(false)
 		h.release()
 		history = append(history, g)
 	}
+
 	return history
 }
 
@@ -81,6 +88,7 @@ func (c *contender) takeBySocket(ctx context.Context, r lock.Request) (holding, 
 	if err != nil {
 		return holding{}, err
 	}
+
 	check := func() (time.Time, bool) {
 		now := time.Now()
 		if until := l.Until(); until.Before(now) {
@@ -88,6 +96,7 @@ func (c *contender) takeBySocket(ctx context.Context, r lock.Request) (holding, 
 		}
 		return now, true
 	}
+
 	return holding{l.Token(), check, func() { _ = l.Release(ctx) }}, nil
 }
 
@@ -100,13 +109,16 @@ func (c *contender) takeByCommand(ctx context.Context, r lock.Request) (h holdin
 	if r.Wait != lock.Forever {
 		args = append(args, "-w", fmt.Sprint(r.Wait.Seconds()))
 	}
+
 	cmd := exec.CommandContext(ctx, Program, append(args, r.Name, "sh", "-c", "echo $DROVER_LOCK_TOKEN; exec cat")...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = limit
+
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return h, err
 	}
+
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return h, err
@@ -114,12 +126,15 @@ func (c *contender) takeByCommand(ctx context.Context, r lock.Request) (h holdin
 	if err := c.machine.Start(cmd); err != nil {
 		return h, err
 	}
+
 	c.process.Store(cmd)
 	lines := bufio.NewReader(out)
+
 	h.release = func() {
 		_ = in.Close()
 		_ = cmd.Wait()
 	}
+
 	h.check = func() (time.Time, bool) {
 		now := time.Now()
 		_, _ = io.WriteString(in, "\n") // the read fails too
@@ -128,8 +143,10 @@ func (c *contender) takeByCommand(ctx context.Context, r lock.Request) (h holdin
 		}
 		return now, true
 	}
+
 	if _, err = fmt.Fscanln(lines, &h.token); err != nil {
 		h.release()
 	}
+
 	return h, err
 }

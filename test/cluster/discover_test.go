@@ -35,15 +35,18 @@ func (m *Machine) startFindingDirector() (stop func()) {
 	log, err := os.OpenFile(m.Home+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	m.site.Must(err)
 	defer log.Close()
+
 	director := exec.Command(Program, "director", "-l", "-f", m.Home+"/keepalived.conf")
 	director.Stdout = log
 	director.Stderr = log
 	m.site.Must(m.Start(director))
+
 	stop = func() {
 		_ = director.Process.Signal(syscall.SIGTERM)
 		_ = director.Wait()
 	}
 	m.site.t.Cleanup(stop)
+
 	m.Await("drover status")
 	return stop
 }
@@ -65,11 +68,17 @@ func TestSlowServersAddThemselves(t *testing.T) {
 			m.StopAgent(syscall.SIGKILL)
 			m.Run("drover agent --clear --state state")
 		})
+
 		var l net.Listener
-		s.Must(m.Do(func() (err error) { l, err = net.Listen("tcp", ":80"); return err }))
+		s.Must(m.Do(func() (err error) {
+			l, err = net.Listen("tcp", ":80")
+			return err
+		}))
+
 		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(name + "\n")) })}
 		go func() { _ = server.Serve(l) }()
 		t.Cleanup(func() { server.Close() })
+
 		m.Join(lvs, "server")
 		return m
 	}

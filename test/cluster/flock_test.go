@@ -61,8 +61,10 @@ var flockLines = map[string]int{
 
 func TestSlowLockBesideFlock(t *testing.T) {
 	t.Parallel()
+
 	m := Up(t, "lvs1:director").Machines[0]
 	m.Run(`echo 'exit $1' > no-shebang; chmod +x no-shebang`)
+
 	for line, want := range flockLines {
 		for _, program := range []string{"flock", "drover lock"} {
 			script := strings.ReplaceAll(line, "LOCK", program)

@@ -40,8 +40,10 @@ func newLockSite(t *testing.T) *lockSite {
 	for i := range 10 {
 		s.contenders = append(s.contenders, &contender{machine: s.Machines[i%len(s.Machines)], command: i >= 7})
 	}
+
 	for _, m := range s.Machines {
-		m.Run(fmt.Sprintf("echo 'locks {\ngroup %d\nsocket %s\n}' >> drover.conf; drover agent reload", os.Getgid(), m.lockSocket()))
+		m.Run(fmt.Sprintf("echo 'locks {\ngroup %d\nsocket %s\n}' >> drover.conf; drover agent reload",
+			os.Getgid(), m.lockSocket()))
 		f := m.faulty()
 		f.Kill = func() {
 			m.StopAgent(syscall.SIGKILL)
@@ -51,8 +53,10 @@ func newLockSite(t *testing.T) *lockSite {
 				}
 			}
 		}
+
 		s.faulty = append(s.faulty, f)
 	}
+
 	return s
 }
 
@@ -82,12 +86,15 @@ func (s *lockSite) leader() int {
 // awaitGrants waits until each of the contenders has had the lock once more.
 func (s *lockSite) awaitGrants(contenders ...*contender) {
 	s.t.Helper()
+
 	for _, c := range contenders {
 		c.grants.Store(0)
 	}
+
 	s.Eventually(func() error {
 		if i := slices.IndexFunc(contenders, func(c *contender) bool { return c.grants.Load() == 0 }); i >= 0 {
-			return fmt.Errorf("a contender on %s does not get the lock; its last error: %v", contenders[i].machine.Name, contenders[i].missed.Load())
+			return fmt.Errorf("a contender on %s does not get the lock; its last error: %v",
+				contenders[i].machine.Name, contenders[i].missed.Load())
 		}
 		return nil
 	})
@@ -96,6 +103,7 @@ func (s *lockSite) awaitGrants(contenders ...*contender) {
 // pin makes a contender take the lock, and keep it until it is lost or the fault is over.
 func (s *lockSite) pin(c *contender) faults.Undo {
 	s.t.Helper()
+
 	c.keep.Store(true)
 	s.Eventually(func() error {
 		if !c.keeping.Load() {
@@ -103,6 +111,7 @@ func (s *lockSite) pin(c *contender) faults.Undo {
 		}
 		return nil
 	})
+
 	return func() { c.keep.Store(false) }
 }
 
@@ -111,7 +120,10 @@ func (s *lockSite) try(seed uint64, fault func()) {
 	s.t.Helper()
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
-	stop := func() { cancel(); running.Wait() }
+	stop := func() {
+		cancel()
+		running.Wait()
+	}
 	defer stop()
 	start := time.Now()
 	histories := make([][]grant, len(s.contenders))
@@ -140,16 +152,19 @@ func (s *lockSite) try(seed uint64, fault func()) {
 	s.t.Logf("seed %d: %d grants are linearizable", seed, len(history))
 }
 
-// TestSlowLockHistory freezes and unplugs etcd's leader, on which a contender holds the lock. It wakes up unplugged, and
-// takes itself for the leader for a moment. The others get the lock when it has expired.
+// TestSlowLockHistory freezes and unplugs etcd's leader, on which a contender holds the lock. It
+// wakes up unplugged, and takes itself for the leader for a moment. The others get the lock when it
+// has expired.
 func TestSlowLockHistory(t *testing.T) {
 	t.Parallel()
+
 	s := newLockSite(t)
 	s.try(1, func() {
 		leader := s.leader()
 		unpin := s.pin(s.contenders[leader])
 		thaw := s.faulty[leader].Freeze()
 		defer faults.All(unpin, s.faulty[leader].Unplug())()
+
 		time.Sleep(lock.TTL / 2) // the length of the fault
 		thaw()
 		s.awaitGrants(s.contenders[(leader+1)%len(s.Machines)])
@@ -160,9 +175,11 @@ func TestSlowLockHistory(t *testing.T) {
 // up, the locks that the next leader has renewed must stay.
 func TestSlowLocksOutliveFrozenLeader(t *testing.T) {
 	t.Parallel()
+
 	// etcd revokes 16 leases at a time, and gives up on each after 7 seconds.
 	const locks, secondBatch = 24, 10 * time.Second
 	s := newLockSite(t)
+
 	leader := s.leader()
 	client := lock.NewClient(s.Machines[(leader+1)%len(s.Machines)].lockSocket())
 	for i := range locks {
@@ -170,6 +187,7 @@ func TestSlowLocksOutliveFrozenLeader(t *testing.T) {
 		must.NoError(t, err)
 		defer func() { _ = l.Release(t.Context()) }()
 	}
+
 	thaw := s.faulty[leader].Freeze()
 	time.Sleep(lock.TTL + time.Second) // the length of the fault
 	thaw()
@@ -185,8 +203,10 @@ func TestSoakLocks(t *testing.T) {
 	if *soakFaults == 0 {
 		t.Skip("needs -faults")
 	}
+
 	first := cmp.Or(*soakSeed, rand.Uint64N(1e9))
 	t.Logf("repeat with -faults=%d -fault-seed=%d", *soakFaults, first)
+
 	s := newLockSite(t)
 	for seed := first; seed < first+uint64(*soakFaults); seed++ {
 		s.try(seed, func() {
@@ -203,18 +223,21 @@ func (s *lockSite) randomFault(seed uint64) {
 	if random.IntN(3) == 0 {
 		victims = append(victims, faults.Others(s.faulty, victims[0])[random.IntN(len(s.faulty)-1)])
 	}
+
 	var undo []faults.Undo
 	var expiry time.Duration
 	if random.IntN(2) == 0 {
 		undo = append(undo, s.pin(s.contenders[holder]))
 		expiry = lock.TTL
 	}
+
 	for _, victim := range victims {
 		what, end := faults.Random(random, s.faulty, victim)
 		s.t.Logf("%s seed %d: %s", time.Now().Format(time.TimeOnly), seed, what)
 		undo = append(undo, end)
 		time.Sleep(time.Duration(random.IntN(5000)) * time.Millisecond) // so that the next step meets any stage of an election
 	}
+
 	time.Sleep(expiry)
 	random.Shuffle(len(undo), func(i, k int) { undo[i], undo[k] = undo[k], undo[i] })
 	faults.All(undo...)()

@@ -23,7 +23,8 @@ type grant struct {
 }
 
 func (g grant) String() string {
-	return fmt.Sprintf("contender %d, shared %t, token %d: asked at %s, held from %s to %s", g.contender, g.shared, g.token, g.asked, g.got, g.held)
+	return fmt.Sprintf("contender %d, shared %t, token %d: asked at %s, held from %s to %s",
+		g.contender, g.shared, g.token, g.asked, g.got, g.held)
 }
 
 // A lockStep takes the lock, frees it, or does both at once.
@@ -42,19 +43,23 @@ func (s lockState) apply(step lockStep) (ok bool, _ lockState) {
 	if step.shared {
 		holders = &s.readers
 	}
+
 	if step.take {
 		if s.writers > 0 || step.token <= s.writerToken || (!step.shared && (s.readers > 0 || step.token <= s.token)) {
 			return false, s
 		}
+
 		*holders++
 		s.token = max(s.token, step.token)
 		if !step.shared {
 			s.writerToken = step.token
 		}
 	}
+
 	if step.free {
 		*holders--
 	}
+
 	return *holders >= 0, s
 }
 
@@ -68,6 +73,7 @@ func checkLocks(history []grant, floor int64) porcupine.CheckResult {
 			operations = append(operations, porcupine.Operation{Input: lockStep{g, false, true}, Call: int64(g.held), Return: int64(g.held)})
 		}
 	}
+
 	return porcupine.CheckOperationsTimeout(porcupine.Model{
 		Init: func() any { return lockState{token: floor, writerToken: floor} },
 		Step: func(state, step, _ any) (bool, any) { return state.(lockState).apply(step.(lockStep)) },

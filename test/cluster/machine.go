@@ -35,11 +35,18 @@ type Machine struct {
 // Add adds a machine that is in no cluster yet, and starts its agent. lines go into its drover.conf.
 func (s *Site) Add(name string, lines ...string) *Machine {
 	s.t.Helper()
+
 	home := filepath.Join(s.folder, name)
 	m := &Machine{
-		Name: name, Addr: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(s.Machines) + 1)}), site: s, Program: Program,
-		Home: home, Config: filepath.Join(home, "drover.conf"), Folder: filepath.Join(home, "cluster"),
+		Name:    name,
+		Addr:    netip.AddrFrom4([4]byte{192, 0, 2, byte(len(s.Machines) + 1)}),
+		site:    s,
+		Program: Program,
+		Home:    home,
+		Config:  filepath.Join(home, "drover.conf"),
+		Folder:  filepath.Join(home, "cluster"),
 	}
+
 	m.Shell = must.NewShell(s.t, m.Name, m.Try)
 	s.Machines = append(s.Machines, m)
 	s.Must(os.MkdirAll(home, 0o755))
@@ -54,6 +61,7 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 		}
 		m.StopAgent(syscall.SIGKILL)
 	})
+
 	m.StartAgent()
 	return m
 }
@@ -61,11 +69,17 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 func (m *Machine) clockFile() string { return m.Home + ".clock" }
 
 func (m *Machine) plugIn() error {
-	eth0 := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "eth0"}, PeerName: "to-" + m.Name, PeerNamespace: netlink.NsFd(m.site.network)}
+	eth0 := &netlink.Veth{
+		LinkAttrs:     netlink.LinkAttrs{Name: "eth0"},
+		PeerName:      "to-" + m.Name,
+		PeerNamespace: netlink.NsFd(m.site.network),
+	}
+
 	address, err := netlink.ParseAddr(m.Addr.String() + "/24")
 	if err != nil {
 		return err
 	}
+
 	lo := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: "lo"}}
 	return errors.Join(netlink.LinkAdd(eth0), netlink.AddrAdd(eth0, address), netlink.LinkSetUp(eth0), netlink.LinkSetUp(lo))
 }
@@ -73,14 +87,17 @@ func (m *Machine) plugIn() error {
 // Cut takes the machine off the switch, or puts it back. Its link stays up, so its packets vanish.
 func (m *Machine) Cut(cut bool) {
 	m.site.t.Helper()
+
 	m.site.Must(links.In(m.site.network, func() error {
 		port, err := netlink.LinkByName("to-" + m.Name)
 		if err != nil {
 			return err
 		}
+
 		if cut {
 			return netlink.LinkSetNoMaster(port)
 		}
+
 		bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "switch"}}
 		return errors.Join(netlink.LinkSetMaster(port, bridge), netlink.LinkSetUp(port))
 	}))
@@ -102,9 +119,11 @@ func (m *Machine) Start(cmd *exec.Cmd) error {
 // StartAgent starts the agent, and waits until it answers.
 func (m *Machine) StartAgent() {
 	m.site.t.Helper()
+
 	log, err := os.OpenFile(m.Home+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	m.site.Must(err)
 	defer log.Close()
+
 	agent := exec.Command(m.Program, "agent", "-l", "-f", m.Config, "-i", m.Name, "--state", m.Home+"/state")
 	agent.Stdout = log
 	agent.Stderr = log

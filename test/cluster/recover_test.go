@@ -29,12 +29,15 @@ func (m *Machine) store() store.Store {
 	session, err := cluster.OpenOn(m.Folder, memory.New().Client())
 	m.site.Must(err)
 	defer session.Close()
+
 	config, err := session.OpenTLS()
 	m.site.Must(err)
 	config.InsecureSkipVerify = true // the certificate does not name the relay
+
 	address := session.Self().EtcdAddress().String()
 	relay, err := net.Listen("tcp", "127.0.0.1:0")
 	m.site.Must(err)
+
 	go func() {
 		for near, err := relay.Accept(); err == nil; near, err = relay.Accept() {
 			var far net.Conn
@@ -42,14 +45,27 @@ func (m *Machine) store() store.Store {
 				near.Close()
 				continue
 			}
-			go func() { _, _ = io.Copy(far, near); far.Close() }()
-			go func() { _, _ = io.Copy(near, far); near.Close() }()
+
+			go func() {
+				_, _ = io.Copy(far, near)
+				far.Close()
+			}()
+
+			go func() {
+				_, _ = io.Copy(near, far)
+				near.Close()
+			}()
 		}
 	}()
+
 	client := etcd.Dial(etcd.Options{
 		Endpoints: func() []string { return []string{relay.Addr().String()} }, TLS: func() (*tls.Config, error) { return config, nil },
 	})
-	m.site.t.Cleanup(func() { client.Close(); relay.Close() })
+	m.site.t.Cleanup(func() {
+		client.Close()
+		relay.Close()
+	})
+
 	return client
 }
 

@@ -10,6 +10,7 @@ import (
 // The only voter is of this version, so it checks every request of the old member.
 func TestSlowReleasedMember(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director")
 	lvs1, old := s.Machines[0], s.Add("rs1")
 	old.Run("echo v1:made-up-made-up-made-up-made-up > mariadb.secret; chmod 600 mariadb.secret")
@@ -22,7 +23,8 @@ func TestSlowReleasedMember(t *testing.T) {
 	old.Run("drover cluster leave", "has left")
 }
 
-// TestSlowReleasedVoters upgrades a cluster one voter at a time, and then replaces the keys that the old version has made.
+// TestSlowReleasedVoters upgrades a cluster one voter at a time, and then replaces the keys that
+// the old version has made.
 func TestSlowReleasedVoters(t *testing.T) {
 	t.Parallel()
 	s := New(t)
@@ -41,6 +43,7 @@ func TestSlowReleasedVoters(t *testing.T) {
 	for _, upgraded := range []*Machine{rs1, lvs1, rs2} {
 		upgraded.restartAs(Program)
 		s.Settle()
+
 		for _, m := range s.Machines {
 			token := m.fence()
 			if token <= last {

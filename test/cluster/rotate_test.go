@@ -50,6 +50,7 @@ func TestSlowRotateCA(t *testing.T) {
 
 func TestSlowRotationNamesOldMember(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]
 	rs1.restartAs(release.Program(t, release.V030))

@@ -16,11 +16,13 @@ import (
 func (m *Machine) Try(script string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
+
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bash", "-ec", script)
 	cmd.Stdout = &out
 	cmd.Stderr = &out
 	cmd.WaitDelay = 10 * time.Second
+
 	err := m.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()
@@ -28,6 +30,7 @@ func (m *Machine) Try(script string) (string, error) {
 	if err != nil {
 		err = fmt.Errorf("on %s: %s: %w\n%s", m.Name, script, err, &out)
 	}
+
 	return out.String(), err
 }
 

@@ -40,11 +40,13 @@ func (b building) Run() int {
 	if testing.Short() { // every test with a Site is slow
 		return b.M.Run()
 	}
+
 	Program = filepath.Join(os.TempDir(), "drover")
 	if err := binary.Install(Program); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+
 	return b.M.Run()
 }
 
@@ -60,6 +62,7 @@ type Site struct {
 func New(t testing.TB) *Site {
 	t.Helper()
 	tier.Slow(t)
+
 	s := &Site{t: t, folder: t.TempDir()}
 	s.network = s.newNamespace(func() error {
 		bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "switch"}}
@@ -68,6 +71,7 @@ func New(t testing.TB) *Site {
 		}
 		return netlink.LinkSetUp(bridge)
 	})
+
 	return s
 }
 
@@ -75,6 +79,7 @@ func New(t testing.TB) *Site {
 // The first must be a director.
 func Up(t testing.TB, machines ...string) *Site {
 	t.Helper()
+
 	s := New(t)
 	for i, machine := range machines {
 		name, roles, _ := strings.Cut(machine, ":")
@@ -85,6 +90,7 @@ func Up(t testing.TB, machines ...string) *Site {
 			m.Join(s.Machines[0], roles)
 		}
 	}
+
 	s.Settle()
 	return s
 }
@@ -92,9 +98,11 @@ func Up(t testing.TB, machines ...string) *Site {
 // Settle waits until each of the machines, by default all, finds nothing wrong with the cluster.
 func (s *Site) Settle(machines ...*Machine) {
 	s.t.Helper()
+
 	if machines == nil {
 		machines = s.Machines
 	}
+
 	for _, m := range machines {
 		m.Await("drover cluster status --check")
 	}
@@ -115,12 +123,15 @@ func (s *Site) Eventually(check func() error) {
 // newNamespace makes a network namespace without a name, and runs setUp in it.
 func (s *Site) newNamespace(setUp func() error) (ns netns.NsHandle) {
 	s.t.Helper()
+
 	s.Must(namespace.OnOwnThread(func() (err error) {
 		if ns, err = netns.New(); err != nil {
 			return fmt.Errorf("make a network namespace (needs root): %w", err)
 		}
 		s.t.Cleanup(func() { ns.Close() })
+
 		return setUp()
 	}))
+
 	return ns
 }

@@ -15,6 +15,7 @@ func TestDirectoryLogins(t *testing.T) {
 	if !regexp.MustCompile(*files).MatchString("logins.test.ts") {
 		t.Skip("-files names others")
 	}
+
 	c := company.New(t, system.Program())
 	console := c.NewConsole(t, c.Settings([]string{c.Directory.LDAPS, "ldap://127.0.0.1:1"}))
 	setup, _ := console.Shell("setup", "--json")

@@ -25,9 +25,11 @@ func TestPageSize(t *testing.T) {
 	if err != nil {
 		t.Fatalf("no built page: %v", err)
 	}
+
 	first := map[string]bool{}
 	total := 0
 	addImports(t, "app.js", first)
+
 	for _, f := range files {
 		size := packedSize(t, readBuilt(t, f.Name()))
 		if first[f.Name()] || !strings.HasSuffix(f.Name(), ".js") {
@@ -36,6 +38,7 @@ func TestPageSize(t *testing.T) {
 			t.Errorf("%s has %d bytes, and the budget is %d", f.Name(), size, laterBudget)
 		}
 	}
+
 	t.Logf("the first screen loads %d bytes with gzip", total)
 	if total > firstBudget {
 		t.Errorf("the budget is %d", firstBudget)
@@ -45,6 +48,7 @@ func TestPageSize(t *testing.T) {
 // addImports adds a script to names, with all scripts that load with it.
 func addImports(t *testing.T, name string, names map[string]bool) {
 	t.Helper()
+
 	names[name] = true
 	for _, found := range staticImport.FindAllSubmatch(readBuilt(t, name), -1) {
 		if next := string(found[1]); !names[next] {

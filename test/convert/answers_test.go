@@ -64,6 +64,7 @@ var answers = func() map[string][]string {
 		"":        {read, ok200 + hello},
 		"upgrade": {"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: chat\r\n" + own + "\r\n", stall, "hello\n", hangUp},
 	}
+
 	maps.Copy(all, failures)
 	maps.Copy(all, oddities)
 	return all

@@ -26,6 +26,7 @@ func compareApplications(t *testing.T, first, count uint64) {
 		trials[fmt.Sprint("haproxy/", seed)] = trial{"haproxy", strings.ReplaceAll(haproxyApplication(r), "/WWW", root), randomTour(r, false)}
 		trials[fmt.Sprint("tcp/", seed)] = trial{"haproxy", haproxyTCP(r), hellos{"", "one.example", "ONE.example", "www.one.example", "two.example"}}
 	}
+
 	runTrials(t, trials)
 }
 
@@ -35,6 +36,7 @@ func randomTour(r *rand.Rand, decodes bool) (requests tour) {
 	if decodes {
 		names = append(names, "", "/a%20b", "/%78", "/x%3Fy", "/x%25y", "/x+y", "/%C3%A4", "//x")
 	}
+
 	for range 60 {
 		q := request{
 			From: "127.0.0.2", Method: pick(r, "GET", "GET", "GET", "POST"), Host: "one.example",
@@ -47,8 +49,10 @@ func randomTour(r *rand.Rand, decodes bool) (requests tour) {
 		if q.Method == "POST" {
 			q.Body = 100
 		}
+
 		requests = append(requests, q)
 	}
+
 	return requests
 }
 
@@ -103,11 +107,13 @@ func haproxyApplication(r *rand.Rand) string {
 		return pick(r, " if ", " if ", " unless ") + pick(r, `{ path_reg ^/(a|b)/[a-z]+$ }`, `{ path_reg -i \.(CSS|PHP)(/|$) }`, `{ hdr_reg(x-b) ^[2-9]\d*$ }`,
 			`{ url_reg q=\d }`, `{ path_beg /b/ }`, `{ query -m reg ^q=a }`, "METH_POST")
 	}
+
 	rules := func(n int) string {
 		return some(r, n, "http-request deny"+when(), "http-request auth realm staff"+pick(r, " unless { http_auth(staff) }", " if { path_beg /a/ } !{ http_auth(staff) }"),
 			"http-request set-header X-A %[src]"+pick(r, "", when()),
 			"http-request redirect location /new%[path]"+when(), "errorfile "+pick(r, "403", "503")+" /WWW/page.http")
 	}
+
 	rewrite := func() string { // the import refuses a rule that reads a changed path, so this one comes last
 		return some(r, 2, "http-request "+pick(r, `replace-path ^/old/(.*) /a/\1`, `replace-path /(a|b)/(.*) /\2/\1`, `replace-path (.*) /b\1`, "set-path /a%[path]")+pick(r, "", when()))
 	}
@@ -125,5 +131,6 @@ func haproxyTCP(r *rand.Rand) string {
 	for i := 1; i <= 3; i++ {
 		text += fmt.Sprintf("backend b%d\nserver s 127.0.0.1:900%[1]d\n", i)
 	}
+
 	return text
 }

@@ -40,11 +40,13 @@ func (e exchange) run(s *scene) report {
 	if e.Client == quitter {
 		time.Sleep(s.pause) // no event says that no server will get the request
 	}
+
 	names := map[int]string{} // the schedulers may begin with any server
 	for _, v := range s.settled() {
 		if names[v.server] == "" {
 			names[v.server] = string(rune('A' + len(names)))
 		}
+
 		r["servers"] += names[v.server]
 		r["request"] = fmt.Sprint(v.Method, " ", v.body)
 		r["framing"] = fmt.Sprint(v.TransferEncoding, v.ContentLength)
@@ -52,6 +54,7 @@ func (e exchange) run(s *scene) report {
 			r["server's end"] = v.end
 		}
 	}
+
 	return r
 }
 
@@ -72,11 +75,13 @@ func (e exchange) message() (head, most, last string) {
 	if e.Expect {
 		head += "Expect: 100-continue\r\n"
 	}
+
 	most = content()[:e.Size-1]
 	last = content()[e.Size-1 : e.Size]
 	if e.Chunked {
 		return head + chunked, fmt.Sprintf("%x\r\n%s", e.Size, most), last + "\r\n0\r\n\r\n"
 	}
+
 	return fmt.Sprint(head, "Content-Length: ", e.Size, "\r\n\r\n"), most, last
 }
 
@@ -88,9 +93,11 @@ func (e exchange) ask(s *scene, w *wire) report {
 	if e.Expect && e.Size > 0 {
 		w.stall()
 	}
+
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	defer func() { _ = w.SetWriteDeadline(time.Now()) }()
+
 	switch e.Client {
 	case quitter:
 		_, _ = io.WriteString(w, most)
@@ -101,8 +108,10 @@ func (e exchange) ask(s *scene, w *wire) report {
 		r["a server is held"] = fmt.Sprint(len(s.seen()) > 0)
 		most = ""
 	}
+
 	_ = w.SetWriteDeadline(time.Now().Add(must.Timeout))
 	sending.Go(func() { _, _ = io.WriteString(w, most+last) })
+
 	switch e.Client {
 	case impatient:
 		must.Eventually(s.t, "a server has the request", func() bool { return len(s.seen()) > 0 })
@@ -111,6 +120,7 @@ func (e exchange) ask(s *scene, w *wire) report {
 		time.Sleep(s.pause)
 		r["a server is held"] = fmt.Sprint(s.busy())
 	}
+
 	r["response"], _ = w.response(e.Method)
 	return r
 }
@@ -125,12 +135,14 @@ func (w *wire) response(method string) (string, *http.Response) {
 		} else if r.StatusCode < 200 && r.StatusCode != 101 {
 			continue
 		}
+
 		body := describe(io.ReadAll(r.Body))
 		if r.Header.Get("X-Server") == "" {
 			return fmt.Sprint("own ", r.StatusCode), r
 		} else if body == "cut" {
 			return body, nil
 		}
+
 		return fmt.Sprint(r.StatusCode, " ", strings.TrimSpace(body)), r
 	}
 }

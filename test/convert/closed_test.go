@@ -37,11 +37,12 @@ func tryDamaged(t *testing.T, first, count uint64) {
 			verdicts[program+" "+tryFile(t, program, rand.New(rand.NewPCG(seed, 1)))]++
 		})
 	}
+
 	t.Log(verdicts)
 }
 
-// worksElsewhere reports whether the peer would take a file on another machine. There, nginx.conf may define the variable
-// in a log's name, and the environment the one in an unused ACL.
+// worksElsewhere reports whether the peer would take a file on another machine. There, nginx.conf
+// may define the variable in a log's name, and the environment the one in an unused ACL.
 func worksElsewhere(s source, refusal error) bool {
 	for _, row := range []struct{ complaint, line string }{
 		{`host not found in upstream|could not resolve address|bind\(\) to|cannot bind socket`, ``},
@@ -52,6 +53,7 @@ func worksElsewhere(s source, refusal error) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -64,29 +66,36 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 		generate = randomHAProxy
 		spell = sp.haproxy
 	}
+
 	s := splitSource(program, generate(r)).padded(r)
 	slips := pick(r, 0, 1, 1, 1, 1, 2)
 	plain := s.String()
+
 	for range slips {
 		s = s.damaged(r, program)
 	}
+
 	text := spell(s)
 	if slips > 0 && r.IntN(50) == 0 {
 		text = text[:r.IntN(len(text))]
 	}
+
 	for name, content := range sp.files {
 		must.NoError(t, os.WriteFile(filepath.Join(sp.folder, name), []byte(content), 0o600))
 	}
+
 	file := peerFile{program, text, sp.folder, sp.variables}
 	defer func() {
 		if t.Failed() {
 			t.Logf("the words:\n%s\nthe file: %q", s, text)
 		}
 	}()
+
 	imported, whole, err := printed(file.read())
 	if err != nil && slips > 0 {
 		return "is not imported"
 	}
+
 	_, refusal := file.start(t)
 	if slips == 0 {
 		want, _, _ := printed(peerFile{program: program, text: plain}.read())
@@ -94,6 +103,7 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 			t.Fatalf("the spelling counts: %v, %v\n%s\nwant\n%s", err, refusal, imported, want)
 		}
 	}
+
 	switch {
 	case refusal != nil && whole && !worksElsewhere(s, refusal):
 		t.Fatalf("the import is whole, but %v", refusal)
@@ -102,6 +112,7 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 	case whole:
 		checked(t, imported)
 	}
+
 	compareRefusals(t, imported, randomRequests(r, 40))
 	return "runs"
 }
@@ -122,6 +133,7 @@ func compareRefusals(t *testing.T, imported string, requests []request) {
 	if !slices.ContainsFunc(c.Sites, func(s model.Site) bool { return slices.ContainsFunc(s.Listen, isFront) }) {
 		return
 	}
+
 	var refused []request
 	var statuses []int
 	for _, r := range requests {
@@ -132,9 +144,11 @@ func compareRefusals(t *testing.T, imported string, requests []request) {
 			statuses = append(statuses, o.Status)
 		}
 	}
+
 	if refused == nil {
 		return
 	}
+
 	for i, got := range throughDrover(t, c, refused) {
 		// A redirect or a fixed response reads no body, so it lacks its location's own limit.
 		if got.Seen != "" || got.Status < 400 && statuses[i] != 413 {

@@ -30,10 +30,12 @@ func TestWritten(t *testing.T) {
 	startServers(t)
 	root, err := filepath.Abs("testdata/www")
 	must.NoError(t, err)
+
 	for _, program := range []string{"nginx", "haproxy", "drover"} {
 		t.Run(program, func(t *testing.T) {
 			data, err := os.ReadFile("testdata/" + program + ".conf")
 			must.NoError(t, err)
+
 			text := strings.ReplaceAll(string(data), "/WWW", root)
 			requests := randomRequests(rand.New(rand.NewPCG(1, 1)), 200)
 			if program == "drover" {
@@ -64,6 +66,7 @@ func chosenSeed() uint64 {
 
 func compareGenerated(t *testing.T, first, count uint64) {
 	startServers(t)
+
 	for seed := first; seed < first+count; seed++ {
 		for program, generate := range map[string]func(*rand.Rand) string{"nginx": randomNginx, "haproxy": randomHAProxy} {
 			t.Run(fmt.Sprint(program, "/", seed), func(t *testing.T) {
@@ -88,6 +91,7 @@ func checked(t *testing.T, text string) *model.Config {
 			t.Fatalf("the import is whole, but the check says: %s\n%s", f, text)
 		}
 	}
+
 	return c
 }
 
@@ -95,6 +99,7 @@ func checked(t *testing.T, text string) *model.Config {
 func compareImport(t *testing.T, program, text string, requests []request) {
 	result, err := peerFile{program: program, text: text}.read()
 	must.NoError(t, err)
+
 	for _, l := range result.Lines {
 		if strings.Contains(l.Reason, "requests of an earlier block") {
 			t.Log("the import has refused a limit, so there is nothing to compare")
@@ -103,10 +108,12 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 			t.Fatalf("%+v\n%s", *l, text)
 		}
 	}
+
 	imported, err := result.Text()
 	must.NoError(t, err)
 	got := throughDrover(t, checked(t, imported), requests)
 	stop := start(t, program, text)
+
 	for i, r := range requests {
 		want := send(t, r)
 		if want.Seen+got[i].Seen == "" && (want.Status == 413 || got[i].Status == 413) {
@@ -116,23 +123,27 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 			t.Fatalf("%+v (-%s +Drover):\n%s\n%s\n%s", r, program, diff, text, imported)
 		}
 	}
+
 	stop()
 	if !strings.Contains(imported, " files ") {
 		compareExport(t, imported, requests)
 	}
 }
 
-// widerGuard reports whether a refusal is the documented difference: a guard also covers a folder without its slash, what
-// lies below a path, and a host in capitals or with a port. The peer must refuse that other form.
+// widerGuard reports whether a refusal is the documented difference: a guard also covers a folder
+// without its slash, what lies below a path, and a host in capitals or with a port. The peer must
+// refuse that other form.
 func widerGuard(t *testing.T, r request, status int) bool {
 	if status == 403 {
 		r.Body = 0 // nginx checks the size before the client
 	}
+
 	plain := r
 	plain.Host, _, _ = strings.Cut(strings.ToLower(r.Host), ":")
 	if plain.Host != r.Host && status == 403 && (send(t, plain).Status == status || widerGuard(t, plain, status)) {
 		return true
 	}
+
 	path, query, _ := strings.Cut(r.URI, "?")
 	others := []string{path + "/"}
 	for i := 1; i < len(path); i++ {
@@ -140,12 +151,14 @@ func widerGuard(t *testing.T, r request, status int) bool {
 			others = append(others, path[:i])
 		}
 	}
+
 	for _, other := range others {
 		r.URI = other + "?" + query
 		if (status == 403 || status == 413) && send(t, r).Status == status {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -163,8 +176,10 @@ func compareExport(t *testing.T, text string, requests []request) {
 			t.Fatalf("%+v", *l)
 		}
 	}
+
 	want := throughDrover(t, c, requests)
 	defer start(t, "haproxy", exported)()
+
 	for i, r := range requests {
 		got := send(t, r)
 		diff := cmp.Diff(want[i], got)

@@ -24,6 +24,7 @@ func (s source) padded(r *rand.Rand) (out source) {
 			out = append(out, strings.Fields(pick(r, unimportant[words[0]]...)))
 		}
 	}
+
 	return out
 }
 
@@ -59,6 +60,7 @@ func (s source) damaged(r *rand.Rand, program string) source {
 	case 4, 5:
 		return slices.Insert(s, i, strings.Split(pick(r, strayLines[program]...), " "))
 	}
+
 	j := r.IntN(len(line))
 	s[i] = slices.Replace(line, j, j+1, mistyped(r, line[j])...)
 	return slices.DeleteFunc(s, func(words []string) bool { return len(words) == 0 })

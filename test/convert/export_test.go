@@ -23,14 +23,17 @@ func TestExportOfEveryKeyword(t *testing.T) {
 	server.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
 	must.NoError(t, err)
+
 	folder := t.TempDir()
 	anyFile := filepath.Join(folder, "any.pem")
 	exported := filepath.Join(folder, "haproxy.cfg")
+
 	must.NoError(t, os.WriteFile(anyFile, slices.Concat(
 		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})), 0o600))
 	all, err := os.ReadFile("../../internal/proxy/proxyconf/testdata/all.conf")
 	must.NoError(t, err)
+
 	text, _ := haproxy.Export(load(t, string(all)))
 	text = regexp.MustCompile(`(crt|file) /\S+`).ReplaceAllString(text, "$1 "+anyFile)
 	must.NoError(t, os.WriteFile(exported, []byte(text), 0o600))
@@ -49,12 +52,15 @@ func TestExportedLimit(t *testing.T) {
 			path /login { limit 2/h }
 		}
 	}`
+
 	exported, _ := haproxy.Export(load(t, text))
 	start(t, "haproxy", exported)
+
 	var got []int
 	for _, r := range [][2]string{{"127.0.0.2", "/login"}, {"127.0.0.2", "/login"}, {"127.0.0.2", "//login/x"}, {"127.0.0.2", "/"}, {"127.0.0.3", "/login"}} {
 		got = append(got, send(t, request{From: r[0], Method: "GET", Host: "one.example", URI: r[1]}).Status)
 	}
+
 	if diff := cmp.Diff([]int{200, 200, 429, 200, 200}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -74,6 +80,7 @@ func TestExportedGuardsReadAsServersDo(t *testing.T) {
 			path /key { cookie key not good { deny all } }
 		}
 	}`
+
 	var requests []request
 	for _, r := range [][2]string{
 		{"/?debug=0&x=%zz", "role=guest"},
@@ -90,5 +97,6 @@ func TestExportedGuardsReadAsServersDo(t *testing.T) {
 	} {
 		requests = append(requests, request{From: "127.0.0.2", Method: "GET", Host: "one.example", URI: r[0], Header: "Cookie: " + r[1]})
 	}
+
 	compareExport(t, text, requests)
 }

@@ -29,9 +29,11 @@ func randomTrials(first, count uint64, quick bool) map[string]trial {
 				"series": series{pick(r, "GET", "DELETE"), r.IntN(3) == 0, r.IntN(3) == 0},
 				"other":  pick[play](r, tunnel{}, recovery{pick(r, "reset", "close", "503")}),
 			}
+
 			if program == "haproxy" {
 				plays["checkup"] = checkup{[]string{pick(r, "404", "500", "reset", "stall", "chunks"), pick(r, "", "", "503"), pick(r, "", "", "close")}}
 			}
+
 			for _, kind := range slices.Sorted(maps.Keys(plays)) {
 				if !quick || kind == "failure" || kind == "oddity" || kind == "outage" {
 					trials[fmt.Sprint(program, "/", seed, "/", kind)] = trial{program, file(r, plays[kind]), plays[kind]}
@@ -39,6 +41,7 @@ func randomTrials(first, count uint64, quick bool) map[string]trial {
 			}
 		}
 	}
+
 	return trials
 }
 
@@ -89,8 +92,8 @@ func randomOutage(r *rand.Rand) outage {
 	return outage{pick(r, "GET", "GET", "POST"), []string{fault, pick(r, "", "", fault), ""}}
 }
 
-// timeouts returns some of the directives, each with a brief or a long time. The first is for connecting, and the second
-// for a server's answer: an outage would last too long without them.
+// timeouts returns some of the directives, each with a brief or a long time. The first is for
+// connecting, and the second for a server's answer: an outage would last too long without them.
 func timeouts(r *rand.Rand, p play, format string, names ...string) (text string) {
 	o, isOutage := p.(outage)
 	for i, name := range names {
@@ -100,6 +103,7 @@ func timeouts(r *rand.Rand, p play, format string, names ...string) (text string
 			text += some(r, 3, fmt.Sprintf(format, name, pick(r, brief.String(), brief.String(), "1h")))
 		}
 	}
+
 	return text
 }
 
@@ -110,6 +114,7 @@ func serverLines(p play, format, options string) (text string) {
 			break
 		}
 	}
+
 	return text
 }
 
@@ -120,10 +125,12 @@ func oneLine(text string) string {
 func nginxFor(r *rand.Rand, p play) string {
 	options := oneLine(some(r, 2, fmt.Sprint("max_fails=", r.IntN(4)))) + " fail_timeout=1h"
 	upstream := ""
+
 	location := timeouts(r, p, "%s %s;", "proxy_connect_timeout", "proxy_read_timeout", "proxy_send_timeout", "client_body_timeout", "send_timeout") +
 		some(r, 3, "proxy_buffering "+pick(r, "on;", "off;"), "proxy_request_buffering "+pick(r, "on;", "off;", "off;"),
 			fmt.Sprint("proxy_next_upstream_tries ", r.IntN(4), ";"), "proxy_next_upstream "+pick(r,
 				"off;", "error;", "timeout;", "error timeout invalid_header;", "error timeout http_500 http_503;", "error http_502 http_404;"))
+
 	version := pick(r, "", "proxy_http_version 1.1;\n", "proxy_http_version 1.1;\nproxy_set_header Connection \"\";\n")
 	switch p.(type) {
 	case recovery:
@@ -134,11 +141,13 @@ func nginxFor(r *rand.Rand, p play) string {
 	case tunnel:
 		version = "proxy_http_version 1.1;\nproxy_set_header Connection upgrade;\nproxy_set_header Upgrade $http_upgrade;\n"
 	}
+
 	return nginxWith(serverLines(p, "server 127.0.0.1:900%d%s;", options)+upstream, location+version)
 }
 
 func nginxWith(upstream, server string) string {
-	return fmt.Sprintf("upstream app {\n%s}\nserver {\nlisten %s;\nclient_max_body_size 0;\n%slocation / { proxy_pass http://app; }\n}\n", upstream, front, server)
+	return fmt.Sprintf("upstream app {\n%s}\nserver {\nlisten %s;\nclient_max_body_size 0;\n%slocation / { proxy_pass http://app; }\n}\n",
+		upstream, front, server)
 }
 
 func haproxyFor(r *rand.Rand, p play) string {
@@ -155,6 +164,7 @@ func haproxyFor(r *rand.Rand, p play) string {
 		lines += some(r, 3, "http-reuse "+pick(r, "never", "safe", "always"), "option "+pick(r, "http-server-close", "httpclose", "http-keep-alive"),
 			"timeout http-keep-alive "+pick(r, brief.String(), "1h"))
 	}
+
 	return haproxyWith(lines + serverLines(p, "server s%d 127.0.0.1:900%[1]d%s", options))
 }
 

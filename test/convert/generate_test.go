@@ -33,8 +33,10 @@ func randomRequests(r *rand.Rand, n int) (requests []request) {
 		if q.Method == "POST" {
 			q.Body = pick(r, 0, 1500, 3000)
 		}
+
 		requests = append(requests, q)
 	}
+
 	return requests
 }
 
@@ -62,12 +64,14 @@ func randomNginx(r *rand.Rand) string {
 		if i == marked {
 			listen += " default_server"
 		}
+
 		nested := some(r, 3, nginxLocation(r, `~ \.php$`, ""), nginxLocation(r, "= /a/x", ""))
 		text += fmt.Sprintf("server {\nlisten %s;\nserver_name %s;\n%s%s\n%s}\n", listen, names, nginxSettings(r), nginxLocation(r, pick(r, "/", "^~ /"), ""),
 			some(r, 3, nginxLocation(r, "/a", ""), nginxLocation(r, pick(r, "/a/", "^~ /a/"), nested), nginxLocation(r, pick(r, "/a/b/", "^~ /a/b"), ""),
 				nginxLocation(r, pick(r, "/b/", "^~ /b/"), ""), nginxLocation(r, "/b/a", ""), nginxLocation(r, "= /", ""), nginxLocation(r, "= /b/x", ""),
 				nginxLocation(r, `~* \.(css|js)$`, ""), nginxLocation(r, `~ ^/(a|b)/x`, "")))
 	}
+
 	return text
 }
 
@@ -80,6 +84,7 @@ func haproxyCondition(r *rand.Rand) string {
 		text += pick(r, " ", " ", " !", " ! ") + pick(r, "static", "inside", "one", "METH_POST", "{ path_beg /a }", "{ path_beg /b/ }", "{ path /a/x }",
 			"{ hdr(x-b) 2 }", "{ cook(beta) 1 }", "{ hdr_beg(host) -i www. two. }", "{ hdr_dom(host) one.example }", "{ ssl_fc }", "{ path_dir b }")
 	}
+
 	return text
 }
 
@@ -92,10 +97,12 @@ func randomHAProxy(r *rand.Rand) string {
 			"http-request return status 200 content-type text/plain string fixed "+haproxyCondition(r),
 			"http-response set-header X-Out "+pick(r, "1", "2"), "http-response del-header X-Secret", "http-request set-header X-Real-IP %ci")
 	}
+
 	text := "defaults\nmode http\nretries 0\ntimeout client 3600s\ntimeout server 3600s\ntimeout connect 3600s\nfrontend web\nbind " + front + "\n" + rules(4)
 	text += some(r, 2, "use_backend b1 "+haproxyCondition(r), "use_backend b2 "+haproxyCondition(r), "default_backend b3")
 	for i := 1; i <= 3; i++ {
 		text += fmt.Sprintf("backend b%d\n%sserver s 127.0.0.1:900%[1]d\n", i, rules(10))
 	}
+
 	return text
 }

@@ -20,9 +20,11 @@ func TestIgnoredHaveProofs(t *testing.T) {
 				text += p.text + "\n"
 			}
 		}
+
 		for _, list := range unseen[program] {
 			text += strings.ReplaceAll(strings.Join(strings.Fields(list), "\n"), "+", " ") + "\n"
 		}
+
 		for _, keyword := range keywords {
 			words := strings.Replace(regexp.QuoteMeta(keyword), "server ", "server (.* )?", 1)
 			if !regexp.MustCompile(`(?m)(^|[;{]) *` + words + `([ ;]|$)`).MatchString(text) {
@@ -34,6 +36,7 @@ func TestIgnoredHaveProofs(t *testing.T) {
 
 func TestSlowIgnoredAreHarmless(t *testing.T) {
 	tier.Slow(t)
+
 	root := newRoot(t)
 	trials := map[string]trial{}
 	for _, p := range proofs {
@@ -41,6 +44,7 @@ func TestSlowIgnoredAreHarmless(t *testing.T) {
 			trials[fmt.Sprint(p.program, "/", p.name, "/", i)] = trial{p.program, strings.ReplaceAll(p.text, "/WWW", root), play}
 		}
 	}
+
 	runTrials(t, trials)
 }
 

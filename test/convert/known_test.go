@@ -79,7 +79,10 @@ var known = []difference{
 		"half of a pool stays", "A request that no other server has answered may be at fault itself, so it must not empty the pool.",
 		"response, server", func(tr trial, _, drover report) bool {
 			o, ok := tr.play.(outage)
-			return ok && o.Faults[1] != "" && drover["response 200 hello"] == "many" && (drover["server 1"] == "many") != (drover["server 2"] == "many")
+			return ok &&
+				o.Faults[1] != "" &&
+				drover["response 200 hello"] == "many" &&
+				(drover["server 1"] == "many") != (drover["server 2"] == "many")
 		},
 	},
 }
@@ -89,12 +92,14 @@ func excuse(tr trial, aspect string, peer, drover report) string {
 	if _, ok := tr.play.(tour); ok && tr.program == "nginx" && !*itself {
 		return excuseRequest(tr.text, aspect, peer[aspect], drover[aspect])
 	}
+
 	for _, d := range known {
 		covered := slices.ContainsFunc(strings.Split(d.aspects, ", "), func(start string) bool { return strings.HasPrefix(aspect, start) })
 		if covered && !*itself && d.in(tr, peer, drover) {
 			return d.name
 		}
 	}
+
 	return ""
 }
 
@@ -112,5 +117,6 @@ func excuseRequest(file, request, peer, drover string) string {
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}
+
 	return ""
 }

@@ -28,6 +28,7 @@ func (f peerFile) read() (*convert.Result, error) {
 	if f.program == "nginx" {
 		return nginx.Import(f.path(), f.text)
 	}
+
 	return haproxy.Import(f.path(), f.text, func(name string) (string, bool) {
 		value, ok := f.variables[name]
 		return value, ok
@@ -37,6 +38,7 @@ func (f peerFile) read() (*convert.Result, error) {
 // command returns the peer, which also answers at the address ready, whatever its file says.
 func (f peerFile) command(t *testing.T, ready string) *exec.Cmd {
 	frame := filepath.Join(f.folder, "frame")
+
 	// -dR turns SO_REUSEPORT off. HAProxy opens the socket of a bind in a backend too, and never accepts on it.
 	cmd := exec.Command("haproxy", "-db", "-dR", "-n", "100", "-f", f.path(), "-f", frame)
 	text := "global\nnbthread 1\ndefaults\nfrontend ready\nmode http\ntimeout client 60s\nbind " + ready + "\n"
@@ -48,12 +50,15 @@ func (f peerFile) command(t *testing.T, ready string) *exec.Cmd {
 		text += "include conf; server { listen " + ready + "; return 204; } }"
 		cmd = exec.Command("nginx", "-p", f.folder, "-e", "stderr", "-c", frame)
 	}
+
 	must.NoError(t, os.WriteFile(frame, []byte(text), 0o600))
 	must.NoError(t, os.WriteFile(f.path(), []byte(f.text), 0o600))
 	cmd.Dir = f.folder
+
 	for name, value := range f.variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
+
 	return cmd
 }
 
@@ -66,20 +71,31 @@ func (f peerFile) start(t *testing.T) (stop func(), refusal error) {
 	cmd.Stderr = &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must.NoError(t, cmd.Start())
+
 	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()
-	stop = func() { _ = cmd.Process.Kill(); <-ended }
+	go func() {
+		_ = cmd.Wait()
+		close(ended)
+	}()
+
+	stop = func() {
+		_ = cmd.Process.Kill()
+		<-ended
+	}
 	t.Cleanup(stop)
+
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
 		select {
 		case <-ended:
 			return stop, fmt.Errorf("%s has ended:\n%s", f.program, &output)
 		case <-time.After(2 * time.Millisecond):
 		}
+
 		if _, err := sendTo(ready, request{Method: "GET", Host: "ready", URI: "/"}); err == nil {
 			return stop, nil
 		}
 	}
+
 	t.Fatalf("%s does not listen", f.program)
 	return nil, nil
 }

@@ -31,15 +31,19 @@ func (o outage) run(s *scene) report {
 func (s *scene) tally(method string) report {
 	counts := map[string]int{}
 	r := report{}
+
 	for range 18 {
 		counts["response "+s.get(method)]++
 	}
+
 	for _, v := range s.settled() {
 		counts[fmt.Sprint("server ", v.server+1)]++
 	}
+
 	for aspect, n := range counts {
 		r[aspect] = few(n)
 	}
+
 	return r
 }
 
@@ -55,13 +59,16 @@ func (c recovery) run(s *scene) report {
 				return c.Fault
 			}
 		}
+
 		return ""
 	})
+
 	back := false
 	for end := time.Now().Add(2 * s.pause); !back && time.Now().Before(end); time.Sleep(s.pause / 50) {
 		s.get("GET")
 		s.locked(func() { back = got > 1 })
 	}
+
 	return report{"the server returns": fmt.Sprint(back)}
 }
 
@@ -77,6 +84,7 @@ func (c checkup) run(s *scene) report {
 		checks[v.server]++
 		return c.Answers[v.server]
 	})
+
 	var first *visit
 	must.Eventually(s.t, "each server has had more checks than it may fail", func() (done bool) {
 		s.locked(func() {
@@ -85,8 +93,10 @@ func (c checkup) run(s *scene) report {
 				first = s.checks[0]
 			}
 		})
+
 		return done
 	})
+
 	r := s.tally("GET")
 	r["check"] = first.Method + " " + first.RequestURI
 	return r
@@ -108,8 +118,10 @@ func (c series) run(s *scene) report {
 			w.Close()
 			w = s.dial()
 		}
+
 		head, _, _ := exchange{Method: c.Method}.message()
 		fmt.Fprint(w, head)
+
 		text, response := w.response(c.Method)
 		r["responses"] += text + ", "
 		r["client's connections"] += "request "
@@ -118,9 +130,11 @@ func (c series) run(s *scene) report {
 			w = s.dial()
 		}
 	}
+
 	for _, v := range s.settled() {
 		r["server's connections"] += fmt.Sprint(v.connection)
 	}
+
 	return r
 }
 

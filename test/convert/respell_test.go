@@ -17,11 +17,13 @@ func splitSource(program, text string) (s source) {
 	if program == "nginx" {
 		text = nginxMark.ReplaceAllString(text, " $0\n")
 	}
+
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 0 {
 			s = append(s, words)
 		}
 	}
+
 	return s
 }
 
@@ -65,13 +67,17 @@ func (sp *speller) nginx(s source) (text string) {
 			} else if !isMark {
 				word = sp.nginxWord(word, words[0])
 			}
+
 			line += blank + word
 		}
+
 		if len(words) > 0 && words[len(words)-1] == ";" && sp.IntN(20) == 0 {
 			line = sp.include(line)
 		}
+
 		text += line + sp.rarely("\n", " ", "\r\n", " #\\\n")
 	}
+
 	return text
 }
 
@@ -80,11 +86,13 @@ func (sp *speller) nginxWord(word, directive string) string {
 	if directive == "proxy_set_header" || directive == "return" {
 		word = sp.rarely(word, nginxVariable.ReplaceAllString(word, "$${$1}"))
 	}
+
 	if strings.ContainsAny(word, `"'`) {
 		return word
 	} else if inner, ok := strings.CutSuffix(word, ")"); ok && directive == "if" {
 		return sp.rarely(word, `"`+inner+`")`, inner+" )")
 	}
+
 	return sp.rarely(word, `"`+word+`"`, `'`+word+`'`)
 }
 
@@ -106,9 +114,11 @@ func (sp *speller) haproxy(s source) (text string) {
 			sp.files[name] = "# all\r0.0.0.0/0\n\n \t" + words[n] + pick(sp.Rand, "\n", "\r\n", "")
 			words = append(slices.Clone(words[:n]), "-f", sp.folder+"/"+name)
 		}
+
 		if line := strings.Join(words, " "); sp.IntN(30) == 0 && !strings.Contains(line, "\x00") {
 			words = []string{`"${` + sp.variable(line) + `[*]}"`}
 		}
+
 		// HAProxy 2.6 reads a line again if it outgrows 1 KiB, and by then has overwritten the } of ${NAME-DEFAULT}.
 		long := len(strings.Join(words, " ")) > 1000
 		for _, word := range words {
@@ -117,14 +127,18 @@ func (sp *speller) haproxy(s source) (text string) {
 				head += fmt.Sprintf("setenv %s '%s'\npresetenv %[1]s other\n", name, word)
 				word = `"$` + name + `"`
 			}
+
 			text += sp.rarely(" ", "\t", "   ", "\v", "\f", " \r")
 			if !long {
 				word = sp.haproxyWord(word)
 			}
+
 			text += word
 		}
+
 		text += sp.rarely("", "\r", "\r or TRUE", "# it's", " # \\", " ", ` ""`, "\n") + "\n"
 	}
+
 	return head + text
 }
 
@@ -134,9 +148,11 @@ func (sp *speller) haproxyWord(word string) string {
 	} else if strings.HasPrefix(word, "!") {
 		word = sp.rarely(word, "!!"+word, "! ! "+word)
 	}
+
 	if !plainWord.MatchString(word) || sp.IntN(8) > 0 {
 		return word
 	}
+
 	i := sp.IntN(len(word))
 	return word[:i] + pick(sp.Rand,
 		`'`+word[i:]+`'`, `"`+strings.ReplaceAll(word[i:], "$", `\$`)+`"`, fmt.Sprintf(`\x%02x%s`, word[i], word[i+1:]),

@@ -1,5 +1,6 @@
-// Package convert compares imported and exported configurations with the real nginx and HAProxy: the same requests must get
-// the same status, and reach the same server with the same path and headers.
+// Package convert compares imported and exported configurations with the real nginx and HAProxy:
+// the same requests must get the same status, and reach the same server with the same path and
+// headers.
 package convert
 
 import (
@@ -48,8 +49,10 @@ func echo(port int) http.HandlerFunc {
 		for _, name := range []string{"X-A", "X-B", "X-Real-Ip"} {
 			seen += fmt.Sprint(" ", name, r.Header[name])
 		}
+
 		w.Header().Set("X-Seen", seen)
 		w.Header().Set("X-Secret", "1")
+
 		switch {
 		case r.URL.Path == "/auth" && r.Header.Get("X-B") == "":
 			w.Header().Set("WWW-Authenticate", "Bearer")
@@ -99,6 +102,7 @@ func sendTo(address string, r request) (outcome, error) {
 		return outcome{}, err
 	}
 	defer conn.Close()
+
 	// A reset leaves no port in TIME_WAIT, where thousands would slow down the search for a free one.
 	if err := errors.Join(conn.SetLinger(0), conn.SetDeadline(time.Now().Add(time.Minute))); err != nil {
 		return outcome{}, err
@@ -106,22 +110,27 @@ func sendTo(address string, r request) (outcome, error) {
 	if r.Header != "" {
 		r.Header += "\r\n"
 	}
-	fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: %d\r\n\r\n%s", r.Method, r.URI, r.Host, r.Header, r.Body, strings.Repeat("x", r.Body))
+
+	fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: %d\r\n\r\n%s",
+		r.Method, r.URI, r.Host, r.Header, r.Body, strings.Repeat("x", r.Body))
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return outcome{}, err
 	}
+
 	h := response.Header
 	o := outcome{Status: response.StatusCode, Seen: h.Get("X-Seen"), Location: ownOrigin.ReplaceAllString(h.Get("Location"), "/")}
 	o.Location, _ = url.PathUnescape(o.Location)
 	if o.Seen != "" || o.Status < 400 { // each program words its own errors
 		o.Headers = fmt.Sprint(h["X-Out"], h["X-Always"], h["X-Secret"])
 	}
+
 	o.Headers += h.Get("WWW-Authenticate")
 	text, err := io.ReadAll(response.Body)
 	if o.Seen == "" && o.Status == 200 && !strings.Contains(r.URI, "monitor") || bytes.HasPrefix(text, []byte("file ")) {
 		o.Text = string(text)
 	}
+
 	return o, err
 }
 
@@ -130,12 +139,15 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	pools := upstream.New(upstream.Options{})
 	h := forward.New(forward.Options{Pools: pools, Log: slog.New(slog.DiscardHandler)})
 	defer h.Close()
+
 	prepared, err := h.Prepare(c)
 	must.NoError(t, err)
 	pools.Set(c.Pools)
 	h.Set(prepared)
+
 	const beside = "127.0.0.1:7778" // so that a peer can go on running
 	defer engine.Serve(t, must.Get(net.Listen("tcp", beside)), h, front)()
+
 	for _, r := range requests {
 		o, err := sendTo(beside, r)
 		if errors.Is(err, io.ErrUnexpectedEOF) && o.Status == 0 {
@@ -144,5 +156,6 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 		must.NoError(t, err)
 		outcomes = append(outcomes, o)
 	}
+
 	return outcomes
 }

@@ -11,11 +11,13 @@ import (
 
 func TestSlowPeersConfirmSamples(t *testing.T) {
 	tier.Slow(t)
+
 	startServers(t)
 	folder := samples.Folder(t)
 	for _, s := range samples.Nginx {
 		t.Run("nginx/"+s.Name, func(t *testing.T) { confirm(t, s, peerFile{"nginx", s.Nginx(), folder, nil}) })
 	}
+
 	for _, s := range samples.HAProxy {
 		t.Run("haproxy/"+s.Name, func(t *testing.T) { confirm(t, s, peerFile{"haproxy", s.HAProxy(), folder, samples.Variables}) })
 	}
@@ -28,9 +30,11 @@ func confirm(t *testing.T, s samples.Sample, file peerFile) {
 	} else if refusal != nil || s.Verdict == samples.Doubtful {
 		return
 	}
+
 	if imported, whole, _ := printed(file.read()); whole {
 		checked(t, imported)
 	}
+
 	for path := range strings.FieldsSeq(samples.Paths) {
 		status := send(t, request{Method: "GET", Host: "one.example", URI: path}).Status
 		want := slices.Contains(strings.Fields(s.Want), path)

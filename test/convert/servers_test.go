@@ -37,23 +37,28 @@ type visit struct {
 // listen starts the servers, and then the proxy. A server can be "refusing" or "unreachable".
 func (s *scene) listen(choose func(v *visit, nth int) string, states ...string) {
 	s.choose = choose
+
 	for i, state := range append(states, "", "", "")[:3] {
 		if state == "refusing" {
 			continue
 		}
+
 		l, err := net.Listen("tcp", fmt.Sprint(s.host, ":", 9001+i))
 		must.NoError(s.t, err)
 		s.t.Cleanup(func() { l.Close() })
+
 		if state == "unreachable" {
 			s.fillBacklog(l.(*net.TCPListener))
 			continue
 		}
+
 		go func() {
 			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 				go s.serve(i, &wire{conn.(*net.TCPConn), bufio.NewReader(conn), s.pause})
 			}
 		}()
 	}
+
 	s.begin()
 }
 
@@ -73,13 +78,19 @@ func (s *servers) locked(f func()) {
 
 func (s *scene) serve(server int, w *wire) {
 	defer w.Close()
+
 	var connection int
-	s.locked(func() { s.dialed++; connection = s.dialed })
+	s.locked(func() {
+		s.dialed++
+		connection = s.dialed
+	})
+
 	for {
 		r, err := http.ReadRequest(w.in)
 		if err != nil {
 			return
 		}
+
 		v := &visit{Request: r, server: server, connection: connection}
 		answer := ""
 		s.locked(func() {
@@ -90,11 +101,13 @@ func (s *scene) serve(server int, w *wire) {
 			answer = s.choose(v, len(*list))
 			*list = append(*list, v)
 		})
+
 		body, end := w.perform(r, answers[answer])
 		s.locked(func() {
 			v.body = body
 			v.end = end
 		})
+
 		if end != "answered" || r.Close {
 			return
 		}
@@ -144,21 +157,26 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 			if r.Header.Get("Expect") != "" && !strings.HasPrefix(answer[0], "HTTP/") {
 				_, _ = io.WriteString(w, "HTTP/1.1 100 Continue\r\n\r\n") // the read fails too
 			}
+
 			body = describe(io.ReadAll(r.Body))
 			if strings.HasPrefix(answer[0], "HTTP/1.1 4") {
 				body = "unwanted" // the upload races with the refusal
 			}
+
 		case deaf:
 			time.Sleep(w.pause) // the stall under test: a read would end it
+
 		case stall:
 			if !w.stall() {
 				return body, "dropped"
 			}
+
 		case reset, hangUp:
 			if step == reset {
 				_ = w.SetLinger(0) // or the connection is gone already
 			}
 			return body, "closed"
+
 		default:
 			head, _, ok := strings.Cut(step, "\r\n\r\n")
 			if r.Method == "HEAD" && strings.HasPrefix(step, "HTTP/") && ok {
@@ -169,6 +187,7 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 			}
 		}
 	}
+
 	return body, "answered"
 }
 
@@ -192,5 +211,6 @@ func describe(body []byte, err error) string {
 	case len(body) > 40 && strings.HasPrefix(content(), string(body)):
 		return fmt.Sprint(len(body), " bytes")
 	}
+
 	return cmp.Or(string(body[:min(len(body), 40)]), "empty")
 }

@@ -26,13 +26,16 @@ func newRoot(t *testing.T) string {
 		"users":     "ann:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=\n",
 		"page.http": "HTTP/1.1 503 Closed\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\nfile page",
 	}
+
 	for _, name := range []string{"index.html", "index.php", "x.css", "x.php", "error.html", "a/index.html", "a/x", "a/x.php", "a/a b", "b/index.php", "b/x.html", "inner/x"} {
 		files[name] = "file " + name
 	}
+
 	for name, text := range files {
 		file := filepath.Join(root, name)
 		must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)))
 	}
+
 	return root
 }
 
@@ -45,8 +48,10 @@ func (requests tour) run(s *scene) report {
 	for port := 9001; port <= 9004; port++ {
 		serve(s.t, fmt.Sprint(s.host, ":", port), &http.Server{Handler: echo(port)})
 	}
+
 	s.accept(9005, echoFastCGI)
 	s.begin()
+
 	r := report{}
 	for _, q := range requests {
 		o, err := sendTo(s.host+":8080", q)
@@ -55,6 +60,7 @@ func (requests tour) run(s *scene) report {
 		}
 		r[fmt.Sprint(q)] = strings.ReplaceAll(fmt.Sprint(o), s.host, "HOST")
 	}
+
 	return r
 }
 
@@ -63,9 +69,13 @@ func (s *scene) accept(port int, serve func(net.Conn)) {
 	l, err := net.Listen("tcp", fmt.Sprint(s.host, ":", port))
 	must.NoError(s.t, err)
 	s.t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			go func() { serve(conn); conn.Close() }()
+			go func() {
+				serve(conn)
+				conn.Close()
+			}()
 		}
 	}()
 }
@@ -91,6 +101,7 @@ func echoFastCGI(conn net.Conn) {
 		_, _ = io.ReadFull(in, data) // the next read fails too
 		streams[h.Type] = append(streams[h.Type], data[:h.Length]...)
 	}
+
 	values := pairs(streams[params])
 	seen := []string{fmt.Sprint("body=", len(streams[stdin]))}
 	for name, value := range values {
@@ -98,11 +109,13 @@ func echoFastCGI(conn net.Conn) {
 			seen = append(seen, name+"="+value)
 		}
 	}
+
 	slices.Sort(seen)
 	text := "X-Seen: " + strings.Join(seen, " ") + "\r\n\r\n"
 	if info, err := os.Stat(values["SCRIPT_FILENAME"]); err != nil || info.IsDir() {
 		text = "Status: 404\r\n\r\n"
 	}
+
 	var out []byte
 	for _, r := range []struct {
 		kind uint8
@@ -110,6 +123,7 @@ func echoFastCGI(conn net.Conn) {
 	}{{stdout, text}, {stdout, ""}, {end, strings.Repeat("\x00", 8)}} {
 		out = append(must.Get(binary.Append(out, binary.BigEndian, record{Version: 1, Type: r.kind, ID: h.ID, Length: uint16(len(r.data))})), r.data...)
 	}
+
 	_, _ = conn.Write(out) // the comparison shows a loss
 }
 
@@ -126,14 +140,17 @@ func pairs(data []byte) map[string]string {
 			n = int(binary.BigEndian.Uint32(data) &^ (1 << 31))
 			data = data[4:]
 		}
+
 		return n
 	}
+
 	all := map[string]string{}
 	for len(data) > 0 {
 		name, value := length(), length()
 		all[string(data[:name])] = string(data[name : name+value])
 		data = data[name+value:]
 	}
+
 	return all
 }
 
@@ -147,6 +164,7 @@ func (names hellos) run(s *scene) report {
 			_, _ = io.Copy(io.Discard, conn) // until the client leaves
 		})
 	}
+
 	s.begin()
 	r := report{}
 	for _, name := range names {
@@ -156,5 +174,6 @@ func (names hellos) run(s *scene) report {
 		r["server for "+name] = strings.Trim(string(answer.RecordHeader[:]), "\x00\n")
 		w.Close()
 	}
+
 	return r
 }

@@ -59,6 +59,7 @@ func runTrials(t *testing.T, trials map[string]trial) {
 	for _, name := range []string{"tcp_rmem", "tcp_wmem"} { // in our namespace, so that the kernel can't hold a large body
 		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/"+name, []byte("4096 131072 262144"), 0))
 	}
+
 	var all sync.WaitGroup
 	running := make(chan struct{}, 32)
 	for _, name := range slices.Sorted(maps.Keys(trials)) {
@@ -68,10 +69,12 @@ func runTrials(t *testing.T, trials map[string]trial) {
 			t.Run(name, trials[name].judge)
 		})
 	}
+
 	all.Wait()
 }
 
-// judge fails if a difference is not a known one. A busy machine can cause one, so it must stay when all times are longer.
+// judge fails if a difference is not a known one. A busy machine can cause one, so it must stay
+// when all times are longer.
 func (tr trial) judge(t *testing.T) {
 	var diff string
 	for _, scale := range []time.Duration{1, 2, 4} {
@@ -79,16 +82,19 @@ func (tr trial) judge(t *testing.T) {
 		var peerRan bool
 		var side sync.WaitGroup
 		side.Go(func() { peerRan = t.Run("peer", func(t *testing.T) { peer = tr.through(t, startPeer, scale) }) })
+
 		droverRan := t.Run("import", func(t *testing.T) { drover = tr.through(t, startImport, scale) })
 		side.Wait()
 		if !peerRan || !droverRan {
 			return
 		}
+
 		diff = tr.differences(t, peer, drover)
 		if diff == "" {
 			return
 		}
 	}
+
 	imported, _, _ := printed(peerFile{program: tr.program, text: tr.text}.read())
 	t.Errorf("%T%+[1]v\n%s\n%s\n%s", tr.play, diff, tr.text, imported)
 }
@@ -112,26 +118,33 @@ func startImport(t *testing.T, f peerFile) {
 		startPeer(t, f)
 		return
 	}
+
 	c := checked(t, importWhole(t, f))
 	p, err := proxy.Start(proxy.Options{
 		Name: "import", Socket: filepath.Join(f.folder, "s"), State: f.folder, Log: slog.New(slog.DiscardHandler),
 		Load: func() (*model.Config, error) { return c, nil },
 	})
 	must.NoError(t, err)
+
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { p.Run(ctx) })
-	t.Cleanup(func() { stop(); running.Wait() })
+	t.Cleanup(func() {
+		stop()
+		running.Wait()
+	})
 }
 
 func importWhole(t *testing.T, f peerFile) string {
 	result, err := f.read()
 	must.NoError(t, err)
+
 	for _, l := range result.Lines {
 		if l.Outcome == convert.Refused {
 			t.Fatalf("%+v\n%s", *l, f.text)
 		}
 	}
+
 	text, err := result.Text()
 	must.NoError(t, err)
 	return text
@@ -142,6 +155,7 @@ func (tr trial) differences(t *testing.T, peer, drover report) (text string) {
 	all := maps.Clone(peer)
 	unknown := false
 	maps.Copy(all, drover)
+
 	for _, aspect := range slices.Sorted(maps.Keys(all)) {
 		if peer[aspect] == drover[aspect] {
 			if len(all) < 10 {
@@ -154,8 +168,10 @@ func (tr trial) differences(t *testing.T, peer, drover report) (text string) {
 			unknown = true
 		}
 	}
+
 	if !unknown {
 		return ""
 	}
+
 	return text
 }

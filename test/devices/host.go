@@ -16,12 +16,14 @@ type Host struct{ name string }
 
 func newHost(t *testing.T, name string) Host {
 	t.Helper()
+
 	must.Run(t, "ip", "netns", "add", name)
 	t.Cleanup(func() {
 		if out, err := exec.Command("ip", "netns", "delete", name).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s", err, out)
 		}
 	})
+
 	h := Host{name}
 	h.ip(t, "link set lo up")
 	return h
@@ -50,6 +52,7 @@ func (h Host) try(line, input string) (string, error) {
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Stdout = &out
 	cmd.Stderr = &out
+
 	err := h.Do(cmd.Run)
 	return out.String(), err
 }

@@ -54,12 +54,14 @@ func (k Kind) parts() (port, over Kind) {
 	case stacked[k] != "":
 		return Veth, k
 	}
+
 	return k, ""
 }
 
 // Exists reports whether the kernel has such devices. The kind must be a type of ip-link(8).
 func (k Kind) Exists(t *testing.T) (exists bool) {
 	t.Helper()
+
 	must.NoError(t, namespace.OnOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
@@ -68,6 +70,7 @@ func (k Kind) Exists(t *testing.T) (exists bool) {
 		exists = !errors.Is(err, unix.EOPNOTSUPP)
 		return nil
 	}))
+
 	return exists
 }
 
@@ -105,7 +108,9 @@ func (l link) addr(end int, f lab.Family) netip.Addr {
 // join makes a link.
 func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 	t.Helper()
+
 	s.last++
+
 	l := s.last
 	below, over := kind.parts()
 	port := l.device()
@@ -114,6 +119,7 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 		port = fmt.Sprintf("port%d", l)
 		stack = fmt.Sprintf(stacked[over]+"; link set %[2]s up;", l.device(), port)
 	}
+
 	switch below {
 	case Direct, BigTCP:
 		a.ip(t, "link add %s type veth peer name %[1]s netns %s", port, b.name)
@@ -124,6 +130,7 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 	default:
 		s.throughSwitch(t, below, port, a, b)
 	}
+
 	if kind == BigTCP {
 		must.NoError(t, b.Do(func() error { // IPv4 has it since Linux 6.3, and older kernels ignore the request
 			const size = 185_000
@@ -131,10 +138,12 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 			return errors.Join(netlink.LinkSetGSOMaxSize(device, size), netlink.LinkSetGSOIPv4MaxSize(device, size))
 		}))
 	}
+
 	for end, h := range map[int]Host{near: a, far: b} {
 		h.ip(t, "%s link set %s up; address add %v/30 dev %[2]s; address add %[4]v/64 dev %[2]s nodad",
 			stack, l.device(), l.addr(end, lab.V4), l.addr(end, lab.V6))
 	}
+
 	return l
 }
 
@@ -143,6 +152,7 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 // from a wire, and checks them. The hosts' own devices keep their offloads.
 func (s *Site) throughSwitch(t *testing.T, kind Kind, port string, a, b Host) {
 	t.Helper()
+
 	const veth = "link add %s type veth peer name %s netns %s;"
 	toA, toB := port+"a", port+"b"
 	pairs := fmt.Sprintf(veth, toB, port, b.name)
@@ -151,9 +161,11 @@ func (s *Site) throughSwitch(t *testing.T, kind Kind, port string, a, b Host) {
 	} else {
 		pairs += fmt.Sprintf(veth, toA, port, a.name)
 	}
+
 	s.wires.ip(t, "%s link add %s up type bridge mcast_snooping 0; link set %s up master %[2]s; link set %[4]s up master %[2]s",
 		pairs, port+"br", toA, toB)
 	s.wires.offload(t, toB, lab.TXChecksum, false)
+
 	switch kind {
 	case Tap:
 		b.offload(t, port, lab.GRO, true) // fewer ACKs for the relay, which is slow

@@ -30,12 +30,14 @@ func (s *Site) Load(t *testing.T) {
 		}
 		s.Director.run(t, s.program+" datapath unload")
 	})
+
 	s.Director.run(t, s.program+" ipvsadm -R", strings.TrimSpace(s.Rules()))
 	for _, l := range []link{s.front[Prepared], s.back[Prepared]} {
 		if l != 0 {
 			s.Director.run(t, s.program+" datapath load --hook xdp --interface "+l.device())
 		}
 	}
+
 	t.Run("hooks", s.checkHooks)
 }
 
@@ -43,6 +45,7 @@ func (s *Site) Load(t *testing.T) {
 func (s *Site) checkHooks(t *testing.T) {
 	director := s.hooks(t, s.Director, "datapath")
 	server := s.hooks(t, s.server, "realserver")
+
 	for _, links := range []map[Kind]link{s.front, s.back} {
 		for kind, l := range links {
 			if got := director[l.device()]; got != kind.hook() {
@@ -50,6 +53,7 @@ func (s *Site) checkHooks(t *testing.T) {
 			}
 		}
 	}
+
 	for kind, l := range s.back {
 		if got := server[l.device()]; got != kind.hook() && kind != Prepared {
 			t.Errorf("the server's hook on %s is %q, want %s", kind, got, kind.hook())
@@ -60,23 +64,31 @@ func (s *Site) checkHooks(t *testing.T) {
 // hooks reads them from a status, by interface.
 func (s *Site) hooks(t *testing.T, h Host, command string) map[string]string {
 	t.Helper()
+
 	var status struct{ Interfaces []struct{ Name, Hook string } }
 	must.NoError(t, json.Unmarshal([]byte(h.run(t, s.program+" "+command+" status --json")), &status))
+
 	hooks := map[string]string{}
 	for _, i := range status.Interfaces {
 		hooks[i.Name] = i.Hook
 	}
+
 	return hooks
 }
 
-// CheckRefused makes a device without Ethernet headers by a command of ip(8). Director and server must refuse it, in one
-// line that says why.
+// CheckRefused makes a device without Ethernet headers by a command of ip(8). Director and server
+// must refuse it, in one line that says why.
 func (s *Site) CheckRefused(t *testing.T, device, add string) {
 	t.Helper()
+
 	for h, command := range map[Host]string{s.Director: "datapath load", s.server: "realserver up --vip 192.0.2.100 --tunnel xdp"} {
 		h.ip(t, "%s", add)
+
 		out, err := h.try(s.program+" "+command+" --interface "+device, "")
-		if err == nil || strings.Count(out, "\n") != 1 || !strings.Contains(out, device) || !strings.Contains(out, "Ethernet") {
+		if err == nil ||
+			strings.Count(out, "\n") != 1 ||
+			!strings.Contains(out, device) ||
+			!strings.Contains(out, "Ethernet") {
 			t.Errorf("%s on %s: %v, and it printed %q; want a refusal in one line", command, device, err, out)
 		}
 	}

@@ -46,18 +46,22 @@ func (s *Site) services(row int) (all []service) {
 		}
 		all = append(all, service{name, how, vip, netip.AddrPortFrom(s.back[s.rows[row].Out].addr(far, outer), port), bytes})
 	}
+
 	for _, f := range families {
 		if s.rows[row].Out == Tun {
 			add("DR "+string(f), "-g", f, f, sample)
 			continue
 		}
+
 		add("NAT "+string(f), "-m", f, f, s.Bulk)
 		add("DR "+string(f), "-g", f, f, s.Bulk)
 		add("TUN "+string(f), "-i", f, f, s.Bulk)
 	}
+
 	if !s.rows[row].Tunnels {
 		return all
 	}
+
 	for _, tunnel := range tunnels {
 		for _, inner := range families {
 			for _, outer := range families {
@@ -65,6 +69,7 @@ func (s *Site) services(row int) (all []service) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -77,6 +82,7 @@ func (s *Site) Rules() (rules string) {
 			}
 		}
 	}
+
 	return rules
 }
 
@@ -91,5 +97,6 @@ func (s *Site) Keepalived() (text string) {
 			}
 		}
 	}
+
 	return text
 }

@@ -19,7 +19,10 @@ import (
 
 var (
 	families = []lab.Family{lab.V4, lab.V6}
-	vips     = map[lab.Family]netip.Addr{lab.V4: netip.MustParseAddr("192.0.2.100"), lab.V6: netip.MustParseAddr("2001:db8:2::100")}
+	vips     = map[lab.Family]netip.Addr{
+		lab.V4: netip.MustParseAddr("192.0.2.100"),
+		lab.V6: netip.MustParseAddr("2001:db8:2::100"),
+	}
 )
 
 // A Row is a way through the director.
@@ -46,19 +49,31 @@ type Site struct {
 // NewSite makes a site that ends with the test, and sets its server up. The namespaces' names begin with prefix.
 func NewSite(t *testing.T, program, prefix string, rows []Row) *Site {
 	t.Helper()
+
 	t.Cleanup(func() { must.NoError(t, pins.Unmount()) })
+
 	s := &Site{
-		Director: newHost(t, prefix+"-director"), client: newHost(t, prefix+"-client"),
-		server: newHost(t, prefix+"-server"), wires: newHost(t, prefix+"-switch"),
-		Bulk: bulk, program: program, rows: rows, front: map[Kind]link{}, back: map[Kind]link{},
+		Director: newHost(t, prefix+"-director"),
+		client:   newHost(t, prefix+"-client"),
+		server:   newHost(t, prefix+"-server"),
+		wires:    newHost(t, prefix+"-switch"),
+		Bulk:     bulk,
+		program:  program,
+		rows:     rows,
+		front:    map[Kind]link{},
+		back:     map[Kind]link{},
 	}
+
 	s.wires.run(t, "sysctl -w net.ipv6.conf.default.disable_ipv6=1")
 	for _, h := range []Host{s.client, s.server} { // requests and replies take different links
 		h.run(t, "sysctl -w net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.default.rp_filter=0")
 	}
-	// The director doesn't call itself a router in neighbour discovery. So the garbage collection of IPv6 routes, every 30 s,
-	// would drop the path MTU that the client has learned, and with it the next large datagram.
+
+	// The director doesn't call itself a router in neighbour discovery. So the garbage collection
+	// of IPv6 routes, every 30 s, would drop the path MTU that the client has learned, and with it
+	// the next large datagram.
 	s.client.run(t, "sysctl -w net.ipv6.route.gc_interval=86400")
+
 	for _, row := range rows {
 		if s.front[row.In] == 0 {
 			s.front[row.In] = s.join(t, row.In, s.Director, s.client)
@@ -67,13 +82,16 @@ func NewSite(t *testing.T, program, prefix string, rows []Row) *Site {
 			s.back[row.Out] = s.join(t, row.Out, s.Director, s.server)
 		}
 	}
+
 	replies := s.join(t, Direct, s.server, s.client)
 	for f, flag := range map[lab.Family]string{lab.V4: "-4", lab.V6: "-6"} {
 		s.Director.ip(t, "address add %v dev lo", vips[f])
 		s.server.run(t, fmt.Sprintf("ip %s rule add from %v table 100", flag, vips[f]))
 		s.server.ip(t, "route add default via %v table 100", replies.addr(far, f))
 	}
+
 	t.Cleanup(func() { s.server.run(t, program+" realserver down") })
+
 	s.server.run(t, fmt.Sprintf("%s realserver up --vip %v --vip %v --tunnel xdp --tunnel-port %d",
 		program, vips[lab.V4], vips[lab.V6], lab.TunnelPort))
 	return s
@@ -87,6 +105,7 @@ func (s *Site) Check(t *testing.T) {
 		t.Run(row.String(), func(t *testing.T) {
 			s.client.routeBy(t, s.front[row.In])
 			s.server.routeBy(t, s.back[row.Out])
+
 			services := s.services(i)
 			for _, v := range services {
 				if failures == maxFailures {
@@ -96,8 +115,11 @@ func (s *Site) Check(t *testing.T) {
 					failures++
 				}
 			}
+
 			if row.Out != Direct {
-				t.Run("a wrong checksum is noticed", func(t *testing.T) { s.checkWrongSum(t, s.front[row.In], services[0]) })
+				t.Run("a wrong checksum is noticed", func(t *testing.T) {
+					s.checkWrongSum(t, s.front[row.In], services[0])
+				})
 			}
 		})
 	}
@@ -106,5 +128,6 @@ func (s *Site) Check(t *testing.T) {
 // routeBy sends everything to the director by a link, and forgets the MTUs of paths.
 func (h Host) routeBy(t *testing.T, l link) {
 	t.Helper()
-	h.ip(t, "route replace default via %v; route replace default via %v; route flush cache", l.addr(near, lab.V4), l.addr(near, lab.V6))
+	h.ip(t, "route replace default via %v; route replace default via %v; route flush cache",
+		l.addr(near, lab.V4), l.addr(near, lab.V6))
 }

@@ -30,23 +30,28 @@ func WrongSums() (total int, err error) {
 		if err != nil {
 			return 0, err
 		}
+
 		lines := strings.Split(string(text), "\n")
 		for i, line := range lines {
 			if !strings.Contains(line, counter) {
 				continue
 			}
+
 			fields := strings.Fields(line)
 			value := fields[1] // snmp6 has a name and its value on each line, the others have tables
 			if column := slices.Index(fields, counter); column > 0 {
 				value = strings.Fields(lines[i+1])[column]
 			}
+
 			n, err := strconv.Atoi(value)
 			if err != nil {
 				return 0, err
 			}
+
 			total += n
 		}
 	}
+
 	return total, nil
 }
 
@@ -56,8 +61,10 @@ func (s *Site) checkWrongSum(t *testing.T, front link, v service) {
 	before := s.server.wrongSums(t)
 	s.client.spoilSums(t, front.device())
 	setOption(t, client, unix.SOL_SOCKET, unix.SO_MARK, 1)
+
 	_, err := client.Write([]byte("short")) // the kernel checks a long one only when it is read
 	must.NoError(t, err)
+
 	for deadline := time.Now().Add(waitTimeout); s.server.wrongSums(t) == before; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the server has counted no wrong checksum")
@@ -69,6 +76,7 @@ func (s *Site) checkWrongSum(t *testing.T, front link, v service) {
 // that is left to the device stays so, as after a mistake in NAT.
 func (h Host) spoilSums(t *testing.T, device string) {
 	t.Helper()
+
 	const name, mark, udpChecksum = "spoil", 8, 14 + 20 + 6 // offsets in struct __sk_buff, and in the frame
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{Type: ebpf.SchedCLS, License: "Dual BSD/GPL", Instructions: asm.Instructions{
 		asm.LoadMem(asm.R4, asm.R1, mark, asm.Word),
@@ -82,6 +90,7 @@ func (h Host) spoilSums(t *testing.T, device string) {
 	}})
 	must.NoError(t, err)
 	defer program.Close()
+
 	index := in(t, h, func() (*net.Interface, error) { return net.InterfaceByName(device) }).Index
 	must.NoError(t, h.Do(func() error {
 		return pins.AddTCFilter(pins.TCHook{Program: program, Name: name, To: pins.Interface{Index: index}})

@@ -15,23 +15,29 @@ import (
 // A tun device gets no offloads.
 func openTap(t *testing.T, h Host, name string, kind Kind) *os.File {
 	t.Helper()
+
 	const path = "/dev/net/tun"
 	request, err := unix.NewIfreq(name)
 	must.NoError(t, err)
+
 	mode := uint16(unix.IFF_TAP)
 	offloads := unix.TUN_F_CSUM | unix.TUN_F_TSO4 | unix.TUN_F_TSO6
 	if kind == Tun {
 		mode = unix.IFF_TUN
 		offloads = 0
 	}
+
 	request.SetUint16(mode | unix.IFF_NO_PI | unix.IFF_VNET_HDR)
+
 	fd := in(t, h, func() (int, error) { return unix.Open(path, unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0) })
 	err = errors.Join(
 		unix.IoctlIfreq(fd, unix.TUNSETIFF, request),
 		unix.IoctlSetInt(fd, unix.TUNSETOFFLOAD, offloads),
 	)
+
 	tap := os.NewFile(uintptr(fd), path)
 	t.Cleanup(func() { tap.Close() })
+
 	must.NoError(t, err)
 	return tap
 }
@@ -50,6 +56,7 @@ func relay(t *testing.T, a, b *os.File) {
 					t.Errorf("read from a tap: %v", err)
 					return
 				}
+
 				_, _ = to.Write(packet[:n]) // it may not be up yet
 			}
 		})

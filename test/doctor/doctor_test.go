@@ -16,7 +16,8 @@ import (
 )
 
 func instance(id, priority int, vip, more string) string {
-	return fmt.Sprintf("vrrp_instance VI_%d {\ninterface eth0\nvirtual_router_id %[1]d\npriority %d\nvirtual_ipaddress {\n%s\n}\n%s\n}\n", id, priority, vip, more)
+	return fmt.Sprintf("vrrp_instance VI_%d {\ninterface eth0\nvirtual_router_id %[1]d\npriority %d\nvirtual_ipaddress {\n%s\n}\n%s\n}\n",
+		id, priority, vip, more)
 }
 
 func service(address, kind, path string, servers ...string) string {
@@ -40,6 +41,7 @@ ls -R /sys/fs/bpf /run /etc; cd /proc/sys/net/ipv4; grep -r . conf/all conf/eth0
 func TestWithoutTheModule(t *testing.T) {
 	s := &site{links.Nodes{T: t}}
 	before := s.must("", "", "cut", "-d ", "-f1", "/proc/modules")
+
 	output, exit := s.Exec("", "", "drover", "doctor")
 	if exit != 3 || !strings.Contains(output, "modprobe ip_vs") {
 		t.Errorf("status %d: %s", exit, output)
@@ -47,6 +49,7 @@ func TestWithoutTheModule(t *testing.T) {
 	if diff := cmp.Diff(before, s.must("", "", "cut", "-d ", "-f1", "/proc/modules")); diff != "" {
 		t.Errorf("modules (-before +after):\n%s", diff)
 	}
+
 	s.must("", "", "modprobe", "ip_vs")
 	if output, exit := s.Exec("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "/proc/net/ip_vs is empty") {
 		t.Errorf("status %d: %s", exit, output)
@@ -60,6 +63,7 @@ func TestHealthy(t *testing.T) {
 	s.keepalived("lvs1", "global_defs {\nvrrp_cpu_affinity 0\n}\n"+instance(51, 150, "192.0.2.100\n192.0.2.101", "")+direct+service("192.0.2.101 80", "NAT", "/", "198.51.100.13"))
 	s.expect("rs1", "", "--vip", "192.0.2.100:80")
 	s.awaitVIP("lvs1", "192.0.2.101")
+
 	for _, address := range []string{"192.0.2.100:80", "192.0.2.100:80", "192.0.2.101:80"} {
 		s.in("router", func() error {
 			conn, err := net.DialTimeout("tcp", address, time.Minute)
@@ -69,11 +73,13 @@ func TestHealthy(t *testing.T) {
 			return err
 		})
 	}
+
 	before := s.must("lvs1", "", "sh", "-c", dump)
 	r := s.expect("lvs1", "", "--fix", "--yes")
 	if diff := cmp.Diff(before, s.must("lvs1", "", "sh", "-c", dump)); diff != "" {
 		t.Errorf("the machine has changed (-before +after):\n%s", diff)
 	}
+
 	want := "move_keyword move_tune"
 	if release, _ := sysctl.Get("kernel/osrelease"); strings.HasPrefix(release, "5.") {
 		want = "move_kernel " + want
@@ -119,6 +125,7 @@ func TestMistakesInVRRP(t *testing.T) {
 	s.awaitVIP("lvs1", "192.0.2.103")
 	s.awaitVIP("lvs2", "192.0.2.104")
 	s.expect("lvs1", "nopreempt_ignored router_id_taken track_weight_too_small vrrp_adverts_lost vrrp_strict_blocks")
+
 	s.in("router", func() error { // the doctor's claim about vrrp_strict
 		if conn, err := net.DialTimeout("tcp", "192.0.2.100:80", time.Second); err == nil {
 			t.Error("a client got through in strict mode")

@@ -33,22 +33,28 @@ func newSite(t *testing.T, name string) *site {
 		add += "netns add @" + node + "\n"
 		router += fmt.Sprintf("link add %s up master br0 type veth peer name eth0 netns @%[1]s\n", node)
 	}
+
 	s.IP("", add)
 	s.IP("router", router)
+
 	for node, n := range nodes {
 		s.IP(node, fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add 192.0.2.%d/24 dev eth0\nroute add default via 192.0.2.254\n", n))
 	}
+
 	s.IP("lvs1", "link add eth1 up type veth peer name eth0 netns @rs3\naddress add 198.51.100.1/24 dev eth1\n")
 	s.IP("rs3", "link set eth0 up\naddress add 198.51.100.13/24 dev eth0\nroute add default via 198.51.100.1\n")
 	s.Sysctl("lvs1", "ip_forward", "1")
+
 	for _, node := range []string{"rs1", "rs2"} {
 		s.Sysctl(node, "conf/all/arp_ignore", "1")
 		s.Sysctl(node, "conf/all/arp_announce", "2")
 		s.IP(node, "address add 192.0.2.100/32 dev lo\n")
 	}
+
 	for _, node := range []string{"rs1", "rs2", "rs3"} {
 		s.in(node, func() error { return s.listen("tcp4") })
 	}
+
 	return s
 }
 
@@ -73,11 +79,13 @@ func (s *site) must(node, stdin string, args ...string) string {
 func (s *site) listen(network string) error {
 	pages := http.NewServeMux()
 	pages.HandleFunc("/{$}", func(http.ResponseWriter, *http.Request) {})
+
 	l, err := net.Listen(network, ":80")
 	if err == nil {
 		s.Cleanup(func() { l.Close() })
 		go http.Serve(l, pages) //nolint:errcheck // it ends with the listener
 	}
+
 	return err
 }
 
@@ -99,6 +107,7 @@ func (s *site) keepalived(node, text string) {
 // await polls until a command's output on a node contains a text.
 func (s *site) await(node, text string, args ...string) {
 	s.Helper()
+
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
 		if output, _ := s.Exec(node, "", args...); strings.Contains(output, text) {
 			return
@@ -117,6 +126,7 @@ func (s *site) awaitVIP(node, vip string) {
 // or an answer, so it tries for two minutes.
 func (s *site) expect(node, want string, flags ...string) *examine.Report {
 	s.Helper()
+
 	for end := time.Now().Add(2 * time.Minute); ; {
 		began := time.Now()
 		r := &examine.Report{}
@@ -124,6 +134,7 @@ func (s *site) expect(node, want string, flags ...string) *examine.Report {
 		if err := json.Unmarshal([]byte(output), r); err != nil {
 			s.Fatalf("%s: status %d: %v: %s", node, exit, err, output)
 		}
+
 		got := codes(r.Findings)
 		s.Logf("%s: status %d after %.1f s: %s", node, exit, time.Since(began).Seconds(), got)
 		if got == want && exit == min(len(want), 1) {

@@ -19,12 +19,14 @@ import (
 // fetch requests a page from the router, and returns the largest segment that the server lets it send.
 func (s *site) fetch(address string) (mss int) {
 	s.Helper()
+
 	s.in("router", func() error {
 		conn, err := net.DialTimeout("tcp", address, time.Minute)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
+
 		raw, _ := conn.(*net.TCPConn).SyscallConn()
 		_ = raw.Control(func(fd uintptr) { mss, _ = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG) })
 		_ = conn.SetDeadline(time.Now().Add(time.Minute))
@@ -32,8 +34,10 @@ func (s *site) fetch(address string) (mss int) {
 		if page, err := io.ReadAll(conn); !strings.HasPrefix(string(page), "HTTP/1.0 200") {
 			return fmt.Errorf("%s: got %q (%w)", address, page, err)
 		}
+
 		return nil
 	})
+
 	return mss
 }
 

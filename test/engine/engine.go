@@ -23,15 +23,24 @@ type Opener interface {
 // Serve answers the connections of l as those of a configured address, until stop is called or the test ends.
 func Serve(t testing.TB, l net.Listener, h Opener, address string) (stop func()) {
 	s := front.Settings{
-		Open:      func(socket net.Conn) message.Handler { return h.Open(address, socket) },
-		MaxHeader: 1 << 20, HeaderTimeout: 24 * time.Hour, IdleTimeout: 24 * time.Hour, Log: slog.Default(),
+		Open:          func(socket net.Conn) message.Handler { return h.Open(address, socket) },
+		MaxHeader:     1 << 20,
+		HeaderTimeout: 24 * time.Hour,
+		IdleTimeout:   24 * time.Hour,
+		Log:           slog.Default(),
 	}
+
 	var e front.Engine = front.New(s)
 	if IsStandard() {
 		e = front.NewStandard(s)
 	}
+
 	e.Start(l)
-	stop = func() { l.Close(); e.Close() }
+	stop = func() {
+		l.Close()
+		e.Close()
+	}
 	t.Cleanup(stop)
+
 	return stop
 }

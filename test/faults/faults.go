@@ -1,5 +1,5 @@
-// Package faults injects faults into the machines of a test's own lab. Each fault returns the function that undoes it, so
-// a test can combine several.
+// Package faults injects faults into the machines of a test's own lab. Each fault returns the
+// function that undoes it, so a test can combine several.
 package faults
 
 import (
@@ -51,19 +51,23 @@ func (m *Machine) drop(match string) Undo {
 	return func() { m.Run("nft", "delete table "+table) }
 }
 
-// Deafen drops what m receives from the given machines, and from all hosts if there are none. What m sends still arrives.
+// Deafen drops what m receives from the given machines, and from all hosts if there are none. What
+// m sends still arrives.
 func (m *Machine) Deafen(from ...*Machine) Undo {
 	if len(from) == 0 {
 		return m.drop("")
 	}
+
 	var addresses []string
 	for _, other := range from {
 		addresses = append(addresses, other.Address.String())
 	}
+
 	family := "ip"
 	if m.Address.Is6() {
 		family = "ip6"
 	}
+
 	return m.drop(fmt.Sprintf("%s saddr { %s }", family, strings.Join(addresses, ", ")))
 }
 
@@ -104,6 +108,7 @@ func (m *Machine) Freeze() Undo {
 			stopped = append(stopped, p)
 		}
 	}
+
 	thaw := func() {
 		for _, p := range stopped {
 			_ = p.Signal(unix.SIGCONT) // another fault may have killed it
@@ -112,6 +117,7 @@ func (m *Machine) Freeze() Undo {
 		stopped = nil
 	}
 	m.T.Cleanup(thaw)
+
 	return thaw
 }
 
@@ -122,23 +128,28 @@ func (m *Machine) SlowDisk(delay time.Duration) Undo {
 	for _, pid := range pids {
 		args = append(args, "-p", strconv.Itoa(pid))
 	}
+
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cmd := exec.CommandContext(ctx, "strace", args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
+
 	if err := cmd.Start(); err != nil {
 		m.T.Fatal(err)
 	}
+
 	undo := func() {
 		cancel()
 		_ = cmd.Wait() // it ends by the signal
 	}
 	m.T.Cleanup(undo)
+
 	for begin := time.Now(); slices.ContainsFunc(pids, untraced); time.Sleep(10 * time.Millisecond) {
 		if time.Since(begin) > time.Minute {
 			m.T.Fatalf("strace has not attached to the processes of %s", m.Name)
 		}
 	}
+
 	return undo
 }
 

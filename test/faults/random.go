@@ -30,6 +30,7 @@ func Random(random *rand.Rand, machines []*Machine, victim *Machine) (string, Un
 	case 5:
 		return victim.Name + " hears nothing from " + peer.Name, victim.Deafen(peer)
 	}
+
 	delay := time.Duration(50<<random.IntN(6)) * time.Millisecond
 	return fmt.Sprintf("%s needs %s for each fsync", victim.Name, delay), victim.SlowDisk(delay)
 }

@@ -17,6 +17,7 @@ func testBackupKnowsSync(t *testing.T, tree ...string) {
 	c.Start()
 	c.Same()
 	rs2.Run(fmt.Sprintf(`printf 'backup {\nrepository %s/repo\nfolder %s\n}\n' > backup.conf`, rs2.Home, rs2.Site))
+
 	const run = "drover backup run -f backup.conf --state backups"
 	rs2.Await(run, "folders: 3 files")
 	rs1.StopAgent(unix.SIGTERM)

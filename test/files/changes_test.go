@@ -20,22 +20,27 @@ func (r *trial) change(except *Server) {
 			r.both(s, fmt.Sprintf("mkdir -p uploads; seq %d > uploads/%d", r.IntN(50000), r.made))
 		}
 	}
+
 	if r.origin == except {
 		return
 	}
+
 	script := []string{"mkdir -p d0 d1 d2"}
 	for range 12 {
 		script = append(script, r.edit())
 	}
+
 	if r.skew != 0 {
 		script = append(script, fmt.Sprintf("find d? -exec touch -h -d @%d {} +", time.Now().Add(r.skew).Unix()))
 	}
+
 	r.both(r.origin, strings.Join(script, "\n"))
 }
 
 func (r *trial) edit() string {
 	r.made++
 	folder := fmt.Sprint("d", r.IntN(3))
+
 	edits := []string{
 		"echo NUMBER > FILE",
 		"echo NUMBER >> FILE",
@@ -50,5 +55,6 @@ func (r *trial) edit() string {
 		"rm -r FOLDER; mkdir FOLDER",
 		"mv FOLDER movedNUMBER; mkdir FOLDER",
 	}
+
 	return strings.NewReplacer("NUMBER", fmt.Sprint(r.made), "FOLDER", folder, "FILE", fmt.Sprint(folder, "/f", r.IntN(4))).Replace(edits[r.IntN(len(edits))])
 }

@@ -1,5 +1,5 @@
-// Package files tests file sync from end to end: the real binary, sshd and rsync on the servers of a lab. The benchmark uses
-// its Cluster too.
+// Package files tests file sync from end to end: the real binary, sshd and rsync on the servers of
+// a lab. The benchmark uses its Cluster too.
 package files
 
 import (
@@ -58,20 +58,29 @@ type Cluster struct {
 // New makes a cluster whose sshd run and whose agents don't yet. tree are more lines for the tree's block.
 func New(t *testing.T, servers int, tree ...string) *Cluster {
 	t.Helper()
+
 	c := &Cluster{t: t, Folder: t.TempDir()}
 	var err error
-	c.Lab, err = lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + strconv.Itoa(int(labsMade.Add(1))), Program: program, Family: lab.V4})
+	c.Lab, err = lab.Up(t.Context(), lab.Config{
+		Name:    leftover.Prefix() + strconv.Itoa(int(labsMade.Add(1))),
+		Program: program,
+		Family:  lab.V4,
+	})
+
 	c.Must(err)
 	t.Cleanup(func() { c.Must(c.Lab.Down()) })
+
 	var daemons []*sshd.Server
 	for _, name := range lab.Servers[:servers] {
 		s := c.newServer(name)
 		c.Servers = append(c.Servers, s)
 		daemons = append(daemons, s.sshd)
 	}
+
 	c.Login, err = sshd.NewLogin(t.Context(), filepath.Join(c.Folder, "login"), daemons...)
 	c.Must(err)
 	c.Configure(tree...)
+
 	return c
 }
 
@@ -83,7 +92,9 @@ func (c *Cluster) Configure(tree ...string) {
 		lines = append(lines, "server "+s.Name+" "+s.Addr.String(), only+" authorized_keys "+s.sshd.AuthorizedKeys, only+" host_key "+s.sshd.HostKey)
 		paths = append(paths, only+" path "+s.Site)
 	}
-	text := fmt.Sprintf("files {\n%s\ntree site {\norigin rs1\n%s\n}\n}\n", strings.Join(lines, "\n"), strings.Join(append(paths, tree...), "\n"))
+
+	text := fmt.Sprintf("files {\n%s\ntree site {\norigin rs1\n%s\n}\n}\n",
+		strings.Join(lines, "\n"), strings.Join(append(paths, tree...), "\n"))
 	c.Must(os.WriteFile(filepath.Join(c.Folder, "drover.conf"), []byte(text), 0o644))
 }
 
@@ -118,9 +129,11 @@ func (c *Cluster) Eventually(check func() error) {
 // Same waits until rsync finds no difference between some servers, by default all.
 func (c *Cluster) Same(servers ...*Server) {
 	c.t.Helper()
+
 	if servers == nil {
 		servers = c.Servers
 	}
+
 	c.Eventually(func() error {
 		for _, s := range servers[1:] {
 			// Without -i, a dry run prints nothing anyway. -@-1 compares nanoseconds.
@@ -129,6 +142,7 @@ func (c *Cluster) Same(servers ...*Server) {
 				return fmt.Errorf("%s differs from %s (%v):\n%.2000s", s.Name, servers[0].Name, err, out)
 			}
 		}
+
 		return nil
 	})
 }

@@ -31,10 +31,12 @@ func TestNothingIsLost(t *testing.T) {
 				rs2.Run("mkdir state")
 				c.disk(rs2.Home+"/state", "16m")
 			}
+
 			c.Start()
 			rs1.Run(oddFiles)
 			c.Same()
 			rs2.Run("test $(du -k site/sparse | cut -f1) -lt 200")
+
 			for _, step := range []string{
 				"rm sparse; echo more >> three; setfacl -b acl; setfattr -x user.colour a; chmod 700 empty",
 				"ln acl 0-first; chmod 600 a/b/two; ln -sfn empty link",
@@ -48,6 +50,7 @@ func TestNothingIsLost(t *testing.T) {
 					t.Fatalf("after %s:\n%s\nwant:\n%s", step, got, want)
 				}
 			}
+
 			rs1.Run("drover files diff", "rs2 is the same as rs1")
 		})
 	}
@@ -77,22 +80,27 @@ func TestFileThatStaysOpen(t *testing.T) {
 	f, err := os.Create(rs1.Site + "/log")
 	c.Must(err)
 	defer f.Close()
+
 	go func() {
 		for _, err := f.WriteString("first\n"); err == nil; _, err = f.WriteString("line\n") {
 			time.Sleep(3 * time.Millisecond)
 		}
 	}()
+
 	rs2.Await("head -1 site/log", "first")
 }
 
 func TestSlowRenamesAndSwaps(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site/big/inner", 200)
 	rs1.Run("head -c 5M /dev/urandom > site/big/video")
 	c.Start()
 	c.Same()
+
 	before := rs1.Status().Servers[0].Sent
+
 	for _, step := range []string{
 		"mv site/big site/docs",
 		"cp -a site/docs new; echo restored > new/inner/1; rm new/inner/2; mv site/docs old; mv new site/docs",
@@ -103,6 +111,7 @@ func TestSlowRenamesAndSwaps(t *testing.T) {
 		rs1.frozen(func() { rs1.Run(step) }) // on a busy machine, the guard could pause between two mv
 		c.Same()
 	}
+
 	for _, folder := range []string{"site/docs", "site"} { // as drover backup restore does it
 		rs1.Run("rm -rf new; cp -a " + folder + " new; echo restored > new/page")
 		c.Must(unix.Renameat2(unix.AT_FDCWD, rs1.Home+"/new", unix.AT_FDCWD, rs1.Home+"/"+folder, unix.RENAME_EXCHANGE))
@@ -110,9 +119,11 @@ func TestSlowRenamesAndSwaps(t *testing.T) {
 		rs1.Run("echo watched >> site/docs/inner/8")
 		c.Same()
 	}
+
 	if sent := rs1.Status().Servers[0].Sent - before; sent > 1<<20 {
 		t.Errorf("sent %d bytes, want far less than the video, which was only renamed and patched", sent)
 	}
+
 	rs2.Run("cp -a site new; echo stale > new/docs/inner/7; mv site old; mv -T new site")
 	c.Same()
 }
@@ -122,14 +133,17 @@ func TestOverflow(t *testing.T) {
 	rs1.fill("site", 3)
 	c.Start()
 	c.Same()
+
 	events, err := strconv.Atoi(strings.TrimSpace(rs1.Run("cat /proc/sys/fs/inotify/max_queued_events")))
 	c.Must(err)
+
 	rs1.frozen(func() {
 		for i := range 2 * events {
 			c.Must(os.Chmod(rs1.Site+"/"+strconv.Itoa(1+i%2), 0o644))
 		}
 		rs1.Run("mkdir site/unseen; echo x > site/unseen/x; rm site/3")
 	})
+
 	c.Same()
 	rs1.Run("echo y > site/unseen/y; drover agent logs", "inotify dropped events")
 	c.Same()

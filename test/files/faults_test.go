@@ -42,7 +42,10 @@ var faults = []struct {
 	{"network cut both ways", func(r *trial, s *Server) func() {
 		other := r.other(s)
 		there, back := cut(s, other), cut(other, s)
-		return func() { there(); back() }
+		return func() {
+			there()
+			back()
+		}
 	}},
 	{"disk full", func(r *trial, s *Server) func() {
 		s.Run(fmt.Sprintf("cat /dev/zero > ballast || truncate -s -%dK ballast", r.IntN(2)*r.IntN(400)))
@@ -50,6 +53,7 @@ var faults = []struct {
 		if s == r.origin {
 			r.both(s, "rm -f d0/f*") // that needs no room
 		}
+
 		r.moment(time.Second)
 		s.Run("rm ballast")
 		return func() {}
@@ -60,29 +64,38 @@ var faults = []struct {
 	}},
 }
 
-// TestFaults checks after each fault that all servers are the same, and that they have exactly the model's files. The seed
-// fixes changes, faults and delays; what the agents are doing at that moment still varies.
+// TestFaults checks after each fault that all servers are the same, and that they have exactly the
+// model's files. The seed fixes changes, faults and delays; what the agents are doing at that
+// moment still varies.
 func TestFaults(t *testing.T) {
 	t.Parallel()
+
 	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
+
 			r := &trial{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), merge: seed%2 == 0}
+
 			// By default the trash gets a tenth of these small disks, and deletions wait when it is full.
-			r.Cluster = New(t, 2+r.IntN(2), "max_delete 100%", "trash_size 16M", []string{"shared", "", "merge", ""}[seed%4])
+			r.Cluster = New(t, 2+r.IntN(2), "max_delete 100%",
+				"trash_size 16M", []string{"shared", "", "merge", ""}[seed%4])
 			r.origin = r.Servers[0]
+
 			for _, s := range r.Servers {
 				r.disk(s.Home, "32m")
 			}
+
 			r.origin.Run("mkdir site ../model")
 			r.both(r.origin, "echo home > index.html")
 			r.Start()
 			r.Same()
+
 			for i := range 2 {
 				fault := faults[(2*seed+i)%len(faults)]
 				t.Log(fault.name)
 				r.change(nil)
 				r.moment(60 * time.Millisecond)
+
 				repair := fault.strike(r, r.Servers[r.IntN(len(r.Servers))])
 				r.change(nil)
 				r.moment(500 * time.Millisecond)
@@ -118,6 +131,7 @@ func cut(from, to *Server) func() {
 func (r *trial) killRsync(s *Server) func() {
 	for i := 0; ; i++ {
 		r.both(r.origin, fmt.Sprintf("seq %d 30000 > bait", i))
+
 		for range 100 {
 			if killChild(s.agent.Process.Pid) {
 				return func() {}
@@ -135,12 +149,14 @@ func killChild(parent int) bool {
 		if _, err := fmt.Sscan(string(text), &pid); err != nil {
 			continue
 		}
+
 		child, _ := os.FindProcess(pid) // holds a pidfd, so the check below stays true
 		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 		if strings.Contains(string(status), fmt.Sprintf("PPid:\t%d\n", parent)) {
 			return child.Kill() == nil
 		}
 	}
+
 	return false
 }
 
@@ -153,17 +169,21 @@ func (r *trial) killMove(*Server) func() {
 		defer close(ended)
 		_, _ = old.Try("drover files move-origin site " + next.Name) // it may fail or not
 	}()
+
 	r.moment(600 * time.Millisecond)
 	restart := r.kill([]*Server{old, next}[r.IntN(2)])
 	<-ended
 	restart()
+
 	claim := old.Status().Claim
 	for _, s := range r.Servers {
 		s.Await("drover files status", fmt.Sprintf("origin %s, epoch %d", claim.Origin, claim.Epoch))
 	}
+
 	r.t.Logf("the move ended in epoch %d", claim.Epoch)
 	if claim.Origin == next.Name {
 		r.origin = next
 	}
+
 	return func() {}
 }

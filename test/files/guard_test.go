@@ -42,15 +42,18 @@ func TestDeletionGuard(t *testing.T) {
 
 func TestSlowGradualDeletionAcrossCrashes(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site", 100)
 	c.Start()
 	c.Same()
+
 	for i := 1; i < 60; i += 6 {
 		rs1.Run(fmt.Sprintf("rm site/{%d..%d}; drover files sync || true", i, i+5))
 		rs1.StopAgent(unix.SIGKILL)
 		rs1.StartAgent()
 	}
+
 	rs1.Await("drover files status", "Paused")
 	rs2.Run("test $(ls site | wc -l) -ge 75")
 }
@@ -74,6 +77,7 @@ func TestEmptyOrigin(t *testing.T) {
 // A reinstalled origin has no memory of the site, and only the web server's default page.
 func TestSlowReinstalledOrigin(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site/shop", 50)
 	c.Start()
@@ -97,6 +101,7 @@ func TestMissingMount(t *testing.T) {
 			c.Start()
 			c.Same()
 			t.Cleanup(func() { _ = unix.Unmount(c.Folder+"/aside", unix.MNT_DETACH) })
+
 			rs1.Run("mount --bind " + mount + " ../aside; umount -l " + mount)
 			rs1.Fails("drover files sync", "is not mounted")
 			rs1.away(func() {})

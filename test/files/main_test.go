@@ -48,6 +48,7 @@ func (c *Cluster) disk(folder, size string) {
 func (s *Server) frozen(do func()) {
 	s.c.Must(s.agent.Process.Signal(unix.SIGSTOP))
 	defer func() { s.c.Must(s.agent.Process.Signal(unix.SIGCONT)) }()
+
 	// The other threads run on until the one that got the signal is back from the disk.
 	s.c.Must(unix.Waitid(unix.P_PID, s.agent.Process.Pid, nil, unix.WSTOPPED|unix.WNOWAIT, nil))
 	do()

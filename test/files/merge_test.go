@@ -21,6 +21,7 @@ func (s *Server) serveUploads() *atomic.Int32 {
 	var stored atomic.Int32
 	mux := http.NewServeMux()
 	mux.Handle("GET /", http.FileServer(http.Dir(s.Site)))
+
 	mux.HandleFunc("PUT /", func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		path := filepath.Join(s.Site, r.URL.Path)
@@ -29,34 +30,46 @@ func (s *Server) serveUploads() *atomic.Int32 {
 		}
 		stored.Add(1)
 	})
+
 	var listener net.Listener
-	s.c.Must(s.c.Lab.Do(s.Name, func() (err error) { listener, err = net.Listen("tcp4", ":81"); return err }))
+	s.c.Must(s.c.Lab.Do(s.Name, func() (err error) {
+		listener, err = net.Listen("tcp4", ":81")
+		return err
+	}))
+
 	server := &http.Server{Handler: mux}
 	go func() { _ = server.Serve(listener) }()
 	s.c.t.Cleanup(func() { server.Close() })
+
 	return &stored
 }
 
 func TestSlowUploadsThroughTheVIP(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, _, _ := trio(t, "merge")
 	c.Start()
+
 	run := func(node, line string) string {
 		out, err := c.Lab.Exec(t.Context(), node, strings.Fields(line)...)
 		c.Must(err)
 		return string(out)
 	}
+
 	vip := c.Lab.Topology.VIP(lab.V4).String() + ":81"
 	run(lab.Director, "ipvsadm -A -s rr -t "+vip)
+
 	var stored []*atomic.Int32
 	for _, s := range c.Servers {
 		stored = append(stored, s.serveUploads())
 		run(lab.Director, "ipvsadm -a -g -t "+vip+" -r "+s.Addr.String())
 	}
+
 	rs1.fill("photos", 100)
 	const curl = "curl -qsSf --noproxy * "
 	run(lab.Client, curl+"-H Connection:close -T "+rs1.Home+"/photos/[1-100] http://"+vip+"/2026/12/")
 	c.Same()
+
 	want := rs1.Run("cat photos/{1..100}")
 	for i, s := range c.Servers {
 		got := run(lab.Client, fmt.Sprintf(curl+"http://%s:81/2026/12/[1-100]", s.Addr))

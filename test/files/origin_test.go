@@ -18,11 +18,13 @@ func TestMoveOrigin(t *testing.T) {
 	rs1.Fails("drover files move-origin site rs9", "expected rs1 or rs2 or rs3")
 	rs1.Fails("drover files move-origin site rs2 --force", "run this on rs2")
 	rs2.Run("drover files heal site")
+
 	rs3.away(func() {
 		rs2.Run("drover files move-origin site rs2", "the origin is now rs2, in epoch 2", "rs3 follows later")
 		rs1.StopAgent(unix.SIGKILL)
 		rs2.StopAgent(unix.SIGKILL)
 	})
+
 	rs1.StartAgent()
 	rs1.Fails("drover files sync", "run this on rs2")
 	rs2.StartAgent()
@@ -33,10 +35,12 @@ func TestMoveOrigin(t *testing.T) {
 
 func TestSlowOldOriginReturns(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2, rs3 := trio(t)
 	rs1.fill("site", 3)
 	c.Start()
 	c.Same()
+
 	rs1.away(func() {
 		rs2.Fails("drover files move-origin site rs2", "--force")
 		rs2.Run("drover files move-origin site rs2 --force; echo new > site/1; drover files sync || true")
@@ -45,6 +49,7 @@ func TestSlowOldOriginReturns(t *testing.T) {
 		rs3.StopAgent(unix.SIGKILL)
 		rs3.StartAgent()
 	})
+
 	rs1.Await("drover files status", "origin rs2, epoch 2") // only rs3 can have told it
 	rs3.Run("cat site/1", "new")
 	rs2.StartAgent()
@@ -58,13 +63,16 @@ func TestTwoOrigins(t *testing.T) {
 		s.Run("echo " + s.Name + " > site/page")
 		s.StartAgent()
 	}
+
 	rs1.Run("drover files key > ../card1")
 	rs2.Run("drover files key > ../card2; drover files trust < ../card1")
 	rs1.Run("cat ../card? | drover files trust")
+
 	for _, s := range c.Servers {
 		s.Fails("drover files sync", "two origins in epoch 1")
 		s.Run("cat site/page", s.Name)
 	}
+
 	rs2.Run("drover files move-origin site rs2 --force; cat ../rs1/site/page", "epoch 2 rs2")
 }
 
@@ -101,6 +109,7 @@ func TestStagedReleases(t *testing.T) {
 	c, rs1, rs2 := pair(t, "releases 2")
 	rs1.fill("build", 3)
 	c.Start()
+
 	const stage, state = "drover files release site build --stage", "echo $(readlink site/current) of $(ls site/releases)."
 	rs1.Run("drover files release site build; "+stage, "release 2 is staged")
 	rs2.Run(state, "releases/1 of 1 2.")

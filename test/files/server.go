@@ -35,7 +35,15 @@ type Server struct {
 
 func (c *Cluster) newServer(name string) *Server {
 	home := filepath.Join(c.Folder, name)
-	s := &Server{Name: name, Addr: c.Lab.Topology.Addr(name, lab.V4), Home: home, Site: filepath.Join(home, "site"), Program: program, c: c}
+	s := &Server{
+		Name:    name,
+		Addr:    c.Lab.Topology.Addr(name, lab.V4),
+		Home:    home,
+		Site:    filepath.Join(home, "site"),
+		Program: program,
+		c:       c,
+	}
+
 	s.Shell = must.NewShell(c.t, name, s.Try)
 	c.Must(os.MkdirAll(s.Site, 0o755))
 	s.startSSH()
@@ -45,9 +53,11 @@ func (c *Cluster) newServer(name string) *Server {
 			log, _ := os.ReadFile(home + ".log")
 			c.t.Logf("%s:\n%s%s", name, status, log[max(0, len(log)-3000):])
 		}
+
 		s.StopAgent(syscall.SIGKILL)
 		s.sshd.Stop()
 	})
+
 	return s
 }
 
@@ -60,18 +70,23 @@ func (s *Server) Start(cmd *exec.Cmd) error {
 func (s *Server) startSSH() {
 	var err error
 	s.sshd, err = sshd.Start(s.c.t.Context(), sshd.Options{
-		Folder: s.Home + "-ssh", Listen: netip.AddrPortFrom(s.Addr, 22), Start: s.Start,
-		Env: []string{"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH")},
+		Folder: s.Home + "-ssh",
+		Listen: netip.AddrPortFrom(s.Addr, 22),
+		Start:  s.Start,
+		Env:    []string{"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH")},
 	})
+
 	s.c.Must(err)
 }
 
 // StartAgent starts the agent, and waits until file sync runs.
 func (s *Server) StartAgent() {
 	s.c.t.Helper()
+
 	log, err := os.OpenFile(s.Home+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	s.c.Must(err)
 	defer log.Close()
+
 	agent := exec.Command(s.Program, "agent", "-lD", "-f", filepath.Join(s.c.Folder, "drover.conf"), "-i", s.Name, "--state", s.Home+"/state")
 	agent.Stdout = log
 	agent.Stderr = log
@@ -94,12 +109,14 @@ func (s *Server) StopAgent(signal syscall.Signal) {
 func (s *Server) Try(script string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
+
 	var out bytes.Buffer
 	cmd := s.c.Lab.Command(ctx, "bash", "-ec", script)
 	cmd.Dir = s.Home
 	cmd.Stdout = &out
 	cmd.Stderr = &out
 	cmd.WaitDelay = 10 * time.Second
+
 	err := s.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()
@@ -107,6 +124,7 @@ func (s *Server) Try(script string) (string, error) {
 	if err != nil {
 		err = fmt.Errorf("on %s: %s: %w\n%s", s.Name, script, err, &out)
 	}
+
 	return out.String(), err
 }
 

@@ -13,11 +13,13 @@ touch .maintenance; rm -rf plugins/p; cp -r upgrade/p plugins; sleep 0.1; rm -r 
 
 func TestSlowSharedUpdates(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, _, _ := trio(t, "shared")
 	rs1.fill("site/plugins/p", 12)
 	rs1.fill("site/core", 100)
 	c.Start()
 	c.Same()
+
 	for i := range 4 {
 		c.Servers[(i+1)%3].Run(fmt.Sprintf(update, i))
 		c.Same()
@@ -63,10 +65,12 @@ func TestSharedWhileAway(t *testing.T) {
 
 func TestSlowTombstonesExpire(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2, rs3 := trio(t, "shared", "rescan 1s")
 	rs1.fill("site", 5)
 	c.Start()
 	c.Same()
+
 	const dropped = "grep dropped state/files/trees/site/state.json"
 	rs3.away(func() {
 		rs3.Run("mkdir image; cp -a site state image")
@@ -74,9 +78,11 @@ func TestSlowTombstonesExpire(t *testing.T) {
 		c.Same(rs1, rs2)
 		rs1.Run("sleep 3; ! " + dropped)
 	})
+
 	for _, s := range c.Servers {
 		s.Await(dropped)
 	}
+
 	rs3.away(func() { rs3.Run("rm -r site state; mv image/* .; echo new >site/new") })
 	c.Same()
 	rs1.Run("echo $(ls site).", "3 4 5 new.")

@@ -65,6 +65,7 @@ func TestCaptureHoldsNothing(t *testing.T) {
 		_ = tcpdump.Process.Kill()
 		_ = tcpdump.Wait()
 	}()
+
 	rs2.Await("cat capture.log", "listening")
 	c.Start()
 	name := rand.Text()

@@ -11,33 +11,40 @@ import (
 
 func TestSlowLaggingServerDelaysNobody(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2, rs3 := trio(t)
 	rs1.Run("printf 'agent {\nmetrics_address 127.0.0.1:9100\n}\n' >> ../drover.conf")
 	c.Start()
 	rs1.Await("drover files status", "rs2 in step", "rs3 in step")
 	rs2.Await("drover files status", "rs2 in step")
+
 	rs2.frozen(func() {
 		rs1.fill("site", 20)
 		c.Same(rs1, rs3)
+
 		c.Eventually(func() error {
 			if s := rs1.Status().Servers; s[0].Behind < 2 || s[0].Queue < 20 || s[1].Behind > s[0].Behind/2 {
 				return fmt.Errorf("want only rs2 behind, got %+v", s)
 			}
 			return nil
 		})
+
 		rs1.Await("curl -qsS --noproxy '*' http://127.0.0.1:9100/metrics", `drover_files_queue{server="rs3",tree="site"} 0`,
 			`drover_files_behind_seconds{server="rs2",tree="site"}`, `drover_files_files{tree="site"} 20`)
 	})
+
 	c.Same()
 	rs3.away(func() {
 		rs1.Await("drover files status", "rs3 away", "its agent is not running")
 		rs1.away(func() { rs1.Run("rm site/1; echo changed > site/2") })
 	})
+
 	c.Same()
 }
 
 func TestSlowTransferResumes(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2 := pair(t)
 	c.Start()
 	rs1.Run("tc qdisc add dev eth0 root tbf rate 8mbit burst 32k latency 100ms; head -c 32M /dev/urandom > video; mv video site")
@@ -74,6 +81,7 @@ func TestStoredState(t *testing.T) {
 	rs1.fill("site", 3)
 	c.Start()
 	c.Same()
+
 	const state = "state/files/trees/site/"
 	rs2.away(func() { rs2.Run(`sed -i.old 's/"version":1/"version":2/' ` + state + "state.json") })
 	rs2.Run("drover files status; cat "+state+"state.json", "upgrade it", `"version":2`)

@@ -26,8 +26,10 @@ func TestLoadTime(t *testing.T) {
 		}
 		file.WriteString("}\n")
 	}
+
 	s := newSite(t, "lvs")
 	s.configure("lvs", file.String())
+
 	last := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.AddrPortFrom(netip.MustParseAddr("192.0.2.100"), 1000+services-1), Family: lvs.IPv4}
 	hasLast := func() error { // listing the whole table would slow the daemon down
 		table, err := ipvs.Open(s.folder, nil)
@@ -35,33 +37,42 @@ func TestLoadTime(t *testing.T) {
 			return err
 		}
 		defer table.Close()
+
 		if got, err := table.Service(last); len(got.Destinations) < servers {
 			return fmt.Errorf("the last service has %d servers: %v", len(got.Destinations), err)
 		}
+
 		return nil
 	}
+
 	measure := func(start func(string, ...string) func(syscall.Signal), flags ...string) float64 {
 		began := time.Now()
 		stop := start("lvs", flags...)
 		s.await(func() error { return s.In("lvs", hasLast) })
+
 		took := time.Since(began).Seconds()
 		if n := len(s.rules("lvs")); n != services*(1+servers) {
 			t.Errorf("%d rules are loaded", n)
 		}
+
 		stop(syscall.SIGTERM)
 		s.IP("", "netns delete @lvs\nnetns add @lvs") // ip_vs searches its deleted servers at each addition
 		s.IP("lvs", "link set lo up")                 // without a local route, ip_vs refuses every server
+
 		return took
 	}
+
 	for _, line := range []string{"drover config check -f " + s.file("lvs", ".conf"), "keepalived -t -f " + s.file("lvs", ".conf")} {
 		began := time.Now()
 		s.expect("lvs", line, 0, "")
 		t.Logf("%s: %.1f s", line, time.Since(began).Seconds())
 	}
+
 	var theirs, ours []float64
 	for range 3 {
 		theirs = append(theirs, measure(s.keepalived))
 		ours = append(ours, measure(s.director, onIPVS()...))
 	}
+
 	t.Logf("keepalived %.1f s, Drover %.1f s: %.2f times as long", theirs, ours, slices.Min(ours)/slices.Min(theirs))
 }

@@ -108,12 +108,15 @@ func (s *site) killRestore(node string) {
 	for mark := 1000; mark < 9000; mark++ {
 		fmt.Fprintf(&text, "ipvsadm -A -f %d\n", mark)
 	}
+
 	cmd := exec.Command("drover", "restore")
 	cmd.Stdin = strings.NewReader(text.String())
 	s.check(s.In(node, cmd.Start))
+
 	for end := time.Now().Add(3 * time.Minute); !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
+
 	err := errors.Join(cmd.Process.Kill(), cmd.Wait())
 	if err == nil || !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") {
 		s.Fatalf("the restore was not killed in the middle: %v", err)
@@ -125,12 +128,15 @@ func TestSameTable(t *testing.T) {
 	seed := *firstSeed
 	nodes := []string{"keepalived", "drover"}
 	t.Logf("seed %d", seed)
+
 	s := newSite(t, nodes...)
 	listeners := map[string][]net.Listener{}
+
 	for _, node := range nodes {
 		s.IP(node, "address add 198.51.100.11/32 dev lo\naddress add 198.51.100.12/32 dev lo\naddress add 198.51.100.13/32 dev lo")
 		s.configure(node, madeup.PoolFile(seed, 16))
 	}
+
 	var last []string
 	for step, up := range []string{"123", "13", "", "2", "123"} {
 		for _, server := range "123" {
@@ -144,10 +150,12 @@ func TestSameTable(t *testing.T) {
 				listeners[address] = []net.Listener{s.serve(nodes[0], address), s.serve(nodes[1], address)}
 			}
 		}
+
 		if step == 0 {
 			s.keepalived("keepalived")
 			s.director("drover", onIPVS()...)
 		}
+
 		s.await(func() error {
 			want := s.rules("keepalived")
 			if diff := cmp.Diff(want, s.rules("drover")); diff != "" {
@@ -156,6 +164,7 @@ func TestSameTable(t *testing.T) {
 			if slices.Equal(want, last) || serving(want) != up {
 				return fmt.Errorf("with the servers %q up, both have:\n%s", up, want)
 			}
+
 			last = want
 			return nil
 		})
@@ -171,6 +180,7 @@ func serving(rules []string) (digits string) {
 			digits += string(server)
 		}
 	}
+
 	return digits
 }
 
@@ -250,6 +260,7 @@ func TestAdoption(t *testing.T) {
 func TestWait(t *testing.T) {
 	s := newCluster(t)
 	s.IP("lvs1", "address add 192.0.2.100/32 dev eth0")
+
 	key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 	set := func(flags lvs.ServiceFlags, weight int32) {
 		s.check(s.In("lvs1", func() error {
@@ -257,12 +268,14 @@ func TestWait(t *testing.T) {
 			if err != nil {
 				return err
 			}
+
 			table.Warn = func(text string) { t.Error(text) }
 			server := lvs.Destination{Addr: netip.MustParseAddrPort("192.0.2.11:80"), Forwarding: lvs.DirectRoute, Weight: weight}
 			return errors.Join(table.Begin(), table.Flush(), table.AddService(lvs.Service{ServiceKey: key, Scheduler: "wrr", Flags: flags}),
 				table.AddDestination(key, server), table.Commit(), table.Close())
 		}))
 	}
+
 	dial := func(timeout time.Duration) error {
 		return s.In("client", func() error {
 			conn, err := net.DialTimeout("tcp", key.Addr.String(), timeout)
@@ -272,17 +285,20 @@ func TestWait(t *testing.T) {
 			return err
 		})
 	}
+
 	s.check(ipvs.LoadModule())
 	set(0, 0)
 	if err := dial(time.Minute); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("without the flag: %v", err)
 	}
+
 	set(lvs.Waits, 0)
 	waited := make(chan error, 1)
 	go func() { waited <- dial(time.Minute) }()
 	if err := dial(2 * time.Second); !os.IsTimeout(err) {
 		t.Errorf("with the flag: %v", err)
 	}
+
 	set(0, 1)
 	s.check(<-waited)
 }

@@ -17,6 +17,7 @@ func TestAdoptionOfMarkInGroup(t *testing.T) {
 	s := newCluster(t)
 	s.expect("lvs1", "nft 'add table ip t; add chain ip t c { type filter hook prerouting priority -150; }; add rule ip t c ip daddr 192.0.2.100 mark set 9'", 0, "")
 	s.configure("lvs1", instance(100)+"virtual_server_group G {\nfwmark 9\n192.0.2.101 80\n}\n"+strings.Replace(direct, "192.0.2.100 80", "group G", 1))
+
 	stop := s.keepalived("lvs1", "--dont-release-ipvs")
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "6")
 	open := s.visit("192.0.2.100", 10)
@@ -27,6 +28,7 @@ func TestAdoptionOfMarkInGroup(t *testing.T) {
 	if diff := cmp.Diff(before, s.rules("lvs1")); diff != "" {
 		t.Errorf("(-keepalived +Drover):\n%s", diff)
 	}
+
 	s.stillServed("under Drover", open)
 }
 
@@ -60,18 +62,20 @@ func TestIPVLAN(t *testing.T) {
 	s.awaitOutput("lvs1", addresses+"; ip -o link show type ipvlan | wc -l", "eth0 192.0.2.1/24\n0\n")
 }
 
-// TestProcessKeywords starts keepalived and then a director outside the namespace that their file names. Each script says
-// whether it sees an address, and its nice value.
+// TestProcessKeywords starts keepalived and then a director outside the namespace that their file
+// names. Each script says whether it sees an address, and its nice value.
 func TestProcessKeywords(t *testing.T) {
 	s := newCluster(t)
 	script := s.file("script", "")
 	calls := s.file("calls", "")
 	pid := "/run/keepalived/" + s.Prefix + "lvs1/keepalived_one.pid"
+
 	s.check(os.WriteFile(script, []byte("#!/bin/sh\necho $1 $(ip -o -4 address | grep -c \" $2/\") nice $(cut -d' ' -f19 /proc/$$/stat) >>"+calls+"\n"), 0o755))
 	s.configure("", fmt.Sprintf("net_namespace %slvs1\ninstance one\nglobal_defs {\nscript_user root\nrs_init_notifies\nvrrp_priority -5\nvrrp_no_swap\n"+
 		"startup_script \"%s start 192.0.2.1\"\nshutdown_script \"%[2]s stop 192.0.2.100\"\n}\n", s.Prefix, script)+
 		strings.Replace(instance(100), "advert_int 2", "advert_int 2\nnotify_master \""+script+" master 192.0.2.100\"", 1)+
 		strings.NewReplacer("alpha\n", "", "weight 1", "notify_up \""+script+" up 192.0.2.1\"").Replace(service("192.0.2.100", "DR", "192.0.2.11")))
+
 	for _, daemon := range [][]string{{"keepalived"}, append([]string{"drover", "director"}, onIPVS()...)} {
 		stop := s.start("", append(daemon, "-nlf", s.file("", ".conf"))...)
 		s.awaitOutput("", "cat "+calls, "master")
@@ -83,6 +87,7 @@ func TestProcessKeywords(t *testing.T) {
 			s.expect("", "drover config check "+s.file("", ".conf"), 6, "0 errors, 0 warnings")
 			s.expect("lvs1", "drover ipvsadm -Sn", 0, "-r 192.0.2.11:80")
 		}
+
 		stop(syscall.SIGTERM)
 		s.expect("", "xargs <"+calls+" && rm "+calls+" && ! test -e "+pid, 0, "start 1 nice 0 up 1 nice 0 master 1 nice 0 stop 0 nice 0\n")
 	}

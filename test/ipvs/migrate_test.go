@@ -41,14 +41,17 @@ func (s *site) gather(open []*visitor, vips ...string) *crowd {
 		c.running.Go(func() {
 			for i := lane; !c.stopped.Load(); i = (i + lanes) % len(open) {
 				if server, err := open[i].get(); err != nil || server != open[i].server {
-					c.fail(fmt.Errorf("%s to %s on %s: %q, %w", open[i].LocalAddr(), open[i].RemoteAddr(), open[i].server, server, err))
+					c.fail(fmt.Errorf("%s to %s on %s: %q, %w",
+						open[i].LocalAddr(), open[i].RemoteAddr(), open[i].server, server, err))
 					return
 				}
+
 				c.rounds.Add(1)
 				time.Sleep(pause)
 			}
 		})
 	}
+
 	for _, vip := range vips {
 		c.running.Go(func() {
 			_ = s.In("client", func() (err error) {
@@ -62,45 +65,56 @@ func (s *site) gather(open []*visitor, vips ...string) *crowd {
 						c.fail(fmt.Errorf("a new connection to %s: %w", vip, err))
 						return nil
 					}
+
 					c.opened.Add(1)
+
 					c.mu.Lock()
 					c.newcomers = append(c.newcomers, v)
 					c.mu.Unlock()
 				}
+
 				return nil
 			})
 		})
 	}
 	s.Cleanup(func() { c.stopped.Store(true) })
+
 	return c
 }
 
 // disperse stops a crowd, and checks that no connection has broken, old or new.
 func (s *site) disperse(when string, c *crowd, open []*visitor) {
 	s.Helper()
+
 	c.stopped.Store(true)
 	c.running.Wait()
 	s.check(errors.Join(c.broken...))
 	s.stillServed(when, open)
 	s.stillServed(when+", new", c.newcomers)
+
 	for _, v := range c.newcomers {
 		v.Close()
 	}
-	s.Logf("%s: 0 of %d open and %d new connections broke, over %d requests", when, len(open), c.opened.Load(), c.rounds.Load())
+
+	s.Logf("%s: 0 of %d open and %d new connections broke, over %d requests",
+		when, len(open), c.opened.Load(), c.rounds.Load())
 }
 
 // migrate runs drover migrate. If the machine was too slow for the doctor, it goes on without that examination.
 func (s *site) migrate(flags string, status int, texts ...string) {
 	s.Helper()
+
 	run := func() (string, int) {
 		output, exit := s.Exec("lvs1", "", "sh", "-c", "drover migrate --yes --watch 3s "+flags)
 		return strings.Join(strings.Fields(output), " "), exit
 	}
+
 	output, exit := run()
 	if exit == 1 && status != 1 && strings.Contains(output, "ran out of time") {
 		flags += " --force"
 		output, exit = run()
 	}
+
 	s.Logf("drover migrate %s: %s", flags, output)
 	for _, text := range texts {
 		if exit != status || !strings.Contains(output, text) {
@@ -109,8 +123,8 @@ func (s *site) migrate(flags string, status int, texts ...string) {
 	}
 }
 
-// TestMigrate keeps 200 connections in use, by DR and NAT, from keepalived to Drover on ip_vs, to BPF, and all the way back.
-// An old kernel stays on ip_vs.
+// TestMigrate keeps 200 connections in use, by DR and NAT, from keepalived to Drover on ip_vs, to
+// BPF, and all the way back. An old kernel stays on ip_vs.
 func TestMigrate(t *testing.T) {
 	vips := []string{"192.0.2.100", "192.0.2.101"}
 	s := newCluster(t)
@@ -140,12 +154,14 @@ func TestMigrate(t *testing.T) {
 		if left := s.rules("lvs1"); len(left) > 0 {
 			t.Errorf("ip_vs still has %q", left)
 		}
+
 		s.stillServed("on BPF", open)
 		s.awaitOutput("lvs1", "drover status --json", `"kind": "bpf"`)
 		s.migrate("--back", 0, "100:80 works", "101:80 works", "is on ip_vs")
 		if diff := cmp.Diff(table, s.rules("lvs1")); diff != "" {
 			t.Errorf("back on ip_vs (-before +after):\n%s", diff)
 		}
+
 		s.disperse("to BPF and back", c, open)
 	}
 
@@ -157,8 +173,8 @@ func TestMigrate(t *testing.T) {
 	s.disperse("from Drover to keepalived", c, open)
 }
 
-// TestMigrateByHand moves a table that ipvsadm has made, with a firewall and persistent clients. One move is killed, and
-// one stops the traffic.
+// TestMigrateByHand moves a table that ipvsadm has made, with a firewall and persistent clients.
+// One move is killed, and one stops the traffic.
 func TestMigrateByHand(t *testing.T) {
 	if oldKernel() {
 		t.Skip("needs BPF")

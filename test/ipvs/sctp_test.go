@@ -25,11 +25,14 @@ func sctpSocket[T any](address string, start func(fd int) error, wrap func(*os.F
 	if err != nil {
 		return socket, err
 	}
+
 	file := os.NewFile(uintptr(fd), address)
 	defer file.Close()
+
 	if err := errors.Join(unix.Bind(fd, sockaddr(address)), start(fd)); err != nil {
 		return socket, err
 	}
+
 	return wrap(file)
 }
 
@@ -48,8 +51,8 @@ func dialSCTP(address string, timeout time.Duration) (net.Conn, error) {
 	}, net.FileConn)
 }
 
-// TestMigrateSCTP keeps 40 associations in use, by DR and by NAT to another port, from ip_vs to BPF and back. On BPF, they
-// are traced, and live through a restore.
+// TestMigrateSCTP keeps 40 associations in use, by DR and by NAT to another port, from ip_vs to BPF
+// and back. On BPF, they are traced, and live through a restore.
 func TestMigrateSCTP(t *testing.T) {
 	if oldKernel() {
 		t.Skip("needs BPF")

@@ -43,21 +43,26 @@ func newSite(t *testing.T, nodes ...string) *site {
 func newCluster(t *testing.T) *site {
 	s := newSite(t, "client", "lvs1", "lvs2", "rs1", "rs2", "rs3")
 	s.IP("client", "link add br0 up type bridge\naddress add 192.0.2.254/24 dev br0")
+
 	for node, n := range map[string]int{"lvs1": 1, "lvs2": 2, "rs1": 11, "rs2": 12} {
 		s.IP("client", fmt.Sprintf("link add %s up master br0 type veth peer name eth0 netns @%[1]s", node))
 		s.IP(node, fmt.Sprintf("link set eth0 up\naddress add 192.0.2.%d/24 dev eth0", n))
 	}
+
 	s.IP("lvs1", "link add eth1 up type veth peer name eth0 netns @rs3\naddress add 198.51.100.1/24 dev eth1")
 	s.IP("rs3", "link set eth0 up\naddress add 198.51.100.13/24 dev eth0\nroute add default via 198.51.100.1")
 	s.Sysctl("lvs1", "ip_forward", "1")
+
 	for _, node := range []string{"rs1", "rs2"} {
 		s.Sysctl(node, "conf/all/arp_ignore", "1")
 		s.Sysctl(node, "conf/all/arp_announce", "2")
 		s.IP(node, "address add 192.0.2.100/32 dev lo")
 	}
+
 	for _, node := range []string{"rs1", "rs2", "rs3"} {
 		s.serve(node, ":80")
 	}
+
 	return s
 }
 
@@ -89,6 +94,7 @@ func (s *site) proc(node, name string) (text string) {
 // serve answers HTTP with the node's name.
 func (s *site) serve(node, address string) (l net.Listener) {
 	s.Helper()
+
 	s.check(s.In(node, func() (err error) {
 		if s.sctp {
 			l, err = listenSCTP(address)
@@ -98,6 +104,7 @@ func (s *site) serve(node, address string) (l net.Listener) {
 		return err
 	}))
 	s.Cleanup(func() { l.Close() })
+
 	go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, node) })) //nolint:errcheck // it ends with the listener
 	return l
 }
@@ -109,15 +116,18 @@ func (s *site) configure(node, text string) {
 	s.check(os.WriteFile(s.file(node, ".conf"), []byte(text), 0o644))
 }
 
-// start starts a daemon, and returns the function that ends it with a signal. A failed test shows the daemon's last lines.
+// start starts a daemon, and returns the function that ends it with a signal. A failed test shows
+// the daemon's last lines.
 func (s *site) start(node string, args ...string) (stop func(syscall.Signal)) {
 	s.Helper()
+
 	log, err := os.CreateTemp(s.folder, "log")
 	s.check(err)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout = log
 	cmd.Stderr = log
 	s.check(s.In(node, cmd.Start))
+
 	stop = func(signal syscall.Signal) {
 		_ = cmd.Process.Signal(signal)
 		_ = cmd.Wait()
@@ -130,6 +140,7 @@ func (s *site) start(node string, args ...string) (stop func(syscall.Signal)) {
 		}
 		log.Close()
 	})
+
 	return stop
 }
 
@@ -151,6 +162,7 @@ func (s *site) await(f func() error) {
 // awaitOutput polls until the output of a command line contains a text.
 func (s *site) awaitOutput(node, line, text string) {
 	s.Helper()
+
 	s.await(func() error {
 		if output, _ := s.Exec(node, "", "sh", "-c", line); !strings.Contains(output, text) {
 			return fmt.Errorf("%s: %s does not show %q:\n%s", node, line, text, output)

@@ -18,6 +18,7 @@ func TestBondFailover(t *testing.T) {
 			} else {
 				site.UseDrover(t, program, hook)
 			}
+
 			site.CheckFailover(t)
 		})
 	}

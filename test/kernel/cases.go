@@ -19,12 +19,14 @@ func readCases(folder string) ([]testCase, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []testCase
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return nil, fmt.Errorf("read case: %w", err)
 		}
+
 		c := testCase{name: strings.TrimSuffix(filepath.Base(file), ".txt")}
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimSpace(line)
@@ -32,8 +34,10 @@ func readCases(folder string) ([]testCase, error) {
 				c.lines = append(c.lines, line)
 			}
 		}
+
 		all = append(all, c)
 	}
+
 	return all, nil
 }
 

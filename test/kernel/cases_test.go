@@ -14,10 +14,12 @@ func (p *pair) replayCases(t *testing.T) {
 	all, err := readCases("testdata/cases")
 	must.NoError(t, err)
 	begin := time.Now()
+
 	for _, c := range all {
 		if err := p.trafficAlone(c.lines); err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}
+
 	p.done(t, "kept cases", begin, len(all))
 }

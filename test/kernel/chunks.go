@@ -10,8 +10,19 @@ import (
 
 // chunkTypes names SCTP's chunks (RFC 9260, Section 3.2) for the steps.
 var chunkTypes = map[string]byte{
-	"DATA": 0, "INIT": 1, "INIT-ACK": 2, "SACK": 3, "HEARTBEAT": 4, "ABORT": 6, "SHUTDOWN": 7, "SHUTDOWN-ACK": 8, "ERROR": 9,
-	"COOKIE-ECHO": 10, "COOKIE-ACK": 11, "SHUTDOWN-COMPLETE": 14, "FORWARD-TSN": 192,
+	"DATA":              0,
+	"INIT":              1,
+	"INIT-ACK":          2,
+	"SACK":              3,
+	"HEARTBEAT":         4,
+	"ABORT":             6,
+	"SHUTDOWN":          7,
+	"SHUTDOWN-ACK":      8,
+	"ERROR":             9,
+	"COOKIE-ECHO":       10,
+	"COOKIE-ACK":        11,
+	"SHUTDOWN-COMPLETE": 14,
+	"FORWARD-TSN":       192,
 }
 
 // chunks returns the chunks that the packet's flags name. Each has the payload as its value.
@@ -25,6 +36,7 @@ func (p *packet) chunks() (gopacket.Payload, error) {
 		data = binary.BigEndian.AppendUint16(append(data, kind, 0), uint16(4+p.payload))
 		data = append(append(data, strings.Repeat("x", p.payload)...), make([]byte, -p.payload&3)...)
 	}
+
 	return data, nil
 }
 
@@ -42,8 +54,8 @@ var associations = []string{
 	sctpHandshake + ",> SHUTDOWN,< SHUTDOWN-ACK,> SHUTDOWN-COMPLETE", sctpHandshake + ",< SHUTDOWN,> SHUTDOWN-ACK,< SHUTDOWN-COMPLETE",
 }
 
-// sendChunks sends an INIT or an ABORT twice. One alone may leave a state of four seconds, which would end in the middle of
-// the case, and not at the same moment in both directors.
+// sendChunks sends an INIT or an ABORT twice. One alone may leave a state of four seconds, which
+// would end in the middle of the case, and not at the same moment in both directors.
 func (t *trafficker) sendChunks(direction, client, chunks string) {
 	t.send(direction, client, chunks)
 	if chunks == "INIT" || strings.HasSuffix(chunks, "ABORT") {

@@ -90,8 +90,10 @@ func (c *commander) rules() string {
 		case n == 6:
 			line = ""
 		}
+
 		text.WriteString(line + "\n")
 	}
+
 	return text.String()
 }
 
@@ -132,6 +134,7 @@ func (c *commander) listing() string {
 	if c.chance(40) {
 		line = words(line, c.someService())
 	}
+
 	return line
 }
 

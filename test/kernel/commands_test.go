@@ -27,6 +27,7 @@ func TestCommands(t *testing.T) {
 func (p *pair) makeUpCommands(t *testing.T) {
 	seed := seedOf(t)
 	begin := time.Now()
+
 	sequences := 0
 	failures := 0
 	for budget := budgetOf(t, searchTime(commandsTime)); failures < maxFailures && (!budget.over() || p.steps < leastSteps); sequences++ {
@@ -35,11 +36,13 @@ func (p *pair) makeUpCommands(t *testing.T) {
 		for range sequence {
 			all = append(all, c.next())
 		}
+
 		if err := p.commands(all); err != nil {
 			failures++
 			p.report(t, testCase{caseName("commands", seed+uint64(sequences)), all}, err, p.commands)
 		}
 	}
+
 	p.done(t, "commands", begin, sequences)
 }
 
@@ -48,6 +51,7 @@ func (p *pair) commands(all []string) error {
 	if err := p.flush(); err != nil {
 		return err
 	}
+
 	return p.each(p.freshPorts(), all, func(s step) error {
 		if err := p.do(s); err != nil {
 			return err

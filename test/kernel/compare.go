@@ -62,6 +62,7 @@ func ordered(listing string, o ordering) string {
 		slices.Sort(lines)
 		return strings.Join(lines, "")
 	}
+
 	return listing
 }
 
@@ -74,6 +75,7 @@ func blocks(listing string) []string {
 		}
 		all[len(all)-1] += line
 	}
+
 	slices.Sort(all[1:])
 	return all
 }
@@ -104,15 +106,18 @@ func connections(listing string, keep func(line string) bool) []connection {
 		if !keep(line) {
 			continue
 		}
+
 		m := connectionLine.FindStringSubmatch(strings.TrimSpace(line))
 		if m == nil {
 			continue
 		}
+
 		minutes, _ := strconv.Atoi(m[2])
 		seconds, _ := strconv.Atoi(m[3])
 		what := m[1] + " " + strings.Join(strings.Fields(m[4]), " ")
 		all = append(all, connection{what, minutes*60 + seconds})
 	}
+
 	slices.SortFunc(all, func(a, b connection) int { return cmp.Compare(a.what, b.what) })
 	return all
 }
@@ -135,6 +140,7 @@ func differences(kernel, drover []connection, most int) []string {
 			kernel, drover = kernel[1:], drover[1:]
 		}
 	}
+
 	return lines
 }
 

@@ -35,20 +35,24 @@ func TestConnections(t *testing.T) {
 		{"NAT", lab.NAT, "-m", "Masq"},
 		{"direct routing", lab.DR, "-g", "Route"},
 	}
+
 	for _, row := range amount(rows[:1], rows) {
 		t.Run(row.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
 			defer cancel()
+
 			cluster := labUp(ctx, t, row.mode)
 			for _, vip := range cluster.Topology.VIPs {
 				balance(ctx, t, cluster, vip, row.how)
 				checkAnswers(t, ask(ctx, t, cluster, vip))
 			}
+
 			stats := waitCounted(ctx, t, cluster)
 			listing := run(ctx, t, cluster, lab.Director, "ipvsadm", "-L", "-n")
 			if n := strings.Count(listing, row.print); n != len(lab.Servers)*len(cluster.Topology.VIPs) {
 				t.Errorf("%d destinations are listed as %s", n, row.print)
 			}
+
 			t.Logf("\n%s%s", stats, listing)
 			if row.mode == lab.NAT {
 				checkUpgrade(ctx, t, cluster, cluster.Topology.VIPs[0])
@@ -61,6 +65,7 @@ func TestConnections(t *testing.T) {
 // labUp makes a lab that ends with the test, the data path first: its pins are the director's.
 func labUp(ctx context.Context, t *testing.T, mode lab.Mode) *lab.Lab {
 	t.Helper()
+
 	cluster, err := lab.Up(ctx, lab.Config{Name: "kernel-" + string(mode), Mode: mode, Program: os.Getenv("DROVER")})
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -72,18 +77,21 @@ func labUp(ctx context.Context, t *testing.T, mode lab.Mode) *lab.Lab {
 			t.Errorf("lab down: %v", err)
 		}
 	})
+
 	return cluster
 }
 
 // balance makes a service at the VIP with the lab's servers, their addresses of the same family.
 func balance(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr, how ...string) {
 	t.Helper()
+
 	service := netip.AddrPortFrom(vip, 80).String()
 	rules := fmt.Sprintf("-A -t %s -s rr\n", service)
 	for _, port := range cluster.Topology.Ports {
 		if !strings.HasPrefix(port.Node, "rs") {
 			continue
 		}
+
 		for _, prefix := range port.Addrs {
 			if prefix.Addr().Is4() == vip.Is4() {
 				server := netip.AddrPortFrom(prefix.Addr(), 80).String()
@@ -91,25 +99,30 @@ func balance(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr
 			}
 		}
 	}
+
 	run(ctx, t, cluster, lab.Director, "sh", "-ec", "printf %s '"+rules+"' | ipvsadm -R")
 }
 
 // ask returns the number of answers from each server.
 func ask(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) map[string]int {
 	t.Helper()
+
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
 	answers := map[string]int{}
+
 	// One curl makes all connections, because it is slow to start.
 	curl := []string{"curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "-H", "Connection: close"}
 	for line := range strings.Lines(run(ctx, t, cluster, lab.Client, append(curl, slices.Repeat([]string{url}, requests)...)...)) {
 		server, _, _ := strings.Cut(line, ":") // "rs1: client 203.0.113.10:49152, ..."
 		answers[server]++
 	}
+
 	return answers
 }
 
 func checkAnswers(t *testing.T, answers map[string]int) {
 	t.Helper()
+
 	for _, server := range lab.Servers {
 		if answers[server] != requests/len(lab.Servers) {
 			t.Errorf("answers by server: %v, want %d of each", answers, requests/len(lab.Servers))
@@ -122,11 +135,13 @@ func checkAnswers(t *testing.T, answers map[string]int) {
 // it shows may be two seconds old, as in ip_vs.
 func waitCounted(ctx context.Context, t *testing.T, cluster *lab.Lab) string {
 	t.Helper()
+
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(200 * time.Millisecond) {
 		listing := run(ctx, t, cluster, lab.Director, "ipvsadm", "-L", "-n", "--stats")
 		if servicesThatCounted(listing, requests) == len(cluster.Topology.VIPs) {
 			return listing
 		}
+
 		if time.Now().After(deadline) {
 			t.Errorf("not every service has counted %d connections", requests)
 			return listing
@@ -143,6 +158,7 @@ func servicesThatCounted(listing string, n int) int {
 			services++
 		}
 	}
+
 	return services
 }
 

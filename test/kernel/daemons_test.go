@@ -22,6 +22,7 @@ func (p *pair) compareDaemons(t *testing.T) {
 	for name, mtu := range map[string]int{"narrow": 1280, "jumbo": 9000} {
 		p.plug(t, name, mtu)
 	}
+
 	cases := [][]string{mixedFamilies("master"), mixedFamilies("backup")}
 	for _, role := range []string{"master", "backup"} {
 		for _, options := range []string{
@@ -32,6 +33,7 @@ func (p *pair) compareDaemons(t *testing.T) {
 			cases = append(cases, []string{start, "-L --daemon", start, "--start-daemon " + role + " --mcast-interface nosuch"})
 		}
 	}
+
 	c := newCommander(seedOf(t))
 	for range madeUpDaemons {
 		var all []string
@@ -42,10 +44,13 @@ func (p *pair) compareDaemons(t *testing.T) {
 			}
 			all = append(all, line)
 		}
+
 		cases = append(cases, append(all, "-L --daemon"))
 	}
+
 	for _, all := range cases {
 		must.NoError(t, p.flush())
+
 		for _, line := range all {
 			if err := p.do(step{program: "ipvsadm", args: strings.Fields(line)}); err != nil {
 				t.Errorf("%s\n%v", strings.Join(all, "\n"), err)
@@ -53,6 +58,7 @@ func (p *pair) compareDaemons(t *testing.T) {
 			}
 		}
 	}
+
 	must.NoError(t, p.flush())
 	p.done(t, "sync daemons", begin, len(cases))
 }
@@ -62,6 +68,7 @@ func mixedFamilies(role string) []string {
 	start := "--start-daemon " + role + " --mcast-interface front"
 	stop := "--stop-daemon " + role
 	server := "-t 192.0.2.1:80 -r [2001:db8:2::1]:80"
+
 	return []string{
 		start, "-a " + server + " -i", "-A -t 192.0.2.1:80", "-a " + server + " -i", "-e " + server + " -i", "-d " + server,
 		"-a " + server + " -i -w -1", "-Ln", stop, "-a " + server + " -i", start, start + "nosuch", "-L --daemon",

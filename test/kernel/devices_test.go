@@ -16,6 +16,7 @@ func TestDevices(t *testing.T) {
 	if out, err := exec.Command("modprobe", "-a", "tun", "virtio_net", "e1000").CombinedOutput(); err != nil {
 		t.Fatalf("modprobe: %v: %s", err, out)
 	}
+
 	// make test has the virtual devices, on the host's kernel.
 	virtual := amount([]devices.Row{{In: devices.Veth, Out: devices.Veth, Tunnels: true}}, devices.Virtual)
 	site := devices.NewSite(t, os.Getenv("DROVER"), "devices", slices.Concat(virtual, []devices.Row{
@@ -26,6 +27,7 @@ func TestDevices(t *testing.T) {
 		{In: devices.Virtio, Out: devices.E1000},
 		{In: devices.VirtioBond, Out: devices.VirtioVLAN},
 	}))
+
 	site.Bulk = amount(1<<20, site.Bulk)
 	site.Load(t)
 	t.Run("a device that comes later", func(t *testing.T) { site.CheckLateDevice(t, devices.Virtio, devices.Macvlan) })

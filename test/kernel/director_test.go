@@ -43,12 +43,15 @@ type place struct {
 // newKernel makes a director of ip_vs and the real ipvsadm.
 func newKernel(t *testing.T) *director {
 	t.Helper()
+
 	d := &director{namespace: newNamespace(t), name: "ip_vs"}
 	d.ports = wire(t, d.namespace, "kernel")
 	d.command = spawn
+
 	r := &rules{}
 	d.line = r.line
 	t.Cleanup(func() { must.NoError(t, d.run(r.end)) })
+
 	return d
 }
 
@@ -56,8 +59,10 @@ func newKernel(t *testing.T) *director {
 // process, in the namespace; its commands by the program.
 func newDrover(t *testing.T, hook pins.Hook, connections uint32) *director {
 	t.Helper()
+
 	d := &director{namespace: newNamespace(t), name: "drover"}
 	d.ports = wire(t, d.namespace, "drover")
+
 	must.NoError(t, d.run(func() error {
 		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Hook: hook})
 		if err == nil && len(loaded.Warnings) > 0 {
@@ -66,16 +71,19 @@ func newDrover(t *testing.T, hook pins.Hook, connections uint32) *director {
 		return err
 	}))
 	t.Cleanup(func() { must.NoError(t, d.run(datapath.Unload)) })
+
 	links := programLinks(t, program)
 	kept := &keptTable{}
 	d.table = kept
 	t.Cleanup(func() { must.NoError(t, d.run(kept.end)) })
+
 	d.command = func(program string, args []string, stdin string) (result, error) {
 		if err := kept.end(); err != nil { // it holds the lock
 			return result{}, err
 		}
 		return spawn(filepath.Join(links, program), args, stdin)
 	}
+
 	d.line = func(line string) (result, error) { return inProcess(kept, "ipvsadm", []string{"-R"}, line+"\n"), nil }
 	return d
 }
@@ -99,6 +107,7 @@ func inProcess(kept *keptTable, program string, args []string, stdin string) res
 		Hosts: ipvsadm.NewHosts(),
 		Ports: ports,
 	}, program, args)
+
 	return result{stdout.String(), stderr.String(), status}
 }
 
@@ -151,6 +160,7 @@ func (k *keptTable) end() error {
 func spawn(program string, args []string, stdin string) (result, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
+
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Args[0] = filepath.Base(program)
@@ -160,11 +170,13 @@ func spawn(program string, args []string, stdin string) (result, error) {
 	if stdin == "" {
 		cmd.Stdin = nil
 	}
+
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && (!errors.As(err, &exit) || ctx.Err() != nil) {
 		return result{}, fmt.Errorf("run %s %s: %w", program, strings.Join(args, " "), err)
 	}
+
 	return result{stdout.String(), stderr.String(), statusOf(cmd.ProcessState)}, nil
 }
 
@@ -183,9 +195,11 @@ func (d *director) collect() error {
 		if err != nil {
 			return err
 		}
+
 		for _, frame := range frames {
 			d.seen = append(d.seen, seen{side: s, frame: frame})
 		}
 	}
+
 	return nil
 }

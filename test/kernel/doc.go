@@ -9,11 +9,12 @@
 // send on and list is compared after each (compare.go, seen.go); a case that differs is cut short (shrink.go)
 // and printed as a file to keep. What Drover does not have yet is in one list (notyet.go).
 //
-// The director is compared with keepalived in the same way. A seed generates scenarios for pools and tracked processes
-// (scenario.go, scenario_generate.go). After each step both must have the same services, states and priorities, and must
-// have called the same scripts, apart from the differences that we mean (scenario_allowances.go). If such a difference
-// lasts, both start afresh and the scenario goes on (scenario_moment.go). A kept scenario must need each allowance. To shrink a scenario
-// that differs, save it in testdata/scenarios and run it with -scenario=NAME -shrink-scenarios.
+// The director is compared with keepalived in the same way. A seed generates scenarios for pools
+// and tracked processes (scenario.go, scenario_generate.go). After each step both must have the
+// same services, states and priorities, and must have called the same scripts, apart from the
+// differences that we mean (scenario_allowances.go). If such a difference lasts, both start afresh
+// and the scenario goes on (scenario_moment.go). A kept scenario must need each allowance. To
+// shrink a scenario that differs, save it in testdata/scenarios and run it with -scenario=NAME -shrink-scenarios.
 //
 // By default each kind of test runs once. The flag -soak adds the other combinations, and searches with fresh seeds.
 //

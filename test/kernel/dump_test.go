@@ -50,10 +50,12 @@ var dumpDifferences = []struct{ keepalived, drover, reason string }{
 	{"     Timeout = 0.000000", "     Timeout = ", "keepalived's further hosts of an SMTP_CHECK have no time to answer in"},
 }
 
-// TestDumps compares what made-up files are dumped as. Samples, and a file with a bit of all, are in the tests of models.
+// TestDumps compares what made-up files are dumped as. Samples, and a file with a bit of all, are
+// in the tests of models.
 func TestDumps(t *testing.T) {
 	kernel := newKernel(t)
 	folder := t.TempDir()
+
 	file := filepath.Join(folder, "keepalived.conf")
 	var text strings.Builder
 	for n, i := 0, 0; i < together; n++ {
@@ -62,6 +64,7 @@ func TestDumps(t *testing.T) {
 			i++
 		}
 	}
+
 	must.NoError(t, os.WriteFile(file, []byte(text.String()), 0o644))
 	dump, ok := dumped(t, kernel, folder, file)
 	if !ok {
@@ -76,6 +79,7 @@ func TestDumps(t *testing.T) {
 func runningConfig() string {
 	var out strings.Builder
 	out.WriteString("global_defs {\n router_id running\n script_user root\n}\n")
+
 	for i, options := range []string{"", "quorum 6\n sorry_server " + sorryServer + " 80", "inhibit_on_failure", "alpha\n quorum 5\n hysteresis 1"} {
 		fmt.Fprintf(&out, "virtual_server 192.0.2.%d 80 {\n delay_loop 1\n warmup 0\n lvs_sched wrr\n lvs_method NAT\n protocol TCP\n %s\n", i+1, options)
 		for j, server := range poolServers {
@@ -83,6 +87,7 @@ func runningConfig() string {
 		}
 		out.WriteString("}\n")
 	}
+
 	return out.String()
 }
 
@@ -91,10 +96,12 @@ func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm)
 	for _, f := range farms {
 		must.NoError(t, f.set(0, false))
 	}
+
 	folder := t.TempDir()
 	file := filepath.Join(folder, "keepalived.conf")
 	checkers := filepath.Join(folder, "checkers")
 	director := filepath.Join(folder, "director")
+
 	must.NoError(t, os.WriteFile(file, []byte(runningConfig()), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", checkers)
 	drover.startDirector(t, "-f", file, "-p", director)
@@ -104,12 +111,15 @@ func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm)
 	}
 }
 
-// withoutErrors leaves out the lines that have errors; false for a file where one begins a block, by which keepalived loses its place.
+// withoutErrors leaves out the lines that have errors; false for a file where one begins a block,
+// by which keepalived loses its place.
 func withoutErrors(t *testing.T, file, text string) (string, bool) {
 	t.Helper()
+
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	_, findings, err := parts.Load(file, config.Options{})
 	must.NoError(t, err)
+
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
 		if f.Severity == syntax.Error {
@@ -119,6 +129,7 @@ func withoutErrors(t *testing.T, file, text string) (string, bool) {
 			lines[f.At.Line-1] = ""
 		}
 	}
+
 	return strings.Join(lines, "\n"), true
 }
 
@@ -147,6 +158,7 @@ func ownDump(t *testing.T, file string) string {
 // compareDumps holds Drover's dump against keepalived's, line by line, and gives how many there were.
 func compareDumps(t *testing.T, keepalived, drover string) int {
 	t.Helper()
+
 	want, got := dumpLines(keepalived), dumpLines(drover)
 	for i := range min(len(want), len(got)) {
 		for _, d := range dumpDifferences {
@@ -155,22 +167,27 @@ func compareDumps(t *testing.T, keepalived, drover string) int {
 			}
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("dumps (-keepalived +drover):\n%s", diff)
 	}
+
 	return len(want)
 }
 
 // signalled returns what a daemon writes of its pools at SIGUSR1, without what is of a moment.
 func signalled(t *testing.T, pidFile string) string {
 	t.Helper()
+
 	const path = "/tmp/keepalived_check.data"
 	text, err := os.ReadFile(pidFile)
 	must.NoError(t, err)
+
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	must.NoError(t, err)
 	must.NoError(t, os.RemoveAll(path))
 	must.NoError(t, unix.Kill(pid, unix.SIGUSR1))
+
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(100 * time.Millisecond) { // keepalived writes it piece by piece
 		if info, err := os.Stat(path); err == nil && info.Size() > 0 && !hasOpen(pid, info) {
 			break
@@ -179,6 +196,7 @@ func signalled(t *testing.T, pidFile string) string {
 			t.Fatalf("no complete dump in %s", path)
 		}
 	}
+
 	dump, err := os.ReadFile(path)
 	must.NoError(t, err)
 	return ofMoment.ReplaceAllString(string(dump), "")

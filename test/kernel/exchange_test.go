@@ -32,9 +32,11 @@ func (p *pair) exchange(packet *packet) error {
 		p.datagrams++
 		packet.id = p.datagrams % ownID
 	}
+
 	if err := onThisCPU(func() error { return firstError(p.kernel.send(packet), p.drover.send(packet)) }); err != nil {
 		return err
 	}
+
 	deadline := time.Now().Add(waitForBoth)
 	wait := p.firstWait
 	var kernel, drover []seen
@@ -44,22 +46,27 @@ func (p *pair) exchange(packet *packet) error {
 				return err
 			}
 		}
+
 		kernel, drover = p.kernel.seen, p.drover.seen
 		if packet.noDF {
 			kernel = received(kernel, packet.id)
 			drover = received(drover, packet.id)
 		}
+
 		if sameFrames(kernel, drover) && (len(kernel) > 0 || wait == 0) || time.Now().After(deadline) {
 			break
 		}
+
 		await(max(wait, waitForAny), p.kernel.ports[front], p.kernel.ports[back], p.drover.ports[front], p.drover.ports[back])
 		wait = 0
 	}
+
 	p.kernel.remember(packet, kernel)
 	p.drover.remember(packet, drover)
 	if !sameFrames(kernel, drover) {
 		return differ("frames sent on (-ip_vs +drover):\n%s", cmp.Diff(lines(kernel), lines(drover)))
 	}
+
 	return p.checkSizes()
 }
 
@@ -88,10 +95,12 @@ func (d *director) send(p *packet) error {
 	if !p.answer {
 		return d.sendOn(front, p, flow{routerMAC, frontMAC, p.client, p.vip})
 	}
+
 	to, there := d.delivered[p.flow()]
 	if !there {
 		return nil
 	}
+
 	return d.sendOn(back, p, flow{serverMAC(to.server), backMAC, to.address, p.client})
 }
 
@@ -111,6 +120,7 @@ func (d *director) remember(p *packet, sent []seen) {
 	if d.delivered == nil {
 		d.delivered = map[string]place{}
 	}
+
 	for _, s := range sent {
 		to, err := destination(s.frame)
 		if s.side == back && err == nil && to != p.vip {
@@ -125,8 +135,10 @@ func destination(frame []byte) (netip.AddrPort, error) {
 	if packet.NetworkLayer() == nil || packet.TransportLayer() == nil || !forwarded(packet) {
 		return netip.AddrPort{}, fmt.Errorf("not a packet sent on: %x", frame)
 	}
+
 	_, address := packet.NetworkLayer().NetworkFlow().Endpoints()
 	_, port := packet.TransportLayer().TransportFlow().Endpoints()
 	a, _ := netip.AddrFromSlice(address.Raw())
+
 	return netip.AddrPortFrom(a, uint16(port.Raw()[0])<<8|uint16(port.Raw()[1])), nil
 }

@@ -17,14 +17,18 @@ func TestReceived(t *testing.T) {
 			must.NoError(t, err)
 			sent, err := s.packet.frames(flow{routerMAC, frontMAC, s.packet.client, s.packet.vip})
 			must.NoError(t, err)
+
 			for _, frame := range sent {
 				all = append(all, seen{side: back, frame: frame})
 			}
+
 			return all
 		}
+
 		whole := frames("nodf")
 		short := frames("fragments=1000:012")
 		short[2].frame = short[2].frame[:100]
+
 		for name, row := range map[string]struct{ sent, want []seen }{
 			"in order":       {frames("fragments=1000:012"), whole},
 			"reversed":       {frames("fragments=1000:210"), whole},

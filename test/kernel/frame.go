@@ -36,12 +36,14 @@ func (p *packet) frames(f flow) (frames [][]byte, err error) {
 	if err != nil || p.each == 0 {
 		return [][]byte{frame}, err
 	}
+
 	all := cut(frame, p.each, p.id)
 	for _, digit := range p.order {
 		if n := int(digit - '0'); n < len(all) {
 			frames = append(frames, all[n])
 		}
 	}
+
 	return frames, nil
 }
 
@@ -51,8 +53,10 @@ func (p *packet) frame(f flow) ([]byte, error) {
 	if v4, ok := ip.(*layers.IPv4); ok && p.noDF {
 		v4.Flags = 0
 	}
+
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
+
 	payload := gopacket.Payload(strings.Repeat("x", p.payload))
 	var transport gopacket.SerializableLayer
 	switch p.protocol {
@@ -61,13 +65,20 @@ func (p *packet) frame(f flow) ([]byte, error) {
 		if payload, err = p.chunks(); err != nil {
 			return nil, err
 		}
-		transport = &layers.SCTP{SrcPort: layers.SCTPPort(f.from.Port()), DstPort: layers.SCTPPort(f.to.Port()), VerificationTag: 0x12345678}
+
+		transport = &layers.SCTP{
+			SrcPort:         layers.SCTPPort(f.from.Port()),
+			DstPort:         layers.SCTPPort(f.to.Port()),
+			VerificationTag: 0x12345678,
+		}
+
 	case "udp":
 		udp := &layers.UDP{SrcPort: layers.UDPPort(f.from.Port()), DstPort: layers.UDPPort(f.to.Port())}
 		if err := udp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)); err != nil {
 			return nil, err
 		}
 		transport = udp
+
 	default:
 		tcp := p.segment(f)
 		if err := tcp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)); err != nil {
@@ -75,9 +86,11 @@ func (p *packet) frame(f flow) ([]byte, error) {
 		}
 		transport = tcp
 	}
+
 	if err := gopacket.SerializeLayers(buffer, options, ip, transport, payload); err != nil {
 		return nil, fmt.Errorf("make a frame: %w", err)
 	}
+
 	return append(f.ethernet(), buffer.Bytes()...), nil
 }
 
@@ -92,6 +105,7 @@ func withOptions(frame []byte) []byte {
 			destination, 0, 0, 0, 0, 0, 0, 0,
 			header[ethernetSize+6], 0, 0x1e, 4, 5, 6, 7, 8,
 		}
+
 		header[ethernetSize+6] = hopByHop
 		return withData(header, append(chain, frame[len(header):]...))
 	}
@@ -109,9 +123,17 @@ func (p *packet) transport() lvs.Protocol {
 func (p *packet) segment(f flow) *layers.TCP {
 	has := func(flag string) bool { return strings.Contains(p.flags, flag) }
 	return &layers.TCP{
-		SrcPort: layers.TCPPort(f.from.Port()), DstPort: layers.TCPPort(f.to.Port()),
-		Seq: 0x12345678, Ack: 0x9abcdef0, Window: 0x1234,
-		SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"), PSH: has("P"), URG: has("U"),
+		SrcPort: layers.TCPPort(f.from.Port()),
+		DstPort: layers.TCPPort(f.to.Port()),
+		Seq:     0x12345678,
+		Ack:     0x9abcdef0,
+		Window:  0x1234,
+		SYN:     has("S"),
+		FIN:     has("F"),
+		RST:     has("R"),
+		ACK:     has("A"),
+		PSH:     has("P"),
+		URG:     has("U"),
 	}
 }
 
@@ -128,12 +150,24 @@ func (f flow) header(protocol lvs.Protocol) gopacket.SerializableLayer {
 	next := layers.IPProtocol(protocol)
 	if f.from.Addr().Is4() {
 		return &layers.IPv4{
-			Version: 4, TOS: 0x28, Id: ownID, Flags: layers.IPv4DontFragment, TTL: ownHops, Protocol: next,
-			SrcIP: f.from.Addr().AsSlice(), DstIP: f.to.Addr().AsSlice(),
+			Version:  4,
+			TOS:      0x28,
+			Id:       ownID,
+			Flags:    layers.IPv4DontFragment,
+			TTL:      ownHops,
+			Protocol: next,
+			SrcIP:    f.from.Addr().AsSlice(),
+			DstIP:    f.to.Addr().AsSlice(),
 		}
 	}
+
 	return &layers.IPv6{
-		Version: 6, TrafficClass: 0x28, FlowLabel: ownFlowLabel, NextHeader: next, HopLimit: ownHops,
-		SrcIP: f.from.Addr().AsSlice(), DstIP: f.to.Addr().AsSlice(),
+		Version:      6,
+		TrafficClass: 0x28,
+		FlowLabel:    ownFlowLabel,
+		NextHeader:   next,
+		HopLimit:     ownHops,
+		SrcIP:        f.from.Addr().AsSlice(),
+		DstIP:        f.to.Addr().AsSlice(),
 	}
 }

@@ -28,14 +28,18 @@ func checkFullNAT(ctx context.Context, t *testing.T, cluster *lab.Lab) {
 		return err
 	}))
 	defer listener.Close()
+
 	rules := ""
 	for _, vip := range cluster.Topology.VIPs {
 		for i, option := range options {
 			service := netip.AddrPortFrom(vip, uint16(firstPort+i))
-			rules += fmt.Sprintf("-A -t %v -s rr %s\n-a -t %[1]v -r %[3]v --fullnat\n", service, option, listener.Addr())
+			rules += fmt.Sprintf("-A -t %v -s rr %s\n-a -t %[1]v -r %[3]v --fullnat\n",
+				service, option, listener.Addr())
 		}
 	}
+
 	run(ctx, t, cluster, lab.Director, "sh", "-ec", "printf %s '"+rules+"' | ipvsadm -R")
+
 	for _, vip := range cluster.Topology.VIPs {
 		for i, option := range options {
 			if err := converseThrough(cluster, netip.AddrPortFrom(vip, uint16(firstPort+i)), listener, i >= 2); err != nil {
@@ -57,30 +61,40 @@ func converseThrough(cluster *lab.Lab, service netip.AddrPort, listener *net.TCP
 		return err
 	}
 	defer client.Close()
+
 	if err := errors.Join(client.SetDeadline(deadline), listener.SetDeadline(deadline)); err != nil {
 		return err
 	}
+
 	server, err := listener.Accept()
 	if err != nil {
 		return err
 	}
 	defer server.Close()
+
 	if err := server.SetDeadline(deadline); err != nil {
 		return err
 	}
+
 	if header {
 		if err := expectBytes(server, proxyHeader(netip.MustParseAddrPort(client.LocalAddr().String()), service)); err != nil {
 			return fmt.Errorf("the PROXY header: %w", err)
 		}
 	}
+
 	data := lab.Pattern(0, 200_000)
 	for _, way := range [][2]net.Conn{{server, client}, {client, server}} {
 		sent := make(chan error, 1)
-		go func() { _, err := way[0].Write(data); sent <- err }()
+		go func() {
+			_, err := way[0].Write(data)
+			sent <- err
+		}()
+
 		if err := errors.Join(expectBytes(way[1], data), <-sent); err != nil {
 			return fmt.Errorf("from %v: %w", way[0].LocalAddr(), err)
 		}
 	}
+
 	return nil
 }
 
@@ -92,6 +106,7 @@ func expectBytes(from io.Reader, want []byte) error {
 	if !bytes.Equal(got, want) {
 		return fmt.Errorf("wrong data, which begins with %.52x", got)
 	}
+
 	return nil
 }
 
@@ -101,6 +116,7 @@ func proxyHeader(client, service netip.AddrPort) []byte {
 	if client.Addr().Is6() {
 		kind = "\x21\x00\x24"
 	}
+
 	b := append([]byte("\r\n\r\n\x00\r\nQUIT\n\x21"+kind), client.Addr().AsSlice()...)
 	b = append(b, service.Addr().AsSlice()...)
 	return append(b, byte(client.Port()>>8), byte(client.Port()), byte(service.Port()>>8), byte(service.Port()))

@@ -41,6 +41,7 @@ func TestGenerators(t *testing.T) {
 				}
 				all = append(all, made...)
 			}
+
 			for _, line := range all {
 				s, err := parseStep(line, 1000)
 				if err != nil {
@@ -49,6 +50,7 @@ func TestGenerators(t *testing.T) {
 					t.Errorf("%s asks for %s", line, name)
 				}
 			}
+
 			for _, kind := range row.kinds {
 				if !slices.ContainsFunc(all, func(line string) bool { return strings.HasPrefix(line, kind) }) {
 					t.Errorf("no step begins with %q", kind)
@@ -89,14 +91,23 @@ func TestShrink(t *testing.T) {
 	for i := range 64 {
 		all = append(all, string(rune('A'+i)))
 	}
+
 	fails := func(lines []string) bool {
-		return slices.Contains(lines, "C") && slices.Contains(lines, "Z") && slices.Index(lines, "C") < slices.Index(lines, "Z")
+		return slices.Contains(lines, "C") &&
+			slices.Contains(lines, "Z") &&
+			slices.Index(lines, "C") < slices.Index(lines, "Z")
 	}
+
 	if got := shrink(all, 1000, fails); !slices.Equal(got, []string{"C", "Z"}) {
 		t.Errorf("shrunk to %q, want C and Z", got)
 	}
+
 	tried := 0
-	shrink(all, 7, func([]string) bool { tried++; return false })
+	shrink(all, 7, func([]string) bool {
+		tried++
+		return false
+	})
+
 	if tried != 7 {
 		t.Errorf("%d trials, want 7", tried)
 	}
@@ -108,6 +119,7 @@ func TestSteps(t *testing.T) {
 	if err != nil || s.packet.vip.Port() != 2001 || s.packet.flags != "SA" || s.packet.payload != 10 || s.packet.answer {
 		t.Errorf("packet %+v, %v", s.packet, err)
 	}
+
 	for _, line := range []string{"", "# comment", "> tcp 203.0.113.5:1025 192.0.2.1:80 S", "$ ", "wait long", "$ ipvsadm -R < x"} {
 		if _, err := parseStep(line, 0); err == nil {
 			t.Errorf("%q is taken for a step", line)
@@ -120,6 +132,7 @@ func TestRuns(t *testing.T) {
 	for file, want := range map[string]int{"testdata/recordings/60-sched.txt": 87, "../../internal/lvs/schedule/testdata/fwmark.txt": 8} {
 		text, err := os.ReadFile(file)
 		must.NoError(t, err)
+
 		count := 0
 		for line := range strings.Lines(string(text)) {
 			r, err := parseRun(line)
@@ -128,6 +141,7 @@ func TestRuns(t *testing.T) {
 			}
 			count++
 		}
+
 		if count != want {
 			t.Errorf("%s: %d runs, want %d", file, count, want)
 		}
@@ -140,6 +154,7 @@ func TestDifferences(t *testing.T) {
 	read := func(lines string) []connection {
 		return connections(title+lines, func(string) bool { return true })
 	}
+
 	const one, two = "TCP 00:59  SYN_RECV    a:1  v:80 s:80\n", "TCP 15:00  ESTABLISHED a:2  v:80 s:80\n"
 	for _, row := range []struct {
 		name, kernel, drover string

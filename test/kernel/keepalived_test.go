@@ -23,6 +23,7 @@ func TestDirector(t *testing.T) {
 	drover := newDrover(t, "tc", sameSize)
 	t.Run("hooks", func(t *testing.T) { checkHookRepair(t, drover) })
 	t.Run("scenarios", func(t *testing.T) { compareScenarios(t, firstKernel(t), drover) })
+
 	kernel := newKernel(t)
 	identity := must.Get(tls.X509KeyPair(selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"www.example.com"}})))
 	farms := [2]*farm{newFarm(t, kernel.namespace, identity), newFarm(t, drover.namespace, identity)}
@@ -38,9 +39,11 @@ func firstKernel(t *testing.T) *director {
 	return &director{name: "keepalived", command: spawn, line: r.line}
 }
 
-// saved returns the services as ipvsadm -Sn prints them. It starts no process, and takes no lock from a running director.
+// saved returns the services as ipvsadm -Sn prints them. It starts no process, and takes no lock
+// from a running director.
 func (d *director) saved(t *testing.T) string {
 	t.Helper()
+
 	var out strings.Builder
 	must.NoError(t, d.run(func() error {
 		if d.name != "drover" {
@@ -48,6 +51,7 @@ func (d *director) saved(t *testing.T) string {
 			out.WriteString(got.Stdout)
 			return err
 		}
+
 		open := func(ipvsadm.Mode) (ipvsadm.Table, error) {
 			table, err := datapath.Open(false)
 			return syncdaemon.Table{Store: table}, err
@@ -55,8 +59,10 @@ func (d *director) saved(t *testing.T) string {
 		if ipvsadm.Run(ipvsadm.Env{Stdout: &out, Stderr: &out, Open: open, Hosts: ipvsadm.NewHosts(), Ports: ports}, "ipvsadm", []string{"-Sn"}) != 0 {
 			return differ("ipvsadm -Sn: %s", &out)
 		}
+
 		return nil
 	}))
+
 	return out.String()
 }
 
@@ -69,18 +75,21 @@ func (n *namespace) ip(t *testing.T, lines ...string) {
 // output runs a program that must succeed, and returns what it prints.
 func (n *namespace) output(t *testing.T, stdin, program string, args ...string) string {
 	t.Helper()
+
 	var out []byte
 	cmd := exec.Command(program, args...)
 	cmd.Stdin = strings.NewReader(stdin)
 	if err := n.run(func() (err error) { out, err = cmd.CombinedOutput(); return err }); err != nil {
 		t.Fatalf("%s: %v: %s", cmd, err, out)
 	}
+
 	return string(out)
 }
 
 // empty removes all services.
 func (d *director) empty(t *testing.T) {
 	t.Helper()
+
 	must.NoError(t, d.run(func() error {
 		if d.name == "drover" {
 			return datapath.With(true, (*datapath.Table).Flush)

@@ -150,15 +150,18 @@ func TestModel(t *testing.T) {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("number%d", i)), []byte("0"), 0o644))
 		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte("#!/bin/sh\n"), 0o755))
 	}
+
 	for name, text := range map[string]string{"wide": wideConfig, "pools": poolsConfig(folder)} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(folder, name+".conf")
 			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+
 			text, ok := dumped(t, kernel, folder, file)
 			want := dumpFacts(text)
 			if !ok || len(want) < 50 {
 				t.Fatalf("keepalived dumps %d facts: %q", len(want), want)
 			}
+
 			compareDumps(t, text, ownDump(t, file))
 			if diff := cmp.Diff(want, shownFacts(t, file)); diff != "" {
 				t.Errorf("(-keepalived +drover):\n%s", diff)
@@ -170,10 +173,12 @@ func TestModel(t *testing.T) {
 // dumped returns keepalived's dump of a file, which it logs as it begins; false if it crashes on the file.
 func dumped(t *testing.T, d *director, folder, file string) (string, bool) {
 	t.Helper()
+
 	path := filepath.Join(folder, "log")
 	log, err := os.Create(path)
 	must.NoError(t, err)
 	defer log.Close()
+
 	cmd := exec.Command("stdbuf", "-oL", "keepalived", "-d", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
 	cmd.Stdout = log
 	cmd.Stderr = log
@@ -187,9 +192,11 @@ func dumped(t *testing.T, d *director, folder, file string) (string, bool) {
 		}
 		must.NoError(t, d.run(func() error { return exec.Command("ipvsadm", "-C").Run() }))
 	}()
+
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(200 * time.Millisecond) {
 		text, err := os.ReadFile(path)
 		must.NoError(t, err)
+
 		switch begin, end := bytes.Index(text, []byte("------< Global definitions >")), bytes.Index(text, []byte("Activating BFD healthchecker")); {
 		case bytes.Contains(text, []byte("exited due to segmentation fault")) || bytes.Contains(text, []byte("exited due to signal")):
 			return "", false
@@ -224,20 +231,24 @@ func dumpFacts(text string) []string {
 			}
 			continue
 		}
+
 		key, value, _ := strings.Cut(line, " = ")
 		if strings.Contains(section, "Health checkers") {
 			if m := dumpCheck.FindStringSubmatch(line); m != nil {
 				out = append(out, "check of "+m[1])
 				continue
 			}
+
 			if fact, ok := checkFact(key, value); ok {
 				out = append(out, "  "+fact)
 			}
 			if strings.HasPrefix(line, "Keepalive method = FILE_CHECK") {
 				out = out[:len(out)-2] // no more is said of it
 			}
+
 			continue
 		}
+
 		switch {
 		case dumpVIP.MatchString(line):
 			m := dumpVIP.FindStringSubmatch(line)
@@ -263,6 +274,7 @@ func dumpFacts(text string) []string {
 			out = append(out, "  omega")
 		}
 	}
+
 	return out
 }
 
@@ -272,6 +284,7 @@ func checkFact(key, value string) (string, bool) {
 		n, _ := strconv.ParseFloat(m[1], 64)
 		value = fmt.Sprint(n / 1e6)
 	}
+
 	switch key {
 	case "Delay loop", "Warmup", "Retries", "Delay before retry":
 		return strings.ToLower(key) + " " + value, true
@@ -290,6 +303,7 @@ func checkFact(key, value string) (string, bool) {
 	case "digest":
 		return "digest " + value, true
 	}
+
 	return "", false
 }
 
@@ -348,6 +362,7 @@ func (c *shown) facts() []string {
 		default:
 			add("virtual mark %s", strings.TrimPrefix(v.Name, "FWM "))
 		}
+
 		add("  scheduler %s", strings.Fields(v.Scheduler)[0])
 		if v.Persist > 0 {
 			add("  persistence %v", v.Persist)
@@ -355,25 +370,31 @@ func (c *shown) facts() []string {
 		if v.Omega {
 			add("  omega")
 		}
+
 		add("  quorum %d %d", v.Quorum, v.Hyst)
+
 		for _, r := range v.Reals {
 			m := ofName.FindStringSubmatch(r.Name)
 			add("real %s %s", m[1], m[2])
 			add("  thresholds %d %d", r.Lower, r.Upper)
 			add("  weight %d", r.Weight)
+
 			for _, k := range r.Checks {
 				if k.Name == "FILE_CHECK" {
 					continue // keepalived dumps no more of it than that
 				}
+
 				checks = append(checks, "check of "+r.Name, "  alpha "+map[bool]string{true: "yes", false: "no"}[k.Alpha],
 					fmt.Sprintf("  delay loop %v", k.Delay), fmt.Sprintf("  warmup %v", k.Warmup), fmt.Sprintf("  retries %d", k.Retry))
 				if k.Retry > 0 { // keepalived dumps it then only
 					checks = append(checks, fmt.Sprintf("  delay before retry %v", k.Again))
 				}
+
 				if k.Connect != "" {
 					at := strings.LastIndexByte(k.Connect, ':')
 					checks = append(checks, fmt.Sprintf("  connect to [%s]%s", strings.Trim(k.Connect[:at], "[]"), k.Connect[at:]), fmt.Sprintf("  timeout %v", k.Timeout))
 				}
+
 				checks = append(checks, "  kind "+k.Name)
 				for _, u := range k.URLs {
 					checks = append(checks, "  url "+u.Name)
@@ -384,5 +405,6 @@ func (c *shown) facts() []string {
 			}
 		}
 	}
+
 	return append(out, checks...)
 }

@@ -42,6 +42,7 @@ func TestModels(t *testing.T) {
 		if err != nil || len(samples) < 20 {
 			t.Fatalf("%d samples, %v", len(samples), err)
 		}
+
 		compared := 0
 		for _, file := range samples {
 			text, err := os.ReadFile(file)
@@ -49,6 +50,7 @@ func TestModels(t *testing.T) {
 			if !strings.Contains(string(text), "virtual_server") { // keepalived has no checks to dump, and ends
 				continue
 			}
+
 			compared++
 			if compared%amount(5, 1) != 0 {
 				continue
@@ -58,6 +60,7 @@ func TestModels(t *testing.T) {
 			}
 		}
 	})
+
 	for from := 0; from < amount(together, madeUpFiles); from += together {
 		t.Run(fmt.Sprintf("made up from %d", from), func(t *testing.T) {
 			if facts := compareMadeUp(t, kernel, folder, from, from+together); facts < 300 {
@@ -67,13 +70,16 @@ func TestModels(t *testing.T) {
 	}
 }
 
-// compareMadeUp compares some files in one. Where keepalived crashes, their halves are compared, down to the file that does it.
+// compareMadeUp compares some files in one. Where keepalived crashes, their halves are compared,
+// down to the file that does it.
 func compareMadeUp(t *testing.T, d *director, folder string, from, to int) int {
 	t.Helper()
+
 	var text strings.Builder
 	for i := from; i < to; i++ {
 		text.WriteString(apart(madeup.File(uint64(i)), i%together))
 	}
+
 	n, ok := compareModels(t, d, folder, fmt.Sprintf("made up %d to %d", from, to-1), text.String())
 	switch {
 	case ok:
@@ -82,6 +88,7 @@ func compareMadeUp(t *testing.T, d *director, folder string, from, to int) int {
 		t.Logf("keepalived crashes on made-up file %d", from)
 		return 0
 	}
+
 	half := (from + to) / 2
 	return compareMadeUp(t, d, folder, from, half) + compareMadeUp(t, d, folder, half, to)
 }
@@ -103,9 +110,11 @@ func apart(text string, n int) string {
 // compareModels returns how many facts keepalived has dumped; false if it crashes.
 func compareModels(t *testing.T, d *director, folder, name, text string) (int, bool) {
 	t.Helper()
+
 	file := filepath.Join(folder, "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	must.NoError(t, os.WriteFile(file, []byte(withoutWrong(t, file, text)), 0o644))
+
 	dump, ok := dumped(t, d, folder, file)
 	if !ok {
 		return 0, false
@@ -113,6 +122,7 @@ func compareModels(t *testing.T, d *director, folder, name, text string) (int, b
 	if !strings.HasPrefix(name, "made up") { // those have errors, by which keepalived loses its place: see TestDumps
 		compareDumps(t, dump, ownDump(t, file))
 	}
+
 	want := dumpFacts(dump)
 	got := shownFacts(t, file)
 	for i := range min(len(want), len(got)) {
@@ -122,24 +132,29 @@ func compareModels(t *testing.T, d *director, folder, name, text string) (int, b
 			}
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("%s (-keepalived +drover):\n%s", name, diff)
 	}
+
 	return len(want), true
 }
 
-// withoutWrong leaves out the lines that both refuse. Of many a value that it can't read keepalived makes 0, also of a quorum,
-// where Drover stays with what holds without the line.
+// withoutWrong leaves out the lines that both refuse. Of many a value that it can't read keepalived
+// makes 0, also of a quorum, where Drover stays with what holds without the line.
 func withoutWrong(t *testing.T, file, text string) string {
 	t.Helper()
+
 	out, err := exec.Command(os.Getenv("DROVER"), "config", "check", "--json", "-f", file).Output()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
+
 	var findings []struct {
 		Line     int
 		Severity string
 	}
+
 	must.NoError(t, json.Unmarshal(out, &findings))
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
@@ -147,6 +162,7 @@ func withoutWrong(t *testing.T, file, text string) string {
 			lines[f.Line-1] = ""
 		}
 	}
+
 	return strings.Join(lines, "\n")
 }
 
@@ -155,11 +171,13 @@ func opensBlock(lines []string) bool {
 	if strings.Contains(lines[0], "{") {
 		return true
 	}
+
 	for _, line := range lines[1:] {
 		line = strings.TrimSpace(line)
 		if line != "" && line[0] != '!' && line[0] != '#' {
 			return line[0] == '{'
 		}
 	}
+
 	return false
 }

@@ -28,6 +28,7 @@ func narrow(place string, mtu int) error {
 		}
 		return nil
 	}
+
 	l, err := netlink.LinkByName(map[bool]string{true: string(back), false: place}[place == "servers"])
 	if err != nil {
 		return err
@@ -35,15 +36,18 @@ func narrow(place string, mtu int) error {
 	if place != "servers" {
 		return netlink.LinkSetMTU(l, cmp.Or(mtu, linkMTU))
 	}
+
 	change := netlink.RouteReplace
 	if mtu == 0 {
 		change = netlink.RouteDel
 	}
+
 	for _, network := range []string{"198.51.100.0/25", "2001:db8:2::/124"} {
 		if err := change(&netlink.Route{Dst: ipNet(netip.MustParsePrefix(network)), LinkIndex: l.Attrs().Index, MTU: mtu}); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -55,5 +59,6 @@ func (p *pair) checkSizes() error {
 			return differ("Drover sent %d bytes where the MTU is %d: %.200s", len(s.frame)-ethernetSize, mtu, s)
 		}
 	}
+
 	return nil
 }

@@ -19,6 +19,7 @@ type namespace struct {
 // newNamespace makes one that ends with the test.
 func newNamespace(t *testing.T) *namespace {
 	t.Helper()
+
 	n := &namespace{do: make(chan func())}
 	ready := make(chan error)
 	go func() {
@@ -31,12 +32,15 @@ func newNamespace(t *testing.T) *namespace {
 			}
 			return
 		}
+
 		ready <- fmt.Errorf("make a network namespace: %w", err)
 	}()
+
 	if err := <-ready; err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { close(n.do) })
+
 	return n
 }
 

@@ -21,7 +21,9 @@ const frontAddresses = 2 // of directorAddresses
 
 // clientNetworks are behind the router.
 var clientNetworks = map[string]string{
-	"203.0.113.0/25": "203.0.113.253", "10.1.0.0/16": "203.0.113.253", "2001:db8:c::/64": "2001:db8:1::fe",
+	"203.0.113.0/25":  "203.0.113.253",
+	"10.1.0.0/16":     "203.0.113.253",
+	"2001:db8:c::/64": "2001:db8:1::fe",
 }
 
 // virtualNetworks hold the VIPs: all their addresses are local to the director.

@@ -36,11 +36,13 @@ var settings = []struct{ name, value string }{
 // wire makes the network of a director in its namespace, and gives the test's ends of it.
 func wire(t *testing.T, n *namespace, name string) map[side]*port {
 	t.Helper()
+
 	must.NoError(t, n.run(func() error { return set(settings) }))
 	ports := map[side]*port{
 		front: connect(t, n, name+"f", string(front), frontMAC),
 		back:  connect(t, n, name+"b", string(back), backMAC),
 	}
+
 	must.NoError(t, n.run(furnish))
 	must.NoError(t, n.run(fillChecksums))
 	return ports
@@ -69,19 +71,27 @@ func fillChecksums() error {
 // connect makes a veth pair: one end in the namespace, the other here, with a socket on it.
 func connect(t *testing.T, n *namespace, outside, inside string, mac net.HardwareAddr) *port {
 	t.Helper()
+
 	tid := 0
-	must.NoError(t, n.run(func() error { tid = unix.Gettid(); return nil }))
+	must.NoError(t, n.run(func() error {
+		tid = unix.Gettid()
+		return nil
+	}))
+
 	veth := netlink.NewVeth(netlink.LinkAttrs{Name: outside, TxQLen: -1})
 	veth.PeerName = inside
 	veth.PeerHardwareAddr = mac
 	veth.PeerNamespace = netlink.NsPid(tid)
 	must.NoError(t, netlink.LinkAdd(veth))
+
 	l, err := netlink.LinkByName(outside)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, netlink.LinkDel(l)) })
+
 	must.NoError(t, os.WriteFile("/proc/sys/net/ipv6/conf/"+outside+"/disable_ipv6", []byte("1"), 0o644))
 	acceptRedirects(t, l.Attrs().Index)
 	must.NoError(t, netlink.LinkSetUp(l))
+
 	return openPort(t, l.Attrs().Index)
 }
 
@@ -89,12 +99,14 @@ func connect(t *testing.T, n *namespace, outside, inside string, mac net.Hardwar
 // that another's program redirects to its peer.
 func acceptRedirects(t *testing.T, index int) {
 	t.Helper()
+
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
 		Type: ebpf.XDP, License: "GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2 /* XDP_PASS */), asm.Return()},
 	})
 	must.NoError(t, err)
 	defer program.Close()
+
 	l, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: index})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Close()) })
@@ -114,12 +126,14 @@ func furnish() error {
 			return fmt.Errorf("furnish %s: %w", name, err)
 		}
 	}
+
 	for network, router := range clientNetworks {
 		_, to, _ := net.ParseCIDR(network)
 		if err := netlink.RouteAdd(&netlink.Route{Dst: to, Gw: net.ParseIP(router)}); err != nil {
 			return fmt.Errorf("route to %s: %w", network, err)
 		}
 	}
+
 	return nil
 }
 
@@ -127,15 +141,18 @@ func furnishLink(l netlink.Link, s side) error {
 	if s == "lo" {
 		return furnishVirtual(l)
 	}
+
 	for i, p := range directorAddresses {
 		if (i < frontAddresses) != (s == front) {
 			continue
 		}
+
 		address := &netlink.Addr{IPNet: ipNet(p), Flags: unix.IFA_F_NODAD}
 		if err := netlink.AddrAdd(l, address); err != nil {
 			return fmt.Errorf("address %s: %w", p, err)
 		}
 	}
+
 	if s == front {
 		for _, router := range clientNetworks {
 			if err := neighbour(l, router, routerMAC); err != nil {
@@ -144,6 +161,7 @@ func furnishLink(l netlink.Link, s side) error {
 		}
 		return nil
 	}
+
 	for _, network := range serverNetworks {
 		for n := byte(1); n <= servers; n++ {
 			if err := neighbour(l, fmt.Sprintf("%s%d", network, n), serverMAC(n)); err != nil {
@@ -151,6 +169,7 @@ func furnishLink(l netlink.Link, s side) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -162,6 +181,7 @@ func furnishVirtual(lo netlink.Link) error {
 			return fmt.Errorf("make %s local: %w", p, err)
 		}
 	}
+
 	return nil
 }
 
@@ -176,5 +196,6 @@ func neighbour(l netlink.Link, address string, mac net.HardwareAddr) error {
 	if err != nil {
 		return fmt.Errorf("neighbour %s: %w", address, err)
 	}
+
 	return nil
 }

@@ -38,12 +38,14 @@ func leftOut(s step) string {
 	if s.program == "" {
 		return ""
 	}
+
 	asked := calls(s)
 	for _, o := range notYet {
 		if slices.ContainsFunc(asked, o.asks) {
 			return o.name
 		}
 	}
+
 	return ""
 }
 
@@ -55,6 +57,8 @@ func scheduler(name string) func(call) bool {
 
 // isDirectors reports whether an address is one of the director's own; see topology.
 func isDirectors(a netip.Addr) bool {
-	return a.IsLoopback() || slices.ContainsFunc(directorAddresses, func(p netip.Prefix) bool { return p.Addr() == a }) ||
+	return a.IsLoopback() || slices.ContainsFunc(directorAddresses, func(p netip.Prefix) bool {
+		return p.Addr() == a
+	}) ||
 		slices.ContainsFunc(virtualNetworks, func(p netip.Prefix) bool { return p.Contains(a) })
 }

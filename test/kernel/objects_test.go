@@ -39,6 +39,7 @@ func testObjects(t *testing.T) {
 	if len(specs) == 0 {
 		t.Fatal("the data path has no objects")
 	}
+
 	for _, object := range slices.Sorted(maps.Keys(specs)) {
 		if len(specs[object].Programs) == 0 {
 			t.Errorf("object %s has no programs", object)
@@ -52,8 +53,10 @@ func testObject(t *testing.T, object *ebpf.CollectionSpec) {
 	if verifier := (*ebpf.VerifierError)(nil); errors.As(err, &verifier) {
 		t.Fatalf("%v\n%-20v", err, verifier)
 	}
+
 	must.NoError(t, err)
 	defer loaded.Close()
+
 	for _, name := range slices.Sorted(maps.Keys(object.Programs)) {
 		verified := verifiedInstructions(t, loaded.Programs[name])
 		t.Logf("%7d verified instructions: %s", verified, name)
@@ -75,18 +78,22 @@ func unpinned(object *ebpf.CollectionSpec) *ebpf.CollectionSpec {
 			m.Contents = nil // the loader takes none, and nothing runs
 		}
 	}
+
 	return spec
 }
 
 func verifiedInstructions(t *testing.T, program *ebpf.Program) uint32 {
 	t.Helper()
+
 	info, err := program.Info()
 	if err != nil {
 		t.Fatalf("read program info: %v", err)
 	}
+
 	verified, ok := info.VerifiedInstructions()
 	if !ok || verified == 0 {
 		t.Fatalf("the kernel does not tell the verified instructions of %v", program)
 	}
+
 	return verified
 }

@@ -76,8 +76,10 @@ func (p *pair) ask(run func(*director) (result, error)) (kernel, drover result, 
 		} else {
 			drover = r
 		}
+
 		return err
 	})
+
 	drover.Stderr = lineNumber.ReplaceAllString(drover.Stderr, "")
 	drover.Stdout, _, _ = strings.Cut(drover.Stdout, "\nFULLNAT, which") // Drover's own part of the help text
 	kernel.Stdout = unsignedMarks(kernel.Stdout)
@@ -85,6 +87,7 @@ func (p *pair) ask(run func(*director) (result, error)) (kernel, drover result, 
 		kernel.Stdout = tableSize.ReplaceAllString(kernel.Stdout, "size=")
 		drover.Stdout = tableSize.ReplaceAllString(drover.Stdout, "size=")
 	}
+
 	return kernel, drover, err
 }
 
@@ -124,15 +127,18 @@ func (p *pair) compare(s step) error {
 	if s.stdin != "" {
 		text += fmt.Sprintf(" < %q", s.stdin)
 	}
+
 	run := func(d *director) (result, error) { return d.command(s.program, s.args, s.stdin) }
 	if isLine(s) && (p.linesOnly || p.steps%spawnEvery != 0) {
 		line := strings.Join(s.args, " ")
 		run = func(d *director) (result, error) { return d.line(line) }
 	}
+
 	kernel, drover, err := p.ask(run)
 	if err != nil {
 		return err
 	}
+
 	kernel = withoutShell(kernel)
 	switch kernel.Status {
 	case unknown:
@@ -140,12 +146,14 @@ func (p *pair) compare(s step) error {
 	case crashed:
 		kernel = afterCrash(kernel, drover)
 	}
+
 	o := orderingOf(text)
 	kernel.Stdout, drover.Stdout = ordered(kernel.Stdout, o), ordered(drover.Stdout, o)
 	p.last = drover
 	if kernel != drover {
 		return differ("%s (-ip_vs +drover):\n%s", text, cmp.Diff(kernel, drover))
 	}
+
 	return nil
 }
 
@@ -165,6 +173,7 @@ func orderingOf(line string) ordering {
 	case strings.Contains(line, "-c") || strings.Contains(line, "-Lnc"):
 		return anyLines
 	}
+
 	return exactly
 }
 
@@ -184,6 +193,7 @@ func (p *pair) compareListing() error {
 		if err != nil {
 			return err
 		}
+
 		o := orderingOf(form)
 		kernel.Stdout, drover.Stdout = ordered(kernel.Stdout, o), ordered(drover.Stdout, o)
 		drover.Status = kernel.Status
@@ -191,12 +201,14 @@ func (p *pair) compareListing() error {
 			return differ("then %s (-ip_vs +drover):\n%s", form, diff)
 		}
 	}
+
 	return nil
 }
 
 // do does one step of a case to both and compares.
 func (p *pair) do(s step) error {
 	p.steps++
+
 	switch {
 	case s.packet != nil:
 		return p.exchange(s.packet)
@@ -206,6 +218,7 @@ func (p *pair) do(s step) error {
 	case s.setting != nil:
 		return p.set(s.setting)
 	}
+
 	return p.compare(s)
 }
 
@@ -218,9 +231,11 @@ func (p *pair) stopDaemons() error {
 			return err
 		}
 	}
+
 	if left := kernel.Stdout + drover.Stdout; left != "" {
 		return fmt.Errorf("sync daemons that were not stopped:\n%s", left)
 	}
+
 	return nil
 }
 

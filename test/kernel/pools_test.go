@@ -38,10 +38,12 @@ func (f *farm) set(server int, serves bool) error {
 			return err
 		}
 	}
+
 	f.listeners[server] = nil
 	if !serves {
 		return nil
 	}
+
 	return f.run(func() error {
 		for _, port := range []string{"80", "443"} {
 			l, err := net.Listen("tcp", poolServers[server]+":"+port)
@@ -51,40 +53,48 @@ func (f *farm) set(server int, serves bool) error {
 			if port == "443" {
 				l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{f.identity}})
 			}
+
 			f.listeners[server] = append(f.listeners[server], l)
 			go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { //nolint:errcheck,gosec // it ends with the listener
 				w.WriteHeader(int(f.status[server].Load()))
 				fmt.Fprint(w, "page\n")
 			}))
 		}
+
 		return nil
 	})
 }
 
 func newFarm(t *testing.T, n *namespace, identity tls.Certificate) *farm {
 	t.Helper()
+
 	f := &farm{namespace: n, identity: identity}
 	must.NoError(t, n.run(func() error {
 		lo, err := netlink.LinkByName("lo")
 		if err != nil {
 			return err
 		}
+
 		for _, address := range append(poolServers, sorryServer) {
 			if err := netlink.AddrAdd(lo, &netlink.Addr{IPNet: &net.IPNet{IP: net.ParseIP(address), Mask: net.CIDRMask(32, 32)}}); err != nil {
 				return err
 			}
 		}
+
 		return nil
 	}))
+
 	for i := range poolServers {
 		f.status[i].Store(200)
 		must.NoError(t, f.set(i, true))
 	}
+
 	t.Cleanup(func() {
 		for i := range poolServers {
 			must.NoError(t, f.set(i, false))
 		}
 	})
+
 	return f
 }
 
@@ -92,22 +102,30 @@ func newFarm(t *testing.T, n *namespace, identity tls.Certificate) *farm {
 func poolsConfig(folder string) string {
 	var out strings.Builder
 	out.WriteString("global_defs {\n router_id pools\n script_user root\n}\n")
+
 	for i := range poolServers {
 		fmt.Fprintf(&out, "track_file number%d {\n file %s/number%d\n}\n", i, folder, i)
 	}
+
 	vip := 0
 	add := func(options, check string, port int, perServer string) {
 		vip++
-		fmt.Fprintf(&out, "virtual_server 192.0.2.%d %d {\n delay_loop 1\n warmup 0\n lvs_sched wrr\n lvs_method NAT\n protocol TCP\n %s\n", vip, port, options)
+		fmt.Fprintf(&out, "virtual_server 192.0.2.%d %d {\n delay_loop 1\n warmup 0\n lvs_sched wrr\n lvs_method NAT\n protocol TCP\n %s\n",
+			vip, port, options)
+
 		for i, server := range poolServers {
 			misc := filepath.Join(folder, fmt.Sprintf("program%d", i))
-			fmt.Fprintf(&out, " real_server %s %d {\n weight %d\n %s\n %s\n }\n", server, port, i+1, perServer, strings.NewReplacer("PROGRAM", misc, "NUMBER", fmt.Sprintf("number%d", i)).Replace(check))
+			fmt.Fprintf(&out, " real_server %s %d {\n weight %d\n %s\n %s\n }\n",
+				server, port, i+1, perServer, strings.NewReplacer("PROGRAM", misc, "NUMBER", fmt.Sprintf("number%d", i)).Replace(check))
 		}
+
 		out.WriteString("}\n")
 	}
+
 	connect := "connect_timeout 30\n retry 1\n delay_before_retry 0.3\n"
 	tcp := "TCP_CHECK {\n" + connect + "}\n"
 	sorry := " sorry_server " + sorryServer + " 80\n"
+
 	add("", tcp, 80, "")
 	add("", "HTTP_GET {\n url {\n path /\n status_code 200\n }\n"+connect+"}\n", 80, "")
 	add("", "SSL_GET {\n url {\n path /\n digest eee39d4b1c13bbae5c1cc1c2a0a0ee4b\n }\n"+connect+"}\n", 443, "") // never the page's
@@ -125,12 +143,14 @@ func poolsConfig(folder string) string {
 	add("alpha\n", tcp, 80, "")
 	add("alpha\n"+sorry, tcp, 80, "inhibit_on_failure")
 	add("persistence_timeout 120\n ", tcp+" HTTP_GET {\n url {\n path /\n status_code 200\n }\n"+connect+"}\n", 80, "uthreshold 100\n lthreshold 50")
+
 	return out.String()
 }
 
 // start runs a daemon in a namespace until the test ends; what it has said is shown when the test fails.
 func (n *namespace) start(t *testing.T, program string, args ...string) {
 	t.Helper()
+
 	var said bytes.Buffer
 	cmd := exec.Command(program, args...)
 	cmd.Stdout = &said
@@ -204,8 +224,9 @@ var poolSteps = []poolStep{
 	{"the others are back", func(p *pools) error { return firstError(p.serve(0, true), p.serve(1, true)) }},
 }
 
-// comparePools runs keepalived and Drover on the same file, with every kind of check. They must come to the same pools after
-// each step. The scenarios cover most of this, so all but the first steps are left to the soak.
+// comparePools runs keepalived and Drover on the same file, with every kind of check. They must
+// come to the same pools after each step. The scenarios cover most of this, so all but the first
+// steps are left to the soak.
 func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	folder := t.TempDir()
 	p := &pools{folder: folder, farms: farms}
@@ -214,10 +235,12 @@ func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 		program := fmt.Sprintf("#!/bin/sh\nexit $(cat %s/status%d)\n", folder, i)
 		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte(program), 0o755))
 	}
+
 	file := filepath.Join(folder, "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(poolsConfig(folder)), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
 	drover.startDirector(t, "-f", file)
+
 	var before string
 	for _, step := range poolSteps[:amount(2, len(poolSteps))] {
 		must.NoError(t, step.change(p))
@@ -225,10 +248,12 @@ func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	}
 }
 
-// awaitSamePools waits until both directors have settled on the same pools, and wanted accepts them. It returns them as
-// ipvsadm -Sn prints them. Settling once is not enough: in a busy emulator, a director may take longer than settleTime to react.
+// awaitSamePools waits until both directors have settled on the same pools, and wanted accepts
+// them. It returns them as ipvsadm -Sn prints them. Settling once is not enough: in a busy
+// emulator, a director may take longer than settleTime to react.
 func awaitSamePools(t *testing.T, when string, kernel, drover *director, wanted func(pools string) bool) string {
 	t.Helper()
+
 	for deadline := time.Now().Add(waitTimeout); ; {
 		got := settled(t, kernel, drover)
 		switch diff := cmp.Diff(got[0], got[1]); {
@@ -252,6 +277,7 @@ const (
 // settled waits until neither pool has changed for a while, and gives both as ipvsadm -Sn.
 func settled(t *testing.T, directors ...*director) (texts [2]string) {
 	t.Helper()
+
 	since := time.Now()
 	for begin := since; time.Since(begin) < waitTimeout && time.Since(since) < settleTime; time.Sleep(200 * time.Millisecond) {
 		for i, d := range directors {
@@ -261,5 +287,6 @@ func settled(t *testing.T, directors ...*director) (texts [2]string) {
 			}
 		}
 	}
+
 	return texts
 }

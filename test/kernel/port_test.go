@@ -21,15 +21,18 @@ type port struct {
 
 func openPort(t *testing.T, index int) *port {
 	t.Helper()
+
 	all := uint16(unix.ETH_P_ALL<<8 | unix.ETH_P_ALL>>8) // network byte order
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, int(all))
 	must.NoError(t, err)
 	t.Cleanup(func() { unix.Close(fd) })
+
 	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: all, Ifindex: index}))
 	must.NoError(t, unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1))
 	must.NoError(t, unix.SetsockoptPacketMreq(fd, unix.SOL_PACKET, unix.PACKET_ADD_MEMBERSHIP, &unix.PacketMreq{
 		Ifindex: int32(index), Type: unix.PACKET_MR_PROMISC,
 	}))
+
 	return &port{fd: fd, buffer: make([]byte, 1<<16)}
 }
 

@@ -8,18 +8,24 @@ import (
 	"github.com/gopacket/gopacket/layers"
 )
 
-// received returns what the router and the servers make of a director's frames: whole datagrams, out of their tunnels.
-// ip_vs reassembles fragments and cuts them anew, after a tunnel's header. Drover passes them on, and cuts before that header.
-// The datagram with the identification id gets the test's own.
+// received returns what the router and the servers make of a director's frames: whole datagrams,
+// out of their tunnels. ip_vs reassembles fragments and cuts them anew, after a tunnel's header.
+// Drover passes them on, and cuts before that header. The datagram with the identification id gets
+// the test's own.
 func received(frames []seen, id uint32) []seen {
 	all := reassembled(frames)
 	for i := range all {
 		all[i] = all[i].unwrapped().withoutQuote()
 		frame := all[i].frame
 		if !isIPv6(frame) && be.Uint32(frame[ethernetSize+4:]) == id<<16 && headerChecksum(frame[ethernetSize:]) == 0 {
-			all[i].frame = fragment{header: frame[:ethernetSize+ipv4Size], id: ownID, data: frame[ethernetSize+ipv4Size:]}.frame()
+			all[i].frame = fragment{
+				header: frame[:ethernetSize+ipv4Size],
+				id:     ownID,
+				data:   frame[ethernetSize+ipv4Size:],
+			}.frame()
 		}
 	}
+
 	return reassembled(all)
 }
 
@@ -29,11 +35,14 @@ func (s seen) unwrapped() seen {
 	if network == nil || !isDirectorsText(network.NetworkFlow().Src().String()) {
 		return s
 	}
+
 	protocol := layers.IPProtocol(s.frame[ethernetSize+9])
 	inner := network.LayerPayload()
+
 	if isIPv6(s.frame) {
 		protocol = layers.IPProtocol(s.frame[ethernetSize+6])
 	}
+
 	switch protocol {
 	case layers.IPProtocolIPv4, layers.IPProtocolIPv6:
 	case layers.IPProtocolGRE:
@@ -43,6 +52,7 @@ func (s seen) unwrapped() seen {
 	default:
 		return s
 	}
+
 	kind := map[byte][]byte{4: {0x08, 0x00}, 6: {0x86, 0xdd}}[inner[0]>>4]
 	return seen{s.side, slices.Concat(s.frame[:12], kind, inner), fmt.Sprintf("%s by %s, ", network.NetworkFlow(), protocol)}
 }
@@ -56,12 +66,15 @@ func (s seen) withoutQuote() seen {
 	return s
 }
 
-// isReassemblyTimeout reports whether a frame is a host's complaint about an incomplete datagram, which comes long after it.
+// isReassemblyTimeout reports whether a frame is a host's complaint about an incomplete datagram,
+// which comes long after it.
 func isReassemblyTimeout(frame []byte) bool {
 	packet := gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.Default)
 	if icmp, ok := packet.Layer(layers.LayerTypeICMPv4).(*layers.ICMPv4); ok {
 		return icmp.TypeCode == layers.CreateICMPv4TypeCode(layers.ICMPv4TypeTimeExceeded, layers.ICMPv4CodeFragmentReassemblyTimeExceeded)
 	}
+
 	icmp, ok := packet.Layer(layers.LayerTypeICMPv6).(*layers.ICMPv6)
-	return ok && icmp.TypeCode == layers.CreateICMPv6TypeCode(layers.ICMPv6TypeTimeExceeded, layers.ICMPv6CodeFragmentReassemblyTimeExceeded)
+	return ok &&
+		icmp.TypeCode == layers.CreateICMPv6TypeCode(layers.ICMPv6TypeTimeExceeded, layers.ICMPv6CodeFragmentReassemblyTimeExceeded)
 }

@@ -21,10 +21,14 @@ type call struct {
 func calls(s step) []call {
 	var r recorder
 	ipvsadm.Run(ipvsadm.Env{
-		Stdin: strings.NewReader(s.stdin), Stdout: io.Discard, Stderr: io.Discard,
-		Open:  func(ipvsadm.Mode) (ipvsadm.Table, error) { return &r, nil },
-		Hosts: noHosts{}, Ports: ports,
+		Stdin:  strings.NewReader(s.stdin),
+		Stdout: io.Discard,
+		Stderr: io.Discard,
+		Open:   func(ipvsadm.Mode) (ipvsadm.Table, error) { return &r, nil },
+		Hosts:  noHosts{},
+		Ports:  ports,
 	}, s.program, s.args)
+
 	return r.calls
 }
 

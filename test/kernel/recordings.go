@@ -31,18 +31,23 @@ func parseRun(line string) (r recordedRun, err error) {
 	if m == nil {
 		return r, fmt.Errorf("not a run of a scheduler: %q", line)
 	}
+
 	r.marked = m[2] != ""
 	r.flags = words("-s "+m[1], m[4])
 	r.weights = strings.Split(m[3], ",")
+
 	if r.sources, err = parseAddresses(m[5]); err != nil {
 		return r, err
 	}
+
 	if r.port, err = strconv.Atoi(m[6]); err != nil {
 		return r, err
 	}
+
 	if r.vips, err = parseAddresses(m[7]); err != nil {
 		return r, err
 	}
+
 	r.closed = m[8] == "closed"
 	r.servers = strings.Fields(m[9])
 	return r, nil
@@ -55,12 +60,14 @@ func parseAddresses(text string) ([]netip.Addr, error) {
 	if err != nil || !found {
 		return []netip.Addr{a}, err
 	}
+
 	n, err := strconv.Atoi(count)
 	var all []netip.Addr
 	for range n {
 		all = append(all, a)
 		a = a.Next()
 	}
+
 	return all, err
 }
 
@@ -73,10 +80,12 @@ func (r recordedRun) setUp() []string {
 		service, port = "-f PORT0", "" // a number that no case has had
 		all = append(all, fmt.Sprintf("mark PORT0 tcp %s:80/24", r.vips[0]))
 	}
+
 	all = append(all, fmt.Sprintf("$ ipvsadm -A %s %s", service, r.flags))
 	for i, w := range r.weights {
 		all = append(all, fmt.Sprintf("$ ipvsadm -a %s -r 10.2.0.%d%s -m -w %s", service, i+1, port, w))
 	}
+
 	return all
 }
 
@@ -84,13 +93,16 @@ func (r recordedRun) setUp() []string {
 func (r recordedRun) connection(n int) []string {
 	client := netip.AddrPortFrom(r.sources[n%len(r.sources)], uint16(r.port+n))
 	vip := netip.AddrPortFrom(r.vips[n%len(r.vips)], 80)
+
 	script := "> S,< SA,> A"
 	if r.closed {
 		script += ",> FA,< FA,> A"
 	}
+
 	var all []string
 	for _, p := range strings.Split(script, ",") {
 		all = append(all, fmt.Sprintf("%s tcp %s %s %s 0", p[:1], client, vip, p[2:]))
 	}
+
 	return all
 }

@@ -20,10 +20,12 @@ import (
 // seedOf returns the run's seed: that of DROVER_KERNEL_SEED, else one by chance.
 func seedOf(t *testing.T) uint64 {
 	t.Helper()
+
 	text := os.Getenv("DROVER_KERNEL_SEED")
 	if text == "" {
 		return rand.Uint64N(1 << 32)
 	}
+
 	seed, err := strconv.ParseUint(text, 0, 64)
 	must.NoError(t, err)
 	return seed
@@ -73,10 +75,12 @@ func caseName(kind string, seed uint64) string { return fmt.Sprintf("%s-%d", kin
 // done prints what a phase did, and begins to count for the next.
 func (p *pair) done(t *testing.T, phase string, begin time.Time, cases int) {
 	t.Helper()
+
 	t.Logf("%s: %d cases, %d steps in %.0f s", phase, cases, p.steps, time.Since(begin).Seconds())
 	if p.steps == 0 {
 		t.Errorf("%s: no step was compared", phase)
 	}
+
 	stepsDone += p.steps
 	p.steps = 0
 }
@@ -92,6 +96,7 @@ func (p *pair) each(base int, all []string, f func(step) error) error {
 			return fmt.Errorf("step %d, %s: %w", i+1, line, err)
 		}
 	}
+
 	return nil
 }
 
@@ -122,37 +127,45 @@ const again = 3
 // firstExpiry is how soon a connection can expire in one director: CLOSE and "-p 10" last ten seconds.
 const firstExpiry = (10 - secondsOff) * time.Second
 
-// comesAgain reports whether a case differs in most of its further runs. If not, the test still fails, unless the first run
-// lasted so long that a step could fall between the two directors' expiries of a connection.
+// comesAgain reports whether a case differs in most of its further runs. If not, the test still
+// fails, unless the first run lasted so long that a step could fall between the two directors'
+// expiries of a connection.
 func (p *pair) comesAgain(t *testing.T, c testCase, lasted time.Duration, err error, try func([]string) error) bool {
 	t.Helper()
+
 	var found *difference
 	if !errors.As(err, &found) {
 		return true
 	}
+
 	differs := 0
 	for range again {
 		if errors.As(try(c.lines), &found) {
 			differs++
 		}
 	}
+
 	if differs*2 > again {
 		return true
 	}
+
 	t.Logf("%s differed after %.1f s, and in %d of %d further runs:\n%v", c.name, lasted.Seconds(), differs, again, err)
 	if lasted < firstExpiry {
 		t.Errorf("no timer explains that. The case:\n%s", indent(c.file()))
 	}
+
 	return false
 }
 
 // report fails the test with a case as short as can be found, in the form in which it can be kept.
 func (p *pair) report(t *testing.T, c testCase, err error, try func([]string) error) {
 	t.Helper()
+
 	var found *difference
 	if !errors.As(err, &found) {
 		t.Fatalf("%s: %v", c.name, err)
 	}
+
 	last := err
 	seen := "not found again"
 	enough := budgetOf(t, shrinkTime)
@@ -160,14 +173,17 @@ func (p *pair) report(t *testing.T, c testCase, err error, try func([]string) er
 		if enough.over() {
 			return false
 		}
+
 		err := try(lines)
 		if errors.As(err, &found) {
 			last = err
 			seen = "found again"
 			return true
 		}
+
 		return false
 	})
+
 	t.Errorf("a case to keep as test/kernel/testdata/cases/%s.txt:\n%s\n%s when parts of it were tried; the difference:\n%v",
 		c.name, indent(c.file()), seen, last)
 }

@@ -35,10 +35,12 @@ func (r *rules) start() error {
 	if r.stdin, err = r.process.StdinPipe(); err != nil {
 		return err
 	}
+
 	stdout, err := r.process.StdoutPipe()
 	if err != nil {
 		return err
 	}
+
 	var pipe [2]int
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
 		return err
@@ -46,14 +48,17 @@ func (r *rules) start() error {
 	if err := unix.SetNonblock(pipe[0], true); err != nil {
 		return err
 	}
+
 	write := os.NewFile(uintptr(pipe[1]), "stderr")
 	defer write.Close()
+
 	r.process.Stderr = write
 	r.stdout = bufio.NewReader(stdout)
 	r.stderr = pipe[0]
 	if err := r.process.Start(); err != nil {
 		return fmt.Errorf("start ipvsadm -R: %w", err)
 	}
+
 	return nil
 }
 
@@ -64,6 +69,7 @@ func (r *rules) line(line string) (result, error) {
 			return result{}, err
 		}
 	}
+
 	// Where the program has ended on an earlier line, its output's end tells.
 	_, _ = io.WriteString(r.stdin, line+"\n"+endOfLine+"\n")
 	var stdout strings.Builder
@@ -75,10 +81,12 @@ func (r *rules) line(line string) (result, error) {
 		if err != nil {
 			return result{}, fmt.Errorf("read from ipvsadm -R: %w", err)
 		}
+
 		if strings.HasPrefix(text, endMark) {
 			stderr, err := r.complaints()
 			return result{stdout.String(), stderr, unknown}, err
 		}
+
 		stdout.WriteString(text)
 	}
 }
@@ -100,10 +108,12 @@ func (r *rules) ended(stdout string) (result, error) {
 	if err != nil && !errors.As(err, &exit) {
 		return result{}, fmt.Errorf("run ipvsadm -R: %w", err)
 	}
+
 	stderr, err := r.complaints()
 	unix.Close(r.stderr)
 	status := statusOf(r.process.ProcessState)
 	r.process = nil
+
 	return result{stdout, stderr, status}, err
 }
 
@@ -112,10 +122,12 @@ func (r *rules) end() error {
 	if r.process == nil {
 		return nil
 	}
+
 	r.stdin.Close()
 	unix.Close(r.stderr)
 	_, _ = io.Copy(io.Discard, r.stdout)
 	_ = r.process.Wait() // its status is that of the last line
 	r.process = nil
+
 	return nil
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/drover-lvs/drover/test/twin"
 )
 
-// A scenario is the life of one virtual server, or of one VRRP instance that tracks a process. Each line is an edit of its
-// part of keepalived.conf, or a step, after which keepalived and Drover are compared:
+// A scenario is the life of one virtual server, or of one VRRP instance that tracks a process. Each
+// line is an edit of its part of keepalived.conf, or a step, after which keepalived and Drover are
+// compared:
 //
 //	set BLOCK: LINE[; LINE]   adds lines to a block, in place of those that were set with the same first word
 //	unset BLOCK[: WORD]       removes those lines, or the whole block
@@ -81,9 +82,11 @@ func (d draft) edited(line string) draft {
 		}
 		return e.block == edit.block && e.word() == edit.word()
 	})
+
 	if verb == "set" {
 		out = append(out, edit)
 	}
+
 	return out
 }
 
@@ -104,22 +107,28 @@ func (d draft) complete() draft {
 				all = append(all, entry{"track_file " + name, "file ${DIR}/" + name})
 			}
 		}
+
 		if strings.Contains(head, " group ") {
 			all = append(all, entry{groupBlock, "192.0.2.1 ${ID}"})
 		}
+
 		all = append(all, entry{head, "protocol TCP; delay_loop ${LOOP}; warmup 0; delay_before_retry 0.05; connect_timeout 60"},
 			entry{head, "lvs_sched wrr"}, entry{head, "lvs_method NAT"})
+
 	case d.has(instanceBlock):
 		all = draft{
 			{processBlock, "process P${ID}"},
 			{instanceBlock, "interface front; version 3; advert_int 0.4; virtual_router_id ${N}; virtual_ipaddress > 198.51.100.${N}/32"},
 		}
+
 	default:
 		return nil
 	}
+
 	for _, e := range d {
 		all = all.edited("set " + e.block + ": " + e.lines)
 	}
+
 	return all
 }
 
@@ -131,10 +140,12 @@ func (d draft) text() string {
 		if word := firstWord(e.block); word == "virtual_server" || word == "vrrp_instance" {
 			to = &uses
 		}
+
 		for line := range strings.SplitSeq(e.lines, "; ") {
 			*to = append(*to, e.block+within+line)
 		}
 	}
+
 	return append(definitions, uses...).String()
 }
 

@@ -16,7 +16,9 @@ var allowances = []allowance{
 	{entry: "Each change is notified once.", covers: repeatsNotice},
 	{entry: "With `alpha`, any check that fails first causes `notify_down`.", covers: firstFailure},
 	{entry: "A live server gets `notify_down` when it leaves, even while the sorry server serves.", covers: func(m *moment, key string) bool {
-		return (m.step() == "stop" || m.step() == "reload") && m.oldFile.has("sorry_server") && m.onlyDroverSaysDown(key)
+		return (m.step() == "stop" || m.step() == "reload") &&
+			m.oldFile.has("sorry_server") &&
+			m.onlyDroverSaysDown(key)
 	}},
 	{entry: "A reload writes a priority to the FIFO only if a tracker has changed it.", covers: ownPriorityLines},
 	{entry: "A reload applies `inhibit_on_failure` to every server.", lasts: true, covers: func(m *moment, key string) bool {
@@ -32,18 +34,29 @@ var allowances = []allowance{
 		if firstWord(key) != "server" || !m.file.has("sorry_server") {
 			return false
 		}
+
 		address := serverOf(key)
-		return m.step() == "reload" && m.keepalived[key] != "" && isIdle(m.drover[key]) && !m.oldFile.has(address) && m.file.has("real_server "+address)
+		return m.step() == "reload" &&
+			m.keepalived[key] != "" &&
+			isIdle(m.drover[key]) &&
+			!m.oldFile.has(address) &&
+			m.file.has("real_server "+address)
 	}},
 	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: briefReturn},
 	{entry: "A server that a FILE_CHECK holds out brings no quorum at a reload.", lasts: true, covers: borrowedQuorum},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
 	{entry: "A server that a reload adds takes the result of the same check on another.", lasts: true, covers: func(m *moment, key string) bool {
-		return m.replacesServers() && strings.Contains(key, " VS") && len(events(m.keepalived[key])) > len(events(m.drover[key]))
+		return m.replacesServers() &&
+			strings.Contains(key, " VS") &&
+			len(events(m.keepalived[key])) > len(events(m.drover[key]))
 	}},
 	{entry: "After a reload, the quorum alone decides whether the sorry server serves.", lasts: true, covers: sorryServerStays},
 	{entry: "A server that is down stays out when a reload changes `lvs_method`.", lasts: true, covers: func(m *moment, key string) bool {
-		return m.changes("lvs_method") && firstWord(key) == "server" && isIdle(m.before[key]) && isIdle(m.drover[key]) && m.keepalived[key] != ""
+		return m.changes("lvs_method") &&
+			firstWord(key) == "server" &&
+			isIdle(m.before[key]) &&
+			isIdle(m.drover[key]) &&
+			m.keepalived[key] != ""
 	}},
 	{entry: "The live servers return when a reload removes a serving sorry server.", lasts: true, covers: func(m *moment, key string) bool {
 		return firstWord(key) == "server" && m.oldFile.has("sorry_server") && !m.file.has("sorry_server") &&
@@ -61,7 +74,11 @@ var allowances = []allowance{
 	// These two cover any table, so only the sequel's start judges it.
 	{entry: "A start after `kill -9` corrects the services that it finds.", lasts: true, covers: func(m *moment, key string) bool {
 		// keepalived's stop leaves a group's services behind, with their inhibited servers.
-		leftOver := m.restarts() && m.file.has(groupBlock) && m.drover[key] == "" && isIdle(m.keepalived[key]) && isIdle(m.before[key])
+		leftOver := m.restarts() &&
+			m.file.has(groupBlock) &&
+			m.drover[key] == "" &&
+			isIdle(m.keepalived[key]) &&
+			isIdle(m.before[key])
 		return inTable(key) && (m.followsKill() || leftOver)
 	}},
 	{entry: "A reload gives the same pools as a fresh start,", lasts: true, covers: func(m *moment, key string) bool {
@@ -96,8 +113,9 @@ func (m *moment) changes(keyword string) bool {
 // replacesServers reports whether the step changes the lvs_method of a mark. That changes the ports of all its servers.
 func (m *moment) replacesServers() bool { return m.file.has("fwmark") && m.changes("lvs_method") }
 
-// revives reports whether keepalived has brought a server back in the middle of a reload: its failed check is gone, or is a
-// FILE_CHECK. It then judges the quorum before it has carried over the state of later servers and of the sorry server.
+// revives reports whether keepalived has brought a server back in the middle of a reload: its
+// failed check is gone, or is a FILE_CHECK. It then judges the quorum before it has carried over
+// the state of later servers and of the sorry server.
 func (m *moment) revives() bool {
 	for key, value := range m.keepalived {
 		if strings.HasPrefix(key, "fifo RS") && strings.HasPrefix(value, "UP") {
@@ -125,6 +143,7 @@ func (o observation) serving(file draft) (sorry, live bool) {
 			sorry, live = sorry || isSorry, live || !isSorry
 		}
 	}
+
 	return sorry, live
 }
 
@@ -136,6 +155,7 @@ func (m *moment) isDown(address string) (down bool) {
 			down = state == "down"
 		}
 	}
+
 	return down
 }
 
@@ -162,14 +182,20 @@ func repeatsNotice(m *moment, key string) bool {
 	if newCheck && m.file.has("alpha") && strings.Contains(key, " RS") && len(once) == 1 && m.drover[key] == "" {
 		return true
 	}
-	if m.step() == "reload" && strings.HasPrefix(key, "fifo INSTANCE") && len(once) == 1 && m.keepalived[key] != once[0] {
+
+	if m.step() == "reload" &&
+		strings.HasPrefix(key, "fifo INSTANCE") &&
+		len(once) == 1 &&
+		m.keepalived[key] != once[0] {
 		return strings.HasPrefix(once[0], "FAULT ") && slices.Equal(once, m.droverStates(key))
 	}
+
 	return isNotice(key) && slices.Equal(once, events(m.drover[key]))
 }
 
-// firstFailure covers the notify_down of a server that alpha has kept out since it was configured. A FILE_CHECK can hold the
-// server out until a later step, and then the FIFO must have no line about that server yet.
+// firstFailure covers the notify_down of a server that alpha has kept out since it was configured.
+// A FILE_CHECK can hold the server out until a later step, and then the FIFO must have no line
+// about that server yet.
 func firstFailure(m *moment, key string) bool {
 	if !m.file.has("alpha") || !m.onlyDroverSaysDown(key) {
 		return false
@@ -182,8 +208,8 @@ func firstFailure(m *moment, key string) bool {
 	return m.file.has("FILE_CHECK") && m.told[m.fifoKey(key)] == ""
 }
 
-// briefReturn covers the notifications of a server that keepalived adds for a moment at a reload, and of the quorum that it brings.
-// The reload's own changes of the quorum may follow those.
+// briefReturn covers the notifications of a server that keepalived adds for a moment at a reload,
+// and of the quorum that it brings. The reload's own changes of the quorum may follow those.
 func briefReturn(m *moment, key string) bool {
 	if m.step() != "reload" || !m.oldFile.has("FILE_CHECK") || !isNotice(key) {
 		return false
@@ -191,14 +217,18 @@ func briefReturn(m *moment, key string) bool {
 	if strings.Contains(key, " VS") && m.quorumFlaps() {
 		return true
 	}
+
 	cycle := strings.HasSuffix(strings.Join(slices.Compact(events(m.keepalived[key])), ", "), "UP, DOWN") ||
 		strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
-	newSorry := m.changes("sorry_server") && (m.drover[key] == "quorum_down" || m.drover[key] == "DOWN") && strings.Contains(key, " VS")
+	newSorry := m.changes("sorry_server") &&
+		(m.drover[key] == "quorum_down" || m.drover[key] == "DOWN") &&
+		strings.Contains(key, " VS")
 	return cycle && (m.drover[key] == "" || newSorry)
 }
 
-// quorumFlaps reports whether keepalived notifies the quorum back and forth while it revives a server, and ends with Drover's
-// state. Drover may notify one change, and no state that it has notified before.
+// quorumFlaps reports whether keepalived notifies the quorum back and forth while it revives a
+// server, and ends with Drover's state. Drover may notify one change, and no state that it has
+// notified before.
 func (m *moment) quorumFlaps() bool {
 	if !m.revives() || len(events(m.keepalived.quorumEvents())) < 2 {
 		return false
@@ -216,8 +246,9 @@ func (m *moment) quorumFlaps() bool {
 	}
 }
 
-// borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the hysteresis. If keepalived also
-// leaves its sorry server in place, neither table shows the weights. The sequel's start then judges Drover's table.
+// borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the
+// hysteresis. If keepalived also leaves its sorry server in place, neither table shows the weights.
+// The sequel's start then judges Drover's table.
 func borrowedQuorum(m *moment, key string) bool {
 	onlyKeepalivedGains := m.keepalived.quorumEvents() == "UP" && m.drover.quorumEvents() == ""
 	brieflyAdds := m.oldFile.has("FILE_CHECK") && m.revives()
@@ -227,12 +258,13 @@ func borrowedQuorum(m *moment, key string) bool {
 	return strings.Contains(key, " VS") && brieflyAdds && onlyKeepalivedGains && mayKeep
 }
 
-// falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the remaining servers by the old
-// quorum.
+// falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the
+// remaining servers by the old quorum.
 func falseQuorumLoss(m *moment, key string) bool {
 	if m.step() != "reload" || m.drover[key] != "" || !strings.Contains(key, " VS") {
 		return false
 	}
+
 	switch m.keepalived.quorumEvents() {
 	case "DOWN, UP":
 		return m.revives()
@@ -240,21 +272,29 @@ func falseQuorumLoss(m *moment, key string) bool {
 		remaining := slices.DeleteFunc(slices.Clone(m.oldFile), func(e entry) bool { return !m.file.has(e.block) })
 		return min(remaining.totalWeight(), m.file.totalWeight()) < m.oldFile.quorum() || m.replacesServers()
 	}
+
 	return false
 }
 
-// sorryServerStays covers a pool in which keepalived's sorry server serves beside a real server, or in spite of the quorum.
-// In Drover's pool only one kind may serve.
+// sorryServerStays covers a pool in which keepalived's sorry server serves beside a real server, or
+// in spite of the quorum. In Drover's pool only one kind may serve.
 func sorryServerStays(m *moment, key string) bool {
 	stays, beside := m.keepalived.serving(m.file)
 	sorry, live := m.drover.serving(m.file)
-	return firstWord(key) == "server" && m.revives() && stays && sorry != live && (beside || live && strings.HasSuffix(m.keepalived.quorumEvents(), "UP"))
+
+	return firstWord(key) == "server" &&
+		m.revives() &&
+		stays &&
+		sorry != live &&
+		(beside || live && strings.HasSuffix(m.keepalived.quorumEvents(), "UP"))
 }
 
-// ownPriorityLines covers the lines that keepalived writes or leaves out because it computes each priority anew, from the
-// configured one. Drover's only line must be about a change.
+// ownPriorityLines covers the lines that keepalived writes or leaves out because it computes each
+// priority anew, from the configured one. Drover's only line must be about a change.
 func ownPriorityLines(m *moment, key string) bool {
-	states := slices.DeleteFunc(events(m.keepalived[key]), func(e string) bool { return strings.HasPrefix(e, "BACKUP_PRIORITY ") })
+	states := slices.DeleteFunc(events(m.keepalived[key]), func(e string) bool {
+		return strings.HasPrefix(e, "BACKUP_PRIORITY ")
+	})
 	return m.loads() && strings.HasPrefix(key, "fifo INSTANCE") && slices.Equal(states, m.droverStates(key))
 }
 
@@ -262,8 +302,11 @@ func ownPriorityLines(m *moment, key string) bool {
 func (m *moment) droverStates(key string) []string {
 	got := events(m.drover[key])
 	if m.step() == "reload" && m.before["priority"] != m.drover["priority"] {
-		got = slices.DeleteFunc(got, func(e string) bool { return strings.HasSuffix(e, "_PRIORITY "+m.drover["priority"]) })
+		got = slices.DeleteFunc(got, func(e string) bool {
+			return strings.HasSuffix(e, "_PRIORITY "+m.drover["priority"])
+		})
 	}
+
 	return got
 }
 
@@ -273,7 +316,9 @@ func (m *moment) loads() bool {
 }
 
 func (m *moment) onlyDroverSaysDown(key string) bool {
-	return strings.Contains(key, " RS") && m.keepalived[key] == "" && (m.drover[key] == "DOWN" || m.drover[key] == "notify_down")
+	return strings.Contains(key, " RS") &&
+		m.keepalived[key] == "" &&
+		(m.drover[key] == "DOWN" || m.drover[key] == "notify_down")
 }
 
 var dynamicStatus = regexp.MustCompile(`^write (D\d) (\d+)$`)
@@ -289,6 +334,7 @@ func (m *moment) reloadedWithoutWeight() bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -308,6 +354,7 @@ func (d draft) totalWeight() int {
 			total++
 		}
 	}
+
 	return total
 }
 
@@ -321,5 +368,6 @@ func (d draft) sum(keyword string) (sum int) {
 			}
 		}
 	}
+
 	return sum
 }

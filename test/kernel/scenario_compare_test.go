@@ -13,8 +13,9 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// A daemon's own rounds of checks are the clock, so a slow machine is given the time that it needs. A step takes at least
-// settleRounds. An unlisted or lasting difference counts only when neither daemon has shown anything new for some rounds.
+// A daemon's own rounds of checks are the clock, so a slow machine is given the time that it needs.
+// A step takes at least settleRounds. An unlisted or lasting difference counts only when neither
+// daemon has shown anything new for some rounds.
 const (
 	settleRounds = 2
 	maxRounds    = 20
@@ -32,6 +33,7 @@ func (m *match) compare(moved []*player) {
 	if m.up {
 		m.awaitRound()
 	}
+
 	for settled := false; !settled && round < maxRounds; {
 		round++
 		if m.up {
@@ -40,6 +42,7 @@ func (m *match) compare(moved []*player) {
 		if m.up && slices.ContainsFunc(moved, func(p *player) bool { return round > settleRounds && p.stillRounds() > 0 }) {
 			m.rivals[1].instances() // Drover's pools can lag behind its checks, and its status waits for them
 		}
+
 		keepalived := m.rivals[0].observe(len(m.players), routers)
 		drover := m.rivals[1].observe(len(m.players), routers)
 		settled = true
@@ -47,16 +50,22 @@ func (m *match) compare(moved []*player) {
 			if round == settleRounds || !maps.Equal(p.keepalived, keepalived[p.n]) || !maps.Equal(p.drover, drover[p.n]) {
 				changed[p] = round
 			}
+
 			p.keepalived = keepalived[p.n]
 			p.drover = drover[p.n]
 			p.ruling = p.rule()
 			settled = settled && round-changed[p] >= p.stillRounds()
 		}
+
 		settled = settled || !m.up
 	}
-	m.t.Logf("compared %d scenarios after %q: %d rounds, %.1f s", len(moved), moved[0].step(), round, time.Since(begin).Seconds())
+
+	m.t.Logf("compared %d scenarios after %q: %d rounds, %.1f s",
+		len(moved), moved[0].step(), round, time.Since(begin).Seconds())
+
 	for _, p := range moved {
 		p.closeStep()
+
 		for _, r := range m.rivals {
 			delete(r.events, p.n)
 			if len(p.unlisted) > 0 || p.parted {
@@ -74,10 +83,12 @@ func (p *player) stillRounds() int {
 	case p.parted:
 		return stillIfLasting
 	}
+
 	return 0
 }
 
-// closeStep counts the step, and remembers what later steps need of it. A resume is not one of the scenario's own steps.
+// closeStep counts the step, and remembers what later steps need of it. A resume is not one of the
+// scenario's own steps.
 func (p *player) closeStep() {
 	switch {
 	case p.step() == "resume":
@@ -87,8 +98,10 @@ func (p *player) closeStep() {
 	default:
 		p.steps[firstWord(p.step())]++
 	}
+
 	p.before = p.drover
 	p.allowed = append(p.allowed, p.entries...)
+
 	for key, value := range p.drover {
 		if firstWord(key) == "fifo" {
 			p.told[key] = lastEvent(value)

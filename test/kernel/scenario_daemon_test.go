@@ -38,7 +38,8 @@ type rival struct {
 	events    map[int]map[string][]string // by scenario and key
 }
 
-// scripts are the programs in a rival's folder. A process is slow to start, so they use a static shell and only its own commands.
+// scripts are the programs in a rival's folder. A process is slow to start, so they use a static
+// shell and only its own commands.
 var scripts = map[string]string{
 	"call":  `echo "$*" >>"${0%/*}/calls"`,
 	"exit":  `status=$2; [ ! -e "${0%/*}/$1" ] || read -r status <"${0%/*}/$1"; exit "$status"`,
@@ -88,7 +89,10 @@ func (r *rival) serve(n, server int, up bool) {
 		must.NoError(r.t, l.Close())
 		delete(r.listeners, address)
 	} else if l == nil && up {
-		must.NoError(r.t, r.run(func() (err error) { l, err = net.Listen("tcp", address); return err }))
+		must.NoError(r.t, r.run(func() (err error) {
+			l, err = net.Listen("tcp", address)
+			return err
+		}))
 		r.listeners[address] = l
 		go http.Serve(l, r) //nolint:errcheck // it ends with the listener
 	}
@@ -139,18 +143,22 @@ func (r *rival) load(drafts []draft) {
 	for n, d := range drafts {
 		text += expand(d.text(), n, r.folder, loop)
 	}
+
 	must.NoError(r.t, os.WriteFile(r.path("keepalived.conf"), []byte(text), 0o644))
 	if r.running() {
 		must.NoError(r.t, r.daemon.Process.Signal(unix.SIGHUP))
 		return
 	}
+
 	cmd := exec.Command("keepalived", "-nlRG", "-f", r.path("keepalived.conf"), "-p", r.path("pid"), "-c", r.path("checkers"), "-r", r.path("vrrp"))
 	if r.isDrover() {
 		cmd = exec.Command(program, "director", "-l", "-f", r.path("keepalived.conf"))
 	}
+
 	log, err := os.OpenFile(r.path("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	must.NoError(r.t, err)
 	defer log.Close()
+
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "TMPDIR="+r.folder, "STATE_DIRECTORY="+r.folder)
@@ -158,13 +166,16 @@ func (r *rival) load(drafts []draft) {
 	if r.daemon == nil {
 		r.empty(r.t)
 	}
+
 	must.NoError(r.t, r.run(cmd.Start))
+
 	// The real servers must answer, and the test must look, even while checks fill the machine.
 	must.NoError(r.t, unix.Setpriority(unix.PRIO_PGRP, cmd.Process.Pid, 10))
 	ended := make(chan struct{})
 	r.daemon = cmd
 	r.ended = ended
 	r.client = nil
+
 	go func() {
 		_ = cmd.Wait() // the log says why it has ended
 		close(ended)
@@ -180,8 +191,9 @@ func (r *rival) running() bool {
 	}
 }
 
-// stop has the daemon end cleanly. keepalived's parent would give its children only five seconds for that. If it is killed, they
-// get the same SIGTERM from the kernel, and all the time that they need.
+// stop has the daemon end cleanly. keepalived's parent would give its children only five seconds
+// for that. If it is killed, they get the same SIGTERM from the kernel, and all the time that they
+// need.
 func (r *rival) stop() {
 	signal := unix.SIGKILL
 	if r.isDrover() {
@@ -190,11 +202,12 @@ func (r *rival) stop() {
 	if r.running() {
 		_ = r.daemon.Process.Signal(signal) // it may have ended meanwhile
 	}
+
 	r.awaitEnd()
 }
 
-// kill ends all processes of the daemon at once, so that none cleans up. keepalived would not start while a pid file names one
-// that nobody has reaped yet.
+// kill ends all processes of the daemon at once, so that none cleans up. keepalived would not start
+// while a pid file names one that nobody has reaped yet.
 func (r *rival) kill() {
 	must.NoError(r.t, unix.Kill(-r.daemon.Process.Pid, unix.SIGKILL))
 	for _, name := range []string{"pid", "checkers", "vrrp"} {
@@ -229,5 +242,6 @@ func (r *rival) logged(text string) string {
 			lines = append(lines, line)
 		}
 	}
+
 	return r.name + " logged:\n" + indent(strings.Join(lines[max(0, len(lines)-12):], "")) + "\n"
 }

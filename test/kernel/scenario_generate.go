@@ -44,8 +44,8 @@ type writer struct {
 	processes int
 }
 
-// schedule returns what all scenarios of a seed do between their first start and their last stop, because they share the
-// daemons: an event, a reload, or a restart after a stop or a kill.
+// schedule returns what all scenarios of a seed do between their first start and their last stop,
+// because they share the daemons: an event, a reload, or a restart after a stop or a kill.
 func schedule(seed uint64, steps int) (verbs []string) {
 	random := &commander{Rand: rand.New(rand.NewPCG(seed, 4))}
 	for range steps {
@@ -58,14 +58,18 @@ func schedule(seed uint64, steps int) (verbs []string) {
 			verbs = append(verbs, "event")
 		}
 	}
+
 	return verbs
 }
 
 // newWriter begins scenario i of a seed, up to its start. It has a VRRP instance, or else a virtual server.
 func newWriter(seed uint64, i int, instance bool) *writer {
 	w := &writer{
-		commander: &commander{Rand: rand.New(rand.NewPCG(seed, uint64(5+i)))}, name: fmt.Sprintf("seed-%d-%d", seed, i), failed: map[string]bool{},
+		commander: &commander{Rand: rand.New(rand.NewPCG(seed, uint64(5+i)))},
+		name:      fmt.Sprintf("seed-%d-%d", seed, i),
+		failed:    map[string]bool{},
 	}
+
 	if instance {
 		w.event = w.processEvent
 		w.instance()
@@ -73,29 +77,36 @@ func newWriter(seed uint64, i int, instance bool) *writer {
 		w.event = w.serverEvent
 		w.virtualServer()
 	}
+
 	for _, c := range w.choices {
 		w.roll(c)
 	}
+
 	w.limitHysteresis()
 	early := w.chance(50)
 	w.pinWeights(early)
+
 	if early {
 		w.event()
 	}
+
 	w.lines = append(w.lines, "start")
 	return w
 }
 
-// follow adds the steps of a seed's schedule after the start, and returns the scenario. The file or a server may change while
-// the daemons are down. Global keywords act on all scenarios, so the seed decides them too.
+// follow adds the steps of a seed's schedule after the start, and returns the scenario. The file or
+// a server may change while the daemons are down. Global keywords act on all scenarios, so the seed
+// decides them too.
 func (w *writer) follow(seed uint64, steps int) scenario {
 	start := w.lines[len(w.lines)-1]
 	w.lines = w.lines[:len(w.lines)-1]
+
 	if seed%3 == 0 {
 		w.edit("set global_defs: rs_init_notifies; fifo_write_vrrp_states_on_reload")
 	} else {
 		w.edit("unset global_defs")
 	}
+
 	w.lines = append(w.lines, start)
 	for _, verb := range schedule(seed, steps) {
 		switch verb {
@@ -110,6 +121,7 @@ func (w *writer) follow(seed uint64, steps int) scenario {
 			w.lines = append(w.lines, "start")
 		}
 	}
+
 	return scenario{w.name, append(w.lines, "stop")}
 }
 
@@ -121,28 +133,35 @@ func generateScenarios(seed uint64, count, steps int) (all []scenario) {
 	return all
 }
 
-// limitHysteresis keeps the hysteresis below the quorum, and so the quorum above 0. Otherwise no step could be compared.
+// limitHysteresis keeps the hysteresis below the quorum, and so the quorum above 0. Otherwise no
+// step could be compared.
 func (w *writer) limitHysteresis() {
 	i := slices.IndexFunc(w.draft, func(e entry) bool { return e.lines == "weight 0" })
 	if i >= 0 && w.draft.has("real_server") && w.draft.totalWeight() == 0 {
 		w.edit("set " + w.draft[i].block + ": weight 1")
 	}
+
 	if i := slices.IndexFunc(w.draft, func(e entry) bool { return strings.Contains(e.lines, "hysteresis") }); i >= 0 && w.draft.hysteresisTooLarge() {
 		w.edit("unset " + w.draft[i].block + ": quorum")
 	}
 }
 
-// pinWeights has the scripts with misc_dynamic name the configured weights: all of them, or all but the first. With two changes
-// at the start, the quorum would depend on the order in which checks finish.
+// pinWeights has the scripts with misc_dynamic name the configured weights: all of them, or all but
+// the first. With two changes at the start, the quorum would depend on the order in which checks
+// finish.
 func (w *writer) pinWeights(all bool) {
 	for n := 1; n <= len(poolServers); n++ {
-		server := slices.DeleteFunc(slices.Clone(w.draft), func(e entry) bool { return !strings.HasSuffix(e.block, serverBlock(n)) })
+		server := slices.DeleteFunc(slices.Clone(w.draft), func(e entry) bool {
+			return !strings.HasSuffix(e.block, serverBlock(n))
+		})
 		if !server.has("misc_dynamic") {
 			continue
 		}
+
 		if all {
 			w.lines = append(w.lines, fmt.Sprintf("write D%d %d", n, server.sum("weight")+2))
 		}
+
 		all = true
 	}
 }
@@ -154,9 +173,11 @@ func (w *writer) offer(block string, percent int, options ...string) {
 // edit adds a set or unset line, and reports whether it has changed the file.
 func (w *writer) edit(line string) bool {
 	after := w.draft.edited(line)
-	if len(after) == len(w.draft) && !slices.ContainsFunc(after, func(e entry) bool { return !slices.Contains(w.draft, e) }) {
+	if len(after) == len(w.draft) &&
+		!slices.ContainsFunc(after, func(e entry) bool { return !slices.Contains(w.draft, e) }) {
 		return false
 	}
+
 	w.lines = append(w.lines, line)
 	w.draft = after
 	return true
@@ -169,8 +190,8 @@ func (w *writer) roll(c choice) bool {
 	return w.edit("unset " + c.block + ": " + firstWord(c.options[0]))
 }
 
-// change changes one choice, or adds or removes a block. More changes at once would make the result depend on the order in
-// which checks finish.
+// change changes one choice, or adds or removes a block. More changes at once would make the result
+// depend on the order in which checks finish.
 func (w *writer) change() {
 	for changed := w.chance(5); !changed; {
 		c := w.choices[w.IntN(len(w.choices))]
@@ -188,6 +209,7 @@ func (w *writer) change() {
 			changed = w.roll(c)
 		}
 	}
+
 	w.limitHysteresis()
 }
 
@@ -199,6 +221,7 @@ func (w *writer) virtualServer() {
 		w.offer(groupBlock, 50, "192.0.2.2-3 ${ID}")
 		w.offer(groupBlock, 50, "192.0.2.4 ${ID}")
 	}
+
 	w.offer(head, 40, each("lvs_sched %s", "rr|wlc")...)
 	w.offer(head, 20, "lvs_method DR")
 	w.offer(head, 15, each("persistence_timeout %s", "60|90")...)
@@ -208,6 +231,7 @@ func (w *writer) virtualServer() {
 	w.offer(head, 40, "omega")
 	w.offer(head, 15, "inhibit_on_failure")
 	w.offer(head, 80, recorded("VS", "quorum_up", "quorum_down")...)
+
 	for n := 1; n <= len(poolServers); n++ {
 		block := head + within + serverBlock(n)
 		name := fmt.Sprintf("%d-${ID}", n)
@@ -237,20 +261,27 @@ func (w *writer) serverEvent() {
 			}
 		}
 	}
+
 	event := w.one(events...)
 	for _, other := range events { // or most servers would soon be down
 		if w.failed[other] && w.chance(30) {
 			event = other
 		}
 	}
+
 	values := map[string][]string{
-		"server ": {"up", "down"}, "write H": {"200", "503"}, "write M": {"0", "1", "7"},
-		"write D": {"4", "0", "1", "2", "3", "7"}, "write F": {"0", "1", "3", "-1", "-5"},
+		"server ": {"up", "down"},
+		"write H": {"200", "503"},
+		"write M": {"0", "1", "7"},
+		"write D": {"4", "0", "1", "2", "3", "7"},
+		"write F": {"0", "1", "3", "-1", "-5"},
 	}[event[:len(event)-1]]
+
 	value := values[0]
 	if !w.failed[event] || len(values) > 2 && w.chance(50) {
 		value = w.one(values[1:]...)
 	}
+
 	w.failed[event] = value != values[0]
 	w.lines = append(w.lines, event+" "+value)
 }

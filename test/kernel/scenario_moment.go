@@ -30,8 +30,8 @@ type allowance struct {
 	entry string // as docs/features.md begins it
 	// covers reports whether it explains why the daemons differ in a key.
 	covers func(m *moment, key string) bool
-	// lasts means that the daemons go separate ways. The scenario then goes on with its sequel, and Drover's table must be the
-	// one that keepalived starts with there.
+	// lasts means that the daemons go separate ways. The scenario then goes on with its sequel, and
+	// Drover's table must be the one that keepalived starts with there.
 	lasts bool
 }
 
@@ -53,10 +53,12 @@ func (m *moment) rule() (r ruling) {
 	if m.quorumRaces() {
 		return ruling{parted: true}
 	}
+
 	keys := slices.DeleteFunc(m.differences(), m.racesAtResume)
 	if keptQuorum(m, "fifo VS") { // also if both are silent, and no table shows it
 		keys = append(keys, "fifo VS")
 	}
+
 	for _, key := range keys {
 		i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, key) })
 		if i < 0 {
@@ -66,6 +68,7 @@ func (m *moment) rule() (r ruling) {
 			r.parted = r.parted || allowances[i].lasts
 		}
 	}
+
 	return r
 }
 
@@ -75,29 +78,33 @@ func (m *moment) sequel() (lines []string) {
 	for _, e := range m.file {
 		lines = append(lines, "set "+e.block+": "+e.lines)
 	}
+
 	for _, line := range m.history {
 		if !isEdit(line) && !startsOrEnds(line) && line != "reload" {
 			lines = append(lines, line)
 		}
 	}
+
 	return append(lines, "resume")
 }
 
-// racesAtResume reports whether a key has notifications that depend on which of many first checks ends first. The quorum that
-// they lead to does not, unless quorumRaces.
+// racesAtResume reports whether a key has notifications that depend on which of many first checks
+// ends first. The quorum that they lead to does not, unless quorumRaces.
 func (m *moment) racesAtResume(key string) bool {
 	return m.step() == "resume" && isNotice(key) && m.keepalived.hasQuorum() == m.drover.hasQuorum()
 }
 
-// quorumRaces reports whether the order of the first checks has decided the quorum: a script with misc_dynamic changes a weight
-// while another check fails, and the sum ends within the hysteresis. Each daemon has its own order.
+// quorumRaces reports whether the order of the first checks has decided the quorum: a script with
+// misc_dynamic changes a weight while another check fails, and the sum ends within the hysteresis.
+// Each daemon has its own order.
 func (m *moment) quorumRaces() bool {
 	differs := m.keepalived.hasQuorum() != m.drover.hasQuorum()
 	return m.step() == "resume" && differs && m.file.has("misc_dynamic") && m.withinHysteresis()
 }
 
-// unlikeFresh returns a line for each difference between Drover's table and that of a keepalived that has started with the
-// moment's sequel. Within the hysteresis, the past decides whether the sorry server serves.
+// unlikeFresh returns a line for each difference between Drover's table and that of a keepalived
+// that has started with the moment's sequel. Within the hysteresis, the past decides whether the
+// sorry server serves.
 func (m *moment) unlikeFresh(fresh observation) string {
 	both := moment{file: m.file, keepalived: fresh.table(), drover: m.drover.table()}
 	sorry, _ := both.keepalived.serving(m.file)

@@ -35,11 +35,13 @@ func (r *rival) observe(scenarios int, routers bool) []observation {
 	for n := range all {
 		all[n] = observation{}
 	}
+
 	note := func(n int, key, value string) {
 		if n >= 0 && n < scenarios {
 			all[n][key] = value
 		}
 	}
+
 	for line := range strings.Lines(r.saved(r.t)) {
 		n, line := scenarioOf(line)
 		if words := strings.Fields(line); words[0] == "-A" {
@@ -48,6 +50,7 @@ func (r *rival) observe(scenarios int, routers bool) []observation {
 			note(n, "server "+words[2]+" "+words[4], strings.Join(words[5:], " "))
 		}
 	}
+
 	if routers && r.running() {
 		for _, in := range r.instances() {
 			n, _ := scenarioOf(in.name)
@@ -55,8 +58,10 @@ func (r *rival) observe(scenarios int, routers bool) []observation {
 			note(n, "priority", strconv.Itoa(in.priority))
 		}
 	}
+
 	r.readFIFO()
 	r.readCalls()
+
 	for n, byKey := range r.events {
 		for key, events := range byKey {
 			if firstWord(key) == "calls" { // keepalived runs scripts side by side, so they have no order
@@ -65,6 +70,7 @@ func (r *rival) observe(scenarios int, routers bool) []observation {
 			note(n, key, strings.Join(events, ", "))
 		}
 	}
+
 	return all
 }
 
@@ -82,7 +88,9 @@ func (r *rival) readFIFO() {
 	if errors.Is(err, unix.EAGAIN) {
 		return
 	}
+
 	must.NoError(r.t, err)
+
 	for line := range strings.Lines(string(buffer[:size])) {
 		n, line := scenarioOf(line)
 		words := strings.Fields(line)
@@ -90,6 +98,7 @@ func (r *rival) readFIFO() {
 		if words[0] == "RS" || strings.HasPrefix(line, "VS FWM") {
 			object = len(words) - 1
 		}
+
 		r.record(n, "fifo "+strings.Join(words[:object], " "), strings.Join(words[object:], " "))
 	}
 }
@@ -116,18 +125,26 @@ func (r *rival) instances() (all []router) {
 	if !r.isDrover() {
 		return r.dumpedInstances()
 	}
+
 	if r.client == nil {
 		var socket string
-		must.NoError(r.t, r.run(func() (err error) { socket, err = directord.RunFile(".sock"); return err }))
+		must.NoError(r.t, r.run(func() (err error) {
+			socket, err = directord.RunFile(".sock")
+			return err
+		}))
 		r.client = api.NewClient(socket)
 	}
+
 	ctx, cancel := context.WithTimeout(r.t.Context(), labTimeout)
 	defer cancel()
+
 	snapshot, err := r.client.Status(ctx)
 	must.NoError(r.t, err)
+
 	for _, in := range snapshot.VRRP {
 		all = append(all, router{in.Name, in.State, in.Priority})
 	}
+
 	return all
 }
 
@@ -142,12 +159,15 @@ func (r *rival) dumpedInstances() (all []router) {
 			Priority int    `json:"effective_priority"`
 		} `json:"data"`
 	}
+
 	path := r.path("keepalived.json")
 	must.NoError(r.t, errors.Join(os.RemoveAll(path), r.daemon.Process.Signal(signalJSON)))
+
 	must.Eventually(r.t, path, func() bool {
 		text, err := os.ReadFile(path)
 		return err == nil && json.Unmarshal(text, &dumped) == nil || !r.running()
 	})
+
 	for _, in := range dumped {
 		state := fmt.Sprint(in.Data.State)
 		if names := []string{"INIT", "BACKUP", "MASTER", "FAULT"}; in.Data.State < len(names) {
@@ -155,5 +175,6 @@ func (r *rival) dumpedInstances() (all []router) {
 		}
 		all = append(all, router{in.Data.Name, state, in.Data.Priority})
 	}
+
 	return all
 }

@@ -34,15 +34,18 @@ func (p *player) next() string {
 	if len(p.unlisted) > 0 || p.parted {
 		return ""
 	}
+
 	for len(p.left) > 0 && isEdit(p.left[0]) {
 		p.draft = p.draft.edited(p.take())
 	}
+
 	if len(p.left) == 0 {
 		return ""
 	}
 	if p.left[0] == "resume" {
 		return "start"
 	}
+
 	return p.left[0]
 }
 
@@ -72,16 +75,19 @@ func play(t *testing.T, kernel, drover *director, scenarios [][]string) []*playe
 			}
 		})
 	}
+
 	for moved := m.advance(); len(moved) > 0; moved = m.advance() {
 		if m.rivals[0].loads > 0 && (m.up || startsOrEnds(moved[0].step())) {
 			m.compare(moved)
 		}
 	}
+
 	return m.players
 }
 
-// advance takes the next step of as many scenarios as it can, and returns those. Events come first, because all scenarios
-// have to start, reload and end together. One that waits for a later verb takes the earlier one too.
+// advance takes the next step of as many scenarios as it can, and returns those. Events come first,
+// because all scenarios have to start, reload and end together. One that waits for a later verb
+// takes the earlier one too.
 func (m *match) advance() (moved []*player) {
 	waiting := map[string][]*player{}
 	for _, p := range m.players {
@@ -93,11 +99,13 @@ func (m *match) advance() (moved []*player) {
 			moved = append(moved, p)
 		}
 	}
+
 	verbs := []string{"start", "reload", "stop", "kill"}
 	first := slices.IndexFunc(verbs, func(verb string) bool { return len(waiting[verb]) > 0 })
 	if len(moved) > 0 || first < 0 {
 		return moved
 	}
+
 	verb := verbs[first]
 	drafts := make([]draft, len(m.players)) // those that are over leave the file, and cost no more checks
 	for _, own := range verbs[first:] {
@@ -107,11 +115,14 @@ func (m *match) advance() (moved []*player) {
 			} else if own != verb {
 				p.left = append([]string{verb}, p.left...)
 			}
+
 			p.take()
 			p.oldFile, p.file, drafts[p.n], moved = p.file, p.draft, p.draft, append(moved, p)
 		}
 	}
+
 	m.up = verb == "start" || verb == "reload"
+
 	for _, r := range m.rivals {
 		switch verb {
 		case "stop":
@@ -122,12 +133,14 @@ func (m *match) advance() (moved []*player) {
 			r.load(drafts)
 		}
 	}
+
 	return moved
 }
 
 // happen carries out an event for both daemons.
 func (m *match) happen(p *player, words []string) {
 	p.oldFile = p.file
+
 	switch {
 	case len(words) == 3 && words[0] == "server":
 		server, err := strconv.Atoi(words[1])

@@ -15,13 +15,16 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestScenarioFiles checks that generated files have no errors. Drover would refuse to reload one, for all scenarios in it.
+// TestScenarioFiles checks that generated files have no errors. Drover would refuse to reload one,
+// for all scenarios in it.
 func TestScenarioFiles(t *testing.T) {
 	folder := t.TempDir()
 	file := filepath.Join(folder, "keepalived.conf")
+
 	for _, name := range []string{"call", "exit"} {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\n"), 0o755))
 	}
+
 	for _, s := range generateScenarios(1, 16, 12) {
 		var d draft
 		for _, line := range s.lines {
@@ -47,6 +50,7 @@ func TestScenarioEdits(t *testing.T) {
 	} {
 		d = d.edited(line)
 	}
+
 	if diff := cmp.Diff(draft{{"A > B2", "weight 2"}, {"A", "quorum 2"}}, d, cmp.AllowUnexported(entry{})); diff != "" {
 		t.Errorf("draft (-want +got):\n%s", diff)
 	}
@@ -60,6 +64,7 @@ func TestScenarioShrink(t *testing.T) {
 		}
 		return differs
 	})
+
 	if diff := cmp.Diff(strings.Fields("b start d last"), got); diff != "" {
 		t.Errorf("lines (-want +got):\n%s", diff)
 	}
@@ -68,6 +73,7 @@ func TestScenarioShrink(t *testing.T) {
 func TestScenarioAllowances(t *testing.T) {
 	page, err := os.ReadFile("../../docs/features.md")
 	must.NoError(t, err)
+
 	for _, a := range allowances {
 		if !strings.Contains(string(page), "- **"+a.entry) {
 			t.Errorf("docs/features.md does not list %q", a.entry)
@@ -80,6 +86,7 @@ func TestScenarioSequel(t *testing.T) {
 		history: strings.Split("set A: x, write F1 1, start, server 1 down, kill, start, set A: y, reload", ", "),
 		file:    draft{{"A", "y"}},
 	}
+
 	if diff := cmp.Diff([]string{"set A: y", "write F1 1", "server 1 down", "resume"}, m.sequel()); diff != "" {
 		t.Errorf("lines (-want +got):\n%s", diff)
 	}
@@ -123,6 +130,7 @@ func TestScenarioReloads(t *testing.T) {
 			history: []string{"start", "reload"}, oldFile: c.oldFile, file: c.file,
 			keepalived: observation{"fifo VS v": c.keepalived}, drover: observation{"fifo VS v": c.drover},
 		}
+
 		if r := m.rule(); (len(r.unlisted) == 0) != c.listed {
 			t.Errorf("%s: got %+v", name, r)
 		}
@@ -154,6 +162,7 @@ func TestScenarioFreshStart(t *testing.T) {
 func TestScenarioNothingHidden(t *testing.T) {
 	kept, err := readCases("testdata/scenarios")
 	must.NoError(t, err)
+
 	for _, s := range kept {
 		start := slices.Index(s.lines, "start")
 		m := moment{history: s.lines[:start+1], keepalived: observation{"calls VS": "quorum_down"}}
@@ -162,13 +171,15 @@ func TestScenarioNothingHidden(t *testing.T) {
 				m.file = m.file.edited(line)
 			}
 		}
+
 		if r := m.rule(); len(r.unlisted) == 0 {
 			t.Errorf("%s: %q covers it", s.name, r.entries)
 		}
 	}
 }
 
-// TestScenarioQuorumFlaps: whatever keepalived notifies while it revives a server, Drover must notify the one real change.
+// TestScenarioQuorumFlaps: whatever keepalived notifies while it revives a server, Drover must
+// notify the one real change.
 func TestScenarioQuorumFlaps(t *testing.T) {
 	for name, c := range map[string]struct {
 		told, keepalived, drover string
@@ -185,6 +196,7 @@ func TestScenarioQuorumFlaps(t *testing.T) {
 			history: []string{"start", "reload"}, told: observation{"fifo VS v": c.told},
 			keepalived: observation{"fifo RS r": "UP, DOWN", "fifo VS v": c.keepalived}, drover: observation{"fifo VS v": c.drover},
 		}
+
 		if got := m.quorumFlaps(); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
@@ -206,6 +218,7 @@ func TestScenarioQuorumRaces(t *testing.T) {
 			file:       draft{{"V", "quorum " + c.quorum}, {"V > " + serverBlock(1), "weight 3"}, {"V > " + serverBlock(1), "MISC_CHECK > misc_dynamic"}},
 			keepalived: observation{live: "-w 3", "fifo VS v": "UP"}, drover: observation{live: "-w 3"},
 		}
+
 		if got := m.rule(); got.parted != c.want || (len(got.unlisted) == 0) != c.want {
 			t.Errorf("%s: got %+v", name, got)
 		}

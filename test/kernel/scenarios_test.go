@@ -53,30 +53,36 @@ type story struct {
 func compareScenarios(t *testing.T, kernel, drover *director) {
 	kernel.ip(t, "link add front up type dummy", "link set front multicast on", "address add "+directorAddresses[0].String()+" dev front")
 	t.Cleanup(func() { kernel.ip(t, "link del front") })
+
 	for _, d := range []*director{kernel, drover} {
 		servers := strings.Join(poolServers, "|")
 		d.ip(t, each("address add %s/32 dev lo", servers)...)
 		t.Cleanup(func() { d.ip(t, each("address del %s/32 dev lo", servers)...) })
 	}
+
 	defer datapath.KeepOpen()() // opening the table for each look takes longer than a round of checks
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+
 	t.Setenv("GOMAXPROCS", "1") // threads that wake each other are dear under emulation
 	r := &referee{kernel: kernel, drover: drover, kinds: map[string]int{}, allowed: map[string]int{}}
 	begin := time.Now()
 	if *soak && *freshSteps == 0 {
 		*freshSteps = 5000
 	}
+
 	if *freshSteps == 0 {
 		r.playFixed(t)
 	} else {
 		r.playFresh(t)
 	}
+
 	for _, a := range allowances {
 		t.Logf("%5d steps: %s", r.allowed[a.entry], a.entry)
 		if r.allowed[a.entry] == 0 && *freshSteps == 0 && *replay == "" {
 			t.Errorf("no scenario needs the allowance %q: remove it, or keep one in testdata/scenarios", a.entry)
 		}
 	}
+
 	t.Logf("scenarios: %d steps in %.0f s: %v", r.steps, time.Since(begin).Seconds(), r.kinds)
 	stepsDone += r.steps
 }
@@ -88,16 +94,19 @@ func (r *referee) playFixed(t *testing.T) {
 			stories = append(stories, story{scenario: s})
 		}
 	}
+
 	if len(stories) == 0 {
 		t.Fatalf("no scenario's name begins with %q", *replay)
 	}
+
 	for len(stories) > 0 {
 		stories = r.judge(t, stories[0].name, stories)
 	}
 }
 
-// playFresh plays seeds until it has compared enough steps. Only every fourth seed has VRRP instances, so that the others
-// needn't pay for adverts and lists of processes. A sequel takes a place in the next seed of its kind, and follows that schedule.
+// playFresh plays seeds until it has compared enough steps. Only every fourth seed has VRRP
+// instances, so that the others needn't pay for adverts and lists of processes. A sequel takes a
+// place in the next seed of its kind, and follows that schedule.
 func (r *referee) playFresh(t *testing.T) {
 	sequels := map[bool][]story{}
 	for seed := seedOf(t); r.steps < *freshSteps; seed++ {
@@ -106,6 +115,7 @@ func (r *referee) playFresh(t *testing.T) {
 		for i := 0; len(stories) < *atOnce; i++ {
 			stories = append(stories, story{writer: newWriter(seed, i, instances)})
 		}
+
 		for i, s := range stories {
 			if s.parted != nil {
 				s.writer.lines = s.parted.sequel()
@@ -113,12 +123,15 @@ func (r *referee) playFresh(t *testing.T) {
 			}
 			stories[i].scenario = s.writer.follow(seed, scenarioSteps)
 		}
+
 		sequels[instances] = r.judge(t, fmt.Sprint("seed-", seed), stories)
 	}
+
 	stories := slices.Concat(sequels[false], sequels[true])
 	for i, s := range stories {
 		stories[i].lines = s.parted.sequel()
 	}
+
 	if len(stories) > 0 {
 		r.judge(t, "last sequels", stories)
 	}
@@ -136,48 +149,59 @@ func (r *referee) judge(t *testing.T, name string, stories []story) (sequels []s
 	for _, s := range stories {
 		all = append(all, s.lines)
 	}
+
 	players := r.play(t, name, all...)
 	if players == nil {
 		t.FailNow()
 	}
+
 	for i, p := range players {
 		s := stories[i]
 		for kind, n := range p.steps {
 			r.kinds[kind] += n
 			r.steps += n
 		}
+
 		for _, entry := range p.allowed {
 			r.allowed[entry]++
 		}
+
 		if s.parted != nil {
 			r.report(t, s.name+" against a fresh start", s.parted, func(before *player) string { return before.unlikeFresh(p.resumed) })
 		}
+
 		r.report(t, s.name, p, func(p *player) string { return p.describe(p.unlisted) })
 		if p.parted && len(p.unlisted) == 0 && p.step() != "resume" { // after resume, another start would change nothing
 			sequels = append(sequels, story{scenario{s.name, append(p.sequel(), p.left...)}, s.writer, p})
 		}
 	}
+
 	return sequels
 }
 
-// report fails the test with the scenario if wrong describes a difference, unless that is gone when the scenario plays alone. A
-// busy machine can delay both daemons' reactions until the next step, and the two events then race.
+// report fails the test with the scenario if wrong describes a difference, unless that is gone when
+// the scenario plays alone. A busy machine can delay both daemons' reactions until the next step,
+// and the two events then race.
 func (r *referee) report(t *testing.T, name string, p *player, wrong func(*player) string) {
 	if wrong(p) == "" {
 		return
 	}
+
 	if r.rechecked < *recheck {
 		again := r.play(t, name+" again", p.history)
 		if again != nil && len(again[0].left) == 0 && wrong(again[0]) == "" {
 			t.Logf("%s differed once after %q, and not alone:\n%s", name, p.step(), wrong(p))
 			return
 		}
+
 		r.rechecked++
 		if *shrinking && len(p.unlisted) > 0 {
 			p = r.shrink(t, name, p)
 		}
 	}
-	t.Errorf("%s: a scenario to keep in test/kernel/testdata/scenarios:\n%s\n%s%s", name, indent(strings.Join(p.history, "\n")), wrong(p), p.logs)
+
+	t.Errorf("%s: a scenario to keep in test/kernel/testdata/scenarios:\n%s\n%s%s",
+		name, indent(strings.Join(p.history, "\n")), wrong(p), p.logs)
 }
 
 func (r *referee) shrink(t *testing.T, name string, first *player) *player {
@@ -190,5 +214,6 @@ func (r *referee) shrink(t *testing.T, name string, first *player) *player {
 		}
 		return differs
 	})
+
 	return results[fmt.Sprint(lines)]
 }

@@ -32,10 +32,12 @@ func isOurs(frame []byte) bool {
 	if len(frame) < 14 {
 		return false
 	}
+
 	to := net.HardwareAddr(frame[:6])
 	if slices.Equal(to, routerMAC) {
 		return !isDiscovery(frame) && !isReassemblyTimeout(frame)
 	}
+
 	return slices.Equal(to[:5], serverMAC(0)[:5]) && to[5] > 0x80 && !isDiscovery(frame) && !isReassemblyTimeout(frame)
 }
 
@@ -58,19 +60,23 @@ func (s seen) String() string {
 	if network == nil {
 		return text + fmt.Sprintf("%x", s.frame)
 	}
+
 	from, to := network.NetworkFlow().Endpoints()
 	if packet.Layer(layers.LayerTypeICMPv6) != nil || s.side == back && packet.Layer(layers.LayerTypeICMPv4) != nil {
-		// Linux answers in the VIP's name if an interface has that address; here a route makes it local. It answers a server
-		// from its own address.
+		// Linux answers in the VIP's name if an interface has that address; here a route makes it
+		// local. It answers a server from its own address.
 		return text + fmt.Sprintf("to %s %s", to, meaning(packet))
 	}
+
 	if isDirectorsText(from.String()) { // a tunnel's outer packet
 		return text + fmt.Sprintf("%s > %s %x", from, to, masked(s.frame))
 	}
+
 	text += fmt.Sprintf("%s > %s %s", from, to, meaning(packet))
 	if forwarded(packet) {
 		return text + fmt.Sprintf(" %x", s.frame)
 	}
+
 	return text
 }
 
@@ -97,6 +103,7 @@ func meaning(packet gopacket.Packet) string {
 			return fmt.Sprintf("ICMPv6 %s quoting %x", l.TypeCode, quote)
 		}
 	}
+
 	return "IP"
 }
 
@@ -110,6 +117,7 @@ func flagsOf(l *layers.TCP) string {
 			text.WriteByte(f.letter)
 		}
 	}
+
 	return text.String()
 }
 
@@ -120,6 +128,7 @@ func forwarded(packet gopacket.Packet) bool {
 	case *layers.IPv6:
 		return l.FlowLabel == ownFlowLabel
 	}
+
 	return false
 }
 
@@ -147,9 +156,11 @@ func masked(frame []byte) []byte {
 		transport = 14 + 40
 		udp = l.NextHeader == layers.IPProtocolUDP
 	}
+
 	if udp && len(frame) >= transport+8 {
 		clear(frame[transport : transport+2])
 		clear(frame[transport+6 : transport+8])
 	}
+
 	return frame
 }

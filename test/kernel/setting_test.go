@@ -25,25 +25,30 @@ func (p *pair) set(s *setting) error {
 	if s.tune != "" {
 		return p.tune(s.tune, s.value)
 	}
+
 	family := "ip"
 	if s.vips.Addr().Is6() {
 		family = "ip6"
 	}
+
 	rule := fmt.Sprintf("add rule inet marks pre %s daddr %s %s dport %d meta mark set %s\n",
 		family, s.vips, s.protocol, s.port, s.value)
 	if err := p.kernel.must("nft", []string{"-f", "-"}, nftMarks+rule); err != nil {
 		return err
 	}
+
 	mark, err := strconv.ParseUint(s.value, 10, 32)
 	if err != nil {
 		return err
 	}
+
 	protocols := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "sctp": lvs.SCTP}
 	return p.drover.change(func(t *datapath.Table) error {
 		all, err := t.Marks()
 		if err != nil {
 			return err
 		}
+
 		return t.SetMarks(append(all, lvs.MarkRule{
 			Value: uint32(mark), Mask: math.MaxUint32, Protocol: protocols[s.protocol],
 			Destination: s.vips, Ports: lvs.PortRange{First: s.port, Last: s.port},
@@ -56,10 +61,12 @@ func (p *pair) tune(name, value string) error {
 	if err != nil {
 		return err
 	}
+
 	tune, err := datapath.ParseTune(name, value)
 	if err != nil {
 		return err
 	}
+
 	return p.drover.change(func(t *datapath.Table) error { return t.SetTunes(tune) })
 }
 
@@ -76,14 +83,17 @@ func (p *pair) unset() error {
 		default:
 			marked = true
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	p.settings = nil
 	if !marked {
 		return nil
 	}
+
 	return firstError(p.kernel.must("nft", []string{"flush", "ruleset"}, ""),
 		p.drover.change(func(t *datapath.Table) error { return t.SetMarks(nil) }))
 }
@@ -98,5 +108,6 @@ func (d *director) must(program string, args []string, stdin string) error {
 	if err == nil && (got.Status != 0 || got.Stderr != "") {
 		err = fmt.Errorf("%s: %s %s: %+v", d.name, program, strings.Join(args, " "), got)
 	}
+
 	return err
 }

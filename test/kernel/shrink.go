@@ -11,6 +11,7 @@ func shrink(lines []string, trials int, fails func([]string) bool) []string {
 			to := min(from+size, len(lines))
 			rest := slices.Concat(lines[:from], lines[to:])
 			trials--
+
 			if len(rest) > 0 && fails(rest) {
 				lines = rest
 				shorter = true
@@ -18,17 +19,20 @@ func shrink(lines []string, trials int, fails func([]string) bool) []string {
 				from = to
 			}
 		}
+
 		if size > 1 {
 			size /= 2
 		} else if !shorter {
 			break
 		}
 	}
+
 	return lines
 }
 
-// shrinkAtOnce returns a shorter scenario that still differs at its last line. differs plays many scenarios side by side in
-// about the time of one. So each round tries to leave out every line alone, and then ever more of the lines that could go.
+// shrinkAtOnce returns a shorter scenario that still differs at its last line. differs plays many
+// scenarios side by side in about the time of one. So each round tries to leave out every line
+// alone, and then ever more of the lines that could go.
 func shrinkAtOnce(lines []string, differs func([][]string) []bool) []string {
 	for range 3 {
 		var candidates, spare []int
@@ -39,6 +43,7 @@ func shrinkAtOnce(lines []string, differs func([][]string) []bool) []string {
 				trials = append(trials, without(lines, i))
 			}
 		}
+
 		var together [][]string
 		for i, still := range differs(trials) {
 			if still {
@@ -46,15 +51,18 @@ func shrinkAtOnce(lines []string, differs func([][]string) []bool) []string {
 				together = append(together, without(lines, spare...))
 			}
 		}
+
 		if len(spare) == 0 {
 			break
 		}
+
 		for i, still := range differs(together) {
 			if still {
 				lines = together[i]
 			}
 		}
 	}
+
 	return lines
 }
 

@@ -33,24 +33,36 @@ var sizedWays = [][]way{
 // sizes returns a case's lines.
 func sizes(seed uint64) []string {
 	c := &commander{Rand: rand.New(rand.NewPCG(seed, 3))}
-	t := &trafficker{commander: c, protocol: c.one("tcp", "udp", "udp", "sctp"), v6: c.chance(35), sources: 4, nextPort: 1024 + c.IntN(60000)}
+	t := &trafficker{
+		commander: c,
+		protocol:  c.one("tcp", "udp", "udp", "sctp"),
+		v6:        c.chance(35),
+		sources:   4,
+		nextPort:  1024 + c.IntN(60000),
+	}
+
 	s := &sizer{trafficker: t, mtu: map[string]int{"front": linkMTU, "back": linkMTU}}
 	t.name()
 	ways := sizedWays[seed%uint64(len(sizedWays))] // a few cases have each kind
+
 	w := ways[c.IntN(len(ways))]
 	far := *t
 	if strings.HasPrefix(w.options, "-i") {
 		far.v6 = t.v6 != c.chance(25)
 		s.overhead = ipSize(far.v6) + w.between
 	}
+
 	s.narrow()
 	t.add("$ ipvsadm -A " + t.service + " -s rr")
+
 	for n := range 2 {
 		t.add(fmt.Sprintf("$ ipvsadm -a %s -r %s %s", t.service, far.address(1+n), w.options))
 	}
+
 	for range 3 {
 		s.converse(w.options == "-m")
 	}
+
 	return t.lines
 }
 
@@ -61,7 +73,8 @@ func ipSize(v6 bool) int {
 	return ipv4Size
 }
 
-// narrow lowers the MTU of a link in most cases. IPv6 keeps its 1,280 bytes, inside a tunnel too. For routes see notyet.go.
+// narrow lowers the MTU of a link in most cases. IPv6 keeps its 1,280 bytes, inside a tunnel too.
+// For routes see notyet.go.
 func (s *sizer) narrow() {
 	place := s.one("front", "back", "back")
 	choices := []int{linkMTU, 1499, 1400, 1280 + s.overhead}
@@ -84,6 +97,7 @@ func (s *sizer) converse(answered bool) {
 		s.sendSized(">", client, flags, false)
 		s.play(client, "> -")
 	}
+
 	for range 6 {
 		direction := ">"
 		if answered && s.chance(50) {
@@ -91,6 +105,7 @@ func (s *sizer) converse(answered bool) {
 		}
 		s.sendSized(direction, client, flags, true)
 	}
+
 	s.play(client, "> "+flags) // only Drover sees an incomplete datagram, and restarts the timer for it
 	if s.protocol == "tcp" {
 		script := strings.Split("> S,< SA,> A,> PA,< A,< PA,> A,"+s.one("> FA,< FA,> A", "< FA,> FA,< A", "> RA"), ",")
@@ -111,6 +126,7 @@ func disordered[T any](r *rand.Rand, packets []T) []T {
 		if len(all) < 2 {
 			break
 		}
+
 		i, j := r.IntN(len(all)), r.IntN(len(all))
 		switch r.IntN(4) {
 		case 0:
@@ -121,17 +137,20 @@ func disordered[T any](r *rand.Rand, packets []T) []T {
 			all[i], all[j] = all[j], all[i]
 		}
 	}
+
 	return all
 }
 
-// sendSized sends a datagram of about the size that fits the way out, or a larger one in fragments. Unless it is for an open
-// connection, no fragment is lost: ip_vs schedules a whole datagram, and Drover its first fragment.
+// sendSized sends a datagram of about the size that fits the way out, or a larger one in fragments.
+// Unless it is for an open connection, no fragment is lost: ip_vs schedules a whole datagram, and
+// Drover its first fragment.
 func (s *sizer) sendSized(direction, client, flags string, open bool) {
 	in := s.mtu["front"]
 	out := s.mtu["back"] - s.overhead
 	if direction == "<" {
 		in, out = s.mtu["back"], s.mtu["front"]
 	}
+
 	around := []int{out - 1, out, out + 1, out + 8, in, out + s.overhead}
 	size := min(s.padded(around[s.IntN(len(around))]), s.padded(in+1)-s.padded(1))
 	options := ""
@@ -141,14 +160,18 @@ func (s *sizer) sendSized(direction, client, flags string, open bool) {
 		if s.v6 {
 			header += fragmentSize
 		}
+
 		each := (size - header) &^ 7
 		data := s.padded(each + 1 + s.IntN(3*each))
 		order := s.order((data+each-1)/each, open && header+each <= out)
+
 		size = ipSize(s.v6) + data
 		options = fmt.Sprintf(" fragments=%d:%s", each, order)
+
 	case !s.v6 && s.chance(50):
 		options = " nodf"
 	}
+
 	payload := size - ipSize(s.v6) - map[string]int{"tcp": 20, "udp": 8, "sctp": 12 + 4}[s.protocol]
 	s.add(fmt.Sprintf("%s %s %s %s %s %d%s", direction, s.protocol, client, s.vip, flags, payload, options))
 }
@@ -170,6 +193,7 @@ func (s *sizer) order(count int, lossy bool) string {
 	case s.chance(70):
 		s.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	}
+
 	return strings.Join(order, "")
 }
 

@@ -50,7 +50,11 @@ type setting struct {
 
 // tuneDefaults are those that are tried.
 var tuneDefaults = map[string]string{
-	"conn_reuse_mode": "1", "expire_nodest_conn": "0", "expire_quiescent_template": "0", "sloppy_tcp": "0", "sloppy_sctp": "0",
+	"conn_reuse_mode":           "1",
+	"expire_nodest_conn":        "0",
+	"expire_quiescent_template": "0",
+	"sloppy_tcp":                "0",
+	"sloppy_sctp":               "0",
 }
 
 func parseSetting(kind, text string) (*setting, error) {
@@ -61,14 +65,17 @@ func parseSetting(kind, text string) (*setting, error) {
 	if kind == "tune" || len(words) != 3 {
 		return nil, fmt.Errorf("%s %q: expected mark N PROTOCOL VIP:PORT[/BITS], or tune NAME VALUE", kind, text)
 	}
+
 	to, bits, isNetwork := strings.Cut(words[2], "/")
 	vip, err := netip.ParseAddrPort(to)
 	if err != nil {
 		return nil, err
 	}
+
 	if !isNetwork {
 		bits = strconv.Itoa(vip.Addr().BitLen())
 	}
+
 	vips, err := netip.ParsePrefix(vip.Addr().String() + "/" + bits)
 	return &setting{value: words[0], protocol: words[1], vips: vips.Masked(), port: vip.Port()}, err
 }
@@ -94,6 +101,7 @@ func parseStep(line string, base int) (step, error) {
 	line = portName.ReplaceAllStringFunc(line, func(name string) string {
 		return strconv.Itoa(base + int(name[len(name)-1]-'0'))
 	})
+
 	kind, rest, _ := strings.Cut(line, " ")
 	switch kind {
 	case "$":
@@ -113,6 +121,7 @@ func parseStep(line string, base int) (step, error) {
 		set, err := parseSetting(kind, rest)
 		return step{setting: set}, err
 	}
+
 	return step{}, fmt.Errorf("step %q: expected $, >, <, wait, mtu, mark or tune at its beginning", line)
 }
 
@@ -123,10 +132,12 @@ func parseCommand(text string) (s step, err error) {
 			return s, fmt.Errorf("stdin %s: %w", quoted, err)
 		}
 	}
+
 	words := strings.Fields(text)
 	if len(words) == 0 {
 		return s, fmt.Errorf("no program in %q", text)
 	}
+
 	s.program = words[0]
 	s.args = words[1:]
 	return s, nil
@@ -146,14 +157,18 @@ func parsePacket(text string) (p packet, err error) {
 	} else if len(fields) != 5 {
 		return p, fmt.Errorf("packet %q: expected protocol, client, VIP, flags, bytes of payload", text)
 	}
+
 	p.protocol = fields[0]
 	p.flags = strings.Trim(fields[3], "-")
+
 	if p.client, err = netip.ParseAddrPort(fields[1]); err != nil {
 		return p, err
 	}
+
 	if p.vip, err = netip.ParseAddrPort(fields[2]); err != nil {
 		return p, err
 	}
+
 	p.payload, err = strconv.Atoi(fields[4])
 	return p, err
 }

@@ -80,6 +80,7 @@ func (g dialogue) lines(script string) []string {
 				packet[:1], g.protocol, fmt.Sprintf(g.clients, n), clientPort+n, g.vip, packet[2:]))
 		}
 	}
+
 	return all
 }
 
@@ -99,6 +100,7 @@ func TestSyncPair(t *testing.T) {
 	must.NoError(t, p.kernel.setSync("threshold", "1 3"))
 	t.Run("recorded datagrams", p.replayDatagrams)
 	t.Run("another's datagrams", p.ignoreOthers)
+
 	rows := []struct {
 		name           string
 		master, backup *director
@@ -111,30 +113,38 @@ func TestSyncPair(t *testing.T) {
 		{"IPv6 from ip_vs", p.kernel, p.drover, "1", "ff02::51"},
 		{"IPv6 to ip_vs", p.drover, p.kernel, "1", "ff02::51"},
 	}
+
 	for _, row := range amount(rows[:2], rows) {
 		t.Run(row.name, func(t *testing.T) {
 			must.NoError(t, p.kernel.setSync("version", row.version))
 			must.NoError(t, p.flush())
 			base := p.freshPorts()
 			must.NoError(t, p.each(base, pairServices, p.do))
+
 			options := " --syncid 7 --mcast-interface " + cable + " --mcast-group " + row.group
 			must.NoError(t, row.master.orders("--start-daemon master"+options))
 			must.NoError(t, row.backup.orders("--start-daemon backup"+options))
+
 			carried := dialogues
 			if row.version == "0" { // it knows neither IPv6 nor marks
 				carried = dialogues[:5]
 			}
+
 			for _, g := range carried {
 				must.NoError(t, p.each(base, g.lines(g.script), func(s step) error { return row.master.forward(s.packet) }))
 			}
+
 			must.NoError(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
 			must.NoError(t, p.compareServices(base, servicesForm))
+
 			for _, g := range carried {
 				must.NoError(t, p.each(base, g.after(), p.goOn))
 			}
+
 			must.NoError(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
 		})
 	}
+
 	must.NoError(t, p.flush())
 	stepsDone += p.steps
 }
@@ -154,6 +164,7 @@ func (p *pair) goOn(s step) error {
 	if _, there := p.drover.delivered[s.packet.flow()]; s.packet.answer && !there {
 		return nil // the server answers without the director
 	}
+
 	p.steps++
 	if err := p.exchange(s.packet); err != nil {
 		return err
@@ -161,6 +172,7 @@ func (p *pair) goOn(s step) error {
 	if len(p.drover.seen) == 0 {
 		return differ("neither sends it on")
 	}
+
 	return nil
 }
 
@@ -176,6 +188,7 @@ func (d *director) forward(packet *packet) error {
 	if err := d.send(packet); err != nil {
 		return err
 	}
+
 	for deadline := time.Now().Add(waitForBoth); len(d.seen) == 0; await(waitForAny, d.ports[front], d.ports[back]) {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("%s sends nothing on", d.name)
@@ -184,6 +197,7 @@ func (d *director) forward(packet *packet) error {
 			return err
 		}
 	}
+
 	d.remember(packet, d.seen)
 	return nil
 }

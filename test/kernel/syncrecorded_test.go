@@ -34,12 +34,15 @@ func (p *pair) replayDatagrams(t *testing.T) {
 	must.NoError(t, p.flush())
 	must.NoError(t, p.drover.must("ipvsadm", []string{"-R"}, recordedServices))
 	must.NoError(t, p.drover.orders("--start-daemon backup --syncid 7 --mcast-interface "+cable))
+
 	text, err := os.ReadFile("testdata/recordings/80-sync.txt")
 	must.NoError(t, err)
+
 	phases := strings.Split(string(text), "\nbackup:\n")[1:]
 	if len(phases) != 2 {
 		t.Fatalf("the recording has %d listings of the backup, want 2", len(phases))
 	}
+
 	recorded := func(line string) bool {
 		return strings.Contains(line, "10.9.9.9:") || strings.Contains(line, "[fd09::9]:")
 	}
@@ -49,19 +52,26 @@ func (p *pair) replayDatagrams(t *testing.T) {
 		if len(want) == 0 {
 			t.Fatalf("the recording lists no connection after %s", name)
 		}
+
 		must.NoError(t, p.kernel.speak(datagram(t, name)))
 		var lines []string
 		for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 			var got result
-			must.NoError(t, p.drover.run(func() (err error) { got, err = p.drover.line("-Lnc"); return err }))
+			must.NoError(t, p.drover.run(func() (err error) {
+				got, err = p.drover.line("-Lnc")
+				return err
+			}))
+
 			lines = differences(want, connections(got.Stdout, recorded), recordedOff)
 			if len(lines) == 0 || time.Since(begin) > countersTime {
 				break
 			}
 		}
+
 		if len(lines) > 0 {
 			t.Errorf("after %s (-recording +drover):\n%s", name, strings.Join(lines, "\n"))
 		}
+
 		p.steps++
 	}
 }

@@ -33,20 +33,26 @@ func traffic(seed uint64) []string {
 	t.nextPort = 1024 + c.IntN(60000)
 	t.sources = []int{1, 4, 100}[c.IntN(3)]
 	t.forward = [][]string{{"-m"}, {"-m"}, {"-g"}, {"-g"}, {"-i"}, {"-m", "-g", "-i"}}[c.IntN(6)]
+
 	kind := c.IntN(5)
 	t.uneven = kind == 4
+
 	t.weight = []func() int{
 		func() int { return 1 }, func() int { return c.IntN(6) }, func() int { return 1 + c.IntN(4) },
 		func() int { return c.IntN(3) * 50 }, func() int { return 1 << c.IntN(16) },
 	}[kind]
+
 	t.name()
 	t.set()
+
 	for t.begin(); len(t.added) == 0; t.begin() { // all may be left out
 		t.lines, t.forward = t.lines[:t.settings], []string{t.one("-m", "-g")}
 	}
+
 	for range 20 + c.IntN(50) {
 		t.act()
 	}
+
 	t.add("$ ipvsadm -Ln --nosort")
 	return t.lines
 }
@@ -69,10 +75,12 @@ func (t *trafficker) set() {
 			t.service += " -6"
 		}
 	}
+
 	if t.chance(20) {
 		t.lines = append(t.lines, "tune "+t.one("conn_reuse_mode 0", "conn_reuse_mode 2", "conn_reuse_mode 3",
 			"expire_nodest_conn 1", "expire_quiescent_template 1", "sloppy_tcp 1", "sloppy_sctp 1"))
 	}
+
 	t.settings = len(t.lines)
 }
 
@@ -99,10 +107,12 @@ func (t *trafficker) anyScheduler() string {
 	if t.uneven && (name == "wlc" || name == "lblc" || name == "lblcr") {
 		name = "sed" // an active connection costs 256 in some releases of Linux 6.1 and 257 in others, and such weights show that
 	}
+
 	flags := ""
 	if name == "sh" || name == "mh" {
 		flags = t.one("", " -b "+name+"-port", " -b "+name+"-fallback", " -b "+name+"-port,"+name+"-fallback")
 	}
+
 	return "-s " + name + flags
 }
 
@@ -112,12 +122,14 @@ func (t *trafficker) anyPersistence() string {
 	if t.v6 {
 		mask = t.one("", " -M 64", " -M 125")
 	}
+
 	switch {
 	case t.chance(35):
 		return t.one(" -p", " -p 10", " -p 3600") + mask
 	case t.protocol == "udp" && t.chance(30):
 		return " -o"
 	}
+
 	return ""
 }
 
@@ -178,6 +190,7 @@ func (t *trafficker) act() {
 func (t *trafficker) connect() {
 	client := t.client()
 	t.open = append(t.open, client)
+
 	if t.protocol == "udp" {
 		t.send(">", client, "-")
 		if t.chance(50) {
@@ -185,12 +198,14 @@ func (t *trafficker) connect() {
 		}
 		return
 	}
+
 	if t.protocol == "sctp" {
 		for packet := range strings.SplitSeq(t.one(associations...), ",") {
 			t.sendChunks(packet[:1], client, packet[2:])
 		}
 		return
 	}
+
 	script := t.one("> S", "> S,< SA,> A", "> S,< SA,> A,> PA,< A", "> S,< SA,> A,> FA,< FA,> A", "> S,< SA,> A,< FA,> FA,< A",
 		"> S,< RA", "> S,< SA,> R", "> S,> A", "> S,> A,> FA", "> S,> S")
 	for _, packet := range strings.Split(script, ",") {
@@ -212,18 +227,22 @@ func (t *trafficker) goOn() {
 	if len(t.open) == 0 {
 		return
 	}
+
 	client := t.one(t.open...)
 	if t.chance(2) {
 		client = t.client() // that has none
 	}
+
 	if t.protocol == "sctp" {
 		t.sendChunks(t.one(">", ">", "<"), client, t.one(anyChunks...))
 		return
 	}
+
 	flags := t.one("A", "PA", "FA", "FA", "R", "RA", "S", "SA", "F", "SF", "SR", "-", "FRA", "PU", "U", "SFRPAU")
 	if t.protocol == "udp" {
 		flags = "-"
 	}
+
 	t.send(t.one(">", ">", "<"), client, flags)
 }
 
@@ -238,6 +257,7 @@ func (t *trafficker) change() {
 	if t.way(n) != "-m" && !t.marked {
 		named = strings.Replace(named, "PORT1", "PORT0", 1)
 	}
+
 	switch k := t.IntN(20); {
 	case k < 7:
 		t.add(fmt.Sprintf("$ ipvsadm -e %s %s -w %d", named, t.way(n), t.weight()) + t.anyThresholds())

@@ -45,6 +45,7 @@ var sizedCases = flag.Int("sized-cases", 0, "compare at least this many generate
 func (p *pair) makeUpSizes(t *testing.T) {
 	seed := seedOf(t)
 	begin := time.Now()
+
 	cases := 0
 	failures := 0
 	for ; cases < max(*sizedCases, amount(24, 100)) && failures < maxFailures; cases++ {
@@ -54,6 +55,7 @@ func (p *pair) makeUpSizes(t *testing.T) {
 			failures++
 		}
 	}
+
 	must.NoError(t, p.unset())
 	p.done(t, "sizes", begin, cases)
 }
@@ -61,6 +63,7 @@ func (p *pair) makeUpSizes(t *testing.T) {
 func (p *pair) makeUpTraffic(t *testing.T) {
 	seed := seedOf(t)
 	begin := time.Now()
+
 	cases := 0
 	failures := 0
 	least := amount(2*leastSteps, *soakSteps)
@@ -71,6 +74,7 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 		for len(bases) < batch && failures < maxFailures {
 			c := testCase{caseName("traffic", seed+uint64(cases)), traffic(seed + uint64(cases))}
 			cases++
+
 			base := p.freshPorts()
 			err := p.converse(base, c.lines)
 			lasted[base] = p.lasted
@@ -80,12 +84,15 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 					p.report(t, c, err, p.trafficAlone)
 					failures++
 				}
+
 				must.NoError(t, p.unset())
 				clear(bases) // what they had counted has gone with the further runs
 				continue
 			}
+
 			bases[base] = c
 		}
+
 		for base, c := range bases {
 			err := p.compareCounters(base)
 			if err == nil {
@@ -95,10 +102,12 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 				p.report(t, c, err, p.trafficAlone)
 				failures++
 			}
+
 			must.NoError(t, p.unset())
 			break // what the others had counted has gone with the further runs
 		}
 	}
+
 	p.done(t, "traffic", begin, cases)
 }
 
@@ -107,6 +116,7 @@ func (p *pair) trafficAlone(all []string) error {
 	if err := p.flush(); err != nil {
 		return err
 	}
+
 	base := p.freshPorts()
 	if err := p.converse(base, all); err != nil {
 		return err
@@ -114,6 +124,7 @@ func (p *pair) trafficAlone(all []string) error {
 	if isSized(all) { // ip_vs counts a datagram once, and Drover each fragment
 		return p.compareServices(base, servicesForm)
 	}
+
 	return p.compareCounters(base)
 }
 
@@ -126,28 +137,34 @@ func (p *pair) converse(base int, all []string) error {
 			p.steps++
 			return p.compareServices(base, form)
 		}
+
 		err := p.do(s)
 		p.lasted = time.Since(begin)
 		if err != nil || !used.reopens(s.packet) {
 			return err
 		}
+
 		// ip_vs leaves the old connection to a timer. Until that fires, its schedulers and thresholds still count it.
 		time.Sleep(2 * jiffy)
 		if err := p.compareServices(base, servicesForm); err != nil || !strings.Contains(strings.Join(all, ""), " -x ") {
 			return err
 		}
+
 		return p.checkThresholds(base)
 	})
 	if err != nil && !errors.Is(err, errCountedTwice) {
 		return err
 	}
+
 	return p.compareConnections(base)
 }
 
-// errCountedTwice ends a case early, because the directors may choose different servers from then on. See docs/features.md.
+// errCountedTwice ends a case early, because the directors may choose different servers from then
+// on. See docs/features.md.
 var errCountedTwice = errors.New("a reused port may have taken a server of ip_vs to its upper threshold")
 
-// checkThresholds returns errCountedTwice if one more connection would have overloaded a server, and it would still be so.
+// checkThresholds returns errCountedTwice if one more connection would have overloaded a server,
+// and it would still be so.
 func (p *pair) checkThresholds(base int) error {
 	kernel, _, err := p.ask(func(d *director) (result, error) { return d.line("-Ln --thresholds") })
 	for line := range strings.Lines(strings.Join(ofCase(kernel.Stdout, base), "\n")) {
@@ -156,11 +173,13 @@ func (p *pair) checkThresholds(base int) error {
 		if n, _ := fmt.Sscanf(strings.TrimSpace(line), "-> %s %d %d %d %d", &server, &upper, &lower, &active, &inactive); n < 5 {
 			continue // a service
 		}
+
 		total := active + inactive
 		if total == upper-1 && (lower > 0 && total >= lower || lower == 0 && 4*total >= 3*upper) {
 			return errCountedTwice
 		}
 	}
+
 	return err
 }
 
@@ -170,19 +189,26 @@ const jiffy = 4 * time.Millisecond
 // usedFlows has the last packet of each flow.
 type usedFlows map[string]*packet
 
-// reopens records a step's packet, if it has one. It reports whether that is a SYN or INIT that may replace a connection.
+// reopens records a step's packet, if it has one. It reports whether that is a SYN or INIT that may
+// replace a connection.
 func (u usedFlows) reopens(p *packet) bool {
 	if p == nil {
 		return false
 	}
+
 	// Each INIT is sent twice, and the second finds a connection that has just begun.
 	last, known := u[p.flow()]
 	u[p.flow()] = p
 	repeated := known && !last.answer && last.flags == "INIT"
-	return known && !repeated && !p.answer && (p.flags == "INIT" || p.protocol == "tcp" && strings.Contains(p.flags, "S"))
+
+	return known &&
+		!repeated &&
+		!p.answer &&
+		(p.flags == "INIT" || p.protocol == "tcp" && strings.Contains(p.flags, "S"))
 }
 
-// compareConnections compares the lines of -Lnc of a case, by its ports. Another case's client may have used one of them.
+// compareConnections compares the lines of -Lnc of a case, by its ports. Another case's client may
+// have used one of them.
 func (p *pair) compareConnections(base int) error {
 	const virtualColumn = 4
 	return p.sameConnections(func(line string) bool {
@@ -201,13 +227,15 @@ func (p *pair) sameConnections(keep func(line string) bool, apart, least int) er
 		if err != nil {
 			return err
 		}
+
 		all := connections(kernel.Stdout, keep)
 		lines := differences(all, connections(drover.Stdout, keep), apart)
 		if len(lines) == 0 && len(all) >= least {
 			return nil
 		}
 		if time.Since(begin) > countersTime {
-			return differ("%d connections of ip_vs, want %d at least (-ip_vs +drover):\n%s", len(all), least, strings.Join(lines, "\n"))
+			return differ("%d connections of ip_vs, want %d at least (-ip_vs +drover):\n%s",
+				len(all), least, strings.Join(lines, "\n"))
 		}
 	}
 }
@@ -245,10 +273,12 @@ func (p *pair) compareServices(base int, form string) error {
 		if err != nil {
 			return err
 		}
+
 		port, err := p.directPort(kernel.Stdout, form, base)
 		if err != nil {
 			return err
 		}
+
 		want := withoutDirect(ofCase(kernel.Stdout, base), form, port)
 		got := withoutDirect(ofCase(drover.Stdout, base), form, port)
 		if slices.Equal(want, got) {
@@ -260,16 +290,18 @@ func (p *pair) compareServices(base int, form string) error {
 	}
 }
 
-// directPort returns the port by which withoutDirect knows a case's direct servers. All servers of a mark have port 0, so
-// there it takes another listing to see their methods.
+// directPort returns the port by which withoutDirect knows a case's direct servers. All servers of
+// a mark have port 0, so there it takes another listing to see their methods.
 func (p *pair) directPort(listing, form string, base int) (int, error) {
 	if form != countersForm || !strings.Contains(listing, fmt.Sprintf("FWM  %d ", base)) {
 		return base, nil
 	}
+
 	kernel, _, err := p.ask(func(d *director) (result, error) { return d.line(servicesForm) })
 	if slices.ContainsFunc(ofCase(kernel.Stdout, base), regexp.MustCompile(`:0 +(Route|Tunnel) `).MatchString) {
 		return 0, err
 	}
+
 	return base, err
 }
 
@@ -289,11 +321,13 @@ func withoutDirect(services []string, form string, port int) []string {
 	if form != countersForm {
 		return services
 	}
+
 	direct := regexp.MustCompile(fmt.Sprintf(`(?m)^  -> \S+:%d `, port))
 	for i, service := range services {
 		if strings.Contains(service, "\n  -> ") && !direct.MatchString(service) {
 			continue
 		}
+
 		var text strings.Builder
 		for line := range strings.Lines(service) {
 			fields := strings.Fields(line)
@@ -302,7 +336,9 @@ func withoutDirect(services []string, form string, port int) []string {
 			}
 			text.WriteString(strings.Join(fields, " ") + "\n")
 		}
+
 		services[i] = text.String()
 	}
+
 	return services
 }

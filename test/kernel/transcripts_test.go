@@ -24,17 +24,20 @@ type transcript struct {
 func (p *pair) replayTranscripts(t *testing.T) {
 	begin := time.Now()
 	p.plug(t, "br0", 1500) // where the recorded sync daemons are
+
 	for _, file := range []string{"40-golden.txt", "50-errors.txt"} {
 		must.NoError(t, p.flush())
 		r := transcript{pair: p, left: map[string]bool{}}
 		text, err := os.ReadFile(filepath.Join("testdata/recordings", file))
 		must.NoError(t, err)
+
 		for _, c := range strings.Split(string(text), "\n$ ipvsadm")[1:] {
 			if err := r.replay(c); err != nil {
 				t.Errorf("%s: %v", file, err)
 			}
 		}
 	}
+
 	p.done(t, "transcripts", begin, 2)
 }
 
@@ -43,6 +46,7 @@ func (p *pair) replayTranscripts(t *testing.T) {
 func (r *transcript) replay(text string) error {
 	line, output, _ := strings.Cut(text, "\n")
 	line, file, recorded := strings.Cut(line, "   -> state/")
+
 	s := step{program: "ipvsadm", args: strings.Fields(line)}
 	asked := calls(s)
 	if leftOut(s) != "" {
@@ -51,16 +55,20 @@ func (r *transcript) replay(text string) error {
 		}
 		return nil
 	}
+
 	if err := r.do(s); err != nil {
 		return err
 	}
+
 	if recorded {
 		name, _, _ := strings.Cut(file, " ")
 		return r.compareRecorded(s, name)
 	}
+
 	if slices.ContainsFunc(asked, func(c call) bool { return r.left[serviceWords(c.service.ServiceKey)] }) {
 		return nil
 	}
+
 	return r.compareComplaint(output)
 }
 
@@ -72,9 +80,11 @@ func (r *transcript) compareComplaint(output string) error {
 			want.WriteString(text)
 		}
 	}
+
 	if got := r.last.Stderr; strings.TrimSpace(got) != strings.TrimSpace(want.String()) {
 		return differ("complaint %q, recorded %q", got, want.String())
 	}
+
 	return nil
 }
 
@@ -84,10 +94,12 @@ func (r *transcript) compareRecorded(s step, name string) error {
 	if !slices.ContainsFunc([]string{"00-", "10-", "20-", "50-"}, func(phase string) bool { return strings.HasPrefix(name, phase) }) {
 		return nil
 	}
+
 	text, err := os.ReadFile(filepath.Join("testdata/recordings/state", name))
 	if err != nil {
 		return err
 	}
+
 	recorded := strings.Split(ordered(string(text), orderingOf(strings.Join(s.args, " "))), "\n")
 	for line := range strings.SplitSeq(r.last.Stdout, "\n") {
 		at := slices.Index(recorded, line)
@@ -96,5 +108,6 @@ func (r *transcript) compareRecorded(s step, name string) error {
 		}
 		recorded = recorded[at+1:]
 	}
+
 	return nil
 }

@@ -35,19 +35,24 @@ var tunnels = []struct {
 func TestTunnels(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
 	defer cancel()
+
 	for _, module := range []string{"ipip", "sit", "ip6_tunnel", "ip_gre", "ip6_gre", "fou", "fou6"} {
 		must.Run(t, "modprobe", module)
 	}
+
 	cluster := labUp(ctx, t, lab.DR)
 	eachServer(cluster, func(node string, addrs []netip.Prefix) { takeTunnelsOff(ctx, t, cluster, node, addrs) })
+
 	// The client sends GSO packets. The director's device finishes them, so the servers check every sum.
 	run(ctx, t, cluster, lab.Director, "ethtool", "-K", "eth0", "tx", "off")
+
 	for _, row := range tunnels {
 		t.Run(row.name, func(t *testing.T) {
 			vip := vipOf(cluster, row.vip6)
 			tunnel(ctx, t, cluster, vip, row.over6, strings.Fields(row.how))
 			checkAnswers(t, ask(ctx, t, cluster, vip))
 			checkUpload(ctx, t, cluster, vip)
+
 			listing := run(ctx, t, cluster, lab.Director, "ipvsadm", "-L", "-n", "--tun-info")
 			if n := strings.Count(listing, " "+row.info+" "); n != len(lab.Servers) {
 				t.Errorf("%d destinations are listed as %s:\n%s", n, row.info, listing)
@@ -59,9 +64,11 @@ func TestTunnels(t *testing.T) {
 // checkUpload sends full segments, so the client has to learn the tunnel's MTU from the director first.
 func checkUpload(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) {
 	t.Helper()
+
 	data := lab.Pattern(0, 1<<20)
 	file := filepath.Join(t.TempDir(), "upload")
 	must.NoError(t, os.WriteFile(file, data, 0o600))
+
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
 	got := run(ctx, t, cluster, lab.Client, "curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "--data-binary", "@"+file, url)
 	if want := fmt.Sprintf("%x %d", sha256.Sum256(data), len(data)); strings.TrimSpace(got) != want {
@@ -79,10 +86,12 @@ func vipOf(cluster *lab.Lab, v6 bool) netip.Addr {
 // checksum, as one device takes those or the others.
 func takeTunnelsOff(ctx context.Context, t *testing.T, cluster *lab.Lab, node string, addrs []netip.Prefix) {
 	t.Helper()
+
 	lines := []string{
 		"ip link set tunl0 up", "ip link set sit0 up",
 		"ip fou add port 6080 gue", "ip -6 fou add port 6080 gue",
 	}
+
 	devices := []string{"tunl0", "sit0"}
 	for _, prefix := range addrs {
 		local := prefix.Addr()
@@ -92,12 +101,15 @@ func takeTunnelsOff(ctx context.Context, t *testing.T, cluster *lab.Lab, node st
 			devices = append(devices, "t6", "g6")
 			continue
 		}
+
 		lines = append(lines, fmt.Sprintf("ip link add g4 type gre local %s csum", local), "ip link set g4 up")
 		devices = append(devices, "g4")
 	}
+
 	for _, device := range append(devices, "all") {
 		lines = append(lines, fmt.Sprintf("echo 0 >/proc/sys/net/ipv4/conf/%s/rp_filter", device))
 	}
+
 	run(ctx, t, cluster, node, "sh", "-ec", strings.Join(lines, "\n"))
 }
 
@@ -113,6 +125,7 @@ func eachServer(cluster *lab.Lab, f func(node string, addrs []netip.Prefix)) {
 // tunnel makes the only service, at the VIP with the lab's servers, by their addresses of one family.
 func tunnel(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr, over6 bool, how []string) {
 	t.Helper()
+
 	service := netip.AddrPortFrom(vip, 80).String()
 	rules := fmt.Sprintf("-C\n-A -t %s -s rr\n", service)
 	eachServer(cluster, func(_ string, addrs []netip.Prefix) {
@@ -123,5 +136,6 @@ func tunnel(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr,
 			}
 		}
 	})
+
 	run(ctx, t, cluster, lab.Director, "sh", "-ec", "printf %s '"+rules+"' | ipvsadm -R")
 }

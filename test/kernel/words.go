@@ -21,6 +21,7 @@ func serviceWords(k lvs.ServiceKey) string {
 	case k.Protocol == lvs.SCTP:
 		return "--sctp-service " + k.Addr.String()
 	}
+
 	return "-t " + k.Addr.String()
 }
 
@@ -29,15 +30,18 @@ func (c *commander) service() string {
 	if c.chance(6) {
 		return words("-f", c.one("1", "2", "4294967295", "0", c.number()), c.one("", "-6"))
 	}
+
 	address := c.one("192.0.2.1", "192.0.2.2", "192.0.2.3", "[2001:db8:9::1]", "[2001:db8:9::2]")
 	if c.chance(5) {
 		address = c.one("localhost", "192.0.2.999", "192.0.2", "2001:db8:9::1", "[2001:db8:9::1", "[]", "", "nosuchname", "0.0.0.0",
 			"255.255.255.255", "192.0.2.1:", "192.0.02.1", "0xc0.0.2.1", "3221225985", "[::ffff:192.0.2.1]")
 	}
+
 	port := ":" + c.one("80", "80", "443", "8080", "53")
 	if c.chance(8) {
 		port = c.one("", ":0", ":", ":http", ":https", ":domain", ":nosuch", ":"+c.number(), ":65535", ": 80")
 	}
+
 	return c.one("-t ", "-t ", "-t ", "-t ", "-u ", "-u ", "--tcp-service=", "--udp-service ", "--sctp-service ") + address + port
 }
 
@@ -60,17 +64,20 @@ func (c *commander) serviceOptions() string {
 	if c.chance(3) {
 		all = append(all, "-s "+c.one("nosuch", "", "RR", "averyverylongschedulername"))
 	}
+
 	if c.chance(15) {
 		all = append(all, "-b "+c.one("sh-port", "sh-fallback", "mh-port", "mh-fallback", "flag-1", "flag-2,flag-3",
 			"sh-port,sh-fallback", "mh-port,flag-3", "nosuch", "flag-1,,flag-1", ","))
 	} else if scheduler == "sh" || scheduler == "mh" {
 		all = append(all, c.one("", "-b "+scheduler+"-port", "-b "+scheduler+"-fallback,"+scheduler+"-port"))
 	}
+
 	for _, o := range []string{"-p", "-p 100", "-p " + c.number(), "-M 255.255.255.0", "-M " + c.number(), "-M 64", "-o", "--ops", "--pe sip", "--pe nosuch"} {
 		if c.chance(4) {
 			all = append(all, o)
 		}
 	}
+
 	return words(all...)
 }
 
@@ -84,6 +91,7 @@ func (c *commander) server() string {
 	case v6 != c.chance(10):
 		return c.one("[2001:db8:2::1]:80", "[2001:db8:2::2]:80", "[2001:db8:2::3]:443", "2001:db8:2::1", "[2001:db8:2::1]:0")
 	}
+
 	return c.one("198.51.100.1", "198.51.100.2", "198.51.100.3", "198.51.100.4") +
 		c.one("", "", ":80", ":80", ":8080", ":443", ":0", ":http", ":65535")
 }
@@ -100,20 +108,24 @@ func (c *commander) serverOptions() string {
 	if c.chance(60) {
 		all = append(all, c.one("-w ", "-w", "--weight=", "--weight ")+c.number())
 	}
+
 	for _, o := range []string{"-x", "-y", "--u-threshold", "--l-threshold"} {
 		if c.chance(4) {
 			all = append(all, o+" "+c.number())
 		}
 	}
+
 	tunnel := 2
 	if strings.HasPrefix(all[0], "-i") || all[0] == "--ipip" {
 		tunnel = 30
 	}
+
 	for _, o := range []string{"--tun-type gue", "--tun-type gre", "--tun-type ipip", "--tun-port 6080", "--tun-port " + c.number(), "--tun-csum", "--tun-nocsum", "--tun-remcsum"} {
 		if c.chance(tunnel) {
 			all = append(all, o)
 		}
 	}
+
 	return words(all...)
 }
 
@@ -126,6 +138,7 @@ func (c *commander) daemon() string {
 	case n < 4:
 		return words("--stop-daemon", role, c.one("", "", "--syncid 1"))
 	}
+
 	all := []string{"--start-daemon", role, "--mcast-interface " + c.one(string(front), string(front), string(back), "lo", "nosuch")}
 	for _, o := range []string{
 		"--syncid " + c.number(), "--sync-maxlen " + c.one("1", "1000", "1400", "9000", "65507", c.number()),
@@ -136,6 +149,7 @@ func (c *commander) daemon() string {
 			all = append(all, o)
 		}
 	}
+
 	return words(all...)
 }
 
@@ -151,6 +165,7 @@ func mangled(r *rand.Rand, line string) string {
 	if len(all) == 0 {
 		return line
 	}
+
 	at := r.IntN(len(all))
 	option := options[r.IntN(len(options))]
 	switch r.IntN(7) {
@@ -171,5 +186,6 @@ func mangled(r *rand.Rand, line string) string {
 		cut := r.IntN(len(all[at]) + 1)
 		all[at] = all[at][:cut] + string("0:-=,[x9"[r.IntN(8)]) + all[at][cut:]
 	}
+
 	return strings.Join(all, " ")
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// An author works in WordPress's own pages, through the VIP. Each request is a new connection, so it goes to the next server.
+// An author works in WordPress's own pages, through the VIP. Each request is a new connection, so
+// it goes to the next server.
 type author struct {
 	*testing.T
 	site    lamp.Site
@@ -36,6 +37,7 @@ func installBlog(t *testing.T, s lamp.Site) (password string) {
 		"weblog_title": {"Sheep"}, "user_name": {"shepherd"}, "admin_email": {"shepherd@example.test"},
 		"admin_password": {password}, "admin_password2": {password},
 	}), "Success!")
+
 	return password
 }
 
@@ -76,16 +78,19 @@ func (a author) post(path string, form url.Values) lamp.Page {
 // upload sends a form with one file.
 func (a author) upload(path string, fields map[string]string, field, name string, content []byte) lamp.Page {
 	a.Helper()
+
 	var body strings.Builder
 	form := multipart.NewWriter(&body)
 	for key, value := range fields {
 		must.NoError(a.T, form.WriteField(key, value))
 	}
+
 	file, err := form.CreateFormFile(field, name)
 	must.NoError(a.T, err)
 	_, err = file.Write(content)
 	must.NoError(a.T, err)
 	must.NoError(a.T, form.Close())
+
 	return a.checked(a.browser.Send(a.Context(), http.MethodPost, a.origin+path, form.FormDataContentType(), body.String()))
 }
 
@@ -123,6 +128,7 @@ func (a author) publish(text string) string {
 	if strings.Contains(post.Link, "?") {
 		a.Fatalf("%s is no permalink", post.Link)
 	}
+
 	return post.Link
 }
 
@@ -152,14 +158,17 @@ func (a author) deletePicture(p picture) {
 	a.expect(a.checked(a.browser.Send(a.Context(), http.MethodDelete, a.origin+path, "", "")), `"deleted":true`)
 }
 
-// onAllServers waits until each server, asked at its own address, answers with this status and a page that contains want.
+// onAllServers waits until each server, asked at its own address, answers with this status and a
+// page that contains want.
 func onAllServers(t *testing.T, s lamp.Site, url string, status int, want string) {
 	t.Helper()
+
 	for _, node := range s.Config.LAMP.ServerNodes() {
 		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Get(t.Context(), url)
 			if page.Status != status || !strings.Contains(page.Body, want) {
-				return fmt.Errorf("%s on %s: status %d (%v), want %d and %.40q:\n%.300q", url, node, page.Status, err, status, want, page.Body)
+				return fmt.Errorf("%s on %s: status %d (%v), want %d and %.40q:\n%.300q",
+					url, node, page.Status, err, status, want, page.Body)
 			}
 			return nil
 		}))

@@ -14,7 +14,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// lateNetwork holds network-online.target back until Apache has started, and notes the addresses that Apache finds on lo.
+// lateNetwork holds network-online.target back until Apache has started, and notes the addresses
+// that Apache finds on lo.
 const lateNetwork = `cd /etc/systemd/system
 mkdir -p apache2.service.d
 cat >apache2.service.d/seen.conf <<'END'
@@ -40,6 +41,7 @@ func reboot(t *testing.T, s lamp.Site, node string) {
 	if seen := run(t, s, node, "cat /run/seen"); !strings.Contains(seen, "192.0.2.100/32") {
 		t.Errorf("Apache started before the VIP:\n%s", seen)
 	}
+
 	run(t, s, node, "systemctl is-active late drover-agent; systemctl disable late")
 	if log := run(t, s, node, "journalctl -b -o cat"); strings.Contains(log, "ordering cycle") {
 		t.Errorf("the units have an ordering cycle:\n%s", log)
@@ -51,6 +53,7 @@ func typeReboot(t *testing.T, s lamp.Site, node string) {
 	before, err := s.Machine(node).PID()
 	must.NoError(t, err)
 	_, _ = s.Type(t.Context(), node, "reboot") // the shutdown may kill it before it returns
+
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		if pid, err := s.Machine(node).PID(); err != nil || pid == before {
 			return errors.Join(fmt.Errorf("%s has not booted again", node), err)
@@ -64,26 +67,31 @@ func openShop(t *testing.T, s lamp.Site, printed string) {
 	if !strings.Contains(printed, s.SiteURL()) {
 		t.Errorf("the lab did not print %s", s.SiteURL())
 	}
+
 	run(t, s, "rs1", "echo -n picture >/var/www/uploads/picture.txt")
 	uploads := run(t, s, "rs1", "sed -n 's|^uploads = //||p' /var/www/shop/shop.ini")
 	if want := strings.Trim(strings.Replace(s.SiteURL(), "http://127.0.0.1", "uploads.localhost", 1), "/"); uploads != want {
 		t.Errorf("pictures are at %s, want %s", uploads, want)
 	}
+
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, row := range []struct{ host, path, want string }{{"", "", "Wool blanket"}, {uploads, "picture.txt", "picture"}} {
 		must.NoError(t, lamp.Await(t.Context(), func() error {
 			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.SiteURL()+row.path, nil)
 			must.NoError(t, err)
 			request.Host = row.host
+
 			response, err := client.Do(request)
 			if err != nil {
 				return err
 			}
 			defer response.Body.Close()
+
 			page, err := io.ReadAll(response.Body)
 			if err != nil || response.StatusCode != http.StatusOK || !strings.Contains(string(page), row.want) {
 				return fmt.Errorf("%s: %s (%v):\n%s", request.URL, response.Status, err, page)
 			}
+
 			return nil
 		}))
 	}

@@ -39,9 +39,11 @@ func TestConsole(t *testing.T) {
 				return err
 			}
 			defer answer.Body.Close()
+
 			if got, _ := io.ReadAll(answer.Body); !strings.Contains(string(got), want) {
 				return fmt.Errorf("%s: got %s, want %s in it", path, got, want)
 			}
+
 			return nil
 		}))
 	}

@@ -29,6 +29,7 @@ func TestDemo(t *testing.T) {
 	name := leftover.Prefix() + "demo"
 	out, failed := demoCommand(name, "--keep").CombinedOutput()
 	t.Logf("\n%s", out)
+
 	l, err := lab.Open(name)
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -37,14 +38,17 @@ func TestDemo(t *testing.T) {
 		must.NoError(t, exec.Command(program, "lab", "down", "--name", name).Run())
 		checkGone(t, l)
 	})
+
 	s := lamp.Site{Lab: l}
 	defer logsOnFailure(t, s)
+
 	must.NoError(t, failed)
 	for line := range strings.SplitSeq(string(out), "\n") {
 		if utf8.RuneCountInString(line) > 80 && !strings.Contains(line, name) || strings.Contains(line, "\x1b") {
 			t.Errorf("not a plain line of 80 columns: %q", line)
 		}
 	}
+
 	t.Run("lab commands", func(t *testing.T) { labCommands(t, name) })
 	t.Run("the host's settings are read-only", func(t *testing.T) {
 		run(t, s, "rs1", "test ! -w /proc/sys/kernel/pid_max; test ! -w /sys/kernel; test -w /proc/sys/net/ipv4/ip_forward")
@@ -70,6 +74,7 @@ func blackout(t *testing.T, s lamp.Site) {
 		}
 		must.NoError(t, all.Wait())
 	}
+
 	must.NoError(t, lamp.Await(t.Context(), func() error { return s.Browser().Register(t.Context(), rand.Text()) }))
 }
 
@@ -101,11 +106,14 @@ func TestInterruptedDemo(t *testing.T) {
 	name := leftover.Prefix() + "stop"
 	cmd := demoCommand(name)
 	cmd.Stderr = t.Output()
+
 	out, err := cmd.StdoutPipe()
 	must.NoError(t, err)
 	must.NoError(t, cmd.Start())
+
 	for lines := bufio.NewScanner(out); lines.Scan() && !strings.Contains(lines.Text(), "Boot"); {
 	}
+
 	l, err := lab.Open(name)
 	must.NoError(t, err)
 	must.NoError(t, cmd.Process.Signal(os.Interrupt))
@@ -113,6 +121,7 @@ func TestInterruptedDemo(t *testing.T) {
 	if cmd.Wait() == nil {
 		t.Error("the demo reports success")
 	}
+
 	checkGone(t, l)
 }
 

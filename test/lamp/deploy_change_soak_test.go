@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// killedRuns kills apply and its ssh processes each time that it has finished some more tasks, until a run ends by itself.
+// killedRuns kills apply and its ssh processes each time that it has finished some more tasks,
+// until a run ends by itself.
 const killedRuns = `set -m
 for tasks in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
     : >log
@@ -30,8 +31,8 @@ grep -q '^The site is up' log || { ! grep -q '^drover:' log && drover deploy app
 // newerDrover makes the administrator's program another build.
 const newerDrover = `cp /usr/sbin/drover /usr/sbin/drover.new; echo newer >>/usr/sbin/drover.new; mv /usr/sbin/drover.new /usr/sbin/drover`
 
-// TestSoakDeployChanges builds a site in killed runs. It then grows, gets a newer Drover, shrinks, and loses its primary.
-// Its backups are append-only all the while.
+// TestSoakDeployChanges builds a site in killed runs. It then grows, gets a newer Drover, shrinks,
+// and loses its primary. Its backups are append-only all the while.
 func TestSoakDeployChanges(t *testing.T) {
 	s := bareMachines(t, "changes", 5, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
@@ -80,11 +81,13 @@ func removeBackup(t *testing.T, s lamp.Site, store string) (out string, removed 
 
 func expectAppendOnly(t *testing.T, s lamp.Site, store string, days int) {
 	t.Helper()
+
 	expectText(t, run(t, s, store, "drover backup append-only /srv/backups/site"), fmt.Sprintf("keeps %d days", days))
 	out, removed := removeBackup(t, s, store)
 	if removed {
 		t.Fatalf("a server has removed a backup from %s", store)
 	}
+
 	expectText(t, out, "delete.*Permission denied")
 }
 
@@ -113,7 +116,8 @@ echo 'it'\''s $ecret' >password
 mkdir -p .ssh
 `
 
-// TestSoakDeployPair sets two machines up through a jump host with sudo, and replaces the primary, which is the only voter.
+// TestSoakDeployPair sets two machines up through a jump host with sudo, and replaces the primary,
+// which is the only voter.
 func TestSoakDeployPair(t *testing.T) {
 	s := bareMachines(t, "pair", 4, debian.Trixie, true)
 	defer logsOnFailure(t, s)

@@ -30,15 +30,18 @@ if (!$wpdb->insert('visits', ['id' => $_GET['id']])) {
 END
 drover files sync`
 
-// machineState prints what a run without changes must leave alone: files with their times, and the processes of services.
+// machineState prints what a run without changes must leave alone: files with their times, and the
+// processes of services.
 const machineState = `find /etc /usr/sbin/drover /var/lib/drover/deploy -type f -printf '%p %T@\n' | sort
 systemctl show --property MainPID drover drover-agent drover-console apache2 mariadb`
 
 // whileVisited types commands while a visitor writes rows. No request may fail, and node must have every row.
 func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 	t.Helper()
+
 	ctx, stop := context.WithCancel(t.Context())
 	var visiting sync.WaitGroup
+
 	var failures []string
 	prefix := time.Now().UnixNano()
 	rows := 0
@@ -52,9 +55,11 @@ func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 			} else {
 				rows++
 			}
+
 			slowest = max(slowest, time.Since(began))
 		}
 	})
+
 	out, err := tryDeploy(t, s, commands)
 	stop()
 	visiting.Wait()
@@ -63,6 +68,7 @@ func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 	if len(failures) > 0 || rows == 0 {
 		t.Fatalf("failed requests:\n%s", strings.Join(failures, "\n"))
 	}
+
 	awaitSuccess(t, s, node, fmt.Sprintf(`[ $(mariadb -NBe "SELECT COUNT(*) FROM blog.visits WHERE id LIKE '%d-%%'") = %d ]`, prefix, rows))
 	return out
 }
@@ -75,8 +81,8 @@ func awaitSuccess(t *testing.T, s lamp.Site, node, commands string) {
 	}))
 }
 
-// changeDeployed goes on with README's site: a hand edit stops a run, and the spare replaces the first machine, which is
-// primary, origin, MASTER and voter. A run after that changes nothing.
+// changeDeployed goes on with README's site: a hand edit stops a run, and the spare replaces the
+// first machine, which is primary, origin, MASTER and voter. A run after that changes nothing.
 func changeDeployed(t *testing.T, s lamp.Site) {
 	run(t, s, "rs1", writingPage)
 	run(t, s, lab.Client, `sed -i 's/^machine 192.0.2.11 name rs1/machine 192.0.2.14/' site.conf`)
@@ -97,9 +103,11 @@ func changeDeployed(t *testing.T, s lamp.Site) {
 	expectUnchanged(t, s, "rs2", "rs3", "rs4")
 }
 
-// expectMachines checks that exactly these machines are the cluster's, and that each serves the site and trusts only the others.
+// expectMachines checks that exactly these machines are the cluster's, and that each serves the
+// site and trusts only the others.
 func expectMachines(t *testing.T, s lamp.Site, nodes ...string) {
 	t.Helper()
+
 	got := run(t, s, nodes[0], `drover cluster status | awk '$2 ~ /^m-/ {print $3}' | sort`)
 	var want []string
 	for _, node := range nodes {
@@ -110,9 +118,11 @@ func expectMachines(t *testing.T, s lamp.Site, nodes ...string) {
 		}
 		run(t, s, node, fmt.Sprintf("[ $(grep -c drover-files: .ssh/authorized_keys) = %d ]", len(nodes)-1))
 	}
+
 	if diff := cmp.Diff(want, strings.Fields(got)); diff != "" {
 		t.Errorf("the cluster's machines (-want +got):\n%s", diff)
 	}
+
 	awaitSuccess(t, s, nodes[0], "drover mariadb status --check")
 }
 
@@ -128,12 +138,14 @@ func expectRetired(t *testing.T, s lamp.Site, node string) {
 
 func expectUnchanged(t *testing.T, s lamp.Site, nodes ...string) {
 	t.Helper()
+
 	state := func() (all []string) {
 		for _, node := range nodes {
 			all = append(all, run(t, s, node, machineState))
 		}
 		return all
 	}
+
 	before := state()
 	expectText(t, deploy(t, s, "drover deploy apply --json 2>/dev/null"), `(?s)^\{\s+"outcome": "unchanged".*"plan": \[\]`)
 	if diff := cmp.Diff(before, state()); diff != "" {

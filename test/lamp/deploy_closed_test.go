@@ -41,6 +41,7 @@ func expectDoctorSeesOpenPorts(t *testing.T, s lamp.Site) {
 // expectOnlyRedirects checks that a visitor who claims to be the proxy gets no page from port 80.
 func expectOnlyRedirects(t *testing.T, s lamp.Site) {
 	t.Helper()
+
 	expectText(t, run(t, s, lab.Client, `for at in 192.0.2.100 192.0.2.12; do
     for host in blog.example.test health.drover.invalid; do
         for target in /index.php http://$host/index.php; do

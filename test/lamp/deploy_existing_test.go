@@ -18,8 +18,9 @@ import (
 
 const guestbook = "http://guests.example.test"
 
-// singleServer sets a LAMP server up as tutorials do: WordPress, and a guestbook with a MyISAM table, a session, a PHP module,
-// a PHP setting, a log folder and a certificate of its own. The guestbook logs in as root, who has a password.
+// singleServer sets a LAMP server up as tutorials do: WordPress, and a guestbook with a MyISAM
+// table, a session, a PHP module, a PHP setting, a log folder and a certificate of its own. The
+// guestbook logs in as root, who has a password.
 const singleServer = `apt-get update -qq
 apt-get install -qq --no-install-recommends php-bcmath openssl
 echo 'upload_max_filesize = 17M' >/etc/php/$(phpquery -V)/apache2/conf.d/99-own.ini
@@ -79,7 +80,8 @@ systemctl reload apache2`
 // ownFiles prints the hash of each file that the user has made.
 const ownFiles = `find /var/www /etc/apache2 /etc/php -type f ! -name '*drover*' -exec sha256sum {} + | LC_ALL=C sort -k 2`
 
-// TestDeployExisting makes a cluster of a running server that is not the first machine, and then cuts that server's power.
+// TestDeployExisting makes a cluster of a running server that is not the first machine, and then
+// cuts that server's power.
 func TestDeployExisting(t *testing.T) {
 	growServer(t, bareMachines(t, "own", 3, releaseFor(lab.Apache), true))
 }

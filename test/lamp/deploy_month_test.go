@@ -110,9 +110,11 @@ func expectFullDiskDrains(t *testing.T, s lamp.Site, in *inbox) {
 		awaitSuccess(t, s, "rs1", `drover status | grep "`+node+` can't write to /tmp"`)
 		serving(max(1, 2-i))
 	}
+
 	for _, node := range lab.Servers {
 		run(t, s, node, "rm /tmp/ballast; mount -o remount,size=1g /tmp")
 	}
+
 	serving(3)
 	expectText(t, in.text(), "hook .*can't write to /tmp")
 }

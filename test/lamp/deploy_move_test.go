@@ -13,6 +13,7 @@ import (
 func TestSoakDeployMove(t *testing.T) {
 	s := bareMachines(t, "move", 3, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
+
 	const apply = "drover deploy apply"
 	deploy(t, s, strings.Replace(twoCommands("--app wordpress", 3), apply, "sed -i '/^machine 192.0.2.12/s/director,//' site.conf\n"+apply, 1))
 	run(t, s, "rs1", "sysctl net.ipv4.conf.eth0.promote_secondaries=1; ip address add 192.0.2.21/24 dev eth0; ip address del 192.0.2.11/24 dev eth0")

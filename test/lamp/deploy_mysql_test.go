@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// installMySQL replaces MariaDB with the MySQL in $prefix, in the layout of Oracle's packages for Debian. A package without
-// files stands for its client, which WordPress depends on.
+// installMySQL replaces MariaDB with the MySQL in $prefix, in the layout of Oracle's packages for
+// Debian. A package without files stands for its client, which WordPress depends on.
 const installMySQL = `mkdir -p /tmp/client/DEBIAN
 printf '%s\n' 'Package: mysql-community-client' 'Version: 8' 'Architecture: all' 'Maintainer: nobody' 'Description: none' \
     'Provides: virtual-mysql-client' >/tmp/client/DEBIAN/control
@@ -60,11 +60,13 @@ func TestSoakDeployMySQL(t *testing.T) {
 	if database.MySQL() == "" {
 		t.Fatal("DROVER_TEST_MYSQL is not set: run make soak-deploy")
 	}
+
 	s := bareMachines(t, "mysql", 3, debian.Bookworm, true)
 	for _, node := range lab.Servers {
 		copyFolder(t, s, node, database.MySQL())
 		run(t, s, node, "prefix="+shell.Quote(database.MySQL())+"\nchmod a+x /root\n"+installMySQL)
 	}
+
 	growServer(t, s)
 }
 
@@ -74,6 +76,7 @@ func copyFolder(t *testing.T, s lamp.Site, node, folder string) {
 	stream, err := pack.StdoutPipe()
 	must.NoError(t, err)
 	must.NoError(t, pack.Start())
+
 	unpack := s.Machine(node).Command(t.Context(), "tar", "-xP")
 	unpack.Stdin = stream
 	must.NoError(t, unpack.Run())

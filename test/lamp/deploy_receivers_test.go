@@ -45,6 +45,7 @@ func listenAtOwner(t *testing.T, s lamp.Site, port string) (l net.Listener) {
 		return err
 	}))
 	t.Cleanup(func() { l.Close() })
+
 	return l
 }
 
@@ -81,9 +82,11 @@ func (in *inbox) serveTLS(t *testing.T, s lamp.Site, user, password string) {
 	pem := []byte(trustName(t, s, ownerAddress, "smtp.example.org chat.example.org"))
 	certificate, err := tls.X509KeyPair(pem, pem)
 	must.NoError(t, err)
+
 	config := &tls.Config{Certificates: []tls.Certificate{certificate}}
 	web := listenAtOwner(t, s, "443")
 	mail := listenAtOwner(t, s, "587")
+
 	go func() { _ = http.Serve(tls.NewListener(web, config), in) }()
 	go func() {
 		for c, err := mail.Accept(); err == nil; c, err = mail.Accept() {
@@ -94,11 +97,13 @@ func (in *inbox) serveTLS(t *testing.T, s lamp.Site, user, password string) {
 
 func (in *inbox) takeMail(c net.Conn, config *tls.Config, login string) {
 	defer c.Close()
+
 	text := textproto.NewConn(c)
 	offer := "STARTTLS"
 	known := false
 	say := func(line string) { _ = text.PrintfLine("%s", line) }
 	say("220 relay")
+
 	for line, err := text.ReadLine(); err == nil; line, err = text.ReadLine() {
 		switch {
 		case strings.HasPrefix(line, "EHLO"):

@@ -37,8 +37,8 @@ site wiki {
 END
 drover deploy apply`
 
-// TestSoakDeployDroverServer and TestSoakDeployNginxServer give a site on two machines IPv6, certificates, a second site and
-// a release, while visitors post.
+// TestSoakDeployDroverServer and TestSoakDeployNginxServer give a site on two machines IPv6,
+// certificates, a second site and a release, while visitors post.
 func TestSoakDeployDroverServer(t *testing.T) { growWith(t, "drover", debian.Trixie) }
 func TestSoakDeployNginxServer(t *testing.T)  { growWith(t, "nginx", debian.Bookworm) }
 

@@ -72,12 +72,14 @@ func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
 // bareMachines boots servers that have nothing but SSH, or also Debian's packages for WordPress.
 func bareMachines(t *testing.T, name string, servers int, release debian.Release, preinstalled bool) lamp.Site {
 	t.Helper()
+
 	s, err := lamp.Up(t.Context(), lamp.Config{
 		LAMP: lab.LAMP{Bare: true, Servers: servers, Debian: release},
 		Name: leftover.Prefix() + name, Web: lab.Apache, Program: program, Preinstalled: preinstalled,
 	}, func(string) {})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, s.Down()) })
+
 	return s
 }
 
@@ -92,11 +94,14 @@ func only(s lamp.Site, n int) lamp.Site {
 // tryDeploy types commands on the administrator's machine, and returns what they print.
 func tryDeploy(t *testing.T, s lamp.Site, commands string) (string, error) {
 	t.Helper()
+
 	ctx, stop := context.WithTimeout(t.Context(), deployLimit)
 	defer stop()
+
 	began := time.Now()
 	out, err := s.Machine(lab.Client).Command(ctx, "bash", "-ec", commands).CombinedOutput()
 	t.Logf("%s\n%stook %.0f s", commands, out, time.Since(began).Seconds())
+
 	return string(out), err
 }
 

@@ -29,11 +29,13 @@ func trusting(t *testing.T, s lamp.Site, node, path string) lamp.Browser {
 func TestSoakDeployShop(t *testing.T) {
 	s := bareMachines(t, "shop", 5, debian.Trixie, false)
 	defer logsOnFailure(t, s)
+
 	deploy(t, s, twoCommands("--app shop --web-server nginx --director 192.0.2.14 --director 192.0.2.15", 3))
 	token := order(t, s.Browser())
 	for _, node := range lab.Servers {
 		must.NoError(t, s.HasOrders(t.Context(), node, []string{token}))
 	}
+
 	run(t, s, "rs2", "echo '<?php echo 6 * 7;' >/var/www/uploads/a.php")
 	onAllServers(t, only(s, 3), lamp.Shop+"/uploads/a.php", http.StatusOK, "6 * 7")
 }
@@ -42,6 +44,7 @@ func TestSoakDeployShop(t *testing.T) {
 func TestSoakDeployHTTPS(t *testing.T) {
 	s := bareMachines(t, "https", 2, debian.Bookworm, false)
 	defer logsOnFailure(t, s)
+
 	deploy(t, s, twoCommands("--app wordpress --https self-signed --domain blog.example.test --web-server nginx", 2))
 	useSecureBlog(t, s)
 }
@@ -50,6 +53,7 @@ func TestSoakDeployHTTPS(t *testing.T) {
 func TestSoakDeployLaterHTTPS(t *testing.T) {
 	s := bareMachines(t, "later", 2, debian.Trixie, true)
 	defer logsOnFailure(t, s)
+
 	older := strings.Replace(twoCommands("--app wordpress", 2), "\n", "\nsed -i /^other_ports/d site.conf\n", 1)
 	expectText(t, deploy(t, s, older), `(?s)other_ports\s+closed.*192.0.2.101:3306.*TCP\s+22,`)
 	deploy(t, s, "printf 'domain blog.example.test\\nhttps self-signed\\nother_ports closed\\n' >>site.conf\ndrover deploy apply")
@@ -59,6 +63,7 @@ func TestSoakDeployLaterHTTPS(t *testing.T) {
 func useSecureBlog(t *testing.T, s lamp.Site) {
 	expectClosed(t, s, "100:tcp:443 100:tcp:80")
 	expectOnlyRedirects(t, s)
+
 	a := logInToDeployed(t, s, trusting(t, s, "rs1", "/etc/drover/site.pem"), secureBlog)
 	for from, to := range map[string]string{lamp.Blog + "/a%20b?p=1": secureBlog + "/a%20b?p=1", secureBlog + "/wp-admin": secureBlog + "/wp-admin/"} {
 		got := a.checked(a.browser.Get(t.Context(), from)).Header.Get("Location")
@@ -66,9 +71,11 @@ func useSecureBlog(t *testing.T, s lamp.Site) {
 			t.Errorf("%s leads to %q, want %s", from, got, to)
 		}
 	}
+
 	a.savePermalinks()
 	run(t, s, "rs1", "drover files sync")
 	run(t, s, "rs2", "drover files sync")
+
 	path := strings.TrimPrefix(a.publish("By HTTPS"), secureBlog)
 	for range 2 {
 		a.securePage(path, "By HTTPS")
@@ -95,37 +102,46 @@ END`
 func TestSoakDeployFolder(t *testing.T) {
 	s := bareMachines(t, "folder", 2, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
+
 	run(t, s, lab.Client, ownApp)
 	deploy(t, s, twoCommands("--app './my site'", 2))
 	a := author{t, s, s.Browser(), vipURL}
 	a.post("/", url.Values{"text": {"baa"}})
+
 	for range 2 {
 		a.expect(a.get("/"), "all: baa; yours: baa")
 	}
+
 	onAllServers(t, s, vipURL, http.StatusOK, "all: baa")
 	onAllServers(t, s, vipURL+"/.env", http.StatusNotFound, "")
 	run(t, s, "rs2", "[ -e /var/www/site/public/index.php -a ! -e /var/www/site/app/.git ]")
 }
 
-// TestSoakDeployNone puts two directors in front of a server that deploy gives the VIP, and of one that it never logs in to.
+// TestSoakDeployNone puts two directors in front of a server that deploy gives the VIP, and of one
+// that it never logs in to.
 func TestSoakDeployNone(t *testing.T) {
 	s := bareMachines(t, "none", 4, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
+
 	for _, node := range []string{"rs3", "rs4"} {
 		run(t, s, node, "hostname >/var/www/html/index.html")
 	}
+
 	run(t, s, "rs4", "rm .ssh/authorized_keys")
 	out, err := tryDeploy(t, s, "drover deploy init --vip 192.0.2.100 --app none --server 192.0.2.14 --director 192.0.2.11 --director 192.0.2.12 192.0.2.13\ndrover deploy apply")
 	if err == nil {
 		t.Fatal("the proof has passed, though rs4 lacks the VIP")
 	}
+
 	expectText(t, out, "192.0.2.14 does not answer for the VIP")
 	run(t, s, "rs4", "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2; ip address add 192.0.2.100/32 dev lo")
 	deploy(t, s, "drover deploy apply")
+
 	seen := map[string]int{}
 	for range 4 {
 		seen[strings.TrimSpace(author{t, s, s.Browser(), vipURL}.get("/").Body)]++
 	}
+
 	if got, want := fmt.Sprint(seen), "map[rs3:2 rs4:2]"; got != want {
 		t.Errorf("answers: %s, want %s", got, want)
 	}

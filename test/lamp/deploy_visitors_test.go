@@ -21,8 +21,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// postingPage stores a post. Every tenth has an upload, and goes through all of WordPress; the others spare the CPU. The page
-// reads the code's version in three ways, with a pause between them.
+// postingPage stores a post. Every tenth has an upload, and goes through all of WordPress; the
+// others spare the CPU. The page reads the code's version in three ways, with a pause between them.
 const postingPage = `cd /var/www/blog
 echo '<?php return "first";' >version.php
 cat >post.php <<'END'
@@ -42,7 +42,8 @@ mkdir -p wp-content/uploads
 chown www-data: version.php post.php wp-content/uploads
 drover files sync`
 
-// webClient returns a client that connects to one address, follows redirects, accepts any certificate and repeats nothing.
+// webClient returns a client that connects to one address, follows redirects, accepts any
+// certificate and repeats nothing.
 func webClient(s lamp.Site, address string) *http.Client {
 	dial := func(ctx context.Context, network, target string) (c net.Conn, err error) {
 		_, port, _ := net.SplitHostPort(target)
@@ -52,6 +53,7 @@ func webClient(s lamp.Site, address string) *http.Client {
 		})
 		return c, err
 	}
+
 	return &http.Client{
 		Timeout:   30 * time.Second,
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
@@ -64,10 +66,12 @@ func bodyOf(response *http.Response, err error) string {
 		return err.Error()
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
 		return fmt.Sprintf("%s (%v): %.80q", response.Status, err, text)
 	}
+
 	return string(text)
 }
 
@@ -88,8 +92,12 @@ func startPosting(t *testing.T, s lamp.Site) *posters {
 	run(t, s, "rs1", postingPage)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	p := &posters{t: t, site: s, stop: func() { cancel(); running.Wait() }}
+	p := &posters{t: t, site: s, stop: func() {
+		cancel()
+		running.Wait()
+	}}
 	t.Cleanup(p.stop)
+
 	for visitor := range 2 {
 		running.Go(func() {
 			client := webClient(s, "192.0.2.100")
@@ -99,12 +107,14 @@ func startPosting(t *testing.T, s lamp.Site) *posters {
 			}
 		})
 	}
+
 	return p
 }
 
 func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
+
 	began := time.Now()
 	answer := ""
 	if onlyReads {
@@ -112,13 +122,16 @@ func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 	} else {
 		answer = bodyOf(client.PostForm(vipURL+"/post.php", url.Values{"title": {title}}))
 	}
+
 	p.results.Lock()
 	defer p.results.Unlock()
+
 	p.requests++
 	if answer == "posted" {
 		p.posted = append(p.posted, title)
 	} else if !onlyReads || !strings.Contains(answer, "Hello world!") {
-		p.failures = append(p.failures, fmt.Sprintf("%s to %s: %.200s", began.Format(time.StampMilli), time.Now().Format(time.StampMilli), answer))
+		p.failures = append(p.failures, fmt.Sprintf("%s to %s: %.200s",
+			began.Format(time.StampMilli), time.Now().Format(time.StampMilli), answer))
 	}
 }
 
@@ -126,6 +139,7 @@ func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 func (p *posters) takeFailures() (failures []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	failures = p.failures
 	p.failures = nil
 	return failures
@@ -134,18 +148,22 @@ func (p *posters) takeFailures() (failures []string) {
 func (p *posters) expectNoFailure(during string) {
 	p.t.Helper()
 	if failures := p.takeFailures(); len(failures) > 0 {
-		p.t.Errorf("%s: %d requests have failed:\n%s", during, len(failures), strings.Join(failures[:min(10, len(failures))], "\n"))
+		p.t.Errorf("%s: %d requests have failed:\n%s",
+			during, len(failures), strings.Join(failures[:min(10, len(failures))], "\n"))
 	}
 }
 
 // expectNothingLost checks that each server has every post that was acknowledged, with its upload.
 func (p *posters) expectNothingLost(nodes ...string) {
 	p.t.Helper()
+
 	p.results.Lock()
 	posted := slices.Clone(p.posted)
 	requests := p.requests
 	p.results.Unlock()
+
 	p.t.Logf("%d requests and %d posts so far", requests, len(posted))
+
 	for _, node := range nodes {
 		for i, list := range []string{`mariadb -Ne "SELECT post_title FROM blog.wp_posts"`, "ls /var/www/blog/wp-content/uploads"} {
 			must.NoError(p.t, lamp.Await(p.t.Context(), func() error {
@@ -156,6 +174,7 @@ func (p *posters) expectNothingLost(nodes ...string) {
 						return fmt.Errorf("%s on %s lacks %s", list, node, title)
 					}
 				}
+
 				return nil
 			}))
 		}

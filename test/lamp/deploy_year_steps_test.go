@@ -61,6 +61,7 @@ func (y *year) editSettings() {
 // edit may also do what a later edit can't take back.
 func (y *year) edit() {
 	y.editSettings()
+
 	switch y.random.IntN(6) {
 	case 0:
 		y.packages = append(y.packages, pick(y, "bcmath", "gmp"))
@@ -78,6 +79,7 @@ func (y *year) edit() {
 func (y *year) editBadly() {
 	before := maps.Clone(y.lines)
 	y.editSettings()
+
 	bad := pick(y,
 		[2]string{"php auto_prepend_file /missing.php", "status 500"},
 		[2]string{"php memory_limt 1G", "no setting memory_limt"},
@@ -85,6 +87,7 @@ func (y *year) editBadly() {
 		[2]string{"alert_webhook generic gone", "404"},
 		[2]string{"site shop {\ndomain shop.example.test\nfolder broken\n}", "status 500"},
 	)
+
 	y.expectFailure(y.write(bad[0])+"drover deploy apply", bad[1])
 	y.lines = before
 	y.expectServed()
@@ -112,6 +115,7 @@ func (y *year) killApply() {
 	} else {
 		y.edit()
 	}
+
 	y.kill("drover deploy apply", pick(y, 6, 15, 40))
 }
 
@@ -141,7 +145,9 @@ func (y *year) release() {
 	if migrate != "" {
 		run(y.T, y.site, "rs3", "[ $(grep -cw "+version+" /var/www/blog/wp-content/uploads/migrations) = 1 ]")
 	}
-	awaitSuccess(y.T, y.site, "rs3", fmt.Sprintf("[ $(ls /var/www/releases/blog/releases | wc -l) = %d ]", len(y.versions)))
+
+	awaitSuccess(y.T, y.site, "rs3", fmt.Sprintf("[ $(ls /var/www/releases/blog/releases | wc -l) = %d ]",
+		len(y.versions)))
 }
 
 func (y *year) releaseBadly() {
@@ -152,6 +158,7 @@ func (y *year) releaseBadly() {
 		// Only the proof after the switch meets this one.
 		[3]string{`str_starts_with($_SERVER["HTTP_USER_AGENT"], "curl") && $_SERVER["REMOTE_ADDR"] != "127.0.0.2" && fail();`, "", "undo: serve release"},
 	)
+
 	y.newCode(bad[0])
 	y.expectFailure(y.write(bad[1])+releaseBlog, bad[2])
 	y.expectServed()
@@ -172,6 +179,7 @@ func (y *year) rollBack() {
 		y.expectFailure("drover deploy rollback", "no earlier release")
 		return
 	}
+
 	expectText(y.T, deploy(y.T, y.site, "drover deploy rollback"), "Only the code")
 	y.versions = y.versions[:len(y.versions)-1]
 	y.expectServed()
@@ -181,6 +189,7 @@ func (y *year) rollBack() {
 func (y *year) changeByHand() {
 	const written = "find /var/lib/drover/deploy/files -type f -printf '/%P\\n'"
 	node := pick(y, y.servers()...)
+
 	kind := pick(y,
 		[2]string{written, "rm %s"},
 		[2]string{written, "echo >>%s"},
@@ -189,6 +198,7 @@ func (y *year) changeByHand() {
 		[2]string{"echo php8.2-curl", "apt-get -qq remove %s"},
 		[2]string{"grep -o 'drover-files:.*' .ssh/authorized_keys", "sed -i /%s/d .ssh/authorized_keys"},
 	)
+
 	target := pick(y, slices.Sorted(strings.FieldsSeq(run(y.T, y.site, node, kind[0])))...)
 	y.Logf("%s: "+kind[1], node, target)
 	run(y.T, y.site, node, fmt.Sprintf(kind[1], target))

@@ -63,12 +63,14 @@ func TestSoakDeployYear(t *testing.T) {
 			y.T = t
 			visitors.t = t
 			defer logsOnFailure(t, s)
+
 			step.do(y)
 			y.apply()
 			y.expectAsTheFileSays()
 			if step.fault {
 				t.Logf("%d requests have failed", len(visitors.takeFailures()))
 			}
+
 			visitors.expectNoFailure(step.name)
 			visitors.expectNothingLost(y.servers()...)
 			failedInARow = 0
@@ -124,10 +126,12 @@ func (y *year) expectFailure(commands, pattern string) {
 // expectServed asks each server itself what it serves.
 func (y *year) expectServed() {
 	y.Helper()
+
 	want := []string{y.versions[len(y.versions)-1], cmp.Or(strings.TrimPrefix(y.lines["php"], "php memory_limit "), "128M"), "64M", "off"}
 	if y.lines["https"] != "" {
 		want[3] = "on"
 	}
+
 	want = append(append(want, slices.Compact(slices.Sorted(slices.Values(y.packages)))...), "curl")
 	for _, node := range y.servers() {
 		client := webClient(y.site, y.site.Topology.Addr(node, lab.V4).String())
@@ -143,7 +147,9 @@ func (y *year) expectServed() {
 // expectAsTheFileSays looks at the machines without deploy's help, and then asks deploy too.
 func (y *year) expectAsTheFileSays() {
 	y.Helper()
+
 	y.expectServed()
+
 	for i, node := range y.servers() {
 		script := "ls /etc/apache2/mods-enabled/rewrite.load\n"
 		iff := func(wanted bool, test string) {
@@ -155,6 +161,7 @@ func (y *year) expectAsTheFileSays() {
 				iff(wanted, "systemctl is-enabled "+unit)
 			}
 		}
+
 		has := func(topic, text string) bool { return strings.Contains(y.lines[topic], text) }
 		runs(true, "apache2", "mariadb", "drover-agent")
 		runs(i < 2, "drover", "drover-console")
@@ -168,10 +175,13 @@ func (y *year) expectAsTheFileSays() {
 			iff(has("alert", "hook"), "drover config show | grep /hook")
 			iff(has("ports", "closed"), "drover config show | grep 'allow *192'")
 			for port, wanted := range map[int]bool{80: true, 443: has("https", "https")} {
-				iff(wanted, fmt.Sprintf("[ $(drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c 'Route *1 ') = %d ]", port, len(y.servers())))
+				iff(wanted, fmt.Sprintf("[ $(drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c 'Route *1 ') = %d ]",
+					port, len(y.servers())))
 			}
 		}
+
 		run(y.T, y.site, node, script)
 	}
+
 	run(y.T, y.site, lab.Client, "drover deploy apply --dry-run --check")
 }

@@ -58,14 +58,17 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 		b := s.BrowserAt(s.Topology.Addr(node, lab.V4))
 		b.Trust(roots)
 		a.checked(b.Get(t.Context(), secureBlog+"/readme.html?by-proxy"))
-		logged := fmt.Sprintf("cat /var/log/*/*access.log | grep by-proxy | grep -wF %v", s.Topology.Addr(lab.Client, lab.V4))
+
+		logged := fmt.Sprintf("cat /var/log/*/*access.log | grep by-proxy | grep -wF %v",
+			s.Topology.Addr(lab.Client, lab.V4))
 		must.NoError(t, s.Until(t.Context(), node, logged))
 		run(t, s, node, "pgrep -u drover-proxy -x drover")
 	}
 	t.Logf("HTTPS took %v", time.Since(began))
 }
 
-// awaitProxies waits until every server answers for the shop through the VIP by HTTPS, and is in both of the director's web pools.
+// awaitProxies waits until every server answers for the shop through the VIP by HTTPS, and is in
+// both of the director's web pools.
 func awaitProxies(a author) {
 	seen := map[string]bool{}
 	must.NoError(a.T, lamp.Await(a.Context(), func() error {
@@ -76,6 +79,7 @@ func awaitProxies(a author) {
 		}
 		return nil
 	}))
+
 	for _, port := range []int{80, 443} {
 		must.NoError(a.T, a.site.Until(a.Context(), "director1", fmt.Sprintf("drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c Route | grep -x 3", port)))
 	}
@@ -84,10 +88,12 @@ func awaitProxies(a author) {
 // securePage fails unless the page comes without a redirect, matches the pattern, and has no link with http://.
 func (a author) securePage(path, pattern string) {
 	a.Helper()
+
 	page := a.get(path)
 	if page.Status != http.StatusOK {
 		a.Fatalf("%s: status %d to %q, want 200", path, page.Status, page.Header.Get("Location"))
 	}
+
 	a.expect(page, pattern)
 	if links := plainLink.FindAllString(page.Body, -1); links != nil {
 		a.Errorf("%s has links without HTTPS: %q", path, links)

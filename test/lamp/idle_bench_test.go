@@ -50,6 +50,7 @@ func printProcesses(t *testing.T, s lamp.Site, title string, span time.Duration)
 	for _, node := range lab.Servers {
 		before[node] = costs(t, s, node)
 	}
+
 	time.Sleep(span)
 	table := rounds.Table{Title: title, Columns: []string{"machine", "process", "% of a core", "wake-ups/s"}}
 	for _, node := range lab.Servers {
@@ -59,6 +60,7 @@ func printProcesses(t *testing.T, s lamp.Site, title string, span time.Duration)
 			record := map[string]any{"machine": node, "process": name, "cpu_percent": cpu, "wake_ups_per_second": wakeUps}
 			table.Row(record, node, name, fmt.Sprintf("%.2f", cpu), fmt.Sprintf("%.0f", wakeUps))
 		}
+
 		var all cost
 		after := costs(t, s, node)
 		for _, name := range slices.Sorted(maps.Keys(after)) {
@@ -66,8 +68,10 @@ func printProcesses(t *testing.T, s lamp.Site, title string, span time.Duration)
 			row(name, used)
 			all = cost{all.cpu + used.cpu, all.wakeUps + used.wakeUps}
 		}
+
 		row("all", all)
 	}
+
 	must.NoError(t, table.Print(os.Stdout))
 }
 
@@ -77,8 +81,17 @@ var voluntarySwitches = regexp.MustCompile(`\nvoluntary_ctxt_switches:\s*(\d+)`)
 func costs(t *testing.T, s lamp.Site, node string) map[string]cost {
 	systemd, err := s.Machine(node).PID()
 	must.NoError(t, err)
-	read := func(path string) string { text, _ := os.ReadFile(path); return string(text) } // a process may end meanwhile
-	number := func(text string) int { n, _ := strconv.Atoi(text); return n }
+
+	read := func(path string) string {
+		text, _ := os.ReadFile(path)
+		return string(text)
+	} // a process may end meanwhile
+
+	number := func(text string) int {
+		n, _ := strconv.Atoi(text)
+		return n
+	}
+
 	found := map[string]cost{}
 	processes, _ := filepath.Glob(fmt.Sprintf("/proc/%d/root/proc/[0-9]*", systemd))
 	for _, process := range processes {
@@ -87,25 +100,29 @@ func costs(t *testing.T, s lamp.Site, node string) map[string]cost {
 		if len(words) == 0 || stat == "" || filepath.Base(words[0]) != "drover" && !strings.Contains(read(process+"/cgroup"), ".slice/drover") {
 			continue
 		}
+
 		words[0] = filepath.Base(words[0])
 		name := strings.Join(words[:min(3, len(words))], " ")
 		c := found[name]
 		for _, ticks := range strings.Fields(stat[strings.LastIndex(stat, ")"):])[12:16] { // utime to cstime: proc_pid_stat(5)
 			c.cpu += time.Duration(number(ticks)) * 10 * time.Millisecond
 		}
+
 		threads, _ := filepath.Glob(process + "/task/*/status")
 		for _, thread := range threads {
 			if match := voluntarySwitches.FindStringSubmatch(read(thread)); match != nil {
 				c.wakeUps += number(match[1])
 			}
 		}
+
 		found[name] = c
 	}
+
 	return found
 }
 
-// countQueries logs all requests for some seconds. Each line of its output has a kind of request: how often it came, how
-// many statements that were, the account, and the start of its text.
+// countQueries logs all requests for some seconds. Each line of its output has a kind of request:
+// how often it came, how many statements that were, the account, and the start of its text.
 const countQueries = `mariadb -N <<'END'
 SET sql_log_bin = 0; TRUNCATE mysql.general_log; SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1;
 DO SLEEP(%f); SET GLOBAL general_log = 0;
@@ -123,18 +140,22 @@ func printQueries(t *testing.T, s lamp.Site, span time.Duration) {
 			record := map[string]any{"machine": node, "account": account, "request": kind, "requests_per_second": requests, "statements_per_second": statements}
 			table.Row(record, node, account, kind, fmt.Sprintf("%.1f", requests), fmt.Sprintf("%.1f", statements))
 		}
+
 		var allRequests, allStatements float64
 		for line := range strings.SplitSeq(run(t, s, node, fmt.Sprintf(countQueries, span.Seconds())), "\n") {
 			var requests, statements float64
 			_, err := fmt.Sscan(line, &requests, &statements)
 			must.NoError(t, err)
+
 			cells := strings.Split(line, "\t")
 			row(cells[2], cells[3], requests, statements)
 			allRequests = allRequests + requests
 			allStatements = allStatements + statements
 		}
+
 		row("all", "", allRequests, allStatements)
 	}
+
 	table.Note("drover_director runs the configured checks. The heartbeat, and two of three looks at a server's state, time a failover.")
 	must.NoError(t, table.Print(os.Stdout))
 }

@@ -20,7 +20,8 @@ var program = os.Getenv("DROVER")
 
 var swap = flag.Bool("swap-releases", false, "run the Apache tests on Debian 13, and the nginx tests on 12")
 
-// releaseFor returns the Debian of a site. Each web server runs on one release, so both are tested with no further root.
+// releaseFor returns the Debian of a site. Each web server runs on one release, so both are tested
+// with no further root.
 func releaseFor(web lab.Server) debian.Release {
 	if (web == lab.Nginx) != *swap {
 		return debian.Trixie
@@ -44,10 +45,12 @@ func newSite(t *testing.T, name string, web lab.Server, machines lab.LAMP) lamp.
 
 func buildSite(t *testing.T, c lamp.Config) lamp.Site {
 	t.Helper()
+
 	c.Debian = releaseFor(c.Web)
 	s, err := lamp.Up(t.Context(), c, func(string) {})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, s.Down()) })
+
 	run(t, s, "rs1", fmt.Sprintf("grep '^%d[.]' /etc/debian_version", c.Debian))
 	return s
 }
@@ -57,6 +60,7 @@ func logsOnFailure(t *testing.T, s lamp.Site) {
 	if !t.Failed() {
 		return
 	}
+
 	for _, node := range s.Machines()[1:] {
 		out, _ := s.Type(t.Context(), node, "journalctl -n 30 -u 'drover*'; tail -n 5 /var/log/*/error.log || true")
 		t.Logf("%s:\n%s", node, out)

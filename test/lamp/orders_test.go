@@ -16,6 +16,7 @@ import (
 func giveOrders(t *testing.T, s lamp.Site, console string) {
 	act := func(name string, env ...string) {
 		t.Helper()
+
 		t.Log("in the browser:", name)
 		browser := exec.CommandContext(t.Context(), "node", "--import=tsx", "test/lamp-orders.ts", name)
 		browser.Dir = "../../web"

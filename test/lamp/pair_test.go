@@ -49,18 +49,23 @@ func TestTwoMachines(t *testing.T) {
 // order tries until the shop confirms an order, and returns its token.
 func order(t *testing.T, b lamp.Browser) (token string) {
 	t.Helper()
+
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		ctx, stop := context.WithTimeout(t.Context(), 2*lamp.GiveUp)
 		defer stop()
+
 		if err := b.Register(ctx, rand.Text()); err != nil {
 			return err
 		}
+
 		page, err := b.Get(ctx, lamp.Shop)
 		token = page.Form().Get("token")
 		if err == nil {
 			_, err = b.Post(ctx, lamp.Shop+"/orders", page.Form())
 		}
+
 		return err
 	}))
+
 	return token
 }

@@ -20,8 +20,8 @@ const (
 	pluginParts = 30
 )
 
-// pluginMain offers its own update, as plugins from outside wordpress.org do. It also logs where it is updated, and whether
-// WordPress is in maintenance mode then.
+// pluginMain offers its own update, as plugins from outside wordpress.org do. It also logs where it
+// is updated, and whether WordPress is in maintenance mode then.
 const pluginMain = `<?php
 /*
  * Plugin Name: Bell
@@ -40,7 +40,8 @@ add_filter('upgrader_post_install', function ($result) {
 });
 `
 
-// pluginStatus prints the version of each part that is there, so it shows a missing part and one left from another version.
+// pluginStatus prints the version of each part that is there, so it shows a missing part and one
+// left from another version.
 const pluginStatus = `<?php echo '['; foreach (glob(__DIR__ . '/parts/*/*.txt') as $part) { readfile($part); } echo ']';`
 
 // pluginZip packs a version of the plugin. Half of its parts have the same name in each version.
@@ -50,6 +51,7 @@ func pluginZip(t *testing.T, version int) []byte {
 		files[fmt.Sprintf("parts/always/%d.txt", i)] = fmt.Sprint(version)
 		files[fmt.Sprintf("parts/only-%d/%d.txt", version, i)] = fmt.Sprint(version)
 	}
+
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
 	for name, content := range files {
@@ -58,6 +60,7 @@ func pluginZip(t *testing.T, version int) []byte {
 		_, err = file.Write([]byte(content))
 		must.NoError(t, err)
 	}
+
 	must.NoError(t, archive.Close())
 	return packed.Bytes()
 }
@@ -71,9 +74,11 @@ func offerUpdate(t *testing.T, s lamp.Site) {
 
 func awaitPlugin(t *testing.T, s lamp.Site, version int) {
 	t.Helper()
+
 	parts := bytes.Repeat(fmt.Append(nil, version), pluginParts)
 	onAllServers(t, s, pluginURL+"status.php", http.StatusOK, "["+string(parts)+"]")
 	onAllServers(t, s, lamp.Blog+"/wp-login.php", http.StatusOK, "Log In") // not in maintenance
+
 	for _, node := range s.Config.LAMP.ServerNodes() {
 		must.NoError(t, s.Until(t.Context(), node, fmt.Sprintf("grep 'Version: %d' /var/www/blog/wp-content/plugins/bell/bell.php", version)))
 	}
@@ -98,8 +103,8 @@ func (a author) pluginAction(action string) lamp.Page {
 	return page
 }
 
-// installPlugin installs and updates the plugin, and returns where the update ran. After each step it waits for the servers,
-// as a person reads the page: sync is asynchronous.
+// installPlugin installs and updates the plugin, and returns where the update ran. After each step
+// it waits for the servers, as a person reads the page: sync is asynchronous.
 func (a author) installPlugin() (updatedOn string) {
 	nonce := a.expect(a.get("/wp-admin/plugin-install.php?tab=upload"), formNonce)
 	page := a.upload("/wp-admin/update.php?action=upload-plugin", map[string]string{"_wpnonce": nonce}, "pluginzip", "bell.zip", pluginZip(a.T, 1))

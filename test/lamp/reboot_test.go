@@ -43,10 +43,13 @@ func (r *readership) visit(title string) {
 func (r *readership) note(title string, want int, send func(context.Context) (lamp.Page, error)) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+
 	began := time.Now()
 	page, err := send(ctx)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.requests = r.requests + 1
 	r.slowest = max(r.slowest, time.Since(began))
 	if err != nil || page.Status != want {
@@ -64,9 +67,11 @@ func (r *readership) during(what string, do func()) {
 		defer r.mu.Unlock()
 		return r.requests
 	}
+
 	began := time.Now()
 	r.Logf("%s: %s", began.Format(time.StampMilli), what)
 	do()
+
 	enough := count() + 20
 	must.NoError(r.T, lamp.Await(r.Context(), func() error {
 		if n := count(); n < enough {
@@ -74,19 +79,23 @@ func (r *readership) during(what string, do func()) {
 		}
 		return nil
 	}))
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.Logf("%s: %.0f s, %d requests, %d failed, the slowest took %.1f s", what, time.Since(began).Seconds(), r.requests, len(r.failures), r.slowest.Seconds())
+
+	r.Logf("%s: %.0f s, %d requests, %d failed, the slowest took %.1f s",
+		what, time.Since(began).Seconds(), r.requests, len(r.failures), r.slowest.Seconds())
 	if len(r.failures) > 0 {
 		r.Errorf("%s: requests have failed:\n%s", what, strings.Join(r.failures, "\n"))
 	}
+
 	r.requests = 0
 	r.slowest = 0
 	r.failures = nil
 }
 
-// TestRebootInTurn moves the primary, restarts its MariaDB, and reboots every machine, while WordPress serves. No request may
-// fail, and no post may be lost.
+// TestRebootInTurn moves the primary, restarts its MariaDB, and reboots every machine, while
+// WordPress serves. No request may fail, and no post may be lost.
 func TestRebootInTurn(t *testing.T) {
 	if *reboots == 0 {
 		t.Skip("needs -reboots")
@@ -115,12 +124,25 @@ func TestRebootInTurn(t *testing.T) {
 			}
 		})
 	}
-	r.during("switchover", func() { run(t, s, "rs1", "drover mariadb switchover --to rs2"); settle() })
-	r.during("restart of the primary's MariaDB", func() { run(t, s, "rs2", "systemctl restart mariadb"); settle() })
+	r.during("switchover", func() {
+		run(t, s, "rs1", "drover mariadb switchover --to rs2")
+		settle()
+	})
+	r.during("restart of the primary's MariaDB", func() {
+		run(t, s, "rs2", "systemctl restart mariadb")
+		settle()
+	})
 	for range *reboots {
-		r.during("switchover", func() { run(t, s, "rs1", "drover mariadb switchover --to rs1"); settle() })
+		r.during("switchover", func() {
+			run(t, s, "rs1", "drover mariadb switchover --to rs1")
+			settle()
+		})
+
 		for _, node := range slices.Concat(lab.Servers, s.Config.LAMP.DirectorNodes()) {
-			r.during("reboot of "+node, func() { typeReboot(t, s, node); settle() })
+			r.during("reboot of "+node, func() {
+				typeReboot(t, s, node)
+				settle()
+			})
 		}
 	}
 	stop()

@@ -52,20 +52,25 @@ func session(t *testing.T, s lamp.Site) {
 	b := s.Browser()
 	seen := map[string]bool{}
 	must.NoError(t, b.Register(t.Context(), "<b>O'Neil 王"))
+
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page := get(t, b, "/")
 		if !strings.Contains(page.Body, "Log out &lt;b&gt;O&#039;Neil 王") {
 			t.Fatalf("%s does not show the escaped name:\n%s", page.Server, page.Body)
 		}
+
 		seen[page.Server] = true
 		if len(seen) < s.Config.LAMP.Servers {
 			return fmt.Errorf("only %v answer", seen)
 		}
+
 		return nil
 	}))
+
 	if s.Browser().Register(t.Context(), "<b>O'Neil 王") == nil {
 		t.Error("another password opens the account")
 	}
+
 	_, err := b.Post(t.Context(), lamp.Shop+"/logout", get(t, b, "/").Form())
 	if page := get(t, b, "/orders"); err != nil || page.Status != http.StatusSeeOther {
 		t.Errorf("after the logout (%v), the orders have status %d", err, page.Status)
@@ -79,6 +84,7 @@ func orderTwice(t *testing.T, s lamp.Site) {
 		_, err := b.Post(t.Context(), lamp.Shop+"/orders", form)
 		must.NoError(t, err)
 	}
+
 	if n := strings.Count(get(t, b, "/orders").Body, "Brass bell"); n != 1 {
 		t.Errorf("%d orders, want 1", n)
 	}
@@ -100,9 +106,11 @@ func wrongForms(t *testing.T, s lamp.Site) {
 		form := get(t, b, "/").Form()
 		form.Set(row.field, row.value)
 		if page, err := b.Post(t.Context(), lamp.Shop+"/orders", form); page.Status != row.want {
-			t.Errorf("%s=%s: status %d (%v), want %d", row.field, url.QueryEscape(row.value), page.Status, err, row.want)
+			t.Errorf("%s=%s: status %d (%v), want %d",
+				row.field, url.QueryEscape(row.value), page.Status, err, row.want)
 		}
 	}
+
 	if !strings.Contains(get(t, b, "/orders").Body, "None yet") {
 		t.Error("a wrong form has made an order")
 	}
@@ -115,6 +123,7 @@ func uploads(t *testing.T, s lamp.Site) {
 	if status := upload(t, b, script); status != http.StatusBadRequest {
 		t.Errorf("a file that is no picture: status %d", status)
 	}
+
 	for i := range 3 {
 		picture := fmt.Sprint("GIF89a\x01\x00\x01\x00\x00\x00\x00;", script, i)
 		status := upload(t, b, picture)
@@ -122,6 +131,7 @@ func uploads(t *testing.T, s lamp.Site) {
 		if !strings.Contains(get(t, b, "/pictures").Body, file) {
 			t.Fatalf("status %d, and the page lacks %s", status, file)
 		}
+
 		everywhere(t, s, lamp.Uploads+file, picture)
 	}
 }
@@ -130,10 +140,12 @@ func upload(t *testing.T, b lamp.Browser, content string) (status int) {
 	var body strings.Builder
 	form := multipart.NewWriter(&body)
 	must.NoError(t, form.WriteField("csrf", get(t, b, "/pictures").Form().Get("csrf")))
+
 	file, err := form.CreateFormFile("picture", "sheep.php")
 	must.NoError(t, err)
 	_, _ = io.WriteString(file, content)
 	must.NoError(t, form.Close())
+
 	page, _ := b.Send(t.Context(), http.MethodPost, lamp.Shop+"/pictures", form.FormDataContentType(), body.String())
 	return page.Status
 }
@@ -151,6 +163,7 @@ func opcodeCache(t *testing.T, s lamp.Site) {
 // everywhere waits until each server has this answer.
 func everywhere(t *testing.T, s lamp.Site, url, want string) {
 	t.Helper()
+
 	for _, node := range s.Config.LAMP.ServerNodes() {
 		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Get(t.Context(), url)

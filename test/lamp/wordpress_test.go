@@ -30,8 +30,9 @@ var blogServer = flag.String("blog-server", string(lab.Apache), "web server of T
 
 const pluginRounds = 20
 
-// TestWordPress follows lamp.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
-// machines, and restores the site from its backups. Last, it adds HTTPS.
+// TestWordPress follows lamp.md, and works in WordPress through the VIP, with rr and no
+// persistence. Then it destroys all machines, and restores the site from its backups. Last, it adds
+// HTTPS.
 func TestWordPress(t *testing.T) {
 	machines := lab.LAMP{Servers: 3, App: lab.WordPress}
 	web := lab.Server(*blogServer)
@@ -81,9 +82,11 @@ func checkRelay(t *testing.T, s lamp.Site) {
 			return err
 		}
 		defer response.Body.Close()
+
 		if page, err := io.ReadAll(response.Body); err != nil || !bytes.Contains(page, []byte("WordPress &rsaquo; Installation")) {
 			return fmt.Errorf("%s: %s (%v):\n%s", s.SiteURL(), response.Status, err, page)
 		}
+
 		return nil
 	}))
 }
@@ -104,6 +107,7 @@ func usePictures(a author) (kept, deleted []picture) {
 		for _, size := range p.Details.Sizes {
 			onAllServers(a.T, a.site, size.URL, http.StatusOK, "PNG")
 		}
+
 		if i%2 == 0 {
 			kept = append(kept, p)
 		} else {
@@ -111,6 +115,7 @@ func usePictures(a author) (kept, deleted []picture) {
 			deleted = append(deleted, p)
 		}
 	}
+
 	return kept, deleted
 }
 
@@ -125,6 +130,7 @@ func usePlugin(a author) {
 		updates[a.installPlugin()]++
 		a.removePlugin()
 	}
+
 	a.installPlugin()
 	want := []string{"rs1 in maintenance", "rs2 in maintenance", "rs3 in maintenance"}
 	if got := slices.Sorted(maps.Keys(updates)); !slices.Equal(got, want) {
@@ -135,18 +141,23 @@ func usePlugin(a author) {
 // checkBlog asks every server for each post and picture. posts maps texts to permalinks.
 func checkBlog(t *testing.T, s lamp.Site, posts map[string]string, kept, deleted []picture) {
 	t.Helper()
+
 	for text, link := range posts {
 		onAllServers(t, s, link, http.StatusOK, text)
 	}
+
 	for _, p := range kept {
 		onAllServers(t, s, p.URL, http.StatusOK, p.content)
 	}
+
 	for _, p := range deleted {
 		for _, size := range p.Details.Sizes {
 			onAllServers(t, s, size.URL, http.StatusNotFound, "")
 		}
 	}
-	// The blog sorts before the shop, so Apache gives it all requests without a known host. The health check must not mind.
+
+	// The blog sorts before the shop, so Apache gives it all requests without a known host. The
+	// health check must not mind.
 	seen := map[string]bool{}
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page, err := s.Browser().Get(t.Context(), lamp.Shop)
@@ -166,19 +177,23 @@ find . -path './wp-content/upgrade*' -prune -o -type f -exec sha256sum {} + | so
 // sameFiles checks that all servers have the same files and that no guard has paused sync, and returns the list.
 func sameFiles(t *testing.T, s lamp.Site) string {
 	t.Helper()
+
 	var lists []string
 	for _, node := range lab.Servers {
 		run(t, s, node, "drover files sync blog")
 	}
+
 	for _, node := range lab.Servers {
 		lists = append(lists, run(t, s, node, listFiles))
 		if diff := cmp.Diff(lists[0], lists[len(lists)-1]); diff != "" {
 			t.Errorf("files (-rs1 +%s):\n%s", node, diff)
 		}
 	}
+
 	if strings.Contains(lists[0], "/.maintenance") {
 		t.Error("WordPress is in maintenance mode")
 	}
+
 	run(t, s, "rs2", "drover files diff")
 	return lists[0]
 }
@@ -188,11 +203,14 @@ func copyRepository(t *testing.T, s lamp.Site) string {
 	for _, node := range lab.Servers {
 		run(t, s, node, "systemctl kill --signal=STOP drover-agent") // nothing changes while tar reads
 	}
+
 	folder := t.TempDir()
 	archive, err := s.Machine("director2").Command(t.Context(), "tar", "-C", "/srv/backups/shop", "-c", ".").Output()
 	must.NoError(t, err)
+
 	unpack := exec.CommandContext(t.Context(), "tar", "-C", folder, "-x")
 	unpack.Stdin = bytes.NewReader(archive)
 	must.NoError(t, unpack.Run())
+
 	return folder
 }

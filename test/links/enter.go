@@ -26,10 +26,12 @@ func NeedRoot(t *testing.T) {
 // it ends.
 func Enter(t *testing.T) {
 	t.Helper()
+
 	NeedRoot(t)
 	runtime.LockOSThread()
 	before, err := netns.Get()
 	must.NoError(t, err)
+
 	created, err := netns.New() // and enters it
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -38,9 +40,11 @@ func Enter(t *testing.T) {
 			t.Errorf("leave the namespace: %v", err) // the thread stays locked and is thrown away
 			return
 		}
+
 		before.Close()
 		runtime.UnlockOSThread()
 	})
+
 	setUp(t)
 }
 
@@ -57,18 +61,24 @@ func setUp(t *testing.T) {
 // Other makes a second namespace, which f runs in now and then.
 func Other(t *testing.T) (in func(f func())) {
 	t.Helper()
+
 	here, err := netns.Get()
 	must.NoError(t, err)
 	other, err := netns.New()
 	must.NoError(t, err)
 	must.NoError(t, netns.Set(here))
-	t.Cleanup(func() { other.Close(); here.Close() })
+	t.Cleanup(func() {
+		other.Close()
+		here.Close()
+	})
+
 	in = func(f func()) {
 		t.Helper()
 		must.NoError(t, netns.Set(other))
 		defer func() { must.NoError(t, netns.Set(here)) }()
 		f()
 	}
+
 	in(func() { setUp(t) })
 	return in
 }
@@ -84,11 +94,13 @@ func AddVeth(t *testing.T, name, peer string) {
 // AddVethTo makes a veth pair with its second end in another namespace, both up.
 func AddVethTo(t *testing.T, name, peer string, in func(func())) {
 	t.Helper()
+
 	AddVeth(t, name, peer)
 	end := Device(t, peer)
 	var fd netns.NsHandle
 	in(func() { fd, _ = netns.Get() })
 	defer fd.Close()
+
 	must.NoError(t, netlink.LinkSetNsFd(end, int(fd)))
 	in(func() { must.NoError(t, netlink.LinkSetUp(Device(t, peer))) })
 }
@@ -106,11 +118,14 @@ func Device(t *testing.T, name string) netlink.Link {
 // AddAddress adds an address such as 192.0.2.1/24, without duplicate address detection.
 func AddAddress(t *testing.T, name, cidr string) {
 	t.Helper()
+
 	address, err := netlink.ParseAddr(cidr)
 	must.NoError(t, err)
+
 	if address.IP.To4() == nil {
 		address.Flags = unix.IFA_F_NODAD
 	}
+
 	must.NoError(t, netlink.AddrAdd(Device(t, name), address))
 }
 
@@ -125,6 +140,7 @@ func AddRoute(t *testing.T, destination, gateway string) {
 // PrivateRun gives the test a run folder of its own, with nothing mounted.
 func PrivateRun(t *testing.T) {
 	t.Helper()
+
 	NeedRoot(t)
 	run := t.TempDir()
 	t.Setenv("DROVER_RUN", run)

@@ -21,19 +21,22 @@ type Interface struct {
 	Addresses []string // as "192.0.2.1/24"
 }
 
-// Within runs f on a thread in a new network namespace, which ends with it. The interfaces are up by then, and have only the addresses
-// that they are given.
+// Within runs f on a thread in a new network namespace, which ends with it. The interfaces are up
+// by then, and have only the addresses that they are given.
 func Within(t *testing.T, f func(), interfaces ...Interface) {
 	t.Helper()
+
 	err := namespace.OnOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
 		}
+
 		for _, i := range interfaces {
 			if err := i.make(); err != nil {
 				return fmt.Errorf("%s: %w", i.Name, err)
 			}
 		}
+
 		f()
 		return nil
 	})
@@ -45,26 +48,32 @@ func Within(t *testing.T, f func(), interfaces ...Interface) {
 func (i *Interface) make() error {
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name = i.Name
+
 	if err := netlink.LinkAdd(&netlink.Veth{LinkAttrs: attrs, PeerName: "far-" + i.Name}); err != nil {
 		return err
 	}
+
 	for _, name := range []string{i.Name, "far-" + i.Name} {
 		link, err := netlink.LinkByName(name)
 		if err != nil {
 			return err
 		}
+
 		const none = 1 // IN6_ADDR_GEN_MODE_NONE: no address of the kernel's own choice
 		if err := errors.Join(netlink.LinkSetIP6AddrGenMode(link, none), netlink.LinkSetUp(link)); err != nil {
 			return err
 		}
 	}
+
 	if err := awaitCarrier(i.Name); err != nil { // packets and routes are lost before
 		return err
 	}
+
 	link, err := netlink.LinkByName(i.Name)
 	if err != nil {
 		return err
 	}
+
 	for _, text := range i.Addresses {
 		a, err := netlink.ParseAddr(text)
 		if err != nil {
@@ -73,10 +82,12 @@ func (i *Interface) make() error {
 		if a.IP.To4() == nil {
 			a.Flags = unix.IFA_F_NODAD
 		}
+
 		if err := netlink.AddrAdd(link, a); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -91,37 +102,47 @@ func awaitCarrier(name string) error {
 			}
 			up = up && link.Attrs().OperState == netlink.OperUp
 		}
+
 		if up {
 			return nil
 		}
 	}
+
 	return errors.New("it does not come up")
 }
 
-// Addresses returns those of all interfaces as "192.0.2.1/24 [peer 192.0.2.2/32] on eth0", or on vrrp.51@eth0 where that is a VMAC.
+// Addresses returns those of all interfaces as "192.0.2.1/24 [peer 192.0.2.2/32] on eth0", or on
+// vrrp.51@eth0 where that is a VMAC.
 func Addresses(t *testing.T) (all []string) {
 	t.Helper()
+
 	interfaces, err := netlink.LinkList()
 	must.NoError(t, err)
+
 	names := map[int]string{}
 	for _, l := range interfaces {
 		names[l.Attrs().Index] = l.Attrs().Name
 	}
+
 	for _, l := range interfaces {
 		list, err := netlink.AddrList(l, netlink.FAMILY_ALL)
 		must.NoError(t, err)
+
 		for _, a := range list {
 			text := a.IPNet.String()
 			if a.Peer != nil {
 				text += " peer " + a.Peer.String()
 			}
+
 			text += " on " + l.Attrs().Name
 			if l.Type() == "macvlan" {
 				text += "@" + names[l.Attrs().ParentIndex]
 			}
+
 			all = append(all, text)
 		}
 	}
+
 	slices.Sort(all)
 	return all
 }

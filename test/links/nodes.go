@@ -33,7 +33,8 @@ func InNamed(name string, f func() error) error {
 	return In(ns, f)
 }
 
-// Nodes are the named namespaces of one test. A namespace's name is Prefix and the node's name. The node "" is the host.
+// Nodes are the named namespaces of one test. A namespace's name is Prefix and the node's name. The
+// node "" is the host.
 type Nodes struct {
 	*testing.T
 	Prefix string
@@ -50,6 +51,7 @@ func (n Nodes) In(node string, f func() error) error {
 // Exec runs a program on a node, and returns its output and exit status. It ends the test if the program can't start.
 func (n Nodes) Exec(node, stdin string, args ...string) (output string, exit int) {
 	n.Helper()
+
 	must.NoError(n.T, n.In(node, func() error {
 		cmd := exec.Command(args[0], args[1:]...)
 		cmd.Stdin = strings.NewReader(stdin)
@@ -59,8 +61,10 @@ func (n Nodes) Exec(node, stdin string, args ...string) (output string, exit int
 		if errors.As(err, new(*exec.ExitError)) {
 			return nil
 		}
+
 		return err
 	}))
+
 	return output, exit
 }
 
@@ -75,5 +79,7 @@ func (n Nodes) IP(node, lines string) {
 // Sysctl writes a node's setting below net/ipv4.
 func (n Nodes) Sysctl(node, setting, value string) {
 	n.Helper()
-	must.NoError(n.T, n.In(node, func() error { return os.WriteFile("/proc/sys/net/ipv4/"+setting, []byte(value), 0o644) }))
+	must.NoError(n.T, n.In(node, func() error {
+		return os.WriteFile("/proc/sys/net/ipv4/"+setting, []byte(value), 0o644)
+	}))
 }

@@ -12,12 +12,16 @@ import (
 // PassProgram loads an XDP program that passes everything and takes no fragments.
 func PassProgram(t *testing.T, name string) *ebpf.Program {
 	t.Helper()
+
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
-		Name: name, Type: ebpf.XDP, License: "Dual BSD/GPL",
+		Name:         name,
+		Type:         ebpf.XDP,
+		License:      "Dual BSD/GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()}, // XDP_PASS
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { program.Close() })
+
 	return program
 }
 

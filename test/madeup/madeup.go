@@ -20,15 +20,19 @@ func File(seed uint64) string {
 	if m.IntN(2) == 0 {
 		m.global()
 	}
+
 	for i := range m.IntN(3) {
 		m.group(i)
 	}
+
 	for i := range 1 + m.IntN(3) {
 		m.virtual(i)
 	}
+
 	if m.IntN(2) == 0 {
 		m.vrrp(1 + m.IntN(3))
 	}
+
 	return m.out.String()
 }
 
@@ -47,6 +51,7 @@ func (m *fileMaker) block(head string, inside func()) {
 	} else {
 		m.line("%s {", head)
 	}
+
 	m.depth++
 	inside()
 	m.depth--
@@ -134,6 +139,7 @@ func (m *fileMaker) virtual(i int) {
 	case 1:
 		head = fmt.Sprintf("virtual_server group G%d", i)
 	}
+
 	m.block(head, func() {
 		m.some(1, func() {
 			if m.IntN(10) > 0 {
@@ -148,6 +154,7 @@ func (m *fileMaker) virtual(i int) {
 				m.line("protocol %s", m.pick("TCP UDP|ICMP"))
 			}
 		})
+
 		m.some(4,
 			m.say("delay_loop", "6 10 1.5|0 x"), m.say("persistence_timeout", "50 300|0 x"), m.say("persistence_granularity", "255.255.255.0|x"),
 			m.say("quorum", "1 2 3 9|0 x"), m.say("hysteresis", "0 1 2|x"), m.say("virtualhost", "www.example.com"),
@@ -157,9 +164,11 @@ func (m *fileMaker) virtual(i int) {
 			func() { m.line("sorry_server 198.51.100.250 %s", m.pick("80 8080")) },
 			m.flag("sorry_server_inhibit"), m.flag("sh-port"), m.flag("ha_suspend"), m.flag("smtp_alert"),
 		)
+
 		for j := range m.IntN(4) {
 			m.real(j)
 		}
+
 		if i == 2 {
 			m.out.WriteString("\tweight 5\n") // of the servers above that have none
 		}
@@ -173,6 +182,7 @@ func (m *fileMaker) real(j int) {
 			m.say("notify_up", "/bin/true"), m.say("notify_down", "/bin/true"), m.say("lb_kind", "NAT DR TUN|XX"), m.say("virtualhost", "a.example.com"),
 			m.say("delay_loop", "3|x"), m.say("retry", "2|x"), m.flag("alpha"), m.unknown(), m.flag("smtp_alert"),
 		)
+
 		for range m.IntN(3) {
 			m.check()
 		}
@@ -198,23 +208,35 @@ func (m *fileMaker) check() {
 						m.say("digest", "9b3a0c85a887a256d6939da88aabd8cd|abc"), m.say("virtualhost", "b.example.com"), m.say("regex", "^OK$ ok"), m.unknown())
 				})
 			}
+
 			m.connect()
 			m.some(5, m.flag("fast_recovery"), m.say("http_protocol", "1.0 1.0C 1.1|2.0"), m.flag("enable_sni"))
 		})
+
 	case "MISC_CHECK":
 		m.block(kind, func() {
 			m.line("misc_path %s", m.pick("/bin/true /bin/false"))
 			m.some(3, m.say("misc_timeout", "5|x"), m.flag("misc_dynamic"), m.unknown())
 		})
+
 	case "SMTP_CHECK":
-		m.block(kind, func() { m.connect(); m.some(3, m.say("helo_name", "lvs.example.com")) })
+		m.block(kind, func() {
+			m.connect()
+			m.some(3, m.say("helo_name", "lvs.example.com"))
+		})
+
 	case "DNS_CHECK":
-		m.block(kind, func() { m.connect(); m.some(2, m.say("type", "A SOA|PTRX"), m.say("name", "example.com")) })
+		m.block(kind, func() {
+			m.connect()
+			m.some(2, m.say("type", "A SOA|PTRX"), m.say("name", "example.com"))
+		})
+
 	case "UDP_CHECK":
 		m.block(kind, func() {
 			m.connect()
 			m.some(3, m.say("payload", "0102|0xzz"), m.say("require_reply", "ab01"), m.say("min_reply_length", "2|x"))
 		})
+
 	default:
 		m.block(kind, func() { m.connect() })
 	}

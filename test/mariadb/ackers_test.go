@@ -31,7 +31,8 @@ func (n *node) awaitNote(text string, want bool) {
 	n.t.Helper()
 	n.await(fmt.Sprintf("%s to have %s in its notes: %t", n.name, text, want), func() bool {
 		var all string
-		return n.root.QueryRow("SELECT GROUP_CONCAT(value) FROM drover.notes").Scan(&all) == nil && strings.Contains(all, text) == want
+		return n.root.QueryRow("SELECT GROUP_CONCAT(value) FROM drover.notes").Scan(&all) == nil &&
+			strings.Contains(all, text) == want
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 func TestSlowAutoFailover(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newAutoSite(t, 2, "failover_limit 1000 10s")
 	for i, f := range singleFaults {
 		if f.main {

@@ -15,7 +15,8 @@ import (
 // addBackups stops the node's agent, and adds a backup block. Only the first backup is due by the schedule.
 func (n *node) addBackups() {
 	n.stopAgent()
-	n.write("drover.conf", n.read("drover.conf")+fmt.Sprintf("backup {\nrepository %s/backups\nserver_name %s\ntakeover 6s\n", n.folder, n.name)+
+	n.write("drover.conf", n.read("drover.conf")+fmt.Sprintf("backup {\nrepository %s/backups\nserver_name %s\ntakeover 6s\n",
+		n.folder, n.name)+
 		"full "+time.Now().Add(-48*time.Hour).Format("Mon 15:04")+"\nincremental never\nverify never\nmariadb {\nsocket DIR/socket\nbinlog_every 1s\n}\n}\n")
 }
 
@@ -31,7 +32,10 @@ func (n *node) backups() (s wire.BackupStatus) {
 
 func (n *node) awaitBackup(after time.Time) {
 	n.t.Helper()
-	n.await("a backup", func() bool { last := n.backups().Last; return last != nil && last.Time.After(after) })
+	n.await("a backup", func() bool {
+		last := n.backups().Last
+		return last != nil && last.Time.After(after)
+	})
 	n.t.Logf("a backup after %s", time.Since(after))
 }
 
@@ -96,7 +100,10 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 	db.backup("run")
 
 	t.Log("none is left")
-	s.await("a full server", func() bool { fill("boss"); return db.root.Ping() != nil })
+	s.await("a full server", func() bool {
+		fill("boss")
+		return db.root.Ping() != nil
+	})
 	db.backup("run")
 	db.startAgent()
 	db.awaitArchive()

@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
 )
 
-// failingTable can be dumped, but not loaded by another server of the lab: its file exists there already, or its tablespace
-// is missing.
+// failingTable can be dumped, but not loaded by another server of the lab: its file exists there
+// already, or its tablespace is missing.
 func (s *site) failingTable() string {
 	return "CREATE TABLE shop.elsewhere (n INT) " + either("DATA DIRECTORY='"+s.folder+"/elsewhere'", "TABLESPACE elsewhere")
 }
@@ -116,15 +116,18 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	for _, write := range []string{"UPDATE shop.sessions SET n=-1", ""} {
 		t.Logf("a restart empties the replica's MEMORY table; then: %q", write)
 		db2.start()
+
 		s.await("an alarm", func() bool {
 			problems := db2.status().Problems
 			return len(problems) == 1 && problems[0].Kind == "DIFFERS"
 		})
+
 		cure := []string{"rejoin", "--clone"}
 		if write != "" { // which stops replication
 			db1.sql(write)
 			cure = cure[:1]
 		}
+
 		s.contains(db2.ok(cure...), "Copied all data")
 		s.healthy()
 		db2.wantSQL(tables, db1.sql(tables))
@@ -143,6 +146,7 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 
 func (n *node) awaitExpiry() {
 	n.t.Helper()
+
 	oldest := strings.Fields(n.sql("SHOW BINARY LOGS"))[0]
 	n.await(oldest+" to expire", func() bool {
 		n.sql("FLUSH LOCAL BINARY LOGS")

@@ -33,8 +33,10 @@ func newAutoSite(t *testing.T, servers int, more string) *autoSite {
 	d.write("drover.conf", "cluster {\n}\n")
 	d.startAgent()
 	t.Cleanup(d.stopAgent)
+
 	d.awaitAgent()
 	d.cluster("init", "-f", d.path("drover.conf"), "--address", d.addr.String(), "--name", d.name, "--role", "director")
+
 	for _, n := range s.nodes {
 		n.stopAgent()
 		n.write("drover.conf", strings.Replace(n.read("drover.conf"), "{\n", "{\nfailover auto\n"+more+"\n", 1)+"cluster {\n}\n")
@@ -43,19 +45,23 @@ func newAutoSite(t *testing.T, servers int, more string) *autoSite {
 		if n == s.nodes[0] {
 			s.contains(n.ok("status"), "db1 is in no cluster")
 		}
+
 		s.await("a quorum", func() bool { // etcd may still be adding the last voter
 			out, _ := s.lab.Exec(t.Context(), d.host, "env", d.clusterVariable(), "drover", "cluster", "status", "--json")
 			return regexp.MustCompile(`"quorum": ?true`).Match(out)
 		})
+
 		token := regexp.MustCompile(`d1\.\S+`).FindString(d.cluster("token", "--role", "database"))
 		n.cluster("join", d.addr.String(), token, "-f", n.path("drover.conf"), "--address", n.addr.String(), "--name", n.name)
 		if n == s.nodes[0] {
 			s.contains(strings.Join(strings.Fields(n.ok("status")), " "), "need a third as witness")
 		}
 	}
+
 	for _, n := range append([]*node{d}, s.nodes...) {
 		s.machines[n] = n.machine(n != d)
 	}
+
 	return s
 }
 
@@ -101,6 +107,7 @@ func (n *node) machine(database bool) *faults.Machine {
 			if pid := n.pid(); pid > 0 {
 				pids = append(pids, pid)
 			}
+
 			return pids
 		},
 		Kill: func() {

@@ -14,10 +14,12 @@ import (
 func (n *node) within(limit time.Duration, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
+
 	cmd := n.command(ctx, append([]string{alias, "-f", n.path("drover.conf")}, args...)...)
 	var out, complaints bytes.Buffer
 	cmd.Stdout = &out
 	cmd.Stderr = &complaints
+
 	err := n.lab.Start(n.host, cmd)
 	if err == nil {
 		err = cmd.Wait()
@@ -28,6 +30,7 @@ func (n *node) within(limit time.Duration, args ...string) (string, error) {
 	if args[0] != "status" {
 		n.t.Logf("%s %s# drover %s %s\n%s", time.Now().Format("04:05.0"), n.name, alias, strings.Join(args, " "), &out)
 	}
+
 	return out.String(), err
 }
 

@@ -11,15 +11,18 @@ const describeEvents = `SELECT event_name, definer, sql_mode, time_zone, charact
 // runsEvents waits for two more ticks from the node, and checks that no other has an event enabled.
 func (n *node) runsEvents(enabled string, others ...*node) {
 	n.t.Helper()
+
 	const ticks = "SELECT COUNT(*) FROM shop.ticks WHERE server=@@server_id"
 	for range 2 {
 		before := n.sql(ticks)
 		n.await("a tick on "+n.name, func() bool { return n.sql(ticks) != before })
 	}
+
 	const query = "SELECT event_name FROM information_schema.events WHERE status='ENABLED' ORDER BY 1"
 	if got := strings.ReplaceAll(n.sql(query), "\n", " "); got != enabled {
 		n.t.Fatalf("%s runs %q, want %q", n.name, got, enabled)
 	}
+
 	for _, other := range others {
 		if got := other.sql(query); got != "" {
 			n.t.Fatalf("the replica %s runs %q", other.name, got)

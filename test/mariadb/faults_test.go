@@ -38,15 +38,17 @@ var manualFaults = []struct {
 	{"kill during a switchover", (*trial).killDuringSwitchover},
 }
 
-// TestFaults looks for every acknowledged order after each fault. Seeds 1 to 10 have three servers, 11 to 20 two, and so on.
-// Runs share a site, so each also meets what earlier ones have left.
+// TestFaults looks for every acknowledged order after each fault. Seeds 1 to 10 have three servers,
+// 11 to 20 two, and so on. Runs share a site, so each also meets what earlier ones have left.
 func TestFaults(t *testing.T) {
 	t.Parallel()
+
 	end := *seed + *runs
 	for round := (*seed - 1) / len(manualFaults); round*len(manualFaults)+1 < end; round++ {
 		first := max(*seed, round*len(manualFaults)+1)
 		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
 			t.Parallel()
+
 			s := newSite(t, options{servers: 3 - round%2})
 			for n := first; n < end && (n-1)/len(manualFaults) == round; n++ {
 				fault := manualFaults[(n-1)%len(manualFaults)]
@@ -54,6 +56,7 @@ func TestFaults(t *testing.T) {
 				if *runs > 5 {
 					pause = gentle / 3
 				}
+
 				t.Logf("seed %d, %d servers: %s", n, s.servers, fault.name)
 				r := &trial{primary: s.healthy(), load: s.startLoad(pause), random: rand.New(rand.NewPCG(uint64(n), 0))}
 				r.stick(r.primary)
@@ -77,6 +80,7 @@ func (r *trial) replace(undo func()) {
 	if got := r.pool(r.writer); got != next.name {
 		r.t.Fatalf("the writer VIP leads to %q, want %s", got, next.name)
 	}
+
 	r.primary.ok("rejoin")
 }
 
@@ -85,13 +89,16 @@ func (r *trial) farBehind() {
 	for _, n := range r.except(r.primary) {
 		n.sql("STOP SLAVE SQL_THREAD")
 	}
+
 	r.flows(int64(2 * time.Second / r.pause))
 	undo := r.primary.crash()
+
 	for _, n := range r.except(r.primary) {
 		if *runs <= 5 || r.random.IntN(2) == 0 {
 			n.sql("STOP SLAVE")
 		}
 	}
+
 	r.replace(undo)
 }
 
@@ -101,10 +108,12 @@ func (r *trial) deafReplica() {
 	if r.servers > 2 {
 		r.flows(50)
 	}
+
 	undo := r.primary.crash()
 	if r.servers > 2 {
 		deaf.refuses(deaf.name+" lacks ", "failover", "--to", deaf.name)
 	}
+
 	r.replace(undo)
 }
 
@@ -132,6 +141,7 @@ func (r *trial) killDuringSwitchover() {
 	if operator.status().Writes == mariadb.WritesStopped {
 		_, _ = operator.drover("failover") // it may refuse if an agent has just reopened the primary; rejoin fails without one
 	}
+
 	for _, n := range r.except(r.named(operator.status().Primary)) {
 		n.ok("rejoin")
 	}

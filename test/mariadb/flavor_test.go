@@ -54,7 +54,8 @@ func spell(statements string) string {
 	return grantWithPassword.ReplaceAllString(mysqlWords.Replace(statements), "CREATE USER IF NOT EXISTS $2 $3; $1")
 }
 
-// force runs statements as root on a server that may be read-only. On MySQL, root first has to turn super_read_only off.
+// force runs statements as root on a server that may be read-only. On MySQL, root first has to turn
+// super_read_only off.
 func (n *node) force(statements string) {
 	n.t.Helper()
 	n.sql(either(statements, "DO GET_LOCK('drover', 60); SET @was=@@super_read_only, GLOBAL super_read_only=0; "+statements+"; SET GLOBAL super_read_only=@was"))

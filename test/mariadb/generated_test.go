@@ -14,10 +14,12 @@ func generatedSite(t *testing.T) (db1, db2 *node) {
 	for _, n := range s.nodes {
 		n.write("conf.d/50-server.cnf", "[mysqld]\n"+either("plugin-load-add=ha_archive;ha_blackhole\n", ""))
 	}
+
 	db1, db2 = s.nodes[0], s.nodes[1]
 	db1.start()
 	db1.ok("init", "--primary")
 	db2.copySecret()
+
 	return db1, db2
 }
 
@@ -28,6 +30,7 @@ func cloneGenerated(t *testing.T, db1, db2 *node, run func(...string) string) {
 		db1.ok("alone")
 		db2.sql("STOP SLAVE")
 	}
+
 	detach()
 	schemas.Rounds(t, db1.root, []*sql.DB{db2.root}, func(*schemas.Generator) {
 		run("rejoin", "--clone")

@@ -49,18 +49,23 @@ func masterMaster(t *testing.T, more string) *site {
 		n.start()
 		n.sql("SET sql_log_bin=0; GRANT REPLICATION SLAVE ON *.* TO repl IDENTIFIED BY 'Repl-pw-1'")
 	}
+
 	for _, n := range s.nodes {
 		n.sql(fmt.Sprintf(`CHANGE MASTER TO master_host='%s', master_user='repl', master_password='Repl-pw-1', master_connect_retry=1,
 			master_log_file='mysql-bin.000001', master_log_pos=4, master_use_gtid=no; START SLAVE`, s.except(n)[0].addr))
 	}
+
 	s.nodes[0].sql("CREATE DATABASE shop; CREATE TABLE shop.orders (id BIGINT AUTO_INCREMENT PRIMARY KEY)")
 	s.nodes[1].awaitSQL(countOrders, "0")
+
 	for _, n := range s.nodes {
 		n.sql("INSERT INTO shop.orders VALUES ()")
 	}
+
 	for _, n := range s.nodes {
 		n.awaitSQL(countOrders, "2")
 	}
+
 	return s
 }
 

@@ -20,8 +20,8 @@ var changing = regexp.MustCompile(`SET GLOBAL|STOP (SLAVE|REPLICA)|CHANGE (MASTE
 // shutting matches the statement that stops writes.
 var shutting = regexp.MustCompile(`read_only=1`)
 
-// interrupt runs a command, and calls fault just before the local server gets the command's nth step. fault may kill the command.
-// interrupt reports whether there were that many steps.
+// interrupt runs a command, and calls fault just before the local server gets the command's nth
+// step. fault may kill the command. interrupt reports whether there were that many steps.
 func (n *node) interrupt(nth int, fault func(kill func()), args ...string) bool {
 	return n.interruptAt(changing, nth, fault, args...)
 }
@@ -31,37 +31,48 @@ func (n *node) interruptAt(step *regexp.Regexp, nth int, fault func(kill func())
 	l, err := net.Listen("unix", n.path("relay"))
 	n.must(err)
 	defer l.Close()
+
 	n.write("relay.conf", strings.Replace(n.read("drover.conf"), n.path("socket"), n.path("relay"), 1))
 	ctx, kill := context.WithTimeout(n.t.Context(), stepTimeout)
 	defer kill()
+
 	cmd := n.lab.Command(ctx, "drover", append([]string{alias, "-f", n.path("relay.conf")}, args...)...)
 	n.must(n.lab.Start(n.host, cmd))
+
 	var steps atomic.Int64
 	go func() {
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
 			go relay(client, n.path("socket"), func(packet []byte) bool {
 				if step.Match(packet) && steps.Add(1) == int64(nth) {
-					fault(func() { _ = cmd.Process.Kill(); kill() })
+					fault(func() {
+						_ = cmd.Process.Kill()
+						kill()
+					})
 				}
+
 				return ctx.Err() == nil
 			})
 		}
 	}()
+
 	n.t.Logf("%s: %q with a fault at step %d: %v", n.name, args, nth, cmd.Wait())
 	return steps.Load() >= int64(nth)
 }
 
 func relay(client net.Conn, socket string, pass func([]byte) bool) {
 	defer client.Close()
+
 	server, err := net.Dial("unix", socket)
 	if err != nil {
 		return
 	}
 	defer server.Close()
+
 	go func() {
 		_, _ = io.Copy(client, server)
 		client.Close()
 	}()
+
 	buffer := make([]byte, 64<<10)
 	for n, err := client.Read(buffer); err == nil && pass(buffer[:n]); n, err = client.Read(buffer) {
 		_, _ = server.Write(buffer[:n])

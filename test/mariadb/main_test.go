@@ -1,5 +1,6 @@
-// Package mariadb_test runs `drover mariadb` on real servers in a lab, with clients that write through the director. The
-// servers are MariaDB, or the MySQL in the folder that DROVER_TEST_MYSQL names.
+// Package mariadb_test runs `drover mariadb` on real servers in a lab, with clients that write
+// through the director. The servers are MariaDB, or the MySQL in the folder that DROVER_TEST_MYSQL
+// names.
 package mariadb_test
 
 import (
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "database tests:", err)
 		status = 1
 	}
+
 	os.Exit(status)
 }
 
@@ -38,15 +40,18 @@ func runTests(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, run.End()) }()
+
 	program = filepath.Join(run.Folder(), "drover")
 	emptyData = filepath.Join(run.Folder(), "empty")
 	if err := binary.Install(program); err != nil {
 		return 1, err
 	}
+
 	// The tests wait more than they work.
 	if err := errors.Join(database.UseMySQL(), database.Install(context.Background(), emptyData), flag.Set("test.parallel", "5")); err != nil {
 		return 1, err
 	}
+
 	return m.Run(), nil
 }
 

@@ -25,11 +25,13 @@ func (n *node) waitingOrder(id int) <-chan error {
 		_, err := n.root.Exec(fmt.Sprintf("INSERT INTO shop.orders VALUES (%d)", id))
 		result <- err
 	}()
+
 	n.await("the order in the binary log", func() bool {
 		logs := strings.Split(n.sql("SHOW BINARY LOGS"), "\n")
 		events := n.sql("SHOW BINLOG EVENTS IN '" + strings.Fields(logs[len(logs)-1])[0] + "'")
 		return strings.Contains(events[max(0, len(events)-1000):], "(shop.orders)")
 	})
+
 	return result
 }
 
@@ -127,8 +129,8 @@ func TestMySQLSettingsThatLoseRows(t *testing.T) {
 	db2.refuses("binary log was reset or bypassed", "failover")
 }
 
-// TestMySQLReusesNoGTID loses a commit that a silent replica has. If the old primary gave its GTID to another commit, that
-// replica would skip the new one.
+// TestMySQLReusesNoGTID loses a commit that a silent replica has. If the old primary gave its GTID
+// to another commit, that replica would skip the new one.
 func TestMySQLReusesNoGTID(t *testing.T) {
 	onlyMySQL(t)
 	s := newSite(t, options{servers: 3})
@@ -141,11 +143,13 @@ func TestMySQLReusesNoGTID(t *testing.T) {
 	db1.kill()
 	db2.failover("--accept-loss")
 	db1.start()
+
 	old := db1.sql("SELECT @@server_uuid")
 	db1.ok("rejoin")
 	if db1.sql("SELECT @@server_uuid") == old {
 		t.Error("db1 has kept its UUID")
 	}
+
 	db1.ok("switchover", "--to", "db1")
 	db1.insertOrders(2, 9)
 	db3.start()

@@ -88,14 +88,17 @@ func (n *node) install() {
 		n.must(unix.Mount("tmpfs", n.path("data"), "tmpfs", 0, fmt.Sprint("size=", diskSize)))
 		n.t.Cleanup(func() { n.must(unix.Unmount(n.path("data"), unix.MNT_DETACH)) })
 	}
+
 	n.must(os.CopyFS(n.path("data"), os.DirFS(emptyData)))
 	block := fmt.Sprintf("%s {\nvip %s\nvip %s\n", alias, n.writer, n.reader)
 	for _, other := range n.nodes {
 		block += fmt.Sprintf("server %s %s\n", other.name, other.addr)
 	}
+
 	if n.release == "" {
 		block += "drain_timeout " + cmp.Or(n.drainTimeout, "50ms") + "\n" // the writers of a load never disconnect
 	}
+
 	n.write("drover.conf", block+droverConf)
 	n.write("my.cnf", either(myCnf, mysqlCnf))
 	n.write("restart", either(restartScript, mysqlRestartScript))
@@ -128,6 +131,7 @@ func (n *node) pid() int {
 	if pid > 1 && strings.Contains(string(command), n.dir) {
 		return pid
 	}
+
 	return 0
 }
 
@@ -148,6 +152,7 @@ func (n *node) startAgent() {
 	log, err := os.Create(n.path("agent.log"))
 	n.must(err)
 	defer log.Close()
+
 	n.agent = n.command(context.Background(), "agent", "-l", "-f", n.path("drover.conf"), "--state", n.path("state"))
 	n.agent.Stdout = log
 	n.agent.Stderr = log
@@ -203,6 +208,7 @@ func (n *node) isolate() func() {
 			n.in(n.host, "ip", "route", verb, "blackhole", other.addr.String())
 		}
 	}
+
 	routes("add")
 	return func() { routes("del") }
 }
@@ -213,6 +219,7 @@ func (n *node) fillDisk() func() {
 	if err := os.WriteFile(n.path("data/filler"), make([]byte, diskSize), 0o600); !errors.Is(err, unix.ENOSPC) {
 		n.t.Fatalf("filling the disk: %v", err)
 	}
+
 	// A table may be full first. The server commits until its binary log or relay log is too.
 	n.await(n.name+" to notice the full disk", func() bool { return strings.Contains(n.read("log.err")[before:], "Disk is full writing") })
 	return func() {

@@ -17,7 +17,8 @@ func (n *node) takeOrders() {
 	n.must(err)
 	n.must(os.WriteFile(conf, fmt.Appendf(text, "drover {\nmachines {\nkey_file %s/director.key\n}\n}\n", n.folder), 0o600))
 	n.in(lab.Director, "drover", "reload")
-	n.write("drover.conf", n.read("drover.conf")+fmt.Sprintf("directors {\nkey_file %s/agent.key\nname %s\ndrain_timeout 0\nallow failover\n}\n", n.folder, n.name))
+	n.write("drover.conf", n.read("drover.conf")+fmt.Sprintf("directors {\nkey_file %s/agent.key\nname %s\ndrain_timeout 0\nallow failover\n}\n",
+		n.folder, n.name))
 	n.in(n.host, "drover", "agent", "reload")
 	n.await("the director to reach the agent", func() bool { return strings.Contains(n.api("/v1/orders"), `"failover"`) })
 }
@@ -35,10 +36,12 @@ func (n *node) checkFailover() string {
 // orderFailover has the director order a failover, and waits for its end.
 func (n *node) orderFailover() {
 	n.t.Helper()
+
 	n.contains(n.api("/v1/orders/failover", "-d", fmt.Sprintf(`{"id":"1","machine":%q}`, n.name)), `"state"`)
 	n.await("the order to end", func() bool {
 		orders := n.api("/v1/orders")
 		return strings.Contains(orders, `"state":"done"`) || strings.Contains(orders, `"state":"failed"`)
 	})
+
 	n.contains(n.api("/v1/orders"), `"moved"`)
 }

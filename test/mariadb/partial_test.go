@@ -11,27 +11,33 @@ import (
 func TestSlowPartialTransaction(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t, options{servers: 3})
 	old := s.healthy()
 	old.sql("CREATE TABLE shop.pictures (id INT PRIMARY KEY, data LONGBLOB)")
 	old.insertOrders(1, 3)
+
 	for _, n := range s.except(old) {
 		n.awaitSQL(countOrders, "3")
 		n.in(n.host, "nft", fmt.Sprintf(
 			"table ip cut { chain c { type filter hook input priority 0; ip saddr %v tcp sport 3307 quota over 1500 kbytes drop; }; }", old.addr))
 	}
+
 	ended := make(chan error, 1)
 	go func() {
 		_, err := old.root.Exec("INSERT INTO shop.pictures SELECT id, REPEAT('x', IF(id=3, 2000000, 20000)) FROM shop.orders")
 		ended <- err
 	}()
+
 	for _, n := range s.except(old) {
 		n.awaitSQL("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; SELECT COUNT(*) FROM shop.pictures", "2")
 	}
+
 	old.kill()
 	if <-ended == nil {
 		t.Fatal("the transaction was acknowledged")
 	}
+
 	s.except(old)[0].failover().insertOrders(4, 4)
 	for _, n := range s.except(old) {
 		n.awaitSQL(countOrders, "4")

@@ -7,7 +7,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowReleasedCluster upgrades the servers of a cluster that 0.2.0 has set up, one after the other, while clients write.
+// TestSlowReleasedCluster upgrades the servers of a cluster that 0.2.0 has set up, one after the
+// other, while clients write.
 func TestSlowReleasedCluster(t *testing.T) {
 	onlyMariaDB(t, "no release has managed MySQL")
 	tier.Slow(t)

@@ -49,12 +49,16 @@ func TestSlowUpkeep(t *testing.T) {
 func TestSlowTakeOverAfterUpkeep(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := bareSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]
+
 	for i, n := range s.nodes {
-		n.write("conf.d/50-server.cnf", fmt.Sprintf("[mysqld]\nbind-address=0.0.0.0\nserver-id=%d\nlog-bin=mysql-bin\n%s", i+1, either("", "gtid-mode=ON\nenforce-gtid-consistency\n")))
+		n.write("conf.d/50-server.cnf", fmt.Sprintf("[mysqld]\nbind-address=0.0.0.0\nserver-id=%d\nlog-bin=mysql-bin\n%s",
+			i+1, either("", "gtid-mode=ON\nenforce-gtid-consistency\n")))
 		n.start()
 	}
+
 	caughtUp := func() { db2.sql("DO MASTER_GTID_WAIT('" + db1.sql("SELECT @@gtid_binlog_pos") + "')") }
 	db1.sql("GRANT REPLICATION SLAVE ON *.* TO repl IDENTIFIED BY 'repl';" + shop)
 	db2.sql(fmt.Sprintf("CHANGE MASTER TO master_host='%s', master_user='repl', master_password='repl', master_connect_retry=1; START SLAVE", db1.addr))
@@ -65,10 +69,12 @@ func TestSlowTakeOverAfterUpkeep(t *testing.T) {
 	db1.startAgent()
 	db2.copySecret()
 	caughtUp()
+
 	out := db2.ok("init", "--yes", "--json")
 	if !strings.Contains(out, `"clone": false`) || strings.Contains(out, "rescued") {
 		t.Errorf("the replica was cloned: %s", out)
 	}
+
 	db2.startAgent()
 	s.healthy()
 	s.contains(db2.ok("switchover"), "Replicas: db1.")
@@ -103,7 +109,10 @@ func TestSlowReplicaProvesNothing(t *testing.T) {
 	t.Log("RESET MASTER on the primary, which then passes the replica's position")
 	db1.ok("alone")
 	db2.sql("STOP SLAVE IO_THREAD")
-	s.await("RESET MASTER", func() bool { _, err := db1.root.Exec(db1.resetBinlog()); return err == nil })
+	s.await("RESET MASTER", func() bool {
+		_, err := db1.root.Exec(db1.resetBinlog())
+		return err == nil
+	})
 	db2.sql("START SLAVE IO_THREAD")
 	db2.awaitAlarm("as after RESET MASTER")
 	db1.insertOrders(10, 2000)

@@ -42,7 +42,8 @@ func TestSlowRotate(t *testing.T) {
 	gap, _ := l.gap(begin)
 	t.Logf("it took %v; the longest pause of writes was %v", time.Since(begin), gap)
 	if l.failed.Load() != failed || db1.epoch() != epoch || downs() != down {
-		t.Errorf("%d orders have failed, and the epoch is %s:\n%s", l.failed.Load()-failed, db1.epoch(), lb.in(lb.host, "drover", "logs"))
+		t.Errorf("%d orders have failed, and the epoch is %s:\n%s",
+			l.failed.Load()-failed, db1.epoch(), lb.in(lb.host, "drover", "logs"))
 	}
 	s.wantSecret(old, false)
 	s.wantSecret(db1.read("mariadb.secret"), true)
@@ -62,6 +63,7 @@ func TestSlowRotate(t *testing.T) {
 // wantSecret checks that each of Drover's accounts on each server accepts a secret, or that each refuses it.
 func (s *site) wantSecret(secret string, accepted bool) {
 	s.t.Helper()
+
 	for _, n := range s.nodes {
 		for _, user := range []string{"drover_admin", "drover_replica", "drover_director", "drover_heartbeat"} {
 			network := "tcp"
@@ -70,10 +72,12 @@ func (s *site) wantSecret(secret string, accepted bool) {
 				network = "unix"
 				address = n.path("socket")
 			}
+
 			db := s.client(s.except(n)[0].host, network, address, user, secrets.DatabasePassword(secret, user))
 			if err := db.PingContext(s.t.Context()); (err == nil) != accepted {
 				s.t.Errorf("%s on %s: got %v, want accepted: %v", user, n.name, err, accepted)
 			}
+
 			db.Close()
 		}
 	}

@@ -45,37 +45,46 @@ func bareSite(t *testing.T, o options) *site {
 	s.folder, err = os.MkdirTemp("", "db")
 	s.must(err)
 	t.Cleanup(func() { s.must(os.RemoveAll(s.folder)) })
+
 	family := lab.V4
 	prefix := "192.0.2."
 	if o.ipv6 {
 		family = lab.V6
 		prefix = "2001:db8:2::"
 	}
+
 	s.writer = netip.MustParseAddr(prefix + "101")
 	s.reader = netip.MustParseAddr(prefix + "102")
+
 	for i := range o.servers {
 		name := fmt.Sprint("db", i+1)
 		s.nodes = append(s.nodes, &node{site: s, program: cmp.Or(o.release, "drover"), name: name, host: lab.Servers[i], addr: netip.MustParseAddr(fmt.Sprint(prefix, 11+i)), dir: filepath.Join(s.folder, name)})
 	}
+
 	conf := filepath.Join(s.folder, "keepalived.conf")
 	s.must(os.WriteFile(conf, []byte(s.virtualServer(s.writer, 0.05, "role writer\n"+o.writerCheck)+s.virtualServer(s.reader, 0.5, "role reader\nmax_lag 2")), 0o600))
 	s.lab, err = lab.Up(t.Context(), lab.Config{Name: fmt.Sprint(leftover.Prefix(), "m", sites.Add(1)), Family: family, Keepalived: conf, Program: program})
 	s.must(err)
 	t.Cleanup(func() { s.must(s.lab.Down()) })
+
 	for _, vip := range []netip.Addr{s.writer, s.reader} {
 		s.in(lab.Director, "ip", "address", "add", vip.String(), "dev", "eth0", "preferred_lft", "0")
 	}
+
 	for _, n := range s.nodes {
 		n.install()
 	}
+
 	t.Cleanup(s.explain)
+
 	return s
 }
 
 func (s *site) virtualServer(vip netip.Addr, delay float64, check string) string {
 	text := fmt.Sprintf("virtual_server %s 3306 {\nprotocol TCP\nlb_algo rr\nlb_kind DR\ndelay_loop %g\n", vip, delay)
 	for _, n := range s.nodes {
-		text += fmt.Sprintf("real_server %s 3306 {\nMYSQL_CHECK {\n%s\npasswd_file %s\n}\n}\n", n.addr, check, s.nodes[0].path("mariadb-check.secret"))
+		text += fmt.Sprintf("real_server %s 3306 {\nMYSQL_CHECK {\n%s\npasswd_file %s\n}\n}\n",
+			n.addr, check, s.nodes[0].path("mariadb-check.secret"))
 	}
 	return text + "}\n"
 }
@@ -93,9 +102,11 @@ func newSite(t *testing.T, o options) *site {
 			n.sql(shop)
 			continue
 		}
+
 		n.copySecret()
 		n.ok("init")
 	}
+
 	return s
 }
 
@@ -124,6 +135,7 @@ func (s *site) pool(vip netip.Addr) string {
 			}
 		}
 	}
+
 	return strings.Join(names, " ")
 }
 
@@ -135,12 +147,14 @@ func (s *site) awaitPool(vip netip.Addr, want string) {
 // healthy waits until status finds no problem, and returns the primary.
 func (s *site) healthy() (primary *node) {
 	s.t.Helper()
+
 	s.await("a cluster without problems", func() bool {
 		if status := s.nodes[0].status(); len(status.Problems) == 0 {
 			primary = s.named(status.Primary)
 		}
 		return primary != nil
 	})
+
 	return primary
 }
 
@@ -149,9 +163,11 @@ func (s *site) explain() {
 	if !s.t.Failed() {
 		return
 	}
+
 	pools, _ := s.lab.Exec(context.Background(), lab.Director, "drover", "status")
 	status, _ := s.nodes[1].drover("status")
 	s.t.Logf("%s\n%s", pools, status)
+
 	for _, n := range s.nodes {
 		for _, file := range []string{"log.err", "agent.log"} {
 			text, _ := os.ReadFile(n.path(file))

@@ -79,7 +79,8 @@ var singleFaults = []fault{
 		r.keepsWriting(4 * time.Second)
 		return undo
 	}},
-	// Only the epoch takes a value from a wall clock. This one is what a primary whose clock was days ahead leaves behind.
+	// Only the epoch takes a value from a wall clock. This one is what a primary whose clock was
+	// days ahead leaves behind.
 	{name: "wrong clock, then killed", inject: func(r *run) faults.Undo {
 		r.primary.sql(fmt.Sprint("UPDATE drover.state SET epoch=epoch+", (1+r.random.Int64N(30))*24*time.Hour.Milliseconds()))
 		r.healthy()
@@ -91,6 +92,7 @@ var doubleFault = fault{name: "two faults", mayWait: true, inject: func(r *run) 
 	all := r.everyMachine()
 	victims := []*faults.Machine{r.machines[r.primary], faults.Others(all, r.machines[r.primary])[r.random.IntN(len(all)-1)]}
 	r.random.Shuffle(2, func(i, k int) { victims[i], victims[k] = victims[k], victims[i] })
+
 	var undo []faults.Undo
 	for _, victim := range victims {
 		what, end := faults.Random(r.random, all, victim)
@@ -98,6 +100,7 @@ var doubleFault = fault{name: "two faults", mayWait: true, inject: func(r *run) 
 		undo = append(undo, end)
 		time.Sleep(time.Duration(r.random.IntN(7000)) * time.Millisecond) // so that the next step meets any stage of a failover
 	}
+
 	r.random.Shuffle(2, func(i, k int) { undo[i], undo[k] = undo[k], undo[i] })
 	return faults.All(undo...)
 }}
@@ -108,18 +111,21 @@ func (r *run) keepsWriting(length time.Duration) {
 	}
 }
 
-// try injects a fault, waits until the site is healthy again, and looks for every acknowledged order. It returns the longest
-// time without a write while the fault lasted.
+// try injects a fault, waits until the site is healthy again, and looks for every acknowledged
+// order. It returns the longest time without a write while the fault lasted.
 //
-// Each server also has a writer that bypasses the director. If two primaries acknowledged, the orders of one would be missing.
+// Each server also has a writer that bypasses the director. If two primaries acknowledged, the
+// orders of one would be missing.
 func (s *autoSite) try(f fault, seed uint64, outage time.Duration) time.Duration {
 	r := &run{autoSite: s, primary: s.healthy(), random: rand.New(rand.NewPCG(seed, 1)), outage: outage}
-	s.t.Logf("%s seed %d, %d servers, primary %s: %s", time.Now().Format(time.TimeOnly), seed, s.servers, r.primary.name, f.name)
+	s.t.Logf("%s seed %d, %d servers, primary %s: %s",
+		time.Now().Format(time.TimeOnly), seed, s.servers, r.primary.name, f.name)
 	r.replica = s.except(r.primary)[r.random.IntN(s.servers-1)]
 	r.load = s.startLoad(gentle)
 	for _, n := range s.nodes {
 		r.load.stick(n)
 	}
+
 	r.load.flows(1 + r.random.Int64N(10))
 	begin := time.Now()
 	epoch := r.primary.epoch()
@@ -127,12 +133,14 @@ func (s *autoSite) try(f fault, seed uint64, outage time.Duration) time.Duration
 	if !f.mayWait {
 		r.load.flows(5)
 	}
+
 	gap, _ := r.load.gap(begin)
 	undo()
 	r.load.verify()
 	if f.stays && r.primary.epoch() != epoch {
 		s.t.Fatalf("%s was replaced", r.primary.name)
 	}
+
 	s.t.Logf("seed %d: no writes for %.2f s", seed, gap.Seconds())
 	return gap
 }
@@ -143,14 +151,17 @@ func TestSoakAutoFailover(t *testing.T) {
 	if *soakFaults == 0 {
 		t.Skip("needs -faults; make soak runs it")
 	}
+
 	first := *soakSeed
 	if first == 0 {
 		first = 1 + rand.Uint64N(1e6)
 	}
+
 	t.Logf("-fault-seed %d -faults %d", first, *soakFaults)
 	var mu sync.Mutex
 	gaps := map[string][]time.Duration{}
 	t.Cleanup(func() { printGaps(gaps) })
+
 	all := slices.Concat(singleFaults, slices.Repeat([]fault{doubleFault}, 7))
 	for _, servers := range []int{2, 3} {
 		var seeds []uint64
@@ -159,6 +170,7 @@ func TestSoakAutoFailover(t *testing.T) {
 				seeds = append(seeds, seed)
 			}
 		}
+
 		onNewSite := func(t *testing.T) {
 			s := newAutoSite(t, servers, "failover_limit 1000 10s")
 			for len(seeds) > 0 {
@@ -168,6 +180,7 @@ func TestSoakAutoFailover(t *testing.T) {
 				if seed/2/uint64(len(all))%5 == 0 {
 					outage = time.Minute
 				}
+
 				f := all[seed/2%uint64(len(all))]
 				gap := s.try(f, seed, outage)
 				if !f.mayWait {
@@ -176,9 +189,11 @@ func TestSoakAutoFailover(t *testing.T) {
 					gaps[name] = append(gaps[name], gap)
 					mu.Unlock()
 				}
+
 				s.shrink()
 			}
 		}
+
 		t.Run(fmt.Sprint(servers, " servers"), func(t *testing.T) {
 			t.Parallel()
 			for left := -1; len(seeds) > 0 && len(seeds) != left; { // after a failure, the other seeds get a new site
@@ -193,7 +208,8 @@ func printGaps(gaps map[string][]time.Duration) {
 	fmt.Printf("%-38s %4s %8s %8s\n", "seconds without writes", "runs", "median", "longest")
 	for _, name := range slices.Sorted(maps.Keys(gaps)) {
 		g := slices.Sorted(slices.Values(gaps[name]))
-		fmt.Printf("%-38s %4d %8.2f %8.2f\n", name, len(g), (g[(len(g)-1)/2]+g[len(g)/2]).Seconds()/2, g[len(g)-1].Seconds())
+		fmt.Printf("%-38s %4d %8.2f %8.2f\n",
+			name, len(g), (g[(len(g)-1)/2]+g[len(g)/2]).Seconds()/2, g[len(g)-1].Seconds())
 	}
 }
 

@@ -22,6 +22,7 @@ func TestSlowStepDown(t *testing.T) {
 		if got := db1.status().Primary; got != db2.name {
 			t.Fatalf("the primary is %s", got)
 		}
+
 		db1.startAgent()
 		s.leads(s.writer, db2)
 		s.healthy()

@@ -68,7 +68,10 @@ func TestSlowFullPrimary(t *testing.T) {
 			t.Cleanup(func() { conn.Close() })
 		}
 	}
-	s.await("a full server", func() bool { fill(); return db1.root.Ping() != nil })
+	s.await("a full server", func() bool {
+		fill()
+		return db1.root.Ping() != nil
+	})
 
 	db1.startAgent()
 	s.must(s.lab.StartServer(t.Context(), lab.Director))

@@ -23,6 +23,7 @@ func tutorialPair(t *testing.T) *site {
 	db1.sql("CREATE DATABASE `it's`") // without routines
 	db2.sql(fmt.Sprintf(`CHANGE MASTER TO master_host='%s', master_user='repl', master_password='repl', master_connect_retry=1,
 		master_log_file='mysql-bin.000001', master_log_pos=4, master_use_gtid=no; START SLAVE`, db1.addr))
+
 	return s
 }
 

@@ -48,15 +48,18 @@ func (n *node) startNewer() func(...string) string {
 	if version := n.nodes[0].sql("SELECT @@version"); !strings.HasPrefix(version, "10.11.") {
 		n.t.Skipf("needs MariaDB 10.11 on this machine, not %s", version)
 	}
+
 	script, err := filepath.Abs("../../scripts/debian13.sh")
 	n.must(err)
 	if out, err := exec.Command(script, "--root").CombinedOutput(); err != nil { // the lab's hosts can't reach a mirror
 		n.t.Fatalf("install Debian 13: %v\n%s", err, out)
 	}
+
 	debian13 := func(args ...string) string { return n.in(n.host, append([]string{script}, args...)...) }
 	debian13("sh", n.path("restart"))
 	n.await("db2 to start", func() bool { return n.root.Ping() == nil })
 	debian13("mariadb-upgrade", "--no-defaults", "--socket="+n.path("socket"), "--upgrade-system-tables")
+
 	return func(args ...string) string {
 		return debian13(append([]string{program, "mariadb", "-f", n.path("drover.conf")}, args...)...)
 	}

@@ -35,6 +35,7 @@ func (n *node) createVerifiedTables() {
 	for id := range verifiedRows {
 		rows = append(rows, fmt.Sprintf("(%d, 'näme %d', 0, 0.1, NULL)", id, id%7))
 	}
+
 	for _, t := range verifiedTables {
 		n.sql(fmt.Sprintf(`CREATE TABLE shop.%s (id INT NOT NULL, name VARCHAR(20) NOT NULL, n INT DEFAULT 0, f FLOAT, note TEXT%s) ENGINE=%s;
 			INSERT INTO shop.%[1]s VALUES %[4]s`, t.name, t.key, t.engine, strings.Join(rows, ",")))
@@ -48,6 +49,7 @@ func (s *site) churn(pause time.Duration, tables ...string) (commits *atomic.Int
 	var all sync.WaitGroup
 	commits = new(atomic.Int64)
 	s.awaitPool(s.writer, "db1")
+
 	for _, table := range tables {
 		db := s.through(lab.Client, s.writer)
 		all.Go(func() {
@@ -56,21 +58,28 @@ func (s *site) churn(pause time.Duration, tables ...string) (commits *atomic.Int
 					"UPDATE shop.%s SET n=n+1 WHERE id=0", "UPDATE shop.%s SET n=1-n WHERE id=" + fmt.Sprint(2*rand.N(verifiedRows/2)),
 					"INSERT INTO shop.%s (id, name) VALUES (-2, 'queued')", "UPDATE shop.%s SET n=n+1 WHERE id=0", "DELETE FROM shop.%s WHERE id=-2",
 				}[i%5]
+
 				if _, err := db.Exec(fmt.Sprintf(statement, table)); err != nil {
 					s.t.Error(err)
 					return
 				}
+
 				commits.Add(1)
 				time.Sleep(pause)
 				if i%50 == 49 {
 					s.awaitReplicas()
 				}
 			}
+
 			_, _ = db.Exec("DELETE FROM shop." + table + " WHERE id=-2") // for the next churn
 		})
 	}
 	s.t.Cleanup(all.Wait)
-	return commits, func() { cancel(); all.Wait() }
+
+	return commits, func() {
+		cancel()
+		all.Wait()
+	}
 }
 
 func (s *site) awaitReplicas() {
@@ -84,11 +93,13 @@ func (s *site) awaitReplicas() {
 // compared runs verify, and returns a line for each object that is not equal.
 func (n *node) compared() (lines string) {
 	n.t.Helper()
+
 	out, err := n.within(10*stepTimeout, "verify", "--json")
 	var c mariadb.Comparison
 	if json.NewDecoder(strings.NewReader(out)).Decode(&c) != nil { // progress may follow it
 		return out
 	}
+
 	for _, r := range c.Replicas {
 		for _, f := range r.Differences {
 			lines += r.Name + " " + f.Path() + "\n"
@@ -97,9 +108,11 @@ func (n *node) compared() (lines string) {
 			lines += r.Name + " is unchecked\n"
 		}
 	}
+
 	if (err == nil) != (lines == "") {
 		n.t.Errorf("the exit status is %v with %q", err, lines)
 	}
+
 	return lines
 }
 
@@ -112,6 +125,7 @@ func (s *site) wantCompared(after, want string) {
 			}
 		})
 	}
+
 	all.Wait()
 	if s.t.Failed() {
 		s.t.FailNow()
@@ -133,12 +147,14 @@ var tampers = [][2]string{
 	{"CREATE INDEX extra ON TBL (f)", "DROP INDEX extra ON TBL"},
 }
 
-// One replica has one change at a time, and verify runs on all servers. All else is equal, so any other finding is a false alarm.
+// One replica has one change at a time, and verify runs on all servers. All else is equal, so any
+// other finding is a false alarm.
 func TestSlowVerifyUnderLoad(t *testing.T) {
 	slow(t)
 	s := newSite(t, options{servers: 3})
 	s.nodes[0].createVerifiedTables()
 	s.healthy()
+
 	commits, stop := s.churn(gentle/3, "plain", "named", "keyless", "myisam")
 	random := rand.New(rand.NewPCG(uint64(*seed), 0))
 	order := random.Perm(len(tampers) * len(verifiedTables))
@@ -155,6 +171,7 @@ func TestSlowVerifyUnderLoad(t *testing.T) {
 		s.wantCompared(fmt.Sprintf("seed %d, %s", *seed, fill(change[0])), victim.name+" "+table+"\n")
 		apply(change[1])
 	}
+
 	s.wantCompared("no change", "")
 	stop()
 	s.healthy()

@@ -14,7 +14,9 @@ import (
 // leads waits until a VIP leads to a server, for clients on every database server too.
 func (s *site) leads(vip netip.Addr, to *node) {
 	s.t.Helper()
+
 	s.awaitPool(vip, to.name)
+
 	for _, host := range append([]string{lab.Client}, lab.Servers[:s.servers]...) {
 		db := s.through(host, vip)
 		db.SetMaxIdleConns(0)
@@ -37,10 +39,12 @@ func (s *site) fromOnePort() string {
 			return err
 		}
 		defer conn.Close()
+
 		_ = conn.(*net.TCPConn).CloseWrite()
 		_, err = io.ReadAll(conn)
 		return err
 	}))
+
 	return s.in(lab.Director, "sh", "-c", "ipvsadm -Lnc | grep :20000")
 }
 

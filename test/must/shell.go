@@ -40,6 +40,7 @@ func (s Shell) Fails(script string, want ...string) {
 // Await repeats a script until it succeeds and prints each of want.
 func (s Shell) Await(script string, want ...string) {
 	s.t.Helper()
+
 	Retry(s.t, func() error {
 		out, err := s.try(script)
 		if err != nil {

@@ -24,10 +24,11 @@ func Within(t testing.TB, timeout time.Duration, what string, holds func() bool)
 	}
 }
 
-// Retry calls try until it returns nil. After Timeout, it ends the test with the last error. The pause grows from 20 ms to
-// a second, because most tries start a program.
+// Retry calls try until it returns nil. After Timeout, it ends the test with the last error. The
+// pause grows from 20 ms to a second, because most tries start a program.
 func Retry(t testing.TB, try func() error) {
 	t.Helper()
+
 	for begin := time.Now(); ; time.Sleep(min(20*time.Millisecond+time.Since(begin)/4, time.Second)) {
 		if err := try(); err == nil || time.Since(begin) > Timeout {
 			NoError(t, err)

@@ -1,6 +1,7 @@
-// Package oldkernel makes a new kernel refuse what Linux 4.18 lacks, so that tests reach the fallbacks without a virtual
-// machine. It covers system calls and socket options. It can't hide flags, netlink attributes or files. BPF keeps working,
-// because tests of files and the database need a director, and the host may lack ip_vs.
+// Package oldkernel makes a new kernel refuse what Linux 4.18 lacks, so that tests reach the
+// fallbacks without a virtual machine. It covers system calls and socket options. It can't hide
+// flags, netlink attributes or files. BPF keeps working, because tests of files and the database
+// need a director, and the host may lack ip_vs.
 package oldkernel
 
 import (
@@ -46,25 +47,30 @@ func program() []bpf.Instruction {
 		unless(bpf.JumpEqual, unix.SYS_SOCKET, 3),
 		load(third), unless(bpf.JumpEqual, unix.IPPROTO_MPTCP, 1), fail(unix.EINVAL),
 	}
+
 	for _, syscall := range []uint32{unix.SYS_GETSOCKOPT, unix.SYS_SETSOCKOPT} {
 		all = append(all, optionsFrom(syscall, unix.SOL_SOCKET, unix.SO_TXTIME)...)
 		all = append(all, optionsFrom(syscall, unix.SOL_NETLINK, unix.NETLINK_GET_STRICT_CHK)...)
 		all = append(all, optionsFrom(syscall, unix.SOL_TCP, unix.TCP_TX_DELAY)...)
 	}
+
 	return append(all, bpf.RetConstant{Val: unix.SECCOMP_RET_ALLOW})
 }
 
-// Enter locks the calling goroutine to its thread for good, and installs a seccomp filter there. Processes that the thread
-// starts inherit the filter; other goroutines don't. It needs root.
+// Enter locks the calling goroutine to its thread for good, and installs a seccomp filter there.
+// Processes that the thread starts inherit the filter; other goroutines don't. It needs root.
 func Enter() error {
 	raw, err := bpf.Assemble(program())
 	if err != nil {
 		return err
 	}
+
 	runtime.LockOSThread()
+
 	filter := unix.SockFprog{Len: uint16(len(raw)), Filter: (*unix.SockFilter)(unsafe.Pointer(&raw[0]))}
 	if _, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, uintptr(unsafe.Pointer(&filter))); errno != 0 {
 		return fmt.Errorf("install a seccomp filter (needs root): %w", errno)
 	}
+
 	return nil
 }

@@ -42,21 +42,29 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 
 	m.run("ip address delete 192.0.2.100/32 dev lo; sysctl -w net.ipv4.conf.all.arp_ignore=0")
 	m.wait("drift is put right", inOrder)
-	m.wait("drift is told", func() error { _, err := m.try("drover agent logs | grep 'was gone from lo'"); return err })
+	m.wait("drift is told", func() error {
+		_, err := m.try("drover agent logs | grep 'was gone from lo'")
+		return err
+	})
 
 	for _, wrong := range []string{strings.Replace(block, "realserver", "realsever", 1), ""} {
 		m.write(file, wrong)
 		if out, err := m.try("systemctl reload drover-agent"); err == nil {
 			t.Errorf("a reload took %q: %s", wrong, out)
 		}
+
 		m.run("systemctl restart drover-agent")
 		if err := inOrder(); err != nil {
 			t.Errorf("after a start with %q: %v", wrong, err)
 		}
 	}
-	// The database's VIP has rules and a sysctl of its own. A later step sees that removing the package takes them away.
+	// The database's VIP has rules and a sysctl of its own. A later step sees that removing the
+	// package takes them away.
 	m.write(file, "mariadb {\n server rs1 192.0.2.11\n server rs2 192.0.2.12\n vip 192.0.2.102\n}\n")
 	m.run("systemctl reload drover-agent")
-	m.wait("the database's VIP", func() error { _, err := m.try("ip rule | grep 192.0.2.102"); return err })
+	m.wait("the database's VIP", func() error {
+		_, err := m.try("ip rule | grep 192.0.2.102")
+		return err
+	})
 	m.run("rm " + file) // the administrator's own, which a purge would leave
 }

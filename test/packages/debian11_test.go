@@ -8,16 +8,20 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// TestDebian11 installs the packages with Debian 11's dpkg, and starts each unit under its systemd 247. The kernel is the host's.
+// TestDebian11 installs the packages with Debian 11's dpkg, and starts each unit under its systemd
+// 247. The kernel is the host's.
 func TestDebian11(t *testing.T) {
 	t.Parallel()
+
 	n := newNetwork(t, "o11")
 	n.release = debian.Bullseye
 	n.connect("client", "192.0.2.10")
 	t.Cleanup(func() { n.disconnect("client") })
+
 	n.realServer("rs1", "192.0.2.11", vip, typed)
 	m := newMachine(t, n, "lvs1", "192.0.2.1")
 	m.booted()
+
 	m.steps([]step{
 		{"installing starts nothing", install},
 		{"systemd accepts the units", checkUnits},

@@ -54,6 +54,7 @@ func testDirector(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip, typed)
 	m := newMachine(t, n, "lvs1", "192.0.2.1")
 	m.booted()
+
 	before := m.traces()
 	m.steps([]step{
 		{"installing starts nothing", install},
@@ -82,6 +83,7 @@ func install(t *testing.T, m *machine) {
 	if out, _ := m.try("systemctl is-active drover drover-saved drover-realserver"); out != "inactive\ninactive\ninactive\n" {
 		t.Errorf("the units are\n%s", out)
 	}
+
 	out := m.run("ipvsadm -Ln; ls /run/drover 2>&1 || true")
 	if !strings.Contains(out, "size=524288") || !strings.Contains(out, "No such file") {
 		t.Errorf("it is not Drover's ipvsadm, or something runs:\n%s", out)
@@ -94,6 +96,7 @@ func loadsRules(t *testing.T, m *machine) {
 	if out := m.run("systemctl restart ipvsadm && ipvsadm -Sn"); out != "-A -t 192.0.2.102:80 -s rr\n" {
 		t.Errorf("the table is\n%s", out)
 	}
+
 	m.equals("realpath /usr/sbin/ipvsadm-save", "/usr/lib/drover/ipvsadm\n")
 	m.prints("PATH= /usr/sbin/ipvsadm --start-daemon backup --mcast-interface eth0 && ipvsadm -L --daemon", "backup sync daemon")
 	m.run("drover datapath unload && sed -i 's/AUTO=.*/AUTO=false/' /etc/default/ipvsadm")
@@ -136,19 +139,23 @@ func reboots(t *testing.T, m *machine) {
 	before := m.table()
 	during := m.net.begin(vip)
 	duringTyped := m.net.begin(typed)
+
 	m.reboot()
 	m.net.answers(t, vip, "rs1")
 	m.net.answers(t, typed, "rs1")
+
 	for name, l := range map[string]*load{vip: during, typed: duringTyped} {
 		seen := l.end()
 		if l.refused > 0 {
 			t.Errorf("%s was answered before it could be served: %s", name, seen)
 		}
 	}
+
 	m.booted()
 	if out := m.run("systemctl is-active drover drover-saved ipvsadm"); out != "active\nactive\nactive\n" {
 		t.Errorf("the units are\n%s", out)
 	}
+
 	m.awaitTable(before)
 }
 
@@ -163,6 +170,7 @@ func (m *machine) table() []string {
 // awaitTable waits for the VIP too. A client that still knows the MAC address can be served before VRRP has taken it.
 func (m *machine) awaitTable(want []string) {
 	m.t.Helper()
+
 	m.wait("what is configured, before and after", func() error {
 		if diff := cmp.Diff(want, m.table()); diff != "" {
 			return fmt.Errorf("(-want +got):\n%s", diff)
@@ -177,11 +185,13 @@ func upgrades(t *testing.T, m *machine) {
 	pid := m.run("systemctl show -P MainPID drover")
 	l, long := m.net.begin(vip), m.net.begin(typed)
 	l.readOn(t, m.net, vip)
+
 	proxyUpgraded := watchProxy(t, m)
 	m.run("apt-get install -y ./drover_9.deb")
 	m.net.answers(t, vip, "rs1")
 	m.net.finish()
 	proxyUpgraded()
+
 	seen, seenTyped := l.end(), long.end()
 	t.Logf("%s: %s", vip, seen)
 	t.Logf("%s: %s", typed, seenTyped)
@@ -191,12 +201,14 @@ func upgrades(t *testing.T, m *machine) {
 	if m.run("systemctl show -P MainPID drover") == pid {
 		t.Error("the director is still the old one")
 	}
+
 	m.awaitTable(before)
 }
 
 // traces lists the state that a package could leave behind.
 func (m *machine) traces() string {
 	m.t.Helper()
+
 	return m.run(`ip -o link show | sed 's/^[0-9]*: //; s/link-netnsid.*//; s/@[^:]*//'
 ip -o address show scope global | sed 's/^[0-9]*: //'
 ip rule
@@ -213,10 +225,12 @@ sed -i 's/^Version:.*/Version: 1:2/' moved/DEBIAN/control && sed -i 's: sbin/: u
 func keepsTable(t *testing.T, m *machine) {
 	before := m.table()
 	m.run("sed -i 's/AUTO=.*/AUTO=true/' /etc/default/ipvsadm")
+
 	upgrade := "dpkg -i /var/cache/apt/archives/ipvsadm_*.deb"
 	if m.net.release == debian.Bookworm {
 		upgrade = movedIpvsadm + "dpkg -i moved.deb"
 	}
+
 	for _, line := range []string{
 		"systemctl restart ipvsadm",
 		"service ipvsadm restart",
@@ -245,6 +259,7 @@ func clears(t *testing.T, m *machine) {
 	if out := m.run("ipvsadm -Sn | grep -c ^-A"); out != "1\n" {
 		t.Errorf("%s services are left, want the one that was typed", out)
 	}
+
 	m.run("systemctl start drover")
 	m.net.answers(t, vip, "rs1")
 }
@@ -279,6 +294,7 @@ func purges(t *testing.T, m *machine) {
 // answers waits until a server answers at a VIP.
 func (n *network) answers(t *testing.T, vip, server string) {
 	t.Helper()
+
 	err := poll(func() error {
 		got, err := n.ask(vip)
 		if err == nil && got != server {
@@ -298,6 +314,7 @@ func (n *network) ask(vip string) (string, error) {
 		return "", err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	return strings.TrimSpace(string(text)), err
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// askForDumps checks the version's form, asks for the signals' numbers, and signals the process in the PID file. It first
-// removes the old dumps, so that keepalived's can't pass for Drover's.
+// askForDumps checks the version's form, asks for the signals' numbers, and signals the process in
+// the PID file. It first removes the old dumps, so that keepalived's can't pass for Drover's.
 const askForDumps = `set -e
 keepalived -v 2>&1 >/dev/null | head -1 | grep -q '^[^ ]* v2[.][0-9.]* '
 keepalived --version 2>&1 | grep -q -e --enable-json
@@ -25,12 +25,14 @@ var (
 	statsLines = regexp.MustCompile(`(?m)^VRRP Instance: .*|^ +(Became|Released|Length|TTL|Invalid|Advertisement |Address|Type|Failure).*`)
 )
 
-// scrape stands in for mehdy/keepalived-exporter, which neither Debian nor the Go module proxy has. It is our own code: it takes
-// that exporter's steps, in JSON and in text mode, and returns the values that the exporter turns into metrics.
+// scrape stands in for mehdy/keepalived-exporter, which neither Debian nor the Go module proxy has.
+// It is our own code: it takes that exporter's steps, in JSON and in text mode, and returns the
+// values that the exporter turns into metrics.
 func (m *machine) scrape() ([]string, error) {
 	if out, err := m.try(askForDumps); err != nil {
 		return nil, fmt.Errorf("ask for the dumps: %w\n%s", err, out)
 	}
+
 	var instances []struct {
 		Data struct {
 			Name      string   `json:"iname"`
@@ -43,18 +45,22 @@ func (m *machine) scrape() ([]string, error) {
 		} `json:"data"`
 		Stats map[string]int `json:"stats"`
 	}
+
 	if err := json.Unmarshal([]byte(m.run("cat /tmp/keepalived.json")), &instances); err != nil {
 		return nil, fmt.Errorf("read the JSON dump: %w", err)
 	}
+
 	var values []string
 	for _, in := range instances {
 		in.Stats["advert_sent"] = min(in.Stats["advert_sent"], 1)
 		values = append(values, fmt.Sprintf("%+v", in))
 	}
+
 	for section := range strings.SplitSeq(m.run("cat /tmp/keepalived.data"), "------< ") {
 		if strings.HasPrefix(section, "VRRP Topology") || strings.HasPrefix(section, "VRRP Scripts") {
 			values = append(values, dataLines.FindAllString(section, -1)...)
 		}
 	}
+
 	return append(values, statsLines.FindAllString(m.run("cat /tmp/keepalived.stats"), -1)...), nil
 }

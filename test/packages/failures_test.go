@@ -24,6 +24,7 @@ func testFailures(t *testing.T, n *network) {
 	m.withFile("drover", obstacle)
 	m.withFile("drover-ipvsadm", obstacle)
 	m.run("dpkg -i old-drover.deb")
+
 	stock := m.run(ipvsadmFiles)
 	m.steps([]step{
 		{"a failed installation is undone", func(_ *testing.T, m *machine) { failsInstall(m, stock) }},
@@ -45,7 +46,8 @@ func testFailures(t *testing.T, n *network) {
 	})
 }
 
-// obstacle is a file that two packages claim. Its name sorts after Drover's files, so dpkg has replaced those when it fails.
+// obstacle is a file that two packages claim. Its name sorts after Drover's files, so dpkg has
+// replaced those when it fails.
 const obstacle = "/var/obstacle"
 
 // ipvsadmFiles prints all that drover-ipvsadm may change.
@@ -81,13 +83,15 @@ func staysDisabled(m *machine, stock string) {
 	m.equals(ipvsadmFiles, stock)
 }
 
-// startsReleased installs 0.2.0. On Debian 13 its drover-ipvsadm fails, and leaves the machine without the command ipvsadm.
+// startsReleased installs 0.2.0. On Debian 13 its drover-ipvsadm fails, and leaves the machine
+// without the command ipvsadm.
 func startsReleased(t *testing.T, m *machine) {
 	if m.net.release == debian.Bookworm {
 		m.run("dpkg -i old-drover-ipvsadm.deb")
 	} else {
 		m.fails("dpkg -i old-drover-ipvsadm.deb", "trying to overwrite")
 	}
+
 	m.write("/etc/keepalived/keepalived.conf", site)
 	m.run("systemctl disable --now keepalived && systemctl enable --now drover")
 	m.run("set -e\n" + strings.NewReplacer("ipvsadm", "drover ipvsadm", "drover save --boot", "").Replace(byHand))
@@ -125,12 +129,14 @@ func keepsVIP(t *testing.T, m *machine) {
 	old := "/proc/" + strings.TrimSpace(before) + "/exe"
 	m.run("cp " + file + ` .; printf '%s\n' 'vrrp_track_process web {' 'process absent' '}' 'vrrp_instance more {' 'interface eth0' \
 		'virtual_router_id 99' 'virtual_ipaddress {' 192.0.2.199 '}' 'track_process {' web '}' '}' >>` + file + "; " + old + " reload")
+
 	out := m.run("dpkg -i drover_*_amd64.deb 2>&1")
 	for _, want := range []string{"more would be in FAULT", "0 of absent run", "the old director goes on", "a reboot"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("dpkg does not say %q:\n%s", want, out)
 		}
 	}
+
 	m.equals(directorPID, before)
 	m.run("mv keepalived.conf " + file + "; " + old + " reload")
 	m.net.answers(t, vip, "rs1")
@@ -140,12 +146,14 @@ func killsUpgrade(t *testing.T, m *machine) {
 	before := m.run(directorPID)
 	l := m.net.begin(typed)
 	l.readOn(t, m.net, typed)
+
 	// dpkg falls back on the new package's scripts (failed-upgrade) if those of the installed one fail.
 	m.run("for script in prerm postrm; do echo 'exit 1' >/var/lib/dpkg/info/drover.$script; done")
 	m.killDpkg("-i drover_*_amd64.deb drover-ipvsadm_*.deb", "systemctl", "restart*")
 	m.run("dpkg --configure -a")
 	m.net.answers(t, vip, "rs1")
 	m.net.finish()
+
 	seen := l.end()
 	if len(l.failed) > 0 || l.broken != nil {
 		t.Errorf("the clients have lost something: %s", seen)
@@ -153,10 +161,12 @@ func killsUpgrade(t *testing.T, m *machine) {
 	if m.run(directorPID) == before {
 		t.Error("the director is still the old one")
 	}
+
 	m.equals("dpkg --audit; realpath /usr/sbin/ipvsadm; systemctl is-enabled ipvsadm", "/usr/lib/drover/ipvsadm\nenabled\n")
 }
 
-// killsRemoval kills dpkg when the director has stopped and the data path is unloaded. The typed rules were never saved.
+// killsRemoval kills dpkg when the director has stopped and the data path is unloaded. The typed
+// rules were never saved.
 func killsRemoval(t *testing.T, m *machine) {
 	before := m.table()
 	m.killDpkg("--force-depends --remove drover", "umount", "*")

@@ -43,8 +43,10 @@ func (l *load) askAgain(n *network, vip string) {
 			return
 		case <-time.After(20 * time.Millisecond):
 		}
+
 		at := time.Now()
 		_, err := n.ask(vip)
+
 		l.mu.Lock()
 		l.asked++
 		l.longest = max(l.longest, time.Since(at))
@@ -61,17 +63,21 @@ func (l *load) askAgain(n *network, vip string) {
 // readOn starts reading a response that lasts until network.finish is called.
 func (l *load) readOn(t *testing.T, n *network, vip string) {
 	t.Helper()
+
 	client := n.client(waitTimeout)
 	client.Timeout = 0
+
 	response, err := client.Get("http://" + vip + "/long")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l.running.Go(func() { l.read(response) })
 }
 
 func (l *load) read(response *http.Response) {
 	defer response.Body.Close()
+
 	lines := bufio.NewScanner(response.Body)
 	last := ""
 	for lines.Scan() {
@@ -80,8 +86,10 @@ func (l *load) read(response *http.Response) {
 		l.lines++
 		l.mu.Unlock()
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.broken = lines.Err()
 	if l.broken == nil && last != "end" {
 		l.broken = fmt.Errorf("it ended after %d lines", l.lines)

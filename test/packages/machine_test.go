@@ -39,16 +39,20 @@ type machine struct {
 // newMachine boots a Debian that is connected to the network. It has keepalived and ipvsadm, and the packages in more.
 func newMachine(t *testing.T, n *network, name, address string, more ...string) *machine {
 	t.Helper()
+
 	m := &machine{t: t, net: n, name: name, address: address, debian: debian.Machine{Name: name, Folder: filepath.Join(work, n.prefix+name)}}
 	system := debian.Minimal(n.release).With("keepalived", "ipvsadm", "nftables", "kmod", "rpm")
 	if len(more) > 0 {
 		system = system.With(more...)
 	}
+
 	root, err := system.Folder(t.Context(), func(debian.Root) {})
 	if err == nil {
 		err = m.debian.Create(root)
 	}
+
 	must.NoError(t, err)
+
 	// The link goes with the machine: systemd runs this as the last thing before the power is off.
 	err = m.debian.Put("/usr/lib/systemd/system-shutdown/link", []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755)
 	if err = errors.Join(err, m.debian.Put("/etc/ssh/sshd_not_to_be_run", nil, 0o644)); err != nil {
@@ -61,6 +65,7 @@ func newMachine(t *testing.T, n *network, name, address string, more ...string) 
 		}
 		m.cut()
 	})
+
 	m.start()
 	return m
 }
@@ -77,6 +82,7 @@ func (m *machine) steps(all []step) {
 		m.t = whole
 		m.net.t = whole
 	}()
+
 	for _, s := range all {
 		if !whole.Run(s.name, func(t *testing.T) {
 			m.t = t
@@ -91,18 +97,25 @@ func (m *machine) steps(all []step) {
 // start boots the machine in a new network namespace, so that no network state survives from the last boot.
 func (m *machine) start() {
 	m.t.Helper()
+
 	m.net.connect(m.name, m.address)
 	m.console = &bytes.Buffer{}
 	m.boot = m.debian.Boot(debian.Tied)
 	m.boot.Stdout = m.console
 	m.boot.Stderr = m.console
+
 	input, err := m.boot.StdinPipe() // never written to: it ends with this process
 	if err == nil {
 		err = m.net.in(m.name, m.boot.Start)
 	}
+
 	must.NoError(m.t, err)
 	m.input = input
-	m.wait("systemd runs", func() error { _, err := m.debian.PID(); return err })
+
+	m.wait("systemd runs", func() error {
+		_, err := m.debian.PID()
+		return err
+	})
 }
 
 // booted waits until all units have been started.
@@ -114,15 +127,21 @@ func (m *machine) booted() {
 // reboot shuts the machine down cleanly, and boots it again.
 func (m *machine) reboot() {
 	m.t.Helper()
+
 	out, err := m.try("systemctl poweroff") // the shutdown may kill it before it returns
 	ended := make(chan struct{})
 	boot := m.boot
-	go func() { _ = boot.Wait(); close(ended) }()
+	go func() {
+		_ = boot.Wait()
+		close(ended)
+	}()
+
 	select {
 	case <-ended:
 	case <-time.After(waitTimeout):
 		m.t.Fatalf("the machine does not shut down: %v\n%s", err, out)
 	}
+
 	m.boot = nil
 	m.net.disconnect(m.name)
 	m.start()
@@ -141,9 +160,11 @@ func (m *machine) cut() {
 func (m *machine) try(line string) (string, error) {
 	ctx, stop := context.WithTimeout(m.t.Context(), waitTimeout)
 	defer stop()
+
 	if m.t.Context().Err() != nil { // at the end of the test
 		ctx = context.Background()
 	}
+
 	out, err := m.debian.Command(ctx, "env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "sh", "-c", line).CombinedOutput()
 	return string(out), err
 }
@@ -170,18 +191,21 @@ func (m *machine) equals(line, want string) {
 // write puts a file on the machine.
 func (m *machine) write(path, text string) {
 	m.t.Helper()
-	m.run(fmt.Sprintf("mkdir -p $(dirname %s) && cat >%[1]s <<'END-OF-FILE'\n%s\nEND-OF-FILE", path, strings.TrimSuffix(text, "\n")))
+	m.run(fmt.Sprintf("mkdir -p $(dirname %s) && cat >%[1]s <<'END-OF-FILE'\n%s\nEND-OF-FILE",
+		path, strings.TrimSuffix(text, "\n")))
 }
 
 // copyIn copies a file from the host to the machine's /root.
 func (m *machine) copyIn(path string) {
 	m.t.Helper()
+
 	text, err := os.ReadFile(path)
 	pid, errPID := m.debian.PID()
 	err = errors.Join(err, errPID)
 	if err == nil {
 		err = os.WriteFile(fmt.Sprintf("/proc/%d/root/root/%s", pid, filepath.Base(path)), text, 0o755)
 	}
+
 	must.NoError(m.t, err)
 }
 
@@ -193,9 +217,11 @@ func (m *machine) wait(what string, f func() error) {
 	}
 }
 
-// awaitLog waits until the director's journal of this boot contains text, and returns it. journald stores lines asynchronously.
+// awaitLog waits until the director's journal of this boot contains text, and returns it. journald
+// stores lines asynchronously.
 func (m *machine) awaitLog(text string) (log string) {
 	m.t.Helper()
+
 	m.wait("the director's log", func() error {
 		log = m.run("journalctl -b -u drover -o cat")
 		if !strings.Contains(log, text) {
@@ -203,6 +229,7 @@ func (m *machine) awaitLog(text string) (log string) {
 		}
 		return nil
 	})
+
 	return log
 }
 

@@ -35,11 +35,13 @@ func TestMain(m *testing.M) {
 		work = os.Getenv("DROVER_WORK")
 		os.Exit(m.Run())
 	}
+
 	status, err := runTests()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "test/packages:", err)
 		status = 1
 	}
+
 	os.Exit(status)
 }
 
@@ -56,15 +58,18 @@ func runTests() (status int, err error) {
 	if err := os.Setenv(inner, strconv.Itoa(os.Getpid())); err != nil {
 		return 1, err
 	}
+
 	tests := exec.Command(os.Args[0], os.Args[1:]...)
 	tests.Env = append(os.Environ(), "DROVER_PACKAGES="+made, "DROVER_WORK="+work)
 	tests.Stdout = os.Stdout
 	tests.Stderr = os.Stderr
 	signal.Notify(make(chan os.Signal, 1), unix.SIGINT, unix.SIGTERM) // they are for the tests; what is below comes after them
+
 	err = tests.Run()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		return 1, tidy()
 	}
+
 	return 0, errors.Join(err, tidy())
 }
 
@@ -81,6 +86,7 @@ func tidy() error {
 // onEachRelease runs a test on Debian 12 and on 13, each time with a new network that has a client.
 func onEachRelease(t *testing.T, name string, test func(*testing.T, *network)) {
 	t.Parallel()
+
 	for _, release := range []debian.Release{debian.Bookworm, debian.Trixie} {
 		t.Run(release.String(), func(t *testing.T) {
 			t.Parallel()

@@ -14,8 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// watched has a MASTER with scripts, a sync group with IPv6, a FAULT, and a BACKUP whose first wait outlasts the test. It has
-// no virtual servers, because keepalived would load ip_vs into the host's kernel.
+// watched has a MASTER with scripts, a sync group with IPv6, a FAULT, and a BACKUP whose first wait
+// outlasts the test. It has no virtual servers, because keepalived would load ip_vs into the host's
+// kernel.
 const watched = `global_defs {
     router_id lvs1
     script_user root
@@ -41,11 +42,13 @@ vrrp_sync_group both {
 `
 
 func watchedInstance(name string, vrid int, vips, more string) string {
-	return fmt.Sprintf("vrrp_instance %s {\ninterface eth0\nvirtual_router_id %d\nvirtual_ipaddress {\n%s\n}\n%s\n}\n", name, vrid, vips, more)
+	return fmt.Sprintf("vrrp_instance %s {\ninterface eth0\nvirtual_router_id %d\nvirtual_ipaddress {\n%s\n}\n%s\n}\n",
+		name, vrid, vips, more)
 }
 
-// TestMonitoring follows README on a host with keepalived, snmpd and an exporter. The monitoring data stays the same, also after
-// keepalived's package is removed. The exporter is a stand-in of our own: see scrape.
+// TestMonitoring follows README on a host with keepalived, snmpd and an exporter. The monitoring
+// data stays the same, also after keepalived's package is removed. The exporter is a stand-in of
+// our own: see scrape.
 func TestMonitoring(t *testing.T) { onEachRelease(t, "s", testMonitoring) }
 
 func testMonitoring(t *testing.T, n *network) {
@@ -53,10 +56,12 @@ func testMonitoring(t *testing.T, n *network) {
 	m.booted()
 	m.write("/etc/snmp/snmpd.conf", "master agentx\nagentaddress udp:127.0.0.1:161\nrocommunity public 127.0.0.1")
 	m.write("/etc/default/keepalived", `DAEMON_ARGS="-x"`)
+
 	m.write("/etc/keepalived/keepalived.conf", watched+
 		watchedInstance("web", 51, vip+"/24", "priority 150\ntrack_script {\ngood\nbad weight -20\n}\nvirtual_ipaddress_excluded {\n"+typed+"\n}")+
 		watchedInstance("four", 52, "192.0.2.102", "")+watchedInstance("six", 53, "fe80::100\n2001:db8::100/64", "version 3")+
 		watchedInstance("broken", 54, "192.0.2.104", "track_script {\nbad\n}")+watchedInstance("spare", 55, "192.0.2.105", "advert_int 255"))
+
 	m.run("systemctl restart snmpd && systemctl start keepalived")
 	var before []string
 	m.wait("keepalived has settled", func() (err error) {
@@ -68,8 +73,10 @@ func testMonitoring(t *testing.T, n *network) {
 		if err == nil { // again, because SNMP was read before the last one settled
 			before, err = m.monitored()
 		}
+
 		return err
 	})
+
 	t.Logf("%d values", len(before))
 	same := func(_ *testing.T, m *machine) {
 		m.wait("the monitoring data", func() error {
@@ -80,6 +87,7 @@ func testMonitoring(t *testing.T, n *network) {
 			return err
 		})
 	}
+
 	m.steps([]step{
 		{"README's commands change nothing", func(t *testing.T, m *machine) {
 			m.followReadme()
@@ -130,7 +138,8 @@ var columns = map[string][]string{
 	".1.3.6.1.2.1.207.1.1": {"1.1.6", "1.1.7", "2.1.2"}, // RFC 6527: the same
 }
 
-// laterInstance matches the rows of RFC 2787's vrrpOperTable after the first. Only Drover has them: see docs/guide/snmp.md.
+// laterInstance matches the rows of RFC 2787's vrrpOperTable after the first. Only Drover has them:
+// see docs/guide/snmp.md.
 var laterInstance = regexp.MustCompile(`^\.1\.3\.6\.1\.2\.1\.68\.1\.3\.1\.\d+\.\d+\.5[2-5] `)
 
 // monitored returns what snmpwalk and the exporter read. It fails if a column is empty.
@@ -141,10 +150,12 @@ func (m *machine) monitored() ([]string, error) {
 			oids = append(oids, mib+"."+column)
 		}
 	}
+
 	walk, err := m.try("set -e; for oid in " + strings.Join(oids, " ") + "; do snmpwalk -v2c -c public -On 127.0.0.1 $oid; done")
 	if err != nil || strings.Contains(walk, "No Such") {
 		return nil, errors.Join(fmt.Errorf("snmpwalk:\n%s", walk), err)
 	}
+
 	scraped, err := m.scrape()
 	return append(slices.DeleteFunc(strings.Split(walk, "\n"), laterInstance.MatchString), scraped...), err
 }

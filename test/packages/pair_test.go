@@ -16,7 +16,8 @@ const synced = `drover {
 }
 `
 
-// TestPair joins two directors into a cluster under load, and upgrades them, the backup first. In between, they have different versions.
+// TestPair joins two directors into a cluster under load, and upgrades them, the backup first. In
+// between, they have different versions.
 func TestPair(t *testing.T) { onEachRelease(t, "p", testPair) }
 
 func testPair(t *testing.T, n *network) {
@@ -33,20 +34,29 @@ func testPair(t *testing.T, n *network) {
 		m.write("/etc/keepalived/keepalived.conf", strings.Replace(site, "priority 150", "priority "+priority, 1)+synced)
 		m.run("systemctl enable --now drover")
 	}
+
 	lvs1.is("MASTER")
 	lvs2.is("BACKUP")
 	n.answers(t, vip, "rs1")
+
 	l := n.begin(vip)
 	l.readOn(t, n, vip)
 	joinCluster(lvs1, lvs2)
+
 	for _, m := range []*machine{lvs2, lvs1} {
 		m.run("dpkg -i drover_9.deb")
 		lvs1.is("MASTER")
 		lvs2.is("BACKUP")
 	}
+
 	lvs1.run("drover cluster backup --list | grep -e -asked.db") // from before the upgrade
 	lvs2.run("systemctl stop drover-agent")
-	lvs1.wait("the verdict", func() error { _, err := lvs1.try("drover status | grep 'lvs2 is away from the cluster'"); return err })
+
+	lvs1.wait("the verdict", func() error {
+		_, err := lvs1.try("drover status | grep 'lvs2 is away from the cluster'")
+		return err
+	})
+
 	n.finish()
 	seen := l.end()
 	t.Log(seen)
@@ -63,6 +73,7 @@ func joinCluster(first, second *machine) {
 	if out, err := second.try(join); err == nil {
 		second.t.Fatalf("joined without an agent: %s", out)
 	}
+
 	second.run("systemctl unmask --runtime drover-agent; test ! -e /etc/drover/drover.conf && test ! -e /var/lib/drover-cluster && ! systemctl is-enabled drover-agent")
 	second.run(tail(strings.TrimSpace(first.run("drover cluster token --role director")), 2))
 	second.run("systemctl is-enabled drover-agent && drover cluster status --check")

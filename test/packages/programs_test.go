@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// providers maps each program that Drover runs to its packages on Debian and on Red Hat. "" means that every system has it.
+// providers maps each program that Drover runs to its packages on Debian and on Red Hat. "" means
+// that every system has it.
 var providers = map[string][2]string{
 	"/bin/cat": {}, "/proc/self/exe": {}, "bash": {}, "cp": {}, "sh": {}, "nsenter": {}, "unshare": {}, "systemctl": {},
 	"/usr/lib/frr/":      {"frr", "frr"},
@@ -45,6 +46,7 @@ var runs = regexp.MustCompile(`(?:exec\.Command\(|exec\.LookPath\(|(?:exec\.Comm
 func TestProgramsAreDeclared(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/nfpm/drover.yaml")
 	must.NoError(t, err)
+
 	deb, rpm, _ := strings.Cut(string(text), "\n  rpm:")
 	declared := [2][]string{listed(deb), listed(rpm)}
 	for program, file := range programsRun(t) {
@@ -52,6 +54,7 @@ func TestProgramsAreDeclared(t *testing.T) {
 		if !known {
 			t.Errorf("%s runs %s: add it to providers, and its package to deploy/nfpm/drover.yaml", file, program)
 		}
+
 		for i, kind := range []string{"deb", "rpm"} {
 			if packages[i] != "" && !slices.Contains(declared[i], packages[i]) {
 				t.Errorf("%s runs %s, but the .%s does not declare %s", file, program, kind, packages[i])
@@ -77,16 +80,20 @@ func programsRun(t *testing.T) map[string]string {
 			if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
+
 			code, err := fs.ReadFile(source, path)
 			for _, call := range runs.FindAllSubmatch(code, -1) {
 				programs[string(call[1])] = path
 			}
+
 			return err
 		})
 		must.NoError(t, err)
 	}
+
 	if programs["ip"] == "" {
 		t.Fatal("found no call that runs ip")
 	}
+
 	return programs
 }

@@ -48,6 +48,7 @@ func watchProxy(t *testing.T, m *machine) (check func()) {
 	pid := m.run(proxyPID)
 	l := m.net.begin(proxyAddress)
 	l.readOn(t, m.net, proxyAddress)
+
 	return func() {
 		t.Logf("%s: %s", proxyAddress, l.end())
 		if len(l.failed) > 0 || l.broken != nil {
@@ -56,7 +57,11 @@ func watchProxy(t *testing.T, m *machine) (check func()) {
 		if m.run(proxyPID) == pid {
 			t.Error("the proxy is still the old one")
 		}
-		m.wait("the old proxy has ended", func() error { _, err := m.try("test ! -e /proc/" + pid); return err })
+
+		m.wait("the old proxy has ended", func() error {
+			_, err := m.try("test ! -e /proc/" + pid)
+			return err
+		})
 	}
 }
 

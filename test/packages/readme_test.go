@@ -16,6 +16,7 @@ func testReadme(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip)
 	m := newMachine(t, n, "lvs1", "192.0.2.1")
 	m.booted()
+
 	m.steps([]step{
 		{"the commands replace keepalived", typesReadme},
 		{"one stops before the other starts", replacesKeepalived},
@@ -25,11 +26,13 @@ func testReadme(t *testing.T, n *network) {
 // commandsOf returns the first block below a heading of a page.
 func commandsOf(t *testing.T, page, heading string) string {
 	t.Helper()
+
 	text, err := os.ReadFile("../../" + page)
 	block := regexp.MustCompile("(?s)## " + heading + "\n.*?```\n(.*?)```").FindSubmatch(text)
 	if block == nil {
 		t.Fatalf("%s has no commands below %q (%v)", page, heading, err)
 	}
+
 	return string(block[1])
 }
 
@@ -48,7 +51,12 @@ func typesReadme(t *testing.T, m *machine) {
 	m.write("/etc/keepalived/keepalived.conf", site)
 	m.write("/etc/systemd/system/keepalived.service.d/vrrp.conf", "[Service]\nExecStart=\nExecStart=/usr/sbin/keepalived --dont-fork --vrrp")
 	m.run("systemctl daemon-reload && systemctl start keepalived")
-	m.wait("keepalived has the VIP", func() error { _, err := m.try("ip address | grep " + vip); return err })
+
+	m.wait("keepalived has the VIP", func() error {
+		_, err := m.try("ip address | grep " + vip)
+		return err
+	})
+
 	m.followReadme()
 	m.net.answers(t, vip, "rs1")
 	m.equals("systemctl is-active keepalived drover; ipvsadm -Sn | grep -c "+vip, "inactive\nactive\n2\n")

@@ -9,12 +9,14 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// TestRealServer checks that a real server has its VIP after a reboot, and never answers ARP for it. It also tests the .rpm.
+// TestRealServer checks that a real server has its VIP after a reboot, and never answers ARP for
+// it. It also tests the .rpm.
 func TestRealServer(t *testing.T) { onEachRelease(t, "r", testRealServer) }
 
 func testRealServer(t *testing.T, n *network) {
 	m := newMachine(t, n, "rs2", "192.0.2.12")
 	m.booted()
+
 	before := m.traces()
 	m.steps([]step{
 		{"a reboot brings all back", rebootsServer},
@@ -34,10 +36,12 @@ func rebootsServer(t *testing.T, m *machine) {
 	m.copyIn(packageFile(t, "drover-ipvsadm_*.deb"))
 	m.run("apt-get install -y ./drover_*_amd64.deb ./drover-ipvsadm_*.deb")
 	m.run("drover realserver up --vip 192.0.2.100 --tunnel xdp --source 192.0.2.1 --clamp-mss=1400 && drover save --boot")
+
 	before := m.server()
 	l := m.net.begin(vip)
 	m.reboot()
 	m.booted()
+
 	seen := l.end()
 	if l.asked != len(l.failed) || l.refused > 0 {
 		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
@@ -59,8 +63,13 @@ cat /etc/drover/realserver.saved`)
 func upgradesServer(t *testing.T, m *machine) {
 	m.copyIn(newer(t))
 	before := m.server()
+
 	// After the boot, the end of duplicate address detection would look like a new address.
-	m.wait("no address is tentative", func() error { _, err := m.try(`test -z "$(ip address show tentative)"`); return err })
+	m.wait("no address is tentative", func() error {
+		_, err := m.try(`test -z "$(ip address show tentative)"`)
+		return err
+	})
+
 	m.run("ip -o monitor address >/tmp/addresses & echo $! >/tmp/monitor; apt-get install -y ./drover_9.deb; kill $(cat /tmp/monitor)")
 	if after := m.server(); after != before {
 		t.Errorf("the real server was\n%sand is\n%s", before, after)
@@ -79,6 +88,7 @@ func lacksBPF(t *testing.T, m *machine) {
 	if out, err := m.try("systemctl start drover"); err == nil {
 		t.Errorf("it starts without BPF: %s", out)
 	}
+
 	m.awaitLog("the kernel lacks BPF")
 	m.run("systemctl stop drover; rm -r /etc/systemd/system/drover.service.d /etc/keepalived/keepalived.conf; systemctl daemon-reload")
 }
@@ -90,6 +100,7 @@ func rpm(t *testing.T, m *machine, before string) {
 	if m.net.release == debian.Bookworm {
 		options += "--force-debian "
 	}
+
 	m.copyIn(packageFile(t, "drover-ipvsadm-*.rpm"))
 	m.run("dpkg --purge ipvsadm") // whose place drover-ipvsadm takes
 	m.write(redHatRules, "-A -t 192.0.2.102:80 -s rr")
@@ -98,12 +109,14 @@ func rpm(t *testing.T, m *machine, before string) {
 	m.write("/etc/keepalived/keepalived.conf", site)
 	m.run("systemctl start drover && drover datapath status && drover realserver up --vip 192.0.2.101")
 	savesRules(m)
+
 	pid := m.run("systemctl show -P MainPID drover")
 	said := m.run("rpm --upgrade --force" + options + "drover-*.rpm")
 	now := m.run("systemctl is-active drover; systemctl show -P MainPID drover")
 	if now == "active\n"+pid || !strings.HasPrefix(now, "active") {
 		t.Errorf("after the upgrade the director is %s, was %s\n%s", now, pid, said)
 	}
+
 	m.run("rpm --erase" + options + "drover drover-ipvsadm")
 	m.left(t, before)
 	m.run("test ! -L /etc/systemd/system/multi-user.target.wants/ipvsadm.service")
@@ -115,7 +128,12 @@ const redHatRules = "/etc/sysconfig/ipvsadm"
 func savesRules(m *machine) {
 	const first, second = "-A -t 192.0.2.102:80 -s rr\n", "-A -t 192.0.2.103:80 -s rr\n"
 	m.equals("systemctl show -P WantedBy ipvsadm | xargs; systemctl is-enabled ipvsadm", "\ndisabled\n")
-	m.wait("the director has recorded its service", func() error { _, err := m.try("grep " + vip + " /var/lib/drover/*.json"); return err })
+
+	m.wait("the director has recorded its service", func() error {
+		_, err := m.try("grep " + vip + " /var/lib/drover/*.json")
+		return err
+	})
+
 	m.run("systemctl enable --now ipvsadm && ipvsadm " + second + "systemctl stop ipvsadm")
 	m.equals("sort "+redHatRules, first+second)
 	m.equals("cat "+redHatRules+".save", first)

@@ -14,12 +14,14 @@ import (
 // once runs a shell script in the new folder $PWD, unless another test has done so, and returns that folder.
 func once(t *testing.T, name, script string, env ...string) string {
 	t.Helper()
+
 	folder := filepath.Join(work, name)
 	cmd := exec.Command("flock", folder+".lock", "sh", "-ec", `[ ! -e "$0/done" ] || exit 0; mkdir -p "$0"; cd "$0"`+"\n"+script+"\ntouch done", folder)
 	cmd.Env = append(os.Environ(), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("make %s: %v\n%s", name, err, out)
 	}
+
 	return folder
 }
 
@@ -44,10 +46,12 @@ done`
 // copyReleased puts the packages of a release on a machine, as old-drover.deb and old-drover-ipvsadm.deb.
 func (m *machine) copyReleased(commit, version string) {
 	m.t.Helper()
+
 	source, err := filepath.Abs("../..")
 	if err != nil {
 		m.t.Fatal(err)
 	}
+
 	folder := once(m.t, "released-"+version, packRelease,
 		"SOURCE="+source, "COMMIT="+commit, "PROGRAM="+release.Program(m.t, commit), "VERSION="+version, "ARCH=amd64")
 	m.copyIn(filepath.Join(folder, "old-drover.deb"))

@@ -11,11 +11,13 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowReleasedWayBack types the guide's way back to a release under load: on one director alone, and then on a pair.
-// It uses Debian 12, because drover-ipvsadm 0.2.0 can't be installed on 13.
+// TestSlowReleasedWayBack types the guide's way back to a release under load: on one director
+// alone, and then on a pair. It uses Debian 12, because drover-ipvsadm 0.2.0 can't be installed on
+// 13.
 func TestSlowReleasedWayBack(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for version, commit := range map[string]string{"0.2.0": release.V020, "0.3.0": release.V030} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
@@ -45,7 +47,10 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 
 	// One director loses its open connections, and keeps its services and what was typed.
 	lvs1.run("set -e\nsystemctl enable --now drover\n" + byHand)
-	lvs1.wait("it has the VIP", func() error { _, err := lvs1.try("ip address | grep " + vip); return err })
+	lvs1.wait("it has the VIP", func() error {
+		_, err := lvs1.try("ip address | grep " + vip)
+		return err
+	})
 	n.answers(t, vip, "rs1")
 	before := lvs1.run(rules)
 	alone := n.begin(vip)

@@ -1,5 +1,5 @@
-// Package release builds older versions of drover from git's history, for tests of what those stored and how they work beside
-// this one.
+// Package release builds older versions of drover from git's history, for tests of what those
+// stored and how they work beside this one.
 package release
 
 import (
@@ -36,16 +36,20 @@ printf %s "$folder"`
 // Program returns the path of drover as a commit has it. It skips the test in a clone without that commit.
 func Program(t *testing.T, commit string) string {
 	t.Helper()
+
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		t.Skipf("git's history lacks %s: run git fetch --unshallow", commit)
 	}
+
 	var log bytes.Buffer
 	cmd := exec.Command("sh", "-ec", build, "build", commit)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Stderr = &log
+
 	folder, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("build %s: %v\n%s", commit, err, &log)
 	}
+
 	return filepath.Join(string(folder), "drover")
 }

@@ -1,5 +1,5 @@
-// Package schemas generates databases from a seed, and describes a server's data so that tests can compare copies. It shares no
-// code with the product.
+// Package schemas generates databases from a seed, and describes a server's data so that tests can
+// compare copies. It shares no code with the product.
 package schemas
 
 import (
@@ -36,7 +36,8 @@ type Generator struct {
 	Databases []string
 }
 
-// Rounds fills db with schemas, changes the settings of all servers, and calls check. It repeats that for all that the flags ask for.
+// Rounds fills db with schemas, changes the settings of all servers, and calls check. It repeats
+// that for all that the flags ask for.
 func Rounds(t *testing.T, db *sql.DB, others []*sql.DB, check func(*Generator)) {
 	g := &Generator{t: t, db: db, accepted: map[string]bool{}}
 	for first, end := *firstSeed, *firstSeed+*count; first < end; first += perRound {
@@ -44,21 +45,25 @@ func Rounds(t *testing.T, db *sql.DB, others []*sql.DB, check func(*Generator)) 
 		for _, name := range g.Databases {
 			g.must("SET foreign_key_checks=0; DROP DATABASE " + quote(name))
 		}
+
 		g.Databases = nil
 		for seed := first; seed < min(first+perRound, end); seed++ {
 			g.Rand = rand.New(rand.NewPCG(seed, 0))
 			g.names = 0
 			g.schema(seed)
 		}
+
 		g.conn.Close()
 		settings, undo := g.vary(append([]*sql.DB{db}, others...))
 		t.Logf("-schema-seed=%d, with %s", first, settings)
 		check(g)
 		undo()
 	}
+
 	tried := len(g.accepted)
 	maps.DeleteFunc(g.accepted, func(_ string, ok bool) bool { return ok })
 	t.Logf("of %d features, the server never accepted %q", tried, slices.Sorted(maps.Keys(g.accepted)))
+
 	if len(g.accepted) > tried/2 {
 		t.Error("too few features were tested")
 	}
@@ -113,6 +118,7 @@ func (g *Generator) schema(seed uint64) {
 	name := fmt.Sprint("gen", seed, g.sometimes(3, " x", "-店", "`", ".com"))
 	g.Databases = append(g.Databases, name)
 	g.must("CREATE DATABASE " + quote(name) + " " + g.sometimes(3, g.charsets...) + "; USE " + quote(name))
+
 	for made, attempts := 0, 0; made < 4; attempts++ {
 		if attempts == 200 {
 			g.t.Fatalf("seed %d: the server refuses the tables", seed)
@@ -121,16 +127,20 @@ func (g *Generator) schema(seed uint64) {
 			made++
 		}
 	}
+
 	g.must("CREATE TABLE base (id INT PRIMARY KEY, v VARCHAR(9) CHARSET utf8mb4) ENGINE=InnoDB; INSERT INTO base VALUES (1, 'a'), (2, NULL)")
+
 	for _, i := range g.Perm(len(objects))[:5] {
 		fill := strings.NewReplacer("NAME", g.name(), "OTHER", g.name(), "ACCOUNT", fmt.Sprint("gen", seed, "_", i)).Replace
 		if strings.Contains(objects[i], "MyISAM") && name != fmt.Sprint("gen", seed) { // MERGE and mariadb-backup need plain names
 			continue
 		}
+
 		g.must(g.pick("DO 0", "SET sql_mode='ANSI_QUOTES,STRICT_ALL_TABLES'", "SET time_zone='+08:00'"))
 		for statement := range strings.SplitSeq(objects[i], ";\n") {
 			g.try(fill(statement), strings.TrimSpace(statement))
 		}
+
 		g.must(session)
 	}
 }
@@ -179,6 +189,7 @@ func (g *Generator) vary(servers []*sql.DB) (chosen []string, undo func()) {
 			}
 		}
 	}
+
 	return slices.Compact(chosen), func() {
 		for _, step := range steps {
 			step()
@@ -199,6 +210,7 @@ func (g *Generator) Prepare() (commit func()) {
 	conn := open(g.t, g.db)
 	g.conn = conn
 	g.must("XA START 'pay'; UPDATE " + quote(g.Databases[0]) + ".base SET v='paid'; XA END 'pay'; XA PREPARE 'pay'")
+
 	return func() {
 		defer conn.Close()
 		g.conn = conn

@@ -14,7 +14,9 @@ import (
 
 func open(t *testing.T, db *sql.DB) *sql.Conn {
 	t.Helper()
+
 	db.SetMaxIdleConns(0) // or a session's settings would reach the next
+
 	conn, err := db.Conn(t.Context())
 	if err == nil {
 		_, err = conn.ExecContext(t.Context(), session)
@@ -22,6 +24,7 @@ func open(t *testing.T, db *sql.DB) *sql.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return conn
 }
 
@@ -43,29 +46,36 @@ func tryQuery(t *testing.T, conn *sql.Conn, text string) (lines []string, err er
 		return nil, err
 	}
 	defer statement.Close()
+
 	rows, err := statement.Query()
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
+
 	names, _ := rows.Columns()
 	for rows.Next() {
 		values := make([]any, len(names))
 		fields := make([]string, len(names))
+
 		for i := range values {
 			values[i] = new(sql.NullString)
 		}
+
 		if err := rows.Scan(values...); err != nil {
 			return nil, err
 		}
+
 		for i, v := range values {
 			fields[i] = v.(*sql.NullString).String
 			if !v.(*sql.NullString).Valid {
 				fields[i] = "<null>"
 			}
 		}
+
 		lines = append(lines, strings.Join(fields, separator))
 	}
+
 	return lines, rows.Err()
 }
 
@@ -101,9 +111,11 @@ var endOfTime = regexp.MustCompile(`(2038-01-19 03:14:07|2106-02-07 06:28:15)\.9
 // Read returns the state of a server. Without memory, it leaves out the rows of MEMORY tables, which no backup has.
 func Read(t *testing.T, db *sql.DB, memory bool) State {
 	t.Helper()
+
 	conn := open(t, db)
 	state := State{}
 	defer conn.Close()
+
 	columns := map[string][]string{}
 	var tables [][]string
 	for view, selected := range views {
@@ -113,8 +125,10 @@ func Read(t *testing.T, db *sql.DB, memory bool) State {
 			if view == "columns" {
 				f[6] = strings.ReplaceAll(f[6], "\t", `\t`) // as MariaDB 11.8 prints a default
 			}
+
 			name := quote(f[0]) + "." + quote(f[1])
 			state[name] = append(state[name], view+" "+strings.Join(f[2:], separator))
+
 			switch {
 			case view == "tables" && (memory || f[3] != "MEMORY"):
 				tables = append(tables, []string{name, f[2]})
@@ -126,8 +140,10 @@ func Read(t *testing.T, db *sql.DB, memory bool) State {
 			}
 		}
 	}
+
 	state["accounts"] = query(t, conn, "SELECT User, Host, plugin, HEX(authentication_string), max_user_connections FROM mysql.user WHERE User LIKE 'gen%'")
 	query(t, conn, "SET character_set_results=binary")
+
 	for _, table := range tables {
 		name := table[0]
 		read := "SELECT " + strings.Join(columns[name], ", ") + " FROM " + name
@@ -135,19 +151,23 @@ func Read(t *testing.T, db *sql.DB, memory bool) State {
 		if table[1] == "SYSTEM VERSIONED" {
 			reads = append(reads, read+" FOR SYSTEM_TIME ALL", "SELECT id, row_start, row_end FROM "+name+" FOR SYSTEM_TIME ALL")
 		}
+
 		for i, text := range reads {
 			lines, err := tryQuery(t, conn, text)
 			if err != nil && i < 2 { // the last fails if the period has names of its own
 				t.Errorf("%s: %v", text, err)
 			}
+
 			for _, line := range lines {
 				state[name] = append(state[name], fmt.Sprintf("row%d %q", i, endOfTime.ReplaceAllString(line, "end")))
 			}
 		}
 	}
+
 	for _, lines := range state {
 		slices.Sort(lines)
 	}
+
 	return state
 }
 
@@ -160,17 +180,21 @@ func expressions(name, dataType, byDefault string) []string {
 	if byDefault != "<null>" && byDefault != "NULL" && !strings.Contains(byDefault, "(") {
 		all = append(all, "DEFAULT("+name+")")
 	}
+
 	return all
 }
 
 // Expect reports each object in which got differs from s.
 func (s State) Expect(t *testing.T, what string, got State) {
 	t.Helper()
+
 	all := maps.Clone(s)
 	maps.Copy(all, got)
+
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if diff := cmp.Diff(s[name], got[name]); diff != "" {
-			t.Errorf("%s: %s (-source +copy):\n%.1500s\nthe source: %.1500q", what, name, diff, strings.Join(s[name], "\n"))
+			t.Errorf("%s: %s (-source +copy):\n%.1500s\nthe source: %.1500q",
+				what, name, diff, strings.Join(s[name], "\n"))
 		}
 	}
 }

@@ -77,6 +77,7 @@ func (g *Generator) table() bool {
 	if strings.Contains(features[1], "OVERLAPS") && strings.Contains(features[2], "SYSTEM_TIME") { // MariaDB 11.8 reports false duplicates
 		return false
 	}
+
 	var names, definitions []string
 	var values [][]string
 	for range 1 + g.IntN(5) {
@@ -84,24 +85,29 @@ func (g *Generator) table() bool {
 		column := g.name()
 		dataType := g.pick(strings.Split(f.types, "|")...)
 		choices := strings.Split(f.values, "|")
+
 		features = append(features, dataType)
 		if f.text {
 			dataType += " " + g.sometimes(2, g.charsets...)
 		}
+
 		dataType += g.sometimes(4, " DEFAULT "+g.pick(choices...)) + g.sometimes(8, " INVISIBLE", " COMMENT '''羊'")
 		if engine == "CSV" || g.IntN(3) == 0 || strings.Contains(features[0], "PRIMARY KEY") && names == nil {
 			dataType += " NOT NULL"
 		} else {
 			choices = append(choices, "NULL")
 		}
+
 		names = append(names, column)
 		definitions = append(definitions, column+" "+dataType)
 		values = append(values, choices)
 	}
+
 	indexes := strings.ReplaceAll(features[0]+features[1], "COL", names[0])
 	if !g.try(fmt.Sprintf("CREATE TABLE %s (id INT NOT NULL, %s%s) ENGINE=%s %s", name, strings.Join(definitions, ", "), indexes, engine, features[2]), features...) {
 		return false
 	}
+
 	for id := range g.IntN(8) {
 		row := fmt.Sprint(id)
 		for _, choices := range values {
@@ -109,10 +115,13 @@ func (g *Generator) table() bool {
 		}
 		g.try("INSERT INTO " + name + " (id, " + strings.Join(names, ", ") + ") VALUES (" + row + ")")
 	}
+
 	g.try("UPDATE " + name + " SET id=7 WHERE id=1")
 	g.try("DELETE FROM " + name + " WHERE id=2")
+
 	if g.IntN(6) == 0 {
 		g.try("ALTER TABLE "+name+" ADD later INT NOT NULL DEFAULT 3 FIRST", "ADD COLUMN")
 	}
+
 	return true
 }

@@ -24,11 +24,16 @@ func TestBench(t *testing.T) {
 		}
 		conf.WriteString("}\n")
 	}
+
 	sides := newSides(t)
 	for _, s := range sides {
 		s.startDirector(conf.String(), "-x", "-A", s.path("agentx"))
-		must.Eventually(t, "the last pool", func() bool { values, _ := s.walk(keepalived + ".3.3.1.21"); return len(values) == 20 })
+		must.Eventually(t, "the last pool", func() bool {
+			values, _ := s.walk(keepalived + ".3.3.1.21")
+			return len(values) == 20
+		})
 	}
+
 	table := rounds.Table{Title: "A walk of 2,000 real servers", Columns: []string{"column", "keepalived, s", "Drover, s", "times keepalived's"}}
 	for _, column := range [][2]string{{"realServerStatus", "6"}, {"realServerStatsActiveConns", "15"}} {
 		var took [2]rounds.Values
@@ -41,7 +46,9 @@ func TestBench(t *testing.T) {
 				took[i] = append(took[i], time.Since(began).Seconds())
 			}
 		}
+
 		table.Row(took, column[0], took[0].Text(1), took[1].Text(1), took[1].Over(took[0]).Text(2))
 	}
+
 	must.NoError(t, table.Print(os.Stdout))
 }

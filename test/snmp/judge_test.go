@@ -39,6 +39,7 @@ func (s *side) walk(roots ...string) (values map[string]string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: snmpbulkwalk %s: %w: %s", s.name, root, err, out)
 		}
+
 		text := strings.ReplaceAll(strings.ReplaceAll(string(out), s.folder, "FOLDER"), " \n.", "\n.")
 		for line := range strings.Lines(short.Replace(text)) {
 			oid, value, ok := strings.Cut(strings.TrimSpace(line), " = ")
@@ -47,6 +48,7 @@ func (s *side) walk(roots ...string) (values map[string]string, err error) {
 			}
 		}
 	}
+
 	return values, nil
 }
 
@@ -72,7 +74,8 @@ type judge struct {
 	seen     [2]int // the traps of earlier steps
 }
 
-// A difference is a known way in which Drover's values or traps depart from keepalived's. docs/guide/snmp.md lists them.
+// A difference is a known way in which Drover's values or traps depart from keepalived's.
+// docs/guide/snmp.md lists them.
 type difference struct {
 	reason string
 	oid    string // a regular expression for the whole OID, or for a whole trap
@@ -82,6 +85,7 @@ type difference struct {
 
 func newJudge(t *testing.T, allowed []difference) *judge {
 	t.Helper()
+
 	j := &judge{T: t, sides: newSides(t), allowed: slices.Concat(everywhere, allowed), fired: map[string]bool{}, patterns: map[string]*regexp.Regexp{}}
 	t.Cleanup(func() {
 		for _, d := range j.allowed {
@@ -90,6 +94,7 @@ func newJudge(t *testing.T, allowed []difference) *judge {
 			}
 		}
 	})
+
 	return j
 }
 
@@ -106,22 +111,26 @@ func (j *judge) allows(oid, theirs, ours string) bool {
 		}
 		return j.patterns[pattern].MatchString(text)
 	}
+
 	for _, d := range j.allowed {
 		if whole(d.oid, oid) && whole(d.theirs, theirs) && whole(d.ours, ours) {
 			j.fired[d.reason] = true
 			return true
 		}
 	}
+
 	return false
 }
 
-// step does the same on both sides, and waits until they agree. Each of want is "OID = TYPE: VALUE", or a part of a new trap, and
-// must appear on Drover's side first.
+// step does the same on both sides, and waits until they agree. Each of want is
+// "OID = TYPE: VALUE", or a part of a new trap, and must appear on Drover's side first.
 func (j *judge) step(name string, do func(*side), want ...string) {
 	j.Helper()
+
 	for _, s := range j.sides {
 		do(s)
 	}
+
 	for deadline := time.Now().Add(*patience); ; <-time.After(200 * time.Millisecond) {
 		walks := [2]map[string]string{j.walk(0), j.walk(1)}
 		traps := [2][]string{j.sides[0].traps(), j.sides[1].traps()}
@@ -131,6 +140,7 @@ func (j *judge) step(name string, do func(*side), want ...string) {
 			j.seen = [2]int{len(traps[0]), len(traps[1])}
 			return
 		}
+
 		if time.Now().After(deadline) {
 			j.Fatalf("%s:\n%s", name, strings.Join(wrong, "\n"))
 		}
@@ -154,24 +164,29 @@ func (j *judge) compare(walks [2]map[string]string, traps [2][]string, want []st
 			wrong = append(wrong, "Drover lacks "+line)
 		}
 	}
+
 	both := maps.Clone(walks[0])
 	maps.Copy(both, walks[1])
+
 	for _, oid := range slices.Sorted(maps.Keys(both)) {
 		if theirs, ours := walks[0][oid], walks[1][oid]; theirs != ours && !j.allows(oid, theirs, ours) {
 			wrong = append(wrong, fmt.Sprintf("%s: keepalived has %q, Drover %q", oid, theirs, ours))
 		}
 	}
+
 	surplus := map[string]int{}
 	for i, list := range traps {
 		for _, trap := range list {
 			surplus[trap] += 1 - 2*i
 		}
 	}
+
 	for trap, n := range surplus {
 		how := map[bool]string{true: "extra", false: "missing"}[n > 0]
 		if n != 0 && !j.allows(trap, how, "") {
 			wrong = append(wrong, fmt.Sprintf("%s at keepalived (%d): %s", how, n, trap))
 		}
 	}
+
 	return wrong
 }

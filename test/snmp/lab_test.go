@@ -46,6 +46,7 @@ func newSides(t *testing.T) [2]*side {
 
 func newSide(t *testing.T, name string) *side {
 	t.Helper()
+
 	s := &side{T: t, name: name, folder: must.Get(os.MkdirTemp("", "snmp")), here: links.Other(t)}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -53,6 +54,7 @@ func newSide(t *testing.T, name string) *side {
 		}
 		must.NoError(t, os.RemoveAll(s.folder))
 	})
+
 	s.addLink(0, "192.0.2.")
 	s.addLink(1, "198.51.100.")
 	s.write("snmpd.conf", "master agentx\nagentXSocket FOLDER/agentx\nrocommunity public 127.0.0.1\ntrap2sink 127.0.0.1 public\ndontLogTCPWrappersConnects yes\n")
@@ -60,6 +62,7 @@ func newSide(t *testing.T, name string) *side {
 	s.start("snmptrapd", "snmptrapd", "-f", "-C", "-c", s.path("snmptrapd.conf"), "-X", "-n", "-On", "-Lf", s.path("traps"), "-F", `%v\n`, "udp:127.0.0.1:162")
 	must.Eventually(t, "snmptrapd", func() bool { return strings.Contains(s.read("traps"), "NET-SNMP version") })
 	s.startSNMPD()
+
 	return s
 }
 
@@ -70,6 +73,7 @@ func (s *side) addLink(n int, network string) {
 	var far netns.NsHandle
 	s.far[n](func() { far = must.Get(netns.Get()) })
 	defer far.Close()
+
 	s.here(func() {
 		must.NoError(s, os.WriteFile("/proc/sys/net/ipv6/conf/default/accept_dad", []byte("0"), 0o644))
 		must.NoError(s, netlink.LinkAdd(&netlink.Veth{
@@ -78,6 +82,7 @@ func (s *side) addLink(n int, network string) {
 		}))
 		links.AddAddress(s.T, name, network+"1/24")
 	})
+
 	s.far[n](func() {
 		must.NoError(s, netlink.LinkSetUp(links.Device(s.T, "far")))
 		links.AddAddress(s.T, "far", network+"2/24")
@@ -106,6 +111,7 @@ func (s *side) read(name string) string {
 func (s *side) start(name, program string, args ...string) *exec.Cmd {
 	log := must.Get(os.OpenFile(s.path(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644))
 	defer log.Close()
+
 	cmd := exec.Command(program, args...)
 	cmd.Stdout = log
 	cmd.Stderr = log
@@ -113,6 +119,7 @@ func (s *side) start(name, program string, args ...string) *exec.Cmd {
 	cmd.Env = append(os.Environ(), "SNMP_PERSISTENT_DIR="+s.path("persistent"), "TMPDIR="+s.folder)
 	s.here(func() { must.NoError(s, cmd.Start()) })
 	s.Cleanup(func() { stop(cmd) })
+
 	return cmd
 }
 
@@ -140,6 +147,7 @@ func (s *side) startDirector(conf string, flags ...string) {
 			must.NoError(s, binary.Install(program))
 		}
 	}
+
 	s.director = s.start("director", program, append(append(args, "-f", s.path("keepalived.conf")), flags...)...)
 }
 

@@ -39,10 +39,12 @@ func (s *side) advertise(a vrrp.Advert, spoil func([]byte)) {
 		from = netip.MustParseAddr("198.51.100.2")
 		to = netip.MustParseAddr("198.51.100.1")
 	}
+
 	payload := a.Marshal(from, to, true)
 	if spoil != nil {
 		spoil(payload)
 	}
+
 	s.far[link](func() {
 		socket := must.Get(vrrp.Listen(s.Context(), vrrp.SocketKey{Device: "far", Index: links.Device(s.T, "far").Attrs().Index}))
 		defer socket.Close()
@@ -70,17 +72,21 @@ func startVRRP(s *side) {
 func TestVRRP(t *testing.T) {
 	j := newJudge(t, vrrpDifferences)
 	j.step("start", startVRRP, "K.2.1.1.3.1 = INTEGER: 2", "K.2.3.1.4.3 = INTEGER: 2", "K.2.3.1.4.4 = INTEGER: 1", "V2.0.1", "V3.0.1")
+
 	var modules [2][]string
 	for i, s := range j.sides {
 		modules[i] = slices.Sorted(maps.Values(must.Get(s.walk(sysORDescr))))
 	}
+
 	if diff := cmp.Diff(modules[0], modules[1]); diff != "" {
 		t.Errorf("sysORTable (-keepalived +Drover):\n%s", diff)
 	}
+
 	j.step("another master", func(s *side) {
 		s.advertise(toSlow(251, "secret"), nil)
 		s.advertise(toUnicast(251), nil)
 	}, "V3.1.2.5.1.3.10.20.1 = Counter64: 1", "V3.1.1.1.1.3.11.30.1 = Hex-STRING: C6 33 64 02")
+
 	j.step("faulty adverts", func(s *side) {
 		s.advertise(toSlow(251, "wrong"), nil)
 		open, quick := toSlow(251, ""), toSlow(251, "secret")
@@ -90,10 +96,12 @@ func TestVRRP(t *testing.T) {
 		s.advertise(quick, nil)
 		s.advertise(toUnicast(251), func(b []byte) { b[6]++ })
 	}, "V2.0.2", "V3.0.2", "V3.1.2.1.0 = Counter64: 1", "V3.1.2.5.1.4.10.20.1 = Counter64: 1")
+
 	j.step("the masters resign", func(s *side) {
 		s.advertise(toSlow(0, "secret"), nil)
 		s.advertise(toUnicast(0), nil)
 	}, "K.2.3.1.4.4 = INTEGER: 2", "K.2.3.1.4.5 = INTEGER: 2")
+
 	j.step("a higher priority", func(s *side) { s.advertise(toSlow(252, "secret"), nil) }, "K.2.3.1.4.4 = INTEGER: 1")
 	j.step("a script fails", func(s *side) { s.write("web", "#!/bin/sh\nexit 1\n") }, "K.2.9.1.6.1 = INTEGER: 2", "K.2.3.1.8.3 = INTEGER: 59")
 	j.step("the group fails", func(s *side) { s.write("maintenance", "1") }, "K.2.1.1.3.1 = INTEGER: 3", "K.2.6.1.10.1.1 = INTEGER: 2", "K.2.10.0.1")

@@ -97,6 +97,7 @@ func (h history) order(all []slice) []slice {
 	for _, s := range all {
 		ages[s.name] = h.age(s)
 	}
+
 	slices.SortStableFunc(all, func(a, b slice) int { return cmp.Compare(ages[a.name], ages[b.name]) })
 	return all
 }

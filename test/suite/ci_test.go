@@ -101,6 +101,7 @@ commit() { git add .; GIT_COMMITTER_DATE="2020-01-01T$1:00:00Z" git -c user.name
 echo 1 >old; commit 01
 echo 2 >first; commit 10
 mv first second; commit 12`
+
 	must.Run(t, "sh", "-ec", script)
 	h, err := readHistory()
 	must.NoError(t, err)

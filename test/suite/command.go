@@ -35,12 +35,14 @@ func (c command) packages() (patterns []string) {
 	if script := machineScript.FindStringSubmatch(string(c)); script != nil {
 		return script[1:]
 	}
+
 	_, arguments, _ := strings.Cut(string(c), "go test ")
 	for word := range strings.FieldsSeq(arguments) {
 		if strings.HasPrefix(word, "./") {
 			patterns = append(patterns, path.Join(c.flag("C"), word))
 		}
 	}
+
 	return patterns
 }
 
@@ -53,6 +55,7 @@ func (c command) selects(t test) bool {
 	if t.module != c.flag("C") || !slices.ContainsFunc(c.packages(), inFolder) {
 		return false
 	}
+
 	tags := strings.Split(c.flag("tags"), ",")
 	if machineScript.MatchString(string(c)) {
 		tags = []string{"kernel61"}
@@ -60,16 +63,19 @@ func (c command) selects(t test) bool {
 			return false
 		}
 	}
+
 	if slices.Contains(strings.Fields(string(c)), "-race") {
 		tags = append(tags, "race")
 	}
 	if !t.builtWith(tags...) {
 		return false
 	}
+
 	matches := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(t.name) }
 	if fuzz := c.flag("fuzz"); fuzz != "" {
 		return matches(fuzz)
 	}
+
 	run, _, _ := strings.Cut(c.flag("run"), "/")
 	skip := c.flag("skip")
 	return matches(run) && (skip == "" || !matches(skip)) // a pattern for subtests matches no test's name
@@ -81,10 +87,13 @@ func (c command) argv(seed uint64, timeout time.Duration) []string {
 		offset, _ := strconv.ParseUint(strings.TrimPrefix(word, "$SEED+"), 10, 64) // 0 if there is none
 		return strconv.FormatUint(seed+offset, 10)
 	})
+
 	if script := machineScript.FindStringSubmatch(text); script != nil {
-		text = fmt.Sprintf("env DROVER_KERNEL_TIMEOUT=%.0f go tool test2json -p %s %s", timeout.Seconds(), script[1], text)
+		text = fmt.Sprintf("env DROVER_KERNEL_TIMEOUT=%.0f go tool test2json -p %s %s",
+			timeout.Seconds(), script[1], text)
 	} else if len(c.packages()) > 0 {
 		text = strings.Replace(text, " ./", " -json -vet=off -count=1 -timeout="+timeout.String()+" ./", 1)
 	}
+
 	return strings.Fields(text)
 }

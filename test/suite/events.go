@@ -50,17 +50,20 @@ func count(output io.Reader, log, progress io.Writer) *tally {
 		if json.Unmarshal([]byte(line), &e) != nil || e.Action == "" {
 			e = event{Output: line}
 		}
+
 		if e.Output != "" && e.Test != "" {
 			if e.Test != current && !frame.MatchString(e.Output) {
 				fmt.Fprintln(log, "=== NAME ", e.Test)
 			}
 			current = e.Test
 		}
+
 		fmt.Fprint(log, e.Output)
 		if e.Package == "" || strings.HasPrefix(e.Output, "FAIL\t") ||
 			strings.HasPrefix(e.Output, "ok  \t") && !strings.Contains(e.Output, "[no tests to run]") {
 			fmt.Fprint(progress, strings.Replace(e.Output, module, "", 1))
 		}
+
 		t.add(e)
 		if err != nil {
 			return t
@@ -75,6 +78,7 @@ func (t *tally) add(e event) {
 		f = &failure{name: name, cause: -1}
 		t.running[name] = f
 	}
+
 	switch e.Action {
 	default:
 		f.add(e)
@@ -90,6 +94,7 @@ func (t *tally) add(e event) {
 	case "fail":
 		t.fail(f)
 	}
+
 	t.ended[name] = true
 	delete(t.running, name)
 }
@@ -98,11 +103,13 @@ func (f *failure) add(e event) {
 	if e.Output == "" || frame.MatchString(e.Output) {
 		return
 	}
+
 	crash := strings.HasPrefix(e.Output, "panic: ") || strings.HasPrefix(e.Output, "fatal error: ") ||
 		strings.HasPrefix(e.Output, "WARNING: DATA RACE")
 	if f.cause < 0 && (crash || e.OutputType == "error") {
 		f.cause = len(f.lines)
 	}
+
 	f.lines = append(f.lines, strings.TrimRight(e.Output, "\n"))
 }
 
@@ -112,6 +119,7 @@ func (t *tally) fail(f *failure) {
 	if strings.Contains(f.name, " ") {
 		separator = "/"
 	}
+
 	isPart := func(other failure) bool { return strings.HasPrefix(other.name, f.name+separator) }
 	for name, other := range t.running { // after a crash or a timeout, a test has no end
 		if isPart(*other) && other.cause >= 0 {
@@ -119,6 +127,7 @@ func (t *tally) fail(f *failure) {
 			delete(t.running, name)
 		}
 	}
+
 	if f.cause >= 0 || !slices.ContainsFunc(t.failures, isPart) {
 		t.failures = append(t.failures, *f)
 	}

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// recent is how much older than HEAD a commit can be and still count as part of the change. CI's clone has no base branch.
+// recent is how much older than HEAD a commit can be and still count as part of the change. CI's
+// clone has no base branch.
 const recent = 3 * time.Hour
 
 // A history is what CI chooses slices by.
@@ -22,19 +23,23 @@ func readHistory() (h history, err error) {
 	if err != nil {
 		return h, fmt.Errorf("git log: %w", err)
 	}
+
 	times := strings.Fields(string(out))
 	newest, err := strconv.ParseInt(times[0], 10, 64)
 	if err != nil {
 		return h, fmt.Errorf("git log: %w", err)
 	}
+
 	since := time.Unix(newest, 0).Add(-recent).Format(time.RFC3339)
 	if out, err = exec.Command("git", "log", "--format=%x00", "--name-only", "--no-renames", "--since="+since).Output(); err != nil {
 		return h, fmt.Errorf("git log: %w", err)
 	}
+
 	h.commits = len(times)
 	for _, files := range strings.Split(string(out), "\x00")[1:] {
 		h.changes = append(h.changes, strings.Fields(files))
 	}
+
 	return h, nil
 }
 

@@ -41,6 +41,7 @@ var (
 func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+
 	err := dispatch(ctx, flag.Args())
 	stop()
 	if err != nil {

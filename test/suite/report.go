@@ -19,33 +19,41 @@ func (r *runner) report(results []result) error {
 	r.printDetails(results)
 	const row = "%-22s %10s %7s  %s\n"
 	fmt.Fprintf(r.out, row, "slice", "seed", "time", "result")
+
 	var total result
 	var bad int
 	for _, res := range results {
 		seed := "-"
 		took := "-"
 		text := string(res.Outcome)
+
 		if res.Seed != 0 {
 			seed = strconv.FormatUint(res.Seed, 10)
 		}
+
 		if res.Outcome != notRun {
 			took = minutes(res.Took)
 			if res.Commit != r.commit {
 				text += " at " + res.Commit
 			}
 		}
+
 		fmt.Fprintf(r.out, row, res.Name, seed, took, text)
 		total.Took += res.Took
 		total.add(&tally{passed: res.Passed, skipped: res.skipped, failures: res.failures})
+
 		if res.Outcome != passed && (res.Outcome != incomplete || !r.allowSkips) {
 			bad++
 		}
 	}
+
 	fmt.Fprintf(r.out, "%-22s %18s\n", "total", minutes(total.Took))
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", total.Passed, len(total.failures), len(total.skipped))
+
 	if bad > 0 {
 		return fmt.Errorf("%d of %d slices did not pass; the logs are in %s", bad, len(results), r.folder)
 	}
+
 	return nil
 }
 
@@ -56,14 +64,17 @@ func (r *runner) printDetails(results []result) {
 			f.name = res.Name + " failed: " + f.name
 			all = append(all, f)
 		}
+
 		if len(res.skipped) > 0 {
 			all = append(all, failure{name: res.Name + " did not run these tests:", lines: res.skipped})
 		}
 	}
+
 	shown := all[:min(len(all), maxDetails)]
 	for _, f := range all[len(shown):] { // first, so that they can't push the details out of sight
 		fmt.Fprintln(r.out, "--", f.name)
 	}
+
 	for _, f := range shown {
 		f.print(r.out, detailLines/len(shown)-2)
 		fmt.Fprintln(r.out)
@@ -134,6 +145,7 @@ func printNames(w io.Writer, heading string, names []string) {
 	if len(names) == 0 {
 		return
 	}
+
 	line := heading
 	for _, name := range names {
 		if len(line)+1+len(name) > 80 {
@@ -142,6 +154,7 @@ func printNames(w io.Writer, heading string, names []string) {
 		}
 		line += " " + name
 	}
+
 	fmt.Fprintln(w, line)
 }
 

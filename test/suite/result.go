@@ -45,9 +45,11 @@ func (r *runner) store(res result) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(r.folder, 0o755); err != nil {
 		return err
 	}
+
 	return os.WriteFile(filepath.Join(r.folder, res.Name+".json"), text, 0o644)
 }
 

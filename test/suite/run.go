@@ -42,6 +42,7 @@ func (r *runner) runAll(ctx context.Context, all []slice, resume bool) ([]result
 			}
 		}
 	}
+
 	for i, s := range all {
 		if results[i].Outcome == notRun && ctx.Err() == nil {
 			results[i] = r.run(ctx, s)
@@ -50,6 +51,7 @@ func (r *runner) runAll(ctx context.Context, all []slice, resume bool) ([]result
 			}
 		}
 	}
+
 	return results, nil
 }
 
@@ -121,12 +123,14 @@ func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log
 	timeout := max(time.Until(deadline), time.Millisecond)          // go test takes 0 as no timeout
 	limited, cancel := context.WithTimeout(ctx, timeout+timeout/10) // go test's own timeout says more
 	defer cancel()
+
 	output, input := io.Pipe()
 	var err error
 	go func() {
 		defer input.Close()
 		err = runGroup(limited, c.argv(r.seed, timeout), untilDone{ctx, input})
 	}()
+
 	t := count(output, log, r.out)
 	switch {
 	case ctx.Err() != nil: // stopped, which is no failure
@@ -141,6 +145,7 @@ func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log
 			}
 		}
 	}
+
 	return t
 }
 
@@ -152,13 +157,16 @@ func runGroup(ctx context.Context, argv []string, output io.Writer) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = grace
+
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+
 	err := cmd.Wait()
 	if ctx.Err() != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually the group is gone
 	}
+
 	return err
 }
 

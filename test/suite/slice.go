@@ -46,6 +46,7 @@ func (s slice) covers(file string) bool {
 			prefixes = append(prefixes, strings.TrimSuffix(pattern, "/...")+"/")
 		}
 	}
+
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(file, prefix) })
 }
 
@@ -61,5 +62,8 @@ func choose(all []slice, names []string, tiers ...tier) ([]slice, error) {
 			return nil, fmt.Errorf("this target has no slice or group %q: see make slices", name)
 		}
 	}
-	return slices.DeleteFunc(all, func(s slice) bool { return len(names) > 0 && !slices.ContainsFunc(names, s.hasName) }), nil
+
+	return slices.DeleteFunc(all, func(s slice) bool {
+		return len(names) > 0 && !slices.ContainsFunc(names, s.hasName)
+	}), nil
 }

@@ -17,7 +17,8 @@ func TestTimeouts(t *testing.T) {
 
 	for _, s := range plan {
 		if took, _ := measured.of(s); s.timeout <= 3*took {
-			t.Errorf("%s took %s: give it a timeout of over three times that, not %v", s.name, measured.text(s), s.timeout)
+			t.Errorf("%s took %s: give it a timeout of over three times that, not %v",
+				s.name, measured.text(s), s.timeout)
 		}
 	}
 }

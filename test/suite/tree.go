@@ -40,8 +40,10 @@ func findTests(root string) (all []test, err error) {
 			all = append(all, found...)
 			return err
 		}
+
 		return nil
 	})
+
 	return all, err
 }
 
@@ -50,12 +52,14 @@ func testsInFile(tree fs.FS, file string) (all []test, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := test{folder: path.Dir(file)}
 	for folder := t.folder; folder != "." && t.module == ""; folder = path.Dir(folder) {
 		if _, err := fs.Stat(tree, folder+"/go.mod"); err == nil {
 			t.module = folder
 		}
 	}
+
 	for line := range strings.Lines(string(text)) {
 		if constraint.IsGoBuild(line) {
 			if t.constraint, err = constraint.Parse(line); err != nil {
@@ -66,5 +70,6 @@ func testsInFile(tree fs.FS, file string) (all []test, err error) {
 			all = append(all, t)
 		}
 	}
+
 	return all, nil
 }

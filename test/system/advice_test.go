@@ -21,6 +21,7 @@ func (r *reader) play(transcript string) {
 // TestRealserverProblems holds the status against what the router learns by ARP.
 func TestRealserverProblems(t *testing.T) {
 	t.Parallel()
+
 	newReader(t).play(`
 # drover lab up --family v4
 director# ip address del 192.0.2.100/32 dev eth0
@@ -53,6 +54,7 @@ rs3# drover realserver status
 func TestSlowAdviceWithoutDirector(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	r := newReader(t)
 	r.play(`
 # drover lab up --family v4
@@ -78,14 +80,16 @@ Maps
   forward  masq_in  0  to a server by NAT`)
 }
 
-// TestSlowLostHook: the director puts a hook back by itself. If it can't, the checks still pass, so only the verdict can say why
-// clients get no answer.
+// TestSlowLostHook: the director puts a hook back by itself. If it can't, the checks still pass, so
+// only the verdict can say why clients get no answer.
 func TestSlowLostHook(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	r := newReader(t)
 	r.play("# drover lab up --family v4")
 	r.save("one.conf", []string{"virtual_server 192.0.2.100 80 {", "protocol TCP", "lb_algo rr", "lb_kind DR", "real_server 192.0.2.11 80 {", "}", "}"})
+
 	const verdict = "director# drover status --json | jq -c '[.verdict.problems[]?.code]'"
 	r.play(fmt.Sprintf(`
 director# drover director --log-console --use-file one.conf &
@@ -110,6 +114,7 @@ director# drover datapath load > /dev/null
 func TestSlowIpvsadmRepairs(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	newReader(t).play(`
 # drover lab up --family v4
 director# (ipvsadm -A -t 192.0.2.100:80 && ipvsadm -a -t 192.0.2.100:80 -r 192.0.2.11) 2> /dev/null
@@ -123,8 +128,10 @@ rs1`)
 
 func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 	t.Parallel()
+
 	r := newReader(t)
 	r.play("# drover lab up --family v4")
+
 	stays := map[string]bool{}
 	for name, foreign := range map[string]bool{"director_%d.json.aside-1": false, "agent_%d.sock": false, "director_%d0000.json": true} {
 		path := filepath.Join(runFolder, fmt.Sprintf(name, r.cookie(lab.Director)))
@@ -133,8 +140,10 @@ func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 		}
 		stays[path] = foreign
 	}
+
 	newCluster(t, lab.Config{Family: lab.V4}) // it goes last, and takes the empty folder along
 	r.play("# drover lab down")
+
 	for path, want := range stays {
 		if stayed := os.Remove(path) == nil; stayed != want {
 			t.Errorf("%s: stayed %t, want %t", path, stayed, want)
@@ -146,9 +155,11 @@ func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 func TestSlowPairAtTheShell(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	r := newReader(t)
 	r.save("pool.conf", []string{"virtual_server 192.0.2.100 80 {", "protocol TCP", "lb_algo rr", "lb_kind DR", "protocol TCP", "real_server 192.0.2.11 80 {", "}", "}"})
 	r.play("# drover lab up --family v4 --directors 2 --config pool.conf")
+
 	for line, want := range map[string]string{
 		"failover ''":                        "VI_4",
 		"timeouts set ''":                    "tcp/192.0.2.100:80",
@@ -160,6 +171,7 @@ func TestSlowPairAtTheShell(t *testing.T) {
 	} {
 		r.play("director1# drover __complete " + line + " 2> /dev/null\n" + want + "\n:4")
 	}
+
 	r.play(`
 director1# setpriv --reuid 65534 --regid 65534 --clear-groups drover status
 drover: permission denied: "drover status" needs root; try sudo

@@ -22,8 +22,10 @@ func (c *cluster) announce(node string, mac net.HardwareAddr) {
 
 func (c *cluster) announceARP(node string, mac net.HardwareAddr) {
 	c.t.Helper()
+
 	conn := c.rawSocket(node)
 	defer conn.Close()
+
 	broadcast := net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 	addr := c.Topology.Addr(node, lab.V4).AsSlice()
 	frame := slices.Concat(broadcast, mac,
@@ -36,16 +38,19 @@ func (c *cluster) announceARP(node string, mac net.HardwareAddr) {
 
 func (c *cluster) announceND(node string, mac net.HardwareAddr) {
 	c.t.Helper()
+
 	err := c.Do(node, func() error {
 		iface, err := net.InterfaceByName("eth0")
 		if err != nil {
 			return err
 		}
+
 		conn, err := icmp.ListenPacket("ip6:ipv6-icmp", c.Topology.Addr(node, lab.V6).String())
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
+
 		options := conn.IPv6PacketConn()
 		if err := options.SetMulticastInterface(iface); err != nil {
 			return err
@@ -53,14 +58,17 @@ func (c *cluster) announceND(node string, mac net.HardwareAddr) {
 		if err := options.SetMulticastHopLimit(255); err != nil { // less is not believed
 			return err
 		}
+
 		const override, targetMAC = 1 << 29, 2
 		body := binary.BigEndian.AppendUint32(nil, override)
 		body = slices.Concat(body, c.Topology.Addr(node, lab.V6).AsSlice(), []byte{targetMAC, 1}, mac)
+
 		message := icmp.Message{Type: ipv6.ICMPTypeNeighborAdvertisement, Body: &icmp.RawBody{Data: body}}
 		bytes, err := message.Marshal(nil) // the kernel adds the checksum
 		if err != nil {
 			return err
 		}
+
 		_, err = conn.WriteTo(bytes, &net.IPAddr{IP: net.IPv6linklocalallnodes})
 		return err
 	})

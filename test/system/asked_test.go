@@ -66,17 +66,21 @@ func (c *cluster) state() string {
 			state += fmt.Sprintf("%s %s %d\n", counter.Verdict, counter.Name, counter.Value)
 		}
 	}
+
 	return state
 }
 
 // TestExplain checks, for each kind of scheduler, that explain predicts what happens to a packet and changes nothing.
 func TestExplain(t *testing.T) {
 	t.Parallel()
+
 	inModes(t, lab.NAT, func(c *cluster) {
 		c.ipvsadm("--set 900 900 900") // no connection may end while states are compared
+
 		for _, f := range families {
 			c.balance(f, "rs1", "rs2", "rs3")
-			c.servers(f, 6)                                             // so that the ways are known
+			c.servers(f, 6) // so that the ways are known
+
 			port := map[lab.Family]int{lab.V4: 20000, lab.V6: 21000}[f] // one socket has both families
 			for i, scheduler := range []string{"rr", "wlc", "mh"} {
 				if testing.Short() && i > 0 { // each question loads the programs
@@ -85,6 +89,7 @@ func TestExplain(t *testing.T) {
 				c.ipvsadm("-E -t " + c.vip(f, 80) + " -s " + scheduler)
 				c.explainOne(f, port+i)
 			}
+
 			known := "tcp " + c.clientAddress(f, port) + " " + c.vip(f, 80) + " --flags A"
 			if e := c.explain(known); !e.Known || e.Verdict != "forward" || e.Server == "" {
 				c.t.Errorf("%s: %+v", known, e)
@@ -100,6 +105,7 @@ func TestSlowExplain(t *testing.T) {
 
 func (c *cluster) explainOne(f lab.Family, port int) {
 	c.t.Helper()
+
 	packet := "tcp " + c.clientAddress(f, port) + " " + c.vip(f, 80)
 	var e explained
 	eventually(c.t, limit, func() string { // the last packets of the request before may still be under way
@@ -110,18 +116,22 @@ func (c *cluster) explainOne(f lab.Family, port int) {
 		}
 		return ""
 	})
+
 	server, err := c.askFromPort(lab.Client, port, c.vip(f, 80), limit)
 	must.NoError(c.t, err)
+
 	want := c.rip(server, f, c.serverPort())
 	if e.Verdict != "forward" || e.Server != want || e.Known || len(e.Choices) != 3 {
 		c.t.Errorf("%s: %+v, and the server was %s", packet, e, want)
 	}
+
 	chosen := 0
 	for _, choice := range e.Choices {
 		if choice.Why == "chosen" && choice.Server == e.Server {
 			chosen++
 		}
 	}
+
 	mac := c.macBehind(server)
 	if chosen != 1 || len(e.Frame) < 60 || !slices.Contains(mac, fmt.Sprintf("%x", e.Frame[:6])) {
 		c.t.Errorf("%s: %+v, the next hop has %v", packet, e, mac)
@@ -142,14 +152,17 @@ func (c *cluster) macBehind(server string) (macs []string) {
 func TestSlowExplainDevice(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4})
 	f := lab.V4
 	c.ipvsadm("-A -t " + c.vip(f, 81))
 	c.ipvsadm("-a -t " + c.vip(f, 81) + " -r 198.51.100.99 -m")
+
 	e := c.explain("tcp " + c.clientAddress(f, 20000) + " " + c.vip(f, 81))
 	if e.Device != "eth1" || !strings.Contains(e.Advice, "MAC") {
 		t.Errorf("to a silent server: %+v", e)
 	}
+
 	c.balance(f, "rs1")
 	var open net.Conn
 	if err := c.Do(lab.Client, func() (err error) {
@@ -159,9 +172,11 @@ func TestSlowExplainDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer open.Close()
+
 	if e := c.explain("tcp " + c.rip("rs1", f, c.serverPort()) + " " + open.LocalAddr().String() + " --flags A"); e.Device != "eth0" {
 		t.Errorf("a reply: %+v", e)
 	}
+
 	server := c.rip("rs2", f, 3868)
 	c.ipvsadm("-A --sctp-service " + c.vip(f, 80))
 	c.ipvsadm("-a --sctp-service " + c.vip(f, 80) + " -m -r " + server)
@@ -174,31 +189,38 @@ func TestSlowExplainDevice(t *testing.T) {
 func TestSlowExplainRefusals(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4
 	c.balance(f, "rs1")
+
 	from := c.clientAddress(f, 4000)
 	if e := c.explain("tcp " + from + " " + c.vip(f, 81)); e.Outcome != "not_ours" || e.Service != "" {
 		t.Errorf("no service: %+v", e)
 	}
+
 	c.ipvsadm("-A -f 7 -s rr")
 	c.ipvsadm("-a -f 7 -g -r " + c.rip("rs2", f, 0))
 	c.run(lab.Director, "drover mark add --mark 7 --proto tcp --dst "+c.Topology.VIP(f).String()+" --dport 443")
+
 	e := c.explain("tcp " + from + " " + c.vip(f, 443))
 	if e.Mark != 7 || len(e.MarkRules) != 1 || !strings.Contains(e.MarkRules[0], "--dport 443") || e.Service != "mark/7" {
 		t.Errorf("by mark: %+v", e)
 	}
+
 	c.run(lab.Director, "drover acl add deny "+c.Topology.Addr(lab.Client, f).String()+" --service "+c.Topology.VIP(f).String()+" --reason scanner")
 	e = c.explain("tcp " + from + " " + c.vip(f, 80))
 	if e.Outcome != "access" || !strings.Contains(e.Access, "scanner") {
 		t.Errorf("denied: %+v", e)
 	}
+
 	c.run(lab.Director, "drover acl flush")
 	c.ipvsadm("-e -g -w 0 -t " + c.vip(f, 80) + " -r " + c.rip("rs1", f, 80))
 	e = c.explain("tcp " + from + " " + c.vip(f, 80))
 	if e.Outcome != "unreachable" || len(e.Choices) != 1 || e.Choices[0].Why != "its weight is 0" {
 		t.Errorf("weight 0: %+v", e)
 	}
+
 	for line, want := range map[string]string{
 		"explain tcp 192.0.2.7 192.0.2.1:80":             "ADDRESS:PORT",
 		"explain icmp 192.0.2.7:1 192.0.2.1:80":          "expected tcp, udp or sctp",
@@ -221,24 +243,29 @@ func TestSlowExplainRefusals(t *testing.T) {
 // and after, in a file that tcpdump reads.
 func TestTraceAndCapture(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4})
 	f := lab.V4
 	c.balance(f, "rs1")
 	c.servers(f, 2)
 	c.run(lab.Director, "drover mark add --mark 9 --proto tcp --dport 80") // no service's: it is seen, and no more
+
 	client := c.Topology.Addr(lab.Client, f).String()
 	file := filepath.Join(t.TempDir(), "x.pcapng")
 	trace := c.whileAsking("drover trace proto tcp host "+client+" port 21000 --count 10", 21000)
+
 	c.whileAsking("drover capture "+file+" proto tcp host "+client+" port 21001 --count 10", 21001)
 	for _, want := range []string{client + ":21000 > " + c.vip(f, 80), "forward masq_in", "forward masq_out", "ESTABLISHED", "server " + c.rip("rs1", f, c.serverPort())} {
 		if !strings.Contains(trace, want) {
 			t.Errorf("trace has not %q:\n%s", want, trace)
 		}
 	}
+
 	marked := regexp.MustCompile(`.* mark 9 .*`).FindAllString(trace, -1)
 	if len(marked) != 1 || !strings.Contains(marked[0], "SYN_RECV") {
 		t.Errorf("the first packet alone is marked, trace has %q", marked)
 	}
+
 	read := c.run(lab.Director, "tcpdump -n -r "+file)
 	rip := c.Topology.Addr("rs1", f).String()
 	for _, want := range []string{
@@ -251,6 +278,7 @@ func TestTraceAndCapture(t *testing.T) {
 			t.Errorf("capture has not %q:\n%s", want, read)
 		}
 	}
+
 	if strings.Contains(read, ".21000") {
 		t.Errorf("capture has packets that trace left unread:\n%s", read)
 	}
@@ -263,11 +291,13 @@ func TestTraceAndCapture(t *testing.T) {
 // output. It also checks that a second watcher is refused.
 func (c *cluster) whileAsking(line string, port int) string {
 	c.t.Helper()
+
 	var text string
 	var err error
 	done := make(chan bool)
 	go func() {
 		defer close(done)
+
 		for { // one of those below may watch just then
 			text, err = c.try(lab.Director, line)
 			if err == nil || !strings.Contains(err.Error(), "only one can run at a time") {
@@ -275,6 +305,7 @@ func (c *cluster) whileAsking(line string, port int) string {
 			}
 		}
 	}()
+
 	eventually(c.t, limit, func() string { // it has begun when another is refused
 		_, err := c.try(lab.Director, "drover trace --for 10ms")
 		if err == nil || !strings.Contains(err.Error(), "only one can run at a time") {
@@ -282,13 +313,16 @@ func (c *cluster) whileAsking(line string, port int) string {
 		}
 		return ""
 	})
+
 	if _, err := c.askFromPort(lab.Client, port, c.vip(lab.V4, 80), limit); err != nil {
 		c.t.Error(err)
 	}
+
 	<-done
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	return text
 }
 
@@ -296,13 +330,16 @@ func (c *cluster) whileAsking(line string, port int) string {
 func TestSlowIncident(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4
 	c.balance(f, "rs1")
+
 	client := c.Topology.Addr(lab.Client, f).String()
 	if got := c.run(lab.Director, "drover incident"); got != "Nothing was dropped or refused.\n" {
 		t.Errorf("a fresh data path: %s", got)
 	}
+
 	c.run(lab.Director, "drover acl add deny "+client)
 	c.wantDropped(f, "access", 500*time.Millisecond)
 	c.run(lab.Director, "drover acl flush")
@@ -310,11 +347,13 @@ func TestSlowIncident(t *testing.T) {
 	if _, err := c.try(lab.Client, "curl -s -m 30 "+c.url(f, "/")); err == nil {
 		t.Error("a server of weight 0 answered")
 	}
+
 	tape := c.run(lab.Director, "drover incident")
 	want := regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\d$\n^[\d:.]+ +eth0 +TCP +` + regexp.QuoteMeta(client) + `:\d+ > 192\.0\.2\.100:80  drop access.*\n(.*\n)*.*answer unreachable`)
 	if !want.MatchString(tape) {
 		t.Errorf("incident, want %v:\n%s", want, tape)
 	}
+
 	c.run(lab.Director, "drover datapath upgrade")
 	clock := regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`) // it is reckoned anew each time, to a few milliseconds
 	if got := c.run(lab.Director, "drover incident"); clock.ReplaceAllString(got, "") != clock.ReplaceAllString(tape, "") {
@@ -323,6 +362,7 @@ func TestSlowIncident(t *testing.T) {
 	if got := c.run(lab.Director, "drover incident --since 1ms"); got != "Nothing was dropped or refused.\n" {
 		t.Errorf("of the last millisecond: %s", got)
 	}
+
 	c.forget(f)
 	if tape := c.run(lab.Director, "drover incident"); !strings.Contains(tape, "pass no_connection") {
 		t.Errorf("a connection that was idle for too long is not on the tape:\n%s", tape)
@@ -333,17 +373,21 @@ func TestSlowIncident(t *testing.T) {
 // attempt can time out before its first packet is sent.
 func (c *cluster) wantDropped(f lab.Family, counter string, timeout time.Duration) {
 	c.t.Helper()
+
 	before := c.counter("drop", counter)
 	eventually(c.t, limit, func() string {
 		ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 		defer cancel()
+
 		if conn, err := c.dial(ctx, "tcp", c.vip(f, httpPort)); err == nil {
 			conn.Close()
 			c.t.Fatalf("the VIP answers, want a drop for %s", counter)
 		}
+
 		if c.counter("drop", counter) == before {
 			return "no packet was dropped for " + counter
 		}
+
 		return ""
 	})
 }
@@ -351,20 +395,24 @@ func (c *cluster) wantDropped(f lab.Family, counter string, timeout time.Duratio
 // forget lets a connection expire in the table, and checks that its next request is reset.
 func (c *cluster) forget(f lab.Family) {
 	c.t.Helper()
+
 	c.ipvsadm("-e -g -w 1 -t " + c.vip(f, 80) + " -r " + c.rip("rs1", f, 80))
 	s, err := c.open(c.t.Context(), f)
 	must.NoError(c.t, err)
 	defer s.conn.Close()
+
 	c.ipvsadm("--set 1 0 0")
 	if _, err := s.conn.Write([]byte("\n")); err != nil { // the new timeout applies from the next packet on
 		c.t.Fatal(err)
 	}
+
 	eventually(c.t, limit, func() string {
 		if listed := strings.Join(c.connections(), "\n"); strings.Contains(listed, "ESTABLISHED") {
 			return listed
 		}
 		return ""
 	})
+
 	if err := s.post(10); !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
 		c.t.Errorf("a connection that is not known any more: %v, want a reset", err)
 	}

@@ -22,10 +22,12 @@ import (
 func TestSlowNoProcess(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{})
 	for _, f := range families {
 		for _, service := range []string{"-t " + c.vip(f, httpPort), "-u " + c.vip(f, echoPort)} {
 			c.netnsExec("ipvsadm -A " + service + " -s rr")
+
 			for _, rs := range lab.Servers {
 				server := c.rip(rs, f, httpPort)
 				if strings.HasPrefix(service, "-u") {
@@ -35,8 +37,10 @@ func TestSlowNoProcess(t *testing.T) {
 			}
 		}
 	}
+
 	c.netnsExec("ipvsadm --set 15 15 15") // time enough for a busy machine to list them all
 	c.wantNoProcess()
+
 	for _, f := range families {
 		check(t, "servers", lab.Servers, c.servers(f, 6))
 		if _, err := c.transfer(f); err != nil {
@@ -45,19 +49,24 @@ func TestSlowNoProcess(t *testing.T) {
 		if _, err := c.echo(f, "hello"); err != nil {
 			t.Errorf("echo: %v", err)
 		}
+
 		c.openAll(f, 2)
 	}
+
 	const each = 6 + 2 + 1 + 2
 	before := c.connections()
 	check(t, "connections", len(families)*each, len(before))
 	c.wantNoProcess()
+
 	const expiry = 17 * time.Second // the timeout, and at most two until the sweep comes by: nobody looks meanwhile
 	wait(t, expiry)
 	late := eventually(t, limit, func() string { return strings.Join(c.connections(), "\n") })
+
 	for _, f := range families {
 		check(t, "counts", counts{}, sum(c.listed("-t "+c.vip(f, httpPort))))
 		check(t, "servers after the expiry", lab.Servers, c.servers(f, 6))
 	}
+
 	t.Logf("%d connections expired within %v without a process", len(before), (expiry + late).Round(time.Millisecond))
 }
 
@@ -80,12 +89,15 @@ func (c *cluster) connections() []string {
 // wantNoProcess looks for processes in the director's namespace.
 func (c *cluster) wantNoProcess() {
 	c.t.Helper()
+
 	own, err := os.Stat(filepath.Join("/run/netns", c.Namespace(lab.Director)))
 	must.NoError(c.t, err)
+
 	processes, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil || len(processes) == 0 {
 		c.t.Fatalf("%d processes, %v", len(processes), err)
 	}
+
 	for _, p := range processes {
 		if of, err := os.Stat(filepath.Join(p, "ns/net")); err == nil && os.SameFile(own, of) {
 			name, _ := os.ReadFile(filepath.Join(p, "comm"))

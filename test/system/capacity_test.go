@@ -18,8 +18,9 @@ const loggingNginx = `daemon off; master_process off; user root; pid nginx.pid; 
 http { access_log access.log; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
   server { listen 8090; return 200; } }`
 
-// TestSlowLoadAgreesWithLogs compares the counts of drover load with nginx's access logs. The client has to reuse its ports,
-// which a director in DR mode counts only if their last connection has ended with a reset.
+// TestSlowLoadAgreesWithLogs compares the counts of drover load with nginx's access logs. The
+// client has to reuse its ports, which a director in DR mode counts only if their last connection
+// has ended with a reset.
 func TestSlowLoadAgreesWithLogs(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -35,12 +36,14 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 		nginx := c.Command(t.Context(), "nginx", "-p", folder, "-c", filepath.Join(folder, "nginx.conf"), "-e", "stderr")
 		must.NoError(t, c.Start(rs, nginx))
 		t.Cleanup(func() { _ = nginx.Wait() }) // the test's context kills it
+
 		eventually(t, time.Minute, func() string {
 			if !strings.Contains(c.run(rs, "ss -Htln"), ":8090") {
 				return "nginx does not listen on " + rs
 			}
 			return ""
 		})
+
 		logs = append(logs, filepath.Join(folder, "access.log"))
 	}
 	if _, err := c.Exec(t.Context(), lab.Client, "sh", "-c", "echo 40000 40099 > /proc/sys/net/ipv4/ip_local_port_range"); err != nil {
@@ -62,14 +65,18 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 			log, _ := os.ReadFile(file) // a missing log has no lines
 			logged := strings.Count(string(log), "\n")
 			counted := r.Servers[i].Count
+
 			total += logged
 			if counted > logged || counted < logged-5 { // a SYN can overtake its port's reset
-				return fmt.Sprintf("%s has logged %d requests, and drover load has counted %d", lab.Servers[i], logged, counted)
+				return fmt.Sprintf("%s has logged %d requests, and drover load has counted %d",
+					lab.Servers[i], logged, counted)
 			}
 		}
+
 		if total != r.Succeeded {
 			return fmt.Sprintf("the logs have %d requests, want %d", total, r.Succeeded)
 		}
+
 		t.Logf("the logs agree with %v", r.Servers)
 		return ""
 	})

@@ -15,11 +15,13 @@ import (
 // port returns a node's first interface.
 func (c *cluster) port(node string) lab.Port {
 	c.t.Helper()
+
 	for _, p := range c.Topology.Ports {
 		if p.Node == node {
 			return p
 		}
 	}
+
 	c.t.Fatalf("%s has no interface", node)
 	return lab.Port{}
 }
@@ -27,6 +29,7 @@ func (c *cluster) port(node string) lab.Port {
 // rawSocket sends and receives frames on eth0 of a node.
 func (c *cluster) rawSocket(node string) *packet.Conn {
 	c.t.Helper()
+
 	var conn *packet.Conn
 	err := c.Do(node, func() error {
 		iface, err := net.InterfaceByName("eth0")
@@ -38,6 +41,7 @@ func (c *cluster) rawSocket(node string) *packet.Conn {
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	return conn
 }
 
@@ -51,10 +55,13 @@ const captureBuffer = 256 * megabyte
 // capture records the frames of a node until stop is called. They wait in the socket, so a slow reader loses none.
 func (c *cluster) capture(node string) (stop func() frameSizes) {
 	c.t.Helper()
+
 	conn := c.rawSocket(node)
 	c.t.Cleanup(func() { conn.Close() })
+
 	control := func(f func(fd int) error) {
 		c.t.Helper()
+
 		var failed error
 		raw, err := conn.SyscallConn()
 		if err == nil {
@@ -64,14 +71,18 @@ func (c *cluster) capture(node string) (stop func() frameSizes) {
 			c.t.Fatalf("capture on %s: %v", node, err)
 		}
 	}
+
 	control(func(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, captureBuffer) })
 	return func() (sizes frameSizes) {
 		c.t.Helper()
+
 		defer conn.Close()
+
 		control(func(fd int) (err error) {
 			sizes, err = longestFrames(fd, net.HardwareAddr(c.port(node).MAC))
 			return err
 		})
+
 		return sizes
 	}
 }

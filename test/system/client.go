@@ -48,15 +48,18 @@ func (c *cluster) ask(method, url string, body []byte) (server string, answer []
 	if err != nil {
 		return "", nil, err
 	}
+
 	response, err := c.client(limit).Do(request)
 	if err != nil {
 		return "", nil, err
 	}
 	defer response.Body.Close()
+
 	answer, err = io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", response.Status, answer)
 	}
+
 	return response.Header.Get(lab.ServerHeader), answer, err
 }
 
@@ -90,15 +93,18 @@ func (c *cluster) transfer(f lab.Family) (rate float64, err error) {
 	if _, err := c.download(f, megabyte); err != nil {
 		return 0, fmt.Errorf("download: %w", err)
 	}
+
 	if _, err := c.upload(f, megabyte); err != nil {
 		return 0, fmt.Errorf("upload: %w", err)
 	}
+
 	return 2 * megabyte / time.Since(begin).Seconds(), nil
 }
 
 // servers sends n requests, and returns the sorted names of the servers that answered, without duplicates.
 func (c *cluster) servers(f lab.Family, n int) []string {
 	c.t.Helper()
+
 	var names []string
 	for range n {
 		server, _, err := c.ask(http.MethodGet, c.url(f, "/"), nil)
@@ -107,6 +113,7 @@ func (c *cluster) servers(f lab.Family, n int) []string {
 		}
 		names = append(names, server)
 	}
+
 	return serverNames(names)
 }
 
@@ -117,19 +124,23 @@ const echoTimeout = 10 * time.Second
 func (c *cluster) echo(f lab.Family, text string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), echoTimeout)
 	defer cancel()
+
 	conn, err := c.dial(ctx, "udp", c.vip(f, echoPort))
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
+
 	deadline, _ := ctx.Deadline()
 	answer := make([]byte, 1500)
 	_, errWrite := conn.Write([]byte(text))
 	n := 0
+
 	err = errors.Join(errWrite, conn.SetDeadline(deadline))
 	if err == nil {
 		n, err = conn.Read(answer)
 	}
+
 	return string(answer[:n]), err
 }
 

@@ -36,12 +36,15 @@ type cluster struct {
 // newCluster makes a lab that is gone after the test.
 func newCluster(t *testing.T, cfg lab.Config) *cluster {
 	t.Helper()
+
 	cfg.Name = labPrefix() + strconv.Itoa(int(labsMade.Add(1)))
 	if cfg.Program == "" {
 		cfg.Program = program
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit*time.Duration(max(1, cfg.Directors)))
 	defer cancel()
+
 	l, err := lab.Up(ctx, cfg)
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -49,6 +52,7 @@ func newCluster(t *testing.T, cfg lab.Config) *cluster {
 			t.Error(err)
 		}
 	})
+
 	return &cluster{Lab: l, t: t}
 }
 
@@ -67,6 +71,7 @@ func inModes(t *testing.T, everyday lab.Mode, test func(*cluster)) {
 func (c *cluster) try(node, line string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
 	defer cancel()
+
 	out, err := c.Exec(ctx, node, strings.Fields(line)...)
 	return string(out), err
 }
@@ -113,6 +118,7 @@ func (c *cluster) how() string {
 	case lab.TUN:
 		return "-i"
 	}
+
 	return "-g"
 }
 
@@ -141,18 +147,21 @@ type counts struct{ Active, Inactive int }
 // listed reads ActiveConn and InActConn of each server of a service from ipvsadm's listing.
 func (c *cluster) listed(service string) map[string]counts {
 	c.t.Helper()
+
 	servers := map[string]counts{}
 	for line := range strings.Lines(c.ipvsadm("-Ln " + service)) {
 		fields := strings.Fields(line)
 		if len(fields) != 6 || fields[0] != "->" {
 			continue
 		}
+
 		active, errActive := strconv.Atoi(fields[4])
 		inactive, errInactive := strconv.Atoi(fields[5])
 		if errActive == nil && errInactive == nil { // not the headings
 			servers[fields[1]] = counts{active, inactive}
 		}
 	}
+
 	return servers
 }
 
@@ -189,15 +198,18 @@ func eventually(t *testing.T, within time.Duration, complaint func() string) tim
 // poll is like eventually. It pauses for a tenth of the time that it has waited, from shortPause up to maxPause.
 func poll(t *testing.T, within, maxPause time.Duration, complaint func() string) time.Duration {
 	t.Helper()
+
 	begin := time.Now()
 	for {
 		text := complaint()
 		if text == "" {
 			return time.Since(begin)
 		}
+
 		if time.Since(begin) > within {
 			t.Fatalf("after %v: %s", within, text)
 		}
+
 		time.Sleep(min(max(time.Since(begin)/10, shortPause), maxPause))
 	}
 }
@@ -214,6 +226,7 @@ func quickest(most time.Duration, do func()) time.Duration {
 			break
 		}
 	}
+
 	return best
 }
 

@@ -26,9 +26,11 @@ exec env -i "$@"`
 func TestSlowContainer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	site := newSite(t, devices.Row{In: devices.Veth, Out: devices.Veth})
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(site.Keepalived()), 0o644))
+
 	var log strings.Builder
 	director := exec.Command("sh", "-ec", containerStart, "sh", program, "director", "-f", file)
 	director.Stdout = &log
@@ -41,6 +43,7 @@ func TestSlowContainer(t *testing.T) {
 			t.Errorf("the director: %v\n%s", err, &log)
 		}
 	})
+
 	eventually(t, limit, func() string {
 		list := exec.Command("nsenter", "--target", strconv.Itoa(director.Process.Pid), "--mount", "--net", "--pid", "env", "-i", program, "ipvsadm", "-Sn")
 		if out, _ := list.CombinedOutput(); strings.Count(string(out), "\n") != strings.Count(site.Rules(), "\n") {
@@ -48,5 +51,6 @@ func TestSlowContainer(t *testing.T) {
 		}
 		return ""
 	})
+
 	site.Check(t)
 }

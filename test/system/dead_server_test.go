@@ -12,11 +12,13 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowNewConnectionsSurvive: with quick_probe, no connection fails that begins after rs2 has died. The checks run once
-// an hour, so only the probe can take rs2 out. A flood of SYNs that never complete takes no server out.
+// TestSlowNewConnectionsSurvive: with quick_probe, no connection fails that begins after rs2 has
+// died. The checks run once an hour, so only the probe can take rs2 out. A flood of SYNs that never
+// complete takes no server out.
 func TestSlowNewConnectionsSurvive(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	kill := func(c *cluster) error { return c.KillServer(c.t.Context(), "rs2") }
 	cut := func(c *cluster) error { return c.Unplug("rs2") }
 	for _, row := range []struct {
@@ -34,25 +36,31 @@ func TestSlowNewConnectionsSurvive(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			cfg := lab.Config{Mode: row.mode, Family: row.family, Server: lab.Nginx}
 			text := poolOf(cfg, row.family, "quick_probe", 1, 2, 3)
 			text = strings.NewReplacer("delay_loop 0.2", "delay_loop 3600", "connect_timeout 1", "connect_timeout 60\n   warmup 0").Replace(text)
+
 			c, _ := directed(t, cfg, "drover {\n metrics 127.0.0.1:9650\n}\n"+text)
 			must.NoError(t, c.QuietPorts(httpPort))
+
 			eventually(t, limit, func() string {
 				if log := c.run(lab.Director, "drover logs"); strings.Count(log, "success.") < len(lab.Servers) {
 					return "not every check has passed:\n" + log
 				}
 				return ""
 			})
+
 			check(t, "servers before the fault", lab.Servers, c.servers(row.family, 6))
 			if row.flood {
 				c.floodUntilProbed()
 				check(t, "removals by the flood", []string(nil), c.removals())
 			}
+
 			release := c.holdRepeatedSYNs()
 			must.NoError(t, row.fault(c))
 			c.connectUntilRemoval(row.family, release)
+
 			removals := c.removals()
 			if len(removals) != 1 || !strings.Contains(removals[0], "["+c.Topology.Addr("rs2", row.family).String()+"]") || !strings.Contains(removals[0], "quick probe") {
 				t.Errorf("removals: %q, want that of rs2 by the quick probe", removals)
@@ -64,16 +72,18 @@ func TestSlowNewConnectionsSurvive(t *testing.T) {
 // removals returns the director's log lines about servers that have left a pool.
 func (c *cluster) removals() (lines []string) {
 	c.t.Helper()
+
 	for line := range strings.Lines(c.run(lab.Director, "drover logs")) {
 		if strings.Contains(line, "Removing service") {
 			lines = append(lines, line)
 		}
 	}
+
 	return lines
 }
 
-// holdRepeatedSYNs makes the router drop all but the first SYN of each connection, until release is called. So the director
-// always decides before a client's second SYN, however slow the machine is.
+// holdRepeatedSYNs makes the router drop all but the first SYN of each connection, until release is
+// called. So the director always decides before a client's second SYN, however slow the machine is.
 func (c *cluster) holdRepeatedSYNs() (release func()) {
 	c.t.Helper()
 	c.run(lab.Gate, `nft table inet hold { set seen { type inet_service ; flags dynamic ; } ; chain syns { type filter hook prerouting priority raw ;
@@ -84,13 +94,16 @@ func (c *cluster) holdRepeatedSYNs() (release func()) {
 // connectUntilRemoval sends requests until a server has left the pool, and calls release. Each request must succeed.
 func (c *cluster) connectUntilRemoval(f lab.Family, release func()) {
 	c.t.Helper()
+
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	defer release()
+
 	eventually(c.t, limit/2, func() string {
 		if len(c.removals()) > 0 {
 			return ""
 		}
+
 		for range lab.Servers { // round robin: one for each
 			requests.Go(func() {
 				server, _, err := c.ask(http.MethodGet, c.url(f, "/"), nil)
@@ -99,6 +112,7 @@ func (c *cluster) connectUntilRemoval(f lab.Family, release func()) {
 				}
 			})
 		}
+
 		return "no server has left the pool"
 	})
 }
@@ -106,9 +120,11 @@ func (c *cluster) connectUntilRemoval(f lab.Family, release func()) {
 // floodUntilProbed sends SYNs of forged clients until the servers have answered two more probes each, on average.
 func (c *cluster) floodUntilProbed() {
 	c.t.Helper()
+
 	before := c.answeredProbes()
 	stop, _ := c.steady(lab.V4, 256)
 	defer stop()
+
 	eventually(c.t, limit, func() string {
 		if n := c.answeredProbes() - before; n < 2*len(lab.Servers) {
 			return fmt.Sprintf("%d probes were answered", n)

@@ -27,21 +27,26 @@ func TestSlowDemoProxy(t *testing.T) {
 // playDemo runs a demo, and checks its summary, that its screen fits a terminal, and that no file is left.
 func playDemo(t *testing.T, name, summary string) {
 	t.Helper()
+
 	folder, err := os.MkdirTemp("", "") // short, for the sockets in it
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	demo := exec.CommandContext(t.Context(), program, "demo", name, "--name", labPrefix()+name)
 	demo.Env = append(os.Environ(), "TMPDIR="+folder)
+
 	out, err := demo.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), summary) {
 		t.Fatalf("drover demo %s: %v\n%s", name, err, out)
 	}
+
 	for line := range strings.SplitSeq(string(out), "\n") {
 		if utf8.RuneCountInString(line) > 80 {
 			t.Errorf("over 80 columns: %s", line)
 		}
 	}
+
 	if err := os.Remove(folder); err != nil {
 		t.Errorf("something is left: %v", err)
 	}

@@ -18,11 +18,13 @@ func newSite(t *testing.T, rows ...devices.Row) *devices.Site {
 func TestSlowDevices(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	rows := slices.Concat(devices.Virtual, []devices.Row{
 		{In: devices.Prepared, Out: devices.Prepared},
 		{In: devices.Prepared, Out: devices.Veth, Tunnels: true}, // these two take no frames from XDP
 		{In: devices.Prepared, Out: devices.Bridge},
 	})
+
 	for _, kind := range []devices.Kind{devices.VLAN, devices.Bond} {
 		if kind.Exists(t) {
 			rows = append(rows, devices.Row{In: kind, Out: kind})
@@ -30,6 +32,7 @@ func TestSlowDevices(t *testing.T) {
 			t.Logf("NOT RUN on this host: its kernel has no %s devices", kind)
 		}
 	}
+
 	site := newSite(t, rows...)
 	site.Load(t)
 	t.Run("a device that comes later", func(t *testing.T) { site.CheckLateDevice(t, devices.Prepared, devices.Macvlan) })

@@ -23,6 +23,7 @@ func pool(c lab.Config, more string, servers ...int) string {
 func poolOf(c lab.Config, f lab.Family, more string, servers ...int) string {
 	kind := "DR"
 	back := map[lab.Family]string{lab.V4: "192.0.2.1", lab.V6: "2001:db8:2::1"}
+
 	port := 80
 	switch c.Mode {
 	case lab.NAT:
@@ -34,15 +35,21 @@ func poolOf(c lab.Config, f lab.Family, more string, servers ...int) string {
 	case lab.TUN:
 		kind = "TUN type gue port 6080"
 	}
+
 	if c.Mode != lab.DR {
 		back = map[lab.Family]string{lab.V4: "198.51.100.1", lab.V6: "2001:db8:3::1"}
 	}
+
 	vip := map[lab.Family]string{lab.V4: "192.0.2.100", lab.V6: "2001:db8:2::100"}[f]
 	var out strings.Builder
-	fmt.Fprintf(&out, "virtual_server %s 80 {\n delay_loop 0.2\n lb_algo rr\n lb_kind %s\n protocol TCP\n %s\n", vip, kind, more)
+	fmt.Fprintf(&out, "virtual_server %s 80 {\n delay_loop 0.2\n lb_algo rr\n lb_kind %s\n protocol TCP\n %s\n",
+		vip, kind, more)
+
 	for _, n := range servers {
-		fmt.Fprintf(&out, " real_server %s%d %d {\n  TCP_CHECK {\n   connect_timeout 1\n   retry 1\n   delay_before_retry 0.1\n  }\n }\n", back[f], n, port)
+		fmt.Fprintf(&out, " real_server %s%d %d {\n  TCP_CHECK {\n   connect_timeout 1\n   retry 1\n   delay_before_retry 0.1\n  }\n }\n",
+			back[f], n, port)
 	}
+
 	out.WriteString("}\n")
 	return out.String()
 }
@@ -60,11 +67,13 @@ func directed(t *testing.T, cfg lab.Config, text string) (*cluster, string) {
 // process returns a node's process.
 func (c *cluster) process(node string) lab.Process {
 	c.t.Helper()
+
 	for _, p := range c.Status().Processes {
 		if p.Node == node && p.Alive {
 			return p.Process
 		}
 	}
+
 	c.t.Fatalf("no process on %s", node)
 	return lab.Process{}
 }
@@ -72,7 +81,9 @@ func (c *cluster) process(node string) lab.Process {
 // signal sends a signal to a process. After SIGKILL and SIGSTOP it waits until all threads have obeyed.
 func (c *cluster) signal(p lab.Process, s unix.Signal) {
 	c.t.Helper()
+
 	must.NoError(c.t, unix.Kill(p.PID, s))
+
 	switch s {
 	case unix.SIGKILL:
 		c.awaitExit(p)
@@ -84,6 +95,7 @@ func (c *cluster) signal(p lab.Process, s unix.Signal) {
 // awaitStop waits until each thread of a process is stopped.
 func (c *cluster) awaitStop(p lab.Process) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.PID)) // the pattern is well-formed
 		for _, thread := range threads {
@@ -91,6 +103,7 @@ func (c *cluster) awaitStop(p lab.Process) {
 				return fmt.Sprintf("a thread on %s is not stopped: %s (%v)", p.Node, status, err)
 			}
 		}
+
 		return ""
 	})
 }
@@ -99,12 +112,15 @@ func (c *cluster) awaitStop(p lab.Process) {
 // is a zombie already.
 func (c *cluster) awaitExit(p lab.Process) {
 	c.t.Helper()
+
 	fd, err := unix.PidfdOpen(p.PID, 0)
 	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOENT) {
 		return // it is reaped, or being reaped: the error depends on the kernel's version
 	}
+
 	must.NoError(c.t, err)
 	defer unix.Close(fd)
+
 	eventually(c.t, limit, func() string {
 		if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 20); n < 1 {
 			return fmt.Sprintf("process %d on %s still runs (%v)", p.PID, p.Node, err)

@@ -40,21 +40,25 @@ func (c *cluster) direct(file string, with ...func(*exec.Cmd)) *exec.Cmd {
 // startDirector starts a director that ends with the test, and does not wait for it.
 func (c *cluster) startDirector(file string, with ...func(*exec.Cmd)) *exec.Cmd {
 	c.t.Helper()
+
 	cmd := c.Command(context.WithoutCancel(c.t.Context()), program, "director", "-l", "-f", file)
 	for _, f := range with {
 		f(cmd)
 	}
+
 	must.NoError(c.t, c.Start(lab.Director, cmd))
 	c.t.Cleanup(func() {
 		_ = cmd.Process.Signal(unix.SIGTERM)
 		_ = cmd.Wait()
 	})
+
 	return cmd
 }
 
 // awaitSaved waits until the director's state file has all these texts.
 func (c *cluster) awaitSaved(texts ...string) {
 	c.t.Helper()
+
 	file := filepath.Join(runFolder, fmt.Sprintf("director_%d.json", c.status().Namespace))
 	eventually(c.t, limit, func() string {
 		state, err := os.ReadFile(file)
@@ -63,6 +67,7 @@ func (c *cluster) awaitSaved(texts ...string) {
 				return fmt.Sprintf("the state file lacks %s: %s (%v)", text, state, err)
 			}
 		}
+
 		return ""
 	})
 }
@@ -77,10 +82,12 @@ func (c *cluster) snapshot() status.Snapshot {
 // serving returns the servers in the data path with their weights, as in "11=1 12=1".
 func (c *cluster) serving(f lab.Family) string {
 	c.t.Helper()
+
 	listing, err := c.try(lab.Director, "ipvsadm -Ln --sort -t "+c.vip(f, 80))
 	if err != nil { // no such service
 		return err.Error()
 	}
+
 	var words []string
 	for line := range strings.Lines(listing) {
 		if fields := strings.Fields(line); len(fields) == 6 && fields[0] == "->" {
@@ -90,13 +97,18 @@ func (c *cluster) serving(f lab.Family) string {
 			}
 		}
 	}
+
 	return strings.Join(words, " ")
 }
 
-func (c *cluster) serves(want string) { c.t.Helper(); c.servesBy(lab.V4, want) }
+func (c *cluster) serves(want string) {
+	c.t.Helper()
+	c.servesBy(lab.V4, want)
+}
 
 func (c *cluster) servesBy(f lab.Family, want string) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		if got := c.serving(f); got != want {
 			return fmt.Sprintf("serving by %s %q, want %q", f, got, want)
@@ -109,32 +121,38 @@ func (c *cluster) servesBy(f lab.Family, want string) {
 // answers. No request fails once the server has left.
 func TestDirector(t *testing.T) {
 	t.Parallel()
+
 	families := []lab.Family{lab.V4, lab.V6}
 	inBoth := func(f func(lab.Family)) {
 		for _, family := range families {
 			f(family)
 		}
 	}
+
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.NAT)
 			t.Parallel()
+
 			cfg := lab.Config{Mode: mode, Family: lab.Both}
 			c, _ := directed(t, cfg, poolOf(cfg, lab.V4, "", 1, 2, 3)+poolOf(cfg, lab.V6, "", 1, 2, 3))
 			inBoth(func(f lab.Family) { c.servesBy(f, "11=1 12=1 13=1") })
 			c.stopServer("rs1")
 			inBoth(func(f lab.Family) { c.servesBy(f, "12=1 13=1") })
+
 			inBoth(func(f lab.Family) {
 				for range 100 {
 					if _, _, err := c.ask("GET", c.url(f, "/"), nil); err != nil {
 						t.Fatalf("a request by %s after the check: %v", f, err)
 					}
 				}
+
 				why := c.run(lab.Director, "drover checks --why "+c.rip("rs1", f, c.serverPort()))
 				if !strings.Contains(why, "connection refused") {
 					t.Errorf("checks --why says:\n%s", why)
 				}
 			})
+
 			must.NoError(t, c.StartServer(t.Context(), "rs1"))
 			inBoth(func(f lab.Family) {
 				c.servesBy(f, "11=1 12=1 13=1")
@@ -149,11 +167,12 @@ func TestSlowDirector(t *testing.T) {
 	TestDirector(t)
 }
 
-// TestSlowDirectorRestart kills a director and starts it again. No connection is lost, a server that was down stays down
-// until a check passes, and overrides stay.
+// TestSlowDirectorRestart kills a director and starts it again. No connection is lost, a server
+// that was down stays down until a check passes, and overrides stay.
 func TestSlowDirectorRestart(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c, file := directed(t, lab.Config{Mode: lab.DR}, pool(lab.Config{Mode: lab.DR}, "", 1, 2, 3))
 	sessions := c.openAll(lab.V4, 30)
 	c.run(lab.Director, "drover server weight 192.0.2.12 7 --reason test")
@@ -161,6 +180,7 @@ func TestSlowDirectorRestart(t *testing.T) {
 	c.serves("12=7 13=1")
 	c.awaitSaved(`"Alive":false`, `"weight":7`)
 	c.signal(c.process(lab.Director), unix.SIGKILL)
+
 	rest := sessionsOf(sessions, "rs2", "rs3")
 	post := func(when string) {
 		t.Helper()
@@ -170,14 +190,17 @@ func TestSlowDirectorRestart(t *testing.T) {
 			}
 		}
 	}
+
 	post("without a director")
 	again := c.direct(file)
+
 	for range 10 {
 		if got := c.serving(lab.V4); got != "12=7 13=1" {
 			t.Errorf("after the restart %q serve", got)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	post("after the restart")
 	c.end(again)
 	check(t, "services after the end", "12=7 13=1", c.serving(lab.V4))
@@ -185,6 +208,7 @@ func TestSlowDirectorRestart(t *testing.T) {
 	if got := c.run(lab.Director, "drover director --clear"); got != "1 services removed\n" {
 		t.Errorf("clear says %q", got)
 	}
+
 	check(t, "services after --clear", "", c.ipvsadm("-Sn"))
 }
 
@@ -195,6 +219,7 @@ func sessionsOf(sessions []*session, servers ...string) []*session {
 			list = append(list, s)
 		}
 	}
+
 	return list
 }
 
@@ -202,24 +227,30 @@ func sessionsOf(sessions []*session, servers ...string) []*session {
 // without losing a connection. Services made by ipvsadm stay.
 func TestDirectorReload(t *testing.T) {
 	t.Parallel()
+
 	cfg := lab.Config{Mode: lab.DR}
 	c, file := directed(t, cfg, pool(cfg, "", 1, 2))
 	c.ipvsadm("-A -t 192.0.2.200:80 -s wlc")
+
 	sessions := c.openAll(lab.V4, 20)
 	write := func(text string) {
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 		c.signal(c.process(lab.Director), unix.SIGHUP)
 	}
+
 	refused := func(reason string) {
 		t.Helper()
+
 		eventually(t, limit, func() string {
 			if s := c.snapshot(); !strings.Contains(s.Reload.Error, reason) {
 				return "the reload says: " + s.Reload.Error
 			}
 			return ""
 		})
+
 		check(t, "who serves after a file that is refused", "11=1 12=1", c.serving(lab.V4))
 	}
+
 	write("virtual_server 192.0.2.100 80 {\n") // half a file
 	refused("its block is not closed")
 	write(strings.Replace(pool(cfg, "", 1, 2), "lb_algo rr", "lb_algo rrr", 1))
@@ -229,20 +260,25 @@ func TestDirectorReload(t *testing.T) {
 	refused("no such file")
 	write(pool(cfg, "", 1, 2, 3) + strings.Replace(pool(cfg, "", 1), "192.0.2.100 80", "192.0.2.100 8080", 1))
 	c.serves("11=1 12=1 13=1")
+
 	next := filepath.Join(t.TempDir(), "next.conf")
 	must.NoError(t, os.WriteFile(next, []byte(pool(cfg, "", 2, 3)), 0o644))
+
 	plan, err := c.try(lab.Director, "drover plan -f "+next)
 	if err == nil || !strings.Contains(plan, "[192.0.2.11]:tcp:80 is removed: 10 connections would end") || !strings.Contains(plan, "- [192.0.2.100]:tcp:8080") {
 		t.Errorf("the plan says, with %v:\n%s", err, plan)
 	}
+
 	c.run(lab.Director, "drover plan --accept -f "+next)
 	write(pool(cfg, "", 2, 3))
 	c.serves("12=1 13=1")
+
 	for _, s := range sessionsOf(sessions, "rs2") {
 		if err := s.post(100); err != nil {
 			t.Errorf("a connection over reloads: %v", err)
 		}
 	}
+
 	eventually(t, limit, func() string { // nothing says that the reload by SIGHUP is over
 		got := c.ipvsadm("-Sn")
 		if !strings.Contains(got, "192.0.2.200:80 -s wlc") || strings.Contains(got, ":8080") {
@@ -250,6 +286,7 @@ func TestDirectorReload(t *testing.T) {
 		}
 		return ""
 	})
+
 	c.run(lab.Director, "drover datapath unload")
 	c.serves("12=1 13=1")
 	if second, err := c.try(lab.Director, program+" director -l -f "+file); err == nil || !strings.Contains(err.Error(), "already running") {
@@ -257,14 +294,17 @@ func TestDirectorReload(t *testing.T) {
 	}
 }
 
-// TestSlowReloadUnderLoad: with ten thousand SYNs a second, and the file in force changed twenty times (scheduler, weight, another virtual
-// server), every packet goes to a server. Only what a deleted server's clients send is lost, as with ip_vs.
+// TestSlowReloadUnderLoad: with ten thousand SYNs a second, and the file in force changed twenty
+// times (scheduler, weight, another virtual server), every packet goes to a server. Only what a
+// deleted server's clients send is lost, as with ip_vs.
 func TestSlowReloadUnderLoad(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	cfg := lab.Config{Mode: lab.DR}
 	c, file := directed(t, cfg, pool(cfg, "", 1, 2, 3))
 	c.serves("11=1 12=1 13=1")
+
 	lost := func() map[string]uint64 {
 		all := map[string]uint64{}
 		for _, counter := range c.status().Counters {
@@ -272,10 +312,13 @@ func TestSlowReloadUnderLoad(t *testing.T) {
 				all[counter.Verdict+" "+counter.Name] = counter.Value
 			}
 		}
+
 		return all
 	}
+
 	before := lost()
 	forwarded := c.counter("forward", "route")
+
 	stop, sent := c.steady(lab.V4, 10_000)
 	for i := range 20 {
 		text := pool(cfg, "", 1, 2, 3)
@@ -283,10 +326,12 @@ func TestSlowReloadUnderLoad(t *testing.T) {
 			text = strings.Replace(text, "lb_algo rr", "lb_algo wlc", 1) + strings.Replace(pool(cfg, "", 1), "192.0.2.100 80", "192.0.2.100 8080", 1)
 			text = strings.Replace(text, "80 {\n  TCP", "80 {\n  weight 7\n  TCP", 1)
 		}
+
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 		c.run(lab.Director, "drover reload")
 		awaitSent(t, sent, 500*(i+1))
 	}
+
 	stop()
 	c.serves("11=1 12=1 13=1")
 	if diff := gocmp.Diff(before, lost()); diff != "" {
@@ -295,12 +340,14 @@ func TestSlowReloadUnderLoad(t *testing.T) {
 	if n := c.counter("forward", "route") - forwarded; n < uint64(sent.Load()) || sent.Load() < 10_000 {
 		t.Errorf("%d packets were forwarded of %d", n, sent.Load())
 	}
+
 	t.Logf("%d SYNs over 20 reloads", sent.Load())
 }
 
 // awaitSent waits until want packets are sent, so that each change happens under load on a fast machine too.
 func awaitSent(t *testing.T, sent *atomic.Int64, want int) {
 	t.Helper()
+
 	eventually(t, time.Minute, func() string {
 		if n := sent.Load(); n < int64(want) {
 			return fmt.Sprintf("%d SYNs were sent, want %d", n, want)
@@ -312,16 +359,19 @@ func awaitSent(t *testing.T, sent *atomic.Int64, want int) {
 // flips is how often the quorum is lost and won in TestSlowSorryServer.
 const flips = 100
 
-// TestSlowSorryServer checks that the service always has a server while the quorum flips: none of up to ten thousand SYNs a
-// second is refused.
+// TestSlowSorryServer checks that the service always has a server while the quorum flips: none of
+// up to ten thousand SYNs a second is refused.
 func TestSlowSorryServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	cfg := lab.Config{Mode: lab.DR}
 	c, _ := directed(t, cfg, pool(cfg, "quorum 2\n sorry_server 192.0.2.13 80", 1, 2))
 	c.serves("11=1 12=1")
+
 	stop, sent := c.steady(lab.V4, 10_000)
 	begin := time.Now()
+
 	for i := range flips / 2 {
 		c.run(lab.Director, "drover server disable 192.0.2.11")
 		if i == 0 {
@@ -330,6 +380,7 @@ func TestSlowSorryServer(t *testing.T) {
 		c.run(lab.Director, "drover server enable 192.0.2.11")
 		awaitSent(t, sent, 200*(i+1))
 	}
+
 	stop()
 	t.Logf("%d SYNs in %v while the quorum changed %d times", sent.Load(), time.Since(begin).Round(time.Second), flips)
 	if n := c.counter("answer", "unreachable"); n > 0 {
@@ -338,6 +389,7 @@ func TestSlowSorryServer(t *testing.T) {
 	if n := sent.Load(); n < 100*flips {
 		t.Errorf("%d SYNs for %d changes: nothing was tested", n, flips)
 	}
+
 	events := c.run(lab.Director, "drover logs")
 	if n := strings.Count(events, "Lost quorum"); n != flips/2 {
 		t.Errorf("the quorum was lost %d times, want %d", n, flips/2)
@@ -348,16 +400,19 @@ func TestSlowSorryServer(t *testing.T) {
 // with NAT, with a wrong gateway. A direct request to that server still succeeds.
 func TestCheckViaVIP(t *testing.T) {
 	t.Parallel()
+
 	// For each mode, a command that breaks a server for clients, and one that repairs it.
 	faults := map[lab.Mode][2]string{
 		lab.DR:  {"ip address del 192.0.2.100/32 dev lo", "ip address add 192.0.2.100/32 dev lo"},
 		lab.TUN: {"ip address del 192.0.2.100/32 dev lo", "ip address add 192.0.2.100/32 dev lo"},
 		lab.NAT: {"ip route del default", "ip route add default via 198.51.100.1"},
 	}
+
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.DR)
 			t.Parallel()
+
 			cfg := lab.Config{Mode: mode}
 			c, _ := directed(t, cfg, strings.ReplaceAll(pool(cfg, "check_via vip", 1, 2, 3), "connect_timeout 1", "connect_timeout 0.5"))
 			c.serves("11=1 12=1 13=1")
@@ -366,6 +421,7 @@ func TestCheckViaVIP(t *testing.T) {
 			if server, err := c.askFrom(lab.Director, c.rip("rs2", lab.V4, c.serverPort()), limit); server != "rs2" {
 				t.Errorf("asked itself, rs2 says %q, %v", server, err)
 			}
+
 			c.run("rs2", faults[mode][1])
 			c.serves("11=1 12=1 13=1")
 			c.stopServer("rs3")

@@ -33,8 +33,8 @@ virtual_server group % {
 }
 `
 
-// TestSlowEncodings: people and Prometheus can read the names of a file in GBK, and scripts get its bytes. Rules may begin
-// with a byte-order mark.
+// TestSlowEncodings: people and Prometheus can read the names of a file in GBK, and scripts get its
+// bytes. Rules may begin with a byte-order mark.
 func TestSlowEncodings(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -50,6 +50,7 @@ func TestSlowEncodings(t *testing.T) {
 	}
 	shows := func(command, want string) {
 		t.Helper()
+
 		eventually(t, limit, func() string {
 			out := c.run(lab.Director, "sh "+write("command", command+" || true"))
 			if !strings.Contains(out, want) || !utf8.ValidString(out) {

@@ -27,13 +27,16 @@ const (
 // table. It runs alone.
 func TestSlowFlood(t *testing.T) {
 	tier.Slow(t)
+
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4
 	c.run(lab.Director, fmt.Sprintf("drover datapath load --connections %d", floodCapacity))
 	c.balance(f, "rs1", "rs2", "rs3")
+
 	sessions := c.openAll(f, 1000)
 	memory := c.status().MemoryBytes
 	stop, sent := c.flood(f)
+
 	served := 0
 	begin := time.Now()
 	atLimit := func() bool { return served%50 == 0 && c.counter("forward", "stateless") > 0 }
@@ -42,6 +45,7 @@ func TestSlowFlood(t *testing.T) {
 			t.Errorf("a new connection, %v after the flood began: %v", time.Since(begin).Round(time.Second), err)
 			break
 		}
+
 		served++
 		s := sessions[served%len(sessions)]
 		if served%10 == 0 {
@@ -50,22 +54,27 @@ func TestSlowFlood(t *testing.T) {
 				break
 			}
 		}
+
 		time.Sleep(20 * time.Millisecond)
 	}
+
 	stop()
 	status := c.status()
 	halfOpen := strings.Count(c.run(lab.Director, "ipvsadm -Lnc"), " SYN_RECV ") // they stay for a minute
+
 	lost := 0
 	for _, s := range sessions {
 		if err := s.post(10); err != nil {
 			lost++
 		}
 	}
+
 	t.Logf("%d SYNs in %v; %d new connections served; %d of %d entries in use, %d half-open", sent.Load(), time.Since(begin).Round(time.Second), served,
 		status.Connections, status.Capacity, halfOpen)
 	if lost > 0 || served < 100 {
 		t.Errorf("%d of 1000 established connections lost, %d new ones served", lost, served)
 	}
+
 	// An entry that gave its place to another rests for seconds, and is in use until then: none does so where less
 	// than a quarter is free (has_spare in bpf/table/half_open.h).
 	if used := uint64(status.Connections); used > uint64(status.Capacity)*3/4 || status.MemoryBytes != memory {
@@ -85,6 +94,7 @@ func (c *cluster) flood(f lab.Family) (stop func(), sent *atomic.Int64) { return
 // steady sends SYNs of forged clients, so many a second or, with 0, as fast as it can, until stop is called.
 func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int64) {
 	c.t.Helper()
+
 	raw := c.rawSocket(lab.Client)
 	from := c.Topology.Addr(lab.Client, f)
 	to := c.Topology.VIP(f)
@@ -92,6 +102,7 @@ func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int6
 	frame := synFrame(net.HardwareAddr(c.port(lab.Client).MAC), gate, from.As4(), to.As4(), 80)
 	done := make(chan struct{})
 	finished := make(chan error, 1)
+
 	sent = &atomic.Int64{}
 	go func() {
 		random := rand.New(rand.NewPCG(1, 2))
@@ -101,12 +112,14 @@ func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int6
 			if rate > 0 {
 				time.Sleep(due/time.Duration(rate) - time.Since(begin))
 			}
+
 			select {
 			case <-done:
 				finished <- raw.Close()
 				return
 			default:
 			}
+
 			for range 64 {
 				forge(frame, byte(11+random.IntN(200)), uint16(1024+random.IntN(64000)))
 				if _, err := raw.WriteTo(frame, &packet.Addr{HardwareAddr: gate}); err == nil {
@@ -115,6 +128,7 @@ func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int6
 			}
 		}
 	}()
+
 	return func() {
 		close(done)
 		if err := <-finished; err != nil {
@@ -139,6 +153,7 @@ func synFrame(source, destination net.HardwareAddr, from, to [4]byte, port uint1
 	frame[46] = 0x50
 	frame[47] = 0x02
 	binary.BigEndian.PutUint16(frame[48:], 65535)
+
 	return frame
 }
 
@@ -157,8 +172,10 @@ func checksum(sum uint32, b []byte) uint16 {
 	for i := 0; i < len(b); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(b[i:]))
 	}
+
 	for sum > 0xffff {
 		sum = sum&0xffff + sum>>16
 	}
+
 	return uint16(sum)
 }

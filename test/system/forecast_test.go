@@ -34,22 +34,28 @@ func generatedFile(random *rand.Rand) string {
 			"track_process {;"+pick("runs", "absent"), "track_interface {;"+pick("lo", "eth9")) +
 			pick("", " weight 0", " weight 0 reverse", " weight 7", " weight -20", " weight -130", " weight 30 reverse") + ";};"
 	}
+
 	source := func(a string) string { return "unicast_src_ip " + a + ";unicast_peer {;192.0.2.78;};" }
 	text := forecastTrackers
 	for n := range 80 {
-		text += fmt.Sprintf("vrrp_instance V%d {;interface eth0;virtual_router_id %d;version 3;advert_int 0.3;priority %s;", n, n+1, pick("100", "100", "100", "255")) +
+		text += fmt.Sprintf("vrrp_instance V%d {;interface eth0;virtual_router_id %d;version 3;advert_int 0.3;priority %s;",
+			n, n+1, pick("100", "100", "100", "255")) +
 			fmt.Sprintf("virtual_ipaddress {;192.0.2.%d;};", 150+n) + tracker() + pick("", tracker()) +
 			pick("", "", "", "", "", source("192.0.2.77"), source("192.0.2.79")) + "};"
+
 		if n%4 == 1 {
-			text += fmt.Sprintf("vrrp_sync_group G%d {;group {;V%d;V%[1]d;};%[3]s};", n, n-1, pick("", "sync_group_tracking_weight;", tracker()))
+			text += fmt.Sprintf("vrrp_sync_group G%d {;group {;V%d;V%[1]d;};%[3]s};",
+				n, n-1, pick("", "sync_group_tracking_weight;", tracker()))
 		}
 	}
+
 	text += "virtual_server 192.0.2.100 80 {;lb_algo rr;lb_kind DR;protocol TCP;warmup 0;retry 0;"
 	for n := range 20 {
 		text += fmt.Sprintf("real_server 192.0.2.%d 80 {;%s;};};", 30+n, pick(
 			"TCP_CHECK {;connect_ip 192.0.2.11", "TCP_CHECK {;connect_ip 192.0.2.11;connect_port 9", "MISC_CHECK {;misc_path /bin/false",
 			"MISC_CHECK {;alpha;misc_path /bin/true", "FILE_CHECK {;track_file "+pick("none", "made")+pick(";weight 0", ";weight -1", "")))
 	}
+
 	return text + "};"
 }
 
@@ -64,13 +70,16 @@ func writeLines(t *testing.T, text string) string {
 // checks runs config check on the director, and fails the test unless it exits with status and prints each of want.
 func (c *cluster) checks(arguments string, status int, want ...string) string {
 	c.t.Helper()
+
 	out, err := c.Exec(c.t.Context(), lab.Director, "sh", "-c", "drover config check "+arguments+"; echo status $?")
 	must.NoError(c.t, err)
+
 	for _, text := range append(want, fmt.Sprintf("\nstatus %d\n", status)) {
 		if !strings.Contains(string(out), text) {
 			c.t.Errorf("config check %s does not print %q:\n%s", arguments, text, out)
 		}
 	}
+
 	return string(out)
 }
 
@@ -80,14 +89,17 @@ var foretold = regexp.MustCompile(`(\S+) would (?:be in (FAULT)|have priority (\
 func TestSlowForecast(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	file := writeLines(t, generatedFile(rand.New(rand.NewPCG(5, 3))))
 	want := map[string]string{}
 	for _, m := range foretold.FindAllStringSubmatch(c.checks("--host "+file, 7), -1) {
 		want[m[1]] = m[2] + m[3] + m[4]
 	}
+
 	t.Logf("foretold: %v", want)
 	c.direct(file)
+
 	eventually(t, limit, func() string {
 		got := map[string]string{}
 		s := c.snapshot()
@@ -98,13 +110,16 @@ func TestSlowForecast(t *testing.T) {
 				got[r.Name] = fmt.Sprint(r.Priority)
 			}
 		}
+
 		for _, rs := range s.VirtualServers[0].Servers {
 			if rs.Weight == 0 {
 				got[rs.Name] = "out"
 			}
 		}
+
 		return cmp.Diff(want, got)
 	})
+
 	c.checks("--host "+file, 8, "as it is now") // faults that the running director has don't stop an upgrade
 }
 
@@ -112,6 +127,7 @@ func TestSlowForecast(t *testing.T) {
 func TestSlowReleasedForecast(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for version, row := range map[string]struct {
 		commit, state string
 		status        int
@@ -122,6 +138,7 @@ func TestSlowReleasedForecast(t *testing.T) {
 	} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
+
 			old := release.Program(t, row.commit)
 			cfg := lab.Config{Mode: lab.DR, Family: lab.V4}
 			c := newCluster(t, cfg)
@@ -130,6 +147,7 @@ func TestSlowReleasedForecast(t *testing.T) {
 				pool(cfg, "quorum_down /bin/true", 1, 2))
 			c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 			must.Eventually(t, row.state, func() bool { return strings.Contains(c.run(lab.Director, old+" vrrp"), row.state) })
+
 			want := append(row.want, "unlike in "+version+", quorum_down", "0 errors, 1 warning")
 			c.checks(file, 0, want...)
 			c.checks("--host "+file, row.status, want...)

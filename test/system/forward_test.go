@@ -11,6 +11,7 @@ import (
 // TestForward sends what users send through every mode and layout, in both families.
 func TestForward(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		mode   lab.Mode
 		layout lab.Layout
@@ -24,6 +25,7 @@ func TestForward(t *testing.T) {
 		t.Run(fmt.Sprintf("%s %s", row.mode, row.layout), func(t *testing.T) {
 			tier.Case(t, row.layout == row.mode.Layouts()[0])
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: row.mode, Layout: row.layout})
 			for _, family := range families {
 				c.balance(family, lab.Servers...)
@@ -33,6 +35,7 @@ func TestForward(t *testing.T) {
 					c.ipvsadm("-a " + echo + " -r " + c.rip(rs, family, echoPort) + " " + c.how())
 				}
 			}
+
 			for _, family := range families {
 				t.Run(string(family), func(t *testing.T) {
 					forward(t, &cluster{Lab: c.Lab, t: t}, family)
@@ -53,6 +56,7 @@ func forward(t *testing.T, c *cluster, family lab.Family) {
 	if err != nil {
 		t.Error(err)
 	}
+
 	var echoed []string
 	for i := range 6 {
 		text := fmt.Sprintf("datagram %d", i)
@@ -60,9 +64,11 @@ func forward(t *testing.T, c *cluster, family lab.Family) {
 		if err != nil {
 			t.Fatalf("echo: %v", err)
 		}
+
 		echoed = append(echoed, answer[:len("rs1")])
 		check(t, "echo", answer[:len("rs1")]+" "+text, answer)
 	}
+
 	check(t, "servers that answered over UDP", lab.Servers, serverNames(echoed))
 	t.Logf("HTTP and UDP by 3 servers; 1 MB down and 1 MB up at %.0f MB/s", rate/megabyte)
 }

@@ -28,9 +28,11 @@ func TestSlowFTPByNAT(t *testing.T) {
 		for persistence, spread := range map[string]int{"": 3, " -p 300": 1} {
 			service := "-t " + c.vip(f, 21)
 			c.ipvsadm("-A " + service + " -s rr" + persistence)
+
 			for _, rs := range servers {
 				c.ipvsadm("-a " + service + " -r " + c.rip(rs, f, 21) + " -m")
 			}
+
 			seen := map[string]bool{}
 			for range servers {
 				err := c.Do(lab.Client, func() error { return fetchStrictly(c.vip(f, 21), ways, seen) })
@@ -38,14 +40,17 @@ func TestSlowFTPByNAT(t *testing.T) {
 					t.Fatalf("%s%s: %v\n%s", f, persistence, err, c.ipvsadm("-Lnc"))
 				}
 			}
+
 			if len(seen) != spread {
 				t.Errorf("%s%s: the servers were %v, want %d", f, persistence, seen, spread)
 			}
+
 			for _, way := range []string{"--disable-epsv --no-ftp-skip-pasv-ip", "--ftp-port -"} {
 				if got := c.run(lab.Client, "curl -sS -m 60 "+way+" ftp://"+c.vip(f, 21)+"/large"); got != string(pattern(megabyte)) {
 					t.Errorf("%s%s, curl %s: got %d bytes, and not the file", f, persistence, way, len(got))
 				}
 			}
+
 			c.ipvsadm("-D " + service)
 		}
 	}
@@ -73,28 +78,34 @@ func fetchStrictly(address string, ways []string, seen map[string]bool) error {
 		return err
 	}
 	defer conn.Close()
+
 	if err := conn.SetDeadline(time.Now().Add(limit)); err != nil {
 		return err
 	}
+
 	s := strictFTP{textproto.NewConn(conn), endOf(conn.LocalAddr()).Addr(), endOf(conn.RemoteAddr()).Addr()}
 	if _, _, err := s.ReadResponse(220); err != nil {
 		return err
 	}
+
 	for _, command := range []string{"USER anonymous", "TYPE I"} {
 		if _, err := s.ask(2, command); err != nil {
 			return err
 		}
 	}
+
 	for _, way := range ways {
 		who, err := s.fetch(way, "who")
 		if err != nil {
 			return fmt.Errorf("%s: %w", way, err)
 		}
+
 		seen[who] = true
 		if large, err := s.fetch(way, "large"); err != nil || large != string(pattern(megabyte)) {
 			return fmt.Errorf("%s: got %d bytes, and not the file: %w", way, len(large), err)
 		}
 	}
+
 	return nil
 }
 
@@ -114,18 +125,22 @@ func (s strictFTP) fetch(way, file string) (string, error) {
 	if strings.HasSuffix(way, "SV") {
 		open = s.passive
 	}
+
 	data, err := open(way, "RETR "+file)
 	if err != nil {
 		return "", err
 	}
 	defer data.Close()
+
 	if err := data.SetDeadline(time.Now().Add(limit)); err != nil {
 		return "", err
 	}
+
 	content, err := io.ReadAll(data)
 	if err == nil {
 		_, _, err = s.ReadResponse(226)
 	}
+
 	return string(content), err
 }
 
@@ -135,6 +150,7 @@ func (s strictFTP) passive(way, command string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var high, port uint16
 	_, list, _ := strings.Cut(text, "(")
 	if way == "EPSV" {
@@ -145,14 +161,17 @@ func (s strictFTP) passive(way, command string) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the reply %q names no port of %v: %w", text, s.remote, err)
 	}
+
 	data, err := net.DialTimeout("tcp", netip.AddrPortFrom(s.remote, high<<8|port).String(), limit)
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := s.ask(150, command); err != nil {
 		data.Close()
 		return nil, err
 	}
+
 	return data, nil
 }
 
@@ -163,6 +182,7 @@ func (s strictFTP) active(way, command string) (net.Conn, error) {
 		return nil, err
 	}
 	defer listener.Close()
+
 	port := endOf(listener.Addr()).Port()
 	announcement := fmt.Sprintf("PORT %s,%d,%d", withCommas(s.local), port>>8, port&0xff)
 	if way == "EPRT" {
@@ -174,14 +194,17 @@ func (s strictFTP) active(way, command string) (net.Conn, error) {
 	if _, err := s.ask(150, command); err != nil { // vsftpd has connected by then
 		return nil, err
 	}
+
 	data, err := listener.Accept()
 	if err != nil {
 		return nil, err
 	}
+
 	if from := endOf(data.RemoteAddr()); from != netip.AddrPortFrom(s.remote, 20) {
 		data.Close()
 		return nil, fmt.Errorf("the data comes from %v", from)
 	}
+
 	return data, nil
 }
 

@@ -19,6 +19,7 @@ import (
 // serveFTP runs vsftpd on a node, with files for anonymous clients: "who" has the node's name.
 func (c *cluster) serveFTP(node string) {
 	c.t.Helper()
+
 	// Not below the test's folder: vsftpd gives up root, and must still reach its files.
 	root, err := os.MkdirTemp("", "drover-ftp-")
 	must.NoError(c.t, err)
@@ -27,6 +28,7 @@ func (c *cluster) serveFTP(node string) {
 			c.t.Error(err)
 		}
 	})
+
 	files := filepath.Join(root, "files")
 	empty := filepath.Join(root, "empty")
 	config := fmt.Sprintf(`listen=NO
@@ -43,6 +45,7 @@ seccomp_sandbox=NO
 isolate_network=NO
 xferlog_enable=NO
 `, files, empty)
+
 	err = errors.Join(os.Chmod(root, 0o755), os.Mkdir(files, 0o755), os.Mkdir(empty, 0o555),
 		os.WriteFile(filepath.Join(files, "who"), []byte(node), 0o644),
 		os.WriteFile(filepath.Join(files, "large"), pattern(megabyte), 0o644),
@@ -59,6 +62,7 @@ xferlog_enable=NO
 		}
 		_ = cmd.Wait() // it was killed
 	})
+
 	eventually(c.t, limit, func() string {
 		err := c.Do(node, func() error {
 			conn, err := net.Dial("tcp", "127.0.0.1:21")
@@ -70,6 +74,7 @@ xferlog_enable=NO
 		if err != nil {
 			return err.Error() + output.String()
 		}
+
 		return ""
 	})
 }
@@ -78,20 +83,24 @@ xferlog_enable=NO
 // data belong together by the client's persistence, on a firewall mark or on all ports of the VIP.
 func TestFTP(t *testing.T) {
 	t.Parallel()
+
 	for _, mode := range []lab.Mode{lab.DR, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.DR)
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: mode})
 			for _, rs := range []string{"rs1", "rs2", "rs3"} {
 				c.serveFTP(rs)
 			}
+
 			for _, f := range families {
 				vip := c.Topology.VIP(f)
 				mark := "-f 1"
 				if f == lab.V6 {
 					mark = "-f 1 -6"
 				}
+
 				c.run(lab.Director, fmt.Sprintf("drover mark add --mark 1 --proto tcp --dst %s --dport 20-21", vip))
 				c.run(lab.Director, fmt.Sprintf("drover mark add --mark 1 --proto tcp --dst %s --dport 1024-65535", vip))
 				c.serveAndFetch(f, mark)
@@ -110,10 +119,12 @@ func TestSlowFTP(t *testing.T) {
 // serveAndFetch makes the service, persistent, and fetches from it in both modes of FTP.
 func (c *cluster) serveAndFetch(f lab.Family, service string) {
 	c.t.Helper()
+
 	c.ipvsadm("-A " + service + " -s rr -p 300")
 	for _, rs := range []string{"rs1", "rs2", "rs3"} {
 		c.ipvsadm("-a " + service + " -r " + c.rip(rs, f, 0) + " " + c.how())
 	}
+
 	url := "ftp://" + strings.TrimSuffix(c.vip(f, 21), ":21")
 	first := ""
 	for _, way := range []string{"--ftp-pasv", "--ftp-port -"} {
@@ -128,8 +139,10 @@ func (c *cluster) serveAndFetch(f lab.Family, service string) {
 			c.t.Errorf("%s %s, %s: %d bytes came, not what was to come", f, service, way, len(large))
 		}
 	}
+
 	if listed := c.ipvsadm("-Lnc"); !strings.Contains(listed, "ASSURED") {
 		c.t.Errorf("%s %s: no template of an established connection:\n%s", f, service, listed)
 	}
+
 	c.ipvsadm("-D " + service)
 }

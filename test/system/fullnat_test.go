@@ -20,7 +20,8 @@ import (
 
 const localGroup = "local_address_group local {\n 192.0.2.200\n 2001:db8:2::200 dpdk0\n}\n"
 
-// fullNATService returns a virtual server with one FULLNAT server. lines go into its block, and check into the server's.
+// fullNATService returns a virtual server with one FULLNAT server. lines go into its block, and
+// check into the server's.
 func fullNATService(vip, protocol, lines, server, check string) string {
 	return fmt.Sprintf("virtual_server %s {\n protocol %s\n lb_algo rr\n lb_kind FNAT\n delay_loop 0.2\n %s\n real_server %s {\n %s\n }\n}\n",
 		vip, protocol, lines, server, check)
@@ -39,6 +40,7 @@ func (c *cluster) clientSeen(f lab.Family, port uint16) (string, error) {
 // awaitOutput waits until the output of a command on the director has a text, or lacks it.
 func (c *cluster) awaitOutput(line, text string, has bool) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		if out, err := c.try(lab.Director, line); strings.Contains(out, text) != has {
 			return fmt.Sprintf("%s: has %q: %t, %v\n%s", line, text, !has, err, out)
@@ -112,6 +114,7 @@ func TestSlowFullNAT(t *testing.T) {
 func TestSlowFullNATPortsRunOut(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const metrics = "drover {\n metrics 127.0.0.1:9650\n}\n"
 	c, file := directed(t, lab.Config{Mode: lab.FNAT}, metrics)
 	err := c.Do(lab.Director, func() error {
@@ -120,9 +123,11 @@ func TestSlowFullNATPortsRunOut(t *testing.T) {
 	if err == nil {
 		err = os.WriteFile(file, []byte(metrics+fullNATService("192.0.2.100 53", "UDP", "", "198.51.100.11 53", "")), 0o644)
 	}
+
 	must.NoError(t, err)
 	c.signal(c.process(lab.Director), unix.SIGHUP)
 	c.awaitOutput("ipvsadm -Ln", "FullNat", true)
+
 	port := 1024
 	eventually(t, limit, func() string {
 		err := c.Do(lab.Client, func() error {
@@ -132,21 +137,27 @@ func TestSlowFullNATPortsRunOut(t *testing.T) {
 				if err != nil {
 					return err
 				}
+
 				_, _ = conn.Write([]byte("x")) // a lost datagram only takes another round
 				conn.Close()
 			}
+
 			return nil
 		})
+
 		if out, _ := c.try(lab.Director, "drover status"); !strings.Contains(out, "FULLNAT has no free port") {
 			return fmt.Sprintf("the verdict misses it: %v\n%s", err, out)
 		}
+
 		return ""
 	})
+
 	for line := range strings.Lines(c.run(lab.Director, "curl -s --noproxy * http://127.0.0.1:9650/metrics")) {
 		if strings.Contains(line, `"no_port"`) && !strings.HasSuffix(line, " 0\n") {
 			return
 		}
 	}
+
 	t.Error("no metric counts the drops")
 }
 
@@ -154,10 +165,12 @@ func TestSlowFullNATPortsRunOut(t *testing.T) {
 func TestSlowFullNATProxyProtocol(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const lines, httpCheck = "alpha\n warmup 0\n syn_proxy\n proxy_protocol v2\n laddr_group_name local", "HTTP_GET {\n url {\n path /\n }\n }"
 	c, _ := directed(t, lab.Config{Mode: lab.FNAT, Family: lab.Both}, localGroup+
 		fullNATService("192.0.2.100 80", "TCP", lines, "198.51.100.11 8081", httpCheck)+
 		fullNATService("2001:db8:2::100 80", "TCP", lines, "198.51.100.11 8081", httpCheck))
+
 	folder := t.TempDir()
 	conf := filepath.Join(folder, "nginx.conf")
 	if err := os.WriteFile(conf, []byte(`daemon off; master_process off; user root; pid nginx.pid; events {}
@@ -168,9 +181,11 @@ http {
 }`), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	nginx := exec.CommandContext(t.Context(), "nginx", "-p", folder, "-c", conf, "-e", "stderr")
 	must.NoError(t, c.Start("rs1", nginx))
 	t.Cleanup(func() { _ = nginx.Wait() }) // the context has killed it
+
 	for _, f := range []lab.Family{lab.V4, lab.V6} {
 		c.awaitOutput("ipvsadm -Ln -t "+c.vip(f, httpPort), "FullNat", true) // with alpha, only after a check has passed
 		got, err := c.clientSeen(f, httpPort)

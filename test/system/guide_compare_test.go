@@ -42,6 +42,7 @@ func joinEvents(lines []string) (joined []string) {
 			joined = append(joined, line)
 		}
 	}
+
 	return joined
 }
 
@@ -51,6 +52,7 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 	events = map[string][]string{}
 	for _, line := range joinEvents(lines) {
 		event := clock.MatchString(line)
+
 		for _, r := range []struct {
 			what *regexp.Regexp
 			as   string
@@ -76,6 +78,7 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 		} {
 			line = r.what.ReplaceAllString(line, r.as)
 		}
+
 		if event {
 			about := endpoint.FindString(line)
 			events[about] = append(events[about], line)
@@ -83,6 +86,7 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 			out = append(out, line)
 		}
 	}
+
 	sortConnections(out)
 	return out, events
 }
@@ -107,17 +111,21 @@ func differs(page, run []string, timeouts bool) string {
 	if slices.Contains(want, "...") && fitsWithGaps(want, got) {
 		got, timeouts = want, true // events may be left out too
 	}
+
 	if timeouts {
 		for i := range min(len(want), len(got)) {
 			if strings.Contains(want[i], "  start") { // in this state since the director began
 				got[i] = strings.Replace(got[i], "  TIME ago", "  start", 1)
 			}
 		}
+
 		for about, events := range gotEvents {
 			gotEvents[about] = common(wantEvents[about], events)
 		}
+
 		maps.DeleteFunc(gotEvents, func(_ string, events []string) bool { return len(events) == 0 })
 	}
+
 	return cmp.Diff(want, got) + cmp.Diff(wantEvents, gotEvents)
 }
 
@@ -129,6 +137,7 @@ func fitsWithGaps(want, got []string) bool {
 	case want[0] == "...":
 		return fitsWithGaps(want[1:], got) || len(got) > 0 && fitsWithGaps(want, got[1:])
 	}
+
 	return len(got) > 0 && want[0] == got[0] && fitsWithGaps(want[1:], got[1:])
 }
 
@@ -140,11 +149,13 @@ func common(list, other []string) (found []string) {
 			other = other[i+1:]
 		}
 	}
+
 	return found
 }
 
 func TestGuideComparison(t *testing.T) {
 	t.Parallel()
+
 	const (
 		up1, up2 = "18:40:21.013  TCP connection to [192.0.2.11]:tcp:80 success.", "18:40:22.212  TCP connection to [192.0.2.12]:tcp:80 success."
 		down1    = "18:40:31.235  Removing service [192.0.2.11]:tcp:80 from VS [192.0.2.100]:tcp:80: TCP_CHECK: connection refused"
@@ -152,6 +163,7 @@ func TestGuideComparison(t *testing.T) {
 		start    = "  [192.0.2.11]:tcp:80  up      2  start"
 		ago      = "  [192.0.2.11]:tcp:80  up  2  11s ago"
 	)
+
 	for _, row := range []struct {
 		name        string
 		page, run   []string

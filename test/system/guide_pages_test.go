@@ -56,13 +56,16 @@ var pagesTestedElsewhere = map[string]string{
 // guidePages returns the names of the English pages.
 func guidePages(t *testing.T) []string {
 	t.Helper()
+
 	names, _ := filepath.Glob(guide + "*.md")
 	if len(names) == 0 {
 		t.Fatal("the guide has no pages")
 	}
+
 	for i := range names {
 		names[i] = filepath.Base(names[i])
 	}
+
 	return names
 }
 
@@ -82,10 +85,12 @@ var (
 
 func readFences(t *testing.T, page string) []fence {
 	t.Helper()
+
 	text, err := os.ReadFile(guide + page)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all []fence
 	inside := false
 	marks := map[string]string{}
@@ -103,6 +108,7 @@ func readFences(t *testing.T, page string) []fence {
 			marks[mark[1]] = mark[2]
 		}
 	}
+
 	return all
 }
 
@@ -120,6 +126,7 @@ func (f fence) commands() (all []typed) {
 	if first := f.marks["first"]; first != "" {
 		all = append(all, typed{command: first, anyOutput: true})
 	}
+
 	for node := range strings.FieldsSeq(f.marks["on"]) {
 		for _, line := range f.lines {
 			if command := remark.ReplaceAllString(line, ""); command != "" {
@@ -127,9 +134,11 @@ func (f fence) commands() (all []typed) {
 			}
 		}
 	}
+
 	if !f.isTranscript() {
 		return all
 	}
+
 	for _, line := range f.lines {
 		if p := prompt.FindStringSubmatch(line); p != nil {
 			all = append(all, typed{node: p[1], command: p[2], anyOutput: f.marks["varies"] != ""})
@@ -137,6 +146,7 @@ func (f fence) commands() (all []typed) {
 			all[len(all)-1].printed = append(all[len(all)-1].printed, line)
 		}
 	}
+
 	return all
 }
 

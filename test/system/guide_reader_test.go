@@ -38,6 +38,7 @@ type reader struct {
 
 func newReader(t *testing.T) *reader {
 	t.Helper()
+
 	r := &reader{t: t, folder: t.TempDir(), lab: fmt.Sprint(labPrefix(), labsMade.Add(1))}
 	t.Cleanup(func() {
 		r.endJobs()
@@ -45,6 +46,7 @@ func newReader(t *testing.T) *reader {
 			t.Errorf("lab down: %v, %s", err, out)
 		}
 	})
+
 	return r
 }
 
@@ -56,8 +58,12 @@ func (r *reader) hasLab() bool {
 func (r *reader) cookie(node string) (cookie uint64) {
 	l, err := lab.Open(r.lab)
 	if err == nil {
-		err = l.Do(node, func() (err error) { cookie, err = namespace.Cookie(); return err })
+		err = l.Do(node, func() (err error) {
+			cookie, err = namespace.Cookie()
+			return err
+		})
 	}
+
 	must.NoError(r.t, err)
 	return cookie
 }
@@ -82,6 +88,7 @@ func (r *reader) do(c typed) []string {
 	case strings.Contains(c.command, "drover lab up") && len(c.printed) == 0: // the tour shows the map
 		c.anyOutput = true
 	}
+
 	return r.expect(c)
 }
 
@@ -90,6 +97,7 @@ func (r *reader) expect(c typed) []string {
 	if *update {
 		deadline = time.Now().Add(10 * time.Second)
 	}
+
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		got, succeeded := r.typeOnce(c)
 		diff := differs(c.printed, got, false)
@@ -115,17 +123,20 @@ func (r *reader) shell(ctx context.Context, c typed) *exec.Cmd {
 	if strings.HasSuffix(line, "datapath status") {
 		line += " --all=false" // the reader has a terminal
 	}
+
 	line = wraps.ReplaceAllString(line, "$0 --wide=false") // likewise
 	args := []string{"bash", "-c", labCommand.ReplaceAllString(line, "drover lab $1 --name "+r.lab)}
 	if c.node != "" {
 		args = append([]string{program, "lab", "exec", "--name", r.lab, c.node, "--"}, args...)
 	}
+
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = r.folder
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "no_proxy=*", "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	if strings.Contains(line, "drover proxy") { // its state outlives the lab
 		cmd.Env = append(cmd.Env, "STATE_DIRECTORY="+r.folder)
 	}
+
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
@@ -135,17 +146,20 @@ func (r *reader) shell(ctx context.Context, c typed) *exec.Cmd {
 func (r *reader) typeOnce(c typed) (lines []string, succeeded bool) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 2*limit)
 	defer cancel()
+
 	cmd := r.shell(ctx, c)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		r.t.Fatalf("%v: %v", c, err)
 	}
+
 	for line := range strings.Lines(strings.NewReplacer(r.folder+"/", "", r.lab, "lab", runFolder, "/run/drover").Replace(string(out))) {
 		lines = append(lines, strings.TrimRight(line, " \r\n"))
 	}
 	if err != nil {
 		lines = append(lines, fmt.Sprint("exit ", cmd.ProcessState.ExitCode()))
 	}
+
 	return lines, err == nil
 }
 
@@ -156,6 +170,7 @@ func (r *reader) startJob(c typed) {
 	if err := job.Start(); err != nil {
 		r.t.Fatalf("%v: %v", c, err)
 	}
+
 	r.jobs = append(r.jobs, job)
 }
 
@@ -166,6 +181,7 @@ func (r *reader) endJobs() {
 		_ = job.Wait()
 		late.Stop()
 	}
+
 	r.jobs = nil
 }
 

@@ -18,6 +18,7 @@ var update = flag.Bool("update", false, "write what the guide's commands print i
 // TestGuide types the pages of the guide from top to bottom, and compares what the commands print.
 func TestGuide(t *testing.T) {
 	t.Parallel()
+
 	for _, page := range guidePages(t) {
 		if other := pagesTestedElsewhere[page]; other != "" {
 			if tests, _ := filepath.Glob("../../" + other + "/*_test.go"); len(tests) == 0 {
@@ -27,6 +28,7 @@ func TestGuide(t *testing.T) {
 			t.Errorf("no test types %s: add it to typedPages", page)
 		}
 	}
+
 	for _, page := range typedPages {
 		t.Run(page, func(t *testing.T) {
 			tier.Case(t, page == "first-director.md" || page == "proxy.md")
@@ -43,6 +45,7 @@ func TestSlowGuide(t *testing.T) {
 
 func follow(t *testing.T, page string) {
 	t.Helper()
+
 	r := newReader(t)
 	for _, f := range readFences(t, page) {
 		switch {
@@ -53,6 +56,7 @@ func follow(t *testing.T, page string) {
 		case f.hasCommands() && len(f.commands()) == 0:
 			t.Errorf("%s:%d: give these commands prompts, or the mark <!-- not typed: REASON -->", page, f.line)
 		}
+
 		var fresh []string
 		for _, c := range f.commands() {
 			printed := r.do(c)
@@ -60,11 +64,13 @@ func follow(t *testing.T, page string) {
 				fresh = append(append(fresh, c.String()), printed...)
 			}
 		}
+
 		if *update && f.isTranscript() {
 			rewriteFence(t, page, f.lines, fresh)
 			rewriteFence(t, "zh/"+page, f.lines, fresh)
 		}
 	}
+
 	if r.hasLab() {
 		t.Errorf("%s leaves its lab up, so the next page can't start one", page)
 	}
@@ -72,6 +78,7 @@ func follow(t *testing.T, page string) {
 
 func rewriteFence(t *testing.T, page string, old, fresh []string) {
 	t.Helper()
+
 	block := func(lines []string) string { return "\n" + strings.Join(lines, "\n") + "\n```" }
 	text, err := os.ReadFile(guide + page)
 	if err == nil {
@@ -85,11 +92,13 @@ func rewriteFence(t *testing.T, page string, old, fresh []string) {
 // TestGuideInChinese checks that each page has a twin with the same commands, output and files. Comments may differ.
 func TestGuideInChinese(t *testing.T) {
 	t.Parallel()
+
 	lines := func(page string) (all []string) {
 		for _, f := range readFences(t, page) {
 			if !f.hasCommands() && f.marks["file"] == "" {
 				continue
 			}
+
 			for _, line := range f.lines {
 				if !f.isTranscript() {
 					line = remark.ReplaceAllString(line, "")
@@ -97,8 +106,10 @@ func TestGuideInChinese(t *testing.T) {
 				all = append(all, line)
 			}
 		}
+
 		return all
 	}
+
 	for _, page := range guidePages(t) {
 		if diff := cmp.Diff(lines(page), lines("zh/"+page)); diff != "" {
 			t.Errorf("%s (-English +Chinese):\n%s", page, diff)

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// A hostChange is something that an operator or another program does to a director's host. If it takes away what clients
-// need, it returns a function that undoes it.
+// A hostChange is something that an operator or another program does to a director's host. If it
+// takes away what clients need, it returns a function that undoes it.
 type hostChange struct {
 	name string
 	do   func(h *changingHost, p lab.Port) (undo func())
@@ -27,6 +27,7 @@ var harmlessChanges = []hostChange{
 			h.t.Log(filepath.Base(pin))
 			_ = os.Remove(pin) // the director may have been faster
 		}
+
 		return nil
 	}},
 	{"remove the qdisc", func(h *changingHost, p lab.Port) func() { // it has the hooks before Linux 6.6
@@ -81,13 +82,15 @@ var linkChanges = []hostChange{
 		return func() { h.configure(p, p.Interface) }
 	}},
 	{"change the MAC address", func(h *changingHost, p lab.Port) func() {
-		h.ip(fmt.Sprintf("link set %s address 02:d0:00:00:%02x:%02x", p.Interface, h.random.IntN(256), h.random.IntN(256)))
+		h.ip(fmt.Sprintf("link set %s address 02:d0:00:00:%02x:%02x",
+			p.Interface, h.random.IntN(256), h.random.IntN(256)))
 		return nil
 	}},
 	{"renumber the interface", func(h *changingHost, p lab.Port) func() {
 		if _, inner := h.Topology.Port(lab.Servers[0], p.Network); inner && h.Config.Mode == lab.NAT {
 			return nil // its address is the servers' gateway
 		}
+
 		other := p
 		other.Addrs = nil
 		for _, a := range p.Addrs {
@@ -96,8 +99,10 @@ var linkChanges = []hostChange{
 			address, _ := netip.AddrFromSlice(b)
 			other.Addrs = append(other.Addrs, netip.PrefixFrom(address, a.Bits()))
 		}
+
 		h.ip("address flush scope global dev " + p.Interface)
 		h.configure(other, p.Interface)
+
 		return func() {
 			h.ip("address flush scope global dev " + p.Interface)
 			h.configure(p, p.Interface)
@@ -133,6 +138,7 @@ func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
 func (h *changingHost) ip(lines ...string) {
 	h.t.Helper()
+
 	for _, line := range lines {
 		if strings.HasPrefix(line, "r") { // a route or a rule
 			line = map[lab.Family]string{lab.V4: "-4 ", lab.V6: "-6 "}[h.Config.Family] + line
@@ -150,12 +156,14 @@ func (h *changingHost) rename(p lab.Port, from, to string) {
 
 // create makes a deleted interface again, as the lab had made it.
 func (h *changingHost) create(p lab.Port) {
-	h.ip(fmt.Sprintf("link add %s address %s type veth peer name %s netns %s", p.Interface, p.MAC, p.BridgePort(), h.Namespace(lab.Segment)))
+	h.ip(fmt.Sprintf("link add %s address %s type veth peer name %s netns %s",
+		p.Interface, p.MAC, p.BridgePort(), h.Namespace(lab.Segment)))
 	if h.Config.Tuned {
 		h.must(h.Do(lab.Segment, func() error { return lab.TXChecksum.Set(p.BridgePort(), false) }))
 		h.must(h.Do(lab.Segment, func() error { return lab.GRO.Set(p.BridgePort(), true) }))
 		h.must(h.Do(lab.Director, func() error { return lab.TXChecksum.Set(p.Interface, false) }))
 	}
+
 	h.ipAtSwitch("link set " + p.BridgePort() + " up master " + p.Network)
 	h.configure(p, p.Interface)
 }
@@ -166,6 +174,7 @@ func (h *changingHost) configure(p lab.Port, device string) {
 	for _, address := range p.Addrs {
 		h.ip(fmt.Sprintf("address replace %s dev %s", address, device))
 	}
+
 	if gate, ok := h.Topology.Port(lab.Gate, p.Network); ok {
 		h.ip(fmt.Sprintf("route replace default via %s dev %s", gate.Addrs[0].Addr(), device))
 	}

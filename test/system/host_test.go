@@ -23,15 +23,18 @@ var (
 	hostSteps = flag.Int("host-steps", 8, "the steps of TestSlowHostChanges in each of its labs")
 )
 
-// TestSlowHostChanges changes a director's host at random, under traffic. After each step clients are served, or the verdict
-// is not ok. Once the host has all that they need again, both must be well.
+// TestSlowHostChanges changes a director's host at random, under traffic. After each step clients
+// are served, or the verdict is not ok. Once the host has all that they need again, both must be
+// well.
 func TestSlowHostChanges(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	seed := *hostSeed
 	if seed == 0 {
 		seed = rand.Uint64N(1e9)
 	}
+
 	for i, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		for j, hook := range []pins.Hook{pins.TC, pins.XDP} {
 			t.Run(fmt.Sprint(mode, " at ", hook), func(t *testing.T) {
@@ -55,17 +58,21 @@ func newChangingHost(t *testing.T, mode lab.Mode, family lab.Family, hook pins.H
 	vips := map[lab.Family]string{lab.V4: "192.0.2.100", lab.V6: "fe80::100/64\n2001:db8:2::100"}[family]
 	router := "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 51\nversion 3\nadvert_int 0.1\nvirtual_ipaddress {\n" + vips + "\n}\n}\n"
 	c, _ := directed(t, cfg, router+poolOf(cfg, family, "", 1, 2, 3))
-	// Without this, Linux announces no new MAC address, and NAT's servers can use their gateway's old one for 50 seconds.
+
+	// Without this, Linux announces no new MAC address, and NAT's servers can use their gateway's
+	// old one for 50 seconds.
 	c.run(lab.Director, "sysctl -w net.ipv6.conf.all.ndisc_notify=1")
 	if hook == pins.XDP {
 		c.run(lab.Director, "drover datapath load --hook xdp")
 	}
+
 	t.Cleanup(func() {
 		if t.Failed() {
 			out, _ := c.Exec(context.WithoutCancel(t.Context()), lab.Director, "sh", "-c", "drover logs; drover datapath status; ip address; ip neigh")
 			t.Log(string(out))
 		}
 	})
+
 	return &changingHost{c, hook, rand.New(rand.NewPCG(seed, 0))}
 }
 
@@ -81,15 +88,18 @@ func (h *changingHost) change(steps int) {
 	var traffic sync.WaitGroup
 	defer traffic.Wait()
 	defer stop()
+
 	traffic.Go(func() {
 		for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
 			_, _ = h.request()
 		}
 	})
+
 	h.awaitHealthy("at the start")
 	if h.Config.Mode == lab.NAT {
 		h.losesDefaultRoute()
 	}
+
 	for range steps {
 		port := oneOf(h.random, h.ports()...)
 		c := oneOf(h.random, slices.Concat(linkChanges, harmlessChanges)...)
@@ -101,8 +111,10 @@ func (h *changingHost) change(steps int) {
 				h.t.Log("meanwhile:", meanwhile.name)
 				meanwhile.do(h, port)
 			}
+
 			undo()
 		}
+
 		h.awaitHealthy(c.name)
 	}
 }
@@ -120,6 +132,7 @@ func (h *changingHost) losesDefaultRoute() {
 		}
 		return ""
 	})
+
 	undo()
 	h.awaitHealthy("the default route is back")
 }
@@ -132,9 +145,11 @@ func (h *changingHost) awaitHonest(step string) {
 		} else if len(codes) > 0 {
 			return ""
 		}
+
 		if unserved := h.unserved(); unserved != "" {
 			return step + ": the verdict is ok, and " + unserved
 		}
+
 		return ""
 	})
 }
@@ -145,10 +160,12 @@ func (h *changingHost) awaitHealthy(step string) {
 		if unserved := h.unserved(); unserved != "" {
 			return step + ": " + unserved
 		}
+
 		problems, err := h.problems()
 		if err != nil {
 			return err.Error()
 		}
+
 		s := h.status()
 		problems = append(problems, s.Problems()...)
 		for _, i := range s.Interfaces {
@@ -156,9 +173,11 @@ func (h *changingHost) awaitHealthy(step string) {
 				problems = append(problems, fmt.Sprintf("%s uses %s: %s", i.Name, i.Hook, i.Why))
 			}
 		}
+
 		if len(problems) > 0 {
 			return fmt.Sprintf("%s: clients are served, but %q", step, problems)
 		}
+
 		return ""
 	})
 }
@@ -171,11 +190,13 @@ func (h *changingHost) unserved() string {
 		if err != nil {
 			return err.Error()
 		}
+
 		seen[server] = true
 		if len(seen) == len(lab.Servers) {
 			return ""
 		}
 	}
+
 	return fmt.Sprint("only these servers answer: ", seen)
 }
 
@@ -194,10 +215,12 @@ func (h *changingHost) problems() (codes []string, err error) {
 	if json.NewDecoder(strings.NewReader(out)).Decode(&s) != nil {
 		return nil, fmt.Errorf("drover status: %w\n%s", err, out)
 	}
+
 	for _, p := range s.Verdict.Problems {
 		if p.Level != status.Notice {
 			codes = append(codes, string(p.Code))
 		}
 	}
+
 	return codes, nil
 }

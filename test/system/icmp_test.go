@@ -33,6 +33,7 @@ var icmpOf = map[lab.Family]struct {
 // TestRefused: a service without servers refuses its clients.
 func TestRefused(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{})
 	for _, row := range []struct {
 		network, option string
@@ -49,6 +50,7 @@ func TestRefused(t *testing.T) {
 		t.Run(fmt.Sprintf("%s %s", row.network, row.family), func(t *testing.T) {
 			c.ipvsadm("-A " + row.option + " " + c.vip(row.family, row.port))
 			before := c.counter("answer", "unreachable")
+
 			took := quickest(row.most, func() {
 				if err := c.knock(row.network, c.vip(row.family, row.port)); !errors.Is(err, syscall.ECONNREFUSED) {
 					t.Errorf("%v, want a refused connection", err)
@@ -57,10 +59,12 @@ func TestRefused(t *testing.T) {
 			if took > row.most {
 				t.Errorf("refused after %v, want it within %v", took, row.most)
 			}
+
 			answers := c.counter("answer", "unreachable") - before
 			if answers == 0 {
 				t.Error("the data path has not answered: the host did")
 			}
+
 			t.Logf("refused after %v, by %d answers", took.Round(100*time.Microsecond), answers)
 		})
 	}
@@ -70,11 +74,13 @@ func TestRefused(t *testing.T) {
 func (c *cluster) knock(network, address string) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), echoTimeout)
 	defer cancel()
+
 	conn, err := c.dial(ctx, network, address)
 	if err != nil || network == "tcp" {
 		return err
 	}
 	defer conn.Close()
+
 	deadline, _ := ctx.Deadline()
 	if err := conn.SetDeadline(deadline); err != nil {
 		return err
@@ -82,6 +88,7 @@ func (c *cluster) knock(network, address string) error {
 	if _, err := conn.Write([]byte("anybody there?")); err != nil {
 		return err
 	}
+
 	_, err = conn.Read(make([]byte, 100))
 	return err
 }
@@ -90,13 +97,16 @@ func (c *cluster) knock(network, address string) error {
 // director for the second, from the VIP, and the third arrives: a hop is taken off, not two.
 func TestTraceroute(t *testing.T) {
 	t.Parallel()
+
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.NAT)
+
 			c := newCluster(t, lab.Config{Mode: mode})
 			for _, f := range families {
 				c.ipvsadm("-A -u " + c.vip(f, echoPort))
 				c.ipvsadm("-a -u " + c.vip(f, echoPort) + " -r " + c.rip("rs1", f, echoPort) + " " + c.how())
+
 				var hops []string
 				for ttl := 1; ttl <= 3; ttl++ {
 					hop, err := c.probe(f, ttl)
@@ -105,6 +115,7 @@ func TestTraceroute(t *testing.T) {
 					}
 					hops = append(hops, hop)
 				}
+
 				want := []string{c.Topology.Addr(lab.Gate, f).String(), c.Topology.VIP(f).String(), "rs1 probe"}
 				check(t, "hops", want, hops)
 				t.Logf("%s: %q", f, hops)
@@ -126,22 +137,26 @@ func (c *cluster) probe(f lab.Family, ttl int) (string, error) {
 		return "", err
 	}
 	defer listener.Close()
+
 	conn, err := c.dial(c.t.Context(), "udp", c.vip(f, echoPort))
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
+
 	if f == lab.V4 {
 		err = ipv4.NewConn(conn).SetTTL(ttl)
 	} else {
 		err = ipv6.NewConn(conn).SetHopLimit(ttl)
 	}
+
 	if err := errors.Join(err, conn.SetDeadline(deadline)); err != nil {
 		return "", err
 	}
 	if _, err := conn.Write([]byte("probe")); err != nil {
 		return "", err
 	}
+
 	answered := make(chan string, 1)
 	go func() {
 		answer := make([]byte, 100)
@@ -151,6 +166,7 @@ func (c *cluster) probe(f lab.Family, ttl int) (string, error) {
 			listener.Close()
 		}
 	}()
+
 	from, _, err := await(listener, f, icmpOf[f].timeExceeded)
 	select {
 	case answer := <-answered:
@@ -163,6 +179,7 @@ func (c *cluster) probe(f lab.Family, ttl int) (string, error) {
 // TestPing: the VIP answers pings, and it is the director's host that does.
 func TestPing(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{})
 	for _, f := range families {
 		c.balance(f, lab.Servers...)
@@ -170,24 +187,29 @@ func TestPing(t *testing.T) {
 		socket, err := c.listenICMP(f, time.Now().Add(echoTimeout))
 		must.NoError(t, err)
 		defer socket.Close()
+
 		vip := c.Topology.VIP(f)
 		sent := &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: 1, Data: []byte("ping")}
 		request, err := (&icmp.Message{Type: icmpOf[f].echo, Body: sent}).Marshal(nil)
 		must.NoError(t, err)
+
 		begin := time.Now()
 		if _, err := socket.WriteTo(request, &net.IPAddr{IP: vip.AsSlice()}); err != nil {
 			t.Fatal(err)
 		}
+
 		from, reply, err := await(socket, f, icmpOf[f].reply)
 		if err != nil {
 			t.Fatalf("%s: %v", f, err)
 		}
+
 		took := time.Since(begin)
 		check(t, "sender", vip.String(), from)
 		check(t, "echo", icmp.MessageBody(sent), reply)
 		if c.counter("pass", "protocol") == before {
 			t.Errorf("%s: the data path has passed no echo to the host", f)
 		}
+
 		t.Logf("%s: %s answered after %v", f, from, took.Round(10*time.Microsecond))
 	}
 }
@@ -202,6 +224,7 @@ func (c *cluster) listenICMP(f lab.Family, deadline time.Time) (*icmp.PacketConn
 	if err != nil {
 		return nil, err
 	}
+
 	return conn, conn.SetDeadline(deadline)
 }
 
@@ -213,6 +236,7 @@ func await(conn *icmp.PacketConn, f lab.Family, wanted icmp.Type) (from string, 
 		if err != nil {
 			return "", nil, err
 		}
+
 		message, err := icmp.ParseMessage(icmpOf[f].protocol, buffer[:n])
 		if err == nil && message.Type == wanted {
 			return peer.String(), message.Body, nil

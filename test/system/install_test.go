@@ -10,20 +10,23 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowGoInstall runs Go 1.26's go install with an empty module cache, from a clone that git's url.insteadOf names, and
-// checks that the program works outside a checkout.
+// TestSlowGoInstall runs Go 1.26's go install with an empty module cache, from a clone that git's
+// url.insteadOf names, and checks that the program works outside a checkout.
 func TestSlowGoInstall(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	folder := t.TempDir()
 	output := func(dir, name string, arguments ...string) string {
 		t.Helper()
+
 		cmd := exec.CommandContext(t.Context(), name, arguments...)
 		cmd.Dir = dir
+
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%s %v: %v\n%s", name, arguments, err, out)
 		}
+
 		return strings.TrimSpace(string(out))
 	}
 	const module = "github.com/drover-lvs/drover"

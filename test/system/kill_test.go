@@ -29,6 +29,7 @@ const fates = 10
 // has no process that lasts, so these are all that can be killed. It runs alone, as TestSlowNextHops does.
 func TestSlowKill(t *testing.T) {
 	tier.Slow(t)
+
 	for _, row := range []struct {
 		mode   lab.Mode
 		family lab.Family
@@ -112,13 +113,16 @@ func (c *cluster) undo(f lab.Family) []string {
 // tidy runs the commands of undo, and returns the time that they took. They may be refused if there is nothing to undo.
 func (c *cluster) tidy(f lab.Family) time.Duration {
 	c.t.Helper()
+
 	begin := time.Now()
+
 	for _, undo := range c.undo(f) {
 		_, err := c.try(lab.Director, undo)
 		if err != nil && !strings.Contains(err.Error(), "exit status 255") {
 			c.t.Errorf("outside of the storm: %v", err)
 		}
 	}
+
 	return time.Since(begin)
 }
 
@@ -126,11 +130,13 @@ func (c *cluster) tidy(f lab.Family) time.Duration {
 // each the table must be whole.
 func (c *cluster) storm(f lab.Family, lasts time.Duration) (killed, finished int) {
 	c.t.Helper()
+
 	server, service := c.extra(f)
 	whole := map[string]bool{} // line of ipvsadm -Sn to whether it is always there
 	for _, line := range c.saved()[1:] {
 		whole[line] = true
 	}
+
 	for _, line := range []string{
 		"-A -t " + c.vip(f, 80) + " -s rr", "-A -t " + c.vip(f, 80) + " -s lc",
 		"-a " + server + " " + c.how() + " -w 0",
@@ -138,6 +144,7 @@ func (c *cluster) storm(f lab.Family, lasts time.Duration) (killed, finished int
 	} {
 		whole[line] = false
 	}
+
 	commands := c.churn(f)
 	life := 20 * time.Millisecond // of a command; measured below, as it depends on the machine
 	begin := time.Now()
@@ -147,22 +154,27 @@ func (c *cluster) storm(f lab.Family, lasts time.Duration) (killed, finished int
 		} else {
 			finished++
 		}
+
 		seen := map[string]bool{}
 		started := time.Now()
 		lines := c.saved()
+
 		life = time.Since(started)
+
 		for _, line := range lines {
 			seen[line] = true
 			if _, known := whole[line]; !known {
 				c.t.Fatalf("after %q the table has %q", commands[i%len(commands)], line)
 			}
 		}
+
 		for line, always := range whole {
 			if always && !seen[line] {
 				c.t.Fatalf("after %q the table lacks %q", commands[i%len(commands)], line)
 			}
 		}
 	}
+
 	return killed, finished
 }
 
@@ -170,6 +182,7 @@ func (c *cluster) storm(f lab.Family, lasts time.Duration) (killed, finished int
 // before.
 func (c *cluster) killAtRandom(line string, within time.Duration) (killed bool) {
 	c.t.Helper()
+
 	fields := strings.Fields(line)
 	var stderr bytes.Buffer
 	cmd := c.Command(c.t.Context(), fields[0], fields[1:]...)
@@ -177,8 +190,10 @@ func (c *cluster) killAtRandom(line string, within time.Duration) (killed bool) 
 	if err := c.Start(lab.Director, cmd); err != nil {
 		c.t.Fatal(err)
 	}
+
 	timer := time.AfterFunc(rand.N(within), func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()
+
 	err := cmd.Wait()
 	exit := (*exec.ExitError)(nil)
 	if !errors.As(err, &exit) && err != nil {
@@ -187,11 +202,13 @@ func (c *cluster) killAtRandom(line string, within time.Duration) (killed bool) 
 	if exit == nil {
 		return false
 	}
+
 	status, _ := exit.Sys().(syscall.WaitStatus)
 	// 255: a command refused, because the one that it builds on was killed.
 	if !status.Signaled() && status.ExitStatus() != 255 {
 		c.t.Errorf("%s: %v: %s", line, exit, stderr.String())
 	}
+
 	return status.Signaled()
 }
 
@@ -211,6 +228,7 @@ func hold(ctx context.Context, sessions []*session) error {
 			}
 		})
 	}
+
 	group.Wait()
 	return errors.Join(failed...)
 }

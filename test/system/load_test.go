@@ -31,20 +31,24 @@ type outcome struct {
 // typed runs a command line on the director, as a user with that number.
 func (c *cluster) typed(user uint32, line string) outcome {
 	c.t.Helper()
+
 	var stdout, stderr bytes.Buffer
 	fields := strings.Fields(line)
 	cmd := c.Command(c.t.Context(), fields[0], fields[1:]...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
+
 	err := c.Start(lab.Director, cmd)
 	if err == nil {
 		err = cmd.Wait()
 	}
+
 	exit := (*exec.ExitError)(nil)
 	if err != nil && !errors.As(err, &exit) {
 		c.t.Fatalf("%s: %v", line, err)
 	}
+
 	return outcome{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
 }
 
@@ -63,6 +67,7 @@ type footprint struct {
 
 func (c *cluster) footprint() footprint {
 	c.t.Helper()
+
 	var found footprint
 	err := c.Do(lab.Director, func() error {
 		links, err := netlink.LinkList()
@@ -70,6 +75,7 @@ func (c *cluster) footprint() footprint {
 			if xdp := l.Attrs().Xdp; xdp != nil && xdp.Attached {
 				found.XDP = append(found.XDP, l.Attrs().Name)
 			}
+
 			for _, ingress := range []bool{true, false} {
 				place, errFind := pins.FindTC(pins.TCHook{To: pins.Interface{Index: l.Attrs().Index}, Ingress: ingress}, "/none")
 				err = errors.Join(err, errFind)
@@ -78,19 +84,23 @@ func (c *cluster) footprint() footprint {
 				}
 			}
 		}
+
 		for _, version := range []string{"ipv4", "ipv6"} {
 			text, errRead := os.ReadFile("/proc/sys/net/" + version + "/conf/lo/forwarding")
 			found.Forwarding = append(found.Forwarding, strings.TrimSpace(string(text)))
 			err = errors.Join(err, errRead)
 		}
+
 		return err
 	})
 	must.NoError(c.t, err)
+
 	for line := range strings.Lines(c.run(lab.Director, "ip neigh show")) {
 		if fields := strings.Fields(line); slices.Contains(fields, "managed") {
 			found.Neighbours = append(found.Neighbours, fields[0])
 		}
 	}
+
 	slices.Sort(found.Neighbours)
 	found.Pinned = len(pinFolders(c.t)) > 0
 	return found
@@ -147,9 +157,11 @@ func TestLoadAndUnload(t *testing.T) {
 // TestSlowLoadRefused: what cannot be loaded is refused in one line, and nothing is half-loaded.
 func TestSlowLoadRefused(t *testing.T) {
 	tier.Slow(t)
+
 	c := newCluster(t, lab.Config{Layout: lab.TwoInterface, Family: lab.V4})
 	c.stopForwarding()
 	c.run(lab.Director, "ip tuntap add tun0 mode tun")
+
 	fresh := footprint{Forwarding: []string{"0", "0"}}
 	const lacking = "the data path needs CAP_BPF, CAP_PERFMON and CAP_NET_ADMIN, and CAP_SYS_ADMIN to mount its pins"
 	for _, row := range []struct {
@@ -176,6 +188,7 @@ func TestSlowLoadRefused(t *testing.T) {
 			t.Logf("%s", strings.TrimSpace(got.Stderr))
 		})
 	}
+
 	t.Run("foreign program", func(t *testing.T) {
 		id := c.attachForeign("eth1")
 		fresh.XDP = []string{"eth1"}
@@ -183,12 +196,15 @@ func TestSlowLoadRefused(t *testing.T) {
 			"remove it, or use --hook tc\n", "theirs", id)
 		check(t, "load", outcome{1, "", want}, c.typed(root, "drover datapath load --hook xdp"))
 		check(t, "footprint", fresh, c.footprint())
+
 		got := c.typed(root, "drover datapath load -i eth0,tun0,eth1")
 		if got.Status != 0 || !strings.Contains(got.Stderr, "tun0") {
 			t.Errorf("load: %+v, want only a warning about tun0", got)
 		}
+
 		c.balance(lab.V4, "rs1")
 		check(t, "servers behind their program", []string{"rs1"}, c.servers(lab.V4, 1))
+
 		const note = `eth1: Drover gets only packets passed on by "theirs (XDP)"`
 		if status := c.run(lab.Director, "drover datapath status"); !strings.Contains(status, note) {
 			t.Errorf("the status does not name their program:\n%s", status)
@@ -199,12 +215,14 @@ func TestSlowLoadRefused(t *testing.T) {
 // attachForeign attaches a foreign XDP program to an interface of the director. It ends with the lab.
 func (c *cluster) attachForeign(name string) uint32 {
 	c.t.Helper()
+
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
 		Name: "theirs", Type: ebpf.XDP, License: "GPL", Flags: unix.BPF_F_XDP_HAS_FRAGS,
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()}, // XDP_PASS
 	})
 	must.NoError(c.t, err)
 	defer program.Close()
+
 	err = c.Do(lab.Director, func() error {
 		link, err := netlink.LinkByName(name)
 		if err != nil {
@@ -215,6 +233,7 @@ func (c *cluster) attachForeign(name string) uint32 {
 	must.NoError(c.t, err)
 	info, err := program.Info()
 	must.NoError(c.t, err)
+
 	id, _ := info.ID()
 	return uint32(id)
 }

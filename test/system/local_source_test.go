@@ -19,16 +19,19 @@ import (
 func TestSlowLocalSources(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for _, cfg := range []lab.Config{
 		{Mode: lab.DR}, {Mode: lab.DR, Tuned: true}, {Mode: lab.TUN}, {Mode: lab.TUN, Tuned: true}, {Mode: lab.NAT}, {Mode: lab.FNAT},
 	} {
 		t.Run(fmt.Sprint(cfg.Mode, " XDP ", cfg.Tuned), func(t *testing.T) {
 			t.Parallel()
+
 			c := newCluster(t, cfg)
 			c.run(lab.Director, "sysctl -w net.ipv4.conf.all.rp_filter=1")
 			if cfg.Tuned {
 				c.run(lab.Director, "drover datapath load --native")
 			}
+
 			c.serveOn(lab.Director, c.serverPort())
 			for _, f := range families {
 				c.localSources(f)
@@ -42,6 +45,7 @@ func (c *cluster) localSources(f lab.Family) {
 	c.balanceEcho(f, "rs1")
 	vip := c.Topology.VIP(f)
 	own := c.Topology.Addr(lab.Director, f)
+
 	answers := func(from netip.Addr) []string {
 		var names []string
 		for range 3 {
@@ -49,12 +53,15 @@ func (c *cluster) localSources(f lab.Family) {
 			must.NoError(c.t, err)
 			names = append(names, name)
 		}
+
 		return serverNames(names)
 	}
+
 	for _, from := range []netip.Addr{{}, vip, own, netip.MustParseAddrPort(loopback(80)(c, f)).Addr()} {
 		check(c.t, fmt.Sprint("servers from ", from), []string{lab.Director, "rs1", "rs2"}, answers(from))
 		c.wantEcho(f, c.sendFromDirector(from, c.vip(f, echoPort), []byte("hello")), 0, []byte("hello"))
 	}
+
 	c.deleteServer(f, lab.Director)
 	check(c.t, "servers without the director's own", []string{"rs1", "rs2"}, answers(vip))
 	c.uploadFromDirector(f)
@@ -63,6 +70,7 @@ func (c *cluster) localSources(f lab.Family) {
 		c.wantEcho(f, c.sendFromDirector(vip, c.vip(f, echoPort), full), 1, full)
 		c.wantRefusedDatagram(f)
 	}
+
 	c.run(lab.Director, fmt.Sprintf("drover datapath vip %s standby", vip))
 	if !c.Config.Mode.Translates() {
 		check(c.t, "servers on standby", []string{lab.Director}, answers(vip))
@@ -71,11 +79,13 @@ func (c *cluster) localSources(f lab.Family) {
 
 func (c *cluster) sendFromDirector(from netip.Addr, to string, data []byte) (conn *net.UDPConn) {
 	c.t.Helper()
+
 	must.NoError(c.t, c.Do(lab.Director, func() (err error) {
 		conn, err = net.DialUDP("udp", &net.UDPAddr{IP: from.AsSlice()}, net.UDPAddrFromAddrPort(netip.MustParseAddrPort(to)))
 		return err
 	}))
 	c.t.Cleanup(func() { conn.Close() })
+
 	_, err := conn.Write(data)
 	must.NoError(c.t, err)
 	return conn
@@ -92,9 +102,11 @@ func (c *cluster) uploadFromDirector(f lab.Family) {
 
 func (c *cluster) wantRefusedDatagram(f lab.Family) {
 	c.t.Helper()
+
 	const closed = 9999
 	c.ipvsadm("-A -u " + c.vip(f, closed))
 	c.ipvsadm("-a -g -u " + c.vip(f, closed) + " -r " + c.rip("rs1", f, closed))
+
 	conn := c.sendFromDirector(netip.Addr{}, c.vip(f, closed), []byte("hello"))
 	must.NoError(c.t, conn.SetReadDeadline(time.Now().Add(limit)))
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNREFUSED) {

@@ -19,12 +19,14 @@ import (
 // serveOn answers HTTP in a node as the lab's servers do, by its name, until the test ends.
 func (c *cluster) serveOn(node string, port uint16) {
 	c.t.Helper()
+
 	var listener net.Listener
 	err := c.Do(node, func() (err error) {
 		listener, err = net.Listen("tcp", fmt.Sprintf(":%d", port))
 		return err
 	})
 	must.NoError(c.t, err)
+
 	server := &http.Server{Handler: lab.Handler(node), ReadHeaderTimeout: limit}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
@@ -54,19 +56,23 @@ func (c *cluster) askFromAddr(node string, from *net.TCPAddr, address string, ti
 		})
 		return conn, err
 	}
+
 	client := &http.Client{Timeout: timeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://"+address+"/bytes/100000", nil)
 	if err != nil {
 		return "", err
 	}
+
 	response, err := client.Do(request)
 	if err != nil {
 		return "", err
 	}
 	defer response.Body.Close()
+
 	if body, err := io.ReadAll(response.Body); err != nil || len(body) != 100_000 {
 		return "", fmt.Errorf("%d bytes of 100000: %w", len(body), err)
 	}
+
 	return response.Header.Get(lab.ServerHeader), nil
 }
 
@@ -74,6 +80,7 @@ func (c *cluster) askFromAddr(node string, from *net.TCPAddr, address string, ti
 // routing and of NAT with another port; clients elsewhere and on the director itself.
 func TestLocalServer(t *testing.T) {
 	t.Parallel()
+
 	for _, test := range []struct {
 		name   string
 		port   uint16 // where it listens
@@ -89,16 +96,20 @@ func TestLocalServer(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			tier.Case(t, test.how == "-m" && test.remote || test.name == "loopback, direct routing")
+
 			c := newCluster(t, lab.Config{Mode: lab.DR})
 			c.serveOn(lab.Director, test.port)
+
 			for _, f := range families {
 				c.ipvsadm("-A -t " + c.vip(f, 80) + " -s rr")
 				c.ipvsadm("-a -t " + c.vip(f, 80) + " -r " + test.server(c, f) + " " + test.how)
+
 				for _, node := range []string{lab.Client, lab.Director} {
 					timeout := limit
 					if node == lab.Client && !test.remote {
 						timeout = time.Second
 					}
+
 					server, err := c.askFrom(node, c.vip(f, 80), timeout)
 					want := node == lab.Director || test.remote
 					if (err == nil) != want || want && server != lab.Director {
@@ -106,6 +117,7 @@ func TestLocalServer(t *testing.T) {
 					}
 				}
 			}
+
 			if !test.remote && c.counter("drop", "loopback") == 0 {
 				t.Error("no packet is counted as for a loopback address")
 			}
@@ -150,6 +162,7 @@ func localClient(t *testing.T, xdp bool) {
 	if xdp {
 		c.run(lab.Director, "drover datapath load --native")
 	}
+
 	for _, f := range families {
 		c.balance(f, "rs1", "rs2")
 		seen := map[string]bool{}
@@ -160,29 +173,36 @@ func localClient(t *testing.T, xdp bool) {
 			}
 			seen[server] = true
 		}
+
 		if len(seen) != 2 {
 			t.Errorf("%s: answers of %v, want of two servers", f, seen)
 		}
 		if server, err := c.download(f, 100_000); err != nil || server == "" {
 			t.Errorf("%s: the client elsewhere: %v", f, err)
 		}
+
 		c.echoToDirector(f)
 		c.ipvsadm("-A -t " + c.vip(f, 81))
+
 		_, err := c.askFrom(lab.Director, c.vip(f, 81), limit)
 		if err == nil || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: a service without servers: %v, want refused", f, err)
 		}
 	}
+
 	c.run(lab.Director, "drover datapath unload")
 	after := c.run(lab.Director, "ip -br link") + c.run(lab.Director, "sysctl -a -r ^net.ipv[46].conf.lo")
 	check(t, "interfaces and settings after the unload", before, after)
 }
 
-// echoToDirector sends the largest datagram that fits a frame. The server adds its name, so it answers in two fragments.
+// echoToDirector sends the largest datagram that fits a frame. The server adds its name, so it
+// answers in two fragments.
 func (c *cluster) echoToDirector(f lab.Family) {
 	c.t.Helper()
+
 	c.balanceEcho(f, "rs1")
 	sent := make([]byte, map[lab.Family]int{lab.V4: 1472, lab.V6: 1452}[f])
+
 	var conn net.Conn
 	err := c.Do(lab.Director, func() (err error) {
 		conn, err = net.Dial("udp", c.vip(f, echoPort))
@@ -190,8 +210,10 @@ func (c *cluster) echoToDirector(f lab.Family) {
 	})
 	must.NoError(c.t, err)
 	defer conn.Close()
+
 	if _, err := conn.Write(sent); err != nil {
 		c.t.Fatal(err)
 	}
+
 	c.wantEcho(f, conn.(*net.UDPConn), 0, sent)
 }

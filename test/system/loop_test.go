@@ -55,20 +55,25 @@ func (c *cluster) startLoopOf(f lab.Family, client *http.Client) *loop {
 		url: c.url(f, "/"), client: client,
 		begin: time.Now(), stop: stop, ended: make(chan struct{}),
 	}
+
 	go l.run(ctx)
 	c.t.Cleanup(func() {
 		stop()
 		<-l.ended
 	})
+
 	return l
 }
 
 func (l *loop) run(ctx context.Context) {
 	defer close(l.ended)
+
 	var group sync.WaitGroup
 	defer group.Wait()
+
 	ticks := time.NewTicker(loopInterval)
 	defer ticks.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -82,8 +87,10 @@ func (l *loop) run(ctx context.Context) {
 func (l *loop) request() {
 	sent := time.Since(l.begin)
 	err := l.ask()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.requests++
 	if err != nil {
 		l.failures = append(l.failures, failure{sent, err})
@@ -96,6 +103,7 @@ func (l *loop) ask() error {
 		return err
 	}
 	defer response.Body.Close()
+
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		return err
@@ -103,6 +111,7 @@ func (l *loop) ask() error {
 	if server, _, _ := strings.Cut(string(body), ":"); !slices.Contains(lab.Servers, server) {
 		return fmt.Errorf("%s: %q", response.Status, body)
 	}
+
 	return nil
 }
 
@@ -123,15 +132,18 @@ func (l *loop) isBehind(lasted time.Duration) bool {
 	return l.requests < leastRequests(lasted)
 }
 
-// end stops the loop and waits for the last answers. A loop that has missed ticks on a busy machine gets time to catch up.
+// end stops the loop and waits for the last answers. A loop that has missed ticks on a busy machine
+// gets time to catch up.
 func (l *loop) end() report {
 	lasted := time.Since(l.begin)
 	for deadline := lasted + limit; l.isBehind(lasted) && lasted < deadline; lasted = time.Since(l.begin) {
 		time.Sleep(loopInterval)
 	}
+
 	l.stop()
 	<-l.ended
 	slices.SortFunc(l.failures, func(a, b failure) int { return int(a.sent - b.sent) })
+
 	return report{l.requests, l.failures, lasted}
 }
 
@@ -143,9 +155,11 @@ func (r report) lost() time.Duration {
 // within fails the test if the loop lost more than so much of its time, or did not really run.
 func (r report) within(t *testing.T, most time.Duration) {
 	t.Helper()
+
 	if least := leastRequests(r.lasted); r.requests < least {
 		t.Errorf("%d requests in %v, want %d: too few to judge by", r.requests, r.lasted, least)
 	}
+
 	if r.lost() > most {
 		t.Errorf("%s; want %v at most", r, most)
 		for _, f := range r.failures[:min(5, len(r.failures))] {
@@ -159,6 +173,7 @@ func (r report) String() string {
 	if len(r.failures) == 0 {
 		return fmt.Sprintf("%d requests, none failed", r.requests)
 	}
+
 	first := r.failures[0]
 	last := r.failures[len(r.failures)-1]
 	return fmt.Sprintf("%d requests, %d failed, which is %v of the time; sent within %v",

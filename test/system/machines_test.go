@@ -84,6 +84,7 @@ func newFleet(t *testing.T) *fleet {
 		f.folder, c.Topology.Addr("director1", lab.V4), c.Topology.Addr("director2", lab.V4)))
 	f.run("director1", "drover reload")
 	f.run("director2", "drover reload")
+
 	return f
 }
 
@@ -98,7 +99,8 @@ func (f *fleet) write(file, text string) { f.must(os.WriteFile(file, []byte(text
 
 func (f *fleet) startAgent(node, key, more string) {
 	state := filepath.Join(f.folder, node)
-	f.write(state+".conf", fmt.Sprintf("directors {\n name %s\n key_file %s/%s\n drain_timeout 75\n}\n%s", node, f.folder, key, more))
+	f.write(state+".conf", fmt.Sprintf("directors {\n name %s\n key_file %s/%s\n drain_timeout 75\n}\n%s",
+		node, f.folder, key, more))
 	cmd := f.Command(f.t.Context(), program, "agent", "-l", "-f", state+".conf", "--state", state)
 	cmd.Stderr = f.t.Output()
 	f.must(f.Start(node, cmd))
@@ -114,11 +116,15 @@ func (f *fleet) stopAgent(node string, with unix.Signal) {
 // prints waits until the output of a command matches.
 func (f *fleet) prints(node, command, pattern string) {
 	f.t.Helper()
-	f.matches(pattern, func() string { out, err := f.try(node, command); return fmt.Sprint(out, err) })
+	f.matches(pattern, func() string {
+		out, err := f.try(node, command)
+		return fmt.Sprint(out, err)
+	})
 }
 
 func (f *fleet) matches(pattern string, text func() string) {
 	f.t.Helper()
+
 	eventually(f.t, limit, func() string {
 		if got := text(); !regexp.MustCompile(pattern).MatchString(got) {
 			wait(f.t, 200*time.Millisecond) // news comes once a second
@@ -145,6 +151,7 @@ func (f *fleet) get(path string, answer any) {
 func TestSlowMachines(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	f := newFleet(t)
 	f.meet()
 	f.answerARP()
@@ -162,6 +169,7 @@ func (f *fleet) meet() {
 	f.startAgent("rs2", "agent.key", "")
 	f.bothSay(`(rs\d +\S+ +answers +\d+% +\d+% +[1-9].*B +[1-9].*B\s+){2}`)
 	f.prints("director2", "drover machines", `lvs1 +\S+ +answers +VI_1 MASTER`)
+
 	for path, pattern := range map[string]string{
 		"/v1/machines": `"name":"rs2".*"memory_total_bytes":[1-9]`,
 		"/v1/backups":  `"machine":"rs1".*"last_backup"`,

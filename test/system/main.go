@@ -23,11 +23,13 @@ var (
 // Main runs the tests of a package that uses this harness, and exits.
 func Main(m *testing.M) {
 	flag.Parse()
+
 	status, err := runTests(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "system tests:", err)
 		os.Exit(1)
 	}
+
 	os.Exit(status)
 }
 
@@ -41,13 +43,16 @@ func runTests(m *testing.M) (status int, err error) {
 	if os.Geteuid() != 0 {
 		return 1, errors.New("needs root: it makes network namespaces and loads BPF programs")
 	}
+
 	run, err := leftover.Begin()
 	if err != nil {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, leftBehind(), run.End()) }()
+
 	program = filepath.Join(run.Folder(), "drover")
 	runFolder = run.RunFolder()
+
 	install := binary.Install
 	if *race {
 		install = binary.InstallWithRaceDetector
@@ -57,15 +62,18 @@ func runTests(m *testing.M) (status int, err error) {
 		}
 		defer func() { err = errors.Join(err, check()) }()
 	}
+
 	if err := install(program); err != nil {
 		return 1, err
 	}
+
 	// Most of the tests wait for timeouts, not for a CPU.
 	if n, ok := flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int); ok && n < 4 {
 		if err := flag.Set("test.parallel", "4"); err != nil {
 			return 1, err
 		}
 	}
+
 	return m.Run(), nil
 }
 
@@ -75,9 +83,11 @@ func leftBehind() error {
 	if os.Remove(filepath.Join(runFolder, "proxy")) == nil { // proxies share this folder, and leave it empty
 		_ = os.Remove(runFolder) // what else is in it is reported below
 	}
+
 	if _, err := os.Stat(runFolder); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	pins, err := filepath.Glob(filepath.Join(runFolder, "*", "*"))
 	return errors.Join(err, fmt.Errorf("left behind: %s: %q", runFolder, pins))
 }

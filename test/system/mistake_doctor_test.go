@@ -53,11 +53,13 @@ var diagnoses = map[string]diagnosis{
 // examine runs the doctor on a node. It returns the findings, and an error unless the exit status is 0.
 func (c *cluster) examine(node string) ([]status.Problem, error) {
 	c.t.Helper()
+
 	out, failed := c.try(node, "drover doctor --json")
 	var report struct{ Findings []status.Problem }
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
 		c.t.Fatalf("the doctor printed %q (%v): %v", out, failed, err)
 	}
+
 	return report.Findings, failed
 }
 
@@ -79,6 +81,7 @@ func (d diagnosis) complaint(findings []status.Problem) string {
 	if !slices.ContainsFunc(findings, named) || slices.ContainsFunc(findings, unrelated) {
 		return fmt.Sprintf("want only %s about %s, got:%s", d.code, d.about, describeFindings(findings))
 	}
+
 	return ""
 }
 
@@ -96,10 +99,12 @@ func (c *cluster) diagnose(row mistakeRow, made time.Time) {
 	want := diagnoses[row.name]
 	director := c.Topology.DirectorNodes()[0]
 	runs := 0
+
 	traffic := row.look
 	if want.code == "nopreempt_ignored" { // its look restarts the director, which would never get to its first examination
 		traffic = (*cluster).visitors
 	}
+
 	eventually(c.t, limit, func() string {
 		runs++
 		if runs > 1 {
@@ -108,10 +113,12 @@ func (c *cluster) diagnose(row mistakeRow, made time.Time) {
 		findings, _ := c.examine(director)
 		return want.complaint(findings)
 	})
+
 	c.t.Logf("the doctor's run %d named %s, %.1f s after the mistake", runs, want.code, time.Since(made).Seconds())
 	if want.harmless {
 		return
 	}
+
 	eventually(c.t, limit, func() string {
 		if line := c.verdict(director); line == "" || strings.HasPrefix(line, allIsWell) {
 			traffic(c)
@@ -119,6 +126,7 @@ func (c *cluster) diagnose(row mistakeRow, made time.Time) {
 		}
 		return ""
 	})
+
 	c.t.Logf("the verdict had a problem within %.1f s", time.Since(made).Seconds())
 }
 
@@ -133,8 +141,10 @@ func (c *cluster) awaitHealth() {
 		if findings, err := c.examine(director); err != nil {
 			return fmt.Sprintf("after the mend: %v%s", err, describeFindings(findings))
 		}
+
 		return ""
 	})
+
 	c.t.Logf("all was well %.1f s after the symptom had gone", took.Seconds())
 }
 
@@ -144,11 +154,12 @@ const (
 	floodRate = 500 // SYNs a second
 )
 
-// TestSlowHealthyIdleOrFlooded checks that neither the doctor nor the verdict warns of a sound cluster: when it is idle,
-// when it serves clients, and when all that it gets is a SYN flood.
+// TestSlowHealthyIdleOrFlooded checks that neither the doctor nor the verdict warns of a sound
+// cluster: when it is idle, when it serves clients, and when all that it gets is a SYN flood.
 func TestSlowHealthyIdleOrFlooded(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	var all sync.WaitGroup
 	labs := map[string]lab.Config{
 		"two directors": {Mode: lab.DR, Services: true, Directors: 2},
@@ -158,9 +169,11 @@ func TestSlowHealthyIdleOrFlooded(t *testing.T) {
 		"TUN":           {Mode: lab.TUN, Services: true},
 		"IPv6 alone":    {Mode: lab.DR, Services: true, Family: lab.V6},
 	}
+
 	for name, cfg := range labs {
 		all.Go(func() { t.Run(name, func(t *testing.T) { newClusterInTurn(t, cfg).staysHealthy() }) })
 	}
+
 	all.Wait()
 }
 
@@ -171,27 +184,34 @@ func (c *cluster) staysHealthy() {
 			used = append(used, f)
 		}
 	}
+
 	if !c.Config.Services {
 		for _, f := range used {
 			c.balance(f, lab.Servers...)
 		}
 	}
+
 	if c.Config.Directors > 1 {
 		c.await((*cluster).masters, "[director1]")
 	}
+
 	c.checkHealth("idle")
 	for _, f := range used {
 		c.await(func(c *cluster) string { return c.outcomes(lab.Client, f, 6) }, allServers)
 	}
+
 	c.checkHealth("with clients")
 	if c.Config.Family == lab.V6 { // the flood is IPv4
 		return
 	}
+
 	stop, sent := c.steady(lab.V4, floodRate)
 	defer stop()
+
 	for began := time.Now(); time.Since(began) < longer(quietTime) && !c.t.Failed(); wait(c.t, 2*time.Second) {
 		c.checkHealth("flooded")
 	}
+
 	c.checkHealth("flooded")
 	if sent.Load() < floodRate {
 		c.t.Errorf("the flood had only %d SYNs", sent.Load())
@@ -200,6 +220,7 @@ func (c *cluster) staysHealthy() {
 
 func (c *cluster) checkHealth(when string) {
 	c.t.Helper()
+
 	for _, node := range c.Topology.DirectorNodes() {
 		if findings, err := c.examine(node); err != nil {
 			c.t.Errorf("%s, on %s: %v%s", when, node, err, describeFindings(findings))

@@ -38,6 +38,7 @@ func (c *cluster) outcome(node, url string, body io.Reader) string {
 		})
 		return conn, err
 	}
+
 	client := http.Client{Timeout: hangTimeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 	response, err := client.Post(url, "text/plain", body)
 	switch {
@@ -49,6 +50,7 @@ func (c *cluster) outcome(node, url string, body io.Reader) string {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "refused"
 	}
+
 	return err.Error()
 }
 
@@ -59,6 +61,7 @@ func (c *cluster) outcomes(node string, f lab.Family, n int) string {
 	for i := range results {
 		all.Go(func() { results[i] = c.outcome(node, c.url(f, "/"), nil) })
 	}
+
 	all.Wait()
 	return strings.Join(serverNames(results), " ")
 }
@@ -81,10 +84,12 @@ func directorItself(c *cluster) string {
 	if c.mistake() == "" { // the cure is to test from a client
 		return c.visitors()
 	}
+
 	server, err := c.askFromAddr(lab.Director, &net.TCPAddr{IP: net.IPv4(198, 51, 100, 200)}, c.vip(lab.V4, httpPort), hangTimeout)
 	if os.IsTimeout(err) {
 		server = "lost"
 	}
+
 	return c.visitors() + ", on the director " + server
 }
 
@@ -113,8 +118,10 @@ func ftpSession(c *cluster) string {
 		case strings.Contains(out, "< 230 "):
 			return "only logs in"
 		}
+
 		return "no FTP"
 	}
+
 	return list(lab.Director, c.rip("rs2", lab.V4, 21)) + ", by the VIP " + list(lab.Client, c.vip(lab.V4, 21))
 }
 
@@ -141,6 +148,7 @@ func failBack(c *cluster) string {
 	if err != nil || !strings.Contains(string(text), "nopreempt") {
 		return "preemption is wanted"
 	}
+
 	for _, step := range []struct {
 		change func(context.Context, string) error
 		master string
@@ -150,6 +158,7 @@ func failBack(c *cluster) string {
 		}
 		c.await((*cluster).masters, step.master)
 	}
+
 	return "moves back"
 }
 
@@ -161,24 +170,28 @@ func pingVIP(c *cluster) string {
 			return err
 		}
 		defer conn.Close()
+
 		if _, err := conn.Write(echoRequest); err != nil {
 			return err
 		}
 		if err := conn.SetDeadline(time.Now().Add(hangTimeout)); err != nil {
 			return err
 		}
+
 		_, err = conn.Read(make([]byte, 1500))
 		return err
 	})
 	if os.IsTimeout(err) {
 		return c.visitors() + ", no ping"
 	}
+
 	return fmt.Sprintf("%s, ping error %v", c.visitors(), err)
 }
 
 // await polls until look returns want.
 func (c *cluster) await(look func(*cluster) string, want string) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		if got := look(c); got != want {
 			return fmt.Sprintf("got %q, want %q", got, want)

@@ -66,9 +66,11 @@ func TestEveryMistakeHasARow(t *testing.T) {
 	for _, m := range mistake.All() {
 		want = append(want, m.Name)
 	}
+
 	for _, row := range slices.Concat(mistakeLabs...) {
 		got = append(got, row.name)
 	}
+
 	check(t, "rows", slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got)))
 	check(t, "diagnoses", slices.Sorted(slices.Values(want)), slices.Sorted(maps.Keys(diagnoses)))
 }
@@ -77,27 +79,32 @@ func TestEveryMistakeHasARow(t *testing.T) {
 // was.
 func TestMistakes(t *testing.T) {
 	t.Parallel()
+
 	// The groups mostly wait, so they don't queue for the few slots of t.Parallel.
 	var all sync.WaitGroup
 	for i, rows := range mistakeLabs {
 		all.Go(func() {
 			t.Run("from "+rows[0].name, func(t *testing.T) {
 				tier.Case(t, i == 0)
+
 				m, _ := mistake.Find(rows[0].name)
 				l := newClusterInTurn(t, m.Lab.Config()).Lab
 				if i == 0 {
 					(&cluster{l, t}).failToBreak()
 				}
+
 				for _, row := range rows {
 					t.Run(row.name, func(t *testing.T) { (&cluster{l, t}).breakAndMend(row) })
 				}
 			})
 		})
 	}
+
 	all.Wait()
 }
 
-// starting has a token for each lab of these tests that is loading its data paths. Many at once would starve other tests.
+// starting has a token for each lab of these tests that is loading its data paths. Many at once
+// would starve other tests.
 var starting = make(chan struct{}, 2)
 
 func newClusterInTurn(t *testing.T, cfg lab.Config) *cluster {
@@ -116,22 +123,27 @@ func (c *cluster) breakAndMend(row mistakeRow) {
 	t := c.t
 	c.await((*cluster).visitors, allServers)
 	before := c.setup()
+
 	m, _ := mistake.Find(row.name)
 	if _, err := mistake.Break(t.Context(), c.Lab, m); err != nil {
 		t.Fatal(err)
 	}
+
 	made := time.Now()
 	if _, err := mistake.Break(t.Context(), c.Lab, m); !errors.Is(err, mistake.ErrBroken) {
 		t.Errorf("a second mistake: %v, want ErrBroken", err)
 	}
+
 	t.Run("broken", func(t *testing.T) {
 		c := &cluster{c.Lab, t}
 		c.await(row.look, row.broken)
 		c.diagnose(row, made)
 	})
+
 	if _, err := mistake.Mend(t.Context(), c.Lab); err != nil {
 		t.Fatal(err)
 	}
+
 	c.await(row.look, row.mended)
 	eventually(t, limit, func() string { return cmp.Diff(before, c.setup()) })
 	c.awaitHealth()
@@ -144,12 +156,15 @@ func (c *cluster) failToBreak() {
 	if err == nil { // the edit then misses its line
 		err = os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "100 80 {", "100 80  {")), 0o644)
 	}
+
 	must.NoError(c.t, err)
 	before := c.setup()
+
 	m, _ := mistake.Find("no-mark-rule")
 	if _, err := mistake.Break(c.t.Context(), c.Lab, m); err == nil || c.mistake() != "" {
 		c.t.Fatalf("Break returns %v, and the lab has the mistake %q", err, c.mistake())
 	}
+
 	check(c.t, "after a failed Break", before, c.setup())
 }
 
@@ -162,6 +177,7 @@ func (c *cluster) setup() map[string][]string {
 	for _, node := range c.Topology.Nodes {
 		out, err := c.Exec(c.t.Context(), node, "sh", "-c", script)
 		must.NoError(c.t, err)
+
 		for line := range strings.Lines(string(out)) {
 			words := strings.Fields(line)
 			if len(words) > 3 && words[0] == "LISTEN" {
@@ -169,12 +185,15 @@ func (c *cluster) setup() map[string][]string {
 			}
 			setup[node] = append(setup[node], strings.Join(words, " "))
 		}
+
 		slices.Sort(setup[node])
 	}
+
 	for _, node := range c.Topology.DirectorNodes() {
 		text, err := os.ReadFile(c.DirectorFile(node))
 		must.NoError(c.t, err)
 		setup[node] = append(setup[node], string(text))
 	}
+
 	return setup
 }

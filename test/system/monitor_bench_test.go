@@ -27,10 +27,12 @@ import (
 func TestBenchStream(t *testing.T) {
 	options, err := rounds.FromEnvironment(3)
 	must.NoError(t, err)
+
 	table := rounds.Table{
 		Title:   "CPU time of the director, in ms each second",
 		Columns: []string{"services of 10 servers", "encoding", "no reader", "1 reader", "100 readers", "100 / 1", "kB an update"},
 	}
+
 	for _, services := range []int{10, 1000} {
 		t.Run(strconv.Itoa(services), func(t *testing.T) {
 			c := busySite(t, services)
@@ -44,10 +46,12 @@ func TestBenchStream(t *testing.T) {
 						cost[i] = append(cost[i], ms)
 					}
 				}
+
 				table.Row(cost, strconv.Itoa(services), encoding, cost[0].Text(1), cost[1].Text(1), cost[2].Text(1), cost[2].Over(cost[1]).Text(2), fmt.Sprintf("%.0f", size/1000))
 			}
 		})
 	}
+
 	if err := table.Print(os.Stdout); err != nil {
 		t.Error(err)
 	}
@@ -57,6 +61,7 @@ func TestBenchStream(t *testing.T) {
 func busySite(t *testing.T, services int) *watchedSite {
 	const servers, firstPort = 10, 10000
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
+
 	vip := netip.MustParseAddrPort(c.vip(lab.V4, 80)).Addr()
 	var text bytes.Buffer
 	for port := firstPort; port < firstPort+services; port++ {
@@ -66,15 +71,21 @@ func busySite(t *testing.T, services int) *watchedSite {
 		}
 		text.WriteString("}\n")
 	}
+
 	var sockets [servers]*net.UDPConn
 	for i := range sockets {
 		c.run("rs1", fmt.Sprintf("ip address add 192.0.2.%d/32 dev eth0", 50+i))
-		must.NoError(t, c.Do(lab.Client, func() (err error) { sockets[i], err = net.ListenUDP("udp4", nil); return err }))
+		must.NoError(t, c.Do(lab.Client, func() (err error) {
+			sockets[i], err = net.ListenUDP("udp4", nil)
+			return err
+		}))
 		t.Cleanup(func() { sockets[i].Close() })
 	}
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, text.Bytes(), 0o644))
 	director := c.direct(file)
+
 	go func() {
 		for tick := time.Tick(time.Second); t.Context().Err() == nil; <-tick {
 			for n := range services * servers {
@@ -83,6 +94,7 @@ func busySite(t *testing.T, services int) *watchedSite {
 			}
 		}
 	}()
+
 	return &watchedSite{c, director.Process.Pid}
 }
 
@@ -98,11 +110,13 @@ func (c *watchedSite) costOfReaders(readers int, encoding string, seconds int) (
 	for range readers {
 		request, _ := http.NewRequest("GET", "http://director/v1/stream", nil)
 		request.Header.Set("Accept-Encoding", encoding)
+
 		answer, err := client.Do(request)
 		if err != nil || answer.StatusCode != http.StatusOK {
 			c.t.Fatal(answer, err)
 		}
 		defer answer.Body.Close()
+
 		go func() {
 			for buffer := make([]byte, 1<<18); ; {
 				n, err := answer.Body.Read(buffer)
@@ -113,10 +127,12 @@ func (c *watchedSite) costOfReaders(readers int, encoding string, seconds int) (
 			}
 		}()
 	}
+
 	time.Sleep(time.Second) // for the snapshots
 	received.Store(0)
 	before := c.cpuTime()
 	time.Sleep(time.Duration(seconds) * time.Second)
+
 	return (c.cpuTime() - before).Seconds() * 1000 / float64(seconds), float64(received.Load()) / float64(seconds*max(1, readers))
 }
 

@@ -38,11 +38,13 @@ func TestMonitor(t *testing.T) {
 	client.Timeout = 3 * time.Minute
 	get := func(path string) *http.Response {
 		t.Helper()
+
 		answer, err := client.Get("http://director" + path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { answer.Body.Close() })
+
 		return answer
 	}
 	answer := get("/v1/stream")
@@ -66,11 +68,13 @@ func TestMonitor(t *testing.T) {
 				return err.Error()
 			}
 		}
+
 		var hour monitor.LastHour
 		err := json.NewDecoder(get("/v1/history?steps=1&service=" + c.vip(lab.V4, 80)).Body).Decode(&hour)
 		if err != nil || len(hour.Series) != 1 || !slices.Equal(hour.Series[0].Values["active"], []float32{6}) {
 			return fmt.Sprintf("the history has %+v (%v), want 6 active connections", hour, err)
 		}
+
 		return ""
 	})
 	c.stopServer("rs1")

@@ -49,35 +49,44 @@ var places = []struct {
 // TestSmallMTU moves data through each narrow place.
 func TestSmallMTU(t *testing.T) {
 	t.Parallel()
+
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.NAT)
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: mode, Tuned: true}) // so that no frames are joined at the server
 			for _, place := range places {
 				c.ipvsadm("-C")
+
 				for _, f := range families {
 					c.balance(f, place.server)
 					told := map[string]uint64{}
 					for verdict, name := range place.told {
 						told[verdict] = c.counter(verdict, name)
 					}
+
 					place.narrow(c, f, place.server)
 					stop := c.capture(place.server)
+
 					rate, err := c.transfer(f)
 					if err != nil {
 						t.Fatalf("%s, %s: %v", place.name, f, err)
 					}
+
 					sizes := stop()
 					sizes.within(t, frameSizes{In: header + smallMTU - 100, Out: header + smallMTU - 100}, place.most)
+
 					for verdict, name := range place.told {
 						if n := c.counter(verdict, name); n == told[verdict] {
 							t.Errorf("%s, %s: counter %s %s stays at %d", place.name, f, verdict, name, n)
 						}
 					}
+
 					if place.widen != nil {
 						place.widen(c, f)
 					}
+
 					t.Logf("%s, %s: 1 MB down and up at %.0f MB/s, longest frames at the server %+v",
 						place.name, f, rate/megabyte, sizes)
 				}
@@ -94,25 +103,32 @@ func TestSlowSmallMTU(t *testing.T) {
 // TestJumbo moves data in frames of several buffers (xdp.frags).
 func TestJumbo(t *testing.T) {
 	t.Parallel()
+
 	const mtu = 9000
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.DR)
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: mode, MTU: mtu, Tuned: true})
 			c.run(lab.Director, "drover datapath load --native")
+
 			for _, f := range families {
 				c.balance(f, "rs1")
 				stop := c.capture("rs1")
+
 				rate, err := c.transfer(f)
 				if err != nil {
 					t.Fatalf("%s: %v", f, err)
 				}
+
 				sizes := stop()
+
 				// Native mode must not be refused for the MTU.
 				for _, i := range c.status().Interfaces {
 					check(t, "mode of "+i.Name, "native", i.Mode)
 				}
+
 				sizes.within(t, frameSizes{In: 4097, Out: 4097}, frameSizes{In: header + mtu, Out: header + mtu})
 				t.Logf("%s: 1 MB down and up at %.0f MB/s, longest frames at the server %+v", f, rate/megabyte, sizes)
 			}

@@ -12,14 +12,16 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowNAT64: an IPv6 client reaches an IPv4 server behind a router. Each end learns a narrow link on the other's side
-// from a translated ICMP error.
+// TestSlowNAT64: an IPv6 client reaches an IPv4 server behind a router. Each end learns a narrow
+// link on the other's side from a translated ICMP error.
 func TestSlowNAT64(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for name, load := range map[string]string{"TC": "drover datapath load", "XDP": "drover datapath load --native"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: lab.TUN, Layout: lab.Remote, Tuned: name == "XDP"})
 			c.run(lab.Director, load)
 			c.balance64("-t", httpPort, httpPort)
@@ -28,6 +30,7 @@ func TestSlowNAT64(t *testing.T) {
 			c.refused64()
 			c.narrowServer(lab.V4, "rs1", leastMTU)
 			c.narrowClient(lab.V6, leastMTU)
+
 			// The upload comes first: a server that knows the path would announce a small segment size.
 			if _, err := c.upload(lab.V6, megabyte); err != nil {
 				t.Fatal(err)
@@ -35,6 +38,7 @@ func TestSlowNAT64(t *testing.T) {
 			if _, err := c.download(lab.V6, megabyte); err != nil {
 				t.Fatal(err)
 			}
+
 			c.knowsMTU(lab.Client, c.Topology.VIP(lab.V6).String(), "1300")
 			c.knowsMTU("rs1", c.Topology.Addr(lab.Director, lab.V4).String(), "1260")
 		})
@@ -53,6 +57,7 @@ func (c *cluster) balance64(protocol string, port, serverPort uint16) {
 // must cut them, because DNS servers ignore "fragmentation needed".
 func (c *cluster) echoFragments64() {
 	c.t.Helper()
+
 	conn := c.echoSocket(lab.V6)
 	sent := random(largeDatagram)
 	answer := make([]byte, 2*largeDatagram)
@@ -69,8 +74,10 @@ func (c *cluster) echoFragments64() {
 		if !bytes.HasSuffix(answer[:n], sent) {
 			return "the answer does not end with the datagram"
 		}
+
 		return ""
 	})
+
 	if route := c.run("rs1", "ip route get "+c.Topology.Addr(lab.Director, lab.V4).String()); strings.Contains(route, "mtu") {
 		c.t.Errorf("the server was told to fragment: its route is %q", route)
 	}
@@ -79,13 +86,16 @@ func (c *cluster) echoFragments64() {
 // refused64 checks that the client's socket gets the server's "port unreachable".
 func (c *cluster) refused64() {
 	c.t.Helper()
+
 	const closedPort = 9
 	c.balance64("-u", closedPort, closedPort)
+
 	conn, err := c.dial(c.t.Context(), "udp", c.vip(lab.V6, closedPort))
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	defer conn.Close()
+
 	_, err = conn.Write([]byte("anyone?"))
 	err = errors.Join(err, conn.SetDeadline(time.Now().Add(echoTimeout)))
 	if err == nil {

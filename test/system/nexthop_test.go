@@ -40,6 +40,7 @@ var (
 // keeps a CPU from the packets, now and then for longer than a request may take.
 func TestSlowNextHops(t *testing.T) {
 	tier.Slow(t)
+
 	for _, row := range []struct {
 		mode   lab.Mode
 		events []event
@@ -50,9 +51,11 @@ func TestSlowNextHops(t *testing.T) {
 		t.Run(string(row.mode), func(t *testing.T) {
 			c := newCluster(t, lab.Config{Mode: row.mode})
 			c.stopForwarding()
+
 			for _, f := range families {
 				c.balance(f, "rs1")
 			}
+
 			for _, e := range row.events {
 				t.Run(e.name, func(t *testing.T) {
 					watch(t, &cluster{Lab: c.Lab, t: t}, e)
@@ -68,10 +71,12 @@ func watch(t *testing.T, c *cluster, e event) {
 	for _, f := range families {
 		loops[f] = c.startLoop(f, strict)
 	}
+
 	wait(t, 500*time.Millisecond)
 	c.wantNoProcess()
 	down := e.happen(t, c)
 	wait(t, 2*hopLoss) // it would all be lost if nobody followed
+
 	for _, f := range families {
 		r := loops[f].end()
 		r.within(t, hopLoss+down)
@@ -129,62 +134,77 @@ func flapLink(t *testing.T, c *cluster) time.Duration {
 	for _, what := range []string{"addr", "route"} {
 		restore = append(restore, c.remembered(what, iface)...)
 	}
+
 	begin := time.Now()
 	c.run(lab.Director, "ip link set "+iface+" down")
 	wait(t, time.Second)
 	c.run(lab.Director, "ip link set "+iface+" up")
+
 	for _, line := range restore {
 		c.run(lab.Director, line)
 	}
+
 	return time.Since(begin)
 }
 
 // remembered returns the commands that restore what a link loses when it goes down.
 func (c *cluster) remembered(what, iface string) []string {
 	c.t.Helper()
+
 	var lines []string
 	for _, p := range c.Topology.Ports {
 		if p.Node != lab.Director || p.Interface != iface {
 			continue
 		}
+
 		if what == "addr" {
 			for _, a := range p.Addrs {
 				if a.Addr().Is6() {
 					lines = append(lines, fmt.Sprintf("ip addr replace %s dev %s nodad", a, iface))
 				}
 			}
+
 			if vip := c.Topology.VIP(lab.V6); vip.IsValid() && iface == "eth0" {
-				lines = append(lines, fmt.Sprintf("ip addr replace %s dev %s nodad preferred_lft 0", prefix(vip), iface))
+				lines = append(lines, fmt.Sprintf("ip addr replace %s dev %s nodad preferred_lft 0",
+					prefix(vip), iface))
 			}
 		}
 	}
+
 	if what != "route" {
 		return lines
 	}
+
 	for _, option := range []string{"-4", "-6"} {
 		for line := range strings.Lines(c.run(lab.Director, "ip "+option+" route show default dev "+iface)) {
 			lines = append(lines, "ip "+option+" route replace "+strings.TrimSpace(line)+" dev "+iface)
 		}
 	}
+
 	return lines
 }
 
-// TestSlowSilentMACChange changes a server's MAC address without announcing it. The kernel's probes find the new one. The
-// entry goes stale at most 1.5 times base_reachable_time after its last confirmation. A managed entry is used up to 5 s
-// later. After another 5 s (delay_first_probe_time), three probes go to the old address, one a second. Up to 5 s after
-// that, the kernel resolves it again.
+// TestSlowSilentMACChange changes a server's MAC address without announcing it. The kernel's probes
+// find the new one. The entry goes stale at most 1.5 times base_reachable_time after its last
+// confirmation. A managed entry is used up to 5 s later. After another 5 s
+// (delay_first_probe_time), three probes go to the old address, one a second. Up to 5 s after that,
+// the kernel resolves it again.
 func TestSlowSilentMACChange(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const most = 65 * time.Second
 	c := newCluster(t, lab.Config{})
+
 	// The default is 30 s, which would only add to the wait.
 	c.run(lab.Director, "sysctl net.ipv4.neigh.eth0.base_reachable_time_ms=2000 net.ipv6.neigh.eth0.base_reachable_time_ms=2000")
 	c.stopForwarding()
+
 	for _, f := range families {
 		c.balance(f, "rs1")
 		check(t, "server", []string{"rs1"}, c.servers(f, 1))
 	}
+
 	c.newMAC(2)
 	begin := time.Now()
 	client := c.client(strict)
@@ -198,25 +218,30 @@ func TestSlowSilentMACChange(t *testing.T) {
 				delete(pending, f)
 			}
 		}
+
 		if len(pending) > 0 {
 			return fmt.Sprintf("no answer in %v", pending)
 		}
+
 		return ""
 	})
+
 	for _, f := range families {
 		t.Logf("%s: a silent MAC change was followed after %v", f, followed[f].Round(100*time.Millisecond))
 	}
 }
 
-// TestColdStart: the first request ever to a server, right after -a, with no neighbour known. On a busy machine one of the three
-// must be as quick.
+// TestColdStart: the first request ever to a server, right after -a, with no neighbour known. On a
+// busy machine one of the three must be as quick.
 func TestColdStart(t *testing.T) {
 	const most = 100 * time.Millisecond
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
 			tier.Case(t, mode == lab.DR)
+
 			c := newCluster(t, lab.Config{Mode: mode})
 			c.stopForwarding()
+
 			for _, f := range families {
 				c.ipvsadm("-A -s rr -t " + c.vip(f, httpPort))
 				var took []time.Duration
@@ -227,9 +252,11 @@ func TestColdStart(t *testing.T) {
 					}
 					c.deleteServer(f, server)
 				}
+
 				if slices.Min(took) > most {
 					t.Errorf("%s: the first handshakes took %v, want %v at most", f, took, most)
 				}
+
 				t.Logf("%s: the first handshake took %v", f, took)
 			}
 		})
@@ -241,27 +268,33 @@ func TestSlowColdStart(t *testing.T) {
 	TestColdStart(t)
 }
 
-// firstRequest adds a server that the director does not know, sends it a request, and returns the time of the handshake.
-// The client's kernel measures that, so it does not depend on when the test and the server get a CPU.
+// firstRequest adds a server that the director does not know, sends it a request, and returns the
+// time of the handshake. The client's kernel measures that, so it does not depend on when the test
+// and the server get a CPU.
 func (c *cluster) firstRequest(f lab.Family, server string) time.Duration {
 	c.t.Helper()
+
 	if known := c.run(lab.Director, "ip neigh show "+c.Topology.Addr(server, f).String()); known != "" {
 		c.t.Fatalf("the director knows %s: %s", server, known)
 	}
+
 	c.addServer(f, server)
 	begin := time.Now()
 	conn, err := c.dial(c.t.Context(), "tcp", c.vip(f, httpPort))
 	must.NoError(c.t, err)
 	defer conn.Close()
+
 	took := time.Since(begin)
 	info, err := tcpInfo(conn.(*net.TCPConn))
 	if err == nil {
 		err = (&session{conn: conn, reader: bufio.NewReader(conn)}).post(10)
 	}
+
 	must.NoError(c.t, err)
 	if info.Total_retrans > 0 { // the round trip is that of the last SYN
 		return took
 	}
+
 	return time.Duration(info.Rtt) * time.Microsecond
 }
 

@@ -40,6 +40,7 @@ func (c *cluster) own(timeout time.Duration) *http.Client {
 // answers waits until the VIP answers a request.
 func (c *cluster) answers(when string) time.Duration {
 	c.t.Helper()
+
 	return eventually(c.t, limit, func() string {
 		if _, _, err := c.ask("GET", c.url(lab.V4, "/"), nil); err != nil {
 			return when + ": " + err.Error()
@@ -48,12 +49,14 @@ func (c *cluster) answers(when string) time.Duration {
 	})
 }
 
-// TestSlowOlderDataPath checks that a director upgrades an older version's data path and serves its VIPs. No connection is
-// lost, and no request to a service that needs no VIP. If another version loads the data path while the director runs,
-// the director reports that, and recovers after a manual upgrade.
+// TestSlowOlderDataPath checks that a director upgrades an older version's data path and serves its
+// VIPs. No connection is lost, and no request to a service that needs no VIP. If another version
+// loads the data path while the director runs, the director reports that, and recovers after a
+// manual upgrade.
 func TestSlowOlderDataPath(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for _, row := range older {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
@@ -107,6 +110,7 @@ func (c *cluster) end(cmd *exec.Cmd) {
 // disagrees sets the VIP to standby while the director is MASTER, and waits until the director corrects that.
 func (c *cluster) disagrees() {
 	c.t.Helper()
+
 	c.run(lab.Director, "drover datapath vip "+c.Topology.VIP(lab.V4).String()+" standby")
 	eventually(c.t, limit, func() string {
 		if logs := c.run(lab.Director, "drover datapath vip"); strings.Contains(logs, "standby") {
@@ -114,6 +118,7 @@ func (c *cluster) disagrees() {
 		}
 		return ""
 	})
+
 	c.answers("the data path was put right")
 }
 
@@ -121,7 +126,9 @@ func (c *cluster) disagrees() {
 // alarm until it is upgraded.
 func (c *cluster) reloaded(old string) {
 	c.t.Helper()
-	// The mount of the pins goes with the last data path, also with that of another test, and can't be made from inside a lab everywhere.
+
+	// The mount of the pins goes with the last data path, also with that of another test, and can't
+	// be made from inside a lab everywhere.
 	eventually(c.t, limit, func() string {
 		_, _ = c.try(lab.Director, "drover datapath unload") // each time: the director may have been quicker to load its own
 		err := pins.Mount()
@@ -131,8 +138,10 @@ func (c *cluster) reloaded(old string) {
 		if err != nil {
 			return err.Error()
 		}
+
 		return ""
 	})
+
 	eventually(c.t, limit, func() string {
 		s := c.snapshot()
 		want := "its data path has a wrong state for " + c.Topology.VIP(lab.V4).String()
@@ -142,8 +151,10 @@ func (c *cluster) reloaded(old string) {
 		if status := c.run(lab.Director, "drover status"); !strings.Contains(status, want) {
 			return fmt.Sprintf("%q is not told:\n%s", want, status)
 		}
+
 		return ""
 	})
+
 	c.run(lab.Director, "drover datapath upgrade")
 	took := eventually(c.t, limit, func() string {
 		if s := c.snapshot(); len(s.VRRP[0].Alarms) > 0 {
@@ -151,5 +162,7 @@ func (c *cluster) reloaded(old string) {
 		}
 		return ""
 	})
-	c.t.Logf("after an upgrade by hand the data path knows who has the VIP within %v, and serves %v later", took.Round(time.Millisecond), c.answers("upgraded by hand"))
+
+	c.t.Logf("after an upgrade by hand the data path knows who has the VIP within %v, and serves %v later",
+		took.Round(time.Millisecond), c.answers("upgraded by hand"))
 }

@@ -19,9 +19,11 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// awaitFindings waits until one examination of the director, without any traffic, finds "code address" for each of want.
+// awaitFindings waits until one examination of the director, without any traffic, finds
+// "code address" for each of want.
 func (c *cluster) awaitFindings(want ...string) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		var got []string
 		err := c.Do(lab.Director, func() error {
@@ -29,17 +31,21 @@ func (c *cluster) awaitFindings(want ...string) {
 			if err != nil {
 				return err
 			}
+
 			for _, p := range report.Problems {
 				got = append(got, strings.TrimSpace(string(p.Code)+" "+p.Values["address"]))
 			}
+
 			for _, gap := range report.Unknown {
 				got = append(got, gap.English)
 			}
+
 			return nil
 		})
 		if err != nil {
 			c.t.Fatal(err)
 		}
+
 		return cmp.Diff(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got)))
 	})
 }
@@ -49,6 +55,7 @@ func (c *cluster) awaitFindings(want ...string) {
 func TestSlowProbes(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	noVIP := []string{"ip address flush dev lo scope global"}
 	noTunnel := []string{"drover realserver up --vip 192.0.2.100 --vip 2001:db8:2::100"}
 	var all sync.WaitGroup
@@ -74,19 +81,24 @@ func TestSlowProbes(t *testing.T) {
 					}
 					want = append(want, row.code+" "+c.Topology.Addr("rs2", f).String())
 				}
+
 				table := func() string { return c.ipvsadm("-Ln --stats") + c.ipvsadm("-Lnc") }
 				before := table()
 				incidents := c.run(lab.Director, "drover incident")
+
 				c.awaitFindings()
 				check(t, "incidents", incidents, c.run(lab.Director, "drover incident"))
+
 				for _, line := range row.fault {
 					c.run("rs2", line)
 				}
+
 				c.awaitFindings(want...)
 				check(t, "the table", before, table())
 			})
 		})
 	}
+
 	all.Wait()
 }
 
@@ -130,10 +142,12 @@ func TestSlowBypassedRules(t *testing.T) {
 func TestSlowWatchOfLargeTable(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{})
 	c.balance(lab.V4, lab.Servers...)
 	watch := doctor.NewWatch(&doctor.DataPath{})
 	defer watch.Close()
+
 	poll := func() {
 		least := time.Hour
 		for range 5 {
@@ -144,18 +158,22 @@ func TestSlowWatchOfLargeTable(t *testing.T) {
 				if len(result.Problems) > 0 || result.Blind != nil {
 					t.Errorf("%+v", result)
 				}
+
 				return err
 			})
 			must.NoError(t, err)
 		}
+
 		t.Logf("a poll takes %v of CPU with %d connections", least, c.status().Connections)
 	}
+
 	poll()
 	stop, sent := c.flood(lab.V4)
 	func() {
 		defer stop()
 		eventually(t, limit, func() string { return cmp.Diff(true, sent.Load() > 100_000) })
 	}()
+
 	poll()
 }
 

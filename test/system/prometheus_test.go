@@ -22,6 +22,7 @@ const monitoring = "../../deploy/monitoring/"
 func TestSlowAlertRules(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for _, line := range []string{"check rules " + monitoring + "alerts.yml", "test rules testdata/alerts_test.yml testdata/alerts_vrrp_test.yml"} {
 		if out, err := exec.CommandContext(t.Context(), "promtool", strings.Fields(line)...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %s: %v\n%s", line, err, out)
@@ -29,7 +30,8 @@ func TestSlowAlertRules(t *testing.T) {
 	}
 }
 
-// TestSlowPrometheus has Debian's Prometheus scrape a director: every panel has data, every rule its metrics, and a fault raises an alert.
+// TestSlowPrometheus has Debian's Prometheus scrape a director: every panel has data, every rule
+// its metrics, and a fault raises an alert.
 func TestSlowPrometheus(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -75,6 +77,7 @@ func (f *fleet) startPrometheus() {
 	file := filepath.Join(f.folder, "prometheus.yml")
 	f.write(file, fmt.Sprintf("global: {scrape_interval: 2s, evaluation_interval: 2s}\nrule_files: [%q]\n"+
 		"scrape_configs: [{job_name: drover, static_configs: [{targets: ['127.0.0.1:9650']}]}]\n", rules))
+
 	cmd := f.Command(f.t.Context(), "prometheus", "--config.file", file, "--storage.tsdb.path", filepath.Join(f.folder, "data"),
 		"--web.listen-address", "127.0.0.1:9090", "--log.level", "warn")
 	cmd.Stderr = f.t.Output()
@@ -85,6 +88,7 @@ func (f *fleet) startPrometheus() {
 // awaitSeries waits until each query has a result.
 func (f *fleet) awaitSeries(queries ...string) {
 	f.t.Helper()
+
 	for _, query := range queries {
 		eventually(f.t, limit, func() string {
 			out, err := f.try("director1", "curl -qsS --noproxy * http://127.0.0.1:9090/api/v1/query?query="+url.QueryEscape(query))
@@ -104,13 +108,16 @@ func (f *fleet) panelQueries(name string) (queries []string) {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
 	f.must(json.Unmarshal(text, &dashboard))
+
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
 			queries = append(queries, strings.NewReplacer("$job", "drover", "$__rate_interval", "1m").Replace(target.Expr))
 		}
 	}
+
 	if len(queries) == 0 {
 		f.t.Fatalf("%s has no queries", name)
 	}
+
 	return queries
 }

@@ -17,6 +17,7 @@ func collectRaces() (check func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	check = func() error {
 		files, err := filepath.Glob(filepath.Join(folder, "*"))
 		for _, file := range files {
@@ -25,6 +26,7 @@ func collectRaces() (check func() error, err error) {
 		}
 		return errors.Join(err, os.RemoveAll(folder))
 	}
+
 	// The console runs as another user. By default the detector delays each exit by a second.
 	return check, errors.Join(os.Chmod(folder, 0o777|os.ModeSticky), os.Setenv("GORACE", "atexit_sleep_ms=0 log_path="+folder+"/race"))
 }

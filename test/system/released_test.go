@@ -18,8 +18,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowReleased010 takes over a site that a release set up. Its overrides, its manual rules and its saved text must mean
-// the same to this version.
+// TestSlowReleased010 takes over a site that a release set up. Its overrides, its manual rules and
+// its saved text must mean the same to this version.
 func TestSlowReleased010(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -57,6 +57,7 @@ func TestSlowReleased040(t *testing.T) {
 func TestSlowReleasedUnderTraffic(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	old := release.Program(t, release.V040)
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT} {
 		t.Run(string(mode), func(t *testing.T) {
@@ -65,9 +66,11 @@ func TestSlowReleasedUnderTraffic(t *testing.T) {
 			if mode == lab.FNAT {
 				c.ipvsadm("-P -t " + c.vip(lab.V4, httpPort) + " -z " + c.Topology.Addr(lab.Director, lab.V4).String())
 			}
+
 			saved := filepath.Join(t.TempDir(), "saved")
 			must.NoError(t, os.WriteFile(saved, []byte(c.run(lab.Director, "drover save")), 0o644))
 			c.run(lab.Director, "drover datapath unload")
+
 			eventually(t, limit, func() string { // the mount of the pins goes with the last data path
 				_, err := c.try(lab.Director, old+" restore "+saved)
 				if err != nil {
@@ -75,15 +78,18 @@ func TestSlowReleasedUnderTraffic(t *testing.T) {
 				}
 				return ""
 			})
+
 			c.answers("the release")
 			sessions := c.openAll(lab.V4, 20)
 			held, letGo := context.WithCancel(t.Context())
 			lost := make(chan error, 1)
 			go func() { lost <- hold(held, sessions) }()
+
 			load := c.startLoop(lab.V4, longTimeout)
 			if got := c.run(lab.Director, "drover datapath upgrade"); !strings.HasPrefix(got, "The data path is upgraded.") {
 				t.Errorf("the upgrade says %q", got)
 			}
+
 			wait(t, time.Second)
 			load.end().within(t, 0)
 			letGo()
@@ -103,6 +109,7 @@ func takeOver(t *testing.T, old string) *cluster {
 	first := c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 	has := func(server string) { // this version's commands don't read another's maps
 		t.Helper()
+
 		eventually(t, limit, func() string {
 			if rules := c.run(lab.Director, old+" ipvsadm -Sn"); !strings.Contains(rules, server) {
 				return "no " + server + " in\n" + rules

@@ -11,11 +11,12 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowReloadWithoutInclude checks that a reload is refused if an included file is missing, and that the file's services
-// stay. A pattern may lose its last match.
+// TestSlowReloadWithoutInclude checks that a reload is refused if an included file is missing, and
+// that the file's services stay. A pattern may lose its last match.
 func TestSlowReloadWithoutInclude(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	cfg := lab.Config{Mode: lab.DR}
 	folder := t.TempDir()
 	write := func(name, port string) string {
@@ -24,15 +25,19 @@ func TestSlowReloadWithoutInclude(t *testing.T) {
 		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(pool(cfg, "", 1, 2), "192.0.2.100 80", "192.0.2.100 "+port, 1)), 0o644))
 		return path
 	}
+
 	remove := func(path string) {
 		t.Helper()
 		must.NoError(t, os.Remove(path))
 	}
+
 	named := write("named.conf", "8080")
 	one := write("one.part", "8081")
+
 	c, file := directed(t, cfg, "include "+named+"\ninclude "+folder+"/*.part\n"+pool(cfg, "", 1, 2))
 	services := func(when string, want ...string) {
 		t.Helper()
+
 		listing := c.ipvsadm("-Sn")
 		for _, port := range []string{"80", "8080", "8081"} {
 			is := strings.Contains(listing, "-A -t 192.0.2.100:"+port+" ")
@@ -42,13 +47,16 @@ func TestSlowReloadWithoutInclude(t *testing.T) {
 			}
 		}
 	}
+
 	c.serves("11=1 12=1")
 	remove(named)
+
 	_, err := c.try(lab.Director, "drover reload")
 	want := file + ":1: include: no file is named " + named
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the reload says %v, want %q", err, want)
 	}
+
 	services("after a reload without the file", "80", "8080", "8081")
 	write("named.conf", "8080")
 	remove(one)

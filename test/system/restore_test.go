@@ -77,15 +77,18 @@ func manyRules(weight int) string {
 			fmt.Fprintf(&rules, "-a %s -r 192.0.2.%d:%d -g -w %d\n", service, 20+n, 1000+i%20, weight)
 		}
 	}
+
 	return rules.String()
 }
 
 // restore replaces the table, and returns the time that it took.
 func (c *cluster) restore(rules string) time.Duration {
 	c.t.Helper()
+
 	begin := time.Now()
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var out bytes.Buffer
+
 	cmd.Stdin = strings.NewReader(rules)
 	cmd.Stdout = &out
 	cmd.Stderr = &out
@@ -93,23 +96,28 @@ func (c *cluster) restore(rules string) time.Duration {
 	if err := cmd.Wait(); err != nil {
 		c.t.Fatalf("restore: %v: %s", err, out.String())
 	}
+
 	return time.Since(begin)
 }
 
 // killRestore begins to replace the table and kills that at some moment, unless it is done before.
 func (c *cluster) killRestore(rules string, within time.Duration) (killed bool) {
 	c.t.Helper()
+
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var stderr bytes.Buffer
 	cmd.Stdin = strings.NewReader(rules)
 	cmd.Stderr = &stderr
 	must.NoError(c.t, c.Start(lab.Director, cmd))
+
 	timer := time.AfterFunc(rand.N(within), func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()
+
 	_ = cmd.Wait() // the state tells how it ended
 	if !cmd.ProcessState.Success() && cmd.ProcessState.Exited() {
 		c.t.Errorf("restore: %v: %s", cmd.ProcessState, stderr.String())
 	}
+
 	return !cmd.ProcessState.Exited()
 }
 
@@ -124,7 +132,9 @@ func (c *cluster) listWhole(ctx context.Context, tables [2]string, listings *ato
 			return fmt.Errorf("a listing of %d lines, %d of weight 1 and %d of weight 2, is neither table",
 				strings.Count(out, "\n"), strings.Count(out, "-w 1\n"), strings.Count(out, "-w 2\n"))
 		}
+
 		listings.Add(1)
 	}
+
 	return nil
 }

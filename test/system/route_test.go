@@ -22,13 +22,16 @@ func replaceRoute(t *testing.T, c *cluster) time.Duration {
 		for _, gateway := range []string{"rs2", "rs3"} {
 			c.makeGateway(gateway, f)
 		}
+
 		c.run("rs1", "ip addr add "+prefix(farServer[f])+" dev lo")
 		c.run(lab.Director, c.routeOver("rs2", f))
 		service := "-t " + c.vip(f, httpPort)
 		c.ipvsadm(fmt.Sprintf("-a %s -r %s -g", service, netip.AddrPortFrom(farServer[f], httpPort)))
 		c.deleteServer(f, "rs1")
 	}
+
 	c.wantNoProcess()
+
 	for _, f := range families {
 		eventually(t, limit, func() string {
 			if n := sum(c.listed("-t " + c.vip(f, httpPort))); n.Active+n.Inactive < 20 {
@@ -36,8 +39,10 @@ func replaceRoute(t *testing.T, c *cluster) time.Duration {
 			}
 			return ""
 		})
+
 		c.run(lab.Director, c.routeOver("rs3", f))
 	}
+
 	c.sysctl("rs2", "net/ipv4/ip_forward", "0")
 	c.sysctl("rs2", "net/ipv6/conf/all/forwarding", "0")
 	return 0

@@ -40,19 +40,23 @@ func (c *cluster) call(pattern string, in, out any) {
 // refuses wants "STATUS CODE FIELD".
 func (c *cluster) refuses(pattern, in, want string) {
 	c.t.Helper()
+
 	err := c.request(pattern, json.RawMessage(in), nil)
 	got := fmt.Sprint(err)
 	if e, ok := errors.AsType[*control.Error](err); ok {
 		got = strings.TrimSpace(fmt.Sprint(e.Status, " ", e.Code, " ", e.Field))
 	}
+
 	check(c.t, pattern+" "+in, want, got)
 }
 
 func TestSlowDataPathRoutes(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c, _ := directed(t, lab.Config{}, steadyPool)
 	c.serves("11=1 12=1")
+
 	for range 6 {
 		s, err := c.open(t.Context(), lab.V4)
 		if err != nil {
@@ -60,6 +64,7 @@ func TestSlowDataPathRoutes(t *testing.T) {
 		}
 		defer s.conn.Close()
 	}
+
 	c.servicesByRoutes()
 	c.connectionsByRoutes()
 	c.badValuesByRoutes()
@@ -102,21 +107,26 @@ func (c *cluster) connectionsByRoutes() {
 		for q := (rules.ConnectionQuery{ConnectionFilter: filter}); ; {
 			var page rules.ConnectionPage
 			c.call("GET /v1/connections", q, &page)
+
 			for i, conn := range page.Connections {
 				if seen[conn.Client] || i == filter.Limit {
 					c.t.Fatalf("%+v: the page repeats a connection or is too long: %v", q, page)
 				}
 				seen[conn.Client] = true
 			}
+
 			q.After = page.Next
 			if q.After == 0 {
 				break
 			}
 		}
+
 		check(c.t, fmt.Sprintf("connections of %+v", filter), want, len(seen))
 	}
+
 	var counts rules.ConnectionCounts
 	c.call("GET /v1/connections/counts", nil, &counts)
+
 	check(c.t, "counts", rules.ConnectionCounts{
 		Total: 6, States: map[string]int{"ESTABLISHED": 6},
 		Clients: []rules.AddressCount{{Address: c.Topology.Addr(lab.Client, lab.V4).String(), Connections: 6}},
@@ -127,6 +137,7 @@ func (c *cluster) connectionsByRoutes() {
 func (c *cluster) badValuesByRoutes() {
 	const web, rs1 = `{"service": "192.0.2.100:80", `, `{"service": "192.0.2.100:80", "server": "192.0.2.11:80"`
 	before := c.run(lab.Director, "drover save")
+
 	for _, row := range [][3]string{
 		{"PUT /v1/service", web + `"scheduler": "best"}`, "400 invalid scheduler"},
 		{"PUT /v1/service", web + `"scheduler": "lc", "netmask": "24"}`, "400 invalid netmask"},
@@ -152,6 +163,7 @@ func (c *cluster) badValuesByRoutes() {
 	} {
 		c.refuses(row[0], row[1], row[2])
 	}
+
 	check(c.t, "after refusals", before, c.run(lab.Director, "drover save"))
 }
 
@@ -163,6 +175,7 @@ func (c *cluster) drainByRoutes() {
 	c.run(lab.Director, "drover server weight 192.0.2.12 2") // the director writes the whole pool again
 	check(c.t, "drained", "11=0 12=2", c.serving(lab.V4))
 	c.call("POST /v1/drain/reset", rs1, nil)
+
 	eventually(c.t, limit, func() string {
 		c.call("GET /v1/drain", rs1, &state)
 		if state.Left > 0 {
@@ -170,6 +183,7 @@ func (c *cluster) drainByRoutes() {
 		}
 		return ""
 	})
+
 	c.call("DELETE /v1/drain", rs1, &state)
 	check(c.t, "back", drain.State{Weight: 1, LastWeight: 1}, state)
 }

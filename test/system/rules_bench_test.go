@@ -18,16 +18,18 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestBenchConnectionRoutes measures the routes that read a table of two million connections, each of another client, beside
-// ipvsadm -Lnc.
+// TestBenchConnectionRoutes measures the routes that read a table of two million connections, each
+// of another client, beside ipvsadm -Lnc.
 func TestBenchConnectionRoutes(t *testing.T) {
 	const connections = 2_000_000
 	c := newCluster(t, lab.Config{})
 	c.run(lab.Director, fmt.Sprint("drover datapath load --connections ", connections+100_000))
 	c.balance(lab.V6, "rs1")
 	c.adoptMany(connections)
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(steadyPool), 0o644))
+
 	pid := c.direct(file).Process.Pid
 	measure := func(name string, f func()) {
 		var took []time.Duration
@@ -36,9 +38,11 @@ func TestBenchConnectionRoutes(t *testing.T) {
 			f()
 			took = append(took, time.Since(begin).Round(time.Millisecond))
 		}
+
 		memory, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 		t.Logf("%-22s %v, the director's %s", name, took, regexp.MustCompile(`RssAnon.*`).Find(memory))
 	}
+
 	var counts rules.ConnectionCounts
 	measure("ipvsadm -Lnc", func() { c.typeLine("ipvsadm -Lnc >/dev/null") })
 	measure("a page", func() { c.call("GET /v1/connections", nil, nil) })
@@ -56,13 +60,16 @@ func (c *cluster) adoptMany(n int) {
 		Protocol: lvs.TCP, Forwarding: lvs.DirectRoute, State: lvs.StateEstablished, Timeout: time.Hour,
 		Virtual: netip.MustParseAddrPort(c.vip(lab.V6, 80)), Destination: netip.MustParseAddrPort(c.rip("rs1", lab.V6, 80)),
 	}
+
 	err := c.Do(lab.Director, func() (err error) {
 		mirror := datapath.NewMirror()
 		defer mirror.Close()
+
 		for i := 0; i < n && err == nil; i++ {
 			one.Client = netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 0x01, 0x0d, 0xb8, 13: byte(i >> 16), byte(i >> 8), byte(i)}), 1024)
 			_, err = mirror.Adopt([]lvs.SyncedConnection{one})
 		}
+
 		return err
 	})
 	must.NoError(c.t, err)

@@ -65,14 +65,17 @@ const steadyPool = `virtual_server 192.0.2.100 80 {
 // retype types the commands of a transcript, and compares output and exit statuses.
 func (c *cluster) retype(how string) {
 	c.t.Helper()
+
 	want, err := os.ReadFile("testdata/rules.txt")
 	must.NoError(c.t, err)
+
 	var got strings.Builder
 	for line := range strings.Lines(string(want)) {
 		if command, ok := strings.CutPrefix(line, "# "); ok {
 			got.WriteString(line + c.typeLine(command))
 		}
 	}
+
 	check(c.t, how, string(want), got.String())
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowRush starts many commands at once while clients ask: each gets its turn, and the table has what all of them asked for.
+// TestSlowRush starts many commands at once while clients ask: each gets its turn, and the table
+// has what all of them asked for.
 func TestSlowRush(t *testing.T) {
 	tier.Slow(t)
 	rush := min(*soak*200, 1000)
@@ -27,10 +28,12 @@ func TestSlowRush(t *testing.T) {
 	var commands []string
 	for i := range rush {
 		// Half of them share a service, and half make one of their own.
-		command := fmt.Sprintf("-a %s -r %s.%d:81 -g -w %d", service, []string{"203.0.113", "198.51.100"}[i/500], 1+i%500/2, i)
+		command := fmt.Sprintf("-a %s -r %s.%d:81 -g -w %d",
+			service, []string{"203.0.113", "198.51.100"}[i/500], 1+i%500/2, i)
 		if i%2 == 1 {
 			command = fmt.Sprintf("-A -f %d -s wlc", i)
 		}
+
 		commands = append(commands, command)
 		want = append(want, command)
 	}
@@ -79,6 +82,7 @@ func (c *cluster) downloads(clients int) (end func() int64) {
 		stop()
 		running.Wait()
 	})
+
 	return func() int64 {
 		stop()
 		running.Wait()

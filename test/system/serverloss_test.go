@@ -22,6 +22,7 @@ const streamSize = 32 * megabyte
 // TestServerLoss takes rs1 away in the middle of transfers, in the two ways that servers go.
 func TestServerLoss(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name string
 		mode lab.Mode
@@ -35,8 +36,10 @@ func TestServerLoss(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			tier.Case(t, row.name == "killed, DR" || row.name == "deleted, NAT")
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: row.mode, Family: lab.V4})
 			c.balance(lab.V4, lab.Servers...)
+
 			var streams []*stream
 			for range lab.Servers { // round robin: one of each
 				s, err := c.stream(lab.V4, streamSize)
@@ -44,6 +47,7 @@ func TestServerLoss(t *testing.T) {
 				t.Cleanup(func() { s.conn.Close() })
 				streams = append(streams, s)
 			}
+
 			row.lose(t, c, streams)
 		})
 	}
@@ -57,6 +61,7 @@ func TestSlowServerLoss(t *testing.T) {
 // split returns the stream of rs1, and the others.
 func split(t *testing.T, streams []*stream) (lost *stream, others []*stream) {
 	t.Helper()
+
 	for _, s := range streams {
 		if s.server == "rs1" {
 			lost = s
@@ -64,9 +69,11 @@ func split(t *testing.T, streams []*stream) (lost *stream, others []*stream) {
 			others = append(others, s)
 		}
 	}
+
 	if lost == nil || len(others) != 2 {
 		t.Fatalf("%d streams, none from rs1 or too few from others", len(streams))
 	}
+
 	return lost, others
 }
 
@@ -121,6 +128,7 @@ func deleteServer(t *testing.T, c *cluster, streams []*stream) {
 	if err := lost.drain(1500 * time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("transfer from the deleted server, at %d of %d bytes: %v, want silence", lost.got, lost.size, err)
 	}
+
 	finish(t, others)
 	check(t, "servers after -d", []string{"rs2", "rs3"}, c.servers(lab.V4, 6))
 	if dropped := c.counter("drop", "server_gone"); dropped == 0 {
@@ -129,6 +137,7 @@ func deleteServer(t *testing.T, c *cluster, streams []*stream) {
 	if listing := c.ipvsadm("-Lnc"); !strings.Contains(listing, c.rip("rs1", lab.V4, c.serverPort())) {
 		t.Errorf("the connection is not listed any more:\n%s", listing)
 	}
+
 	got := lost.got
 	c.addServer(lab.V4, "rs1")
 	begin := time.Now()
@@ -140,11 +149,13 @@ func deleteServer(t *testing.T, c *cluster, streams []*stream) {
 // counter reads one of the data path's counters.
 func (c *cluster) counter(verdict, name string) uint64 {
 	c.t.Helper()
+
 	for _, n := range c.status().Counters {
 		if n.Verdict == verdict && n.Name == name {
 			return n.Value
 		}
 	}
+
 	c.t.Fatalf("no counter %s %s", verdict, name)
 	return 0
 }

@@ -28,11 +28,13 @@ func (c *cluster) open(ctx context.Context, f lab.Family) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &session{conn: conn, reader: bufio.NewReader(conn)}
 	if err := s.post(100); err != nil {
 		conn.Close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -50,11 +52,13 @@ func (s *session) post(n int) error {
 	if err := request.Write(s.conn); err != nil {
 		return err
 	}
+
 	response, err := http.ReadResponse(s.reader, request)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	got, err := io.ReadAll(response.Body)
 	if err != nil {
 		return err
@@ -62,6 +66,7 @@ func (s *session) post(n int) error {
 	if want := sumOf(body); string(got) != want {
 		return fmt.Errorf("answer %q, want %q", got, want)
 	}
+
 	name := response.Header.Get(lab.ServerHeader)
 	if s.server == "" {
 		s.server = name
@@ -69,6 +74,7 @@ func (s *session) post(n int) error {
 	if s.server != name {
 		return fmt.Errorf("answer of %s on a connection to %s", name, s.server)
 	}
+
 	return nil
 }
 
@@ -91,26 +97,32 @@ type stream struct {
 func (c *cluster) stream(f lab.Family, size int) (*stream, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
 	defer cancel()
+
 	conn, err := c.dial(ctx, "tcp", c.vip(f, httpPort))
 	if err != nil {
 		return nil, err
 	}
+
 	s := &stream{conn: conn, size: int64(size), sum: sha256.Sum256(pattern(size)), hash: sha256.New()}
 	request, err := http.NewRequest(http.MethodGet, c.url(f, fmt.Sprintf("/bytes/%d", size)), nil)
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	err = errors.Join(conn.SetDeadline(time.Now().Add(limit)), request.Write(conn))
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	response, err := http.ReadResponse(bufio.NewReaderSize(conn, 4096), request)
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	s.server = response.Header.Get(lab.ServerHeader)
 	s.body = response.Body
 	s.got, err = io.CopyN(s.hash, s.body, 1<<16)
+
 	return s, err
 }
 
@@ -122,6 +134,7 @@ func (s *stream) drain(silence time.Duration) error {
 		if err := s.conn.SetReadDeadline(time.Now().Add(silence)); err != nil {
 			return err
 		}
+
 		n, err := s.body.Read(buffer)
 		s.got += int64(n)
 		if _, err := s.hash.Write(buffer[:n]); err != nil {
@@ -131,8 +144,10 @@ func (s *stream) drain(silence time.Duration) error {
 			return err
 		}
 	}
+
 	if [sha256.Size]byte(s.hash.Sum(nil)) != s.sum {
 		return errors.New("the bytes are not those that were sent")
 	}
+
 	return nil
 }

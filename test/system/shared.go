@@ -19,7 +19,10 @@ type Cluster = cluster
 const Limit = limit
 
 // NewCluster makes a lab that is gone after the test.
-func NewCluster(t *testing.T, cfg lab.Config) *Cluster { t.Helper(); return newCluster(t, cfg) }
+func NewCluster(t *testing.T, cfg lab.Config) *Cluster {
+	t.Helper()
+	return newCluster(t, cfg)
+}
 
 // PoolOf is a virtual server of the lab's VIP, with a TCP_CHECK for each server.
 func PoolOf(c lab.Config, f lab.Family, more string, servers ...int) string {
@@ -39,7 +42,10 @@ func Eventually(t *testing.T, within time.Duration, complaint func() string) tim
 }
 
 // IP runs the program ip.
-func IP(t *testing.T, line string) { t.Helper(); ip(t, line) }
+func IP(t *testing.T, line string) {
+	t.Helper()
+	ip(t, line)
+}
 
 // Prefix formats an address as a /32 or /128 prefix.
 func Prefix(a netip.Addr) string { return prefix(a) }
@@ -48,7 +54,10 @@ func Prefix(a netip.Addr) string { return prefix(a) }
 func (c *cluster) Try(node, line string) (string, error) { return c.try(node, line) }
 
 // Run is like Try, but fails the test on an error.
-func (c *cluster) Run(node, line string) string { c.t.Helper(); return c.run(node, line) }
+func (c *cluster) Run(node, line string) string {
+	c.t.Helper()
+	return c.run(node, line)
+}
 
 // Ask sends a request to the VIP and returns the server that answered.
 func (c *cluster) Ask(f lab.Family) (server string, err error) {
@@ -57,7 +66,13 @@ func (c *cluster) Ask(f lab.Family) (server string, err error) {
 }
 
 // Process returns a node's process.
-func (c *cluster) Process(node string) lab.Process { c.t.Helper(); return c.process(node) }
+func (c *cluster) Process(node string) lab.Process {
+	c.t.Helper()
+	return c.process(node)
+}
 
 // Signal sends a signal to a process of the lab. After SIGKILL and SIGSTOP it waits for the effect.
-func (c *cluster) Signal(p lab.Process, s unix.Signal) { c.t.Helper(); c.signal(p, s) }
+func (c *cluster) Signal(p lab.Process, s unix.Signal) {
+	c.t.Helper()
+	c.signal(p, s)
+}

@@ -14,9 +14,11 @@ import (
 // where a datagram was lost.
 type trail map[string]uint64
 
-// trail reads the kernels' counters of IP, ICMP and UDP, those of the interfaces, and what the director's data path dropped or answered.
+// trail reads the kernels' counters of IP, ICMP and UDP, those of the interfaces, and what the
+// director's data path dropped or answered.
 func (c *cluster) trail() trail {
 	c.t.Helper()
+
 	all := trail{}
 	for _, node := range c.Topology.Nodes {
 		for line := range strings.Lines(c.run(node, "cat /proc/net/snmp6")) { // a name and a number
@@ -24,6 +26,7 @@ func (c *cluster) trail() trail {
 				all.set(node, fields[0], fields[1])
 			}
 		}
+
 		var names []string
 		for line := range strings.Lines(c.run(node, "cat /proc/net/snmp")) { // a line of names, then one of numbers
 			fields := strings.Fields(line)
@@ -31,11 +34,14 @@ func (c *cluster) trail() trail {
 				names = fields
 				continue
 			}
+
 			for i, number := range fields[1:] {
 				all.set(node, fields[0]+names[i+1], number)
 			}
+
 			names = nil
 		}
+
 		for line := range strings.Lines(c.run(node, "cat /proc/net/dev")) {
 			name, numbers, is := strings.Cut(line, ":")
 			if fields := strings.Fields(numbers); is && len(fields) == 16 {
@@ -44,9 +50,11 @@ func (c *cluster) trail() trail {
 			}
 		}
 	}
+
 	for _, n := range c.status().Counters {
 		all[lab.Director+" data path: "+n.Verdict+" "+n.Name] = n.Value
 	}
+
 	return all
 }
 
@@ -64,5 +72,6 @@ func (t trail) since(before trail) string {
 			fmt.Fprintf(&text, "%8d %s\n", n, name)
 		}
 	}
+
 	return text.String()
 }

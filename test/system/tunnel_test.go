@@ -24,24 +24,29 @@ var tunnels = []struct{ how, counter string }{
 // filtering on the servers.
 func TestTunnel(t *testing.T) {
 	t.Parallel()
+
 	for _, layout := range []lab.Layout{lab.Remote, lab.Router} {
 		t.Run(string(layout), func(t *testing.T) {
 			tier.Case(t, layout == lab.Remote)
 			t.Parallel()
+
 			c := newCluster(t, lab.Config{Mode: lab.TUN, Layout: layout})
 			for _, rs := range lab.Servers {
 				c.run(rs, "sysctl -qw net.ipv4.conf.all.rp_filter=1 net.ipv4.conf.eth0.rp_filter=1")
 			}
+
 			for _, kind := range tunnels {
 				t.Run(kind.how, func(t *testing.T) {
 					c := &cluster{Lab: c.Lab, t: t}
 					c.ipvsadm("-C")
 					before := c.counted("rs1")
+
 					for _, family := range families {
 						c.tunnel("-t", family, family, httpPort, kind.how)
 						c.tunnel("-u", family, family, echoPort, kind.how)
 						forward(t, c, family)
 					}
+
 					c.checkDecapsulated(before, kind.counter)
 				})
 			}
@@ -58,14 +63,17 @@ func TestSlowTunnel(t *testing.T) {
 func TestSlowMixedPool(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.TUN})
 	other := map[lab.Family]lab.Family{lab.V4: lab.V6, lab.V6: lab.V4}
 	before := c.counted("rs1")
+
 	for _, family := range families {
 		c.tunnel("-t", family, other[family], httpPort, "-i")
 		c.tunnel("-u", family, other[family], echoPort, "-i")
 		forward(t, c, family)
 	}
+
 	c.checkDecapsulated(before, "ipip")
 }
 
@@ -92,10 +100,12 @@ func (c *cluster) counted(server string) map[string]uint64 {
 // checkDecapsulated: since before, rs1 took packets out of tunnels of one kind alone, and dropped none.
 func (c *cluster) checkDecapsulated(before map[string]uint64, kind string) {
 	c.t.Helper()
+
 	after := c.counted("rs1")
 	if after["decap "+kind] == before["decap "+kind] {
 		c.t.Errorf("no packet was taken out of %s", kind)
 	}
+
 	for name, n := range after {
 		n -= before[name]
 		verdict, _, _ := strings.Cut(name, " ")

@@ -10,11 +10,12 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowUpgradeToTC upgrades versions that had only XDP, under load. No packet is lost, their links and their pair of veth
-// devices go, and a rule that names the pair still holds.
+// TestSlowUpgradeToTC upgrades versions that had only XDP, under load. No packet is lost, their
+// links and their pair of veth devices go, and a rule that names the pair still holds.
 func TestSlowUpgradeToTC(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	for _, row := range []struct {
 		name, commit, load string
 		tuned              bool
@@ -59,15 +60,18 @@ func TestSlowUpgradeToTC(t *testing.T) {
 // withoutLoss makes a change while requests and datagrams flow, and with connections open.
 func (c *cluster) withoutLoss(change func()) {
 	c.t.Helper()
+
 	sessions := c.openAll(lab.V4, 3)
 	echoes := c.startEchoes(lab.V4)
 	load := c.startLoop(lab.V4, longTimeout)
+
 	change()
 	for _, s := range sessions {
 		if err := s.post(100_000); err != nil {
 			c.t.Errorf("a connection from before: %v", err)
 		}
 	}
+
 	load.end().within(c.t, 0)
 	if _, err := echoes.end(); err != nil {
 		c.t.Errorf("datagrams: %v", err)

@@ -13,12 +13,15 @@ import (
 func TestSlowOlderRealServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	old := release.Program(t, release.V010)
 	c := newCluster(t, lab.Config{Mode: lab.TUN, Family: lab.V4, Tuned: true}) // as that version needs its links
+
 	// Without GRO, veth drops the frames in its queue when it loses its XDP program.
 	if err := c.Do("rs1", func() error { return lab.GRO.Set("eth0", true) }); err != nil {
 		t.Fatal(err)
 	}
+
 	up := " realserver up --tunnel xdp --clamp-mss --vip " + c.Topology.VIP(lab.V4).String()
 	c.run("rs1", "drover realserver down")
 	c.run("rs1", old+up)

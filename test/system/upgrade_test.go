@@ -26,6 +26,7 @@ const upgradeStorm = 20 * time.Second
 // count is lost. It runs alone, as TestSlowKill does.
 func TestSlowUpgrade(t *testing.T) {
 	tier.Slow(t)
+
 	for _, row := range []struct {
 		mode   lab.Mode
 		family lab.Family
@@ -115,8 +116,10 @@ func (p *portSet) of(c *cluster, timeout time.Duration) *http.Client {
 			defer p.mu.Unlock()
 			p.ports[conn.LocalAddr().String()] = true
 		}
+
 		return conn, err
 	}
+
 	return client
 }
 
@@ -129,6 +132,7 @@ func (p *portSet) count() int {
 // upgradeByForce upgrades n times and returns the time that the last took.
 func (c *cluster) upgradeByForce(n int) (took time.Duration) {
 	c.t.Helper()
+
 	for range n {
 		begin := time.Now()
 		got := c.typed(root, "drover datapath upgrade --force")
@@ -137,6 +141,7 @@ func (c *cluster) upgradeByForce(n int) (took time.Duration) {
 			c.t.Errorf("upgrade: %+v", got)
 		}
 	}
+
 	return took
 }
 
@@ -154,6 +159,7 @@ func (c *cluster) balanceEcho(f lab.Family, servers ...string) {
 // listing may be two seconds old.
 func (c *cluster) wantCounted(service string, column, n int) {
 	c.t.Helper()
+
 	eventually(c.t, limit, func() string {
 		for line := range strings.Lines(c.ipvsadm("-Ln --stats --exact " + service)) {
 			fields := strings.Fields(line)
@@ -163,8 +169,10 @@ func (c *cluster) wantCounted(service string, column, n int) {
 			if fields[2+column] == fmt.Sprint(n) {
 				return ""
 			}
+
 			return fmt.Sprintf("%s: expected %d in column %d", strings.TrimSpace(line), n, column)
 		}
+
 		return "no such service: " + service
 	})
 }
@@ -177,9 +185,11 @@ func (c *cluster) datagramConnections() string {
 			left = append(left, line)
 		}
 	}
+
 	if len(left) == 0 {
 		return ""
 	}
+
 	return fmt.Sprintf("%d connections of UDP are left, first %s", len(left), left[0])
 }
 
@@ -205,14 +215,17 @@ func (c *cluster) startEchoes(f lab.Family) *echoLoop {
 			if err != nil {
 				lost = append(lost, fmt.Errorf("datagram %d: %w", n, err))
 			}
+
 			select {
 			case <-ctx.Done():
 			case <-time.After(loopInterval):
 			}
 		}
+
 		l.ended <- errors.Join(lost...)
 	}()
 	c.t.Cleanup(stop)
+
 	return l
 }
 

@@ -11,6 +11,7 @@ import (
 // other rows. It fails if TestSlowX is missing, because those rows would never run.
 func Case(t *testing.T, everyday bool) {
 	t.Helper()
+
 	test, _, _ := strings.Cut(t.Name(), "/")
 	if name, slow := strings.CutPrefix(test, "TestSlow"); slow {
 		if everyday {
@@ -18,13 +19,16 @@ func Case(t *testing.T, everyday bool) {
 		}
 		return
 	}
+
 	if everyday {
 		return
 	}
+
 	twin := "TestSlow" + strings.TrimPrefix(test, "Test")
 	if !hasTest(twin) {
 		t.Fatalf("no test runs this row: add %s", twin)
 	}
+
 	t.Skip("runs in " + twin)
 }
 
@@ -36,5 +40,6 @@ func hasTest(name string) bool {
 			return true
 		}
 	}
+
 	return false
 }

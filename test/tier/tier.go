@@ -6,10 +6,11 @@ import (
 	"testing"
 )
 
-// Slow begins a test that is too costly for make test, and skips it under -short. Slices find such a test by its name, so
-// that must begin with TestSlow or TestSoak.
+// Slow begins a test that is too costly for make test, and skips it under -short. Slices find such
+// a test by its name, so that must begin with TestSlow or TestSoak.
 func Slow(t testing.TB) {
 	t.Helper()
+
 	if !strings.HasPrefix(t.Name(), "TestSlow") && !strings.HasPrefix(t.Name(), "TestSoak") {
 		t.Fatal("no slice would run this test: begin its name with TestSlow")
 	}

@@ -35,22 +35,26 @@ func (m *moment) rule() ruling {
 	if len(compare(m.keepalived, renamed.keepalived)) > 0 {
 		r.entries = append(r.entries, vmacNames)
 	}
+
 	for _, d := range compare(renamed.keepalived, m.drover) {
 		i := renamed.findAllowance(d)
 		if i < 0 || m.isNeedlessMove(d) {
 			r.unlisted = append(r.unlisted, d)
 			continue
 		}
+
 		r.parted = r.parted || allowances[i].parts || d.kind() == "state" || d.kind() == "priority"
 		if !slices.Contains(r.entries, allowances[i].String()) {
 			r.entries = append(r.entries, allowances[i].String())
 		}
 	}
+
 	return r
 }
 
-// findAllowance returns the index of the allowance that covers a difference, or -1. In a step that sets a priority, the events
-// can differ in their states for one reason and in their priorities for another.
+// findAllowance returns the index of the allowance that covers a difference, or -1. In a step that
+// sets a priority, the events can differ in their states for one reason and in their priorities for
+// another.
 func (m *moment) findAllowance(d difference) int {
 	i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, d) })
 	states := d.withoutPriorities()

@@ -31,15 +31,18 @@ func (d difference) vmac() string {
 	if !isVMAC(link) {
 		return ""
 	}
+
 	return link
 }
 
-// withDroversNames returns keepalived's observation with each VMAC named as the file says. keepalived keeps the name of a VMAC
-// that exists, and never uses a name again whose interface was deleted before a reload.
+// withDroversNames returns keepalived's observation with each VMAC named as the file says.
+// keepalived keeps the name of a VMAC that exists, and never uses a name again whose interface was
+// deleted before a reload.
 func (m *moment) withDroversNames() observation {
 	if !m.sinceStart().has("reload") {
 		return m.keepalived
 	}
+
 	var pairs []string
 	for key, value := range m.keepalived {
 		theirs, ok := strings.CutPrefix(key, "vmac ")
@@ -50,17 +53,21 @@ func (m *moment) withDroversNames() observation {
 			}
 		}
 	}
+
 	renamed := observation{}
 	rename := strings.NewReplacer(pairs...)
 	for key, value := range m.keepalived {
 		renamed[rename.Replace(key)] = rename.Replace(value)
 	}
+
 	return renamed
 }
 
 // isNamedByFile reports whether one of Drover's MASTERs should have a VMAC with this name.
 func (m *moment) isNamedByFile(vmac string) bool {
-	return m.hasMasterVMAC(func(in File) bool { return vmac == cmp.Or(in.value("use_vmac"), "vrrp."+in.value("virtual_router_id")) })
+	return m.hasMasterVMAC(func(in File) bool {
+		return vmac == cmp.Or(in.value("use_vmac"), "vrrp."+in.value("virtual_router_id"))
+	})
 }
 
 // hasMasterVMAC reports whether Drover is MASTER of an instance with a VMAC, for which is returns true.
@@ -89,18 +96,22 @@ func (m *moment) ownValue(d difference) string {
 			value = set
 		}
 	}
+
 	return value
 }
 
-// vmacSysctl covers what only one of the programs sets for a VMAC. Wherever Drover has no VMAC, it must leave the host's own
-// value.
+// vmacSysctl covers what only one of the programs sets for a VMAC. Wherever Drover has no VMAC, it
+// must leave the host's own value.
 func vmacSysctl(m *moment, d difference) bool {
 	link, name := d.setting()
 	if !m.history.has("use_vmac") {
 		return false
 	}
+
 	untouched := d.drover == m.ownValue(d)
-	isParent := m.hasMasterVMAC(func(in File) bool { return in.value("interface") == link && !in.block("virtual_ipaddress").has(":") })
+	isParent := m.hasMasterVMAC(func(in File) bool {
+		return in.value("interface") == link && !in.block("virtual_ipaddress").has(":")
+	})
 	switch {
 	case name == "rp_filter":
 		return m.history.has("all/rp_filter 1") && (untouched || isVMAC(link) && d.drover == "2")
@@ -117,6 +128,7 @@ func vmacSysctl(m *moment, d difference) bool {
 	case name == "arp_announce":
 		return d.keepalived == "0" && d.drover == "2" && isParent
 	}
+
 	return false
 }
 
@@ -127,8 +139,13 @@ func vmacSubnet(m *moment, d difference) bool {
 		_, device, _ := strings.Cut(route, " dev ")
 		return isVMAC(device)
 	})
-	isDown := slices.ContainsFunc(m.file.resources(), func(r resource) bool { return r.explains(d) && m.drover["link "+r.device] == "down" })
-	return d.kind() == "subnet" && (d.drover != "" || isDown || strings.HasSuffix(d.object(), "/128")) && d.drover == strings.Join(onParents, ", ")
+
+	isDown := slices.ContainsFunc(m.file.resources(), func(r resource) bool {
+		return r.explains(d) && m.drover["link "+r.device] == "down"
+	})
+	return d.kind() == "subnet" &&
+		(d.drover != "" || isDown || strings.HasSuffix(d.object(), "/128")) &&
+		d.drover == strings.Join(onParents, ", ")
 }
 
 var subnetVIP = regexp.MustCompile(`\d\.\d+/2[45]\b`)
@@ -139,10 +156,12 @@ func promotion(m *moment, d difference) bool {
 	if d.key == defaultRoute {
 		return d.keepalived == "" && m.history.has("ip address del "+networks4["e0"].prefix)
 	}
+
 	link, name := d.setting()
 	if name != "promote_secondaries" || !slices.Contains(links, link) {
 		return false
 	}
+
 	return slices.ContainsFunc(m.history.Steps, func(s Step) bool {
 		return slices.ContainsFunc(s.File, func(line string) bool {
 			if d.drover == "1" {
@@ -168,18 +187,22 @@ func linkScope(_ *moment, d difference) bool {
 	return d.kind() == "route" && d.drover == d.withLinkScope()
 }
 
-// leftRoute covers a route that keepalived fails to delete, because it believes that the route is gone. Both versions do once
-// the route's interface has failed. 2.3.3 goes by the kernel's notices, which it misses for IPv6, static and no_track routes.
+// leftRoute covers a route that keepalived fails to delete, because it believes that the route is
+// gone. Both versions do once the route's interface has failed. 2.3.3 goes by the kernel's notices,
+// which it misses for IPv6, static and no_track routes.
 func leftRoute(m *moment, d difference) bool {
 	theirs := values(d.withLinkScope())
 	merged := strings.Contains(d.keepalived, "via <nil> dev  metric") // the kernel joins IPv6 routes that differ in their gateway
-	if d.kind() != "route" || !merged && slices.ContainsFunc(values(d.drover), func(r string) bool { return !slices.Contains(theirs, r) }) {
+	if d.kind() != "route" ||
+		!merged && slices.ContainsFunc(values(d.drover), func(r string) bool { return !slices.Contains(theirs, r) }) {
 		return false
 	}
+
 	return slices.ContainsFunc(m.history.Steps, func(s Step) bool {
 		return slices.ContainsFunc(s.File.resources(), func(r resource) bool {
 			hasFailed := m.history.has("ip link set " + r.device + " down")
-			return r.key == d.key && (hasFailed || m.version == "v2.3.3" && (r.prefix.Addr().Is6() || r.owner == "" || r.noTrack))
+			return r.key == d.key &&
+				(hasFailed || m.version == "v2.3.3" && (r.prefix.Addr().Is6() || r.owner == "" || r.noTrack))
 		})
 	})
 }

@@ -7,14 +7,15 @@ import (
 
 // This file has the allowances about reloads.
 
-// atReload reports whether the step is a reload, and the difference concerns an instance for which is returns true. is gets
-// the instance's name and its block before and after the reload.
+// atReload reports whether the step is a reload, and the difference concerns an instance for which
+// is returns true. is gets the instance's name and its block before and after the reload.
 func (m *moment) atReload(d difference, is func(name string, was, is File) bool) bool {
-	return m.step.Line == "reload" && m.about(d, func(name string) bool { return is(name, m.oldFile.instance(name), m.file.instance(name)) })
+	return m.step.Line == "reload" &&
+		m.about(d, func(name string) bool { return is(name, m.oldFile.instance(name), m.file.instance(name)) })
 }
 
-// isDetour reports whether a difference comes from keepalived taking an instance through BACKUP or FAULT. With nopreempt, a
-// peer of lower priority then keeps the VIPs.
+// isDetour reports whether a difference comes from keepalived taking an instance through BACKUP or
+// FAULT. With nopreempt, a peer of lower priority then keeps the VIPs.
 func (m *moment) isDetour(d difference) bool {
 	return d.keepalivedDoesMore() || m.peerPriority() > 0 && m.about(d, func(name string) bool {
 		keepalived, drover := m.states(name)
@@ -24,12 +25,14 @@ func (m *moment) isDetour(d difference) bool {
 
 // isToggled reports whether a reload turns unicast or use_vmac on or off.
 func isToggled(was, is File) bool {
-	return len(was) > 0 && (was.has("unicast_peer") != is.has("unicast_peer") || was.has("use_vmac") != is.has("use_vmac"))
+	return len(was) > 0 &&
+		(was.has("unicast_peer") != is.has("unicast_peer") || was.has("use_vmac") != is.has("use_vmac"))
 }
 
 // keptRunning covers an instance that keepalived deletes and starts again.
 func keptRunning(m *moment, d difference) bool {
-	return (d.isEvent() || m.isDetour(d)) && m.atReload(d, func(_ string, was, is File) bool { return isToggled(was, is) })
+	return (d.isEvent() || m.isDetour(d)) &&
+		m.atReload(d, func(_ string, was, is File) bool { return isToggled(was, is) })
 }
 
 // joinsGroup reports whether a reload gives an instance's sync group a member that keepalived starts in BACKUP.
@@ -42,12 +45,13 @@ func (m *moment) joinsGroup(name string, was, is File) bool {
 // keptMaster covers keepalived's detour when a sync group gets a member that is not MASTER yet.
 func keptMaster(m *moment, d difference) bool { return m.isDetour(d) && m.atReload(d, m.joinsGroup) }
 
-// lostAtReload covers a route that keepalived adds or replaces at a reload, deletes because the same reload ends its MASTER or
-// starts a detour, and from then on believes to be there.
+// lostAtReload covers a route that keepalived adds or replaces at a reload, deletes because the
+// same reload ends its MASTER or starts a detour, and from then on believes to be there.
 func lostAtReload(m *moment, d difference) bool {
 	if d.kind() != "route" || strings.Count(d.keepalived, "type") >= strings.Count(d.drover, "type") {
 		return false
 	}
+
 	load := m.history.last("start", "reload")
 	return m.atReload(d, func(name string, was, is File) bool {
 		return m.joinsGroup(name, was, is) || isToggled(was, is) && len(m.file.withGroup(name)) > 2
@@ -66,7 +70,8 @@ func awaitedScript(m *moment, d difference) bool {
 	})
 }
 
-// newLength covers the detour that keepalived takes because it mistakes its own removal of an IPv6 VIP for someone else's.
+// newLength covers the detour that keepalived takes because it mistakes its own removal of an IPv6
+// VIP for someone else's.
 func newLength(m *moment, d difference) bool {
 	return m.isDetour(d) && m.atReload(d, func(name string, _, _ File) bool {
 		return slices.ContainsFunc(m.file.resources(), func(is resource) bool {
@@ -85,8 +90,8 @@ func renamedVMAC(m *moment, d difference) bool {
 	})
 }
 
-// repeatedPriority covers the lines that keepalived writes because it computes each priority anew, from the configured one
-// and before it knows the state.
+// repeatedPriority covers the lines that keepalived writes because it computes each priority anew,
+// from the configured one and before it knows the state.
 func repeatedPriority(m *moment, d difference) bool {
 	return d.kind() == "fifo" && d.agreesWithout("_PRIORITY ") && m.atReload(d, func(name string, _, _ File) bool {
 		key := "priority " + name
@@ -108,16 +113,17 @@ func (f File) trackers(instance, block string) (own, ofGroup File) {
 
 func trackerName(line string) string { return strings.Fields(line)[0] }
 
-// forgottenReverse covers a script's weight that keepalived has applied without reverse at a reload. The limits of a priority
-// can hide the error until a later step.
+// forgottenReverse covers a script's weight that keepalived has applied without reverse at a
+// reload. The limits of a priority can hide the error until a later step.
 func forgottenReverse(m *moment, d difference) bool {
 	return m.sinceLoad().has("reload") && m.about(d, func(name string) bool {
-		return slices.ContainsFunc(m.config.VRRP.Tracks()[name].Scripts, func(t tracked) bool { return t.Reverse }) && m.hasParted(name)
+		return slices.ContainsFunc(m.config.VRRP.Tracks()[name].Scripts, func(t tracked) bool { return t.Reverse }) &&
+			m.hasParted(name)
 	})
 }
 
-// countedTwice covers a script or BFD session that keepalived has counted for the instance and for its group, at a start or
-// reload. Afterwards it counts changes only once, so the error stays.
+// countedTwice covers a script or BFD session that keepalived has counted for the instance and for
+// its group, at a start or reload. Afterwards it counts changes only once, so the error stays.
 func countedTwice(m *moment, d difference) bool {
 	return m.about(d, func(name string) bool {
 		return (m.step.File != nil || m.hasParted(name)) && slices.ContainsFunc([]string{"track_script", "track_bfd"}, func(block string) bool {
@@ -132,15 +138,19 @@ func secondFault(m *moment, d difference) bool {
 	return m.step.Line == "reload" && strings.Count(d.drover, "FAULT ") > strings.Count(d.keepalived, "FAULT ") && d.agreesWithout("FAULT ") &&
 		slices.ContainsFunc(m.oldFile.instances(), func(name string) bool {
 			const id = "virtual_router_id"
-			return m.before[1]["state "+name] == "FAULT" && m.oldFile.instance(name).value(id) != m.file.instance(name).value(id) && m.concerns(d, name)
+			return m.before[1]["state "+name] == "FAULT" &&
+				m.oldFile.instance(name).value(id) != m.file.instance(name).value(id) &&
+				m.concerns(d, name)
 		})
 }
 
-// replaced covers an instance with a new virtual_router_id. keepalived notifies the new one's FAULT and priority before the old
-// one's end, and drops the VIPs for a moment even if the new one is an owner.
+// replaced covers an instance with a new virtual_router_id. keepalived notifies the new one's FAULT
+// and priority before the old one's end, and drops the VIPs for a moment even if the new one is an
+// owner.
 func replaced(m *moment, d difference) bool {
 	sorted := func(value string) []string { return slices.Sorted(slices.Values(values(value))) }
 	reordered := d.kind() == "fifo" && slices.Equal(sorted(d.keepalived), sorted(d.drover))
+
 	return m.atReload(d, func(name string, was, is File) bool {
 		const id = "virtual_router_id"
 		return len(was) > 0 && was.value(id) != is.value(id) &&
@@ -158,5 +168,9 @@ func strayVIP(m *moment, d difference) bool {
 
 // keptReader covers keepalived's restart of a notify_fifo_script that a reload has not changed.
 func keptReader(m *moment, d difference) bool {
-	return m.step.Line == "reload" && d.keepalived == "reader" && d.drover == "" && m.oldFile.has("fifo_script") && m.oldFile.has(d.object())
+	return m.step.Line == "reload" &&
+		d.keepalived == "reader" &&
+		d.drover == "" &&
+		m.oldFile.has("fifo_script") &&
+		m.oldFile.has(d.object())
 }

@@ -39,15 +39,18 @@ func (d difference) keepalivedDoesMore() bool {
 		}
 		theirs = theirs[i+1:]
 	}
+
 	return d.isEvent()
 }
 
 // hasParted reports whether the twins disagree on an instance's state or priority.
 func (m *moment) hasParted(name string) bool {
-	return m.keepalived["state "+name] != m.drover["state "+name] || m.keepalived["priority "+name] != m.drover["priority "+name]
+	return m.keepalived["state "+name] != m.drover["state "+name] ||
+		m.keepalived["priority "+name] != m.drover["priority "+name]
 }
 
-// ownerRecovers covers the BACKUP through which keepalived takes an owner after a fault, or when it starts in a sync group.
+// ownerRecovers covers the BACKUP through which keepalived takes an owner after a fault, or when it
+// starts in a sync group.
 func ownerRecovers(m *moment, d difference) bool {
 	return d.agreesWithout("BACKUP", "notify_backup") && m.about(d, func(name string) bool {
 		startsInGroup := m.step.File != nil && len(m.file.withGroup(name)) > 1
@@ -55,8 +58,8 @@ func ownerRecovers(m *moment, d difference) bool {
 	})
 }
 
-// initFail covers the first FAULT or priority of an instance whose script has init_fail. keepalived forgets that keyword when
-// it reads the track_script line.
+// initFail covers the first FAULT or priority of an instance whose script has init_fail. keepalived
+// forgets that keyword when it reads the track_script line.
 func initFail(m *moment, d difference) bool {
 	withoutFault := difference{d.key, d.keepalived, strings.Join(events(d.drover, "FAULT ", "notify_fault"), ", ")}
 	return m.step.Line == "start" && m.about(d, func(name string) bool {
@@ -79,6 +82,7 @@ func (d difference) withoutPriorities() difference {
 		}
 		return strings.Join(all, ", ")
 	}
+
 	return difference{d.key, states(d.keepalived), states(d.drover)}
 }
 
@@ -88,7 +92,8 @@ func (d difference) differsInPriorities() bool {
 	return d.isEvent() && states.keepalived == states.drover
 }
 
-// setsPriority reports whether the step has changed an instance's priority, or has had keepalived add up its weights again.
+// setsPriority reports whether the step has changed an instance's priority, or has had keepalived
+// add up its weights again.
 func (m *moment) setsPriority(name string) bool {
 	return m.before[1]["priority "+name] != m.drover["priority "+name] || m.step.File != nil && m.hasWeights(name)
 }
@@ -104,7 +109,9 @@ func eitherPriority(m *moment, d difference) bool {
 
 func (m *moment) hasWeights(name string) bool {
 	t := m.config.VRRP.Tracks()[name]
-	return slices.ContainsFunc(slices.Concat(t.Interfaces, t.Scripts, t.Files, t.BFD), func(t tracked) bool { return t.Weight != 0 })
+	return slices.ContainsFunc(slices.Concat(t.Interfaces, t.Scripts, t.Files, t.BFD), func(t tracked) bool {
+		return t.Weight != 0
+	})
 }
 
 // repeatedFault covers the FAULT that keepalived notifies for a member's first own fault, although its sync group has
@@ -112,12 +119,14 @@ func (m *moment) hasWeights(name string) bool {
 func repeatedFault(m *moment, d difference) bool {
 	return d.keepalivedDoesMore() && d.agreesWithout("FAULT ", "notify_fault") && m.about(d, func(name string) bool {
 		notified := m.before[1]["state "+name] == "FAULT" || d.drover != ""
-		return m.drover["state "+name] == "FAULT" && notified && (len(m.file.withGroup(name)) > 1 || m.file.instance(name).has("unicast_src_ip"))
+		return m.drover["state "+name] == "FAULT" &&
+			notified &&
+			(len(m.file.withGroup(name)) > 1 || m.file.instance(name).has("unicast_src_ip"))
 	})
 }
 
-// silentFault covers the members that keepalived has held in FAULT without a notification, while it waited for the first
-// result of another member's script.
+// silentFault covers the members that keepalived has held in FAULT without a notification, while it
+// waited for the first result of another member's script.
 func silentFault(m *moment, d difference) bool {
 	return m.step.File != nil && len(d.drover) > len(d.keepalived) && d.agreesWithout("FAULT ", "notify_fault") && m.about(d, func(name string) bool {
 		return m.drover["state "+name] == "FAULT" && m.before[1]["state "+name] != "FAULT" && len(m.file.withGroup(name)) > 2 &&
@@ -139,7 +148,9 @@ func tradedFault(m *moment, d difference) bool {
 func faultyFile(m *moment, d difference) bool {
 	return (d.kind() == "priority" || d.differsInPriorities()) && m.about(d, func(name string) bool {
 		return m.drover["state "+name] == "FAULT" && slices.ContainsFunc(m.config.VRRP.Tracks()[name].Files, func(t tracked) bool {
-			return t.Weight != 0 && strings.HasPrefix(m.step.Line, "write "+t.Name+" ") && m.before[1]["priority "+name] != m.drover["priority "+name]
+			return t.Weight != 0 &&
+				strings.HasPrefix(m.step.Line, "write "+t.Name+" ") &&
+				m.before[1]["priority "+name] != m.drover["priority "+name]
 		})
 	})
 }

@@ -36,17 +36,20 @@ func (all choices) file() File {
 		if !c.present() {
 			continue
 		}
+
 		for line := range strings.SplitSeq(c.picked, "; ") {
 			f = append(f, c.block+within+line)
 			used[reference(f[len(f)-1])] = true
 		}
 	}
+
 	for _, head := range f.heads("") {
 		keyword, _, _ := strings.Cut(head, " ")
 		if strings.Contains("vrrp_script track_file bfd_instance", keyword) && !used[head] {
 			f = f.without(head)
 		}
 	}
+
 	return parseFile(strings.Split(strings.TrimSpace(f.resolved().String()), "\n"))
 }
 
@@ -88,11 +91,13 @@ func (all *choices) trackers() {
 		add(15, "rise 2", "fall 2")
 		add(10, "init_fail")
 	}
+
 	for _, name := range []string{"F1", "F2"} {
 		add := all.in("track_file "+name, nil)
 		add(100, "file ${DIR}/"+name)
 		add(60, each("weight %s", "0|10|-10|-100|2 reverse")...)
 	}
+
 	all.in("bfd_instance B1", nil)(100, "neighbor_ip 192.0.2.${FAR}; min_rx ${BFD}; min_tx ${BFD}; multiplier 5")
 }
 
@@ -102,6 +107,7 @@ func (g *generator) tracks(add func(int, ...string) *choice, percent int) {
 	add(percent, each("track_interface > e2 %s", weights)...)
 	add(percent, each("track_script > "+g.pick("S1", "S2")+" %s", weights)...)
 	add(percent, each("track_file > "+g.pick("F1", "F2")+" %s", "||weight 0|weight 3|weight -60")...)
+
 	if g.bfd {
 		add(2*percent, each("track_bfd > B1 %s", weights)...)
 	}
@@ -112,7 +118,11 @@ type network struct{ prefix, length string }
 
 var (
 	networks4 = map[string]network{"e0": {"192.0.2.", "/24"}, "e1": {"198.51.100.", "/24"}, "e2": {"203.0.113.", "/25"}}
-	networks6 = map[string]network{"e0": {"2001:db8::", "/64"}, "e1": {"2001:db8:1::", "/64"}, "e2": {"2001:db8:2::", "/64"}}
+	networks6 = map[string]network{
+		"e0": {"2001:db8::", "/64"},
+		"e1": {"2001:db8:1::", "/64"},
+		"e2": {"2001:db8:2::", "/64"},
+	}
 )
 
 func (g *generator) instance(n, percent int) {

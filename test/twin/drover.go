@@ -29,6 +29,7 @@ func (d *drover) prepare() (err error) {
 	if d.systemd, err = net.ListenPacket("unixgram", d.path("systemd")); err != nil {
 		return err
 	}
+
 	return d.netns.run(func() error {
 		socket, err := director.RunFile(".sock")
 		d.client = api.NewClient(socket)
@@ -42,11 +43,14 @@ func (d *drover) start() error {
 			return err
 		}
 	}
+
 	cmd := exec.Command(d.binary, "director", "--log-console", "-f", d.path("keepalived.conf"))
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+d.path("systemd"))
+
 	if err := d.launch(d.netns, cmd); err != nil {
 		return err
 	}
+
 	return d.awaitReady()
 }
 
@@ -78,16 +82,20 @@ func (d *drover) observe(o observation) error {
 	if d.process.ended() {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+
 	snapshot, err := d.client.Status(ctx)
 	if err != nil {
 		return fmt.Errorf("ask Drover for its state: %w", err)
 	}
+
 	o["running"] = "yes"
 	for _, in := range snapshot.VRRP {
 		o["state "+in.Name] = in.State
 		o["priority "+in.Name] = strconv.Itoa(in.Priority)
 	}
+
 	return nil
 }

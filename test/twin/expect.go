@@ -21,10 +21,12 @@ func (m *moment) violations() []difference {
 	if started := m.history.last("start") > m.history.last("stop"); started != (m.drover["running"] != "") {
 		return []difference{{expected + "running", strconv.FormatBool(started), strconv.FormatBool(!started)}}
 	}
+
 	wrong := m.wrongStates(false)
 	if len(wrong) > 0 && m.peerPriority() > 0 && m.file.has("bfd_instance") { // the session may be up
 		wrong = m.wrongStates(true)
 	}
+
 	return append(wrong, m.wrongResources()...)
 }
 
@@ -34,11 +36,13 @@ func (m *moment) wrongResources() (wrong []difference) {
 		return m.drover["running"] == "" || r.owner != "" && m.drover["state "+r.owner] != "MASTER"
 	})
 	for _, r := range wanted {
-		mayStayLost := r.noTrack && slices.ContainsFunc(m.history.Steps, r.isHitBy) && !r.isOn(m.keepalived) || m.staysDeleted(r)
+		mayStayLost := r.noTrack && slices.ContainsFunc(m.history.Steps, r.isHitBy) && !r.isOn(m.keepalived) ||
+			m.staysDeleted(r)
 		if !r.isOn(m.drover) && r.fits(m.drover) && !mayStayLost {
 			wrong = append(wrong, difference{expected + r.key, "held", m.drover[r.key]})
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(m.drover)) {
 		for _, value := range values(m.drover[key]) {
 			isWanted := func(r resource) bool { return r.key == key && r.matches(m.drover, value) }
@@ -47,11 +51,12 @@ func (m *moment) wrongResources() (wrong []difference) {
 			}
 		}
 	}
+
 	return wrong
 }
 
-// staysDeleted reports whether an administrator has deleted a resource with no_track since the last reload, both hosts have
-// lacked it before the step, and its instance has stayed MASTER.
+// staysDeleted reports whether an administrator has deleted a resource with no_track since the last
+// reload, both hosts have lacked it before the step, and its instance has stayed MASTER.
 func (m *moment) staysDeleted(r resource) bool {
 	deletes := func(s Step) bool {
 		return r.isHitBy(s) && !strings.HasPrefix(s.Line, "ip link ") && !strings.HasPrefix(s.Line, "ip address del ")
@@ -65,7 +70,8 @@ func isDirectors(key string) bool {
 	if prefix, ok := strings.CutPrefix(key, "address "); ok {
 		return !isOwn(netip.MustParsePrefix(prefix).Addr())
 	}
-	return strings.HasPrefix(key, "route ") && key != defaultRoute || strings.HasPrefix(key, "rule ") && key != "rule from <nil>"
+	return strings.HasPrefix(key, "route ") && key != defaultRoute ||
+		strings.HasPrefix(key, "rule ") && key != "rule from <nil>"
 }
 
 const defaultRoute = "route 0.0.0.0/0 table 254"
@@ -75,6 +81,7 @@ func (m *moment) wrongStates(bfdUp bool) (wrong []difference) {
 	if m.drover["running"] == "" {
 		return nil
 	}
+
 	alone := map[string][]string{}
 	tracks := m.config.VRRP.Tracks()
 	for i := range m.config.VRRP.Instances {
@@ -85,6 +92,7 @@ func (m *moment) wrongStates(bfdUp bool) (wrong []difference) {
 			wrong = append(wrong, difference{expected + key, strconv.Itoa(priority), m.drover[key]})
 		}
 	}
+
 	for _, name := range m.file.instances() {
 		possible := alone[name]
 		for _, member := range m.file.withGroup(name) {
@@ -92,10 +100,12 @@ func (m *moment) wrongStates(bfdUp bool) (wrong []difference) {
 				possible = lower(possible, alone[member])
 			}
 		}
+
 		if key := "state " + name; !slices.Contains(possible, m.drover[key]) {
 			wrong = append(wrong, difference{expected + key, strings.Join(possible, " or "), m.drover[key]})
 		}
 	}
+
 	return wrong
 }
 
@@ -124,6 +134,7 @@ func (m *moment) possibleStates(in *config.Instance, priority int, failed bool) 
 	case peer > priority:
 		return []string{"BACKUP"}
 	}
+
 	return []string{"MASTER"}
 }
 
@@ -144,6 +155,7 @@ func (m *moment) hasSource(in *config.Instance) bool {
 	case in.VIPs[0].Prefix.Addr().Is6():
 		return m.drover["link-local "+in.Interface] != ""
 	}
+
 	return !m.lacksOwnAddress(in.Interface) || m.file.block("static_ipaddress").has(networks4[in.Interface].prefix)
 }
 
@@ -159,6 +171,7 @@ func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (pr
 		value, _ := strconv.Atoi(m.history.argument("write " + t.Name + " ")) // it is 0 at first
 		return value
 	}
+
 	priority = in.Priority
 	count := func(t config.Tracked, healthy bool, times int) {
 		if t.Reverse {
@@ -167,11 +180,13 @@ func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (pr
 		if t.Weight == 0 {
 			failed = failed || healthy == t.Reverse
 		}
+
 		failed = failed || t.Weight*times < -253
 		if t.Weight*times >= -253 {
 			priority += min(t.Weight*times, 253)
 		}
 	}
+
 	binary := func(list []config.Tracked, isHealthy func(config.Tracked) bool) {
 		for _, t := range list {
 			if healthy := isHealthy(t); healthy == (t.Weight > 0) {
@@ -181,26 +196,33 @@ func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (pr
 			}
 		}
 	}
+
 	binary(track.Interfaces, func(t config.Tracked) bool { return m.drover["link "+t.Name] == "up" })
 	binary(track.Scripts, func(t config.Tracked) bool { return written(t) == 0 })
 	binary(track.BFD, func(config.Tracked) bool { return bfdUp })
+
 	for _, t := range track.Files {
 		count(t, written(t) == 0, written(t))
 	}
+
 	if in.Priority == 255 {
 		return 255, failed
 	}
+
 	return min(max(priority, 1), 254), failed
 }
 
-// isNeedlessMove reports whether Drover has held a VIP only for a moment, or has dropped one for a moment without a cause.
+// isNeedlessMove reports whether Drover has held a VIP only for a moment, or has dropped one for a
+// moment without a cause.
 func (m *moment) isNeedlessMove(d difference) bool {
 	if d.kind() != "moves" || len(values(d.drover)) < 2 {
 		return false
 	}
+
 	return d.drover != "removed, added" || !slices.ContainsFunc(m.oldFile.resources(), func(r resource) bool {
 		was := m.oldFile.instance(r.owner)
 		is := m.file.instance(r.owner)
-		return r.explains(d) && (r.isHitBy(m.step) || m.before[1][r.key] != m.drover[r.key] || was.value("virtual_router_id") != is.value("virtual_router_id"))
+		return r.explains(d) &&
+			(r.isHitBy(m.step) || m.before[1][r.key] != m.drover[r.key] || was.value("virtual_router_id") != is.value("virtual_router_id"))
 	})
 }

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// A File is a keepalived.conf as a list of paths, one for each line: "vrrp_instance V1 > priority 100". Blocks exist only
-// through their lines, so any part of a File has balanced braces.
+// A File is a keepalived.conf as a list of paths, one for each line:
+// "vrrp_instance V1 > priority 100". Blocks exist only through their lines, so any part of a File
+// has balanced braces.
 type File []string
 
 const within = " > "
@@ -25,6 +26,7 @@ func parseFile(lines []string) File {
 			f = append(f, strings.Join(append(slices.Clone(open), line), within))
 		}
 	}
+
 	return f
 }
 
@@ -38,6 +40,7 @@ func (f File) String() string {
 			out.WriteString(head + "\n")
 		}
 	}
+
 	return out.String()
 }
 
@@ -58,6 +61,7 @@ func (f File) heads(prefix string) []string {
 			heads = append(heads, head)
 		}
 	}
+
 	return heads
 }
 
@@ -69,6 +73,7 @@ func (f File) block(head string) File {
 			inner = append(inner, rest)
 		}
 	}
+
 	return inner
 }
 
@@ -108,12 +113,17 @@ func (f File) has(text string) bool {
 
 // without returns the file without a line or a block.
 func (f File) without(path string) File {
-	return slices.DeleteFunc(slices.Clone(f), func(p string) bool { return p == path || strings.HasPrefix(p, path+within) })
+	return slices.DeleteFunc(slices.Clone(f), func(p string) bool {
+		return p == path || strings.HasPrefix(p, path+within)
+	})
 }
 
 // definitions maps each block of references to the keyword that defines what they name.
 var definitions = map[string]string{
-	"track_script": "vrrp_script", "track_file": "track_file", "track_bfd": "bfd_instance", "group": "vrrp_instance",
+	"track_script": "vrrp_script",
+	"track_file":   "track_file",
+	"track_bfd":    "bfd_instance",
+	"group":        "vrrp_instance",
 }
 
 // reference returns the head of the block that a line refers to, or "".
@@ -122,14 +132,17 @@ func reference(path string) string {
 	if len(parts) < 3 {
 		return ""
 	}
+
 	words := strings.Fields(parts[len(parts)-1])
 	if keyword := definitions[parts[len(parts)-2]]; keyword != "" {
 		return keyword + " " + words[0]
 	}
+
 	return ""
 }
 
-// resolved returns the file without references to blocks that it lacks, and without sync groups that have no member left.
+// resolved returns the file without references to blocks that it lacks, and without sync groups
+// that have no member left.
 func (f File) resolved() File {
 	out := slices.DeleteFunc(slices.Clone(f), func(path string) bool {
 		return reference(path) != "" && len(f.block(reference(path))) == 0
@@ -139,6 +152,7 @@ func (f File) resolved() File {
 			out = out.without(head)
 		}
 	}
+
 	return out
 }
 
@@ -148,6 +162,7 @@ func (f File) peerFile(priority string) File {
 	var peer File
 	for _, head := range f.heads("vrrp_instance ") {
 		in := f.block(head)
+
 		// With higher_prio_send_advert, the winner of a split brain always receives an advert of lower priority.
 		lines := []string{"interface br-" + in.value("interface"), "priority " + priority, "higher_prio_send_advert true"}
 		for _, line := range in {
@@ -159,14 +174,17 @@ func (f File) peerFile(priority string) File {
 				lines = append(lines, keyword+within+address)
 			}
 		}
+
 		for _, line := range lines {
 			peer = append(peer, head+within+line)
 		}
 	}
+
 	for _, path := range f {
 		if strings.HasPrefix(path, "bfd_instance ") {
 			peer = append(peer, swap.Replace(path))
 		}
 	}
+
 	return peer
 }

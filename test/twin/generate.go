@@ -26,19 +26,24 @@ func Generate(seed uint64, steps int) Scenario {
 	g.instance(1, 100)
 	g.instance(2, 65)
 	g.instance(3, 30)
+
 	if g.chance(40) {
 		g.syncGroup()
 	}
+
 	for _, c := range g.choices {
 		g.roll(c)
 	}
+
 	if g.chance(20) {
 		g.add(Step{Line: g.pick("sysctl net/ipv4/conf/all/rp_filter 1", "sysctl net/ipv4/conf/e0/arp_ignore 2", "write S1 1", "write F1 1")})
 	}
+
 	g.add(Step{Line: "start", File: g.file()})
 	for len(g.scenario.Steps) < steps {
 		g.step()
 	}
+
 	return g.scenario
 }
 
@@ -59,10 +64,12 @@ func (g *generator) add(step Step) bool {
 	if !longer.playable() {
 		return false
 	}
+
 	g.scenario = longer
 	if step.File != nil {
 		g.current = step.File
 	}
+
 	return true
 }
 
@@ -75,10 +82,13 @@ func (g *generator) step() {
 		if step.Line == "start" {
 			step.File = g.current
 		}
+
 		g.repairs = slices.Delete(g.repairs, i, i+1)
 		g.add(step)
+
 	case g.chance(35):
 		g.reload()
+
 	default:
 		event, repair := g.event()
 		if event != "" && !slices.Contains(g.repairs, repair) && g.add(Step{Line: event}) && repair != "" {
@@ -93,6 +103,7 @@ func (g *generator) reload() {
 	for i, c := range g.choices {
 		before[i] = c.picked
 	}
+
 	for changes := (g.IntN(12) + 4) / 5; changes > 0; {
 		was := g.file()
 		g.roll(g.choices[g.IntN(len(g.choices))])
@@ -100,6 +111,7 @@ func (g *generator) reload() {
 			changes--
 		}
 	}
+
 	if !g.add(Step{Line: "reload", File: g.file()}) {
 		for i, c := range g.choices {
 			c.picked = before[i]
@@ -116,6 +128,7 @@ func (g *generator) event() (event, repair string) {
 		}
 		return event, repair
 	}
+
 	switch g.IntN(17) {
 	case 0:
 		return "stop", "start"
@@ -166,5 +179,6 @@ func (g *generator) theft() string {
 			}
 		}
 	}
+
 	return g.pick(steps...)
 }

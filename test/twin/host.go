@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
-// links are a host's interfaces. Each has the addresses that end in 1. Its cable leads to a bridge in the far namespace,
-// which has those that end in 2, so a peer keeps its carrier whatever happens to the cable.
+// links are a host's interfaces. Each has the addresses that end in 1. Its cable leads to a bridge
+// in the far namespace, which has those that end in 2, so a peer keeps its carrier whatever happens
+// to the cable.
 var links = []string{"e0", "e1", "e2"}
 
 // helpers are the scripts in a host's folder.
@@ -37,12 +38,15 @@ func (h *host) build() (err error) {
 	if err := os.MkdirAll(filepath.Join(h.folder, "peer"), 0o755); err != nil {
 		return err
 	}
+
 	for name, text := range helpers {
 		err = errors.Join(err, h.write(name, text))
 	}
+
 	for _, name := range []string{"S1", "S2", "F1", "F2"} {
 		err = errors.Join(err, h.write(name, "0"))
 	}
+
 	for _, n := range []*netns{h.near, h.far} {
 		err = errors.Join(err, n.run(func() error {
 			// A new namespace inherits the machine's IPv4 settings.
@@ -51,18 +55,22 @@ func (h *host) build() (err error) {
 				sysctl.Set("net/ipv6/conf/all/keep_addr_on_down", "1"))
 		}))
 	}
+
 	far := []string{"link set lo up"}
 	for _, link := range links {
 		far = append(far, "link add br-"+link+" type bridge mcast_snooping 0", "link add keep-"+link+" type veth peer name kept-"+link,
 			"link set keep-"+link+" master br-"+link+" up", "link set kept-"+link+" up")
 		far = append(far, addressLines(link, "br-"+link, "2")...)
 	}
+
 	if err = errors.Join(err, h.far.ip(far...), h.plug(links...)); err != nil {
 		return err
 	}
+
 	if err := h.near.ip("link set lo up", "route add default via 192.0.2.2"); err != nil {
 		return err
 	}
+
 	h.recorder, err = newRecorder(h.near, h.folder)
 	return err
 }
@@ -75,17 +83,21 @@ func addressLines(link, device, last string) []string {
 	}
 }
 
-// plug creates cables. The indexes of a cable's ends differ, or the kernel would report its carrier up to a second late.
+// plug creates cables. The indexes of a cable's ends differ, or the kernel would report its carrier
+// up to a second late.
 func (h *host) plug(names ...string) error {
 	var create, near, far []string
 	for _, link := range names {
-		create = append(create, fmt.Sprintf("link add %[1]s index 100%[2]s type veth peer name %[1]s address 02:00:00:00:00:1%[2]s netns %[3]d", link, link[1:], h.near.thread))
+		create = append(create, fmt.Sprintf("link add %[1]s index 100%[2]s type veth peer name %[1]s address 02:00:00:00:00:1%[2]s netns %[3]d",
+			link, link[1:], h.near.thread))
 		far = append(far, "link set "+link+" master br-"+link+" up")
 		near = append(near, addressLines(link, link, "1")...)
 	}
+
 	if err := h.far.ip(append(create, far...)...); err != nil {
 		return err
 	}
+
 	return h.near.ip(near...)
 }
 
@@ -106,6 +118,7 @@ func (h *host) apply(step Step, file File) error {
 			return err
 		}
 	}
+
 	switch words[0] {
 	case "start":
 		return h.director.start()
@@ -129,6 +142,7 @@ func (h *host) apply(step Step, file File) error {
 		}
 		return errors.Join(h.write("peer/keepalived.conf", h.variables.Replace(file.peerFile(words[1]).String())), h.peer.start())
 	}
+
 	return fmt.Errorf("unknown step %q", step.Line)
 }
 
@@ -137,8 +151,8 @@ func tryIP(n *netns, args []string) error {
 	return unlessRefused(err)
 }
 
-// unlessRefused drops the error of an ip command that has nothing to work on, such as a link that is gone. If that is so on
-// only one host, the step before has shown the difference.
+// unlessRefused drops the error of an ip command that has nothing to work on, such as a link that
+// is gone. If that is so on only one host, the step before has shown the difference.
 func unlessRefused(err error) error {
 	if _, refused := errors.AsType[*exec.ExitError](err); refused {
 		return nil

@@ -38,9 +38,11 @@ func (d *daemon) launch(from *netns, cmd *exec.Cmd) error {
 		return err
 	}
 	defer log.Close()
+
 	cmd.Stdout = log
 	cmd.Stderr = log
 	d.process, err = from.start(cmd)
+
 	return err
 }
 
@@ -59,10 +61,12 @@ func (k *keepalived) logs(text string, f func() error) error {
 		log, _ := os.ReadFile(k.path("log")) // there is none before the first start
 		return strings.Count(string(log), text+"\n")
 	}
+
 	before := count()
 	if err := f(); err != nil {
 		return err
 	}
+
 	return await("keepalived to log "+text, func() bool { return count() > before || k.process.ended() })
 }
 
@@ -87,11 +91,13 @@ func (k *keepalived) observe(o observation) error {
 	if k.process.ended() {
 		return nil
 	}
+
 	o["running"] = "yes"
 	for _, in := range instances {
 		o["state "+in.Data.Name] = states[min(in.Data.State, len(states)-1)]
 		o["priority "+in.Data.Name] = strconv.Itoa(in.Data.Priority)
 	}
+
 	return err
 }
 
@@ -108,13 +114,16 @@ func (k *keepalived) dump() (instances []dumpedInstance, err error) {
 	if k.process.ended() {
 		return nil, nil
 	}
+
 	path := k.path("keepalived.json")
 	if err := errors.Join(os.RemoveAll(path), k.process.Signal(signalJSON)); err != nil {
 		return nil, fmt.Errorf("ask keepalived for its state: %w", err)
 	}
+
 	err = await("keepalived.json", func() bool {
 		text, err := os.ReadFile(path)
 		return err == nil && json.Unmarshal(text, &instances) == nil || k.process.ended()
 	})
+
 	return instances, err
 }

@@ -29,6 +29,7 @@ func (m *moment) advance(history Scenario) {
 			m.hadSource[in.Source] = m.hadSource[in.Source] || !m.lacksSourceOf(&in)
 		}
 	}
+
 	m.past = append(m.past, m.drover)
 	m.history = history
 	m.step = history.Steps[len(history.Steps)-1]
@@ -36,6 +37,7 @@ func (m *moment) advance(history Scenario) {
 	m.before = [2]observation{m.keepalived, m.drover}
 	m.keepalived = nil
 	m.drover = nil
+
 	if m.step.File != nil {
 		m.file = m.step.File
 	}
@@ -88,13 +90,16 @@ func (m *moment) concerns(d difference, instance string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
 // isVMACOf reports whether a difference is about an instance's VMAC, or a sysctl of that.
 func (m *moment) isVMACOf(d difference, in File) bool {
 	link := d.vmac()
-	return link != "" && in.has("use_vmac") && (link == in.value("use_vmac") || strings.HasSuffix(link, "."+in.value("virtual_router_id")))
+	return link != "" &&
+		in.has("use_vmac") &&
+		(link == in.value("use_vmac") || strings.HasSuffix(link, "."+in.value("virtual_router_id")))
 }
 
 // about reports whether a difference concerns an instance for which is returns true.

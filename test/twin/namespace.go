@@ -27,14 +27,18 @@ func newNetns() (*netns, error) {
 			if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 				return fmt.Errorf("make a network namespace (needs root): %w", err)
 			}
+
 			n.thread = unix.Gettid()
 			ready <- nil
+
 			for f := range n.work {
 				f()
 			}
+
 			return nil
 		})
 	}()
+
 	return n, <-ready
 }
 
@@ -64,11 +68,12 @@ func (n *netns) output(cmd *exec.Cmd) (text string, err error) {
 		}
 		return nil
 	})
+
 	return text, err
 }
 
-// A process is a program that runs in a session of its own, as a daemon does. Linux shares the CPU between sessions, so a
-// director's adverts don't wait for all the other programs of the test.
+// A process is a program that runs in a session of its own, as a daemon does. Linux shares the CPU
+// between sessions, so a director's adverts don't wait for all the other programs of the test.
 type process struct {
 	*os.Process
 	done chan struct{}
@@ -80,11 +85,13 @@ func (n *netns) start(cmd *exec.Cmd) (*process, error) {
 	if err := n.run(cmd.Start); err != nil {
 		return nil, err
 	}
+
 	p := &process{cmd.Process, make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // an early end is observed, and the log has its reason
 		close(p.done)
 	}()
+
 	return p, nil
 }
 
@@ -93,6 +100,7 @@ func (p *process) ended() bool {
 	if p == nil {
 		return true
 	}
+
 	select {
 	case <-p.done:
 		return true
@@ -106,10 +114,13 @@ func (p *process) stop() error {
 	if p.ended() {
 		return nil
 	}
+
 	_ = p.Signal(unix.SIGTERM) // it may have just ended
+
 	err := await("the end of the process", p.ended)
 	if err != nil {
 		err = errors.Join(err, unix.Kill(-p.Pid, unix.SIGKILL))
 	}
+
 	return err
 }

@@ -50,12 +50,14 @@ func (d difference) String() string {
 func compare(keepalived, drover observation) []difference {
 	both := maps.Clone(keepalived)
 	maps.Copy(both, drover)
+
 	var all []difference
 	for _, key := range slices.Sorted(maps.Keys(both)) {
 		if keepalived[key] != drover[key] {
 			all = append(all, difference{key, keepalived[key], drover[key]})
 		}
 	}
+
 	return all
 }
 
@@ -77,10 +79,12 @@ func observeKernel(o observation) error {
 	if err != nil {
 		return err
 	}
+
 	names := map[int]string{-1: "all", -2: "default"}
 	for _, link := range all {
 		names[link.Attrs().Index] = link.Attrs().Name
 	}
+
 	for _, link := range all {
 		a := link.Attrs()
 		if link.Type() == "macvlan" {
@@ -89,11 +93,13 @@ func observeKernel(o observation) error {
 			o["link "+a.Name] = linkState(a.Flags)
 		}
 	}
+
 	for _, name := range names {
 		if name != "lo" {
 			observeSettings(o, name)
 		}
 	}
+
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	for _, a := range addresses {
 		if !a.IP.IsLinkLocalUnicast() {
@@ -102,6 +108,7 @@ func observeKernel(o observation) error {
 			o["link-local "+names[a.LinkIndex]] = "yes"
 		}
 	}
+
 	return errors.Join(err, observeRouting(o, netlink.FAMILY_V4, names), observeRouting(o, netlink.FAMILY_V6, names))
 }
 
@@ -112,10 +119,12 @@ func linkState(flags net.Flags) string {
 	case flags&net.FlagRunning == 0:
 		return "no carrier"
 	}
+
 	return "up"
 }
 
-// observeSettings adds an interface's sysctls. A step reads hundreds, so it makes only the three system calls that each needs.
+// observeSettings adds an interface's sysctls. A step reads hundreds, so it makes only the three
+// system calls that each needs.
 func observeSettings(o observation, link string) {
 	var value [16]byte
 	for _, setting := range settings {
@@ -124,9 +133,11 @@ func observeSettings(o observation, link string) {
 		if err != nil {
 			continue // a VMAC may have gone meanwhile
 		}
+
 		if n, err := unix.Read(fd, value[:]); err == nil {
 			o["sysctl "+path] = strings.TrimSpace(string(value[:n]))
 		}
+
 		unix.Close(fd)
 	}
 }
@@ -139,20 +150,26 @@ func observeRouting(o observation, family int, names map[int]string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, r := range routes {
 		if r.Table == unix.RT_TABLE_LOCAL || r.Dst != nil && r.Dst.IP.IsLinkLocalUnicast() {
 			continue
 		}
+
 		kind := "route"
 		if r.Protocol == unix.RTPROT_KERNEL {
 			kind = "subnet"
 		}
+
 		o.add(fmt.Sprintf("%s %s table %d", kind, r.Dst, r.Table),
-			fmt.Sprintf("type %d via %s dev %s metric %d scope %d", r.Type, r.Gw, names[r.LinkIndex], r.Priority, r.Scope))
+			fmt.Sprintf("type %d via %s dev %s metric %d scope %d",
+				r.Type, r.Gw, names[r.LinkIndex], r.Priority, r.Scope))
 	}
+
 	rules, err := rtnl.Retry(func() ([]netlink.Rule, error) { return netlink.RuleList(family) })
 	for _, r := range rules {
 		o.add(fmt.Sprintf("rule from %s", r.Src), fmt.Sprintf("table %d priority %d", r.Table, r.Priority))
 	}
+
 	return err
 }

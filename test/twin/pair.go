@@ -24,24 +24,30 @@ func newPair(binary string, advert time.Duration) (*pair, error) {
 	if err != nil {
 		return p, err
 	}
+
 	for _, name := range []string{"keepalived", "drover"} {
 		h := &host{folder: filepath.Join(folder, name)}
 		if h.near, err = newNetns(); err != nil {
 			return p, err
 		}
+
 		if h.far, err = newNetns(); err != nil {
 			h.near.close()
 			return p, err
 		}
+
 		h.variables = p.variables(h.folder)
 		h.peer = &keepalived{daemon{netns: h.far, folder: filepath.Join(h.folder, "peer")}}
+
 		d := daemon{netns: h.near, folder: h.folder}
 		h.director = (&keepalived{d})
 		if name == "drover" {
 			h.director = &drover{daemon: d, binary: binary}
 		}
+
 		p.hosts = append(p.hosts, h)
 	}
+
 	return p, p.both(func(_ int, h *host) error { return h.build() })
 }
 
@@ -59,10 +65,12 @@ func (p *pair) both(f func(int, *host) error) error {
 	for i, h := range p.hosts {
 		go func() { errs <- f(i, h) }()
 	}
+
 	var err error
 	for range p.hosts {
 		err = errors.Join(err, <-errs)
 	}
+
 	return err
 }
 
@@ -87,8 +95,10 @@ func (p *pair) logs() string {
 				kept = append(kept, line)
 			}
 		}
+
 		fmt.Fprintf(&out, "%s logged:\n%s", filepath.Base(h.folder), indent(strings.Join(kept[max(0, len(kept)-20):], "")))
 	}
+
 	return out.String()
 }
 

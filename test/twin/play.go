@@ -25,6 +25,7 @@ func await(what string, done func() bool) error {
 		}
 		time.Sleep(pause)
 	}
+
 	return nil
 }
 
@@ -45,7 +46,8 @@ func (o *outcome) kinds() string {
 	return strings.Join(slices.Compact(kinds), " ")
 }
 
-// play runs a scenario until its end, its first unlisted difference, or a listed one after which the twins go separate ways.
+// play runs a scenario until its end, its first unlisted difference, or a listed one after which
+// the twins go separate ways.
 func play(s Scenario, binary, version string, advert time.Duration) (out outcome, err error) {
 	p, err := newPair(binary, advert)
 	defer func() {
@@ -57,6 +59,7 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 	if err != nil {
 		return out, err
 	}
+
 	out.allowed = map[string]int{}
 	m := &moment{version: version}
 	for i, step := range s.Steps {
@@ -64,19 +67,23 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 		if err := p.apply(step, m.file); err != nil {
 			return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
 		}
+
 		if step.File != nil {
 			if m.config, _, err = parts.Load(filepath.Join(p.hosts[1].folder, "keepalived.conf"), config.Options{}); err != nil {
 				return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
 			}
 		}
+
 		r, err := p.settle(m)
 		if err != nil {
 			return out, fmt.Errorf("after step %d, %s: %w", i+1, step.Line, err)
 		}
+
 		out.steps++
 		for _, entry := range r.entries {
 			out.allowed[entry]++
 		}
+
 		out.differences = r.unlisted
 		if len(r.unlisted) > 0 {
 			out.logs = p.logs()
@@ -85,6 +92,7 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 			break
 		}
 	}
+
 	return out, nil
 }
 
@@ -97,6 +105,7 @@ func (p *pair) settle(m *moment) (ruling, error) {
 	for pause := p.advert; ; pause = quiet / 2 {
 		time.Sleep(pause)
 		looked := time.Now()
+
 		var seen [2]observation
 		err := p.both(func(i int, h *host) (err error) {
 			seen[i], err = h.observe()
@@ -105,15 +114,18 @@ func (p *pair) settle(m *moment) (ruling, error) {
 		if err != nil {
 			return ruling{}, err
 		}
+
 		if !maps.Equal(seen[0], m.keepalived) || !maps.Equal(seen[1], m.drover) {
 			m.keepalived = seen[0]
 			m.drover = seen[1]
 			changed = time.Now()
 		}
+
 		r := m.rule()
 		if still := looked.Sub(changed); still >= persistence || still >= quiet && len(r.unlisted) == 0 {
 			return r, nil
 		}
+
 		if time.Since(begin) > 5*persistence { // one of them flaps
 			r.parted = true
 			return r, nil
@@ -127,6 +139,7 @@ func (m *moment) longestTimer(advert time.Duration) time.Duration {
 	if m.file.has("version 2") {
 		longest = max(longest, 4*time.Second+advert)
 	}
+
 	if m.file.has("vrrp_script") && (m.step.File != nil || strings.HasPrefix(m.step.Line, "write S")) {
 		runs := time.Duration(1)
 		if m.file.has("rise 2") || m.file.has("fall 2") {
@@ -134,8 +147,10 @@ func (m *moment) longestTimer(advert time.Duration) time.Duration {
 		}
 		longest = max(longest, runs*time.Second+2*advert)
 	}
+
 	if m.file.has("bfd_instance") { // a session that is down sends a packet a second
 		longest = max(longest, 2*time.Second+2*advert)
 	}
+
 	return longest
 }

@@ -28,7 +28,14 @@ type recorder struct {
 }
 
 func newRecorder(n *netns, folder string) (*recorder, error) {
-	r := &recorder{folder: folder, fifos: map[string]int{}, held: map[string]bool{}, events: map[string][]string{}, buffer: make([]byte, 1<<16)}
+	r := &recorder{
+		folder: folder,
+		fifos:  map[string]int{},
+		held:   map[string]bool{},
+		events: map[string][]string{},
+		buffer: make([]byte, 1<<16),
+	}
+
 	for _, name := range []string{"all.fifo", "vrrp.fifo", "lvs.fifo"} {
 		path := filepath.Join(folder, name)
 		err := unix.Mkfifo(path, 0o600)
@@ -39,13 +46,18 @@ func newRecorder(n *netns, folder string) (*recorder, error) {
 			return nil, fmt.Errorf("open %s: %w", path, err)
 		}
 	}
+
 	return r, n.run(func() (err error) {
 		r.addresses, err = unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
 		if err != nil {
 			return err
 		}
+
 		return errors.Join(unix.SetsockoptInt(r.addresses, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 8<<20),
-			unix.Bind(r.addresses, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR}))
+			unix.Bind(r.addresses, &unix.SockaddrNetlink{
+				Family: unix.AF_NETLINK,
+				Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR,
+			}))
 	})
 }
 
@@ -56,14 +68,19 @@ func (r *recorder) reset() { clear(r.events) }
 func (r *recorder) observe(o observation) error {
 	err := errors.Join(r.drain(r.addresses, r.addressEvents), r.calls())
 	for name, fd := range r.fifos {
-		err = errors.Join(err, r.drain(fd, func(text []byte) error { r.fifoLines(name, string(text)); return nil }))
+		err = errors.Join(err, r.drain(fd, func(text []byte) error {
+			r.fifoLines(name, string(text))
+			return nil
+		}))
 	}
+
 	for key, events := range r.events {
 		if strings.HasPrefix(key, "calls ") { // keepalived runs scripts side by side, so they have no order
 			slices.Sort(events)
 		}
 		o[key] = strings.Join(events, ", ")
 	}
+
 	return err
 }
 
@@ -97,11 +114,13 @@ func (r *recorder) addressEvents(data []byte) error {
 		if err != nil {
 			return err
 		}
+
 		for _, a := range attributes {
 			address, _ := netip.AddrFromSlice(a.Value)
 			if a.Attr.Type != unix.IFA_ADDRESS || address.IsLinkLocalUnicast() || isOwn(address) {
 				continue
 			}
+
 			header := nl.DeserializeIfAddrmsg(m.Data)
 			id := fmt.Sprint(address, header.Prefixlen, header.Index)
 			added := m.Header.Type == unix.RTM_NEWADDR
@@ -110,9 +129,11 @@ func (r *recorder) addressEvents(data []byte) error {
 			} else if !added && r.held[id] {
 				r.add("moves "+address.String(), "removed")
 			}
+
 			r.held[id] = added
 		}
 	}
+
 	return err
 }
 
@@ -128,6 +149,7 @@ func (r *recorder) calls() error {
 	if err != nil {
 		return err
 	}
+
 	for line := range strings.Lines(string(text[r.callsRead:])) {
 		if strings.HasSuffix(line, "\n") {
 			object, call, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -135,6 +157,7 @@ func (r *recorder) calls() error {
 			r.callsRead += len(line)
 		}
 	}
+
 	return nil
 }
 
@@ -151,9 +174,11 @@ func (r *recorder) close() error {
 	if r == nil {
 		return nil
 	}
+
 	err := unix.Close(r.addresses)
 	for _, fd := range r.fifos {
 		err = errors.Join(err, unix.Close(fd))
 	}
+
 	return err
 }

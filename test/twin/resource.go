@@ -28,11 +28,18 @@ func (f File) resources() []resource {
 		if len(parts) < 2 {
 			continue
 		}
+
 		words := strings.Fields(parts[len(parts)-1])
-		r := resource{device: option(words, "dev"), gateway: option(words, "via"), noTrack: slices.Contains(words, "no_track")}
+		r := resource{
+			device:  option(words, "dev"),
+			gateway: option(words, "via"),
+			noTrack: slices.Contains(words, "no_track"),
+		}
+
 		if len(parts) > 2 {
 			r.owner = strings.TrimPrefix(parts[0], "vrrp_instance ")
 		}
+
 		switch parts[len(parts)-2] {
 		case "virtual_ipaddress", "virtual_ipaddress_excluded", "static_ipaddress":
 			r.kind = "address"
@@ -49,14 +56,17 @@ func (f File) resources() []resource {
 		default:
 			continue
 		}
+
 		all = append(all, r)
 	}
+
 	return all
 }
 
 func (r *resource) readRoute(words []string) {
 	to := words[0]
-	r.value = fmt.Sprintf("type 1 via %s dev %s metric %s", cmp.Or(r.gateway, "<nil>"), r.device, option(words, "metric"))
+	r.value = fmt.Sprintf("type 1 via %s dev %s metric %s",
+		cmp.Or(r.gateway, "<nil>"), r.device, option(words, "metric"))
 	switch {
 	case to == "blackhole":
 		to = words[1]
@@ -66,6 +76,7 @@ func (r *resource) readRoute(words []string) {
 	case to == "default":
 		to = "0.0.0.0/0"
 	}
+
 	r.kind = "route"
 	r.prefix = parsePrefix(to)
 	r.key = fmt.Sprintf("route %s table %s", r.prefix, cmp.Or(option(words, "table"), "254"))
@@ -87,9 +98,11 @@ func parsePrefix(text string) netip.Prefix {
 	return netip.MustParsePrefix(text)
 }
 
-// explains reports whether a difference is about the resource: for an address, also about its moves or its subnet's route.
+// explains reports whether a difference is about the resource: for an address, also about its moves
+// or its subnet's route.
 func (r resource) explains(d difference) bool {
-	return d.key == r.key || r.kind == "address" && (d.key == "moves "+r.prefix.Addr().String() || d.key == subnetKey(r.prefix))
+	return d.key == r.key ||
+		r.kind == "address" && (d.key == "moves "+r.prefix.Addr().String() || d.key == subnetKey(r.prefix))
 }
 
 func subnetKey(p netip.Prefix) string { return fmt.Sprintf("subnet %s table 254", p.Masked()) }
@@ -129,10 +142,12 @@ func (r resource) fits(o observation) bool {
 	case r.gateway == "":
 		return true
 	}
+
 	network := networks4[r.device]
 	if r.prefix.Addr().Is6() {
 		network = networks6[r.device]
 	}
+
 	return strings.Contains(o[subnetKey(parsePrefix(r.gateway+network.length))], " dev "+r.device+" ")
 }
 
@@ -147,9 +162,11 @@ func (r resource) isHitBy(step Step) bool {
 	case strings.Contains(line, " rule del "):
 		return r.kind == "rule" && strings.Contains(line, " "+r.prefix.String()+" ")
 	case strings.Contains(line, " route del "):
-		return r.kind == "route" && (strings.Contains(line, " "+r.prefix.String()+" ") || r.prefix.Bits() == 0 && strings.Contains(line, " default "))
+		return r.kind == "route" &&
+			(strings.Contains(line, " "+r.prefix.String()+" ") || r.prefix.Bits() == 0 && strings.Contains(line, " default "))
 	case strings.HasPrefix(line, "ip address del "):
 		return r.prefix.Addr().Is4() && strings.HasSuffix(line, " dev "+r.device)
 	}
+
 	return line == "ip link del "+r.device || line == "ip link set "+r.device+" down"
 }

@@ -48,6 +48,7 @@ func Parse(name, text string) Scenario {
 			file = nil
 		}
 	}
+
 	return s
 }
 
@@ -61,7 +62,9 @@ func (s Scenario) String() string {
 
 // has reports whether a step or one of the files contains text.
 func (s Scenario) has(text string) bool {
-	return slices.ContainsFunc(s.Steps, func(step Step) bool { return strings.Contains(step.Line, text) || step.File.has(text) })
+	return slices.ContainsFunc(s.Steps, func(step Step) bool {
+		return strings.Contains(step.Line, text) || step.File.has(text)
+	})
 }
 
 // playable reports whether each step is possible after those before it.
@@ -75,25 +78,31 @@ func (s Scenario) playable() bool {
 			if running != (step.Line == "reload") || len(file.heads("vrrp_instance ")) == 0 {
 				return false
 			}
+
 			// Two directors can't reload at the same moment, and what happens in between is a race.
 			if peer != nil && !slices.Equal(peer, file.peerFile("")) {
 				return false
 			}
+
 			running = true
+
 		case "stop":
 			if !running {
 				return false
 			}
 			running = false
+
 		case "peer":
 			if file == nil || (peer != nil) != (step.Line == "peer off") {
 				return false
 			}
+
 			peer = file.peerFile("")
 			if step.Line == "peer off" {
 				peer = nil
 			}
 		}
 	}
+
 	return true
 }

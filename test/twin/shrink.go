@@ -26,14 +26,17 @@ func shrink(s Scenario, differs func([]Scenario) []bool) Scenario {
 				trials = append(trials, trial)
 			}
 		}
+
 		var good []cut
 		for i, ok := range differs(trials) {
 			if ok {
 				good = append(good, cuts[i])
 			}
 		}
+
 		s = combine(s, good, differs)
 	}
+
 	return s
 }
 
@@ -42,16 +45,19 @@ func combine(s Scenario, cuts []cut, differs func([]Scenario) []bool) Scenario {
 	if len(cuts) == 0 {
 		return s
 	}
+
 	trial := s
 	for _, c := range cuts {
 		trial = c(trial)
 	}
+
 	if trial.sound() && differs([]Scenario{trial})[0] {
 		return trial
 	}
 	if len(cuts) == 1 {
 		return s
 	}
+
 	return combine(combine(s, cuts[:len(cuts)/2], differs), cuts[len(cuts)/2:], differs)
 }
 
@@ -69,6 +75,7 @@ func stepCuts(s Scenario) []cut {
 			return Scenario{s.Name, steps}
 		})
 	}
+
 	return cuts
 }
 
@@ -88,6 +95,7 @@ func pathCuts(s Scenario, from, to int) []cut {
 				if seen[path] || slices.Contains(essential, strings.Fields(parts[depth-1])[0]) {
 					continue
 				}
+
 				seen[path] = true
 				cuts = append(cuts, func(s Scenario) Scenario {
 					steps := slices.Clone(s.Steps)
@@ -99,6 +107,7 @@ func pathCuts(s Scenario, from, to int) []cut {
 			}
 		}
 	}
+
 	return cuts
 }
 
@@ -112,5 +121,6 @@ func (s Scenario) sound() bool {
 			}
 		}
 	}
+
 	return s.playable()
 }

@@ -46,10 +46,11 @@ func newJudge(t *testing.T) *Judge {
 	return &Judge{Drover: program, Advert: 100 * time.Millisecond, Parallel: *parallel, Shrink: *shrinks, Repeats: *repeats}
 }
 
-// mountPins mounts the folder in which directors look for a data path. They don't do that themselves in a mount namespace such
-// as Debian 13's.
+// mountPins mounts the folder in which directors look for a data path. They don't do that
+// themselves in a mount namespace such as Debian 13's.
 func mountPins(t *testing.T) {
 	t.Helper()
+
 	folder := pins.Root()
 	if err := errors.Join(os.MkdirAll(folder, 0o700), unix.Mount("bpf", folder, "bpf", 0, "mode=0700")); err != nil {
 		t.Fatalf("mount %s: %v", folder, err)
@@ -71,6 +72,7 @@ const fixedLength = 12
 func TestKept(t *testing.T) {
 	j := newJudge(t)
 	j.Run(t, All(Kept(t)))
+
 	for _, a := range allowances {
 		if j.allowed[a.String()] == 0 && a.newer == (j.version != "v2.2.7") {
 			t.Errorf("no scenario needs the allowance %q: remove it, or keep one in testdata", a)
@@ -84,21 +86,25 @@ func TestFixed(t *testing.T) {
 	for _, seed := range fixedSeeds {
 		scenarios = append(scenarios, Generate(seed, fixedLength))
 	}
+
 	if *only != "" {
 		scenarios = nil
 		for name := range strings.SplitSeq(*only, ",") {
 			scenarios = append(scenarios, named(t, name))
 		}
 	}
+
 	newJudge(t).Run(t, All(scenarios))
 }
 
 // named returns the scenario of a seed or a file.
 func named(t *testing.T, name string) Scenario {
 	t.Helper()
+
 	if seed, err := strconv.ParseUint(name, 10, 64); err == nil {
 		return Generate(seed, Length)
 	}
+
 	text, err := os.ReadFile(name)
 	must.NoError(t, err)
 	return Parse(name, string(text))

@@ -14,10 +14,12 @@ func drawFilter(d dice, s Site) Change {
 	node := machines[0]
 	requests := d.percent(55)
 	hook := pick(d, hooks(node, requests)...)
+
 	match := strings.TrimSpace(drawFlow(d, s, node, requests) + " " + drawPackets(d))
 	if d.percent(8) {
 		match = inFamily(s, "meta l4proto icmp", "icmpv6 type { destination-unreachable, packet-too-big, echo-request }")
 	}
+
 	action := "drop"
 	if !slices.Contains([]string{"postrouting", "egress"}, hook) {
 		action = pick(d, "drop", "drop", "reject", "reject with icmpx admin-prohibited", "meta l4proto tcp reject with tcp reset")
@@ -25,12 +27,15 @@ func drawFilter(d dice, s Site) Change {
 	if hook == "egress" && strings.Contains(match, "ct state") { // that hook has no conntrack
 		hook = "postrouting"
 	}
+
 	family := "inet"
 	if hook == "egress" {
 		family = "netdev"
 		hook = "egress device " + s.device(node, pick(d, s.networksOf(node)...))
 	}
-	return script(machines, Filter, "nft 'table %s drawn { chain c { type filter hook %s priority 0; %s %s; }; }'", family, hook, match, action)
+
+	return script(machines, Filter, "nft 'table %s drawn { chain c { type filter hook %s priority 0; %s %s; }; }'",
+		family, hook, match, action)
 }
 
 // hooks returns the hooks that requests, or else replies, pass on a plain Linux machine in the node's place.
@@ -43,6 +48,7 @@ func hooks(node string, requests bool) []string {
 	case requests == isServer(node):
 		return []string{"prerouting", "input", "input"}
 	}
+
 	return []string{"output", "output", "postrouting"}
 }
 
@@ -55,8 +61,10 @@ func drawFlow(d dice, s Site, node string, requests bool) string {
 	if !requests {
 		near, far, service = far, near, fmt.Sprint("tcp sport ", port)
 	}
+
 	director := s.addressesOf(lab.Director)
-	flows := []string{service, fmt.Sprintf("%s %s != { %v, %v } %s", ip, far, director[0], director[len(director)-1], service)}
+	flows := []string{service, fmt.Sprintf("%s %s != { %v, %v } %s",
+		ip, far, director[0], director[len(director)-1], service)}
 	if !isServer(node) || s.Mode != lab.FNAT {
 		flows = append(flows, fmt.Sprintf("%s %s %v", ip, far, d.clients(s)), fmt.Sprintf("%s %s %v %s", ip, far, d.clients(s), service))
 	}
@@ -66,6 +74,7 @@ func drawFlow(d dice, s Site, node string, requests bool) string {
 	if node != lab.Client && d.percent(50) {
 		flows = append(flows, fmt.Sprintf("%s %s %v", ip, far, director[len(director)-1]), fmt.Sprintf("%s %s %v", ip, near, s.server(pick(d, s.Servers...))))
 	}
+
 	return pick(d, flows...)
 }
 
@@ -74,6 +83,7 @@ func drawPackets(d dice) string {
 	if d.percent(50) {
 		return ""
 	}
+
 	return pick(d,
 		"tcp flags & syn == syn",
 		"tcp flags & syn == 0",

@@ -26,6 +26,7 @@ func drawService(d dice, s Site) Change {
 	line := func(fact Fact, text string) Change {
 		return edit(fact, text, func(v *Service) { v.Extra += "\n " + text })
 	}
+
 	servers := d.servers(s)
 	each := func(fact Fact, text string, f func(*RealServer)) Change {
 		return edit(fact, fmt.Sprint(text, " for ", servers), func(v *Service) {
@@ -34,11 +35,15 @@ func drawService(d dice, s Site) Change {
 			}
 		})
 	}
-	method := pick(d, slices.DeleteFunc([]lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT}, func(m lab.Mode) bool { return m == s.Mode })...)
+
+	method := pick(d, slices.DeleteFunc([]lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT}, func(m lab.Mode) bool {
+		return m == s.Mode
+	})...)
 	other := edit(Method, fmt.Sprint("lb_kind ", method), func(v *Service) {
 		v.Method = method
 		v.LocalAddress = false
 	})
+
 	threshold := fmt.Sprint("uthreshold ", pick(d, 1, 2, 1000))
 	choices := []Change{
 		other, other, other,
@@ -47,12 +52,14 @@ func drawService(d dice, s Site) Change {
 		each(Limit, threshold, func(r *RealServer) { r.Extra = threshold }),
 		line(Weight, fmt.Sprint("quorum ", d.between(2, 4))),
 	}
+
 	if s.Mode.Translates() {
 		choices = append(choices, line(Setting, "syn_proxy"))
 	}
 	if s.Mode == lab.FNAT {
 		choices = append(choices, slices.Repeat([]Change{line(ProxyProtocol, "proxy_protocol v2")}, 3)...)
 	}
+
 	return pick(d, choices...)
 }
 
@@ -60,8 +67,10 @@ func drawService(d dice, s Site) Change {
 func drawTune(d dice, _ Site) Change {
 	return pick(d,
 		script(onDirector, Tune, "drover tune set am_droprate %d; drover tune set drop_packet 3", pick(d, 1, 1, 2, 10)),
-		script(onDirector, Tune, "drover tune set amemthresh 100000000; drover tune set %s 1", pick(d, "drop_packet", "drop_entry", "secure_tcp")),
-		script(onDirector, Tune, "drover tune set %s", pick(d, "secure_tcp 3", "drop_entry 3", "pmtu_disc 0", "sloppy_tcp 1", "conn_reuse_mode 0")),
+		script(onDirector, Tune, "drover tune set amemthresh 100000000; drover tune set %s 1",
+			pick(d, "drop_packet", "drop_entry", "secure_tcp")),
+		script(onDirector, Tune, "drover tune set %s",
+			pick(d, "secure_tcp 3", "drop_entry 3", "pmtu_disc 0", "sloppy_tcp 1", "conn_reuse_mode 0")),
 	)
 }
 
@@ -69,10 +78,19 @@ func drawTune(d dice, _ Site) Change {
 func drawHarmless(d dice, s Site) Change {
 	scheduler := pick(d, "rr", "wlc", "sed", "mh")
 	weight := d.between(2, 20)
+
 	return pick(d,
 		Change{Machines: onDirector, Text: "lb_algo " + scheduler, Edit: func(v *Service) { v.Scheduler = scheduler }},
-		Change{Machines: onDirector, Text: fmt.Sprint("weight ", weight), Edit: func(v *Service) { v.Servers[0].Weight = weight }},
-		Change{Machines: onDirector, Text: "persistence_timeout 60", Edit: func(v *Service) { v.Extra += "\n persistence_timeout 60" }},
+		Change{
+			Machines: onDirector,
+			Text:     fmt.Sprint("weight ", weight),
+			Edit:     func(v *Service) { v.Servers[0].Weight = weight },
+		},
+		Change{
+			Machines: onDirector,
+			Text:     "persistence_timeout 60",
+			Edit:     func(v *Service) { v.Extra += "\n persistence_timeout 60" },
+		},
 		script(onDirector, "", "drover server disable %v", s.server(pick(d, s.Servers...))),
 		script(onDirector, "", "drover acl add deny %v", s.outsiders(128, 7)),
 		script(d.machines(s), "", "nft 'table inet ssh { chain c { type filter hook input priority 0; tcp dport 22 drop; }; }'"),

@@ -38,7 +38,11 @@ const (
 )
 
 func drawApplication(d dice, s Site) Change {
-	a := Application{Does: pick(d, Stops, BindsOwn, ClosesAtOnce, Closes, Resets, Hangs, Stalls, Answers500, Answers500, Delays), Percent: 100}
+	a := Application{
+		Does:    pick(d, Stops, BindsOwn, ClosesAtOnce, Closes, Resets, Hangs, Stalls, Answers500, Answers500, Delays),
+		Percent: 100,
+	}
+
 	c := Change{Machines: d.servers(s), Fact: BadApplication, Text: string(a.Does)}
 	switch a.Does {
 	case Stops:
@@ -52,6 +56,7 @@ func drawApplication(d dice, s Site) Change {
 		a.Percent = pick(d, 100, 100, 100, 60)
 		c.Text += fmt.Sprintf(", %d%% of connections", a.Percent)
 	}
+
 	c.Application = a
 	return c
 }

@@ -21,21 +21,25 @@ var (
 func (r *rig) build() (err error) {
 	building <- struct{}{}
 	defer func() { <-building }()
+
 	s := r.Site
 	name := fmt.Sprintf("%sv%d", leftover.Prefix(), labs.Add(1))
 	r.lab, err = lab.Up(r.ctx, lab.Config{Name: name, Mode: s.Mode, Layout: s.Layout, Family: s.Family, Program: program})
 	if err != nil {
 		return err
 	}
+
 	for _, step := range []func() error{r.wire, r.startServers, r.startDrover} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// wire makes all nodes send whole packets, as on a wire, and adds the clients' addresses. Replies to forged addresses vanish.
+// wire makes all nodes send whole packets, as on a wire, and adds the clients' addresses. Replies
+// to forged addresses vanish.
 func (r *rig) wire() error {
 	for _, p := range r.lab.Topology.Ports {
 		err := r.lab.Do(p.Node, func() error {
@@ -49,10 +53,12 @@ func (r *rig) wire() error {
 			return err
 		}
 	}
+
 	var batch strings.Builder
 	for _, a := range append(r.Site.clients(), r.Site.outside(scanner)) {
 		fmt.Fprintf(&batch, "address add %v dev eth0 %s\n", single(a), inFamily(r.Site, "", "nodad"))
 	}
+
 	return errors.Join(
 		r.shell(lab.Client, "ip -batch - <<END\n"+batch.String()+"END"),
 		r.shell(lab.Gate, fmt.Sprint("ip route add blackhole ", r.Site.outsiders(128, 7))),
@@ -66,12 +72,14 @@ func (r *rig) startServers() error {
 			return err
 		}
 	}
+
 	for _, node := range r.Site.Servers {
 		r.servers[node] = &server{}
 		if err := r.run(node, Application{}); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

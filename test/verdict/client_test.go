@@ -30,7 +30,8 @@ const (
 
 var filler = strings.Repeat("x", maxBulk)
 
-// visit begins requests at the site's rate until stop is closed. It does not wait for one to end before it begins the next.
+// visit begins requests at the site's rate until stop is closed. It does not wait for one to end
+// before it begins the next.
 func (r *rig) visit(stop <-chan struct{}) {
 	d := dice{rand.New(rand.NewPCG(r.Seed, 1))}
 	for due := time.Now(); ; {
@@ -40,6 +41,7 @@ func (r *rig) visit(stop <-chan struct{}) {
 			return
 		case <-time.After(time.Until(due)):
 		}
+
 		r.noteLag(time.Since(due))
 		method := "GET"
 		down := pageSize
@@ -50,6 +52,7 @@ func (r *rig) visit(stop <-chan struct{}) {
 			method = "POST"
 			up = d.between(minBulk, maxBulk)
 		}
+
 		from := pick(d, r.Site.clients()...)
 		text := fmt.Sprintf("%s /%d HTTP/1.1\r\nHost: example.com\r\nConnection: %s\r\nContent-Length: %d\r\n\r\n%s",
 			method, down, pick(d, "close", "keep-alive"), up, filler[:up])
@@ -85,11 +88,13 @@ func (r *rig) ask(from netip.Addr, request string) string {
 func (r *rig) askOnce(from netip.Addr, request string) string {
 	deadline := time.Now().Add(timeout)
 	idle := time.Duration(r.idle.Load())
+
 	conn, err := r.dial(from, deadline)
 	if err != nil {
 		return "connect " + reason(err)
 	}
 	defer conn.Close()
+
 	r.pause(idle)
 	if err := conn.SetDeadline(deadline.Add(idle)); err != nil {
 		return reason(err)
@@ -97,6 +102,7 @@ func (r *rig) askOnce(from netip.Addr, request string) string {
 	if _, err := io.WriteString(conn, request); err != nil {
 		return "send " + reason(err)
 	}
+
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return "answer " + reason(err)
@@ -110,6 +116,7 @@ func (r *rig) askOnce(from netip.Addr, request string) string {
 	if _, err := io.Copy(io.Discard, response.Body); err != nil {
 		return "body " + reason(err)
 	}
+
 	return ""
 }
 
@@ -120,5 +127,6 @@ func reason(err error) string {
 	if os.IsTimeout(err) {
 		return "timeout"
 	}
+
 	return err.Error()
 }

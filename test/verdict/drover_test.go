@@ -26,6 +26,7 @@ func (r *rig) startDrover() error {
 		if _, err := trust.MakeKeys(r.lab.Folder()); err != nil {
 			return err
 		}
+
 		start := r.startAgents
 		if r.Site.hasPeer() {
 			start = r.startPeer
@@ -34,21 +35,25 @@ func (r *rig) startDrover() error {
 			return err
 		}
 	}
+
 	return r.startDirector(lab.Director)
 }
 
 func (r *rig) startAgents() error {
 	for _, node := range r.Site.Servers {
 		conf := r.file(node + ".conf")
-		text := fmt.Sprintf("directors {\n key_file %s\n name %s\n client_check %v\n}\n", r.file(trust.Agent.FileName()), node, r.Site.vip())
+		text := fmt.Sprintf("directors {\n key_file %s\n name %s\n client_check %v\n}\n",
+			r.file(trust.Agent.FileName()), node, r.Site.vip())
 		if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
 			return err
 		}
+
 		agent := r.lab.Command(r.ctx, "drover", "agent", "-l", "-f", conf, "--state", r.file(node+".agent"))
 		if _, err := r.lab.StartDaemon(r.ctx, node, node+"-agent", agent); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -60,6 +65,7 @@ func (r *rig) startPeer() error {
 	if err := cmp.Or(r.shell(lab.Segment, "ip link set "+peer+"-eth0 master front"), r.shell(peer, move)); err != nil {
 		return err
 	}
+
 	return r.startDirector(peer)
 }
 
@@ -76,11 +82,13 @@ func (r *rig) startDirector(node string) error {
 	if err := r.writeConf(node); err != nil {
 		return err
 	}
+
 	director := r.lab.Command(r.ctx, "drover", "director", "-l", "-f", r.file(node+".conf"))
 	process, err := r.lab.StartDaemon(r.ctx, node, node, director)
 	if err != nil {
 		return err
 	}
+
 	err = r.lab.Do(node, func() error {
 		cookie, err := namespace.Cookie()
 		r.directors[node] = control.NewClient(filepath.Join(pins.RunFolder(), fmt.Sprintf("director_%d.sock", cookie)), errors.New("no director runs"))
@@ -89,27 +97,31 @@ func (r *rig) startDirector(node string) error {
 	if err != nil {
 		return err
 	}
+
 	for began := time.Now(); process.Alive() && time.Since(began) < startLimit && r.pause(50*time.Millisecond); {
 		if r.directors[node].Do(r.ctx, "GET", "/v1/verdict", nil, &struct{}{}) == nil {
 			return nil
 		}
 	}
+
 	log, err := os.ReadFile(r.file(node + ".log"))
 	return errors.Join(fmt.Errorf("the director on %s does not answer: %s", node, log), err)
 }
 
-// awaitCheck waits until the site's client_check, if it has one, has passed once. It never passes if the scheduler sends each
-// sender's requests back to it, so three rounds will do too.
+// awaitCheck waits until the site's client_check, if it has one, has passed once. It never passes
+// if the scheduler sends each sender's requests back to it, so three rounds will do too.
 func (r *rig) awaitCheck() error {
 	if !r.Site.Checked {
 		return nil
 	}
+
 	var status struct {
 		Checks []struct {
 			Passed time.Time
 			Rounds int
 		} `json:"client_checks"`
 	}
+
 	for began := time.Now(); time.Since(began) < startLimit && r.pause(time.Second); {
 		if err := r.directors[lab.Director].Do(r.ctx, "GET", "/v1/status", nil, &status); err != nil {
 			return err
@@ -118,6 +130,7 @@ func (r *rig) awaitCheck() error {
 			return nil
 		}
 	}
+
 	return fmt.Errorf("the client_check has not run: %+v", status.Checks)
 }
 

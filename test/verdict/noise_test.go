@@ -26,6 +26,7 @@ func (r *rig) makeNoise(n Noise) error {
 	if err != nil {
 		return err
 	}
+
 	r.closeAtEnd(raw)
 	d := dice{rand.New(rand.NewPCG(r.Seed, 2))}
 	r.tasks.Go(func() {
@@ -35,6 +36,7 @@ func (r *rig) makeNoise(n Noise) error {
 			}
 		}
 	})
+
 	return nil
 }
 
@@ -52,12 +54,16 @@ func (r *rig) disturb(d dice, kind NoiseKind, raw net.PacketConn) {
 				}
 			}
 		})
+
 		return
+
 	case SYNFlood:
 		from = r.Site.outside(byte(d.between(128, 253)))
+
 	case PortScan:
 		to = netip.AddrPortFrom(to.Addr(), uint16(d.between(1, 1024)))
 	}
+
 	packet := syn(netip.AddrPortFrom(from, uint16(d.between(1024, 32000))), to, d.Uint32())
 	_, _ = raw.WriteTo(packet, &net.IPAddr{IP: to.Addr().AsSlice()}) // another change may have removed the route
 }
@@ -72,15 +78,18 @@ func syn(from, to netip.AddrPort, sequence uint32) []byte {
 	tcp[12] = length << 2
 	tcp[13] = 0x02
 	tcp[14] = 0x10
+
 	addresses := slices.Concat(from.Addr().AsSlice(), to.Addr().AsSlice())
 	sum := uint32(unix.IPPROTO_TCP + length)
 	for word := range slices.Chunk(slices.Concat(addresses, tcp), 2) {
 		sum += uint32(binary.BigEndian.Uint16(word))
 	}
+
 	sum = sum>>16 + sum&0xffff
 	binary.BigEndian.PutUint16(tcp[16:], ^uint16(sum+sum>>16))
 	if from.Addr().Is4() {
 		return slices.Concat([]byte{0x45, 0, 0, 20 + length, 0, 0, 0, 0, 64, unix.IPPROTO_TCP, 0, 0}, addresses, tcp)
 	}
+
 	return slices.Concat([]byte{0x60, 0, 0, 0, 0, length, unix.IPPROTO_TCP, 64}, addresses, tcp)
 }

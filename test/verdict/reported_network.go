@@ -20,6 +20,7 @@ func drawConntrack(d dice, s Site) Change {
 	const syn = "tcp flags & (syn | ack) == syn"
 	key := inFamily(s, "ip", "ip6") + " saddr . tcp sport"
 	rules := fmt.Sprintf("%s add @flows { %s } accept; %[1]s drop;", syn, key)
+
 	return script(d.siteMachines(s), Filter, "nft 'table inet conntrack { "+
 		"set flows { typeof %s; size %d; flags dynamic, timeout; timeout %ds; }; "+
 		"chain in { type filter hook prerouting priority -200; %s }; chain out { type filter hook output priority -200; %[4]s }; }'",
@@ -48,6 +49,7 @@ func drawDNAT(d dice, s Site) Change {
 	if isServer(node) && s.Mode.Translates() || node != lab.Gate && d.percent(40) {
 		match = "fib daddr type local"
 	}
+
 	networks := s.networksOf(node)
 	gone := netip.AddrPortFrom(s.host(networks[len(networks)-1], nobodyHost), port)
 	return script(machines, Filter, "nft 'table inet mapping { chain c { type nat hook prerouting priority -100; %s tcp dport %d %s; }; }'",
@@ -67,6 +69,7 @@ func drawPolicy(d dice, s Site) Change {
 	if selector == "from all" || d.percent(30) {
 		selector += fmt.Sprint(" ipproto tcp sport ", port)
 	}
+
 	network := pick(d, s.networksOf(node)...)
 	return script(machines, Route, "%s route add default via %v dev %s onlink table %d; %[1]s rule add %[5]s lookup %[4]d",
 		s.ip(), s.host(network, nobodyHost), s.device(node, network), d.between(10, 200), selector)
@@ -81,8 +84,8 @@ func drawShaper(d dice, s Site) Change {
 		s.device(machines[0], pick(d, s.networksOf(machines[0])...)), pick(d, 8, 32, 64, 128, 256), pick(d, 4, 16, 64))
 }
 
-// drawMAC leaves a macvlan device on a server, with the MAC address of the director or the router. The device keeps asking
-// for a neighbour, so the switch keeps learning the wrong port.
+// drawMAC leaves a macvlan device on a server, with the MAC address of the director or the router.
+// The device keeps asking for a neighbour, so the switch keeps learning the wrong port.
 //
 // https://github.com/harvester/harvester/issues/11122
 func drawMAC(d dice, s Site) Change {
@@ -93,6 +96,7 @@ func drawMAC(d dice, s Site) Change {
 	case lab.Gateway:
 		owner = directorHost
 	}
+
 	return script([]string{pick(d, s.Servers...)}, SecondMAC, "ip link add twin link eth0 address 02:00:00:00:%02x:%02x up type macvlan; "+
 		"sysctl -qw net.ipv4.conf.twin.arp_ignore=1 net.ipv4.neigh.twin.mcast_solicit=100000 net.ipv4.neigh.twin.retrans_time_ms=%d; "+
 		"ip neighbour add 192.0.2.%d dev twin use", s.serverNet(), owner, pick(d, 20, 100, 500), nobodyHost)

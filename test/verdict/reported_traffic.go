@@ -24,10 +24,17 @@ func (c Change) withIdle(seconds int) Change {
 // https://github.com/agentmail-to/agentmail-mcp/pull/46
 func drawBacklog(d dice, s Site) Change {
 	// Percent is 0: each accepted connection is served at once.
-	a := Application{Does: AcceptsSlowly, Backlog: pick(d, 1, 4, 16), Delay: time.Duration(d.between(5, 30)) * 100 * time.Millisecond}
+	a := Application{
+		Does:    AcceptsSlowly,
+		Backlog: pick(d, 1, 4, 16),
+		Delay:   time.Duration(d.between(5, 30)) * 100 * time.Millisecond,
+	}
+
 	return Change{
-		Machines: d.servers(s), Fact: FullQueue, Application: a,
-		Text: fmt.Sprintf("%s, one in %v, with a backlog of %d", a.Does, a.Delay, a.Backlog),
+		Machines:    d.servers(s),
+		Fact:        FullQueue,
+		Application: a,
+		Text:        fmt.Sprintf("%s, one in %v, with a backlog of %d", a.Does, a.Delay, a.Backlog),
 	}
 }
 
@@ -36,7 +43,12 @@ func drawBacklog(d dice, s Site) Change {
 // https://github.com/nginx-proxy/nginx-proxy/issues/1
 func drawTruncation(d dice, s Site) Change {
 	a := Application{Does: Truncates, Percent: 100, Buffer: pick(d, 256, 4096, 8192, 16384)}
-	return Change{Machines: d.servers(s), Fact: BadApplication, Application: a, Text: fmt.Sprintf("%s after %d bytes", a.Does, a.Buffer)}
+	return Change{
+		Machines:    d.servers(s),
+		Fact:        BadApplication,
+		Application: a,
+		Text:        fmt.Sprintf("%s after %d bytes", a.Does, a.Buffer),
+	}
 }
 
 // drawRedirect makes an application redirect each request to the address that it asked for.
@@ -44,5 +56,10 @@ func drawTruncation(d dice, s Site) Change {
 // https://github.com/kubernetes/ingress-nginx/issues/2724
 func drawRedirect(d dice, s Site) Change {
 	a := Application{Does: Redirects, Percent: 100, Status: pick(d, 301, 302, 307, 308)}
-	return Change{Machines: pick(d, s.Servers, d.servers(s)), Fact: BadApplication, Application: a, Text: fmt.Sprint(a.Does, ", with ", a.Status)}
+	return Change{
+		Machines:    pick(d, s.Servers, d.servers(s)),
+		Fact:        BadApplication,
+		Application: a,
+		Text:        fmt.Sprint(a.Does, ", with ", a.Status),
+	}
 }

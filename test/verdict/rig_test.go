@@ -53,27 +53,33 @@ func play(ctx context.Context, s Scenario) (_ Trial, err error) {
 			err = errors.Join(err, r.lab.Down())
 		}
 	}()
+
 	if err := r.build(); err != nil {
 		return r.Trial, err
 	}
 	if err := r.awaitCheck(); err != nil {
 		return r.Trial, err
 	}
+
 	// A change must come at any point of the director's rounds. The first second is for IPv6 addresses that it adds.
 	d := dice{rand.New(rand.NewPCG(s.Seed, 3))}
 	r.pause(time.Duration(d.between(1000, map[bool]int{false: 5000, true: 11000}[s.Site.Checked])) * time.Millisecond)
 	r.began = time.Now()
+
 	stop := make(chan struct{})
 	r.visitors.Go(func() { r.visit(stop) })
 	changed, err := r.watch()
 	close(stop)
 	r.visitors.Wait()
+
 	for i := range r.Requests {
 		r.Requests[i].At -= changed
 	}
+
 	for i := range r.Polls {
 		r.Polls[i].At -= changed
 	}
+
 	return r.Trial, cmp.Or(r.overload(), err, r.brokenBefore())
 }
 
@@ -82,7 +88,9 @@ func (r *rig) watch() (changed time.Duration, err error) {
 	if err := r.pollUntil(warmUp); err != nil {
 		return 0, err
 	}
+
 	first := time.Now()
+
 	for i, c := range r.Changes {
 		if err := r.apply(c); err != nil && i > 0 {
 			return 0, fmt.Errorf("%w: %w", errClash, err)
@@ -90,15 +98,19 @@ func (r *rig) watch() (changed time.Duration, err error) {
 			return 0, err
 		}
 	}
+
 	changed = time.Since(r.began)
 	r.changing = time.Since(first)
-	// New clients don't know the path's MTU. ip can't remove an IPv6 entry behind an unreachable route, and keeps trying.
+
+	// New clients don't know the path's MTU. ip can't remove an IPv6 entry behind an unreachable
+	// route, and keeps trying.
 	err = r.shell(lab.Client, "timeout 1 "+r.Site.ip()+" route flush cache || [ $? = 124 ]")
 	return changed, cmp.Or(err, r.pollUntil(changed+window-100*time.Millisecond))
 }
 
 func (r *rig) apply(c Change) (err error) {
 	r.idle.Add(int64(c.Idle))
+
 	switch {
 	case c.Edit != nil:
 		c.Edit(&r.service)
@@ -108,6 +120,7 @@ func (r *rig) apply(c Change) (err error) {
 	case c.ScriptOn != "":
 		return r.shell(c.ScriptOn, c.Script)
 	}
+
 	for _, node := range c.Machines {
 		if c.Script != "" {
 			err = errors.Join(err, r.shell(node, c.Script))
@@ -115,6 +128,7 @@ func (r *rig) apply(c Change) (err error) {
 			err = errors.Join(err, r.run(node, c.Application))
 		}
 	}
+
 	return err
 }
 
@@ -127,6 +141,7 @@ func (r *rig) pollUntil(end time.Duration) error {
 		}
 		r.Polls = append(r.Polls, Poll{time.Since(r.began), problems})
 	}
+
 	return r.ctx.Err()
 }
 
@@ -134,6 +149,7 @@ func (r *rig) pollUntil(end time.Duration) error {
 func (r *rig) verdict() ([]Problem, error) {
 	ctx, cancel := context.WithTimeout(r.ctx, window)
 	defer cancel()
+
 	var v struct{ Problems []Problem }
 	err := r.directors[lab.Director].Do(ctx, "GET", "/v1/verdict", nil, &v)
 	return slices.DeleteFunc(v.Problems, func(p Problem) bool { return p.Level == "notice" }), err

@@ -64,17 +64,20 @@ var blocks = []block{
 	{"noise", 10, drawNoise},
 }
 
-// Draw returns the scenario of a seed, with or without a client_check. One in five has two changes, from different blocks.
+// Draw returns the scenario of a seed, with or without a client_check. One in five has two changes,
+// from different blocks.
 //
 // The reported blocks have dice of their own, and replace a change that is already drawn. So a new one leaves the other
 // changes of all seeds as they are.
 func Draw(seed uint64, checked bool) Scenario {
 	d := dice{rand.New(rand.NewPCG(seed, 0x64726f766572))}
 	s := Scenario{Seed: seed, Site: drawSite(d, checked)}
+
 	var urn []block
 	for _, b := range blocks {
 		urn = append(urn, slices.Repeat([]block{b}, b.weight)...)
 	}
+
 	for range pick(d, 1, 1, 1, 1, 2) {
 		b := pick(d, urn...)
 		urn = slices.DeleteFunc(urn, func(other block) bool { return other.name == b.name })
@@ -82,6 +85,7 @@ func Draw(seed uint64, checked bool) Scenario {
 		c.Block = b.name
 		s.Changes = append(s.Changes, c)
 	}
+
 	d = dice{rand.New(rand.NewPCG(seed, 6))}
 	urn = slices.Clone(reported)
 	for i := range s.Changes {
@@ -92,6 +96,7 @@ func Draw(seed uint64, checked bool) Scenario {
 			s.Changes[i].Block = b.name
 		}
 	}
+
 	return s
 }
 

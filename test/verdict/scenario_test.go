@@ -30,20 +30,24 @@ func TestDrawCoversAll(t *testing.T) {
 			}
 		}
 	}
+
 	want := []string{"1 changes", "2 changes", "dr v4", "dr v6", "nat v4", "nat v6", "tun v4", "tun v6", "fnat v4", "fnat v6"}
 	for _, b := range slices.Concat(blocks, reported) {
 		want = append(want, b.name)
 	}
+
 	for _, block := range []string{"filter", "route", "address", "neighbour", "mtu", "sysctl"} {
 		for _, machines := range []string{"client", "router", "director", "rs2", "rs1,rs2,rs3"} {
 			want = append(want, block+" "+machines)
 		}
 	}
+
 	for _, c := range claims {
 		for _, fact := range slices.Concat(c.server, c.director, c.router, c.client) {
 			want = append(want, string(fact))
 		}
 	}
+
 	for _, name := range want {
 		if !seen[name] {
 			t.Errorf("no seed draws %q", name)
@@ -61,6 +65,7 @@ func TestReportedShare(t *testing.T) {
 			}
 		}
 	}
+
 	if share := 100 * some / all; share < 17 || share > 23 {
 		t.Errorf("%d%% of the changes come from the reported blocks, want about a fifth", share)
 	}

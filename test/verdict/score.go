@@ -32,8 +32,9 @@ var (
 	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed, quiet, over}
 )
 
-// Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause or a false alarm counts
-// even if it lasts for one poll. Where clients have recovered, only the window's last two seconds count.
+// Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause
+// or a false alarm counts even if it lasts for one poll. Where clients have recovered, only the
+// window's last two seconds count.
 func (t Trial) Marks() map[Row]bool {
 	before := t.problems(-warmUp, -1)
 	after := t.problems(0, window)
@@ -45,8 +46,10 @@ func (t Trial) Marks() map[Row]bool {
 		if !slices.ContainsFunc(t.Changes, func(c Change) bool { return c.Fact != "" }) {
 			marks[quiet] = len(after) == 0
 		}
+
 	case Recovered:
 		marks[over] = !slices.ContainsFunc(t.problems(window-2*time.Second, window), critical)
+
 	case Failing:
 		marks[rightCause] = !slices.ContainsFunc(after, t.wrongCause)
 		fresh := slices.DeleteFunc(after, func(p Problem) bool { // a false alarm that goes on earns nothing
@@ -63,13 +66,15 @@ func (t Trial) Marks() map[Row]bool {
 		default:
 			return marks
 		}
+
 		marks[rightMachine] = slices.ContainsFunc(fresh, t.namesChanged)
 	}
+
 	return marks
 }
 
-// isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict may miss: it loses some of the
-// clients' connections before they reach the director.
+// isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict may
+// miss: it loses some of the clients' connections before they reach the director.
 func (c Change) isListed() bool {
 	return c.Block == "snat" || c.Block == "mac" || c.Block == "conntrack" && slices.Contains(c.Machines, lab.Gate)
 }
@@ -82,6 +87,7 @@ func (t Trial) Missed() (names []string) {
 			names = append(names, row.Name)
 		}
 	}
+
 	return names
 }
 
@@ -92,6 +98,7 @@ func (t Trial) UnknownCodes() (codes []string) {
 			codes = append(codes, p.Code)
 		}
 	}
+
 	slices.Sort(codes)
 	return slices.Compact(codes)
 }
@@ -101,12 +108,14 @@ func (t Trial) wrongCause(p Problem) bool {
 	if len(p.Causes) > 0 || slices.Contains(symptoms, p.Code) {
 		return false
 	}
+
 	server := ""
 	for _, node := range t.Site.Servers {
 		if t.mentions(p.Values["server"], node) {
 			server = node
 		}
 	}
+
 	return !slices.ContainsFunc(t.Changes, func(c Change) bool { return claims[p.Code].heldBy(c, server) })
 }
 
@@ -120,8 +129,9 @@ func (t Trial) namesChanged(p Problem) bool {
 // aboutDirector matches a sentence whose subject is the director.
 var aboutDirector = regexp.MustCompile(`^(?i)((the|this) )?` + lab.Director + `\b`)
 
-// names reports whether p names a node. Advice often mentions the director, and evidence some client, so these two must be
-// the problem's machine or subject. The sender of a client_check must be its machine.
+// names reports whether p names a node. Advice often mentions the director, and evidence some
+// client, so these two must be the problem's machine or subject. The sender of a client_check must
+// be its machine.
 func (t Trial) names(p Problem, node string) bool {
 	switch {
 	case node == lab.Director:
@@ -131,6 +141,7 @@ func (t Trial) names(p Problem, node string) bool {
 	case t.mentions(p.Values["from"], node):
 		return t.mentions(p.Machine, node)
 	}
+
 	texts := slices.AppendSeq([]string{p.Machine, p.What, p.Why, p.Advice, p.Evidence}, maps.Values(p.Values))
 	return t.mentions(strings.Join(texts, " "), node)
 }
@@ -145,6 +156,8 @@ func (t Trial) mentions(text, node string) bool {
 		if withPort, errPort := netip.ParseAddrPort(word); err != nil && errPort == nil {
 			address = withPort.Addr()
 		}
-		return slices.Contains(t.Site.addressesOf(node), address) || word == node && node != lab.Gate && node != lab.Client
+
+		return slices.Contains(t.Site.addressesOf(node), address) ||
+			word == node && node != lab.Gate && node != lab.Client
 	})
 }

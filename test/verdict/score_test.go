@@ -10,16 +10,19 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// madeUp returns a trial in which rs1 has lost its VIP. Each character of results is the request of one second after the
-// change: "." is served, "5" gets a 500, "3" a redirect loop, "s" a short body, and "x" times out.
+// madeUp returns a trial in which rs1 has lost its VIP. Each character of results is the request of
+// one second after the change: "." is served, "5" gets a 500, "3" a redirect loop, "s" a short
+// body, and "x" times out.
 func madeUp(results string, polls ...Poll) Trial {
 	t := Trial{Polls: polls}
 	t.Site = Site{Mode: lab.DR, Layout: lab.Router, Family: lab.V4, Servers: lab.Servers}
 	t.Changes = []Change{{Block: "address", Machines: []string{"rs1"}, Fact: NoVIP}}
+
 	for i, r := range results {
 		failure := map[rune]string{'5': failure500, '3': failureLoop, 's': failureShort, 'x': "timeout"}[r]
 		t.Requests = append(t.Requests, Request{time.Duration(i) * time.Second, failure})
 	}
+
 	return t
 }
 
@@ -59,8 +62,10 @@ func TestMissed(t *testing.T) {
 	down := about(rs1, "warning", "server_down")
 	checked := madeUp(strings.Repeat("5", 20))
 	checked.Site.Checked = true
+
 	noisy := madeUp(allServed, at(5, down))
 	noisy.Changes[0].Fact = ""
+
 	for name, row := range map[string]struct {
 		trial Trial
 		want  string
@@ -106,12 +111,14 @@ func TestNames(t *testing.T) {
 	} {
 		trial := madeUp("")
 		trial.Site.Family = row.family
+
 		var named []string
 		for _, node := range []string{lab.Client, lab.Gate, lab.Director, "rs1"} {
 			if trial.names(row.problem, node) {
 				named = append(named, node)
 			}
 		}
+
 		if got := strings.Join(named, " "); got != row.want {
 			t.Errorf("%s: names %q, want %q", name, got, row.want)
 		}
@@ -138,6 +145,7 @@ func TestShortfalls(t *testing.T) {
 	for range 4 {
 		report = append(report, madeUp(allFail, at(5, about("192.0.2.11", "warning", "server_down"))))
 	}
+
 	want := []string{noticedWithout.Text + ": 4 of 5, want 90%"} // 4 of 5 is enough for the machine
 	if diff := cmp.Diff(want, report.Shortfalls()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)

@@ -29,6 +29,7 @@ type server struct {
 func (r *rig) run(node string, a Application) error {
 	s := r.servers[node]
 	s.application.Store(&a)
+
 	address := fmt.Sprint(":", port)
 	switch {
 	case a.Does == Stops:
@@ -41,15 +42,19 @@ func (r *rig) run(node string, a Application) error {
 	case s.listener != nil:
 		return nil
 	}
+
 	return r.lab.Do(node, func() error {
 		config := net.ListenConfig{KeepAlive: -1}
 		config.SetMultipathTCP(false)
+
 		listener, err := config.Listen(r.ctx, inFamily(r.Site, "tcp4", "tcp6"), address)
 		if err != nil {
 			return err
 		}
+
 		s.listener = listener
 		r.closeAtEnd(listener)
+
 		r.tasks.Go(func() {
 			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 				a := *s.application.Load()
@@ -59,6 +64,7 @@ func (r *rig) run(node string, a Application) error {
 				}
 			}
 		})
+
 		return nil
 	})
 }
@@ -75,9 +81,11 @@ func setBacklog(listener net.Listener, backlog int) error {
 // serve handles one connection. The client reports what goes wrong.
 func (r *rig) serve(conn *net.TCPConn, a Application) {
 	defer r.closeAtEnd(conn)()
+
 	if rand.IntN(100) >= a.Percent {
 		a = Application{}
 	}
+
 	switch a.Does {
 	case ClosesAtOnce:
 		return
@@ -85,18 +93,22 @@ func (r *rig) serve(conn *net.TCPConn, a Application) {
 		r.pause(idleLimit)
 		return
 	}
+
 	request, err := http.ReadRequest(bufio.NewReader(conn))
 	if err != nil {
 		respond(conn, http.StatusBadRequest, 150)
 		return
 	}
+
 	if _, err := io.Copy(io.Discard, request.Body); err != nil {
 		return
 	}
+
 	size, err := strconv.Atoi(strings.TrimPrefix(request.URL.Path, "/"))
 	if err != nil || size > len(filler) {
 		size = pageSize
 	}
+
 	switch a.Does {
 	case Resets:
 		_ = conn.SetLinger(0) // fails only if the connection is closed
@@ -120,11 +132,13 @@ func (r *rig) serve(conn *net.TCPConn, a Application) {
 		r.pause(a.Delay)
 		respond(conn, http.StatusOK, size)
 	}
+
 	if !request.Close {
 		_, _ = io.Copy(io.Discard, conn) // until the client closes
 	}
 }
 
 func respond(conn net.Conn, status, size int) {
-	fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Length: %d\r\n\r\n%s", status, http.StatusText(status), size, filler[:size])
+	fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Length: %d\r\n\r\n%s",
+		status, http.StatusText(status), size, filler[:size])
 }

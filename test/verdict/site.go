@@ -23,21 +23,28 @@ type Site struct {
 
 func drawSite(d dice, checked bool) Site {
 	s := Site{
-		Mode:    pick(d, lab.DR, lab.NAT, lab.TUN, lab.FNAT),
-		Family:  pick(d, lab.V4, lab.V6),
-		Servers: lab.Servers[:d.between(2, 3)],
-		Checked: checked,
-		Rate:    d.between(4, 8), Downloads: d.between(15, 45), Uploads: d.between(10, 35),
+		Mode:      pick(d, lab.DR, lab.NAT, lab.TUN, lab.FNAT),
+		Family:    pick(d, lab.V4, lab.V6),
+		Servers:   lab.Servers[:d.between(2, 3)],
+		Checked:   checked,
+		Rate:      d.between(4, 8),
+		Downloads: d.between(15, 45),
+		Uploads:   d.between(10, 35),
 	}
 	if s.hasPeer() {
 		s.Servers = s.Servers[:2]
 	}
-	s.Layout = pick(d, slices.DeleteFunc(slices.Clone(s.Mode.Layouts()), func(l lab.Layout) bool { return l == lab.OneArm })...)
+
+	s.Layout = pick(d, slices.DeleteFunc(slices.Clone(s.Mode.Layouts()), func(l lab.Layout) bool {
+		return l == lab.OneArm
+	})...)
 	s.Service = Service{Method: s.Mode, Scheduler: pick(d, "rr", "wrr", "wlc", "lc", "sh"), DelayLoop: d.between(2, 3)}
 	s.Service.LocalAddress = s.Mode == lab.FNAT && d.percent(50)
+
 	for i := range s.Service.Servers {
 		s.Service.Servers[i] = RealServer{Port: port, Weight: 1}
 	}
+
 	return s
 }
 
@@ -106,8 +113,8 @@ func (s Site) server(node string) netip.Addr {
 	return s.host(s.serverNet(), 11+slices.Index(lab.Servers, node))
 }
 
-// outside returns the address in the clients' network that ends in this byte. Clients use 0 to 127, and forged packets the
-// rest.
+// outside returns the address in the clients' network that ends in this byte. Clients use 0 to 127,
+// and forged packets the rest.
 func (s Site) outside(last byte) netip.Addr {
 	bytes := s.host(clientsNet, 0).AsSlice()
 	bytes[len(bytes)-1] = last
@@ -141,6 +148,7 @@ func (s Site) networksOf(node string) []int {
 	case node == lab.Director:
 		return []int{frontNet}
 	}
+
 	return []int{s.serverNet()}
 }
 
@@ -154,13 +162,16 @@ func (s Site) addressesOf(node string) (all []netip.Addr) {
 	if node == lab.Client {
 		return s.clients()
 	}
+
 	number, ok := map[string]int{lab.Gate: routerHost, lab.Director: directorHost}[node]
 	if !ok {
 		return []netip.Addr{s.server(node)}
 	}
+
 	for _, network := range s.networksOf(node) {
 		all = append(all, s.host(network, number))
 	}
+
 	return all
 }
 

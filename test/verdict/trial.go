@@ -70,6 +70,7 @@ func (t Trial) Truth() Truth {
 	case t.failing():
 		return Failing
 	}
+
 	return Between
 }
 
@@ -86,11 +87,13 @@ func (t Trial) count(from, to time.Duration, ignored ...string) (failed, all int
 		if r.At < from || r.At >= to {
 			continue
 		}
+
 		all++
 		if r.Failure != "" && !slices.Contains(ignored, r.Failure) {
 			failed++
 		}
 	}
+
 	return failed, all
 }
 

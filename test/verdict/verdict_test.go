@@ -45,6 +45,7 @@ func begin(t *testing.T) {
 // TestSoakVerdict runs the seeds that the flags name, and checks each row's share.
 func TestSoakVerdict(t *testing.T) {
 	tier.Slow(t)
+
 	begin(t)
 	scenarios := chosen(t, *firstSeed, *trials)
 	report := judge(t, scenarios)
@@ -52,10 +53,12 @@ func TestSoakVerdict(t *testing.T) {
 		scenarios = chosen(t, scenarios[len(scenarios)-1].Seed+1, 3*(*harmful-report.count(Failing))+5)
 		report = append(report, judge(t, scenarios)...)
 	}
+
 	fmt.Print(report)
 	for _, shortfall := range report.Shortfalls() {
 		t.Error(shortfall)
 	}
+
 	if failing := report.count(Failing); failing < *harmful {
 		t.Errorf("clients failed in %d of %d trials, want %d", failing, len(report), *harmful)
 	}
@@ -85,11 +88,13 @@ func TestKnownSeeds(t *testing.T) {
 // TestSlowVerdict plays scenarios whose truth is known, so it also tests the rig. The verdict must meet every row.
 func TestSlowVerdict(t *testing.T) {
 	tier.Slow(t)
+
 	begin(t)
 	var scenarios []Scenario
 	for seed := range known {
 		scenarios = append(scenarios, Draw(seed, false))
 	}
+
 	for _, trial := range judge(t, scenarios) {
 		if trial.Truth() != known[trial.Seed].truth || len(trial.Missed()) > 0 {
 			t.Errorf("want the clients %s, and no miss: %s", known[trial.Seed].truth, headed(trial))
@@ -100,12 +105,14 @@ func TestSlowVerdict(t *testing.T) {
 // chosen returns the scenarios of -seeds, or else n from the seed first on.
 func chosen(t *testing.T, first uint64, n int) (all []Scenario) {
 	t.Helper()
+
 	if !slices.Contains([]string{"always", "never", "odd"}, *check) {
 		t.Fatalf("-client-check=%s: expected always, never or odd", *check)
 	}
 	if *onlyBlock != "" && *onlyBlock != allReported && !hasBlock(slices.Concat(blocks, reported), *onlyBlock) {
 		t.Fatalf("-block=%s: no such block", *onlyBlock)
 	}
+
 	draw := func(seed uint64) Scenario { return Draw(seed, *check == "always" || *check == "odd" && seed%2 == 1) }
 	if *seedList != "" {
 		for seed := range strings.SplitSeq(*seedList, ",") {
@@ -113,11 +120,13 @@ func chosen(t *testing.T, first uint64, n int) (all []Scenario) {
 		}
 		return all
 	}
+
 	for seed := first; len(all) < n; seed++ {
 		if s := draw(seed); selects(*onlyBlock, s, len(all)) {
 			all = append(all, s)
 		}
 	}
+
 	return all
 }
 
@@ -129,31 +138,39 @@ func selects(name string, s Scenario, i int) bool {
 	if name != allReported {
 		return name == "" || s.draws(name)
 	}
-	return s.draws(reported[i%len(reported)].name) && !slices.ContainsFunc(s.Changes, func(c Change) bool { return !hasBlock(reported, c.Block) })
+	return s.draws(reported[i%len(reported)].name) &&
+		!slices.ContainsFunc(s.Changes, func(c Change) bool { return !hasBlock(reported, c.Block) })
 }
 
 // judge plays the scenarios side by side, and prints each miss.
 func judge(t *testing.T, scenarios []Scenario) (report Report) {
 	t.Helper()
+
 	var (
 		mu    sync.Mutex // protects report
 		group sync.WaitGroup
 	)
+
 	slots := make(chan struct{}, *atOnce)
 	for _, s := range scenarios {
 		slots <- struct{}{}
 		group.Go(func() {
 			defer func() { <-slots }()
+
 			trial, ok := playSoundly(t, s)
 			if !ok {
 				return
 			}
+
 			fmt.Print(describe(t, trial))
+
 			mu.Lock()
 			defer mu.Unlock()
+
 			report = append(report, trial)
 		})
 	}
+
 	group.Wait()
 	return report
 }
@@ -168,10 +185,12 @@ func playSoundly(t *testing.T, s Scenario) (Trial, bool) {
 			}
 			return trial, true
 		}
+
 		if try == 3 {
 			t.Errorf("%v\n%v", err, trial)
 			return trial, false
 		}
+
 		fmt.Printf("REPEAT seed %d: %v\n", s.Seed, err)
 		if errors.Is(err, errClash) { // such as a route through a link that is down
 			s = s.Alone(0)
@@ -188,6 +207,7 @@ func describe(t *testing.T, trial Trial) string {
 	case len(trial.Missed()) == 0 || len(trial.Changes) == 1 || !*shrink:
 		return text
 	}
+
 	alone := make([]string, len(trial.Changes))
 	var group sync.WaitGroup
 	for i := range alone {
@@ -197,6 +217,7 @@ func describe(t *testing.T, trial Trial) string {
 			}
 		})
 	}
+
 	group.Wait()
 	return text + strings.Join(alone, "")
 }

@@ -17,8 +17,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/flavor"
 )
 
-// memory returns the local folder that holds the state of backup id, which a later incremental or differential backup needs.
-// Reading that state from an encrypted repository would take the secret key.
+// memory returns the local folder that holds the state of backup id, which a later incremental or
+// differential backup needs. Reading that state from an encrypted repository would take the secret
+// key.
 func (s *Site) memory(id string) string { return filepath.Join(s.state, "bases", id) }
 
 // blocksFile returns the local file with the hashes of the blocks in a backup of MySQL.
@@ -27,8 +28,8 @@ func (s *Site) blocksFile(id string) string { return filepath.Join(s.memory(id),
 // pending returns the path of a marker that exists while this machine writes backup id.
 func (s *Site) pending(id string) string { return filepath.Join(s.memory(id), "pending") }
 
-// candidate returns the backup that a new incremental or differential backup would build on, or nil. Inodes and LSNs differ
-// between machines, so only this server's backups qualify.
+// candidate returns the backup that a new incremental or differential backup would build on, or
+// nil. Inodes and LSNs differ between machines, so only this server's backups qualify.
 func (s *Site) candidate(c *catalog.Catalog, kind catalog.Kind, reduced bool) *catalog.Backup {
 	return c.Newest(func(b *catalog.Backup) bool {
 		if b.Unreadable != nil {
@@ -38,22 +39,25 @@ func (s *Site) candidate(c *catalog.Catalog, kind catalog.Kind, reduced bool) *c
 	})
 }
 
-// chooseBase picks the earlier backup that this incremental or differential backup builds on. If none can serve as its base,
-// it returns the reason in whyNot.
+// chooseBase picks the earlier backup that this incremental or differential backup builds on. If
+// none can serve as its base, it returns the reason in whyNot.
 func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string, err error) {
 	b := r.candidate(c, r.made.Kind, r.made.Reduced())
 	if b == nil {
 		return "this server has no earlier backup to build on", nil
 	}
+
 	if why := r.misfit(b); why != "" {
 		return why, nil
 	}
+
 	chain, _ := c.Chain(b) // a valid backup has its bases
 	for _, link := range chain {
 		if link.Check.Failed {
 			return "the last verify of " + link.ID + " failed", nil
 		}
 	}
+
 	if r.HashBase {
 		if err := r.checkHashes(ctx, chain); archive.Damaged(err) {
 			r.blame(ctx, c, b, err)
@@ -62,6 +66,7 @@ func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string
 			return "", err
 		}
 	}
+
 	if b.Files != nil {
 		base, err := tree.LoadBase(r.memory(b.ID))
 		if count, _ := base.Total(); err != nil || count != b.Files.Count {
@@ -69,6 +74,7 @@ func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string
 		}
 		r.files = base
 	}
+
 	if b.Database != nil && r.server.Flavor == flavor.MySQL {
 		base := new(blocks.Hashes)
 		if archive.LoadRecord(r.blocksFile(b.ID), base) != nil {
@@ -76,10 +82,12 @@ func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string
 		}
 		r.blocks = base
 	}
+
 	r.made.Parent = b.ID
 	if b.Database != nil {
 		r.since = b.Database.ToLSN
 	}
+
 	return "", nil
 }
 
@@ -101,6 +109,7 @@ func (r *run) misfit(b *catalog.Backup) string {
 	case db != nil && (db.Version != b.Database.Version || db.Layout != b.Database.Layout):
 		return fmt.Sprintf("%s's version or file layout has changed since %s", r.server.Flavor, b.ID)
 	}
+
 	return ""
 }
 
@@ -117,10 +126,12 @@ func (s *Site) tidy(ctx context.Context) (*catalog.Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var needed []*catalog.Backup
 	for _, reduced := range []bool{false, true} {
 		needed = append(needed, s.candidate(c, catalog.Incremental, reduced), s.candidate(c, catalog.Differential, reduced))
 	}
+
 	entries, _ := os.ReadDir(s.memory("")) // there is none before the first backup
 	for _, e := range entries {
 		id := e.Name()
@@ -130,12 +141,14 @@ func (s *Site) tidy(ctx context.Context) (*catalog.Catalog, error) {
 				return nil, err
 			}
 		}
+
 		if b := c.Get(id); b == nil || !slices.Contains(needed, b) {
 			if err := os.RemoveAll(s.memory(id)); err != nil {
 				return nil, err
 			}
 		}
 	}
+
 	return c, nil
 }
 

@@ -12,6 +12,7 @@ func TestDueAfterIncompleteBackup(t *testing.T) {
 	monday := time.Date(2026, 12, 21, 3, 5, 0, 0, time.UTC)
 	link := catalog.Lack{Kind: catalog.Linked, Path: "/shared"}
 	database := catalog.Lack{Kind: catalog.NoDatabase}
+
 	both := catalog.Lacks{link, database}
 	last := &catalog.Backup{Entry: catalog.Entry{Kind: catalog.Full, Started: monday, Time: monday, Partial: true, Lacks: both}}
 	for _, row := range []struct {
@@ -29,6 +30,7 @@ func TestDueAfterIncompleteBackup(t *testing.T) {
 	} {
 		site := &Site{Config: Defaults(), Now: func() time.Time { return monday.Add(row.after) }}
 		s := &scheduler{Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
+
 		kind := s.dueKind(mariadb.Info{}, row.lacks)
 		leaves := s.leavesToFirst(row.lacks)
 		if kind != row.kind || leaves != row.leaves {
@@ -59,10 +61,12 @@ func TestDueAfterFailover(t *testing.T) {
 		site := &Site{Config: Defaults(), Now: func() time.Time { return now }}
 		site.Name = row.server
 		site.MariaDB = &MariaDB{LogsEvery: 10 * time.Second}
+
 		s := &scheduler{
 			Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}},
 			started: now.Add(-row.running), read: now, logsEnd: now.Add(-row.silence),
 		}
+
 		if got := s.dueKind(row.info, nil); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}
@@ -88,6 +92,7 @@ func TestDueAfterPromotion(t *testing.T) {
 		last := &catalog.Backup{Entry: catalog.Entry{Kind: catalog.Full, Started: night, Time: night, Database: &catalog.Database{Epoch: row.epoch}}}
 		site := &Site{Config: Defaults(), Now: func() time.Time { return night.Add(time.Hour) }}
 		site.MariaDB = &MariaDB{LogsEvery: time.Second}
+
 		s := &scheduler{Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
 		if got := s.dueKind(row.info, nil); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)

@@ -30,6 +30,7 @@ func (r *run) checkLinks() {
 		if err != nil {
 			target = r.found.Target(link)
 		}
+
 		switch info, _ := os.Stat(target); {
 		case r.holds(target) || r.excluded(target):
 		case slices.ContainsFunc(systemFolders, func(folder string) bool { return tree.Within(target, folder) }):
@@ -40,6 +41,7 @@ func (r *run) checkLinks() {
 			data[target] = link
 		}
 	}
+
 	r.lackTargets(data)
 	if len(system) > 0 {
 		r.made.Notes.Add("links lead to files of the system, which are not backed up: %s", someOf(system))
@@ -49,14 +51,16 @@ func (r *run) checkLinks() {
 	}
 }
 
-// lackTargets marks the backup as incomplete for each symbolic link whose target is not backed up. links maps each target to
-// its link. It records the target as the missing path, because that stays the same from one release of a site to the next.
+// lackTargets marks the backup as incomplete for each symbolic link whose target is not backed up.
+// links maps each target to its link. It records the target as the missing path, because that stays
+// the same from one release of a site to the next.
 func (r *run) lackTargets(links map[string]string) {
 	targets := slices.Sorted(maps.Keys(links))
 	for _, target := range targets[:min(len(targets), mostLinks)] {
 		reason := fmt.Sprintf("the link %q leads to %q, which is not backed up", links[target], target)
 		r.advise(catalog.Linked, target, reason, "add a folder line for it, or exclude it")
 	}
+
 	if more := len(targets) - mostLinks; more > 0 {
 		r.lack(catalog.Linked, "/", "links lead to %d more places that are not backed up", more)
 	}

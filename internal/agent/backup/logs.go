@@ -32,11 +32,13 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 	if s.MariaDB == nil || s.MariaDB.LogsEvery == 0 {
 		return nil
 	}
+
 	lock, err := s.lock(ctx, shipping)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
+
 	c, err := s.account().ConnectToRead(ctx)
 	if errors.Is(err, mariadb.ErrDown) {
 		return cmp.Or(shipper.ShipStopped(ctx, s.repo), err)
@@ -45,12 +47,13 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 		return err
 	}
 	defer c.Close()
+
 	s.Meter.Begin("copying binary logs", 0, "")
 	return shipper.Ship(ctx, s.repo, c)
 }
 
-// mend copies this machine's new binary logs to the repository. It also replaces the stored copy of the log whose Log.Key is
-// key, if that copy is damaged and this machine still has the log.
+// mend copies this machine's new binary logs to the repository. It also replaces the stored copy of
+// the log whose Log.Key is key, if that copy is damaged and this machine still has the log.
 func (s *Site) mend(ctx context.Context, key string) error {
 	shipper := s.newShipper()
 	shipper.Mend = key
@@ -64,10 +67,12 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 		if err != nil {
 			r.result.Notes.Add("using the replica's binary logs, because %v", err)
 		}
+
 		fetch := func() {
 			replay, err = p.Fetch(ctx, r.repo, r.work, r.Database, r.To, r.step("fetching binary logs", progress.Bytes)(p.Size()))
 		}
 		fetch()
+
 		if damage, is := errors.AsType[*archive.DamageError](err); is {
 			_ = r.mend(ctx, binlog.KeyOf(damage.Name)) // the second try shows whether it worked
 			fetch()
@@ -75,10 +80,12 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 				r.result.Notes.Add("%v; it was copied again from this machine", damage)
 			}
 		}
+
 		if err == nil {
 			break
 		}
 	}
+
 	return replay, err
 }
 
@@ -90,25 +97,30 @@ func (r *restore) findLogs(ctx context.Context) error {
 	if err := sleep.For(ctx, min(time.Until(need), time.Second)); err != nil { // until the wanted second is over
 		return err
 	}
+
 	shipped := r.shipOwn(ctx, db)
 	if shipped != nil {
 		r.result.Notes.Add("this machine's newest binary logs were not copied: %v", shipped)
 	}
+
 	for {
 		index, damaged, err := binlog.Load(ctx, r.repo)
 		if err != nil {
 			return err
 		}
+
 		paths := index.Paths(db.Position)
 		if len(paths) == 0 {
 			return errors.Join(append(damaged, shipped, fmt.Errorf("no binary logs follow %s: give its ID, without --to, to restore it as it is", r.chain.last().ID))...)
 		}
+
 		until := paths[0].Until()
 		if r.End && !paths[0].Broken() && !index.Beyond(db.Position, until) && r.nearEnd(until, index.Furthest()) {
 			r.logs = paths[:1]
 			r.asOf = until
 			return nil
 		}
+
 		if !r.End && !until.Before(need) {
 			r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(need) })
 			if r.logs[0].Own() {
@@ -116,10 +128,16 @@ func (r *restore) findLogs(ctx context.Context) error {
 			}
 			return nil
 		}
-		if r.End || r.MariaDB == nil || time.Since(until).Abs() > 3*r.MariaDB.LogsEvery || index.Beyond(db.Position, until) {
-			gap := fmt.Errorf("the binary logs after %s end or have a gap: the latest time for --to is %q", r.chain.last().ID, clock(lastSecond(paths[0])))
+
+		if r.End ||
+			r.MariaDB == nil ||
+			time.Since(until).Abs() > 3*r.MariaDB.LogsEvery ||
+			index.Beyond(db.Position, until) {
+			gap := fmt.Errorf("the binary logs after %s end or have a gap: the latest time for --to is %q",
+				r.chain.last().ID, clock(lastSecond(paths[0])))
 			return errors.Join(slices.Concat([]error{gap, shipped}, damaged)...)
 		}
+
 		r.Meter.Begin("waiting for the newest binary logs", 0, "")
 		if err := sleep.For(ctx, r.MariaDB.LogsEvery/10); err != nil {
 			return err
@@ -127,21 +145,25 @@ func (r *restore) findLogs(ctx context.Context) error {
 	}
 }
 
-// nearEnd reports whether the binary logs to replay end close enough to the newest stored log to count as complete. until is
-// when they end, and furthest is the latest time that any server's logs reach. A large difference means lost changes: after
-// a failover, the new primary's logs may not connect to the backup. A small one at most adds a note for the user, because
-// servers copy their logs at different moments, and a replica takes up to a minute to notice a dead primary.
+// nearEnd reports whether the binary logs to replay end close enough to the newest stored log to
+// count as complete. until is when they end, and furthest is the latest time that any server's logs
+// reach. A large difference means lost changes: after a failover, the new primary's logs may not
+// connect to the backup. A small one at most adds a note for the user, because servers copy their
+// logs at different moments, and a replica takes up to a minute to notice a dead primary.
 func (r *restore) nearEnd(until, furthest time.Time) bool {
 	every := 10 * time.Second
 	if r.MariaDB != nil {
 		every = max(every, r.MariaDB.LogsEvery)
 	}
+
 	switch more := furthest.Sub(until); {
 	case more > time.Minute+2*every:
 		return false
 	case more > every+2*time.Second:
-		r.result.Notes.Add("other binary logs go on until %s, but don't follow this backup: the restore lacks their changes", clock(furthest))
+		r.result.Notes.Add("other binary logs go on until %s, but don't follow this backup: the restore lacks their changes",
+			clock(furthest))
 	}
+
 	return true
 }
 
@@ -154,12 +176,15 @@ func (r *restore) shipOwn(ctx context.Context, db *catalog.Database) error {
 	if r.MariaDB == nil {
 		return nil
 	}
+
 	info, err := r.serverInfo(ctx)
 	if err == nil && info.Timeline != db.Timeline && info.ServerID != db.Position.Primary {
 		return nil
 	}
+
 	if err := r.ship(ctx, r.newShipper()); !errors.Is(err, mariadb.ErrDown) {
 		return err
 	}
+
 	return nil
 }

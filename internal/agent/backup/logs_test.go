@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestEndAfterFailover: the logs that follow the backup end with its server. The new primary's log began before that, and goes on.
+// TestEndAfterFailover: the logs that follow the backup end with its server. The new primary's log
+// began before that, and goes on.
 func TestEndAfterFailover(t *testing.T) {
 	died := time.Date(2025, 3, 1, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
@@ -22,10 +23,12 @@ func TestEndAfterFailover(t *testing.T) {
 		site, err := Open(t.Context(), Config{Repository: store.Config{Path: t.TempDir()}}, t.TempDir())
 		must.NoError(t, err)
 		defer site.Close()
+
 		for key, until := range map[string]time.Time{"1-a/log": died, "2-b/log": died.Add(c.more)} {
 			log := binlog.Log{Key: key, Server: 7, Created: died.Add(-24 * time.Hour), Until: until}
 			must.NoError(t, site.repo.PutRecord(t.Context(), binlog.Folder+"/"+key+"/log.json", log))
 		}
+
 		b := &catalog.Backup{Entry: catalog.Entry{Database: &catalog.Database{Position: binlog.Position{Log: "1-a/log"}}}}
 		r := restore{Site: site, Request: Request{End: true}, chain: chain{b}}
 		err = r.findLogs(t.Context())

@@ -35,6 +35,7 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	s := p.snapshot()
 	last := cmp.Or(s.Last, &Job{})
 	proven := cmp.Or(s.Proven, &Job{})
+
 	gauge(lastMetric, seconds(last.Time))
 	gauge(lastTookMetric, last.Seconds)
 	gauge(provenMetric, seconds(proven.Time))
@@ -44,6 +45,7 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	gauge(backupsMetric, float64(s.Broken), "broken")
 	gauge(incompleteMetric, float64(min(len(cmp.Or(s.Incomplete, &Incomplete{}).Lacks), 1)))
 	gauge(bytesMetric, float64(s.Bytes))
+
 	for _, task := range []string{taskBackup, taskVerify, taskLogs, taskSchedule, taskAnnounce} {
 		gauge(failingMetric, float64(min(len(s.Problems[task]), 1)), task)
 	}

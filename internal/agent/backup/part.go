@@ -45,13 +45,21 @@ const (
 
 func newPart(h daemon.Host, trees func(daemon.Host) []SyncedTree, adminPort func(daemon.Host) *mariadb.AdminPort) daemon.Part[Config] {
 	folder, _ := os.Getwd() // without one, no relative path works
-	return &part{host: h, trees: trees, adminPort: adminPort, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Folder: folder, Problems: map[string]string{}}}
+	return &part{
+		host:      h,
+		trees:     trees,
+		adminPort: adminPort,
+		ended:     map[string]time.Time{},
+		changed:   make(chan struct{}),
+		state:     PartState{State: h.State, Folder: folder, Problems: map[string]string{}},
+	}
 }
 
 // Set takes new settings. A running job finishes with the old ones.
 func (p *part) Set(c Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	close(p.changed)
 	c.Repository = c.Repository.PacedBy(&p.dialer)
 	p.config = c
@@ -70,12 +78,15 @@ func (p *part) Status() any { return p.snapshot() }
 func (p *part) snapshot() PartState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	s := p.state
 	s.Overdue = p.config.overdue(s.Last, time.Now()) // here, because the scheduler may be what hangs
 	s.Problems = maps.Clone(s.Problems)
+
 	if s.Running != "" {
 		s.Progress = new(p.meter.Report())
 	}
+
 	return s
 }
 
@@ -91,24 +102,29 @@ func (p *part) Run(ctx context.Context) error {
 // A turn runs one iteration of a background task, such as copying binary logs, and returns the pause before the next.
 type turn func(context.Context) (time.Duration, error)
 
-// loop runs a background task until ctx ends. It opens the repository, gets the task's function from the callback begin, and
-// calls that function repeatedly. When the configuration changes, it starts over.
+// loop runs a background task until ctx ends. It opens the repository, gets the task's function
+// from the callback begin, and calls that function repeatedly. When the configuration changes, it
+// starts over.
 func (p *part) loop(ctx context.Context, task string, begin func(*Site) turn) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
 		config := p.config
 		changed := p.changed
 		p.mu.Unlock()
+
 		wait := func(d time.Duration, err error) (goOn bool) {
 			p.report(ctx, task, err)
+
 			select {
 			case <-time.After(d):
 				return true
 			case <-changed:
 			case <-ctx.Done():
 			}
+
 			return false
 		}
+
 		site, err := Open(ctx, config, p.host.State)
 		if err != nil {
 			p.report(ctx, taskAnnounce, err) // once, and not for each loop
@@ -118,11 +134,14 @@ func (p *part) loop(ctx context.Context, task string, begin func(*Site) turn) {
 			wait(config.beat(), err)
 			continue
 		}
+
 		site.Trees = func() []SyncedTree { return p.trees(p.host) }
 		site.AdminPort = func() *mariadb.AdminPort { return p.adminPort(p.host) }
+
 		for do, goOn := begin(site), true; goOn; {
 			goOn = wait(do(ctx))
 		}
+
 		site.Close()
 	}
 }
@@ -136,6 +155,7 @@ func (p *part) report(ctx context.Context, task string, err error) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	var failed bool
 	p.update(func(s *PartState) {
 		_, failed = s.Problems[task]
@@ -144,6 +164,7 @@ func (p *part) report(ctx context.Context, task string, err error) {
 			s.Problems[task] = err.Error()
 		}
 	})
+
 	switch job := task == taskBackup || task == taskVerify; {
 	case err != nil && (job || !failed):
 		p.host.Emit(daemon.Event{State: "FAILED", Level: slog.LevelError, Subject: task, Message: err.Error()})
@@ -166,10 +187,12 @@ func (p *part) shipper(s *Site) turn {
 		if s.MariaDB == nil || s.MariaDB.LogsEvery == 0 {
 			return time.Hour, nil
 		}
+
 		err := s.ship(ctx, shipper)
 		if err == nil && shipper.Active() {
 			p.update(func(state *PartState) { state.Shipped = s.Now() })
 		}
+
 		return s.MariaDB.LogsEvery, err
 	}
 }

@@ -21,22 +21,27 @@ type Preflight = wire.RestorePreflight
 // Preflight checks a restore of either a folder or a database. Unlike a dry run, it does not wait for a running backup.
 func (s *Site) Preflight(ctx context.Context, q Request) (*Preflight, error) {
 	if now := s.Now(); q.To.After(now) {
-		return nil, fmt.Errorf("that time is %v in the future, by this server's clock", q.To.Sub(now).Truncate(time.Second)+time.Second)
+		return nil, fmt.Errorf("that time is %v in the future, by this server's clock",
+			q.To.Sub(now).Truncate(time.Second)+time.Second)
 	}
+
 	q.DryRun = true
 	r := &restore{Site: s, Request: q}
 	err := r.plan(ctx)
+
 	if r.tables.Live != nil {
 		defer r.tables.Live.Close()
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	b := r.chain.last()
 	p := &Preflight{Backup: b.ID, Time: r.asOf, Proven: b.Valid() && !b.Check.Proven.IsZero(), Lacks: r.result.Lacks}
 	if q.Folder != "" {
 		return p, r.checkFolder(ctx, p)
 	}
+
 	return p, r.checkTables(ctx, p)
 }
 
@@ -45,17 +50,21 @@ func (r *restore) checkFolder(ctx context.Context, p *Preflight) error {
 	if err != nil {
 		return err
 	}
+
 	folder, err := r.inManifest(m, r.Folder)
 	if err != nil {
 		return err
 	}
+
 	if err := r.checkReplace(m, folder); err != nil {
 		return err
 	}
+
 	r.noteLinks(m, folder)
 	p.Time, p.Lacks, p.Nested = r.chain.last().Started, r.result.Lacks, r.nested(folder)
 	_, p.Needed = m.Total(folder)
 	p.Free, err = freeBytes(cmp.Or(r.Into, folder))
+
 	return err
 }
 
@@ -64,15 +73,19 @@ func (r *restore) checkTables(ctx context.Context, p *Preflight) error {
 	if err != nil {
 		return err
 	}
+
 	p.Missing = !slices.ContainsFunc(tables, r.wanted)
 	if p.Missing && !r.replays() {
 		item := r.databaseItem(r.Database)
-		return fmt.Errorf("backup %s has no %s %q: check the name, or give a time at which it existed", p.Backup, item.Kind, item.Name)
+		return fmt.Errorf("backup %s has no %s %q: check the name, or give a time at which it existed",
+			p.Backup, item.Kind, item.Name)
 	}
+
 	info, err := r.tables.Live.Info(ctx)
 	if err != nil {
 		return err
 	}
+
 	// Even one table needs the whole server unpacked. The catalog has only the compressed size.
 	p.Needed = max(mariadb.Size(info.Data), r.chain[0].Database.Archive.Size)
 	p.Free, err = freeBytes(cmp.Or(r.Work, r.state))
@@ -84,9 +97,11 @@ func freeBytes(path string) (int64, error) {
 	for !exists(path) && path != filepath.Dir(path) {
 		path = filepath.Dir(path)
 	}
+
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil {
 		return 0, fmt.Errorf("read the free space of %s: %w", path, err)
 	}
+
 	return int64(fs.Bavail) * fs.Frsize, nil
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 )
 
-// Pruned lists which backups the retention rules keep or delete, and which binary logs and unfinished backups they delete.
+// Pruned lists which backups the retention rules keep or delete, and which binary logs and
+// unfinished backups they delete.
 type Pruned struct {
 	Backups    []Verdict `json:"backups"`
 	Logs       []string  `json:"binary_logs,omitempty"` // folders that go
@@ -44,6 +45,7 @@ func (s *Site) Prune(ctx context.Context, dry bool) (*Pruned, error) {
 		}
 		defer end()
 	}
+
 	return s.prune(ctx, dry)
 }
 
@@ -51,18 +53,22 @@ func (s *Site) prune(ctx context.Context, dry bool) (*Pruned, error) {
 	if p, err := s.pruneAtStore(ctx, dry); p != nil || err != nil {
 		return p, err
 	}
+
 	p, err := s.planPrune(ctx)
 	if err != nil || dry || len(p.removed())+len(p.Logs)+len(p.Unfinished) == 0 {
 		return p, err
 	}
+
 	lock, err := s.lock(ctx, verifying)
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Close()
+
 	if p, err = s.planPrune(ctx); err != nil { // that verify may have found damage
 		return nil, err
 	}
+
 	return p, s.removePruned(ctx, p)
 }
 
@@ -73,6 +79,7 @@ func (s *Site) removePruned(ctx context.Context, p *Pruned) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -90,27 +97,35 @@ func (s *Site) planKeeping(ctx context.Context, c *catalog.Catalog, keep map[*ca
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Pruned{Backups: []Verdict{}}
 	var kept []*catalog.Backup
 	for _, b := range c.Backups {
 		if errors.Is(b.Unreadable, archive.ErrNewer) { // it may stand on any of the others
 			return nil, b.Unreadable
 		}
+
 		p.Backups = append(p.Backups, Verdict{b.ID, b.Size(), keep[b]})
 		if keep[b] != "" {
 			kept = append(kept, b)
 		}
 	}
+
 	if s.Keep.Doubtful {
 		return p, nil
 	}
+
 	p.Logs = logs.Expired(catalog.Positions(kept))
+
 	for _, id := range c.Unfinished {
 		// Another server may still be writing this backup, so delete it only together with a newer backup.
 		gone := p.removed()
-		if len(gone) > 0 && id < gone[0] && !slices.ContainsFunc(kept, func(b *catalog.Backup) bool { return b.Parent == id }) {
+		if len(gone) > 0 &&
+			id < gone[0] &&
+			!slices.ContainsFunc(kept, func(b *catalog.Backup) bool { return b.Parent == id }) {
 			p.Unfinished = append(p.Unfinished, id)
 		}
 	}
+
 	return p, nil
 }

@@ -13,40 +13,48 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 )
 
-// pruneAppendOnly prunes on the store's machine. The rules in keep and all recent files may come from an intruder. So it
-// removes only what a newer full backup had already replaced when the policy's period began.
+// pruneAppendOnly prunes on the store's machine. The rules in keep and all recent files may come
+// from an intruder. So it removes only what a newer full backup had already replaced when the
+// policy's period began.
 func pruneAppendOnly(ctx context.Context, f *served.Folder, folder string, keep catalog.Retention, dry bool) (*Pruned, error) {
 	policy, err := f.Policy()
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := openLocal(ctx, folder, keep)
 	if err != nil {
 		return nil, err
 	}
 	defer s.Close()
+
 	work, end, err := s.begin(ctx, changing)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
+
 	start := policy.Start()
 	rewound := filepath.Join(work, "past")
 	if err := f.Rewind(start, rewound); err != nil {
 		return nil, err
 	}
+
 	past, err := openLocal(ctx, rewound, catalog.Retention{Full: 1})
 	if err != nil {
 		return nil, err
 	}
 	defer past.Close()
+
 	p, err := s.planWithin(ctx, past)
 	if err != nil || dry {
 		return p, err
 	}
+
 	if err := cmp.Or(s.removePruned(ctx, p), f.Forget(start)); err != nil {
 		return nil, err
 	}
+
 	return p, nil
 }
 
@@ -56,14 +64,17 @@ func (s *Site) planWithin(ctx context.Context, past *Site) (*Pruned, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	oldLogs, _, err := binlog.Load(ctx, past.repo)
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := s.Catalog(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	keep := c.Keep(s.Keep)
 	expired := old.removed()
 	for _, b := range c.Backups {
@@ -71,11 +82,14 @@ func (s *Site) planWithin(ctx context.Context, past *Site) (*Pruned, error) {
 			keep[b] = cmp.Or(keep[b], "append-only")
 		}
 	}
+
 	c.KeepBases(keep)
+
 	p, err := s.planKeeping(ctx, c, keep)
 	if err != nil {
 		return nil, err
 	}
+
 	expired = oldLogs.Expired(catalog.Positions(slices.Collect(maps.Keys(keep))))
 	p.Logs = slices.DeleteFunc(p.Logs, func(folder string) bool {
 		return !slices.Contains(expired, folder) || !s.sameFiles(ctx, past, folder)

@@ -47,18 +47,23 @@ func appendOnlySite(t *testing.T, days int) *Site {
 	s := siteToPrune(t)
 	files, err := s.repo.List(t.Context(), "")
 	must.NoError(t, err)
+
 	for _, f := range files {
 		must.NoError(t, os.Chtimes(s.Repository.Path+"/"+f.Name, january(5), january(5)))
 	}
+
 	f, err := served.Open(s.Repository.Path)
 	must.NoError(t, err)
 	must.NoError(t, errors.Join(f.SetDays(days), f.Close()))
+
 	ours, theirs := net.Pipe()
 	done := make(chan error)
 	go func() { done <- Serve(t.Context(), s.Repository.Path, theirs) }()
+
 	c, err := sftp.NewClientPipe(ours, ours)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, errors.Join(c.Close(), <-done)) })
+
 	s.repo.Store = servedStore{s.repo.Store, c}
 	return s
 }
@@ -86,12 +91,14 @@ func TestForgedBackupsExpireNothing(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			synctest.Test(t, func(t *testing.T) {
 				s := appendOnlySite(t, row.days)
 				s.Keep = row.keep
 				_, err := s.Prune(t.Context(), true)
 				must.NoError(t, err)
 				wantFolders(t, s, all)
+
 				for _, record := range row.records {
 					switch r := record.(type) {
 					case *catalog.Entry:
@@ -100,6 +107,7 @@ func TestForgedBackupsExpireNothing(t *testing.T) {
 						must.NoError(t, s.repo.PutRecord(t.Context(), "binlog/"+r.Key+"/log.json", r))
 					}
 				}
+
 				_, err = s.Prune(t.Context(), false)
 				must.NoError(t, err)
 				wantFolders(t, s, row.want)
@@ -116,6 +124,7 @@ func TestAppendOnlyReportsItsFaults(t *testing.T) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}
+
 		must.NoError(t, os.MkdirAll(s.pending(idOf(4)), 0o700))
 		_, err := s.tidy(t.Context()) // an interrupted backup is no fault
 		must.NoError(t, err)

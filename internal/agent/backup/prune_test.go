@@ -22,12 +22,13 @@ import (
 func january(day int) time.Time { return time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC) }
 func idOf(day int) string       { return fmt.Sprintf("202601%02d-000000-full-0000", day) }
 
-// siteToPrune returns a site that keeps one full backup. Days 1, 3 and 5 each have one, and a binary log. The backups of days 2
-// and 4 are unfinished.
+// siteToPrune returns a site that keeps one full backup. Days 1, 3 and 5 each have one, and a
+// binary log. The backups of days 2 and 4 are unfinished.
 func siteToPrune(t *testing.T) *Site {
 	s, err := Open(t.Context(), Config{Repository: store.Config{Path: t.TempDir()}, Keep: catalog.Retention{Full: 1}}, t.TempDir())
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, s.Close()) })
+
 	for day := 1; day <= 5; day++ {
 		data := archive.File{Name: idOf(day) + "/data"}
 		must.NoError(t, s.repo.Put(t.Context(), data.Name, strings.NewReader("")))
@@ -38,18 +39,22 @@ func siteToPrune(t *testing.T) *Site {
 			must.NoError(t, s.repo.PutRecord(t.Context(), "binlog/"+at.Log+"/log.json", binlog.Log{Key: at.Log, Server: 1, Until: at.Time}))
 		}
 	}
+
 	return s
 }
 
 // wantFolders checks the days of the backups and logs that have a file in the repository.
 func wantFolders(t *testing.T, s *Site, want string) {
 	t.Helper()
+
 	files, err := s.repo.List(t.Context(), "")
 	must.NoError(t, err)
+
 	var folders []string
 	for _, f := range files {
 		folders = append(folders, path.Dir(f.Name))
 	}
+
 	short := strings.NewReplacer(". ", "", "2026010", "", "-000000-full-0000", "", "binlog/", "log")
 	if got := short.Replace(strings.Join(slices.Compact(folders), " ")); got != want {
 		t.Errorf("the repository has %q, want %q", got, want)
@@ -75,9 +80,11 @@ func TestPrune(t *testing.T) {
 				time.Sleep(time.Until(row.now))
 				s := siteToPrune(t)
 				s.Keep = row.keep
+
 				planned, err := s.Prune(t.Context(), true)
 				must.NoError(t, err)
 				wantFolders(t, s, all)
+
 				done, err := s.Prune(t.Context(), false)
 				must.NoError(t, err)
 				wantFolders(t, s, row.want)
@@ -112,10 +119,12 @@ func TestPruneHeedsARunningVerify(t *testing.T) {
 		done := make(chan error)
 		lock, err := s.lock(t.Context(), verifying)
 		must.NoError(t, err)
+
 		go func() {
 			_, err := s.Prune(t.Context(), false)
 			done <- err
 		}()
+
 		synctest.Wait()
 		must.NoError(t, s.repo.PutRecord(t.Context(), idOf(5)+"/verified.json", catalog.Check{Damage: "a wrong hash"}))
 		must.NoError(t, lock.Close())

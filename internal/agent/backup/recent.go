@@ -15,10 +15,15 @@ func recent(c *catalog.Catalog) (list []Summary) {
 	for _, b := range c.Backups[max(0, len(c.Backups)-mostRecent):] {
 		if b.Unreadable == nil {
 			list = append(list, Summary{
-				BackupJob: Job{ID: b.ID, Kind: b.Kind, Time: b.Time, Seconds: b.Seconds}, Base: b.Parent, Bytes: b.Size(),
-				Proven: !b.Check.Proven.IsZero(), Partial: b.Partial, Broken: !b.Valid(),
+				BackupJob: Job{ID: b.ID, Kind: b.Kind, Time: b.Time, Seconds: b.Seconds},
+				Base:      b.Parent,
+				Bytes:     b.Size(),
+				Proven:    !b.Check.Proven.IsZero(),
+				Partial:   b.Partial,
+				Broken:    !b.Valid(),
 			})
 		}
 	}
+
 	return list
 }

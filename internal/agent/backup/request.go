@@ -44,6 +44,7 @@ func rootOf(b *catalog.Backup, path string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -57,10 +58,12 @@ func (q Request) lacks(b *catalog.Backup) error {
 	case q.tablesToo() && b.Database == nil:
 		return fmt.Errorf("%s has no database", b.ID)
 	case q.everything() && q.ID == "" && q.spoiled(b):
-		return fmt.Errorf("%s lacks a part of the site (%s): give its ID to restore the rest", b.ID, b.Missing()[0].Reason)
+		return fmt.Errorf("%s lacks a part of the site (%s): give its ID to restore the rest",
+			b.ID, b.Missing()[0].Reason)
 	case !q.To.IsZero() && b.Time.Unix() > q.To.Unix():
 		return fmt.Errorf("%s is before backup %s, taken at %s", clock(q.To), b.ID, clock(b.Time))
 	}
+
 	return nil
 }
 
@@ -71,6 +74,7 @@ func (r *restore) choose() (*catalog.Backup, error) {
 	if len(c.Backups) == 0 {
 		return nil, r.errEmpty()
 	}
+
 	if r.ID != "" {
 		b, err := c.Find(r.ID)
 		if err != nil {
@@ -78,10 +82,12 @@ func (r *restore) choose() (*catalog.Backup, error) {
 		}
 		return b, r.lacks(b)
 	}
+
 	fits := func(b *catalog.Backup) bool { return r.lacks(b) == nil && !r.spoiled(b) }
 	if c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() }) == nil { // an incomplete one is better than none
 		fits = func(b *catalog.Backup) bool { return r.lacks(b) == nil }
 	}
+
 	b := c.Newest(func(b *catalog.Backup) bool { return fits(b) || b.Unreadable != nil && r.To.IsZero() })
 	good := c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
 	switch {
@@ -95,5 +101,6 @@ func (r *restore) choose() (*catalog.Backup, error) {
 		r.result.Notes.Add("starting from an older backup, because %s", b.Problem)
 		return good, nil
 	}
+
 	return nil, fmt.Errorf("%s; to restore the newest good backup, give its ID: %s", b.Problem, good.ID)
 }

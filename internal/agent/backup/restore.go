@@ -56,6 +56,7 @@ func (s *Site) recover(ctx context.Context) error {
 	if err != nil && !errors.Is(err, mariadb.ErrDown) { // the table journal stays until MariaDB runs again
 		return fmt.Errorf("clean up after the last restore: %w", err)
 	}
+
 	return nil
 }
 
@@ -66,11 +67,20 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 		return result, err
 	}
 	defer end()
+
 	if err := s.recover(ctx); err != nil {
 		return result, err
 	}
+
 	started := time.Now()
-	r := &restore{Site: s, Request: q, work: work, folders: swap.Journal{Path: s.folderJournal()}, tables: mariadb.Transfer{Journal: s.tableJournal(), Beside: q.Beside}}
+	r := &restore{
+		Site:    s,
+		Request: q,
+		work:    work,
+		folders: swap.Journal{Path: s.folderJournal()},
+		tables:  mariadb.Transfer{Journal: s.tableJournal(), Beside: q.Beside},
+	}
+
 	err = r.plan(ctx)
 	if err == nil {
 		err = r.carryOut(ctx)
@@ -81,9 +91,11 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	if r.tables.Live != nil {
 		r.tables.Live.Close()
 	}
+
 	if err := s.recover(context.WithoutCancel(ctx)); err != nil {
 		r.result.Problems.Add("%v", err)
 	}
+
 	r.result.Seconds = time.Since(started).Round(time.Millisecond).Seconds()
 	return r.result, err
 }
@@ -97,40 +109,50 @@ func (r *restore) plan(ctx context.Context) (err error) {
 	if r.Beside && r.Folder != "" {
 		r.Into = r.copyFolder()
 	}
+
 	if r.Into != "" {
 		entries, err := os.ReadDir(r.Into)
 		if len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("--into %q: expected an empty or new folder", r.Into)
 		}
 	}
+
 	if r.catalog, err = r.Catalog(ctx); err != nil {
 		return err
 	}
+
 	if r.Folder != "" && r.catalog.Newest(func(b *catalog.Backup) bool { return rootOf(b, r.Folder) != "" }) == nil {
 		r.Folder = resolve(r.Folder)
 	}
+
 	b, err := r.choose()
 	if err != nil {
 		return err
 	}
 	defer func() { r.noteLacks(b) }()
+
 	r.result.ID = b.ID
 	r.asOf = cmp.Or(r.To, b.Time)
+
 	r.chain, err = r.catalog.Chain(b)
 	if err != nil || !r.wantsDatabase() {
 		return err
 	}
+
 	if r.chain.last().Database.Layout.LowerCase == 1 {
 		r.Database = strings.ToLower(r.Database)
 		r.Table = strings.ToLower(r.Table)
 	}
+
 	if err := r.avoidDamage(ctx); err != nil {
 		return err
 	}
+
 	b = r.chain.last()
 	if err := r.findServer(ctx); err != nil {
 		return err
 	}
+
 	if !r.replays() {
 		if r.datadir != "" && !r.DryRun {
 			_ = r.shipOwn(ctx, b.Database) // a last chance; the logs also stay in the old data directory
@@ -138,6 +160,7 @@ func (r *restore) plan(ctx context.Context) (err error) {
 	} else if err := r.findLogs(ctx); err != nil {
 		return err
 	}
+
 	return r.checkFilters(ctx)
 }
 
@@ -149,6 +172,7 @@ func (r *restore) carryOut(ctx context.Context) error {
 	if err == nil && r.datadir != "" {
 		err = mariadb.CheckUnused(r.datadir) // again: unpacking may have taken hours
 	}
+
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		if archive.Damaged(err) { // a mismatch may be this machine's fault, and is for a verify to record
 			r.blame(ctx, r.catalog, r.chain.last(), err)
@@ -156,14 +180,17 @@ func (r *restore) carryOut(ctx context.Context) error {
 		if r.Into != "" {
 			_ = os.RemoveAll(r.unfinished()) // its name says what it is
 		}
+
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
+
 	if r.DryRun || r.Into != "" {
 		return r.deliver()
 	}
 	if r.Beside {
 		return r.keepBeside(ctx)
 	}
+
 	return r.putInForce(context.WithoutCancel(ctx))
 }
 
@@ -178,10 +205,12 @@ func (r *restore) deliver() error {
 				return err
 			}
 		}
+
 		if err := os.Remove(r.unfinished()); err != nil {
 			return err
 		}
 	}
+
 	r.result.Items = r.staged
 	return nil
 }
@@ -190,31 +219,40 @@ func (r *restore) deliver() error {
 // the folders then still match the tables.
 func (r *restore) putInForce(ctx context.Context) error {
 	r.Meter.Begin("putting in force", 0, "")
+
 	for _, l := range r.tables.Loads {
 		if err := r.tables.Switch(ctx, l); err != nil {
 			return err
 		}
+
 		r.noteRoute(l)
+
 		item := r.databaseItem(l.Database)
 		if l.Replaced {
 			item.Aside = archive.Text(l.Old)
 		}
+
 		r.result.Items = append(r.result.Items, item)
 		if l.Problem != "" {
-			r.result.Problems.Add("a trigger, view, routine, event or foreign key of %q is missing: %s", l.Database, l.Problem)
+			r.result.Problems.Add("a trigger, view, routine, event or foreign key of %q is missing: %s",
+				l.Database, l.Problem)
 		}
 	}
+
 	if len(r.staged) == 0 {
 		return nil
 	}
+
 	if err := r.folders.Commit(); err != nil {
 		return err
 	}
+
 	for i, item := range r.staged {
 		if old := r.folders.Stages[i].Old(); exists(old) {
 			item.Aside = archive.Text(old)
 		}
 		r.result.Items = append(r.result.Items, item)
 	}
+
 	return nil
 }

@@ -19,11 +19,14 @@ func (r *restore) keepBeside(ctx context.Context) (err error) {
 	if err := r.tables.Keep(ctx, l); err != nil {
 		return err
 	}
+
 	item := r.databaseItem(l.New)
 	r.Meter.Begin("comparing tables", 0, "")
+
 	if item.Rows, err = r.tables.Count(ctx, l); err != nil { // damage there may be the reason for this restore
 		r.result.Notes.Add("can't count the live rows: %v", err)
 	}
+
 	r.result.Items = []Item{item}
 	return nil
 }

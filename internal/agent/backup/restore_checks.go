@@ -9,33 +9,40 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/tree"
 )
 
-// livePath returns where a path of the backup is now, and the backed-up folder that holds it. The administrator may have moved that
-// folder and left a link.
+// livePath returns where a path of the backup is now, and the backed-up folder that holds it. The
+// administrator may have moved that folder and left a link.
 func (r *restore) livePath(target string) (live, liveRoot string) {
 	root := rootOf(r.chain.last(), target)
 	return resolve(root) + target[len(root):], resolve(root)
 }
 
-// checkReplace returns an error if the live file or folder at target can't be replaced with an exact copy of the backup's,
-// for example because only root can restore its owner. It changes nothing.
+// checkReplace returns an error if the live file or folder at target can't be replaced with an
+// exact copy of the backup's, for example because only root can restore its owner. It changes
+// nothing.
 func (r *restore) checkReplace(m tree.Manifest, target string) error {
 	if r.Into != "" {
 		return nil
 	}
+
 	live, _ := r.livePath(target)
+
 	// A link below the backed-up folder is the site's, and must not lead root elsewhere.
 	if parent := filepath.Dir(live); resolve(parent) != parent {
 		return fmt.Errorf("%q now leads through a symbolic link: restore the folder that holds the link", parent)
 	}
+
 	if link, err := os.Readlink(live); err == nil && link == string(m[target].Link) && r.Folder != "" {
 		return fmt.Errorf("%q is only a link, and has not changed: %s", target, r.aboutTarget(m, target))
 	}
+
 	if uid := os.Geteuid(); uid != 0 {
 		for path, item := range m {
 			if item.UID != uid && tree.Within(path, target) {
-				return fmt.Errorf("%q belongs to uid %d, and only root can restore that: run this as root, or use --into", path, item.UID)
+				return fmt.Errorf("%q belongs to uid %d, and only root can restore that: run this as root, or use --into",
+					path, item.UID)
 			}
 		}
 	}
+
 	return swap.Check(live)
 }

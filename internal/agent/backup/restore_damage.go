@@ -26,6 +26,7 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	if err != nil || len(damaged) == 0 {
 		return err
 	}
+
 	first := slices.IndexFunc(damaged, r.wanted)
 	older := r.catalog.Newest(func(b *catalog.Backup) bool {
 		if r.lacks(b) != nil || !b.Valid() || b.Database == nil {
@@ -36,23 +37,31 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	})
 	switch {
 	case r.ID == "" && older != nil && r.tablesToo() && r.Folder == "" && (r.replays() || r.Table != "" && first >= 0):
-		r.result.Notes.Add("starting from an older backup, because %s lacks the damaged table %q", b.ID, damaged[max(first, 0)])
+		r.result.Notes.Add("starting from an older backup, because %s lacks the damaged table %q",
+			b.ID, damaged[max(first, 0)])
 		r.result.ID = older.ID
+
 		if r.To.IsZero() {
 			r.asOf = older.Time
 		}
+
 		r.chain, err = r.catalog.Chain(older)
 		return err
+
 	case first >= 0 && r.Table != "" && older == nil:
 		return fmt.Errorf("table %q was damaged when %s was taken, and no other backup has it", damaged[first], b.ID)
+
 	case first >= 0 && older != nil && (r.Table != "" || r.ID == ""):
-		return fmt.Errorf("%s lacks the damaged table %q: give the ID %s for the newest backup that has it, or this one's to restore the rest", b.ID, damaged[first], older.ID)
+		return fmt.Errorf("%s lacks the damaged table %q: give the ID %s for the newest backup that has it, or this one's to restore the rest",
+			b.ID, damaged[first], older.ID)
 	}
+
 	r.tables.Missing = damaged
 	for _, t := range damaged {
 		if r.wanted(t) {
 			r.result.Problems.Add("table %q is not restored: it was damaged when %s was taken", t, b.ID)
 		}
 	}
+
 	return nil
 }

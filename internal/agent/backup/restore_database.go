@@ -17,8 +17,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/flavor"
 )
 
-// findServer decides how to restore the database: through SQL if the server runs, or by replacing its data directory if it
-// is stopped.
+// findServer decides how to restore the database: through SQL if the server runs, or by replacing
+// its data directory if it is stopped.
 func (r *restore) findServer(ctx context.Context) (err error) {
 	b := r.chain.last()
 	if r.Into != "" {
@@ -27,6 +27,7 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	if r.MariaDB == nil {
 		return errors.New("the backup has a database, but the configuration has no mariadb block: add one, or use --folder or --into")
 	}
+
 	r.tables.Live, err = r.MariaDB.Connect(ctx)
 	if err == nil {
 		err = checkFit(b, r.tables.Live.Version())
@@ -34,6 +35,7 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	if err == nil || errors.Is(err, mariadb.ErrDown) {
 		err = cmp.Or(mariadb.CheckProgram(ctx, b.Database.Server()), err)
 	}
+
 	switch {
 	case err == nil && r.DryRun:
 		return r.tables.Live.CheckPrimary(ctx)
@@ -42,12 +44,16 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	case !errors.Is(err, mariadb.ErrDown):
 		return err
 	case r.Database != "":
-		return fmt.Errorf("%w: start it to restore a database or a table, or restore all of it with --%s", err, r.dataName())
+		return fmt.Errorf("%w: start it to restore a database or a table, or restore all of it with --%s",
+			err, r.dataName())
 	}
+
 	r.datadir = resolve(cmp.Or(r.MariaDB.Data, string(r.chain.last().Database.Data)))
 	if found := mariadb.FlavorIn(r.datadir); found != "" && found != r.flavor() {
-		return fmt.Errorf("%s is a backup of %s, but %s has the data of %s: restore with --into", b.ID, r.flavor(), r.datadir, found)
+		return fmt.Errorf("%s is a backup of %s, but %s has the data of %s: restore with --into",
+			b.ID, r.flavor(), r.datadir, found)
 	}
+
 	return mariadb.CheckUnused(r.datadir)
 }
 
@@ -57,7 +63,8 @@ func checkFit(b *catalog.Backup, live flavor.Version) error {
 	if then.Flavor == live.Flavor && (live.Flavor == flavor.MariaDB || then.Series() == live.Series()) {
 		return nil
 	}
-	return fmt.Errorf("%s is a backup of %s, but this server is %s: restore it on %s %s", b.ID, then, live, then.Flavor, then.Series())
+	return fmt.Errorf("%s is a backup of %s, but this server is %s: restore it on %s %s",
+		b.ID, then, live, then.Flavor, then.Series())
 }
 
 // flavor returns the flavor of the backup's database, or else what the configuration calls the server.
@@ -68,6 +75,7 @@ func (r *restore) flavor() flavor.Flavor {
 	case r.MariaDB != nil:
 		return r.MariaDB.Name()
 	}
+
 	return flavor.MariaDB
 }
 
@@ -88,6 +96,7 @@ func (r *restore) databaseItem(database string) Item {
 		kind = "table"
 		name = database + "." + r.Table
 	}
+
 	return Item{Kind: kind, Name: archive.Text(name), Time: r.asOf}
 }
 
@@ -102,29 +111,36 @@ func (r *restore) stageDatabase(ctx context.Context) error {
 	case r.tables.Live != nil:
 		return r.revive(ctx, filepath.Join(r.work, "mariadb"), r.stageTables)
 	}
+
 	shutdown := func(ctx context.Context, s *mariadb.Scratch) error { return s.Shutdown(ctx) }
 	r.staged = append(r.staged, r.databaseItem(""))
+
 	if r.Into != "" {
 		if err := os.MkdirAll(r.unfinished(), 0o700); err != nil {
 			return err
 		}
 		return r.revive(ctx, filepath.Join(r.unfinished(), r.dataName()), shutdown)
 	}
+
 	stage, err := r.folders.Stage(r.datadir, r.datadir)
 	if err != nil {
 		return err
 	}
+
 	data := filepath.Join(stage.New(), "mariadb")
 	if err := r.revive(ctx, data, shutdown); err != nil {
 		return err
 	}
+
 	if err := errors.Join(mariadb.KeepOwnFiles(data, r.datadir), mariadb.HandOver(data, r.datadir)); err != nil {
 		return err
 	}
+
 	r.result.Notes.Add("start %s now; its replicas must be cloned again, and the next backup will be a full one", r.flavor())
 	if options := r.chain.last().Database.Layout.Needs(); len(options) > 0 {
 		r.result.Notes.Add("%s's configuration must have %s", r.flavor(), strings.Join(options, " and "))
 	}
+
 	return stage.Plan(data, nil)
 }
 
@@ -135,16 +151,19 @@ func (r *restore) listDatabases(ctx context.Context) error {
 	if r.Database != "" && !slices.ContainsFunc(tables, r.wanted) {
 		r.result.Notes.Add("%s itself has no such table: check the name", r.result.ID)
 	}
+
 	if r.Database != "" || r.tables.Live == nil {
 		r.staged = append(r.staged, r.databaseItem(r.Database))
 		return err
 	}
+
 	for _, t := range tables {
 		item := r.databaseItem(t.Database)
 		if !wire.IsDroverDatabase(t.Database) && !slices.Contains(r.staged, item) {
 			r.staged = append(r.staged, item)
 		}
 	}
+
 	return err
 }
 
@@ -154,19 +173,23 @@ func (r *restore) revive(ctx context.Context, data string, use func(context.Cont
 	if err := r.unpackDatabase(ctx, r.chain, data); err != nil {
 		return err
 	}
+
 	scratch, err := r.proveDatabase(ctx, r.chain.last().Database, data, r.work, r.wanted, &r.result.Compared)
 	if err != nil {
 		return err
 	}
 	defer scratch.Close()
+
 	if err := scratch.Forget(ctx, r.tables.Missing); err != nil {
 		return err
 	}
+
 	if r.replays() {
 		if err := r.replay(ctx, scratch); err != nil {
 			return fmt.Errorf("replay the binary logs: %w", err)
 		}
 	}
+
 	return use(ctx, scratch)
 }
 
@@ -176,9 +199,11 @@ func (r *restore) replay(ctx context.Context, scratch *mariadb.Scratch) error {
 	if err != nil || replay.Transactions == 0 {
 		return err
 	}
+
 	if err := scratch.Replay(ctx, replay.Files, replay.Offset, r.step("replaying", "transactions")(int64(replay.Transactions))); err != nil {
 		return err
 	}
+
 	return r.checkStatements(ctx, scratch, replay)
 }
 
@@ -186,27 +211,34 @@ func (r *restore) stageTables(ctx context.Context, scratch *mariadb.Scratch) (er
 	if r.tables.Replicas, err = r.replicas(ctx); err != nil {
 		return fmt.Errorf("read the servers' notes: %w", err)
 	}
+
 	r.tables.Salvage = r.copyFolder()
+
 	databases := []string{r.Database}
 	if r.Database == "" {
 		live, err := r.tables.Live.Databases(ctx)
 		if err != nil {
 			return err
 		}
+
 		if databases, err = scratch.Databases(ctx); err != nil {
 			return err
 		}
+
 		for _, name := range live {
 			if !slices.Contains(databases, name) {
 				r.result.Notes.Add("database %q did not exist then; it stays as it is", name)
 			}
 		}
+
 		r.result.Notes.Add("accounts and grants stay as they are; to restore them too, stop %s first", r.flavor())
 	}
+
 	for _, name := range databases {
 		if err := r.tables.Stage(ctx, scratch.Conn, name, r.Table, r.step("loading tables", "rows")); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

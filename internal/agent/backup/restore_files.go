@@ -12,19 +12,23 @@ import (
 func (r *restore) stageFiles(ctx context.Context) error {
 	b := r.chain.last()
 	targets := []string{r.Folder}
+
 	if b.Files == nil || r.Folder == "" && !r.everything() {
 		return nil
 	}
 	if r.Folder == "" {
 		targets = convert[string](b.Files.Folders)
 	}
+
 	m, err := r.manifest(ctx, r.chain)
 	if err != nil {
 		return err
 	}
+
 	if r.replays() {
 		r.result.Notes.Add("files have no log to replay: they are as the backup found them at %s", clock(b.Started))
 	}
+
 	for i := range targets {
 		if targets[i], err = r.inManifest(m, targets[i]); err != nil {
 			return err
@@ -33,9 +37,11 @@ func (r *restore) stageFiles(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for _, target := range targets {
 		r.noteLinks(m, target)
 		r.result.Nested = append(r.result.Nested, r.nested(target)...)
+
 		item := Item{Kind: "folder", Name: archive.Text(target), Time: b.Started}
 		if !m[target].Mode.IsDir() {
 			item.Kind = "file"
@@ -43,6 +49,7 @@ func (r *restore) stageFiles(ctx context.Context) error {
 		if r.Into != "" {
 			item.Name = archive.Text(filepath.Join(r.Into, "files", target))
 		}
+
 		r.staged = append(r.staged, item)
 		if !r.DryRun {
 			if err := r.stageFolder(ctx, m, target); err != nil {
@@ -50,18 +57,22 @@ func (r *restore) stageFiles(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }
 
-// inManifest returns path as it appears in the backup's list of files (m), following symbolic links if needed. It fails if
-// the backup lacks the path.
+// inManifest returns path as it appears in the backup's list of files (m), following symbolic links
+// if needed. It fails if the backup lacks the path.
 func (r *restore) inManifest(m tree.Manifest, path string) (string, error) {
 	if _, known := m[path]; !known {
 		path = resolve(path) // such as current/uploads, where current is a link
 	}
+
 	if _, known := m[path]; !known {
-		return "", fmt.Errorf("%q is not in %s: check the name, or go back further with --to or an ID", path, r.chain.last().ID)
+		return "", fmt.Errorf("%q is not in %s: check the name, or go back further with --to or an ID",
+			path, r.chain.last().ID)
 	}
+
 	return path, nil
 }
 
@@ -72,21 +83,27 @@ func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target strin
 		}
 		return r.compareFiles(ctx, m, root, target, &r.result.Compared)
 	}
+
 	if r.Into != "" {
 		return build(filepath.Join(r.unfinished(), "files"))
 	}
+
 	root := rootOf(r.chain.last(), target)
 	live, liveRoot := r.livePath(target)
+
 	if err := r.checkReplace(m, target); err != nil { // again: unpacking the other folders may have taken hours
 		return err
 	}
+
 	stage, err := r.folders.Stage(live, liveRoot)
 	if err != nil {
 		return err
 	}
+
 	if err := build(stage.New()); err != nil {
 		return err
 	}
+
 	// If the target's parents are gone too, they come back with their owners and modes.
 	for ; target != root && !exists(filepath.Dir(live)); stage.Target = archive.Text(live) {
 		target, live = filepath.Dir(target), filepath.Dir(live)
@@ -94,5 +111,6 @@ func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target strin
 			return err
 		}
 	}
+
 	return stage.Plan(stage.New()+target, tree.Excludes(convert[string](r.chain.last().Files.Exclude)).Find(live))
 }

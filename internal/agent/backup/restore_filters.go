@@ -20,6 +20,7 @@ func (r *restore) checkFilters(ctx context.Context) error {
 	if err != nil || len(filters) == 0 && (db.Settings == nil || len(db.Settings.Filters.Replicate) == 0) {
 		return err
 	}
+
 	databases := []string{r.Database}
 	if r.Database == "" {
 		tables, err := r.notedTables(ctx, db.Notes)
@@ -28,19 +29,24 @@ func (r *restore) checkFilters(ctx context.Context) error {
 		}
 		databases = siteDatabases(tables)
 	}
+
 	for _, name := range databases {
 		if err := r.inexact(r.gap(name, filters)); err != nil {
 			return err
 		}
 	}
+
 	if len(filters) > 0 && r.replays() {
-		r.result.Notes.Add("with %s, the logs lack statements such as ALTER and TRUNCATE that were sent from a database that is not logged", filters[0].Name())
+		r.result.Notes.Add("with %s, the logs lack statements such as ALTER and TRUNCATE that were sent from a database that is not logged",
+			filters[0].Name())
 	}
+
 	return nil
 }
 
-// inexact handles a reason why the restored data may differ from the original; "" means none. It returns the reason as an
-// error, except with --beside or --into: those replace no live data, so it only adds a note for the user.
+// inexact handles a reason why the restored data may differ from the original; "" means none. It
+// returns the reason as an error, except with --beside or --into: those replace no live data, so it
+// only adds a note for the user.
 func (r *restore) inexact(reason string) error {
 	switch {
 	case reason == "":
@@ -49,6 +55,7 @@ func (r *restore) inexact(reason string) error {
 	default:
 		return fmt.Errorf("%s; to see what there is, add --beside or --into", reason)
 	}
+
 	return nil
 }
 
@@ -62,9 +69,11 @@ func (r *restore) checkStatements(ctx context.Context, scratch *mariadb.Scratch,
 	} else if settings != nil && settings.Format == "STATEMENT" {
 		function, err = scratch.Unrepeatable(ctx, r.Database)
 	}
+
 	if function == "" {
 		return err
 	}
+
 	return r.inexact(fmt.Sprintf("the site calls %s, and binlog_format=STATEMENT did not log the results: restore a backup as it is, without --to", function))
 }
 
@@ -75,28 +84,35 @@ func siteDatabases(tables []mariadb.Table) []string {
 			names[t.Database] = true
 		}
 	}
+
 	return slices.Sorted(maps.Keys(names))
 }
 
-// gap returns a message if a replication filter or binary log filter may have kept changes to database out of the backup or
-// of the logs to replay. Otherwise it returns "".
+// gap returns a message if a replication filter or binary log filter may have kept changes to
+// database out of the backup or of the logs to replay. Otherwise it returns "".
 func (r *restore) gap(database string, filters []mariadb.LogFilter) string {
 	b := r.chain.last()
 	if settings := b.Database.Settings; settings != nil {
 		if name := settings.Filters.Skips(database, r.Table); name != "" {
-			return fmt.Sprintf("%s is of a replica whose %s left out changes to %q: give the ID of a backup of the primary", b.ID, name, database)
+			return fmt.Sprintf("%s is of a replica whose %s left out changes to %q: give the ID of a backup of the primary",
+				b.ID, name, database)
 		}
 	}
+
 	for _, f := range filters {
 		switch {
 		case !f.Logs(database) && !r.replays():
-			return fmt.Sprintf("%s is of a replica, and its primary's %s left out the changes to %q: give the ID of a backup of the primary", b.ID, f.Name(), database)
+			return fmt.Sprintf("%s is of a replica, and its primary's %s left out the changes to %q: give the ID of a backup of the primary",
+				b.ID, f.Name(), database)
 		case !f.Logs(database):
-			return fmt.Sprintf("%s kept the changes to %q out of the binary logs: restore a backup as it is, without --to", f.Name(), database)
+			return fmt.Sprintf("%s kept the changes to %q out of the binary logs: restore a backup as it is, without --to",
+				f.Name(), database)
 		case f.Statements && r.replays():
-			return fmt.Sprintf("without binlog_format=ROW, %s may have kept changes to %q out of the binary logs: restore a backup as it is, without --to", f.Name(), database)
+			return fmt.Sprintf("without binlog_format=ROW, %s may have kept changes to %q out of the binary logs: restore a backup as it is, without --to",
+				f.Name(), database)
 		}
 	}
+
 	return ""
 }
 
@@ -109,27 +125,33 @@ func (r *restore) logFilters(ctx context.Context) (all []mariadb.LogFilter, err 
 		if err != nil {
 			return nil, err
 		}
+
 		for _, p := range index.Paths(db.Position) {
 			if !p.Own() {
 				all = append(all, p.Filters(r.asOf)...)
 			}
 		}
 	}
+
 	if !r.replays() {
 		return all, nil
 	}
+
 	for _, p := range r.logs {
 		all = append(all, p.Filters(r.To)...)
 	}
+
 	var own mariadb.LogFilter
 	if db.Settings != nil {
 		own = db.Settings.Filters.Log
 	} else if r.tables.Live != nil { // Drover 0.2.0 noted no filter, so today's is the best evidence
 		own, err = r.tables.Live.LogFilter(ctx)
 	}
+
 	if own.Name() != "" {
 		all = append(all, own)
 	}
+
 	return all, err
 }
 
@@ -139,19 +161,24 @@ func (s *Site) replicas(ctx context.Context) (known mariadb.Replicas, err error)
 	files, err := s.repo.List(ctx, catalog.ServersFolder)
 	for _, f := range files {
 		var note Server
-		if f.Partial() || s.repo.GetRecord(ctx, f.Name, &note) != nil || note.Role != FreshReplica && note.Role != StaleReplica {
+		if f.Partial() ||
+			s.repo.GetRecord(ctx, f.Name, &note) != nil ||
+			note.Role != FreshReplica && note.Role != StaleReplica {
 			continue // without a note, a replica counts as filtered
 		}
+
 		if note.Filtered {
 			known.Filtered = true
 		} else if note.ServerID != 0 && s.Now().Sub(note.Seen).Abs() <= s.Takeover {
 			known.Plain = append(known.Plain, note.ServerID)
 		}
 	}
+
 	return known, err
 }
 
-// noteRoute adds notes for the user about side effects of restoring one database (l), such as tables that no replica gets.
+// noteRoute adds notes for the user about side effects of restoring one database (l), such as
+// tables that no replica gets.
 func (r *restore) noteRoute(l *mariadb.Load) {
 	switch {
 	case l.Route == mariadb.Unlogged:
@@ -159,10 +186,13 @@ func (r *restore) noteRoute(l *mariadb.Load) {
 	case l.Route == mariadb.Refilled && l.Replaced:
 		r.result.Notes.Add("the tables of %q were filled in place, because a replica may have filters; only this server keeps the old ones", l.Database)
 	}
+
 	for _, name := range l.Guessed {
 		r.result.Notes.Add("event %q is enabled; a replica's backup does not say whether it was", l.Database+"."+name)
 	}
+
 	for _, t := range l.Damaged {
-		r.result.Notes.Add("%s could not open the old table %q: %s has only a placeholder, and its files are kept in %s", r.flavor(), t, l.Old, r.tables.Salvage)
+		r.result.Notes.Add("%s could not open the old table %q: %s has only a placeholder, and its files are kept in %s",
+			r.flavor(), t, l.Old, r.tables.Salvage)
 	}
 }

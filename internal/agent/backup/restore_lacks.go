@@ -43,11 +43,13 @@ func (r *restore) noteLacks(chosen *catalog.Backup) {
 			r.result.Lacks.Add("%s", l.Reason)
 		}
 	}
+
 	newer := r.catalog.Newest(func(b *catalog.Backup) bool {
 		return b.ID > chosen.ID && b.Valid() && (r.To.IsZero() || b.Time.Unix() <= r.To.Unix()) && r.spoiled(b)
 	})
 	if newer != nil && r.ID == "" {
-		r.result.Notes.Add("the newer backup %s is incomplete, so it is used only if you give its ID: %s", newer.ID, strings.Join(r.affected(newer).Reasons(), "; "))
+		r.result.Notes.Add("the newer backup %s is incomplete, so it is used only if you give its ID: %s",
+			newer.ID, strings.Join(r.affected(newer).Reasons(), "; "))
 	}
 }
 
@@ -58,8 +60,11 @@ func (r *restore) noteLinks(m tree.Manifest, target string) {
 		r.result.Notes.Add("%q is only a link: %s", target, r.aboutTarget(m, target))
 		return
 	}
+
 	for _, l := range b.Lacks {
-		inside := func(link string) bool { return tree.Within(link, target) && resolve(m.Target(link)) == string(l.Path) }
+		inside := func(link string) bool {
+			return tree.Within(link, target) && resolve(m.Target(link)) == string(l.Path)
+		}
 		if l.Kind == catalog.Linked && !r.everything() && slices.ContainsFunc(m.Links(), inside) {
 			r.result.Lacks.Add("%s", l.Reason)
 		}
@@ -75,7 +80,8 @@ func (r *restore) aboutTarget(m tree.Manifest, link string) string {
 	return fmt.Sprintf("its target %q is not in the backup", target)
 }
 
-// A NestedTree is a synced tree inside a folder that a restore replaces. It goes back in time with that folder, on all its servers.
+// A NestedTree is a synced tree inside a folder that a restore replaces. It goes back in time with
+// that folder, on all its servers.
 type NestedTree = wire.NestedTree
 
 // nested returns the synced trees below a folder.
@@ -83,11 +89,13 @@ func (r *restore) nested(folder string) (all []NestedTree) {
 	if r.Into != "" {
 		return nil
 	}
+
 	folder = resolve(folder)
 	for _, t := range r.syncedTrees() {
 		if path := resolve(t.Path); path != folder && tree.Within(path, folder) {
 			all = append(all, NestedTree{Name: t.Name, Path: t.Path})
 		}
 	}
+
 	return all
 }

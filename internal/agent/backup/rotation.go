@@ -37,8 +37,10 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 	if !keyring.Same(repository.Key, path) {
 		return nil
 	}
+
 	trial := filepath.Join(p.host.State, "trial.ssh")
 	defer os.Remove(trial) //nolint:errcheck // only root can read a leftover
+
 	return verifyKeys(repository.String(), c, func(key string) error {
 		repository.Key = trial
 		if key == c.Values()[0] {
@@ -46,10 +48,12 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 		} else if err := atomicfile.Write(trial, []byte(key), 0o600); err != nil {
 			return err
 		}
+
 		s, err := store.Open(ctx, repository)
 		if err != nil {
 			return err
 		}
+
 		return s.Close()
 	})
 }
@@ -59,15 +63,20 @@ func verifyKeys(place string, c secrets.Change, login func(key string) error) er
 	if err != nil {
 		return err
 	}
+
 	if err := login(c.New); errors.Is(err, remote.ErrDenied) {
-		return fmt.Errorf("%s refuses the new key: add a line to authorized_keys there, with the old key's options, for %s", place, keys.New)
+		return fmt.Errorf("%s refuses the new key: add a line to authorized_keys there, with the old key's options, for %s",
+			place, keys.New)
 	} else if err != nil || c.Step != cluster.Retire {
 		return err
 	}
+
 	if err := login(c.Old); err == nil {
-		return fmt.Errorf("%s still accepts the old key: run drover deploy apply, or delete from authorized_keys there %s", place, keys.Old)
+		return fmt.Errorf("%s still accepts the old key: run drover deploy apply, or delete from authorized_keys there %s",
+			place, keys.Old)
 	} else if !errors.Is(err, remote.ErrDenied) {
 		return err
 	}
+
 	return nil
 }

@@ -43,6 +43,7 @@ func TestRotationConcernsOnlyTheSharedKey(t *testing.T) {
 	if err := errors.Join(os.WriteFile(shared, []byte(c.Old), 0o600), os.WriteFile(copied, []byte(c.Old), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	for key, want := range map[string]string{"": "<nil> <nil>", copied: "reads a copy", shared: "<nil> expected a repository"} {
 		var config Config
 		config.Repository.Key = key

@@ -49,6 +49,7 @@ func (r *retry) note(err error, first, longest time.Duration) {
 func (p *part) scheduler(site *Site) turn {
 	site.Meter = &p.meter
 	s := &scheduler{Site: site, part: p, started: time.Now()}
+
 	return func(ctx context.Context) (time.Duration, error) {
 		err := s.turn(ctx)
 		pause := s.beat()
@@ -62,37 +63,47 @@ func (p *part) scheduler(site *Site) turn {
 func (s *scheduler) turn(ctx context.Context) error {
 	s.finishRestore(ctx)
 	me, info := s.self(ctx)
+
 	// The catalog is read at least every few minutes, and always before a job: another server may have done it.
 	if err := s.refresh(ctx, s.catalog == nil || time.Since(s.read) > s.Takeover || s.dueKind(info, nil) != "" || s.dueVerify(me) != nil); err != nil {
 		return err
 	}
+
 	me.Failing = s.part.snapshot().Problems[taskBackup] != ""
+
 	servers, err := s.servers(ctx, me)
 	if err != nil {
 		return err
 	}
+
 	// After a start of the whole site, the other server's agent may not have written its note yet.
 	// And file sync may not have connected yet.
-	alone := len(servers) == 1 && (me.Role == Primary && info.Replicas > 0 || me.Role == StaleReplica || me.Role == NoDatabase)
+	alone := len(servers) == 1 &&
+		(me.Role == Primary && info.Replicas > 0 || me.Role == StaleReplica || me.Role == NoDatabase)
 	if time.Since(s.started) < s.Takeover && (alone || me.StaleFiles) {
 		return nil
 	}
+
 	mine := servers[0].Name == me.Name || me.Failing && servers[0].Failing && (!me.StaleFiles || servers[0].StaleFiles)
 	if s.dueKind(info, nil) != "" && s.backups.ready() && (mine || s.hasReplaced(me, servers[0], info)) {
 		s.backups.note(s.do(ctx, taskBackup, func() error { return s.backUp(ctx, info, servers[0].Name == me.Name) }), s.Takeover, time.Hour)
 	}
+
 	if err := s.refresh(ctx, false); err != nil {
 		return err
 	}
+
 	// The pause between attempts at a complete backup must not delay the schedule of the incomplete ones.
 	next := s.next(s.catalog, s.Now(), (*catalog.Backup).Valid)
 	if next != nil && next.Time.After(s.Now()) && next.Time.Before(s.backups.next) {
 		s.backups.next = next.Time
 	}
+
 	verifier := servers[max(slices.IndexFunc(servers, func(s Server) bool { return s.HasKey }), 0)]
 	if b := s.dueVerify(me); b != nil && verifier.Name == me.Name && s.verifies.ready() {
 		s.verifies.note(s.do(ctx, taskVerify, func() error { return s.prove(ctx, b, me) }), 10*s.Takeover, 24*time.Hour)
 	}
+
 	return s.refresh(ctx, false)
 }
 
@@ -101,16 +112,18 @@ func (s *scheduler) finishRestore(ctx context.Context) {
 	if !exists(s.folderJournal()) && !exists(s.tableJournal()) {
 		return
 	}
+
 	_, end, err := s.begin(ctx, changing)
 	if err == nil {
 		defer end()
 		err = s.recover(ctx)
 	}
+
 	s.part.report(ctx, "restore", err)
 }
 
-// refresh rereads the repository's list of backups if a job, such as a backup or a verify, has ended on this machine since
-// the last read. If must is set, it rereads the list in any case.
+// refresh rereads the repository's list of backups if a job, such as a backup or a verify, has
+// ended on this machine since the last read. If must is set, it rereads the list in any case.
 func (s *scheduler) refresh(ctx context.Context, must bool) error {
 	var stamp int64
 	for _, l := range []lane{changing, verifying} {
@@ -118,18 +131,23 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 			stamp += info.ModTime().UnixMicro()
 		}
 	}
+
 	if !must && stamp == s.stamp {
 		return nil
 	}
+
 	c, err := s.Catalog(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.catalog = c
 	s.read = time.Now()
 	s.stamp = stamp
+
 	status, err := s.status(ctx, c)
 	s.logsEnd = status.Until
+
 	s.part.update(func(p *PartState) {
 		// A command or another server may have made up for a job that failed here.
 		for task, job := range map[string]*Job{taskBackup: status.Last, taskVerify: status.Proven} {
@@ -139,6 +157,7 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 		}
 		p.BackupStatus = status
 	})
+
 	return err
 }
 
@@ -154,8 +173,9 @@ func (s *scheduler) emit(state string, level slog.Level, id, format string, valu
 	s.part.host.Emit(daemon.Event{State: state, Level: level, Subject: id, Message: fmt.Sprintf(format, values...)})
 }
 
-// backUp takes the backup that is due. While the site can't be backed up completely, it keeps one incomplete backup for each
-// scheduled time. The backup of a retry in between is kept only if it is more complete.
+// backUp takes the backup that is due. While the site can't be backed up completely, it keeps one
+// incomplete backup for each scheduled time. The backup of a retry in between is kept only if it is
+// more complete.
 func (s *scheduler) backUp(ctx context.Context, info mariadb.Info, first bool) error {
 	var expected catalog.Lacks
 	if last := s.catalog.Newest((*catalog.Backup).Valid); last != nil && last.Partial {
@@ -164,10 +184,12 @@ func (s *scheduler) backUp(ctx context.Context, info mariadb.Info, first bool) e
 			return err
 		}
 	}
+
 	kind := s.dueKind(info, expected)
 	if kind == "" || !first && s.leavesToFirst(expected) {
 		return Notes(expected.Lines()).Err()
 	}
+
 	m, err := s.run(ctx, kind, options{wanted: func(lacks catalog.Lacks) bool { return s.dueKind(info, lacks) != "" }})
 	if err != nil {
 		return err
@@ -175,15 +197,19 @@ func (s *scheduler) backUp(ctx context.Context, info mariadb.Info, first bool) e
 	if m.WhyFull != "" {
 		s.emit("FULL", slog.LevelWarn, m.ID, "this is a full backup, because %s", m.WhyFull)
 	}
+
 	for _, note := range m.Notes {
 		s.emit("NOTE", slog.LevelInfo, m.ID, "%s", note)
 	}
+
 	for _, warning := range m.Warnings {
 		s.emit("WARNING", slog.LevelWarn, m.ID, "%s", warning)
 	}
+
 	if len(m.Problems) > 0 {
 		return fmt.Errorf("%s: %s", m.ID, strings.Join(m.Problems, "; "))
 	}
+
 	s.emit("DONE", slog.LevelInfo, m.ID, "the %s backup took %.1f s", m.Kind, m.Seconds)
 	return nil
 }
@@ -193,10 +219,12 @@ func (s *scheduler) prove(ctx context.Context, b *catalog.Backup, me Server) err
 	if !me.HasKey {
 		depth = Hashes
 	}
+
 	results, err := s.Verify(ctx, b.ID, depth)
 	if err != nil {
 		return err
 	}
+
 	switch v := results[0]; {
 	case v.Problem != "":
 		return errors.New(b.ID + ": " + v.Problem)
@@ -205,9 +233,12 @@ func (s *scheduler) prove(ctx context.Context, b *catalog.Backup, me Server) err
 	case depth == Hashes:
 		s.emit("UNPROVEN", slog.LevelWarn, b.ID, "the hashes are right, but no server has the key to try a restore: run drover backup verify --identity FILE")
 	case len(v.Lacks) > 0:
-		s.emit("UNPROVEN", slog.LevelWarn, b.ID, "it restores, but is incomplete: %s", strings.Join(v.Lacks.Reasons(), "; "))
+		s.emit("UNPROVEN", slog.LevelWarn, b.ID, "it restores, but is incomplete: %s",
+			strings.Join(v.Lacks.Reasons(), "; "))
 	default:
-		s.emit("PROVEN", slog.LevelInfo, b.ID, "the restore took %.1f s; files compared: %d, tables: %d", v.Seconds, v.Files, v.Tables)
+		s.emit("PROVEN", slog.LevelInfo, b.ID, "the restore took %.1f s; files compared: %d, tables: %d",
+			v.Seconds, v.Files, v.Tables)
 	}
+
 	return nil
 }

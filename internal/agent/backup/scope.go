@@ -26,7 +26,8 @@ func (c *Config) excluded(path string) bool {
 // holds reports whether a path belongs in the backups.
 func (c *Config) holds(path string) bool {
 	path = resolve(path)
-	return !c.excluded(path) && slices.ContainsFunc(c.Folders, func(folder string) bool { return tree.Within(path, resolve(folder)) })
+	return !c.excluded(path) &&
+		slices.ContainsFunc(c.Folders, func(folder string) bool { return tree.Within(path, resolve(folder)) })
 }
 
 // touches reports whether path is backed up, or contains a backed-up folder.

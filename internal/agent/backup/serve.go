@@ -29,6 +29,7 @@ func Serve(ctx context.Context, folder string, conn io.ReadWriteCloser) error {
 		return err
 	}
 	defer f.Close()
+
 	return f.Serve(conn, func(request string) []byte {
 		var answer pruneAnswer
 		var keep catalog.Retention
@@ -40,6 +41,7 @@ func Serve(ctx context.Context, folder string, conn io.ReadWriteCloser) error {
 		if err != nil {
 			answer.Error = err.Error()
 		}
+
 		text, _ := json.Marshal(answer) // only strings and numbers
 		return text
 	})
@@ -55,13 +57,16 @@ func (s *Site) pruneAtStore(ctx context.Context, dry bool) (*Pruned, error) {
 	if s.Repository.Scheme == "s3" {
 		return nil, nil
 	}
+
 	if _, err := s.repo.GetSmall(ctx, served.PolicyName); err == nil {
 		return nil, fmt.Errorf("%s should be append-only, but this login can change all of it: reach it through drover backup serve", s.Repository)
 	}
+
 	text, err := s.repo.GetSmall(ctx, served.PruneName+fmt.Sprintf(pruneRequest, s.Keep.Full, s.Keep.For, s.Keep.Doubtful, dry))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return nil, nil
 	}
+
 	var answer pruneAnswer
 	if err == nil {
 		err = json.Unmarshal(text, &answer)
@@ -69,5 +74,6 @@ func (s *Site) pruneAtStore(ctx context.Context, dry bool) (*Pruned, error) {
 	if err == nil && answer.Pruned == nil {
 		err = fmt.Errorf("on the store's machine: %s", answer.Error)
 	}
+
 	return answer.Pruned, err
 }

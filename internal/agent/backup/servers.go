@@ -30,8 +30,9 @@ const (
 // and pick the same server to take the backups. If they ever disagree, there are two backups, which does no harm.
 type Server = wire.BackupServer
 
-// rank orders the servers as candidates for taking the backups; lower is better. A server with stale data ranks worse than
-// one whose last backup failed, because another failure at least raises the alarm.
+// rank orders the servers as candidates for taking the backups; lower is better. A server with
+// stale data ranks worse than one whose last backup failed, because another failure at least raises
+// the alarm.
 func rank(s Server) int {
 	switch {
 	case s.Role == NoDatabase:
@@ -45,6 +46,7 @@ func rank(s Server) int {
 	case s.Role == FreshReplica:
 		return 0
 	}
+
 	return 1
 }
 
@@ -52,14 +54,22 @@ func (c *Config) fresh(i mariadb.Info) bool { return i.Following && i.Lag <= c.M
 
 // self returns this server's current Server record and its MariaDB's state.
 func (s *Site) self(ctx context.Context) (Server, mariadb.Info) {
-	me := Server{Name: s.Name, Role: FilesOnly, HasKey: len(s.Recipients) == 0 || exists(s.Identity), Seen: s.Now().UTC()}
+	me := Server{
+		Name:   s.Name,
+		Role:   FilesOnly,
+		HasKey: len(s.Recipients) == 0 || exists(s.Identity),
+		Seen:   s.Now().UTC(),
+	}
+
 	me.StaleFiles = slices.ContainsFunc(s.syncedTrees(), SyncedTree.stale)
 	if s.MariaDB == nil {
 		return me, mariadb.Info{}
 	}
+
 	info, err := s.serverInfo(ctx)
 	me.ServerID = info.ServerID
 	me.Filtered = info.Filters.Any()
+
 	switch {
 	case err != nil:
 		me.Role = NoDatabase
@@ -70,6 +80,7 @@ func (s *Site) self(ctx context.Context) (Server, mariadb.Info) {
 	default:
 		me.Role = StaleReplica
 	}
+
 	return me, info
 }
 
@@ -92,6 +103,7 @@ func (s *Site) servers(ctx context.Context, me ...Server) ([]Server, error) {
 			all = append(all, other)
 		}
 	}
+
 	slices.SortFunc(all, func(a, b Server) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Name, b.Name)) })
 	return all, err
 }

@@ -1,5 +1,5 @@
-// Package backup makes, verifies and restores backups of a site's folders and its database. The commands and the agent's part run
-// the same code; docs/design/backups.md explains it.
+// Package backup makes, verifies and restores backups of a site's folders and its database. The
+// commands and the agent's part run the same code; docs/design/backups.md explains it.
 package backup
 
 import (
@@ -57,8 +57,9 @@ func Kind() daemon.Kind {
 	return KindWith(func(daemon.Host) []SyncedTree { return nil }, func(daemon.Host) *mariadb.AdminPort { return nil })
 }
 
-// KindWith returns the daemon.Kind that runs backups in an agent that may also sync files. The callback trees returns the
-// folders that the agent syncs, and adminPort the port of the database that it manages, or nil.
+// KindWith returns the daemon.Kind that runs backups in an agent that may also sync files. The
+// callback trees returns the folders that the agent syncs, and adminPort the port of the database
+// that it manages, or nil.
 func KindWith(trees func(daemon.Host) []SyncedTree, adminPort func(daemon.Host) *mariadb.AdminPort) daemon.Kind {
 	return daemon.NewKind("backup", "back up folders and MariaDB, and prove that the backups restore", settings, Defaults, (*Config).check,
 		func(h daemon.Host) daemon.Part[Config] { return newPart(h, trees, adminPort) })
@@ -81,29 +82,64 @@ var settings = keyword.Table[Config]{
 	keyword.Block("mariadb", "{ ... }", "back up the MariaDB or MySQL on this machine", mariaDBSettings, beginMariaDB(""), nil),
 	mysqlBlock(),
 	{Name: "recipient", Repeats: true, Values: "KEY", Help: "encrypt to this public age key; may be repeated", Read: readRecipient},
-	keyword.Path("identity", "the file with the secret age key; only verify and restore need it", func(c *Config) *string { return &c.Identity }),
-	when("full", "when to take a full backup: sunday 03:00 (the default), mon-sat 03:00, daily 03:00, hourly, every 15min, or never", func(c *Config) *schedule.When { return &c.Full }),
-	when("differential", "when to back up the changes since the newest full backup; default: never", func(c *Config) *schedule.When { return &c.Differential }),
-	when("incremental", "when to back up the changes since the newest backup; default: daily 03:00", func(c *Config) *schedule.When { return &c.Incremental }),
-	when("verify", "when to prove the newest backup by restoring it; default: sunday 05:00", func(c *Config) *schedule.When { return &c.Verify }),
+	keyword.Path("identity", "the file with the secret age key; only verify and restore need it", func(c *Config) *string {
+		return &c.Identity
+	}),
+	when("full", "when to take a full backup: sunday 03:00 (the default), mon-sat 03:00, daily 03:00, hourly, every 15min, or never", func(c *Config) *schedule.When {
+		return &c.Full
+	}),
+	when("differential", "when to back up the changes since the newest full backup; default: never", func(c *Config) *schedule.When {
+		return &c.Differential
+	}),
+	when("incremental", "when to back up the changes since the newest backup; default: daily 03:00", func(c *Config) *schedule.When {
+		return &c.Incremental
+	}),
+	when("verify", "when to prove the newest backup by restoring it; default: sunday 05:00", func(c *Config) *schedule.When {
+		return &c.Verify
+	}),
 	{Name: "keep_full", Values: "NUMBER", Help: "keep this many full backups, and all that came after the oldest of them; default: 4", Read: readKeepFull},
 	{Name: "keep_for", Values: "TIME", Help: "also keep what it takes to go back this far, such as 30d", Read: readKeepFor},
-	keyword.Of("max_shrink", "PERCENT", "a backup is incomplete if a folder has lost more than this share of its files or bytes, or MariaDB of its tables; default: 50%", readPercent, func(c *Config) *int { return &c.MaxShrink }),
-	keyword.Switch("hash_base", "read a base back and check its hashes before building on it; off checks only the sizes; default: on", func(c *Config) *bool { return &c.HashBase }),
-	keyword.Path("work_folder", "where backups are unpacked; it needs room for the whole site; default: the agent's state folder", func(c *Config) *string { return &c.Work }),
-	keyword.Text("server_name", "NAME", "this server's name among those that share the repository; default: the host name", func(c *Config) *string { return &c.Name }),
-	keyword.Duration("takeover", "how long the server that takes the backups may be silent before another takes them; default: 3min", func(c *Config) *time.Duration { return &c.Takeover }),
+	keyword.Of("max_shrink", "PERCENT", "a backup is incomplete if a folder has lost more than this share of its files or bytes, or MariaDB of its tables; default: 50%",
+		readPercent, func(c *Config) *int { return &c.MaxShrink }),
+	keyword.Switch("hash_base", "read a base back and check its hashes before building on it; off checks only the sizes; default: on", func(c *Config) *bool {
+		return &c.HashBase
+	}),
+	keyword.Path("work_folder", "where backups are unpacked; it needs room for the whole site; default: the agent's state folder", func(c *Config) *string {
+		return &c.Work
+	}),
+	keyword.Text("server_name", "NAME", "this server's name among those that share the repository; default: the host name", func(c *Config) *string {
+		return &c.Name
+	}),
+	keyword.Duration("takeover", "how long the server that takes the backups may be silent before another takes them; default: 3min", func(c *Config) *time.Duration {
+		return &c.Takeover
+	}),
 }
 
 var mariaDBSettings = keyword.Table[MariaDB]{
-	keyword.Path("socket", "the server's socket; default: /run/mysqld/mysqld.sock", func(m *MariaDB) *string { return &m.Socket }),
-	keyword.Text("user", "NAME", "the account to log in with; default: root", func(m *MariaDB) *string { return &m.User }),
-	keyword.Path("password_file", "a file that holds the account's password; default: no password", func(m *MariaDB) *string { return &m.PasswordFile }),
-	keyword.Path("datadir", "where a restore puts the data while the server is stopped; default: where it was", func(m *MariaDB) *string { return &m.Data }),
-	keyword.Duration("binlog_every", "how often to copy the binary logs, which is how much a dead machine can lose; 0 copies none; default: 10s", func(m *MariaDB) *time.Duration { return &m.LogsEvery }),
-	keyword.Duration("max_lag", "a replica takes the backups while it is at most this far behind; default: 60s", func(m *MariaDB) *time.Duration { return &m.MaxLag }),
-	keyword.Texts("server_option", "OPTION...", "options for the throw-away server, such as --plugin-load-add=provider_lz4", func(m *MariaDB) *[]string { return &m.ServerOptions }),
-	keyword.Path("clone_folder", "where MySQL writes a copy of its data for each backup; default: its secure_file_priv, or else beside its data directory", func(m *MariaDB) *string { return &m.CloneFolder }),
+	keyword.Path("socket", "the server's socket; default: /run/mysqld/mysqld.sock", func(m *MariaDB) *string {
+		return &m.Socket
+	}),
+	keyword.Text("user", "NAME", "the account to log in with; default: root", func(m *MariaDB) *string {
+		return &m.User
+	}),
+	keyword.Path("password_file", "a file that holds the account's password; default: no password", func(m *MariaDB) *string {
+		return &m.PasswordFile
+	}),
+	keyword.Path("datadir", "where a restore puts the data while the server is stopped; default: where it was", func(m *MariaDB) *string {
+		return &m.Data
+	}),
+	keyword.Duration("binlog_every", "how often to copy the binary logs, which is how much a dead machine can lose; 0 copies none; default: 10s", func(m *MariaDB) *time.Duration {
+		return &m.LogsEvery
+	}),
+	keyword.Duration("max_lag", "a replica takes the backups while it is at most this far behind; default: 60s", func(m *MariaDB) *time.Duration {
+		return &m.MaxLag
+	}),
+	keyword.Texts("server_option", "OPTION...", "options for the throw-away server, such as --plugin-load-add=provider_lz4", func(m *MariaDB) *[]string {
+		return &m.ServerOptions
+	}),
+	keyword.Path("clone_folder", "where MySQL writes a copy of its data for each backup; default: its secure_file_priv, or else beside its data directory", func(m *MariaDB) *string {
+		return &m.CloneFolder
+	}),
 }
 
 func mysqlBlock() keyword.Row[Config] {
@@ -141,11 +177,13 @@ func readFolder(c *Config, l *keyword.Line) error {
 	if path == "/" {
 		return errors.New("expected a folder below /, such as /var/www")
 	}
+
 	for _, other := range c.Folders {
 		if tree.Within(path, other) || tree.Within(other, path) {
 			return fmt.Errorf("%q overlaps %q: name only the outer one", path, other)
 		}
 	}
+
 	c.Folders = append(c.Folders, path)
 	return nil
 }
@@ -173,11 +211,13 @@ func readPercent(l *keyword.Line) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	number, ok := strings.CutSuffix(text, "%")
 	n, err := strconv.Atoi(number)
 	if !ok || err != nil || n < 1 || n > 100 {
 		return 0, fmt.Errorf("%q: expected a share from 1%% to 100%%", text)
 	}
+
 	return n, nil
 }
 
@@ -194,10 +234,12 @@ func parseRecipients(keys []string) ([]age.Recipient, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
+
 	all, err := age.ParseRecipients(strings.NewReader(strings.Join(keys, "\n")))
 	if err != nil { // not quoted: it may be the secret key
 		return nil, errors.New("expected a public key that begins with age1, as age-keygen -y prints it")
 	}
+
 	return all, nil
 }
 
@@ -210,15 +252,18 @@ func (c *Config) check() error {
 	case c.Takeover < time.Second:
 		return errors.New("expected a takeover of at least 1s")
 	}
+
 	for _, folder := range c.Folders {
 		if c.Repository.Scheme == "" && tree.Within(c.Repository.Path, folder) || tree.Within(c.Work, folder) {
 			return fmt.Errorf("expected the repository and the work_folder outside %q, which is backed up", folder)
 		}
+
 		for at := folder; at != "/"; at = filepath.Dir(at) {
 			if tree.Excludes(c.Exclude).Match(at) {
 				return fmt.Errorf("exclude leaves out all of %q: write the pattern as a whole path", folder)
 			}
 		}
 	}
+
 	return nil
 }

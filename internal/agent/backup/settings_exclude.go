@@ -17,9 +17,11 @@ func readExclude(c *Config, l *keyword.Line) error {
 		if _, err := glob.Parse(p); err != nil {
 			return fmt.Errorf("%q: %w", p, err)
 		}
+
 		if !filepath.IsAbs(p) && strings.Contains(p, "/") {
 			return fmt.Errorf("%q: expected a name such as *.log, or a path that begins with /", p)
 		}
+
 		c.Exclude = append(c.Exclude, p)
 		l.Later(func() {
 			if doubt := c.doubtAbout(p); doubt != "" {
@@ -27,6 +29,7 @@ func readExclude(c *Config, l *keyword.Line) error {
 			}
 		})
 	}
+
 	return err
 }
 
@@ -35,22 +38,27 @@ func (c *Config) doubtAbout(pattern string) string {
 	if doubt := glob.DoubtBytes(pattern); doubt != "" || !filepath.IsAbs(pattern) {
 		return doubt
 	}
+
 	for _, folder := range c.Folders {
 		if _, inside := glob.CutFolder(pattern, resolve(folder)); inside {
 			return ""
 		}
 	}
+
 	for _, folder := range c.Folders {
 		if rest, inside := glob.CutFolder(pattern, folder); inside {
 			return fmt.Sprintf("%s is backed up under its real path: write %s", folder, resolve(folder)+rest)
 		}
 	}
+
 	literal := pattern
 	for strings.ContainsAny(literal, `*?[\`) {
 		literal = filepath.Dir(literal)
 	}
+
 	if _, err := os.Lstat(literal); os.IsNotExist(err) { // what exists may be the target of a link, which is excluded on purpose
 		return "it is in none of the folders: write the whole path"
 	}
+
 	return ""
 }

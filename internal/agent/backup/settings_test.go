@@ -14,6 +14,7 @@ func TestWarnings(t *testing.T) {
 	const held = "; until then, no backup is pruned"
 	dir := resolve(t.TempDir())
 	must.NoError(t, os.Symlink(dir, dir+"/link"))
+
 	for _, row := range []struct{ name, lines, want string }{
 		{"days", "keep_for 30d", ""},
 		{"a week in seconds", "keep_for 604800", ""},
@@ -37,6 +38,7 @@ func TestWarnings(t *testing.T) {
 	} {
 		text := strings.NewReplacer(";", "\n", "DIR", dir).Replace("backup {;" + row.lines + ";repository /repo;folder /none/www;}")
 		must.NoError(t, os.WriteFile(dir+"/conf", []byte(text), 0o600))
+
 		got := ""
 		c, err := daemon.Settings[Config](Kind(), dir+"/conf", syntax.Options{ID: "me"}, func(f syntax.Finding) { got += f.Reason })
 		got = strings.ReplaceAll(got, dir, "DIR")

@@ -12,16 +12,17 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
-// The setting max_shrink limits how much a site may shrink between backups. It tolerates losses up to these amounts whatever
-// their percentage, unless nothing is left.
+// The setting max_shrink limits how much a site may shrink between backups. It tolerates losses up
+// to these amounts whatever their percentage, unless nothing is left.
 const (
 	freeFiles  = 10
 	freeSize   = 10 << 20 // bytes
 	freeTables = 5
 )
 
-// shrunk reports whether a size or count has fallen by a larger percentage than the setting max_shrink allows. A loss no
-// larger than the argument free is always tolerated, unless nothing is left.
+// shrunk reports whether a size or count has fallen by a larger percentage than the setting
+// max_shrink allows. A loss no larger than the argument free is always tolerated, unless nothing is
+// left.
 func (c *Config) shrunk(before, now, free int64) bool {
 	lost := before - now
 	return lost*100 > before*int64(c.MaxShrink) && (lost > free || now == 0)
@@ -46,17 +47,22 @@ func (r *run) checkMounts(expected []archive.Text, mounted []string) (all []arch
 			all = append(all, archive.Text(path))
 		}
 	}
+
 	for _, path := range expected {
-		if !slices.Contains(all, path) && r.touches(string(path)) && r.suspect(catalog.NoMount, string(path), fmt.Sprintf("%q is no longer mounted", path)) {
+		if !slices.Contains(all, path) &&
+			r.touches(string(path)) &&
+			r.suspect(catalog.NoMount, string(path), fmt.Sprintf("%q is no longer mounted", path)) {
 			all = append(all, path)
 		}
 	}
+
 	slices.Sort(all)
 	return all
 }
 
-// checkAreas checks each expected area for shrinkage and returns the sizes that the next backup should find. An area is a
-// backed-up folder, or a mount or synced tree inside it. An area that has shrunk or is missing keeps its expected size.
+// checkAreas checks each expected area for shrinkage and returns the sizes that the next backup
+// should find. An area is a backed-up folder, or a mount or synced tree inside it. An area that has
+// shrunk or is missing keeps its expected size.
 func (r *run) checkAreas(expected []catalog.Area, mounts []archive.Text) (all []catalog.Area) {
 	absent := slices.DeleteFunc(slices.Clone(expected), func(a catalog.Area) bool { return !r.absent(string(a.Path)) })
 	for _, old := range expected {
@@ -66,16 +72,19 @@ func (r *run) checkAreas(expected []catalog.Area, mounts []archive.Text) (all []
 			all = append(all, old)
 		}
 	}
+
 	watched := slices.Concat(r.Folders, convert[string](mounts))
 	for _, t := range r.syncedTrees() {
 		watched = append(watched, t.Path)
 	}
+
 	for _, path := range watched {
 		if r.holds(path) && !slices.ContainsFunc(all, func(a catalog.Area) bool { return string(a.Path) == path }) {
 			files, bytes := r.found.Total(resolve(path))
 			all = append(all, catalog.Area{Path: archive.Text(path), Files: files, Bytes: bytes})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b catalog.Area) int { return cmp.Compare(a.Path, b.Path) })
 	return all
 }
@@ -83,19 +92,22 @@ func (r *run) checkAreas(expected []catalog.Area, mounts []archive.Text) (all []
 // absent reports whether a path lies in a folder or a mount that is missing.
 func (r *run) absent(path string) bool {
 	return slices.ContainsFunc(r.made.Lacks, func(l catalog.Lack) bool {
-		return (l.Kind == catalog.NoFolder || l.Kind == catalog.NoMount) && tree.Within(resolve(path), resolve(string(l.Path)))
+		return (l.Kind == catalog.NoFolder || l.Kind == catalog.NoMount) &&
+			tree.Within(resolve(path), resolve(string(l.Path)))
 	})
 }
 
-// checkArea marks the backup as incomplete if a folder or mount has shrunk too far below its expected size (old). It returns
-// true in that case, and also if the folder or mount contains one of the missing folders or mounts listed in absent. The
-// files of those don't count as shrinkage, and neither do the old releases of a tree that has its current one.
+// checkArea marks the backup as incomplete if a folder or mount has shrunk too far below its
+// expected size (old). It returns true in that case, and also if the folder or mount contains one
+// of the missing folders or mounts listed in absent. The files of those don't count as shrinkage,
+// and neither do the old releases of a tree that has its current one.
 func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) {
 	path := resolve(string(old.Path))
 	name := fmt.Sprintf("%q", old.Path)
 	if path == "/" {
 		name = "the site"
 	}
+
 	files, bytes := r.found.Total(path)
 	for _, inner := range absent {
 		if at := resolve(string(inner.Path)); tree.Within(at, path) {
@@ -107,18 +119,22 @@ func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) 
 			old.Bytes = old.Bytes - inner.Bytes
 		}
 	}
+
 	switch {
 	case slices.ContainsFunc(r.syncedTrees(), func(t SyncedTree) bool { return t.Released && resolve(t.Path) == path }) && exists(path+"/current/."):
 	case r.shrunk(int64(old.Files), int64(files), freeFiles):
-		return r.suspect(catalog.Shrunk, string(old.Path), fmt.Sprintf("%s has shrunk from %d files to %d", name, old.Files, files)) || lacking
+		return r.suspect(catalog.Shrunk, string(old.Path), fmt.Sprintf("%s has shrunk from %d files to %d", name, old.Files, files)) ||
+			lacking
 	case r.shrunk(old.Bytes, bytes, freeSize):
-		return r.suspect(catalog.Shrunk, string(old.Path), fmt.Sprintf("%s has shrunk from %d bytes to %d", name, old.Bytes, bytes)) || lacking
+		return r.suspect(catalog.Shrunk, string(old.Path), fmt.Sprintf("%s has shrunk from %d bytes to %d", name, old.Bytes, bytes)) ||
+			lacking
 	}
+
 	return lacking
 }
 
-// checkTables marks the backup as incomplete if the number of MariaDB tables has fallen by more than max_shrink allows. It
-// returns how many tables the next backup should find.
+// checkTables marks the backup as incomplete if the number of MariaDB tables has fallen by more
+// than max_shrink allows. It returns how many tables the next backup should find.
 func (r *run) checkTables(expected int) int {
 	if r.shrunk(int64(expected), int64(r.tables), freeTables) &&
 		r.suspect(catalog.Shrunk, "", fmt.Sprintf("%s has shrunk from %d tables to %d", r.server.Flavor, expected, r.tables)) {

@@ -41,14 +41,22 @@ func Open(ctx context.Context, c Config, state string) (*Site, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if state, err = filepath.Abs(state); err != nil {
 		return nil, err
 	}
+
 	place, err := store.Open(ctx, c.Repository)
 	if err != nil {
 		return nil, err
 	}
-	return &Site{Config: c, Now: time.Now, state: state, repo: &archive.Repository{Store: place, Recipients: recipients, Identity: c.Identity}}, nil
+
+	return &Site{
+		Config: c,
+		Now:    time.Now,
+		state:  state,
+		repo:   &archive.Repository{Store: place, Recipients: recipients, Identity: c.Identity},
+	}, nil
 }
 
 // Close ends the connection to the repository.
@@ -71,8 +79,8 @@ func (s *Site) step(name, unit string) func(total int64) tool.Counter {
 	}
 }
 
-// A lane is a group of jobs that share a lock file, such as backups and restores. Only one job of a lane runs at a time on a
-// machine, in the agent or in a command.
+// A lane is a group of jobs that share a lock file, such as backups and restores. Only one job of a
+// lane runs at a time on a machine, in the agent or in a command.
 type lane struct{ name, jobs string }
 
 var (
@@ -88,6 +96,7 @@ func (s *Site) lock(ctx context.Context, l lane) (*os.File, error) {
 	if err := os.MkdirAll(s.state, 0o700); err != nil {
 		return nil, fmt.Errorf("%w: run this as root, or give --state", err)
 	}
+
 	f, err := os.OpenFile(s.lockFile(l), os.O_RDWR|os.O_CREATE, 0o600)
 	for first := true; err == nil; first = false {
 		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
@@ -102,6 +111,7 @@ func (s *Site) lock(ctx context.Context, l lane) (*os.File, error) {
 			err = sleep.For(ctx, 50*time.Millisecond)
 		}
 	}
+
 	f.Close()
 	return nil, err
 }
@@ -113,16 +123,19 @@ func (s *Site) begin(ctx context.Context, l lane) (work string, end func(), err 
 	if err != nil {
 		return "", nil, err
 	}
+
 	work = filepath.Join(cmp.Or(s.Work, s.state), "drover-"+l.name)
 	end = func() {
 		_ = os.RemoveAll(work)                               // the next job tries again
 		_ = os.Chtimes(lock.Name(), time.Time{}, time.Now()) // tells the agent to read the catalog again
 		lock.Close()
 	}
+
 	if err := cmp.Or(os.RemoveAll(work), os.MkdirAll(filepath.Dir(work), 0o700), os.Mkdir(work, 0o700)); err != nil {
 		lock.Close()
 		return "", nil, err
 	}
+
 	return work, end, nil
 }
 

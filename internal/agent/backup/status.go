@@ -32,11 +32,18 @@ func (s *Site) Status(ctx context.Context) (Status, error) {
 func whole(b *catalog.Backup) bool { return b.Valid() && !b.Partial }
 
 func (s *Site) status(ctx context.Context, c *catalog.Catalog) (Status, error) {
-	st := Status{Repository: s.Repository.String(), Backups: len(c.Backups), Recent: recent(c), Next: s.next(c, s.Now(), (*catalog.Backup).Valid)}
+	st := Status{
+		Repository: s.Repository.String(),
+		Backups:    len(c.Backups),
+		Recent:     recent(c),
+		Next:       s.next(c, s.Now(), (*catalog.Backup).Valid),
+	}
+
 	if b := c.Newest((*catalog.Backup).Valid); b != nil && b.Partial {
 		st.Incomplete = &Incomplete{ID: b.ID, Time: b.Time}
 		st.Incomplete.Lacks.AddSome(b.Missing().Lines())
 	}
+
 	for _, b := range c.Backups {
 		st.Bytes += b.Size()
 		if !b.Valid() {
@@ -49,10 +56,12 @@ func (s *Site) status(ctx context.Context, c *catalog.Catalog) (Status, error) {
 			st.Proven = &Job{ID: b.ID, Kind: b.Kind, Time: b.Check.Proven, Seconds: b.Check.Seconds}
 		}
 	}
+
 	index, _, err := binlog.Load(ctx, s.repo)
 	if err != nil {
 		return st, err
 	}
+
 	st.From, st.Until = reach(c, index)
 	st.Servers, err = s.servers(ctx)
 	return st, err
@@ -64,30 +73,36 @@ func reach(c *catalog.Catalog, index binlog.Index) (from, until time.Time) {
 		if !b.Valid() || b.Database == nil {
 			continue
 		}
+
 		paths := index.Paths(b.Database.Position)
 		if len(paths) == 0 || paths[0].Until().Before(from) {
 			break
 		}
+
 		from = b.Time.Truncate(time.Second)
 		if until.IsZero() {
 			until = lastSecond(paths[0])
 		}
 	}
+
 	if until.Before(from) {
 		return time.Time{}, time.Time{}
 	}
+
 	return from, until
 }
 
-// next returns the next scheduled backup, or nil. If that is due already, its time is the current time (now). The schedule
-// counts from the newest existing backups for which the callback fits returns true. A full backup also counts as a
-// differential one, and both count as an incremental one.
+// next returns the next scheduled backup, or nil. If that is due already, its time is the current
+// time (now). The schedule counts from the newest existing backups for which the callback fits
+// returns true. A full backup also counts as a differential one, and both count as an incremental
+// one.
 func (c *Config) next(have *catalog.Catalog, now time.Time, fits func(*catalog.Backup) bool) (next *Job) {
 	for i, when := range []schedule.When{c.Full, c.Differential, c.Incremental} {
 		var last time.Time
 		if b := have.Newest(func(b *catalog.Backup) bool { return fits(b) && slices.Contains(catalog.Kinds[:i+1], b.Kind) }); b != nil {
 			last = b.Started.In(now.Location())
 		}
+
 		at := when.Next(last)
 		if when.Due(last, now) {
 			at = now
@@ -96,6 +111,7 @@ func (c *Config) next(have *catalog.Catalog, now time.Time, fits func(*catalog.B
 			next = &Job{Kind: catalog.Kinds[i], Time: at}
 		}
 	}
+
 	return next
 }
 

@@ -17,9 +17,10 @@ type SyncedTree struct {
 	Unheard    map[string]string // the writers whose changes don't arrive here, each with the reason
 }
 
-// stale reports whether this server's copy of the tree gets no changes from more than half of the servers that may write to
-// it, or from exactly half including the tree's origin server. So only one side of a network partition is stale, and one
-// dead server does not make all backups incomplete.
+// stale reports whether this server's copy of the tree gets no changes from more than half of the
+// servers that may write to it, or from exactly half including the tree's origin server. So only
+// one side of a network partition is stale, and one dead server does not make all backups
+// incomplete.
 func (t SyncedTree) stale() bool {
 	_, origin := t.Unheard[t.Origin]
 	return 2*len(t.Unheard) > t.Writers || 2*len(t.Unheard) == t.Writers && origin
@@ -37,8 +38,9 @@ func (s *Site) syncedTrees() []SyncedTree {
 	return slices.DeleteFunc(slices.Clone(s.Trees()), func(t SyncedTree) bool { return !s.touches(t.Path) })
 }
 
-// checkFreshness marks the backup as incomplete if this server's data is out of date: for each synced tree that is cut off
-// from most of its writers, and for a MariaDB replica that is stopped or behind.
+// checkFreshness marks the backup as incomplete if this server's data is out of date: for each
+// synced tree that is cut off from most of its writers, and for a MariaDB replica that is stopped
+// or behind.
 func (r *run) checkFreshness() {
 	for _, t := range r.syncedTrees() {
 		if t.stale() {
@@ -47,6 +49,7 @@ func (r *run) checkFreshness() {
 			r.made.Warnings.Add("%q may lack files that were written on another server: %s", t.Path, t.reasons())
 		}
 	}
+
 	if r.made.Database != nil && r.server.Replica && !r.fresh(r.server) {
 		r.lack(catalog.Stale, "", "this replica is stopped or behind, so the backup lacks the primary's latest changes")
 	}

@@ -21,6 +21,7 @@ func TestStale(t *testing.T) {
 		for _, server := range row.unheard {
 			tree.Unheard[server] = "away"
 		}
+
 		if got := tree.stale(); got != row.want {
 			t.Errorf("%s: got %v", row.name, got)
 		}

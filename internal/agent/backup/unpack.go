@@ -40,6 +40,7 @@ func (s *Site) checkHashes(ctx context.Context, c chain) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -54,9 +55,14 @@ func (s *Site) unpackFiles(ctx context.Context, c chain, m tree.Manifest, root, 
 	if err := os.MkdirAll(root, 0o700); err != nil {
 		return err
 	}
-	count := s.step("unpacking files", progress.Bytes)(c.sum(func(b *catalog.Backup) int64 { return b.Files.Archive.Size }))
+
+	count := s.step("unpacking files", progress.Bytes)(c.sum(func(b *catalog.Backup) int64 {
+		return b.Files.Archive.Size
+	}))
 	for _, b := range c {
-		err := s.repo.Read(ctx, b.Files.Archive, count, func(r io.Reader) error { return tree.Unpack(ctx, r, root, top) })
+		err := s.repo.Read(ctx, b.Files.Archive, count, func(r io.Reader) error {
+			return tree.Unpack(ctx, r, root, top)
+		})
 		if errors.Is(err, tree.ErrLinkOutside) {
 			return s.unpackFiles(ctx, c, m, root, "/")
 		}
@@ -64,6 +70,7 @@ func (s *Site) unpackFiles(ctx context.Context, c chain, m tree.Manifest, root, 
 			return err
 		}
 	}
+
 	return m.SetAttributes(ctx, root, top)
 }
 
@@ -77,53 +84,68 @@ func (s *Site) compareFiles(ctx context.Context, m tree.Manifest, root, top stri
 // unpackDatabase unpacks and prepares a chain as the data directory data, which must not exist yet.
 func (s *Site) unpackDatabase(ctx context.Context, c chain, data string) error {
 	server := c.last().Database.Server()
-	count := s.step("unpacking and preparing "+string(server.Flavor), progress.Bytes)(c.sum(func(b *catalog.Backup) int64 { return b.Database.Archive.Size }))
+	count := s.step("unpacking and preparing "+string(server.Flavor), progress.Bytes)(c.sum(func(b *catalog.Backup) int64 {
+		return b.Database.Archive.Size
+	}))
+
 	folder := data
 	for _, b := range c {
 		if err := s.repo.Read(ctx, b.Database.Archive, count, func(r io.Reader) error { return mariadb.Unpack(ctx, server, r, data, folder) }); err != nil {
 			return err
 		}
+
 		if err := mariadb.Prepare(ctx, server, data, folder); err != nil {
 			return fmt.Errorf("prepare %s, made by %s %s: %w", b.ID, server.Flavor, b.Database.Version, err)
 		}
+
 		folder = data + ".increment"
 	}
+
 	return nil
 }
 
-// proveDatabase starts a throw-away server on the unpacked data directory (data). It compares each table that the callback
-// wanted selects with the checksum recorded in the backup. The caller closes the returned server.
+// proveDatabase starts a throw-away server on the unpacked data directory (data). It compares each
+// table that the callback wanted selects with the checksum recorded in the backup. The caller
+// closes the returned server.
 func (s *Site) proveDatabase(ctx context.Context, db *catalog.Database, data, work string, wanted func(mariadb.Table) bool, total *Compared) (*mariadb.Scratch, error) {
 	tables, err := s.notedTables(ctx, db.Notes)
 	if err != nil {
 		return nil, err
 	}
+
 	tables = slices.DeleteFunc(tables, func(t mariadb.Table) bool { return !wanted(t) })
+
 	var options []string
 	if s.MariaDB != nil {
 		options = s.MariaDB.ServerOptions
 	}
+
 	s.Meter.Begin("starting a throw-away "+string(db.Server().Flavor), 0, "")
+
 	scratch, err := mariadb.StartScratch(ctx, db.Server(), data, work, db.Layout, db.Settings, options)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, t := range tables {
 		if t.Sum != "" {
 			total.Tables = total.Tables + 1
 			total.Rows = total.Rows + t.Rows
 		}
 	}
+
 	total.Notes.AddSome(unnoted(tables))
 	for _, t := range tables {
 		if t.Damaged && len(s.Recipients) > 0 { // otherwise the catalog names it
 			total.Notes.Add("the backup lacks table %q, which was damaged", t)
 		}
 	}
+
 	if err := scratch.Compare(ctx, tables, s.step("comparing tables", "rows")(total.Rows)); err != nil {
 		scratch.Close()
 		return nil, err
 	}
+
 	return scratch, nil
 }
 

@@ -53,10 +53,12 @@ func (s *Site) Verify(ctx context.Context, id string, depth Depth) ([]Verified, 
 		return nil, err
 	}
 	defer end()
+
 	v := &verifier{Site: s, work: work, hashed: map[string]bool{}}
 	if v.catalog, err = s.Catalog(ctx); err != nil {
 		return nil, err
 	}
+
 	backups, err := v.pick(id)
 	var results []Verified
 	for _, b := range backups {
@@ -67,11 +69,14 @@ func (s *Site) Verify(ctx context.Context, id string, depth Depth) ([]Verified, 
 			result.Problem = err.Error()
 			s.blame(ctx, v.catalog, b, err)
 		}
+
 		if result.unrecorded != nil {
 			result.Notes.Add("%v", result.unrecorded)
 		}
+
 		results = append(results, result)
 	}
+
 	return results, err
 }
 
@@ -91,10 +96,12 @@ func (v *verifier) pick(id string) ([]*catalog.Backup, error) {
 	case id == "":
 		return all[len(all)-1:], nil
 	}
+
 	b, err := v.catalog.Find(id)
 	if err != nil {
 		return nil, err
 	}
+
 	return []*catalog.Backup{b}, nil
 }
 
@@ -104,23 +111,28 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 	if err != nil {
 		return err
 	}
+
 	save := func(b *catalog.Backup) {
 		if err := b.SaveCheck(ctx, v.repo); err != nil {
 			result.unrecorded = fmt.Errorf("the result was not recorded: %w", err)
 		}
 	}
+
 	for _, link := range c {
 		if !v.hashed[link.ID] {
 			if err := v.checkHashes(ctx, chain{link}); err != nil {
 				return err
 			}
+
 			v.hashed[link.ID] = true
 			link.Check.Hashed = v.Now().UTC()
 			link.Check.Damage = ""
 			save(link)
 		}
 	}
+
 	result.Bases = len(c) - 1
+
 	if result.Depth != Hashes {
 		if err := v.rehearse(ctx, c, result); err != nil {
 			if _, failed := errors.AsType[*exec.ExitError](err); failed {
@@ -130,6 +142,7 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 			return err
 		}
 	}
+
 	result.Seconds = time.Since(started).Round(time.Millisecond).Seconds()
 	if result.Depth == Restore {
 		b.Check = catalog.Check{Hashed: b.Check.Hashed, Proven: v.Now().UTC(), Seconds: result.Seconds}
@@ -139,9 +152,11 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 	} else if b.Check.Failed {
 		result.Notes.Add("the last attempt to restore it failed: run drover backup verify %s", b.ID)
 	}
+
 	if err := v.checkLogs(ctx, b, result); err != nil {
 		return fmt.Errorf("the backup is good, but the check of its binary logs failed: %w", err)
 	}
+
 	return nil
 }
 
@@ -153,22 +168,27 @@ func (v *verifier) rehearse(ctx context.Context, c chain, result *Verified) erro
 			return err
 		}
 	}
+
 	if c.last().Database == nil {
 		return nil
 	}
+
 	folder, err := os.MkdirTemp(v.work, "")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(folder) }() // the whole work folder goes later
+
 	data := filepath.Join(folder, "mariadb")
 	if err := v.unpackDatabase(ctx, c, data); err != nil || result.Depth != Restore {
 		return err
 	}
+
 	scratch, err := v.proveDatabase(ctx, c.last().Database, data, folder, func(mariadb.Table) bool { return true }, &result.Compared)
 	if err != nil {
 		return err
 	}
+
 	return scratch.Close()
 }
 
@@ -177,14 +197,17 @@ func (v *verifier) rehearseFiles(ctx context.Context, c chain, result *Verified)
 	if err != nil {
 		return err
 	}
+
 	root, err := os.MkdirTemp(v.work, "")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(root) }() // the whole work folder goes later
+
 	if err := v.unpackFiles(ctx, c, m, root, "/"); err != nil || result.Depth != Restore {
 		return err
 	}
+
 	return v.compareFiles(ctx, m, root, "/", &result.Compared)
 }
 
@@ -192,10 +215,12 @@ func (v *verifier) checkLogs(ctx context.Context, b *catalog.Backup, result *Ver
 	if b.Database == nil {
 		return nil
 	}
+
 	index, damaged, err := binlog.Load(ctx, v.repo)
 	for _, err := range damaged {
 		result.Notes.Add("restore --to can't pass one binary log: %v", err)
 	}
+
 	for _, p := range index.Paths(b.Database.Position) {
 		count := v.step("checking binary logs", progress.Bytes)(p.Size())
 		for _, l := range p.Logs {
@@ -203,12 +228,15 @@ func (v *verifier) checkLogs(ctx context.Context, b *catalog.Backup, result *Ver
 			if v.hashed[l.Key] {
 				continue
 			}
+
 			if err := l.Check(ctx, v.repo, count); err != nil {
 				return err
 			}
+
 			v.hashed[l.Key] = true
 		}
 	}
+
 	return err
 }
 
@@ -226,5 +254,6 @@ func (s *Site) blame(ctx context.Context, c *catalog.Catalog, b *catalog.Backup,
 	} else {
 		return
 	}
+
 	_ = b.SaveCheck(ctx, s.repo) // the caller reports err either way
 }

@@ -51,12 +51,15 @@ func Examine(ctx context.Context, r *examine.Report, o Options) error {
 	if err != nil {
 		return err
 	}
+
 	c := &checkup{Options: o, facts: f, report: r}
 	c.readRecord()
 	c.complete()
+
 	if len(c.VIPs) == 0 {
 		return nil
 	}
+
 	if !firewall.ReadGeneration().Empty {
 		if rules, err := firewall.Read(ctx); err != nil {
 			r.Skip("the firewall: "+err.Error(), "防火墙："+err.Error())
@@ -64,12 +67,14 @@ func Examine(ctx context.Context, r *examine.Report, o Options) error {
 			f.firewall = rules
 		}
 	}
+
 	var leaks []realserver.Leak
 	if c.Mode != NAT && !c.onDirector() { // a director has to answer ARP
 		if leaks, err = new(realserver.LeakFinder).Leaks(c.addresses()); err != nil {
 			return err
 		}
 	}
+
 	c.run(leaks)
 	return nil
 }
@@ -81,19 +86,23 @@ func (c *checkup) readRecord() {
 	if err != nil {
 		return
 	}
+
 	saved, err := realserver.SavedConfig(path)
 	if err != nil {
 		return
 	}
+
 	if len(c.VIPs) == 0 {
 		c.recorded = true
 		for _, vip := range saved.VIPs {
 			c.VIPs = append(c.VIPs, netip.AddrPortFrom(vip, 0))
 		}
 	}
+
 	if saved.Tunnel == realserver.XDP || saved.Tunnel == realserver.Kernel {
 		c.Mode = cmp.Or(c.Mode, TUN)
 	}
+
 	if saved.Tunnel == realserver.XDP && len(saved.VIPs) > 0 {
 		c.attach = realserver.AttachCommand(saved.VIPs[0])
 		c.unpacks = true
@@ -103,8 +112,8 @@ func (c *checkup) readRecord() {
 	}
 }
 
-// complete guesses the VIPs and the mode from the devices, where they are not known. It leaves out the VIPs of which this
-// machine is only the director: a real server's cures would break it.
+// complete guesses the VIPs and the mode from the devices, where they are not known. It leaves out
+// the VIPs of which this machine is only the director: a real server's cures would break it.
 func (c *checkup) complete() {
 	c.guessed = len(c.VIPs) == 0
 	for _, d := range c.facts.devices {
@@ -117,6 +126,7 @@ func (c *checkup) complete() {
 			}
 		}
 	}
+
 	c.VIPs = slices.DeleteFunc(slices.Clone(c.VIPs), func(vip netip.AddrPort) bool {
 		name := vip.Addr().String()
 		serves, directs := c.report.Directs[name]
@@ -124,6 +134,7 @@ func (c *checkup) complete() {
 			c.report.Skip("--vip "+name+": this machine is its director; use --vip on the real servers", "--vip "+name+"：本机是它的调度器，--vip 应在真实服务器上使用")
 			return true
 		}
+
 		return false
 	})
 }
@@ -141,14 +152,18 @@ func (c *checkup) addresses() (all []netip.Addr) {
 func (c *checkup) run(leaks []realserver.Leak) {
 	c.report.Roles = append(c.report.Roles, examine.RealServer)
 	c.report.VIPs = c.addresses()
+
 	if c.Mode != NAT {
 		c.arp(leaks)
+
 		for _, vip := range c.addresses() {
-			if !slices.ContainsFunc(c.VIPs, func(at netip.AddrPort) bool { return at.Addr() == vip && c.redirected(at) }) || c.facts.has(vip) {
+			if !slices.ContainsFunc(c.VIPs, func(at netip.AddrPort) bool { return at.Addr() == vip && c.redirected(at) }) ||
+				c.facts.has(vip) {
 				c.address(vip)
 			}
 		}
 	}
+
 	for _, vip := range c.VIPs {
 		if c.redirected(vip) {
 			c.report.Skip("the program for "+vip.Addr().String()+": a NAT rule redirects its packets", vip.Addr().String()+" 的服务程序：NAT 规则重定向了它的报文")
@@ -157,12 +172,14 @@ func (c *checkup) run(leaks []realserver.Leak) {
 		c.listeners(vip)
 		c.filter(vip)
 	}
+
 	switch c.Mode {
 	case TUN:
 		c.tunnel()
 	case "":
 		c.report.Skip("the tunnel end: if the director forwards by TUN, add --mode tun", "隧道端点：如果调度器使用 TUN 转发，请加上 --mode tun")
 	}
+
 	c.routes()
 	if c.guessed && len(c.report.Findings) > 0 {
 		c.report.Skip("whether these addresses are VIPs: --fix repairs only those that you name with --vip", "这些地址是否确为 VIP：--fix 只修复用 --vip 指定的地址")
@@ -173,8 +190,8 @@ func (c *checkup) onDirector() bool {
 	return slices.ContainsFunc([]examine.Role{examine.DroverDirector, examine.DataPath, examine.IPVS}, c.report.Has)
 }
 
-// offer adds a repair, unless the VIPs are only a guess. A director, or any machine with VRRP, gets none: there, VRRP adds
-// the VIPs.
+// offer adds a repair, unless the VIPs are only a guess. A director, or any machine with VRRP, gets
+// none: there, VRRP adds the VIPs.
 func (c *checkup) offer(command string, apply func() error) {
 	if !c.guessed && !c.onDirector() && !c.report.Has(examine.Keepalived) {
 		c.report.Offer(command, apply)

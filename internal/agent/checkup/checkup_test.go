@@ -135,13 +135,16 @@ func TestFindingsAndRepairs(t *testing.T) {
 			row.change(c)
 			c.complete()
 			c.run(row.leaks)
+
 			var got []string
 			for _, p := range c.report.Findings {
 				got = append(got, string(p.Code))
 			}
+
 			for _, r := range c.report.Repairs {
 				got = append(got, r.Command)
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -156,6 +159,7 @@ func TestParseListeners(t *testing.T) {
    2: 0B0200C0:0050 027100CB:D431 01
    3: not read
 `
+
 	got, err := parseListeners(strings.NewReader(table), true)
 	want := append(listening("192.0.2.11:80"), listening("[2001:db8::100]:443")...)
 	diff := cmp.Diff(want, got, cmp.Comparer(func(a, b listener) bool { return a == b }))

@@ -73,19 +73,27 @@ func readFacts() (*facts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
+
 	for _, l := range links {
 		a := l.Attrs()
 		d := device{
-			name: a.Name, kind: l.Type(), up: a.Flags&net.FlagUp != 0, loopback: a.RawFlags&unix.IFF_LOOPBACK != 0, noARP: a.RawFlags&unix.IFF_NOARP != 0,
-			tunnel: slices.Contains(tunnelKinds, l.Type()), rpFilter: rpFilterOf(a.Name),
+			name:     a.Name,
+			kind:     l.Type(),
+			up:       a.Flags&net.FlagUp != 0,
+			loopback: a.RawFlags&unix.IFF_LOOPBACK != 0,
+			noARP:    a.RawFlags&unix.IFF_NOARP != 0,
+			tunnel:   slices.Contains(tunnelKinds, l.Type()),
+			rpFilter: rpFilterOf(a.Name),
 		}
 		if d.noARP && !d.tunnel && l.Type() != "dummy" { // a VPN's address is no VIP
 			d.noARP = false
 		}
+
 		for _, own := range addresses {
 			addr, _ := netip.AddrFromSlice(own.IP)
 			bits, _ := own.Mask.Size()
@@ -93,11 +101,14 @@ func readFacts() (*facts, error) {
 				d.addresses = append(d.addresses, netip.PrefixFrom(addr.Unmap(), bits))
 			}
 		}
+
 		f.devices = append(f.devices, d)
 	}
+
 	if f.defaults, err = readDefaultRoutes(); err != nil {
 		return nil, err
 	}
+
 	f.listeners, err = readListeners()
 	return f, err
 }
@@ -116,22 +127,26 @@ func readDefaultRoutes() (all []defaultRoute, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("list routes: %w", err)
 		}
+
 		for _, r := range defaultsInForce(routes) {
 			gateways := []net.IP{r.Gw}
 			for _, hop := range r.MultiPath {
 				gateways = append(gateways, hop.Gw)
 			}
+
 			for _, ip := range gateways {
 				gateway, _ := netip.AddrFromSlice(ip)
 				all = append(all, defaultRoute{family == netlink.FAMILY_V6, gateway.Unmap()})
 			}
 		}
 	}
+
 	return all, nil
 }
 
-// defaultsInForce returns the default routes that the kernel prefers in each table: those with the lowest metric. Routes
-// for half of all addresses, with which VPNs override a default route, go first.
+// defaultsInForce returns the default routes that the kernel prefers in each table: those with the
+// lowest metric. Routes for half of all addresses, with which VPNs override a default route, go
+// first.
 func defaultsInForce(routes []netlink.Route) []netlink.Route {
 	length := func(r netlink.Route) (bits int) {
 		if r.Dst != nil {
@@ -139,7 +154,10 @@ func defaultsInForce(routes []netlink.Route) []netlink.Route {
 		}
 		return bits
 	}
-	defaults := slices.DeleteFunc(routes, func(r netlink.Route) bool { return r.Type != unix.RTN_UNICAST || length(r) > 1 })
+
+	defaults := slices.DeleteFunc(routes, func(r netlink.Route) bool {
+		return r.Type != unix.RTN_UNICAST || length(r) > 1
+	})
 	return slices.DeleteFunc(slices.Clone(defaults), func(r netlink.Route) bool {
 		return slices.ContainsFunc(defaults, func(o netlink.Route) bool {
 			return o.Table == r.Table && cmp.Or(length(r)-length(o), cmp.Compare(o.Priority, r.Priority)) < 0

@@ -23,6 +23,7 @@ func (c *checkup) arrivals(vip netip.AddrPort) (packets []firewall.Packet, own [
 	if vip.Addr().Is6() {
 		client = netip.MustParseAddr("2001:db8:ffff::1")
 	}
+
 	for _, d := range c.facts.devices {
 		for _, p := range d.addresses {
 			if c.facts.firewall != nil && c.Mode != NAT && d.up && !d.hides() && p.Addr().Is4() == client.Is4() {
@@ -31,6 +32,7 @@ func (c *checkup) arrivals(vip netip.AddrPort) (packets []firewall.Packet, own [
 			}
 		}
 	}
+
 	return packets, own
 }
 
@@ -38,8 +40,11 @@ func (c *checkup) arrivals(vip netip.AddrPort) (packets []firewall.Packet, own [
 // port, a rule for one of the web's ports counts.
 func (c *checkup) redirected(vip netip.AddrPort) bool {
 	if vip.Port() == 0 {
-		return slices.ContainsFunc(webPorts, func(port uint16) bool { return c.redirected(netip.AddrPortFrom(vip.Addr(), port)) })
+		return slices.ContainsFunc(webPorts, func(port uint16) bool {
+			return c.redirected(netip.AddrPortFrom(vip.Addr(), port))
+		})
 	}
+
 	packets, _ := c.arrivals(vip)
 	return slices.ContainsFunc(packets, func(p firewall.Packet) bool {
 		_, tcp := c.facts.firewall.DestinationNAT(p)
@@ -56,6 +61,7 @@ func (c *checkup) filter(vip netip.AddrPort) {
 	if vip.Port() == 0 || len(packets) == 0 || c.Mode == TUN { // a tunnel's packets may arrive on another interface
 		return
 	}
+
 	var rule firewall.Place
 	onlyVIP := false
 	for i, p := range packets {
@@ -64,14 +70,21 @@ func (c *checkup) filter(vip netip.AddrPort) {
 		if !denied {
 			return
 		}
+
 		p.To = netip.AddrPortFrom(own[i], vip.Port())
 		_, denied = c.facts.firewall.Denies(p)
 		onlyVIP = onlyVIP || !denied
 	}
+
 	if onlyVIP {
-		c.report.Add(problem.VIPFiltered, status.Values{"service": vip.String(), "rule": rule.Name(), "text": rule.Text})
+		c.report.Add(problem.VIPFiltered, status.Values{
+			"service": vip.String(),
+			"rule":    rule.Name(),
+			"text":    rule.Text,
+		})
 		return
 	}
+
 	c.report.Skip("whether the firewall lets your clients in: "+rule.Name()+" denies TCP to "+vip.String()+" from other networks",
 		"防火墙是否放行你的客户端："+rule.Name()+" 拒绝了其他网段发往 "+vip.String()+" 的 TCP 连接")
 }

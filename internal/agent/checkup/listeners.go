@@ -35,13 +35,16 @@ func readListeners() (all []listener, err error) {
 		} else if err != nil {
 			return nil, fmt.Errorf("list sockets: %w", err)
 		}
+
 		found, err := parseListeners(file, strings.HasPrefix(name, "tcp"))
 		file.Close()
 		if err != nil {
 			return nil, fmt.Errorf("list sockets: %w", err)
 		}
+
 		all = append(all, found...)
 	}
+
 	sctp, err := readSCTPListeners()
 	return append(all, sctp...), err
 }
@@ -59,18 +62,22 @@ func parseListeners(r io.Reader, tcp bool) (all []listener, err error) {
 		if tcp && fields[3] != listening {
 			break
 		}
+
 		address, port, _ := strings.Cut(fields[1], ":")
 		raw, err := hex.DecodeString(address)
 		number, errPort := strconv.ParseUint(port, 16, 16)
 		if err != nil || errPort != nil || len(raw) != 4 && len(raw) != 16 {
 			return nil, fmt.Errorf("%q: expected an address and a port", fields[1])
 		}
+
 		for word := range slices.Chunk(raw, 4) { // each is in the host's byte order
 			binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
 		}
+
 		addr, _ := netip.AddrFromSlice(raw)
 		all = append(all, listener{netip.AddrPortFrom(addr.Unmap(), uint16(number))})
 	}
+
 	return all, lines.Err()
 }
 
@@ -82,16 +89,25 @@ func (c *checkup) listeners(vip netip.AddrPort) {
 		c.port(vip)
 		return
 	}
+
 	for _, port := range webPorts {
-		if slices.ContainsFunc(c.facts.listeners, func(l listener) bool { return l.Port() == port && !l.Addr().IsLoopback() }) && c.Mode != NAT {
+		if slices.ContainsFunc(c.facts.listeners, func(l listener) bool { return l.Port() == port && !l.Addr().IsLoopback() }) &&
+			c.Mode != NAT {
 			c.port(netip.AddrPortFrom(vip.Addr(), port))
 		}
 	}
-	if c.Mode != NAT && !slices.ContainsFunc(c.facts.listeners, func(l listener) bool { return l.accepts(vip.Addr()) }) && c.refused == 0 {
+
+	if c.Mode != NAT &&
+		!slices.ContainsFunc(c.facts.listeners, func(l listener) bool { return l.accepts(vip.Addr()) }) &&
+		c.refused == 0 {
 		c.report.Add(problem.VIPNoListener, status.Values{
-			"service": vip.Addr().String(), "wanted": vip.Addr().String(), "listeners": "none for it", "listeners" + problem.InChinese: "没有",
+			"service":                       vip.Addr().String(),
+			"wanted":                        vip.Addr().String(),
+			"listeners":                     "none for it",
+			"listeners" + problem.InChinese: "没有",
 		})
 	}
+
 	c.report.Skip("whether a program listens on the service's port: name it with --vip VIP:PORT", "服务端口是否有程序监听：请用 --vip VIP:PORT 指定端口")
 }
 
@@ -104,18 +120,27 @@ func (c *checkup) port(vip netip.AddrPort) {
 		if c.Mode == NAT && !l.Addr().IsLoopback() || c.Mode != NAT && l.accepts(vip.Addr()) {
 			return
 		}
+
 		others = append(others, l.String())
 	}
-	v := status.Values{"service": vip.String(), "wanted": vip.String(), "listeners": strings.Join(slices.Compact(others), ", ")}
+
+	v := status.Values{
+		"service":   vip.String(),
+		"wanted":    vip.String(),
+		"listeners": strings.Join(slices.Compact(others), ", "),
+	}
+
 	port := strconv.Itoa(int(vip.Port()))
 	if c.Mode == NAT {
 		v["wanted"] = "port " + port + " of its own address"
 		v["wanted"+problem.InChinese] = "本机地址的 " + port + " 端口"
 	}
+
 	if len(others) == 0 {
 		v["listeners"] = "none on that port"
 		v["listeners"+problem.InChinese] = "该端口上没有"
 	}
+
 	c.refused++
 	c.report.Add(problem.VIPNoListener, v)
 }

@@ -18,10 +18,12 @@ func readSCTPListeners() ([]listener, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("list SCTP sockets: %w", err)
 	}
+
 	return parseSCTPListeners(string(table)), nil
 }
 
-// parseSCTPListeners parses the columns ENDPT SOCK STY SST HBKT LPORT UID INODE LADDRS. A socket may have several addresses.
+// parseSCTPListeners parses the columns ENDPT SOCK STY SST HBKT LPORT UID INODE LADDRS. A socket
+// may have several addresses.
 func parseSCTPListeners(table string) (all []listener) {
 	const listening = "10"
 	for line := range strings.Lines(table) {
@@ -29,6 +31,7 @@ func parseSCTPListeners(table string) (all []listener) {
 		if len(fields) < 9 || fields[3] != listening {
 			continue
 		}
+
 		port, errPort := strconv.ParseUint(fields[5], 10, 16)
 		for _, text := range fields[8:] {
 			if addr, err := netip.ParseAddr(text); err == nil && errPort == nil {
@@ -36,5 +39,6 @@ func parseSCTPListeners(table string) (all []listener) {
 			}
 		}
 	}
+
 	return all
 }

@@ -21,6 +21,7 @@ func (c *checkup) tunnel() {
 		c.tunnelProgram()
 		return
 	}
+
 	vips := c.addresses()
 	ends := func(vip netip.Addr) []device {
 		return slices.DeleteFunc(slices.Clone(c.facts.devices), func(d device) bool { return !d.unpacks(vip) })
@@ -32,14 +33,17 @@ func (c *checkup) tunnel() {
 		}
 		c.report.Add(problem.TunnelMissing, status.Values{"command": command})
 	}
+
 	at := slices.IndexFunc(vips, netip.Addr.Is4)
 	if at < 0 { // IPv6 has no such filter
 		return
 	}
+
 	tunnels := ends(vips[at])
 	if own := slices.DeleteFunc(slices.Clone(tunnels), func(d device) bool { return !slices.ContainsFunc(vips, d.has) }); len(own) > 0 {
 		tunnels = own // the others may serve something else
 	}
+
 	for _, d := range tunnels {
 		c.reversePath(&d, vips[at])
 	}
@@ -72,16 +76,22 @@ func (c *checkup) reversePath(d *device, vip netip.Addr) {
 	if effective := max(d.rpFilter, c.facts.rpFilter); effective == 0 || effective != strict && addressed {
 		return
 	}
+
 	settings := []string{"net/ipv4/conf/" + d.name + "/rp_filter=2"}
 	single := netip.PrefixFrom(vip, 32)
 	commands := []string{realserver.SysctlCommand(settings)}
 	c.offer(commands[0], func() error { return setAll(settings) })
+
 	if !addressed {
 		commands = append(commands, fmt.Sprintf("ip address add %v dev %s", single, shell.Quote(d.name)))
 		c.offer(commands[1], func() error { return changeAddress(netlink.AddrReplace, d.name, single) })
 	}
+
 	c.report.Add(problem.TunnelRPFilter, status.Values{
-		"interface": d.name, "own": strconv.Itoa(d.rpFilter), "all": strconv.Itoa(c.facts.rpFilter), "command": strings.Join(commands, " && "),
+		"interface": d.name,
+		"own":       strconv.Itoa(d.rpFilter),
+		"all":       strconv.Itoa(c.facts.rpFilter),
+		"command":   strings.Join(commands, " && "),
 	})
 }
 
@@ -94,23 +104,38 @@ func (c *checkup) routes() {
 		if !slices.ContainsFunc(c.addresses(), func(a netip.Addr) bool { return a.Is6() == family.ipv6 }) {
 			continue
 		}
+
 		var gateways []string
-		routes := slices.DeleteFunc(slices.Clone(c.facts.defaults), func(r defaultRoute) bool { return r.ipv6 != family.ipv6 })
+		routes := slices.DeleteFunc(slices.Clone(c.facts.defaults), func(r defaultRoute) bool {
+			return r.ipv6 != family.ipv6
+		})
 		for _, r := range routes {
 			if r.gateway.IsValid() {
 				gateways = append(gateways, r.gateway.String())
 			}
 		}
+
 		switch named := c.Gateway.IsValid() && c.Gateway.Is6() == family.ipv6; {
 		case named && !slices.Contains(gateways, c.Gateway.String()):
-			v := status.Values{"gateway": c.Gateway.String(), "actual": strings.Join(gateways, ", "), "command": family.ip + " route replace default via " + c.Gateway.String()}
+			v := status.Values{
+				"gateway": c.Gateway.String(),
+				"actual":  strings.Join(gateways, ", "),
+				"command": family.ip + " route replace default via " + c.Gateway.String(),
+			}
+
 			if len(gateways) == 0 {
 				v["actual"] = "no gateway"
 				v["actual"+problem.InChinese] = "空"
 			}
+
 			c.report.Add(problem.WrongGateway, v)
+
 		case len(routes) == 0:
-			c.report.Add(problem.NoRouteBack, status.Values{"family": family.name, "command": family.ip + " route add default via GATEWAY"})
+			c.report.Add(problem.NoRouteBack, status.Values{
+				"family":  family.name,
+				"command": family.ip + " route add default via GATEWAY",
+			})
+
 		case !named && c.Mode == NAT:
 			c.report.Skip("whether the default gateway is the director: name it with --gateway", "默认网关是否为调度器：请用 --gateway 指定调度器的地址")
 		}

@@ -23,6 +23,7 @@ func TestDefaultsInForce(t *testing.T) {
 	}) {
 		got = append(got, r.Priority)
 	}
+
 	if want := []int{100, 600, 600}; !slices.Equal(got, want) {
 		t.Errorf("got the metrics %v, want %v", got, want)
 	}

@@ -34,23 +34,31 @@ func (c *checkup) arp(leaks []realserver.Leak) {
 			}
 		}
 	}
+
 	if first == nil {
 		return
 	}
+
 	code := status.AnnouncesARP
 	name := "arp_announce"
 	command := realserver.SysctlCommand(settings)
+
 	if first.Answers {
 		code = status.AnswersARP
 		name = "arp_ignore"
 	}
+
 	c.report.Add(code, leakValues(first, command, name+" does not hide it on "+first.Interfaces, first.Interfaces+" 的 "+name+" 没有隐藏它"))
 	c.offer(command, func() error { return setAll(settings) })
 }
 
 func leakValues(leak *realserver.Leak, command, english, chinese string) status.Values {
 	return status.Values{
-		"vip": leak.VIPs, "interface": leak.Interfaces, "command": command, "evidence": english, "evidence" + problem.InChinese: chinese,
+		"vip":                          leak.VIPs,
+		"interface":                    leak.Interfaces,
+		"command":                      command,
+		"evidence":                     english,
+		"evidence" + problem.InChinese: chinese,
 	}
 }
 
@@ -61,10 +69,12 @@ func setAll(settings []string) error {
 		if !strings.Contains(name, "/") {
 			name = strings.ReplaceAll(name, ".", "/")
 		}
+
 		if err := sysctl.Set(name, value); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -77,45 +87,61 @@ func (c *checkup) address(vip netip.Addr) {
 			if p.Addr() != vip {
 				continue
 			}
+
 			found = true
+
 			if p != single && d.hides() && c.coversNeighbours(p) {
-				command := fmt.Sprintf("ip address delete %v dev %s && ip address add %v dev %[2]s", p, shell.Quote(d.name), single)
+				command := fmt.Sprintf("ip address delete %v dev %s && ip address add %v dev %[2]s",
+					p, shell.Quote(d.name), single)
 				c.report.Add(problem.VIPPrefix, status.Values{
-					"vip": vip.String(), "prefix": p.String(), "network": p.Masked().String(), "interface": d.name, "command": command,
+					"vip":       vip.String(),
+					"prefix":    p.String(),
+					"network":   p.Masked().String(),
+					"interface": d.name,
+					"command":   command,
 				})
+
 				if !slices.ContainsFunc(d.addresses, func(o netip.Prefix) bool { return o != p && o.Masked() == p.Masked() }) { // secondaries go with it
 					c.offer(command, func() error { return replaceAddress(d.name, p, single) })
 				}
 			}
 		}
 	}
+
 	if found || c.facts.isLocal(vip) {
 		return
 	}
+
 	add := fmt.Sprintf("ip address add %v dev lo", single)
 	command := add
 	if vip.Is4() { // ARP first, or the server would take the VIP from the director
 		command = hideFromARP + " && " + add
 	}
+
 	c.report.Add(problem.VIPMissing, status.Values{"vip": vip.String(), "command": command})
 	if vip.Is4() {
 		c.offer(hideFromARP, func() error { return setAll(strings.Fields(hideFromARP)[2:]) })
 	}
+
 	c.offer(add, func() error { return changeAddress(netlink.AddrAdd, "lo", single) })
 }
 
 // coversNeighbours reports whether a prefix overlaps the network of an ordinary interface.
 func (c *checkup) coversNeighbours(p netip.Prefix) bool {
-	return slices.ContainsFunc(c.facts.devices, func(d device) bool { return !d.hides() && slices.ContainsFunc(d.addresses, p.Overlaps) })
+	return slices.ContainsFunc(c.facts.devices, func(d device) bool {
+		return !d.hides() && slices.ContainsFunc(d.addresses, p.Overlaps)
+	})
 }
 
 func replaceAddress(device string, old, with netip.Prefix) error {
 	if err := changeAddress(netlink.AddrDel, device, old); err != nil {
 		return err
 	}
+
 	if err := changeAddress(netlink.AddrReplace, device, with); err != nil {
 		return errors.Join(err, changeAddress(netlink.AddrAdd, device, old))
 	}
+
 	return nil
 }
 
@@ -129,5 +155,6 @@ func changeAddress(change func(netlink.Link, *netlink.Addr) error, device string
 	if err != nil {
 		return fmt.Errorf("change %v on %s: %w", p, device, err)
 	}
+
 	return nil
 }

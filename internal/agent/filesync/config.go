@@ -59,16 +59,19 @@ func (c *Config) check() error {
 	if len(c.Servers) < 2 || len(c.Trees) == 0 {
 		return errors.New("expected at least two server lines and a tree in it")
 	}
+
 	if c.Name != "" {
 		if _, err := findServer(c.Servers, c.Name); err != nil {
 			return fmt.Errorf("name: %w", err)
 		}
 	}
+
 	for _, t := range c.Trees {
 		if err := c.checkTree(&t); err != nil {
 			return fmt.Errorf("tree %s: %w", t.Name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -78,9 +81,11 @@ func (c *Config) checkTree(t *Tree) error {
 			return err
 		}
 	}
+
 	if !slices.ContainsFunc(c.Servers, func(s Server) bool { return s.Name != t.Origin && t.isOn(s.Name) }) {
 		return errors.New("expected a receiver other than the origin")
 	}
+
 	for _, o := range c.Trees {
 		switch inner := strings.TrimPrefix(o.Path, t.Path+"/"); {
 		case !slices.ContainsFunc(c.Servers, func(s Server) bool { return t.isOn(s.Name) && o.isOn(s.Name) }):
@@ -93,6 +98,7 @@ func (c *Config) checkTree(t *Tree) error {
 			return fmt.Errorf("the tree %s is inside it: add exclude /%s", o.Name, inner)
 		}
 	}
+
 	return nil
 }
 
@@ -104,6 +110,7 @@ func findServer(servers []Server, name string) (Server, error) {
 		}
 		names = append(names, s.Name)
 	}
+
 	return Server{}, fmt.Errorf("unknown server %q: expected %s", name, strings.Join(names, " or "))
 }
 
@@ -113,6 +120,7 @@ func (c *Config) self() (string, error) {
 	if c.Name != "" {
 		return c.Name, nil
 	}
+
 	own, _ := net.InterfaceAddrs() // the host name may still match
 	host, _ := os.Hostname()
 	short := func(name string) string { return strings.Split(name, ".")[0] }
@@ -126,10 +134,12 @@ func (c *Config) self() (string, error) {
 			byName = append(byName, s.Name)
 		}
 	}
+
 	for _, found := range [][]string{byAddress, byName} {
 		if len(found) == 1 {
 			return found[0], nil
 		}
 	}
+
 	return "", errors.New("can't tell from its addresses or host name which server this is: add name NAME to the block files")
 }

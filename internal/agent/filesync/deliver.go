@@ -33,8 +33,8 @@ const (
 	deletions
 )
 
-// inTheWay returns the deleted paths whose parent folder, or a folder further up, the offers replace with something that is
-// not a folder, such as a file or a symlink.
+// inTheWay returns the deleted paths whose parent folder, or a folder further up, the offers
+// replace with something that is not a folder, such as a file or a symlink.
 func inTheWay(offers []replica.Offer) map[string]bool {
 	files, below := map[string]bool{}, map[string]bool{}
 	for _, o := range offers {
@@ -42,6 +42,7 @@ func inTheWay(offers []replica.Offer) map[string]bool {
 			files[o.Path] = true
 		}
 	}
+
 	for _, o := range offers {
 		for name := o.Path; o.Kind == disk.Gone && name != path.Dir(name); name = path.Dir(name) {
 			if files[name] {
@@ -49,6 +50,7 @@ func inTheWay(offers []replica.Offer) map[string]bool {
 			}
 		}
 	}
+
 	return below
 }
 
@@ -63,6 +65,7 @@ func (t *tree) phase(o *replica.Offer, blocking map[string]bool) phase {
 	case o.Size >= largeFile:
 		return largeFiles
 	}
+
 	return smallFiles
 }
 
@@ -77,15 +80,18 @@ func (t *tree) batches(offers []replica.Offer) (batches [][]replica.Offer) {
 		}
 		return cmp.Or(cmp.Compare(phase(&a), phase(&b)), order)
 	})
+
 	for len(offers) > 0 {
 		n := 0
 		size := int64(0)
 		for ; n < min(len(offers), batchNames) && size < batchBytes && phase(&offers[n]) == phase(&offers[0]); n++ {
 			size += offers[n].Size
 		}
+
 		batches = append(batches, offers[:n])
 		offers = offers[n:]
 	}
+
 	return batches
 }
 
@@ -102,20 +108,25 @@ func (s *sender) deliver(ctx context.Context) error {
 	if !s.requeue() {
 		return nil
 	}
+
 	offers, err := s.tree.replica.Offers(s.take)
 	if err != nil {
 		return err
 	}
+
 	s.update(func() { s.sending = len(offers) })
 	done := int64(0)
 	total := sizeOf(offers)
 	s.meter.Begin("sending", total, progress.Bytes)
+
 	for _, batch := range s.tree.batches(offers) {
 		done += sizeOf(batch)
+
 		failures, err := s.offer(ctx, slices.DeleteFunc(batch, s.mustWait))
 		if err != nil {
 			return err
 		}
+
 		s.meter.Set(done, total)
 		failures = s.tree.replica.WithoutDeleted(failures)
 		s.update(func() {
@@ -125,18 +136,21 @@ func (s *sender) deliver(ctx context.Context) error {
 			}
 		})
 	}
+
 	return nil
 }
 
 const waiting = "waits for other files"
 
-// mustWait reports whether a change must be held back because the peer failed to apply other paths, and if so adds it to
-// s.failed. It holds back a symlink whose target has not arrived, and the deletion of old releases while the peer's symlink
-// to the current release is outdated. If all servers send changes (Merge), it also holds back the deletion of a folder that
-// is not yet empty on the peer.
+// mustWait reports whether a change must be held back because the peer failed to apply other paths,
+// and if so adds it to s.failed. It holds back a symlink whose target has not arrived, and the
+// deletion of old releases while the peer's symlink to the current release is outdated. If all
+// servers send changes (Merge), it also holds back the deletion of a folder that is not yet empty
+// on the peer.
 func (s *sender) mustWait(o replica.Offer) (wait bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch o.Kind {
 	case disk.Gone:
 		wait = s.failed[currentLink] != "" && disk.Within(o.Path, releasesFolder)
@@ -145,18 +159,22 @@ func (s *sender) mustWait(o replica.Offer) (wait bool) {
 				wait = wait || disk.Within(name, o.Path)
 			}
 		}
+
 	case disk.Symlink:
 		target := path.Join(path.Dir(o.Path), string(o.Data))
 		if path.IsAbs(string(o.Data)) {
 			target = strings.TrimPrefix(path.Clean(string(o.Data)), s.tree.Path+"/")
 		}
+
 		for name, reason := range s.failed { // a refused file will never arrive
 			wait = wait || disk.Within(name, target) && reason != replica.ErrSetuid.Error()
 		}
 	}
+
 	if wait {
 		s.failed[o.Path] = waiting
 	}
+
 	return wait
 }
 
@@ -165,18 +183,22 @@ func (s *sender) offer(ctx context.Context, batch []replica.Offer) ([]replica.Fa
 	if err != nil || len(r.Paths) == 0 {
 		return r.Failures, err
 	}
+
 	var files []string // only what we have offered, whatever the other side asks for
 	slices.Sort(r.Paths)
+
 	for _, o := range batch {
 		if _, needed := slices.BinarySearch(r.Paths, o.Path); needed && o.Kind == disk.File {
 			files = append(files, o.Path)
 		}
 	}
+
 	sendErr := rsync.Send(ctx, &stream{codec: s.call.codec, count: s.count}, s.tree.Path, files)
 	r, err = s.call.await()
 	if sendErr != nil && len(r.Failures) > 0 {
 		s.tree.host.Log.Debug("rsync failed", "tree", s.tree.Name, "server", s.Name, "error", sendErr)
 	}
+
 	return r.Failures, err
 }
 

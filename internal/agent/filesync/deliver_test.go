@@ -20,12 +20,14 @@ func TestDeletionsGoLastUnlessTheyAreInTheWay(t *testing.T) {
 	} {
 		offers = append(offers, replica.Offer{Path: name, Record: replica.Record{Entry: disk.Entry{Kind: kind}}})
 	}
+
 	for merge, want := range map[bool][]string{
 		true:  {"link/f file/d/f file/d", "file new new/f", "link", "old/f old new/stale .maintenance"},
 		false: {"file new new/f", "link", ".maintenance file/d file/d/f link/f new/stale old old/f"},
 	} {
 		var tr tree
 		tr.Merge = merge
+
 		var got []string
 		for _, batch := range tr.batches(offers) {
 			var names []string
@@ -34,6 +36,7 @@ func TestDeletionsGoLastUnlessTheyAreInTheWay(t *testing.T) {
 			}
 			got = append(got, strings.Join(names, " "))
 		}
+
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("merge %v (-want +got):\n%s", merge, diff)
 		}

@@ -16,6 +16,7 @@ import (
 func (t *tree) diff(ctx context.Context, links []*link, meter *progress.Meter) ([]Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	outcomes := make([]Outcome, len(links))
 	theirs := make([]map[string]replica.Offer, len(links))
 	var reading sync.WaitGroup
@@ -29,22 +30,26 @@ func (t *tree) diff(ctx context.Context, links []*link, meter *progress.Meter) (
 			outcomes[i] = l.outcome(err)
 		})
 	}
+
 	if err := t.replica.Reread(ctx, meter); err != nil {
 		return nil, err
 	}
+
 	meter.Begin("waiting for the other servers", 0, "")
 	reading.Wait()
+
 	ours, err := t.replica.OnDisk()
 	for i := range outcomes {
 		if outcomes[i].Error == "" {
 			outcomes[i].Differences = differences(ours, theirs[i])
 		}
 	}
+
 	return outcomes, err
 }
 
-// differences compares our listing of a tree with a peer's, and returns the paths that differ, sorted. It deletes entries
-// from the peer's map (theirs).
+// differences compares our listing of a tree with a peer's, and returns the paths that differ,
+// sorted. It deletes entries from the peer's map (theirs).
 func differences(ours []replica.Offer, theirs map[string]replica.Offer) (all []replica.Difference) {
 	for _, o := range ours {
 		what := replica.Differ(o.Entry, theirs[o.Path].Entry)
@@ -53,9 +58,11 @@ func differences(ours []replica.Offer, theirs map[string]replica.Offer) (all []r
 		}
 		delete(theirs, o.Path)
 	}
+
 	for name, o := range theirs {
 		all = append(all, replica.Difference{Path: disk.Text(name), What: replica.Differ(disk.Entry{}, o.Entry)})
 	}
+
 	slices.SortFunc(all, func(a, b replica.Difference) int { return cmp.Compare(a.Path, b.Path) })
 	return all
 }

@@ -28,6 +28,7 @@ func (t *tree) expire(ctx context.Context) error {
 	if len(tombstones) == 0 {
 		return err
 	}
+
 	var calls []*call
 	for _, l := range t.links {
 		c, err := l.dial(ctx, false)
@@ -35,13 +36,18 @@ func (t *tree) expire(ctx context.Context) error {
 			return err
 		}
 		defer c.Close()
+
 		theirs, err := c.list(opRecords)
-		tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool { return theirs[o.Path].Record != o.Record })
+		tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool {
+			return theirs[o.Path].Record != o.Record
+		})
 		if err != nil || len(tombstones) == 0 {
 			return err
 		}
+
 		calls = append(calls, c)
 	}
+
 	round := t.replica.NextRound(tombstones)
 	askAll := func(what op, offers []replica.Offer) error {
 		for _, c := range calls {
@@ -51,14 +57,17 @@ func (t *tree) expire(ctx context.Context) error {
 		}
 		return nil
 	}
+
 	if err := errors.Join(t.prepareExpiry(round), askAll(opPrepare, nil)); err != nil {
 		return err
 	}
+
 	for batch := range slices.Chunk(tombstones, batchNames) {
 		if err := errors.Join(t.replica.Expire(round, batch), askAll(opExpire, batch)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -66,14 +75,17 @@ func (t *tree) expire(ctx context.Context) error {
 func (t *tree) prepareExpiry(round replica.Expiry) error {
 	ctx, cancel := context.WithTimeout(t.ctx, alarmAfter)
 	defer cancel()
+
 	for _, l := range t.links {
 		var first int
 		l.update(func() { first = l.takes })
+
 		for done := false; !done; l.update(func() { done = l.sending == 0 || l.takes != first }) {
 			if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
 				return err
 			}
 		}
 	}
+
 	return t.replica.Prepare(round)
 }

@@ -74,6 +74,7 @@ func (t *tree) newKeeper() *succession.Keeper {
 	for _, s := range t.servers {
 		o.Servers = append(o.Servers, s.Name)
 	}
+
 	o.Waits = func(reason string) {
 		t.emit("WAITING", slog.LevelWarn, "the origin stays %s: %s", t.claim().Origin, reason)
 	}
@@ -87,6 +88,7 @@ func (t *tree) keep(ctx context.Context) {
 		if errors.Is(err, cluster.ErrNotMember) {
 			err = errors.New(t.self + " is in no cluster")
 		}
+
 		t.noCluster.Store(&err)
 		if err == nil {
 			t.keeper.Run(ctx, session)
@@ -130,6 +132,7 @@ func (t successionTree) Evidence(claim replica.Claim) (e succession.Evidence) {
 			}
 		})
 	}
+
 	e.Unfit = t.replica.Unfit(t.self, t.replica.Status())
 	return e
 }
@@ -153,6 +156,7 @@ func (t successionTree) Poll(ctx context.Context, claim replica.Claim) map[strin
 			}
 		})
 	}
+
 	asking.Wait()
 	return opinions
 }
@@ -163,16 +167,20 @@ func (l *link) askOpinion(ctx context.Context, claim replica.Claim) (o successio
 	if l.Name == claim.Origin {
 		timeout = originTimeout
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	c, err := l.dial(ctx, false)
 	if err != nil {
 		return o, err
 	}
 	defer c.Close()
+
 	if l.Name == claim.Origin {
 		return o, nil
 	}
+
 	r, err := c.ask(request{Op: opOpinion, Claim: claim})
 	return r.Opinion, err
 }

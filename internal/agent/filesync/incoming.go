@@ -24,19 +24,21 @@ func (t *tree) incoming(c replica.Claim) Incoming {
 	})
 }
 
-// survey counts the servers that may change the tree: all if it merges changes, or else only the origin that c names. It
-// also lists the peers among them whose changes don't arrive here. The callback why returns the reason for one peer, or ""
-// if its changes arrive.
+// survey counts the servers that may change the tree: all if it merges changes, or else only the
+// origin that c names. It also lists the peers among them whose changes don't arrive here. The
+// callback why returns the reason for one peer, or "" if its changes arrive.
 func (t *tree) survey(c replica.Claim, why func(server string) string) (in Incoming) {
 	everyone := t.sends(replica.Claim{}) // also a server that is not the origin
 	for _, s := range t.servers {
 		if !everyone && s.Name != c.Origin {
 			continue
 		}
+
 		in.Writers++
 		if s.Name == t.self {
 			continue
 		}
+
 		if reason := why(s.Name); reason != "" {
 			if in.Unheard == nil {
 				in.Unheard = map[string]string{}
@@ -44,14 +46,17 @@ func (t *tree) survey(c replica.Claim, why func(server string) string) (in Incom
 			in.Unheard[s.Name] = reason
 		}
 	}
+
 	return in
 }
 
-// whyUnheard returns why the peer's changes don't arrive here, or "" if they do. It uses the status that the peer sends with
-// its periodic probe (opCanary): our own connection to the peer proves nothing about the opposite direction.
+// whyUnheard returns why the peer's changes don't arrive here, or "" if they do. It uses the status
+// that the peer sends with its periodic probe (opCanary): our own connection to the peer proves
+// nothing about the opposite direction.
 func (l *link) whyUnheard() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch behind := time.Since(l.viewAt) + time.Duration(l.view.Behind*float64(time.Second)); {
 	case l.view.State == "":
 		return "nothing has arrived from " + l.Name + " since this agent started"
@@ -60,6 +65,7 @@ func (l *link) whyUnheard() string {
 	case l.view.State == Failing:
 		return "some files from " + l.Name + " don't arrive"
 	}
+
 	return ""
 }
 
@@ -70,6 +76,7 @@ func (c Config) Stopped() (Status, error) {
 	if c.Name, err = c.self(); err != nil {
 		return Status{}, err
 	}
+
 	s := Status{Name: c.Name, Servers: c.Servers}
 	for _, p := range c.plans() {
 		t := &tree{plan: p}
@@ -78,5 +85,6 @@ func (c Config) Stopped() (Status, error) {
 		status.Incoming = t.survey(status.Claim, func(string) string { return "file sync is not running" })
 		s.Trees = append(s.Trees, status)
 	}
+
 	return s, nil
 }

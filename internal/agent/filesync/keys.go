@@ -41,6 +41,7 @@ type Trusted struct {
 func (p *part) card(c Config) (Card, error) {
 	p.keys.Lock()
 	defer p.keys.Unlock()
+
 	hostKeys, err := remote.ReadHostKeys(c.HostKey)
 	if errors.Is(err, remote.ErrNoHostKey) {
 		return Card{}, fmt.Errorf("%w: install openssh-server, or set host_key in the block files", err)
@@ -48,15 +49,18 @@ func (p *part) card(c Config) (Card, error) {
 	if err != nil {
 		return Card{}, fmt.Errorf("%w: run ssh-keygen -A, or set host_key in the block files", err)
 	}
+
 	path := filepath.Join(p.host.State, keyFile)
 	key, made, err := remote.EnsureKey(path)
 	if err != nil {
 		return Card{}, err
 	}
+
 	card := Card{Server: c.Name, Key: key.Public(), HostKeys: hostKeys}
 	if made {
 		card.Made = path
 	}
+
 	return card, nil
 }
 
@@ -66,14 +70,19 @@ func checkCards(c Config, cards []Card) error {
 		if _, err := findServer(c.Servers, card.Server); err != nil {
 			return err
 		}
+
 		if card.Key.IsZero() || len(card.HostKeys) == 0 || slices.ContainsFunc(card.HostKeys, remote.PublicKey.IsZero) {
 			return fmt.Errorf("%s: expected the output of drover files key", card.Server)
 		}
+
 		if other := owners[card.Key.String()]; other != "" && other != card.Server {
-			return fmt.Errorf("%s and %s have the same key: on the one that is a clone, remove files/%s from the agent's state folder", other, card.Server, keyFile)
+			return fmt.Errorf("%s and %s have the same key: on the one that is a clone, remove files/%s from the agent's state folder",
+				other, card.Server, keyFile)
 		}
+
 		owners[card.Key.String()] = card.Server
 	}
+
 	return nil
 }
 
@@ -81,34 +90,46 @@ func checkCards(c Config, cards []Card) error {
 func (p *part) trust(c Config, cards []Card) ([]Trusted, error) {
 	p.keys.Lock()
 	defer p.keys.Unlock()
+
 	if err := checkCards(c, cards); err != nil {
 		return nil, control.Refuse(http.StatusBadRequest, err.Error())
 	}
+
 	program, errProgram := os.Executable()
 	folder, errFolder := filepath.Abs(p.host.State)
+
 	me, errUser := user.Current()
 	err := cmp.Or(errProgram, errFolder, errUser)
 	if err != nil {
 		return nil, err
 	}
+
 	all := []Trusted{}
 	for _, card := range slices.DeleteFunc(cards, func(card Card) bool { return card.Server == c.Name }) {
-		t := Trusted{Server: card.Server, AuthorizedKeys: cmp.Or(c.AuthorizedKeys, filepath.Join(me.HomeDir, ".ssh", "authorized_keys"))}
+		t := Trusted{
+			Server:         card.Server,
+			AuthorizedKeys: cmp.Or(c.AuthorizedKeys, filepath.Join(me.HomeDir, ".ssh", "authorized_keys")),
+		}
+
 		command := []string{program, "files", "serve", folder, card.Server}
 		if t.Authorized, err = remote.Authorize(t.AuthorizedKeys, "drover-files:"+card.Server, card.Key, command); err != nil {
 			return nil, err
 		}
+
 		if t.Pinned, err = remote.Pin(filepath.Join(folder, hostsFile), card.Server, card.HostKeys); err != nil {
 			return nil, err
 		}
+
 		all = append(all, t)
 	}
+
 	_, trees, _ := p.running()
 	for _, t := range trees {
 		for _, l := range t.links {
 			l.retry()
 		}
 	}
+
 	return all, nil
 }
 
@@ -123,5 +144,6 @@ func (t *tree) check(ctx context.Context, _ Order, _ *progress.Meter) (any, erro
 		}
 		outcomes = append(outcomes, l.outcome(err))
 	}
+
 	return outcomes, nil
 }

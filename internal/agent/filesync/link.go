@@ -52,8 +52,15 @@ type link struct {
 
 func newLink(t *tree, s Server) *link {
 	return &link{
-		Server: s, tree: t, wake: make(chan struct{}, 1), redial: make(chan struct{}, 1),
-		queue: map[string]bool{}, failed: map[string]string{}, arrived: time.Now(), goodAt: time.Now(), viewAt: time.Now(),
+		Server:  s,
+		tree:    t,
+		wake:    make(chan struct{}, 1),
+		redial:  make(chan struct{}, 1),
+		queue:   map[string]bool{},
+		failed:  map[string]string{},
+		arrived: time.Now(),
+		goodAt:  time.Now(),
+		viewAt:  time.Now(),
 	}
 }
 
@@ -79,20 +86,24 @@ func (l *link) run(ctx context.Context) {
 		l.update(func() { asked = l.asked })
 		s := &sender{link: l}
 		err := s.run(ctx)
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		l.update(func() {
 			l.connected = false
 			if s.rounds > 0 && l.asked > l.answered {
 				signal(l.redial) // a caller waits for a pass, and a new session may work
 			}
 		})
+
 		l.report(asked, err)
 		pause = min(pause, longestPause)
 		if s.rounds > 0 {
 			pause = shortestPause
 		}
+
 		wait(ctx, l.redial, pause)
 	}
 }
@@ -111,12 +122,14 @@ func wait(ctx context.Context, c <-chan struct{}, limit time.Duration) {
 	}
 }
 
-// report records the result of an attempt to connect to the peer, or to send it the queued changes. The argument asked is
-// how many full comparisons had been requested when the attempt began; they count as finished. It emits the event BEHIND
-// once failures have lasted for alarmAfter, and RECOVERED at the next success.
+// report records the result of an attempt to connect to the peer, or to send it the queued changes.
+// The argument asked is how many full comparisons had been requested when the attempt began; they
+// count as finished. It emits the event BEHIND once failures have lasted for alarmAfter, and
+// RECOVERED at the next success.
 func (l *link) report(asked int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.answered = max(l.answered, asked)
 	l.err = err
 	if err == nil {
@@ -127,8 +140,10 @@ func (l *link) report(asked int, err error) {
 		l.alarmed = false
 		return
 	}
+
 	l.lastErr = err.Error()
 	l.lastErrAt = time.Now()
+
 	if !l.alarmed && time.Since(l.goodAt) > alarmAfter {
 		l.alarmed = true
 		l.tree.emit("BEHIND", slog.LevelError, "%s: %v", l.Name, err)
@@ -140,9 +155,15 @@ func (l *link) report(asked int, err error) {
 func (l *link) pass() func() (bool, error) {
 	var ticket int
 	l.tree.dialer.Retry(l.Address) // first, so that an earlier refusal can't answer the request
-	l.update(func() { l.asked++; ticket = l.asked })
+
+	l.update(func() {
+		l.asked++
+		ticket = l.asked
+	})
+
 	signal(l.wake)
 	signal(l.redial)
+
 	return func() (done bool, err error) {
 		l.update(func() {
 			done = l.answered >= ticket

@@ -33,9 +33,11 @@ func (t *tree) moveOrigin(ctx context.Context, o Order, meter *progress.Meter) (
 		meter.Begin("waiting for "+was.Origin+" to compare", 0, "")
 		err = t.askOrigin(ctx, was, o.Server)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	outcomes, err := t.sync(ctx, t.links, meter)
 	return Moved{t.claim(), was, outcomes}, err
 }
@@ -47,23 +49,29 @@ func (t *tree) askOrigin(ctx context.Context, claim replica.Claim, to string) er
 		c, err = l.dialNow(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("can't compare with the origin %s: %w. If it is gone, run this on %s with --force", claim.Origin, err, to)
+		return fmt.Errorf("can't compare with the origin %s: %w. If it is gone, run this on %s with --force",
+			claim.Origin, err, to)
 	}
 	defer c.Close()
+
 	_, err = c.ask(request{Op: opMove, Claim: claim, Server: to})
 	if errors.Is(err, errLost) {
-		return fmt.Errorf("%w. drover files status shows whether the origin has moved, once %s is back", err, claim.Origin)
+		return fmt.Errorf("%w. drover files status shows whether the origin has moved, once %s is back",
+			err, claim.Origin)
 	}
+
 	return err
 }
 
-// handOver moves the tree's origin, where files are edited, to the named server (to), if that has the same files after a
-// sync. It runs on the current origin, and tries up to three times while the tree keeps changing.
+// handOver moves the tree's origin, where files are edited, to the named server (to), if that has
+// the same files after a sync. It runs on the current origin, and tries up to three times while the
+// tree keeps changing.
 func (t *tree) handOver(ctx context.Context, to string, meter *progress.Meter) error {
 	l, err := t.link(to)
 	if err != nil {
 		return err
 	}
+
 	for range 3 {
 		err = t.tryHandOver(ctx, l, meter)
 		if err == nil {
@@ -72,6 +80,7 @@ func (t *tree) handOver(ctx context.Context, to string, meter *progress.Meter) e
 			break
 		}
 	}
+
 	return fmt.Errorf("the origin stays %s: %w", t.claim().Origin, err)
 }
 
@@ -81,16 +90,19 @@ func (t *tree) tryHandOver(ctx context.Context, l *link, meter *progress.Meter) 
 	if err := cmp.Or(err, firstError(outcomes)); err != nil {
 		return err
 	}
+
 	outcomes, err = t.diff(ctx, []*link{l}, meter)
 	if err := cmp.Or(err, firstError(outcomes)); err != nil {
 		return err
 	}
+
 	switch found := outcomes[0].Differences; {
 	case len(found) == 0:
 		return t.replica.HandOver(l.Name, generation)
 	case t.replica.Generation() != generation:
 		return replica.ErrBusy
 	default:
-		return fmt.Errorf("%s differs in %s (%s): see drover files diff %s", l.Name, found[0].Path, found[0].What, t.Name)
+		return fmt.Errorf("%s differs in %s (%s): see drover files diff %s",
+			l.Name, found[0].Path, found[0].What, t.Name)
 	}
 }

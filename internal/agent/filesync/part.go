@@ -1,6 +1,7 @@
-// Package filesync keeps folders the same on several servers. Each agent watches its own copy (package replica), and keeps an
-// SSH session to every other server. Over it, the agent offers what has changed, and rsync carries the content that the other
-// side asks for. See docs/design/files.md.
+// Package filesync keeps folders the same on several servers. Each agent watches its own copy
+// (package replica), and keeps an SSH session to every other server. Over it, the agent offers what
+// has changed, and rsync carries the content that the other side asks for. See
+// docs/design/files.md.
 package filesync
 
 import (
@@ -43,10 +44,12 @@ func newPart(h daemon.Host) daemon.Part[Config] {
 func (p *part) Set(c Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.wanted = c
 	if p.stopped != nil {
 		p.stopped = errors.New("file sync is starting: try again in a moment")
 	}
+
 	signal(p.news)
 }
 
@@ -60,18 +63,23 @@ func signal(c chan<- struct{}) {
 // Run syncs the trees until ctx ends.
 func (p *part) Run(ctx context.Context) (err error) {
 	defer func() { p.stop(err) }()
+
 	if err := rsync.Installed(); err != nil {
 		return err
 	}
+
 	listener, err := listen(p.host.State)
 	if err != nil {
 		return err
 	}
 	defer listener.Close()
+
 	if err := p.apply(ctx); err != nil {
 		return err
 	}
+
 	go p.accept(listener)
+
 	for err == nil {
 		select {
 		case <-ctx.Done():
@@ -79,8 +87,10 @@ func (p *part) Run(ctx context.Context) (err error) {
 		case <-p.news:
 		case <-time.After(reopenEvery):
 		}
+
 		err = p.apply(ctx)
 	}
+
 	return err
 }
 
@@ -88,11 +98,13 @@ func (p *part) stop(why error) {
 	if why == nil {
 		why = errOff
 	}
+
 	p.mu.Lock()
 	trees := p.trees
 	p.trees = nil
 	p.stopped = why
 	p.mu.Unlock()
+
 	for _, t := range trees {
 		t.stop()
 	}
@@ -105,12 +117,15 @@ func (p *part) apply(ctx context.Context) (err error) {
 	old := p.trees
 	last := p.config
 	p.mu.Unlock()
+
 	if c.Name == "" && slices.Equal(c.Servers, last.Servers) {
 		c.Name = last.Name // also while the network is down
 	}
+
 	if c.Name, err = c.self(); err != nil {
 		return err
 	}
+
 	plans := c.plans()
 	trees := make([]*tree, len(plans))
 	failed := map[string]bool{}
@@ -123,16 +138,20 @@ func (p *part) apply(ctx context.Context) (err error) {
 			failed[t.Name] = t.broken != nil
 		}
 	}
+
 	for i := range plans {
 		if trees[i] == nil {
 			trees[i] = startTree(ctx, p.host, &p.dialer, plans[i], failed[plans[i].Name])
 		}
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.config = c
 	p.trees = trees
 	p.stopped = nil
+
 	return nil
 }
 
@@ -148,6 +167,7 @@ func (p *part) tree(name string) (*tree, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, t := range trees {
 		if t.Name == name {
@@ -155,8 +175,10 @@ func (p *part) tree(name string) (*tree, error) {
 		}
 		names = append(names, t.Name)
 	}
+
 	if names == nil {
 		return nil, fmt.Errorf("%s is neither origin nor receiver of any tree", c.Name)
 	}
+
 	return nil, fmt.Errorf("%s has no tree %q: expected %s", c.Name, name, strings.Join(names, " or "))
 }

@@ -14,13 +14,17 @@ func (p *part) EndPause(ctx context.Context, d wire.Deletions, meter *progress.M
 	if err != nil {
 		return err
 	}
+
 	if d.Confirm {
 		_, err = t.replica.Confirm()
 		return err
 	}
+
 	result, err := t.heal(ctx, Order{}, meter)
 	if healed, _ := result.(Healed); err == nil && healed.Left > 0 {
-		return fmt.Errorf("%d of %d files have not come back yet: the agent keeps asking", healed.Left, healed.Left+healed.Healed)
+		return fmt.Errorf("%d of %d files have not come back yet: the agent keeps asking",
+			healed.Left, healed.Left+healed.Healed)
 	}
+
 	return err
 }

@@ -29,8 +29,14 @@ func (p *part) Routes() []control.Route {
 		looks := name == "check" || name == "diff" || name == "trash"
 		return control.Op{Pattern: "POST /v1/files/" + name, Name: id, Role: role, Summary: summary, ReadOnly: looks}
 	}
+
 	return []control.Route{
-		plain(p, control.Op{Pattern: "GET /v1/files", Name: "getFiles", Role: control.Reader, Summary: "Show file sync"},
+		plain(p, control.Op{
+			Pattern: "GET /v1/files",
+			Name:    "getFiles",
+			Role:    control.Reader,
+			Summary: "Show file sync",
+		},
 			func(Config, control.None) (Status, error) { return p.status(), nil }),
 		plain(p, op("key", "getFilesKey", control.Root, "Get this server's public keys"),
 			func(c Config, _ control.None) (Card, error) { return p.card(c) }),
@@ -76,6 +82,7 @@ func order[Out any](p *part, op control.Op, do func(*tree, context.Context, Orde
 		if err != nil {
 			return control.Conflict("%v", err)
 		}
+
 		control.Did(r.Context(), "ran files %s on %s", path.Base(op.Pattern), t.Path)
 		return control.Stream(w, func(m *progress.Meter) (any, error) {
 			out, err := do(t, r.Context(), o, m)

@@ -33,6 +33,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer s.call.Close()
+
 	s.update(func() {
 		if errors.Is(s.err, errNoKeys) || errors.Is(s.err, remote.ErrDenied) {
 			s.lastErr, s.lastErrAt = "", time.Time{} // setup has run since
@@ -40,6 +41,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 		s.connected = true
 		s.err = nil
 	})
+
 	for pause := shortestPause; ctx.Err() == nil; s.rounds++ {
 		switch err := s.round(ctx); {
 		case s.call.broken:
@@ -53,11 +55,13 @@ func (s *sender) run(ctx context.Context) (err error) {
 			wait(ctx, s.wake, 2*replica.CanaryEvery)
 		}
 	}
+
 	return ctx.Err()
 }
 
 func (s *sender) round(ctx context.Context) error {
 	defer s.meter.Begin("", 0, "")
+
 	var full, news bool
 	var canary time.Time
 	s.update(func() {
@@ -68,29 +72,36 @@ func (s *sender) round(ctx context.Context) error {
 		full = full || s.theirs.Resets != s.resets
 		s.resets = s.theirs.Resets
 	})
+
 	claim := s.tree.claim()
 	full = full || claim != s.claim || time.Since(s.compared) > s.tree.Rescan
 	if full {
 		s.claim = claim
 		s.backoff = 0
 		canary = time.Now()
+
 		if err := s.compare(); err != nil {
 			return err
 		}
+
 		s.compared = time.Now()
 	}
+
 	if err := s.deliver(ctx); err != nil {
 		return err
 	}
+
 	failure := s.failure()
 	if full || news && failure == nil || time.Since(s.pinged) > replica.CanaryEvery {
 		var arrived proof
 		if (full || news) && failure == nil {
 			arrived = s.prove(canary)
 		}
+
 		if err := s.ping(arrived); err != nil {
 			return err
 		}
+
 		if (full || news) && failure == nil {
 			s.update(func() {
 				s.arrived = canary
@@ -98,6 +109,7 @@ func (s *sender) round(ctx context.Context) error {
 			})
 		}
 	}
+
 	s.report(s.ticket, failure)
 	return nil
 }
@@ -109,7 +121,9 @@ func (s *sender) compare() error {
 	if !s.tree.sends(s.claim) {
 		return nil
 	}
+
 	s.meter.Begin("comparing", 0, "")
+
 	theirs, err := s.call.list(opRecords)
 	if err == nil && s.tree.Shared {
 		err = s.tree.replica.CatchUp(s.call.expiry, theirs)
@@ -117,27 +131,36 @@ func (s *sender) compare() error {
 	if err != nil {
 		return err
 	}
+
 	ours, err := s.tree.replica.Records()
 	if err != nil {
 		return err
 	}
+
 	var differ, unknown []string
 	for _, o := range ours {
 		t := theirs[o.Path]
-		if o.Entry != t.Entry || o.Link != t.Link || s.tree.Merge && o.Version != t.Version || s.tree.Shared && o.Record != t.Record {
+		if o.Entry != t.Entry ||
+			o.Link != t.Link ||
+			s.tree.Merge && o.Version != t.Version ||
+			s.tree.Shared && o.Record != t.Record {
 			differ = append(differ, o.Path)
 		}
+
 		delete(theirs, o.Path)
 	}
+
 	for name, t := range theirs {
 		if t.Kind != disk.Gone && !s.tree.Merge {
 			unknown = append(unknown, name)
 		}
 	}
+
 	if len(ours) == 1 && len(unknown) > 0 {
 		return fmt.Errorf("%s is empty on the origin, so nothing is sent. To take the files of %s, run drover files move-origin %s %[2]s --force there",
 			s.tree.Path, s.Name, s.tree.Name)
 	}
+
 	s.add(differ)
 	_, err = s.call.ask(request{Op: opForget, Claim: s.claim, Paths: unknown})
 	return err
@@ -147,6 +170,7 @@ func (s *sender) compare() error {
 func (s *sender) requeue() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if len(s.failed) == 0 {
 		s.backoff = 0
 	} else if time.Since(s.retried) >= s.backoff {
@@ -156,6 +180,7 @@ func (s *sender) requeue() bool {
 			s.queue[name] = true
 		}
 	}
+
 	return len(s.queue) > 0
 }
 
@@ -163,18 +188,21 @@ func (s *sender) requeue() bool {
 func (s *sender) take() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	paths := slices.Collect(maps.Keys(s.queue))
 	for _, name := range paths {
 		delete(s.failed, name)
 	}
+
 	s.queue = map[string]bool{}
 	s.sending = len(paths)
 	s.takes++
+
 	return paths
 }
 
-// ping sends the periodic probe (opCanary), which tells the peer how far its copy is synced. The reply lists the paths that
-// the peer wants sent again, and ping queues them.
+// ping sends the periodic probe (opCanary), which tells the peer how far its copy is synced. The
+// reply lists the paths that the peer wants sent again, and ping queues them.
 func (s *sender) ping(arrived proof) error {
 	s.meter.Begin("", 0, "")
 	view := s.status()
@@ -183,9 +211,11 @@ func (s *sender) ping(arrived proof) error {
 	s.update(func() {
 		r.Paths = slices.DeleteFunc(r.Paths, func(name string) bool { return s.failed[name] != "" })
 	})
+
 	if len(r.Paths) > 0 {
 		s.add(r.Paths)
 	}
+
 	return err
 }
 
@@ -193,18 +223,22 @@ func (s *sender) ping(arrived proof) error {
 func (l *link) failure() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var first string
 	for name, reason := range l.failed {
 		if first == "" || reason != waiting && (name < first || l.failed[first] == waiting) {
 			first = name
 		}
 	}
+
 	if first == "" {
 		return nil
 	}
+
 	f := replica.Failure{Path: disk.Text(first), Reason: l.failed[first]}
 	if len(l.failed) > 1 {
 		return fmt.Errorf("%w (and %d more)", f, len(l.failed)-1)
 	}
+
 	return f
 }

@@ -27,7 +27,9 @@ var settings = keyword.Table[Config]{
 		func(c *Config) *string { return &c.Name }),
 	keyword.Path("authorized_keys", "where setup puts the other servers' keys; default: ~/.ssh/authorized_keys",
 		func(c *Config) *string { return &c.AuthorizedKeys }),
-	keyword.Path("host_key", "the public host key of this server's sshd; default: all in /etc/ssh", func(c *Config) *string { return &c.HostKey }),
+	keyword.Path("host_key", "the public host key of this server's sshd; default: all in /etc/ssh", func(c *Config) *string {
+		return &c.HostKey
+	}),
 	keyword.Repeated(keyword.Block("tree", "NAME { ... }", "a folder to keep the same; may be repeated", treeSettings, beginTree, endTree)),
 }
 
@@ -37,7 +39,9 @@ var treeSettings = keyword.Table[Tree]{
 		func(t *Tree) *string { return &t.Origin }),
 	keyword.Of("failover", "auto|manual", "auto moves the origin to a complete copy when its server shuts down or dies; needs a cluster; default: manual", readFailover,
 		func(t *Tree) *bool { return &t.Failover }),
-	keyword.Texts("receivers", "SERVER...", "the other servers that have the tree; default: all", func(t *Tree) *[]string { return &t.Receivers }),
+	keyword.Texts("receivers", "SERVER...", "the other servers that have the tree; default: all", func(t *Tree) *[]string {
+		return &t.Receivers
+	}),
 	{Name: "exclude", Repeats: true, Values: "PATTERN...", Help: "what to leave out: a name at any depth (`*.tmp`), or a path from the top (`/cache`)", Read: readExclude},
 	keyword.Switch("merge", "every server may add and change files, and the newer one wins; only the origin deletes",
 		func(t *Tree) *bool { return &t.Merge }),
@@ -68,18 +72,22 @@ func readServer(c *Config, l *keyword.Line) error {
 	if len(words) != 2 {
 		return errors.New("expected a name and an address, such as web1 192.0.2.11")
 	}
+
 	if err := checkName(words[0]); err != nil {
 		return err
 	}
+
 	address, err := remote.ParseAddress(words[1])
 	if err != nil {
 		return err
 	}
+
 	for _, s := range c.Servers {
 		if s.Name == words[0] || s.Address == address {
 			return fmt.Errorf("the server %s has this name or address already", s.Name)
 		}
 	}
+
 	c.Servers = append(c.Servers, Server{Name: words[0], Address: address})
 	return nil
 }
@@ -92,6 +100,7 @@ func beginTree(c *Config, l *keyword.Line) (*Tree, error) {
 	if slices.ContainsFunc(c.Trees, func(t Tree) bool { return t.Name == name }) {
 		return nil, fmt.Errorf("there is a tree %s already", name)
 	}
+
 	return &Tree{Rules: replica.Rules{Name: name, MaxDelete: 25, FreeDeletes: 10, Trash: 7 * 24 * time.Hour, Rescan: time.Hour}}, checkName(name)
 }
 
@@ -108,9 +117,11 @@ func endTree(c *Config, t *Tree) error {
 	case t.Shared && t.Releases > 0:
 		return errors.New("a tree can be shared or have releases, not both")
 	}
+
 	t.Merge = t.Merge || t.Shared
 	slices.Sort(t.Exclude)
 	c.Trees = append(c.Trees, *t)
+
 	return nil
 }
 
@@ -127,11 +138,13 @@ func readPercent(l *keyword.Line) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	number, ok := strings.CutSuffix(text, "%") // rsync's --max-delete is a count, so a bare number could mean either
 	n, err := strconv.Atoi(number)
 	if !ok || err != nil || n < 0 || n > 100 {
 		return 0, fmt.Errorf("%q: expected a share from 0%% to 100%%", text)
 	}
+
 	return n, nil
 }
 
@@ -153,10 +166,12 @@ func readTrash(t *Tree, l *keyword.Line) error {
 	if _, err := readInterval(l); err != nil {
 		return err
 	}
+
 	d, doubtful, err := l.Retention("nothing in the trash expires")
 	if doubtful || t.Trash == forever {
 		d = forever
 	}
+
 	t.Trash = d
 	return err
 }

@@ -17,6 +17,7 @@ func readExclude(t *Tree, l *keyword.Line) error {
 		if err != nil {
 			return err
 		}
+
 		t.Exclude = append(t.Exclude, p)
 		l.Later(func() {
 			if doubt := cmp.Or(glob.Doubt(text), t.pathInFront(string(p))); doubt != "" {
@@ -24,6 +25,7 @@ func readExclude(t *Tree, l *keyword.Line) error {
 			}
 		})
 	}
+
 	return err
 }
 
@@ -33,8 +35,10 @@ func (t *Tree) pathInFront(pattern string) string {
 	if !ok || rest == "" || t.Path == "" || strings.ContainsAny(pattern[1:2], "*?[") { // /*/cache would match any tree's path
 		return ""
 	}
+
 	if _, err := os.Lstat(t.Path + t.Path); err == nil { // the tree /www may well hold a folder www
 		return ""
 	}
+
 	return "a path counts from the top of the tree: write " + rest
 }

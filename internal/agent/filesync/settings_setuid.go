@@ -35,6 +35,7 @@ func readIDs(l *keyword.Line, kind string, number func(name string) string) (ids
 		}
 		ids = append(ids, uint32(id))
 	}
+
 	return ids, err
 }
 
@@ -46,5 +47,6 @@ func (c *Config) SetuidWarnings() (warnings []string) {
 				"run chmod ug-s on them, or add allow_setuid or allow_setgid", t.Name, names[0], len(names)))
 		}
 	}
+
 	return warnings
 }

@@ -42,6 +42,7 @@ func TestSettings(t *testing.T) {
 			file := t.TempDir() + "/drover.conf"
 			text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a;" + row.tree + "; };" + row.more + "; };"
 			must.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
+
 			_, findings, err := daemon.Check([]daemon.Kind{Kind()}, file, syntax.Options{})
 			got := ""
 			for _, f := range findings {
@@ -62,6 +63,7 @@ func TestTermsOfVersion020(t *testing.T) {
 		if got := tree.terms(); got != old {
 			t.Errorf("got %q, want %q", got, old)
 		}
+
 		tree.Shared = true
 		if tree.terms() == old {
 			t.Errorf("a shared tree has the terms %q too", old)
@@ -77,8 +79,10 @@ func TestTreeValues(t *testing.T) {
 		file := t.TempDir() + "/drover.conf"
 		text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a; exclude \"[!i]*.php\";" + lines + "; }; }"
 		must.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
+
 		c, err := daemon.Settings[Config](Kind(), file, syntax.Options{})
 		must.NoError(t, err)
+
 		tree := c.Trees[0]
 		if tree.Trash != want {
 			t.Errorf("%s: the trash keeps files for %v, want %v", lines, tree.Trash, want)

@@ -28,20 +28,25 @@ func newReplyReader(session io.Reader) io.Reader {
 func (r *replyReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	r.begun = r.begun || n > 0
+
 	cause := err
 	if printed, ok := errors.AsType[*remote.ShellOutputError](err); ok {
 		cause = printed.Err
 	}
+
 	stderr, ok := errors.AsType[remote.StderrError](cause)
 	if !ok {
 		return n, err
 	}
+
 	if _, ours, found := strings.Cut(" "+string(stderr), " drover: "); found {
 		return n, errors.New(ours)
 	}
+
 	if r.begun {
 		return n, io.EOF
 	}
+
 	return n, stderr
 }
 
@@ -49,7 +54,8 @@ func (r *replyReader) Read(p []byte) (int, error) {
 // the replies of every version, so they need no marker that older agents would stumble over.
 var replyType = []byte("\x03\x01\x01\x05reply\x01")
 
-// lowestTypeID is the first byte of -64, the first ID that gob gives to a program's types. Later IDs begin with a higher byte.
+// lowestTypeID is the first byte of -64, the first ID that gob gives to a program's types. Later
+// IDs begin with a higher byte.
 const lowestTypeID = 0x7f
 
 // firstReply returns the index at which the gob stream begins in output, or -1. Two numbers come before replyType: the
@@ -62,6 +68,7 @@ func firstReply(output []byte) int {
 			return i
 		}
 	}
+
 	return -1
 }
 
@@ -88,13 +95,14 @@ const maxCards = 4 << 20
 
 var cardStart = lazy.Compile(`\{\s*"(server|key|host_keys|made)"`)
 
-// ReadCards reads the output of one or more runs of drover files key. It skips the text around the cards, and returns an
-// error if a card is damaged or there is none.
+// ReadCards reads the output of one or more runs of drover files key. It skips the text around the
+// cards, and returns an error if a card is damaged or there is none.
 func ReadCards(r io.Reader) (cards []Card, _ error) {
 	data, err := input.ReadAll(r, maxCards)
 	if err != nil {
 		return nil, err
 	}
+
 	text := []byte(input.Blanks(input.Text(data)))
 	for at := cardStart.FindIndex(text); at != nil; at = cardStart.FindIndex(text) {
 		var card Card
@@ -102,11 +110,14 @@ func ReadCards(r io.Reader) (cards []Card, _ error) {
 		if err := in.Decode(&card); err != nil {
 			return nil, input.Explain(err, string(text[at[0]:]))
 		}
+
 		cards = append(cards, card)
 		text = text[at[0]+int(in.InputOffset()):]
 	}
+
 	if cards == nil {
 		return nil, errors.New("no keys")
 	}
+
 	return cards, nil
 }

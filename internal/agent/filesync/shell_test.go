@@ -17,6 +17,7 @@ func TestRepliesAfterShellOutput(t *testing.T) {
 	if err := gob.NewEncoder(&encoded).Encode(reply{Error: "hello"}); err != nil {
 		t.Fatal(err)
 	}
+
 	hello := encoded.String()
 	const served = "hello; the connection was lost"
 	for name, c := range map[string]struct {
@@ -37,6 +38,7 @@ func TestRepliesAfterShellOutput(t *testing.T) {
 		if len(c.stdout) < 10000 {
 			session = iotest.OneByteReader(session)
 		}
+
 		in := newCodec(newReplyReader(session), nil)
 		got := ""
 		var r reply
@@ -44,6 +46,7 @@ func TestRepliesAfterShellOutput(t *testing.T) {
 		for ; err == nil; err = in.receive(&r) {
 			got += r.Error + "; "
 		}
+
 		got += err.Error()
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
@@ -65,6 +68,7 @@ func TestJSONAfterShellOutput(t *testing.T) {
 	if got := string(trailingJSON([]byte("[1] 4711\n{ok}" + card))); got != card {
 		t.Errorf("trailingJSON: got %q", got)
 	}
+
 	for text, want := range map[string]string{
 		card + card:                         "2 <nil>",
 		"{hello}\n" + card + "again" + card: "2 <nil>",

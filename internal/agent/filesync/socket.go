@@ -30,6 +30,7 @@ func listen(folder string) (l *net.UnixListener, err error) {
 		l.SetUnlinkOnClose(false)
 		return nil
 	})
+
 	return l, err
 }
 
@@ -46,9 +47,9 @@ func (p *part) accept(l net.Listener) {
 	}
 }
 
-// Serve runs as the forced command in authorized_keys when another server logs in over SSH. It relays that session to the
-// local agent, through the Unix socket in file sync's state folder. The server's name comes from authorized_keys, so a
-// caller can't pose as another.
+// Serve runs as the forced command in authorized_keys when another server logs in over SSH. It
+// relays that session to the local agent, through the Unix socket in file sync's state folder. The
+// server's name comes from authorized_keys, so a caller can't pose as another.
 func Serve(folder, server string, in io.Reader, out io.Writer) error {
 	var conn net.Conn
 	err := atSocket(folder, func(path string) (err error) {
@@ -62,15 +63,19 @@ func Serve(folder, server string, in io.Reader, out io.Writer) error {
 		return errors.New("its agent is not running, or has no block files")
 	}
 	defer conn.Close()
+
 	if _, err := fmt.Fprintln(conn, server); err != nil {
 		return err
 	}
+
 	go func() {
 		_, _ = io.Copy(conn, in)
 		conn.Close()
 	}()
+
 	if n, _ := io.Copy(out, conn); n == 0 { // both agents report a broken session
 		return errors.New("this key is only for Drover's file sync")
 	}
+
 	return nil
 }

@@ -48,13 +48,17 @@ func (t *tree) status() TreeStatus {
 		s.Problem = t.broken.Error()
 		return s
 	}
+
 	s.ReplicaStatus = t.replica.Status()
 	s.Release = disk.Text(t.currentRelease())
+
 	if _, err := findServer(t.servers, s.Origin); err != nil {
 		s.Problem = "the origin " + s.Origin + " is no longer in drover.conf: run drover files move-origin --force on the new one"
 	}
+
 	s.Failover, s.Stays = t.Failover, t.failoverStatus()
 	s.Incoming = t.incoming(s.Claim)
+
 	for _, l := range t.links {
 		if t.sends(s.Claim) {
 			s.Servers = append(s.Servers, l.status())
@@ -62,6 +66,7 @@ func (t *tree) status() TreeStatus {
 			s.Servers = append(s.Servers, l.ownStatus())
 		}
 	}
+
 	return s
 }
 
@@ -71,13 +76,23 @@ const overdue = 2 * time.Second
 
 func (l *link) status() ServerStatus {
 	ours := l.tree.replica.Status()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	late := time.Since(l.arrived) - replica.CanaryEvery
 	s := ServerStatus{
-		Name: l.Name, State: Synced, Behind: max(l.took, late).Seconds(), Queue: len(l.queue) + l.sending + len(l.failed),
-		Sent: l.sent, LastError: l.lastErr, LastErrorAt: l.lastErrAt, Progress: l.meter.Report(), Copy: l.theirs,
+		Name:        l.Name,
+		State:       Synced,
+		Behind:      max(l.took, late).Seconds(),
+		Queue:       len(l.queue) + l.sending + len(l.failed),
+		Sent:        l.sent,
+		LastError:   l.lastErr,
+		LastErrorAt: l.lastErrAt,
+		Progress:    l.meter.Report(),
+		Copy:        l.theirs,
 	}
+
 	switch {
 	case !l.connected:
 		s.State = Away
@@ -92,24 +107,30 @@ func (l *link) status() ServerStatus {
 	case ours.Unchecked != "" || l.theirs.Unchecked != "":
 		s.State = Unchecked
 	}
+
 	return s
 }
 
-// ownStatus returns the sync status of this server's copy, as the peer that sends to it last reported it. It corrects the
-// status for the report's age, for local changes, and for errors of our link to that peer.
+// ownStatus returns the sync status of this server's copy, as the peer that sends to it last
+// reported it. It corrects the status for the report's age, for local changes, and for errors of
+// our link to that peer.
 func (l *link) ownStatus() ServerStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	s := l.view
 	s.Name = l.tree.self
 	s.Copy = replica.Status{}
+
 	if late := time.Since(l.viewAt) - replica.CanaryEvery; late > overdue || s.State == "" {
 		s.State = Syncing
 		s.Behind = s.Behind + max(0, late.Seconds())
 	}
+
 	if s.State == Synced && l.tree.replica.Status().Drift > 0 { // the origin learns of the drift with the next canary
 		s.State = Changed
 	}
+
 	switch {
 	case l.err == nil:
 	case l.connected:
@@ -121,5 +142,6 @@ func (l *link) ownStatus() ServerStatus {
 		s.LastError = "can't reach the origin " + l.Name + ": " + l.lastErr
 		s.LastErrorAt = l.lastErrAt
 	}
+
 	return s
 }

@@ -17,6 +17,7 @@ func TestSyncedOnlyIfCompared(t *testing.T) {
 		t.Fatal(site.broken)
 	}
 	defer site.stop()
+
 	state := func(theirs replica.Status) State {
 		l := newLink(site, Server{Name: "b"})
 		l.connected = true
@@ -25,17 +26,20 @@ func TestSyncedOnlyIfCompared(t *testing.T) {
 		l.arrived = time.Now().Add(time.Hour)
 		return l.status().State
 	}
+
 	for want, theirs := range map[State]replica.Status{Synced: {}, Unchecked: {Unchecked: "can't read a"}, Syncing: {Writing: true}, Changed: {Drift: 1}} {
 		if got := state(theirs); got != want {
 			t.Errorf("with %+v there: got %q, want %q", theirs, got, want)
 		}
 	}
+
 	file := p.Path + "/page"
 	for _, err := range []error{os.WriteFile(file, []byte("a"), 0o600), site.replica.Scan(), os.Remove(file), site.replica.Scan()} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if got := state(replica.Status{}); got != Syncing {
 		t.Errorf("with a paused deletion: got %q, want %q", got, Syncing)
 	}

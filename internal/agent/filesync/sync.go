@@ -46,6 +46,7 @@ func (t *tree) poll(ctx context.Context, done func() bool) error {
 			return errors.New("the agent is stopping or reloading")
 		}
 	}
+
 	return nil
 }
 
@@ -54,27 +55,33 @@ func relay(meter *progress.Meter, prefix string, r progress.Report) {
 	if r.Step == "" {
 		return
 	}
+
 	if step := prefix + ": " + r.Step; meter.Report().Step != step {
 		meter.Begin(step, r.Total, r.Unit)
 	}
+
 	meter.Set(r.Done, r.Total)
 }
 
-// sync scans the tree, and waits until each of the given peers (links) has been sent all changes, or the attempt has failed.
-// It returns an Outcome for each peer.
+// sync scans the tree, and waits until each of the given peers (links) has been sent all changes,
+// or the attempt has failed. It returns an Outcome for each peer.
 func (t *tree) sync(ctx context.Context, links []*link, meter *progress.Meter) ([]Outcome, error) {
 	scanned := make(chan error, 1)
 	go func() { scanned <- t.replica.Scan() }()
+
 	if err := t.poll(ctx, func() bool { relay(meter, t.self, t.replica.Status().Scan); return len(scanned) > 0 }); err != nil {
 		return nil, err
 	}
+
 	if err := <-scanned; err != nil {
 		return nil, err
 	}
+
 	var passes []func() (bool, error)
 	for _, l := range links {
 		passes = append(passes, l.pass())
 	}
+
 	outcomes := make([]Outcome, len(links))
 	for i, l := range links {
 		err := t.poll(ctx, func() bool {
@@ -89,6 +96,7 @@ func (t *tree) sync(ctx context.Context, links []*link, meter *progress.Meter) (
 			return nil, err
 		}
 	}
+
 	return outcomes, nil
 }
 
@@ -103,6 +111,7 @@ func (t *tree) syncAll(ctx context.Context, _ Order, meter *progress.Meter) (any
 	case err == nil && len(s.Warnings) > 0:
 		outcomes = append(outcomes, Outcome{Tree: t.Name, Server: t.self, Error: s.Warnings[0]})
 	}
+
 	return outcomes, err
 }
 
@@ -120,7 +129,9 @@ func (t *tree) heal(ctx context.Context, _ Order, meter *progress.Meter) (any, e
 	if err != nil {
 		return nil, err
 	}
+
 	meter.Begin("healing", int64(total), "files")
+
 	left := total
 	moved := time.Now()
 	err = t.poll(ctx, func() bool {
@@ -131,5 +142,6 @@ func (t *tree) heal(ctx context.Context, _ Order, meter *progress.Meter) (any, e
 		meter.Set(int64(total-left), int64(total))
 		return left == 0 || time.Since(moved) > healTimeout
 	})
+
 	return Healed{total - left, left}, err
 }

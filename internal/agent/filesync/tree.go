@@ -26,9 +26,12 @@ type plan struct {
 func (c *Config) plans() (plans []plan) {
 	for _, t := range c.Trees {
 		if t.isOn(c.Name) {
-			plans = append(plans, plan{t, c.Name, slices.DeleteFunc(slices.Clone(c.Servers), func(s Server) bool { return !t.isOn(s.Name) })})
+			plans = append(plans, plan{t, c.Name, slices.DeleteFunc(slices.Clone(c.Servers), func(s Server) bool {
+				return !t.isOn(s.Name)
+			})})
 		}
 	}
+
 	return plans
 }
 
@@ -51,7 +54,11 @@ type tree struct {
 func startTree(ctx context.Context, host daemon.Host, dialer *remote.Dialer, p plan, quiet bool) *tree {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	t := &tree{plan: p, host: host, dialer: dialer, ctx: ctx, stop: func() { cancel(); running.Wait() }}
+	t := &tree{plan: p, host: host, dialer: dialer, ctx: ctx, stop: func() {
+		cancel()
+		running.Wait()
+	}}
+
 	rules := p.Rules
 	folder := filepath.Join(host.State, "trees", p.Name)
 	folder, t.broken = filepath.Abs(folder)
@@ -60,30 +67,41 @@ func startTree(ctx context.Context, host daemon.Host, dialer *remote.Dialer, p p
 		if p.Work != "" {
 			rules.Work = filepath.Join(p.Work, "drover-"+p.Name)
 		}
-		t.replica, t.broken = replica.Open(ctx, rules, p.self, folder, replica.Hooks{Changed: t.changed, Canary: t.canary, Emit: host.Emit})
+
+		t.replica, t.broken = replica.Open(ctx, rules, p.self, folder, replica.Hooks{
+			Changed: t.changed,
+			Canary:  t.canary,
+			Emit:    host.Emit,
+		})
 	}
+
 	if t.broken != nil {
 		if !quiet {
 			t.emit("STOPPED", slog.LevelError, "%v", t.broken)
 		}
 		return t
 	}
+
 	for _, s := range p.servers {
 		if s.Name != p.self {
 			t.links = append(t.links, newLink(t, s))
 		}
 	}
+
 	if t.Failover {
 		t.keeper = t.newKeeper()
 		running.Go(func() { t.keep(ctx) })
 	}
+
 	if t.Shared && len(t.links) > 0 {
 		running.Go(func() { t.keepExpiring(ctx) })
 	}
+
 	running.Go(t.replica.Run)
 	for _, l := range t.links {
 		running.Go(func() { l.run(ctx) })
 	}
+
 	return t
 }
 
@@ -111,8 +129,8 @@ func (t *tree) link(server string) (*link, error) {
 
 func (t *tree) claim() replica.Claim { return t.replica.Status().Claim }
 
-// sends reports whether this server sends its changes to the others: either all servers do (Merge), or c names this server
-// as the origin.
+// sends reports whether this server sends its changes to the others: either all servers do (Merge),
+// or c names this server as the origin.
 func (t *tree) sends(c replica.Claim) bool { return t.Merge || c.Origin == t.self }
 
 func (t *tree) emit(state string, level slog.Level, format string, args ...any) {

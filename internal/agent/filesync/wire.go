@@ -102,6 +102,7 @@ func (s *stream) Read(p []byte) (int, error) {
 	if s.ended {
 		return 0, io.EOF
 	}
+
 	n := copy(p, s.rest)
 	s.rest = s.rest[n:]
 	return n, nil
@@ -114,6 +115,7 @@ func (s *stream) Write(p []byte) (int, error) {
 	if s.count != nil {
 		s.count(int64(len(p)))
 	}
+
 	return len(p), s.check(s.codec.send(p))
 }
 

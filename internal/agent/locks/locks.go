@@ -31,10 +31,16 @@ type settings struct {
 }
 
 var keywords = keyword.Table[settings]{
-	keyword.Text("group", "NAME", "whose members may take locks, such as www-data; required", func(s *settings) *string { return &s.group }),
+	keyword.Text("group", "NAME", "whose members may take locks, such as www-data; required", func(s *settings) *string {
+		return &s.group
+	}),
 	keyword.Path("socket", "default: "+lock.DefaultSocket, func(s *settings) *string { return &s.socket }),
-	keyword.Number("max_locks", "COUNT", "that one user may hold or wait for; default: 256", 1, 2000, func(s *settings) *int { return &s.limits.Locks }),
-	keyword.Number("max_rate", "COUNT", "requests a second from one user; default: 200", 1, 10000, func(s *settings) *int { return &s.limits.Rate }),
+	keyword.Number("max_locks", "COUNT", "that one user may hold or wait for; default: 256", 1, 2000, func(s *settings) *int {
+		return &s.limits.Locks
+	}),
+	keyword.Number("max_rate", "COUNT", "requests a second from one user; default: 200", 1, 10000, func(s *settings) *int {
+		return &s.limits.Rate
+	}),
 }
 
 // Kind describes the part. The block "locks" in drover.conf configures it.
@@ -49,9 +55,11 @@ func Kind() daemon.Kind {
 		if len(s.socket) > maxSocketPath {
 			return fmt.Errorf("socket: expected a path of at most %d bytes", maxSocketPath)
 		}
+
 		_, err := groupID(s.group)
 		return err
 	}
+
 	return daemon.NewKind("locks", "offer the cluster's locks to programs that aren't root", keywords, defaults, check,
 		func(daemon.Host) daemon.Part[settings] { return &part{moved: make(chan struct{}, 1)} })
 }
@@ -60,10 +68,12 @@ func groupID(name string) (int, error) {
 	if id, err := strconv.ParseUint(name, 10, 31); err == nil {
 		return int(id), nil
 	}
+
 	g, err := user.LookupGroup(name)
 	if err != nil {
 		return 0, fmt.Errorf("group %q: expected a group of this machine, or its number", name)
 	}
+
 	return strconv.Atoi(g.Gid)
 }
 
@@ -82,9 +92,11 @@ type part struct {
 func (p *part) Set(s settings) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.settings.socket != "" && (s.socket != p.settings.socket || s.group != p.settings.group) && len(p.moved) == 0 {
 		p.moved <- struct{}{}
 	}
+
 	p.settings = s
 }
 
@@ -106,17 +118,21 @@ func (p *part) Run(ctx context.Context) error {
 		return err
 	}
 	defer session.Close()
+
 	manager := lock.NewManager(session.Store(), session.Self().Name)
 	defer manager.Close()
+
 	for ctx.Err() == nil {
 		current := p.current()
 		l, err := listen(current)
 		if err != nil {
 			return err
 		}
+
 		serving, stop := context.WithCancel(ctx)
 		result := make(chan error, 1)
 		go func() { result <- lock.Serve(serving, l, manager, func() lock.Limits { return p.current().limits }) }()
+
 		select {
 		case err := <-result:
 			stop()
@@ -126,15 +142,18 @@ func (p *part) Run(ctx context.Context) error {
 		case <-p.moved:
 		case <-deleted(serving, current.socket):
 		}
+
 		stop()
 		if err := cmp.Or(err, <-result); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// deleted returns a channel that is closed once the file is gone. A listener does not notice that, and no client reaches it.
+// deleted returns a channel that is closed once the file is gone. A listener does not notice that,
+// and no client reaches it.
 func deleted(ctx context.Context, path string) <-chan struct{} {
 	gone := make(chan struct{})
 	go func() {
@@ -145,6 +164,7 @@ func deleted(ctx context.Context, path string) <-chan struct{} {
 			}
 		}
 	}()
+
 	return gone
 }
 
@@ -154,16 +174,20 @@ func listen(s settings) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if info, err := os.Lstat(s.socket); err == nil && info.Mode().Type() != os.ModeSocket {
 		return nil, fmt.Errorf("%s is not a socket: choose another path", s.socket)
 	}
+
 	l, err := control.Listen(s.socket)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := errors.Join(os.Lchown(s.socket, -1, group), os.Chmod(s.socket, 0o660)); err != nil {
 		l.Close()
 		return nil, err
 	}
+
 	return l, nil
 }

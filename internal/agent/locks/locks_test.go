@@ -18,11 +18,13 @@ func TestSocketIsForOneGroup(t *testing.T) {
 	s := settings{socket: filepath.Join(t.TempDir(), "s"), group: "4711"}
 	l, err := listen(s)
 	must.NoError(t, err)
+
 	info, err := os.Stat(s.socket)
 	l.Close()
 	if err != nil || info.Mode().Perm() != 0o660 || info.Sys().(*syscall.Stat_t).Gid != 4711 {
 		t.Errorf("got %+v, %v", info, err)
 	}
+
 	must.NoError(t, os.WriteFile(s.socket, []byte("data"), 0o600))
 	if _, err := listen(s); err == nil {
 		t.Error("a file was replaced by the socket")
@@ -47,6 +49,7 @@ func TestNoticesDeletedSocket(t *testing.T) {
 			t.Fatal("a file that exists counts as deleted")
 		case <-time.After(time.Minute):
 		}
+
 		must.NoError(t, os.Remove(path))
 		select {
 		case <-gone:

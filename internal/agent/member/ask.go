@@ -28,14 +28,20 @@ func post(ctx context.Context, config *tls.Config, address, path string, in, out
 	if err != nil {
 		return err
 	}
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+
 	transport := &http.Transport{
-		TLSClientConfig: config, DisableKeepAlives: true, DisableCompression: true,
-		DialContext: (&net.Dialer{Timeout: requestTimeout}).DialContext, TLSHandshakeTimeout: requestTimeout,
+		TLSClientConfig:     config,
+		DisableKeepAlives:   true,
+		DisableCompression:  true,
+		DialContext:         (&net.Dialer{Timeout: requestTimeout}).DialContext,
+		TLSHandshakeTimeout: requestTimeout,
 	}
+
 	response, err := transport.RoundTrip(request)
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err
@@ -44,14 +50,17 @@ func post(ctx context.Context, config *tls.Config, address, path string, in, out
 		return err
 	}
 	defer response.Body.Close()
+
 	answer := json.NewDecoder(io.LimitReader(response.Body, limit))
 	if response.StatusCode == http.StatusOK {
 		return answer.Decode(out)
 	}
+
 	var refusal control.Error
 	if answer.Decode(&refusal) != nil {
 		refusal.Message = response.Status
 	}
+
 	return control.Refuse(response.StatusCode, control.OneLine(refusal.Message))
 }
 
@@ -64,6 +73,7 @@ func ask(ctx context.Context, s *cluster.Session, to cluster.Machine, path strin
 	if err != nil {
 		return fmt.Errorf("%s: %w", to.Name, err)
 	}
+
 	return nil
 }
 
@@ -74,10 +84,12 @@ func askDirector(ctx context.Context, s *cluster.Session, path string, in, out a
 		if d.ID == s.Self().ID {
 			continue
 		}
+
 		err = ask(ctx, s, d, path, in, out)
 		if err == nil {
 			break
 		}
 	}
+
 	return err
 }

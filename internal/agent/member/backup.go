@@ -59,6 +59,7 @@ func Backups(folder string) []Backup {
 			backups = append(backups, Backup{filepath.Join(folder, backupFolder, e.Name()), at, Occasion(occasion)})
 		}
 	}
+
 	return backups
 }
 
@@ -67,27 +68,37 @@ func BackUp(ctx context.Context, s *cluster.Session, occasion Occasion) (Backup,
 	if len(s.Roster().Endpoints) > 0 {
 		return Backup{}, ErrOutsideEtcd
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	return keepBackup(s.Folder(), occasion, time.Now(), func(w io.Writer) error { return s.Etcd().Snapshot(ctx, &bounded{w, maxSnapshot}) })
+
+	return keepBackup(s.Folder(), occasion, time.Now(), func(w io.Writer) error {
+		return s.Etcd().Snapshot(ctx, &bounded{w, maxSnapshot})
+	})
 }
 
 func keepBackup(folder string, occasion Occasion, now time.Time, write func(io.Writer) error) (Backup, error) {
 	b := Backup{filepath.Join(folder, backupFolder, now.UTC().Format(backupLayout)+"-"+string(occasion)+".db"), now, occasion}
+
 	// Mkdir, not MkdirAll: the cluster's folder must not come back after the machine has left.
 	if err := os.Mkdir(filepath.Dir(b.File), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return Backup{}, err
 	}
+
 	if err := atomicfile.Fill(b.File, 0o600, write); err != nil {
 		return Backup{}, fmt.Errorf("save the cluster's state: %w", err)
 	}
+
 	// The new one is never deleted, even if a wrong clock has dated others later.
-	others := slices.DeleteFunc(Backups(folder), func(o Backup) bool { return o.Occasion != occasion || o.File == b.File })
+	others := slices.DeleteFunc(Backups(folder), func(o Backup) bool {
+		return o.Occasion != occasion || o.File == b.File
+	})
 	for _, old := range others[min(len(others), kept[occasion]-1):] {
 		if err := os.Remove(old.File); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return b, err
 		}
 	}
+
 	return b, nil
 }
 
@@ -111,10 +122,12 @@ func (m *member) backUp(ctx context.Context) error {
 	if !access.KeepsBackups(r, m.session.Self()) {
 		return nil
 	}
+
 	var ids string
 	for _, machine := range r.Machines {
 		ids += machine.ID
 	}
+
 	backups := Backups(m.folder)
 	hourly := slices.IndexFunc(backups, func(b Backup) bool { return b.Occasion == Hourly && !b.At.After(time.Now()) })
 	var err error
@@ -124,8 +137,10 @@ func (m *member) backUp(ctx context.Context) error {
 	case m.backedUp != "" && m.backedUp != ids:
 		_, err = BackUp(ctx, m.session, BeforeChange)
 	}
+
 	if err == nil {
 		m.backedUp = ids
 	}
+
 	return err
 }

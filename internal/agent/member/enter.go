@@ -45,6 +45,7 @@ func CheckOutside(folder string) error {
 	case errors.Is(err, cluster.ErrNotMember):
 		return nil
 	}
+
 	return err
 }
 
@@ -53,10 +54,12 @@ func checkPorts(address netip.AddrPort) error {
 	for _, port := range []uint16{address.Port(), address.Port() + 1} {
 		l, err := net.Listen("tcp", netip.AddrPortFrom(address.Addr(), port).String())
 		if err != nil {
-			return fmt.Errorf("%w: expected an address of this machine, with ports %d and %d free", err, address.Port(), address.Port()+1)
+			return fmt.Errorf("%w: expected an address of this machine, with ports %d and %d free",
+				err, address.Port(), address.Port()+1)
 		}
 		l.Close()
 	}
+
 	return nil
 }
 
@@ -65,15 +68,19 @@ func (n Newcomer) prepare() (files etcdFiles, undo func() error, err error) {
 	if err := cluster.CheckName(n.Name); err != nil {
 		return files, nil, fmt.Errorf("%w; choose one with --name", err)
 	}
+
 	if err := CheckOutside(n.Folder); err != nil {
 		return files, nil, err
 	}
+
 	if err := checkPorts(n.address()); err != nil {
 		return files, nil, err
 	}
+
 	if files, err = n.Settings.etcdFiles(); err != nil {
 		return files, nil, err
 	}
+
 	undo, err = makeFolder(n.Folder)
 	return files, undo, err
 }
@@ -82,9 +89,11 @@ func (n Newcomer) prepare() (files etcdFiles, undo func() error, err error) {
 func makeFolder(folder string) (undo func() error, err error) {
 	entries, err := os.ReadDir(folder)
 	existed := err == nil
+
 	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" }) { // it may be a disk of its own
 		return nil, fmt.Errorf("%s has files but no identity: move them away first", folder)
 	}
+
 	return func() error {
 		if err := cluster.Wipe(folder); err != nil || existed {
 			return err
@@ -99,6 +108,7 @@ func (n Newcomer) Found(roles []cluster.Role) (undo func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	data := cluster.EtcdFolder(n.Folder, 0)
 	if len(n.Settings.Endpoints) > 0 {
 		err = files.store(n.Folder)
@@ -108,15 +118,18 @@ func (n Newcomer) Found(roles []cluster.Role) (undo func() error, err error) {
 			err = os.WriteFile(filepath.Join(data, seedFile), nil, 0o600)
 		}
 	}
+
 	if err == nil {
 		err = cluster.Init(n.Folder, cluster.Machine{Name: n.Name, Address: n.address(), Roles: roles}, func(r *cluster.Roster) {
 			r.Endpoints = n.Settings.Endpoints
 			r.Voters = n.Settings.Voters
 		})
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, undo())
 	}
+
 	return undo, nil
 }
 
@@ -126,19 +139,23 @@ func (n Newcomer) Join(ctx context.Context, director string, token cluster.Token
 	if to, _ := netip.ParseAddrPort(director); n.Address.IsLoopback() && !to.Addr().IsLoopback() {
 		return nil, fmt.Errorf("no other machine can reach %v: choose another --address", n.Address)
 	}
+
 	files, wipe, err := n.prepare()
 	if err != nil {
 		return nil, err
 	}
+
 	candidate := cluster.NewCandidate()
 	w, err := n.apply(ctx, director, token, candidate, replace)
 	if err != nil {
 		return nil, errors.Join(err, wipe())
 	}
+
 	stranded := fmt.Errorf("the cluster still lists this machine: run drover cluster remove %s on a director", w.ID)
 	if files.Authority == nil || w.Etcd.Authority == nil {
 		files = w.Etcd
 	}
+
 	err = files.store(n.Folder)
 	if err == nil {
 		err = candidate.Save(n.Folder, token, w.Welcome)
@@ -146,6 +163,7 @@ func (n Newcomer) Join(ctx context.Context, director string, token cluster.Token
 	if err != nil {
 		return nil, errors.Join(err, stranded, wipe())
 	}
+
 	return func() error {
 		s, err := cluster.Open(n.Folder)
 		if err == nil {
@@ -155,6 +173,7 @@ func (n Newcomer) Join(ctx context.Context, director string, token cluster.Token
 		if err != nil {
 			return errors.Join(stranded, wipe())
 		}
+
 		return wipe()
 	}, nil
 }

@@ -26,15 +26,18 @@ func (s *Settings) etcdFiles() (f etcdFiles, err error) {
 	if s.CAFile == "" {
 		return f, nil
 	}
+
 	if f.Authority, err = os.ReadFile(s.CAFile); err != nil {
 		return f, fmt.Errorf("etcd_ca_file: %w", err)
 	}
+
 	if !x509.NewCertPool().AppendCertsFromPEM(f.Authority) {
 		return f, fmt.Errorf("etcd_ca_file %s: expected a certificate in PEM", s.CAFile)
 	}
 	if s.CertFile == "" {
 		return f, nil
 	}
+
 	certificate, errCertificate := os.ReadFile(s.CertFile)
 	key, errKey := os.ReadFile(s.KeyFile)
 	err = errors.Join(errCertificate, errKey)
@@ -44,6 +47,7 @@ func (s *Settings) etcdFiles() (f etcdFiles, err error) {
 	if err != nil {
 		return f, fmt.Errorf("etcd_cert_file and etcd_key_file: %w", err)
 	}
+
 	f.Client = slices.Concat(certificate, []byte("\n"), key)
 	return f, nil
 }
@@ -60,6 +64,7 @@ func storedEtcdFiles(folder string) (f etcdFiles, err error) {
 			return etcdFiles{}, err
 		}
 	}
+
 	return f, nil
 }
 
@@ -70,9 +75,11 @@ func (f etcdFiles) store(folder string) error {
 		if old, _ := os.ReadFile(path); *data == nil || bytes.Equal(old, *data) {
 			continue
 		}
+
 		if err := atomicfile.Write(path, *data, 0o600); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -28,10 +28,12 @@ func Export(ctx context.Context, s *cluster.Session, file, password string) erro
 	if err := checkExportTarget(file); err != nil {
 		return err
 	}
+
 	director, err := s.Export(password)
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Fill(file, 0o600, func(w io.Writer) error {
 		archive := zip.NewWriter(w)
 		entry, err := archive.Create(exportedDirector)
@@ -44,6 +46,7 @@ func Export(ctx context.Context, s *cluster.Session, file, password string) erro
 				err = s.Etcd().Snapshot(ctx, &bounded{entry, maxSnapshot})
 			}
 		}
+
 		return errors.Join(err, archive.Close())
 	})
 }
@@ -63,6 +66,7 @@ func checkExportTarget(file string) error {
 	case info.Size() > 0 && !isZip(file):
 		return fmt.Errorf("%s exists, and is not an export: choose another name", file)
 	}
+
 	return nil
 }
 
@@ -73,6 +77,7 @@ func isZip(file string) bool {
 		return false
 	}
 	defer f.Close()
+
 	var magic [4]byte
 	_, err = io.ReadFull(f, magic[:])
 	return err == nil && string(magic[:]) == "PK\x03\x04"
@@ -88,6 +93,7 @@ func CheckBackup(file string) error {
 	case isZip(file) && !IsExport(file):
 		return fmt.Errorf("%s is cut short, or is not an export: copy it again", file)
 	}
+
 	return nil
 }
 
@@ -98,6 +104,7 @@ func IsExport(file string) bool {
 		return false
 	}
 	defer archive.Close()
+
 	_, err = fs.Stat(archive, exportedDirector)
 	return err == nil
 }
@@ -108,22 +115,27 @@ func (n Newcomer) Import(file, password string) (undo func() error, err error) {
 	if err := CheckOutside(n.Folder); err != nil {
 		return nil, err
 	}
+
 	files, err := n.Settings.etcdFiles()
 	if err != nil {
 		return nil, err
 	}
+
 	archive, err := zip.OpenReader(file)
 	if err != nil {
 		return nil, err
 	}
 	defer archive.Close()
+
 	director, err := fs.ReadFile(archive, exportedDirector)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
+
 	if undo, err = makeFolder(n.Folder); err != nil {
 		return nil, err
 	}
+
 	err = files.store(n.Folder)
 	if err == nil {
 		err = cluster.Import(n.Folder, director, password)
@@ -134,6 +146,7 @@ func (n Newcomer) Import(file, password string) (undo func() error, err error) {
 	if err != nil {
 		return nil, errors.Join(err, undo())
 	}
+
 	return undo, nil
 }
 
@@ -144,11 +157,14 @@ func checkAddress(folder string) error {
 		return err
 	}
 	defer s.Close()
+
 	self := s.Self()
 	l, err := net.Listen("tcp", netip.AddrPortFrom(self.Address.Addr(), 0).String())
 	if err != nil {
-		return fmt.Errorf("the export is that of %s: give this machine its address %v first", self.Name, self.Address.Addr())
+		return fmt.Errorf("the export is that of %s: give this machine its address %v first",
+			self.Name, self.Address.Addr())
 	}
+
 	return l.Close()
 }
 
@@ -159,11 +175,13 @@ func Unpack(file, folder string) (string, error) {
 		return "", err
 	}
 	defer archive.Close()
+
 	state, err := archive.Open(exportedState)
 	if err != nil {
 		return "", ErrOutsideEtcd
 	}
 	defer state.Close()
+
 	snapshot := filepath.Join(folder, "unpacked.db")
 	return snapshot, atomicfile.Fill(snapshot, 0o600, func(w io.Writer) error {
 		_, err := io.Copy(&bounded{w, maxSnapshot}, state)

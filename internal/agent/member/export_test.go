@@ -48,10 +48,13 @@ func TestExportFiles(t *testing.T) {
 	sample, err := os.ReadFile(sampleExport)
 	must.NoError(t, err)
 	t.Chdir(t.TempDir())
+
 	for name, data := range map[string][]byte{"cut.zip": sample[:3000], "password": []byte("secret\n"), "empty": nil} {
 		must.NoError(t, os.WriteFile(name, data, 0o600))
 	}
+
 	must.NoError(t, os.Symlink(filepath.Join("mnt", "cluster.zip"), "link"))
+
 	for _, row := range []struct {
 		check      func(string) error
 		file, want string

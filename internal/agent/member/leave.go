@@ -49,6 +49,7 @@ func (m *member) leaveCluster(ctx context.Context, request LeaveRequest) (result
 	if len(m.session.Roster().Machines) > 1 {
 		m.say(func(p *census.Presence) { p.Leaving = true })
 		defer m.say(func(p *census.Presence) { p.Leaving = false })
+
 		for _, step := range []func(context.Context) error{m.giveUpSeat, m.handOverParts, m.signOff} {
 			err = step(ctx)
 			if err != nil && (!request.Force || ctx.Err() != nil) {
@@ -57,8 +58,10 @@ func (m *member) leaveCluster(ctx context.Context, request LeaveRequest) (result
 				result.Skipped = append(result.Skipped, err.Error())
 			}
 		}
+
 		result.Listed = err != nil
 	}
+
 	m.leave()
 	<-m.ended
 	return result, nil
@@ -69,25 +72,30 @@ func (m *member) giveUpSeat(ctx context.Context) error {
 	if err := CheckLeave(m.session); err != nil {
 		return err
 	}
+
 	c, err := census.Read(ctx, m.session)
 	if err != nil {
 		return err
 	}
+
 	if !slices.ContainsFunc(c.Roster.With(cluster.Director), func(d cluster.Machine) bool {
 		_, present := c.Seen.Present[d.ID]
 		return present && d.ID != c.Self
 	}) {
 		return errors.New("no other director is present: start one first")
 	}
+
 	for end := time.Now().Add(changeTimeout); m.session.Self().Voter; {
 		if time.Now().After(end) {
 			return errors.New("no other machine has taken over this one's vote: see drover cluster status")
 		}
+
 		m.seat.handOver(ctx) // removing the leader would cost an election
 		if err := sleep.For(ctx, quickly); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -99,6 +107,7 @@ func (m *member) handOverParts(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }
 

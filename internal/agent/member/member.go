@@ -60,27 +60,39 @@ type member struct {
 }
 
 func newMember(p *part, s *cluster.Session) *member {
-	m := &member{part: p, session: s, census: census.NewReader(s), left: make(chan struct{}), ended: make(chan struct{})}
+	m := &member{
+		part:    p,
+		session: s,
+		census:  census.NewReader(s),
+		left:    make(chan struct{}),
+		ended:   make(chan struct{}),
+	}
+
 	m.leave = sync.OnceFunc(func() { close(m.left) })
 	m.presence.Failures = map[string]string{}
 	starting := census.NotJoined()
 	starting.Joined = true
 	starting.Self = s.Self().ID
 	m.newest.Store(&starting)
+
 	return m
 }
 
-// run does the tasks until ctx ends, or the machine loses its address or is out of the cluster. In the last case it deletes the machine's identity.
+// run does the tasks until ctx ends, or the machine loses its address or is out of the cluster. In
+// the last case it deletes the machine's identity.
 func (m *member) run(ctx context.Context) error {
 	defer close(m.ended)
+
 	m.current.Store(m)
 	defer m.current.Store(nil)
+
 	working, stop := context.WithCancel(ctx)
 	var tasks sync.WaitGroup
 	start := func(name string, pause time.Duration, round func(context.Context) error) {
 		tasks.Go(func() { m.repeat(working, name, pause, round) })
 	}
 	home := m.session.Self().Address
+
 	start(servingTask, regularly, m.serve)
 	_ = m.followRoster(working) // the cluster may have been recovered without this machine
 	start("run etcd", quickly, m.vote)
@@ -96,28 +108,44 @@ func (m *member) run(ctx context.Context) error {
 	start("keep its certificates", seldom, m.keepCertificates)
 	start("finish a rotation", seldom, watchRotations(m.session))
 	start("call absent machines", seldom, m.callAbsent)
-	tasks.Go(func() { m.whileAtHome(working, home); stop() })
+
+	tasks.Go(func() {
+		m.whileAtHome(working, home)
+		stop()
+	})
+
 	tasks.Go(func() { arbiter.Run(working, m.session, m.folder, m.host.Log) })
 	select {
 	case <-working.Done():
 	case <-m.session.Done():
 	case <-m.left:
 	}
+
 	stop()
 	tasks.Wait()
 	m.seat.handOver(context.WithoutCancel(ctx))
+
 	m.seat.mu.Lock()
 	m.seat.stop()
 	m.seat.mu.Unlock()
+
 	if m.lease != nil {
 		m.lease.Detach() // a restart of the agent must not look like the machine's death
 	}
+
 	out := closed(m.left) || errors.Is(m.session.Err(), cluster.ErrRemoved)
 	m.session.Close()
+
 	if !out {
 		return nil
 	}
-	m.host.Emit(daemon.Event{State: "LEFT", Level: slog.LevelWarn, Message: "this machine is out of the cluster, and forgets its keys and data"})
+
+	m.host.Emit(daemon.Event{
+		State:   "LEFT",
+		Level:   slog.LevelWarn,
+		Message: "this machine is out of the cluster, and forgets its keys and data",
+	})
+
 	return cluster.Wipe(m.folder)
 }
 
@@ -150,6 +178,7 @@ func (m *member) repeat(ctx context.Context, task string, pause time.Duration, r
 			m.setFailure(task, err)
 			next = seldom
 		}
+
 		wait := sleep.ToTick
 		if next >= seldom { // these tasks call the directors, which all machines must not do at once
 			wait = sleep.For
@@ -163,16 +192,23 @@ func (m *member) repeat(ctx context.Context, task string, pause time.Duration, r
 func (m *member) setFailure(task string, err error) {
 	m.mu.Lock()
 	_, known := m.presence.Failures[task]
+
 	if len(m.presence.Failures) == 0 {
 		m.failing = time.Now()
 	}
+
 	delete(m.presence.Failures, task)
 	if err != nil {
 		m.presence.Failures[task] = err.Error()[:min(len(err.Error()), maxReason)]
 	}
+
 	m.mu.Unlock()
 	if err != nil && !known {
-		m.host.Emit(daemon.Event{State: "FAILED", Level: slog.LevelError, Message: "can't " + task + ": " + err.Error()})
+		m.host.Emit(daemon.Event{
+			State:   "FAILED",
+			Level:   slog.LevelError,
+			Message: "can't " + task + ": " + err.Error(),
+		})
 	} else if err == nil && known {
 		m.host.Emit(daemon.Event{State: "HEALED", Message: "can " + task + " again"})
 	}
@@ -181,9 +217,11 @@ func (m *member) setFailure(task string, err error) {
 func (m *member) failure() *daemon.Failure {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if len(m.presence.Failures) == 0 {
 		return nil
 	}
+
 	task := slices.Min(slices.Collect(maps.Keys(m.presence.Failures)))
 	return &daemon.Failure{Reason: "can't " + task + ": " + m.presence.Failures[task], Since: m.failing}
 }
@@ -201,6 +239,7 @@ func (m *member) observe(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	report := c.Report(time.Now())
 	before := m.newest.Swap(&report)
 	if before.Quorum && !report.Quorum {
@@ -208,10 +247,14 @@ func (m *member) observe(ctx context.Context) error {
 	} else if report.Quorum && !before.Quorum {
 		m.host.Emit(daemon.Event{State: "QUORUM", Message: "the cluster has a quorum"})
 	}
-	same := slices.EqualFunc(before.Members, report.Members, func(a, b status.ClusterMember) bool { return a.ID == b.ID && a.Present == b.Present })
+
+	same := slices.EqualFunc(before.Members, report.Members, func(a, b status.ClusterMember) bool {
+		return a.ID == b.ID && a.Present == b.Present
+	})
 	if c.Err != nil || (same && time.Since(m.saved) < time.Minute) {
 		return nil
 	}
+
 	m.saved = time.Now()
 	return c.Seen.Save(m.folder)
 }

@@ -26,6 +26,7 @@ import (
 func oldPair(t *testing.T, days int) (director, server *member) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
+
 	address := netip.MustParseAddrPort(l.Addr().String())
 	folders := [2]string{t.TempDir(), t.TempDir()}
 	then := time.Now().AddDate(0, 0, -days)
@@ -35,25 +36,36 @@ func oldPair(t *testing.T, days int) (director, server *member) {
 		s, err := cluster.OpenOn(folders[0], memory.New().Client())
 		must.NoError(t, err)
 		defer s.Close()
+
 		must.NoError(t, s.Repair(t.Context()))
 		token, err := s.Invite(t.Context(), []cluster.Role{cluster.Server}, time.Hour)
 		must.NoError(t, err)
+
 		c := cluster.NewCandidate()
 		w, err := s.Admit(t.Context(), c.Request(token, "rs1", netip.MustParseAddrPort("192.0.2.2:7420"), ""))
 		must.NoError(t, err)
 		must.NoError(t, c.Save(folders[1], token, w))
 	})
+
 	open := func(folder string) *member {
 		s, err := cluster.OpenOn(folder, memory.New().Client())
 		must.NoError(t, err)
 		t.Cleanup(s.Close)
 		return newMember(&part{folder: folder, host: daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(daemon.Event) {}}}, s)
 	}
+
 	director, server = open(folders[0]), open(folders[1])
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { _ = director.serveOn(ctx, l); close(ended) }()
-	t.Cleanup(func() { stop(); <-ended })
+	go func() {
+		_ = director.serveOn(ctx, l)
+		close(ended)
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-ended
+	})
+
 	return director, server
 }
 
@@ -82,14 +94,19 @@ func TestRenewal(t *testing.T) {
 
 func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
 	director, server := oldPair(t, 150)
-	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error { r.Remove(server.session.Self().ID); return nil })
+	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error {
+		r.Remove(server.session.Self().ID)
+		return nil
+	})
 	must.NoError(t, err)
+
 	for _, path := range []string{"/v1/renew", "/v1/etcd-files", "/v1/leave"} {
 		err := askDirector(t.Context(), server.session, path, control.None{}, new(any))
 		if err == nil || !strings.Contains(err.Error(), "removed") {
 			t.Errorf("%s: got %v, want a refusal", path, err)
 		}
 	}
+
 	must.NoError(t, server.followRoster(t.Context()))
 	server.session.Roster()
 	if !errors.Is(server.session.Err(), cluster.ErrRemoved) {
@@ -100,17 +117,21 @@ func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
 func TestBackupsAreThinned(t *testing.T) {
 	folder := t.TempDir()
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
 	save := func(o Occasion, at time.Time, failure error) error {
 		_, err := keepBackup(folder, o, at, func(io.Writer) error { return failure })
 		return err
 	}
+
 	must.NoError(t, save(Hourly, begin, nil))
 	for i := range 12 {
 		must.NoError(t, save(BeforeChange, begin.Add(time.Duration(i+1)*time.Minute), nil))
 	}
+
 	if save(BeforeChange, begin.Add(time.Hour), io.ErrUnexpectedEOF) == nil {
 		t.Error("a broken snapshot was saved")
 	}
+
 	got := Backups(folder)
 	if len(got) != 11 || got[10].Occasion != Hourly || got[0].At != begin.Add(12*time.Minute) || got[9].At != begin.Add(3*time.Minute) {
 		t.Errorf("got %v, want the ten newest for changes, and the hourly one", got)
@@ -144,9 +165,13 @@ func TestFailedHandOverStopsTheLeave(t *testing.T) {
 	host := daemon.Host{
 		Settings: func(name string) any { return map[string]any{"files": true, "offer": true}[name] }, // no mariadb block
 		Part: func(name string) any {
-			return leaver(func() error { asked = append(asked, name); return errors.New("no complete copy") })
+			return leaver(func() error {
+				asked = append(asked, name)
+				return errors.New("no complete copy")
+			})
 		},
 	}
+
 	err := (&member{part: &part{host: host}}).handOverParts(t.Context())
 	if err == nil || err.Error() != "files: no complete copy" || len(asked) != 1 {
 		t.Errorf("got %v after asking %v, want the error of files alone", err, asked)

@@ -25,6 +25,7 @@ func TestMoveIsChecked(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+
 	must.NoError(t, readdress(&r, lvs.ID, to))
 	m := r.Machines[0]
 	if m.Address != netip.AddrPortFrom(to, lvs.Address.Port()) || m.Voter || !m.Has(cluster.Director) {

@@ -1,5 +1,6 @@
-// Package member is the part of the agent that keeps a machine in its cluster. It serves the cluster port, runs etcd on a
-// voter, announces the machine, renews its certificate and makes backups. On a director, it also picks the voters.
+// Package member is the part of the agent that keeps a machine in its cluster. It serves the
+// cluster port, runs etcd on a voter, announces the machine, renews its certificate and makes
+// backups. On a director, it also picks the voters.
 //
 // The package also has the work of the commands that found, join and change a cluster.
 package member
@@ -30,7 +31,13 @@ const Name = "cluster"
 func Kind(version string, director DirectorStatus) daemon.Kind {
 	return daemon.NewKind(Name, "keep this machine in a cluster; drover cluster init and join write it", keywords, Defaults, (*Settings).check,
 		func(h daemon.Host) daemon.Part[Settings] {
-			return &part{host: h, version: version, director: director, authorize: authorizeBackups, folder: cluster.Folder(os.Getenv)}
+			return &part{
+				host:      h,
+				version:   version,
+				director:  director,
+				authorize: authorizeBackups,
+				folder:    cluster.Folder(os.Getenv),
+			}
 		})
 }
 
@@ -59,29 +66,34 @@ func (p *part) Run(ctx context.Context) error {
 		case errors.Is(err, cluster.ErrNotMember):
 			err = sleep.ToTick(ctx, quickly)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// runAtHome waits until the machine has its address, and then does a member's work. So a copy of a member's disk does not
-// vote or announce itself in the member's name. It closes s.
+// runAtHome waits until the machine has its address, and then does a member's work. So a copy of a
+// member's disk does not vote or announce itself in the member's name. It closes s.
 func (p *part) runAtHome(ctx context.Context, s *cluster.Session) error {
 	for err := s.CheckAddress(); err != nil; err = s.CheckAddress() {
 		if p.elsewhere.CompareAndSwap(nil, &daemon.Failure{Reason: err.Error(), Since: time.Now()}) {
 			p.host.Emit(daemon.Event{State: "FAILED", Level: slog.LevelError, Message: err.Error()})
 		}
+
 		if sleep.For(ctx, quickly) != nil || s.Err() != nil {
 			p.elsewhere.Store(nil)
 			s.Close()
 			return ctx.Err()
 		}
 	}
+
 	if p.elsewhere.Swap(nil) != nil {
 		p.host.Emit(daemon.Event{State: "HEALED", Message: "this machine has its address in the cluster again"})
 	}
+
 	return newMember(p, s).run(ctx)
 }
 
@@ -90,11 +102,13 @@ func (p *part) Status() any {
 	if f := p.elsewhere.Load(); f != nil {
 		return f
 	}
+
 	if m := p.current.Load(); m != nil {
 		if f := m.failure(); f != nil {
 			return f
 		}
 	}
+
 	return p.report()
 }
 

@@ -50,17 +50,23 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	handle(routes, "/v1/moved", m.followDirector)
 	handle(routes, "/v1/rotation", m.answerStep)
 	handle(routes, "/v1/authority", m.sendAuthority)
+
 	server := &http.Server{
-		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler:        routes,
+		ReadTimeout:    requestTimeout,
+		WriteTimeout:   answerTimeout,
+		MaxHeaderBytes: maxRequest,
+		BaseContext:    func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, connKey{}, c.(*gatedConn).tls)
 		},
 		ConnState: limitPerAddress(maxPerAddress),
 		ErrorLog:  slog.NewLogLogger(m.host.Log.Handler(), slog.LevelDebug),
 	}
+
 	server.SetKeepAlivesEnabled(false)
 	defer context.AfterFunc(ctx, func() { server.Close() })()
+
 	return server.Serve(gate{netutil.LimitListener(l, maxConnections), m.session})
 }
 
@@ -72,8 +78,10 @@ func handle[In, Out any](routes *http.ServeMux, path string, do func(context.Con
 			control.Answer(w, http.StatusBadRequest, control.Refuse(http.StatusBadRequest, "expected a request in JSON"))
 			return
 		}
+
 		ctx, cancel := context.WithTimeout(r.Context(), answerTimeout)
 		defer cancel()
+
 		out, err := do(ctx, connOf(ctx).ConnectionState(), in)
 		switch {
 		case err == nil:
@@ -106,25 +114,35 @@ func (m *member) admitCandidate(ctx context.Context, _ tls.ConnectionState, requ
 	if w.Etcd, err = storedEtcdFiles(m.folder); err != nil {
 		return welcome{}, err
 	}
+
 	if err = m.checkReplace(ctx, request); err != nil {
 		return welcome{}, err
 	}
+
 	if w.Welcome, err = m.session.Admit(ctx, request); err != nil {
 		return welcome{}, err
 	}
-	m.host.Emit(daemon.Event{State: "JOINED", Subject: request.Name, Message: fmt.Sprintf("%s has joined as %s, from %v", request.Name, w.ID, request.Address.Addr())})
+
+	m.host.Emit(daemon.Event{
+		State:   "JOINED",
+		Subject: request.Name,
+		Message: fmt.Sprintf("%s has joined as %s, from %v", request.Name, w.ID, request.Address.Addr()),
+	})
+
 	return w, nil
 }
 
-// sendRoster returns the signed roster, or nothing if it has the hash that the asker has. A removed machine gets it too:
-// that is how it learns to stop.
+// sendRoster returns the signed roster, or nothing if it has the hash that the asker has. A removed
+// machine gets it too: that is how it learns to stop.
 func (m *member) sendRoster(_ context.Context, cs tls.ConnectionState, have []byte) ([]byte, error) {
 	if _, err := m.session.Identify(cs); err != nil && !errors.Is(err, cluster.ErrRevoked) {
 		return nil, err
 	}
+
 	if roster := m.session.SignedRoster(); string(hashOf(roster)) != string(have) {
 		return roster, nil
 	}
+
 	return nil, nil
 }
 
@@ -145,9 +163,11 @@ func (m *member) sendEtcdFiles(_ context.Context, cs tls.ConnectionState, _ cont
 	if _, err := m.session.Peer(cs); err != nil {
 		return etcdFiles{}, err
 	}
+
 	if !m.session.Self().Has(cluster.Director) {
 		return etcdFiles{}, cluster.ErrNotDirector
 	}
+
 	return storedEtcdFiles(m.folder)
 }
 
@@ -160,5 +180,6 @@ func (m *member) letGo(ctx context.Context, cs tls.ConnectionState, none control
 	if err == nil {
 		m.host.Emit(daemon.Event{State: "LEFT", Subject: peer.Name, Message: peer.Name + " has left the cluster"})
 	}
+
 	return none, err
 }

@@ -21,12 +21,15 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 	joiner := &tls.Config{InsecureSkipVerify: true}
 	expect := func(name string, config *tls.Config, want string) {
 		t.Helper()
+
 		c, err := tls.Dial("tcp", director.session.Self().Address.String(), config)
 		must.NoError(t, err)
 		defer c.Close()
+
 		fmt.Fprint(c, "nonsense\r\n\r\n")
 		answer, err := http.ReadResponse(bufio.NewReader(c), nil)
 		must.NoError(t, err)
+
 		body, _ := io.ReadAll(answer.Body) // net/http's own answer has no length
 		if got := fmt.Sprint(answer.StatusCode, " ", string(body)); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)

@@ -27,6 +27,7 @@ func (m *member) announce(ctx context.Context) error {
 	if m.lease != nil && closed(m.lease.Lost()) {
 		m.lease = nil
 	}
+
 	if m.lease == nil {
 		lease, err := m.session.Store().Grant(ctx, presenceTTL)
 		if err != nil {
@@ -34,22 +35,31 @@ func (m *member) announce(ctx context.Context) error {
 		}
 		m.lease = lease
 	}
+
 	data, err := json.Marshal(m.ownPresence())
 	if err != nil {
 		return err
 	}
+
 	// The stored value is compared, so that one that was deleted or rolled back is written again.
 	current := func(stored store.Value) bool {
 		_, said, err := m.session.Verify(key, stored.Data)
 		return err == nil && bytes.Equal(said, data)
 	}
+
 	if watched := m.census.Presences(); watched.Err == nil && current(watched.Find(key)) {
 		return nil
 	}
+
 	if stored, err := m.session.Store().Get(ctx, key); err != nil || current(stored) {
 		return err
 	}
-	_, err = m.session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: m.session.Sign(key, data)}, Lease: m.lease.ID()})
+
+	_, err = m.session.Store().Commit(ctx, store.Txn{
+		Put:   map[string][]byte{key: m.session.Sign(key, data)},
+		Lease: m.lease.ID(),
+	})
+
 	return err
 }
 
@@ -58,12 +68,15 @@ func (m *member) ownPresence() census.Presence {
 	p := m.presence
 	p.Failures = maps.Clone(p.Failures)
 	m.mu.Unlock()
+
 	p.Lease = m.lease.ID()
 	p.Version = m.version
 	p.Certificate = m.session.Certificate().NotAfter
+
 	if backups := Backups(m.folder); len(backups) > 0 {
 		p.Backup = backups[0].At
 	}
+
 	return p
 }
 

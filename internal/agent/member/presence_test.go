@@ -30,6 +30,7 @@ func TestAnnounceAsksOnlyAfterAChange(t *testing.T) {
 		s, err := cluster.OpenOn(c.Director().Folder(), counter)
 		must.NoError(t, err)
 		defer s.Close()
+
 		m := newMember(&part{folder: s.Folder()}, s)
 		key := census.Prefix + s.Self().ID
 		for i, wantGets := range []int{1, 0, 1, 0} {
@@ -37,6 +38,7 @@ func TestAnnounceAsksOnlyAfterAChange(t *testing.T) {
 				_, err = counter.Commit(t.Context(), store.Txn{Delete: []string{key}})
 				must.NoError(t, err)
 			}
+
 			synctest.Wait()
 			counter.gets = 0
 			must.NoError(t, m.announce(t.Context()))
@@ -44,6 +46,7 @@ func TestAnnounceAsksOnlyAfterAChange(t *testing.T) {
 				t.Errorf("round %d: %d reads, want %d", i, counter.gets, wantGets)
 			}
 		}
+
 		m.lease.Detach()
 	})
 }

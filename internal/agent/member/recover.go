@@ -38,13 +38,16 @@ func (m *member) recoverCluster(ctx context.Context, request RecoverRequest) (Re
 	if !m.session.Self().Has(cluster.Director) {
 		return "", cluster.ErrNotDirector
 	}
+
 	// Any member may know of a change that this director has missed. The second round asks the machines that it adds.
 	_ = m.fetchRosters(ctx, m.session.Roster().Machines)
 	forked := errors.Is(m.fetchRosters(ctx, m.session.Roster().Machines), cluster.ErrForked)
 	_, err := m.session.Store().Get(ctx, "probe")
+
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
+
 	ctx = context.WithoutCancel(ctx) // a recovery that has begun is finished
 	forked = forked || errors.Is(errors.Join(slices.Collect(maps.Values(m.session.Faults()))...), cluster.ErrForked)
 	quorum := !errors.Is(err, store.ErrUnavailable)
@@ -58,14 +61,22 @@ func (m *member) recoverCluster(ctx context.Context, request RecoverRequest) (Re
 	case quorum:
 		m.backUpBeforeChange(ctx)
 	}
+
 	if err := m.rebuild(ctx, rebuilding{m.session.Self(), request.Snapshot, quorum, true}); err != nil {
 		return "", err
 	}
-	m.host.Emit(daemon.Event{State: "RECOVERED", Level: slog.LevelWarn, Message: "etcd begins anew with this director as its only voter, and the cluster is paused"})
+
+	m.host.Emit(daemon.Event{
+		State:   "RECOVERED",
+		Level:   slog.LevelWarn,
+		Message: "etcd begins anew with this director as its only voter, and the cluster is paused",
+	})
+
 	// A new era makes members accept these documents, even if a lost director had signed others.
 	if err := retry(ctx, func() error { return m.session.Overrule(ctx, nil) }); err != nil {
 		return "", fmt.Errorf("etcd is rebuilt, but does not work yet: %w; see drover agent logs", err)
 	}
+
 	return Rebuilt, nil
 }
 
@@ -81,6 +92,7 @@ type rebuilding struct {
 func (m *member) rebuild(ctx context.Context, how rebuilding) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
+
 	generation := m.session.Roster().Generation
 	snapshot := how.snapshot
 	if snapshot == "" {
@@ -91,28 +103,36 @@ func (m *member) rebuild(ctx context.Context, how rebuilding) error {
 			return fmt.Errorf("this director has no usable etcd data (%w): run drover cluster restore", err)
 		}
 	}
+
 	o := m.voterOptions(generation + 1)
 	o.Address = how.self.EtcdAddress()
+
 	if err := voter.Restore(snapshot, o); err != nil {
 		return fmt.Errorf("%w; drover cluster backup --list shows the backups", err)
 	}
+
 	change := func(r *cluster.Roster) error {
 		r.Generation = generation + 1
 		r.Paused = r.Paused || how.pause
+
 		for i := range r.Machines {
 			r.Machines[i].Voter = r.Machines[i].ID == o.Name
 			if r.Machines[i].Voter {
 				r.Machines[i].Address = how.self.Address
 			}
 		}
+
 		return nil
 	}
+
 	if how.quorum { // through the old etcd, all members learn at once that they must stop using it
 		_, _ = m.session.ChangeRoster(ctx, change) // the change on disk decides
 	}
+
 	if _, err := m.session.ChangeRosterOffline(change); err != nil {
 		return err
 	}
+
 	m.seat.stop()
 	return nil
 }
@@ -125,14 +145,17 @@ func snapshotOf(data, file string) error {
 		return err
 	}
 	defer from.Close()
+
 	to, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
+
 	hash := sha256.New()
 	_, err = io.Copy(io.MultiWriter(to, hash), from)
 	if err == nil {
 		_, err = to.Write(hash.Sum(nil))
 	}
+
 	return errors.Join(err, to.Close())
 }

@@ -22,8 +22,8 @@ const Authority = "the CA"
 // stepTimeout is how long one member may take for one step.
 const stepTimeout = time.Minute
 
-// A Rotator replaces secrets or the CA, from a director. It stores a step, has each member confirm it, and only then stores
-// the next. See docs/design/cluster.md#rotation.
+// A Rotator replaces secrets or the CA, from a director. It stores a step, has each member confirm
+// it, and only then stores the next. See docs/design/cluster.md#rotation.
 type Rotator struct {
 	Without []string // the names or IDs of members that are down
 	Force   bool     // go on although directors outside the cluster use the secrets
@@ -55,12 +55,14 @@ func (r *Rotator) Check(ctx context.Context, names ...string) error {
 	if _, err := r.session.Read(ctx, "roster"); err != nil {
 		return err
 	}
+
 	roster := r.session.Roster()
 	for _, name := range r.Without {
 		if _, ok := roster.Find(name); !ok {
 			return fmt.Errorf("no member is named %.60q: see drover cluster status", name)
 		}
 	}
+
 	var faults []error
 	for _, m := range roster.Machines {
 		err := r.send(ctx, m, stepRequest{Pass: checking, Names: names, Force: r.Force})
@@ -77,8 +79,10 @@ func (r *Rotator) Check(ctx context.Context, names ...string) error {
 		default:
 			err = nil
 		}
+
 		faults = append(faults, err)
 	}
+
 	return errors.Join(faults...)
 }
 
@@ -88,8 +92,8 @@ func (r *Rotator) sparesVoter() bool {
 	return len(slices.DeleteFunc(slices.Clone(all), r.skips))-1 > len(all)/2
 }
 
-// Rotate replaces one secret or the CA, or completes a rotation that was cut short. If a machine is removed meanwhile, it
-// replaces the value once more.
+// Rotate replaces one secret or the CA, or completes a rotation that was cut short. If a machine is
+// removed meanwhile, it replaces the value once more.
 func (r *Rotator) Rotate(ctx context.Context, name string) error {
 	c, err := r.read(ctx, name)
 	for err == nil {
@@ -99,11 +103,13 @@ func (r *Rotator) Rotate(ctx context.Context, name string) error {
 			}
 			r.Reached(name, c.Step)
 		}
+
 		c, err = r.advance(ctx, name, c.Rotation)
 		if err == nil && c.Step == cluster.Idle && !c.Exposed(r.session.Roster()) {
 			return nil
 		}
 	}
+
 	return err
 }
 
@@ -123,9 +129,11 @@ func (r *Rotator) advance(ctx context.Context, name string, from cluster.Rotatio
 			err = secrets.Advance(ctx, r.session, name, from)
 		}
 	}
+
 	if err != nil {
 		return secrets.Change{}, err
 	}
+
 	return r.read(ctx, name)
 }
 
@@ -138,9 +146,11 @@ func (r *Rotator) confirm(ctx context.Context, name string, c secrets.Change) (e
 			return err
 		}
 	}
+
 	if err := secrets.Derive(ctx, r.session, name); err != nil {
 		return err
 	}
+
 	for _, request.Pass = range []pass{applying, verifying} {
 		for _, m := range slices.DeleteFunc(r.session.Roster().Machines, r.skips) {
 			if err := r.await(ctx, m, request); err != nil {
@@ -148,6 +158,7 @@ func (r *Rotator) confirm(ctx context.Context, name string, c secrets.Change) (e
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -156,7 +167,10 @@ func (r *Rotator) confirm(ctx context.Context, name string, c secrets.Change) (e
 func (r *Rotator) await(ctx context.Context, m cluster.Machine, request stepRequest) error {
 	for begin := time.Now(); ; {
 		err := r.send(ctx, m, request)
-		if err == nil || request.Pass == verifying || time.Since(begin) > stepTimeout || sleep.For(ctx, quickly) != nil {
+		if err == nil ||
+			request.Pass == verifying ||
+			time.Since(begin) > stepTimeout ||
+			sleep.For(ctx, quickly) != nil {
 			return err
 		}
 	}

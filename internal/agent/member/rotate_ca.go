@@ -24,19 +24,24 @@ func (m *member) authorityStep(ctx context.Context, _ string, request stepReques
 	if _, err := m.session.Read(ctx, "roster"); err != nil {
 		return err
 	}
+
 	if request.Pass == checking {
 		_, err := m.runningDirector(ctx)
 		return err
 	}
+
 	if m.session.Roster().Authorities.Rotation != request.Rotation {
 		return cluster.ErrOvertaken
 	}
+
 	if _, err := m.saveAuthorities(); err != nil {
 		return err
 	}
+
 	if err := m.renew(ctx); err != nil || !m.session.Self().Voter || len(votersOf(m.session.Roster())) == 1 {
 		return err
 	}
+
 	return m.reloadEtcd(ctx)
 }
 
@@ -44,31 +49,39 @@ func (m *member) authorityStep(ctx context.Context, _ string, request stepReques
 func (m *member) saveAuthorities() ([]string, error) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
+
 	list := m.session.AuthoritiesPEM()
 	path := cluster.AuthorityFile(m.folder)
 	text := strings.Join(list, "")
+
 	slices.Sort(list)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return list, nil
 	}
+
 	return list, atomicfile.Write(path, []byte(text), 0o600)
 }
 
 var errEtcdRestarts = errors.New("its etcd has not come back: see drover agent logs there")
 
-// reloadEtcd returns nil once etcd runs with the roster's CAs, and is part of a quorum. etcd reads ca.pem only when it starts.
+// reloadEtcd returns nil once etcd runs with the roster's CAs, and is part of a quorum. etcd reads
+// ca.pem only when it starts.
 func (m *member) reloadEtcd(ctx context.Context) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
+
 	if v := m.seat.running.Load(); v == nil || !closed(v.Ready()) {
 		return errEtcdRestarts
 	}
+
 	if slices.Equal(m.seat.authorities, slices.Sorted(slices.Values(m.session.AuthoritiesPEM()))) {
 		return nil
 	}
+
 	if err := checkSpare(m.session.Etcd().Health(ctx)); err != nil {
 		return err
 	}
+
 	m.seat.handOver(ctx)
 	m.seat.stop() // vote starts it again
 	return errEtcdRestarts
@@ -83,8 +96,8 @@ func checkSpare(voters []etcd.Health) error {
 	return nil
 }
 
-// distrustsPeers reports whether the running etcd has peers, and lacks the CA that issues their certificates. That happens to
-// a voter that was alone or cut off during a rotation.
+// distrustsPeers reports whether the running etcd has peers, and lacks the CA that issues their
+// certificates. That happens to a voter that was alone or cut off during a rotation.
 func (m *member) distrustsPeers() bool {
 	return len(votersOf(m.session.Roster())) > 1 && !slices.Contains(m.seat.authorities, m.session.AuthoritiesPEM()[0])
 }
@@ -92,10 +105,12 @@ func (m *member) distrustsPeers() bool {
 // catchUp gets the roster and the CA's key from the voters, whose etcd refuses a machine that has missed a rotation.
 func (m *member) catchUp(ctx context.Context) {
 	_ = m.fetchRosters(ctx, votersOf(m.session.Roster())) // followRoster reports a bad one
+
 	for _, other := range votersOf(m.session.Roster()) {
 		var sealed []byte
 		_, err := m.session.Issue(other.ID)
-		if errors.Is(err, cluster.ErrNoAuthority) && ask(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
+		if errors.Is(err, cluster.ErrNoAuthority) &&
+			ask(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
 			_ = m.session.AcceptAuthority(sealed) // renew reports a key that is still missing
 		}
 	}

@@ -30,24 +30,32 @@ func (m *member) directorStep(ctx context.Context, file secrets.State, c secrets
 	if err != nil || s == nil {
 		return err
 	}
+
 	for _, path := range s.KeyFiles {
 		if err := keyring.RefuseCopy(path, file.Path); err != nil {
 			return fmt.Errorf("its director %w", err)
 		}
 	}
+
 	if s.Sync == nil {
 		return nil
 	}
-	if request.Pass == checking && !request.Force && len(s.Sync.Peers) >= len(m.session.Roster().With(cluster.Director)) {
+
+	if request.Pass == checking &&
+		!request.Force &&
+		len(s.Sync.Peers) >= len(m.session.Roster().With(cluster.Director)) {
 		return errors.New("it syncs with a director that is no member, and would get no new secrets: join or stop that one, or add --force")
 	}
+
 	var want []string
 	for _, value := range c.Values() {
 		want = append(want, keyring.ID(value))
 	}
+
 	uses := slices.ContainsFunc(s.KeyFiles, func(path string) bool { return keyring.Same(path, file.Path) })
 	if request.Pass == applying && file.Name == secrets.SyncKey && uses && !slices.Equal(s.Sync.Keys, want) {
 		return errors.New("its director has not read the new sync.key: see drover status there")
 	}
+
 	return nil
 }

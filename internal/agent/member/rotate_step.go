@@ -51,15 +51,18 @@ func (m *member) answerStep(ctx context.Context, cs tls.ConnectionState, request
 	} else if !peer.Has(cluster.Director) {
 		return none, cluster.ErrNotDirector
 	}
+
 	for _, name := range request.Names {
 		step := m.secretStep
 		if name == Authority {
 			step = m.authorityStep
 		}
+
 		if err := step(ctx, name, request); err != nil {
 			return none, err
 		}
 	}
+
 	return none, nil
 }
 
@@ -69,6 +72,7 @@ func (m *member) secretStep(ctx context.Context, name string, request stepReques
 			return err
 		}
 	}
+
 	for _, file := range secrets.Files(name) {
 		if !secrets.Holds(m.session.Self(), file) {
 			if request.Pass == checking && file == secrets.DatabaseSecret && m.userOf(file) != nil {
@@ -76,6 +80,7 @@ func (m *member) secretStep(ctx context.Context, name string, request stepReques
 			}
 			continue
 		}
+
 		c, err := secrets.ReadChange(ctx, m.session, file)
 		if err != nil {
 			return err
@@ -83,10 +88,12 @@ func (m *member) secretStep(ctx context.Context, name string, request stepReques
 		if request.Pass != checking && file == name && c.Rotation != request.Rotation {
 			return cluster.ErrOvertaken
 		}
+
 		if err := m.fileStep(ctx, file, c, request); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -97,10 +104,12 @@ func (m *member) fileStep(ctx context.Context, name string, c secrets.Change, re
 	if err != nil || at < 0 {
 		return err
 	}
+
 	state := states[at]
 	if state.Err != nil {
 		return state.Err
 	}
+
 	switch user := m.userOf(name); {
 	case user == nil:
 		return m.directorStep(ctx, state, c, request)
@@ -111,6 +120,7 @@ func (m *member) fileStep(ctx context.Context, name string, c secrets.Change, re
 	case request.Pass == verifying:
 		return user.VerifySecret(ctx, state.Path, c)
 	}
+
 	return fmt.Errorf("it does not know the request %.20q: upgrade it", request.Pass)
 }
 

@@ -20,19 +20,21 @@ import (
 // storeAccount is the account that takes the backups, by deploy and by the guide.
 const storeAccount = "backups"
 
-// authorizeBackups lets the new key for backups in, if this machine stores them. With retire, it shuts the old key out, and ends
-// the account's SSH connections. Agents reconnect and resume.
+// authorizeBackups lets the new key for backups in, if this machine stores them. With retire, it
+// shuts the old key out, and ends the account's SSH connections. Agents reconnect and resume.
 func authorizeBackups(s *remote.Succession, retire bool) error {
 	account, missing := user.Lookup(storeAccount)
 	if missing != nil {
 		return nil
 	}
+
 	changed, err := changeKeys(filepath.Join(account.HomeDir, ".ssh", "authorized_keys"), s, retire)
 	if changed && retire && account.Uid != "0" {
 		for _, pid := range sshSessions("/proc", account.Uid) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended
 		}
 	}
+
 	return err
 }
 
@@ -45,17 +47,21 @@ func changeKeys(path string, s *remote.Succession, retire bool) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
+
 	old, err := io.ReadAll(io.LimitReader(f, input.MaxPEM))
 	if err != nil || len(old) == input.MaxPEM { // the database servers then say what to change by hand
 		return false, err
 	}
+
 	text, err := s.Apply(string(old), retire)
 	if err != nil || text == string(old) {
 		return false, err
 	}
+
 	if err := atomicfile.WriteLike(path, []byte(text), path); err != nil {
 		return false, fmt.Errorf("write %s: %w", path, err)
 	}
+
 	return true, nil
 }
 
@@ -65,9 +71,12 @@ func sshSessions(proc, uid string) (pids []int) {
 	for _, e := range entries {
 		status, _ := os.ReadFile(filepath.Join(proc, e.Name(), "status")) // it may have ended
 		pid, err := strconv.Atoi(e.Name())
-		if err == nil && strings.HasPrefix(string(status), "Name:\tsshd") && strings.Contains(string(status), "\nUid:\t"+uid+"\t") {
+		if err == nil &&
+			strings.HasPrefix(string(status), "Name:\tsshd") &&
+			strings.Contains(string(status), "\nUid:\t"+uid+"\t") {
 			pids = append(pids, pid)
 		}
 	}
+
 	return pids
 }

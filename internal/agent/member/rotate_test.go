@@ -38,7 +38,10 @@ type trial struct {
 	calls      []string // of the SecretUser
 }
 
-func (r *trial) note(call string) error { r.calls = append(r.calls, call); return nil }
+func (r *trial) note(call string) error {
+	r.calls = append(r.calls, call)
+	return nil
+}
 
 func (r *trial) CheckSecret(context.Context, string) error  { return r.note("check") }
 func (r *trial) AppliedSecret(string, secrets.Change) error { return r.note("apply") }
@@ -67,6 +70,7 @@ func wantText(t *testing.T, got any, want string) {
 func newTrial(t *testing.T, role cluster.Role) *trial {
 	r := &trial{cluster: clustertest.New(t), members: map[string]*member{}, authorized: t.TempDir() + "/keys"}
 	r.fault = func(string, stepRequest) error { return nil }
+
 	for i, role := range []cluster.Role{cluster.Director, cluster.Director, role} {
 		name := "abc"[i : i+1]
 		s := r.cluster.Add(name, role)
@@ -75,6 +79,7 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 			Settings: func(part string) any { return map[string]any{"backup": true, "mariadb": true}[part] },
 			Part:     func(string) any { return r },
 		}}, s)
+
 		m.director = func(context.Context) (*status.Snapshot, error) {
 			return []*status.Snapshot{r.director, nil, nil}[i], nil
 		}
@@ -82,9 +87,11 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 			_, err := changeKeys(r.authorized+strings.TrimPrefix(name, "a"), s, retire)
 			return err
 		}
+
 		m.keys, r.members[name] = t.TempDir(), m
 		must.NoError(t, m.installSecrets(t.Context()))
 	}
+
 	r.Rotator = &Rotator{session: r.members["a"].session, Reached: func(_ string, step cluster.Step) { r.steps = append(r.steps, step) }}
 	r.send = func(ctx context.Context, m cluster.Machine, request stepRequest) error {
 		if err := r.fault(m.Name, request); err != nil {
@@ -93,8 +100,10 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 		if _, err := r.members[m.Name].answerStep(ctx, connectionOf(r.members["a"]), request); err != nil {
 			return control.Refuse(http.StatusServiceUnavailable, err.Error())
 		}
+
 		return nil
 	}
+
 	return r
 }
 
@@ -117,7 +126,9 @@ func TestRotationResumesAtEachStep(t *testing.T) {
 				return contentOf(map[string]string{secrets.SyncKey: r.members[m].keys + "/sync.key", Authority: r.members[m].folder + "/ca.pem"}[name])
 			}
 			old := value("c")
+
 			must.NoError(t, r.Check(t.Context(), name))
+
 			for step, at := range []pass{applying, verifying, applying} {
 				tries := 0
 				r.fault = func(member string, q stepRequest) error {
@@ -127,18 +138,22 @@ func TestRotationResumesAtEachStep(t *testing.T) {
 					tries++
 					return io.EOF
 				}
+
 				err := r.Rotate(t.Context(), name)
 				if !errors.Is(err, io.EOF) || (tries == 1) != (at == verifying) {
 					t.Fatalf("%s, step %d: %v after %d tries", name, step, err, tries)
 				}
 			}
+
 			r.failOnC(nil)
 			must.NoError(t, r.Rotate(t.Context(), name))
 			wantText(t, r.steps, "[accept use retire]")
+
 			c := r.members["c"]
 			if strings.Contains(value("c"), old) || value("c") != value("a") || c.session.RenewalDue() {
 				t.Errorf("c has not replaced %s", name)
 			}
+
 			wantText(t, r.send(t.Context(), r.session.Self(), stepRequest{Pass: applying, Names: []string{name}}), "another command")
 		})
 	}
@@ -160,6 +175,7 @@ func TestRotationRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newTrial(t, cluster.Server)
 		r.allVote()
+
 		a := r.members["a"].keys + "/sync.key"
 		b := r.members["b"].keys + "/sync.key"
 		uses := func(file string, peers int) *status.Snapshot {
@@ -188,6 +204,7 @@ func TestRotationRefuses(t *testing.T) {
 			r.failOnC(row.fault)
 			wantText(t, r.Check(t.Context(), row.name), row.want)
 		}
+
 		r.Force = true
 		r.director = uses(a, 2)
 		must.NoError(t, r.Check(t.Context(), secrets.SyncKey))
@@ -195,6 +212,7 @@ func TestRotationRefuses(t *testing.T) {
 		wantText(t, r.Rotate(t.Context(), Authority), "etcd has not come back")
 		must.NoError(t, os.WriteFile(b, []byte("the user's own key"), 0o600))
 		wantText(t, r.Check(t.Context(), secrets.SyncKey), "differs")
+
 		_, err := r.members["a"].answerStep(t.Context(), connectionOf(r.members["c"]), stepRequest{})
 		wantText(t, err, cluster.ErrNotDirector.Error())
 	})
@@ -205,20 +223,24 @@ func TestStoreFollowsRotation(t *testing.T) {
 		r := newTrial(t, cluster.Database)
 		_, err := secrets.Set(t.Context(), r.session, secrets.BackupKey, remote.NewKeyText())
 		must.NoError(t, errors.Join(err, r.Check(t.Context(), secrets.BackupKey)))
+
 		line := func() string {
 			key, err := remote.ReadKey(r.members["c"].keys + "/backup.ssh")
 			must.NoError(t, err)
 			return "restrict " + key.Public().String() + "\n"
 		}
+
 		must.NoError(t, os.WriteFile(r.authorized, []byte(line()), 0o644))
 		must.NoError(t, r.Rotate(t.Context(), secrets.BackupKey))
 		wantText(t, r.calls, "[check apply 2 apply 2 apply 1]")
 		wantText(t, contentOf(r.authorized), line())
 	})
+
 	proc := t.TempDir()
 	for pid, text := range map[string]string{"1": "sshd\nUid:\t90", "2": "sshd-session\nUid:\t9", "3": "tar\nUid:\t9", "self": "sshd\nUid:\t9"} {
 		must.NoError(t, errors.Join(os.Mkdir(proc+"/"+pid, 0o700), os.WriteFile(proc+"/"+pid+"/status", []byte("Name:\t"+text+"\t"), 0o600)))
 	}
+
 	wantText(t, sshSessions(proc, "9"), "[2]")
 }
 
@@ -229,6 +251,7 @@ func TestWhenEtcdRestarts(t *testing.T) {
 			t.Errorf("%v: %v", row, err)
 		}
 	}
+
 	r := newTrial(t, cluster.Server)
 	a := r.members["a"]
 	wantText(t, a.distrustsPeers(), "false")
@@ -243,13 +266,16 @@ func TestMemberComesBackToNewCA(t *testing.T) {
 	s := director.session
 	ctx := t.Context()
 	must.NoError(t, s.Repair(ctx))
+
 	for range 4 {
 		must.NoError(t, s.AdvanceAuthority(ctx, s.Roster().Authorities.Rotation))
 	}
+
 	must.NoError(t, errors.Join(director.renew(ctx), server.keepCertificates(ctx)))
 	config, err := s.ServerTLS()
 	must.NoError(t, err)
 	must.NoError(t, config.VerifyConnection(connectionOf(server)))
+
 	var sealed []byte
 	must.NoError(t, ask(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
 	_, err = director.sendAuthority(ctx, tls.ConnectionState{}, control.None{})

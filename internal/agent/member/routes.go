@@ -17,9 +17,19 @@ const (
 // Routes implements daemon.Router.
 func (p *part) Routes() []control.Route {
 	return []control.Route{
-		control.Typed(control.Op{Pattern: LeaveRoute, Name: "leaveCluster", Role: control.Root, Summary: "Take this machine out of its cluster"},
+		control.Typed(control.Op{
+			Pattern: LeaveRoute,
+			Name:    "leaveCluster",
+			Role:    control.Root,
+			Summary: "Take this machine out of its cluster",
+		},
 			alone(p, "left the cluster", (*member).leaveCluster)),
-		control.Typed(control.Op{Pattern: RecoverRoute, Name: "recoverCluster", Role: control.Root, Summary: "Rebuild etcd on this director"},
+		control.Typed(control.Op{
+			Pattern: RecoverRoute,
+			Name:    "recoverCluster",
+			Role:    control.Root,
+			Summary: "Rebuild etcd on this director",
+		},
 			alone(p, "asked to recover the cluster", (*member).recoverCluster)),
 		control.Typed(control.Op{Pattern: MoveRoute, Name: "moveInCluster", Role: control.Root, Summary: "Tell the cluster this machine's new address"}, p.move),
 	}
@@ -32,16 +42,20 @@ func alone[In, Out any](p *part, did string, change func(*member, context.Contex
 		if f := p.elsewhere.Load(); f != nil {
 			return out, control.Conflict("%s", f.Reason)
 		}
+
 		if m == nil {
 			return out, control.Conflict("%v, or its drover.conf lacks the block cluster { }", cluster.ErrNotMember)
 		}
 		if !m.changing.TryLock() {
 			return out, control.Conflict("this machine is leaving or recovering its cluster: wait for that")
 		}
+
 		defer m.changing.Unlock()
+
 		if out, err = change(m, ctx, in); err != nil {
 			return out, control.Conflict("%v", err)
 		}
+
 		control.Did(ctx, "%s", did)
 		return out, nil
 	}

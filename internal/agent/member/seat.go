@@ -72,12 +72,14 @@ func (s *seat) start(o voter.Options) (*voter.Voter, error) {
 	if o.Folder == s.damagedFolder && voter.HasData(o.Folder) {
 		return nil, s.damage
 	}
+
 	v, err := voter.Start(o)
 	s.damagedFolder = ""
 	if errors.Is(err, voter.ErrDamaged) {
 		s.damage = err
 		s.damagedFolder = o.Folder
 	}
+
 	return v, err
 }
 
@@ -85,6 +87,7 @@ func (s *seat) start(o voter.Options) (*voter.Voter, error) {
 func (m *member) vote(ctx context.Context) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
+
 	self := m.session.Self()
 	generation := m.session.Roster().Generation
 	data := cluster.EtcdFolder(m.folder, generation)
@@ -96,11 +99,13 @@ func (m *member) vote(ctx context.Context) error {
 			}
 			return m.seat.stopIfFull(ctx, data)
 		}
+
 		m.seat.stop()
 		if err := m.giveUp(cluster.EtcdFolder(m.folder, m.seat.generation)); err != nil {
 			return err
 		}
 	}
+
 	folders, _ := filepath.Glob(filepath.Join(filepath.Dir(data), "*")) // the pattern is valid
 	for _, f := range folders {
 		if f != data || !self.Voter {
@@ -109,13 +114,16 @@ func (m *member) vote(ctx context.Context) error {
 			}
 		}
 	}
+
 	if !self.Voter {
 		return nil
 	}
+
 	var err error
 	if m.seat.authorities, err = m.saveAuthorities(); err != nil {
 		return err
 	}
+
 	return m.startVoter(ctx, m.voterOptions(generation), generation)
 }
 
@@ -124,9 +132,11 @@ func (m *member) giveUp(data string) error {
 	if !voter.HasData(data) {
 		return os.RemoveAll(data)
 	}
+
 	if err := os.RemoveAll(former); err != nil {
 		return err
 	}
+
 	return os.Rename(data, former)
 }
 
@@ -138,9 +148,11 @@ func (m *member) startVoter(ctx context.Context, o voter.Options, generation int
 			return err
 		}
 	}
+
 	if voter.HadIOError(o.Folder) && m.othersHaveQuorum(ctx) {
 		return m.refetch(o.Folder, "etcd's data has had an I/O error")
 	}
+
 	v, err := m.seat.start(o)
 	if errors.Is(err, voter.ErrDamaged) {
 		if !m.othersHaveQuorum(ctx) {
@@ -148,19 +160,27 @@ func (m *member) startVoter(ctx context.Context, o voter.Options, generation int
 		}
 		return m.refetch(o.Folder, err.Error())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	m.seat.running.Store(v)
 	m.seat.generation = generation
+
 	if err := os.Remove(seed); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
+
 	return nil
 }
 
 func (m *member) refetch(data, why string) error {
-	m.host.Emit(daemon.Event{State: "DAMAGED", Level: slog.LevelWarn, Message: why + "; it is fetched from the other voters"})
+	m.host.Emit(daemon.Event{
+		State:   "DAMAGED",
+		Level:   slog.LevelWarn,
+		Message: why + "; it is fetched from the other voters",
+	})
 	return m.giveUp(data)
 }
 
@@ -184,9 +204,11 @@ func (m *member) peers(ctx context.Context, o voter.Options) (map[string]netip.A
 			peers[o.Name] = o.Address
 		}
 	}
+
 	if _, added := peers[o.Name]; !added {
 		return nil, err
 	}
+
 	return peers, nil
 }
 
@@ -195,9 +217,17 @@ func (m *member) voterOptions(generation int) voter.Options {
 	certificate := cluster.CertificateFile(m.folder)
 	ca := cluster.AuthorityFile(m.folder)
 	policy := access.New(m.session)
+
 	return voter.Options{
-		Folder: cluster.EtcdFolder(m.folder, generation), Name: self.ID, Address: self.EtcdAddress(), Log: m.host.Log,
-		TLS: m.session.ServerTLS, Admit: m.admit, CertFile: certificate, KeyFile: certificate, CAFile: ca,
+		Folder:   cluster.EtcdFolder(m.folder, generation),
+		Name:     self.ID,
+		Address:  self.EtcdAddress(),
+		Log:      m.host.Log,
+		TLS:      m.session.ServerTLS,
+		Admit:    m.admit,
+		CertFile: certificate,
+		KeyFile:  certificate,
+		CAFile:   ca,
 		Authorize: func(ctx context.Context, cs tls.ConnectionState, data voter.Data, request any) error {
 			return policy.Check(ctx, cs.PeerCertificates[0].Subject.CommonName, data, request) // admit has verified this ID
 		},

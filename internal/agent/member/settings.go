@@ -33,7 +33,9 @@ var keywords = keyword.Table[Settings]{
 	keyword.Texts("endpoints", "HOST:PORT...", "on a director, before drover cluster init: keep the state in an etcd of your own",
 		func(s *Settings) *[]string { return &s.Endpoints }),
 	keyword.Path("etcd_ca_file", "the CA of that etcd", func(s *Settings) *string { return &s.CAFile }),
-	keyword.Path("etcd_cert_file", "the client certificate for that etcd; default: the directors'", func(s *Settings) *string { return &s.CertFile }),
+	keyword.Path("etcd_cert_file", "the client certificate for that etcd; default: the directors'", func(s *Settings) *string {
+		return &s.CertFile
+	}),
 	keyword.Path("etcd_key_file", "the key of that certificate", func(s *Settings) *string { return &s.KeyFile }),
 }
 
@@ -54,6 +56,7 @@ func (s *Settings) check() error {
 			return fmt.Errorf("endpoints %q: expected HOST:PORT, such as 192.0.2.9:2379", endpoint)
 		}
 	}
+
 	switch {
 	case len(s.Endpoints) > 0 && s.Voters != 0:
 		return errors.New("voters: with endpoints, Drover runs no voters")
@@ -64,5 +67,6 @@ func (s *Settings) check() error {
 	case s.CertFile != "" && s.CAFile == "":
 		return errors.New("etcd_cert_file: expected etcd_ca_file too")
 	}
+
 	return nil
 }

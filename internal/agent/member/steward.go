@@ -27,10 +27,12 @@ func (m *member) steward(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		step, due := ownStep(&c)
 		if !due {
 			break
 		}
+
 		if err := m.take(ctx, step); err != nil {
 			if m.stuck.IsZero() {
 				m.stuck = time.Now()
@@ -38,10 +40,13 @@ func (m *member) steward(ctx context.Context) error {
 			if time.Since(m.stuck) < stepGrace {
 				return nil
 			}
+
 			return fmt.Errorf("%s: %w", step.Machine.Name, err)
 		}
+
 		m.stuck = time.Time{}
 	}
+
 	m.stuck = time.Time{}
 	return nil
 }
@@ -55,6 +60,7 @@ func ownStep(c *census.Census) (step census.Step, due bool) {
 	if first < 0 || c.Roster.Machines[first].ID != c.Self {
 		return step, false
 	}
+
 	step = c.Next()
 	return step, step.Action != census.Nothing && step.Action != census.Wait
 }
@@ -66,19 +72,23 @@ func (m *member) take(ctx context.Context, step census.Step) (err error) {
 		if step.Action == census.Appoint {
 			m.backUpBeforeChange(ctx)
 		}
+
 		_, err = m.session.ChangeRoster(ctx, func(r *cluster.Roster) error {
 			if i := slices.IndexFunc(r.Machines, func(o cluster.Machine) bool { return o.ID == step.Machine.ID }); i >= 0 {
 				r.Machines[i].Voter = step.Action == census.Appoint
 			}
 			return nil
 		})
+
 	case census.AddLearner:
 		_, err = m.session.Etcd().AddLearner(ctx, step.Machine.EtcdAddress())
+
 	case census.Promote:
 		err = m.session.Etcd().Promote(ctx, step.Member)
 		if err == nil {
 			m.host.Emit(daemon.Event{State: "VOTER", Subject: name, Message: name + " is a voter"})
 		}
+
 	case census.Unseat:
 		if m.stuck.IsZero() {
 			m.backUpBeforeChange(ctx)
@@ -86,17 +96,24 @@ func (m *member) take(ctx context.Context, step census.Step) (err error) {
 		if step.Machine.ID == m.session.Self().ID {
 			m.seat.handOver(ctx)
 		}
+
 		err = m.session.Etcd().Remove(ctx, step.Member)
 		if err == nil && name != "" {
 			m.host.Emit(daemon.Event{State: "UNSEATED", Subject: name, Message: name + " has stopped voting"})
 		} else if err == nil {
-			m.host.Emit(daemon.Event{State: "UNSEATED", Level: slog.LevelWarn, Message: "removed a member of etcd that the roster does not name"})
+			m.host.Emit(daemon.Event{
+				State:   "UNSEATED",
+				Level:   slog.LevelWarn,
+				Message: "removed a member of etcd that the roster does not name",
+			})
 		}
 	}
+
 	return err
 }
 
-// backUpBeforeChange makes a backup. A full disk must not keep the cluster from replacing a voter, so it only logs errors.
+// backUpBeforeChange makes a backup. A full disk must not keep the cluster from replacing a voter,
+// so it only logs errors.
 func (m *member) backUpBeforeChange(ctx context.Context) {
 	if _, err := BackUp(ctx, m.session, BeforeChange); err != nil && ctx.Err() == nil {
 		m.host.Log.Warn("can't back up before a change of voters", "error", err)
@@ -111,8 +128,10 @@ func (m *member) share(ctx context.Context) error {
 	switch {
 	case settings == m.shared || !m.session.Self().Has(cluster.Director):
 		return nil
+
 	case len(settings.Endpoints) > 0 && len(r.Endpoints) == 0:
 		return errors.New("endpoints: this cluster began with voters of its own, and can't move to another etcd")
+
 	case (settings.Voters != 0 && settings.Voters != r.Voters) || (len(settings.Endpoints) > 0 && !slices.Equal(settings.Endpoints, r.Endpoints)):
 		_, err := m.session.ChangeRoster(ctx, func(r *cluster.Roster) error {
 			if len(settings.Endpoints) > 0 {
@@ -126,6 +145,7 @@ func (m *member) share(ctx context.Context) error {
 			return err
 		}
 	}
+
 	m.shared = settings
 	return nil
 }

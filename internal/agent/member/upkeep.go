@@ -33,20 +33,25 @@ func (m *member) followRoster(ctx context.Context) error {
 func (m *member) fetchRosters(ctx context.Context, from []cluster.Machine) error {
 	ctx, cancel := context.WithTimeout(ctx, rosterTimeout)
 	defer cancel()
+
 	have := hashOf(m.session.SignedRoster())
 	faults := make([]error, len(from))
 	var asking sync.WaitGroup
 	for i, other := range from {
 		asking.Go(func() {
 			var roster []byte
-			if other.ID == m.session.Self().ID || ask(ctx, m.session, other, "/v1/roster", have, &roster) != nil || len(roster) == 0 {
+			if other.ID == m.session.Self().ID ||
+				ask(ctx, m.session, other, "/v1/roster", have, &roster) != nil ||
+				len(roster) == 0 {
 				return
 			}
+
 			if err := m.session.AcceptRoster(roster); err != nil {
 				faults[i] = fmt.Errorf("from %s: %w", other.Name, err)
 			}
 		})
 	}
+
 	asking.Wait()
 	return errors.Join(faults...)
 }
@@ -57,10 +62,12 @@ func (m *member) repair(ctx context.Context) error {
 	if !due && len(m.session.Faults()) == 0 {
 		return nil
 	}
+
 	err := m.session.Repair(ctx)
 	if err == nil {
 		m.repaired = time.Now()
 	}
+
 	return err
 }
 
@@ -77,15 +84,18 @@ func (m *member) installSecrets(ctx context.Context) error {
 func (m *member) syncSecrets(ctx context.Context) ([]secrets.State, error) {
 	m.syncing.Lock()
 	defer m.syncing.Unlock()
+
 	if m.keys == "" {
 		m.keys = filepath.Dir(m.host.Snapshot().Config)
 	}
+
 	states, err := secrets.Sync(ctx, m.session, m.keys)
 	for _, s := range states {
 		if s.Status == secrets.Written {
 			m.host.Emit(daemon.Event{State: "INSTALLED", Subject: s.Name, Message: "wrote " + s.Path})
 		}
 	}
+
 	return states, err
 }
 
@@ -102,6 +112,7 @@ func (m *member) renew(ctx context.Context) (err error) {
 	if !m.session.RenewalDue() {
 		return nil
 	}
+
 	var certificate []byte
 	if self := m.session.Self(); self.Has(cluster.Director) {
 		certificate, err = m.session.Issue(self.ID)
@@ -112,8 +123,12 @@ func (m *member) renew(ctx context.Context) (err error) {
 		err = m.session.Install(certificate)
 	}
 	if err == nil {
-		m.host.Emit(daemon.Event{State: "RENEWED", Message: "the certificate is valid until " + m.session.Certificate().NotAfter.Format(time.DateOnly)})
+		m.host.Emit(daemon.Event{
+			State:   "RENEWED",
+			Message: "the certificate is valid until " + m.session.Certificate().NotAfter.Format(time.DateOnly),
+		})
 	}
+
 	return err
 }
 
@@ -121,10 +136,12 @@ func (m *member) keepEtcdFiles(ctx context.Context) error {
 	if len(m.session.Roster().Endpoints) == 0 {
 		return nil
 	}
+
 	files, err := m.settings.Load().etcdFiles()
 	if err != nil {
 		return err
 	}
+
 	if files.Authority == nil && time.Since(m.fetched) > fetchInterval {
 		// The old files stay in use while no director answers, and the census says so if they stop working.
 		if askDirector(ctx, m.session, "/v1/etcd-files", control.None{}, &files) != nil {
@@ -132,5 +149,6 @@ func (m *member) keepEtcdFiles(ctx context.Context) error {
 		}
 		m.fetched = time.Now()
 	}
+
 	return files.store(m.folder)
 }

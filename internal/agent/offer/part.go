@@ -72,10 +72,12 @@ func (p *part) Set(s settings) {
 func (p *part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	s := p.status
 	if s.Error == "" && len(p.leftOut) > 0 {
 		s.Error = fmt.Sprintf("%q is left out: %s", strings.Join(p.leftOut, " "), expectedName)
 	}
+
 	return s
 }
 
@@ -91,8 +93,10 @@ func (p *part) Run(ctx context.Context) error {
 		} else {
 			return err
 		}
+
 		_ = sleep.For(ctx, retryAfter)
 	}
+
 	return nil
 }
 
@@ -100,6 +104,7 @@ func (p *part) Run(ctx context.Context) error {
 func (p *part) keep(ctx context.Context, session *cluster.Session) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	go func() {
 		select {
 		case <-session.Done():
@@ -107,14 +112,17 @@ func (p *part) keep(ctx context.Context, session *cluster.Session) {
 		case <-ctx.Done():
 		}
 	}()
+
 	for ctx.Err() == nil {
 		current, wake := context.WithTimeout(ctx, p.every)
 		p.update(func() { p.wake = wake })
+
 		version, err := p.publish(ctx, session)
 		p.report(err)
 		if err == nil {
 			_ = session.Store().Await(current, agents.Key(session.Self().ID), version)
 		}
+
 		_ = sleep.For(current, retryAfter) // so a store that keeps dropping the offer costs little
 		wake()
 	}
@@ -135,15 +143,24 @@ func (p *part) publish(ctx context.Context, session *cluster.Session) (store.Ver
 	if !agents.MayOffer(session.Self()) {
 		return 0, errNoServer
 	}
+
 	p.publishing.Lock()
 	defer p.publishing.Unlock()
+
 	path := filepath.Join(p.host.State, "offer.json")
 	now := time.Now()
+
 	last, err := discovery.Load[agents.Offer](path)
 	if err != nil {
 		p.host.Log.Warn("can't read the last offer, so the clock numbers the next", "error", err)
 	}
-	o := agents.Offer{Serial: max(last.Serial+1, uint64(max(now.UnixMilli(), 0))), Names: map[string]time.Time{}, At: now}
+
+	o := agents.Offer{
+		Serial: max(last.Serial+1, uint64(max(now.UnixMilli(), 0))),
+		Names:  map[string]time.Time{},
+		At:     now,
+	}
+
 	p.update(func() {
 		for _, name := range p.status.Names {
 			o.Names[name] = last.Names[name]
@@ -151,19 +168,24 @@ func (p *part) publish(ctx context.Context, session *cluster.Session) (store.Ver
 				o.Names[name] = now
 			}
 		}
+
 		o.Away = p.status.Away
 	})
+
 	if p.run == 0 || len(o.Names) > 0 && !maps.EqualFunc(o.Names, last.Names, time.Time.Equal) {
 		p.run = o.Serial
 	}
+
 	o.Run = p.run
 	if err := discovery.Save(path, o); err != nil { // a full disk must not keep the offer from the directors
 		p.host.Log.Warn("can't save the offer", "error", err)
 	}
+
 	return agents.Publish(ctx, session, o)
 }
 
-// publishNow publishes the offer, whether or not Run is running. A machine that can't offer anything has nothing to say.
+// publishNow publishes the offer, whether or not Run is running. A machine that can't offer
+// anything has nothing to say.
 func (p *part) publishNow(ctx context.Context) error {
 	session, err := p.open()
 	if errors.Is(err, cluster.ErrNotMember) {
@@ -172,9 +194,11 @@ func (p *part) publishNow(ctx context.Context) error {
 		return err
 	}
 	defer session.Close()
+
 	_, err = p.publish(ctx, session)
 	if errors.Is(err, errNoServer) {
 		return nil
 	}
+
 	return err
 }

@@ -27,14 +27,20 @@ func TestLifeOfAnOffer(t *testing.T) {
 			p := newPart(host, func() (*cluster.Session, error) { return c.Reopen(web), nil })
 			p.every = 30 * time.Second
 			p.Set(settings{names: []string{"web"}})
+
 			ctx, cancel := context.WithCancel(t.Context())
 			var running sync.WaitGroup
 			running.Go(func() { _ = p.Run(ctx) })
-			return p, func() { cancel(); running.Wait() }
+
+			return p, func() {
+				cancel()
+				running.Wait()
+			}
 		}
 		var registry *agents.Registry
 		want := func(step, state string) (s discovery.Server) {
 			t.Helper()
+
 			time.Sleep(2 * retryAfter)
 			registry, _ = agents.New(c.Director(), t.TempDir()) // a new one knows only what the store has
 			got := "none"
@@ -44,9 +50,11 @@ func TestLifeOfAnOffer(t *testing.T) {
 				}
 				break
 			}
+
 			if got != state {
 				t.Fatalf("%s: got %q, want %q", step, got, state)
 			}
+
 			return s
 		}
 		check := func(err error) {

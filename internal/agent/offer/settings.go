@@ -19,7 +19,9 @@ type settings struct{ names, leftOut []string }
 func Kind() daemon.Kind {
 	open := func() (*cluster.Session, error) { return cluster.OpenAtHome(cluster.Folder(os.Getenv)) }
 	return daemon.NewKind("offer", "add this server to the pools of its cluster's directors", keywords,
-		func() settings { return settings{} }, (*settings).check, func(h daemon.Host) daemon.Part[settings] { return newPart(h, open) })
+		func() settings { return settings{} }, (*settings).check, func(h daemon.Host) daemon.Part[settings] {
+			return newPart(h, open)
+		})
 }
 
 var keywords = keyword.Table[settings]{
@@ -39,6 +41,7 @@ func (s *settings) readNames(l *keyword.Line) error {
 			s.leftOut = append(s.leftOut, name)
 		}
 	}
+
 	return err
 }
 
@@ -50,5 +53,6 @@ func (s *settings) check() error {
 	} else if len(s.names) > agents.MaxNames {
 		return fmt.Errorf("expected at most %d names", agents.MaxNames)
 	}
+
 	return nil
 }

@@ -14,8 +14,10 @@ func TestWrongNameTakesNoOther(t *testing.T) {
 	if err := s.check(); err != nil || len(findings) != 1 || findings[0].Severity != syntax.Warning {
 		t.Fatalf("got %v and %v, want one warning", err, findings)
 	}
+
 	p := newPart(daemon.Host{}, nil)
 	p.Set(s)
+
 	got := p.Status().(Status)
 	if !slices.Equal(got.Names, []string{"api", "web"}) || got.Error != `"a/b" is left out: `+expectedName {
 		t.Errorf("got %+v", got)

@@ -26,6 +26,7 @@ func TestDeletionsNeedAPauseAndPermission(t *testing.T) {
 		{Name: "unmounted", ReplicaStatus: wire.ReplicaStatus{Paused: "4 of 9", Problem: "a mount is missing"}},
 		{Name: "healthy"},
 	}
+
 	for _, row := range []struct {
 		order wire.Deletions
 		role  control.Role
@@ -47,6 +48,7 @@ func TestDeletionsNeedAPauseAndPermission(t *testing.T) {
 			t.Errorf("%+v: got %v, want %q", row.order, err, row.want)
 		}
 	}
+
 	if got := fmt.Sprint(ended); got != "[{paused false}]" {
 		t.Errorf("file sync got %s", got)
 	}

@@ -36,17 +36,21 @@ func readLedger(path string) ([]wire.Record, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	var l ledger
 	err = json.Unmarshal(text, &l)
+
 	if l.Version > ledgerVersion {
 		return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
 	}
+
 	for i := 0; err == nil && i < len(l.Records); i++ {
 		err = l.Records[i].Validate()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w): move the file away", path, err)
 	}
+
 	return l.Records, nil
 }
 
@@ -72,5 +76,6 @@ func shortList(texts []string) (list []string) {
 		}
 		list = append(list, short(text))
 	}
+
 	return list
 }

@@ -30,17 +30,21 @@ type Machine struct {
 	Trees Trees // nil without file sync
 }
 
-// Offer returns what the agent tells directors about orders: the kinds that it accepts, and the folders that it can restore.
-// The caller adds the recent orders (Records).
+// Offer returns what the agent tells directors about orders: the kinds that it accepts, and the
+// folders that it can restore. The caller adds the recent orders (Records).
 func (m *Machine) Offer() *wire.Offer {
 	o := &wire.Offer{Allowed: m.Allowed, Member: m.Database.Self.Address, Repository: m.Backups.Repository}
 	if m.Backup != nil {
 		o.Folders = m.folders()
-		o.Primary = slices.ContainsFunc(m.Backups.Servers, func(s backup.Server) bool { return s.Name == m.Backup.Name && s.Role == backup.Primary })
+		o.Primary = slices.ContainsFunc(m.Backups.Servers, func(s backup.Server) bool {
+			return s.Name == m.Backup.Name && s.Role == backup.Primary
+		})
 	}
+
 	if m.Database.Primary != "" { // fresher than the servers' records in the repository
 		o.Primary = m.Database.Primary == m.Database.Self.Name
 	}
+
 	return o
 }
 
@@ -58,9 +62,12 @@ func (m *Machine) folders() []string {
 			all = append(all, path)
 		}
 	}
+
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(folder string) bool {
-		return slices.ContainsFunc(foreign, func(path string) bool { return tree.Within(path, folder) || tree.Within(folder, path) })
+		return slices.ContainsFunc(foreign, func(path string) bool {
+			return tree.Within(path, folder) || tree.Within(folder, path)
+		})
 	})
 }
 
@@ -70,6 +77,7 @@ func (m *Machine) Admit(q wire.Request) error {
 	if err := q.Order.Validate(); err != nil {
 		return err
 	}
+
 	switch kind := q.Kind(); {
 	case !slices.Contains(m.Allowed, kind):
 		return fmt.Errorf(`this order is not allowed: add "allow %s" to the directors block of drover.conf, and run "drover agent reload"`, kind)
@@ -88,7 +96,9 @@ func (m *Machine) Admit(q wire.Request) error {
 	case m.Backup == nil || m.Backups.State == "":
 		return errors.New("drover.conf has no backup block: add one, or send the order to another machine")
 	case q.Restore.Folder != "" && !slices.Contains(m.folders(), q.Restore.Folder):
-		return fmt.Errorf("folder %q: expected one of %q; restore a synced folder on its origin", q.Restore.Folder, m.folders())
+		return fmt.Errorf("folder %q: expected one of %q; restore a synced folder on its origin",
+			q.Restore.Folder, m.folders())
 	}
+
 	return nil
 }

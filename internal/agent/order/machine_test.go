@@ -17,10 +17,12 @@ func TestAdmit(t *testing.T) {
 	trees[0].Origin = "rs1"
 	trees[1].Origin = "rs2"
 	trees[2].Origin = "rs1"
+
 	m := Machine{
 		Allowed: []wire.Kind{wire.KindRestoreBeside}, Backup: &backup.Config{Folders: []string{"/www", "/srv"}},
 		Backups: backup.PartState{State: "/state"}, Files: filesync.Status{Name: "rs1", Trees: trees},
 	}
+
 	const admin, offered = control.Administrator, `expected one of ["/srv" "/www/shop"]`
 	for _, row := range []struct {
 		name    string

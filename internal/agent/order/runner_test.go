@@ -47,11 +47,17 @@ func TestOnceAndOneAtATime(t *testing.T) {
 	release := make(chan struct{})
 	var runs atomic.Int32
 	r := runnerIn(folder)
-	work := job(func() { runs.Add(1); <-release })
+
+	work := job(func() {
+		runs.Add(1)
+		<-release
+	})
+
 	var senders sync.WaitGroup
 	for range 10 {
 		senders.Go(func() { expect(t, r, switchTo("a", "db2"), work, "running  <nil>") })
 	}
+
 	senders.Wait()
 	expect(t, r, switchTo("b", "db3"), work, "ann's order to switch the database over to db2 is still running")
 	expect(t, r, switchTo("a", "db3"), work, "choose a new one")
@@ -75,6 +81,7 @@ func TestPanic(t *testing.T) {
 
 func TestLedger(t *testing.T) {
 	expect(t, runnerIn(t.TempDir()+"/missing"), switchTo("a", "db2"), nil, "can't record the order")
+
 	for text, want := range map[string]string{
 		`{"version":1,"records":[{"id":"a","switchover":{"to":"db2"},"state":"done"}]}`: "done",
 		`{"version":2,"records":7}`:            "from a newer Drover",
@@ -85,6 +92,7 @@ func TestLedger(t *testing.T) {
 		if err := os.WriteFile(r.file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		expect(t, r, switchTo("a", "db2"), nil, want)
 		if got, _ := os.ReadFile(r.file); string(got) != text {
 			t.Errorf("%s became %s", text, got)

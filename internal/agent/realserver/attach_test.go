@@ -19,9 +19,11 @@ import (
 // newServer moves the test into a new network namespace with an interface eth0 and its own run folder.
 func newServer(t *testing.T) Config {
 	t.Helper()
+
 	inNewNamespace(t)
 	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
 	addLink(t, "eth0", "198.51.100.11/24", "2001:db8:3::11/64")
+
 	record, err := DefaultRecord()
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -29,6 +31,7 @@ func newServer(t *testing.T) Config {
 			t.Error(err)
 		}
 	})
+
 	return Config{
 		VIPs: []netip.Addr{vip4, vip6}, Record: record,
 		Tunnel: XDP, Ports: []uint16{guePort}, Interfaces: []string{"eth0"},
@@ -37,11 +40,14 @@ func newServer(t *testing.T) Config {
 
 func addLink(t *testing.T, name string, addrs ...string) netlink.Link {
 	t.Helper()
+
 	veth := netlink.NewVeth(netlink.LinkAttrs{Name: name, TxQLen: -1})
 	veth.PeerName = name + "_peer"
 	must.NoError(t, netlink.LinkAdd(veth))
+
 	device, err := netlink.LinkByName(name)
 	must.NoError(t, err)
+
 	for _, text := range addrs {
 		addr, err := netlink.ParseAddr(text)
 		if err == nil {
@@ -50,15 +56,18 @@ func addLink(t *testing.T, name string, addrs ...string) netlink.Link {
 		}
 		must.NoError(t, err)
 	}
+
 	must.NoError(t, netlink.LinkSetUp(device))
 	return device
 }
 
 func up1(t *testing.T, cfg Config) *Status {
 	t.Helper()
+
 	if _, err := Up(cfg); err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := ReadStatus(cfg.Record)
 	must.NoError(t, err)
 	return s
@@ -76,10 +85,12 @@ func TestUpByXDP(t *testing.T) {
 		check(t, "segment size", uint32(0), s.MSS4)
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
 	}
+
 	addLink(t, "eth1.5", "198.51.100.12/32")
 	cfg.Interfaces = []string{"eth1.5"}
 	cfg.ClampMSS = true
 	cfg.Ports = nil
+
 	s := up1(t, cfg)
 	check(t, "interfaces", []string{"eth1.5 tc"}, attachedTo(s))
 	check(t, "segment sizes", [2]uint32{1412, 1392}, [2]uint32{s.MSS4, s.MSS6})
@@ -102,6 +113,7 @@ func TestDownTakesAllAway(t *testing.T) {
 	cfg := newServer(t)
 	cfg.ClampMSS = true
 	up1(t, cfg)
+
 	for range 2 {
 		must.NoError(t, Down(Config{Record: cfg.Record}))
 		s, err := ReadStatus(cfg.Record)
@@ -156,10 +168,12 @@ func TestUpRefused(t *testing.T) {
 	} {
 		wrong := cfg
 		change(&wrong)
+
 		_, err := Up(wrong)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("Up: %v, want %s", err, want)
 		}
+
 		s, err := ReadStatus(cfg.Record)
 		must.NoError(t, err)
 		check(t, "VIPs", 0, len(s.VIPs))
@@ -194,17 +208,20 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 			cfg.VIPs = []netip.Addr{vip4, other, vip6}
 			cfg.ClampMSS = true
 			must.NoError(t, errors.Join(kernel{}.addVIP(vip4), row.spoil(cfg)))
+
 			before := dump(t)
 			_, err := Up(cfg)
 			if err == nil || !strings.HasPrefix(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("Up: %v, want %s...", err, row.want)
 			}
+
 			check(t, "host", before, dump(t))
 			check(t, "pins", []string(nil), pinsLeft(t))
 			check(t, "clamped interfaces", []string(nil), clampedOn(t))
 			if _, err := os.Stat(cfg.Record); !os.IsNotExist(err) {
 				t.Errorf("record: %v, want none", err)
 			}
+
 			must.NoError(t, row.mend(cfg))
 		})
 	}
@@ -218,23 +235,28 @@ func TestUpByKernel(t *testing.T) {
 	cfg.ClampMSS = true
 	cfg.Ports = nil
 	cfg.Interfaces = nil
+
 	links := linkNames(t)
 	warnings, err := Up(cfg)
 	if err != nil {
 		check(t, "error", "the kernel has no tunnel devices: use --tunnel xdp", err.Error())
 		t.Logf("NOT RUN on this host: packets through the kernel's devices: %v", err)
 	}
+
 	for _, warning := range warnings {
 		t.Logf("NOT RUN on this host: %s", warning)
 	}
+
 	s, err2 := ReadStatus(cfg.Record)
 	if err2 != nil {
 		t.Fatal(err2)
 	}
+
 	check(t, "devices are made", err == nil, len(s.Devices) > 0)
 	if err == nil {
 		must.NoError(t, Down(Config{Record: cfg.Record}))
 	}
+
 	check(t, "pins", []string(nil), pinsLeft(t))
 	check(t, "links", links, linkNames(t))
 	t.Log("NOT RUN on this host: GUE by the kernel's module fou; see TestRealServer of test/kernel")
@@ -243,8 +265,10 @@ func TestUpByKernel(t *testing.T) {
 // linkNames returns the names of all devices, except the fallback devices that tunnel modules add to each namespace.
 func linkNames(t *testing.T) []string {
 	t.Helper()
+
 	devices, err := netlink.LinkList()
 	must.NoError(t, err)
+
 	var names []string
 	for _, device := range devices {
 		name := device.Attrs().Name
@@ -253,6 +277,7 @@ func linkNames(t *testing.T) []string {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }
 
@@ -265,6 +290,7 @@ func TestUpKernelAfterXDP(t *testing.T) {
 	wanted.Tunnel = Kernel
 	wanted.Interfaces = nil
 	wanted.VIPs = []netip.Addr{other}
+
 	_, refused := Up(wanted)
 	s, err := ReadStatus(cfg.Record)
 	must.NoError(t, err)
@@ -273,6 +299,7 @@ func TestUpKernelAfterXDP(t *testing.T) {
 		check(t, "status", before, s)
 		return
 	}
+
 	check(t, "tunnel", Kernel, s.Tunnel)
 	check(t, "ports", wanted.Ports, s.Ports)
 	check(t, "interfaces", []string(nil), attachedTo(s))

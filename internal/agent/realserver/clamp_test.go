@@ -45,6 +45,7 @@ func TestClamp(t *testing.T) {
 			own := []netip.Addr{v4.server, v6.server}
 			err := fill(&r.objects.serverMaps, Config{VIPs: []netip.Addr{v4.vip, v6.vip}}, own, limits{limit, limit})
 			must.NoError(t, err)
+
 			for _, f := range families {
 				in := synFrame(t, f, row.source(f), row.syn, row.ack, row.options)
 				want := in
@@ -71,14 +72,17 @@ func nops(n int) []byte {
 // synFrame is a server's segment with these options.
 func synFrame(t *testing.T, f family, from netip.Addr, syn, ack bool, options []byte) []byte {
 	t.Helper()
+
 	header := ip(f, from, f.client, layers.IPProtocolTCP, 0)
 	tcp := &layers.TCP{SrcPort: 80, DstPort: 40000, Seq: 7, SYN: syn, ACK: ack, Window: 500}
 	must.NoError(t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
+
 	segment := serialize(t, tcp)
 	segment = append(segment, options...) // gopacket knows better than to write wrong ones
 	segment[12] = byte(len(segment)/4) << 4
 	segment[16] = 0
 	segment[17] = 0
+
 	packet := serialize(t, header, gopacket.Payload(segment))
 	start := 20
 	addresses := packet[12:20]
@@ -86,6 +90,7 @@ func synFrame(t *testing.T, f family, from netip.Addr, syn, ack bool, options []
 		start = 40
 		addresses = packet[8:40]
 	}
+
 	pseudo := append(append([]byte{}, addresses...), 0, 6, 0, byte(len(segment)))
 	binary.BigEndian.PutUint16(packet[start+16:], ^sumOf(append(pseudo, packet[start:]...)))
 	return frame(t, f, packet)
@@ -94,6 +99,7 @@ func synFrame(t *testing.T, f family, from netip.Addr, syn, ack bool, options []
 // egress runs the clamping program on a frame.
 func (r *rig) egress(frame []byte) []byte {
 	r.t.Helper()
+
 	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+256)}
 	verdict, err := r.objects.DroverClamp.Run(&options)
 	if err != nil {
@@ -102,6 +108,7 @@ func (r *rig) egress(frame []byte) []byte {
 	if int32(verdict) != -1 {
 		r.t.Fatalf("verdict %d, want -1: the next program's turn", int32(verdict))
 	}
+
 	return options.DataOut
 }
 
@@ -123,6 +130,7 @@ func TestSegmentSizes(t *testing.T) {
 		check(t, fmt.Sprintf("%+v, %v", row.cfg, row.own), row.want.v4, got.v4)
 		check(t, fmt.Sprintf("%+v, %v", row.cfg, row.own), row.want.v6, got.v6)
 	}
+
 	if _, err := (Config{ClampMSS: true}).sizesOf(120, []netip.Addr{v6.server}); err == nil {
 		t.Error("an MTU of 120 leaves room")
 	}

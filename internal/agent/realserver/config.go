@@ -32,15 +32,15 @@ type Config struct {
 	Ports      []uint16     // GUE's UDP ports; empty: no GUE
 	Sources    []netip.Addr // the directors that may send tunnelled packets; empty: any. XDP only
 	Interfaces []string     // empty: DROVER_INTERFACE, or else chosen automatically
-	// Hook moves the tunnel xdp to a hook, which may reset a card's link. If it is empty, a server that is set up keeps its
-	// hooks. The record keeps the choice by itself: see hookNotes.
+	// Hook moves the tunnel xdp to a hook, which may reset a card's link. If it is empty, a server
+	// that is set up keeps its hooks. The record keeps the choice by itself: see hookNotes.
 	Hook pins.Hook `json:"-"`
 	// ClampMSS lowers the TCP maximum segment size in SYN-ACKs from the VIPs, so that the client's packets fit into the
 	// tunnel. It never raises it.
 	ClampMSS bool
 	MSS      int // bytes, for both families; 0: derived from the interfaces' MTU
-	// QuietPorts are the TCP ports on which a VIP does not refuse a SYN while nothing listens. The server's own addresses
-	// still do.
+	// QuietPorts are the TCP ports on which a VIP does not refuse a SYN while nothing listens. The
+	// server's own addresses still do.
 	QuietPorts []uint16 `json:",omitempty"`
 }
 
@@ -68,11 +68,13 @@ func (c Config) complete() (Config, error) {
 	if !slices.Contains([]Tunnel{None, XDP, Kernel}, c.Tunnel) {
 		return c, fmt.Errorf("%w: tunnel %q: expected none, xdp or kernel", ErrConfig, c.Tunnel)
 	}
+
 	for _, vip := range c.VIPs {
 		if !vip.IsValid() || vip.Zone() != "" || vip.Is4In6() || !vip.IsGlobalUnicast() {
 			return c, fmt.Errorf("%w: VIP %v: expected a unicast address", ErrConfig, vip)
 		}
 	}
+
 	switch {
 	case !slices.Contains([]pins.Hook{"", pins.XDP, pins.TC, pins.Auto}, c.Hook):
 		return c, fmt.Errorf("%w: hook %q: expected xdp, tc or auto", ErrConfig, c.Hook)
@@ -89,5 +91,6 @@ func (c Config) complete() (Config, error) {
 	case c.Tunnel == None && !c.needsPrograms() && len(c.Interfaces) > 0:
 		return c, fmt.Errorf("%w: an interface without a tunnel or a segment size to clamp", ErrConfig)
 	}
+
 	return c, nil
 }

@@ -135,8 +135,8 @@ func currentHook(folder string, links map[int]string, i pins.Interface) (pins.Ho
 	return "", nil
 }
 
-// withCardsAtXDP adds the cards that are at XDP to automatically chosen interfaces. A card that has lost its address for a
-// moment would otherwise be reset.
+// withCardsAtXDP adds the cards that are at XDP to automatically chosen interfaces. A card that has
+// lost its address for a moment would otherwise be reset.
 func withCardsAtXDP(folder string, chosen []pins.Interface, devices *pins.Devices) ([]pins.Interface, error) {
 	links, err := xdpLinks(folder)
 

@@ -27,6 +27,7 @@ func TestDecapsulate(t *testing.T) {
 						check(t, "verdict", uint32(xdpPass), verdict)
 						check(t, fmt.Sprintf("%d bytes", payload), frame(t, in, packet), got)
 					}
+
 					check(t, "counters", map[string]uint64{"decap " + w.counter: uint64(len(payloads))}, r.counted())
 				})
 			}
@@ -60,6 +61,7 @@ func TestECN(t *testing.T) {
 		ect0: {none: ect0, ect1: ect1, ect0: ect0, ce: ce},
 		ce:   {none: ce, ect1: ce, ect0: ce, ce: ce},
 	}
+
 	const dscp = 0xb8
 	r := newRig(t)
 	for _, in := range families {
@@ -73,12 +75,14 @@ func TestECN(t *testing.T) {
 						check(t, name, uint32(xdpDrop), verdict)
 						continue
 					}
+
 					check(t, name, uint32(xdpPass), verdict)
 					check(t, name, frame(t, in, inner(t, in, in.vip, dscp|uint8(result), 10)), got)
 				}
 			}
 		}
 	}
+
 	check(t, "counters", map[string]uint64{"decap ipip": 60, "drop ecn": 4}, r.counted())
 }
 
@@ -200,6 +204,7 @@ func TestLeftAlone(t *testing.T) {
 				check(t, "verdict", uint32(xdpPass), verdict)
 				check(t, "frame", in, out)
 			}
+
 			check(t, "counters", map[string]uint64{row.counter: 1}, r.counted())
 		})
 	}
@@ -232,6 +237,7 @@ func TestSources(t *testing.T) {
 		verdict, _ := r.run(in)
 		check(t, fmt.Sprint(step.sources), step.want, verdict)
 	}
+
 	check(t, "counters", map[string]uint64{"decap gue": 2, "drop source": 1}, r.counted())
 	cfg.VIPs = []netip.Addr{v6.vip}
 	cfg.Ports = []uint16{guePort + 1}
@@ -262,13 +268,16 @@ func TestUDPInside(t *testing.T) {
 	if err := udp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)); err != nil {
 		t.Fatal(err)
 	}
+
 	data := []byte{0, 0}
 	probe := serialize(t, header, udp, gopacket.Payload(data))
 	binary.BigEndian.PutUint16(data, binary.BigEndian.Uint16(probe[26:])) // the sum becomes 0xffff
+
 	packet := serialize(t, header, plainUDP{udp}, gopacket.Payload(data))
 	length := len(packet) - 20
 	pseudo := append(slices.Clone(packet[12:20]), 0, 17, byte(length>>8), byte(length))
 	binary.BigEndian.PutUint16(packet[26:], sumOf(pseudo))
+
 	gue := []byte{2, 4, 0, 1, 0x80, 0, 0, 0, 0, 20, 0, 26}
 	outer := &layers.UDP{SrcPort: 0xc123, DstPort: guePort}
 	verdict, got := r.run(serialize(t, ethernet(v4), ip(v4, v4.director, v4.server, layers.IPProtocolUDP, 0),

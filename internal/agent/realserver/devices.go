@@ -49,6 +49,7 @@ func difference[T comparable](all, others []T) []T {
 			rest = append(rest, v)
 		}
 	}
+
 	return rest
 }
 
@@ -69,8 +70,9 @@ var kinds = []struct {
 
 func named(name string) netlink.LinkAttrs { return netlink.LinkAttrs{Name: name, TxQLen: -1} }
 
-// makeDevices creates the missing tunnel devices and GUE ports. It warns about each type of tunnel device that the kernel
-// lacks, and fails if it lacks all. The result (made) includes what earlier calls created, and is valid even on an error.
+// makeDevices creates the missing tunnel devices and GUE ports. It warns about each type of tunnel
+// device that the kernel lacks, and fails if it lacks all. The result (made) includes what earlier
+// calls created, and is valid even on an error.
 func makeDevices(ports []uint16, before devices) (warnings []string, made devices, err error) {
 	made = devices{Made: slices.Clone(before.Made), Raised: slices.Clone(before.Raised)}
 	usable := 0
@@ -86,17 +88,21 @@ func makeDevices(ports []uint16, before devices) (warnings []string, made device
 		case !errors.Is(err, unix.EEXIST):
 			return warnings, made, fmt.Errorf("make the device %s: %w", name, err)
 		}
+
 		if err := made.raise(name, kind.existing); err != nil {
 			return warnings, made, err
 		}
+
 		usable++
 	}
+
 	if usable == 0 && lacksBPF() {
 		return nil, made, errors.New("the kernel has no tunnel devices: install its modules ipip, sit, ip6_tunnel and ip_gre")
 	}
 	if usable == 0 {
 		return nil, made, errors.New("the kernel has no tunnel devices: use --tunnel xdp")
 	}
+
 	for _, port := range ports {
 		more, err := addGUE(port, slices.Contains(before.Ports, port))
 		if err != nil {
@@ -105,6 +111,7 @@ func makeDevices(ports []uint16, before devices) (warnings []string, made device
 		warnings = append(warnings, more...)
 		made.Ports = append(made.Ports, port)
 	}
+
 	return warnings, made, nil
 }
 
@@ -119,18 +126,23 @@ func (d *devices) raise(name, existing string) error {
 	if err != nil {
 		return fmt.Errorf("look up the device %s: %w", name, err)
 	}
+
 	if err := (kernel{}).setSysctl("net/ipv4/conf/"+name+"/rp_filter", "2"); err != nil {
 		return err
 	}
+
 	if device.Attrs().Flags&net.FlagUp != 0 {
 		return nil
 	}
+
 	if err := netlink.LinkSetUp(device); err != nil {
 		return fmt.Errorf("bring the device %s up: %w", name, err)
 	}
+
 	if !slices.Contains(d.Made, name) {
 		d.Raised = append(d.Raised, name)
 	}
+
 	return nil
 }
 
@@ -150,6 +162,7 @@ func addressDevices(vips []netip.Addr) error {
 			return fmt.Errorf("give the device %s the VIPs: %w", name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -158,6 +171,7 @@ func addressDevice(device netlink.Link, vips []netip.Addr) error {
 	if err != nil {
 		return err
 	}
+
 	for _, a := range there {
 		if vip, ok := netip.AddrFromSlice(a.IP.To4()); !ok || !slices.Contains(vips, vip) {
 			if err := netlink.AddrDel(device, &a); err != nil {
@@ -165,6 +179,7 @@ func addressDevice(device netlink.Link, vips []netip.Addr) error {
 			}
 		}
 	}
+
 	for _, vip := range vips {
 		if !vip.Is4() {
 			continue
@@ -173,6 +188,7 @@ func addressDevice(device netlink.Link, vips []netip.Addr) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -183,6 +199,7 @@ func gueRequest(command uint8, family int, port uint16) error {
 	if err != nil {
 		return err
 	}
+
 	request := nl.NewNetlinkRequest(id, unix.NLM_F_ACK)
 	raw := []byte{command, 1, 0, 0}
 	for _, attribute := range []*nl.RtAttr{
@@ -192,17 +209,20 @@ func gueRequest(command uint8, family int, port uint16) error {
 	} {
 		raw = append(raw, attribute.Serialize()...)
 	}
+
 	request.AddRawData(raw)
 	_, err = request.Execute(unix.NETLINK_GENERIC, 0)
 	return err
 }
 
-// addGUE listens for GUE on a port, over IPv4 and IPv6. If an earlier Up opened the port (ours), it is no error that the
-// port is in use. addGUE runs modprobe, because the kernel does not load the module fou by itself.
+// addGUE listens for GUE on a port, over IPv4 and IPv6. If an earlier Up opened the port (ours), it
+// is no error that the port is in use. addGUE runs modprobe, because the kernel does not load the
+// module fou by itself.
 func addGUE(port uint16, ours bool) (warnings []string, err error) {
 	if _, err := netlink.FouFamilyId(); err != nil {
 		_ = exec.Command("modprobe", "fou").Run() // a failure shows in the requests below
 	}
+
 	for _, family := range []int{unix.AF_INET, unix.AF_INET6} {
 		err := gueRequest(netlink.FOU_CMD_ADD, family, port)
 		switch {
@@ -214,6 +234,7 @@ func addGUE(port uint16, ours bool) (warnings []string, err error) {
 			return nil, fmt.Errorf("unpack GUE on port %d (needs the kernel module fou): %w", port, err)
 		}
 	}
+
 	return warnings, nil
 }
 
@@ -224,19 +245,23 @@ func removeDevices(d devices) error {
 			_ = gueRequest(netlink.FOU_CMD_DEL, family, port) // gone, or never there
 		}
 	}
+
 	var failed []error
 	for _, name := range d.Made {
 		if device, err := netlink.LinkByName(name); err == nil {
 			failed = append(failed, netlink.LinkDel(device))
 		}
 	}
+
 	for _, name := range d.Raised {
 		if device, err := netlink.LinkByName(name); err == nil {
 			failed = append(failed, netlink.LinkSetDown(device))
 		}
 	}
+
 	if err := errors.Join(failed...); err != nil {
 		return fmt.Errorf("remove the tunnel devices: %w", err)
 	}
+
 	return nil
 }

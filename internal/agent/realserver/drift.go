@@ -18,18 +18,22 @@ func drift(h host, cfg Config) ([]string, error) {
 				return nil, err
 			}
 			if !slices.Contains(s.safe, value) {
-				found = append(found, fmt.Sprintf("%s was %s, and is %s again", filepath.Base(s.name), value, s.safe[0]))
+				found = append(found, fmt.Sprintf("%s was %s, and is %s again",
+					filepath.Base(s.name), value, s.safe[0]))
 			}
 		}
 	}
+
 	present, err := h.vips()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, vip := range cfg.VIPs {
 		if !slices.Contains(present, vip) {
 			found = append(found, fmt.Sprintf("%v was gone from lo, and is back", vip))
 		}
 	}
+
 	return found, nil
 }

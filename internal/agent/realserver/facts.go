@@ -27,6 +27,7 @@ func (f facts) changed(now facts) []string {
 			found = append(found, name+" had changed, and tunnels are set up again")
 		}
 	}
+
 	return found
 }
 
@@ -35,20 +36,24 @@ func readFacts(cfg Config) (facts, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := facts{}
 	for _, name := range slices.Concat(rec.Devices.Made, rec.Devices.Raised) {
 		f["the device "+name] = deviceFacts(name)
 	}
+
 	if rec.Rules != nil {
 		f["the nftables table "+rulesTable] = fmt.Sprint(hasRules())
 	}
 	if cfg.Tunnel != XDP && !cfg.ClampMSS {
 		return f, nil
 	}
+
 	own, err := ownAddresses(cfg.VIPs)
 	if err != nil {
 		return nil, err
 	}
+
 	f["this server's addresses"] = fmt.Sprint(own)
 	return f, f.addPrograms(cfg)
 }
@@ -60,6 +65,7 @@ func deviceFacts(name string) string {
 	if err != nil {
 		return ""
 	}
+
 	addresses, _ := rtnl.Addresses(device, netlink.FAMILY_V4)
 	filter, _ := kernel{}.sysctl("net/ipv4/conf/" + name + "/rp_filter")
 	return fmt.Sprint(device.Attrs().Flags&net.FlagUp, addresses, filter)
@@ -72,7 +78,9 @@ func (f facts) addPrograms(cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	const programs = "the attached programs"
+
 	for _, i := range interfaces {
 		device, err := netlink.LinkByIndex(i.Index)
 		if err != nil {
@@ -80,6 +88,7 @@ func (f facts) addPrograms(cfg Config) error {
 		}
 		f["an interface or its MTU"] += fmt.Sprintln(i.Index, device.Attrs().MTU)
 	}
+
 	err = pins.With(pins.RealServer, false, func(folder string) error {
 		paths, _ := filepath.Glob(filepath.Join(folder, "*"))
 		f[programs] = fmt.Sprint(paths)
@@ -91,6 +100,7 @@ func (f facts) addPrograms(cfg Config) error {
 			}
 			f[programs] += fmt.Sprintln(clamps, unpacks)
 		}
+
 		attached, err := pins.Attached(folder)
 		f[programs] += fmt.Sprint(attached)
 		return err
@@ -98,5 +108,6 @@ func (f facts) addPrograms(cfg Config) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	return err
 }

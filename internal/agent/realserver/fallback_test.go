@@ -51,11 +51,13 @@ func TestRefusalsWithoutBPF(t *testing.T) {
 	withoutBPF(t)
 	cfg := newServer(t)
 	t.Setenv("PATH", "")
+
 	for want, sources := range map[string][]netip.Addr{"accept any sender": {netip.MustParseAddr("198.51.100.1")}, "install nftables": nil} {
 		cfg.Sources = sources
 		if _, err := Up(cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+
 		s, err := ReadStatus(cfg.Record)
 		if err != nil || len(s.VIPs)+len(s.Devices)+len(s.Problems) > 0 {
 			t.Errorf("afterwards: %+v (%v)", s, err)
@@ -75,6 +77,7 @@ func TestLacksHelper(t *testing.T) {
 			}
 			return nil
 		})
+
 		check(t, "falls back without "+missing.String(), want, got)
 	}
 }

@@ -15,19 +15,23 @@ import (
 // clampedOn returns the interfaces that have the MSS clamping program, through TCX or clsact.
 func clampedOn(t *testing.T) []string {
 	t.Helper()
+
 	devices, err := netlink.LinkList()
 	must.NoError(t, err)
+
 	var names []string
 	for _, device := range devices {
 		result, err := link.QueryPrograms(link.QueryOptions{Target: device.Attrs().Index, Attach: ebpf.AttachTCXEgress})
 		if err == nil && len(result.Programs) > 0 {
 			names = append(names, device.Attrs().Name)
 		}
+
 		filters, err := netlink.FilterList(device, netlink.HANDLE_MIN_EGRESS)
 		if err == nil && len(filters) > 0 {
 			names = append(names, device.Attrs().Name)
 		}
 	}
+
 	return names
 }
 
@@ -36,17 +40,21 @@ func clampedOn(t *testing.T) []string {
 func TestFilter(t *testing.T) {
 	inNewNamespace(t)
 	device := addLink(t, "eth0")
+
 	r := newRig(t)
 	index := device.Attrs().Index
 	for range 2 {
 		must.NoError(t, pins.AddTCFilter(r.clampFilter(index)))
 		check(t, "clamped interfaces", []string{"eth0"}, clampedOn(t))
 	}
+
 	foreign := &netlink.BpfFilter{
 		FilterAttrs: netlink.FilterAttrs{LinkIndex: index, Parent: netlink.HANDLE_MIN_INGRESS, Handle: 1, Priority: 1, Protocol: 3},
 		Fd:          r.objects.DroverClamp.FD(), Name: "another", DirectAction: true,
 	}
+
 	must.NoError(t, netlink.FilterAdd(foreign))
+
 	for _, qdiscs := range []int{1, 0} {
 		must.NoError(t, pins.RemoveTCFilters(clampAtTC.hook.Name, nil))
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
@@ -59,14 +67,17 @@ func TestFilter(t *testing.T) {
 
 func clsacts(t *testing.T) int {
 	t.Helper()
+
 	qdiscs, err := netlink.QdiscList(nil)
 	must.NoError(t, err)
+
 	n := 0
 	for _, qdisc := range qdiscs {
 		if qdisc.Type() == "clsact" {
 			n++
 		}
 	}
+
 	return n
 }
 

@@ -17,16 +17,18 @@ const emptyFirstBuffer = 0
 // runSplit is runXDP on a kernel whose test runs can split a frame.
 func (r *rig) runSplit(frame []byte, firstBuffer int) (verdict uint32, out []byte) {
 	r.t.Helper()
+
 	verdict, out, err := r.runXDP(frame, firstBuffer)
 	if errors.Is(err, unix.EINVAL) {
 		r.t.Skip("this kernel's test runs can't choose the length of the first buffer")
 	}
+
 	must.NoError(r.t, err)
 	return verdict, out
 }
 
-// TestHeadersBeyondFirstBuffer ends the first buffer at each byte of each tunnel's headers. Every packet is unpacked once,
-// and counted once.
+// TestHeadersBeyondFirstBuffer ends the first buffer at each byte of each tunnel's headers. Every
+// packet is unpacked once, and counted once.
 func TestHeadersBeyondFirstBuffer(t *testing.T) {
 	const ect0, ce = 2, 3
 	r := newRig(t)

@@ -19,8 +19,8 @@ type hookNotes struct {
 	Refusals map[int]string `json:"refusals,omitempty"` // what a driver said when it refused XDP, by interface index
 }
 
-// A hookChoice decides which interfaces unpack tunnels at XDP. To attach or detach XDP may reset a card's link, so a server
-// that is set up keeps its hooks until the user asks for a hook.
+// A hookChoice decides which interfaces unpack tunnels at XDP. To attach or detach XDP may reset a
+// card's link, so a server that is set up keeps its hooks until the user asks for a hook.
 type hookChoice struct {
 	*hookNotes
 	devices     *pins.Devices

@@ -15,8 +15,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// newServerWithCard is newServer, but the choice of hooks takes each veth whose name begins with "eth" for a network card.
-// eth0 has a carrier.
+// newServerWithCard is newServer, but the choice of hooks takes each veth whose name begins with
+// "eth" for a network card. eth0 has a carrier.
 func newServerWithCard(t *testing.T) Config {
 	t.Helper()
 	cfg := newServer(t)
@@ -28,11 +28,13 @@ func newServerWithCard(t *testing.T) Config {
 		if err != nil {
 			return nil, err
 		}
+
 		for _, device := range devices.All {
 			if strings.HasPrefix(device.Attrs().Name, "eth") {
 				device.Attrs().ParentDev = "0000:00:03.0"
 			}
 		}
+
 		return devices, nil
 	}
 	return cfg
@@ -54,6 +56,7 @@ func hooksOf(s *Status) (all []string) {
 // xdpLinkID identifies the attachment that eth0 had at first. A new one may have reset a card.
 func xdpLinkID(t *testing.T) (id link.ID) {
 	t.Helper()
+
 	must.NoError(t, pins.With(pins.RealServer, false, func(folder string) error {
 		l, err := link.LoadPinnedLink(filepath.Join(folder, "link_eth0"), nil)
 		if err != nil {
@@ -67,6 +70,7 @@ func xdpLinkID(t *testing.T) (id link.ID) {
 		}
 		return err
 	}))
+
 	return id
 }
 

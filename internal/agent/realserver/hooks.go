@@ -39,6 +39,7 @@ func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, progra
 	for _, i := range interfaces {
 		p.hook.Program = programFor(i)
 		p.hook.To = i
+
 		byFilter, err := pins.AttachTC(p.hook, p.pin(folder))
 		if err == nil && byFilter {
 			err = pins.KeepWitness(folder)
@@ -46,9 +47,11 @@ func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, progra
 		if err != nil {
 			return fmt.Errorf("attach %s to %s: %w", p.hook.Name, i.Name, err)
 		}
+
 		wanted[p.pin(folder)] = true
 		filtered[i.Index] = byFilter
 	}
+
 	return errors.Join(detachOthers(folder, p.prefix, wanted), pins.RemoveTCFilters(p.hook.Name, filtered))
 }
 
@@ -70,5 +73,6 @@ func detachOthers(folder, prefix string, wanted map[string]bool) error {
 			err = errors.Join(err, pins.DetachProgram(pin))
 		}
 	}
+
 	return err
 }

@@ -54,6 +54,7 @@ func (r roster) follow(names []string) (followed []string) {
 			followed = append(followed, original.Attrs().Name)
 		}
 	}
+
 	return union(followed, nil)
 }
 
@@ -73,7 +74,9 @@ func (r record) tunnelInterfaces() []string {
 
 // chosenInterfaces returns the present names of the interfaces in the roster that still exist.
 func (r record) chosenInterfaces() []string {
-	return slices.DeleteFunc(r.Roster.follow(r.Roster.names()), func(name string) bool { return !interfaceExists(name) })
+	return slices.DeleteFunc(r.Roster.follow(r.Roster.names()), func(name string) bool {
+		return !interfaceExists(name)
+	})
 }
 
 // findDetached adds the interfaces that should unpack tunnels and don't. s.Interfaces must be filled in.

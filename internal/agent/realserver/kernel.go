@@ -29,6 +29,7 @@ func (kernel) vips() ([]netip.Addr, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list addresses of lo: %w", err)
 	}
+
 	var vips []netip.Addr
 	for _, a := range addrs {
 		vip, ok := netip.AddrFromSlice(a.IP)
@@ -36,6 +37,7 @@ func (kernel) vips() ([]netip.Addr, error) {
 			vips = append(vips, vip.Unmap())
 		}
 	}
+
 	return vips, nil
 }
 
@@ -52,14 +54,17 @@ func listInterfaces() ([]iface, error) {
 	if err := cmp.Or(errLinks, errAddresses); err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	byLink := map[int][]netlink.Addr{}
 	for _, a := range addresses {
 		byLink[a.LinkIndex] = append(byLink[a.LinkIndex], a)
 	}
+
 	all := make([]iface, len(links))
 	for i, link := range links {
 		all[i] = iface{link.Attrs(), byLink[link.Attrs().Index]}
 	}
+
 	return all, nil
 }
 
@@ -68,9 +73,11 @@ func (kernel) addVIP(vip netip.Addr) error {
 	if err != nil {
 		return fmt.Errorf("find lo: %w", err)
 	}
+
 	if err := netlink.AddrAdd(lo, vipAddr(vip)); err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("add %v to lo: %w", vip, err)
 	}
+
 	return nil
 }
 
@@ -79,9 +86,11 @@ func (kernel) deleteVIP(vip netip.Addr) error {
 	if err != nil {
 		return fmt.Errorf("find lo: %w", err)
 	}
+
 	if err := netlink.AddrDel(lo, vipAddr(vip)); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
 		return fmt.Errorf("delete %v from lo: %w", vip, err)
 	}
+
 	return nil
 }
 
@@ -92,10 +101,12 @@ func vipAddr(vip netip.Addr) *netlink.Addr {
 		IP:   vip.AsSlice(),
 		Mask: net.CIDRMask(vip.BitLen(), vip.BitLen()),
 	}}
+
 	if vip.Is6() {
 		addr.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
 		addr.ValidLft = math.MaxUint32
 		addr.PreferedLft = 0
 	}
+
 	return addr
 }

@@ -34,8 +34,8 @@ func sentences(leaks []Leak) (all []string) {
 	return all
 }
 
-// A LeakFinder finds leaks. It keeps the firewall's ARP rules for a while, because reading them runs a program. The zero
-// value is ready to use, also concurrently.
+// A LeakFinder finds leaks. It keeps the firewall's ARP rules for a while, because reading them
+// runs a program. The zero value is ready to use, also concurrently.
 type LeakFinder struct {
 	mu    sync.Mutex // protects the fields below
 	rules firewall.ARPRules
@@ -48,25 +48,32 @@ func (f *LeakFinder) Leaks(vips []netip.Addr) ([]Leak, error) {
 	if err != nil || len(found) == 0 {
 		return found, err
 	}
+
 	if rules := f.arpRules(); len(rules) > 0 {
 		return leaksDespite(rules, vips)
 	}
+
 	return found, nil
 }
 
 func (f *LeakFinder) arpRules() firewall.ARPRules {
 	const keep, timeout = 15 * time.Second, 3 * time.Second
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if time.Since(f.read) > keep {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
+
 		rules := firewall.ReadARP(ctx)
 		if ctx.Err() == nil { // a busy machine keeps the last ones
 			f.rules = rules
 		}
+
 		f.read = time.Now()
 	}
+
 	return f.rules
 }
 
@@ -75,6 +82,7 @@ func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	hidden, exposed := locate(links, vips, nil)
 	for _, vip := range vips { // ARP treats a VIP from "ip route add local" like one on lo
 		has := func(link iface) bool {
@@ -84,6 +92,7 @@ func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 			hidden = append(hidden, vip)
 		}
 	}
+
 	exposed = slices.DeleteFunc(exposed, func(l Leak) bool {
 		vip := netip.MustParseAddr(l.VIPs) // locate names one
 		filtered, _ := rules.Hide(vip, l.Interfaces)
@@ -92,6 +101,7 @@ func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 		}
 		return filtered
 	})
+
 	leaks, err := arpProblems(links, hidden, rules)
 	return append(exposed, leaks...), err
 }
@@ -103,8 +113,8 @@ func Exposed(vips []netip.Addr) []string {
 	return found
 }
 
-// exposedVIPs returns one sentence for each VIP on an interface that uses ARP. It skips Drover's tunnel devices, which the
-// argument ours names.
+// exposedVIPs returns one sentence for each VIP on an interface that uses ARP. It skips Drover's
+// tunnel devices, which the argument ours names.
 func exposedVIPs(vips []netip.Addr, ours []string) ([]string, error) {
 	links, err := listInterfaces()
 	_, exposed := locate(links, vips, ours)
@@ -121,19 +131,26 @@ func locate(links []iface, vips []netip.Addr, ours []string) (hidden []netip.Add
 			ip = ip.Unmap()
 			switch {
 			case !slices.Contains(vips, ip):
+
 			case link.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && !slices.Contains(ours, name):
 				exposed = append(exposed, Leak{
-					VIPs: ip.String(), Interfaces: name, Answers: true, Fix: fmt.Sprintf("ip address delete %v dev %s", a.IPNet, shell.Quote(name)),
-					what: fmt.Sprintf("%v is on %s too: this machine answers ARP for it, and takes the director's clients away", ip, name),
+					VIPs:       ip.String(),
+					Interfaces: name,
+					Answers:    true,
+					Fix:        fmt.Sprintf("ip address delete %v dev %s", a.IPNet, shell.Quote(name)),
+					what:       fmt.Sprintf("%v is on %s too: this machine answers ARP for it, and takes the director's clients away", ip, name),
 				})
+
 			case !slices.Contains(hidden, ip):
 				hidden = append(hidden, ip)
 			}
 		}
 	}
+
 	if len(exposed) > 0 && pins.HasDirector() { // a server that is a director too has to answer
 		exposed = nil
 	}
+
 	return hidden, exposed
 }
 

@@ -19,10 +19,12 @@ func TestLeaksHeedARPRules(t *testing.T) {
 			t.Fatalf("%s: %v: %s", program, err, out)
 		}
 	}
+
 	run("link add eth0 up type veth\naddress add 192.0.2.11/24 dev eth0\naddress add 192.0.2.100/32 dev eth0\n", "ip", "-batch", "-")
 	if err := (kernel{}).setSysctl("net/ipv4/conf/all/arp_announce", "0"); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, step := range []struct{ hook, rule, answers string }{
 		{"input", "arp daddr ip 192.0.2.101 drop", "[true]"},
 		{"input", "arp daddr ip 192.0.2.100 drop", "[false]"},
@@ -42,6 +44,7 @@ func TestLeaksHeedARPRules(t *testing.T) {
 
 func TestLeaksOfLocalRoute(t *testing.T) {
 	inNewNamespace(t)
+
 	for _, step := range []struct {
 		commands, ignore string
 		leaks            int

@@ -21,9 +21,11 @@ func TestMutatedFrames(t *testing.T) {
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())
 	}
+
 	t.Logf("go test -run %s -frame-seed %d", t.Name(), seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	r := newRig(t)
+
 	var corpus [][]byte
 	for _, w := range tunnels {
 		for _, out := range families {
@@ -34,6 +36,7 @@ func TestMutatedFrames(t *testing.T) {
 			}
 		}
 	}
+
 	got := map[string]uint64{}
 	for range mutatedFrames {
 		in := mutate(random, corpus)
@@ -43,6 +46,7 @@ func TestMutatedFrames(t *testing.T) {
 			r.forgetFragments()
 		}
 	}
+
 	want := map[string]uint64{}
 	for _, c := range mustCount(t)(readCounters(&r.objects.serverMaps)) {
 		want[strings.Replace(c.Verdict, "hold", "drop", 1)] += c.Value
@@ -50,15 +54,18 @@ func TestMutatedFrames(t *testing.T) {
 			t.Errorf("%d frames found a defect", c.Value)
 		}
 	}
+
 	check(t, "frames by verdict", want, got)
 	if got["decap"] == 0 || got["drop"] == 0 || got["pass"] == 0 {
 		t.Errorf("the frames show too little: %v", got)
 	}
+
 	t.Log(r.counted())
 }
 
 func judge(t *testing.T, verdict uint32, in, out []byte) string {
 	t.Helper()
+
 	switch {
 	case verdict == xdpDrop:
 		return "drop"
@@ -67,6 +74,7 @@ func judge(t *testing.T, verdict uint32, in, out []byte) string {
 	case verdict == xdpPass && len(out) < len(in):
 		return "decap"
 	}
+
 	t.Fatalf("verdict %d for\n%s\n%s", verdict, hex.Dump(in), hex.Dump(out))
 	return ""
 }
@@ -98,5 +106,6 @@ func mutate(random *rand.Rand, corpus [][]byte) []byte {
 			out = append(out, make([]byte, random.IntN(100))...)
 		}
 	}
+
 	return out
 }

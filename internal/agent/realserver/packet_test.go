@@ -51,6 +51,7 @@ type rig struct {
 
 func newRig(t testing.TB) *rig {
 	t.Helper()
+
 	r := &rig{t: t}
 	if err := errors.Join(loadServerObjects(&r.objects, nil), loadServerObjects(&r.twin, nil)); err != nil {
 		t.Fatalf("load the programs (needs root): %v", err)
@@ -60,6 +61,7 @@ func newRig(t testing.TB) *rig {
 			t.Error(err)
 		}
 	})
+
 	r.set(Config{VIPs: []netip.Addr{v4.vip, v6.vip}, Ports: []uint16{guePort}})
 	return r
 }
@@ -84,7 +86,8 @@ func (r *rig) run(frame []byte) (verdict uint32, out []byte) {
 	return verdict, out
 }
 
-// runXDP runs the XDP program on a frame with that many bytes in its first buffer, and then its partner at TC on what passes.
+// runXDP runs the XDP program on a frame with that many bytes in its first buffer, and then its
+// partner at TC on what passes.
 func (r *rig) runXDP(frame []byte, firstBuffer int) (verdict uint32, out []byte, err error) {
 	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame))}
 	if firstBuffer < len(frame) {
@@ -123,14 +126,17 @@ func runAtTC(program *ebpf.Program, frame []byte, gsoSize uint32) (verdict uint3
 // counted returns the counters that are not zero.
 func (r *rig) counted() map[string]uint64 {
 	r.t.Helper()
+
 	all, err := readCounters(&r.objects.serverMaps)
 	must.NoError(r.t, err)
+
 	counted := map[string]uint64{}
 	for _, c := range all {
 		if c.Value > 0 {
 			counted[c.Verdict+" "+c.Name] = c.Value
 		}
 	}
+
 	return counted
 }
 
@@ -155,6 +161,7 @@ func ip(f family, from, to netip.Addr, protocol layers.IPProtocol, tos uint8) go
 			SrcIP: from.AsSlice(), DstIP: to.AsSlice(),
 		}
 	}
+
 	return &layers.IPv4{
 		Version: 4, TOS: tos, TTL: 63, Protocol: protocol, Flags: layers.IPv4DontFragment,
 		SrcIP: from.AsSlice(), DstIP: to.AsSlice(),
@@ -164,13 +171,16 @@ func ip(f family, from, to netip.Addr, protocol layers.IPProtocol, tos uint8) go
 // inner is a client's packet to the VIP, from its IP header on.
 func inner(t testing.TB, f family, to netip.Addr, tos uint8, payload int) []byte {
 	t.Helper()
+
 	header := ip(f, f.client, to, layers.IPProtocolTCP, tos)
 	tcp := &layers.TCP{SrcPort: 40000, DstPort: 80, Seq: 7, PSH: true, ACK: true, Ack: 9, Window: 500}
 	must.NoError(t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
+
 	data := make([]byte, payload)
 	for i := range data {
 		data[i] = byte(i*7 + 3)
 	}
+
 	return serialize(t, header, tcp, gopacket.Payload(data))
 }
 
@@ -208,6 +218,7 @@ func (w tunnel) wrap(t testing.TB, out, in family, tos uint8, packet []byte) []b
 
 func (w tunnel) layers(t testing.TB, out, in family, tos uint8, packet []byte) []gopacket.SerializableLayer {
 	t.Helper()
+
 	protocol, next := w.protocol, layers.IPProtocolIPv4
 	if in == v6 {
 		next = layers.IPProtocolIPv6
@@ -215,6 +226,7 @@ func (w tunnel) layers(t testing.TB, out, in family, tos uint8, packet []byte) [
 	if protocol == 0 {
 		protocol = next
 	}
+
 	header := ip(out, out.director, out.server, protocol, tos)
 	all := []gopacket.SerializableLayer{ethernet(out), header}
 	switch protocol {
@@ -224,15 +236,19 @@ func (w tunnel) layers(t testing.TB, out, in family, tos uint8, packet []byte) [
 		if w.remote {
 			gue, packet = remoteChecksum(gue, in, packet)
 		}
+
 		if w.checksum {
 			must.NoError(t, udp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 			return append(all, udp, gopacket.Payload(append(gue, packet...)))
 		}
+
 		return append(all, plainUDP{udp}, gopacket.Payload(append(gue, packet...)))
+
 	case layers.IPProtocolGRE:
 		gre := &layers.GRE{Protocol: ethernet(in).EthernetType, ChecksumPresent: w.checksum}
 		all = append(all, gre)
 	}
+
 	return append(all, gopacket.Payload(packet))
 }
 
@@ -253,6 +269,7 @@ func remoteChecksum(gue []byte, f family, packet []byte) (header, changed []byte
 		start = 40
 		addresses = packet[8:40]
 	}
+
 	const tcpChecksum = 16
 	changed = append([]byte{}, packet...)
 	length := len(packet) - start
@@ -261,6 +278,7 @@ func remoteChecksum(gue []byte, f family, packet []byte) (header, changed []byte
 	changed[start+tcpChecksum] = byte(sum >> 8)
 	changed[start+tcpChecksum+1] = byte(sum)
 	gue[0], gue[3] = 2, 1 // two words, private flags
+
 	return append(gue, 0x80, 0, 0, 0, 0, byte(start), 0, byte(start+tcpChecksum)), changed
 }
 
@@ -273,8 +291,10 @@ func sumOf(data []byte) uint16 {
 			sum += uint32(data[i+1])
 		}
 	}
+
 	for sum > 0xffff {
 		sum = sum&0xffff + sum>>16
 	}
+
 	return uint16(sum)
 }

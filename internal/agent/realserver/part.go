@@ -73,15 +73,18 @@ func (p *part) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
+
 		case <-p.changed:
 			if err := p.up(); err != nil {
 				return err
 			}
+
 		case now := <-sleep.Tick(quickCheckInterval):
 			all := sleep.Elapsed(rounds, now, fullCheckInterval)
 			if all {
 				rounds = now
 			}
+
 			if err := p.reconcile(all); err != nil {
 				return err
 			}
@@ -92,9 +95,11 @@ func (p *part) Run(ctx context.Context) error {
 func (p *part) settings() (Config, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	c := p.config
 	record, err := DefaultRecord()
 	c.Record = record
+
 	return c, err
 }
 
@@ -103,10 +108,12 @@ func (p *part) up() error {
 	if err != nil {
 		return err
 	}
+
 	warnings, err := Up(c)
 	for _, w := range warnings {
 		p.host.Log.Warn(w)
 	}
+
 	var rec record
 	if err == nil {
 		rec, err = readRecord(c.Record)
@@ -119,21 +126,26 @@ func (p *part) up() error {
 		p.wake() // the next Run retries
 		return err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.state.VIPs = c.VIPs
 	p.state.Tunnel = rec.Tunnel
 	p.state.QuietPorts = rec.Quiet
+
 	return nil
 }
 
-// reconcile repairs the ARP sysctls and VIPs that differ from the Config, and emits an event about it. If all is true, it
-// also runs the slower checks: of the tunnels, and for VIPs on other interfaces than lo.
+// reconcile repairs the ARP sysctls and VIPs that differ from the Config, and emits an event about
+// it. If all is true, it also runs the slower checks: of the tunnels, and for VIPs on other
+// interfaces than lo.
 func (p *part) reconcile(all bool) error {
 	c, err := p.settings()
 	if err != nil {
 		return err
 	}
+
 	found, err := drift(kernel{}, c)
 	if err == nil && all {
 		var now facts
@@ -143,25 +155,31 @@ func (p *part) reconcile(all bool) error {
 	if err != nil {
 		return err
 	}
+
 	if len(found) > 0 {
 		if err := p.up(); err != nil {
 			return fmt.Errorf("put right that %s: %w", strings.Join(found, "; "), err)
 		}
+
 		p.host.Emit(daemon.Event{State: "HEALED", Level: slog.LevelWarn, Message: strings.Join(found, "; ")})
+
 		p.mu.Lock()
 		p.state.Healed = p.state.Healed + 1
 		p.state.Last = time.Now()
 		p.state.Found = found
 		p.mu.Unlock()
 	}
+
 	if !all {
 		return nil
 	}
+
 	if quietHooks(c) != p.hooks { // no repair to report: interfaces come and go, such as the bridges of containers
 		if err := p.up(); err != nil {
 			return fmt.Errorf("attach the quiet ports to the interfaces: %w", err)
 		}
 	}
+
 	return p.checkExposed(c)
 }
 
@@ -171,18 +189,23 @@ func (p *part) checkExposed(c Config) error {
 	if err != nil {
 		return err
 	}
+
 	found, err := exposedVIPs(c.VIPs, rec.Devices.Made)
 	if err != nil {
 		return err
 	}
+
 	problem := strings.Join(found, "; ")
+
 	p.mu.Lock()
 	was := p.state.Problem
 	p.state.Problem = problem
 	p.mu.Unlock()
+
 	if problem != was && problem != "" {
 		p.host.Emit(daemon.Event{State: "WRONG", Level: slog.LevelError, Message: problem})
 	}
+
 	return nil
 }
 
@@ -200,10 +223,12 @@ func (p *part) Remove() error {
 func (p *part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	s := p.state
 	s.VIPs = slices.Clone(s.VIPs)
 	s.Found = slices.Clone(s.Found)
 	s.QuietPorts = slices.Clone(s.QuietPorts)
+
 	return s
 }
 

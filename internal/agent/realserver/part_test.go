@@ -24,6 +24,7 @@ func TestPartHeals(t *testing.T) {
 	}}).(*part)
 	p.Set(cfg)
 	must.NoError(t, p.up())
+
 	eth0 := func() netlink.Link { return &netlink.Device{LinkAttrs: named("eth0")} }
 	for _, c := range []struct {
 		name string
@@ -63,12 +64,14 @@ func TestPartHeals(t *testing.T) {
 			t.Errorf("%s: afterwards: %q, %v", c.name, found, err)
 		}
 	}
+
 	if healed := p.Status().(PartState).Healed; healed != 5 {
 		t.Errorf("healed %d times, want 5", healed)
 	}
 	if s, err := ReadStatus(cfg.Record); err != nil || s.MSS4 != 1400-header6-headersGRE-header4-headerTCP {
 		t.Errorf("segment sizes have not followed the MTU: %+v, %v", s, err)
 	}
+
 	must.NoError(t, p.Remove())
 	if held, err := (kernel{}).vips(); len(held) > 0 || err != nil {
 		t.Errorf("after Remove lo has %v, %v", held, err)
@@ -82,25 +85,30 @@ func TestPartEmits(t *testing.T) {
 	p := newPart(daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(e daemon.Event) { reported = append(reported, e.Message) }}).(*part)
 	p.Set(Config{VIPs: []netip.Addr{vip4}})
 	must.NoError(t, p.up())
+
 	eth0, err := netlink.LinkByName("eth0")
 	if err == nil {
 		err = netlink.AddrAdd(eth0, &netlink.Addr{IPNet: vipAddr(vip4).IPNet})
 	}
+
 	must.NoError(t, err)
 	for range 2 {
 		must.NoError(t, p.reconcile(true))
 	}
+
 	if len(reported) != 1 || !strings.Contains(reported[0], "ip address delete "+vip4.String()+"/32 dev eth0") {
 		t.Errorf("told %q, want the command that removes it, once", reported)
 	}
 	if _, err := datapath.Load(datapath.Options{Interfaces: []string{"eth0"}}); err != nil {
 		t.Fatal(err)
 	}
+
 	cfg.VIPs = []netip.Addr{vip4}
 	up1(t, cfg)
 	if order := ingressOf(t, "eth0").Before; len(order) < 2 || order[len(order)-1] != "drover_decap_tc" {
 		t.Errorf("programs at ingress: %q; the director must not see unpacked packets", order)
 	}
+
 	err = errors.Join(p.reconcile(true), datapath.Unload())
 	if problem := p.Status().(PartState).Problem; problem != "" || err != nil {
 		t.Errorf("on a server that is the director too: %q, %v", problem, err)

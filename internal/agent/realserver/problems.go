@@ -16,34 +16,41 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
-// Problems returns what makes the real server of the calling thread's network namespace lose or steal clients: ARP for a
-// VIP, or a VIP that has left lo. Each is a sentence that ends with "; run: " and the command that fixes it.
+// Problems returns what makes the real server of the calling thread's network namespace lose or
+// steal clients: ARP for a VIP, or a VIP that has left lo. Each is a sentence that ends with
+// "; run: " and the command that fixes it.
 func Problems(recordPath string) ([]string, error) {
 	rec, err := readRecord(recordPath)
 	if err != nil {
 		return nil, err
 	}
+
 	vips, err := kernel{}.vips()
 	if err != nil {
 		return nil, err
 	}
+
 	links, err := listInterfaces()
 	if err != nil {
 		return nil, err
 	}
+
 	leaks, err := arpProblems(links, vips, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	found := sentences(leaks)
 	for _, vip := range difference(rec.VIPs, vips) {
 		found = append(found, fmt.Sprintf("%v is no longer on lo, so its clients get no answer; run: ip address add %v dev lo",
 			vip, netip.PrefixFrom(vip, vip.BitLen())))
 	}
+
 	if rec.Rules != nil && len(rec.VIPs) > 0 && !hasRules() {
 		found = append(found, fmt.Sprintf("the nftables table %s is gone, so tunnels are not filtered, the MSS is not clamped and no port is quiet; "+
 			"run: drover realserver up --keep --vip %v", rulesTable, rec.VIPs[0]))
 	}
+
 	more, err := exposedVIPs(vips, slices.Concat(rec.Devices.Made, rec.Devices.Raised))
 	return append(found, more...), err
 }
@@ -72,17 +79,21 @@ func unfiltered(vips []netip.Addr, rules firewall.ARPRules, device string, inAns
 func arpProblems(links []iface, vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
 	var found []Leak
 	interfaces := arpInterfaces(links)
+
 	if !slices.ContainsFunc(vips, netip.Addr.Is4) {
 		return nil, nil
 	}
+
 	for _, leak := range arpLeaks {
 		var where, exposed []string
 		answers := leak.sysctl == "arp_ignore"
 		settings := []string{fmt.Sprintf("net.ipv4.conf.all.%s=%d", leak.sysctl, leak.safe[0])}
+
 		all, err := interfaceSysctl("all", leak.sysctl)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, name := range interfaces {
 			own, err := interfaceSysctl(name, leak.sysctl)
 			if errors.Is(err, fs.ErrNotExist) { // the interface has just gone
@@ -90,16 +101,22 @@ func arpProblems(links []iface, vips []netip.Addr, rules firewall.ARPRules) ([]L
 			} else if err != nil {
 				return nil, err
 			}
+
 			open := unfiltered(vips, rules, name, answers)
 			if len(open) == 0 || slices.Contains(leak.safe, max(all, own)) {
 				continue
 			}
-			exposed = append(exposed, slices.DeleteFunc(open, func(vip string) bool { return slices.Contains(exposed, vip) })...)
+
+			exposed = append(exposed, slices.DeleteFunc(open, func(vip string) bool {
+				return slices.Contains(exposed, vip)
+			})...)
 			where = append(where, name)
+
 			if own > leak.safe[0] { // it would win over "all"
 				settings = append(settings, fmt.Sprintf("net/ipv4/conf/%s/%s=%d", name, leak.sysctl, leak.safe[0]))
 			}
 		}
+
 		if len(where) > 0 {
 			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: answers}
 			l.Fix = SysctlCommand(settings)
@@ -108,10 +125,12 @@ func arpProblems(links []iface, vips []netip.Addr, rules firewall.ARPRules) ([]L
 			found = append(found, l)
 		}
 	}
+
 	return found, nil
 }
 
-// arpInterfaces returns the interfaces that are up, speak ARP, and have an IPv4 address. The ports of a bridge have none.
+// arpInterfaces returns the interfaces that are up, speak ARP, and have an IPv4 address. The ports
+// of a bridge have none.
 func arpInterfaces(links []iface) (names []string) {
 	for _, link := range links {
 		hasIPv4 := slices.ContainsFunc(link.addresses, func(a netlink.Addr) bool { return a.IP.To4() != nil })
@@ -119,6 +138,7 @@ func arpInterfaces(links []iface) (names []string) {
 			names = append(names, link.Name)
 		}
 	}
+
 	return names
 }
 

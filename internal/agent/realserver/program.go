@@ -63,33 +63,41 @@ func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []neti
 		return err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
+
 	if err := fill(&objects.serverMaps, cfg, own, sizes); err != nil {
 		return err
 	}
+
 	var decap, clamp, quiet []pins.Interface
 	if cfg.Tunnel == XDP {
 		decap = interfaces
 	}
+
 	if cfg.Tunnel == XDP && len(pins.NamesOrDefault(cfg.Interfaces)) == 0 && !choice.requested {
 		if decap, err = withCardsAtXDP(folder, decap, choice.devices); err != nil {
 			return err
 		}
 	}
+
 	if cfg.ClampMSS {
 		clamp = interfaces
 	}
 	if len(cfg.QuietPorts) > 0 {
 		quiet = interfaces
 	}
+
 	if err := attachDecap(folder, objects.serverPrograms, decap, choice); err != nil {
 		return err
 	}
+
 	if err := clampAtTC.attach(folder, objects.DroverClamp, clamp); err != nil {
 		return err
 	}
+
 	if err := quietAtTC.attach(folder, objects.DroverQuiet, quiet); err != nil {
 		return err
 	}
+
 	return pinMaps(folder, &objects.serverMaps)
 }
 
@@ -99,6 +107,7 @@ func loadOver(folder string) (*serverObjects, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the real server's object: %w", err)
 	}
+
 	pinned := map[string]*ebpf.Map{}
 	for name := range spec.Maps {
 		m, err := ebpf.LoadPinnedMap(filepath.Join(folder, name), nil)
@@ -109,8 +118,10 @@ func loadOver(folder string) (*serverObjects, error) {
 			return nil, fmt.Errorf("open the pinned map %s: %w", name, err)
 		}
 		defer m.Close()
+
 		pinned[name] = m
 	}
+
 	var objects serverObjects
 	err = spec.LoadAndAssign(&objects, &ebpf.CollectionOptions{MapReplacements: pinned})
 	if errors.Is(err, ebpf.ErrMapIncompatible) {
@@ -119,6 +130,7 @@ func loadOver(folder string) (*serverObjects, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load the programs: %w", err)
 	}
+
 	return &objects, nil
 }
 
@@ -152,10 +164,12 @@ func pinMaps(folder string, maps *serverMaps) error {
 		if _, err := os.Stat(pin); err == nil {
 			continue
 		}
+
 		if err := m.m.Pin(pin); err != nil {
 			return fmt.Errorf("pin the map %s: %w", m.name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -173,17 +187,21 @@ func clearPins(folder string) error {
 	if err := detachDecap(folder); err != nil {
 		return err
 	}
+
 	if err := errors.Join(clampAtTC.attach(folder, nil, nil), quietAtTC.attach(folder, nil, nil)); err != nil {
 		return err
 	}
+
 	paths, err := filepath.Glob(filepath.Join(folder, "*"))
 	if err != nil {
 		return err
 	}
+
 	for _, pin := range paths {
 		if err := os.Remove(pin); err != nil {
 			return fmt.Errorf("unpin %s: %w", filepath.Base(pin), err)
 		}
 	}
+
 	return pins.DropWitness(folder)
 }

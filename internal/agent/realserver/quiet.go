@@ -17,11 +17,12 @@ import (
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 )
 
-// A quiet port does not refuse a SYN for a VIP while nothing listens on it. The client then repeats its SYN, and a director
-// with quick_probe sends that to another server. bpf/quiet.h drops the resets, or else an nftables rule does.
+// A quiet port does not refuse a SYN for a VIP while nothing listens on it. The client then repeats
+// its SYN, and a director with quick_probe sends that to another server. bpf/quiet.h drops the
+// resets, or else an nftables rule does.
 
-// QuietPorts returns the quiet ports that the last Up has put into effect in the calling thread's network namespace, and
-// the VIPs for which they are quiet.
+// QuietPorts returns the quiet ports that the last Up has put into effect in the calling thread's
+// network namespace, and the VIPs for which they are quiet.
 func QuietPorts() (ports []uint16, vips []netip.Addr, err error) {
 	path, err := DefaultRecord()
 	if err != nil {
@@ -37,6 +38,7 @@ func readQuietPorts(c *Config, l *keyword.Line) error {
 	if err != nil {
 		return err
 	}
+
 	var ports []uint16
 	for _, text := range texts {
 		port, err := strconv.ParseUint(text, 10, 16)
@@ -45,6 +47,7 @@ func readQuietPorts(c *Config, l *keyword.Line) error {
 		}
 		ports = append(ports, uint16(port))
 	}
+
 	c.QuietPorts = union(c.QuietPorts, ports)
 	return nil
 }
@@ -62,10 +65,12 @@ func quietHooks(cfg Config) string {
 	if len(cfg.QuietPorts) == 0 {
 		return ""
 	}
+
 	interfaces, err := pins.DirectorInterfaces(cfg.Interfaces)
 	if err != nil {
 		return err.Error()
 	}
+
 	var attached []bool
 	err = pins.With(pins.RealServer, false, func(folder string) error {
 		for _, i := range interfaces {
@@ -75,8 +80,10 @@ func quietHooks(cfg Config) string {
 			}
 			attached = append(attached, on)
 		}
+
 		return nil
 	})
+
 	return fmt.Sprint(interfaces, attached, err)
 }
 
@@ -90,21 +97,26 @@ func (s *Status) readQuiet(folder string) error {
 		return fmt.Errorf("open the pinned map quiet: %w", err)
 	}
 	defer ports.Close()
+
 	var port uint16
 	var value uint8
 	entries := ports.Iterate()
 	for entries.Next(&port, &value) {
 		s.QuietPorts = append(s.QuietPorts, port)
 	}
+
 	if err := entries.Err(); err != nil {
 		return fmt.Errorf("read the quiet ports: %w", err)
 	}
+
 	slices.Sort(s.QuietPorts)
+
 	counter, err := ebpf.LoadPinnedMap(filepath.Join(folder, "quieted"), nil)
 	if err != nil {
 		return fmt.Errorf("open the pinned map quieted: %w", err)
 	}
 	defer counter.Close()
+
 	s.Quieted, err = sum(counter, 0)
 	return err
 }

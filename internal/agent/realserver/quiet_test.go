@@ -39,6 +39,7 @@ type wire struct {
 
 func newWire(t *testing.T) *wire {
 	t.Helper()
+
 	eth0 := links.Device(t, "eth0").Attrs()
 	peer := links.Device(t, "eth0_peer")
 	err := netlink.LinkSetUp(peer)
@@ -47,15 +48,18 @@ func newWire(t *testing.T) *wire {
 			netlink.RouteAdd(&netlink.Route{LinkIndex: eth0.Index, Dst: vipAddr(f.client).IPNet}),
 			netlink.NeighAdd(&netlink.Neigh{LinkIndex: eth0.Index, IP: f.client.AsSlice(), HardwareAddr: []byte{2, 0, 0, 0, 0, 1}, State: netlink.NUD_PERMANENT}))
 	}
+
 	must.NoError(t, err)
 	conn, err := packet.Listen(&net.Interface{Index: peer.Attrs().Index}, packet.Raw, unix.ETH_P_ALL, nil)
 	must.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
+
 	return &wire{t, conn, eth0}
 }
 
 func (w *wire) send(f family, to netip.Addr, tcp layers.TCP) {
 	w.t.Helper()
+
 	header := ip(f, f.client, to, layers.IPProtocolTCP, 0)
 	must.NoError(w.t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 	data := frame(w.t, f, serialize(w.t, header, &tcp))
@@ -65,22 +69,26 @@ func (w *wire) send(f family, to netip.Addr, tcp layers.TCP) {
 	}
 }
 
-// resets reports whether the server answers a segment with a reset. It does not wait for silence: it sends a second segment,
-// which is always reset, and reads up to that answer.
+// resets reports whether the server answers a segment with a reset. It does not wait for silence:
+// it sends a second segment, which is always reset, and reads up to that answer.
 func (w *wire) resets(f family, to netip.Addr, tcp layers.TCP) (reset bool) {
 	w.t.Helper()
+
 	const asking, closing = 40000, 40001
 	tcp.SrcPort = asking
 	w.send(f, to, tcp)
 	w.send(f, f.server, layers.TCP{SrcPort: closing, DstPort: 1, SYN: true})
 	must.NoError(w.t, w.conn.SetReadDeadline(time.Now().Add(time.Minute)))
+
 	for data := make([]byte, 2048); ; {
 		n, _, err := w.conn.ReadFrom(data)
 		must.NoError(w.t, err)
+
 		answer, ok := gopacket.NewPacket(data[:n], layers.LayerTypeEthernet, gopacket.Default).TransportLayer().(*layers.TCP)
 		if ok && answer.DstPort == closing {
 			return reset
 		}
+
 		reset = reset || ok && answer.DstPort == asking && answer.RST
 	}
 }
@@ -131,10 +139,12 @@ func TestQuietPortsAreOptional(t *testing.T) {
 	withoutBPF(t)
 	cfg := newQuietServer(t)
 	t.Setenv("PATH", "")
+
 	warnings, err := Up(cfg)
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "have no effect") || !strings.Contains(warnings[0], "install nftables") {
 		t.Errorf("Up: %q, %v", warnings, err)
 	}
+
 	s := up1(t, cfg)
 	check(t, "VIPs", cfg.VIPs, s.VIPs)
 	check(t, "quiet ports", []uint16(nil), s.QuietPorts)
@@ -145,12 +155,14 @@ func TestQuietPortsOverOlderPins(t *testing.T) {
 	cfg := newQuietServer(t)
 	older := Config{VIPs: cfg.VIPs, Record: cfg.Record, ClampMSS: true}
 	up1(t, older)
+
 	err := pins.With(pins.RealServer, false, func(folder string) error {
 		return errors.Join(os.Remove(filepath.Join(folder, "quiet")), os.Remove(filepath.Join(folder, "quieted")))
 	})
 	if _, errStatus := ReadStatus(cfg.Record); err != nil || errStatus != nil {
 		t.Fatal(err, errStatus)
 	}
+
 	check(t, "ports", cfg.QuietPorts, up1(t, cfg).QuietPorts)
 }
 

@@ -41,14 +41,17 @@ func Up(cfg Config) (warnings []string, err error) {
 	if cfg, err = cfg.complete(); err != nil {
 		return nil, err
 	}
+
 	before, err := readRecord(cfg.Record)
 	if err != nil {
 		return nil, err
 	}
+
 	present, err := kernel{}.vips()
 	if err != nil {
 		return nil, err
 	}
+
 	rec := before
 	warnings, err = upTunnel(cfg, &rec)
 	if err != nil && len(cfg.QuietPorts) > 0 {
@@ -63,9 +66,11 @@ func Up(cfg Config) (warnings []string, err error) {
 	if err == nil {
 		err = saveConfig(cfg)
 	}
+
 	if first := before.Tunnel == "" && len(before.VIPs) == 0; err != nil && first {
 		err = errors.Join(err, undo(cfg, rec, present))
 	}
+
 	return warnings, err
 }
 
@@ -77,9 +82,11 @@ func upEarly(h host, cfg Config) error {
 	if err := cfg.Check(); err != nil {
 		return err
 	}
+
 	if rec, err := readRecord(cfg.Record); err != nil || len(rec.VIPs) > 0 {
 		return err
 	}
+
 	return up(h, cfg)
 }
 
@@ -90,9 +97,11 @@ func undo(cfg Config, made record, present []netip.Addr) error {
 		rec.VIPs = difference(rec.VIPs, present)
 		err = rec.write(cfg.Record)
 	}
+
 	if err = errors.Join(err, Detach(), removeDevices(made.Devices), removeRules(made)); err != nil {
 		return fmt.Errorf("undo: %w", err)
 	}
+
 	return down(kernel{}, Config{Record: cfg.Record})
 }
 
@@ -103,15 +112,19 @@ func Down(cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	if err := Detach(); err != nil {
 		return err
 	}
+
 	if err := removeDevices(rec.Devices); err != nil {
 		return err
 	}
+
 	if err := removeRules(rec); err != nil {
 		return err
 	}
+
 	return down(kernel{}, cfg)
 }
 
@@ -122,42 +135,52 @@ func upTunnel(asked Config, rec *record) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	before := rec.Devices
 	wanted := devices{}
+
 	if cfg.rules != nil { // before the devices that they guard
 		if err := cfg.rules.install(); err != nil {
 			return nil, err
 		}
+
 		rec.Rules = cfg.rules
 		if err := rec.write(cfg.Record); err != nil {
 			return nil, err
 		}
 	}
+
 	if cfg.Tunnel == Kernel {
 		warnings, wanted, err = makeDevices(cfg.Ports, before)
 		if err != nil {
 			return warnings, errors.Join(err, removeDevices(wanted.without(before)))
 		}
+
 		rec.Devices = before.with(wanted)
 		if err := rec.write(cfg.Record); err != nil {
 			return warnings, err
 		}
 	}
+
 	if err := upPrograms(cfg.Config, rec); err != nil {
 		return warnings, err
 	}
+
 	if err := removeDevices(before.without(wanted)); err != nil {
 		return warnings, err
 	}
+
 	if cfg.rules == nil {
 		if err := removeRules(*rec); err != nil {
 			return warnings, err
 		}
 	}
+
 	rec.Devices = wanted
 	rec.Tunnel = cfg.Tunnel
 	rec.Rules = cfg.rules
 	rec.Quiet = asked.QuietPorts
+
 	return slices.Concat(cfg.warnings, warnings, hookWarnings(cfg.Config, rec.Hooks)), rec.write(cfg.Record)
 }
 
@@ -166,10 +189,12 @@ func upWithoutQuietPorts(cfg Config, rec *record, cause error) (warnings []strin
 	if _, err := pins.DirectorInterfaces(cfg.Interfaces); err != nil && len(cfg.Interfaces) > 0 {
 		return nil, cause // the mistake is in the Config
 	}
+
 	cfg.QuietPorts = nil
 	if warnings, err = upTunnel(cfg, rec); err != nil {
 		return warnings, err
 	}
+
 	return append(warnings, "the quiet ports have no effect, so a closed port refuses its clients: "+cause.Error()), nil
 }
 
@@ -202,15 +227,18 @@ func up(h host, cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	present, err := h.vips()
 	if err != nil {
 		return err
 	}
+
 	if slices.ContainsFunc(cfg.VIPs, netip.Addr.Is4) {
 		if err := suppressARP(h, &rec, cfg.Record); err != nil {
 			return err
 		}
 	}
+
 	for _, vip := range rec.VIPs {
 		if !slices.Contains(cfg.VIPs, vip) && slices.Contains(present, vip) {
 			if err := h.deleteVIP(vip); err != nil {
@@ -218,10 +246,12 @@ func up(h host, cfg Config) error {
 			}
 		}
 	}
+
 	rec.VIPs = cfg.VIPs
 	if err := rec.write(cfg.Record); err != nil {
 		return err
 	}
+
 	for _, vip := range cfg.VIPs {
 		if slices.Contains(present, vip) {
 			continue
@@ -230,11 +260,12 @@ func up(h host, cfg Config) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// suppressARP sets the ARP sysctls, after saving their old values in the file at path, for Down to restore. A value that an
-// earlier Up saved is kept, because that is the one from before Drover.
+// suppressARP sets the ARP sysctls, after saving their old values in the file at path, for Down to
+// restore. A value that an earlier Up saved is kept, because that is the one from before Drover.
 func suppressARP(h host, rec *record, path string) error {
 	wanted := map[string]string{}
 	for _, s := range arpSysctls {
@@ -242,22 +273,27 @@ func suppressARP(h host, rec *record, path string) error {
 		if err != nil {
 			return err
 		}
+
 		wanted[s.name] = s.safe[0]
 		if slices.Contains(s.safe, old) {
 			wanted[s.name] = old
 		}
+
 		if _, known := rec.Sysctls[s.name]; !known {
 			rec.Sysctls[s.name] = old
 		}
 	}
+
 	if err := rec.write(path); err != nil {
 		return err
 	}
+
 	for _, s := range arpSysctls {
 		if err := h.setSysctl(s.name, wanted[s.name]); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -266,26 +302,32 @@ func down(h host, cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	present, err := h.vips()
 	if err != nil {
 		return err
 	}
+
 	var failed []error
 	for _, vip := range present {
 		if slices.Contains(cfg.VIPs, vip) || slices.Contains(rec.VIPs, vip) {
 			failed = append(failed, h.deleteVIP(vip))
 		}
 	}
+
 	if err := errors.Join(failed...); err != nil {
 		return fmt.Errorf("ARP stays suppressed: %w", err)
 	}
+
 	for _, s := range slices.Backward(arpSysctls) {
 		if old, known := rec.Sysctls[s.name]; known {
 			failed = append(failed, h.setSysctl(s.name, old))
 		}
 	}
+
 	if err := errors.Join(failed...); err != nil {
 		return err
 	}
+
 	return removeRecord(cfg.Record)
 }

@@ -142,10 +142,12 @@ func TestDownKeepsARPSuppressedWhileAVIPStays(t *testing.T) {
 	must.NoError(t, up(h, cfg))
 	h.taken()
 	h.refuse = "delete 192.0.2.100"
+
 	err := down(h, cfg)
 	if err == nil {
 		t.Fatal("down succeeded although the VIP could not be deleted")
 	}
+
 	check(t, "error", "ARP stays suppressed: refused", err.Error())
 	check(t, "changes", []string{"delete 192.0.2.100"}, h.taken())
 	if _, err := os.Stat(cfg.Record); err != nil {
@@ -158,6 +160,7 @@ func TestKernel(t *testing.T) {
 	inNewNamespace(t)
 	cfg := Config{VIPs: []netip.Addr{vip4, vip6}, Record: filepath.Join(t.TempDir(), "record")}
 	before := dump(t)
+
 	wantUp := `arp_ignore 1
 arp_announce 2
 lo 127.0.0.1/8
@@ -165,16 +168,19 @@ lo 192.0.2.100/32
 lo 2001:db8:2::100/128 nodad noprefixroute deprecated
 lo ::1/128
 `
+
 	for _, round := range []string{"up", "up again"} {
 		if _, err := Up(cfg); err != nil {
 			t.Fatal(err)
 		}
 		check(t, round, wantUp, dump(t))
 	}
+
 	for _, round := range []string{"down", "down again"} {
 		must.NoError(t, Down(cfg))
 		check(t, round, before, dump(t))
 	}
+
 	if _, err := os.Stat(cfg.Record); !os.IsNotExist(err) {
 		t.Errorf("record after down: %v, want it gone", err)
 	}
@@ -185,6 +191,7 @@ func inNewNamespace(t *testing.T) {
 	runtime.LockOSThread()
 	old, err := netns.Get()
 	must.NoError(t, err)
+
 	fresh, err := netns.New()
 	if err != nil {
 		t.Fatalf("make a network namespace (needs root): %v", err)
@@ -195,9 +202,11 @@ func inNewNamespace(t *testing.T) {
 			t.Error(err) // the thread stays locked and dies with the test
 			return
 		}
+
 		old.Close()
 		runtime.UnlockOSThread()
 	})
+
 	lo, err := netlink.LinkByName("lo")
 	must.NoError(t, err)
 	must.NoError(t, netlink.LinkSetUp(lo))
@@ -206,14 +215,17 @@ func inNewNamespace(t *testing.T) {
 // dump returns the ARP sysctls and the addresses of lo, a line each.
 func dump(t *testing.T) string {
 	t.Helper()
+
 	var text strings.Builder
 	for _, name := range []string{"arp_ignore", "arp_announce"} {
 		value, err := kernel{}.sysctl("net/ipv4/conf/all/" + name)
 		must.NoError(t, err)
 		fmt.Fprintf(&text, "%s %s\n", name, value)
 	}
+
 	lo, err := netlink.LinkByName("lo")
 	must.NoError(t, err)
+
 	var lines []string
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		addrs, err := netlink.AddrList(lo, family)
@@ -222,11 +234,13 @@ func dump(t *testing.T) string {
 		for _, a := range addrs {
 			lines = append(lines, "lo "+a.IPNet.String()+flagWords(a.Flags))
 		}
+
 		slices.Sort(lines)
 		for _, line := range lines {
 			text.WriteString(line + "\n")
 		}
 	}
+
 	return text.String()
 }
 
@@ -241,6 +255,7 @@ func flagWords(flags int) string {
 			words += f.word
 		}
 	}
+
 	return words
 }
 
@@ -249,10 +264,12 @@ func TestStatusOfNone(t *testing.T) {
 	inNewNamespace(t)
 	run := filepath.Join(t.TempDir(), "run")
 	t.Setenv("DROVER_RUN", run)
+
 	path, err := DefaultRecord()
 	must.NoError(t, err)
 	status, err := ReadStatus(path)
 	must.NoError(t, err)
+
 	text, err := json.Marshal(status)
 	must.NoError(t, err)
 	check(t, "status", `{"vips":[],"tunnel":"none","ports":[],"devices":[],"interfaces":[],"mss4":0,"mss6":0,`+
@@ -267,16 +284,20 @@ func TestForget(t *testing.T) {
 	inNewNamespace(t)
 	run := filepath.Join(t.TempDir(), "run")
 	t.Setenv("DROVER_RUN", run)
+
 	path, err := DefaultRecord()
 	must.NoError(t, err)
 	if _, err := Up(Config{VIPs: []netip.Addr{vip4}, Record: path}); err != nil {
 		t.Fatal(err)
 	}
+
 	cookie, err := namespace.Cookie()
 	must.NoError(t, err)
+
 	for range 2 { // the second finds nothing
 		must.NoError(t, Forget(cookie))
 	}
+
 	if _, err := os.Stat(run); !os.IsNotExist(err) {
 		t.Errorf("run folder: %v, want none", err)
 	}

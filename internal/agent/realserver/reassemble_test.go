@@ -21,14 +21,17 @@ const outerHeaders = 14 + 20
 // newFragmentRig returns a rig whose packets all come on one CPU. The thread ends with the test.
 func newFragmentRig(t *testing.T) *rig {
 	t.Helper()
+
 	runtime.LockOSThread()
 	var allowed, one unix.CPUSet
 	must.NoError(t, unix.SchedGetaffinity(0, &allowed))
+
 	for cpu := 0; one.Count() == 0; cpu++ {
 		if allowed.IsSet(cpu) {
 			one.Set(cpu)
 		}
 	}
+
 	must.NoError(t, unix.SchedSetaffinity(0, &one))
 	return newRig(t)
 }
@@ -47,9 +50,11 @@ func fragmentOf(whole []byte, id uint16, from, to int) []byte {
 	if outerHeaders+to < len(whole) {
 		offset |= 0x2000
 	}
+
 	binary.BigEndian.PutUint16(f[16:], uint16(20+to-from))
 	binary.BigEndian.PutUint16(f[18:], id)
 	binary.BigEndian.PutUint16(f[20:], offset)
+
 	return append(f, make([]byte, max(60-len(f), 0))...) // Ethernet's padding
 }
 
@@ -65,15 +70,18 @@ func fragments(whole []byte, id uint16, at ...int) (all [][]byte) {
 // delivered runs the frames, and returns those that the host gets.
 func (r *rig) delivered(frames ...[]byte) (all [][]byte) {
 	r.t.Helper()
+
 	for _, f := range frames {
 		if verdict, out := r.run(f); verdict == xdpPass {
 			all = append(all, out)
 		}
 	}
+
 	return all
 }
 
-// TestReassemble cuts each kind of tunnel packet at random places. Fragments that overtake the first one go to the host too.
+// TestReassemble cuts each kind of tunnel packet at random places. Fragments that overtake the
+// first one go to the host too.
 func TestReassemble(t *testing.T) {
 	r := newFragmentRig(t)
 	random := rand.New(rand.NewPCG(1, 2))
@@ -87,10 +95,12 @@ func TestReassemble(t *testing.T) {
 				for at := 64 + 8*random.IntN(8); at < len(whole)-outerHeaders; at += 8 + 8*random.IntN(100) {
 					cuts = append(cuts, at)
 				}
+
 				id++
 				all := fragments(whole, id, cuts...)
 				first := all[0]
 				random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+
 				early := all[:slices.IndexFunc(all, func(f []byte) bool { return &f[0] == &first[0] })]
 				want := slices.Concat(early, [][]byte{frame(t, in, packet)})
 				check(t, fmt.Sprintf("%s, %s, cut at %v", w.name, in.name, cuts), want, r.delivered(all...))
@@ -109,6 +119,7 @@ func TestOddFragments(t *testing.T) {
 	garbled := edit(fragmentOf(whole, 1, 392, 800), 100, 0xee)
 	hosts := fragments(edit(tunnels[1].wrap(t, v4, v4, 0, packet), 36, 1), 13, 400, 800) // UDP to another port, in a's buffer
 	noVIP := fragments(tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.server, 0, 1000)), 1, 400)
+
 	long := fragments(tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.vip, 0, longestPayload-39)), 1, 1000)
 	longest := inner(t, v4, v4.vip, 0, longestPayload-40)
 	stranger := edit(slices.Clone(a[2]), 29, 99)

@@ -33,23 +33,28 @@ func readRecord(path string) (record, error) {
 	if err != nil {
 		return rec, fmt.Errorf("read record: %w", err)
 	}
+
 	if err := json.Unmarshal(text, &rec); err != nil {
 		return rec, fmt.Errorf("read record %s: %w", path, err)
 	}
+
 	if rec.Sysctls == nil {
 		rec.Sysctls = map[string]string{}
 	}
+
 	return rec, nil
 }
 
-// write replaces the record file atomically, because a truncated one would lose the values to restore. It creates the
-// folder, and retries if another process removes that while it is empty. It doesn't use atomicfile: Forget must know the
-// temporary name, and a record needs no flush, because it is void after a reboot.
+// write replaces the record file atomically, because a truncated one would lose the values to
+// restore. It creates the folder, and retries if another process removes that while it is empty. It
+// doesn't use atomicfile: Forget must know the temporary name, and a record needs no flush, because
+// it is void after a reboot.
 func (r record) write(path string) error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write record: %w", err)
 	}
+
 	err = fs.ErrNotExist
 	for errors.Is(err, fs.ErrNotExist) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -57,12 +62,15 @@ func (r record) write(path string) error {
 		}
 		err = os.WriteFile(path+".new", append(text, '\n'), 0o644)
 	}
+
 	if err != nil {
 		return fmt.Errorf("write record: %w", err)
 	}
+
 	if err := os.Rename(path+".new", path); err != nil {
 		return fmt.Errorf("write record: %w", err)
 	}
+
 	return nil
 }
 

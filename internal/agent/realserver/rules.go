@@ -20,8 +20,9 @@ import (
 // rulesTable is our nftables table. It is always replaced whole.
 const rulesTable = "drover_realserver"
 
-// rules do by nftables what our programs do on a newer kernel: they clamp the MSS, keep closed ports quiet, and let only
-// packets for a VIP out of a tunnel. The record keeps the exported fields.
+// rules do by nftables what our programs do on a newer kernel: they clamp the MSS, keep closed
+// ports quiet, and let only packets for a VIP out of a tunnel. The record keeps the exported
+// fields.
 type rules struct {
 	MSS4  uint32   `json:"mss4,omitempty"`
 	MSS6  uint32   `json:"mss6,omitempty"`
@@ -39,11 +40,13 @@ func tunnelNames(before devices) (names []string) {
 		if kind.existing == "" {
 			continue
 		}
+
 		device, err := netlink.LinkByName(kind.existing)
 		if err != nil || device.Attrs().Flags&net.FlagUp == 0 || slices.Contains(before.Raised, kind.existing) {
 			names = append(names, kind.existing)
 		}
 	}
+
 	return names
 }
 
@@ -53,26 +56,32 @@ func (r *rules) clamp(cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	own, err := ownAddresses(cfg.VIPs)
 	if err != nil {
 		return err
 	}
+
 	sizes, err := cfg.segmentSizes(interfaces, own)
 	r.MSS4 = sizes.v4
 	r.MSS6 = sizes.v6
+
 	for _, i := range interfaces {
 		r.clamped = append(r.clamped, strconv.Itoa(i.Index))
 	}
+
 	return err
 }
 
-// script returns the input for nft that installs the rules in one transaction, or removes them if r is nil. The counters
-// of clamped SYNs and dropped resets start at the given values. The syntax is that of nft 0.9.
+// script returns the input for nft that installs the rules in one transaction, or removes them if r
+// is nil. The counters of clamped SYNs and dropped resets start at the given values. The syntax is
+// that of nft 0.9.
 func (r *rules) script(clamped, quieted uint64) string {
 	text := fmt.Sprintf("add table inet %s\ndelete table inet %[1]s\n", rulesTable)
 	if r == nil {
 		return text
 	}
+
 	var in, out, quiet string
 	for _, vip := range r.vips {
 		family := "ip"
@@ -81,6 +90,7 @@ func (r *rules) script(clamped, quieted uint64) string {
 			family = "ip6"
 			mss = r.MSS6
 		}
+
 		in += fmt.Sprintf("%s daddr %s accept\n", family, vip)
 		if len(r.Quiet) > 0 {
 			quiet += quietRule(family, vip.String(), r.Quiet)
@@ -90,6 +100,7 @@ func (r *rules) script(clamped, quieted uint64) string {
 				"tcp option maxseg size set %[4]d\n", family, vip, strings.Join(r.clamped, ", "), mss)
 		}
 	}
+
 	text += fmt.Sprintf("table inet %s {\ncounter clamped { packets %d bytes 0 }\n", rulesTable, clamped)
 	if len(r.tunnels) > 0 { // before connection tracking and NAT
 		text += fmt.Sprintf("chain tunnels {\ntype filter hook prerouting priority -310;\n%siifname { \"%s\" } drop\n}\n",
@@ -99,8 +110,10 @@ func (r *rules) script(clamped, quieted uint64) string {
 		text += "chain clamp {\ntype filter hook postrouting priority -150;\n" + out + "}\n"
 	}
 	if quiet != "" { // after NAT, which gives a container's reset the VIP as its source
-		text += fmt.Sprintf("counter quieted { packets %d bytes 0 }\nchain quiet {\ntype filter hook postrouting priority 200;\n%s}\n", quieted, quiet)
+		text += fmt.Sprintf("counter quieted { packets %d bytes 0 }\nchain quiet {\ntype filter hook postrouting priority 200;\n%s}\n",
+			quieted, quiet)
 	}
+
 	return text + "}\n"
 }
 
@@ -109,8 +122,10 @@ func (r *rules) install() error {
 	if r == nil && !hasRules() {
 		return nil
 	}
+
 	cmd := exec.Command("nft", "-f", "-")
 	cmd.Stdin = strings.NewReader(r.script(ruleCounter("clamped"), ruleCounter("quieted")))
+
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, exec.ErrNotFound) {
 		return errors.New("on this kernel, the tunnel xdp, the MSS clamp and quiet ports need nft: install nftables")
@@ -119,6 +134,7 @@ func (r *rules) install() error {
 		line, _, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 		return fmt.Errorf("change the nftables table %s: %w: %s", rulesTable, err, line)
 	}
+
 	return nil
 }
 

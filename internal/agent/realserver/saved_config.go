@@ -19,12 +19,15 @@ func SavedConfig(path string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
+
 	cfg := *rec.Config
 	cfg.Interfaces = rec.Roster.follow(cfg.Interfaces)
 	cfg.Record = path
+
 	if cfg.Tunnel == XDP {
 		cfg.Hook = rec.Hooks.Asked
 	}
+
 	return cfg, nil
 }
 
@@ -34,6 +37,7 @@ func saveConfig(cfg Config) error {
 	if err != nil {
 		return err
 	}
+
 	rec.Config = &cfg
 	rec.Roster = rosterOf(cfg)
 	return rec.write(cfg.Record)
@@ -62,15 +66,18 @@ func (c Config) over(old Config) Config {
 	if c.Tunnel == "" || c.Tunnel == None {
 		c.Tunnel = old.Tunnel
 	}
+
 	if !c.ClampMSS {
 		c.ClampMSS = old.ClampMSS
 		c.MSS = old.MSS
 	}
+
 	c.VIPs = union(old.VIPs, c.VIPs)
 	c.Ports = union(old.Ports, c.Ports)
 	c.Sources = union(old.Sources, c.Sources)
 	c.Interfaces = union(old.Interfaces, c.Interfaces)
 	c.QuietPorts = union(old.QuietPorts, c.QuietPorts)
+
 	return c
 }
 

@@ -33,6 +33,7 @@ func (c Config) segmentSizes(interfaces []pins.Interface, own []netip.Addr) (lim
 		}
 		mtu = min(mtu, device.Attrs().MTU)
 	}
+
 	return c.sizesOf(mtu, own)
 }
 
@@ -45,17 +46,21 @@ func (c Config) sizesOf(mtu int, own []netip.Addr) (limits, error) {
 	if c.MSS != 0 {
 		return limits{uint32(c.MSS), uint32(c.MSS)}, nil
 	}
+
 	outer := header4
 	if slices.ContainsFunc(own, netip.Addr.Is6) {
 		outer = header6
 	}
+
 	if len(c.Ports) > 0 {
 		outer += headersGUE
 	} else {
 		outer += headersGRE
 	}
+
 	if mtu-outer-header6-headerTCP < minMSS {
 		return limits{}, fmt.Errorf("an MTU of %d is too small for %d bytes of tunnel headers", mtu, outer)
 	}
+
 	return limits{uint32(mtu - outer - header4 - headerTCP), uint32(mtu - outer - header6 - headerTCP)}, nil
 }

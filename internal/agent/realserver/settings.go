@@ -16,9 +16,14 @@ func Kind() daemon.Kind {
 
 // settings are the keywords of the block realserver.
 var settings = keyword.Table[Config]{
-	addresses("vip", "the address of a virtual service; may be repeated", func(c *Config) *[]netip.Addr { return &c.VIPs }),
+	addresses("vip", "the address of a virtual service; may be repeated", func(c *Config) *[]netip.Addr {
+		return &c.VIPs
+	}),
 	keyword.Of("tunnel", "none|xdp|kernel", "how packets are taken out of tunnels: none for direct routing, xdp by Drover's own program, kernel by the kernel's devices",
-		func(l *keyword.Line) (Tunnel, error) { text, err := l.Text(); return Tunnel(text), err },
+		func(l *keyword.Line) (Tunnel, error) {
+			text, err := l.Text()
+			return Tunnel(text), err
+		},
 		func(c *Config) *Tunnel { return &c.Tunnel }),
 	{Name: "tunnel_port", Repeats: true, Values: "PORT", Help: "a UDP port of GUE tunnels; may be repeated", Read: func(c *Config, l *keyword.Line) error {
 		port, err := l.Number(1, 65535)
@@ -27,13 +32,18 @@ var settings = keyword.Table[Config]{
 		}
 		return err
 	}},
-	addresses("director", "accept tunnels from this address alone; may be repeated; with tunnel xdp", func(c *Config) *[]netip.Addr { return &c.Sources }),
-	keyword.Texts("interface", "NAME...", "for tunnels and clients; default: those that fit", func(c *Config) *[]string { return &c.Interfaces }),
+	addresses("director", "accept tunnels from this address alone; may be repeated; with tunnel xdp", func(c *Config) *[]netip.Addr {
+		return &c.Sources
+	}),
+	keyword.Texts("interface", "NAME...", "for tunnels and clients; default: those that fit", func(c *Config) *[]string {
+		return &c.Interfaces
+	}),
 	{Name: "clamp_mss", Values: "[BYTES]", Help: "lower the segment size in SYN-ACKs to what fits into the tunnel, or to a size", Read: func(c *Config, l *keyword.Line) error {
 		c.ClampMSS = true
 		if !l.HasValue() {
 			return nil
 		}
+
 		var err error
 		c.MSS, err = l.Number(minMSS, maxMSS)
 		return err
@@ -41,8 +51,8 @@ var settings = keyword.Table[Config]{
 	{Name: "quiet_ports", Repeats: true, Values: "PORT...", Read: readQuietPorts, Help: "TCP ports on which a VIP refuses no client while nothing listens, so that a director with quick_probe can pick another server"},
 }
 
-// addresses defines a keyword of drover.conf that takes one IP address and may be repeated. Each use appends to the list
-// that the function at returns.
+// addresses defines a keyword of drover.conf that takes one IP address and may be repeated. Each
+// use appends to the list that the function at returns.
 func addresses(name, help string, at func(*Config) *[]netip.Addr) keyword.Row[Config] {
 	return keyword.Row[Config]{Name: name, Repeats: true, Values: "ADDRESS", Help: help, Read: func(c *Config, l *keyword.Line) error {
 		a, err := l.Address()

@@ -35,9 +35,9 @@ type Status struct {
 	Gone     []string `json:"-"` // those that were named for tunnels, and don't exist
 }
 
-// DefaultRecord returns the path of the file in which Up records its changes to the calling thread's network namespace:
-// /run/drover/realserver/<namespace cookie>, unless DROVER_RUN replaces /run/drover. Up creates the folder and Down leaves
-// it. ForgetFolder removes it if it is empty.
+// DefaultRecord returns the path of the file in which Up records its changes to the calling
+// thread's network namespace: /run/drover/realserver/<namespace cookie>, unless DROVER_RUN replaces
+// /run/drover. Up creates the folder and Down leaves it. ForgetFolder removes it if it is empty.
 func DefaultRecord() (string, error) {
 	cookie, err := namespace.Cookie()
 	if err != nil {
@@ -50,8 +50,8 @@ func recordOf(cookie uint64) string {
 	return filepath.Join(recordFolder(), strconv.FormatUint(cookie, 10))
 }
 
-// Forget deletes the file that lists what Up changed in the network namespace with the given cookie. It is for a namespace
-// that is deleted without a call of Down.
+// Forget deletes the file that lists what Up changed in the network namespace with the given
+// cookie. It is for a namespace that is deleted without a call of Down.
 func Forget(cookie uint64) error {
 	defer ForgetFolder()
 	return errors.Join(removeRecord(recordOf(cookie)), removeRecord(recordOf(cookie)+".new"))
@@ -59,8 +59,8 @@ func Forget(cookie uint64) error {
 
 func recordFolder() string { return filepath.Join(pins.RunFolder(), "realserver") }
 
-// ForgetFolder removes /run/drover/realserver, where Up records its changes, and then /run/drover, each only if it is empty.
-// DROVER_RUN may name another folder in place of /run/drover.
+// ForgetFolder removes /run/drover/realserver, where Up records its changes, and then /run/drover,
+// each only if it is empty. DROVER_RUN may name another folder in place of /run/drover.
 func ForgetFolder() {
 	_ = os.Remove(recordFolder())
 	_ = os.Remove(pins.RunFolder())
@@ -73,9 +73,11 @@ func ReadStatus(recordPath string) (*Status, error) {
 		return nil, err
 	}
 	s := &Status{
-		Tunnel: rec.Tunnel, Ports: append([]uint16{}, rec.Devices.Ports...),
+		Tunnel:     rec.Tunnel,
+		Ports:      append([]uint16{}, rec.Devices.Ports...),
 		Devices:    append(append([]string{}, rec.Devices.Made...), rec.Devices.Raised...),
-		Interfaces: []pins.Interface{}, Counters: []Counter{},
+		Interfaces: []pins.Interface{},
+		Counters:   []Counter{},
 	}
 	if s.Tunnel != Kernel { // trust the attached programs, not the record
 		s.Tunnel = None

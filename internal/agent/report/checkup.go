@@ -22,8 +22,10 @@ func checkupHandler(look func(context.Context, *examine.Report, checkup.Options)
 			http.Error(w, "expected services in JSON", http.StatusBadRequest)
 			return
 		}
+
 		running.Lock()
 		defer running.Unlock()
+
 		var answer wire.Findings
 		report := examine.NewReport()
 		for _, mode := range []checkup.Mode{checkup.DR, checkup.TUN, checkup.NAT} {
@@ -33,9 +35,14 @@ func checkupHandler(look func(context.Context, *examine.Report, checkup.Options)
 				}
 			}
 		}
+
 		for i := range min(len(report.Findings), wire.MaxFaults) {
-			answer.Faults = append(answer.Faults, status.Fault{Code: report.Findings[i].Code, Values: report.Findings[i].Values})
+			answer.Faults = append(answer.Faults, status.Fault{
+				Code:   report.Findings[i].Code,
+				Values: report.Findings[i].Values,
+			})
 		}
+
 		control.Answer(w, http.StatusOK, answer)
 	}
 }

@@ -34,6 +34,7 @@ type disks struct {
 func (d *disks) read(every time.Duration, check func() []status.Values) []status.Values {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if !d.looking && time.Since(d.looked) >= every {
 		d.looking = true
 		go func() {
@@ -45,6 +46,7 @@ func (d *disks) read(every time.Duration, check func() []status.Values) []status
 			d.looked = time.Now()
 		}()
 	}
+
 	return d.found
 }
 
@@ -55,12 +57,14 @@ func writtenPaths(m *order.Machine) []string {
 	for i := range m.Files.Trees {
 		paths = append(paths, string(m.Files.Trees[i].Path))
 	}
+
 	if b := m.Backup; b != nil {
 		paths = append(append(paths, b.Work), b.Folders...)
 		if b.MariaDB != nil {
 			paths = append(paths, b.MariaDB.Data)
 		}
 	}
+
 	return paths
 }
 
@@ -70,19 +74,30 @@ func fullDisks(paths []string) (full []status.Values) {
 	for _, path := range paths {
 		var file unix.Stat_t
 		var fs unix.Statfs_t
-		if !filepath.IsAbs(path) || unix.Stat(path, &file) != nil || slices.Contains(seen, file.Dev) || unix.Statfs(path, &fs) != nil {
+		if !filepath.IsAbs(path) ||
+			unix.Stat(path, &file) != nil ||
+			slices.Contains(seen, file.Dev) ||
+			unix.Statfs(path, &fs) != nil {
 			continue
 		}
+
 		seen = append(seen, file.Dev)
+
 		if share, command := fullness(&fs); share >= fullDisk {
-			full = append(full, status.Values{"path": path, "percent": fmt.Sprintf("%.0f", 100*share), "command": command})
+			full = append(full, status.Values{
+				"path":    path,
+				"percent": fmt.Sprintf("%.0f", 100*share),
+				"command": command,
+			})
 		}
 	}
+
 	return full
 }
 
-// fullness returns the fraction of a file system's space or inodes that is in use, as df counts it, and the df command that
-// shows it. It counts inodes if they are nearly used up, or if plenty of space is free. A read-only file system gives 0.
+// fullness returns the fraction of a file system's space or inodes that is in use, as df counts it,
+// and the df command that shows it. It counts inodes if they are nearly used up, or if plenty of
+// space is free. A read-only file system gives 0.
 func fullness(fs *unix.Statfs_t) (share float64, command string) {
 	of := func(used, free uint64) float64 { return float64(used) / float64(max(used+free, 1)) }
 	switch inodes := of(fs.Files-min(fs.Ffree, fs.Files), fs.Ffree); {
@@ -91,5 +106,6 @@ func fullness(fs *unix.Statfs_t) (share float64, command string) {
 	case inodes >= fullDisk || fs.Bavail*uint64(fs.Frsize) >= plenty:
 		return inodes, "df -i"
 	}
+
 	return of(fs.Blocks-fs.Bfree, fs.Bavail), "df -h"
 }

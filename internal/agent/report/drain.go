@@ -48,6 +48,7 @@ func (s DrainStatus) Err() error {
 	if len(s.Directors) == 0 {
 		return errors.New("no director asks this agent: see drover machines on a director")
 	}
+
 	for _, a := range s.Directors {
 		switch {
 		case a.Drain == nil:
@@ -58,6 +59,7 @@ func (s DrainStatus) Err() error {
 			return fmt.Errorf("%s still has open connections to this server: %d", a.Name, a.Drain.Connections)
 		}
 	}
+
 	return nil
 }
 
@@ -71,8 +73,8 @@ type drain struct {
 	id       string     // empty unless a drain is requested
 	deadline time.Time
 	askers   map[route]Asker
-	// emptied has the last drain in which the forwarding director had no connection left. That director may then drop this
-	// server from its file, and stop asking.
+	// emptied has the last drain in which the forwarding director had no connection left. That
+	// director may then drop this server from its file, and stop asking.
 	emptied map[service]string
 }
 
@@ -87,9 +89,11 @@ type service struct {
 func (d *drain) begin(timeout time.Duration) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.id != "" {
 		return false
 	}
+
 	d.id = rand.Text()
 	d.deadline = time.Now().Add(timeout)
 	return true
@@ -98,6 +102,7 @@ func (d *drain) begin(timeout time.Duration) bool {
 func (d *drain) cancel() (was bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	was = d.id != ""
 	d.id = ""
 	return was
@@ -112,39 +117,53 @@ func (d *drain) current() string {
 func (d *drain) receive(r route, q wire.Question) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.askers == nil {
 		d.askers = map[route]Asker{}
 		d.emptied = map[service]string{}
 	}
+
 	if q.Drain != nil && q.Drain.Connections == 0 && len(q.Drain.Kept) == 0 {
 		for _, vip := range q.Drain.Forwards {
 			d.emptied[service{vip, r.to}] = q.Drain.ID
 		}
 	}
-	d.askers[r] = Asker{Name: cmp.Or(q.Director, r.from), Address: r.from, LastSeen: time.Now(), Drain: q.Drain, Unused: q.Unused}
+
+	d.askers[r] = Asker{
+		Name:     cmp.Or(q.Director, r.from),
+		Address:  r.from,
+		LastSeen: time.Now(),
+		Drain:    q.Drain,
+		Unused:   q.Unused,
+	}
 }
 
 func (d *drain) status() DrainStatus {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	maps.DeleteFunc(d.askers, func(_ route, a Asker) bool { return time.Since(a.LastSeen) > forgetAfter })
+
 	s := DrainStatus{Leaving: d.id != "", Directors: []Asker{}}
 	for r, a := range d.askers {
 		a.Drain = d.progress(r)
 		s.Directors = append(s.Directors, a)
 	}
+
 	slices.SortFunc(s.Directors, func(a, b Asker) int { return cmp.Compare(a.Address, b.Address) })
 	return s
 }
 
 func (d *drain) confirmedBy(a Asker) bool { return a.Drain != nil && a.Drain.ID == d.id }
 
-// progress returns how far a director is with the current drain, or nil if it has not confirmed it. A synced copy can stay open
-// for 15 minutes after its connection has ended, so copies count only until the director that forwards them has reported.
+// progress returns how far a director is with the current drain, or nil if it has not confirmed it.
+// A synced copy can stay open for 15 minutes after its connection has ended, so copies count only
+// until the director that forwards them has reported.
 func (d *drain) progress(r route) *wire.DrainProgress {
 	if !d.confirmedBy(d.askers[r]) {
 		return nil
 	}
+
 	reported := d.askers[r].Drain
 	progress := &wire.DrainProgress{ID: reported.ID, Connections: reported.Connections, Kept: reported.Kept}
 	for vip, copies := range reported.Copies {
@@ -152,10 +171,12 @@ func (d *drain) progress(r route) *wire.DrainProgress {
 		for other, a := range d.askers {
 			known = known || other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip)
 		}
+
 		if known {
 			progress.Connections -= copies
 		}
 	}
+
 	return progress
 }
 
@@ -166,11 +187,13 @@ func (d *drain) wait(ctx context.Context) DrainStatus {
 	ctx, cancel := context.WithDeadline(ctx, d.deadline)
 	d.mu.Unlock()
 	defer cancel()
+
 	for ticks := time.Tick(100 * time.Millisecond); ; {
 		s := d.status()
 		if !s.Leaving || !slices.ContainsFunc(s.Directors, Asker.busy) {
 			return s
 		}
+
 		select {
 		case <-ticks:
 		case <-ctx.Done():

@@ -12,10 +12,12 @@ import (
 func TestDrainCopies(t *testing.T) {
 	const server = "192.0.2.11"
 	web := netip.MustParseAddr("192.0.2.100")
+
 	type master struct {
 		polls, id string
 		forwards  netip.Addr
 	}
+
 	for name, c := range map[string]struct {
 		masters []master
 		want    int
@@ -29,9 +31,11 @@ func TestDrainCopies(t *testing.T) {
 	} {
 		d := drain{id: "this"}
 		d.receive(route{"backup", server}, wire.Question{Drain: &wire.DrainProgress{ID: "this", Connections: 7, Copies: map[netip.Addr]int{web: 5}}})
+
 		for i, m := range c.masters {
 			d.receive(route{fmt.Sprint("master", i), m.polls}, wire.Question{Drain: &wire.DrainProgress{ID: m.id, Forwards: []netip.Addr{m.forwards}}})
 		}
+
 		for range 2 { // reading the status must not change it
 			if got := d.status().Directors[0].Drain.Connections; got != c.want {
 				t.Errorf("%s: %d connections, want %d", name, got, c.want)

@@ -41,8 +41,9 @@ func (r *draft) failed(part, reason string) {
 	r.fault(status.AgentPartFailed, part, status.Values{"part": part, "reason": reason})
 }
 
-// ownVIPs returns the VIPs of the agent's realserver block. The agent checks them in addition to the VIPs that a director
-// sends, because a director does not know the VIPs of a firewall-mark service.
+// ownVIPs returns the VIPs of the agent's realserver block. The agent checks them in addition to
+// the VIPs that a director sends, because a director does not know the VIPs of a firewall-mark
+// service.
 func ownVIPs(s daemon.Snapshot) []netip.Addr {
 	for _, part := range s.Parts {
 		if state, ok := part.Status.(realserver.PartState); ok {
@@ -57,6 +58,7 @@ func (r *draft) addLeaks(finder *realserver.LeakFinder, vips []netip.Addr) {
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		r.failed("directors", "read the ARP settings: "+err.Error())
 	}
+
 	for _, l := range leaks {
 		code := status.AnnouncesARP
 		if l.Answers {
@@ -72,6 +74,7 @@ func (r *draft) addQuietPorts(wanted []uint16, loud []netip.AddrPort, quiet func
 	if len(wanted)+len(loud) == 0 {
 		return
 	}
+
 	have, vips, err := quiet()
 	if err != nil {
 		if len(wanted) > 0 { // a kernel that is too old for quiet ports is no fault otherwise
@@ -79,11 +82,13 @@ func (r *draft) addQuietPorts(wanted []uint16, loud []netip.AddrPort, quiet func
 		}
 		return
 	}
+
 	for _, port := range wanted {
 		if !slices.Contains(have, port) {
 			r.fault(status.PortNotQuiet, fmt.Sprint(port), status.Values{"port": fmt.Sprint(port)})
 		}
 	}
+
 	for _, service := range loud {
 		for _, port := range have {
 			if slices.Contains(vips, service.Addr()) && cmp.Or(service.Port(), port) == port {
@@ -116,15 +121,18 @@ func (r *draft) addAgent(now time.Time, s daemon.Snapshot) {
 	if s.RetentionInDoubt {
 		r.fault(status.RetentionInDoubt, "", status.Values{"file": s.Config})
 	}
+
 	for _, part := range s.Parts {
 		if part.State == "off" {
 			continue
 		}
+
 		r.Parts = append(r.Parts, status.AgentPart{Name: part.Name, State: part.State})
 		if part.State != "running" {
 			r.failed(part.Name, cmp.Or(part.Error, "it is "+part.State))
 			continue
 		}
+
 		switch s := part.Status.(type) {
 		case realserver.PartState:
 			r.Repairs = s.Healed
@@ -157,21 +165,38 @@ func (r *draft) addTree(t *filesync.TreeStatus) {
 	case t.Drift > 0 && !t.Shared: // in a shared tree, drift is a deletion that will be sent in a moment
 		r.fault(status.FilesChanged, t.Name, status.Values{"tree": t.Name, "count": fmt.Sprint(t.Drift)})
 	}
+
 	if n := t.Undone; n.Count > 0 {
-		r.fault(status.FilesUndone, t.Name, status.Values{"tree": t.Name, "count": fmt.Sprint(n.Count), "path": n.Path.String()})
+		r.fault(status.FilesUndone, t.Name, status.Values{
+			"tree":  t.Name,
+			"count": fmt.Sprint(n.Count),
+			"path":  n.Path.String(),
+		})
 	}
+
 	if n := t.Conflicts; n.Count > 0 {
-		r.fault(status.FilesConflict, t.Name, status.Values{"tree": t.Name, "count": fmt.Sprint(n.Count), "path": n.Path.String()})
+		r.fault(status.FilesConflict, t.Name, status.Values{
+			"tree":  t.Name,
+			"count": fmt.Sprint(n.Count),
+			"path":  n.Path.String(),
+		})
 	}
+
 	if n := t.Rescued; n.Count > 0 {
-		r.fault(status.FilesRescued, t.Name, status.Values{"tree": t.Name, "count": fmt.Sprint(n.Count), "path": n.Path.String()})
+		r.fault(status.FilesRescued, t.Name, status.Values{
+			"tree":  t.Name,
+			"count": fmt.Sprint(n.Count),
+			"path":  n.Path.String(),
+		})
 	}
+
 	if t.Stays != "" {
 		r.fault(status.FilesOriginStays, t.Name, status.Values{"tree": t.Name, "reason": t.Stays})
 	}
 	if len(t.Warnings) > 0 && t.Problem == "" {
 		r.fault(status.FilesFailed, t.Name, status.Values{"tree": t.Name, "reason": t.Warnings[0]})
 	}
+
 	for _, s := range t.Servers {
 		values := status.Values{"tree": t.Name, "server": s.Name, "reason": ""}
 		if s.State == filesync.Away || s.State == filesync.Failing {
@@ -179,12 +204,14 @@ func (r *draft) addTree(t *filesync.TreeStatus) {
 		} else if s.Behind < farBehind.Seconds() {
 			continue
 		}
+
 		r.fault(status.FilesBehind, t.Name+" "+s.Name, values)
 	}
 }
 
 func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 	r.Database = s
+
 	for i, p := range s.Problems {
 		code := status.DatabaseAtRisk
 		if i == 0 && s.Primary != "" && (s.Writes == mariadb.WritesStopped || s.Writes == mariadb.WritesWaiting) { // the primary's comes first
@@ -193,14 +220,17 @@ func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 		if p.Server == "this server" {
 			p.Server, p.Text = r.Name, strings.Replace(p.Text, p.Server, r.Name, 1)
 		}
+
 		values := status.Values{"server": p.Server, "kind": p.Kind, "reason": p.Text, "advice": p.Cure}
 		if code == status.DatabaseStopped && s.Failover != nil && s.Failover.Reason != "" {
 			values["waits"] = s.Failover.Reason
 		}
+
 		at := slices.IndexFunc(s.Servers, func(m wire.DatabaseServer) bool { return m.Name == p.Server })
 		if at >= 0 && s.Servers[at].Address.IsValid() {
 			values["address"] = s.Servers[at].Address.String()
 		}
+
 		r.fault(code, p.Server+" "+p.Kind, values)
 	}
 }
@@ -210,12 +240,21 @@ func (r *draft) addBackups(s *wire.BackupState) {
 	for _, task := range slices.Sorted(maps.Keys(s.Problems)) {
 		r.fault(status.BackupFailed, task, status.Values{"task": task, "reason": s.Problems[task]})
 	}
+
 	if s.Overdue {
-		r.fault(status.BackupOverdue, s.Repository, status.Values{"repository": s.Repository, "time": s.Last.Time.UTC().Format("2006-01-02 15:04 MST")})
+		r.fault(status.BackupOverdue, s.Repository, status.Values{
+			"repository": s.Repository,
+			"time":       s.Last.Time.UTC().Format("2006-01-02 15:04 MST"),
+		})
 	}
+
 	if s.Incomplete != nil {
-		r.fault(status.BackupIncomplete, s.Repository, status.Values{"repository": s.Repository, "reason": strings.Join(s.Incomplete.Lacks, "; ")})
+		r.fault(status.BackupIncomplete, s.Repository, status.Values{
+			"repository": s.Repository,
+			"reason":     strings.Join(s.Incomplete.Lacks, "; "),
+		})
 	}
+
 	switch values := (status.Values{"repository": s.Repository}); {
 	case s.Repository == "": // not read yet
 	case s.Broken > 0:

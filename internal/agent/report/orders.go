@@ -25,6 +25,7 @@ func (p *part) machine(s daemon.Snapshot) *order.Machine {
 	p.mu.Lock()
 	m := &order.Machine{Allowed: p.settings.allowed}
 	p.mu.Unlock()
+
 	for _, part := range s.Parts {
 		switch status := part.Status.(type) {
 		case wire.FilesStatus:
@@ -34,6 +35,7 @@ func (p *part) machine(s daemon.Snapshot) *order.Machine {
 		case wire.BackupState:
 			m.Backups = status
 		}
+
 		switch settings := p.host.Settings(part.Name).(type) {
 		case mariadb.Config:
 			m.MariaDB = &settings
@@ -41,12 +43,13 @@ func (p *part) machine(s daemon.Snapshot) *order.Machine {
 			m.Backup = &settings
 		}
 	}
+
 	return m
 }
 
-// machineFor returns the settings and status needed to check and run the order in q. They include the database servers
-// that other directors would send no writes to. The director that sent a switchover is skipped, because it has just checked
-// its own pools.
+// machineFor returns the settings and status needed to check and run the order in q. They include
+// the database servers that other directors would send no writes to. The director that sent a
+// switchover is skipped, because it has just checked its own pools.
 func (p *part) machineFor(q wire.Request) *order.Machine {
 	m := p.machine(p.host.Snapshot())
 	m.Unused = p.drain.status().unused(strings.TrimPrefix(q.Caller.Via, viaDirector))
@@ -56,6 +59,7 @@ func (p *part) machineFor(q wire.Request) *order.Machine {
 	if q.Deletions != nil {
 		m.Trees, _ = p.host.Part(filesync.Kind().Name).(order.Trees)
 	}
+
 	return m
 }
 
@@ -82,15 +86,20 @@ func (p *part) preflight(ctx context.Context, q wire.Request) (wire.Reply, error
 		return wire.Reply{}, err
 	}
 	defer p.preflights.Add(-1)
+
 	if p.preflights.Add(1) > mostPreflights {
 		return wire.Reply{}, errors.New("too many preflights are running: try again in a moment")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, wire.PreflightTimeout)
 	defer cancel()
+
 	plan, err := m.Preflight(ctx, q.Order)
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("the preflight took more than %v: try again, or run the command on that machine", wire.PreflightTimeout)
+		err = fmt.Errorf("the preflight took more than %v: try again, or run the command on that machine",
+			wire.PreflightTimeout)
 	}
+
 	return wire.Reply{Plan: plan}, err
 }
 
@@ -101,13 +110,16 @@ func orderHandler(do func(context.Context, wire.Request) (wire.Reply, error)) ht
 			control.Answer(w, http.StatusOK, wire.Reply{Refusal: fmt.Sprintf("the agent does not understand this order (%.200s): upgrade it", err)})
 			return
 		}
+
 		director, _, _ := net.SplitHostPort(r.RemoteAddr)
 		q.Caller.Via = viaDirector + director
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wire.PreflightTimeout + trust.Timeout)) // fails only if the director has left
+
 		reply, err := do(r.Context(), q)
 		if err != nil {
 			reply = wire.Reply{Refusal: err.Error()}
 		}
+
 		control.Answer(w, http.StatusOK, reply)
 	}
 }

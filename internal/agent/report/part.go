@@ -55,12 +55,13 @@ func newPart(h daemon.Host) daemon.Part[settings] {
 func (p *part) Set(s settings) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.settings = s
 	p.restart()
 }
 
-// Remove runs when the block "directors" leaves drover.conf. It clears the part's settings and cancels any drain, so the
-// agent stops without draining.
+// Remove runs when the block "directors" leaves drover.conf. It clears the part's settings and
+// cancels any drain, so the agent stops without draining.
 func (p *part) Remove() error {
 	p.Set(settings{})
 	p.drain.cancel()
@@ -77,18 +78,23 @@ func (p *part) Run(ctx context.Context) (err error) {
 	watcher.Go(func() { p.watchProxies(watching) })
 	defer watcher.Wait()
 	defer stopWatching()
+
 	for err == nil && ctx.Err() == nil {
 		serving, stop := context.WithCancel(ctx)
+
 		p.mu.Lock()
 		s := p.settings
 		p.restart = stop
 		p.mu.Unlock()
+
 		err = p.serve(serving, s, p.handler(ctx, s.name))
 		stop()
 	}
+
 	if ctx.Err() != nil {
 		p.orders.Wait()
 	}
+
 	return err
 }
 
@@ -97,10 +103,12 @@ func (p *part) serve(ctx context.Context, s settings, h http.Handler) error {
 	if _, err := key.TLS(trust.Director); err != nil {
 		return err
 	}
+
 	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(s.address, uint16(s.port))))
 	if err != nil {
 		return err
 	}
+
 	return trust.Serve(ctx, l, key, h, p.host.Log)
 }
 
@@ -109,41 +117,51 @@ func (p *part) handler(life context.Context, name string) http.Handler {
 	p.takeOrders(life, mux)
 	mux.Handle("POST "+wire.CheckupPath, checkupHandler(checkup.Examine))
 	mux.Handle("POST "+request.Path, request.Handler(p.admitRequest, request.Send))
+
 	mux.HandleFunc("POST "+wire.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		var q wire.Question
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, wire.MaxReportSize)).Decode(&q); err != nil {
 			http.Error(w, "expected a question in JSON", http.StatusBadRequest)
 			return
 		}
+
 		from, _, _ := net.SplitHostPort(r.RemoteAddr)
 		p.drain.receive(route{from, fmt.Sprint(r.Context().Value(http.LocalAddrContextKey))}, q)
 		control.Answer(w, http.StatusOK, p.report(name, q))
 	})
+
 	return mux
 }
 
 func (p *part) report(name string, q wire.Question) *wire.Report {
 	r := &draft{ID: p.id, Name: name}
 	s := p.host.Snapshot()
+
 	p.mu.Lock()
 	cgroups := p.settings.cgroups
 	writable := p.settings.writable
 	p.mu.Unlock()
+
 	r.addUsage(p.meter.Read(cgroups))
 	r.addLeaks(&p.leaks, append(q.VIPs, ownVIPs(s)...))
 	r.addQuietPorts(q.Quiet, q.Loud, realserver.QuietPorts)
 	r.addAgent(time.Now(), s)
+
 	m := p.machine(s)
 	r.addDisks(p.full.read(disksEvery, func() []status.Values { return fullDisks(writtenPaths(m)) }))
+
 	if summaries := p.proxies.Load(); summaries != nil {
 		r.addProxies(*summaries)
 	}
+
 	r.Orders = m.Offer()
 	r.Orders.Records = p.orders.Records()
 	r.DrainID = p.drain.current()
 	r.KeepsRoles = p.keepsRoles.Load()
+
 	if len(writable) > 0 {
 		r.addUnwritable(p.unwritable.read(writableEvery, func() []status.Values { return unwritable(writable) }))
 	}
+
 	return (*wire.Report)(r)
 }

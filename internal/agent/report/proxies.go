@@ -16,7 +16,8 @@ const (
 	proxyFaults = 10
 )
 
-// watchProxies asks this machine's layer-7 proxies for their summaries until ctx ends. So a proxy that hangs delays no report.
+// watchProxies asks this machine's layer-7 proxies for their summaries until ctx ends. So a proxy
+// that hangs delays no report.
 func (p *part) watchProxies(ctx context.Context) {
 	places := proxy.Places{Getenv: os.Getenv, UID: os.Geteuid()}
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; pause = proxyInterval {
@@ -32,6 +33,7 @@ func (r *draft) addProxies(summaries []*proxy.Summary) {
 		if s.Error == "" && len(r.Proxies) < status.MaxProxies {
 			r.Proxies = append(r.Proxies, s.ProxySummary)
 		}
+
 		for _, p := range s.Problems[:min(len(s.Problems), proxyFaults)] {
 			if p.Cause == "" {
 				r.fault(p.Code, p.What, p.Values)

@@ -41,13 +41,16 @@ func TestDrainWaits(t *testing.T) {
 			if row.second != nil {
 				row.second.ID += d.current()
 			}
+
 			first := func() { d.receive(route{from: "a"}, wire.Question{Drain: &wire.DrainProgress{ID: d.current()}}) }
 			first()
 			defer time.AfterFunc(10*time.Second, first).Stop()
+
 			d.receive(route{from: "b"}, wire.Question{Drain: row.second})
 			begin := time.Now()
 			d.wait(t.Context())
 			d.begin(row.timeout) // SIGTERM after drover agent drain
+
 			err := d.wait(t.Context()).Err()
 			if got := fmt.Sprint(time.Since(begin), err); got != row.want {
 				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
@@ -62,6 +65,7 @@ func TestFaults(t *testing.T) {
 	tree := func(s replica.Status, to ...filesync.ServerStatus) wire.FilesStatus {
 		return wire.FilesStatus{Trees: []filesync.TreeStatus{{Name: "www", ReplicaStatus: s, Servers: to}}}
 	}
+
 	database := func(w mariadb.Writes, text string) wire.DatabaseStatus {
 		return wire.DatabaseStatus{Primary: "db1", Writes: w, Problems: []mariadb.Problem{{Text: text, Cure: "look"}}}
 	}
@@ -98,11 +102,13 @@ func TestFaults(t *testing.T) {
 	} {
 		var r draft
 		r.addAgent(now, daemon.Snapshot{Parts: []daemon.PartStatus{{State: "running", Status: row.part}}})
+
 		m := status.Machine{Name: "rs1", Contact: status.Contact{State: status.Answers}, Health: r.Health}
 		var got strings.Builder
 		for _, p := range verdict.Of(&status.Snapshot{Machines: []status.Machine{m}}).Problems {
 			fmt.Fprintf(&got, "%s %s: %s", p.Level, p.What, p.Why)
 		}
+
 		if got.String() != row.want {
 			t.Errorf("got %q, want %q", got.String(), row.want)
 		}
@@ -115,6 +121,7 @@ func TestRetentionInDoubt(t *testing.T) {
 	if len(r.Faults) > 0 {
 		t.Errorf("a warning that holds nothing up: got %v", r.Faults)
 	}
+
 	r.addAgent(time.Now(), daemon.Snapshot{Config: "drover.conf", RetentionInDoubt: true})
 	m := status.Machine{Name: "rs1", Contact: status.Contact{State: status.Answers}, Health: r.Health}
 	got := verdict.Of(&status.Snapshot{Machines: []status.Machine{m}}).Problems
@@ -132,10 +139,12 @@ func TestLoudPorts(t *testing.T) {
 	r.addQuietPorts([]uint16{80, 443}, nil, quiet)
 	r.addQuietPorts(nil, []netip.AddrPort{at("192.0.2.100:8080"), at("192.0.2.100:25"), at("192.0.2.101:0"), at("192.0.2.102:80")}, quiet)
 	r.addQuietPorts(nil, []netip.AddrPort{at("192.0.2.100:80")}, func() ([]uint16, []netip.Addr, error) { return nil, nil, errors.ErrUnsupported })
+
 	want := []status.Fault{{Code: status.PortNotQuiet, Subject: "443", Values: status.Values{"port": "443"}}}
 	for _, s := range [][2]string{{"192.0.2.100:8080", "8080"}, {"192.0.2.101:80", "80"}, {"192.0.2.101:8080", "8080"}} {
 		want = append(want, status.Fault{Code: status.PortQuietInVain, Subject: s[0], Values: status.Values{"service": s[0], "port": s[1]}})
 	}
+
 	if diff := cmp.Diff(want, r.Faults); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -14,9 +14,13 @@ func (p *part) admitRequest(to netip.AddrPort) error {
 	p.mu.Lock()
 	named := p.settings.checked
 	p.mu.Unlock()
-	if slices.Contains(named, to.Addr()) || slices.Contains(ownVIPs(p.host.Snapshot()), to.Addr()) || slices.Contains(recordedVIPs(), to.Addr()) {
+
+	if slices.Contains(named, to.Addr()) ||
+		slices.Contains(ownVIPs(p.host.Snapshot()), to.Addr()) ||
+		slices.Contains(recordedVIPs(), to.Addr()) {
 		return nil
 	}
+
 	return fmt.Errorf(`its drover.conf lacks "client_check %s" in the block directors`, to.Addr())
 }
 
@@ -26,10 +30,12 @@ func recordedVIPs() []netip.Addr {
 	if err != nil {
 		return nil
 	}
+
 	saved, err := realserver.SavedConfig(path)
 	if err != nil {
 		return nil
 	}
+
 	return saved.VIPs
 }
 
@@ -42,5 +48,6 @@ func readChecked(s *settings, l *keyword.Line) error {
 		}
 		s.checked = append(s.checked, vip)
 	}
+
 	return err
 }

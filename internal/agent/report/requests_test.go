@@ -20,10 +20,12 @@ import (
 func TestRequestsGoOnlyToVIPs(t *testing.T) {
 	own := realserver.PartState{}
 	own.VIPs = []netip.Addr{netip.MustParseAddr("192.0.2.100")}
+
 	p := &part{
 		settings: settings{checked: []netip.Addr{netip.MustParseAddr("192.0.2.101")}},
 		host:     daemon.Host{Snapshot: func() daemon.Snapshot { return daemon.Snapshot{Parts: []status.PartStatus{{Status: own}}} }},
 	}
+
 	for to, want := range map[string]bool{"192.0.2.100:80": true, "192.0.2.101:443": true, "192.0.2.7:80": false} {
 		if err := p.admitRequest(netip.MustParseAddrPort(to)); (err == nil) != want {
 			t.Errorf("%s: got %v", to, err)
@@ -36,6 +38,7 @@ func TestCheckupHandler(t *testing.T) {
 		r.Findings = append(r.Findings, status.Problem{Code: status.Code(o.Mode), Values: status.Values{"vip": o.VIPs[0].String()}})
 		return errors.New("slow")
 	})
+
 	for body, want := range map[string]string{
 		`{"services":{"tun":["192.0.2.100:80"],"later":["192.0.2.7:80"]}}`: `{"faults":[{"code":"tun","values":{"vip":"192.0.2.100:80"}}],"error":"slow"}`,
 		`{`: "expected services in JSON",

@@ -26,20 +26,29 @@ func (p *part) beginDrain(ctx context.Context, in DrainRequest) (DrainStatus, er
 	p.mu.Lock()
 	timeout := p.settings.drainTimeout
 	p.mu.Unlock()
+
 	if timeout == 0 {
 		return DrainStatus{}, control.Conflict("this agent does not drain: expected a block directors { } in drover.conf, without drain_timeout 0")
 	}
+
 	p.keepsRoles.Store(in.KeepRoles)
+
 	if p.drain.begin(timeout) {
-		p.host.Emit(daemon.Event{State: "DRAINING", Message: "asking the directors to drain this server, for up to " + timeout.String()})
+		p.host.Emit(daemon.Event{
+			State:   "DRAINING",
+			Message: "asking the directors to drain this server, for up to " + timeout.String(),
+		})
 	}
+
 	control.Did(ctx, "asked for a drain")
+
 	s := p.drain.wait(ctx)
 	if err := s.Err(); err == nil {
 		p.host.Emit(daemon.Event{State: "DRAINED", Message: "the directors have drained this server"})
 	} else if !errors.Is(err, errCancelled) {
 		p.host.Emit(daemon.Event{State: "UNDRAINED", Message: "not drained: " + err.Error()})
 	}
+
 	return s, nil
 }
 

@@ -39,11 +39,19 @@ func Kind() daemon.Kind {
 }
 
 var keywords = keyword.Table[settings]{
-	keyword.Path("key_file", "made by drover machines key; default: /etc/drover/agent.key", func(s *settings) *string { return &s.keyFile }),
-	keyword.Text("name", "NAME", "that directors show; default: the host name", func(s *settings) *string { return &s.name }),
-	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr { return &s.address }),
+	keyword.Path("key_file", "made by drover machines key; default: /etc/drover/agent.key", func(s *settings) *string {
+		return &s.keyFile
+	}),
+	keyword.Text("name", "NAME", "that directors show; default: the host name", func(s *settings) *string {
+		return &s.name
+	}),
+	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr {
+		return &s.address
+	}),
 	keyword.Number("port", "PORT", "TCP; default: 8850", 1, 65535, func(s *settings) *int { return &s.port }),
-	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration { return &s.drainTimeout }),
+	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration {
+		return &s.drainTimeout
+	}),
 	{Name: "writable", Repeats: true, Values: "PATH", Help: "ask for a drain while this folder is missing, read-only, or has less than 64 MiB and 5% free; may be repeated", Read: readWritable},
 	{Name: "allow", Repeats: true, Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, failover, restore_beside, restore_over, files_heal, files_confirm; may be repeated; default: nothing", Read: readAllow},
 	{Name: "client_check", Repeats: true, Values: "VIP...", Help: "to which directors may have this agent send requests, besides this server's own VIPs; may be repeated", Read: readChecked},
@@ -58,6 +66,7 @@ func readCgroups(s *settings, l *keyword.Line) error {
 		}
 		s.cgroups = append(s.cgroups, filepath.Clean(word))
 	}
+
 	return err
 }
 
@@ -75,12 +84,18 @@ func readAllow(s *settings, l *keyword.Line) error {
 		}
 		s.allowed = append(s.allowed, wire.Kind(word))
 	}
+
 	return err
 }
 
 func defaults() settings {
 	name, _ := os.Hostname() // without one, directors show the address
-	return settings{name: name, keyFile: filepath.Join(trust.Folder, trust.Agent.FileName()), port: defaultPort, drainTimeout: 30 * time.Second}
+	return settings{
+		name:         name,
+		keyFile:      filepath.Join(trust.Folder, trust.Agent.FileName()),
+		port:         defaultPort,
+		drainTimeout: 30 * time.Second,
+	}
 }
 
 func (s *settings) check() error {

@@ -21,6 +21,7 @@ func (s DrainStatus) unused(except string) wire.Unused {
 			list = append(list, a.Unused...)
 		}
 	}
+
 	return list
 }
 
@@ -40,6 +41,7 @@ func (p *part) Unused(ctx context.Context) (wire.Unused, error) {
 		if s := p.drain.status(); !slices.ContainsFunc(s.Directors, expected) {
 			return s.unused(""), nil
 		}
+
 		select {
 		case <-ticks:
 		case <-ctx.Done():

@@ -23,6 +23,7 @@ func TestUnusedIsFresh(t *testing.T) {
 		say("alive", "db3")
 		time.Sleep(time.Millisecond)
 		time.AfterFunc(time.Second, func() { say("alive", "db4") })
+
 		got, err := p.listUnused(t.Context(), control.None{})
 		if diff := cmp.Diff(wire.Unused{{Server: "db4"}, {Server: "db2"}}, got); diff != "" || err != nil {
 			t.Errorf("%v (-want +got):\n%s", err, diff)

@@ -28,7 +28,9 @@ func unwritable(paths []string) (found []status.Values) {
 // hasRoom accepts a file system that counts no blocks or no inodes, as ramfs and Btrfs do.
 func hasRoom(fs *unix.Statfs_t) bool {
 	size := uint64(fs.Frsize)
-	return fs.Flags&unix.ST_RDONLY == 0 && fs.Bavail*size >= min(spareBytes, fs.Blocks*size/20) && fs.Ffree >= min(spareInodes, fs.Files/20)
+	return fs.Flags&unix.ST_RDONLY == 0 &&
+		fs.Bavail*size >= min(spareBytes, fs.Blocks*size/20) &&
+		fs.Ffree >= min(spareInodes, fs.Files/20)
 }
 
 // addUnwritable asks for a drain. Unlike a failed health check, that never empties a pool.

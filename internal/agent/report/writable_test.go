@@ -32,6 +32,7 @@ func TestUnwritableFolderAsksForADrain(t *testing.T) {
 		if r.DrainID != before {
 			t.Errorf("a good folder gives the drain %q", r.DrainID)
 		}
+
 		r.addUnwritable(unwritable([]string{folder + "/gone"}))
 		if r.DrainID != want || len(r.Faults) != 1 {
 			t.Errorf("got the drain %q and %v, want %q and a fault", r.DrainID, r.Faults, want)

@@ -21,7 +21,8 @@ type BackupState struct {
 	Overdue  bool              `json:"overdue,omitempty"`  // the backup after the last one should be there by now
 }
 
-// BackupStatus summarizes the contents of a backup repository. It is the same on every machine that reads the repository.
+// BackupStatus summarizes the contents of a backup repository. It is the same on every machine that
+// reads the repository.
 type BackupStatus struct {
 	Repository string            `json:"repository"`
 	Backups    int               `json:"backups"`

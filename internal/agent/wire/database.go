@@ -21,8 +21,9 @@ type AutoFailover struct {
 // NoFailover is the kind of the DatabaseProblem which says that failover auto is set, but would not work.
 const NoFailover = "NO_FAILOVER"
 
-// Writes says what happens to a commit in the database cluster at the moment. For example, it succeeds once a replica has
-// it ("protected"), succeeds without a replica ("alone"), or finds no primary ("stopped").
+// Writes says what happens to a commit in the database cluster at the moment. For example, it
+// succeeds once a replica has it ("protected"), succeeds without a replica ("alone"), or finds no
+// primary ("stopped").
 type Writes string
 
 // A DatabaseRole is a server's current role in the database cluster, such as "primary", "replica" or "down".

@@ -20,8 +20,10 @@ func (t BackupName) MarshalText() ([]byte, error) {
 		} else {
 			out = append(out, t[:n]...)
 		}
+
 		t = t[n:]
 	}
+
 	return out, nil
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// A Kind is a type of order that a director can send to an agent, such as a switchover. The keyword allow in drover.conf
-// lists the kinds that the agent accepts.
+// A Kind is a type of order that a director can send to an agent, such as a switchover. The keyword
+// allow in drover.conf lists the kinds that the agent accepts.
 type Kind string
 
 // The kinds of orders.
@@ -85,6 +85,7 @@ func (o Order) Kind() Kind {
 	case o.Restore.Over:
 		return KindRestoreOver
 	}
+
 	return KindRestoreBeside
 }
 
@@ -96,11 +97,13 @@ func (o Order) String() string {
 	if o.Failover != nil {
 		return "fail the database over to " + cmp.Or(o.Failover.To, "the best replica")
 	}
+
 	if d := o.Deletions; d != nil && d.Confirm {
 		return fmt.Sprintf("confirm the deletions in %q", d.Tree)
 	} else if d != nil {
 		return fmt.Sprintf("bring back the deleted files of %q", d.Tree)
 	}
+
 	r := o.Restore
 	text := fmt.Sprintf("restore database %q", r.Database)
 	if r.Folder != "" {
@@ -108,6 +111,7 @@ func (o Order) String() string {
 	} else if r.Table != "" {
 		text = fmt.Sprintf("restore table %q of %q", r.Table, r.Database)
 	}
+
 	if r.Backup != "" {
 		text += ", from backup " + r.Backup
 	}
@@ -117,6 +121,7 @@ func (o Order) String() string {
 	if r.Over {
 		return text + ", over the live one"
 	}
+
 	return text + ", beside the live one"
 }
 
@@ -138,6 +143,7 @@ func (o Order) Validate() error {
 	case o.Switchover.To == "":
 		return control.Invalid("to", "to: expected the name of the new primary")
 	}
+
 	return validName("to", o.Switchover.To)
 }
 
@@ -150,6 +156,7 @@ func (r *Restore) validate() error {
 	case r.Backup != "" && !validID.MatchString(r.Backup):
 		return control.Invalid("backup", "backup: expected an ID from drover backup list")
 	}
+
 	return cmp.Or(validName("database", r.Database), validName("table", r.Table), validName("folder", r.Folder))
 }
 
@@ -159,8 +166,12 @@ var validID = lazy.Compile(`^\w[\w-]{0,63}$`)
 const longestName = 512
 
 func validName(field, name string) error {
-	if len(name) > longestName || name != strings.TrimSpace(name) || strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsGraphic(c) }) {
-		return control.Invalid(field, "%s: expected printable text of up to %d bytes, without spaces at its ends", field, longestName)
+	if len(name) > longestName ||
+		name != strings.TrimSpace(name) ||
+		strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsGraphic(c) }) {
+		return control.Invalid(field, "%s: expected printable text of up to %d bytes, without spaces at its ends",
+			field, longestName)
 	}
+
 	return nil
 }

@@ -35,8 +35,8 @@ func (q Request) Validate() error {
 	return q.Order.Validate()
 }
 
-// A Reply is an agent's answer to a Request. One field is set: the reason for a refusal, the result of a preflight check,
-// or the record of the accepted order.
+// A Reply is an agent's answer to a Request. One field is set: the reason for a refusal, the result
+// of a preflight check, or the record of the accepted order.
 type Reply struct {
 	Refusal string `json:"refusal,omitempty"`
 	Plan    Plan   `json:"plan,omitzero"`

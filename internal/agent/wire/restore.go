@@ -39,13 +39,15 @@ type RestoredItem struct {
 	Rows  *RowCounts `json:"rows,omitempty"`  // of a table or database that was restored beside the live one
 }
 
-// A NestedTree is a synced tree inside a folder that a restore replaces. It goes back in time with that folder, on all its servers.
+// A NestedTree is a synced tree inside a folder that a restore replaces. It goes back in time with
+// that folder, on all its servers.
 type NestedTree struct {
 	Name string `json:"name"`
 	Path string `json:"path"`
 }
 
-// Compared counts the files, bytes, tables and rows that were restored and found to match what the backup recorded for them.
+// Compared counts the files, bytes, tables and rows that were restored and found to match what the
+// backup recorded for them.
 type Compared struct {
 	Files  int   `json:"files"`
 	Bytes  int64 `json:"bytes"`
@@ -67,8 +69,8 @@ const (
 	CopyPrefix = "drover_copy_"
 )
 
-// IsDroverDatabase reports whether a database belongs to Drover and not to the site: a restore created it, or it records
-// which server is the primary.
+// IsDroverDatabase reports whether a database belongs to Drover and not to the site: a restore
+// created it, or it records which server is the primary.
 func IsDroverDatabase(name string) bool {
 	return name == "drover" || strings.HasPrefix(name, NewPrefix) || strings.HasPrefix(name, OldPrefix) ||
 		strings.HasPrefix(name, CopyPrefix)

@@ -32,17 +32,20 @@ func (list Unused) Explain(name string) string {
 	if i < 0 {
 		return ""
 	}
+
 	u := list[i]
 	director := "the director"
 	if u.Director != "" {
 		director = u.Director
 	}
+
 	return fmt.Sprintf("%s would send no writes to %s: %s; %s", director, name, u.Reason, u.Advice)
 }
 
-// Target returns the database server to switch over to, or an error if a director would send it no writes. to is the
-// server that the user named. If to is "", Target picks the most up-to-date replica that all directors would write to. If
-// no replica is ruled out, it returns "" and leaves the choice to the caller.
+// Target returns the database server to switch over to, or an error if a director would send it no
+// writes. to is the server that the user named. If to is "", Target picks the most up-to-date
+// replica that all directors would write to. If no replica is ruled out, it returns "" and leaves
+// the choice to the caller.
 func (list Unused) Target(s *DatabaseStatus, to string) (string, error) {
 	switch to {
 	case "":
@@ -51,6 +54,7 @@ func (list Unused) Target(s *DatabaseStatus, to string) (string, error) {
 	default:
 		return to, list.Check(to)
 	}
+
 	var refusal error
 	var least uint64
 	for i := range s.Servers {
@@ -58,10 +62,12 @@ func (list Unused) Target(s *DatabaseStatus, to string) (string, error) {
 		if server.Role != RoleReplica || !server.Replicating {
 			continue
 		}
+
 		behind := uint64(math.MaxUint64)
 		if server.Behind != nil {
 			behind = *server.Behind
 		}
+
 		if err := list.Check(server.Name); err != nil {
 			refusal = err
 		} else if to == "" || behind < least {
@@ -69,8 +75,10 @@ func (list Unused) Target(s *DatabaseStatus, to string) (string, error) {
 			least = behind
 		}
 	}
+
 	if refusal == nil || to == "" {
 		return "", refusal
 	}
+
 	return to, nil
 }

@@ -13,6 +13,7 @@ func TestTarget(t *testing.T) {
 		replica("db2", 0), replica("db3", 9), replica("db4", 5),
 		{Member: Member{Name: "db5"}, Role: "down"},
 	}}
+
 	for _, row := range []struct {
 		name, to string
 		unused   []string
@@ -29,6 +30,7 @@ func TestTarget(t *testing.T) {
 		for _, name := range row.unused {
 			list = append(list, UnusedServer{Server: name, Director: "lb1", Reason: "it is off", Advice: "turn it on"})
 		}
+
 		got, err := list.Target(s, row.to)
 		if err != nil {
 			got = err.Error()

@@ -51,6 +51,7 @@ func (p *Policy) Check(ctx context.Context, id string, data voter.Data, request 
 	if m.ID != id { // Find also takes names
 		return cluster.ErrStranger
 	}
+
 	c := caller{m, roster}
 	switch r := request.(type) {
 	case *pb.StatusRequest, *pb.MemberListRequest:
@@ -74,6 +75,7 @@ func (p *Policy) Check(ctx context.Context, id string, data voter.Data, request 
 	case *pb.MemberAddRequest, *pb.MemberPromoteRequest, *pb.MemberRemoveRequest:
 		return require(m.Has(cluster.Director))
 	}
+
 	return errUnused
 }
 
@@ -93,9 +95,11 @@ func (p *Policy) checkGrant(ctx context.Context, c caller, data voter.Data, r *p
 	if r.GetID() == 0 || r.GetTTL() > maxDatabaseLease || r.GetTTL() > maxLease && !MayFailOver(c.roster, c.Machine) {
 		return errUnused
 	}
+
 	if err := c.checkLease(r.GetID()); err != nil || c.Has(cluster.Director) {
 		return err
 	}
+
 	return p.quotaOf(c.ID).charge(ctx, data, 0, map[item]int{{lease: r.GetID()}: 0})
 }
 
@@ -105,8 +109,10 @@ func (c caller) checkLease(id int64) error {
 	if id == 0 || owns(c.Machine) {
 		return nil
 	}
+
 	if i := slices.IndexFunc(c.roster.Machines, owns); i >= 0 {
 		return fmt.Errorf("the lease belongs to %s", c.roster.Machines[i].Name)
 	}
+
 	return nil
 }

@@ -52,9 +52,11 @@ func newSite(t *testing.T) *site {
 	for role := range strings.FieldsSeq(all) {
 		s.ids[role] = s.Add(role, cluster.Role(role)).Self().ID
 	}
+
 	s.Change(func(r *cluster.Roster) { r.Machines[4].Voter = true })
 	s.policy = New(s.Director())
 	s.values = map[string]*mvccpb.KeyValue{}
+
 	return s
 }
 
@@ -63,6 +65,7 @@ func (s *site) lease(role string) int64 { return int64(etcd.NewLeaseID(s.ids[rol
 // allows fails unless exactly these roles may send each request.
 func (s *site) allows(want string, requests ...any) {
 	s.t.Helper()
+
 	for _, request := range requests {
 		var got []string
 		for role := range strings.FieldsSeq(all) {
@@ -70,6 +73,7 @@ func (s *site) allows(want string, requests ...any) {
 				got = append(got, role)
 			}
 		}
+
 		if strings.Join(got, " ") != want {
 			s.t.Errorf("%T %.150s: allowed for %v, want [%s]", request, fmt.Sprint(request), got, want)
 		}
@@ -125,7 +129,10 @@ func TestCallsByRole(t *testing.T) {
 		s.allows("", &pb.TxnRequest{Compare: []*pb.Compare{c}})
 	}
 
-	s.Change(func(r *cluster.Roster) { r.Machines[1].Name = s.ids["proxy"]; r.Remove(s.ids["proxy"]) })
+	s.Change(func(r *cluster.Roster) {
+		r.Machines[1].Name = s.ids["proxy"]
+		r.Remove(s.ids["proxy"])
+	})
 	s.allows("director server database witness", &pb.StatusRequest{})
 	s.allows("director witness", &pb.SnapshotRequest{})
 	s.Change(func(r *cluster.Roster) { r.Remove(s.ids["database"]) })

@@ -31,6 +31,7 @@ func (c caller) rightTo(key string) right {
 		matches, _ := path.Match(pattern, key) // the patterns are valid
 		return matches
 	}
+
 	serves := c.Has(cluster.Server) || c.Has(cluster.Proxy)
 	switch {
 	case strings.HasPrefix(key, documents):
@@ -45,6 +46,7 @@ func (c caller) rightTo(key string) right {
 	case is("files/*/moved"), is("mariadb/*/motion") && MayFailOver(c.roster, c.Machine):
 		return shared
 	}
+
 	return none
 }
 
@@ -61,10 +63,12 @@ func (c caller) checkRead(key, end []byte) error {
 	if c.Has(cluster.Director) || to == "" && c.rightTo(from) == own {
 		return nil
 	}
+
 	for _, prefix := range private {
 		if strings.HasPrefix(from, prefix) || from < prefix && (to > prefix || to == "\x00") {
 			return fmt.Errorf("only a director may read the keys below %s", prefix)
 		}
 	}
+
 	return nil
 }

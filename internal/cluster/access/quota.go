@@ -53,9 +53,11 @@ type quota struct {
 func (p *Policy) quotaOf(id string) *quota {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.quotas[id] == nil {
 		p.quotas[id] = &quota{rate: rate.NewLimiter(writeRate, burst), items: map[item]usage{}}
 	}
+
 	return p.quotas[id]
 }
 
@@ -64,17 +66,21 @@ func (q *quota) charge(ctx context.Context, data voter.Data, request int, stored
 	if err := q.rate.WaitN(ctx, request+overhead); err != nil {
 		return fmt.Errorf("%w: this machine writes too fast", store.ErrUnavailable)
 	}
+
 	if len(stored) == 0 {
 		return nil
 	}
 	if data.NearlyFull() {
 		return errFull
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.total >= maxStored && time.Since(q.pruned) >= inFlight {
 		q.prune(ctx, data)
 	}
+
 	for i, size := range stored {
 		// A write may fail and leave the larger value.
 		u := usage{max(size+overhead, q.items[i].size), time.Now()}
@@ -82,9 +88,11 @@ func (q *quota) charge(ctx context.Context, data voter.Data, request int, stored
 		if growth > 0 && q.total >= maxStored {
 			return errQuota
 		}
+
 		q.items[i] = u
 		q.total = q.total + growth
 	}
+
 	return nil
 }
 
@@ -95,6 +103,7 @@ func (q *quota) prune(ctx context.Context, data voter.Data) {
 	if err != nil {
 		return
 	}
+
 	for i, u := range q.items {
 		if !keys[i.key] && !leases[i.lease] && time.Since(u.at) >= inFlight {
 			q.total -= u.size

@@ -29,21 +29,25 @@ func (p *Policy) checkTxn(ctx context.Context, c caller, data voter.Data, t *pb.
 	if err != nil || c.Has(cluster.Director) {
 		return err
 	}
+
 	stored := map[item]int{}
 	for _, w := range writes {
 		right := c.rightTo(w.key)
 		if !right.allows(w) {
 			return fmt.Errorf("the role of %s does not allow this write to %.100q", c.Name, w.key)
 		}
+
 		if right != own {
 			if err := p.checkOverwrite(ctx, c, data, t, w); err != nil {
 				return err
 			}
 		}
+
 		if w.put != nil && right != document {
 			stored[item{key: w.key}] = w.size()
 		}
 	}
+
 	return p.quotaOf(c.ID).charge(ctx, data, proto.Size(t), stored)
 }
 
@@ -56,19 +60,25 @@ func (r right) allows(w write) bool {
 	return r != none && w.size() <= maxWrite && (r != leased || w.put == nil || w.put.GetLease() != 0)
 }
 
-// writesOf returns the writes of t. It fails unless t has the form of a store.Txn, with reads and leases that c may use.
+// writesOf returns the writes of t. It fails unless t has the form of a store.Txn, with reads and
+// leases that c may use.
 func (c caller) writesOf(t *pb.TxnRequest) (writes []write, err error) {
 	if len(t.GetFailure()) > 0 || len(t.GetSuccess()) > maxOperations {
 		return nil, errUnused
 	}
+
 	for _, condition := range t.GetCompare() {
-		if condition.GetTarget() != pb.Compare_MOD || condition.GetResult() != pb.Compare_EQUAL || len(condition.GetRangeEnd()) > 0 {
+		if condition.GetTarget() != pb.Compare_MOD ||
+			condition.GetResult() != pb.Compare_EQUAL ||
+			len(condition.GetRangeEnd()) > 0 {
 			return nil, errUnused
 		}
+
 		if err := c.checkRead(condition.GetKey(), nil); err != nil {
 			return nil, err
 		}
 	}
+
 	for _, op := range t.GetSuccess() {
 		read := op.GetRequestRange()
 		put := op.GetRequestPut()
@@ -84,27 +94,34 @@ func (c caller) writesOf(t *pb.TxnRequest) (writes []write, err error) {
 		default:
 			err = errUnused
 		}
+
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return writes, nil
 }
 
-// checkOverwrite checks w against the value that it replaces. It makes t depend on that value, so that no other write can
-// come between the check and the commit.
+// checkOverwrite checks w against the value that it replaces. It makes t depend on that value, so
+// that no other write can come between the check and the commit.
 func (p *Policy) checkOverwrite(ctx context.Context, c caller, data voter.Data, t *pb.TxnRequest, w write) error {
 	name, isDocument := strings.CutPrefix(w.key, documents)
 	at := slices.IndexFunc(t.Compare, func(c *pb.Compare) bool { return string(c.GetKey()) == w.key })
 	if at >= 0 && t.Compare[at].GetModRevision() == 0 && !isDocument { // the key is new, as that of each lock
 		return nil
 	}
+
 	old, err := data.Get(ctx, w.key)
 	if err != nil {
 		return err
 	}
+
 	t.Compare = append(t.Compare, &pb.Compare{
-		Key: []byte(w.key), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_ModRevision{ModRevision: old.GetModRevision()},
+		Key:         []byte(w.key),
+		Target:      pb.Compare_MOD,
+		Result:      pb.Compare_EQUAL,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: old.GetModRevision()},
 	})
 	switch {
 	case at >= 0 && t.Compare[at].GetModRevision() != old.GetModRevision():
@@ -112,5 +129,6 @@ func (p *Policy) checkOverwrite(ctx context.Context, c caller, data voter.Data, 
 	case isDocument:
 		return p.session.CheckRepair(name, old.GetValue(), w.put.GetValue())
 	}
+
 	return c.checkLease(old.GetLease())
 }

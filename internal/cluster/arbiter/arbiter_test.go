@@ -35,19 +35,25 @@ func newSite(t *testing.T) *site {
 		s.arbiters = append(s.arbiters, a)
 		s.ids = append(s.ids, a.Self().ID)
 	}
+
 	s.primary = NewGroup(c.Add("db1", cluster.Server), "secret")
 	s.replica = NewGroup(c.Add("db2", cluster.Server), "secret")
 	s.web = c.Add("web", cluster.Server)
 	synctest.Wait()
+
 	for i := range s.arbiters {
 		s.start(i)
 	}
+
 	return s
 }
 
 func (s *site) start(i int) {
 	ctx, cancel := context.WithCancel(s.Context())
-	s.stop[i] = func() { cancel(); synctest.Wait() }
+	s.stop[i] = func() {
+		cancel()
+		synctest.Wait()
+	}
 	go Run(ctx, s.arbiters[i], s.arbiters[i].Folder(), slog.New(slog.DiscardHandler))
 }
 
@@ -155,9 +161,11 @@ func TestNoOrderOfMotionsCarriesBothOutcomes(t *testing.T) {
 			if ever[m] == nil {
 				ever[m] = map[string]Motion{}
 			}
+
 			last[id] = m
 			ever[m][id] = m
 		}
+
 		for m, votes := range ever {
 			other := (Motion{m.Term, Replace})
 			if m.Outcome == Alone && (Tally{Votes: votes}).Carried(m, ids) {
@@ -168,6 +176,7 @@ func TestNoOrderOfMotionsCarriesBothOutcomes(t *testing.T) {
 			}
 		}
 	}
+
 	if carried < 100 {
 		t.Errorf("only %d motions were carried", carried)
 	}
@@ -178,6 +187,7 @@ func TestStoredVotes(t *testing.T) {
 	if got := cast.Groups["mariadb/00/"]; err != nil || got != (vote{Motion{first, Alone}, "m-1"}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
+
 	damaged := filepath.Join(t.TempDir(), votesFile)
 	if err := os.WriteFile(damaged, nil, 0o600); err != nil {
 		t.Fatal(err)

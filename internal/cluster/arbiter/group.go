@@ -53,11 +53,13 @@ func (g *Group) Prefix() string { return g.prefix }
 func (g *Group) Tally(s store.State) Tally {
 	t := Tally{Votes: map[string]Motion{}}
 	t.Motion, _, _ = readMotion(g.session, s.Find(g.prefix+motionKey))
+
 	for _, m := range g.session.Roster().Machines {
 		if vote, ok := readVote(g.session, s.Find(g.prefix+voteKey+m.ID), m.ID); ok {
 			t.Votes[m.ID] = vote
 		}
 	}
+
 	return t
 }
 
@@ -73,6 +75,7 @@ func (t Tally) Allows(m Motion) error {
 	case t.Motion.Outcome == Replace && m.Outcome != Replace:
 		return ErrReplaced
 	}
+
 	return nil
 }
 
@@ -88,6 +91,7 @@ func (g *Group) Ask(ctx context.Context, m Motion, arbiters []string) error {
 	if err := g.propose(ctx, m, func(t Tally) error { return t.Allows(m) }); err != nil {
 		return err
 	}
+
 	for s := range g.session.Store().Watch(ctx, g.prefix) {
 		switch t := g.Tally(s); {
 		case t.Carried(m, arbiters):
@@ -96,6 +100,7 @@ func (g *Group) Ask(ctx context.Context, m Motion, arbiters []string) error {
 			return ErrOutdated
 		}
 	}
+
 	return ErrNoVotes
 }
 
@@ -107,15 +112,18 @@ func (g *Group) propose(ctx context.Context, m Motion, allowed func(Tally) error
 		if err != nil {
 			return unavailable(err)
 		}
+
 		last, _, _ := readMotion(g.session, v)
 		if err := allowed(Tally{Motion: last}); err != nil || last.after(m) == last {
 			return err
 		}
+
 		_, err = store.Put(ctx, g.session.Store(), key, g.sign(m), v.Version)
 		if !errors.Is(err, store.ErrChanged) {
 			return unavailable(err)
 		}
 	}
+
 	return store.ErrUnavailable
 }
 
@@ -138,15 +146,18 @@ func readMotion(session *cluster.Session, v store.Value) (m Motion, by string, e
 	if err != nil || len(public) != ed25519.PublicKeySize || len(v.Data) > longestValue {
 		return Motion{}, "", fmt.Errorf("%.100q is no motion", v.Key)
 	}
+
 	machine, data, err := session.Verify(v.Key, v.Data)
 	if err != nil {
 		return Motion{}, "", err
 	}
+
 	const n = ed25519.SignatureSize
 	if len(data) < n || !ed25519.Verify(public, data[n:], data[:n]) || json.Unmarshal(data[n:], &m) != nil ||
 		m.Outcome != Open && m.Outcome != Alone && m.Outcome != Replace {
 		return Motion{}, "", fmt.Errorf("%s does not have the database's secret", machine.Name)
 	}
+
 	return m, machine.ID, nil
 }
 

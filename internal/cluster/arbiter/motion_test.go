@@ -13,6 +13,7 @@ import (
 
 func TestTally(t *testing.T) {
 	type result struct{ Carried, Defeated bool }
+
 	// Each letter is an arbiter's vote. The first arbiter breaks a tie.
 	votes := map[rune]Motion{'y': {first, Alone}, 'n': {first, Replace}, 'o': {first, Open}, '>': {Term{8, 0}, Open}}
 	for _, row := range []struct {
@@ -33,10 +34,12 @@ func TestTally(t *testing.T) {
 		for i, letter := range row.votes {
 			ids, tally.Votes[fmt.Sprint(i)] = append(ids, fmt.Sprint(i)), votes[letter]
 		}
+
 		if got := (result{tally.Carried(votes['y'], ids), tally.defeated(votes['y'], ids)}); got != row.want {
 			t.Errorf("%s: got %+v, want %+v", row.name, got, row.want)
 		}
 	}
+
 	if (Tally{}).Carried(Motion{}, []string{"a"}) {
 		t.Error("silence carries the empty motion")
 	}
@@ -46,6 +49,7 @@ func TestMalformedValuesDoNotCount(t *testing.T) {
 	session := clustertest.New(t).Director()
 	g := NewGroup(session, "secret")
 	m := Motion{first, Alone}
+
 	signed := func(text []byte) []byte { return append(ed25519.Sign(g.key, text), text...) }
 	long := append(encode(m), bytes.Repeat([]byte(" "), longestValue)...)
 	motion := g.prefix + motionKey

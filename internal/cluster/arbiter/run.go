@@ -38,8 +38,9 @@ type vote struct {
 	AddedBy string `json:"added_by"` // the ID of the machine that proposed the group's first motion
 }
 
-// Run votes on the motions of all databases until ctx ends. It keeps its votes in folder, which must last as long as the
-// machine's identity. While it can't read or write them, it logs that and does not vote.
+// Run votes on the motions of all databases until ctx ends. It keeps its votes in folder, which
+// must last as long as the machine's identity. While it can't read or write them, it logs that and
+// does not vote.
 func Run(ctx context.Context, session *cluster.Session, folder string, log *slog.Logger) {
 	var logged string
 	for ok := true; ok; ok = sleep.For(ctx, retryPause) == nil {
@@ -56,11 +57,13 @@ func serve(ctx context.Context, session *cluster.Session, path string) error {
 	if err != nil {
 		return err
 	}
+
 	id := session.Self().ID
 	for s := range session.Store().Watch(ctx, root) {
 		if s.Err != nil {
 			continue
 		}
+
 		if next := cast.hear(session, s); !maps.Equal(next.Groups, cast.Groups) {
 			if err := atomicfile.Write(path, encode(next), 0o600); err != nil {
 				// Leave out the random name of the temporary file, or Run would log each attempt.
@@ -68,16 +71,19 @@ func serve(ctx context.Context, session *cluster.Session, path string) error {
 			}
 			cast = next
 		}
+
 		for prefix, v := range cast.Groups {
 			key := prefix + voteKey + id
 			if shown, ok := readVote(session, s.Find(key), id); ok && shown == v.Motion {
 				continue
 			}
+
 			if _, err := session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: session.Sign(key, encode(v.Motion))}}); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -88,22 +94,27 @@ func (v votes) hear(session *cluster.Session, s store.State) votes {
 	for _, last := range v.Groups {
 		added[last.AddedBy]++
 	}
+
 	for _, value := range s.Values {
 		prefix, ok := strings.CutSuffix(value.Key, motionKey)
 		if !ok {
 			continue
 		}
+
 		m, by, err := readMotion(session, value)
 		last, known := next.Groups[prefix]
 		if err != nil || !known && added[by] >= mostGroups {
 			continue
 		}
+
 		if !known {
 			last.AddedBy = by
 			added[by]++
 		}
+
 		next.Groups[prefix] = vote{last.after(m), last.AddedBy}
 	}
+
 	return next
 }
 
@@ -118,5 +129,6 @@ func readVotes(path string) (v votes, err error) {
 	if json.Unmarshal(text, &v) != nil || v.Version != votesVersion || v.Groups == nil {
 		return v, fmt.Errorf("%s is damaged or from a newer Drover: upgrade, or leave the cluster and join it again", path)
 	}
+
 	return v, nil
 }

@@ -41,6 +41,7 @@ func TestArbiterVotesOnlyWhatItCanRemember(t *testing.T) {
 		Voted  bool
 		Logged int
 	}
+
 	const empty = `{"version":1,"groups":{}}`
 	for _, row := range []struct {
 		name, file, subfolder string
@@ -58,14 +59,17 @@ func TestArbiterVotesOnlyWhatItCanRemember(t *testing.T) {
 			d1 := clustertest.New(t).Director()
 			g := NewGroup(d1, "secret")
 			motion := store.Value{Key: g.prefix + motionKey, Data: g.sign(Motion{first, Alone})}
+
 			on := &scripted{Store: d1.Store(), state: store.State{Values: []store.Value{motion}, Err: row.away}}
 			session, err := cluster.OpenOn(d1.Folder(), on)
 			if err = errors.Join(err, os.WriteFile(filepath.Join(d1.Folder(), votesFile), []byte(row.file), 0o600)); err != nil {
 				t.Fatal(err)
 			}
 			defer session.Close()
+
 			ctx, cancel := context.WithTimeout(t.Context(), 3*retryPause)
 			defer cancel()
+
 			var log strings.Builder
 			Run(ctx, session, filepath.Join(d1.Folder(), row.subfolder), slog.New(slog.NewTextHandler(&log, nil)))
 			if got := (result{on.commits > 0, strings.Count(log.String(), "\n")}); got != row.want {

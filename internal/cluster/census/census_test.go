@@ -31,6 +31,7 @@ func censusOf(machines string) *Census {
 			ID: word[:2], Name: word[:2], Roles: []cluster.Role{role}, Voter: has("*"),
 			Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)}), 7420),
 		}
+
 		c.Roster.Machines = append(c.Roster.Machines, m)
 		p := Presence{Leaving: has(">"), Certificate: now.AddDate(0, 0, 25)}
 		if has("!") {
@@ -39,16 +40,19 @@ func censusOf(machines string) *Census {
 		if has("~") {
 			p.Sync = time.Second
 		}
+
 		h := etcd.Health{Endpoint: m.EtcdAddress().String(), Err: errors.New("refused")}
 		if !has("-") {
 			c.Seen.Present[m.ID] = p
 			h.Err = nil
 		}
+
 		if m.Voter && !has("_") {
 			c.Members = append(c.Members, etcd.Member{ID: uint64(i + 1), Address: m.EtcdAddress(), Learner: has("?")})
 			c.Health = append(c.Health, h)
 		}
 	}
+
 	return c
 }
 
@@ -74,6 +78,7 @@ func settle(t *testing.T, c *Census) string {
 			changes = append(changes, "-"+step.Machine.ID)
 		}
 	}
+
 	t.Fatalf("the voters never settle: %v", changes)
 	return ""
 }
@@ -166,11 +171,13 @@ func TestReport(t *testing.T) {
 			if row.change != nil {
 				row.change(c)
 			}
+
 			s := c.Report(now)
 			var got []string
 			for _, p := range s.Problems {
 				got = append(got, p.What)
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" || s.Level != row.level {
 				t.Errorf("level %s, want %s; problems (-want +got):\n%s", s.Level, row.level, diff)
 			}
@@ -184,12 +191,14 @@ func TestOpensSeenOfVersion1(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(filepath.Join(folder, seenFile), sample, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	want := Seen{At: time.Date(2026, 12, 26, 15, 17, 6, 881915792, time.UTC), Present: map[string]Presence{
 		"m-pcheks1k": {
 			Lease: 1479648482803909800, Version: "0.3.0", Sync: 27532422,
 			Certificate: time.Date(2027, 1, 25, 15, 16, 5, 0, time.UTC), Backup: time.Date(2026, 12, 26, 15, 16, 5, 885e6, time.UTC),
 		},
 	}}
+
 	if diff := cmp.Diff(want, lastSeen(folder)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -27,12 +27,14 @@ func Collect(c status.Cluster, out chan<- prometheus.Metric) {
 	if !c.Joined {
 		return
 	}
+
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
 	one := map[bool]float64{true: 1}
 	gauge(quorumMetric, one[c.Quorum])
 	gauge(pausedMetric, one[c.Paused])
+
 	for _, m := range c.Members {
 		if c.Quorum {
 			gauge(presentMetric, one[m.Present], m.Name)

@@ -23,9 +23,11 @@ func TestMetrics(t *testing.T) {
 	healthy.Health[0].Leader = true
 	lost.Err = store.ErrUnavailable
 	lost.Roster.Paused = true
+
 	const expiry = "certificate_expiry_timestamp_seconds"
 	end := float64(now.AddDate(0, 0, 25).Unix())
 	type values = map[string][]float64 // in the order of the machines
+
 	for _, row := range []struct {
 		name   string
 		report status.Cluster
@@ -38,14 +40,17 @@ func TestMetrics(t *testing.T) {
 		registry := prometheus.NewPedanticRegistry()
 		got := values{}
 		registry.MustRegister(collector(row.report))
+
 		families, err := registry.Gather()
 		must.NoError(t, err)
+
 		for _, family := range families {
 			name := strings.TrimPrefix(family.GetName(), "drover_cluster_")
 			for _, m := range family.GetMetric() {
 				got[name] = append(got[name], m.GetGauge().GetValue())
 			}
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}

@@ -15,16 +15,18 @@ func voterCount(n, asked int) int {
 	case n >= 3:
 		return 3
 	}
+
 	return 1
 }
 
-// Pick returns the machines that should vote, the best first: directors, then witnesses, then those with the quickest
-// disk. A voter keeps its seat against a machine of its own kind, and also while it is away. A machine that is away gets
-// no new seat.
+// Pick returns the machines that should vote, the best first: directors, then witnesses, then those
+// with the quickest disk. A voter keeps its seat against a machine of its own kind, and also while
+// it is away. A machine that is away gets no new seat.
 func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 	if len(r.Endpoints) > 0 {
 		return nil
 	}
+
 	candidates := slices.DeleteFunc(slices.Clone(r.Machines), func(m cluster.Machine) bool {
 		p, there := present[m.ID]
 		return p.Leaving || (!there && !m.Voter)
@@ -32,6 +34,7 @@ func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 	if len(candidates) == 0 { // the last machine is leaving
 		return slices.DeleteFunc(slices.Clone(r.Machines), func(m cluster.Machine) bool { return !m.Voter })
 	}
+
 	slices.SortFunc(candidates, func(a, b cluster.Machine) int {
 		return cmp.Or(
 			first(a.Has(cluster.Director), b.Has(cluster.Director)),
@@ -41,12 +44,14 @@ func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 			cmp.Compare(a.ID, b.ID),
 		)
 	})
+
 	n := voterCount(len(candidates), r.Voters)
 	if n == 1 { // the only voter must be one that runs
 		if i := slices.IndexFunc(candidates, func(m cluster.Machine) bool { _, there := present[m.ID]; return there }); i > 0 {
 			return candidates[i : i+1]
 		}
 	}
+
 	return candidates[:n]
 }
 
@@ -58,5 +63,6 @@ func first(a, b bool) int {
 	case a:
 		return -1
 	}
+
 	return 1
 }

@@ -36,11 +36,13 @@ func Present(s *cluster.Session, state store.State) map[string]Presence {
 		if v.Lease == 0 || len(v.Data) > maxPresence {
 			continue
 		}
+
 		var p Presence
 		by, data, err := s.Verify(v.Key, v.Data)
 		if err == nil && by.ID == m.ID && json.Unmarshal(data, &p) == nil && p.Lease == v.Lease {
 			present[m.ID] = p
 		}
 	}
+
 	return present
 }

@@ -20,10 +20,12 @@ func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Director()
 		rs1 := c.Add("rs1", cluster.Server)
+
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // so Read needs only the store
 		lease, err := rs1.Store().Grant(t.Context(), time.Minute)
 		must.NoError(t, err)
 		defer lease.Detach()
+
 		id := lease.ID()
 		key := Prefix + rs1.Self().ID
 		for _, row := range []struct {
@@ -43,8 +45,10 @@ func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 			must.NoError(t, err)
 			_, err = rs1.Store().Commit(t.Context(), store.Txn{Put: map[string][]byte{key: row.signer.Sign(key, data)}, Lease: row.lease})
 			must.NoError(t, err)
+
 			got, err := Read(t.Context(), d1)
 			must.NoError(t, err)
+
 			want := Seen{At: time.Now(), Present: map[string]Presence{}}
 			if row.counts {
 				want.Present[rs1.Self().ID] = row.presence

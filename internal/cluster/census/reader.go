@@ -12,9 +12,10 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
 )
 
-// A Reader takes a census again and again. While nothing changes, each costs one request instead of three, because watches
-// bring the roster and the presences. A watch may be a moment behind, so call the function Read before you act. A Reader is
-// safe for concurrent use, and ends with its session.
+// A Reader takes a census again and again. While nothing changes, each costs one request instead of
+// three, because watches bring the roster and the presences. A watch may be a moment behind, so
+// call the function Read before you act. A Reader is safe for concurrent use, and ends with its
+// session.
 type Reader struct {
 	session   *cluster.Session
 	watching  sync.Once
@@ -29,14 +30,20 @@ func NewReader(s *cluster.Session) *Reader { return &Reader{session: s} }
 func (r *Reader) Presences() store.State {
 	r.watching.Do(func() {
 		r.presences.Store(&store.State{Err: store.ErrUnavailable})
+
 		ctx, stop := context.WithCancel(context.Background())
-		go func() { <-r.session.Done(); stop() }()
+		go func() {
+			<-r.session.Done()
+			stop()
+		}()
+
 		go func() {
 			for state := range r.session.Store().Watch(ctx, Prefix) {
 				r.presences.Store(&state)
 			}
 		}()
 	})
+
 	return *r.presences.Load()
 }
 
@@ -56,14 +63,17 @@ func (r *Reader) Read(ctx context.Context) (c Census, err error) {
 		if err != nil {
 			return Census{}, err
 		}
+
 		if slices.Equal(c.Members, *last) {
 			c.Self, c.Seen = s.Self().ID, Seen{At: time.Now(), Present: Present(s, r.Presences())}
 			return c, nil
 		}
 	}
+
 	c, err = Read(ctx, s)
 	if err == nil {
 		r.members.Store(new(slices.Clone(c.Members)))
 	}
+
 	return c, err
 }

@@ -30,14 +30,17 @@ func TestReaderFollowsWatches(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Director()
 		rs1 := c.Add("rs1", cluster.Server)
+
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} })
 		counter := &listCounter{Store: c.Server.Client()}
 		s, err := cluster.OpenOn(d1.Folder(), counter)
 		must.NoError(t, err)
 		defer s.Close()
+
 		r := NewReader(s)
 		expect := func(when string, present, lists int, want error) {
 			t.Helper()
+
 			synctest.Wait()
 			counter.lists = 0
 			got, err := r.Read(t.Context())
@@ -45,10 +48,12 @@ func TestReaderFollowsWatches(t *testing.T) {
 				t.Errorf("%s: %d present after %d lists, error %v", when, len(got.Seen.Present), counter.lists, err)
 			}
 		}
+
 		r.Presences()
 		expect("at first", 0, 1, nil)
 		lease, err := rs1.Store().Grant(t.Context(), time.Minute)
 		must.NoError(t, err)
+
 		key := Prefix + rs1.Self().ID
 		data, _ := json.Marshal(Presence{Lease: lease.ID()})
 		_, err = rs1.Store().Commit(t.Context(), store.Txn{Put: map[string][]byte{key: rs1.Sign(key, data)}, Lease: lease.ID()})

@@ -45,29 +45,36 @@ func (c *Census) Report(now time.Time) status.Cluster {
 	s.AsOf = c.Seen.At
 	s.Paused = c.Roster.Paused
 	s.Endpoints = c.Roster.Endpoints
+
 	for _, m := range c.Roster.Machines {
 		s.Members = append(s.Members, r.member(m))
 	}
+
 	r.etcd()
 	if c.Err == nil && len(c.Roster.Endpoints) == 0 {
 		r.voters()
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Faults)) {
 		// A stale document is a moment's lag, or Repair cures it; the member that can't repair it reports that.
 		if err := c.Faults[name]; c.Err == nil && !errors.Is(err, cluster.ErrStale) {
 			r.add(problem.ClusterUnreadable, status.Values{"reason": "document " + name + ": " + err.Error()})
 		}
 	}
+
 	if s.Paused {
 		r.add(problem.ClusterPaused, nil)
 	}
+
 	r.self()
 	slices.SortStableFunc(r.problems, problem.Compare)
+
 	s.Level = status.OK
 	s.Problems = r.problems
 	if len(s.Problems) > 0 {
 		s.Level = s.Problems[0].Level
 	}
+
 	return s
 }
 
@@ -99,11 +106,13 @@ func (r *reporter) director() string {
 		} else if r.health(m).Err == nil {
 			rank = 1
 		}
+
 		if m.Has(cluster.Director) && rank > best {
 			name = m.Name
 			best = rank
 		}
 	}
+
 	return name
 }
 
@@ -119,31 +128,52 @@ func (r *reporter) health(m cluster.Machine) etcd.Health {
 func (r *reporter) member(m cluster.Machine) status.ClusterMember {
 	p, present := r.Seen.Present[m.ID]
 	row := status.ClusterMember{
-		ID: m.ID, Name: m.Name, Address: m.Address.String(), Present: present, Vote: r.vote(m),
-		Version: problem.OneLine(p.Version), Certificate: p.Certificate, Backup: p.Backup, SyncSeconds: p.Sync.Seconds(),
+		ID:          m.ID,
+		Name:        m.Name,
+		Address:     m.Address.String(),
+		Present:     present,
+		Vote:        r.vote(m),
+		Version:     problem.OneLine(p.Version),
+		Certificate: p.Certificate,
+		Backup:      p.Backup,
+		SyncSeconds: p.Sync.Seconds(),
 	}
+
 	for _, role := range m.Roles {
 		row.Roles = append(row.Roles, string(role))
 	}
+
 	switch {
 	case !present && r.Err == nil:
 		r.add(problem.ClusterMemberAway, status.Values{"machine": m.Name})
 	case row.Vote == status.VoteSilent:
 		port := strconv.Itoa(int(m.EtcdAddress().Port()))
-		r.add(problem.ClusterVoterSilent, status.Values{"machine": m.Name, "port": port, "reason": lastCause(r.health(m).Err)})
+		r.add(problem.ClusterVoterSilent, status.Values{
+			"machine": m.Name,
+			"port":    port,
+			"reason":  lastCause(r.health(m).Err),
+		})
 	}
+
 	if !present || r.Err != nil {
 		return row
 	}
+
 	for _, task := range slices.Sorted(maps.Keys(p.Failures)) {
 		r.add(problem.ClusterMemberFails, status.Values{"machine": m.Name, "task": task, "reason": p.Failures[task]})
 	}
+
 	if p.Certificate.Sub(r.now) < overdue {
 		r.add(problem.ClusterCertificate, status.Values{"machine": m.Name, "date": p.Certificate.Format(time.DateOnly)})
 	}
+
 	if m.Voter && p.Sync > slowSync {
-		r.add(problem.ClusterSlowDisk, status.Values{"machine": m.Name, "time": p.Sync.Round(time.Millisecond).String()})
+		r.add(problem.ClusterSlowDisk, status.Values{
+			"machine": m.Name,
+			"time":    p.Sync.Round(time.Millisecond).String(),
+		})
 	}
+
 	return row
 }
 
@@ -153,9 +183,11 @@ func lastCause(err error) string {
 	if strings.Contains(text, "deadline exceeded") {
 		return "timeout"
 	}
+
 	if i := strings.LastIndex(text, ": "); i >= 0 {
 		text = text[i+2:]
 	}
+
 	return strings.Trim(text, `"\`)
 }
 
@@ -171,6 +203,7 @@ func (r *reporter) vote(m cluster.Machine) status.Vote {
 	case h.Leader:
 		return status.VoteLeader
 	}
+
 	return status.VoteVoter
 }
 
@@ -184,10 +217,12 @@ func (r *reporter) etcd() {
 		} else if outside && r.Err == nil {
 			r.add(problem.ClusterEndpointSilent, status.Values{"endpoint": h.Endpoint, "reason": lastCause(h.Err)})
 		}
+
 		if h.HasLeader {
 			alarm = cmp.Or(alarm, strings.Join(h.Alarms, ", "))
 		}
 	}
+
 	switch {
 	case r.Err == nil && alarm != "" && outside:
 		r.add(problem.ClusterEtcdAlarm, status.Values{"reason": alarm})
@@ -197,9 +232,15 @@ func (r *reporter) etcd() {
 	case !errors.Is(r.Err, store.ErrUnavailable):
 		r.add(problem.ClusterUnreadable, status.Values{"reason": r.Err.Error()})
 	case outside:
-		r.add(problem.ClusterEtcdAway, status.Values{"reason": r.Err.Error(), "endpoints": strings.Join(r.Roster.Endpoints, ", ")})
+		r.add(problem.ClusterEtcdAway, status.Values{
+			"reason":    r.Err.Error(),
+			"endpoints": strings.Join(r.Roster.Endpoints, ", "),
+		})
 	default:
-		r.add(problem.ClusterNoQuorum, status.Values{"answering": strconv.Itoa(answering), "voters": strconv.Itoa(len(r.Health))})
+		r.add(problem.ClusterNoQuorum, status.Values{
+			"answering": strconv.Itoa(answering),
+			"voters":    strconv.Itoa(len(r.Health)),
+		})
 	}
 }
 
@@ -210,6 +251,7 @@ func (r *reporter) voters() {
 		values := status.Values{"have": strconv.Itoa(len(have)), "want": strconv.Itoa(len(want))}
 		r.add(problem.ClusterVotersChanging, values)
 	}
+
 	if len(r.Roster.Machines) == 2 && len(want) == 1 {
 		r.add(problem.ClusterNeedsWitness, status.Values{"machine": want[0].Name})
 	}

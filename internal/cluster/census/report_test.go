@@ -49,10 +49,12 @@ func TestReasons(t *testing.T) {
 		if row.err != nil {
 			c.Members = nil // as in Take
 		}
+
 		var got []string
 		for _, p := range c.Report(now).Problems {
 			got = append(got, string(p.Code)+": "+p.Why)
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}

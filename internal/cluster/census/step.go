@@ -33,22 +33,28 @@ func (c *Census) Next() Step {
 	if len(c.Roster.Endpoints) > 0 {
 		return Step{}
 	}
+
 	want := Pick(c.Roster, c.Seen.Present)
 	wanted := func(m cluster.Machine) bool {
 		return slices.ContainsFunc(want, func(w cluster.Machine) bool { return w.ID == m.ID })
 	}
 	for _, seat := range c.Members {
-		i := slices.IndexFunc(c.Roster.Machines, func(m cluster.Machine) bool { return m.Voter && m.EtcdAddress() == seat.Address })
+		i := slices.IndexFunc(c.Roster.Machines, func(m cluster.Machine) bool {
+			return m.Voter && m.EtcdAddress() == seat.Address
+		})
 		if i < 0 {
 			return Step{Action: Unseat, Member: seat.ID}
 		}
+
 		m := c.Roster.Machines[i]
+
 		// etcd takes one learner at a time, so one that is not coming must not hold the place.
 		p, present := c.Seen.Present[m.ID]
 		if p.LostSeat == seat.ID || (seat.Learner && (!present || !wanted(m))) {
 			return Step{Unseat, m, seat.ID}
 		}
 	}
+
 	for _, m := range c.Roster.Machines {
 		_, present := c.Seen.Present[m.ID]
 		switch seat, seated := c.Seat(m); {
@@ -58,6 +64,7 @@ func (c *Census) Next() Step {
 			return Step{Promote, m, seat.ID}
 		}
 	}
+
 	for _, m := range want {
 		_, seated := c.Seat(m)
 		if !m.Voter {
@@ -66,6 +73,7 @@ func (c *Census) Next() Step {
 			return Step{Action: AddLearner, Machine: m}
 		}
 	}
+
 	return c.surplus(want, wanted)
 }
 
@@ -79,9 +87,13 @@ func (c *Census) surplus(want []cluster.Machine, wanted func(cluster.Machine) bo
 			}
 		}
 	}
-	if step.Action == Unseat && !c.Seen.Present[step.Machine.ID].Leaving && slices.ContainsFunc(want, func(m cluster.Machine) bool { return !c.present(m) }) {
+
+	if step.Action == Unseat &&
+		!c.Seen.Present[step.Machine.ID].Leaving &&
+		slices.ContainsFunc(want, func(m cluster.Machine) bool { return !c.present(m) }) {
 		return Step{Action: Wait} // a running voter is worth more than a tidy number
 	}
+
 	return step
 }
 

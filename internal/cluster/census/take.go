@@ -64,17 +64,20 @@ func (r *Reader) Take(ctx context.Context) Census {
 	var health []etcd.Health
 	var asking sync.WaitGroup
 	asking.Go(func() { health = s.Etcd().Health(ctx) })
+
 	c, err := r.Read(ctx)
 	asking.Wait()
 	if err != nil {
 		c = Census{Self: s.Self().ID, Roster: s.Roster(), Seen: lastSeen(s.Folder()), Err: err}
 	}
+
 	c.Health = health
 	c.Faults = s.Faults()
 	c.Elsewhere = errors.Is(s.CheckAddress(), cluster.ErrElsewhere)
 	if err != nil && s.Self().Voter {
 		c.Disk = voter.CheckDisk(cluster.EtcdFolder(s.Folder(), c.Roster.Generation))
 	}
+
 	return c
 }
 
@@ -85,13 +88,16 @@ func Read(ctx context.Context, s *cluster.Session) (c Census, err error) {
 			return c, err
 		}
 	}
+
 	if _, err := s.Read(ctx, "roster"); err != nil {
 		return c, err
 	}
+
 	c.Roster = s.Roster()
 	state, err := s.Store().List(ctx, Prefix)
 	c.Self = s.Self().ID
 	c.Seen = Seen{At: time.Now(), Present: Present(s, state)}
+
 	return c, err
 }
 

@@ -26,8 +26,9 @@ type Cluster struct {
 // New returns a cluster without members.
 func New(t testing.TB) *Cluster { return &Cluster{Server: memory.New(), t: t} }
 
-// Add joins a machine, and returns its session. The nth machine has the address 192.0.2.n. If the first is no director,
-// one with the name "founder" is added before it. All sessions know the new roster when Add returns, even if they are cut.
+// Add joins a machine, and returns its session. The nth machine has the address 192.0.2.n. If the
+// first is no director, one with the name "founder" is added before it. All sessions know the new
+// roster when Add returns, even if they are cut.
 func (c *Cluster) Add(name string, roles ...cluster.Role) *cluster.Session {
 	c.t.Helper()
 	return c.AddAt(name, netip.AddrFrom4([4]byte{192, 0, 2, c.added + 1}), roles...)
@@ -45,6 +46,7 @@ func (c *Cluster) AddAt(name string, address netip.Addr, roles ...cluster.Role) 
 
 func (c *Cluster) join(name string, address netip.Addr, roles []cluster.Role) *cluster.Session {
 	c.t.Helper()
+
 	ctx := context.Background()
 	folder := c.t.TempDir()
 	at := netip.AddrPortFrom(address, 7420)
@@ -58,10 +60,12 @@ func (c *Cluster) join(name string, address netip.Addr, roles []cluster.Role) *c
 		c.must(err)
 		c.must(candidate.Save(folder, token, welcome))
 	}
+
 	if slices.Contains(roles, cluster.Director) {
 		c.admins = append(c.admins, c.open(folder))
 		c.must(c.Director().Repair(ctx))
 	}
+
 	c.spread(c.Director())
 	return c.open(folder)
 }
@@ -95,16 +99,19 @@ func (c *Cluster) Remove(s *cluster.Session) {
 // Change changes the roster. All sessions know the result when it returns.
 func (c *Cluster) Change(change func(*cluster.Roster)) {
 	c.t.Helper()
+
 	_, err := c.Director().ChangeRoster(context.Background(), func(r *cluster.Roster) error {
 		change(r)
 		return nil
 	})
+
 	c.must(err)
 	c.spread(c.Director())
 }
 
 func (c *Cluster) spread(from *cluster.Session) {
 	c.t.Helper()
+
 	for _, s := range c.sessions {
 		err := s.AcceptRoster(from.SignedRoster())
 		if s.Err() == nil {

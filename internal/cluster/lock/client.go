@@ -41,10 +41,16 @@ func (r refusal) Is(target error) bool { return target == r.kind }
 
 // classify makes the agent's refusals match the errors of a Manager.
 func classify(err error) error {
-	kinds := map[int]error{http.StatusConflict: ErrBusy, http.StatusServiceUnavailable: store.ErrUnavailable, http.StatusTooManyRequests: ErrLimit}
+	kinds := map[int]error{
+		http.StatusConflict:           ErrBusy,
+		http.StatusServiceUnavailable: store.ErrUnavailable,
+		http.StatusTooManyRequests:    ErrLimit,
+	}
+
 	if e, ok := errors.AsType[*control.Error](err); ok && kinds[e.Status] != nil {
 		return refusal{err, kinds[e.Status]}
 	}
+
 	return err
 }
 
@@ -52,6 +58,7 @@ func classify(err error) error {
 func (c *Client) List(ctx context.Context) (holders []Holder, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
+
 	err = c.agent.Do(ctx, http.MethodGet, route, nil, &holders)
 	return holders, classify(err)
 }
@@ -59,14 +66,17 @@ func (c *Client) List(ctx context.Context) (holders []Holder, err error) {
 // Acquire implements Locker. The agent fills in the owner, apart from its program.
 func (c *Client) Acquire(ctx context.Context, r Request) (Lock, error) {
 	query := url.Values{"name": {r.Name}, "shared": {strconv.FormatBool(r.Shared)}, "program": {r.Owner.Program}}
+
 	// The connection is the lock, so it outlives ctx.
 	open, hangUp := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { hangUp(ctx.Err()) })()
+
 	if r.Wait >= 0 {
 		query.Set("wait", strconv.FormatFloat(r.Wait.Seconds(), 'f', -1, 64))
 		silent := fmt.Errorf("%w (the agent does not answer)", store.ErrUnavailable)
 		defer time.AfterFunc(r.Wait+answerTimeout, func() { hangUp(silent) }).Stop()
 	}
+
 	l := &remote{lost: make(chan struct{}), hangUp: hangUp}
 	body, err := c.agent.Open(open, http.MethodPost, route+"?"+query.Encode(), nil)
 	if err == nil {
@@ -81,6 +91,7 @@ func (c *Client) Acquire(ctx context.Context, r Request) (Lock, error) {
 		}
 		return nil, classify(context.Cause(open))
 	}
+
 	go l.follow()
 	return l, nil
 }

@@ -43,17 +43,21 @@ func (p *leasePool) take(ctx context.Context) (*store.Lease, error) {
 	for len(p.idle) > 0 {
 		last := p.idle[len(p.idle)-1]
 		p.idle = p.idle[:len(p.idle)-1]
+
 		if last.drop.Stop() && !isLost(last.lease) && time.Until(last.lease.Until()) > TTL*2/3 {
 			p.mu.Unlock()
 			return last.lease, nil
 		}
+
 		last.lease.Detach()
 	}
 	p.mu.Unlock()
+
 	l, err := p.store.Grant(ctx, TTL)
 	if err == nil {
 		l.Strict()
 	}
+
 	return l, err
 }
 
@@ -61,21 +65,25 @@ func (p *leasePool) take(ctx context.Context) (*store.Lease, error) {
 func (p *leasePool) put(l *store.Lease) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.idle = slices.DeleteFunc(p.idle, func(i idleLease) bool { return isLost(i.lease) })
 	if p.closed || len(p.idle) >= maxIdleLeases || isLost(l) {
 		l.Detach()
 		return
 	}
+
 	p.idle = append(p.idle, idleLease{l, time.AfterFunc(leaseIdleTime, l.Detach)})
 }
 
 func (p *leasePool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, i := range p.idle {
 		i.drop.Stop()
 		i.lease.Detach()
 	}
+
 	p.idle = nil
 	p.closed = true
 }

@@ -57,9 +57,11 @@ func (l *limiter) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if c := l.admit(conn); c != nil {
 			return c, nil
 		}
+
 		conn.Close()
 	}
 }
@@ -68,22 +70,29 @@ func (l *limiter) admit(conn net.Conn) *caller {
 	c := &caller{Conn: conn, limiter: l}
 	var peer *unix.Ucred
 	c.control(func(fd int) { peer, _ = unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED) })
+
 	if peer == nil {
 		return nil
 	}
+
 	limits := l.limits()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.users[peer.Uid] == nil {
 		l.users[peer.Uid] = &account{
-			name: sync.OnceValue(func() string { return UserName(int(peer.Uid)) }), rate: rate.NewLimiter(rate.Limit(limits.Rate), limits.Rate),
+			name: sync.OnceValue(func() string { return UserName(int(peer.Uid)) }),
+			rate: rate.NewLimiter(rate.Limit(limits.Rate), limits.Rate),
 		}
 	}
+
 	c.pid = int(peer.Pid)
 	c.account = l.users[peer.Uid]
 	if c.account.connections >= limits.Locks+spareConnections {
 		return nil
 	}
+
 	c.account.connections++
 	return c
 }
@@ -117,6 +126,7 @@ func callerOf(ctx context.Context) *caller { return ctx.Value(callerKey{}).(*cal
 func (c *caller) count(field *int, n int) int {
 	c.limiter.mu.Lock()
 	defer c.limiter.mu.Unlock()
+
 	*field += n
 	return *field
 }
@@ -159,16 +169,20 @@ func limited(next http.Handler) http.Handler {
 		a := c.account
 		a.rate.SetLimit(rate.Limit(limits.Rate))
 		a.rate.SetBurst(limits.Rate)
+
 		locks := 0
 		if r.Method == http.MethodPost {
 			locks = c.count(&a.locks, 1)
 			defer c.count(&a.locks, -1)
 		}
+
 		switch {
 		case locks > limits.Locks:
-			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s already holds or waits for %d locks: raise max_locks in drover.conf", a.name(), limits.Locks))
+			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s already holds or waits for %d locks: raise max_locks in drover.conf",
+				a.name(), limits.Locks))
 		case !a.rate.Allow():
-			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s sends more than %d requests a second: raise max_rate in drover.conf", a.name(), limits.Rate))
+			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s sends more than %d requests a second: raise max_rate in drover.conf",
+				a.name(), limits.Rate))
 		default:
 			next.ServeHTTP(w, r)
 		}

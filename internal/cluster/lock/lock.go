@@ -1,5 +1,6 @@
-// Package lock is the cluster's lock manager for applications. A Manager takes locks in the store. Serve offers them on a
-// Unix socket to programs that aren't root, and Client is that socket's client. Run ties a command to a lock.
+// Package lock is the cluster's lock manager for applications. A Manager takes locks in the store.
+// Serve offers them on a Unix socket to programs that aren't root, and Client is that socket's
+// client. Run ties a command to a lock.
 package lock
 
 import (
@@ -80,5 +81,6 @@ func CheckName(name string) error {
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
 		return fmt.Errorf("the lock's name %q: expected printable text in UTF-8", name)
 	}
+
 	return nil
 }

@@ -40,8 +40,10 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 	if err := CheckName(r.Name); err != nil {
 		return nil, err
 	}
+
 	r.Owner.Machine = m.machine
 	r.Owner.Since = time.Now()
+
 	if r.Wait != 0 {
 		l, err := m.await(ctx, r)
 		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
@@ -49,10 +51,12 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 		}
 		// A last try shows whether the lock was busy, or the store away.
 	}
+
 	lease, err := m.leases.take(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	l, err := m.hold(ctx, lease, r, true)
 	if busy, ok := errors.AsType[*store.BusyError](err); ok {
 		return nil, busyError(holderOf(busy.Ahead[0]).Owner)
@@ -60,6 +64,7 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 	if errors.Is(err, store.ErrLeaseLost) {
 		err = fmt.Errorf("%w (%w)", store.ErrUnavailable, err)
 	}
+
 	return l, err
 }
 
@@ -70,6 +75,7 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 		ctx, cancel = context.WithTimeout(ctx, r.Wait)
 		defer cancel()
 	}
+
 	var lost *store.Lease
 	for {
 		var err error
@@ -86,12 +92,15 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 				}
 			}
 		}
+
 		if !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrLeaseLost) {
 			return nil, err
 		}
+
 		if err := sleep.For(ctx, retryPause); err != nil {
 			return nil, err
 		}
+
 		if lost != nil && !isLost(lost) { // it is back in the pool
 			lost = nil
 		}
@@ -101,7 +110,11 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 // hold contends for the lock. The lease goes back to the pool when the lock is refused or released.
 func (m *Manager) hold(ctx context.Context, lease *store.Lease, r Request, noWait bool) (Lock, error) {
 	data, _ := json.Marshal(r.Owner) // it has only text, a number and this moment
-	h, err := store.Hold(ctx, m.store, lease, prefix+url.PathEscape(r.Name), store.HoldOptions{Data: data, Shared: r.Shared, NoWait: noWait})
+	h, err := store.Hold(ctx, m.store, lease, prefix+url.PathEscape(r.Name), store.HoldOptions{
+		Data:   data,
+		Shared: r.Shared,
+		NoWait: noWait,
+	})
 	if errors.Is(err, store.ErrLeaseLost) {
 		lease.Detach()
 	}
@@ -109,6 +122,7 @@ func (m *Manager) hold(ctx context.Context, lease *store.Lease, r Request, noWai
 		m.leases.put(lease)
 		return nil, err
 	}
+
 	return &held{h, lease, m}, nil
 }
 
@@ -125,10 +139,12 @@ func List(ctx context.Context, s store.Store) ([]Holder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	holders := []Holder{}
 	for _, h := range store.Holders(state) {
 		holders = append(holders, holderOf(h))
 	}
+
 	return holders, nil
 }
 
@@ -138,10 +154,12 @@ func holderOf(h store.Holder) Holder {
 	if name, err := url.PathUnescape(holder.Name); err == nil {
 		holder.Name = name
 	}
+
 	_ = json.Unmarshal(h.Data, &holder.Owner) // a holder without a description still blocks others, so it is listed
 	for _, text := range []*string{&holder.Name, &holder.Machine, &holder.User, &holder.Program} {
 		*text = control.OneLine(*text)
 	}
+
 	return holder
 }
 

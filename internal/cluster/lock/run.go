@@ -23,22 +23,25 @@ const (
 // ErrLost means that Run has ended a command, or did not start it, because its lock was lost or about to expire.
 var ErrLost = errors.New("the lock was lost")
 
-// Run runs cmd while l is held, and passes the signals on to it. If the lock is lost or can't be renewed, Run ends the
-// command with all its descendants before the lock can expire, and returns ErrLost. If this process is killed, the kernel
-// kills the command.
+// Run runs cmd while l is held, and passes the signals on to it. If the lock is lost or can't be
+// renewed, Run ends the command with all its descendants before the lock can expire, and returns
+// ErrLost. If this process is killed, the kernel kills the command.
 //
 // The caller must have no other child processes: Run takes every descendant of this process for the command's.
 func Run(l Lock, cmd *exec.Cmd, signals <-chan os.Signal) (syscall.WaitStatus, error) {
 	if time.Until(l.Until()) < stopGrace {
 		return 0, ErrLost
 	}
+
 	runtime.LockOSThread() // Pdeathsig is sent when the thread ends
 	defer runtime.UnlockOSThread()
+
 	t, err := startTree(cmd)
 	if err != nil {
 		return 0, err
 	}
 	defer t.letGo()
+
 	for {
 		select {
 		case status := <-t.exited:
@@ -55,6 +58,7 @@ func Run(l Lock, cmd *exec.Cmd, signals <-chan os.Signal) (syscall.WaitStatus, e
 			}
 		case <-l.Lost():
 		}
+
 		t.end(min(time.Until(l.Until())-killMargin, stopGrace))
 		return 0, ErrLost
 	}
@@ -64,15 +68,18 @@ func Run(l Lock, cmd *exec.Cmd, signals <-chan os.Signal) (syscall.WaitStatus, e
 func (t *tree) end(grace time.Duration) {
 	deadline := time.Now().Add(grace)
 	signalDescendants(unix.SIGTERM)
+
 	for {
 		var s syscall.Signal
 		if !time.Now().Before(deadline) {
 			s = unix.SIGKILL
 		}
+
 		// A process that can't be signalled, or hangs in the kernel, must not keep this one for ever.
 		if signalDescendants(s) == 0 || time.Since(deadline) > TTL {
 			return
 		}
+
 		time.Sleep(pollInterval)
 	}
 }

@@ -47,12 +47,14 @@ func TestMain(m *testing.M) {
 	if script == "" {
 		os.Exit(m.Run())
 	}
+
 	l := &fakeLock{ended: make(chan struct{}), expires: os.Getenv("LOCK_END") == "expires"}
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		l.at = time.Now()
 		close(l.ended)
 	}()
+
 	cmd := exec.Command("sh", "-c", script)
 	cmd.Stdout = os.Stdout
 	status, err := Run(l, cmd, nil)
@@ -70,21 +72,26 @@ func TestRun(t *testing.T) {
 	} {
 		t.Run(end, func(t *testing.T) {
 			t.Parallel()
+
 			cmd := exec.Command(os.Args[0])
 			cmd.Env = append(os.Environ(), "LOCKED_SCRIPT="+c.script, "LOCK_END="+end)
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // no terminal, as under cron
+
 			in, err := cmd.StdinPipe()
 			must.NoError(t, err)
 			r, w, err := os.Pipe()
 			must.NoError(t, err)
 			defer r.Close()
+
 			cmd.Stdout = w
 			must.NoError(t, errors.Join(cmd.Start(), w.Close()))
 			go func() { _ = cmd.Wait() }()
+
 			out := bufio.NewReader(r)
 			if line, _ := out.ReadString('\n'); line != "started\n" {
 				t.Fatalf("the command printed %q", line)
 			}
+
 			switch end {
 			case "killed":
 				must.Eventually(t, "the kernel knows whom to kill", func() bool { return fuseIsSet(cmd.Process.Pid) })
@@ -92,6 +99,7 @@ func TestRun(t *testing.T) {
 			case "lost", "expires":
 				in.Close()
 			}
+
 			if got, _ := io.ReadAll(out); string(got) != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -109,5 +117,6 @@ func fuseIsSet(pid int) bool {
 			return true
 		}
 	}
+
 	return false
 }

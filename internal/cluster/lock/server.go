@@ -54,14 +54,21 @@ func Serve(ctx context.Context, l net.Listener, m *Manager, limits func() Limits
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		refuse(w, http.StatusNotFound, "expected POST "+route+"?name=NAME, or GET "+route)
 	})
+
 	h := &http.Server{
-		Handler: limited(mux), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 10 * time.Second, MaxHeaderBytes: 8 << 10,
-		ConnContext: withCaller, BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler:           limited(mux),
+		ReadHeaderTimeout: 10 * time.Second,
+		IdleTimeout:       10 * time.Second,
+		MaxHeaderBytes:    8 << 10,
+		ConnContext:       withCaller,
+		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
 	defer context.AfterFunc(ctx, func() { h.Close() })()
+
 	if err := h.Serve(newLimiter(l, limits)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
+
 	return nil
 }
 
@@ -83,6 +90,7 @@ func fail(w http.ResponseWriter, err error) {
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, context.Canceled):
 		status = http.StatusServiceUnavailable
 	}
+
 	refuse(w, status, err.Error())
 }
 
@@ -101,6 +109,7 @@ func parseRequest(query string) (Request, error) {
 	if err != nil {
 		return Request{}, fmt.Errorf("the query: %w", err)
 	}
+
 	r := Request{Wait: Forever}
 	for key, list := range values {
 		value := list[0]
@@ -123,6 +132,7 @@ func parseRequest(query string) (Request, error) {
 			return r, fmt.Errorf("unknown parameter %q: expected name, shared, wait or program", key)
 		}
 	}
+
 	return r, CheckName(r.Name)
 }
 
@@ -137,6 +147,7 @@ func ParseSeconds(text string) (time.Duration, error) {
 
 func (s *server) acquire(w http.ResponseWriter, r *http.Request) {
 	request, err := parseRequest(r.URL.RawQuery)
+
 	// net/http notices a closed connection only after the body has been read.
 	if n, _ := io.CopyN(io.Discard, r.Body, 1); n > 0 {
 		err = errors.New("the request has a body: expected name, shared and wait in the query")
@@ -145,18 +156,23 @@ func (s *server) acquire(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, err.Error())
 		return
 	}
+
 	request.Owner = callerOf(r.Context()).owner(request.Owner.Program)
+
 	l, err := s.manager.Acquire(r.Context(), request)
 	if err != nil {
 		fail(w, err)
 		return
 	}
+
 	if !s.keep(w, r, l) {
 		l.(*held).Abandon()
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), releaseTimeout)
 	defer cancel()
+
 	_ = l.Release(ctx) // it expires otherwise
 }
 
@@ -166,6 +182,7 @@ func (s *server) keep(w http.ResponseWriter, r *http.Request, l Lock) (released 
 	w.Header().Set("Connection", "close")
 	ticker := time.NewTicker(beatInterval)
 	defer ticker.Stop()
+
 	var lost <-chan struct{} // watching costs requests, which a short lock does without
 	for {
 		if !callerOf(r.Context()).behind() { // a holder need not read, and a blocked write would hide a loss
@@ -173,6 +190,7 @@ func (s *server) keep(w http.ResponseWriter, r *http.Request, l Lock) (released 
 			_ = json.NewEncoder(w).Encode(beat{l.Token(), (now + time.Until(l.Until())).Milliseconds()}) // an error ends the context
 			_ = http.NewResponseController(w).Flush()
 		}
+
 		select {
 		case <-ticker.C:
 			lost = l.Lost()

@@ -19,28 +19,33 @@ type tree struct {
 	fuse [2]*os.File
 }
 
-// startTree starts cmd, whose streams must be files. At a terminal it stays in this process's group, so that job control
-// works; if this process is killed there, the kernel kills the command but not its children.
+// startTree starts cmd, whose streams must be files. At a terminal it stays in this process's
+// group, so that job control works; if this process is killed there, the kernel kills the command
+// but not its children.
 func startTree(cmd *exec.Cmd) (*tree, error) {
 	// Orphans become children of this process, so none escapes by forking twice.
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, os.NewSyscallError("prctl", err)
 	}
+
 	t := &tree{group: !hasTerminal(), exited: make(chan syscall.WaitStatus, 1)}
 	if t.group {
 		if err := t.makeFuse(); err != nil {
 			return nil, err
 		}
 	}
+
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: t.group, Pdeathsig: unix.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		t.letGo()
 		return nil, err
 	}
+
 	t.process = cmd.Process
 	if t.group {
 		_, _ = unix.FcntlInt(t.fuse[0].Fd(), unix.F_SETOWN, -t.process.Pid) // it fails if the group is already gone
 	}
+
 	go t.reap(t.process.Pid)
 	return t, nil
 }
@@ -62,6 +67,7 @@ func (t *tree) makeFuse() error {
 		return os.NewSyscallError("pipe2", err)
 	}
 	defer unix.Close(ends[0])
+
 	t.fuse[1] = os.NewFile(uintptr(ends[1]), "fuse")
 	inherited, err := unix.FcntlInt(uintptr(ends[0]), unix.F_DUPFD, firstFreeFD)
 	if err == nil {
@@ -71,9 +77,11 @@ func (t *tree) makeFuse() error {
 			_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETFL, unix.O_ASYNC)
 		}
 	}
+
 	if err != nil {
 		t.letGo()
 	}
+
 	return os.NewSyscallError("fcntl", err)
 }
 
@@ -121,14 +129,17 @@ func signalDescendants(s syscall.Signal) (count int) {
 			children[stat.PPID] = append(children[stat.PPID], stat)
 		}
 	}
+
 	for queue := children[os.Getpid()]; len(queue) > 0; queue = queue[1:] {
 		p := queue[0]
 		queue = append(queue, children[p.PID]...)
 		delete(children, p.PID)
+
 		if p.State != "Z" || p.NumThreads > 1 {
 			_ = unix.Kill(p.PID, s) // it may have ended
 			count++
 		}
 	}
+
 	return count
 }

@@ -11,8 +11,8 @@ import (
 // rotatedMark divides a rotated mariadb.secret: the database's first secret, the mark, and a random text.
 const rotatedMark = "+rotated:"
 
-// DatabaseGroup returns the part of a mariadb.secret that rotation keeps. It names the database's lease and votes, which
-// a server that was away must find again.
+// DatabaseGroup returns the part of a mariadb.secret that rotation keeps. It names the database's
+// lease and votes, which a server that was away must find again.
 func DatabaseGroup(secret string) string {
 	first, _, _ := strings.Cut(strings.TrimSpace(secret), rotatedMark)
 	return first

@@ -36,6 +36,7 @@ func readFile(path string) (text string, found bool, err error) {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return "", false, nil
 	}
+
 	switch info, err := os.Stat(path); {
 	case err != nil:
 		return "", true, err
@@ -44,6 +45,7 @@ func readFile(path string) (text string, found bool, err error) {
 	case info.Mode().Perm()&0o022 != 0:
 		return "", true, fmt.Errorf("other users can change %s: check it, and run chmod 600 on it", path)
 	}
+
 	data, err := os.ReadFile(path)
 	return string(data), true, err
 }
@@ -53,13 +55,16 @@ func (k kind) create(path string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
+
 	if err := atomicfile.Write(path, content, 0o600); err != nil || k.group == "" {
 		return err
 	}
+
 	group, missing := user.LookupGroup(k.group)
 	if missing != nil || os.Geteuid() != 0 {
 		return nil
 	}
+
 	id, err := strconv.Atoi(group.Gid)
 	if err == nil {
 		err = os.Chown(path, -1, id)
@@ -67,5 +72,6 @@ func (k kind) create(path string, content []byte) error {
 	if err != nil {
 		return err
 	}
+
 	return os.Chmod(path, 0o640)
 }

@@ -51,30 +51,52 @@ var (
 // members have certificates, and a shared key would let a removed machine back in.
 var kinds = []kind{
 	{
-		name: SyncKey, holders: directors, makers: directors, always: true, binary: true,
-		check: matches(`(?s)^.{16,}$`), fresh: func(string) string { return rand.Text() + rand.Text() + "\n" },
-		after: "Restart the directors that run Drover 0.3.0 or older.",
+		name:    SyncKey,
+		holders: directors,
+		makers:  directors,
+		always:  true,
+		binary:  true,
+		check:   matches(`(?s)^.{16,}$`),
+		fresh:   func(string) string { return rand.Text() + rand.Text() + "\n" },
+		after:   "Restart the directors that run Drover 0.3.0 or older.",
 	},
 	{
-		name: directorKey, holders: directors, makers: directors, derived: agentKey,
-		check: keyOf(trust.Director), fresh: func(string) string { return trust.NewKey().Text() },
-		after: "agent.key changes with it. Copy both to machines that are not members.",
+		name:    directorKey,
+		holders: directors,
+		makers:  directors,
+		derived: agentKey,
+		check:   keyOf(trust.Director),
+		fresh:   func(string) string { return trust.NewKey().Text() },
+		after:   "agent.key changes with it. Copy both to machines that are not members.",
 	},
 	{name: agentKey, holders: []cluster.Role{cluster.Server, cluster.Proxy}, check: keyOf(trust.Agent)},
 	{
-		name: "proxy.key", holders: proxies, makers: proxies, group: "drover-proxy",
-		check: keyOf(trust.Proxy), fresh: func(string) string { return trust.NewProxyKey().Text() },
-		after: "Copy it to proxies that are not members.",
+		name:    "proxy.key",
+		holders: proxies,
+		makers:  proxies,
+		group:   "drover-proxy",
+		check:   keyOf(trust.Proxy),
+		fresh:   func(string) string { return trust.NewProxyKey().Text() },
+		after:   "Copy it to proxies that are not members.",
 	},
 	{
-		name: DatabaseSecret, holders: databases, makers: databases, login: true, derived: CheckSecret,
-		check: matches(`^v1:[!-~]{26,200}$`), fresh: nextDatabaseSecret,
+		name:    DatabaseSecret,
+		holders: databases,
+		makers:  databases,
+		login:   true,
+		derived: CheckSecret,
+		check:   matches(`^v1:[!-~]{26,200}$`),
+		fresh:   nextDatabaseSecret,
 	},
 	// The password with which directors log in to the databases. A database server may choose it: it opens no director.
 	{name: CheckSecret, holders: both, makers: both, check: matches(`^[0-9a-f]{32}$`)},
 	{
-		name: BackupKey, holders: databases, makers: databases, login: true,
-		check: matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`), fresh: func(string) string { return remote.NewKeyText() },
+		name:    BackupKey,
+		holders: databases,
+		makers:  databases,
+		login:   true,
+		check:   matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`),
+		fresh:   func(string) string { return remote.NewKeyText() },
 	},
 	{name: "backup.hosts", holders: databases, makers: databases, check: matches(`(?m)^[^#\n]+[ \t](ssh|ecdsa|sk)-\S+[ \t]+\S+`)},
 }
@@ -105,11 +127,12 @@ func find(name string) (kind, error) {
 		}
 		names = append(names, k.name)
 	}
+
 	return kind{}, fmt.Errorf("secret %.40q: expected one of %s", name, strings.Join(names, ", "))
 }
 
-// KnownTo returns the secrets that a machine with m's roles can read, if the cluster has them. Removing the machine does
-// not change them.
+// KnownTo returns the secrets that a machine with m's roles can read, if the cluster has them.
+// Removing the machine does not change them.
 func KnownTo(m cluster.Machine) []string {
 	var names []string
 	for _, k := range kinds {
@@ -117,6 +140,7 @@ func KnownTo(m cluster.Machine) []string {
 			names = append(names, k.name)
 		}
 	}
+
 	return names
 }
 

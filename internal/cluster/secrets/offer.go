@@ -19,13 +19,16 @@ func (k kind) offer(ctx context.Context, s *cluster.Session, text string) error 
 	if err != nil {
 		return err
 	}
+
 	if m, _, err := s.Verify(key, old.Data); err == nil && m.ID == s.Self().ID {
 		return nil
 	}
+
 	sealed, err := cluster.Encrypt([]byte(text), s.Roster().With(cluster.Director)...)
 	if err == nil {
 		_, err = store.Put(ctx, s.Store(), key, s.Sign(key, sealed), old.Version)
 	}
+
 	return err
 }
 
@@ -36,7 +39,10 @@ func takeOffers(ctx context.Context, s *cluster.Session) error {
 	if err != nil {
 		return err
 	}
-	offers := slices.SortedFunc(slices.Values(state.Values), func(a, b store.Value) int { return cmp.Compare(a.Created, b.Created) })
+
+	offers := slices.SortedFunc(slices.Values(state.Values), func(a, b store.Value) int {
+		return cmp.Compare(a.Created, b.Created)
+	})
 	for _, offer := range offers[:min(len(offers), maxOffers)] {
 		if err := takeOffer(ctx, s, offer); err != nil {
 			return err
@@ -45,6 +51,7 @@ func takeOffers(ctx context.Context, s *cluster.Session) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -55,11 +62,13 @@ func takeOffer(ctx context.Context, s *cluster.Session, offer store.Value) error
 	if invalid != nil || at < 0 {
 		return nil
 	}
+
 	k := kinds[at]
 	text, invalid := s.Decrypt(sealed)
 	old, err := k.stored(s)
 	if err != nil || old.exists() || invalid != nil || k.validate(string(text)) != nil {
 		return err
 	}
+
 	return k.publish(ctx, s, old, string(text))
 }

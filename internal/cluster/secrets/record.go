@@ -43,13 +43,20 @@ func (k kind) stored(s *cluster.Session) (record, error) { return decode(s.Store
 
 // publish writes the version after old. That ends a rotation.
 func (k kind) publish(ctx context.Context, s *cluster.Session, old record, text string) error {
-	next := record{Content: []byte(text), Earlier: old.Earlier, Rotation: cluster.Rotation{Count: old.Rotation.Count}, document: old.document}
+	next := record{
+		Content:  []byte(text),
+		Earlier:  old.Earlier,
+		Rotation: cluster.Rotation{Count: old.Rotation.Count},
+		document: old.document,
+	}
+
 	if old.exists() {
 		next.Earlier = append(next.Earlier, fingerprint(string(old.Content)))
 	}
 	if old.Other != nil {
 		next.Earlier = append(next.Earlier, fingerprint(string(old.Other)))
 	}
+
 	return k.store(ctx, s, next)
 }
 
@@ -68,10 +75,12 @@ func derive(ctx context.Context, s *cluster.Session) error {
 	if err != nil || !from.exists() {
 		return err
 	}
+
 	key, err := trust.ParseKey(string(from.Content), trust.Director)
 	if err != nil {
 		return err
 	}
+
 	k, _ := find(agentKey)
 	old, err := k.stored(s)
 	if text := key.ForAgents().Text(); err == nil && string(old.Content) != text {
@@ -80,23 +89,28 @@ func derive(ctx context.Context, s *cluster.Session) error {
 	if errors.Is(err, store.ErrChanged) { // another director was quicker
 		return nil
 	}
+
 	return err
 }
 
-// Set makes text the cluster's value of a secret, and returns what the operator has to do next, if anything. It works on
-// a director. At their next Sync, members replace files that hold an earlier value.
+// Set makes text the cluster's value of a secret, and returns what the operator has to do next, if
+// anything. It works on a director. At their next Sync, members replace files that hold an earlier
+// value.
 func Set(ctx context.Context, s *cluster.Session, name, text string) (advice string, err error) {
 	k, err := findSettable(name)
 	if err != nil {
 		return "", err
 	}
+
 	text = k.plain(text)
 	if err := k.validate(text); err != nil {
 		return "", fmt.Errorf("the new %s: %w", name, err)
 	}
+
 	if !s.Self().Has(cluster.Director) {
 		return "", cluster.ErrNotDirector
 	}
+
 	old, err := decode(s.Read(ctx, prefix+name))
 	if err == nil {
 		err = k.publish(ctx, s, old, text)
@@ -104,6 +118,7 @@ func Set(ctx context.Context, s *cluster.Session, name, text string) (advice str
 	if err != nil {
 		return "", err
 	}
+
 	_ = derive(ctx, s) // Sync completes it
 	return k.after, nil
 }
@@ -120,6 +135,7 @@ func Rotate(ctx context.Context, s *cluster.Session, name string) (advice string
 	if k.fresh == nil {
 		return "", fmt.Errorf("%s has to match another machine's settings: change those, then run drover cluster secrets set %s FILE", name, name)
 	}
+
 	return Set(ctx, s, name, k.fresh(""))
 }
 

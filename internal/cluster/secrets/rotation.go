@@ -27,6 +27,7 @@ func (c Change) Values() []string {
 	case cluster.Use:
 		return []string{c.New, c.Old}
 	}
+
 	return []string{c.New}
 }
 
@@ -37,6 +38,7 @@ func (r record) change() Change {
 	case cluster.Accept:
 		return Change{r.Rotation, string(r.Content), string(r.Other)}
 	}
+
 	return Change{r.Rotation, string(r.Other), string(r.Content)}
 }
 
@@ -51,6 +53,7 @@ func Rotatable(ctx context.Context, s *cluster.Session) (names []string, _ error
 			names = append(names, k.name)
 		}
 	}
+
 	return names, nil
 }
 
@@ -62,6 +65,7 @@ func InRotation(s *cluster.Session) map[string]cluster.Rotation {
 			open[k.name] = r.Rotation
 		}
 	}
+
 	return open
 }
 
@@ -91,6 +95,7 @@ func Advance(ctx context.Context, s *cluster.Session, name string, from cluster.
 	if err != nil {
 		return err
 	}
+
 	r, err := decode(s.Read(ctx, prefix+name))
 	if err != nil {
 		return err
@@ -98,6 +103,7 @@ func Advance(ctx context.Context, s *cluster.Session, name string, from cluster.
 	if r.Rotation != from {
 		return cluster.ErrOvertaken
 	}
+
 	r.Rotation = from.Next(s.Roster())
 	switch r.Rotation.Step {
 	case cluster.Accept:
@@ -108,6 +114,7 @@ func Advance(ctx context.Context, s *cluster.Session, name string, from cluster.
 	case cluster.Idle:
 		r.Other = nil
 	}
+
 	return k.store(ctx, s, r)
 }
 
@@ -116,17 +123,21 @@ func Derive(ctx context.Context, s *cluster.Session, name string) error {
 	switch name {
 	case directorKey:
 		return derive(ctx, s)
+
 	case DatabaseSecret:
 		k, _ := find(CheckSecret)
 		old, errOld := decode(s.Read(ctx, prefix+k.name))
 		from, err := decode(s.Read(ctx, prefix+name))
 		text := DatabasePassword(string(from.Content), checker.RoleLogin) + "\n"
+
 		err = errors.Join(errOld, err)
 		if err != nil || string(old.Content) == text {
 			return err
 		}
+
 		return k.publish(ctx, s, old, text)
 	}
+
 	return nil
 }
 
@@ -144,9 +155,11 @@ func (l *local) stage() error {
 		case found && (text == c.New || slices.Contains(l.record.Earlier, fingerprint(text))):
 			err = os.Remove(path)
 		}
+
 		if err != nil {
 			return fmt.Errorf("change %s: %w", path, err)
 		}
 	}
+
 	return nil
 }

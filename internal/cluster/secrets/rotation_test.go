@@ -73,6 +73,7 @@ func TestOldPublicKeyGoes(t *testing.T) {
 			must.NoError(t, err)
 			db.sync("backup.ssh written")
 		}
+
 		if db.file("backup.ssh.pub") != "" {
 			t.Error("ssh would offer the old key")
 		}

@@ -36,13 +36,16 @@ func add(t *testing.T, c *clustertest.Cluster, name string, role cluster.Role, f
 
 func (m machine) sync(want string) {
 	m.t.Helper()
+
 	synctest.Wait()
 	states, err := Sync(m.t.Context(), m.Session, m.dir)
 	must.NoError(m.t, err)
+
 	var got []string
 	for _, s := range states {
 		got = append(got, s.Name+" "+string(s.Status))
 	}
+
 	if got := strings.Join(got, ", "); got != want {
 		m.t.Fatalf("%s: got %q, want %q", m.Self().Name, got, want)
 	}
@@ -94,21 +97,26 @@ func TestWebServerNeitherGetsNorChoosesDatabaseSecrets(t *testing.T) {
 			"mariadb.secret": databaseSecret, "mariadb-check.secret": checkSecret, "backup.hosts": "host ssh-ed25519 key\n",
 			"backup.ssh": "-----BEGIN PRIVATE KEY-----\nx\n-----END PRIVATE KEY-----\n",
 		}
+
 		c := clustertest.New(t)
 		d1 := add(t, c, "d1", cluster.Director, nil)
+
 		web := add(t, c, "web", cluster.Server, map[string]string{"mariadb.secret": own})
 		for name, text := range files {
 			must.NoError(t, kind{name: name}.offer(t.Context(), web.Session, text))
 		}
+
 		d1.sync("sync.key written")
 		add(t, c, "db", cluster.Database, files).sync("mariadb.secret only here, mariadb-check.secret only here, backup.ssh only here, backup.hosts only here")
 		d1.sync("sync.key same, mariadb-check.secret written")
 		web.sync("")
+
 		for name := range files {
 			if _, err := web.Stored(prefix + name); !errors.Is(err, cluster.ErrNotReader) {
 				t.Errorf("web reads %s: %v", name, err)
 			}
 		}
+
 		if web.file("mariadb.secret") != own {
 			t.Error("web's own file has changed")
 		}
@@ -119,6 +127,7 @@ func TestServerPlantsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := add(t, c, "d1", cluster.Director, nil)
+
 		rs1 := add(t, c, "rs1", cluster.Database, nil)
 		for name, text := range map[string]string{
 			"sync.key": checkSecret, directorKey: trust.NewKey().Text(), agentKey: trust.NewKey().ForAgents().Text(),
@@ -126,6 +135,7 @@ func TestServerPlantsNothing(t *testing.T) {
 		} {
 			must.NoError(t, kind{name: name}.offer(t.Context(), rs1.Session, text))
 		}
+
 		_, err := store.Put(t.Context(), rs1.Store(), prefix+"sync.key/"+d1.Self().ID, rs1.Sign(prefix+"sync.key/"+d1.Self().ID, nil), 0)
 		must.NoError(t, err)
 		d1.sync("sync.key written")
@@ -149,21 +159,26 @@ func TestRotationSparesFilesThatDiffer(t *testing.T) {
 		d1 := add(t, c, "d1", cluster.Director, map[string]string{directorKey: key.Text(), "sync.key": checkSecret})
 		rs1 := add(t, c, "rs1", cluster.Database, map[string]string{agentKey: key.ForAgents().Text(), "mariadb.secret": "short"})
 		rs2 := add(t, c, "rs2", cluster.Server, map[string]string{agentKey: other})
+
 		d1.sync("sync.key published, director.key published")
 		rs1.sync("agent.key same, mariadb.secret failed")
 		rs2.sync("agent.key differs")
+
 		for range 2 { // rs1 misses the first
 			_, err := Rotate(t.Context(), d1.Session, directorKey)
 			must.NoError(t, err)
 		}
+
 		d1.sync("sync.key same, director.key written")
 		rs1.sync("agent.key written, mariadb.secret failed")
 		rs2.sync("agent.key differs")
+
 		fresh, err := trust.ParseKey(d1.file(directorKey), trust.Director)
 		must.NoError(t, err)
 		if fresh.Text() == key.Text() || rs1.file(agentKey) != fresh.ForAgents().Text() || rs2.file(agentKey) != other {
 			t.Error("the files are wrong after the rotation")
 		}
+
 		for _, name := range []string{agentKey, "mariadb.secret", "nothing"} {
 			if _, err := Rotate(t.Context(), d1.Session, name); err == nil {
 				t.Errorf("Rotate accepts %s", name)
@@ -179,14 +194,17 @@ func TestSecretsAsEditorsLeaveThem(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := add(t, c, "d1", cluster.Director, nil)
 		db := add(t, c, "db", cluster.Database, map[string]string{"mariadb.secret": windows(databaseSecret)})
+
 		for name, text := range map[string]string{"backup.ssh": key, "mariadb.secret": databaseSecret} {
 			_, err := Set(t.Context(), d1.Session, name, windows(text))
 			must.NoError(t, err)
 		}
+
 		db.sync("mariadb.secret same, backup.ssh written")
 		if db.file("backup.ssh") != key {
 			t.Errorf("got %q, want %q", db.file("backup.ssh"), key)
 		}
+
 		for _, text := range []string{key, "ssh-ed25519 AAAA root@db\n"} {
 			if _, err := Set(t.Context(), d1.Session, "backup.hosts", text); err == nil {
 				t.Errorf("backup.hosts may be %q", text)

@@ -50,9 +50,11 @@ func look(s *cluster.Session, k kind, dir string) local {
 	l := local{State: State{Name: k.name, Path: filepath.Join(dir, k.name)}, kind: k}
 	text, found, fileErr := readFile(l.Path)
 	r, err := k.stored(s)
+
 	text = k.plain(text)
 	l.text = text
 	l.record = r
+
 	err = cmp.Or(fileErr, err)
 	switch {
 	case err != nil:
@@ -71,6 +73,7 @@ func look(s *cluster.Session, k kind, dir string) local {
 		l.Status = Differs
 		l.Err = fmt.Errorf("%s differs from the cluster's: move it away to get that one, or publish it with drover cluster secrets set", l.Path)
 	}
+
 	return l
 }
 
@@ -83,6 +86,7 @@ func List(s *cluster.Session, dir string) []State {
 			states = append(states, l.State)
 		}
 	}
+
 	return states
 }
 
@@ -93,6 +97,7 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 	if err := s.Err(); err != nil {
 		return nil, err
 	}
+
 	var states []State
 	var failure error
 	attempt := func(step func() error) {
@@ -103,10 +108,12 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 			failure = errors.Join(failure, err)
 		}
 	}
+
 	self := s.Self()
 	if self.Has(cluster.Director) {
 		attempt(func() error { return takeOffers(ctx, s) })
 	}
+
 	for _, k := range kinds {
 		if k.name == agentKey && self.Has(cluster.Director) {
 			attempt(func() error { return derive(ctx, s) })
@@ -114,21 +121,26 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 		if !has(self, k.holders) {
 			continue
 		}
+
 		l := look(s, k, dir)
 		if has(self, k.makers) && (l.Status == OnlyHere || l.Status == "" && k.always) {
 			attempt(func() error { return l.share(ctx, s, dir) })
 		}
+
 		l.write()
+
 		if l.Status == Same || l.Status == Written {
 			l.Err = l.stage()
 			if l.Err != nil {
 				l.Status = Failed
 			}
 		}
+
 		if l.Status != "" {
 			states = append(states, l.State)
 		}
 	}
+
 	return states, failure
 }
 
@@ -137,21 +149,26 @@ func (l *local) share(ctx context.Context, s *cluster.Session, dir string) error
 	if l.Status == "" {
 		l.text = l.kind.fresh("")
 	}
+
 	if err := l.kind.validate(l.text); err != nil {
 		l.Status = Failed
 		l.Err = fmt.Errorf("%s: %w", l.Path, err)
 		return nil
 	}
+
 	if !s.Self().Has(cluster.Director) {
 		return l.kind.offer(ctx, s, l.text)
 	}
+
 	if err := l.kind.publish(ctx, s, l.record, l.text); err != nil {
 		return err
 	}
+
 	*l = look(s, l.kind, dir)
 	if l.Status == Same {
 		l.Status = Published
 	}
+
 	return nil
 }
 
@@ -167,6 +184,7 @@ func (l *local) write() {
 	default:
 		return
 	}
+
 	l.Status = Written
 	if l.Err != nil {
 		l.Status = Failed

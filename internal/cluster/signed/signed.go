@@ -72,10 +72,12 @@ func (v Version) Next() Header {
 // Sign returns the version with this header and payload.
 func Sign(key ed25519.PrivateKey, h Header, payload []byte) (Version, error) {
 	h.Format = format
+
 	header, err := json.Marshal(h)
 	if err != nil {
 		return Version{}, err
 	}
+
 	body := slices.Concat(header, []byte("\n"), payload)
 	signature := ed25519.Sign(key, message(Hash(body)))
 	return Parse(slices.Concat(base64.StdEncoding.AppendEncode(nil, signature), []byte("\n"), body))
@@ -91,6 +93,7 @@ func Parse(raw []byte) (Version, error) {
 	if !complete || err != nil || len(raw) > maxSize {
 		return Version{}, ErrMalformed
 	}
+
 	v := Version{Payload: payload, Raw: raw, Hash: Hash(body), signature: signature}
 	switch err := json.Unmarshal(header, &v.Header); {
 	case v.Format > format:
@@ -98,6 +101,7 @@ func Parse(raw []byte) (Version, error) {
 	case err != nil || v.Format != format || v.Serial < 1:
 		return Version{}, ErrMalformed
 	}
+
 	return v, nil
 }
 
@@ -127,6 +131,7 @@ func (v Version) Compare(known Version) Order {
 	case known.follows(v):
 		return Older
 	}
+
 	return Forked
 }
 

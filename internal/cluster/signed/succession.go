@@ -53,10 +53,12 @@ func (s Succession) message(h Handover) []byte {
 	if len(s) > 0 {
 		previous = s[len(s)-1].Signature
 	}
+
 	m := fmt.Appendf(nil, "drover handover\x00%x %q %q", previous, h.Roster, h.By)
 	for _, id := range slices.Sorted(maps.Keys(h.Directors)) {
 		m = fmt.Appendf(m, " %q %x", id, []byte(h.Directors[id]))
 	}
+
 	return m
 }
 
@@ -78,18 +80,24 @@ func VerifyRoster(v Version, trusted Succession, revoked []string) error {
 	if shared == 0 {
 		return errors.New("it has another founder")
 	}
+
 	for i := shared; i < len(s); i++ {
 		key := s[i-1].Directors[s[i].By]
-		if len(key) != ed25519.PublicKeySize || slices.Contains(revoked, s[i].By) || !ed25519.Verify(key, s[:i].message(s[i]), s[i].Signature) {
+		if len(key) != ed25519.PublicKeySize ||
+			slices.Contains(revoked, s[i].By) ||
+			!ed25519.Verify(key, s[:i].message(s[i]), s[i].Signature) {
 			return errors.New("no director has signed its list of directors")
 		}
 	}
+
 	key := s.Directors()[v.By]
 	if last := s[len(s)-1]; len(s) > shared && last.By == v.By && last.Roster == Hash(v.Payload) {
 		key = s[len(s)-2].Directors[v.By] // a director may sign its own removal
 	}
+
 	if slices.Contains(revoked, v.By) || !v.SignedBy(key) {
 		return errors.New("no director has signed it")
 	}
+
 	return nil
 }

@@ -60,9 +60,11 @@ func Hold(ctx context.Context, s Store, lease *Lease, name string, o HoldOptions
 	if strings.Contains(o.ID, "/") {
 		return nil, fmt.Errorf("holder %q: expected an ID without /", o.ID)
 	}
+
 	h := &Held{Key: name + "/" + o.ID, store: s, lease: lease}
 	bounded, cancel := lease.bound(ctx)
 	defer cancel()
+
 	err := h.contend(bounded, name, o)
 	if lease.alive.Err() != nil {
 		return nil, ErrLeaseLost
@@ -70,18 +72,22 @@ func Hold(ctx context.Context, s Store, lease *Lease, name string, o HoldOptions
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
 		defer cancel()
+
 		_ = h.withdraw(ctx) // the lease has ended if this fails
 		return nil, err
 	}
+
 	held, end := context.WithCancel(lease.alive)
 	h.done = held.Done()
 	h.end = end
+
 	h.watch = sync.OnceFunc(func() {
 		go func() {
 			_ = s.Await(held, h.Key, h.Version)
 			end()
 		}()
 	})
+
 	return h, nil
 }
 
@@ -93,30 +99,37 @@ func (h *Held) contend(ctx context.Context, name string, o HoldOptions) error {
 		switch {
 		case place < 0:
 			return ErrLeaseLost
+
 		case queue[place].Lease != h.lease.id: // an earlier process had this ID, and its lease still runs
 			if o.NoWait {
 				return &BusyError{name, queue[:place+1]}
 			}
+
 			err = h.store.Await(ctx, h.Key, queue[place].Version)
 			if err == nil {
 				state, err = h.join(ctx, name, o)
 			}
+
 			continue
 		}
+
 		h.Token = queue[place].Token
 		h.Version = queue[place].Version
+
 		if !queue[place].Waiting {
 			return nil
 		}
 		if o.NoWait {
 			return &BusyError{name, queue[:place]}
 		}
+
 		ahead := blocker(queue, place)
 		err = h.store.Await(ctx, ahead.Key, ahead.Version)
 		if err == nil {
 			state, err = insist(ctx, true, func() (State, error) { return h.store.List(ctx, name+"/") })
 		}
 	}
+
 	return err
 }
 
@@ -126,7 +139,14 @@ func (h *Held) join(ctx context.Context, name string, o HoldOptions) (State, err
 	if o.Shared {
 		mark = markShared
 	}
-	t := Txn{If: map[string]Version{h.Key: 0}, Put: map[string][]byte{h.Key: append([]byte{mark}, o.Data...)}, Lease: h.lease.id, List: name + "/"}
+
+	t := Txn{
+		If:    map[string]Version{h.Key: 0},
+		Put:   map[string][]byte{h.Key: append([]byte{mark}, o.Data...)},
+		Lease: h.lease.id,
+		List:  name + "/",
+	}
+
 	return insist(ctx, !o.NoWait, func() (State, error) {
 		state, err := h.store.Commit(ctx, t)
 		if errors.Is(err, ErrChanged) {
@@ -144,6 +164,7 @@ func insist(ctx context.Context, wait bool, request func() (State, error)) (Stat
 		if !wait || !errors.Is(err, ErrUnavailable) {
 			return state, err
 		}
+
 		if sleep.For(ctx, retryPause) != nil {
 			return State{}, errors.Join(ctx.Err(), err)
 		}
@@ -160,6 +181,7 @@ func (h *Held) withdraw(ctx context.Context) error {
 			return nil
 		}
 	}
+
 	return h.lease.Revoke(ctx)
 }
 

@@ -49,9 +49,11 @@ func NewLease(lessor Lessor, id LeaseID, ttl time.Duration, asked time.Time) *Le
 
 func (l *Lease) renew(ttl time.Duration) {
 	defer l.end()
+
 	// The timer does not depend on a request that hangs.
 	expiry := time.AfterFunc(time.Until(l.Until()), l.end)
 	defer expiry.Stop()
+
 	// Renewals write nothing to disk. Frequent ones leave most of the lease for an election in the store.
 	interval := min(ttl/5, 2*time.Second)
 	for pause := interval; sleep.For(l.alive, pause) == nil; {
@@ -105,5 +107,8 @@ func (l *Lease) Detach() { l.end() }
 func (l *Lease) bound(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(l.alive, cancel)
-	return ctx, func() { stop(); cancel() }
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }

@@ -32,12 +32,23 @@ func Holders(s State) []Holder {
 		if slash < 0 || len(v.Data) == 0 || (v.Data[0] != markShared && v.Data[0] != markExclusive) {
 			continue
 		}
+
 		all = append(all, Holder{
-			Name: v.Key[:slash], ID: v.Key[slash+1:], Data: v.Data[1:], Shared: v.Data[0] == markShared,
-			Token: int64(v.Created), Key: v.Key, Version: v.Version, Lease: v.Lease,
+			Name:    v.Key[:slash],
+			ID:      v.Key[slash+1:],
+			Data:    v.Data[1:],
+			Shared:  v.Data[0] == markShared,
+			Token:   int64(v.Created),
+			Key:     v.Key,
+			Version: v.Version,
+			Lease:   v.Lease,
 		})
 	}
-	slices.SortStableFunc(all, func(a, b Holder) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token)) })
+
+	slices.SortStableFunc(all, func(a, b Holder) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token))
+	})
+
 	for i := 1; i < len(all); i++ {
 		h := &all[i]
 		before := all[i-1]
@@ -45,6 +56,7 @@ func Holders(s State) []Holder {
 			h.Waiting = before.Waiting || !before.Shared || !h.Shared
 		}
 	}
+
 	return all
 }
 

@@ -35,10 +35,13 @@ type State struct {
 
 // Find returns the value of key. Its Version is 0 if the key does not exist.
 func (s State) Find(key string) Value {
-	i, found := slices.BinarySearchFunc(s.Values, key, func(v Value, key string) int { return strings.Compare(v.Key, key) })
+	i, found := slices.BinarySearchFunc(s.Values, key, func(v Value, key string) int {
+		return strings.Compare(v.Key, key)
+	})
 	if !found {
 		return Value{Key: key}
 	}
+
 	return s.Values[i]
 }
 

@@ -29,17 +29,24 @@ func TestHolderThatIsCutOffKnowsFirst(t *testing.T) {
 		a, b := server.Client(), server.Client()
 		first, err := store.Hold(t.Context(), a, grant(t, a), "job", store.HoldOptions{})
 		must.NoError(t, err)
+
 		lost := make(chan time.Time, 1)
-		go func() { <-first.Lost(); lost <- time.Now() }()
+		go func() {
+			<-first.Lost()
+			lost <- time.Now()
+		}()
+
 		for range 10 { // short breaks cost nothing
 			a.Cut(true)
 			time.Sleep(3 * time.Second)
 			a.Cut(false)
 			time.Sleep(time.Second)
 		}
+
 		if len(lost) > 0 {
 			t.Fatal("the name was lost in a break that was shorter than the lease")
 		}
+
 		a.Cut(true)
 		if _, err := store.Hold(t.Context(), b, grant(t, b), "job", store.HoldOptions{}); err != nil {
 			t.Fatal(err)
@@ -55,10 +62,12 @@ func TestLeaseOutlivesLostQuorum(t *testing.T) {
 		server := memory.New()
 		s := server.Client()
 		l := grant(t, s)
+
 		server.Down(true)
 		<-l.Lost()
 		time.Sleep(time.Minute)
 		server.Down(false)
+
 		l, err := s.Resume(t.Context(), l.ID())
 		must.NoError(t, err)
 		l.Detach()

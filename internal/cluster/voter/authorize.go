@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
-// An Authorizer decides about one request of an admitted client, such as a *etcdserverpb.TxnRequest. After an error that
-// matches store.ErrUnavailable, the client may try again.
+// An Authorizer decides about one request of an admitted client, such as a *etcdserverpb.TxnRequest.
+// After an error that matches store.ErrUnavailable, the client may try again.
 type Authorizer func(ctx context.Context, cs tls.ConnectionState, data Data, request any) error
 
 // A tlsAddr carries a connection's handshake to its requests: gRPC shows them only the addresses.
@@ -66,9 +66,11 @@ func (s *checkedStream) RecvMsg(request any) error {
 	if err := s.ServerStream.RecvMsg(request); err != nil {
 		return err
 	}
+
 	if s.used {
 		return status.Error(codes.PermissionDenied, "expected one request on a stream")
 	}
+
 	s.used = true
 	return s.check(s.Context(), request)
 }

@@ -59,9 +59,11 @@ func TestEveryCallIsAuthorized(t *testing.T) {
 	want := func(code codes.Code, method string, requests int) {
 		stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
 		must.NoError(t, err)
+
 		for range requests {
 			_ = stream.SendMsg(&emptypb.Empty{}) // RecvMsg has the reason
 		}
+
 		for err = stream.CloseSend(); err == nil; {
 			err = stream.RecvMsg(&emptypb.Empty{})
 		}

@@ -39,6 +39,7 @@ func BenchmarkHold(b *testing.B) {
 				}
 			})
 		}
+
 		all.Wait()
 		return time.Since(start)
 	}
@@ -49,6 +50,7 @@ func BenchmarkHold(b *testing.B) {
 				lease, err := c.Grant(b.Context(), time.Minute)
 				must.NoError(b, err)
 				defer lease.Detach()
+
 				ours = append(ours, func(ctx context.Context) error {
 					h, err := store.Hold(ctx, c, lease, name, store.HoldOptions{})
 					if err != nil {
@@ -56,9 +58,11 @@ func BenchmarkHold(b *testing.B) {
 					}
 					return h.Release(ctx)
 				})
+
 				session, err := concurrency.NewSession(own)
 				must.NoError(b, err)
 				defer session.Close()
+
 				theirs = append(theirs, func(ctx context.Context) error {
 					m := concurrency.NewMutex(session, name)
 					if err := m.Lock(ctx); err != nil {
@@ -67,11 +71,13 @@ func BenchmarkHold(b *testing.B) {
 					return m.Unlock(ctx)
 				})
 			}
+
 			var hold, mutex time.Duration
 			for b.Loop() {
 				hold += timeOf(b, ours)
 				mutex += timeOf(b, theirs)
 			}
+
 			b.ReportMetric(float64(hold)/float64(mutex), "x-mutex")
 		})
 	}

@@ -34,16 +34,21 @@ func init() {
 	if len(os.Args) != 2 || os.Args[0] != checkerName {
 		return
 	}
+
 	debug.SetMaxStack(checkerStack)
+
 	err := readDatabase(os.Args[1])
 	if err == nil {
 		os.Exit(0)
 	}
+
 	fmt.Fprintln(os.Stderr, err)
+
 	errno, system := errors.AsType[syscall.Errno](err)
 	if system && errno != syscall.EIO || errors.Is(err, bolterrors.ErrTimeout) {
 		os.Exit(exitUnreadable)
 	}
+
 	os.Exit(exitDamaged)
 }
 
@@ -54,6 +59,7 @@ func readDatabase(file string) error {
 		return err
 	}
 	defer db.Close()
+
 	return db.View(func(tx *bbolt.Tx) error {
 		if err := <-tx.Check(); err != nil {
 			panic(err) // the check still uses tx, so it can't be closed
@@ -73,29 +79,35 @@ func checkDatabase(file string) error {
 	} else if err != nil {
 		return err
 	}
+
 	info, err := f.Stat()
 	f.Close()
 	if err != nil || info.Size() == 0 { // etcd treats an empty file as a missing one
 		return err
 	}
+
 	return runChecker(file)
 }
 
 func runChecker(file string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
+
 	var complaint bytes.Buffer
 	checker := exec.CommandContext(ctx, "/proc/self/exe", file)
 	checker.Args[0] = checkerName
 	checker.Stderr = &complaint
 	checker.Env = []string{"GOTRACEBACK=none"}
+
 	err := checker.Run()
 	if err == nil {
 		return nil
 	}
+
 	reason, _, _ := strings.Cut(strings.TrimPrefix(complaint.String(), "panic: "), "\n")
 	if checker.ProcessState.ExitCode() == exitDamaged {
 		return fmt.Errorf("%w: %.120s", ErrDamaged, reason)
 	}
+
 	return fmt.Errorf("check %s: %s", file, cmp.Or(reason, err.Error()))
 }

@@ -36,6 +36,7 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 		if _, err := voter.Start(o); !errors.Is(err, voter.ErrDamaged) {
 			t.Errorf("%s: Start returned %v, want %v", name, err, voter.ErrDamaged)
 		}
+
 		sum := sha256.Sum256(data)
 		snapshot := filepath.Join(t.TempDir(), "snapshot")
 		must.NoError(t, os.WriteFile(snapshot, slices.Concat(data, sum[:]), 0o600))
@@ -63,9 +64,11 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 
 func TestFullDiskIsAnError(t *testing.T) {
 	t.Parallel()
+
 	o := newSite(t).options()
 	must.NoError(t, unix.Mount("tmpfs", o.Folder, "tmpfs", 0, "size=1m"))
 	t.Cleanup(func() { must.NoError(t, unix.Unmount(o.Folder, unix.MNT_DETACH)) })
+
 	if _, err := voter.Start(o); !errors.Is(err, voter.ErrFull) {
 		t.Errorf("Start returned %v, want %v", err, voter.ErrFull)
 	}

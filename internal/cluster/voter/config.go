@@ -35,6 +35,7 @@ func configure(o Options) *embed.Config {
 			u := peerURL(address)
 			peers = append(peers, name+"="+u.String())
 		}
+
 		c.InitialCluster = strings.Join(peers, ",")
 		c.ClusterState = embed.ClusterStateFlagExisting
 	}

@@ -12,7 +12,8 @@ import (
 
 const ioErrorFile = "io-error"
 
-// A crashHook marks its folder if an I/O error ends etcd. After a failed sync, the page cache may show data that is not on the disk.
+// A crashHook marks its folder if an I/O error ends etcd. After a failed sync, the page cache may
+// show data that is not on the disk.
 type crashHook string
 
 func onCrash(folder string) []zap.Option {

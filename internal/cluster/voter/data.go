@@ -31,6 +31,7 @@ func (d serverData) Get(ctx context.Context, key string) (*mvccpb.KeyValue, erro
 	if len(r.GetKvs()) == 0 {
 		return nil, nil
 	}
+
 	return r.GetKvs()[0], nil
 }
 
@@ -39,15 +40,19 @@ func (d serverData) Contents(ctx context.Context) (map[string]bool, map[int64]bo
 	if err != nil {
 		return nil, nil, err
 	}
+
 	granted, err := d.server.LeaseLeases(ctx, &pb.LeaseLeasesRequest{})
 	keys := map[string]bool{}
 	leases := map[int64]bool{}
+
 	for _, kv := range all.GetKvs() {
 		keys[string(kv.GetKey())] = true
 	}
+
 	for _, l := range granted.GetLeases() {
 		leases[l.GetID()] = true
 	}
+
 	return keys, leases, err
 }
 

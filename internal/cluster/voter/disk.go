@@ -17,9 +17,11 @@ func MeasureSync(folder string) (time.Duration, error) {
 		return 0, err
 	}
 	defer f.Close()
+
 	if err := os.Remove(f.Name()); err != nil {
 		return 0, err
 	}
+
 	entry := make([]byte, 2048)
 	var times []time.Duration
 	for start := time.Now(); len(times) < 200 && (len(times) < 3 || time.Since(start) < time.Second); {
@@ -27,11 +29,14 @@ func MeasureSync(folder string) (time.Duration, error) {
 		if _, err := f.Write(entry); err != nil {
 			return 0, err
 		}
+
 		if err := unix.Fdatasync(int(f.Fd())); err != nil {
 			return 0, os.NewSyscallError("fdatasync", err)
 		}
+
 		times = append(times, time.Since(before))
 	}
+
 	slices.Sort(times)
 	return times[(len(times)-1)*99/100], nil
 }

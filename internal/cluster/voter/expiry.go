@@ -46,41 +46,49 @@ func (f *expiryFilter) requested(id int64) bool {
 	return false
 }
 
-// wrap filters both of raft's ways. A voter sends its messages as the response to a peer's long GET. While that stream is
-// down, it posts each one.
+// wrap filters both of raft's ways. A voter sends its messages as the response to a peer's long
+// GET. While that stream is down, it posts each one.
 func (f *expiryFilter) wrap(peers http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case path.Dir(r.URL.Path) == rafthttp.RaftStreamPrefix+"/message":
 			w = &messageStream{ResponseWriter: w, Flusher: w.(http.Flusher), edit: f.cancelExpiry}
+
 		case r.URL.Path == rafthttp.RaftPrefix:
 			data, err := io.ReadAll(r.Body)
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusBadRequest)
 				return
 			}
-			// Only the sender knows whether a client asked. Raft may lose any proposal, and the client asks the next voter.
+
+			// Only the sender knows whether a client asked. Raft may lose any proposal, and the
+			// client asks the next voter.
 			if m, _ := parseRevocation(data); m != nil {
 				w.WriteHeader(http.StatusNoContent)
 				return
 			}
+
 			r.Body = io.NopCloser(bytes.NewReader(data))
 		}
+
 		peers.ServeHTTP(w, r)
 	})
 }
 
-// cancelExpiry makes an expiry name no lease, and returns other messages as they are. If it dropped the message, etcd would
-// wait 7 seconds before it sends the next expiries, and might lead again by then.
+// cancelExpiry makes an expiry name no lease, and returns other messages as they are. If it dropped
+// the message, etcd would wait 7 seconds before it sends the next expiries, and might lead again by
+// then.
 func (f *expiryFilter) cancelExpiry(data []byte) (_ []byte, err error) {
 	m, request := parseRevocation(data)
 	if m == nil || f.requested(request.GetLeaseRevoke().GetID()) {
 		return data, nil
 	}
+
 	request.LeaseRevoke.ID = int64(lease.NoLease)
 	if m.Entries[0].Data, err = proto.Marshal(request); err != nil {
 		return nil, err
 	}
+
 	return proto.Marshal(m)
 }
 
@@ -88,13 +96,18 @@ func (f *expiryFilter) cancelExpiry(data []byte) (_ []byte, err error) {
 func parseRevocation(data []byte) (*raftpb.Message, *pb.InternalRaftRequest) {
 	m := new(raftpb.Message)
 	request := new(pb.InternalRaftRequest)
+
 	if proto.Unmarshal(data, m) != nil || m.GetType() != raftpb.MsgProp || len(m.GetEntries()) != 1 {
 		return nil, nil
 	}
+
 	entry := m.GetEntries()[0]
-	if entry.GetType() != raftpb.EntryNormal || proto.Unmarshal(entry.GetData(), request) != nil || request.GetLeaseRevoke() == nil {
+	if entry.GetType() != raftpb.EntryNormal ||
+		proto.Unmarshal(entry.GetData(), request) != nil ||
+		request.GetLeaseRevoke() == nil {
 		return nil, nil
 	}
+
 	return m, request
 }
 
@@ -120,19 +133,24 @@ func (s *messageStream) Write(p []byte) (int, error) {
 	if s.refused {
 		return s.ResponseWriter.Write(p)
 	}
+
 	s.pending.Write(p)
+
 	for s.pending.Len() >= lengthSize {
 		size := lengthSize + int(binary.BigEndian.Uint64(s.pending.Bytes()))
 		if s.pending.Len() < size {
 			break
 		}
+
 		data, err := s.edit(s.pending.Next(size)[lengthSize:])
 		if err != nil {
 			return 0, err
 		}
+
 		if _, err := s.ResponseWriter.Write(append(binary.BigEndian.AppendUint64(nil, uint64(len(data))), data...)); err != nil {
 			return 0, err
 		}
 	}
+
 	return len(p), nil
 }

@@ -41,6 +41,7 @@ func revocation(t *testing.T, id int64) []byte {
 // otherMessages must pass unchanged.
 func otherMessages(t *testing.T) [][]byte {
 	t.Helper()
+
 	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 7}}
 	return [][]byte{
 		raftMessage(t, raftpb.MsgApp, raftpb.EntryNormal, revoke),
@@ -59,6 +60,7 @@ func TestPostedRevocationIsDropped(t *testing.T) {
 		got = append(got, data)
 		w.WriteHeader(http.StatusNoContent)
 	}))
+
 	post := func(body io.Reader, want int) {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/raft", body))
@@ -66,9 +68,11 @@ func TestPostedRevocationIsDropped(t *testing.T) {
 			t.Errorf("got status %d, want %d", w.Code, want)
 		}
 	}
+
 	for _, data := range append(otherMessages(t), revocation(t, 7)) {
 		post(bytes.NewReader(data), http.StatusNoContent)
 	}
+
 	post(iotest.ErrReader(io.ErrUnexpectedEOF), http.StatusBadRequest)
 	if want := otherMessages(t); !slices.EqualFunc(got, want, bytes.Equal) {
 		t.Errorf("etcd got %x, want %x", got, want)
@@ -79,6 +83,7 @@ func TestStreamCancelsExpiries(t *testing.T) {
 	var f expiryFilter
 	check := func(status int, sent, want []byte) {
 		t.Helper()
+
 		for _, size := range []int{1, len(sent)} {
 			w := httptest.NewRecorder()
 			f.wrap(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -88,17 +93,20 @@ func TestStreamCancelsExpiries(t *testing.T) {
 					must.NoError(t, err)
 				}
 			})).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/raft/stream/message/1f", nil))
+
 			if w.Code != status || !bytes.Equal(w.Body.Bytes(), want) {
 				t.Errorf("in parts of %d bytes: got %d and %x, want %d and %x", size, w.Code, w.Body, status, want)
 			}
 		}
 	}
+
 	stream := func(a, b int64) (all []byte) {
 		for _, data := range append([][]byte{revocation(t, a), revocation(t, b)}, otherMessages(t)...) {
 			all = append(binary.BigEndian.AppendUint64(all, uint64(len(data))), data...)
 		}
 		return all
 	}
+
 	_, err := f.track(t.Context(), &pb.LeaseRevokeRequest{ID: 7}, nil, func(context.Context, any) (any, error) {
 		check(http.StatusOK, stream(7, 8), stream(7, 0))
 		return &pb.LeaseRevokeResponse{}, nil

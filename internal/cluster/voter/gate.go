@@ -22,8 +22,9 @@ const (
 	maxHandshakes = 256
 	// grpcProtocol is what clients ask for with ALPN. etcd's peers ask for nothing.
 	grpcProtocol = "h2"
-	// sendTimeout is how long sent data may go unacknowledged before its connection is closed. etcd does not notice a dead
-	// stream, so after a partition it would wait for TCP's next retransmission, which can take two minutes.
+	// sendTimeout is how long sent data may go unacknowledged before its connection is closed. etcd
+	// does not notice a dead stream, so after a partition it would wait for TCP's next
+	// retransmission, which can take two minutes.
 	sendTimeout = 5 * time.Second
 )
 
@@ -42,7 +43,15 @@ type gate struct {
 }
 
 func newGate(l net.Listener, o Options) *gate {
-	g := &gate{listener: l, config: o.TLS, admit: o.Admit, log: o.Log, open: map[*conn]struct{}{}, closed: make(chan struct{})}
+	g := &gate{
+		listener: l,
+		config:   o.TLS,
+		admit:    o.Admit,
+		log:      o.Log,
+		open:     map[*conn]struct{}{},
+		closed:   make(chan struct{}),
+	}
+
 	g.peers = newQueue(l.Addr())
 	g.clients = newQueue(l.Addr())
 	return g
@@ -58,6 +67,7 @@ func (g *gate) accept() {
 			_ = sleep.For(context.Background(), 100*time.Millisecond)
 			continue
 		}
+
 		g.mu.Lock()
 		g.pending = append(g.pending, raw)
 		if len(g.pending) > maxHandshakes {
@@ -65,6 +75,7 @@ func (g *gate) accept() {
 			g.pending = g.pending[1:]
 		}
 		g.mu.Unlock()
+
 		go func() {
 			if err := g.pass(raw); err != nil {
 				raw.Close()
@@ -77,21 +88,26 @@ func (g *gate) accept() {
 func (g *gate) pass(raw net.Conn) error {
 	limitSending(raw)
 	secure, err := g.handshake(raw)
+
 	g.mu.Lock()
 	g.pending = slices.DeleteFunc(g.pending, func(c net.Conn) bool { return c == raw })
 	g.mu.Unlock()
 	if err != nil {
 		return err
 	}
+
 	c := &conn{Conn: secure, raw: raw, state: secure.ConnectionState(), gate: g}
+
 	// It is listed before it is checked, so that a recheck can't pass between the two.
 	g.mu.Lock()
 	g.open[c] = struct{}{}
 	g.mu.Unlock()
+
 	to := g.clients
 	if c.raft() {
 		to = g.peers
 	}
+
 	err = g.admit(c.state, c.raft())
 	if err == nil {
 		select {
@@ -101,6 +117,7 @@ func (g *gate) pass(raw net.Conn) error {
 			err = net.ErrClosed
 		}
 	}
+
 	c.Close()
 	return err
 }
@@ -120,17 +137,21 @@ func (g *gate) handshake(raw net.Conn) (*tls.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config = config.Clone()
 	config.NextProtos = []string{grpcProtocol, "http/1.1"}
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
+
 	secure := tls.Server(raw, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
+
 	if len(secure.ConnectionState().PeerCertificates) == 0 {
 		return nil, errors.New("it has no certificate")
 	}
+
 	return secure, nil
 }
 

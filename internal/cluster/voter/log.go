@@ -37,13 +37,16 @@ type recent struct {
 func (r *recent) allow(message string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.messages == nil || now.Sub(r.since) > repeatPause {
 		r.since = now
 		r.messages = map[string]bool{}
 	}
+
 	if r.messages[message] || len(r.messages) >= maxMessages {
 		return false
 	}
+
 	r.messages[message] = true
 	return true
 }
@@ -60,6 +63,7 @@ func levelOf(l zapcore.Level) slog.Level {
 	case l == zapcore.ErrorLevel:
 		return slog.LevelWarn
 	}
+
 	return slog.LevelDebug
 }
 
@@ -78,6 +82,7 @@ func (c *logCore) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore
 	if c.Enabled(e.Level) && (e.Level > zapcore.ErrorLevel || c.recent.allow(e.Message, e.Time)) {
 		return checked.AddCore(e, c)
 	}
+
 	return checked
 }
 
@@ -93,9 +98,11 @@ func attributes(fields []zapcore.Field) []any {
 	for _, f := range fields {
 		f.AddTo(values)
 	}
+
 	var list []any
 	for _, key := range slices.Sorted(maps.Keys(values.Fields)) {
 		list = append(list, slog.Any(key, values.Fields[key]))
 	}
+
 	return list
 }

@@ -13,6 +13,7 @@ func TestLogDropsRepeats(t *testing.T) {
 		log.Warn("a peer is away")
 		log.Error("the disk is full")
 	}
+
 	got := text.String()
 	if strings.Count(got, "\n") != 1 || !strings.Contains(got, `level=WARN msg="etcd: the disk is full"`) {
 		t.Errorf("logged:\n%s", got)

@@ -39,11 +39,13 @@ func newSite(t testing.TB) *site {
 	s := &site{t: t, pemFile: filepath.Join(t.TempDir(), "machine.pem")}
 	must.NoError(t, os.WriteFile(s.pemFile+".ca", certificate, 0o600))
 	must.NoError(t, os.WriteFile(s.pemFile, text, 0o600))
+
 	pair, err := tls.X509KeyPair(text, text)
 	must.NoError(t, err)
 	pool := x509.NewCertPool()
 	pool.AddCert(pair.Leaf)
 	s.config = &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert}
+
 	return s
 }
 
@@ -58,13 +60,16 @@ func (s *site) options() voter.Options {
 		}
 		return nil
 	}
+
 	o.Authorize = func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil }
 	var err error
 	o.Listener, err = net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(s.t, err)
 	o.Address = netip.MustParseAddrPort(o.Listener.Addr().String())
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.endpoints = append(s.endpoints, o.Address.String())
 	o.Name = fmt.Sprint("voter", len(s.endpoints))
 	return o
@@ -74,11 +79,13 @@ func (s *site) start(o voter.Options) *voter.Voter {
 	v, err := voter.Start(o)
 	must.NoError(s.t, err)
 	s.t.Cleanup(v.Close)
+
 	select {
 	case <-v.Ready():
 	case <-time.After(time.Minute):
 		s.t.Fatalf("%s is not ready", o.Name)
 	}
+
 	return v
 }
 
@@ -86,7 +93,11 @@ func (s *site) start(o voter.Options) *voter.Voter {
 func (s *site) join(c *etcd.Client) (voter.Options, *voter.Voter) {
 	o := s.options()
 	var id uint64
-	must.Retry(s.t, func() (err error) { id, err = c.AddLearner(s.t.Context(), o.Address); return err })
+	must.Retry(s.t, func() (err error) {
+		id, err = c.AddLearner(s.t.Context(), o.Address)
+		return err
+	})
+
 	members, err := c.Members(s.t.Context())
 	must.NoError(s.t, err)
 	o.Peers = map[string]netip.AddrPort{o.Name: o.Address}
@@ -95,6 +106,7 @@ func (s *site) join(c *etcd.Client) (voter.Options, *voter.Voter) {
 			o.Peers[m.Name] = m.Address
 		}
 	}
+
 	v := s.start(o)
 	must.Retry(s.t, func() error { return c.Promote(s.t.Context(), id) })
 	return o, v
@@ -107,5 +119,6 @@ func (s *site) client() *etcd.Client {
 		return s.endpoints
 	}})
 	s.t.Cleanup(c.Close)
+
 	return c
 }

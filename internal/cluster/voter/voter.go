@@ -71,6 +71,7 @@ func Start(o Options) (*Voter, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	l := o.Listener
 	if l == nil {
 		var err error
@@ -78,6 +79,7 @@ func Start(o Options) (*Voter, error) {
 			return nil, err
 		}
 	}
+
 	fresh := !HasData(o.Folder)
 	e, err := startEtcd(o)
 	if err != nil {
@@ -87,6 +89,7 @@ func Start(o Options) (*Voter, error) {
 		}
 		return nil, fmt.Errorf("start etcd in %s: %w", o.Folder, err)
 	}
+
 	v := &Voter{etcd: e, gate: newGate(l, o), done: make(chan struct{})}
 	stopServing := serve(e, v.gate, interceptor{o.Authorize, serverData{e.Server}})
 	v.stop = sync.OnceFunc(func() {
@@ -95,6 +98,7 @@ func Start(o Options) (*Voter, error) {
 		stopServing()
 		e.Close()
 	})
+
 	go func() {
 		<-e.Server.StopNotify()
 		if !v.closing.Load() {
@@ -103,6 +107,7 @@ func Start(o Options) (*Voter, error) {
 		v.stop()
 		close(v.done)
 	}()
+
 	return v, nil
 }
 
@@ -113,19 +118,24 @@ func startEtcd(o Options) (e *embed.Etcd, err error) {
 			err = fmt.Errorf("%w: %v", ErrDamaged, r)
 		}
 	}()
+
 	if err := os.MkdirAll(o.Folder, 0o700); err != nil {
 		return nil, err
 	}
+
 	if err := CheckDisk(o.Folder); err != nil {
 		return nil, err
 	}
+
 	if err := checkDatabase(filepath.Join(o.Folder, "member", "snap", "db")); err != nil {
 		return nil, err
 	}
+
 	e, err = embed.StartEtcd(configure(o))
 	if slices.ContainsFunc(logDamage, func(kind error) bool { return errors.Is(err, kind) }) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	return e, err
 }
 
@@ -160,6 +170,7 @@ func (v *Voter) Recheck() { v.gate.recheck() }
 func (v *Voter) HandOver(ctx context.Context) error {
 	result := make(chan error, 1)
 	go func() { result <- v.etcd.Server.TryTransferLeadershipOnShutdown() }()
+
 	select {
 	case err := <-result:
 		return err

@@ -21,11 +21,13 @@ import (
 
 func put(t *testing.T, s store.Store, key string) (version store.Version) {
 	t.Helper()
+
 	must.Retry(t, func() error {
 		after, err := s.Commit(t.Context(), store.Txn{Put: map[string][]byte{key: []byte("value")}})
 		version = after.Version
 		return err
 	})
+
 	return version
 }
 
@@ -33,7 +35,11 @@ func put(t *testing.T, s store.Store, key string) (version store.Version) {
 func watcher(t *testing.T, s store.Store) func(what string, met func(store.State) bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	next, stop := iter.Pull(s.Watch(ctx, ""))
-	t.Cleanup(func() { cancel(); stop() })
+	t.Cleanup(func() {
+		cancel()
+		stop()
+	})
+
 	return func(what string, met func(store.State) bool) {
 		t.Helper()
 		for state, ok := next(); !ok || !met(state); state, ok = next() {
@@ -50,11 +56,14 @@ func has(key string) func(store.State) bool {
 
 func TestStoreOverEtcd(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
+
 	// The first endpoint accepts connections and says nothing, like a frozen machine.
 	frozen, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	defer frozen.Close()
+
 	s.endpoints = []string{frozen.Addr().String()}
 	s.start(s.options())
 	storetest.Run(t, s.client())
@@ -92,10 +101,12 @@ func TestRestore(t *testing.T) {
 func TestSlowRevokedClientIsCutOff(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t)
 	v := s.start(s.options())
 	c := s.client()
 	await := watcher(t, c)
+
 	put(t, c, "before")
 	await("the first key", has("before"))
 	s.revoked.Store(true)
@@ -174,12 +185,15 @@ func TestSlowVotersDie(t *testing.T) {
 func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t)
 	first := s.start(s.options())
 	c := s.client()
 	s.join(c)
+
 	members, err := c.Members(t.Context())
 	must.NoError(t, err)
+
 	for _, m := range members {
 		if m.Name == "voter1" { // as the leader, it applies its own removal
 			go func() {
@@ -189,8 +203,10 @@ func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
 			}()
 		}
 	}
+
 	must.Retry(t, func() error {
 		c.Health(t.Context())
+
 		select {
 		case <-first.Done():
 			return nil

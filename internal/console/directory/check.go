@@ -46,6 +46,7 @@ func (c *conn) probe() (missing, err error) {
 	} else if !found {
 		return nil, fmt.Errorf("user_base %s does not exist, or the search account can't read it", c.base)
 	}
+
 	var names []string
 	for _, g := range c.groups {
 		if found, err := c.matches(g.dn, anything); err != nil {
@@ -54,9 +55,11 @@ func (c *conn) probe() (missing, err error) {
 			names = append(names, g.dn)
 		}
 	}
+
 	if len(names) > 0 {
 		missing = fmt.Errorf("the search account finds no group %s", strings.Join(names, "; "))
 	}
+
 	return missing, nil
 }
 
@@ -68,32 +71,40 @@ func (d *Directory) Check(ctx context.Context, name, password string) []Step {
 	if err == nil && s == nil {
 		err = fmt.Errorf("%s does not exist, so only local users can log in", d.file)
 	}
+
 	steps := []Step{settingsStep(d.file, s, err)}
 	if err != nil {
 		return steps
 	}
+
 	steps = append(steps, d.Probe(ctx)...)
 	if name == "" {
 		return steps
 	}
+
 	u, err := d.Find(ctx, name)
 	if err == nil && u.ID == "" {
 		err = fmt.Errorf("%s: %s below %s", u.Refusal, s.byName(name), s.base)
 	}
+
 	steps = append(steps, step("user", u.dn, err))
 	if err != nil {
 		return steps
 	}
+
 	if u.Role == 0 {
 		return append(steps, step("role", "", errors.New(u.Refusal)))
 	}
+
 	steps = append(steps, step("role", fmt.Sprintf("%s, from %s", u.Role, u.group), nil))
 	if password == "" {
 		return steps
 	}
+
 	right, err := d.Verify(ctx, u, password)
 	if err == nil && !right {
 		err = errors.New("the password is wrong, or the directory has locked the account")
 	}
+
 	return append(steps, step("password", "the directory accepts it", err))
 }

@@ -12,6 +12,7 @@ func TestCheck(t *testing.T) {
 	server := serverWithAnn(t)
 	kdc := directorytest.NewKDC(t, "HTTP/lvs1", "host/lvs1")
 	server.SetPerson("2", "out")
+
 	d := open(t, server.Settings("server "+server.StartTLS)+kdc.Settings())
 	first := []Step{
 		{"settings", d.file, "", ""},
@@ -20,6 +21,7 @@ func TestCheck(t *testing.T) {
 		{"groups", "all exist", "", ""},
 		{"keytab", "HTTP/lvs1@EXAMPLE.TEST (version 1)", "", ""},
 	}
+
 	user := Step{"user", annDN, "", ""}
 	role := Step{"role", "administer, from cn=admins", "", ""}
 	for name, row := range map[string]struct {
@@ -58,6 +60,7 @@ func TestCheckNamesTheFault(t *testing.T) {
 				failed += s.Name + ": " + s.Error
 			}
 		}
+
 		contains(t, name, row.want, failed)
 	}
 }

@@ -69,14 +69,17 @@ func (s *settings) tlsConfig(host string) (*tls.Config, error) {
 	if s.caFile == "" {
 		return trust, nil
 	}
+
 	text, err := input.ReadKeys(s.caFile)
 	if err != nil {
 		return nil, err
 	}
+
 	trust.RootCAs = x509.NewCertPool()
 	if !trust.RootCAs.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("%s: expected certificates in PEM", s.caFile)
 	}
+
 	return trust, nil
 }
 
@@ -87,13 +90,16 @@ func (c *conn) request(exchange func() error) error {
 	if err := c.socket.SetDeadline(deadline); err != nil {
 		return errors.New("the connection was closed")
 	}
+
 	err := exchange()
 	if err != nil && !time.Now().Before(deadline) {
 		return fmt.Errorf("no answer within %v", c.timeout)
 	}
+
 	if e, ok := errors.AsType[*ldap.Error](err); ok {
 		return resultError{e}
 	}
+
 	return err
 }
 
@@ -108,12 +114,14 @@ func (e resultError) Error() string {
 	if e.result.Err != nil {
 		detail = e.result.Err.Error()
 	}
+
 	switch {
 	case e.result.ResultCode >= ldap.ErrorNetwork && detail != "":
 		return detail
 	case detail != "":
 		detail = ": " + detail
 	}
+
 	return fmt.Sprintf("%s (%d)%s", name, e.result.ResultCode, detail)
 }
 
@@ -121,6 +129,7 @@ func (c *conn) bindToSearch() error {
 	if c.bindDN == "" {
 		return nil
 	}
+
 	password, err := input.ReadPassword(c.passwordFile)
 	if err == nil && password == "" {
 		err = fmt.Errorf("%s is empty", c.passwordFile)
@@ -128,9 +137,11 @@ func (c *conn) bindToSearch() error {
 	if err != nil {
 		return fmt.Errorf("password_file: %w", err)
 	}
+
 	if err := c.bind(c.bindDN, password); err != nil {
 		return fmt.Errorf("bind as %s: %w", c.bindDN, err)
 	}
+
 	return nil
 }
 

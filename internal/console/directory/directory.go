@@ -44,6 +44,7 @@ func Open(file string, log *slog.Logger) *Directory {
 func (d *Directory) Reload() error {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
+
 	var next *settings
 	_, err := os.Stat(d.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -51,6 +52,7 @@ func (d *Directory) Reload() error {
 	} else {
 		next, err = readSettings(d.file)
 	}
+
 	if next != nil && next.warnings != "" {
 		d.setProblem(topicFile, errors.New(next.warnings))
 	} else {
@@ -60,6 +62,7 @@ func (d *Directory) Reload() error {
 		d.settings.Store(next)
 		d.log.Info("The settings of directory logins have changed", "file", d.file, "on", next != nil)
 	}
+
 	return err
 }
 
@@ -101,6 +104,7 @@ func (d *Directory) FindIDs(ctx context.Context, ids ...string) (map[string]User
 	if err != nil {
 		return nil, err
 	}
+
 	return users, nil
 }
 
@@ -110,10 +114,12 @@ func (d *Directory) Verify(ctx context.Context, u User, password string) (right 
 	if u.Role == 0 {
 		return false, nil
 	}
+
 	err = d.ask(ctx, func(c *conn) (err error) {
 		right, err = c.verify(u, password)
 		return err
 	})
+
 	return right, err
 }
 
@@ -123,6 +129,7 @@ func (d *Directory) ask(ctx context.Context, use func(*conn) error) error {
 	if s == nil {
 		return ErrDown
 	}
+
 	var healthy, failed []string
 	for _, server := range d.Status().Servers {
 		if server.Error == "" {
@@ -131,11 +138,13 @@ func (d *Directory) ask(ctx context.Context, use func(*conn) error) error {
 			failed = append(failed, server.URL)
 		}
 	}
+
 	for _, server := range slices.Concat(healthy, failed) {
 		if slices.Contains(s.servers, server) && d.try(ctx, s, server, use) == nil {
 			return nil
 		}
 	}
+
 	return ErrDown
 }
 

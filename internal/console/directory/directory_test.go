@@ -41,12 +41,14 @@ func TestFaultyFiles(t *testing.T) {
 func TestFilesOfTheGuide(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/guide/console.md")
 	must.NoError(t, err)
+
 	var file string
 	for block := range strings.SplitSeq(string(page), "```\n") {
 		if strings.HasPrefix(block, "ldap {") || strings.HasPrefix(block, "kerberos {") {
 			file += block
 		}
 	}
+
 	if s, err := readSettings(write(t, file)); err != nil || s.realm == "" {
 		t.Errorf("%+v, %v", s, err)
 	}

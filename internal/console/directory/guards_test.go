@@ -19,6 +19,7 @@ func TestSharedNameGivesNoRole(t *testing.T) {
 	server.Set(directorytest.Admins, directorytest.Entry{"memberUid": {"ann"}})
 	server.Set(directorytest.Viewers, directorytest.Entry{"memberUid": {"vic"}})
 	server.Set(annDN, directorytest.Entry{"entryUUID": {"1"}, "uid": {"ann"}, "left": {"yes"}})
+
 	for name, row := range map[string]struct {
 		line, uids string
 		want       User
@@ -30,6 +31,7 @@ func TestSharedNameGivesNoRole(t *testing.T) {
 		"a name that is used again": {staff, "ann", User{ID: "2", Name: "ann", Refusal: noGroup}},
 	} {
 		server.Set("cn=2,ou=people", directorytest.Entry{"entryUUID": {"2"}, "uid": strings.Fields(row.uids)})
+
 		for limit := range int64(2) {
 			server.SizeLimit.Store(limit)
 			got, err := open(t, server.Settings(row.line)).FindIDs(t.Context(), "2")
@@ -73,6 +75,7 @@ func TestOneGroupLocksOutNoOther(t *testing.T) {
 		server := serverWithAnn(t)
 		server.SetMembers(directorytest.Operators, annDN)
 		server.Fail(directorytest.Admins, code)
+
 		d := open(t, server.Settings())
 		u, err := d.Find(t.Context(), "ann")
 		must.NoError(t, err)

@@ -37,14 +37,17 @@ func (d *Directory) Accept(ctx context.Context, token string, from netip.Addr) (
 	if s == nil || s.realm == "" {
 		return User{}, errors.New("logins by Kerberos are off")
 	}
+
 	keys, err := s.readKeytab() // each time, because ktadd replaces the keys
 	if err != nil {
 		return User{}, err
 	}
+
 	request, err := verifyToken(token, keys, from)
 	if err != nil {
 		return User{}, err
 	}
+
 	// The client writes the authenticator's realm itself, and the library does not compare it. So use the ticket's.
 	ticket := request.Ticket.DecryptedEncPart
 	name := ticket.CName.PrincipalNameString()
@@ -56,51 +59,63 @@ func (d *Directory) Accept(ctx context.Context, token string, from netip.Addr) (
 	case len(ticket.CName.NameString) != 1:
 		return User{}, fmt.Errorf("the ticket is of %s: expected a user without an instance", name)
 	}
+
 	if err := d.replays.add(request.EncryptedAuthenticator.Cipher, time.Now()); err != nil {
 		return User{}, err
 	}
+
 	u, err := d.Find(ctx, name)
+
 	// LDAP finds ann for ANN, but to MIT's KDC these are two people.
-	exact := slices.ContainsFunc(u.names, func(n string) bool { return n == name || s.activeDirectory && strings.EqualFold(n, name) })
+	exact := slices.ContainsFunc(u.names, func(n string) bool {
+		return n == name || s.activeDirectory && strings.EqualFold(n, name)
+	})
 	if err == nil && !exact {
 		err = fmt.Errorf("the directory has no single user with the exact name %s", name)
 	}
 	if err != nil {
 		return User{}, err
 	}
+
 	return u, nil
 }
 
-// verifyToken decrypts a ticket, and checks its times, addresses and authenticator. It leaves the PAC alone: the library
-// can't read that of MIT 1.20, and groups come from LDAP.
+// verifyToken decrypts a ticket, and checks its times, addresses and authenticator. It leaves the
+// PAC alone: the library can't read that of MIT 1.20, and groups come from LDAP.
 func verifyToken(token string, keys *keytab.Keytab, from netip.Addr) (_ *messages.APReq, err error) {
 	defer func() {
 		if recover() != nil { // the library trusts lengths
 			err = errors.New("the ticket is malformed")
 		}
 	}()
+
 	raw, err := base64.StdEncoding.DecodeString(token)
 	if err != nil {
 		return nil, errNotKerberos
 	}
+
 	if outer := new(spnego.SPNEGOToken); outer.Unmarshal(raw) == nil { // some clients send the inner token alone
 		raw = outer.NegTokenInit.MechTokenBytes
 	}
+
 	var inner spnego.KRB5Token
 	if inner.Unmarshal(raw) != nil || !inner.IsAPReq() {
 		return nil, errNotKerberos
 	}
+
 	request := &inner.APReq
 	t := &inner.APReq.Ticket
 	if _, _, err := keys.GetEncryptionKey(t.SName, t.Realm, t.EncPart.KVNO, t.EncPart.EType); err != nil {
 		return nil, fmt.Errorf("the keytab has no key for %s@%s with version %d and encryption type %d",
 			t.SName.PrincipalNameString(), t.Realm, t.EncPart.KVNO, t.EncPart.EType)
 	}
+
 	if ok, err := request.Verify(keys, clockSkew, types.HostAddressFromNetIP(from.AsSlice()), nil); err != nil {
 		return nil, fmt.Errorf("the ticket is not valid: %w", err)
 	} else if !ok {
 		return nil, errors.New("the ticket is not valid")
 	}
+
 	return request, nil
 }
 
@@ -109,6 +124,7 @@ func (s *settings) readKeytab() (keys *keytab.Keytab, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("keytab: %w", err)
 	}
+
 	damaged := fmt.Errorf("%s is no keytab, or is damaged", s.keytab) // the library's errors quote the keys
 	defer func() {
 		if recover() != nil {
@@ -116,10 +132,12 @@ func (s *settings) readKeytab() (keys *keytab.Keytab, err error) {
 			err = damaged
 		}
 	}()
+
 	keys = keytab.New()
 	if keys.Unmarshal([]byte(data)) != nil {
 		return nil, damaged
 	}
+
 	return keys, nil
 }
 
@@ -129,6 +147,7 @@ func (s *settings) principals() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var all []string
 	var spelled string // our realm, as the keytab has it
 	for _, e := range keys.Entries {
@@ -139,12 +158,14 @@ func (s *settings) principals() (string, error) {
 			}
 		}
 	}
+
 	if len(all) == 0 {
 		return "", fmt.Errorf("%s has no key for %s/HOST", s.keytab, webService)
 	}
 	if spelled != "" && spelled != s.realm {
 		return "", fmt.Errorf("realm %s: expected %s, as in the keytab: case matters", s.realm, spelled)
 	}
+
 	slices.Sort(all)
 	return strings.Join(slices.Compact(all), ", "), nil
 }
@@ -160,20 +181,25 @@ type replays struct {
 func (r *replays) add(authenticator []byte, now time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.seen == nil {
 		r.seen = map[[sha256.Size]byte]time.Time{}
 	}
+
 	if now.Sub(r.swept) > time.Minute {
 		maps.DeleteFunc(r.seen, func(_ [sha256.Size]byte, at time.Time) bool { return now.Sub(at) > 2*clockSkew })
 		r.swept = now
 	}
+
 	key := sha256.Sum256(authenticator)
 	if _, used := r.seen[key]; used {
 		return errors.New("the request is a replay")
 	}
+
 	if len(r.seen) >= maxReplays {
 		return fmt.Errorf("over %d logins by ticket in %v", maxReplays, 2*clockSkew)
 	}
+
 	r.seen[key] = now
 	return nil
 }

@@ -41,6 +41,7 @@ func TestAccept(t *testing.T) {
 		if row.refusal == "" {
 			want = User{ID: "1", Name: "ann", Role: control.Administrator}
 		}
+
 		equal(t, row.name, want, got)
 		contains(t, row.name, row.refusal, textOf(err))
 	}
@@ -50,6 +51,7 @@ func TestActiveDirectoryIgnoresATicketsCase(t *testing.T) {
 	server := serverWithAnn(t)
 	kdc := directorytest.NewKDC(t, "HTTP/lvs1")
 	server.Set(annDN, directorytest.Entry{"objectGUID": {"\x01*"}, "sAMAccountName": {"Ann"}, "objectCategory": {"person"}})
+
 	d := open(t, server.Settings("active_directory")+kdc.Settings())
 	got, err := d.Accept(t.Context(), kdc.Token(directorytest.Ticket{User: "ANN"}), netip.IPv6Loopback())
 	must.NoError(t, err)
@@ -63,6 +65,7 @@ func TestAFullReplayCacheRefuses(t *testing.T) {
 	for i := range maxReplays {
 		must.NoError(t, r.add(fmt.Append(nil, i), now))
 	}
+
 	equal(t, "one more", "over 50000 logins by ticket in 10m0s", textOf(r.add([]byte("x"), now)))
 	must.NoError(t, r.add([]byte("x"), now.Add(11*time.Minute)))
 }
@@ -74,6 +77,7 @@ func TestReplaysOutlastAFastClock(t *testing.T) {
 	for _, after := range []time.Duration{0, 0, 9 * time.Minute, 11 * time.Minute} {
 		accepted = append(accepted, r.add([]byte("x"), start.Add(after)) == nil)
 	}
+
 	if diff := cmp.Diff([]bool{true, false, false, true}, accepted); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -83,6 +87,7 @@ func FuzzToken(f *testing.F) {
 	f.Add([]byte("NTLMSSP\x00"))
 	f.Add([]byte("\x60\x0f\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01\x00\x6e\x00"))
 	f.Add([]byte("\x60\x08\x06\x06\x2b\x06\x01\x05\x05\x02"))
+
 	f.Fuzz(func(t *testing.T, token []byte) {
 		if _, err := verifyToken(base64.StdEncoding.EncodeToString(token), keytab.New(), netip.IPv6Loopback()); err == nil {
 			t.Error("accepted without a key")
@@ -95,6 +100,7 @@ func TestRealmInAnotherCase(t *testing.T) {
 	must.NoError(t, keys.AddEntry("HTTP/lvs1.example.com", "EXAMPLE.COM", "secret", time.Now(), 1, 17))
 	data, err := keys.Marshal()
 	must.NoError(t, err)
+
 	for realm, good := range map[string]bool{"EXAMPLE.COM": true, "USERS.EXAMPLE.COM": true, "example.com": false} {
 		if _, err := (&settings{realm: realm, keytab: write(t, string(data))}).principals(); (err == nil) != good {
 			t.Errorf("%s: got %v", realm, err)

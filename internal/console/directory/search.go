@@ -70,10 +70,12 @@ func (s *settings) memberFilter(u User) string {
 	if s.activeDirectory {
 		return equals(nestedMember, u.dn)
 	}
+
 	filter := "(|" + equals("member", u.dn) + equals("uniqueMember", u.dn)
 	if u.ownName != "" && strings.EqualFold(s.nameAttribute(), "uid") { // another attribute's value could be another user's uid
 		filter += equals("memberUid", u.ownName)
 	}
+
 	return filter + ")"
 }
 
@@ -85,21 +87,30 @@ func equals(attribute, value string) string {
 func (c *conn) search(base string, scope int, filter string, attributes ...string) (entries []*ldap.Entry, err error) {
 	err = c.request(func() error {
 		result, err := c.client.Search(&ldap.SearchRequest{
-			BaseDN: base, Scope: scope, Filter: filter, Attributes: attributes, SizeLimit: 2, EnforceSizeLimit: true,
+			BaseDN:           base,
+			Scope:            scope,
+			Filter:           filter,
+			Attributes:       attributes,
+			SizeLimit:        2,
+			EnforceSizeLimit: true,
 		})
 		if result != nil {
 			entries = result.Entries
 		}
+
 		return err
 	})
-	if len(entries) > 1 && (errors.Is(err, ldap.ErrSizeLimitExceeded) || ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded)) {
+	if len(entries) > 1 &&
+		(errors.Is(err, ldap.ErrSizeLimitExceeded) || ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded)) {
 		err = nil
 	}
+
 	return entries, err
 }
 
-// matches reports whether an entry exists and matches a filter. A DN that the server refuses, or refers to another server,
-// names no entry. So one such group does not lock the members of the others out.
+// matches reports whether an entry exists and matches a filter. A DN that the server refuses, or
+// refers to another server, names no entry. So one such group does not lock the members of the
+// others out.
 func (c *conn) matches(dn, filter string) (bool, error) {
 	entries, err := c.search(dn, ldap.ScopeBaseObject, filter, noAttributes)
 	if err != nil && !ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultReferral,
@@ -116,6 +127,7 @@ func (c *conn) lookUp(filter string) (User, error) {
 	for _, end := range accountEnds {
 		attributes = append(attributes, end.attribute)
 	}
+
 	entries, err := c.search(c.base, ldap.ScopeWholeSubtree, filter, attributes...)
 	switch {
 	case err != nil:
@@ -125,31 +137,37 @@ func (c *conn) lookUp(filter string) (User, error) {
 	case len(entries) > 1:
 		return User{Refusal: ambiguous}, nil
 	}
+
 	u := c.userOf(entries[0])
 	if u.ID == "" {
 		return u, nil
 	}
+
 	if err := c.chooseName(&u); err != nil {
 		return User{}, err
 	} else if u.Name == "" {
 		return User{Refusal: ambiguous}, nil
 	}
+
 	if attribute := endedBy(entries[0], time.Now()); attribute != "" {
 		u.Refusal = "the account has expired or is disabled: see its " + attribute
 		return u, nil
 	}
+
 	// Plain slapd has no memberOf, so ask each group.
 	for _, g := range c.groups {
 		member, err := c.matches(g.dn, c.memberFilter(u))
 		if err != nil {
 			return User{}, err
 		}
+
 		if member {
 			u.Role = g.role
 			u.group = g.dn
 			return u, nil
 		}
 	}
+
 	u.Refusal = "the user is in no group that has a role"
 	return u, nil
 }
@@ -158,11 +176,14 @@ func (s *settings) userOf(e *ldap.Entry) User {
 	id := e.GetEqualFoldAttributeValue(s.idAttribute())
 	names := e.GetEqualFoldAttributeValues(s.nameAttribute())
 	if id == "" || len(names) == 0 {
-		return User{Refusal: fmt.Sprintf("the search account can't read the user's %s or %s", s.idAttribute(), s.nameAttribute())}
+		return User{Refusal: fmt.Sprintf("the search account can't read the user's %s or %s",
+			s.idAttribute(), s.nameAttribute())}
 	}
+
 	if s.activeDirectory {
 		id = hex.EncodeToString([]byte(id))
 	}
+
 	return User{ID: id, dn: e.DN, names: names}
 }
 
@@ -175,5 +196,6 @@ func (c *conn) verify(u User, password string) (bool, error) {
 		ldap.LDAPResultNoSuchObject) {
 		return err == nil, nil
 	}
+
 	return false, fmt.Errorf("bind as a user: %w", err)
 }

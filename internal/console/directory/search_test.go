@@ -19,12 +19,15 @@ func TestFind(t *testing.T) {
 	server.SetMembers(directorytest.Admins, server.SetPerson("1", "Ann"))
 	server.Set(directorytest.Operators, directorytest.Entry{"uniqueMember": {server.SetPerson("2 (ops)", "li")}})
 	server.Set(directorytest.Viewers, directorytest.Entry{"memberUid": {"Ann", "vic", "twin", "triplet", "locked", "hidden"}})
+
 	for i, uid := range strings.Fields("vic out twin twin triplet triplet triplet") {
 		server.SetPerson(fmt.Sprint(3+i), uid)
 	}
+
 	server.Set("cn=locked,ou=people", directorytest.Entry{"entryUUID": {"10"}, "uid": {"locked"}, "pwdAccountLockedTime": {"0"}})
 	server.Set("cn=hidden,ou=people", directorytest.Entry{"uid": {"hidden"}})
 	server.Set("cn=eve,ou=people", directorytest.Entry{"entryUUID": {"11"}, "uid": {"eve"}, "mail": {"vic"}})
+
 	const noGroup = "the user is in no group that has a role"
 	ann := User{ID: "1", Name: "ann", Role: control.Administrator}
 	unknown := User{Refusal: "the directory has no such user"}
@@ -49,6 +52,7 @@ func TestFind(t *testing.T) {
 		must.NoError(t, err)
 		equal(t, name, row.want, got)
 	}
+
 	got, err := open(t, server.Settings()).FindIDs(t.Context(), "1", "99")
 	must.NoError(t, err)
 	equal(t, "by ID", map[string]User{"1": ann, "99": unknown}, got)
@@ -79,6 +83,7 @@ func TestVerify(t *testing.T) {
 		t.Error("the password of a user without a role was tried")
 		return 0
 	})
+
 	d := open(t, server.Settings())
 	for name, row := range map[string]struct {
 		user, password string
@@ -113,6 +118,7 @@ func TestActiveDirectorysFilters(t *testing.T) {
 	}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	for _, filter := range got {
 		if _, err := ldap.CompileFilter(filter); err != nil {
 			t.Errorf("%s: %v", filter, err)

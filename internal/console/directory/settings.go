@@ -48,7 +48,9 @@ type group struct {
 }
 
 var fileTable = keyword.Table[settings]{
-	keyword.Block("ldap", "{ ... }", "The directory", ldapTable, itself, func(s, _ *settings) error { return s.finishLDAP() }),
+	keyword.Block("ldap", "{ ... }", "The directory", ldapTable, itself, func(s, _ *settings) error {
+		return s.finishLDAP()
+	}),
 	keyword.Block("kerberos", "{ ... }", "Logins by ticket", kerberosTable, itself, func(s, _ *settings) error {
 		return cmp.Or(require("realm", s.realm != ""), require("keytab", s.keytab != ""))
 	}),
@@ -62,13 +64,25 @@ var ldapTable = keyword.Table[settings]{
 	keyword.Of("bind_dn", "DN", "The account that searches", readDN, func(s *settings) *string { return &s.bindDN }),
 	keyword.Path("password_file", "Its password", func(s *settings) *string { return &s.passwordFile }),
 	keyword.Of("user_base", "DN", "Where users are", readDN, func(s *settings) *string { return &s.base }),
-	keyword.Of("user_attribute", "NAME", "The attribute with the login name", readAttribute, func(s *settings) *string { return &s.attribute }),
-	keyword.Of("user_filter", "FILTER", "What a user must also match", readFilter, func(s *settings) *string { return &s.filter }),
-	keyword.Switch("active_directory", "Use Active Directory's schema", func(s *settings) *bool { return &s.activeDirectory }),
+	keyword.Of("user_attribute", "NAME", "The attribute with the login name", readAttribute, func(s *settings) *string {
+		return &s.attribute
+	}),
+	keyword.Of("user_filter", "FILTER", "What a user must also match", readFilter, func(s *settings) *string {
+		return &s.filter
+	}),
+	keyword.Switch("active_directory", "Use Active Directory's schema", func(s *settings) *bool {
+		return &s.activeDirectory
+	}),
 	{Name: "group", Values: "ROLE DN", Help: "A group and its role", Repeats: true, Read: readGroup},
-	duration("timeout", "How long a server may take for an answer", 30*time.Second, func(s *settings) *time.Duration { return &s.timeout }),
-	duration("recheck", "How often users are looked up again", time.Hour, func(s *settings) *time.Duration { return &s.recheck }),
-	duration("grace", "How long a lookup stays valid", 24*time.Hour, func(s *settings) *time.Duration { return &s.grace }),
+	duration("timeout", "How long a server may take for an answer", 30*time.Second, func(s *settings) *time.Duration {
+		return &s.timeout
+	}),
+	duration("recheck", "How often users are looked up again", time.Hour, func(s *settings) *time.Duration {
+		return &s.recheck
+	}),
+	duration("grace", "How long a lookup stays valid", 24*time.Hour, func(s *settings) *time.Duration {
+		return &s.grace
+	}),
 }
 
 var kerberosTable = keyword.Table[settings]{
@@ -82,40 +96,47 @@ func readSettings(file string) (*settings, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &settings{timeout: 5 * time.Second, recheck: time.Minute, grace: 15 * time.Minute}
 	if err := s.review(findings, fileTable.Read(s, statements)); err != nil {
 		return nil, err
 	}
+
 	if len(s.servers) == 0 {
 		return nil, fmt.Errorf("%s: expected a block ldap { ... }, because roles come from its groups", file)
 	}
+
 	return s, nil
 }
 
 // admission has the keywords that decide who is a user.
 var admission = []string{"user_base", "user_attribute", "user_filter", "active_directory", "realm"}
 
-// review returns the first finding that refuses the file: an error, or a warning about a line that might let more people in.
-// It keeps the other warnings.
+// review returns the first finding that refuses the file: an error, or a warning about a line that
+// might let more people in. It keeps the other warnings.
 func (s *settings) review(ofCharacters, ofKeywords []syntax.Finding) error {
 	all := slices.Concat(ofCharacters, ofKeywords)
 	if wrong := keyword.Errors(all); len(wrong) > 0 {
 		return errors.New(wrong[0].String())
 	}
+
 	var warnings []string
 	for i, f := range all {
 		// A wrong character makes a value match nobody, and so its negation everybody.
-		if f.Keyword == "user_filter" && strings.Contains(s.filter, "(!") || i >= len(ofCharacters) && slices.Contains(admission, f.Keyword) {
+		if f.Keyword == "user_filter" && strings.Contains(s.filter, "(!") ||
+			i >= len(ofCharacters) && slices.Contains(admission, f.Keyword) {
 			return fmt.Errorf("%s; that might let more people in, so the file is not used", f)
 		}
 		warnings = append(warnings, f.String())
 	}
+
 	s.warnings = strings.Join(warnings, "; ")
 	return nil
 }
 
 func (s *settings) finishLDAP() error {
 	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.role, a.role) })
+
 	switch {
 	case len(s.servers) > maxServers, len(s.groups) > maxGroups:
 		return fmt.Errorf("expected at most %d servers and %d groups", maxServers, maxGroups)
@@ -124,6 +145,7 @@ func (s *settings) finishLDAP() error {
 	case s.grace < 2*s.recheck:
 		return fmt.Errorf("grace %v: expected at least twice the recheck of %v", s.grace, s.recheck)
 	}
+
 	return cmp.Or(require("server", len(s.servers) > 0), require("user_base", s.base != ""), require("group", len(s.groups) > 0))
 }
 
@@ -149,22 +171,34 @@ func readServer(s *settings, l *keyword.Line) error {
 	if err != nil {
 		return err
 	}
+
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || len(u.Path) > 1 || u.RawQuery != "" {
+	if err != nil ||
+		u.Scheme != "ldap" && u.Scheme != "ldaps" ||
+		u.Hostname() == "" ||
+		u.User != nil ||
+		len(u.Path) > 1 ||
+		u.RawQuery != "" {
 		return errors.New("expected ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS") // the text may hold a password
 	}
+
 	if server := u.Scheme + "://" + u.Host; !slices.Contains(s.servers, server) {
 		s.servers = append(s.servers, server)
 	}
+
 	return nil
 }
 
 func readGroup(s *settings, l *keyword.Line) error {
 	var role control.Role
 	values := l.Statement().Values()
-	if len(values) != 2 || role.UnmarshalText([]byte(values[0])) != nil || role < control.Reader || role > control.Administrator {
+	if len(values) != 2 ||
+		role.UnmarshalText([]byte(values[0])) != nil ||
+		role < control.Reader ||
+		role > control.Administrator {
 		return errors.New(`expected read, operate or administer, and the group's DN in "quotes"`)
 	}
+
 	s.groups = append(s.groups, group{role, values[1]})
 	return checkDN(values[1])
 }
@@ -180,9 +214,14 @@ var validType = lazy.Compile(`^[A-Za-z0-9][A-Za-z0-9.-]*$`)
 func checkDN(text string) error {
 	badType := func(a *ldap.AttributeTypeAndValue) bool { return !validType.MatchString(a.Type) }
 	dn, err := ldap.ParseDN(text)
-	if err != nil || len(dn.RDNs) == 0 || slices.ContainsFunc(dn.RDNs, func(r *ldap.RelativeDN) bool { return slices.ContainsFunc(r.Attributes, badType) }) {
+	if err != nil ||
+		len(dn.RDNs) == 0 ||
+		slices.ContainsFunc(dn.RDNs, func(r *ldap.RelativeDN) bool {
+			return slices.ContainsFunc(r.Attributes, badType)
+		}) {
 		return input.Explain(fmt.Errorf("%.200q: expected a DN such as ou=people,dc=example,dc=com", text), text)
 	}
+
 	return nil
 }
 
@@ -202,7 +241,9 @@ func readFilter(l *keyword.Line) (string, error) {
 	if _, wrong := ldap.CompileFilter(text); err == nil && wrong != nil {
 		err = fmt.Errorf(`%.200q: expected a filter in quotes, such as "(objectClass=person)"`, text)
 	} else if value := notLiteral.FindString(text); value != "" && strings.Contains(text, "(!") {
-		l.Warn("%.60q: LDAP takes quotes and $ as part of the value: remove them, or write \\27 and \\24", value[1:len(value)-1])
+		l.Warn("%.60q: LDAP takes quotes and $ as part of the value: remove them, or write \\27 and \\24",
+			value[1:len(value)-1])
 	}
+
 	return text, err
 }

@@ -40,21 +40,25 @@ type Server struct {
 func (d *Directory) Status() (status Status) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	topics := []string{topicFile}
 	if s := d.settings.Load(); s != nil {
 		status.Realm = s.realm
 		topics = append(topics, topicGroups, topicKeytab)
+
 		for _, url := range s.servers {
 			server := d.servers[url]
 			server.URL = url
 			status.Servers = append(status.Servers, server)
 		}
 	}
+
 	for _, topic := range topics {
 		if problem := d.problems[topic]; problem != "" {
 			status.Problems = append(status.Problems, problem)
 		}
 	}
+
 	return status
 }
 
@@ -63,12 +67,14 @@ func (s Status) WriteMetrics(w io.Writer) {
 	if len(s.Servers)+len(s.Problems) == 0 {
 		return
 	}
+
 	fmt.Fprintf(w, `# HELP drover_console_directory_problems Faults in logins.conf, its groups and its keytab.
 # TYPE drover_console_directory_problems gauge
 drover_console_directory_problems %d
 # HELP drover_console_directory_up Whether an LDAP server answers the console's searches.
 # TYPE drover_console_directory_up gauge
 `, len(s.Problems))
+
 	for _, server := range s.Servers {
 		up := 0
 		if server.Up {
@@ -88,13 +94,16 @@ func textOf(err error) string {
 func (d *Directory) setServer(url string, err error) {
 	d.mu.Lock()
 	was := d.servers[url]
+
 	next := Server{URL: url, Up: err == nil, Error: textOf(err), Since: was.Since}
 	changed := was.URL == "" || was.Up != next.Up
 	if changed {
 		next.Since = time.Now()
 	}
+
 	d.servers[url] = next
 	d.mu.Unlock()
+
 	if changed && next.Up {
 		d.log.Info("A directory server is up", "server", url)
 	} else if changed {
@@ -104,10 +113,12 @@ func (d *Directory) setServer(url string, err error) {
 
 func (d *Directory) setProblem(topic string, err error) {
 	text := textOf(err)
+
 	d.mu.Lock()
 	was := d.problems[topic]
 	d.problems[topic] = text
 	d.mu.Unlock()
+
 	if text != "" && text != was {
 		d.log.Warn("Directory logins have a problem", "error", text)
 	}
@@ -119,12 +130,15 @@ func (d *Directory) Due() bool {
 	if s == nil {
 		return false
 	}
+
 	interval := s.recheck
 	if slices.ContainsFunc(d.Status().Servers, func(s Server) bool { return !s.Up }) {
 		interval = min(interval, retryInterval)
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	return s != d.probed || time.Since(d.probedAt) >= interval
 }
 
@@ -134,10 +148,12 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 	if s == nil {
 		return nil
 	}
+
 	d.mu.Lock()
 	d.probed = s
 	d.probedAt = time.Now()
 	d.mu.Unlock()
+
 	failures := make([]error, len(s.servers))
 	missing := make([]error, len(s.servers))
 	var all sync.WaitGroup
@@ -149,20 +165,24 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 			})
 		})
 	}
+
 	all.Wait()
 	for i, server := range s.servers {
 		steps = append(steps, step("server", server, failures[i]))
 	}
+
 	if i := slices.Index(failures, nil); i >= 0 {
 		d.setProblem(topicGroups, missing[i])
 		steps = append(steps, step("groups", "all exist", missing[i]))
 	}
+
 	var err error
 	if s.realm != "" {
 		var principals string
 		principals, err = s.principals()
 		steps = append(steps, step("keytab", principals, err))
 	}
+
 	d.setProblem(topicKeytab, err)
 	return steps
 }

@@ -53,6 +53,7 @@ func TestAFrozenServerTimesOut(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, and no process answers
 	must.NoError(t, err)
 	defer l.Close()
+
 	for _, scheme := range []string{"ldap://", "ldaps://"} {
 		if (&settings{timeout: 10 * time.Millisecond}).withServer(t.Context(), scheme+l.Addr().String(), nil) == nil {
 			t.Errorf("%s: no error", scheme)
@@ -73,6 +74,7 @@ func TestDue(t *testing.T) {
 			d.Probe(t.Context())
 			return seconds
 		}
+
 		equal(t, "seconds until the first probe", 0, wait())
 		equal(t, "while a server is down", 10, wait())
 		d.setServer(url, nil)

@@ -31,6 +31,7 @@ func (e *Entry) seal() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	line = bytes.TrimSuffix(line, []byte("}"))
 	e.Hash = hash(line)
 	return append(line, ending(e.Hash)...), nil

@@ -33,20 +33,24 @@ type Log struct {
 func (l *Log) Add(c control.Change) (Entry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if !l.ready {
 		if err := l.resume(); err != nil {
 			return Entry{}, err
 		}
 	}
+
 	e := Entry{Format: format, Seq: l.last.Seq + 1, Time: time.Now(), Change: c, Previous: l.last.Hash}
 	line, err := e.seal()
 	if err == nil {
 		err = l.write(line)
 	}
+
 	l.ready = err == nil
 	if err != nil {
 		return Entry{}, err
 	}
+
 	l.last = e
 	return e, nil
 }
@@ -58,13 +62,16 @@ func (l *Log) resume() error {
 	if err != nil {
 		return err
 	}
+
 	if n := len(trail.Entries); n > 0 {
 		l.last = trail.Entries[n-1]
 	}
+
 	text, err := os.ReadFile(l.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.MkdirAll(filepath.Dir(l.Path), 0o700)
 	}
+
 	if whole := len(wholeLines(text)); err == nil && whole < len(text) {
 		f, err := l.open()
 		if err != nil {
@@ -72,6 +79,7 @@ func (l *Log) resume() error {
 		}
 		return errors.Join(f.Truncate(int64(whole)), f.Close())
 	}
+
 	return err
 }
 
@@ -91,10 +99,12 @@ func (l *Log) write(line []byte) error {
 			return err
 		}
 	}
+
 	f, err := l.open()
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(line)
 	return errors.Join(err, f.Sync(), f.Close())
 }
@@ -120,6 +130,7 @@ func (l *Log) read() (Trail, error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return t, err
 		}
+
 		number := 0
 		for line := range bytes.Lines(wholeLines(text)) {
 			number++
@@ -133,14 +144,17 @@ func (l *Log) read() (Trail, error) {
 			case e.Previous != last.Hash && !oldest:
 				t.Broken = cmp.Or(t.Broken, fmt.Sprintf("%s:%d: the entry before this one is missing", path, number))
 			}
+
 			if e.Seq > 0 {
 				t.Entries = append(t.Entries, e)
 				last = e
 			}
 		}
 	}
+
 	if l.ready && last.Hash != l.last.Hash {
 		t.Broken = cmp.Or(t.Broken, l.Path+": the last entries are missing")
 	}
+
 	return t, nil
 }

@@ -21,6 +21,7 @@ func add(t *testing.T, l *Log, users ...string) {
 
 func TestChain(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name    string
 		damage  func(lines []string)
@@ -45,6 +46,7 @@ func TestChain(t *testing.T) {
 			if row.restart {
 				l = &Log{Path: l.Path}
 			}
+
 			add(t, l, "dave")
 			got, err := l.Read()
 			if err != nil || strings.TrimPrefix(got.Broken, l.Path) != row.want || got.Entries[len(got.Entries)-1].Name != "dave" {
@@ -56,8 +58,10 @@ func TestChain(t *testing.T) {
 
 func TestBounded(t *testing.T) {
 	t.Parallel()
+
 	l := &Log{Path: filepath.Join(t.TempDir(), "audit"), Size: 1000}
 	add(t, l, make([]string, 20)...)
+
 	got, err := l.Read()
 	if n := len(got.Entries); err != nil || got.Broken != "" || n < 4 || n > 8 || got.Entries[n-1].Seq != 20 {
 		t.Errorf("got %+v, %v", got, err)

@@ -26,8 +26,8 @@ type Queue struct {
 	closed  bool
 }
 
-// NewQueue returns a Queue that writes to out. When out works again after lines were lost, the Queue calls onLoss, which may
-// write to it.
+// NewQueue returns a Queue that writes to out. When out works again after lines were lost, the
+// Queue calls onLoss, which may write to it.
 func NewQueue(out io.Writer, onLoss func(lines int)) *Queue {
 	q := &Queue{out: out, onLoss: onLoss, done: make(chan struct{})}
 	q.added = sync.NewCond(&q.mu)
@@ -39,23 +39,28 @@ func NewQueue(out io.Writer, onLoss func(lines int)) *Queue {
 func (q *Queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.size+len(line) > queueSize {
 		q.lost++
 		return len(line), nil
 	}
+
 	q.waiting = append(q.waiting, bytes.Clone(line))
 	q.size += len(line)
 	q.added.Signal()
+
 	return len(line), nil
 }
 
 func (q *Queue) run() {
 	defer close(q.done)
+
 	for {
 		line, ok := q.next()
 		if !ok {
 			return
 		}
+
 		_, err := q.out.Write(line)
 		if lost := q.finish(line, err); lost > 0 {
 			q.onLoss(lost)
@@ -67,12 +72,14 @@ func (q *Queue) run() {
 func (q *Queue) next() ([]byte, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	for len(q.waiting) == 0 {
 		if q.closed {
 			return nil, false
 		}
 		q.added.Wait()
 	}
+
 	line := q.waiting[0]
 	q.waiting[0], q.waiting = nil, q.waiting[1:]
 	return line, true
@@ -82,6 +89,7 @@ func (q *Queue) next() ([]byte, bool) {
 func (q *Queue) finish(line []byte, err error) (lost int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	q.size -= len(line)
 	if err != nil {
 		q.lost++
@@ -89,6 +97,7 @@ func (q *Queue) finish(line []byte, err error) (lost int) {
 		lost = q.lost
 		q.lost = 0
 	}
+
 	return lost
 }
 
@@ -98,6 +107,7 @@ func (q *Queue) Close(timeout time.Duration) bool {
 	q.closed = true
 	q.added.Signal()
 	q.mu.Unlock()
+
 	select {
 	case <-q.done:
 		return true

@@ -6,7 +6,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// A Cause identifies one of several explanations that fit a problem's evidence. Scripts read it in status.Problem.Causes.
+// A Cause identifies one of several explanations that fit a problem's evidence. Scripts read it in
+// status.Problem.Causes.
 type Cause string
 
 // The causes that several problems share.
@@ -24,8 +25,9 @@ const (
 
 var causes = map[status.Code][]Cause{}
 
-// withCauses declares the codes whose cause is not proven, with the causes that fit. The Why of such a code lists those,
-// and its Advice names the command that tells them apart. A file calls it as "var _ = withCauses(...)".
+// withCauses declares the codes whose cause is not proven, with the causes that fit. The Why of
+// such a code lists those, and its Advice names the command that tells them apart. A file calls it
+// as "var _ = withCauses(...)".
 func withCauses(fitting map[status.Code][]Cause) bool {
 	maps.Copy(causes, fitting)
 	return true

@@ -27,24 +27,36 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 		bare := Text{What: OneLine(string(code))}
 		k = Kind{Level: status.Warning, English: bare, Chinese: bare}
 	}
+
 	clean := status.Values{}
 	if code == ServerDisabled && values["state"] == "" { // only a drain sets it
 		clean["state"] = "disabled"
 		clean["state"+InChinese] = "停用"
 	}
+
 	for name, value := range values {
 		clean[name] = OneLine(value)
 		if name == "command" {
 			clean[name] = oneLine(value, longestCommand)
 		}
 	}
+
 	proof := cmp.Or(evidence[code], Evidence{"$evidence", "$evidence"})
 	english := k.English.fill(proof.English, func(name string) string { return clean[name] })
+
 	chinese := func(name string) string { return cmp.Or(clean[name+InChinese], clean[name]) }
 	p := status.Problem{
-		Code: code, Level: k.Level, Values: clean, Since: since, What: english.What, Why: english.Why, Advice: english.Advice,
-		Evidence: english.Evidence, Causes: causesOf(code), Machine: clean["machine"],
-		Chinese: k.Chinese.tight(chinese).fill(tight(proof.Chinese, chinese), chinese),
+		Code:     code,
+		Level:    k.Level,
+		Values:   clean,
+		Since:    since,
+		What:     english.What,
+		Why:      english.Why,
+		Advice:   english.Advice,
+		Evidence: english.Evidence,
+		Causes:   causesOf(code),
+		Machine:  clean["machine"],
+		Chinese:  k.Chinese.tight(chinese).fill(tight(proof.Chinese, chinese), chinese),
 	}
 	if clean[Tentative] != "" && p.Level == status.Critical {
 		p.Level = status.Warning
@@ -52,12 +64,16 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 	if p.Causes == nil {
 		p.Command = clean["command"]
 	}
+
 	return p
 }
 
 func (t Text) fill(evidence string, value func(name string) string) status.Words {
 	return status.Words{
-		What: os.Expand(t.What, value), Why: os.Expand(t.Why, value), Advice: expandAdvice(t.Advice, value), Evidence: os.Expand(evidence, value),
+		What:     os.Expand(t.What, value),
+		Why:      os.Expand(t.Why, value),
+		Advice:   expandAdvice(t.Advice, value),
+		Evidence: os.Expand(evidence, value),
 	}
 }
 
@@ -73,6 +89,7 @@ func expandAdvice(template string, value func(name string) string) string {
 		text.WriteString(os.Expand(template[at[0]:at[1]], func(name string) string { return shell.Quote(value(name)) }))
 		done = at[1]
 	}
+
 	return text.String() + os.Expand(template[done:], value)
 }
 

@@ -24,13 +24,21 @@ const (
 // MismatchValues returns the values that describe how another router's settings differ from those of ours, whose
 // virtual_router_id is vrid.
 func MismatchValues(m vrrp.Mismatch, vrid uint8) status.Values {
-	v := status.Values{"peer": m.Sender.String(), "setting": m.Setting, "ours": m.Ours, "theirs": m.Theirs, "id": strconv.Itoa(int(vrid))}
+	v := status.Values{
+		"peer":    m.Sender.String(),
+		"setting": m.Setting,
+		"ours":    m.Ours,
+		"theirs":  m.Theirs,
+		"id":      strconv.Itoa(int(vrid)),
+	}
+
 	v["difference"] = fmt.Sprintf("%s is %s on %s, and %s here", m.Setting, m.Theirs, m.Sender, m.Ours)
 	v["difference"+InChinese] = fmt.Sprintf("%s 的 %s 是 %s，本机是 %s", m.Sender, m.Setting, m.Theirs, m.Ours)
 	if m.Ours == "" {
 		v["difference"] = fmt.Sprintf("%s has another %s", m.Sender, m.Setting)
 		v["difference"+InChinese] = fmt.Sprintf("%s 的 %s 与本机不同", m.Sender, m.Setting)
 	}
+
 	return v
 }
 

@@ -16,12 +16,15 @@ func TestPageListsEveryCode(t *testing.T) {
 	const path, heading = "../../../docs/reference/problems.md", "| code | level | what | why | advice |\n|---|---|---|---|---|\n"
 	page, err := os.ReadFile(path)
 	must.NoError(t, err)
+
 	want, _, _ := strings.Cut(string(page), heading)
 	want += heading
 	for _, k := range All() {
-		row := fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", k.Code, k.Level, k.English.What, k.English.Why, k.English.Advice)
+		row := fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n",
+			k.Code, k.Level, k.English.What, k.English.Why, k.English.Advice)
 		want += os.Expand(row, func(name string) string { return "{" + name + "}" })
 	}
+
 	if *update {
 		must.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	} else if string(page) != want {

@@ -1,5 +1,6 @@
-// Package problem is the table of all that Drover can find wrong, with each problem's level and its words in English and
-// Chinese. The verdict, the doctor, the console and the alerts all take their words from it.
+// Package problem is the table of all that Drover can find wrong, with each problem's level and its
+// words in English and Chinese. The verdict, the doctor, the console and the alerts all take their
+// words from it.
 package problem
 
 import (
@@ -77,6 +78,7 @@ var All = sync.OnceValue(func() []Kind {
 		}
 		kinds = slices.Insert(kinds, at, e.kinds...)
 	}
+
 	slices.SortStableFunc(kinds, func(a, b Kind) int { return compareLevels(a.Level, b.Level) })
 	return kinds
 })

@@ -26,6 +26,7 @@ func marks(t Text) []string {
 		found = append(found, "$"+name)
 		return ""
 	})
+
 	slices.Sort(found)
 	return slices.Compact(found)
 }
@@ -36,11 +37,13 @@ func TestEveryKindHasBothLanguages(t *testing.T) {
 		if seen[k.Code] {
 			t.Errorf("%s is listed twice", k.Code)
 		}
+
 		seen[k.Code] = true
 		en, zh := k.English, k.Chinese
 		if en.What == "" || en.Advice == "" || zh.Advice == "" || !chinese.MatchString(zh.What) || (en.Why == "") != (zh.Why == "") {
 			t.Errorf("%s lacks a text: %q, %q", k.Code, en, zh)
 		}
+
 		en.Why, zh.Why = en.Why+" "+evidence[k.Code].English, zh.Why+" "+evidence[k.Code].Chinese
 		if diff := cmp.Diff(marks(en), marks(zh)); diff != "" {
 			t.Errorf("%s: placeholders and commands (-English +Chinese):\n%s", k.Code, diff)
@@ -64,6 +67,7 @@ func TestDescribe(t *testing.T) {
 		Code: status.DatabaseStopped, Level: status.Critical, Values: status.Values{"reason": "a b", "advice": "wait", "advice_zh": "请稍候"},
 		What: "The database takes no writes", Why: "a b", Advice: "wait", Chinese: status.Words{What: "数据库无法写入", Why: "a b", Advice: "请稍候"},
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -78,6 +82,7 @@ func TestCommandsCanBePasted(t *testing.T) {
 	if p.Advice != "to end that, run "+command+" on lvs 1" || !strings.HasSuffix(p.Chinese.Advice, command) {
 		t.Errorf("got %s and %s", p.Advice, p.Chinese.Advice)
 	}
+
 	long := "drover realserver up" + strings.Repeat(" --vip 192.0.2.100", 300)
 	if p := Describe(TunnelMissing, time.Time{}, status.Values{"command": long}); p.Command != long {
 		t.Errorf("the command was cut to %d bytes", len(p.Command))
@@ -89,10 +94,12 @@ func TestOnlyAProvenCauseHasACure(t *testing.T) {
 	if p := Describe(ServerAnswersARP, time.Time{}, values); p.Command != "cure" || p.Causes != nil {
 		t.Errorf("a proven cause has the command %q and the causes %q", p.Command, p.Causes)
 	}
+
 	p := Describe(ServerLacksVIP, time.Time{}, values)
 	if p.Command != "" || p.Advice != `run "look" on rs1` || !slices.Equal(p.Causes, []string{"no_vip", "server_firewall"}) {
 		t.Errorf("two causes fit, and the problem is %+v", p)
 	}
+
 	for code, fitting := range causes {
 		k, _ := Lookup(code)
 		if strings.Contains(k.English.Advice, "$command") || k.English.Why == "" || len(fitting) < 2 {

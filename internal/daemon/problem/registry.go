@@ -45,8 +45,8 @@ var _ = extend(SyncAlone, []Kind{
 	},
 })
 
-// registryGrace is how long a registry may be away, or the guard may hold servers, before that is a problem. An election in
-// the registry takes less, and so do the first checks of new servers.
+// registryGrace is how long a registry may be away, or the guard may hold servers, before that is a
+// problem. An election in the registry takes less, and so do the first checks of new servers.
 const registryGrace = 5 * time.Second
 
 // OfRegistry passes the problems of a discover block with a source to add. add supplies $director, the machine.
@@ -56,14 +56,17 @@ func OfRegistry(d *status.Discovery, now time.Time, add func(status.Code, time.T
 		values["source"] = d.Source
 		add(code, since, values)
 	}
+
 	if d.Error != "" && now.Sub(d.Since) > registryGrace {
 		report(RegistryStale, d.Since, status.Values{"reason": d.Error})
 	} else if d.Error == "" && len(d.Servers)+len(d.Skipped) == 0 {
 		report(RegistryEmpty, time.Time{}, status.Values{})
 	}
+
 	if d.Fallback == status.ToDrained {
 		report(RegistryDrained, time.Time{}, status.Values{})
 	}
+
 	var held, refused *status.FoundServer
 	for i := range d.Servers {
 		if s := &d.Servers[i]; s.Refused != "" && refused == nil {
@@ -72,6 +75,7 @@ func OfRegistry(d *status.Discovery, now time.Time, add func(status.Code, time.T
 			held = s
 		}
 	}
+
 	_, holds, refusals := d.Counts()
 	if held != nil && now.Sub(held.Held) > registryGrace {
 		values := status.Values{"servers": held.Where()}
@@ -81,9 +85,13 @@ func OfRegistry(d *status.Discovery, now time.Time, add func(status.Code, time.T
 		}
 		report(RegistryHeld, held.Held, values)
 	}
+
 	count := strconv.Itoa(refusals + len(d.Skipped) + d.MoreSkipped)
 	if refused != nil {
-		report(RegistryRefused, refused.Since, status.Values{"count": count, "reason": refused.Where() + ": " + refused.Refused})
+		report(RegistryRefused, refused.Since, status.Values{
+			"count":  count,
+			"reason": refused.Where() + ": " + refused.Refused,
+		})
 	} else if len(d.Skipped) > 0 {
 		report(RegistryRefused, time.Time{}, status.Values{"count": count, "reason": d.Skipped[0]})
 	}

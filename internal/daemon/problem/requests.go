@@ -42,7 +42,8 @@ var _ = extend(QuorumLost, []Kind{{
 	Text{"$service 的 client_check 未能发出", "$reason", "需要另一台能访问 VIP 的调度器或 agent，并且 $director 上要有 machines 块"},
 }})
 
-// IsRequestFailure reports whether a code stands for failed requests. During one outage, one such code may replace another.
+// IsRequestFailure reports whether a code stands for failed requests. During one outage, one such
+// code may replace another.
 func IsRequestFailure(code status.Code) bool {
 	return code == RequestWrong || code == RequestFails || code == RequestFailsFrom || code == RequestFailsByRouter
 }
@@ -50,7 +51,10 @@ func IsRequestFailure(code status.Code) bool {
 var requestEvidence = Evidence{"$count requests from $from have failed", "来自 $from 的 $count 个请求失败"}
 
 var _ = withEvidence(map[status.Code]Evidence{
-	RequestWrong: requestEvidence, RequestFails: requestEvidence, RequestFailsFrom: requestEvidence, RequestFailsByRouter: requestEvidence,
+	RequestWrong:         requestEvidence,
+	RequestFails:         requestEvidence,
+	RequestFailsFrom:     requestEvidence,
+	RequestFailsByRouter: requestEvidence,
 })
 
 var onTheWay = []Cause{CauseApplication, CauseNoListener, CauseNoVIP, "no_tunnel", CauseServerFirewall, CauseServerRoute, CauseServerOff, CauseMTU, CauseDirector, CauseRouter}

@@ -24,23 +24,33 @@ type Found struct {
 // returns the name of a server's machine, or its address.
 func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Found) {
 	if c.Unsent != "" && len(c.Failures) == 0 {
-		return []Found{{Code: RequestNotSent, Values: status.Values{"service": c.Service.String(), "url": c.URL, "reason": c.Unsent}}}
+		return []Found{{Code: RequestNotSent, Values: status.Values{
+			"service": c.Service.String(),
+			"url":     c.URL,
+			"reason":  c.Unsent,
+		}}}
 	}
+
 	var servers []netip.Addr
 	for i := range c.Failures {
 		if s := c.Failures[i].Server; s.IsValid() && !slices.Contains(servers, s) {
 			servers = append(servers, s)
 		}
 	}
+
 	all := len(servers) > 1 && len(servers) >= min(c.Servers, 3) // a round reaches three
 	if all {
 		servers = nil
 	}
+
 	for _, server := range append(servers, netip.Addr{}) {
-		failures := slices.DeleteFunc(slices.Clone(c.Failures), func(f status.RequestFailure) bool { return !all && f.Server != server })
+		failures := slices.DeleteFunc(slices.Clone(c.Failures), func(f status.RequestFailure) bool {
+			return !all && f.Server != server
+		})
 		if len(failures) == 0 {
 			continue
 		}
+
 		p := ofFailures(c, failures, server.IsValid())
 		if server.IsValid() {
 			at := name(server)
@@ -50,8 +60,10 @@ func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Fo
 			set(p.Values, "via", c.Service.String()+" (server "+at+")", c.Service.String()+"（服务器 "+at+"）")
 			set(p.Values, "place", at, at)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -65,27 +77,37 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 	for i := range failures {
 		f := &failures[i]
 		count += f.Count
+
 		if f.Since.Before(since) {
 			since = f.Since
 		}
 		if f.Stage.Responded() {
 			shown = f
 		}
+
 		senders = append(senders, f.From)
 		if !f.Router.IsValid() {
 			straight = append(straight, f.From)
 		}
 	}
+
 	slices.Sort(senders)
 	senders = slices.Compact(senders)
 	v := status.Values{
-		"service": c.Service.String(), "vip": c.Service.Addr().String(), "url": c.URL, "from": strings.Join(senders, ", "),
-		"via": c.Service.String(), "stage": string(shown.Stage), "count": strconv.Itoa(count),
+		"service": c.Service.String(),
+		"vip":     c.Service.Addr().String(),
+		"url":     c.URL,
+		"from":    strings.Join(senders, ", "),
+		"via":     c.Service.String(),
+		"stage":   string(shown.Stage),
+		"count":   strconv.Itoa(count),
 	}
+
 	set(v, "place", "the real servers", "各真实服务器")
 	sayProgress(v, shown)
 	sayOption(v, shown, c.Timeout)
 	sayCheck(v, shown, c)
+
 	passes := func(w status.RequestWay) bool { return !w.ByRouter && w.Passed.After(since) }
 	switch {
 	case shown.Stage.Responded():
@@ -100,6 +122,7 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 		v["machine"] = shown.Router.String()
 		return Found{RequestFailsByRouter, since, v}
 	}
+
 	return Found{RequestFailsFrom, since, v}
 }
 
@@ -112,6 +135,7 @@ func set(v status.Values, name, english, chinese string) {
 func sayProgress(v status.Values, f *status.RequestFailure) {
 	bytes := strconv.FormatInt(f.Bytes, 10)
 	set(v, "fits", "the application or something that it needs is broken, or a setting such as the port or proxy_protocol is wrong", "应用程序或其依赖有故障，或者端口、proxy_protocol 等设置有误")
+
 	switch {
 	case f.Lost:
 		set(v, "result", "the SYN reaches no real server", "SYN 没有到达任何真实服务器")
@@ -137,13 +161,16 @@ func sayProgress(v status.Values, f *status.RequestFailure) {
 	}
 }
 
-// sayOption sets $hint to the option of client_check that would accept the response, if the site may be working as intended.
+// sayOption sets $hint to the option of client_check that would accept the response, if the site
+// may be working as intended.
 func sayOption(v status.Values, f *status.RequestFailure, timeout float64) {
 	switch {
 	case f.Stage == checker.Stalled:
 		set(v, "hint",
-			fmt.Sprintf("; if the page is just slow, raise connect_timeout in client_check: a request may wait %g s at a time, and %g s in all", timeout, checker.VisitSteps*timeout),
-			fmt.Sprintf("；如果只是页面慢，请调大 client_check 的 connect_timeout：目前每次最多等待 %g 秒，总共 %g 秒", timeout, checker.VisitSteps*timeout))
+			fmt.Sprintf("; if the page is just slow, raise connect_timeout in client_check: a request may wait %g s at a time, and %g s in all",
+				timeout, checker.VisitSteps*timeout),
+			fmt.Sprintf("；如果只是页面慢，请调大 client_check 的 connect_timeout：目前每次最多等待 %g 秒，总共 %g 秒",
+				timeout, checker.VisitSteps*timeout))
 	case f.Stage == checker.WrongStatus && f.Status < 500:
 		set(v, "fits", "the URL's host name or path may be wrong, or the site may send this status on purpose", "URL 的主机名或路径可能有误，也可能网站本来就返回这个状态码")
 		set(v, "hint", fmt.Sprintf("; if the status is right, add %d to status_code in client_check", f.Status), fmt.Sprintf("；如果状态码无误，请把 %d 加入 client_check 的 status_code", f.Status))

@@ -24,8 +24,10 @@ func TestOfRequests(t *testing.T) {
 		if f.From != from {
 			f.Router = router
 		}
+
 		return f
 	}
+
 	type failures = []status.RequestFailure
 	straight := []status.RequestWay{{Passed: began.Add(time.Second)}}
 	for name, row := range map[string]struct {
@@ -71,6 +73,7 @@ func TestOfRequests(t *testing.T) {
 		for _, p := range OfRequests(&row.ClientCheck, func(a netip.Addr) string { return "rs" + a.String()[8:] }) {
 			got = append(got, strings.Join([]string{string(p.Code), p.Values["machine"], p.Values["from"], p.Values["count"], p.Values["result"]}, "|"))
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -100,6 +103,7 @@ func TestAdviceForRequests(t *testing.T) {
 			t.Errorf("%s: got %+v, want %q", name, p, row.want)
 		}
 	}
+
 	if IsRequestFailure(RequestNotSent) || !IsRequestFailure(RequestFails) || !IsRequestFailure(RequestFailsByRouter) {
 		t.Error("only failed requests are failures")
 	}
@@ -131,6 +135,7 @@ func TestOneServersRedirectIsAWarning(t *testing.T) {
 			server := netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)})
 			c.Failures = append(c.Failures, status.RequestFailure{Server: server, Progress: checker.Progress{Stage: checker.WrongStatus, Status: row.status}})
 		}
+
 		found := OfRequests(c, netip.Addr.String)[0]
 		if got := Describe(found.Code, found.Since, found.Values).Level; got != row.want {
 			t.Errorf("%s: got %s, want %s", name, got, row.want)

@@ -23,9 +23,11 @@ func tight(template string, value func(name string) string) string {
 		if i > 0 && (inQuotes || !isChinese(last) || !isChinese(first)) {
 			text.WriteByte(' ')
 		}
+
 		text.WriteString(word)
 		last, _ = utf8.DecodeLastRuneInString(filled)
 	}
+
 	return text.String()
 }
 

@@ -69,12 +69,14 @@ func (b *BGP) Summary() *PeerBGP {
 	if b == nil {
 		return nil
 	}
+
 	s := &PeerBGP{Drained: b.Drain != nil}
 	for _, r := range b.Routes {
 		if r.Announced {
 			s.Announced = append(s.Announced, r.VIP)
 		}
 	}
+
 	return s
 }
 

@@ -10,7 +10,8 @@ const (
 	ClientsStandby Clients = "standby" // none, because the director leaves all its VIPs to another
 )
 
-// Note returns the line that follows a good verdict if no client was seen, in English or Chinese. Otherwise it returns "".
+// Note returns the line that follows a good verdict if no client was seen, in English or Chinese.
+// Otherwise it returns "".
 func (c Clients) Note(chinese bool) string {
 	switch {
 	case c == ClientsNone && chinese:
@@ -22,5 +23,6 @@ func (c Clients) Note(chinese bool) string {
 	case c == ClientsStandby:
 		return "No client was seen here, which is normal while this director stands by."
 	}
+
 	return ""
 }

@@ -67,7 +67,8 @@ type Event struct {
 
 	Level slog.Level `json:"-"` // the level at which it is logged
 
-	// Restated marks a state that has not changed, which the file asks to report. Only a daemon.Restater gets such an event.
+	// Restated marks a state that has not changed, which the file asks to report. Only a
+	// daemon.Restater gets such an event.
 	Restated bool `json:"-"`
 	// Origin lets the notifier find the scripts to run. It is not part of the JSON.
 	Origin Origin `json:"-"`

@@ -13,7 +13,8 @@ type Outage struct {
 	Since     time.Time  `json:"since"`
 	Services  []string   `json:"virtual_servers"` // those that it can't serve
 	Link      DeadLink   `json:"link,omitzero"`   // absent if only the health checks fail
-	// GivesWay means that the instances leave their VIPs to any other director. A MASTER first waits for the others' checks.
+	// GivesWay means that the instances leave their VIPs to any other director. A MASTER first
+	// waits for the others' checks.
 	GivesWay bool `json:"gives_way,omitempty"`
 }
 
@@ -35,7 +36,11 @@ const (
 
 // String returns a clause such as "eth1 has no carrier".
 func (l DeadLink) String() string {
-	return l.Interface + map[LinkState]string{LinkDown: " is down", LinkNoCarrier: " has no carrier", LinkGone: " does not exist"}[l.State]
+	return l.Interface + map[LinkState]string{
+		LinkDown:      " is down",
+		LinkNoCarrier: " has no carrier",
+		LinkGone:      " does not exist",
+	}[l.State]
 }
 
 // Reason returns the cause of the outage as a clause.

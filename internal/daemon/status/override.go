@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// An Override is an operator's runtime setting for a real server. It survives a restart of the director, and lasts until it
-// is cleared or expires.
+// An Override is an operator's runtime setting for a real server. It survives a restart of the
+// director, and lasts until it is cleared or expires.
 type Override struct {
 	Disabled bool      `json:"disabled,omitempty"`
 	Drained  bool      `json:"drained,omitempty"` // a drain has disabled it
@@ -47,6 +47,7 @@ func (o Override) Text() string {
 	if o.Weight != nil {
 		parts = append(parts, fmt.Sprintf("weight %d", *o.Weight))
 	}
+
 	return strings.Join(parts, ", ")
 }
 
@@ -64,8 +65,9 @@ type ServerID struct {
 	RealServer    string `json:"real_server"`    // "[198.51.100.11]:tcp:80"
 }
 
-// A ServerQuery selects real servers. RealServer is "198.51.100.11" or "198.51.100.11:80". If VirtualServer is set, only
-// that one is searched: "192.0.2.1:80", "tcp/192.0.2.1:80", or keepalived's name for it.
+// A ServerQuery selects real servers. RealServer is "198.51.100.11" or "198.51.100.11:80". If
+// VirtualServer is set, only that one is searched: "192.0.2.1:80", "tcp/192.0.2.1:80", or
+// keepalived's name for it.
 type ServerQuery struct {
 	VirtualServer string `json:"virtual_server,omitempty"`
 	RealServer    string `json:"real_server"`

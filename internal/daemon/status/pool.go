@@ -73,7 +73,18 @@ type CheckStatus struct {
 // NewCheckStatus returns the status of a check that the given number of servers share.
 func NewCheckStatus(c *checker.Check, s checker.State, sharedBy int) CheckStatus {
 	return CheckStatus{
-		Kind: c.Kind, Target: c.Addr, What: c.Detail(), Up: s.Up, HasRun: s.HasRun, Failures: s.Failures,
-		Since: s.Since, At: s.Last.At, Took: s.Last.Took, Reason: s.Last.Reason, Weight: s.Weight, SharedBy: sharedBy, Keyword: c.Keyword(),
+		Kind:     c.Kind,
+		Target:   c.Addr,
+		What:     c.Detail(),
+		Up:       s.Up,
+		HasRun:   s.HasRun,
+		Failures: s.Failures,
+		Since:    s.Since,
+		At:       s.Last.At,
+		Took:     s.Last.Took,
+		Reason:   s.Last.Reason,
+		Weight:   s.Weight,
+		SharedBy: sharedBy,
+		Keyword:  c.Keyword(),
 	}
 }

@@ -19,36 +19,49 @@ type topic struct {
 	name string
 }
 
-// kindPool is the kind of subject that stands for all real servers of one virtual server together. RepeatFilter uses it to
-// match a problem of a virtual server with the events of its real servers.
+// kindPool is the kind of subject that stands for all real servers of one virtual server together.
+// RepeatFilter uses it to match a problem of a virtual server with the events of its real servers.
 const kindPool Kind = "pool"
 
-// Repeats reports whether e is a problem event whose news another event has already reported, so that the receiver of the
-// notifications, such as a mail address, need not get it. Call it with all of that receiver's events, in order.
+// Repeats reports whether e is a problem event whose news another event has already reported, so
+// that the receiver of the notifications, such as a mail address, need not get it. Call it with all
+// of that receiver's events, in order.
 func (f *RepeatFilter) Repeats(e *Event) bool {
 	if f.failing == nil {
 		f.failing = map[topic]bool{}
 	}
+
 	if e.Kind != KindProblem || e.Problem == nil {
 		for _, t := range eventTopics(e) {
 			f.failing[t] = e.State != "" && !slices.Contains(goodStates, e.State)
 		}
 		return false
 	}
+
 	if e.Problem.Director != "" {
 		return true // that director reports it
 	}
+
 	topics := problemTopics(e.Problem)
-	known := func(t topic) bool { _, ok := f.failing[t]; return ok }
+	known := func(t topic) bool {
+		_, ok := f.failing[t]
+		return ok
+	}
+
 	if e.State == ProblemRaised && slices.ContainsFunc(topics, func(t topic) bool { return f.failing[t] }) {
 		return true
 	}
-	if e.State == ProblemCleared && slices.ContainsFunc(topics, known) && !slices.Contains(withoutRecovery, topics[0].kind) {
+
+	if e.State == ProblemCleared &&
+		slices.ContainsFunc(topics, known) &&
+		!slices.Contains(withoutRecovery, topics[0].kind) {
 		return true
 	}
+
 	for _, t := range topics { // older events say nothing about this problem
 		delete(f.failing, t)
 	}
+
 	return false
 }
 
@@ -77,6 +90,7 @@ func eventTopics(e *Event) []topic {
 			return []topic{{KindDataPath, ""}}
 		}
 	}
+
 	return nil
 }
 
@@ -113,6 +127,7 @@ func problemTopics(p *Problem) []topic {
 	case "datapath_frozen":
 		return []topic{{KindDataPath, ""}}
 	}
+
 	return nil
 }
 

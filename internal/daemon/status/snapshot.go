@@ -1,5 +1,6 @@
-// Package status defines what a director reports: its snapshot and its events. The director's parts fill them in; commands,
-// the API, metrics and notifications read them. Their JSON is a stable interface: add fields, but never rename one.
+// Package status defines what a director reports: its snapshot and its events. The director's parts
+// fill them in; commands, the API, metrics and notifications read them. Their JSON is a stable
+// interface: add fields, but never rename one.
 package status
 
 import (
@@ -26,11 +27,13 @@ type Snapshot struct {
 	BGP            *BGP              `json:"bgp,omitempty"` // absent without a bgp block
 	// Unsynced means that a failover would lose connections, because VRRP is configured without connection sync.
 	Unsynced bool `json:"connections_unsynced,omitempty"`
-	// SetupErrors lists the addresses, routes, rules and VMACs that the director can't add to its host or remove from it.
+	// SetupErrors lists the addresses, routes, rules and VMACs that the director can't add to its
+	// host or remove from it.
 	SetupErrors []SetupError `json:"setup_errors,omitempty"`
 	// Outages lists the VIPs whose real servers this director lacks.
 	Outages []Outage `json:"outages,omitempty"`
-	// KeyFiles lists the files with the key for connection sync and the password for role checks. Drover 0.3.0 leaves it out.
+	// KeyFiles lists the files with the key for connection sync and the password for role checks.
+	// Drover 0.3.0 leaves it out.
 	KeyFiles []string `json:"key_files,omitzero"`
 
 	Machines []Machine `json:"machines,omitempty"`  // the real servers, if the director polls their agents
@@ -79,8 +82,8 @@ type Hooks struct {
 	NoDefaultRoute []string `json:"no_default_route,omitempty"`
 }
 
-// A Section writes one part's status into its own fields of the snapshot. It may read the fields that earlier parts have
-// filled in.
+// A Section writes one part's status into its own fields of the snapshot. It may read the fields
+// that earlier parts have filled in.
 type Section func(*Snapshot)
 
 // Frozen reports whether the data path still runs an earlier configuration, because the director can't write to it at
@@ -112,10 +115,12 @@ func (l LeftOut) String() string {
 	if text != "" { // else the reason names it
 		text += ": "
 	}
+
 	text += l.Reason
 	if l.Where != "" {
 		text += " (" + l.Where + ")"
 	}
+
 	return text
 }
 

@@ -15,7 +15,8 @@ type Usage struct {
 	Link     float64   `json:"link,omitempty"`      // the share in use of the fullest network link; absent if the cards report no speed
 	Pressure Pressure  `json:"pressure,omitzero"`   // in a container, that of the container
 	Limit    *CPULimit `json:"cpu_limit,omitempty"` // the busiest CPU quota that applies to its servers
-	// Contained means that the agent and the servers share a CPU quota, as in a container. Then cpu and cores describe the host.
+	// Contained means that the agent and the servers share a CPU quota, as in a container. Then cpu
+	// and cores describe the host.
 	Contained bool `json:"contained,omitempty"`
 }
 
@@ -64,24 +65,28 @@ func (u *Usage) cpu() (Resource, float64) {
 	case u.Steal > u.CPU/4:
 		return ResourceSteal, u.CPU
 	}
+
 	return ResourceCPU, u.CPU
 }
 
-// Scarcest returns the resource that the machine is shortest of, with the share that is in use, or the share of the time
-// that tasks wait for it.
+// Scarcest returns the resource that the machine is shortest of, with the share that is in use, or
+// the share of the time that tasks wait for it.
 func (u *Usage) Scarcest() (Resource, float64) {
 	scarcest, most := u.cpu()
 	if u.Pressure.CPU > most && most < 0.9 { // a full CPU explains the wait
 		scarcest = ResourceCPUWait
 		most = u.Pressure.CPU
 	}
+
 	if u.Pressure.Memory > most {
 		scarcest = ResourceMemoryWait
 		most = u.Pressure.Memory
 	}
+
 	if u.Pressure.IO > most {
 		scarcest = ResourceIOWait
 		most = u.Pressure.IO
 	}
+
 	return scarcest, most
 }

@@ -11,7 +11,8 @@ type LoadWeight struct {
 	Percent int `json:"percent"` // how much of its weight it keeps, 5 to 100
 	// Base is its weight by the file, the checks and an override. The quorum counts this weight.
 	Base int32 `json:"weight_base"`
-	// Full is its weight in the data path at 100 percent. While a server is lowered, small weights are scaled up in the whole pool.
+	// Full is its weight in the data path at 100 percent. While a server is lowered, small weights
+	// are scaled up in the whole pool.
 	Full      int32     `json:"weight_full"`
 	Reporting bool      `json:"reporting"`       // its agent's load reports arrive
 	Load      float64   `json:"load"`            // the latest, 0 to 1
@@ -42,9 +43,11 @@ func (o *Overload) String() string {
 	case ResourceIOWait:
 		name = "I/O pressure at"
 	}
+
 	if len(o.Group) > 1 {
 		name = fmt.Sprintf("CPU quota of %s at", o.Group)
 	}
+
 	return fmt.Sprintf("%s %s, others at %s", name, percent(o.Load), percent(o.Others))
 }
 

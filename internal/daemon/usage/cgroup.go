@@ -22,7 +22,8 @@ func (s system) cpuRoot() string {
 	return s.cgroups
 }
 
-// quota returns the CPU quota of the cgroup in the folder, in cores, and its period in seconds. Both are 0 without a quota.
+// quota returns the CPU quota of the cgroup in the folder, in cores, and its period in seconds.
+// Both are 0 without a quota.
 func quota(folder string) (cores, period float64) {
 	w := words(folder, "cpu.max")
 	if w == nil {
@@ -31,6 +32,7 @@ func quota(folder string) (cores, period float64) {
 	if len(w) != 2 || number(w[0]) <= 0 || number(w[1]) <= 0 {
 		return 0, 0
 	}
+
 	return number(w[0]) / number(w[1]), number(w[1]) / 1e6
 }
 
@@ -46,12 +48,18 @@ func (s system) group(path string) (groupSample, bool) {
 	folder := filepath.Join(s.cpuRoot(), path)
 	cores, period := quota(folder)
 	stat := words(folder, "cpu.stat")
-	g := groupSample{cores: cores, used: after(stat, "usage_usec") / 1e6, throttled: after(stat, "nr_throttled") * period}
+	g := groupSample{
+		cores:     cores,
+		used:      after(stat, "usage_usec") / 1e6,
+		throttled: after(stat, "nr_throttled") * period,
+	}
+
 	if w := words(s.cgroups, "cpuacct", path, "cpuacct.usage"); len(w) == 1 {
 		g.used = number(w[0]) / 1e9
 	} else if g.used == 0 { // systemd's hybrid layout, without CPUAccounting
 		g.used = after(words(s.cgroups, "unified", path, "cpu.stat"), "usage_usec") / 1e6
 	}
+
 	return g, cores > 0
 }
 
@@ -62,12 +70,14 @@ func busiest(now, old map[string]groupSample, seconds float64) (most *status.CPU
 		if !known || is.used < was.used { // a restart of its service has replaced the cgroup
 			was = is
 		}
+
 		l := &status.CPULimit{Group: path, Cores: is.cores, Throttled: share(is.throttled-was.throttled, seconds)}
 		l.Used = max(share(is.used-was.used, is.cores*seconds), l.Throttled) // for cgroups that don't count their use
 		if most == nil || l.Used > most.Used || l.Used == most.Used && l.Group > most.Group {
 			most = l
 		}
 	}
+
 	return most
 }
 
@@ -83,13 +93,16 @@ func (s system) waits(group string) waits {
 		if group != "" {
 			w = append(words(s.cgroups, group, resource+".pressure"), words(s.cgroups, "unified", group, resource+".pressure")...)
 		}
+
 		for _, word := range w {
 			if total, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
 				return number(total) / 1e6
 			}
 		}
+
 		return 0
 	}
+
 	return waits{group, read("cpu"), read("memory"), read("io")}
 }
 
@@ -97,7 +110,12 @@ func (w waits) since(old waits, seconds float64) status.Pressure {
 	if w.group != old.group {
 		return status.Pressure{}
 	}
-	return status.Pressure{CPU: share(w.cpu-old.cpu, seconds), Memory: share(w.memory-old.memory, seconds), IO: share(w.io-old.io, seconds)}
+
+	return status.Pressure{
+		CPU:    share(w.cpu-old.cpu, seconds),
+		Memory: share(w.memory-old.memory, seconds),
+		IO:     share(w.io-old.io, seconds),
+	}
 }
 
 // words returns the words of a file, or nil if it can't be read.

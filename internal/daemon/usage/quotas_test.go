@@ -16,9 +16,11 @@ import (
 
 type files = map[string]string
 
-// writeFiles writes the files below root. A text that begins with "->" makes a link, and "A|B" is A at step 0 and B at step 1.
+// writeFiles writes the files below root. A text that begins with "->" makes a link, and "A|B" is A
+// at step 0 and B at step 1.
 func writeFiles(t *testing.T, root string, all files, step int) {
 	t.Helper()
+
 	for name, text := range all {
 		path := filepath.Join(root, name)
 		err := os.MkdirAll(filepath.Dir(path), 0o755)
@@ -28,6 +30,7 @@ func writeFiles(t *testing.T, root string, all files, step int) {
 		} else if err == nil && step == 0 {
 			err = os.Symlink(target, path)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,6 +46,7 @@ func TestQuotas(t *testing.T) {
 		"proc/net/unix":    "Num RefCount Protocol Flags Type St Inode Path\n0: 3 0 00000000 0001 03 14\n0: 2 0 00010000 0001 01 13 /run/php.sock",
 		"proc/pressure/io": "some avg10=0.00 total=0\nfull avg10=0.00 total=0|some avg10=0.00 total=200000\nfull avg10=0.00 total=9",
 	}
+
 	const half, full = "usage_usec 0\nnr_throttled 0|usage_usec 500000\nnr_throttled 2", "usage_usec 0\nnr_throttled 0|usage_usec 1000000\nnr_throttled 20"
 	unit := func(path, pids, stat string) files {
 		return files{"cg" + path + "/cpu.max": "50000 100000", "cg" + path + "/cgroup.procs": pids, "cg" + path + "/cpu.stat": stat}
@@ -51,11 +55,13 @@ func TestQuotas(t *testing.T) {
 	limited := func(path string) status.Usage {
 		return status.Usage{Pressure: machine, Limit: &status.CPULimit{Group: path, Cores: 0.5, Used: 0.5, Throttled: 0.1}}
 	}
+
 	v1 := files{
 		"cg/cpu": "->cpu,cpuacct", "cg/cpu,cpuacct/cpu.cfs_quota_us": "-1", "cg/cpu,cpuacct/cpu.cfs_period_us": "100000",
 		"cg/cpu,cpuacct/web/cpu.cfs_quota_us": "50000", "cg/cpu,cpuacct/web/cpu.cfs_period_us": "100000",
 		"cg/cpu,cpuacct/web/cgroup.procs": "2", "cg/cpu,cpuacct/web/cpu.stat": "nr_throttled 5|nr_throttled 7",
 	}
+
 	for _, row := range []struct {
 		name  string
 		files []files
@@ -94,12 +100,14 @@ func TestQuotas(t *testing.T) {
 			for _, f := range row.files {
 				maps.Copy(all, f)
 			}
+
 			var q quotas
 			samples := []sample{{at: time.Unix(0, 0)}, {at: time.Unix(2, 0)}}
 			for step := range samples {
 				writeFiles(t, root, all, step)
 				q.addTo(&samples[step], system{proc: root + "/proc", cgroups: root + "/cg"}, row.named)
 			}
+
 			if diff := cmp.Diff(&row.want, samples[1].since(samples[0]), cmpopts.EquateApprox(0, 1e-9)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

@@ -47,19 +47,23 @@ type traffic struct {
 func (m *Meter) Read(cgroups []string) (*status.Usage, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if time.Since(m.last.at) < shortestSample {
 		return m.usage, nil
 	}
+
 	now, err := takeSample()
 	if errors.Is(err, netlink.ErrDumpInterrupted) { // an interface came or went
 		return m.usage, nil
 	} else if err != nil {
 		return nil, err
 	}
+
 	m.quotas.addTo(&now, system{proc: "/proc", cgroups: "/sys/fs/cgroup"}, cgroups)
 	if !m.last.at.IsZero() {
 		m.usage = now.since(m.last)
 	}
+
 	m.last = now
 	return m.usage, nil
 }
@@ -71,10 +75,12 @@ func (s sample) since(old sample) *status.Usage {
 		u.CPU = busy / total
 		u.Steal = share(s.steal-old.steal, total)
 	}
+
 	seconds := s.at.Sub(old.at).Seconds()
 	u.Limit = busiest(s.groups, old.groups, seconds)
 	u.Contained = u.Contained && u.Limit != nil
 	u.Pressure = s.waited.since(old.waited, seconds)
+
 	for index, is := range s.cards {
 		if was, known := old.cards[index]; known && is.received >= was.received && is.sent >= was.sent {
 			u.Received += uint64(float64(is.received-was.received) / seconds)
@@ -82,11 +88,13 @@ func (s sample) since(old sample) *status.Usage {
 			u.Link = max(u.Link, share(float64(max(is.received-was.received, is.sent-was.sent)), float64(is.speed)*seconds))
 		}
 	}
+
 	for core, is := range s.softIRQ {
 		if was, known := old.softIRQ[core]; known {
 			u.SoftIRQ = max(u.SoftIRQ, share(is-was, seconds))
 		}
 	}
+
 	return &u
 }
 
@@ -103,6 +111,7 @@ func takeSample() (sample, error) {
 	if err != nil {
 		return sample{}, err
 	}
+
 	stat, errStat := proc.Stat()
 	memory, errMemory := proc.Meminfo()
 	load, errLoad := proc.LoadAvg()
@@ -110,21 +119,29 @@ func takeSample() (sample, error) {
 	if err := errors.Join(errStat, errMemory, errLoad, errLinks); err != nil {
 		return sample{}, err
 	}
+
 	cpu := stat.CPUTotal
 	s := sample{
-		at: time.Now(), busy: cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal, idle: cpu.Idle + cpu.Iowait,
-		steal: cpu.Steal, cards: cards(links), gauges: status.Usage{Cores: len(stat.CPU), LoadAverage: load.Load1},
+		at:     time.Now(),
+		busy:   cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal,
+		idle:   cpu.Idle + cpu.Iowait,
+		steal:  cpu.Steal,
+		cards:  cards(links),
+		gauges: status.Usage{Cores: len(stat.CPU), LoadAverage: load.Load1},
 	}
+
 	s.softIRQ = map[int64]float64{}
 	for core, times := range stat.CPU {
 		s.softIRQ[core] = times.SoftIRQ
 	}
+
 	total := memory.MemTotalBytes
 	free := memory.MemAvailableBytes
 	if total != nil && free != nil {
 		s.gauges.MemoryTotal = *total
 		s.gauges.MemoryUsed = *total - min(*total, *free)
 	}
+
 	return s, nil
 }
 
@@ -138,6 +155,7 @@ func cards(links []netlink.Link) map[int]traffic {
 		if a.Flags&net.FlagLoopback != 0 || a.Statistics == nil {
 			continue
 		}
+
 		t := (traffic{received: a.Statistics.RxBytes, sent: a.Statistics.TxBytes})
 		switch link.Type() {
 		case "device":
@@ -149,8 +167,10 @@ func cards(links []netlink.Link) map[int]traffic {
 			virtual[a.Index] = t
 		}
 	}
+
 	if len(physical) > 0 {
 		return physical
 	}
+
 	return virtual
 }

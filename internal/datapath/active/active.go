@@ -1,5 +1,6 @@
-// Package active is the data path that the calling thread's network namespace uses: Drover's BPF programs, or the
-// kernel's ip_vs. Its callers don't ask which. Each call looks the choice up anew, so a switch reaches running processes.
+// Package active is the data path that the calling thread's network namespace uses: Drover's BPF
+// programs, or the kernel's ip_vs. Its callers don't ask which. Each call looks the choice up anew,
+// so a switch reaches running processes.
 //
 // Without a data path the error is datapath.ErrNotLoaded. What only BPF can do fails on ip_vs with a *NeedsBPFError.
 package active
@@ -44,7 +45,8 @@ type Settings interface {
 	SetServiceTimeouts(lvs.ServiceKey, lvs.ServiceTimeouts) error
 }
 
-// Rules is the part of a Table that decides which packets are balanced. ip_vs has no rules, and accepts only empty ones.
+// Rules is the part of a Table that decides which packets are balanced. ip_vs has no rules, and
+// accepts only empty ones.
 type Rules interface {
 	AccessRules() ([]lvs.AccessRule, error)
 	PrepareAccessRules([]lvs.AccessRule) (set func() error, err error)
@@ -91,8 +93,8 @@ func pathOf(k Kind) path {
 
 func current() path { return pathOf(Current().Kind) }
 
-// Open opens the data path. If change is true, it takes the lock that allows one writer at a time, and first repairs what
-// Reconcile would.
+// Open opens the data path. If change is true, it takes the lock that allows one writer at a time,
+// and first repairs what Reconcile would.
 func Open(change bool) (Table, error) {
 	for {
 		k := Current().Kind
@@ -127,6 +129,7 @@ func ReadStatus() (*datapath.Status, error) {
 		s.Kind = string(choice.Kind)
 		s.Why = choice.Why
 	}
+
 	return s, err
 }
 

@@ -20,9 +20,11 @@ func ParseKind(text string) (Kind, error) {
 	if text == "auto" {
 		return Auto, nil
 	}
+
 	if k := Kind(text); slices.Contains([]Kind{Auto, BPF, IPVS}, k) {
 		return k, nil
 	}
+
 	return Auto, fmt.Errorf("%q: expected auto, bpf or ip_vs", text)
 }
 
@@ -57,8 +59,8 @@ type facts struct {
 	inherits bool   // Drover is new here, and ip_vs holds services of its configuration
 }
 
-// choose picks the data path. Neither the operator's preference nor a new kernel replaces one that is running: that would break
-// its connections.
+// choose picks the data path. Neither the operator's preference nor a new kernel replaces one that
+// is running: that would break its connections.
 func choose(f facts) (Choice, error) {
 	var c Choice
 	switch {
@@ -75,9 +77,11 @@ func choose(f facts) (Choice, error) {
 	default:
 		c = Choice{BPF, "the kernel has all that it needs"}
 	}
+
 	if c.Kind == BPF && f.lacking != "" {
 		return c, fmt.Errorf("the data path is %v, but the kernel lacks %s: boot Linux 6.1 or later, or choose ip_vs with --data-path or data_path", c, f.lacking)
 	}
+
 	return c, nil
 }
 

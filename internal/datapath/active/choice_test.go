@@ -37,10 +37,12 @@ func TestChoose(t *testing.T) {
 func TestSwitch(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
 	t.Setenv("STATE_DIRECTORY", t.TempDir())
+
 	stored := readRecord(filepath.Join("testdata", "datapath_host.json"))
 	if want := withoutBPF("BPF timers"); stored != want {
 		t.Fatalf("the sample: got %v, want %v", stored, want)
 	}
+
 	for _, c := range []Choice{stored, {Kind: BPF}} {
 		if err := Switch(c); err != nil || Current() != c {
 			t.Errorf("after a switch to %v: %v, %v", c, Current(), err)
@@ -57,11 +59,13 @@ func TestRulesAreRefusedOnIPVS(t *testing.T) {
 		_, err := table.PrepareAccessRules(rules)
 		return err
 	}
+
 	for _, err := range []error{set(lvs.AccessRule{Deny: true}), table.SetAccessLimit(lvs.AccessLimit{Rate: 1}), table.SetMarks([]lvs.MarkRule{{}}), table.CheckStandby()} {
 		if !errors.As(err, new(*NeedsBPFError)) {
 			t.Errorf("got %v, want a refusal", err)
 		}
 	}
+
 	if err := errors.Join(set(), table.SetAccessLimit(lvs.AccessLimit{}), table.SetMarks(nil)); err != nil {
 		t.Errorf("no rules: %v", err)
 	}

@@ -21,14 +21,17 @@ func (p kernelPath) load(o datapath.Options) (*datapath.Loaded, error) {
 	if err := ipvs.LoadModule(); err != nil {
 		return nil, err
 	}
+
 	loaded := &datapath.Loaded{}
 	if o.Connections != 0 || o.Hook != "" {
 		loaded.Warnings = []string{"ip_vs has no hooks and no limit on connections: --hook and --connections have no effect"}
 	}
+
 	t, err := p.open(true)
 	if err != nil {
 		return nil, err
 	}
+
 	_, err = t.Size() // fails without privileges
 	return loaded, errors.Join(err, t.Close())
 }
@@ -38,12 +41,14 @@ func (p kernelPath) unload() error {
 	if err != nil {
 		return err
 	}
+
 	err = t.Flush()
 	for _, role := range []lvs.SyncRole{lvs.SyncMaster, lvs.SyncBackup} {
 		if failed := (ipvs.SyncDaemons{}).StopDaemon(role); !errors.Is(failed, lvs.ErrNoDaemon) {
 			err = errors.Join(err, failed)
 		}
 	}
+
 	return errors.Join(err, t.Close())
 }
 
@@ -52,12 +57,14 @@ func (kernelPath) open(change bool) (Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var unlock func()
 	if change {
 		if unlock, err = lock(folder); err != nil {
 			return nil, err
 		}
 	}
+
 	t, err := ipvs.Open(folder, unlock)
 	if errors.Is(err, ipvs.ErrNotLoaded) {
 		return nil, datapath.ErrNotLoaded
@@ -65,6 +72,7 @@ func (kernelPath) open(change bool) (Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return kernelTable{t}, nil
 }
 
@@ -81,20 +89,30 @@ func (kernelPath) status() (*datapath.Status, error) {
 	if !ipvs.Loaded() {
 		return nil, datapath.ErrNotLoaded
 	}
+
 	cookie, err := namespace.Cookie()
 	if err != nil {
 		return nil, err
 	}
+
 	s := &datapath.Status{
-		Namespace: cookie, Hookless: true, ThisVersion: true, HasPair: true,
-		Interfaces: []datapath.Interface{}, Programs: []datapath.ProgramStatus{}, Maps: []datapath.MapStatus{}, Counters: []datapath.Counter{},
+		Namespace:   cookie,
+		Hookless:    true,
+		ThisVersion: true,
+		HasPair:     true,
+		Interfaces:  []datapath.Interface{},
+		Programs:    []datapath.ProgramStatus{},
+		Maps:        []datapath.MapStatus{},
+		Counters:    []datapath.Counter{},
 	}
+
 	services, err := ipvs.Services()
 	for i := range services { // the counters are cheaper than a walk through millions of connections
 		for _, d := range services[i].Destinations {
 			s.Connections += d.ActiveConns + d.InactConns + d.PersistConns
 		}
 	}
+
 	return s, err
 }
 
@@ -103,18 +121,22 @@ func (p kernelPath) reconcile([]string) (*datapath.Health, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if !ipvs.Loaded() {
 		return nil, datapath.ErrNotLoaded
 	}
+
 	if ipvs.Interrupted(folder) {
 		t, err := p.open(true)
 		if err != nil {
 			return nil, err
 		}
+
 		if err := t.Close(); err != nil {
 			return nil, err
 		}
 	}
+
 	return &datapath.Health{Hookless: true}, nil
 }
 

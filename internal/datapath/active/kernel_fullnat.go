@@ -16,6 +16,7 @@ func CheckForKernel(s lvs.Service, servers ...lvs.Destination) error {
 			return errFullNAT
 		}
 	}
+
 	switch {
 	case s.Local.Len() > 0:
 		return errFullNAT
@@ -24,6 +25,7 @@ func CheckForKernel(s lvs.Service, servers ...lvs.Destination) error {
 	case s.Flags&lvs.ECMP != 0:
 		return errECMP
 	}
+
 	return refuseIf(s.Flags&lvs.ProxyProtocol != 0, errProxyProtocol)
 }
 

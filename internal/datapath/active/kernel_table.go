@@ -73,6 +73,7 @@ func (t kernelTable) ScanConnections(s datapath.Scan, yield func(lvs.Connection)
 		next = seen
 		return false
 	})
+
 	return next, err
 }
 
@@ -81,9 +82,11 @@ func (t kernelTable) CommonTimeouts() lvs.ServiceTimeouts {
 	if err != nil {
 		return lvs.ServiceTimeouts{}
 	}
+
 	all := lvs.ServiceTimeouts{UDP: set.UDP, TCP: lvs.DefaultTCPTimeouts}
 	all.TCP[lvs.StateEstablished] = set.TCP
 	all.TCP[lvs.StateFinWait] = set.TCPFin
+
 	return all
 }
 

@@ -36,9 +36,11 @@ func running() Choice {
 	if c := Current(); c.Kind == IPVS {
 		return c
 	}
+
 	if pins.HasDirector() {
 		return Choice{BPF, "it is already running"}
 	}
+
 	return Choice{}
 }
 
@@ -46,11 +48,13 @@ func holdsAny(keys []lvs.ServiceKey) bool {
 	if len(keys) == 0 || !ipvs.HasServices() {
 		return false
 	}
+
 	services, _ := ipvs.Services() // none after an error
 	held := map[lvs.ServiceKey]bool{}
 	for i := range services {
 		held[services[i].ServiceKey] = true
 	}
+
 	return slices.ContainsFunc(keys, func(k lvs.ServiceKey) bool { return held[k] })
 }
 
@@ -59,9 +63,11 @@ func Check(c Choice) error {
 	if c.Kind == BPF {
 		return datapath.Probe()
 	}
+
 	if err := ipvs.LoadModule(); err != nil {
 		return fmt.Errorf("the data path is %v, but %w", c, err)
 	}
+
 	return nil
 }
 
@@ -73,10 +79,12 @@ func Load(c Choice, o datapath.Options) (*datapath.Loaded, error) {
 			return nil, err
 		}
 	}
+
 	loaded, err := LoadKind(c.Kind, o)
 	if err != nil {
 		return nil, err
 	}
+
 	if c.Kind == IPVS {
 		loaded.Already = already
 		loaded.Instead = c.String()
@@ -84,12 +92,16 @@ func Load(c Choice, o datapath.Options) (*datapath.Loaded, error) {
 			return nil, err
 		}
 	}
+
 	if path := lastingRecord(); isDamaged(path) {
-		loaded.Warnings = append(loaded.Warnings, fmt.Sprintf(`%s names no data path, so Drover uses %s: "drover migrate" can change that`, path, c.Kind.Name()))
+		loaded.Warnings = append(loaded.Warnings, fmt.Sprintf(`%s names no data path, so Drover uses %s: "drover migrate" can change that`,
+			path, c.Kind.Name()))
 	}
+
 	if err := remember(c); err != nil {
 		loaded.Warnings = append(loaded.Warnings, err.Error())
 	}
+
 	return loaded, nil
 }
 
@@ -124,16 +136,18 @@ func Inherited(k Kind) ([]lvs.ServiceState, error) {
 // LoadKind loads a data path without making it the current one.
 func LoadKind(k Kind, o datapath.Options) (*datapath.Loaded, error) { return pathOf(k).load(o) }
 
-// Unload deletes the data path's services and detaches it. The lasting record stays. It leaves a table in ip_vs alone that
-// Drover has neither loaded nor adopted.
+// Unload deletes the data path's services and detaches it. The lasting record stays. It leaves a
+// table in ip_vs alone that Drover has neither loaded nor adopted.
 func Unload() error {
 	c := Current()
 	if c.Kind == IPVS && recorded().Kind != IPVS {
 		return errors.New(`another program has set up the services in ip_vs: "ipvsadm -C" deletes them`)
 	}
+
 	if err := UnloadKind(c.Kind); c.Kind != IPVS || err != nil && !errors.Is(err, datapath.ErrNotLoaded) {
 		return err
 	}
+
 	return setCurrent(Choice{})
 }
 

@@ -30,15 +30,17 @@ const stateFolder = "/var/lib/drover"
 // lacking is datapath.Lacks, which can't change while the process runs.
 var lacking = sync.OnceValue(datapath.Lacks)
 
-// Current returns the data path of this network namespace, whether or not it is loaded. On a kernel without BPF, services
-// in ip_vs count as loaded, whatever has added them.
+// Current returns the data path of this network namespace, whether or not it is loaded. On a kernel
+// without BPF, services in ip_vs count as loaded, whatever has added them.
 func Current() Choice {
 	if c := recorded(); c.Kind == IPVS {
 		return c
 	}
+
 	if datapath.SharedNamespace() == 0 && ipvs.Loaded() && lacking() != "" && ipvs.HasServices() {
 		return withoutBPF(lacking())
 	}
+
 	return Choice{Kind: BPF}
 }
 
@@ -49,18 +51,21 @@ func recorded() Choice {
 	if err != nil {
 		return Choice{}
 	}
+
 	text, err := os.ReadFile(filepath.Join(folder, recordFile))
 	if err != nil {
 		return Choice{}
 	}
+
 	return cmp.Or(parseRecord(text), Choice{IPVS, "it is already running"})
 }
 
 // ErrNotLasting means that a choice is in effect, but could not be written to the lasting record.
 var ErrNotLasting = errors.New("the choice of the data path may not last over a reboot")
 
-// Switch makes c the current and lasting choice. It loads, copies and removes nothing: the caller must have prepared the
-// new data path, and must dispose of the old one. After ErrNotLasting, c is the current choice.
+// Switch makes c the current and lasting choice. It loads, copies and removes nothing: the caller
+// must have prepared the new data path, and must dispose of the old one. After ErrNotLasting, c is
+// the current choice.
 func Switch(c Choice) error {
 	if err := setCurrent(c); err != nil {
 		return err
@@ -76,6 +81,7 @@ func Forget() error {
 			return err
 		}
 	}
+
 	return setCurrent(Choice{})
 }
 
@@ -84,6 +90,7 @@ func setCurrent(c Choice) error {
 	if err != nil {
 		return err
 	}
+
 	path := filepath.Join(folder, recordFile)
 	if c.Kind != IPVS {
 		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
@@ -91,9 +98,11 @@ func setCurrent(c Choice) error {
 		}
 		return nil
 	}
+
 	if err := makeFolder(folder); err != nil {
 		return err
 	}
+
 	return writeRecord(path, c)
 }
 
@@ -103,6 +112,7 @@ func remember(c Choice) error {
 	if path == "" || readRecord(path).Kind == c.Kind {
 		return nil
 	}
+
 	err := os.MkdirAll(filepath.Dir(path), 0o755)
 	if err == nil {
 		err = writeRecord(path, c)
@@ -110,6 +120,7 @@ func remember(c Choice) error {
 	if err != nil {
 		return fmt.Errorf(`%w: %w; repair the folder, and run "drover datapath load"`, ErrNotLasting, err)
 	}
+
 	return nil
 }
 
@@ -138,6 +149,7 @@ func lastingRecord() string {
 	if name == "" || folder == "" && !own {
 		return ""
 	}
+
 	return filepath.Join(cmp.Or(folder, stateFolder), "datapath_"+name+".json")
 }
 
@@ -168,5 +180,6 @@ func writeRecord(path string, c Choice) error {
 	if err != nil {
 		return fmt.Errorf("record the data path: %w", err)
 	}
+
 	return nil
 }

@@ -81,6 +81,7 @@ func WithDaemons(store ipvsadm.Store, own ipvsadm.Table) ipvsadm.Table {
 	if _, ok := store.(kernelTable); !ok {
 		return own
 	}
+
 	return struct {
 		ipvsadm.Store
 		ipvsadm.DaemonTable
@@ -105,14 +106,17 @@ func RunSyncDaemon(ctx context.Context, d lvs.SyncDaemon, o connsync.Options) er
 func runDaemonOn(ctx context.Context, k Kind, d lvs.SyncDaemon, o connsync.Options) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	go func() {
 		for sleep.For(ctx, daemonPoll) == nil && Current().Kind == k {
 		}
 		stop()
 	}()
+
 	if k == IPVS {
 		return runKernelDaemon(ctx, d)
 	}
+
 	return connsync.Run(ctx, d, o)
 }
 
@@ -121,14 +125,17 @@ func runKernelDaemon(ctx context.Context, d lvs.SyncDaemon) error {
 	if err != nil {
 		return err
 	}
+
 	keeper := ipvs.NewDaemonKeeper(d)
 	for ended := error(nil); ended == nil; ended = sleep.For(ctx, daemonPoll) { // a command may stop it
 		if err := keeper.Ensure(); err != nil {
 			return fmt.Errorf("start the kernel's %s daemon on %s: %w", d.Role, d.Interface, err)
 		}
 	}
+
 	if err := (ipvs.SyncDaemons{}).StopDaemon(d.Role); !errors.Is(err, lvs.ErrNoDaemon) {
 		return err
 	}
+
 	return nil
 }

@@ -14,6 +14,7 @@ func UnsupportedTunes() []datapath.NoTuneError {
 			all[i].Reason = "use sysctl net.ipv4.vs." + all[i].Name
 		}
 	}
+
 	return all
 }
 
@@ -24,9 +25,11 @@ func CheckTune(name string) error {
 			return &unsupported
 		}
 	}
+
 	if Current().Kind == IPVS {
 		return checkKernelTune(name)
 	}
+
 	return nil
 }
 
@@ -43,6 +46,7 @@ func (t kernelTable) Tunes() (all []datapath.Tune) {
 			all = append(all, tune)
 		}
 	}
+
 	return all
 }
 
@@ -55,6 +59,7 @@ func (t kernelTable) SetTunes(to ...datapath.Tune) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

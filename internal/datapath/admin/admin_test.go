@@ -15,6 +15,7 @@ import (
 func TestWithoutDataPath(t *testing.T) {
 	links.Enter(t)
 	links.PrivateRun(t)
+
 	for line, want := range map[string]string{
 		"-L\u00a0--daemon":   "0 ",
 		"-D -t 192.0.2.1:80": "255 No such service\n",
@@ -45,6 +46,7 @@ func TestWarnBypassed(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "nft", rules).CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v\n%s", err, out)
 	}
+
 	var out strings.Builder
 	WarnBypassed(t.Context(), &out)
 	if strings.Count(out.String(), "does not apply to forwarded packets") != WarnedRules || !strings.HasSuffix(out.String(), ": and 2 more\n") {

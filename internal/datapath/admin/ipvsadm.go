@@ -1,5 +1,5 @@
-// Package admin has what the programs drover and ipvsadm share: it runs ipvsadm on the data path, and loads the data path
-// for the commands that need one.
+// Package admin has what the programs drover and ipvsadm share: it runs ipvsadm on the data path,
+// and loads the data path for the commands that need one.
 package admin
 
 import (
@@ -26,6 +26,7 @@ type Ipvsadm struct {
 func (c Ipvsadm) Run(name string, args []string) int {
 	args = input.SplitArguments(args)
 	input.WarnOfArguments(c.Stderr, name, args)
+
 	return ipvsadm.Run(ipvsadm.Env{
 		Stdin:  c.Stdin,
 		Stdout: c.Stdout,
@@ -36,13 +37,14 @@ func (c Ipvsadm) Run(name string, args []string) int {
 	}, name, args)
 }
 
-// openTable opens the table of virtual services. If the data path is not loaded, a command that adds something loads it and
-// says so on stderr; any other command gets an empty table.
+// openTable opens the table of virtual services. If the data path is not loaded, a command that
+// adds something loads it and says so on stderr; any other command gets an empty table.
 func (c Ipvsadm) openTable(mode ipvsadm.Mode) (ipvsadm.Table, error) {
 	host, err := syncdaemon.Here(pins.RunFolder())
 	if err != nil {
 		return nil, err
 	}
+
 	full := syncdaemon.Table{Store: datapath.EmptyTable{}, Host: host, FindDrover: c.FindDrover}
 	var table active.Table
 	switch mode {
@@ -56,19 +58,21 @@ func (c Ipvsadm) openTable(mode ipvsadm.Mode) (ipvsadm.Table, error) {
 	default:
 		table, err = active.Open(true)
 	}
+
 	if errors.Is(err, datapath.ErrNotLoaded) {
 		return full, nil
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	table.ReportRepairs(c.printRepairs)
 	full.Store = table
 	return active.WithDaemons(table, full), nil
 }
 
-// printRepairs prints the result of repairing the data path's hooks: the interfaces that it was attached to, and the problems
-// that remain.
+// printRepairs prints the result of repairing the data path's hooks: the interfaces that it was
+// attached to, and the problems that remain.
 func (c Ipvsadm) printRepairs(h *datapath.Health) {
 	if len(h.Attached) > 0 {
 		fmt.Fprintf(c.Stderr, "drover: data path attached to %s\n", InterfaceNames(h.Attached))

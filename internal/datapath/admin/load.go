@@ -20,9 +20,11 @@ func openOrLoad(stderr io.Writer) (active.Table, error) {
 	if !errors.Is(err, datapath.ErrNotLoaded) {
 		return table, err
 	}
+
 	if _, err := Load(stderr, datapath.Options{}); err != nil {
 		return nil, err
 	}
+
 	return active.Open(true)
 }
 
@@ -45,15 +47,19 @@ func LoadChosen(stderr io.Writer, c active.Choice, o datapath.Options) (*datapat
 	if err != nil {
 		return nil, err
 	}
+
 	for _, warning := range loaded.Warnings {
 		fmt.Fprintf(stderr, "drover: warning: %s\n", warning)
 	}
+
 	if loaded.Instead != "" {
 		fmt.Fprintf(stderr, "drover: the data path is %s\n", loaded.Instead)
 	} else if !loaded.Already {
-		fmt.Fprintf(stderr, "drover: data path loaded on %s\n", cmp.Or(InterfaceNames(loaded.Interfaces), "no interface"))
+		fmt.Fprintf(stderr, "drover: data path loaded on %s\n",
+			cmp.Or(InterfaceNames(loaded.Interfaces), "no interface"))
 		WarnBypassed(context.Background(), stderr)
 	}
+
 	return loaded, nil
 }
 
@@ -76,12 +82,14 @@ func WarnBypassed(ctx context.Context, out io.Writer) {
 		fmt.Fprintf(out, "drover: warning: can't read netfilter's rules, which do not apply to forwarded packets: %v\n", err)
 		return
 	}
+
 	found := ruleset.Bypassed()
 	for i, b := range found.List {
 		if i == WarnedRules {
 			fmt.Fprintf(out, "drover: warning: and %d more\n", found.Count-WarnedRules)
 			return
 		}
-		fmt.Fprintf(out, "drover: warning: does not apply to forwarded packets: %s: %s: %s\n", b.Name(), b.Text, b.Reason)
+		fmt.Fprintf(out, "drover: warning: does not apply to forwarded packets: %s: %s: %s\n",
+			b.Name(), b.Text, b.Reason)
 	}
 }

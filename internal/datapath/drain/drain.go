@@ -18,8 +18,8 @@ var (
 	ErrWeightChanged = errors.New("somebody else has changed its weight: leaving it unchanged")
 )
 
-// Steps are the data path operations that a drain or a slow start needs. An implementation either calls Target's methods
-// of the same names, or sends the requests to a director.
+// Steps are the data path operations that a drain or a slow start needs. An implementation either
+// calls Target's methods of the same names, or sends the requests to a director.
 type Steps interface {
 	Stop(ctx context.Context, s Target, last bool) error
 	Look(ctx context.Context, s Target) (State, error)
@@ -55,14 +55,17 @@ func Run(ctx context.Context, c Config) (Result, error) {
 	if err := c.Steps.Stop(ctx, c.Target, c.Last); err != nil {
 		return Result{}, err
 	}
+
 	var deadline <-chan time.Time
 	if c.Deadline > 0 {
 		timer := time.NewTimer(c.Deadline)
 		defer timer.Stop()
 		deadline = timer.C
 	}
+
 	tick := time.NewTicker(c.Interval)
 	defer tick.Stop()
+
 	for reported := -1; ; {
 		left, err := stillOpen(c.Steps.Look(ctx, c.Target))
 		if err != nil {
@@ -71,22 +74,28 @@ func Run(ctx context.Context, c Config) (Result, error) {
 		if left != reported && c.Progress != nil {
 			c.Progress(left)
 		}
+
 		reported = left
 		if left == 0 {
 			return Result{}, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return Result{Left: left}, ctx.Err()
+
 		case <-deadline:
 			result, err := c.Steps.Finish(ctx, c.Target)
 			if err != nil {
 				return Result{Left: left}, err
 			}
+
 			if c.Progress != nil {
 				c.Progress(result.Left)
 			}
+
 			return result, nil
+
 		case <-tick.C:
 		}
 	}

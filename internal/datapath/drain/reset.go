@@ -13,8 +13,8 @@ import (
 // probeInterval is slightly longer than the minimum time between Linux's answers to probes (tcp_invalid_ratelimit).
 const probeInterval = 550 * time.Millisecond
 
-// Reset resets a real server's open connections without waiting for them to finish. It acts only while the server's weight
-// is 0, and stops if the server gets a weight again.
+// Reset resets a real server's open connections without waiting for them to finish. It acts only
+// while the server's weight is 0, and stops if the server gets a weight again.
 func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) error {
 	for try := range resetAttempts {
 		var left []lvs.Connection
@@ -26,15 +26,18 @@ func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) err
 			}
 			return err
 		})
+
 		if err := errors.Join(err, probe(left)); err != nil || len(left) == 0 && try > 0 {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(probeInterval):
 		}
 	}
+
 	return nil
 }
 
@@ -52,30 +55,37 @@ func (s Target) Finish(ctx context.Context) (Result, error) {
 			if d.Weight != 0 {
 				return s.fail(ErrNotDraining)
 			}
+
 			left, err = t.Reset(s.Service, s.Server)
 			return err
 		})
 		if err != nil {
 			return result, err
 		}
+
 		if try == 0 {
 			result.Reset = len(left)
 		}
+
 		result.Left = len(left)
 		if len(left) == 0 {
 			break
 		}
+
 		if err := probe(left); err != nil {
 			return result, err
 		}
+
 		select {
 		case <-ctx.Done():
 			return result, ctx.Err()
 		case <-time.After(time.Second):
 		}
 	}
+
 	left, err := stillOpen(s.Look())
 	result.Left = left
 	result.Reset -= left
+
 	return result, err
 }

@@ -23,6 +23,7 @@ type Start struct {
 func (s Start) Run(ctx context.Context) error {
 	s.Interval = cmp.Or(s.Interval, time.Second)
 	begin := time.Now()
+
 	if s.Weight == 0 {
 		state, err := s.Steps.Look(ctx, s.Target)
 		if err != nil {
@@ -30,21 +31,26 @@ func (s Start) Run(ctx context.Context) error {
 		}
 		s.Weight = state.LastWeight
 	}
+
 	if s.Weight <= 0 {
 		return s.fail(errors.New("no earlier weight is known: set one with --weight"))
 	}
+
 	current := weightAt(s.Weight, 0, s.Over)
 	if err := s.step(ctx, nil, current); err != nil {
 		return err
 	}
+
 	tick := time.NewTicker(s.Interval)
 	defer tick.Stop()
+
 	for current < s.Weight {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
 		}
+
 		if to := weightAt(s.Weight, time.Since(begin), s.Over); to != current {
 			if err := s.step(ctx, &current, to); err != nil {
 				return err
@@ -52,6 +58,7 @@ func (s Start) Run(ctx context.Context) error {
 			current = to
 		}
 	}
+
 	return nil
 }
 
@@ -63,8 +70,8 @@ func (s Start) step(ctx context.Context, from *int32, to int32) error {
 	return err
 }
 
-// weightAt returns a server's weight during a slow start, at least 1. It rises linearly to the final weight as the elapsed
-// time (passed) approaches the slow start's duration (over).
+// weightAt returns a server's weight during a slow start, at least 1. It rises linearly to the
+// final weight as the elapsed time (passed) approaches the slow start's duration (over).
 func weightAt(weight int32, passed, over time.Duration) int32 {
 	if passed >= over {
 		return weight

@@ -33,10 +33,12 @@ func server(t active.Table, k lvs.ServiceKey, addr netip.AddrPort) (lvs.Destinat
 	if err != nil {
 		return lvs.Destination{}, nil, fmt.Errorf("%s: %w", k, err)
 	}
+
 	i := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Addr == addr })
 	if i < 0 {
 		return lvs.Destination{}, nil, fmt.Errorf("%s: server %s: %w", k, addr, lvs.ErrNoDestination)
 	}
+
 	return s.Destinations[i], slices.Delete(slices.Clone(s.Destinations), i, i+1), nil
 }
 
@@ -48,10 +50,12 @@ func (s Target) Stop(last bool) error {
 		if err != nil {
 			return err
 		}
+
 		takes := func(d lvs.Destination) bool { return d.Weight > 0 }
 		if takes(d) && !last && !slices.ContainsFunc(others, takes) {
 			return s.fail(ErrLast)
 		}
+
 		d.Weight = 0
 		d.Drain = true
 		return t.EditDestination(s.Service, d)
@@ -65,13 +69,16 @@ func (s Target) Look() (state State, err error) {
 		if err != nil {
 			return err
 		}
+
 		state = State{Draining: d.Drain, Weight: d.Weight}
 		if state.LastWeight, err = t.LastWeight(s.Service, s.Server); err != nil {
 			return err
 		}
+
 		state.Left, err = t.CountOpen(s.Service, s.Server)
 		return err
 	})
+
 	return state, err
 }
 
@@ -83,8 +90,8 @@ func stillOpen(state State, err error) (int, error) {
 	return state.Left, err
 }
 
-// SetWeight sets the server's weight, and ends a drain. If the expected current weight (from) is not nil and differs from
-// the actual one, it changes nothing and returns ErrWeightChanged.
+// SetWeight sets the server's weight, and ends a drain. If the expected current weight (from) is
+// not nil and differs from the actual one, it changes nothing and returns ErrWeightChanged.
 func (s Target) SetWeight(from *int32, to int32) error {
 	return active.With(true, func(t active.Table) error {
 		d, _, err := server(t, s.Service, s.Server)
@@ -94,6 +101,7 @@ func (s Target) SetWeight(from *int32, to int32) error {
 		if from != nil && d.Weight != *from {
 			return s.fail(ErrWeightChanged)
 		}
+
 		d.Weight = to
 		d.Drain = false
 		return t.EditDestination(s.Service, d)

@@ -10,8 +10,8 @@ import (
 // it, to run there what arm64 runs.
 var KeepFences = runtime.GOARCH != "amd64"
 
-// AdaptFences replaces each fence with two jumps to the next instruction, unless KeepFences is set. The verifier removes
-// such jumps, so nothing is left of the fence. Load does this by itself.
+// AdaptFences replaces each fence with two jumps to the next instruction, unless KeepFences is set.
+// The verifier removes such jumps, so nothing is left of the fence. Load does this by itself.
 func AdaptFences(program asm.Instructions) {
 	if KeepFences {
 		return
@@ -33,7 +33,8 @@ func isFence(store, fetch asm.Instruction) bool {
 		store.OpCode == asm.StoreMemOp(asm.DWord) && fetch.OpCode == asm.FetchAdd.OpCode(asm.DWord)
 }
 
-// noOperation returns a jump to the next instruction, with the symbol and source line of the instruction that it replaces.
+// noOperation returns a jump to the next instruction, with the symbol and source line of the
+// instruction that it replaces.
 func noOperation(replaced asm.Instruction) asm.Instruction {
 	return asm.Instruction{OpCode: asm.Ja.Op(asm.ImmSource), Metadata: replaced.Metadata}
 }

@@ -26,6 +26,7 @@ func adders(n int) *ebpf.CollectionSpec {
 			asm.Return(),
 		}}
 	}
+
 	return spec
 }
 
@@ -34,11 +35,14 @@ func TestProgramsShareReusedMaps(t *testing.T) {
 	cell, err := ebpf.NewMap(cellSpec)
 	must.NoError(t, err)
 	defer cell.Close()
+
 	const n = 3 * maxParallel
 	loaded, err := Load(adders(n), map[string]*ebpf.Map{"cell": cell})
 	must.NoError(t, err)
 	defer loaded.Close()
+
 	must.NoError(t, cell.Put(uint32(0), uint32(1000)))
+
 	for i := range n {
 		got, _, err := loaded.Programs[fmt.Sprint("p", i)].Test(make([]byte, 64))
 		if err != nil || got != uint32(1000+i) {
@@ -51,6 +55,7 @@ func TestRejectedProgramIsNamed(t *testing.T) {
 	links.NeedRoot(t)
 	spec := adders(4)
 	spec.Programs["p2"].Instructions = asm.Instructions{asm.Return()} // R0 is not set
+
 	loaded, err := Load(spec, nil)
 	var rejected *ebpf.VerifierError
 	if loaded != nil || !errors.As(err, &rejected) || !strings.HasPrefix(err.Error(), "program p2: ") {

@@ -40,7 +40,9 @@ func isHalfOpen(c *lvs.Connection) bool {
 	if c.Protocol == lvs.SCTP {
 		return !c.Template && lvs.SCTPOpening(c.State)
 	}
-	return c.Protocol == lvs.TCP && !c.Template && slices.Contains([]lvs.State{lvs.StateNone, lvs.StateSynSent, lvs.StateSynRecv, lvs.StateSynAck}, c.State)
+	return c.Protocol == lvs.TCP &&
+		!c.Template &&
+		slices.Contains([]lvs.State{lvs.StateNone, lvs.StateSynSent, lvs.StateSynRecv, lvs.StateSynAck}, c.State)
 }
 
 // isClosing reports whether a TCP connection has had a FIN or a RST, or an SCTP association a SHUTDOWN or an ABORT. It
@@ -81,64 +83,79 @@ func (c *carrier) ahead(match func(*lvs.Connection) bool, idle bool) error {
 	if err != nil {
 		return err
 	}
+
 	return c.send(slices.DeleteFunc(all, func(e lvs.Connection) bool { return !match(&e) }), 0)
 }
 
 // rest copies until nothing is missing, and counts the entries. The old data path must get no new connections any more.
 func (c *carrier) rest(r *Result) error {
 	c.seen = nil // an entry that was copied ahead may have expired
+
 	for pass := 0; ; pass++ {
 		missing, count, err := c.missing()
 		if err != nil {
 			return err
 		}
+
 		if pass > 0 {
-			missing = slices.DeleteFunc(missing, func(e lvs.Connection) bool { return e.Expires < shortLife && !e.Template })
+			missing = slices.DeleteFunc(missing, func(e lvs.Connection) bool {
+				return e.Expires < shortLife && !e.Template
+			})
 		}
+
 		if len(missing) == 0 {
 			r.Connections = count.Connections
 			r.Templates = count.Templates
 			return nil
 		}
+
 		if pass == maxPasses {
-			return fmt.Errorf("%s does not take %d of the connections, such as %s to %s", c.kind.Name(), len(missing), missing[0].Client, missing[0].Virtual)
+			return fmt.Errorf("%s does not take %d of the connections, such as %s to %s",
+				c.kind.Name(), len(missing), missing[0].Client, missing[0].Virtual)
 		}
+
 		if err := c.send(missing, pass); err != nil {
 			return err
 		}
 	}
 }
 
-// missing returns the entries that the new data path lacks or has in an older state, and counts all that belong there. An
-// entry whose server is deleted does not.
+// missing returns the entries that the new data path lacks or has in an older state, and counts all
+// that belong there. An entry whose server is deleted does not.
 func (c *carrier) missing() (missing []lvs.Connection, count Result, err error) {
 	all, err := c.from.Connections()
 	if err != nil {
 		return nil, count, err
 	}
+
 	there, err := byFlow(c.to)
 	if err != nil {
 		return nil, count, err
 	}
+
 	if c.seen == nil {
 		c.seen = there
 	} else {
 		maps.Copy(c.seen, there)
 	}
+
 	for i := range all {
 		e := &all[i]
 		if s, _ := c.services.find(e); s == nil {
 			continue
 		}
+
 		if e.Template {
 			count.Templates++
 		} else {
 			count.Connections++
 		}
+
 		if other, found := c.seen[flowOf(e)]; !found || c.isNewer(e, &other) {
 			missing = append(missing, *e)
 		}
 	}
+
 	return missing, count, nil
 }
 
@@ -151,6 +168,7 @@ func (c *carrier) isNewer(e, there *lvs.Connection) bool {
 	if c.kind == active.IPVS && (there.Destination != e.Destination || isClosing(there)) {
 		return true
 	}
+
 	return there.Destination == e.Destination && isHalfOpen(there) && !isHalfOpen(e)
 }
 
@@ -162,24 +180,39 @@ func (c *carrier) send(entries []lvs.Connection, pass int) error {
 		if s == nil {
 			continue
 		}
+
 		synced := lvs.SyncedConnection{
-			Protocol: e.Protocol, Client: e.Client, Virtual: e.Virtual, Destination: e.Destination, Mark: s.Mark,
-			Forwarding: d.Forwarding, State: e.State, Timeout: e.Expires.Truncate(time.Second) + time.Second, Template: e.Template,
-			Inactive: !isActive(e), NoOutput: d.Forwarding != lvs.Masquerade,
+			Protocol:    e.Protocol,
+			Client:      e.Client,
+			Virtual:     e.Virtual,
+			Destination: e.Destination,
+			Mark:        s.Mark,
+			Forwarding:  d.Forwarding,
+			State:       e.State,
+			Timeout:     e.Expires.Truncate(time.Second) + time.Second,
+			Template:    e.Template,
+			Inactive:    !isActive(e),
+			NoOutput:    d.Forwarding != lvs.Masquerade,
 		}
+
 		if e.Template { // its open connections don't keep it alive there
 			synced.Timeout = max(synced.Timeout, s.Timeout)
 		}
+
 		all = append(all, synced)
 	}
+
 	if len(all) == 0 {
 		return nil
 	}
+
 	if err := c.host.Adopt(c.kind, all); err != nil {
 		return fmt.Errorf("copy the connections to %s: %w", c.kind.Name(), err)
 	}
+
 	if c.kind == active.BPF {
 		return nil
 	}
+
 	return c.host.Sleep(context.Background(), settleTime<<pass)
 }

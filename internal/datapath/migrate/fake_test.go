@@ -23,8 +23,8 @@ var (
 	regular = flow{lvs.TCP, netip.MustParseAddrPort("203.0.113.9:0"), web.Addr}
 )
 
-// A site is a Host with one service, and with clients that act before each of its calls. It models how packets pass BPF,
-// ip_vs and the host, which resets a connection that neither of them knows.
+// A site is a Host with one service, and with clients that act before each of its calls. It models
+// how packets pass BPF, ip_vs and the host, which resets a connection that neither of them knows.
 type site struct {
 	*testing.T
 	current active.Kind
@@ -68,14 +68,17 @@ func newSite(t *testing.T, on active.Kind) *site {
 	for _, k := range []active.Kind{active.BPF, active.IPVS} {
 		s.paths[k] = &path{site: s, entries: map[flow]lvs.Connection{}, tunes: map[string]int32{}, loaded: k == on || k == active.IPVS}
 	}
+
 	p := s.paths[on]
 	p.services = []lvs.ServiceState{{Service: lvs.Service{ServiceKey: web, Scheduler: "rr"}}}
 	for _, addr := range servers {
 		p.services[0].Destinations = append(p.services[0].Destinations, lvs.Destination{Addr: addr, Weight: 1})
 	}
+
 	p.tunes[sloppyTCP] = 1
 	p.entries[regular] = lvs.Connection{Protocol: lvs.TCP, Client: regular.client, Virtual: web.Addr, Destination: servers[1], Template: true, Expires: time.Minute}
 	s.act()
+
 	return s
 }
 
@@ -93,9 +96,11 @@ func (s *site) act() {
 	if s.quiet {
 		return
 	}
+
 	for _, c := range s.clients {
 		s.send(c, false)
 	}
+
 	c := &client{flow: flow{lvs.TCP, netip.AddrPortFrom(netip.MustParseAddr("203.0.113.1"), uint16(1000+len(s.clients))), web.Addr}}
 	s.clients = append(s.clients, c)
 	s.send(c, true)
@@ -109,33 +114,43 @@ func (s *site) send(c *client, syn bool) bool {
 		switch {
 		case !p.loaded || p.standby:
 			continue
+
 		case known && len(p.services) == 0 && p.tunes[expireOrphans] == 0:
 			return false
+
 		case len(p.services) == 0:
 			delete(p.entries, c.flow)
 			continue
+
 		case !known && !syn && p.tunes[sloppyTCP] == 0:
 			continue
+
 		case !known:
 			if p.entries[regular].Destination != servers[1] {
 				s.Fatalf("call %d: %s schedules without the template", s.calls, k)
 			}
+
 			s.turn++
 			p.stats.Conns++
 			e = lvs.Connection{Protocol: lvs.TCP, Client: c.client, Virtual: c.virtual, Destination: servers[s.turn%len(servers)], State: lvs.StateSynRecv, Expires: time.Minute}
 			if !syn {
 				s.Fatalf("call %d: %s schedules the open connection %s again", s.calls, k, c.client)
 			}
+
 			c.server = e.Destination
+
 		case s.broken != k:
 			e.State = lvs.StateEstablished
 		}
+
 		p.entries[c.flow] = e
 		if e.Destination != c.server {
 			s.Fatalf("call %d: %s sends %s to another server", s.calls, k, c.client)
 		}
+
 		return true
 	}
+
 	s.Fatalf("call %d: the host resets %s", s.calls, c.client)
 	return false
 }
@@ -143,6 +158,7 @@ func (s *site) send(c *client, syn bool) bool {
 // expectOn checks that one data path serves all clients, and that nothing else is left.
 func (s *site) expectOn(k active.Kind) {
 	s.Helper()
+
 	p, other := s.paths[k], s.paths[Other(k)]
 	if s.current != k || s.journal != nil || len(other.services) > 0 || p.standby || k == active.IPVS && (other.loaded || s.leases) {
 		s.Fatalf("on %s, want only %s; journal %v, other %+v", s.current, k, s.journal, other)
@@ -153,6 +169,7 @@ func (s *site) expectOn(k active.Kind) {
 	if p.tunes[sloppyTCP] != 1 || p.tunes[expireOrphans] != 0 {
 		s.Fatalf("%s has the tunes %v", k, p.tunes)
 	}
+
 	for _, c := range s.clients {
 		if !s.send(c, false) {
 			s.Fatalf("%s is stalled", c.client)
@@ -211,6 +228,7 @@ func (s *site) Adopt(k active.Kind, all []lvs.SyncedConnection) error {
 				Protocol: c.Protocol, Client: c.Client, Virtual: c.Virtual, Destination: c.Destination, State: c.State, Template: c.Template, Expires: c.Timeout,
 			}
 		}
+
 		s.lossy = s.lossy && (k != active.IPVS || s.current != active.IPVS)
 	})
 }
@@ -222,8 +240,15 @@ func (s *site) Sleep(ctx context.Context, _ time.Duration) error {
 	return ctx.Err()
 }
 
-func (p *path) Close() error { p.staged = nil; return nil }
-func (p *path) Begin() error { p.staged = &[]lvs.ServiceState{}; return nil }
+func (p *path) Close() error {
+	p.staged = nil
+	return nil
+}
+
+func (p *path) Begin() error {
+	p.staged = &[]lvs.ServiceState{}
+	return nil
+}
 
 func (p *path) Commit() error {
 	return p.site.do(func() {
@@ -236,6 +261,7 @@ func (p *path) Flush() error {
 	if p.staged != nil {
 		return nil
 	}
+
 	return p.site.do(func() {
 		p.services = nil
 		if p.tunes[expireOrphans] != 0 {
@@ -270,6 +296,7 @@ func (p *path) Connections() ([]lvs.Connection, error) {
 		slices.SortFunc(all, func(a, b lvs.Connection) int { return a.Client.Compare(b.Client) })
 		all = slices.Delete(all, p.listings%8, p.listings%8+1)
 	}
+
 	return all, p.site.call()
 }
 

@@ -50,8 +50,8 @@ type Host interface {
 
 const format = 1
 
-// A Journal records a run from its first change to its last. It needs no list of steps, because the data paths show which
-// are done. It ends with a reboot, as they do.
+// A Journal records a run from its first change to its last. It needs no list of steps, because the
+// data paths show which are done. It ends with a reboot, as they do.
 type Journal struct {
 	Format  int                `json:"format"`
 	To      active.Kind        `json:"to"`
@@ -79,14 +79,17 @@ func Here() (*Machine, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	h := &Machine{folder: filepath.Join(pins.RunFolder(), "migrate", strconv.FormatUint(cookie, 10))}
 	if err := errors.Join(os.MkdirAll(pins.RunFolder(), 0o755), os.MkdirAll(h.folder, 0o700)); err != nil {
 		return nil, fmt.Errorf("make the folder for the journal: %w", err)
 	}
+
 	h.unlock, err = pins.LockFolder(h.folder, 0)
 	if errors.Is(err, pins.ErrLocked) {
 		return nil, errors.New(`another "drover migrate" is running: wait for it to end`)
 	}
+
 	return h, err
 }
 
@@ -108,10 +111,12 @@ func (h *Machine) Switch(k active.Kind) error {
 	if !errors.Is(err, active.ErrNotLasting) {
 		return err
 	}
+
 	if !h.warnedOfRecord {
 		h.Warnings = append(h.Warnings, err.Error())
 		h.warnedOfRecord = true
 	}
+
 	return nil
 }
 
@@ -124,10 +129,12 @@ func (h *Machine) Load(k active.Kind) error {
 	if k == active.IPVS || pins.HasDirector() { // loaded programs keep their interfaces and size
 		o = datapath.Options{}
 	}
+
 	loaded, err := active.LoadKind(k, o)
 	if err != nil {
 		return fmt.Errorf("load %s: %w", k.Name(), err)
 	}
+
 	h.Warnings = append(h.Warnings, loaded.Warnings...)
 	return nil
 }
@@ -138,8 +145,8 @@ func (*Machine) Unload(k active.Kind) error { return active.UnloadKind(k) }
 // Open implements Host.
 func (*Machine) Open(k active.Kind, change bool) (Table, error) { return active.OpenKind(k, change) }
 
-// Adopt implements Host. A Mirror skips what it has sent before, so each call has its own. It stays open, because closing
-// it stops the kernel's daemon.
+// Adopt implements Host. A Mirror skips what it has sent before, so each call has its own. It stays
+// open, because closing it stops the kernel's daemon.
 func (h *Machine) Adopt(k active.Kind, all []lvs.SyncedConnection) error {
 	m := active.MirrorOf(k)
 	h.mirrors = append(h.mirrors, m)
@@ -164,13 +171,16 @@ func (h *Machine) Journal() (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	j := &Journal{}
 	switch err := json.Unmarshal(text, j); {
 	case j.Format > format:
-		return nil, fmt.Errorf("%s is from a later version\nfinish the move with the version of Drover that began it", h.journalPath())
+		return nil, fmt.Errorf("%s is from a later version\nfinish the move with the version of Drover that began it",
+			h.journalPath())
 	case err != nil || j.Format != format || j.To != active.BPF && j.To != active.IPVS:
 		return nil, fmt.Errorf("%s is damaged\n"+`remove it, and see what is left with "drover migrate --dry-run"`, h.journalPath())
 	}
+
 	return j, nil
 }
 
@@ -179,9 +189,11 @@ func (h *Machine) Record(j *Journal) error {
 	if j == nil {
 		return os.Remove(h.journalPath())
 	}
+
 	text, err := json.Marshal(j)
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Write(h.journalPath(), append(text, '\n'), 0o600)
 }

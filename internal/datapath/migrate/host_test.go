@@ -27,12 +27,14 @@ func TestUnusableJournal(t *testing.T) {
 func TestSwitchWithoutAStateFolder(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
 	t.Setenv("STATE_DIRECTORY", filepath.Join(os.DevNull, "drover")) // not even root can make it
+
 	h := &Machine{}
 	for range 2 {
 		if err := h.Switch(active.IPVS); err != nil || h.Current() != active.IPVS {
 			t.Fatalf("on %s: %v", h.Current(), err)
 		}
 	}
+
 	if namespace.Name() != "" && len(h.Warnings) != 1 { // a namespace without a name has no lasting record
 		t.Errorf("warnings: %q", h.Warnings)
 	}

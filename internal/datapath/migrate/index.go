@@ -22,23 +22,30 @@ func indexOf(services []lvs.ServiceState) *index {
 			x.byAddress[s.ServiceKey] = s
 		}
 	}
+
 	return x
 }
 
 const ftpPort = 21 // its service also takes the data connections
 
-// find returns nil if the server is deleted. Of several firewall-mark services with the same server it returns the first,
-// except for a template, which names its mark.
+// find returns nil if the server is deleted. Of several firewall-mark services with the same server
+// it returns the first, except for a template, which names its mark.
 func (x *index) find(c *lvs.Connection) (*lvs.ServiceState, *lvs.Destination) {
 	family := lvs.FamilyOf(c.Virtual.Addr())
 	at := func(port uint16) *lvs.ServiceState {
-		return x.byAddress[lvs.ServiceKey{Protocol: c.Protocol, Addr: netip.AddrPortFrom(c.Virtual.Addr(), port), Family: family}]
+		return x.byAddress[lvs.ServiceKey{
+			Protocol: c.Protocol,
+			Addr:     netip.AddrPortFrom(c.Virtual.Addr(), port),
+			Family:   family,
+		}]
 	}
+
 	for _, s := range []*lvs.ServiceState{at(c.Virtual.Port()), at(0), at(ftpPort)} {
 		if d := serverOf(s, c); d != nil {
 			return s, d
 		}
 	}
+
 	for _, s := range x.byMark {
 		if s.Family != family || c.Protocol == lvs.ProtocolNone && markOf(c.Virtual.Addr()) != s.Mark {
 			continue
@@ -47,12 +54,14 @@ func (x *index) find(c *lvs.Connection) (*lvs.ServiceState, *lvs.Destination) {
 			return s, d
 		}
 	}
+
 	return nil, nil
 }
 
 func markOf(a netip.Addr) uint32 { return binary.BigEndian.Uint32(a.AsSlice()) }
 
-// serverOf prefers the server with the connection's port. Any server of that address matches if the port is not translated.
+// serverOf prefers the server with the connection's port. Any server of that address matches if the
+// port is not translated.
 func serverOf(s *lvs.ServiceState, c *lvs.Connection) (found *lvs.Destination) {
 	for i := 0; s != nil && i < len(s.Destinations); i++ {
 		d := &s.Destinations[i]
@@ -63,5 +72,6 @@ func serverOf(s *lvs.ServiceState, c *lvs.Connection) (found *lvs.Destination) {
 			found = d
 		}
 	}
+
 	return found
 }

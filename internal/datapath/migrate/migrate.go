@@ -57,6 +57,7 @@ func (m *Move) Run(ctx context.Context) (Result, error) {
 	if err := m.begin(ctx); err != nil {
 		return r, err
 	}
+
 	from := Other(m.journal.To)
 	var failure error
 	if m.To != from {
@@ -67,6 +68,7 @@ func (m *Move) Run(ctx context.Context) (Result, error) {
 		}
 		m.Say("Going back to " + from.Name())
 	}
+
 	err := m.load(from)
 	if err == nil {
 		err = m.shift(from, &r)
@@ -74,10 +76,12 @@ func (m *Move) Run(ctx context.Context) (Result, error) {
 	if err == nil {
 		err = m.end(from)
 	}
+
 	r.On = from
 	if err != nil {
 		r.On = m.Host.Current()
 	}
+
 	return r, errors.Join(failure, unfinished(err))
 }
 
@@ -94,11 +98,13 @@ func (m *Move) begin(ctx context.Context) (err error) {
 	if err != nil || m.journal != nil {
 		return err
 	}
+
 	from := Other(m.To)
 	j := &Journal{Format: format, To: m.To, Foreign: m.Host.Current() != from, Tunes: map[string]int32{}}
 	if j.Before, err = m.watch(ctx, from); err != nil {
 		return err
 	}
+
 	err = m.with(from, false, func(t Table) error {
 		for _, tune := range t.Tunes() {
 			j.Tunes[tune.Name] = tune.SavedValue()
@@ -108,6 +114,7 @@ func (m *Move) begin(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	m.journal = j
 	return m.Host.Record(j)
 }
@@ -117,40 +124,48 @@ func (m *Move) try(ctx context.Context, r *Result) error {
 	if err := m.load(m.To); err != nil {
 		return err
 	}
+
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
+
 	if err := m.shift(m.To, r); err != nil {
 		return err
 	}
+
 	after, err := m.watch(ctx, m.To)
 	if err != nil {
 		return err
 	}
+
 	r.Services = judge(m.journal.Before, after)
 	for _, f := range r.Services {
 		if f.Verdict == Stopped {
 			return fmt.Errorf("%w on %s: %s: %s", ErrStopped, m.To.Name(), f.Service, f.Evidence)
 		}
 	}
+
 	return nil
 }
 
-// load loads a data path. A table that Drover has not set up first becomes the current data path, so that other commands
-// don't write to the empty BPF.
+// load loads a data path. A table that Drover has not set up first becomes the current data path,
+// so that other commands don't write to the empty BPF.
 func (m *Move) load(k active.Kind) error {
 	if j := m.journal; j.Foreign && !j.Claimed {
 		if err := m.Host.Switch(active.IPVS); err != nil {
 			return err
 		}
+
 		j.Claimed = true
 		if err := m.Host.Record(j); err != nil {
 			return err
 		}
 	}
+
 	if m.Host.Current() == k {
 		return nil
 	}
+
 	m.Say("Loading " + k.Name())
 	return m.Host.Load(k)
 }
@@ -161,23 +176,28 @@ func (m *Move) end(on active.Kind) error {
 	if err := m.Host.Switch(on); err != nil { // a kill may have come between the two records
 		return err
 	}
+
 	if on == active.BPF {
 		if err := m.clearIPVS(); err != nil {
 			return err
 		}
 	}
+
 	if err := m.Host.Unload(Other(on)); err != nil && !errors.Is(err, datapath.ErrNotLoaded) {
 		return err
 	}
+
 	if j := m.journal; on == active.IPVS && j.Foreign {
 		j.Claimed = false
 		if err := m.Host.Record(j); err != nil {
 			return err
 		}
+
 		if err := m.Host.Forget(); err != nil {
 			return err
 		}
 	}
+
 	return m.Host.Record(nil)
 }
 
@@ -188,15 +208,18 @@ func (m *Move) clearIPVS() error {
 		if err := t.SetTunes(tunes(map[string]int32{expireOrphans: 1})...); err != nil {
 			return err
 		}
+
 		if err := t.Flush(); err != nil {
 			return err
 		}
+
 		_ = m.Host.Sleep(context.Background(), settleTime) // the kernel expires them in the background
 		return t.SetTunes(tunes(map[string]int32{expireOrphans: m.journal.Tunes[expireOrphans]})...)
 	})
 	if errors.Is(err, datapath.ErrNotLoaded) {
 		return nil
 	}
+
 	return err
 }
 

@@ -26,6 +26,7 @@ func (s *site) run(ctx context.Context, to active.Kind) (r Result, err error) {
 			panic(p)
 		}
 	}()
+
 	m := Move{Host: s, To: to, Access: []lvs.AccessRule{{Deny: true}}, Say: func(string) {}}
 	return m.Run(ctx)
 }
@@ -39,6 +40,7 @@ func TestMoves(t *testing.T) {
 		}
 		s.expectOn(to)
 	}
+
 	if len(s.paths[active.BPF].access) != 1 {
 		t.Error("BPF lacks the access rule")
 	}
@@ -58,14 +60,17 @@ func TestKilledAtEachStep(t *testing.T) {
 						if _, err := s.run(t.Context(), to); err != errKilled {
 							break
 						}
+
 						s.broken = active.Auto
 						if s.journal == nil {
 							s.expectOn(Other(to))
 							continue
 						}
+
 						if _, err := s.run(t.Context(), then); err != nil {
 							t.Fatalf("killed at call %d: %v", at, err)
 						}
+
 						s.expectOn(then)
 					}
 				})
@@ -80,6 +85,7 @@ func TestFailureAtEachStep(t *testing.T) {
 			s := newSite(t, Other(to))
 			s.at = at
 			s.fault = func() error { return errFault }
+
 			r, err := s.run(t.Context(), to)
 			if err == nil {
 				break
@@ -92,6 +98,7 @@ func TestFailureAtEachStep(t *testing.T) {
 			if err != nil {
 				t.Fatalf("to %s, with a fault at call %d: on %s, %v", to, at, r.On, err)
 			}
+
 			s.expectOn(r.On)
 		}
 	}
@@ -109,7 +116,10 @@ func TestGoesBack(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		s.broken = active.Auto
 		s.at = s.calls + 12
-		s.fault = func() error { cancel(); return nil }
+		s.fault = func() error {
+			cancel()
+			return nil
+		}
 		if _, err := s.run(ctx, to); !errors.Is(err, context.Canceled) {
 			t.Fatalf("interrupted on the way to %s: %v", to, err)
 		}
@@ -123,10 +133,12 @@ func TestForeignTableStaysForeign(t *testing.T) {
 	if _, err := s.run(t.Context(), active.BPF); !errors.Is(err, ErrStopped) || s.current != active.BPF {
 		t.Fatalf("%v; recorded: %s", err, s.current)
 	}
+
 	s.broken = active.Auto
 	if _, err := s.run(t.Context(), active.BPF); err != nil {
 		t.Fatal(err)
 	}
+
 	s.expectOn(active.BPF)
 }
 
@@ -179,6 +191,7 @@ func TestHandshakes(t *testing.T) {
 	sctp := web
 	mark := lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
 	sctp.Protocol = lvs.SCTP
+
 	for name, row := range map[string]struct {
 		service  lvs.ServiceKey
 		protocol lvs.Protocol
@@ -210,6 +223,7 @@ func TestTemplateFindsItsMark(t *testing.T) {
 		{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}}, Destinations: pool},
 		{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 258, Family: lvs.IPv4}}, Destinations: pool},
 	})
+
 	s, _ := x.find(&lvs.Connection{Virtual: netip.MustParseAddrPort("0.0.1.2:0"), Destination: pool[0].Addr, Template: true})
 	if s == nil || s.Mark != 258 {
 		t.Errorf("found %v", s)

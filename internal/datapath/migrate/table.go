@@ -18,21 +18,25 @@ func copyTable(from, to Table, services []lvs.ServiceState, settings map[string]
 	if err != nil {
 		return err
 	}
+
 	var drained []func() error
 	err = transact(to, func() error {
 		if err := to.Flush(); err != nil {
 			return err
 		}
+
 		for _, s := range slices.Backward(services) { // both tables list the newest first
 			s.Stats = lvs.Stats{}
 			if err := to.AddService(s.Service); err != nil {
 				return fmt.Errorf("add %s: %w", s.ServiceKey, err)
 			}
+
 			for _, d := range slices.Backward(s.Destinations) {
 				d.ActiveConns = 0
 				d.InactConns = 0
 				d.PersistConns = 0
 				d.Stats = lvs.Stats{}
+
 				first := d
 				if d.Weight == 0 && idle {
 					if last, _ := from.LastWeight(s.ServiceKey, d.Addr); last > 0 { // 0 after an error
@@ -41,19 +45,23 @@ func copyTable(from, to Table, services []lvs.ServiceState, settings map[string]
 						drained = append(drained, func() error { return to.EditDestination(s.ServiceKey, d) })
 					}
 				}
+
 				if err := to.AddDestination(s.ServiceKey, first); err != nil {
 					return fmt.Errorf("add %s to %s: %w", d.Addr, s.ServiceKey, err)
 				}
 			}
 		}
+
 		if err := to.SetTimeouts(timeouts); err != nil {
 			return err
 		}
+
 		return to.SetTunes(tunes(settings)...)
 	})
 	if err != nil || len(drained) == 0 {
 		return err
 	}
+
 	return transact(to, func() error {
 		for _, edit := range drained {
 			if err := edit(); err != nil {
@@ -69,9 +77,11 @@ func transact(t Table, f func() error) error {
 	if err := t.Begin(); err != nil {
 		return err
 	}
+
 	if err := f(); err != nil {
 		return err
 	}
+
 	return t.Commit()
 }
 
@@ -92,6 +102,7 @@ func sharedTunes(bpf, kernel Table) map[string]int32 {
 			shared[t.Name] = value
 		}
 	}
+
 	return shared
 }
 
@@ -102,5 +113,6 @@ func tunes(values map[string]int32) (all []datapath.Tune) {
 			all = append(all, t)
 		}
 	}
+
 	return all
 }

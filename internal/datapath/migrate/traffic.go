@@ -53,6 +53,7 @@ type sample struct {
 func (m *Move) watch(ctx context.Context, k active.Kind) (map[string]Traffic, error) {
 	m.Say(fmt.Sprintf("Watching the traffic on %s for %v", k.Name(), m.Watch))
 	var first, last sample
+
 	read := func(s *sample) error {
 		return m.with(k, false, func(t Table) (err error) {
 			s.flows, err = byFlow(t)
@@ -62,15 +63,19 @@ func (m *Move) watch(ctx context.Context, k active.Kind) (map[string]Traffic, er
 			return err
 		})
 	}
+
 	if err := read(&first); err != nil {
 		return nil, err
 	}
+
 	if err := m.Host.Sleep(ctx, m.Watch); err != nil {
 		return nil, context.Cause(ctx)
 	}
+
 	if err := read(&last); err != nil {
 		return nil, err
 	}
+
 	return between(&first, &last), nil
 }
 
@@ -79,39 +84,50 @@ func between(first, last *sample) map[string]Traffic {
 	for i := range first.services {
 		earlier[first.services[i].ServiceKey] = first.services[i].Stats
 	}
+
 	gain := func(from, to uint64) uint64 { return to - min(from, to) } // the counters may be zeroed
 	all := map[lvs.ServiceKey]*Traffic{}
 	for i := range last.services {
 		s := &last.services[i]
 		was := earlier[s.ServiceKey]
 		all[s.ServiceKey] = &Traffic{
-			TCP: s.Protocol == lvs.TCP, SCTP: s.Protocol == lvs.SCTP,
-			Attempts: gain(was.Conns, s.Stats.Conns), Packets: gain(was.InPkts, s.Stats.InPkts), Replies: gain(was.OutPkts, s.Stats.OutPkts),
+			TCP:      s.Protocol == lvs.TCP,
+			SCTP:     s.Protocol == lvs.SCTP,
+			Attempts: gain(was.Conns, s.Stats.Conns),
+			Packets:  gain(was.InPkts, s.Stats.InPkts),
+			Replies:  gain(was.OutPkts, s.Stats.OutPkts),
 		}
 	}
+
 	services := indexOf(last.services)
 	for id, c := range last.flows {
 		s, _ := services.find(&c)
 		if s == nil || c.Template {
 			continue
 		}
+
 		t := all[s.ServiceKey]
 		t.Open++
+
 		if c.Protocol == lvs.UDP {
 			continue
 		}
+
 		t.TCP = t.TCP || c.Protocol == lvs.TCP
 		t.SCTP = t.SCTP || c.Protocol == lvs.SCTP
+
 		was, known := first.flows[id]
 		isNew := !known || was.Destination != c.Destination || isClosing(&was) && !isClosing(&c)
 		if isNew && !isHalfOpen(&c) && !mayBeRefused(&c) {
 			t.Handshakes++
 		}
 	}
+
 	named := map[string]Traffic{}
 	for k, t := range all {
 		named[k.String()] = *t
 	}
+
 	return named
 }
 
@@ -140,6 +156,7 @@ func judge(before, after map[string]Traffic) []Finding {
 		f.Verdict, f.Evidence = verdictOf(f.Before, f.After)
 		all = append(all, f)
 	}
+
 	return all
 }
 
@@ -169,5 +186,6 @@ func verdictOf(before, after Traffic) (Verdict, string) {
 	case !after.connects():
 		return Unproven, "its replies don't pass the director"
 	}
+
 	return Unproven, "too little traffic"
 }

@@ -21,15 +21,18 @@ func (f Folder) AttachNative(program *ebpf.Program, to Interface) error {
 	if err != nil {
 		return err
 	}
+
 	for pin, i := range attached {
 		if i.Index == to.Index {
 			return AttachNative(program, to, pin)
 		}
 	}
+
 	pin := f.Pin(LinkName(to.Name))
 	for attached[pin].Index != 0 { // the pin belongs to an interface that had this name before
 		pin += "%"
 	}
+
 	return AttachNative(program, to, pin)
 }
 
@@ -39,11 +42,13 @@ func (f Folder) Detach() error {
 	if err != nil {
 		return err
 	}
+
 	for _, pin := range pins {
 		if err := DetachProgram(pin); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -110,6 +115,7 @@ func devicesIfPhysical(index int) (*Devices, error) {
 	if !isCard(device) && device.Type() != "bond" {
 		return newDevices(nil, nil), nil
 	}
+
 	return ReadDevices()
 }
 
@@ -130,9 +136,9 @@ func (e *RefusalError) Error() string {
 // Unwrap returns ErrDriverRefuses and the driver's error.
 func (e *RefusalError) Unwrap() []error { return []error{ErrDriverRefuses, e.Said} }
 
-// AttachNative attaches an XDP program in driver mode, and pins the link. That may reset a card's link, so it calls
-// Announce, and waits for the carrier afterwards. If the link exists, its program is replaced atomically, without a reset.
-// Errors: *ForeignProgramError, *RefusalError.
+// AttachNative attaches an XDP program in driver mode, and pins the link. That may reset a card's
+// link, so it calls Announce, and waits for the carrier afterwards. If the link exists, its program
+// is replaced atomically, without a reset. Errors: *ForeignProgramError, *RefusalError.
 func AttachNative(program *ebpf.Program, to Interface, pin string) error {
 	devices, err := devicesIfPhysical(to.Index)
 	if err != nil {

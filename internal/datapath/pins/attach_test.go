@@ -34,8 +34,10 @@ func attachTo(t *testing.T, f Folder, program *ebpf.Program, names ...string) {
 // wantAttached compares "name mode" of what is read back.
 func wantAttached(t *testing.T, f Folder, program uint32, want ...string) {
 	t.Helper()
+
 	all, err := f.XDPInterfaces()
 	must.NoError(t, err)
+
 	var got []string
 	for _, a := range all {
 		got = append(got, a.Name+" "+a.Mode)
@@ -43,6 +45,7 @@ func wantAttached(t *testing.T, f Folder, program uint32, want ...string) {
 			t.Errorf("%s runs program %d, want %d", a.Name, runs, program)
 		}
 	}
+
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("attachments (-want +got):\n%s", diff)
 	}
@@ -82,6 +85,7 @@ func TestAttachGivesDriversReason(t *testing.T) {
 	links.AddVeth(t, "v0", "v1")
 	must.NoError(t, netlink.LinkSetMTU(links.Device(t, "v0"), 9000))
 	must.NoError(t, netlink.LinkSetMTU(links.Device(t, "v1"), 9000)) // too large for a program without fragments
+
 	err := f.AttachNative(links.PassProgram(t, "pass"), named(t, "v0")[0])
 	if !errors.Is(err, ErrDriverRefuses) || !strings.Contains(err.Error(), "MTU is too large") {
 		t.Errorf("error %v, want the driver's words", err)
@@ -107,6 +111,7 @@ func TestForeignProgramIsLeftAlone(t *testing.T) {
 		if !errors.As(err, &foreign) {
 			t.Fatalf("%s: error %v, want a ForeignProgramError", name, err)
 		}
+
 		want := ForeignProgramError{Interface: name, Program: "theirs", ID: links.ProgramID(t, theirs)}
 		if diff := cmp.Diff(want, *foreign); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -114,6 +119,7 @@ func TestForeignProgramIsLeftAlone(t *testing.T) {
 		if links.XDPOn(t, name) != want.ID {
 			t.Errorf("%s: their program is gone", name)
 		}
+
 		wantAttached(t, f, 0)
 	}
 }
@@ -125,11 +131,13 @@ func TestAttachOverDeletedInterface(t *testing.T) {
 	links.AddVeth(t, "v0", "v1")
 	attachTo(t, f, program, "v0")
 	must.NoError(t, netlink.LinkDel(links.Device(t, "v0")))
+
 	all, err := f.XDPInterfaces()
 	must.NoError(t, err)
 	if len(all) != 0 {
 		t.Errorf("attachments of a deleted interface: %+v", all)
 	}
+
 	links.AddVeth(t, "v0", "v1")
 	attachTo(t, f, program, "v0")
 	wantAttached(t, f, links.ProgramID(t, program), "v0 native")

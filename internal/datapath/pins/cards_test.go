@@ -69,6 +69,7 @@ func (r *rack) vlan(name string, parent *netlink.LinkAttrs) *netlink.LinkAttrs {
 func (r *rack) devices() *Devices {
 	d := newDevices(r.all, r.features)
 	d.buses = r.buses
+
 	d.settings = settings{
 		Link: func(index int) (netlink.Link, error) { return d.ByIndex[index], nil },
 		LRO:  func(card string) (bool, error) { return r.lro[card], nil },
@@ -82,6 +83,7 @@ func (r *rack) devices() *Devices {
 		Forwards:     func(name string) bool { return name == r.forwarding },
 		PossibleCPUs: func() (int, error) { return r.cpus, nil },
 	}
+
 	return d
 }
 

@@ -19,6 +19,7 @@ func folders(kind Kind) ([]Folder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the pin folders: %w", err)
 	}
+
 	var all []Folder
 	for _, entry := range entries {
 		number, ofKind := strings.CutPrefix(entry.Name(), string(kind))
@@ -27,6 +28,7 @@ func folders(kind Kind) ([]Folder, error) {
 			all = append(all, f)
 		}
 	}
+
 	return all, nil
 }
 
@@ -37,15 +39,18 @@ func CollectDead(kind Kind) error {
 	if err != nil {
 		return err
 	}
+
 	all, err := folders(kind)
 	if err != nil {
 		return err
 	}
+
 	var live map[uint64]bool
 	for _, f := range all {
 		if f == own || !f.unattached() {
 			continue
 		}
+
 		// The interfaces alone may have been deleted, so look for the namespace itself. That takes
 		// milliseconds, and is done only if there is a suspect.
 		if live == nil {
@@ -53,13 +58,16 @@ func CollectDead(kind Kind) error {
 				return err
 			}
 		}
+
 		if live[f.cookie] {
 			continue
 		}
+
 		if err := f.removeIfIdle(); err != nil {
 			return fmt.Errorf("collect the pins of a deleted network namespace: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -73,6 +81,7 @@ func (f Folder) removeIfIdle() error {
 		return err
 	}
 	defer unlock()
+
 	return f.Remove()
 }
 
@@ -84,10 +93,12 @@ func (f Folder) unattached() bool {
 	if err != nil || hasWitness(f.Path()) {
 		return false
 	}
+
 	for _, pin := range pins {
 		if index, _, err := LinkTarget(pin); err != nil || index != 0 {
 			return false
 		}
 	}
+
 	return true
 }

@@ -81,6 +81,7 @@ func (d *Devices) Choose(index int) Reason {
 	case d.isLargeVirtio(index):
 		return DropsAtFirst
 	}
+
 	return DriverHasXDP
 }
 
@@ -93,6 +94,7 @@ func (d *Devices) ChooseOr(index int, asked Hook) Reason {
 	case XDP:
 		return AskedForXDP
 	}
+
 	return d.Choose(index)
 }
 
@@ -105,22 +107,25 @@ func (d *Devices) AcceptsRedirects(index int) bool {
 	return d.features[index]&driverTransmit != 0
 }
 
-// Distrusts reports whether a driver's XDP code must be avoided, also for sending. why is the reason for the interface's
-// hook, or 0 if it has none. A user asks for TC to get round a driver's bug.
+// Distrusts reports whether a driver's XDP code must be avoided, also for sending. why is the
+// reason for the interface's hook, or 0 if it has none. A user asks for TC to get round a driver's
+// bug.
 func (d *Devices) Distrusts(index int, why Reason) bool {
 	return why == AskedForTC || why != AskedForXDP && d.hasDriver(index, driverVMXNet3)
 }
 
-// Interface returns the description of the device with the given index: its name, its hook, and the reason for that hook.
-// The hook follows from the argument "why".
+// Interface returns the description of the device with the given index: its name, its hook, and the
+// reason for that hook. The hook follows from the argument "why".
 func (d *Devices) Interface(index int, why Reason) Interface {
 	i := Interface{Index: index, Mode: ModeGeneric, Hook: why.Hook(), Why: why.String(), Asked: why.Asked()}
 	if device := d.ByIndex[index]; device != nil {
 		i.Name = device.Attrs().Name
 	}
+
 	if i.Hook == XDP {
 		i.Mode = ModeNative
 	}
+
 	return i
 }
 
@@ -140,6 +145,7 @@ func (d *Devices) Receivers(interfaces []Interface) (receivers []Interface, warn
 		if i.Index == Loopback.Index || d.ByIndex[i.Index] == nil { // lo always has its hooks
 			continue
 		}
+
 		top := d.top(d.ByIndex[i.Index]).Attrs()
 		if XDPProgram(d.ByIndex[top.Index]) == ServerProgram {
 			return nil, nil, &ForeignProgramError{Interface: top.Name, Program: ServerProgram}
@@ -147,7 +153,9 @@ func (d *Devices) Receivers(interfaces []Interface) (receivers []Interface, warn
 		if top.Index != i.Index {
 			warnings = append(warnings, fmt.Sprintf("%s is a port of %s: attaching to %[2]s", i.Name, top.Name))
 		}
+
 		receivers = append(receivers, Interface{Name: top.Name, Index: top.Index})
 	}
+
 	return receivers, warnings, nil
 }

@@ -19,6 +19,7 @@ func TestChoose(t *testing.T) {
 	vlan := func(namespace int) netlink.Link {
 		return &netlink.Vlan{LinkAttrs: netlink.LinkAttrs{Index: 9, ParentIndex: 2, NetNsID: namespace}}
 	}
+
 	bond := &netlink.Bond{LinkAttrs: netlink.LinkAttrs{Index: 2}}
 	able := map[int]driverFeatures{2: driverRuns | driverRedirect}
 	for _, row := range []struct {
@@ -51,8 +52,10 @@ func TestPortsStandForTheirMaster(t *testing.T) {
 		&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Index: 4, Name: "br0", MasterIndex: 5}},
 		&netlink.Vrf{LinkAttrs: netlink.LinkAttrs{Index: 5, Name: "blue"}},
 	}, nil)
+
 	got, warnings, err := devices.Receivers([]Interface{Loopback, {Name: "eth0", Index: 2}})
 	must.NoError(t, err)
+
 	want := []any{[]Interface{{Name: "br0", Index: 4}}, []string{"eth0 is a port of br0: attaching to br0"}}
 	if diff := cmp.Diff(want, []any{got, warnings}); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -29,14 +29,15 @@ const (
 // ixgbeCPUs is the most possible CPUs with which ixgbe runs XDP (ixgbe_xdp_setup).
 const ixgbeCPUs = 128
 
-// swappingDrivers are known to replace one XDP program by another without a reset. bnxt_en and qede restart the card for
-// that, and so does ice in Linux 6.1.
+// swappingDrivers are known to replace one XDP program by another without a reset. bnxt_en and qede
+// restart the card for that, and so does ice in Linux 6.1.
 var swappingDrivers = []string{"ena", "hv_netvsc", "i40e", "igb", "ixgbe", "mlx5_core", "virtio_net", "vmxnet3"}
 
 // silentDrivers drop the frames of XDP_TX at a full queue, and raise no tracepoint. A stuck queue would go unnoticed.
 var silentDrivers = []string{driverENA, driverGVE, driverVirtio}
 
-// singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and the kernel's own data.
+// singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and
+// the kernel's own data.
 func singleBufferMTU() int { return os.Getpagesize() - 598 }
 
 // busFolder returns a card's folder in sysfs. Unlike /sys/class/net, it is the same in every network namespace.

@@ -24,11 +24,13 @@ func (d *Devices) Addresses() ([]Address, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses: %w", err)
 	}
+
 	all := make([]Address, len(listed))
 	for i, a := range listed {
 		addr, _ := netip.AddrFromSlice(a.IP)
 		all[i] = Address{addr.Unmap(), a.LinkIndex, a.Scope == int(netlink.SCOPE_UNIVERSE)}
 	}
+
 	return all, nil
 }
 
@@ -41,7 +43,9 @@ func (d *Devices) Receiver(index int) int { return d.top(d.ByIndex[index]).Attrs
 // CanAttach reports whether an interface is ready for a hook: it is up and has Ethernet headers. A bond also needs a
 // port, which decides between XDP and TC.
 func (d *Devices) CanAttach(index int) bool {
-	return d.HasEthernet(index) && d.ByIndex[index].Attrs().Flags&net.FlagUp != 0 && (!d.isBond(index) || len(d.ports[index]) > 0)
+	return d.HasEthernet(index) &&
+		d.ByIndex[index].Attrs().Flags&net.FlagUp != 0 &&
+		(!d.isBond(index) || len(d.ports[index]) > 0)
 }
 
 // Receiving returns the interfaces that can be the first to receive packets from clients and servers.
@@ -64,15 +68,17 @@ func (d *Devices) Entrances(index int) (indexes []int) {
 	if receivesPackets(device, d.All) {
 		indexes = append(indexes, index)
 	}
+
 	a := device.Attrs()
 	if (device.Type() == "macvlan" || device.Type() == "ipvlan") && a.NetNsID < 0 && a.Flags&net.FlagUp != 0 {
 		indexes = append(indexes, d.Entrances(a.ParentIndex)...)
 	}
+
 	return indexes
 }
 
-// NeededEntrances is Entrances for an interface that has a VIP, or leads to a NAT server. A tunnel that carries Ethernet
-// counts too: the interface below it sees only the outer packets.
+// NeededEntrances is Entrances for an interface that has a VIP, or leads to a NAT server. A tunnel
+// that carries Ethernet counts too: the interface below it sees only the outer packets.
 func (d *Devices) NeededEntrances(index int) []int {
 	overlays := []string{"vxlan", "geneve", "gretap", "ip6gretap"}
 	if d.CanAttach(index) && d.Receiver(index) == index && slices.Contains(overlays, d.ByIndex[index].Type()) {
@@ -91,5 +97,6 @@ func (d *Devices) Addressed(addresses []Address) (indexes []int) {
 			indexes = append(indexes, d.Entrances(a.Index)...)
 		}
 	}
+
 	return indexes
 }

@@ -42,24 +42,28 @@ func findFamily(name string) (genetlink.Family, error) {
 	return conn.GetFamily(name)
 }
 
-// dump returns the replies to a dump command. The netdev family doesn't set NLM_F_MULTI, and without that flag both netlink
-// libraries stop reading before NLMSG_DONE.
+// dump returns the replies to a dump command. The netdev family doesn't set NLM_F_MULTI, and
+// without that flag both netlink libraries stop reading before NLMSG_DONE.
 func dump(family uint16, command byte) (replies [][]byte, err error) {
 	socket, err := nl.Subscribe(unix.NETLINK_GENERIC)
 	if err != nil {
 		return nil, err
 	}
 	defer socket.Close()
+
 	request := nl.NewNetlinkRequest(int(family), unix.NLM_F_DUMP)
 	request.AddData(genericHeader{command, 1})
+
 	if err := socket.Send(request); err != nil {
 		return nil, err
 	}
+
 	for {
 		messages, _, err := socket.Receive()
 		if err != nil {
 			return nil, err
 		}
+
 		for _, m := range messages {
 			if m.Header.Type != unix.NLMSG_DONE && m.Header.Type != unix.NLMSG_ERROR {
 				replies = append(replies, m.Data)
@@ -79,16 +83,19 @@ func readFeatures() (map[int]driverFeatures, error) {
 	if err != nil {
 		return nil, nil //nolint:nilerr // before Linux 6.3 there is none
 	}
+
 	messages, err := dump(family.ID, netdevDevGet)
 	if err != nil {
 		return nil, fmt.Errorf("ask what the drivers can do with XDP: %w", err)
 	}
+
 	all := map[int]driverFeatures{}
 	for _, message := range messages {
 		attributes, err := nl.ParseRouteAttr(message[len(genericHeader{}):])
 		if err != nil {
 			return nil, fmt.Errorf("read what the drivers can do with XDP: %w", err)
 		}
+
 		var index int
 		var features driverFeatures
 		for _, a := range attributes {
@@ -99,7 +106,9 @@ func readFeatures() (map[int]driverFeatures, error) {
 				features = driverFeatures(binary.NativeEndian.Uint64(a.Value))
 			}
 		}
+
 		all[index] = features
 	}
+
 	return all, nil
 }

@@ -17,8 +17,10 @@ func TestReadFeatures(t *testing.T) {
 	for i := range 40 { // more than the first datagram of a dump holds
 		links.AddVeth(t, fmt.Sprint("a", i), fmt.Sprint("b", i))
 	}
+
 	features, err := readFeatures()
 	must.NoError(t, err)
+
 	reported := exec.CommandContext(t.Context(), "genl", "ctrl", "get", "name", netdevFamily).Run() == nil
 	for name, want := range map[string]bool{"lo": false, "a0": reported, "a39": reported} {
 		if got := features[links.Device(t, name).Attrs().Index]&driverRuns != 0; got != want {

@@ -15,7 +15,8 @@ import (
 // we try, because other tools replace handle 1 without checking.
 const filterPriority = 0xd0
 
-// ErrIngressQdisc says that an interface has the qdisc "ingress", which takes the place of clsact and has no egress side.
+// ErrIngressQdisc says that an interface has the qdisc "ingress", which takes the place of clsact
+// and has no egress side.
 var ErrIngressQdisc = errors.New(`its qdisc "ingress" has no egress hook: replace it with clsact`)
 
 // AddTCFilter attaches a TC program as a clsact filter, like "tc qdisc add dev IF clsact; tc filter add dev IF egress
@@ -28,8 +29,15 @@ func addFilter(h TCHook, protocol uint16) error {
 		return err
 	}
 	filter := &netlink.BpfFilter{
-		FilterAttrs: netlink.FilterAttrs{LinkIndex: h.To.Index, Parent: h.parent(), Handle: filterPriority, Protocol: protocol},
-		Fd:          h.Program.FD(), Name: h.Name, DirectAction: true,
+		FilterAttrs: netlink.FilterAttrs{
+			LinkIndex: h.To.Index,
+			Parent:    h.parent(),
+			Handle:    filterPriority,
+			Protocol:  protocol,
+		},
+		Fd:           h.Program.FD(),
+		Name:         h.Name,
+		DirectAction: true,
 	}
 	for _, f := range present {
 		if filterName(f) == h.Name {
@@ -65,15 +73,18 @@ func (h TCHook) choosePriority(present []netlink.Filter) uint16 {
 			return f.Attrs().Priority + 1
 		}
 	}
+
 	if h.First && len(present) > 0 {
 		return max(1, min(filterPriority, present[0].Attrs().Priority-1))
 	}
+
 	priority := uint16(filterPriority)
 	for _, f := range present {
 		if f.Attrs().Priority == priority {
 			priority++
 		}
 	}
+
 	return priority
 }
 
@@ -90,7 +101,9 @@ func byIndex(index int) netlink.Link {
 
 func ensureClsact(h TCHook) error {
 	err := netlink.QdiscAdd(&netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{
-		LinkIndex: h.To.Index, Parent: netlink.HANDLE_CLSACT, Handle: netlink.MakeHandle(0xffff, 0),
+		LinkIndex: h.To.Index,
+		Parent:    netlink.HANDLE_CLSACT,
+		Handle:    netlink.MakeHandle(0xffff, 0),
 	}})
 	if err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("add clsact: %w", err)
@@ -98,11 +111,13 @@ func ensureClsact(h TCHook) error {
 	if err == nil || h.Ingress {
 		return nil
 	}
+
 	// The qdisc "ingress" would accept an egress filter, and run it at ingress.
 	ingress, err := hasIngressQdisc(h.To.Index)
 	if ingress {
 		return ErrIngressQdisc
 	}
+
 	return err
 }
 
@@ -132,22 +147,25 @@ func filterName(f netlink.Filter) string {
 	return f.Type() + " filter"
 }
 
-// RemoveTCFilters removes the filters with the given name from all interfaces, except those whose indexes are in the set
-// "but". It also removes a clsact qdisc that this leaves unused.
+// RemoveTCFilters removes the filters with the given name from all interfaces, except those whose
+// indexes are in the set "but". It also removes a clsact qdisc that this leaves unused.
 func RemoveTCFilters(name string, but map[int]bool) error {
 	qdiscs, err := listQdiscs(nil)
 	if err != nil {
 		return fmt.Errorf("list the queueing disciplines: %w", err)
 	}
+
 	for _, qdisc := range qdiscs {
 		index := qdisc.Attrs().LinkIndex
 		if qdisc.Attrs().Parent != netlink.HANDLE_CLSACT || but[index] {
 			continue
 		}
+
 		if err := removeFilter(name, qdisc); err != nil {
 			return fmt.Errorf("remove the filter %s from interface %d: %w", name, index, err)
 		}
 	}
+
 	return nil
 }
 
@@ -158,19 +176,24 @@ func removeFilter(name string, qdisc netlink.Qdisc) error {
 		if err != nil {
 			return err
 		}
+
 		for _, filter := range filters {
 			if filterName(filter) != name {
 				others = true
 				continue
 			}
+
 			if err := netlink.FilterDel(filter); err != nil {
 				return err
 			}
+
 			removed = true
 		}
 	}
+
 	if !removed || others || qdisc.Type() != "clsact" {
 		return nil
 	}
+
 	return netlink.QdiscDel(qdisc)
 }

@@ -30,6 +30,7 @@ func (e *ForeignProgramError) Error() string {
 		return fmt.Sprintf("interface %s has the director's data path, and can have only one XDP program: "+
 			"choose another interface, or --tunnel kernel", e.Interface)
 	}
+
 	return fmt.Sprintf("interface %s already has the XDP program %q (id %d), which is not Drover's: "+
 		"remove it, or use --hook tc", e.Interface, e.Program, e.ID)
 }
@@ -41,10 +42,12 @@ func refuseForeign(index int) error {
 	if err != nil {
 		return fmt.Errorf("look up interface %d: %w", index, err)
 	}
+
 	xdp := device.Attrs().Xdp
 	if xdp == nil || !xdp.Attached {
 		return nil
 	}
+
 	foreign := &ForeignProgramError{Interface: device.Attrs().Name, ID: xdp.ProgId}
 	if program, err := ebpf.NewProgramFromID(ebpf.ProgramID(xdp.ProgId)); err == nil {
 		defer program.Close()
@@ -52,5 +55,6 @@ func refuseForeign(index int) error {
 			foreign.Program = info.Name
 		}
 	}
+
 	return foreign
 }

@@ -39,8 +39,9 @@ var ErrNoInterface = errors.New("no interface to attach to: none is up with a gl
 var ErrNoEthernet = errors.New("has no Ethernet header, so Drover can send by it but not receive: " +
 	"choose a network card, bond, bridge, VLAN, macvlan, veth or tap device")
 
-// DirectorInterfaces returns the interfaces to attach to, with only Name and Index set. It uses the named ones, or else
-// those in DROVER_INTERFACE (separated by commas or blanks), or else all that receive packets and have a global address.
+// DirectorInterfaces returns the interfaces to attach to, with only Name and Index set. It uses the
+// named ones, or else those in DROVER_INTERFACE (separated by commas or blanks), or else all that
+// receive packets and have a global address.
 //
 // It fails on the first unknown name, or with ErrNoInterface if it finds none. If a named interface is not Ethernet, it
 // returns ErrNoEthernet together with the other named interfaces.
@@ -49,15 +50,18 @@ func DirectorInterfaces(named []string) ([]Interface, error) {
 	if len(named) > 0 {
 		return namedInterfaces(named)
 	}
+
 	links, err := rtnl.Links()
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
+
 	devices := newDevices(links, nil)
 	addresses, err := devices.Addresses()
 	if err != nil {
 		return nil, err
 	}
+
 	var chosen []Interface
 	addressed := slices.Sorted(slices.Values(devices.Addressed(addresses)))
 	for _, device := range links {
@@ -66,9 +70,11 @@ func DirectorInterfaces(named []string) ([]Interface, error) {
 			chosen = append(chosen, Interface{Name: a.Name, Index: a.Index})
 		}
 	}
+
 	if len(chosen) == 0 {
 		return nil, ErrNoInterface
 	}
+
 	return chosen, nil
 }
 
@@ -97,19 +103,23 @@ func namedInterfaces(names []string) ([]Interface, error) {
 		if err != nil {
 			return nil, fmt.Errorf("look up interface %q: %w", name, err)
 		}
+
 		index := device.Attrs().Index
 		if device.Attrs().EncapType != "ether" && index != Loopback.Index {
 			unusable = append(unusable, name)
 			continue
 		}
+
 		if !seen[index] { // an alternative name may lead to the same one
 			seen[index] = true
 			found = append(found, Interface{Name: device.Attrs().Name, Index: index})
 		}
 	}
+
 	if len(unusable) > 0 {
 		return found, fmt.Errorf("interface %s %w", strings.Join(unusable, ", "), ErrNoEthernet)
 	}
+
 	return found, nil
 }
 
@@ -130,10 +140,12 @@ func receivesPackets(device netlink.Link, all []netlink.Link) bool {
 	default:
 		return false
 	}
+
 	attrs := device.Attrs()
 	if attrs.Flags&net.FlagUp == 0 || attrs.Flags&net.FlagLoopback != 0 || attrs.EncapType != "ether" {
 		return false
 	}
+
 	return attrs.MasterIndex == 0 || isVRF(attrs.MasterIndex, all)
 }
 

@@ -16,11 +16,13 @@ import (
 // manyInterfaces makes a namespace with one of each kind.
 func manyInterfaces(t *testing.T) {
 	t.Helper()
+
 	links.Enter(t)
 	add := func(link netlink.Link) {
 		t.Helper()
 		must.NoError(t, netlink.LinkAdd(link))
 	}
+
 	attrs := func(name string) netlink.LinkAttrs { return netlink.LinkAttrs{Name: name} }
 	links.AddVeth(t, "v4", "plain") // plain: no address
 	links.AddAddress(t, "v4", "192.0.2.1/24")
@@ -33,10 +35,12 @@ func manyInterfaces(t *testing.T) {
 	add(&netlink.Bridge{LinkAttrs: attrs("docker0")})
 	must.NoError(t, netlink.LinkSetMaster(links.Device(t, "port"), links.Device(t, "docker0")))
 	add(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "v4").Attrs().Index}})
+
 	for _, name := range []string{"docker0", "mac0"} {
 		must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
 		links.AddAddress(t, name, "203.0.113.1/24")
 	}
+
 	links.AddAddress(t, "lo", "203.0.113.2/32")
 	must.NoError(t, netlink.LinkSetDown(links.Device(t, "down")))
 }
@@ -48,12 +52,15 @@ func TestChooseBelowMacvlan(t *testing.T) {
 	must.NoError(t, netlink.LinkAdd(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "below").Attrs().Index}}))
 	must.NoError(t, netlink.LinkSetUp(links.Device(t, "mac0")))
 	links.AddAddress(t, "mac0", "192.0.2.1/24")
+
 	chosen, err := DirectorInterfaces(nil)
 	must.NoError(t, err)
+
 	var got []string
 	for _, i := range chosen {
 		got = append(got, i.Name)
 	}
+
 	if diff := cmp.Diff([]string{"below", "mac0"}, slices.Sorted(slices.Values(got))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -79,6 +86,7 @@ func TestChooseInterfaces(t *testing.T) {
 			err: `interface "an-impossible-interface-name" does not exist`,
 		},
 	}
+
 	for _, test := range tests {
 		// No subtest: it would run on another thread, in another namespace.
 		t.Setenv("DROVER_INTERFACE", test.env)
@@ -90,6 +98,7 @@ func TestChooseInterfaces(t *testing.T) {
 		if text != test.err {
 			t.Errorf("%s: error %q, want %q", test.name, text, test.err)
 		}
+
 		var got []string
 		for _, i := range chosen {
 			got = append(got, i.Name)
@@ -97,6 +106,7 @@ func TestChooseInterfaces(t *testing.T) {
 				t.Errorf("%s: %s has index %d", test.name, i.Name, i.Index)
 			}
 		}
+
 		if diff := cmp.Diff(test.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", test.name, diff)
 		}
@@ -120,8 +130,13 @@ func TestTakesPackets(t *testing.T) {
 		change(&attrs)
 		return attrs
 	}
+
 	port := changed(func(a *netlink.LinkAttrs) { a.MasterIndex = 9 })
-	master := func(link netlink.Link) []netlink.Link { link.Attrs().Index = 9; return []netlink.Link{link} }
+	master := func(link netlink.Link) []netlink.Link {
+		link.Attrs().Index = 9
+		return []netlink.Link{link}
+	}
+
 	tests := []struct {
 		name   string
 		device netlink.Link
@@ -147,6 +162,7 @@ func TestTakesPackets(t *testing.T) {
 		{"no Ethernet", &netlink.Device{LinkAttrs: changed(func(a *netlink.LinkAttrs) { a.EncapType = "ppp" })}, nil, false},
 		{"loopback", &netlink.Device{LinkAttrs: changed(func(a *netlink.LinkAttrs) { a.Flags |= net.FlagLoopback })}, nil, false},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := receivesPackets(test.device, test.all); got != test.want {

@@ -48,10 +48,12 @@ func attachmentOf(pin string) (Interface, error) {
 	if err != nil {
 		return Interface{}, err
 	}
+
 	a := Interface{Name: interfaceOfLink(filepath.Base(pin)), Index: index}
 	if index == 0 {
 		return a, nil
 	}
+
 	device, err := netlink.LinkByIndex(index)
 	switch {
 	case isGone(err):
@@ -63,6 +65,7 @@ func attachmentOf(pin string) (Interface, error) {
 		a.Mode = XDPMode(device)
 		a.Hook = XDP
 	}
+
 	return a, nil
 }
 
@@ -75,6 +78,7 @@ func XDPMode(device netlink.Link) string {
 	case xdp.AttachMode == nlXDPAttachedGeneric:
 		return ModeGeneric
 	}
+
 	return ModeNative
 }
 
@@ -90,12 +94,14 @@ func (f Folder) Pins(prefixes ...string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the pins: %w", err)
 	}
+
 	var paths []string
 	for _, entry := range entries {
 		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry.Name(), prefix) }) {
 			paths = append(paths, f.Pin(entry.Name()))
 		}
 	}
+
 	return paths, nil
 }
 
@@ -105,6 +111,7 @@ func Attached(folder string) (map[string]Interface, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	attached := map[string]Interface{}
 	for _, pin := range pins {
 		a, err := attachmentOf(pin)
@@ -113,5 +120,6 @@ func Attached(folder string) (map[string]Interface, error) {
 		}
 		attached[pin] = a
 	}
+
 	return attached, nil
 }

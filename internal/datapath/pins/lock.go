@@ -33,8 +33,8 @@ func LockFolder(path string, timeout time.Duration) (unlock func(), err error) {
 	return lockAnyFolder(path, timeout)
 }
 
-// lockAnyFolder locks a folder exclusively with flock(2), without checking that other users can't lock it too. Waiting and
-// errors are as for LockFolder.
+// lockAnyFolder locks a folder exclusively with flock(2), without checking that other users can't
+// lock it too. Waiting and errors are as for LockFolder.
 func lockAnyFolder(path string, timeout time.Duration) (unlock func(), err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -45,12 +45,15 @@ func lockAnyFolder(path string, timeout time.Duration) (unlock func(), err error
 			file.Close()
 		}
 	}()
+
 	if err := flock(file, timeout); err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
+
 	if !isAt(file, path) {
 		return nil, fmt.Errorf("lock %s: %w", path, fs.ErrNotExist)
 	}
+
 	now := time.Now()
 	_ = os.Chtimes(path, now, now) // shows waiting processes that the queue is moving
 	return func() { file.Close() }, nil
@@ -61,9 +64,11 @@ func flock(file *os.File, timeout time.Duration) error {
 	if !errors.Is(err, unix.EWOULDBLOCK) {
 		return err
 	}
+
 	if timeout == 0 {
 		return ErrLocked
 	}
+
 	// Block in the kernel, whose queue is fair: polling would take the lock from processes that have waited longer. A
 	// blocked flock(2) can't be cancelled, so it runs in its own goroutine. That keeps the file open until the call
 	// returns, and a lock that comes too late is released.
@@ -71,6 +76,7 @@ func flock(file *os.File, timeout time.Duration) error {
 	go func() { got <- tryLock(file, unix.LOCK_EX) }()
 	ticker := time.NewTicker(timeout / 10)
 	defer ticker.Stop()
+
 	q := queue{since: time.Now()}
 	for {
 		select {
@@ -90,11 +96,13 @@ func tryLock(file *os.File, how int) error {
 	if err != nil {
 		return err
 	}
+
 	controlErr := raw.Control(func(fd uintptr) {
 		for err = unix.EINTR; errors.Is(err, unix.EINTR); {
 			err = unix.Flock(int(fd), how)
 		}
 	})
+
 	return errors.Join(controlErr, err)
 }
 

@@ -16,6 +16,7 @@ func TestLockExcludes(t *testing.T) {
 	path := t.TempDir()
 	unlock, err := LockFolder(path, 0)
 	must.NoError(t, err)
+
 	start := time.Now()
 	_, err = LockFolder(path, 30*time.Millisecond)
 	if waited := time.Since(start); waited < 30*time.Millisecond {
@@ -24,11 +25,13 @@ func TestLockExcludes(t *testing.T) {
 	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), path) {
 		t.Errorf("error %v, want ErrLocked and the folder", err)
 	}
+
 	unlock()
 	unlock, err = LockFolder(path, LockWait) // the waiter that gave up still gets the lock, and releases it
 	if err != nil {
 		t.Fatalf("after the unlock: %v", err)
 	}
+
 	unlock()
 }
 
@@ -36,6 +39,7 @@ func TestLockWaits(t *testing.T) {
 	path := t.TempDir()
 	unlock, err := LockFolder(path, 0)
 	must.NoError(t, err)
+
 	got := make(chan error)
 	go func() {
 		second, err := LockFolder(path, 10*time.Second)
@@ -44,11 +48,13 @@ func TestLockWaits(t *testing.T) {
 		}
 		got <- err
 	}()
+
 	select {
 	case err := <-got:
 		t.Fatalf("did not wait: %v", err)
 	case <-time.After(20 * time.Millisecond):
 	}
+
 	unlock()
 	must.NoError(t, <-got)
 }
@@ -61,9 +67,11 @@ func TestLockOfRemovedFolder(t *testing.T) {
 	opened, err := os.Open(path)
 	must.NoError(t, err)
 	defer opened.Close()
+
 	if !isAt(opened, path) {
 		t.Error("the folder is not at its path")
 	}
+
 	must.NoError(t, os.Remove(path))
 	if isAt(opened, path) {
 		t.Error("a removed folder counts as being there")
@@ -71,6 +79,7 @@ func TestLockOfRemovedFolder(t *testing.T) {
 	if _, err := LockFolder(path, 0); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("error %v, want fs.ErrNotExist", err)
 	}
+
 	must.NoError(t, os.Mkdir(path, 0o700))
 	if isAt(opened, path) {
 		t.Error("a new folder counts as the removed one")

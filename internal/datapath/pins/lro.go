@@ -28,6 +28,7 @@ func (d *Devices) CardsWithLRO(indexes []int) (cards []Interface) {
 			}
 		}
 	}
+
 	return cards
 }
 
@@ -43,10 +44,12 @@ func (d *Devices) SetLRO(index int, on bool) error {
 		if err := d.settings.SetLRO(name, on); err != nil {
 			return err
 		}
+
 		is, err := d.settings.LRO(name)
 		if err == nil && is != on {
 			return errors.New("its driver did not follow")
 		}
+
 		return err
 	})
 	if err != nil {

@@ -51,6 +51,7 @@ func inMounts(namespace string, do func() error) error {
 		}
 		return do()
 	}
+
 	target, err := namespaceInode(namespace)
 	own, ownErr := namespaceInode("/proc/thread-self/ns/mnt")
 	switch {
@@ -61,6 +62,7 @@ func inMounts(namespace string, do func() error) error {
 	case err != nil:
 		return withoutMounts(err, f)
 	}
+
 	var refused error
 	err = onOwnThread(func() error {
 		if refused = enterMounts(namespace); refused != nil {
@@ -68,9 +70,11 @@ func inMounts(namespace string, do func() error) error {
 		}
 		return f()
 	})
+
 	if refused != nil {
 		return withoutMounts(refused, f)
 	}
+
 	return err
 }
 
@@ -81,15 +85,18 @@ func enterMounts(namespace string) error {
 		return err
 	}
 	defer file.Close()
+
 	// A thread that shares its working directory with others may not change its mounts.
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return fmt.Errorf("unshare the working directory: %w", err)
 	}
+
 	return unix.Setns(int(file.Fd()), unix.CLONE_NEWNS)
 }
 
-// withoutMounts is the fallback for when the initial mount namespace can't be entered. It runs f in the current one if the
-// BPF file system is mounted there, as in a lab. Otherwise it returns errMountsRefused, with the error "why" as the cause.
+// withoutMounts is the fallback for when the initial mount namespace can't be entered. It runs f in
+// the current one if the BPF file system is mounted there, as in a lab. Otherwise it returns
+// errMountsRefused, with the error "why" as the cause.
 func withoutMounts(why error, f func() error) error {
 	if Mounted() {
 		return f()
@@ -123,22 +130,27 @@ func mountPins() error {
 	if Mounted() {
 		return nil
 	}
+
 	root := Root()
 	unlock, err := lockMounts()
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	if Mounted() {
 		return nil
 	}
+
 	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("make the pin folder: %w", err)
 	}
+
 	const flags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
 	if err := unix.Mount("bpf", root, "bpf", flags, "mode=0700"); err != nil {
 		return fmt.Errorf("mount a BPF file system at %s: %w", root, err)
 	}
+
 	return nil
 }
 
@@ -149,6 +161,7 @@ const busyTimeout = 10 * time.Second
 // is empty.
 func Unmount() error {
 	err := InInitialMounts(unmountPins)
+
 	// Another process that only looks for pins keeps the mount busy for a moment, and takes no lock.
 	for deadline := time.Now().Add(busyTimeout); errors.Is(err, unix.EBUSY) && time.Now().Before(deadline); {
 		time.Sleep(10 * time.Millisecond)
@@ -157,6 +170,7 @@ func Unmount() error {
 	if errors.Is(err, errMountsRefused) {
 		return nil // not mounted here
 	}
+
 	return err
 }
 
@@ -164,20 +178,25 @@ func unmountPins() error {
 	if !Mounted() {
 		return nil
 	}
+
 	unlock, err := lockMounts()
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	if used, err := pinFolders(); pinsHeld() || err != nil || len(used) > 0 {
 		return err
 	}
+
 	if err := unix.Unmount(Root(), 0); err != nil {
 		return fmt.Errorf("unmount %s: %w", Root(), err)
 	}
+
 	for _, path := range []string{Root(), StateFolder(), RunFolder()} {
 		_ = os.Remove(path) // unless something else is in it
 	}
+
 	return nil
 }
 
@@ -194,11 +213,13 @@ func pinFolders() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the pin folders: %w", err)
 	}
+
 	var names []string
 	for _, entry := range entries {
 		if entry.IsDir() {
 			names = append(names, entry.Name())
 		}
 	}
+
 	return names, nil
 }

@@ -25,33 +25,39 @@ func Hold(folder string) error {
 			}
 		}
 	}
+
 	err := InInitialMounts(hold)
 	if errors.Is(err, errMountsRefused) {
 		return hold()
 	}
+
 	return err
 }
 
-// linkHolder creates a symbolic link to folder in the BPF file system, which keeps that mounted while the folder exists. It
-// returns false if the file system was unmounted meanwhile.
+// linkHolder creates a symbolic link to folder in the BPF file system, which keeps that mounted
+// while the folder exists. It returns false if the file system was unmounted meanwhile.
 func linkHolder(folder string) (bool, error) {
 	unlock, err := lockMounts()
 	if err != nil {
 		return false, err
 	}
 	defer unlock()
+
 	if !Mounted() {
 		return false, nil
 	}
+
 	err = os.Symlink(folder, filepath.Join(Root(), holdPrefix+filepath.Base(folder)))
 	if errors.Is(err, fs.ErrExist) {
 		return true, nil
 	}
+
 	return true, err
 }
 
-// pinsHeld reports whether the BPF file system must stay mounted, because a folder that was passed to Hold still exists.
-// It removes Hold's symbolic links to folders that are gone. The caller must have called lockMounts.
+// pinsHeld reports whether the BPF file system must stay mounted, because a folder that was passed
+// to Hold still exists. It removes Hold's symbolic links to folders that are gone. The caller must
+// have called lockMounts.
 func pinsHeld() (held bool) {
 	links, _ := filepath.Glob(filepath.Join(Root(), holdPrefix+"*"))
 	for _, link := range links {
@@ -61,5 +67,6 @@ func pinsHeld() (held bool) {
 			_ = os.Remove(link) // it holds nothing either way
 		}
 	}
+
 	return held
 }

@@ -20,16 +20,20 @@ func TestMountPins(t *testing.T) {
 	if Mounted() {
 		t.Fatal("mounted before")
 	}
+
 	done := make(chan error)
 	for range 4 {
 		go func() { done <- mountPins() }()
 	}
+
 	for range 4 {
 		must.NoError(t, <-done)
 	}
+
 	if !Mounted() {
 		t.Fatal("not mounted")
 	}
+
 	mounts, err := os.ReadFile("/proc/thread-self/mounts")
 	must.NoError(t, err)
 	if n := strings.Count(string(mounts), " "+Root()+" bpf "); n != 1 {
@@ -41,6 +45,7 @@ func TestMountPins(t *testing.T) {
 // `ip netns exec` is. Nothing that it mounts gets out.
 func inPrivateMounts(t *testing.T, f func() error) {
 	t.Helper()
+
 	must.NoError(t, onOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_FS | unix.CLONE_NEWNS); err != nil {
 			return err
@@ -48,6 +53,7 @@ func inPrivateMounts(t *testing.T, f func() error) {
 		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
 			return err
 		}
+
 		return f()
 	}))
 }
@@ -58,6 +64,7 @@ func TestMountsFromPrivateNamespace(t *testing.T) {
 	outside := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
 	want, err := namespace.Cookie()
 	must.NoError(t, err)
+
 	inPrivateMounts(t, func() error {
 		err := inMounts(outside, func() error {
 			if cookie, err := namespace.Cookie(); err != nil || cookie != want {
@@ -65,8 +72,10 @@ func TestMountsFromPrivateNamespace(t *testing.T) {
 			}
 			return mountPins()
 		})
+
 		return err
 	})
+
 	if !Mounted() {
 		t.Error("what was mounted from the private mount namespace is not seen outside")
 	}
@@ -76,10 +85,15 @@ func TestMountsInPlace(t *testing.T) {
 	links.NeedRoot(t)
 	ran := false
 	own := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
-	must.NoError(t, inMounts(own, func() error { ran = true; return nil }))
+	must.NoError(t, inMounts(own, func() error {
+		ran = true
+		return nil
+	}))
+
 	if !ran {
 		t.Error("did not run")
 	}
+
 	failure := errors.New("as asked")
 	if err := inMounts(own, func() error { return failure }); !errors.Is(err, failure) {
 		t.Errorf("error %v, want %v", err, failure)
@@ -91,12 +105,16 @@ func TestMountsRefused(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "mnt") // a namespace that can't be opened
 	inPrivateMounts(t, func() error {
 		ran := false
-		err := inMounts(missing, func() error { ran = true; return nil })
+		err := inMounts(missing, func() error {
+			ran = true
+			return nil
+		})
 		if ran || !errors.Is(err, errMountsRefused) {
 			t.Errorf("ran %v, error %v; want errMountsRefused alone", ran, err)
 		} else if text := err.Error(); strings.Contains(text, "\n") || !strings.Contains(text, "mount -t bpf -o mode=0700 bpf "+Root()) {
 			t.Errorf("the error is no line that says what to do: %q", text)
 		}
+
 		// Once somebody has mounted the pins, they are used.
 		if err := mountPins(); err != nil {
 			return err
@@ -104,8 +122,10 @@ func TestMountsRefused(t *testing.T) {
 		if err := inMounts(missing, func() error { ran = true; return nil }); err != nil || !ran {
 			t.Errorf("with the pins mounted: ran %v, error %v", ran, err)
 		}
+
 		return nil
 	})
+
 	if Mounted() {
 		t.Error("the private mount got out")
 	}
@@ -116,6 +136,7 @@ func TestRunFolder(t *testing.T) {
 	if got := Root(); got != "/run/drover/bpf" {
 		t.Errorf("pin root %q", got)
 	}
+
 	t.Setenv("DROVER_RUN", "/elsewhere")
 	if got := Root(); got != "/elsewhere/bpf" {
 		t.Errorf("pin root %q with DROVER_RUN", got)

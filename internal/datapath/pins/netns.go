@@ -19,6 +19,7 @@ func onOwnThread(f func() error) error {
 		return fmt.Errorf("open the network namespace: %w", err)
 	}
 	defer own.Close()
+
 	return namespace.OnOwnThread(func() error {
 		// The new thread is in the process's namespace, the caller's may be another.
 		if err := unix.Setns(int(own.Fd()), unix.CLONE_NEWNET); err != nil {
@@ -38,20 +39,25 @@ func liveNamespaces() (map[uint64]bool, error) {
 			file.Close()
 		}
 	}()
+
 	live := map[uint64]bool{}
 	err := onOwnThread(func() error {
 		for _, file := range files {
 			if err := unix.Setns(int(file.Fd()), unix.CLONE_NEWNET); err != nil {
 				continue // not ours to enter
 			}
+
 			cookie, err := namespace.Cookie()
 			if err != nil {
 				return err
 			}
+
 			live[cookie] = true
 		}
+
 		return nil
 	})
+
 	return live, err
 }
 
@@ -60,6 +66,7 @@ func namespaceFiles() []*os.File {
 	paths, _ := filepath.Glob("/proc/[0-9]*/task/[0-9]*/ns/net") // the pattern is well-formed
 	mounts, _ := os.ReadFile("/proc/thread-self/mountinfo")      // without it, the threads alone
 	paths = append(paths, namespaceMounts(string(mounts))...)
+
 	seen := map[uint64]bool{}
 	var files []*os.File
 	for _, path := range paths {
@@ -67,14 +74,17 @@ func namespaceFiles() []*os.File {
 		if err != nil {
 			continue // ended meanwhile, or not ours to see
 		}
+
 		var stat unix.Stat_t
 		if err := unix.Fstat(int(file.Fd()), &stat); err != nil || seen[stat.Ino] {
 			file.Close()
 			continue
 		}
+
 		seen[stat.Ino] = true
 		files = append(files, file)
 	}
+
 	return files
 }
 
@@ -88,6 +98,7 @@ func namespaceMounts(mountinfo string) []string {
 			points = append(points, unescapeMount(fields[4]))
 		}
 	}
+
 	return points
 }
 

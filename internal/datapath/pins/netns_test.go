@@ -18,8 +18,10 @@ func TestOnOwnThread(t *testing.T) {
 	links.Enter(t)
 	own, err := namespace.Cookie()
 	must.NoError(t, err)
+
 	var seen uint64
 	thread := unix.Gettid()
+
 	failure := errors.New("as asked")
 	err = onOwnThread(func() (err error) {
 		if unix.Gettid() == thread {
@@ -31,11 +33,13 @@ func TestOnOwnThread(t *testing.T) {
 		if _, err := netns.New(); err != nil { // must not reach the caller
 			return err
 		}
+
 		return failure
 	})
 	if !errors.Is(err, failure) {
 		t.Errorf("error %v, want %v", err, failure)
 	}
+
 	after, err := namespace.Cookie()
 	must.NoError(t, err)
 	if seen != own || after != own {
@@ -47,6 +51,7 @@ func TestLiveNamespaces(t *testing.T) {
 	links.Enter(t)
 	own, err := namespace.Cookie()
 	must.NoError(t, err)
+
 	mounted := mountedNamespace(t, func() error { return nil })
 	live, err := liveNamespaces()
 	must.NoError(t, err)
@@ -65,8 +70,10 @@ func TestLiveNamespaces(t *testing.T) {
 // and returns its cookie.
 func mountedNamespace(t *testing.T, f func() error) (cookie uint64) {
 	t.Helper()
+
 	path := t.TempDir() + "/held"
 	must.NoError(t, os.WriteFile(path, nil, 0o600))
+
 	must.NoError(t, onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
@@ -77,9 +84,11 @@ func mountedNamespace(t *testing.T, f func() error) (cookie uint64) {
 		if err := f(); err != nil {
 			return err
 		}
+
 		return unix.Mount("/proc/thread-self/ns/net", path, "", unix.MS_BIND, "")
 	}))
 	t.Cleanup(func() { must.NoError(t, unix.Unmount(path, unix.MNT_DETACH)) }) // liveNamespaces in another process may have it open
+
 	return cookie
 }
 
@@ -89,6 +98,7 @@ func TestNamespaceMounts(t *testing.T) {
 41 27 0:4 net:[4026532300] /run/netns/two\040words rw - nsfs nsfs rw
 42 27 0:4 mnt:[4026532241] /run/mounts rw - nsfs nsfs rw
 `
+
 	want := []string{"/run/netns/director", "/run/netns/two words"}
 	if diff := cmp.Diff(want, namespaceMounts(mountinfo)); diff != "" {
 		t.Errorf("mount points (-want +got):\n%s", diff)

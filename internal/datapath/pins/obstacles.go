@@ -74,8 +74,9 @@ func (d *Devices) Advise(index int, why Reason, driverSaid string) Advice {
 	return advice
 }
 
-// obstacles returns the settings of an interface that its drivers are known to object to. Many drivers refuse with a bare
-// errno. After a refusal, it therefore also returns the settings that most drivers object to.
+// obstacles returns the settings of an interface that its drivers are known to object to. Many
+// drivers refuse with a bare errno. After a refusal, it therefore also returns the settings that
+// most drivers object to.
 func (d *Devices) obstacles(index int, refused bool) (found []obstacle) {
 	const usualMTU = 1500
 	a := d.ByIndex[index].Attrs()

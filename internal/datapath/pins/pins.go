@@ -77,11 +77,13 @@ func (f Folder) createLocked() (unlock func(), err error) {
 		if err := f.create(); err != nil {
 			return nil, err
 		}
+
 		unlock, err = f.Lock()
 		if !errors.Is(err, fs.ErrNotExist) {
 			return unlock, err
 		}
 	}
+
 	return nil, err
 }
 
@@ -91,14 +93,17 @@ func (f Folder) Remove() error {
 	if err := f.Detach(); err != nil {
 		return err
 	}
+
 	if err := os.RemoveAll(f.Path()); err != nil {
 		return fmt.Errorf("unpin the data path: %w", err)
 	}
+
 	for _, path := range []string{f.StatePath(), f.RosterPath(), f.CardsPath()} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the saved settings: %w", err)
 		}
 	}
+
 	return forgetWitness(f.Path())
 }
 
@@ -108,10 +113,12 @@ func (f Folder) Clear() error {
 	if err != nil {
 		return fmt.Errorf("list the pins: %w", err)
 	}
+
 	for _, entry := range entries {
 		if err := os.Remove(f.Pin(entry.Name())); err != nil {
 			return fmt.Errorf("unpin %s: %w", entry.Name(), err)
 		}
 	}
+
 	return nil
 }

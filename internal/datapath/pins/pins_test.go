@@ -20,9 +20,11 @@ import (
 // mountedFolder returns the folder of a new network namespace, on a BPF file system of the test's own.
 func mountedFolder(t *testing.T) Folder {
 	t.Helper()
+
 	links.PrivateRun(t)
 	links.Enter(t)
 	must.NoError(t, mountPins())
+
 	f, err := Own(Director)
 	must.NoError(t, err)
 	return f
@@ -56,6 +58,7 @@ func TestFolder(t *testing.T) {
 	if _, err := f.Lock(); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("lock of no folder: %v", err)
 	}
+
 	unlock, err := f.createLocked()
 	must.NoError(t, err)
 	must.NoError(t, f.create()) // again
@@ -68,6 +71,7 @@ func TestFolder(t *testing.T) {
 	if _, err := LockFolder(f.Path(), 0); !errors.Is(err, ErrLocked) {
 		t.Errorf("second lock: %v", err)
 	}
+
 	pinnedMap(t, f.Pin("services"))
 	must.NoError(t, os.Mkdir(f.Pin("next"), 0o700))
 	pinnedMap(t, f.Pin("next/services"))
@@ -122,17 +126,20 @@ func TestCollectDead(t *testing.T) {
 // attachedFolder attaches in the present namespace.
 func attachedFolder(t *testing.T, program *ebpf.Program) Folder {
 	t.Helper()
+
 	links.AddVeth(t, "v0", "v1")
 	f, err := Own(Director)
 	must.NoError(t, err)
 	must.NoError(t, f.create())
 	attachTo(t, f, program, "v0")
+
 	return f
 }
 
 // foreignFolder attaches in a new namespace. With hold the namespace lives on, but loses the interface.
 func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f Folder) {
 	t.Helper()
+
 	if hold {
 		mountedNamespace(t, func() error {
 			f = attachedFolder(t, program)
@@ -140,6 +147,7 @@ func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f Folder) {
 		})
 		return f
 	}
+
 	must.NoError(t, onOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
@@ -147,5 +155,6 @@ func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f Folder) {
 		f = attachedFolder(t, program)
 		return nil
 	}))
+
 	return f
 }

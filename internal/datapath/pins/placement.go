@@ -26,13 +26,17 @@ func FindTC(h TCHook, pin string) (Placement, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return place, err
 	}
+
 	found, err := link.QueryPrograms(link.QueryOptions{Target: h.To.Index, Attach: h.attachType()})
 	switch {
 	case errors.Is(err, unix.EINVAL), errors.Is(err, ebpf.ErrNotSupported): // no TCX
+
 	case errors.Is(err, unix.ENODEV):
 		return place, nil
+
 	case err != nil:
 		return place, fmt.Errorf("list the programs of %s: %w", h.To.Name, err)
+
 	default:
 		for _, p := range found.Programs {
 			if uint32(p.ID) == ours {
@@ -42,6 +46,7 @@ func FindTC(h TCHook, pin string) (Placement, error) {
 			}
 		}
 	}
+
 	filters, err := listFilters(h.To.Index, h.parent())
 	for _, f := range filters {
 		if name := filterName(f); name == h.Name {
@@ -50,25 +55,30 @@ func FindTC(h TCHook, pin string) (Placement, error) {
 			place.add(name)
 		}
 	}
+
 	place.Before = slices.Compact(place.Before)
 	place.After = slices.Compact(place.After)
 	return place, err
 }
 
-// HasTC reports whether a hook is attached, at less cost than FindTC. It also returns true for an egress hook that can't
-// be attached, because the kernel lacks TCX and the interface has the qdisc "ingress" (see ErrIngressQdisc).
+// HasTC reports whether a hook is attached, at less cost than FindTC. It also returns true for an
+// egress hook that can't be attached, because the kernel lacks TCX and the interface has the qdisc
+// "ingress" (see ErrIngressQdisc).
 func HasTC(h TCHook, pin string) (bool, error) {
 	if index, _, err := LinkTarget(pin); !errors.Is(err, fs.ErrNotExist) {
 		return index == h.To.Index, err
 	}
+
 	filters, err := listFilters(h.To.Index, h.parent())
 	found := slices.ContainsFunc(filters, func(f netlink.Filter) bool { return filterName(f) == h.Name })
 	if found || err != nil || h.Ingress {
 		return found, err
 	}
+
 	if _, err := link.QueryPrograms(link.QueryOptions{Target: h.To.Index, Attach: h.attachType()}); err == nil {
 		return false, nil // TCX needs no qdisc
 	}
+
 	return hasIngressQdisc(h.To.Index)
 }
 
@@ -96,5 +106,6 @@ func programName(id uint32) string {
 			return info.Name
 		}
 	}
+
 	return fmt.Sprintf("program %d", id)
 }

@@ -19,6 +19,7 @@ func restrictPins() error {
 	if !Mounted() {
 		return nil
 	}
+
 	info, err := os.Stat(Root())
 	if err != nil {
 		return fmt.Errorf("look at the pins: %w", err)
@@ -26,9 +27,11 @@ func restrictPins() error {
 	if info.Mode().Perm()&0o077 == 0 || os.Geteuid() != ownerOf(info) {
 		return nil
 	}
+
 	if err := os.Chmod(Root(), 0o700); err != nil {
 		return fmt.Errorf("keep other users out of the pins: %w", err)
 	}
+
 	return nil
 }
 
@@ -42,6 +45,7 @@ func RefuseShared(path string) error {
 	if err != nil {
 		return fmt.Errorf("look at %s: %w", path, err)
 	}
+
 	owner := ownerOf(info)
 	why := ""
 	switch {
@@ -54,6 +58,7 @@ func RefuseShared(path string) error {
 	default:
 		return nil
 	}
+
 	return fmt.Errorf("%s %s, so Drover does not use it: remove it, and run the command again", path, why)
 }
 
@@ -69,6 +74,7 @@ func lockMounts() (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// Earlier versions lock the run folder instead. Any user can lock that, so ignore a holder that keeps it longer
 	// than a mount takes.
 	theirs, err := lockAnyFolder(RunFolder(), mountTime)
@@ -79,7 +85,11 @@ func lockMounts() (unlock func(), err error) {
 		ours()
 		return nil, err
 	}
-	return func() { theirs(); ours() }, nil
+
+	return func() {
+		theirs()
+		ours()
+	}, nil
 }
 
 // lockState locks the state folder, and makes it if needed.
@@ -88,14 +98,17 @@ func lockState() (unlock func(), err error) {
 		if err := os.MkdirAll(RunFolder(), 0o755); err != nil {
 			return nil, fmt.Errorf("make the run folder: %w", err)
 		}
+
 		err := os.Mkdir(StateFolder(), 0o700)
 		if err != nil && !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("make the state folder: %w", err)
 		}
+
 		unlock, err = LockFolder(StateFolder(), LockWait)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return unlock, err
 		}
 	}
+
 	return nil, fmt.Errorf("make the state folder: %w", fs.ErrNotExist)
 }

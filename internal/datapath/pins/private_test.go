@@ -28,15 +28,18 @@ func asNobody(words ...string) *exec.Cmd {
 // holdAsNobody has a user without privileges hold the lock of a folder until the test ends.
 func holdAsNobody(t *testing.T, path string) {
 	t.Helper()
+
 	holder := asNobody("flock", "--no-fork", path, "sleep", "600")
 	must.NoError(t, holder.Start())
 	t.Cleanup(func() {
 		_ = holder.Process.Kill()
 		_ = holder.Wait() // it was killed
 	})
+
 	file, err := os.Open(path)
 	must.NoError(t, err)
 	defer file.Close()
+
 	must.Within(t, 10*time.Second, path+" is locked", func() bool {
 		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
@@ -59,6 +62,7 @@ func TestOpenMount(t *testing.T) {
 	links.PrivateRun(t)
 	reachable(t)
 	links.Enter(t)
+
 	inPrivateMounts(t, func() error {
 		must.NoError(t, os.Mkdir(Root(), 0o755))
 		must.NoError(t, unix.Mount("bpf", Root(), "bpf", 0, ""))

@@ -27,6 +27,7 @@ func checkCapabilities(capabilities uint64) error {
 	if bpf && has(unix.CAP_NET_ADMIN) {
 		return nil
 	}
+
 	return fmt.Errorf("%w: the data path needs CAP_BPF, CAP_PERFMON and CAP_NET_ADMIN, "+
 		"and CAP_SYS_ADMIN to mount its pins", lvs.ErrPermission)
 }

@@ -24,6 +24,7 @@ func TestAllowed(t *testing.T) {
 		{"no loops", net | bpf, false},
 		{"network alone", net, false},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			err := checkCapabilities(test.capabilities)

@@ -19,28 +19,34 @@ type queue struct {
 	since  time.Time // when it last changed hands
 }
 
-// isStuck reports whether one process has held the folder's lock longer than timeout. Each process that takes the lock
-// sets the folder's modification time, which shows that the lock is changing hands. Earlier versions of Drover don't, so
-// isStuck also checks in /proc/locks that the holder is still the same.
+// isStuck reports whether one process has held the folder's lock longer than timeout. Each process
+// that takes the lock sets the folder's modification time, which shows that the lock is changing
+// hands. Earlier versions of Drover don't, so isStuck also checks in /proc/locks that the holder is
+// still the same.
 func (q *queue) isStuck(folder *os.File, now time.Time, timeout time.Duration) bool {
 	info, err := folder.Stat()
 	if err != nil {
 		return false
 	}
+
 	if !info.ModTime().Equal(q.taken) {
 		*q = queue{taken: info.ModTime(), since: now}
 		return false
 	}
+
 	if q.holder != nil && now.Sub(q.since) < timeout {
 		return false
 	}
+
 	is := holderOf(info)
 	if q.holder != nil && *q.holder == is {
 		return true
 	}
+
 	if q.holder != nil {
 		q.since = now
 	}
+
 	q.holder = &is
 	return false
 }
@@ -53,9 +59,11 @@ func (h holder) String() string {
 	if h == 0 {
 		return "a process outside of this container"
 	}
+
 	const longest = 100
 	command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", int(h))) // it may have ended
 	command = bytes.ReplaceAll(bytes.TrimRight(command, "\x00"), []byte{0}, []byte{' '})
+
 	return fmt.Sprintf("process %d (%q)", int(h), command[:min(len(command), longest)])
 }
 
@@ -78,5 +86,6 @@ func parseHolder(locks, file string) holder {
 			return holder(pid)
 		}
 	}
+
 	return 0
 }

@@ -19,6 +19,7 @@ func TestLockWaitsItsTurn(t *testing.T) {
 		lockTimeout = time.Second
 		turn        = lockTimeout / 4
 	)
+
 	path := t.TempDir()
 	var mu sync.Mutex         // protects what follows
 	var longest time.Duration // for which the lock did not change hands
@@ -27,6 +28,7 @@ func TestLockWaitsItsTurn(t *testing.T) {
 	note := func(err error) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		longest = max(longest, time.Since(last))
 		if err != nil {
 			failures = append(failures, err)
@@ -34,6 +36,7 @@ func TestLockWaitsItsTurn(t *testing.T) {
 			last = info.ModTime()
 		}
 	}
+
 	var waiting sync.WaitGroup
 	for range 8 {
 		waiting.Go(func() {
@@ -42,10 +45,12 @@ func TestLockWaitsItsTurn(t *testing.T) {
 			if err != nil {
 				return
 			}
+
 			time.Sleep(turn) // what it has the lock for
 			unlock()
 		})
 	}
+
 	waiting.Wait()
 	for _, err := range failures {
 		if !errors.Is(err, ErrLocked) || longest < lockTimeout { // on a busy machine a holder can really take too long
@@ -63,15 +68,18 @@ func TestLockNamesTheHolder(t *testing.T) {
 		_ = holder.Process.Kill()
 		_ = holder.Wait() // it was killed
 	})
+
 	must.Eventually(t, "flock has the lock and runs sleep", func() bool {
 		command, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", holder.Process.Pid))
 		must.NoError(t, err)
 		return strings.HasPrefix(string(command), "sleep")
 	})
+
 	_, err := LockFolder(path, 100*time.Millisecond)
 	if !errors.Is(err, ErrLocked) {
 		t.Fatalf("error %v, want %v", err, ErrLocked)
 	}
+
 	want := fmt.Sprintf(`process %d ("sleep 600")`, holder.Process.Pid)
 	if text := err.Error(); !strings.Contains(text, want) || strings.Contains(text, "\n") {
 		t.Errorf("error %q, want one line with %q", text, want)
@@ -84,6 +92,7 @@ func TestParseHolder(t *testing.T) {
 3: FLOCK  ADVISORY  WRITE 9 00:28:12 0 EOF
 3: -> FLOCK  ADVISORY  WRITE 10 00:28:12 0 EOF
 `
+
 	for file, want := range map[string]holder{"00:28:12": 9, "00:28:13": 8, "00:28:14": 0} {
 		if got := parseHolder(locks, file); got != want {
 			t.Errorf("%s is held by %d, want %d", file, got, want)

@@ -13,10 +13,12 @@ func refusal(program *ebpf.Program, index, mode int, err error) error {
 	if nlErr := setXDP(index, program.FD(), mode|unix.XDP_FLAGS_UPDATE_IF_NOEXIST); nlErr != nil {
 		return nlErr
 	}
+
 	// It was accepted this time, without a link: take it away again.
 	if undo := setXDP(index, -1, mode); undo != nil {
 		return undo
 	}
+
 	return err
 }
 
@@ -28,18 +30,22 @@ func setXDP(index, fd, flags int) error {
 		return err
 	}
 	defer socket.Close()
+
 	if err := socket.SetExtAck(true); err != nil {
 		return err
 	}
+
 	request := nl.NewNetlinkRequest(unix.RTM_SETLINK, unix.NLM_F_ACK)
 	request.Sockets = map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: socket}}
 	message := nl.NewIfInfomsg(unix.AF_UNSPEC)
 	message.Index = int32(index)
 	request.AddData(message)
+
 	xdp := nl.NewRtAttr(unix.NLA_F_NESTED|unix.IFLA_XDP, nil)
 	xdp.AddRtAttr(nl.IFLA_XDP_FD, nl.Uint32Attr(uint32(int32(fd))))
 	xdp.AddRtAttr(nl.IFLA_XDP_FLAGS, nl.Uint32Attr(uint32(flags)))
 	request.AddData(xdp)
 	_, err = request.Execute(unix.NETLINK_ROUTE, 0)
+
 	return err
 }

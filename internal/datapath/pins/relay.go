@@ -91,7 +91,8 @@ func updateRelay(linkPin string, program *ebpf.Program) (bool, error) {
 	return true, array.Put(uint32(0), program)
 }
 
-// runsRelay reports whether a link's program uses the array. A command may have been killed before it attached the relay.
+// runsRelay reports whether a link's program uses the array. A command may have been killed before
+// it attached the relay.
 func runsRelay(linkPin string, array *ebpf.Map) (bool, error) {
 	_, id, err := LinkTarget(linkPin)
 	if err != nil {

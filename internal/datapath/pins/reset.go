@@ -90,5 +90,6 @@ func stageOf(device netlink.Link) linkStage {
 	case port.AdActorOperPortState&lacpDistributing == 0:
 		return linkBonded
 	}
+
 	return linkDistributing
 }

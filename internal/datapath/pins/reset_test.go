@@ -198,11 +198,13 @@ func TestReplaceWithoutRelay(t *testing.T) {
 // returning loads a program of the same kind as the director's.
 func returning(t *testing.T, verdict int32) *ebpf.Program {
 	t.Helper()
+
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
 		Name: DirectorProgram, Type: ebpf.XDP, AttachType: ebpf.AttachXDP, Flags: unix.BPF_F_XDP_HAS_FRAGS,
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, verdict), asm.Return()},
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { program.Close() })
+
 	return program
 }

@@ -41,7 +41,8 @@ func (d *Devices) XDPPorts(index int) (all []int) {
 	return all
 }
 
-// Cards returns the network cards by which an interface receives its packets: itself, its ports, and those of its parent.
+// Cards returns the network cards by which an interface receives its packets: itself, its ports,
+// and those of its parent.
 func (d *Devices) Cards(index int) (cards []netlink.Link) {
 	device := d.ByIndex[index]
 	if device == nil {
@@ -79,5 +80,6 @@ func (d *Devices) top(device netlink.Link) netlink.Link {
 	if !isCard(master) && !slices.Contains([]string{"bridge", "bond", "team"}, master.Type()) {
 		return device // a VRF's members are interfaces in their own right
 	}
+
 	return d.top(master)
 }

@@ -25,8 +25,9 @@ type Anchor struct {
 	Name string // of its filter
 }
 
-// AttachTC attaches a hook by TCX (Linux 6.6) and pins the link. Without TCX it adds a clsact filter instead, and returns
-// true. An existing hook keeps its position, and its program is replaced atomically.
+// AttachTC attaches a hook by TCX (Linux 6.6) and pins the link. Without TCX it adds a clsact
+// filter instead, and returns true. An existing hook keeps its position, and its program is
+// replaced atomically.
 func AttachTC(h TCHook, pin string) (filtered bool, err error) {
 	err = attachTCX(h, pin)
 	if errors.Is(err, ebpf.ErrNotSupported) {
@@ -81,5 +82,6 @@ func isLinkOn(pin string, index int) (bool, error) {
 	case target != index:
 		return false, DetachProgram(pin)
 	}
+
 	return true, nil
 }

@@ -6,29 +6,33 @@ import (
 	"os"
 )
 
-// With locks the pin folder of the caller's network namespace, and passes its path to the function do, which runs in the
-// initial mount namespace. It removes the folder afterwards if it is empty. A missing folder is created if create is true;
-// otherwise the error is fs.ErrNotExist.
+// With locks the pin folder of the caller's network namespace, and passes its path to the function
+// do, which runs in the initial mount namespace. It removes the folder afterwards if it is empty. A
+// missing folder is created if create is true; otherwise the error is fs.ErrNotExist.
 func With(kind Kind, create bool, do func(path string) error) error {
 	if err := CheckPrivileges(); err != nil {
 		return err
 	}
+
 	return InInitialMounts(func() error {
 		f, err := Own(kind)
 		if err != nil {
 			return err
 		}
+
 		lock := f.Lock
 		if create {
 			lock = f.Prepare
 		} else if !Mounted() {
 			return fmt.Errorf("lock %s: %w", f.Path(), fs.ErrNotExist)
 		}
+
 		unlock, err := lock()
 		if err != nil {
 			return err
 		}
 		defer unlock()
+
 		err = do(f.Path())
 		_ = os.Remove(f.Path()) // unless something is pinned
 		return err
@@ -41,9 +45,11 @@ func (f Folder) Prepare() (unlock func(), err error) {
 	if err := mountPins(); err != nil {
 		return nil, err
 	}
+
 	if err := CollectDead(f.kind); err != nil {
 		return nil, err
 	}
+
 	return f.createLocked()
 }
 

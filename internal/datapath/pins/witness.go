@@ -23,30 +23,37 @@ func KeepWitness(folder string) error {
 	if hasWitness(folder) {
 		return nil
 	}
+
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
-		Name: "drover_alive", Type: ebpf.SchedCLS,
+		Name:         "drover_alive",
+		Type:         ebpf.SchedCLS,
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, -1), asm.Return()}, // TC_ACT_UNSPEC
 	})
 	if err != nil {
 		return fmt.Errorf("load the namespace's witness: %w", err)
 	}
 	defer program.Close()
+
 	info, err := program.Info()
 	if err != nil {
 		return fmt.Errorf("look at the namespace's witness: %w", err)
 	}
+
 	hook := TCHook{Program: program, Name: witnessName(folder), To: Loopback, Ingress: true}
 	if err := addFilter(hook, unix.ETH_P_LOOP); err != nil {
 		return fmt.Errorf("attach the namespace's witness: %w", err)
 	}
+
 	if err := os.MkdirAll(StateFolder(), 0o700); err != nil {
 		return fmt.Errorf("make the state folder: %w", err)
 	}
+
 	id, _ := info.ID()
 	return os.WriteFile(witnessPath(folder), fmt.Append(nil, id), 0o600)
 }
 
-// DropWitness removes the marker filter that KeepWitness put on lo to show that the folder's network namespace is alive.
+// DropWitness removes the marker filter that KeepWitness put on lo to show that the folder's
+// network namespace is alive.
 func DropWitness(folder string) error {
 	return errors.Join(RemoveTCFilters(witnessName(folder), nil), forgetWitness(folder))
 }
@@ -66,10 +73,12 @@ func hasWitness(folder string) bool {
 	if err != nil {
 		return false
 	}
+
 	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(id))
 	if err == nil {
 		program.Close()
 	}
+
 	return !errors.Is(err, fs.ErrNotExist)
 }
 

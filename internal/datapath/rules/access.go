@@ -28,14 +28,17 @@ func Access() (AccessList, error) {
 		if err != nil {
 			return AccessList{}, err
 		}
+
 		list := AccessList{Rules: make([]AccessRule, len(stored))}
 		for i, r := range stored {
 			list.Rules[i] = AccessRule{i + 1, accessSpec(r), r.Hits}
 		}
+
 		limit, err := t.AccessLimit()
 		if limit.Rate > 0 {
 			list.Limit = new(Limit(limit))
 		}
+
 		return list, err
 	})
 }
@@ -60,6 +63,7 @@ func AddAccess(n NewAccess) (Count, error) {
 	if err != nil {
 		return Count{}, err
 	}
+
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
 		set := accessSet{}
 		err := set.add(append(all, added...)...)
@@ -79,23 +83,29 @@ func DeleteAccess(c AccessChoice) (Count, error) {
 	if err != nil || source.IsValid() == (c.Number != nil) {
 		return Count{}, control.Invalid("source", "expected the number of a rule, ADDRESS or ADDRESS/BITS")
 	}
+
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
 		before := len(all)
 		field := "number"
 		if n := c.Number; n == nil {
-			all = slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return unmapClient(r.Source) == unmapClient(source) })
+			all = slices.DeleteFunc(all, func(r lvs.AccessRule) bool {
+				return unmapClient(r.Source) == unmapClient(source)
+			})
 			field = "source"
 		} else if 1 <= *n && *n <= before {
 			all = slices.Delete(all, *n-1, *n)
 		}
+
 		if len(all) == before {
 			return nil, control.NotFound(field, "no such rule among %d", before)
 		}
+
 		return all, nil
 	})
 }
 
-// FlushAccess deletes all access rules but those of the director's allow lines. The rate limit on new connections stays.
+// FlushAccess deletes all access rules but those of the director's allow lines. The rate limit on
+// new connections stays.
 func FlushAccess() (Count, error) {
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
 		return slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return !r.Configured() }), nil
@@ -108,13 +118,16 @@ func changeAccess(change func([]lvs.AccessRule) ([]lvs.AccessRule, error)) (Coun
 		if err != nil {
 			return Count{}, err
 		}
+
 		if all, err = change(all); err != nil {
 			return Count{}, err
 		}
+
 		set, err := t.PrepareAccessRules(all)
 		if err != nil {
 			return Count{}, refused("rules", "%v", err)
 		}
+
 		return Count{len(all)}, set()
 	})
 }

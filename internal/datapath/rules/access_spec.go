@@ -26,32 +26,42 @@ func accessSpec(r lvs.AccessRule) AccessSpec {
 
 // Rule validates an access rule in the API's form, and converts it to the data path's lvs.AccessRule.
 func (s AccessSpec) Rule() (lvs.AccessRule, error) {
-	r := lvs.AccessRule{Deny: s.Action == "deny", Interface: s.Interface, Reason: strings.Join(strings.Fields(s.Reason), " "), Expires: s.Expires}
+	r := lvs.AccessRule{
+		Deny:      s.Action == "deny",
+		Interface: s.Interface,
+		Reason:    strings.Join(strings.Fields(s.Reason), " "),
+		Expires:   s.Expires,
+	}
 	if !r.Deny && s.Action != "allow" {
 		return r, control.Invalid("action", "%q: expected allow or deny", s.Action)
 	}
+
 	var err error
 	r.Source, err = ParsePrefix(s.Source)
 	if err != nil || !r.Source.IsValid() {
 		return r, control.Invalid("source", "source %q: expected ADDRESS or ADDRESS/BITS", s.Source)
 	}
+
 	if err := s.destination(&r); err != nil {
 		return r, err
 	}
+
 	if !r.VIP.Is6() {
 		r.Source = unmapClient(r.Source)
 	}
 	if r.VIP.IsValid() && r.VIP.Is4() != r.Source.Addr().Is4() {
-		return r, control.Invalid("service", "--service %s: its family is not that of the source %s", s.Service, r.Source)
+		return r, control.Invalid("service", "--service %s: its family is not that of the source %s",
+			s.Service, r.Source)
 	}
 	if len(r.Reason) > lvs.MaxReason || strings.ContainsAny(r.Reason, "\"\n\x00") {
 		return r, control.Invalid("reason", "--reason: expected at most %d bytes, without quotation marks", lvs.MaxReason)
 	}
+
 	return r, nil
 }
 
-// unmapClient returns the IPv4 client that a dual-stack server logs as ::ffff:192.0.2.1. Networks stay as they are: lists of
-// IPv6 bogons have ::ffff:0:0/96, which must not deny all of IPv4.
+// unmapClient returns the IPv4 client that a dual-stack server logs as ::ffff:192.0.2.1. Networks
+// stay as they are: lists of IPv6 bogons have ::ffff:0:0/96, which must not deny all of IPv4.
 func unmapClient(p netip.Prefix) netip.Prefix {
 	if p.IsSingleIP() && p.Addr().Is4In6() {
 		return netip.PrefixFrom(p.Addr().Unmap(), 32)
@@ -63,6 +73,7 @@ func (s AccessSpec) destination(r *lvs.AccessRule) error {
 	if s.Service == "" {
 		return nil
 	}
+
 	if vip, err := netip.ParseAddr(s.Service); err == nil && vip.Zone() == "" {
 		r.VIP = vip.Unmap()
 	} else {
@@ -70,10 +81,12 @@ func (s AccessSpec) destination(r *lvs.AccessRule) error {
 		if err != nil || k.Mark != 0 {
 			return control.Invalid("service", "--service %s: expected tcp/VIP:PORT, udp/VIP:PORT, sctp/VIP:PORT or VIP", s.Service)
 		}
+
 		r.VIP = k.Addr.Addr()
 		r.Protocol = k.Protocol
 		r.Port = k.Addr.Port()
 	}
+
 	return nil
 }
 
@@ -92,6 +105,7 @@ func destinationText(r lvs.AccessRule) string {
 	case r.VIP.IsValid():
 		return r.VIP.String()
 	}
+
 	return ""
 }
 
@@ -113,6 +127,7 @@ func (s accessSet) add(all ...lvs.AccessRule) error {
 			return refused("rules", "too many access rules: expected at most %d", datapath.MaxAccessRules)
 		}
 	}
+
 	return nil
 }
 

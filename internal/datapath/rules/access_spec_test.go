@@ -4,6 +4,7 @@ import "testing"
 
 func TestMappedSource(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ source, service, want string }{
 		{"::ffff:203.0.113.7", "", "203.0.113.7/32"},
 		{"::ffff:203.0.113.7", "tcp/192.0.2.100:80", "203.0.113.7/32"},

@@ -39,6 +39,7 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 	if err != nil {
 		return r, err
 	}
+
 	switch {
 	case f.expires < 0 || f.expires > 0 && f.until != "":
 		return r, control.Invalid("expires", "--expires %v: expected a positive time, and no --until", f.expires)
@@ -49,6 +50,7 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 			return r, control.Invalid("expires", "--until %v", err)
 		}
 	}
+
 	return r, nil
 }
 
@@ -57,26 +59,32 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 func ReadAccess(name string, text io.Reader) ([]lvs.AccessRule, error) {
 	set := accessSet{}
 	now := time.Now()
+
 	plain, err := input.ReadRules(text)
 	if err != nil {
 		return nil, control.Invalid("rules", "%s: %v", name, err)
 	}
+
 	for number, line := range input.Lines(plain) {
 		if err := input.CheckLine(line); err != nil {
 			return nil, control.Invalid("rules", "%s:%d: %v", name, number, err)
 		}
+
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
+
 		r, err := parseAccess(line, now, shell.Split, savedWords)
 		if err != nil {
 			return nil, control.Invalid("rules", "%s:%d: %v", name, number, input.Explain(err, line))
 		}
+
 		if err := set.add(r); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", name, number, err)
 		}
 	}
+
 	return set.list(), nil
 }
 
@@ -91,6 +99,7 @@ func parseAccess(line string, now time.Time, split, fallback splitter) (lvs.Acce
 			return other, nil
 		}
 	}
+
 	return r, err
 }
 
@@ -99,18 +108,22 @@ func parseAccessWith(split splitter, line string, now time.Time) (lvs.AccessRule
 	set := pflag.NewFlagSet("acl add", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
 	f.AddTo(set)
+
 	words, err := split(line)
 	if err != nil {
 		return lvs.AccessRule{}, fmt.Errorf("%q: %w", line, err)
 	}
+
 	if err := set.Parse(words); err != nil {
 		return lvs.AccessRule{}, err
 	}
+
 	if set.NArg() > 2 {
 		return lvs.AccessRule{}, fmt.Errorf("%q: expected allow or deny and a source, but %q follows", line, set.Arg(2))
 	} else if set.NArg() < 2 {
 		return lvs.AccessRule{}, fmt.Errorf("%q: expected allow or deny and a source", line)
 	}
+
 	return f.Rule(set.Arg(0), set.Arg(1), now)
 }
 
@@ -124,9 +137,11 @@ func savedWords(line string) ([]string, error) {
 			words = append(words, part)
 		}
 	}
+
 	if strings.Count(line, `"`)%2 != 0 {
 		return nil, errors.New("a quotation mark is missing")
 	}
+
 	return words, nil
 }
 
@@ -136,6 +151,7 @@ func FormatAccess(r lvs.AccessRule) string {
 	if service := destinationText(r); service != "" {
 		words = append(words, "--service", service)
 	}
+
 	if r.Interface != "" {
 		words = append(words, "--in", r.Interface)
 	}
@@ -145,5 +161,6 @@ func FormatAccess(r lvs.AccessRule) string {
 	if r.Reason != "" {
 		words = append(words, "--reason", `"`+r.Reason+`"`)
 	}
+
 	return strings.Join(words, " ")
 }

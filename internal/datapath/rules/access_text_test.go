@@ -15,6 +15,7 @@ func TestAccessFileHasTheShellsWords(t *testing.T) {
 			t.Errorf("%s: got %v, %v; want the reason %s", rest, got, err, want)
 		}
 	}
+
 	for rest, want := range map[string]string{
 		`--reason 'a b`: "a quotation mark is missing", `--reason a b`: `but "b" follows`, "\\\n--service 192.0.2.1": "ends in a backslash",
 	} {

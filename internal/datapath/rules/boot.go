@@ -44,6 +44,7 @@ func (b *Boot) read(words []string) (taken bool, err error) {
 	default:
 		return false, nil
 	}
+
 	return true, nil
 }
 
@@ -85,21 +86,25 @@ func (v bootVIP) add() error {
 	if err != nil {
 		return fmt.Errorf("add %s to %s: %w", v.prefix, v.device, err)
 	}
+
 	address, err := netlink.ParseAddr(v.prefix.String())
 	if err != nil {
 		return err
 	}
+
 	if v.prefix.Addr().Is6() { // otherwise the host can't use it for the first second
 		address.Flags = unix.IFA_F_NODAD
 	}
+
 	if err := netlink.AddrAdd(link, address); err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("add %s to %s: %w", v.prefix, v.device, err)
 	}
+
 	return nil
 }
 
-// refreshDevices makes the data path notice VIPs that were just added to interfaces. Opening it for writing is enough for
-// that. It does nothing if no data path is loaded.
+// refreshDevices makes the data path notice VIPs that were just added to interfaces. Opening it for
+// writing is enough for that. It does nothing if no data path is loaded.
 func refreshDevices() error {
 	t, err := active.Open(true)
 	if errors.Is(err, datapath.ErrNotLoaded) {
@@ -108,5 +113,6 @@ func refreshDevices() error {
 	if err != nil {
 		return err
 	}
+
 	return t.Close()
 }

@@ -26,13 +26,17 @@ func SaveForBoot(status *datapath.Status, managed map[lvs.ServiceKey][]netip.Add
 		if err != nil {
 			return "", err
 		}
+
 		text := bytes.NewBufferString("\n# The data path\n" + loadLines(status) + "\n")
 		if err := save(text, manual); err != nil {
 			return "", err
 		}
+
 		if len(vips) > 0 {
-			fmt.Fprintf(text, "\n# VIPs on this machine's interfaces, when all else is in force\n%s\n", strings.Join(vips, "\n"))
+			fmt.Fprintf(text, "\n# VIPs on this machine's interfaces, when all else is in force\n%s\n",
+				strings.Join(vips, "\n"))
 		}
+
 		return text.String(), nil
 	})
 }
@@ -48,17 +52,21 @@ func loadLines(s *datapath.Status) string {
 		}
 		named[hook] += " --interface " + shell.Quote(InterfaceValue(i.Name))
 	}
+
 	if len(named) == 0 {
 		named[""] = ""
 	}
+
 	size := ""
 	if s.Capacity != datapath.DefaultConnections && s.Capacity != 0 {
 		size = fmt.Sprintf(" --connections %d", s.Capacity)
 	}
+
 	var lines strings.Builder
 	for _, hook := range slices.Sorted(maps.Keys(named)) {
 		lines.WriteString("datapath load" + named[hook] + size + hook + "\n")
 	}
+
 	return lines.String()
 }
 
@@ -86,8 +94,9 @@ type manualTable struct {
 	routers []netip.Addr // VIPs of virtual routers, which add them and set their standby state
 }
 
-// Services returns the services and servers that were added by hand. It leaves out the servers that the director manages,
-// and a service that the director manages unless it has a manually added server.
+// Services returns the services and servers that were added by hand. It leaves out the servers that
+// the director manages, and a service that the director manages unless it has a manually added
+// server.
 func (t *manualTable) Services() ([]lvs.ServiceState, error) {
 	all, err := t.savedTable.Services()
 	var manual []lvs.ServiceState
@@ -100,6 +109,7 @@ func (t *manualTable) Services() ([]lvs.ServiceState, error) {
 			manual = append(manual, s)
 		}
 	}
+
 	return manual, err
 }
 
@@ -116,22 +126,27 @@ func (t *manualTable) addresses() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	marks, err := t.Marks()
 	if err != nil {
 		return nil, err
 	}
+
 	vips := map[netip.Addr]bool{}
 	for _, s := range services {
 		vips[s.Addr.Addr()] = true
 	}
+
 	for _, m := range marks {
 		if m.Destination.IsSingleIP() {
 			vips[m.Destination.Addr()] = true
 		}
 	}
+
 	for _, vip := range t.routers {
 		delete(vips, vip)
 	}
+
 	return addressLines(vips)
 }
 
@@ -140,15 +155,18 @@ func addressLines(vips map[netip.Addr]bool) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
+
 	var lines []string
 	for _, link := range links {
 		if link.Attrs().Name == "lo" {
 			continue // a real server's, or the host's own
 		}
+
 		addresses, err := rtnl.Addresses(link, netlink.FAMILY_ALL)
 		if err != nil {
 			return nil, fmt.Errorf("list the addresses of %s: %w", link.Attrs().Name, err)
 		}
+
 		for _, a := range addresses {
 			ip, _ := netip.AddrFromSlice(a.IP)
 			if ones, bits := a.Mask.Size(); ones == bits && vips[ip.Unmap()] {
@@ -156,5 +174,6 @@ func addressLines(vips map[netip.Addr]bool) ([]string, error) {
 			}
 		}
 	}
+
 	return lines, nil
 }

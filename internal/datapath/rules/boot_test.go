@@ -21,16 +21,20 @@ ipvsadm -A -t 192.0.2.101:80 -s rr
 datapath vip 192.0.2.102 standby
 ip address add 192.0.2.101/32 dev eth0
 `
+
 	saved, err := ReadSaved("saved", strings.NewReader(text))
 	must.NoError(t, err)
+
 	want := []any{
 		"datapath load --interface eth0 --interface eth1", "realserver up --vip 192.0.2.100",
 		netip.MustParsePrefix("192.0.2.101/32"), "eth0",
 	}
+
 	got := []any{strings.Join(saved.Boot.Load[0], " "), strings.Join(saved.Boot.RealServer, " "), saved.Boot.vips[0].prefix, saved.Boot.vips[0].device}
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}
+
 	wantRest := "\n\n\n\nipvsadm -A -t 192.0.2.101:80 -s rr\ndatapath vip 192.0.2.102 standby\n\n"
 	if diff := cmp.Diff(wantRest, saved.Text().Text); diff != "" {
 		t.Errorf("what is left for drover restore (-want +got):\n%s", diff)
@@ -66,16 +70,20 @@ func TestTypedServices(t *testing.T) {
 		for _, server := range servers {
 			s.Destinations = append(s.Destinations, lvs.Destination{Addr: netip.MustParseAddrPort(server)})
 		}
+
 		return s
 	}
+
 	const ours, others = "192.0.2.11:80", "192.0.2.12:80"
 	table := servicesAlone{services: []lvs.ServiceState{service(1, ours), service(2, ours, others), service(3)}}
 	typed := manualTable{savedTable: table, managed: map[lvs.ServiceKey][]netip.AddrPort{
 		table.services[0].ServiceKey: {netip.MustParseAddrPort(ours)},
 		table.services[1].ServiceKey: {netip.MustParseAddrPort(ours)},
 	}}
+
 	got, err := typed.Services()
 	must.NoError(t, err)
+
 	want := []lvs.ServiceState{service(2, others), service(3)}
 	if diff := cmp.Diff(texts(want), texts(got)); diff != "" {
 		t.Errorf("typed services (-want +got):\n%s", diff)
@@ -91,6 +99,7 @@ func texts(services []lvs.ServiceState) []string {
 		}
 		all = append(all, line)
 	}
+
 	return all
 }
 

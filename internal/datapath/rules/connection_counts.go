@@ -35,6 +35,7 @@ func CountConnections(ctx context.Context, f ConnectionFilter) (ConnectionCounts
 	if err != nil {
 		return counts, err
 	}
+
 	clients := newTally[netip.Addr]()
 	servers := newTally[netip.AddrPort]()
 	count := func(c lvs.Connection) bool {
@@ -44,6 +45,7 @@ func CountConnections(ctx context.Context, f ConnectionFilter) (ConnectionCounts
 		servers.add(c.Destination)
 		return true
 	}
+
 	err = active.With(false, func(t active.Table) (err error) {
 		for next := uint32(0); ctx.Err() == nil; {
 			next, err = m.scan(t, next, count)
@@ -51,15 +53,19 @@ func CountConnections(ctx context.Context, f ConnectionFilter) (ConnectionCounts
 				return err
 			}
 		}
+
 		return ctx.Err()
 	})
+
 	counts.Clients = clients.top(m.limit)
 	counts.Servers = servers.top(m.limit)
 	counts.Margin = max(clients.margin, servers.margin)
+
 	return counts, err
 }
 
-// tallySize is the most addresses that are counted at a time when finding the clients or servers with the most connections.
+// tallySize is the most addresses that are counted at a time when finding the clients or servers
+// with the most connections.
 const tallySize = 50_000
 
 type address[A any] interface {
@@ -82,7 +88,9 @@ func (t *tally[A]) add(a A) {
 	if len(t.counts) <= tallySize {
 		return
 	}
+
 	t.margin++
+
 	for a, n := range t.counts {
 		if n == 1 {
 			delete(t.counts, a)
@@ -97,14 +105,18 @@ func (t *tally[A]) top(n int) []AddressCount {
 		address A
 		count   int
 	}
+
 	all := make([]entry, 0, len(t.counts))
 	for a, count := range t.counts {
 		all = append(all, entry{a, count})
 	}
+
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Or(b.count-a.count, a.address.Compare(b.address)) })
+
 	top := make([]AddressCount, min(n, len(all)))
 	for i := range top {
 		top[i] = AddressCount{all[i].address.String(), all[i].count}
 	}
+
 	return top
 }

@@ -52,18 +52,22 @@ func (f ConnectionFilter) matcher() (m matcher, err error) {
 	if m.limit < 1 || m.limit > maxPage {
 		return m, control.Invalid("limit", "limit %d: expected 1 to %d", f.Limit, maxPage)
 	}
+
 	states := []string{"UDP", stateTemplate}
 	for s := range lvs.State(lvs.TCPStates) {
 		states = append(states, lvs.StateName(lvs.TCP, s))
 	}
+
 	for _, s := range lvs.SCTPStates {
 		if name := lvs.StateName(lvs.SCTP, s); !slices.Contains(states, name) {
 			states = append(states, name)
 		}
 	}
+
 	if m.state != "" && !slices.Contains(states, m.state) {
 		return m, control.Invalid("state", "state %.40q: expected one of %s", f.State, strings.Join(states, ", "))
 	}
+
 	if f.Service != "" {
 		k, err := ParseService(f.Service)
 		if err != nil {
@@ -71,9 +75,11 @@ func (f ConnectionFilter) matcher() (m matcher, err error) {
 		}
 		m.service = &k
 	}
+
 	if m.client, err = matchEndpoint("client", f.Client); err != nil {
 		return m, err
 	}
+
 	m.server, err = matchEndpoint("server", f.Server)
 	return m, err
 }
@@ -82,15 +88,17 @@ func matchEndpoint(field, text string) (func(netip.AddrPort) bool, error) {
 	if one, err := netip.ParseAddrPort(text); err == nil {
 		return func(a netip.AddrPort) bool { return a == one }, nil
 	}
+
 	network, err := ParsePrefix(text)
 	if err != nil {
 		return nil, control.Invalid(field, "%s %.60q: expected ADDRESS, ADDRESS:PORT or ADDRESS/BITS", field, text)
 	}
+
 	return func(a netip.AddrPort) bool { return !network.IsValid() || network.Contains(a.Addr()) }, nil
 }
 
-// scan calls yield for each matching connection in one page of the connection table, which starts after the given slot. It
-// returns the slot after which the next page starts, or 0 at the end.
+// scan calls yield for each matching connection in one page of the connection table, which starts
+// after the given slot. It returns the slot after which the next page starts, or 0 at the end.
 func (m matcher) scan(t active.Table, after uint32, yield func(lvs.Connection) bool) (next uint32, err error) {
 	next, err = t.ScanConnections(datapath.Scan{After: after, Slots: slotsPerPage, Service: m.service}, func(c lvs.Connection) bool {
 		if (m.state == "" && !c.Template || m.state == stateOf(&c)) && m.client(c.Client) && m.server(c.Destination) {
@@ -98,9 +106,11 @@ func (m matcher) scan(t active.Table, after uint32, yield func(lvs.Connection) b
 		}
 		return true
 	})
+
 	if m.service != nil {
 		err = serviceError(*m.service, err)
 	}
+
 	return next, err
 }
 
@@ -110,7 +120,8 @@ type ConnectionQuery struct {
 	After uint32 `json:"after,omitempty"` // "next" of the page before
 }
 
-// A ConnectionPage is a part of the connection table. In a large table a page can be short or empty although more follow.
+// A ConnectionPage is a part of the connection table. In a large table a page can be short or empty
+// although more follow.
 type ConnectionPage struct {
 	Connections []Connection `json:"connections"`
 	Next        uint32       `json:"next,omitempty"` // "after" of the next page; absent on the last
@@ -136,6 +147,7 @@ func Connections(q ConnectionQuery) (ConnectionPage, error) {
 	if err != nil {
 		return page, err
 	}
+
 	page.Next, err = read(func(t active.Table) (uint32, error) {
 		return m.scan(t, q.After, func(c lvs.Connection) bool {
 			page.Connections = append(page.Connections, Connection{
@@ -144,5 +156,6 @@ func Connections(q ConnectionQuery) (ConnectionPage, error) {
 			return len(page.Connections) < m.limit
 		})
 	})
+
 	return page, err
 }

@@ -22,7 +22,13 @@ type Packet struct {
 }
 
 func (p Packet) query() (datapath.Query, error) {
-	q := datapath.Query{Protocol: protocols[p.Protocol], From: p.Source, To: p.Destination, Interface: p.Interface, Flags: p.Flags}
+	q := datapath.Query{
+		Protocol:  protocols[p.Protocol],
+		From:      p.Source,
+		To:        p.Destination,
+		Interface: p.Interface,
+		Flags:     p.Flags,
+	}
 	switch {
 	case q.Protocol == lvs.ProtocolNone:
 		return q, control.Invalid("protocol", "protocol %.40q: expected tcp, udp or sctp", p.Protocol)
@@ -37,6 +43,7 @@ func (p Packet) query() (datapath.Query, error) {
 			return q, refused("interface", "interface %q does not exist here", p.Interface)
 		}
 	}
+
 	return q, nil
 }
 
@@ -73,53 +80,71 @@ type Choice struct {
 	Inactive   uint32 `json:"inactive"`
 }
 
-// Explain runs the data path's programs on a copy of its state. While it runs, the copy takes as much memory as the original.
+// Explain runs the data path's programs on a copy of its state. While it runs, the copy takes as
+// much memory as the original.
 func Explain(p Packet) (Explanation, error) {
 	q, err := p.query()
 	if err != nil {
 		return Explanation{}, err
 	}
+
 	e, err := read(func(t active.Table) (*datapath.Explanation, error) { return t.Explain(q) })
 	if err != nil {
 		return Explanation{}, err
 	}
+
 	return explanationOf(q, e), nil
 }
 
 func explanationOf(q datapath.Query, e *datapath.Explanation) Explanation {
 	row := Explanation{
-		Interface: e.Interface, Verdict: e.Outcome.Verdict, Outcome: e.Outcome.Name, Help: e.Outcome.Help, Mark: e.Mark,
-		Known: e.Existing != nil, Device: e.Device, Frame: e.Frame, Headers: frameText(e.Frame),
-		Packet: fmt.Sprintf("%s %s > %s", q.Protocol, q.From, q.To), Connection: "none",
-		Advice: advice[e.Outcome.Verdict+" "+e.Outcome.Name],
+		Interface:  e.Interface,
+		Verdict:    e.Outcome.Verdict,
+		Outcome:    e.Outcome.Name,
+		Help:       e.Outcome.Help,
+		Mark:       e.Mark,
+		Known:      e.Existing != nil,
+		Device:     e.Device,
+		Frame:      e.Frame,
+		Headers:    frameText(e.Frame),
+		Packet:     fmt.Sprintf("%s %s > %s", q.Protocol, q.From, q.To),
+		Connection: "none",
+		Advice:     advice[e.Outcome.Verdict+" "+e.Outcome.Name],
 	}
+
 	if q.Protocol == lvs.SCTP {
 		row.Advice = strings.Replace(row.Advice, "a reset", "an ABORT or an ICMP error", 1) // the latter without the module sctp
 	}
 	if e.Device != "lo" && bytes.HasPrefix(e.Frame, make([]byte, 6)) {
 		row.Advice = "the next hop's MAC address is unknown, so the packet waits for it"
 	}
+
 	if c := e.Existing; c != nil {
 		row.Connection = fmt.Sprintf("known, %s, to %s", lvs.StateName(c.Protocol, c.State), serverSide(c))
 	} else if e.Created != nil {
 		row.Connection = fmt.Sprintf("none: it opens one, to %s", serverSide(e.Created))
 	}
+
 	if e.Service != nil {
 		row.Service = e.Service.Text()
 		row.Scheduler = e.Service.Scheduler
 	}
+
 	for _, r := range e.Marks {
 		row.MarkRules = append(row.MarkRules, FormatMark(r))
 	}
+
 	if e.Access != nil {
 		row.Access = FormatAccess(*e.Access)
 	}
 	if e.Chosen.IsValid() {
 		row.Server = e.Chosen.String()
 	}
+
 	for _, c := range e.Choices {
 		row.Choices = append(row.Choices, Choice{c.Addr.String(), c.Weight, c.Why, c.Forwarding.String(), c.ActiveConns, c.InactConns})
 	}
+
 	return row
 }
 

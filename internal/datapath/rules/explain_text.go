@@ -53,5 +53,6 @@ func frameText(frame []byte) string {
 			words = append(words, "ICMPv6 "+l.TypeCode.String())
 		}
 	}
+
 	return strings.Join(words, ", ")
 }

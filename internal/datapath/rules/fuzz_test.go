@@ -9,6 +9,7 @@ import (
 func FuzzReadSaved(f *testing.F) {
 	f.Add("# saved\ripvsadm -A -t 192.0.2.1:80 -s rr\racl add deny 203.0.113.7 --reason \"a b\"\r")
 	f.Add("mark add --mark 1 --src 192.0.2.0/24\ndatapath vip 192.0.2.1 standby\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		saved, err := ReadSaved("f", strings.NewReader(text))
 		if err != nil {

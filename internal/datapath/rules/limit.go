@@ -25,10 +25,12 @@ func ParseLimit(rate string, burst uint32) (Limit, error) {
 	if rate == "off" {
 		return Limit{}, nil
 	}
+
 	n, err := strconv.ParseUint(strings.TrimSuffix(rate, "/s"), 10, 32)
 	if err != nil || n == 0 || n > maxRate || burst > maxRate {
 		return Limit{}, control.Invalid("rate", "--rate %q --burst %d: expected N/s and B up to 1,000,000, or --rate off", rate, burst)
 	}
+
 	return Limit{uint32(n), cmp.Or(burst, uint32(n))}, nil
 }
 
@@ -43,5 +45,6 @@ func SetLimit(l Limit) (Limit, error) {
 	case l.Rate == 0 || l.Burst == 0:
 		l.Burst = l.Rate
 	}
+
 	return l, active.With(true, func(t active.Table) error { return t.SetAccessLimit(lvs.AccessLimit(l)) })
 }

@@ -14,8 +14,16 @@ func documentation(n int) netip.Addr {
 }
 
 func TestReadingStopsAtTheLimit(t *testing.T) {
-	saved := func(r io.Reader) error { _, err := ReadSaved("f", r); return err }
-	access := func(r io.Reader) error { _, err := ReadAccess("f", r); return err }
+	saved := func(r io.Reader) error {
+		_, err := ReadSaved("f", r)
+		return err
+	}
+
+	access := func(r io.Reader) error {
+		_, err := ReadAccess("f", r)
+		return err
+	}
+
 	for _, row := range []struct {
 		name   string
 		read   func(io.Reader) error
@@ -32,10 +40,12 @@ func TestReadingStopsAtTheLimit(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			var text strings.Builder
 			for i := range row.lines + 10 {
 				fmt.Fprintf(&text, row.format+"\n", documentation(i+1))
 			}
+
 			err := row.read(strings.NewReader(text.String()))
 			if want := fmt.Sprintf("f:%d: %s", row.lines, row.want); fmt.Sprint(err) != want {
 				t.Errorf("%v, want %s", err, want)
@@ -58,6 +68,7 @@ func TestTallyInAFlood(t *testing.T) {
 			t.Fatalf("it remembers %d addresses", len(tally.counts))
 		}
 	}
+
 	top := tally.top(1)[0]
 	missed := flood/each - top.Connections
 	if top.Address != heavy.String() || missed < 0 || missed > tally.margin || tally.margin > 4 {

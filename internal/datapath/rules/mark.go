@@ -32,13 +32,19 @@ type MarkRule struct {
 
 func markSpec(r lvs.MarkRule) MarkSpec {
 	s := MarkSpec{
-		Mark: &r.Value, Mask: &r.Mask, Protocol: protocolText(r.Protocol), Interface: r.Interface,
-		Destination: prefixText(r.Destination), Ports: r.Ports.String(),
-		Source: prefixText(r.Source), SourcePorts: r.SourcePorts.String(),
+		Mark:        &r.Value,
+		Mask:        &r.Mask,
+		Protocol:    protocolText(r.Protocol),
+		Interface:   r.Interface,
+		Destination: prefixText(r.Destination),
+		Ports:       r.Ports.String(),
+		Source:      prefixText(r.Source),
+		SourcePorts: r.SourcePorts.String(),
 	}
 	if s.Source == "" && s.Destination == "" {
 		s.Family = r.Only
 	}
+
 	return s
 }
 
@@ -46,33 +52,42 @@ func (s MarkSpec) rule() (r lvs.MarkRule, err error) {
 	if s.Mark == nil { // 0 would clear the marks of earlier rules
 		return r, control.Invalid("mark", "mark is missing: expected a number of 32 bits")
 	}
+
 	r = lvs.MarkRule{Value: *s.Mark, Mask: math.MaxUint32, Only: s.Family, Interface: s.Interface}
 	if s.Mask != nil {
 		r.Mask = *s.Mask
 	}
+
 	var ok bool
 	r.Protocol, ok = protocols[s.Protocol]
 	if !ok {
 		return r, control.Invalid("protocol", "--proto %s: expected tcp, udp or sctp", s.Protocol)
 	}
+
 	if s.Family != 0 && s.Family != lvs.IPv4 && s.Family != lvs.IPv6 {
 		return r, control.Invalid("family", "--family %d: expected 4 or 6", s.Family)
 	}
+
 	if r.Destination, err = ParsePrefix(s.Destination); err != nil {
 		return r, control.Invalid("destination", "--dst %s: expected ADDRESS or ADDRESS/BITS", s.Destination)
 	}
+
 	if r.Source, err = ParsePrefix(s.Source); err != nil {
 		return r, control.Invalid("source", "--src %s: expected ADDRESS or ADDRESS/BITS", s.Source)
 	}
+
 	if r.Ports, err = parsePorts(s.Ports); err != nil {
 		return r, control.Invalid("ports", "--dport: %v", err)
 	}
+
 	if r.SourcePorts, err = parsePorts(s.SourcePorts); err != nil {
 		return r, control.Invalid("source_ports", "--sport: %v", err)
 	}
+
 	if err := r.Check(); err != nil {
 		return r, control.Invalid("family", "%v", err)
 	}
+
 	return r, nil
 }
 
@@ -114,6 +129,7 @@ func AddMarks(n NewMarks) (Count, error) {
 	if err != nil {
 		return Count{}, err
 	}
+
 	return changeMarks(func(all []lvs.MarkRule) ([]lvs.MarkRule, error) {
 		at := cmp.Or(n.At, len(all)+1)
 		if at < 1 || at > len(all)+1 {
@@ -133,6 +149,7 @@ func DeleteMark(n MarkNumber) (Count, error) {
 	if n.Number < 1 {
 		return Count{}, control.Invalid("number", "number %d: expected the number of a rule, from 1", n.Number)
 	}
+
 	return changeMarks(func(all []lvs.MarkRule) ([]lvs.MarkRule, error) {
 		if n.Number > len(all) {
 			return nil, control.NotFound("number", "there are only %d rules", len(all))
@@ -152,12 +169,15 @@ func changeMarks(change func([]lvs.MarkRule) ([]lvs.MarkRule, error)) (Count, er
 		if err != nil {
 			return Count{}, err
 		}
+
 		if all, err = change(all); err != nil {
 			return Count{}, err
 		}
+
 		if err := t.CheckMarks(all); err != nil {
 			return Count{}, refused("rules", "%v", err)
 		}
+
 		return Count{len(all)}, t.SetMarks(all)
 	})
 }

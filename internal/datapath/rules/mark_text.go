@@ -36,14 +36,17 @@ func (f *MarkFlags) Rule() (lvs.MarkRule, error) {
 	if err != nil {
 		return lvs.MarkRule{}, control.Invalid("mark", "%v", err)
 	}
+
 	family, ok := map[string]lvs.Family{"": 0, "4": lvs.IPv4, "6": lvs.IPv6}[f.family]
 	if !ok {
 		return lvs.MarkRule{}, control.Invalid("family", "--family %s: expected 4 or 6", f.family)
 	}
+
 	spec := f.spec
 	spec.Mark = &value
 	spec.Mask = &mask
 	spec.Family = family
+
 	return spec.rule()
 }
 
@@ -58,6 +61,7 @@ func parseMark(text string) (value, mask uint32, err error) {
 	if err != nil {
 		return 0, 0, fmt.Errorf("--mark %q: expected N or N/MASK, 32 bits", text)
 	}
+
 	return uint32(v), uint32(m), nil
 }
 
@@ -75,6 +79,7 @@ func FormatMark(r lvs.MarkRule) string {
 	if r.Only != 0 && !r.Destination.IsValid() && !r.Source.IsValid() {
 		words = append(words, "--family", fmt.Sprint(uint8(r.Only)))
 	}
+
 	for _, w := range []struct{ flag, value string }{
 		{"--proto", protocolText(r.Protocol)},
 		{"--dst", prefixText(r.Destination)},
@@ -87,5 +92,6 @@ func FormatMark(r lvs.MarkRule) string {
 			words = append(words, w.flag, w.value)
 		}
 	}
+
 	return strings.Join(words, " ")
 }

@@ -43,6 +43,7 @@ func (n ServerName) Parse() (lvs.ServiceKey, netip.AddrPort, error) {
 	if err != nil {
 		return k, netip.AddrPort{}, err
 	}
+
 	addr, err := netip.ParseAddrPort(n.Server)
 	if alone, errAlone := netip.ParseAddr(n.Server); errAlone == nil && k.Mark != 0 { // a mark's servers seldom have a port
 		addr = netip.AddrPortFrom(alone, 0)
@@ -51,6 +52,7 @@ func (n ServerName) Parse() (lvs.ServiceKey, netip.AddrPort, error) {
 	if err != nil || addr.Addr().Zone() != "" {
 		return k, addr, control.Invalid("server", "server %q: expected RIP:PORT, or [RIP]:PORT for IPv6", n.Server)
 	}
+
 	return k, addr, nil
 }
 
@@ -62,13 +64,16 @@ func ParsePrefix(text string) (netip.Prefix, error) {
 	if text == "" {
 		return netip.Prefix{}, nil
 	}
+
 	if p, err := netip.ParsePrefix(text); err == nil {
 		return p.Masked(), nil
 	}
+
 	a, err := netip.ParseAddr(text)
 	if err != nil || a.Zone() != "" {
 		return netip.Prefix{}, fmt.Errorf("prefix %q", text)
 	}
+
 	return netip.PrefixFrom(a, a.BitLen()), nil
 }
 
@@ -87,5 +92,6 @@ func prefixText(p netip.Prefix) string {
 	case p.IsSingleIP():
 		return p.Addr().String()
 	}
+
 	return p.String()
 }

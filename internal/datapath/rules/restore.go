@@ -27,6 +27,7 @@ func Restore(text SavedText) error {
 	if s.Empty() {
 		return ErrNoRules
 	}
+
 	return active.With(true, func(t active.Table) error {
 		r := &restoration{table: t, saved: s}
 		err := r.run(s.lines)
@@ -38,6 +39,7 @@ func Restore(text SavedText) error {
 		if errors.Is(err, lvs.ErrMemory) {
 			return refused("text", "%v", err)
 		}
+
 		return err
 	})
 }
@@ -59,15 +61,18 @@ func (r *restoration) run(lines []savedLine) error {
 	if err := r.table.Begin(); err != nil {
 		return err
 	}
+
 	for _, kind := range savedSections {
 		if err := kind.reset(r); err != nil {
 			return err
 		}
 	}
+
 	for _, line := range lines {
 		if err := line.apply(r); err != nil {
 			return r.saved.errorAt(line.number, err)
 		}
 	}
+
 	return r.table.Commit()
 }

@@ -35,6 +35,7 @@ func TestRestoreNamesTheLineThatNeedsBPF(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		err = (&restoration{table: withoutRules{}, saved: s}).run(s.lines)
 		if !errors.Is(err, errNeedsBPF) || !strings.HasPrefix(err.Error(), "f:2: ") {
 			t.Errorf("%s: got %v, want a NeedsBPFError for f:2", line, err)

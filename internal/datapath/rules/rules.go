@@ -41,10 +41,12 @@ func inRequest(path string, err error) error {
 	if !ok {
 		return err
 	}
+
 	message := e.Message
 	if end := strings.IndexAny(message, " :"); strings.HasPrefix(message, "--") && end > 0 {
 		message = e.Field + message[end:]
 	}
+
 	return control.Refuse(e.Status, message).At(path + e.Field)
 }
 
@@ -56,6 +58,7 @@ func parseRules[Spec, Rule any](specs []Spec, parse func(Spec) (Rule, error)) (a
 			return nil, inRequest(fmt.Sprintf("rules[%d].", i), err)
 		}
 	}
+
 	return all, nil
 }
 

@@ -28,14 +28,17 @@ type SavedText struct {
 	Name string `json:"name,omitempty"` // what error messages call the text
 }
 
-// Save returns the data path's whole configuration, as "drover save" prints it. If none is loaded, it returns the defaults.
+// Save returns the data path's whole configuration, as "drover save" prints it. If none is loaded,
+// it returns the defaults.
 func Save() (SavedText, error) {
 	var text strings.Builder
+
 	// Take the lock, so that all sections show the same state.
 	err := active.With(true, func(t active.Table) error { return saveMarked(&text, t) })
 	if errors.Is(err, datapath.ErrNotLoaded) {
 		err = saveMarked(&text, datapath.EmptyTable{})
 	}
+
 	return SavedText{Text: text.String()}, err
 }
 
@@ -54,6 +57,7 @@ func save(w io.Writer, t savedTable) error {
 	if _, err := io.WriteString(w, savedHeading); err != nil {
 		return err
 	}
+
 	for _, kind := range savedSections {
 		lines, err := kind.lines(t)
 		if err != nil {
@@ -62,14 +66,17 @@ func save(w io.Writer, t savedTable) error {
 		if len(lines) == 0 {
 			continue
 		}
+
 		if _, err := fmt.Fprintf(w, "\n# %s\n", kind.title()); err != nil {
 			return err
 		}
+
 		for _, line := range lines {
 			if _, err := fmt.Fprintln(w, kind.command(), line); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }

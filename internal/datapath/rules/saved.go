@@ -26,8 +26,8 @@ type savedSection interface {
 // savedSections lists the sections in the order in which they are saved. A section refers only to earlier ones.
 var savedSections = []savedSection{savedServices{}, savedServiceTimeouts{}, savedTunes{}, savedMarks{}, savedAccess{}, savedStandby{}}
 
-// savedTable is the source from which "drover save" reads the configuration: a datapath.Table, or a datapath.EmptyTable if
-// no data path is loaded.
+// savedTable is the source from which "drover save" reads the configuration: a datapath.Table, or a
+// datapath.EmptyTable if no data path is loaded.
 type savedTable interface {
 	Services() ([]lvs.ServiceState, error)
 	Timeouts() (lvs.Timeouts, error)
@@ -52,10 +52,12 @@ func (savedServices) lines(t savedTable) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lines []string
 	for i := range services {
 		lines = append(lines, ipvsadm.Rules(&services[i])...)
 	}
+
 	timeouts, err := t.Timeouts()
 	return append(lines, ipvsadm.TimeoutsRule(timeouts)), err
 }
@@ -73,6 +75,7 @@ func (savedServices) read(s *Saved, words []string) (func(*restoration) error, e
 	case rule.AddsServer():
 		err = countUpTo(&s.servers, lvs.MaxTotalServers, "servers")
 	}
+
 	return func(r *restoration) error { return rule.Apply(r.table) }, err
 }
 
@@ -87,16 +90,19 @@ func (savedServiceTimeouts) lines(t savedTable) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lines []string
 	for _, s := range services {
 		own, err := t.ServiceTimeouts(s.ServiceKey)
 		if err != nil {
 			return nil, err
 		}
+
 		if words := FormatTimeouts(timeoutsOf(s.Text(), own)); words != "" {
 			lines = append(lines, "set "+s.Text()+" "+words)
 		}
 	}
+
 	return lines, nil
 }
 
@@ -106,10 +112,12 @@ func (savedServiceTimeouts) read(_ *Saved, words []string) (func(*restoration) e
 	if len(words) < 4 || words[0] != "set" || len(words)%2 != 0 {
 		return nil, errors.New("expected timeouts set SERVICE, and pairs of --STATE TIME")
 	}
+
 	key, err := lvs.ParseServiceKey(words[1])
 	if err != nil {
 		return nil, err
 	}
+
 	var timeouts lvs.ServiceTimeouts
 	for i := 2; i < len(words); i += 2 {
 		if len(words[i]) < 3 || words[i][:2] != "--" {
@@ -119,6 +127,7 @@ func (savedServiceTimeouts) read(_ *Saved, words []string) (func(*restoration) e
 			return nil, err
 		}
 	}
+
 	return func(r *restoration) error { return r.table.SetServiceTimeouts(key, timeouts) }, nil
 }
 
@@ -136,6 +145,7 @@ func (savedTunes) lines(t savedTable) ([]string, error) {
 			lines = append(lines, fmt.Sprintf("set %s %d", tune.Name, tune.SavedValue()))
 		}
 	}
+
 	return lines, nil
 }
 

@@ -20,14 +20,17 @@ func (savedAccess) lines(t savedTable) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lines []string
 	for _, r := range rules {
 		lines = append(lines, "add "+FormatAccess(r))
 	}
+
 	limit, err := t.AccessLimit()
 	if limit.Rate > 0 {
 		lines = append(lines, fmt.Sprintf("limit --rate %d/s --burst %d", limit.Rate, limit.Burst))
 	}
+
 	return lines, err
 }
 
@@ -39,6 +42,7 @@ func (savedAccess) reset(r *restoration) error {
 	if err != nil {
 		return refused("text", "%v", err)
 	}
+
 	r.after = append(r.after, set, func() error { return r.table.SetAccessLimit(lvs.AccessLimit(r.limit)) })
 	return nil
 }
@@ -53,11 +57,13 @@ func (savedAccess) read(s *Saved, words []string) (func(*restoration) error, err
 		s.interfaces[rule.Interface] = true
 		return nil, s.access.add(rule)
 	}
+
 	var rate string
 	var burst uint32
 	if _, err := fmt.Sscanf(line, "limit --rate %s --burst %d", &rate, &burst); err != nil {
 		return nil, fmt.Errorf("expected acl add ... or acl limit --rate N/s --burst B")
 	}
+
 	limit, err := ParseLimit(rate, burst)
 	return func(r *restoration) error {
 		r.limit = limit

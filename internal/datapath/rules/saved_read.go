@@ -47,14 +47,17 @@ func ReadSaved(name string, text io.Reader) (*Saved, error) {
 		return nil, control.Invalid("text", "%s: %v", cmp.Or(name, "the text"), err)
 	}
 	if cutOff(plain) {
-		return nil, control.Invalid("text", "%s is cut off: copy it again, or add the line %q if it is complete", cmp.Or(name, "the text"), savedEnd)
+		return nil, control.Invalid("text", "%s is cut off: copy it again, or add the line %q if it is complete",
+			cmp.Or(name, "the text"), savedEnd)
 	}
+
 	for number, line := range input.Lines(plain) {
 		if err := s.readLine(number, line); err != nil {
 			return nil, s.errorAt(number, input.Explain(err, line))
 		}
 		s.text.WriteByte('\n')
 	}
+
 	return s, nil
 }
 
@@ -68,6 +71,7 @@ func cutOff(text string) (open bool) {
 			open = false
 		}
 	}
+
 	return open
 }
 
@@ -87,28 +91,35 @@ func (s *Saved) readLine(number int, line string) error {
 	if err := input.CheckLine(line); err != nil {
 		return err
 	}
+
 	words := strings.Fields(line)
 	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 		return nil
 	}
+
 	hasBareName := oddName.MatchString(line) && !quotedName.MatchString(line)
 	if typed, err := shell.Split(line); err == nil && words[0] != "acl" && !hasBareName { // acl splits its own lines
 		words = typed
 	}
+
 	if taken, err := s.Boot.read(words); taken {
 		return err
 	}
+
 	kind, err := sectionOf(words[0])
 	if err != nil {
 		return err
 	}
+
 	apply, err := kind.read(s, words[1:])
 	if apply != nil {
 		s.lines = append(s.lines, savedLine{number, apply})
 	}
+
 	if s.firstAccess == 0 && len(s.access) > 0 {
 		s.firstAccess = number
 	}
+
 	s.rules++
 	s.text.WriteString(line)
 	return err
@@ -118,15 +129,18 @@ func (s *Saved) readLine(number int, line string) error {
 func (s *Saved) errorAt(number int, err error) error {
 	place := "line "
 	status := http.StatusBadRequest
+
 	if s.name != "" {
 		place = s.name + ":"
 	}
 	if needsBPF(err) { // the API has a code of its own for it
 		return fmt.Errorf("%s%d: %w", place, number, err)
 	}
+
 	if e, ok := errors.AsType[*control.Error](err); ok {
 		status = e.Status
 	}
+
 	return control.Refuse(status, fmt.Sprintf("%s%d: %v", place, number, err)).At("text")
 }
 
@@ -144,9 +158,11 @@ func sectionOf(word string) (savedSection, error) {
 		}
 		known = append(known, kind.command())
 	}
+
 	if word == "-A" {
 		return nil, errors.New(`this is a rule of ipvsadm-save: use "drover ipvsadm -R"`)
 	}
+
 	return nil, fmt.Errorf("%q: expected one of %s", word, strings.Join(known, ", "))
 }
 

@@ -13,6 +13,7 @@ import (
 func TestSCTPMessages(t *testing.T) {
 	k, err := ParseService("sctp/192.0.2.100:3868")
 	must.NoError(t, err)
+
 	_, known := ConnectionFilter{State: "c-echoed"}.matcher()
 	_, unknown := ConnectionFilter{State: "open"}.matcher()
 	advise := func(p lvs.Protocol) string {

@@ -29,9 +29,18 @@ type ServerSpec struct {
 }
 
 var (
-	forwardings = map[string]lvs.Forwarding{"Route": lvs.DirectRoute, "Masq": lvs.Masquerade, "FullNat": lvs.FullNAT, "Tunnel": lvs.Tunnel}
-	tunnels     = map[string]lvs.TunnelType{"ipip": lvs.IPIP, "gue": lvs.GUE, "gre": lvs.GRE}
-	checksums   = map[string]lvs.TunnelFlags{"": lvs.TunnelNoChecksum, "csum": lvs.TunnelChecksum, "remcsum": lvs.TunnelRemoteChecksum}
+	forwardings = map[string]lvs.Forwarding{
+		"Route":   lvs.DirectRoute,
+		"Masq":    lvs.Masquerade,
+		"FullNat": lvs.FullNAT,
+		"Tunnel":  lvs.Tunnel,
+	}
+	tunnels   = map[string]lvs.TunnelType{"ipip": lvs.IPIP, "gue": lvs.GUE, "gre": lvs.GRE}
+	checksums = map[string]lvs.TunnelFlags{
+		"":        lvs.TunnelNoChecksum,
+		"csum":    lvs.TunnelChecksum,
+		"remcsum": lvs.TunnelRemoteChecksum,
+	}
 )
 
 func nameOf[T comparable](names map[string]T, value T) string {
@@ -50,6 +59,7 @@ func serverSettings(d *lvs.Destination) ServerSettings {
 		s.TunnelPort = d.TunnelPort
 		s.TunnelChecksum = nameOf(checksums, d.TunnelFlags)
 	}
+
 	return s
 }
 
@@ -66,8 +76,10 @@ func (s ServerSettings) destination(k lvs.ServiceKey, addr netip.AddrPort) (lvs.
 	case s.Lower > s.Upper:
 		return d, control.Invalid("lower_threshold", "lower_threshold %d: expected at most upper_threshold", s.Lower)
 	case k.Mark == 0 && !forwarding.Translates() && addr.Port() != k.Addr.Port():
-		return d, control.Invalid("server", "server %s: expected port %d, because only Masq and FullNat can change the port", addr, k.Addr.Port())
+		return d, control.Invalid("server", "server %s: expected port %d, because only Masq and FullNat can change the port",
+			addr, k.Addr.Port())
 	}
+
 	err := s.readTunnel(&d)
 	return d, err
 }
@@ -81,11 +93,14 @@ func (s ServerSettings) readTunnel(d *lvs.Destination) error {
 	case (kind == lvs.GUE) != (s.TunnelPort != 0):
 		return control.Invalid("tunnel_port", "tunnel_port: gue needs one, and other tunnels have none")
 	case !knownSum, kind == lvs.IPIP && sum != lvs.TunnelNoChecksum, kind == lvs.GRE && sum == lvs.TunnelRemoteChecksum:
-		return control.Invalid("tunnel_checksum", "tunnel_checksum %.40q: expected csum with gue or gre, or remcsum with gue", s.TunnelChecksum)
+		return control.Invalid("tunnel_checksum", "tunnel_checksum %.40q: expected csum with gue or gre, or remcsum with gue",
+			s.TunnelChecksum)
 	}
+
 	d.TunnelType = kind
 	d.TunnelPort = s.TunnelPort
 	d.TunnelFlags = sum
+
 	return nil
 }
 
@@ -95,10 +110,12 @@ func SetServer(spec ServerSpec) error {
 	if err != nil {
 		return err
 	}
+
 	d, err := spec.destination(k, addr)
 	if err != nil {
 		return err
 	}
+
 	return changeService(k, func(t active.Table) error {
 		if err := t.EditDestination(k, d); !errors.Is(err, lvs.ErrNoDestination) {
 			return err

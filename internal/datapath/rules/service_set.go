@@ -35,13 +35,20 @@ const longestPersistence = 31 * 24 * 60 * 60
 
 func serviceSpec(s *lvs.Service) ServiceSpec {
 	spec := ServiceSpec{
-		ServiceName: ServiceName{s.Text()}, Scheduler: s.Scheduler, Persistence: uint32(s.Timeout / time.Second),
-		Fallback: s.Flags&lvs.SchedFlag1 != 0, HashPort: s.Flags&lvs.SchedFlag2 != 0, OnePacket: s.Flags&lvs.OnePacket != 0,
-		SynProxy: s.Flags&lvs.SynProxy != 0, ProxyProtocol: s.Flags&lvs.ProxyProtocol != 0,
+		ServiceName:   ServiceName{s.Text()},
+		Scheduler:     s.Scheduler,
+		Persistence:   uint32(s.Timeout / time.Second),
+		Fallback:      s.Flags&lvs.SchedFlag1 != 0,
+		HashPort:      s.Flags&lvs.SchedFlag2 != 0,
+		OnePacket:     s.Flags&lvs.OnePacket != 0,
+		SynProxy:      s.Flags&lvs.SynProxy != 0,
+		ProxyProtocol: s.Flags&lvs.ProxyProtocol != 0,
 	}
+
 	for _, a := range s.Local.All() {
 		spec.LocalAddresses = append(spec.LocalAddresses, a.String())
 	}
+
 	switch {
 	case spec.Persistence == 0:
 	case s.Family == lvs.IPv6:
@@ -49,6 +56,7 @@ func serviceSpec(s *lvs.Service) ServiceSpec {
 	case s.Netmask.IsValid():
 		spec.Netmask = s.Netmask.String()
 	}
+
 	return spec
 }
 
@@ -59,9 +67,11 @@ func (spec ServiceSpec) service() (lvs.Service, error) {
 	case err != nil:
 		return s, err
 	case !schedule.Known(spec.Scheduler):
-		return s, control.Invalid("scheduler", "scheduler %.40q: expected one of %s", spec.Scheduler, strings.Join(schedule.Names(), ", "))
+		return s, control.Invalid("scheduler", "scheduler %.40q: expected one of %s",
+			spec.Scheduler, strings.Join(schedule.Names(), ", "))
 	case spec.Persistence > longestPersistence:
-		return s, control.Invalid("persistence_seconds", "persistence_seconds %d: expected at most %d", spec.Persistence, longestPersistence)
+		return s, control.Invalid("persistence_seconds", "persistence_seconds %d: expected at most %d",
+			spec.Persistence, longestPersistence)
 	case spec.Persistence == 0 && k.Mark == 0 && k.Addr.Port() == 0:
 		return s, control.Invalid("persistence_seconds", "a service of all ports needs persistence_seconds")
 	case spec.OnePacket && k.Mark == 0 && k.Protocol != lvs.UDP:
@@ -73,6 +83,7 @@ func (spec ServiceSpec) service() (lvs.Service, error) {
 	case len(spec.LocalAddresses) > lvs.MaxLocalAddresses:
 		return s, control.Invalid("local_addresses", "local_addresses: expected at most %d", lvs.MaxLocalAddresses)
 	}
+
 	for _, text := range spec.LocalAddresses {
 		a, err := lvs.ParseLocalAddress(text)
 		if err != nil {
@@ -80,6 +91,7 @@ func (spec ServiceSpec) service() (lvs.Service, error) {
 		}
 		s.Local = s.Local.With(a)
 	}
+
 	for flag, on := range map[lvs.ServiceFlags]bool{
 		lvs.Persistent: spec.Persistence > 0, lvs.OnePacket: spec.OnePacket, lvs.SchedFlag1: spec.Fallback, lvs.SchedFlag2: spec.HashPort,
 		lvs.SynProxy: spec.SynProxy, lvs.ProxyProtocol: spec.ProxyProtocol,
@@ -88,6 +100,7 @@ func (spec ServiceSpec) service() (lvs.Service, error) {
 			s.Flags |= flag
 		}
 	}
+
 	err = readNetmask(&s, spec.Netmask)
 	return s, err
 }
@@ -104,6 +117,7 @@ func readNetmask(s *lvs.Service, text string) (err error) {
 			return control.Invalid("netmask", "netmask %.40q: expected one such as 255.255.255.0", text)
 		}
 	}
+
 	return nil
 }
 
@@ -113,13 +127,16 @@ func SetService(spec ServiceSpec) error {
 	if err != nil {
 		return err
 	}
+
 	return changeService(s.ServiceKey, func(t active.Table) error {
 		if err := t.AddService(s); !errors.Is(err, lvs.ErrServiceExists) {
 			return err
 		}
+
 		if old, err := t.StagedService(s.ServiceKey); err == nil { // otherwise EditService reports the error
 			s.Flags |= old.Flags & lvs.ECMP // only the director sets it
 		}
+
 		return t.EditService(s)
 	})
 }

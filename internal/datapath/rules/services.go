@@ -54,39 +54,47 @@ func Services(f ServiceFilter) ([]Service, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		s, err := read(func(t active.Table) (lvs.ServiceState, error) { return t.Service(k) })
 		if err != nil {
 			return nil, serviceError(k, err)
 		}
+
 		return []Service{serviceOf(&s)}, nil
 	}
+
 	states, err := read(active.Table.Services)
 	if errors.Is(err, datapath.ErrNotLoaded) {
 		err = nil
 	}
+
 	all := make([]Service, len(states))
 	for i := range states {
 		all[i] = serviceOf(&states[i])
 	}
+
 	return all, err
 }
 
 func serviceOf(state *lvs.ServiceState) Service {
 	s := Service{serviceSpec(&state.Service), loadOf(state.Stats, 0, 0), make([]Server, len(state.Destinations))}
 	slices.SortFunc(state.Destinations, func(a, b lvs.Destination) int { return a.Addr.Compare(b.Addr) })
+
 	for i, d := range state.Destinations {
 		s.Servers[i] = Server{d.Addr.String(), serverSettings(&d), d.Drain, loadOf(d.Stats, d.ActiveConns, d.InactConns)}
 		s.Active += d.ActiveConns
 		s.Inactive += d.InactConns
 	}
+
 	return s
 }
 
 func loadOf(s lvs.Stats, active, inactive uint32) Load {
 	return Load{
-		Active: active, Inactive: inactive,
-		Total: Traffic{s.Conns, s.InPkts, s.OutPkts, s.InBytes, s.OutBytes},
-		Rate:  Traffic{s.Rate.CPS, s.Rate.InPPS, s.Rate.OutPPS, s.Rate.InBPS, s.Rate.OutBPS},
+		Active:   active,
+		Inactive: inactive,
+		Total:    Traffic{s.Conns, s.InPkts, s.OutPkts, s.InBytes, s.OutBytes},
+		Rate:     Traffic{s.Rate.CPS, s.Rate.InPPS, s.Rate.OutPPS, s.Rate.InBPS, s.Rate.OutBPS},
 	}
 }
 
@@ -106,5 +114,6 @@ func serviceError(k lvs.ServiceKey, err error) error {
 	case unsupported, errors.Is(err, lvs.ErrRange):
 		return refused("service", "%s: %v", k.Text(), err)
 	}
+
 	return err
 }

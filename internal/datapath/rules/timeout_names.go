@@ -56,13 +56,17 @@ func setTimeout(t *lvs.ServiceTimeouts, k lvs.ServiceKey, name, value string) er
 		if !n.appliesTo(k) {
 			return fmt.Errorf("%s has no timeout --%s", k.Text(), name)
 		}
+
 		d, err := units.ParseDuration(value)
 		if err != nil || d < time.Second || d%time.Second != 0 || d > datapath.MaxTimeout {
-			return fmt.Errorf("--%s %s: expected whole seconds, 1s to %s, such as 90s or 1h", name, value, datapath.MaxTimeout)
+			return fmt.Errorf("--%s %s: expected whole seconds, 1s to %s, such as 90s or 1h",
+				name, value, datapath.MaxTimeout)
 		}
+
 		*n.of(t) = d
 		return nil
 	}
+
 	return fmt.Errorf("no timeout --%s: see drover timeouts set --help", name)
 }
 
@@ -71,6 +75,7 @@ func unsetTimeouts(t *lvs.ServiceTimeouts, names []string) error {
 	if len(names) == 0 {
 		*t = lvs.ServiceTimeouts{}
 	}
+
 	for _, name := range names {
 		known := false
 		for _, n := range timeoutNames {
@@ -78,10 +83,12 @@ func unsetTimeouts(t *lvs.ServiceTimeouts, names []string) error {
 				*n.of(t), known = 0, true
 			}
 		}
+
 		if !known {
 			return control.Invalid("name", "no timeout %q", name)
 		}
 	}
+
 	return nil
 }
 
@@ -111,9 +118,11 @@ func (f TimeoutFlags) Request(k lvs.ServiceKey) (NewTimeouts, error) {
 			request.Seconds[n.name] = int(*n.of(&own) / time.Second)
 		}
 	}
+
 	if len(request.Seconds) == 0 {
 		return request, control.Invalid("seconds", "expected at least one timeout, such as --established 1h")
 	}
+
 	return request, nil
 }
 

@@ -28,6 +28,7 @@ func timeoutRows(t active.Table) ([]Timeout, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, s := range services {
 		own, err := t.ServiceTimeouts(s.ServiceKey)
 		if err != nil && !errors.Is(err, lvs.ErrNoService) { // it may have been deleted meanwhile
@@ -35,6 +36,7 @@ func timeoutRows(t active.Table) ([]Timeout, error) {
 		}
 		rows = append(rows, timeoutsOf(s.ServiceKey.Text(), own)...)
 	}
+
 	return rows, nil
 }
 
@@ -58,19 +60,23 @@ func SetTimeouts(n NewTimeouts) ([]Timeout, error) {
 	if len(n.Seconds) == 0 {
 		return nil, control.Invalid("seconds", `expected at least one timeout, such as {"established": 3600}`)
 	}
+
 	return changeTimeouts(n.Service, func(k lvs.ServiceKey, own *lvs.ServiceTimeouts) error {
 		for _, name := range slices.Sorted(maps.Keys(n.Seconds)) {
 			i := slices.IndexFunc(timeoutNames, func(t timeoutName) bool { return t.name == name && t.appliesTo(k) })
 			if i < 0 {
 				return control.Invalid("seconds", "%s has no timeout %.40q", k.Text(), name)
 			}
+
 			seconds := n.Seconds[name]
 			limit := int(datapath.MaxTimeout / time.Second)
 			if seconds < 1 || seconds > limit {
 				return control.Invalid("seconds."+name, "%s %d: expected 1 to %d seconds", name, seconds, limit)
 			}
+
 			*timeoutNames[i].of(own) = time.Duration(seconds) * time.Second
 		}
+
 		return nil
 	})
 }
@@ -83,7 +89,9 @@ type TimeoutChoice struct {
 
 // UnsetTimeouts makes a service use the global timeouts again, and returns its remaining own timeouts.
 func UnsetTimeouts(c TimeoutChoice) ([]Timeout, error) {
-	return changeTimeouts(c.Service, func(_ lvs.ServiceKey, own *lvs.ServiceTimeouts) error { return unsetTimeouts(own, c.Names) })
+	return changeTimeouts(c.Service, func(_ lvs.ServiceKey, own *lvs.ServiceTimeouts) error {
+		return unsetTimeouts(own, c.Names)
+	})
 }
 
 func changeTimeouts(service string, change func(lvs.ServiceKey, *lvs.ServiceTimeouts) error) ([]Timeout, error) {
@@ -91,14 +99,17 @@ func changeTimeouts(service string, change func(lvs.ServiceKey, *lvs.ServiceTime
 	if err != nil {
 		return nil, err
 	}
+
 	return locked(func(t active.Table) ([]Timeout, error) {
 		own, err := t.ServiceTimeouts(k)
 		if err != nil {
 			return nil, serviceError(k, err)
 		}
+
 		if err := change(k, &own); err != nil {
 			return nil, err
 		}
+
 		return timeoutsOf(k.Text(), own), serviceError(k, t.SetServiceTimeouts(k, own))
 	})
 }

@@ -31,6 +31,7 @@ func SetTune(v TuneValue) (datapath.Tune, error) {
 	if err := active.CheckTune(v.Name); err != nil {
 		return datapath.Tune{}, control.Invalid("name", "%v", err)
 	}
+
 	tune, err := datapath.ParseTune(v.Name, strconv.Itoa(int(v.Value)))
 	if _, ok := errors.AsType[*datapath.TuneRangeError](err); ok {
 		return tune, control.Invalid("value", "%v", err)
@@ -38,5 +39,6 @@ func SetTune(v TuneValue) (datapath.Tune, error) {
 	if err != nil {
 		return tune, control.Invalid("name", "%v", err)
 	}
+
 	return tune, active.With(true, func(t active.Table) error { return t.SetTunes(tune) })
 }

@@ -30,10 +30,12 @@ func SetVIP(s VIPState) error {
 	if s.State != VIPActive && s.State != VIPStandby {
 		return control.Invalid("state", "state %.40q: expected active or standby", s.State)
 	}
+
 	err := active.With(true, func(t active.Table) error { return t.SetStandby(s.VIP.Unmap(), s.State == VIPStandby) })
 	if errors.Is(err, lvs.ErrMemory) {
 		return refused("vip", "%v", err)
 	}
+
 	return err
 }
 
@@ -45,17 +47,21 @@ func vipStates(table active.Table) ([]VIPState, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	standby, err := table.Standby()
 	if err != nil {
 		return nil, err
 	}
+
 	vips := slices.Clone(standby)
 	for _, s := range services {
 		if s.Mark == 0 {
 			vips = append(vips, s.Addr.Addr())
 		}
 	}
+
 	slices.SortFunc(vips, netip.Addr.Compare)
+
 	states := make([]VIPState, 0, len(vips))
 	for _, vip := range slices.Compact(vips) {
 		state := VIPActive
@@ -64,5 +70,6 @@ func vipStates(table active.Table) ([]VIPState, error) {
 		}
 		states = append(states, VIPState{vip, state})
 	}
+
 	return states, nil
 }

@@ -73,26 +73,31 @@ func (h *Host) Run(ctx context.Context, script string, stdin io.Reader, stdout i
 		return err
 	}
 	defer stderr.Close()
+
 	if err := os.Remove(stderr.Name()); err != nil {
 		return err
 	}
+
 	output := &afterMarker{to: stdout}
 	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
 	cmd.Stdin = h.input(script, stdin)
 	cmd.Stdout = output
 	cmd.Stderr = stderr
 	err = cmd.Run()
+
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err == nil && !output.found:
-		return fmt.Errorf("%w: the login runs no commands: %s", ErrConnection, Printable(strings.TrimSpace(string(output.noise))))
+		return fmt.Errorf("%w: the login runs no commands: %s",
+			ErrConnection, Printable(strings.TrimSpace(string(output.noise))))
 	case !exited:
 		return err
 	case h.remote && exit.ExitCode() == 255:
 		return fmt.Errorf("%w: %s", ErrConnection, strings.TrimPrefix(tail(stderr, "the connection was lost"), "ssh: "))
 	}
+
 	return &ScriptError{Status: exit.ExitCode(), Output: tail(stderr, "")}
 }
 
@@ -112,24 +117,30 @@ func (h *Host) Stream(ctx context.Context, script string, stdin io.Reader, stdou
 	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
 	cmd.Stdout = &afterMarker{to: stdout}
 	cmd.Stderr = stderr
+
 	pipe, err := cmd.StdinPipe()
 	if err != nil {
 		return 0, err
 	}
+
 	go func() {
 		_, _ = io.Copy(pipe, h.input(script, stdin)) // the script need not read it all
 		pipe.Close()
 	}()
+
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Run() }()
+
 	select {
 	case <-ctx.Done(): // ssh's master holds the pipes until the Dialer is closed
 		return 0, ctx.Err()
 	case err = <-ended:
 	}
+
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
 		return exit.ExitCode(), nil
 	}
+
 	return 0, err
 }
 
@@ -166,6 +177,7 @@ func Printable(text string) string {
 		case c != '\n' && c != '\t' && unicode.IsControl(c):
 			return '?'
 		}
+
 		return c
 	}, text)
 }
@@ -174,15 +186,18 @@ func Printable(text string) string {
 func tail(f *os.File, otherwise string) string {
 	size, _ := f.Seek(0, io.SeekEnd)
 	data := make([]byte, min(size, maxMessage))
+
 	n, _ := f.ReadAt(data, size-int64(len(data)))
 	text := Printable(string(data[:n]))
 	if size > maxMessage {
 		text = text[strings.IndexByte(text, '\n')+1:]
 	}
+
 	text = strings.TrimSpace(sudoNoise.ReplaceAllString(text, ""))
 	if text == "" {
 		return otherwise
 	}
+
 	return text
 }
 
@@ -202,9 +217,11 @@ func (w *afterMarker) Write(p []byte) (int, error) {
 			w.noise = w.noise[max(0, len(w.noise)-maxMessage):]
 		}
 	}
+
 	if w.to == nil || len(rest) == 0 {
 		return len(p), nil
 	}
+
 	_, err := w.to.Write(rest)
 	return len(p), err
 }

@@ -43,6 +43,7 @@ func fakeSSH(t *testing.T, body string) (arguments func() string) {
 	script := "#!/bin/sh\necho \"$*\" >>\"$0.log\"\n[ \"$1\" != -O ] || exit 0\nshift $(($# - 1))\n" + body
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "ssh"), []byte(script), 0o755))
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
+
 	return func() string {
 		log, _ := os.ReadFile(filepath.Join(folder, "ssh.log"))
 		return string(log)
@@ -53,11 +54,13 @@ func TestDial(t *testing.T) {
 	arguments := fakeSSH(t, `printf 'Welcome!'; sed '1s/$(id -u)/0/' | sh -c "$1"`)
 	d := &Dialer{ConfigFile: "my.conf"}
 	defer d.Close()
+
 	h, err := d.Dial(t.Context(), "admin@web1")
 	must.NoError(t, err)
 	if out, err := h.Output(t.Context(), "echo hunter2"); out != "hunter2\n" || err != nil {
 		t.Errorf("got %q, %v; want the script's output without the greeting", out, err)
 	}
+
 	got := arguments()
 	if !strings.Contains(got, "-F my.conf -- admin@web1 sh -c") || strings.Contains(got, "hunter2") || strings.Contains(got, "Host") {
 		t.Errorf("ssh must get the destination, and neither scripts nor options for host keys:\n%s", got)
@@ -73,6 +76,7 @@ func TestDialFails(t *testing.T) {
 			fakeSSH(t, row.body)
 			d := &Dialer{}
 			defer d.Close()
+
 			_, err := d.Dial(t.Context(), "web1")
 			if !errors.Is(err, ErrConnection) || err.Error() != row.want {
 				t.Errorf("got %v, want %s", err, row.want)

@@ -61,6 +61,7 @@ func (e *TaskError) Unwrap() error { return e.Err }
 func (e *Engine) report(event Event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.Report != nil {
 		e.Report(event)
 	}
@@ -87,6 +88,7 @@ func Each[T any](items []T, do func(i int, item T) error) error {
 	for i, item := range items {
 		running.Go(func() { errs[i] = do(i, item) })
 	}
+
 	running.Wait()
 	return errors.Join(errs...)
 }

@@ -10,7 +10,8 @@ import (
 
 // paths returns the assignments of a file's path, and of those of its copies in the state.
 func (e *Engine) paths(f *File) string {
-	return fmt.Sprintf("file=%s written=%s pending=%s\n", shell.Quote(f.Path), shell.Quote(e.State+"/files"+f.Path), shell.Quote(e.State+"/pending"+f.Path))
+	return fmt.Sprintf("file=%s written=%s pending=%s\n",
+		shell.Quote(f.Path), shell.Quote(e.State+"/files"+f.Path), shell.Quote(e.State+"/pending"+f.Path))
 }
 
 // variables returns the assignments that the scripts for a file use.
@@ -18,18 +19,21 @@ func (e *Engine) variables(f *File) string {
 	return e.paths(f) + "content=" + shell.Quote(f.Content) + "\n"
 }
 
-// isWritten returns a script that succeeds if the file is in force. Its mode and owner count only if the File names them.
+// isWritten returns a script that succeeds if the file is in force. Its mode and owner count only
+// if the File names them.
 func (e *Engine) isWritten(f *File) string {
 	script := e.variables(f) + `[ ! -e "$pending" ]
 cmp -s "$file" "$written"
 printf %s "$content" | cmp -s - "$file"
 `
+
 	if f.Mode != 0 {
 		script += fmt.Sprintf("[ $(stat -Lc %%a \"$file\") = %o ]\n", f.Mode.Perm())
 	}
 	if f.Owner != "" {
 		script += `[ $(stat -Lc %U:%G "$file") = ` + shell.Quote(f.Owner) + " ]\n"
 	}
+
 	return script
 }
 

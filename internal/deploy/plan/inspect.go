@@ -26,13 +26,16 @@ func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]v
 		}
 		script.WriteString(e.inspectScript(t))
 	}
+
 	if err := e.run(ctx, machine, script.String(), nil, &out); err != nil {
 		return nil, &TaskError{machine, "look at what is done", err}
 	}
+
 	answers := strings.Split(out.String(), "\x00")
 	if len(answers) != len(tasks)+1 {
 		return nil, fmt.Errorf("%s: got %d answers for %d tasks", machine, len(answers)-1, len(tasks))
 	}
+
 	verdicts := make([]verdict, len(tasks))
 	for i, t := range tasks {
 		word, found, _ := strings.Cut(answers[i], "\n")
@@ -41,6 +44,7 @@ func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]v
 			verdicts[i].stopped = &TaskError{machine, t.Title, errors.New(host.Printable(strings.TrimSpace(found)))}
 		}
 	}
+
 	return verdicts, nil
 }
 
@@ -53,6 +57,7 @@ func prepare(tasks []Task, verdicts []verdict) {
 		}
 		changes = changes || verdicts[i].needed && !t.Check
 	}
+
 	first := slices.IndexFunc(tasks, func(t Task) bool { return t.Prepares })
 	if first >= 0 && verdicts[first].needed {
 		for i, t := range tasks {
@@ -68,6 +73,7 @@ func (e *Engine) Needed(ctx context.Context, p Plan) (Plan, error) {
 	for _, phase := range p {
 		all = append(all, phase.Tasks...)
 	}
+
 	var mu sync.Mutex // protects verdicts
 	verdicts := map[string][]verdict{}
 	err := Each(Machines(all), func(_ int, machine string) error {
@@ -80,28 +86,35 @@ func (e *Engine) Needed(ctx context.Context, p Plan) (Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var needed Plan
 	var stops []error
 	for _, phase := range p {
 		tasks := phase.Tasks
 		phase.Tasks = nil
+
 		for _, machine := range Machines(tasks) {
 			prepare(tasksOf(machine, tasks), verdicts[machine])
 		}
+
 		for _, t := range tasks {
 			v := verdicts[t.Machine][0]
 			verdicts[t.Machine] = verdicts[t.Machine][1:]
+
 			if v.needed {
 				phase.Tasks = append(phase.Tasks, t)
 			}
-			if v.stopped != nil && !slices.ContainsFunc(stops, func(e error) bool { return sameFinding(e, v.stopped) }) {
+			if v.stopped != nil &&
+				!slices.ContainsFunc(stops, func(e error) bool { return sameFinding(e, v.stopped) }) {
 				stops = append(stops, v.stopped)
 			}
 		}
+
 		if len(phase.Tasks) > 0 {
 			needed = append(needed, phase)
 		}
 	}
+
 	return needed, errors.Join(stops...)
 }
 
@@ -119,5 +132,6 @@ func (p Plan) Changes() (changes Plan) {
 			changes = append(changes, phase)
 		}
 	}
+
 	return changes
 }

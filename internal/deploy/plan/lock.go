@@ -13,7 +13,8 @@ import (
 // heartbeat is how often the holder of a lock shows that it is alive. The machine frees the lock after a silent minute.
 const heartbeat = 10 * time.Second
 
-// lockScript holds the lock until its standard input ends. A task of a killed run may still be working: it waits for that.
+// lockScript holds the lock until its standard input ends. A task of a killed run may still be
+// working: it waits for that.
 const lockScript = `exec 8>"$locks/drover-deploy.lock"
 flock -w 2 8 || { echo "another drover deploy apply is working on this machine: wait for it" >&2; exit 1; }
 flock -n "$locks/drover-deploy.task" true || printf w
@@ -28,12 +29,14 @@ func Lock(ctx context.Context, sh Shell, locks string, waiting func()) (unlock f
 	answers, answer := io.Pipe()
 	ended := make(chan error, 1)
 	stop := sync.OnceFunc(func() { w.Close() })
+
 	go func() {
 		// The script's last byte tells us to end its input, which Run waits for.
 		ended <- sh.Run(ctx, "trap 'printf e' EXIT\nlocks="+shell.Quote(locks)+"\n"+lockScript, r, answer)
 		answer.Close()
 		r.Close()
 	}()
+
 	go func() {
 		for ticks := time.Tick(heartbeat); ; <-ticks {
 			if _, err := w.Write([]byte{'.'}); err != nil {
@@ -41,11 +44,13 @@ func Lock(ctx context.Context, sh Shell, locks string, waiting func()) (unlock f
 			}
 		}
 	}()
+
 	finish := func() error {
 		stop()
 		_, _ = io.Copy(io.Discard, answers)
 		return <-ended
 	}
+
 	for {
 		var b [1]byte
 		_, err := io.ReadFull(answers, b[:])

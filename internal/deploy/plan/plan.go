@@ -21,8 +21,8 @@ type Plan []Phase
 type Phase struct {
 	Title   string // such as "Replicate the database"
 	Rolling bool   // one machine at a time, in the order of their first tasks
-	// Undoable has the machines note how to take the phase's changes back, for Engine.Try. A file gets its former content. A
-	// script has an Undo, or appends commands to the file $undo.
+	// Undoable has the machines note how to take the phase's changes back, for Engine.Try. A file
+	// gets its former content. A script has an Undo, or appends commands to the file $undo.
 	Undoable bool
 	Tasks    []Task
 }

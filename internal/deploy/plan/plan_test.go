@@ -29,17 +29,20 @@ func newBench(t *testing.T) *bench {
 	b := &bench{T: t, dir: t.TempDir()}
 	t.Chdir(b.dir)
 	b.Engine = &Engine{Shells: map[string]Shell{"a": host.Local(), "b": host.Local()}, State: b.dir + "/state", Locks: b.dir}
+
 	b.Report = func(e Event) {
 		if e.Outcome != Started {
 			b.ran = append(b.ran, e.Title+" "+string(e.Outcome)+e.Output)
 		}
 	}
+
 	return b
 }
 
 // apply runs tasks as one phase, checks which have run, and returns the error's text.
 func (b *bench) apply(want string, tasks ...Task) string {
 	b.Helper()
+
 	b.ran = nil
 	p := Plan{{Tasks: tasks}}
 	_, err := b.Needed(b.Context(), p)
@@ -52,6 +55,7 @@ func (b *bench) apply(want string, tasks ...Task) string {
 	if err != nil {
 		return err.Error()
 	}
+
 	return ""
 }
 
@@ -78,13 +82,16 @@ func TestRunContinuesAndThenChangesNothing(t *testing.T) {
 		{Title: "tested", Machine: "a", Done: "[ -e made ]\ntrue", Script: "cat ready\ntouch made"},
 		{Title: "proof", Machine: "a", Check: true, Show: true, Script: "printf ' fine'"},
 	}
+
 	if err := b.apply("once changed, tested failed", tasks...); !strings.HasPrefix(err, "a: tested:\n  cat: ready") {
 		t.Errorf("got the error %q", err)
 	}
+
 	b.write("ready", "")
 	b.apply("tested changed, proof passed fine", tasks...)
 	b.apply("proof passed fine", tasks...)
 	b.has("once", "x\n")
+
 	for _, tasks[0].Version = range []string{"2", ""} {
 		b.apply("once changed", tasks[0])
 	}
@@ -123,6 +130,7 @@ func TestForeignFile(t *testing.T) {
 	if err := b.apply("", task); !strings.Contains(err, "deploy has not written it") {
 		t.Errorf("got the error %q", err)
 	}
+
 	b.write(task.File.Path, "stock")
 	b.apply("file changed", task)
 }
@@ -143,10 +151,12 @@ func TestInputsAndStreams(t *testing.T) {
 		Title: "copy", Machine: "a", Script: `{ printf %s "$token"; cat; } >got`,
 		Inputs: []Input{{"token", "b", `echo "it's \$(x)"`}}, Stdin: &Source{Machine: "b", Script: "echo ' half'; exit 1"},
 	}
+
 	task.Done = "false"
 	if err := b.apply("copy failed", task); !strings.Contains(err, "read from b") {
 		t.Errorf("got the error %q", err)
 	}
+
 	task.Stdin.Script = "echo ' whole'"
 	b.apply("copy changed", task)
 	b.has("got", "it's $(x) whole\n")
@@ -185,29 +195,35 @@ func TestLockWaitsForKilledRun(t *testing.T) {
 	must.NoError(t, exec.Command("mkfifo", "began", "go").Run())
 	ctx, kill := context.WithCancel(t.Context())
 	defer kill()
+
 	go func() { // the outer shell stands for ssh
 		script := b.changeScript(Task{Script: ": >began; cat go; echo output; echo whole >result"}, "")
 		_ = host.Local().Run(ctx, subshell(script)+" >/dev/null &\nwait", nil, io.Discard)
 	}()
+
 	b.has("began", "")
 	kill()
 	unlock, err := Lock(t.Context(), host.Local(), b.dir, func() { b.write("go", "") })
 	must.NoError(t, err)
 	defer unlock()
+
 	b.has("result", "whole\n")
 }
 
 func TestSlowLockKeepsSecondRunOut(t *testing.T) {
 	tier.Slow(t)
+
 	dir := t.TempDir()
 	for range 2 {
 		unlock, err := Lock(t.Context(), host.Local(), dir, nil)
 		must.NoError(t, err)
 		_, err = Lock(t.Context(), host.Local(), dir, nil)
+
 		_, refused := errors.AsType[*host.ScriptError](err)
 		if !refused || !strings.Contains(err.Error(), "another drover deploy apply") {
 			t.Errorf("a second lock: %v", err)
 		}
+
 		unlock()
 	}
 }
@@ -219,6 +235,7 @@ func TestPrintedCommandsDoTheSame(t *testing.T) {
 	if _, err := host.Local().Output(t.Context(), Plan{{Tasks: []Task{file, script}}}.Commands(nil)); err != nil {
 		t.Fatal(err)
 	}
+
 	b.has(file.File.Path, file.File.Content)
 	b.has("got", "1 2\n")
 }

@@ -30,12 +30,14 @@ func (e *Engine) Run(ctx context.Context, p Plan) error {
 			}
 			continue
 		}
+
 		for i, machine := range Machines(phase.Tasks) {
 			if err := work(i, machine); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -53,6 +55,7 @@ func (e *Engine) runTasks(ctx context.Context, phase Phase, machine string) erro
 			}
 			prepare(tasks, verdicts)
 		}
+
 		switch {
 		case !verdicts[0].needed:
 			verdicts = verdicts[1:]
@@ -65,6 +68,7 @@ func (e *Engine) runTasks(ctx context.Context, phase Phase, machine string) erro
 			verdicts = nil
 		}
 	}
+
 	return nil
 }
 
@@ -72,10 +76,12 @@ func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
 	event := Event{Phase: phase.Title, Machine: t.Machine, Title: t.Title, Outcome: Started}
 	began := time.Now()
 	e.report(event)
+
 	var prelude string
 	if phase.Undoable && !t.Check {
 		prelude = e.noteUndo(t)
 	}
+
 	output, err := e.retry(ctx, t, prelude)
 	event.Took = time.Since(began)
 	event.Outcome = Changed
@@ -85,13 +91,16 @@ func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
 	case t.Check:
 		event.Outcome = Passed
 	}
+
 	if t.Show && err == nil {
 		event.Output = output
 	}
+
 	e.report(event)
 	if err != nil {
 		return &TaskError{t.Machine, t.Title, err}
 	}
+
 	return nil
 }
 
@@ -104,6 +113,7 @@ func (e *Engine) retry(ctx context.Context, t Task, prelude string) (output stri
 		if !again || !time.Now().Before(deadline) {
 			return output, err
 		}
+
 		if err := sleep.For(ctx, retryEvery); err != nil {
 			return "", err
 		}
@@ -119,22 +129,28 @@ func (e *Engine) attempt(ctx context.Context, t Task, prelude string) (output st
 		}
 		fmt.Fprintf(&inputs, "%s=%s\n", in.Name, shell.Quote(strings.TrimSuffix(value.String(), "\n")))
 	}
+
 	script := inputs.String() + t.Script
 	if !t.Check {
 		script = e.changeScript(t, prelude+inputs.String())
 	}
+
 	if t.Stdin == nil {
 		err = e.run(ctx, t.Machine, script, nil, &out)
 	} else {
-		err = e.withSource(ctx, t.Stdin, func(stdin io.Reader) error { return e.run(ctx, t.Machine, script, stdin, &out) })
+		err = e.withSource(ctx, t.Stdin, func(stdin io.Reader) error {
+			return e.run(ctx, t.Machine, script, stdin, &out)
+		})
 		if err == nil && t.Done == "" && !t.Check {
 			err = e.run(ctx, t.Machine, e.stampScript(t), nil, nil)
 		}
 	}
+
 	if failure, ok := errors.AsType[*host.ScriptError](err); ok && t.Check { // a check may explain itself on either stream
 		lines := slices.Collect(strings.Lines(host.Printable(out.String())))
 		failure.Output = strings.TrimSpace(strings.Join(lines[max(0, len(lines)-30):], "") + failure.Output)
 	}
+
 	return out.String(), err
 }
 
@@ -148,16 +164,19 @@ func (e *Engine) withSource(ctx context.Context, s *Source, use func(io.Reader) 
 		defer stream.Close()
 		return use(stream)
 	}
+
 	r, w := io.Pipe()
 	ended := make(chan error, 1)
 	go func() {
 		ended <- e.run(ctx, s.Machine, s.Script, nil, w)
 		w.Close()
 	}()
+
 	err := use(r)
 	if err == nil {
 		_, _ = io.Copy(io.Discard, r) // tar stops reading before the padding
 	}
+
 	select {
 	case sourceErr := <-ended:
 		if sourceErr != nil {
@@ -167,6 +186,7 @@ func (e *Engine) withSource(ctx context.Context, s *Source, use func(io.Reader) 
 		r.Close()
 		<-ended //nolint:errcheck // the reader's error is the cause
 	}
+
 	return err
 }
 

@@ -49,6 +49,7 @@ func (e *Engine) doneScript(t Task) string {
 	case t.File != nil:
 		return e.isWritten(t.File) + t.Holds
 	}
+
 	return "printf %s " + stampText(t) + " | cmp -s - " + e.stamp(t) + "\n" + t.Holds
 }
 
@@ -94,10 +95,12 @@ func (e *Engine) changeScript(t Task, prelude string) string {
 			body += "\n" + e.stampScript(t)
 		}
 	}
+
 	shown := `"$log/all"`
 	if t.Show {
 		shown = `"$log/shown"`
 	}
+
 	return strings.Join([]string{
 		"exec 9>" + shell.Quote(e.Locks+"/drover-deploy.task"),
 		"flock -s 9",

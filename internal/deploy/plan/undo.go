@@ -14,9 +14,9 @@ import (
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
-// The journal has a script for each change that can be taken back. It is on the machines, so a run that fails also takes
-// back what a killed run has left. The scripts' numbers count up across all machines. Each begins with its task's title,
-// as a comment.
+// The journal has a script for each change that can be taken back. It is on the machines, so a run
+// that fails also takes back what a killed run has left. The scripts' numbers count up across all
+// machines. Each begins with its task's title, as a comment.
 
 type journalEntry struct {
 	number         int64
@@ -34,12 +34,14 @@ func (e *Engine) noteUndo(t Task) string {
 	if t.File == nil {
 		return script + note(t.Undo)
 	}
+
 	restore := e.paths(t.File) + `new=${file%/*}/.${file##*/}.new
 cp -p "$undo.old" "$new"
 cp -p "$undo.old" "$pending"
 mv "$new" "$file"
 ` + subshell(cmp.Or(t.File.Then, ":")) + `
 mv "$pending" "$written"`
+
 	// The repair of a deleted file or link is no change to take back.
 	return script + e.variables(t.File) + `old=$file
 [ -e "$old" ] || old=$written
@@ -54,12 +56,14 @@ func (e *Engine) remoteMachines() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.Shells)), func(name string) bool { return name == Local })
 }
 
-// readJournal returns the entries that have commands, the newest first. With an error, it returns those of the other machines.
+// readJournal returns the entries that have commands, the newest first. With an error, it returns
+// those of the other machines.
 func (e *Engine) readJournal(ctx context.Context) ([]journalEntry, error) {
 	script := "cd " + e.journal() + ` 2>/dev/null || exit 0
 for entry in *[0-9]; do
     if [ -n "$(tail -n +2 "$entry" 2>/dev/null)" ]; then printf '%s %s\n' "$entry" "$(head -n 1 "$entry")"; fi
 done`
+
 	machines := e.remoteMachines()
 	found := make([][]journalEntry, len(machines))
 	err := Each(machines, func(i int, machine string) error {
@@ -67,15 +71,20 @@ done`
 		if err := e.run(ctx, machine, script, nil, &out); err != nil {
 			return &TaskError{machine, "list the changes to undo", err}
 		}
+
 		for line := range strings.Lines(host.Printable(out.String())) {
 			word, title, _ := strings.Cut(strings.TrimSpace(line), " # ")
 			if n, err := strconv.ParseInt(word, 10, 32); err == nil {
 				found[i] = append(found[i], journalEntry{n, machine, title})
 			}
 		}
+
 		return nil
 	})
-	return slices.SortedFunc(slices.Values(slices.Concat(found...)), func(a, b journalEntry) int { return cmp.Compare(b.number, a.number) }), err
+
+	return slices.SortedFunc(slices.Values(slices.Concat(found...)), func(a, b journalEntry) int {
+		return cmp.Compare(b.number, a.number)
+	}), err
 }
 
 // An UndoError reports a plan that has failed, and how its changes were taken back.
@@ -94,8 +103,9 @@ func (e *UndoError) Error() string {
 
 func (e *UndoError) Unwrap() error { return e.Cause }
 
-// Try runs a plan. If that fails, it takes back the changes in the journal, the newest first, and returns an *UndoError. It
-// leaves them for the next run if ctx has ended. After a success, the caller calls Commit.
+// Try runs a plan. If that fails, it takes back the changes in the journal, the newest first, and
+// returns an *UndoError. It leaves them for the next run if ctx has ended. After a success, the
+// caller calls Commit.
 func (e *Engine) Try(ctx context.Context, p Plan) error {
 	entries, err := e.readJournal(ctx)
 	if err != nil {
@@ -104,10 +114,12 @@ func (e *Engine) Try(ctx context.Context, p Plan) error {
 	if len(entries) > 0 {
 		e.lastEntry.Store(entries[0].number)
 	}
+
 	err = e.Run(ctx, p)
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
+
 	failure := &UndoError{Cause: err}
 	entries, failure.Failed = e.readJournal(ctx)
 	for _, entry := range entries {
@@ -119,9 +131,11 @@ func (e *Engine) Try(ctx context.Context, p Plan) error {
 			failure.Undone++
 		}
 	}
+
 	if failure.Failed == nil { // entries without commands are left
 		failure.Failed = e.Commit(ctx)
 	}
+
 	return failure
 }
 

@@ -14,12 +14,14 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// try runs tasks on one machine with a new engine, as a new command does, and checks which have run. It returns how many changes
-// were undone, and the error.
+// try runs tasks on one machine with a new engine, as a new command does, and checks which have
+// run. It returns how many changes were undone, and the error.
 func (b *bench) try(want string, tasks ...Task) string {
 	b.Helper()
+
 	b.ran = nil
 	b.Engine = &Engine{Shells: map[string]Shell{"a": host.Local(), Local: nil}, State: b.State, Locks: b.Locks, Report: b.Report}
+
 	err := b.Try(b.Context(), Plan{{Undoable: true, Tasks: tasks}})
 	if got := strings.Join(b.ran, ", "); got != want {
 		b.Fatalf("ran %q, want %q; error: %v", got, want, err)
@@ -27,6 +29,7 @@ func (b *bench) try(want string, tasks ...Task) string {
 	if failure, ok := errors.AsType[*UndoError](err); ok {
 		return fmt.Sprint(failure.Undone, " undone: ", err)
 	}
+
 	return fmt.Sprint(err)
 }
 
@@ -62,8 +65,10 @@ func TestUndoCoversAKilledRun(t *testing.T) {
 		return Task{Title: name, Machine: "a", Done: "false", Script: "true", Undo: undo}
 	}
 	b.try("1 changed, 2 changed", step("1", "true"), step("2", "false; true"))
+
 	own := step("4", "")
 	own.Script = `echo true >>"$undo"; false`
+
 	err := b.try("3 changed, 4 failed, undo: 4 changed, undo: 2 failed, undo: 1 changed", step("3", ""), own)
 	if !strings.HasPrefix(err, "2 undone") || !strings.Contains(err, "Not all changes could be undone:\na: undo: 2") {
 		t.Error(err)
@@ -80,6 +85,7 @@ func TestDriftIsRepaired(t *testing.T) {
 	b := newBench(t)
 	file := b.file(File{Content: "x", Mode: 0o600, Then: "touch link"})
 	once := Task{Title: "once", Machine: "a", Script: "touch key", Holds: "[ -e key ]"}
+
 	file.Holds = "[ -e link ]"
 	b.apply("file changed, once changed", file, once)
 	b.apply("", file, once)
@@ -99,9 +105,11 @@ func TestPreparesOnlyForAChange(t *testing.T) {
 		{Title: "proof", Machine: "a", Check: true},
 		{Title: "undrain", Machine: "a", Concludes: true, Done: "true"},
 	}
+
 	if needed, err := b.Needed(t.Context(), Plan{{Tasks: tasks}}); err != nil || len(needed[0].Tasks) != 5 {
 		t.Errorf("the plan is %v, %v", needed, err)
 	}
+
 	b.apply("drain changed, change changed, proof passed", tasks...)
 	b.apply("proof passed", tasks...)
 	if needed, err := b.Needed(t.Context(), Plan{{Tasks: tasks}}); err != nil || needed.Changes() != nil {

@@ -1,5 +1,5 @@
-// Package proof shows that a deployed site works: each server serves its page through the VIP, a backup restores, and the
-// doctor finds nothing. On a closed site, an open port is such a finding.
+// Package proof shows that a deployed site works: each server serves its page through the VIP, a
+// backup restores, and the doctor finds nothing. On a closed site, an open port is such a finding.
 package proof
 
 import (
@@ -46,22 +46,27 @@ func Health(s site.Site, facts survey.Machines) plan.Plan {
 	backup := plan.Phase{Title: "Restore a backup"}
 	doctor := plan.Phase{Title: "Ask the doctor"}
 	directors := s.With(site.Director)
+
 	if s.App != site.None {
 		backup.Tasks = []plan.Task{restore(s, facts)}
 	}
+
 	for _, m := range s.Machines {
 		if m.Has(site.Director) || m.Has(site.Web) {
 			doctor.Tasks = append(doctor.Tasks, check(m, "find no problem", "drover doctor\n"))
 		}
 	}
+
 	if !s.Closed {
 		open := check(directors[0], "list the open ports", openPorts)
 		open.Show = true
 		doctor.Tasks = append(doctor.Tasks, open)
 	}
+
 	setUp := check(directors[0], "show the console's set-up token", consoleSetUp)
 	setUp.Show = true
 	phases := plan.Plan{backup, doctor, {Title: "Open the console", Tasks: []plan.Task{setUp}}}
+
 	return slices.DeleteFunc(phases, func(p plan.Phase) bool { return len(p.Tasks) == 0 })
 }
 
@@ -78,6 +83,7 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 	if from, found := s.At(s.From); found && from.Has(site.Web) && facts[from.Name].Applied == nil {
 		model = from
 	}
+
 	var tasks []plan.Task
 	for _, m := range servers {
 		task := check(m, "serve the site", recipe.PagesScript(s, m)+"each_app page \"$self\"\n")
@@ -85,11 +91,13 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 			task.Inputs = []plan.Input{{Name: "expected", Machine: model.Name, Script: recipe.PagesScript(s, model) + "virtual_hosts\n"}}
 			task.Script += "same_virtual_hosts " + shell.Quote(model.Name) + "\n"
 		}
+
 		tasks = append(tasks, task)
 		if onlyRedirects(s) {
 			tasks = append(tasks, check(m, "let no request bypass the proxy", recipe.PagesScript(s, m)+"only_redirects\n"))
 		}
 	}
+
 	return tasks
 }
 
@@ -104,17 +112,20 @@ func throughVIP(s site.Site) []plan.Task {
 		clients = s.With(site.Director)
 		call = []string{"from_active"}
 	}
+
 	if s.Persistence == 0 { // otherwise one client reaches one server, and the doctor probes the others through the VIP
 		for _, m := range s.With(site.Web) {
 			call = append(call, m.Name)
 		}
 	}
+
 	var tasks []plan.Task
 	for _, m := range clients {
 		task := check(m, "reach the servers through the VIP", recipe.PagesScript(s, m)+shell.Quote(call...)+"\n")
 		task.Show = true
 		tasks = append(tasks, task)
 	}
+
 	return tasks
 }
 
@@ -125,6 +136,7 @@ func restore(s site.Site, facts survey.Machines) plan.Task {
 	if facts[m.Name].Database.Managed && facts[m.Name].Database.Writable {
 		m = servers[0]
 	}
+
 	task := check(m, "restore the newest backup", "drover backup verify\n")
 	task.Show = true
 	return task

@@ -10,8 +10,9 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
-// fakes stand in for the programs of a director. $holds is the interface with the VIP, $pool has the servers that answer in
-// turn, and $code is the status of the site's page. A request must name its source with ip_vs, and only then.
+// fakes stand in for the programs of a director. $holds is the interface with the VIP, $pool has
+// the servers that answer in turn, and $code is the status of the site's page. A request must name
+// its source with ip_vs, and only then.
 const fakes = `set -eu
 ip() { echo "2: $holds inet 192.0.2.100/32"; }
 grep() { case $* in *accept_local*) [ "$accept" = 1 ] ;; *ip_vs) [ "$ipvs" = 1 ] ;; *) command grep "$@" ;; esac; }
@@ -30,6 +31,7 @@ func TestThroughVIP(t *testing.T) {
 		{Name: "rs1", Roles: []site.Role{site.Director, site.Web}, Address: netip.MustParseAddr("192.0.2.11")},
 		{Name: "rs11", Roles: []site.Role{site.Web}},
 	}}
+
 	for name, row := range map[string]struct {
 		settings, want string
 		passes         bool
@@ -72,11 +74,13 @@ func TestClientOfTheVIP(t *testing.T) {
 			}
 			s.Machines = append(s.Machines, m)
 		}
+
 		var got []string
 		for _, task := range throughVIP(s) {
 			lines := strings.Split(strings.TrimSpace(task.Script), "\n")
 			got = append(got, task.Machine+" "+strings.Fields(lines[len(lines)-1])[0])
 		}
+
 		if strings.Join(got, ", ") != want {
 			t.Errorf("%s: got %q, want %s", roles, got, want)
 		}
@@ -95,6 +99,7 @@ func TestProofOfPort80(t *testing.T) {
 			t.Errorf("closed %v: the proof is %s", s.Closed, text)
 		}
 	}
+
 	for served, passes := range map[string]bool{"nothing": true, "::192.0.2.11:": false, "::192.0.2.100:": false, "target http": false} {
 		curl := "curl() { case $* in *'" + served + "'*) echo '200 ' ;; *) echo 308 https://192.0.2.100/ ;; esac; }\n"
 		if out, err := exec.Command("sh", "-euc", curl+ownPages(s, nil)[1].Script).CombinedOutput(); (err == nil) != passes {

@@ -49,6 +49,7 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 	} else {
 		add("Site", "%s/", r.URL())
 	}
+
 	for _, a := range r.Apps {
 		if a.Extra {
 			add("Site", "%s/", URL(site.Site{Domain: a.Host, HTTPS: s.HTTPS}))
@@ -57,10 +58,12 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 			add("Database", "its address and password are in %s", a.settings)
 		}
 	}
+
 	add("Console", "https://%v/", netip.AddrPortFrom(r.Directors[0].Address, 8443))
 	if r.applied {
 		return lines
 	}
+
 	switch s.App {
 	case site.WordPress:
 		add("WordPress", "%s/wp-admin/", r.URL())
@@ -70,11 +73,13 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 	case site.Existing:
 		add("Saved", "what deploy has changed on %s is in %s", r.origin.Name, savedFolder)
 	}
+
 	if s.Domain != "" || s.App == site.Existing {
 		add("DNS", "point %s to %v", cmp.Or(s.Domain, "the site's names"), s.VIP)
 	}
 	if s.App != site.None && !r.AutoFailover() {
 		add("Failover", "of the database is by hand; a third machine makes it automatic")
 	}
+
 	return lines
 }

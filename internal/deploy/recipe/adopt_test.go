@@ -24,9 +24,11 @@ case $(cat) in
 esac
 `
 
-// TestSlowAdopt gives adopt.php the settings of common applications. In a row, HOST marks what must become the writer VIP.
+// TestSlowAdopt gives adopt.php the settings of common applications. In a row, HOST marks what must
+// become the writer VIP.
 func TestSlowAdopt(t *testing.T) {
 	tier.Slow(t)
+
 	const writer = "192.0.2.101"
 	for name, row := range map[string]struct{ file, host, text, refusal string }{
 		"WordPress": {"wp-config.php", "localhost", `define( 'DB_NAME', 'forum' );
@@ -63,26 +65,31 @@ define( 'WP_HOME', 'http://192.0.2.11' );`, ""},
 			fill := func(host string) string {
 				return strings.NewReplacer("_HOST", "_HOST", "HOST", host).Replace(row.text)
 			}
+
 			write(t, client, fakeClient, 0o755)
 			write(t, path, fill(row.host), 0o640)
 			write(t, filepath.Join(folder, "wp-config-sample.php"), "define('DB_HOST', 'localhost');", 0o644)
+
 			run := func(step string) (string, error) {
 				php := exec.Command("php", "-n", "--", step, client, folder, "192.0.2.11", writer, "unused", saved)
 				php.Stdin = strings.NewReader(adoptScript)
 				out, err := php.CombinedOutput()
 				return string(out), err
 			}
+
 			out, err := run("check")
 			if (err != nil) != (row.refusal != "") || !strings.Contains(out, row.refusal) {
 				t.Fatalf("check: %v: %s\nwant the refusal %q", err, out, row.refusal)
 			} else if err != nil {
 				return
 			}
+
 			for range 2 { // the second run must not replace the saved original
 				if out, err := run("move"); err != nil {
 					t.Fatalf("move: %v: %s", err, out)
 				}
 			}
+
 			want := []string{"-rw-r----- " + fill(writer), "-rw-r----- " + fill(row.host), "-rw-r--r-- define('DB_HOST', 'localhost');"}
 			got := []string{describe(t, path), describe(t, saved+path), describe(t, filepath.Join(folder, "wp-config-sample.php"))}
 			if diff := cmp.Diff(want, got); diff != "" {
@@ -94,6 +101,7 @@ define( 'WP_HOME', 'http://192.0.2.11' );`, ""},
 
 func write(t *testing.T, path, text string, mode os.FileMode) {
 	t.Helper()
+
 	err := os.MkdirAll(filepath.Dir(path), 0o755)
 	if err == nil {
 		err = os.WriteFile(path, []byte(text), mode)
@@ -101,6 +109,7 @@ func write(t *testing.T, path, text string, mode os.FileMode) {
 	if err == nil {
 		err = os.Chmod(path, mode)
 	}
+
 	must.NoError(t, err)
 }
 

@@ -31,6 +31,7 @@ func (r *recipe) agents() plan.Plan {
 		if !m.Has(site.Web) && !m.Has(site.Database) {
 			continue // its drover.conf is the one that cluster join writes
 		}
+
 		task := plan.Task{Title: "write drover.conf", File: r.agentConfig(m, r.applied)}
 		task.File.Then = reloadAgent
 		if m.Has(site.Database) {
@@ -39,9 +40,11 @@ func (r *recipe) agents() plan.Plan {
 				task.Done = "grep -qs '^backup' " + agentFile
 			}
 		}
+
 		if r.App != site.None {
 			task.Guard = r.sshdGuard(m, "root", "the agents sync files", without(r.FileServers, m))
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, task)...)
 		if task.Done != "" { // an interrupted run has added the backups, and site.conf may have changed since
 			update := plan.Task{Title: "update drover.conf", Done: "! " + task.Done, File: r.agentConfig(m, true)}
@@ -49,6 +52,7 @@ func (r *recipe) agents() plan.Plan {
 			phase.Tasks = append(phase.Tasks, on(m, update)...)
 		}
 	}
+
 	return plan.Plan{phase}
 }
 
@@ -77,9 +81,11 @@ func (r *recipe) sshPort(m site.Machine) uint16 {
 			ports = append(ports, l.Port)
 		}
 	}
+
 	if len(ports) == 0 || slices.Contains(ports, 22) {
 		return 22
 	}
+
 	return slices.Min(ports)
 }
 
@@ -92,9 +98,11 @@ func (r *recipe) files() plan.Plan {
 			line := cmp.Or(r.facts[other.Name].FilesKey, "no key") + " drover-files:" + other.Name
 			trust.Holds += shell.Quote("grep", "-qF", "--", line) + " ~/.ssh/authorized_keys\n"
 		}
+
 		trust.Holds += "[ -s " + filesState + "/known_hosts ]\n"
 		phase.Tasks = append(phase.Tasks, on(m, trust)...)
 	}
+
 	return plan.Plan{phase, r.syncFiles("Sync the files", "wait for the files")}
 }
 
@@ -106,14 +114,18 @@ func (r *recipe) trustKeys() plan.Task {
 		trust.Script += fmt.Sprintf("    printf '%%s\\n' \"$%s\"\n", name)
 		trust.Version += fmt.Sprintln(m.Name, m.Address, r.facts[m.Name].ID, r.facts[m.Name].HostKey)
 	}
+
 	trust.Script += "} | drover files trust\n"
 	return trust
 }
 
-// syncFiles returns a phase that waits until all servers have all files. Only the origin sends a tree that is not shared,
-// and it may have moved, so each server waits for what it sends.
+// syncFiles returns a phase that waits until all servers have all files. Only the origin sends a
+// tree that is not shared, and it may have moved, so each server waits for what it sends.
 func (r *recipe) syncFiles(title, task string) plan.Phase {
 	return plan.Phase{Title: title, Tasks: each(r.FileServers, plan.Task{
-		Title: task, Check: true, Retry: settleTime, Script: "drover files sync\n",
+		Title:  task,
+		Check:  true,
+		Retry:  settleTime,
+		Script: "drover files sync\n",
 	})}
 }

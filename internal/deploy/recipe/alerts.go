@@ -14,21 +14,35 @@ const (
 	webhooksFile = "/etc/drover/webhooks.conf"
 )
 
-// mail writes the secrets for mail and web hooks. msmtpd takes all mail on 127.0.0.1, because the director can't log in to a
-// relay, and PHP must not read the password.
+// mail writes the secrets for mail and web hooks. msmtpd takes all mail on 127.0.0.1, because the
+// director can't log in to a relay, and PHP must not read the password.
 func (r *recipe) mail() plan.Plan {
 	phase := plan.Phase{Title: "Set up mail and alerts", Undoable: r.undoable}
 	for _, m := range r.Machines {
-		relay := &plan.File{Path: mailFile, Mode: 0o600, Owner: "mail:mail", Secret: true, Content: r.render("mail.conf", m), Validate: r.render("mail-check.sh", m)}
+		relay := &plan.File{
+			Path:     mailFile,
+			Mode:     0o600,
+			Owner:    "mail:mail",
+			Secret:   true,
+			Content:  r.render("mail.conf", m),
+			Validate: r.render("mail-check.sh", m),
+		}
+
 		phase.Tasks = append(phase.Tasks, on(m,
 			optional("the mail relay's settings", r.SendsMail(m), plan.Task{File: relay}),
 			optional("the mail service", r.SendsMail(m), ownUnit("drover-mail.service", r.render("mail.service", m))),
-			optional("sendmail's settings", r.SendsMail(m), plan.Task{File: &plan.File{Path: "/etc/msmtprc", Mode: 0o644, Content: r.render("msmtprc", m)}}),
+			optional("sendmail's settings", r.SendsMail(m), plan.Task{File: &plan.File{
+				Path:    "/etc/msmtprc",
+				Mode:    0o644,
+				Content: r.render("msmtprc", m),
+			}}),
 		)...)
 	}
+
 	if len(r.Webhooks) > 0 {
 		phase.Tasks = append(phase.Tasks, each(r.Directors, r.webhooks())...)
 	}
+
 	return plan.Plan{phase}
 }
 
@@ -53,6 +67,7 @@ func (r *recipe) testAlerts() plan.Plan {
 	if len(r.Webhooks) == 0 {
 		phase.Tasks = each(r.Directors, r.webhooks())
 	}
+
 	if r.hasAlerts() {
 		const tested = plan.State + "/alerts-tested"
 		task := sendTestAlert()
@@ -62,6 +77,7 @@ func (r *recipe) testAlerts() plan.Plan {
 		task.Script += "umask 077\necho " + settings + " >" + tested + "\n"
 		phase.Tasks = append(phase.Tasks, each(r.Directors, task)...)
 	}
+
 	return plan.Plan{phase}
 }
 

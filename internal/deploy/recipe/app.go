@@ -26,23 +26,32 @@ func (r *recipe) Primary() site.Machine { return r.primary }
 
 // isFresh reports whether no complete run has had the app.
 func (r *recipe) isFresh(a app) bool {
-	return !r.applied || a.Extra && !slices.ContainsFunc(r.former.Extras, func(e site.Extra) bool { return extraPrefix+e.Name == a.Name })
+	return !r.applied ||
+		a.Extra && !slices.ContainsFunc(r.former.Extras, func(e site.Extra) bool {
+			return extraPrefix+e.Name == a.Name
+		})
 }
 
-// installApps creates the files and the database of each new app. After that they are the user's, and no run touches them.
+// installApps creates the files and the database of each new app. After that they are the user's,
+// and no run touches them.
 func (r *recipe) installApps() (phases plan.Plan) {
 	origin := site.Machine{Name: r.FirstOrigin()}
 	for _, a := range r.Apps {
 		if a.Kind == site.Existing || !r.isFresh(a) {
 			continue
 		}
+
 		files := []plan.Task{{Title: "install the site's files", Done: "[ -s " + a.settings + " ]", Script: r.renderFor(string(a.Kind)+".sh", a)}}
 		if a.Kind == site.Folder {
 			files = slices.Insert(files, 0, plan.Task{
-				Title: "upload the folder", Done: "[ -L " + a.Root + " ]", Stdin: upload(a.source),
-				Script: r.renderFor("upload.sh", a), Undo: r.renderFor("upload-undo.sh", a),
+				Title:  "upload the folder",
+				Done:   "[ -L " + a.Root + " ]",
+				Stdin:  upload(a.source),
+				Script: r.renderFor("upload.sh", a),
+				Undo:   r.renderFor("upload-undo.sh", a),
 			})
 		}
+
 		phase := plan.Phase{Title: "Install the app", Rolling: true, Undoable: r.undoable}
 		phase.Tasks = append(on(origin, files...), on(r.primary, r.createDatabase(a, origin))...)
 		if a.Extra {
@@ -51,12 +60,14 @@ func (r *recipe) installApps() (phases plan.Plan) {
 				phase.Tasks[i].Title += " for " + a.Host
 			}
 		}
+
 		phases = append(phases, phase)
 		if a.Kind == site.WordPress { // before the directors start, so that no visitor finds the installer
 			install := plan.Task{Title: "run WordPress's installer", Script: r.render("wordpress-install.sh", origin)}
 			phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(origin, install)})
 		}
 	}
+
 	return phases
 }
 
@@ -68,28 +79,33 @@ func (r *recipe) createDatabase(a app, origin site.Machine) plan.Task {
 		// The grant comes last. After an interrupted run, another server may be the primary.
 		Done: r.Engine() + ` -NBe "SHOW GRANTS FOR ` + a.Database + `@'` + r.Subnet() + `'" | grep -q '` + a.Database + ".\\.\\*'",
 	}
+
 	if a.Extra { // an earlier block of this name may have left an account with another password
 		task.Done = "false"
 	}
+
 	return task
 }
 
-// wordPressAddress sets WordPress's URL only if the site's has changed, because its owner may have set another. The mark
-// has the address that a killed run may have set.
+// wordPressAddress sets WordPress's URL only if the site's has changed, because its owner may have
+// set another. The mark has the address that a killed run may have set.
 func (r *recipe) wordPressAddress() plan.Plan {
 	if r.App != site.WordPress || !r.applied {
 		return nil
 	}
+
 	const mark = plan.State + "/wordpress-address"
 	task := plan.Task{Title: "tell WordPress its address", Done: "false"}
 	if URL(r.former) == r.URL() {
 		task.Done = "[ ! -e " + mark + " ] || grep -qxF " + quote(r.URL()) + " " + mark
 	}
+
 	set := func(url string) string {
 		return "mark=" + mark + " url=" + quote(url) + "\n" + r.render("wordpress-address.sh", r.origin)
 	}
 	task.Script = set(r.URL())
 	task.Undo = set(URL(r.former))
+
 	return plan.Plan{{Title: "Set the site's address", Undoable: r.undoable, Tasks: on(r.origin, task)}}
 }
 

@@ -15,8 +15,9 @@ import (
 // upload returns a folder of the administrator's machine as a task's input, for tar -xz.
 func upload(folder string) *plan.Source {
 	return &plan.Source{
-		Machine: plan.Local, Script: "tar -C " + quote(folder) + " --exclude=.git -cz .",
-		Open: func() (io.ReadCloser, error) { return archive(folder) },
+		Machine: plan.Local,
+		Script:  "tar -C " + quote(folder) + " --exclude=.git -cz .",
+		Open:    func() (io.ReadCloser, error) { return archive(folder) },
 	}
 }
 
@@ -26,6 +27,7 @@ func archive(folder string) (io.ReadCloser, error) {
 	if _, err := os.ReadDir(folder); err != nil {
 		return nil, err
 	}
+
 	reader, writer := io.Pipe()
 	go func() {
 		compressed, _ := gzip.NewWriterLevel(writer, gzip.BestSpeed)
@@ -40,13 +42,16 @@ func archive(folder string) (io.ReadCloser, error) {
 			case entry.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0:
 				return nil
 			}
+
 			return addFile(out, path, name)
 		})
 		if err == nil {
 			err = errors.Join(out.Close(), compressed.Close())
 		}
+
 		writer.CloseWithError(err)
 	}()
+
 	return reader, nil
 }
 
@@ -55,26 +60,32 @@ func addFile(out *tar.Writer, path, name string) error {
 	if err != nil {
 		return err
 	}
+
 	var target string
 	if info.Mode()&fs.ModeSymlink != 0 {
 		if target, err = os.Readlink(path); err != nil {
 			return err
 		}
 	}
+
 	header, err := tar.FileInfoHeader(info, target)
 	if err != nil {
 		return err
 	}
+
 	header.Name = name
 	header.Format = tar.FormatGNU
+
 	if err := out.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	_, err = io.Copy(out, file)
 	return err
 }

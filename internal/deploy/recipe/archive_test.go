@@ -19,11 +19,14 @@ func TestArchive(t *testing.T) {
 	write(t, filepath.Join(folder, "bin/羊 run"), "baa", 0o755)
 	write(t, filepath.Join(folder, ".git/config"), "secret", 0o644)
 	must.NoError(t, os.Symlink("../outside", filepath.Join(folder, "link")))
+
 	stream, err := archive(folder)
 	must.NoError(t, err)
 	defer stream.Close()
+
 	plain, err := gzip.NewReader(stream)
 	must.NoError(t, err)
+
 	var got []string
 	for in := tar.NewReader(plain); ; {
 		header, err := in.Next()
@@ -32,9 +35,11 @@ func TestArchive(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+
 		content, _ := io.ReadAll(in)
 		got = append(got, fmt.Sprintf("%.4v %s: %s%s", header.FileInfo().Mode(), header.Name, header.Linkname, content))
 	}
+
 	if diff := cmp.Diff([]string{"drwx bin: ", "-rwx bin/羊 run: baa", "Lrwx link: ../outside"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -31,6 +31,7 @@ func (r *recipe) Repository() repository {
 	case strings.HasPrefix(r.Backups, "s3://"):
 		return repository{r.Backups, []string{"endpoint " + r.S3Endpoint, "credentials /etc/drover/s3"}}
 	}
+
 	return repository{Place: r.Backups}
 }
 
@@ -39,31 +40,50 @@ func (r *recipe) backupStore() plan.Plan {
 	if len(r.Databases) == 0 {
 		return nil
 	}
+
 	const title = "Prepare the place for backups"
 	if r.Backups != "" {
 		return plan.Plan{{Title: title, Tasks: each(r.Databases, plan.Task{
-			Title: "check the way to the backups", Version: r.Backups, Guard: r.repositoryGuard(), Script: "true\n",
+			Title:   "check the way to the backups",
+			Version: r.Backups,
+			Guard:   r.repositoryGuard(),
+			Script:  "true\n",
 		})}}
 	}
+
 	store := r.With(site.Backup)[0]
 	holder := prefer(r.Databases, r.isOld)
+
 	host := store.Address.String()
 	if port := r.sshPort(store); port != 22 {
 		host = fmt.Sprintf("[%s]:%d", host, port)
 	}
+
 	tasks := on(holder, plan.Task{
-		Title: "make the key for backups", Done: "[ -s " + backupKey + " ]",
+		Title:  "make the key for backups",
+		Done:   "[ -s " + backupKey + " ]",
 		Script: "ssh-keygen -q -t ed25519 -N '' -f " + backupKey + "\n",
 	})
+
 	tasks = append(tasks, on(store, r.acceptBackups(store))...)
 	if r.AppendOnly != nil {
 		tasks = append(tasks, on(store, r.setAppendOnly())...)
 	}
+
 	// The cluster brings the key to the other database servers.
 	trust := each(r.Databases,
-		plan.Task{Title: "pin the host key of the backups' machine", File: &plan.File{Path: backupHosts, Content: host + " " + r.facts[store.Name].HostKey + "\n"}},
-		plan.Task{Title: "wait for the key for backups", Check: true, Retry: settleTime, Script: "ls " + backupKey + "\n"},
+		plan.Task{
+			Title: "pin the host key of the backups' machine",
+			File:  &plan.File{Path: backupHosts, Content: host + " " + r.facts[store.Name].HostKey + "\n"},
+		},
+		plan.Task{
+			Title:  "wait for the key for backups",
+			Check:  true,
+			Retry:  settleTime,
+			Script: "ls " + backupKey + "\n",
+		},
 	)
+
 	return plan.Plan{{Title: title, Rolling: true, Tasks: tasks}, {Title: "Hand out the key for backups", Undoable: SameMachines(r.Site, r.facts), Tasks: trust}}
 }
 
@@ -82,12 +102,14 @@ func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 		keys = append(keys, r.facts[m.Name].BackupKeys...)
 		variables = append(variables, "$"+name)
 	}
+
 	known := "keys=" + quote(strings.Join(keys, "\n")) + "\n"
 	task.Done = known + r.render("store-done.sh", store)
 	task.Guard = r.sshdGuard(store, "backups", "the agents store backups", r.Databases)
 	if !r.wasStore(store) {
 		task.Guard = known + r.render("store-guard.sh", store) + task.Guard
 	}
+
 	task.Script = `keys="` + strings.Join(variables, "\n") + "\"\n" + r.render("store.sh", store)
 	return task
 }
@@ -101,6 +123,7 @@ func (r *recipe) setAppendOnly() plan.Task {
 		title = "make the backups append-only for " + r.AppendOnlyText()
 		state = fmt.Sprintf(" keeps %d day", days)
 	}
+
 	return plan.Task{
 		Title:  title,
 		Done:   command + " | tr -d , | grep -qF " + quote(state), // the command writes 3,650
@@ -110,7 +133,10 @@ func (r *recipe) setAppendOnly() plan.Task {
 
 // wasStore reports whether the machine stored the backups after the last complete run.
 func (r *recipe) wasStore(m site.Machine) bool {
-	return r.isOld(m) && slices.ContainsFunc(r.facts[m.Name].Applied.With(site.Backup), func(old site.Machine) bool { return old.Name == m.Name })
+	return r.isOld(m) &&
+		slices.ContainsFunc(r.facts[m.Name].Applied.With(site.Backup), func(old site.Machine) bool {
+			return old.Name == m.Name
+		})
 }
 
 // repositoryGuard returns a script that fails if a database server has no way to a repository of the user's own.
@@ -127,6 +153,7 @@ func (r *recipe) repositoryGuard() string {
 		place.Path = ""
 		return "sftp -b /dev/null -o ConnectTimeout=10 " + quote(place) + fail("root can't log in to "+place.Host+", for the backups.", "Give root a key for it, and accept its host key.")
 	}
+
 	return "[ -d " + quote(r.Backups) + " ]" + fail("The folder "+r.Backups+" for the backups is missing.", "Mount the same folder on each database server.")
 }
 
@@ -135,21 +162,33 @@ func (r *recipe) backups() plan.Plan {
 	if len(r.Databases) == 0 {
 		return nil
 	}
+
 	first := plan.Phase{Title: "Take the first backup", Tasks: on(prefer(without(r.Databases, r.primary), r.isOld), plan.Task{
-		Title: "take a full backup", Retry: settleTime,
+		Title:  "take a full backup",
+		Retry:  settleTime,
 		Done:   `drover backup list --json | grep -q '"id"'`,
 		Script: "drover backup run full\n",
 	})}
+
 	if r.Recipient != "" {
 		first.Tasks[0].Done = "drover backup list --json | grep -qF " + r.Recipient
 	}
 	if r.applied { // the backups may have a new place or key
 		return plan.Plan{first}
 	}
+
 	configure := plan.Phase{Title: "Configure the backups"}
 	for _, m := range r.Databases {
-		configure.Tasks = append(configure.Tasks, on(m, plan.Task{Title: "add the backups to drover.conf", File: r.agentConfig(m, true)})...)
+		configure.Tasks = append(configure.Tasks, on(m, plan.Task{
+			Title: "add the backups to drover.conf",
+			File:  r.agentConfig(m, true),
+		})...)
 	}
-	schedule := plan.Phase{Title: "Schedule the backups", Tasks: each(r.Databases, plan.Task{Title: "let the agent take the backups", Script: reloadAgent})}
+
+	schedule := plan.Phase{
+		Title: "Schedule the backups",
+		Tasks: each(r.Databases, plan.Task{Title: "let the agent take the backups", Script: reloadAgent}),
+	}
+
 	return plan.Plan{configure, first, schedule}
 }

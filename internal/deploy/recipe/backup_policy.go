@@ -31,22 +31,26 @@ func (r *recipe) backupKeys() plan.Plan {
 	if r.IdentityFile() == "" {
 		return nil
 	}
+
 	keys := "file=" + identityFile + " keys=" + quote(strings.Join(r.Identities, "\n")) + "\n"
 	return plan.Plan{{Title: "Hand out the backups' secret key", Tasks: each(r.Databases, plan.Task{
-		Title: "store the backups' secret key", Manual: "# Add the lines of your key file to " + identityFile + ", with mode 600.",
+		Title:  "store the backups' secret key",
+		Manual: "# Add the lines of your key file to " + identityFile + ", with mode 600.",
 		Inputs: []plan.Input{{Name: "older", Machine: prefer(r.Databases, r.has("backup.age")).Name, Script: "cat " + identityFile + " || true"}},
 		Done:   keys + "[ $(stat -c %a $file) = 600 ]\n[ -z \"$(echo \"$keys\" | grep -vxFf $file)\" ]",
 		Script: keys + "umask 077\ntouch $file\nprintf '%s\\n' \"$keys\" \"$older\" | sort -u - $file >$file.new\nsync $file.new\nmv $file.new $file\n",
 	})}}
 }
 
-// CopyTarget returns rsync's arguments for the second place. Each store has a subfolder, so a new and empty one erases nothing.
+// CopyTarget returns rsync's arguments for the second place. Each store has a subfolder, so a new
+// and empty one erases nothing.
 func (r *recipe) CopyTarget(m site.Machine) string {
 	place, _ := url.Parse(r.BackupCopy) // site.Read has checked it
 	folder := fmt.Sprintf("%s-%.4x", m.Name, sha256.Sum256([]byte(r.facts[m.Name].ID)))
 	if place.Scheme == "" {
 		return path.Join(r.BackupCopy, folder)
 	}
+
 	ssh := "ssh -o BatchMode=yes -o ConnectTimeout=30"
 	if place.Port() != "" {
 		ssh += " -p " + place.Port()
@@ -54,6 +58,7 @@ func (r *recipe) CopyTarget(m site.Machine) string {
 	if place.User != nil {
 		ssh += " -l " + place.User.Username()
 	}
+
 	return fmt.Sprintf("%s:%s --rsh %q", place.Hostname(), path.Join(place.Path, folder), ssh)
 }
 
@@ -69,9 +74,12 @@ func (r *recipe) backupCopy() plan.Plan {
 	for _, m := range r.Machines {
 		wanted := r.copiesBackups(m)
 		phase.Tasks = append(phase.Tasks, on(m, optional("the copy's service", wanted, plan.Task{File: &plan.File{
-			Path: file + ".service", Content: r.render("copy.service", m), Gone: reload + "systemctl reset-failed " + CopyUnit + " || true\n",
-			Then: reload + "systemctl start " + CopyUnit + " || { journalctl -n 8 -o cat -u " + CopyUnit + "; exit 1; }\n",
+			Path:    file + ".service",
+			Content: r.render("copy.service", m),
+			Gone:    reload + "systemctl reset-failed " + CopyUnit + " || true\n",
+			Then:    reload + "systemctl start " + CopyUnit + " || { journalctl -n 8 -o cat -u " + CopyUnit + "; exit 1; }\n",
 		}}), optional("the copy's timer", wanted, ownUnit(CopyUnit+".timer", r.render("copy.timer", m))))...)
 	}
+
 	return plan.Plan{phase}
 }

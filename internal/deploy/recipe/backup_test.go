@@ -16,6 +16,7 @@ import (
 func inFolder(t *testing.T, path string) func(want bool, script string) {
 	folder := t.TempDir()
 	moved := strings.NewReplacer(path, folder, "/proc/", folder+"/proc/", "/usr/sbin/drover backup --help", "echo serve x")
+
 	return func(want bool, script string) {
 		t.Helper()
 		fakes := "id() { :; }; sshd() { false; }; getent() { echo :::::" + path + "; }; cd " + path + "\n"
@@ -28,10 +29,12 @@ func inFolder(t *testing.T, path string) func(want bool, script string) {
 func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	run := inFolder(t, "/srv/backups")
+
 	task := func(keys ...string) plan.Task {
 		s.edit("rs1", func(f *survey.Facts) { f.BackupKeys = keys })
 		return newRecipe(s.Site, s.facts).acceptBackups(s.Machines[1])
 	}
+
 	// As Drover 0.3.0 left it, with what its key could add.
 	run(true, `mkdir site .ssh; touch site/backup .ssh/rc .bashrc; echo 'restrict,command="internal-sftp" ssh-ed25519 A' >.ssh/authorized_keys; chown -R 7 .`)
 	run(false, task().Guard)
@@ -72,6 +75,7 @@ func TestAppendOnlyPlan(t *testing.T) {
 				s.add(site.Backup)
 				s.Machines[2].Roles = []site.Role{site.Web, site.Database}
 			}
+
 			if diff := cmp.Diff(row.want, s.commands(t, "append-only", "backup run")); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -85,6 +89,7 @@ func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
 		0: "is not append-only.", 1: "is append-only, and keeps 1 day.", 3: "is append-only, and keeps 3 days.",
 		30: "is append-only, and keeps 30 days.", 3650: "is append-only, and keeps 3,650 days.",
 	}
+
 	s := newScene(site.Shop, 2)
 	run := inFolder(t, "/srv/backups")
 	for desired := range answers {
@@ -100,11 +105,13 @@ func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
 func TestUpgradeNamesSetuidFiles(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	run := inFolder(t, "/var/www")
+
 	r := newRecipe(s.Site, s.facts)
 	guards := ""
 	for _, task := range r.upgrade(each(s.Machines, plan.Task{}))[1].Tasks {
 		guards += task.Guard
 	}
+
 	tree := r.Layout().Trees[0].Path
 	run(true, "drover() { :; }; mkdir -p -m 2775 "+tree+"/d\n"+guards)
 	run(false, "drover() { :; }; install -m 2755 /dev/null "+tree+"/f\n"+guards)

@@ -34,24 +34,31 @@ func (c Change) Plan() (plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// The site between the two: only the machines that serve already.
 	between := c.Site
 	between.Machines = slices.DeleteFunc(slices.Clone(c.Site.Machines), func(m site.Machine) bool {
 		return !c.Facts[m.Name].Drover.Member || c.Facts[m.Name].Applied == nil
 	})
+
 	// A site is closed only after the upgrade and the packages.
-	between.Closed = between.Closed && slices.ContainsFunc(between.Machines, func(m site.Machine) bool { return c.Facts[m.Name].Applied.Closed })
+	between.Closed = between.Closed &&
+		slices.ContainsFunc(between.Machines, func(m site.Machine) bool { return c.Facts[m.Name].Applied.Closed })
 	r := newRecipe(between, c.Facts)
+
 	// The directors get what is new only when the machines are ready for it.
 	r.HTTPS = r.former.HTTPS
 	r.Domain = r.former.Domain
 	r.Webhooks = r.former.Webhooks
+
 	if r.VIP6 != r.former.VIP6 {
 		r.VIP6 = netip.Addr{}
 	}
+
 	if err := r.checkLeaving(c); err != nil {
 		return nil, err
 	}
+
 	phases := r.repair()
 	for _, l := range c.Leaving {
 		if l.Answers {
@@ -60,6 +67,7 @@ func (c Change) Plan() (plan.Plan, error) {
 			phases = append(phases, r.removeDead(l.Machine)...)
 		}
 	}
+
 	return compact(phases, r.upgrade(c.Upgrades), build, r.revokeKeys(c)), nil
 }
 
@@ -72,6 +80,7 @@ func (r *recipe) checkLeaving(c Change) error {
 		if l.Answers != c.Leaving[0].Answers {
 			return errors.New("dead and running machines can't leave together: apply without the lines of the dead ones first")
 		}
+
 		for _, role := range []site.Role{site.Director, site.Web, site.Database} {
 			switch {
 			case !l.Has(role) || len(r.With(role)) > 0 || role == site.Web && len(r.Servers) > 0:
@@ -82,6 +91,7 @@ func (r *recipe) checkLeaving(c Change) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -92,11 +102,14 @@ func (r *recipe) revokeKeys(c Change) plan.Plan {
 		if slices.ContainsFunc(c.Site.Machines, func(m site.Machine) bool { return m.Name == l.Name }) {
 			continue
 		}
+
 		pattern := " drover-files:" + l.Name + "$"
 		phase.Tasks = append(phase.Tasks, each(r.FileServers, plan.Task{
-			Title: "forget the key of " + l.Name, Done: "! grep -q " + quote(pattern) + " /root/.ssh/authorized_keys",
+			Title:  "forget the key of " + l.Name,
+			Done:   "! grep -q " + quote(pattern) + " /root/.ssh/authorized_keys",
 			Script: "sed -i --follow-symlinks " + quote("/"+pattern+"/d") + " /root/.ssh/authorized_keys\n",
 		})...)
 	}
+
 	return plan.Plan{phase}
 }

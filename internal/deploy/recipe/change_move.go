@@ -19,27 +19,47 @@ func (r *recipe) moveMembers() plan.Plan {
 		if !r.hasMoved(m) {
 			continue
 		}
+
 		old := r.facts[m.Name].MovedFrom
 		refusal := fmt.Sprintf("A member still answers at %v. If this machine is a copy of it, reinstall it. Otherwise take that address away.", old)
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
-			Title: fmt.Sprint("move from ", old), Done: "false", Retry: settleTime,
-			Guard:  fmt.Sprintf("if timeout 3 bash -c ': </dev/tcp/%v/7420' 2>/dev/null; then\n    echo %s\n    exit 1\nfi\n", old, quote(refusal)),
+			Title: fmt.Sprint("move from ", old),
+			Done:  "false",
+			Retry: settleTime,
+			Guard: fmt.Sprintf("if timeout 3 bash -c ': </dev/tcp/%v/7420' 2>/dev/null; then\n    echo %s\n    exit 1\nfi\n",
+				old, quote(refusal)),
 			Script: fmt.Sprintf("systemctl start drover-agent\ndrover cluster move --address %v%s\n", m.Address, flags),
 		})...)
+
 		if m.Has(site.Director) {
 			flags = fmt.Sprint(" --director ", m.Address)
 		}
 	}
+
 	return plan.Plan{phase}
 }
 
-// moveDatabases lets the database servers log in to each other again, and opens a primary that has restarted at its new address.
+// moveDatabases lets the database servers log in to each other again, and opens a primary that has
+// restarted at its new address.
 func (r *recipe) moveDatabases() plan.Plan {
 	if !slices.ContainsFunc(r.Databases, r.hasMoved) {
 		return nil
 	}
+
 	old := slices.DeleteFunc(slices.Clone(r.Databases), func(m site.Machine) bool { return !r.isOld(m) })
-	accounts := plan.Task{Title: "let the new addresses log in", Done: "false", Retry: settleTime, Script: "drover " + r.Engine() + " init --accounts\n"}
-	open := plan.Task{Title: "see that the primary takes writes", Done: "false", Retry: settleTime, Script: r.takeOverDatabase()}
+	accounts := plan.Task{
+		Title:  "let the new addresses log in",
+		Done:   "false",
+		Retry:  settleTime,
+		Script: "drover " + r.Engine() + " init --accounts\n",
+	}
+
+	open := plan.Task{
+		Title:  "see that the primary takes writes",
+		Done:   "false",
+		Retry:  settleTime,
+		Script: r.takeOverDatabase(),
+	}
+
 	return plan.Plan{{Title: "Move the database servers", Rolling: true, Tasks: append(each(old, accounts), on(r.primary, open)...)}}
 }

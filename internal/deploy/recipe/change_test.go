@@ -21,18 +21,22 @@ func replaceFirst(machines int, answers bool) Change {
 	old := s.Machines[0]
 	s.Machines = slices.Clone(s.Machines)
 	s.add()
+
 	fresh := s.Machines[machines]
 	s.Machines[0].Address = fresh.Address
 	s.facts["rs1"] = s.facts[fresh.Name]
 	s.Machines = s.Machines[:machines]
+
 	return Change{Site: s.Site, Facts: s.facts, Leaving: []Leaving{{old, answers}}}
 }
 
 // steps returns a change's tasks between the repairs and Build's, and checks that a shell can parse them.
 func steps(t *testing.T, c Change) (titles []string) {
 	t.Helper()
+
 	p, err := c.Plan()
 	must.NoError(t, err)
+
 	var scripts strings.Builder
 	for _, phase := range p[1:slices.IndexFunc(p, func(p plan.Phase) bool { return p.Tasks[0].Title == "install packages" })] {
 		for _, machine := range plan.Machines(phase.Tasks) {
@@ -44,9 +48,11 @@ func steps(t *testing.T, c Change) (titles []string) {
 			}
 		}
 	}
+
 	if out, err := exec.Command("sh", "-nc", scripts.String()).CombinedOutput(); err != nil {
 		t.Errorf("%s in:\n%s", out, &scripts)
 	}
+
 	return titles
 }
 
@@ -73,6 +79,7 @@ func TestRemovalOrder(t *testing.T) {
 func TestSuccessorComesLast(t *testing.T) {
 	p, err := replaceFirst(3, true).Plan()
 	must.NoError(t, err)
+
 	var inPools []bool
 	for _, phase := range p {
 		for _, task := range phase.Tasks {
@@ -85,6 +92,7 @@ func TestSuccessorComesLast(t *testing.T) {
 			}
 		}
 	}
+
 	if diff := cmp.Diff([]bool{false, false, true}, inPools); diff != "" {
 		t.Error(diff)
 	}
@@ -115,6 +123,7 @@ func TestUpgradeOrder(t *testing.T) {
 	s.deployed("rs1")
 	got := slices.DeleteFunc(steps(t, Change{Site: s.Site, Facts: s.facts, Upgrades: each(s.Machines, plan.Task{Title: "install"})}),
 		func(title string) bool { return strings.Contains(title, "wait") })
+
 	const check = ": check that the director would keep its VIPs"
 	want := []string{"rs2" + check, "rs1" + check, "rs3: install", "rs2: hand the VIPs over", "rs2: install", "rs1: hand the VIPs over", "rs1: install"}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -130,6 +139,7 @@ func TestMovedPrimary(t *testing.T) {
 	f.MovedFrom = s.VIP.Prev()
 	f.Database.Writable = true
 	s.facts["rs1"] = f
+
 	r := newRecipe(s.Site, s.facts)
 	var got []string
 	for _, phase := range slices.Concat(r.moveMembers(), r.moveDatabases(), r.database()) {
@@ -137,6 +147,7 @@ func TestMovedPrimary(t *testing.T) {
 			got = append(got, task.Machine+" "+strings.Fields(task.Title)[0]+strings.Repeat(" rejoin", strings.Count(task.Script, "rejoin")))
 		}
 	}
+
 	if diff := cmp.Diff("rs1 move, rs1 let, rs2 let, rs3 let, rs2 see, rs2 set, rs1 set rejoin, rs3 set", strings.Join(got, ", ")); diff != "" {
 		t.Error(diff)
 	}

@@ -18,6 +18,7 @@ func (r *recipe) check() error {
 	if r.App == site.None {
 		return nil
 	}
+
 	return cmp.Or(r.checkWords(), r.checkRoles(), r.checkDatabases(), r.checkExisting(), r.checkApps(), r.checkBackupPolicy())
 }
 
@@ -27,11 +28,13 @@ func (r *recipe) checkWords() error {
 	if r.App == site.Existing {
 		words = append(words, r.Folder)
 	}
+
 	for _, word := range words {
 		if i := strings.IndexFunc(word, func(c rune) bool { return c <= ' ' || strings.ContainsRune(`"'\$#!{};<>`, c) }); i >= 0 {
 			return fmt.Errorf("%q: deploy can't write %q into a configuration file", word, word[i])
 		}
 	}
+
 	return nil
 }
 
@@ -53,6 +56,7 @@ func (r *recipe) checkRoles() error {
 	case strings.HasPrefix(r.Backups, "s3://") && r.S3Endpoint == "":
 		return fmt.Errorf("backups %s: expected the service's URL after it", r.Backups)
 	}
+
 	return nil
 }
 
@@ -69,6 +73,7 @@ func (r *recipe) checkDatabases() error {
 				m.Name, strings.Join(found.Databases, ", "), m.Address)
 		}
 	}
+
 	return nil
 }
 
@@ -76,30 +81,39 @@ func (r *recipe) checkExisting() error {
 	if r.App != site.Existing || r.applied {
 		return nil
 	}
+
 	source, found := r.At(r.From)
 	if !found || !source.Has(site.Web) || !source.Has(site.Database) {
 		return fmt.Errorf("the existing server %v needs a machine line with the roles web and database", r.From)
 	}
+
 	facts := r.facts[source.Name]
 	if !facts.Database.Running && !facts.Database.Managed {
 		return fmt.Errorf("root can't log in to the database on %s:\nstart it, or put root's password into /root/.my.cnf", source.Name)
 	}
+
 	if r.HTTPS != "" && r.hasOwnHTTPS() {
 		return fmt.Errorf("%s serves HTTPS itself, and deploy copies that: remove the line https", source.Name)
 	}
-	if r.Folder == "/" || slices.Contains([]string{"/var", "/usr", "/usr/share", "/var/lib", "/etc", "/root"}, r.Folder) {
+	if r.Folder == "/" ||
+		slices.Contains([]string{"/var", "/usr", "/usr/share", "/var/lib", "/etc", "/root"}, r.Folder) {
 		return fmt.Errorf("%s is a folder of the system, which can't be synced: move the sites to /var/www", r.Folder)
 	}
+
 	for _, root := range facts.DocumentRoots {
 		if !strings.HasPrefix(root+"/", r.Folder+"/") && root != healthFolder {
-			return fmt.Errorf("%s serves %s, which is outside of %s:\nmove it there, or name a folder that has all sites", source.Name, root, r.Folder)
+			return fmt.Errorf("%s serves %s, which is outside of %s:\nmove it there, or name a folder that has all sites",
+				source.Name, root, r.Folder)
 		}
 	}
+
 	for _, m := range r.Web {
 		if release := r.facts[m.Name].Release; release != facts.Release {
-			return fmt.Errorf("%s runs Debian %s, and %s runs %s: their PHP would differ", m.Name, release, source.Name, facts.Release)
+			return fmt.Errorf("%s runs Debian %s, and %s runs %s: their PHP would differ",
+				m.Name, release, source.Name, facts.Release)
 		}
 	}
+
 	return nil
 }
 
@@ -110,12 +124,14 @@ func (r *recipe) checkApps() error {
 			return fmt.Errorf("%s/current leads to no release. Choose one of %v, and run on %s:\ndrover files switch %s NUMBER",
 				a.ReleaseTree().Path, found.Kept, found.Origin, a.ReleaseTree().Name)
 		}
+
 		if a.Extra {
 			if err := r.checkOwnsVirtualHost("a site block"); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -10,12 +10,13 @@ import (
 
 const redirectSite = "000-drover-redirect"
 
-// insiders returns the addresses and networks that may use the database's VIPs, or nil if all may. A machine with several
-// addresses on the segment may connect from any of them.
+// insiders returns the addresses and networks that may use the database's VIPs, or nil if all may.
+// A machine with several addresses on the segment may connect from any of them.
 func (r *recipe) insiders() (all []string) {
 	if !r.Closed {
 		return nil
 	}
+
 	for _, m := range r.Machines {
 		for _, a := range r.OwnAddresses(m) {
 			if r.facts[m.Name].Prefix.Contains(a) {
@@ -23,9 +24,11 @@ func (r *recipe) insiders() (all []string) {
 			}
 		}
 	}
+
 	for _, network := range r.DatabaseClients {
 		all = append(all, network.String())
 	}
+
 	return all
 }
 
@@ -38,12 +41,13 @@ func (r *recipe) OwnAddresses(m site.Machine) []netip.Addr {
 			own = append(own, addr)
 		}
 	}
+
 	return own
 }
 
-// redirect returns the task that leaves port 80 only the redirect to HTTPS, if the site is closed. Its virtual hosts name
-// the machine's addresses, so both web servers prefer them to all that listen on any address, whatever name a request has.
-// Those serve only the proxy, at 127.0.0.1.
+// redirect returns the task that leaves port 80 only the redirect to HTTPS, if the site is closed.
+// Its virtual hosts name the machine's addresses, so both web servers prefer them to all that
+// listen on any address, whatever name a request has. Those serve only the proxy, at 127.0.0.1.
 func (r *recipe) redirect(m site.Machine) plan.Task {
 	task := r.withModule("rewrite", r.siteTask("redirect all of port 80 to HTTPS", redirectSite, "redirect", m))
 	if !r.Closed || r.HTTPS == "" {
@@ -52,6 +56,7 @@ func (r *recipe) redirect(m site.Machine) plan.Task {
 	} else if r.HTTPS == acme && !slices.Contains(r.Keep, proxyFile) {
 		task.Guard += r.render("redirect-guard.sh", m)
 	}
+
 	return task
 }
 
@@ -68,5 +73,7 @@ func (r *recipe) PublicPorts(m site.Machine) (all []netip.AddrPort) {
 // Subnets returns the networks from which the directors check a web server.
 func (r *recipe) Subnets(m site.Machine) []netip.Prefix {
 	f := r.facts[m.Name]
-	return slices.DeleteFunc([]netip.Prefix{f.Prefix.Masked(), f.Address6(r.VIP6).Masked()}, func(p netip.Prefix) bool { return !p.IsValid() })
+	return slices.DeleteFunc([]netip.Prefix{f.Prefix.Masked(), f.Address6(r.VIP6).Masked()}, func(p netip.Prefix) bool {
+		return !p.IsValid()
+	})
 }

@@ -21,15 +21,18 @@ func TestClosedDirector(t *testing.T) {
 		s := newScene(site.Shop, 2)
 		s.Closed = closed
 		s.DatabaseClients = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/24")}
+
 		s.edit("rs2", func(f *survey.Facts) {
 			for _, a := range []string{"127.0.0.1/8", "192.0.2.22/24", "192.0.2.12/24", "192.0.2.100/32", "198.51.100.1/24"} {
 				f.Addresses = append(f.Addresses, survey.Address{Prefix: netip.MustParsePrefix(a)})
 			}
 		})
+
 		got := ""
 		for _, line := range regexp.MustCompile(`no_accept|allow .*`).FindAllString(s.file(t, "rs1", directorFile), -1) {
 			got += line + ";"
 		}
+
 		r := newRecipe(s.Site, s.facts)
 		if got != want || slices.Contains(r.packagesOf(s.Machines[0]), "nftables") != closed {
 			t.Errorf("closed %v: got %q, and the packages %v", closed, got, r.packagesOf(s.Machines[0]))
@@ -56,12 +59,14 @@ func TestRedirectOrder(t *testing.T) {
 		s.add(site.Web, site.Database)
 		s.Closed = row.closed
 		s.HTTPS = row.https
+
 		got := ""
 		for _, task := range s.tasks(t) {
 			if strings.Contains(task.Title, "port 80") || task.File != nil && task.File.Path == directorFile {
 				got += task.Machine + " " + strings.Fields(task.Title)[0] + ";"
 			}
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %s, want %s", name, got, row.want)
 		}
@@ -85,6 +90,7 @@ func TestRedirectStrandsNoName(t *testing.T) {
 		s.Domain = "www.example.com"
 		s.Keep = []string{row.keep}
 		must.NoError(t, os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600))
+
 		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(task.Guard, "/etc/apache2", folder)).CombinedOutput()
 		if (err != nil) != row.stops || !strings.HasPrefix(task.File.Then, "a2enmod") {
@@ -99,6 +105,7 @@ func TestRemovalDoesNotClose(t *testing.T) {
 		c := replaceFirst(3, true)
 		c.Site.Closed = true
 		c.Facts["rs2"].Applied.Closed = before
+
 		p, err := c.Plan()
 		must.NoError(t, err)
 		if text := p[2].Tasks[0].File.Content; strings.Contains(text, "allow") != before {

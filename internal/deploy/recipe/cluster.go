@@ -27,18 +27,24 @@ func (r *recipe) AutoFailover() bool { return len(r.Machines) >= 3 }
 func (r *recipe) cluster() plan.Plan {
 	founder := prefer(r.Directors, func(m site.Machine) bool { return r.facts[m.Name].Drover.Member })
 	found := plan.Task{
-		Title: "found the cluster", Done: joined,
-		Script: fmt.Sprintf("%sdrover cluster init %s --role %s >/dev/null\n", resumeJoin, identityFlags(founder), r.clusterRoles(founder)),
+		Title: "found the cluster",
+		Done:  joined,
+		Script: fmt.Sprintf("%sdrover cluster init %s --role %s >/dev/null\n",
+			resumeJoin, identityFlags(founder), r.clusterRoles(founder)),
 	}
+
 	// One at a time, because etcd takes in one voter at a time.
 	phase := plan.Phase{Title: "Join the machines", Rolling: true, Tasks: on(founder, found)}
 	for _, m := range without(r.Machines, founder) {
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
-			Title: "join the cluster", Done: joined,
+			Title:  "join the cluster",
+			Done:   joined,
 			Inputs: []plan.Input{{Name: "token", Machine: founder.Name, Script: "drover cluster token --role " + r.clusterRoles(m) + " | tail -n 1"}},
-			Script: fmt.Sprintf("%secho \"$token\" | drover cluster join %s %v -\n", resumeJoin, identityFlags(m), founder.Address),
+			Script: fmt.Sprintf("%secho \"$token\" | drover cluster join %s %v -\n",
+				resumeJoin, identityFlags(m), founder.Address),
 		})...)
 	}
+
 	return plan.Plan{phase}
 }
 
@@ -52,6 +58,7 @@ func (r *recipe) clusterRoles(m site.Machine) string {
 	if m.Has(site.Director) {
 		roles = append(roles, "director")
 	}
+
 	switch {
 	case m.Has(site.Database):
 		roles = append(roles, "database")
@@ -60,5 +67,6 @@ func (r *recipe) clusterRoles(m site.Machine) string {
 	case len(roles) == 0:
 		return "witness"
 	}
+
 	return strings.Join(roles, ",")
 }

@@ -15,21 +15,33 @@ const (
 func (*recipe) CronScript() string { return cronScript }
 func (*recipe) JobResults() string { return JobResults }
 
-// AsApp returns the line that runs a command of the owner's as www-data. The pipe is that user's, so it can open /dev/stderr.
+// AsApp returns the line that runs a command of the owner's as www-data. The pipe is that user's,
+// so it can open /dev/stderr.
 func (*recipe) AsApp(command string) string {
 	return `runuser -u www-data -- bash -o pipefail -c 'sh -c "$0" 2>&1 </dev/null | cat' ` + quote(command)
 }
 
-// cron installs the jobs on every web server. The one that gets a job's lock runs it. The commands are in a script, because
-// a crontab treats % as a newline, and limits the length of a line.
+// cron installs the jobs on every web server. The one that gets a job's lock runs it. The commands
+// are in a script, because a crontab treats % as a newline, and limits the length of a line.
 func (r *recipe) cron() plan.Plan {
 	wanted := len(r.AllJobs()) > 0
 	tasks := []plan.Task{
-		optional("the jobs' script", wanted, plan.Task{File: &plan.File{Path: cronScript, Mode: 0o755, Content: r.render("cron.sh", r.origin)}}),
-		optional("the crontab", wanted, plan.Task{File: &plan.File{Path: cronFile, Mode: 0o644, Owner: "root:root", Content: r.render("crontab", r.origin)}}),
+		optional("the jobs' script", wanted, plan.Task{File: &plan.File{
+			Path:    cronScript,
+			Mode:    0o755,
+			Content: r.render("cron.sh", r.origin),
+		}}),
+		optional("the crontab", wanted, plan.Task{File: &plan.File{
+			Path:    cronFile,
+			Mode:    0o644,
+			Owner:   "root:root",
+			Content: r.render("crontab", r.origin),
+		}}),
 	}
+
 	if wanted {
 		tasks = append(tasks, unit("start cron", "cron"))
 	}
+
 	return plan.Plan{{Title: "Schedule the jobs", Undoable: r.undoable, Tasks: each(only(r.Web, r.serves), tasks...)}}
 }

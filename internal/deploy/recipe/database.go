@@ -30,7 +30,8 @@ func (r *recipe) Subnet() string {
 	return fmt.Sprintf("%v/%v", prefix.Addr(), net.IP(net.CIDRMask(prefix.Bits(), 32)))
 }
 
-// RootPasswordFile returns the file in which backups find the password of the database's root, or "" if root needs none.
+// RootPasswordFile returns the file in which backups find the password of the database's root, or
+// "" if root needs none.
 func (r *recipe) RootPasswordFile() string {
 	if !r.facts[r.primary.Name].Database.NeedsPassword {
 		return ""
@@ -43,8 +44,11 @@ func (r *recipe) rootPassword() plan.Plan {
 	if r.RootPasswordFile() == "" {
 		return nil
 	}
+
 	return plan.Plan{{Title: "Hand out the password of the database's root", Tasks: each(r.Databases, plan.Task{
-		Title: "store root's password", Done: "[ -s " + r.RootPasswordFile() + " ]", Script: r.render("password.sh", r.primary),
+		Title:  "store root's password",
+		Done:   "[ -s " + r.RootPasswordFile() + " ]",
+		Script: r.render("password.sh", r.primary),
 		Inputs: []plan.Input{
 			{Name: "options", Machine: r.primary.Name, Script: "cat /root/.my.cnf"},
 			{Name: "password", Machine: r.primary.Name, Script: r.render("root-password", r.primary)},
@@ -52,36 +56,44 @@ func (r *recipe) rootPassword() plan.Plan {
 	})}}
 }
 
-// database runs init on the primary, on the other old servers, and then on the new ones. When the list of servers changes,
-// the old ones need it again, to create and drop the accounts of the others.
+// database runs init on the primary, on the other old servers, and then on the new ones. When the
+// list of servers changes, the old ones need it again, to create and drop the accounts of the
+// others.
 func (r *recipe) database() plan.Plan {
 	if len(r.Databases) == 0 {
 		return nil
 	}
+
 	replicas := without(r.Databases, r.primary)
 	var flags string
 	if !r.applied && !slices.ContainsFunc(replicas, r.isManaged) {
 		flags = " --primary"
 	}
+
 	old := plan.Phase{Title: "Set up the database", Rolling: true}
 	if r.isSource(r.primary) {
 		old.Tasks = on(r.primary, r.convertTables())
 		flags += " --yes"
 	}
+
 	old.Tasks = append(old.Tasks, on(r.primary, r.initDatabase(flags))...)
+
 	fresh := plan.Phase{Title: "Replicate the database"}
 	for _, m := range replicas {
 		phase := &fresh
 		if r.isOld(m) {
 			phase = &old
 		}
+
 		task := r.initDatabase("")
 		if r.hasMoved(m) { // it may be an old primary, and MySQL has the address in its settings
 			task = r.initDatabase(fmt.Sprintf(" --yes || { drover %s rejoin; drover %[1]s init --yes; }", r.Engine()))
 			task.Retry = settleTime
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, task)...)
 	}
+
 	return plan.Plan{old, fresh}
 }
 
@@ -90,14 +102,17 @@ func (r *recipe) initDatabase(flags string) plan.Task {
 		Title:  "set up replication",
 		Script: fmt.Sprintf("drover %s init%s\ntouch %s\n%s", r.Engine(), flags, replicated, reloadAgent),
 	}
+
 	task.Holds = "[ -e " + replicated + " ]\n"
 	if !r.MySQL() {
 		task.Holds += "[ -s /etc/mysql/mariadb.conf.d/90-drover.cnf ]\n"
 	}
+
 	var servers []string
 	for _, m := range r.Databases {
 		servers = append(servers, fmt.Sprint(m.Name, " ", m.Address))
 	}
+
 	slices.Sort(servers)
 	task.Version = fmt.Sprint(servers)
 	return task

@@ -34,18 +34,30 @@ func (r *recipe) WebPorts() []uint16 {
 	case r.HTTPS != "" || r.hasOwnHTTPS():
 		return []uint16{80, 443}
 	}
+
 	return []uint16{80}
 }
 
-// Services returns the directors' virtual services. In a transition, the first page may have either address, and is not checked.
+// Services returns the directors' virtual services. In a transition, the first page may have either
+// address, and is not checked.
 func (v view) Services() (services []service) {
 	for _, port := range v.WebPorts() {
-		web := service{VIP: v.VIP, Port: port, Scheduler: "rr", Interval: "0.5", Persistence: int(v.Persistence.Seconds()), Check: "tcp", QuickProbe: true}
+		web := service{
+			VIP:         v.VIP,
+			Port:        port,
+			Scheduler:   "rr",
+			Interval:    "0.5",
+			Persistence: int(v.Persistence.Seconds()),
+			Check:       "tcp",
+			QuickProbe:  true,
+		}
+
 		web.Servers = append(addresses(v.Web), v.Servers...)
 		if v.App != site.None {
 			web.Check = "http"
 			web.FirstPage = (port == 443) == (v.HTTPS != "") && v.hasSender() && !v.Transition
 		}
+
 		services = append(services, web)
 		if v.VIP6.IsValid() {
 			web.VIP = v.VIP6
@@ -56,16 +68,35 @@ func (v view) Services() (services []service) {
 			services = append(services, web)
 		}
 	}
+
 	if v.App == site.None {
 		return services
 	}
+
 	return append(services,
-		service{VIP: v.WriterVIP, Port: 3306, Scheduler: "wlc", Interval: "0.05", Check: "writer", Servers: addresses(v.Databases), Allow: v.insiders()},
-		service{VIP: v.ReaderVIP, Port: 3306, Scheduler: "wlc", Interval: "0.5", Check: "reader", Servers: addresses(v.Databases), Allow: v.insiders()},
+		service{
+			VIP:       v.WriterVIP,
+			Port:      3306,
+			Scheduler: "wlc",
+			Interval:  "0.05",
+			Check:     "writer",
+			Servers:   addresses(v.Databases),
+			Allow:     v.insiders(),
+		},
+		service{
+			VIP:       v.ReaderVIP,
+			Port:      3306,
+			Scheduler: "wlc",
+			Interval:  "0.5",
+			Check:     "reader",
+			Servers:   addresses(v.Databases),
+			Allow:     v.insiders(),
+		},
 	)
 }
 
-// hasSender reports whether a request of client_check can cross the network: from a second director, or between two servers.
+// hasSender reports whether a request of client_check can cross the network: from a second
+// director, or between two servers.
 func (r *recipe) hasSender() bool { return len(r.Directors) > 1 || len(r.Web) > 1 }
 
 func addresses(machines []site.Machine) []netip.Addr {
@@ -93,21 +124,31 @@ func (r *recipe) directors() plan.Plan {
 	if len(r.Databases) > 0 {
 		secrets += " /etc/drover/mariadb-check.secret"
 	}
+
 	phase := plan.Phase{Title: "Start the directors", Rolling: r.applied, Undoable: r.undoable}
+
 	// A new director may take the VIPs at once, so the old ones first get their side of connection sync.
 	for _, m := range append(only(r.Directors, r.isOld), only(r.Directors, r.isNew)...) {
 		phase.Tasks = append(phase.Tasks, on(m,
 			plan.Task{Title: "wait for the cluster's secrets", Check: true, Retry: settleTime, Script: secrets + "\n"},
-			plan.Task{Title: "write keepalived.conf", File: view{recipe: r, Self: m}.directorConfig(), Holds: "systemctl --quiet is-active drover"},
+			plan.Task{
+				Title: "write keepalived.conf",
+				File:  view{recipe: r, Self: m}.directorConfig(),
+				Holds: "systemctl --quiet is-active drover",
+			},
 		)...)
 	}
+
 	return plan.Plan{phase}
 }
 
 func (v view) directorConfig() *plan.File {
 	return &plan.File{
-		Path: directorFile, Content: v.render("keepalived.conf"), Validate: `drover config check -f "$new"`,
-		Then: "systemctl enable drover\nsystemctl reload-or-restart drover\n", Gone: "systemctl disable --now drover\n",
+		Path:     directorFile,
+		Content:  v.render("keepalived.conf"),
+		Validate: `drover config check -f "$new"`,
+		Then:     "systemctl enable drover\nsystemctl reload-or-restart drover\n",
+		Gone:     "systemctl disable --now drover\n",
 	}
 }
 
@@ -117,25 +158,30 @@ func (r *recipe) prepareDirectors() plan.Plan {
 	if r.App == site.None {
 		return nil
 	}
+
 	early := *r
 	done := "[ ! -e " + plan.State + "/pending" + directorFile + " ]\n"
 	early.Web = only(r.Web, r.isOld)
 	early.HTTPS = cmp.Or(r.HTTPS, r.former.HTTPS)
+
 	expect := func(format string, value any) {
 		done += shell.Quote("grep", "-qwF", fmt.Sprintf(format, value), directorFile) + "\n"
 	}
 	for _, m := range r.Databases {
 		expect("real_server %v 3306", m.Address)
 	}
+
 	for _, vip := range []netip.Addr{r.VIP, r.VIP6} {
 		if r.HTTPS != "" && vip.IsValid() {
 			expect("virtual_server %v 443", vip)
 		}
 	}
+
 	phase := plan.Phase{Title: "Prepare the directors", Rolling: true, Undoable: r.undoable}
 	for _, m := range only(r.Directors, r.isOld) {
 		file := view{recipe: &early, Self: m, Transition: true}.directorConfig()
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{Title: "open the new services", Done: done, File: file})...)
 	}
+
 	return plan.Plan{phase}
 }

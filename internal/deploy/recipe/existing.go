@@ -13,8 +13,8 @@ import (
 // savedFolder has the originals of all that deploy changes on a running server.
 const savedFolder = "/var/backups/drover-deploy"
 
-// adoptScript finds and changes the database settings of an existing site. It is PHP, because that is on the server before
-// Drover is.
+// adoptScript finds and changes the database settings of an existing site. It is PHP, because that
+// is on the server before Drover is.
 //
 //go:embed adopt.php
 var adoptScript string
@@ -51,13 +51,24 @@ func (r *recipe) moveExisting() plan.Plan {
 	if !r.isSource(r.origin) {
 		return nil
 	}
+
 	tasks := append(
-		on(r.primary, plan.Task{Title: "let the site's accounts log in from the other servers", Show: true, Script: r.adopt("accounts")}),
+		on(r.primary, plan.Task{
+			Title:  "let the site's accounts log in from the other servers",
+			Show:   true,
+			Script: r.adopt("accounts"),
+		}),
 		on(r.origin,
-			plan.Task{Title: "wait for the writer VIP", Check: true, Retry: settleTime, Script: fmt.Sprintf(writerGreets, r.WriterVIP)},
+			plan.Task{
+				Title:  "wait for the writer VIP",
+				Check:  true,
+				Retry:  settleTime,
+				Script: fmt.Sprintf(writerGreets, r.WriterVIP),
+			},
 			plan.Task{Title: "point the site to the writer VIP", Show: true, Script: r.adopt("move")},
 		)...,
 	)
+
 	reload := plan.Task{Title: "clear PHP's cache", Script: reloadFPM + r.reloadWeb()}
 	return plan.Plan{
 		{Title: "Move the site to the replicated database", Rolling: true, Tasks: tasks},

@@ -31,10 +31,12 @@ func (r *recipe) proxies() plan.Plan {
 	if !r.hasProxy() {
 		return nil
 	}
+
 	phase := plan.Phase{Title: "Set up HTTPS", Undoable: r.undoable}
 	if r.HTTPS == "" {
 		phase.Title = "Start the proxies"
 	}
+
 	for _, m := range r.Web {
 		tasks := []plan.Task{proxyArguments()}
 		switch begin := r.proxyConfig(m, true); {
@@ -49,38 +51,59 @@ func (r *recipe) proxies() plan.Plan {
 			begin.Done = "systemctl --quiet is-active drover-proxy\ngrep -q 'listen 443' " + proxyFile
 			tasks = append(tasks, begin)
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
 	}
+
 	return append(r.proxyKeys(), phase)
 }
 
-// proxyKeys makes the self-signed certificate, or the key with which the proxies share theirs. It takes what a server has.
+// proxyKeys makes the self-signed certificate, or the key with which the proxies share theirs. It
+// takes what a server has.
 func (r *recipe) proxyKeys() plan.Plan {
 	if r.HTTPS == "" {
 		return nil
 	}
+
 	files := []string{"site.key", "site.pem"}
-	create := plan.Task{Title: "make a self-signed certificate", Done: r.render("certificate-done.sh", r.origin), Script: r.render("certificate.sh", r.origin)}
+	create := plan.Task{
+		Title:  "make a self-signed certificate",
+		Done:   r.render("certificate-done.sh", r.origin),
+		Script: r.render("certificate.sh", r.origin),
+	}
+
 	if r.HTTPS == acme {
-		create = plan.Task{Title: "make the proxies' key", Script: "drover proxy key\n", Done: "[ -s /etc/drover/proxy.key ]"}
+		create = plan.Task{
+			Title:  "make the proxies' key",
+			Script: "drover proxy key\n",
+			Done:   "[ -s /etc/drover/proxy.key ]",
+		}
 		files = []string{"proxy.key"}
 	}
+
 	holder := prefer(r.Web, r.has(files...), r.isSource, r.isOld)
 	return plan.Plan{{Title: "Make the key for HTTPS", Rolling: true, Tasks: append(on(holder, create), each(without(r.Web, holder), plan.Task{
-		Title: "copy the key for HTTPS", Done: create.Done,
+		Title:  "copy the key for HTTPS",
+		Done:   create.Done,
 		Stdin:  &plan.Source{Machine: holder.Name, Script: "tar -C /etc/drover -ch " + shell.Quote(files...)},
 		Script: "tar -C /etc/drover -xp " + shell.Quote(files...) + "\n",
 	})...)}}
 }
 
 func proxyArguments() plan.Task {
-	return plan.Task{Title: "name the proxy's file", File: &plan.File{Path: "/etc/default/drover-proxy", Content: "PROXY_ARGS=\"-f " + proxyFile + "\"\n"}}
+	return plan.Task{
+		Title: "name the proxy's file",
+		File:  &plan.File{Path: "/etc/default/drover-proxy", Content: "PROXY_ARGS=\"-f " + proxyFile + "\"\n"},
+	}
 }
 
 func (r *recipe) proxyConfig(m site.Machine, transition bool) plan.Task {
 	return plan.Task{Title: "write proxy.conf", File: &plan.File{
-		Path: proxyFile, Content: view{recipe: r, Self: m, Transition: transition}.render("proxy.conf"), Validate: `drover proxy check -f "$new"`,
-		Then: "systemctl enable drover-proxy\nsystemctl reload-or-restart drover-proxy\n", Gone: "systemctl disable --now drover-proxy\n",
+		Path:     proxyFile,
+		Content:  view{recipe: r, Self: m, Transition: transition}.render("proxy.conf"),
+		Validate: `drover proxy check -f "$new"`,
+		Then:     "systemctl enable drover-proxy\nsystemctl reload-or-restart drover-proxy\n",
+		Gone:     "systemctl disable --now drover-proxy\n",
 	}}
 }
 
@@ -94,24 +117,43 @@ func AwaitCertificates(s site.Site) []plan.Task {
 	if s.HTTPS != acme || slices.Contains(s.Keep, proxyFile) {
 		return nil
 	}
+
 	has := hasCertificates(s)
-	return each(s.With(site.Web), plan.Task{Title: "get certificates by ACME", Check: true, Retry: 90 * time.Second, Done: has, Script: has})
+	return each(s.With(site.Web), plan.Task{
+		Title:  "get certificates by ACME",
+		Check:  true,
+		Retry:  90 * time.Second,
+		Done:   has,
+		Script: has,
+	})
 }
 
-// certificates waits for the authority before a running site sends visitors to HTTPS. The first order may have come before
-// the directors served port 443, and a reload repeats it.
+// certificates waits for the authority before a running site sends visitors to HTTPS. The first
+// order may have come before the directors served port 443, and a reload repeats it.
 func (r *recipe) certificates() plan.Plan {
 	waits := AwaitCertificates(r.Site)
 	if !r.applied || waits == nil {
 		return nil
 	}
-	again := plan.Task{Title: "repeat the order", Done: waits[0].Done, Script: "sleep 2\nsystemctl reload drover-proxy\n"}
+
+	again := plan.Task{
+		Title:  "repeat the order",
+		Done:   waits[0].Done,
+		Script: "sleep 2\nsystemctl reload drover-proxy\n",
+	}
+
 	return plan.Plan{{Title: "Get the certificates", Tasks: append(each(r.Web, again), waits...)}}
 }
 
 // behindProxy returns the task that makes the web server take the client's address and scheme from the proxy.
 func (r *recipe) behindProxy(m site.Machine) plan.Task {
-	file := &plan.File{Path: "/etc/nginx/conf.d/drover-proxy.conf", Content: r.render("proxy."+r.Service(), m), Then: r.reloadWeb(), Gone: r.reloadWeb()}
+	file := &plan.File{
+		Path:    "/etc/nginx/conf.d/drover-proxy.conf",
+		Content: r.render("proxy."+r.Service(), m),
+		Then:    r.reloadWeb(),
+		Gone:    r.reloadWeb(),
+	}
+
 	task := plan.Task{Title: "trust the proxy's headers", File: file}
 	if r.WebServer == site.Apache {
 		const link = "/etc/apache2/conf-enabled/drover-proxy.conf"
@@ -120,6 +162,7 @@ func (r *recipe) behindProxy(m site.Machine) plan.Task {
 		file.Then = "a2enconf -q drover-proxy\n" + file.Then
 		file.Gone = "rm -f " + link + "\n" + file.Gone
 	}
+
 	return r.withModule("remoteip", task)
 }
 
@@ -128,9 +171,11 @@ func (r *recipe) stopProxies() plan.Plan {
 	if r.App == site.None || r.hasProxy() {
 		return nil
 	}
+
 	stop := r.proxyConfig(r.origin, false)
 	stop.Title = "stop the proxy"
 	stop.File.Absent = true
+
 	return plan.Plan{{Title: "End HTTPS", Undoable: r.undoable, Tasks: each(r.Web, stop,
 		optional("the proxy's arguments", false, proxyArguments()), optional("the trust in the proxy's headers", false, r.behindProxy(r.origin)))}}
 }

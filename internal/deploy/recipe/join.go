@@ -26,9 +26,11 @@ func (r *recipe) SettingsFolders() string {
 // another release of Debian would not fit.
 func (r *recipe) copyModel(m site.Machine) []plan.Task {
 	model := r.model()
-	if m.Name == model.Name || r.App != site.Existing && (!r.applied || r.facts[m.Name].Release != r.facts[model.Name].Release) {
+	if m.Name == model.Name ||
+		r.App != site.Existing && (!r.applied || r.facts[m.Name].Release != r.facts[model.Name].Release) {
 		return nil
 	}
+
 	return []plan.Task{{
 		Title:  "copy the settings of the web server and PHP",
 		Guard:  r.render("stock-guard.sh", m),
@@ -43,14 +45,18 @@ func (r *recipe) admitWebServers() plan.Plan {
 	model := r.model()
 	for _, m := range only(only(r.Web, r.serves), r.joins) {
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
-			Title: "be like " + model.Name, Check: true,
+			Title:  "be like " + model.Name,
+			Check:  true,
 			Inputs: []plan.Input{{Name: "theirs", Machine: model.Name, Script: survey.ProfileScript}},
 			Script: "profile() {\n" + survey.ProfileScript + "}\n" + r.render("likeness.sh", model),
 		}, plan.Task{
-			Title: "serve the site before it gets visitors", Check: true, Retry: settleTime / 2,
+			Title:  "serve the site before it gets visitors",
+			Check:  true,
+			Retry:  settleTime / 2,
 			Inputs: []plan.Input{{Name: "good", Machine: model.Name, Script: PagesScript(r.Site, model) + "each_app list_if_good\n"}},
 			Script: PagesScript(r.Site, m) + "each_app page \"$self\"\n",
 		})...)
 	}
+
 	return plan.Plan{phase}
 }

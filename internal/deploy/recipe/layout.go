@@ -44,14 +44,21 @@ var apps = map[site.App]app{
 		Trees: []tree{{Name: "blog", Path: "/var/www/blog", Shared: true, Exclude: []string{
 			"/wp-content/upgrade /wp-content/upgrade-temp-backup", "/wp-content/cache /wp-content/debug.log",
 		}}},
-		Hosting: site.Hosting{Writable: []string{"wp-config.php", ".htaccess", "wp-content/uploads"}},
-		Code:    "/var/www/blog", Root: "/var/www/blog", Database: "blog", Grants: "ALL",
-		settings: "/var/www/blog/wp-config.php", password: `sed -n "s/^define('DB_PASSWORD', '\(.*\)');$/\1/p"`,
+		Hosting:  site.Hosting{Writable: []string{"wp-config.php", ".htaccess", "wp-content/uploads"}},
+		Code:     "/var/www/blog",
+		Root:     "/var/www/blog",
+		Database: "blog",
+		Grants:   "ALL",
+		settings: "/var/www/blog/wp-config.php",
+		password: `sed -n "s/^define('DB_PASSWORD', '\(.*\)');$/\1/p"`,
 	},
 	site.Shop: {
-		Trees:   []tree{{Name: "shop", Path: "/var/www/shop"}, {Name: "uploads", Path: "/var/www/uploads", Shared: true, Exclude: []string{"*.tmp"}}},
-		Hosting: site.Hosting{Writable: []string{"shop.ini"}},
-		Code:    "/var/www/shop", Root: "/var/www/shop/public", Database: "shop", Grants: "SELECT, INSERT, UPDATE, DELETE",
+		Trees:    []tree{{Name: "shop", Path: "/var/www/shop"}, {Name: "uploads", Path: "/var/www/uploads", Shared: true, Exclude: []string{"*.tmp"}}},
+		Hosting:  site.Hosting{Writable: []string{"shop.ini"}},
+		Code:     "/var/www/shop",
+		Root:     "/var/www/shop/public",
+		Database: "shop",
+		Grants:   "SELECT, INSERT, UPDATE, DELETE",
 		settings: "/var/www/shop/shop.ini", password: `sed -n 's/^password = //p'`,
 	},
 	site.Folder: folderApp("site", "/var/www/site"),
@@ -59,8 +66,11 @@ var apps = map[site.App]app{
 
 func folderApp(name, path string) app {
 	return app{
-		Trees: []tree{{Name: name, Path: path, Shared: true, Exclude: []string{"*.log"}}},
-		Code:  path + "/app", Root: path + "/public", Database: name, Grants: "ALL",
+		Trees:    []tree{{Name: name, Path: path, Shared: true, Exclude: []string{"*.log"}}},
+		Code:     path + "/app",
+		Root:     path + "/public",
+		Database: name,
+		Grants:   "ALL",
 		settings: path + "/database.ini", password: `sed -n 's/^password = //p'`,
 	}
 }
@@ -81,9 +91,11 @@ func (r *recipe) findApps() []app {
 	if r.App == site.Existing {
 		first = existingApp(r.Folder)
 	}
+
 	writable := slices.Concat(first.Writable, r.Writable)
 	first.Kind, first.Host, first.source, first.Hosting = r.App, r.Host(), r.Folder, r.Hosting
 	first.Writable = writable
+
 	all := []app{first}
 	for _, e := range r.Extras {
 		a := folderApp(extraPrefix+e.Name, "/var/www/sites/"+e.Name)
@@ -94,6 +106,7 @@ func (r *recipe) findApps() []app {
 		a.Extra = true
 		all = append(all, a)
 	}
+
 	for i := range all {
 		a := &all[i]
 		a.Name = a.Trees[0].Name
@@ -101,6 +114,7 @@ func (r *recipe) findApps() []app {
 			a.releases = r.findReleases(a.Name)
 		}
 	}
+
 	return all
 }
 
@@ -117,6 +131,7 @@ func (r *recipe) findReleases(name string) (best survey.Releases) {
 			}
 		}
 	}
+
 	return best
 }
 
@@ -127,9 +142,11 @@ func (r *recipe) findApp(name string) (*app, error) {
 			return &r.Apps[i], nil
 		}
 	}
+
 	if name == "" {
 		return nil, errors.New("the site has no app")
 	}
+
 	return nil, fmt.Errorf("the site's file has no block: site %s", name)
 }
 
@@ -144,6 +161,7 @@ func (r *recipe) Trees() (all []tree) {
 			all = append(all, a.ReleaseTree())
 		}
 	}
+
 	return all
 }
 
@@ -173,9 +191,12 @@ func Releases(s site.Site, facts survey.Machines) (all []survey.Releases) {
 	for _, a := range newRecipe(s, facts).Apps {
 		if a.releases.Current > 0 {
 			a.releases.App = a.Host
-			a.releases.Kept = slices.DeleteFunc(slices.Clone(a.releases.Kept), func(n int) bool { return n > a.releases.Current })
+			a.releases.Kept = slices.DeleteFunc(slices.Clone(a.releases.Kept), func(n int) bool {
+				return n > a.releases.Current
+			})
 			all = append(all, a.releases)
 		}
 	}
+
 	return all
 }

@@ -37,9 +37,11 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 			for _, in := range task.Inputs {
 				line += " <" + in.Machine
 			}
+
 			if machines[line] == "" {
 				lines = append(lines, line)
 			}
+
 			machines[line] += " " + task.Machine
 			fmt.Fprintln(&scripts, strings.Join([]string{task.Done, task.Holds, task.Guard, task.Script, task.Undo}, "\n"))
 			if f := task.File; f != nil {
@@ -47,6 +49,7 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 				if task.Machine == "rs1" && !f.Absent && slices.Contains(withFiles, path.Base(f.Path)) {
 					contents[line] = "      | " + strings.Join(strings.Fields(f.Content), " ") + "\n"
 				}
+
 				if f.Path == proxyFile && !f.Absent {
 					_, findings, err := proxyconf.Parse("proxy.conf", f.Content)
 					if err != nil || len(findings) > 0 {
@@ -55,15 +58,18 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 				}
 			}
 		}
+
 		for _, line := range lines {
 			fmt.Fprintf(&text, " %s: %s\n%s", machines[line], line, contents[line])
 		}
 	}
+
 	parse := exec.Command("sh", "-n")
 	parse.Stdin = strings.NewReader(scripts.String())
 	if out, err := parse.CombinedOutput(); err != nil {
 		t.Errorf("sh -n: %s", out)
 	}
+
 	return text.String()
 }
 
@@ -81,6 +87,7 @@ func (s *scene) withAllLines() {
 	s.AlertMail = []string{"b@example"}
 	s.Webhooks = []site.Webhook{{Kind: "feishu", Words: []string{"https://a.example", "key"}}}
 	s.BackupPolicy = site.BackupPolicy{BackupLines: []string{"keep_full 2"}, BackupCopy: "ssh://b@host:2/srv", Recipient: "age1", Identities: []string{"KEY"}}
+
 	for i, m := range s.Machines {
 		s.edit(m.Name, func(f *survey.Facts) {
 			f.Addresses6 = []survey.Address{{Interface: "eth0", Prefix: netip.MustParsePrefix(fmt.Sprintf("2001:db8::1%d/64", i+1))}}
@@ -111,6 +118,7 @@ func TestOutlines(t *testing.T) {
 		must.NoError(t, err)
 		return outline(t, p, files...)
 	}
+
 	const host = "000-drover-site.conf"
 	for name, row := range map[string]struct {
 		server, https string
@@ -121,9 +129,11 @@ func TestOutlines(t *testing.T) {
 				f.Files = []string{"site.pem", "site.key", "drover.ini"}
 				f.Unsynchronized = true
 			})
+
 			s.add(site.Web, site.Database)
 			s.released()
 			s.withAllLines()
+
 			return change(t, s, host, "000-drover-redirect.conf", "proxy.conf", "drover.conf", "keepalived.conf", "drover-site.ini", "mail.conf", "webhooks.conf", "drover-site")
 		}},
 		"other-domain": {site.Drover, acme, func(t *testing.T, s *scene) string {
@@ -149,11 +159,13 @@ func TestOutlines(t *testing.T) {
 			s.HTTPS = row.https
 			s.Domain = "old.example"
 			s.deployed("rs1")
+
 			got := row.text(t, s)
 			file := "testdata/" + name + ".txt"
 			if *update {
 				must.NoError(t, os.WriteFile(file, []byte(got), 0o644))
 			}
+
 			want, err := os.ReadFile(file)
 			if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
 				t.Errorf("%v; if this is intended, run with -update (-want +got):\n%s", err, diff)

@@ -18,8 +18,8 @@ for package; do
 done
 `
 
-// prepareApt defines apt_get. dpkg finishes an interrupted run first.
-// apt's daily jobs hold its locks on a machine that has just booted, and DPkg::Lock::Timeout covers neither dpkg nor the
+// prepareApt defines apt_get. dpkg finishes an interrupted run first. apt's daily jobs hold its
+// locks on a machine that has just booted, and DPkg::Lock::Timeout covers neither dpkg nor the
 // package lists. Without --force-confold, dpkg asks about a configuration file that exists already.
 const prepareApt = `when_unlocked() {
     for attempt in $(seq 150); do
@@ -40,7 +40,8 @@ apt_get() { when_unlocked apt-get -q -y --no-install-recommends -o Dpkg::Options
 // installMissing names only what is missing, because apt would upgrade the others.
 const installMissing = prepareApt + "apt_get install --no-remove $missing\n"
 
-// tryMissing is installMissing with an undo, which removes exactly the packages that it has added. $reload follows both.
+// tryMissing is installMissing with an undo, which removes exactly the packages that it has added.
+// $reload follows both.
 const tryMissing = prepareApt + `added=$(apt-get -s --no-install-recommends install $missing | awk '$1 == "Inst" && $3 ~ /^\(/ { print $2 }')
 { echo apt-get -q -y -o DPkg::Lock::Timeout=300 remove $added; printf %s "$reload"; } >>"${undo:-/dev/null}"
 apt_get install --no-remove $missing
@@ -67,12 +68,15 @@ func (r *recipe) packages() plan.Plan {
 		if r.serves(m) && r.WebServer == site.Drover {
 			tasks = slices.Insert(tasks, 0, aptTask("tell apt that Drover is the web server", prepareApt+r.render("httpd.sh", m), []string{"httpd"}))
 		}
+
 		if r.serves(m) && r.isOld(m) {
 			download := prepareApt + "apt_get install --no-remove --download-only $missing\n"
 			tasks = append(tasks, aptTask("download packages", download, append(r.webPackages(m), r.Install...)))
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
 	}
+
 	return plan.Plan{phase}
 }
 
@@ -92,6 +96,7 @@ func (r *recipe) packagesOf(m site.Machine) (names []string) {
 	if r.App == site.None {
 		return names
 	}
+
 	names = append(names, "curl") // for the proof
 	if m.Has(site.Web) {
 		names = append(names, "rsync")
@@ -105,12 +110,14 @@ func (r *recipe) packagesOf(m site.Machine) (names []string) {
 			names = append(names, "openssl", "ca-certificates")
 		}
 	}
+
 	if m.Has(site.Database) {
 		names = append(names, "rsync")
 		if !r.MySQL() {
 			names = append(names, "mariadb-server", "mariadb-backup")
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -126,9 +133,11 @@ var (
 func (r *recipe) copiedPackages(m site.Machine) (names []string) {
 	pattern := nginxPackage
 	model := r.facts[r.model().Name]
+
 	if r.WebServer == site.Apache {
 		pattern = apachePackage
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(model.Packages)) {
 		if model.Release != r.facts[m.Name].Release {
 			name = phpVersion.ReplaceAllString(name, "php")
@@ -137,6 +146,7 @@ func (r *recipe) copiedPackages(m site.Machine) (names []string) {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }
 
@@ -148,17 +158,21 @@ func (r *recipe) webPackages(m site.Machine) []string {
 	case site.Drover:
 		names = []string{"php-fpm", "php"} // or wordpress would bring Apache's module
 	}
+
 	if r.joins(m) {
 		names = append(names, r.copiedPackages(m)...)
 	}
+
 	switch r.App {
 	case site.Existing:
 		return r.copiedPackages(m)
 	case site.WordPress:
 		names = append(names, "wordpress", "wordpress-theme-twentytwentythree", "php-mbstring", "php-xml", "php-zip")
 	}
+
 	if r.App == site.Folder || len(r.Extras) > 0 {
 		names = append(names, "php-mbstring", "php-xml", "php-zip", "php-curl", "php-gd")
 	}
+
 	return append(names, "php-mysql") // PHP depends on its opcode cache
 }

@@ -30,9 +30,11 @@ func TestPackagesWaitForLocks(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		cmd := exec.Command("sh", "-euc", installMissing)
 		cmd.Dir = folder
 		cmd.Env = []string{"PATH=" + folder + ":/usr/bin:/bin", "missing=curl", "message=" + message}
+
 		out, err := cmd.CombinedOutput()
 		calls, _ := os.ReadFile(filepath.Join(folder, "calls"))
 		if got := strings.TrimSpace(fmt.Sprintf("%s%s%v", calls, out, err)); got != want {

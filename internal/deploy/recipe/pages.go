@@ -17,14 +17,18 @@ func PagesScript(s site.Site, m site.Machine) string {
 	if s.Closed && s.HTTPS != "" {
 		plain = "127.0.0.1"
 	}
-	script := fmt.Sprintf("vip=%v vip6= self=%v from= plain=%s health=%s https=%s\n", s.VIP, m.Address, plain, HealthHost, quote(s.HTTPS))
+
+	script := fmt.Sprintf("vip=%v vip6= self=%v from= plain=%s health=%s https=%s\n",
+		s.VIP, m.Address, plain, HealthHost, quote(s.HTTPS))
 	if s.VIP6.IsValid() {
 		script += fmt.Sprintf("vip6=%v\n", s.VIP6)
 	}
+
 	script += selectApp(s, s.App, Host(s)) + "\neach_app() {\n    \"$@\"\n"
 	for _, e := range s.Extras {
 		script += "    (" + selectApp(s, site.Folder, e.Domain) + "; \"$@\")\n"
 	}
+
 	return script + "}\n" + pagesScript
 }
 

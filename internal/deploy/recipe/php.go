@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// phpDefaults make PHP see a synced file at once, and accept a photo or a plugin. The owner may edit their file, drover.ini.
+	// phpDefaults make PHP see a synced file at once, and accept a photo or a plugin. The owner may
+	// edit their file, drover.ini.
 	phpDefaults = "printf '%s\\n' opcache.enable=1 opcache.revalidate_freq=0 upload_max_filesize=64M post_max_size=64M"
 	phpFile     = "/etc/php/drover-site.ini"
 
@@ -31,13 +32,17 @@ func (r *recipe) php(m site.Machine) []plan.Task {
 	if r.App == site.Existing {
 		return []plan.Task{r.phpSettings(m)}
 	}
+
 	setUp := plan.Task{
-		Title: "set up PHP", Done: r.render("php-done.sh", m),
+		Title:  "set up PHP",
+		Done:   r.render("php-done.sh", m),
 		Script: "ini=${ini:-$(" + phpDefaults + ")}\n" + r.render("php.sh", m) + r.reloadPHP(),
 	}
+
 	if from := only(append([]site.Machine{r.model()}, r.Web...), r.has("drover.ini")); len(from) > 0 {
 		setUp.Inputs = []plan.Input{{Name: "ini", Machine: from[0].Name, Script: "cat $(ls /etc/php/*/mods-available/drover.ini | tail -n 1)"}}
 	}
+
 	if r.isNew(m) {
 		setUp.Guard = r.render("stock-guard.sh", m)
 	}
@@ -47,6 +52,7 @@ func (r *recipe) php(m site.Machine) []plan.Task {
 	if r.WebServer == site.Nginx {
 		setUp.Script += r.reloadWeb()
 	}
+
 	return []plan.Task{setUp, r.phpSettings(m), unit("start PHP-FPM", fpmUnit)}
 }
 
@@ -65,12 +71,16 @@ func (r *recipe) phpSettings(m site.Machine) plan.Task {
 		}
 		content += name + " = " + value + "\n"
 	}
+
 	return optional("PHP's settings", len(names) > 0, plan.Task{
 		Holds: "for folder in " + folders + "; do [ $folder" + link + " -ef " + phpFile + " ]; done",
 		File: &plan.File{
-			Path: phpFile, Mode: 0o644, Content: content, Validate: r.render("php-check.sh", m),
-			Then: "for folder in " + folders + "; do ln -sf " + phpFile + " $folder" + link + "; done\n" + r.reloadPHP(),
-			Gone: "rm -f " + folders + link + "\n" + r.reloadPHP(),
+			Path:     phpFile,
+			Mode:     0o644,
+			Content:  content,
+			Validate: r.render("php-check.sh", m),
+			Then:     "for folder in " + folders + "; do ln -sf " + phpFile + " $folder" + link + "; done\n" + r.reloadPHP(),
+			Gone:     "rm -f " + folders + link + "\n" + r.reloadPHP(),
 		},
 	})
 }
@@ -94,5 +104,6 @@ func (r *recipe) ScriptTimeout() int {
 	case seconds > 60:
 		return min(seconds, 24*hour)
 	}
+
 	return 0
 }

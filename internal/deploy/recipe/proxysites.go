@@ -15,36 +15,44 @@ type proxySite struct {
 	TrialRoot    string
 }
 
-// ProxySites returns the site blocks of proxy.conf. In a transition, the former names and the certificate from a file stay,
-// and port 80 does what it did.
+// ProxySites returns the site blocks of proxy.conf. In a transition, the former names and the
+// certificate from a file stay, and port 80 does what it did.
 func (v view) ProxySites() (all []proxySite) {
 	var fromFile []string
 	if v.HTTPS != "" && v.HTTPS != acme || v.Transition && v.has("site.pem", "site.key")(v.Self) {
 		fromFile = []string{"/etc/drover/site.pem /etc/drover/site.key"}
 	}
+
 	shown := v.Site
 	if v.Transition {
 		shown = v.former
 	}
+
 	for _, a := range v.Apps {
 		s := proxySite{App: a, Names: a.Names(), Certificates: fromFile}
 		if a.candidate > 0 {
 			s.TrialRoot = a.rootOf(a.candidate)
 		}
+
 		if shown.HTTPS != "" {
 			s.Redirect = a.Host
 			if !a.Extra {
 				s.Redirect = Host(shown)
 			}
 		}
+
 		others := s
 		if !a.Extra && (fromFile != nil || v.WebServer == site.Drover) {
 			others.Names = []string{"*"}
 			all = append(all, others)
 		}
+
 		if !a.Extra && shown.HTTPS == acme {
-			s.Names = append(s.Names, slices.DeleteFunc(shown.Names(), func(name string) bool { return slices.Contains(v.Names(), name) })...)
+			s.Names = append(s.Names, slices.DeleteFunc(shown.Names(), func(name string) bool {
+				return slices.Contains(v.Names(), name)
+			})...)
 		}
+
 		if v.HTTPS == acme {
 			s.Certificates = append([]string{"auto"}, fromFile...)
 		}
@@ -52,5 +60,6 @@ func (v view) ProxySites() (all []proxySite) {
 			all = append(all, s)
 		}
 	}
+
 	return all
 }

@@ -20,28 +20,44 @@ func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Pl
 	r := newRecipe(s, facts)
 	const upgrade = "strict=yes\n" + prepareApt + "apt_get upgrade --with-new-pkgs"
 	phases := plan.Plan{
-		{Title: "Download the updates", Tasks: each(machines, plan.Task{Title: "download updates", Done: "false", Script: upgrade + " --download-only\n"})},
-		{Title: "End an interrupted run's drain", Tasks: each(s.Machines, plan.Task{Title: "enter the pools", Done: isServing, Script: undrain})},
+		{Title: "Download the updates", Tasks: each(machines, plan.Task{
+			Title:  "download updates",
+			Done:   "false",
+			Script: upgrade + " --download-only\n",
+		})},
+		{Title: "End an interrupted run's drain", Tasks: each(s.Machines, plan.Task{
+			Title:  "enter the pools",
+			Done:   isServing,
+			Script: undrain,
+		})},
 		r.awaitWhole("Check that the site can spare a machine"),
 	}
+
 	for _, m := range r.mastersLast() {
 		if !slices.ContainsFunc(machines, func(chosen site.Machine) bool { return chosen.Name == m.Name }) {
 			continue
 		}
+
 		var alone string // an update of the database restarts it too
 		if m.Has(site.Database) && len(r.Databases) == 2 && !r.AutoFailover() {
 			alone = "drover " + r.Engine() + " alone\n"
 		}
+
 		tasks := append(r.handOver(m),
 			plan.Task{Title: "install updates", Done: "false", Script: alone + upgrade + "\n"},
 			plan.Task{Title: "reboot", Done: "false", Retry: settleTime, Script: alone + "touch " + rebooting + "\nrm -f " + drained + "\n" +
 				"systemd-run --on-active=2 --timer-property=AccuracySec=100ms systemctl reboot\n"},
 			plan.Task{
-				Title: "come back", Check: true, Retry: rebootTime, Reconnects: true,
-				Script: "[ ! -e " + rebooting + " ] || { echo 'It has not shut down.'; exit 1; }\ntimeout 60 systemctl is-system-running --wait || true\n",
+				Title:      "come back",
+				Check:      true,
+				Retry:      rebootTime,
+				Reconnects: true,
+				Script:     "[ ! -e " + rebooting + " ] || { echo 'It has not shut down.'; exit 1; }\ntimeout 60 systemctl is-system-running --wait || true\n",
 			})
+
 		phases = append(phases, plan.Phase{Title: "Reboot " + m.Name, Undoable: true, Tasks: on(m, tasks...)}, r.awaitWhole("Check the site after "+m.Name))
 	}
+
 	return phases
 }
 
@@ -49,20 +65,29 @@ func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Pl
 func (r *recipe) handOver(m site.Machine) (tasks []plan.Task) {
 	if m.Has(site.Database) {
 		tasks = append(tasks, plan.Task{
-			Title: "hand the database over", Done: "! " + r.takesWrites(), Retry: settleTime, Script: "drover " + r.Engine() + " switchover\n",
+			Title:  "hand the database over",
+			Done:   "! " + r.takesWrites(),
+			Retry:  settleTime,
+			Script: "drover " + r.Engine() + " switchover\n",
 		})
 	}
+
 	if m.Has(site.Web) {
 		tasks = append(tasks, plan.Task{
-			Title: "let its connections end", Done: "false", Show: true, Undo: undrain,
+			Title:  "let its connections end",
+			Done:   "false",
+			Show:   true,
+			Undo:   undrain,
 			Script: "touch " + drained + "\n" + r.render("drain-to-reboot.sh", m),
 		})
 	}
+
 	if m.Has(site.Director) && len(r.Directors) > 1 {
 		task := handOverVIPs()
 		task.Undo = "drover failover site --back || true\n"
 		tasks = append(tasks, task)
 	}
+
 	return tasks
 }
 
@@ -74,6 +99,7 @@ func (r *recipe) awaitWhole(title string) plan.Phase {
 		if m.Has(site.Web) {
 			task = r.awaitPools(m)
 		}
+
 		task.Title = "be in service"
 		task.Retry = settleTime
 		task.Script += allUp
@@ -86,7 +112,9 @@ func (r *recipe) awaitWhole(title string) plan.Phase {
 		if r.serves(m) {
 			task.Script += "drover files sync\n" + PagesScript(r.Site, m) + "each_app page \"$self\"\n"
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, task)...)
 	}
+
 	return phase
 }

@@ -1,5 +1,5 @@
-// Package recipe turns a site and the facts of its machines into a plan, with the commands of docs/guide/lamp.md and the
-// pages that follow it. Drover must be installed before the plan runs.
+// Package recipe turns a site and the facts of its machines into a plan, with the commands of
+// docs/guide/lamp.md and the pages that follow it. Drover must be installed before the plan runs.
 //
 // A plan converges: it is right for bare machines, after an interrupted run, and for a site with a new machine.
 package recipe
@@ -12,13 +12,14 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
-// Build returns the plan that sets the site up. Each machine must have a name. Its error says why these machines can't run
-// the site, or which of their data is in the way.
+// Build returns the plan that sets the site up. Each machine must have a name. Its error says why
+// these machines can't run the site, or which of their data is in the way.
 func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 	r := newRecipe(s, facts)
 	if err := r.check(); err != nil {
 		return nil, err
 	}
+
 	return compact(
 		r.packages(),
 		r.clocks(),
@@ -78,37 +79,51 @@ type recipe struct {
 }
 
 func newRecipe(s site.Site, facts survey.Machines) *recipe {
-	r := &recipe{Site: s, facts: facts, Directors: s.With(site.Director), Web: s.With(site.Web), Databases: s.With(site.Database)}
+	r := &recipe{
+		Site:      s,
+		facts:     facts,
+		Directors: s.With(site.Director),
+		Web:       s.With(site.Web),
+		Databases: s.With(site.Database),
+	}
+
 	r.applied = slices.ContainsFunc(s.Machines, r.isOld)
 	if r.applied {
 		r.former, r.undoable = *facts[prefer(s.Machines, r.isOld).Name].Applied, !slices.ContainsFunc(s.Machines, r.hasMoved)
 	}
+
 	if s.App == site.None {
 		r.Databases = nil
 		return r
 	}
+
 	for _, m := range s.Machines {
 		if m.Has(site.Web) || m.Has(site.Database) {
 			r.FileServers = append(r.FileServers, m)
 		}
 	}
+
 	r.origin = prefer(r.Web, r.isSource, r.isOld)
 	stayed := func(m site.Machine) bool { return r.isPrimary(m) && !r.hasMoved(m) } // one that has moved may have been replaced
 	r.primary = prefer(r.Databases, stayed, r.isPrimary, r.isManaged, r.isSource)
 	r.Apps = r.findApps()
+
 	return r
 }
 
-// prefer returns the first machine that passes the earliest of the tests, or else the first machine, or else the zero Machine.
+// prefer returns the first machine that passes the earliest of the tests, or else the first
+// machine, or else the zero Machine.
 func prefer(machines []site.Machine, tests ...func(site.Machine) bool) site.Machine {
 	for _, test := range tests {
 		if i := slices.IndexFunc(machines, test); i >= 0 {
 			return machines[i]
 		}
 	}
+
 	if len(machines) == 0 {
 		return site.Machine{}
 	}
+
 	return machines[0]
 }
 
@@ -121,14 +136,19 @@ func (r *recipe) isNew(m site.Machine) bool { return !r.isOld(m) }
 func SameMachines(s site.Site, facts survey.Machines) bool {
 	return !slices.ContainsFunc(s.Machines, func(m site.Machine) bool {
 		f := facts[m.Name]
-		return f.Applied == nil || f.MovedFrom.IsValid() || len(f.Applied.Machines) != len(s.Machines) || f.Pending != nil && len(f.Pending.Machines) != len(s.Machines)
+		return f.Applied == nil ||
+			f.MovedFrom.IsValid() ||
+			len(f.Applied.Machines) != len(s.Machines) ||
+			f.Pending != nil && len(f.Pending.Machines) != len(s.Machines)
 	})
 }
 
 // has returns a test for the machines that have all these files of survey.Facts.Files.
 func (r *recipe) has(files ...string) func(site.Machine) bool {
 	return func(m site.Machine) bool {
-		return !slices.ContainsFunc(files, func(name string) bool { return !slices.Contains(r.facts[m.Name].Files, name) })
+		return !slices.ContainsFunc(files, func(name string) bool {
+			return !slices.Contains(r.facts[m.Name].Files, name)
+		})
 	}
 }
 

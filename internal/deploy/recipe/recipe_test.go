@@ -38,31 +38,39 @@ func newScene(app site.App, machines int) *scene {
 	for range machines {
 		s.add(site.Web, site.Database)
 	}
+
 	for i := range 2 {
 		s.Machines[i].Roles = append(s.Machines[i].Roles, site.Director)
 	}
+
 	s.Machines[machines-1].Roles = append(s.Machines[machines-1].Roles, site.Backup)
+
 	switch app {
 	case site.Folder:
 		s.Folder = "/home/me/my site"
 		s.Persistence = 30 * time.Minute
+
 	case site.Existing:
 		s.Folder = "/var/www"
 		s.From = address(12)
+
 		s.edit("rs2", func(f *survey.Facts) {
 			f.Database = survey.Database{Kind: "mariadb", Running: true, Databases: []string{"forum"}}
 			f.DocumentRoots = []string{"/var/www/html"}
 			f.Packages = map[string]string{"apache2": "2", "libapache2-mod-php8.2": "8", "php-bcmath": "8", "phpmyadmin": "5", "vim": "9"}
 		})
+
 	case site.None:
 		s.WriterVIP = netip.Addr{}
 		s.ReaderVIP = netip.Addr{}
 		s.Servers = []netip.Addr{address(21)}
 		s.Ports = []uint16{80, 25}
+
 		for i := range s.Machines {
 			s.Machines[i].Roles = []site.Role{site.Director}
 		}
 	}
+
 	return s
 }
 
@@ -95,28 +103,34 @@ func (s *scene) deployed(primary string) {
 
 func (s *scene) tasks(t *testing.T) (tasks []plan.Task) {
 	t.Helper()
+
 	p, err := Build(s.Site, s.facts)
 	must.NoError(t, err)
+
 	for _, phase := range p {
 		tasks = append(tasks, phase.Tasks...)
 	}
+
 	return tasks
 }
 
 // file returns the last content that the plan gives a file.
 func (s *scene) file(t *testing.T, machine, path string) (content string) {
 	t.Helper()
+
 	for _, task := range s.tasks(t) {
 		if task.Machine == machine && task.File != nil && task.File.Path == path {
 			content = task.File.Content
 		}
 	}
+
 	return content
 }
 
 // commands returns "MACHINE: LINE" for each line of the plan's scripts that has one of the texts.
 func (s *scene) commands(t *testing.T, texts ...string) (found []string) {
 	t.Helper()
+
 	for _, task := range s.tasks(t) {
 		for line := range strings.Lines(task.Script) {
 			if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) }) {
@@ -124,6 +138,7 @@ func (s *scene) commands(t *testing.T, texts ...string) (found []string) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -139,6 +154,7 @@ func TestEveryVariant(t *testing.T) {
 				s.HTTPS = https
 				s.Domain = "www.example.com"
 				s.Closed = true
+
 				titles := map[string]bool{}
 				for _, task := range s.tasks(t) {
 					if id := task.Machine + ": " + task.Title; titles[id] {
@@ -146,6 +162,7 @@ func TestEveryVariant(t *testing.T) {
 					} else {
 						titles[id] = true
 					}
+
 					scripts[task.Done] = true
 					scripts[task.Guard] = true
 					scripts[task.Script] = true
@@ -153,26 +170,32 @@ func TestEveryVariant(t *testing.T) {
 						scripts[task.File.Then] = true
 						scripts[task.File.Foreign] = true
 					}
+
 					if task.Stdin != nil {
 						scripts[task.Stdin.Script] = true
 					}
 				}
+
 				configs[s.file(t, "rs1", "/etc/keepalived/keepalived.conf")] = true
 			}
 		}
 	}
+
 	var all strings.Builder
 	for script := range scripts {
 		fmt.Fprintf(&all, "(:\n%s\n)\n", script)
 	}
+
 	parse := exec.Command("sh", "-n")
 	parse.Stdin = strings.NewReader(all.String())
 	if out, err := parse.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("sh -n: %v: %s", err, out)
 	}
+
 	for text := range configs {
 		path := filepath.Join(t.TempDir(), "keepalived.conf")
 		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644))
+
 		_, findings, err := parts.Load(path, config.Options{})
 		findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })
 		if err != nil || len(findings) > 0 {
@@ -223,11 +246,13 @@ func TestClientCheck(t *testing.T) {
 		if row.machines == 1 {
 			s.Machines[1].Roles = []site.Role{site.Database, site.Backup}
 		}
+
 		text := s.file(t, "rs1", "/etc/keepalived/keepalived.conf")
 		var got []string
 		for _, m := range regexp.MustCompile(`virtual_server \S+ (\d+) {[^{]*client_check (\w+)://\S+/ {\s+status_code (\S+)`).FindAllStringSubmatch(text, -1) {
 			got = append(got, m[1:]...)
 		}
+
 		if strings.Join(got, " ") != row.want {
 			t.Errorf("%s: want %q in\n%s", name, row.want, text)
 		}
@@ -283,6 +308,7 @@ func TestRunningSiteKeepsItsApp(t *testing.T) {
 		if diff := cmp.Diff(first, s.file(t, "rs3", agentFile)); diff != "" {
 			t.Errorf("%s: drover.conf (-first run +second run):\n%s", app, diff)
 		}
+
 		s.add(site.Web, site.Database)
 		if got := s.commands(t, "DATABASE", ".settings.new", "ALTER TABLE", "wp_install"); got != nil {
 			t.Errorf("%s: a run that adds a machine has %q", app, got)
@@ -305,6 +331,7 @@ func TestSSHOnAnotherPort(t *testing.T) {
 	s.edit("rs2", func(f *survey.Facts) {
 		f.Listeners = []survey.Listener{{Port: 6010, Program: "sshd"}, {Port: 8022, Program: "sshd"}}
 	})
+
 	got := s.file(t, "rs1", agentFile) + s.file(t, "rs1", backupHosts)
 	for _, want := range []string{"server rs2 192.0.2.12:8022\n", "ssh://backups@192.0.2.12:8022/", "[192.0.2.12]:8022 ssh-ed25519 AAAArs2\n"} {
 		if !strings.Contains(got, want) {
@@ -356,6 +383,7 @@ func TestRefusals(t *testing.T) {
 func TestOnlyAClosedSiteLimitsItsClients(t *testing.T) {
 	s := newScene(site.WordPress, 3)
 	s.Domain = "www.example.com"
+
 	for _, s.HTTPS = range []string{acme, "self-signed"} {
 		for closed, want := range map[bool]int{true: 5000, false: 0} {
 			s.Closed = closed
@@ -373,6 +401,7 @@ func TestProxyAcceptsACME(t *testing.T) {
 	s.HTTPS = acme
 	s.Domain = "www.example.com"
 	s.Email = "me@example.com"
+
 	text := s.file(t, "rs2", "/etc/drover/proxy.conf")
 	c, findings, err := proxyconf.Parse("proxy.conf", text)
 	if err != nil || len(findings) > 0 || len(c.Sites) != 1 || c.Pools[0].Passive == nil {

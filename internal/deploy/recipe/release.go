@@ -21,8 +21,8 @@ const (
 // TrialAddress is for the templates.
 func (*recipe) TrialAddress() string { return trialAddress }
 
-// ReleaseTree returns the tree of the app's releases. Each has the code in "app", and a link "public" to the document root.
-// Release 1 has only links to the shared tree.
+// ReleaseTree returns the tree of the app's releases. Each has the code in "app", and a link
+// "public" to the document root. Release 1 has only links to the shared tree.
 func (a app) ReleaseTree() tree {
 	return tree{Name: a.Name + "-releases", Path: "/var/www/releases/" + a.Name, Releases: keptReleases}
 }
@@ -38,8 +38,8 @@ func (a app) rootOf(release int) string {
 	return a.folderOf(release) + "/public"
 }
 
-// DocumentRoot names the release itself, and not the link "current". So a request can't mix two releases, and none of PHP's
-// caches can serve the old one.
+// DocumentRoot names the release itself, and not the link "current". So a request can't mix two
+// releases, and none of PHP's caches can serve the old one.
 func (a app) DocumentRoot() string { return a.rootOf(a.releases.Current) }
 
 // VirtualHosts returns the apps, and then the release on trial.
@@ -52,6 +52,7 @@ func (r *recipe) VirtualHosts() []app {
 			all = append(all, a)
 		}
 	}
+
 	return all
 }
 
@@ -79,6 +80,7 @@ func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, er
 	if a.Kind == site.Existing {
 		return nil, errors.New("app existing has its own virtual hosts, so deploy can't switch them:\nsee docs/guide/files.md#releases")
 	}
+
 	named := func(name string) func(site.Machine) bool { return func(m site.Machine) bool { return m.Name == name } }
 	origin := prefer(r.FileServers, named(a.releases.Origin), named(r.FirstOrigin()))
 	return &Releaser{r, a, origin}, cmp.Or(r.check(), r.checkOwnsVirtualHost("a release"))
@@ -90,7 +92,8 @@ func (x *Releaser) Current() int { return max(1, x.app.releases.Current) }
 // Shared returns the app's folder in the shared tree, and the paths in it that all releases share.
 func (x *Releaser) Shared() (folder string, paths []string) { return x.app.Code, x.app.Shared() }
 
-// Unshared returns a script that lists the files which the app shares today, and would not in a new release. Each name ends with NUL.
+// Unshared returns a script that lists the files which the app shares today, and would not in a new
+// release. Each name ends with NUL.
 func (x *Releaser) Unshared() plan.Source {
 	return plan.Source{Machine: x.origin.Name, Script: x.r.renderFor("release-unshared.sh", *x.app)}
 }
@@ -101,57 +104,93 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 	a := x.app
 	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
 	stage := plan.Task{
-		Title: fmt.Sprint("upload release ", next), Done: "false", Stdin: upload(folder),
+		Title:  fmt.Sprint("upload release ", next),
+		Done:   "false",
+		Stdin:  upload(folder),
 		Script: fmt.Sprintf("number=%d\n", next) + r.renderFor("release-stage.sh", *a),
 	}
+
 	phases := append(x.convert(),
 		// Staging removes the release that a killed run may have left the servers with.
 		x.serve("Finish an interrupted release", fmt.Sprint("return to release ", x.Current()), false),
-		plan.Phase{Title: "Bring the files to all servers", Rolling: true, Tasks: append(on(x.origin, stage), each(r.Web, a.localFolders()...)...)})
+		plan.Phase{
+			Title:   "Bring the files to all servers",
+			Rolling: true,
+			Tasks:   append(on(x.origin, stage), each(r.Web, a.localFolders()...)...),
+		})
+
 	if a.Migrate == "" {
 		return phases, next
 	}
-	backup := plan.Task{Title: "take a backup", Done: "false", Show: true, Retry: settleTime, Script: "drover backup run incremental\n"}
+
+	backup := plan.Task{
+		Title:  "take a backup",
+		Done:   "false",
+		Show:   true,
+		Retry:  settleTime,
+		Script: "drover backup run incremental\n",
+	}
+
 	migrate := plan.Task{
-		Title: MigrationTitle, Done: "false", Show: true,
+		Title:  MigrationTitle,
+		Done:   "false",
+		Show:   true,
 		Script: "cd " + a.folderOf(next) + "/app\n" + r.AsApp(a.Migrate) + "\n",
 	}
+
 	return append(phases,
 		plan.Phase{Title: "Migrate", Rolling: true, Tasks: append(on(r.primary, backup), on(x.origin, migrate)...)},
 		r.syncFiles("Sync the files", "wait for the files")), next
 }
 
-// localFolders returns the tasks that create the writable folders which file sync leaves out, such as WordPress's cache.
+// localFolders returns the tasks that create the writable folders which file sync leaves out, such
+// as WordPress's cache.
 func (a app) localFolders() (tasks []plan.Task) {
 	for _, name := range a.Shared() {
 		for excluded := range strings.FieldsSeq(strings.Join(a.Trees[0].Exclude, " ")) {
 			folder := quote(a.Code + "/" + name)
 			if strings.HasPrefix("/"+name+"/", excluded+"/") && !strings.HasSuffix(name, ".log") {
-				tasks = append(tasks, plan.Task{Title: "create " + name, Done: "[ -e " + folder + " ]", Script: "runuser -u www-data -- mkdir -p " + folder + "\n"})
+				tasks = append(tasks, plan.Task{
+					Title:  "create " + name,
+					Done:   "[ -e " + folder + " ]",
+					Script: "runuser -u www-data -- mkdir -p " + folder + "\n",
+				})
 			}
 		}
 	}
+
 	return tasks
 }
 
 // MigrationTitle is the title of the task that runs the owner's command.
 const MigrationTitle = "run the migration"
 
-// convert adds the tree for releases beside the shared tree. No file moves, so none that visitors write meanwhile is lost.
+// convert adds the tree for releases beside the shared tree. No file moves, so none that visitors
+// write meanwhile is lost.
 func (x *Releaser) convert() plan.Plan {
 	r := x.r
 	a := x.app
 	if a.releases.Current > 0 {
 		return nil
 	}
+
 	a.releases.App = a.Name
+
 	folders := plan.Phase{Title: "Create the tree for releases"}
 	for _, m := range r.FileServers {
 		folders.Tasks = append(folders.Tasks, on(m, r.folders(m)...)...)
 	}
+
 	agents := r.agents()[0]
 	agents.Undoable = false // the folders stay, and so the tree does
-	first := plan.Task{Title: "make the shared tree release 1", Done: "false", Retry: settleTime, Script: r.renderFor("release-first.sh", *a)}
+
+	first := plan.Task{
+		Title:  "make the shared tree release 1",
+		Done:   "false",
+		Retry:  settleTime,
+		Script: r.renderFor("release-first.sh", *a),
+	}
+
 	return plan.Plan{folders, agents, {Title: "Keep the present code", Tasks: on(x.origin, first)}}
 }
 
@@ -173,36 +212,48 @@ func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 		t.Guard = t.Guard + `drover files --help | grep -q '^ *switch ' || { echo "Drover is too old here: apply first."; exit 1; }`
 		phase.Tasks = append(phase.Tasks, on(m, t)...)
 	}
+
 	return phase
 }
 
-// Switch returns the plan that tries a release on each server, and then serves it to the visitors. The link "current" moves
-// after the proof: until then, the next run returns to the old release.
+// Switch returns the plan that tries a release on each server, and then serves it to the visitors.
+// The link "current" moves after the proof: until then, the next run returns to the old release.
 func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	r := x.r
 	a := x.app
 	from := x.app.releases.Current
+
 	a.candidate = to
 	try := x.serve(fmt.Sprintf("Try release %d without visitors", to), "serve it to this machine", true)
 	a.candidate = 0
 	a.releases.Current = to
+
 	live := x.serve("Switch the web servers", fmt.Sprint("serve release ", to), true)
 	a.releases.Current = from
+
 	prove := plan.Phase{Title: "Fetch a page from each server"}
 	for _, m := range r.Web {
 		pages := PagesScript(r.Site, m) + selectApp(r.Site, a.Kind, a.Host) + "\n"
-		check := plan.Task{Title: "fetch its first page", Check: true, Retry: trialTime, Script: pages + r.render("release-try.sh", m)}
+		check := plan.Task{
+			Title:  "fetch its first page",
+			Check:  true,
+			Retry:  trialTime,
+			Script: pages + r.render("release-try.sh", m),
+		}
+
 		try.Tasks = append(try.Tasks, on(m, check)...)
 		check.Title = "serve the site"
 		check.Script = pages + "page \"$self\"\n"
 		prove.Tasks = append(prove.Tasks, on(m, check)...)
 	}
+
 	link := func(n int) string { return fmt.Sprintln("drover files switch", a.ReleaseTree().Name, n) }
 	confirm := plan.Task{Title: "move the link current", Done: "false", Script: link(to), Undo: link(x.Current())}
 	return compact(plan.Plan{try, live, prove}, proof, plan.Plan{{Title: "Confirm the release", Undoable: true, Tasks: on(x.origin, confirm)}})
 }
 
-// FreeCache returns the plan that drops old releases from PHP-FPM's cache, which would fill up. Apache's reload has done that.
+// FreeCache returns the plan that drops old releases from PHP-FPM's cache, which would fill up.
+// Apache's reload has done that.
 func (x *Releaser) FreeCache() plan.Plan {
 	if x.r.WebServer == site.Apache {
 		return nil

@@ -19,6 +19,7 @@ func TestReleasesInTheWay(t *testing.T) {
 			s.edit("rs1", func(f *survey.Facts) { f.Releases = []survey.Releases{{App: "blog", Current: n, Kept: kept}} })
 		}
 	}
+
 	for name, row := range map[string]struct {
 		change func(*scene)
 		want   string
@@ -35,6 +36,7 @@ func TestReleasesInTheWay(t *testing.T) {
 		previous := 0
 		s.deployed("rs1")
 		row.change(s)
+
 		x, err := NewReleaser(s.Site, s.facts, "")
 		if err == nil {
 			previous, err = x.Previous()
@@ -51,20 +53,24 @@ func TestUnshared(t *testing.T) {
 	www := t.TempDir()
 	s.Writable = []string{"it's/a", "it's/a/inner"}
 	s.deployed("rs1")
+
 	for _, name := range []string{"index.php", "wp-config.php", "wp-content/uploads/a", "wp-content/cache/a", "debug.log", "it's/a/x", "it's/ab"} {
 		write(t, www+"/blog/"+name, "", 0o644)
 	}
+
 	x, err := NewReleaser(s.Site, s.facts, "")
 	must.NoError(t, err)
 	if _, paths := x.Shared(); fmt.Sprint(paths) != "[.htaccess it's/a wp-config.php wp-content/uploads]" {
 		t.Errorf("the releases share %v", paths)
 	}
+
 	for _, want := range []string{"[ ./index.php ./it's/ab]", "[ ./it's/ab]"} {
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(x.Unshared().Script, "/var/www", www)).CombinedOutput()
 		got := fmt.Sprint(slices.Sorted(strings.SplitSeq(string(out), "\x00")))
 		if got != want || err != nil {
 			t.Errorf("got %s and %v, want %s", got, err, want)
 		}
+
 		write(t, www+"/releases/blog/current/app/index.php", "", 0o644)
 		_ = os.Symlink(www+"/blog/it's", www+"/releases/blog/current/app/it's")
 	}
@@ -87,6 +93,7 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 	})
 	s.deployed("rs1")
 	s.add(site.Web, site.Database)
+
 	for release, gmp := range map[string]string{"12": "php8.2-gmp", "13": "php-gmp"} {
 		s.edit("rs3", func(f *survey.Facts) { f.Release = release })
 		r := newRecipe(s.Site, s.facts)
@@ -95,6 +102,7 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 			t.Errorf("Debian %s gets %s", release, got)
 		}
 	}
+
 	s.PHP = map[string]string{"set": "1"}
 	script := "profile() { echo a=1; echo b=1; }\ntheirs='a=1\nb=s3cret\nextension=gmp.so\nset=2'\n" + newRecipe(s.Site, s.facts).render("likeness.sh", s.Machines[0])
 	out, err := exec.Command("sh", "-euc", script).CombinedOutput()
@@ -106,6 +114,7 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 func TestBackupBlockNeedsItsFile(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	s.Keep = []string{agentFile}
+
 	for _, s.BackupPolicy = range []site.BackupPolicy{{BackupCopy: "/mnt"}, {KeyFile: "key"}, {BackupLines: []string{"keep_full 2"}}} {
 		if _, err := Build(s.Site, s.facts); (err == nil) != (s.BackupCopy != "") {
 			t.Errorf("%+v: %v", s.BackupPolicy, err)

@@ -16,11 +16,19 @@ func Remove(s site.Site, facts survey.Machines, machines []site.Machine) (plan.P
 	stop := plan.Phase{Title: "Stop serving"}
 	remove := plan.Phase{Title: "Remove the site"}
 	for _, m := range machines {
-		stop.Tasks = append(stop.Tasks, on(m, plan.Task{Title: "stop Drover and the jobs", Done: "false", Script: r.render("stop.sh", m)})...)
+		stop.Tasks = append(stop.Tasks, on(m, plan.Task{
+			Title:  "stop Drover and the jobs",
+			Done:   "false",
+			Script: r.render("stop.sh", m),
+		})...)
+
 		remove.Tasks = append(remove.Tasks, on(m, plan.Task{
-			Title: "remove VIPs, settings and keys, and keep the data", Done: "false", Script: r.render("remove.sh", m) + r.render("retire.sh", m),
+			Title:  "remove VIPs, settings and keys, and keep the data",
+			Done:   "false",
+			Script: r.render("remove.sh", m) + r.render("retire.sh", m),
 		})...)
 	}
+
 	return compact(plan.Plan{stop, remove}), r.remains()
 }
 
@@ -29,6 +37,7 @@ func (r *recipe) remains() (lines []string) {
 	for _, t := range r.Trees() {
 		add("Files", t.Path+" on each web server")
 	}
+
 	if r.App != site.None {
 		add("Database", "/var/lib/mysql on each; it is stopped, and starts read-only")
 		if r.isPrimary(r.primary) {
@@ -36,6 +45,7 @@ func (r *recipe) remains() (lines []string) {
 		}
 		add("Backups", cmp.Or(r.Backups, "/srv/backups/site on "+prefer(r.With(site.Backup)).Name))
 	}
+
 	if r.BackupCopy != "" {
 		add("", r.BackupCopy)
 	}
@@ -45,6 +55,7 @@ func (r *recipe) remains() (lines []string) {
 	if r.App == site.Existing {
 		add("Saved", "the settings from before deploy are in "+savedFolder)
 	}
+
 	add("Programs", "all packages stay installed, with certificates and logs")
 	return lines
 }

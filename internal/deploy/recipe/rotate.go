@@ -14,61 +14,90 @@ func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan
 	r := newRecipe(s, facts)
 	trust := r.trustKeys()
 	trust.Holds = "false"
+
 	phases := plan.Plan{
 		{Title: "Replace the cluster's secrets", Tasks: on(r.Directors[0],
 			plan.Task{Title: "replace the shared keys and passwords", Done: "false", Script: "drover cluster rotate\n"},
 			plan.Task{Title: "replace the CA", Done: "false", Script: "drover cluster rotate-ca\n"},
 		)},
 		{Title: "Replace the keys for file sync", Tasks: each(r.FileServers, plan.Task{
-			Title: "make a new key", Done: "false", Script: "rm -f " + filesState + "/id_ed25519\ndrover files key\n",
+			Title:  "make a new key",
+			Done:   "false",
+			Script: "rm -f " + filesState + "/id_ed25519\ndrover files key\n",
 		})},
 		{Title: "Exchange the keys for file sync", Tasks: each(r.FileServers, trust)},
 		r.syncFiles("Sync the files", "wait for the files"),
 	}
+
 	for _, a := range r.Apps {
 		if a.Kind != site.Existing && !keepAppPasswords {
 			phases = append(phases, r.rotatePassword(a)...)
 		}
 	}
+
 	return compact(phases)
 }
 
-// rotatePassword adds a second password to an app's account, moves the app to it, and then drops the first. The settings say
-// which password is in use, so a run after a killed one begins anew.
+// rotatePassword adds a second password to an app's account, moves the app to it, and then drops
+// the first. The settings say which password is in use, so a run after a killed one begins anew.
 func (r *recipe) rotatePassword(a app) plan.Plan {
 	read := a.password + " " + a.settings
 	variables := fmt.Sprintf("settings=%s next=%s\n", a.settings, rand.Text())
+
 	account := variables + r.renderFor("rotate-account.sh", a)
 	inUse := []plan.Input{{Name: "password", Machine: r.origin.Name, Script: read}}
 	files := variables + "password=$(" + read + ")\n" + r.renderFor("rotate-files.sh", a)
 	title := "Replace the password of the database " + a.Database
 	phases := plan.Plan{
-		{Title: title, Tasks: on(r.primary, plan.Task{Title: "accept a second password", Done: "false", Inputs: inUse, Script: account + "accept_both\n(umask 077; echo \"$password\" >$former)\n"})},
+		{Title: title, Tasks: on(r.primary, plan.Task{
+			Title:  "accept a second password",
+			Done:   "false",
+			Inputs: inUse,
+			Script: account + "accept_both\n(umask 077; echo \"$password\" >$former)\n",
+		})},
 		{Title: title, Tasks: each(r.Databases, plan.Task{Title: "log in with it", Check: true, Retry: settleTime})},
-		{Title: title, Tasks: each(r.FileServers, plan.Task{Title: "write it into the app's settings", Done: "false", Guard: files + "check\n", Script: files + "replace\n"})},
+		{Title: title, Tasks: each(r.FileServers, plan.Task{
+			Title:  "write it into the app's settings",
+			Done:   "false",
+			Guard:  files + "check\n",
+			Script: files + "replace\n",
+		})},
 		r.syncFiles(title, "wait for the settings"),
 	}
+
 	for i, m := range r.Databases {
 		phases[1].Tasks[i].Script = fmt.Sprintf("%slog_in %v\n", account, m.Address)
 	}
+
 	for i, m := range r.FileServers { // a tree that is not shared takes changes only on its origin
-		phases[2].Tasks[i].Done = fmt.Sprintf(`! drover files status %s --json | grep -m 1 '"origin":' | grep -q '"%s"'`, a.Name, m.Name)
+		phases[2].Tasks[i].Done = fmt.Sprintf(`! drover files status %s --json | grep -m 1 '"origin":' | grep -q '"%s"'`,
+			a.Name, m.Name)
 		phases[3].Tasks[i].Script += variables + `[ "$(` + read + `)" = $next ]` + "\n"
 	}
+
 	// PHP may have cached the settings, and a request that has read the old password may not have connected yet.
 	phases = append(phases, r.inTurn(title, func(site.Machine) []plan.Task {
 		return []plan.Task{{Title: "reload PHP", Done: "false", Script: r.reloadPHP()}}
 	})...)
+
 	// The app may have a copy that deploy has not found. The old password then comes back.
 	const stillInUse = "echo $next | grep -qFf - $settings || exit 0\n" // a later rotation may have replaced both
 	drop := plan.Task{
-		Title: "drop the old password", Done: "false",
+		Title:  "drop the old password",
+		Done:   "false",
 		Script: account + "printf '%s\\n' " + quote(account+stillInUse) + " \"password=$(cat $former)\" accept_both >>\"$undo\"\nrm $former\naccept_next\n",
 	}
+
 	prove := plan.Phase{Title: title}
 	for _, m := range r.Web {
 		script := PagesScript(r.Site, m) + "each_app page \"$self\"\n"
-		prove.Tasks = append(prove.Tasks, on(m, plan.Task{Title: "serve the site without it", Check: true, Retry: trialTime, Script: script})...)
+		prove.Tasks = append(prove.Tasks, on(m, plan.Task{
+			Title:  "serve the site without it",
+			Check:  true,
+			Retry:  trialTime,
+			Script: script,
+		})...)
 	}
+
 	return append(phases, plan.Phase{Title: title, Undoable: true, Tasks: on(r.primary, drop)}, prove)
 }

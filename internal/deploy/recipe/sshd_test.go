@@ -16,6 +16,7 @@ func TestSSHDGuard(t *testing.T) {
 			guards[task.Title] = task.Guard
 		}
 	}
+
 	for _, row := range []struct{ task, settings, want string }{
 		{files, "permitrootlogin forced-commands-only\nauthenticationmethods any", ""},
 		{files, "permitrootlogin no", "forced-commands-only"},

@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
-// ProblemsScript returns a script that prints a line for each problem of a machine that the directors can't see. It runs
-// without set -e.
+// ProblemsScript returns a script that prints a line for each problem of a machine that the
+// directors can't see. It runs without set -e.
 func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
 	r := newRecipe(s, facts)
 	script := ":\n"
@@ -21,14 +21,17 @@ func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
 		expect("! systemctl --quiet is-failed "+CopyUnit+" && find "+r.CopyStamp()+" -mmin -180 2>/dev/null | grep -q .",
 			"the backups don't reach %s: see drover deploy logs drover.", r.BackupCopy)
 	}
+
 	if !m.Has(site.Web) || r.App == site.None {
 		return script
 	}
+
 	for _, a := range r.Apps {
 		if a.releases.Current > 0 {
 			expect("grep -qswF "+a.DocumentRoot()+" "+r.virtualHost(m).File.Path,
 				"release %d of %s is current, but visitors get another: run drover deploy apply.", a.releases.Current, a.Host)
 		}
 	}
+
 	return script + PagesScript(s, m) + `(set -e; each_app page "$self")` + "\n"
 }

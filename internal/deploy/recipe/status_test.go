@@ -14,8 +14,10 @@ func TestProblemsScript(t *testing.T) {
 	s.BackupCopy = "/mnt"
 	s.deployed("rs1")
 	s.released()
+
 	r := newRecipe(s.Site, s.facts)
 	m := s.Machines[1]
+
 	host := r.virtualHost(m).File
 	script := strings.NewReplacer(host.Path, "host", r.CopyStamp(), "stamp").Replace(ProblemsScript(s.Site, s.facts, m))
 	const healthy = `touch stamp is-active; code=200; curl() { echo "$code 5 "; }; systemctl() { [ -e $2 ]; }; `

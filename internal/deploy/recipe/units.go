@@ -23,9 +23,10 @@ func unit(title, name string) plan.Task {
 func ownUnit(name, content string) plan.Task {
 	const reload = "systemctl daemon-reload\n"
 	return plan.Task{Holds: unit("", name).Done, File: &plan.File{
-		Path: "/etc/systemd/system/" + name, Content: content,
-		Then: reload + "systemctl enable " + name + "\nsystemctl restart " + name + "\n",
-		Gone: fmt.Sprintf("systemctl stop %s || true\nrm -f /etc/systemd/system/*.wants/%[1]s\n%ssystemctl reset-failed %[1]s || true\n", name, reload),
+		Path:    "/etc/systemd/system/" + name,
+		Content: content,
+		Then:    reload + "systemctl enable " + name + "\nsystemctl restart " + name + "\n",
+		Gone:    fmt.Sprintf("systemctl stop %s || true\nrm -f /etc/systemd/system/*.wants/%[1]s\n%ssystemctl reset-failed %[1]s || true\n", name, reload),
 	}}
 }
 
@@ -36,14 +37,17 @@ func (r *recipe) repair() plan.Plan {
 		if r.hasMoved(m) {
 			continue
 		}
+
 		tasks := []plan.Task{restoreFile(agentFile, "echo 'cluster { }' >"+agentFile), unit("start the agent", "drover-agent")}
 		if m.Has(site.Director) {
 			hooks := restoreFile(webhooksFile, "false")
 			hooks.Done += " || [ ! -e " + plan.State + "/files" + webhooksFile + " ]"
 			tasks = append(tasks, hooks, restoreFile(directorFile, "false"), unit("start the director", "drover"))
 		}
+
 		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
 	}
+
 	return plan.Plan{phase}
 }
 
@@ -52,9 +56,12 @@ func (r *recipe) repair() plan.Plan {
 func restoreFile(file, otherwise string) plan.Task {
 	written := plan.State + "/files" + file
 	pending := plan.State + "/pending" + file
+
 	return plan.Task{
-		Title: "restore " + path.Base(file), Done: "[ -e " + file + " ]",
-		Script: fmt.Sprintf("mkdir -p %s\ncp -p %s %s && cp -p %[2]s %[4]s || %s\n", path.Dir(file), written, pending, file, otherwise),
+		Title: "restore " + path.Base(file),
+		Done:  "[ -e " + file + " ]",
+		Script: fmt.Sprintf("mkdir -p %s\ncp -p %s %s && cp -p %[2]s %[4]s || %s\n",
+			path.Dir(file), written, pending, file, otherwise),
 	}
 }
 
@@ -73,6 +80,7 @@ func (r *recipe) consoles() plan.Plan {
 func (r *recipe) clocks() plan.Plan {
 	start := plan.Phase{Title: "Synchronize the clocks"}
 	wait := plan.Phase{Title: "Compare the clocks"}
+
 	for _, m := range r.Machines {
 		f := r.facts[m.Name]
 		if !f.LacksTimeService() {
@@ -81,12 +89,17 @@ func (r *recipe) clocks() plan.Plan {
 		start.Tasks = append(start.Tasks, on(m,
 			aptTask("install a time service", installMissing, []string{f.TimeService()}), unit("start the time service", f.TimeService()))...)
 	}
+
 	if len(start.Tasks) > 0 {
 		first := r.Machines[0]
 		wait.Tasks = each(r.Machines[1:], plan.Task{
-			Title: "have the time of " + first.Name, Check: true, Retry: settleTime, Script: r.render("clock.sh", first),
+			Title:  "have the time of " + first.Name,
+			Check:  true,
+			Retry:  settleTime,
+			Script: r.render("clock.sh", first),
 			Inputs: []plan.Input{{Name: "theirs", Machine: first.Name, Script: "date +%s"}},
 		})
 	}
+
 	return plan.Plan{start, wait}
 }

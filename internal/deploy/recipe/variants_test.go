@@ -17,10 +17,12 @@ func TestPlansByKindOfSite(t *testing.T) {
 		"pair": newScene(site.Shop, 2), "nginx": newScene(site.Shop, 3), "drover": newScene(site.Shop, 3),
 		"folder": newScene(site.Folder, 3), "existing": newScene(site.Existing, 3), "wiki": newScene(site.Shop, 3), "single": newScene(site.Shop, 3),
 	}
+
 	kinds["nginx"].WebServer = site.Nginx
 	kinds["drover"].WebServer = site.Drover
 	kinds["wiki"].Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
 	kinds["single"].Machines[1].Roles = []site.Role{site.Web, site.Database}
+
 	reboot := func(r *recipe) string { return fmt.Sprint(Reboot(r.Site, r.facts, r.Machines[:1])) }
 	rotate := func(keep bool) func(*recipe) string {
 		return func(r *recipe) string { return outline(t, Rotate(r.Site, r.facts, keep)[1:]) }
@@ -44,6 +46,7 @@ func TestPlansByKindOfSite(t *testing.T) {
 				got = append(got, name)
 			}
 		}
+
 		slices.Sort(got)
 		if strings.Join(got, " ") != row.want {
 			t.Errorf("%s: got %v, want [%s]", row.text, got, row.want)
@@ -54,6 +57,7 @@ func TestPlansByKindOfSite(t *testing.T) {
 func TestWordPressKeepsItsOwnersAddress(t *testing.T) {
 	s := newScene(site.WordPress, 2)
 	s.deployed("rs1")
+
 	for _, s.Domain = range []string{"", "new.example"} {
 		done := strings.ReplaceAll(newRecipe(s.Site, s.facts).wordPressAddress()[0].Tasks[0].Done, plan.State, t.TempDir())
 		if err := exec.Command("sh", "-euc", done).Run(); (err == nil) != (s.Domain == "") {
@@ -70,12 +74,14 @@ func TestSourceRestsWhileOthersCopy(t *testing.T) {
 			if task.Stdin == nil {
 				continue
 			}
+
 			copies++
 			if slices.Contains(plan.Machines(phase.Tasks), task.Stdin.Machine) {
 				t.Errorf("%s changes while %s reads from it", task.Stdin.Machine, task.Machine)
 			}
 		}
 	}
+
 	if copies != 2 {
 		t.Errorf("%d servers copy the settings, want 2", copies)
 	}

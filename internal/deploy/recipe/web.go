@@ -25,6 +25,7 @@ func (r *recipe) Service() string {
 	case site.Drover:
 		return "drover-proxy"
 	}
+
 	return "apache2"
 }
 
@@ -32,8 +33,8 @@ func (r *recipe) Service() string {
 func (*recipe) HealthHost() string   { return HealthHost }
 func (*recipe) HealthFolder() string { return healthFolder }
 
-// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old worker. Those that are
-// left after the wait are busy, and take no new connection.
+// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old
+// worker. Those that are left after the wait are busy, and take no new connection.
 const reloadUnit = `master=$(systemctl show --property MainPID --value $unit)
 workers=$([ "$master" = 0 ] || grep -lsx "PPid:.$master" /proc/[0-9]*/status || true)
 systemctl reset-failed $unit 2>/dev/null || true
@@ -54,8 +55,9 @@ func (r *recipe) reloadWeb() string {
 	return "find /etc/" + r.Service() + "/*-enabled -name '*drover*' -xtype l -delete\n" + test + "\nunit=" + r.Service() + "\n" + reloadUnit
 }
 
-// newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on all. An existing site's
-// server goes first, because its settings must not change while the others copy them.
+// newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on
+// all. An existing site's server goes first, because its settings must not change while the others
+// copy them.
 func (r *recipe) newWebServers() plan.Plan {
 	const title = "Set up the web servers"
 	var first, others []plan.Task
@@ -64,18 +66,25 @@ func (r *recipe) newWebServers() plan.Plan {
 		if m.Has(site.Web) && r.isNew(m) {
 			tasks = slices.Concat(tasks, r.copyModel(m), r.webTasks(m))
 		}
+
 		if r.isSource(m) {
 			first = on(m, tasks...)
 		} else {
 			others = append(others, on(m, tasks...)...)
 		}
 	}
+
 	return plan.Plan{{Title: title, Tasks: first}, {Title: title, Tasks: others}}
 }
 
 func (r *recipe) folders(m site.Machine) []plan.Task {
 	own := r.Layout().Trees
-	first := plan.Task{Title: "create the site's folders", Guard: r.render("folders-guard.sh", m), Script: r.render("folders.sh", m)}
+	first := plan.Task{
+		Title:  "create the site's folders",
+		Guard:  r.render("folders-guard.sh", m),
+		Script: r.render("folders.sh", m),
+	}
+
 	switch {
 	case r.isSource(m):
 		first = r.inspectSource(m)
@@ -85,20 +94,27 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 			first.Done += "[ -d " + quote(t.Path) + " ]\n"
 		}
 	}
+
 	tasks := []plan.Task{first}
 	for _, t := range r.Trees()[len(own):] {
 		task := plan.Task{
-			Title: "create " + t.Path, Done: fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, agentFile),
-			Guard: "folder=" + t.Path + "\n" + r.render("tree-guard.sh", m), Script: "install -d " + t.Path + "\n",
+			Title:  "create " + t.Path,
+			Done:   fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, agentFile),
+			Guard:  "folder=" + t.Path + "\n" + r.render("tree-guard.sh", m),
+			Script: "install -d " + t.Path + "\n",
 		}
+
 		if t.Shared {
 			task.Script += "chown www-data: " + t.Path + "\n"
 		}
+
 		tasks = append(tasks, task)
 	}
+
 	if r.joins(m) {
 		tasks = append(tasks, r.Layout().localFolders()...)
 	}
+
 	return tasks
 }
 
@@ -108,21 +124,25 @@ func (r *recipe) webTasks(m site.Machine) []plan.Task {
 	tasks := append(r.php(m), plan.Task{Title: "write the page for health checks", File: page})
 	if r.WebServer == site.Drover {
 		return append(tasks, plan.Task{
-			Title: "let the proxy read the site and reach PHP", Done: "id -Gn drover-proxy | grep -qw www-data",
+			Title:  "let the proxy read the site and reach PHP",
+			Done:   "id -Gn drover-proxy | grep -qw www-data",
 			Script: "usermod -a -G www-data drover-proxy\nsystemctl try-restart drover-proxy\n",
 		})
 	}
+
 	if r.HTTPS != "" {
 		tasks = append(tasks, r.behindProxy(m))
 	}
 	if r.App != site.Existing {
 		tasks = append(tasks, r.virtualHost(m))
 	}
+
 	// This name sorts last, so it never becomes the default host.
 	tasks = append(tasks, r.siteTask("serve the page for health checks", "zz-drover-health", "health", m))
 	if !r.isSource(m) { // that one has visitors already
 		tasks = append(tasks, r.redirect(m))
 	}
+
 	return append(tasks, unit("start the web server", r.Service()))
 }
 
@@ -148,9 +168,12 @@ func (r *recipe) siteTask(title, name, template string, m site.Machine) plan.Tas
 	folder := "/etc/" + r.Service()
 	file := "/sites-available/" + name + ".conf"
 	link := folder + "/sites-enabled/" + name + ".conf"
+
 	return plan.Task{Title: title, Holds: "[ " + link + " -ef " + folder + file + " ]\n", File: &plan.File{
-		Path: folder + file, Content: r.render(template+"."+r.Service(), m),
-		Then: "ln -sf .." + file + " " + link + "\n" + r.reloadWeb(), Gone: "rm -f " + link + "\n" + r.reloadWeb(),
+		Path:    folder + file,
+		Content: r.render(template+"."+r.Service(), m),
+		Then:    "ln -sf .." + file + " " + link + "\n" + r.reloadWeb(),
+		Gone:    "rm -f " + link + "\n" + r.reloadWeb(),
 	}, Guard: fmt.Sprintf(`[ -L %s ] || [ ! -e %[1]s ] || { echo "%[1]s is no longer a link. Move it away."; exit 1; }`+"\n", link)}
 }
 

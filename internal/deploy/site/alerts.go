@@ -39,8 +39,11 @@ var alertKeywords = keyword.Table[Site]{
 	list("alert_mail", "ADDRESS...", "who gets alerts; without a block mail, each director needs a mail server on 127.0.0.1", ParseEmail,
 		func(s *Site) *[]string { return &s.AlertMail }),
 	{
-		Name: "alert_webhook", Values: "generic|dingtalk|wecom|feishu FILE", Repeats: true, Read: readWebhook,
-		Help: "sends alerts to the URL in this secret file. A robot's secret for signing follows the URL",
+		Name:    "alert_webhook",
+		Values:  "generic|dingtalk|wecom|feishu FILE",
+		Repeats: true,
+		Read:    readWebhook,
+		Help:    "sends alerts to the URL in this secret file. A robot's secret for signing follows the URL",
 	},
 }
 
@@ -48,8 +51,12 @@ var mailKeywords = keyword.Table[Mail]{
 	{Name: "relay", Values: "HOST [PORT]", Help: "required; the port defaults to 587", Read: readRelay},
 	value("from", "ADDRESS", "the envelope's sender; required", ParseEmail, func(m *Mail) *string { return &m.From }),
 	value("user", "NAME", "the login at the relay", parseLogin, func(m *Mail) *string { return &m.User }),
-	value("password_file", "FILE", "a secret file with its password", ParsePath, func(m *Mail) *string { return &m.PasswordFile }),
-	keyword.Switch("tls", "TLS on port 465, and STARTTLS on others, with a verified certificate; default: on", func(m *Mail) *bool { return &m.TLS }),
+	value("password_file", "FILE", "a secret file with its password", ParsePath, func(m *Mail) *string {
+		return &m.PasswordFile
+	}),
+	keyword.Switch("tls", "TLS on port 465, and STARTTLS on others, with a verified certificate; default: on", func(m *Mail) *bool {
+		return &m.TLS
+	}),
 }
 
 func readRelay(m *Mail, l *keyword.Line) (err error) {
@@ -57,10 +64,12 @@ func readRelay(m *Mail, l *keyword.Line) (err error) {
 	if len(words) == 0 || len(words) > 2 {
 		return errors.New("expected HOST [PORT]")
 	}
+
 	m.Host, err = parseHost(words[0])
 	if err == nil && len(words) == 2 {
 		m.Port, err = ParsePort(words[1])
 	}
+
 	m.Port = cmp.Or(m.Port, 587)
 	return err
 }
@@ -74,6 +83,7 @@ func endMail(s *Site, m *Mail) error {
 	case m.User != "" && !m.TLS:
 		return errors.New("a password needs TLS: delete the line tls off")
 	}
+
 	s.Mail = m
 	return nil
 }
@@ -83,8 +93,10 @@ func readWebhook(s *Site, l *keyword.Line) error {
 	if len(words) != 2 || strings.Contains(words[0]+words[1], "://") {
 		return errors.New("expected a kind, and a file that has the URL, such as: alert_webhook generic hook.secret")
 	}
+
 	kind, errKind := OneOf("generic", "dingtalk", "wecom", "feishu")(words[0])
 	file, errFile := ParsePath(words[1])
 	s.Webhooks = append(s.Webhooks, Webhook{Kind: kind, File: file})
+
 	return cmp.Or(errKind, errFile)
 }

@@ -34,7 +34,9 @@ var backupKeyword = keyword.Block("backup", "{ ... }", "the backups' schedule, r
 		return err
 	}),
 	value("key_file", "FILE", "a secret file from age-keygen. New backups are encrypted to its last key; older ones stay as they are. "+
-		"The database servers keep all its keys, to verify backups", parseKeyFile, func(b *BackupPolicy) *string { return &b.KeyFile }),
+		"The database servers keep all its keys, to verify backups", parseKeyFile, func(b *BackupPolicy) *string {
+		return &b.KeyFile
+	}),
 	value("copy", "PLACE", "an existing /FOLDER or ssh://USER@HOST:PORT/FOLDER. Each hour, root on the machine with the role backup "+
 		"mirrors the repository into a subfolder there, with rsync. drover deploy status shows a failed copy, but no alert does",
 		parseCopy, func(b *BackupPolicy) *string { return &b.BackupCopy }),
@@ -71,5 +73,6 @@ func parseCopy(text string) (string, error) {
 	if strings.HasPrefix(path.Clean(text)+"/", "/srv/backups/") {
 		return "", errors.New("that is where the backups are: expected another disk or machine")
 	}
+
 	return matching(`(ssh://(\w[\w.-]*@)?`+hostAndPort+`)?/[\w./-]+`, "/FOLDER or ssh://USER@HOST/FOLDER, without blanks")(text)
 }

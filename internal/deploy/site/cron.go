@@ -21,9 +21,11 @@ func parseJob(l *keyword.Line) (Job, error) {
 	if len(words) != 3 || l.Statement().HasBlock {
 		return Job{}, errors.New("expected " + jobSyntax + `, such as: cron tidy "0 3 * * *" "php tidy.php"`)
 	}
+
 	name, errName := ParseName(words[0])
 	schedule, errSchedule := parseSchedule(words[1])
 	command, errCommand := parseCommand(words[2])
+
 	return Job{name, schedule, command}, cmp.Or(errName, errSchedule, errCommand)
 }
 
@@ -47,17 +49,21 @@ func parseSchedule(text string) (string, error) {
 	if strings.HasPrefix(text, "@") {
 		return OneOf("@hourly", "@daily", "@weekly", "@monthly", "@yearly")(text)
 	}
+
 	words := strings.Fields(strings.ToLower(text))
 	if len(words) != len(cronFields) {
 		return "", fmt.Errorf(`expected a schedule of five fields, such as "*/5 * * * *", not %q`, text)
 	}
+
 	for i, f := range cronFields {
 		for item := range strings.SplitSeq(words[i], ",") {
 			if !f.accepts(item) {
-				return "", fmt.Errorf("the %s %q: expected *, a number from %d to %d, a range, or a step such as */2", f.name, item, f.low, f.high)
+				return "", fmt.Errorf("the %s %q: expected *, a number from %d to %d, a range, or a step such as */2",
+					f.name, item, f.low, f.high)
 			}
 		}
 	}
+
 	return strings.Join(words, " "), nil
 }
 
@@ -66,10 +72,12 @@ func (f cronField) accepts(item string) bool {
 	if n, err := strconv.ParseUint(step, 10, 8); stepped && (err != nil || n == 0 || int(n) > f.high+1) {
 		return false
 	}
+
 	from, to, ranged := strings.Cut(span, "-")
 	if ranged {
 		return f.number(from) >= f.low && f.number(to) >= f.number(from)
 	}
+
 	return span == "*" || !stepped && f.number(span) >= f.low
 }
 

@@ -50,14 +50,22 @@ func (s Site) AllJobs() []Job {
 
 func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 	return keyword.Table[T]{
-		list("alias", "NAME...", "more names for the same pages", ParseDomain, func(t *T) *[]string { return &at(t).Aliases }),
+		list("alias", "NAME...", "more names for the same pages", ParseDomain, func(t *T) *[]string {
+			return &at(t).Aliases
+		}),
 		list("writable", "PATH...", "files and folders of the app that stay shared from release to release. "+
-			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string { return &at(t).Writable }),
+			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string {
+			return &at(t).Writable
+		}),
 		value("build", `"COMMAND"`, "runs in each new release before it goes to the other servers, as www-data. Only this command may write there, "+
 			"as for a framework's caches", parseCommand, func(t *T) *string { return &at(t).Build }),
-		value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string { return &at(t).Migrate }),
+		value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string {
+			return &at(t).Migrate
+		}),
 		{
-			Name: "cron", Values: jobSyntax, Repeats: true,
+			Name:    "cron",
+			Values:  jobSyntax,
+			Repeats: true,
 			Help: "runs on one web server, as www-data in the app's folder. SCHEDULE is as in crontab(5). " +
 				"A run is skipped while the one before goes on, and while the cluster has no quorum",
 			Read: func(t *T, l *keyword.Line) error {
@@ -73,7 +81,9 @@ var extraKeyword = keyword.Repeated(keyword.Block("site", "NAME { ... }",
 	"one more site, in /var/www/sites/NAME, with the database site_NAME. Its files and database stay when you delete the block",
 	append(keyword.Table[Extra]{
 		value("domain", "NAME", "its name in DNS; required", ParseDomain, func(e *Extra) *string { return &e.Domain }),
-		value("folder", "PATH", "its first files, on your computer; required", ParsePath, func(e *Extra) *string { return &e.Folder }),
+		value("folder", "PATH", "its first files, on your computer; required", ParsePath, func(e *Extra) *string {
+			return &e.Folder
+		}),
 	}, hostingKeywords(func(e *Extra) *Hosting { return &e.Hosting })...),
 	func(_ *Site, l *keyword.Line) (*Extra, error) {
 		name, err := parseExtraName(strings.Join(l.Statement().Values(), " "))
@@ -100,16 +110,20 @@ func readPHP(s *Site, l *keyword.Line) error {
 	if len(words) != 2 || l.Statement().HasBlock {
 		return errors.New(`expected a name and one value without "=", such as: php memory_limit 256M`)
 	}
+
 	name, err := parseSetting(words[0])
 	if err != nil {
 		return err
 	}
+
 	if _, twice := s.PHP[name]; twice {
 		return fmt.Errorf("%s is set twice: keep one line", name)
 	}
+
 	if s.PHP == nil {
 		s.PHP = map[string]string{}
 	}
+
 	s.PHP[name], err = parseSettingValue(words[1])
 	return err
 }

@@ -31,6 +31,7 @@ func list[T, V any](name, values, help string, parse func(string) (V, error), at
 			}
 			*at(s) = append(*at(s), v)
 		}
+
 		return err
 	}}
 }
@@ -42,6 +43,7 @@ func readDatabaseClients(s *Site, l *keyword.Line) error {
 			return fmt.Errorf("expected IPv4, as the VIPs have, not %v", p.Addr())
 		}
 	}
+
 	s.DatabaseClients = append(s.DatabaseClients, networks...)
 	return err
 }
@@ -51,30 +53,62 @@ var keywords = slices.Concat(mainKeywords, hostingKeywords(func(s *Site) *Hostin
 
 var mainKeywords = keyword.Table[Site]{
 	value("vip", "ADDRESS", "the address for visitors", ParseAddress, func(s *Site) *netip.Addr { return &s.VIP }),
-	value("vip6", "ADDRESS", "an IPv6 address for visitors too. Each director and web server needs a fixed address in its subnet", parseAddress6, func(s *Site) *netip.Addr { return &s.VIP6 }),
-	value("writer_vip", "ADDRESS", "leads to the primary database", ParseAddress, func(s *Site) *netip.Addr { return &s.WriterVIP }),
-	value("reader_vip", "ADDRESS", "leads to the replicas", ParseAddress, func(s *Site) *netip.Addr { return &s.ReaderVIP }),
-	keyword.Number("router_id", "NUMBER", "VRRP's virtual_router_id", 1, 255, func(s *Site) *int { return &s.RouterID }),
-	value("other_ports", "closed|open", "whether visitors reach more than the published ports", parseClosed, func(s *Site) *bool { return &s.Closed }),
+	value("vip6", "ADDRESS", "an IPv6 address for visitors too. Each director and web server needs a fixed address in its subnet", parseAddress6, func(s *Site) *netip.Addr {
+		return &s.VIP6
+	}),
+	value("writer_vip", "ADDRESS", "leads to the primary database", ParseAddress, func(s *Site) *netip.Addr {
+		return &s.WriterVIP
+	}),
+	value("reader_vip", "ADDRESS", "leads to the replicas", ParseAddress, func(s *Site) *netip.Addr {
+		return &s.ReaderVIP
+	}),
+	keyword.Number("router_id", "NUMBER", "VRRP's virtual_router_id", 1, 255, func(s *Site) *int {
+		return &s.RouterID
+	}),
+	value("other_ports", "closed|open", "whether visitors reach more than the published ports", parseClosed, func(s *Site) *bool {
+		return &s.Closed
+	}),
 	{Name: "database_clients", Values: "NETWORK...", Help: "who else may use the database's VIPs", Repeats: true, Read: readDatabaseClients},
-	value("app", "wordpress|shop|folder|existing|none", "what the site serves", OneOf(WordPress, Shop, Folder, Existing, None), func(s *Site) *App { return &s.App }),
+	value("app", "wordpress|shop|folder|existing|none", "what the site serves", OneOf(WordPress, Shop, Folder, Existing, None), func(s *Site) *App {
+		return &s.App
+	}),
 	value("folder", "PATH", "the app's files", ParsePath, func(s *Site) *string { return &s.Folder }),
-	value("from", "ADDRESS", "the machine that runs the existing app", ParseAddress, func(s *Site) *netip.Addr { return &s.From }),
+	value("from", "ADDRESS", "the machine that runs the existing app", ParseAddress, func(s *Site) *netip.Addr {
+		return &s.From
+	}),
 	value("domain", "NAME", "the site's name in DNS", ParseDomain, func(s *Site) *string { return &s.Domain }),
-	value("web_server", "apache|nginx|drover", "drover is its own proxy with PHP-FPM; only Apache reads .htaccess; default: apache", ParseWebServer, func(s *Site) *string { return &s.WebServer }),
-	value("https", "acme|self-signed", "where certificates come from", ParseHTTPS, func(s *Site) *string { return &s.HTTPS }),
-	value("email", "ADDRESS", "the contact for the ACME authority", ParseEmail, func(s *Site) *string { return &s.Email }),
-	value("acme_directory", "URL", "another ACME authority than Let's Encrypt; the machines must trust its certificates", parseDirectory, func(s *Site) *string { return &s.ACMEDirectory }),
-	keyword.Of("persistence", "TIME", "how long a visitor stays on one server", parsePersistence, func(s *Site) *time.Duration { return &s.Persistence }),
+	value("web_server", "apache|nginx|drover", "drover is its own proxy with PHP-FPM; only Apache reads .htaccess; default: apache", ParseWebServer, func(s *Site) *string {
+		return &s.WebServer
+	}),
+	value("https", "acme|self-signed", "where certificates come from", ParseHTTPS, func(s *Site) *string {
+		return &s.HTTPS
+	}),
+	value("email", "ADDRESS", "the contact for the ACME authority", ParseEmail, func(s *Site) *string {
+		return &s.Email
+	}),
+	value("acme_directory", "URL", "another ACME authority than Let's Encrypt; the machines must trust its certificates", parseDirectory, func(s *Site) *string {
+		return &s.ACMEDirectory
+	}),
+	keyword.Of("persistence", "TIME", "how long a visitor stays on one server", parsePersistence, func(s *Site) *time.Duration {
+		return &s.Persistence
+	}),
 	{Name: "backups", Values: "REPOSITORY [ENDPOINT]", Help: "where the backups go", Read: func(s *Site, l *keyword.Line) error {
 		return s.SetBackups(l.Statement().Values())
 	}},
-	value("append_only", "DAYS|off", "keeps the servers from erasing their backups", parseAppendOnly, func(s *Site) **int { return &s.AppendOnly }),
-	list("server", "ADDRESS...", "real servers that deploy leaves alone", ParseAddress, func(s *Site) *[]netip.Addr { return &s.Servers }),
+	value("append_only", "DAYS|off", "keeps the servers from erasing their backups", parseAppendOnly, func(s *Site) **int {
+		return &s.AppendOnly
+	}),
+	list("server", "ADDRESS...", "real servers that deploy leaves alone", ParseAddress, func(s *Site) *[]netip.Addr {
+		return &s.Servers
+	}),
 	list("port", "PORT...", "the TCP ports to balance", ParsePort, func(s *Site) *[]uint16 { return &s.Ports }),
 	list("package", "FILE...", "Drover's .deb", ParsePath, func(s *Site) *[]string { return &s.Packages }),
-	list("keep", "PATH...", "files that deploy leaves alone", parseAbsolute, func(s *Site) *[]string { return &s.Keep }),
+	list("keep", "PATH...", "files that deploy leaves alone", parseAbsolute, func(s *Site) *[]string {
+		return &s.Keep
+	}),
 	{Name: "machine", Values: machineSyntax, Help: "a machine of the site", Repeats: true, Read: readMachine},
-	list("install", "PACKAGE...", "Debian's packages for each web server. They stay when you delete the line", parsePackage, func(s *Site) *[]string { return &s.Install }),
+	list("install", "PACKAGE...", "Debian's packages for each web server. They stay when you delete the line", parsePackage, func(s *Site) *[]string {
+		return &s.Install
+	}),
 	{Name: "php", Values: "NAME VALUE", Help: "a setting that overrides php.ini and drover.ini, also for commands", Repeats: true, Read: readPHP},
 }

@@ -22,6 +22,7 @@ func TestKeywordsPage(t *testing.T) {
 	const path = "../../../docs/reference/site-keywords.md"
 	page, err := os.ReadFile(path)
 	must.NoError(t, err)
+
 	start, _, _ := strings.Cut(string(page), "\n| keyword")
 	want := bytes.NewBufferString(start)
 	keyword.WriteEntries(want, "site.conf", keywords.Entries())
@@ -128,16 +129,19 @@ func TestOwnersMistakes(t *testing.T) {
 func TestSecrets(t *testing.T) {
 	key, err := age.GenerateX25519Identity()
 	must.NoError(t, err)
+
 	files := map[string]string{"key": "# mine\r\n" + key.String(), "hook": "https://a.example/?t=s3cret\r\nSEC1", "mail": `s3cret "#`}
 	for _, broken := range []string{"", "key", "hook", "mail"} {
 		s, err := read(t, small+strings.Replace(owned, "/mail", "mail", 1))
 		must.NoError(t, err)
+
 		for name, text := range files {
 			if name == broken {
 				text += "\ns3cret\""
 			}
 			must.NoError(t, os.WriteFile(name, []byte("\ufeff"+text+"\r\n"), 0o600))
 		}
+
 		err = s.ReadSecrets()
 		shown := fmt.Sprint(err, s.Record())
 		if (err != nil) != (broken != "") || strings.Contains(shown, "s3cret") || strings.Contains(shown, key.String()) {

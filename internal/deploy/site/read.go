@@ -24,6 +24,7 @@ func Read(file string) (Site, error) {
 	if err != nil {
 		return Site{}, err
 	}
+
 	var s Site
 	var mistakes []error
 	for _, f := range syntax.Shown(append(findings, keywords.Read(&s, statements)...)) {
@@ -35,17 +36,21 @@ func Read(file string) (Site, error) {
 			mistakes = append(mistakes, errors.New(f.String()))
 		}
 	}
+
 	if len(mistakes) > 0 {
 		return Site{}, errors.Join(mistakes...)
 	}
+
 	folder, err := filepath.Abs(filepath.Dir(file))
 	if err != nil {
 		return Site{}, err
 	}
+
 	s.Complete(folder)
 	if err := s.Validate(); err != nil {
 		return Site{}, fmt.Errorf("%s: %w", file, err)
 	}
+
 	return s, nil
 }
 
@@ -57,23 +62,28 @@ func (s *Site) Complete(folder string) {
 		}
 		return filepath.Join(folder, path)
 	}
+
 	if s.App == Folder && s.Folder != "" {
 		s.Folder = absolute(s.Folder)
 	} else if s.Folder != "" {
 		s.Folder = filepath.Clean(s.Folder)
 	}
+
 	for _, path := range s.localPaths() {
 		if *path != "" {
 			*path = absolute(*path)
 		}
 	}
+
 	if s.VIP.Is4() { // sites on one segment differ in this byte
 		s.RouterID = cmp.Or(s.RouterID, int(s.VIP.As4()[3]), 51)
 	}
+
 	s.WebServer = cmp.Or(s.WebServer, Apache)
 	if s.App == None && len(s.Ports) == 0 {
 		s.Ports = []uint16{80}
 	}
+
 	for i, m := range s.Machines {
 		switch {
 		case len(m.Roles) > 0:
@@ -91,15 +101,19 @@ func (s *Site) localPaths() []*string {
 	for i := range s.Packages {
 		paths = append(paths, &s.Packages[i])
 	}
+
 	for i := range s.Extras {
 		paths = append(paths, &s.Extras[i].Folder)
 	}
+
 	for i := range s.Webhooks {
 		paths = append(paths, &s.Webhooks[i].File)
 	}
+
 	if s.Mail != nil {
 		paths = append(paths, &s.Mail.PasswordFile)
 	}
+
 	return paths
 }
 
@@ -113,10 +127,12 @@ func (s *Site) SetBackups(words []string) (err error) {
 	case s3 || len(words) != 1:
 		return errors.New("expected /FOLDER, ssh://USER@HOST/FOLDER, or s3://BUCKET/PREFIX https://ENDPOINT")
 	}
+
 	s.Backups, err = parseRepository(words[0])
 	if err != nil && withPassword.MatchString(words[0]) {
 		return errPassword
 	}
+
 	return err
 }
 
@@ -136,9 +152,11 @@ func readMachine(s *Site, l *keyword.Line) (err error) {
 			words = append(words, word)
 		}
 	}
+
 	if len(words)%2 == 0 || l.Statement().HasBlock {
 		return errors.New("expected " + machineSyntax)
 	}
+
 	var m Machine
 	m.Address, err = ParseAddress(words[0])
 	for pair := range slices.Chunk(words[1:], 2) {
@@ -154,6 +172,7 @@ func readMachine(s *Site, l *keyword.Line) (err error) {
 			err = fmt.Errorf("expected name, roles or ssh, each once, not %q", pair[0])
 		}
 	}
+
 	s.Machines = append(s.Machines, m)
 	return err
 }
@@ -168,5 +187,6 @@ func parseRoles(text string) (roles []Role, err error) {
 			roles = append(roles, role)
 		}
 	}
+
 	return roles, nil
 }

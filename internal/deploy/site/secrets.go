@@ -28,10 +28,12 @@ func (b *BackupPolicy) ReadKey() error {
 	if b.KeyFile == "" {
 		return nil
 	}
+
 	text, err := input.ReadText(b.KeyFile, input.MaxSecret)
 	if err != nil {
 		return fmt.Errorf("key_file: %w", err)
 	}
+
 	identities, _ := age.ParseIdentities(bytes.NewReader(input.PlainKeys(text)))
 	for _, identity := range identities {
 		if key, ok := identity.(*age.X25519Identity); ok {
@@ -39,9 +41,11 @@ func (b *BackupPolicy) ReadKey() error {
 			b.Recipient = key.Recipient().String()
 		}
 	}
+
 	if len(identities) == 0 || len(b.Identities) < len(identities) {
 		return fmt.Errorf("key_file %s: expected keys that begin with AGE-SECRET-KEY-1, as age-keygen writes them", b.KeyFile)
 	}
+
 	return nil
 }
 
@@ -49,12 +53,15 @@ func (m *Mail) readPassword() (err error) {
 	if m == nil || m.PasswordFile == "" {
 		return nil
 	}
+
 	if m.Password, err = input.ReadPassword(m.PasswordFile); err != nil {
 		return fmt.Errorf("password_file: %w", err)
 	}
+
 	if m.Password == "" || strings.ContainsFunc(m.Password, unicode.IsControl) {
 		return fmt.Errorf("password_file %s: expected a password on one line", m.PasswordFile)
 	}
+
 	return nil
 }
 
@@ -66,10 +73,12 @@ func (h *Webhook) read() error {
 	if err != nil {
 		return fmt.Errorf("alert_webhook: %w", err)
 	}
+
 	h.Words = strings.Fields(text)
 	if !hookFile.MatchString(strings.Join(h.Words, " ")) {
 		return fmt.Errorf("alert_webhook %s: expected a URL such as https://chat.example.org/hook, and maybe a secret after it", h.File)
 	}
+
 	return nil
 }
 
@@ -79,8 +88,10 @@ func (s Site) SecretFiles() []string {
 	if s.Mail != nil {
 		files = append(files, s.Mail.PasswordFile)
 	}
+
 	for _, h := range s.Webhooks {
 		files = append(files, h.File)
 	}
+
 	return slices.DeleteFunc(files, func(file string) bool { return file == "" })
 }

@@ -78,8 +78,9 @@ type Site struct {
 	// Backups is a repository as drover.conf names it. If it is empty, the machine with the role Backup stores them.
 	Backups    string
 	S3Endpoint string // the URL of the service, if Backups is an s3:// repository
-	// AppendOnly is the period in days of the repository on the machine with the role Backup. 0 ends append-only, and nil
-	// leaves the repository as it is. It is no part of the record, which root on any machine can forge.
+	// AppendOnly is the period in days of the repository on the machine with the role Backup. 0
+	// ends append-only, and nil leaves the repository as it is. It is no part of the record, which
+	// root on any machine can forge.
 	AppendOnly *int `json:"-"`
 	BackupPolicy
 
@@ -141,5 +142,7 @@ func (s Site) At(address netip.Addr) (Machine, bool) {
 
 // VIPs returns the site's VIPs, that for visitors first.
 func (s Site) VIPs() []netip.Addr {
-	return slices.DeleteFunc([]netip.Addr{s.VIP, s.WriterVIP, s.ReaderVIP}, func(a netip.Addr) bool { return !a.IsValid() })
+	return slices.DeleteFunc([]netip.Addr{s.VIP, s.WriterVIP, s.ReaderVIP}, func(a netip.Addr) bool {
+		return !a.IsValid()
+	})
 }

@@ -61,6 +61,7 @@ func TestTextIsReadBack(t *testing.T) {
 	s.DatabaseClients = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
 	s.Packages = []string{"/tmp/drover_0.3.0_arm64.deb"}
 	s.Keep = []string{"/etc/a b"}
+
 	got, err := read(t, s.Text())
 	if diff := cmp.Diff(s, got, addresses); diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
@@ -87,6 +88,7 @@ func TestCreateLeavesOnlyAReadableFile(t *testing.T) {
 		file := t.TempDir() + "/site.conf"
 		s.App = Folder
 		s.Folder = folder
+
 		err := s.Create(file)
 		if _, missing := os.Stat(file); (err == nil) != works || (missing == nil) != works {
 			t.Errorf("%s: got %v and %v, want a file: %v", folder, err, missing, works)
@@ -139,10 +141,12 @@ func TestReadRefuses(t *testing.T) {
 func TestAppendOnly(t *testing.T) {
 	s := smallSite()
 	s.Machines[1].Roles = append(s.Machines[1].Roles, Backup)
+
 	const comment = "# append_only 30d "
 	text := s.Text()
 	for line, want := range map[string]*int{comment: nil, "append_only 3650d ": new(3650), "append_only off ": new(0)} {
 		s.AppendOnly = want
+
 		for _, text := range []string{strings.Replace(text, comment, line, 1), s.Text()} {
 			got, err := read(t, text)
 			if diff := cmp.Diff(s, got, addresses); diff != "" || err != nil {
@@ -150,6 +154,7 @@ func TestAppendOnly(t *testing.T) {
 			}
 		}
 	}
+
 	_, err := read(t, "vip 192.0.2.100\napp none\nappend_only 30d\nmachine 192.0.2.11 roles director,web")
 	want := "site.conf: append_only needs backups, and app none has none: delete the line"
 	if err == nil || err.Error() != want {
@@ -168,12 +173,14 @@ func TestRecordOfFormat1Opens(t *testing.T) {
 	must.NoError(t, err)
 	want := smallSite()
 	want.Serial = 2
+
 	for _, text := range []string{string(text), want.Record()} {
 		got, err := ParseRecord(text)
 		if diff := cmp.Diff(&want, got, addresses); diff != "" || err != nil {
 			t.Errorf("%v: %s", err, diff)
 		}
 	}
+
 	if _, err := ParseRecord(`{"Format":2}`); err == nil {
 		t.Error("a newer format was accepted")
 	}

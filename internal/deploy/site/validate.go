@@ -14,9 +14,11 @@ func (s Site) Validate() error {
 	if err := s.validateUnique(); err != nil {
 		return err
 	}
+
 	from, listed := s.At(s.From) // its line may go once the site runs
 	none := s.App == None
 	databases := len(s.With(Database))
+
 	// Each role needs the other's block in drover.conf. The web server's silences ARP, and the database's lets PHP on a
 	// director reach the writer VIP.
 	split := slices.ContainsFunc(s.Machines, func(m Machine) bool { return m.Has(Web) != m.Has(Database) })
@@ -60,6 +62,7 @@ func (s Site) Validate() error {
 			return errors.New(rule.reason)
 		}
 	}
+
 	return nil
 }
 
@@ -73,6 +76,7 @@ func (s Site) validateUnique() error {
 		addresses = append(addresses, m.Address)
 		names = append(names, strings.ToLower(m.Name))
 	}
+
 	seen := map[netip.Addr]bool{}
 	for _, a := range addresses {
 		if seen[a] {
@@ -80,6 +84,7 @@ func (s Site) validateUnique() error {
 		}
 		seen[a] = true
 	}
+
 	return s.validateNames()
 }
 
@@ -88,14 +93,17 @@ func (s Site) validateNames() error {
 	for _, e := range s.Extras {
 		names = append(names, "site "+e.Name)
 	}
+
 	for _, job := range s.AllJobs() {
 		names = append(names, "cron "+job.Name)
 	}
+
 	slices.Sort(names)
 	for i := 1; i < len(names); i++ {
 		if names[i] == names[i-1] {
 			return fmt.Errorf("%s appears twice: keep one, or rename one", names[i])
 		}
 	}
+
 	return nil
 }

@@ -25,17 +25,22 @@ func (s Site) Create(name string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = file.WriteString(s.Text())
 	err = errors.Join(err, file.Close())
 	if err == nil {
 		if read, readErr := Read(name); readErr != nil || read.Text() != s.Text() {
-			paths := slices.DeleteFunc(append([]string{s.Folder}, s.Packages...), func(p string) bool { return p == "" || plainValue.MatchString(p) })
+			paths := slices.DeleteFunc(append([]string{s.Folder}, s.Packages...), func(p string) bool {
+				return p == "" || plainValue.MatchString(p)
+			})
 			err = errors.Join(fmt.Errorf("%s can't hold the path %s:\nrename that, or name a link to it", name, strings.Join(paths, " or ")), readErr)
 		}
 	}
+
 	if err != nil {
 		return errors.Join(err, os.Remove(name))
 	}
+
 	return nil
 }
 
@@ -91,14 +96,17 @@ func (s Site) Text() string {
 		line("web_server", s.WebServer, "apache, nginx or drover")
 		optional("domain", s.Domain, "www.example.org", "point it to the VIP")
 		optional("https", s.HTTPS, "acme", "acme or self-signed")
+
 		if s.Email != "" {
 			line("email", s.Email, "for the ACME authority")
 		}
+
 		if s.S3Endpoint != "" {
 			fmt.Fprintf(&b, "backups %s %s\n", quote(s.Backups), s.S3Endpoint)
 		} else {
 			optional("backups", s.Backups, "/mnt/backups", "a repository in place of the role backup")
 		}
+
 		if s.Backups == "" {
 			optional("append_only", s.AppendOnlyText(), "30d", "keeps the servers from erasing their backups")
 		}
@@ -130,6 +138,7 @@ func (s Site) AppendOnlyText() string {
 	case *s.AppendOnly == 0:
 		return "off"
 	}
+
 	return fmt.Sprint(*s.AppendOnly, "d")
 }
 
@@ -138,10 +147,12 @@ func (m Machine) line() string {
 	if m.Name != "" {
 		text += " name " + m.Name
 	}
+
 	text += " roles " + m.RolesText()
 	if m.SSH != "" {
 		text += " ssh " + quote(m.SSH)
 	}
+
 	return text
 }
 

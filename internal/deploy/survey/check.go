@@ -64,8 +64,10 @@ func Check(s site.Site, all Machines) (found []Finding) {
 			c.ipv6()
 			c.likeness()
 		}
+
 		found = append(found, c.found...)
 	}
+
 	return append(found, checkVIPs(s, all)...)
 }
 
@@ -87,12 +89,14 @@ func (c *checker) system() bool {
 	default:
 		return true
 	}
+
 	return false
 }
 
 func (c *checker) kernel() {
 	var major, minor int
 	_, _ = fmt.Sscanf(c.Kernel, "%d.%d", &major, &minor)
+
 	switch version := []int{major, minor}; {
 	case slices.Compare(version, []int{4, 18}) < 0:
 		c.stop("kernel", "Drover needs Linux 4.18 or later, not %s.", c.Kernel)
@@ -109,31 +113,39 @@ func (c *checker) ports() {
 		allowed[8443] = drover
 		allowed[8851] = drover
 	}
+
 	if c.Has(site.Web) && c.site.App != site.None {
 		allowed[80] = []string{"apache2", "drover"}
 		if c.site.WebServer == site.Nginx || c.site.WebServer == site.Drover {
 			allowed[80] = []string{c.site.WebServer, "drover"}
 		}
+
 		if c.site.HTTPS != "" {
 			allowed[443] = drover
 			allowed[7443] = drover
 		}
 	}
+
 	if c.site.SendsMail(c.Machine) {
 		allowed[25] = []string{"msmtpd"}
 	}
+
 	if c.Has(site.Database) {
 		allowed[3306] = []string{"mariadbd", "mysqld"}
 		allowed[3307] = allowed[3306]
 	}
+
 	for _, port := range slices.Sorted(maps.Keys(allowed)) {
 		if i := slices.IndexFunc(c.Listeners, func(l Listener) bool { return l.Port == port && !slices.Contains(allowed[port], l.Program) }); i >= 0 {
-			c.stop("ports", "%q listens on TCP port %d, which the site needs for %s. Stop it, or move it.", c.Listeners[i].Program, port, allowed[port][0])
+			c.stop("ports", "%q listens on TCP port %d, which the site needs for %s. Stop it, or move it.",
+				c.Listeners[i].Program, port, allowed[port][0])
 		}
 	}
+
 	if c.Has(site.Director) && slices.Contains(c.Units, "keepalived") {
 		c.stop("ports", "keepalived is running. To keep its services, see docs/guide/installing.md; or stop it.")
 	}
+
 	for _, firewall := range []string{"firewalld", "nftables", "ufw"} {
 		if !c.Begun && slices.Contains(c.Units, firewall) {
 			c.note("ports", "%s is active, and deploy will not change it. Allow all traffic between the machines.", firewall)

@@ -31,8 +31,10 @@ func (f Facts) LacksTimeService() bool {
 // clock compares the machine's clock with the median of all, so that one wrong clock gives one finding.
 func (c *checker) clock() {
 	if c.Unsynchronized && !c.Container && !c.LacksTimeService() {
-		c.note("clock", "%s runs, but has not synchronized the clock. Let it reach a time server, on UDP port 123.", c.TimeService())
+		c.note("clock", "%s runs, but has not synchronized the clock. Let it reach a time server, on UDP port 123.",
+			c.TimeService())
 	}
+
 	others := slices.SortedFunc(slices.Values(c.site.Machines), func(a, b site.Machine) int {
 		return int((c.all[a.Name].Clock - c.all[b.Name].Clock).Milliseconds())
 	})
@@ -41,15 +43,20 @@ func (c *checker) clock() {
 	if ahead.Abs() <= maxClockDifference+c.ClockGap+c.all[median].ClockGap {
 		return
 	}
+
 	direction := "ahead of"
 	if ahead < 0 {
 		direction = "behind"
 	}
+
 	if c.LacksTimeService() || c.all[median].LacksTimeService() {
-		c.note("clock", "its clock is %v %s that of %s. Deploy starts a time service, and waits for it.", ahead.Abs().Round(time.Second), direction, median)
+		c.note("clock", "its clock is %v %s that of %s. Deploy starts a time service, and waits for it.",
+			ahead.Abs().Round(time.Second), direction, median)
 		return
 	}
-	c.stop("clock", "its clock is %v %s that of %s. Run NTP on both: timedatectl set-ntp true", ahead.Abs().Round(time.Second), direction, median)
+
+	c.stop("clock", "its clock is %v %s that of %s. Run NTP on both: timedatectl set-ntp true",
+		ahead.Abs().Round(time.Second), direction, median)
 }
 
 // zone checks that a job is due at the same moment on all web servers. Otherwise each zone would run it.

@@ -8,7 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
-// Wanted returns the addresses that Check needs a machine's Probe for. A machine that the site runs on needs only a new IPv6 VIP.
+// Wanted returns the addresses that Check needs a machine's Probe for. A machine that the site runs
+// on needs only a new IPv6 VIP.
 func Wanted(s site.Site, f Facts) (addresses []netip.Addr) {
 	if s.VIP6.IsValid() && (f.Applied == nil || f.Applied.VIP6 != s.VIP6) {
 		addresses = append(addresses, s.VIP6)
@@ -16,9 +17,11 @@ func Wanted(s site.Site, f Facts) (addresses []netip.Addr) {
 	if f.Applied != nil {
 		return addresses
 	}
+
 	for _, m := range s.Machines {
 		addresses = append(addresses, m.Address)
 	}
+
 	return slices.Concat(addresses, s.Servers, s.VIPs())
 }
 
@@ -28,21 +31,27 @@ func (c *checker) segment() {
 		c.stop("segment", "no interface has the address %s. Correct its line, or where ssh leads.", c.Address)
 		return
 	}
+
 	if c.Applied != nil || !c.onSegment(c.Machine) {
 		return
 	}
+
 	if !c.Prefix.Contains(c.site.VIP) {
-		c.stop("segment", "%s is in %s, and the VIP %s is not. Direct routing needs them on one segment.", c.Address, c.Prefix.Masked(), c.site.VIP)
+		c.stop("segment", "%s is in %s, and the VIP %s is not. Direct routing needs them on one segment.",
+			c.Address, c.Prefix.Masked(), c.site.VIP)
 		return
 	}
+
 	for _, other := range c.site.Machines {
 		facts := c.all[other.Name]
 		if other.Address == c.Address || !c.onSegment(other) || !facts.Prefix.Contains(c.site.VIP) {
 			continue
 		}
+
 		switch mac := c.Neighbors[other.Address]; {
 		case mac == "":
-			c.stop("segment", "%s does not answer ARP on %s. Direct routing needs both on one Ethernet segment.", other.Name, c.Interface)
+			c.stop("segment", "%s does not answer ARP on %s. Direct routing needs both on one Ethernet segment.",
+				other.Name, c.Interface)
 			return
 		case mac != facts.MAC:
 			c.stop("segment", "%s answers ARP for %s, whose MAC address is %s. Direct routing needs one Ethernet segment, "+
@@ -50,9 +59,11 @@ func (c *checker) segment() {
 			return
 		}
 	}
+
 	for _, server := range c.site.Servers {
 		if c.Has(site.Director) && c.Neighbors[server] == "" {
-			c.stop("segment", "the server %s does not answer ARP on %s. Direct routing needs it on this segment.", server, c.Interface)
+			c.stop("segment", "the server %s does not answer ARP on %s. Direct routing needs it on this segment.",
+				server, c.Interface)
 		}
 	}
 }
@@ -82,12 +93,14 @@ func checkVIPs(s site.Site, all Machines) (found []Finding) {
 			ours = append(ours, a.MAC)
 		}
 	}
+
 	prefix := all[s.With(site.Director)[0].Name].Prefix
 	for _, vip := range s.VIPs() {
 		if prefix.Contains(s.VIP) && !IsHost(prefix, vip) {
 			found = append(found, Finding{"", "vip", fmt.Sprintf("The VIP %s is no host's address in %s.", vip, prefix.Masked()), true})
 			continue
 		}
+
 		for _, m := range s.Machines {
 			if mac := all[m.Name].Neighbors[vip]; mac != "" && !slices.Contains(ours, mac) {
 				found = append(found, Finding{"", "vip", fmt.Sprintf("The VIP %s is in use: %s answers for it. Choose an unused address.", vip, mac), true})
@@ -95,6 +108,7 @@ func checkVIPs(s site.Site, all Machines) (found []Finding) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -112,6 +126,7 @@ func (c *checker) ipv6() {
 			mac = ""
 		}
 	}
+
 	switch {
 	case !vip.IsValid():
 	case slices.ContainsFunc(c.Addresses6, func(a Address) bool { return a.Prefix.Addr() == vip && !a.Prefix.IsSingleIP() }):

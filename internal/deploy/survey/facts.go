@@ -57,7 +57,8 @@ type Facts struct {
 	Releases   []Releases
 	Releasing  bool // a release has changed its virtual host, and has not ended
 
-	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run has changed the machine.
+	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run
+	// has changed the machine.
 	Applied *site.Site
 	Begun   bool
 	// Pending is the site of a run that has not ended, with the machines that it was about to remove; or nil.

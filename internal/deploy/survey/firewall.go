@@ -25,6 +25,7 @@ func Needed(s site.Site, m site.Machine, all Machines) (targets []netip.AddrPort
 		if other.Address == m.Address || all[m.Name].Applied != nil && all[other.Name].Applied != nil {
 			continue
 		}
+
 		ports := []uint16{7420, 7421}
 		if s.App != site.None && m.Has(site.Director) && other.Has(site.Web) {
 			ports = append(ports, 80)
@@ -32,28 +33,33 @@ func Needed(s site.Site, m site.Machine, all Machines) (targets []netip.AddrPort
 		if s.App != site.None && (m.Has(site.Director) || m.Has(site.Database)) && other.Has(site.Database) {
 			ports = append(ports, 3306)
 		}
+
 		for _, port := range ports {
 			targets = append(targets, netip.AddrPortFrom(other.Address, port))
 		}
 	}
+
 	return targets
 }
 
-// Connect tries the targets from the machine, and stores in Blocked those that a firewall hides. It can't tell a firewall
-// that refuses connections from a port on which nothing listens yet.
+// Connect tries the targets from the machine, and stores in Blocked those that a firewall hides. It
+// can't tell a firewall that refuses connections from a port on which nothing listens yet.
 func (f *Facts) Connect(ctx context.Context, sh Shell, targets []netip.AddrPort) error {
 	if len(targets) == 0 {
 		return nil
 	}
+
 	text, err := sh.Output(ctx, "targets="+shell.Quote(strings.Trim(fmt.Sprint(targets), "[]"))+"\n"+connectScript)
 	if err != nil {
 		return fmt.Errorf("try the other machines' ports: %w", err)
 	}
+
 	for _, target := range targets {
 		if strings.Contains("\n"+text, "\n"+target.String()+"\n") {
 			f.Blocked = append(f.Blocked, target)
 		}
 	}
+
 	return nil
 }
 
@@ -66,6 +72,7 @@ func (c *checker) firewall() {
 				ports = append(ports, fmt.Sprint(target.Port()))
 			}
 		}
+
 		if len(ports) > 0 {
 			c.stop("firewall", "%s can't reach its TCP port %s. Allow all traffic between the machines, in the firewalls of both.",
 				other.Name, strings.Join(ports, ", "))

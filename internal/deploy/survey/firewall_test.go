@@ -23,6 +23,7 @@ timeout() {
   esac
 }
 `
+
 	out, err := exec.CommandContext(ctx, "sh", "-c", fake+script).Output()
 	return string(out), err
 }
@@ -30,6 +31,7 @@ timeout() {
 func TestConnect(t *testing.T) {
 	s, all := bare()
 	var f Facts
+
 	err := f.Connect(t.Context(), firewalled{}, Needed(s, s.Machines[0], all))
 	got := fmt.Sprint(f.Blocked)
 	want := "[192.0.2.13:7420 192.0.2.13:7421 192.0.2.13:3306]"

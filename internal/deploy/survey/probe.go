@@ -23,8 +23,8 @@ for round in $(seq 100); do
 done
 states`
 
-// Probe asks by ARP or NDP which of the addresses are in use on the machine's segment, and adds the answers to Neighbors.
-// It skips the machine's own addresses, and those outside its subnet.
+// Probe asks by ARP or NDP which of the addresses are in use on the machine's segment, and adds the
+// answers to Neighbors. It skips the machine's own addresses, and those outside its subnet.
 func (f *Facts) Probe(ctx context.Context, sh Shell, addresses []netip.Addr) error {
 	var words []string
 	for _, a := range addresses {
@@ -32,16 +32,21 @@ func (f *Facts) Probe(ctx context.Context, sh Shell, addresses []netip.Addr) err
 			words = append(words, a.String())
 		}
 	}
+
 	if len(words) == 0 {
 		return nil
 	}
-	text, err := sh.Output(ctx, fmt.Sprintf("device=%s addresses=%s\n%s", shell.Quote(f.Interface), shell.Quote(strings.Join(words, " ")), probeScript))
+
+	text, err := sh.Output(ctx, fmt.Sprintf("device=%s addresses=%s\n%s",
+		shell.Quote(f.Interface), shell.Quote(strings.Join(words, " ")), probeScript))
 	if err != nil {
 		return fmt.Errorf("ask for addresses by ARP: %w", err)
 	}
+
 	if f.Neighbors == nil {
 		f.Neighbors = map[netip.Addr]string{}
 	}
+
 	for line := range strings.Lines(text) { // 192.0.2.12 lladdr 02:00:00:00:02:0c REACHABLE
 		if words := strings.Fields(line); len(words) > 2 && words[1] == "lladdr" {
 			if a, err := netip.ParseAddr(words[0]); err == nil {
@@ -49,5 +54,6 @@ func (f *Facts) Probe(ctx context.Context, sh Shell, addresses []netip.Addr) err
 			}
 		}
 	}
+
 	return nil
 }

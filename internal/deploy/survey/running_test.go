@@ -32,15 +32,18 @@ file site.pem
 profile module headers
 releases blog rs2 010 10 9 lost+found
 `)
+
 	got.Interface = "eth0"
 	if own := got.Address6(addr("2001:db8::1")); own.String() != "2001:db8::11/64" {
 		t.Errorf("its IPv6 address is %v", own)
 	}
+
 	want := Facts{
 		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
 		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}},
 	}
+
 	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))
 	if diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
@@ -91,6 +94,7 @@ func TestCheckRunningSite(t *testing.T) {
 	} {
 		s, all := bare()
 		s.VIP6 = addr("2001:db8::1")
+
 		for machine, f := range all {
 			f.Applied, f.Profile, f.Addresses6 = new(site.Site), []string{"a=1"}, address6("2001:db8::2/64")
 			if machine == "rs2" {
@@ -98,6 +102,7 @@ func TestCheckRunningSite(t *testing.T) {
 			}
 			all[machine] = f
 		}
+
 		got := Check(s, all)
 		if len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(fmt.Sprint(got[0].Stops, got[0]), row.want) {
 			t.Errorf("%s: got %v, want %q", name, got, row.want)
@@ -110,6 +115,7 @@ func TestRecordIsReadAsWritten(t *testing.T) {
 	state := t.TempDir()
 	s := site.Site{PHP: map[string]string{"a": `\%\n`}}
 	must.NoError(t, os.WriteFile(state+"/applied.json", []byte(s.Record()), 0o644))
+
 	loop := regexp.MustCompile(`(?s)for record in.*?done`).FindString(script)
 	out, _ := exec.Command("sh", "-c", "state=$0\n"+loop, state).Output()
 	if f, err := parse(string(out)); err != nil || f.Applied.Record() != s.Record() {

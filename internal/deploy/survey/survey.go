@@ -41,18 +41,22 @@ func Take(ctx context.Context, sh Shell, state string) (Facts, error) {
 	if err != nil {
 		return Facts{}, err
 	}
+
 	f, err := parse(text)
 	if err != nil {
 		return Facts{}, err
 	}
+
 	before := time.Now()
 	if text, err = sh.Output(ctx, "date +%s.%N"); err != nil {
 		return Facts{}, err
 	}
+
 	seconds, err := strconv.ParseFloat(strings.TrimRight(text, ".%N\n"), 64) // not every date has %N
 	if err != nil {
 		return Facts{}, fmt.Errorf("read the clock: %w", err)
 	}
+
 	f.ClockGap = time.Since(before) / 2
 	f.Clock = time.UnixMilli(int64(seconds * 1000)).Sub(before.Add(f.ClockGap))
 	return f, nil
@@ -147,13 +151,16 @@ func parse(text string) (Facts, error) {
 		default:
 			f.addWeb(key, value, words)
 		}
+
 		if err != nil {
 			return Facts{}, fmt.Errorf("read deploy's record %s.json: %w", key, err)
 		}
 	}
+
 	for i, a := range f.Addresses {
 		f.Addresses[i].MAC = macs[a.Interface]
 	}
+
 	return f, nil
 }
 
@@ -162,24 +169,32 @@ func (f *Facts) addWeb(key, value string, words []string) {
 	switch key {
 	case "origin":
 		f.Origin = words[0]
+
 	case "root":
 		f.DocumentRoots = appendNew(f.DocumentRoots, strings.Trim(value, `"' `))
+
 	case "releasing":
 		f.Releasing = true
+
 	case "profile":
 		f.Profile = append(f.Profile, value)
+
 	case "fileskey":
 		f.FilesKey = value
+
 	case "file":
 		f.Files = append(f.Files, value)
+
 	case "releases":
 		r := Releases{App: words[0], Origin: words[1]}
 		r.Current, _ = strconv.Atoi(words[2])
+
 		for _, word := range words[3:] {
 			if n, _ := strconv.Atoi(word); n > 0 {
 				r.Kept = append(r.Kept, n)
 			}
 		}
+
 		slices.Sort(r.Kept)
 		f.Releases = append(f.Releases, r)
 	}
@@ -192,16 +207,21 @@ func (d *Database) add(key, value string) {
 		if strings.Contains(value, "MariaDB") {
 			d.Kind = "mariadb"
 		}
+
 		if m := serverVersion.FindStringSubmatch(value); m != nil {
 			d.Version = m[1]
 		}
+
 	case key == "read_only":
 		d.Running = true
 		d.Writable = value == "0"
+
 	case key == "needs_password":
 		d.NeedsPassword = true
+
 	case value == "drover":
 		d.Managed = true
+
 	case !slices.Contains(systemDatabases, value):
 		d.Databases = append(d.Databases, value)
 	}
@@ -234,9 +254,13 @@ func (f Facts) Holds(address netip.Addr) bool {
 func (f Facts) Address6(vip netip.Addr) (own netip.Prefix) {
 	for _, a := range f.Addresses6 {
 		p := a.Prefix
-		if a.Interface == f.Interface && p.Contains(vip) && p.Addr() != vip && (!own.IsValid() || p.Addr().Less(own.Addr())) {
+		if a.Interface == f.Interface &&
+			p.Contains(vip) &&
+			p.Addr() != vip &&
+			(!own.IsValid() || p.Addr().Less(own.Addr())) {
 			own = p
 		}
 	}
+
 	return own
 }

@@ -38,6 +38,7 @@ database mysql
 database my` + "\x1b" + `shop
 root "/var/www/my site"
 `)
+
 	got.Locate(addr("192.0.2.11"))
 	prefix := netip.MustParsePrefix("192.0.2.11/24")
 	mac := "02:00:00:00:02:0b"
@@ -50,6 +51,7 @@ root "/var/www/my site"
 		Database:      Database{Kind: "mariadb", Version: "10.11.6", Running: true, Writable: true, Databases: []string{"my?shop"}},
 		DocumentRoots: []string{"/var/www/my site"},
 	}
+
 	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))
 	if diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
@@ -68,10 +70,12 @@ func bare() (site.Site, Machines) {
 			Neighbors: map[netip.Addr]string{addr("192.0.2.11"): "mac1", addr("192.0.2.12"): "mac2", addr("192.0.2.13"): "mac3"},
 			Listeners: []Listener{{80, "apache2"}, {3306, "mariadbd"}},
 		}
+
 		f.Locate(m.Address)
 		s.Machines = append(s.Machines, m)
 		all[m.Name] = f
 	}
+
 	return s, all
 }
 
@@ -123,6 +127,7 @@ func TestCheck(t *testing.T) {
 		f := all["rs2"]
 		row.change(&f)
 		all["rs2"] = f
+
 		var got []string
 		for _, finding := range Check(s, all) {
 			kind := "note "
@@ -131,6 +136,7 @@ func TestCheck(t *testing.T) {
 			}
 			got = append(got, kind+finding.String())
 		}
+
 		if len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(got[0], row.want) {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}

@@ -51,11 +51,17 @@ func (p *Part) Run(ctx context.Context) error {
 func (p *Part) Routes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/accounts", Name: "getSharedAccounts", Role: control.Administrator,
+			Pattern: "GET /v1/accounts",
+			Name:    "getSharedAccounts",
+			Role:    control.Administrator,
 			Summary: "Fetch the accounts that the consoles share; only for a delegate that acts for no user",
 		}, p.get),
 		control.Typed(control.Op{
-			Pattern: "PUT /v1/accounts", Name: "putSharedAccounts", Role: control.Administrator, Secret: true, Limit: 2 * cluster.MaxDocumentSize,
+			Pattern: "PUT /v1/accounts",
+			Name:    "putSharedAccounts",
+			Role:    control.Administrator,
+			Secret:  true,
+			Limit:   2 * cluster.MaxDocumentSize,
 			Summary: "Replace the accounts that the consoles share; only for a delegate that acts for no user",
 		}, p.put),
 		p.directoryRoute(),
@@ -70,10 +76,12 @@ func (p *Part) admit(ctx context.Context) (*member, error) {
 	if !control.CallerOf(ctx).Delegate {
 		return nil, errNoConsole()
 	}
+
 	m := p.member.Load()
 	if m == nil && p.source.Joined() {
 		return nil, control.Conflict(`the director can't use its cluster yet: see "drover status"`)
 	}
+
 	return m, nil
 }
 
@@ -82,16 +90,19 @@ func (p *Part) get(ctx context.Context, q status.AccountsQuery) (status.SharedAc
 	if m == nil {
 		return status.SharedAccounts{}, err
 	}
+
 	d := m.known
 	if q.Fresh {
 		if d, err = m.read(ctx); err != nil {
 			return status.SharedAccounts{}, err
 		}
 	}
+
 	a := status.SharedAccounts{Director: m.session.Self().Name, Version: versionOf(&d)}
 	if a.Version != q.Known {
 		a.Data = string(d.Data)
 	}
+
 	return a, nil
 }
 
@@ -112,10 +123,12 @@ func (p *Part) put(ctx context.Context, a status.SharedAccounts) (status.SharedA
 	if m == nil {
 		return status.SharedAccounts{}, control.Conflict(`this director is in no cluster: see "drover cluster init"`)
 	}
+
 	d, err := m.read(ctx)
 	if err != nil {
 		return status.SharedAccounts{}, err
 	}
+
 	err = store.ErrChanged
 	if versionOf(&d) == a.Version {
 		d, err = m.session.Write(ctx, documentName, []byte(a.Data), d, cluster.Director)
@@ -127,6 +140,7 @@ func (p *Part) put(ctx context.Context, a status.SharedAccounts) (status.SharedA
 		}
 		return status.SharedAccounts{}, e
 	}
+
 	control.Did(ctx, "stored the consoles' accounts")
 	return status.SharedAccounts{Director: m.session.Self().Name, Version: versionOf(&d)}, nil
 }

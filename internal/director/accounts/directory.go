@@ -19,8 +19,12 @@ type directoryReport struct {
 
 func (p *Part) directoryRoute() control.Route {
 	return control.Typed(control.Op{
-		Pattern: "PUT /v1/accounts/directory", Name: "reportDirectory", Role: control.Reader, ReadOnly: true, Limit: 16 << 10,
-		Summary: "Report the faults of a console's LDAP directory, for the verdict; only for a delegate that acts for no user",
+		Pattern:  "PUT /v1/accounts/directory",
+		Name:     "reportDirectory",
+		Role:     control.Reader,
+		ReadOnly: true,
+		Limit:    16 << 10,
+		Summary:  "Report the faults of a console's LDAP directory, for the verdict; only for a delegate that acts for no user",
 	}, p.takeReport)
 }
 
@@ -36,7 +40,8 @@ func errNoConsole() error {
 	return control.Refuse(http.StatusForbidden, "only a console may do this, and not on behalf of a user")
 }
 
-// Status returns a status.Section with the console's last report, or nil. The accounts are not for the readers of a status.
+// Status returns a status.Section with the console's last report, or nil. The accounts are not for
+// the readers of a status.
 func (p *Part) Status() any {
 	r := p.directory.Load()
 	if r == nil || time.Since(r.at) >= faultsLast {

@@ -19,12 +19,14 @@ func TestDirectoryReportExpires(t *testing.T) {
 		if _, err := p.takeReport(control.WithCaller(t.Context(), control.Caller{Delegate: true}), faults); err != nil {
 			t.Fatal(err)
 		}
+
 		<-time.After(29 * time.Second)
 		var s status.Snapshot
 		p.Status().(status.Section)(&s)
 		if !s.Directory.Settings {
 			t.Error("the snapshot lacks the report")
 		}
+
 		<-time.After(time.Second)
 		if p.Status() != nil {
 			t.Error("the report outlives its console")

@@ -39,14 +39,17 @@ type Part struct {
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.services = servicesOf(c)
 	p.reconcile()
 }
 
-// Restore adds the rules that the data path lacks, as after it was loaded. The caller must not hold the data path's lock.
+// Restore adds the rules that the data path lacks, as after it was loaded. The caller must not hold
+// the data path's lock.
 func (p *Part) Restore() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if len(p.services) > 0 || p.failed {
 		p.reconcile()
 	}
@@ -69,7 +72,9 @@ func (p *Part) reconcile() {
 	differs := false
 	err := p.With(false, func(t Table) error {
 		present, err := t.AccessRules()
-		differs = !slices.EqualFunc(present, merge(present, p.services), func(a, b lvs.AccessRule) bool { return a.Same(b) && a.Deny == b.Deny })
+		differs = !slices.EqualFunc(present, merge(present, p.services), func(a, b lvs.AccessRule) bool {
+			return a.Same(b) && a.Deny == b.Deny
+		})
 		return err
 	})
 	if differs || err != nil && len(p.services) > 0 { // a writer also upgrades the data path of another version
@@ -78,6 +83,7 @@ func (p *Part) reconcile() {
 			p.Log.Error("can't enforce the allow lines: other clients may reach their services", "error", err)
 		}
 	}
+
 	p.failed = err != nil
 }
 
@@ -86,9 +92,11 @@ func (p *Part) write(t Table) error {
 	if err != nil {
 		return err
 	}
+
 	set, err := t.PrepareAccessRules(merge(present, p.services))
 	if err != nil {
 		return err
 	}
+
 	return set()
 }

@@ -82,6 +82,7 @@ func TestOperatorsRules(t *testing.T) {
 		if data.admitted() != row.want || len(data.rules) != row.rules || data.writes != 1 {
 			t.Errorf("%s: %q get in after %d writes, by %v", name, data.admitted(), data.writes, data.rules)
 		}
+
 		p.Set(allowing())
 		if !slices.Equal(data.rules, []lvs.AccessRule{row.rule}) {
 			t.Errorf("%s: without allow lines, the rules are %v", name, data.rules)
@@ -95,8 +96,10 @@ func TestRulesReturnAfterFlush(t *testing.T) {
 		p := data.part()
 		p.Set(allowing(network("192.0.2.0/24")))
 		data.rules = nil
+
 		ctx, stop := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 		defer stop()
+
 		if err := p.Run(ctx); err != nil || data.admitted() != "ab" {
 			t.Errorf("%q get in, %v", data.admitted(), err)
 		}
@@ -111,6 +114,7 @@ func TestFailureIsLoggedOnceAndRetried(t *testing.T) {
 		*fault = errors.New("no memory")
 		p.Set(allowing())
 		p.Restore()
+
 		before := data.admitted()
 		*fault = nil
 		p.Restore()

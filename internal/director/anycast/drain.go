@@ -27,11 +27,15 @@ var errOff = control.Conflict("the configuration has no bgp block")
 func (p *Part) Routes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "POST /v1/bgp/drain", Name: "drainDirector", Role: control.Operator,
+			Pattern: "POST /v1/bgp/drain",
+			Name:    "drainDirector",
+			Role:    control.Operator,
 			Summary: "Withdraw this director's routes, so that the others get its clients",
 		}, p.drainDirector),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/bgp/resume", Name: "resumeDirector", Role: control.Operator,
+			Pattern: "POST /v1/bgp/resume",
+			Name:    "resumeDirector",
+			Role:    control.Operator,
 			Summary: "Let this director announce its routes again",
 		}, p.resumeDirector),
 	}
@@ -44,6 +48,7 @@ func (p *Part) drainDirector(ctx context.Context, r BGPDrainRequest) (*status.BG
 	if err != nil {
 		return nil, err
 	}
+
 	control.Did(ctx, "drained the director")
 	_ = sleep.For(ctx, delay) // the drain holds anyway
 	return p.published.Load(), nil
@@ -61,9 +66,11 @@ func (p *Part) resumeDirector(ctx context.Context, _ control.None) (*status.BGP,
 func (p *Part) setDrain(drain *status.BGPDrain, force bool) (time.Duration, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.config == nil {
 		return 0, errOff
 	}
+
 	if !force && p.attractsClients() {
 		if !p.synced {
 			return 0, control.Conflict("without connection_sync, open connections would break: use --force")
@@ -72,12 +79,15 @@ func (p *Part) setDrain(drain *status.BGPDrain, force bool) (time.Duration, erro
 			return 0, control.Conflict("%v; use --force to drain anyway", err)
 		}
 	}
+
 	if err := writeDrain(p.options.DrainFile, drain); err != nil {
 		return 0, fmt.Errorf("store the drain: %w", err)
 	}
+
 	if p.drain == nil {
 		p.local.recount(p.config.WithdrawDelay)
 	}
+
 	p.drain = drain
 	p.reconcile()
 	return p.config.WithdrawDelay, nil
@@ -93,6 +103,7 @@ func readDrain(path string) *status.BGPDrain {
 	if err != nil || json.Unmarshal(text, drain) != nil {
 		return &status.BGPDrain{Reason: "can't read " + path}
 	}
+
 	return drain
 }
 
@@ -103,9 +114,11 @@ func writeDrain(path string, drain *status.BGPDrain) error {
 		}
 		return nil
 	}
+
 	text, err := json.Marshal(drain)
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Write(path, append(text, '\n'), 0o600)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// peerSettleTime is how long a route stays as a last resort before it is withdrawn in favour of a peer. A peer that has lost
-// the same servers at the same moment has said so by then, or counts as gone.
+// peerSettleTime is how long a route stays as a last resort before it is withdrawn in favour of a
+// peer. A peer that has lost the same servers at the same moment has said so by then, or counts as
+// gone.
 const peerSettleTime = 3 * time.Second
 
 // giveWay decides about the VIPs that this director can forward, but has no servers or no replies for. It returns
@@ -23,9 +24,11 @@ func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage,
 			lacking[vip] = fmt.Sprintf(reasonUnrouted, local)
 		}
 	}
+
 	for i := range outages {
 		lacking[outages[i].VIP] = outages[i].Reason()
 	}
+
 	lastResorts := map[netip.Addr]string{}
 	since := map[netip.Addr]time.Time{}
 	for _, vip := range p.config.VIPs {
@@ -41,6 +44,7 @@ func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage,
 		default:
 			continue
 		}
+
 		since[vip.Addr] = cmp.Or(p.weakSince[vip.Addr], time.Now())
 		if time.Since(since[vip.Addr]) >= peerSettleTime && p.options.Sync.PeerAnnounces() {
 			obstacles[vip.Addr] = reason
@@ -49,6 +53,7 @@ func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage,
 			delete(obstacles, vip.Addr)
 		}
 	}
+
 	p.weakSince = since
 	return lastResorts
 }

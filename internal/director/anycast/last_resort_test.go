@@ -31,14 +31,17 @@ func TestGivesWay(t *testing.T) {
 			s.stale.Store(true)
 		}
 	}
+
 	cut := func(s *scene) {
 		s.director.Outages = []status.Outage{{VIP: vip, Link: status.DeadLink{Interface: "eth1", State: status.LinkNoCarrier}}}
 	}
 	peer := func(is bool) func(*scene) { return func(s *scene) { s.peer = is } }
+
 	type step struct {
 		change func(*scene)
 		want   stand
 	}
+
 	up := step{(*scene).connect, stand{Sent: true}}
 	wait := func(*scene) {}
 	normal := stand{Sent: true}
@@ -78,16 +81,19 @@ func TestGivesWay(t *testing.T) {
 				c := testConfig()
 				bgpconf.Of(c).WithdrawWithoutQuorum = row.withdraws
 				s.Set(c)
+
 				for i, step := range row.steps {
 					s.with(func() { step.change(s) })
 					time.Sleep(peerSettleTime * 2 / 3)
 					synctest.Wait()
+
 					var got stand
 					s.with(func() {
 						r := s.published.Load().Routes[0]
 						attributes, sent := s.sent[vip]
 						got = stand{sent, attributes.LastResort, r.LastResort, s.withdrawn, r.Reason, r.Falls}
 					})
+
 					if diff := cmp.Diff(step.want, got); diff != "" {
 						t.Fatalf("step %d (-want +got):\n%s", i, diff)
 					}

@@ -21,9 +21,9 @@ const (
 	reasonUnrouted        = "no router uses the route to the local address %s: let it pass their filters"
 )
 
-// localState is the state of the routes to FULLNAT's local addresses. The servers reply to the director that has opened a
-// connection, so a route must outlast its connections: through a drain, an outage of the pools, and a reload that removes
-// the address.
+// localState is the state of the routes to FULLNAT's local addresses. The servers reply to the
+// director that has opened a connection, so a route must outlast its connections: through a drain,
+// an outage of the pools, and a reload that removes the address.
 type localState struct {
 	used   bool                        // an announced virtual server uses FULLNAT
 	byVIP  map[netip.Addr][]netip.Addr // those in the file
@@ -54,12 +54,14 @@ func (l *localState) recount(delay time.Duration) {
 func (p *Part) setLocal(c *config.Config) {
 	l := &p.local
 	listed := map[netip.Addr]bool{}
+
 	if p.config == nil {
 		*l = localState{scanning: l.scanning}
 		p.options.Sync.SetLocal(nil)
 		p.options.KeepLocal(nil)
 		return
 	}
+
 	l.used = c.AnnouncesFullNAT()
 	l.byVIP = p.config.LocalByVIP(c)
 	for _, addrs := range l.byVIP {
@@ -67,9 +69,11 @@ func (p *Part) setLocal(c *config.Config) {
 			listed[a] = true
 		}
 	}
+
 	if !maps.Equal(listed, l.listed) {
 		l.recount(p.config.WithdrawDelay)
 	}
+
 	l.listed = listed
 }
 
@@ -79,14 +83,17 @@ func (p *Part) followLocal(fault string) {
 	if !l.used && len(l.routes) == 0 {
 		return
 	}
+
 	if fault != "" {
 		l.gate = syncGate{}
 	} else {
 		fault = p.awaitSync(&l.gate)
 	}
+
 	if fault != "" {
 		l.recount(0)
 	}
+
 	peers := p.options.Sync.PeersLocal()
 	routes := map[netip.Addr]localRoute{}
 	var offered netipx.IPSetBuilder
@@ -99,6 +106,7 @@ func (p *Part) followLocal(fault string) {
 			routes[a] = r
 		}
 	}
+
 	l.routes = routes
 	set, _ := offered.IPSet() // the addresses are valid
 	p.options.Sync.SetLocal(set.Ranges())
@@ -116,7 +124,8 @@ func (l *localState) removed() (addrs []netip.Addr) {
 	return addrs
 }
 
-// routeOf decides about one address, which the director at peer announces if that is valid. The one who came first keeps it.
+// routeOf decides about one address, which the director at peer announces if that is valid. The one
+// who came first keeps it.
 func (l *localState) routeOf(a, peer netip.Addr, fault string, drained bool) localRoute {
 	switch {
 	case fault != "":
@@ -128,6 +137,7 @@ func (l *localState) routeOf(a, peer netip.Addr, fault string, drained bool) loc
 	case l.counts == nil || l.counts[a] > 0:
 		return localRoute{offered: true, reason: reasonLastConnections}
 	}
+
 	return localRoute{reason: reasonDrained}
 }
 
@@ -148,6 +158,7 @@ func (p *Part) requireLocal(obstacles, lastResorts map[netip.Addr]string) {
 		if obstacles[vip] != "" || !p.reachesRouter(vip) {
 			continue
 		}
+
 		for _, a := range addrs {
 			if r := p.local.routes[a]; !r.offered || p.config.Carries(a) && !p.reachesRouter(a) {
 				obstacles[vip] = fmt.Sprintf("local address %s: %s", a, cmp.Or(r.reason, reasonNoFamily))
@@ -175,10 +186,12 @@ func (p *Part) localRoutes(n *neighbor) map[netip.Addr]bgp.Attributes {
 			routes[a] = p.attributes(n, a, false)
 		}
 	}
+
 	return routes
 }
 
-// describeLocal adds the local addresses and the progress of a drain to s. unsent says why no router has an offered route.
+// describeLocal adds the local addresses and the progress of a drain to s. unsent says why no
+// router has an offered route.
 func (p *Part) describeLocal(s *status.BGP, unsent string) {
 	l := &p.local
 	for _, a := range slices.SortedFunc(maps.Keys(l.routes), netip.Addr.Compare) {
@@ -187,18 +200,27 @@ func (p *Part) describeLocal(s *status.BGP, unsent string) {
 			r.offered = false
 			r.reason = unsent
 		}
-		s.Local = append(s.Local, status.BGPLocal{Address: a, Announced: r.offered, Reason: r.reason, SharedWith: r.sharedWith})
+
+		s.Local = append(s.Local, status.BGPLocal{
+			Address:    a,
+			Announced:  r.offered,
+			Reason:     r.reason,
+			SharedWith: r.sharedWith,
+		})
 	}
+
 	s.Draining = p.drain != nil && (l.used || len(l.routes) > 0)
 	if !s.Draining || l.counts == nil {
 		return
 	}
+
 	left := 0
 	for a, n := range l.counts {
 		if !l.routes[a].sharedWith.IsValid() { // else the replies go to the peer
 			left += n
 		}
 	}
+
 	s.Draining = left > 0
 	s.Left = &left
 }

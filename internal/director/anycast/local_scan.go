@@ -23,24 +23,35 @@ func (p *Part) scan(peers map[netipx.IPRange]netip.Addr) {
 	if l.scanning || began.Before(l.scanAt) || !counts && len(gone) == 0 {
 		return
 	}
+
 	for _, r := range gone {
 		delete(l.peers, r)
 	}
+
 	l.scanning = true
+
 	routes := l.routes // followLocal replaces it, and never changes it
-	ours := func(a netip.Addr) bool { _, is := routes[a]; return is }
+	ours := func(a netip.Addr) bool {
+		_, is := routes[a]
+		return is
+	}
+
 	p.scans.Go(func() {
 		var counted map[netip.Addr]int
 		var err error
 		if len(gone) > 0 {
 			err = p.options.EndOrphans(func(a netip.Addr) bool {
-				return slices.ContainsFunc(gone, func(r netipx.IPRange) bool { return r.Contains(a) }) && !ownerOf(a, peers).IsValid() && !ours(a)
+				return slices.ContainsFunc(gone, func(r netipx.IPRange) bool { return r.Contains(a) }) &&
+					!ownerOf(a, peers).IsValid() &&
+					!ours(a)
 			})
 		} else {
 			counted, err = p.options.CountOwned(ours)
 		}
+
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		l.scanning = false
 		l.scanAt = began.Add(max(scanInterval, 10*time.Since(began)))
 		if err != nil {
@@ -50,6 +61,7 @@ func (p *Part) scan(peers map[netipx.IPRange]netip.Addr) {
 		} else if counted != nil && !began.Before(l.countFrom) {
 			l.counts = counted
 		}
+
 		p.notify()
 	})
 }
@@ -59,13 +71,16 @@ func (l *localState) notePeers(peers map[netipx.IPRange]netip.Addr, now time.Tim
 	if l.peers == nil {
 		l.peers = map[netipx.IPRange]time.Time{}
 	}
+
 	for r := range peers {
 		l.peers[r] = now
 	}
+
 	for r, at := range l.peers {
 		if now.Sub(at) >= orphanTime {
 			gone = append(gone, r)
 		}
 	}
+
 	return gone
 }

@@ -47,11 +47,18 @@ func (s *scene) PeersLocal() (m map[netipx.IPRange]netip.Addr) {
 	return m
 }
 
-func (s *scene) scanCount() (n int) { s.with(func() { n = s.table.scans }); return n }
+func (s *scene) scanCount() (n int) {
+	s.with(func() { n = s.table.scans })
+	return n
+}
 
 func (s *scene) countOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, error) {
 	var table fakeTable
-	s.with(func() { s.table.scans++; table = s.table })
+	s.with(func() {
+		s.table.scans++
+		table = s.table
+	})
+
 	time.Sleep(table.slow)
 	counts := map[netip.Addr]int{}
 	for a, n := range table.open {
@@ -59,6 +66,7 @@ func (s *scene) countOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, erro
 			counts[a] = n
 		}
 	}
+
 	return counts, table.err
 }
 
@@ -97,6 +105,7 @@ func (s *scene) sends(t *testing.T, change func(), want string) {
 
 func (s *scene) hasSent(t *testing.T, want string) {
 	t.Helper()
+
 	synctest.Wait()
 	b := s.published.Load()
 	got := []string{}
@@ -104,6 +113,7 @@ func (s *scene) hasSent(t *testing.T, want string) {
 		for _, a := range slices.SortedFunc(maps.Keys(s.sent), netip.Addr.Compare) {
 			got = append(got, fmt.Sprint(a.As16()[15]))
 		}
+
 		for _, l := range b.Local {
 			_, sent := s.sent[l.Address]
 			told := slices.ContainsFunc(s.table.ours, func(r netipx.IPRange) bool { return r.Contains(l.Address) })
@@ -111,10 +121,12 @@ func (s *scene) hasSent(t *testing.T, want string) {
 				t.Errorf("%+v: sent %v, told to the peers %v", l, sent, told)
 			}
 		}
+
 		if b.Neighbors[0].Routes != len(s.sent) && !s.state.IPv6 {
 			t.Errorf("the status has %d routes, want %d", b.Neighbors[0].Routes, len(s.sent))
 		}
 	})
+
 	if b.Draining {
 		got = append(got, "draining")
 	}
@@ -140,6 +152,7 @@ func TestDrainKeepsLocalAddresses(t *testing.T) {
 		if s.scanCount() > 0 {
 			t.Error("it reads the table without need")
 		}
+
 		s.setDrained(t, &status.BGPDrain{})
 		time.Sleep(time.Second - 1) // clients may still come
 		s.hasSent(t, "1 2 draining")
@@ -147,6 +160,7 @@ func TestDrainKeepsLocalAddresses(t *testing.T) {
 		if n := s.scanCount(); n > 4 {
 			t.Errorf("%d scans in 3 s", n)
 		}
+
 		s.sends(t, open(map[netip.Addr]int{localAddr(2): 3}), "2 draining left=3")
 		s.sends(t, open(map[netip.Addr]int{{}: 1}), "draining left=1")
 		s.sends(t, open(nil), "left=0")
@@ -162,7 +176,11 @@ func TestDrainKeepsLocalAddresses(t *testing.T) {
 func TestOldCountEndsNoDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startFullNAT(t)
-		s.sends(t, func() { s.connect(); s.table.slow = 4 * time.Second }, "100 1 2")
+		s.sends(t, func() {
+			s.connect()
+			s.table.slow = 4 * time.Second
+		}, "100 1 2")
+
 		s.setDrained(t, &status.BGPDrain{})
 		s.sends(t, func() {}, "1 2 draining")
 		s.setDrained(t, nil)
@@ -178,17 +196,23 @@ func TestOldCountEndsNoDrain(t *testing.T) {
 func TestLocalAddressesFollowTheTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startFullNAT(t)
-		s.sends(t, func() { s.connect(); s.peer = true }, "100 1 2")
+		s.sends(t, func() {
+			s.connect()
+			s.peer = true
+		}, "100 1 2")
+
 		s.with(func() { s.director.VirtualServers = nil })
 		time.Sleep(peerSettleTime)
 		s.sends(t, func() {}, "1 2") // without a quorum
 		s.setDrained(t, &status.BGPDrain{})
 		s.sends(t, func() {}, "left=0")
 		s.sends(t, func() { s.director.Hooks.Error = "not loaded" }, "draining")
+
 		s.sends(t, func() {
 			s.director.Hooks.Error = ""
 			s.behind = errors.New("behind")
 		}, "draining")
+
 		s.sends(t, func() {
 			s.behind = nil
 			s.table.open = map[netip.Addr]int{localAddr(1): 1}
@@ -199,13 +223,18 @@ func TestLocalAddressesFollowTheTable(t *testing.T) {
 func TestRemovedLocalAddressOutlastsItsConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startFullNAT(t)
-		s.sends(t, func() { s.connect(); s.table.open = map[netip.Addr]int{localAddr(1): 1, localAddr(2): 1} }, "100 1 2")
+		s.sends(t, func() {
+			s.connect()
+			s.table.open = map[netip.Addr]int{localAddr(1): 1, localAddr(2): 1}
+		}, "100 1 2")
+
 		s.Set(fullNATConfig(localAddr(3)))
 		s.sends(t, func() {}, "100 1 2 3")
 		s.sends(t, func() { s.table.peerHas(2, 2) }, "100 1 3")
 		s.sends(t, func() { s.table.open = nil }, "100 3")
 		s.stop()
 		time.Sleep(time.Second - 1)
+
 		s.with(func() {
 			if len(s.sent) != 1 || s.closed > 0 {
 				t.Errorf("while it stops it sends %v, want the local address", s.sent)
@@ -226,7 +255,10 @@ func TestRemovedLocalAddressIsKeptOnItsInterface(t *testing.T) {
 			})
 		}
 
-		s.sends(t, func() { s.connect(); s.table.open = map[netip.Addr]int{localAddr(1): 1} }, "100 1 2")
+		s.sends(t, func() {
+			s.connect()
+			s.table.open = map[netip.Addr]int{localAddr(1): 1}
+		}, "100 1 2")
 		s.Set(fullNATConfig(localAddr(2)))
 		keeps(localAddr(1)) // at once, because the virtual routers get the file next
 
@@ -248,6 +280,7 @@ func TestSharedLocalAddress(t *testing.T) {
 				t.Errorf("got %+v, want the second shared", got)
 			}
 		}
+
 		s.with(func() { s.table.peerHas(2, 5) })
 		s.Set(fullNATConfig(localAddr(1), localAddr(2)))
 		s.sends(t, s.connect, "1")
@@ -267,6 +300,7 @@ func TestVIPNeedsItsLocalAddresses(t *testing.T) {
 		s.Set(fullNATConfig(six))
 		s.after(t, func() {}, reasonNoSession)
 		s.after(t, s.connect, "") // BGP is not meant to carry it
+
 		c := fullNATConfig(six)
 		bgpconf.Of(c).Neighbors[0].NextHop6 = netip.MustParseAddr("2001:db8::1")
 		s.Set(c)
@@ -274,8 +308,10 @@ func TestVIPNeedsItsLocalAddresses(t *testing.T) {
 		if got := s.published.Load().Local[0]; got.Announced || got.Reason != reasonNoFamily {
 			t.Errorf("got %+v", got)
 		}
+
 		s.sends(t, func() { s.state.IPv6 = true }, "100 6")
 		s.Set(&config.Config{})
+
 		s.with(func() {
 			if s.table.ours != nil {
 				t.Errorf("without BGP it names %v", s.table.ours)
@@ -290,6 +326,7 @@ func TestOrphans(t *testing.T) {
 		s.sends(t, s.connect, "100 1 2")
 		s.sends(t, func() { s.table.peerHas(2, 5) }, "100 1 2")
 		s.with(func() { s.table.peerHas(5, 6) })
+
 		for _, want := range [][]netip.Addr{nil, {localAddr(3), localAddr(4)}, {localAddr(3), localAddr(4)}} {
 			time.Sleep(orphanTime - time.Second)
 			s.with(func() {

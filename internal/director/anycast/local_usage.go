@@ -112,6 +112,7 @@ func fullNATFamilies(s *lvs.ServiceState) []lvs.Family {
 			families[lvs.FamilyOf(d.Addr.Addr())] = true
 		}
 	}
+
 	return slices.Sorted(maps.Keys(families))
 }
 
@@ -125,6 +126,7 @@ func (p *Part) localOffers() (all []offer) {
 		if !r.offered || !p.local.listed[a] || r.sharedWith.IsValid() {
 			continue
 		}
+
 		for _, n := range p.neighbors {
 			if n.takes(a) {
 				all = append(all, offer{n.Address, a})

@@ -38,6 +38,7 @@ func (x *localWorld) unrouted(t *testing.T, seconds int) netip.Addr {
 		if x.replies {
 			s.Stats.OutPkts = uint64(second())
 		}
+
 		return []lvs.ServiceState{s}, nil
 	}
 

@@ -45,52 +45,77 @@ func (n *neighbor) takes(vip netip.Addr) bool {
 // settingsOf reads a neighbor's password, and returns the settings of its session.
 func settingsOf(c *bgpconf.BGP, n *bgpconf.BGPNeighbor) (s bgp.Settings, err error) {
 	s = bgp.Settings{
-		Neighbor: n.Addr, LocalAS: c.AS, RemoteAS: n.AS, RouterID: c.RouterID, Source: n.Source, HoldTime: n.HoldTime, TTL: n.Multihop,
-		IPv4: n.Carries(netip.IPv4Unspecified()), IPv6: n.Carries(netip.IPv6Unspecified()), GracefulRestart: c.GracefulRestart,
+		Neighbor:        n.Addr,
+		LocalAS:         c.AS,
+		RemoteAS:        n.AS,
+		RouterID:        c.RouterID,
+		Source:          n.Source,
+		HoldTime:        n.HoldTime,
+		TTL:             n.Multihop,
+		IPv4:            n.Carries(netip.IPv4Unspecified()),
+		IPv6:            n.Carries(netip.IPv6Unspecified()),
+		GracefulRestart: c.GracefulRestart,
 	}
+
 	if n.PasswordFile == "" {
 		return s, nil
 	}
+
 	if info, err := os.Stat(n.PasswordFile); err == nil && !info.Mode().IsRegular() { // a FIFO would block the part
 		return s, fmt.Errorf("password_file %s: expected a regular file", n.PasswordFile)
 	}
+
 	if s.Password, err = input.ReadPassword(n.PasswordFile); err != nil {
 		return s, fmt.Errorf("password_file: %w", err)
 	}
+
 	if s.Password == "" || len(s.Password) > bgp.MaxPassword || strings.ContainsAny(s.Password, "\r\n") {
 		return s, fmt.Errorf("password_file %s: expected one line of 1 to %d bytes", n.PasswordFile, bgp.MaxPassword)
 	}
+
 	return s, nil
 }
 
-// setNeighbors closes the sessions that the configuration has removed or changed. A password that can't be read ends none.
+// setNeighbors closes the sessions that the configuration has removed or changed. A password that
+// can't be read ends none.
 func (p *Part) setNeighbors() {
 	var unread []status.LeftOut
 	defer func() { p.unread.Store(&unread) }()
+
 	old := p.neighbors
 	p.neighbors = map[netip.Addr]*neighbor{}
 	for i := 0; p.config != nil && i < len(p.config.Neighbors); i++ {
 		c := &p.config.Neighbors[i]
-		n := cmp.Or(old[c.Addr.Addr()], &neighbor{BGPNeighbor: status.BGPNeighbor{Address: c.Addr.Addr(), Since: time.Now()}})
+		n := cmp.Or(old[c.Addr.Addr()], &neighbor{BGPNeighbor: status.BGPNeighbor{
+			Address: c.Addr.Addr(),
+			Since:   time.Now(),
+		}})
+
 		n.config, n.AS, n.BFD, p.neighbors[n.Address] = c, c.AS, c.BFD, n
 		delete(old, n.Address)
+
 		if n.session == nil {
 			continue
 		}
+
 		settings, err := settingsOf(p.config, c)
 		if err != nil {
 			p.host.Log.Error("a BGP session keeps its password", "neighbor", n.Address, "error", err)
 			settings.Password = n.settings.Password
+
 			unread = append(unread, status.LeftOut{
-				Where:  fmt.Sprintf("%s:%d", p.config.At.File, p.config.At.Line),
-				Reason: fmt.Sprintf("neighbor %s: %v: the session keeps its password until it is opened again", n.Address, err),
+				Where: fmt.Sprintf("%s:%d", p.config.At.File, p.config.At.Line),
+				Reason: fmt.Sprintf("neighbor %s: %v: the session keeps its password until it is opened again",
+					n.Address, err),
 			})
 		}
+
 		if settings != n.settings {
 			p.reset(n, "its settings have changed")
 			n.Since = time.Now()
 		}
 	}
+
 	for _, n := range old {
 		n.close(false)
 	}
@@ -102,8 +127,9 @@ func (p *Part) reset(n *neighbor, reason string) {
 	p.setState(n, bgp.State{Reason: reason})
 }
 
-// followNeighbors opens the missing sessions, and records the states of all. BFD only ends a session that is up: one that a
-// router does not answer must not keep BGP from starting (RFC 5882, Section 4.1).
+// followNeighbors opens the missing sessions, and records the states of all. BFD only ends a
+// session that is up: one that a router does not answer must not keep BGP from starting (RFC 5882,
+// Section 4.1).
 func (p *Part) followNeighbors(mayOpen bool) {
 	lost := map[string]string{}
 	p.bfdLost.Range(func(name, why any) bool {
@@ -111,10 +137,12 @@ func (p *Part) followNeighbors(mayOpen bool) {
 		lost[name.(string)] = why.(string)
 		return true
 	})
+
 	for _, n := range p.neighbors {
 		if why, ok := lost[n.BFD]; ok && n.Up {
 			p.reset(n, "BFD is down: "+why)
 		}
+
 		if n.session == nil && mayOpen && !time.Now().Before(n.openAt) {
 			p.open(n)
 		}
@@ -135,6 +163,7 @@ func (p *Part) open(n *neighbor) {
 		n.openAt = time.Now().Add(reopenDelay)
 		return
 	}
+
 	n.session = opened
 	n.settings = settings
 }
@@ -148,9 +177,17 @@ func (p *Part) setState(n *neighbor, s bgp.State) {
 	if s.Up == n.Up {
 		return
 	}
+
 	n.Up = s.Up
 	n.Since = time.Now()
-	e := status.Event{Kind: status.KindBGP, State: "UP", Instance: n.Address.String(), Message: fmt.Sprintf("BGP session with %s is up", n.Address)}
+
+	e := status.Event{
+		Kind:     status.KindBGP,
+		State:    "UP",
+		Instance: n.Address.String(),
+		Message:  fmt.Sprintf("BGP session with %s is up", n.Address),
+	}
+
 	if !n.Up {
 		n.Falls++
 		e.State = "DOWN"
@@ -158,10 +195,13 @@ func (p *Part) setState(n *neighbor, s bgp.State) {
 		e.Reason = n.Reason
 		e.Level = slog.LevelWarn
 	}
+
 	p.host.Emit(e)
 }
 
 // anyNeighbor reports whether f holds for a neighbor.
 func (p *Part) anyNeighbor(f func(*neighbor) bool) bool {
-	return slices.ContainsFunc(p.config.Neighbors, func(c bgpconf.BGPNeighbor) bool { return f(p.neighbors[c.Addr.Addr()]) })
+	return slices.ContainsFunc(p.config.Neighbors, func(c bgpconf.BGPNeighbor) bool {
+		return f(p.neighbors[c.Addr.Addr()])
+	})
 }

@@ -92,6 +92,7 @@ func New(host daemon.DirectorHost, o Options) *Part {
 	if o.open == nil {
 		o.open = func(s bgp.Settings, changed func()) (session, error) { return bgp.OpenInWorker(s, changed) }
 	}
+
 	p := &Part{host: host, options: o, wake: make(chan struct{}, 1), neighbors: map[netip.Addr]*neighbor{}}
 	var up sync.Map // by name; a BFD session that the router has never answered says nothing about the path
 	o.FollowBFD(func(session string, reached bool, why string) {
@@ -102,6 +103,7 @@ func New(host daemon.DirectorHost, o Options) *Part {
 			p.notify()
 		}
 	})
+
 	return p
 }
 
@@ -125,9 +127,11 @@ func (p *Part) Emit(e status.Event) { //nolint:gocritic // the interface takes a
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.config == nil && bgpconf.Of(c) != nil {
 		p.drain = readDrain(p.options.DrainFile)
 	}
+
 	p.config = bgpconf.Of(c)
 	p.synced = syncconf.Of(c) != nil
 	p.flushes = c.Global.FlushOnStop != config.FlushNothing
@@ -145,13 +149,16 @@ const pollInterval = 100 * time.Millisecond
 func (p *Part) Run(ctx context.Context) error {
 	for {
 		var poll <-chan time.Time
+
 		p.mu.Lock()
 		began := time.Now()
 		p.reconcile()
+
 		if p.config != nil {
 			poll = time.After(max(pollInterval, min(10*time.Since(began), time.Second)))
 		}
 		p.mu.Unlock()
+
 		select {
 		case <-poll:
 		case <-p.wake:
@@ -168,22 +175,33 @@ func (p *Part) Run(ctx context.Context) error {
 func (p *Part) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.config == nil {
 		return
 	}
+
 	restarting := p.config.GracefulRestart > 0 && !p.flushes
 	for _, n := range p.neighbors {
 		if n.session != nil && !restarting {
 			_ = n.session.Announce(p.localRoutes(n)) // closing withdraws them too
 		}
 	}
+
 	if !restarting && p.attractsClients() {
-		p.host.Emit(status.Event{Kind: status.KindRoute, State: "STOP", Message: "All VIPs are withdrawn", Reason: "the director stops"})
+		p.host.Emit(status.Event{
+			Kind:    status.KindRoute,
+			State:   "STOP",
+			Message: "All VIPs are withdrawn",
+			Reason:  "the director stops",
+		})
+
 		time.Sleep(p.config.WithdrawDelay)
 	}
+
 	for _, n := range p.neighbors {
 		n.close(restarting)
 	}
+
 	p.config = nil
 }
 
@@ -191,6 +209,7 @@ func (p *Part) stop() {
 func (p *Part) Status() any {
 	published := p.published.Load()
 	unread := p.unread.Load()
+
 	return status.Section(func(s *status.Snapshot) {
 		s.BGP = published
 		if unread != nil {

@@ -50,11 +50,22 @@ func (s *scene) with(f func()) {
 	f()
 }
 
-func (s *scene) Synced() (err error)      { s.with(func() { err = s.behind }); return err }
-func (s *scene) CanDrain() error          { return nil }
-func (s *scene) SetWithdrawn(is bool)     { s.with(func() { s.withdrawn = is }) }
-func (s *scene) PeerAnnounces() (is bool) { s.with(func() { is = s.peer }); return is }
-func (s *scene) State() (state bgp.State) { s.with(func() { state = s.state }); return state }
+func (s *scene) Synced() (err error) {
+	s.with(func() { err = s.behind })
+	return err
+}
+func (s *scene) CanDrain() error      { return nil }
+func (s *scene) SetWithdrawn(is bool) { s.with(func() { s.withdrawn = is }) }
+func (s *scene) PeerAnnounces() (is bool) {
+	s.with(func() { is = s.peer })
+	return is
+}
+
+func (s *scene) State() (state bgp.State) {
+	s.with(func() { state = s.state })
+	return state
+}
+
 func (s *scene) Close(bool) {
 	s.with(func() {
 		s.sent = nil
@@ -80,15 +91,20 @@ func start(t *testing.T, folder string) *scene {
 	all := reporter(func() any { return status.Section(func(to *status.Snapshot) { s.with(func() { *to = s.director }) }) })
 	s.Part = New(daemon.DirectorHost{Log: slog.New(slog.DiscardHandler), Emit: func(status.Event) {}}, Options{
 		Sync: s, Pools: all, DataPath: []Reporter{all}, FollowBFD: func(f func(string, bool, string)) { s.bfd = f }, DrainFile: filepath.Join(folder, "drained"),
-		open:        func(bgp.Settings, func()) (session, error) { s.with(func() { s.opened++ }); return s, nil },
+		open: func(bgp.Settings, func()) (session, error) {
+			s.with(func() { s.opened++ })
+			return s, nil
+		},
 		InterfaceTo: func(netip.Addr) string { return "eth0" }, CountOwned: s.countOwned, EndOrphans: s.endOrphans,
 		KeepLocal: func(addrs []netip.Addr) { s.with(func() { s.table.kept = addrs }) },
 	})
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = s.Run(ctx) })
 	s.stop = cancel
 	t.Cleanup(running.Wait)
+
 	s.Set(testConfig())
 	return s
 }
@@ -96,9 +112,11 @@ func start(t *testing.T, folder string) *scene {
 // after makes a change, and checks that the VIP is then announced, or withheld for the given reason.
 func (s *scene) after(t *testing.T, change func(), reason string) {
 	t.Helper()
+
 	s.with(change)
 	time.Sleep(poolsInterval + time.Second)
 	synctest.Wait()
+
 	route := s.published.Load().Routes[0]
 	s.with(func() {
 		_, sent := s.sent[vip]
@@ -113,8 +131,12 @@ func (s *scene) connect() { s.state = bgp.State{Up: true, IPv4: true} }
 func TestAnnouncesOnlyWhatItServes(t *testing.T) {
 	const noQuorum = "has a quorum here"
 	pool := func(v status.VirtualStatus) func(*status.Snapshot) {
-		return func(s *status.Snapshot) { v.Name = "https"; s.VirtualServers = []status.VirtualStatus{v} }
+		return func(s *status.Snapshot) {
+			v.Name = "https"
+			s.VirtualServers = []status.VirtualStatus{v}
+		}
 	}
+
 	for _, row := range []struct {
 		name   string
 		change func(*status.Snapshot)
@@ -133,7 +155,11 @@ func TestAnnouncesOnlyWhatItServes(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := start(t, t.TempDir())
-				s.after(t, func() { s.connect(); s.peer = true }, "")
+				s.after(t, func() {
+					s.connect()
+					s.peer = true
+				}, "")
+
 				s.with(func() { row.change(&s.director) })
 				time.Sleep(peerSettleTime)
 				s.after(t, func() {}, row.reason)
@@ -147,7 +173,12 @@ func TestWaitsForSync(t *testing.T) {
 		s := start(t, t.TempDir())
 		behind := errors.New("behind")
 		s.after(t, func() {}, "no BGP session")
-		s.after(t, func() { s.connect(); s.behind = behind }, "behind")
+
+		s.after(t, func() {
+			s.connect()
+			s.behind = behind
+		}, "behind")
+
 		s.after(t, func() { s.behind = nil }, "")
 		s.after(t, func() { s.behind = behind }, "") // a peer joins
 		s.after(t, func() { s.state = bgp.State{} }, "no BGP session")
@@ -162,6 +193,7 @@ func TestWithdrawsBeforeItStops(t *testing.T) {
 		s := start(t, t.TempDir())
 		s.after(t, s.connect, "")
 		s.stop()
+
 		for closed := range 2 {
 			time.Sleep(900 * time.Millisecond)
 			s.with(func() {
@@ -208,6 +240,7 @@ func TestOnlyBFDThatWasUpEndsASession(t *testing.T) {
 		s.after(t, s.connect, "")
 		bgpconf.Of(c).Neighbors[0].BFD = "router"
 		s.Set(c)
+
 		for i, step := range []struct {
 			reached bool
 			closed  int
@@ -227,14 +260,17 @@ func TestBadPasswordShows(t *testing.T) {
 	folder := t.TempDir()
 	twoLines := filepath.Join(folder, "password")
 	must.NoError(t, os.WriteFile(twoLines, []byte("# router 1\nsecret\n"), 0o600))
+
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, folder)
 		s.after(t, s.connect, "")
+
 		for _, row := range [][2]string{{twoLines, "expected one line"}, {folder, "regular file"}, {twoLines + "x", "no such file"}, {"", ""}} {
 			c := testConfig()
 			bgpconf.Of(c).Neighbors[0].PasswordFile = row[0]
 			s.Set(c)
 			s.after(t, func() {}, "")
+
 			var got status.Snapshot
 			s.Status().(status.Section)(&got)
 			if len(got.LeftOut) != min(len(row[1]), 1) || row[1] != "" && !strings.Contains(got.LeftOut[0].Reason, row[1]) {

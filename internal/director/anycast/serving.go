@@ -21,6 +21,7 @@ func (p *Part) obstacles(s *status.Snapshot) map[netip.Addr]string {
 		}
 		p.pools.At = time.Now()
 	}
+
 	obstacles := map[netip.Addr]string{}
 	general := p.generalObstacle(s)
 	serving := servingPools(&p.pools)
@@ -34,6 +35,7 @@ func (p *Part) obstacles(s *status.Snapshot) map[netip.Addr]string {
 			obstacles[vip.Addr] = reasonNoQuorum
 		}
 	}
+
 	return obstacles
 }
 
@@ -45,6 +47,7 @@ func (p *Part) readDataPath() *status.Snapshot {
 			fill(&s)
 		}
 	}
+
 	return &s
 }
 
@@ -68,11 +71,12 @@ func (p *Part) fault(s *status.Snapshot) string {
 	case len(s.Hooks.Lost) > 0 && p.anyNeighbor(func(n *neighbor) bool { return slices.Contains(s.Hooks.Lost, p.options.InterfaceTo(n.Address)) }):
 		return "the interface towards a router has no hook"
 	}
+
 	return ""
 }
 
-// servingPools returns the virtual servers for which packets should come here. A live server that is being drained counts,
-// because its connections go on.
+// servingPools returns the virtual servers for which packets should come here. A live server that
+// is being drained counts, because its connections go on.
 func servingPools(s *status.Snapshot) map[string]bool {
 	serving := map[string]bool{}
 	for i := range s.VirtualServers {
@@ -83,10 +87,12 @@ func servingPools(s *status.Snapshot) map[string]bool {
 			serving[v.Name] = rs.Alive && rs.Weight == 0 && (rs.Override != nil || rs.Leaving)
 		}
 	}
+
 	for _, l := range s.LeftOut {
 		if cmp.Or(l.RealServer, l.Service) == "" {
 			delete(serving, l.VirtualServer)
 		}
 	}
+
 	return serving
 }

@@ -22,21 +22,23 @@ type traced struct {
 	hairpins bool // the router has sent back a trace for our own address, so it filters no such packet
 }
 
-// traceOffers sends each router a trace for each VIP. An offer is missing from the result if its router is not on one of
-// our links, or if we have no address of the VIP's family there. With control, a trace that vanishes is followed by
-// one for our own address.
+// traceOffers sends each router a trace for each VIP. An offer is missing from the result if its
+// router is not on one of our links, or if we have no address of the VIP's family there. With
+// control, a trace that vanishes is followed by one for our own address.
 func traceOffers(ctx context.Context, offers []offer, control bool) (map[offer]traced, error) {
 	s, err := probe.Open(false)
 	if err != nil {
 		return nil, err
 	}
 	defer s.Close()
+
 	traces := map[offer]probe.Trace{}
 	for _, o := range offers {
 		if t, ok := traceOf(o); ok {
 			traces[o] = t
 		}
 	}
+
 	fates := s.Trace(ctx, slices.Collect(maps.Values(traces)))
 	results := map[offer]traced{}
 	hairpins := map[probe.Trace]bool{}
@@ -45,13 +47,16 @@ func traceOffers(ctx context.Context, offers []offer, control bool) (map[offer]t
 			if link, direct := linkTo(fate.ExpiredAt); direct && link == t.Link { // likely a director that forwards
 				fate = probe.Fate{Arrived: true}
 			}
+
 			t.To = t.From
 			if _, known := hairpins[t]; !known && control && fate == (probe.Fate{}) {
 				hairpins[t] = s.Trace(ctx, []probe.Trace{t})[t].Arrived
 			}
+
 			results[o] = traced{fate, hairpins[t]}
 		}
 	}
+
 	return results, nil
 }
 
@@ -60,10 +65,12 @@ func linkTo(a netip.Addr) (index int, direct bool) {
 	if !a.IsValid() {
 		return 0, false
 	}
+
 	routes, err := netlink.RouteGet(a.AsSlice())
 	if err != nil || len(routes) == 0 {
 		return 0, false
 	}
+
 	return routes[0].LinkIndex, routes[0].Gw == nil && routes[0].Via == nil
 }
 
@@ -73,6 +80,7 @@ func traceOf(o offer) (probe.Trace, bool) {
 	if !direct {
 		return probe.Trace{}, false
 	}
+
 	t := probe.Trace{Link: link, To: o.vip}
 	neighbours, _ := netlink.NeighList(link, unix.AF_UNSPEC) // an incomplete list will do, and without the router there is no trace
 	for i := range neighbours {
@@ -80,6 +88,7 @@ func traceOf(o offer) (probe.Trace, bool) {
 			t.Router = probe.MAC(n.HardwareAddr)
 		}
 	}
+
 	addresses, _ := rtnl.Addresses(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: link}}, unix.AF_UNSPEC)
 	for i := range slices.Backward(addresses) {
 		a, _ := netip.AddrFromSlice(addresses[i].IP)
@@ -87,5 +96,6 @@ func traceOf(o offer) (probe.Trace, bool) {
 			t.From = a.Unmap()
 		}
 	}
+
 	return t, t.From.IsValid() && t.Router != probe.MAC{}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// routedSite joins the test's namespace to a router. That sends 203.0.113.1 here and .2 to a second router, drops .3, and has
-// no route to .4.
+// routedSite joins the test's namespace to a router. That sends 203.0.113.1 here and .2 to a second
+// router, drops .3, and has no route to .4.
 func routedSite(t *testing.T) {
 	links.Enter(t)
 	router, upstream := links.Other(t), links.Other(t)
@@ -30,8 +30,10 @@ func routedSite(t *testing.T) {
 	links.AddVethTo(t, "eth0", "down", router)
 	links.AddAddress(t, "eth0", "192.0.2.1/24")
 	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
+
 	var mac net.HardwareAddr
 	links.AddVethTo(t, "up", "wan", upstream)
+
 	var ns netns.NsHandle
 	router(func() {
 		var err error
@@ -39,6 +41,7 @@ func routedSite(t *testing.T) {
 		must.NoError(t, err)
 	})
 	defer ns.Close()
+
 	must.NoError(t, netlink.LinkSetNsFd(links.Device(t, "up"), int(ns)))
 	router(func() {
 		must.NoError(t, netlink.LinkSetUp(links.Device(t, "up")))
@@ -52,11 +55,13 @@ func routedSite(t *testing.T) {
 		set("conf/all/send_redirects", "0") // a redirect would delay the next error
 		set("conf/down/send_redirects", "0")
 	})
+
 	upstream(func() {
 		links.AddAddress(t, "wan", "198.51.100.2/24")
 		links.AddRoute(t, "0.0.0.0/0", "198.51.100.1")
 		set("ip_forward", "1")
 	})
+
 	must.NoError(t, netlink.NeighSet(&netlink.Neigh{
 		LinkIndex: links.Device(t, "eth0").Attrs().Index, IP: net.IP{192, 0, 2, 254}, HardwareAddr: mac, State: netlink.NUD_PERMANENT,
 	}))
@@ -78,6 +83,7 @@ func TestTraceOffers(t *testing.T) {
 		if fate != nil {
 			want[o] = traced{Fate: *fate}
 		}
+
 		must.Retry(t, func() error { // a new link may lose a packet
 			got, err := traceOffers(t.Context(), []offer{o}, true)
 			must.NoError(t, err)
@@ -87,8 +93,10 @@ func TestTraceOffers(t *testing.T) {
 			return nil
 		})
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
+
 	dropped := at(router, "203.0.113.3")
 	got, err := traceOffers(ctx, []offer{dropped}, false)
 	if err != nil || len(got) != 1 || got[dropped] != (traced{}) {

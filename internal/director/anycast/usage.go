@@ -19,7 +19,8 @@ const (
 	confirmed       = 2                // failed traces in a row; a router may take a moment to install a route
 	// closedTime is how long a closed connection stays in the table, by default.
 	closedTime = 2 * time.Minute
-	// shareOfEach is how many connections for each director must all pass this one by. Chance does that once in nine million.
+	// shareOfEach is how many connections for each director must all pass this one by. Chance does
+	// that once in nine million.
 	shareOfEach = 16
 )
 
@@ -46,7 +47,8 @@ type trail struct {
 	failures int // consecutive
 	since    time.Time
 	missed   bool // the last trace, which followed a failure, showed nothing
-	// acquitted means that packets have kept coming while the traces failed, so the router may treat clients differently.
+	// acquitted means that packets have kept coming while the traces failed, so the router may
+	// treat clients differently.
 	acquitted bool
 }
 
@@ -62,20 +64,25 @@ func (u *usage) count(now time.Time, offers []offer, services []lvs.ServiceState
 		packets      uint64
 		open, closed int
 	}
+
 	sums := map[netip.Addr]sum{} // a firewall mark may stand for any VIP, and counts under the zero address
 	for i := range services {
 		var vip netip.Addr
 		if services[i].Mark == 0 {
 			vip = services[i].Addr.Addr()
 		}
+
 		s := sums[vip]
 		s.packets += services[i].Stats.InPkts
+
 		for _, d := range services[i].Destinations {
 			s.open = s.open + int(d.ActiveConns)
 			s.closed = s.closed + int(d.InactConns)
 		}
+
 		sums[vip] = s
 	}
+
 	vips := map[netip.Addr]*arrivals{}
 	trails := map[offer]*trail{}
 	for _, o := range offers {
@@ -84,13 +91,16 @@ func (u *usage) count(now time.Time, offers []offer, services []lvs.ServiceState
 		if packets := s.packets + sums[netip.Addr{}].packets; a == nil || a.packets != packets {
 			a = &arrivals{packets: packets, last: now, entries: s.open + s.closed}
 		}
+
 		a.openedOthers = s.open + s.closed - a.entries
 		if now.Sub(a.last) > closedTime {
 			a.openedOthers = max(a.openedOthers, s.closed)
 		}
+
 		vips[o.vip] = a
 		trails[o] = cmp.Or(u.trails[o], &trail{at: now})
 	}
+
 	u.vips = vips
 	u.trails = trails
 }
@@ -99,7 +109,8 @@ func (u *usage) quiet(now time.Time, vip netip.Addr) bool {
 	return now.Sub(u.vips[vip].last) >= quietTime
 }
 
-// due returns the offers to trace: when a VIP's packets pause, after a failure, and as a routine. The longest due come first.
+// due returns the offers to trace: when a VIP's packets pause, after a failure, and as a routine.
+// The longest due come first.
 func (u *usage) due(now time.Time) []offer {
 	due := slices.DeleteFunc(slices.Collect(maps.Keys(u.trails)), func(o offer) bool {
 		t := u.trails[o]
@@ -107,9 +118,11 @@ func (u *usage) due(now time.Time) []offer {
 		if !t.arrived { // the router may have withheld its error
 			until = until.Add(doubtTime)
 		}
+
 		paused := u.quiet(now, o.vip) && t.at.Before(until)
 		return !paused && (t.failures == 0 || t.acquitted) && now.Sub(t.at) < routineInterval
 	})
+
 	slices.SortFunc(due, func(a, b offer) int { return u.trails[a].at.Compare(u.trails[b].at) })
 	return due[:min(len(due), mostTraces)]
 }
@@ -136,39 +149,58 @@ func (t *trail) note(now time.Time, r traced, s site) {
 	case !r.Arrived && r.hairpins && s.alone:
 		sign = status.SignVanished
 	}
+
 	if sign == "" && !r.Arrived && t.failures > 0 && !t.missed { // routers limit the rate of their errors
 		t.at = now
 		t.missed = true
 		return
 	}
+
 	if sign == "" {
 		*t = trail{at: now, arrived: r.Arrived}
 		return
 	}
+
 	*t = trail{at: now, sign: sign, failures: t.failures + 1, since: cmp.Or(t.since, now)}
 }
 
-// unused returns the routes that the evidence speaks against. While packets come, or after an acquittal, a router's failed
-// traces count only if another router's arrive.
+// unused returns the routes that the evidence speaks against. While packets come, or after an
+// acquittal, a router's failed traces count only if another router's arrive.
 func (u *usage) unused(now time.Time, s site) (found []status.UnusedRoute) {
 	arrives := map[netip.Addr]bool{}
 	mayHaveRoute := map[netip.Addr]bool{}
 	blamed := map[netip.Addr]bool{}
+
 	for o, t := range u.trails {
 		arrives[o.vip] = arrives[o.vip] || t.arrived
 		mayHaveRoute[o.vip] = mayHaveRoute[o.vip] || t.failures < confirmed || t.sign != status.SignUnreachable
 	}
+
 	for o, t := range u.trails {
 		if t.failures >= confirmed && (arrives[o.vip] || u.quiet(now, o.vip) && !t.acquitted) {
 			blamed[o.vip] = true
-			found = append(found, status.UnusedRoute{VIP: o.vip, Router: o.router, Sign: t.sign, Since: t.since, Nowhere: !mayHaveRoute[o.vip]})
+			found = append(found, status.UnusedRoute{
+				VIP:     o.vip,
+				Router:  o.router,
+				Sign:    t.sign,
+				Since:   t.since,
+				Nowhere: !mayHaveRoute[o.vip],
+			})
 		}
 	}
+
 	for vip, a := range u.vips {
-		if !blamed[vip] && !s.standby && s.peers > 0 && a.openedOthers >= shareOfEach*(s.peers+1) && now.Sub(a.last) >= 2*quietTime {
+		if !blamed[vip] &&
+			!s.standby &&
+			s.peers > 0 &&
+			a.openedOthers >= shareOfEach*(s.peers+1) &&
+			now.Sub(a.last) >= 2*quietTime {
 			found = append(found, status.UnusedRoute{VIP: vip, Sign: status.SignBypassed, Since: a.last})
 		}
 	}
-	slices.SortFunc(found, func(a, b status.UnusedRoute) int { return cmp.Or(a.VIP.Compare(b.VIP), a.Router.Compare(b.Router)) })
+
+	slices.SortFunc(found, func(a, b status.UnusedRoute) int {
+		return cmp.Or(a.VIP.Compare(b.VIP), a.Router.Compare(b.Router))
+	})
 	return found
 }

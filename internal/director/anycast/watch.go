@@ -29,12 +29,17 @@ type Watch struct {
 	wake   chan struct{}
 }
 
-// Watch returns the Watch of p's routes. services returns the data path's services with their counters, and peers the number
-// of other directors, which is known only with connection sync.
+// Watch returns the Watch of p's routes. services returns the data path's services with their
+// counters, and peers the number of other directors, which is known only with connection sync.
 func (p *Part) Watch(services func() ([]lvs.ServiceState, error), peers func() (n int, known bool)) *Watch {
 	return &Watch{
-		offers: p.offers, localOffers: p.localOffers, setUnrouted: p.setUnrouted,
-		services: services, peers: peers, trace: traceOffers, wake: make(chan struct{}, 1),
+		offers:      p.offers,
+		localOffers: p.localOffers,
+		setUnrouted: p.setUnrouted,
+		services:    services,
+		peers:       peers,
+		trace:       traceOffers,
+		wake:        make(chan struct{}, 1),
 	}
 }
 
@@ -42,6 +47,7 @@ func (p *Part) Watch(services func() ([]lvs.ServiceState, error), peers func() (
 func (p *Part) offers() (all []offer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for vip, r := range p.routes {
 		for _, n := range p.neighbors {
 			if r.Announced && !r.LastResort && n.takes(vip) {
@@ -49,6 +55,7 @@ func (p *Part) offers() (all []offer) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -83,6 +90,7 @@ func (w *Watch) Run(ctx context.Context) error {
 		} else {
 			poll = sleep.Tick(watchInterval)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -110,6 +118,7 @@ func (w *Watch) poll(ctx context.Context, u *usage, local *localUsage, c *config
 		if err != nil {
 			return fmt.Errorf("probe the routers: %w", err)
 		}
+
 		for _, o := range due {
 			u.note(now, o, results[o], s)
 		}
@@ -131,6 +140,7 @@ func (w *Watch) traceLocal(ctx context.Context, now time.Time, u *localUsage, se
 		if err != nil {
 			return fmt.Errorf("probe the routes to local addresses: %w", err)
 		}
+
 		for _, o := range due {
 			u.trails[o].note(now, results[o], site{alone: true}) // no other director has this address
 		}

@@ -36,18 +36,21 @@ func (x *world) watch(t *testing.T, seconds int) (found []string, traces []int) 
 		}
 		return f(second())
 	}
+
 	w := new(Part).Watch(func() ([]lvs.ServiceState, error) {
 		s := lvs.ServiceState{Destinations: []lvs.Destination{{ActiveConns: uint32(value(x.open)), InactConns: uint32(value(x.closed))}}}
 		s.Addr = netip.AddrPortFrom(vip, 80)
 		s.Stats.InPkts = uint64(value(x.packets))
 		return []lvs.ServiceState{s}, nil
 	}, func() (int, bool) { return max(x.peers, 0), x.peers >= 0 })
+
 	w.offers = func() (all []offer) {
 		for i := range x.routers {
 			all = append(all, offer{netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), vip})
 		}
 		return all
 	}
+
 	w.trace = func(_ context.Context, due []offer, _ bool) (map[offer]traced, error) {
 		results := map[offer]traced{}
 		for _, o := range due {
@@ -56,22 +59,27 @@ func (x *world) watch(t *testing.T, seconds int) (found []string, traces []int) 
 		traces = append(traces, second())
 		return results, nil
 	}
+
 	c := testConfig()
 	if x.edit != nil {
 		x.edit(c)
 	}
+
 	w.Set(c)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Duration(seconds)*time.Second+time.Second/2)
 	defer cancel()
+
 	s := status.Snapshot{BGP: &status.BGP{}}
 	time.AfterFunc(time.Duration(seconds)*time.Second+time.Second/4, func() { w.Status().(status.Section)(&s) })
 	if err := w.Run(ctx); err != nil {
 		t.Fatal(err)
 	}
+
 	synctest.Wait()
 	for _, r := range s.BGP.Unused {
 		found = append(found, fmt.Sprint(r.Router.IsValid(), " ", r.Sign, " ", r.Nowhere))
 	}
+
 	return found, traces
 }
 
@@ -83,6 +91,7 @@ func TestUnusedRoutes(t *testing.T) {
 	noRoute := always(probe.Fate{Unreachable: true})
 	vanishes := always(probe.Fate{})
 	onwards := always(probe.Fate{ExpiredAt: vip})
+
 	steady := func(s int) int { return s }
 	many := func(int) int { return 32 }
 	med := func(c *config.Config) { bgpconf.Of(c).MED = new(uint32) }
@@ -156,8 +165,10 @@ func TestOffers(t *testing.T) {
 		s.after(t, func() {}, reasonNoSession)
 		down := s.offers()
 		s.after(t, s.connect, "")
+
 		up := s.offers()
 		s.after(t, func() { s.director.Outages = []status.Outage{{VIP: vip}} }, "")
+
 		want := []offer{{netip.MustParseAddr("192.0.2.254"), vip}}
 		if len(down)+len(s.offers()) > 0 || !slices.Equal(up, want) {
 			t.Errorf("offers while down %v, up %v, as a last resort %v", down, up, s.offers())

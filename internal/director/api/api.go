@@ -1,5 +1,5 @@
-// Package api implements the director's API: JSON over HTTP on a Unix socket, for drover's commands and for other clients,
-// and metrics for Prometheus. openapi.json describes it.
+// Package api implements the director's API: JSON over HTTP on a Unix socket, for drover's commands
+// and for other clients, and metrics for Prometheus. openapi.json describes it.
 package api
 
 import (
@@ -31,7 +31,8 @@ type Server struct {
 	Preflight func(ctx context.Context, instance string) error
 }
 
-// Routes returns all routes of the API. It works on a zero Server, because the OpenAPI description is generated from it.
+// Routes returns all routes of the API. It works on a zero Server, because the OpenAPI description
+// is generated from it.
 func (s *Server) Routes() []control.Route {
 	return slices.Concat(
 		descriptionRoutes(),
@@ -48,7 +49,8 @@ func (s *Server) Routes() []control.Route {
 	)
 }
 
-// Handler returns the handler for all routes. It authorizes requests by the peer credentials that control.Serve provides.
+// Handler returns the handler for all routes. It authorizes requests by the peer credentials that
+// control.Serve provides.
 func (s *Server) Handler() http.Handler {
 	gate := control.Gate{Routes: s.Routes(), Fail: translate, Grants: s.Grants}
 	if s.Changes != nil {
@@ -60,7 +62,8 @@ func (s *Server) Handler() http.Handler {
 // An Error is the API's response to a request that was refused or failed.
 type Error = control.Error
 
-// translate maps the director's errors to API errors with an HTTP status and a field. It returns nil for any other error.
+// translate maps the director's errors to API errors with an HTTP status and a field. It returns
+// nil for any other error.
 func translate(err error) *Error {
 	switch {
 	case errors.Is(err, status.ErrNoServer):
@@ -72,5 +75,6 @@ func translate(err error) *Error {
 	case errors.Is(err, status.ErrEnded):
 		return control.Refuse(http.StatusServiceUnavailable, err.Error())
 	}
+
 	return nil
 }

@@ -62,6 +62,7 @@ func (noRouters) TakeBack(_ context.Context, instance string, _ status.Cause) (*
 // serve runs a director with one virtual server and its API, and returns a client.
 func serve(t *testing.T) (*Client, string, *error) {
 	t.Helper()
+
 	addr := netip.MustParseAddrPort("198.51.100.11:80")
 	c := &config.Config{File: "k.conf", VirtualServers: []config.VirtualServer{{
 		Name: "[192.0.2.1]:tcp:80", Quorum: 1, Template: lvs.Service{Scheduler: "rr"},
@@ -71,17 +72,20 @@ func serve(t *testing.T) (*Client, string, *error) {
 			Checks: []checker.Check{{Kind: checker.KindTCP, Endpoint: checker.Endpoint{Addr: addr}, Timing: checker.Timing{Delay: time.Hour, Warmup: 1e6 * time.Hour, Timeout: time.Second}}},
 		}},
 	}}}
+
 	return serveConfig(t, c, io.Discard)
 }
 
 // serveConfig is like serve, for the given configuration.
 func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string, *error) {
 	t.Helper()
+
 	var refuse error
 	d := daemon.NewDirector(daemon.DirectorOptions{
 		Load: func() (*config.Config, error) { return c, refuse },
 		Log:  slog.New(slog.NewTextHandler(log, nil)),
 	})
+
 	pools := daemon.AddVital(d, pools.New(d.Host(), pools.Options{Open: func() (pools.Table, error) { return noTable{}, nil }}))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 2)
@@ -89,9 +93,11 @@ func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string
 	if _, err := d.Config(ctx); err != nil {
 		t.Fatal(err)
 	}
+
 	path := filepath.Join(t.TempDir(), "sock")
 	l, err := Listen(path)
 	must.NoError(t, err)
+
 	auditor := &Auditor{Count: func() (AuditResult, error) { return AuditResult{Connections: 7, Drifts: 2}, nil }}
 	go func() {
 		ended <- control.Serve(ctx, l, (&Server{Director: d, Pools: pools, Routers: noRouters{}, Version: "1", Auditor: auditor}).Handler())
@@ -104,32 +110,39 @@ func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string
 			}
 		}
 	})
+
 	return NewClient(path), path, &refuse
 }
 
 func TestClient(t *testing.T) {
 	t.Parallel()
+
 	client, path, refuse := serve(t)
 	ctx := t.Context()
 	state, err := client.Status(ctx)
 	if err != nil || len(state.VirtualServers) != 1 || state.VirtualServers[0].Servers[0].Weight != 3 {
 		t.Fatalf("status %+v, %v", state, err)
 	}
+
 	weight := int32(7)
 	no := true
+
 	servers, err := client.Override(ctx, OverrideRequest{ServerQuery: status.ServerQuery{RealServer: "198.51.100.11"}, Weight: &weight, Reason: "why"})
 	diff := cmp.Diff([]status.ServerID{{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80"}}, servers)
 	if diff != "" || err != nil {
 		t.Errorf("override: %v (-want +got):\n%s", err, diff)
 	}
+
 	state, err = client.Status(ctx)
 	if err != nil || state.VirtualServers[0].Servers[0].Weight != 7 || state.VirtualServers[0].Servers[0].Override.By != "root" {
 		t.Errorf("after an override: %+v, %v", state.VirtualServers[0].Servers[0], err)
 	}
+
 	model, err := client.Config(ctx)
 	if err != nil || model.Blocks("virtual_servers")["[192.0.2.1]:tcp:80"]["scheduler"] != "rr" {
 		t.Errorf("the configuration in force: %v, %v", model, err)
 	}
+
 	for name, bad := range map[string]OverrideRequest{
 		"198.51.100.99: no such real server in the configuration: drover status lists them": {ServerQuery: status.ServerQuery{RealServer: "198.51.100.99"}, Disabled: &no},
 		"192.0.2.9:80: no such virtual server in the configuration: drover status lists them": {
@@ -141,17 +154,21 @@ func TestClient(t *testing.T) {
 			t.Errorf("a wrong override: %v, want %s", err, name)
 		}
 	}
+
 	if err := client.Reload(ctx); err != nil {
 		t.Error(err)
 	}
+
 	*refuse = errors.New("k.conf:3: nonsense")
 	if err := client.Reload(ctx); err == nil || err.Error() != "k.conf:3: nonsense" {
 		t.Errorf("a bad reload: %v", err)
 	}
+
 	events, err := client.Events(ctx, 0, false)
 	if err != nil || len(events) < 3 {
 		t.Errorf("events %v, %v", events, err)
 	}
+
 	waited, err := client.Events(ctx, events[len(events)-2].Seq, true)
 	if err != nil || len(waited) != 1 {
 		t.Errorf("the last event: %v, %v", waited, err)
@@ -167,16 +184,20 @@ func TestClient(t *testing.T) {
 // TestPeers: callers other than root can read, but can't change anything.
 func TestPeers(t *testing.T) {
 	t.Parallel()
+
 	_, path, _ := serve(t)
 	d := daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	handler := (&Server{Director: d}).Handler()
 	l, err := net.Listen("unix", path+".2")
 	must.NoError(t, err)
+
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute} // provides no peer credentials
 	go server.Serve(l)                                                       //nolint:errcheck // it ends
 	defer server.Close()
+
 	client := NewClient(path + ".2")
 	if err := client.Reload(ctx); err == nil || !strings.HasPrefix(err.Error(), "only root") {
 		t.Errorf("a reload by who knows whom: %v", err)
@@ -186,16 +207,20 @@ func TestPeers(t *testing.T) {
 // TestMetrics: the metrics follow Prometheus's rules for names and formats.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
+
 	client, _, _ := serve(t)
 	answer, err := client.control.Open(t.Context(), "GET", "/metrics", nil)
 	must.NoError(t, err)
 	defer answer.Close()
+
 	text, err := io.ReadAll(answer)
 	must.NoError(t, err)
+
 	problems, err := promlint.New(bytes.NewReader(text)).Lint()
 	if err != nil || len(problems) > 0 {
 		t.Errorf("%v, %v", problems, err)
 	}
+
 	for _, want := range []string{
 		`drover_real_server_weight{rs="[198.51.100.11]:tcp:80",service="[192.0.2.1]:tcp:80"} 3`,
 		"drover_datapath_connections 7", "drover_datapath_counter_drifts 2",
@@ -209,6 +234,7 @@ func TestMetrics(t *testing.T) {
 // TestAuditor: the table is counted at most once a minute, and an error is cached for no longer than that.
 func TestAuditor(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		counts := 0
 		a := Auditor{Count: func() (AuditResult, error) {
@@ -218,6 +244,7 @@ func TestAuditor(t *testing.T) {
 			}
 			return AuditResult{Connections: counts}, nil
 		}}
+
 		for _, want := range []struct {
 			connections int
 			failed      bool

@@ -11,7 +11,8 @@ type AuditResult struct {
 	Drifts      int // real servers whose counters disagree with the connection table
 }
 
-// auditInterval is how long an Auditor caches its count of connections, because counting reads the whole connection table.
+// auditInterval is how long an Auditor caches its count of connections, because counting reads the
+// whole connection table.
 const auditInterval = time.Minute
 
 // An Auditor counts the entries of the connection table for the metrics, on demand and at most once per auditInterval.
@@ -27,9 +28,11 @@ type Auditor struct {
 func (a *Auditor) result() (AuditResult, error) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
+
 	if a.at.IsZero() || time.Since(a.at) >= auditInterval {
 		a.last, a.err = a.Count()
 		a.at = time.Now()
 	}
+
 	return a.last, a.err
 }

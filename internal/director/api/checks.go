@@ -11,7 +11,9 @@ import (
 
 func (s *Server) checkRoutes() []control.Route {
 	return []control.Route{control.Typed(control.Op{
-		Pattern: "GET /v1/checks", Name: "listChecks", Role: control.Reader,
+		Pattern: "GET /v1/checks",
+		Name:    "listChecks",
+		Role:    control.Reader,
 		Summary: "List the health checks with their last answers",
 	}, s.listChecks)}
 }
@@ -34,11 +36,13 @@ func (s *Server) listChecks(ctx context.Context, q CheckQuery) (list []ServerChe
 	if err != nil {
 		return nil, err
 	}
+
 	for _, v := range all.VirtualServers {
 		for _, rs := range v.Servers {
 			if !q.selects(&v, &rs) {
 				continue
 			}
+
 			for _, c := range rs.Checks {
 				if !q.Failing || !c.Up || c.Failures > 0 {
 					list = append(list, ServerCheck{status.ServerID{VirtualServer: v.Name, RealServer: rs.Name}, c})
@@ -46,6 +50,7 @@ func (s *Server) listChecks(ctx context.Context, q CheckQuery) (list []ServerChe
 			}
 		}
 	}
+
 	return list, nil
 }
 

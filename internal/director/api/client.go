@@ -40,12 +40,14 @@ func (c *Client) Version(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer metrics.Close()
+
 	lines := bufio.NewScanner(metrics)
 	for lines.Scan() {
 		if rest, ok := strings.CutPrefix(lines.Text(), `drover_build_info{version="`); ok {
 			return rest[:max(strings.IndexAny(rest, `+"`), 0)], nil
 		}
 	}
+
 	return "", cmp.Or(lines.Err(), errors.New("its metrics name no version"))
 }
 

@@ -10,11 +10,15 @@ import (
 func (s *Server) configRoutes() []control.Route {
 	return []control.Route{
 		control.Raw[control.None, map[string]any](control.Op{
-			Pattern: "GET /v1/config", Name: "getConfig", Role: control.Reader,
+			Pattern: "GET /v1/config",
+			Name:    "getConfig",
+			Role:    control.Reader,
 			Summary: `Show the configuration in force as "drover config show --json" does, without its secrets`,
 		}, "application/json", s.getConfig),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/reload", Name: "reloadConfig", Role: control.Administrator,
+			Pattern: "POST /v1/reload",
+			Name:    "reloadConfig",
+			Role:    control.Administrator,
 			Summary: "Read the configuration file again",
 		}, s.reload),
 	}
@@ -25,6 +29,7 @@ func (s *Server) getConfig(w http.ResponseWriter, r *http.Request, _ control.Non
 	if err != nil {
 		return err
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	_ = c.Masked().WriteJSON(w) // fails only if the client has gone
 	return nil

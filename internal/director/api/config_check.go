@@ -11,12 +11,20 @@ import (
 func (s *Server) draftRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/check", Name: "checkConfig", Role: control.Administrator, ReadOnly: true, Limit: maxConfigRequest,
-			Summary: "Check a text as if it were in the configuration file",
+			Pattern:  "POST /v1/config/check",
+			Name:     "checkConfig",
+			Role:     control.Administrator,
+			ReadOnly: true,
+			Limit:    maxConfigRequest,
+			Summary:  "Check a text as if it were in the configuration file",
 		}, s.checkConfig),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/plan", Name: "planConfig", Role: control.Administrator, ReadOnly: true, Limit: maxConfigRequest,
-			Summary: "Show what a text would change, and how many connections would end",
+			Pattern:  "POST /v1/config/plan",
+			Name:     "planConfig",
+			Role:     control.Administrator,
+			ReadOnly: true,
+			Limit:    maxConfigRequest,
+			Summary:  "Show what a text would change, and how many connections would end",
 		}, s.planConfig),
 	}
 }
@@ -74,17 +82,21 @@ func (s *Server) planConfig(ctx context.Context, d Draft) (*plan.Plan, error) {
 	if c.Refusal != nil {
 		return nil, c.Refusal
 	}
+
 	now, err := s.Director.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	inForce, err := s.Director.Config(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	model, err := inForce.Masked().Model()
 	if err != nil {
 		return nil, err
 	}
+
 	return orConflict(plan.MakeLive(now, model, c.Config))
 }

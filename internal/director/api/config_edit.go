@@ -15,27 +15,39 @@ const maxConfigRequest = 16 << 20
 func (s *Server) editRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/config/text", Name: "getConfigText", Role: control.Administrator,
+			Pattern: "GET /v1/config/text",
+			Name:    "getConfigText",
+			Role:    control.Administrator,
 			Summary: "Show the configuration file, or an earlier version, with placeholders for its secrets",
 		}, func(_ context.Context, q VersionQuery) (*configfile.ConfigText, error) {
 			return orConflict(s.Editor.Text(q.Version))
 		}),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/config/history", Name: "getConfigHistory", Role: control.Reader,
+			Pattern: "GET /v1/config/history",
+			Name:    "getConfigHistory",
+			Role:    control.Reader,
 			Summary: "List the last versions of the configuration file",
 		}, func(context.Context, control.None) (*configfile.ConfigHistory, error) {
 			return orConflict(s.Editor.History())
 		}),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/apply", Name: "applyConfig", Role: control.Administrator, Secret: true, Limit: maxConfigRequest,
+			Pattern: "POST /v1/config/apply",
+			Name:    "applyConfig",
+			Role:    control.Administrator,
+			Secret:  true,
+			Limit:   maxConfigRequest,
 			Summary: "Write a text into the configuration file and put it in force",
 		}, s.applyConfig),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/confirm", Name: "confirmConfig", Role: control.Administrator,
+			Pattern: "POST /v1/config/confirm",
+			Name:    "confirmConfig",
+			Role:    control.Administrator,
 			Summary: "Keep a version that waits for confirmation",
 		}, s.confirmConfig),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/rollback", Name: "rollbackConfig", Role: control.Administrator,
+			Pattern: "POST /v1/config/rollback",
+			Name:    "rollbackConfig",
+			Role:    control.Administrator,
 			Summary: "Roll back a version that waits for confirmation",
 		}, s.rollbackConfig),
 	}
@@ -72,14 +84,17 @@ func (s *Server) applyConfig(ctx context.Context, r ApplyRequest) (*configfile.C
 	if most := int(MaxConfirmTimeout.Seconds()); r.ConfirmSeconds < 0 || r.ConfirmSeconds > most {
 		return nil, control.Invalid("confirm_seconds", "confirm_seconds %d: expected 0 to %d", r.ConfirmSeconds, most)
 	}
+
 	apply := s.Editor.Apply
 	if !r.Local {
 		apply = s.Shared.Apply
 	}
+
 	state, err := apply(ctx, control.CallerOf(ctx), r.Text, r.Version, time.Duration(r.ConfirmSeconds)*time.Second)
 	if err == nil {
 		control.Did(ctx, "applied version %d of the configuration", state.Version)
 	}
+
 	return orConflict(state, err)
 }
 

@@ -14,7 +14,9 @@ func (s *Server) drainRoutes() []control.Route {
 		control.Typed(startDrain.Op, s.drainAndDisable),
 		getDrain.route(),
 		changing(control.Op{
-			Pattern: "DELETE /v1/drain", Name: "undrainServer", Role: control.Operator,
+			Pattern: "DELETE /v1/drain",
+			Name:    "undrainServer",
+			Role:    control.Operator,
 			Summary: "Bring a drained server back with its earlier weight",
 		}, s.undrain, func(in rules.ServerName) string { return "brought back " + in.String() }).route(),
 		finishDrain.route(),
@@ -25,28 +27,38 @@ func (s *Server) drainRoutes() []control.Route {
 // Operations that drain a real server or change its weight.
 var (
 	startDrain = changing(control.Op{
-		Pattern: "POST /v1/drain", Name: "drainServer", Role: control.Operator,
+		Pattern: "POST /v1/drain",
+		Name:    "drainServer",
+		Role:    control.Operator,
 		Summary: "Send a real server no new connections; open ones go on",
 	}, noContext(stopServer), func(in DrainRequest) string { return "began to drain " + in.String() })
 
 	getDrain = reading(control.Op{
-		Pattern: "GET /v1/drain", Name: "getDrain", Role: control.Reader,
+		Pattern: "GET /v1/drain",
+		Name:    "getDrain",
+		Role:    control.Reader,
 		Summary: "Show how many connections a real server has left",
 	}, oneAtATime(noContext(drainState)))
 
 	finishDrain = changing(control.Op{
-		Pattern: "POST /v1/drain/reset", Name: "resetConnections", Role: control.Operator,
+		Pattern: "POST /v1/drain/reset",
+		Name:    "resetConnections",
+		Role:    control.Operator,
 		Summary: "Reset the connections that a drained server has left",
 	}, resetServer, func(in rules.ServerName) string { return "reset the connections of " + in.String() })
 
 	setWeight = changing(control.Op{
-		Pattern: "PUT /v1/weight", Name: "setWeight", Role: control.Operator,
+		Pattern: "PUT /v1/weight",
+		Name:    "setWeight",
+		Role:    control.Operator,
 		Summary: "Set a weight in the data path, as ipvsadm does; for a configured server, use an override",
-	}, noOutput(setServerWeight), func(in WeightRequest) string { return fmt.Sprintf("gave weight %d to %s", in.Weight, in.ServerName) })
+	}, noOutput(setServerWeight), func(in WeightRequest) string {
+		return fmt.Sprintf("gave weight %d to %s", in.Weight, in.ServerName)
+	})
 )
 
-// A DrainRequest names the server to drain. If it is in the director's configuration, it is also disabled by an override,
-// so that it stays drained across health changes, reloads and restarts.
+// A DrainRequest names the server to drain. If it is in the director's configuration, it is also
+// disabled by an override, so that it stays drained across health changes, reloads and restarts.
 type DrainRequest struct {
 	rules.ServerName
 	Last       bool   `json:"last,omitempty"`        // drain it even if no other server takes connections
@@ -74,6 +86,7 @@ func stopServer(in DrainRequest) (drain.State, error) {
 	if err != nil {
 		return drain.State{}, err
 	}
+
 	return t.Look()
 }
 
@@ -98,16 +111,22 @@ func setServerWeight(in WeightRequest) error {
 	if err != nil {
 		return err
 	}
+
 	if in.Weight < 0 {
 		return control.Invalid("weight", "weight %d: expected 0 or more", in.Weight)
 	}
+
 	return t.SetWeight(in.IfWeight, in.Weight)
 }
 
-// Stop begins to drain a real server by setting its weight to 0, without an override. It refuses to drain the last server
-// that takes connections, unless last is true. It implements drain.Steps.
+// Stop begins to drain a real server by setting its weight to 0, without an override. It refuses to
+// drain the last server that takes connections, unless last is true. It implements drain.Steps.
 func (d *DataPath) Stop(ctx context.Context, t drain.Target, last bool) error {
-	_, err := startDrain.Call(ctx, d, DrainRequest{ServerName: rules.NameServer(t.Service, t.Server), Last: last, NoOverride: true})
+	_, err := startDrain.Call(ctx, d, DrainRequest{
+		ServerName: rules.NameServer(t.Service, t.Server),
+		Last:       last,
+		NoOverride: true,
+	})
 	return err
 }
 
@@ -122,8 +141,8 @@ func (d *DataPath) Finish(ctx context.Context, t drain.Target) (drain.Result, er
 	return finishDrain.Call(ctx, d, rules.NameServer(t.Service, t.Server))
 }
 
-// SetWeight sets a real server's weight and clears its draining flag. If the argument "from" is not nil, it fails unless
-// that is the current weight. It implements drain.Steps.
+// SetWeight sets a real server's weight and clears its draining flag. If the argument "from" is not
+// nil, it fails unless that is the current weight. It implements drain.Steps.
 func (d *DataPath) SetWeight(ctx context.Context, t drain.Target, from *int32, to int32) error {
 	_, err := setWeight.Call(ctx, d, WeightRequest{rules.NameServer(t.Service, t.Server), to, from})
 	return err

@@ -22,9 +22,11 @@ func (s *Server) drainAndDisable(ctx context.Context, in DrainRequest) (drain.St
 	if err != nil || in.NoOverride {
 		return state, err
 	}
+
 	caller := control.CallerOf(ctx)
 	cause := causeOf(ctx)
 	cause.Drain = true
+
 	return state, s.overrideIfConfigured(ctx, in.ServerName, cause, func(o status.Override) status.Override {
 		o.Disabled = true
 		o.Reason = caller.Reason
@@ -40,6 +42,7 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 	if err != nil {
 		return drain.State{}, err
 	}
+
 	disabled := false
 	err = s.overrideIfConfigured(ctx, in, causeOf(ctx), func(o status.Override) status.Override {
 		disabled = o.Disabled
@@ -49,6 +52,7 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 	if err != nil {
 		return drain.State{}, err
 	}
+
 	state, err := t.Look()
 	switch {
 	case disabled && errors.Is(err, lvs.ErrNoDestination): // it is down, and returns when its checks pass
@@ -56,35 +60,42 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 	case disabled || err != nil || !state.Draining:
 		return state, err
 	}
+
 	err = t.SetWeight(&state.Weight, state.LastWeight)
 	state.Draining = false
 	state.Weight = state.LastWeight
+
 	return state, err
 }
 
-// overrideIfConfigured applies change to a server's override. It does nothing if the server is not in the configuration,
-// because it was added by hand.
+// overrideIfConfigured applies change to a server's override. It does nothing if the server is not
+// in the configuration, because it was added by hand.
 func (s *Server) overrideIfConfigured(ctx context.Context, n rules.ServerName, cause status.Cause, change func(status.Override) status.Override) error {
 	key, addr, err := n.Parse()
 	if err != nil {
 		return err
 	}
+
 	c, err := s.Director.Config(ctx)
 	if err != nil {
 		return err
 	}
+
 	all := c.VirtualServers
 	for i := range all {
 		if !slices.Contains(all[i].Services, key) {
 			continue
 		}
+
 		for j := range all[i].RealServers {
 			rs := &all[i].RealServers[j]
-			if pool.Address(rs, key) == addr || key.Mark != 0 && addr == netip.AddrPortFrom(rs.Destination.Addr.Addr(), 0) {
+			if pool.Address(rs, key) == addr ||
+				key.Mark != 0 && addr == netip.AddrPortFrom(rs.Destination.Addr.Addr(), 0) {
 				_, err := s.Pools.Override(ctx, status.ServerQuery{VirtualServer: key.Text(), RealServer: rs.Name}, cause, change)
 				return err
 			}
 		}
 	}
+
 	return nil
 }

@@ -23,7 +23,9 @@ type FailoverRequest struct {
 
 func (s *Server) failoverRoutes() []control.Route {
 	return []control.Route{control.Typed(control.Op{
-		Pattern: "POST /v1/failover", Name: "failover", Role: control.Operator,
+		Pattern: "POST /v1/failover",
+		Name:    "failover",
+		Role:    control.Operator,
 		Summary: "Move a virtual router and its sync group to another director, or take it back",
 	}, s.failover)}
 }
@@ -32,11 +34,13 @@ func (s *Server) failover(ctx context.Context, f FailoverRequest) (moved *status
 	if f.Instance == "" {
 		return nil, control.Invalid("instance", "expected a virtual router in instance")
 	}
+
 	if !f.Force {
 		if err := s.preflight(ctx, &f); err != nil {
 			return nil, control.Conflict("%v", err)
 		}
 	}
+
 	by := causeOf(ctx)
 	if f.Back {
 		moved, err = s.Routers.TakeBack(ctx, f.Instance, by)
@@ -49,6 +53,7 @@ func (s *Server) failover(ctx context.Context, f FailoverRequest) (moved *status
 	if err != nil {
 		return nil, control.Conflict("%v", err)
 	}
+
 	control.Did(ctx, "moved %s to %s", moved.Instance, moved.Master)
 	return moved, nil
 }
@@ -60,15 +65,18 @@ func (s *Server) preflight(ctx context.Context, f *FailoverRequest) error {
 			return err
 		}
 	}
+
 	snapshot, err := s.Director.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
+
 	for i := range snapshot.VirtualServers {
 		if v := &snapshot.VirtualServers[i]; f.Back && !v.Quorum {
 			return fmt.Errorf("%s has no quorum here: this director could not serve it", v.Name)
 		}
 	}
+
 	return checkServices(snapshot, f)
 }
 
@@ -82,12 +90,14 @@ func checkServices(s *status.Snapshot, f *FailoverRequest) error {
 			switch {
 			case d.Setting != status.SettingService || !moving[cmp.Or(d.Instance, f.Instance)]:
 			case f.Back && d.Here == "":
-				return fmt.Errorf("this director lacks the service %s that %s has: add it here, or use --force", d.Service, peer.Name)
+				return fmt.Errorf("this director lacks the service %s that %s has: add it here, or use --force",
+					d.Service, peer.Name)
 			case !f.Back && d.There == "":
 				return fmt.Errorf("%s lacks the service %s: add it there, or use --force", peer.Name, d.Service)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -97,11 +107,13 @@ func movesWith(s *status.Snapshot, instance string) map[string]bool {
 	if at < 0 {
 		return nil
 	}
+
 	names := map[string]bool{instance: true}
 	for i := range s.VRRP {
 		if group := s.VRRP[i].SyncGroup; group != "" && group == s.VRRP[at].SyncGroup {
 			names[s.VRRP[i].Name] = true
 		}
 	}
+
 	return names
 }

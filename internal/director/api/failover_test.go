@@ -12,6 +12,7 @@ import (
 // TestFailover: a failed preflight is reported, and force skips it.
 func TestFailover(t *testing.T) {
 	t.Parallel()
+
 	client, _, _ := serve(t)
 	for name, r := range map[string]FailoverRequest{
 		"expected a virtual router in instance": {},
@@ -21,6 +22,7 @@ func TestFailover(t *testing.T) {
 			t.Errorf("%+v: %v, want %s", r, err, name)
 		}
 	}
+
 	s := Server{Preflight: func(_ context.Context, instance string) error { return errors.New("nobody is there for " + instance) }}
 	err := s.preflight(t.Context(), &FailoverRequest{Instance: "VI_1"})
 	if err == nil || err.Error() != "nobody is there for VI_1" {
@@ -30,10 +32,12 @@ func TestFailover(t *testing.T) {
 
 func TestMoveNeedsTheServices(t *testing.T) {
 	t.Parallel()
+
 	const web = "tcp/192.0.2.100:80"
 	routers := []status.RouterStatus{{Name: "A", SyncGroup: "G"}, {Name: "B", SyncGroup: "G"}, {Name: "C"}, {Name: "D"}}
 	here := status.Difference{Service: web, Instance: "B", Setting: status.SettingService, Here: web}
 	there := status.Difference{Service: web, Instance: "C", Setting: status.SettingService, There: web}
+
 	server := status.Difference{Service: web, Instance: "D", Setting: status.SettingServer, Here: "192.0.2.11:80"}
 	s := &status.Snapshot{VRRP: routers, Peers: []status.Peer{{Name: "lvs2", Differences: []status.Difference{here, there, server}}}}
 	for request, want := range map[FailoverRequest]string{

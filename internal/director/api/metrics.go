@@ -68,49 +68,62 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	s := c.snapshot
 	gauge(buildInfo, 1, c.version)
 	gauge(reloadOK, boolValue(s.Reload.Error == ""))
+
 	if !s.Reload.At.IsZero() {
 		gauge(reloadTime, float64(s.Reload.At.Unix()))
 	}
+
 	out <- prometheus.MustNewConstMetric(rejected, prometheus.CounterValue, float64(s.Reload.Rejected))
 	gauge(dataPathOK, boolValue(s.DataPathError == ""))
+
 	if c.audited != nil {
 		gauge(connections, float64(c.audited.Connections))
 		gauge(drifts, float64(c.audited.Drifts))
 	}
+
 	c.verdict(gauge)
 	gauge(guardHolding, boolValue(s.Holding))
 	gauge(checksTotal, float64(s.ChecksRun))
+
 	for i := range s.VirtualServers {
 		v := &s.VirtualServers[i]
 		gauge(virtualUp, boolValue(v.Quorum), v.Name)
 		gauge(virtualWeight, float64(v.Sum), v.Name)
+
 		if v.Sorry != nil {
 			gauge(sorryServes, boolValue(v.Sorry.Serves), v.Name)
 		}
+
 		collectServerInfo(gauge, v)
 		for j := range v.Servers {
 			c.server(gauge, v.Name, &v.Servers[j])
 		}
 	}
+
 	collectDiscoveries(gauge, s.Discoveries)
 	collectSync(out, gauge, s.Sync)
 	collectBGP(out, gauge, s.BGP)
+
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
 		labels := []string{r.Name, r.Interface, strconv.Itoa(int(r.VRID))}
 		for _, state := range []string{"INIT", "BACKUP", "MASTER", "FAULT"} {
 			gauge(routerState, boolValue(r.State == state), append(slices.Clone(labels), strings.ToLower(state))...)
 		}
+
 		collectRouterAddresses(gauge, r, labels)
 		gauge(routerPrio, float64(r.Priority), labels...)
+
 		for _, p := range status.Problems {
 			is := slices.ContainsFunc(r.Alarms, func(a status.AlarmStatus) bool { return a.Problem == p })
 			gauge(routerAlarm, boolValue(is), append(slices.Clone(labels), string(p))...)
 		}
+
 		for event, n := range r.Counters {
 			out <- prometheus.MustNewConstMetric(routerCounts, prometheus.CounterValue, float64(n), append(slices.Clone(labels), event)...)
 		}
 	}
+
 	for i := range s.BFD {
 		n := &s.BFD[i]
 		gauge(neighbourUp, boolValue(n.State == "Up"), n.Name, n.Neighbour.String())
@@ -126,6 +139,7 @@ func (c collector) verdict(gauge func(*prometheus.Desc, float64, ...string)) {
 	for _, p := range c.snapshot.Verdict.Problems {
 		counts[[2]string{string(p.Code), string(p.Level)}]++
 	}
+
 	for labels, n := range counts {
 		gauge(problems, n, labels[:]...)
 	}
@@ -134,16 +148,19 @@ func (c collector) verdict(gauge func(*prometheus.Desc, float64, ...string)) {
 func (collector) server(gauge func(*prometheus.Desc, float64, ...string), service string, s *status.ServerStatus) {
 	gauge(serverUp, boolValue(s.Alive), service, s.Name)
 	gauge(serverWeight, float64(s.Weight), service, s.Name)
+
 	if w := s.ByLoad; w != nil {
 		gauge(loadFactor, float64(w.Percent)/100, service, s.Name)
 		if w.Reporting {
 			gauge(serverLoad, w.Load, service, s.Name)
 		}
 	}
+
 	gauge(overridden, boolValue(s.Override != nil), service, s.Name)
 	if s.Override != nil {
 		gauge(overrideSince, float64(s.Override.At.Unix()), service, s.Name)
 	}
+
 	seen := map[[2]string]bool{}
 	for k := range s.Checks {
 		check := &s.Checks[k]
@@ -154,9 +171,11 @@ func (collector) server(gauge func(*prometheus.Desc, float64, ...string), servic
 		if seen[labels] {
 			continue // Prometheus rejects duplicate label sets
 		}
+
 		seen[labels] = true
 		gauge(checkUp, boolValue(check.Up), service, s.Name, labels[0], labels[1])
 		gauge(checkFailures, float64(check.Failures), service, s.Name, labels[0], labels[1])
+
 		if check.HasRun {
 			gauge(checkTook, check.Took.Seconds(), service, s.Name, labels[0], labels[1])
 		}
@@ -175,18 +194,21 @@ func (s *Server) getMetrics(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	c := collector{snapshot: snapshot, version: s.Version}
 	if s.Auditor != nil {
 		if audited, err := s.Auditor.result(); err == nil {
 			c.audited = &audited
 		}
 	}
+
 	registry := prometheus.NewRegistry()
 	for _, one := range append(s.Director.Collectors(), c) {
 		if err := registry.Register(one); err != nil {
 			return err
 		}
 	}
+
 	// One bad metric must not fail the whole scrape.
 	promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 	return nil

@@ -19,13 +19,16 @@ func collectBGP(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, float
 	if b == nil {
 		return
 	}
+
 	gauge(bgpDrained, boolValue(b.Drain != nil))
 	gauge(bgpDraining, boolValue(b.Draining))
+
 	for _, n := range b.Neighbors {
 		gauge(bgpUp, boolValue(n.Up), n.Address.String())
 		gauge(bgpRoutes, float64(n.Routes), n.Address.String())
 		out <- prometheus.MustNewConstMetric(bgpFalls, prometheus.CounterValue, float64(n.Falls), n.Address.String())
 	}
+
 	for _, r := range b.Routes {
 		gauge(bgpAnnounced, boolValue(r.Announced), r.VIP.String())
 	}

@@ -15,6 +15,7 @@ import (
 // TestServerInfo: in a group of services, each server has the port that its traffic is counted under.
 func TestServerInfo(t *testing.T) {
 	t.Parallel()
+
 	at := netip.MustParseAddrPort
 	var got []string
 	collectServerInfo(func(_ *prometheus.Desc, _ float64, labels ...string) { got = append(got, strings.Join(labels, " ")) }, &status.VirtualStatus{
@@ -25,10 +26,12 @@ func TestServerInfo(t *testing.T) {
 			{Name: "nat", Address: at("192.0.2.12:8080"), Forwarding: "Masq"},
 		},
 	})
+
 	want := []string{
 		"web direct tcp/192.0.2.100:443 192.0.2.11:443", "web nat tcp/192.0.2.100:443 192.0.2.12:8080",
 		"web direct mark/7 192.0.2.11:0", "web nat mark/7 192.0.2.12:8080",
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("labels (-want +got):\n%s", diff)
 	}

@@ -18,16 +18,19 @@ func collectSync(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, floa
 	if s == nil {
 		return
 	}
+
 	gauge(syncSynced, boolValue(s.Synced))
 	for _, p := range s.Peers {
 		gauge(syncPeerHasOurs, boolValue(p.HasOurs), p.Address.String())
 		gauge(syncPeerLag, p.Lag.Seconds, p.Address.String())
 	}
+
 	count := func(role string, counters map[string]uint64) {
 		for event, n := range counters {
 			out <- prometheus.MustNewConstMetric(syncCounts, prometheus.CounterValue, float64(n), role, event)
 		}
 	}
+
 	count("peer", s.Counters)
 	for _, d := range s.Daemons {
 		count(d.Role, d.Counters)

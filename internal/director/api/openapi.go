@@ -17,7 +17,9 @@ var Description string
 
 func descriptionRoutes() []control.Route {
 	return []control.Route{control.Raw[control.None, map[string]any](control.Op{
-		Pattern: "GET /v1/openapi.json", Name: "getDescription", Role: control.Reader,
+		Pattern: "GET /v1/openapi.json",
+		Name:    "getDescription",
+		Role:    control.Reader,
 		Summary: "Show this description",
 	}, "application/json", func(w http.ResponseWriter, _ *http.Request, _ control.None) error {
 		w.Header().Set("Content-Type", "application/json")

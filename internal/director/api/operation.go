@@ -13,8 +13,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
-// An Operation reads or changes the data path. The director serves it as a route; a command calls that route or, without a
-// director, runs the operation in its own process. Both run the same function, so results and errors are the same.
+// An Operation reads or changes the data path. The director serves it as a route; a command calls
+// that route or, without a director, runs the operation in its own process. Both run the same
+// function, so results and errors are the same.
 type Operation[In, Out any] struct {
 	control.Op
 	do       func(context.Context, In) (Out, error)
@@ -70,6 +71,7 @@ func dataPathError(err error) error {
 	case errors.Is(err, lvs.ErrNoDestination):
 		return control.NotFound("server", "%v", err)
 	}
+
 	return err
 }
 

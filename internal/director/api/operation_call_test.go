@@ -11,6 +11,7 @@ func TestGarbled(t *testing.T) {
 			t.Errorf("garbled(%s) is not %v: %v", text, want, err)
 		}
 	}
+
 	if !garbled([]byte(`"\ufffd"`)) {
 		t.Error("the answer of a director built with Go 1.26 passes as whole")
 	}

@@ -21,6 +21,7 @@ func TestWhereOperationsRun(t *testing.T) {
 		}
 		return "command", nil
 	}, func(control.None) string { return "" })
+
 	failing := func(f func() error) []control.Route {
 		return []control.Route{ping.route(), changing(where.Op, noOutput(func(control.None) error { return f() }), where.describe).route()}
 	}
@@ -41,6 +42,7 @@ func TestWhereOperationsRun(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			go control.Serve(t.Context(), l, control.Gate{Routes: row.routes}.Handler()) //nolint:errcheck // ends with the test
 			got, err := where.Call(t.Context(), &DataPath{Director: NewClient(l.Addr().String()), Warn: func(s string) { t.Error(s) }}, control.None{})
 			if err != nil {
@@ -63,6 +65,7 @@ func TestReadingWithoutDataPath(t *testing.T) {
 		if !reads {
 			continue
 		}
+
 		w := httptest.NewRecorder()
 		control.Gate{Routes: routes}.Handler().ServeHTTP(w, httptest.NewRequestWithContext(root, http.MethodGet, path+query, nil))
 		if w.Code != http.StatusOK && (w.Code != http.StatusConflict || !strings.Contains(w.Body.String(), CodeNotLoaded)) {

@@ -13,11 +13,15 @@ import (
 func (s *Server) overrideRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/overrides", Name: "listOverrides", Role: control.Reader,
+			Pattern: "GET /v1/overrides",
+			Name:    "listOverrides",
+			Role:    control.Reader,
 			Summary: "List the overrides that are in force",
 		}, view(s, overridesOf)),
 		control.Typed(control.Op{
-			Pattern: "PUT /v1/override", Name: "setOverride", Role: control.Operator,
+			Pattern: "PUT /v1/override",
+			Name:    "setOverride",
+			Role:    control.Operator,
 			Summary: "Disable a real server, give it another weight, or clear both",
 		}, s.setOverride),
 	}
@@ -37,6 +41,7 @@ func overridesOf(all *status.Snapshot) (list []ServerOverride) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -57,6 +62,7 @@ func (s *Server) setOverride(ctx context.Context, o OverrideRequest) ([]status.S
 	if o.Weight != nil && (*o.Weight < 0 || *o.Weight > 65535) {
 		return nil, control.Invalid("weight", "weight %d: expected 0 to 65535", *o.Weight)
 	}
+
 	servers, err := s.Pools.Override(ctx, o.ServerQuery, causeOf(ctx), func(was status.Override) status.Override {
 		if o.Clear {
 			was = status.Override{}
@@ -67,12 +73,14 @@ func (s *Server) setOverride(ctx context.Context, o OverrideRequest) ([]status.S
 		if o.Weight != nil {
 			was.Weight = o.Weight
 		}
+
 		was.Until = o.Until
 		return was
 	})
 	if err == nil {
 		control.Did(ctx, "%s %s", o.auditText(), o.RealServer)
 	}
+
 	return servers, err
 }
 
@@ -91,5 +99,6 @@ func (o *OverrideRequest) auditText() string {
 	if did == nil {
 		return "renewed the override of"
 	}
+
 	return strings.Join(did, " and ")
 }

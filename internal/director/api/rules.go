@@ -24,47 +24,69 @@ func ruleRoutes() []control.Route {
 // Operations on mark rules and access rules.
 var (
 	ListMarks = reading(control.Op{
-		Pattern: "GET /v1/marks", Name: "listMarks", Role: control.Reader,
+		Pattern: "GET /v1/marks",
+		Name:    "listMarks",
+		Role:    control.Reader,
 		Summary: "List the rules that mark packets",
 	}, noInput(rules.Marks))
 
 	AddMarks = changing(control.Op{
-		Pattern: "POST /v1/marks", Name: "addMarks", Role: control.Administrator, Limit: maxRulesRequest,
+		Pattern: "POST /v1/marks",
+		Name:    "addMarks",
+		Role:    control.Administrator,
+		Limit:   maxRulesRequest,
 		Summary: "Add mark rules: all or none",
 	}, noContext(rules.AddMarks), addedMarks)
 
 	DeleteMark = changing(control.Op{
-		Pattern: "DELETE /v1/marks", Name: "deleteMark", Role: control.Administrator,
+		Pattern: "DELETE /v1/marks",
+		Name:    "deleteMark",
+		Role:    control.Administrator,
 		Summary: "Delete a mark rule",
-	}, noContext(rules.DeleteMark), func(in rules.MarkNumber) string { return fmt.Sprint("deleted mark rule ", in.Number) })
+	}, noContext(rules.DeleteMark), func(in rules.MarkNumber) string {
+		return fmt.Sprint("deleted mark rule ", in.Number)
+	})
 
 	FlushMarks = changing(control.Op{
-		Pattern: "POST /v1/marks/flush", Name: "flushMarks", Role: control.Administrator,
+		Pattern: "POST /v1/marks/flush",
+		Name:    "flushMarks",
+		Role:    control.Administrator,
 		Summary: "Delete all mark rules",
 	}, noInput(rules.FlushMarks), func(control.None) string { return "deleted all mark rules" })
 
 	ListAccess = reading(control.Op{
-		Pattern: "GET /v1/acl", Name: "listAccessRules", Role: control.Reader,
+		Pattern: "GET /v1/acl",
+		Name:    "listAccessRules",
+		Role:    control.Reader,
 		Summary: "List the access rules and the limit on new connections",
 	}, oneAtATime(noInput(rules.Access)))
 
 	AddAccess = changing(control.Op{
-		Pattern: "POST /v1/acl", Name: "addAccessRules", Role: control.Administrator, Limit: maxRulesRequest,
+		Pattern: "POST /v1/acl",
+		Name:    "addAccessRules",
+		Role:    control.Administrator,
+		Limit:   maxRulesRequest,
 		Summary: "Add access rules: all or none",
 	}, noContext(rules.AddAccess), addedAccess)
 
 	DeleteAccess = changing(control.Op{
-		Pattern: "DELETE /v1/acl", Name: "deleteAccessRules", Role: control.Administrator,
+		Pattern: "DELETE /v1/acl",
+		Name:    "deleteAccessRules",
+		Role:    control.Administrator,
 		Summary: "Delete an access rule, or all rules of a source",
 	}, noContext(rules.DeleteAccess), deletedAccess)
 
 	FlushAccess = changing(control.Op{
-		Pattern: "POST /v1/acl/flush", Name: "flushAccessRules", Role: control.Administrator,
+		Pattern: "POST /v1/acl/flush",
+		Name:    "flushAccessRules",
+		Role:    control.Administrator,
 		Summary: "Delete all access rules, but keep the limit",
 	}, noInput(rules.FlushAccess), func(control.None) string { return "deleted all access rules" })
 
 	SetLimit = changing(control.Op{
-		Pattern: "PUT /v1/acl/limit", Name: "setAccessLimit", Role: control.Administrator,
+		Pattern: "PUT /v1/acl/limit",
+		Name:    "setAccessLimit",
+		Role:    control.Administrator,
 		Summary: "Limit how many connections each source may open per second",
 	}, noContext(rules.SetLimit), limited)
 )

@@ -13,33 +13,49 @@ import (
 func (s *Server) statusRoutes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/status", Name: "getStatus", Role: control.Reader,
+			Pattern: "GET /v1/status",
+			Name:    "getStatus",
+			Role:    control.Reader,
 			Summary: "Show everything that the director knows",
 		}, view(s, func(all *status.Snapshot) *status.Snapshot { return all })),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/vrrp", Name: "listVirtualRouters", Role: control.Reader,
+			Pattern: "GET /v1/vrrp",
+			Name:    "listVirtualRouters",
+			Role:    control.Reader,
 			Summary: "List the virtual routers",
 		}, view(s, func(all *status.Snapshot) []status.RouterStatus { return all.VRRP })),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/bfd", Name: "listBFDSessions", Role: control.Reader,
+			Pattern: "GET /v1/bfd",
+			Name:    "listBFDSessions",
+			Role:    control.Reader,
 			Summary: "List the BFD sessions",
 		}, view(s, func(all *status.Snapshot) []status.NeighbourStatus { return all.BFD })),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/bgp/routes", Name: "listBGPRoutes", Role: control.Reader,
+			Pattern: "GET /v1/bgp/routes",
+			Name:    "listBGPRoutes",
+			Role:    control.Reader,
 			Summary: "List the VIPs of the bgp block, and whether each is announced",
 		}, view(s, func(all *status.Snapshot) []status.BGPRoute { return cmp.Or(all.BGP, &status.BGP{}).Routes })),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/sync", Name: "getSync", Role: control.Reader,
+			Pattern: "GET /v1/sync",
+			Name:    "getSync",
+			Role:    control.Reader,
 			Summary: "Show how far the directors' connections are in step",
 		}, s.getSync),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/events", Name: "listEvents", Role: control.Reader,
+			Pattern: "GET /v1/events",
+			Name:    "listEvents",
+			Role:    control.Reader,
 			Summary: "List recent events, oldest first",
 		}, s.listEvents),
 		control.Raw[control.None, string](control.Op{
-			Pattern: "GET /metrics", Name: "getMetrics", Role: control.Reader,
+			Pattern: "GET /metrics",
+			Name:    "getMetrics",
+			Role:    control.Reader,
 			Summary: "Show the metrics for Prometheus",
-		}, "text/plain", func(w http.ResponseWriter, r *http.Request, _ control.None) error { return s.getMetrics(w, r) }),
+		}, "text/plain", func(w http.ResponseWriter, r *http.Request, _ control.None) error {
+			return s.getMetrics(w, r)
+		}),
 	}
 }
 
@@ -62,6 +78,7 @@ func (s *Server) getSync(ctx context.Context, _ control.None) (*status.SyncStatu
 	if all.Sync == nil {
 		return nil, control.NotFound("", "the configuration has no connection sync")
 	}
+
 	return all.Sync, nil
 }
 

@@ -10,9 +10,9 @@ func (m *Machine) desiredTx() time.Duration {
 	return m.settings.IdleTx
 }
 
-// reconfigure applies settings after a reload or a state change. If the session is up and its intervals change, it starts a
-// poll sequence. Until that ends, we neither send more slowly nor expect packets sooner, so that neither side times out
-// (RFC 5880, Section 6.8.3).
+// reconfigure applies settings after a reload or a state change. If the session is up and its
+// intervals change, it starts a poll sequence. Until that ends, we neither send more slowly nor
+// expect packets sooner, so that neither side times out (RFC 5880, Section 6.8.3).
 func (m *Machine) reconfigure(s Settings) {
 	m.settings = s
 	if m.state != Up {
@@ -20,15 +20,17 @@ func (m *Machine) reconfigure(s Settings) {
 		m.commitIntervals()
 		return
 	}
+
 	if m.tx != s.MinTx || m.rx != s.MinRx {
 		m.polling = true
 	}
+
 	m.tx = min(m.tx, s.MinTx)
 	m.rx = max(m.rx, s.MinRx)
 }
 
-// commitIntervals makes the session's timers use the send and receive intervals that we advertise. During a poll sequence,
-// they may still use the earlier ones.
+// commitIntervals makes the session's timers use the send and receive intervals that we advertise.
+// During a poll sequence, they may still use the earlier ones.
 func (m *Machine) commitIntervals() {
 	m.tx = m.desiredTx()
 	m.rx = m.settings.MinRx
@@ -51,11 +53,12 @@ func (m *Machine) nextSend() time.Time {
 	case m.remote.Demand && m.state == Up && m.remote.State == Up && !m.polling:
 		return time.Time{}
 	}
+
 	return m.sent.Add(time.Duration(m.factor * float64(m.Interval())))
 }
 
-// jitterFactor returns a random fraction of the interval to wait: 75% to 100%, or at most 90% if a single lost packet would
-// end the session.
+// jitterFactor returns a random fraction of the interval to wait: 75% to 100%, or at most 90% if a
+// single lost packet would end the session.
 func (m *Machine) jitterFactor() float64 {
 	most := 1.0
 	if m.settings.Multiplier == 1 {

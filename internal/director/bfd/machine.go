@@ -11,8 +11,8 @@ type Settings struct {
 	Passive    bool          // send nothing until the neighbour has
 }
 
-// An Action asks a Machine's caller to send a packet or to report a state change. A change from Down to Down means that the
-// neighbour did not answer when the session started.
+// An Action asks a Machine's caller to send a packet or to report a state change. A change from
+// Down to Down means that the neighbour did not answer when the session started.
 type Action struct {
 	Packet   *Packet // nil for a state change
 	From, To State
@@ -63,12 +63,13 @@ func (m *Machine) resetRemote() {
 // State returns the session's state and, unless it is Up, why it last went down.
 func (m *Machine) State() (State, Diagnostic) { return m.state, m.diagnostic }
 
-// Reached reports whether trackers and checks should treat the neighbour as reachable. That is the case while the session
-// is up, and also after the neighbour has announced AdminDown, which is not a path failure (RFC 5882, Section 3.2).
+// Reached reports whether trackers and checks should treat the neighbour as reachable. That is the
+// case while the session is up, and also after the neighbour has announced AdminDown, which is not
+// a path failure (RFC 5882, Section 3.2).
 func (m *Machine) Reached() bool { return m.reached }
 
-// Remote returns the last packet received from the neighbour. Its My Discriminator field (MyDiscr) is 0 if no packet has
-// arrived within the detection time.
+// Remote returns the last packet received from the neighbour. Its My Discriminator field (MyDiscr)
+// is 0 if no packet has arrived within the detection time.
 func (m *Machine) Remote() Packet { return m.remote }
 
 // TakeActions returns the pending actions in order, and clears them.
@@ -94,7 +95,9 @@ func (m *Machine) Receive(now time.Time, p *Packet) {
 		m.polling = false
 		m.commitIntervals()
 	}
+
 	before := m.state
+
 	switch {
 	case p.State == AdminDown && m.state != Down, p.State == Down && m.state == Up:
 		m.become(Down, NeighbourDown)
@@ -105,6 +108,7 @@ func (m *Machine) Receive(now time.Time, p *Packet) {
 	case p.State == AdminDown && !m.reported:
 		m.become(Down, NeighbourDown)
 	}
+
 	m.expires = now.Add(m.DetectionTime())
 	if p.Poll {
 		m.actions = append(m.actions, Action{Packet: m.packet(true)})
@@ -116,11 +120,13 @@ func (m *Machine) Receive(now time.Time, p *Packet) {
 func (m *Machine) become(s State, why Diagnostic) {
 	m.reported = true
 	m.actions = append(m.actions, Action{From: m.state, To: s})
+
 	if s == Up {
 		m.reached = true
 	} else if m.state == Up && m.remote.State != AdminDown {
 		m.reached = false
 	}
+
 	m.state = s
 	m.diagnostic = why
 	m.reconfigure(m.settings)
@@ -136,6 +142,7 @@ func (m *Machine) Tick(now time.Time) {
 			return
 		}
 	}
+
 	if at := m.nextSend(); !at.IsZero() && !now.Before(at) {
 		m.send(now)
 	}
@@ -150,7 +157,8 @@ func (m *Machine) Due() time.Time {
 	return at
 }
 
-// send queues a packet now and restarts the periodic timer. State changes use it too, so that they go out without delay.
+// send queues a packet now and restarts the periodic timer. State changes use it too, so that they
+// go out without delay.
 func (m *Machine) send(now time.Time) {
 	if m.settings.Passive && m.remote.MyDiscr == 0 {
 		return
@@ -162,7 +170,14 @@ func (m *Machine) send(now time.Time) {
 
 func (m *Machine) packet(final bool) *Packet {
 	return &Packet{
-		Diagnostic: m.diagnostic, State: m.state, Poll: m.polling && !final, Final: final, Multiplier: uint8(m.settings.Multiplier),
-		MyDiscr: m.discriminator, YourDiscr: m.remote.MyDiscr, MinTx: m.desiredTx(), MinRx: m.settings.MinRx,
+		Diagnostic: m.diagnostic,
+		State:      m.state,
+		Poll:       m.polling && !final,
+		Final:      final,
+		Multiplier: uint8(m.settings.Multiplier),
+		MyDiscr:    m.discriminator,
+		YourDiscr:  m.remote.MyDiscr,
+		MinTx:      m.desiredTx(),
+		MinRx:      m.settings.MinRx,
 	}
 }

@@ -18,14 +18,16 @@ var fast = Settings{MinTx: 100 * time.Millisecond, IdleTx: time.Second, MinRx: 1
 // neighbour is the template for received packets. Events override some of its fields.
 var neighbour = Packet{Multiplier: 3, MyDiscr: 7, YourDiscr: 1, MinTx: 100 * time.Millisecond, MinRx: 100 * time.Millisecond}
 
-// play feeds events to a machine, one per line: a time in milliseconds, then either a received state with optional P or F,
-// or new settings. Between events it calls Tick whenever that is due. It returns the machine's actions with their times;
-// repeated packets are only counted.
+// play feeds events to a machine, one per line: a time in milliseconds, then either a received
+// state with optional P or F, or new settings. Between events it calls Tick whenever that is due.
+// It returns the machine's actions with their times; repeated packets are only counted.
 func play(t *testing.T, m *Machine, events string) string {
 	t.Helper()
+
 	var out []string
 	now := dawn
 	last := ""
+
 	again := 0
 	say := func(text string) {
 		if again > 0 {
@@ -34,12 +36,14 @@ func play(t *testing.T, m *Machine, events string) string {
 		out = append(out, fmt.Sprintf("%d %s", now.Sub(dawn).Milliseconds(), text))
 		again = 0
 	}
+
 	note := func() {
 		for _, action := range m.TakeActions() {
 			if action.Packet == nil {
 				say(fmt.Sprintf("%s > %s reached %t", action.From, action.To, m.Reached()))
 				continue
 			}
+
 			p := action.Packet
 			flags := ""
 			if p.Poll {
@@ -48,35 +52,43 @@ func play(t *testing.T, m *Machine, events string) string {
 			if p.Final {
 				flags += " F"
 			}
+
 			text := fmt.Sprintf("send %s%s to %d tx %d", p.State, flags, p.YourDiscr, p.MinTx.Milliseconds())
 			if p.Diagnostic != 0 {
 				text += fmt.Sprintf(" (%s)", p.Diagnostic)
 			}
+
 			if text == last {
 				again++
 				continue
 			}
+
 			say(text)
 			last = text
 		}
 	}
+
 	m.Start(now)
 	note()
+
 	for line := range strings.Lines(events) {
 		words := strings.Fields(line)
 		if len(words) == 0 {
 			continue
 		}
+
 		ms, err := strconv.Atoi(words[0])
 		if err != nil {
 			t.Fatalf("%q: %v", line, err)
 		}
+
 		at := dawn.Add(time.Duration(ms) * time.Millisecond)
 		for !m.Due().IsZero() && !m.Due().After(at) {
 			now = m.Due()
 			m.Tick(now)
 			note()
 		}
+
 		now = at
 		p := neighbour
 		switch word := append(words, "")[1]; word {
@@ -95,18 +107,25 @@ func play(t *testing.T, m *Machine, events string) string {
 		default:
 			t.Fatalf("%q: what is %q?", line, word)
 		}
+
 		note()
 	}
+
 	if again > 0 {
 		out = append(out, fmt.Sprintf("and %d more", again))
 	}
+
 	return strings.Join(out, "\n")
 }
 
-func passive(s Settings) Settings { s.Passive = true; return s }
+func passive(s Settings) Settings {
+	s.Passive = true
+	return s
+}
 
 func TestMachine(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name     string
 		settings Settings
@@ -194,6 +213,7 @@ and 1 more`},
 // TestIntervals: in each direction, the slower side sets the interval (RFC 5880, Sections 6.8.2 and 6.8.4).
 func TestIntervals(t *testing.T) {
 	t.Parallel()
+
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name                string
@@ -219,6 +239,7 @@ func TestIntervals(t *testing.T) {
 // TestJitter: we wait 75% to 100% of the interval, and at most 90% with a multiplier of 1 (RFC 5880, Section 6.8.7).
 func TestJitter(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		multiplier   int
 		drawn, share float64

@@ -1,7 +1,8 @@
-// Package bfd implements Bidirectional Forwarding Detection: two hosts exchange small packets many times a second, and
-// notice within a fraction of a second when the path between them fails. It covers control packets (RFC 5880, Section 4),
-// the session state machine (Section 6), and the limit on hops (RFC 5881 and 5883). These use neither sockets nor clocks; a
-// Runner connects them to both. Like keepalived, it supports only asynchronous mode, without echo or authentication.
+// Package bfd implements Bidirectional Forwarding Detection: two hosts exchange small packets many
+// times a second, and notice within a fraction of a second when the path between them fails. It
+// covers control packets (RFC 5880, Section 4), the session state machine (Section 6), and the
+// limit on hops (RFC 5881 and 5883). These use neither sockets nor clocks; a Runner connects them
+// to both. Like keepalived, it supports only asynchronous mode, without echo or authentication.
 package bfd
 
 import (
@@ -43,6 +44,7 @@ func (d Diagnostic) String() string {
 	if int(d) < len(names) {
 		return names[d]
 	}
+
 	return fmt.Sprintf("diagnostic %d", uint8(d))
 }
 
@@ -90,6 +92,7 @@ func (p *Packet) Marshal() []byte {
 			b[1] |= flag.bit
 		}
 	}
+
 	b[2] = p.Multiplier
 	b[3] = packetSize
 	binary.BigEndian.PutUint32(b[4:], p.MyDiscr)
@@ -97,21 +100,32 @@ func (p *Packet) Marshal() []byte {
 	binary.BigEndian.PutUint32(b[12:], uint32(p.MinTx/time.Microsecond))
 	binary.BigEndian.PutUint32(b[16:], uint32(p.MinRx/time.Microsecond))
 	binary.BigEndian.PutUint32(b[20:], uint32(p.MinEchoRx/time.Microsecond))
+
 	return b
 }
 
-// Parse decodes a packet. It rejects those that RFC 5880 (Section 6.8.6) discards regardless of the session, and ignores
-// trailing bytes.
+// Parse decodes a packet. It rejects those that RFC 5880 (Section 6.8.6) discards regardless of the
+// session, and ignores trailing bytes.
 func Parse(b []byte) (*Packet, error) {
 	if len(b) < packetSize {
 		return nil, fmt.Errorf("%d bytes, expected at least %d", len(b), packetSize)
 	}
+
 	p := &Packet{
-		Diagnostic: Diagnostic(b[0] & 0x1f), State: State(b[1] >> stateShift),
-		Poll: b[1]&flagPoll != 0, Final: b[1]&flagFinal != 0, ControlPlaneIndependent: b[1]&flagControlPlaneIndependent != 0, Demand: b[1]&flagDemand != 0,
-		Multiplier: b[2], MyDiscr: binary.BigEndian.Uint32(b[4:]), YourDiscr: binary.BigEndian.Uint32(b[8:]),
-		MinTx: microseconds(b[12:]), MinRx: microseconds(b[16:]), MinEchoRx: microseconds(b[20:]),
+		Diagnostic:              Diagnostic(b[0] & 0x1f),
+		State:                   State(b[1] >> stateShift),
+		Poll:                    b[1]&flagPoll != 0,
+		Final:                   b[1]&flagFinal != 0,
+		ControlPlaneIndependent: b[1]&flagControlPlaneIndependent != 0,
+		Demand:                  b[1]&flagDemand != 0,
+		Multiplier:              b[2],
+		MyDiscr:                 binary.BigEndian.Uint32(b[4:]),
+		YourDiscr:               binary.BigEndian.Uint32(b[8:]),
+		MinTx:                   microseconds(b[12:]),
+		MinRx:                   microseconds(b[16:]),
+		MinEchoRx:               microseconds(b[20:]),
 	}
+
 	switch {
 	case b[0]>>versionShift != version:
 		return nil, fmt.Errorf("version %d, expected %d", b[0]>>versionShift, version)
@@ -130,6 +144,7 @@ func Parse(b []byte) (*Packet, error) {
 	case p.Poll && p.Final:
 		return nil, errors.New("poll and final at once")
 	}
+
 	return p, nil
 }
 

@@ -13,6 +13,7 @@ import (
 // TestKeepalivedPackets parses and encodes packets captured from keepalived 2.2.7.
 func TestKeepalivedPackets(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name, bytes string
 		want        Packet
@@ -48,6 +49,7 @@ func TestKeepalivedPackets(t *testing.T) {
 // TestRefused: Parse rejects the packets that RFC 5880 (Section 6.8.6) says to discard.
 func TestRefused(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name   string
 		change func([]byte) []byte
@@ -82,11 +84,13 @@ func TestRefused(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add((&Packet{State: Up, Poll: true, Multiplier: 3, MyDiscr: 1, YourDiscr: 2, MinTx: time.Second, MinRx: time.Millisecond}).Marshal())
 	f.Add((&Packet{State: Down, Diagnostic: 31, ControlPlaneIndependent: true, Demand: true, Multiplier: 255, MyDiscr: 1<<32 - 1, MinEchoRx: 1}).Marshal())
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		p, err := Parse(b)
 		if err != nil {
 			return
 		}
+
 		made := p.Marshal()
 		again, err := Parse(made)
 		if err != nil {
@@ -95,10 +99,12 @@ func FuzzParse(f *testing.F) {
 		if diff := cmp.Diff(p, again); diff != "" {
 			t.Errorf("(-read +made and read):\n%s", diff)
 		}
+
 		made[3] = b[3] // the input's length may include trailing bytes
 		if diff := cmp.Diff(b[:packetSize], made); diff != "" {
 			t.Errorf("(-read +made):\n%s", diff)
 		}
+
 		_ = p.Diagnostic.String() + p.State.String()
 	})
 }

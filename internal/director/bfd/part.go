@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
-// Pools is the part that this package tells when a BFD session reaches or loses its neighbour. It applies that to the real
-// servers whose BFD_CHECK follows the session.
+// Pools is the part that this package tells when a BFD session reaches or loses its neighbour. It
+// applies that to the real servers whose BFD_CHECK follows the session.
 type Pools interface {
 	SetBFDState(session string, reached bool, why string, at time.Time)
 }
@@ -33,6 +33,7 @@ func NewPart(host daemon.DirectorHost, pools Pools) *Part {
 		OnChange: p.changed,
 		Log:      func(name, text string) { host.Log.Warn("(" + name + ") " + text) },
 	})
+
 	return p
 }
 
@@ -49,10 +50,22 @@ func sessionsOf(c *config.Config) []Session {
 	for i := range c.BFD {
 		x := &c.BFD[i]
 		sessions = append(sessions, Session{
-			Name: x.Name, Neighbour: x.Neighbour, Source: x.Source, TTL: x.TTL, MinTTL: x.TTL - x.MaxHops, Multihop: x.Multihop,
-			Settings: Settings{MinTx: x.MinTx, IdleTx: x.IdleTx, MinRx: x.MinRx, Multiplier: x.Multiplier, Passive: x.Passive},
+			Name:      x.Name,
+			Neighbour: x.Neighbour,
+			Source:    x.Source,
+			TTL:       x.TTL,
+			MinTTL:    x.TTL - x.MaxHops,
+			Multihop:  x.Multihop,
+			Settings: Settings{
+				MinTx:      x.MinTx,
+				IdleTx:     x.IdleTx,
+				MinRx:      x.MinRx,
+				Multiplier: x.Multiplier,
+				Passive:    x.Passive,
+			},
 		})
 	}
+
 	return sessions
 }
 
@@ -62,26 +75,31 @@ func (p *Part) Run(ctx context.Context) error {
 		defer close(p.changes)
 		p.runner.Run(ctx)
 	}()
+
 	for c := range p.changes {
 		p.emit(&c)
 		p.pools.SetBFDState(c.Name, c.Reached, c.Why.String(), c.At)
 	}
+
 	return nil
 }
 
-// changed queues a session change and notifies the followers. It must not wait for the log or the pools, because the runner
-// that calls it may have a packet due.
+// changed queues a session change and notifies the followers. It must not wait for the log or the
+// pools, because the runner that calls it may have a packet due.
 func (p *Part) changed(c Change) {
 	if c.To == Init { // neither reached nor lost yet
 		return
 	}
+
 	if c.To != AdminDown { // a session that a reload ends has not failed
 		select {
 		case p.changes <- c:
 		default:
-			p.host.Log.Error("the director was too busy to report a change of a BFD session", "instance", c.Name, "state", c.To)
+			p.host.Log.Error("the director was too busy to report a change of a BFD session",
+				"instance", c.Name, "state", c.To)
 		}
 	}
+
 	for _, follow := range p.followers {
 		follow(c.Name, c.Reached, c.Why.String())
 	}

@@ -16,10 +16,12 @@ import (
 
 func TestSessionsOf(t *testing.T) {
 	t.Parallel()
+
 	peer := netip.MustParseAddr("198.51.100.11")
 	got := sessionsOf(&config.Config{BFD: []config.BFD{{
 		Name: "B1", Neighbour: peer, MinTx: 10 * time.Millisecond, MinRx: 20 * time.Millisecond, IdleTx: time.Second, Multiplier: 5, TTL: 64, MaxHops: 3,
 	}}})
+
 	want := []Session{{
 		Name: "B1", Neighbour: peer, TTL: 64, MinTTL: 61,
 		Settings: Settings{MinTx: 10 * time.Millisecond, MinRx: 20 * time.Millisecond, IdleTx: time.Second, Multiplier: 5},
@@ -38,6 +40,7 @@ func (p *notedPools) SetBFDState(_ string, reached bool, _ string, _ time.Time) 
 // TestPart: each session change reaches the right ones of pools, followers and events.
 func TestPart(t *testing.T) {
 	t.Parallel()
+
 	yes, no := []bool{true}, []bool{false}
 	for _, row := range []struct {
 		name            string
@@ -58,6 +61,7 @@ func TestPart(t *testing.T) {
 		p := NewPart(daemon.DirectorHost{Emit: func(e status.Event) { event += e.State }}, &pools)
 		p.Follow(func(_ string, reached bool, _ string) { trackers = append(trackers, reached) })
 		p.changed(row.change)
+
 		ctx, stop := context.WithCancel(t.Context())
 		stop()
 		if err := p.Run(ctx); err != nil {

@@ -11,16 +11,24 @@ import (
 // emit publishes a change as an event with keepalived's wording. Like keepalived, it doesn't report a fall from Init to
 // Down.
 func (p *Part) emit(c *Change) {
-	e := status.Event{Kind: status.KindBFD, State: "UP", Instance: c.Name, Message: "(" + c.Name + ") Entering Up state"}
+	e := status.Event{
+		Kind:     status.KindBFD,
+		State:    "UP",
+		Instance: c.Name,
+		Message:  "(" + c.Name + ") Entering Up state",
+	}
+
 	if c.To != Up {
 		if c.From == Init {
 			return
 		}
+
 		e.State = "DOWN"
 		e.Message = "(" + c.Name + ") Entering Down state"
 		e.Reason = c.Why.String()
 		e.Level = slog.LevelWarn
 	}
+
 	p.host.Emit(e)
 }
 
@@ -35,16 +43,31 @@ func (p *Part) Status() any {
 
 func neighbourStatus(s *Status) status.NeighbourStatus {
 	n := status.NeighbourStatus{
-		Name: s.Name, Neighbour: s.Neighbour, Source: s.Source, State: s.State.String(), Reached: s.Reached, Since: s.Since, Fault: s.Fault,
-		Interval: s.Interval.Seconds(), Detection: s.Detection.Seconds(), LastDown: s.LastDown,
-		Counters: map[string]uint64{"sent": s.Stats.Sent, "received": s.Stats.Received, "refused": s.Stats.Refused, "falls": s.Stats.Downs},
+		Name:      s.Name,
+		Neighbour: s.Neighbour,
+		Source:    s.Source,
+		State:     s.State.String(),
+		Reached:   s.Reached,
+		Since:     s.Since,
+		Fault:     s.Fault,
+		Interval:  s.Interval.Seconds(),
+		Detection: s.Detection.Seconds(),
+		LastDown:  s.LastDown,
+		Counters: map[string]uint64{
+			"sent":     s.Stats.Sent,
+			"received": s.Stats.Received,
+			"refused":  s.Stats.Refused,
+			"falls":    s.Stats.Downs,
+		},
 	}
+
 	if s.Remote.MyDiscr != 0 {
 		n.Remote = s.Remote.State.String()
 	}
 	if !s.LastDown.IsZero() {
 		n.DownReason = s.Why.String()
 	}
+
 	return n
 }
 
@@ -58,8 +81,10 @@ func (p *Part) WriteData(w io.Writer, c *config.Config) error {
 		}
 		sessions[s.Name] = config.Session{Local: s.State.String(), Remote: remote.String()}
 	}
+
 	if err := c.DumpGlobal(w); err != nil {
 		return err
 	}
+
 	return c.DumpNeighbours(w, sessions)
 }

@@ -69,8 +69,9 @@ type Options struct {
 	Log      func(name, text string) // for warnings that are not a Change; name may be empty
 }
 
-// A Runner runs BFD sessions: it sends and receives their packets, and drives their timers. The goroutine of Run owns all
-// state and does no other work, because a delay of a few milliseconds can take a session down.
+// A Runner runs BFD sessions: it sends and receives their packets, and drives their timers. The
+// goroutine of Run owns all state and does no other work, because a delay of a few milliseconds can
+// take a session down.
 type Runner struct {
 	options Options
 	loop    *loop.Loop[arrival]
@@ -138,6 +139,7 @@ func (r *Runner) tick(now time.Time) {
 	if !r.retry.IsZero() && !now.Before(r.retry) {
 		r.open()
 	}
+
 	for _, x := range r.sessions {
 		x.machine.Tick(now)
 		r.runActions(x)
@@ -152,6 +154,7 @@ func (r *Runner) runActions(x *session) {
 			r.send(x, action.Packet)
 			continue
 		}
+
 		now := time.Now()
 		_, why := x.machine.State()
 		if action.From == Up {
@@ -159,8 +162,16 @@ func (r *Runner) runActions(x *session) {
 			x.why = why
 			x.stats.Downs++
 		}
+
 		x.since = now
-		r.options.OnChange(Change{At: now, Name: x.Name, From: action.From, To: action.To, Reached: x.machine.Reached(), Why: why})
+		r.options.OnChange(Change{
+			At:      now,
+			Name:    x.Name,
+			From:    action.From,
+			To:      action.To,
+			Reached: x.machine.Reached(),
+			Why:     why,
+		})
 	}
 }
 

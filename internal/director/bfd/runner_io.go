@@ -10,10 +10,12 @@ func (r *Runner) send(x *session, p *Packet) {
 	if x.out == nil {
 		return
 	}
+
 	if _, err := x.out.Write(p.Marshal()); err != nil {
 		r.warn(x, "can't send: "+err.Error())
 		return
 	}
+
 	x.stats.Sent++
 }
 
@@ -21,11 +23,13 @@ func (r *Runner) receive(a arrival) {
 	if r.listeners[a.at] != a.listener {
 		return // from a listener that has since been closed
 	}
+
 	p, err := Parse(a.d.Payload)
 	x := r.sessionOf(a, p)
 	if x == nil {
 		return // no such session; the neighbour may not know yet that we have restarted
 	}
+
 	x.stats.Received++
 	if err == nil && a.d.TTL >= 0 && a.d.TTL < x.MinTTL {
 		err = fmt.Errorf("TTL %d, expected %d at least: it came over too many hops, or is forged", a.d.TTL, x.MinTTL)
@@ -35,6 +39,7 @@ func (r *Runner) receive(a arrival) {
 		r.warn(x, fmt.Sprintf("packet from %s refused: %v", a.d.Source, err))
 		return
 	}
+
 	x.machine.Receive(a.d.At, p)
 	r.runActions(x)
 }
@@ -50,11 +55,14 @@ func (r *Runner) sessionOf(a arrival, p *Packet) *session {
 		if p != nil && p.YourDiscr != 0 {
 			return x.machine.discriminator == p.YourDiscr
 		}
-		return x.Neighbour.WithZone("") == d.Source.WithZone("") && (!x.Source.IsValid() || !d.Destination.IsValid() || x.Source == d.Destination)
+
+		return x.Neighbour.WithZone("") == d.Source.WithZone("") &&
+			(!x.Source.IsValid() || !d.Destination.IsValid() || x.Source == d.Destination)
 	})
 	if at < 0 {
 		return nil
 	}
+
 	return r.sessions[at]
 }
 

@@ -42,7 +42,10 @@ func (e *fakeEar) Receive() (*Datagram, error) {
 	}
 }
 
-func (e *fakeEar) Close() error { close(e.closed); return nil }
+func (e *fakeEar) Close() error {
+	close(e.closed)
+	return nil
+}
 
 type fakeMouth struct {
 	*segment
@@ -55,9 +58,11 @@ func (m *fakeMouth) Close() error { return nil }
 func (m *fakeMouth) Write(b []byte) (int, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if to := m.ears[netip.AddrPortFrom(m.s.Neighbour, m.s.port())]; to != nil && !m.cut {
 		to.queue <- &Datagram{At: time.Now(), Source: m.from, Destination: m.s.Neighbour, TTL: m.s.TTL - m.hops, Payload: slices.Clone(b)}
 	}
+
 	return len(b), nil
 }
 
@@ -68,10 +73,12 @@ func (s *segment) host(address netip.Addr) (r *Runner, stop func()) {
 		defer s.mu.Unlock()
 		s.events = append(s.events, name+" "+text)
 	}
+
 	r = NewRunner(Options{
 		Listen: func(at netip.AddrPort) (Listener, error) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
+
 			at = netip.AddrPortFrom(address, at.Port())
 			s.ears[at] = &fakeEar{make(chan *Datagram, 100), make(chan struct{})}
 			return s.ears[at], nil
@@ -79,18 +86,25 @@ func (s *segment) host(address netip.Addr) (r *Runner, stop func()) {
 		Dial: func(x *Session) (io.WriteCloser, error) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
+
 			if s.missing {
 				return nil, errors.New("no such address")
 			}
+
 			return &fakeMouth{s, address, *x}, nil
 		},
 		OnChange: func(c Change) { note(c.Name, fmt.Sprintf("%s (%s)", c.To, c.Why)) },
 		Log:      note,
 	})
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(ctx) })
-	return r, func() { cancel(); running.Wait() }
+
+	return r, func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 var west, east = netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
@@ -99,8 +113,8 @@ func to(neighbour netip.Addr, name string) Session {
 	return Session{Name: name, Neighbour: neighbour, TTL: 255, MinTTL: 255, Settings: fast}
 }
 
-// TestNoSource: a session can't start while its source address is missing, and its neighbour counts as lost after the usual
-// time.
+// TestNoSource: a session can't start while its source address is missing, and its neighbour counts
+// as lost after the usual time.
 func TestNoSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &segment{ears: map[netip.AddrPort]*fakeEar{}, begin: time.Now(), missing: true}
@@ -110,18 +124,23 @@ func TestNoSource(t *testing.T) {
 		a.Set([]Session{to(east, "a")})
 		time.Sleep(3500 * time.Millisecond)
 		synctest.Wait()
+
 		want := []string{"a Down (no packet in time)", "a can't start: no such address", "b Down (no packet in time)", "b can't start: no such address"}
+
 		s.mu.Lock()
 		slices.Sort(s.events)
 		if diff := cmp.Diff(want, s.events); diff != "" {
 			t.Errorf("without addresses (-want +got):\n%s", diff)
 		}
+
 		s.missing = false
 		s.mu.Unlock()
+
 		time.Sleep(4 * time.Second)
 		if got := a.Status()[0]; got.State != Up || got.Fault != "" {
 			t.Errorf("with addresses it is %s, %q", got.State, got.Fault)
 		}
+
 		stopA()
 		stopB()
 	})
@@ -136,19 +155,24 @@ func TestRunners(t *testing.T) {
 		at := func(seconds int) { time.Sleep(time.Until(s.begin.Add(time.Duration(seconds) * time.Second))) }
 		expect := func(what string, want ...string) {
 			t.Helper()
+
 			synctest.Wait()
+
 			s.mu.Lock()
 			defer s.mu.Unlock()
+
 			var got []string
 			for _, e := range s.events {
 				if !strings.Contains(e, " Init ") { // which side passes through Init is random
 					got = append(got, e)
 				}
 			}
+
 			slices.Sort(got)
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", what, diff)
 			}
+
 			s.events = nil
 		}
 		a.Set([]Session{to(east, "a")})
@@ -208,6 +232,7 @@ func TestMultihop(t *testing.T) {
 		b, stopB := s.host(east)
 		defer stopA()
 		defer stopB()
+
 		ours, theirs := to(east, "a"), to(west, "b")
 		ours.MinTTL = 250
 		theirs.MinTTL = 250
@@ -215,7 +240,9 @@ func TestMultihop(t *testing.T) {
 		if got := ours.listenAddress().String(); got != "0.0.0.0:4784" {
 			t.Errorf("it listens on %s", got)
 		}
+
 		a.Set([]Session{ours})
+
 		for _, theirs.Multihop = range []bool{false, true} {
 			b.Set([]Session{theirs})
 			time.Sleep(5 * time.Second)

@@ -38,10 +38,12 @@ func Listen(ctx context.Context, at netip.AddrPort) (*UDPListener, error) {
 	if isIPv6 {
 		network = "udp6"
 	}
+
 	packets, err := new(net.ListenConfig).ListenPacket(ctx, network, at.String())
 	if err != nil {
 		return nil, err
 	}
+
 	conn := packets.(*net.UDPConn) // guaranteed for a UDP network
 	if isIPv6 {
 		err = ipv6.NewPacketConn(conn).SetControlMessage(ipv6.FlagHopLimit|ipv6.FlagDst, true)
@@ -51,6 +53,7 @@ func Listen(ctx context.Context, at netip.AddrPort) (*UDPListener, error) {
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	return &UDPListener{conn}, nil
 }
 
@@ -62,6 +65,7 @@ func (e *UDPListener) Receive() (*Datagram, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := &Datagram{At: time.Now(), Source: from.Addr().Unmap(), TTL: -1, Payload: payload[:n]}
 	var to net.IP
 	if d.Source.Is6() {
@@ -79,9 +83,11 @@ func (e *UDPListener) Receive() (*Datagram, error) {
 			to = c.Dst
 		}
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("a datagram's control messages: %w", err)
 	}
+
 	d.Destination, _ = netip.AddrFromSlice(to)
 	d.Destination = d.Destination.Unmap()
 	return d, nil
@@ -98,21 +104,24 @@ type udpSender struct {
 
 func (m *udpSender) Write(b []byte) (int, error) { return m.WriteToUDPAddrPort(b, m.to) }
 
-// Dial opens the socket that sends a session's packets. It is left unconnected, so that ICMP errors from a neighbour that
-// isn't listening don't become send errors.
+// Dial opens the socket that sends a session's packets. It is left unconnected, so that ICMP errors
+// from a neighbour that isn't listening don't become send errors.
 func Dial(s *Session) (io.WriteCloser, error) {
 	network := "udp4"
 	source := s.Source
+
 	if s.Neighbour.Is6() {
 		network = "udp6"
 	}
 	if !source.IsValid() {
 		source = s.listenAddress().Addr()
 	}
+
 	conn, err := bindAny(network, source)
 	if err != nil {
 		return nil, err
 	}
+
 	if s.Neighbour.Is6() {
 		p := ipv6.NewPacketConn(conn)
 		err = errors.Join(p.SetHopLimit(s.TTL), p.SetTrafficClass(trafficClass))
@@ -120,9 +129,11 @@ func Dial(s *Session) (io.WriteCloser, error) {
 		p := ipv4.NewPacketConn(conn)
 		err = errors.Join(p.SetTTL(s.TTL), p.SetTOS(trafficClass))
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	return &udpSender{conn, netip.AddrPortFrom(s.Neighbour, s.port())}, nil
 }
 
@@ -135,9 +146,11 @@ func bindAny(network string, source netip.Addr) (conn *net.UDPConn, err error) {
 			break
 		}
 	}
+
 	if failed := (*net.OpError)(nil); errors.As(err, &failed) { // leave the random port out of the message
 		return nil, fmt.Errorf("send from %s: %w", source, failed.Err)
 	}
+
 	return conn, err
 }
 

@@ -25,10 +25,20 @@ func (r *Runner) Status() []Status {
 		for _, x := range r.sessions {
 			state, _ := x.machine.State()
 			all = append(all, Status{
-				Session: x.Session, State: state, Reached: x.machine.Reached(), Since: x.since, Fault: x.fault, Interval: x.machine.Interval(),
-				Detection: x.machine.DetectionTime(), Remote: x.machine.Remote(), LastDown: x.lastDown, Why: x.why, Stats: x.stats,
+				Session:   x.Session,
+				State:     state,
+				Reached:   x.machine.Reached(),
+				Since:     x.since,
+				Fault:     x.fault,
+				Interval:  x.machine.Interval(),
+				Detection: x.machine.DetectionTime(),
+				Remote:    x.machine.Remote(),
+				LastDown:  x.lastDown,
+				Why:       x.why,
+				Stats:     x.stats,
 			})
 		}
 	})
+
 	return all
 }

@@ -19,7 +19,8 @@ import (
 // Options holds a Part's dependencies.
 type Options struct {
 	Folder string // for the lists
-	// Open returns the registry of the cluster's agents, and a context that ends when it can't be used any longer, or with ctx.
+	// Open returns the registry of the cluster's agents, and a context that ends when it can't be
+	// used any longer, or with ctx.
 	Open func(ctx context.Context) (discovery.Registry, context.Context, error)
 	// Refresh has the director call WithFound again, and use the result.
 	Refresh func(context.Context) error
@@ -42,7 +43,12 @@ type Part struct {
 // New returns the part.
 func New(host daemon.DirectorHost, o Options) *Part {
 	return &Part{options: o, restart: func() {}, follower: discovery.NewFollower(discovery.Options{
-		Folder: o.Folder, Log: host.Log, Emit: host.Emit, Open: sources.Open, Health: o.Health, InUse: o.InUse,
+		Folder:  o.Folder,
+		Log:     host.Log,
+		Emit:    host.Emit,
+		Open:    sources.Open,
+		Health:  o.Health,
+		InUse:   o.InUse,
 		Changed: func(ctx context.Context) { _ = o.Refresh(ctx) }, // it fails only when the director stops
 	})}
 }
@@ -51,17 +57,21 @@ func New(host daemon.DirectorHost, o Options) *Part {
 func (p *Part) WithFound(file *config.Config) *config.Config {
 	p.follower.Set(discoverconf.Of(file))
 	all := file.WithFound(p.follower.Found())
+
 	var offers []string
 	for _, d := range discoverconf.Of(file) {
 		if d.Source.Kind == "" {
 			offers = append(offers, d.Name)
 		}
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if !slices.Equal(offers, p.offers) {
 		p.restart()
 	}
+
 	p.offers = offers
 	p.config = all
 	return all
@@ -74,8 +84,10 @@ func (*Part) Set(*config.Config) {}
 func (p *Part) Run(ctx context.Context) error {
 	var agents sync.WaitGroup
 	defer agents.Wait()
+
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	agents.Go(func() { p.followAgents(ctx) })
 	p.follower.Run(ctx)
 	return nil
@@ -87,10 +99,12 @@ const reopenAfter = time.Second
 func (p *Part) followAgents(ctx context.Context) {
 	for ctx.Err() == nil {
 		current, stop := context.WithCancel(ctx)
+
 		p.mu.Lock()
 		offers := p.offers
 		p.restart = stop
 		p.mu.Unlock()
+
 		if len(offers) == 0 {
 			<-current.Done()
 		} else {
@@ -102,6 +116,7 @@ func (p *Part) followAgents(ctx context.Context) {
 				_ = sleep.For(current, reopenAfter)
 			}
 		}
+
 		stop()
 	}
 }
@@ -114,8 +129,10 @@ func (p *Part) follow(ctx context.Context, offers []string) error {
 	if err != nil {
 		return err
 	}
+
 	p.setRegistry(registry)
 	defer p.setRegistry(nil)
+
 	var watches sync.WaitGroup
 	for _, name := range offers {
 		watches.Go(func() {
@@ -124,6 +141,7 @@ func (p *Part) follow(ctx context.Context, offers []string) error {
 			}
 		})
 	}
+
 	watches.Wait()
 	return errClosed
 }

@@ -79,51 +79,70 @@ func (d *director) SetServers(c *config.Config) {
 	for _, rs := range c.VirtualServers[0].RealServers {
 		ends = append(ends, strings.TrimPrefix(rs.Destination.Addr.Addr().String(), "192.0.2."))
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.history = append(d.history, strings.Join(ends, " "))
 }
-func (*director) Run(ctx context.Context) error { <-ctx.Done(); return nil }
-func (*director) Status() any                   { return nil }
+
+func (*director) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+func (*director) Status() any { return nil }
 
 func start(t *testing.T, session *cluster.Session, folder string) *director {
 	path := filepath.Join(folder, "keepalived.conf")
 	must.NoError(t, os.WriteFile(path, []byte(file), 0o600))
+
 	d := &director{t: t, session: session, folder: folder}
 	d.frame = daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.DiscardHandler), Load: func() (*config.Config, error) {
 		c, _, err := parts.Load(path, config.Options{})
 		return c, err
 	}})
+
 	daemon.AddVital(d.frame, d)
 	open := func(ctx context.Context) (discovery.Registry, context.Context, error) {
 		r, err := agents.New(session, folder)
 		return r, ctx, err
 	}
+
 	d.part = daemon.Add(d.frame, "discover", New(d.frame.Host(), Options{
 		Folder: folder, Open: open, Refresh: d.frame.RefreshServers,
 		Health: func(string) discovery.Health { return d.health },
 		InUse:  func(string) (discovery.InUse, error) { return d.state(&d.used), nil },
 	}))
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = d.frame.Run(ctx) })
-	d.stop = func() { cancel(); running.Wait() }
+
+	d.stop = func() {
+		cancel()
+		running.Wait()
+	}
 	t.Cleanup(d.stop)
+
 	return d
 }
 
 // want checks the pool's servers and the verdict's codes, a few seconds later.
 func (d *director) want(servers, codes string) {
 	d.t.Helper()
+
 	time.Sleep(10 * time.Second)
 	s, err := d.frame.Snapshot(d.t.Context())
 	must.NoError(d.t, err)
+
 	var problems []string
 	for _, p := range verdict.Of(s).Problems {
 		problems = append(problems, string(p.Code))
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if got := d.history[len(d.history)-1]; got != servers || strings.Join(problems, " ") != codes {
 		d.t.Fatalf("the pool has %q, with the problems %q; want %q and %q", got, problems, servers, codes)
 	}
@@ -131,10 +150,12 @@ func (d *director) want(servers, codes string) {
 
 func offer(t *testing.T, s *cluster.Session, serial uint64, names ...string) {
 	t.Helper()
+
 	o := agents.Offer{Serial: serial, Run: serial, Names: map[string]time.Time{}, At: time.Now()}
 	for _, name := range names {
 		o.Names[name] = time.Now()
 	}
+
 	if _, err := agents.Publish(t.Context(), s, o); err != nil {
 		t.Fatal(err)
 	}
@@ -145,11 +166,13 @@ func inSite(t *testing.T, test func(*testing.T, *clustertest.Cluster, *director,
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		d := start(t, c.Add("lb1", cluster.Director), t.TempDir())
+
 		var webs []*cluster.Session
 		for _, name := range []string{"web1", "web2", "web3"} {
 			webs = append(webs, c.Add(name, cluster.Server))
 			offer(t, webs[len(webs)-1], 1, "web")
 		}
+
 		d.want("2 3 4", "")
 		test(t, c, d, webs)
 	})
@@ -194,6 +217,7 @@ func TestStartWithoutStore(t *testing.T) {
 		if len(d.history) != 1 {
 			t.Errorf("the pools got %q, want all servers from the start", d.history)
 		}
+
 		c.Remove(webs[0])
 		d.want("3 4", "discover_stale")
 		c.Cut(d.session, false)
@@ -205,14 +229,17 @@ func TestGuardAndForget(t *testing.T) {
 	inSite(t, func(t *testing.T, c *clustertest.Cluster, d *director, webs []*cluster.Session) {
 		other := start(t, c.Add("lb2", cluster.Director), t.TempDir())
 		other.want("2 3 4", "")
+
 		for _, web := range webs {
 			offer(t, web, 2)
 			synctest.Wait()
 		}
+
 		d.want("3 4", "found_held found_held")
 		if _, err := d.part.forget(t.Context(), status.ForgetRequest{Server: "Web2"}); err != nil {
 			t.Fatal(err)
 		}
+
 		other.want("4", "found_held")
 		offer(t, webs[1], 3, "web")
 		other.want("3 4", "found_held") // the list was three long less than 30 s ago
@@ -227,10 +254,12 @@ func TestRefusedAndForgottenAreShown(t *testing.T) {
 	inSite(t, func(t *testing.T, c *clustertest.Cluster, d *director, webs []*cluster.Session) {
 		offer(t, c.AddAt("far", netip.MustParseAddr("198.51.100.9"), cluster.Server), 1, "web")
 		d.want("2 3 4", "found_refused")
+
 		silent := agents.Offer{Serial: 2, Run: 1, Names: map[string]time.Time{"web": {}}, At: time.Now().Add(20*time.Second - status.ForgottenAfter)}
 		if _, err := agents.Publish(t.Context(), webs[0], silent); err != nil {
 			t.Fatal(err)
 		}
+
 		d.want("2 3 4", "found_refused")
 		time.Sleep(10 * time.Second)
 		d.want("2 3 4", "found_refused found_forgotten")

@@ -28,7 +28,8 @@ type Part struct {
 	last     atomic.Pointer[doctor.Result]
 }
 
-// New returns the part. With vrrpOnly, it leaves the data path alone. It calls changed when it has found other problems.
+// New returns the part. With vrrpOnly, it leaves the data path alone. It calls changed when it has
+// found other problems.
 func New(host daemon.DirectorHost, vrrpOnly bool, changed func()) *Part {
 	return &Part{host: host, vrrpOnly: vrrpOnly, changed: changed}
 }
@@ -42,15 +43,18 @@ func (p *Part) SetServers(c *config.Config) { p.Set(c) }
 // Run polls until ctx ends. Where polls are slow it makes fewer, so that they take at most a tenth of one CPU.
 func (p *Part) Run(ctx context.Context) error {
 	defer p.last.Store(nil)
+
 	facts := &source{Part: p}
 	watch := doctor.NewWatch(facts)
 	blind := ""
 	defer watch.Close()
+
 	for pause := time.Second; sleep.For(ctx, pause) == nil; {
 		c := p.config.Load()
 		if c == nil {
 			continue
 		}
+
 		began := time.Now()
 		result, err := watch.Poll(ctx, c.Drover.NoProbes)
 		switch {
@@ -59,16 +63,20 @@ func (p *Part) Run(ctx context.Context) error {
 		case err != nil:
 			result.Blind = err
 		}
+
 		if text := fmt.Sprint(result.Blind); result.Blind != nil && text != blind {
 			p.host.Log.Warn("can't examine all that clients get: the verdict may miss problems", "error", result.Blind)
 			blind = text
 		}
+
 		last := p.last.Swap(&result)
 		if last == nil || !slices.EqualFunc(last.Problems, result.Problems, sameProblem) {
 			p.changed()
 		}
+
 		pause = max(time.Until(sleep.Next(began, time.Second)), 10*(result.Work-facts.waited))
 	}
+
 	return nil
 }
 
@@ -104,15 +112,18 @@ func (s *source) Read(ctx context.Context) (*doctor.Director, error) {
 			return nil, err
 		}
 	}
+
 	began := time.Now()
 	snapshot, err := s.host.Snapshot(ctx)
 	s.waited = time.Since(began)
 	if err != nil {
 		return nil, fmt.Errorf("take a snapshot: %w", err)
 	}
+
 	d.Config = s.config.Load()
 	d.Routers = snapshot.VRRP
 	d.Pools = snapshot.VirtualServers
 	d.SetMachines(snapshot)
+
 	return d, nil
 }

@@ -25,6 +25,7 @@ func (s sink) nodeExporter(services []lvs.ServiceState) {
 		sum.OutPkts += service.Stats.OutPkts
 		sum.InBytes += service.Stats.InBytes
 		sum.OutBytes += service.Stats.OutBytes
+
 		address := service.Addr.Addr().String()
 		protocol := service.Protocol.String()
 		mark := ""
@@ -33,6 +34,7 @@ func (s sink) nodeExporter(services []lvs.ServiceState) {
 			protocol = "FWM"
 			mark = fmt.Sprintf("%08X", service.Mark)
 		}
+
 		for _, d := range service.Destinations {
 			labels := []string{address, strconv.Itoa(int(service.Addr.Port())), d.Addr.Addr().String(), strconv.Itoa(int(d.Addr.Port())), protocol, mark}
 			s.gauge(backendActive, float64(d.ActiveConns), labels...)
@@ -40,6 +42,7 @@ func (s sink) nodeExporter(services []lvs.ServiceState) {
 			s.gauge(backendWeight, float64(d.Weight), labels...)
 		}
 	}
+
 	s.stats(nodeStats, &sum)
 }
 
@@ -74,6 +77,7 @@ func (s sink) keepalived(routers []status.RouterStatus) {
 			s.gauge(vrrpState, stateNumbers[r.State], r.Name, r.Interface, strconv.Itoa(int(r.VRID)), vip.String())
 		}
 	}
+
 	for theirs, ours := range vrrpCounters {
 		d := describe("keepalived_"+theirs+"_total", "The event "+ours+" of drover_vrrp_events_total.", "iname", "intf", "vrid")
 		for _, r := range routers {

@@ -22,8 +22,8 @@ type Part struct {
 	compatible atomic.Bool
 }
 
-// New returns the part that exports traffic as Prometheus metrics. The given function reads the services and their counters
-// from the data path.
+// New returns the part that exports traffic as Prometheus metrics. The given function reads the
+// services and their counters from the data path.
 func New(host daemon.DirectorHost, services func() ([]lvs.ServiceState, error)) *Part {
 	return &Part{host: host, services: services}
 }
@@ -54,6 +54,7 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 	if status, err := active.ReadStatus(); err == nil {
 		s.dataPath(status)
 	}
+
 	compatible := p.compatible.Load()
 	if services, err := p.services(); err == nil {
 		s.traffic(services)
@@ -61,11 +62,14 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 			s.nodeExporter(services)
 		}
 	}
+
 	if !compatible {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), snapshotTimeout)
 	defer cancel()
+
 	if snapshot, err := p.host.Snapshot(ctx); err == nil {
 		s.keepalived(snapshot.VRRP)
 	}

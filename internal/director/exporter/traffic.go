@@ -53,6 +53,7 @@ func (s sink) traffic(services []lvs.ServiceState) {
 	for _, service := range services {
 		address := service.Text()
 		s.stats(serviceStats, &service.Stats, address)
+
 		for _, d := range service.Destinations {
 			server := d.Addr.String()
 			s.stats(serverStats, &d.Stats, address, server)
@@ -66,6 +67,7 @@ func (s sink) dataPath(status *datapath.Status) {
 	if status.Hookless { // alerts take the absence of this metric for a missing data path
 		s.gauge(attached, 1, "all", status.Kind)
 	}
+
 	for _, i := range status.Interfaces {
 		if slices.Contains(status.Detached, i.Name) {
 			continue
@@ -74,9 +76,11 @@ func (s sink) dataPath(status *datapath.Status) {
 		s.gauge(hooks, 1, i.Name, string(i.Hook))
 		s.gauge(carrying, 1, i.Name, string(i.EffectiveHook), i.EffectiveWhy)
 	}
+
 	for _, r := range status.Refusals {
 		s.counter(refused, r.Packets, r.Interface, r.Reason)
 	}
+
 	s.gauge(kind, 1, status.Kind)
 	if status.ThisVersion || status.Capacity > 0 {
 		s.gauge(entries, float64(status.Connections))
@@ -84,8 +88,10 @@ func (s sink) dataPath(status *datapath.Status) {
 	if status.Capacity == 0 { // it has no BPF maps that this version of Drover can read
 		return
 	}
+
 	s.gauge(capacity, float64(status.Capacity))
 	s.counter(evicted, status.Evicted)
+
 	for _, c := range status.Counters {
 		s.counter(packets, c.Value, c.Verdict, c.Name)
 	}

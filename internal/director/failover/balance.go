@@ -20,14 +20,14 @@ type VIP struct {
 	Leaving time.Duration // how long clients may still send here, after this host has given it up
 }
 
-// leaseOf returns how long a MASTER's VIPs stay valid without a renewal. That is an upper bound on how long backups wait for
-// the virtual router's adverts before they take over.
+// leaseOf returns how long a MASTER's VIPs stay valid without a renewal. That is an upper bound on
+// how long backups wait for the virtual router's adverts before they take over.
 func leaseOf(in *config.Instance) time.Duration {
 	return time.Duration(in.DownTimerAdverts+1) * in.Advert
 }
 
-// vipState records what was last written to the data path about VIPs, and any resulting alarms. Except for alarms, only the
-// announcer's goroutine uses it.
+// vipState records what was last written to the data path about VIPs, and any resulting alarms.
+// Except for alarms, only the announcer's goroutine uses it.
 type vipState struct {
 	sent      []VIP           // VIPs on standby or with a lease, which must be reset once no router has them
 	master    map[string]bool // virtual routers that were MASTER at the last update
@@ -37,13 +37,14 @@ type vipState struct {
 	alarms map[string]vrrp.Alarm
 }
 
-// updateDataPath tells the data path which VIPs are active here and which are on standby. Package announce, which adds and
-// removes the addresses, calls it on each change, and once a second.
+// updateDataPath tells the data path which VIPs are active here and which are on standby. Package
+// announce, which adds and removes the addresses, calls it on each change, and once a second.
 func (r *Manager) updateDataPath(all []announce.Ownership, changed bool) {
 	vips := r.vipsOf(all)
 	if r.path.Balance == nil || len(vips) == 0 {
 		return
 	}
+
 	b := &r.vipState
 	own := map[string]bool{}
 	tookOver := false
@@ -51,30 +52,35 @@ func (r *Manager) updateDataPath(all []announce.Ownership, changed bool) {
 		own[h.Name] = h.Owned && h.Name != staticName
 		tookOver = tookOver || own[h.Name] && !b.master[h.Name]
 	}
+
 	b.master = own
 	if tookOver {
 		r.await()
 	}
+
 	mismatched, err := r.path.Balance(vips, changed)
 	if err == nil {
 		b.sent = slices.DeleteFunc(slices.Clone(vips), func(v VIP) bool { return !v.Standby && v.Lasts == 0 })
 	}
+
 	r.logDataPath(mismatched, err)
 	r.updateAlarms(vips, mismatched, err)
 }
 
-// vipsOf returns the state that each VIP should have in the data path: active here, or on standby. A VIP that no virtual
-// router has any more is reset to the default state.
+// vipsOf returns the state that each VIP should have in the data path: active here, or on standby.
+// A VIP that no virtual router has any more is reset to the default state.
 func (r *Manager) vipsOf(all []announce.Ownership) []VIP {
 	vips := map[netip.Addr]VIP{}
 	for _, v := range r.vipState.sent {
 		vips[v.Addr] = VIP{Addr: v.Addr}
 	}
+
 	r.mu.Lock()
 	for addr := range r.vips {
 		vips[addr] = VIP{Addr: addr, Standby: true, Leaving: max(time.Until(r.leaving[addr]), 0)}
 	}
 	r.mu.Unlock()
+
 	for _, h := range all {
 		if !h.Owned || h.Name == staticName {
 			continue
@@ -83,10 +89,12 @@ func (r *Manager) vipsOf(all []announce.Ownership) []VIP {
 			vips[a.Prefix.Addr()] = VIP{Addr: a.Prefix.Addr(), Lasts: h.Lasts}
 		}
 	}
+
 	return slices.SortedFunc(maps.Values(vips), func(a, b VIP) int { return a.Addr.Compare(b.Addr) })
 }
 
-// logDataPath logs the result of a data path update: a new error, the recovery from one, or a mismatch that was corrected.
+// logDataPath logs the result of a data path update: a new error, the recovery from one, or a
+// mismatch that was corrected.
 func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
 	was := r.vipState.lastError
 	log := r.host.Log
@@ -104,7 +112,8 @@ func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
 	}
 }
 
-// VIPsAtStart returns the VIPs of a configuration's virtual routers, all on standby, as they are until one becomes MASTER.
+// VIPsAtStart returns the VIPs of a configuration's virtual routers, all on standby, as they are
+// until one becomes MASTER.
 func VIPsAtStart(c *config.Config) (vips []VIP) {
 	_, resources := routersOf(c, nil)
 	for i := range resources {
@@ -112,5 +121,6 @@ func VIPsAtStart(c *config.Config) (vips []VIP) {
 			vips = append(vips, VIP{Addr: a.Prefix.Addr(), Standby: true})
 		}
 	}
+
 	return vips
 }

@@ -8,21 +8,24 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// delays implements interface_up_down_delays: an interface must stay down or up for a while before the change takes effect.
+// delays implements interface_up_down_delays: an interface must stay down or up for a while before
+// the change takes effect.
 type delays struct {
 	all   []config.InterfaceDelay
 	links map[string]linkState
 }
 
-// A linkState is an interface's state as the virtual routers see it, after interface_up_down_delays. While a change is being
-// delayed, the field "since" holds when it happened; otherwise it is zero.
+// A linkState is an interface's state as the virtual routers see it, after
+// interface_up_down_delays. While a change is being delayed, the field "since" holds when it
+// happened; otherwise it is zero.
 type linkState struct {
 	link  vrrp.Link
 	since time.Time
 }
 
-// debounce applies interface_up_down_delays to an interface's real state, and returns the state that the virtual routers
-// should see. While a change is being delayed, it also returns when the delay ends.
+// debounce applies interface_up_down_delays to an interface's real state, and returns the state
+// that the virtual routers should see. While a change is being delayed, it also returns when the
+// delay ends.
 func (d *delays) debounce(name string, link vrrp.Link, now time.Time) (effective vrrp.Link, until time.Time) {
 	i := slices.IndexFunc(d.all, func(x config.InterfaceDelay) bool { return x.Name == name })
 	was, known := d.links[name]
@@ -34,14 +37,17 @@ func (d *delays) debounce(name string, link vrrp.Link, now time.Time) (effective
 		if was.since.IsZero() {
 			was.since = now
 		}
+
 		if now.Sub(was.since) < delay {
 			d.links[name] = was
 			return was.link, was.since.Add(delay)
 		}
 	}
+
 	if d.links == nil {
 		d.links = map[string]linkState{}
 	}
+
 	d.links[name] = linkState{link: link}
 	return link, time.Time{}
 }

@@ -11,6 +11,7 @@ import (
 // TestDelays: an interface change takes effect only if it outlasts its delay.
 func TestDelays(t *testing.T) {
 	t.Parallel()
+
 	up := vrrp.Link{Up: true}
 	down := vrrp.Link{Reason: "is down"}
 	gone := vrrp.Link{Reason: vrrp.LinkGone}
@@ -42,6 +43,7 @@ func TestDelays(t *testing.T) {
 // TestProcessDelays: a process change must outlast fork_delay or terminate_delay, depending on its direction.
 func TestProcessDelays(t *testing.T) {
 	t.Parallel()
+
 	tr := &trackers{processes: map[string]trackState{}}
 	p := &config.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: 2 * time.Second}
 	begin := time.Now()

@@ -99,6 +99,7 @@ func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *
 	c := r.config
 	instances := r.instances
 	r.mu.Unlock()
+
 	for i := range states {
 		at := slices.IndexFunc(instances, func(in config.Instance) bool { return in.Name == states[i].Name })
 		if at >= 0 {
@@ -109,16 +110,42 @@ func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *
 
 func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) dumpedData {
 	d := dumpedData{
-		Name: in.Name, DontTrackPrimary: number(in.DontTrackDevice), SkipCheckAddr: number(in.SkipCheckAddr), Strict: number(in.Strict), Interface: in.Interface,
-		LastTransition: float64(s.Since.UnixMicro()) / 1e6, GARPDelay: in.GARP.Delay.Seconds(), GARPRefresh: in.GARP.Refresh.Seconds(), GARPRepeat: in.GARP.Repeat,
-		GARPRefreshRepeat: in.GARP.RefreshRepeat, GARPLowerDelay: in.GARP.LowerDelay.Seconds(), GARPLowerRepeat: in.GARP.LowerRepeat, LowerNoAdvert: number(in.LowerNoAdvert),
-		HigherSend: number(in.HigherSend), VRID: in.VRID, BasePriority: in.Priority, Priority: s.Priority, VIPsSet: s.State == vrrp.Master, Promote: in.Promote,
-		Advert: in.Advert.Seconds(), MasterAdvert: s.LastAdvert.Interval.Seconds(), Accept: number(!in.NoAccept), NoPreempt: in.NoPreempt, PreemptDelay: in.PreemptDelay.Seconds(),
-		State: int(s.State), WantState: int(s.State), Version: in.Version, SMTPAlert: in.SMTPAlert, NotifyDeleted: in.Notify.ReportDeleted, Scripts: scripts,
+		Name:              in.Name,
+		DontTrackPrimary:  number(in.DontTrackDevice),
+		SkipCheckAddr:     number(in.SkipCheckAddr),
+		Strict:            number(in.Strict),
+		Interface:         in.Interface,
+		LastTransition:    float64(s.Since.UnixMicro()) / 1e6,
+		GARPDelay:         in.GARP.Delay.Seconds(),
+		GARPRefresh:       in.GARP.Refresh.Seconds(),
+		GARPRepeat:        in.GARP.Repeat,
+		GARPRefreshRepeat: in.GARP.RefreshRepeat,
+		GARPLowerDelay:    in.GARP.LowerDelay.Seconds(),
+		GARPLowerRepeat:   in.GARP.LowerRepeat,
+		LowerNoAdvert:     number(in.LowerNoAdvert),
+		HigherSend:        number(in.HigherSend),
+		VRID:              in.VRID,
+		BasePriority:      in.Priority,
+		Priority:          s.Priority,
+		VIPsSet:           s.State == vrrp.Master,
+		Promote:           in.Promote,
+		Advert:            in.Advert.Seconds(),
+		MasterAdvert:      s.LastAdvert.Interval.Seconds(),
+		Accept:            number(!in.NoAccept),
+		NoPreempt:         in.NoPreempt,
+		PreemptDelay:      in.PreemptDelay.Seconds(),
+		State:             int(s.State),
+		WantState:         int(s.State),
+		Version:           in.Version,
+		SMTPAlert:         in.SMTPAlert,
+		NotifyDeleted:     in.Notify.ReportDeleted,
+		Scripts:           scripts,
 	}
+
 	if s.State == vrrp.Backup {
 		d.MasterPriority = int(s.LastAdvert.Priority)
 	}
+
 	if in.Auth != nil {
 		d.AuthType = int(vrrp.AuthPass)
 		d.AuthData = in.Auth.Password
@@ -126,6 +153,7 @@ func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []str
 			d.AuthType = int(vrrp.AuthAH)
 		}
 	}
+
 	n := &in.Notify
 	d.ScriptBackup = n.Backup.Quoted()
 	d.ScriptMaster = n.Master.Quoted()
@@ -134,14 +162,17 @@ func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []str
 	d.ScriptDeleted = n.Deleted.Quoted()
 	d.Script = n.Any.Quoted()
 	d.ScriptLower = n.LowerPriority.Quoted()
+
 	h := resourcesOf(in, c)
 	if in.HasIPVLAN() {
 		h.VMACs = append(h.VMACs, ipvlanOf(in))
 	}
+
 	if i := slices.IndexFunc(h.VMACs, func(v announce.VMAC) bool { return v.Base == in.Interface }); i >= 0 {
 		d.VMACInterface = h.VMACs[i].Name
 		d.Interface = h.VMACs[i].Name
 	}
+
 	for i, v := range slices.Concat(in.VIPs, in.Excluded) {
 		to := &d.VIPs
 		if i >= len(in.VIPs) {
@@ -149,15 +180,19 @@ func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []str
 		}
 		*to = append(*to, vipText(&h, &v, &h.Addresses[i], s.State == vrrp.Master))
 	}
+
 	for i := range in.Routes {
 		d.Routes = append(d.Routes, routeText(&in.Routes[i]))
 	}
+
 	for i := range in.Rules {
 		d.Rules = append(d.Rules, ruleText(&in.Rules[i]))
 	}
+
 	for _, t := range in.Track.Interfaces {
 		d.Interfaces = append(d.Interfaces, t.Name)
 	}
+
 	return d
 }
 
@@ -170,10 +205,20 @@ func number(yes bool) int {
 
 func statsOf(s *vrrp.Stats) dumpedStats {
 	return dumpedStats{
-		Received: s.Received, Sent: s.Sent, BecameMaster: s.BecameMaster, ReleasedMaster: s.ReleasedMaster, Length: s.Faults[vrrp.FaultLength],
-		Interval: s.Faults[vrrp.FaultInterval], TTL: s.Faults[vrrp.FaultTTL], Type: s.Faults[vrrp.FaultType], AddressList: s.Faults[vrrp.FaultAddressList],
-		AuthType: s.Faults[vrrp.FaultAuthType], AuthMismatch: s.Faults[vrrp.FaultAuthMatch], AuthFailure: s.Faults[vrrp.FaultAuth],
-		ZeroReceived: s.ZeroReceived, ZeroSent: s.ZeroSent,
+		Received:       s.Received,
+		Sent:           s.Sent,
+		BecameMaster:   s.BecameMaster,
+		ReleasedMaster: s.ReleasedMaster,
+		Length:         s.Faults[vrrp.FaultLength],
+		Interval:       s.Faults[vrrp.FaultInterval],
+		TTL:            s.Faults[vrrp.FaultTTL],
+		Type:           s.Faults[vrrp.FaultType],
+		AddressList:    s.Faults[vrrp.FaultAddressList],
+		AuthType:       s.Faults[vrrp.FaultAuthType],
+		AuthMismatch:   s.Faults[vrrp.FaultAuthMatch],
+		AuthFailure:    s.Faults[vrrp.FaultAuth],
+		ZeroReceived:   s.ZeroReceived,
+		ZeroSent:       s.ZeroSent,
 	}
 }
 
@@ -189,11 +234,15 @@ func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 	var out strings.Builder
 	r.forEachInstance(states, func(_ *config.Config, in *config.Instance, s *vrrp.Status, _ []string) {
 		n := statsOf(&s.Stats)
-		fmt.Fprintf(&out, "VRRP Instance: %s\n  Advertisements:\n    Received: %d\n    Sent: %d\n  Became master: %d\n  Released master: %d\n", in.Name, n.Received, n.Sent, n.BecameMaster, n.ReleasedMaster)
-		fmt.Fprintf(&out, "  Packet Errors:\n    Length: %d\n    TTL: %d\n    Invalid Type: %d\n    Advertisement Interval: %d\n    Address List: %d\n", n.Length, n.TTL, n.Type, n.Interval, n.AddressList)
-		fmt.Fprintf(&out, "  Authentication Errors:\n    Invalid Type: %d\n    Type Mismatch: %d\n    Failure: %d\n", n.AuthType, n.AuthMismatch, n.AuthFailure)
+		fmt.Fprintf(&out, "VRRP Instance: %s\n  Advertisements:\n    Received: %d\n    Sent: %d\n  Became master: %d\n  Released master: %d\n",
+			in.Name, n.Received, n.Sent, n.BecameMaster, n.ReleasedMaster)
+		fmt.Fprintf(&out, "  Packet Errors:\n    Length: %d\n    TTL: %d\n    Invalid Type: %d\n    Advertisement Interval: %d\n    Address List: %d\n",
+			n.Length, n.TTL, n.Type, n.Interval, n.AddressList)
+		fmt.Fprintf(&out, "  Authentication Errors:\n    Invalid Type: %d\n    Type Mismatch: %d\n    Failure: %d\n",
+			n.AuthType, n.AuthMismatch, n.AuthFailure)
 		fmt.Fprintf(&out, "  Priority Zero:\n    Received: %d\n    Sent: %d\n", n.ZeroReceived, n.ZeroSent)
 	})
+
 	_, err := io.WriteString(w, out.String())
 	return err
 }
@@ -201,24 +250,30 @@ func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 // WriteData writes keepalived's data dump (SIGUSR1): the global definitions, the virtual routers and their scripts.
 func (r *Manager) WriteData(w io.Writer) error {
 	var out strings.Builder
+
 	r.mu.Lock()
 	c := r.config
 	r.mu.Unlock()
+
 	if c != nil {
 		if err := c.DumpGlobal(&out); err != nil {
 			return err
 		}
 	}
+
 	out.WriteString("------< VRRP Topology >------\n")
+
 	states := map[string]vrrp.State{}
 	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
 		d := dataOf(c, in, s, scripts)
 		writeTopology(&out, in, s, &d, s.SyncGroup)
 		states[in.Name] = s.State
 	})
+
 	if c != nil {
 		writeGroups(&out, c.VRRP.Groups, states)
 	}
+
 	r.trackers.write(&out)
 	_, err := io.WriteString(w, out.String())
 	return err
@@ -230,26 +285,31 @@ func DumpConfig(w io.Writer, c *config.Config) error {
 	if len(c.VRRP.Instances) > 0 {
 		out.WriteString("------< VRRP Topology >------\n")
 	}
+
 	for i := range c.VRRP.Instances {
 		in := &c.VRRP.Instances[i]
 		s := vrrp.Status{Instance: instanceOf(in, c), Priority: in.Priority}
 		d := dataOf(c, in, &s, nil)
 		writeTopology(&out, in, &s, &d, s.SyncGroup)
 	}
+
 	(&trackers{config: c}).write(&out)
 	_, err := io.WriteString(w, out.String())
 	return err
 }
 
-// write writes the section of the data dump that lists each vrrp_script. A running director leaves out those that it never
-// runs, as keepalived does: an exporter would report them as failed.
+// write writes the section of the data dump that lists each vrrp_script. A running director leaves
+// out those that it never runs, as keepalived does: an exporter would report them as failed.
 func (t *trackers) write(out *strings.Builder) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.config == nil || len(t.config.VRRP.Scripts) == 0 {
 		return
 	}
+
 	out.WriteString("------< VRRP Scripts >------\n")
+
 	for _, s := range t.config.VRRP.Scripts {
 		state := t.scripts[s.Name]
 		if t.scripts == nil {
@@ -257,6 +317,7 @@ func (t *trackers) write(out *strings.Builder) {
 		} else if state == nil {
 			continue
 		}
+
 		fmt.Fprintf(out, " VRRP Script = %s\n   Command = %s\n   Interval = %v sec\n   Timeout = %v sec\n   Weight = %d\n   Rise = %d\n   Fall = %d\n   Status = %s\n   State = %s\n",
 			s.Name, s.Script.Quoted(), s.Interval.Seconds(), s.Timeout.Seconds(), s.Weight, s.Rise, s.Fall, word(state.healthy, "GOOD", "BAD"), word(state.running > 0, "running", "idle"))
 	}
@@ -266,6 +327,7 @@ func (t *trackers) write(out *strings.Builder) {
 func (t *trackers) programs(in *config.Instance) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	var all []string
 	for _, tracked := range in.Track.Scripts {
 		for _, s := range t.config.VRRP.Scripts {
@@ -274,5 +336,6 @@ func (t *trackers) programs(in *config.Instance) []string {
 			}
 		}
 	}
+
 	return all
 }

@@ -12,15 +12,18 @@ import (
 // TestLinesForPlugins: Munin and the exporters parse these lines of the data dump.
 func TestLinesForPlugins(t *testing.T) {
 	t.Parallel()
+
 	var out strings.Builder
 	writeGroups(&out, nil, nil)
 	if out.Len() > 0 {
 		t.Errorf("without groups: %q", &out)
 	}
+
 	writeGroups(&out, []config.SyncGroup{{Name: "G", Members: []string{"a", "b"}}}, map[string]vrrp.State{"a": vrrp.Master, "b": vrrp.Master})
 	if want := "------< VRRP Sync groups >------\n VRRP Sync Group = G, MASTER\n   VRRP member instances :\n     a\n     b\n"; out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
 	}
+
 	peer := vrrp.LastAdvert{Addr: netip.MustParseAddr("192.0.2.2"), Priority: 150}
 	for s, want := range map[*vrrp.Status]string{
 		{State: vrrp.Backup, LastAdvert: peer}: "BACKUP\n   Master router = 192.0.2.2\n   Master priority = 150\n   Wantstate",

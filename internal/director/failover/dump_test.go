@@ -24,19 +24,23 @@ func scriptLines(t *trackers) (lines []string) {
 // TestDumpOfScripts wants what keepalived 2.2.7 dumps for these scripts.
 func TestDumpOfScripts(t *testing.T) {
 	t.Parallel()
+
 	text := ""
 	for _, s := range []string{"unused /bin/true", "missing /no/such", "good /bin/true", "bad /bin/false", `slow "/bin/sleep 500"`} {
 		name, command, _ := strings.Cut(s, " ")
 		text += "vrrp_script " + name + " {\nscript " + command + "\ninterval 600\n}\n"
 	}
+
 	track := tracking(t, text+instanceWith("track_script {\nmissing\ngood\nbad\nslow\n}"))
 	background(t, track.run)
+
 	must.Retry(t, func() error {
 		if diff := cmp.Diff([]string{"good GOOD idle", "bad BAD idle", "slow BAD running"}, scriptLines(track)); diff != "" {
 			return fmt.Errorf("(-want +got):\n%s", diff)
 		}
 		return nil
 	})
+
 	if got := scriptLines(&trackers{config: load(t, text)}); len(got) != 5 || got[0] != "unused BAD idle" {
 		t.Errorf("--dump-conf lists %q, want all five", got)
 	}

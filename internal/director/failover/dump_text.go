@@ -29,10 +29,12 @@ func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool
 	if a.Broadcast.IsValid() {
 		text += " brd " + a.Broadcast.String()
 	}
+
 	text += " dev " + onInterface(h, a)
 	if v.UseVMAC {
 		text += " use_vmac"
 	}
+
 	text += " scope " + map[int]string{0: "global", 200: "site", 253: "link", 254: "host"}[v.Scope]
 	if v.Label != "" {
 		text += " label " + v.Label
@@ -43,12 +45,14 @@ func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool
 	if v.Prefix.Addr().Is6() {
 		text += word(v.Prefix.IsSingleIP(), " deprecated", " preferred_lft forever")
 	}
+
 	if set {
 		text += " set"
 		if h.NoAccept {
 			text += " nftable_set"
 		}
 	}
+
 	return text
 }
 
@@ -56,30 +60,38 @@ func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool
 func routeText(r *config.Route) string {
 	how := "prepend "
 	family := word(r.To.Addr().Is6(), "inet6", "inet")
+
 	if r.Type != "unicast" {
 		how = "add " + r.Type + " "
 	}
+
 	to := r.To.String()
 	if r.To.Bits() == 0 {
 		to = "default"
 	}
+
 	text := how + to
 	if via := wordAfter(r.Words, "via"); via != "" {
 		text += " via " + family + " " + via
 	}
+
 	if r.Device != "" {
 		text += " dev " + r.Device
 	}
+
 	untracked := slices.Contains(r.Words, "no_track")
 	if !untracked {
 		text += " proto 18" // RTPROT_KEEPALIVED
 	}
+
 	if metric := wordAfter(r.Words, "metric", "priority", "preference"); metric != "" {
 		text += " metric " + metric
 	}
+
 	if untracked || r.Device == "" {
 		text += " no_track"
 	}
+
 	return text
 }
 
@@ -89,10 +101,12 @@ func ruleText(r *config.Rule) string {
 	if from == "" {
 		from = "all"
 	}
+
 	text := "from " + from
 	if to := wordAfter(r.Words, "to"); to != "" {
 		text += " to " + to
 	}
+
 	text += fmt.Sprintf(" priority %d tos 0x0 protocol 18", r.Preference)
 	if table := wordAfter(r.Words, "table", "lookup"); table != "" {
 		if number, ok := map[string]string{"main": "254", "default": "253", "local": "255"}[table]; ok {
@@ -100,6 +114,7 @@ func ruleText(r *config.Rule) string {
 		}
 		text += " lookup " + table
 	}
+
 	return text
 }
 
@@ -117,9 +132,11 @@ func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d 
 	line := func(format string, args ...any) { fmt.Fprintf(out, "   "+format+"\n", args...) }
 	fmt.Fprintf(out, " VRRP Instance = %s\n", in.Name)
 	line("VRRP Version = %d", in.Version)
+
 	if group != "" {
 		line("Sync group = %s", group)
 	}
+
 	runs := s.State != vrrp.Init
 	if runs {
 		line("State = %s", s.State)
@@ -127,23 +144,28 @@ func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d 
 			line("Master router = %s", s.LastAdvert.Addr)
 			line("Master priority = %d", s.LastAdvert.Priority)
 		}
+
 		line("Wantstate = %s", s.State)
 		line("Number of interface and track script faults = %d", len(s.Faults))
 		line("Last transition = %.6f (%s)", d.LastTransition, s.Since.Format("Mon Jan _2 15:04:05.000000 2006"))
 	} else {
 		line("Wantstate = %s", word(in.Master, "MASTER", "BACKUP"))
 	}
+
 	if d.VMACInterface != "" {
-		line("Interface = %s, %s on %s%s", d.VMACInterface, word(in.HasIPVLAN(), "ipvlan", "vmac"), in.Interface, word(in.VMAC.Base, ", xmit base i/f", ""))
+		line("Interface = %s, %s on %s%s",
+			d.VMACInterface, word(in.HasIPVLAN(), "ipvlan", "vmac"), in.Interface, word(in.VMAC.Base, ", xmit base i/f", ""))
 	} else {
 		line("Interface = %s", in.Interface)
 	}
+
 	if s.Source.IsValid() {
 		line("Using src_ip = %s%s", s.Source, word(in.Source.IsValid(), " (from configuration)", ""))
 	}
 	if len(in.Peers) == 0 && in.Multicast.Is4() {
 		line("Multicast address %s", in.Multicast)
 	}
+
 	line("Gratuitous ARP delay = %.0f", d.GARPDelay)
 	line("Gratuitous ARP repeat = %d", d.GARPRepeat)
 	line("Gratuitous ARP refresh = %.0f", d.GARPRefresh)
@@ -155,22 +177,29 @@ func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d 
 	line("Send advert after receive higher priority advert = %v", in.HigherSend)
 	line("Virtual Router ID = %d", in.VRID)
 	line("Priority = %d", in.Priority)
+
 	if runs {
 		line("Effective priority = %d", s.Priority)
 		line("Total priority = %d", s.Priority)
 	}
-	line("Advert interval = %v %s", word(in.Version == 2, fmt.Sprint(in.Advert.Seconds()), fmt.Sprint(in.Advert.Milliseconds())), word(in.Version == 2, "sec", "milli-sec"))
+
+	line("Advert interval = %v %s",
+		word(in.Version == 2, fmt.Sprint(in.Advert.Seconds()), fmt.Sprint(in.Advert.Milliseconds())), word(in.Version == 2, "sec", "milli-sec"))
 	line("Accept = %s", word(d.Accept == 1, "enabled", "disabled"))
 	line("Preempt = %s", word(!in.NoPreempt, "enabled", "disabled"))
+
 	if in.PreemptDelay > 0 {
 		line("Preempt delay = %v secs", in.PreemptDelay.Seconds())
 	}
+
 	line("Promote_secondaries = %s", word(in.Promote, "enabled", "disabled"))
 	if in.Version == 2 {
 		line("Authentication type = %s", map[int]string{0: "none", 1: "SIMPLE_PASSWORD", 2: "IPSEC_AH"}[d.AuthType])
 	}
+
 	writeList(out, fmt.Sprintf("Virtual IP (%d)", len(d.VIPs)), d.VIPs)
 	writeList(out, "Virtual IP Excluded ", d.Excluded)
+
 	if len(in.Peers) > 0 {
 		var peers []string
 		for _, p := range in.Peers {
@@ -178,6 +207,7 @@ func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d 
 		}
 		writeList(out, "Unicast Peer ", peers)
 	}
+
 	writeList(out, "Virtual Routes ", d.Routes)
 	writeList(out, "Virtual Rules ", d.Rules)
 	line("Using smtp notification = %s", word(in.SMTPAlert, "yes", "no"))
@@ -189,9 +219,11 @@ func writeGroups(out *strings.Builder, groups []config.SyncGroup, states map[str
 	if len(groups) > 0 {
 		out.WriteString("------< VRRP Sync groups >------\n")
 	}
+
 	for i := range groups {
 		g := &groups[i]
-		fmt.Fprintf(out, " VRRP Sync Group = %s, %s\n", g.Name, vrrp.GroupState(g.Members, func(name string) vrrp.State { return states[name] }))
+		fmt.Fprintf(out, " VRRP Sync Group = %s, %s\n",
+			g.Name, vrrp.GroupState(g.Members, func(name string) vrrp.State { return states[name] }))
 		writeList(out, "VRRP member instances ", g.Members)
 	}
 }

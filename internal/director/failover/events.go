@@ -18,15 +18,16 @@ func (r *Manager) queueChange(c vrrp.Change) {
 	select {
 	case r.changes <- c:
 	default:
-		r.host.Log.Error("the director was too busy to report a change of a virtual router", "instance", c.Name, "state", c.To)
+		r.host.Log.Error("the director was too busy to report a change of a virtual router",
+			"instance", c.Name, "state", c.To)
 	}
 }
 
 // applyTimeout is how long an event waits for the kernel.
 const applyTimeout = 5 * time.Second
 
-// emitChanges publishes queued changes until ctx ends. Run publishes those left over. Each waits for the channel from applied,
-// because notify_master may start a program that binds to a VIP.
+// emitChanges publishes queued changes until ctx ends. Run publishes those left over. Each waits
+// for the channel from applied, because notify_master may start a program that binds to a VIP.
 func (r *Manager) emitChanges(ctx context.Context, applied func() <-chan struct{}) {
 	for ctx.Err() == nil {
 		select {
@@ -37,16 +38,19 @@ func (r *Manager) emitChanges(ctx context.Context, applied func() <-chan struct{
 			case <-time.After(applyTimeout):
 			case <-ctx.Done():
 			}
+
 			r.emit(c)
 			for range more {
 				r.emit(<-r.changes)
 			}
+
 		case <-ctx.Done():
 		}
 	}
 }
 
-// applied returns a channel that is closed when the host's addresses and routes match the changes that are queued so far.
+// applied returns a channel that is closed when the host's addresses and routes match the changes
+// that are queued so far.
 func (r *Manager) applied() <-chan struct{} {
 	r.runner.Wait() // it reports a change before it calls SetOwned
 	return r.announcer.Applied()
@@ -58,6 +62,7 @@ func (r *Manager) emit(c vrrp.Change) {
 	now := &r.config.VRRP
 	before := r.oldInstances
 	r.mu.Unlock()
+
 	switch {
 	case c.Alarm != nil:
 		r.host.Emit(alarmEvent(c, findInstance(now.Instances, c.Name)))
@@ -83,7 +88,14 @@ func findInstance(instances []config.Instance, name string) *config.Instance {
 }
 
 func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) status.Event {
-	e := status.Event{Kind: status.KindVRRP, State: c.To.String(), Instance: c.Name, Priority: c.Priority, Reason: c.Why}
+	e := status.Event{
+		Kind:     status.KindVRRP,
+		State:    c.To.String(),
+		Instance: c.Name,
+		Priority: c.Priority,
+		Reason:   c.Why,
+	}
+
 	if c.Group {
 		e.Kind = status.KindVRRPGroup
 		e.Priority = 0
@@ -95,9 +107,11 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 		e.Message = fmt.Sprintf("(%s) Entering %s STATE", c.Name, e.State)
 		e.Origin.Instance = findInstance(now.Instances, c.Name)
 	}
+
 	switch c.To {
 	case vrrp.Failed:
 		e.Level = slog.LevelWarn
+
 	case vrrp.Init:
 		e.State = "STOP"
 		e.Message = fmt.Sprintf("(%s) Stopped", c.Name)
@@ -107,43 +121,60 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 			e.State = "FAULT"
 			e.Message = fmt.Sprintf("(%s) Deleted", c.Name)
 			e.Origin.Instance = &deleted
+
 			if was.Notify.ReportDeleted {
 				e.State = "DELETED"
 			}
 		}
 	}
+
 	return e
 }
 
-// noticeEvent returns the event for VRRP news that leaves a virtual router's state unchanged: its effective priority has
-// changed, or it has received an advert of lower priority.
+// noticeEvent returns the event for VRRP news that leaves a virtual router's state unchanged: its
+// effective priority has changed, or it has received an advert of lower priority.
 func noticeEvent(c vrrp.Change, in *config.Instance) status.Event {
 	state := vrrp.Backup // keepalived's word for every state but MASTER
 	if c.To == vrrp.Master {
 		state = c.To
 	}
+
 	e := status.Event{
-		Kind: status.KindVRRPNews, State: state.String() + "_" + string(c.Notice), Instance: c.Name, Priority: c.Priority,
-		Origin: status.Origin{Instance: in}, Message: fmt.Sprintf("(%s) Changing effective priority %s", c.Name, c.Why),
+		Kind:     status.KindVRRPNews,
+		State:    state.String() + "_" + string(c.Notice),
+		Instance: c.Name,
+		Priority: c.Priority,
+		Origin:   status.Origin{Instance: in},
+		Message:  fmt.Sprintf("(%s) Changing effective priority %s", c.Name, c.Why),
 	}
+
 	if c.Notice == vrrp.LowerPriority {
 		e.Message = fmt.Sprintf("(%s) Received an advert of lower priority than %d", c.Name, c.Priority)
 	}
+
 	return e
 }
 
 // alarmEvent returns the event for an alarm that has begun or ended.
 func alarmEvent(c vrrp.Change, in *config.Instance) status.Event {
 	a := c.Alarm
-	e := status.Event{Kind: status.KindVRRPAlarm, Instance: c.Name, Priority: c.Priority, Origin: status.Origin{Instance: in}}
+	e := status.Event{
+		Kind:     status.KindVRRPAlarm,
+		Instance: c.Name,
+		Priority: c.Priority,
+		Origin:   status.Origin{Instance: in},
+	}
+
 	if a.Over {
 		e.State = "OVER"
 		e.Message = fmt.Sprintf("(%s) It is over: %s", c.Name, a.What)
 		return e
 	}
+
 	e.State = strings.ToUpper(string(a.Problem))
 	e.Level = slog.LevelError
 	e.Message = fmt.Sprintf("(%s) ALARM: %s", c.Name, a.What)
 	e.Reason = a.Advice
+
 	return e
 }

@@ -25,17 +25,20 @@ func (s *notedSync) Changed(vrrp.Change) { s.changes++ }
 // TestEvents: events have keepalived's wording, and point to the block whose scripts should run.
 func TestEvents(t *testing.T) {
 	t.Parallel()
+
 	var got []string
 	connSync := &notedSync{}
 	r := &Manager{sync: connSync, config: &config.Config{}}
 	r.config.VRRP = config.VRRP{Instances: []config.Instance{{Name: "VI_1"}}, Groups: []config.SyncGroup{{Name: "VG"}}}
 	r.oldInstances = []config.Instance{{Name: "VI_1"}, {Name: "VI_2"}, {Name: "VI_3", Notify: config.Notify{ReportDeleted: true}}}
+
 	r.host.Emit = func(e status.Event) {
 		got = append(got, fmt.Sprintf("%v %s %s", e.Level, e.State, e.Message))
 		if e.Origin == (status.Origin{}) {
 			t.Errorf("%q has no origin", e.Message)
 		}
 	}
+
 	for _, c := range []vrrp.Change{
 		{Name: "VI_1", To: vrrp.Master},
 		{Name: "VI_1", To: vrrp.Failed},
@@ -51,6 +54,7 @@ func TestEvents(t *testing.T) {
 	} {
 		r.emit(c)
 	}
+
 	want := []string{
 		"INFO MASTER (VI_1) Entering MASTER STATE",
 		"WARN FAULT (VI_1) Entering FAULT STATE",
@@ -64,6 +68,7 @@ func TestEvents(t *testing.T) {
 		"INFO FAULT (VI_2) Deleted",
 		"INFO DELETED (VI_3) Deleted",
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
@@ -75,6 +80,7 @@ func TestEvents(t *testing.T) {
 // TestScriptsOfDeleted: the generic script of a deleted instance runs, and its notify_fault does not.
 func TestScriptsOfDeleted(t *testing.T) {
 	t.Parallel()
+
 	script := &config.Script{Command: []string{"/bin/true"}}
 	before := []config.Instance{{Name: "VI_1", Notify: config.Notify{Any: script, Fault: script}}}
 	e := stateEvent(vrrp.Change{Name: "VI_1", To: vrrp.Init, Deleted: true}, &config.VRRP{}, before)
@@ -86,6 +92,7 @@ func TestScriptsOfDeleted(t *testing.T) {
 // TestEventsWaitForAddresses: a script runs after the kernel has the VIPs, or after a timeout.
 func TestEventsWaitForAddresses(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		got := make(chan string, 3)
@@ -94,8 +101,10 @@ func TestEventsWaitForAddresses(t *testing.T) {
 		r.host.Emit = func(e status.Event) { got <- fmt.Sprint(e.Instance, " ", time.Since(began)) }
 		r.queueChange(vrrp.Change{Name: "a", To: vrrp.Master})
 		r.queueChange(vrrp.Change{Name: "b", To: vrrp.Master})
+
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
+
 		go r.emitChanges(ctx, func() <-chan struct{} { return applied })
 		time.Sleep(time.Second)
 		r.queueChange(vrrp.Change{Name: "c", To: vrrp.Master})

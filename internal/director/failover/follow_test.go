@@ -54,13 +54,16 @@ func background(t *testing.T, f func(context.Context)) {
 // await waits until VI_1 has this priority and these faults.
 func (t *trackers) await(test *testing.T, priority int, faults ...string) {
 	test.Helper()
+
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) {
 		t.mu.Lock()
 		diff := cmp.Diff(vrrp.Tracked{Priority: priority, Faults: faults}, t.sent.Tracked["VI_1"])
 		t.mu.Unlock()
+
 		if diff == "" {
 			return
 		}
+
 		if time.Now().After(end) {
 			test.Errorf("(-want +got):\n%s", diff)
 			return
@@ -68,18 +71,21 @@ func (t *trackers) await(test *testing.T, priority int, faults ...string) {
 	}
 }
 
-// TestFollowProcess: a process is found by its name whatever its title, and without a weight its death is a fault, even while
-// it is a zombie.
+// TestFollowProcess: a process is found by its name whatever its title, and without a weight its
+// death is a fault, even while it is a zombie.
 func TestFollowProcess(t *testing.T) {
 	t.Parallel()
+
 	name := fmt.Sprintf("a) b%d", os.Getpid())
 	program := filepath.Join(t.TempDir(), name)
 	must.NoError(t, os.Symlink("/bin/cat", program))
+
 	cmd := &exec.Cmd{Path: program, Args: []string{"front: master process"}}
 	input, err := cmd.StdinPipe()
 	must.NoError(t, err)
 	must.NoError(t, cmd.Start())
 	defer func() { must.NoError(t, cmd.Wait()) }()
+
 	text := fmt.Sprintf("vrrp_track_process p {\nprocess %q\n}\nvrrp_track_process none {\nprocess %[1]q\nquorum_max 0\nweight 7\n}\n", name)
 	track := tracking(t, text+instanceWith("track_process {\np\nnone\n}"))
 	background(t, track.run)
@@ -91,15 +97,22 @@ func TestFollowProcess(t *testing.T) {
 // TestFollowFile: a file keeps its value while it is being rewritten or can't be read.
 func TestFollowFile(t *testing.T) {
 	t.Parallel()
+
 	path := filepath.Join(t.TempDir(), "value")
 	must.NoError(t, os.WriteFile(path, []byte("-5 for now\n"), 0o600))
+
 	track := tracking(t, "track_file f {\nfile "+path+"\n}\n"+instanceWith("track_file {\nf\n}"))
 	for _, text := range []string{"", "99999999999"} {
 		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		track.update(func() { track.readFiles("") })
 		track.await(t, 95)
 	}
-	track.update(func() { must.NoError(t, os.Truncate(path, 0)); track.readFiles(path) })
+
+	track.update(func() {
+		must.NoError(t, os.Truncate(path, 0))
+		track.readFiles(path)
+	})
+
 	track.await(t, 100)
 	background(t, track.run)
 	must.NoError(t, os.WriteFile(path, []byte("-254"), 0o600))
@@ -111,11 +124,13 @@ func TestFollowFile(t *testing.T) {
 // TestFollowScripts: the first failure counts in spite of fall, and a script that nothing tracks is not run.
 func TestFollowScripts(t *testing.T) {
 	t.Parallel()
+
 	track := tracking(t, "global_defs {\nscript_user root\n}\nvrrp_script s {\nscript /bin/false\nfall 1000\nweight -9\n}\n"+
 		"vrrp_script unused {\nscript /bin/false\n}\n"+instanceWith("track_script {\ns\n}"))
 	if track.scripts["unused"] != nil {
 		t.Error("a script that nothing tracks is scheduled")
 	}
+
 	background(t, track.run)
 	track.await(t, 91)
 }
@@ -123,15 +138,18 @@ func TestFollowScripts(t *testing.T) {
 // TestFollowLinks: the interface of a VIP loses its carrier, gets it back, and is deleted.
 func TestFollowLinks(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		track := tracking(t, instanceWith("virtual_ipaddress {\n198.51.100.100/24 dev eth1\n}"))
 		handle, err := netlink.NewHandle()
 		must.NoError(t, err)
 		defer handle.Close()
+
 		far := links.Device(t, "far-eth1")
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
 			defer cancel()
+
 			for _, step := range []struct {
 				do     func(netlink.Link) error
 				faults []string
@@ -146,6 +164,7 @@ func TestFollowLinks(t *testing.T) {
 				track.await(t, 100, step.faults...)
 			}
 		}()
+
 		track.followLinks(ctx)
 	}, links.Interface{Name: "eth0"}, links.Interface{Name: "eth1"})
 }
@@ -153,6 +172,7 @@ func TestFollowLinks(t *testing.T) {
 // TestFailedList: a list that the kernel has interrupted changes nothing.
 func TestFailedList(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		var host hostLinks
 		must.NoError(t, host.read(rtnl.Link|rtnl.Address))

@@ -15,17 +15,19 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// Foresee returns the state in which each virtual router would start on this host. It changes nothing, except that with run
-// it runs each tracked script, until ctx ends. The state of a BFD session comes from bfd, since only one program can
-// have its port.
+// Foresee returns the state in which each virtual router would start on this host. It changes
+// nothing, except that with run it runs each tracked script, until ctx ends. The state of a BFD
+// session comes from bfd, since only one program can have its port.
 func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session string) *status.NeighbourStatus) []status.RouterForecast {
 	if len(c.VRRP.Instances) == 0 {
 		return nil
 	}
+
 	t := newTrackers(nil, slog.New(slog.DiscardHandler))
 	t.config = c
 	t.tracks = c.VRRP.Tracks()
 	t.vips = map[netip.Addr]bool{}
+
 	own, _ := announce.OwnAddresses() // only FULLNAT needs them
 	instances, resources := routersOf(c, placeLocal(c, own))
 	for i := range resources {
@@ -33,17 +35,21 @@ func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session s
 			t.vips[vip.Prefix.Addr()] = true
 		}
 	}
+
 	t.read()
 	t.assumeStart(resources)
+
 	for _, b := range c.BFD {
 		t.sessions[b.Name] = trackState{unknown: true}
 		if s := bfd(b.Name); s != nil {
 			t.sessions[b.Name] = trackState{healthy: s.Reached, reason: "its session is " + s.State}
 		}
 	}
+
 	if run {
 		t.tryScripts(ctx)
 	}
+
 	inputs := t.inputs()
 	all := make([]status.RouterForecast, len(instances))
 	for i, faults := range vrrp.Faults(instances, inputs) {
@@ -51,14 +57,17 @@ func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session s
 		all[i] = t.forecast(in, faults, run)
 		all[i].Priority = inputs.Tracked[in.Name].Priority
 	}
+
 	return all
 }
 
-// assumeStart treats as done what a director does when it starts: it adds the static addresses and those of use_ipvlan, and
-// writes each init_file. A script with init_fail will go by its results, like any other.
+// assumeStart treats as done what a director does when it starts: it adds the static addresses and
+// those of use_ipvlan, and writes each init_file. A script with init_fail will go by its results,
+// like any other.
 func (t *trackers) assumeStart(held []announce.Resources) {
 	static := staticOf(&t.config.VRRP)
 	addIPVLANs(t.config.VRRP.Instances, held, &static, func(*announce.VMAC) error { return nil }, t.log)
+
 	for _, a := range static.Addresses {
 		if link := t.host.links[a.Device]; link != nil && t.host.addresses != nil {
 			for _, index := range []int{0, link.Index} {
@@ -66,12 +75,14 @@ func (t *trackers) assumeStart(held []announce.Resources) {
 			}
 		}
 	}
+
 	t.debounceLinks()
 	for _, f := range t.config.VRRP.Files {
 		if n, written := t.config.InitialNumber(f.Path); written {
 			t.files[f.Name] = fileState(f.Path, n)
 		}
 	}
+
 	for _, s := range t.scripts {
 		s.unknown = true
 	}
@@ -96,14 +107,17 @@ func (t *trackers) tryScripts(ctx context.Context) {
 						state.healthy = healthy
 						state.why = why
 					}
+
 					if healthy || ctx.Err() != nil || try >= min(s.Fall, mostTries) {
 						return
 					}
+
 					time.Sleep(tryPause)
 				}
 			})
 		}
 	}
+
 	running.Wait()
 }
 
@@ -118,20 +132,28 @@ func (t *trackers) forecast(in *config.Instance, faults []string, ran bool) (f s
 	for _, reason := range faults {
 		f.Faults = append(f.Faults, status.LineNote{At: in.At, Keyword: "vrrp_instance", Text: reason})
 	}
+
 	for _, list := range listsOf(t.tracks[in.Name]) {
 		for _, tracked := range list.of {
 			if i := slices.IndexFunc(faults, func(s string) bool { return strings.HasPrefix(s, list.kind+" "+tracked.Name+": ") }); i >= 0 {
 				f.Faults[i].At = tracked.At
 				f.Faults[i].Keyword = ""
 			}
+
 			if t.stateOf(list.kind, tracked.Name).unknown {
 				text := tracked.Name + " was not tried: " + untriedReasons[list.kind]
 				if ran && list.kind == "script" {
 					text = tracked.Name + " has not ended within the check's minute: it counts as passed, but a start may wait for it"
 				}
-				f.Untried = append(f.Untried, status.LineNote{At: tracked.At, Keyword: "track_" + list.kind, Text: text})
+
+				f.Untried = append(f.Untried, status.LineNote{
+					At:      tracked.At,
+					Keyword: "track_" + list.kind,
+					Text:    text,
+				})
 			}
 		}
 	}
+
 	return f
 }

@@ -19,16 +19,20 @@ import (
 
 func TestForesee(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "f"), []byte("1 new kernel\n"), 0o600))
+
 	const (
 		unicast = "unicast_src_ip 192.0.2.7;unicast_peer {;192.0.2.2;}"
 		script  = "vrrp_script s {;timeout 60;script "
 		file    = "track_file f {;weight 0;file FOLDER/"
 		bfd     = "bfd_instance %s {;neighbor_ip 192.0.2.2;};"
 	)
+
 	failsOnce := filepath.Join(t.TempDir(), "s")
 	must.NoError(t, os.WriteFile(failsOnce, []byte(`! mkdir "$0$1"`), 0o600))
+
 	secondTime := `"/bin/sh ` + failsOnce + " "
 	sessions := map[string]*status.NeighbourStatus{"up": {Reached: true}, "down": {State: "Down"}}
 	links.Within(t, func() {
@@ -64,19 +68,23 @@ func TestForesee(t *testing.T) {
 			for _, n := range append(f.Faults, f.Untried...) {
 				got += fmt.Sprintf("; %d: %s", n.At.Line, strings.TrimPrefix(n.Keyword+": "+n.Text, ": "))
 			}
+
 			got = strings.ReplaceAll(got, folder, "FOLDER")
 			if got != row.want {
 				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 			}
 		}
+
 		ended, end := context.WithCancel(t.Context())
 		end()
+
 		c, _ := configtest.Load(t, strings.ReplaceAll(script+"\"/bin/sleep 60\";};"+vrrpInstance("1", "track_script {;s;}"), ";", "\n"))
 		f := Foresee(ended, c, true, nil)[0]
 		if len(f.Faults) > 0 || len(f.Untried) != 1 || !strings.Contains(f.Untried[0].Text, "has not ended") {
 			t.Errorf("a script that outlasts the check: %+v", f)
 		}
 	}, links.Interface{Name: "eth0", Addresses: []string{"192.0.2.1/24"}})
+
 	if entries := must.Get(os.ReadDir(folder)); len(entries) != 1 {
 		t.Errorf("the forecast has written a file: %v", entries)
 	}
@@ -84,11 +92,13 @@ func TestForesee(t *testing.T) {
 
 func TestUnreadFiles(t *testing.T) {
 	t.Parallel()
+
 	text := "track_file f {;file /;};track_file g {;file /no/such;};" + vrrpInstance("1", "track_file {;f;g;}")
 	track := newTrackers(nil, slog.New(slog.DiscardHandler))
 	track.config, _ = configtest.Load(t, strings.ReplaceAll(text, ";", "\n"))
 	track.tracks = track.config.VRRP.Tracks()
 	track.setFiles()
+
 	want := []status.LeftOut{{Where: track.config.File, Reason: "track_file f: read /: is a directory"}}
 	if diff := cmp.Diff(want, track.unreadFiles()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -23,6 +23,7 @@ import (
 // runs in its own network namespace.
 func TestResources(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ name, text, want string }{
 		{
 			"one VMAC name on two networks", `
@@ -76,10 +77,12 @@ vrrp_instance VI_1 {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			file := filepath.Join(t.TempDir(), "k.conf")
 			must.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
 			conf, _, err := config.Load(file, config.Options{})
 			must.NoError(t, err)
+
 			links.Within(t, func() {
 				before := stateOf(t)
 				during := hold(t, conf)
@@ -112,8 +115,10 @@ func (h *inspectingHost) Announce(a announce.Address) error {
 // hold makes all virtual routers of a configuration MASTER, and returns the host's resulting state.
 func hold(t *testing.T, c *config.Config) (state []string) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	var resources []announce.Resources
 	all := 0
 	for i := range c.VRRP.Instances {
@@ -122,17 +127,20 @@ func hold(t *testing.T, c *config.Config) (state []string) {
 		resources = append(resources, h)
 		all += len(h.Addresses)
 	}
+
 	k := announce.NewManager(announce.Options{Log: func(text string) { t.Log(text) }, Kernel: &inspectingHost{announced: map[string]bool{}, look: func(announced int) {
 		if announced == all {
 			state = stateOf(t)
 			cancel()
 		}
 	}}})
+
 	k.Set(resources)
 	own := map[string]bool{}
 	for _, h := range resources {
 		own[h.Name] = true
 	}
+
 	k.SetOwned(own)
 	k.Run(ctx)
 	return state
@@ -141,14 +149,17 @@ func hold(t *testing.T, c *config.Config) (state []string) {
 // stateOf returns the addresses and the main table's routes, one per line.
 func stateOf(t *testing.T) (all []string) {
 	t.Helper()
+
 	all = links.Addresses(t)
 	routes, err := netlink.RouteList(nil, netlink.FAMILY_ALL)
 	must.NoError(t, err)
+
 	for _, r := range routes {
 		if r.Gw != nil {
 			all = append(all, fmt.Sprintf("%s via %s metric %d", r.Dst, r.Gw, r.Priority))
 		}
 	}
+
 	slices.Sort(all)
 	return all
 }

@@ -5,6 +5,7 @@ import "testing"
 // TestDeviceOfVIP: the interface that gets the last address of an instance on eth0 with the VMAC v0.
 func TestDeviceOfVIP(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ vip, excluded, want string }{
 		{"192.0.2.100", "192.0.2.101", "v0"},
 		{"192.0.2.100", "192.0.2.101 dev eth0", "v0"},
@@ -27,6 +28,7 @@ func TestDeviceOfVIP(t *testing.T) {
 // TestRouteThroughVMAC: a VIP on a VMAC gets a route to its network only if a virtual route needs it.
 func TestRouteThroughVMAC(t *testing.T) {
 	t.Parallel()
+
 	for device, want := range map[string]int{"v0": vmacMetric, "eth0": 0} {
 		conf := load(t, instanceWith("use_vmac v0\nvirtual_ipaddress {\n192.0.2.100/24\n}\nvirtual_routes {\ndefault via 192.0.2.9 dev "+device+"\n}"))
 		if got := resourcesOf(&conf.VRRP.Instances[0], conf).Addresses[0].Metric; got != want {

@@ -18,25 +18,34 @@ func hasVMACOn(h *announce.Resources, base string) bool {
 
 // ipvlanOf returns the interface of an instance with use_ipvlan.
 func ipvlanOf(in *config.Instance) announce.VMAC {
-	return announce.VMAC{Name: in.VMAC.On[in.Interface], Base: in.Interface, IPv6: in.Family == lvs.IPv6, IPVLAN: in.VMAC.Mode}
+	return announce.VMAC{
+		Name:   in.VMAC.On[in.Interface],
+		Base:   in.Interface,
+		IPv6:   in.Family == lvs.IPv6,
+		IPVLAN: in.VMAC.Mode,
+	}
 }
 
-// addIPVLANs implements use_ipvlan. It adds each interface and its address to static, because a BACKUP has them too. held has
-// the resources of each instance; as in keepalived, a VIP goes on the interface only if its dev says so. If try says that the
-// host can't have the interface, its addresses go on the parent, which has the same MAC address.
+// addIPVLANs implements use_ipvlan. It adds each interface and its address to static, because a
+// BACKUP has them too. held has the resources of each instance; as in keepalived, a VIP goes on the
+// interface only if its dev says so. If try says that the host can't have the interface, its
+// addresses go on the parent, which has the same MAC address.
 //
-// Adverts use the parent in any case. So the parent gets the address if unicast adverts are sent to it, or track_src_ip watches it.
+// Adverts use the parent in any case. So the parent gets the address if unicast adverts are sent to
+// it, or track_src_ip watches it.
 func addIPVLANs(instances []config.Instance, held []announce.Resources, static *announce.Resources, try func(*announce.VMAC) error, log *slog.Logger) {
 	for i := range instances {
 		in := &instances[i]
 		if !in.HasIPVLAN() {
 			continue
 		}
+
 		link := ipvlanOf(in)
 		err := errSharesParent
 		if !slices.ContainsFunc(held, func(h announce.Resources) bool { return hasVMACOn(&h, in.Interface) }) {
 			err = try(&link)
 		}
+
 		device := link.Name
 		metric := metricOn(link.Name, in.Routes)
 		if err == nil {
@@ -46,6 +55,7 @@ func addIPVLANs(instances []config.Instance, held []announce.Resources, static *
 			metric = 0
 			log.Warn("can't create the interface of use_ipvlan: its addresses go on "+device, "instance", in.Name, "error", err)
 		}
+
 		for n := range held[i].Addresses {
 			if a := &held[i].Addresses[n]; a.Device == link.Name {
 				a.Device = device
@@ -53,12 +63,19 @@ func addIPVLANs(instances []config.Instance, held []announce.Resources, static *
 				a.Extra = false
 			}
 		}
+
 		if len(in.Peers) > 0 || in.TrackSource {
 			device = in.Interface
 			metric = 0
 		}
+
 		if in.VMAC.Addr.IsValid() {
-			static.Addresses = append(static.Addresses, announce.Address{Prefix: in.VMAC.Addr, Device: device, Metric: metric, Static: true})
+			static.Addresses = append(static.Addresses, announce.Address{
+				Prefix: in.VMAC.Addr,
+				Device: device,
+				Metric: metric,
+				Static: true,
+			})
 		}
 	}
 }

@@ -13,11 +13,13 @@ import (
 
 func TestIPVLAN(t *testing.T) {
 	t.Parallel()
+
 	const (
 		head = "vrrp_instance V {\ninterface eth0\nvirtual_router_id 1\n"
 		vips = "\nvirtual_ipaddress {\n192.0.2.100\n192.0.2.101 dev v0\n}\n}\n"
 		vmac = "vrrp_instance W {\ninterface %s\nvirtual_router_id 2\nuse_vmac vrrp.1\nvirtual_ipaddress {\n203.0.113.1\n}\n}\n"
 	)
+
 	for _, c := range []struct {
 		name, text string
 		refusal    error
@@ -36,18 +38,23 @@ func TestIPVLAN(t *testing.T) {
 		for i := range conf.VRRP.Instances {
 			held = append(held, resourcesOf(&conf.VRRP.Instances[i], conf))
 		}
+
 		var static announce.Resources
 		addIPVLANs(conf.VRRP.Instances, held, &static, func(*announce.VMAC) error { return c.refusal }, slog.New(slog.DiscardHandler))
+
 		var got []string
 		for _, a := range held[0].Addresses {
 			got = append(got, a.Device+map[int]string{vmacMetric: " routed"}[a.Metric])
 		}
+
 		for _, v := range static.VMACs {
 			got = append(got, v.Name+" on "+v.Base+", "+v.IPVLAN)
 		}
+
 		for _, a := range static.Addresses {
 			got = append(got, a.Prefix.String()+" on "+a.Device)
 		}
+
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}

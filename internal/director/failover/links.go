@@ -22,8 +22,8 @@ type hostLinks struct {
 	addresses map[int][]netip.Addr // by interface index; 0 has those of all interfaces
 }
 
-// read reloads the host's list of interfaces, of addresses, or both, as selected by the argument. A list that can't be read
-// keeps its previous content.
+// read reloads the host's list of interfaces, of addresses, or both, as selected by the argument. A
+// list that can't be read keeps its previous content.
 func (h *hostLinks) read(kinds rtnl.Kind) error {
 	var errs [2]error
 	if kinds&rtnl.Link != 0 {
@@ -32,6 +32,7 @@ func (h *hostLinks) read(kinds rtnl.Kind) error {
 	if kinds&rtnl.Address != 0 {
 		errs[1] = h.setAddresses(rtnl.Addresses(nil, netlink.FAMILY_ALL))
 	}
+
 	return errors.Join(errs[:]...)
 }
 
@@ -39,6 +40,7 @@ func (h *hostLinks) setLinks(all []netlink.Link, err error) error {
 	if err != nil {
 		return err
 	}
+
 	h.links = make(map[string]*netlink.LinkAttrs, len(all))
 	for _, link := range all {
 		a := link.Attrs()
@@ -47,6 +49,7 @@ func (h *hostLinks) setLinks(all []netlink.Link, err error) error {
 			h.links[name] = a
 		}
 	}
+
 	return nil
 }
 
@@ -54,6 +57,7 @@ func (h *hostLinks) setAddresses(all []netlink.Addr, err error) error {
 	if err != nil {
 		return err
 	}
+
 	h.addresses = map[int][]netip.Addr{}
 	for _, a := range all {
 		addr, ok := netip.AddrFromSlice(a.IP)
@@ -62,6 +66,7 @@ func (h *hostLinks) setAddresses(all []netlink.Addr, err error) error {
 			h.addresses[0] = append(h.addresses[0], addr.Unmap())
 		}
 	}
+
 	return nil
 }
 
@@ -83,11 +88,14 @@ func (h *hostLinks) link(name string, vips map[netip.Addr]bool) vrrp.Link {
 	default:
 		l = vrrp.Link{Index: a.Index, Up: true}
 	}
+
 	for _, addr := range h.addresses[l.Index] {
 		if vips[addr] {
 			continue
 		}
+
 		l.All = append(l.All, addr)
+
 		switch {
 		case addr.Is4() && !l.IPv4.IsValid():
 			l.IPv4 = addr
@@ -95,6 +103,7 @@ func (h *hostLinks) link(name string, vips map[netip.Addr]bool) vrrp.Link {
 			l.IPv6 = addr
 		}
 	}
+
 	return l
 }
 
@@ -116,12 +125,14 @@ func (t *trackers) debounceLinks() (next time.Time) {
 	for i := range t.config.VRRP.Instances {
 		names[t.config.VRRP.Instances[i].Interface] = true
 	}
+
 	t.links = make(map[string]vrrp.Link, len(names))
 	for name := range names {
 		link, until := t.delays.debounce(name, t.host.link(name, t.vips), time.Now())
 		t.links[name] = link
 		next = loop.Earlier(next, until)
 	}
+
 	return next
 }
 
@@ -135,15 +146,18 @@ func (t *trackers) followLinks(ctx context.Context) {
 	vips := t.vips
 	none := len(t.tracks) == 0
 	t.mu.Unlock()
+
 	if none {
 		return
 	}
+
 	// VIPs are not part of a Link, and each renewal of a lease is reported.
 	w, err := rtnl.Watch(linksAndAddresses, func(c rtnl.Change) bool { return vips[c.Addr] })
 	if err != nil {
 		t.log.Warn("no notices from the kernel: interfaces are polled instead", "error", err)
 	}
 	defer w.Close()
+
 	for stale := linksAndAddresses; ; stale |= w.Take() {
 		var next time.Time
 		err := host.read(stale)
@@ -159,10 +173,12 @@ func (t *trackers) followLinks(ctx context.Context) {
 		} else {
 			next = loop.Earlier(next, time.Now().Add(linkRetryInterval))
 		}
+
 		var due <-chan time.Time
 		if !next.IsZero() {
 			due = time.After(time.Until(next))
 		}
+
 		select {
 		case <-ctx.Done():
 			return

@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
-// A localMover passes resources to the announcer, and moves a local address from lo to the interface that gets its network
-// later, as at boot. On lo, an address gets no NDP answers and no announcements.
+// A localMover passes resources to the announcer, and moves a local address from lo to the
+// interface that gets its network later, as at boot. On lo, an address gets no NDP answers and no
+// announcements.
 type localMover struct {
 	announcer *announce.Manager
 	reloaded  chan struct{}
@@ -49,6 +50,7 @@ func (m *localMover) set(c *config.Config, resources []announce.Resources) {
 func (m *localMover) run(ctx context.Context, warn func(msg string, args ...any)) {
 	var w *rtnl.Watcher
 	defer func() { w.Close() }()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -59,6 +61,7 @@ func (m *localMover) run(ctx context.Context, warn func(msg string, args ...any)
 		case <-w.Changed():
 			w.Take()
 		}
+
 		var err error
 		if w, err = m.follow(w); err != nil {
 			warn("FULLNAT's local addresses stay on lo: reload to try again", "error", err)
@@ -70,6 +73,7 @@ func (m *localMover) run(ctx context.Context, warn func(msg string, args ...any)
 func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	onLoopback := func(r announce.Resources) bool {
 		return slices.ContainsFunc(r.Addresses, func(a announce.Address) bool { return m.indexOnLoopback(a) >= 0 })
 	}
@@ -77,6 +81,7 @@ func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 		w.Close()
 		return nil, nil
 	}
+
 	if w == nil {
 		ours := map[netip.Addr]bool{} // each renewal of their leases is reported
 		for i := range m.resources {
@@ -84,15 +89,18 @@ func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 				ours[a.Prefix.Addr()] = true
 			}
 		}
+
 		var err error
 		if w, err = rtnl.Watch(rtnl.Address, func(c rtnl.Change) bool { return c.Deleted || ours[c.Addr] }); err != nil {
 			return nil, err
 		}
 	}
+
 	own, err := announce.OwnAddresses()
 	if err == nil {
 		m.move(networksOf(m.config, own))
 	}
+
 	return w, err
 }
 
@@ -115,8 +123,10 @@ func (m *localMover) move(networks []announce.OwnAddress) {
 				moved = moved || addresses[j].Device != loopback
 			}
 		}
+
 		resources[i].Addresses = addresses
 	}
+
 	if moved {
 		m.resources = resources
 		m.announce()

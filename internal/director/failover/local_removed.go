@@ -61,5 +61,6 @@ func (m *localMover) announce() {
 			resources[i].Addresses = m.staticAddresses()
 		}
 	}
+
 	m.announcer.Set(resources)
 }

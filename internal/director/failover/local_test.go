@@ -16,6 +16,7 @@ func TestPlaceLocal(t *testing.T) {
 	for prefix, device := range map[string]string{"192.0.2.1/24": "eth0", "192.0.2.129/25": "eth1", "2001:db8::1/64": "eth1"} {
 		own = append(own, announce.OwnAddress{Prefix: netip.MustParsePrefix(prefix), Device: device})
 	}
+
 	addr := netip.MustParseAddr
 	got := map[string][]string{}
 	for name, addresses := range placeLocal(&config.Config{Local: []config.LocalAddress{
@@ -29,10 +30,12 @@ func TestPlaceLocal(t *testing.T) {
 			got[name] = append(got[name], fmt.Sprintf("%s %s deprecated=%t", a.Prefix, a.Device, a.Expires))
 		}
 	}
+
 	want := map[string][]string{
 		"VI":       {"192.0.2.200/32 eth1 deprecated=false", "192.0.2.201/32 eth0 deprecated=false", "2001:db8::200/128 eth1 deprecated=true"},
 		staticName: {"198.51.100.1/32 lo deprecated=false"},
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -45,10 +48,12 @@ func TestPlaceLocalOnNetworksOfTheFile(t *testing.T) {
 	c.VRRP.Instances = make([]config.Instance, 1)
 	c.VRRP.Instances[0].Interface = "eth1"
 	c.VRRP.Instances[0].VIPs = []config.VIP{{Prefix: netip.MustParsePrefix("2001:db8::1/64")}}
+
 	var got []string
 	for _, a := range placeLocal(c, nil)[staticName] {
 		got = append(got, a.Device)
 	}
+
 	if diff := cmp.Diff([]string{"eth0", "eth1"}, got); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}
@@ -62,17 +67,20 @@ func TestLocalAddressLeavesLoopback(t *testing.T) {
 		m := newLocalMover(h.Manager)
 		m.set(c, []announce.Resources{{Name: staticName, Static: true, Addresses: placeLocal(c, nil)[staticName]}})
 		h.start()
+
 		w, err := m.follow(nil)
 		if err != nil || w == nil {
 			h.t.Fatalf("the watcher is %v: %v", w, err)
 		}
 		defer w.Close()
+
 		h.await("without its network", where, "lo")
 		h.sh("ip address add 198.51.100.1/24 dev eth1")
 		<-w.Changed()
 		if _, err := m.follow(w); err != nil {
 			h.t.Fatal(err)
 		}
+
 		h.await("with its network", where, "eth1")
 	})
 }

@@ -1,6 +1,6 @@
-// Package failover runs the configured virtual routers. It connects their state machines (package vrrp) to their trackers,
-// to their addresses (package announce), and to the data path, which balances a VIP's packets only while this host is
-// MASTER.
+// Package failover runs the configured virtual routers. It connects their state machines (package
+// vrrp) to their trackers, to their addresses (package announce), and to the data path, which
+// balances a VIP's packets only while this host is MASTER.
 package failover
 
 import (
@@ -45,8 +45,20 @@ type Manager struct {
 
 // New returns a Manager, which is a vital part of the director.
 func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, neighbours Neighbours) *Manager {
-	r := &Manager{host: host, path: path, sync: connSync, changes: make(chan vrrp.Change, 1024), leaving: map[netip.Addr]time.Time{}}
-	r.announcer = announce.NewManager(announce.Options{Kernel: &announce.Host{}, OnOwnership: r.updateDataPath, Log: func(text string) { host.Log.Error(text) }})
+	r := &Manager{
+		host:    host,
+		path:    path,
+		sync:    connSync,
+		changes: make(chan vrrp.Change, 1024),
+		leaving: map[netip.Addr]time.Time{},
+	}
+
+	r.announcer = announce.NewManager(announce.Options{
+		Kernel:      &announce.Host{},
+		OnOwnership: r.updateDataPath,
+		Log:         func(text string) { host.Log.Error(text) },
+	})
+
 	r.placer = newLocalMover(r.announcer)
 	r.runner = vrrp.NewRunner(vrrp.Options{
 		Open: func(at vrrp.SocketKey) (vrrp.Conn, error) {
@@ -56,6 +68,7 @@ func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, ne
 			case at.AH:
 				return vrrp.ListenAH(context.Background(), at)
 			}
+
 			return vrrp.Listen(context.Background(), at)
 		},
 		SetOwned: r.announcer.SetOwned,
@@ -82,10 +95,12 @@ func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, ne
 			host.Log.Warn(text)
 		},
 	})
+
 	r.mover = mover{r.runner}
 	r.trackers = newTrackers(r.runner, host.Log)
 	neighbours.Follow(r.trackers.queueBFDChange)
 	pools.AfterRepair(r.announcer.Refresh)
+
 	return r
 }
 
@@ -108,9 +123,11 @@ func (r *Manager) Run(ctx context.Context) error {
 	end()
 	announcer.Wait()
 	others.Wait()
+
 	for range len(r.changes) { // last, so that notify_stop scripts find the addresses gone
 		r.emit(<-r.changes)
 	}
+
 	return nil
 }
 
@@ -143,7 +160,8 @@ func (r *Manager) Set(c *config.Config) {
 	addIPVLANs(c.VRRP.Instances, resources, &static, announce.TryIPVLAN, r.host.Log)
 	resources = append(resources, static)
 	r.trackers.set(c, vips, func(in vrrp.Inputs) {
-		// A MASTER that this reload restarts or puts into FAULT must not get the new file's VIPs, not even for a moment.
+		// A MASTER that this reload restarts or puts into FAULT must not get the new file's VIPs,
+		// not even for a moment.
 		r.announcer.Batch(func() {
 			r.placer.set(c, resources)
 			r.announcer.SetOwned(map[string]bool{staticName: true})
@@ -155,20 +173,24 @@ func (r *Manager) Set(c *config.Config) {
 	}
 }
 
-// renewLeases extends a MASTER's leases on its VIPs, in the kernel and in the data path. It is called after each advert.
+// renewLeases extends a MASTER's leases on its VIPs, in the kernel and in the data path. It is
+// called after each advert.
 func (r *Manager) renewLeases(name string, lasts time.Duration) {
 	r.announcer.AdvertSent(name)
 	if r.path.Renew == nil {
 		return
 	}
+
 	r.mu.Lock()
 	vips := r.vipsByName[name]
 	failed := r.renewFailed
 	r.mu.Unlock()
+
 	err := r.path.Renew(vips, lasts)
 	if err != nil && !failed {
 		r.host.Log.Warn("can't renew this director's lease in the data path: if the director dies, the data path goes on answering ARP for its VIPs", "error", err)
 	}
+
 	r.mu.Lock()
 	r.renewFailed = err != nil
 	r.mu.Unlock()

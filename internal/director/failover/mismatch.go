@@ -11,12 +11,13 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// updateAlarms raises an alarm for each virtual router whose VIPs have the wrong state in the data path and could not be
-// corrected. It clears the alarms that no longer apply.
+// updateAlarms raises an alarm for each virtual router whose VIPs have the wrong state in the data
+// path and could not be corrected. It clears the alarms that no longer apply.
 func (r *Manager) updateAlarms(vips []VIP, mismatched []netip.Addr, err error) {
 	r.mu.Lock()
 	instances := r.instances
 	r.mu.Unlock()
+
 	now := time.Now()
 	alarms := map[string]vrrp.Alarm{}
 	for i := range instances {
@@ -24,6 +25,7 @@ func (r *Manager) updateAlarms(vips []VIP, mismatched []netip.Addr, err error) {
 			alarms[instances[i].Name] = vrrp.Alarm{Problem: vrrp.DataPath, Since: now, What: text, Advice: err.Error()}
 		}
 	}
+
 	before := r.vipState.setAlarms(alarms)
 	for i := range instances {
 		in := &instances[i]
@@ -35,6 +37,7 @@ func (r *Manager) updateAlarms(vips []VIP, mismatched []netip.Addr, err error) {
 		if had {
 			a, a.Over = was, true
 		}
+
 		r.queueChange(vrrp.Change{At: now, Name: in.Name, Priority: in.Priority, Why: a.Advice, Alarm: &a})
 	}
 }
@@ -43,12 +46,14 @@ func (r *Manager) updateAlarms(vips []VIP, mismatched []netip.Addr, err error) {
 func (b *vipState) setAlarms(alarms map[string]vrrp.Alarm) (before map[string]vrrp.Alarm) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for name, a := range alarms {
 		if was, had := b.alarms[name]; had {
 			a.Since = was.Since
 			alarms[name] = a
 		}
 	}
+
 	before = b.alarms
 	b.alarms = maps.Clone(alarms)
 	return before
@@ -58,16 +63,18 @@ func (b *vipState) setAlarms(alarms map[string]vrrp.Alarm) (before map[string]vr
 func (b *vipState) withAlarms(all []vrrp.Status) []vrrp.Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for i := range all {
 		if a, is := b.alarms[all[i].Name]; is {
 			all[i].Alarms = append(all[i].Alarms, a)
 		}
 	}
+
 	return all
 }
 
-// describeMismatch returns a sentence on which of a virtual router's VIPs have the wrong state in the data path, or "" if
-// none has.
+// describeMismatch returns a sentence on which of a virtual router's VIPs have the wrong state in
+// the data path, or "" if none has.
 func describeMismatch(in *config.Instance, vips []VIP, mismatched []netip.Addr) string {
 	var here, away []netip.Addr
 	for _, v := range vips {
@@ -80,12 +87,14 @@ func describeMismatch(in *config.Instance, vips []VIP, mismatched []netip.Addr) 
 			here = append(here, v.Addr)
 		}
 	}
+
 	switch {
 	case len(here) > 0:
 		return "this host is MASTER, but its data path has a wrong state for " + joinAddrs(here)
 	case len(away) > 0:
 		return "this host is not MASTER, but its data path has a wrong state for " + joinAddrs(away)
 	}
+
 	return ""
 }
 

@@ -25,12 +25,14 @@ func listProcesses(withArguments bool) ([]process, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []process
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
 		if err != nil {
 			continue
 		}
+
 		p, err := readProcess(pid, withArguments)
 		switch {
 		case err == nil:
@@ -40,6 +42,7 @@ func listProcesses(withArguments bool) ([]process, error) {
 			return nil, err
 		}
 	}
+
 	return all, nil
 }
 
@@ -50,11 +53,13 @@ func readProcess(pid int, withArguments bool) (process, error) {
 	if err != nil {
 		return process{}, err
 	}
+
 	_, rest, _ := strings.Cut(string(text), "(") // "PID (NAME) STATE ...", where NAME may have brackets too
 	end := strings.LastIndex(rest, ") ")
 	if end < 0 || strings.HasPrefix(rest[end:], ") Z") || strings.HasPrefix(rest[end:], ") X") {
 		return process{}, unix.ESRCH
 	}
+
 	p := process{pid: pid, name: rest[:end]}
 	if withArguments {
 		text, err = os.ReadFile(folder + "/cmdline")
@@ -62,6 +67,7 @@ func readProcess(pid int, withArguments bool) (process, error) {
 			p.args = strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
 		}
 	}
+
 	return p, err
 }
 
@@ -75,6 +81,7 @@ const (
 func awaitExit(ctx context.Context, pids []int, deadline time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
+
 	for _, pid := range pids[:min(len(pids), maxAwaited)] {
 		fd, err := unix.PidfdOpen(pid, 0)
 		if errors.Is(err, unix.ESRCH) {
@@ -83,15 +90,18 @@ func awaitExit(ctx context.Context, pids []int, deadline time.Time) {
 		if err != nil {
 			continue // the deadline remains
 		}
+
 		_ = unix.SetNonblock(fd, true) // PIDFD_NONBLOCK needs Linux 5.10
 		file := os.NewFile(uintptr(fd), "pidfd")
 		defer file.Close()
+
 		go func() {
 			if conn, err := file.SyscallConn(); err == nil && conn.Read(hasExited) == nil {
 				cancel()
 			}
 		}()
 	}
+
 	time.Sleep(minScanPause)
 	<-ctx.Done()
 }

@@ -13,15 +13,32 @@ import (
 func routesOf(routes []config.Route, rules []config.Rule) (all []announce.Route) {
 	for i := range routes {
 		r := &routes[i]
-		all = append(all, announce.Route{IPv6: r.To.Addr().Is6(), Args: r.Args, Verb: cmp.Or(r.Verb, "prepend"), Protocol: r.Protocol, NoTrack: r.NoTrack})
+		all = append(all, announce.Route{
+			IPv6:     r.To.Addr().Is6(),
+			Args:     r.Args,
+			Verb:     cmp.Or(r.Verb, "prepend"),
+			Protocol: r.Protocol,
+			NoTrack:  r.NoTrack,
+		})
 	}
+
 	for i := range rules {
 		r := &rules[i]
-		rule := announce.Route{Rule: true, IPv6: r.IPv6, Args: r.Args, Verb: "add", Protocol: r.Protocol, NoTrack: r.NoTrack}
+		rule := announce.Route{
+			Rule:     true,
+			IPv6:     r.IPv6,
+			Args:     r.Args,
+			Verb:     "add",
+			Protocol: r.Protocol,
+			NoTrack:  r.NoTrack,
+		}
+
 		if r.Assigned {
 			rule.Priority = strconv.Itoa(r.Preference)
 		}
+
 		all = append(all, rule)
 	}
+
 	return all
 }

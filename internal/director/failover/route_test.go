@@ -10,7 +10,8 @@ const (
 	secondVIP = "192.0.2.102/32 on eth0"
 )
 
-// TestHostKeepsItsRoutes: routes and rules of the host's own stay, also those that differ from ours only in the protocol.
+// TestHostKeepsItsRoutes: routes and rules of the host's own stay, also those that differ from ours
+// only in the protocol.
 func TestHostKeepsItsRoutes(t *testing.T) {
 	withHost(t, func(h *testHost) {
 		h.sh("ip route add default via 192.0.2.11; ip route add 198.51.100.0/24 via 192.0.2.11; ip rule add priority 7 table 7; ip route add default via 2001:db8::11")
@@ -96,12 +97,14 @@ func TestRestoredResources(t *testing.T) {
 	})
 }
 
-// TestResourceProblems: what the kernel or ip refuses is a problem until it works or leaves the file, and the rest is installed.
+// TestResourceProblems: what the kernel or ip refuses is a problem until it works or leaves the
+// file, and the rest is installed.
 func TestResourceProblems(t *testing.T) {
 	withHost(t, func(h *testHost) {
 		const good = "virtual_ipaddress_excluded {;192.0.2.200 dev eth9;};virtual_routes {;198.51.100.1 dev eth9;198.51.100.3 dev eth0;198.51.100.4 dev eth8 no_track;"
 		route := "198.51.100.3 dev eth0 proto 68 scope 253"
 		missing := []string{"VI_1: add 192.0.2.200/32 to eth9: there is no such interface", `VI_1: add route 198.51.100.1 dev eth9: Cannot find device "eth9"`}
+
 		h.load(vrrpInstance("1", good+"}"), "VI_1")
 		h.start()
 		h.awaitProblems("without eth9", missing...)

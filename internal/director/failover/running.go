@@ -22,13 +22,20 @@ func (t *trackers) running() *config.RunningVRRP {
 		}
 		return all
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	scripts := map[string]trackState{}
 	for name, s := range t.scripts {
 		scripts[name] = trackState{healthy: s.healthy, unknown: s.unknown}
 	}
+
 	return &config.RunningVRRP{
-		Routers: map[string]*vrrp.Status{}, Scripts: convert(scripts), Files: convert(t.files), Processes: convert(t.processes), BFD: convert(t.sessions),
+		Routers:   map[string]*vrrp.Status{},
+		Scripts:   convert(scripts),
+		Files:     convert(t.files),
+		Processes: convert(t.processes),
+		BFD:       convert(t.sessions),
 	}
 }

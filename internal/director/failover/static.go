@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
 
-// staticName names the resources that this host always holds: static_ipaddress, static_routes and static_rules. If someone
-// removes them, they are restored.
+// staticName names the resources that this host always holds: static_ipaddress, static_routes and
+// static_rules. If someone removes them, they are restored.
 const staticName = "static configuration"
 
 func staticOf(v *config.VRRP) announce.Resources {
@@ -20,11 +20,12 @@ func staticOf(v *config.VRRP) announce.Resources {
 		a.Static = true
 		h.Addresses = append(h.Addresses, a)
 	}
+
 	return h
 }
 
-// setupErrors converts the failures of package announce to change the host's network, such as adding an address or a route,
-// into entries of the status snapshot.
+// setupErrors converts the failures of package announce to change the host's network, such as
+// adding an address or a route, into entries of the status snapshot.
 func setupErrors(problems []announce.Problem) (all []status.SetupError) {
 	for _, p := range problems {
 		if p.Owner == staticName {
@@ -32,12 +33,22 @@ func setupErrors(problems []announce.Problem) (all []status.SetupError) {
 		}
 		all = append(all, status.SetupError{Instance: p.Owner, Since: p.Since, Error: p.Error})
 	}
+
 	return all
 }
 
 // addressOf converts a configured VIP to the address to add to the kernel.
 func addressOf(v *config.VIP) announce.Address {
-	a := announce.Address{Prefix: v.Prefix, Device: v.Device, Label: v.Label, Broadcast: v.BroadcastAddr(), Peer: v.Peer, Scope: v.Scope, NoTrack: v.NoTrack}
+	a := announce.Address{
+		Prefix:    v.Prefix,
+		Device:    v.Device,
+		Label:     v.Label,
+		Broadcast: v.BroadcastAddr(),
+		Peer:      v.Peer,
+		Scope:     v.Scope,
+		NoTrack:   v.NoTrack,
+	}
+
 	for _, f := range []struct {
 		set  bool
 		flag int
@@ -46,10 +57,12 @@ func addressOf(v *config.VIP) announce.Address {
 			a.Flags |= f.flag
 		}
 	}
+
 	if v.Preferred != nil && *v.Preferred >= 0 {
 		a.Expires = true
 		a.Preferred = *v.Preferred
 	}
+
 	return a
 }
 
@@ -61,5 +74,6 @@ func rateLimitsOf(v *config.VRRP) []announce.RateLimit {
 			all = append(all, announce.RateLimit{ARP: g.GARP, NA: g.GNA, Interfaces: g.Interfaces})
 		}
 	}
+
 	return all
 }

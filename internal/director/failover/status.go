@@ -15,8 +15,10 @@ func (r *Manager) Status() any {
 		all = append(all, routerStatus(&s))
 		all[len(all)-1].FailingScripts = r.trackers.failingScripts(s.Name)
 	}
+
 	failed := setupErrors(r.announcer.Problems())
 	unread := r.trackers.unreadFiles()
+
 	return status.Section(func(s *status.Snapshot) {
 		s.VRRP = all
 		s.SetupErrors = failed
@@ -27,27 +29,57 @@ func (r *Manager) Status() any {
 
 func routerStatus(r *vrrp.Status) status.RouterStatus {
 	s := status.RouterStatus{
-		Name: r.Name, Interface: r.Interface, VRID: r.VRID, Version: r.Settings.Version, State: r.State.String(), Since: r.Since,
-		Base: r.Settings.Priority, Priority: r.Priority, Advert: r.Settings.Interval.Seconds(), Addresses: r.Addresses, SyncGroup: r.SyncGroup, Faults: r.Faults,
+		Name:      r.Name,
+		Interface: r.Interface,
+		VRID:      r.VRID,
+		Version:   r.Settings.Version,
+		State:     r.State.String(),
+		Since:     r.Since,
+		Base:      r.Settings.Priority,
+		Priority:  r.Priority,
+		Advert:    r.Settings.Interval.Seconds(),
+		Addresses: r.Addresses,
+		SyncGroup: r.SyncGroup,
+		Faults:    r.Faults,
 		Counters: map[string]uint64{
-			"received": r.Stats.Received, "sent": r.Stats.Sent, "became_master": r.Stats.BecameMaster, "released_master": r.Stats.ReleasedMaster,
-			"priority_zero_received": r.Stats.ZeroReceived, "priority_zero_sent": r.Stats.ZeroSent,
+			"received":               r.Stats.Received,
+			"sent":                   r.Stats.Sent,
+			"became_master":          r.Stats.BecameMaster,
+			"released_master":        r.Stats.ReleasedMaster,
+			"priority_zero_received": r.Stats.ZeroReceived,
+			"priority_zero_sent":     r.Stats.ZeroSent,
 		},
 	}
+
 	if r.Source.IsValid() {
 		s.Source = r.Source.String()
 	}
+
 	for kind, n := range r.Stats.Faults {
 		s.Counters["wrong_"+strings.ReplaceAll(string(kind), " ", "_")] = n
 	}
+
 	for _, a := range r.Alarms {
-		s.Alarms = append(s.Alarms, status.AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice, Mismatch: a.Mismatch})
+		s.Alarms = append(s.Alarms, status.AlarmStatus{
+			Problem:  a.Problem,
+			Since:    a.Since,
+			What:     a.What,
+			Advice:   a.Advice,
+			Mismatch: a.Mismatch,
+		})
 	}
+
 	if r.Handover.Active {
 		s.Handover = &status.StandStatus{Until: r.Handover.Until}
 	}
+
 	if r.LastAdvert.Addr.IsValid() {
-		s.LastAdvert = &status.RivalStatus{From: r.LastAdvert.Addr, Priority: r.LastAdvert.Priority, At: r.LastAdvert.At}
+		s.LastAdvert = &status.RivalStatus{
+			From:     r.LastAdvert.Addr,
+			Priority: r.LastAdvert.Priority,
+			At:       r.LastAdvert.At,
+		}
 	}
+
 	return s
 }

@@ -30,6 +30,7 @@ type testHost struct {
 func withHost(t *testing.T, f func(h *testHost)) {
 	t.Helper()
 	t.Parallel()
+
 	links.Within(t, func() {
 		h := &testHost{t: t, stop: func() {}}
 		h.Manager = announce.NewManager(announce.Options{Kernel: &announce.Host{}, Log: func(text string) { t.Log(text) }})
@@ -41,10 +42,12 @@ func withHost(t *testing.T, f func(h *testHost)) {
 // load applies a file, in which ";" stands for a line break, and makes this host MASTER of the named instances alone.
 func (h *testHost) load(text string, master ...string) {
 	h.t.Helper()
+
 	file := filepath.Join(h.t.TempDir(), "k.conf")
 	must.NoError(h.t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 	c, _, err := config.Load(file, config.Options{})
 	must.NoError(h.t, err)
+
 	all := []announce.Resources{staticOf(&c.VRRP)}
 	own := map[string]bool{}
 	for i := range c.VRRP.Instances {
@@ -53,6 +56,7 @@ func (h *testHost) load(text string, master ...string) {
 		all = append(all, r)
 		own[r.Name] = slices.Contains(master, r.Name)
 	}
+
 	h.Set(all)
 	h.SetOwned(own)
 }
@@ -61,6 +65,7 @@ func (h *testHost) load(text string, master ...string) {
 func (h *testHost) start() {
 	ns, err := netns.Get()
 	must.NoError(h.t, err)
+
 	ctx, cancel := context.WithCancel(h.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -69,7 +74,11 @@ func (h *testHost) start() {
 			h.t.Error(err)
 		}
 	})
-	h.stop = func() { cancel(); running.Wait() }
+
+	h.stop = func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (h *testHost) sh(script string) string {
@@ -88,6 +97,7 @@ const hostState = `{ ip -o address | awk '{print $4, "on", $2}'; ip -N -o route 
 // await waits until a script prints the wanted lines, in any order.
 func (h *testHost) await(when, script string, want ...string) {
 	h.t.Helper()
+
 	slices.Sort(want)
 	h.poll(when, func() string {
 		var got []string
@@ -101,6 +111,7 @@ func (h *testHost) await(when, script string, want ...string) {
 
 func (h *testHost) awaitProblems(when string, want ...string) {
 	h.t.Helper()
+
 	h.poll(when, func() string {
 		var got []string
 		for _, p := range h.Problems() {
@@ -112,6 +123,7 @@ func (h *testHost) awaitProblems(when string, want ...string) {
 
 func (h *testHost) poll(when string, diff func() string) {
 	h.t.Helper()
+
 	for end := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		d := diff()
 		if d == "" {

@@ -49,9 +49,15 @@ type trackers struct {
 
 func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
 	return &trackers{
-		runner: runner, log: log, reloaded: make(chan struct{}, 1), bfdChanges: make(chan bfdChange, 1024),
-		stop: func() {}, config: &config.Config{}, sessions: map[string]trackState{}, failures: map[string]string{},
-		hadSource: map[netip.Addr]bool{},
+		runner:     runner,
+		log:        log,
+		reloaded:   make(chan struct{}, 1),
+		bfdChanges: make(chan bfdChange, 1024),
+		stop:       func() {},
+		config:     &config.Config{},
+		sessions:   map[string]trackState{},
+		failures:   map[string]string{},
+		hadSource:  map[netip.Addr]bool{},
 	}
 }
 
@@ -60,6 +66,7 @@ func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
 func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vrrp.Inputs)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.stop()
 	t.config = c
 	t.tracks = c.VRRP.Tracks()
@@ -67,6 +74,7 @@ func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vr
 	t.read()
 	t.sent = t.inputs()
 	apply(t.sent)
+
 	select {
 	case t.reloaded <- struct{}{}:
 	default:
@@ -81,14 +89,20 @@ func (t *trackers) read() {
 	t.setProcesses()
 }
 
-// update calls the function change with t.mu held. It then sends the interface states and tracker results that have changed
-// to the vrrp.Runner, which runs the virtual routers.
+// update calls the function change with t.mu held. It then sends the interface states and tracker
+// results that have changed to the vrrp.Runner, which runs the virtual routers.
 func (t *trackers) update(change func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	change()
+
 	now := t.inputs()
-	news := vrrp.Inputs{Links: changedSince(t.sent.Links, now.Links), Tracked: changedSince(t.sent.Tracked, now.Tracked)}
+	news := vrrp.Inputs{
+		Links:   changedSince(t.sent.Links, now.Links),
+		Tracked: changedSince(t.sent.Tracked, now.Tracked),
+	}
+
 	t.sent = now
 	if len(news.Links)+len(news.Tracked) > 0 {
 		t.runner.Update(news)
@@ -111,17 +125,21 @@ func changedSince[V any](before, now map[string]V) map[string]V {
 			changed[name] = value
 		}
 	}
+
 	return changed
 }
 
 // pollInterval is how often tracked files and processes are checked, besides when the kernel reports a change.
 const pollInterval = time.Second
 
-// run follows everything that is tracked, until ctx ends. Each new configuration restarts the goroutines that depend on it.
+// run follows everything that is tracked, until ctx ends. Each new configuration restarts the
+// goroutines that depend on it.
 func (t *trackers) run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
+
 	running.Go(func() { t.followBFD(ctx) })
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -135,6 +153,7 @@ func (t *trackers) run(ctx context.Context) {
 func (t *trackers) follow(ctx context.Context, running *sync.WaitGroup) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.stop()
 	ctx, t.stop = context.WithCancel(ctx)
 	t.runScripts(ctx, running)
@@ -152,11 +171,13 @@ func (t *trackers) used(list func(*config.Track) []config.Tracked) map[string]bo
 			names[tracked.Name] = true
 		}
 	}
+
 	return names
 }
 
-// failed reports whether reading a tracked object has failed, that is, whether err is not nil. It logs the error with the
-// object's name (what), unless the previous read of that object had the same error.
+// failed reports whether reading a tracked object has failed, that is, whether err is not nil. It
+// logs the error with the object's name (what), unless the previous read of that object had the
+// same error.
 func (t *trackers) failed(what string, err error) bool {
 	if err == nil {
 		delete(t.failures, what)
@@ -166,5 +187,6 @@ func (t *trackers) failed(what string, err error) bool {
 		t.failures[what] = err.Error()
 		t.log.Warn("can't read "+what+": virtual routers go by the last known state", "error", err)
 	}
+
 	return true
 }

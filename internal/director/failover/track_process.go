@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/loop"
 )
 
-// setProcesses applies a configuration's track_process blocks. It keeps the states of those that are still in use, and then
-// counts the running processes that match each block.
+// setProcesses applies a configuration's track_process blocks. It keeps the states of those that
+// are still in use, and then counts the running processes that match each block.
 func (t *trackers) setProcesses() {
 	before := t.processes
 	t.processes = map[string]trackState{}
@@ -22,6 +22,7 @@ func (t *trackers) setProcesses() {
 		s.unknown = s.unknown || !known
 		t.processes[name] = s
 	}
+
 	if len(t.processes) > 0 {
 		all, err := listProcesses(t.needsArguments())
 		t.countProcesses(all, err)
@@ -39,9 +40,11 @@ func (t *trackers) followProcesses(ctx context.Context) {
 	none := len(t.processes) == 0
 	withArguments := t.needsArguments()
 	t.mu.Unlock()
+
 	if none {
 		return
 	}
+
 	for ctx.Err() == nil {
 		var needed []int
 		next := time.Now().Add(pollInterval)
@@ -50,6 +53,7 @@ func (t *trackers) followProcesses(ctx context.Context) {
 			if ctx.Err() != nil {
 				return // the list may not suit the new configuration
 			}
+
 			needed = t.countProcesses(all, err)
 			for _, s := range t.processes {
 				if err == nil {
@@ -57,40 +61,47 @@ func (t *trackers) followProcesses(ctx context.Context) {
 				}
 			}
 		})
+
 		awaitExit(ctx, needed, next)
 	}
 }
 
-// countProcesses updates the tracked processes' states from the result of listProcesses. It returns the PIDs to watch for an
-// exit: for each tracker, at most as many as its quorum requires. While those all run, no quorum can be lost.
+// countProcesses updates the tracked processes' states from the result of listProcesses. It returns
+// the PIDs to watch for an exit: for each tracker, at most as many as its quorum requires. While
+// those all run, no quorum can be lost.
 func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 	if t.failed("the processes", err) {
 		return nil
 	}
+
 	for i := range t.config.VRRP.Processes {
 		p := &t.config.VRRP.Processes[i]
 		if _, used := t.processes[p.Name]; !used {
 			continue
 		}
+
 		n := 0
 		for _, running := range all {
 			if !matches(p, running) {
 				continue
 			}
+
 			n++
 			if n <= p.Quorum {
 				needed = append(needed, running.pid)
 			}
 		}
+
 		healthy := n >= p.Quorum && (p.QuorumMax < 0 || n <= p.QuorumMax)
 		t.updateProcess(p, trackState{healthy: healthy, number: n, reason: fmt.Sprintf("%d of %s run", n, p.Command[0])}, time.Now())
 	}
+
 	return needed
 }
 
-// updateProcess records the state of a tracked process. A change takes effect once it has lasted for fork_delay if the
-// number of processes rose, and for terminate_delay if it fell. If only a reload has changed the quorum, there is no delay, as
-// in keepalived.
+// updateProcess records the state of a tracked process. A change takes effect once it has lasted
+// for fork_delay if the number of processes rose, and for terminate_delay if it fell. If only a
+// reload has changed the quorum, there is no delay, as in keepalived.
 func (t *trackers) updateProcess(p *config.TrackProcess, s trackState, now time.Time) {
 	was, known := t.processes[p.Name]
 	if known && !was.unknown && was.healthy != s.healthy && was.number != s.number {
@@ -105,17 +116,22 @@ func (t *trackers) updateProcess(p *config.TrackProcess, s trackState, now time.
 			s = was
 		}
 	}
+
 	t.processes[p.Name] = s
 }
 
 // maxProcessName is the length at which the kernel cuts a process's name.
 const maxProcessName = 15
 
-// byName reports whether a tracked process is matched by its kernel name (comm), which stays the same when a process such as
-// nginx rewrites its command line. A configured name that is a path, or longer than maxProcessName, can't be a kernel name.
-// keepalived never finds such a process; we match it by its command line.
+// byName reports whether a tracked process is matched by its kernel name (comm), which stays the
+// same when a process such as nginx rewrites its command line. A configured name that is a path, or
+// longer than maxProcessName, can't be a kernel name. keepalived never finds such a process; we
+// match it by its command line.
 func byName(p *config.TrackProcess) bool {
-	return !p.FullCommand && p.Match == "any" && len(p.Command[0]) <= maxProcessName && !strings.Contains(p.Command[0], "/")
+	return !p.FullCommand &&
+		p.Match == "any" &&
+		len(p.Command[0]) <= maxProcessName &&
+		!strings.Contains(p.Command[0], "/")
 }
 
 // matches reports whether the running process is one that p tracks.
@@ -124,9 +140,11 @@ func matches(p *config.TrackProcess, running process) bool {
 	if byName(p) {
 		return running.name == program
 	}
-	if len(running.args) == 0 || running.args[0] != program && (p.FullCommand || filepath.Base(running.args[0]) != program) {
+	if len(running.args) == 0 ||
+		running.args[0] != program && (p.FullCommand || filepath.Base(running.args[0]) != program) {
 		return false
 	}
+
 	want, have := p.Command[1:], running.args[1:]
 	switch last := len(want) - 1; {
 	case p.Match == "exact":
@@ -138,5 +156,6 @@ func matches(p *config.TrackProcess, running process) bool {
 	case p.Match == "initial":
 		return slices.Equal(want[:last], have[:last]) && strings.HasPrefix(have[last], want[last])
 	}
+
 	return slices.Equal(want, have[:len(want)])
 }

@@ -20,15 +20,19 @@ type scriptState struct {
 	why     string
 }
 
-// setScripts keeps the states of the scripts that are still tracked, and adds the new ones. init_fail applies only when the
-// director starts: a reload that adds a script must not cost a MASTER its VIPs.
+// setScripts keeps the states of the scripts that are still tracked, and adds the new ones.
+// init_fail applies only when the director starts: a reload that adds a script must not cost a
+// MASTER its VIPs.
 func (t *trackers) setScripts() {
 	before := t.scripts
 	t.scripts = map[string]*scriptState{}
 	used := t.used(func(track *config.Track) []config.Tracked { return track.Scripts })
 	for _, s := range t.config.VRRP.Scripts {
 		if used[s.Name] {
-			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{unknown: !s.InitFail || before != nil, why: "it has not run yet"})
+			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{
+				unknown: !s.InitFail || before != nil,
+				why:     "it has not run yet",
+			})
 		}
 	}
 }
@@ -46,10 +50,12 @@ func (t *trackers) runScripts(ctx context.Context, running *sync.WaitGroup) {
 func (t *trackers) runScript(ctx context.Context, s *config.TrackScript, state *scriptState, g *config.Global) {
 	ticker := time.NewTicker(s.Interval)
 	defer ticker.Stop()
+
 	for {
 		t.countRun(state, 1)
 		t.runScriptOnce(ctx, s, g)
 		t.countRun(state, -1)
+
 		select {
 		case <-ctx.Done():
 			return
@@ -68,14 +74,17 @@ func (t *trackers) runScriptOnce(ctx context.Context, s *config.TrackScript, g *
 	if s.Script == nil || ctx.Err() != nil {
 		return
 	}
+
 	healthy, why := tryScript(ctx, s, g)
 	if ctx.Err() != nil {
 		return // we killed it, so the result means nothing
 	}
+
 	t.mu.Lock()
 	state := t.scripts[s.Name]
 	changed := state != nil && state.record(healthy, why, s.Rise, s.Fall)
 	t.mu.Unlock()
+
 	if changed {
 		if healthy {
 			t.log.Info("VRRP_Script(" + s.Name + ") succeeded")
@@ -93,18 +102,21 @@ func tryScript(ctx context.Context, s *config.TrackScript, g *config.Global) (he
 		c.User = g.ScriptUser
 		c.Group = g.ScriptGroup
 	}
+
 	if c.Timeout == 0 {
 		c.Timeout = s.Interval
 	}
+
 	exit, err := script.Run(ctx, c)
 	if err != nil {
 		return false, err.Error()
 	}
+
 	return exit.Status == 0 && exit.Signal == "" && !exit.TimedOut, exit.String()
 }
 
-// record counts a script's result, and reports whether its health has changed. That takes rise successes or fall failures
-// in a row, except that the first result always counts.
+// record counts a script's result, and reports whether its health has changed. That takes rise
+// successes or fall failures in a row, except that the first result always counts.
 func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed bool) {
 	if s.unknown {
 		s.unknown = false
@@ -112,21 +124,26 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 		s.why = why
 		return true
 	}
+
 	if healthy == s.healthy {
 		s.count = 0
 		return false
 	}
+
 	needed := fall
 	if healthy {
 		needed = rise
 	}
+
 	s.count++
 	if s.count < needed {
 		return false
 	}
+
 	s.healthy = healthy
 	s.count = 0
 	s.why = why
+
 	return true
 }
 
@@ -134,14 +151,17 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 func (t *trackers) failingScripts(instance string) (failing []status.FailingScript) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.tracks[instance] == nil {
 		return nil
 	}
+
 	for _, tracked := range t.tracks[instance].Scripts {
 		s := t.scripts[tracked.Name]
 		if s != nil && !s.healthy && !s.unknown && tracked.Weight != 0 && !tracked.Reverse {
 			failing = append(failing, status.FailingScript{Name: tracked.Name, Weight: tracked.Weight, Reason: s.why})
 		}
 	}
+
 	return failing
 }

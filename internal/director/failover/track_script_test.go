@@ -9,6 +9,7 @@ import (
 
 func TestScriptTimeout(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		seconds string
 		timeout time.Duration

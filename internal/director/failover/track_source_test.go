@@ -9,9 +9,11 @@ import (
 // TestUnicastSource: a unicast instance is in FAULT until the host has had its source address, on any interface.
 func TestUnicastSource(t *testing.T) {
 	t.Parallel()
+
 	track := newTrackers(nil, nil)
 	track.config = load(t, instanceWith("unicast_src_ip 192.0.2.1\nunicast_peer {\n192.0.2.2\n}\nvirtual_ipaddress {\n192.0.2.100\n}"))
 	track.tracks = track.config.VRRP.Tracks()
+
 	for _, step := range []struct {
 		has  string
 		want []string

@@ -10,10 +10,11 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// TestWeigh: with weight 0, an unhealthy tracker is a fault. A positive weight applies while it is healthy, a negative one
-// while it is not.
+// TestWeigh: with weight 0, an unhealthy tracker is a fault. A positive weight applies while it is
+// healthy, a negative one while it is not.
 func TestWeigh(t *testing.T) {
 	t.Parallel()
+
 	healthy, ill := trackState{healthy: true}, trackState{}
 	for _, c := range []struct {
 		kind    string
@@ -49,9 +50,11 @@ func TestWeigh(t *testing.T) {
 	}
 }
 
-// TestScript: a script's first result counts at once. After that, its health changes after rise or fall equal results in a row.
+// TestScript: a script's first result counts at once. After that, its health changes after rise or
+// fall equal results in a row.
 func TestScript(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name          string
 		state         scriptState
@@ -67,6 +70,7 @@ func TestScript(t *testing.T) {
 			c.state.record(result == '+', "exit status 1", 2, 3)
 			got += word(c.state.healthy, "+", "-")
 		}
+
 		if got != c.want {
 			t.Errorf("%s, with rise 2 and fall 3: %s, want %s", c.name, got, c.want)
 		}
@@ -76,8 +80,10 @@ func TestScript(t *testing.T) {
 // TestInitFail: init_fail makes a script count as failed at the start, but not when a reload adds it.
 func TestInitFail(t *testing.T) {
 	t.Parallel()
+
 	file := "vrrp_script s {\nscript /bin/true\ninit_fail\n}\n" + instanceWith("track_script {\ns\n}")
 	tracking(t, file).await(t, 100, "script s: it has not run yet")
+
 	tracking(t, instanceWith("")).set(load(t, file), nil, func(in vrrp.Inputs) {
 		if diff := cmp.Diff(vrrp.Tracked{Priority: 100, Waiting: true}, in.Tracked["VI_1"]); diff != "" {
 			t.Errorf("after a reload (-want +got):\n%s", diff)
@@ -87,6 +93,7 @@ func TestInitFail(t *testing.T) {
 
 func TestMatches(t *testing.T) {
 	t.Parallel()
+
 	titled := process{name: "nginx", args: []string{"nginx: master process /usr/sbin/nginx"}}
 	plain := process{name: "nginx", args: []string{"/usr/sbin/nginx", "-g", "daemon off"}}
 	for _, c := range []struct {
@@ -116,15 +123,18 @@ func TestMatches(t *testing.T) {
 	}
 }
 
-// TestEvaluate: what a file's trackers make of VI_1, whose priority is 100, while eth1 is down and the script s has failed.
+// TestEvaluate: what a file's trackers make of VI_1, whose priority is 100, while eth1 is down and
+// the script s has failed.
 func TestEvaluate(t *testing.T) {
 	t.Parallel()
+
 	const (
 		scripts = "vrrp_script r {\nscript /bin/false\nweight 5 reverse\n}\n" +
 			"vrrp_script s {\nscript /bin/false\n}\nvrrp_script new {\nscript /bin/false\n}\nbfd_instance b {\nneighbor_ip 192.0.2.9\n}\n"
 		group   = "vrrp_sync_group G {\ngroup {\nVI_1\n}\n"
 		statics = "track_group T {\ngroup {\nVI_1\n}\n}\ntrack_group U {\ngroup {\nVI_2\n}\n}\n"
 	)
+
 	down := vrrp.Tracked{Priority: 100, Faults: []string{"interface eth1: is down"}}
 	fine := vrrp.Tracked{Priority: 100}
 	for _, c := range []struct {
@@ -163,6 +173,7 @@ func TestEvaluate(t *testing.T) {
 			links:   map[string]vrrp.Link{"eth1": {Reason: "is down"}, "eth2": {Up: true}},
 			scripts: map[string]*scriptState{"s": {}, "r": {}, "new": {unknown: true}},
 		}
+
 		if diff := cmp.Diff(c.want, track.evaluate(&conf.VRRP.Instances[0])); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
@@ -172,11 +183,13 @@ func TestEvaluate(t *testing.T) {
 // TestFailingScripts: a script without a weight causes a FAULT instead, and a reversed one is meant to fail.
 func TestFailingScripts(t *testing.T) {
 	t.Parallel()
+
 	text := ""
 	states := map[string]*scriptState{"light": {why: "exit status 1"}, "good": {healthy: true}, "new": {unknown: true}, "vital": {}, "reversed": {}}
 	for name := range states {
 		text += "vrrp_script " + name + " {\nscript /bin/false\n}\n"
 	}
+
 	conf := load(t, text+instanceWith("track_script {\nlight weight -20\ngood weight -20\nnew weight -20\nvital\nreversed weight 5 reverse\n}"))
 	got := (&trackers{tracks: conf.VRRP.Tracks(), scripts: states}).failingScripts("VI_1")
 	if diff := cmp.Diff([]status.FailingScript{{Name: "light", Weight: -20, Reason: "exit status 1"}}, got); diff != "" {

@@ -13,10 +13,12 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 	if in.FaultNoPeer && len(in.Peers) == 0 {
 		result.Faults = append(result.Faults, "it has no unicast_peer")
 	}
+
 	result.Deaf = t.awaitsSource(in)
 	if result.Deaf {
 		result.Faults = append(result.Faults, fmt.Sprintf("this host does not have %s, its unicast_src_ip", in.Source))
 	}
+
 	for _, list := range listsOf(t.tracks[in.Name]) {
 		for _, tracked := range list.of {
 			s := t.stateOf(list.kind, tracked.Name)
@@ -24,13 +26,16 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 				result.Waiting = result.Waiting || tracked.Weight == 0
 				continue
 			}
+
 			change, failed := weigh(list.kind, &tracked, s)
 			result.Priority += change
+
 			if failed {
 				result.Faults = append(result.Faults, fmt.Sprintf("%s %s: %s", list.kind, tracked.Name, s.reason))
 			}
 		}
 	}
+
 	result.Priority = min(max(result.Priority, 1), vrrp.OwnerPriority-1)
 	if t.unable[in.Name] || t.cutOff[in.Name] {
 		result.Priority = vrrp.LastResort
@@ -38,6 +43,7 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 	if in.Priority == vrrp.OwnerPriority {
 		result.Priority = in.Priority
 	}
+
 	return result
 }
 
@@ -66,14 +72,16 @@ func (t *trackers) stateOf(kind, name string) trackState {
 	case "process":
 		return t.processes[name]
 	}
+
 	if s, ok := t.sessions[name]; ok {
 		return s
 	}
+
 	return trackState{reason: "its session has not come up yet"}
 }
 
-// maxFileChange is the most that a track_file adds to a priority or takes from it. If the file's value times its weight is
-// below -maxFileChange, the virtual router goes into FAULT.
+// maxFileChange is the most that a track_file adds to a priority or takes from it. If the file's
+// value times its weight is below -maxFileChange, the virtual router goes into FAULT.
 const maxFileChange = 253
 
 // weigh returns what a tracker adds to the priority, or whether it causes a fault. A positive weight applies while the
@@ -84,6 +92,7 @@ func weigh(kind string, tracked *config.Tracked, s trackState) (change int, fail
 	if tracked.Reverse {
 		change = -change
 	}
+
 	switch {
 	case tracked.Weight == 0:
 		return 0, s.healthy == tracked.Reverse
@@ -94,5 +103,6 @@ func weigh(kind string, tracked *config.Tracked, s trackState) (change int, fail
 	case s.healthy == (tracked.Weight > 0):
 		return change, false
 	}
+
 	return 0, false
 }

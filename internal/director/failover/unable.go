@@ -1,8 +1,8 @@
 package failover
 
-// SetUnable names the VRRP instances whose packets this director can't forward. Each then holds its VIPs only while no other
-// director will (vrrp.LastResort). A FAULT would be worse: a lone director would drop VIPs that may still be of some use.
-// SetUnable may be called before Run.
+// SetUnable names the VRRP instances whose packets this director can't forward. Each then holds its
+// VIPs only while no other director will (vrrp.LastResort). A FAULT would be worse: a lone director
+// would drop VIPs that may still be of some use. SetUnable may be called before Run.
 func (r *Manager) SetUnable(instances map[string]bool) {
 	r.trackers.update(func() { r.trackers.unable = instances })
 }

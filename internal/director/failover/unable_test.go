@@ -9,9 +9,11 @@ import (
 
 func TestUnableAndCutOffAddUp(t *testing.T) {
 	t.Parallel()
+
 	r := &Manager{trackers: newTrackers(nil, nil)}
 	r.SetUnable(map[string]bool{"unable": true})
 	r.SetCutOff(map[string]bool{"cut off": true})
+
 	for name, want := range map[string]int{"unable": vrrp.LastResort, "cut off": vrrp.LastResort, "well": 100} {
 		r.trackers.tracks = map[string]*config.Track{name: {}}
 		got := r.trackers.evaluate(&config.Instance{Name: name, Priority: 100})

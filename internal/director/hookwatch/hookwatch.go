@@ -1,5 +1,6 @@
-// Package hookwatch is the part of a director that keeps the data path attached while the host changes, and notices when
-// that fails. Nothing else would: the services are still there, and the health checks still pass.
+// Package hookwatch is the part of a director that keeps the data path attached while the host
+// changes, and notices when that fails. Nothing else would: the services are still there, and the
+// health checks still pass.
 package hookwatch
 
 import (
@@ -45,7 +46,13 @@ type Part struct {
 
 // New returns the part that restores the data path's hooks and sysctls when the host changes.
 func New(o Options) *Part {
-	p := &Part{options: o, wake: make(chan struct{}, 1), routes: routeWatch{hasDefault: hasDefaultRoute}, interfaceTo: InterfaceTo}
+	p := &Part{
+		options:     o,
+		wake:        make(chan struct{}, 1),
+		routes:      routeWatch{hasDefault: hasDefaultRoute},
+		interfaceTo: InterfaceTo,
+	}
+
 	p.needs.Store(&needs{})
 	return p
 }
@@ -62,12 +69,13 @@ func (p *Part) Set(c *config.Config) {
 // SetServers implements daemon.ServerSetter.
 func (p *Part) SetServers(c *config.Config) { p.Set(c) }
 
-// check repairs the data path's hooks and sysctls once, and records the faults that remain. It reports a fault only if the
-// previous check found one too, because a repair may fail once while an interface is being set up. After an error, the last
-// result stands.
+// check repairs the data path's hooks and sysctls once, and records the faults that remain. It
+// reports a fault only if the previous check found one too, because a repair may fail once while an
+// interface is being set up. After an error, the last result stands.
 func (p *Part) check() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	n := p.needs.Load()
 	health, err := p.options.Reconcile(n.entrances(p.interfaceTo)...)
 	_, otherVersion := errors.AsType[*datapath.OtherVersionError](err)
@@ -80,22 +88,27 @@ func (p *Part) check() error {
 	default:
 		return err
 	}
+
 	faults := faultsOf(health, n)
 	if health != nil {
 		faults.NoDefaultRoute = p.routes.update(time.Now(), health.NoRouteDrops, n.natFamilies)
 	}
+
 	faulty := len(faults.Lost)+faults.Deleted > 0 || faults.Error != ""
 	confirmed := p.suspect
 	p.health = health
 	p.suspect = faulty
+
 	if faulty && !confirmed {
 		return nil
 	}
+
 	p.faults.Store(faults)
 	if unable := n.unable(health); !maps.Equal(unable, p.unable) {
 		p.unable = unable
 		p.options.SetUnable(unable)
 	}
+
 	return nil
 }
 
@@ -106,12 +119,18 @@ func faultsOf(h *datapath.Health, n *needs) *status.Hooks {
 	case h == nil:
 		return &status.Hooks{}
 	}
+
 	faults := &status.Hooks{
-		Lost: slices.Sorted(maps.Keys(h.Unhooked)), Deleted: len(h.Missing), Missing: h.Missing, LRO: h.LRO,
+		Lost:    slices.Sorted(maps.Keys(h.Unhooked)),
+		Deleted: len(h.Missing),
+		Missing: h.Missing,
+		LRO:     h.LRO,
 	}
+
 	if h.Sysctls != nil {
 		faults.Error = h.Sysctls.Error()
 	}
+
 	return faults
 }
 
@@ -125,9 +144,10 @@ func (p *Part) Status() any {
 	})
 }
 
-// A Gate is a vital part that checks the data path's hooks and sysctls once, before the virtual routers start. So a director
-// that can't forward never takes the VIPs from one that can. The Gate must come after the pools, whose Set returns once the
-// data path is loaded, so that a slow load does not count as a fault.
+// A Gate is a vital part that checks the data path's hooks and sysctls once, before the virtual
+// routers start. So a director that can't forward never takes the VIPs from one that can. The Gate
+// must come after the pools, whose Set returns once the data path is loaded, so that a slow load
+// does not count as a fault.
 type Gate struct {
 	part *Part
 	once sync.Once
@@ -136,7 +156,8 @@ type Gate struct {
 // Gate returns a second, vital part that runs p's first check of the data path before the virtual routers start.
 func (p *Part) Gate() *Gate { return &Gate{part: p} }
 
-// Set checks and repairs the data path's hooks and sysctls, if the configuration has services. Only the first call acts.
+// Set checks and repairs the data path's hooks and sysctls, if the configuration has services. Only
+// the first call acts.
 func (g *Gate) Set(c *config.Config) {
 	g.once.Do(func() {
 		g.part.Set(c)

@@ -18,8 +18,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// site has a DR service on eth0 whose instance shares a sync group with "partner", a NAT service on eth1, and an instance
-// without services.
+// site has a DR service on eth0 whose instance shares a sync group with "partner", a NAT service on
+// eth1, and an instance without services.
 func site() *config.Config {
 	c := &config.Config{}
 	for i, name := range []string{"dr", "nat", "gateway", "partner"} {
@@ -32,6 +32,7 @@ func site() *config.Config {
 			})
 		}
 	}
+
 	c.VRRP.Groups = slices.Grow(c.VRRP.Groups, 1)[:1]
 	c.VRRP.Groups[0].Members = []string{"dr", "partner"}
 	return c
@@ -61,11 +62,13 @@ func TestUnable(t *testing.T) {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)
 		}
 	}
+
 	c := site()
 	c.VRRP.Groups = nil
 	if got := names(needsOf(c).unable(&datapath.Health{NoNAT: true})); got != "gateway nat partner" {
 		t.Errorf("NAT fails, without a sync group: %q", got)
 	}
+
 	c.VirtualServers = nil
 	if got := names(needsOf(c).unable(nil)); got != "" {
 		t.Errorf("VRRP without services: %q", got)
@@ -80,15 +83,18 @@ func TestReportsWhatLasts(t *testing.T) {
 		Reconcile: func(...string) (*datapath.Health, error) { return health, err },
 		SetUnable: func(instances map[string]bool) { unable = names(instances) },
 	})
+
 	reported := func() string {
 		var s status.Snapshot
 		p.Status().(status.Section)(&s)
 		return fmt.Sprintf("%v %s", s.Hooks.Lost, unable)
 	}
+
 	fine := &datapath.Health{}
 	lost := unhooked("eth0")
 	health = lost
 	p.Gate().Set(site())
+
 	got := []string{reported()}
 	for _, health = range []*datapath.Health{fine, lost, fine, lost, lost, nil, fine} {
 		err = nil
@@ -98,8 +104,10 @@ func TestReportsWhatLasts(t *testing.T) {
 		if failed := p.check() != nil; failed != (err != nil) {
 			t.Errorf("check failed: %t, after %v", failed, err)
 		}
+
 		got = append(got, reported())
 	}
+
 	const healthy, faulty = "[] ", "[eth0] dr partner"
 	if diff := cmp.Diff([]string{faulty, healthy, healthy, healthy, healthy, faulty, faulty, healthy}, got); diff != "" {
 		t.Errorf("at the start, and after each check (-want +got):\n%s", diff)
@@ -110,16 +118,22 @@ func TestReportsWhatLasts(t *testing.T) {
 func TestHooksTheWayFromEachRouter(t *testing.T) {
 	var got []string
 	p := New(Options{
-		Reconcile: func(also ...string) (*datapath.Health, error) { got = also; return &datapath.Health{}, nil },
+		Reconcile: func(also ...string) (*datapath.Health, error) {
+			got = also
+			return &datapath.Health{}, nil
+		},
 		SetUnable: func(map[string]bool) {},
 	})
+
 	routes := map[string]string{"192.0.2.253": "eth0", "198.51.100.254": "eth7"}
 	p.interfaceTo = func(a netip.Addr) string { return routes[a.String()] }
 	c := site()
 	config.Set(c, &bgpconf.BGP{})
+
 	for _, router := range []string{"192.0.2.253:179", "198.51.100.254:179", "203.0.113.254:179"} {
 		bgpconf.Of(c).Neighbors = append(bgpconf.Of(c).Neighbors, bgpconf.BGPNeighbor{Addr: netip.MustParseAddrPort(router)})
 	}
+
 	p.Gate().Set(c)
 	if diff := cmp.Diff([]string{"eth0", "eth1", "eth7"}, got); diff != "" {
 		t.Errorf("the interfaces that need a hook (-want +got):\n%s", diff)

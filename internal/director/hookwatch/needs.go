@@ -34,19 +34,24 @@ func needsOf(c *config.Config) *needs {
 	usesNAT := map[netip.Addr]bool{} // by the address of each service; the zero Addr stands for firewall marks
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
-		nat := slices.ContainsFunc(v.RealServers, func(r config.RealServer) bool { return r.Destination.Forwarding.Translates() })
+		nat := slices.ContainsFunc(v.RealServers, func(r config.RealServer) bool {
+			return r.Destination.Forwarding.Translates()
+		})
 		for _, k := range v.Services {
 			n.services = true
+
 			var addr netip.Addr
 			if k.Mark == 0 {
 				addr = k.Addr.Addr()
 			}
+
 			usesNAT[addr] = usesNAT[addr] || nat
 			if nat {
 				n.natFamilies[k.Family] = true
 			}
 		}
 	}
+
 	marksUseNAT, marks := usesNAT[netip.Addr{}] // a mark may stand for any VIP
 	for i := range c.VRRP.Instances {
 		in := &c.VRRP.Instances[i]
@@ -58,19 +63,24 @@ func needsOf(c *config.Config) *needs {
 				x.nat = x.nat || nat || marksUseNAT
 			}
 		}
+
 		n.instances = append(n.instances, x)
 		n.interfaces = append(n.interfaces, x.interfaces...)
 	}
+
 	slices.Sort(n.interfaces)
 	n.interfaces = slices.Compact(n.interfaces)
+
 	for i := range c.VRRP.Groups {
 		n.groups = append(n.groups, c.VRRP.Groups[i].Members)
 	}
+
 	if bgp := bgpconf.Of(c); bgp != nil {
 		for i := range bgp.Neighbors {
 			n.routers = append(n.routers, bgp.Neighbors[i].Addr.Addr())
 		}
 	}
+
 	return n
 }
 
@@ -82,27 +92,32 @@ func (n *needs) entrances(interfaceTo func(netip.Addr) string) []string {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }
 
-// unable returns the VRRP instances whose packets the data path can't forward, and those that must fail over with them: the
-// members of their sync groups and, if NAT is affected, the instances without services, which may hold the real servers'
-// gateway address. The data path's health (h) is nil if none is loaded.
+// unable returns the VRRP instances whose packets the data path can't forward, and those that must
+// fail over with them: the members of their sync groups and, if NAT is affected, the instances
+// without services, which may hold the real servers' gateway address. The data path's health (h) is
+// nil if none is loaded.
 func (n *needs) unable(h *datapath.Health) map[string]bool {
 	unable := map[string]bool{}
 	nat := false
 	unhooked := func(name string) bool { return h.Unhooked[name] != nil }
 	for _, x := range n.instances {
-		if len(x.interfaces) > 0 && (h == nil || h.NoNextHops || x.nat && h.NoNAT || slices.ContainsFunc(x.interfaces, unhooked)) {
+		if len(x.interfaces) > 0 &&
+			(h == nil || h.NoNextHops || x.nat && h.NoNAT || slices.ContainsFunc(x.interfaces, unhooked)) {
 			unable[x.name] = true
 			nat = nat || x.nat
 		}
 	}
+
 	for _, x := range n.instances {
 		if nat && len(x.interfaces) == 0 { // it may have the NAT servers' gateway address
 			unable[x.name] = true
 		}
 	}
+
 	for _, members := range n.groups {
 		if slices.ContainsFunc(members, func(name string) bool { return unable[name] }) {
 			for _, name := range members {
@@ -110,5 +125,6 @@ func (n *needs) unable(h *datapath.Health) map[string]bool {
 			}
 		}
 	}
+
 	return unable
 }

@@ -17,9 +17,10 @@ import (
 // dropMemory is how long a missing default route is reported after the last packet was dropped.
 const dropMemory = 30 * time.Second
 
-// A routeWatch notices that NAT replies are dropped because the host has lost its default route. The health checks still
-// pass then. It reports only if the route is missing and packets are dropped too. Either alone is harmless: a site with only
-// local clients has no default route, and a stray packet may have no route.
+// A routeWatch notices that NAT replies are dropped because the host has lost its default route.
+// The health checks still pass then. It reports only if the route is missing and packets are
+// dropped too. Either alone is harmless: a site with only local clients has no default route, and a
+// stray packet may have no route.
 type routeWatch struct {
 	hasDefault func(lvs.Family) (bool, error)
 
@@ -29,19 +30,21 @@ type routeWatch struct {
 	missing  []string
 }
 
-// update returns the names, such as "IPv4", of the given address families that have no default route. It reports them only
-// if the data path has recently dropped packets for lack of a route; drops is the running count of those packets. After an
-// error, the last result stands.
+// update returns the names, such as "IPv4", of the given address families that have no default
+// route. It reports them only if the data path has recently dropped packets for lack of a route;
+// drops is the running count of those packets. After an error, the last result stands.
 func (w *routeWatch) update(now time.Time, drops uint64, families map[lvs.Family]bool) []string {
 	dropping := w.counted && drops > w.drops
 	w.counted = true
 	w.drops = drops
+
 	if dropping {
 		w.lastDrop = now
 	} else if len(w.missing) == 0 || now.Sub(w.lastDrop) > dropMemory {
 		w.missing = nil
 		return nil
 	}
+
 	var missing []string
 	for _, family := range slices.Sorted(maps.Keys(families)) {
 		found, err := w.hasDefault(family)
@@ -52,6 +55,7 @@ func (w *routeWatch) update(now time.Time, drops uint64, families map[lvs.Family
 			missing = append(missing, fmt.Sprintf("IPv%d", family))
 		}
 	}
+
 	w.missing = missing
 	return missing
 }
@@ -70,9 +74,11 @@ func InterfaceTo(a netip.Addr) string {
 	if err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_UNICAST {
 		return ""
 	}
+
 	link, err := netlink.LinkByIndex(routes[0].LinkIndex)
 	if err != nil {
 		return ""
 	}
+
 	return link.Attrs().Name
 }

@@ -11,7 +11,8 @@ import (
 const (
 	pollInterval = sleep.Quick     // for what the kernel sends no notice of, and for retries
 	fullInterval = 5 * time.Second // for new servers, and for a data path that another process has loaded
-	// After a check, the part rests for restFactor times as long as that took, so that a storm of changes can't keep it busy.
+	// After a check, the part rests for restFactor times as long as that took, so that a storm of
+	// changes can't keep it busy.
 	restFactor = 10
 	minRest    = 20 * time.Millisecond
 	maxErrors  = 3 // in a row, before the part fails
@@ -23,13 +24,16 @@ func (p *Part) Run(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
+
 	watcher, err := rtnl.Watch(rtnl.Link|rtnl.Address|rtnl.Route|rtnl.Rule|rtnl.Setting|rtnl.Filter, p.isAboutVIP)
 	if err != nil {
 		return err
 	}
 	defer watcher.Close()
+
 	for failures := 0; ctx.Err() == nil; {
 		begin := time.Now()
+
 		if err := p.check(); err == nil {
 			failures = 0
 		} else {
@@ -38,35 +42,46 @@ func (p *Part) Run(ctx context.Context) error {
 				return err
 			}
 		}
+
 		rest := min(max(restFactor*time.Since(begin), minRest), pollInterval)
 		retry := failures > 0 || p.isFailing()
 		if retry {
 			rest = pollInterval
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(rest):
 		}
+
 		if !retry {
 			p.awaitChange(ctx, watcher)
 		}
 	}
+
 	return nil
 }
 
-// isAboutVIP reports whether a netlink notification is about a VIP's address. Each renewal of a VIP's lease causes one. They
-// can be ignored, because the VIPs' interfaces get a hook whether or not they have the address.
+// isAboutVIP reports whether a netlink notification is about a VIP's address. Each renewal of a
+// VIP's lease causes one. They can be ignored, because the VIPs' interfaces get a hook whether or
+// not they have the address.
 func (p *Part) isAboutVIP(c rtnl.Change) bool {
 	return c.Kind == rtnl.Address && p.needs.Load().vips[c.Addr]
 }
 
-// isFailing reports whether the data path must be polled, because the last check found a fault that a second check has yet
-// to confirm, or that may end without a netlink notification.
+// isFailing reports whether the data path must be polled, because the last check found a fault that
+// a second check has yet to confirm, or that may end without a netlink notification.
 func (p *Part) isFailing() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	faults := p.faults.Load()
-	onlyMissing := faults != nil && faults.Deleted > 0 && p.health != nil && len(p.health.Unhooked) == 0 && p.health.Sysctls == nil
+	onlyMissing := faults != nil &&
+		faults.Deleted > 0 &&
+		p.health != nil &&
+		len(p.health.Unhooked) == 0 &&
+		p.health.Sysctls == nil
+
 	return p.suspect && !onlyMissing
 }
 
@@ -75,6 +90,7 @@ func (p *Part) awaitChange(ctx context.Context, watcher *rtnl.Watcher) {
 	p.mu.Lock()
 	health := p.health
 	p.mu.Unlock()
+
 	for full, pause := sleep.Tick(fullInterval), sleep.Paced(pollInterval, 0); ; {
 		select {
 		case <-time.After(pause):
@@ -88,6 +104,7 @@ func (p *Part) awaitChange(ctx context.Context, watcher *rtnl.Watcher) {
 		case <-full:
 		case <-ctx.Done():
 		}
+
 		return
 	}
 }

@@ -19,8 +19,8 @@ type bookmark struct {
 	Seq     uint64    `json:"seq"`
 }
 
-// news is a director's response to a poll by a peer director: its snapshot, its traffic by service, and the events that the
-// peer has not received yet.
+// news is a director's response to a poll by a peer director: its snapshot, its traffic by service,
+// and the events that the peer has not received yet.
 type news struct {
 	status.Snapshot
 	Flows  map[string]status.Flow `json:"flows"`
@@ -35,14 +35,17 @@ func (p *Part) newsSince(ctx context.Context, mark bookmark) (*news, error) {
 	if !mark.Started.Equal(s.Started) {
 		mark.Seq = 0
 	}
+
 	events, err := p.host.Events(ctx, mark.Seq, false)
 	if err != nil {
 		return nil, err
 	}
+
 	n := &news{Snapshot: *s, Events: worthKeeping(events)}
 	if services, err := p.services(); err == nil { // on an error, Flows stays nil, which means unknown
 		n.Flows = flowsOf(services, s.VRRP)
 	}
+
 	return n, nil
 }
 
@@ -66,6 +69,7 @@ func flowsOf(services []lvs.ServiceState, routers []status.RouterStatus) map[str
 			standby[vip] = routers[i].State != "MASTER"
 		}
 	}
+
 	flows := map[string]status.Flow{}
 	for i := range services {
 		s := &services[i]
@@ -77,21 +81,30 @@ func flowsOf(services []lvs.ServiceState, routers []status.RouterStatus) map[str
 				f.Active = uint64(d.ActiveConns)
 				f.Inactive = uint64(d.InactConns)
 			}
+
 			if f.Active+f.Inactive > 0 || d.Stats.Rate != (lvs.Rate{}) {
 				servers[d.Addr.String()] = f
 			}
 		}
+
 		f := flowOf(s.Stats.Rate)
 		if len(servers) > 0 || s.Stats.Rate != (lvs.Rate{}) {
 			f.Servers = servers
 			flows[s.Text()] = f
 		}
 	}
+
 	return flows
 }
 
 func flowOf(r lvs.Rate) status.Flow {
-	return status.Flow{Connections: r.CPS, PacketsIn: r.InPPS, PacketsOut: r.OutPPS, BytesIn: r.InBPS, BytesOut: r.OutBPS}
+	return status.Flow{
+		Connections: r.CPS,
+		PacketsIn:   r.InPPS,
+		PacketsOut:  r.OutPPS,
+		BytesIn:     r.InBPS,
+		BytesOut:    r.OutBPS,
+	}
 }
 
 // takeNews stores a peer's response and shifts the event times to our clock. asked is when the request was sent, and
@@ -99,13 +112,16 @@ func flowOf(r lvs.Rate) status.Flow {
 func (d *peer) takeNews(n *news, asked time.Time, ownName string) {
 	d.snapshot = &n.Snapshot
 	d.flows = n.Flows
+
 	if len(n.Events) == 0 {
 		return
 	}
+
 	var skew time.Duration
 	if n.At.Before(asked) || n.At.After(time.Now()) { // its clock differs from ours
 		skew = asked.Sub(n.At)
 	}
+
 	name := d.summary(ownName).Name
 	for i := range n.Events {
 		e := &n.Events[i]
@@ -113,6 +129,7 @@ func (d *peer) takeNews(n *news, asked time.Time, ownName string) {
 		e.Time = e.Time.Add(skew)
 		d.mark = bookmark{n.Started, e.Seq}
 	}
+
 	d.events = worthKeeping(slices.Concat(d.events, n.Events))
 }
 
@@ -126,5 +143,6 @@ func (p *Part) Activities() (all []status.Activity) {
 		}
 		all = append(all, a)
 	}
+
 	return all
 }

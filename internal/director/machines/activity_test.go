@@ -32,10 +32,12 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 			for _, kind := range kinds {
 				journal = append(journal, status.Event{Seq: uint64(len(journal) + 1), Kind: kind, Time: time.Now().Add(time.Hour)})
 			}
+
 			n, err := other.newsSince(t.Context(), d.mark)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			d.takeNews(n, time.Now(), "lvs1")
 		}
 		happen(status.KindVRRP, status.KindCheck)
@@ -65,6 +67,7 @@ func TestOnlyTheMasterCountsConnections(t *testing.T) {
 		Service:      lvs.Service{ServiceKey: key},
 		Destinations: []lvs.Destination{{Addr: netip.MustParseAddrPort("192.0.2.11:80"), ActiveConns: 7}},
 	}}
+
 	for state, want := range map[string]map[string]status.Flow{
 		"MASTER": {key.Text(): {Servers: map[string]status.Flow{"192.0.2.11:80": {Active: 7}}}},
 		"BACKUP": {},

@@ -28,18 +28,30 @@ type agent struct {
 func (p *Part) askAgent(ctx context.Context, plan plan, a *agent) {
 	client := trust.NewClient(plan.key, trust.Agent, netip.AddrPortFrom(a.address, plan.AgentPort), wire.MaxReportSize)
 	defer client.Close()
+
 	// The first pause spreads the handshakes of a large site.
 	for pause := rand.N(time.Duration(len(plan.servers)) * time.Millisecond); sleep.For(ctx, pause) == nil; pause = plan.interval() {
 		p.updateUnused(ctx, a)
+
 		p.mu.Lock()
-		question := wire.Question{Director: plan.router, VIPs: a.vips, Drain: a.progress, Unused: a.unused, Quiet: a.quiet, Loud: a.loud}
+		question := wire.Question{
+			Director: plan.router,
+			VIPs:     a.vips,
+			Drain:    a.progress,
+			Unused:   a.unused,
+			Quiet:    a.quiet,
+			Loud:     a.loud,
+		}
 		p.mu.Unlock()
+
 		var answer wire.Report
 		asked := time.Now()
 		err := client.Ask(ctx, wire.ReportPath, question, &answer)
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		p.change(func() []status.Event { return a.receive(asked, answer, err) })
 	}
 }
@@ -66,9 +78,11 @@ func (a *agent) take(now time.Time, r wire.Report) {
 	if r.Usage != nil {
 		boundUsage(r.Usage)
 	}
+
 	if o := r.Orders; o != nil {
 		o.Records = o.Records[:min(len(o.Records), wire.MaxRecords)]
 	}
+
 	r.Proxies = boundProxies(r.Proxies)
 	r.Parts = r.Parts[:min(len(r.Parts), wire.MaxFaults)]
 	r.Faults = r.Faults[:min(len(r.Faults), wire.MaxFaults)]
@@ -79,5 +93,6 @@ func (a *agent) take(now time.Time, r wire.Report) {
 			f.Since = a.report.Faults[at].Since
 		}
 	}
+
 	a.report = r
 }

@@ -46,6 +46,7 @@ func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) 
 		if v.ClientCheck == nil {
 			continue
 		}
+
 		for _, service := range v.ClientCheck.Services {
 			plan := planOf(v, v.ClientCheck, service)
 			if at := slices.IndexFunc(old, func(o *clientCheck) bool { return o.service == service && reflect.DeepEqual(o.checkPlan, plan) }); at >= 0 {
@@ -55,6 +56,7 @@ func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) 
 			}
 		}
 	}
+
 	return list
 }
 
@@ -69,10 +71,12 @@ func (p *Part) runClientCheck(ctx context.Context, c *clientCheck, all *sites) {
 		} else {
 			c.Round(ctx, site)
 		}
+
 		next := sleep.Next(began, c.settings.Delay)
 		if err != nil || len(site.Senders) == 0 || len(site.Servers) == 0 {
 			next = sleep.Next(began, min(lookEvery, c.settings.Delay))
 		}
+
 		pause = max(time.Until(next), time.Until(sleep.Next(time.Now(), time.Second)))
 	}
 }
@@ -92,11 +96,13 @@ func (p *Part) learnRouters(c *clientCheck) {
 func (p *Part) clientCheckStatus() (list []status.ClientCheck) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, c := range p.checks {
 		if s := c.Status(); s.Rounds > 0 || len(s.Failures) > 0 {
 			list = append(list, s)
 		}
 	}
+
 	return list
 }
 
@@ -104,6 +110,7 @@ func (p *Part) clientCheckStatus() (list []status.ClientCheck) {
 func (p *Part) virtualAt(to netip.AddrPort) (*config.VirtualServer, lvs.ServiceKey) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, want := range []netip.AddrPort{to, netip.AddrPortFrom(to.Addr(), 0)} {
 		for i := range p.config.VirtualServers {
 			for _, key := range p.config.VirtualServers[i].Services {
@@ -113,6 +120,7 @@ func (p *Part) virtualAt(to netip.AddrPort) (*config.VirtualServer, lvs.ServiceK
 			}
 		}
 	}
+
 	return nil, lvs.ServiceKey{}
 }
 

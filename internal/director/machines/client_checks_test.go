@@ -26,12 +26,15 @@ import (
 func checkedConfig(t *testing.T, url string) *config.Config {
 	text := ""
 	for _, v := range [][3]string{{"100 80", "TCP\nlb_kind DR\nclient_check " + url, "80"}, {"101 80", "TCP\nlb_kind NAT", "8080"}, {"100 53", "UDP\nlb_kind DR", "53"}} {
-		text += fmt.Sprintf("virtual_server 192.0.2.%s {\nlb_algo rr\nprotocol %s\nreal_server 192.0.2.11 %s {\n}\n}\n", v[0], v[1], v[2])
+		text += fmt.Sprintf("virtual_server 192.0.2.%s {\nlb_algo rr\nprotocol %s\nreal_server 192.0.2.11 %s {\n}\n}\n",
+			v[0], v[1], v[2])
 	}
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	c, _, err := config.Load(file, config.Options{})
 	must.NoError(t, err)
+
 	return c
 }
 
@@ -51,11 +54,13 @@ func TestWhereRequestsMayGo(t *testing.T) {
 			t.Errorf("%s: got %v", to, err)
 		}
 	}
+
 	for url, want := range map[string]int{"http://a/": 2, "http://192.0.2.101/": 1, "http://192.0.2.11/": 0, "http://a:53/": 0} {
 		if got := plansByHand(p.config, &checker.Visit{URL: url}); len(got) != want {
 			t.Errorf("%s: got %v, want %d services", url, got, want)
 		}
 	}
+
 	if got := fmt.Sprint(checkupsOf(p.config)); got != "map[192.0.2.11:{map[dr:[192.0.2.100:80] nat:[192.0.2.11:8080]]}]" {
 		t.Errorf("the checkups are %s", got)
 	}
@@ -70,11 +75,13 @@ func TestSenders(t *testing.T) {
 		p.agents = append(p.agents, &agent{contact: at(byte(n+1), state)})
 		p.agents[n].report.Name = fmt.Sprint("rs", n+1)
 	}
+
 	for want, c := range map[string]checkPlan{"192.0.2.2 rs3 ": {}, "rs3 ": {restricted: true, allow: []netip.Prefix{netip.MustParsePrefix("192.0.2.3/32")}}} {
 		got := ""
 		for _, m := range c.choose(p.newSites().candidates()) {
 			got += m.Name + " "
 		}
+
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -122,6 +129,7 @@ func TestSite(t *testing.T) {
 		s.ServiceKey = c.service
 		p := New(daemon.DirectorHost{Snapshot: func(context.Context) (*status.Snapshot, error) { return &row.Snapshot, nil }}, nil,
 			func() ([]lvs.ServiceState, error) { return []lvs.ServiceState{s}, nil }, func() ([]netip.Addr, error) { return row.standby, nil })
+
 		site, err := p.newSites().of(t.Context(), c)
 		got := fmt.Sprint(err)
 		if err == nil {

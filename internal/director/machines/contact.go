@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/trust"
 )
 
-// kindMachine is the kind of the events about an agent or a peer director. Their state is ANSWERS, SILENT or REFUSED when
-// the contact changes, and LEAVING or SERVING when a drain that an agent asked for begins or ends.
+// kindMachine is the kind of the events about an agent or a peer director. Their state is ANSWERS,
+// SILENT or REFUSED when the contact changes, and LEAVING or SERVING when a drain that an agent
+// asked for begins or ends.
 const kindMachine status.Kind = "machine"
 
 // silentAfter is how long after its last response a machine counts as silent. The delay covers a quick restart or a
@@ -32,8 +33,9 @@ func newContact(role trust.Role, address netip.Addr) contact {
 
 func (c *contact) at() netip.Addr { return c.address }
 
-// note records the outcome (err) of a request to an agent or a peer director, sent at the given time. It returns an event if
-// the machine has become silent, is refused, or answers after a failure.
+// note records the outcome (err) of a request to an agent or a peer director, sent at the given
+// time. It returns an event if the machine has become silent, is refused, or answers after a
+// failure.
 func (c *contact) note(asked time.Time, err error) []status.Event {
 	was := c.State
 	e := status.Event{Kind: kindMachine, Level: slog.LevelWarn}
@@ -57,17 +59,21 @@ func (c *contact) note(asked time.Time, err error) []status.Event {
 		e.State = "SILENT"
 		e.Message = "is silent"
 	}
+
 	c.Error = ""
 	if err != nil {
 		c.Error = err.Error()
 	}
+
 	if c.State == was {
 		return nil
 	}
+
 	c.Since = asked
 	if c.State == status.Unheard || was == status.Asking && err == nil {
 		return nil
 	}
+
 	e.Message = fmt.Sprintf("The %s at %s %s", c.role, c.address, e.Message)
 	e.Reason = c.Error
 	return []status.Event{e}

@@ -17,9 +17,11 @@ func differences(here, there *status.Snapshot) (list []status.Difference) {
 	if len(instances) == 0 {
 		return nil
 	}
+
 	ours, theirs := servicesOf(here), servicesOf(there)
 	all := maps.Clone(ours)
 	maps.Copy(all, theirs)
+
 	sameMarks := countMarks(ours) == countMarks(theirs) // directors that are real servers too often use a mark each
 	for key := range all {
 		d := status.Difference{Setting: status.SettingService}
@@ -37,10 +39,12 @@ func differences(here, there *status.Snapshot) (list []status.Difference) {
 				continue
 			}
 		}
+
 		d.Service = key.Text()
 		d.Instance = instances[key.Addr.Addr()]
 		list = append(list, d)
 	}
+
 	slices.SortFunc(list, func(a, b status.Difference) int {
 		return cmp.Or(cmp.Compare(b.Setting, a.Setting), cmp.Compare(a.Service, b.Service)) // virtual_server sorts last
 	})
@@ -51,11 +55,13 @@ func differences(here, there *status.Snapshot) (list []status.Difference) {
 func sharedVIPs(here, there *status.Snapshot) map[netip.Addr]string {
 	ours := map[netip.Addr]string{}
 	shared := map[netip.Addr]string{}
+
 	for i := range here.VRRP {
 		for _, vip := range here.VRRP[i].Addresses {
 			ours[vip] = here.VRRP[i].Name
 		}
 	}
+
 	for i := range there.VRRP {
 		for _, vip := range there.VRRP[i].Addresses {
 			if name, ok := ours[vip]; ok {
@@ -63,11 +69,12 @@ func sharedVIPs(here, there *status.Snapshot) map[netip.Addr]string {
 			}
 		}
 	}
+
 	return shared
 }
 
-// servicesOf maps each configured service to its virtual server. Names of virtual servers and groups don't count, so two
-// files may arrange the same services differently.
+// servicesOf maps each configured service to its virtual server. Names of virtual servers and
+// groups don't count, so two files may arrange the same services differently.
 func servicesOf(s *status.Snapshot) map[lvs.ServiceKey]*status.VirtualStatus {
 	services := map[lvs.ServiceKey]*status.VirtualStatus{}
 	for i := range s.VirtualServers {
@@ -77,6 +84,7 @@ func servicesOf(s *status.Snapshot) map[lvs.ServiceKey]*status.VirtualStatus {
 			}
 		}
 	}
+
 	return services
 }
 
@@ -98,19 +106,23 @@ func comparePools(a, b *status.VirtualStatus) status.Difference {
 			return status.Difference{Setting: status.SettingServer, Here: addr.String()}
 		}
 	}
+
 	for i := range b.Servers {
 		if addr := b.Servers[i].Address; ours[addr] == "" && b.Servers[i].Found == nil {
 			return status.Difference{Setting: status.SettingServer, There: addr.String()}
 		}
 	}
+
 	for i := range a.Servers {
 		if addr := a.Servers[i].Address; theirs[addr] != "" && ours[addr] != theirs[addr] {
 			return status.Difference{Setting: status.SettingMethod, Here: ours[addr], There: theirs[addr]}
 		}
 	}
+
 	if a.Scheduler != b.Scheduler {
 		return status.Difference{Setting: status.SettingScheduler, Here: a.Scheduler, There: b.Scheduler}
 	}
+
 	return status.Difference{}
 }
 

@@ -22,6 +22,7 @@ func directorWith(pools ...string) *status.Snapshot {
 		}
 		s.VirtualServers = append(s.VirtualServers, v)
 	}
+
 	return s
 }
 
@@ -49,6 +50,7 @@ func TestDifferences(t *testing.T) {
 		for _, d := range differences(row.here, row.there) {
 			got = append(got, fmt.Sprint(d))
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}

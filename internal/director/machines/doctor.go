@@ -26,13 +26,15 @@ const (
 	checksAtOnce = 32 // agents that examine their machines
 )
 
-// SendByHand sends a compiled request, or if that is nil the configured ones, and returns the results that it has when ctx
-// ends. A configured request is left to the director that forwards its service.
+// SendByHand sends a compiled request, or if that is nil the configured ones, and returns the
+// results that it has when ctx ends. A configured request is left to the director that forwards its
+// service.
 func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.Visit) (results []status.ClientCheck) {
 	var mu sync.Mutex // protects results
 	var group sync.WaitGroup
 	all := p.newSites()
 	defer all.close()
+
 	for _, plan := range plansByHand(c, visit) {
 		group.Go(func() {
 			check := clientcheck.New(plan.settings.Visit, plan.target(), plan.settings.Delay)
@@ -45,12 +47,14 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 				site.Trials = nil
 				check.Round(ctx, site)
 			}
+
 			result := check.Status()
 			if err != nil {
 				result.Unsent = err.Error()
 			} else if len(site.Servers) == 0 {
 				result.Unsent = "the service has no real server in use"
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil || visit != nil {
@@ -58,6 +62,7 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 			}
 		})
 	}
+
 	group.Wait()
 	slices.SortFunc(results, func(a, b status.ClientCheck) int { return a.Service.Compare(b.Service) })
 	return results
@@ -68,9 +73,11 @@ func sendByRouter(ctx context.Context, q request.Request) request.Result {
 	if !q.ByRouter {
 		return request.NotSent("no other director or agent answers")
 	}
+
 	q.AtHome = false
 	done := make(chan request.Result, 1)
 	go func() { done <- request.Send(ctx, &q) }()
+
 	select {
 	case r := <-done:
 		return r
@@ -79,8 +86,9 @@ func sendByRouter(ctx context.Context, q request.Request) request.Result {
 	}
 }
 
-// plansByHand returns the configured checks, or those for a request: one for each TCP service with the URL's port, and with
-// its address if the URL has one. A service whose client_check has that URL applies its options.
+// plansByHand returns the configured checks, or those for a request: one for each TCP service with
+// the URL's port, and with its address if the URL has one. A service whose client_check has that
+// URL applies its options.
 func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 	if visit == nil {
 		for _, check := range clientChecksOf(c, nil) {
@@ -88,11 +96,14 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 		}
 		return plans[:min(len(plans), mostByHand)]
 	}
+
 	vip, _ := netip.ParseAddr(visit.Host()) // a name matches every VIP
 	for i := range c.VirtualServers {
 		for _, key := range c.VirtualServers[i].Services {
 			port := key.Addr.Port()
-			if key.Protocol == lvs.TCP && (port == 0 || port == visit.Port()) && (!vip.IsValid() || vip == key.Addr.Addr()) {
+			if key.Protocol == lvs.TCP &&
+				(port == 0 || port == visit.Port()) &&
+				(!vip.IsValid() || vip == key.Addr.Addr()) {
 				settings := c.VirtualServers[i].ClientCheck
 				if settings == nil || settings.URL != visit.URL {
 					settings = &config.ClientCheck{Visit: *visit}
@@ -101,6 +112,7 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 			}
 		}
 	}
+
 	return plans[:min(len(plans), mostByHand)]
 }
 
@@ -117,6 +129,7 @@ func (p *Part) Sides(ctx context.Context, c *config.Config) (sides []examine.Sid
 	p.mu.Lock()
 	plan := p.plan
 	p.mu.Unlock()
+
 	for _, m := range p.machines() {
 		for _, address := range m.Addresses {
 			if m.State == status.Answers {
@@ -124,24 +137,29 @@ func (p *Part) Sides(ctx context.Context, c *config.Config) (sides []examine.Sid
 			}
 		}
 	}
+
 	var group errgroup.Group
 	group.SetLimit(checksAtOnce)
+
 	questions := checkupsOf(c)
 	for i := range sides {
 		group.Go(func() error {
 			client := trust.NewClient(plan.key, trust.Agent, netip.AddrPortFrom(sides[i].Address, plan.AgentPort), wire.MaxReportSize)
 			defer client.Close()
+
 			var answer wire.Findings
 			if err := client.Ask(ctx, wire.CheckupPath, questions[sides[i].Address], &answer); errors.Is(err, trust.ErrAnswer) {
 				answer = wire.Findings{Error: "its agent is too old to examine it"}
 			} else if err != nil {
 				answer.Error = err.Error()
 			}
+
 			sides[i].Findings = answer.Faults[:min(len(answer.Faults), wire.MaxFaults)]
 			sides[i].Error = answer.Error
 			return nil
 		})
 	}
+
 	_ = group.Wait() // each side has its own error
 	return sides
 }
@@ -157,6 +175,7 @@ func checkupsOf(c *config.Config) map[netip.Addr]wire.Checkup {
 			for _, key := range v.Services {
 				mode := modes[d.Forwarding]
 				at := key.Addr
+
 				if mode == "" || key.Protocol != lvs.TCP {
 					continue
 				}
@@ -166,11 +185,13 @@ func checkupsOf(c *config.Config) map[netip.Addr]wire.Checkup {
 				if questions[d.Addr.Addr()].Services == nil {
 					questions[d.Addr.Addr()] = wire.Checkup{Services: map[string][]netip.AddrPort{}}
 				}
+
 				if services := questions[d.Addr.Addr()].Services; !slices.Contains(services[mode], at) {
 					services[mode] = append(services[mode], at)
 				}
 			}
 		}
 	}
+
 	return questions
 }

@@ -32,6 +32,7 @@ func (a *agent) noteLeaving() []status.Event {
 	default:
 		return nil
 	}
+
 	return []status.Event{e}
 }
 
@@ -42,32 +43,39 @@ func (p *Part) drain(ctx context.Context) {
 	leaving := slices.DeleteFunc(slices.Clone(p.agents), func(a *agent) bool { return a.leaving.IsZero() })
 	slices.SortStableFunc(leaving, func(a, b *agent) int { return a.leaving.Compare(b.leaving) })
 	p.mu.Unlock()
+
 	var addresses []netip.Addr
 	for _, a := range leaving {
 		addresses = append(addresses, a.address)
 	}
+
 	if p.pools.SetLeaving(ctx, addresses) != nil || len(leaving) == 0 { // SetLeaving fails only at a reload or at shutdown
 		return
 	}
+
 	services, err := p.services()
 	standby, errStandby := p.standby()
 	if err = errors.Join(err, errStandby); err != nil { // the agents wait until their time is up, and say that we did not confirm
 		p.host.Log.Debug("can't count the connections of draining servers", "error", err)
 		return
 	}
+
 	servers := map[lvs.ServiceKey][]lvs.Destination{}
 	for i := range services {
 		servers[services[i].ServiceKey] = services[i].Destinations
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, a := range leaving {
 		a.progress = a.progressIn(servers, standby)
 	}
 }
 
-// progressIn returns how far the drain of the agent's machine is: its open connections, and the services in which it still
-// has a weight. The given servers come from the data path, so the result never confirms a drain that is not in effect.
+// progressIn returns how far the drain of the agent's machine is: its open connections, and the
+// services in which it still has a weight. The given servers come from the data path, so the result
+// never confirms a drain that is not in effect.
 func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination, standby []netip.Addr) *wire.DrainProgress {
 	progress := &wire.DrainProgress{ID: a.report.DrainID, Copies: map[netip.Addr]int{}}
 	for _, key := range a.services {
@@ -88,5 +96,6 @@ func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination, standby
 			}
 		}
 	}
+
 	return progress
 }

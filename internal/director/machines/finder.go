@@ -43,37 +43,47 @@ func (f *finder) find(to netip.AddrPort, clients []netip.AddrPort) map[netip.Add
 	if first {
 		f.next = &search{servers: map[flow]netip.Addr{}, done: make(chan struct{})}
 	}
+
 	s := f.next
 	for _, client := range clients {
 		s.servers[flow{client, to}] = netip.Addr{}
 	}
 	f.mu.Unlock()
+
 	if first {
 		f.run(s)
 	}
+
 	<-s.done
 	if !s.whole {
 		return nil
 	}
+
 	servers := map[netip.AddrPort]netip.Addr{}
 	for _, client := range clients {
 		if server := s.servers[flow{client, to}]; server.IsValid() {
 			servers[client] = server
 		}
 	}
+
 	return servers
 }
 
 func (f *finder) run(s *search) {
 	defer close(s.done)
+
 	f.scanning.Lock()
 	defer f.scanning.Unlock()
+
 	<-time.After(time.Until(f.rested))
+
 	f.mu.Lock()
 	f.next = nil
 	f.mu.Unlock()
+
 	read := 0
 	began := time.Now()
+
 	err := f.scan(func(c lvs.Connection) bool {
 		at := flow{c.Client, c.Virtual}
 		if _, wanted := s.servers[at]; wanted && c.Protocol == lvs.TCP && c.Destination.Port() != 0 {
@@ -82,6 +92,7 @@ func (f *finder) run(s *search) {
 		read++
 		return read < MostScanned
 	})
+
 	s.whole = err == nil && read < MostScanned
 	f.rested = time.Now().Add(min(max(restFactor*time.Since(began), leastRest), longestRest))
 }

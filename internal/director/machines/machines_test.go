@@ -43,6 +43,7 @@ func TestLifeOfAnAgent(t *testing.T) {
 			for _, e := range events {
 				got += " " + e.State
 			}
+
 			if got != step.want {
 				t.Errorf("step %d: got %q, want %q", i, got, step.want)
 			}
@@ -65,10 +66,12 @@ func TestNames(t *testing.T) {
 		p.agents = append(p.agents, agentAt(i+1))
 		p.agents[i].receive(time.Now(), r, nil)
 	}
+
 	var got []string
 	for _, m := range p.Summaries() {
 		got = append(got, fmt.Sprint(m.Name, " ", len(m.Addresses)))
 	}
+
 	want := []string{"web1 2", "192.0.2.3 1", "192.0.2.4 1", "192.0.2.5 1", "192.0.2.6 1", "192.0.2.7 1", "192.0.2.8 1"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("names and addresses (-want +got):\n%s", diff)
@@ -82,6 +85,7 @@ func TestTimesAreByOurClock(t *testing.T) {
 	for _, at := range []time.Time{now, now.Add(time.Minute)} {
 		a.receive(at, wire.Report{Health: status.Health{Faults: []status.Fault{{Code: status.MemoryLow, Since: theirs}}}}, nil)
 	}
+
 	d := peer{snapshot: &status.Snapshot{At: theirs, VRRP: []status.RouterStatus{{Since: theirs}}}}
 	d.note(now, nil)
 	if diff := cmp.Diff([]time.Time{now, now}, []time.Time{a.report.Faults[0].Since, d.summary("").VRRP[0].Since}); diff != "" {

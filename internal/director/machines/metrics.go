@@ -38,10 +38,15 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, m.Name, m.Addresses[0].String())
 		}
 		gauge(upMetric, oneIf(m.State == status.Answers))
+
 		if m.State != status.Answers {
 			continue
 		}
-		gauge(arpMetric, oneIf(slices.ContainsFunc(m.Faults, func(f status.Fault) bool { return f.Code == status.AnswersARP })))
+
+		gauge(arpMetric, oneIf(slices.ContainsFunc(m.Faults, func(f status.Fault) bool {
+			return f.Code == status.AnswersARP
+		})))
+
 		if u := m.Usage; u != nil {
 			gauge(cpuMetric, u.CPU)
 			gauge(busyMetric, u.Busy())
@@ -51,6 +56,7 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 			gauge(transmitMetric, float64(u.Sent))
 		}
 	}
+
 	for _, d := range p.otherDirectors() {
 		out <- prometheus.MustNewConstMetric(peerMetric, prometheus.GaugeValue, oneIf(d.State == status.Answers), d.address.String())
 	}

@@ -15,6 +15,7 @@ func TestWhoGetsNoOrders(t *testing.T) {
 	p := Part{plan: plan{key: trust.NewKey()}, agents: []*agent{agentAt(1), agentAt(2)}}
 	p.agents[0].receive(time.Now(), wire.Report{Name: "old"}, nil)
 	p.agents[1].receive(time.Now(), wire.Report{}, io.EOF)
+
 	for name, want := range map[string]string{"old": "too old", "192.0.2.2": "is unheard", "192.0.2.3": "no machine", "": "no machine"} {
 		if _, err := p.agentClient(name); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: got %v, want %q", name, err, want)
@@ -40,6 +41,7 @@ func TestEndOfAnOrderIsReportedOnce(t *testing.T) {
 		for _, e := range a.receive(time.Now(), wire.Report{Orders: &wire.Offer{Records: []wire.Record{step.record}}}, nil) {
 			got.WriteString(e.State + e.Reason)
 		}
+
 		if got.String() != step.want {
 			t.Errorf("%s, %s: got %q, want %q", step.record.ID, step.record.State, &got, step.want)
 		}

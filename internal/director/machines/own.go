@@ -8,10 +8,12 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// measure reads the load of the director's own machine until ctx ends. A load test compares it with the agents' reports.
+// measure reads the load of the director's own machine until ctx ends. A load test compares it with
+// the agents' reports.
 func (p *Part) measure(ctx context.Context) {
 	var meter usage.Meter
 	defer p.setOwnUsage(nil)
+
 	for sleep.ToTick(ctx, askEvery) == nil {
 		u, _ := meter.Read(nil) // after an error the snapshot has no load, which its readers report
 		p.setOwnUsage(u)

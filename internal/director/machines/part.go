@@ -44,8 +44,8 @@ type Part struct {
 	usage    *status.Usage // of this machine; never modified
 }
 
-// New returns the part that polls agents and peer directors. The given functions read the services and the VIPs on standby
-// from the data path.
+// New returns the part that polls agents and peer directors. The given functions read the services
+// and the VIPs on standby from the data path.
 func New(host daemon.DirectorHost, pools Pools, services func() ([]lvs.ServiceState, error), standby func() ([]netip.Addr, error)) *Part {
 	return &Part{host: host, pools: pools, services: services, standby: standby, restart: func() {}}
 }
@@ -54,6 +54,7 @@ func New(host daemon.DirectorHost, pools Pools, services func() ([]lvs.ServiceSt
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.config = c
 	p.restart()
 }
@@ -65,48 +66,61 @@ func (p *Part) SetServers(c *config.Config) { p.Set(c) }
 func (p *Part) Run(ctx context.Context) (err error) {
 	for err == nil && ctx.Err() == nil {
 		asking, stop := context.WithCancel(ctx)
+
 		p.mu.Lock()
 		c := p.config
 		p.restart = stop
 		p.mu.Unlock()
+
 		err = p.run(asking, c)
 		stop()
 	}
+
 	return err
 }
 
 func (p *Part) run(ctx context.Context, c *config.Config) error {
 	plan, err := newPlan(c)
 	p.adopt(plan) // the plan is empty on an error, so no server stays drained and no stale figure looks current
+
 	p.mu.Lock()
 	p.checks = clientChecksOf(c, p.checks)
 	p.mu.Unlock()
+
 	p.drain(ctx)
 	if err != nil {
 		return err
 	}
+
 	all := p.newSites()
 	defer all.close()
+
 	var group sync.WaitGroup
 	defer group.Wait()
+
 	for _, a := range p.agents {
 		group.Go(func() { p.askAgent(ctx, plan, a) })
 	}
+
 	for _, d := range p.peers {
 		group.Go(func() { p.askPeer(ctx, plan, d) })
 	}
+
 	for _, check := range p.checks {
 		group.Go(func() { p.runClientCheck(ctx, check, all) })
 	}
+
 	if len(p.peers) > 0 {
 		group.Go(func() { p.answerPeers(ctx, plan) })
 	}
 	if len(p.agents) > 0 {
 		group.Go(func() { p.measure(ctx) })
 	}
+
 	for len(p.agents) > 0 && sleep.ToTick(ctx, askEvery/2) == nil {
 		p.drain(ctx)
 	}
+
 	<-ctx.Done()
 	return nil
 }
@@ -116,9 +130,15 @@ func (p *Part) run(ctx context.Context, c *config.Config) error {
 func (p *Part) adopt(plan plan) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.plan = plan
-	p.agents = carryOver(p.agents, plan.addresses(), func(a netip.Addr) *agent { return &agent{contact: newContact(trust.Agent, a)} })
-	p.peers = carryOver(p.peers, plan.peers, func(a netip.Addr) *peer { return &peer{contact: newContact(trust.Director, a)} })
+	p.agents = carryOver(p.agents, plan.addresses(), func(a netip.Addr) *agent {
+		return &agent{contact: newContact(trust.Agent, a)}
+	})
+	p.peers = carryOver(p.peers, plan.peers, func(a netip.Addr) *peer {
+		return &peer{contact: newContact(trust.Director, a)}
+	})
+
 	for _, a := range p.agents {
 		a.duties = plan.servers[a.address]
 	}
@@ -129,6 +149,7 @@ func carryOver[T interface{ at() netip.Addr }](old []T, addresses []netip.Addr, 
 	for _, m := range old {
 		known[m.at()] = m
 	}
+
 	for _, a := range addresses {
 		m, ok := known[a]
 		if !ok {
@@ -136,5 +157,6 @@ func carryOver[T interface{ at() netip.Addr }](old []T, addresses []netip.Addr, 
 		}
 		list = append(list, m)
 	}
+
 	return list
 }

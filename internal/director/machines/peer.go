@@ -33,13 +33,16 @@ type peer struct {
 func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
 	client := trust.NewClient(plan.key, trust.Director, netip.AddrPortFrom(d.address, plan.DirectorPort), largestSnapshot)
 	defer client.Close()
+
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; {
 		asked := time.Now()
 		answer := &news{}
 		err := client.Ask(ctx, snapshotPath, d.mark, answer)
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		pause = askEvery
 		p.change(func() []status.Event {
 			if err == nil { // a large snapshot is fetched less often
@@ -51,20 +54,25 @@ func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
 	}
 }
 
-// answerPeers serves this director's snapshot, traffic and events to peer directors, until ctx ends. If it can't listen, it
-// logs the error and retries, so a busy port does not stop this director from polling other machines.
+// answerPeers serves this director's snapshot, traffic and events to peer directors, until ctx
+// ends. If it can't listen, it logs the error and retries, so a busy port does not stop this
+// director from polling other machines.
 func (p *Part) answerPeers(ctx context.Context, plan plan) {
 	mux := http.NewServeMux()
 	mux.Handle("POST "+request.Path, request.Handler(p.admitRequest, request.Send))
+
 	mux.HandleFunc("POST "+snapshotPath, func(w http.ResponseWriter, r *http.Request) {
 		var mark bookmark
 		_ = json.NewDecoder(http.MaxBytesReader(w, r.Body, 4096)).Decode(&mark) // without a bookmark, all events are new
+
 		s, err := p.newsSince(r.Context(), mark)
 		if err != nil {
 			panic(http.ErrAbortHandler) // we are stopping: hang up
 		}
+
 		control.Answer(w, http.StatusOK, s)
 	})
+
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; pause = min(2*pause+time.Second, time.Minute) {
 		l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(plan.listen, plan.DirectorPort)))
 		if err == nil {
@@ -87,22 +95,32 @@ func (d *peer) summary(ownName string) status.Peer {
 	if s.Router != "" && s.Router != ownName {
 		out.Name = s.Router
 	}
+
 	skew := d.LastSeen.Sub(s.At).Round(time.Second)
 	out.Configured = s.Started.Add(skew)
 	if s.Reload.At.After(s.Started) {
 		out.Configured = s.Reload.At.Add(skew)
 	}
+
 	out.BGP = s.BGP.Summary()
 	out.Clients = s.Verdict.Clients
+
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
-		out.VRRP = append(out.VRRP, status.PeerRouter{Name: r.Name, State: r.State, Since: r.Since.Add(skew), Addresses: r.Addresses})
+		out.VRRP = append(out.VRRP, status.PeerRouter{
+			Name:      r.Name,
+			State:     r.State,
+			Since:     r.Since.Add(skew),
+			Addresses: r.Addresses,
+		})
 	}
+
 	for _, problem := range s.Verdict.Problems {
 		if !problem.Since.IsZero() {
 			problem.Since = problem.Since.Add(skew)
 		}
 		out.Problems = append(out.Problems, problem)
 	}
+
 	return out
 }

@@ -51,29 +51,43 @@ func newPlan(c *config.Config) (plan, error) {
 	if m == nil {
 		return plan{}, nil
 	}
+
 	key := cluster.NewCredentials(cluster.Folder(os.Getenv), trust.KeyFile{Path: m.KeyFile, Role: trust.Director})
 	if _, err := key.TLS(trust.Agent); err != nil {
 		return plan{}, err
 	}
-	p := plan{Machines: *m, router: c.Global.RouterID, key: key, servers: map[netip.Addr]duties{}, writers: writerPools(c)}
+
+	p := plan{
+		Machines: *m,
+		router:   c.Global.RouterID,
+		key:      key,
+		servers:  map[netip.Addr]duties{},
+		writers:  writerPools(c),
+	}
+
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
 		for j := range v.RealServers {
 			p.addServer(&v.RealServers[j].Destination, v.Services, v.Template.Flags&lvs.QuickProbe != 0)
 		}
 	}
+
 	if len(p.servers) > mostAgents {
-		return plan{}, fmt.Errorf("the real servers have %d addresses: expected at most %d with a machines block", len(p.servers), mostAgents)
+		return plan{}, fmt.Errorf("the real servers have %d addresses: expected at most %d with a machines block",
+			len(p.servers), mostAgents)
 	}
+
 	own, err := net.InterfaceAddrs()
 	if err != nil {
 		return plan{}, fmt.Errorf("list this director's addresses: %w", err)
 	}
+
 	for _, a := range own {
 		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
 			p.own = append(p.own, prefix.Addr())
 		}
 	}
+
 	for _, a := range m.Directors {
 		if slices.Contains(p.own, a.WithZone("")) {
 			p.listen = a
@@ -81,6 +95,7 @@ func newPlan(c *config.Config) (plan, error) {
 			p.peers = append(p.peers, a)
 		}
 	}
+
 	return p, nil
 }
 
@@ -90,10 +105,12 @@ func (p plan) addServer(server *lvs.Destination, services []lvs.ServiceKey, quic
 		if !slices.Contains(d.services, key) {
 			d.services = append(d.services, key)
 		}
+
 		vip := key.Addr.Addr()
 		if server.Forwarding == lvs.DirectRoute && key.Mark == 0 && !slices.Contains(d.vips, vip) {
 			d.vips = append(d.vips, vip)
 		}
+
 		switch port := key.Addr.Port(); {
 		case server.Forwarding.Translates(), key.Protocol != lvs.TCP, key.Mark != 0:
 		case quickProbe && port != 0 && !slices.Contains(d.quiet, port):
@@ -102,6 +119,7 @@ func (p plan) addServer(server *lvs.Destination, services []lvs.ServiceKey, quic
 			d.loud = append(d.loud, key.Addr)
 		}
 	}
+
 	p.servers[server.Addr.Addr()] = d
 }
 

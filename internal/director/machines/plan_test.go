@@ -30,6 +30,7 @@ func TestQuietDuties(t *testing.T) {
 		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.AddrPortFrom(netip.MustParseAddr("192.0.2.100"), row.port)}
 		p.addServer(&lvs.Destination{Addr: server, Forwarding: row.forwarding}, []lvs.ServiceKey{key}, row.quickProbe)
 	}
+
 	if loud := p.servers[server.Addr()].loud; len(loud) != 1 || loud[0].String() != "192.0.2.100:81" {
 		t.Errorf("the services without quick_probe are %v", loud)
 	}

@@ -16,5 +16,6 @@ func boundProxies(proxies []status.ProxySummary) []status.ProxySummary {
 			p.Sites[j].Name = problem.OneLine(p.Sites[j].Name)
 		}
 	}
+
 	return proxies
 }

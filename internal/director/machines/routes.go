@@ -57,11 +57,17 @@ func (p *Part) viewRoutes() []control.Route {
 			func(context.Context, control.None) ([]status.Machine, error) { return p.Summaries(), nil }),
 		control.Typed(get("/v1/directors", "listDirectors", "List this director and the others, with their snapshots"), p.directors),
 		control.Typed(get("/v1/files", "listFiles", "Show file sync, as each machine sees it"),
-			views(p, func(r *wire.Report) *wire.FilesStatus { return r.Files }, func(s Source, v wire.FilesStatus) FilesView { return FilesView{s, v} })),
+			views(p, func(r *wire.Report) *wire.FilesStatus { return r.Files }, func(s Source, v wire.FilesStatus) FilesView {
+				return FilesView{s, v}
+			})),
 		control.Typed(get("/v1/database", "listDatabase", "Show the database, as each machine sees it"),
-			views(p, func(r *wire.Report) *wire.DatabaseStatus { return r.Database }, func(s Source, v wire.DatabaseStatus) DatabaseView { return DatabaseView{s, v} })),
+			views(p, func(r *wire.Report) *wire.DatabaseStatus { return r.Database }, func(s Source, v wire.DatabaseStatus) DatabaseView {
+				return DatabaseView{s, v}
+			})),
 		control.Typed(get("/v1/backups", "listBackups", "Show the backups, as each machine sees them"),
-			views(p, func(r *wire.Report) *wire.BackupState { return r.Backups }, func(s Source, v wire.BackupState) BackupsView { return BackupsView{s, v} })),
+			views(p, func(r *wire.Report) *wire.BackupState { return r.Backups }, func(s Source, v wire.BackupState) BackupsView {
+				return BackupsView{s, v}
+			})),
 	}
 }
 
@@ -75,6 +81,7 @@ func views[S, V any](p *Part, section func(*wire.Report) *S, view func(Source, S
 				list = append(list, view(Source{m.Name, m.Contact}, *s))
 			}
 		}
+
 		return list, nil
 	}
 }
@@ -85,13 +92,22 @@ func (p *Part) directors(ctx context.Context, _ control.None) ([]DirectorView, e
 	if err != nil {
 		return nil, err
 	}
+
 	list := []DirectorView{{Name: s.Router, Self: true, Contact: status.Contact{State: status.Answers, Since: s.Started, LastSeen: s.At}, Snapshot: s}}
 	for _, d := range peers {
-		view := DirectorView{Name: d.summary(s.Router).Name, Address: d.address, Contact: d.Contact, Snapshot: d.snapshot}
+		view := DirectorView{
+			Name:     d.summary(s.Router).Name,
+			Address:  d.address,
+			Contact:  d.Contact,
+			Snapshot: d.snapshot,
+		}
+
 		if d.snapshot != nil {
 			view.Age = s.At.Sub(d.LastSeen).Seconds()
 		}
+
 		list = append(list, view)
 	}
+
 	return list, nil
 }

@@ -47,6 +47,7 @@ type candidate struct {
 func (s *senders) close() {
 	s.dialing.Lock()
 	defer s.dialing.Unlock()
+
 	for _, l := range s.lines {
 		l.client.Close()
 	}
@@ -57,40 +58,48 @@ func (s *senders) candidates() (list []candidate) {
 	s.mu.Lock()
 	plan := s.plan
 	s.mu.Unlock()
+
 	add := func(name string, role trust.Role, at netip.AddrPort, addresses []netip.Addr) {
 		if !overlap(addresses, plan.own) {
 			list = append(list, candidate{clientcheck.Sender{Name: name, Addresses: addresses, Send: s.lineTo(plan.key, role, at).send}, role == trust.Director})
 		}
 	}
+
 	for _, d := range s.otherDirectors() {
 		if d.State == status.Answers {
 			add(problem.OneLine(d.summary(plan.router).Name), trust.Director, netip.AddrPortFrom(d.address, plan.DirectorPort), []netip.Addr{d.address})
 		}
 	}
+
 	for _, m := range s.machines() {
 		if m.State == status.Answers {
 			add(m.Name, trust.Agent, netip.AddrPortFrom(m.answersAt, plan.AgentPort), m.Addresses)
 		}
 	}
+
 	return list
 }
 
 func (s *senders) lineTo(key trust.Credentials, role trust.Role, at netip.AddrPort) *line {
 	s.dialing.Lock()
 	defer s.dialing.Unlock()
+
 	if s.lines == nil {
 		s.lines = map[netip.AddrPort]*line{}
 	}
+
 	if s.lines[at] == nil {
 		client := trust.NewClient(key, role, at, request.MaxSize)
 		client.Timeout = (&request.Request{Visit: checker.Visit{Timeout: checker.LongestVisitTimeout}}).ResultTimeout() // each request has its own
 		client.KeepIdle(idleAtSender)
 		s.lines[at] = &line{client, queued(sendBy(client.Ask))}
 	}
+
 	return s.lines[at]
 }
 
-// choose returns the candidates that the service admits. A machine that is both director and agent is listed as a director.
+// choose returns the candidates that the service admits. A machine that is both director and agent
+// is listed as a director.
 func (c *checkPlan) choose(candidates []candidate) (list []clientcheck.Sender) {
 	var directors []netip.Addr
 	named := map[string]bool{}
@@ -101,9 +110,11 @@ func (c *checkPlan) choose(candidates []candidate) (list []clientcheck.Sender) {
 		if m.director {
 			directors = append(directors, m.Addresses...)
 		}
+
 		named[m.Name] = true
 		list = append(list, m.Sender)
 	}
+
 	return list
 }
 
@@ -127,7 +138,8 @@ func queued(send sendFunc) sendFunc {
 
 // admits reports whether the allow lines of the service let one of a machine's addresses in.
 func (c *checkPlan) admits(addresses []netip.Addr) bool {
-	return !c.restricted || slices.ContainsFunc(c.allow, func(p netip.Prefix) bool { return slices.ContainsFunc(addresses, p.Contains) })
+	return !c.restricted ||
+		slices.ContainsFunc(c.allow, func(p netip.Prefix) bool { return slices.ContainsFunc(addresses, p.Contains) })
 }
 
 // sendBy returns a function that has another machine send a request. It trusts no part of the result.
@@ -135,6 +147,7 @@ func sendBy(ask askFunc) sendFunc {
 	return func(ctx context.Context, q request.Request) (r request.Result) {
 		ctx, cancel := context.WithTimeout(ctx, q.ResultTimeout())
 		defer cancel()
+
 		switch err := ask(ctx, request.Path, q, &r); {
 		case errors.Is(err, trust.ErrAnswer):
 			return request.NotSent("its version of Drover can't send requests")
@@ -145,6 +158,7 @@ func sendBy(ask askFunc) sendFunc {
 		case !slices.Contains(checker.Stages, r.Stage):
 			return request.NotSent("its version of Drover reports an unknown result")
 		}
+
 		r.Reason = problem.OneLine(r.Reason)
 		r.Router = r.Router.WithZone("")
 		return r

@@ -38,18 +38,27 @@ type view struct {
 }
 
 func (p *Part) newSites() *sites {
-	return &sites{senders: senders{Part: p}, finder: finder{scan: p.Connections}, trials: make(chan struct{}, trialsAtOnce)}
+	return &sites{
+		senders: senders{Part: p},
+		finder:  finder{scan: p.Connections},
+		trials:  make(chan struct{}, trialsAtOnce),
+	}
 }
 
 func (s *sites) look(ctx context.Context) *view {
 	s.reading.Lock()
 	defer s.reading.Unlock()
+
 	if s.view == nil || time.Since(s.view.at) >= viewLasts {
 		s.view = &view{
-			at: time.Now(), standby: sync.OnceValues(s.standby), services: sync.OnceValues(s.services), senders: sync.OnceValue(s.candidates),
+			at:       time.Now(),
+			standby:  sync.OnceValues(s.standby),
+			services: sync.OnceValues(s.services),
+			senders:  sync.OnceValue(s.candidates),
 			snapshot: sync.OnceValues(func() (*status.Snapshot, error) { return s.host.Snapshot(ctx) }),
 		}
 	}
+
 	return s.view
 }
 
@@ -62,35 +71,46 @@ func (s *sites) of(ctx context.Context, c *checkPlan) (*clientcheck.Site, error)
 	if err != nil || slices.Contains(standby, c.service.Addr.Addr()) {
 		return nil, errors.Join(err, errNotForwarded)
 	}
+
 	services, err := v.services()
 	at := slices.IndexFunc(services, func(s lvs.ServiceState) bool { return s.ServiceKey == c.service })
 	if at < 0 {
 		return nil, errors.Join(err, errNotForwarded)
 	}
+
 	snapshot, err := v.snapshot()
 	if err != nil {
 		return nil, err
 	}
+
 	forwards, shared := roleFor(snapshot, c.service.Addr.Addr()) // ip_vs has no standby
 	if !forwards {
 		return nil, errNotForwarded
 	}
+
 	service := &services[at]
 	site := &clientcheck.Site{
-		Senders: c.choose(v.senders()), Shared: c.shared || shared, Find: s.finder.find, Trials: s.trials,
-		Sticky: isSticky(&service.Service), Mode: modeOf(service.Destinations),
+		Senders: c.choose(v.senders()),
+		Shared:  c.shared || shared,
+		Find:    s.finder.find,
+		Trials:  s.trials,
+		Sticky:  isSticky(&service.Service),
+		Mode:    modeOf(service.Destinations),
 	}
+
 	for i := range service.Destinations {
 		if d := &service.Destinations[i]; d.Weight > 0 && !slices.Contains(site.Servers, d.Addr.Addr()) {
 			site.Servers = append(site.Servers, d.Addr.Addr())
 		}
 	}
+
 	return site, nil
 }
 
 // modeOf returns "dr" or "tun" if all servers get their packets that way, and else "".
 func modeOf(servers []lvs.Destination) string {
-	if len(servers) == 0 || slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding != servers[0].Forwarding }) {
+	if len(servers) == 0 ||
+		slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding != servers[0].Forwarding }) {
 		return ""
 	}
 	return map[lvs.Forwarding]string{lvs.DirectRoute: "dr", lvs.Tunnel: "tun"}[servers[0].Forwarding]
@@ -114,5 +134,6 @@ func isSticky(s *lvs.Service) bool {
 	case "dh", "lblc", "lblcr", "fo", "ovf":
 		return true
 	}
+
 	return s.Flags&lvs.Persistent != 0
 }

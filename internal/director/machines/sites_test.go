@@ -26,8 +26,15 @@ import (
 func forwarding(c *config.Config, reads *atomic.Int32) *Part {
 	var s lvs.ServiceState
 	s.ServiceKey = c.VirtualServers[0].Services[0]
-	return New(daemon.DirectorHost{Snapshot: func(context.Context) (*status.Snapshot, error) { reads.Add(1); return &status.Snapshot{}, nil }}, nil,
-		func() ([]lvs.ServiceState, error) { reads.Add(1); return []lvs.ServiceState{s}, nil }, func() ([]netip.Addr, error) { return nil, nil })
+
+	return New(daemon.DirectorHost{Snapshot: func(context.Context) (*status.Snapshot, error) {
+		reads.Add(1)
+		return &status.Snapshot{}, nil
+	}}, nil,
+		func() ([]lvs.ServiceState, error) {
+			reads.Add(1)
+			return []lvs.ServiceState{s}, nil
+		}, func() ([]netip.Addr, error) { return nil, nil })
 }
 
 func TestChecksShareOneViewForEachTick(t *testing.T) {
@@ -37,11 +44,13 @@ func TestChecksShareOneViewForEachTick(t *testing.T) {
 		p := forwarding(c, &reads)
 		ctx, stop := context.WithTimeout(t.Context(), 2*lookEvery+time.Second)
 		defer stop()
+
 		all := p.newSites()
 		var group sync.WaitGroup
 		for range 20 {
 			group.Go(func() { p.runClientCheck(ctx, clientChecksOf(c, nil)[0], all) })
 		}
+
 		group.Wait()
 		if reads.Load() != 4 {
 			t.Errorf("two ticks took %d snapshots and listings, want 4", reads.Load())
@@ -53,6 +62,7 @@ func TestChecksShareTheirLines(t *testing.T) {
 	s := new(Part).newSites()
 	at := netip.MustParseAddrPort("192.0.2.11:1")
 	defer s.close()
+
 	first := s.lineTo(trust.KeyFile{}, trust.Agent, at)
 	if s.lineTo(trust.KeyFile{}, trust.Agent, at) != first || first.client.Timeout < 2*time.Minute {
 		t.Errorf("got a second line, or one that waits only %v", first.client.Timeout)
@@ -62,7 +72,12 @@ func TestChecksShareTheirLines(t *testing.T) {
 func TestRequestsQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var begun atomic.Int32
-		send := queued(sendBy(func(ctx context.Context, _ string, _, _ any) error { begun.Add(1); <-ctx.Done(); return ctx.Err() }))
+		send := queued(sendBy(func(ctx context.Context, _ string, _, _ any) error {
+			begun.Add(1)
+			<-ctx.Done()
+			return ctx.Err()
+		}))
+
 		for range requestsAtOnce + 1 {
 			go func() {
 				if r := send(t.Context(), request.Request{}); r.Reason != "it does not answer in time" {
@@ -70,12 +85,14 @@ func TestRequestsQueue(t *testing.T) {
 				}
 			}()
 		}
+
 		synctest.Wait()
 		ended, end := context.WithCancel(t.Context())
 		end()
 		if send(ended, request.Request{}).Reason != "it ran out of time" || begun.Load() != requestsAtOnce {
 			t.Errorf("%d requests have begun at once", begun.Load())
 		}
+
 		must.NoError(t, sleep.For(t.Context(), time.Minute))
 		if begun.Load() != requestsAtOnce+1 {
 			t.Errorf("%d requests have begun in all", begun.Load())
@@ -93,6 +110,7 @@ func TestFinder(t *testing.T) {
 		{Protocol: lvs.TCP, Client: client(2), Virtual: server, Destination: server},
 		{Protocol: lvs.TCP, Client: client(2), Virtual: vip, Destination: netip.AddrPortFrom(server.Addr(), 0)},
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		scans := 0
 		more := 0
@@ -104,6 +122,7 @@ func TestFinder(t *testing.T) {
 			}
 			return failure
 		}}
+
 		f.find(vip, nil)
 		var group sync.WaitGroup
 		for port, want := range map[uint16]string{1: "map[192.0.2.2:1:192.0.2.11]", 2: "map[]", 3: "map[]"} {
@@ -113,14 +132,17 @@ func TestFinder(t *testing.T) {
 				}
 			})
 		}
+
 		group.Wait()
 		if scans != 2 {
 			t.Errorf("%d scans, want 2", scans)
 		}
+
 		more = MostScanned
 		if f.find(vip, nil) != nil {
 			t.Error("a part of the table must not count as all of it")
 		}
+
 		more = 0
 		failure = errors.New("closed")
 		if f.find(vip, nil) != nil {
@@ -155,10 +177,12 @@ func TestSendByHand(t *testing.T) {
 		for _, r := range p.SendByHand(t.Context(), c, visit) {
 			got += fmt.Sprintf("%s %g %s;", r.Service, r.Timeout, r.Unsent)
 		}
+
 		if got != want {
 			t.Errorf("%v: got %q, want %q", visit, got, want)
 		}
 	}
+
 	p.standby = func() ([]netip.Addr, error) { return []netip.Addr{netip.MustParseAddr("192.0.2.100")}, nil }
 	if got := p.SendByHand(t.Context(), c, nil); got != nil {
 		t.Errorf("on standby: got %+v", got)
@@ -172,8 +196,10 @@ func TestSidesOfAgentsThatAnswer(t *testing.T) {
 	p := &Part{plan: plan{key: trust.KeyFile{}}, agents: []*agent{agentAt(11), agentAt(12)}}
 	p.agents[0].State = status.Answers
 	p.agents[0].report.Name = "rs1"
+
 	ended, end := context.WithCancel(t.Context())
 	end() // so nothing is sent
+
 	sides := p.Sides(ended, checkedConfig(t, "http://a/"))
 	if len(sides) != 1 || sides[0].Machine != "rs1" || sides[0].Address != p.agents[0].address || sides[0].Error == "" {
 		t.Errorf("got %+v", sides)

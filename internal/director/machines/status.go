@@ -13,10 +13,12 @@ func (p *Part) Status() any {
 	peers := p.otherDirectors()
 	own := p.ownUsage()
 	checks := p.clientCheckStatus()
+
 	return status.Section(func(s *status.Snapshot) {
 		s.Usage = own
 		s.ClientChecks = checks
 		s.Machines = machines
+
 		for i := range peers {
 			peer := peers[i].summary(s.Router)
 			if peer.State == status.Answers && peers[i].snapshot != nil {
@@ -31,18 +33,27 @@ func (p *Part) Status() any {
 func (p *Part) Loads() (loads []status.Load) {
 	for _, m := range p.Summaries() {
 		if u := m.Usage; u != nil && m.State == status.Answers {
-			loads = append(loads, status.Load{Machine: m.Name, CPU: u.Busy(), Memory: u.Memory(), Received: float64(u.Received), Sent: float64(u.Sent)})
+			loads = append(loads, status.Load{
+				Machine:  m.Name,
+				CPU:      u.Busy(),
+				Memory:   u.Memory(),
+				Received: float64(u.Received),
+				Sent:     float64(u.Sent),
+			})
 		}
 	}
+
 	return loads
 }
 
 func (p *Part) otherDirectors() (peers []peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, d := range p.peers {
 		peers = append(peers, *d)
 	}
+
 	return peers
 }
 
@@ -68,6 +79,7 @@ type machine struct {
 func (p *Part) machines() (list []*machine) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	byID := map[string]*machine{}
 	named := map[string]int{}
 	for _, a := range p.agents {
@@ -78,17 +90,20 @@ func (p *Part) machines() (list []*machine) {
 			}
 			continue
 		}
+
 		m := &machine{Machine: status.Machine{Name: a.report.Name, Addresses: []netip.Addr{a.address}}}
 		m.fill(a)
 		byID[a.report.ID] = m
 		list = append(list, m)
 		named[m.Name]++
 	}
+
 	for _, m := range list {
 		if m.Name == "" || named[m.Name] > 1 {
 			m.Name = m.Addresses[0].String()
 		}
 	}
+
 	return list
 }
 

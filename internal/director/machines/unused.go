@@ -23,7 +23,10 @@ func (w *writers) unused(database *wire.DatabaseStatus) (list wire.Unused) {
 		if !slices.ContainsFunc(members, func(m wire.DatabaseServer) bool { return w.entry(pool, m.Address) != nil }) {
 			continue // the pool belongs to another database
 		}
-		byOwnAddress := slices.ContainsFunc(members, func(m wire.DatabaseServer) bool { return entryAt(pool, m.Address) != nil })
+
+		byOwnAddress := slices.ContainsFunc(members, func(m wire.DatabaseServer) bool {
+			return entryAt(pool, m.Address) != nil
+		})
 		for j := range members {
 			m := &members[j]
 			var reason, advice string
@@ -33,11 +36,18 @@ func (w *writers) unused(database *wire.DatabaseStatus) (list wire.Unused) {
 				reason = fmt.Sprintf("it is not a real server of %s", poolName(pool))
 				advice = "add it there"
 			}
+
 			if reason != "" && list.Check(m.Name) == nil {
-				list = append(list, wire.UnusedServer{Server: m.Name, Director: w.director, Reason: reason, Advice: advice})
+				list = append(list, wire.UnusedServer{
+					Server:   m.Name,
+					Director: w.director,
+					Reason:   reason,
+					Advice:   advice,
+				})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -48,6 +58,7 @@ func (w *writers) obstacle(pool *status.VirtualStatus, s *status.ServerStatus, r
 	if s.Override != nil {
 		override = *s.Override
 	}
+
 	failing := slices.ContainsFunc(s.Checks, func(c status.CheckStatus) bool { return c.HasRun && !c.Up })
 	switch name := poolName(pool); {
 	case override.Disabled:
@@ -59,6 +70,7 @@ func (w *writers) obstacle(pool *status.VirtualStatus, s *status.ServerStatus, r
 	case replica && failing && !s.Alive && !s.Standby && !pool.Suspended:
 		return fmt.Sprintf("it fails a check of %s", name), "see drover status"
 	}
+
 	return "", ""
 }
 
@@ -69,16 +81,19 @@ func poolName(pool *status.VirtualStatus) string {
 	return pool.Name
 }
 
-// entry returns the real server of a pool that stands for the database server at the given address, or nil. The pool may
-// list the machine under another address than the agent's mariadb block does. So if no address matches, entry tries all
-// addresses of that machine, as the agents' reports identify it.
+// entry returns the real server of a pool that stands for the database server at the given address,
+// or nil. The pool may list the machine under another address than the agent's mariadb block does.
+// So if no address matches, entry tries all addresses of that machine, as the agents' reports
+// identify it.
 func (w *writers) entry(pool *status.VirtualStatus, member netip.Addr) *status.ServerStatus {
 	if s := entryAt(pool, member); s != nil {
 		return s
 	}
+
 	if m := w.machineOf(member); m != nil {
 		return entryAt(pool, m.Addresses...)
 	}
+
 	return nil
 }
 
@@ -101,5 +116,7 @@ func (w *writers) machineOf(member netip.Addr) *machine {
 }
 
 func (w *writers) isLeaving(address netip.Addr) bool {
-	return slices.ContainsFunc(w.machines, func(m *machine) bool { return !m.LeavingSince.IsZero() && slices.Contains(m.Addresses, address) })
+	return slices.ContainsFunc(w.machines, func(m *machine) bool {
+		return !m.LeavingSince.IsZero() && slices.Contains(m.Addresses, address)
+	})
 }

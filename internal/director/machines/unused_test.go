@@ -24,10 +24,12 @@ func newDatabaseSite() databaseSite {
 	snapshot := &status.Snapshot{Router: "lb1", VirtualServers: []status.VirtualStatus{{Name: "writer", Service: []string{"tcp/192.0.2.101:3306"}}}}
 	s := databaseSite{&Part{plan: plan{writers: []string{"writer"}}}, &snapshot.VirtualServers[0], &wire.DatabaseStatus{Primary: "db1"}}
 	s.host.Snapshot = func(context.Context) (*status.Snapshot, error) { return snapshot, nil }
+
 	for i, role := range []wire.DatabaseRole{"primary", wire.RoleReplica} {
 		a := agentAt(i + 1)
 		name := fmt.Sprint("db", i+1)
 		up := role == "primary"
+
 		a.receive(time.Now(), wire.Report{Name: name, Database: s.database, Orders: &wire.Offer{Member: a.address}}, nil)
 		s.agents = append(s.agents, a)
 		s.database.Servers = append(s.database.Servers, wire.DatabaseServer{Member: wire.Member{Name: name, Address: a.address}, Role: role})
@@ -35,6 +37,7 @@ func newDatabaseSite() databaseSite {
 			Address: netip.AddrPortFrom(a.address, 3306), Configured: 1, Alive: up, Standby: !up, Checks: []status.CheckStatus{{HasRun: true, Up: up}},
 		})
 	}
+
 	return s
 }
 
@@ -84,10 +87,12 @@ func TestUnusedServers(t *testing.T) {
 			s := newDatabaseSite()
 			row.change(s)
 			s.updateUnused(t.Context(), s.agents[0])
+
 			var got string
 			for _, u := range s.agents[0].unused {
 				got += u.Server + ": " + u.Reason
 			}
+
 			if row.want != "" {
 				row.want = "db2: " + row.want
 			}
@@ -102,20 +107,24 @@ func TestNoSwitchoverToAnUnusedServer(t *testing.T) {
 	s := newDatabaseSite()
 	s.disable()
 	q := wire.Request{ID: "one", Order: wire.Order{Switchover: &wire.Switchover{To: "db2"}}}
+
 	_, checked := s.preflight(t.Context(), "db1", q.Order)
 	_, given := s.give(t.Context(), "db1", q)
 	const want = "lb1 would send no writes to db2: it is disabled in 192.0.2.101:3306; enable it, or choose another server"
 	if fmt.Sprint(checked) != want || fmt.Sprint(given) != want {
 		t.Errorf("the check: %v\nthe order: %v\nwant: %s", checked, given, want)
 	}
+
 	s.accepted = acceptedOrder{"db1", q.ID}
 	if err := s.checkTarget(t.Context(), "db1", q); err != nil {
 		t.Errorf("the repeat of an order that the agent has not reported yet: %v", err)
 	}
+
 	s.accepted = acceptedOrder{"db1", "another"}
 	if s.checkTarget(t.Context(), "db1", q) == nil {
 		t.Error("an order passed because another one was accepted")
 	}
+
 	s.agents[0].report.Orders.Records = []wire.Record{{ID: q.ID}}
 	if err := s.checkTarget(t.Context(), "db1", q); err != nil {
 		t.Errorf("the repeat of an order that was taken: %v", err)

@@ -19,6 +19,7 @@ func boundUsage(u *status.Usage) {
 		name := []rune(strings.Map(printable, l.Group))
 		l.Group = string(name[:min(len(name), longestCgroup)])
 	}
+
 	for _, share := range shares {
 		*share = min(max(*share, 0), 1)
 	}

@@ -30,15 +30,16 @@ func hasWriterCheck(v *config.VirtualServer) bool {
 			}
 		}
 	}
+
 	return false
 }
 
-// writersLast is how long the status of the virtual servers that send writes to a MariaDB primary is cached, so that the
-// polls of all agents can share it.
+// writersLast is how long the status of the virtual servers that send writes to a MariaDB primary
+// is cached, so that the polls of all agents can share it.
 const writersLast = 100 * time.Millisecond
 
-// writers is a snapshot of the writer pools: the virtual servers that send their clients to whichever MariaDB server is the
-// primary.
+// writers is a snapshot of the writer pools: the virtual servers that send their clients to
+// whichever MariaDB server is the primary.
 type writers struct {
 	at       time.Time
 	director string
@@ -52,74 +53,92 @@ func (p *Part) readWriters(ctx context.Context, maxAge time.Duration) (*writers,
 	names := p.plan.writers
 	w := p.writers
 	p.mu.Unlock()
+
 	if len(names) == 0 {
 		return &writers{}, nil
 	}
 	if w != nil && time.Since(w.at) < maxAge {
 		return w, nil
 	}
+
 	s, err := p.host.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	w = &writers{at: s.At, director: s.Router, machines: p.machines()}
 	for i := range s.VirtualServers {
 		if slices.Contains(names, s.VirtualServers[i].Name) {
 			w.pools = append(w.pools, s.VirtualServers[i])
 		}
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.writers = w
 	return w, nil
 }
 
-// updateUnused recomputes which database servers in an agent's report would get no writes from this director if they became
-// the primary. The next poll sends that list (a.unused) to the agent. If the pools can't be read in time, the previous list
-// stays.
+// updateUnused recomputes which database servers in an agent's report would get no writes from this
+// director if they became the primary. The next poll sends that list (a.unused) to the agent. If
+// the pools can't be read in time, the previous list stays.
 func (p *Part) updateUnused(ctx context.Context, a *agent) {
 	p.mu.Lock()
 	database := a.report.Database
 	p.mu.Unlock()
+
 	var list wire.Unused
 	if database != nil {
 		ctx, cancel := context.WithTimeout(ctx, askEvery/2)
 		defer cancel()
+
 		w, err := p.readWriters(ctx, writersLast)
 		if err != nil {
 			return
 		}
+
 		list = w.unused(database)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	a.unused = list
 }
 
 // checkTarget returns an error if q is a switchover to a server to which this director would send no writes.
 func (p *Part) checkTarget(ctx context.Context, name string, q wire.Request) error {
 	m := p.machineNamed(name)
+
 	p.mu.Lock()
+
 	// While a switchover runs, its target fails the writer check. That must not refuse a repeat of the order.
 	repeated := q.ID != "" && p.accepted == acceptedOrder{name, q.ID}
 	p.mu.Unlock()
+
 	if q.Switchover == nil || m == nil || m.report.Database == nil || repeated || hasTaken(&m.report, q.ID) {
 		return nil
 	}
+
 	w, err := p.readWriters(ctx, 0)
 	if err != nil {
 		return err
 	}
+
 	if err := w.unused(m.report.Database).Check(q.Switchover.To); err != nil {
 		return control.Conflict("%s", err)
 	}
+
 	return nil
 }
 
 // hasTaken reports whether the agent has already accepted the order with this ID. Repeating such an order only returns
 // its record.
 func hasTaken(r *wire.Report, id string) bool {
-	return id != "" && r.Orders != nil && slices.ContainsFunc(r.Orders.Records, func(o wire.Record) bool { return o.ID == id })
+	return id != "" &&
+		r.Orders != nil &&
+		slices.ContainsFunc(r.Orders.Records, func(o wire.Record) bool { return o.ID == id })
 }
 
 // machineNamed returns the machine with the given name or address, or nil.
@@ -130,5 +149,6 @@ func (p *Part) machineNamed(name string) *machine {
 			return m
 		}
 	}
+
 	return nil
 }

@@ -41,11 +41,13 @@ func (p *Part) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		p.session.Store(s)
 		p.follow(ctx, s)
 		p.session.Store(nil)
 		s.Close()
 		p.newest.Store(nil)
+
 		if sleep.For(ctx, interval) != nil {
 			return nil
 		}
@@ -58,6 +60,7 @@ func (p *Part) follow(ctx context.Context, s *cluster.Session) {
 		report := c.Report(time.Now())
 		keepSince(report.Problems, p.current().Problems, time.Now())
 		p.newest.Store(&report)
+
 		select {
 		case <-time.After(interval):
 		case <-p.changed:

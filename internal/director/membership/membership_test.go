@@ -32,14 +32,17 @@ func TestRouteAndMetrics(t *testing.T) {
 			registry := prometheus.NewPedanticRegistry()
 			p.newest.Store(row.cluster)
 			registry.MustRegister(p)
+
 			families, err := registry.Gather()
 			got := map[string]float64{}
 			for _, f := range families {
 				got[f.GetName()] = f.GetMetric()[0].GetGauge().GetValue()
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" || err != nil {
 				t.Errorf("metrics: %v (-want +got):\n%s", err, diff)
 			}
+
 			w := httptest.NewRecorder()
 			var served status.Cluster
 			err = p.Routes()[0].Handle(w, httptest.NewRequest("GET", "/v1/cluster", nil))

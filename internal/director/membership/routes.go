@@ -30,19 +30,27 @@ type Locks struct {
 func (p *Part) Routes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/cluster", Name: "getCluster", Role: control.Reader,
+			Pattern: "GET /v1/cluster",
+			Name:    "getCluster",
+			Role:    control.Reader,
 			Summary: "Show the cluster's machines, voters and problems",
 		}, func(context.Context, control.None) (status.Cluster, error) { return p.current(), nil }),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/cluster/locks", Name: "listLocks", Role: control.Reader,
+			Pattern: "GET /v1/cluster/locks",
+			Name:    "listLocks",
+			Role:    control.Reader,
 			Summary: "Show who holds the cluster's locks, and who waits",
 		}, p.listLocks),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/cluster/pause", Name: "pauseCluster", Role: control.Operator,
+			Pattern: "POST /v1/cluster/pause",
+			Name:    "pauseCluster",
+			Role:    control.Operator,
 			Summary: "Stop all automatic failover, on all machines",
 		}, p.setPaused(true, "paused the cluster")),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/cluster/resume", Name: "resumeCluster", Role: control.Operator,
+			Pattern: "POST /v1/cluster/resume",
+			Name:    "resumeCluster",
+			Role:    control.Operator,
 			Summary: "Allow automatic failover again",
 		}, p.setPaused(false, "resumed the cluster")),
 	}
@@ -60,7 +68,10 @@ func (p *Part) listLocks(ctx context.Context, _ control.None) (locks Locks, err 
 func (p *Part) setPaused(paused bool, did string) func(context.Context, control.None) (control.None, error) {
 	return func(ctx context.Context, _ control.None) (control.None, error) {
 		err := p.withSession(ctx, func(ctx context.Context, s *cluster.Session) error {
-			_, err := s.ChangeRoster(ctx, func(r *cluster.Roster) error { r.Paused = paused; return nil })
+			_, err := s.ChangeRoster(ctx, func(r *cluster.Roster) error {
+				r.Paused = paused
+				return nil
+			})
 			return err
 		})
 		if err == nil {
@@ -70,6 +81,7 @@ func (p *Part) setPaused(paused bool, did string) func(context.Context, control.
 			default:
 			}
 		}
+
 		return control.None{}, err
 	}
 }
@@ -80,8 +92,10 @@ func (p *Part) withSession(ctx context.Context, f func(context.Context, *cluster
 	if s == nil {
 		return control.Conflict("%v", cluster.ErrNotMember)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
+
 	switch err := f(ctx, s); {
 	case err == nil:
 		return nil

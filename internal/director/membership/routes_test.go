@@ -16,6 +16,7 @@ func TestRoutesSayWhyTheyRefuse(t *testing.T) {
 		p := New()
 		want := func(status int) {
 			t.Helper()
+
 			_, listErr := p.listLocks(t.Context(), control.None{})
 			_, pauseErr := p.setPaused(true, "paused")(t.Context(), control.None{})
 			for _, err := range []error{listErr, pauseErr} {

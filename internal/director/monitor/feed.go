@@ -10,8 +10,8 @@ import (
 // mostReaders is the maximum number of API clients that can read GET /v1/stream at once.
 const mostReaders = 256
 
-// A feed hands the newest message of GET /v1/stream to all its clients. It has no queues, so a slow client costs the others
-// nothing.
+// A feed hands the newest message of GET /v1/stream to all its clients. It has no queues, so a slow
+// client costs the others nothing.
 type feed struct {
 	wake chan struct{} // signals that a reader is waiting for the first frame
 	view *View         // the view of the newest frame; only Monitor.Run uses it
@@ -36,9 +36,11 @@ func newFeed() *feed { return &feed{wake: make(chan struct{}, 1), grown: make(ch
 func (f *feed) join() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.readers == mostReaders {
 		return false
 	}
+
 	f.readers++
 	if f.readers == 1 && f.newest == nil {
 		select {
@@ -46,6 +48,7 @@ func (f *feed) join() bool {
 		default:
 		}
 	}
+
 	return true
 }
 
@@ -60,16 +63,18 @@ func (f *feed) leave() {
 func (f *feed) watched() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.readers == 0 {
 		f.newest = nil
 		f.view = nil
 	}
+
 	return f.readers > 0
 }
 
-// publish sends the current status and traffic (view) to the stream's clients. A client that needs a full snapshot gets it
-// with the recent events; the others get a patch with only the new events (news). The caller must not modify the view
-// afterwards.
+// publish sends the current status and traffic (view) to the stream's clients. A client that needs
+// a full snapshot gets it with the recent events; the others get a patch with only the new events
+// (news). The caller must not modify the view afterwards.
 func (f *feed) publish(view *View, recent, news []status.Event) {
 	next := &frame{snapshot: encode("snapshot", &Message{View: view, Events: recent})}
 	next.update = next.snapshot
@@ -86,15 +91,16 @@ func (f *feed) publish(view *View, recent, news []status.Event) {
 	f.grown = make(chan struct{})
 }
 
-// next waits until the stream has a message with a number after seq, and returns the newest one with its number. A new
-// client passes 0. A client that has missed a message gets a full snapshot instead of an update. The message is nil when ctx
-// ends.
+// next waits until the stream has a message with a number after seq, and returns the newest one
+// with its number. A new client passes 0. A client that has missed a message gets a full snapshot
+// instead of an update. The message is nil when ctx ends.
 func (f *feed) next(ctx context.Context, seq uint64) (*encoded, uint64) {
 	for {
 		f.mu.Lock()
 		newest := f.newest
 		grown := f.grown
 		f.mu.Unlock()
+
 		switch {
 		case newest == nil || newest.seq == seq:
 		case newest.seq == seq+1:
@@ -102,6 +108,7 @@ func (f *feed) next(ctx context.Context, seq uint64) (*encoded, uint64) {
 		default:
 			return newest.snapshot, newest.seq
 		}
+
 		select {
 		case <-grown:
 		case <-ctx.Done():

@@ -8,11 +8,12 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// mostRings is the maximum number of services, servers and machines in the history. It limits their ring buffers to 64 MiB.
+// mostRings is the maximum number of services, servers and machines in the history. It limits their
+// ring buffers to 64 MiB.
 const mostRings = 16384
 
-// A Subject names the service, real server or machine that a series of the history describes. With no field set, it stands
-// for the total of all services.
+// A Subject names the service, real server or machine that a series of the history describes. With
+// no field set, it stands for the total of all services.
 type Subject struct {
 	Service string `json:"service,omitempty"`
 	Server  string `json:"server,omitempty"` // of that service
@@ -32,8 +33,8 @@ type history struct {
 
 func newHistory() *history { return &history{rings: map[Subject]*ring{}} }
 
-// stepAt returns the number of the history's 10 s step that contains the given time. It rounds to whole seconds, because a
-// tick may come slightly early.
+// stepAt returns the number of the history's 10 s step that contains the given time. It rounds to
+// whole seconds, because a tick may come slightly early.
 func (h *history) stepAt(now time.Time) int { return int(now.Sub(h.began).Round(time.Second) / step) }
 
 // due reports whether the history needs new figures, because another 10 s step has begun since the last call of record.
@@ -43,8 +44,8 @@ func (h *history) due(now time.Time) bool {
 	return h.began.IsZero() || h.stepAt(now) > h.last
 }
 
-// record stores the traffic and the machines' loads for the current 10 s step. If the history is full (mostRings), machines
-// and services have priority over real servers.
+// record stores the traffic and the machines' loads for the current 10 s step. If the history is
+// full (mostRings), machines and services have priority over real servers.
 func (h *history) record(now time.Time, view *View, loads []status.Load) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,24 +83,29 @@ func (h *history) record(now time.Time, view *View, loads []status.Load) {
 	h.last = n
 }
 
-// count stores the traffic of a service or real server in the history's 10 s step number n, and returns the stored figures.
-// A rate needs two consecutive readings of the counters, so the first reading stores nothing.
+// count stores the traffic of a service or real server in the history's 10 s step number n, and
+// returns the stored figures. A rate needs two consecutive readings of the counters, so the first
+// reading stores nothing.
 func (h *history) count(s Subject, t *Traffic, n int, elapsed time.Duration) point {
 	r := h.ringOf(s, n)
 	if r == nil {
 		return point{}
 	}
+
 	known := r.counted
 	p := r.rates(t, elapsed)
+
 	if !known {
 		return point{}
 	}
+
 	r.put(n, p)
 	return p
 }
 
-// ringOf returns the ring buffer with the history of a service, real server or machine, advanced to the 10 s step number n.
-// It creates the buffer if needed, and returns nil if the history has no room for another.
+// ringOf returns the ring buffer with the history of a service, real server or machine, advanced to
+// the 10 s step number n. It creates the buffer if needed, and returns nil if the history has no
+// room for another.
 func (h *history) ringOf(s Subject, n int) *ring {
 	r := h.rings[s]
 	if r == nil {
@@ -110,6 +116,7 @@ func (h *history) ringOf(s Subject, n int) *ring {
 		r = &ring{seen: n}
 		h.rings[s] = r
 	}
+
 	r.counted = r.counted && r.seen == h.last
 	r.advance(n)
 	return r
@@ -121,11 +128,13 @@ func (h *history) dropServer() bool {
 	if h.full { // this step has searched in vain before
 		return false
 	}
+
 	for s := range h.rings {
 		if s.Server != "" {
 			delete(h.rings, s)
 			return true
 		}
 	}
+
 	return false
 }

@@ -24,6 +24,7 @@ func TestLastHour(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for _, one := range hour.Series {
 				now := time.Now().Unix()
 				if len(one.Times) != 360 || one.Times[0] != now-3590 || one.Times[359] != now {
@@ -33,6 +34,7 @@ func TestLastHour(t *testing.T) {
 				got = append(got, fmt.Sprint(one.Subject, slices.Compact(slices.Concat(v["active"], v["connections_per_second"], v["cpu"]))))
 			}
 		}
+
 		want := []string{"{  } [7 3]", "{" + service + "  } [7 3]", "{  rs1} [0.25]", "{" + service + " " + server + " } [7 3]"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("series (-want +got):\n%s", diff)
@@ -68,13 +70,16 @@ func TestHistoryRefuses(t *testing.T) {
 	})
 }
 
-// TestGaps: zeroed counters, an absence and a director that stood still make no spikes, and show nothing of the hour before.
+// TestGaps: zeroed counters, an absence and a director that stood still make no spikes, and show
+// nothing of the hour before.
 func TestGaps(t *testing.T) {
 	t.Parallel()
+
 	h := newHistory()
 	at := func(second int64, connections uint64) {
 		h.record(time.Unix(second, 0), &View{Services: map[string]*ServiceTraffic{service: {Traffic: Traffic{Connections: connections}}}}, nil)
 	}
+
 	expect := func(want string) {
 		t.Helper()
 		s := h.series(Subject{Service: service}, steps)
@@ -82,6 +87,7 @@ func TestGaps(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+
 	at(0, 1000)
 	at(10, 1050)
 	at(20, 20)
@@ -105,6 +111,7 @@ func TestHistoryMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
+
 	h := newHistory()
 	before := heap()
 	for n, row := range []struct{ services, mostMiB int64 }{{1000, 45}, {2000, 68}, {3000, 68}} {
@@ -116,12 +123,14 @@ func TestHistoryMemory(t *testing.T) {
 			}
 			view.Services[fmt.Sprint("tcp/192.0.2.1:", i)] = &ServiceTraffic{Servers: servers}
 		}
+
 		h.record(time.Unix(int64(10*n), 0), view, nil)
 		for name := range view.Services {
 			if h.rings[Subject{Service: name}] == nil {
 				t.Fatalf("%s has no history, but servers have", name)
 			}
 		}
+
 		if used := heap() - before; used > row.mostMiB<<20 || len(h.rings) > mostRings {
 			t.Errorf("%d services of 10 servers take %d KiB, want at most %d MiB", row.services, used>>10, row.mostMiB)
 		}
@@ -130,16 +139,19 @@ func TestHistoryMemory(t *testing.T) {
 
 func TestSmall(t *testing.T) {
 	t.Parallel()
+
 	for n := range 2049 {
 		if got := shrink(float64(n)).value(); got != float32(n) {
 			t.Errorf("%d becomes %v", n, got)
 		}
 	}
+
 	for v := 1e-4; v < 1e14; v *= 1.01 {
 		if got := float64(shrink(v).value()); math.Abs(got/v-1) > 0.0005 {
 			t.Errorf("%v becomes %v", v, got)
 		}
 	}
+
 	if shrink(math.NaN()) != 0 || shrink(-1) != 0 || shrink(math.Inf(1)) != math.MaxUint16 {
 		t.Error("what is out of range is not clamped")
 	}

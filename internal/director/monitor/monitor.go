@@ -25,8 +25,8 @@ type Machines interface {
 	Activities() []status.Activity
 }
 
-// A Monitor collects status, traffic and events every second while an API client reads the stream. Otherwise it collects
-// only every 10 s, for the last hour's history.
+// A Monitor collects status, traffic and events every second while an API client reads the stream.
+// Otherwise it collects only every 10 s, for the last hour's history.
 type Monitor struct {
 	director Director
 	services func() ([]lvs.ServiceState, error)
@@ -37,8 +37,9 @@ type Monitor struct {
 	past     *past          // nil: nothing is stored
 }
 
-// New returns the part that collects traffic for the API's stream and for the last hour's history. The function services
-// reads the services and their counters from the data path. The argument machines may be nil.
+// New returns the part that collects traffic for the API's stream and for the last hour's history.
+// The function services reads the services and their counters from the data path. The argument
+// machines may be nil.
 func New(director Director, services func() ([]lvs.ServiceState, error), machines Machines) *Monitor {
 	return &Monitor{director: director, services: services, machines: machines, history: newHistory(), feed: newFeed()}
 }
@@ -53,15 +54,21 @@ func (m *Monitor) Status() any { return nil }
 func (m *Monitor) Routes() []control.Route {
 	return []control.Route{
 		control.Raw[StreamQuery, Message](control.Op{
-			Pattern: "GET /v1/stream", Name: "stream", Role: control.Reader,
+			Pattern: "GET /v1/stream",
+			Name:    "stream",
+			Role:    control.Reader,
 			Summary: "Follow status, traffic and events: a snapshot, then each second what has changed",
 		}, eventStream, m.stream),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/history", Name: "getHistory", Role: control.Reader,
+			Pattern: "GET /v1/history",
+			Name:    "getHistory",
+			Role:    control.Reader,
 			Summary: "Get the last hour of services, servers and machines, in steps of 10 s",
 		}, m.history.query),
 		control.Typed(control.Op{
-			Pattern: "GET /v1/events/earlier", Name: "listEarlierEvents", Role: control.Reader,
+			Pattern: "GET /v1/events/earlier",
+			Name:    "listEarlierEvents",
+			Role:    control.Reader,
 			Summary: "List the last events from before the director started, oldest first",
 		}, m.earlierEvents),
 	}
@@ -72,10 +79,12 @@ func (m *Monitor) Run(ctx context.Context) error {
 	if m.past != nil {
 		defer m.keep(ctx)()
 	}
+
 	for {
 		if err := m.collect(ctx); err != nil {
 			return err
 		}
+
 		select {
 		case <-sleep.Tick(time.Second):
 		case <-m.feed.wake:
@@ -92,12 +101,14 @@ func (m *Monitor) collect(ctx context.Context) error {
 	if !due && !watched {
 		return nil
 	}
+
 	view := viewOf(m.services())
 	if m.machines != nil {
 		for _, other := range m.machines.Activities() {
 			view.include(other)
 		}
 	}
+
 	if due {
 		var loads []status.Load
 		if m.machines != nil {
@@ -105,16 +116,20 @@ func (m *Monitor) collect(ctx context.Context) error {
 		}
 		m.history.record(now, view, loads)
 	}
+
 	if !watched {
 		return nil
 	}
+
 	news, err := m.newEvents(ctx) // first, so that the status shows what they report
 	if err != nil {
 		return err
 	}
+
 	if view.Status, err = m.director.Snapshot(ctx); err != nil {
 		return err
 	}
+
 	m.feed.publish(view, m.events, news)
 	return nil
 }
@@ -127,8 +142,10 @@ func (m *Monitor) newEvents(ctx context.Context) ([]status.Event, error) {
 	if n := len(m.events); n > 0 {
 		last = m.events[n-1].Seq
 	}
+
 	news, err := m.director.Events(ctx, last, false)
 	m.events = append(m.events, news...)
 	m.events = m.events[max(0, len(m.events)-recentEvents):]
+
 	return news, err
 }

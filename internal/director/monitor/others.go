@@ -8,6 +8,7 @@ func (v *View) include(other status.Activity) {
 	if other.Flows == nil {
 		return
 	}
+
 	v.Includes = append(v.Includes, other.Address)
 	for name, flow := range other.Flows {
 		if service := v.Services[name]; service != nil {
@@ -21,12 +22,15 @@ func (v *View) include(other status.Activity) {
 func (v *View) includeService(service *ServiceTraffic, flow status.Flow) {
 	service.addRates(flow)
 	v.Total.addRates(flow)
+
 	for name, f := range flow.Servers {
 		server := service.Servers[name]
 		if server == nil {
 			continue
 		}
+
 		server.addRates(f)
+
 		active := f.Active - min(f.Active, server.Active)
 		inactive := f.Inactive - min(f.Inactive, server.Inactive)
 		for _, t := range []*Traffic{server, &service.Traffic, &v.Total} {
@@ -42,6 +46,7 @@ func (t *Traffic) addRates(f status.Flow) {
 	t.PacketsOutRate += f.PacketsOut
 	t.BytesInRate += f.BytesIn
 	t.BytesOutRate += f.BytesOut
+
 	for i, rate := range [...]uint64{f.Connections, f.PacketsIn, f.BytesIn, f.BytesOut} {
 		t.Elsewhere[i] += rate
 	}

@@ -17,8 +17,9 @@ import (
 const (
 	// storedEvents is how many events outlive the director.
 	storedEvents = 1000
-	// A power cut loses the events of up to eventsEvery, and the history of up to historyEvery. Each series of the history
-	// adds historyEach to that, so that a large site writes no more to its disk than a small one.
+	// A power cut loses the events of up to eventsEvery, and the history of up to historyEvery.
+	// Each series of the history adds historyEach to that, so that a large site writes no more to
+	// its disk than a small one.
 	eventsEvery  = 5 * time.Second
 	historyEvery = time.Minute
 	historyEach  = 100 * time.Millisecond
@@ -40,7 +41,12 @@ type past struct {
 // KeepIn makes the monitor store its history and the director's events in a folder, and continue from them. Call it
 // before Run.
 func (m *Monitor) KeepIn(folder string, log *slog.Logger) {
-	p := &past{eventsFile: filepath.Join(folder, "events.json.gz"), historyFile: filepath.Join(folder, "history.json.gz"), log: log}
+	p := &past{
+		eventsFile:  filepath.Join(folder, "events.json.gz"),
+		historyFile: filepath.Join(folder, "history.json.gz"),
+		log:         log,
+	}
+
 	p.earlier = sync.OnceValue(func() []status.Event {
 		events, err := load[[]status.Event](p.eventsFile)
 		if err != nil {
@@ -48,6 +54,7 @@ func (m *Monitor) KeepIn(folder string, log *slog.Logger) {
 		}
 		return events
 	})
+
 	m.past = p
 }
 
@@ -58,8 +65,8 @@ func (m *Monitor) earlierEvents(context.Context, control.None) ([]status.Event, 
 	return append([]status.Event{}, m.past.earlier()...), nil
 }
 
-// keep restores the history, and starts saving in the background, where a slow disk can't stall the stream. The returned
-// function saves for the last time.
+// keep restores the history, and starts saving in the background, where a slow disk can't stall the
+// stream. The returned function saves for the last time.
 func (m *Monitor) keep(ctx context.Context) (stop func()) {
 	p := m.past
 	p.restored.Do(func() {
@@ -70,6 +77,7 @@ func (m *Monitor) keep(ctx context.Context) (stop func()) {
 		m.history.restore(stored, time.Now())
 		p.historyDue = time.Now().Add(historyEvery)
 	})
+
 	ctx, cancel := context.WithCancel(ctx)
 	var saving sync.WaitGroup
 	saving.Go(func() {
@@ -81,6 +89,7 @@ func (m *Monitor) keep(ctx context.Context) (stop func()) {
 			m.save(context.WithoutCancel(ctx), ctx.Err() != nil)
 		}
 	})
+
 	return func() {
 		cancel()
 		saving.Wait()
@@ -108,10 +117,12 @@ func (m *Monitor) saveEvents(ctx context.Context) error {
 	if err != nil || len(events) == 0 || events[len(events)-1].Seq == p.savedSeq {
 		return err
 	}
+
 	all := slices.Concat(p.earlier(), events)
 	if err := store(p.eventsFile, all[max(0, len(all)-storedEvents):]); err != nil {
 		return err
 	}
+
 	p.savedSeq = events[len(events)-1].Seq
 	return nil
 }

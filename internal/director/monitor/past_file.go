@@ -31,6 +31,7 @@ func store[T any](path string, data T) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
+
 	return atomicfile.Fill(path, 0o600, func(w io.Writer) error {
 		packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 		return errors.Join(json.NewEncoder(packed).Encode(pastFile[T]{pastVersion, data}), packed.Close())
@@ -46,6 +47,7 @@ func load[T any](path string) (none T, err error) {
 		return none, err
 	}
 	defer f.Close()
+
 	var content pastFile[T]
 	plain, err := gzip.NewReader(f)
 	if err == nil {
@@ -57,6 +59,7 @@ func load[T any](path string) (none T, err error) {
 	if err != nil {
 		return none, fmt.Errorf("read %s: %w", path, err)
 	}
+
 	return content.Data, nil
 }
 
@@ -79,6 +82,7 @@ const slotSize = 2 * (1 + len(point{}))
 func (h *history) stored() storedHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	out := storedHistory{Began: h.at.Add(-h.at.Sub(h.began)), Last: h.last} // by the wall clock as it was set at the last step
 	for subject, r := range h.rings {
 		var slots []byte
@@ -86,13 +90,16 @@ func (h *history) stored() storedHistory {
 			if !r.filled[i] {
 				continue
 			}
+
 			slots = binary.LittleEndian.AppendUint16(slots, uint16(i))
 			for _, value := range r.points[i] {
 				slots = binary.LittleEndian.AppendUint16(slots, uint16(value))
 			}
 		}
+
 		out.Series = append(out.Series, storedSeries{subject, r.seen, slots})
 	}
+
 	return out
 }
 
@@ -104,11 +111,14 @@ func (h *history) restore(s storedHistory, now time.Time) {
 	if s.Last < 0 || gap < -time.Second || gap >= steps*step {
 		return
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.began = now.Add(-age)
 	h.at = now.Add(-gap)
 	h.last = s.Last
+
 	for _, series := range s.Series[:min(len(s.Series), mostRings)] {
 		r := &ring{seen: min(max(series.Seen, 0), s.Last)}
 		for slots := series.Slots; len(slots) >= slotSize; slots = slots[slotSize:] {
@@ -118,6 +128,7 @@ func (h *history) restore(s storedHistory, now time.Time) {
 				r.points[i][k] = small(binary.LittleEndian.Uint16(slots[2+2*k:]))
 			}
 		}
+
 		h.rings[series.Subject] = r
 	}
 }

@@ -31,21 +31,25 @@ func (l life) Events(context.Context, uint64, bool) ([]status.Event, error) {
 // run runs a monitor for 25 s. It returns the earlier events, and the seconds since start at which rs1 has a load.
 func (l life) run(t *testing.T, folder string, start time.Time) (earlier []string, seconds []int64) {
 	t.Helper()
+
 	m := New(l, func() ([]lvs.ServiceState, error) { return nil, nil }, l)
 	m.KeepIn(folder, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()
+
 	must.NoError(t, m.Run(ctx))
 	events, _ := m.earlierEvents(ctx, control.None{})
 	for _, e := range events {
 		earlier = append(earlier, e.Message)
 	}
+
 	series := m.history.series(Subject{Machine: "rs1"}, steps)
 	for i, at := range series.Times {
 		if series.Values["cpu"][i] == 0.5 {
 			seconds = append(seconds, at-start.Unix())
 		}
 	}
+
 	return earlier, seconds
 }
 
@@ -71,6 +75,7 @@ func TestPastOutlivesTheDirector(t *testing.T) {
 					must.NoError(t, os.Truncate(filepath.Join(folder, name), 30))
 				}
 			}
+
 			earlier, seconds := life{row.name}.run(t, folder, start)
 			if diff := cmp.Diff([]any{row.earlier, row.seconds}, []any{earlier, seconds}); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", row.name, diff)

@@ -51,6 +51,7 @@ func diff(was, is reflect.Value) (patch any, changed bool) {
 	default:
 		members = diffLists(was, is)
 	}
+
 	return members, members != nil
 }
 
@@ -58,9 +59,11 @@ func indirect(v reflect.Value) reflect.Value {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		v = v.Elem()
 	}
+
 	if (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.IsNil() {
 		return reflect.Value{}
 	}
+
 	return v
 }
 
@@ -79,11 +82,13 @@ func diffMaps(was, is reflect.Value) (members object) {
 			members.set(key.String(), patch)
 		}
 	}
+
 	for key := range was.Seq() {
 		if !is.MapIndex(key).IsValid() {
 			members.set(key.String(), nil)
 		}
 	}
+
 	return members
 }
 
@@ -105,8 +110,10 @@ func diffJSON(was, is reflect.Value) (patch any, changed bool) {
 			return is.Interface(), true // encode reports it
 		}
 	}
+
 	if reflect.TypeOf(parsed[0]) != reflect.TypeOf(parsed[1]) {
 		return parsed[1], true
 	}
+
 	return diff(reflect.ValueOf(parsed[0]), reflect.ValueOf(parsed[1]))
 }

@@ -19,6 +19,7 @@ func apply(target, patch any) any {
 	if !ok {
 		return patch
 	}
+
 	switch target := target.(type) {
 	case map[string]any:
 		for name, p := range members {
@@ -32,6 +33,7 @@ func apply(target, patch any) any {
 	default:
 		return patch
 	}
+
 	return target
 }
 
@@ -43,6 +45,7 @@ func asJSON(t rapid.TB, v any) (parsed any) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return parsed
 }
 
@@ -55,29 +58,36 @@ func fill(t *rapid.T, v reflect.Value) {
 	if n == 0 && v.Kind() != reflect.Struct || !v.CanSet() {
 		return
 	}
+
 	addr := netip.AddrFrom4([4]byte{192, 0, 2, byte(n)})
 	for _, special := range []any{time.Unix(int64(n), 0), addr, netip.AddrPortFrom(addr, 80)} {
 		if n > 0 && v.Type() == reflect.TypeOf(special) {
 			v.Set(reflect.ValueOf(special))
 		}
 	}
+
 	switch v.Kind() {
 	case reflect.Struct:
 		for _, f := range v.Fields() {
 			fill(t, f)
 		}
+
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(t, v.Elem())
+
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2*(n-1), 2))
 		fallthrough
+
 	case reflect.Array:
 		for _, e := range v.Seq2() {
 			fill(t, e)
 		}
+
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
+
 		for range 2 * (n - 1) {
 			key := reflect.New(v.Type().Key()).Elem()
 			value := reflect.New(v.Type().Elem()).Elem()
@@ -85,14 +95,18 @@ func fill(t *rapid.T, v reflect.Value) {
 			fill(t, value)
 			v.SetMapIndex(key, value)
 		}
+
 	case reflect.Interface:
 		v.Set(reflect.ValueOf(rapid.SampledFrom([]any{
 			"text", n, Subject{Machine: "rs1"}, map[int]int{n: n}, []byte{byte(n)}, json.RawMessage(`{"a":[1]}`),
 		}).Draw(t, "any")))
+
 	case reflect.String:
 		v.SetString(strconv.Itoa(n))
+
 	case reflect.Bool:
 		v.SetBool(true)
+
 	default:
 		v.Set(reflect.ValueOf(n).Convert(v.Type()))
 	}
@@ -101,6 +115,7 @@ func fill(t *rapid.T, v reflect.Value) {
 // TestPatch holds patches against encoding/json, for every field that a view has or will have.
 func TestPatch(t *testing.T) {
 	t.Parallel()
+
 	rapid.Check(t, func(t *rapid.T) {
 		was := &View{}
 		reader := asJSON(t, was)
@@ -114,6 +129,7 @@ func TestPatch(t *testing.T) {
 			if patch := patchOf(is, is); len(patch) > 0 {
 				t.Fatalf("nothing has changed, and the patch is %v", patch)
 			}
+
 			was = is
 		}
 	})

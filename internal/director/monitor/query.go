@@ -14,8 +14,8 @@ import (
 // mostPoints is the maximum size of a history response: the number of series times the number of steps.
 const mostPoints = 100_000
 
-// A HistoryQuery selects the services, real servers and machines whose last hour is returned. If it names none, it asks for
-// the total traffic of all services.
+// A HistoryQuery selects the services, real servers and machines whose last hour is returned. If it
+// names none, it asks for the total traffic of all services.
 type HistoryQuery struct {
 	Services []string       `json:"service,omitempty" jsonschema:"example=tcp/192.0.2.1:80"`
 	Server   netip.AddrPort `json:"server,omitzero" jsonschema:"example=198.51.100.11:80"` // this server of each service, in its place
@@ -24,8 +24,8 @@ type HistoryQuery struct {
 	Steps    *int           `json:"steps,omitempty" jsonschema:"minimum=1,maximum=360"` // only the last ones; default: 360
 }
 
-// LastHour is the last hour's history, with a series for each service, server or machine that was asked for. The series of
-// an unknown one is empty.
+// LastHour is the last hour's history, with a series for each service, server or machine that was
+// asked for. The series of an unknown one is empty.
 type LastHour struct {
 	Step   int      `json:"step_seconds"`
 	Series []Series `json:"series"`
@@ -41,8 +41,8 @@ type Series struct {
 	Values map[string][]float32 `json:"values"`
 }
 
-// subjects validates the query, and returns the services, real servers and machines whose history it asks for. If it names
-// none, the result is one empty Subject, which stands for the total.
+// subjects validates the query, and returns the services, real servers and machines whose history
+// it asks for. If it names none, the result is one empty Subject, which stands for the total.
 func (q *HistoryQuery) subjects() (all []Subject, err error) {
 	switch {
 	case q.Steps != nil && (*q.Steps < 1 || *q.Steps > steps):
@@ -56,20 +56,25 @@ func (q *HistoryQuery) subjects() (all []Subject, err error) {
 	case slices.Contains(q.Machines, ""):
 		return nil, control.Invalid("machine", "machine: expected a name")
 	}
+
 	for _, name := range q.Services {
 		key, err := lvs.ParseServiceKey(name)
 		if err != nil {
 			return nil, control.Invalid("service", "%v", err)
 		}
+
 		s := Subject{Service: key.Text()}
 		if q.Server.IsValid() {
 			s.Server = q.Server.String()
 		}
+
 		all = append(all, s)
 	}
+
 	for _, name := range q.Machines {
 		all = append(all, Subject{Machine: name})
 	}
+
 	return all, nil
 }
 
@@ -78,22 +83,28 @@ func (h *history) query(_ context.Context, q HistoryQuery) (*LastHour, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	length := *cmp.Or(q.Steps, new(steps))
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if q.Servers {
 		subjects = append(subjects, h.serversOf(subjects)...)
 	}
 	if len(subjects)*length > mostPoints {
-		return nil, control.Invalid("steps", "%d series of %d steps: expected at most %d points; ask for fewer", len(subjects), length, mostPoints)
+		return nil, control.Invalid("steps", "%d series of %d steps: expected at most %d points; ask for fewer",
+			len(subjects), length, mostPoints)
 	}
 	if !slices.ContainsFunc(subjects, func(s Subject) bool { return s == Subject{} || h.rings[s] != nil }) {
 		return nil, h.unknown(subjects[0])
 	}
+
 	answer := &LastHour{Step: int(step.Seconds())}
 	for _, s := range subjects {
 		answer.Series = append(answer.Series, h.series(s, length))
 	}
+
 	return answer, nil
 }
 
@@ -103,11 +114,13 @@ func (h *history) serversOf(services []Subject) (servers []Subject) {
 	for _, s := range services {
 		wanted[s.Service] = true
 	}
+
 	for s := range h.rings {
 		if s.Server != "" && wanted[s.Service] {
 			servers = append(servers, s)
 		}
 	}
+
 	slices.SortFunc(servers, func(a, b Subject) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Server, b.Server))
 	})
@@ -124,9 +137,12 @@ func (h *history) unknown(s Subject) error {
 		field = "server"
 		name = s.Server
 	}
+
 	if h.full {
-		return control.NotFound(field, "%s %q has no history: there is room for %d services, servers and machines, and it is used up", field, name, mostRings)
+		return control.NotFound(field, "%s %q has no history: there is room for %d services, servers and machines, and it is used up",
+			field, name, mostRings)
 	}
+
 	return control.NotFound(field, "%s %q has no history: check the name, or wait 10 s if it is new", field, name)
 }
 
@@ -136,19 +152,23 @@ func (h *history) series(s Subject, length int) Series {
 	if s.Machine != "" {
 		columns = machineColumns
 	}
+
 	for _, name := range columns {
 		out.Values[name] = []float32{}
 	}
+
 	r := h.rings[s]
 	began := h.at.Add(-h.at.Sub(h.began)) // by the wall clock as it was set at the last step
 	for n := max(0, h.last-length+1); r != nil && n <= r.seen; n++ {
 		if !r.filled[n%steps] {
 			continue
 		}
+
 		out.Times = append(out.Times, began.Add(time.Duration(n)*step).Unix())
 		for i, name := range columns {
 			out.Values[name] = append(out.Values[name], r.points[n%steps][i].value())
 		}
 	}
+
 	return out
 }

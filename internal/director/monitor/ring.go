@@ -36,8 +36,8 @@ func (r *ring) put(n int, p point) {
 	}
 }
 
-// advance moves the ring buffer forward to the history's 10 s step number n. It clears the slots on the way, which still
-// hold figures from an hour earlier.
+// advance moves the ring buffer forward to the history's 10 s step number n. It clears the slots on
+// the way, which still hold figures from an hour earlier.
 func (r *ring) advance(n int) {
 	for i := max(r.seen, n-steps) + 1; i <= n; i++ {
 		r.filled[i%steps] = false
@@ -45,9 +45,9 @@ func (r *ring) advance(n int) {
 	r.seen = n
 }
 
-// rates returns the figures for one step of the history: the active connections, and each traffic counter's mean rate per
-// second since the previous call. Each rate includes the peer directors' current rate. It saves t's counters for the next
-// call.
+// rates returns the figures for one step of the history: the active connections, and each traffic
+// counter's mean rate per second since the previous call. Each rate includes the peer directors'
+// current rate. It saves t's counters for the next call.
 func (r *ring) rates(t *Traffic, elapsed time.Duration) point {
 	p := point{float64(t.Active)}
 	for i, now := range [...]uint64{t.Connections, t.PacketsIn, t.BytesIn, t.BytesOut} {
@@ -57,12 +57,14 @@ func (r *ring) rates(t *Traffic, elapsed time.Duration) point {
 		p[i+1] = float64(now-r.counters[i])/elapsed.Seconds() + float64(t.Elsewhere[i])
 		r.counters[i] = now
 	}
+
 	r.counted = true
 	return p
 }
 
-// A small is a 16-bit float that keeps the history compact: a float32 cut to 6 bits of exponent and 10 of fraction. It holds
-// 0, and 2^-16 to 2^48 within 0.05 %. Whole numbers up to 2048 are exact. IEEE's half precision would end at 65504.
+// A small is a 16-bit float that keeps the history compact: a float32 cut to 6 bits of exponent and
+// 10 of fraction. It holds 0, and 2^-16 to 2^48 within 0.05 %. Whole numbers up to 2048 are exact.
+// IEEE's half precision would end at 65504.
 type small uint16
 
 const (

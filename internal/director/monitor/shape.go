@@ -30,6 +30,7 @@ func shapeOf(t reflect.Type) *shape {
 	if s, ok := shapes.Load(t); ok {
 		return s.(*shape)
 	}
+
 	s := &shape{}
 	switch kind := t.Kind(); {
 	case t.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
@@ -46,6 +47,7 @@ func shapeOf(t reflect.Type) *shape {
 	default:
 		s.scalar = true
 	}
+
 	shapes.Store(t, s)
 	return s
 }
@@ -55,10 +57,12 @@ func fieldsOf(t reflect.Type, outer []int) (fields []field) {
 	for f := range t.Fields() {
 		tag := strings.Split(f.Tag.Get("json"), ",")
 		index := slices.Concat(outer, f.Index)
+
 		inner := f.Type
 		if inner.Kind() == reflect.Pointer {
 			inner = inner.Elem()
 		}
+
 		switch {
 		case f.Anonymous && tag[0] == "" && inner.Kind() == reflect.Struct:
 			fields = append(fields, fieldsOf(inner, index)...)
@@ -66,10 +70,12 @@ func fieldsOf(t reflect.Type, outer []int) (fields []field) {
 			fields = append(fields, field{cmp.Or(tag[0], f.Name), index, slices.Contains(tag[1:], "omitempty"), slices.Contains(tag[1:], "omitzero")})
 		}
 	}
+
 	return fields
 }
 
-// of returns this field's value in the given struct (parent), or an invalid reflect.Value if encoding/json omits the field.
+// of returns this field's value in the given struct (parent), or an invalid reflect.Value if
+// encoding/json omits the field.
 func (f *field) of(parent reflect.Value) reflect.Value {
 	v, err := parent.FieldByIndexErr(f.index)
 	if err != nil || f.omitZero && v.IsZero() || f.omitEmpty && isEmpty(v) {
@@ -85,5 +91,6 @@ func isEmpty(v reflect.Value) bool {
 	case reflect.Struct:
 		return false
 	}
+
 	return v.IsZero()
 }

@@ -26,8 +26,8 @@ type StreamQuery struct {
 	Limit uint32 `json:"limit,omitempty" jsonschema:"example=1"` // end after so many messages; default: never
 }
 
-// A Message is the data of a server-sent event. An event of type "snapshot" carries the whole view, and one of type "update"
-// carries a patch to the previous view.
+// A Message is the data of a server-sent event. An event of type "snapshot" carries the whole view,
+// and one of type "update" carries a patch to the previous view.
 type Message struct {
 	View *View `json:"view,omitempty"`
 	// Patch is a JSON merge patch (RFC 7396) for the view, with one addition: an object patches an array by index.
@@ -40,17 +40,22 @@ func (m *Monitor) stream(w http.ResponseWriter, r *http.Request, q StreamQuery) 
 	if !m.feed.join() {
 		return control.Refuse(http.StatusTooManyRequests, fmt.Sprintf("the stream has its limit of %d readers: close one, and try again", mostReaders))
 	}
+
 	defer m.feed.leave()
+
 	w.Header().Set("Content-Type", eventStream)
 	w.Header().Set("Cache-Control", "no-store")
+
 	if r.Method == http.MethodHead {
 		return nil
 	}
+
 	compress := q.Limit == 0 && acceptsGzip(r) // a gzip stream that ends needs a checksum for each reader
 	if compress {
 		w.Header().Set("Content-Encoding", "gzip")
 		_, _ = io.WriteString(w, gzipHeader) // the next write fails too
 	}
+
 	var seq uint64
 	for sent := uint32(0); q.Limit == 0 || sent < q.Limit; sent++ {
 		var message *encoded
@@ -58,6 +63,7 @@ func (m *Monitor) stream(w http.ResponseWriter, r *http.Request, q StreamQuery) 
 		if message == nil {
 			break
 		}
+
 		text := message.plain
 		if compress {
 			text = message.deflated
@@ -66,6 +72,7 @@ func (m *Monitor) stream(w http.ResponseWriter, r *http.Request, q StreamQuery) 
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -103,6 +110,7 @@ func encode(name string, m *Message) *encoded {
 		}
 		return slices.Concat([]byte("event: "+name+"\ndata: "), data, []byte("\n\n"))
 	})
+
 	return &encoded{plain, sync.OnceValue(func() []byte { return deflate(plain()) })}
 }
 
@@ -118,8 +126,10 @@ func deflate(text []byte) []byte {
 	var out bytes.Buffer
 	w := compressors.Get().(*flate.Writer)
 	defer compressors.Put(w)
+
 	w.Reset(&out)
 	_, _ = w.Write(text) // a buffer takes everything
 	_ = w.Flush()
+
 	return out.Bytes()
 }

@@ -56,6 +56,7 @@ func (s *site) read() ([]lvs.ServiceState, error) {
 	s.reads.Add(1)
 	key, err := lvs.ParseServiceKey(service)
 	stats := lvs.Stats{Conns: 3 * s.seconds()}
+
 	return []lvs.ServiceState{{
 		Service:      lvs.Service{ServiceKey: key, Stats: stats},
 		Destinations: []lvs.Destination{{Addr: netip.MustParseAddrPort(server), ActiveConns: 7, Stats: stats}},
@@ -65,6 +66,7 @@ func (s *site) read() ([]lvs.ServiceState, error) {
 // onSite runs a test under synctest, with a monitor that has just started.
 func onSite(t *testing.T, test func(*testing.T, *site)) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &site{began: time.Now()}
 		s.Monitor = New(s, s.read, s)
@@ -103,11 +105,13 @@ func (s *site) connect(t *testing.T) *reader {
 
 func (r *reader) expect(name string) (m Message) {
 	r.t.Helper()
+
 	text := <-r.messages
 	data, ok := strings.CutPrefix(text, "event: "+name+"\ndata: ")
 	if err := json.Unmarshal([]byte(data), &m); err != nil || !ok || strings.Count(data, "\n") != 2 {
 		r.t.Fatalf("got %q, want %s", text, name)
 	}
+
 	return m
 }
 
@@ -118,10 +122,12 @@ func TestUpdatesHaveOnlyChanges(t *testing.T) {
 		if m := r.expect("snapshot"); m.View.Total.Connections != 600 || len(m.Events) != recentEvents {
 			t.Errorf("the snapshot has %+v and %d events", m.View.Total, len(m.Events))
 		}
+
 		want := Message{Events: []status.Event{{Seq: 201}}, Patch: object{
 			"total":    object{"connections": 603},
 			"services": object{service: object{"connections": 603, "servers": object{server: object{"connections": 603}}}},
 		}}
+
 		if diff := cmp.Diff(asJSON(t, want), asJSON(t, r.expect("update"))); diff != "" {
 			t.Errorf("update (-want +got):\n%s", diff)
 		}
@@ -132,13 +138,16 @@ func TestLaggingReaderGetsSnapshot(t *testing.T) {
 	onSite(t, func(t *testing.T, s *site) {
 		quick, slow := s.connect(t), s.connect(t)
 		quick.expect("snapshot")
+
 		for range 5 {
 			quick.expect("update")
 		}
+
 		slow.expect("snapshot") // which was on its way
 		if got := slow.expect("snapshot").View.Total.Connections; got != 15 {
 			t.Errorf("the new snapshot has %d connections, want 15", got)
 		}
+
 		slow.expect("update")
 	})
 }
@@ -150,15 +159,19 @@ func TestOneCollector(t *testing.T) {
 			pass(time.Minute)
 			return s.reads.Load()
 		}
+
 		if n := readsInAMinute(); n != 6 {
 			t.Errorf("without readers, the data path was read %d times, want 6", n)
 		}
+
 		for range mostReaders {
 			s.connect(t)
 		}
+
 		if n := readsInAMinute(); n != 60 {
 			t.Errorf("with readers, the data path was read %d times, want 60", n)
 		}
+
 		err := s.stream(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil), StreamQuery{Limit: 1})
 		if e, ok := errors.AsType[*control.Error](err); !ok || e.Status != http.StatusTooManyRequests {
 			t.Errorf("one reader too many: %v", err)
@@ -171,6 +184,7 @@ func TestLateReaderGetsNothingStale(t *testing.T) {
 		if err := s.stream(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil), StreamQuery{Limit: 1}); err != nil {
 			t.Fatal(err)
 		}
+
 		pass(5 * time.Second)
 		if got := s.connect(t).expect("snapshot").View.Total.Connections; got != 15 {
 			t.Errorf("%d connections, want 15", got)

@@ -14,7 +14,8 @@ type View struct {
 	// Services has all services of the data path, by names such as "tcp/192.0.2.1:80".
 	Services     map[string]*ServiceTraffic `json:"services"`
 	TrafficError string                     `json:"traffic_error,omitempty"` // why the data path can't be read
-	// Includes names the other directors whose traffic is part of the rates and open connections. Counters are this director's.
+	// Includes names the other directors whose traffic is part of the rates and open connections.
+	// Counters are this director's.
 	Includes []netip.Addr `json:"includes,omitempty"`
 	// OtherEvents has the last 200 events of each other director, without single checks and weights.
 	OtherEvents []status.Event `json:"other_events,omitempty"`
@@ -61,30 +62,36 @@ func (t *Traffic) addStats(s *lvs.Stats) {
 	t.BytesOutRate += s.Rate.OutBPS
 }
 
-// viewOf builds the traffic figures of a View from the data path's services. If reading the services has failed (err), the
-// View holds only that error. View.Status stays nil.
+// viewOf builds the traffic figures of a View from the data path's services. If reading the
+// services has failed (err), the View holds only that error. View.Status stays nil.
 func viewOf(services []lvs.ServiceState, err error) *View {
 	v := &View{Services: make(map[string]*ServiceTraffic, len(services))}
 	if err != nil {
 		v.TrafficError = err.Error()
 		return v
 	}
+
 	for i := range services {
 		s := &services[i]
 		service := &ServiceTraffic{Servers: make(map[string]*Traffic, len(s.Destinations))}
 		service.addStats(&s.Stats)
 		v.Total.addStats(&s.Stats)
+
 		for j := range s.Destinations {
 			d := &s.Destinations[j]
 			server := &Traffic{Weight: s.Destinations[j].Weight}
 			server.addStats(&d.Stats)
+
 			for _, t := range []*Traffic{server, &service.Traffic, &v.Total} {
 				t.Active += uint64(d.ActiveConns)
 				t.Inactive += uint64(d.InactConns)
 			}
+
 			service.Servers[d.Addr.String()] = server
 		}
+
 		v.Services[s.Text()] = service
 	}
+
 	return v
 }

@@ -54,8 +54,10 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 	if zone == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), refreshEvery)
 	defer cancel()
+
 	p.count(ctx)
 	gauge := func(d *prometheus.Desc, yes bool, labels ...string) {
 		value := 0.0
@@ -64,17 +66,21 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 		}
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
+
 	for by, name := range []string{byUDP: "udp", byTCP: "tcp"} {
 		for outcome := range answer.Outcomes {
 			out <- prometheus.MustNewConstMetric(queriesMetric, prometheus.CounterValue, float64(p.counts[by][outcome].Load()), name, outcome.String())
 		}
 	}
+
 	for _, l := range zone.Listeners {
 		gauge(listeningMetric, l.State == status.ListenerOpen, l.Address.String())
 	}
+
 	for i := range zone.Sites {
 		gauge(siteMetric, zone.Sites[i].State == status.SiteUp, zone.Sites[i].Name)
 	}
+
 	for _, n := range zone.Names {
 		for _, site := range n.Sites {
 			gauge(answersMetric, slices.Contains(n.Answers, site), n.Name, site)

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// readPools reads the states of the virtual servers that stand in for checks of this director's own site. A suspended one
-// has none: its VIP is elsewhere, so the checks work.
+// readPools reads the states of the virtual servers that stand in for checks of this director's own
+// site. A suspended one has none: its VIP is elsewhere, so the checks work.
 func (r *run) readPools(ctx context.Context) {
 	wanted := map[string]bool{}
 	for _, e := range r.editions() {
@@ -17,14 +17,17 @@ func (r *run) readPools(ctx context.Context) {
 			wanted[name] = true
 		}
 	}
+
 	if len(wanted) == 0 {
 		r.pools = nil
 		return
 	}
+
 	s, err := r.part.host.Snapshot(ctx)
 	if err != nil { // the director is stopping
 		return
 	}
+
 	pools := map[string]checker.State{}
 	for i := range s.VirtualServers {
 		if v := &s.VirtualServers[i]; wanted[v.Name] && !v.Suspended {
@@ -34,11 +37,13 @@ func (r *run) readPools(ctx context.Context) {
 			}
 		}
 	}
+
 	r.pools = pools
 }
 
-// poolState returns a pool's health as the state of a check. It is up if it has its quorum, and a server gets connections
-// that has passed its checks. It has not run while such a server may yet turn up.
+// poolState returns a pool's health as the state of a check. It is up if it has its quorum, and a
+// server gets connections that has passed its checks. It has not run while such a server may yet
+// turn up.
 func poolState(v *status.VirtualStatus) checker.State {
 	waits := false
 	for i := range v.Servers {
@@ -48,5 +53,6 @@ func poolState(v *status.VirtualStatus) checker.State {
 		}
 		waits = waits || unchecked
 	}
+
 	return checker.State{HasRun: !waits, Last: checker.Result{Reason: "too few of its servers are up"}}
 }

@@ -56,18 +56,22 @@ func (p *Part) Status() any {
 func (p *Part) Run(ctx context.Context) error {
 	r := &run{part: p}
 	defer r.close()
+
 	for {
 		if err := r.update(ctx, p.config.Load(), time.Now()); err != nil {
 			return err
 		}
+
 		var ended <-chan struct{}
 		if r.server != nil {
 			ended = r.server.worker.Done()
 		}
+
 		var refresh <-chan time.Time
 		if r.checks != nil {
 			refresh = time.After(refreshEvery)
 		}
+
 		select {
 		case <-p.wake:
 		case <-refresh:

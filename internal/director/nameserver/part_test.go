@@ -9,7 +9,10 @@ import (
 
 type fakeConn struct{ closed bool }
 
-func (c *fakeConn) Close() error { c.closed = true; return nil }
+func (c *fakeConn) Close() error {
+	c.closed = true
+	return nil
+}
 
 func TestConnectionLimits(t *testing.T) {
 	var table connections
@@ -20,14 +23,17 @@ func TestConnectionLimits(t *testing.T) {
 		}
 		return conns
 	}
+
 	resolver := add(0, 1)[0]
 	flood := add(1, 1000)
 	if resolver.closed || !flood[999-maxPerNetwork].closed || flood[1000-maxPerNetwork].closed {
 		t.Error("a flood from one network must displace its own oldest connections, and only those")
 	}
+
 	for network := range 200 {
 		add(2+network, 2)
 	}
+
 	if len(table.open) != maxConnections || !resolver.closed {
 		t.Errorf("%d connections are open; the oldest is closed: %v", len(table.open), resolver.closed)
 	}

@@ -34,9 +34,11 @@ func (r *run) close() {
 		r.part.worker.Store(nil)
 		r.server.worker.Close()
 	}
+
 	if r.checks != nil {
 		r.checks.Close()
 	}
+
 	r.server = nil
 	r.checks = nil
 	r.config = nil
@@ -52,10 +54,13 @@ func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error
 		r.close()
 		return nil
 	}
+
 	if c != r.config {
 		r.configure(c, now)
 	}
+
 	r.readPools(ctx)
+
 	if next := r.waiting; next != nil && !slices.ContainsFunc(r.sitesOf(next), isUnknown) {
 		if old := r.serving; old != nil {
 			next.sites = old.sites
@@ -64,6 +69,7 @@ func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error
 		r.waiting = nil
 		r.setChecks()
 	}
+
 	return r.publish(ctx, now)
 }
 
@@ -72,11 +78,13 @@ func (r *run) configure(c *config.Config, now time.Time) {
 	if r.checks == nil {
 		r.checks = checker.New(func(checker.Report) { r.part.wakeUp() })
 	}
+
 	r.checks.SetVIPs(c.CheckVIPs())
 	if zone := zoneconf.Of(c); r.config == nil || zone != zoneconf.Of(r.config) { // found servers change only the rest
 		r.waiting = &edition{Zone: zone, since: now}
 		r.setChecks()
 	}
+
 	r.config = c
 }
 
@@ -91,5 +99,6 @@ func (r *run) setChecks() {
 			checks = append(checks, s.Checks...)
 		}
 	}
+
 	r.checks.Set(checks, nil)
 }

@@ -41,10 +41,12 @@ func (s *server) set(ctx context.Context, zone *zoneconf.Zone, health answer.Hea
 	if s.sent == (update{zone, health}) {
 		return nil
 	}
+
 	u := update{Health: health}
 	if zone != s.sent.Zone {
 		u.Zone = withoutChecks(zone)
 	}
+
 	s.sent = update{zone, health}
 	_, err := setView.Call(ctx, s.worker, u)
 	return err
@@ -59,6 +61,7 @@ func withoutChecks(zone *zoneconf.Zone) *zoneconf.Zone {
 		copied.Checks = nil
 		z.Sites = append(z.Sites, &copied)
 	}
+
 	return &z
 }
 
@@ -70,11 +73,13 @@ func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now tim
 			_, _ = setSockets.Call(ctx, s.worker, at) // it fails only if the worker has ended
 		}
 	}
+
 	for _, at := range addresses {
 		l, known := s.listeners[at]
 		if !known {
 			l = status.ZoneListener{Address: at, State: status.ListenerFailed, Since: now}
 		}
+
 		if l.State != status.ListenerOpen {
 			if err := s.open(ctx, at); err != nil {
 				l.Error = err.Error()
@@ -82,9 +87,11 @@ func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now tim
 				l = status.ZoneListener{Address: at, State: status.ListenerOpen, Since: now}
 			}
 		}
+
 		s.listeners[at] = l
 		states = append(states, l)
 	}
+
 	return states
 }
 
@@ -92,27 +99,33 @@ func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now tim
 func (s *server) open(ctx context.Context, at netip.AddrPort) error {
 	binder := net.ListenConfig{Control: freeBind}
 	binder.SetMultipathTCP(false)
+
 	udp, err := binder.ListenPacket(ctx, "udp", at.String())
 	if err != nil {
 		return listenError("UDP", err)
 	}
 	defer udp.Close()
+
 	tcp, err := binder.Listen(ctx, "tcp", at.String())
 	if err != nil {
 		return listenError("TCP", err)
 	}
 	defer tcp.Close()
+
 	_ = udp.(*net.UDPConn).SetReadBuffer(receiveBuffer) // the default works too
+
 	udpFile, err := udp.(*net.UDPConn).File()
 	if err != nil {
 		return err
 	}
 	defer udpFile.Close()
+
 	tcpFile, err := tcp.(*net.TCPListener).File()
 	if err != nil {
 		return err
 	}
 	defer tcpFile.Close()
+
 	_, err = setSockets.Call(ctx, s.worker, at, udpFile, tcpFile)
 	return err
 }
@@ -132,5 +145,6 @@ func listenError(protocol string, err error) error {
 	case errors.Is(err, unix.EACCES):
 		return errors.New("the director lacks CAP_NET_BIND_SERVICE")
 	}
+
 	return err
 }

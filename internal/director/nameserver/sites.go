@@ -30,7 +30,9 @@ func (r *run) siteStatus(e *edition, site *zoneconf.Site) status.ZoneSite {
 			subject = c.Keyword() + " of " + targetOf(c)
 			state, _ = r.checks.State(c.Key())
 		}
+
 		s.Checks = append(s.Checks, status.NewCheckStatus(c, state, 1))
+
 		switch {
 		case !state.HasRun || isUnknown(s):
 			s.State = status.SiteUnknown
@@ -44,6 +46,7 @@ func (r *run) siteStatus(e *edition, site *zoneconf.Site) status.ZoneSite {
 			s.Reason = subject + ": " + state.Last.Reason
 		}
 	}
+
 	return s
 }
 
@@ -56,6 +59,7 @@ func targetOf(c *checker.Check) string {
 	case checker.KindPing:
 		return c.Addr.Addr().String()
 	}
+
 	return c.Addr.String()
 }
 
@@ -68,10 +72,12 @@ func healthOf(sites []status.ZoneSite) (h answer.Health) {
 			h.Disabled.Add(i)
 		}
 	}
+
 	return h
 }
 
-// changes returns an event for each site whose state has changed, and sets Since in all. A new site counts as having been up.
+// changes returns an event for each site whose state has changed, and sets Since in all. A new site
+// counts as having been up.
 func changes(was, is []status.ZoneSite, now time.Time) (events []status.Event) {
 	for i := range is {
 		s := &is[i]
@@ -79,16 +85,27 @@ func changes(was, is []status.ZoneSite, now time.Time) (events []status.Event) {
 		if at := slices.IndexFunc(was, func(o status.ZoneSite) bool { return o.Name == s.Name }); at >= 0 {
 			before = was[at]
 		}
+
 		s.Since = before.Since
 		if s.State == before.State {
 			continue
 		}
+
 		s.Since = now
-		e := status.Event{Kind: status.KindSite, State: strings.ToUpper(s.State), Instance: s.Name, Message: "Site " + s.Name + " is " + s.State, Reason: s.Reason}
+		e := status.Event{
+			Kind:     status.KindSite,
+			State:    strings.ToUpper(s.State),
+			Instance: s.Name,
+			Message:  "Site " + s.Name + " is " + s.State,
+			Reason:   s.Reason,
+		}
+
 		if s.State == status.SiteDown {
 			e.Level = slog.LevelWarn
 		}
+
 		events = append(events, e)
 	}
+
 	return events
 }

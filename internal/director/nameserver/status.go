@@ -19,8 +19,12 @@ func isUnknown(s status.ZoneSite) bool { return s.State == status.SiteUnknown }
 // waitingStatus returns the status of a zone for which nothing is answered yet.
 func waitingStatus(z *zoneconf.Zone, since time.Time) *status.Zone {
 	return &status.Zone{
-		Name: z.Name, TTL: int(z.TTL / time.Second), Waiting: since,
-		Listeners: []status.ZoneListener{}, Sites: []status.ZoneSite{}, Names: []status.ZoneName{},
+		Name:      z.Name,
+		TTL:       int(z.TTL / time.Second),
+		Waiting:   since,
+		Listeners: []status.ZoneListener{},
+		Sites:     []status.ZoneSite{},
+		Names:     []status.ZoneName{},
 	}
 }
 
@@ -33,24 +37,30 @@ func (r *run) publish(ctx context.Context, now time.Time) (err error) {
 		r.part.status.Store(s)
 		return nil
 	}
+
 	if r.server == nil {
 		if r.server, err = startServer(); err != nil {
 			return err
 		}
 		r.part.worker.Store(r.server.worker)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, workerTimeout)
 	defer cancel()
+
 	r.part.count(ctx)
 	s := waitingStatus(e.Zone, time.Time{})
 	s.Sites = r.sitesOf(e)
+
 	if r.waiting != nil {
 		s.Waiting = r.waiting.since
 	}
+
 	health := healthOf(s.Sites)
 	if err := r.server.set(ctx, e.Zone, health); err != nil {
 		return err
 	}
+
 	s.Listeners = r.server.listen(ctx, e.Listen, now)
 	for i := range s.Listeners {
 		if l := &s.Listeners[i]; l.State == status.ListenerOpen && isElsewhere(l.Address.Addr()) {
@@ -61,15 +71,19 @@ func (r *run) publish(ctx context.Context, now time.Time) (err error) {
 			}
 		}
 	}
+
 	for _, n := range e.Names {
 		s.Names = append(s.Names, nameStatus(e.Zone, n, health))
 	}
+
 	events := changes(e.sites, s.Sites, now)
 	e.sites = s.Sites
 	r.part.status.Store(s)
+
 	for _, event := range events {
 		r.part.host.Emit(event)
 	}
+
 	return nil
 }
 
@@ -92,5 +106,6 @@ func nameStatus(z *zoneconf.Zone, n *zoneconf.ZoneName, h answer.Health) status.
 			s.Answers = append(s.Answers, name)
 		}
 	}
+
 	return s
 }

@@ -30,8 +30,10 @@ func (s *responder) serveTCP(socket *net.TCPListener) {
 			time.Sleep(acceptPause)
 			continue
 		}
+
 		from := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 		s.connections.add(conn, from)
+
 		go func() {
 			defer s.connections.remove(conn)
 			s.serveConnection(conn, from)
@@ -47,19 +49,23 @@ func (s *responder) serveConnection(conn net.Conn, from netip.Addr) {
 		if _, err := io.ReadFull(conn, length[:]); err != nil {
 			return
 		}
+
 		n := int(binary.BigEndian.Uint16(length[:]))
 		if n > maxQuery {
 			s.counts[byTCP][answer.Malformed].Add(1)
 			return
 		}
+
 		query = slices.Grow(query[:0], n)[:n]
 		if _, err := io.ReadFull(conn, query); err != nil {
 			return
 		}
+
 		response = s.respond(response, query, from, byTCP)
 		if response == nil {
 			return
 		}
+
 		binary.BigEndian.PutUint16(length[:], uint16(len(response)))
 		if _, err := (&net.Buffers{length[:], response}).WriteTo(conn); err != nil {
 			return
@@ -82,6 +88,7 @@ type connection struct {
 func (c *connections) add(conn io.Closer, from netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	network := answer.Network(from)
 	same := 0
 	oldest := 0
@@ -91,13 +98,16 @@ func (c *connections) add(conn io.Closer, from netip.Addr) {
 			oldest = i
 		}
 	}
+
 	if same < maxPerNetwork {
 		oldest = 0
 	}
+
 	if same >= maxPerNetwork || len(c.open) >= maxConnections {
 		c.open[oldest].Close()
 		c.open = slices.Delete(c.open, oldest, oldest+1)
 	}
+
 	c.open = append(c.open, connection{conn, network})
 }
 

@@ -68,11 +68,14 @@ type responder struct {
 func (s *responder) setView(_ context.Context, u update, _ []*os.File) (none privsep.None, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var v view
 	if old := s.view.Load(); old != nil {
 		v = *old
 	}
+
 	v.health = u.Health
+
 	if u.Zone != nil {
 		if v.zone == nil || u.Zone.RateLimit != s.rateLimit {
 			v.limiter = answer.NewLimiter(u.Zone.RateLimit)
@@ -80,6 +83,7 @@ func (s *responder) setView(_ context.Context, u update, _ []*os.File) (none pri
 		}
 		v.zone = answer.New(u.Zone)
 	}
+
 	s.view.Store(&v)
 	return none, nil
 }
@@ -87,25 +91,31 @@ func (s *responder) setView(_ context.Context, u update, _ []*os.File) (none pri
 func (s *responder) setSockets(_ context.Context, at netip.AddrPort, files []*os.File) (none privsep.None, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, socket := range s.sockets[at] {
 		socket.Close()
 	}
+
 	delete(s.sockets, at)
 	if len(files) == 0 {
 		return none, nil
 	}
+
 	udp, err := net.FilePacketConn(files[0])
 	if err != nil {
 		return none, err
 	}
+
 	tcp, err := net.FileListener(files[1])
 	if err != nil {
 		udp.Close()
 		return none, err
 	}
+
 	s.sockets[at] = []io.Closer{udp, tcp}
 	go s.serveUDP(udp.(*net.UDPConn))
 	go s.serveTCP(tcp.(*net.TCPListener))
+
 	return none, nil
 }
 
@@ -122,9 +132,15 @@ func (s *responder) takeCounts(context.Context, privsep.None, []*os.File) (taken
 func (s *responder) respond(buffer, query []byte, from netip.Addr, by transport) []byte {
 	v := s.view.Load()
 	response, outcome := v.zone.Respond(buffer, &answer.Request{
-		Message: query, From: from.Unmap().WithZone(""), TCP: by == byTCP, Health: v.health,
-		Random: rand.Uint32(), Limiter: v.limiter, Now: time.Since(s.started),
+		Message: query,
+		From:    from.Unmap().WithZone(""),
+		TCP:     by == byTCP,
+		Health:  v.health,
+		Random:  rand.Uint32(),
+		Limiter: v.limiter,
+		Now:     time.Since(s.started),
 	})
+
 	s.counts[by][outcome].Add(1)
 	return response
 }
@@ -141,6 +157,7 @@ func (s *responder) serveUDP(socket *net.UDPConn) {
 		if err != nil {
 			continue
 		}
+
 		if response := s.respond(buffer, query[:n], from.Addr(), byUDP); response != nil {
 			_, _ = socket.WriteToUDPAddrPort(response, from) // the resolver asks again
 		}

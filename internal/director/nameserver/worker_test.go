@@ -38,9 +38,11 @@ func twoSites(first string, listen ...netip.AddrPort) *config.Config {
 		Name: "example.com", Listen: listen, NameServers: []zoneconf.NameServer{{Name: "ns.example.net"}},
 		Names: []*zoneconf.ZoneName{{Name: "shop.example.com", Failover: true, Sites: []zoneconf.SiteShare{{Site: 0, Weight: 1}, {Site: 1, Weight: 1}}}},
 	}
+
 	for _, a := range []string{first, "192.0.2.2"} {
 		z.Sites = append(z.Sites, &zoneconf.Site{Name: a, Addresses: []netip.Addr{netip.MustParseAddr(a)}})
 	}
+
 	return config.Set(&config.Config{}, z)
 }
 
@@ -88,6 +90,7 @@ func TestDeadWorkerFailsOnlyThePart(t *testing.T) {
 	p := New(daemon.DirectorHost{})
 	ended := make(chan error, 1)
 	p.Set(twoSites("192.0.2.1"))
+
 	for range 2 {
 		go func() { ended <- p.Run(t.Context()) }()
 		for p.worker.Load() == nil && len(ended) == 0 {
@@ -112,6 +115,7 @@ func TestRateLimitOutlivesReload(t *testing.T) {
 		_, _ = s.setView(t.Context(), update{Zone: zone}, nil)
 		return s.view.Load().limiter
 	}
+
 	first := limiter(5)
 	expect(t, fmt.Sprint(limiter(5) == first, limiter(6) == first), "true false")
 }

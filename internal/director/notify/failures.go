@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// failureGrace is how long mail or a web hook may fail before the status shows it. A retry usually ends a shorter failure.
+// failureGrace is how long mail or a web hook may fail before the status shows it. A retry usually
+// ends a shorter failure.
 const failureGrace = time.Minute
 
 // failures holds why receivers don't get their events, by the receiver's name. The zero value is ready to use.
@@ -29,10 +30,15 @@ func (f *failures) record(receiver string, err error) {
 		delete(f.all, receiver)
 		return
 	}
+
 	if f.all == nil {
 		f.all = map[string]daemon.Failure{}
 	}
-	f.all[receiver] = daemon.Failure{Reason: receiver + ": " + err.Error(), Since: cmp.Or(f.all[receiver].Since, time.Now())}
+
+	f.all[receiver] = daemon.Failure{
+		Reason: receiver + ": " + err.Error(),
+		Since:  cmp.Or(f.all[receiver].Since, time.Now()),
+	}
 }
 
 func (f *failures) clear() {
@@ -45,7 +51,10 @@ func (f *failures) clear() {
 func (f *failures) lasting(age time.Duration) []daemon.Failure {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Values(f.all)), func(one daemon.Failure) bool { return time.Since(one.Since) < age })
+
+	return slices.DeleteFunc(slices.Collect(maps.Values(f.all)), func(one daemon.Failure) bool {
+		return time.Since(one.Since) < age
+	})
 }
 
 // Status returns a section that shows the part "notify" as failed, or nil while all receivers work.
@@ -54,23 +63,26 @@ func (n *Notifier) Status() any {
 	if f == nil {
 		return nil
 	}
+
 	return status.Section(func(s *status.Snapshot) {
 		s.Parts = append(s.Parts, daemon.PartStatus{Name: "notify", State: "failed", Error: f.Reason, Since: f.Since})
 	})
 }
 
-// failure returns the oldest failure, with a count of the others, or nil. A script that can't be started and a FIFO that can't
-// be used count at once, and mail and web hooks after failureGrace.
+// failure returns the oldest failure, with a count of the others, or nil. A script that can't be
+// started and a FIFO that can't be used count at once, and mail and web hooks after failureGrace.
 func (n *Notifier) failure() *daemon.Failure {
 	all := slices.Concat(n.scriptFailures.lasting(0), n.pipeFailures.lasting(0), n.sendFailures.lasting(failureGrace))
 	if len(all) == 0 {
 		return nil
 	}
+
 	oldest := slices.MinFunc(all, func(a, b daemon.Failure) int {
 		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason))
 	})
 	if len(all) > 1 {
 		oldest.Reason += fmt.Sprintf(" (and %d more)", len(all)-1)
 	}
+
 	return &oldest
 }

@@ -25,6 +25,7 @@ func shownFailure(n *Notifier) string {
 	if !failed {
 		return ""
 	}
+
 	var s status.Snapshot
 	fill(&s)
 	return s.Parts[0].Error
@@ -32,16 +33,20 @@ func shownFailure(n *Notifier) string {
 
 func TestStatusShowsScriptsAndFIFOs(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: folder + "/none/fifo"}}})
 	defer n.Close(time.Second)
+
 	if got := shownFailure(n); !strings.HasPrefix(got, "FIFO "+folder) {
 		t.Errorf("a FIFO in a missing folder: %q", got)
 	}
+
 	n.Set(&config.Config{})
 	if got := shownFailure(n); got != "" {
 		t.Errorf("after a reload without it: %q", got)
 	}
+
 	n.Emit(event("DOWN", &config.RealServer{NotifyDown: &config.Script{Command: []string{folder + "/gone"}}}, nil))
 	must.Eventually(t, "a missing script is shown", func() bool { return strings.HasPrefix(shownFailure(n), "script "+folder) })
 	n.Set(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: folder + "/fifo", Script: &config.Script{Command: []string{"false"}}}}})
@@ -58,9 +63,11 @@ func TestStatusShowsFailingHook(t *testing.T) {
 			w.WriteHeader(http.StatusBadGateway)
 			return true
 		}}
+
 		n := server.notifier(t, "generic")
 		n.Emit(alert("down"))
 		time.Sleep(failureGrace / 2)
+
 		early := shownFailure(n)
 		time.Sleep(failureGrace)
 		late := shownFailure(n)
@@ -75,23 +82,36 @@ func TestStatusShowsFailingHook(t *testing.T) {
 // TestReaderIgnoresSIGTERM: Close returns although a FIFO's script does not end when asked.
 func TestReaderIgnoresSIGTERM(t *testing.T) {
 	t.Parallel()
+
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	deaf := &config.Script{Command: []string{"sh", "-c", `trap "" TERM; : >"$0.ready"; exec sleep 60`}, User: strconv.Itoa(os.Geteuid())}
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: fifo, Script: deaf}}})
-	must.Eventually(t, "the script runs", func() bool { _, err := os.Stat(fifo + ".ready"); return err == nil })
+
+	must.Eventually(t, "the script runs", func() bool {
+		_, err := os.Stat(fifo + ".ready")
+		return err == nil
+	})
+
 	var closed atomic.Bool
-	go func() { n.Close(time.Millisecond); closed.Store(true) }()
+	go func() {
+		n.Close(time.Millisecond)
+		closed.Store(true)
+	}()
+
 	must.Eventually(t, "Close returns", closed.Load)
 }
 
 func TestEndlessSMTPReply(t *testing.T) {
 	t.Parallel()
+
 	ours, theirs := net.Pipe()
 	defer ours.Close()
+
 	go func() {
 		defer theirs.Close()
 		_, _ = io.WriteString(theirs, strings.Repeat("220-"+strings.Repeat("x", 1018)+"\r\n", 2*maxReplies/1024))
 	}()
+
 	if _, err := greet(ours, &config.Global{SMTPTimeout: time.Minute}); !errors.Is(err, errLongReplies) {
 		t.Errorf("got %.200v, want %v", err, errLongReplies)
 	}

@@ -8,8 +8,8 @@ import (
 // queueLength is how many scripts can wait in one keyedQueue. When a director starts, each instance can queue four.
 const queueLength = 16384
 
-// maxParallelScripts is how many scripts of one keyedQueue run at once. Virtual routers and servers have separate queues,
-// so that hundreds of failing servers can't delay the scripts of a takeover.
+// maxParallelScripts is how many scripts of one keyedQueue run at once. Virtual routers and servers
+// have separate queues, so that hundreds of failing servers can't delay the scripts of a takeover.
 const maxParallelScripts = 64
 
 // A keyedQueue runs jobs for the same object in order, and jobs for different objects concurrently.
@@ -24,25 +24,33 @@ type keyedQueue struct {
 }
 
 func newKeyedQueue(name string) *keyedQueue {
-	return &keyedQueue{name: name, slots: make(chan struct{}, maxParallelScripts), waiting: map[string][]func(context.Context){}}
+	return &keyedQueue{
+		name:    name,
+		slots:   make(chan struct{}, maxParallelScripts),
+		waiting: map[string][]func(context.Context){},
+	}
 }
 
-// enqueueKeyed queues a job in t, behind the earlier jobs for the same object, such as a VRRP instance or a real server. It
-// drops the job if t is full.
+// enqueueKeyed queues a job in t, behind the earlier jobs for the same object, such as a VRRP
+// instance or a real server. It drops the job if t is full.
 func (n *Notifier) enqueueKeyed(t *keyedQueue, object string, job func(context.Context)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	full := t.count == queueLength
 	if full && !t.dropped {
 		n.log.Error("events are dropped: the receiver is too slow", "receiver", t.name, "waiting", queueLength)
 	}
+
 	t.dropped = full
 	if full {
 		return
 	}
+
 	jobs, busy := t.waiting[object]
 	t.waiting[object] = append(jobs, job)
 	t.count++
+
 	if !busy {
 		n.receivers.Go(func() { t.serve(n.ctx, object) })
 	}
@@ -56,10 +64,12 @@ func (t *keyedQueue) serve(ctx context.Context, object string) {
 			return
 		case t.slots <- struct{}{}:
 		}
+
 		job := t.next(object)
 		if job != nil {
 			job(ctx)
 		}
+
 		<-t.slots
 		if job == nil {
 			return
@@ -71,11 +81,13 @@ func (t *keyedQueue) serve(ctx context.Context, object string) {
 func (t *keyedQueue) next(object string) func(context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	jobs := t.waiting[object]
 	if len(jobs) == 0 {
 		delete(t.waiting, object)
 		return nil
 	}
+
 	t.waiting[object] = jobs[1:]
 	t.count--
 	return jobs[0]

@@ -17,8 +17,9 @@ import (
 // killTime is how long ending a script may take after its timeout.
 const killTime = 5 * time.Second
 
-// A Lifecycle runs startup_script and shutdown_script. As the first vital part, it does so before any other part starts, and
-// after the last vital one has stopped. As in keepalived, a script that fails stops nothing.
+// A Lifecycle runs startup_script and shutdown_script. As the first vital part, it does so before
+// any other part starts, and after the last vital one has stopped. As in keepalived, a script that
+// fails stops nothing.
 type Lifecycle struct {
 	Log    *slog.Logger
 	Abort  <-chan struct{}     // closed when the director is told to stop, which ends the startup script
@@ -34,8 +35,10 @@ func (l *Lifecycle) Set(c *config.Config) {
 		l.failed.Store(nil)
 		return
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+
 	go func() {
 		select {
 		case <-l.Abort:
@@ -43,8 +46,14 @@ func (l *Lifecycle) Set(c *config.Config) {
 		case <-ctx.Done():
 		}
 	}()
+
 	if why := l.run(ctx, "startup_script", c.Global.Process.Startup, &c.Global); why != "" {
-		l.failed.Store(&daemon.PartStatus{Name: "startup_script", State: "failed", Error: why + "; a reload clears this", Since: time.Now()})
+		l.failed.Store(&daemon.PartStatus{
+			Name:  "startup_script",
+			State: "failed",
+			Error: why + "; a reload clears this",
+			Since: time.Now(),
+		})
 	}
 }
 
@@ -70,16 +79,20 @@ func (l *Lifecycle) run(ctx context.Context, keyword string, t config.TimedScrip
 	if t.Script == nil {
 		return ""
 	}
+
 	c := command(t.Script, g)
 	c.Timeout = t.Timeout()
 	l.Extend(c.Timeout + killTime)
+
 	exit, err := script.Run(ctx, c)
 	logExit(l.Log.With("keyword", keyword), charset.Readable(redact.Command(c.Args)), exit, err)
+
 	switch {
 	case err != nil:
 		return charset.Readable(err.Error())
 	case exit.TimedOut || exit.Signal != "" || exit.Status != 0:
 		return exit.String()
 	}
+
 	return ""
 }

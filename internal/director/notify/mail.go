@@ -33,11 +33,13 @@ func wantsMail(c *config.Config, e *status.Event) bool {
 	case status.KindProblem:
 		return wantsProblem(c, e.Problem)
 	}
+
 	return false
 }
 
-// wantsProblem reports whether to send mail about a problem. It is true unless smtp_alert or a related setting turns mail
-// off, either globally or for the real server or VRRP instance that the problem concerns.
+// wantsProblem reports whether to send mail about a problem. It is true unless smtp_alert or a
+// related setting turns mail off, either globally or for the real server or VRRP instance that the
+// problem concerns.
 func wantsProblem(c *config.Config, p *status.Problem) bool {
 	g := &c.Global
 	setting := g.SMTPAlert
@@ -47,12 +49,14 @@ func wantsProblem(c *config.Config, p *status.Problem) bool {
 			return rs.SMTPAlert // which is on by default
 		}
 	}
+
 	if i := slices.IndexFunc(c.VRRP.Instances, func(in config.Instance) bool { return in.Name == p.Values["instance"] }); i >= 0 {
 		if p.Code == "vrrp_fault" && g.NoEmailFaults {
 			return false
 		}
 		return c.VRRP.Instances[i].SMTPAlert || cmp.Or(g.SMTPAlertVRRP, setting) == nil
 	}
+
 	return setting == nil || *setting
 }
 
@@ -66,6 +70,7 @@ func findServer(c *config.Config, virtual, address string) *config.RealServer {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -83,5 +88,6 @@ func subject(e *status.Event) string {
 	case status.KindVRRPGroup:
 		return fmt.Sprintf("VRRP Group %s - %s transition", e.Instance, e.State)
 	}
+
 	return e.Message
 }

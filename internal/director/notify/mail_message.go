@@ -23,10 +23,12 @@ func parseAddress(text string) mail.Address {
 	if a, err := mail.ParseAddress(text); err == nil {
 		return *a
 	}
+
 	name, address, found := strings.Cut(oneLine(text), "<")
 	if !found {
 		return mail.Address{Address: name}
 	}
+
 	return mail.Address{Name: strings.Trim(name, `" `), Address: strings.TrimRight(address, "> ")}
 }
 
@@ -46,15 +48,21 @@ func sender(g *config.Global) string {
 	return "keepalived@" + fullHostName()
 }
 
-// fullHostName returns this host's name, with its domain if /etc/hosts has that. SMTP requires the domain (RFC 5321, Section
-// 2.3.5). It doesn't ask DNS, which may be part of the failure that the mail reports.
+// fullHostName returns this host's name, with its domain if /etc/hosts has that. SMTP requires the
+// domain (RFC 5321, Section 2.3.5). It doesn't ask DNS, which may be part of the failure that the
+// mail reports.
 func fullHostName() string {
 	host, _ := os.Hostname()
-	hostsOnly := &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }}
+	hostsOnly := &net.Resolver{
+		PreferGo: true,
+		Dial:     func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
+	}
+
 	full, err := hostsOnly.LookupCNAME(context.Background(), host)
 	if err == nil && strings.HasPrefix(full, host+".") {
 		return strings.TrimSuffix(full, ".")
 	}
+
 	return host
 }
 
@@ -65,10 +73,12 @@ func formatMail(g *config.Global, batch []*notice) string {
 	if len(batch) > 1 {
 		title += fmt.Sprintf(" (and %d more)", len(batch)-1)
 	}
+
 	var to []string
 	for _, address := range g.NotificationEmail {
 		to = append(to, formatAddress(address))
 	}
+
 	body, encoding := encodeBody(mailBody(batch))
 	var out strings.Builder
 	for _, header := range [][2]string{
@@ -84,6 +94,7 @@ func formatMail(g *config.Global, batch []*notice) string {
 	} {
 		out.WriteString(fold(header[0]+": "+header[1]) + "\r\n")
 	}
+
 	return out.String() + "\r\n" + body
 }
 
@@ -97,12 +108,15 @@ func mailBody(batch []*notice) string {
 		if n.Reason != "" {
 			text += n.Reason + "\r\n"
 		}
+
 		parts = append(parts, text)
 	}
+
 	return strings.Join(parts, "\r\n")
 }
 
-// maxLineLength is the length of the longest line that a mail may have, in bytes without the CRLF (RFC 5322, Section 2.1.1).
+// maxLineLength is the length of the longest line that a mail may have, in bytes without the CRLF
+// (RFC 5322, Section 2.1.1).
 const maxLineLength = 998
 
 // fold breaks a header's lines at spaces, where they are longer than maxLineLength (RFC 5322, Section 2.2.3).
@@ -113,16 +127,19 @@ func fold(header string) string {
 		if i > 0 {
 			word = " " + word
 		}
+
 		if i > 1 && length+len(word) > maxLineLength {
 			out.WriteString("\r\n")
 			length = 0
 		}
+
 		out.WriteString(word)
 		length += len(word)
 		if strings.HasSuffix(word, "\n") { // already folded here
 			length = 0
 		}
 	}
+
 	return out.String()
 }
 
@@ -134,10 +151,12 @@ func encodeBody(text string) (body, encoding string) {
 	if !slices.ContainsFunc(strings.Split(text, "\n"), needsEncoding) {
 		return text, "7bit"
 	}
+
 	var out strings.Builder
 	w := quotedprintable.NewWriter(&out)
 	_, _ = w.Write([]byte(text)) // a strings.Builder does not fail
 	_ = w.Close()
+
 	return out.String(), "quoted-printable"
 }
 

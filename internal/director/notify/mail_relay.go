@@ -44,6 +44,7 @@ func (r *relay) send(ctx context.Context, waiting []*notice, throttled bool) (in
 			n++
 		}
 	}
+
 	g := r.settings.Load()
 	conn, err := (&net.Dialer{Timeout: g.SMTPTimeout}).DialContext(ctx, "tcp", g.SMTPHost)
 	if err != nil {
@@ -51,10 +52,12 @@ func (r *relay) send(ctx context.Context, waiting []*notice, throttled bool) (in
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
 	client, err := greet(conn, g)
 	if err != nil {
 		return n, err
 	}
+
 	err = r.transfer(client, g, waiting[:n])
 	_ = client.Quit() // the outcome is known, so an error here must not cause a resend
 	return n, err
@@ -65,27 +68,32 @@ func greet(conn net.Conn, g *config.Global) (*smtp.Client, error) {
 	if err := conn.SetDeadline(time.Now().Add(max(g.SMTPTimeout, time.Second) * 4)); err != nil {
 		return nil, err
 	}
+
 	host, _, _ := net.SplitHostPort(g.SMTPHost)
 	client, err := smtp.NewClient(&limitedConn{Conn: conn}, host)
 	if err != nil {
 		return nil, fmt.Errorf("greeting: %w", err)
 	}
+
 	name := g.SMTPHelo
 	if name == "" {
 		name = fullHostName()
 	}
+
 	if err := client.Hello(name); err != nil {
 		return nil, fmt.Errorf("HELO: %w", err)
 	}
+
 	if err := client.Mail(parseAddress(sender(g)).Address); err != nil {
 		return nil, fmt.Errorf("MAIL FROM: %w", err)
 	}
+
 	return client, nil
 }
 
-// transfer sends a batch of events as one mail, to the recipients that don't have it yet. It fails if the SMTP server defers
-// a recipient, or if no recipient has the mail. Otherwise a permanently rejected recipient is a failure of its own, and
-// the events count as lost too.
+// transfer sends a batch of events as one mail, to the recipients that don't have it yet. It fails
+// if the SMTP server defers a recipient, or if no recipient has the mail. Otherwise a permanently
+// rejected recipient is a failure of its own, and the events count as lost too.
 func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice) error {
 	served := slices.Clone(batch[0].served)
 	var accepted int
@@ -95,6 +103,7 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 		if slices.Contains(served, to) {
 			continue
 		}
+
 		err := client.Rcpt(parseAddress(to).Address)
 		reply, answered := errors.AsType[*textproto.Error](err)
 		switch {
@@ -112,6 +121,7 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 			deferred = errors.Join(deferred, fmt.Errorf("%s: %w", to, err))
 		}
 	}
+
 	if accepted > 0 {
 		if err := writeData(client, formatMail(g, batch)); err != nil {
 			return err
@@ -119,19 +129,24 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 	} else if len(batch[0].served) == 0 {
 		return errors.Join(rejected, deferred)
 	}
+
 	for _, n := range batch {
 		n.served = served
 	}
+
 	for to, err := range outcomes {
 		r.failures.record("mail to "+to, err)
 	}
+
 	if rejected != nil {
 		r.lost(len(batch))
 		r.log.Error("the mail server rejects a recipient: the others got the mail", "error", brief(rejected))
 	}
+
 	if deferred != nil {
 		return refusal{deferred}
 	}
+
 	return nil
 }
 
@@ -144,9 +159,11 @@ func writeData(client *smtp.Client, text string) error {
 	if err == nil {
 		return nil
 	}
+
 	err = fmt.Errorf("DATA: %w", err)
 	if reply, answered := errors.AsType[*textproto.Error](err); answered && reply.Code >= 500 { // such as a spam filter
 		return refusal{err}
 	}
+
 	return err
 }

@@ -34,6 +34,7 @@ var subjectLine = regexp.MustCompile(`\nSubject: \[lvs1\] (?:.* - )?(.*)\r`)
 // TestWhatIsMailed: each cause is mailed once, unless the configuration asks for silence.
 func TestWhatIsMailed(t *testing.T) {
 	t.Parallel()
+
 	rs := &config.RealServer{SMTPAlert: true}
 	in := &config.Instance{SMTPAlert: true}
 	no := false
@@ -44,6 +45,7 @@ func TestWhatIsMailed(t *testing.T) {
 	fault := status.Event{Kind: status.KindVRRP, State: "FAULT", Instance: "VI_1", Origin: status.Origin{Instance: in}}
 	theirs := problem("RAISED", "hook_lost")
 	theirs.Problem.Director = "lvs2"
+
 	for _, c := range []struct {
 		name   string
 		change func(*config.Config)
@@ -75,15 +77,18 @@ func TestWhatIsMailed(t *testing.T) {
 		if c.change != nil {
 			c.change(settings)
 		}
+
 		n, _ := newNotifier(settings)
 		for _, e := range c.events {
 			n.Emit(e)
 		}
+
 		n.Close(time.Minute)
 		var got []string
 		for range len(messages) {
 			got = append(got, subjectLine.FindStringSubmatch(<-messages)[1])
 		}
+
 		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: mails %q, want %s", c.name, got, c.want)
 		}
@@ -93,13 +98,16 @@ func TestWhatIsMailed(t *testing.T) {
 // TestMailForms: net/mail reads names, Chinese text and a batch back from a mail of pure ASCII.
 func TestMailForms(t *testing.T) {
 	t.Parallel()
+
 	address, messages := mailServer(t, "")
 	c := mailConfig(address)
 	c.Global.RouterID = strings.Repeat("北京一号", 9)
 	c.Global.EmailFrom = "调度器 <lvs@example.com>"
 	c.Global.NotificationEmail = []string{"On call <ops@example.com>", "Li, Lei <li@example.com>", "b@example.com"}
+
 	n, _ := newNotifier(c)
 	n.mail.limiter.ReserveN(time.Now(), 10) // so that the mail waits for Close
+
 	for i := range 20 {
 		e := problem("RAISED", "disk_full")
 		if i == 7 {
@@ -107,16 +115,20 @@ func TestMailForms(t *testing.T) {
 			e.Message = "the worst"
 			e.Reason = "磁盘已满"
 		}
+
 		n.Emit(e)
 	}
+
 	n.Close(time.Minute)
 	if len(messages) != 1 {
 		t.Fatalf("%d mails, want 1", len(messages))
 	}
+
 	envelope, text, _ := strings.Cut(<-messages, "DATA\r\n")
 	if want := "MAIL FROM:<lvs@example.com>\r\nRCPT TO:<ops@example.com>\r\nRCPT TO:<li@example.com>\r\nRCPT TO:<b@example.com>\r\n"; !strings.HasSuffix(envelope, want) {
 		t.Errorf("the envelope:\n%s", envelope)
 	}
+
 	m, err := mail.ReadMessage(strings.NewReader(text))
 	if err != nil || strings.ContainsFunc(text, func(r rune) bool { return r > '~' }) {
 		t.Fatalf("%v in:\n%s", err, text)
@@ -124,10 +136,12 @@ func TestMailForms(t *testing.T) {
 	if got, err := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); got != "["+c.Global.RouterID+"] the worst (and 19 more)" {
 		t.Errorf("subject %q, %v", got, err)
 	}
+
 	to, _ := m.Header.AddressList("To")
 	if diff := cmp.Diff([]*mail.Address{{Name: "On call", Address: "ops@example.com"}, {Name: "Li, Lei", Address: "li@example.com"}, {Address: "b@example.com"}}, to); diff != "" {
 		t.Errorf("To (-want +got):\n%s", diff)
 	}
+
 	body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
 	if strings.Count(string(body), "=> ") != 20 || !strings.Contains(string(body), "磁盘已满") {
 		t.Errorf("the body:\n%s", body)
@@ -138,19 +152,23 @@ func TestMailForms(t *testing.T) {
 // rejected shows in the status.
 func TestOneBadRecipient(t *testing.T) {
 	t.Parallel()
+
 	address, messages := mailServer(t, "RCPT TO:<gone@")
 	c := mailConfig(address)
 	c.Global.NotificationEmail = []string{"gone@example.com", "greylisted@example.com", "root"}
+
 	n, log := newNotifier(c)
 	n.Emit(problem("RAISED", "hook_lost"))
 	n.Close(time.Minute)
 	if len(messages) != 2 || results(t, n) != "1 delivered, 1 lost" || !strings.Contains(log.text(), "gone@example.com: 550") {
 		t.Fatalf("%d mails, want 2; %s; the log:\n%s", len(messages), results(t, n), log.text())
 	}
+
 	f := n.sendFailures.lasting(0)
 	if len(f) != 1 || !strings.HasPrefix(f[0].Reason, "mail to gone@example.com: 550") {
 		t.Errorf("the failures are %v", f)
 	}
+
 	first, second := <-messages, <-messages
 	if !strings.Contains(first, "TO:<root>") || strings.Count(second, "RCPT") != 1 || !strings.Contains(second, "TO:<greylisted@") {
 		t.Errorf("the mails:\n%s\n%s", first, second)
@@ -160,6 +178,7 @@ func TestOneBadRecipient(t *testing.T) {
 // TestLongHeaders: no line is longer than RFC 5322 allows, and folding loses nothing.
 func TestLongHeaders(t *testing.T) {
 	t.Parallel()
+
 	g := &config.Global{NotificationEmail: slices.Repeat([]string{"operations-team@example.com"}, 80)}
 	title := strings.Repeat("the disk is full, ", 100) + "really"
 	text := formatMail(g, []*notice{{Event: status.Event{Message: title}, router: "lvs1"}})
@@ -168,6 +187,7 @@ func TestLongHeaders(t *testing.T) {
 			t.Errorf("a line has %d bytes: %.20s", len(line), line)
 		}
 	}
+
 	m, err := mail.ReadMessage(strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)

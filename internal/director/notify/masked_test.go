@@ -26,12 +26,15 @@ func closedURL(t *testing.T) string {
 // TestMaskedErrors: a web hook's errors don't reveal its secrets, even if the server echoes them.
 func TestMaskedErrors(t *testing.T) {
 	t.Parallel()
+
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		http.Error(w, "no robot at "+r.URL.String()+" for "+string(body), http.StatusForbidden)
 	}))
+
 	gone := closedURL(t)
 	t.Cleanup(server.Close)
+
 	e := event("DOWN", nil, nil)
 	for address, want := range map[string]string{server.URL: "403 Forbidden: no robot at ", gone: "connection refused"} {
 		hook := &config.Webhook{Kind: "dingtalk", URL: address + "/hooks/SECRET-PATH?access_token=SECRET-TOKEN", Secret: "SECRET-KEY"}
@@ -48,11 +51,13 @@ func TestMaskedErrors(t *testing.T) {
 // TestMaskedLog: the log shows only the host of a web hook's URL.
 func TestMaskedLog(t *testing.T) {
 	t.Parallel()
+
 	gone := closedURL(t)
 	n, log := newNotifier(&config.Config{Drover: config.Drover{Webhooks: []config.Webhook{{Kind: "generic", URL: gone + "/SECRET-PATH"}}}})
 	for range 2 * outboxLength {
 		n.Emit(event("DOWN", nil, nil))
 	}
+
 	must.Eventually(t, "the log reports the failure", func() bool { return strings.Contains(log.text(), "was not delivered") })
 	n.Close(time.Millisecond)
 	if strings.Contains(log.text(), "SECRET") || strings.Count(log.text(), gone+"/***") < 2 {

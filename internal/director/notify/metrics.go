@@ -7,7 +7,8 @@ type counters struct{ delivered, lost prometheus.Counter }
 
 func newResults() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "drover_notifications_total", Help: "Events that mail or a web hook has taken (delivered), or that were given up (lost).",
+		Name: "drover_notifications_total",
+		Help: "Events that mail or a web hook has taken (delivered), or that were given up (lost).",
 	}, []string{"receiver", "result"})
 }
 

@@ -2,8 +2,9 @@ package notify
 
 import "github.com/drover-lvs/drover/internal/daemon/status"
 
-// asWritten converts an event's virtual server and VRRP instance names back to the configuration file's encoding, such as
-// GBK. A notify script written in that encoding compares the names byte by byte.
+// asWritten converts an event's virtual server and VRRP instance names back to the configuration
+// file's encoding, such as GBK. A notify script written in that encoding compares the names byte by
+// byte.
 func (n *Notifier) asWritten(e status.Event) status.Event {
 	e.VirtualServer = n.config.Written(e.VirtualServer)
 	e.Instance = n.config.Written(e.Instance)

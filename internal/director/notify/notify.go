@@ -1,5 +1,6 @@
-// Package notify delivers a director's events to scripts, FIFOs, mail and web hooks. No receiver can block the director:
-// each has its own queue, and events that don't fit are dropped with a log message.
+// Package notify delivers a director's events to scripts, FIFOs, mail and web hooks. No receiver
+// can block the director: each has its own queue, and events that don't fit are dropped with a log
+// message.
 package notify
 
 import (
@@ -18,8 +19,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// shutdownTimeout is how long a stopping director waits for scripts, mail and web hooks. A receiver that a reload removes
-// gets as long.
+// shutdownTimeout is how long a stopping director waits for scripts, mail and web hooks. A receiver
+// that a reload removes gets as long.
 const shutdownTimeout = 5 * time.Second
 
 // A Notifier delivers events to the receivers in the current configuration.
@@ -53,12 +54,26 @@ var _ daemon.Listener = (*Notifier)(nil)
 func New(log *slog.Logger) *Notifier {
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Notifier{
-		log: log, ctx: ctx, cancel: cancel, closing: make(chan struct{}), overdue: make(chan struct{}, maxOverdueScripts),
-		routers: newKeyedQueue("notify scripts of VRRP"), servers: newKeyedQueue("notify scripts"),
-		transport: http.DefaultTransport, results: newResults(),
-		config: &config.Config{}, hooks: map[config.Webhook]*outbox{}, pipes: map[string]*pipe{},
+		log:       log,
+		ctx:       ctx,
+		cancel:    cancel,
+		closing:   make(chan struct{}),
+		overdue:   make(chan struct{}, maxOverdueScripts),
+		routers:   newKeyedQueue("notify scripts of VRRP"),
+		servers:   newKeyedQueue("notify scripts"),
+		transport: http.DefaultTransport,
+		results:   newResults(),
+		config:    &config.Config{},
+		hooks:     map[config.Webhook]*outbox{},
+		pipes:     map[string]*pipe{},
 	}
-	n.relay = &relay{log: log, failures: &n.sendFailures, lost: func(events int) { n.countersOf("mail").lost.Add(float64(events)) }}
+
+	n.relay = &relay{
+		log:      log,
+		failures: &n.sendFailures,
+		lost:     func(events int) { n.countersOf("mail").lost.Add(float64(events)) },
+	}
+
 	return n
 }
 
@@ -66,6 +81,7 @@ func New(log *slog.Logger) *Notifier {
 func (n *Notifier) Set(c *config.Config) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	n.config = c
 	n.scriptFailures.clear()
 	n.pipeFailures.clear()
@@ -99,15 +115,19 @@ func (n *Notifier) setHooks() {
 	for _, hook := range n.config.Drover.Webhooks {
 		hook.At = syntax.Position{}
 		wanted[hook] = true
+
 		if n.hooks[hook] != nil {
 			continue
 		}
+
 		limiter := rate.NewLimiter(rate.Inf, 0) // a generic hook states its limit with status 429
 		if isRobot(hook) {
 			limiter = robotLimiter()
 		}
+
 		n.hooks[hook] = n.openOutbox(hook.Kind+" "+config.MaskURL(hook.URL), &webhook{hook, n.transport}, limiter, isRobot(hook))
 	}
+
 	for hook, o := range n.hooks {
 		if !wanted[hook] {
 			o.retire()
@@ -119,14 +139,24 @@ func (n *Notifier) setHooks() {
 func (n *Notifier) openOutbox(name string, r receiver, limiter *rate.Limiter, batches bool) *outbox {
 	ctx, cancel := context.WithCancel(n.ctx)
 	o := &outbox{
-		name: name, receiver: r, limiter: limiter, batches: batches, log: n.log, counters: n.countersOf(name),
-		incoming: make(chan *notice, outboxLength), closing: make(chan struct{}), cancel: cancel, failures: &n.sendFailures,
+		name:     name,
+		receiver: r,
+		limiter:  limiter,
+		batches:  batches,
+		log:      n.log,
+		counters: n.countersOf(name),
+		incoming: make(chan *notice, outboxLength),
+		closing:  make(chan struct{}),
+		cancel:   cancel,
+		failures: &n.sendFailures,
 	}
+
 	n.receivers.Go(func() {
 		defer n.sendFailures.record(name, nil)
 		defer cancel()
 		o.run(ctx)
 	})
+
 	return o
 }
 
@@ -134,9 +164,11 @@ func (n *Notifier) openOutbox(name string, r receiver, limiter *rate.Limiter, ba
 func (n *Notifier) Emit(e status.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if n.closed {
 		return
 	}
+
 	n.runScripts(e)
 	n.writePipes(e)
 	n.sendMail(e)
@@ -149,12 +181,14 @@ var _ daemon.Restater = (*Notifier)(nil)
 func (n *Notifier) Restate(e status.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if n.closed {
 		return
 	}
 	if e.Kind == status.KindServer {
 		n.runScripts(e)
 	}
+
 	n.writePipes(e)
 }
 
@@ -171,24 +205,30 @@ func (n *Notifier) Close(timeout time.Duration) {
 	n.mu.Lock()
 	n.closed = true
 	close(n.closing)
+
 	if n.mail != nil {
 		close(n.mail.closing)
 	}
+
 	for _, o := range n.hooks {
 		close(o.closing)
 	}
+
 	n.closePipes()
 	n.mu.Unlock()
+
 	done := make(chan struct{})
 	go func() {
 		n.receivers.Wait()
 		close(done)
 	}()
+
 	select {
 	case <-done:
 	case <-time.After(timeout):
 		n.log.Warn("some notifications were not sent before the director stopped")
 	}
+
 	n.cancel()
 	<-done
 	n.running.Wait()

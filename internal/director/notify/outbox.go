@@ -37,8 +37,8 @@ type notice struct {
 
 // A receiver is a mail relay or a web hook.
 type receiver interface {
-	// send sends one message, made of the first n notices. n is at least 1, also with an error. throttled means that the
-	// rate limit allows no further message at the moment.
+	// send sends one message, made of the first n notices. n is at least 1, also with an error.
+	// throttled means that the rate limit allows no further message at the moment.
 	send(ctx context.Context, waiting []*notice, throttled bool) (n int, err error)
 }
 
@@ -77,15 +77,18 @@ type outbox struct {
 // add queues an event, or drops it if the outbox is full.
 func (o *outbox) add(e status.Event, router string) {
 	e.Origin = status.Origin{} // don't keep an old configuration alive
+
 	full := o.waiting.Load() >= outboxLength
 	if full && !o.dropping {
 		o.log.Error("events are dropped: the receiver is too slow", "receiver", o.name, "waiting", outboxLength)
 	}
+
 	o.dropping = full
 	if full {
 		o.counters.lost.Inc()
 		return
 	}
+
 	o.waiting.Add(1)
 	o.incoming <- &notice{Event: e, router: router, queued: time.Now()}
 }
@@ -105,10 +108,12 @@ func (o *outbox) run(ctx context.Context) {
 			delays.Reset()
 			continue
 		}
+
 		delay := delays.NextBackOff()
 		if slow, ok := errors.AsType[slowDown](err); ok {
 			delay = max(delay, slow.pause)
 		}
+
 		var interrupt chan *notice
 		if _, ok := errors.AsType[refusal](err); ok { // the receiver works, so other events need not wait long
 			interrupt = o.incoming
@@ -117,10 +122,12 @@ func (o *outbox) run(ctx context.Context) {
 				interrupt = nil
 			}
 		}
+
 		if len(o.pending) > 0 {
 			o.pause(ctx, delay, interrupt)
 		}
 	}
+
 	if n := o.waiting.Load(); n > 0 {
 		o.counters.lost.Add(float64(n))
 		o.log.Error("events were not delivered before the receiver was closed", "receiver", o.name, "events", n)
@@ -133,6 +140,7 @@ func (o *outbox) await(ctx context.Context) bool {
 	if len(o.pending) > 0 {
 		return true
 	}
+
 	select {
 	case n := <-o.incoming:
 		o.pending = append(o.pending, n)
@@ -142,12 +150,14 @@ func (o *outbox) await(ctx context.Context) bool {
 	case <-ctx.Done():
 		return false
 	}
+
 	if o.batches {
 		select {
 		case <-time.After(batchDelay):
 		case <-o.closing:
 		}
 	}
+
 	return true
 }
 
@@ -157,16 +167,18 @@ func (o *outbox) collect() {
 	}
 }
 
-// pause waits for the duration d. An event on the channel "interrupt" ends the wait, and joins the pending events. Closing
-// the outbox ends one pause early, for a last attempt.
+// pause waits for the duration d. An event on the channel "interrupt" ends the wait, and joins the
+// pending events. Closing the outbox ends one pause early, for a last attempt.
 func (o *outbox) pause(ctx context.Context, d time.Duration, interrupt <-chan *notice) {
 	if d <= 0 {
 		return
 	}
+
 	closing := o.closing
 	if o.hurried {
 		closing = nil
 	}
+
 	select {
 	case <-time.After(d):
 	case n := <-interrupt:

@@ -34,20 +34,24 @@ type hookServer struct {
 func (s *hookServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	w := httptest.NewRecorder()
 	if r.Method == http.MethodPost {
 		var body struct {
 			Message string
 			Text    struct{ Content string }
 		}
+
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 			return nil, err
 		}
+
 		s.calls = append(s.calls, time.Now())
 		if text := body.Message + body.Text.Content; s.refuse == nil || !s.refuse(w, r, text) {
 			s.taken = append(s.taken, text)
 		}
 	}
+
 	return w.Result(), nil
 }
 
@@ -72,12 +76,15 @@ func alert(message string) status.Event {
 // results returns the counters of a Notifier with one receiver.
 func results(t *testing.T, n *Notifier) string {
 	t.Helper()
+
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(n)
+
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	samples := families[0].GetMetric()
 	return fmt.Sprintf("%v delivered, %v lost", samples[0].GetCounter().GetValue(), samples[1].GetCounter().GetValue())
 }
@@ -85,6 +92,7 @@ func results(t *testing.T, n *Notifier) string {
 // TestRobotRateLimit: two directors share a robot with WeCom's limits. All alerts of a long storm arrive, in order.
 func TestRobotRateLimit(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &hookServer{}
 		s.refuse = func(_ http.ResponseWriter, _ *http.Request, text string) bool {
@@ -93,6 +101,7 @@ func TestRobotRateLimit(t *testing.T) {
 			}
 			return false
 		}
+
 		first := s.notifier(t, "wecom")
 		second := s.notifier(t, "wecom")
 		var want, got []string
@@ -102,12 +111,14 @@ func TestRobotRateLimit(t *testing.T) {
 			second.Emit(alert("the second director has a longer text"))
 			time.Sleep(300 * time.Millisecond)
 		}
+
 		time.Sleep(time.Minute)
 		for _, text := range s.messages() {
 			if strings.Contains(text, "first") {
 				got = append(got, strings.Split(text, "\n")...)
 			}
 		}
+
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("lines (-want +got):\n%s", diff)
 		}
@@ -117,15 +128,18 @@ func TestRobotRateLimit(t *testing.T) {
 // TestAlertBehindRoutine: an alert doesn't wait for the messages of a large site's start.
 func TestAlertBehindRoutine(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &hookServer{}
 		n := s.notifier(t, "wecom")
 		for range 2000 {
 			n.Emit(status.Event{Kind: status.KindVirtual, State: "UP", Message: "Gained quorum"})
 		}
+
 		n.Emit(alert("fire"))
 		n.Emit(alert(strings.Repeat("长", 1000)))
 		time.Sleep(time.Second)
+
 		got := s.messages()
 		if len(got) != 2 || !strings.HasPrefix(got[0], "[lvs1] fire\n[lvs1] 2000 routine events") || len(got[1]) > 2048 {
 			t.Errorf("messages: %q", got)
@@ -136,6 +150,7 @@ func TestAlertBehindRoutine(t *testing.T) {
 // TestRetryPeriod: an event outlasts any failure of ten minutes, and counts as delivered only when it was taken.
 func TestRetryPeriod(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name, kind string
 		status     int
@@ -155,10 +170,12 @@ func TestRetryPeriod(t *testing.T) {
 					if time.Since(began) >= outage {
 						return false
 					}
+
 					w.WriteHeader(c.status)
 					_, _ = io.WriteString(w, c.body)
 					return true
 				}}
+
 				n := s.notifier(t, c.kind)
 				n.Emit(alert("early"))
 				time.Sleep(9 * time.Minute)
@@ -166,6 +183,7 @@ func TestRetryPeriod(t *testing.T) {
 				if got := results(t, n); got != "0 delivered, 0 lost" {
 					t.Errorf("%s: during the outage, %s", c.name, got)
 				}
+
 				time.Sleep(4 * time.Minute)
 				text := strings.Join(s.messages(), "\n")
 				got := results(t, n)
@@ -180,6 +198,7 @@ func TestRetryPeriod(t *testing.T) {
 // TestOneBadEvent: a receiver that chokes on a kind of event still gets the others at once.
 func TestOneBadEvent(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &hookServer{refuse: func(w http.ResponseWriter, _ *http.Request, text string) bool {
 			if text == "bad" {
@@ -187,6 +206,7 @@ func TestOneBadEvent(t *testing.T) {
 			}
 			return text == "bad"
 		}}
+
 		n := s.notifier(t, "generic")
 		for round := range 3 {
 			n.Emit(alert("bad"))
@@ -195,8 +215,10 @@ func TestOneBadEvent(t *testing.T) {
 			if got := s.messages(); len(got) != round+1 {
 				t.Errorf("round %d: it took %q", round, got)
 			}
+
 			time.Sleep(2 * time.Minute)
 		}
+
 		time.Sleep(retryPeriod)
 		if got := results(t, n); got != "3 delivered, 3 lost" {
 			t.Error(got)
@@ -206,6 +228,7 @@ func TestOneBadEvent(t *testing.T) {
 
 func TestRetryAfter(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &hookServer{}
 		s.refuse = func(w http.ResponseWriter, _ *http.Request, _ string) bool {
@@ -215,10 +238,12 @@ func TestRetryAfter(t *testing.T) {
 				}
 				return false
 			}
+
 			w.Header().Set("Retry-After", "90")
 			w.WriteHeader(http.StatusTooManyRequests)
 			return true
 		}
+
 		n := s.notifier(t, "generic")
 		n.Emit(alert("one"))
 		time.Sleep(time.Second)
@@ -233,6 +258,7 @@ func TestRetryAfter(t *testing.T) {
 // TestRepeatsAtHooks: a robot hears of a cause once. A program gets every event.
 func TestRepeatsAtHooks(t *testing.T) {
 	t.Parallel()
+
 	for kind, want := range map[string]int{"dingtalk": 2, "generic": 3} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &hookServer{}
@@ -241,6 +267,7 @@ func TestRepeatsAtHooks(t *testing.T) {
 				n.Emit(e)
 				time.Sleep(time.Second)
 			}
+
 			if got := s.messages(); len(got) != want {
 				t.Errorf("%s took %q, want %d messages", kind, got, want)
 			}

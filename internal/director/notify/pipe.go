@@ -30,6 +30,7 @@ func fifoLine(e status.Event) string {
 	if vs := e.Origin.Virtual; vs != nil && vs.Group != "" { // keepalived has port 0 where our name has the protocol
 		e.VirtualServer = e.VirtualServer[:strings.LastIndex(e.VirtualServer, ":")+1] + "0"
 	}
+
 	switch e.Kind {
 	case status.KindVirtual:
 		return fmt.Sprintf("VS %s %s\n", e.VirtualServer, e.State)
@@ -45,6 +46,7 @@ func fifoLine(e status.Event) string {
 	case status.KindVRRPGroup:
 		return fmt.Sprintf("GROUP \"%s\" %s %d\n", e.Instance, e.State, e.Priority)
 	}
+
 	return ""
 }
 
@@ -57,11 +59,13 @@ func (n *Notifier) setPipes() {
 			wanted[f.Path] = f
 		}
 	}
+
 	for path, p := range n.pipes {
 		if f := wanted[path]; f == nil || !sameCommand(n.readerOf(f), p.command) {
 			n.closePipe(path, p)
 		}
 	}
+
 	for path, f := range wanted {
 		if p := n.pipes[path]; p != nil {
 			if f.Script != nil && (p.reader == nil || p.reader.failed.Load()) {
@@ -69,12 +73,14 @@ func (n *Notifier) setPipes() {
 			}
 			continue
 		}
+
 		p, err := n.openPipe(f)
 		if err != nil {
 			n.log.Error("can't use the FIFO: no events are written to it", "pipe", path, "error", err)
 			n.pipeFailures.record("FIFO "+path, err)
 			continue
 		}
+
 		n.pipes[path] = p
 	}
 }
@@ -98,36 +104,44 @@ func (n *Notifier) openPipe(f *config.FIFO) (_ *pipe, err error) {
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
+
 	// O_RDWR lets the open succeed without a reader, and lines stay buffered until one comes.
 	p.file, err = os.OpenFile(f.Path, os.O_RDWR|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	if info, err := p.file.Stat(); err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
 		return nil, errors.Join(err, p.file.Close(), errors.New("it exists, but is not a FIFO"))
 	}
+
 	if err := n.chownPipe(p, f); err != nil {
 		return nil, errors.Join(err, p.file.Close())
 	}
+
 	if f.Script != nil {
 		n.startReader(p, f)
 	}
+
 	return p, nil
 }
 
-// chownPipe hands a FIFO that root owns to the user who will read it. That applies to a new FIFO, and to an existing one
-// with a reader script, which an earlier director may have left.
+// chownPipe hands a FIFO that root owns to the user who will read it. That applies to a new FIFO,
+// and to an existing one with a reader script, which an earlier director may have left.
 func (n *Notifier) chownPipe(p *pipe, f *config.FIFO) error {
 	if os.Geteuid() != 0 || !p.created && f.Script == nil {
 		return nil
 	}
+
 	info, err := p.file.Stat()
 	if err != nil {
 		return err
 	}
+
 	if is, ok := info.Sys().(*syscall.Stat_t); !ok || is.Uid != 0 {
 		return nil
 	}
+
 	user, group := f.User, f.Group
 	if user == "" {
 		c := command(&config.Script{}, &n.config.Global)
@@ -136,10 +150,12 @@ func (n *Notifier) chownPipe(p *pipe, f *config.FIFO) error {
 		}
 		user, group = c.User, c.Group
 	}
+
 	uid, gid, err := script.IDs(user, group)
 	if err != nil {
 		return err
 	}
+
 	return p.file.Chown(int(uid), int(gid))
 }
 
@@ -149,18 +165,22 @@ func (n *Notifier) writePipes(e status.Event) {
 	if text == "" {
 		return
 	}
+
 	of := n.config.Global.LVSNotifyFIFO
 	if e.Kind == status.KindVRRP || e.Kind == status.KindVRRPGroup || e.Kind == status.KindVRRPNews {
 		of = n.config.Global.VRRPNotifyFIFO
 	}
+
 	for path, p := range n.pipes {
 		if !hasPath(n.config.Global.NotifyFIFO, path) && !hasPath(of, path) {
 			continue
 		}
+
 		err := writeNow(p.file, text)
 		if err != nil && !p.lost {
 			n.log.Error("lines for a FIFO are lost: no program reads it, or it is too slow", "pipe", path, "error", err)
 		}
+
 		p.lost = err != nil
 	}
 }
@@ -173,11 +193,13 @@ func writeNow(f *os.File, text string) error {
 	if err != nil {
 		return err
 	}
+
 	var failed error
 	err = raw.Write(func(fd uintptr) bool {
 		_, failed = unix.Write(int(fd), []byte(text))
 		return true
 	})
+
 	return errors.Join(err, failed)
 }
 
@@ -195,5 +217,6 @@ func (n *Notifier) closePipe(path string, p *pipe) {
 	if p.created {
 		_ = os.Remove(path)
 	}
+
 	delete(n.pipes, path)
 }

@@ -25,6 +25,7 @@ func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
 	c := p.command
 	program := f.Script.Command[0]
 	c.Args = append(slices.Clone(c.Args), f.Path)
+
 	cmd, err := script.Start(c)
 	if err != nil {
 		n.log.Error("can't run the script that reads the FIFO", "script", program, "error", err)
@@ -32,19 +33,23 @@ func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
 		p.reader = nil
 		return
 	}
+
 	r := &reader{group: cmd.Process.Pid, stopped: make(chan struct{})}
 	p.reader = r
 	ended := make(chan struct{})
 	n.receivers.Go(func() { r.killLate(n.ctx, ended) })
+
 	n.receivers.Go(func() {
 		defer close(ended)
+
 		err := cmd.Wait()
 		select {
 		case <-r.stopped:
 		default:
 			if err != nil { // a script that exits with 0 may have left a reader in the background
 				r.failed.Store(true)
-				n.log.Error("the script that reads the FIFO has ended: a reload starts it again", "script", program, "error", err)
+				n.log.Error("the script that reads the FIFO has ended: a reload starts it again",
+					"script", program, "error", err)
 				n.pipeFailures.record("FIFO "+f.Path, fmt.Errorf("%s has ended: %w", program, err))
 			}
 		}
@@ -57,19 +62,21 @@ func (r *reader) stop() {
 	_ = unix.Kill(-r.group, unix.SIGTERM)
 }
 
-// killLate kills a stopped script that has not ended after shutdownTimeout, or when ctx ends. The director waits for its
-// scripts, so one that ignores SIGTERM would keep it from exiting.
+// killLate kills a stopped script that has not ended after shutdownTimeout, or when ctx ends. The
+// director waits for its scripts, so one that ignores SIGTERM would keep it from exiting.
 func (r *reader) killLate(ctx context.Context, ended <-chan struct{}) {
 	select {
 	case <-ended:
 		return
 	case <-r.stopped:
 	}
+
 	select {
 	case <-ended:
 		return
 	case <-ctx.Done():
 	case <-time.After(shutdownTimeout):
 	}
+
 	_ = unix.Kill(-r.group, unix.SIGKILL)
 }

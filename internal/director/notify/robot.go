@@ -27,7 +27,8 @@ var robotTextLimits = map[string]int{"dingtalk": 8000, "feishu": 8000, "wecom": 
 func robotLimiter() *rate.Limiter { return rate.NewLimiter(rate.Every(10*time.Second), 4) }
 
 const (
-	// With a backlog of more than maxBacklog messages, routine events are only counted, so that alerts don't wait for them.
+	// With a backlog of more than maxBacklog messages, routine events are only counted, so that
+	// alerts don't wait for them.
 	maxBacklog = 4
 	// lateAfter is the age from which an event's line shows its time.
 	lateAfter = time.Minute
@@ -35,22 +36,27 @@ const (
 	summaryRoom = 200
 )
 
-// robotText returns a chat message of at most limit bytes, and how many of the waiting events it covers. Each gets a line,
-// except that routine events are only counted if the backlog is large.
+// robotText returns a chat message of at most limit bytes, and how many of the waiting events it
+// covers. Each gets a line, except that routine events are only counted if the backlog is large.
 func robotText(waiting []*notice, limit int) (text string, n int) {
 	backlog := 0
 	for _, m := range waiting {
 		backlog += len(m.Message) + len(m.Reason)
 	}
+
 	var lines []string
 	room := limit - summaryRoom
 	routine := 0
 	for ; n < len(waiting); n++ {
 		m := waiting[n]
-		if backlog > maxBacklog*limit && m.Level < slog.LevelWarn && m.Kind != status.KindProblem && m.Kind != status.KindVRRP {
+		if backlog > maxBacklog*limit &&
+			m.Level < slog.LevelWarn &&
+			m.Kind != status.KindProblem &&
+			m.Kind != status.KindVRRP {
 			routine++
 			continue
 		}
+
 		line := robotLine(m)
 		if len(line) > room && len(lines) > 0 {
 			break
@@ -58,12 +64,16 @@ func robotText(waiting []*notice, limit int) (text string, n int) {
 		if len(line) > room {
 			line = strings.ToValidUTF8(line[:room], "") + "..."
 		}
+
 		lines = append(lines, line)
 		room = room - len(line) - 1
 	}
+
 	if routine > 0 {
-		lines = append(lines, fmt.Sprintf(`[%.100s] %d routine events, such as servers that came up, are only in "drover logs"`, waiting[0].router, routine))
+		lines = append(lines, fmt.Sprintf(`[%.100s] %d routine events, such as servers that came up, are only in "drover logs"`,
+			waiting[0].router, routine))
 	}
+
 	return strings.Join(lines, "\n"), n
 }
 
@@ -75,11 +85,12 @@ func robotLine(m *notice) string {
 	if time.Since(m.queued) > lateAfter {
 		line += " (at " + m.Time.Format(time.TimeOnly) + ")"
 	}
+
 	return line
 }
 
-// robotRequest returns the URL and JSON body that post a text message to a chat robot's web hook. For Feishu and DingTalk,
-// it signs the request if the hook has a secret.
+// robotRequest returns the URL and JSON body that post a text message to a chat robot's web hook.
+// For Feishu and DingTalk, it signs the request if the hook has a secret.
 func robotRequest(hook *config.Webhook, text string, now time.Time) (address string, body any, err error) {
 	if hook.Kind == "feishu" {
 		message := map[string]any{"msg_type": "text", "content": map[string]string{"text": text}}
@@ -88,21 +99,26 @@ func robotRequest(hook *config.Webhook, text string, now time.Time) (address str
 			message["timestamp"] = stamp
 			message["sign"] = sign(stamp+"\n"+hook.Secret, "")
 		}
+
 		return hook.URL, message, nil
 	}
+
 	body = map[string]any{"msgtype": "text", "text": map[string]string{"content": text}}
 	if hook.Kind != "dingtalk" || hook.Secret == "" {
 		return hook.URL, body, nil
 	}
+
 	u, err := url.Parse(hook.URL)
 	if err != nil {
 		return "", nil, err
 	}
+
 	stamp := strconv.FormatInt(now.UnixMilli(), 10)
 	query := u.Query()
 	query.Set("timestamp", stamp)
 	query.Set("sign", sign(hook.Secret, stamp+"\n"+hook.Secret))
 	u.RawQuery = query.Encode()
+
 	return u.String(), body, nil
 }
 

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// orderTimeout is how long the next script of the same object waits for a notify script. As in keepalived, the script
-	// itself has no time limit.
+	// orderTimeout is how long the next script of the same object waits for a notify script. As in
+	// keepalived, the script itself has no time limit.
 	orderTimeout = time.Minute
 	// stopOrderTimeout replaces orderTimeout when the director stops, so that notify_stop still runs.
 	stopOrderTimeout = 2 * time.Second
@@ -32,7 +32,8 @@ func command(s *config.Script, g *config.Global) script.Command {
 	return c
 }
 
-// run runs a notify script. It returns when the script ends or runInOrder stops waiting for it, so that the next may start.
+// run runs a notify script. It returns when the script ends or runInOrder stops waiting for it, so
+// that the next may start.
 func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) {
 	name := charset.Readable(redact.Command(s.Command))
 	n.runInOrder(ctx, name, func(ctx context.Context) {
@@ -63,8 +64,8 @@ func startError(exit script.Exit, err error) error {
 	return err
 }
 
-// runInOrder runs a script's job in a goroutine, and waits up to orderTimeout so that scripts keep their order. After that
-// the job runs on in the background, or is killed if too many already do.
+// runInOrder runs a script's job in a goroutine, and waits up to orderTimeout so that scripts keep
+// their order. After that the job runs on in the background, or is killed if too many already do.
 func (n *Notifier) runInOrder(ctx context.Context, name string, job func(context.Context)) {
 	ctx, kill := context.WithCancel(ctx)
 	done := make(chan struct{})
@@ -73,19 +74,26 @@ func (n *Notifier) runInOrder(ctx context.Context, name string, job func(context
 		defer kill()
 		job(ctx)
 	})
+
 	select {
 	case <-done:
+
 	case <-n.closing:
 		n.receivers.Go(func() { <-done })
 		select {
 		case <-done:
 		case <-time.After(stopOrderTimeout):
 		}
+
 	case <-time.After(orderTimeout):
 		select {
 		case n.overdue <- struct{}{}:
-			n.log.Warn("a script is still running after a minute: the next ones start without waiting for it", "script", name)
-			n.running.Go(func() { <-done; <-n.overdue })
+			n.log.Warn("a script is still running after a minute: the next ones start without waiting for it",
+				"script", name)
+			n.running.Go(func() {
+				<-done
+				<-n.overdue
+			})
 		default:
 			kill()
 			<-done

@@ -14,6 +14,7 @@ import (
 // TestLongScripts: a script that runs for long is not killed, and holds back the next one for a minute at most.
 func TestLongScripts(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		n, _ := newNotifier(&config.Config{})
 		var started, killed atomic.Int32
@@ -26,6 +27,7 @@ func TestLongScripts(t *testing.T) {
 				})
 			})
 		}
+
 		expect := func(after time.Duration, want string) {
 			t.Helper()
 			time.Sleep(after)
@@ -33,9 +35,11 @@ func TestLongScripts(t *testing.T) {
 				t.Errorf("%s, want %s", got, want)
 			}
 		}
+
 		for range maxOverdueScripts + 1 {
 			enqueue()
 		}
+
 		expect(59*time.Second, "1 started, 0 killed")
 		expect(2*time.Second, "2 started, 0 killed")
 		expect(24*time.Hour, "257 started, 1 killed")

@@ -16,6 +16,7 @@ func (n *Notifier) runScripts(e status.Event) {
 		n.runRouterScripts(e)
 		return
 	}
+
 	var s *config.Script
 	scripts := n.servers
 	object := e.VirtualServer + " " + e.RealServer
@@ -29,15 +30,18 @@ func (n *Notifier) runScripts(e status.Event) {
 	case e.Kind == status.KindVirtual && e.Origin.Virtual != nil:
 		s = byState(e.State, e.Origin.Virtual.QuorumUp, e.Origin.Virtual.QuorumDown)
 	}
+
 	if s == nil {
 		return
 	}
+
 	global := n.config.Global
 	n.enqueueKeyed(scripts, object, func(ctx context.Context) { n.run(ctx, s, &global) })
 }
 
-// runRouterScripts queues a virtual router's or sync group's script for its new state, and then its generic notify script.
-// That gets four more arguments: INSTANCE or GROUP, the name, the state and the priority.
+// runRouterScripts queues a virtual router's or sync group's script for its new state, and then its
+// generic notify script. That gets four more arguments: INSTANCE or GROUP, the name, the state and
+// the priority.
 func (n *Notifier) runRouterScripts(e status.Event) {
 	var notify *config.Notify
 	kind := "INSTANCE"
@@ -50,10 +54,12 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	default:
 		return
 	}
+
 	global := n.config.Global
 	if s := map[string]*config.Script{"MASTER": notify.Master, "BACKUP": notify.Backup, "FAULT": notify.Fault, "STOP": notify.Stop, "DELETED": notify.Deleted}[e.State]; s != nil {
 		n.enqueueKeyed(n.routers, kind+" "+e.Instance, func(ctx context.Context) { n.run(ctx, s, &global) })
 	}
+
 	if notify.Any != nil {
 		s := *notify.Any
 		s.Command = append(slices.Clone(s.Command), kind, n.asWritten(e).Instance, e.State, strconv.Itoa(e.Priority))

@@ -26,13 +26,15 @@ const (
 	maxRedirects = 10
 )
 
-// callHooks queues an event for each web hook. It skips the results of single health checks, changes made through the API,
-// and VRRP events that are not state changes. For chat robots, whose messages people read, it also skips a problem's event
-// if an earlier event has said the same, or if the problem is another director's.
+// callHooks queues an event for each web hook. It skips the results of single health checks,
+// changes made through the API, and VRRP events that are not state changes. For chat robots, whose
+// messages people read, it also skips a problem's event if an earlier event has said the same, or
+// if the problem is another director's.
 func (n *Notifier) callHooks(e status.Event) {
 	if e.Kind == status.KindCheck || e.Kind == status.KindChange || e.Kind == status.KindVRRPNews {
 		return
 	}
+
 	for hook, o := range n.hooks {
 		if !isRobot(hook) || !o.repeats.Repeats(&e) {
 			o.add(e, n.config.Global.RouterID)
@@ -57,18 +59,22 @@ func (h *webhook) send(ctx context.Context, waiting []*notice, _ bool) (int, err
 		}{waiting[0].router, &waiting[0].Event})
 		return 1, err
 	}
+
 	text, n := robotText(waiting, robotTextLimits[h.Kind])
 	address, body, err := robotRequest(&h.Webhook, text, time.Now())
 	if err != nil {
 		return n, h.masked(err)
 	}
+
 	answer, err := h.post(ctx, address, body)
 	if err == nil {
 		return n, h.masked(robotError(answer))
 	}
+
 	if refused, ok := errors.AsType[refusal](err); ok { // all messages have the same form, so the next would fail too
 		err = refused.error
 	}
+
 	return n, err
 }
 
@@ -76,20 +82,25 @@ func (h *webhook) send(ctx context.Context, waiting []*notice, _ bool) (int, err
 func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
+
 	content, err := json.Marshal(body)
 	if err != nil {
 		return nil, refusal{err}
 	}
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(content))
 	if err != nil {
 		return nil, h.masked(err)
 	}
+
 	request.Header.Set("Content-Type", "application/json")
+
 	response, err := (&http.Client{Transport: h.transport, CheckRedirect: keepPost}).Do(request)
 	if err != nil {
 		return nil, h.masked(err)
 	}
 	defer response.Body.Close()
+
 	accepted := response.StatusCode/100 == 2
 	rest := io.LimitReader(response.Body, 4096)
 	if accepted && !isRobot(h.Webhook) { // the status decides, unless a prompt body reports an error
@@ -97,10 +108,12 @@ func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, e
 		answer, _ := io.ReadAll(rest)
 		return nil, h.genericError(answer)
 	}
+
 	answer, err := io.ReadAll(rest)
 	if accepted {
 		return answer, h.masked(err)
 	}
+
 	err = h.masked(fmt.Errorf("%s: %s", response.Status, oneLine(string(answer))))
 	switch response.StatusCode {
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
@@ -108,6 +121,7 @@ func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, e
 	case http.StatusRequestTimeout, http.StatusBadGateway, http.StatusGatewayTimeout:
 		return nil, err
 	}
+
 	return nil, refusal{err}
 }
 
@@ -125,20 +139,25 @@ func retryAfter(value string) time.Duration {
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
 		return min(time.Duration(seconds)*time.Second, retryPeriod)
 	}
+
 	if at, err := http.ParseTime(value); err == nil {
 		return min(time.Until(at), retryPeriod)
 	}
+
 	return 0
 }
 
-// masked returns err without the web hook's secrets. Errors from net/http contain the URL, and a server may echo the request.
+// masked returns err without the web hook's secrets. Errors from net/http contain the URL, and a
+// server may echo the request.
 func (h *webhook) masked(err error) error {
 	if err == nil {
 		return nil
 	}
+
 	for e := (*url.Error)(nil); errors.As(err, &e); {
 		err = e.Err
 	}
+
 	secrets := []string{h.URL, h.Secret}
 	if u, parsed := url.Parse(h.URL); parsed == nil {
 		password, _ := u.User.Password()
@@ -148,14 +167,17 @@ func (h *webhook) masked(err error) error {
 		}
 		secrets = append(secrets, strings.Split(u.Path, "/")...)
 	}
+
 	text := err.Error()
 	for _, secret := range secrets {
 		if len(secret) >= minSecretLength {
 			text = strings.ReplaceAll(text, secret, "***")
 		}
 	}
+
 	return errors.New(text)
 }
 
-// minSecretLength is the length in bytes of the shortest URL part that is masked. Shorter ones would match ordinary words.
+// minSecretLength is the length in bytes of the shortest URL part that is masked. Shorter ones
+// would match ordinary words.
 const minSecretLength = 8

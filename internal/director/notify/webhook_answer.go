@@ -21,27 +21,32 @@ type hookAnswer struct {
 	Success, Message          any
 }
 
-// answerError returns the error that the body of a successful response reports, if any. A body that is no JSON object
-// reports none. Only a robot's "code" and "StatusCode" count, because other receivers put any number there for a success.
+// answerError returns the error that the body of a successful response reports, if any. A body that
+// is no JSON object reports none. Only a robot's "code" and "StatusCode" count, because other
+// receivers put any number there for a success.
 func answerError(body []byte, robot bool) error {
 	var a hookAnswer
 	_ = json.Unmarshal(body, &a)
+
 	codes := []any{a.ErrCode}
 	if robot {
 		codes = append(codes, a.Code, a.StatusCode)
 	}
+
 	reason := oneLine(cmp.Or(textOf(a.ErrMsg), textOf(a.Msg), textOf(a.StatusMessage), textOf(a.Error), textOf(a.Message), "no reason given"))
 	for _, code := range codes {
 		if text := textOf(code); text != "" && text != "0" && text != "200" {
 			return fmt.Errorf("error %s: %s", oneLine(text), reason)
 		}
 	}
+
 	switch {
 	case textOf(a.Punish) != "":
 		return errors.New("DingTalk blocks this IP address for 5 minutes: it has made too many calls")
 	case a.OK == false, a.Success == false:
 		return errors.New("the answer reports a failure: " + reason)
 	}
+
 	return nil
 }
 

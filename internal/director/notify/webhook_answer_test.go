@@ -14,6 +14,7 @@ import (
 // TestErrorsBehindStatus200: an event is not delivered if the body says so, whatever kind the hook has.
 func TestErrorsBehindStatus200(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ kind, path, body, want string }{
 		{"generic", "/robot/send", `{"errcode":40035,"errmsg":"no msgtype for SECRET-KEY"}`, "error 40035: no msgtype for *** (a chat robot"},
 		{"generic", "/open-apis/bot/v2/hook/x", `{"code":19002,"msg":"params error"}`, "error 19002: params error"},
@@ -29,6 +30,7 @@ func TestErrorsBehindStatus200(t *testing.T) {
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, c.body) }))
 		t.Cleanup(server.Close)
+
 		hook := &webhook{config.Webhook{Kind: c.kind, URL: server.URL + c.path + "?key=SECRET-KEY"}, server.Client().Transport}
 		_, err := hook.send(t.Context(), []*notice{{}}, false)
 		_, refused := errors.AsType[refusal](err)

@@ -16,6 +16,7 @@ import (
 // TestRobotRefuses: an error code in a chat bot's 200 response is logged, and the event is resent.
 func TestRobotRefuses(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		kind, first, later, logged string
 		calls                      int32
@@ -28,6 +29,7 @@ func TestRobotRefuses(t *testing.T) {
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			t.Parallel()
+
 			var calls atomic.Int32
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				if calls.Add(1) == 1 {
@@ -37,6 +39,7 @@ func TestRobotRefuses(t *testing.T) {
 				}
 			}))
 			t.Cleanup(server.Close)
+
 			n, log := newNotifier(&config.Config{Drover: config.Drover{Webhooks: []config.Webhook{{Kind: c.kind, URL: server.URL + "?key=SECRET-KEY"}}}})
 			n.Emit(event("DOWN", nil, nil))
 			n.Close(time.Minute)
@@ -50,6 +53,7 @@ func TestRobotRefuses(t *testing.T) {
 // TestStatusDecides: a generic hook that answers 200 has the event, even if the rest of its answer never comes.
 func TestStatusDecides(t *testing.T) {
 	t.Parallel()
+
 	for name, handler := range map[string]http.HandlerFunc{
 		"cut short": func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Length", "10") },
 		"endless": func(w http.ResponseWriter, r *http.Request) {
@@ -60,6 +64,7 @@ func TestStatusDecides(t *testing.T) {
 	} {
 		server := httptest.NewServer(handler)
 		t.Cleanup(server.Close)
+
 		hook := &webhook{config.Webhook{Kind: "generic", URL: server.URL}, server.Client().Transport}
 		if _, err := hook.send(t.Context(), []*notice{{}}, false); err != nil {
 			t.Errorf("%s: %v", name, err)

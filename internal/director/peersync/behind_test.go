@@ -31,6 +31,7 @@ func TestReportBehind(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 			defer cancel()
+
 			got := 0
 			k := &Manager{NoteBehind: func() { got++ }}
 			k.reportBehind(ctx, func() connsync.Status { return row.status })

@@ -22,18 +22,20 @@ func (k *Manager) stranded() int {
 	return 0
 }
 
-// Synced returns nil if this director can carry the connections of all other active directors, or has found none.
-// Otherwise the error gives the reason. A peer that joins later makes it fail again for a moment, so it is a condition for
-// attracting traffic, and no reason to give traffic up.
+// Synced returns nil if this director can carry the connections of all other active directors, or
+// has found none. Otherwise the error gives the reason. A peer that joins later makes it fail again
+// for a moment, so it is a condition for attracting traffic, and no reason to give traffic up.
 func (k *Manager) Synced() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	switch {
 	case k.config != nil && syncconf.Of(k.config) == nil:
 		return nil
 	case k.peer == nil:
 		return errors.New("connection sync is not running")
 	}
+
 	return synced(k.peer.Status(), k.stranded())
 }
 
@@ -41,17 +43,20 @@ func synced(s connsync.Status, stranded int) error {
 	if !s.Discovered {
 		return errors.New("looking for other directors")
 	}
+
 	for _, o := range s.Peers {
 		if !o.Synced {
 			return fmt.Errorf("waiting for the connections of %s", o.Address.Addr())
 		}
 	}
+
 	if !s.Synced {
 		return errors.New("waiting for the other directors' overrides")
 	}
 	if stranded > 0 {
 		return errors.New("other directors have connections to a real server that this one lacks")
 	}
+
 	return nil
 }
 
@@ -70,9 +75,11 @@ func (k *Manager) PeerAnnounces() bool {
 func (k *Manager) Peers() (n int, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.peer == nil {
 		return 0, false
 	}
+
 	return len(k.peer.Status().Peers), true
 }
 
@@ -81,13 +88,16 @@ func anyAnnounces(peers []connsync.PeerStatus) bool {
 	return slices.ContainsFunc(peers, func(o connsync.PeerStatus) bool { return o.HasOurs && !o.Withdrawn })
 }
 
-// CanDrain returns nil if another director announces all its VIPs, and could take over. Otherwise it returns the reason.
+// CanDrain returns nil if another director announces all its VIPs, and could take over. Otherwise
+// it returns the reason.
 func (k *Manager) CanDrain() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.peer == nil {
 		return errors.New("connection sync is not running")
 	}
+
 	return canDrain(k.peer.Status().Peers, k.forOwners)
 }
 
@@ -96,10 +106,12 @@ func canDrain(all []connsync.PeerStatus, forOwners bool) error {
 	if len(all) > 0 && len(peers) == 0 {
 		return errors.New("the other directors run 0.3.0 or earlier, which has no FULLNAT with BGP")
 	}
+
 	announcing := slices.DeleteFunc(slices.Clone(peers), func(o connsync.PeerStatus) bool { return o.Withdrawn })
 	if len(peers) > 0 && len(announcing) == 0 {
 		return errors.New("no other director announces all VIPs: clients would have no route")
 	}
+
 	return anyCanTakeOver(announcing)
 }
 
@@ -115,9 +127,11 @@ func (k *Manager) SetLocal(ranges []netipx.IPRange) { k.local.Store(&ranges) }
 func (k *Manager) PeersLocal() map[netipx.IPRange]netip.Addr {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.peer == nil {
 		return nil
 	}
+
 	return localOf(k.peer.Status().Peers)
 }
 
@@ -128,5 +142,6 @@ func localOf(peers []connsync.PeerStatus) map[netipx.IPRange]netip.Addr {
 			owners[r] = peers[i].Address.Addr()
 		}
 	}
+
 	return owners
 }

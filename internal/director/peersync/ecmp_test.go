@@ -44,6 +44,7 @@ func TestAnyAnnounces(t *testing.T) {
 
 func TestCanDrain(t *testing.T) {
 	t.Parallel()
+
 	old := connsync.PeerStatus{HasOurs: true, Old: true}
 	current := connsync.PeerStatus{HasOurs: true}
 	drained := connsync.PeerStatus{HasOurs: true, Withdrawn: true}
@@ -67,6 +68,7 @@ func TestCanDrain(t *testing.T) {
 
 func TestLocalOfPeers(t *testing.T) {
 	t.Parallel()
+
 	peer := netip.MustParseAddrPort("192.0.2.2:8849")
 	r := netipx.MustParseIPRange("198.51.100.8-198.51.100.9")
 	got := localOf([]connsync.PeerStatus{{}, {Address: peer, Local: []netipx.IPRange{r}}})

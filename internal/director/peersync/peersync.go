@@ -1,5 +1,6 @@
-// Package peersync runs connection sync between directors as configured: with Drover's own protocol (connection_sync), and
-// with the IPVS protocol (lvs_sync_daemon), whose master and backup roles follow a VRRP instance.
+// Package peersync runs connection sync between directors as configured: with Drover's own protocol
+// (connection_sync), and with the IPVS protocol (lvs_sync_daemon), whose master and backup roles
+// follow a VRRP instance.
 package peersync
 
 import (
@@ -25,18 +26,19 @@ type Table interface {
 	Close() error
 }
 
-// Pools connects sync to the director's pools, for what directors share besides connections: overrides, and the number of
-// virtual servers without quorum. Neither its methods nor the callbacks may block.
+// Pools connects sync to the director's pools, for what directors share besides connections:
+// overrides, and the number of virtual servers without quorum. Neither its methods nor the
+// callbacks may block.
 type Pools interface {
-	// Share registers callbacks that receive the overrides, and the number of virtual servers without quorum, whenever they
-	// change.
+	// Share registers callbacks that receive the overrides, and the number of virtual servers
+	// without quorum, whenever they change.
 	Share(overrides func(*connsync.Overrides), unserved func(int))
 	// ReceiveOverrides accepts the overrides of another director.
 	ReceiveOverrides([]connsync.Override)
 }
 
-// A Manager starts and stops connection sync as configured: Drover's own protocol, and IPVS sync daemons. Its methods are
-// safe for concurrent use.
+// A Manager starts and stops connection sync as configured: Drover's own protocol, and IPVS sync
+// daemons. Its methods are safe for concurrent use.
 type Manager struct {
 	// RunDaemon runs an IPVS sync daemon until ctx ends. It is connsync.Run unless it is replaced before Run.
 	RunDaemon func(context.Context, lvs.SyncDaemon, connsync.Options) error
@@ -78,16 +80,25 @@ type job struct {
 	role  lvs.SyncRole
 }
 
-// New returns a Manager, which is a vital part of the director. Each job calls open for its own handle on the connection
-// table.
+// New returns a Manager, which is a vital part of the director. Each job calls open for its own
+// handle on the connection table.
 func New(host daemon.DirectorHost, open func() Table, pools Pools) *Manager {
 	k := &Manager{
-		RunDaemon: connsync.Run, NoteBehind: func() {}, open: open, log: host.Log, pools: pools, stopping: host.Stopping,
-		wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{},
+		RunDaemon:  connsync.Run,
+		NoteBehind: func() {},
+		open:       open,
+		log:        host.Log,
+		pools:      pools,
+		stopping:   host.Stopping,
+		wake:       make(chan struct{}, 1),
+		states:     map[string]vrrp.State{},
+		jobs:       map[string]*job{},
 	}
+
 	k.overrides.Store(connsync.NewOverrides(nil))
 	k.SetLocal(nil)
 	pools.Share(k.setOverrides, k.setUnserved)
+
 	return k
 }
 
@@ -105,11 +116,13 @@ func (k *Manager) setOverrides(w *connsync.Overrides) {
 func (k *Manager) Set(c *config.Config) {
 	needs := needsOptions(c)
 	forOwners := c.AnnouncesFullNAT()
+
 	k.mu.Lock()
 	k.config = c
 	k.needsOptions = needs
 	k.forOwners = forOwners
 	k.mu.Unlock()
+
 	k.notify()
 }
 
@@ -123,12 +136,15 @@ func (k *Manager) Changed(c vrrp.Change) {
 		return
 	default:
 	}
+
 	if c.Group {
 		return
 	}
+
 	k.mu.Lock()
 	k.states[c.Name] = c.To
 	k.mu.Unlock()
+
 	k.notify()
 }
 
@@ -143,28 +159,33 @@ func (k *Manager) notify() {
 func (k *Manager) Run(ctx context.Context) error {
 	for {
 		k.reconcile(ctx)
+
 		select {
 		case <-k.wake:
+
 		case <-ctx.Done():
 			k.mu.Lock()
 			jobs := k.jobs
 			k.mu.Unlock()
+
 			for _, j := range jobs {
 				<-j.ended
 			}
+
 			return nil
 		}
 	}
 }
 
-// reconcile stops the sync jobs (IPVS sync daemons, or Drover's own protocol) that the configuration and the VRRP states no
-// longer call for, and starts the missing ones.
+// reconcile stops the sync jobs (IPVS sync daemons, or Drover's own protocol) that the
+// configuration and the VRRP states no longer call for, and starts the missing ones.
 func (k *Manager) reconcile(ctx context.Context) {
 	k.mu.Lock()
 	desired := map[string]*job{}
 	for _, j := range k.desiredJobs() {
 		desired[j.name] = j
 	}
+
 	var gone []*job
 	for name, j := range k.jobs {
 		if desired[name] == nil {
@@ -173,12 +194,15 @@ func (k *Manager) reconcile(ctx context.Context) {
 		}
 	}
 	k.mu.Unlock()
+
 	for _, j := range gone { // first, so that new jobs can reuse their ports
 		j.stop()
 		<-j.ended
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for name, j := range desired {
 		if k.jobs[name] == nil {
 			k.jobs[name] = j
@@ -196,10 +220,12 @@ func (k *Manager) start(ctx context.Context, j *job) {
 	j.ended = make(chan struct{})
 	go func() {
 		defer close(j.ended)
+
 		for ctx.Err() == nil {
 			if err := j.run(ctx); err != nil {
 				k.log.Error("can't send connections to other directors: trying again", "error", err)
 			}
+
 			select {
 			case <-ctx.Done():
 			case <-time.After(retryDelay):

@@ -29,10 +29,12 @@ func (noPools) ReceiveOverrides([]connsync.Override)       {}
 // TestRoles: the IPVS sync daemons follow a VRRP instance's state, or both run if there is no instance.
 func TestRoles(t *testing.T) {
 	t.Parallel()
+
 	c := &config.Config{}
 	c.VRRP.Instances = []config.Instance{{Name: "VI_1", VRID: 51}}
 	k := New(quiet, nil, noPools{})
 	k.config = c
+
 	as := func(role lvs.SyncRole, id uint8) lvs.SyncDaemon {
 		return lvs.SyncDaemon{Role: role, Interface: "eth0", SyncID: id}
 	}
@@ -44,6 +46,7 @@ func TestRoles(t *testing.T) {
 		}
 		return s
 	}
+
 	for _, row := range []struct {
 		name  string
 		state vrrp.State
@@ -60,6 +63,7 @@ func TestRoles(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}
 	}
+
 	k.Changed(vrrp.Change{Name: "VI_1", To: vrrp.Master})
 	stopping := make(chan struct{})
 	k.stopping = stopping
@@ -74,42 +78,60 @@ func TestRoles(t *testing.T) {
 // retried.
 func TestJobs(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
-		k := New(quiet, func() Table { t.Error("a table is opened without a key"); return nil }, noPools{})
+		k := New(quiet, func() Table {
+			t.Error("a table is opened without a key")
+			return nil
+		}, noPools{})
+
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan struct{})
-		go func() { defer close(ended); _ = k.Run(ctx) }()
+		go func() {
+			defer close(ended)
+			_ = k.Run(ctx)
+		}()
+
 		with := func(file string) *config.Config {
 			return config.Set(&config.Config{}, &syncconf.ConnectionSync{Interface: "none0", KeyFile: file})
 		}
 		jobs := func() map[string]*job {
 			synctest.Wait()
+
 			k.mu.Lock()
 			defer k.mu.Unlock()
+
 			all := map[string]*job{}
 			for name, j := range k.jobs {
 				all[name] = j
 			}
+
 			return all
 		}
+
 		k.Set(with("/no/key"))
 		first := jobs()
 		k.Set(with("/no/key"))
+
 		again := jobs()
 		if len(first) != 1 || !cmp.Equal(first, again, cmp.Comparer(func(a, b *job) bool { return a == b })) {
 			t.Errorf("the same configuration: %v, before %v", again, first)
 		}
+
 		k.Set(with("/no/other"))
+
 		for name, j := range first {
 			if jobs()[name] != nil {
 				t.Errorf("%s goes on", name)
 			}
 			<-j.ended
 		}
+
 		k.Set(&config.Config{})
 		if left := jobs(); len(left) != 0 || k.Status() != nil {
 			t.Errorf("without connection sync: %v, %v", left, k.Status())
 		}
+
 		stop()
 		<-ended
 	})
@@ -117,6 +139,7 @@ func TestJobs(t *testing.T) {
 
 func TestBehind(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		standing time.Duration
 		synced   bool
@@ -135,6 +158,7 @@ func TestBehind(t *testing.T) {
 
 func TestCanTakeOver(t *testing.T) {
 	t.Parallel()
+
 	other := func(host string, has bool, unserved int) connsync.PeerStatus {
 		return connsync.PeerStatus{Address: netip.MustParseAddrPort(host + ":8849"), HasOurs: has, Unserved: unserved}
 	}

@@ -12,6 +12,7 @@ import (
 
 func TestSkippingPeer(t *testing.T) {
 	t.Parallel()
+
 	old := func(connections int) status.SyncPeer {
 		return status.SyncPeer{Old: true, HasOurs: true, Connections: connections}
 	}
@@ -34,6 +35,7 @@ func TestSkippingPeer(t *testing.T) {
 				{Service: lvs.Service{Flags: row.flags}, Destinations: []lvs.Destination{{Forwarding: row.method, ActiveConns: 10}}},
 			}, nil
 		}
+
 		var w skipWatch
 		for second := range int64(2) {
 			s := &status.SyncStatus{Connections: 1000, Peers: []status.SyncPeer{row.peer}}
@@ -47,6 +49,7 @@ func TestSkippingPeer(t *testing.T) {
 
 func TestNeedsOptions(t *testing.T) {
 	t.Parallel()
+
 	for lines, want := range map[string]bool{"lb_kind NAT": false, "lb_kind FNAT": true, "lb_kind NAT\nsyn_proxy": true} {
 		c, _ := configtest.Load(t, "virtual_server 192.0.2.1 80 {\nprotocol TCP\nlb_algo rr\n"+lines+"\nreal_server 198.51.100.11 80 {\n}\n}\n")
 		if needsOptions(c) != want || needsOptions(&config.Config{}) {

@@ -22,33 +22,56 @@ func (k *Manager) Status() any {
 func (k *Manager) status() *status.SyncStatus {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.config == nil || syncconf.Of(k.config) == nil && k.config.Global.Sync == nil {
 		return nil
 	}
+
 	out := &status.SyncStatus{Synced: true}
 	if k.peer != nil {
 		out = peerStatus(k.peer.Status(), k.needsOptions)
 		out.Stranded = k.stranded()
 	}
+
 	for _, role := range []lvs.SyncRole{lvs.SyncMaster, lvs.SyncBackup} {
 		for _, j := range k.jobs {
 			if j.stats != nil && j.role == role {
-				out.Daemons = append(out.Daemons, status.SyncDaemonStatus{Role: role.String(), Counters: countersOf(new(j.stats.Counts()))})
+				out.Daemons = append(out.Daemons, status.SyncDaemonStatus{
+					Role:     role.String(),
+					Counters: countersOf(new(j.stats.Counts())),
+				})
 			}
 		}
 	}
+
 	return out
 }
 
 func peerStatus(s connsync.Status, needsOptions bool) *status.SyncStatus {
-	out := &status.SyncStatus{Synced: s.Synced, Connections: s.Connections, Counters: countersOf(&s.Counts), Keys: s.Keys}
+	out := &status.SyncStatus{
+		Synced:      s.Synced,
+		Connections: s.Connections,
+		Counters:    countersOf(&s.Counts),
+		Keys:        s.Keys,
+	}
+
 	for _, p := range s.Peers {
 		out.Peers = append(out.Peers, status.SyncPeer{
-			Address: p.Address, Since: p.Since, LastSeen: p.LastSeen, Synced: p.Synced, HasOurs: p.HasOurs, Overrides: p.OverridesSynced,
-			Connections: p.Connections, Unserved: p.Unserved, Withdrawn: p.Withdrawn, Behind: lagOf(p.Behind), Lag: lagOf(p.Lag),
-			Old: p.Old && needsOptions,
+			Address:     p.Address,
+			Since:       p.Since,
+			LastSeen:    p.LastSeen,
+			Synced:      p.Synced,
+			HasOurs:     p.HasOurs,
+			Overrides:   p.OverridesSynced,
+			Connections: p.Connections,
+			Unserved:    p.Unserved,
+			Withdrawn:   p.Withdrawn,
+			Behind:      lagOf(p.Behind),
+			Lag:         lagOf(p.Lag),
+			Old:         p.Old && needsOptions,
 		})
 	}
+
 	return out
 }
 
@@ -58,11 +81,20 @@ func lagOf(l connsync.Lag) status.SyncLag {
 
 func countersOf(c *connsync.Counts) map[string]uint64 {
 	counters := map[string]uint64{
-		"sent": c.Sent, "sent_connections": c.SentConnections, "unsent": c.Unsent, "received": c.Received, "received_connections": c.ReceivedConnections,
-		"adopted": c.Adopted, "waiting": c.Waiting, "left_out": c.LeftOut, "table_failures": c.TableFailures,
+		"sent":                 c.Sent,
+		"sent_connections":     c.SentConnections,
+		"unsent":               c.Unsent,
+		"received":             c.Received,
+		"received_connections": c.ReceivedConnections,
+		"adopted":              c.Adopted,
+		"waiting":              c.Waiting,
+		"left_out":             c.LeftOut,
+		"table_failures":       c.TableFailures,
 	}
+
 	for reason, n := range c.Refused {
 		counters["refused_"+reason] = n
 	}
+
 	return counters
 }

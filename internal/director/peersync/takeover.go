@@ -13,9 +13,9 @@ const (
 	maxSyncWait   = time.Minute
 )
 
-// Behind reports whether this director should delay preempting a lower-priority master, because it doesn't have that
-// master's connections yet. listening is how long this director has been able to receive them. After maxSyncWait, Behind
-// returns false even if sync is incomplete.
+// Behind reports whether this director should delay preempting a lower-priority master, because it
+// doesn't have that master's connections yet. listening is how long this director has been able to
+// receive them. After maxSyncWait, Behind returns false even if sync is incomplete.
 func (k *Manager) Behind(listening time.Duration) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -31,9 +31,11 @@ func isBehind(listening time.Duration, synced bool) bool {
 func (k *Manager) CanTakeOver() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.peer == nil {
 		return nil
 	}
+
 	return anyCanTakeOver(k.peer.Status().Peers)
 }
 
@@ -44,11 +46,13 @@ func anyCanTakeOver(peers []connsync.PeerStatus) error {
 		case !o.HasOurs:
 			err = fmt.Errorf("%s does not know all connections yet: some would break", o.Address.Addr())
 		case o.Unserved > 0:
-			err = fmt.Errorf("%s has no quorum for %d virtual servers: it could not serve them", o.Address.Addr(), o.Unserved)
+			err = fmt.Errorf("%s has no quorum for %d virtual servers: it could not serve them",
+				o.Address.Addr(), o.Unserved)
 		default:
 			return nil
 		}
 	}
+
 	return err
 }
 

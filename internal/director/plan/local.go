@@ -15,8 +15,8 @@ type flow struct {
 	local    netip.Addr
 }
 
-// leavingLocal returns the local addresses that the director would take off its interfaces, so that the servers' replies to
-// them would stop. The host's own addresses stay.
+// leavingLocal returns the local addresses that the director would take off its interfaces, so that
+// the servers' replies to them would stop. The host's own addresses stay.
 func leavingLocal(services []lvs.ServiceState, next *config.Config, own []netip.Addr) map[netip.Addr]bool {
 	leaving := map[netip.Addr]bool{}
 	for i := range services {
@@ -24,29 +24,36 @@ func leavingLocal(services []lvs.ServiceState, next *config.Config, own []netip.
 			leaving[a] = true
 		}
 	}
+
 	for _, a := range own {
 		delete(leaving, a)
 	}
+
 	for _, l := range next.Local {
 		delete(leaving, l.Addr)
 	}
+
 	listed := slices.Clone(next.VRRP.StaticAddresses)
 	for i := range next.VRRP.Instances {
 		listed = append(append(listed, next.VRRP.Instances[i].VIPs...), next.VRRP.Instances[i].Excluded...)
 	}
+
 	for i := range listed {
 		delete(leaving, listed[i].Prefix.Addr())
 	}
+
 	return leaving
 }
 
-// countLocalLoss adds the connections from leaving local addresses to the virtual servers that would change. Some of them
-// may be counted already, for a removed server, so a change keeps the larger number.
+// countLocalLoss adds the connections from leaving local addresses to the virtual servers that
+// would change. Some of them may be counted already, for a removed server, so a change keeps the
+// larger number.
 func (p *Plan) countLocalLoss(next *config.Config, lost map[flow]int) {
 	services := map[string][]lvs.ServiceKey{}
 	for i := range next.VirtualServers {
 		services[next.VirtualServers[i].Name] = next.VirtualServers[i].Services
 	}
+
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		n := 0
@@ -56,6 +63,7 @@ func (p *Plan) countLocalLoss(next *config.Config, lost map[flow]int) {
 				delete(lost, f)
 			}
 		}
+
 		if n > c.Connections {
 			c.addDetail("local addresses are removed%s", lossText(n, 0))
 			p.Connections += n - c.Connections
@@ -66,5 +74,6 @@ func (p *Plan) countLocalLoss(next *config.Config, lost map[flow]int) {
 
 // belongsTo reports whether a service can have opened the flow. A firewall mark may stand for any VIP.
 func (f flow) belongsTo(k lvs.ServiceKey) bool {
-	return k.Mark != 0 || k.Protocol == f.protocol && k.Addr.Addr() == f.virtual.Addr() && (k.Addr.Port() == 0 || k.Addr == f.virtual)
+	return k.Mark != 0 ||
+		k.Protocol == f.protocol && k.Addr.Addr() == f.virtual.Addr() && (k.Addr.Port() == 0 || k.Addr == f.virtual)
 }

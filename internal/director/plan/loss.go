@@ -12,23 +12,28 @@ import (
 // countMovedClients counts the persistent clients that would lose their server because persistence is turned off or its
 // granularity changes. It leaves out clients already counted for a removed server.
 func (c *Change) countMovedClients(old *status.VirtualStatus, live Live) error {
-	if c.oldModel["persistence"] == nil || c.newModel["persistence"] != nil && c.oldModel["granularity"] == c.newModel["granularity"] {
+	if c.oldModel["persistence"] == nil ||
+		c.newModel["persistence"] != nil && c.oldModel["granularity"] == c.newModel["granularity"] {
 		return nil
 	}
+
 	clients := -c.Persistent
 	for _, service := range old.Service {
 		state, err := liveService(service, live)
 		if err != nil {
 			return err
 		}
+
 		for _, d := range state.Destinations {
 			clients += int(d.PersistConns)
 		}
 	}
+
 	if clients > 0 {
 		c.Persistent += clients
 		c.addDetail("persistence%s", lossText(0, clients))
 	}
+
 	return nil
 }
 
@@ -43,6 +48,7 @@ func lossText(connections, clients int) string {
 	if len(words) == 0 {
 		return ""
 	}
+
 	return ": " + strings.Join(words, ", ")
 }
 
@@ -54,6 +60,7 @@ func (c *Change) countServerLoss(v *status.VirtualStatus, s *status.ServerStatus
 		if err != nil {
 			return 0, 0, err
 		}
+
 		for _, d := range state.Destinations {
 			if d.Addr == s.Address || !d.Forwarding.Translates() && d.Addr.Addr() == s.Address.Addr() {
 				connections += int(d.ActiveConns)
@@ -61,6 +68,7 @@ func (c *Change) countServerLoss(v *status.VirtualStatus, s *status.ServerStatus
 			}
 		}
 	}
+
 	c.Connections += connections
 	c.Persistent += clients
 	return connections, clients, nil
@@ -71,29 +79,36 @@ func (c *Change) countServiceLoss(service string, live Live) error {
 	if err != nil {
 		return err
 	}
+
 	connections, clients := 0, 0
 	for _, d := range state.Destinations {
 		connections += int(d.ActiveConns)
 		clients += int(d.PersistConns)
 	}
+
 	c.Connections += connections
 	c.Persistent += clients
+
 	if text := lossText(connections, clients); text != "" {
 		c.addDetail("%s%s", service, text)
 	}
+
 	return nil
 }
 
-// liveService reads a service and its connection counts through the function live. It takes the service's name as a status
-// snapshot spells it, such as "tcp/192.0.2.1:80". A missing service is returned as empty.
+// liveService reads a service and its connection counts through the function live. It takes the
+// service's name as a status snapshot spells it, such as "tcp/192.0.2.1:80". A missing service is
+// returned as empty.
 func liveService(service string, live Live) (lvs.ServiceState, error) {
 	key, err := lvs.ParseServiceKey(service)
 	if err != nil {
 		return lvs.ServiceState{}, err
 	}
+
 	state, err := live(key)
 	if errors.Is(err, lvs.ErrNoService) || errors.Is(err, lvs.ErrServiceNotDefined) {
 		return lvs.ServiceState{}, nil
 	}
+
 	return state, err
 }

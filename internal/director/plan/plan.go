@@ -35,58 +35,74 @@ type Change struct {
 	oldModel, newModel config.Block // the virtual server before and after
 }
 
-// Live is a function that reads a service and its connection counts from the data path. It returns lvs.ErrNoService if the
-// service doesn't exist.
+// Live is a function that reads a service and its connection counts from the data path. It returns
+// lvs.ErrNoService if the service doesn't exist.
 type Live func(lvs.ServiceKey) (lvs.ServiceState, error)
 
-// Make returns what would change if a director switched to a new configuration (next). It compares that with the director's
-// status snapshot (now) and its active configuration (model).
+// Make returns what would change if a director switched to a new configuration (next). It compares
+// that with the director's status snapshot (now) and its active configuration (model).
 func Make(now *status.Snapshot, model config.Block, next *config.Config, live Live) (*Plan, error) {
 	next = discovery.Merge(next, now.Discoveries)
+
 	nextModel, err := next.Model()
 	if err != nil {
 		return nil, err
 	}
+
 	plan := &Plan{Changes: []Change{}}
 	if len(model) > 0 {
 		plan.Others = config.Differences(model, nextModel, "virtual_servers")
 	}
+
 	was := map[string]*status.VirtualStatus{}
 	for i := range now.VirtualServers {
 		was[now.VirtualServers[i].Name] = &now.VirtualServers[i]
 	}
+
 	wasModels := model.Blocks("virtual_servers")
 	isModels := nextModel.Blocks("virtual_servers")
 	wanted := map[string]bool{}
 	for i := range next.VirtualServers {
 		v := &next.VirtualServers[i]
 		wanted[v.Name] = true
-		change := Change{Name: v.Name, Change: "new", Details: []string{english.Count(len(v.RealServers), "real server")}}
+
+		change := Change{
+			Name:    v.Name,
+			Change:  "new",
+			Details: []string{english.Count(len(v.RealServers), "real server")},
+		}
+
 		if old := was[v.Name]; old != nil {
 			change = Change{Name: v.Name, Change: "changed", oldModel: wasModels[v.Name], newModel: isModels[v.Name]}
 			if err := change.compare(old, v, live); err != nil {
 				return nil, err
 			}
+
 			if len(change.Details) == 0 {
 				plan.Unchanged++
 				continue
 			}
 		}
+
 		plan.add(change)
 	}
+
 	for i := range now.VirtualServers {
 		v := &now.VirtualServers[i]
 		if wanted[v.Name] {
 			continue
 		}
+
 		change := Change{Name: v.Name, Change: "gone"}
 		for _, service := range v.Service {
 			if err := change.countServiceLoss(service, live); err != nil {
 				return nil, err
 			}
 		}
+
 		plan.add(change)
 	}
+
 	plan.VIPsNew, plan.VIPsGone = diffVIPs(now, next)
 	return plan, nil
 }
@@ -102,12 +118,15 @@ func (c *Change) compare(old *status.VirtualStatus, v *config.VirtualServer, liv
 	for _, line := range config.Differences(c.oldModel, c.newModel, "services", "real_servers") {
 		c.addDetail("%s", line)
 	}
+
 	if err := c.compareServices(old, v, live); err != nil {
 		return err
 	}
+
 	if err := c.compareServers(old, v, live); err != nil {
 		return err
 	}
+
 	return c.countMovedClients(old, live)
 }
 
@@ -124,15 +143,19 @@ func (c *Change) compareServices(old *status.VirtualStatus, v *config.VirtualSer
 			c.addDetail("new service %s", key.Text())
 		}
 	}
+
 	for _, service := range old.Service {
 		if slices.Contains(names, service) {
 			continue
 		}
+
 		if err := c.countServiceLoss(service, live); err != nil {
 			return err
 		}
+
 		c.addDetail("service %s is removed", service)
 	}
+
 	return nil
 }
 
@@ -141,45 +164,55 @@ func (c *Change) compareServers(old *status.VirtualStatus, v *config.VirtualServ
 	for i := range old.Servers {
 		was[old.Servers[i].Name] = &old.Servers[i]
 	}
+
 	wasModels := c.oldModel.Blocks("real_servers")
 	isModels := c.newModel.Blocks("real_servers")
 	wanted := map[string]bool{}
 	for i := range v.RealServers {
 		r := &v.RealServers[i]
 		wanted[r.Name] = true
+
 		s := was[r.Name]
 		if s == nil {
 			c.addDetail("new server %s", r.Name)
 			continue
 		}
+
 		for _, line := range config.Differences(wasModels[r.Name], isModels[r.Name], "forwarding") {
 			c.addDetail("server %s: %s", r.Name, line)
 		}
+
 		if s.Forwarding != r.Destination.Forwarding.String() {
 			n, clients, err := c.countServerLoss(old, s, live)
 			if err != nil {
 				return err
 			}
-			c.addDetail("server %s: %s becomes %s%s", r.Name, s.Forwarding, r.Destination.Forwarding, lossText(n, clients))
+			c.addDetail("server %s: %s becomes %s%s",
+				r.Name, s.Forwarding, r.Destination.Forwarding, lossText(n, clients))
 		}
 	}
+
 	for i := range old.Servers {
 		s := &old.Servers[i]
 		if wanted[s.Name] {
 			continue
 		}
+
 		n, clients, err := c.countServerLoss(old, s, live)
 		if err != nil {
 			return err
 		}
+
 		c.addDetail("server %s is removed%s", s.Name, lossText(n, clients))
 	}
+
 	return nil
 }
 
 // diffVIPs returns the VIPs that the next configuration would add and remove.
 func diffVIPs(now *status.Snapshot, next *config.Config) (added, gone []netip.Addr) {
 	added, gone = []netip.Addr{}, []netip.Addr{}
+
 	was, is := map[netip.Addr]bool{}, map[netip.Addr]bool{}
 	for i := range now.VirtualServers {
 		for _, service := range now.VirtualServers[i].Service {
@@ -188,6 +221,7 @@ func diffVIPs(now *status.Snapshot, next *config.Config) (added, gone []netip.Ad
 			}
 		}
 	}
+
 	for i := range next.VirtualServers {
 		for _, key := range next.VirtualServers[i].Services {
 			if key.Mark == 0 {
@@ -195,16 +229,19 @@ func diffVIPs(now *status.Snapshot, next *config.Config) (added, gone []netip.Ad
 			}
 		}
 	}
+
 	for a := range is {
 		if !was[a] {
 			added = append(added, a)
 		}
 	}
+
 	for a := range was {
 		if !is[a] {
 			gone = append(gone, a)
 		}
 	}
+
 	slices.SortFunc(added, netip.Addr.Compare)
 	slices.SortFunc(gone, netip.Addr.Compare)
 	return added, gone

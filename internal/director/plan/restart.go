@@ -37,6 +37,7 @@ func Foretell(c *config.Config, f *status.Forecast, now *status.Snapshot) *Resta
 	untried := map[string]bool{}
 	for i := range f.Routers {
 		r.router(&c.VRRP.Instances[i], &f.Routers[i])
+
 		for _, n := range f.Routers[i].Untried {
 			if !untried[n.Keyword+n.Text] {
 				r.Add(Harmless, n.At, n.Keyword, "%s", n.Text)
@@ -44,13 +45,16 @@ func Foretell(c *config.Config, f *status.Forecast, now *status.Snapshot) *Resta
 			untried[n.Keyword+n.Text] = true
 		}
 	}
+
 	pools := map[string]*status.VirtualStatus{}
 	for i := range r.now.VirtualServers {
 		pools[r.now.VirtualServers[i].Name] = &r.now.VirtualServers[i]
 	}
+
 	for i := range f.Pools {
 		r.pool(&c.VirtualServers[i], &f.Pools[i], pools[c.VirtualServers[i].Name])
 	}
+
 	return r
 }
 
@@ -60,12 +64,21 @@ func (r *Restart) Add(h Harm, at syntax.Position, keyword, format string, args .
 	if h == Harmless {
 		severity = syntax.Note
 	}
+
 	r.Harm = max(r.Harm, h)
+
 	reason := charset.Readable(fmt.Sprintf(format, args...))
-	r.Findings = append(r.Findings, syntax.Finding{At: at, Severity: severity, Keyword: keyword, Reason: reason, Advice: true})
+	r.Findings = append(r.Findings, syntax.Finding{
+		At:       at,
+		Severity: severity,
+		Keyword:  keyword,
+		Reason:   reason,
+		Advice:   true,
+	})
 }
 
-// predecessor returns the running virtual router that has an instance's name, or else one of its VIPs. It is zero if none has.
+// predecessor returns the running virtual router that has an instance's name, or else one of its
+// VIPs. It is zero if none has.
 func (r *Restart) predecessor(in *config.Instance) (found status.RouterStatus) {
 	for _, s := range r.now.VRRP {
 		if s.Name == in.Name {
@@ -75,6 +88,7 @@ func (r *Restart) predecessor(in *config.Instance) (found status.RouterStatus) {
 			found = s
 		}
 	}
+
 	return found
 }
 
@@ -95,12 +109,15 @@ func (r *Restart) router(in *config.Instance, f *status.RouterForecast) {
 	case "BACKUP":
 		result = " and could not take over"
 	}
+
 	for _, fault := range f.Faults {
 		r.Add(harm, fault.At, fault.Keyword, "%s would be in FAULT%s: %s", in.Name, result, fault.Text)
 	}
+
 	if len(f.Faults) > 0 || len(f.Untried) > 0 {
 		return
 	}
+
 	switch peer := now.LastAdvert; {
 	case now.State == "MASTER" && peer != nil && f.Priority < int(peer.Priority) && int(peer.Priority) <= now.Priority:
 		r.Add(Loses, in.At, "vrrp_instance", "%s would have priority %d, not %d as now, and lose its VIPs to %s, which has %d",
@@ -108,9 +125,11 @@ func (r *Restart) router(in *config.Instance, f *status.RouterForecast) {
 	case now.State == "FAULT":
 		r.Add(Harmless, in.At, "vrrp_instance", "%s would leave FAULT, with priority %d", in.Name, f.Priority)
 	case now.State != "" && f.Priority != now.Priority:
-		r.Add(Flawed, in.At, "vrrp_instance", "%s would have priority %d, not %d as now, so its VIPs may move", in.Name, f.Priority, now.Priority)
+		r.Add(Flawed, in.At, "vrrp_instance", "%s would have priority %d, not %d as now, so its VIPs may move",
+			in.Name, f.Priority, now.Priority)
 	case f.Priority != in.Priority:
-		r.Add(Harmless, in.At, "vrrp_instance", "%s would have priority %d, with the weights of its trackers", in.Name, f.Priority)
+		r.Add(Harmless, in.At, "vrrp_instance", "%s would have priority %d, with the weights of its trackers",
+			in.Name, f.Priority)
 	}
 }
 
@@ -119,8 +138,10 @@ func (r *Restart) pool(v *config.VirtualServer, f *status.PoolForecast, now *sta
 	serves := map[string]bool{}
 	for i := 0; now != nil && i < len(now.Servers); i++ {
 		s := &now.Servers[i] // one that fails its checks is held by the guard, and the next director will do the same
-		serves[s.Name] = s.Weight > 0 && !slices.ContainsFunc(s.Checks, func(c status.CheckStatus) bool { return c.HasRun && !c.Up })
+		serves[s.Name] = s.Weight > 0 &&
+			!slices.ContainsFunc(s.Checks, func(c status.CheckStatus) bool { return c.HasRun && !c.Up })
 	}
+
 	leaves, stays := false, false
 	for i, s := range f.Servers {
 		switch rs := &v.RealServers[i]; {
@@ -133,6 +154,7 @@ func (r *Restart) pool(v *config.VirtualServer, f *status.PoolForecast, now *sta
 			r.Add(Flawed, rs.At, "real_server", "%s would stay out of %s: %s", rs.Name, v.Name, s.Out)
 		}
 	}
+
 	if leaves && now.Quorum && (!f.Quorum || !stays) && len(v.Discover) == 0 {
 		r.Add(Loses, v.At, "virtual_server", "%s would lose its quorum", v.Name)
 	}
@@ -144,6 +166,7 @@ func (r *Restart) Found(block string, at syntax.Position, refuses func(netip.Add
 	if i < 0 {
 		return
 	}
+
 	leaves, stays := false, false
 	for _, s := range r.now.Discoveries[i].Servers {
 		switch why := refuses(s.Endpoint()); {
@@ -155,6 +178,7 @@ func (r *Restart) Found(block string, at syntax.Position, refuses func(netip.Add
 			r.Add(Flawed, at, "discover", "%s would leave %s: %s", s.Where(), block, why)
 		}
 	}
+
 	if leaves && !stays {
 		r.Add(Loses, at, "discover", "%s would lose all its servers: if you mean that, reload first", block)
 	}
@@ -172,6 +196,7 @@ func (r *Restart) Untried(c *config.Config, f *status.Forecast) {
 			}
 		}
 	}
+
 	if n > 0 {
 		r.Add(Harmless, first, "real_server", "a check of this server, and of %d more, has no result here: it counts as passed", n-1)
 	}
@@ -183,23 +208,28 @@ func (r *Restart) Dropped(c *config.Config) {
 	at := syntax.Position{File: c.File, Line: 1}
 	owners := c.VRRP.Owners()
 	services := map[string]bool{}
+
 	for i := range r.now.VRRP {
 		now := &r.now.VRRP[i]
 		j := slices.IndexFunc(now.Addresses, func(a netip.Addr) bool { return owners[a] == "" })
 		if j >= 0 && now.State != "FAULT" {
-			r.Add(Loses, at, "", "the running director has the VIP %s, and this file lacks it: if you mean that, reload first", now.Addresses[j])
+			r.Add(Loses, at, "", "the running director has the VIP %s, and this file lacks it: if you mean that, reload first",
+				now.Addresses[j])
 		}
 	}
+
 	for i := range c.VirtualServers {
 		for _, key := range c.VirtualServers[i].Services {
 			services[key.Text()] = true
 		}
 	}
+
 	for i := range r.now.VirtualServers {
 		now := &r.now.VirtualServers[i]
 		j := slices.IndexFunc(now.Service, func(s string) bool { return !services[s] })
 		if j >= 0 && now.Quorum {
-			r.Add(Loses, at, "", "the running director has the service %s, and this file lacks it: if you mean that, reload first", now.Service[j])
+			r.Add(Loses, at, "", "the running director has the service %s, and this file lacks it: if you mean that, reload first",
+				now.Service[j])
 		}
 	}
 }

@@ -32,22 +32,26 @@ real_server 192.0.2.12 80 {
 
 func restartConfig(t *testing.T) *config.Config {
 	t.Helper()
+
 	c, _ := configtest.Load(t, restartFile)
 	v := &c.VirtualServers[0]
 	v.Name = "web"
 	v.RealServers[0].Name = "one"
 	v.RealServers[1].Name = "two"
+
 	return c
 }
 
 func checkRestart(t *testing.T, name string, r *Restart, harm Harm, want ...string) {
 	t.Helper()
+
 	var got []string
 	worst := syntax.Note
 	for _, f := range r.Findings {
 		got = append(got, fmt.Sprintf("%d: %s", f.At.Line, f.Reason))
 		worst = max(worst, f.Severity)
 	}
+
 	diff := cmp.Diff(want, got)
 	if diff != "" || r.Harm != harm || (worst == syntax.Note) != (harm == Harmless) {
 		t.Errorf("%s: harm %d, want %d; severity %d (-want +got):\n%s", name, r.Harm, harm, worst, diff)
@@ -56,6 +60,7 @@ func checkRestart(t *testing.T, name string, r *Restart, harm Harm, want ...stri
 
 func TestForetellRouters(t *testing.T) {
 	t.Parallel()
+
 	c := restartConfig(t)
 	vips := []netip.Addr{netip.MustParseAddr("192.0.2.100")}
 	runs := func(name, state string, vips []netip.Addr, peer uint8) *status.Snapshot {
@@ -65,6 +70,7 @@ func TestForetellRouters(t *testing.T) {
 		}
 		return &status.Snapshot{VRRP: []status.RouterStatus{s}}
 	}
+
 	why := status.LineNote{At: syntax.Position{Line: 9}, Text: "why"}
 	fault := status.RouterForecast{Priority: 90, Faults: []status.LineNote{why}}
 	same := status.RouterForecast{Priority: 100}
@@ -103,16 +109,19 @@ func TestForetellRouters(t *testing.T) {
 
 func TestForetellPools(t *testing.T) {
 	t.Parallel()
+
 	runs := func(quorum bool, one, two int32) *status.Snapshot {
 		return &status.Snapshot{VirtualServers: []status.VirtualStatus{
 			{Name: "web", Quorum: quorum, Servers: []status.ServerStatus{{Name: "one", Weight: one}, {Name: "two", Weight: two}}},
 		}}
 	}
+
 	checked := func(c status.CheckStatus) *status.Snapshot {
 		now := runs(true, 1, 1)
 		now.VirtualServers[0].Servers[0].Checks = []status.CheckStatus{c}
 		return now
 	}
+
 	const stays, leaves, quorum = "10: one would stay out of web: why", "10: one would leave web: why", "8: web would lose its quorum"
 	for _, row := range []struct {
 		name             string
@@ -143,6 +152,7 @@ func TestForetellPools(t *testing.T) {
 
 func TestFound(t *testing.T) {
 	t.Parallel()
+
 	const leaves, all = "3: 192.0.2.11 would leave web: why", "3: web would lose all its servers: if you mean that, reload first"
 	bad := netip.MustParseAddr("192.0.2.11")
 	good := netip.MustParseAddr("192.0.2.12")
@@ -166,6 +176,7 @@ func TestFound(t *testing.T) {
 
 func TestUntriedChecks(t *testing.T) {
 	t.Parallel()
+
 	const note = ": a check of this server, and of %d more, has no result here: it counts as passed"
 	for untried, want := range map[[2]bool][]string{{}: nil, {false, true}: {fmt.Sprintf("12"+note, 0)}, {true, true}: {fmt.Sprintf("10"+note, 1)}} {
 		r := &Restart{}
@@ -176,6 +187,7 @@ func TestUntriedChecks(t *testing.T) {
 
 func TestDropped(t *testing.T) {
 	t.Parallel()
+
 	const lacks = ", and this file lacks it: if you mean that, reload first"
 	c := restartConfig(t)
 	vip := func(a string) []netip.Addr { return []netip.Addr{netip.MustParseAddr(a)} }
@@ -187,6 +199,7 @@ func TestDropped(t *testing.T) {
 			{Quorum: true, Service: []string{"tcp/192.0.2.100:80"}}, {Quorum: true, Service: []string{"tcp/192.0.2.100:81"}}, {Service: []string{"tcp/192.0.2.100:82"}},
 		},
 	})
+
 	r.Dropped(c)
 	checkRestart(t, "dropped", r, Loses, "1: the running director has the VIP 192.0.2.101"+lacks, "1: the running director has the service tcp/192.0.2.100:81"+lacks)
 }

@@ -5,8 +5,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// useKnownResults handles the servers that a reload adds with a check that already runs. Such a check reports no first result,
-// but keepalived notifies one. So a live server with alpha counts as having been down, and a failed one gets a DOWN event.
+// useKnownResults handles the servers that a reload adds with a check that already runs. Such a
+// check reports no first result, but keepalived notifies one. So a live server with alpha counts as
+// having been down, and a failed one gets a DOWN event.
 func (d *Director) useKnownResults() (events []status.Event) {
 	for _, p := range d.pools {
 		for i := range p.vs.RealServers {
@@ -15,6 +16,7 @@ func (d *Director) useKnownResults() (events []status.Event) {
 			if state.Known || rs.HasRole() {
 				continue
 			}
+
 			var alpha, failed bool
 			for j, key := range p.checks[i] {
 				if result := d.checkStates[key]; result.HasRun && rs.Checks[j].Kind != checker.KindFile {
@@ -22,11 +24,14 @@ func (d *Director) useKnownResults() (events []status.Event) {
 					failed = failed || !result.Up
 				}
 			}
+
 			if failed {
 				events = append(events, d.notAddedEvent(p, i))
 			}
+
 			state.Known = failed || alpha && d.alive(p, i)
 		}
 	}
+
 	return events
 }

@@ -12,14 +12,17 @@ func (d *Director) adopt(stored *storedState) {
 	if d.options.Inherited == nil {
 		return
 	}
+
 	services, err := d.options.Inherited()
 	if err != nil {
 		d.host.Log.Warn("can't read the services that the data path already has", "error", err)
 	}
+
 	found := map[lvs.ServiceKey][]lvs.Destination{}
 	for _, s := range services {
 		found[s.ServiceKey] = s.Destinations
 	}
+
 	serves := map[checker.Key]bool{}
 	adopted := 0
 	for _, p := range d.pools {
@@ -29,6 +32,7 @@ func (d *Director) adopt(stored *storedState) {
 			}
 			return d.managed[key]
 		})
+
 		for _, key := range p.vs.Services {
 			if servers := found[key]; len(servers) > 0 {
 				if _, known := d.managed[key]; !known {
@@ -38,11 +42,13 @@ func (d *Director) adopt(stored *storedState) {
 			}
 		}
 	}
+
 	for key, up := range serves {
 		if _, known := stored.checkState(key); !known {
 			d.checkStates[key] = checker.State{Up: up}
 		}
 	}
+
 	if adopted > 0 {
 		d.host.Log.Info("adopted services that the data path already had, with their connections", "services", adopted)
 	}
@@ -60,9 +66,11 @@ func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.
 		}
 		return server != nil && server.Weight > 0
 	}
+
 	if p.vs.Sorry != nil {
 		claim(p.address(p.vs.Sorry, key))
 	}
+
 	for i := range p.vs.RealServers {
 		rs := &p.vs.RealServers[i]
 		serving := claim(p.address(rs, key))

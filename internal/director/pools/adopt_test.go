@@ -21,6 +21,7 @@ func TestAdopt(t *testing.T) {
 		s.inherits = true
 		s.run()
 		defer s.end()
+
 		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.99:80=1 198.51.100.11:80=1")
 		s.report("100.12", true)
 		s.report("100.11", false)

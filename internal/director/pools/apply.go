@@ -11,20 +11,22 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Services and servers that the data path refuses are retried, in case space has been freed. The delay doubles as long as
-// the same ones are refused.
+// Services and servers that the data path refuses are retried, in case space has been freed. The
+// delay doubles as long as the same ones are refused.
 const (
 	minRetryDelay = 2 * time.Second
 	maxRetryDelay = time.Minute
 )
 
-// apply writes the services of the given pools to the data path, and removes services that no pool has any more. Packets
-// see the update atomically. Entries that the data path refuses are left out, reported, and retried later. If the update
-// fails as a whole, the data path keeps its old services.
+// apply writes the services of the given pools to the data path, and removes services that no pool
+// has any more. Packets see the update atomically. Entries that the data path refuses are left out,
+// reported, and retried later. If the update fails as a whole, the data path keeps its old
+// services.
 func (d *Director) apply(pools []*poolState) {
 	if d.dataPathErr != nil {
 		pools = d.pools // after a failure, any pool may be out of date
 	}
+
 	var desired []lvs.ServiceState
 	written := map[lvs.ServiceKey][]lvs.Destination{}
 	same := true
@@ -41,23 +43,28 @@ func (d *Director) apply(pools []*poolState) {
 		p.desired = services
 		desired = append(desired, services...)
 	}
+
 	gone := d.staleServices()
 	if same && len(gone) == 0 && d.dataPathErr == nil {
 		return
 	}
+
 	c, err := d.update(desired, gone, written)
 	if err != nil {
 		d.dataPathFailed(err)
 		return
 	}
+
 	if d.dataPathErr != nil {
 		d.dataPathErr = nil
 		d.host.Log.Info("the data path has all changes again")
 	}
+
 	was := d.leftOut()
 	for _, p := range pools {
 		p.recordUpdate(c)
 	}
+
 	d.managed = c.managed
 	d.reportRefused(was)
 }
@@ -68,6 +75,7 @@ func (d *Director) staleServices() map[lvs.ServiceKey][]destinationAddr {
 	if len(gone) == 0 {
 		return nil
 	}
+
 	for _, p := range d.pools {
 		for _, key := range p.vs.Services {
 			delete(gone, key)
@@ -76,14 +84,21 @@ func (d *Director) staleServices() map[lvs.ServiceKey][]destinationAddr {
 			delete(gone, s.ServiceKey)
 		}
 	}
+
 	return gone
 }
 
 func (d *Director) dataPathFailed(err error) {
 	if d.dataPathErr == nil || d.dataPathErr.Error() != err.Error() {
 		d.host.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying", "error", err)
-		d.emit(status.Unlogged, status.Event{Kind: status.KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
+		d.emit(status.Unlogged, status.Event{
+			Kind:    status.KindDataPath,
+			State:   "FAILED",
+			Message: "The data path cannot be changed",
+			Reason:  err.Error(),
+		})
 	}
+
 	d.dataPathErr = err
 	d.retryAt = d.options.Now().Add(minRetryDelay)
 	d.retryDelay = minRetryDelay
@@ -119,21 +134,25 @@ func mask(s *lvs.Service) int {
 	if s.Flags&lvs.Persistent == 0 {
 		return 0
 	}
+
 	if s.Family == lvs.IPv6 {
 		if s.PrefixLen == 0 {
 			return 128
 		}
 		return s.PrefixLen
 	}
+
 	if !s.Netmask.IsValid() {
 		return 32
 	}
+
 	bits := 0
 	for _, b := range s.Netmask.AsSlice() {
 		for ; b != 0; b <<= 1 {
 			bits++
 		}
 	}
+
 	return bits
 }
 

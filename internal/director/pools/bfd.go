@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// SetBFDState sets the result of every BFD_CHECK that tracks the named session. why is the failure reason if the neighbour
-// is not reached.
+// SetBFDState sets the result of every BFD_CHECK that tracks the named session. why is the failure
+// reason if the neighbour is not reached.
 func (d *Director) SetBFDState(session string, reached bool, why string, at time.Time) {
 	result := checker.Result{At: at, OK: reached}
 	if !reached {
@@ -25,6 +25,7 @@ func (d *Director) handleBFD(session string, result checker.Result) {
 		if check.BFD == nil || check.BFD.Name != session || was.HasRun && was.Up == result.OK {
 			continue
 		}
+
 		next := checker.State{Up: result.OK, HasRun: true, Since: was.Since, Last: result}
 		if !result.OK {
 			next.Failures = 1
@@ -32,7 +33,9 @@ func (d *Director) handleBFD(session string, result checker.Result) {
 		if next.Up != was.Up {
 			next.Since = result.At
 		}
+
 		d.handleReport(checker.Report{Key: key, State: next, Changed: next.Up != was.Up})
 	}
+
 	d.reconcile()
 }

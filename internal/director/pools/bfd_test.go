@@ -16,6 +16,7 @@ func TestNeighbours(t *testing.T) {
 		for _, rs := range []*config.RealServer{&one.RealServers[1], &two.RealServers[0]} {
 			rs.Checks = []checker.Check{{Kind: checker.KindBFD, BFD: &checker.BFD{Name: "B1"}}}
 		}
+
 		s := newScene(t, one, two)
 		s.run()
 		const all = "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.11:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1"

@@ -20,33 +20,44 @@ func (d *Director) LoadTargets(ctx context.Context) ([][]status.LoadTarget, erro
 	if err != nil {
 		return nil, err
 	}
+
 	return all, nil
 }
 
 func (p *poolState) loadTargets() []status.LoadTarget {
 	targets := make([]status.LoadTarget, len(p.vs.RealServers))
 	for i, s := range p.state.Servers {
-		targets[i] = status.LoadTarget{ID: p.id(i), Address: p.vs.RealServers[i].Destination.Addr.Addr(), Fixed: p.verdicts[i].Override.Weight != nil}
+		targets[i] = status.LoadTarget{
+			ID:      p.id(i),
+			Address: p.vs.RealServers[i].Destination.Addr.Addr(),
+			Fixed:   p.verdicts[i].Override.Weight != nil,
+		}
+
 		if s.Alive && !p.state.Sorry {
 			targets[i].Weight = s.Weight
 		}
 	}
+
 	return targets
 }
 
-// SetLoadWeights sets how much of its weight each server keeps, and keeps the map. A server that is not in it has its full
-// weight. Unlike overrides, these weights are neither stored nor sent to other directors.
+// SetLoadWeights sets how much of its weight each server keeps, and keeps the map. A server that is
+// not in it has its full weight. Unlike overrides, these weights are neither stored nor sent to
+// other directors.
 func (d *Director) SetLoadWeights(ctx context.Context, weights map[status.ServerID]status.LoadWeight) error {
 	return d.do(ctx, func() {
 		for _, p := range d.pools {
 			if !p.vs.WeightByLoad {
 				continue
 			}
+
 			for i := range p.vs.RealServers {
 				p.dirty = p.dirty || weights[p.id(i)].Percent != p.byLoad[p.id(i)].Percent
 			}
+
 			p.byLoad = weights
 		}
+
 		d.reconcile()
 	})
 }
@@ -60,6 +71,7 @@ func (p *poolState) loadPercents() []int {
 			percents[i] = w.Percent
 		}
 	}
+
 	return percents
 }
 
@@ -76,6 +88,7 @@ func (p *poolState) addLoadWeights(servers []status.ServerStatus) {
 	if !p.vs.WeightByLoad {
 		return
 	}
+
 	percents := p.loadPercents()
 	scale := pool.LoadScale(p.vs, p.state, percents)
 	for i := range servers {
@@ -83,9 +96,11 @@ func (p *poolState) addLoadWeights(servers []status.ServerStatus) {
 		w.Percent = percents[i]
 		w.Base = p.state.Servers[i].Weight
 		w.Full = p.state.Servers[i].Weight * scale
+
 		if w.Percent == 100 {
 			w.Cause = nil
 		}
+
 		servers[i].ByLoad = &w
 	}
 }

@@ -18,18 +18,23 @@ func TestLoadWeights(t *testing.T) {
 			vs.Quorum = 3
 			return vs
 		}
+
 		s := newScene(t, pool(true))
 		s.run()
 		defer s.end()
+
 		wants := func(when, want string) {
 			t.Helper()
+
 			snapshot, err := s.daemon.Snapshot(t.Context())
 			must.NoError(t, err)
 			v := snapshot.VirtualServers[0]
+
 			got := ""
 			for _, d := range s.table.services[0].Destinations {
 				got = fmt.Sprint(d.Weight, " ") + got // the newest comes first
 			}
+
 			got += fmt.Sprint("sum ", v.Sum)
 			if v.Servers[2].ByLoad != nil {
 				got += fmt.Sprintf(", %d%% of %d", v.Servers[2].ByLoad.Percent, v.Servers[2].ByLoad.Full)
@@ -38,6 +43,7 @@ func TestLoadWeights(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", when, got, want)
 			}
 		}
+
 		reload := func(byLoad bool) {
 			s.director.Set(&config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{pool(byLoad)}})
 		}
@@ -49,6 +55,7 @@ func TestLoadWeights(t *testing.T) {
 			})
 			must.NoError(t, err)
 		}
+
 		wants("at first", "1 1 1 sum 3, 100% of 1")
 		s.reported = nil
 		must.NoError(t, s.director.SetLoadWeights(t.Context(), map[status.ServerID]status.LoadWeight{slow: {Percent: 15}}))

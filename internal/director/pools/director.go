@@ -1,6 +1,7 @@
-// Package pools maintains a director's pools of real servers. One loop combines the configuration, the health checks and
-// the operator's overrides, and writes the resulting services to the data path. The data path forwards on its own: if the
-// director stops or crashes, only the health checks stop.
+// Package pools maintains a director's pools of real servers. One loop combines the configuration,
+// the health checks and the operator's overrides, and writes the resulting services to the data
+// path. The data path forwards on its own: if the director stops or crashes, only the health checks
+// stop.
 package pools
 
 import (
@@ -69,6 +70,7 @@ func New(host daemon.DirectorHost, o Options) *Director {
 	if o.Addresses == nil {
 		o.Addresses = hostAddresses
 	}
+
 	return &Director{
 		host:          host,
 		configs:       make(chan *config.Config),
@@ -91,6 +93,7 @@ func (d *Director) Run(ctx context.Context) error {
 	d.startedAt = d.options.Now()
 	d.checks = checker.New(d.report)
 	defer d.checks.Close()
+
 	d.start(<-d.configs)
 	d.updateSuspended()
 	d.startChecks()
@@ -99,6 +102,7 @@ func (d *Director) Run(ctx context.Context) error {
 	close(d.done)
 	<-ctx.Done() // let VRRP give up the VIPs before the services are removed
 	d.stop()
+
 	return nil
 }
 
@@ -111,8 +115,8 @@ func (d *Director) report(r checker.Report) {
 	}
 }
 
-// do runs f on the goroutine of the Director's event loop, and waits for f to finish. It returns status.ErrEnded if the loop
-// has stopped.
+// do runs f on the goroutine of the Director's event loop, and waits for f to finish. It returns
+// status.ErrEnded if the loop has stopped.
 func (d *Director) do(ctx context.Context, f func()) error {
 	finished := make(chan struct{})
 	select {
@@ -122,6 +126,7 @@ func (d *Director) do(ctx context.Context, f func()) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	select {
 	case <-finished:
 		return nil
@@ -130,8 +135,8 @@ func (d *Director) do(ctx context.Context, f func()) error {
 	}
 }
 
-// tickInterval is how often the loop does time-driven work, such as expiring overrides, advancing slow start and retrying
-// the data path.
+// tickInterval is how often the loop does time-driven work, such as expiring overrides, advancing
+// slow start and retrying the data path.
 const tickInterval = time.Second
 
 func (d *Director) loop() {
@@ -174,8 +179,10 @@ func (d *Director) handleReport(r checker.Report) {
 	if len(refs) == 0 {
 		return // the check was removed while its report was queued
 	}
+
 	was := d.checkStates[r.Key]
 	d.checkStates[r.Key] = r.State
+
 	for _, at := range refs {
 		p := d.pools[at.pool]
 		d.emitCheck(p, at, was, r)
@@ -184,30 +191,36 @@ func (d *Director) handleReport(r checker.Report) {
 		}
 		p.dirty = p.dirty || r.Changed
 	}
+
 	d.unsaved = d.unsaved || r.Changed
 }
 
-// tick does the periodic work: it expires overrides, advances slow start, retries and repairs the data path, and saves the
-// state.
+// tick does the periodic work: it expires overrides, advances slow start, retries and repairs the
+// data path, and saves the state.
 func (d *Director) tick() {
 	now := d.options.Now()
 	d.expireOverrides(now)
+
 	for _, p := range d.pools {
 		p.dirty = p.dirty || p.ramping || p.waits || p.recovering || p.state.SorryDrains
 	}
+
 	if d.holding.Active() {
 		d.markAllDirty()
 	}
 	if d.dataPathErr != nil && !now.Before(d.retryAt) {
 		d.markAllDirty()
 	}
+
 	for _, p := range d.pools {
 		p.dirty = p.dirty || len(p.refused) > 0 && !now.Before(d.retryAt)
 	}
+
 	d.repair(now)
 	if d.updateSuspended() {
 		d.startChecks()
 	}
+
 	d.reconcile()
 	d.save()
 }

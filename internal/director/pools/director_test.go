@@ -17,6 +17,7 @@ import (
 
 func TestServersLeaveAndReturn(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12))
 		s.run()
@@ -36,6 +37,7 @@ func TestServersLeaveAndReturn(t *testing.T) {
 // TestRestart: a server that was down stays down until it is probed, and correct services are not rewritten.
 func TestRestart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12))
 		s.run()
@@ -47,6 +49,7 @@ func TestRestart(t *testing.T) {
 		if len(s.table.log) > 0 {
 			t.Errorf("the restart changed the data path: %q", s.table.log)
 		}
+
 		s.wantsEvents("after a restart")
 		s.report("198.51.100.12", true)
 		s.wants("it came back", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1")
@@ -61,6 +64,7 @@ func TestRestart(t *testing.T) {
 
 func TestReload(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
 		s.run()
@@ -97,6 +101,7 @@ func TestReload(t *testing.T) {
 // TestForeign: services and servers added with ipvsadm are left alone, even inside one of our services.
 func TestForeign(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12))
 		other := lvs.Service{ServiceKey: lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.9:80"), Family: lvs.IPv4}, Scheduler: "rr"}
@@ -113,16 +118,19 @@ func TestForeign(t *testing.T) {
 // TestBrokenDataPath: a failed update is retried in full.
 func TestBrokenDataPath(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
 		s.run()
 		s.table.broken = errors.New("the maps are gone")
 		s.report("198.51.100.11", false)
 		s.report("198.51.100.12", false)
+
 		snapshot, err := s.daemon.Snapshot(t.Context())
 		if err != nil || snapshot.DataPathError != "the maps are gone" || !snapshot.Frozen() {
 			t.Errorf("the snapshot says %q, %v", snapshot.DataPathError, err)
 		}
+
 		s.table.broken = nil
 		s.sleep(minRetryDelay + 2*tickInterval)
 		s.wants("when it works again", "TCP 192.0.2.1:80 wrr:\nTCP 192.0.2.2:80 wrr:")
@@ -133,6 +141,7 @@ func TestBrokenDataPath(t *testing.T) {
 // TestDataPathGone: services that were removed from the data path are restored.
 func TestDataPathGone(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
 		s.run()
@@ -146,10 +155,12 @@ func TestDataPathGone(t *testing.T) {
 
 func TestOverride(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
 		s.run()
 		s.reported = nil
+
 		hour := time.Now().Add(time.Hour)
 		ids, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{}, func(o status.Override) status.Override {
 			o.Disabled = true
@@ -160,20 +171,24 @@ func TestOverride(t *testing.T) {
 		if err != nil || len(ids) != 2 {
 			t.Errorf("set: %v, %v", ids, err)
 		}
+
 		s.wants("disabled", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
 		s.end()
 		s.run()
 		s.wants("after a restart", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
+
 		_, err = s.director.Override(t.Context(), status.ServerQuery{VirtualServer: "192.0.2.1:80", RealServer: "198.51.100.11:80"}, status.Cause{}, func(status.Override) status.Override { return status.Override{} })
 		if err != nil {
 			t.Error(err)
 		}
+
 		s.wants("cleared in one", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
 		s.sleep(time.Hour + 2*tickInterval)
 		s.wants("when its time is up", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1")
 		if _, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.99"}, status.Cause{}, func(o status.Override) status.Override { return o }); !errors.Is(err, status.ErrNoServer) {
 			t.Errorf("a server that is not there: %v", err)
 		}
+
 		s.end()
 	})
 }
@@ -181,10 +196,12 @@ func TestOverride(t *testing.T) {
 // TestWeightInSlowStart: a recovered server regains its weight in steps.
 func TestWeightInSlowStart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		vs := virtual(1, 11)
 		vs.RealServers[0].Destination.Weight = 100
 		vs.RealServers[0].SlowStart = 10 * time.Second
+
 		s := newScene(t, vs)
 		s.run()
 		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=100")
@@ -202,6 +219,7 @@ func TestWeightInSlowStart(t *testing.T) {
 // TestMassFailure: when all servers fail at once, they stay in their pools.
 func TestMassFailure(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12, 13))
 		s.config.Drover.MassFailureGuard = 60
@@ -226,14 +244,17 @@ func TestMassFailure(t *testing.T) {
 // check. Suspended servers keep their state.
 func TestSuspend(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		suspended := virtual(1, 11, 12)
 		suspended.HASuspend = true
 		s := newScene(t, suspended, virtual(2, 12))
 		s.here = map[netip.Addr]bool{netip.MustParseAddr("192.0.2.1"): true}
 		s.run()
+
 		asked := func(when string, want int) {
 			t.Helper()
+
 			s.sleep(2 * time.Second)
 			var got int
 			must.NoError(t, s.director.do(t.Context(), func() { got = len(s.director.checks.States()) }))
@@ -241,6 +262,7 @@ func TestSuspend(t *testing.T) {
 				t.Errorf("%s: %d checks are asked, want %d", when, got, want)
 			}
 		}
+
 		asked("with the address", 2)
 		s.report("198.51.100.11", false)
 		s.here = nil
@@ -255,6 +277,7 @@ func TestSuspend(t *testing.T) {
 
 func TestFlushOnStop(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11))
 		s.config.Global.FlushOnStop = config.FlushServers
@@ -266,10 +289,12 @@ func TestFlushOnStop(t *testing.T) {
 
 func TestDrainIsRemembered(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12))
 		s.run()
 		defer s.end()
+
 		var was []string
 		for _, step := range []struct{ drain, disabled bool }{{true, true}, {false, false}, {false, true}, {false, false}} {
 			_, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{Drain: step.drain}, func(o status.Override) status.Override {
@@ -279,6 +304,7 @@ func TestDrainIsRemembered(t *testing.T) {
 			})
 			must.NoError(t, err)
 		}
+
 		if was[1] != "drained" || was[3] != "disabled" {
 			t.Errorf("got %q", was)
 		}

@@ -16,9 +16,11 @@ func (d *Director) WriteData(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.DumpGlobal(w); err != nil {
 		return err
 	}
+
 	return c.DumpPools(w, running)
 }
 
@@ -36,18 +38,26 @@ func (d *Director) Running(ctx context.Context) (*config.Config, map[string]conf
 	if err != nil {
 		return nil, nil, err
 	}
+
 	return c, running, nil
 }
 
 func (d *Director) running(p *poolState, states map[checker.Key]checker.State) config.Running {
 	r := config.Running{Quorum: p.state.Quorum, Servers: make([]config.RunningServer, len(p.vs.RealServers))}
 	for i := range r.Servers {
-		s := config.RunningServer{Alive: p.state.Servers[i].Alive, Weight: p.state.Servers[i].Weight, Set: p.inDataPath(i)}
+		s := config.RunningServer{
+			Alive:  p.state.Servers[i].Alive,
+			Weight: p.state.Servers[i].Weight,
+			Set:    p.inDataPath(i),
+		}
+
 		for _, key := range p.checks[i] {
 			s.Checks = append(s.Checks, d.checkState(key, states))
 		}
+
 		r.Servers[i] = s
 	}
+
 	return r
 }
 
@@ -62,8 +72,8 @@ func (p *poolState) inDataPath(server int) bool {
 	})
 }
 
-// checkState returns a health check's state from the given map of running checks. If the check is not running, it returns
-// the state that was last reported.
+// checkState returns a health check's state from the given map of running checks. If the check is
+// not running, it returns the state that was last reported.
 func (d *Director) checkState(key checker.Key, states map[checker.Key]checker.State) checker.State {
 	if state, ok := states[key]; ok {
 		return state

@@ -21,32 +21,47 @@ func (d *Director) emit(level slog.Level, e status.Event) {
 func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r checker.Report) {
 	rs := &p.vs.RealServers[at.server]
 	check := &rs.Checks[at.check]
-	e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, RealServer: rs.Name, Reason: r.State.Last.Reason}
+
+	e := status.Event{
+		Kind:          status.KindCheck,
+		VirtualServer: p.vs.Name,
+		RealServer:    rs.Name,
+		Reason:        r.State.Last.Reason,
+	}
+
 	e.Standby = r.State.Last.ChangesRole()
 	level := slog.LevelInfo
+
 	if r.State.Note != was.Note {
 		d.host.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Keyword(), rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
 	}
+
 	switch {
 	case r.State.Up && (!was.Up || !was.HasRun):
 		e.State = "UP"
 		e.Message = successMessage(check, rs, p.vs)
+
 	case !r.State.Up && (was.Up || !was.HasRun):
 		e.State = "DOWN"
 		e.Message = failureMessage(check, rs, p.vs)
 		level = slog.LevelWarn
+
 		if n := r.State.Failures - 1; n > 0 {
 			e.Message += fmt.Sprintf(" after %d retries", n)
 		} else if check.Retry == 0 && check.Kind != checker.KindBFD {
 			e.Message += " with retry disabled"
 		}
+
 		e.Message += "."
+
 	case !r.State.Last.OK:
 		e.State = "FAILED"
 		e.Message = failureMessage(check, rs, p.vs) + "."
+
 	default:
 		return // only the weight changed, which emitChange reports
 	}
+
 	d.emit(level, e)
 }
 
@@ -61,18 +76,27 @@ func (d *Director) emitStaysDown(p *poolState, at checkRef) {
 	d.host.Emit(d.notAddedEvent(p, at.server))
 }
 
-// emitStarted implements rs_init_notifies: it reports each server that is up at the start, or when a reload adds it, unless
-// one of the changes does.
+// emitStarted implements rs_init_notifies: it reports each server that is up at the start, or when
+// a reload adds it, unless one of the changes does.
 func (d *Director) emitStarted(p *poolState, changes []pool.Change) {
 	for i, started := range p.started {
 		p.started[i] = true
-		if started || !d.config.Global.NotifyAtStart || !p.state.Servers[i].Alive || slices.Contains(changes, pool.Change{Kind: pool.ServerUp, Server: i}) {
+
+		if started ||
+			!d.config.Global.NotifyAtStart ||
+			!p.state.Servers[i].Alive ||
+			slices.Contains(changes, pool.Change{Kind: pool.ServerUp, Server: i}) {
 			continue
 		}
+
 		rs := &p.vs.RealServers[i]
 		d.host.Emit(status.Event{
-			Kind: status.KindServer, State: "UP", Restated: true, VirtualServer: p.vs.Name, RealServer: rs.Name,
-			Origin: status.Origin{Virtual: p.vs, Real: rs, Alive: p.alive()},
+			Kind:          status.KindServer,
+			State:         "UP",
+			Restated:      true,
+			VirtualServer: p.vs.Name,
+			RealServer:    rs.Name,
+			Origin:        status.Origin{Virtual: p.vs, Real: rs, Alive: p.alive()},
 		})
 	}
 }
@@ -80,8 +104,14 @@ func (d *Director) emitStarted(p *poolState, changes []pool.Change) {
 func (d *Director) notAddedEvent(p *poolState, server int) status.Event {
 	rs := &p.vs.RealServers[server]
 	return status.Event{
-		Kind: status.KindServer, State: "DOWN", VirtualServer: p.vs.Name, RealServer: rs.Name, Origin: status.Origin{Virtual: p.vs, Real: rs, Alive: p.alive()},
-		Message: fmt.Sprintf("Not adding service %s to VS %s", rs.Name, p.vs.Name), Reason: d.downReason(p, server, nil), Level: slog.LevelWarn,
+		Kind:          status.KindServer,
+		State:         "DOWN",
+		VirtualServer: p.vs.Name,
+		RealServer:    rs.Name,
+		Origin:        status.Origin{Virtual: p.vs, Real: rs, Alive: p.alive()},
+		Message:       fmt.Sprintf("Not adding service %s to VS %s", rs.Name, p.vs.Name),
+		Reason:        d.downReason(p, server, nil),
+		Level:         slog.LevelWarn,
 	}
 }
 
@@ -97,6 +127,7 @@ func successMessage(c *checker.Check, rs *config.RealServer, vs *config.VirtualS
 	case checker.KindTCP:
 		return fmt.Sprintf("TCP connection to %s success.", rs.Name)
 	}
+
 	return fmt.Sprintf("%s on service %s success.", c.Keyword(), rs.Name)
 }
 
@@ -110,6 +141,7 @@ func failureMessage(c *checker.Check, rs *config.RealServer, vs *config.VirtualS
 	case checker.KindBFD:
 		return fmt.Sprintf("BFD check of [%s] RS(%s) is DOWN", c.BFD.Name, rs.Name)
 	}
+
 	return fmt.Sprintf("%s on service %s failed", c.Keyword(), rs.Name)
 }
 
@@ -122,6 +154,7 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 		e.Origin.Real = rs
 		e.Reason = d.downReason(p, c.Server, nil)
 	}
+
 	level := slog.LevelInfo
 	switch c.Kind {
 	case pool.ServerUp:
@@ -129,61 +162,83 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 		e.State = "UP"
 		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
 		e.Reason = ""
+
 	case pool.ServerDown:
 		e.Kind = status.KindServer
 		e.State = "DOWN"
 		level = slog.LevelWarn
 		e.Standby = d.failsOnlyBy(checker.Result.ChangesRole, p, c.Server, nil)
 		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
+
 	case pool.WeightChanged:
 		e.Kind = status.KindWeight
 		e.State = fmt.Sprint(c.To)
-		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s", c.From, c.To, e.RealServer, e.VirtualServer)
+		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s",
+			c.From, c.To, e.RealServer, e.VirtualServer)
+
 	case pool.QuorumUp:
 		e.Kind = status.KindVirtual
 		e.State = "UP"
-		e.Message = fmt.Sprintf("Gained quorum %d+%d=%d <= %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
+		e.Message = fmt.Sprintf("Gained quorum %d+%d=%d <= %d for VS %s",
+			c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
+
 	case pool.QuorumDown:
 		e.Kind = status.KindVirtual
 		e.State = "DOWN"
 		level = slog.LevelWarn
 		e.Standby = d.awaitsPrimary(p)
-		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
+		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s",
+			c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
+
 	case pool.QuorumMissing:
 		e.Kind = status.KindVirtual
 		e.State = "DOWN"
 		level = slog.LevelWarn
-		e.Message = fmt.Sprintf("Starting with quorum down %d+%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
+		e.Message = fmt.Sprintf("Starting with quorum down %d+%d=%d > %d for VS %s",
+			c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
+
 	case pool.SorryIn, pool.SorryOut:
 		e.Kind = status.KindSorry
 		e.State = either(c.Kind == pool.SorryIn, "UP", "DOWN")
 		e.RealServer = p.vs.Sorry.Name
+
 		in := either(p.vs.Sorry.Inhibit, "Enabling", "Adding")
 		out := either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
-		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s", either(c.Kind == pool.SorryIn, in, out), e.RealServer, either(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
+		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s",
+			either(c.Kind == pool.SorryIn, in, out), e.RealServer, either(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
 	}
+
 	d.emit(level, e)
 }
 
-// downReason returns the failure reason of a server's first failing check. It prefers the check's live state (in states) to
-// its last report, because a check that is already down sends no report when it fails in a new way.
+// downReason returns the failure reason of a server's first failing check. It prefers the check's
+// live state (in states) to its last report, because a check that is already down sends no report
+// when it fails in a new way.
 func (d *Director) downReason(p *poolState, server int, states map[checker.Key]checker.State) string {
 	for j, key := range p.checks[server] {
 		if state := d.checkStates[key]; !state.Up && state.Last.Reason != "" {
 			if latest := states[key]; !latest.Up && latest.Last.Reason != "" {
 				state = latest
 			}
+
 			if state.Last.Final { // the server works, but has another role
 				return state.Last.Reason
 			}
+
 			return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Keyword(), state.Last.Reason)
 		}
 	}
+
 	return p.probeReason(server)
 }
 
 func (d *Director) emitGuard(held bool) {
-	e := status.Event{Kind: status.KindGuard, State: "RELEASED", Message: "Enough real servers answer again: the pools follow the health checks"}
+	e := status.Event{
+		Kind:    status.KindGuard,
+		State:   "RELEASED",
+		Message: "Enough real servers answer again: the pools follow the health checks",
+	}
+
 	level := slog.LevelInfo
 	if held {
 		e.State = "HOLDING"
@@ -191,6 +246,7 @@ func (d *Director) emitGuard(held bool) {
 		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: the fault may be in this director's own network, so the pools stay unchanged",
 			d.config.Drover.MassFailureGuard, guardWindow)
 	}
+
 	d.emit(level, e)
 }
 

@@ -11,9 +11,11 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// TestNoteIsLogged: a note about an unusual response is logged, but is not an event, since the server's state is unchanged.
+// TestNoteIsLogged: a note about an unusual response is logged, but is not an event, since the
+// server's state is unchanged.
 func TestNoteIsLogged(t *testing.T) {
 	t.Parallel()
+
 	var log bytes.Buffer
 	emit := func(e status.Event) { t.Errorf("an event: %+v", e) }
 	d := New(daemon.DirectorHost{Log: slog.New(slog.NewTextHandler(&log, nil)), Emit: emit}, Options{})

@@ -82,6 +82,7 @@ func (t *fakeTable) DeleteService(k lvs.ServiceKey) error {
 	if len(t.staged) == was {
 		return lvs.ErrNoService
 	}
+
 	return nil
 }
 
@@ -89,9 +90,11 @@ func (t *fakeTable) AddDestination(k lvs.ServiceKey, d lvs.Destination) error {
 	if err := t.refuses[d.Addr.Addr()]; err != nil {
 		return err
 	}
+
 	t.did("add %v %v", k, d.Addr)
 	s := t.find(k)
 	s.Destinations = slices.Insert(s.Destinations, 0, d) // as ip_vs does
+
 	return nil
 }
 
@@ -109,7 +112,10 @@ func (t *fakeTable) DeleteDestination(k lvs.ServiceKey, a netip.AddrPort) error 
 	return nil
 }
 
-func (t *fakeTable) SetTimeouts(to lvs.Timeouts) error { t.did("timeouts %v", to); return nil }
+func (t *fakeTable) SetTimeouts(to lvs.Timeouts) error {
+	t.did("timeouts %v", to)
+	return nil
+}
 
 func (t *fakeTable) Flush() error {
 	t.did("flush")
@@ -129,6 +135,7 @@ func (t *fakeTable) String() string {
 		}
 		lines = append(lines, line)
 	}
+
 	return strings.Join(lines, "\n")
 }
 

@@ -11,14 +11,15 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// Foresee returns the state in which each pool would settle on this host. It always reads the files of FILE_CHECK, and
-// takes the state of a BFD session from bfd. With run, it also runs the other checks until each has a verdict, or ctx ends.
-// It ignores overrides and the servers of registries.
+// Foresee returns the state in which each pool would settle on this host. It always reads the files
+// of FILE_CHECK, and takes the state of a BFD session from bfd. With run, it also runs the other
+// checks until each has a verdict, or ctx ends. It ignores overrides and the servers of registries.
 func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session string) *status.NeighbourStatus) []status.PoolForecast {
 	var states map[*checker.Check]checker.State
 	if run {
 		states = tryChecks(ctx, c)
 	}
+
 	stateOf := func(check *checker.Check) checker.State {
 		switch {
 		case check.File != nil:
@@ -26,17 +27,25 @@ func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session s
 				return checker.NumberState(check, n)
 			}
 			return checker.FileState(check, time.Now())
+
 		case check.BFD != nil:
 			if s := bfd(check.BFD.Name); s != nil {
-				return checker.State{HasRun: true, Up: s.Reached, Last: checker.Result{Reason: "its session is " + s.State}}
+				return checker.State{
+					HasRun: true,
+					Up:     s.Reached,
+					Last:   checker.Result{Reason: "its session is " + s.State},
+				}
 			}
 		}
+
 		return states[check]
 	}
+
 	all := make([]status.PoolForecast, len(c.VirtualServers))
 	for i := range all {
 		all[i] = foreseePool(&c.VirtualServers[i], stateOf)
 	}
+
 	return all
 }
 
@@ -45,6 +54,7 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 	verdicts := make([]pool.Verdict, len(vs.RealServers))
 	for i := range servers {
 		verdicts[i].Alive = true
+
 		for j := range vs.RealServers[i].Checks {
 			check := &vs.RealServers[i].Checks[j]
 			state := stateOf(check)
@@ -52,23 +62,26 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 				servers[i].Untried = true
 				continue
 			}
+
 			verdicts[i].AddCheck(check, state)
 			if !state.Up {
 				servers[i].Out = check.Keyword() + ": " + state.Last.Reason
 			}
 		}
 	}
+
 	next, _ := pool.Next(vs, pool.State{Quorum: true, Servers: make([]pool.ServerState, len(servers))}, verdicts)
 	for i, s := range next.Servers {
 		if s.Alive && s.Weight == 0 && vs.RealServers[i].Destination.Weight > 0 {
 			servers[i].Out = "its checks set its weight to 0"
 		}
 	}
+
 	return status.PoolForecast{Quorum: next.Quorum, Servers: servers}
 }
 
-// The first probes are spread, so that a large pool does not get them all at once. Programs get much more room: too many at once
-// would make each other time out, and the running director's too.
+// The first probes are spread, so that a large pool does not get them all at once. Programs get
+// much more room: too many at once would make each other time out, and the running director's too.
 const (
 	probeSpacing   = 500 * time.Microsecond
 	programSpacing = 150 * time.Millisecond
@@ -83,6 +96,7 @@ func spread(checks []checker.Check) {
 			programs[checks[i].Key()] = true
 		}
 	}
+
 	for i := range checks {
 		c := &checks[i]
 		needed := time.Duration(len(checks)) * probeSpacing
@@ -93,31 +107,37 @@ func spread(checks []checker.Check) {
 	}
 }
 
-// tryChecks runs the checks until each has passed, or has failed with all its retries. It returns the states of those that
-// have done so when ctx ends.
+// tryChecks runs the checks until each has passed, or has failed with all its retries. It returns
+// the states of those that have done so when ctx ends.
 func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker.State {
 	originals := runnableChecks(c)
 	checks := make([]checker.Check, len(originals))
 	known := map[checker.Key]checker.State{}
 	waiting := map[checker.Key][]*checker.Check{}
+
 	for i, original := range originals {
 		checks[i] = *original
 	}
+
 	spread(checks)
 	for i, original := range originals {
 		key := checks[i].Key()
 		known[key] = checker.State{Up: true, HasRun: true}
 		waiting[key] = append(waiting[key], original)
 	}
+
 	runner := checker.New(func(checker.Report) {})
 	defer runner.Close()
+
 	runner.SetVIPs(c.CheckVIPs())
 	runner.Set(checks, known)
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
+
 	states := map[*checker.Check]checker.State{}
 	for len(waiting) > 0 && ctx.Err() == nil {
 		<-ticker.C
+
 		for key, same := range waiting {
 			if state, _ := runner.State(key); state.Last.OK || !state.Up {
 				for _, check := range same {
@@ -127,11 +147,13 @@ func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker
 			}
 		}
 	}
+
 	return states
 }
 
-// runnableChecks returns the checks that probe a server. It leaves out those of a pool that ha_suspend would pause, and those
-// with check_via, which need the director's marks in the data path.
+// runnableChecks returns the checks that probe a server. It leaves out those of a pool that
+// ha_suspend would pause, and those with check_via, which need the director's marks in the data
+// path.
 func runnableChecks(c *config.Config) (all []*checker.Check) {
 	here, _ := hostAddresses() // without them, ha_suspend pauses all
 	for i := range c.VirtualServers {
@@ -139,6 +161,7 @@ func runnableChecks(c *config.Config) (all []*checker.Check) {
 		if vs.HASuspend && !hasLocalVIP(vs, here) {
 			continue
 		}
+
 		for j := range vs.RealServers {
 			rs := &vs.RealServers[j]
 			for k := range rs.Checks {
@@ -148,5 +171,6 @@ func runnableChecks(c *config.Config) (all []*checker.Check) {
 			}
 		}
 	}
+
 	return slices.DeleteFunc(all, func(c *checker.Check) bool { return c.File != nil || c.BFD != nil })
 }

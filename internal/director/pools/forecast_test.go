@@ -16,6 +16,7 @@ import (
 
 func TestForesee(t *testing.T) {
 	t.Parallel()
+
 	const file = `global_defs {;script_user root;};track_file set {;file /no/such;init_file 1;};track_file none {;file /no/other;};` +
 		`bfd_instance down {;neighbor_ip 192.0.2.2;};bfd_instance new {;neighbor_ip 192.0.2.3;};` +
 		`virtual_server 192.0.2.100 80 {;protocol TCP;%s;real_server 192.0.2.11 80 {;%s;};}`
@@ -23,6 +24,7 @@ func TestForesee(t *testing.T) {
 	once := t.TempDir() + "/once"
 	ended, end := context.WithCancel(t.Context())
 	end()
+
 	serves := status.ServerForecast{}
 	untried := status.ServerForecast{Untried: true}
 	out := func(why string) status.ServerForecast { return status.ServerForecast{Out: why} }
@@ -50,6 +52,7 @@ func TestForesee(t *testing.T) {
 		if row.late {
 			ctx = ended
 		}
+
 		got := Foresee(ctx, c, !row.dry, func(name string) *status.NeighbourStatus {
 			return map[string]*status.NeighbourStatus{"down": {State: "Down"}}[name]
 		})
@@ -62,11 +65,13 @@ func TestForesee(t *testing.T) {
 
 func TestSpread(t *testing.T) {
 	t.Parallel()
+
 	for programs, want := range map[int]time.Duration{1: 0, 11: 1500 * time.Millisecond, 1000: longestSpread} {
 		checks := []checker.Check{{Timing: checker.Timing{Delay: time.Minute}}, {Timing: checker.Timing{Delay: time.Millisecond}}}
 		for i := range programs {
 			checks = append(checks, checker.Check{Timing: checker.Timing{Delay: time.Minute}, Misc: &checker.Misc{Command: []string{fmt.Sprint(i)}}})
 		}
+
 		spread(checks)
 		got := []time.Duration{checks[0].Warmup, checks[1].Warmup, checks[2].Warmup}
 		if diff := cmp.Diff([]time.Duration{time.Duration(len(checks)) * probeSpacing, time.Millisecond, want}, got); diff != "" {

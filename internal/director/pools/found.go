@@ -26,22 +26,26 @@ func (d *Director) SetServers(c *config.Config) {
 func (d *Director) FoundHealth(name string) func(netip.AddrPort) pool.Health {
 	byPort := map[netip.AddrPort]pool.Health{}
 	byAddress := map[netip.AddrPort]pool.Health{}
+
 	record := func(in map[netip.AddrPort]pool.Health, at netip.AddrPort, h pool.Health) {
 		if other, ok := in[at]; !ok || h > other {
 			in[at] = h
 		}
 	}
+
 	_ = d.do(context.Background(), func() { // after shutdown, all are unchecked
 		states := d.checks.States() // includes results that did not change a check's state
 		for _, p := range d.pools {
 			if !slices.ContainsFunc(p.vs.Discover, func(c *config.Template) bool { return c.Name == name }) {
 				continue
 			}
+
 			for i := range p.vs.RealServers {
 				to := &p.vs.RealServers[i].Destination
 				h := pool.HealthOf(p.checks[i], states)
 				anyPort := netip.AddrPortFrom(to.Addr.Addr(), 0)
 				record(byPort, anyPort, h)
+
 				if to.Forwarding.Translates() {
 					record(byPort, to.Addr, h)
 				} else {
@@ -50,6 +54,7 @@ func (d *Director) FoundHealth(name string) func(netip.AddrPort) pool.Health {
 			}
 		}
 	})
+
 	return func(at netip.AddrPort) pool.Health {
 		if h, ok := byPort[at]; ok {
 			return h

@@ -13,14 +13,16 @@ type ConnectionCounter interface {
 	CountOpen(lvs.ServiceKey, netip.AddrPort) (int, error)
 }
 
-// A server's counter of inactive connections has both closed and half-open ones. Only a walk through all connections can tell
-// them apart. Beyond these limits, the server counts as used until those connections expire.
+// A server's counter of inactive connections has both closed and half-open ones. Only a walk
+// through all connections can tell them apart. Beyond these limits, the server counts as used until
+// those connections expire.
 const (
 	mostWalks  = 8      // in one call
 	mostToWalk = 50_000 // connections of the service
 )
 
-// Leavers has the leaving servers of each service: the address in the data path, and the one that the registry has listed.
+// Leavers has the leaving servers of each service: the address in the data path, and the one that
+// the registry has listed.
 type Leavers map[lvs.ServiceKey]map[netip.AddrPort]netip.AddrPort
 
 // FoundLeavers returns the leaving servers of a discover block.
@@ -33,6 +35,7 @@ func (d *Director) FoundLeavers(name string) Leavers {
 				if rs.Found != name || !rs.Leaving {
 					continue
 				}
+
 				for _, key := range p.vs.Services {
 					if all[key] == nil {
 						all[key] = map[netip.AddrPort]netip.AddrPort{}
@@ -42,6 +45,7 @@ func (d *Director) FoundLeavers(name string) Leavers {
 			}
 		}
 	})
+
 	return all
 }
 
@@ -54,23 +58,28 @@ func (l Leavers) InUse(t ConnectionCounter) (map[netip.AddrPort]bool, error) {
 		if err != nil && !isNoService(err) {
 			return nil, err
 		}
+
 		total := 0
 		for _, d := range service.Destinations {
 			total += int(d.ActiveConns + d.InactConns)
 		}
+
 		for _, d := range service.Destinations {
 			listed, leaves := servers[d.Addr]
 			if !leaves || d.ActiveConns+d.InactConns == 0 {
 				continue
 			}
+
 			if d.ActiveConns == 0 && key.Protocol != lvs.UDP && total <= mostToWalk && walks < mostWalks {
 				walks++
 				if open, err := t.CountOpen(key, d.Addr); err == nil && open == 0 {
 					continue
 				}
 			}
+
 			used[listed] = true
 		}
 	}
+
 	return used, nil
 }

@@ -52,6 +52,7 @@ func TestLeaversInUse(t *testing.T) {
 			leaving[at] = at
 			*to = append(*to, lvs.Destination{Addr: at, ActiveConns: row.active, InactConns: row.inactive})
 		}
+
 		used, err := Leavers{{Protocol: row.protocol}: leaving}.InUse(&row.counter)
 		if len(used) != max(row.want, 0) || (err != nil) != (row.want < 0) {
 			t.Errorf("%s: got %v, %v; want %d", row.name, used, err, row.want)
@@ -64,29 +65,36 @@ func TestLeavingServerIsDrained(t *testing.T) {
 		vs := virtual(1, 11, 12)
 		listed := netip.MustParseAddrPort("198.51.100.12:0")
 		vs.RealServers[0].Found = "web"
+
 		rs := &vs.RealServers[1]
 		rs.Found = "web"
 		rs.Listed = listed
 		rs.Leaving = true
+
 		mark := lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
 		vs.Group = "web"
 		vs.Services = append(vs.Services, mark)
 		rs.Destination.Forwarding = lvs.DirectRoute
+
 		s := newScene(t, vs)
 		s.run()
 		defer s.end()
+
 		_, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.12"}, status.Cause{}, func(o status.Override) status.Override {
 			o.Weight = new(int32(5))
 			return o
 		})
+
 		if d := s.table.services[0].Destinations; err != nil || len(d) != 2 {
 			t.Fatalf("got %+v, %v", d, err)
 		}
+
 		for _, d := range s.table.services[0].Destinations {
 			if leaves := d.Addr == rs.Destination.Addr; d.Drain != leaves || (d.Weight == 0) != leaves {
 				t.Errorf("got %+v", d)
 			}
 		}
+
 		want := Leavers{vs.Services[0]: {rs.Destination.Addr: listed}, mark: {listed: listed}}
 		if diff := cmp.Diff(want, s.director.FoundLeavers("web"), cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })); diff != "" {
 			t.Errorf("leavers (-want +got):\n%s", diff)

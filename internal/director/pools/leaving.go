@@ -6,18 +6,22 @@ import (
 	"slices"
 )
 
-// SetLeaving sets the machines that have asked to be drained, in the order in which they asked. Each pool drains those that
-// it can spare. Unlike an override, the list is neither stored nor sent to other directors.
+// SetLeaving sets the machines that have asked to be drained, in the order in which they asked.
+// Each pool drains those that it can spare. Unlike an override, the list is neither stored nor sent
+// to other directors.
 func (d *Director) SetLeaving(ctx context.Context, machines []netip.Addr) error {
 	return d.do(ctx, func() {
 		if slices.Equal(d.leaving, machines) {
 			return
 		}
+
 		d.leaving = slices.Clone(machines)
 		d.checks.SetDraining(machines)
+
 		for _, p := range d.pools {
 			p.dirty = true
 		}
+
 		d.reconcile()
 	})
 }

@@ -12,9 +12,11 @@ func Managed(s Store) (map[lvs.ServiceKey][]netip.AddrPort, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[lvs.ServiceKey][]netip.AddrPort{}
 	for _, m := range k.Managed {
 		all[m.Service] = m.Servers
 	}
+
 	return all, nil
 }

@@ -12,6 +12,7 @@ func (d *Director) undoManualChanges() {
 	if d.dataPathErr != nil || len(d.pools) == 0 {
 		return // after a failure, the next try writes everything
 	}
+
 	changed, err := d.manualChanges()
 	if err == nil && len(changed) > 0 {
 		_, err = d.update(changed, nil, nil)
@@ -20,30 +21,35 @@ func (d *Director) undoManualChanges() {
 		d.dataPathFailed(err)
 		return
 	}
+
 	for i := range changed {
-		d.host.Log.Warn("a service was changed by hand: restoring its configuration", "service", changed[i].ServiceKey.String())
+		d.host.Log.Warn("a service was changed by hand: restoring its configuration",
+			"service", changed[i].ServiceKey.String())
 	}
 }
 
-// manualChanges finds the services that someone else, such as ipvsadm, has changed in the data path. It returns the state to
-// which each must be restored.
+// manualChanges finds the services that someone else, such as ipvsadm, has changed in the data
+// path. It returns the state to which each must be restored.
 func (d *Director) manualChanges() (changed []lvs.ServiceState, err error) {
 	t, err := d.options.Open()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = joinClose(err, t) }()
+
 	for _, p := range d.pools {
 		for _, want := range p.applied {
 			actual, err := t.Service(want.ServiceKey)
 			if err != nil && !isNoService(err) {
 				return nil, err
 			}
+
 			if want, differs := restoredService(want, &actual); differs {
 				changed = append(changed, want)
 			}
 		}
 	}
+
 	return changed, nil
 }
 
@@ -56,6 +62,7 @@ func restoredService(want lvs.ServiceState, actual *lvs.ServiceState) (_ lvs.Ser
 		if is != nil {
 			server.Failed = is.Failed // ip_vs does not store it
 		}
+
 		switch {
 		case is != nil && is.Drain:
 			want.Destinations[i] = *is
@@ -63,5 +70,6 @@ func restoredService(want lvs.ServiceState, actual *lvs.ServiceState) (_ lvs.Ser
 			differs = true
 		}
 	}
+
 	return want, differs
 }

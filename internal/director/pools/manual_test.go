@@ -13,6 +13,7 @@ import (
 // TestReloadRepairs: a reload undoes what ipvsadm has changed, but does not end a drain.
 func TestReloadRepairs(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11, 12), virtual(3, 11))
 		s.run()
@@ -32,6 +33,7 @@ func TestReloadRepairs(t *testing.T) {
 
 func TestRestoredServicesGetECMPBack(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		announced := virtual(2, 11)
 		announced.Template.Flags |= lvs.ECMP
@@ -40,11 +42,13 @@ func TestRestoredServicesGetECMPBack(t *testing.T) {
 		if err := s.director.do(t.Context(), func() { s.table.services[1].Flags &^= lvs.ECMP }); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(2 * verifyInterval)
 		synctest.Wait()
 		if s.table.services[1].Flags&lvs.ECMP == 0 {
 			t.Error("the announced service lacks lvs.ECMP")
 		}
+
 		s.end()
 	})
 }
@@ -52,6 +56,7 @@ func TestRestoredServicesGetECMPBack(t *testing.T) {
 // TestRetriesKeepADrain: "drover drain" writes to the data path, and only a change of the pool undoes that.
 func TestRetriesKeepADrain(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12, 13))
 		s.table.refuses = map[netip.Addr]error{netip.MustParseAddr("198.51.100.13"): lvs.ErrMemory}

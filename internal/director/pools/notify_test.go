@@ -17,6 +17,7 @@ import (
 // wantsNotified compares the events that run scripts and go to the FIFOs, since the last call.
 func (s *scene) wantsNotified(when string, want ...string) {
 	s.t.Helper()
+
 	var got []string
 	for _, e := range s.reported {
 		switch e.Kind {
@@ -26,9 +27,11 @@ func (s *scene) wantsNotified(when string, want ...string) {
 			got = append(got, fmt.Sprint(e.Origin.Virtual.Services[0].Addr, " ", e.State))
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		s.t.Errorf("%s: notifications (-want +got):\n%s", when, diff)
 	}
+
 	s.reported = nil
 }
 
@@ -43,6 +46,7 @@ func (s *scene) reload(virtuals ...config.VirtualServer) {
 // TestRemovalNotifies: what a reload removes goes down first, unless it is down already.
 func TestRemovalNotifies(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12, 13), virtual(2, 11, 12), virtual(3, 12))
 		s.run()
@@ -58,6 +62,7 @@ func TestRemovalNotifies(t *testing.T) {
 // TestAlphaNotifies: a pool that starts with its sorry server is down, and so is a server that fails its first check.
 func TestAlphaNotifies(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		alpha := func(retry int) config.VirtualServer {
 			vs := virtual(1, 11, 12)
@@ -67,8 +72,10 @@ func TestAlphaNotifies(t *testing.T) {
 			vs.RealServers[1].Checks[0].StartDown = true
 			first.Checks = append(first.Checks, first.Checks[0])
 			first.Checks[1].Retry = retry
+
 			return vs
 		}
+
 		s := newScene(t, alpha(1))
 		s.run()
 		s.wantsNotified("at the start", "192.0.2.1:80 DOWN")
@@ -87,6 +94,7 @@ func TestAlphaNotifies(t *testing.T) {
 // TestKnownResultsNotify: a reload adds servers whose checks already run for another virtual server.
 func TestKnownResultsNotify(t *testing.T) {
 	t.Parallel()
+
 	const up, down, quorum = "198.51.100.11:80 of 192.0.2.2:80 UP", "198.51.100.12:80 of 192.0.2.2:80 DOWN", "192.0.2.2:80 UP"
 	for alpha, want := range map[bool][]string{true: {down, up, quorum}, false: {down, quorum}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -96,6 +104,7 @@ func TestKnownResultsNotify(t *testing.T) {
 				first.RealServers[i].Checks[0].StartDown = alpha
 				second.RealServers[i].Checks[0].StartDown = alpha
 			}
+
 			s := newScene(t, first)
 			s.run()
 			s.report("198.51.100.11", true)
@@ -116,10 +125,12 @@ func TestKnownResultsNotify(t *testing.T) {
 // TestOmegaNotifies: at a stop the live servers go down, and the pool does with or without its quorum.
 func TestOmegaNotifies(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		serving, lost := virtual(1, 11, 12), virtual(2, 12)
 		serving.Omega = true
 		lost.Omega = true
+
 		s := newScene(t, serving, lost, virtual(3, 11))
 		s.run()
 		s.report("198.51.100.12", false)
@@ -129,9 +140,11 @@ func TestOmegaNotifies(t *testing.T) {
 	})
 }
 
-// TestStartUndoesOmega: a start notifies as up what the stop before it has notified as down, once, and only if it is up.
+// TestStartUndoesOmega: a start notifies as up what the stop before it has notified as down, once,
+// and only if it is up.
 func TestStartUndoesOmega(t *testing.T) {
 	t.Parallel()
+
 	const server, up = "198.51.100.11:80 of 192.0.2.1:80 UP", "192.0.2.1:80 UP"
 	for name, c := range map[string]struct {
 		omega  [2]bool // at the stop and at the start
@@ -156,6 +169,7 @@ func TestStartUndoesOmega(t *testing.T) {
 				vs.RealServers[1].Checks[0].StartDown = true
 				return vs
 			}
+
 			s := newScene(t, file(0))
 			s.run()
 			s.report("198.51.100.11", true)
@@ -173,6 +187,7 @@ func TestStartUndoesOmega(t *testing.T) {
 // TestFileCountsAtOnce: files decide a pool's first state, with or without alpha, and cause no notification.
 func TestFileCountsAtOnce(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		vs := virtual(1, 11, 12, 13)
 		folder := t.TempDir()
@@ -189,6 +204,7 @@ func TestFileCountsAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		s := newScene(t, vs)
 		s.run()
 		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.13:80=7")
@@ -200,6 +216,7 @@ func TestFileCountsAtOnce(t *testing.T) {
 // TestNotifyAtStart: with rs_init_notifies, each server that starts up is reported once, before its quorum.
 func TestNotifyAtStart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		vs := virtual(1, 11, 12)
 		vs.RealServers[1].Checks[0].StartDown = true // alpha
@@ -213,14 +230,17 @@ func TestNotifyAtStart(t *testing.T) {
 		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 			t.Error(err)
 		}
+
 		s.wantsNotified("after a reload", "198.51.100.13:80 of 192.0.2.1:80 UP")
 		s.report("100.12", false)
 		s.end()
 		s.run()
 		defer s.end()
+
 		if events, _ := s.daemon.Events(t.Context(), 0, false); len(events) > 0 {
 			t.Errorf("the journal has %+v", events)
 		}
+
 		s.wantsNotified("after a restart", "198.51.100.11:80 of 192.0.2.1:80 UP", "198.51.100.13:80 of 192.0.2.1:80 UP")
 	})
 }
@@ -228,21 +248,25 @@ func TestNotifyAtStart(t *testing.T) {
 // TestAliveInEvents: SNMP's traps have the number of servers that are left.
 func TestAliveInEvents(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		before := virtual(1, 11, 12, 13, 14)
 		after := virtual(1, 11, 12, 13)
 		after.Omega = true
+
 		s := newScene(t, before)
 		s.run()
 		s.report("198.51.100.12", false)
 		s.reload(after)
 		s.end()
+
 		var got []int
 		for _, e := range s.reported {
 			if e.Kind == status.KindServer || e.Kind == status.KindVirtual {
 				got = append(got, e.Origin.Alive)
 			}
 		}
+
 		if diff := cmp.Diff([]int{4, 3, 2, 1, 0, 0}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}

@@ -13,32 +13,45 @@ func (d *Director) notifyOmega() {
 		if !p.vs.Omega {
 			continue
 		}
+
 		for i := range p.vs.RealServers {
 			if p.state.Servers[i].Alive {
 				p.dismissed++
 				d.emitChange(p, pool.Change{Kind: pool.ServerDown, Server: i})
 			}
 		}
+
 		// As in keepalived, also if the quorum is already lost.
-		d.emitChange(p, pool.Change{Kind: pool.QuorumDown, Server: -1, Sum: p.state.Sum, Quorum: p.vs.Quorum, Hysteresis: p.vs.Hysteresis})
+		d.emitChange(p, pool.Change{
+			Kind:       pool.QuorumDown,
+			Server:     -1,
+			Sum:        p.state.Sum,
+			Quorum:     p.vs.Quorum,
+			Hysteresis: p.vs.Hysteresis,
+		})
 	}
 }
 
-// undoOmega emits the up events for what a start has found up, and left up, in pools with omega. Their last stop has notified
-// them as down, and quorum_up may have to bring the VIP back. As in keepalived, only servers with alpha get an event. inherited
-// has each pool's state before the start's first reconcile.
+// undoOmega emits the up events for what a start has found up, and left up, in pools with omega.
+// Their last stop has notified them as down, and quorum_up may have to bring the VIP back. As in
+// keepalived, only servers with alpha get an event. inherited has each pool's state before the
+// start's first reconcile.
 func (d *Director) undoOmega(stored *storedState, inherited []pool.State) {
 	for n, p := range d.pools {
 		if !p.vs.Omega && !slices.Contains(stored.Omega, p.vs.Name) { // 0.3.0 stores no such list
 			continue
 		}
+
 		for i := range p.vs.RealServers {
-			alpha := slices.ContainsFunc(p.vs.RealServers[i].Checks, func(c checker.Check) bool { return c.StartDown && c.Kind != checker.KindFile })
+			alpha := slices.ContainsFunc(p.vs.RealServers[i].Checks, func(c checker.Check) bool {
+				return c.StartDown && c.Kind != checker.KindFile
+			})
 			// emitStarted has already reported it with rs_init_notifies.
 			if alpha && !d.config.Global.NotifyAtStart && inherited[n].Servers[i].Alive && p.state.Servers[i].Alive {
 				d.emitChange(p, pool.Change{Kind: pool.ServerUp, Server: i})
 			}
 		}
+
 		if inherited[n].Quorum && p.state.Quorum {
 			d.emitChange(p, pool.Change{Kind: pool.QuorumUp, Server: -1, Sum: p.state.Sum, Quorum: p.vs.Quorum})
 		}

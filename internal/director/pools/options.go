@@ -13,17 +13,18 @@ import (
 type Options struct {
 	// Open opens the service table for one update. The Director closes it afterwards.
 	Open func() (Table, error)
-	// Lookup returns a service's flags, or lvs.ErrNoService if it is not in the data path, for example because the data path
-	// was unloaded. If Lookup is nil, missing services are not detected.
+	// Lookup returns a service's flags, or lvs.ErrNoService if it is not in the data path, for
+	// example because the data path was unloaded. If Lookup is nil, missing services are not
+	// detected.
 	Lookup func(lvs.ServiceKey) (lvs.ServiceFlags, error)
 	// Reset terminates the connections of a real server that has weight 0. It must not block. If Reset is nil, the
 	// connections stay.
 	Reset func(lvs.ServiceKey, netip.AddrPort)
-	// Inherited returns the services that another program, such as keepalived, may have left in the data path. It is called
-	// once, before the first update, and may be nil.
+	// Inherited returns the services that another program, such as keepalived, may have left in the
+	// data path. It is called once, before the first update, and may be nil.
 	Inherited func() ([]lvs.ServiceState, error)
-	// Suspects calls f for each server that the data path reports for quick_probe. It returns when ctx ends, or when it has
-	// to be called again. If Suspects is nil, quick_probe has no effect.
+	// Suspects calls f for each server that the data path reports for quick_probe. It returns when
+	// ctx ends, or when it has to be called again. If Suspects is nil, quick_probe has no effect.
 	Suspects func(ctx context.Context, f func(lvs.Suspect)) error
 	// Connect runs one quick probe. By default it uses a socket.
 	Connect checker.ConnectFunc

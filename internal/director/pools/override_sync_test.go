@@ -29,6 +29,7 @@ func (f *fakeSync) together(other *scene)     { f.change(func() { f.other = othe
 func (f *fakeSync) change(edit func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	edit()
 	if f.other != nil && f.last != nil {
 		f.other.director.ReceiveOverrides(f.last.All())
@@ -42,11 +43,13 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 	a.config.Global.RouterID = "lvs1"
 	b.config.Global.RouterID = "lvs2"
 	b.now = func() time.Time { return time.Now().Add(ahead) }
+
 	of := [2]*fakeSync{{}, {}}
 	a.share = of[0].Say
 	b.share = of[1].Say
 	a.run()
 	b.run()
+
 	meet = func(yes bool) {
 		if yes {
 			of[0].together(b)
@@ -55,8 +58,10 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 			of[0].apart()
 			of[1].apart()
 		}
+
 		synctest.Wait()
 	}
+
 	meet(true)
 	return a, b, meet
 }
@@ -72,11 +77,13 @@ func (s *scene) say(o status.Override) {
 // override expires on both.
 func TestTwoOperators(t *testing.T) {
 	t.Parallel()
+
 	const free, taken = "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1"
 	out := status.Override{Disabled: true}
 	for _, ahead := range []time.Duration{0, 30 * time.Second, -30 * time.Second} {
 		t.Run(ahead.String(), func(t *testing.T) {
 			t.Parallel()
+
 			synctest.Test(t, func(t *testing.T) {
 				a, b, meet := twoScenes(t, ahead)
 				both := func(when, want string) {
@@ -130,6 +137,7 @@ func TestTwoOperators(t *testing.T) {
 // TestWarnNoSync: without connection_sync, the log warns once that an override stays local.
 func TestWarnNoSync(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		s := newScene(t, virtual(1, 11, 12))
@@ -145,21 +153,24 @@ func TestWarnNoSync(t *testing.T) {
 	})
 }
 
-// TestOverrideRetention: an override survives a reload that removes its server and one that adds it back, but not for ever.
-// Cleared overrides are eventually deleted too.
+// TestOverrideRetention: an override survives a reload that removes its server and one that adds it
+// back, but not for ever. Cleared overrides are eventually deleted too.
 func TestOverrideRetention(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12))
 		var later atomic.Int64 // advances the clock, because a month of ticks would be slow
 		s.now = func() time.Time { return time.Now().Add(time.Duration(later.Load())) }
 		s.run()
 		s.say(status.Override{Disabled: true})
+
 		reload := func(servers ...int) {
 			t.Helper()
 			s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, servers...)}}
 			must.NoError(t, s.daemon.Reload(t.Context(), status.Cause{}))
 		}
+
 		reload(12)
 		reload(11, 12)
 		s.wants("it is back at once", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.11:80=0")

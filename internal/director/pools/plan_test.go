@@ -16,12 +16,14 @@ import (
 // TestPlan: a plan lists what a new configuration changes, and the connections that would be lost.
 func TestPlan(t *testing.T) {
 	t.Parallel()
+
 	// persistent turns on persistence for a virtual server.
 	persistent := func(vs config.VirtualServer) config.VirtualServer {
 		vs.Template.Flags = lvs.Persistent
 		vs.Template.Timeout = 300 * time.Second
 		return vs
 	}
+
 	for _, c := range []struct {
 		name                    string
 		was, is                 config.VirtualServer
@@ -65,14 +67,17 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			synctest.Test(t, func(t *testing.T) {
 				s := newScene(t, c.was)
 				s.run()
 				defer s.end()
+
 				now, err := s.daemon.Snapshot(t.Context())
 				must.NoError(t, err)
 				model, err := s.config.Model()
 				must.NoError(t, err)
+
 				busy := func(k lvs.ServiceKey) (lvs.ServiceState, error) {
 					state, err := s.table.Service(k)
 					state.Destinations = append([]lvs.Destination{}, state.Destinations...)
@@ -80,15 +85,19 @@ func TestPlan(t *testing.T) {
 						state.Destinations[i].ActiveConns = 3
 						state.Destinations[i].PersistConns = 2
 					}
+
 					return state, err
 				}
+
 				s.table.staged = s.table.services
 				got, err := plan.Make(now, model, &config.Config{File: "next.conf", VirtualServers: []config.VirtualServer{c.is}}, busy)
 				must.NoError(t, err)
+
 				var details []string
 				for _, change := range got.Changes {
 					details = append(details, change.Details...)
 				}
+
 				want := []any{c.details, c.connections, c.persistent}
 				if diff := cmp.Diff(want, []any{details, got.Connections, got.Persistent}); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)

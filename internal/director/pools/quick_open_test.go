@@ -26,14 +26,17 @@ func (s *probedScene) reloadWith(edit func(*config.VirtualServer)) {
 func TestQuickProbeLeavesConnectionsToChecks(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "health")
 	must.NoError(t, os.WriteFile(file, []byte("1\n"), 0o600))
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newProbedScene(t, func(*config.RealServer) {}, 11, 12)
 		defer s.end()
+
 		const out = probedPool + " 198.51.100.11:80=1 198.51.100.12:80=0"
 		s.suspect(12, checker.Refused)
 		if d := s.table.services[0].Destinations; len(d) != 2 || !d[0].Failed {
 			t.Errorf("servers %+v, want the second marked as failed", d)
 		}
+
 		s.reloadWith(func(vs *config.VirtualServer) { vs.RealServers[1].Checks = virtual(1, 12).RealServers[0].Checks })
 		s.wants("a new check that has yet to run", out)
 		s.reloadWith(func(vs *config.VirtualServer) {
@@ -47,11 +50,13 @@ func TestQuickProbeBreaksQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newProbedScene(t, func(*config.RealServer) {}, 11, 12)
 		defer s.end()
+
 		s.reloadWith(func(vs *config.VirtualServer) { vs.Quorum, vs.Sorry = 2, &virtual(1, 19).RealServers[0] })
 		const (
 			serving = probedPool + " 198.51.100.11:80=1 198.51.100.12:80=1"
 			sorry   = probedPool + " 198.51.100.11:80=0 198.51.100.12:80=0 198.51.100.19:80=1"
 		)
+
 		s.wants("at first", serving)
 		s.suspect(12, checker.Refused)
 		s.wants("refused", sorry)

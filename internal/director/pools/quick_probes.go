@@ -37,10 +37,12 @@ func newQuickProbes() *quickProbes {
 	return &quickProbes{
 		changed: make(chan struct{}, 1),
 		reports: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "drover_quick_probe_reports_total", Help: "SYNs that a server has refused or left unanswered, as sampled for quick_probe.",
+			Name: "drover_quick_probe_reports_total",
+			Help: "SYNs that a server has refused or left unanswered, as sampled for quick_probe.",
 		}, []string{"cause"}),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "drover_quick_probes_total", Help: "Connects of quick_probe: accepted, refused, silent, or inconclusive by a fault of the director.",
+			Name: "drover_quick_probes_total",
+			Help: "Connects of quick_probe: accepted, refused, silent, or inconclusive by a fault of the director.",
 		}, []string{"result"}),
 	}
 }
@@ -76,6 +78,7 @@ func (d *Director) startQuickProbes() {
 		if p.vs.Template.Flags&lvs.QuickProbe == 0 || p.suspended || d.options.Suspects == nil {
 			continue
 		}
+
 		p.probes = make([]*checker.QuickProbe, len(p.vs.RealServers))
 		for i := range p.probes {
 			rs := &p.vs.RealServers[i]
@@ -86,14 +89,17 @@ func (d *Director) startQuickProbes() {
 			if byEndpoint[to] == nil {
 				byEndpoint[to] = d.quickProbe(to, checked)
 			}
+
 			p.probes[i] = byEndpoint[to]
 			for _, key := range p.vs.Services {
 				byServer[serviceServer{key, p.address(rs, key)}] = p.probes[i]
 			}
 		}
 	}
+
 	q.byServer.Store(&byServer)
 	q.replace(byEndpoint)
+
 	if len(byEndpoint) > 0 && q.stopReading == nil {
 		q.showCounters()
 		var ctx context.Context
@@ -106,24 +112,31 @@ func (d *Director) startQuickProbes() {
 func (d *Director) quickProbe(to checker.Endpoint, checked bool) *checker.QuickProbe {
 	q := d.quick
 	connect := d.options.Connect
+
 	if running := q.byEndpoint[to]; running != nil {
 		return running
 	}
+
 	if connect == nil {
 		connect = d.checks.Connect
 	}
+
 	warns := !checked
 	counted := func(ctx context.Context, to checker.Endpoint, timeout time.Duration) (checker.Outcome, string) {
 		outcome, reason := connect(ctx, to, timeout)
 		q.outcomes.WithLabelValues(string(outcome)).Inc()
+
 		if warns && outcome != checker.Inconclusive {
 			warns = false
 			if outcome != checker.Accepted {
-				d.host.Log.Warn("quick_probe ignores a server until it accepts a connection from the director", "server", to.Addr, "reason", reason)
+				d.host.Log.Warn("quick_probe ignores a server until it accepts a connection from the director",
+					"server", to.Addr, "reason", reason)
 			}
 		}
+
 		return outcome, reason
 	}
+
 	return checker.NewQuickProbe(to, checked, counted, func() {
 		select {
 		case q.changed <- struct{}{}:
@@ -139,6 +152,7 @@ func (q *quickProbes) replace(byEndpoint map[checker.Endpoint]*checker.QuickProb
 			probe.Close()
 		}
 	}
+
 	q.byEndpoint = byEndpoint
 	if len(byEndpoint) == 0 && q.stopReading != nil {
 		q.stopReading()
@@ -162,6 +176,7 @@ func (d *Director) readSuspects(ctx context.Context) {
 			last = err.Error()
 			d.host.Log.Error("quick_probe gets no reports from the data path, and keeps trying", "error", err)
 		}
+
 		if sleep.For(ctx, tickInterval) != nil {
 			return
 		}

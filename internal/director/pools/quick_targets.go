@@ -17,17 +17,20 @@ func isMySQL(c checker.Check) bool { return c.Dialog != nil && c.Dialog.Protocol
 // probeEndpoint returns where quick probes of a server connect, and whether one of its checks connects there too. The
 // address is not valid if the server is not probed.
 //
-// The first choice is the port that clients reach. But with DR and TUN a server may listen there on the VIP alone, so a
-// check on another port comes before an untested address. MySQL is left to its checks: a stalled director may complete a
-// probe's handshake, and MySQL counts those until it blocks the host.
+// The first choice is the port that clients reach. But with DR and TUN a server may listen there on
+// the VIP alone, so a check on another port comes before an untested address. MySQL is left to its
+// checks: a stalled director may complete a probe's handshake, and MySQL counts those until it
+// blocks the host.
 func probeEndpoint(vs *config.VirtualServer, rs *config.RealServer) (to checker.Endpoint, checked bool) {
 	if vs.Template.Flags&lvs.QuickProbe == 0 || slices.ContainsFunc(rs.Checks, isMySQL) {
 		return to, false
 	}
+
 	own := rs.Destination.Addr
 	if own.Port() == 0 && len(vs.Services) > 0 {
 		own = netip.AddrPortFrom(own.Addr(), vs.Services[0].Addr.Port())
 	}
+
 	for i := range rs.Checks {
 		c := &rs.Checks[i]
 		if slices.Contains(tcpChecks, c.Kind) && (!checked || c.Addr == own && to.Addr != own) {
@@ -35,9 +38,11 @@ func probeEndpoint(vs *config.VirtualServer, rs *config.RealServer) (to checker.
 			checked = true
 		}
 	}
+
 	if to.Addr != own && own.Port() != 0 && (!checked || rs.Destination.Forwarding.Translates()) {
 		return checker.Endpoint{Addr: own}, false
 	}
+
 	to.Bind = netip.AddrPortFrom(to.Bind.Addr(), 0) // bind_port is the check's
 	return to, checked
 }

@@ -29,10 +29,12 @@ type probedScene struct {
 func newProbedScene(t *testing.T, edit func(*config.RealServer), servers ...int) *probedScene {
 	vs := virtual(1, servers...)
 	vs.Template.Flags = lvs.QuickProbe
+
 	for i := range vs.RealServers {
 		vs.RealServers[i].Checks = nil
 		edit(&vs.RealServers[i])
 	}
+
 	s := &probedScene{scene: newScene(t, vs), reports: make(chan lvs.Suspect)}
 	s.suspects = func(ctx context.Context, f func(lvs.Suspect)) error {
 		for {
@@ -44,10 +46,12 @@ func newProbedScene(t *testing.T, edit func(*config.RealServer), servers ...int)
 			}
 		}
 	}
+
 	s.connect = func(_ context.Context, to checker.Endpoint, _ time.Duration) (checker.Outcome, string) {
 		o, _ := s.answers.LoadOrStore(to.Addr, checker.Accepted)
 		return o.(checker.Outcome), "it is " + string(o.(checker.Outcome))
 	}
+
 	s.run()
 	s.sleep(time.Second)
 	return s
@@ -114,6 +118,7 @@ func TestQuickProbeCountersStartAtZero(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newProbedScene(t, func(*config.RealServer) {}, 11)
 		defer s.end()
+
 		series := make(chan prometheus.Metric, 100)
 		s.director.Collect(series)
 		if n := len(series); n != 6 {
@@ -127,17 +132,20 @@ func TestQuickProbeWaitsForChecks(t *testing.T) {
 	if err := os.WriteFile(file, []byte("0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newProbedScene(t, func(rs *config.RealServer) {
 			rs.Inhibit = true
 			rs.Checks = []checker.Check{{Kind: checker.KindFile, File: &checker.File{Path: file}, Timing: checker.Timing{Delay: 6 * time.Second}}}
 		}, 11, 12)
 		defer s.end()
+
 		const out = probedPool + " 198.51.100.11:80=1 198.51.100.12:80=0"
 		s.suspect(12, checker.Refused)
 		if d := s.table.services[0].Destinations; !d[0].Failed || d[1].Failed {
 			t.Errorf("servers %+v, want only the second marked as failed", d)
 		}
+
 		s.suspect(12, checker.Accepted)
 		s.sleep(4 * time.Second)
 		s.wants("before its check", out)
@@ -156,6 +164,7 @@ func TestProbeEndpoint(t *testing.T) {
 	dialog := func(protocol string) checker.Check {
 		return checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}
 	}
+
 	const own, health = "198.51.100.11:80", "198.51.100.11:8081"
 	for _, row := range []struct {
 		name   string

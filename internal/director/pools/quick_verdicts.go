@@ -39,10 +39,12 @@ func (d *Director) applyQuickProbes(p *poolState, now time.Time) {
 		if probe == nil {
 			continue
 		}
+
 		r, removed := p.removals[p.vs.RealServers[i].Name]
 		if !removed {
 			r.since = now
 		}
+
 		failure, reason := probe.Failure()
 		doubt := pool.Recovering
 		switch {
@@ -57,15 +59,19 @@ func (d *Director) applyQuickProbes(p *poolState, now time.Time) {
 		case failure != "" || !removed || d.passedSince(p, i, r.since):
 			continue
 		}
+
 		p.recovering = p.recovering || doubt == pool.Recovering
 		suspects = append(suspects, pool.Suspect{Server: i, Doubt: doubt})
 		removals[p.vs.RealServers[i].Name] = r
 	}
+
 	since := func(s pool.Suspect) time.Time { return removals[p.vs.RealServers[s.Server].Name].since }
 	slices.SortStableFunc(suspects, func(a, b pool.Suspect) int { return since(a).Compare(since(b)) })
+
 	if len(suspects) > 0 {
 		pool.TakeOut(p.vs, p.verdicts, suspects)
 	}
+
 	for _, s := range suspects {
 		if p.verdicts[s.Server].Alive {
 			delete(removals, p.vs.RealServers[s.Server].Name)
@@ -73,6 +79,7 @@ func (d *Director) applyQuickProbes(p *poolState, now time.Time) {
 			p.since[s.Server] = since(s)
 		}
 	}
+
 	p.noteReturns(removals, now)
 	p.removals = removals
 }
@@ -88,12 +95,13 @@ func (p *poolState) drainSorry(was pool.State, now time.Time) {
 	p.state.SorryDrains = now.Before(p.sorryUntil)
 }
 
-// noteReturns dates each server's state from the end of its last removal, unless a check has changed later. The checks may
-// never have seen the outage. removals are those that go on.
+// noteReturns dates each server's state from the end of its last removal, unless a check has
+// changed later. The checks may never have seen the outage. removals are those that go on.
 func (p *poolState) noteReturns(removals map[string]removal, now time.Time) {
 	if len(p.removals)+len(p.returns) == 0 {
 		return
 	}
+
 	returns := map[string]time.Time{}
 	for i := range p.vs.RealServers {
 		name := p.vs.RealServers[i].Name
@@ -101,11 +109,13 @@ func (p *poolState) noteReturns(removals map[string]removal, now time.Time) {
 		if _, was := p.removals[name]; was {
 			at = now
 		}
+
 		if _, is := removals[name]; !is && !at.IsZero() && p.verdicts[i].Alive {
 			returns[name] = at
 			p.since[i] = later(p.since[i], at)
 		}
 	}
+
 	p.returns = returns
 }
 

@@ -12,20 +12,22 @@ import (
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
-// recordUpdate records the outcome of a data path update for this pool: which services are in effect, and which services and
-// servers the data path refused.
+// recordUpdate records the outcome of a data path update for this pool: which services are in
+// effect, and which services and servers the data path refused.
 func (p *poolState) recordUpdate(c *update) {
 	applied := make([]lvs.ServiceState, 0, len(p.desired))
 	p.refused = nil
 	for i := range p.desired {
 		key := p.desired[i].ServiceKey
 		p.refused = append(p.refused, p.leftOut(key, c.refused[key])...)
+
 		if is, ok := c.applied[key]; ok {
 			applied = append(applied, is)
 		} else if j := slices.IndexFunc(p.applied, func(s lvs.ServiceState) bool { return s.ServiceKey == key }); j >= 0 {
 			applied = append(applied, p.applied[j]) // the old version of the service stays
 		}
 	}
+
 	p.applied = applied
 }
 
@@ -34,11 +36,13 @@ func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []statu
 	for _, r := range refused {
 		l := status.LeftOut{VirtualServer: p.vs.Name, Reason: refusalReason(r)}
 		if errors.Is(r.err, lvs.ErrMemory) && !r.server.IsValid() && p.vs.Template.Local.Len() > 0 {
-			l.Reason = fmt.Sprintf("no room: the data path can have %d different groups of local addresses, and %d services", lvs.MaxLocalSets, lvs.MaxServices)
+			l.Reason = fmt.Sprintf("no room: the data path can have %d different groups of local addresses, and %d services",
+				lvs.MaxLocalSets, lvs.MaxServices)
 		}
 		if len(p.vs.Services) > 1 {
 			l.Service = key.Text()
 		}
+
 		if r.server.IsValid() {
 			l.RealServer = r.server.String()
 			for i := range p.vs.RealServers {
@@ -47,8 +51,10 @@ func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []statu
 				}
 			}
 		}
+
 		list = append(list, l)
 	}
+
 	return list
 }
 
@@ -57,7 +63,8 @@ func refusalReason(r refusal) string {
 	server := r.server.IsValid()
 	switch {
 	case errors.Is(r.err, lvs.ErrMemory) && server:
-		return fmt.Sprintf("no room: a service can have %d real servers, and the whole data path %d", lvs.MaxServers, lvs.MaxTotalServers)
+		return fmt.Sprintf("no room: a service can have %d real servers, and the whole data path %d",
+			lvs.MaxServers, lvs.MaxTotalServers)
 	case errors.Is(r.err, lvs.ErrMemory):
 		return fmt.Sprintf("no room: the data path can have %d services, and fewer with lvs_sched mh", lvs.MaxServices)
 	case errors.Is(r.err, lvs.ErrInvalidDestination):
@@ -67,6 +74,7 @@ func refusalReason(r refusal) string {
 	case errors.Is(r.err, lvs.ErrDestinationExists):
 		return "the service already has a server with this address"
 	}
+
 	return r.err.Error()
 }
 
@@ -74,9 +82,13 @@ func refusalReason(r refusal) string {
 func (d *Director) invalidEntries() (list []status.LeftOut) {
 	for _, l := range d.config.LeftOut {
 		list = append(list, status.LeftOut{
-			VirtualServer: l.VirtualServer, RealServer: l.RealServer, Where: fmt.Sprintf("%s:%d", l.At.File, l.At.Line), Reason: l.Reason,
+			VirtualServer: l.VirtualServer,
+			RealServer:    l.RealServer,
+			Where:         fmt.Sprintf("%s:%d", l.At.File, l.At.Line),
+			Reason:        l.Reason,
 		})
 	}
+
 	return list
 }
 
@@ -97,6 +109,7 @@ func (d *Director) applySummary() string {
 	case n > 0:
 		return "The configuration is in force, except for " + english.Count(n, "item") + " left out"
 	}
+
 	return "The configuration is in force"
 }
 
@@ -109,28 +122,43 @@ func (d *Director) reportRefused(was []status.LeftOut) {
 	is := d.leftOut()
 	if len(is) == 0 {
 		if len(was) > 0 {
-			d.emit(slog.LevelInfo, status.Event{Kind: status.KindDataPath, State: "COMPLETE", Message: "The whole configuration is in force again"})
+			d.emit(slog.LevelInfo, status.Event{
+				Kind:    status.KindDataPath,
+				State:   "COMPLETE",
+				Message: "The whole configuration is in force again",
+			})
 		}
+
 		return
 	}
+
 	known := map[status.LeftOut]bool{}
 	for _, l := range was {
 		known[l] = true
 	}
+
 	fresh := slices.DeleteFunc(slices.Clone(is), func(l status.LeftOut) bool { return known[l] })
 	d.retryDelay = min(2*d.retryDelay, maxRetryDelay)
 	if len(fresh) > 0 || d.retryDelay == 0 {
 		d.retryDelay = minRetryDelay
 	}
+
 	d.retryAt = d.options.Now().Add(d.retryDelay)
+
 	for i, l := range fresh {
 		if i == maxRefusalEvents {
 			d.host.Log.Error("more entries are left out: drover status shows all", "more", len(fresh)-maxRefusalEvents)
 			break
 		}
+
 		d.emit(slog.LevelError, status.Event{
-			Kind: status.KindDataPath, State: "REFUSED", VirtualServer: l.VirtualServer, RealServer: l.RealServer, Reason: l.Reason,
-			Message: fmt.Sprintf("%s is left out; the rest is in force", cmp.Or(l.RealServer, l.Service, l.VirtualServer)),
+			Kind:          status.KindDataPath,
+			State:         "REFUSED",
+			VirtualServer: l.VirtualServer,
+			RealServer:    l.RealServer,
+			Reason:        l.Reason,
+			Message: fmt.Sprintf("%s is left out; the rest is in force",
+				cmp.Or(l.RealServer, l.Service, l.VirtualServer)),
 		})
 	}
 }

@@ -27,7 +27,8 @@ var _ daemon.Summarizer = (*Director)(nil)
 func (d *Director) Summary() (message string, added, removed int) {
 	_ = d.do(context.Background(), func() { // after shutdown, the results stay zero
 		added, removed = d.added, d.removed
-		message = fmt.Sprintf("%s: %s, %d new, %d gone", d.applySummary(), english.Count(len(d.pools), "virtual server"), added, removed)
+		message = fmt.Sprintf("%s: %s, %d new, %d gone",
+			d.applySummary(), english.Count(len(d.pools), "virtual server"), added, removed)
 	})
 	return message, added, removed
 }
@@ -37,8 +38,10 @@ func (d *Director) reload(c *config.Config) {
 	for _, p := range d.pools {
 		was[p.vs.Name] = true
 	}
+
 	removals := removalEvents(d.pools, c)
 	d.useConfig(c)
+
 	d.added = 0
 	for _, p := range d.pools {
 		if !was[p.vs.Name] {
@@ -46,6 +49,7 @@ func (d *Director) reload(c *config.Config) {
 		}
 		delete(was, p.vs.Name)
 	}
+
 	d.removed = len(was)
 	d.setTimeouts()
 	d.updateSuspended()
@@ -62,22 +66,27 @@ func (d *Director) useConfig(c *config.Config) {
 	for _, p := range d.pools {
 		was[p.vs.Name] = p
 	}
+
 	d.config = c
 	pools := make([]*poolState, len(c.VirtualServers))
 	known := map[checker.Key]checker.State{}
 	d.byCheck = map[checker.Key][]checkRef{}
+
 	ids := map[status.ServerID]bool{}
 	for i := range c.VirtualServers {
 		p := newPoolState(&c.VirtualServers[i])
 		pools[i] = p
+
 		old := was[p.vs.Name]
 		if old != nil {
 			p.inherit(old)
 		} else {
 			p.inheritStored(&d.restored)
 		}
+
 		for server := range p.checks {
 			ids[p.id(server)] = true
+
 			for check, key := range p.checks[server] {
 				d.byCheck[key] = append(d.byCheck[key], checkRef{i, server, check})
 				if _, ok := known[key]; !ok {
@@ -86,6 +95,7 @@ func (d *Director) useConfig(c *config.Config) {
 			}
 		}
 	}
+
 	d.pruneOverrides(d.options.Now(), func(id status.ServerID) bool { return ids[id] })
 	d.pools = pools
 	d.checkStates = known
@@ -105,16 +115,19 @@ func (p *poolState) inherit(old *poolState) {
 	p.returns = old.returns
 	p.filePorts = old.filePorts
 	p.state.Probed = old.state.Probed
+
 	if sameSorryServer(old.vs, p.vs) {
 		p.sorryUntil = old.sorryUntil
 	}
 	if p.vs.WeightByLoad {
 		p.byLoad = old.byLoad
 	}
+
 	index := map[string]int{}
 	for i := range old.vs.RealServers {
 		index[old.vs.RealServers[i].Name] = i
 	}
+
 	for i := range p.vs.RealServers {
 		if j, ok := index[p.vs.RealServers[i].Name]; ok {
 			p.state.Servers[i] = old.state.Servers[j]
@@ -125,39 +138,47 @@ func (p *poolState) inherit(old *poolState) {
 	}
 }
 
-// initialCheckState returns the state that a check has after a start or reload. An unchanged check keeps its state. A new
-// check on a server that was down starts down, so that only a successful probe, not a reload, brings the server back. A new
-// FILE_CHECK reads its file at once, as in keepalived, so a server that the file takes out never gets a connection. old is
-// the pool before the reload, or nil.
+// initialCheckState returns the state that a check has after a start or reload. An unchanged check
+// keeps its state. A new check on a server that was down starts down, so that only a successful
+// probe, not a reload, brings the server back. A new FILE_CHECK reads its file at once, as in
+// keepalived, so a server that the file takes out never gets a connection. old is the pool before
+// the reload, or nil.
 func (d *Director) initialCheckState(p, old *poolState, server, check int) checker.State {
 	key := p.checks[server][check]
 	if state, ok := d.checkStates[key]; ok {
 		return state
 	}
+
 	if state, ok := d.restored.checkState(key); ok {
 		return state
 	}
+
 	c := &p.vs.RealServers[server].Checks[check]
 	if c.Kind == checker.KindFile {
 		return checker.FileState(c, d.options.Now())
 	}
+
 	if state := d.checkStates[old.sameDynamicScript(&p.vs.RealServers[server], c)]; state.HasRun {
 		return state
 	}
+
 	state := checker.State{Up: !c.StartDown}
 	if standing := p.state.Servers[server]; standing.Known {
 		state.Up = standing.Alive || standing.Probed
 	}
+
 	return state
 }
 
-// sameDynamicScript returns the key of the check by which the pool, which may be nil, runs the same script with misc_dynamic for
-// the same server, or "". Its weight must outlast a change of other settings, such as delay_loop.
+// sameDynamicScript returns the key of the check by which the pool, which may be nil, runs the same
+// script with misc_dynamic for the same server, or "". Its weight must outlast a change of other
+// settings, such as delay_loop.
 func (p *poolState) sameDynamicScript(rs *config.RealServer, c *checker.Check) checker.Key {
 	isDynamic := func(c *checker.Check) bool { return c.Kind == checker.KindMisc && c.Misc.Dynamic }
 	if p == nil || !isDynamic(c) {
 		return ""
 	}
+
 	for i := range p.vs.RealServers {
 		if was := &p.vs.RealServers[i]; was.Name == rs.Name {
 			for j := range was.Checks {
@@ -167,23 +188,26 @@ func (p *poolState) sameDynamicScript(rs *config.RealServer, c *checker.Check) c
 			}
 		}
 	}
+
 	return ""
 }
 
-// startChecks starts the configured health checks and stops all others. It skips BFD checks, and checks that only suspended
-// pools use.
+// startChecks starts the configured health checks and stops all others. It skips BFD checks, and
+// checks that only suspended pools use.
 func (d *Director) startChecks() {
 	checks := make([]checker.Check, 0, len(d.byCheck))
 	for _, refs := range d.byCheck {
 		if !slices.ContainsFunc(refs, func(at checkRef) bool { return !d.pools[at.pool].suspended }) {
 			continue
 		}
+
 		at := refs[0]
 		check := &d.pools[at.pool].vs.RealServers[at.server].Checks[at.check]
 		if check.Kind != checker.KindBFD {
 			checks = append(checks, *check)
 		}
 	}
+
 	d.checks.SetVIPs(d.config.CheckVIPs())
 	d.checks.Set(checks, d.checkStates)
 	d.startQuickProbes()

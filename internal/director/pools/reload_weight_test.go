@@ -11,6 +11,7 @@ import (
 // TestReloadKeepsDynamicWeight: the weight that a script has named stays as long as the server has that script.
 func TestReloadKeepsDynamicWeight(t *testing.T) {
 	t.Parallel()
+
 	const kept, lost = "198.51.100.11:80=11 198.51.100.12:80=12", "198.51.100.11:80=11 198.51.100.12:80=1"
 	for name, c := range map[string]struct {
 		change func(*checker.Check)
@@ -28,13 +29,16 @@ func TestReloadKeepsDynamicWeight(t *testing.T) {
 				vs.RealServers[1].Checks[0].Misc.Dynamic = true
 				return vs
 			}
+
 			before, after := file(), file()
 			s := newScene(t, before)
 			s.run()
+
 			for i := range before.RealServers {
 				state := checker.State{Up: true, HasRun: true, Weight: 11 + i, Last: checker.Result{OK: true, SetsWeight: true}}
 				s.director.report(checker.Report{Key: before.RealServers[i].Checks[0].Key(), State: state, Changed: true})
 			}
+
 			synctest.Wait()
 			c.change(&after.RealServers[1].Checks[0])
 			s.reload(after)

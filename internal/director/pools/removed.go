@@ -10,9 +10,10 @@ import (
 
 const removedReason = "removed from the configuration"
 
-// removalEvents returns a DOWN event for each live server that a new configuration no longer has, and for each such virtual
-// server that had its quorum. As in keepalived, they run the old notify_down and quorum_down scripts, with or without omega,
-// so that these can undo what the up scripts did. A serving sorry server gets an event too, if it is removed or replaced.
+// removalEvents returns a DOWN event for each live server that a new configuration no longer has,
+// and for each such virtual server that had its quorum. As in keepalived, they run the old
+// notify_down and quorum_down scripts, with or without omega, so that these can undo what the up
+// scripts did. A serving sorry server gets an event too, if it is removed or replaced.
 func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 	kept := map[status.ServerID]bool{}
 	virtuals := map[string]*config.VirtualServer{}
@@ -23,9 +24,17 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 			kept[status.ServerID{VirtualServer: vs.Name, RealServer: vs.RealServers[j].Name}] = true
 		}
 	}
+
 	var events []status.Event
 	for _, p := range pools {
-		down := status.Event{Level: slog.LevelInfo, State: "DOWN", Reason: removedReason, VirtualServer: p.vs.Name, Origin: status.Origin{Virtual: p.vs, Alive: p.alive()}}
+		down := status.Event{
+			Level:         slog.LevelInfo,
+			State:         "DOWN",
+			Reason:        removedReason,
+			VirtualServer: p.vs.Name,
+			Origin:        status.Origin{Virtual: p.vs, Alive: p.alive()},
+		}
+
 		for i := range p.vs.RealServers {
 			rs := &p.vs.RealServers[i]
 			if p.state.Servers[i].Alive && !kept[p.id(i)] {
@@ -38,6 +47,7 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 				events = append(events, e)
 			}
 		}
+
 		next := virtuals[p.vs.Name]
 		if p.state.Sorry && (next == nil || !sameSorryServer(p.vs, next)) {
 			e := down
@@ -46,12 +56,14 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 			e.Message = fmt.Sprintf("Removing sorry server %s from VS %s", e.RealServer, p.vs.Name)
 			events = append(events, e)
 		}
+
 		if p.state.Quorum && next == nil {
 			down.Kind = status.KindVirtual
 			down.Message = "Removing Virtual Server " + p.vs.Name
 			events = append(events, down)
 		}
 	}
+
 	return events
 }
 

@@ -10,21 +10,24 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// TestSorryServerLeavesTheFile: a reload or a restart may remove a sorry server while it serves. As in keepalived, one that
-// replaces it runs quorum_down again.
+// TestSorryServerLeavesTheFile: a reload or a restart may remove a sorry server while it serves. As
+// in keepalived, one that replaces it runs quorum_down again.
 func TestSorryServerLeavesTheFile(t *testing.T) {
 	t.Parallel()
+
 	const removed = "Removing sorry server [198.51.100.19]:tcp:80 from VS [192.0.2.1]:tcp:80"
 	withSorry := func(server int) config.VirtualServer {
 		vs := virtual(1, 11)
 		vs.Sorry = &virtual(1, server).RealServers[0]
 		return vs
 	}
+
 	restart := func(s *scene) {
 		s.end()
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, 11)}}
 		s.run()
 	}
+
 	for name, c := range map[string]struct {
 		change func(*scene)
 		want   []string
@@ -43,15 +46,18 @@ func TestSorryServerLeavesTheFile(t *testing.T) {
 				s.report("198.51.100.11", false)
 				s.reported = nil
 				c.change(s)
+
 				var got []string
 				for _, e := range s.reported {
 					if e.Kind == status.KindSorry || e.Kind == status.KindVirtual {
 						got = append(got, e.Message)
 					}
 				}
+
 				if diff := cmp.Diff(c.want, got); diff != "" {
 					t.Errorf("events (-want +got):\n%s", diff)
 				}
+
 				s.end()
 			})
 		})

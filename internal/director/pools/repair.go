@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// AfterRepair registers f to be called after missing services have been added to the data path again. Call it before Run.
+// AfterRepair registers f to be called after missing services have been added to the data path
+// again. Call it before Run.
 func (d *Director) AfterRepair(f func()) { d.onRepair = f }
 
 // verifyInterval is how often the director checks that its services are still in the data path.
@@ -21,33 +22,45 @@ func (d *Director) repair(now time.Time) {
 	if d.options.Lookup == nil || !sleep.Elapsed(d.verifiedAt, now, verifyInterval) {
 		return
 	}
+
 	d.verifiedAt = now
+
 	for _, p := range d.pools {
 		if len(p.applied) == 0 {
 			continue
 		}
+
 		if _, err := d.options.Lookup(p.applied[0].ServiceKey); errors.Is(err, lvs.ErrNoService) {
-			d.emit(slog.LevelWarn, status.Event{Kind: status.KindDataPath, State: "GONE", Message: "Services are missing from the data path: adding them again"})
+			d.emit(slog.LevelWarn, status.Event{
+				Kind:    status.KindDataPath,
+				State:   "GONE",
+				Message: "Services are missing from the data path: adding them again",
+			})
+
 			for _, p := range d.pools {
 				p.desired = nil
 				p.applied = nil
 			}
+
 			d.managed = map[lvs.ServiceKey][]destinationAddr{}
 			d.markAllDirty()
 			d.reconcile()
+
 			if d.onRepair != nil {
 				d.onRepair()
 			}
 		}
+
 		break // checking one service is enough
 	}
+
 	if d.lostECMP() {
 		d.undoManualChanges()
 	}
 }
 
-// lostECMP reports whether the announced services were replaced, as by "drover restore". Saved rules can't express lvs.ECMP,
-// and without it connections break when they move here.
+// lostECMP reports whether the announced services were replaced, as by "drover restore". Saved
+// rules can't express lvs.ECMP, and without it connections break when they move here.
 func (d *Director) lostECMP() bool {
 	for _, p := range d.pools {
 		if len(p.applied) > 0 && p.applied[0].Flags&lvs.ECMP != 0 {
@@ -55,5 +68,6 @@ func (d *Director) lostECMP() bool {
 			return err == nil && flags&lvs.ECMP == 0
 		}
 	}
+
 	return false
 }

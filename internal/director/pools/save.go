@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A saver tracks the background write of the state file. Writing outside the loop keeps a stalled disk from delaying the
-// removal of a failed server.
+// A saver tracks the background write of the state file. Writing outside the loop keeps a stalled
+// disk from delaying the removal of a failed server.
 type saver struct {
 	done        chan error // receives the result of each write
 	writing     bool
@@ -23,11 +23,13 @@ func (d *Director) save() {
 	if !d.unsaved || d.saver.writing {
 		return
 	}
+
 	text, err := d.marshalState()
 	d.unsaved = false
 	d.saver.writing = true
 	d.saver.waiting = append(d.saver.waiting, d.saver.waitingNext...)
 	d.saver.waitingNext = nil
+
 	go func() {
 		if err == nil {
 			err = d.options.Store.write(text)
@@ -44,12 +46,15 @@ func (d *Director) finishSave(err error) {
 	case err == nil && d.saveError != nil:
 		d.host.Log.Info("the state file is written again")
 	}
+
 	d.saver.writing = false
 	d.saveError = err
 	d.unsaved = d.unsaved || err != nil
+
 	for _, w := range d.saver.waiting {
 		close(w)
 	}
+
 	d.saver.waiting = nil
 	if len(d.saver.waitingNext) > 0 && err == nil {
 		d.save()
@@ -61,8 +66,10 @@ func (d *Director) saveNow() {
 	if d.saver.writing {
 		d.finishSave(<-d.saver.done)
 	}
+
 	d.unsaved = true
 	d.save()
+
 	if d.saver.writing {
 		d.finishSave(<-d.saver.done)
 	}
@@ -84,8 +91,10 @@ func (d *Director) waitSaved(ctx context.Context) {
 	if err != nil {
 		return
 	}
+
 	timer := time.NewTimer(saveTimeout)
 	defer timer.Stop()
+
 	select {
 	case <-w:
 	case <-timer.C:

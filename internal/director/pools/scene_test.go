@@ -45,10 +45,13 @@ type scene struct {
 }
 
 // Run makes the scene a part of the director, so that it receives the events.
-func (s *scene) Run(ctx context.Context) error { <-ctx.Done(); return nil }
-func (s *scene) Status() any                   { return nil }
-func (s *scene) Set(*config.Config)            {}
-func (s *scene) Emit(e status.Event)           { s.reported = append(s.reported, e) }
+func (s *scene) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+func (s *scene) Status() any         { return nil }
+func (s *scene) Set(*config.Config)  {}
+func (s *scene) Emit(e status.Event) { s.reported = append(s.reported, e) }
 
 func (s *scene) Restate(e status.Event) { s.Emit(e) }
 
@@ -61,8 +64,10 @@ func (s *scene) run() {
 	if s.log == nil {
 		s.log = slog.NewTextHandler(io.Discard, nil)
 	}
+
 	s.daemon = daemon.NewDirector(daemon.DirectorOptions{Load: func() (*config.Config, error) { return s.config, s.refuse }, Log: slog.New(s.log)})
 	daemon.AddVital(s.daemon, s)
+
 	s.director = daemon.AddVital(s.daemon, New(s.daemon.Host(), Options{
 		Open:  func() (Table, error) { return &s.table, nil },
 		Store: s.store,
@@ -82,6 +87,7 @@ func (s *scene) run() {
 		Now:       s.now,
 		Addresses: func() (map[netip.Addr]bool, error) { return s.here, nil },
 	}))
+
 	s.director.Share(s.share, nil)
 	go func() { s.ended <- s.daemon.Run(ctx) }()
 	synctest.Wait()
@@ -105,6 +111,7 @@ func sleepAll(scenes []*scene, d time.Duration) {
 			s.t.Fatal(err)
 		}
 	}
+
 	time.Sleep(d)
 	synctest.Wait()
 }
@@ -112,22 +119,27 @@ func sleepAll(scenes []*scene, d time.Duration) {
 // report injects a result for a server's check.
 func (s *scene) report(server string, up bool) {
 	s.t.Helper()
+
 	found := false
 	for key := range s.director.byCheck {
 		if !strings.Contains(string(key), server) {
 			continue
 		}
+
 		found = true
 		state := checker.State{Up: up, HasRun: true, Since: time.Now(), Last: checker.Result{At: time.Now(), OK: up}}
 		if !up {
 			state.Failures = 1
 			state.Last.Reason = "connection refused"
 		}
+
 		s.director.report(checker.Report{Key: key, State: state, Changed: true})
 	}
+
 	if !found {
 		s.t.Fatalf("no check of %s", server)
 	}
+
 	synctest.Wait()
 }
 
@@ -140,15 +152,18 @@ func (s *scene) wants(when, want string) {
 
 func (s *scene) wantsEvents(when string, want ...string) {
 	s.t.Helper()
+
 	var got []string
 	for _, e := range s.reported {
 		if e.Kind != status.KindCheck {
 			got = append(got, e.Message)
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		s.t.Errorf("%s: told (-want +got):\n%s", when, diff)
 	}
+
 	s.reported = nil
 }
 
@@ -161,6 +176,7 @@ func virtual(n int, servers ...int) config.VirtualServer {
 		Template: lvs.Service{Scheduler: "wrr"},
 		Quorum:   1,
 	}
+
 	for _, x := range servers {
 		addr := netip.MustParseAddrPort(fmt.Sprintf("198.51.100.%d:80", x))
 		vs.RealServers = append(vs.RealServers, config.RealServer{
@@ -173,6 +189,7 @@ func virtual(n int, servers ...int) config.VirtualServer {
 			}},
 		})
 	}
+
 	return vs
 }
 

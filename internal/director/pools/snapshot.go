@@ -16,6 +16,7 @@ func (d *Director) Status() (section any) {
 func (d *Director) section() status.Section {
 	holding := d.holding.Active()
 	checks := len(d.byCheck)
+
 	leftOut := d.invalidEntries()
 	var pathError, stateFileError string
 	refused := d.leftOut()
@@ -25,14 +26,17 @@ func (d *Director) section() status.Section {
 		pathError = refused[0].String()
 		leftOut = append(leftOut, refused...)
 	}
+
 	if d.saveError != nil {
 		stateFileError = d.saveError.Error()
 	}
+
 	states := d.checks.States() // includes results that did not change a check's state
 	virtuals := make([]status.VirtualStatus, len(d.pools))
 	for i, p := range d.pools {
 		virtuals[i] = d.virtualStatus(p, states)
 	}
+
 	d.dateFailures(virtuals)
 	return func(s *status.Snapshot) {
 		s.VirtualServers = virtuals
@@ -46,21 +50,34 @@ func (d *Director) section() status.Section {
 
 func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) status.VirtualStatus {
 	v := status.VirtualStatus{
-		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler, Suspended: p.suspended, Role: roleOf(p.vs), FilePorts: p.filePorts,
-		Quorum: p.state.Quorum, Sum: p.state.Sum, Needed: p.vs.Quorum, Servers: make([]status.ServerStatus, len(p.vs.RealServers)),
+		Name:      p.vs.Name,
+		Group:     p.vs.Group,
+		Services:  p.vs.Services,
+		Scheduler: p.vs.Template.Scheduler,
+		Suspended: p.suspended,
+		Role:      roleOf(p.vs),
+		FilePorts: p.filePorts,
+		Quorum:    p.state.Quorum,
+		Sum:       p.state.Sum,
+		Needed:    p.vs.Quorum,
+		Servers:   make([]status.ServerStatus, len(p.vs.RealServers)),
 	}
+
 	for _, key := range p.vs.Services {
 		v.Service = append(v.Service, key.Text())
 	}
+
 	if len(p.vs.RealServers) > 0 {
 		v.Forwarding = p.vs.RealServers[0].Destination.Forwarding.String()
 	}
 	if p.vs.Sorry != nil {
 		v.Sorry = &status.SorryStatus{Name: p.vs.Sorry.Name, Serves: p.state.Sorry}
 	}
+
 	for i := range v.Servers {
 		v.Servers[i] = d.serverStatus(p, i, states)
 	}
+
 	p.addLoadWeights(v.Servers)
 	return v
 }
@@ -68,10 +85,19 @@ func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.St
 func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]checker.State) status.ServerStatus {
 	rs := &p.vs.RealServers[i]
 	s := status.ServerStatus{
-		Name: rs.Name, Address: rs.Destination.Addr, Forwarding: rs.Destination.Forwarding.String(), Alive: p.state.Servers[i].Alive, Configured: rs.Destination.Weight,
-		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.downReason(p, i, states), Checks: make([]status.CheckStatus, len(rs.Checks)),
-		Leaving: p.verdicts[i].Leaving && !rs.Leaving, Standby: d.isStandby(p, i, states),
+		Name:       rs.Name,
+		Address:    rs.Destination.Addr,
+		Forwarding: rs.Destination.Forwarding.String(),
+		Alive:      p.state.Servers[i].Alive,
+		Configured: rs.Destination.Weight,
+		Inhibit:    rs.Inhibit,
+		Since:      p.since[i],
+		Reason:     d.downReason(p, i, states),
+		Checks:     make([]status.CheckStatus, len(rs.Checks)),
+		Leaving:    p.verdicts[i].Leaving && !rs.Leaving,
+		Standby:    d.isStandby(p, i, states),
 	}
+
 	if len(p.applied) > 0 {
 		at := p.address(rs, p.applied[0].ServiceKey)
 		for i := range p.applied[0].Destinations {
@@ -80,12 +106,15 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 			}
 		}
 	}
+
 	if w := d.overrides[p.id(i)]; !w.Empty() {
 		s.Override = &w.Override
 	}
+
 	for j := range rs.Checks {
 		key := p.checks[i][j]
 		s.Checks[j] = status.NewCheckStatus(&rs.Checks[j], d.checkState(key, states), len(d.byCheck[key]))
 	}
+
 	return s
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// isStandby reports whether a healthy database server is out of a pool only because of its replication role: it is a replica
-// where the primary is required, or the primary while a replica takes the reads.
+// isStandby reports whether a healthy database server is out of a pool only because of its
+// replication role: it is a replica where the primary is required, or the primary while a replica
+// takes the reads.
 func (d *Director) isStandby(p *poolState, server int, states map[checker.Key]checker.State) bool {
 	return d.failsOnlyBy(checker.Result.StandsBy, p, server, states)
 }
@@ -45,11 +46,13 @@ func (p *poolState) disabledDatabases() (disabled []netip.Addr) {
 			}
 		}
 	}
+
 	return disabled
 }
 
-// dateFailures corrects the Since of each server that has failed while it stood by: it left its pool earlier, but is down
-// only since it was last seen healthy. A check that is already down reports no new failure, so this runs with each snapshot.
+// dateFailures corrects the Since of each server that has failed while it stood by: it left its
+// pool earlier, but is down only since it was last seen healthy. A check that is already down
+// reports no new failure, so this runs with each snapshot.
 func (d *Director) dateFailures(virtuals []status.VirtualStatus) {
 	seen := map[status.ServerID]time.Time{}
 	for i := range virtuals {
@@ -64,6 +67,7 @@ func (d *Director) dateFailures(virtuals []status.VirtualStatus) {
 			}
 		}
 	}
+
 	d.stoodBy = seen
 }
 
@@ -76,5 +80,6 @@ func roleOf(v *config.VirtualServer) string {
 			}
 		}
 	}
+
 	return ""
 }

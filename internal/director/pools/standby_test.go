@@ -36,6 +36,7 @@ func TestDisabledDatabases(t *testing.T) {
 	replica := &vs.RealServers[1]
 	replica.Checks[0].Addr = netip.MustParseAddrPort("203.0.113.12:3306") // connect_ip
 	replica.Checks = append(replica.Checks, checker.Check{Kind: checker.KindPing})
+
 	for name, c := range map[string]struct {
 		override pool.Override
 		want     string

@@ -19,6 +19,7 @@ func (d *Director) start(c *config.Config) {
 		served[c.VirtualServers[i].Name] = true
 		served[oldName(c, c.VirtualServers[i].Name)] = true
 	}
+
 	stored, warnings, err := d.options.Store.read(served)
 	for _, line := range warnings {
 		d.host.Log.Warn(line)
@@ -28,25 +29,31 @@ func (d *Director) start(c *config.Config) {
 		d.options.Store.writeErr = err
 		d.saveError = err
 	}
+
 	stored.renameOverrides(c)
 	d.restore(stored)
 	d.initFiles(c)
 	d.useConfig(c)
+
 	if !c.Global.Flush {
 		d.adopt(&stored)
 	} else if err := d.flush(); err != nil {
 		d.dataPathFailed(err)
 	}
+
 	d.setTimeouts()
+
 	inherited := make([]pool.State, len(d.pools))
 	for i, p := range d.pools {
 		inherited[i] = p.state
 	}
+
 	d.reconcile()
 	d.undoOmega(&stored, inherited)
 	d.shareOverrides()
 	d.save() // "drover save --boot" tells our services from typed ones by the file
-	d.host.Log.Info("the director has started", "config", c.File, "virtual_servers", len(d.pools), "checks", len(d.byCheck))
+	d.host.Log.Info("the director has started",
+		"config", c.File, "virtual_servers", len(d.pools), "checks", len(d.byCheck))
 }
 
 // setTimeouts applies lvs_timeouts. Timeouts that it omits keep their values.
@@ -54,6 +61,7 @@ func (d *Director) setTimeouts() {
 	if d.config.Global.Timeouts == (lvs.Timeouts{}) {
 		return
 	}
+
 	t, err := d.options.Open()
 	if err == nil {
 		err = joinClose(t.SetTimeouts(d.config.Global.Timeouts), t)
@@ -70,6 +78,7 @@ func (d *Director) initFiles(c *config.Config) {
 		if f.Overwrite {
 			mode = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 		}
+
 		file, err := os.OpenFile(f.Path, mode|syscall.O_NONBLOCK, 0o644) // a FIFO must not block the start
 		if errors.Is(err, fs.ErrExist) {
 			continue

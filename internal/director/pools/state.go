@@ -51,14 +51,23 @@ type poolState struct {
 func newPoolState(vs *config.VirtualServer) *poolState {
 	n := len(vs.RealServers)
 	p := &poolState{
-		vs: vs, state: pool.NewState(vs), dirty: true, undecided: make([]bool, n), started: make([]bool, n),
-		verdicts: make([]pool.Verdict, n), since: make([]time.Time, n), rampStart: make([]time.Time, n), checks: make([][]checker.Key, n),
+		vs:        vs,
+		state:     pool.NewState(vs),
+		dirty:     true,
+		undecided: make([]bool, n),
+		started:   make([]bool, n),
+		verdicts:  make([]pool.Verdict, n),
+		since:     make([]time.Time, n),
+		rampStart: make([]time.Time, n),
+		checks:    make([][]checker.Key, n),
 	}
+
 	for i := range vs.RealServers {
 		for j := range vs.RealServers[i].Checks {
 			p.checks[i] = append(p.checks[i], vs.RealServers[i].Checks[j].Key())
 		}
 	}
+
 	return p
 }
 
@@ -92,6 +101,7 @@ func (p *poolState) updateVerdicts(now time.Time, states map[checker.Key]checker
 			}
 			v.AddCheck(&p.vs.RealServers[i].Checks[j], state)
 		}
+
 		p.since[i] = since
 		p.undecided[i] = !v.Alive && (p.undecided[i] || !p.state.Servers[i].Known)
 		v.Ramp, p.rampStart[i] = pool.Ramp(now, p.rampStart[i], p.vs.RealServers[i].SlowStart, p.state.Servers[i], v.Alive)

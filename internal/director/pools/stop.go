@@ -17,6 +17,7 @@ func (d *Director) stop() {
 			d.host.Log.Error("the services stay in the data path", "error", err)
 		}
 	}
+
 	d.saveNow()
 	d.host.Log.Info("the director has stopped", "ran", d.options.Now().Sub(d.startedAt).Round(time.Second))
 }
@@ -36,12 +37,15 @@ func removeAll(open func() (Table, error), gone map[lvs.ServiceKey][]destination
 	if err != nil {
 		return err
 	}
+
 	if err := t.Begin(); err != nil {
 		return joinClose(err, t)
 	}
+
 	if err := removeServices(t, gone); err != nil {
 		return joinClose(err, t)
 	}
+
 	return joinClose(t.Commit(), t)
 }
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// A Store is the file that holds a director's state across restarts: check results, the services that it added to the data
-// path, and overrides.
+// A Store is the file that holds a director's state across restarts: check results, the services
+// that it added to the data path, and overrides.
 type Store struct {
 	Path string // if empty, nothing is stored
 	Boot string // the kernel's boot ID; of a file from another boot, only the overrides are used
@@ -18,8 +18,8 @@ type Store struct {
 	Namespace uint64
 	// LegacyPaths are where earlier versions stored the state of this network namespace.
 	LegacyPaths []string
-	// LegacyGlob matches the legacy files of all network namespaces, including this one's from boots when it had another
-	// cookie.
+	// LegacyGlob matches the legacy files of all network namespaces, including this one's from
+	// boots when it had another cookie.
 	LegacyGlob string
 	// Host means that this is the machine's initial network namespace, which has the lowest cookie.
 	Host bool
@@ -30,25 +30,29 @@ type Store struct {
 // previousSuffix is appended to the path of the state file to name its previous copy.
 const previousSuffix = ".before"
 
-// read returns the stored state, or a zero state if there is none. served holds the names of the configured virtual servers,
-// by which read recognizes a file that an earlier version wrote for this director under another path. The warnings are for
-// the log. read fails only if it needs to move a file, such as an unreadable one, and can't.
+// read returns the stored state, or a zero state if there is none. served holds the names of the
+// configured virtual servers, by which read recognizes a file that an earlier version wrote for
+// this director under another path. The warnings are for the log. read fails only if it needs to
+// move a file, such as an unreadable one, and can't.
 func (s Store) read(served map[string]bool) (k storedState, warnings []string, err error) {
 	if s.Path == "" {
 		return k, nil, nil
 	}
+
 	for _, path := range s.candidatePaths() {
 		k, found, more, err := s.open(path)
 		warnings = append(warnings, more...)
 		if err != nil {
 			return storedState{}, warnings, err
 		}
-		// A legacy name contains a cookie, which may have belonged to another network namespace before a reboot. Only the
-		// host's is stable.
+
+		// A legacy name contains a cookie, which may have belonged to another network namespace
+		// before a reboot. Only the host's is stable.
 		if found && (path == s.Path || k.Boot == s.Boot || s.Host && k.countMatches(served) > 0) {
 			return s.dropStale(k), warnings, nil
 		}
 	}
+
 	path, more := s.findLegacy(served)
 	warnings = append(warnings, more...)
 	if path == "" {
@@ -57,20 +61,30 @@ func (s Store) read(served map[string]bool) (k storedState, warnings []string, e
 		}
 		return storedState{}, warnings, nil
 	}
+
 	if err := os.Rename(path, s.Path); err != nil { // so that no other director claims it
 		return storedState{}, warnings, err
 	}
+
 	k, _, more, err = s.open(s.Path)
 	return s.dropStale(k), append(append(warnings, fmt.Sprintf("moved the state file %s to %s", path, s.Path)), more...), err
 }
 
-// dropStale returns the stored state k unchanged, unless it comes from another boot or network namespace. Then it keeps only
-// the overrides, and the JSON fields that a later version added.
+// dropStale returns the stored state k unchanged, unless it comes from another boot or network
+// namespace. Then it keeps only the overrides, and the JSON fields that a later version added.
 func (s Store) dropStale(k storedState) storedState {
 	other := k.Namespace != 0 && s.Namespace != 0 && k.Namespace != s.Namespace
 	if k.Boot != s.Boot || other {
-		return storedState{Version: stateVersion, Boot: s.Boot, Namespace: s.Namespace, Overrides: k.Overrides, Cleared: k.Cleared, unknown: k.unknown}
+		return storedState{
+			Version:   stateVersion,
+			Boot:      s.Boot,
+			Namespace: s.Namespace,
+			Overrides: k.Overrides,
+			Cleared:   k.Cleared,
+			unknown:   k.unknown,
+		}
 	}
+
 	return k
 }
 
@@ -85,21 +99,27 @@ func (s Store) open(path string) (k storedState, found bool, warnings []string, 
 		}
 		return storedState{}, false, nil, nil
 	}
+
 	if err == nil {
 		return k, true, nil, nil
 	}
+
 	aside, failed := moveAside(path)
 	if failed != nil {
-		return storedState{}, false, nil, fmt.Errorf("the state file %s can't be read (%w) or moved away: %w", path, err, failed)
+		return storedState{}, false, nil, fmt.Errorf("the state file %s can't be read (%w) or moved away: %w",
+			path, err, failed)
 	}
+
 	what := fmt.Sprintf("the state file %s can't be read (%v) and was moved to %s; ", path, err, aside)
 	if newer := (*newerVersionError)(nil); errors.As(err, &newer) && newer.readable {
 		return k, true, []string{what + "its overrides stay in force"}, nil
 	}
+
 	k, err = readStateFile(path + previousSuffix)
 	if err == nil {
 		return k, true, []string{what + "using the previous one"}, nil
 	}
+
 	return storedState{}, false, []string{what + "there is no previous one"}, nil
 }
 
@@ -118,21 +138,26 @@ func readStateFile(path string) (k storedState, err error) {
 	if err != nil {
 		return k, err
 	}
+
 	var head struct{ Version int }
 	if err := json.Unmarshal(text, &head); err != nil {
 		return k, fmt.Errorf("damaged: %w", err)
 	}
+
 	if head.Version > stateVersion {
 		var overrides struct{ Overrides, Cleared []storedOverride }
 		err := json.Unmarshal(text, &overrides)
 		return storedState{Version: stateVersion, Overrides: overrides.Overrides, Cleared: overrides.Cleared}, &newerVersionError{head.Version, err == nil}
 	}
+
 	if head.Version < stateVersion {
 		return k, errors.New("damaged: it has no version")
 	}
+
 	if err := json.Unmarshal(text, &k); err != nil {
 		return storedState{}, fmt.Errorf("damaged: %w", err)
 	}
+
 	return k, nil
 }
 
@@ -145,40 +170,49 @@ func moveAside(path string) (aside string, err error) {
 			break
 		}
 	}
+
 	if err != nil { // the file system may not support hard links
 		return aside, os.Rename(path, aside)
 	}
+
 	return aside, os.Remove(path)
 }
 
-// write replaces the state file atomically, and keeps the previous copy. After a full disk or a power cut, either the new
-// or the old file is intact, and so is the previous copy. It doesn't use atomicfile, because the previous copy may be
-// replaced only between the flush and the rename.
+// write replaces the state file atomically, and keeps the previous copy. After a full disk or a
+// power cut, either the new or the old file is intact, and so is the previous copy. It doesn't use
+// atomicfile, because the previous copy may be replaced only between the flush and the rename.
 func (s Store) write(text []byte) error {
 	if s.Path == "" || s.writeErr != nil {
 		return s.writeErr
 	}
+
 	fresh := s.Path + ".new"
 	f, err := os.OpenFile(fresh, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(text)
 	if err == nil {
 		err = f.Sync()
 	}
+
 	if err := errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(fresh))
 	}
+
 	if err := os.Remove(s.Path + previousSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	if err := os.Link(s.Path, s.Path+previousSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		_ = os.Rename(s.Path, s.Path+previousSuffix) // the file system may not support hard links
 	}
+
 	if err := os.Rename(fresh, s.Path); err != nil {
 		return err
 	}
+
 	return syncDir(filepath.Dir(s.Path))
 }
 

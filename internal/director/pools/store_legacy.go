@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// candidatePaths returns the paths that may hold this network namespace's state: the current path, and those that earlier
-// versions use. The most recently written comes first, because an earlier version may have run since, in a downgrade.
+// candidatePaths returns the paths that may hold this network namespace's state: the current path,
+// and those that earlier versions use. The most recently written comes first, because an earlier
+// version may have run since, in a downgrade.
 func (s Store) candidatePaths() []string {
 	written := func(path string) (at time.Time) {
 		for _, name := range []string{path, path + previousSuffix} {
@@ -21,12 +22,14 @@ func (s Store) candidatePaths() []string {
 		}
 		return at
 	}
+
 	paths := append([]string{s.Path}, s.LegacyPaths...)
 	slices.SortStableFunc(paths, func(a, b string) int { return written(b).Compare(written(a)) })
 	return paths
 }
 
-// countMatches returns how many virtual servers of the stored state are still configured. served holds the configured names.
+// countMatches returns how many virtual servers of the stored state are still configured. served
+// holds the configured names.
 func (k *storedState) countMatches(served map[string]bool) (n int) {
 	for name := range k.Pools {
 		if served[name] {
@@ -36,9 +39,10 @@ func (k *storedState) countMatches(served map[string]bool) (n int) {
 	return n
 }
 
-// findLegacy looks for a state file that an earlier version wrote for this director before a reboot. Such a file is named
-// after the network namespace's cookie, which a reboot may change. So we take the file with the most configured virtual
-// servers (served), and prefer the latest boot. It returns "" if nothing matches or the match is ambiguous.
+// findLegacy looks for a state file that an earlier version wrote for this director before a
+// reboot. Such a file is named after the network namespace's cookie, which a reboot may change. So
+// we take the file with the most configured virtual servers (served), and prefer the latest boot.
+// It returns "" if nothing matches or the match is ambiguous.
 func (s Store) findLegacy(served map[string]bool) (path string, warnings []string) {
 	paths, _ := filepath.Glob(s.LegacyGlob) // fails only for a malformed pattern
 	var best []string
@@ -51,6 +55,7 @@ func (s Store) findLegacy(served map[string]bool) (path string, warnings []strin
 		if err != nil || failed != nil || k.Boot == s.Boot || cookieIn(p) == 0 {
 			continue
 		}
+
 		n := k.countMatches(served)
 		switch {
 		case n == 0 || n < most:
@@ -63,6 +68,7 @@ func (s Store) findLegacy(served map[string]bool) (path string, warnings []strin
 			most = n
 		}
 	}
+
 	slices.SortFunc(best, func(a, b string) int { return int(cookieIn(a)) - int(cookieIn(b)) })
 	if len(best) > 1 && !s.Host {
 		return "", []string{fmt.Sprintf("overrides from an earlier version may be lost: it is unclear which of %s belongs to this director; stop the director, and move the right file to %s",
@@ -71,6 +77,7 @@ func (s Store) findLegacy(served map[string]bool) (path string, warnings []strin
 	if len(best) == 0 {
 		return "", nil
 	}
+
 	return best[0], nil
 }
 

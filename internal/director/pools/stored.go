@@ -12,8 +12,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// storedState is the content of the state file. A later version may add fields, which this one preserves. A version that
-// changes the meaning of a field must increase Version, and must keep the overrides readable in their present form.
+// storedState is the content of the state file. A later version may add fields, which this one
+// preserves. A version that changes the meaning of a field must increase Version, and must keep the
+// overrides readable in their present form.
 type storedState struct {
 	Version   int                    `json:"version"`
 	Boot      string                 `json:"boot"`
@@ -87,24 +88,35 @@ func hash(key checker.Key) string {
 // marshalState returns the current state as the JSON of the state file.
 func (d *Director) marshalState() ([]byte, error) {
 	k := storedState{
-		Version: stateVersion, Boot: d.options.Store.Boot, Namespace: d.options.Store.Namespace, unknown: d.unknown,
-		Checks: map[string]storedCheck{}, Pools: map[string]pool.State{}, Servers: map[string][]string{}, Overrides: []storedOverride{},
+		Version:   stateVersion,
+		Boot:      d.options.Store.Boot,
+		Namespace: d.options.Store.Namespace,
+		unknown:   d.unknown,
+		Checks:    map[string]storedCheck{},
+		Pools:     map[string]pool.State{},
+		Servers:   map[string][]string{},
+		Overrides: []storedOverride{},
 	}
+
 	for key, s := range d.checkStates {
 		k.Checks[hash(key)] = storedCheck{s.Up, s.HasRun, s.Failures, s.Weight, s.Last.SetsWeight, s.Since, s.Last.Reason}
 	}
+
 	for _, p := range d.pools {
 		k.Pools[p.vs.Name] = p.state
 		if p.vs.Omega {
 			k.Omega = append(k.Omega, p.vs.Name)
 		}
+
 		for i := range p.vs.RealServers {
 			k.Servers[p.vs.Name] = append(k.Servers[p.vs.Name], p.vs.RealServers[i].Name)
 		}
 	}
+
 	for key, servers := range d.managed {
 		k.Managed = append(k.Managed, managedService{key, servers})
 	}
+
 	for id, w := range d.overrides {
 		if w.Empty() {
 			k.Cleared = append(k.Cleared, storedOverride{id, w.Override, w.unknown})
@@ -112,19 +124,22 @@ func (d *Director) marshalState() ([]byte, error) {
 			k.Overrides = append(k.Overrides, storedOverride{id, w.Override, w.unknown})
 		}
 	}
+
 	return json.Marshal(k)
 }
 
-// restore loads the previous director's state. The first configuration then inherits from it, as it would from the old one
-// in a reload.
+// restore loads the previous director's state. The first configuration then inherits from it, as it
+// would from the old one in a reload.
 func (d *Director) restore(k storedState) {
 	d.restored = k
 	d.unknown = k.unknown
+
 	for _, list := range [][]storedOverride{k.Overrides, k.Cleared} {
 		for _, w := range list {
 			d.overrides[w.ServerID] = overrideEntry{w.Override, w.unknown}
 		}
 	}
+
 	for _, m := range k.Managed {
 		d.managed[m.Service] = m.Servers
 	}
@@ -134,8 +149,12 @@ func (d *Director) restore(k storedState) {
 func (k *storedState) checkState(key checker.Key) (checker.State, bool) {
 	c, ok := k.Checks[hash(key)]
 	return checker.State{
-		Up: c.Up, HasRun: c.HasRun, Failures: c.Failures, Weight: c.Weight, Since: c.Since,
-		Last: checker.Result{OK: c.Up, Reason: c.Reason, Weight: c.Weight, SetsWeight: c.SetsWeight},
+		Up:       c.Up,
+		HasRun:   c.HasRun,
+		Failures: c.Failures,
+		Weight:   c.Weight,
+		Since:    c.Since,
+		Last:     checker.Result{OK: c.Up, Reason: c.Reason, Weight: c.Weight, SetsWeight: c.SetsWeight},
 	}, ok
 }
 
@@ -145,39 +164,47 @@ func (p *poolState) inheritStored(k *storedState) {
 	if !ok {
 		return
 	}
+
 	p.state.Quorum = state.Quorum
 	p.state.Sorry = state.Sorry && p.vs.Sorry != nil
+
 	standing := map[string]pool.ServerState{}
 	for i, name := range k.Servers[p.vs.Name] {
 		if i < len(state.Servers) {
 			standing[name] = state.Servers[i]
 		}
 	}
+
 	for i := range p.vs.RealServers {
 		p.state.Servers[i] = standing[p.vs.RealServers[i].Name]
 	}
 }
 
-// Clear removes the services that a stopped director left in the data path, and returns their number. Overrides and check
-// results stay in the state file.
+// Clear removes the services that a stopped director left in the data path, and returns their
+// number. Overrides and check results stay in the state file.
 func Clear(s Store, open func() (Table, error)) (int, error) {
 	k, _, err := s.read(nil)
 	if err != nil || len(k.Managed) == 0 {
 		return 0, err
 	}
+
 	gone := map[lvs.ServiceKey][]destinationAddr{}
 	for _, m := range k.Managed {
 		gone[m.Service] = m.Servers
 	}
+
 	if err := removeAll(open, gone); err != nil {
 		return 0, err
 	}
+
 	k.Managed = nil
 	k.Pools = nil
 	k.Servers = nil
+
 	text, err := json.Marshal(k)
 	if err != nil {
 		return len(gone), err
 	}
+
 	return len(gone), s.write(text)
 }

@@ -22,10 +22,12 @@ func (k *storedState) renameOverrides(c *config.Config) {
 			names[id] = append(names[id], v.Name)
 		}
 	}
+
 	known := map[status.ServerID]bool{}
 	for _, w := range slices.Concat(k.Overrides, k.Cleared) {
 		known[w.ServerID] = true
 	}
+
 	for i, w := range k.Overrides {
 		to := names[w.ServerID]
 		if len(to) == 1 && !known[status.ServerID{VirtualServer: to[0], RealServer: w.RealServer}] {

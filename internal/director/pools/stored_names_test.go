@@ -14,6 +14,7 @@ import (
 // restart.
 func TestStoredNameInGBK(t *testing.T) {
 	t.Parallel()
+
 	const text = "virtual_server_group \xcd\xf8 { 192.0.2.1 80 }\nvirtual_server group \xcd\xf8 {\nprotocol TCP\n" +
 		"real_server 198.51.100.11 80 { }\nreal_server 198.51.100.12 80 { }\n}"
 	const state = `{"version":1,"overrides":[{"virtual_server":"[\ufffd\ufffd]:tcp","real_server":"[198.51.100.11]:tcp:80","weight":7}]}`
@@ -27,6 +28,7 @@ func TestStoredNameInGBK(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for range 2 {
 			s.run()
 			s.wants("at the start", "TCP 192.0.2.1:80 wlc: 198.51.100.11:80=7 198.51.100.12:80=1")

@@ -16,12 +16,14 @@ func hostAddresses() (map[netip.Addr]bool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of this host: %w", err)
 	}
+
 	here := map[netip.Addr]bool{}
 	for _, a := range all {
 		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
 			here[prefix.Addr().Unmap()] = true
 		}
 	}
+
 	return here, nil
 }
 
@@ -33,6 +35,7 @@ func (d *Director) updateSuspended() (changed bool) {
 		if !p.vs.HASuspend {
 			continue
 		}
+
 		if here == nil {
 			var err error
 			if here, err = d.options.Addresses(); err != nil {
@@ -40,17 +43,27 @@ func (d *Director) updateSuspended() (changed bool) {
 				return changed
 			}
 		}
+
 		if suspended := !hasLocalVIP(p.vs, here); suspended != p.suspended {
 			p.suspended = suspended
 			changed = true
-			e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, State: "RESUMED", Message: "Activating the checks of VS " + p.vs.Name + ": its address is here"}
+
+			e := status.Event{
+				Kind:          status.KindCheck,
+				VirtualServer: p.vs.Name,
+				State:         "RESUMED",
+				Message:       "Activating the checks of VS " + p.vs.Name + ": its address is here",
+			}
+
 			if suspended {
 				e.State = "SUSPENDED"
 				e.Message = "Suspending the checks of VS " + p.vs.Name + ": none of its addresses is on this host"
 			}
+
 			d.emit(slog.LevelInfo, e)
 		}
 	}
+
 	return changed
 }
 

@@ -15,18 +15,22 @@ func unmarshalWithUnknown(b []byte, to any, unknown *unknownFields) error {
 	if err := json.Unmarshal(b, to); err != nil {
 		return err
 	}
+
 	all := unknownFields{}
 	if err := json.Unmarshal(b, &all); err != nil {
 		return err
 	}
+
 	for _, f := range reflect.VisibleFields(reflect.TypeOf(to).Elem()) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		delete(all, name)
 	}
+
 	*unknown = nil
 	if len(all) > 0 {
 		*unknown = all
 	}
+
 	return nil
 }
 
@@ -36,14 +40,17 @@ func marshalWithUnknown(from any, unknown unknownFields) ([]byte, error) {
 	if err != nil || len(unknown) == 0 {
 		return b, err
 	}
+
 	all := unknownFields{}
 	if err := json.Unmarshal(b, &all); err != nil {
 		return nil, err
 	}
+
 	for name, value := range unknown {
 		if _, known := all[name]; !known {
 			all[name] = value
 		}
 	}
+
 	return json.Marshal(all)
 }

@@ -26,12 +26,13 @@ type refusal struct {
 	err    error
 }
 
-// maxSplits limits the extra transactions that an update spends on finding which services still fit into a full data path.
-// Services that are left after that count as refused, without an attempt.
+// maxSplits limits the extra transactions that an update spends on finding which services still fit
+// into a full data path. Services that are left after that count as refused, without an attempt.
 const maxSplits = 64
 
-// update writes the desired services to the data path, and removes the obsolete ones (gone). It returns an error only if the
-// data path can't be changed at all. The result lists the individual services and servers that the data path rejected.
+// update writes the desired services to the data path, and removes the obsolete ones (gone). It
+// returns an error only if the data path can't be changed at all. The result lists the individual
+// services and servers that the data path rejected.
 //
 // written has the servers that earlier updates have written, of the services whose pools have not changed since. Those
 // servers keep what "drover drain" or ipvsadm has done to them.
@@ -43,17 +44,25 @@ func (d *Director) update(
 		return nil, err
 	}
 	defer func() { err = joinClose(err, t) }()
+
 	c = &update{
-		table: t, before: d.managed, managed: maps.Clone(d.managed), written: written,
-		applied: map[lvs.ServiceKey]lvs.ServiceState{}, refused: map[lvs.ServiceKey][]refusal{},
+		table:   t,
+		before:  d.managed,
+		managed: maps.Clone(d.managed),
+		written: written,
+		applied: map[lvs.ServiceKey]lvs.ServiceState{},
+		refused: map[lvs.ServiceKey][]refusal{},
 	}
+
 	full, err := c.commit(desired, gone)
 	if !full {
 		return c, err
 	}
+
 	if _, err := c.commit(nil, gone); err != nil {
 		return nil, err
 	}
+
 	// Existing services go first, so that a new one can't take the space that their changes need.
 	slices.SortStableFunc(desired, func(a, b lvs.ServiceState) int { return c.isNew(&a) - c.isNew(&b) })
 	return c, c.bisect(desired)
@@ -74,9 +83,11 @@ func (c *update) bisect(desired []lvs.ServiceState) error {
 		}
 		return nil
 	}
+
 	middle := len(desired) / 2
 	for _, half := range [][]lvs.ServiceState{desired[:middle], desired[middle:]} {
 		c.splits++
+
 		full, err := c.commit(half, nil)
 		if full {
 			err = c.bisect(half)
@@ -85,6 +96,7 @@ func (c *update) bisect(desired []lvs.ServiceState) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -93,9 +105,11 @@ func (c *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]de
 	if err := c.table.Begin(); err != nil {
 		return false, err
 	}
+
 	if err := removeServices(c.table, gone); err != nil {
 		return false, err
 	}
+
 	is := make([]lvs.ServiceState, len(desired))
 	refused := make([][]refusal, len(desired))
 	for i := range desired {
@@ -103,22 +117,27 @@ func (c *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]de
 			return false, fmt.Errorf("%s: %w", desired[i].ServiceKey, err)
 		}
 	}
+
 	if err := c.table.Commit(); err != nil {
 		return errors.Is(err, lvs.ErrMemory), err
 	}
+
 	for key := range gone {
 		delete(c.managed, key)
 	}
+
 	for i := range desired {
 		key := desired[i].ServiceKey
 		if len(refused[i]) > 0 {
 			c.refused[key] = refused[i]
 		}
+
 		if is[i].ServiceKey == key { // otherwise the service was refused
 			c.applied[key] = is[i]
 			c.managed[key] = addresses(is[i].Destinations)
 		}
 	}
+
 	return false, nil
 }
 
@@ -132,8 +151,8 @@ func removeServices(t Table, gone map[lvs.ServiceKey][]destinationAddr) error {
 	return nil
 }
 
-// isRefusal reports whether err rejects just one service or server and leaves the table unchanged. Any other error means
-// that the data path can't be changed.
+// isRefusal reports whether err rejects just one service or server and leaves the table unchanged.
+// Any other error means that the data path can't be changed.
 func isRefusal(err error) bool {
 	missing := (*lvs.UnsupportedError)(nil)
 	return errors.As(err, &missing) || slices.ContainsFunc([]error{
@@ -142,9 +161,9 @@ func isRefusal(err error) bool {
 	}, func(target error) bool { return errors.Is(err, target) })
 }
 
-// putService adds or edits a service (want) and its real servers. It returns the service as the data path then holds it, and
-// the changes that the data path rejected. It deletes only servers that this director added earlier, so servers added
-// with ipvsadm stay.
+// putService adds or edits a service (want) and its real servers. It returns the service as the
+// data path then holds it, and the changes that the data path rejected. It deletes only servers
+// that this director added earlier, so servers added with ipvsadm stay.
 func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refused []refusal, err error) {
 	t := c.table
 	actual, err := t.Service(want.ServiceKey)
@@ -202,8 +221,8 @@ func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refuse
 	return is, refused, nil
 }
 
-// putServer edits a real server, or adds it if actual is nil, and returns it as the table now holds it. After a failed edit
-// that is the old server; after a failed add it is nil.
+// putServer edits a real server, or adds it if actual is nil, and returns it as the table now holds
+// it. After a failed edit that is the old server; after a failed add it is nil.
 func putServer(t Table, key lvs.ServiceKey, actual *lvs.Destination, want lvs.Destination) (*lvs.Destination, error) {
 	if actual == nil {
 		if err := t.AddDestination(key, want); err != nil {
@@ -211,12 +230,15 @@ func putServer(t Table, key lvs.ServiceKey, actual *lvs.Destination, want lvs.De
 		}
 		return &want, nil
 	}
+
 	if sameServer(actual, &want) {
 		return &want, nil
 	}
+
 	if err := t.EditDestination(key, want); err != nil {
 		return actual, err
 	}
+
 	return &want, nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// maxWait returns how long new connections to a virtual server wait for a database's primary. It is 0 unless the virtual
-// server has writer checks.
+// maxWait returns how long new connections to a virtual server wait for a database's primary. It is
+// 0 unless the virtual server has writer checks.
 func maxWait(v *config.VirtualServer) (longest time.Duration) {
 	for i := range v.RealServers {
 		for j := range v.RealServers[i].Checks {
@@ -20,6 +20,7 @@ func maxWait(v *config.VirtualServer) (longest time.Duration) {
 			}
 		}
 	}
+
 	return longest
 }
 
@@ -32,9 +33,11 @@ func (p *poolState) updateWait(now time.Time) {
 		p.waitingSince = time.Time{}
 		return
 	}
+
 	if p.waitingSince.IsZero() {
 		p.waitingSince = now
 	}
+
 	p.waits = now.Sub(p.waitingSince) < limit
 }
 
@@ -53,5 +56,7 @@ func (d *Director) appliedHolds(p *poolState) []checker.Key {
 	if !p.waits || d.dataPathErr != nil || len(p.refused) > 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Concat(p.checks...), func(key checker.Key) bool { return !d.checkStates[key].Last.Holds })
+	return slices.DeleteFunc(slices.Concat(p.checks...), func(key checker.Key) bool {
+		return !d.checkStates[key].Last.Holds
+	})
 }

@@ -25,6 +25,7 @@ func databases(role checker.Role) config.VirtualServer {
 		c.StartDown = true
 		rs.Inhibit = true
 	}
+
 	return vs
 }
 
@@ -36,6 +37,7 @@ func (s *scene) hold(server string) {
 			s.director.report(checker.Report{Key: key, State: state, Changed: true})
 		}
 	}
+
 	synctest.Wait()
 }
 

@@ -27,11 +27,12 @@ func checksOf(rs *status.ServerStatus) finding {
 	case rs.Reason == "":
 		return pending
 	}
+
 	return fails
 }
 
-// poolChecks returns what the checks say about a pool. It fails if failed checks have cost it the quorum, or if at least half
-// of its servers are in it only because of the mass failure guard.
+// poolChecks returns what the checks say about a pool. It fails if failed checks have cost it the
+// quorum, or if at least half of its servers are in it only because of the mass failure guard.
 func poolChecks(v *status.VirtualStatus) finding {
 	count := map[finding]int{}
 	kept := 0
@@ -42,6 +43,7 @@ func poolChecks(v *status.VirtualStatus) finding {
 			kept++
 		}
 	}
+
 	switch {
 	case count[pending] > 0:
 		return pending
@@ -50,6 +52,7 @@ func poolChecks(v *status.VirtualStatus) finding {
 	case count[passes] > 0:
 		return passes
 	}
+
 	return unchecked
 }
 
@@ -62,14 +65,17 @@ func deadLinkOf(v *status.VirtualStatus, s service, paths *paths) (link status.D
 		link = paths.deadLink(rs.Address.Addr(), !s.suspends && checksOf(rs) == passes)
 		reached = reached || link.Interface == ""
 	}
+
 	if reached {
 		return status.DeadLink{}
 	}
+
 	return link
 }
 
-// judge returns a unit's outage, or nil. It has one if a dead link cuts off one of its pools, or if all pools with checks
-// fail. One pool that fails by its checks is not enough: it likely fails on all directors, and would hide a later outage.
+// judge returns a unit's outage, or nil. It has one if a dead link cuts off one of its pools, or if
+// all pools with checks fail. One pool that fails by its checks is not enough: it likely fails on
+// all directors, and would hide a later outage.
 func (u *unit) judge(pools map[string]*status.VirtualStatus, paths *paths) *status.Outage {
 	o := &status.Outage{Instances: u.instances, VIP: u.vip}
 	works := false
@@ -78,6 +84,7 @@ func (u *unit) judge(pools map[string]*status.VirtualStatus, paths *paths) *stat
 		if v == nil { // a reload is under way
 			continue
 		}
+
 		found := poolChecks(v)
 		if link := deadLinkOf(v, s, paths); link.Interface != "" {
 			o.Link = link
@@ -85,13 +92,16 @@ func (u *unit) judge(pools map[string]*status.VirtualStatus, paths *paths) *stat
 		} else if s.suspends {
 			found = unchecked
 		}
+
 		works = works || found == passes || found == pending
 		if found == fails {
 			o.Services = append(o.Services, s.name)
 		}
 	}
+
 	if len(o.Services) == 0 || works && o.Link.Interface == "" {
 		return nil
 	}
+
 	return o
 }

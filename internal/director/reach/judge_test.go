@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// poolOf returns a pool with a server for each letter: passes, fails, kept by the guard, waits for its first check, stands
-// by, or is unchecked. A capital one is behind eth1, and "!" means that the pool has no quorum.
+// poolOf returns a pool with a server for each letter: passes, fails, kept by the guard, waits for
+// its first check, stands by, or is unchecked. A capital one is behind eth1, and "!" means that the
+// pool has no quorum.
 func poolOf(name, letters string) *status.VirtualStatus {
 	v := &status.VirtualStatus{Name: name, Quorum: !strings.HasSuffix(letters, "!")}
 	for _, letter := range strings.TrimSuffix(letters, "!") {
@@ -22,12 +23,15 @@ func poolOf(name, letters string) *status.VirtualStatus {
 			"p": {Alive: true, Checks: up}, "f": {Checks: down, Reason: "timeout"}, "k": {Alive: true, Checks: down, Reason: "timeout"},
 			"w": {Checks: down}, "s": {Checks: down, Reason: "a replica", Standby: true}, "u": {Alive: true},
 		}[strings.ToLower(string(letter))]
+
 		rs.Address = netip.MustParseAddrPort("192.0.2.11:80")
 		if letter < 'a' {
 			rs.Address = netip.MustParseAddrPort("198.51.100.11:80")
 		}
+
 		v.Servers = append(v.Servers, rs)
 	}
+
 	return v
 }
 
@@ -39,6 +43,7 @@ func twoLinks(eth1 status.LinkState) network {
 
 func TestJudge(t *testing.T) {
 	t.Parallel()
+
 	const checks, link = " its real servers fail their checks here", " eth1 has no carrier"
 	for name, row := range map[string]struct {
 		pools    string
@@ -67,11 +72,13 @@ func TestJudge(t *testing.T) {
 		u := unit{services: []service{{name: "removed"}}}
 		pools := map[string]*status.VirtualStatus{}
 		p := &paths{}
+
 		for i, letters := range strings.Fields(row.pools) {
 			s := service{fmt.Sprint(i), row.suspends}
 			u.services = append(u.services, s)
 			pools[s.name] = poolOf(s.name, letters)
 		}
+
 		p.begin(twoLinks(status.LinkNoCarrier))
 		got := ""
 		if o := u.judge(pools, p); o != nil {
@@ -85,12 +92,15 @@ func TestJudge(t *testing.T) {
 
 func TestLinkSetDownCutsOffAllServers(t *testing.T) {
 	t.Parallel()
+
 	u := unit{services: []service{{}}}
 	v := poolOf("", "UU")
 	p := &paths{}
+
 	v.Servers[1].Address = netip.MustParseAddrPort("198.51.100.12:80")
 	down := twoLinks(status.LinkDown)
 	down.routeTo = func(netip.Addr) route { return route{link: "eth0"} }
+
 	for i, n := range []network{twoLinks(""), down} {
 		p.begin(n)
 		if o := u.judge(map[string]*status.VirtualStatus{"": v}, p); (o != nil) != (i == 1) {
@@ -101,6 +111,7 @@ func TestLinkSetDownCutsOffAllServers(t *testing.T) {
 
 func TestPathsRemember(t *testing.T) {
 	t.Parallel()
+
 	var p paths
 	inner := route{"eth1", true}
 	fallback := route{link: "eth0"}
@@ -131,6 +142,7 @@ func TestPathsRemember(t *testing.T) {
 		if step.reload {
 			p.forgetGone()
 		}
+
 		p.begin(n)
 		if got := p.deadLink(netip.IPv6Loopback(), step.passing).String(); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
@@ -140,8 +152,10 @@ func TestPathsRemember(t *testing.T) {
 
 func TestReadNetwork(t *testing.T) {
 	t.Parallel()
+
 	n, err := readNetwork()
 	must.NoError(t, err)
+
 	r := n.routeTo(netip.MustParseAddr("127.0.0.1"))
 	if r != (route{"lo", true}) || n.ifDead("lo").Interface != "" {
 		t.Errorf("the route to 127.0.0.1 is %+v, and the links are %v", r, n.links)

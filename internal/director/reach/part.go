@@ -74,7 +74,8 @@ func (p *Part) notify() {
 	}
 }
 
-// restFactor is how many times as long as a round has taken the part rests, so that a storm of events can't keep it busy.
+// restFactor is how many times as long as a round has taken the part rests, so that a storm of
+// events can't keep it busy.
 const restFactor = 10
 
 // Run judges the units after each change, until ctx ends. If it fails, no instance gives way.
@@ -86,6 +87,7 @@ func (p *Part) Run(ctx context.Context) (err error) {
 			p.publish(nil)
 		}
 	}()
+
 	for ctx.Err() == nil {
 		began := time.Now()
 		units := *p.units.Load()
@@ -97,14 +99,18 @@ func (p *Part) Run(ctx context.Context) (err error) {
 				return err
 			}
 		}
+
 		if err := p.round(began, units); err != nil {
 			return err
 		}
+
 		_ = sleep.For(ctx, min(restFactor*time.Since(began), time.Second)) // the loop checks ctx
+
 		var poll <-chan time.Time
 		if len(p.holds) > 0 {
 			poll = sleep.Tick(time.Second)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-p.wake:
@@ -112,6 +118,7 @@ func (p *Part) Run(ctx context.Context) (err error) {
 		case <-poll:
 		}
 	}
+
 	return nil
 }
 
@@ -122,14 +129,18 @@ func (p *Part) round(now time.Time, units []unit) error {
 		p.publish(nil)
 		return nil
 	}
+
 	n, err := p.readNetwork()
 	if err != nil {
 		return err
 	}
+
 	if p.reloaded.Swap(false) {
 		p.paths.forgetGone()
 	}
+
 	p.paths.begin(n)
+
 	pools, masters := p.readSources()
 	holds := map[string]*hold{}
 	for i := range units {
@@ -138,11 +149,13 @@ func (p *Part) round(now time.Time, units []unit) error {
 		if h == nil {
 			h = &hold{}
 		}
+
 		h.update(now, u, u.judge(pools, &p.paths), masters[u.name])
 		if h.outage != nil {
 			holds[u.name] = h
 		}
 	}
+
 	p.holds = holds
 	p.publish(units)
 	return nil
@@ -156,14 +169,18 @@ func (p *Part) readSources() (pools map[string]*status.VirtualStatus, masters ma
 			fill(&s)
 		}
 	}
+
 	pools = map[string]*status.VirtualStatus{}
 	masters = map[string]bool{}
+
 	for i := range s.VirtualServers {
 		pools[s.VirtualServers[i].Name] = &s.VirtualServers[i]
 	}
+
 	for i := range s.VRRP {
 		masters[s.VRRP[i].Name] = s.VRRP[i].State == "MASTER"
 	}
+
 	return pools, masters
 }
 
@@ -176,12 +193,14 @@ func (p *Part) publish(units []unit) {
 		if h != nil && !h.ended {
 			outages = append(outages, *h.outage)
 		}
+
 		if h != nil && h.outage.GivesWay {
 			for _, name := range units[i].instances {
 				cutOff[name] = true
 			}
 		}
 	}
+
 	p.outages.Store(&outages)
 	if !maps.Equal(cutOff, p.cutOff) {
 		p.cutOff = cutOff

@@ -31,6 +31,7 @@ func newDirector(t *testing.T) *director {
 		},
 		SetCutOff: func(names map[string]bool) { d.givesWay = names["VI_1"] },
 	})
+
 	d.readNetwork = func() (network, error) { return twoLinks(d.eth1), nil }
 	d.Set(load(t, instance(1)+virtual("192.0.2.1 80", "FNAT", "")))
 	return d
@@ -44,6 +45,7 @@ func (d *director) shown() []status.Outage {
 
 func TestWhenItGivesWay(t *testing.T) {
 	t.Parallel()
+
 	// Each letter is a second. The faults are failed checks and a dead link, and the states are MASTER and BACKUP.
 	for name, row := range map[string]struct{ faults, states, want string }{
 		"a MASTER waits for the others' checks": {".ccccccccc..", "MMMMMMMMMMMM", "........xx.."},
@@ -63,11 +65,13 @@ func TestWhenItGivesWay(t *testing.T) {
 			d.state = map[byte]string{'M': "MASTER", 'B': "BACKUP"}[row.states[i]]
 			must.NoError(t, d.round(began.Add(time.Duration(i)*time.Second), *d.units.Load()))
 			got += map[bool]string{false: ".", true: "x"}[d.givesWay]
+
 			shown := d.shown()
 			if (len(shown) > 0) != (fault != '.') || len(shown) > 0 && shown[0].GivesWay != d.givesWay {
 				t.Errorf("%s: second %d shows %+v", name, i, shown)
 			}
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %s, want %s", name, got, row.want)
 		}
@@ -76,6 +80,7 @@ func TestWhenItGivesWay(t *testing.T) {
 
 func TestWaitIsLimited(t *testing.T) {
 	t.Parallel()
+
 	vrrp := &unit{instances: []string{"VI_1"}, lag: time.Hour}
 	bgp := &unit{}
 	began := time.Now()
@@ -92,6 +97,7 @@ func TestWaitIsLimited(t *testing.T) {
 
 func TestReloadWithoutFullNAT(t *testing.T) {
 	t.Parallel()
+
 	d := newDirector(t)
 	d.servers = "FF!"
 	d.state = "BACKUP"
@@ -105,6 +111,7 @@ func TestReloadWithoutFullNAT(t *testing.T) {
 
 func TestEventsThatWake(t *testing.T) {
 	t.Parallel()
+
 	d := newDirector(t)
 	wakes := func(kind status.Kind, state string) bool {
 		d.wake = make(chan struct{}, 1)
@@ -114,6 +121,7 @@ func TestEventsThatWake(t *testing.T) {
 	if !wakes(status.KindCheck, "DOWN") || wakes(status.KindCheck, "FAILED") || wakes(status.KindWeight, "1") {
 		t.Error("want a wake-up only for a check that changes")
 	}
+
 	d.Set(load(t, instance(1)))
 	if wakes(status.KindCheck, "DOWN") {
 		t.Error("an unused part wakes")
@@ -122,18 +130,22 @@ func TestEventsThatWake(t *testing.T) {
 
 func TestFailedPartGivesNoWay(t *testing.T) {
 	t.Parallel()
+
 	d := newDirector(t)
 	broken := errors.New("broken")
 	d.servers = "FF!"
 	d.state = "BACKUP"
+
 	d.readNetwork = func() (network, error) {
 		if d.givesWay {
 			return network{}, broken
 		}
 		return twoLinks(""), nil
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	if err := d.Run(ctx); !errors.Is(err, broken) || d.givesWay {
 		t.Errorf("error %v, gives way: %v", err, d.givesWay)
 	}

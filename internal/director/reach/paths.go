@@ -37,8 +37,9 @@ func (p *paths) begin(n network) {
 	p.now = map[netip.Addr]string{}
 }
 
-// deadLink returns the link to a server if that is dead, and else the zero value. If the route has left a dead link for a
-// gateway, such as the default one, the server counts as reached only while it passes its checks.
+// deadLink returns the link to a server if that is dead, and else the zero value. If the route has
+// left a dead link for a gateway, such as the default one, the server counts as reached only while
+// it passes its checks.
 func (p *paths) deadLink(server netip.Addr, passing bool) status.DeadLink {
 	r := p.routeTo(server)
 	was := p.before[server]
@@ -49,6 +50,7 @@ func (p *paths) deadLink(server netip.Addr, passing bool) status.DeadLink {
 			return lost
 		}
 	}
+
 	return p.ifDead(r.link)
 }
 
@@ -60,6 +62,7 @@ func (n *network) ifDead(name string) status.DeadLink {
 	case !exists:
 		state = status.LinkGone
 	}
+
 	return status.DeadLink{Interface: name, State: state}
 }
 
@@ -78,6 +81,7 @@ func readNetwork() (network, error) {
 	if err != nil {
 		return network{}, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	links := map[string]status.LinkState{}
 	names := map[int]string{}
 	for _, link := range all {
@@ -85,6 +89,7 @@ func readNetwork() (network, error) {
 		links[a.Name] = stateOf(a.Flags)
 		names[a.Index] = a.Name
 	}
+
 	routes := map[netip.Addr]route{} // pools share servers
 	return network{links, func(server netip.Addr) route {
 		if _, known := routes[server]; !known {
@@ -103,5 +108,6 @@ func stateOf(flags net.Flags) status.LinkState {
 	case flags&net.FlagRunning == 0:
 		return status.LinkNoCarrier
 	}
+
 	return ""
 }

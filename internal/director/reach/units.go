@@ -37,9 +37,11 @@ func unitsOf(c *config.Config) (units []unit) {
 			units = append(units, u)
 		}
 	}
+
 	if !slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool { return uses(&v, lvs.FullNAT) }) {
 		return units
 	}
+
 	s := siteOf(c)
 	seen := map[string]bool{}
 	for i := range c.VRRP.Instances {
@@ -49,11 +51,14 @@ func unitsOf(c *config.Config) (units []unit) {
 			units = append(units, u)
 		}
 	}
+
 	return units
 }
 
 func uses(v *config.VirtualServer, method lvs.Forwarding) bool {
-	return slices.ContainsFunc(v.RealServers, func(r config.RealServer) bool { return r.Destination.Forwarding == method })
+	return slices.ContainsFunc(v.RealServers, func(r config.RealServer) bool {
+		return r.Destination.Forwarding == method
+	})
 }
 
 // A site is a configuration, indexed by VRRP instance.
@@ -75,6 +80,7 @@ func siteOf(c *config.Config) *site {
 			s.served[name] = append(s.served[name], v)
 		}
 	}
+
 	return s
 }
 
@@ -88,7 +94,8 @@ func (s *site) groupOf(instance string) []string {
 	return []string{instance}
 }
 
-// unitOf returns the unit of a sync group or a single instance. It includes the instances through which replies come back.
+// unitOf returns the unit of a sync group or a single instance. It includes the instances through
+// which replies come back.
 func (s *site) unitOf(members []string) unit {
 	u := unit{name: members[0], instances: slices.Clone(members)}
 	for _, member := range members {
@@ -97,6 +104,7 @@ func (s *site) unitOf(members []string) unit {
 				u.services = append(u.services, service{v.Name, v.HASuspend})
 				u.lag = max(u.lag, longestInterval(v))
 			}
+
 			for _, name := range s.returnPath(v) {
 				if !slices.Contains(u.instances, name) {
 					u.instances = append(u.instances, s.groupOf(name)...)
@@ -104,17 +112,19 @@ func (s *site) unitOf(members []string) unit {
 			}
 		}
 	}
+
 	return u
 }
 
-// returnPath returns the instances that hold a virtual server's local addresses. With NAT, it adds those without services,
-// which may hold the servers' gateway address.
+// returnPath returns the instances that hold a virtual server's local addresses. With NAT, it adds
+// those without services, which may hold the servers' gateway address.
 func (s *site) returnPath(v *config.VirtualServer) (names []string) {
 	for _, a := range v.Template.Local.All() {
 		if name := s.owners[a]; name != "" {
 			names = append(names, name)
 		}
 	}
+
 	if uses(v, lvs.Masquerade) {
 		for i := range s.Instances {
 			if name := s.Instances[i].Name; len(s.served[name]) == 0 {
@@ -122,6 +132,7 @@ func (s *site) returnPath(v *config.VirtualServer) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 

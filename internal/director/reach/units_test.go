@@ -16,7 +16,8 @@ func instance(n int) string {
 }
 
 func virtual(head, method, more string) string {
-	return fmt.Sprintf("virtual_server %s {\nprotocol TCP\nlb_algo rr\nlb_kind %s\ndelay_loop 5\n%s\nreal_server 198.51.100.11 80 {\nTCP_CHECK {\n}\n}\n}\n", head, method, more)
+	return fmt.Sprintf("virtual_server %s {\nprotocol TCP\nlb_algo rr\nlb_kind %s\ndelay_loop 5\n%s\nreal_server 198.51.100.11 80 {\nTCP_CHECK {\n}\n}\n}\n",
+		head, method, more)
 }
 
 func load(t *testing.T, text string) *config.Config {
@@ -27,6 +28,7 @@ func load(t *testing.T, text string) *config.Config {
 
 func TestUnits(t *testing.T) {
 	t.Parallel()
+
 	const web = "[{[192.0.2.1]:tcp:80 false}]"
 	three := instance(1) + instance(2) + instance(3)
 	fullNAT := virtual("192.0.2.1 80", "FNAT", "")
@@ -52,6 +54,7 @@ func TestUnits(t *testing.T) {
 		for _, u := range unitsOf(load(t, row.file)) {
 			got = append(got, fmt.Sprintf("%s %v %v %v", u.name, u.instances, u.services, u.lag))
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

@@ -22,6 +22,7 @@ func (p *Part) Apply(ctx context.Context, by control.Caller, sent string, base i
 	case w == nil:
 		return p.editor.Apply(ctx, by, sent, base, within)
 	}
+
 	text, old, err := p.editor.Prepare(by.Role, sent, base)
 	switch {
 	case err != nil:
@@ -35,22 +36,32 @@ func (p *Part) Apply(ctx context.Context, by control.Caller, sent string, base i
 	case text == old && within == 0 && v.own.State == inForce:
 		return p.result(w)
 	}
+
 	next := w.successor(v, by, text)
 	next.Within = within
+
 	if err := w.change(ctx, v, next, "applyConfig", "changed the shared configuration"); err != nil {
 		return nil, explain(err)
 	}
+
 	return p.result(w)
 }
 
 // successor returns a revision that follows the current one, for the same directors.
 func (w *worker) successor(v *view, by control.Caller, text string) *revision {
 	next := &revision{
-		ID: rand.Text(), Number: v.logged() + 1, Text: []byte(text), origin: *w.origin(by), Directors: v.Current.Directors, Guarded: v.Current.Guarded,
+		ID:        rand.Text(),
+		Number:    v.logged() + 1,
+		Text:      []byte(text),
+		origin:    *w.origin(by),
+		Directors: v.Current.Directors,
+		Guarded:   v.Current.Guarded,
 	}
+
 	if by.Role < control.Root {
 		next.Guarded = next.Number
 	}
+
 	return next
 }
 
@@ -61,21 +72,27 @@ func (w *worker) change(ctx context.Context, from *view, next *revision, operati
 	if _, err := w.ask(ctx, from, next); err != nil {
 		return err
 	}
+
 	err := w.amend(ctx, func(r *record) error {
 		if r.Proposal == nil || r.Proposal.ID != next.ID {
 			return errOvertaken
 		}
+
 		r.Previous = new(r.Current)
 		r.Current = *next
 		r.Proposal = nil
 		r.Applying = true
 		r.log(w.id, &next.origin, operation, what)
+
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	v, _ := w.await(ctx, 2*stepTimeout, func(v *view) bool { return v.offline || v.Current.ID != next.ID || !v.Applying })
+
+	v, _ := w.await(ctx, 2*stepTimeout, func(v *view) bool {
+		return v.offline || v.Current.ID != next.ID || !v.Applying
+	})
 	switch {
 	case v.Undone.ID == next.ID:
 		w.settle(ctx)
@@ -83,6 +100,7 @@ func (w *worker) change(ctx context.Context, from *view, next *revision, operati
 	case v.Current.ID == next.ID && v.Applying:
 		return errInDoubt
 	}
+
 	return nil
 }
 
@@ -92,15 +110,18 @@ func (w *worker) ask(ctx context.Context, from *view, next *revision) (map[strin
 	if len(next.Text) > largestText {
 		return nil, errTooLarge
 	}
+
 	err := w.amend(ctx, func(r *record) error {
 		switch {
 		case r.Applying:
 			return control.Conflict("a change from %s is being applied: try again in a moment", r.Current.Director)
 		case r.unconfirmed():
-			return control.Conflict("a change from %s is not confirmed yet: confirm it or roll it back first", r.Current.Director)
+			return control.Conflict("a change from %s is not confirmed yet: confirm it or roll it back first",
+				r.Current.Director)
 		case r.Current.ID != from.Current.ID:
 			return errOvertaken
 		}
+
 		r.propose(next) // it replaces any other, which then can't be committed
 		return nil
 	})
@@ -110,6 +131,7 @@ func (w *worker) ask(ctx context.Context, from *view, next *revision) (map[strin
 	if err != nil {
 		return nil, err
 	}
+
 	var answers map[string]answer
 	w.await(ctx, stepTimeout, func(v *view) (done bool) {
 		answers, done, err = w.tally(v, next)
@@ -118,6 +140,7 @@ func (w *worker) ask(ctx context.Context, from *view, next *revision) (map[strin
 	if err != nil {
 		w.drop(ctx, next)
 	}
+
 	return answers, err
 }
 
@@ -129,6 +152,7 @@ func (w *worker) tally(v *view, next *revision) (answers map[string]answer, done
 	case v.Proposal == nil || v.Proposal.ID != next.ID:
 		return nil, true, errOvertaken
 	}
+
 	answers = map[string]answer{}
 	for _, m := range directors(w.session) {
 		switch r, present := v.reports[m.ID]; {
@@ -143,6 +167,7 @@ func (w *worker) tally(v *view, next *revision) (answers map[string]answer, done
 			answers[m.ID] = r.Answer
 		}
 	}
+
 	return answers, err == nil, err
 }
 
@@ -179,5 +204,6 @@ func explain(err error) error {
 		e.Code = "no_quorum"
 		return e
 	}
+
 	return err
 }

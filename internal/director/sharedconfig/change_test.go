@@ -18,6 +18,7 @@ func TestAChangeReachesAllDirectorsWithItsAuthor(t *testing.T) {
 		equal(t, []configfile.DirectorState{{Name: "lb1", State: inForce}, {Name: "lb2", State: inForce}}, state.Directors)
 		a.runs("wlc")
 		equal(t, a.text(), b.text())
+
 		h, err := a.editor.History()
 		must.NoError(t, err)
 		last := h.Versions[len(h.Versions)-1]
@@ -84,9 +85,11 @@ func TestWithoutQuorumOnlyALocalChangeWorks(t *testing.T) {
 		if age := time.Since(b.status().AsOf); age < time.Minute || age > 2*time.Minute {
 			t.Errorf("the state is said to be %v old", age)
 		}
+
 		refusedWith(t, "--local", second(b.apply(alice, "rr", "wlc", 0)))
 		shown, err := b.editor.Text(0)
 		must.NoError(t, err)
+
 		state, err := b.editor.Apply(t.Context(), alice, strings.Replace(shown.Text, "rr", "wlc", 1), shown.Version, time.Minute)
 		must.NoError(t, err)
 		must.NoError(t, second(b.Confirm(t.Context(), alice, state.Version)))
@@ -98,11 +101,13 @@ func TestWithoutQuorumOnlyALocalChangeWorks(t *testing.T) {
 
 func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 	tier.Slow(t)
+
 	version := func(d *director) int {
 		h, err := d.editor.History()
 		must.NoError(d.t, err)
 		return h.Trial.Version
 	}
+
 	for _, row := range []struct {
 		name, want string
 		then       func(a, b *director)
@@ -153,6 +158,7 @@ func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 
 func TestSlowADirectorThatDiesMidwayLeavesAllOrNothing(t *testing.T) {
 	tier.Slow(t)
+
 	for _, row := range []struct {
 		name, want string
 		committed  bool
@@ -175,12 +181,14 @@ func TestSlowADirectorThatDiesMidwayLeavesAllOrNothing(t *testing.T) {
 					v, _ := w.look()
 					must.NoError(t, second(w.ask(t.Context(), v, w.successor(v, alice, strings.Replace(a.text(), "rr", "wlc", 1)))))
 				}
+
 				a.kill()
 				pass(100 * time.Second)
 				b.runs(row.want)
 				if v, _ := b.worker.Load().look(); v.Proposal != nil || v.Previous != nil {
 					t.Errorf("the change is still open: %+v", v.record)
 				}
+
 				a.start()
 				a.shows("in_force in_force")
 				a.runs(row.want)

@@ -18,6 +18,7 @@ func (p *Part) Confirm(ctx context.Context, by control.Caller, version int) (*co
 	case w == nil:
 		return p.editor.Confirm(version)
 	}
+
 	err = w.decide(ctx, v, func(r *record) error {
 		if r.Applying {
 			return control.Conflict("the change is still being applied: try again in a moment")
@@ -32,6 +33,7 @@ func (p *Part) Confirm(ctx context.Context, by control.Caller, version int) (*co
 	if err != nil {
 		return nil, explain(err)
 	}
+
 	return p.result(w)
 }
 
@@ -45,6 +47,7 @@ func (p *Part) Rollback(ctx context.Context, by control.Caller, version int) (*c
 	if w == nil || v.offline {
 		return p.editor.Rollback(ctx, by, version)
 	}
+
 	err = w.decide(ctx, v, func(r *record) error {
 		r.rollBack(w.id, w.origin(by))
 		return nil
@@ -55,6 +58,7 @@ func (p *Part) Rollback(ctx context.Context, by control.Caller, version int) (*c
 	case err != nil:
 		return nil, explain(err)
 	}
+
 	return p.result(w)
 }
 
@@ -64,10 +68,12 @@ func (p *Part) onTrial(ctx context.Context, version int) (*worker, *view, error)
 	if w == nil || !v.unconfirmed() {
 		return nil, nil, err
 	}
+
 	file, err := p.editor.File()
 	if err != nil || file.Trial == nil || file.Trial.Version != version || !w.file.tries(v.Current.ID) {
 		return nil, nil, err
 	}
+
 	return w, v, nil
 }
 
@@ -82,6 +88,7 @@ func (w *worker) decide(ctx context.Context, v *view, decision func(*record) err
 	if err == nil {
 		w.settle(ctx)
 	}
+
 	return err
 }
 

@@ -37,21 +37,26 @@ var errExpired = errors.New("it was not confirmed in time, or the director resta
 func (f *follower) follow(ctx context.Context, r *record) (state string, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if p := &f.progress; p.Now.ID != "" && p.Now.ID == r.Undone.ID {
 		if err := f.undo(ctx, r); err != nil {
 			return refused, err
 		}
 	}
+
 	v := &r.Current
 	if !v.has(f.machine) {
 		return own, nil
 	}
+
 	file, err := f.editor.File()
 	if err = cmp.Or(err, f.checkID(v)); err != nil {
 		return refused, err
 	}
+
 	p := f.progress
 	same := file.Text == string(v.Text)
+
 	if p.Now.ID == v.ID && p.Stage == trial {
 		switch {
 		case r.unconfirmed() && file.Trial == nil:
@@ -67,6 +72,7 @@ func (f *follower) follow(ctx context.Context, r *record) (state string, _ error
 			return edited, errors.Join(err, f.save(p))
 		}
 	}
+
 	switch done := p.Now.ID == v.ID && p.Stage != writing; {
 	case done && same && file.Loaded:
 		return inForce, nil
@@ -75,6 +81,7 @@ func (f *follower) follow(ctx context.Context, r *record) (state string, _ error
 	case file.Trial != nil && p.Stage != trial: // a change of this director alone
 		return edited, nil
 	}
+
 	return f.adopt(ctx, r, file.Text, f.roleFor(v, file.Text))
 }
 
@@ -95,9 +102,14 @@ func (f *follower) roleFor(v *revision, text string) control.Role {
 	if had.Digest != digest(text) {
 		had = f.progress.Before
 	}
-	if v.Guarded > had.Number && v.Replaces[f.machine] == "" && text != string(v.Text) && (f.editor.Includes(text) || f.editor.Includes(string(v.Text))) {
+
+	if v.Guarded > had.Number &&
+		v.Replaces[f.machine] == "" &&
+		text != string(v.Text) &&
+		(f.editor.Includes(text) || f.editor.Includes(string(v.Text))) {
 		return control.Administrator
 	}
+
 	return control.Root
 }
 
@@ -106,12 +118,14 @@ func (f *follower) adopt(ctx context.Context, r *record, old string, role contro
 	if f.failed.revision == r.Current.ID && time.Since(f.failed.at) < retryAfter {
 		return refused, f.failed.err
 	}
+
 	if err := f.replace(ctx, r, old, role, &r.Current.origin); err != nil {
 		f.failed.revision = r.Current.ID
 		f.failed.at = time.Now()
 		f.failed.err = err
 		return refused, err
 	}
+
 	return inForce, nil
 }
 
@@ -123,6 +137,7 @@ func (f *follower) replace(ctx context.Context, r *record, old string, role cont
 			return err
 		}
 	}
+
 	was, p := f.progress, f.progress
 	if p.Now.ID != v.ID {
 		p.Before = p.Now
@@ -131,20 +146,25 @@ func (f *follower) replace(ctx context.Context, r *record, old string, role cont
 			p.Before = was.Before
 		}
 	}
+
 	p.Now = mark{v.ID, v.Number, digest(a.Text)}
 	p.Stage = writing
 	if r.unconfirmed() {
 		a.Within, p.Stage = v.Within, trial // saved first: a text that crashes the director is tried only once
 	}
+
 	if err := f.save(p); err != nil {
 		return err
 	}
+
 	if err := f.editor.Adopt(ctx, a); err != nil {
 		return errors.Join(err, f.save(was))
 	}
+
 	if p.Stage == writing {
 		p.Stage = ""
 	}
+
 	return f.save(p)
 }
 
@@ -154,12 +174,18 @@ func (f *follower) undo(ctx context.Context, r *record) error {
 	file, err := f.editor.File()
 	if err == nil && p.wrote(file.Text) {
 		err = f.editor.Adopt(ctx, &configfile.Adoption{
-			Text: string(p.BeforeText), Over: file.Text, By: r.Undone.By, Director: r.Undone.Director, Back: true,
+			Text:     string(p.BeforeText),
+			Over:     file.Text,
+			By:       r.Undone.By,
+			Director: r.Undone.Director,
+			Back:     true,
 		})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return f.save(progress{Format: progressFormat, Now: p.Before, Audited: p.Audited})
 }
 
@@ -167,10 +193,12 @@ func (f *follower) undo(ctx context.Context, r *record) error {
 func (f *follower) take(ctx context.Context, r *record, o *origin) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	file, err := f.editor.File()
 	if err != nil {
 		return err
 	}
+
 	return f.replace(ctx, r, file.Text, control.Root, o)
 }
 
@@ -178,15 +206,18 @@ func (f *follower) take(ctx context.Context, r *record, o *origin) error {
 func (f *follower) audit(r *record) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	p := f.progress
 	if p.Audited == r.logged() {
 		return
 	}
+
 	for i := range r.Log {
 		if e := &r.Log[i]; e.Number > p.Audited && e.Machine != f.machine {
 			f.editor.Record(control.Change{Caller: e.By, Operation: e.Operation, What: e.What + " on " + e.Director})
 		}
 	}
+
 	p.Audited = r.logged()
 	_ = f.save(p) // at worst, a restart records them again
 	f.progress.Audited = p.Audited

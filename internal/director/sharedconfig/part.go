@@ -38,17 +38,26 @@ func (p *Part) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		m := newMember(s)
-		w := &worker{member: m, file: &follower{editor: p.editor, machine: m.id, progress: known}, publisher: publisher{session: s}}
+		w := &worker{
+			member:    m,
+			file:      &follower{editor: p.editor, machine: m.id, progress: known},
+			publisher: publisher{session: s},
+		}
+
 		p.worker.Store(w)
 		defer p.worker.Store(nil)
+
 		ctx, stop := context.WithCancel(ctx)
 		var all sync.WaitGroup
 		defer all.Wait()
 		defer stop()
+
 		all.Go(func() { m.followRecord(ctx) })
 		all.Go(func() { m.followReports(ctx) })
 		w.run(ctx)
+
 		return nil
 	})
 }
@@ -64,12 +73,14 @@ func (p *Part) joined(ctx context.Context) (*worker, *view, error) {
 	for end := time.Now().Add(startTimeout); w == nil && p.source.Joined() && time.Now().Before(end); w = p.worker.Load() {
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	switch {
 	case w == nil && p.source.Joined():
 		return nil, nil, control.Conflict(`this director can't use its cluster: see "drover status"; "drover config apply --local" changes it alone`)
 	case w == nil:
 		return nil, nil, errAlone
 	}
+
 	v, _ := w.await(ctx, startTimeout, func(v *view) bool { return v.own.State != "" || v.broken != nil })
 	return w, v, v.broken
 }
@@ -88,6 +99,7 @@ func (p *Part) sharing(ctx context.Context) (*worker, *view, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	return w, v, nil
 }
 
@@ -97,6 +109,7 @@ func (p *Part) result(w *worker) (*configfile.ConfigState, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v, _ := w.look()
 	h.Directors = w.states(v)
 	return &h.ConfigState, nil
@@ -106,19 +119,27 @@ func (p *Part) result(w *worker) (*configfile.ConfigState, error) {
 func (p *Part) Routes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{
-			Pattern: "GET /v1/config/shared", Name: "getSharedConfig", Role: control.Reader,
+			Pattern: "GET /v1/config/shared",
+			Name:    "getSharedConfig",
+			Role:    control.Reader,
 			Summary: "Show whether the directors share their configuration, and the state of each",
 		}, func(context.Context, control.None) (*SharedConfig, error) { return p.status(), nil }),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/share", Name: "shareConfig", Role: control.Root,
+			Pattern: "POST /v1/config/share",
+			Name:    "shareConfig",
+			Role:    control.Root,
 			Summary: "Merge the directors' files into one, or share this director's edit by hand",
 		}, orConflict(p.share)),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/take", Name: "takeConfig", Role: control.Root,
+			Pattern: "POST /v1/config/take",
+			Name:    "takeConfig",
+			Role:    control.Root,
 			Summary: "Replace this director's file with the shared configuration",
 		}, orConflict(p.take)),
 		control.Typed(control.Op{
-			Pattern: "POST /v1/config/unshare", Name: "unshareConfig", Role: control.Root,
+			Pattern: "POST /v1/config/unshare",
+			Name:    "unshareConfig",
+			Role:    control.Root,
 			Summary: "Let each director keep its own file",
 		}, orConflict(p.unshare)),
 	}

@@ -60,6 +60,7 @@ func loadProgress(folder string) (progress, error) {
 	if err != nil {
 		return p, fmt.Errorf("can't read %s: %w; move it away", progressPath(folder), err)
 	}
+
 	return p, nil
 }
 
@@ -71,5 +72,6 @@ func (p *progress) save(folder string) error {
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Update(progressPath(folder), append(text, '\n'))
 }

@@ -18,7 +18,8 @@ import (
 const (
 	documentName = "config"
 	recordFormat = 1
-	// largestText is the size limit of a shared text, in bytes. A record holds two texts, compressed, and must fit into a document.
+	// largestText is the size limit of a shared text, in bytes. A record holds two texts,
+	// compressed, and must fit into a document.
 	largestText   = 1 << 20
 	largestPacked = 8 * largestText // unpacked
 	keptEntries   = 50
@@ -113,6 +114,7 @@ func parseRecord(data []byte) (*record, error) {
 	if len(data) == 0 {
 		return r, nil
 	}
+
 	err := unpack(data, r)
 	if r.Format > recordFormat {
 		err = errors.New("it is from a newer Drover: upgrade this director")
@@ -120,6 +122,7 @@ func parseRecord(data []byte) (*record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("can't read the shared configuration: %w", err)
 	}
+
 	return r, nil
 }
 

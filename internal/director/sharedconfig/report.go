@@ -70,9 +70,11 @@ func (e *envelope) open(key []byte) (r report) {
 	if err != nil {
 		return report{}
 	}
+
 	if data, err := aead.Open(nil, nil, e.Sealed, nil); err != nil || unpack(data, &r) != nil {
 		return report{}
 	}
+
 	return r
 }
 
@@ -87,6 +89,7 @@ func envelopes(s *cluster.Session, state store.State) map[string]envelope {
 			all[m.ID] = e
 		}
 	}
+
 	return all
 }
 
@@ -114,10 +117,12 @@ func (p *publisher) publish(ctx context.Context, r *report, key []byte, stored i
 		default:
 		}
 	}
+
 	shown := stored == p.serial || time.Since(p.at) < 2*time.Second // the watch takes a moment
 	if p.lease != nil && shown && slices.Equal(key, p.key) && reflect.DeepEqual(*r, p.sent) {
 		return nil
 	}
+
 	e := envelope{Serial: max(p.serial+1, time.Now().UnixNano())}
 	if aead, err := sealer(key); err == nil { // there is no key before the first proposal
 		data, err := pack(r)
@@ -126,6 +131,7 @@ func (p *publisher) publish(ctx context.Context, r *report, key []byte, stored i
 		}
 		e.Sealed = aead.Seal(nil, nil, data, nil)
 	}
+
 	data, err := json.Marshal(e)
 	if err == nil && p.lease == nil {
 		p.lease, err = p.session.Store().Grant(ctx, awayAfter)
@@ -133,8 +139,12 @@ func (p *publisher) publish(ctx context.Context, r *report, key []byte, stored i
 	if err != nil {
 		return err
 	}
+
 	name := reportPrefix + p.session.Self().ID
-	_, err = p.session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{name: p.session.Sign(name, data)}, Lease: p.lease.ID()})
+	_, err = p.session.Store().Commit(ctx, store.Txn{
+		Put:   map[string][]byte{name: p.session.Sign(name, data)},
+		Lease: p.lease.ID(),
+	})
 	switch {
 	case err == nil:
 		p.serial = e.Serial
@@ -145,6 +155,7 @@ func (p *publisher) publish(ctx context.Context, r *report, key []byte, stored i
 		p.lease.Detach()
 		p.lease = nil
 	}
+
 	return err
 }
 

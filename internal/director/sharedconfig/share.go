@@ -36,14 +36,17 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 	if err != nil {
 		return nil, err
 	}
+
 	file, err := p.editor.File()
 	if err != nil {
 		return nil, err
 	}
+
 	by := control.CallerOf(ctx)
 	result := &ShareResult{}
 	what := "shared an edit of the configuration"
 	next := w.successor(v, by, file.Text)
+
 	result.Edit = v.Current.has(w.id) && !w.file.untouched(&v.Current, file.Text)
 	if result.Edit {
 		next.Replaces = map[string]string{w.id: digest(file.Text)}
@@ -53,7 +56,9 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 		}
 		what = "shared the configuration of " + strings.Join(result.Merged, ", ")
 	}
+
 	result.Text = p.editor.Mask(string(next.Text))
+
 	switch {
 	case len(next.Replaces) == 0:
 		what = "found nothing new to share"
@@ -66,6 +71,7 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 	default:
 		err = w.change(ctx, v, next, "shareConfig", what)
 	}
+
 	control.Did(ctx, "%s", what)
 	result.Directors = p.status().Directors
 	return result, explain(err)
@@ -83,24 +89,29 @@ func (f *follower) untouched(current *revision, text string) bool {
 func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []string, err error) {
 	collect := w.successor(v, next.By, "")
 	collect.Collect = true
+
 	answers, err := w.ask(ctx, v, collect)
 	if err != nil {
 		return nil, err
 	}
+
 	w.drop(ctx, collect)
 	text := string(v.Current.Text)
 	all := directors(w.session)
 	next.Directors = map[string]string{}
 	next.Replaces = map[string]string{}
 	maps.Copy(next.Directors, v.Current.Directors)
+
 	if i := slices.IndexFunc(all, w.isSelf); i > 0 { // this director's layout wins
 		all[0], all[i] = all[i], all[0]
 	}
+
 	for _, m := range all {
 		a, present := answers[m.ID]
 		if !present || next.has(m.ID) {
 			continue
 		}
+
 		ids := slices.Sorted(maps.Values(next.Directors))
 		base := input.Text(text)
 		own := input.Text(string(a.Text))
@@ -114,10 +125,12 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 		default:
 			text = syntax.Merge(base, slices.Compact(ids), own, a.ID)
 		}
+
 		next.Directors[m.ID] = a.ID
 		next.Replaces[m.ID] = digest(string(a.Text))
 		names = append(names, m.Name)
 	}
+
 	next.Text = []byte(text)
 	return names, nil
 }

@@ -19,6 +19,7 @@ import (
 
 func TestSharingIsOptIn(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		a := addDirector(t, c, "lb1")
@@ -60,6 +61,7 @@ func TestADirectorThatJoinsLaterKeepsItsFileUntilItIsMerged(t *testing.T) {
 		if want := "@^lb3 lb_algo wlc\n"; !strings.Contains(a.text(), want) || a.text() != c.text() {
 			t.Errorf("no %q in\n%s", want, a.text())
 		}
+
 		a.shows("in_force in_force in_force")
 	})
 }
@@ -84,6 +86,7 @@ func TestAReinstalledDirectorTakesItsPlace(t *testing.T) {
 
 func TestAMergeThatChangesASettingIsRefused(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		a := addDirector(t, c, "lb1")
@@ -154,9 +157,11 @@ func TestAVoterReadsNoSecretAndCannotAnswerForADirector(t *testing.T) {
 
 func TestStoredFormatsOpen(t *testing.T) {
 	t.Parallel()
+
 	p, err := loadProgress("testdata")
 	must.NoError(t, err)
 	equal(t, progress{Format: 1, Now: mark{"B", 3, digest("new\n")}, Before: mark{"A", 1, digest("old\n")}, BeforeText: []byte("old\n"), Stage: trial, Audited: 3}, p)
+
 	data, err := os.ReadFile("testdata/record-1.json.gz")
 	must.NoError(t, err)
 	r, err := parseRecord(data)
@@ -167,9 +172,11 @@ func TestStoredFormatsOpen(t *testing.T) {
 
 func TestFilesAreMergedAsEditorsLeaveThem(t *testing.T) {
 	t.Parallel()
+
 	windows := "\ufeff" + strings.ReplaceAll(textOf("lb2"), "\n", "\r\n")
 	wide, err := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune(windows)))
 	must.NoError(t, err)
+
 	for _, row := range []struct{ text, refusal string }{
 		{windows, ""},
 		{string(wide), ""},
@@ -183,6 +190,7 @@ func TestFilesAreMergedAsEditorsLeaveThem(t *testing.T) {
 			b.write("k.conf", row.text)
 			b.start()
 			a.shows("own own")
+
 			_, err := a.share(a.asRoot(), ShareRequest{})
 			if row.refusal != "" {
 				refusedWith(t, row.refusal, err)

@@ -83,6 +83,7 @@ func pass(d time.Duration) {
 func withPair(t *testing.T, test func(t *testing.T, a, b *director)) {
 	t.Helper()
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		a := addDirector(t, c, "lb1")
@@ -107,6 +108,7 @@ func (d *director) start() {
 		defer d.mu.Unlock()
 		d.audit = append(d.audit, c.Name+" "+c.What)
 	}
+
 	e.Reload = func(context.Context, control.Caller) error {
 		if hook := d.onReload.Swap(nil); hook != nil {
 			if err := (*hook)(); err != nil {
@@ -115,8 +117,10 @@ func (d *director) start() {
 		}
 		return second(e.Loader.Load())
 	}
+
 	e.Recover()
 	must.NoError(d.t, errors.Join(second(e.Loader.Begin()), second(e.Loader.Load())))
+
 	s := d.cluster.Reopen(d.session)
 	p := New(e, cluster.Source{Folder: s.Folder(), Await: func(ctx context.Context, _ string) (*cluster.Session, error) {
 		if s.Err() != nil {
@@ -124,14 +128,20 @@ func (d *director) start() {
 		}
 		return s, ctx.Err()
 	}})
+
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var all sync.WaitGroup
 	all.Go(func() { e.Run(ctx) })
 	all.Go(func() { equal(d.t, nil, p.Run(ctx)) })
 	d.Part = p
 	d.session = s
-	d.stop = func() { cancel(); all.Wait() }
+
+	d.stop = func() {
+		cancel()
+		all.Wait()
+	}
 	d.t.Cleanup(d.stop)
+
 	pass(time.Second)
 }
 
@@ -178,15 +188,18 @@ func (d *director) runs(scheduler string) {
 // shows checks the states of all directors, and the codes of the problems.
 func (d *director) shows(want string) {
 	d.t.Helper()
+
 	pass(2 * time.Second)
 	var got []string
 	s := d.status()
 	for _, one := range s.Directors {
 		got = append(got, one.State)
 	}
+
 	for _, p := range s.problems() {
 		got = append(got, fmt.Sprint(strings.TrimPrefix(string(p.Code), "shared_config_"), ":", p.Machine))
 	}
+
 	equal(d.t, want, strings.Join(got, " "))
 }
 

@@ -32,17 +32,26 @@ func (p *Part) status() *SharedConfig {
 	if w == nil {
 		return &SharedConfig{}
 	}
+
 	v, _ := w.look()
 	s := &SharedConfig{
-		Director: w.session.Self().Name, Shared: v.Current.has(w.id), NoQuorum: v.offline, Directors: w.states(v),
-		Changed: v.Current.At, By: v.Current.By.Name, On: v.Current.Director, Unconfirmed: v.unconfirmed(),
+		Director:    w.session.Self().Name,
+		Shared:      v.Current.has(w.id),
+		NoQuorum:    v.offline,
+		Directors:   w.states(v),
+		Changed:     v.Current.At,
+		By:          v.Current.By.Name,
+		On:          v.Current.Director,
+		Unconfirmed: v.unconfirmed(),
 	}
+
 	if v.offline {
 		s.AsOf = v.asOf
 	}
 	if v.broken != nil {
 		s.Error = v.broken.Error()
 	}
+
 	return s
 }
 
@@ -60,8 +69,10 @@ func (w *worker) states(v *view) (all []configfile.DirectorState) {
 			s.State = behind
 			s.Reason = ""
 		}
+
 		all = append(all, s)
 	}
+
 	slices.SortFunc(all, func(a, b configfile.DirectorState) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
@@ -85,6 +96,7 @@ func (s *SharedConfig) problems() (all []status.Problem) {
 	if s.NoQuorum && s.Shared {
 		add(problem.SharedConfigFrozen, s.AsOf, s.Director, "")
 	}
+
 	for _, d := range s.Directors {
 		switch {
 		case d.State == edited:
@@ -97,5 +109,6 @@ func (s *SharedConfig) problems() (all []status.Problem) {
 			add(problem.SharedConfigAway, time.Time{}, d.Name, "")
 		}
 	}
+
 	return all
 }

@@ -26,12 +26,15 @@ func (p *Part) take(ctx context.Context, _ ShareReason) (*SharedConfig, error) {
 		}
 		v, _ = w.look()
 	}
+
 	if err := w.file.take(ctx, v.record, w.origin(control.CallerOf(ctx))); err != nil {
 		return nil, err
 	}
+
 	control.Did(ctx, "replaced the file with the shared configuration")
 	w.update(func(*view) {})
 	w.await(ctx, stepTimeout, func(v *view) bool { return v.own.State == inForce })
+
 	return p.status(), nil
 }
 
@@ -41,6 +44,7 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 	if err != nil {
 		return nil, err
 	}
+
 	const what = "stopped sharing the configuration"
 	err = w.amend(ctx, func(r *record) error {
 		switch {
@@ -49,14 +53,17 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 		case r.Previous != nil:
 			return control.Conflict("a change from %s is not final yet: try again when it is", r.Current.Director)
 		}
+
 		r.Current = revision{}
 		r.Proposal = nil
 		r.log(w.id, w.origin(control.CallerOf(ctx)), "unshareConfig", what)
+
 		return nil
 	})
 	if err != nil {
 		return nil, explain(err)
 	}
+
 	control.Did(ctx, what)
 	w.settle(ctx)
 	return p.status(), nil
@@ -66,10 +73,12 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 func (w *worker) succeed(ctx context.Context) error {
 	id := syntax.HostID(w.file.editor.Loader.ID)
 	roster := w.session.Roster()
+
 	return w.amend(ctx, func(r *record) error {
 		if r.Previous != nil || r.Proposal != nil {
 			return errOvertaken
 		}
+
 		for machine, known := range r.Current.Directors {
 			if _, stays := roster.Find(machine); known == id && !stays {
 				delete(r.Current.Directors, machine)
@@ -78,6 +87,7 @@ func (w *worker) succeed(ctx context.Context) error {
 				return nil
 			}
 		}
+
 		return control.Conflict(`the shared configuration has no lines for this director: "drover config share" adds them`)
 	})
 }

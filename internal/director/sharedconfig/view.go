@@ -41,7 +41,13 @@ type member struct {
 }
 
 func newMember(s *cluster.Session) *member {
-	return &member{session: s, id: s.Self().ID, view: view{record: &record{}}, newest: map[string]envelope{}, changed: make(chan struct{})}
+	return &member{
+		session: s,
+		id:      s.Self().ID,
+		view:    view{record: &record{}},
+		newest:  map[string]envelope{},
+		changed: make(chan struct{}),
+	}
 }
 
 // look returns the current view, and a channel that is closed when there is a newer one.
@@ -54,6 +60,7 @@ func (m *member) look() (*view, <-chan struct{}) {
 func (m *member) update(change func(*view)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	change(&m.view)
 	m.view.reports = map[string]report{}
 	for id, e := range m.envelopes {
@@ -63,6 +70,7 @@ func (m *member) update(change func(*view)) {
 		m.newest[id] = e
 		m.view.reports[id] = e.open(m.view.Key)
 	}
+
 	m.view.reports[m.id] = m.view.own
 	m.view.stored = m.envelopes[m.id].Serial
 	close(m.changed)
@@ -74,22 +82,26 @@ func (m *member) see(d *cluster.Document) {
 	if errors.Is(d.Err, cluster.ErrNotReader) { // a director that has just joined gets its copy in a moment
 		return
 	}
+
 	r, err := parseRecord(d.Data)
 	version := [2]int64{d.Era, d.Serial}
 	m.update(func(v *view) {
 		if slices.Compare(version[:], m.version[:]) < 0 {
 			return
 		}
+
 		v.broken = err
 		if err != nil {
 			return
 		}
+
 		if !bytes.Equal(r.Key, v.Key) {
 			clear(m.newest)
 		}
 		if v.asOf.IsZero() {
 			v.asOf = d.At
 		}
+
 		v.record = r
 		v.loaded = true
 		m.version = version
@@ -111,11 +123,16 @@ func (m *member) followReports(ctx context.Context) {
 			if v.offline {
 				found = nil
 			}
+
 			if !state.At.IsZero() {
 				v.asOf = state.At
 			}
+
 			m.envelopes = found
-			maps.DeleteFunc(m.newest, func(id string, _ envelope) bool { _, present := found[id]; return !present })
+			maps.DeleteFunc(m.newest, func(id string, _ envelope) bool {
+				_, present := found[id]
+				return !present
+			})
 		})
 	}
 }
@@ -124,11 +141,13 @@ func (m *member) followReports(ctx context.Context) {
 func (m *member) await(ctx context.Context, timeout time.Duration, done func(*view) bool) (*view, bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	for {
 		v, changed := m.look()
 		if done(v) {
 			return v, true
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -147,7 +166,9 @@ func (m *member) amend(ctx context.Context, change func(*record) error) error {
 		if err != nil && !errors.Is(err, cluster.ErrStale) && !errors.Is(err, cluster.ErrForged) { // a write repairs those
 			return err
 		}
+
 		m.see(&d)
+
 		r, err := parseRecord(d.Data)
 		if err == nil {
 			err = change(r)
@@ -155,6 +176,7 @@ func (m *member) amend(ctx context.Context, change func(*record) error) error {
 		if err != nil {
 			return err
 		}
+
 		data, err := pack(r)
 		if err != nil {
 			return err
@@ -162,6 +184,7 @@ func (m *member) amend(ctx context.Context, change func(*record) error) error {
 		if len(data) > cluster.MaxDocumentSize {
 			return errTooLarge
 		}
+
 		d, err = m.session.Write(ctx, documentName, data, d, cluster.Director)
 		if err == nil {
 			m.see(&d)
@@ -171,6 +194,7 @@ func (m *member) amend(ctx context.Context, change func(*record) error) error {
 			return fmt.Errorf("%w: %w", errInDoubt, err)
 		}
 	}
+
 	return errOvertaken
 }
 

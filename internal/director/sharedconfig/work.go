@@ -33,11 +33,13 @@ type worker struct {
 
 func (w *worker) run(ctx context.Context) {
 	defer w.publisher.withdraw(ctx)
+
 	for tick := time.Tick(time.Second); ; {
 		v, changed := w.look()
 		if v.loaded && w.round(ctx, v) {
 			changed = nil // try again in a second
 		}
+
 		select {
 		case <-changed:
 		case <-tick:
@@ -54,24 +56,30 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 	if r.State, err = w.file.follow(ctx, v.record); err != nil {
 		r.Reason, _, _ = strings.Cut(err.Error(), "\n")
 	}
+
 	w.file.audit(v.record)
+
 	if v.Proposal != nil {
 		r.Answer = v.own.Answer
 		if r.Answer.Proposal != v.Proposal.ID {
 			r.Answer = w.answer(v.record, &r)
 		}
 	}
+
 	if !reflect.DeepEqual(r, v.own) {
 		w.update(func(v *view) { v.own = r })
 		return false // the next round comes at once
 	}
+
 	if step := fmt.Sprint(v.Current.ID, v.Applying, string(v.Key), v.offline); step != w.step {
 		w.step = step
 		w.since = time.Now()
 	}
+
 	if v.offline || !v.heard {
 		return false
 	}
+
 	return errors.Join(w.publisher.publish(ctx, &r, v.Key, v.stored), w.advance(ctx, v)) != nil
 }
 
@@ -85,16 +93,19 @@ func (w *worker) answer(r *record, state *report) answer {
 			a.Status = e.Status
 		}
 	}
+
 	return a
 }
 
 func (w *worker) check(r *record, state *report, a *answer) error {
 	v := r.Proposal
 	editor := w.file.editor
+
 	joins := !r.Current.has(w.id)
 	if v.Collect != joins && (v.Collect || !v.has(w.id)) {
 		return nil // it is not about this director
 	}
+
 	file, err := editor.File()
 	replaces := v.Replaces[w.id]
 	switch {
@@ -124,12 +135,14 @@ func (w *worker) check(r *record, state *report, a *answer) error {
 			return err
 		}
 	}
+
 	return editor.Vet(file.Text, string(v.Text), min(v.By.Role, w.file.role(v, file.Text)))
 }
 
 var (
 	errEdited   = control.Conflict(`its file was edited by hand: run "drover config share" there to keep the edit, or "drover config take" to drop it`)
-	errTooLarge = control.Invalid("text", "the text is too large to share: expected at most %d MiB; move a part into an included file", largestText>>20)
+	errTooLarge = control.Invalid("text", "the text is too large to share: expected at most %d MiB; move a part into an included file",
+		largestText>>20)
 )
 
 // advance moves the record on if its step is complete, has failed or has timed out. Every director does so, because
@@ -155,23 +168,31 @@ func (w *worker) advance(ctx context.Context, v *view) error {
 			}
 		}
 	}
+
 	if step == nil {
 		return nil
 	}
+
 	err := w.amend(ctx, func(r *record) error {
-		if r.Current.ID != v.Current.ID || r.Applying != v.Applying || (r.Previous == nil) != (v.Previous == nil) || !reflect.DeepEqual(r.Key, v.Key) {
+		if r.Current.ID != v.Current.ID ||
+			r.Applying != v.Applying ||
+			(r.Previous == nil) != (v.Previous == nil) ||
+			!reflect.DeepEqual(r.Key, v.Key) {
 			return errOvertaken
 		}
+
 		step(r)
 		return nil
 	})
 	if errors.Is(err, errOvertaken) {
 		return nil
 	}
+
 	return err
 }
 
-// trouble returns why the current revision must be rolled back, and the name of a director that has yet to report on it.
+// trouble returns why the current revision must be rolled back, and the name of a director that has
+// yet to report on it.
 func (w *worker) trouble(v *view) (why, pending string) {
 	for _, m := range directors(w.session) {
 		switch r, present := v.reports[m.ID]; {
@@ -184,6 +205,7 @@ func (w *worker) trouble(v *view) (why, pending string) {
 			return m.Name + ": its file was edited by hand", ""
 		}
 	}
+
 	return "", pending
 }
 

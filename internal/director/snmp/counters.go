@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
-// A counterCache holds the data path's counters. While they can't be read, rows lack them, because 0 would look like a reset.
+// A counterCache holds the data path's counters. While they can't be read, rows lack them, because
+// 0 would look like a reset.
 type counterCache struct {
 	read func() ([]lvs.ServiceState, error)
 	age  time.Duration
@@ -38,6 +39,7 @@ func (c *counterCache) refresh() bool {
 	if time.Since(c.readAt) < c.age {
 		return c.services != nil
 	}
+
 	all, err := c.read()
 	c.readAt = time.Now()
 	c.services = nil
@@ -45,6 +47,7 @@ func (c *counterCache) refresh() bool {
 	if err != nil {
 		return false
 	}
+
 	c.services = map[lvs.ServiceKey]*lvs.Stats{}
 	c.servers = map[serverKey]*lvs.Destination{}
 	for i := range all {
@@ -54,10 +57,12 @@ func (c *counterCache) refresh() bool {
 			c.servers[keyOf(s.ServiceKey, &s.Destinations[j])] = &s.Destinations[j]
 		}
 	}
+
 	return true
 }
 
-// traffic is lvs.Stats in the MIB's order: connections, packets in and out, bytes in and out, and then the rates of these five.
+// traffic is lvs.Stats in the MIB's order: connections, packets in and out, bytes in and out, and
+// then the rates of these five.
 type traffic [10]uint64
 
 func (t *traffic) add(s *lvs.Stats) {
@@ -91,12 +96,14 @@ func (c *counterCache) fillVirtual(row agentx.Row, v *config.VirtualServer) agen
 	if !c.refresh() {
 		return row
 	}
+
 	var sum traffic
 	for _, key := range v.Services {
 		if s := c.services[key]; s != nil {
 			sum.add(s)
 		}
 	}
+
 	sum.fill(row[27:], row[28:], row[38:], row[74:])
 	return row
 }
@@ -106,6 +113,7 @@ func (c *counterCache) fillReal(row agentx.Row, v *config.VirtualServer, r *conf
 	if !c.refresh() {
 		return row
 	}
+
 	var sum traffic
 	var open, inactive, persistent uint32
 	for _, key := range v.Services {
@@ -113,6 +121,7 @@ func (c *counterCache) fillReal(row agentx.Row, v *config.VirtualServer, r *conf
 		if to.Addr.Port() == 0 && key.Mark == 0 { // in a group, it has each service's port
 			to.Addr = netip.AddrPortFrom(to.Addr.Addr(), key.Addr.Port())
 		}
+
 		if d := cmp.Or(c.servers[keyOf(key, &r.Destination)], c.servers[keyOf(key, &to)]); d != nil {
 			sum.add(&d.Stats)
 			open = open + d.ActiveConns
@@ -120,9 +129,11 @@ func (c *counterCache) fillReal(row agentx.Row, v *config.VirtualServer, r *conf
 			persistent = persistent + d.PersistConns
 		}
 	}
+
 	row[15] = agentx.Gauge(open)
 	row[16] = agentx.Gauge(inactive)
 	row[17] = agentx.Gauge(persistent)
 	sum.fill(row[14:], row[18:], row[27:], row[58:])
+
 	return row
 }

@@ -13,16 +13,19 @@ import (
 func globalTables(c *config.Config, version string) []*agentx.Table {
 	g := &c.Global
 	server, _ := netip.ParseAddrPort(g.SMTPHost) // a name has no address
+
 	var timeout time.Duration
 	if g.SMTPHost != "" {
 		timeout = g.SMTPTimeout
 	}
+
 	alert := func(on *bool) agentx.Value {
 		if on == nil {
 			return agentx.Integer(3) // unset
 		}
 		return agentx.Truth(*on)
 	}
+
 	flush := map[config.FlushOnStop]int{config.FlushServers: 1, config.FlushNothing: 2, config.FlushServices: 3}
 	return []*agentx.Table{
 		agentx.Scalars(globalOID, agentx.Row{
@@ -49,7 +52,9 @@ func globalTables(c *config.Config, version string) []*agentx.Table {
 			9:  alert(g.SMTPAlertVRRP),
 			10: alert(g.SMTPAlertChecker),
 		}),
-		addEach(entry(globalOID, 3, 5), nil, g.NotificationEmail, func(to *string) agentx.Row { return agentx.Row{2: agentx.String(*to)} }),
+		addEach(entry(globalOID, 3, 5), nil, g.NotificationEmail, func(to *string) agentx.Row {
+			return agentx.Row{2: agentx.String(*to)}
+		}),
 	}
 }
 
@@ -59,10 +64,18 @@ func lvsSettings(g *config.Global) []*agentx.Table {
 	if s := g.Sync; s != nil {
 		d := &s.Daemon
 		daemon = agentx.Row{
-			1: agentx.Truth(true), 2: agentx.String(d.Interface), 3: optional(s.Instance), 4: agentx.Integer(d.SyncID), 5: agentx.Integer(d.MaxLen),
-			6: agentx.Integer(d.Port), 7: agentx.Integer(d.TTL), 8: addressType(d.Group).If(d.Group.IsValid()), 9: agentx.Address(d.Group),
+			1: agentx.Truth(true),
+			2: agentx.String(d.Interface),
+			3: optional(s.Instance),
+			4: agentx.Integer(d.SyncID),
+			5: agentx.Integer(d.MaxLen),
+			6: agentx.Integer(d.Port),
+			7: agentx.Integer(d.TTL),
+			8: addressType(d.Group).If(d.Group.IsValid()),
+			9: agentx.Address(d.Group),
 		}
 	}
+
 	t := &g.Timeouts
 	return []*agentx.Table{
 		agentx.Scalars(checkOID.Child(6), daemon),

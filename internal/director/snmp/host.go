@@ -27,17 +27,21 @@ func ReadHost() (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {
 		return nil, err
 	}
+
 	h := &Host{Links: map[string]Link{}, Addresses: map[netip.Addr]bool{}}
 	for _, l := range links {
 		h.Links[l.Attrs().Name] = Link{l.Attrs().Index, l.Attrs().HardwareAddr}
 	}
+
 	for i := range addresses {
 		a, _ := netip.AddrFromSlice(addresses[i].IP)
 		h.Addresses[a.Unmap()] = true
 	}
+
 	return h, nil
 }

@@ -31,9 +31,14 @@ const (
 func (p *Part) mib(ctx context.Context, s *config.SNMP) (mib agentx.MIB) {
 	add := func(wanted bool, oid agentx.OID, name string, tables func(*config.Config) []*agentx.Table) {
 		if wanted {
-			mib = append(mib, agentx.Subtree{OID: oid, Description: "The MIB module for " + name, Tables: p.cached(tables)})
+			mib = append(mib, agentx.Subtree{
+				OID:         oid,
+				Description: "The MIB module for " + name,
+				Tables:      p.cached(tables),
+			})
 		}
 	}
+
 	ofVRRP := func(tables func(*routers) []*agentx.Table) func(*config.Config) []*agentx.Table {
 		return func(c *config.Config) []*agentx.Table {
 			if len(c.VRRP.Instances)+len(c.VRRP.StaticAddresses) == 0 { // keepalived would have no VRRP process
@@ -42,11 +47,15 @@ func (p *Part) mib(ctx context.Context, s *config.SNMP) (mib agentx.MIB) {
 			return tables(p.readRouters(c))
 		}
 	}
+
 	counters := &counterCache{read: p.sources.Services, age: cmp.Or(s.Refresh, countersAge)}
-	add(s.VRRP || s.Checker, globalOID, "Keepalived", func(c *config.Config) []*agentx.Table { return globalTables(c, p.sources.Version) })
+	add(s.VRRP || s.Checker, globalOID, "Keepalived", func(c *config.Config) []*agentx.Table {
+		return globalTables(c, p.sources.Version)
+	})
 	add(s.VRRP, vrrpOID, "KEEPALIVED-VRRP", ofVRRP((*routers).tables))
 	add(s.RFCv2, rfc2787OID, "VRRP", ofVRRP((*routers).rfc2787))
 	add(s.RFCv3, rfc6527OID, "VRRPV3", ofVRRP((*routers).rfc6527))
+
 	add(s.Checker, checkOID, "Healthchecker", func(*config.Config) []*agentx.Table {
 		c, running, err := p.sources.Pools(ctx)
 		if err != nil || len(c.VirtualServers) == 0 { // an error means that the director is stopping
@@ -54,6 +63,7 @@ func (p *Part) mib(ctx context.Context, s *config.SNMP) (mib agentx.MIB) {
 		}
 		return checkTables(c, running, counters)
 	})
+
 	return mib
 }
 
@@ -65,15 +75,18 @@ func (p *Part) cached(build func(*config.Config) []*agentx.Table) func() []*agen
 		took   time.Duration
 		seen   int
 	)
+
 	return func() []*agentx.Table {
 		c, _, changes := p.current()
-		if time.Since(built) >= min(restFactor*took, countersAge) && (changes != seen || time.Since(built) >= tablesAge) {
+		if time.Since(built) >= min(restFactor*took, countersAge) &&
+			(changes != seen || time.Since(built) >= tablesAge) {
 			began := time.Now()
 			tables = build(c)
 			built = time.Now()
 			took = time.Since(began)
 			seen = changes
 		}
+
 		return tables
 	}
 }

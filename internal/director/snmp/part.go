@@ -1,4 +1,5 @@
-// Package snmp is the part of a director that serves keepalived's MIBs through snmpd, and sends its traps. It is read-only.
+// Package snmp is the part of a director that serves keepalived's MIBs through snmpd, and sends its
+// traps. It is read-only.
 //
 // Its OIDs, types and values are those of keepalived, also where that departs from an RFC. test/snmp compares the two.
 package snmp
@@ -39,7 +40,8 @@ type Sources struct {
 	Host     func() (*Host, error)
 }
 
-// Status is the part's entry in the snapshot. A missing snmpd is no problem of the verdict, because clients don't notice it.
+// Status is the part's entry in the snapshot. A missing snmpd is no problem of the verdict, because
+// clients don't notice it.
 type Status struct {
 	Socket    string `json:"socket"`
 	Connected bool   `json:"connected"`
@@ -67,8 +69,13 @@ type Part struct {
 // New returns the part. It does nothing unless the flags or the configuration ask for SNMP.
 func New(host daemon.DirectorHost, flags Flags, sources Sources) *Part {
 	return &Part{
-		host: host, flags: flags, sources: sources, started: time.Now(), dial: (&net.Dialer{Timeout: pingInterval}).DialContext,
-		wake: make(chan struct{}, 1), invalid: map[invalidKey]time.Time{},
+		host:    host,
+		flags:   flags,
+		sources: sources,
+		started: time.Now(),
+		dial:    (&net.Dialer{Timeout: pingInterval}).DialContext,
+		wake:    make(chan struct{}, 1),
+		invalid: map[invalidKey]time.Time{},
 	}
 }
 
@@ -76,21 +83,26 @@ func New(host daemon.DirectorHost, flags Flags, sources Sources) *Part {
 func (p *Part) Set(c *config.Config) {
 	s := c.Global.SNMP
 	s.Socket = cmp.Or(p.flags.Socket, s.Socket, agentx.DefaultSocket)
+
 	if p.flags.All {
 		s.VRRP = true
 		s.Checker = true
 		s.RFCv2 = true
 		s.RFCv3 = true
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.config = c
 	p.settings = s
 	p.changes++
 	clear(p.invalid)
+
 	if !p.sendsTraps() {
 		p.queue = nil
 	}
+
 	p.signal()
 }
 
@@ -111,9 +123,11 @@ func (p *Part) current() (c *config.Config, s config.SNMP, changes int) {
 func (p *Part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if !p.settings.On() {
 		return nil
 	}
+
 	return p.status
 }
 
@@ -123,14 +137,17 @@ func (p *Part) report(socket string, connected bool, err error) {
 	if err != nil {
 		s.Error = err.Error()
 	}
+
 	p.mu.Lock()
 	was := p.status
 	p.status = s
 	p.mu.Unlock()
+
 	switch {
 	case s == was:
 	case !connected:
-		p.host.Log.Warn(`SNMP: can't reach snmpd: check that it runs, with "master agentx" in snmpd.conf`, "socket", socket, "error", err)
+		p.host.Log.Warn(`SNMP: can't reach snmpd: check that it runs, with "master agentx" in snmpd.conf`,
+			"socket", socket, "error", err)
 	case err != nil:
 		p.host.Log.Warn("SNMP: snmpd refuses a MIB", "socket", socket, "error", err)
 	default:
@@ -149,16 +166,19 @@ func (p *Part) Run(ctx context.Context) error {
 			if err == nil || ctx.Err() != nil {
 				continue
 			}
+
 			p.report(s.Socket, false, err)
 			wake = nil
 			retry = sleep.Tick(retryInterval)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-wake:
 		case <-retry:
 		}
 	}
+
 	return nil
 }
 
@@ -168,10 +188,12 @@ func (p *Part) serve(ctx context.Context, s *config.SNMP) error {
 	if err != nil {
 		return err
 	}
+
 	conn, err := p.dial(ctx, network, address)
 	if err != nil {
 		return err
 	}
+
 	mib := p.mib(ctx, s)
 	session, err := agentx.Open(ctx, conn, "Drover", mib)
 	if err != nil {
@@ -179,16 +201,19 @@ func (p *Part) serve(ctx context.Context, s *config.SNMP) error {
 	}
 	defer session.Close()
 	defer p.sendLastTraps(ctx, session)
+
 	for missing := mib; ctx.Err() == nil; {
 		missing, err = register(ctx, session, missing)
 		if err != nil && !agentx.Refused(err) {
 			return err
 		}
+
 		p.report(s.Socket, true, err)
 		if changed, err := p.untilPing(ctx, session, s); changed || err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -198,9 +223,11 @@ func (p *Part) untilPing(ctx context.Context, session *agentx.Session, s *config
 		if _, now, _ := p.current(); now != *s {
 			return true, nil
 		}
+
 		if err := p.sendTraps(ctx, session); err != nil {
 			return false, err
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-p.wake:
@@ -210,14 +237,17 @@ func (p *Part) untilPing(ctx context.Context, session *agentx.Session, s *config
 			return false, nil
 		}
 	}
+
 	return false, nil
 }
 
-// register checks the session and registers subtrees. It returns those that snmpd has refused, and an error for one of them.
+// register checks the session and registers subtrees. It returns those that snmpd has refused, and
+// an error for one of them.
 func register(ctx context.Context, session *agentx.Session, subtrees agentx.MIB) (missing agentx.MIB, refusal error) {
 	if err := session.Ping(ctx); err != nil {
 		return subtrees, err
 	}
+
 	for _, t := range subtrees {
 		if err := session.Register(ctx, &t); agentx.Refused(err) {
 			missing = append(missing, t)
@@ -226,6 +256,7 @@ func register(ctx context.Context, session *agentx.Session, subtrees agentx.MIB)
 			return subtrees, err
 		}
 	}
+
 	return missing, refusal
 }
 
@@ -234,9 +265,11 @@ func (p *Part) sendLastTraps(ctx context.Context, session *agentx.Session) {
 	if ctx.Err() == nil {
 		return
 	}
+
 	<-p.host.Stopped
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
+
 	if err := p.sendTraps(ctx, session); err != nil {
 		p.host.Log.Warn("SNMP: snmpd has not taken the last traps", "error", err)
 	}

@@ -54,10 +54,12 @@ func (s *stage) accept(_ context.Context, _, address string) (conn net.Conn, err
 			err = errors.New("refused")
 			return
 		}
+
 		conn, s.conn = net.Pipe()
 		s.notes = append(s.notes, address)
 		go s.answer(s.conn)
 	})
+
 	return conn, err
 }
 
@@ -67,21 +69,25 @@ func (s *stage) answer(conn net.Conn) {
 		if _, err := io.ReadFull(conn, message[:20]); err != nil {
 			return
 		}
+
 		must.Get(io.CopyN(io.Discard, conn, int64(binary.BigEndian.Uint32(message[16:]))))
 		note := map[byte]string{2: "close", 3: "register", 12: "trap"}[message[1]]
 		s.with(func() {
 			if note != "" {
 				s.notes = append(s.notes, note)
 			}
+
 			if note == "register" && s.refusals > 0 {
 				s.refusals--
 				binary.BigEndian.PutUint16(message[24:], 263)
 			}
+
 			if note == "trap" && s.drops {
 				s.drops = false
 				conn.Close()
 			}
 		})
+
 		message[1] = 18
 		binary.BigEndian.PutUint32(message[16:], 8)
 		_, _ = conn.Write(message) // the session may be over
@@ -91,8 +97,10 @@ func (s *stage) answer(conn net.Conn) {
 // expect lets time pass, and checks what snmpd and the log have got since the last call.
 func (s *stage) expect(after time.Duration, want string) {
 	s.Helper()
+
 	time.Sleep(after)
 	synctest.Wait()
+
 	s.with(func() {
 		if got := strings.Join(s.notes, " "); got != want {
 			s.Errorf("got %q, want %q", got, want)
@@ -151,7 +159,10 @@ func TestPartFollowsSNMPD(t *testing.T) {
 		s.groupChanges()
 		s.expect(2*time.Second, "trap WARN /a register register INFO trap")
 
-		s.with(func() { s.down = true; s.conn.Close() })
+		s.with(func() {
+			s.down = true
+			s.conn.Close()
+		})
 		s.groupChanges()
 		s.expect(maxWait+time.Second, "WARN WARN")
 		s.with(func() { s.down = false })
@@ -197,12 +208,15 @@ func TestQueueIsBounded(t *testing.T) {
 			s.Invalid("front", vrrp.FaultAuth, netip.Addr{})
 			time.Sleep(invalidInterval / 10)
 		}
+
 		if len(s.queue) != 3 {
 			t.Errorf("%d traps for faulty adverts, want 3", len(s.queue))
 		}
+
 		for range maxQueue - 1 {
 			s.groupChanges()
 		}
+
 		if len(s.queue) != maxQueue || s.queue[0].fault == "" || s.queue[1].fault != "" {
 			t.Errorf("%d in the queue, beginning with %v", len(s.queue), s.queue[:2])
 		}
@@ -222,17 +236,23 @@ func TestTablesGoStale(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStage(t, Flags{})
 		builds := 0
-		s.sources.Host = func() (*Host, error) { builds++; return &Host{}, nil }
+		s.sources.Host = func() (*Host, error) {
+			builds++
+			return &Host{}, nil
+		}
+
 		tables := s.mib(t.Context(), &config.SNMP{RFCv2: true})[0].Tables
 		set := func(instances int) func() {
 			return func() { s.Set(&config.Config{VRRP: config.VRRP{Instances: make([]config.Instance, instances)}}) }
 		}
+
 		var got []int
 		for _, change := range []func(){set(1), func() {}, s.groupChanges, func() { time.Sleep(tablesAge) }, set(1), set(0)} {
 			change()
 			tables()
 			got = append(got, builds)
 		}
+
 		if fmt.Sprint(got) != "[1 1 2 3 4 4]" {
 			t.Errorf("builds: %v", got)
 		}
@@ -243,12 +263,18 @@ func TestLargeTablesRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStage(t, Flags{})
 		builds := 0
-		tables := s.cached(func(*config.Config) []*agentx.Table { builds++; time.Sleep(40 * time.Millisecond); return nil })
+		tables := s.cached(func(*config.Config) []*agentx.Table {
+			builds++
+			time.Sleep(40 * time.Millisecond)
+			return nil
+		})
+
 		for range 30 {
 			s.groupChanges()
 			tables()
 			time.Sleep(100 * time.Millisecond)
 		}
+
 		if builds != 2 {
 			t.Errorf("%d builds in 3 s, want 2", builds)
 		}

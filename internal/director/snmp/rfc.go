@@ -28,7 +28,8 @@ func (r *routers) index6527(in *config.Instance) agentx.OID {
 	return r.index2787(in).Child(uint32(addressType(in.VIPs[0].Prefix.Addr()).Number))
 }
 
-// addVIPs adds the rows of a table of associated addresses. As in keepalived, no length precedes an address in the index.
+// addVIPs adds the rows of a table of associated addresses. As in keepalived, no length precedes an
+// address in the index.
 func addVIPs(t *agentx.Table, index agentx.OID, in *config.Instance) {
 	for i := range in.VIPs {
 		vip := index.Child()
@@ -62,6 +63,7 @@ func (r *routers) rfc2787() []*agentx.Table {
 		if r.blind || !inRFC2787(in) {
 			continue
 		}
+
 		s := r.status(in.Name)
 		index := r.index2787(in)
 		n := &s.Stats
@@ -69,13 +71,25 @@ func (r *routers) rfc2787() []*agentx.Table {
 		checksums = checksums + faults[vrrp.FaultChecksum]
 		versions = versions + faults[vrrp.FaultVersion]
 		addVIPs(addresses, index, in)
+
 		operations.Add(index, func() agentx.Row {
 			return agentx.Row{
-				2: r.mac(in), 3: rfcState(s.State), 4: agentx.Integer(1), 5: agentx.Integer(in.Priority), 6: agentx.Integer(len(in.VIPs)),
-				7: agentx.IPAddress(s.LastAdvert.Addr), 8: agentx.IPAddress(s.Source), 9: agentx.Integer(s.Auth + 1),
-				11: agentx.Integer(in.Advert / time.Second), 12: agentx.Truth(!in.NoPreempt), 13: agentx.Ticks(0), 14: agentx.Integer(1), 15: active,
+				2:  r.mac(in),
+				3:  rfcState(s.State),
+				4:  agentx.Integer(1),
+				5:  agentx.Integer(in.Priority),
+				6:  agentx.Integer(len(in.VIPs)),
+				7:  agentx.IPAddress(s.LastAdvert.Addr),
+				8:  agentx.IPAddress(s.Source),
+				9:  agentx.Integer(s.Auth + 1),
+				11: agentx.Integer(in.Advert / time.Second),
+				12: agentx.Truth(!in.NoPreempt),
+				13: agentx.Ticks(0),
+				14: agentx.Integer(1),
+				15: active,
 			}
 		})
+
 		statistics.Add(index, func() (row agentx.Row) {
 			row = agentx.Row{{}}
 			for _, count := range []uint64{
@@ -84,9 +98,11 @@ func (r *routers) rfc2787() []*agentx.Table {
 			} {
 				row = append(row, agentx.Counter(count))
 			}
+
 			return row
 		})
 	}
+
 	return []*agentx.Table{
 		agentx.Scalars(rfc2787OID.Child(1), agentx.Row{1: agentx.Integer(2), 2: agentx.Truth(r.Global.SNMP.Traps)}), operations, addresses,
 		// A segment may have other virtual routers, so keepalived counts no VRID errors.
@@ -108,6 +124,7 @@ func (r *routers) rfc6527() []*agentx.Table {
 		if r.blind || len(in.VIPs) == 0 {
 			continue
 		}
+
 		s := r.status(in.Name)
 		index := r.index6527(in)
 		n := &s.Stats
@@ -116,17 +133,33 @@ func (r *routers) rfc6527() []*agentx.Table {
 		versions = versions + faults[vrrp.FaultVersion]
 		addVIPs(addresses, index, in)
 		operations.Add(index, func() agentx.Row { return r.operationsRow(in, s) })
+
 		statistics.Add(index, func() agentx.Row {
 			return agentx.Row{
-				1: agentx.Counter(n.BecameMaster), 2: agentx.Integer(s.Reason), 3: agentx.Counter64(n.Received),
-				4: agentx.Counter64(faults[vrrp.FaultInterval]), 5: agentx.Counter64(faults[vrrp.FaultTTL]), 6: agentx.Integer(protocolErrors[n.LastHeaderFault]),
-				7: agentx.Counter64(n.ZeroReceived), 8: agentx.Counter64(n.ZeroSent), 9: agentx.Counter64(faults[vrrp.FaultType]),
-				10: agentx.Counter64(faults[vrrp.FaultAddressList]), 11: agentx.Counter64(faults[vrrp.FaultLength]),
-				12: agentx.Ticks(0), 13: agentx.Gauge(in.Advert.Milliseconds()),
+				1:  agentx.Counter(n.BecameMaster),
+				2:  agentx.Integer(s.Reason),
+				3:  agentx.Counter64(n.Received),
+				4:  agentx.Counter64(faults[vrrp.FaultInterval]),
+				5:  agentx.Counter64(faults[vrrp.FaultTTL]),
+				6:  agentx.Integer(protocolErrors[n.LastHeaderFault]),
+				7:  agentx.Counter64(n.ZeroReceived),
+				8:  agentx.Counter64(n.ZeroSent),
+				9:  agentx.Counter64(faults[vrrp.FaultType]),
+				10: agentx.Counter64(faults[vrrp.FaultAddressList]),
+				11: agentx.Counter64(faults[vrrp.FaultLength]),
+				12: agentx.Ticks(0),
+				13: agentx.Gauge(in.Advert.Milliseconds()),
 			}
 		})
 	}
-	totals := agentx.Row{1: agentx.Counter64(checksums), 2: agentx.Counter64(versions), 3: agentx.Counter64(0), 4: agentx.Ticks(0)}
+
+	totals := agentx.Row{
+		1: agentx.Counter64(checksums),
+		2: agentx.Counter64(versions),
+		3: agentx.Counter64(0),
+		4: agentx.Ticks(0),
+	}
+
 	return []*agentx.Table{operations, addresses, agentx.Scalars(rfc6527OID.Child(1, 2), totals), statistics}
 }
 
@@ -135,6 +168,7 @@ func (r *routers) operationsRow(in *config.Instance, s *vrrp.Status) agentx.Row 
 	none := netip.IPv4Unspecified()
 	master := s.LastAdvert.Addr
 	uptime := time.Duration(0)
+
 	if in.Family == lvs.IPv6 {
 		none = netip.IPv6Unspecified()
 	}
@@ -144,9 +178,18 @@ func (r *routers) operationsRow(in *config.Instance, s *vrrp.Status) agentx.Row 
 	if s.State == vrrp.Master || s.State == vrrp.Backup {
 		uptime = r.uptime
 	}
+
 	return agentx.Row{
-		3: agentx.Address(cmp.Or(master, none)), 4: agentx.Address(cmp.Or(s.Source, none)), 5: r.mac(in), 6: rfcState(s.State),
-		7: agentx.Gauge(in.Priority), 8: agentx.Integer(len(in.VIPs)), 9: agentx.Integer(in.Advert / centisecond),
-		10: agentx.Truth(!in.NoPreempt), 11: agentx.Truth(!in.NoAccept), 12: agentx.Ticks(uptime), 13: active,
+		3:  agentx.Address(cmp.Or(master, none)),
+		4:  agentx.Address(cmp.Or(s.Source, none)),
+		5:  r.mac(in),
+		6:  rfcState(s.State),
+		7:  agentx.Gauge(in.Priority),
+		8:  agentx.Integer(len(in.VIPs)),
+		9:  agentx.Integer(in.Advert / centisecond),
+		10: agentx.Truth(!in.NoPreempt),
+		11: agentx.Truth(!in.NoAccept),
+		12: agentx.Ticks(uptime),
+		13: active,
 	}
 }

@@ -33,7 +33,13 @@ func columns(entry agentx.OID, row agentx.Row, numbers ...uint32) (all []agentx.
 
 // keepalivedTrap returns a trap of KEEPALIVED-MIB. Each ends with routerId.
 func (t *trapMaker) keepalivedTrap(oid agentx.OID, variables ...[]agentx.Variable) agentx.Trap {
-	return agentx.Trap{OID: oid, Variables: append(slices.Concat(variables...), agentx.Variable{Name: globalOID.Child(2, 0), Value: agentx.String(t.Written(t.Global.RouterID))})}
+	return agentx.Trap{
+		OID: oid,
+		Variables: append(slices.Concat(variables...), agentx.Variable{
+			Name:  globalOID.Child(2, 0),
+			Value: agentx.String(t.Written(t.Global.RouterID)),
+		}),
+	}
 }
 
 func (t *trapMaker) traps(e *pending) (all []agentx.Trap) {
@@ -55,6 +61,7 @@ func (t *trapMaker) traps(e *pending) (all []agentx.Trap) {
 	case e.Origin.Virtual != nil && t.settings.Checker:
 		all = append(all, t.serverTrap(e))
 	}
+
 	return all
 }
 
@@ -66,6 +73,7 @@ func (t *trapMaker) masterTraps(in *config.Instance) (all []agentx.Trap) {
 			{Name: rfc2787OID.Child(1, 3, 1, 7).Child(r.index2787(in)...), Value: agentx.IPAddress(r.status(in.Name).Source)},
 		}})
 	}
+
 	if t.settings.RFCv3 && len(in.VIPs) > 0 {
 		r := t.routers()
 		s := r.status(in.Name)
@@ -75,6 +83,7 @@ func (t *trapMaker) masterTraps(in *config.Instance) (all []agentx.Trap) {
 			{Name: rfc6527OID.Child(1, 2, 5, 1, 2).Child(index...), Value: agentx.Integer(s.Reason)},
 		}})
 	}
+
 	return all
 }
 
@@ -84,6 +93,7 @@ func (t *trapMaker) faultTraps(e *pending) []agentx.Trap {
 	if i < 0 {
 		return nil
 	}
+
 	switch in := &t.VRRP.Instances[i]; {
 	case authErrors[e.fault] != 0 && t.settings.RFCv2 && inRFC2787(in):
 		index := t.routers().index2787(in)
@@ -96,6 +106,7 @@ func (t *trapMaker) faultTraps(e *pending) []agentx.Trap {
 			{Name: rfc6527OID.Child(1, 2, 5, 1, 6).Child(t.routers().index6527(in)...), Value: agentx.Integer(protocolErrors[e.fault])},
 		}}}
 	}
+
 	return nil
 }
 
@@ -106,15 +117,24 @@ func (t *trapMaker) serverTrap(e *pending) agentx.Trap {
 	up := agentx.Truth(e.State == "UP")
 	id := identity(t.Config, v)
 	id[5], id[8] = id[5].If(id[6].Type != 0), agentx.Truth(id[8] == agentx.Integer(protocols[lvs.TCP])) // the trap knows only TCP and UDP
-	counts := agentx.Row{20: agentx.Gauge(len(v.RealServers)), 21: agentx.Gauge(e.Origin.Alive), 22: agentx.Gauge(v.Quorum), 23: up}
+
+	counts := agentx.Row{
+		20: agentx.Gauge(len(v.RealServers)),
+		21: agentx.Gauge(e.Origin.Alive),
+		22: agentx.Gauge(v.Quorum),
+		23: up,
+	}
+
 	virtual := columns(entry, id, 2, 3, 4, 5, 6, 7, 8)
 	if e.Kind == status.KindServer {
 		server := realRow(v, e.Origin.Real, nil)
 		server[6] = up
 		return t.keepalivedTrap(checkOID.Child(5, 0, 1), columns(checkOID.Child(4, 1), server, 3, 4, 5, 6), virtual, columns(entry, counts, 21, 20))
 	}
+
 	if e.stopping {
 		counts[23] = agentx.Integer(3) // shutdown
 	}
+
 	return t.keepalivedTrap(checkOID.Child(5, 0, 2), virtual, columns(entry, counts, 23, 22, 21, 20))
 }

@@ -46,15 +46,18 @@ func (p *Part) enqueue(e *pending) {
 func (p *Part) Emit(e status.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	switch e.Kind {
 	case status.KindVRRP, status.KindVRRPGroup, status.KindServer, status.KindVirtual:
 		p.changes++
+
 		next := pending{Event: e}
 		select {
 		case <-p.host.Stopping:
 			next.stopping = true
 		default:
 		}
+
 		p.enqueue(&next)
 	}
 }
@@ -71,6 +74,7 @@ func (p *Part) Restate(e status.Event) {
 func (p *Part) Invalid(instance string, fault vrrp.Fault, sender netip.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	key := (invalidKey{instance, fault})
 	now := time.Now()
 	if now.Sub(p.invalid[key]) >= invalidInterval {
@@ -85,21 +89,26 @@ func (p *Part) sendTraps(ctx context.Context, session *agentx.Session) error {
 	queue := p.queue
 	c := p.config
 	s := p.settings
+
 	p.queue = nil
 	p.mu.Unlock()
+
 	t := trapMaker{c, &s, sync.OnceValue(func() *routers { return p.readRouters(c) })}
 	for i := range queue {
 		if time.Since(queue[i].Time) > maxWait {
 			continue
 		}
+
 		for _, trap := range t.traps(&queue[i]) {
 			if err := session.Notify(ctx, &trap); err != nil && !agentx.Refused(err) {
 				p.mu.Lock()
 				defer p.mu.Unlock()
+
 				p.queue = slices.Concat(queue[i:], p.queue)
 				return err
 			}
 		}
 	}
+
 	return nil
 }

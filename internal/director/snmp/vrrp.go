@@ -29,6 +29,7 @@ func (p *Part) readRouters(c *config.Config) *routers {
 		r.host = &Host{}
 		r.blind = true
 	}
+
 	return r
 }
 
@@ -50,25 +51,37 @@ func (r *routers) tables() []*agentx.Table {
 	members := entry(vrrpOID, 2)
 	addresses := entry(vrrpOID, 6)
 	ofInstances := newTrackTables(4, 5, 12, 17, 20)
+
 	ofGroups := newTrackTables(14, 15, 16, 19, 22)
 	for i := range v.Groups {
 		index := agentx.OID{uint32(i + 1)}
-		addEach(members, index, v.Groups[i].Members, func(name *string) agentx.Row { return agentx.Row{2: r.name(*name)} })
+		addEach(members, index, v.Groups[i].Members, func(name *string) agentx.Row {
+			return agentx.Row{2: r.name(*name)}
+		})
 		r.addTracked(ofGroups, index, &v.Groups[i].Track)
 	}
-	addEach(addresses, agentx.OID{0}, v.StaticAddresses, func(a *config.VIP) agentx.Row { return r.addressRow(a, v.StaticDevice(a), false) })
+
+	addEach(addresses, agentx.OID{0}, v.StaticAddresses, func(a *config.VIP) agentx.Row {
+		return r.addressRow(a, v.StaticDevice(a), false)
+	})
+
 	for i := range v.Instances {
 		in := &v.Instances[i]
 		index := agentx.OID{uint32(i + 1)}
 		r.addTracked(ofInstances, index, &in.Track)
+
 		for j, a := range slices.Concat(in.VIPs, in.Excluded) {
 			device := cmp.Or(a.Device, in.Interface)
 			if in.OnVMAC(&a) {
 				device = in.VMAC.On[device]
 			}
-			addresses.Add(index.Child(uint32(j+1)), func() agentx.Row { return r.addressRow(&a, device, j < len(in.VIPs)) })
+
+			addresses.Add(index.Child(uint32(j+1)), func() agentx.Row {
+				return r.addressRow(&a, device, j < len(in.VIPs))
+			})
 		}
 	}
+
 	return slices.Concat([]*agentx.Table{
 		addEach(entry(vrrpOID, 1), nil, v.Groups, r.groupRow), members, addEach(entry(vrrpOID, 3), nil, v.Instances, r.instanceRow), addresses,
 	}, ofInstances[:], ofGroups[:], r.trackerTables())
@@ -81,8 +94,16 @@ func notifies(n *config.Notify) agentx.Value {
 func (r *routers) groupRow(g *config.SyncGroup) agentx.Row {
 	n := &g.Notify
 	return agentx.Row{
-		2: r.name(g.Name), 3: agentx.Integer(vrrp.GroupState(g.Members, r.state)), 4: agentx.Truth(g.SMTPAlert), 5: notifies(n),
-		6: command(n.Master), 7: command(n.Backup), 8: command(n.Fault), 9: command(n.Any), 10: agentx.Truth(g.TrackingWeights), 11: command(n.Stop),
+		2:  r.name(g.Name),
+		3:  agentx.Integer(vrrp.GroupState(g.Members, r.state)),
+		4:  agentx.Truth(g.SMTPAlert),
+		5:  notifies(n),
+		6:  command(n.Master),
+		7:  command(n.Backup),
+		8:  command(n.Fault),
+		9:  command(n.Any),
+		10: agentx.Truth(g.TrackingWeights),
+		11: command(n.Stop),
 	}
 }
 
@@ -106,16 +127,19 @@ func (r *routers) instanceRow(in *config.Instance) agentx.Row {
 	s := r.status(in.Name)
 	n := &in.Notify
 	multicast := len(in.Peers) == 0
+
 	advert := seconds(in.Advert)
 	accept := agentx.Integer(0)
 	if in.Version == 3 {
 		advert = agentx.Gauge(in.Advert / centisecond)
 		accept = agentx.Truth(!in.NoAccept)
 	}
+
 	var syncsOn string
 	if d := r.Global.Sync; d != nil && d.Instance == in.Name {
 		syncsOn = d.Daemon.Interface
 	}
+
 	return agentx.Row{
 		2:  r.name(in.Name),
 		3:  agentx.Gauge(in.VRID),
@@ -137,12 +161,17 @@ func (r *routers) instanceRow(in *config.Instance) agentx.Row {
 		19: seconds(in.GARP.Delay),
 		20: agentx.Truth(in.SMTPAlert),
 		21: notifies(n),
-		22: command(n.Master), 23: command(n.Backup), 24: command(n.Fault), 25: command(n.Stop), 26: command(n.Any),
+		22: command(n.Master),
+		23: command(n.Backup),
+		24: command(n.Fault),
+		25: command(n.Stop),
+		26: command(n.Any),
 		27: accept,
 		28: agentx.Truth(in.Promote),
 		29: agentx.Truth(false), // linkbeat_use_polling
 		30: agentx.Integer(in.Version),
-		31: command(n.LowerPriority), 32: command(n.Deleted),
+		31: command(n.LowerPriority),
+		32: command(n.Deleted),
 		33: agentx.Truth(n.ReportDeleted),
 		34: addressType(in.Multicast).If(multicast),
 		35: agentx.Address(in.Multicast).If(multicast),

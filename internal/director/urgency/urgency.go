@@ -1,5 +1,6 @@
-// Package urgency applies vrrp_priority, vrrp_rt_priority, vrrp_no_swap and their kin to the director's process. A setting
-// that the kernel refuses shows in the status, and the director runs without it.
+// Package urgency applies vrrp_priority, vrrp_rt_priority, vrrp_no_swap and their kin to the
+// director's process. A setting that the kernel refuses shows in the status, and the director runs
+// without it.
 package urgency
 
 import (
@@ -17,14 +18,16 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A real-time director that is busy would starve the host, including the kernel's threads that forward packets. So after a
-// second in which it has used over half a CPU, it runs at busyNice until it has been calm for calmSeconds.
+// A real-time director that is busy would starve the host, including the kernel's threads that
+// forward packets. So after a second in which it has used over half a CPU, it runs at busyNice
+// until it has been calm for calmSeconds.
 const (
 	busyNice    = -10
 	calmSeconds = 10
 )
 
-// A Part keeps the process at the configured priority. It is a vital part, so that VRRP has that priority from its start.
+// A Part keeps the process at the configured priority. It is a vital part, so that VRRP has that
+// priority from its start.
 type Part struct {
 	log        *slog.Logger
 	setLevel   func(priority.Level) error
@@ -42,7 +45,13 @@ type Part struct {
 
 // New returns a Part for this process.
 func New(log *slog.Logger) *Part {
-	return &Part{log: log, setLevel: priority.Set, lockMemory: priority.LockMemory, cpuTime: cpuTime, changed: make(chan struct{}, 1)}
+	return &Part{
+		log:        log,
+		setLevel:   priority.Set,
+		lockMemory: priority.LockMemory,
+		cpuTime:    cpuTime,
+		changed:    make(chan struct{}, 1),
+	}
 }
 
 func cpuTime() time.Duration {
@@ -55,8 +64,10 @@ func cpuTime() time.Duration {
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	s := &c.Global.Process
 	p.refused = nil
+
 	if s.NoSwap != p.locked {
 		if err := p.lockMemory(s.NoSwap); err != nil {
 			p.refuse("no_swap", err)
@@ -64,8 +75,10 @@ func (p *Part) Set(c *config.Config) {
 			p.locked = s.NoSwap
 		}
 	}
+
 	p.wanted = priority.Level{Nice: s.Nice, RealTime: s.RealTime}
 	p.apply()
+
 	select {
 	case p.changed <- struct{}{}:
 	default:
@@ -81,6 +94,7 @@ func (p *Part) apply() {
 	if due == p.level {
 		return
 	}
+
 	switch err := p.setLevel(due); {
 	case err == nil:
 		p.level = due
@@ -99,11 +113,13 @@ func (p *Part) apply() {
 func (p *Part) Run(ctx context.Context) error {
 	for {
 		var tick <-chan time.Time
+
 		p.mu.Lock()
 		if p.wanted.RealTime > 0 {
 			tick = sleep.Tick(time.Second)
 		}
 		p.mu.Unlock()
+
 		before := p.cpuTime()
 		select {
 		case <-ctx.Done():
@@ -118,6 +134,7 @@ func (p *Part) Run(ctx context.Context) error {
 func (p *Part) observe(busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	switch {
 	case busy && p.waiting == 0:
 		p.log.Info("the director is busy: it gives up its real-time priority until it is calm")
@@ -127,18 +144,25 @@ func (p *Part) observe(busy bool) {
 	case p.waiting > 0:
 		p.waiting--
 	}
+
 	p.apply()
 }
 
 func (p *Part) refuse(setting string, err error) {
 	p.log.Warn("can't apply "+setting+": the director runs without it", "error", err)
-	p.refused = append(p.refused, daemon.PartStatus{Name: setting, State: "failed", Error: err.Error(), Since: time.Now()})
+	p.refused = append(p.refused, daemon.PartStatus{
+		Name:  setting,
+		State: "failed",
+		Error: err.Error(),
+		Since: time.Now(),
+	})
 }
 
 // Status returns a section that shows each refused setting as a failed part.
 func (p *Part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	refused := p.refused
 	return status.Section(func(s *status.Snapshot) { s.Parts = append(s.Parts, refused...) })
 }

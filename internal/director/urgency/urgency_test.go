@@ -18,6 +18,7 @@ import (
 
 func TestPart(t *testing.T) {
 	t.Parallel()
+
 	both := config.Process{Nice: -5, RealTime: 9}
 	for _, c := range []struct {
 		name    string
@@ -39,13 +40,19 @@ func TestPart(t *testing.T) {
 			var got []string
 			began := time.Now()
 			p := New(slog.New(slog.DiscardHandler))
+
 			note := func(what ...any) {
 				mu.Lock()
 				defer mu.Unlock()
 				got = append(got, fmt.Sprintf("%d %s", time.Since(began)/time.Second, fmt.Sprint(what...)))
 			}
+
 			p.cpuTime = func() time.Duration { return min(time.Since(began), c.busy) }
-			p.lockMemory = func(lock bool) error { note("lock ", lock); return nil }
+			p.lockMemory = func(lock bool) error {
+				note("lock ", lock)
+				return nil
+			}
+
 			p.setLevel = func(l priority.Level) error {
 				note(l)
 				if l.Nice < c.most.Nice || l.RealTime > c.most.RealTime {
@@ -53,6 +60,7 @@ func TestPart(t *testing.T) {
 				}
 				return nil
 			}
+
 			go p.Run(t.Context()) //nolint:errcheck // it has none
 			synctest.Wait()
 			p.Set(&config.Config{Global: config.Global{Process: c.process}})
@@ -67,9 +75,11 @@ func TestPart(t *testing.T) {
 
 func TestRefusalsShow(t *testing.T) {
 	t.Parallel()
+
 	p := New(slog.New(slog.DiscardHandler))
 	p.lockMemory = func(bool) error { return errors.ErrUnsupported }
 	p.setLevel = func(priority.Level) error { return errors.ErrUnsupported }
+
 	var got []string
 	for _, process := range []config.Process{{NoSwap: true, Nice: -5, RealTime: 9}, {}} {
 		p.Set(&config.Config{Global: config.Global{Process: process}})
@@ -79,6 +89,7 @@ func TestRefusalsShow(t *testing.T) {
 			got = append(got, part.Name+" "+part.State)
 		}
 	}
+
 	if diff := cmp.Diff([]string{"no_swap failed", "rt_priority failed", "priority failed"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

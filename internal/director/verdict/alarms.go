@@ -20,5 +20,6 @@ func (j *judge) alarm(r *status.RouterStatus, a *status.AlarmStatus) {
 			values["reason"], values["reason"+problem.InChinese] = values["difference"], values["difference"+problem.InChinese]
 		}
 	}
+
 	j.add(code, a.Since, values)
 }

@@ -17,27 +17,36 @@ func (j *judge) bgp() {
 	if b == nil {
 		return
 	}
+
 	for _, n := range b.Neighbors {
 		if !n.Up && (n.Falls > 0 || j.At.Sub(n.Since) > bgpGrace) {
 			j.add(problem.BGPDown, n.Since, status.Values{"address": n.Address.String(), "reason": n.Reason})
 		}
 	}
+
 	for i := range b.Unused {
 		j.unusedRoute(&b.Unused[i])
 	}
+
 	// Only our own sync protocol has counters. Graceful restart marks a single director.
 	if (j.Sync == nil || j.Sync.Counters == nil) && !b.GracefulRestart {
 		j.add(problem.BGPUnsynced, unknown, nil)
 	}
+
 	if i := slices.IndexFunc(b.Local, func(l status.BGPLocal) bool { return l.SharedWith.IsValid() }); i >= 0 {
-		j.add(problem.BGPLocalShared, unknown, status.Values{"local": b.Local[i].Address.String(), "address": b.Local[i].SharedWith.String()})
+		j.add(problem.BGPLocalShared, unknown, status.Values{
+			"local":   b.Local[i].Address.String(),
+			"address": b.Local[i].SharedWith.String(),
+		})
 	}
+
 	if b.Drain != nil {
 		j.drained(b)
 		if j.Sync != nil && slices.ContainsFunc(j.Sync.Peers, func(p status.SyncPeer) bool { return !p.Withdrawn }) { // else no director is known to serve
 			return
 		}
 	}
+
 	silent := !slices.ContainsFunc(b.Routes, func(r status.BGPRoute) bool { return r.Announced })
 	for _, r := range b.Routes {
 		switch {
@@ -57,7 +66,10 @@ func (j *judge) drained(b *status.BGP) {
 	case !b.Draining:
 		j.add(problem.BGPDrained, b.Drain.Since, status.Values{"reason": b.Drain.Reason})
 	case b.Left == nil:
-		j.add(problem.BGPDraining, b.Drain.Since, status.Values{"count": "not counted yet", "count" + problem.InChinese: "尚未统计"})
+		j.add(problem.BGPDraining, b.Drain.Since, status.Values{
+			"count":                     "not counted yet",
+			"count" + problem.InChinese: "尚未统计",
+		})
 	default:
 		j.add(problem.BGPDraining, b.Drain.Since, status.Values{"count": strconv.Itoa(*b.Left)})
 	}
@@ -74,11 +86,18 @@ var routeSigns = map[status.RouteSign][2]string{
 func (j *judge) unusedRoute(r *status.UnusedRoute) {
 	code := problem.BGPRouteUnused
 	words := routeSigns[r.Sign]
-	values := status.Values{"vip": r.VIP.String(), "machine": r.Router.String(), "evidence": words[0], "evidence" + problem.InChinese: words[1]}
+	values := status.Values{
+		"vip":                          r.VIP.String(),
+		"machine":                      r.Router.String(),
+		"evidence":                     words[0],
+		"evidence" + problem.InChinese: words[1],
+	}
+
 	values["family"] = "ipv4"
 	if r.VIP.Is6() {
 		values["family"] = "ipv6"
 	}
+
 	switch {
 	case r.Nowhere:
 		code = problem.BGPNoRoute
@@ -87,5 +106,6 @@ func (j *judge) unusedRoute(r *status.UnusedRoute) {
 		values["machine"] = "the routers"
 		values["machine"+problem.InChinese] = "路由器"
 	}
+
 	j.add(code, r.Since, values)
 }

@@ -13,21 +13,25 @@ import (
 
 func TestBGP(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	withdraw := func(s *status.Snapshot) {
 		s.BGP.Routes[0].Announced = false
 		s.BGP.Routes[1].Announced = false
 	}
+
 	router := netip.MustParseAddr("192.0.2.254")
 	unused := func(r status.UnusedRoute) func(*status.Snapshot) {
 		return func(s *status.Snapshot) { s.BGP.Unused = []status.UnusedRoute{r} }
 	}
+
 	oldPeer := func(skips time.Time) func(*status.Snapshot) {
 		return func(s *status.Snapshot) {
 			s.Sync.Peers[0].Old = true
 			s.Sync.Peers[0].SkipsSince = skips
 		}
 	}
+
 	for _, row := range []struct {
 		name   string
 		change func(*status.Snapshot)
@@ -75,17 +79,20 @@ func TestBGP(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			s := &status.Snapshot{
 				At: now, Sync: &status.SyncStatus{Counters: map[string]uint64{}, Peers: []status.SyncPeer{{Synced: true, HasOurs: true}}},
 				BGP: &status.BGP{Neighbors: []status.BGPNeighbor{{Up: true}}, Routes: []status.BGPRoute{
 					{VIP: netip.MustParseAddr("192.0.2.1"), Announced: true}, {VIP: netip.MustParseAddr("192.0.2.2"), Announced: true},
 				}},
 			}
+
 			row.change(s)
 			var got []status.Code
 			for _, p := range Of(s).Problems {
 				got = append(got, p.Code)
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

@@ -12,12 +12,14 @@ import (
 // alerts go by their codes. The problems must be sorted.
 func (j *judge) causes() {
 	j.machinesOff()
+
 	down := map[string][]*status.Problem{} // by address: there may be thousands
 	for i := range j.problems {
 		if p := &j.problems[i]; p.Code == problem.ServerDown {
 			down[p.Values["address"]] = append(down[p.Values["address"]], p)
 		}
 	}
+
 	for i := range j.problems {
 		switch p := &j.problems[i]; p.Code {
 		case problem.DirectorSilent:
@@ -47,9 +49,15 @@ func (j *judge) blame(cause *status.Problem, matches func(*status.Problem) bool)
 	if cause.Cause != "" {
 		what = cause.Cause
 	}
+
 	for i := range j.problems {
 		p := &j.problems[i]
-		if p != cause && p.Cause == "" && p.Code != problem.MachineOff && p.Code != problem.PrimaryOff && p.Code != problem.FailoverWaits && matches(p) {
+		if p != cause &&
+			p.Cause == "" &&
+			p.Code != problem.MachineOff &&
+			p.Code != problem.PrimaryOff &&
+			p.Code != problem.FailoverWaits &&
+			matches(p) {
 			p.Cause = what
 		}
 	}
@@ -65,6 +73,7 @@ func (j *judge) aboutDirector(name string) func(*status.Problem) bool {
 		case problem.SyncBehind, problem.BFDDown:
 			return p.Values["address"] == peer.Address.String()
 		}
+
 		return false
 	}
 }
@@ -75,6 +84,7 @@ func (j *judge) aboutDatabase(stopped *status.Problem) func(*status.Problem) boo
 	for i := range j.VirtualServers {
 		databases[j.VirtualServers[i].Name] = j.VirtualServers[i].Role != ""
 	}
+
 	return func(p *status.Problem) bool {
 		switch p.Code {
 		case status.DatabaseAtRisk:
@@ -82,6 +92,7 @@ func (j *judge) aboutDatabase(stopped *status.Problem) func(*status.Problem) boo
 		case problem.ServerDown, problem.ServiceDown, problem.SorryServes:
 			return databases[p.Values["service"]] && p.Values["address"] == stopped.Values["address"]
 		}
+
 		return false
 	}
 }

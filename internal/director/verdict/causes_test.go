@@ -22,10 +22,12 @@ func (s site) powerOff() {
 func (s site) losePrimary(reason string) {
 	db1 := status.ServerStatus{Address: netip.MustParseAddrPort("192.0.2.11:3306"), Reason: reason, Checks: []status.CheckStatus{{}}}
 	s.VirtualServers = append(s.VirtualServers, status.VirtualStatus{Name: "db", Role: "writer", Servers: []status.ServerStatus{db1}})
+
 	s.fault(1, status.DatabaseStopped, status.Values{
 		"server": "db1", "address": "192.0.2.11", "kind": "NO_PRIMARY", "reason": "db1 was the primary",
 		"advice": "unless it is about to return, run: drover mariadb failover",
 	})
+
 	s.fault(1, status.DatabaseAtRisk, status.Values{"server": "db1", "address": "192.0.2.11", "kind": "DOWN"})
 }
 
@@ -111,6 +113,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			s := newSite()
 			row.change(s)
+
 			v := Of(s.Snapshot)
 			var codes []string
 			for _, p := range v.Problems {
@@ -119,6 +122,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 				}
 				codes = append(codes, string(p.Code))
 			}
+
 			if diff := cmp.Diff(row.codes, strings.Join(codes, " ")); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

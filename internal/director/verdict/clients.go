@@ -11,10 +11,12 @@ func clientsOf(s *status.Snapshot) status.Clients {
 	if len(s.VirtualServers) == 0 {
 		return ""
 	}
+
 	for i := range s.ClientChecks {
 		if s.At.Sub(s.ClientChecks[i].Passed) < 5*time.Minute {
 			return status.ClientsSeen
 		}
 	}
+
 	return s.Clients
 }

@@ -11,6 +11,7 @@ func TestOnlyVirtualServersLackClients(t *testing.T) {
 	if got := Of(s).Clients; got != "" {
 		t.Errorf("without a virtual server: got %q", got)
 	}
+
 	s.VirtualServers = make([]status.VirtualStatus, 1)
 	if Of(s).Clients != status.ClientsNone {
 		t.Errorf("with one: got %q", Of(s).Clients)

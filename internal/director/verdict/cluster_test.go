@@ -15,5 +15,6 @@ func TestClusterProblemsReachTheVerdict(t *testing.T) {
 			return
 		}
 	}
+
 	t.Error("the verdict lacks the member that is away")
 }

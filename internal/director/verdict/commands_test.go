@@ -27,6 +27,7 @@ func TestOnlyKnownCommandsOfAgentsAreOffered(t *testing.T) {
 		m := &status.Machine{Name: "rs1"}
 		m.Faults = []status.Fault{{Code: row.code, Values: status.Values{"command": row.sent, "command_zh": "forged", "machine_zh": "forged"}}}
 		j.faults(m)
+
 		p := j.problems[0]
 		if want := strings.Replace(row.want, same, row.sent, 1); p.Command != want {
 			t.Errorf("%q: got %q, want %q", row.sent, p.Command, want)

@@ -14,21 +14,25 @@ import (
 func (j *judge) diagnosis() {
 	for i := range j.Diagnosis {
 		p := &j.Diagnosis[i]
-		if isRival(p) && slices.ContainsFunc(j.problems, func(other status.Problem) bool { return repeats(p, &other) }) {
+		if isRival(p) &&
+			slices.ContainsFunc(j.problems, func(other status.Problem) bool { return repeats(p, &other) }) {
 			continue
 		}
+
 		values := maps.Clone(p.Values)
 		if values["machine"] == values["director"] { // the verdict has its own name for this host
 			values["machine"] = j.Router
 		}
+
 		j.add(p.Code, p.Since, values)
 	}
 }
 
-// clientsStillArrive reports whether a director sees clients, and the doctor has no sign that those of some VIPs go to another
-// machine that answers for them.
+// clientsStillArrive reports whether a director sees clients, and the doctor has no sign that those
+// of some VIPs go to another machine that answers for them.
 func (j *judge) clientsStillArrive(vips string) bool {
-	seen := j.Clients == status.ClientsSeen || slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.Clients == status.ClientsSeen })
+	seen := j.Clients == status.ClientsSeen ||
+		slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.Clients == status.ClientsSeen })
 	return seen && !slices.ContainsFunc(j.Diagnosis, func(p status.Problem) bool {
 		return isRival(&p) && p.Level == status.Critical && slices.Contains(strings.Fields(vips), p.Values["vip"])
 	})

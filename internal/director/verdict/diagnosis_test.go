@@ -39,10 +39,12 @@ func TestDiagnosis(t *testing.T) {
 		s := newSite()
 		s.Diagnosis = []status.Problem{problem.Describe(row.found, lately, status.Values{"vip": "192.0.2.100", "machine": "rs1", "server": "rs1 at 192.0.2.11"})}
 		row.also(s)
+
 		var got []status.Code
 		for _, p := range Of(s.Snapshot).Problems {
 			got = append(got, p.Code)
 		}
+
 		if diff := cmp.Diff([]status.Code{row.want}, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}
@@ -58,6 +60,7 @@ func TestAnswersARPLevel(t *testing.T) {
 			s.Diagnosis = []status.Problem{problem.Describe(problem.ServerAnswersARP, lately, values)}
 		}
 	}
+
 	for _, row := range []struct {
 		name string
 		edit func(site)
@@ -76,6 +79,7 @@ func TestAnswersARPLevel(t *testing.T) {
 		s := newSite()
 		s.fault(0, status.AnswersARP, arp)
 		row.edit(s)
+
 		problems := Of(s.Snapshot).Problems
 		at := slices.IndexFunc(problems, func(p status.Problem) bool { return p.Code == status.AnswersARP })
 		if at < 0 || problems[at].Level != row.want {

@@ -30,51 +30,72 @@ func (j *judge) director() {
 	if j.Hooks.Error != "" && !j.Frozen() {
 		j.add(problem.NotForwarding, unknown, status.Values{"reason": j.Hooks.Error})
 	}
+
 	for _, name := range j.Hooks.Lost {
 		j.add(problem.HookLost, unknown, status.Values{"interface": name})
 	}
+
 	for _, family := range j.Hooks.NoDefaultRoute {
 		j.add(problem.NoDefaultRoute, unknown, status.Values{"family": family})
 	}
+
 	for _, name := range j.Hooks.Missing {
 		j.add(problem.DeviceDeleted, unknown, status.Values{"interface": name})
 	}
+
 	if j.Hooks.Deleted > 0 && len(j.Hooks.Missing) == 0 { // versions before 0.5.0 only count them
 		j.add(problem.DeviceDeleted, unknown, status.Values{"interface": "?"})
 	}
+
 	for _, name := range j.Hooks.LRO {
 		j.add(problem.LROIsOn, unknown, status.Values{"interface": name})
 	}
+
 	j.setup()
 	for _, l := range j.LeftOut {
 		j.add(problem.LeftOut, unknown, status.Values{"item": l.String()})
 	}
+
 	if j.Reload.Error != "" {
 		j.add(problem.ReloadRefused, j.Reload.At, status.Values{"reason": j.Reload.Error})
 	}
+
 	for _, p := range j.SharedConfig {
 		j.keep(p)
 	}
+
 	if j.StateFileError != "" {
 		j.add(problem.StateUnsaved, unknown, status.Values{"reason": j.StateFileError})
 	}
 	if j.Holding {
 		j.add(problem.MassFailure, unknown, nil)
 	}
+
 	for _, p := range j.Parts {
 		if p.State == "failed" || p.State == "stuck" {
-			j.add(problem.PartFailed, p.Since, status.Values{"part": p.Name, "reason": cmp.Or(p.Error, "it is "+p.State)})
+			j.add(problem.PartFailed, p.Since, status.Values{
+				"part":   p.Name,
+				"reason": cmp.Or(p.Error, "it is "+p.State),
+			})
 		}
 	}
+
 	for _, n := range j.BFD {
 		if !n.Reached {
-			j.add(problem.BFDDown, n.Since, status.Values{"instance": n.Name, "address": n.Neighbour.String(), "reason": cmp.Or(n.Fault, n.DownReason)})
+			j.add(problem.BFDDown, n.Since, status.Values{
+				"instance": n.Name,
+				"address":  n.Neighbour.String(),
+				"reason":   cmp.Or(n.Fault, n.DownReason),
+			})
 		}
 	}
 }
 
 var alarmCodes = map[vrrp.Problem]status.Code{
-	vrrp.SplitBrain: problem.TwoMasters, vrrp.NoMaster: problem.NoMaster, vrrp.OtherAddresses: problem.OtherAddresses, vrrp.DataPath: problem.VipMisplaced,
+	vrrp.SplitBrain:     problem.TwoMasters,
+	vrrp.NoMaster:       problem.NoMaster,
+	vrrp.OtherAddresses: problem.OtherAddresses,
+	vrrp.DataPath:       problem.VipMisplaced,
 }
 
 func routerValues(r *status.RouterStatus, reason string) status.Values {
@@ -87,12 +108,14 @@ func (j *judge) routers() {
 		for _, a := range r.Alarms {
 			j.alarm(r, &a)
 		}
+
 		if r.State == "FAULT" {
 			j.add(problem.RouterFault, r.Since, routerValues(r, strings.Join(r.Faults, ", ")))
 		}
 		if r.Handover != nil {
 			j.add(problem.StandsBack, r.Since, status.Values{"instance": r.Name})
 		}
+
 		j.compare(r)
 	}
 }
@@ -104,13 +127,17 @@ func (j *judge) compare(r *status.RouterStatus) {
 	since := r.Since
 	for i := range j.Peers {
 		peer := &j.Peers[i]
-		at := slices.IndexFunc(peer.VRRP, func(o status.PeerRouter) bool { return o.State == r.State && sameRouter(r, o) })
+		at := slices.IndexFunc(peer.VRRP, func(o status.PeerRouter) bool {
+			return o.State == r.State && sameRouter(r, o)
+		})
 		if at < 0 || peer.State != status.Answers {
 			continue
 		}
+
 		if theirs := peer.VRRP[at].Since; theirs.After(since) {
 			since = theirs
 		}
+
 		switch {
 		case peer.LastSeen.Sub(since) < settling: // the peer's response may predate a takeover
 		case r.State == "MASTER":
@@ -119,6 +146,7 @@ func (j *judge) compare(r *status.RouterStatus) {
 			faulty++
 		}
 	}
+
 	if faulty > 0 && faulty == len(j.Peers) {
 		j.add(problem.NoMaster, since, routerValues(r, ""))
 	}
@@ -145,11 +173,13 @@ func (j *judge) sync() {
 	if j.Sync.Stranded > 0 {
 		j.add(problem.SyncStranded, unknown, nil)
 	}
+
 	for _, p := range j.Sync.Peers {
 		incomplete := (!p.Synced || !p.HasOurs) && j.At.Sub(p.Since) > syncGrace
 		if incomplete || max(p.Lag.Seconds, p.Behind.Seconds) > syncGrace.Seconds() {
 			j.add(problem.SyncBehind, unknown, status.Values{"address": p.Address.Addr().String()})
 		}
+
 		if !p.SkipsSince.IsZero() && j.At.Sub(p.SkipsSince) > syncGrace {
 			j.add(problem.SyncSkips, p.SkipsSince, status.Values{"address": p.Address.Addr().String()})
 		} else if p.Old {

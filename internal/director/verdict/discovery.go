@@ -16,9 +16,11 @@ func (j *judge) discoveries() {
 			problem.OfRegistry(&d, j.At, j.add)
 			continue
 		}
+
 		if d.Error != "" && j.At.Sub(d.Since) > staleAfter {
 			j.add(problem.DiscoverStale, d.Since, status.Values{"name": d.Name, "reason": d.Error})
 		}
+
 		for _, s := range d.Servers {
 			values := status.Values{"name": d.Name, "server": s.By, "address": s.Address.String()}
 			switch {

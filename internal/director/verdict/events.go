@@ -44,9 +44,11 @@ func keyOf(p *status.Problem) problemKey {
 	if p.Code == problem.AgentMissing {
 		key.what = "" // the text contains a count, which changes
 	}
+
 	if name, address, named := strings.Cut(p.Values["server"], " at "); named && name != "" { // its agent may answer only later
 		key.what = strings.Replace(key.what, p.Values["server"], address, 1)
 	}
+
 	return key
 }
 
@@ -55,65 +57,86 @@ func (t *tracker) update(s *status.Snapshot) []status.Event {
 	if t.problems == nil {
 		t.problems = map[problemKey]*tracked{}
 	}
+
 	var raised []status.Event
 	gone := maps.Clone(t.problems)
 	present := problemsOf(s)
 	for _, p := range present {
 		key := keyOf(&p)
 		delete(gone, key)
+
 		if t.problems[key] == nil {
 			t.count++
 			t.problems[key] = &tracked{order: t.count, changed: s.At}
 		}
+
 		is := t.problems[key]
 		is.Problem = p
+
 		if !is.raised && sleep.Elapsed(is.changed, s.At, delayOf(&p)) {
 			is.raised = true
 			raised = append(raised, raisedEvent(p))
 		}
+
 		if is.raised {
 			is.changed = time.Time{}
 		}
 	}
+
 	return append(t.clear(s, present, gone), raised...)
 }
 
-// clear handles the problems that an earlier snapshot had and this one lacks (gone). It returns a "Resolved" event for each
-// one whose start was announced and that has been absent for a second (debounce). It holds the event back while the problem
-// may merely be hidden, for example because its machine has stopped answering (see hiddenIn).
+// clear handles the problems that an earlier snapshot had and this one lacks (gone). It returns a
+// "Resolved" event for each one whose start was announced and that has been absent for a second
+// (debounce). It holds the event back while the problem may merely be hidden, for example because
+// its machine has stopped answering (see hiddenIn).
 func (t *tracker) clear(s *status.Snapshot, present []status.Problem, gone map[problemKey]*tracked) (events []status.Event) {
 	if len(gone) == 0 {
 		return nil
 	}
+
 	hidden := hiddenIn(s)
 	for _, key := range slices.SortedFunc(maps.Keys(gone), func(a, b problemKey) int { return gone[a].order - gone[b].order }) {
 		switch was := gone[key]; {
 		case !was.raised:
 			delete(t.problems, key)
+
 		case hidden(&was.Problem) || stillFails(&was.Problem, present):
 			was.changed = time.Time{}
+
 		case was.changed.IsZero():
 			was.changed = s.At
+
 		case sleep.Elapsed(was.changed, s.At, debounce):
 			delete(t.problems, key)
-			events = append(events, status.Event{Kind: status.KindProblem, State: status.ProblemCleared, Message: "Resolved: " + headline(&was.Problem), Problem: &was.Problem})
+			events = append(events, status.Event{
+				Kind:    status.KindProblem,
+				State:   status.ProblemCleared,
+				Message: "Resolved: " + headline(&was.Problem),
+				Problem: &was.Problem,
+			})
 		}
 	}
+
 	return events
 }
 
-// hiddenIn returns a function that reports whether a problem may have left the verdict without being resolved: its machine
-// has stopped answering, or its server is still down and another problem names it.
+// hiddenIn returns a function that reports whether a problem may have left the verdict without
+// being resolved: its machine has stopped answering, or its server is still down and another
+// problem names it.
 func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
 	machines := map[string]bool{}
 	directors := map[string]bool{}
 	down := map[[2]string]bool{}
+
 	for i := range s.Machines {
 		machines[s.Machines[i].Name] = s.Machines[i].State != status.Answers
 	}
+
 	for i := range s.Peers {
 		directors[problem.OneLine(s.Peers[i].Name)] = s.Peers[i].State != status.Answers
 	}
+
 	for i := range s.VirtualServers {
 		v := &s.VirtualServers[i]
 		for k := range v.Servers {
@@ -122,6 +145,7 @@ func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
 			}
 		}
 	}
+
 	return func(p *status.Problem) bool {
 		if p.Director != "" {
 			return directors[p.Director]
@@ -129,6 +153,7 @@ func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
 		if p.Code == problem.ServerDown {
 			return down[[2]string{p.Values["service"], p.Values["address"]}]
 		}
+
 		return problem.Agent.MayReport(p.Code) && machines[p.Values["machine"]]
 	}
 }
@@ -140,13 +165,21 @@ func delayOf(p *status.Problem) time.Duration {
 	return debounce
 }
 
-var logLevels = map[status.Level]slog.Level{status.Critical: slog.LevelError, status.Warning: slog.LevelWarn, status.Notice: slog.LevelInfo}
+var logLevels = map[status.Level]slog.Level{
+	status.Critical: slog.LevelError,
+	status.Warning:  slog.LevelWarn,
+	status.Notice:   slog.LevelInfo,
+}
 
 func raisedEvent(p status.Problem) status.Event {
 	label := strings.ToUpper(string(p.Level[:1])) + string(p.Level[1:])
 	return status.Event{
-		Kind: status.KindProblem, State: status.ProblemRaised, Level: logLevels[p.Level], Problem: &p,
-		Message: label + ": " + headline(&p), Reason: strings.TrimPrefix(p.Why+"; "+p.Advice, "; "),
+		Kind:    status.KindProblem,
+		State:   status.ProblemRaised,
+		Level:   logLevels[p.Level],
+		Problem: &p,
+		Message: label + ": " + headline(&p),
+		Reason:  strings.TrimPrefix(p.Why+"; "+p.Advice, "; "),
 	}
 }
 

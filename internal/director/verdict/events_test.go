@@ -28,20 +28,24 @@ func (t *tracker) follow(s site, seconds int) (events []status.Event) {
 // TestEveryProblemIsAnEvent: each problem of each broken site is raised once, and cleared once.
 func TestEveryProblemIsAnEvent(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range cases {
 		s, healed := newSite(), newSite()
 		c.change(s)
 		var tracker tracker
 		want, got := map[string]int{}, map[string]int{}
 		events := tracker.follow(s, 200)
+
 		for _, p := range Of(s.Snapshot).Problems {
 			want["RAISED "+p.What]++
 			want["CLEARED "+p.What]++
 		}
+
 		healed.At = s.At
 		for _, e := range append(events, tracker.follow(healed, 5)...) {
 			got[e.State+" "+e.Problem.What]++
 		}
+
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
@@ -50,12 +54,14 @@ func TestEveryProblemIsAnEvent(t *testing.T) {
 
 func TestProblemsOverTime(t *testing.T) {
 	t.Parallel()
+
 	const down = "Warning: rs1 at 192.0.2.11:80 is down"
 	type step struct {
 		seconds int
 		change  func(site)
 		want    string
 	}
+
 	healthy := func(site) {}
 	first := func(s site) { s.down(0) }
 	for name, steps := range map[string][]step{
@@ -81,10 +87,12 @@ func TestProblemsOverTime(t *testing.T) {
 			s := newSite()
 			s.At = at
 			step.change(s)
+
 			var got []string
 			for _, e := range tracker.follow(s, step.seconds) {
 				got = append(got, e.Message)
 			}
+
 			at = s.At
 			if strings.Join(got, "|") != step.want {
 				t.Errorf("%s, step %d: got %q, want %q", name, i, got, step.want)
@@ -96,17 +104,24 @@ func TestProblemsOverTime(t *testing.T) {
 // TestPartEmits: the part needs no client that asks for the verdict, and reports more problems than a verdict lists.
 func TestPartEmits(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite()
 		events := 0
+
 		for i := range 2 * mostProblems {
 			s.web.Servers = append(s.web.Servers, status.ServerStatus{Address: netip.MustParseAddrPort(fmt.Sprintf("198.51.100.%d:80", i)), Reason: "refused"})
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
+
 		err := New(daemon.DirectorHost{
-			Snapshot: func(context.Context) (*status.Snapshot, error) { s.At = time.Now(); return s.Snapshot, nil },
-			Emit:     func(status.Event) { events++ },
+			Snapshot: func(context.Context) (*status.Snapshot, error) {
+				s.At = time.Now()
+				return s.Snapshot, nil
+			},
+			Emit: func(status.Event) { events++ },
 		}).Run(ctx)
 		if err != nil || events != 2*mostProblems {
 			t.Errorf("%d events, %v; want %d", events, err, 2*mostProblems)
@@ -116,6 +131,7 @@ func TestPartEmits(t *testing.T) {
 
 func TestWake(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		at := []time.Duration{}
@@ -123,18 +139,22 @@ func TestWake(t *testing.T) {
 			at = append(at, time.Since(began))
 			return newSite().Snapshot, nil
 		}})
+
 		time.AfterFunc(1300*time.Millisecond, p.Wake)
 		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 		defer cancel()
+
 		if err := p.Run(ctx); err != nil || fmt.Sprint(at) != "[1s 1.3s 2s]" {
 			t.Errorf("snapshots at %v, %v", at, err)
 		}
 	})
 }
 
-// TestRepeatFilterKnowsTheCodes: the filter, which spells out the codes, recognizes problems as the verdict describes them.
+// TestRepeatFilterKnowsTheCodes: the filter, which spells out the codes, recognizes problems as the
+// verdict describes them.
 func TestRepeatFilterKnowsTheCodes(t *testing.T) {
 	t.Parallel()
+
 	values := status.Values{"address": "192.0.2.11", "service": "web", "instance": "VI_1", "part": "monitor"}
 	for kind, codes := range map[status.Kind][]status.Code{
 		status.KindServer:    {problem.ServerDown, problem.ServiceDown, problem.SorryServes, problem.QuorumLost, problem.NoWriter},
@@ -152,6 +172,7 @@ func TestRepeatFilterKnowsTheCodes(t *testing.T) {
 			var filter status.RepeatFilter
 			e := raisedEvent(problem.Describe(code, unknown, values))
 			before := filter.Repeats(&e)
+
 			filter.Repeats(&status.Event{Kind: kind, State: "FAILED", RealServer: "[192.0.2.11]:tcp:80", VirtualServer: "web", Instance: "VI_1", Part: "monitor"})
 			if after := filter.Repeats(&e); before || !after {
 				t.Errorf("%s repeats: %t before an event of kind %s, %t after it", code, before, kind, after)

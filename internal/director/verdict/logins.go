@@ -17,6 +17,7 @@ func (j *judge) logins() {
 	} else if len(d.Down) > 0 {
 		j.add(problem.DirectoryDown, time.Time{}, values)
 	}
+
 	if d.Settings {
 		j.add(problem.DirectorySettings, time.Time{}, nil)
 	}

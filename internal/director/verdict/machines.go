@@ -18,14 +18,22 @@ func (j *judge) machines() {
 		case status.Silent:
 			j.add(problem.AgentSilent, m.LastSeen, status.Values{"machine": m.Name, "reason": m.Error})
 		case status.Refused:
-			j.add(problem.PeerRefused, m.Since, status.Values{"machine": m.Name, "reason": m.Error, "file": "agent.key"})
+			j.add(problem.PeerRefused, m.Since, status.Values{
+				"machine": m.Name,
+				"reason":  m.Error,
+				"file":    "agent.key",
+			})
 		case status.Unheard:
 			missing = append(missing, m)
 		}
 	}
+
 	if len(missing) > 0 { // one line, as a site may have many servers without an agent
 		m := missing[0]
-		j.add(problem.AgentMissing, m.Since, status.Values{"count": strconv.Itoa(len(missing)), "total": strconv.Itoa(len(j.Machines))})
+		j.add(problem.AgentMissing, m.Since, status.Values{
+			"count": strconv.Itoa(len(missing)),
+			"total": strconv.Itoa(len(j.Machines)),
+		})
 	}
 }
 
@@ -44,7 +52,8 @@ func (j *judge) faults(m *status.Machine) {
 	}
 }
 
-// proxyFault adds a problem of a layer-7 proxy on a real server. It names the machine first, because a proxy's words don't.
+// proxyFault adds a problem of a layer-7 proxy on a real server. It names the machine first,
+// because a proxy's words don't.
 func (j *judge) proxyFault(m *status.Machine, f status.Fault) {
 	p := problem.Describe(f.Code, f.Since, fromAgent(m, f))
 	p.What = m.Name + ": " + p.What
@@ -61,25 +70,36 @@ func (j *judge) peers() {
 		case status.Silent, status.Unheard:
 			j.add(problem.DirectorSilent, cmp.Or(p.LastSeen, p.Since), status.Values{"machine": p.Name, "reason": p.Error})
 		case status.Refused:
-			j.add(problem.PeerRefused, p.Since, status.Values{"machine": p.Name, "reason": p.Error, "file": "director.key"})
+			j.add(problem.PeerRefused, p.Since, status.Values{
+				"machine": p.Name,
+				"reason":  p.Error,
+				"file":    "director.key",
+			})
 		}
 	}
 }
 
-// adopt adds a peer director's problems that this director does not have. Critical problems become warnings while the
-// peer runs VRRP but is not MASTER, or has neither VRRP nor clients, because they affect no client then. A VIP on that peer does.
+// adopt adds a peer director's problems that this director does not have. Critical problems become
+// warnings while the peer runs VRRP but is not MASTER, or has neither VRRP nor clients, because
+// they affect no client then. A VIP on that peer does.
 func (j *judge) adopt(peer *status.Peer) {
-	idle := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, func(r status.PeerRouter) bool { return r.State == "MASTER" }) ||
+	idle := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, func(r status.PeerRouter) bool {
+		return r.State == "MASTER"
+	}) ||
 		len(peer.VRRP) == 0 && peer.Clients == status.ClientsNone && j.Clients == status.ClientsSeen
+
 	for _, theirs := range peer.Problems {
 		if theirs.Director != "" || !problem.AnyDirector.MayReport(theirs.Code) {
 			continue
 		}
+
 		p := problem.Describe(theirs.Code, theirs.Since, onDirector(peer.Name, theirs.Values))
 		p.Director = problem.OneLine(peer.Name)
+
 		if idle && p.Level == status.Critical && p.Code != problem.VIPOnBackup {
 			p.Level = status.Warning
 		}
+
 		j.keep(p)
 	}
 }

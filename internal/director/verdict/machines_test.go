@@ -13,6 +13,7 @@ func TestVIPOnThePeer(t *testing.T) {
 		s := newSite()
 		s.peer.Problems = []status.Problem{{Code: problem.VIPOnBackup, Values: status.Values{"vip": "192.0.2.100"}}}
 		s.Diagnosis = []status.Problem{{Code: problem.VIPDuplicate, Values: status.Values{"vip": vip}}}
+
 		got := Of(s.Snapshot).Problems
 		if len(got) != 2 || got[0].Code != problem.VIPOnBackup || got[0].Level != status.Critical || (got[1].Cause != "") != explained {
 			t.Errorf("%s: got %+v", vip, got)

@@ -10,13 +10,15 @@ import (
 )
 
 var (
-	// unreachable matches the errors of a host that does not even answer ARP, and silence also those of one that drops packets.
+	// unreachable matches the errors of a host that does not even answer ARP, and silence also
+	// those of one that drops packets.
 	unreachable = lazy.Compile(`no route to host|host is down`)
 	silence     = lazy.Compile(`no answer|timeout|timed out|` + unreachable.String())
 )
 
-// offSince returns the machines on which nothing answers, with the time at which they were last seen. A machine that has
-// never had an agent must be unreachable, because a firewall may drop what comes to the agent's port.
+// offSince returns the machines on which nothing answers, with the time at which they were last
+// seen. A machine that has never had an agent must be unreachable, because a firewall may drop what
+// comes to the agent's port.
 func (j *judge) offSince() map[*status.Machine]time.Time {
 	off := map[*status.Machine]time.Time{}
 	running := map[*status.Machine]bool{}
@@ -36,9 +38,11 @@ func (j *judge) offSince() map[*status.Machine]time.Time {
 			}
 		}
 	}
+
 	for m := range running {
 		delete(off, m)
 	}
+
 	return off
 }
 
@@ -51,13 +55,18 @@ func (j *judge) machinesOff() {
 		if !isOff {
 			continue
 		}
+
 		about := j.about(m)
 		code := problem.MachineOff
 		level := status.Warning
+
 		values := status.Values{
-			"machine": m.Name, "address": m.Addresses[0].String(),
-			"reason": "neither its agent nor its services answer", "reason" + problem.InChinese: "它的 agent 和服务都没有响应",
+			"machine":                    m.Name,
+			"address":                    m.Addresses[0].String(),
+			"reason":                     "neither its agent nor its services answer",
+			"reason" + problem.InChinese: "它的 agent 和服务都没有响应",
 		}
+
 		for k := range j.problems {
 			switch p := &j.problems[k]; {
 			case p.Level != status.Critical || p.Cause != "" || !about(p):
@@ -77,6 +86,7 @@ func (j *judge) machinesOff() {
 				values["reason"+problem.InChinese] = p.Chinese.What
 			}
 		}
+
 		cause := problem.Describe(code, since, values)
 		cause.Level = level
 		j.blame(&cause, about)
@@ -90,16 +100,19 @@ func (j *judge) about(m *status.Machine) func(*status.Problem) bool {
 	for _, a := range m.Addresses {
 		names = append(names, a.String())
 	}
+
 	for i := range j.Peers {
 		if j.names[j.Peers[i].Address] == m {
 			names = append(names, j.Peers[i].Name)
 		}
 	}
+
 	for i := range j.problems {
 		if p := &j.problems[i]; p.Values["kind"] != "" && slices.Contains(names, p.Values["address"]) {
 			names = append(names, p.Values["server"])
 		}
 	}
+
 	named := func(text string) bool { return slices.Contains(names, text) }
 	return func(p *status.Problem) bool {
 		switch p.Code {
@@ -112,6 +125,7 @@ func (j *judge) about(m *status.Machine) func(*status.Problem) bool {
 		case problem.QuorumLost:
 			return j.onlyLoss(p.Values["service"]) == m
 		}
+
 		return named(p.Values["address"]) || named(p.Values["server"])
 	}
 }
@@ -140,5 +154,6 @@ func (j *judge) onlyLoss(service string) (lost *status.Machine) {
 			}
 		}
 	}
+
 	return lost
 }

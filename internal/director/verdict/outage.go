@@ -11,11 +11,15 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// takeoverMemory is how long the verdict shows a takeover from a director that gave way. A BACKUP sends no adverts, so VRRP
-// can't tell when that director has recovered.
+// takeoverMemory is how long the verdict shows a takeover from a director that gave way. A BACKUP
+// sends no adverts, so VRRP can't tell when that director has recovered.
 const takeoverMemory = 5 * time.Minute
 
-var linkStatesInChinese = map[status.LinkState]string{status.LinkDown: "已关闭", status.LinkNoCarrier: "没有载波", status.LinkGone: "不存在"}
+var linkStatesInChinese = map[status.LinkState]string{
+	status.LinkDown:      "已关闭",
+	status.LinkNoCarrier: "没有载波",
+	status.LinkGone:      "不存在",
+}
 
 func outageValues(o *status.Outage) status.Values {
 	values := status.Values{"reason": o.Reason(), "reason" + problem.InChinese: "其真实服务器在这台调度器上未通过健康检查"}
@@ -34,6 +38,7 @@ func (j *judge) outages() {
 		if o.Link.Interface != "" {
 			j.add(problem.ServerLinkDead, o.Since, values)
 		}
+
 		owns := func(r status.RouterStatus) bool {
 			return r.Base == vrrp.OwnerPriority && slices.Contains(o.Instances, r.Name)
 		}
@@ -42,10 +47,14 @@ func (j *judge) outages() {
 			j.add(problem.GivesWay, o.Since, values)
 		}
 	}
+
 	polled := slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.State == status.Answers }) // its own verdict says more
 	for i := range j.VRRP {
 		if r := &j.VRRP[i]; !polled && j.tookOver(r) && j.hasFullNAT(r) {
-			j.add(problem.PeerGaveWay, r.Since, status.Values{"instance": r.Name, "address": r.LastAdvert.From.String()})
+			j.add(problem.PeerGaveWay, r.Since, status.Values{
+				"instance": r.Name,
+				"address":  r.LastAdvert.From.String(),
+			})
 		}
 	}
 }
@@ -62,7 +71,9 @@ func (j *judge) tookOver(r *status.RouterStatus) bool {
 func (j *judge) hasFullNAT(r *status.RouterStatus) bool {
 	return slices.ContainsFunc(j.VirtualServers, func(v status.VirtualStatus) bool {
 		return v.Forwarding == lvs.FullNAT.String() &&
-			slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool { return k.Mark != 0 || slices.Contains(r.Addresses, k.Addr.Addr()) })
+			slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool {
+				return k.Mark != 0 || slices.Contains(r.Addresses, k.Addr.Addr())
+			})
 	})
 }
 
@@ -74,6 +85,7 @@ func (j *judge) aboutLink(dead *status.Problem) func(*status.Problem) bool {
 			services = append(services, o.Services...)
 		}
 	}
+
 	return func(p *status.Problem) bool {
 		switch p.Code {
 		case problem.MassFailure:
@@ -81,6 +93,7 @@ func (j *judge) aboutLink(dead *status.Problem) func(*status.Problem) bool {
 		case problem.ServiceDown, problem.SorryServes, problem.ServerDown:
 			return p.Director == "" && slices.Contains(services, p.Values["service"])
 		}
+
 		return false
 	}
 }

@@ -18,6 +18,7 @@ func fullNATMaster() *status.Snapshot {
 	now := time.Now()
 	vip := netip.MustParseAddrPort("192.0.2.100:80")
 	since := now.Add(-time.Minute)
+
 	return &status.Snapshot{
 		At: now, Router: "lb2",
 		VirtualServers: []status.VirtualStatus{{Name: "web", Forwarding: "FullNat", Quorum: true, Services: []lvs.ServiceKey{{Addr: vip}}}},
@@ -30,6 +31,7 @@ func fullNATMaster() *status.Snapshot {
 
 func TestPeerGaveWay(t *testing.T) {
 	t.Parallel()
+
 	for name, row := range map[string]struct {
 		change func(*status.Snapshot)
 		want   bool
@@ -57,12 +59,15 @@ func TestPeerGaveWay(t *testing.T) {
 
 func TestOutages(t *testing.T) {
 	t.Parallel()
+
 	const lost = "lb2 has lost its link eth1 to the real servers"
 	link := status.DeadLink{Interface: "eth1", State: status.LinkNoCarrier}
+
 	type found struct {
 		Code                status.Code
 		Why, Chinese, Cause string
 	}
+
 	dead := found{problem.ServerLinkDead, "eth1 has no carrier", "eth1 没有载波", ""}
 	for name, row := range map[string]struct {
 		outage status.Outage
@@ -89,6 +94,7 @@ func TestOutages(t *testing.T) {
 		s.VRRP[0].LastAdvert = nil
 		s.VirtualServers[0].Quorum = false
 		s.VirtualServers[0].Servers = []status.ServerStatus{{}}
+
 		var got []found
 		for _, p := range Of(s).Problems {
 			f := found{Code: p.Code, Cause: p.Cause}
@@ -98,6 +104,7 @@ func TestOutages(t *testing.T) {
 			}
 			got = append(got, f)
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

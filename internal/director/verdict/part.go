@@ -34,7 +34,8 @@ func (p *Part) Wake() {
 // Set does nothing, because this part has no settings in the configuration.
 func (*Part) Set(*config.Config) {}
 
-// Run takes a snapshot every second until ctx ends. Where snapshots are slow it takes fewer, at least one in ten seconds.
+// Run takes a snapshot every second until ctx ends. Where snapshots are slow it takes fewer, at
+// least one in ten seconds.
 func (p *Part) Run(ctx context.Context) error {
 	for interval := time.Second; ; {
 		select {
@@ -43,14 +44,17 @@ func (p *Part) Run(ctx context.Context) error {
 		case <-time.After(interval):
 		case <-p.wake:
 		}
+
 		began := time.Now()
 		s, err := p.host.Snapshot(ctx)
 		if err != nil {
 			return fmt.Errorf("take a snapshot: %w", err)
 		}
+
 		for _, e := range p.tracker.update(s) {
 			p.host.Emit(e)
 		}
+
 		interval = sleep.Paced(time.Second, min(20*time.Since(began), 10*time.Second))
 	}
 }
@@ -60,7 +64,13 @@ func (*Part) Status() any { return status.Section(func(s *status.Snapshot) { s.V
 
 // Routes returns the API route that serves the verdict without the rest of the snapshot.
 func (p *Part) Routes() []control.Route {
-	op := control.Op{Pattern: "GET /v1/verdict", Name: "getVerdict", Role: control.Reader, Summary: "Say what is wrong, why, and what to do"}
+	op := control.Op{
+		Pattern: "GET /v1/verdict",
+		Name:    "getVerdict",
+		Role:    control.Reader,
+		Summary: "Say what is wrong, why, and what to do",
+	}
+
 	return []control.Route{control.Typed(op, func(ctx context.Context, _ control.None) (status.Verdict, error) {
 		s, err := p.host.Snapshot(ctx)
 		if err != nil {

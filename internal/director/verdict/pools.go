@@ -21,6 +21,7 @@ func machineNames(s *status.Snapshot) names {
 			n[a] = &s.Machines[i]
 		}
 	}
+
 	return n
 }
 
@@ -47,10 +48,12 @@ func (j *judge) pools() {
 		if v.Suspended { // what is known of its servers may be days old
 			continue
 		}
+
 		var named *status.ServerStatus
 		if !v.Quorum {
 			named = j.lostQuorum(v)
 		}
+
 		for k := range v.Servers {
 			if rs := &v.Servers[k]; rs != named {
 				j.server(v, rs)
@@ -67,26 +70,35 @@ func (j *judge) lostQuorum(v *status.VirtualStatus) *status.ServerStatus {
 	switch {
 	case v.Sum > 0 && v.Sorry == nil:
 		j.add(problem.QuorumLost, since, weights)
+
 	case last != nil:
 		code := problem.ServiceDown
 		values := j.names.values(v, last)
 		values["reason"] = whyDown(last)
+
 		if v.Sorry != nil {
 			code = problem.SorryServes
 		}
+
 		j.add(code, cmp.Or(since, j.Started), values)
 		return last
+
 	case len(v.Servers) > 0 && !slices.ContainsFunc(v.Servers, func(rs status.ServerStatus) bool { return !rs.Standby }):
-		j.add(problem.NoWriter, since, status.Values{"service": v.Name, "address": v.Servers[0].Address.Addr().String()})
+		j.add(problem.NoWriter, since, status.Values{
+			"service": v.Name,
+			"address": v.Servers[0].Address.Addr().String(),
+		})
+
 	default:
 		weights["machine"] = j.Router
 		j.add(problem.ServiceEmpty, since, weights)
 	}
+
 	return nil
 }
 
-// lastLoss returns the real server of a virtual server that went down last, or nil. It also returns the latest time (at) at
-// which any of its real servers stopped being alive or got an override.
+// lastLoss returns the real server of a virtual server that went down last, or nil. It also returns
+// the latest time (at) at which any of its real servers stopped being alive or got an override.
 func lastLoss(v *status.VirtualStatus) (last *status.ServerStatus, at time.Time) {
 	for i := range v.Servers {
 		rs := &v.Servers[i]
@@ -100,6 +112,7 @@ func lastLoss(v *status.VirtualStatus) (last *status.ServerStatus, at time.Time)
 			at = rs.Override.At
 		}
 	}
+
 	return last, at
 }
 
@@ -113,17 +126,23 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 			values["state"] = "drained"
 			values["state"+problem.InChinese] = "排空"
 		}
+
 		j.add(problem.ServerDisabled, rs.Override.At, values)
+
 	case isDown(rs):
 		values := j.names.values(v, rs)
 		values["reason"] = whyDown(rs)
 		j.add(problem.ServerDown, cmp.Or(rs.Since, j.Started), values)
+
 	case m == nil || m.LeavingSince.IsZero() || rs.Standby:
+
 	case rs.Leaving:
 		values := j.names.values(v, rs)
 		values["machine"] = m.Name
 		j.add(problem.ServerLeaving, m.LeavingSince, values)
+
 	case m.KeepsRoles && slices.ContainsFunc(v.Servers, func(other status.ServerStatus) bool { return other.Standby }):
+
 	case j.At.Sub(m.LeavingSince) > settling:
 		j.add(problem.ServerNeeded, m.LeavingSince, j.names.values(v, rs))
 	}

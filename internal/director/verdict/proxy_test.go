@@ -18,12 +18,14 @@ func TestProxiesOnRealServers(t *testing.T) {
 			{Code: "proxy_of_a_later_version"},
 		}
 	}
+
 	var got []string
 	for _, p := range Of(s).Problems {
 		if p.Machine == "rs1" || p.Machine == "rs2" {
 			got = append(got, p.What+p.Command)
 		}
 	}
+
 	want := []string{"rs1: The pool php has no server that can answer", "rs2: The pool php has no server that can answer"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

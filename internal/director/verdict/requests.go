@@ -16,6 +16,7 @@ func (j *judge) requests() {
 		}
 		return server.String()
 	}
+
 	for i := range j.ClientChecks {
 		for _, p := range problem.OfRequests(&j.ClientChecks[i], name) {
 			j.add(p.Code, p.Since, p.Values)
@@ -23,12 +24,15 @@ func (j *judge) requests() {
 	}
 }
 
-// stillFails reports whether the failed requests of a problem that has left the verdict go on under another problem: with
-// another result or sender, or for all servers instead of one, or the other way round.
+// stillFails reports whether the failed requests of a problem that has left the verdict go on under
+// another problem: with another result or sender, or for all servers instead of one, or the other
+// way round.
 func stillFails(was *status.Problem, present []status.Problem) bool {
 	return problem.IsRequestFailure(was.Code) && slices.ContainsFunc(present, func(p status.Problem) bool {
 		before := was.Values["address"]
 		server := p.Values["address"]
-		return problem.IsRequestFailure(p.Code) && p.Values["service"] == was.Values["service"] && (before == "" || server == "" || before == server)
+		return problem.IsRequestFailure(p.Code) &&
+			p.Values["service"] == was.Values["service"] &&
+			(before == "" || server == "" || before == server)
 	})
 }

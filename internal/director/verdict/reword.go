@@ -37,10 +37,12 @@ func placeCure(values status.Values) string {
 	if placed.MatchString(cure) {
 		return placed.ReplaceAllString(cure, `run "$2" on $1`)
 	}
+
 	at := bareCommand.FindStringSubmatchIndex(cure)
 	if at == nil {
 		return cure
 	}
+
 	return fmt.Sprintf(`%s "%s" on %s`, strings.TrimRight(cure[:at[2]], ": "), cure[at[2]:], machine)
 }
 
@@ -53,6 +55,7 @@ func splitPause(values status.Values) {
 		values[name] = fmt.Sprintf(english, args...)
 		values[name+problem.InChinese] = fmt.Sprintf(chinese, args...)
 	}
+
 	n := deletions.FindStringSubmatch(values["reason"])
 	if n == nil {
 		values["reason"], _, _ = strings.Cut(values["reason"], ". To ")
@@ -60,6 +63,7 @@ func splitPause(values status.Values) {
 			`如需移入回收站，请在 %[2]s 上运行 "drover files heal %[1]s"`, shell.Quote(values["tree"]), values["machine"])
 		return
 	}
+
 	values["count"] = n[3]
 	set("reason", "%s of %s files were deleted there", "%[2]s 个文件中有 %[1]s 个被删除", n[1], n[2])
 	set("advice", `on %s, run "drover files heal %s" to bring them back, or "drover files confirm %[2]s" to delete them everywhere`,

@@ -1,4 +1,5 @@
-// Package verdict says what is wrong with a cluster, why, since when, and what to do. It reads a snapshot and nothing else.
+// Package verdict says what is wrong with a cluster, why, since when, and what to do. It reads a
+// snapshot and nothing else.
 package verdict
 
 import (
@@ -14,19 +15,27 @@ import (
 // mostProblems is the maximum number of problems that a verdict lists. Verdict.More counts the rest.
 const mostProblems = 100
 
-// Of returns what is wrong in a director's status snapshot: the problems, worst first, an overall level, and a sentence that
-// sums them up.
+// Of returns what is wrong in a director's status snapshot: the problems, worst first, an overall
+// level, and a sentence that sums them up.
 func Of(s *status.Snapshot) status.Verdict {
 	problems := problemsOf(s)
 	all := len(problems)
 	problems = shorten(problems)
-	v := status.Verdict{Level: status.OK, Sentence: healthySentence(s), Problems: problems, More: all - len(problems), Clients: clientsOf(s)}
+	v := status.Verdict{
+		Level:    status.OK,
+		Sentence: healthySentence(s),
+		Problems: problems,
+		More:     all - len(problems),
+		Clients:  clientsOf(s),
+	}
+
 	if all > 0 {
 		v.Level = v.Problems[0].Level
 		if v.Level != status.Notice {
 			v.Sentence = Sentence(s.At, &v.Problems[0])
 		}
 	}
+
 	return v
 }
 
@@ -50,6 +59,7 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	slices.SortStableFunc(j.problems, problem.Compare)
 	j.causes()
 	slices.SortStableFunc(j.problems, causesFirst)
+
 	return j.problems
 }
 
@@ -74,11 +84,13 @@ func onDirector(name string, values status.Values) status.Values {
 	all := status.Values{}
 	maps.Copy(all, values)
 	delete(all, "director"+problem.InChinese)
+
 	all["director"] = name
 	if name == "" {
 		all["director"] = "this director"
 		all["director"+problem.InChinese] = "本调度器"
 	}
+
 	return all
 }
 
@@ -97,13 +109,14 @@ func (j *judge) keep(p status.Problem) {
 	}
 }
 
-// Sentence formats a problem as one sentence with its start time, cause and advice. now is the current time, and supplies
-// the time zone.
+// Sentence formats a problem as one sentence with its start time, cause and advice. now is the
+// current time, and supplies the time zone.
 func Sentence(now time.Time, p *status.Problem) string {
 	text := p.What
 	if p.Director != "" {
 		text = "On " + p.Director + ": " + text
 	}
+
 	if !p.Since.IsZero() {
 		layout := time.TimeOnly
 		if now.Sub(p.Since) > 12*time.Hour {
@@ -111,9 +124,11 @@ func Sentence(now time.Time, p *status.Problem) string {
 		}
 		text += " (since " + p.Since.In(now.Location()).Format(layout) + ")"
 	}
+
 	if p.Why != "" {
 		text += ": " + p.Why
 	}
+
 	return text + "; " + p.Advice + "."
 }
 

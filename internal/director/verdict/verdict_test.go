@@ -34,12 +34,14 @@ func newSite() site {
 		VRRP:  []status.RouterStatus{{Name: "VI_1", State: "MASTER", Since: start, Addresses: vips}},
 		Peers: []status.Peer{{Name: "lvs2", Contact: answers, VRRP: []status.PeerRouter{{State: "BACKUP", Since: lately, Addresses: vips}}}},
 	}
+
 	web := &s.VirtualServers[0]
 	for _, n := range []string{"1", "2"} {
 		a := netip.MustParseAddrPort("192.0.2.1" + n + ":80")
 		web.Servers = append(web.Servers, status.ServerStatus{Address: a, Alive: true, Weight: 1})
 		s.Machines = append(s.Machines, status.Machine{Name: "rs" + n, Addresses: []netip.Addr{a.Addr()}, Contact: answers})
 	}
+
 	return site{s, web, &s.Peers[0]}
 }
 
@@ -170,6 +172,7 @@ func TestOf(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			s := newSite()
 			row.change(s)
+
 			v := Of(s.Snapshot)
 			codes := []string{string(v.Level)}
 			for _, p := range v.Problems {
@@ -182,6 +185,7 @@ func TestOf(t *testing.T) {
 					return ""
 				})
 			}
+
 			if got := strings.Join(codes, " "); got != row.codes {
 				t.Errorf("got %q, want %q", got, row.codes)
 			}
@@ -197,6 +201,7 @@ func TestWorstSurvivesTheLimit(t *testing.T) {
 	for i := range 150 {
 		s.LeftOut = append(s.LeftOut, status.LeftOut{Where: fmt.Sprint(i)})
 	}
+
 	s.fault(1, status.AnswersARP, arp)
 	v := Of(s.Snapshot)
 	if len(v.Problems) != 100 || v.More != 51 || v.Problems[0].Code != status.AnswersARP {

@@ -16,6 +16,7 @@ func (j *judge) zone() {
 	if len(z.Listeners) == 0 {
 		j.add(problem.DNSWaiting, z.Waiting, status.Values{"zone": z.Name})
 	}
+
 	for _, l := range z.Listeners {
 		switch l.State {
 		case status.ListenerFailed:
@@ -24,11 +25,16 @@ func (j *judge) zone() {
 			j.add(problem.DNSAddressAbsent, l.Since, status.Values{"address": l.Address.Addr().String()})
 		}
 	}
+
 	for _, n := range z.Names {
 		if n.AllDown {
-			j.add(problem.DNSNameDown, time.Time{}, status.Values{"name": n.Name, "sites": strings.Join(n.Answers, ", ")})
+			j.add(problem.DNSNameDown, time.Time{}, status.Values{
+				"name":  n.Name,
+				"sites": strings.Join(n.Answers, ", "),
+			})
 		}
 	}
+
 	for i := range z.Sites {
 		switch s := &z.Sites[i]; s.State {
 		case status.SiteDown:

@@ -32,6 +32,7 @@ func TestZone(t *testing.T) {
 		for _, p := range Of(&status.Snapshot{Zone: &row.zone}).Problems {
 			got = append(got, p.Code)
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}

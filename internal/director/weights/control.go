@@ -57,8 +57,8 @@ func (a *average) add(own, others float64, over int) {
 
 func newControl() control { return control{level: full} }
 
-// step returns the controls of a pool's servers after one round of reports. It also returns, for each server, the average
-// load of the others, or NaN if none of them serves and reports.
+// step returns the controls of a pool's servers after one round of reports. It also returns, for
+// each server, the average load of the others, or NaN if none of them serves and reports.
 func step(was []control, readings []reading) (is []control, others []float64) {
 	// Larger servers count for more, because they would take more of the connections.
 	size := func(i int) float64 {
@@ -67,10 +67,12 @@ func step(was []control, readings []reading) (is []control, others []float64) {
 		}
 		return readings[i].weight * float64(was[i].level)
 	}
+
 	var sizes, loads float64
 	for i, r := range readings {
 		sizes, loads = sizes+size(i), loads+size(i)*r.load
 	}
+
 	is = slices.Clone(was)
 	others = make([]float64, len(was))
 	for i, r := range readings {
@@ -78,6 +80,7 @@ func step(was []control, readings []reading) (is []control, others []float64) {
 		if sizes > size(i) {
 			others[i] = (loads - size(i)*r.load) / (sizes - size(i))
 		}
+
 		switch c := &is[i]; {
 		case r.fixed:
 			*c = newControl()
@@ -89,6 +92,7 @@ func step(was []control, readings []reading) (is []control, others []float64) {
 			c.observe(r.load, others[i])
 		}
 	}
+
 	normalize(is, readings)
 	return is, others
 }
@@ -102,6 +106,7 @@ func normalize(controls []control, readings []reading) {
 			top = max(top, controls[i].level)
 		}
 	}
+
 	for i, r := range readings {
 		if r.weight > 0 {
 			controls[i].level = (controls[i].level*full + top/2) / top
@@ -109,8 +114,9 @@ func normalize(controls []control, readings []reading) {
 	}
 }
 
-// overloaded reports whether a server is busy, and has less than half the headroom of the others. By queueing theory, its
-// requests then take twice as long. If all servers are equally busy, no weight can help.
+// overloaded reports whether a server is busy, and has less than half the headroom of the others.
+// By queueing theory, its requests then take twice as long. If all servers are equally busy, no
+// weight can help.
 func overloaded(own, others float64) bool {
 	return own > busy && own > others+margin && 1-own < (1-others)/2
 }
@@ -120,17 +126,21 @@ func (c *control) observe(own, others float64) {
 	if c.trial == 1 {
 		c.regrets = max(0, c.regrets-1)
 	}
+
 	c.trial = max(0, c.trial-1)
 	c.seen++
 	if c.seen == 1 { // it was partly measured at the level before
 		return
 	}
+
 	c.recent.add(own, others, min(c.seen-1, 2*lowerAfter))
 	c.lasting.add(own, others, min(c.seen-1, probeAfter/2))
+
 	c.over++
 	if !overloaded(own, others) {
 		c.over = 0
 	}
+
 	switch {
 	case c.over >= lowerAfter && c.level > floor && overloaded(c.recent.own, c.recent.others):
 		c.lower()
@@ -159,10 +169,12 @@ func (c *control) raise() {
 	} else if c.seen <= 2*raiseAfter<<c.regrets {
 		return
 	}
+
 	level := int(min(float64(c.level)*goal/own, math.Ceil(1.5*float64(c.level)), full))
 	if level <= c.level && own <= goal && c.seen > probeAfter<<c.regrets {
 		level = c.level + 1
 	}
+
 	if level > c.level {
 		c.moveTo(level)
 		c.trial = regretFor

@@ -1,5 +1,6 @@
-// Package weights is the part of a director that implements weight_by_load: it lowers the weight of a real server that its
-// agent reports as much busier than the others of its pool, and raises it again when the server has room.
+// Package weights is the part of a director that implements weight_by_load: it lowers the weight of
+// a real server that its agent reports as much busier than the others of its pool, and raises it
+// again when the server has room.
 package weights
 
 import (
@@ -18,8 +19,8 @@ import (
 
 const (
 	roundEvery = time.Second
-	// staleAfter is how long a report counts. The agent of an overloaded server answers late, and the largest sites are polled
-	// only every 10 s.
+	// staleAfter is how long a report counts. The agent of an overloaded server answers late, and
+	// the largest sites are polled only every 10 s.
 	staleAfter = 15 * time.Second
 )
 
@@ -27,7 +28,8 @@ const (
 type Pools interface {
 	// LoadTargets returns the real servers of each virtual server that has weight_by_load.
 	LoadTargets(context.Context) ([][]status.LoadTarget, error)
-	// SetLoadWeights sets how much of its weight each server keeps. A server that is not in the map has its full weight.
+	// SetLoadWeights sets how much of its weight each server keeps. A server that is not in the map
+	// has its full weight.
 	SetLoadWeights(context.Context, map[status.ServerID]status.LoadWeight) error
 }
 
@@ -64,15 +66,18 @@ func (p *Part) Run(ctx context.Context) (err error) {
 		<-ctx.Done()
 		return nil
 	}
+
 	return err
 }
 
-// round runs the controller on the latest reports, and sets the weights. It returns the servers that are still configured.
+// round runs the controller on the latest reports, and sets the weights. It returns the servers
+// that are still configured.
 func (p *Part) round(ctx context.Context, now time.Time, was map[status.ServerID]*server) (map[status.ServerID]*server, error) {
 	pools, err := p.pools.LoadTargets(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	reports := p.reports(now)
 	is := map[status.ServerID]*server{}
 	weights := map[status.ServerID]status.LoadWeight{}
@@ -85,27 +90,34 @@ func (p *Part) round(ctx context.Context, now time.Time, was map[status.ServerID
 			if s == nil {
 				s = &server{control: newControl()}
 			}
+
 			is[t.ID] = s
 			controls[i] = s.control
 			readings[i] = s.read(t, reports[t.Address])
 		}
+
 		controls, others := step(controls, readings)
 		for i, t := range targets {
 			s := is[t.ID]
 			if controls[i].level != s.level {
-				p.host.Log.Debug("change a weight by load", "service", t.ID.VirtualServer, "rs", t.ID.RealServer, "percent", percent(controls[i].level))
+				p.host.Log.Debug("change a weight by load",
+					"service", t.ID.VirtualServer, "rs", t.ID.RealServer, "percent", percent(controls[i].level))
 			}
+
 			s.update(now, controls[i], others[i])
 			weights[t.ID] = s.weight()
 			events = append(events, s.events(now, t)...)
 		}
 	}
+
 	if err := p.pools.SetLoadWeights(ctx, weights); err != nil {
 		return nil, err
 	}
+
 	for _, e := range events {
 		p.host.Emit(e)
 	}
+
 	return is, nil
 }
 
@@ -119,5 +131,6 @@ func (p *Part) reports(now time.Time) map[netip.Addr]report {
 			}
 		}
 	}
+
 	return reports
 }

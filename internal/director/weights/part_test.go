@@ -53,6 +53,7 @@ func (s *scene) machines() []status.Machine {
 	machines[0].LastSeen = time.Now()
 	machines[1].Usage = usage
 	machines[1].LastSeen = s.began.Add(time.Duration(second) * time.Second)
+
 	return machines
 }
 
@@ -108,8 +109,10 @@ func TestPart(t *testing.T) {
 				s := &scene{began: time.Now(), report: row.report, percent: 100}
 				p := New(daemon.DirectorHost{Log: slog.New(slog.DiscardHandler), Emit: s.emit}, s, s.machines)
 				p.Set(&config.Config{VirtualServers: []config.VirtualServer{{WeightByLoad: true}}})
+
 				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 				defer cancel()
+
 				if err := p.Run(ctx); err != nil {
 					t.Error(err)
 				}

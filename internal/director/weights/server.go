@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// restoredAfter is how long a server has its full weight before an event says so. A server that is slow now and then causes
-// one pair of events, not one for each time.
+// restoredAfter is how long a server has its full weight before an event says so. A server that is
+// slow now and then causes one pair of events, not one for each time.
 const restoredAfter = 5 * time.Minute
 
 // A report is a machine's load at some time. It is zero if reports don't arrive.
@@ -18,16 +18,19 @@ type report struct {
 	usage *status.Usage
 }
 
-// load returns the resource that the machine is shortest of, and its load from 0 to 1. Throttling adds to the load, because
-// a quota that runs out stalls requests long before the average use reaches it.
+// load returns the resource that the machine is shortest of, and its load from 0 to 1. Throttling
+// adds to the load, because a quota that runs out stalls requests long before the average use
+// reaches it.
 func (r report) load() (status.Resource, float64) {
 	if r.usage == nil {
 		return "", 0
 	}
+
 	resource, load := r.usage.Scarcest()
 	if l := r.usage.Limit; l != nil && l.Used+l.Throttled >= load {
 		return status.ResourceLimit, min(1, l.Used+l.Throttled)
 	}
+
 	return resource, load
 }
 
@@ -53,6 +56,7 @@ func (s *server) update(now time.Time, c control, others float64) {
 	if c.level != s.level {
 		s.changed = now
 	}
+
 	if c.level < s.level {
 		resource, load := s.report.load()
 		s.cause = &status.Overload{At: now, Resource: resource, Load: load, Others: others}
@@ -60,6 +64,7 @@ func (s *server) update(now time.Time, c control, others float64) {
 			s.cause.Group = s.report.usage.Limit.Group
 		}
 	}
+
 	s.control = c
 }
 
@@ -89,6 +94,7 @@ func (s *server) events(now time.Time, t status.LoadTarget) []status.Event {
 	default:
 		return nil
 	}
+
 	s.announced = !s.announced
 	return []status.Event{e}
 }

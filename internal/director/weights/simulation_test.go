@@ -9,7 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs/schedule"
 )
 
-// A site is a queueing model. Requests arrive at random, wrr spreads them, and each server works through its queue in order.
+// A site is a queueing model. Requests arrive at random, wrr spreads them, and each server works
+// through its queue in order.
 type site struct {
 	speeds     func(second int) []float64 // requests a second that each server can do
 	demand     float64                    // requests a second
@@ -38,6 +39,7 @@ func (s site) run(seed uint64) (r result) {
 	weights := make([]int32, n)
 	var loads [][]float64
 	var histogram [1000]int // of latencies, in steps of 2.5 ms
+
 	var wrr schedule.WRR
 	at := 0.0
 	next := 0
@@ -46,6 +48,7 @@ func (s site) run(seed uint64) (r result) {
 		speeds := s.speeds(second)
 		load := make([]float64, n)
 		load[n-1] = s.background
+
 		levels := make([]int, n)
 		for i, c := range controls {
 			levels[i] = c.level
@@ -55,11 +58,13 @@ func (s site) run(seed uint64) (r result) {
 				wrr = wrr.Changed(weights)
 			}
 		}
+
 		r.levels = append(r.levels, levels)
 		begin := float64(second)
 		for i := range load {
 			load[i] += min(max(freeAt[i]-begin, 0), 1)
 		}
+
 		for ; at < begin+1; at += random.ExpFloat64() / s.demand {
 			i := pick(&wrr, &next, weights)
 			latency := timeout
@@ -68,23 +73,28 @@ func (s site) run(seed uint64) (r result) {
 				load[i] += max(0, min(freeAt[i], begin+1)-start)
 				latency = freeAt[i] - at
 			}
+
 			if second >= settled {
 				histogram[min(int(latency*400), len(histogram)-1)]++
 				requests++
 			}
 		}
+
 		loads = append(loads, load)
 		readings := make([]reading, n)
 		for i := range readings {
 			reported := loads[max(0, second-s.late)][i] + s.noise*random.NormFloat64()
 			readings[i] = reading{weight: 1, fixed: s.fixed, known: true, fresh: s.late == 0 || random.IntN(2) == 0, load: min(max(reported, 0), 1)}
 		}
+
 		controls, _ = step(controls, readings)
 	}
+
 	for i, sum := 0, 0; sum < requests*99/100; i++ {
 		sum = sum + histogram[i]
 		r.p99 = float64(i+1) / 400
 	}
+
 	return r
 }
 
@@ -97,6 +107,7 @@ func pick(wrr *schedule.WRR, next *int, weights []int32) int {
 				wrr.Current = wrr.Maximum
 			}
 		}
+
 		*next++
 		if weights[*next-1] >= wrr.Current {
 			return *next - 1
@@ -104,8 +115,8 @@ func pick(wrr *schedule.WRR, next *int, weights []int32) int {
 	}
 }
 
-// turns returns how often a server's weight changed direction in the second half of the run, for the server that did so most
-// often. It fails the test if any step is out of bounds.
+// turns returns how often a server's weight changed direction in the second half of the run, for
+// the server that did so most often. It fails the test if any step is out of bounds.
 func (r result) turns(t *testing.T) (most int) {
 	for i := range r.levels[0] {
 		turns, direction := 0, 0
@@ -121,8 +132,10 @@ func (r result) turns(t *testing.T) (most int) {
 				direction = is - was
 			}
 		}
+
 		most = max(most, turns)
 	}
+
 	return most
 }
 
@@ -137,6 +150,7 @@ func TestSimulation(t *testing.T) {
 		}
 		return []float64{100, 100, 100}
 	}
+
 	for _, row := range []struct {
 		name        string
 		site        site
@@ -163,6 +177,7 @@ func TestSimulation(t *testing.T) {
 				plain := row.site
 				plain.fixed = true
 				got := row.site.run(seed)
+
 				ratio := got.p99 / plain.run(seed).p99
 				turns := got.turns(t)
 				levels := got.levels[seconds-1]

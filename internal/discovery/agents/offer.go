@@ -1,8 +1,8 @@
 // Package agents is the registry in which the machines of Drover's cluster offer themselves.
 //
-// An offer is a statement that the machine signs. It has no address: that comes from the signed roster. A director keeps
-// each machine's newest offer on disk, so a store that loses, forges or replays values adds no stranger and removes no
-// server.
+// An offer is a statement that the machine signs. It has no address: that comes from the signed
+// roster. A director keeps each machine's newest offer on disk, so a store that loses, forges or
+// replays values adds no stranger and removes no server.
 package agents
 
 import (
@@ -45,11 +45,13 @@ func Publish(ctx context.Context, session *cluster.Session, o Offer) (store.Vers
 	if err != nil {
 		return 0, err
 	}
+
 	key := Key(session.Self().ID)
 	after, err := session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: session.Sign(key, data)}})
 	if err != nil {
 		return 0, fmt.Errorf("write the offer: %w", err)
 	}
+
 	return after.Version, nil
 }
 
@@ -60,6 +62,7 @@ func verify(session *cluster.Session, v store.Value) (m cluster.Machine, o Offer
 	if len(v.Data) > maxOfferSize {
 		return m, o, errNoOffer
 	}
+
 	m, data, err := session.Verify(v.Key, v.Data)
 	if err == nil {
 		err = json.Unmarshal(data, &o)
@@ -67,5 +70,6 @@ func verify(session *cluster.Session, v store.Value) (m cluster.Machine, o Offer
 	if err == nil && (v.Key != Key(m.ID) || len(o.Names) > MaxNames) {
 		err = errNoOffer
 	}
+
 	return m, o, err
 }

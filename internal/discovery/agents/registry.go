@@ -18,8 +18,8 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
-// forgottenDocument has the servers that operators have forgotten, by forgottenKey. Each value is the last Offer.Run that
-// is void.
+// forgottenDocument has the servers that operators have forgotten, by forgottenKey. Each value is
+// the last Offer.Run that is void.
 const forgottenDocument = "forgotten-servers"
 
 func forgottenKey(name, machineID string) string { return name + "/" + machineID }
@@ -43,8 +43,8 @@ type known struct {
 	Forgotten map[string]uint64 `json:"forgotten"`
 }
 
-// New returns the registry of a director, which keeps its state in folder. If the state can't be read, it returns the error
-// with a registry that starts empty.
+// New returns the registry of a director, which keeps its state in folder. If the state can't be
+// read, it returns the error with a registry that starts empty.
 func New(session *cluster.Session, folder string) (*Registry, error) {
 	r := &Registry{session: session, path: filepath.Join(folder, "offers.json")}
 	var err error
@@ -52,6 +52,7 @@ func New(session *cluster.Session, folder string) (*Registry, error) {
 	if r.known.Offers == nil {
 		r.known.Offers = map[string]Offer{}
 	}
+
 	return r, err
 }
 
@@ -60,19 +61,23 @@ func (r *Registry) Watch(ctx context.Context, name string) iter.Seq[discovery.Li
 	return func(yield func(discovery.Listing) bool) {
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
+
 		states := pump(ctx, r.session.Store().Watch(ctx, prefix))
 		documents := pump(ctx, r.session.Follow(ctx, forgottenDocument))
 		ticks := time.Tick(rosterEvery)
 		var state store.State
 		var machines []cluster.Machine
+
 		select { // a new director must not list a forgotten server, or nothing, in its first moment
 		case state = <-states:
 		case <-ctx.Done():
 			return
 		}
+
 		if doc, err := r.readForgotten(ctx, state); err == nil {
 			r.takeForgotten(doc)
 		}
+
 		for changed := true; ; {
 			latest := r.session.Roster().Machines
 			if changed || !slices.EqualFunc(latest, machines, sameMachine) {
@@ -80,10 +85,12 @@ func (r *Registry) Watch(ctx context.Context, name string) iter.Seq[discovery.Li
 				err := r.take(state.Values, machines)
 				listing := r.list(name, machines)
 				listing.Err = cmp.Or(state.Err, err)
+
 				if !yield(listing) {
 					return
 				}
 			}
+
 			changed = true
 			select {
 			case state = <-states:
@@ -116,6 +123,7 @@ func pump[T any](ctx context.Context, values iter.Seq[T]) <-chan T {
 			}
 		}
 	}()
+
 	return c
 }
 
@@ -129,24 +137,30 @@ func (r *Registry) take(values []store.Value, machines []cluster.Machine) error 
 	for _, m := range machines {
 		members[Key(m.ID)] = true
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, v := range values {
 		if !members[v.Key] {
 			continue
 		}
+
 		if m, o, err := verify(r.session, v); err == nil && o.Serial > r.known.Offers[m.ID].Serial {
 			r.known.Offers[m.ID] = o
 			r.unsaved = true
 		}
 	}
+
 	maps.DeleteFunc(r.known.Offers, func(id string, _ Offer) bool { return !members[Key(id)] })
 	if !r.unsaved {
 		return nil
 	}
+
 	if err := discovery.Save(r.path, r.known); err != nil {
 		return fmt.Errorf("save the offers: %w", err)
 	}
+
 	r.unsaved = false
 	return nil
 }
@@ -156,8 +170,10 @@ func (r *Registry) takeForgotten(doc cluster.Document) {
 	if json.Unmarshal(doc.Data, &forgotten) != nil { // there is no such document yet
 		return
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !maps.Equal(forgotten, r.known.Forgotten) {
 		r.known.Forgotten = forgotten
 		r.unsaved = true
@@ -167,6 +183,7 @@ func (r *Registry) takeForgotten(doc cluster.Document) {
 func (r *Registry) list(name string, machines []cluster.Machine) (l discovery.Listing) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	now := time.Now()
 	withdrawn := map[string]discovery.Server{}
 	for _, m := range machines {
@@ -175,17 +192,20 @@ func (r *Registry) list(name string, machines []cluster.Machine) (l discovery.Li
 		if forgotten && o.Run <= run || !MayOffer(m) {
 			continue
 		}
+
 		s := discovery.Server{Address: m.Address.Addr(), ID: m.ID, By: m.Name}
 		since, offered := o.Names[name]
 		if !offered {
 			withdrawn[m.ID] = s
 			continue
 		}
+
 		s.Since = notAfter(since, now)
 		s.Seen = notAfter(o.At, now)
 		s.Away = o.Away
 		l.Servers = append(l.Servers, s)
 	}
+
 	l.Removed = func(s discovery.Server) bool { return withdrawn[s.ID].Address != s.Address }
 	return l
 }
@@ -202,18 +222,22 @@ func (r *Registry) Forget(ctx context.Context, name string, s discovery.Server) 
 	r.mu.Lock()
 	run := r.known.Offers[s.ID].Run
 	r.mu.Unlock()
+
 	for {
 		previous, err := r.session.Read(ctx, forgottenDocument)
 		if err != nil {
 			return err
 		}
+
 		forgotten := map[string]uint64{}
 		if len(previous.Data) > 0 {
 			if err := json.Unmarshal(previous.Data, &forgotten); err != nil {
 				return fmt.Errorf("read the forgotten servers: %w", err)
 			}
 		}
+
 		forgotten[forgottenKey(name, s.ID)] = run
+
 		data, _ := json.Marshal(forgotten) // texts and numbers
 		_, err = r.session.Write(ctx, forgottenDocument, data, previous)
 		if !errors.Is(err, store.ErrChanged) {

@@ -17,7 +17,8 @@ import (
 )
 
 func at(n int, service, checks string) string {
-	return fmt.Sprintf(`{"Node":{"Node":"n","Address":"192.0.2.%d"},"Service":{"ID":"web","Port":80%s},"Checks":[%s]}`, n, service, checks)
+	return fmt.Sprintf(`{"Node":{"Node":"n","Address":"192.0.2.%d"},"Service":{"ID":"web","Port":80%s},"Checks":[%s]}`,
+		n, service, checks)
 }
 
 func TestListing(t *testing.T) {
@@ -62,6 +63,7 @@ type agent struct {
 func (a *agent) set(index uint64, server int, frozen bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.index = index
 	a.body = "[" + at(server, "", "") + "]"
 	a.frozen = frozen
@@ -72,6 +74,7 @@ func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "ACL not found", http.StatusForbidden)
 		return
 	}
+
 	after, _ := strconv.ParseUint(r.FormValue("index"), 10, 64)
 	wait, _ := time.ParseDuration(r.FormValue("wait"))
 	for begin := time.Now(); r.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
@@ -80,6 +83,7 @@ func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		body := a.body
 		frozen := a.frozen
 		a.mu.Unlock()
+
 		if !frozen && (index > after || time.Since(begin) > wait) {
 			w.Header().Set("X-Consul-Index", fmt.Sprint(index))
 			fmt.Fprint(w, body)
@@ -93,16 +97,19 @@ func TestWatch(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	server := httptest.NewServer(a)
 	t.Cleanup(server.Close)
+
 	write := func(text string) {
 		if err := os.WriteFile(token, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	write("old")
 	a.set(50, 1, false)
 	r := New(&discoverconf.ConsulSource{Server: server.URL + "/", Service: "web", Datacenter: "east", HTTPClient: discoverconf.HTTPClient{TokenFile: token}})
 	r.wait = 100 * time.Millisecond
 	r.timeout = 200 * time.Millisecond
+
 	await := discoverytest.Watch(t, r)
 	await("failed: ask Consul for web: the server answers 403 Forbidden")
 	write("good\n")
@@ -128,6 +135,7 @@ func TestPartialAnswer(t *testing.T) {
 		fmt.Fprint(w, "["+at(1, "", "")+"]")
 	}))
 	t.Cleanup(server.Close)
+
 	await := discoverytest.Watch(t, New(&discoverconf.ConsulSource{Server: server.URL, Service: "web"}))
 	await("192.0.2.1:80=1; skipped Consul hides some instances: the token may not read their nodes")
 }

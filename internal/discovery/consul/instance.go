@@ -40,12 +40,14 @@ func (r *Registry) listing(body []byte) (l discovery.Listing, _ error) {
 	if token, _ := decoder.Token(); token != json.Delim('[') {
 		return l, errors.New("expected a list in JSON")
 	}
+
 	instances := 0
 	for ; decoder.More(); instances++ {
 		var i instance
 		err := decoder.Decode(&i)
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			l.Skipped = append(l.Skipped, fmt.Sprintf("%s: unexpected %s in %s", i.name(), wrong.Value, cmp.Or(wrong.Field, "the list")))
+			l.Skipped = append(l.Skipped, fmt.Sprintf("%s: unexpected %s in %s",
+				i.name(), wrong.Value, cmp.Or(wrong.Field, "the list")))
 		} else if err != nil && len(bytes.TrimSpace(body[decoder.InputOffset():])) == 0 {
 			break // since Go 1.27, More is true at the end of a list that was cut off
 		} else if err != nil {
@@ -58,14 +60,18 @@ func (r *Registry) listing(body []byte) (l discovery.Listing, _ error) {
 			l.Servers = append(l.Servers, s)
 		}
 	}
+
 	if _, err := decoder.Token(); err != nil {
 		return l, errors.New("the list has no end")
 	}
+
 	if instances == 0 { // Consul's answer is the same in both cases
-		l.Err = fmt.Errorf("the service %s has no instance in Consul, or the token may not read it and its nodes", r.source.Service)
+		l.Err = fmt.Errorf("the service %s has no instance in Consul, or the token may not read it and its nodes",
+			r.source.Service)
 	} else if len(l.Servers)+len(l.Skipped) == 0 {
 		l.Err = fmt.Errorf("no instance of %s has the tags %s", r.source.Service, strings.Join(r.source.Tags, ", "))
 	}
+
 	return l, nil
 }
 
@@ -82,22 +88,27 @@ func (i *instance) server() (s discovery.Server, err error) {
 	if s.Address, err = netip.ParseAddr(address); err != nil {
 		return s, fmt.Errorf("expected an IP address, not %.64q", address)
 	}
+
 	for _, p := range i.Service.Ports {
 		if p.Default {
 			i.Service.Port = cmp.Or(i.Service.Port, p.Port)
 		}
 	}
+
 	if i.Service.Port < 0 || i.Service.Port > math.MaxUint16 {
 		return s, fmt.Errorf("expected a port up to 65535, not %d", i.Service.Port)
 	}
+
 	weight := i.weight()
 	if weight < 0 || weight > math.MaxUint16 {
 		return s, fmt.Errorf("expected a weight up to 65535, not %d", weight)
 	}
+
 	s.Port = uint16(i.Service.Port)
 	s.Weight = int32(weight)
 	s.HasWeight = true
 	s.By = i.Node.Node
+
 	return s, nil
 }
 
@@ -114,5 +125,6 @@ func (i *instance) weight() int64 {
 			return 0
 		}
 	}
+
 	return weight
 }

@@ -13,12 +13,13 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
-// Text returns a listing as one line, sorted by address: "192.0.2.1:80 192.0.2.2:80=WEIGHT; skipped RECORD; error: WHY".
-// A stale listing is "failed: WHY".
+// Text returns a listing as one line, sorted by address: "192.0.2.1:80 192.0.2.2:80=WEIGHT; skipped
+// RECORD; error: WHY". A stale listing is "failed: WHY".
 func Text(l discovery.Listing) string {
 	if l.Stale {
 		return fmt.Sprint("failed: ", l.Err)
 	}
+
 	var servers []string
 	for _, s := range l.Servers {
 		text := netip.AddrPortFrom(s.Address, s.Port).String()
@@ -27,19 +28,23 @@ func Text(l discovery.Listing) string {
 		}
 		servers = append(servers, text)
 	}
+
 	slices.Sort(servers)
+
 	parts := []string{strings.Join(servers, " ")}
 	for _, record := range l.Skipped {
 		parts = append(parts, "skipped "+record)
 	}
+
 	if l.Err != nil {
 		parts = append(parts, fmt.Sprint("error: ", l.Err))
 	}
+
 	return strings.TrimPrefix(strings.Join(parts, "; "), "; ")
 }
 
-// Watch watches a registry until the test ends. The returned function waits for a listing whose Text is want, and returns
-// the Text of those before it.
+// Watch watches a registry until the test ends. The returned function waits for a listing whose
+// Text is want, and returns the Text of those before it.
 func Watch(t *testing.T, r discovery.Registry) (await func(want string) (before []string)) {
 	ctx, cancel := context.WithCancel(t.Context())
 	texts := make(chan string)
@@ -54,8 +59,10 @@ func Watch(t *testing.T, r discovery.Registry) (await func(want string) (before 
 		for range texts { // until the watch has ended
 		}
 	})
+
 	return func(want string) (before []string) {
 		t.Helper()
+
 		for deadline := time.After(time.Minute); ; {
 			select {
 			case got := <-texts:

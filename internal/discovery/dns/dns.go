@@ -41,6 +41,7 @@ func (r registry) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listin
 		} else {
 			l = earlier.complete(l, time.Now(), ttl)
 		}
+
 		return &l, min(max(ttl, leastPause), r.Interval)
 	})
 }
@@ -50,14 +51,17 @@ func (r registry) list(ctx context.Context) (l discovery.Listing, ttl time.Durat
 	if err != nil {
 		return l, 0, err
 	}
+
 	if slices.Contains(r.Types, "SRV") {
 		l, err = r.services(ctx, res)
 		return l, res.ttl, err
 	}
+
 	addresses, err := res.addresses(ctx, r.Name, r.Types, nil)
 	for _, a := range addresses {
 		l.Servers = append(l.Servers, discovery.Server{Address: a})
 	}
+
 	return l, res.ttl, err
 }
 
@@ -103,12 +107,17 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 		case err != nil:
 			l.Skipped = append(l.Skipped, err.Error())
 		case len(addresses[i]) == 0:
-			l.Skipped = append(l.Skipped, fmt.Sprintf("%s has no %s record", srv.Target, strings.Join(r.Families, " or ")))
+			l.Skipped = append(l.Skipped, fmt.Sprintf("%s has no %s record",
+				srv.Target, strings.Join(r.Families, " or ")))
 		}
+
 		for _, a := range addresses[i] {
 			l.Servers = append(l.Servers, discovery.Server{
-				Address: a, Port: srv.Port, By: strings.TrimSuffix(srv.Target, "."), Backup: srv.Priority > lowest,
-				Weight: int32(srv.Weight), HasWeight: srv.Weight > 0, // 0 means no preference, and drains nothing
+				Address: a,
+				Port:    srv.Port,
+				By:      strings.TrimSuffix(srv.Target, "."),
+				Backup:  srv.Priority > lowest,
+				Weight:  int32(srv.Weight), HasWeight: srv.Weight > 0, // 0 means no preference, and drains nothing
 			})
 		}
 	}

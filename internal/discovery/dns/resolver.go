@@ -37,26 +37,32 @@ func newResolver(servers []netip.AddrPort, ttl time.Duration) (*resolver, error)
 	if len(servers) > 0 {
 		return &resolver{servers: servers, ttl: ttl, noTCP: map[netip.AddrPort]bool{}}, nil
 	}
+
 	system, err := dns.ClientConfigFromFile(resolvConf)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, text := range system.Servers {
 		if a, err := netip.ParseAddr(text); err == nil {
 			servers = append(servers, netip.AddrPortFrom(a, 53))
 		}
 	}
+
 	if len(servers) == 0 {
 		return nil, errors.New(resolvConf + " names no server: add server to the dns block")
 	}
+
 	return &resolver{servers: servers, ttl: ttl, noTCP: map[netip.AddrPort]bool{}}, nil
 }
 
-// ask returns the first reply that answers the question, perhaps with no record. A name that does not exist is an error.
+// ask returns the first reply that answers the question, perhaps with no record. A name that does
+// not exist is an error.
 func (r *resolver) ask(ctx context.Context, name, kind string) (*dns.Msg, error) {
 	r.mu.Lock()
 	servers := r.servers
 	r.mu.Unlock()
+
 	err := fmt.Errorf("%s %s: %w", name, kind, errSilent)
 	for i, server := range servers {
 		question := new(dns.Msg).SetQuestion(name, dns.StringToType[kind]).SetEdns0(udpSize, false)
@@ -70,30 +76,34 @@ func (r *resolver) ask(ctx context.Context, name, kind string) (*dns.Msg, error)
 		case reply.Rcode != dns.RcodeSuccess:
 			err = fmt.Errorf("%s %s: %s answers %s", name, kind, server.Addr(), dns.RcodeToString[reply.Rcode])
 		case len(reply.Answer) == 0 && !reply.Authoritative && !reply.RecursionAvailable:
-			err = fmt.Errorf("%s %s: %s refers to other servers: expected a resolver, or a server of the zone", name, kind, server.Addr())
+			err = fmt.Errorf("%s %s: %s refers to other servers: expected a resolver, or a server of the zone",
+				name, kind, server.Addr())
 		default:
 			r.use(slices.Concat(servers[i:], servers[:i]), question)
 			return reply, nil
 		}
 	}
+
 	if errors.Is(err, errSilent) {
 		if r.stillAnswers(ctx) {
 			return nil, fmt.Errorf("%s %s gets no answer in time", name, kind)
 		}
 		r.use(nil, nil) // or each of a thousand targets would wait for its timeout
 	}
+
 	return nil, err
 }
 
 func (r *resolver) use(servers []netip.AddrPort, proof *dns.Msg) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.servers = servers
 	r.proof = proof
 }
 
-// stillAnswers reports whether a server answers an earlier question again. Then its silence is about one name: a resolver may
-// search for a mistyped domain for longer than we wait.
+// stillAnswers reports whether a server answers an earlier question again. Then its silence is
+// about one name: a resolver may search for a mistyped domain for longer than we wait.
 func (r *resolver) stillAnswers(ctx context.Context) bool {
 	r.mu.Lock()
 	r.lame++
@@ -101,29 +111,36 @@ func (r *resolver) stillAnswers(ctx context.Context) bool {
 	proof := r.proof
 	lame := r.lame
 	r.mu.Unlock()
+
 	if proof == nil || lame > maxLame {
 		return false
 	}
+
 	_, err := r.exchange(ctx, servers[0], proof.Copy())
 	return err == nil
 }
 
-// exchange asks by UDP. It asks again by TCP unless the reply has at most one record, because Consul cuts a list without marking
-// it as truncated. If only UDP brings a whole reply, that one counts.
+// exchange asks by UDP. It asks again by TCP unless the reply has at most one record, because
+// Consul cuts a list without marking it as truncated. If only UDP brings a whole reply, that one
+// counts.
 func (r *resolver) exchange(ctx context.Context, server netip.AddrPort, question *dns.Msg) (*dns.Msg, error) {
 	byUDP, err := send(ctx, "udp", server, question)
+
 	r.mu.Lock()
 	noTCP := r.noTCP[server]
 	r.mu.Unlock()
 	if err == nil && (len(byUDP.Answer) <= 1 || noTCP) {
 		return byUDP, nil
 	}
+
 	byTCP, failure := send(ctx, "tcp", server, question)
 	if err != nil || failure == nil && byTCP.Rcode == dns.RcodeSuccess {
 		return byTCP, failure
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.noTCP[server] = true // or each of a thousand targets might wait for its timeout
 	return byUDP, nil
 }
@@ -137,10 +154,12 @@ func send(ctx context.Context, network string, server netip.AddrPort, question *
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })() // the library heeds only a deadline
+
 	reply, _, err := client.ExchangeWithConnContext(ctx, question, conn)
 	if err == nil && reply.Truncated {
 		return nil, errors.New("the reply is too long for DNS")
 	}
+
 	return reply, err
 }
 
@@ -152,24 +171,29 @@ func (r *resolver) answers(section []dns.RR, name string) (found []dns.RR) {
 			if !strings.EqualFold(rr.Header().Name, name) {
 				continue
 			}
+
 			r.mu.Lock()
 			r.ttl = min(r.ttl, time.Duration(rr.Header().Ttl)*time.Second)
 			r.mu.Unlock()
+
 			if cname, ok := rr.(*dns.CNAME); ok {
 				alias = cname.Target
 			} else {
 				found = append(found, rr)
 			}
 		}
+
 		name = alias
 		if alias == "" {
 			break
 		}
 	}
+
 	return found
 }
 
-// addresses returns a name's records of the given kinds. It asks for each kind that known, an additional section, lacks.
+// addresses returns a name's records of the given kinds. It asks for each kind that known, an
+// additional section, lacks.
 func (r *resolver) addresses(ctx context.Context, name string, kinds []string, known []dns.RR) (all []netip.Addr, _ error) {
 	for _, kind := range kinds {
 		found := addressesIn(r.answers(known, name), kind)
@@ -180,8 +204,10 @@ func (r *resolver) addresses(ctx context.Context, name string, kinds []string, k
 			}
 			found = addressesIn(r.answers(reply.Answer, name), kind)
 		}
+
 		all = append(all, found...)
 	}
+
 	return all, nil
 }
 
@@ -193,9 +219,11 @@ func addressesIn(records []dns.RR, kind string) (found []netip.Addr) {
 		} else if a, ok := rr.(*dns.AAAA); ok && kind == "AAAA" {
 			ip = a.AAAA
 		}
+
 		if a, ok := netip.AddrFromSlice(ip); ok {
 			found = append(found, a)
 		}
 	}
+
 	return found
 }

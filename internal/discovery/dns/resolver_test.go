@@ -15,7 +15,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// serve starts a name server. answer returns the records for a name, one a line; "refused"; "cut"; or "broken" for no DNS at all.
+// serve starts a name server. answer returns the records for a name, one a line; "refused"; "cut";
+// or "broken" for no DNS at all.
 func serve(t *testing.T, answer func(network, name string) string) netip.AddrPort {
 	handler := dns.HandlerFunc(func(w dns.ResponseWriter, question *dns.Msg) {
 		reply := new(dns.Msg).SetReply(question)
@@ -33,12 +34,15 @@ func serve(t *testing.T, answer func(network, name string) string) netip.AddrPor
 				reply.Answer = append(reply.Answer, rr)
 			}
 		}
+
 		_ = w.WriteMsg(reply) // the client reports a missing reply
 	})
+
 	for {
 		tcp, err := net.Listen("tcp", "127.0.0.1:0")
 		must.NoError(t, err)
 		t.Cleanup(func() { tcp.Close() })
+
 		if udp, err := net.ListenPacket("udp", tcp.Addr().String()); err == nil { // else another program has that port
 			t.Cleanup(func() { udp.Close() })
 			go dns.ActivateAndServe(tcp, nil, handler) //nolint:errcheck // it ends with its socket

@@ -11,21 +11,25 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
-// feed passes an answer with a server for each letter, and returns the letters of the result. "*" follows if it has samples.
+// feed passes an answer with a server for each letter, and returns the letters of the result. "*"
+// follows if it has samples.
 func feed(s *samples, now time.Time, letters string) string {
 	var l discovery.Listing
 	for _, c := range []byte(letters) {
 		l.Servers = append(l.Servers, discovery.Server{Address: netip.AddrFrom4([4]byte{192, 0, 2, c})})
 	}
+
 	l = s.complete(l, now, time.Minute)
 	var got []byte
 	for _, server := range l.Servers {
 		got = append(got, server.Address.As4()[3])
 	}
+
 	slices.Sort(got)
 	if l.Sampled {
 		got = append(got, '*')
 	}
+
 	return string(got)
 }
 
@@ -54,6 +58,7 @@ func TestSamples(t *testing.T) {
 			got = feed(&s, now, strings.Trim(answer, "-"))
 			now = now.Add(row.pause)
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}
@@ -69,9 +74,11 @@ func TestEightOfMany(t *testing.T) {
 	for i := range 500 {
 		random.Shuffle(len(letters), func(a, b int) { letters[a], letters[b] = letters[b], letters[a] })
 		got := feed(&s, time.Time{}, string(letters[:8]))
+
 		for _, c := range letters[:8] {
 			last[c] = i
 		}
+
 		for _, c := range letters { // by chance, a server can miss too many turns
 			if i > 30 && i-last[c] < window*len(all)/8 && !strings.Contains(got, string(c)) {
 				t.Fatalf("answer %d: got %q, without %c", i, got, c)

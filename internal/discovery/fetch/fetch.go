@@ -1,5 +1,5 @@
-// Package fetch is the HTTP client of the registries. It reads certificates, tokens and passwords from their files whenever
-// it needs them, so they can be replaced at any time.
+// Package fetch is the HTTP client of the registries. It reads certificates, tokens and passwords
+// from their files whenever it needs them, so they can be replaced at any time.
 package fetch
 
 import (
@@ -39,10 +39,14 @@ type Client struct {
 func New(settings discoverconf.HTTPClient) *Client {
 	c := &Client{settings: settings}
 	c.http = http.Client{CheckRedirect: sameOrigin, Transport: &http.Transport{
-		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, DialTLSContext: c.dialTLS,
-		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
-		IdleConnTimeout: 90 * time.Second, MaxResponseHeaderBytes: 1 << 20,
+		DialContext:            (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		DialTLSContext:         c.dialTLS,
+		ForceAttemptHTTP2:      true,
+		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
+		IdleConnTimeout:        90 * time.Second,
+		MaxResponseHeaderBytes: 1 << 20,
 	}}
+
 	return c
 }
 
@@ -63,19 +67,24 @@ func (c *Client) Open(ctx context.Context, address string, header http.Header) (
 	if err != nil {
 		return nil, withoutURL(err)
 	}
+
 	request.Header.Set("User-Agent", "Drover")
 	maps.Copy(request.Header, header)
+
 	if err := c.logIn(request); err != nil {
 		return nil, err
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return nil, withoutURL(err)
 	}
+
 	if response.StatusCode != http.StatusOK {
 		response.Body.Close()
 		return nil, &StatusError{response.StatusCode}
 	}
+
 	return response, nil
 }
 
@@ -86,12 +95,14 @@ func (c *Client) Get(ctx context.Context, address string, header http.Header) ([
 		return nil, nil, err
 	}
 	defer response.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(response.Body, discovery.MaxBytes+1))
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the answer: %w", withoutURL(err))
 	} else if len(body) > discovery.MaxBytes {
 		return nil, nil, fmt.Errorf("the answer has more than %d MiB", discovery.MaxBytes>>20)
 	}
+
 	return body, response.Header, discovery.CheckJSON(body)
 }
 
@@ -102,16 +113,19 @@ func withoutURL(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return errors.New("the server does not answer in time")
 	}
+
 	return err
 }
 
 // sameOrigin refuses a redirect to another server, which would get the login and the client certificate.
 func sameOrigin(next *http.Request, via []*http.Request) error {
 	if first := via[0].URL; next.URL.Scheme != first.Scheme || next.URL.Host != first.Host {
-		return fmt.Errorf("the server redirects to %s: configure that URL, if it is right", config.MaskURL(next.URL.String()))
+		return fmt.Errorf("the server redirects to %s: configure that URL, if it is right",
+			config.MaskURL(next.URL.String()))
 	} else if len(via) > maxRedirects {
 		return fmt.Errorf("the server redirects more than %d times", maxRedirects)
 	}
+
 	return nil
 }
 
@@ -120,30 +134,40 @@ func (c *Client) logIn(request *http.Request) error {
 	if file == "" {
 		return nil
 	}
+
 	secret, err := discovery.ReadSecret(file)
 	if err != nil {
 		return err
 	}
+
 	if c.settings.TokenFile != "" {
 		request.Header.Set("Authorization", "Bearer "+secret)
 	} else {
 		request.SetBasicAuth(c.settings.User, secret)
 	}
+
 	return nil
 }
 
 func (c *Client) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	settings := &tls.Config{ServerName: c.settings.ServerName, NextProtos: []string{"h2", "http/1.1"}, MinVersion: tls.VersionTLS12}
+	settings := &tls.Config{
+		ServerName: c.settings.ServerName,
+		NextProtos: []string{"h2", "http/1.1"},
+		MinVersion: tls.VersionTLS12,
+	}
+
 	if file := c.settings.CAFile; file != "" {
 		text, err := discovery.Regular(file, input.ReadKeys)
 		if err != nil {
 			return nil, err
 		}
+
 		settings.RootCAs = x509.NewCertPool()
 		if !settings.RootCAs.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("%s: expected a certificate in PEM", file)
 		}
 	}
+
 	if c.settings.CertFile != "" {
 		certificate, err := c.certificate()
 		if err != nil {
@@ -151,6 +175,7 @@ func (c *Client) dialTLS(ctx context.Context, network, address string) (net.Conn
 		}
 		settings.Certificates = []tls.Certificate{certificate}
 	}
+
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: settings}
 	return dialer.DialContext(ctx, network, address)
 }
@@ -160,9 +185,11 @@ func (c *Client) certificate() (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	key, err := discovery.Regular(c.settings.KeyFile, input.ReadKeys)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	return tls.X509KeyPair(certificate, key)
 }

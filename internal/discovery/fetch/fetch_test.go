@@ -51,6 +51,7 @@ func TestClient(t *testing.T) {
 	secret := write("secret", "one\r\n")
 	get := func(c *Client, path, want string) {
 		t.Helper()
+
 		body, _, err := c.Get(t.Context(), server.URL+path, nil)
 		if err != nil {
 			body = []byte(err.Error())

@@ -50,20 +50,25 @@ func (r *Registry) settings() (discoverconf.KubernetesSource, error) {
 		s.Namespace = cmp.Or(s.Namespace, "default")
 		return s, nil
 	}
+
 	host := os.Getenv("KUBERNETES_SERVICE_HOST")
 	port := os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return s, errors.New("expected a server in the kubernetes block, because this is no pod")
 	}
+
 	s.Server = "https://" + net.JoinHostPort(host, port)
 	s.CAFile = cmp.Or(s.CAFile, filepath.Join(r.account, "ca.crt"))
+
 	if s.TokenFile+s.CertFile+s.User == "" {
 		s.TokenFile = filepath.Join(r.account, "token")
 	}
+
 	var err error
 	if s.Namespace == "" {
 		s.Namespace, err = discovery.ReadSecret(filepath.Join(r.account, "namespace"))
 	}
+
 	return s, err
 }
 
@@ -73,18 +78,28 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 	if err != nil {
 		return err
 	}
+
 	client := fetch.New(s.HTTPClient)
 	defer client.Close()
+
 	address := fmt.Sprintf("%s/apis/discovery.k8s.io/v1/namespaces/%s/endpointslices?labelSelector=%s",
 		strings.TrimSuffix(s.Server, "/"), url.PathEscape(s.Namespace), url.QueryEscape("kubernetes.io/service-name="+s.Service))
-	svc := &service{name: s.Namespace + "/" + s.Service, port: s.PortName, otherFamily: s.OtherFamily, slices: map[string]endpoints{}}
+	svc := &service{
+		name:        s.Namespace + "/" + s.Service,
+		port:        s.PortName,
+		otherFamily: s.OtherFamily,
+		slices:      map[string]endpoints{},
+	}
+
 	version, err := r.list(ctx, client, address, svc)
 	if err != nil {
 		return fmt.Errorf("list the EndpointSlices of %s: %w", svc.name, err)
 	}
+
 	if err := r.watch(ctx, client, address+"&resourceVersion="+url.QueryEscape(version), svc, send); err != nil {
 		return fmt.Errorf("watch the EndpointSlices of %s: %w", svc.name, err)
 	}
+
 	return nil
 }
 
@@ -92,23 +107,28 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 func (r *Registry) list(ctx context.Context, client *fetch.Client, address string, svc *service) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
+
 	body, _, err := client.Get(ctx, address, nil)
 	if err != nil {
 		return "", err
 	}
+
 	var list struct {
 		Kind     string
 		Metadata struct{ ResourceVersion string }
 		Items    []json.RawMessage
 	}
+
 	// Any other object would decode as an empty list.
 	if err := json.Unmarshal(body, &list); err != nil || list.Kind != "EndpointSliceList" {
 		return "", errors.New("expected an EndpointSliceList in JSON")
 	}
+
 	for _, item := range list.Items {
 		if err := svc.put(item); err != nil {
 			return "", err
 		}
 	}
+
 	return list.Metadata.ResourceVersion, nil
 }

@@ -30,15 +30,21 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path != "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices" || r.FormValue("labelSelector") != "kubernetes.io/service-name=web":
 		fmt.Fprint(w, `{"kind":"Status"}`)
+
 	case token != "Bearer all" && (token != "Bearer list" || watch):
 		http.Error(w, `{"kind":"Status","metadata":{},"code":403}`, http.StatusForbidden)
+
 	case !watch:
-		fmt.Fprintf(w, `{"kind":"EndpointSliceList","metadata":{"resourceVersion":"%d"},"items":[%s]}`, version, slice("a", port80, pod(version, "")))
+		fmt.Fprintf(w, `{"kind":"EndpointSliceList","metadata":{"resourceVersion":"%d"},"items":[%s]}`,
+			version, slice("a", port80, pod(version, "")))
+
 	case r.FormValue("resourceVersion") != fmt.Sprint(version):
 		w.WriteHeader(http.StatusGone)
+
 	default:
 		for line := " "; line != ""; {
 			w.(http.Flusher).Flush()
+
 			select {
 			case line = <-a.events:
 				fmt.Fprint(w, line)
@@ -53,15 +59,18 @@ func (a *api) send(kind, object string) {
 	a.events <- fmt.Sprintf("{\"type\":%q,\"object\":%s}\n", kind, object)
 }
 
-// inPod returns a registry without settings in a pod of the cluster, and a function that replaces a file of its account.
+// inPod returns a registry without settings in a pod of the cluster, and a function that replaces a
+// file of its account.
 func inPod(t *testing.T, token string) (*api, *Registry, func(name, text string)) {
 	a := &api{events: make(chan string)}
 	a.version.Store(1)
 	server := httptest.NewTLSServer(a)
 	t.Cleanup(server.Close)
+
 	host, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	t.Setenv("KUBERNETES_SERVICE_HOST", host)
 	t.Setenv("KUBERNETES_SERVICE_PORT", port)
+
 	r := New(&discoverconf.KubernetesSource{Service: "web"})
 	r.account = t.TempDir()
 	write := func(name, text string) {
@@ -69,9 +78,11 @@ func inPod(t *testing.T, token string) (*api, *Registry, func(name, text string)
 			t.Fatal(err)
 		}
 	}
+
 	write("ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 	write("namespace", "shop")
 	write("token", token)
+
 	return a, r, write
 }
 
@@ -134,10 +145,12 @@ func TestFrozenWithoutPings(t *testing.T) {
 func TestSettings(t *testing.T) {
 	_, r, _ := inPod(t, "all")
 	r.source.Server = "https://192.0.2.1"
+
 	s, err := r.settings()
 	if err != nil || s.HTTPClient != (discoverconf.HTTPClient{}) || s.Namespace != "default" {
 		t.Errorf("another server gets %+v, %v", s, err)
 	}
+
 	r.source.Server = ""
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	if _, err := r.settings(); err == nil || !strings.Contains(err.Error(), "this is no pod") {

@@ -49,6 +49,7 @@ func (c conditions) state() state {
 	case !c.Terminating && (c.Ready == nil || *c.Ready):
 		return ready
 	}
+
 	return unready
 }
 
@@ -71,7 +72,8 @@ type service struct {
 	name   string // NAMESPACE/NAME
 	port   string // the name of the port; empty means the only one
 	slices map[string]endpoints
-	// otherFamily is the address type whose slices count only if there are no others: then their refusal explains the empty pool.
+	// otherFamily is the address type whose slices count only if there are no others: then their
+	// refusal explains the empty pool.
 	otherFamily string
 
 	records, bytes int // of all slices
@@ -88,15 +90,18 @@ func (s *service) put(object []byte) error {
 		}
 		found.skipped = append(found.skipped, line)
 	}
+
 	if err := json.Unmarshal(object, &slice); err != nil {
 		skip(errors.New("expected an EndpointSlice"))
 		slice.Endpoints = nil
 	}
+
 	port, err := slice.port(s.port)
 	if err != nil && len(slice.Endpoints) > 0 { // the slice of a Service without pods has no ports
 		skip(err)
 		slice.Endpoints = nil
 	}
+
 	for _, e := range slice.Endpoints {
 		text := append(e.Addresses, "")[0]
 		if address, err := netip.ParseAddr(text); err != nil {
@@ -105,13 +110,16 @@ func (s *service) put(object []byte) error {
 			found.list = append(found.list, endpoint{netip.AddrPortFrom(address, port), e.TargetRef.Name, e.Conditions.state()})
 		}
 	}
+
 	found.unwanted = s.otherFamily != "" && slice.AddressType == s.otherFamily
 	s.count(s.slices[slice.Metadata.Name], -1)
 	s.count(found, 1)
+
 	s.slices[slice.Metadata.Name] = found
 	if s.records+len(s.slices) > discovery.MaxRecords || s.bytes > discovery.MaxBytes {
 		return discovery.ErrTooMany
 	}
+
 	return nil
 }
 
@@ -136,10 +144,13 @@ func (e *endpointSlice) port(name string) (uint16, error) {
 		}
 		names = append(names, fmt.Sprintf("%.32q", p.Name))
 	}
+
 	if name == "" && len(e.Ports) == 0 {
 		return 0, nil
 	}
-	return 0, fmt.Errorf("expected the name of one of its ports in the kubernetes block; it has %s", cmp.Or(strings.Join(names, ", "), "none"))
+
+	return 0, fmt.Errorf("expected the name of one of its ports in the kubernetes block; it has %s",
+		cmp.Or(strings.Join(names, ", "), "none"))
 }
 
 // listing returns the endpoints of all slices. The ready ones get new connections, or the terminating ones if none is
@@ -147,12 +158,15 @@ func (e *endpointSlice) port(name string) (uint16, error) {
 func (s *service) listing() (l discovery.Listing) {
 	best := map[netip.AddrPort]endpoint{}
 	serves := terminating
+
 	names := slices.Sorted(maps.Keys(s.slices))
 	if wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.slices[name].unwanted }); len(wanted) > 0 {
 		names = wanted
 	}
+
 	for _, name := range names {
 		l.Skipped = append(l.Skipped, s.slices[name].skipped...)
+
 		for _, e := range s.slices[name].list {
 			if twin, ok := best[e.address]; !ok || e.state > twin.state { // an endpoint is in two slices while it moves
 				best[e.address] = e
@@ -160,11 +174,19 @@ func (s *service) listing() (l discovery.Listing) {
 			serves = max(serves, e.state)
 		}
 	}
+
 	for _, e := range best {
-		l.Servers = append(l.Servers, discovery.Server{Address: e.address.Addr(), Port: e.address.Port(), By: e.pod, HasWeight: e.state < serves})
+		l.Servers = append(l.Servers, discovery.Server{
+			Address:   e.address.Addr(),
+			Port:      e.address.Port(),
+			By:        e.pod,
+			HasWeight: e.state < serves,
+		})
 	}
+
 	if len(s.slices) == 0 {
 		l.Err = fmt.Errorf("the Service %s has no EndpointSlice, or does not exist", s.name)
 	}
+
 	return l
 }

@@ -17,7 +17,8 @@ const (
 )
 
 func slice(name, ports string, endpoints ...string) string {
-	return fmt.Sprintf(`{"metadata":{"name":%q},"ports":[%s],"endpoints":[%s]}`, name, ports, strings.Join(endpoints, ","))
+	return fmt.Sprintf(`{"metadata":{"name":%q},"ports":[%s],"endpoints":[%s]}`,
+		name, ports, strings.Join(endpoints, ","))
 }
 
 func pod(n int, conditions string) string {
@@ -31,6 +32,7 @@ func listingOf(port string, slices ...string) discovery.Listing {
 			panic(err)
 		}
 	}
+
 	return s.listing()
 }
 

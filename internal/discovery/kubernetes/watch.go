@@ -26,21 +26,24 @@ type event struct {
 	err error // instead: why the watch has broken
 }
 
-// watch sends the endpoints of svc, and again after each change. It returns nil if the server ends the watch, or no longer
-// has its version.
+// watch sends the endpoints of svc, and again after each change. It returns nil if the server ends
+// the watch, or no longer has its version.
 func (r *Registry) watch(ctx context.Context, client *fetch.Client, address string, svc *service, send func(discovery.Listing)) (err error) {
 	// HTTP/2's pings notice a frozen server sooner. This limit is for HTTP/1.1.
 	ctx, cancel := context.WithTimeout(ctx, r.watchFor+r.timeout)
 	defer cancel()
+
 	response, err := client.Open(ctx, fmt.Sprintf("%s&watch=true&timeoutSeconds=%.0f", address, r.watchFor.Seconds()), nil)
 	listing := svc.listing()
 	if err = unlessGone(err); err != nil {
 		listing.Err = err // a list that can't be watched must not look healthy between two attempts
 	}
+
 	send(listing)
 	if response == nil {
 		return err
 	}
+
 	events := make(chan event, maxQueued)
 	go read(response.Body, events)
 	defer func() {
@@ -48,6 +51,7 @@ func (r *Registry) watch(ctx context.Context, client *fetch.Client, address stri
 		for range events { // until read has ended
 		}
 	}()
+
 	for e := range events {
 		err := svc.apply(e)
 		for n := len(events); n > 0 && err == nil; n-- { // what has come during the last send makes one listing
@@ -56,8 +60,10 @@ func (r *Registry) watch(ctx context.Context, client *fetch.Client, address stri
 		if err != nil {
 			return unlessGone(err)
 		}
+
 		send(svc.listing())
 	}
+
 	return nil
 }
 
@@ -72,8 +78,10 @@ func unlessGone(err error) error {
 func read(body io.ReadCloser, events chan<- event) {
 	defer close(events)
 	defer body.Close()
+
 	lines := bufio.NewScanner(body)
 	lines.Buffer(nil, maxEvent)
+
 	for lines.Scan() {
 		var e event
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
@@ -81,8 +89,10 @@ func read(body io.ReadCloser, events chan<- event) {
 		} else {
 			e.err = discovery.CheckJSON(lines.Bytes())
 		}
+
 		events <- e
 	}
+
 	if err := lines.Err(); errors.Is(err, context.DeadlineExceeded) {
 		events <- event{err: errors.New("the server does not answer in time")}
 	} else if err != nil {
@@ -95,6 +105,7 @@ func (s *service) apply(e event) error {
 	if e.err != nil {
 		return e.err
 	}
+
 	switch e.Type {
 	case "ADDED", "MODIFIED":
 		return s.put(e.Object)
@@ -107,5 +118,6 @@ func (s *service) apply(e event) error {
 	default:
 		return fmt.Errorf("unexpected event %.32q", e.Type)
 	}
+
 	return nil
 }

@@ -31,6 +31,7 @@ func TestKeysOfYAML(t *testing.T) {
 	for i := range maxKeys {
 		fmt.Fprintf(&most, "k%d: v, ", i)
 	}
+
 	for keys, refused := range map[string]bool{most.String(): false, most.String() + "a": true, "a, a": true} {
 		_, err := parse("- labels: {"+keys+"}\n---\n", true)
 		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "each key once") {
@@ -47,10 +48,12 @@ func TestAliasesOfYAML(t *testing.T) {
 			t.Errorf("%d aliases: got %v", aliases, err)
 		}
 	}
+
 	keys := ""
 	for i := range maxKeys {
 		keys += fmt.Sprintf("k%d: v, ", i)
 	}
+
 	_, err := parse("- labels: &a {"+keys+"}\n"+strings.Repeat("- labels: *a\n", 600), true)
 	if err == nil || !strings.Contains(err.Error(), "aliases expand") {
 		t.Errorf("aliases of many keys: got %v", err)

@@ -23,7 +23,8 @@ type group struct {
 	Labels  labels   `json:"labels" yaml:"labels"`
 }
 
-// labels keeps the one label that counts. Prometheus takes only text as its value, but a weight is easily written as a number.
+// labels keeps the one label that counts. Prometheus takes only text as its value, but a weight is
+// easily written as a number.
 type labels struct{ weight string }
 
 func (l *labels) UnmarshalJSON(data []byte) error {
@@ -31,6 +32,7 @@ func (l *labels) UnmarshalJSON(data []byte) error {
 	if json.Unmarshal(data, &all) != nil {
 		return errLabels
 	}
+
 	var number float64
 	if value := all[weightLabel]; json.Unmarshal(value, &l.weight) != nil {
 		l.weight = string(value)
@@ -38,13 +40,15 @@ func (l *labels) UnmarshalJSON(data []byte) error {
 			l.weight = fmt.Sprint(number)
 		}
 	}
+
 	l.weight = clip(l.weight)
 	return nil
 }
 
 var errLabels = errors.New(`expected labels like {"weight": "2"}`)
 
-// clip shortens a text that is too long for an address or a weight, because each skipped target keeps a message with it.
+// clip shortens a text that is too long for an address or a weight, because each skipped target
+// keeps a message with it.
 func clip(text string) string { return text[:min(len(text), 100)] }
 
 const expected = `expected a list like [{"targets": ["192.0.2.11:80"]}]`
@@ -55,6 +59,7 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 	if strings.TrimSpace(text) == "" {
 		return l, errors.New("it is empty: write [] for no servers")
 	}
+
 	var groups []*group
 	if isYAML {
 		err = decodeYAML(text, &groups)
@@ -66,14 +71,17 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 	} else if groups == nil {
 		return l, errors.New(expected)
 	}
+
 	for i, g := range groups {
 		if g == nil {
 			l.Skipped = append(l.Skipped, fmt.Sprintf("group %d: expected a list of targets, and perhaps labels", i+1))
 			continue
 		}
+
 		if len(l.Servers)+len(l.Skipped)+len(g.Targets) > discovery.MaxRecords {
 			return discovery.Listing{}, discovery.ErrTooMany
 		}
+
 		for _, target := range g.Targets {
 			target = clip(target)
 			if s, err := g.server(strings.TrimSpace(target)); err != nil {
@@ -83,6 +91,7 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 			}
 		}
 	}
+
 	return l, nil
 }
 
@@ -93,6 +102,7 @@ func (g *group) server(target string) (s discovery.Server, err error) {
 	} else if s.Address, err = netip.ParseAddr(strings.Trim(target, "[]")); err != nil {
 		return s, input.Explain(errors.New("expected an IP address, and perhaps a port"), target)
 	}
+
 	if label := g.Labels.weight; label != "" { // an empty label is none, as in Prometheus
 		weight, err := strconv.ParseUint(strings.TrimSpace(label), 10, 16)
 		if err != nil {
@@ -101,6 +111,7 @@ func (g *group) server(target string) (s discovery.Server, err error) {
 		s.Weight = int32(weight)
 		s.HasWeight = true
 	}
+
 	return s, nil
 }
 
@@ -115,6 +126,7 @@ func decodeJSON(text string, groups *[]*group) error {
 	if err := discovery.CheckJSON(text); err != nil {
 		return err
 	}
+
 	decoder := strictJSON(text)
 	err := decoder.Decode(groups)
 	if err != nil {
@@ -123,6 +135,7 @@ func decodeJSON(text string, groups *[]*group) error {
 			return nil
 		}
 	}
+
 	at := func(offset int64, what string) error {
 		return fmt.Errorf("line %d: %s", 1+strings.Count(text[:min(int(offset), len(text))], "\n"), what)
 	}
@@ -137,8 +150,10 @@ func decodeJSON(text string, groups *[]*group) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: expected targets or labels", strings.TrimPrefix(err.Error(), "json: "))
 	}
+
 	if end := decoder.InputOffset(); strings.TrimSpace(text[end:]) != "" {
 		return at(end, "expected nothing after the list")
 	}
+
 	return nil
 }

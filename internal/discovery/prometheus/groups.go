@@ -7,18 +7,22 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A wrong group costs only its own targets. It is not read in part: with a misspelt "labels", a drained server would serve.
+// A wrong group costs only its own targets. It is not read in part: with a misspelt "labels", a
+// drained server would serve.
 
-// jsonGroups returns the groups of a list that has a mistake, with nil for each wrong one. It returns none for wrong syntax.
+// jsonGroups returns the groups of a list that has a mistake, with nil for each wrong one. It
+// returns none for wrong syntax.
 func jsonGroups(text string) []*group {
 	var list []lenientGroup
 	if json.Unmarshal([]byte(text), &list) != nil {
 		return nil
 	}
+
 	groups := make([]*group, len(list))
 	for i := range list {
 		groups[i] = list[i].group
 	}
+
 	return groups
 }
 
@@ -36,6 +40,7 @@ func yamlGroups(root *yaml.Node) (groups []*group) {
 	if len(root.Content) == 0 || root.Content[0].Kind != yaml.SequenceNode {
 		return nil
 	}
+
 	for _, n := range root.Content[0].Content {
 		var g struct {
 			Group   group                `yaml:",inline"`
@@ -47,6 +52,7 @@ func yamlGroups(root *yaml.Node) (groups []*group) {
 			groups = append(groups, &g.Group)
 		}
 	}
+
 	return groups
 }
 

@@ -69,6 +69,7 @@ func FuzzParse(f *testing.F) {
 	for _, row := range texts {
 		f.Add(row.text, strings.HasSuffix(row.name, ".yml"))
 	}
+
 	f.Fuzz(func(t *testing.T, text string, isYAML bool) {
 		l, _ := parse(text, isYAML)
 		for _, s := range l.Servers {
@@ -121,11 +122,13 @@ func TestFile(t *testing.T) {
 func TestURL(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusOK)
+
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(int(code.Load()))
 		_, _ = w.Write(list("192.0.2.1:80"))
 	}))
 	t.Cleanup(server.Close)
+
 	await := discoverytest.Watch(t, URL(discoverconf.URLSource{URL: server.URL + "/web?key=secret", Interval: time.Millisecond}))
 	await("192.0.2.1:80")
 	code.Store(http.StatusPartialContent)

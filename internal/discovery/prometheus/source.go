@@ -25,7 +25,8 @@ const (
 	requestTimeout = 10 * time.Second
 )
 
-// A File is the path of a list. It is polled, because inotify misses a link that is swapped above it, as in a ConfigMap.
+// A File is the path of a list. It is polled, because inotify misses a link that is swapped above
+// it, as in a ConfigMap.
 type File string
 
 // Watch implements discovery.Registry.
@@ -35,6 +36,7 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 	var before os.FileInfo // at the previous call
 	var readAt time.Time   // zero if the file has changed since
 	var last *string       // nil after an error
+
 	return discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
 		info, _ := privsep.Stat(path) // reading reports the error
 		if !same(before, info) {
@@ -44,6 +46,7 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 		} else if time.Since(readAt) < readEvery {
 			return nil, statEvery
 		}
+
 		text, err := discovery.ReadFile(path, discovery.MaxBytes)
 		readAt = time.Now()
 		if err != nil {
@@ -52,11 +55,14 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 		} else if last != nil && text == *last {
 			return nil, statEvery
 		}
+
 		last = &text
+
 		l, err := parse(text, extension == ".yml" || extension == ".yaml")
 		if err != nil {
 			l = discovery.Failed(fmt.Errorf("%s: %w", path, err))
 		}
+
 		return &l, statEvery
 	})
 }
@@ -76,6 +82,7 @@ func (u URL) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 	return func(yield func(discovery.Listing) bool) {
 		client := fetch.New(u.HTTPClient)
 		defer client.Close()
+
 		discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
 			l, err := u.read(ctx, client)
 			if err != nil {
@@ -89,6 +96,7 @@ func (u URL) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 func (u URL) read(ctx context.Context, client *fetch.Client) (discovery.Listing, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	body, _, err := client.Get(ctx, u.URL, http.Header{
 		"Accept":                                {"application/json"},
 		"X-Prometheus-Refresh-Interval-Seconds": {strconv.FormatFloat(u.Interval.Seconds(), 'f', -1, 64)},
@@ -96,5 +104,6 @@ func (u URL) read(ctx context.Context, client *fetch.Client) (discovery.Listing,
 	if err != nil {
 		return discovery.Listing{}, err
 	}
+
 	return parse(string(body), false)
 }

@@ -33,6 +33,7 @@ func decodeYAML(text string, groups *[]*group) error {
 	} else if tagDirective.MatchString(text) {
 		return errors.New("expected no %TAG directive") // the parser copies its prefix into each tag
 	}
+
 	var root yaml.Node
 	if yaml.Unmarshal([]byte(text), &root) == nil { // the decoder reports wrong syntax
 		if err := checkKeys(&root); err != nil {
@@ -41,8 +42,10 @@ func decodeYAML(text string, groups *[]*group) error {
 			return fmt.Errorf("its aliases expand to more than %d MiB", discovery.MaxBytes>>20)
 		}
 	}
+
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
+
 	err := decoder.Decode(groups)
 	if e, ok := errors.AsType[*yaml.TypeError](err); ok {
 		*groups = yamlGroups(&root)
@@ -55,14 +58,17 @@ func decodeYAML(text string, groups *[]*group) error {
 	} else if err != nil {
 		return errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
 	}
+
 	var more yaml.Node
 	if err := decoder.Decode(&more); len(more.Content) > 0 && more.Content[0].Tag != "!!null" || err != nil && !errors.Is(err, io.EOF) {
 		return errors.New("expected one YAML document")
 	}
+
 	return nil
 }
 
-// checkKeys refuses large mappings and repeated keys. The decoder compares each key with each, and keeps a message for each equal pair.
+// checkKeys refuses large mappings and repeated keys. The decoder compares each key with each, and
+// keeps a message for each equal pair.
 func checkKeys(n *yaml.Node) error {
 	seen := map[string]bool{}
 	for i, child := range n.Content {
@@ -72,40 +78,51 @@ func checkKeys(n *yaml.Node) error {
 			}
 			seen[child.Value] = true
 		}
+
 		if err := checkKeys(child); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// expanded returns about how many bytes n has once its aliases are written out, up to just above the limit. The decoder may copy
-// a text for each alias. anchors has the sizes that are known; the decoder refuses an anchor that contains itself.
+// expanded returns about how many bytes n has once its aliases are written out, up to just above
+// the limit. The decoder may copy a text for each alias. anchors has the sizes that are known; the
+// decoder refuses an anchor that contains itself.
 func expanded(n *yaml.Node, anchors map[*yaml.Node]int) int {
 	if n.Kind == yaml.AliasNode {
 		return anchors[n.Alias]
 	}
+
 	size := len(n.Tag) + len(n.Value)
 	keys := len(n.Content) / 2
 	if n.Kind == yaml.MappingNode {
 		size += keys * keys / 16 // the decoder compares each key with each, again for every alias
 	}
+
 	for _, child := range n.Content {
 		size = min(size+expanded(child, anchors), discovery.MaxBytes+1)
 	}
+
 	if n.Anchor != "" {
 		anchors[n] = size
 	}
+
 	return size
 }
 
 // indicators returns at least the number of YAML's indicators in text.
 func indicators(text string) (n int) {
 	for i, c := range []byte(text) {
-		if c == ',' || c == '[' || c == '{' || (c == '-' || c == ':' || c == '?') && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~') {
+		if c == ',' ||
+			c == '[' ||
+			c == '{' ||
+			(c == '-' || c == ':' || c == '?') && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~') {
 			n++
 		}
 	}
+
 	return n
 }
 

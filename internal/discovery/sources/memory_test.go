@@ -56,6 +56,7 @@ func awkwardLists() []awkwardList {
 		sliceList = `{"kind":"EndpointSliceList","items":[`
 		instance  = `{"address":"192.0.2.1","port":1,`
 	)
+
 	unprintable := strings.Repeat("\U000e0001", 64) // %q writes ten bytes for each
 	return []awkwardList{
 		{"file: millions of targets", file("json", fill(full, `[{"targets":[`, `"",`, `""]}]`)), tooMany},
@@ -105,20 +106,24 @@ func awkwardLists() []awkwardList {
 // TestSlowMemory reads each list in a process of its own, and measures that process's peak.
 func TestSlowMemory(t *testing.T) {
 	tier.Slow(t)
+
 	if source := os.Getenv("DROVER_TEST_SOURCE"); source != "" {
 		readAndExit(t, source)
 	}
+
 	for _, row := range awkwardLists() {
 		t.Run(row.name, func(t *testing.T) {
 			source, err := json.Marshal(row.serve(t))
 			must.NoError(t, err)
 			child := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestSlowMemory$", "-test.timeout=2m")
 			child.Env = []string{"DROVER_TEST_SOURCE=" + string(source)} // without GOGC or GOMEMLIMIT
+
 			output, err := child.CombinedOutput()
 			found := regexp.MustCompile(`(?s)^(.*?)\n.*VmHWM:\s*(\d+) kB`).FindStringSubmatch(string(output))
 			if err != nil || found == nil {
 				t.Fatalf("%v:\n%.300s", err, output)
 			}
+
 			kB, _ := strconv.Atoi(found[2]) // digits only
 			megabytes := kB * 1024 / 1e6
 			t.Logf("%d MB, %v of CPU", megabytes, child.ProcessState.UserTime()+child.ProcessState.SystemTime())
@@ -134,10 +139,12 @@ func readAndExit(t *testing.T, settings string) {
 	must.NoError(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30})) // a fault must not take the machine's memory
 	var source discoverconf.Source
 	must.NoError(t, json.Unmarshal([]byte(settings), &source))
+
 	for l := range Open(&source).Watch(t.Context(), "") {
 		if source.Kubernetes != nil && !l.Stale && len(l.Skipped) == 0 {
 			continue
 		}
+
 		status, err := os.ReadFile("/proc/self/status")
 		must.NoError(t, err)
 		fmt.Printf("%d servers, %d skipped: %.300v\n%s", len(l.Servers), len(l.Skipped), l.Err, status)

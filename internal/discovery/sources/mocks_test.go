@@ -27,7 +27,8 @@ func file(extension string, content text) func(*testing.T) discoverconf.Source {
 	}
 }
 
-// web returns the URL of a server that answers with body, and to a watch with events without end. event is a format for their number.
+// web returns the URL of a server that answers with body, and to a watch with events without end.
+// event is a format for their number.
 func web(t *testing.T, body, event string) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Consul-Index", "1")
@@ -35,11 +36,13 @@ func web(t *testing.T, body, event string) string {
 			_, _ = io.WriteString(w, body) // the client may have had enough
 			return
 		}
+
 		for i, err := 0, error(nil); event != "" && err == nil; i++ {
 			_, err = fmt.Fprintf(w, event, i)
 		}
 	}))
 	t.Cleanup(server.Close)
+
 	return server.URL
 }
 
@@ -80,15 +83,19 @@ func dnsWith(targets, addresses int) func(*testing.T) discoverconf.Source {
 		reply.Authoritative = true
 		reply.Compress = true
 		reply.Truncated = w.LocalAddr().Network() == "udp"
+
 		header := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET}
 		for i := 0; !reply.Truncated && q.Qtype == dns.TypeSRV && i < targets; i++ {
 			reply.Answer = append(reply.Answer, &dns.SRV{Hdr: header, Port: uint16(1 + i), Target: "web.example."})
 		}
+
 		for i := 0; !reply.Truncated && q.Qtype == dns.TypeA && i < addresses; i++ {
 			reply.Answer = append(reply.Answer, &dns.A{Hdr: header, A: net.IPv4(192, 0, 2, byte(i))})
 		}
+
 		_ = w.WriteMsg(reply) // the client may have had enough
 	})
+
 	return func(t *testing.T) discoverconf.Source {
 		tcp := listen(t)
 		udp, err := net.ListenPacket("udp", tcp.Addr().String())
@@ -96,10 +103,13 @@ func dnsWith(targets, addresses int) func(*testing.T) discoverconf.Source {
 			tcp = listen(t)
 			udp, err = net.ListenPacket("udp", tcp.Addr().String())
 		}
+
 		must.NoError(t, err)
 		t.Cleanup(func() { udp.Close() })
+
 		go dns.ActivateAndServe(tcp, nil, answer) //nolint:errcheck // it ends with its socket
 		go dns.ActivateAndServe(nil, udp, answer) //nolint:errcheck // the same
+
 		return discoverconf.Source{DNS: &discoverconf.DNSSource{
 			Name: "example.", Types: []string{"SRV"}, Families: []string{"A"}, Interval: time.Hour,
 			Servers: []netip.AddrPort{netip.MustParseAddrPort(tcp.Addr().String())},
@@ -132,6 +142,7 @@ func (z zooKeeper) serve(t *testing.T) discoverconf.Source {
 	source := &discoverconf.ZooKeeperSource{Hosts: []string{listener.Addr().String()}, Root: "/dubbo", Protocol: "dubbo", Application: "app"}
 	format := "%d"
 	list := ints(z.children)
+
 	data := ints(0)
 	if z.name != nil {
 		format = z.name()
@@ -140,6 +151,7 @@ func (z zooKeeper) serve(t *testing.T) discoverconf.Source {
 	} else if z.data != nil {
 		data = counted(z.data())
 	}
+
 	if z.children > most {
 		list = append(list, make([]byte, 4*z.children)...) // empty names
 	} else {
@@ -147,12 +159,14 @@ func (z zooKeeper) serve(t *testing.T) discoverconf.Source {
 			list = append(list, counted(fmt.Sprintf(format, i))...)
 		}
 	}
+
 	go func() {
 		if c, err := listener.Accept(); err == nil {
 			defer c.Close()
 			z.session(c, list, data)
 		}
 	}()
+
 	return discoverconf.Source{ZooKeeper: source}
 }
 
@@ -162,6 +176,7 @@ func (z zooKeeper) session(c net.Conn, list, data []byte) {
 		_, err := (&net.Buffers{ints(16+len(body)+statSize, xid, 0, 0, 0), body, make([]byte, statSize)}).WriteTo(c)
 		return err
 	}
+
 	for first := true; ; first = false {
 		var size uint32
 		err := binary.Read(c, binary.BigEndian, &size)
@@ -169,6 +184,7 @@ func (z zooKeeper) session(c net.Conn, list, data []byte) {
 		if _, failure := io.ReadFull(c, request); err != nil || failure != nil {
 			return
 		}
+
 		// A failed write shows at the next read.
 		switch xid, op := int(int32(binary.BigEndian.Uint32(request))), binary.BigEndian.Uint32(request[4:]); {
 		case first:

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery/zookeeper"
 )
 
-// Open returns the registry of a source, or nil if that is broken or the cluster's agents. A registry does nothing until it is
-// watched.
+// Open returns the registry of a source, or nil if that is broken or the cluster's agents. A
+// registry does nothing until it is watched.
 func Open(s *discoverconf.Source) discovery.Registry {
 	switch {
 	case s.File != "":
@@ -28,5 +28,6 @@ func Open(s *discoverconf.Source) discovery.Registry {
 	case s.Consul != nil:
 		return consul.New(s.Consul)
 	}
+
 	return nil
 }

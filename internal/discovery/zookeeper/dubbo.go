@@ -20,8 +20,9 @@ const (
 	defaultWarmup = 10 * time.Minute
 )
 
-// goRelease begins the parameter "release" of dubbo-go. From 3.3.1 on, it writes weight=0 if nobody has set a weight. Java writes none.
-// Its warmup may be a text like "1m0s", and has no effect here, because its timestamp is in seconds.
+// goRelease begins the parameter "release" of dubbo-go. From 3.3.1 on, it writes weight=0 if nobody
+// has set a weight. Java writes none. Its warmup may be a text like "1m0s", and has no effect here,
+// because its timestamp is in seconds.
 const goRelease = "dubbo-golang-"
 
 // A provider is one port on which a Dubbo service is offered.
@@ -51,23 +52,28 @@ func parseURL(name string) (p provider, err error) {
 	if err != nil || !ok {
 		return p, fmt.Errorf("%.12q...: expected an escaped URL", name)
 	}
+
 	host, _, _ := strings.Cut(rest[strings.LastIndex(rest, "@")+1:], "/")
 	colon := strings.LastIndex(host, ":")
 	port, err := strconv.ParseUint(host[colon+1:], 10, 16)
 	if colon < 0 || err != nil {
 		return p, fmt.Errorf("%.64q: expected HOST:PORT", host)
 	}
+
 	parameters := map[string]string{}
 	if strings.Count(query, "&") > discovery.MaxRecords {
 		return p, fmt.Errorf("%.64q: it has too many parameters", host)
 	}
+
 	for pair := range strings.SplitSeq(query, "&") {
 		key, value, _ := strings.Cut(pair, "=")
 		parameters[key] = value
 	}
+
 	if p, err = newProvider(host[:colon], uint16(port), parameters); err != nil {
 		return p, fmt.Errorf("%.64q: %w", host, err)
 	}
+
 	p.protocol = strings.Clone(protocol)
 	return p, nil
 }
@@ -84,6 +90,7 @@ func parseInstance(name string, data []byte, wanted string) (p provider, err err
 	if json.Unmarshal(data, &instance) != nil {
 		return p, fmt.Errorf("%.64q: expected an instance in JSON", name)
 	}
+
 	protocol := wanted
 	if text := instance.Payload.Metadata["dubbo.endpoints"]; text != "" {
 		var endpoints []struct {
@@ -93,22 +100,28 @@ func parseInstance(name string, data []byte, wanted string) (p provider, err err
 		if json.Unmarshal([]byte(text), &endpoints) != nil || len(endpoints) == 0 {
 			return p, fmt.Errorf("%.64q: expected a list of ports in dubbo.endpoints", name)
 		}
+
 		chosen := endpoints[0]
 		for _, e := range endpoints {
 			if e.Protocol == protocol && chosen.Protocol != protocol {
 				chosen = e
 			}
 		}
+
 		protocol = chosen.Protocol
 		instance.Port = chosen.Port
 	}
+
 	if p, err = newProvider(instance.Address, instance.Port, instance.Payload.Metadata); err != nil {
 		return p, fmt.Errorf("%.64q: %s", name, err.Error()) // wrapping would keep the text twice, for each node
 	}
+
 	if instance.Enabled != nil && !*instance.Enabled {
 		p.weight = 0
 	}
-	// All nodes together have no limit, so keep only what is shown. The group and version of an instance select nothing.
+
+	// All nodes together have no limit, so keep only what is shown. The group and version of an
+	// instance select nothing.
 	p.application = fmt.Sprintf("%.64s", instance.Name)
 	p.group = fmt.Sprintf("%.32s", p.group)
 	p.version = fmt.Sprintf("%.32s", p.version)
@@ -116,6 +129,7 @@ func parseInstance(name string, data []byte, wanted string) (p provider, err err
 	if protocol != wanted {
 		p.protocol = fmt.Sprintf("%.32s", protocol)
 	}
+
 	return p, nil
 }
 
@@ -125,6 +139,7 @@ func newProvider(host string, port uint16, parameters map[string]string) (p prov
 	if err != nil || port == 0 {
 		return p, fmt.Errorf("expected an IP address and a port, not %.64q and %d", host, port)
 	}
+
 	get := func(key string) string { // Dubbo 2.6 writes the settings of <dubbo:provider> with a prefix
 		return strings.Clone(cmp.Or(parameters[key], parameters["default."+key]))
 	}
@@ -135,25 +150,32 @@ func newProvider(host string, port uint16, parameters map[string]string) (p prov
 		}
 		return max(n, 0)
 	}
+
 	if strings.HasPrefix(get("release"), goRelease) {
 		delete(parameters, "warmup")
 		if parameters["weight"] == "0" {
 			delete(parameters, "weight")
 		}
 	}
+
 	p = provider{
-		address: netip.AddrPortFrom(address.WithZone(""), port), // a zone names an interface of the provider's machine
-		group:   get("group"), version: version(get("version")), application: get("application"),
-		weight: int32(number("weight", defaultWeight, math.MaxInt32)),
-		warmup: time.Duration(number("warmup", defaultWarmup.Milliseconds(), math.MaxInt32)) * time.Millisecond,
+		address:     netip.AddrPortFrom(address.WithZone(""), port), // a zone names an interface of the provider's machine
+		group:       get("group"),
+		version:     version(get("version")),
+		application: get("application"),
+		weight:      int32(number("weight", defaultWeight, math.MaxInt32)),
+		warmup:      time.Duration(number("warmup", defaultWarmup.Milliseconds(), math.MaxInt32)) * time.Millisecond,
 	}
+
 	if ms := number("timestamp", 0, math.MaxInt64); ms > 0 {
 		p.started = time.UnixMilli(ms)
 	}
+
 	disabled, enabled := get("disabled"), get("enabled")
 	if strings.EqualFold(disabled, "true") || disabled == "" && enabled != "" && !strings.EqualFold(enabled, "true") {
 		p.weight = 0
 	}
+
 	return p, err
 }
 

@@ -43,6 +43,7 @@ func (f *folder) read(r reader, fired []string) error {
 	if f.path == "" {
 		return nil
 	}
+
 	for _, path := range fired {
 		if name, ok := strings.CutPrefix(path, f.path+"/"); ok {
 			delete(f.records, name)
@@ -50,9 +51,11 @@ func (f *folder) read(r reader, fired []string) error {
 			f.watched = false
 		}
 	}
+
 	if err := f.list(r); err != nil {
 		return fmt.Errorf("list %s in ZooKeeper: %w", f.path, explain(err))
 	}
+
 	known := f.records
 	f.records = make(map[string]record, len(f.names))
 	var unread []string
@@ -66,9 +69,11 @@ func (f *folder) read(r reader, fired []string) error {
 			f.records[name] = record{p, err}
 		}
 	}
+
 	if err := f.get(r, unread); err != nil {
 		return fmt.Errorf("read the children of %s in ZooKeeper: %w", f.path, explain(err))
 	}
+
 	return nil
 }
 
@@ -81,11 +86,14 @@ func (f *folder) list(r reader) (err error) {
 			f.exists = true
 			return err
 		}
+
 		if f.exists, _, _, err = r.ExistsW(f.path); err != nil {
 			return err
 		}
+
 		f.watched = !f.exists // else it has come in between
 	}
+
 	return nil
 }
 
@@ -98,9 +106,12 @@ func (f *folder) get(r reader, names []string) (failure error) {
 		slots <- struct{}{}
 		requests.Go(func() {
 			defer func() { <-slots }()
+
 			data, _, _, err := r.GetW(f.path + "/" + name)
+
 			mu.Lock()
 			defer mu.Unlock()
+
 			switch {
 			case err == nil:
 				p, err := f.parse(name, data)
@@ -113,6 +124,7 @@ func (f *folder) get(r reader, names []string) (failure error) {
 			}
 		})
 	}
+
 	requests.Wait()
 	return failure
 }
@@ -126,5 +138,6 @@ func explain(err error) error {
 	case network, errors.Is(err, zk.ErrConnectionClosed), errors.Is(err, zk.ErrClosing), errors.Is(err, zk.ErrNoServer), errors.Is(err, zk.ErrSessionExpired):
 		return errLost
 	}
+
 	return err
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
-// The library allocates what a length in a message says, unseen: 1.2 GB for "HTTP". It panics at a message that is shorter than
-// its header. So a link checks the beginning of each message first.
+// The library allocates what a length in a message says, unseen: 1.2 GB for "HTTP". It panics at a
+// message that is shorter than its header. So a link checks the beginning of each message first.
 
 const (
 	opExists, opGetData, opGetChildren2 = 3, 4, 12
@@ -43,11 +43,13 @@ func (l *link) Read(p []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	if len(l.head) > 0 {
 		n := copy(p, l.head)
 		l.head = l.head[n:]
 		return n, nil
 	}
+
 	n, err := l.Conn.Read(p[:min(len(p), l.rest)])
 	l.rest -= n
 	return n, err
@@ -58,6 +60,7 @@ func (l *link) readHead() error {
 	if _, err := io.ReadFull(l.Conn, head[:4]); err != nil {
 		return err
 	}
+
 	size := binary.BigEndian.Uint32(head)
 	n := min(size, replyHeader+4)
 	err := l.checkSize(size)
@@ -67,13 +70,16 @@ func (l *link) readHead() error {
 		}
 		err = l.checkHead(size, head[4:])
 	}
+
 	if err != nil {
 		l.end(err)
 		return err
 	}
+
 	l.head = head[:4+n]
 	l.rest = int(size - n)
 	l.greeted = true
+
 	return nil
 }
 
@@ -84,6 +90,7 @@ func (l *link) checkSize(size uint32) error {
 	case size > discovery.MaxBytes:
 		return fmt.Errorf("the answer has more than %d MiB", discovery.MaxBytes>>20)
 	}
+
 	return nil
 }
 
@@ -105,5 +112,6 @@ func (l *link) checkHead(size uint32, head []byte) error {
 	case isList && count > discovery.MaxRecords:
 		return discovery.ErrTooMany
 	}
+
 	return nil
 }

@@ -49,11 +49,13 @@ func TestLinkChecksTheBeginningOfAReply(t *testing.T) {
 	} {
 		var cause error
 		event := words(28, -1, 0, 0, 0, 3, 3, 0) // it comes first, and is longer than what the link checks
+
 		all := slices.Concat(event, row.reply)
 		l := &link{Conn: scriptedConn{answer: bytes.NewReader(all)}, end: func(err error) { cause = err }, greeted: true}
 		for _, op := range []int{opGetChildren2, row.op, opPing} {
 			_, _ = l.Write(words(8, 1, op)) // it never fails
 		}
+
 		passed, _ := io.ReadAll(l)
 		want := all
 		if cause != nil {

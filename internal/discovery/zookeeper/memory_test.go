@@ -24,6 +24,7 @@ func TestChangesAreBounded(t *testing.T) {
 		for added < 100 && c.add(path) {
 			added++
 		}
+
 		if taken := len(c.take()); added != 31 || taken != added {
 			t.Errorf("added %d paths of 1 MiB and took %d, want 31", added, taken)
 		}

@@ -38,11 +38,14 @@ func (r *Registry) connect(ctx context.Context) (*session, error) {
 		if err == nil {
 			return s, nil
 		}
+
 		if e, ok := errors.AsType[*net.OpError](err); ok {
 			err = e.Err // without the address
 		}
+
 		failures[i] = fmt.Sprintf("%s: %v", r.source.Hosts[i], err)
 	}
+
 	return nil, fmt.Errorf("connect to ZooKeeper: %s", strings.Join(failures, "; "))
 }
 
@@ -51,10 +54,12 @@ func open(ctx context.Context, host string, timeout time.Duration) (*session, er
 	if err != nil {
 		return nil, err
 	}
+
 	s := &session{changes: changes{wake: make(chan struct{}, 1)}}
 	s.ctx, s.end = context.WithCancelCause(ctx)
 	link := &link{Conn: socket, end: s.end}
 	began := make(chan struct{})
+
 	begin := sync.OnceFunc(func() { close(began) })
 	s.Conn, _, err = zk.Connect([]string{host}, sessionTimeout, zk.WithHostProvider(link), zk.WithDialer(link.dial),
 		zk.WithLogger(link), zk.WithMaxBufferSize(discovery.MaxBytes), zk.WithEventCallback(func(e zk.Event) {
@@ -73,10 +78,12 @@ func open(ctx context.Context, host string, timeout time.Duration) (*session, er
 		socket.Close()
 		return nil, err
 	}
+
 	context.AfterFunc(s.ctx, func() {
 		s.Close() // ends all requests
 		socket.Close()
 	})
+
 	select {
 	case <-began:
 		return s, nil
@@ -84,6 +91,7 @@ func open(ctx context.Context, host string, timeout time.Duration) (*session, er
 		s.end(errors.New("the server does not answer in time"))
 	case <-s.ctx.Done():
 	}
+
 	return nil, context.Cause(s.ctx)
 }
 
@@ -125,23 +133,28 @@ type changes struct {
 func (c *changes) add(path string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.bytes += 16 + len(path)
 	if c.bytes > discovery.MaxBytes {
 		return false
 	}
+
 	c.paths = append(c.paths, path)
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
+
 	return true
 }
 
 func (c *changes) take() (paths []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	paths = c.paths
 	c.paths = nil
 	c.bytes = 0
+
 	return paths
 }

@@ -27,6 +27,7 @@ func TestNoSession(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer listener.Close()
+
 			go func() {
 				for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
 					_, _ = io.WriteString(c, greeting)
@@ -34,6 +35,7 @@ func TestNoSession(t *testing.T) {
 					c.Close()
 				}
 			}()
+
 			host := listener.Addr().String()
 			r := New(&discoverconf.ZooKeeperSource{Hosts: []string{host}, Application: "app"})
 			r.timeout = 200 * time.Millisecond

@@ -27,11 +27,13 @@ func newTree(source *discoverconf.ZooKeeperSource) *tree {
 			return parseURL(name)
 		}}
 	}
+
 	if source.Application != "" {
 		t.instances = folder{path: path.Join(instanceRoot(source.Root), source.Application), hasData: true, parse: func(name string, data []byte) (provider, error) {
 			return parseInstance(name, data, source.Protocol)
 		}}
 	}
+
 	return t
 }
 
@@ -55,6 +57,7 @@ func (t *tree) read(r reader, fired []string) error {
 func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 	selected := map[netip.AddrPort]provider{}
 	hasURL := map[netip.AddrPort]bool{}
+
 	take := func(f *folder, r record, wanted bool) {
 		twin, ok := selected[r.address]
 		switch {
@@ -66,28 +69,42 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 				shown[len(shown)-1] = min(shown[len(shown)-1], l.Skipped[last])
 				l.Skipped[last] = ""
 			}
+
 		case !wanted || r.protocol != t.source.Protocol:
+
 		case !ok || cmp.Or(r.started.Compare(twin.started), cmp.Compare(twin.weight, r.weight), cmp.Compare(twin.application, r.application)) > 0:
 			selected[r.address] = r.provider // the node of a restarted provider's last run stays until its session expires
 		}
 	}
+
 	for _, r := range t.urls.records {
 		hasURL[r.address] = true
 		take(&t.urls, r, inGroups(t.source.Group, r.group) && matches(version(t.source.Version), r.version))
 	}
+
 	for _, r := range t.instances.records {
 		take(&t.instances, r, !hasURL[r.address]) // only a URL has the service's group, version and weight
 	}
+
 	for _, address := range slices.SortedFunc(maps.Keys(selected), netip.AddrPort.Compare) {
 		p := selected[address]
 		weight := p.weightAt(now)
 		warming = warming || weight < p.weight
-		l.Servers = append(l.Servers, discovery.Server{Address: address.Addr(), Port: address.Port(), Weight: weight, HasWeight: true, By: p.application})
+
+		l.Servers = append(l.Servers, discovery.Server{
+			Address:   address.Addr(),
+			Port:      address.Port(),
+			Weight:    weight,
+			HasWeight: true,
+			By:        p.application,
+		})
 	}
+
 	slices.Sort(l.Skipped[:min(len(l.Skipped), discovery.MaxSkipped)])
 	if len(l.Servers)+len(l.Skipped) == 0 {
 		l.Err = t.whyEmpty()
 	}
+
 	return l, warming
 }
 
@@ -110,8 +127,10 @@ func (t *tree) whyEmpty() error {
 			reasons = append(reasons, f.path+" is empty")
 		default:
 			p := f.records[slices.Min(slices.Collect(maps.Keys(f.records)))]
-			reasons = append(reasons, fmt.Sprintf("%s has only others, such as protocol %.32q, group %.32q, version %.32q", f.path, p.protocol, p.group, p.version))
+			reasons = append(reasons, fmt.Sprintf("%s has only others, such as protocol %.32q, group %.32q, version %.32q",
+				f.path, p.protocol, p.group, p.version))
 		}
 	}
+
 	return fmt.Errorf("no provider in ZooKeeper: %s", strings.Join(reasons, "; "))
 }

@@ -32,9 +32,11 @@ func (f *fake) ChildrenW(folder string) (names []string, _ *zk.Stat, _ <-chan zk
 			names = append(names, path.Base(node))
 		}
 	}
+
 	if names == nil {
 		err = zk.ErrNoNode
 	}
+
 	return names, nil, nil, err
 }
 
@@ -56,6 +58,7 @@ func newFake(records ...string) *fake {
 			f.nodes[fmt.Sprint(instances, "/", i)] = record
 		}
 	}
+
 	return f
 }
 
@@ -117,6 +120,7 @@ func TestSkippedBeyondThoseShown(t *testing.T) {
 		records = append(records, fmt.Sprint("dubbo://web", i))
 		want = append(want, fmt.Sprintf(`skipped %s: "web%d": expected HOST:PORT`, urls, i))
 	}
+
 	if want, got := strings.Join(want[:10], "; ")+strings.Repeat("; skipped ", 20), text(treeOf("", ""), newFake(records...)); got != want {
 		t.Errorf("want %s\n got %s", want, got)
 	}
@@ -142,6 +146,7 @@ func TestOnlyChangesAreRead(t *testing.T) {
 			t.Errorf("want %s by %d requests, got %s by %d", want, requests, got, f.requests.Load())
 		}
 	}
+
 	step("1:1=100 2:1=100 3:1=100", 4)
 	f.nodes[instances+"/1"] = instance(2, `"disabled":"true"`)
 	step("1:1=100 2:1=0 3:1=100", 1, instances+"/1")
@@ -153,6 +158,7 @@ func TestOnlyChangesAreRead(t *testing.T) {
 func FuzzRecord(f *testing.F) {
 	f.Add(at(1, "weight=7&timestamp=5"))
 	f.Add(instance(1, `"dubbo.endpoints":"[{\"port\":5}]"`))
+
 	f.Fuzz(func(t *testing.T, record string) {
 		byURL, _ := parseURL(record)
 		byData, _ := parseInstance("", []byte(record), "dubbo")

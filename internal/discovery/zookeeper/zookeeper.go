@@ -1,5 +1,5 @@
-// Package zookeeper lists the providers of a Dubbo service in ZooKeeper, and watches them. It reads both layouts: Dubbo 2's
-// by interface, and Dubbo 3's by application.
+// Package zookeeper lists the providers of a Dubbo service in ZooKeeper, and watches them. It reads
+// both layouts: Dubbo 2's by interface, and Dubbo 3's by application.
 package zookeeper
 
 import (
@@ -50,9 +50,11 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 		return err
 	}
 	defer s.end(nil)
+
 	if err := r.logIn(s); err != nil {
 		return err
 	}
+
 	tree := newTree(&r.source)
 	renew := time.After(renewAfter)
 	for worked := false; ; worked = true {
@@ -65,9 +67,11 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 		} else if err != nil {
 			return err
 		}
+
 		if !s.await(tree, send, renew) {
 			return nil
 		}
+
 		_ = sleep.For(s.ctx, leastInterval-time.Since(begin)) // read notices the end
 	}
 }
@@ -76,19 +80,22 @@ func (r *Registry) logIn(s *session) error {
 	if r.source.User == "" {
 		return nil
 	}
+
 	password, err := discovery.ReadSecret(r.source.PasswordFile)
 	if err != nil {
 		return err
 	}
+
 	// ZooKeeper accepts any password. A wrong one shows when a node is read.
 	if err := s.AddAuth("digest", []byte(r.source.User+":"+password)); err != nil {
 		return fmt.Errorf("log in to ZooKeeper as %s: %w", r.source.User, explain(err))
 	}
+
 	return nil
 }
 
-// await sends the tree's providers, and again whenever warm-up changes a weight. It returns true when a watch fires, and
-// false when the session is over.
+// await sends the tree's providers, and again whenever warm-up changes a weight. It returns true
+// when a watch fires, and false when the session is over.
 func (s *session) await(t *tree, send func(discovery.Listing), renew <-chan time.Time) bool {
 	var sent []discovery.Server
 	for first := true; ; first = false {
@@ -97,13 +104,16 @@ func (s *session) await(t *tree, send func(discovery.Listing), renew <-chan time
 			send(listing)
 			sent = listing.Servers
 		}
+
 		if len(sent) == 0 {
 			renew = time.After(renewEmptyAfter)
 		}
+
 		var warmer <-chan time.Time
 		if warming {
 			warmer = time.After(warmEvery)
 		}
+
 		select {
 		case <-warmer:
 		case <-s.changes.wake:

@@ -57,18 +57,21 @@ func listen(ctx context.Context) ([]heard, error) {
 		return nil, fmt.Errorf("listen to VRRP: %w", err)
 	}
 	defer unix.Close(fd)
+
 	var all []heard
 	buffer := make([]byte, 1<<16)
 	for end := time.Now().Add(listenTime); time.Now().Before(end) && len(all) < maxAdverts; {
 		if err := ctx.Err(); err != nil {
 			return nil, fmt.Errorf("listen to VRRP: %w", err)
 		}
+
 		n, from, err := unix.Recvfrom(fd, buffer, 0)
 		if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {
 			continue
 		} else if err != nil {
 			return nil, fmt.Errorf("listen to VRRP: %w", err)
 		}
+
 		link, isLink := from.(*unix.SockaddrLinklayer)
 		if h, ok := parseAdvert(buffer[:n]); ok && isLink && link.Pkttype != unix.PACKET_OTHERHOST {
 			h.At = time.Now()
@@ -77,6 +80,7 @@ func listen(ctx context.Context) ([]heard, error) {
 			all = append(all, h)
 		}
 	}
+
 	return all, nil
 }
 
@@ -85,23 +89,31 @@ func openAdvertSocket() (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	filter := make([]unix.SockFilter, len(raw))
 	for i, r := range raw {
 		filter[i] = unix.SockFilter{Code: r.Op, Jt: r.Jt, Jf: r.Jf, K: r.K}
 	}
+
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // it receives nothing until it is bound
 	if err != nil {
 		return 0, os.NewSyscallError("socket", err)
 	}
+
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 4<<20) // for hundreds of instances; less will do
+
 	everything := binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, unix.ETH_P_ALL))
 	if err := errors.Join(
-		unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}),
+		unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{
+			Len:    uint16(len(filter)),
+			Filter: &filter[0],
+		}),
 		unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 100_000}),
 		unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: everything}),
 	); err != nil {
 		return 0, errors.Join(err, unix.Close(fd))
 	}
+
 	return fd, nil
 }
 
@@ -123,6 +135,7 @@ func parseAdvert(packet []byte) (h heard, ok bool) {
 	default:
 		return h, false
 	}
+
 	var err error
 	h.advert, err = vrrp.Parse(packet[min(start, len(packet)):], h.Source.BitLen()/8)
 	return h, err == nil

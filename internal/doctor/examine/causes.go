@@ -42,15 +42,20 @@ func causes(findings []status.Problem) []status.Problem {
 			}
 		}
 	}
+
 	seen := map[[3]string]bool{}
 	return slices.DeleteFunc(findings, func(p status.Problem) bool {
 		id := [3]string{string(p.Code), p.What, p.Values["task"] + p.Values["kind"]}
 		if p.Code == problem.ServerUnreachable { // the machine fails, however many services it has
 			id[1] = p.Values["address"]
 		}
+
 		duplicate := seen[id]
 		seen[id] = true
+
 		return duplicate || explained[effect{code: string(p.Code) + ":" + p.Values["keyword"]}] ||
-			slices.ContainsFunc(explanations, func(e explanation) bool { return explained[effect{string(p.Code), e.key, p.Values[e.key]}] })
+			slices.ContainsFunc(explanations, func(e explanation) bool {
+				return explained[effect{string(p.Code), e.key, p.Values[e.key]}]
+			})
 	})
 }

@@ -26,24 +26,28 @@ type Options struct {
 	Moving   bool             // fill Report.Moving for a Drover director on ip_vs too
 }
 
-// Director adds the roles and findings of the director in the process's network namespace to the report. It adds nothing
-// if there is no director, and changes nothing. It returns an error only if Options.File can't be read, or the host's
-// interfaces can't be listed.
+// Director adds the roles and findings of the director in the process's network namespace to the
+// report. It adds nothing if there is no director, and changes nothing. It returns an error only if
+// Options.File can't be read, or the host's interfaces can't be listed.
 func Director(ctx context.Context, r *Report, o Options) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
+
 	h, err := readHost()
 	if err != nil {
 		return err
 	}
+
 	s := findSource(ctx, r, &o)
 	if err := s.readFile(r, &o); err != nil {
 		return err
 	}
+
 	s.leaveOutKubernetes(r, h)
 	if len(r.Roles) == 0 {
 		return nil
 	}
+
 	examineAdverts := func() {}
 	switch {
 	case o.Snapshot != nil:
@@ -53,13 +57,16 @@ func Director(ctx context.Context, r *Report, o Options) error {
 		s.Pools = poolsOf(r, s.Config, s.Services, runChecks(ctx, s.Config))
 		examinePools(r, s.Pools)
 	}
+
 	s.count(r)
 	r.Directs = s.directs(h)
+
 	facts := s.examineClients(ctx, r)
 	r.Clients = facts.Clients()
 	if o.Snapshot != nil && o.Snapshot.Verdict.Clients == status.ClientsSeen {
 		r.Clients = status.ClientsSeen
 	}
+
 	examineAdverts()
 	if o.Snapshot == nil {
 		examineTable(r, s.Services, s.Pools)
@@ -67,6 +74,7 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if r.Has(DataPath) {
 		examineHooks(r)
 	}
+
 	examineURLs(r, s.Config, s.Pools)
 	if s.Config != nil {
 		examineFile(r, h, &s.Director, facts)
@@ -74,6 +82,7 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if s.IPVS && (o.Snapshot == nil || o.Moving) && (r.Has(IPVS) || r.Has(Keepalived)) {
 		examineMove(r, h, &s.Director, facts)
 	}
+
 	r.Finish()
 	return nil
 }
@@ -83,6 +92,7 @@ func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
 	s.Routers = snapshot.VRRP
 	s.Pools = slices.Clone(snapshot.VirtualServers)
 	s.Acquitted = snapshot.Acquitted
+
 	for i := range s.Pools {
 		v := &s.Pools[i]
 		for _, text := range v.Service[min(len(v.Services), len(v.Service)):] { // JSON has only the texts
@@ -91,18 +101,23 @@ func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
 			}
 		}
 	}
+
 	s.SetMachines(snapshot)
+
 	for _, p := range snapshot.Verdict.Problems {
 		if p.Cause != "" { // an effect of another problem
 			continue
 		}
+
 		if p.Code == problem.TwoMasters && p.Values["setting"] != "" && p.Director == "" {
 			since := p.Since
 			p = r.describe(problem.SettingDiffers, p.Values)
 			p.Since = since
 		}
+
 		r.Findings = append(r.Findings, p)
 	}
+
 	if n := snapshot.Verdict.More; n > 0 {
 		r.Skip(fmt.Sprintf("%d more problems that did not fit into the director's verdict", n), fmt.Sprintf("调度器的结论中还有 %d 个问题未列出", n))
 	}
@@ -115,13 +130,16 @@ func (s *source) count(r *Report) {
 			servers[d.Addr.Addr().String()] = true
 		}
 	}
+
 	for i := range s.Pools {
 		for k := range s.Pools[i].Servers {
 			servers[s.Pools[i].Servers[k].Address.Addr().String()] = true
 		}
 	}
+
 	r.Services = len(s.Services)
 	r.Servers = len(servers)
+
 	if s.Config != nil {
 		r.Instances = len(s.Config.VRRP.Instances)
 	}
@@ -146,12 +164,14 @@ func (r *Report) addGaps(gaps []doctor.Gap) {
 		if g.Server.IsValid() {
 			servers++
 		}
+
 		if g.Unfinished {
 			r.Add(problem.Incomplete, status.Values{"reason": g.English, "reason" + problem.InChinese: g.Chinese})
 		} else if !g.Server.IsValid() || servers <= mostServers {
 			r.Skip(g.English, g.Chinese)
 		}
 	}
+
 	if more := servers - mostServers; more > 0 {
 		r.Skip(fmt.Sprintf("and %d more real servers", more), fmt.Sprintf("还有 %d 台真实服务器", more))
 	}
@@ -169,12 +189,15 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 	if found == nil {
 		return &doctor.Facts{}
 	}
+
 	if s.IPVS {
 		found.Problems = underIPVS(r, found)
 		examineFTP(r, found.Facts, ipvs.FTPPorts)
 	}
+
 	r.Findings = append(r.Findings, found.Problems...)
 	r.addGaps(found.Unknown)
 	examineRetries(r, s.Pools, found.Unknown)
+
 	return found.Facts
 }

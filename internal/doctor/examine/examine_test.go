@@ -51,6 +51,7 @@ func codes(problems []status.Problem, names ...string) string {
 			words = append(words, p.Values[name])
 		}
 	}
+
 	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
 }
 
@@ -59,6 +60,7 @@ func TestChecks(t *testing.T) {
 		w.WriteHeader(map[string]int{"/": 200, "/sample": 404, "/ill": 503}[r.URL.Path])
 	}))
 	defer server.Close()
+
 	rs := netip.MustParseAddrPort(server.Listener.Addr().String())
 	trace := filepath.Join(t.TempDir(), "ran")
 	for _, row := range []struct {
@@ -88,6 +90,7 @@ func TestChecks(t *testing.T) {
 			}
 		})
 	}
+
 	if _, err := os.Stat(trace); err == nil {
 		t.Error("the doctor has run a script of the file")
 	}
@@ -106,6 +109,7 @@ func TestFile(t *testing.T) {
 		r := NewReport()
 		examineFile(r, hostWith("192.0.2.1/24"), d, &doctor.Facts{})
 		moveFile(r, d.Config, d.Findings)
+
 		got := codes(r.Findings, "better")
 		moving := codes(r.Moving, "keyword")
 		if got != row.want || moving != row.moving {
@@ -126,16 +130,19 @@ func TestMove(t *testing.T) {
 	} {
 		moveService(r, hostWith("192.0.2.100/32"), lvs.ServiceState{Service: s, Destinations: nat})
 	}
+
 	moveSysctls(r, func(name string) (string, error) {
 		if value, ok := map[string]string{"conntrack": "1", "sloppy_tcp": "1", "pmtu_disc": "1", "snat_reroute": "1", "cache_bypass": "0"}[name]; ok {
 			return value, nil
 		}
 		return "", fs.ErrNotExist
 	})
+
 	const want = "move_feature the scheduler wlib move_mark move_tune sloppy_tcp move_sysctl conntrack"
 	if got := codes(r.Moving, "feature", "name"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	r.Finish()
 	if r.Wrong() {
 		t.Errorf("notes about a move make the level %s", r.Level)
@@ -167,6 +174,7 @@ func TestVerdictGivesOneFindingForEachCause(t *testing.T) {
 		r.describe("two_masters", status.Values{"instance": "VI_1"}),
 		down("web"), down("mail"), down("mail"),
 	}}})
+
 	r.Add("check_wrong", status.Values{"service": "web"})
 	const want = "vrrp_setting_differs check_wrong web service_down mail"
 	r.Finish()
@@ -192,6 +200,7 @@ func TestDeadMachineIsOneFinding(t *testing.T) {
 	for _, service := range []string{"192.0.2.100:80", "192.0.2.100:443"} {
 		r.Add("server_unreachable", status.Values{"address": "192.0.2.11", "service": service})
 	}
+
 	r.Finish()
 	if len(r.Findings) != 1 {
 		t.Errorf("got %q", codes(r.Findings, "service"))

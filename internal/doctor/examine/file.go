@@ -25,8 +25,14 @@ func examineFile(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 			examineStrict(r, h, d, in, facts.Firewall)
 		}
 	}
+
 	for _, f := range syntax.Shown(d.Findings) {
-		values := status.Values{"at": position(f.At), "reason": strings.TrimPrefix(f.String(), position(f.At)+": "), "keyword": f.Keyword}
+		values := status.Values{
+			"at":      position(f.At),
+			"reason":  strings.TrimPrefix(f.String(), position(f.At)+": "),
+			"keyword": f.Keyword,
+		}
+
 		switch {
 		case ignored(f, d.IPVS && !r.Has(DroverDirector)):
 			r.Add(problem.FileError, values)
@@ -38,7 +44,8 @@ func examineFile(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 
 // ignored reports whether the daemon skips the line. Other errors are Drover's own, and keepalived may accept the line.
 func ignored(f syntax.Finding, underKeepalived bool) bool {
-	return f.Missing || f.Severity == syntax.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
+	return f.Missing ||
+		f.Severity == syntax.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
 }
 
 func interfaceMissing(r *Report, h *host, in *config.Instance) {
@@ -48,12 +55,18 @@ func interfaceMissing(r *Report, h *host, in *config.Instance) {
 			names = append(names, l.name)
 		}
 	}
+
 	better := ""
 	if len(in.VIPs) > 0 {
 		better = h.facing(in.VIPs[len(in.VIPs)-1].Prefix.Addr()).name
 	}
+
 	r.Add(problem.InterfaceMissing, status.Values{
-		"instance": in.Name, "interface": in.Interface, "at": position(in.At), "better": cmp.Or(better, "NAME"), "interfaces": strings.Join(names, ", "),
+		"instance":   in.Name,
+		"interface":  in.Interface,
+		"at":         position(in.At),
+		"better":     cmp.Or(better, "NAME"),
+		"interfaces": strings.Join(names, ", "),
 	})
 }
 
@@ -66,11 +79,13 @@ func examineStrict(r *Report, h *host, d *doctor.Director, in *config.Instance, 
 		r.Add(problem.Strict, values)
 		return
 	}
+
 	drops := rules.Bypassed().List
 	at := slices.IndexFunc(drops, func(f firewall.Finding) bool { return keepalivedsRule(f, d.Config) })
 	if at < 0 {
 		return
 	}
+
 	for _, v := range in.VIPs {
 		if served(d.Services, v.Prefix.Addr()) {
 			values["vip"] = v.Prefix.Addr().String()
@@ -79,6 +94,7 @@ func examineStrict(r *Report, h *host, d *doctor.Director, in *config.Instance, 
 			return
 		}
 	}
+
 	r.Add(problem.Strict, values)
 }
 
@@ -88,6 +104,7 @@ func keepalivedsRule(f firewall.Finding, c *config.Config) bool {
 	if strings.Contains(f.Where+f.Text, "keepalived") {
 		return true
 	}
+
 	return c != nil && slices.ContainsFunc(c.VRRP.Instances, func(in config.Instance) bool {
 		return in.NoAccept && slices.ContainsFunc(in.VIPs, func(v config.VIP) bool {
 			vip := v.Prefix.Addr()

@@ -26,21 +26,25 @@ func readHost() (*host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
+
 	byLink := map[int][]netip.Prefix{}
 	for _, a := range addresses {
 		addr, _ := netip.AddrFromSlice(a.IP)
 		bits, _ := a.Mask.Size()
 		byLink[a.LinkIndex] = append(byLink[a.LinkIndex], netip.PrefixFrom(addr.Unmap(), bits))
 	}
+
 	h := &host{}
 	for _, l := range links {
 		a := l.Attrs()
 		h.links = append(h.links, link{a.Name, a.Index, a.EncapType == "ether", byLink[a.Index]})
 	}
+
 	return h, nil
 }
 
@@ -81,15 +85,18 @@ func (s *source) directs(h *host) map[string]bool {
 			vips[vip] = vips[vip] || h.holds(server) || server.IsLoopback()
 		}
 	}
+
 	for i := range s.Services {
 		add(s.Services[i].ServiceKey, netip.Addr{})
 		for _, d := range s.Services[i].Destinations {
 			add(s.Services[i].ServiceKey, d.Addr.Addr())
 		}
 	}
+
 	if s.Config == nil {
 		return vips
 	}
+
 	for i := range s.Config.VirtualServers {
 		v := &s.Config.VirtualServers[i]
 		for _, k := range v.Services {
@@ -98,10 +105,12 @@ func (s *source) directs(h *host) map[string]bool {
 			}
 		}
 	}
+
 	for i := range s.Config.VRRP.Instances {
 		for _, a := range slices.Concat(s.Config.VRRP.Instances[i].VIPs, s.Config.VRRP.Instances[i].Excluded) {
 			add(lvs.ServiceKey{Addr: netip.AddrPortFrom(a.Prefix.Addr(), 0)}, netip.Addr{})
 		}
 	}
+
 	return vips
 }

@@ -28,8 +28,10 @@ func underIPVS(r *Report, found *doctor.Report) (problems []status.Problem) {
 			p.Values["command"] = "drover doctor --vip " + p.Values["vip"] + " --fix"
 			p = problem.Describe(p.Code, p.Since, p.Values)
 		}
+
 		problems = append(problems, p)
 	}
+
 	return problems
 }
 

@@ -53,7 +53,8 @@ func TestKubernetesIsLeftOut(t *testing.T) {
 		s.Services = []lvs.ServiceState{serviceAt("192.0.2.100:80", lvs.DirectRoute), serviceAt("192.0.2.21:30080", lvs.Masquerade)}
 		s.leaveOutKubernetes(r, row.host)
 		if len(s.Services) != row.want || r.Has(IPVS) != (row.want > 0) || (len(r.NotExamined) == 0) != (row.want == 2) {
-			t.Errorf("%s: got %d services, the roles %v and the notes %v", row.name, len(s.Services), r.Roles, r.NotExamined)
+			t.Errorf("%s: got %d services, the roles %v and the notes %v",
+				row.name, len(s.Services), r.Roles, r.NotExamined)
 		}
 	}
 }
@@ -69,6 +70,7 @@ func TestRelativeFileOfADaemon(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if got := locate(process, filepath.Base(want)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -79,6 +81,7 @@ func TestSeveralDaemons(t *testing.T) {
 	for _, process := range []keepalived{{file: "/a", vrrpOnly: true}, {file: "/b"}, {file: "/a", checkOnly: true}, {file: "/b"}} {
 		k = k.join(&process)
 	}
+
 	if k.file != "/a" || k.vrrpOnly || k.checkOnly || !slices.Equal(k.others, []string{"/b"}) {
 		t.Errorf("got %+v", k)
 	}

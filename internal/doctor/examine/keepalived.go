@@ -29,20 +29,24 @@ func findKeepalived() (first *keepalived) {
 	if err != nil {
 		return nil
 	}
+
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		program, _ := os.Readlink(process + "/exe")
 		if filepath.Base(strings.TrimSuffix(program, " (deleted)")) != "keepalived" {
 			continue
 		}
+
 		line, err := os.ReadFile(process + "/cmdline")
 		if namespace, _ := os.Readlink(process + "/ns/net"); err != nil || namespace != own {
 			continue
 		}
+
 		k := parseKeepalived(strings.Split(string(line), "\x00")[1:])
 		k.file = locate(process, k.file)
 		first = first.join(k)
 	}
+
 	return first
 }
 
@@ -58,6 +62,7 @@ func (k *keepalived) join(other *keepalived) *keepalived {
 	case !slices.Contains(k.others, other.file):
 		k.others = append(k.others, other.file)
 	}
+
 	return k
 }
 
@@ -66,12 +71,14 @@ func startFolders(process string) (folders []string) {
 	if folder, err := os.Readlink(process + "/cwd"); err == nil {
 		folders = append(folders, folder)
 	}
+
 	environment, _ := os.ReadFile(process + "/environ") // it only adds a candidate
 	for variable := range strings.SplitSeq(string(environment), "\x00") {
 		if folder, found := strings.CutPrefix(variable, "PWD="); found {
 			folders = append(folders, folder)
 		}
 	}
+
 	return folders
 }
 
@@ -86,16 +93,20 @@ func locate(process, file string) string {
 			candidates = append(candidates, filepath.Join(folder, file))
 		}
 	}
+
 	for _, path := range candidates {
 		theirs, err := os.Stat(process + "/root" + path)
 		if err != nil {
 			continue
 		}
+
 		if ours, err := os.Stat(path); err == nil && os.SameFile(ours, theirs) {
 			return path
 		}
+
 		return process + "/root" + path
 	}
+
 	return candidates[0]
 }
 
@@ -108,21 +119,26 @@ func parseKeepalived(args []string) *keepalived {
 		if name, value, _ := strings.Cut(arg, "="); long[name] != "" {
 			arg = long[name] + value
 		}
+
 		if !strings.HasPrefix(arg, "-") || strings.HasPrefix(arg, "--") {
 			continue
 		}
+
 		switches := arg[1:]
 		option := byte(0)
 		value := ""
 		if at := strings.IndexAny(switches, "fiSprcbAsugMt"); at >= 0 { // the rest of the word is this option's value
 			switches, option, value = switches[:at], switches[at], switches[at+1:]
 		}
+
 		k.vrrpOnly = k.vrrpOnly || strings.Contains(switches, "P")
 		k.checkOnly = k.checkOnly || strings.Contains(switches, "C")
+
 		if value == "" && i+1 < len(args) && (option == 'f' || option == 'i') {
 			i++
 			value = args[i]
 		}
+
 		switch option {
 		case 'f':
 			k.file = value
@@ -130,5 +146,6 @@ func parseKeepalived(args []string) *keepalived {
 			k.id = value
 		}
 	}
+
 	return k
 }

@@ -26,12 +26,15 @@ func examineMove(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 	if datapath.Lacks() != "" {
 		r.move(problem.MoveKernel, status.Values{"release": release})
 	}
+
 	for _, s := range d.Services {
 		moveService(r, h, s)
 	}
+
 	if d.Config != nil {
 		moveFile(r, d.Config, d.Findings)
 	}
+
 	if len(d.Services) > 0 {
 		moveSysctls(r, func(name string) (string, error) { return sysctl.Get("net/ipv4/vs/" + name) })
 		moveFirewall(r, d, facts)
@@ -48,18 +51,26 @@ func (r *Report) move(code status.Code, values status.Values) {
 func moveService(r *Report, h *host, s lvs.ServiceState) {
 	name := s.ServiceKey.String()
 	lacks := func(english, chinese string) {
-		r.move(problem.MoveFeature, status.Values{"service": name, "feature": english, "feature" + problem.InChinese: chinese})
+		r.move(problem.MoveFeature, status.Values{
+			"service":                     name,
+			"feature":                     english,
+			"feature" + problem.InChinese: chinese,
+		})
 	}
+
 	if !schedule.Known(s.Scheduler) {
 		lacks("the scheduler "+cmp.Or(s.Scheduler, "none"), cmp.Or(s.Scheduler, "none")+" 调度算法")
 	}
+
 	if n := len(s.Destinations); n > lvs.MaxServers {
 		lacks(fmt.Sprintf("more than %d real servers", lvs.MaxServers), fmt.Sprintf("%d 台以上真实服务器", lvs.MaxServers))
 	}
+
 	busy := slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.ActiveConns > 0 })
 	if s.Protocol == lvs.TCP && s.Addr.Port() == ftpPort && usesNAT(s, h) && busy {
 		r.move(problem.MoveFTP, status.Values{"service": name})
 	}
+
 	if s.Mark != 0 {
 		r.move(problem.MoveMark, status.Values{"service": name})
 	} else if l := h.holder(s.Addr.Addr()); l.index != 0 && !l.ethernet && l.name != "lo" {
@@ -71,12 +82,20 @@ func moveService(r *Report, h *host, s lvs.ServiceState) {
 func moveFile(r *Report, c *config.Config, findings []syntax.Finding) {
 	for i := range c.VirtualServers {
 		if v := &c.VirtualServers[i]; v.Template.PE != "" {
-			r.move(problem.MoveFeature, status.Values{"service": v.Name, "feature": "persistence_engine " + v.Template.PE})
+			r.move(problem.MoveFeature, status.Values{
+				"service": v.Name,
+				"feature": "persistence_engine " + v.Template.PE,
+			})
 		}
 	}
+
 	for _, f := range slices.Concat(syntax.Shown(findings), c.Departures()) {
 		if !ignored(f, true) && (f.Severity != syntax.Warning || f.Advice) {
-			r.move(problem.MoveKeyword, status.Values{"keyword": cmp.Or(f.Keyword, "#"), "at": position(f.At), "reason": f.Reason})
+			r.move(problem.MoveKeyword, status.Values{
+				"keyword": cmp.Or(f.Keyword, "#"),
+				"at":      position(f.At),
+				"reason":  f.Reason,
+			})
 		}
 	}
 }
@@ -89,9 +108,14 @@ func moveSysctls(r *Report, get func(name string) (string, error)) {
 	for _, t := range datapath.DefaultTunes() {
 		value, err := get(t.Name)
 		if err == nil && value != strconv.Itoa(int(t.Default)) && t.Name != "amemthresh" { // ip_vs counts pages, and Drover entries
-			r.move(problem.MoveTune, status.Values{"name": t.Name, "value": value, "command": "drover tune set " + t.Name + " " + value})
+			r.move(problem.MoveTune, status.Values{
+				"name":    t.Name,
+				"value":   value,
+				"command": "drover tune set " + t.Name + " " + value,
+			})
 		}
 	}
+
 	for _, t := range datapath.UnsupportedTunes {
 		if value, err := get(t.Name); err == nil && value != "0" && slices.Contains(offByDefault, t.Name) {
 			r.move(problem.MoveSysctl, status.Values{"name": t.Name, "value": value, "reason": t.Reason})
@@ -104,21 +128,29 @@ func moveFirewall(r *Report, d *doctor.Director, facts *doctor.Facts) {
 	if facts.Firewall == nil {
 		return
 	}
+
 	for _, f := range facts.Firewall.Bypassed().List {
 		if keepalivedsRule(f, d.Config) {
 			continue
 		}
+
 		command := strings.TrimPrefix(f.Reason, "use ")
 		r.move(problem.MoveFirewall, status.Values{
-			"rule": f.Name(), "evidence": f.Text, "command": command,
-			"advice": `if it concerns a VIP, copy it with "` + command + `" on ` + r.Machine, "advice" + problem.InChinese: `如果它与 VIP 有关，请在 ` + r.Machine + ` 上用 "` + command + `" 导入`,
+			"rule":                       f.Name(),
+			"evidence":                   f.Text,
+			"command":                    command,
+			"advice":                     `if it concerns a VIP, copy it with "` + command + `" on ` + r.Machine,
+			"advice" + problem.InChinese: `如果它与 VIP 有关，请在 ` + r.Machine + ` 上用 "` + command + `" 导入`,
 		})
 	}
+
 	for _, p := range bypassedByDrover(facts) {
 		if p.Code == problem.SNATIgnored || p.Code == problem.DNATBypassed {
 			r.move(problem.MoveFirewall, status.Values{
-				"rule": p.Values["rule"], "evidence": p.Values["text"],
-				"advice": p.Advice, "advice" + problem.InChinese: p.Chinese.Advice,
+				"rule":                       p.Values["rule"],
+				"evidence":                   p.Values["text"],
+				"advice":                     p.Advice,
+				"advice" + problem.InChinese: p.Chinese.Advice,
 			})
 		}
 	}

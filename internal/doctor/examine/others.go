@@ -26,14 +26,19 @@ type Side struct {
 
 // proofs maps each finding of a real server to the cause that it proves.
 var proofs = map[status.Code]problem.Cause{
-	problem.VIPMissing: problem.CauseNoVIP, problem.VIPPrefix: "vip_netmask", problem.VIPNoListener: problem.CauseNoListener,
-	problem.VIPFiltered: problem.CauseServerFirewall, problem.TunnelMissing: "no_tunnel",
+	problem.VIPMissing:     problem.CauseNoVIP,
+	problem.VIPPrefix:      "vip_netmask",
+	problem.VIPNoListener:  problem.CauseNoListener,
+	problem.VIPFiltered:    problem.CauseServerFirewall,
+	problem.TunnelMissing:  "no_tunnel",
 	problem.TunnelDetached: "no_tunnel",
-	problem.TunnelRPFilter: problem.CauseServerRoute, problem.NoRouteBack: problem.CauseServerRoute,
+	problem.TunnelRPFilter: problem.CauseServerRoute,
+	problem.NoRouteBack:    problem.CauseServerRoute,
 }
 
-// AddSides replaces each finding whose cause is unproven with the agents' findings that prove one of its causes. It drops
-// all else that agents report, so an agent can't raise a finding by itself, or speak for another machine.
+// AddSides replaces each finding whose cause is unproven with the agents' findings that prove one
+// of its causes. It drops all else that agents report, so an agent can't raise a finding by itself,
+// or speak for another machine.
 func (r *Report) AddSides(sides []Side) {
 	var proven []status.Problem
 	r.Findings = slices.DeleteFunc(r.Findings, func(open status.Problem) bool {
@@ -46,8 +51,10 @@ func (r *Report) AddSides(sides []Side) {
 			if s.Error != "" && address != "" {
 				r.Skip("the side of "+s.Machine+": "+s.Error, s.Machine+" 一侧的情况："+s.Error)
 			}
+
 			for _, f := range s.Findings {
-				if slices.Contains(open.Causes, string(proofs[f.Code])) && (sameVIP(open.Values, f.Values) || s.isOwn(f.Values["service"])) {
+				if slices.Contains(open.Causes, string(proofs[f.Code])) &&
+					(sameVIP(open.Values, f.Values) || s.isOwn(f.Values["service"])) {
 					values := status.Values{}
 					maps.Copy(values, f.Values)
 					values["machine"] = s.Machine
@@ -58,8 +65,10 @@ func (r *Report) AddSides(sides []Side) {
 				}
 			}
 		}
+
 		return explained
 	})
+
 	r.Findings = append(r.Findings, proven...)
 }
 
@@ -91,12 +100,14 @@ func (r *Report) AddRequests(checks []status.ClientCheck, demanded bool, name fu
 	for i := range checks {
 		c := &checks[i]
 		r.Requests = append(r.Requests, *c)
+
 		for _, p := range problem.OfRequests(c, name) {
 			if p.Code != problem.RequestNotSent {
 				p.Values["director"] = r.Machine
 				r.Findings = append(r.Findings, problem.Describe(p.Code, p.Since, p.Values))
 			}
 		}
+
 		english := "the request for " + c.URL + " through " + c.Service.String()
 		chinese := "经 " + c.Service.String() + " 访问 " + c.URL + " 的请求"
 		switch {
@@ -114,6 +125,7 @@ func (r *Report) AddRequests(checks []status.ClientCheck, demanded bool, name fu
 		default:
 			continue
 		}
+
 		if demanded {
 			r.Add(problem.Incomplete, status.Values{"reason": english, "reason" + problem.InChinese: chinese})
 		} else {

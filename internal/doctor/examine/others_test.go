@@ -16,9 +16,11 @@ func codesAndNotes(r *Report) (list []string) {
 	for i := range r.Findings {
 		list = append(list, string(r.Findings[i].Code)+" "+r.Findings[i].Machine)
 	}
+
 	for _, note := range r.NotExamined {
 		list = append(list, note.Text)
 	}
+
 	return list
 }
 
@@ -27,6 +29,7 @@ func TestAddSides(t *testing.T) {
 	fault := func(code status.Code, name, value string) []status.Fault {
 		return []status.Fault{{Code: code, Values: status.Values{name: value, "machine": "director"}}}
 	}
+
 	first := netip.MustParseAddr("192.0.2.11")
 	missing := fault(problem.VIPMissing, "vip", "192.0.2.100")
 	for name, row := range map[string]struct {
@@ -51,6 +54,7 @@ func TestAddSides(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
+
 	r := NewReport()
 	r.Add(problem.RequestFails, status.Values{"machine": ""})
 	r.AddSides([]Side{{"rs1", first, missing, "slow"}})
@@ -81,6 +85,7 @@ func TestAddRequests(t *testing.T) {
 		r.AddRequests([]status.ClientCheck{row.ClientCheck}, false, named)
 		demanded.AddRequests([]status.ClientCheck{row.ClientCheck}, true, named)
 		demanded.Finish()
+
 		diff := cmp.Diff(row.want, codesAndNotes(r))
 		if diff != "" || demanded.Wrong() != row.wrong || len(r.Requests) != 1 {
 			t.Errorf("%s: wrong is %v (-want +got):\n%s", name, demanded.Wrong(), diff)

@@ -28,29 +28,45 @@ func failedCheck(rs *status.ServerStatus) status.CheckStatus {
 func examineURLs(r *Report, c *config.Config, pools []status.VirtualStatus) {
 	for i := range pools {
 		v := &pools[i]
-		at := slices.IndexFunc(v.Servers, func(rs status.ServerStatus) bool { return wrongPage.MatchString(failedCheck(&rs).Reason) })
-		if at < 0 || v.Suspended || slices.ContainsFunc(v.Servers, func(rs status.ServerStatus) bool { return rs.Alive }) {
+		at := slices.IndexFunc(v.Servers, func(rs status.ServerStatus) bool {
+			return wrongPage.MatchString(failedCheck(&rs).Reason)
+		})
+		if at < 0 ||
+			v.Suspended ||
+			slices.ContainsFunc(v.Servers, func(rs status.ServerStatus) bool { return rs.Alive }) {
 			continue
 		}
+
 		rs, check, where := &v.Servers[at], failedCheck(&v.Servers[at]), r.Config
 		if c != nil {
 			if k := slices.IndexFunc(c.VirtualServers, func(o config.VirtualServer) bool { return o.Name == v.Name }); k >= 0 {
 				where = position(c.VirtualServers[k].At)
 			}
 		}
+
 		r.Add(problem.CheckWrong, status.Values{
-			"service": v.Name, "server": rs.Address.String(), "path": cmp.Or(check.What, "/"), "reason": check.Reason, "at": where,
+			"service": v.Name,
+			"server":  rs.Address.String(),
+			"path":    cmp.Or(check.What, "/"),
+			"reason":  check.Reason,
+			"at":      where,
 		})
 	}
 }
 
-// examinePools reports the servers of keepalived's file that get no clients. A Drover director's verdict does that itself.
+// examinePools reports the servers of keepalived's file that get no clients. A Drover director's
+// verdict does that itself.
 func examinePools(r *Report, pools []status.VirtualStatus) {
 	for i := range pools {
 		v := &pools[i]
 		for k := range v.Servers {
 			rs := &v.Servers[k]
-			values := status.Values{"service": v.Name, "server": rs.Address.String(), "address": rs.Address.Addr().String()}
+			values := status.Values{
+				"service": v.Name,
+				"server":  rs.Address.String(),
+				"address": rs.Address.Addr().String(),
+			}
+
 			if !rs.Alive {
 				values["reason"] = rs.Reason
 				values["check"] = string(failedCheck(rs).Kind)
@@ -70,10 +86,15 @@ func examineRetries(r *Report, pools []status.VirtualStatus, unproven []doctor.G
 		for _, rs := range pools[i].Servers {
 			address := rs.Address.Addr().String()
 			at := slices.IndexFunc(rs.Checks, func(c status.CheckStatus) bool { return c.Up && c.Failures > 0 })
-			if at >= 0 && rs.Alive && slices.ContainsFunc(unproven, func(g doctor.Gap) bool { return g.Server == rs.Address.Addr() }) {
+			if at >= 0 &&
+				rs.Alive &&
+				slices.ContainsFunc(unproven, func(g doctor.Gap) bool { return g.Server == rs.Address.Addr() }) {
 				r.Add(problem.CheckFails, status.Values{
-					"service": pools[i].Name, "server": rs.Address.String(), "address": address,
-					"reason": rs.Checks[at].Reason, "check": string(rs.Checks[at].Kind),
+					"service": pools[i].Name,
+					"server":  rs.Address.String(),
+					"address": address,
+					"reason":  rs.Checks[at].Reason,
+					"check":   string(rs.Checks[at].Kind),
 				})
 			}
 		}
@@ -86,10 +107,12 @@ func examineTable(r *Report, services []lvs.ServiceState, pools []status.Virtual
 		if slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Weight > 0 }) {
 			continue
 		}
+
 		name := s.ServiceKey.String()
 		if i := slices.IndexFunc(pools, func(v status.VirtualStatus) bool { return slices.Contains(v.Services, s.ServiceKey) }); i >= 0 {
 			name = pools[i].Name
 		}
+
 		r.Add(problem.NoServer, status.Values{"service": name, "count": strconv.Itoa(len(s.Destinations))})
 	}
 }

@@ -52,8 +52,8 @@ type Report struct {
 	NotExamined []Note           `json:"not_examined"`
 	Repairs     []Repair         `json:"repairs"` // the cures that "drover doctor --fix" would apply
 
-	// Directs has the VIPs of this machine's services and VRRP instances. A value is true if the machine is a real server
-	// of that VIP too.
+	// Directs has the VIPs of this machine's services and VRRP instances. A value is true if the
+	// machine is a real server of that VIP too.
 	Directs map[string]bool `json:"directs,omitempty"`
 }
 
@@ -72,8 +72,14 @@ type Repair struct {
 // NewReport returns an empty report about this machine.
 func NewReport() *Report {
 	return &Report{
-		At: time.Now(), Machine: cmp.Or(namespace.Machine(), "localhost"), Level: status.OK,
-		Roles: []Role{}, Findings: []status.Problem{}, Moving: []status.Problem{}, NotExamined: []Note{}, Repairs: []Repair{},
+		At:          time.Now(),
+		Machine:     cmp.Or(namespace.Machine(), "localhost"),
+		Level:       status.OK,
+		Roles:       []Role{},
+		Findings:    []status.Problem{},
+		Moving:      []status.Problem{},
+		NotExamined: []Note{},
+		Repairs:     []Repair{},
 	}
 }
 
@@ -95,6 +101,7 @@ func (r *Report) describe(code status.Code, values status.Values) status.Problem
 	} else if r.unit() == "keepalived" {
 		all["reload"] = "systemctl reload keepalived"
 	}
+
 	maps.Copy(all, values)
 	return problem.Describe(code, time.Time{}, all)
 }
@@ -106,9 +113,11 @@ func (r *Report) unit() string {
 			return "keepalived"
 		}
 	}
+
 	if r.Has(Keepalived) || r.Has(IPVS) && !r.Has(DroverDirector) {
 		return "keepalived"
 	}
+
 	return "drover"
 }
 

@@ -40,6 +40,7 @@ func (s *source) Read(ctx context.Context) (*doctor.Director, error) {
 		}
 		d.Services = s.own(now.Services)
 	}
+
 	return &d, nil
 }
 
@@ -59,14 +60,17 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 	if err != nil && !errors.Is(err, ipvs.ErrNotLoaded) {
 		r.incomplete(err)
 	}
+
 	if o.Snapshot != nil {
 		r.Roles = append(r.Roles, DroverDirector)
 	} else {
 		s.daemon = findKeepalived()
 	}
+
 	if pins.HasDirector() {
 		s.readDataPath(ctx, r)
 	}
+
 	switch {
 	case s.table != nil && len(kernel.Services) > 0:
 		r.Skip("the services of the kernel's ip_vs: Drover's data path has services too, and gets the packets first",
@@ -79,6 +83,7 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 	default:
 		s.IPVS = o.Snapshot == nil || o.Snapshot.DataPath.Kind == string(active.IPVS)
 	}
+
 	if s.daemon != nil {
 		r.Roles = append(r.Roles, Keepalived)
 		for _, file := range s.daemon.others {
@@ -87,6 +92,7 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 			}
 		}
 	}
+
 	return s
 }
 
@@ -101,6 +107,7 @@ func (s *source) readDataPath(ctx context.Context, r *Report) {
 		s.Director = *d
 		s.table = table
 	}
+
 	if !r.Has(DroverDirector) {
 		r.Roles = append(r.Roles, DataPath)
 	}
@@ -124,6 +131,7 @@ func (s *source) readFile(r *Report, o *Options) error {
 		r.Config = o.Config.File
 		return nil
 	}
+
 	file, id := o.File, o.ID
 	if s.daemon != nil {
 		file = cmp.Or(file, s.daemon.file)
@@ -131,11 +139,13 @@ func (s *source) readFile(r *Report, o *Options) error {
 	} else if o.Snapshot != nil {
 		file = cmp.Or(file, o.Snapshot.Config)
 	}
+
 	guessed := file == ""
 	file = cmp.Or(file, DefaultFile())
 	if file == "" || guessed && len(s.Services) == 0 {
 		return nil
 	}
+
 	c, findings, err := loadRegular(file, id)
 	switch {
 	case guessed && (err != nil || !s.sharesService(c)):
@@ -146,20 +156,25 @@ func (s *source) readFile(r *Report, o *Options) error {
 		r.incomplete(err)
 		return nil
 	}
+
 	if s.daemon != nil && s.daemon.vrrpOnly {
 		c.VirtualServers = nil
 	} else if s.daemon != nil && s.daemon.checkOnly {
 		c.VRRP = config.VRRP{}
 	}
+
 	if o.Snapshot != nil {
 		c = discovery.Merge(c, o.Snapshot.Discoveries)
 	}
+
 	s.Config = c
 	s.Findings = findings
 	r.Config = file
+
 	if s.daemon == nil && o.Snapshot == nil {
 		s.daemonStopped(r)
 	}
+
 	return nil
 }
 
@@ -173,11 +188,16 @@ func loadRegular(file, id string) (*config.Config, []syntax.Finding, error) {
 
 func (s *source) sharesService(c *config.Config) bool {
 	return slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool {
-		return slices.ContainsFunc(s.Services, func(o lvs.ServiceState) bool { return slices.Contains(v.Services, o.ServiceKey) })
+		return slices.ContainsFunc(s.Services, func(o lvs.ServiceState) bool {
+			return slices.Contains(v.Services, o.ServiceKey)
+		})
 	})
 }
 
 func (s *source) daemonStopped(r *Report) {
 	r.Roles = append(r.Roles, FileOnly)
-	r.Add(problem.DaemonStopped, status.Values{"command": "systemctl start " + r.unit(), "journal": "journalctl -u " + r.unit()})
+	r.Add(problem.DaemonStopped, status.Values{
+		"command": "systemctl start " + r.unit(),
+		"journal": "journalctl -u " + r.unit(),
+	})
 }

@@ -13,6 +13,7 @@ func TestFIFOIsRefused(t *testing.T) {
 	if err := unix.Mkfifo(file, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	err := new(source).readFile(NewReport(), &Options{File: file})
 	if err == nil || !strings.Contains(err.Error(), "expected a regular file") {
 		t.Errorf("got %v, want a refusal", err)

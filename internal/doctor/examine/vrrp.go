@@ -22,6 +22,7 @@ func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()
 	if len(c.Instances) == 0 {
 		return func() {}
 	}
+
 	var adverts []heard
 	var h *host
 	done := make(chan error, 1)
@@ -33,6 +34,7 @@ func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()
 		}
 		done <- err
 	}()
+
 	return func() {
 		if err := <-done; err != nil {
 			r.incomplete(err)
@@ -49,12 +51,15 @@ func examineRouters(r *Report, c *config.VRRP, h *host, adverts []heard) {
 		if in.Interface != "" && h.link(in.Interface).index == 0 { // examineFile reports that
 			continue
 		}
+
 		router := newRouter(in, h, adverts)
 		router.examine(r, tracks[in.Name])
+
 		if router.holds && len(router.theirs) == 0 {
 			r.Skip("the other directors: a BACKUP is silent, so run the doctor there too", "其他调度器：BACKUP 不发送通告，请在那里也运行一次诊断")
 		}
 	}
+
 	if len(c.Scripts) > 0 {
 		r.Skip("the scripts of vrrp_script: the doctor runs none, and sees only their effect on the priority",
 			"vrrp_script 的脚本：诊断不会运行它们，只能看到它们对优先级的影响")
@@ -73,11 +78,16 @@ type router struct {
 func newRouter(in *config.Instance, h *host, adverts []heard) *router {
 	r := &router{Instance: in, expected: expectedOf(in), theirs: map[netip.Addr][]heard{}}
 	r.holds = len(in.VIPs) > 0 && h.holds(in.VIPs[0].Prefix.Addr())
+
 	index := h.link(in.Interface).index
 	for _, a := range adverts {
-		if a.index != index && in.Interface != "" || lvs.FamilyOf(a.Source) != in.Family || a.advert.Priority == 0 || !r.expected.Concerns(a.advert) {
+		if a.index != index && in.Interface != "" ||
+			lvs.FamilyOf(a.Source) != in.Family ||
+			a.advert.Priority == 0 ||
+			!r.expected.Concerns(a.advert) {
 			continue
 		}
+
 		switch own := a.Source == in.Source || h.holds(a.Source); {
 		case own && a.outgoing && a.advert.VRID == r.expected.VRID:
 			r.ours = append(r.ours, a)
@@ -85,6 +95,7 @@ func newRouter(in *config.Instance, h *host, adverts []heard) *router {
 			r.theirs[a.Source] = append(r.theirs[a.Source], a)
 		}
 	}
+
 	return r
 }
 
@@ -93,9 +104,11 @@ func expectedOf(in *config.Instance) vrrp.Expected {
 	for _, vip := range in.VIPs {
 		e.Addresses = append(e.Addresses, vip.Prefix.Addr())
 	}
+
 	for _, p := range in.Peers {
 		e.Peers = append(e.Peers, vrrp.Peer{Addr: p.Addr})
 	}
+
 	if in.Auth != nil {
 		e.Auth = vrrp.AuthPass
 		if in.Auth.AH {
@@ -103,6 +116,7 @@ func expectedOf(in *config.Instance) vrrp.Expected {
 		}
 		copy(e.Password[:], in.Auth.Password)
 	}
+
 	return e
 }
 
@@ -120,6 +134,7 @@ func (r *router) examine(report *Report, track *config.Track) {
 	for _, sender := range slices.SortedFunc(maps.Keys(r.theirs), netip.Addr.Compare) {
 		r.examinePeer(report, r.theirs[sender])
 	}
+
 	switch {
 	case len(r.ours) > 0:
 		r.examineTrackers(report, track)
@@ -144,6 +159,7 @@ func (r *router) examinePeer(report *Report, theirs []heard) {
 			m.Setting = "vrrp_mcast_group6"
 		}
 	}
+
 	switch {
 	case m.Foreign && otherGroup: // each group has its own IDs
 	case m.Foreign:
@@ -168,15 +184,20 @@ func overlap(a, b []heard) time.Duration {
 func (r *router) twoMasters(report *Report, theirs heard) {
 	ours := r.ours[len(r.ours)-1]
 	v := status.Values{
-		"peer": theirs.Source.String(), "ours": strconv.Itoa(int(ours.advert.Priority)), "theirs": strconv.Itoa(int(theirs.advert.Priority)),
+		"peer":    theirs.Source.String(),
+		"ours":    strconv.Itoa(int(ours.advert.Priority)),
+		"theirs":  strconv.Itoa(int(theirs.advert.Priority)),
 		"command": "iptables -I INPUT -p 112 -j ACCEPT",
 	}
+
 	if r.Family == lvs.IPv6 {
 		v["command"] = "ip6tables -I INPUT -p 112 -j ACCEPT"
 	}
-	if ours.advert.Priority > theirs.advert.Priority || ours.advert.Priority == theirs.advert.Priority && theirs.Source.Less(ours.Source) {
+	if ours.advert.Priority > theirs.advert.Priority ||
+		ours.advert.Priority == theirs.advert.Priority && theirs.Source.Less(ours.Source) {
 		v["machine"] = v["peer"]
 	}
+
 	report.Add(problem.AdvertsLost, r.values(v))
 }
 
@@ -188,18 +209,27 @@ func (r *router) examineTrackers(report *Report, track *config.Track) {
 		if t.Reverse { // its state in a healthy site is not known
 			return
 		}
+
 		if t.Weight != 0 {
 			healthy = healthy + max(t.Weight, 0)
 			names = append(names, t.Name)
 		}
 	}
-	if len(names) == 0 || r.Priority == vrrp.OwnerPriority || slices.ContainsFunc(track.Files, func(t config.Tracked) bool { return t.Weight != 0 }) {
+
+	if len(names) == 0 ||
+		r.Priority == vrrp.OwnerPriority ||
+		slices.ContainsFunc(track.Files, func(t config.Tracked) bool { return t.Weight != 0 }) {
 		return
 	}
+
 	healthy = min(healthy, vrrp.OwnerPriority-1)
-	if len(r.ours) > 1 && r.holds && !slices.ContainsFunc(r.ours, func(a heard) bool { return int(a.advert.Priority) >= healthy }) {
+	if len(r.ours) > 1 &&
+		r.holds &&
+		!slices.ContainsFunc(r.ours, func(a heard) bool { return int(a.advert.Priority) >= healthy }) {
 		report.Add(problem.TrackerTooLight, r.values(status.Values{
-			"priority": strconv.Itoa(int(r.ours[len(r.ours)-1].advert.Priority)), "healthy": strconv.Itoa(healthy), "trackers": strings.Join(names, ", "),
+			"priority": strconv.Itoa(int(r.ours[len(r.ours)-1].advert.Priority)),
+			"healthy":  strconv.Itoa(healthy),
+			"trackers": strings.Join(names, ", "),
 		}))
 	}
 }

@@ -32,17 +32,20 @@ func adverts(t *testing.T, sender string, change func(*vrrp.Advert), seconds ...
 	if change != nil {
 		change(&a)
 	}
+
 	header := []byte{0x45, 0xc0, 0, 40, 0, 0, 0, 0, 255, vrrp.Protocol, 0, 0}
 	h, ok := parseAdvert(slices.Concat(header, addr(sender).AsSlice(), []byte{224, 0, 0, 18}, a.Marshal(addr(sender), addr("224.0.0.18"), false)))
 	if !ok {
 		t.Fatal("an advert was not parsed")
 	}
+
 	for _, s := range seconds {
 		h.At = time.Unix(0, int64(s*1e9))
 		h.index = 2
 		h.outgoing = sender == "192.0.2.1"
 		all = append(all, h)
 	}
+
 	return all
 }
 
@@ -50,11 +53,13 @@ func TestAdverts(t *testing.T) {
 	priority := func(p uint8) func(*vrrp.Advert) { return func(a *vrrp.Advert) { a.Priority = p } }
 	otherVIP := func(a *vrrp.Advert) { a.Addresses[0] = addr("192.0.2.200") }
 	ours := adverts(t, "192.0.2.1", nil, 0, 1, 2)
+
 	peer := func(change func(*vrrp.Advert)) []heard { return adverts(t, "192.0.2.2", change, 0.5, 1.5, 2.5) }
 	elsewhere := peer(otherVIP)
 	for i := range elsewhere {
 		elsewhere[i].index = 3
 	}
+
 	d := load(t, trackedInstance)
 	for _, row := range []struct {
 		name  string
@@ -65,7 +70,10 @@ func TestAdverts(t *testing.T) {
 		{"MASTER", true, ours, ""},
 		{"BACKUP", false, peer(priority(150)), ""},
 		{"a takeover", false, slices.Concat(adverts(t, "192.0.2.1", nil, 0, 1, 1.51), adverts(t, "192.0.2.2", priority(150), 1.5, 2.5)), ""},
-		{"a neighbour cluster", true, slices.Concat(ours, peer(func(a *vrrp.Advert) { otherVIP(a); a.VRID = 52 })), ""},
+		{"a neighbour cluster", true, slices.Concat(ours, peer(func(a *vrrp.Advert) {
+			otherVIP(a)
+			a.VRID = 52
+		})), ""},
 		{"our ID on another interface", true, slices.Concat(ours, elsewhere), ""},
 		{"another ID", true, slices.Concat(ours, peer(func(a *vrrp.Advert) { a.VRID = 52 })), "vrrp_setting_differs virtual_router_id here"},
 		{"our ID in another cluster", false, peer(otherVIP), "router_id_taken virtual_ipaddress here"},
@@ -81,6 +89,7 @@ func TestAdverts(t *testing.T) {
 		if row.holds {
 			h = hostWith("192.0.2.1/24", "192.0.2.100/32")
 		}
+
 		newRouter(&d.Config.VRRP.Instances[0], h, row.heard).examine(r, d.Config.VRRP.Tracks()["VI_1"])
 		if got := codes(r.Findings, "setting", "machine"); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)

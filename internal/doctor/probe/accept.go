@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Accepts reports whether a new TCP or UDP socket on one of the host's IPv4 addresses gets a packet from 127.0.0.1. That
-// packet passes netfilter's input hook, as one from outside does.
+// Accepts reports whether a new TCP or UDP socket on one of the host's IPv4 addresses gets a packet
+// from 127.0.0.1. That packet passes netfilter's input hook, as one from outside does.
 func Accepts(addr netip.Addr) (bool, error) {
 	if tcp, err := accepts(addr, unix.SOCK_STREAM); tcp || err != nil {
 		return tcp, err
@@ -24,16 +24,20 @@ func accepts(addr netip.Addr, kind int) (bool, error) {
 			return false, err
 		}
 		defer unix.Close(fd)
+
 		if err := unix.Bind(fd, sockaddr(netip.AddrPortFrom(a, 0))); err != nil {
 			return false, err
 		}
+
 		sockets = append(sockets, fd)
 	}
+
 	server, client := sockets[0], sockets[1]
 	to, err := unix.Getsockname(server)
 	if err != nil {
 		return false, err
 	}
+
 	if kind == unix.SOCK_DGRAM {
 		err = unix.Sendto(client, []byte{0}, 0, to)
 	} else {
@@ -42,9 +46,11 @@ func accepts(addr netip.Addr, kind int) (bool, error) {
 			err = unix.Connect(client, to)
 		}
 	}
+
 	if err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return false, err
 	}
+
 	const milliseconds = 50 // lo delivers while we send
 	for {
 		if n, err := unix.Poll([]unix.PollFd{{Fd: int32(server), Events: unix.POLLIN}}, milliseconds); !errors.Is(err, unix.EINTR) {

@@ -18,6 +18,7 @@ func TestAccepts(t *testing.T) {
 				t.Errorf("without %s: got %v and %v", dropped, got, err)
 			}
 		}
+
 		if _, err := Accepts(addr("192.0.2.101")); err == nil {
 			t.Error("an address that the host lacks counts as closed")
 		}

@@ -42,16 +42,24 @@ func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*C
 	if err != nil {
 		return nil, fmt.Errorf("reserve a port: %w", err)
 	}
+
 	c := &Conn{from: netip.AddrPortFrom(from, PortOf(muted)), to: to, muted: muted, buffer: make([]byte, 2*window)}
 	fd, err := listenWith(etherTypeOf(from), portFilter(from, c.from.Port()))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open a packet socket: %w", err), unix.Close(muted))
 	}
+
 	c.socket = os.NewFile(uintptr(fd), "packet socket")
-	peer := &unix.SockaddrLinklayer{Ifindex: link, Protocol: networkOrder(etherTypeOf(from)), Halen: uint8(len(nextHop))}
+	peer := &unix.SockaddrLinklayer{
+		Ifindex:  link,
+		Protocol: networkOrder(etherTypeOf(from)),
+		Halen:    uint8(len(nextHop)),
+	}
+
 	copy(peer.Addr[:], nextHop[:])
 	c.first = rand.Uint32()
 	c.ourMSS = uint16(min(mtu, window) - ipHeaderLength(from) - 20)
+
 	c.send = func(t *layers.TCP, data []byte) {
 		ip := ipHeader(from, to.Addr(), layers.IPProtocolTCP)
 		t.SrcPort = layers.TCPPort(c.from.Port())
@@ -60,6 +68,7 @@ func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*C
 		_ = t.SetNetworkLayerForChecksum(ip)                                   // fails only for a layer that is not IP
 		_ = unix.Sendto(fd, serialize(ip, t, gopacket.Payload(data)), 0, peer) // like any lost packet
 	}
+
 	return c, nil
 }
 
@@ -71,6 +80,7 @@ func PortOf(fd int) uint16 {
 	case *unix.SockaddrInet6:
 		return uint16(bound.Port)
 	}
+
 	return 0
 }
 
@@ -85,9 +95,11 @@ func ipHeaderLength(a netip.Addr) int {
 func portFilter(family netip.Addr, port uint16) []bpf.Instruction {
 	protocolAt := uint32(9)
 	header := uint32(ipHeaderLength(family))
+
 	if family.Is6() {
 		protocolAt = 6
 	}
+
 	return []bpf.Instruction{
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
 		bpf.JumpIf{Val: unix.IPPROTO_TCP, SkipFalse: 5},
@@ -119,29 +131,35 @@ func (c *Conn) await(done func() bool) error {
 			c.repeat()
 			c.repeatAt = now.Add(repeatAfter)
 		}
+
 		if err := c.socket.SetReadDeadline(now.Add(min(c.deadline.Sub(now), c.repeatAt.Sub(now)))); err != nil {
 			return err
 		}
+
 		if n, err := c.socket.Read(c.buffer); err == nil {
 			c.handle(c.buffer[:n])
 		} else if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
 	}
+
 	return nil
 }
 
-// handle passes a packet of this connection to the stream. It can't verify checksums, which virtual links leave unfinished.
+// handle passes a packet of this connection to the stream. It can't verify checksums, which virtual
+// links leave unfinished.
 func (c *Conn) handle(packet []byte) {
 	first := layers.LayerTypeIPv4
 	if c.from.Addr().Is6() {
 		first = layers.LayerTypeIPv6
 	}
+
 	p, _ := parseIP(packet)
 	t, ok := gopacket.NewPacket(packet, first, gopacket.DecodeOptions{Lazy: true, NoCopy: true}).Layer(layers.LayerTypeTCP).(*layers.TCP)
 	if !ok {
 		return
 	}
+
 	from := netip.AddrPortFrom(p.from, uint16(t.SrcPort))
 	to := netip.AddrPortFrom(p.to, uint16(t.DstPort))
 	switch {
@@ -182,7 +200,10 @@ func (c *Conn) LocalAddr() net.Addr { return net.TCPAddrFromAddrPort(c.from) }
 func (c *Conn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.to) }
 
 // SetDeadline implements net.Conn.
-func (c *Conn) SetDeadline(t time.Time) error { c.deadline = t; return nil }
+func (c *Conn) SetDeadline(t time.Time) error {
+	c.deadline = t
+	return nil
+}
 
 // SetReadDeadline implements net.Conn.
 func (c *Conn) SetReadDeadline(t time.Time) error { return c.SetDeadline(t) }

@@ -22,8 +22,10 @@ func TestConn(t *testing.T) {
 			there := links.Other(t)
 			links.AddVethTo(t, "near", "far", there)
 			links.AddAddress(t, "near", family[0]+family[2])
+
 			own, vip := addr(family[0]), addr(family[1])
 			links.AddAddress(t, "lo", netip.PrefixFrom(vip, vip.BitLen()).String())
+
 			var listener net.Listener
 			var mac MAC
 			there(func() {
@@ -32,19 +34,23 @@ func TestConn(t *testing.T) {
 				mac = MAC(links.Device(t, "far").Attrs().HardwareAddr)
 				must.Run(t, "ip", "neighbour", "add", family[0], "dev", "far", "lladdr", "02:00:00:00:00:01")
 			})
+
 			must.Run(t, "ip", "link", "set", "near", "address", "02:00:00:00:00:01")
 			defer listener.Close()
+
 			go func() {
 				if c, err := listener.Accept(); err == nil {
 					_, _ = io.CopyN(c, c, 3000)
 					c.Close()
 				}
 			}()
+
 			dial := func(link string, hop MAC, port uint16, timeout time.Duration) (*Conn, error) {
 				c := must.Get(NewConn(links.Device(t, link).Attrs().Index, 1500, hop, own, netip.AddrPortFrom(vip, port)))
 				t.Cleanup(func() { c.Close() })
 				return c, c.Handshake(timeout)
 			}
+
 			c, err := dial("near", mac, 80, time.Minute)
 			must.NoError(t, err)
 			must.Get(c.Write(make([]byte, 3000)))

@@ -39,15 +39,21 @@ func (s *Session) Resolve(ctx context.Context, queries []Query) map[Query][]MAC 
 			byTarget[q.Target] = append(byTarget[q.Target], q)
 		}
 	}
+
 	handle := func(f frame) {
 		target, asker, mac := parseAdvert(f)
 		for _, q := range byTarget[target] {
 			known, sent := owners[q]
-			if sent && q.Sender == asker && q.Link.Index == f.link && len(known) < mostOwners && !slices.Contains(known, mac) {
+			if sent &&
+				q.Sender == asker &&
+				q.Link.Index == f.link &&
+				len(known) < mostOwners &&
+				!slices.Contains(known, mac) {
 				owners[q] = append(known, mac)
 			}
 		}
 	}
+
 	for attempt := range attempts {
 		var open []Query
 		for _, same := range byTarget {
@@ -59,28 +65,44 @@ func (s *Session) Resolve(ctx context.Context, queries []Query) map[Query][]MAC 
 				}
 			}
 		}
+
 		s.receive(ctx, queryTimeout, handle, func() bool {
 			return !slices.ContainsFunc(open, func(q Query) bool { return q.Ours || len(owners[q]) == 0 })
 		})
 	}
+
 	return owners
 }
 
 func (q Query) frame() frame {
 	if q.Target.Is4() {
 		return frame{q.Link.Index, MAC{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}, unix.ETH_P_ARP, serialize(&layers.ARP{
-			AddrType: layers.LinkTypeEthernet, Protocol: layers.EthernetTypeIPv4, Operation: layers.ARPRequest,
-			SourceHwAddress: q.Link.MAC[:], SourceProtAddress: q.Sender.AsSlice(),
-			DstHwAddress: make([]byte, len(MAC{})), DstProtAddress: q.Target.AsSlice(),
+			AddrType:          layers.LinkTypeEthernet,
+			Protocol:          layers.EthernetTypeIPv4,
+			Operation:         layers.ARPRequest,
+			SourceHwAddress:   q.Link.MAC[:],
+			SourceProtAddress: q.Sender.AsSlice(),
+			DstHwAddress:      make([]byte, len(MAC{})),
+			DstProtAddress:    q.Target.AsSlice(),
 		})}
 	}
+
 	t := q.Target.As16()
 	group := [16]byte{0: 0xff, 1: 2, 11: 1, 12: 0xff, 13: t[13], 14: t[14], 15: t[15]} // RFC 4291, Section 2.7.1
-	ip := &layers.IPv6{Version: 6, NextHeader: layers.IPProtocolICMPv6, HopLimit: 255, SrcIP: q.Sender.AsSlice(), DstIP: group[:]}
+	ip := &layers.IPv6{
+		Version:    6,
+		NextHeader: layers.IPProtocolICMPv6,
+		HopLimit:   255,
+		SrcIP:      q.Sender.AsSlice(),
+		DstIP:      group[:],
+	}
+
 	icmp := &layers.ICMPv6{TypeCode: layers.CreateICMPv6TypeCode(layers.ICMPv6TypeNeighborSolicitation, 0)}
 	_ = icmp.SetNetworkLayerForChecksum(ip) // fails only for a layer that is not IP
+
 	return frame{q.Link.Index, MAC{0x33, 0x33, 0xff, t[13], t[14], t[15]}, unix.ETH_P_IPV6, serialize(ip, icmp, &layers.ICMPv6NeighborSolicitation{
-		TargetAddress: t[:], Options: layers.ICMPv6Options{{Type: layers.ICMPv6OptSourceAddress, Data: q.Link.MAC[:]}},
+		TargetAddress: t[:],
+		Options:       layers.ICMPv6Options{{Type: layers.ICMPv6OptSourceAddress, Data: q.Link.MAC[:]}},
 	})}
 }
 
@@ -93,6 +115,7 @@ func parseAdvert(f frame) (target, asker netip.Addr, mac MAC) {
 		}
 		return addrOf(arp.SourceProtAddress), addrOf(arp.DstProtAddress), MAC(arp.SourceHwAddress)
 	}
+
 	const icmpHeader = 4
 	p, ok := parseIP(f.data)
 	var advert layers.ICMPv6NeighborAdvertisement
@@ -100,11 +123,13 @@ func parseAdvert(f frame) (target, asker netip.Addr, mac MAC) {
 		advert.DecodeFromBytes(p.payload[icmpHeader:], gopacket.NilDecodeFeedback) != nil {
 		return target, asker, mac
 	}
+
 	mac = f.peer
 	for _, o := range advert.Options {
 		if o.Type == layers.ICMPv6OptTargetAddress && len(o.Data) == len(mac) {
 			mac = MAC(o.Data)
 		}
 	}
+
 	return addrOf(advert.TargetAddress), p.to, mac
 }

@@ -28,8 +28,16 @@ type ipLayer interface {
 func ipHeader(from, to netip.Addr, protocol layers.IPProtocol) ipLayer {
 	const hops = 64
 	if to.Is4() {
-		return &layers.IPv4{Version: 4, TTL: hops, Flags: layers.IPv4DontFragment, Protocol: protocol, SrcIP: from.AsSlice(), DstIP: to.AsSlice()}
+		return &layers.IPv4{
+			Version:  4,
+			TTL:      hops,
+			Flags:    layers.IPv4DontFragment,
+			Protocol: protocol,
+			SrcIP:    from.AsSlice(),
+			DstIP:    to.AsSlice(),
+		}
 	}
+
 	return &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: protocol, SrcIP: from.AsSlice(), DstIP: to.AsSlice()}
 }
 
@@ -42,17 +50,24 @@ func (p SYN) frame(tcp *layers.TCP) frame {
 		_ = echo.SetNetworkLayerForChecksum(ip) // fails only for a layer that is not IP
 		return frame{p.Link, p.NextHop, unix.ETH_P_IPV6, serialize(ip, echo, &layers.ICMPv6Echo{Identifier: uint16(tcp.SrcPort)}, number)}
 	}
+
 	if p.Ping {
-		echo := &layers.ICMPv4{TypeCode: layers.CreateICMPv4TypeCode(layers.ICMPv4TypeEchoRequest, 0), Id: uint16(tcp.SrcPort)}
+		echo := &layers.ICMPv4{
+			TypeCode: layers.CreateICMPv4TypeCode(layers.ICMPv4TypeEchoRequest, 0),
+			Id:       uint16(tcp.SrcPort),
+		}
 		return frame{p.Link, p.NextHop, unix.ETH_P_IP, serialize(ipHeader(p.From, p.To.Addr(), layers.IPProtocolICMPv4), echo, number)}
 	}
+
 	ip := ipHeader(p.From, p.To.Addr(), layers.IPProtocolTCP)
 	tcp.DstPort = layers.TCPPort(p.To.Port())
 	_ = tcp.SetNetworkLayerForChecksum(ip) // fails only for a layer that is not IP
+
 	f := frame{p.Link, p.NextHop, etherTypeOf(p.To.Addr()), serialize(ip, tcp)}
 	if p.Tunnel.To.IsValid() {
 		f.etherType, f.data = etherTypeOf(p.Tunnel.To), p.Tunnel.wrap(f, uint16(tcp.SrcPort))
 	}
+
 	return f
 }
 
@@ -62,6 +77,7 @@ func (t Tunnel) wrap(inner frame, port uint16) []byte {
 	if inner.etherType == unix.ETH_P_IPV6 {
 		protocol = layers.IPProtocolIPv6
 	}
+
 	payload := gopacket.Payload(inner.data)
 	switch t.Type {
 	case lvs.GUE:
@@ -70,9 +86,13 @@ func (t Tunnel) wrap(inner frame, port uint16) []byte {
 		_ = udp.SetNetworkLayerForChecksum(ip)
 		return serialize(ip, udp, gopacket.Payload{0, byte(protocol), 0, 0}, payload)
 	case lvs.GRE:
-		gre := &layers.GRE{Protocol: layers.EthernetType(inner.etherType), ChecksumPresent: t.Flags&lvs.TunnelChecksum != 0}
+		gre := &layers.GRE{
+			Protocol:        layers.EthernetType(inner.etherType),
+			ChecksumPresent: t.Flags&lvs.TunnelChecksum != 0,
+		}
 		return serialize(ipHeader(t.From, t.To, layers.IPProtocolGRE), gre, payload)
 	}
+
 	return serialize(ipHeader(t.From, t.To, protocol), payload)
 }
 
@@ -92,6 +112,7 @@ func parseIP(data []byte) (ipPacket, bool) {
 	case len(data) >= header6 && data[0]>>4 == 6:
 		return ipPacket{addrOf(data[8:24]), addrOf(data[24:40]), data[6], data[7], data[header6:]}, true
 	}
+
 	return ipPacket{}, false
 }
 

@@ -33,12 +33,14 @@ func TestFrames(t *testing.T) {
 	}
 	from, to := addr("2001:db8::1"), addr("2001:db8::11")
 	want := []string{"[IPv4 TCP]", "[IPv6 IPv4 TCP]", "[IPv6 GRE IPv4 TCP]", "[IPv6 UDP Payload]", "[IPv4 ICMPv4 Payload]", "[ARP]", "[IPv6 ICMPv6 ICMPv6NeighborSolicitation]"}
+
 	got := []string{
 		layersOf(syn(Tunnel{})), layersOf(syn(Tunnel{From: from, To: to})), layersOf(syn(Tunnel{From: from, To: to, Type: lvs.GRE})),
 		layersOf(syn(Tunnel{From: from, To: to, Type: lvs.GUE, Port: 6080})),
 		layersOf(SYN{From: Stranger, To: netip.AddrPortFrom(addr("192.0.2.11"), 0), Ping: true}.frame(&layers.TCP{})),
 		layersOf(Query{Sender: Stranger, Target: addr("192.0.2.11")}.frame()), layersOf(Query{Sender: from, Target: to}.frame()),
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -51,11 +53,13 @@ func TestAnswers(t *testing.T) {
 		vip := addr(family[1])
 		server := addr(family[2])
 		sent := SYN{From: us, To: netip.AddrPortFrom(vip, 80), Tunnel: Tunnel{From: us, To: server}}
+
 		reply := func(from netip.Addr, to uint16, tcp layers.TCP) []byte {
 			tcp.SrcPort = 80
 			tcp.ACK = true
 			return SYN{From: from, To: netip.AddrPortFrom(us, to)}.frame(&tcp).data
 		}
+
 		rejection := func(n uint32) []byte {
 			protocol := layers.IPProtocolICMPv4
 			header := []byte{3, 2, 7: 0}
@@ -63,13 +67,16 @@ func TestAnswers(t *testing.T) {
 				protocol = layers.IPProtocolICMPv6
 				header = []byte{4, 1, 7: 0}
 			}
+
 			quoted := sent.frame(&layers.TCP{SrcPort: port, Seq: n, SYN: true}).data
 			return serialize(ipHeader(server, us, protocol), gopacket.Payload(slices.Concat(header, quoted)))
 		}
+
 		vm, err := bpf.NewVM(filter(etherTypeOf(us), port))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		outcome := func(data []byte) (o Outcome) {
 			kept, _ := vm.Run(data)
 			if p, ok := parseIP(data); ok && kept > 0 {
@@ -77,6 +84,7 @@ func TestAnswers(t *testing.T) {
 			}
 			return o
 		}
+
 		for _, row := range []struct {
 			name string
 			data []byte
@@ -93,6 +101,7 @@ func TestAnswers(t *testing.T) {
 			if got := outcome(row.data); got != row.want {
 				t.Errorf("%s to %v: outcome %d, want %d", row.name, us, got, row.want)
 			}
+
 			for n := range row.data {
 				if got := outcome(row.data[:n]); got != NotSent && got != row.want {
 					t.Errorf("%s to %v, cut at %d: outcome %d", row.name, us, n, got)
@@ -110,6 +119,7 @@ func TestEchoesThatReturn(t *testing.T) {
 		control, plain := sent, sent
 		control.To = netip.AddrPortFrom(us, 0)
 		plain.Returns = false
+
 		p, _ := parseIP(sent.frame(&layers.TCP{SrcPort: port, Seq: seq}).data)
 		for open, want := range map[SYN]Outcome{sent: Accepted, control: NotSent, plain: NotSent} {
 			if _, got := (&Session{port: port}).match(p, map[uint32]SYN{seq: open}); got != want {

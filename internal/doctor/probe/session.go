@@ -1,6 +1,7 @@
-// Package probe sends single packets to real servers, the way that a director forwards them, and collects the answers.
-// It uses packet sockets (packet(7)), so a probe passes no load balancer and no netfilter chain on its way out, and adds
-// no connection, route or neighbour to the host. It needs CAP_NET_RAW.
+// Package probe sends single packets to real servers, the way that a director forwards them, and
+// collects the answers. It uses packet sockets (packet(7)), so a probe passes no load balancer and
+// no netfilter chain on its way out, and adds no connection, route or neighbour to the host. It
+// needs CAP_NET_RAW.
 package probe
 
 import (
@@ -43,6 +44,7 @@ func Open(arpOnly bool) (*Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create an epoll instance: %w", err)
 	}
+
 	err = unix.SetNonblock(epoll, true) // so that Go's poller waits for it, and no thread does
 	s := &Session{epoll: os.NewFile(uintptr(epoll), "epoll")}
 	types := etherTypes[:1]
@@ -53,6 +55,7 @@ func Open(arpOnly bool) (*Session, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("reserve a port: %w", err), s.Close())
 	}
+
 	for _, etherType := range types {
 		fd, err := listen(etherType, s.port)
 		if err == nil {
@@ -63,6 +66,7 @@ func Open(arpOnly bool) (*Session, error) {
 			return nil, errors.Join(fmt.Errorf("open a packet socket: %w", err), s.Close())
 		}
 	}
+
 	return s, nil
 }
 
@@ -72,9 +76,11 @@ func (s *Session) Close() error {
 	if s.port != 0 {
 		err = errors.Join(err, unix.Close(s.reserved))
 	}
+
 	for _, socket := range s.sockets {
 		err = errors.Join(err, unix.Close(socket))
 	}
+
 	return err
 }
 
@@ -122,6 +128,7 @@ func (s *Session) drain(handle func(frame)) {
 			if err != nil {
 				break
 			}
+
 			if at, ok := from.(*unix.SockaddrLinklayer); ok && at.Pkttype != unix.PACKET_OTHERHOST {
 				handle(frame{at.Ifindex, MAC(at.Addr[:6]), etherTypes[i], buffer[:n]})
 			}
@@ -136,6 +143,7 @@ func (s *Session) receive(ctx context.Context, timeout time.Duration, handle fun
 		return // the session is closed
 	}
 	defer context.AfterFunc(ctx, func() { _ = s.epoll.SetReadDeadline(time.Now()) })()
+
 	finished := func(uintptr) bool {
 		s.drain(handle)
 		return done()

@@ -30,16 +30,20 @@ func reservePort() (fd int, port uint16, err error) {
 			return 0, 0, err
 		}
 	}
+
 	if err == nil {
 		err = unix.Bind(fd, wildcard)
 	}
+
 	bound, nameErr := unix.Getsockname(fd)
 	if err = errors.Join(err, nameErr); err != nil {
 		return 0, 0, errors.Join(err, unix.Close(fd))
 	}
+
 	if v4, ok := bound.(*unix.SockaddrInet4); ok {
 		return fd, uint16(v4.Port), nil
 	}
+
 	return fd, uint16(bound.(*unix.SockaddrInet6).Port), nil
 }
 
@@ -50,10 +54,12 @@ func mute(from, to netip.AddrPort) (int, error) {
 	if to.Addr().Is4() {
 		family = unix.AF_INET
 	}
+
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|socketFlags, 0)
 	if err != nil {
 		return 0, err
 	}
+
 	err = errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_REPAIR, 1), attach(fd, []bpf.Instruction{bpf.RetConstant{}}))
 	if err == nil {
 		err = unix.Bind(fd, sockaddr(from))
@@ -64,6 +70,7 @@ func mute(from, to netip.AddrPort) (int, error) {
 	if err != nil {
 		return 0, errors.Join(err, unix.Close(fd))
 	}
+
 	return fd, nil
 }
 
@@ -84,6 +91,7 @@ func listenWith(etherType uint16, program []bpf.Instruction) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	err = attach(fd, program)
 	if err == nil {
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: networkOrder(etherType)})
@@ -91,6 +99,7 @@ func listenWith(etherType uint16, program []bpf.Instruction) (int, error) {
 	if err != nil {
 		return 0, errors.Join(err, unix.Close(fd))
 	}
+
 	return fd, nil
 }
 
@@ -102,6 +111,7 @@ func filter(etherType, port uint16) []bpf.Instruction {
 		const operation, reply = 6, 2
 		return []bpf.Instruction{bpf.LoadAbsolute{Off: operation, Size: 2}, bpf.JumpIf{Val: reply, SkipFalse: 1}, keep, drop}
 	}
+
 	protocolAt := uint32(9)
 	icmp := uint32(unix.IPPROTO_ICMP)
 	header := uint32(20)
@@ -110,6 +120,7 @@ func filter(etherType, port uint16) []bpf.Instruction {
 		icmp = unix.IPPROTO_ICMPV6
 		header = 40
 	}
+
 	return []bpf.Instruction{
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
 		bpf.JumpIf{Val: icmp, SkipTrue: 3},
@@ -126,9 +137,14 @@ func attach(fd int, program []bpf.Instruction) error {
 	if err != nil {
 		return err
 	}
+
 	code := make([]unix.SockFilter, len(raw))
 	for i, r := range raw {
 		code[i] = unix.SockFilter{Code: r.Op, Jt: r.Jt, Jf: r.Jf, K: r.K}
 	}
-	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]})
+
+	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{
+		Len:    uint16(len(code)),
+		Filter: &code[0],
+	})
 }

@@ -37,7 +37,12 @@ func (s *stream) repeat() {
 		s.sendFrom(0)
 		return
 	}
-	mss := layers.TCPOption{OptionType: layers.TCPOptionKindMSS, OptionData: binary.BigEndian.AppendUint16(nil, s.ourMSS)}
+
+	mss := layers.TCPOption{
+		OptionType: layers.TCPOptionKindMSS,
+		OptionData: binary.BigEndian.AppendUint16(nil, s.ourMSS),
+	}
+
 	s.send(&layers.TCP{SYN: true, Seq: s.first, Options: []layers.TCPOption{mss}}, nil)
 }
 
@@ -61,15 +66,18 @@ func (s *stream) take(t *layers.TCP) {
 	switch {
 	case !s.open:
 		s.takeFirst(t)
+
 	case t.RST:
 		if s.err == nil && t.Seq-s.expected <= window {
 			s.err = syscall.ECONNRESET
 		}
+
 	default:
 		if n := t.Ack - s.first; t.ACK && n <= uint32(len(s.unacked)) {
 			s.first = t.Ack
 			s.unacked = s.unacked[n:]
 		}
+
 		if known := s.expected - t.Seq; s.err == nil && !t.SYN && known <= uint32(len(t.Payload)) {
 			s.received = append(s.received, t.Payload[known:]...)
 			s.expected = t.Seq + uint32(len(t.Payload))
@@ -78,6 +86,7 @@ func (s *stream) take(t *layers.TCP) {
 				s.err = io.EOF
 			}
 		}
+
 		if len(t.Payload) > 0 || t.FIN || t.SYN {
 			s.acknowledge()
 		}
@@ -87,12 +96,15 @@ func (s *stream) take(t *layers.TCP) {
 func (s *stream) takeFirst(t *layers.TCP) {
 	switch {
 	case !t.ACK:
+
 	case t.Ack != s.first+1: // the server remembers an earlier connection from this port
 		if !t.RST {
 			s.send(&layers.TCP{RST: true, Seq: t.Ack}, nil)
 		}
+
 	case t.RST:
 		s.err = syscall.ECONNREFUSED
+
 	case t.SYN:
 		s.open = true
 		s.first = t.Ack
@@ -103,6 +115,7 @@ func (s *stream) takeFirst(t *layers.TCP) {
 				s.segment = min(max(int(binary.BigEndian.Uint16(o.OptionData)), defaultSegment), largestSegment)
 			}
 		}
+
 		s.acknowledge()
 	}
 }

@@ -19,12 +19,14 @@ func segment(flags string, seq, ack uint32, data string) *layers.TCP {
 	return t
 }
 
-// TestStream feeds segments to a stream whose SYN has the number 9, and then ends it. It writes 600 bytes once it is open.
+// TestStream feeds segments to a stream whose SYN has the number 9, and then ends it. It writes 600
+// bytes once it is open.
 func TestStream(t *testing.T) {
 	synAck := segment("SA", 99, 10, "")
 	opening := "A 10 100 0, A 10 100 536, A 546 100 64, "
 	wide := segment("SA", 99, 10, "")
 	wide.Options = []layers.TCPOption{{OptionType: layers.TCPOptionKindMSS, OptionData: []byte{5, 0}}}
+
 	for name, row := range map[string]struct {
 		in         []*layers.TCP // nil stands for a timeout
 		sent, text string
@@ -55,8 +57,10 @@ func TestStream(t *testing.T) {
 					flags += "SFRA"[i : i+1]
 				}
 			}
+
 			sent = append(sent, fmt.Sprint(flags, " ", t.Seq, t.Ack, len(data)))
 		}}
+
 		for _, in := range row.in {
 			was := s.open
 			if in == nil {
@@ -68,6 +72,7 @@ func TestStream(t *testing.T) {
 				}
 			}
 		}
+
 		s.end()
 		if diff := cmp.Diff([]string{row.sent, row.text, fmt.Sprint(row.err)}, []string{strings.Join(sent, ", "), string(s.received), fmt.Sprint(s.err)}); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

@@ -59,8 +59,9 @@ type Answer struct {
 
 const synTimeout = 400 * time.Millisecond // for each attempt
 
-// The sequence number of each SYN has Mark in the bits of MarkMask. A real server refuses such a SYN even on a quiet port,
-// so a closed port differs from a missing VIP. One client in a million has the mark by chance.
+// The sequence number of each SYN has Mark in the bits of MarkMask. A real server refuses such a
+// SYN even on a quiet port, so a closed port differs from a missing VIP. One client in a million
+// has the mark by chance.
 const (
 	Mark     = 0xd0c70
 	MarkMask = 1<<markBits - 1
@@ -85,6 +86,7 @@ func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 			open[(first+uint32(i))<<markBits|Mark] = p
 		}
 	}
+
 	muted := map[[2]netip.AddrPort]bool{}
 	for p := range answers {
 		if ends := [2]netip.AddrPort{netip.AddrPortFrom(p.From, s.port), p.To}; p.ToVIP && !muted[ends] {
@@ -94,11 +96,13 @@ func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 			}
 		}
 	}
+
 	handle := func(f frame) {
 		p, ok := parseIP(f.data)
 		if !ok {
 			return
 		}
+
 		if seq, outcome := s.match(p, open); outcome != NotSent {
 			if outcome == Accepted && !open[seq].Ping { // if this gets lost, the server's half-open connection times out
 				_ = s.send(open[seq].frame(&layers.TCP{SrcPort: layers.TCPPort(s.port), Seq: seq + 1, RST: true}))
@@ -107,6 +111,7 @@ func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 			delete(open, seq)
 		}
 	}
+
 	for range attempts {
 		for seq, p := range open {
 			if s.send(p.frame(&layers.TCP{SrcPort: layers.TCPPort(s.port), Seq: seq, SYN: true, Window: 0xffff})) == nil {
@@ -114,8 +119,10 @@ func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 			}
 			s.drain(handle)
 		}
+
 		s.receive(ctx, synTimeout, handle, func() bool { return len(open) == 0 })
 	}
+
 	return answers
 }
 
@@ -128,6 +135,7 @@ func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 	if len(p.payload) < tcpHeader {
 		return 0, NotSent
 	}
+
 	seq := binary.BigEndian.Uint32(p.payload[8:]) - 1
 	sent, ok := open[seq]
 	if ok && sent.To == netip.AddrPortFrom(p.from, binary.BigEndian.Uint16(p.payload)) {
@@ -138,6 +146,7 @@ func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 			return seq, Refused
 		}
 	}
+
 	return 0, NotSent
 }
 
@@ -154,32 +163,39 @@ func (s *Session) matchICMP(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 			return seq, Accepted
 		}
 	}
+
 	if len(p.payload) < icmpHeader || !rejectsTunnel(p.protocol, p.payload[0], p.payload[1]) {
 		return 0, NotSent
 	}
+
 	for seq, sent := range open {
 		if sent.Tunnel.To != p.from {
 			continue
 		}
+
 		start := binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(nil, s.port), sent.To.Port())
 		if bytes.Contains(p.payload[icmpHeader:], binary.BigEndian.AppendUint32(start, seq)) { // the quoted TCP header
 			return seq, NoTunnel
 		}
 	}
+
 	return 0, NotSent
 }
 
 func isEchoRequest(protocol, kind uint8) bool {
-	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoRequest || protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoRequest
+	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoRequest ||
+		protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoRequest
 }
 
 func isEchoReply(protocol, kind uint8) bool {
-	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoReply || protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoReply
+	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoReply ||
+		protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoReply
 }
 
 func rejectsTunnel(protocol, kind, code uint8) bool {
 	if protocol == unix.IPPROTO_ICMP {
-		return kind == layers.ICMPv4TypeDestinationUnreachable && (code == layers.ICMPv4CodeProtocol || code == layers.ICMPv4CodePort)
+		return kind == layers.ICMPv4TypeDestinationUnreachable &&
+			(code == layers.ICMPv4CodeProtocol || code == layers.ICMPv4CodePort)
 	}
 	return kind == layers.ICMPv6TypeParameterProblem && code == layers.ICMPv6CodeUnrecognizedNextHeader ||
 		kind == layers.ICMPv6TypeDestinationUnreachable && code == layers.ICMPv6CodePortUnreachable

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Trace is an echo request that shows where a router sends an address's packets. It lives for two hops, so the next router
-// reports it. It matches no service, so no director counts it.
+// A Trace is an echo request that shows where a router sends an address's packets. It lives for two
+// hops, so the next router reports it. It matches no service, so no director counts it.
 type Trace struct {
 	Link     int // the index of the outgoing interface
 	Router   MAC
@@ -39,10 +39,12 @@ func (s *Session) Trace(ctx context.Context, traces []Trace) map[Trace]Fate {
 			delete(open, number)
 		}
 	}
+
 	first := rand.Uint32()
 	for i, t := range traces {
 		open[first+uint32(i)] = t
 	}
+
 	for _, wait := range traceWaits {
 		for number, t := range open {
 			if s.send(t.frame(number)) == nil {
@@ -50,8 +52,10 @@ func (s *Session) Trace(ctx context.Context, traces []Trace) map[Trace]Fate {
 			}
 			s.drain(handle)
 		}
+
 		s.receive(ctx, wait, handle, func() bool { return len(open) == 0 })
 	}
+
 	return fates
 }
 
@@ -59,11 +63,26 @@ func (t Trace) frame(number uint32) frame {
 	const hops = 2
 	id, seq := uint16(number>>16), uint16(number)
 	if t.To.Is4() {
-		ip := &layers.IPv4{Version: 4, TTL: hops, Protocol: layers.IPProtocolICMPv4, SrcIP: t.From.AsSlice(), DstIP: t.To.AsSlice()}
+		ip := &layers.IPv4{
+			Version:  4,
+			TTL:      hops,
+			Protocol: layers.IPProtocolICMPv4,
+			SrcIP:    t.From.AsSlice(),
+			DstIP:    t.To.AsSlice(),
+		}
+
 		echo := &layers.ICMPv4{TypeCode: layers.CreateICMPv4TypeCode(layers.ICMPv4TypeEchoRequest, 0), Id: id, Seq: seq}
 		return frame{t.Link, t.Router, unix.ETH_P_IP, serialize(ip, echo)}
 	}
-	ip := &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: layers.IPProtocolICMPv6, SrcIP: t.From.AsSlice(), DstIP: t.To.AsSlice()}
+
+	ip := &layers.IPv6{
+		Version:    6,
+		HopLimit:   hops,
+		NextHeader: layers.IPProtocolICMPv6,
+		SrcIP:      t.From.AsSlice(),
+		DstIP:      t.To.AsSlice(),
+	}
+
 	echo := &layers.ICMPv6{TypeCode: layers.CreateICMPv6TypeCode(layers.ICMPv6TypeEchoRequest, 0)}
 	_ = echo.SetNetworkLayerForChecksum(ip) // fails only for a layer that is not IP
 	return frame{t.Link, t.Router, unix.ETH_P_IPV6, serialize(ip, echo, &layers.ICMPv6Echo{Identifier: id, SeqNumber: seq})}
@@ -76,6 +95,7 @@ func fateIn(data []byte, open map[uint32]Trace) (uint32, Fate) {
 	if !ok || len(p.payload) < icmpHeader {
 		return 0, Fate{}
 	}
+
 	fate := fateOf(p)
 	echo := p
 	if !fate.Arrived { // an error quotes the request
@@ -84,14 +104,17 @@ func fateIn(data []byte, open map[uint32]Trace) (uint32, Fate) {
 			return 0, Fate{}
 		}
 	}
+
 	number := binary.BigEndian.Uint32(echo.payload[4:])
 	if to := open[number].To; to != echo.to && to != echo.from {
 		return 0, Fate{}
 	}
+
 	return number, fate
 }
 
-// fateOf returns what an ICMP message means for a trace (RFC 792; RFC 4443). A filter's error says nothing about routes.
+// fateOf returns what an ICMP message means for a trace (RFC 792; RFC 4443). A filter's error says
+// nothing about routes.
 func fateOf(p ipPacket) Fate {
 	const v4, v6 = unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6
 	switch [3]uint8{p.protocol, p.payload[0], p.payload[1]} {
@@ -106,5 +129,6 @@ func fateOf(p ipPacket) Fate {
 	case [3]uint8{v4, layers.ICMPv4TypeTimeExceeded}, [3]uint8{v6, layers.ICMPv6TypeTimeExceeded}:
 		return Fate{ExpiredAt: p.from}
 	}
+
 	return Fate{}
 }

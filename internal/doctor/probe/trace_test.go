@@ -16,10 +16,12 @@ func TestFates(t *testing.T) {
 		router := addr(family[2])
 		sent := Trace{From: us, To: vip}
 		protocol := []layers.IPProtocol{layers.IPProtocolICMPv4, layers.IPProtocolICMPv6}[i]
+
 		request := sent.frame(number).data
 		if p, _ := parseIP(request); p.hops != 2 {
 			t.Errorf("a trace to %v lives for %d hops", vip, p.hops)
 		}
+
 		report := func(quoted []byte, kinds ...[2]byte) []byte {
 			return serialize(ipHeader(router, us, protocol), gopacket.Payload(slices.Concat(kinds[i][:], make([]byte, 6), quoted)))
 		}
@@ -41,6 +43,7 @@ func TestFates(t *testing.T) {
 				if n < len(row.data) {
 					want = Fate{}
 				}
+
 				at, got := fateIn(row.data[:n], map[uint32]Trace{number: sent})
 				if got != want || got != (Fate{}) && at != number {
 					t.Errorf("%s, %v, %d bytes: got %+v, want %+v", name, us, n, got, want)

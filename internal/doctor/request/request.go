@@ -43,27 +43,33 @@ func NotSent(reason string) Result {
 func Send(ctx context.Context, q *Request) Result {
 	ctx, cancel := context.WithTimeout(ctx, q.Limit())
 	defer cancel()
+
 	h, err := readHost(q.To.Addr())
 	if err != nil {
 		return NotSent(err.Error())
 	}
+
 	w, err := h.wayTo(q.To.Addr(), q.ByRouter)
 	if err != nil {
 		return NotSent(err.Error())
 	}
+
 	var r Result
 	if w.plain {
 		r = byKernel(ctx, q, w.source)
 	} else {
 		r = byPackets(ctx, q, w)
 	}
+
 	if r.Stage == checker.Looped && q.AtHome && h.hasVIP {
 		r.Progress = byKernel(ctx, q, w.source).Progress
 		r.AtHome = true
 	}
+
 	if q.ByRouter {
 		r.Router = w.nextHop
 	}
+
 	return r
 }
 
@@ -73,18 +79,23 @@ func byKernel(ctx context.Context, q *Request, source netip.Addr) (r Result) {
 		if source.Is4() {
 			own = &unix.SockaddrInet4{Addr: source.As4()}
 		}
+
 		failed := raw.Control(func(fd uintptr) { // bind here, because a failed dial does not return its port
 			err = unix.Bind(int(fd), own)
 			r.From = netip.AddrPortFrom(source, probe.PortOf(int(fd)))
 		})
+
 		return errors.Join(failed, err)
 	}}
+
 	d.SetMultipathTCP(false)
+
 	conn, err := d.DialContext(ctx, "tcp", q.To.String())
 	if err != nil {
 		return unopened(r.From, err)
 	}
 	defer conn.Close()
+
 	r.Progress = q.Run(ctx, conn)
 	return r
 }
@@ -94,26 +105,35 @@ func byPackets(ctx context.Context, q *Request, w way) Result {
 	if err != nil {
 		return NotSent(err.Error())
 	}
+
 	var nextHop probe.MAC
 	if len(link.HardwareAddr) == len(nextHop) {
-		owners, err := resolve(ctx, probe.Query{Link: probe.Link{Index: w.link, MAC: probe.MAC(link.HardwareAddr)}, Sender: w.source, Target: w.nextHop})
+		owners, err := resolve(ctx, probe.Query{
+			Link:   probe.Link{Index: w.link, MAC: probe.MAC(link.HardwareAddr)},
+			Sender: w.source,
+			Target: w.nextHop,
+		})
 		if err != nil {
 			return NotSent(err.Error())
 		}
 		if len(owners) == 0 {
 			return unopened(netip.AddrPortFrom(w.source, 0), syscall.EHOSTUNREACH)
 		}
+
 		nextHop = owners[0]
 	}
+
 	conn, err := probe.NewConn(w.link, link.MTU, nextHop, w.source, q.To)
 	if err != nil {
 		return NotSent(err.Error())
 	}
 	defer conn.Close()
+
 	from := conn.LocalAddr().(*net.TCPAddr).AddrPort()
 	if err := conn.Handshake(q.Timeout); err != nil {
 		return unopened(from, err)
 	}
+
 	return Result{Progress: q.Run(ctx, conn), From: from}
 }
 
@@ -142,5 +162,6 @@ func unopened(from netip.AddrPort, err error) Result {
 	default:
 		return NotSent(err.Error())
 	}
+
 	return r
 }

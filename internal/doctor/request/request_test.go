@@ -70,14 +70,17 @@ func TestSend(t *testing.T) {
 	links.AddVethTo(t, "near", "far", there)
 	links.AddAddress(t, "near", "192.0.2.11/24")
 	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
+
 	server := &http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Minute}
 	defer server.Close()
+
 	there(func() {
 		links.AddAddress(t, "far", "192.0.2.254/24")
 		links.AddAddress(t, "far", "192.0.2.100/24")
 		listener := must.Get(net.Listen("tcp", ":80"))
 		go func() { _ = server.Serve(listener) }()
 	})
+
 	for range 2 {
 		for byRouter, router := range map[bool]netip.Addr{false: {}, true: addr("192.0.2.254")} {
 			for port, want := range map[uint16]checker.Stage{80: checker.WrongStatus, 81: checker.SYNRefused} {
@@ -88,6 +91,7 @@ func TestSend(t *testing.T) {
 				}
 			}
 		}
+
 		must.Run(t, "ip", "address", "replace", "192.0.2.100/32", "dev", "lo")
 	}
 }
@@ -99,6 +103,7 @@ func TestHandler(t *testing.T) {
 		}
 		return nil
 	}
+
 	handler := Handler(admit, func(context.Context, *Request) Result { return Result{Reason: "sent"} })
 	for body, want := range map[string]string{
 		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.100:80","later":1}`: "sent",

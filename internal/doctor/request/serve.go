@@ -36,6 +36,7 @@ func Handler(admit func(netip.AddrPort) error, send func(context.Context, *Reque
 			err = admit(q.To)
 		}
 		defer running.Add(-1)
+
 		switch busy := running.Add(1) > mostAtOnce; {
 		case err != nil:
 			control.Answer(w, http.StatusOK, NotSent(err.Error()))

@@ -45,6 +45,7 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	if !found {
 		return way{}, errors.New("it has no route to the VIP")
 	}
+
 	w := way{link: best.link, nextHop: vip, plain: !h.hasVIP && best.gateway.IsValid() == byRouter}
 	if byRouter {
 		best, found = h.routeTo(vip, true)
@@ -58,6 +59,7 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	} else if slices.ContainsFunc(h.addresses, func(a address) bool { return a.link == w.link && a.prefix.Addr() == vip }) {
 		return way{}, errors.New("it holds the VIP itself")
 	}
+
 	for _, near := range []bool{true, false} {
 		for _, a := range h.addresses {
 			w.source = a.prefix.Addr()
@@ -66,6 +68,7 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 			}
 		}
 	}
+
 	return way{}, errors.New("it has no address of its own on the way to the VIP")
 }
 
@@ -78,6 +81,7 @@ func (h *host) routeTo(vip netip.Addr, needsGateway bool) (best route, found boo
 			found = true
 		}
 	}
+
 	return best, found
 }
 
@@ -86,35 +90,43 @@ func readHost(vip netip.Addr) (*host, error) {
 	if vip.Is4() {
 		family = netlink.FAMILY_V4
 	}
+
 	routes, err := rtnl.Routes(family, &netlink.Route{Type: unix.RTN_UNICAST}, netlink.RT_FILTER_TYPE)
 	if err != nil {
 		return nil, fmt.Errorf("list the routes: %w", err)
 	}
+
 	addresses, err := rtnl.Addresses(nil, family)
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses: %w", err)
 	}
+
 	chosen, err := netlink.RouteGet(vip.AsSlice())
 	h := &host{hasVIP: err == nil && len(chosen) > 0 && chosen[0].Type == unix.RTN_LOCAL}
 	slices.SortStableFunc(routes, func(a, b netlink.Route) int { return a.Priority - b.Priority })
+
 	for i := range routes {
 		r := &routes[i]
 		if len(r.MultiPath) > 0 {
 			r.LinkIndex = r.MultiPath[0].LinkIndex
 			r.Gw = r.MultiPath[0].Gw
 		}
+
 		gateway, _ := netip.AddrFromSlice(r.Gw)
 		to, err := netip.ParsePrefix(r.Dst.String())
 		if err != nil { // a default route
 			to = netip.PrefixFrom(vip, 0)
 		}
+
 		h.routes = append(h.routes, route{to, r.LinkIndex, gateway.Unmap()})
 	}
+
 	for _, a := range addresses {
 		prefix, err := netip.ParsePrefix(a.IPNet.String())
 		if err == nil && a.Scope == unix.RT_SCOPE_UNIVERSE && a.Flags&unix.IFA_F_TENTATIVE == 0 {
 			h.addresses = append(h.addresses, address{prefix, a.LinkIndex})
 		}
 	}
+
 	return h, nil
 }

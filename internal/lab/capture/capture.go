@@ -41,19 +41,23 @@ func Start(l *lab.Lab, networks ...string) (_ *Recording, err error) {
 			r.Close()
 		}
 	}()
+
 	for _, network := range networks {
 		for _, port := range l.Topology.Ports {
 			if port.Network != network {
 				continue
 			}
+
 			socket, err := listen(l, port)
 			if err != nil {
 				return nil, fmt.Errorf("record at port %s: %w", port.BridgePort(), err)
 			}
+
 			r.sockets = append(r.sockets, socket)
 			r.readers.Go(func() { r.read(socket, port) })
 		}
 	}
+
 	return r, nil
 }
 
@@ -66,6 +70,7 @@ func listen(l *lab.Lab, port lab.Port) (socket *packet.Conn, err error) {
 		socket, err = packet.Listen(iface, packet.Raw, unix.ETH_P_ALL, nil)
 		return err
 	})
+
 	return socket, err
 }
 
@@ -81,12 +86,15 @@ func (r *Recording) read(socket *packet.Conn, port lab.Port) {
 			r.fail(fmt.Errorf("record at port %s: %w", port.BridgePort(), err))
 			return
 		}
+
 		p, ok := Decode(buffer[:n])
 		if !ok {
 			continue
 		}
+
 		p.Node = port.Node
 		p.Network = port.Network
+
 		r.mu.Lock()
 		r.packets = append(r.packets, p)
 		r.mu.Unlock()
@@ -103,6 +111,7 @@ func (r *Recording) fail(err error) {
 // returns an error if the kernel dropped any.
 func (r *Recording) Stop() ([]Packet, error) {
 	r.settle()
+
 	for _, socket := range r.sockets {
 		stats, err := socket.Stats()
 		if err == nil && stats.Drops > 0 {
@@ -112,6 +121,7 @@ func (r *Recording) Stop() ([]Packet, error) {
 			r.fail(err)
 		}
 	}
+
 	r.Close()
 	return r.packets, r.failed
 }
@@ -143,6 +153,7 @@ func (r *Recording) Close() {
 	for _, socket := range r.sockets {
 		_ = socket.SetReadDeadline(time.Now()) // the socket may be closed already
 	}
+
 	r.readers.Wait()
 	for _, socket := range r.sockets {
 		_ = socket.Close()

@@ -59,36 +59,44 @@ func Decode(frame []byte) (p Packet, ok bool) {
 		makeChecksum(frame)
 		return decode(frame)
 	}
+
 	makeChecksum(plain)
 	copy(frame[len(frame)-len(plain)+ethernetHeader:], plain[ethernetHeader:])
+
 	p, ok = decode(plain)
 	if ok {
 		p = p.wrapped(tunnel, frame)
 	}
+
 	return p, ok
 }
 
 func decode(frame []byte) (p Packet, ok bool) {
 	p.Data = slices.Clone(frame)
+
 	decoded := gopacket.NewPacket(p.Data, layers.LayerTypeEthernet, gopacket.NoCopy)
 	ethernet, _ := decoded.LinkLayer().(*layers.Ethernet)
 	tcp, _ := decoded.TransportLayer().(*layers.TCP)
 	if ethernet == nil || tcp == nil || decoded.ErrorLayer() != nil {
 		return Packet{}, false
 	}
+
 	if err := tcp.SetNetworkLayerForChecksum(decoded.NetworkLayer()); err != nil {
 		return Packet{}, false
 	}
+
 	p.From = ethernet.SrcMAC
 	p.To = ethernet.DstMAC
 	p.Seq = tcp.Seq
 	p.Ack = tcp.Ack
 	p.Flags = flags(tcp)
 	p.Payload = tcp.Payload
+
 	p.Fields = []Field{
 		{DestinationMAC, p.To.String(), 0, 6},
 		{SourceMAC, p.From.String(), 6, 12},
 	}
+
 	at := len(ethernet.Contents)
 	var from, to netip.Addr
 	switch ip := decoded.NetworkLayer().(type) {
@@ -96,33 +104,42 @@ func decode(frame []byte) (p Packet, ok bool) {
 		from, _ = netip.AddrFromSlice(ip.SrcIP)
 		to, _ = netip.AddrFromSlice(ip.DstIP)
 		p.TTL = ip.TTL
+
 		p.Fields = append(p.Fields,
 			Field{TTL, fmt.Sprint(ip.TTL), at + 8, at + 9},
 			Field{IPChecksum, fmt.Sprintf("%#04x", ip.Checksum), at + 10, at + 12},
 			Field{SourceAddr, from.String(), at + 12, at + 16},
 			Field{DestinationAddr, to.String(), at + 16, at + 20},
 		)
+
 		at += len(ip.Contents)
+
 	case *layers.IPv6:
 		from, _ = netip.AddrFromSlice(ip.SrcIP)
 		to, _ = netip.AddrFromSlice(ip.DstIP)
 		p.TTL = ip.HopLimit
+
 		p.Fields = append(p.Fields,
 			Field{HopLimit, fmt.Sprint(ip.HopLimit), at + 7, at + 8},
 			Field{SourceAddr, from.String(), at + 8, at + 24},
 			Field{DestinationAddr, to.String(), at + 24, at + 40},
 		)
+
 		at += len(ip.Contents)
+
 	default:
 		return Packet{}, false
 	}
+
 	p.Source = netip.AddrPortFrom(from, uint16(tcp.SrcPort))
 	p.Destination = netip.AddrPortFrom(to, uint16(tcp.DstPort))
+
 	p.Fields = append(p.Fields,
 		Field{SourcePort, fmt.Sprint(uint16(tcp.SrcPort)), at, at + 2},
 		Field{DestinationPort, fmt.Sprint(uint16(tcp.DstPort)), at + 2, at + 4},
 		Field{TCPChecksum, fmt.Sprintf("%#04x", tcp.Checksum), at + 16, at + 18},
 	)
+
 	p.Damage = damage(decoded)
 	return p, true
 }
@@ -137,6 +154,7 @@ func flags(tcp *layers.TCP) string {
 			text += flag.name
 		}
 	}
+
 	return text
 }
 
@@ -147,8 +165,10 @@ func damage(decoded gopacket.Packet) string {
 		return err.Error()
 	}
 	if len(wrong) > 0 {
-		return fmt.Sprintf("%v checksum %#04x, computed %#04x", wrong[0].Layer.LayerType(), wrong[0].Actual, wrong[0].Correct)
+		return fmt.Sprintf("%v checksum %#04x, computed %#04x",
+			wrong[0].Layer.LayerType(), wrong[0].Actual, wrong[0].Correct)
 	}
+
 	return ""
 }
 
@@ -167,11 +187,13 @@ func (p Packet) rest() []byte {
 	for _, f := range p.Fields {
 		clear(data[f.start:f.end])
 	}
+
 	if p.Tunnel != nil {
 		const ethernet, kind = 14, 2 // the EtherType is that of the outer header
 		data = slices.Delete(data, ethernet, ethernet+p.Tunnel.Length)
 		copy(data[ethernet-kind:], etherType(data[ethernet]>>4))
 	}
+
 	return data
 }
 
@@ -189,9 +211,11 @@ func (p Packet) Rest() int {
 	if p.Tunnel != nil {
 		n -= p.Tunnel.Length
 	}
+
 	for _, f := range p.Fields {
 		n -= f.end - f.start
 	}
+
 	return n
 }
 
@@ -207,8 +231,10 @@ func Differences(a, b Packet) []string {
 			names = append(names, f.Name)
 		}
 	}
+
 	if !slices.Equal(a.rest(), b.rest()) {
 		names = append(names, Other)
 	}
+
 	return names
 }

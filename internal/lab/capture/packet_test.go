@@ -17,13 +17,16 @@ import (
 // frame makes a frame from the router to the director, of these layers.
 func frame(t *testing.T, above ...gopacket.SerializableLayer) []byte {
 	t.Helper()
+
 	ethernet := &layers.Ethernet{
 		SrcMAC: net.HardwareAddr{2, 0, 0, 0, 2, 0xfe}, DstMAC: net.HardwareAddr{2, 0, 0, 0, 2, 1},
 		EthernetType: layers.EthernetTypeIPv4,
 	}
+
 	if _, v6 := above[0].(*layers.IPv6); v6 {
 		ethernet.EthernetType = layers.EthernetTypeIPv6
 	}
+
 	for _, l := range above {
 		if transport, ok := l.(interface {
 			SetNetworkLayerForChecksum(gopacket.NetworkLayer) error
@@ -31,9 +34,11 @@ func frame(t *testing.T, above ...gopacket.SerializableLayer) []byte {
 			must.NoError(t, transport.SetNetworkLayerForChecksum(above[0].(gopacket.NetworkLayer)))
 		}
 	}
+
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
 	must.NoError(t, gopacket.SerializeLayers(buffer, options, append([]gopacket.SerializableLayer{ethernet}, above...)...))
+
 	return buffer.Bytes()
 }
 
@@ -151,10 +156,12 @@ func TestDifferences(t *testing.T) {
 				after.Data[i] ^= 0xff
 				bytesOf[strings.Join(Differences(before, after), ", ")]++
 			}
+
 			want := map[string]int{
 				SourceMAC: 6, DestinationMAC: 6, SourcePort: 2, DestinationPort: 2, TCPChecksum: 2,
 				TTL: 1, IPChecksum: 2, SourceAddr: 4, DestinationAddr: 4, Other: before.Rest(),
 			}
+
 			if name == "IPv6" {
 				delete(want, TTL)
 				delete(want, IPChecksum)
@@ -162,6 +169,7 @@ func TestDifferences(t *testing.T) {
 				want[SourceAddr] = 16
 				want[DestinationAddr] = 16
 			}
+
 			if diff := cmp.Diff(want, bytesOf); diff != "" {
 				t.Errorf("bytes that make a field differ (-want +got):\n%s", diff)
 			}

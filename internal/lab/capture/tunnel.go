@@ -29,6 +29,7 @@ func unwrap(frame []byte) (t Tunnel, plain []byte, ok bool) {
 	if ethernet == nil || network == nil {
 		return Tunnel{}, nil, false
 	}
+
 	var protocol layers.IPProtocol
 	switch ip := network.(type) {
 	case *layers.IPv4:
@@ -40,6 +41,7 @@ func unwrap(frame []byte) (t Tunnel, plain []byte, ok bool) {
 		t.Source, _ = netip.AddrFromSlice(ip.SrcIP)
 		t.Destination, _ = netip.AddrFromSlice(ip.DstIP)
 	}
+
 	inner := t.open(protocol, network.LayerPayload())
 	kind := layers.EthernetTypeIPv4
 	switch {
@@ -48,6 +50,7 @@ func unwrap(frame []byte) (t Tunnel, plain []byte, ok bool) {
 	case inner[0]>>4 == 6:
 		kind = layers.EthernetTypeIPv6
 	}
+
 	t.Length = len(frame) - len(ethernet.Contents) - len(inner)
 	plain = binary.BigEndian.AppendUint16(slices.Clone(frame[:12]), uint16(kind))
 	return t, append(plain, inner...), true
@@ -76,24 +79,29 @@ func (t *Tunnel) open(protocol layers.IPProtocol, payload []byte) []byte {
 	default:
 		return nil
 	}
+
 	return payload[min(header, len(payload)):]
 }
 
-// wrapped turns p, which was decoded from a frame without its tunnel headers, into the Packet for the original frame. It
-// shifts the offsets of the inner header fields by the length of the tunnel headers.
+// wrapped turns p, which was decoded from a frame without its tunnel headers, into the Packet for
+// the original frame. It shifts the offsets of the inner header fields by the length of the tunnel
+// headers.
 func (p Packet) wrapped(t Tunnel, frame []byte) Packet {
 	const ethernet = 14
 	p.Data = slices.Clone(frame)
 	p.Tunnel = &t
+
 	for i := range p.Fields {
 		if p.Fields[i].start >= ethernet {
 			p.Fields[i].start += t.Length
 			p.Fields[i].end += t.Length
 		}
 	}
+
 	if p.Damage == "" {
 		p.Damage = outerDamage(p.Data)
 	}
+
 	return p
 }
 
@@ -107,12 +115,14 @@ func outerDamage(frame []byte) string {
 			return fmt.Sprintf("outer IPv4 checksum %#04x, computed %#04x", result.Actual, result.Correct)
 		}
 	}
+
 	udp, ok := decoded.TransportLayer().(*layers.UDP)
 	if ok && udp.SetNetworkLayerForChecksum(network) == nil {
 		if err, result := udp.VerifyChecksum(); err != nil || !result.Valid {
 			return fmt.Sprintf("outer UDP checksum %#04x, computed %#04x", result.Actual, result.Correct)
 		}
 	}
+
 	return ""
 }
 

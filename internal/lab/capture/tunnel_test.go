@@ -19,6 +19,7 @@ func TestDecodeTunnel(t *testing.T) {
 	outer := func(protocol layers.IPProtocol) *layers.IPv4 {
 		return &layers.IPv4{Version: 4, TTL: 64, Protocol: protocol, SrcIP: from.AsSlice(), DstIP: to.AsSlice()}
 	}
+
 	gue := &layers.UDP{SrcPort: 50000, DstPort: lab.TunnelPort}
 	for _, test := range []struct {
 		name, kind string
@@ -38,18 +39,22 @@ func TestDecodeTunnel(t *testing.T) {
 			if !ok || got.Tunnel == nil {
 				t.Fatalf("read %v, tunnel %v", ok, got.Tunnel)
 			}
+
 			want := Tunnel{Kind: test.kind, Source: from, Destination: to, Length: test.length}
 			if diff := cmp.Diff(want, *got.Tunnel, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 				t.Errorf("tunnel (-want +got):\n%s", diff)
 			}
+
 			differ := Differences(alone, got)
 			if differ != nil || got.Damage != "" || got.Rest() != alone.Rest() {
 				t.Errorf("differs in %v, damage %q, rest %d and %d", differ, got.Damage, alone.Rest(), got.Rest())
 			}
+
 			got.Data[len(got.Data)-1] ^= 1
 			if diff := cmp.Diff([]string{Other}, Differences(alone, got)); diff != "" {
 				t.Errorf("differences (-want +got):\n%s", diff)
 			}
+
 			spoiled := frame(t, append(test.outer, gopacket.Payload(test.inner[14:]))...)
 			binary.BigEndian.PutUint16(spoiled[24:], 0x1234)
 			if p, _ := Decode(spoiled); p.Damage == "" {

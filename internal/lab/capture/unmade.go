@@ -16,10 +16,12 @@ func makeChecksum(frame []byte) {
 	if tcp == nil || decoded.ErrorLayer() != nil || tcp.SetNetworkLayerForChecksum(decoded.NetworkLayer()) != nil {
 		return
 	}
+
 	err, wrong := decoded.VerifyChecksums()
 	if err != nil {
 		return
 	}
+
 	length := len(tcp.Contents) + len(tcp.Payload)
 	for _, w := range wrong {
 		if w.Layer == gopacket.Layer(tcp) && tcp.Checksum == sumOfPseudoHeader(decoded.NetworkLayer(), length) {
@@ -38,12 +40,15 @@ func sumOfPseudoHeader(network gopacket.NetworkLayer, length int) uint16 {
 	case *layers.IPv6:
 		addresses = slices.Concat(ip.SrcIP.To16(), ip.DstIP.To16())
 	}
+
 	sum := uint32(layers.IPProtocolTCP) + uint32(length)
 	for i := 0; i+1 < len(addresses); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(addresses[i:]))
 	}
+
 	for sum > 0xffff {
 		sum = sum>>16 + sum&0xffff
 	}
+
 	return uint16(sum)
 }

@@ -23,7 +23,8 @@ type Options struct {
 	Arguments []string       // more options for the server
 }
 
-// A Server is a mariadbd or mysqld that runs as the calling user and ends with the calling process. Its user root has no password.
+// A Server is a mariadbd or mysqld that runs as the calling user and ends with the calling process.
+// Its user root has no password.
 type Server struct {
 	Data   string  // the data directory
 	Socket string  // the path of its Unix socket
@@ -48,22 +49,27 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			return nil, err
 		}
 	}
+
 	c := mysql.NewConfig()
 	c.User = "root"
 	c.Net = "unix"
 	c.Addr = s.Socket
 	c.MultiStatements = true
 	c.Logger = &mysql.NopLogger{}
+
 	connector, err := mysql.NewConnector(c)
 	if err != nil {
 		return nil, err
 	}
+
 	s.DB = sql.OpenDB(connector)
 	s.DB.SetMaxIdleConns(0) // no query inherits the USE or SET of another
+
 	if err := s.Restart(ctx); err != nil {
 		s.Close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -72,9 +78,11 @@ func Install(ctx context.Context, data string) error {
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return err
 	}
+
 	if MySQL() != "" {
 		return installMySQL(ctx, data)
 	}
+
 	return InstallMariaDB(ctx, data)
 }
 
@@ -95,6 +103,7 @@ func (s *Server) SQL(ctx context.Context, statements string) (string, error) {
 		return "", err
 	}
 	defer rows.Close()
+
 	var lines []string
 	for more := true; more; more = rows.NextResultSet() {
 		for rows.Next() {
@@ -105,6 +114,7 @@ func (s *Server) SQL(ctx context.Context, statements string) (string, error) {
 			lines = append(lines, line)
 		}
 	}
+
 	return strings.Join(lines, "\n"), rows.Err()
 }
 
@@ -113,17 +123,21 @@ func readRow(rows *sql.Rows) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	values := make([]any, len(fields))
 	for i := range values {
 		values[i] = new(sql.NullString)
 	}
+
 	err = rows.Scan(values...)
+
 	for i := range values {
 		fields[i] = "NULL"
 		if v := values[i].(*sql.NullString); v.Valid {
 			fields[i] = v.String
 		}
 	}
+
 	return strings.Join(fields, "\t"), err
 }
 
@@ -133,6 +147,7 @@ func (s *Server) Follow(ctx context.Context, primary *Server) error {
 	if err != nil {
 		return err
 	}
+
 	at := primary.options.Listen
 	follow := `SET GLOBAL read_only=1; CHANGE MASTER TO master_host='%s', master_port=%d, master_user='replica',
 		master_password='replica', master_use_gtid=slave_pos, master_connect_retry=1; START SLAVE`
@@ -140,6 +155,7 @@ func (s *Server) Follow(ctx context.Context, primary *Server) error {
 		follow = `SET GLOBAL super_read_only=1; CHANGE REPLICATION SOURCE TO source_host='%s', source_port=%d, source_user='replica',
 			source_password='replica', source_auto_position=1, source_ssl=1, source_connect_retry=1; START REPLICA`
 	}
+
 	_, err = s.SQL(ctx, fmt.Sprintf(follow, at.Addr(), at.Port()))
 	return err
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// MySQL returns the folder of the MySQL that runs in place of MariaDB, or "". It is the value of DROVER_TEST_MYSQL, and has
-// the server and its client programs in bin.
+// MySQL returns the folder of the MySQL that runs in place of MariaDB, or "". It is the value of
+// DROVER_TEST_MYSQL, and has the server and its client programs in bin.
 func MySQL() string { return os.Getenv("DROVER_TEST_MYSQL") }
 
 // UseMySQL puts the programs of that MySQL first in PATH, if one is chosen. Call it in TestMain.
@@ -18,20 +18,24 @@ func UseMySQL() error {
 	if MySQL() == "" {
 		return nil
 	}
+
 	// A folder of links keeps the other programs of the installation, such as its openssl and zstd, out of PATH.
 	links, err := os.MkdirTemp("", "mysql")
 	if err != nil {
 		return err
 	}
+
 	for _, name := range []string{"mysqld", "mysql", "mysqladmin", "mysqlbinlog", "mysqldump", "my_print_defaults"} {
 		program := filepath.Join(MySQL(), "bin", name)
 		if _, err := os.Stat(program); err != nil {
 			return fmt.Errorf("DROVER_TEST_MYSQL: %w", err)
 		}
+
 		if err := os.Symlink(program, filepath.Join(links, name)); err != nil {
 			return err
 		}
 	}
+
 	return os.Setenv("PATH", links+":"+os.Getenv("PATH"))
 }
 

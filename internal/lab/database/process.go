@@ -23,19 +23,23 @@ func (s *Server) command() *exec.Cmd {
 		program = filepath.Join(MySQL(), "bin", "mysqld")
 		options = append([]string{"--gtid-mode=ON", "--enforce-gtid-consistency"}, SmallMySQL...)
 	}
+
 	words := []string{
 		program, "--no-defaults", "--user=root", "--datadir=" + s.Data, "--socket=" + s.Socket, "--tmpdir=" + o.Folder,
 		"--pid-file=" + filepath.Join(o.Folder, "pid"), "--log-error=" + s.log(), "--skip-name-resolve", "--character-set-server=utf8mb4",
 		fmt.Sprint("--server-id=", max(o.ID, 1)), "--log-bin=binlog", "--relay-log=relay",
 	}
+
 	if o.Listen.IsValid() {
 		words = append(words, "--bind-address="+o.Listen.Addr().String(), fmt.Sprint("--port=", o.Listen.Port()))
 	} else {
 		words = append(words, "--skip-networking")
 	}
+
 	if o.Namespace != "" {
 		words = append([]string{"nsenter", "--net=/run/netns/" + o.Namespace}, words...)
 	}
+
 	cmd := exec.Command(words[0], slices.Concat(words[1:], options, o.Arguments)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 	return cmd
@@ -44,6 +48,7 @@ func (s *Server) command() *exec.Cmd {
 // Restart stops the server if it runs, starts it on what is in its data directory now, and waits until it answers.
 func (s *Server) Restart(ctx context.Context) error {
 	s.Stop()
+
 	cmd := s.command()
 	started := make(chan error)
 	ended := make(chan struct{})
@@ -51,14 +56,18 @@ func (s *Server) Restart(ctx context.Context) error {
 		runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
 		defer runtime.UnlockOSThread()
 		defer close(ended)
+
 		started <- cmd.Start()
 		_ = cmd.Wait() // the log says why it ended
 	}()
+
 	if err := <-started; err != nil {
 		return fmt.Errorf("start the server (Debian package mariadb-server, or DROVER_TEST_MYSQL): %w", err)
 	}
+
 	s.process = cmd.Process
 	s.ended = ended
+
 	for s.DB.PingContext(ctx) != nil {
 		select {
 		case <-ended:
@@ -70,6 +79,7 @@ func (s *Server) Restart(ctx context.Context) error {
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+
 	return nil
 }
 

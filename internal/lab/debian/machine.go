@@ -19,18 +19,20 @@ import (
 //go:embed boot.sh
 var bootScript []byte
 
-// dropped lists the Linux capabilities that a machine runs without, because they would reach the host's clock, modules and
-// audit log. This prevents accidents. A machine is no sandbox: its root is the host's root.
+// dropped lists the Linux capabilities that a machine runs without, because they would reach the
+// host's clock, modules and audit log. This prevents accidents. A machine is no sandbox: its root
+// is the host's root.
 const dropped = "-sys_time,-sys_module,-sys_rawio,-audit_control,-audit_read,-mac_admin"
 
 // A Machine is a Debian system whose disk is an overlay on a Root. Any process that knows its Folder can use it.
 type Machine struct{ Name, Folder string }
 
-// Lifetime selects whether a machine also ends when the standard input of the command from Boot closes. A machine always
-// ends on its own shutdown, and on a SIGTERM to that command.
+// Lifetime selects whether a machine also ends when the standard input of the command from Boot
+// closes. A machine always ends on its own shutdown, and on a SIGTERM to that command.
 type Lifetime string
 
-// The values of Lifetime. Each says what else ends a machine, besides its shutdown and a SIGTERM to the command from Boot.
+// The values of Lifetime. Each says what else ends a machine, besides its shutdown and a SIGTERM to
+// the command from Boot.
 const (
 	Tied Lifetime = "tied" // the end of that command's standard input
 	Free Lifetime = "free" // nothing
@@ -50,14 +52,17 @@ func (m Machine) Put(path string, content []byte, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
+
 	for folder := filepath.Dir(file); len(folder) > len(m.Folder); folder = filepath.Dir(folder) {
 		if err := os.Chmod(folder, 0o755); err != nil {
 			return err
 		}
 	}
+
 	if err := os.WriteFile(file, content, mode); err != nil {
 		return err
 	}
+
 	return os.Chmod(file, mode)
 }
 
@@ -79,6 +84,7 @@ func (m Machine) PID() (int, error) {
 			return pid, nil
 		}
 	}
+
 	return 0, fmt.Errorf("%s is powered off", m.Name)
 }
 
@@ -91,16 +97,18 @@ func (m Machine) Command(ctx context.Context, args ...string) *exec.Cmd {
 		"HOME=/root", "LANG=C.UTF-8", "SYSTEMD_PAGER=", "TERM=" + os.Getenv("TERM"),
 		"setpriv", "--bounding-set", dropped, "sh", "-c", `umask 022; exec "$@"`, m.Name,
 	}
+
 	cmd := exec.CommandContext(ctx, "nsenter", append(enter, args...)...)
 	cmd.WaitDelay = 2 * time.Second // the program outlives a killed nsenter, and holds its pipes
 	if err != nil {
 		cmd.Err = err
 	}
+
 	return cmd
 }
 
-// Booted waits until all systemd units of the machine have started. Early in the boot, when systemctl can't reach systemd
-// yet, it returns an error without waiting.
+// Booted waits until all systemd units of the machine have started. Early in the boot, when
+// systemctl can't reach systemd yet, it returns an error without waiting.
 func (m Machine) Booted(ctx context.Context) error {
 	out, err := m.Command(ctx, "systemctl", "is-system-running", "--wait").CombinedOutput()
 	if state := strings.TrimSpace(string(out)); state != "running" && state != "degraded" {

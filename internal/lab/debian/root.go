@@ -1,5 +1,5 @@
-// Package debian boots Debian 11 to 13 in namespaces, with systemd as the first process. The LAMP lab and the tests of the
-// packages use such machines to run real units and real commands.
+// Package debian boots Debian 11 to 13 in namespaces, with systemd as the first process. The LAMP
+// lab and the tests of the packages use such machines to run real units and real commands.
 package debian
 
 import (
@@ -43,7 +43,8 @@ func (r Release) RunsLAMP() bool { return suites[r] != "" && r != Bullseye }
 // String returns the release's name, such as "Debian 13".
 func (r Release) String() string { return fmt.Sprintf("Debian %d", int(r)) }
 
-// A Root is the file tree that machines start from. It is made once and kept in the user's cache. Machines never write to it.
+// A Root is the file tree that machines start from. It is made once and kept in the user's cache.
+// Machines never write to it.
 type Root struct {
 	Name     string
 	release  Release
@@ -52,8 +53,8 @@ type Root struct {
 	script   string // builds it
 }
 
-// Minimal returns a Debian with systemd, an SSH server and a few tools. All other roots of the release are copies of it, so
-// debootstrap runs once.
+// Minimal returns a Debian with systemd, an SSH server and a few tools. All other roots of the
+// release are copies of it, so debootstrap runs once.
 func Minimal(r Release) Root {
 	packages := strings.Fields("systemd-sysv dbus iproute2 procps curl openssh-server")
 	return Root{Name: suites[r], release: r, packages: packages, script: rootScript}
@@ -79,28 +80,33 @@ func (r Root) id() string {
 	return fmt.Sprintf("%s-%x", r.Name, sum[:4])
 }
 
-// Folder returns the path of r's file tree in the cache. If the tree is missing, Folder notifies the caller through the
-// callback making, and builds it. That takes a minute or two, and needs Debian's archive or the mirror in DEBIAN_MIRROR.
+// Folder returns the path of r's file tree in the cache. If the tree is missing, Folder notifies
+// the caller through the callback making, and builds it. That takes a minute or two, and needs
+// Debian's archive or the mirror in DEBIAN_MIRROR.
 func (r Root) Folder(ctx context.Context, making func(Root)) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find a place for Debian: %w", err)
 	}
+
 	folder := filepath.Join(cache, "drover", "roots", r.id())
 	unlock, err := lock(ctx, folder+".lock") // two runs at once make one root
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
+
 	if _, err := os.Stat(folder); err == nil {
 		return folder, nil
 	}
+
 	var base string
 	if r.base != nil {
 		if base, err = r.base.Folder(ctx, making); err != nil {
 			return "", err
 		}
 	}
+
 	making(r)
 	return folder, r.make(ctx, folder, base)
 }
@@ -109,30 +115,37 @@ func (r Root) make(ctx context.Context, folder, base string) error {
 	if _, err := exec.LookPath("debootstrap"); err != nil && base == "" {
 		return errors.New("debootstrap is missing: install the package of that name")
 	}
+
 	unfinished := folder + ".new"
 	if err := os.RemoveAll(unfinished); err != nil {
 		return err
 	}
+
 	args := []string{"--mount", "--pid", "--mount-proc", "--kill-child", "bash", "-c", r.script, "root.sh", unfinished, base, suites[r.release]}
 	out, err := exec.CommandContext(ctx, "unshare", append(args, r.packages...)...).CombinedOutput()
 	if err == nil {
 		return os.Rename(unfinished, folder)
 	}
+
 	_ = os.RemoveAll(unfinished) // or the next run does
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return fmt.Errorf("install %s: %w (if deb.debian.org is out of reach, set DEBIAN_MIRROR)\n%s", r.release, err, tail(string(out), 10))
+
+	return fmt.Errorf("install %s: %w (if deb.debian.org is out of reach, set DEBIAN_MIRROR)\n%s",
+		r.release, err, tail(string(out), 10))
 }
 
 func lock(ctx context.Context, path string) (unlock func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil { // the roots have setuid programs that nobody updates
 		return nil, err
 	}
+
 	file, err := os.Create(path)
 	if err != nil {
 		return nil, err
 	}
+
 	for {
 		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
@@ -142,6 +155,7 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 			file.Close()
 			return nil, fmt.Errorf("lock %s: %w", path, errors.Join(ctx.Err(), err))
 		}
+
 		time.Sleep(100 * time.Millisecond)
 	}
 }

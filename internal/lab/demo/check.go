@@ -31,6 +31,7 @@ func checkAnswers(shares []Share, failure string) []Check {
 			unfair = fmt.Sprintf("%s answered %d requests, not %d", s.Server, s.Answers, s.Want)
 		}
 	}
+
 	count := fmt.Sprintf("%d of %d", answered, requests)
 	if failure == "" && answered != requests {
 		failure = "not by a real server of the lab"
@@ -38,6 +39,7 @@ func checkAnswers(shares []Share, failure string) []Check {
 	if failure != "" {
 		failure = count + ": " + failure
 	}
+
 	return []Check{
 		verdict("every request is answered", failure, count),
 		verdict("the servers' shares follow the scheduler", unfair, strings.Join(parts, ", ")),
@@ -63,6 +65,7 @@ func (e *evidence) checks(listing string) []Check {
 			e.checkCounters(listing),
 		}
 	}
+
 	if e.mode == lab.FNAT {
 		return []Check{
 			e.checkCrossings("requests go from the director to a server", e.requests, byFullNAT, e.fromDirector),
@@ -71,6 +74,7 @@ func (e *evidence) checks(listing string) []Check {
 			e.checkCounters(listing),
 		}
 	}
+
 	if e.mode == lab.TUN {
 		return []Check{
 			e.checkCrossings("requests go to a server in a tunnel", e.requests, byDR, e.toServer),
@@ -78,10 +82,12 @@ func (e *evidence) checks(listing string) []Check {
 			e.checkCounters(listing),
 		}
 	}
+
 	name := "only MACs, TTL and IP checksum change"
 	if e.family == lab.V6 {
 		name = "only MACs and hop limit change"
 	}
+
 	return []Check{
 		e.checkCrossings(name, e.requests, byDR, e.toServer),
 		e.checkBypass(),
@@ -89,22 +95,27 @@ func (e *evidence) checks(listing string) []Check {
 	}
 }
 
-// checkCrossings checks that the director forwarded every packet once, with its TTL one lower and valid checksums, and
-// changed only the permitted header fields (may). The callback sent returns a complaint if a packet went to the wrong place.
+// checkCrossings checks that the director forwarded every packet once, with its TTL one lower and
+// valid checksums, and changed only the permitted header fields (may). The callback sent returns a
+// complaint if a packet went to the wrong place.
 func (e *evidence) checkCrossings(name string, c crossings, may []string, sent func(pair) string) Check {
 	complaint := ""
 	switch {
 	case len(c.lost) > 0:
-		complaint = fmt.Sprintf("%d packets did not come out of the director, first %s", len(c.lost), describe(c.lost[0]))
+		complaint = fmt.Sprintf("%d packets did not come out of the director, first %s",
+			len(c.lost), describe(c.lost[0]))
 	case len(c.invented) > 0:
-		complaint = fmt.Sprintf("%d packets came out that never went in, first %s", len(c.invented), describe(c.invented[0]))
+		complaint = fmt.Sprintf("%d packets came out that never went in, first %s",
+			len(c.invented), describe(c.invented[0]))
 	case len(c.pairs) == 0:
 		complaint = "no packet crossed the director"
 	}
+
 	for _, p := range c.pairs {
 		if complaint != "" {
 			break
 		}
+
 		complaint = judge(p, may)
 		if complaint == "" {
 			complaint = sent(p)
@@ -113,17 +124,22 @@ func (e *evidence) checkCrossings(name string, c crossings, may []string, sent f
 			complaint = describe(p.before) + ": " + complaint
 		}
 	}
+
 	return verdict(name, complaint, fmt.Sprintf("%d packets, byte for byte", len(c.pairs)))
 }
 
 func judge(p pair, may []string) string {
-	changed := slices.DeleteFunc(capture.Differences(p.before, p.after), func(f string) bool { return slices.Contains(may, f) })
+	changed := slices.DeleteFunc(capture.Differences(p.before, p.after), func(f string) bool {
+		return slices.Contains(may, f)
+	})
 	if len(changed) > 0 {
 		return strings.Join(changed, ", ") + " changed"
 	}
+
 	if p.after.TTL != p.before.TTL-1 {
 		return fmt.Sprintf("TTL or hop limit %d became %d", p.before.TTL, p.after.TTL)
 	}
+
 	return p.after.Damage
 }
 
@@ -133,10 +149,12 @@ func (e *evidence) toServer(p pair) string {
 	if e.mode == lab.TUN {
 		return e.inTunnel(p)
 	}
+
 	node := e.owner(p.after.To)
 	if !slices.Contains(lab.Servers, node) {
 		return "went to " + node
 	}
+
 	want := e.service
 	if e.mode == lab.NAT {
 		want = netip.AddrPortFrom(e.topology.Addr(node, e.family), e.port)
@@ -144,6 +162,7 @@ func (e *evidence) toServer(p pair) string {
 	if p.after.Destination != want {
 		return fmt.Sprintf("went to %v, not %v", p.after.Destination, want)
 	}
+
 	return ""
 }
 
@@ -158,6 +177,7 @@ func (e *evidence) fromDirector(p pair) string {
 	case !slices.ContainsFunc(lab.Servers, isServer):
 		return fmt.Sprintf("went to %v", p.after.Destination)
 	}
+
 	return ""
 }
 
@@ -178,6 +198,7 @@ func (e *evidence) inTunnel(p pair) string {
 	case e.owner(p.after.To) != lab.Gate:
 		return "went to " + e.owner(p.after.To)
 	}
+
 	return ""
 }
 
@@ -188,6 +209,7 @@ func (e *evidence) toClient(p pair) string {
 	if !bytes.Equal(p.after.To, e.mac(lab.Gate, "front")) {
 		return "went to " + e.owner(p.after.To)
 	}
+
 	return ""
 }
 
@@ -204,6 +226,7 @@ func (e *evidence) checkBypass() Check {
 			}
 		}
 	}
+
 	arrived := len(e.fromService(lab.Gate))
 	switch n := len(e.fromService(lab.Director)); {
 	case n > 0:
@@ -213,6 +236,7 @@ func (e *evidence) checkBypass() Check {
 	case sent != arrived:
 		complaint = fmt.Sprintf("%d packets sent by the servers, %d at the router", sent, arrived)
 	}
+
 	return verdict("replies bypass the director", complaint, fmt.Sprintf("%d packets, server to router", sent))
 }
 
@@ -225,9 +249,11 @@ func (e *evidence) checkReturn() Check {
 			complaint = "a reply came from " + e.owner(p.From)
 		}
 	}
+
 	if len(arrived) == 0 {
 		complaint = "no reply at the router"
 	}
+
 	return verdict("replies come back through the director", complaint, fmt.Sprintf("%d packets", len(arrived)))
 }
 
@@ -239,9 +265,11 @@ func (e *evidence) checkCounters(listing string) Check {
 		connections[p.before.Source] = true
 		in[0], in[1] = in[0]+1, in[1]+length(p.before)
 	}
+
 	for _, p := range e.replies.pairs {
 		out[0], out[1] = out[0]+1, out[1]+length(p.before)
 	}
+
 	want := fmt.Sprintf("%d %d %d %d %d", len(connections), in[0], out[0], in[1], out[1])
 	got := "nothing"
 	for line := range strings.Lines(listing) {
@@ -249,10 +277,12 @@ func (e *evidence) checkCounters(listing string) Check {
 			got = strings.Join(fields[2:], " ")
 		}
 	}
+
 	complaint := ""
 	if got != want {
 		complaint = fmt.Sprintf("ipvsadm says %s, recorded %s", got, want)
 	}
+
 	return verdict("ipvsadm's counters are those of the wire", complaint,
 		fmt.Sprintf("%d connections, %d in, %d out", len(connections), in[0], out[0]))
 }

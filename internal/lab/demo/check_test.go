@@ -32,13 +32,16 @@ type wire struct {
 
 func (w wire) packet(t *testing.T) capture.Packet {
 	t.Helper()
+
 	ip := &layers.IPv4{
 		Version: 4, TTL: w.ttl, Protocol: layers.IPProtocolTCP,
 		SrcIP: net.ParseIP(w.source).To4(), DstIP: net.ParseIP(w.target).To4(),
 	}
+
 	tcp := &layers.TCP{SrcPort: w.sport, DstPort: w.dport, Seq: w.seq, ACK: true, Window: w.window}
 	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip))
 	buffer := gopacket.NewSerializeBuffer()
+
 	all := []gopacket.SerializableLayer{
 		&layers.Ethernet{SrcMAC: net.HardwareAddr(w.from), DstMAC: net.HardwareAddr(w.to), EthernetType: layers.EthernetTypeIPv4},
 	}
@@ -48,16 +51,20 @@ func (w wire) packet(t *testing.T) capture.Packet {
 			SrcIP: net.ParseIP(from).To4(), DstIP: net.ParseIP(to).To4(),
 		})
 	}
+
 	all = append(all, ip, tcp, gopacket.Payload(w.payload))
 	must.NoError(t, gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, all...))
+
 	frame := buffer.Bytes()
 	if w.checksum {
 		frame[50] ^= 1
 	}
+
 	p, ok := capture.Decode(frame)
 	if !ok {
 		t.Fatal("the packet is not read")
 	}
+
 	p.Node = w.node
 	p.Network = w.network
 	return p
@@ -133,16 +140,19 @@ const (
 // failedOf judges a recording of one mode, and gives what failed.
 func failedOf(t *testing.T, mode lab.Mode, wires []wire, listing string) []string {
 	t.Helper()
+
 	var packets []capture.Packet
 	for _, w := range wires {
 		packets = append(packets, w.packet(t))
 	}
+
 	var failed []string
 	for _, c := range newEvidence(plays[mode], topologies[mode], lab.V4, packets).checks(listing) {
 		if !c.OK {
 			failed = append(failed, c.Name+": "+c.Detail)
 		}
 	}
+
 	return failed
 }
 
@@ -154,6 +164,7 @@ func TestChecksDR(t *testing.T) {
 		bypass   = "replies bypass the director: "
 		counters = "ipvsadm's counters are those of the wire: ipvsadm says "
 	)
+
 	for _, test := range []struct {
 		name    string
 		spoil   func([]wire) []wire
@@ -191,6 +202,7 @@ func TestChecksNAT(t *testing.T) {
 		replies  = "replies get the VIP and its port back: " + rip + ":8080 > " + client + ":40000 [.]: "
 		through  = "replies come back through the director: "
 	)
+
 	for _, test := range []struct {
 		name  string
 		spoil func([]wire) []wire
@@ -221,6 +233,7 @@ func TestChecksTUN(t *testing.T) {
 		tunnel = "requests go to a server in a tunnel: " + client + ":40000 > " + vip + ":80 [.]: "
 		bypass = "replies bypass the director: "
 	)
+
 	for _, test := range []struct {
 		name  string
 		spoil func([]wire) []wire
@@ -248,7 +261,10 @@ func TestChecksTUN(t *testing.T) {
 
 // set changes one packet.
 func set(i int, change func(*wire)) func([]wire) []wire {
-	return func(w []wire) []wire { change(&w[i]); return w }
+	return func(w []wire) []wire {
+		change(&w[i])
+		return w
+	}
 }
 
 func drop(i int) func([]wire) []wire {
@@ -276,6 +292,7 @@ func TestCheckAnswers(t *testing.T) {
 			for i := range shares {
 				shares[i].Answers = test.answers[i]
 			}
+
 			c := checkAnswers(shares, test.failure)
 			got := fmt.Sprintf("%v %s; %v %s", c[0].OK, c[0].Detail, c[1].OK, c[1].Detail)
 			if diff := cmp.Diff(test.want, got); diff != "" {

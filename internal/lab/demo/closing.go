@@ -9,7 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/capture"
 )
 
-// closeTimeout is how long the servers may take to close their connections. After it, the checks report what is missing.
+// closeTimeout is how long the servers may take to close their connections. After it, the checks
+// report what is missing.
 const closeTimeout = 10 * time.Second
 
 // awaitClose waits until the servers have closed the connections that they answered on. curl exits without waiting for
@@ -17,9 +18,11 @@ const closeTimeout = 10 * time.Second
 func (s *stage) awaitClose(ctx context.Context, recording *capture.Recording, shares []Share) error {
 	answers := 0
 	vip := service(s.lab.Topology, s.family)
+
 	for _, share := range shares {
 		answers += share.Answers
 	}
+
 	for begin := time.Now(); closedBy(vip, recording.Packets()) < answers && time.Since(begin) < closeTimeout; {
 		select {
 		case <-ctx.Done():
@@ -27,6 +30,7 @@ func (s *stage) awaitClose(ctx context.Context, recording *capture.Recording, sh
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
+
 	return nil
 }
 
@@ -38,5 +42,6 @@ func closedBy(vip netip.AddrPort, packets []capture.Packet) int {
 			clients[p.Destination] = true
 		}
 	}
+
 	return len(clients)
 }

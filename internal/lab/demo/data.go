@@ -21,14 +21,16 @@ type dataStage struct {
 	db *database.Server
 }
 
-// RunData edits a page on one server and reads it from the others. Then it destroys a folder and a table, and brings them back.
-// Last it finds and repairs a row that differs on a replica. It removes everything at the end.
+// RunData edits a page on one server and reads it from the others. Then it destroys a folder and a
+// table, and brings them back. Last it finds and repairs a row that differs on a replica. It
+// removes everything at the end.
 func RunData(ctx context.Context, cfg Config, show func(Event)) (result Result, err error) {
 	for _, program := range []string{"curl", "nginx", "rsync", "sshd", "mariadbd", "mariadb-backup"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return result, fmt.Errorf("%s is missing: apt install curl nginx rsync openssh-server mariadb-server mariadb-backup", program)
 		}
 	}
+
 	s := &dataStage{diskStage: diskStage{stage: stage{family: lab.V4, show: show}}}
 	return s.perform(ctx, cfg.Name, s.setUp, s.editPage, s.backUp, s.loseAndRestore, s.findAndRepair)
 }
@@ -47,9 +49,11 @@ func (s *dataStage) editPage(ctx context.Context) {
 	const page = "Sale today\n"
 	s.heading("A page is edited on " + origin + ", and read from the others")
 	s.enter(ctx, "echo 'Sale today' > /srv/www/index.html")
+
 	took := s.everywhere(ctx, "index.html", page)
 	got := s.visit(ctx, "rs2", "") + s.visit(ctx, "rs3", "")
-	s.check("the other servers serve the edited page", page+page, got, fmt.Sprintf("%d ms after it was saved", took.Milliseconds()))
+	s.check("the other servers serve the edited page", page+page, got, fmt.Sprintf("%d ms after it was saved",
+		took.Milliseconds()))
 	s.enter(ctx, "drover files status")
 }
 
@@ -103,14 +107,16 @@ func (s *dataStage) visit(ctx context.Context, node, page string) string {
 	return s.step(lab.Client, line, func() (string, error) { return s.run(ctx, lab.Client, line) })
 }
 
-// everywhere waits until the named file in the synced folder www has the wanted content on every real server, and returns
-// how long that took. A missing file counts as empty.
+// everywhere waits until the named file in the synced folder www has the wanted content on every
+// real server, and returns how long that took. A missing file counts as empty.
 func (s *dataStage) everywhere(ctx context.Context, name, want string) time.Duration {
 	begin := time.Now()
+
 	for _, node := range lab.Servers {
 		if s.err != nil {
 			break
 		}
+
 		s.err = until(ctx, func() error {
 			if got, _ := os.ReadFile(s.path(node, "www/"+name)); string(got) != want {
 				return fmt.Errorf("%s on %s has %q, want %q", name, node, got, want)
@@ -118,5 +124,6 @@ func (s *dataStage) everywhere(ctx context.Context, name, want string) time.Dura
 			return nil
 		})
 	}
+
 	return time.Since(begin)
 }

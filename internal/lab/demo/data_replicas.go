@@ -61,10 +61,12 @@ func (s *dataStage) findAndRepair(ctx context.Context) {
 func (s *dataStage) startReplication(ctx context.Context, node string) error {
 	data := s.path(node, "mariadb/data")
 	command := "drover mariadb -f /srv/db.conf init"
+
 	err := errors.Join(os.MkdirAll(data, 0o700), database.InstallMariaDB(ctx, data))
 	for name, text := range replicaFiles {
 		err = errors.Join(err, os.WriteFile(s.path(node, name), []byte(text), 0o600))
 	}
+
 	if node == origin {
 		command += " --primary"
 	} else {
@@ -80,16 +82,20 @@ func (s *dataStage) startReplication(ctx context.Context, node string) error {
 			return err
 		})
 	}
+
 	if err == nil {
 		_, err = s.shell(ctx, node, command)
 	}
+
 	return err
 }
 
 const replicaClient = "mariadb --no-defaults -S /srv/mariadb/socket -Ne "
 
 func (s *dataStage) queryOn(ctx context.Context, node, statement string) string {
-	return s.step("MariaDB "+node, statement+";", func() (string, error) { return s.shell(ctx, node, replicaClient+"'"+statement+"'") })
+	return s.step("MariaDB "+node, statement+";", func() (string, error) {
+		return s.shell(ctx, node, replicaClient+"'"+statement+"'")
+	})
 }
 
 func (s *dataStage) mariadb(ctx context.Context, node, arguments string) string {

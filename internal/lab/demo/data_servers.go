@@ -48,28 +48,35 @@ http {
 }
 `
 
-// startServers starts nginx, sshd and an agent on each real server, and MariaDB on the one that the files are synced from.
+// startServers starts nginx, sshd and an agent on each real server, and MariaDB on the one that the
+// files are synced from.
 func (s *dataStage) startServers(ctx context.Context) (err error) {
 	s.show(Waiting{Text: "starting MariaDB, nginx, sshd and the agents"})
 	if s.db, err = database.Start(ctx, database.Options{Folder: s.path(origin, "db"), Namespace: s.lab.Namespace(origin)}); err != nil {
 		return err
 	}
+
 	s.stops = append(s.stops, func() { s.db.Close() })
 	var daemons []*sshd.Server
 	for _, node := range lab.Servers {
 		daemon, err := sshd.Start(ctx, sshd.Options{
-			Folder: s.path(node, "sshd"), Listen: netip.AddrPortFrom(s.lab.Topology.Addr(node, lab.V4), 22),
-			Env: []string{"PATH=" + s.folder + ":" + os.Getenv("PATH")}, Start: func(c *exec.Cmd) error { return s.start(node, c) },
+			Folder: s.path(node, "sshd"),
+			Listen: netip.AddrPortFrom(s.lab.Topology.Addr(node, lab.V4), 22),
+			Env:    []string{"PATH=" + s.folder + ":" + os.Getenv("PATH")},
+			Start:  func(c *exec.Cmd) error { return s.start(node, c) },
 		})
 		if err != nil {
 			return err
 		}
+
 		daemons = append(daemons, daemon)
 		s.stops = append(s.stops, daemon.Stop)
+
 		if err := s.startServer(ctx, node); err != nil {
 			return fmt.Errorf("start %s: %w", node, err)
 		}
 	}
+
 	_, err = sshd.NewLogin(ctx, s.path(origin, ""), daemons...)
 	return err
 }
@@ -79,12 +86,14 @@ func (s *dataStage) startServer(ctx context.Context, node string) error {
 	if node == origin {
 		config += backupConfig
 	}
+
 	err := errors.Join(s.lab.StopServer(ctx, node), os.MkdirAll(s.path(node, "www"), 0o755),
 		os.WriteFile(s.path(node, "drover.conf"), []byte(config), 0o644), os.WriteFile(s.path(node, "nginx.conf"), []byte(dataNginx), 0o644),
 		s.daemon(node, "nginx -p /srv -c nginx.conf -e stderr"), s.daemon(node, "drover agent -f /srv/drover.conf --state /srv/agent"))
 	if err != nil {
 		return err
 	}
+
 	return until(ctx, func() error {
 		_, err := s.shell(ctx, node, "drover files status --json | grep site && curl -sS http://127.0.0.1/")
 		return err

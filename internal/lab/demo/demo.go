@@ -46,6 +46,7 @@ func (r Result) Failed() []Check {
 			failed = append(failed, c)
 		}
 	}
+
 	return failed
 }
 
@@ -65,7 +66,9 @@ func Run(ctx context.Context, cfg Config, show func(Event)) (result Result, err 
 	if !ok {
 		return Result{}, fmt.Errorf("%w: mode %q: expected dr, nat, tun or fnat", lab.ErrConfig, cfg.Mode)
 	}
+
 	show(Waiting{Text: "bringing the lab up"})
+
 	l, err := lab.Up(ctx, lab.Config{Name: cfg.Name, Mode: cfg.Mode, Family: cfg.Family})
 	if err != nil {
 		return Result{}, err
@@ -75,14 +78,17 @@ func Run(ctx context.Context, cfg Config, show func(Event)) (result Result, err 
 			result.Kept = true
 			return
 		}
+
 		show(Waiting{Text: "taking the lab down"})
 		if failed := l.Down(); failed != nil {
 			err = errors.Join(err, failed)
 		}
 	}()
+
 	s := &stage{play: p, lab: l, family: cfg.Family, show: show}
 	result = Result{Lab: cfg.Name, Mode: cfg.Mode, Family: cfg.Family}
 	result.Servers, result.Checks, err = s.perform(ctx)
+
 	return result, err
 }
 
@@ -93,56 +99,68 @@ func (s *stage) perform(ctx context.Context) ([]Share, []Check, error) {
 			return nil, nil, err
 		}
 	}
+
 	recording, err := capture.Start(s.lab, s.networks...)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer recording.Close()
+
 	shares, failure, err := s.ask(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s.show(Waiting{Text: "reading the recording"})
 	if err := s.awaitClose(ctx, recording, shares); err != nil {
 		return nil, nil, err
 	}
+
 	packets, err := recording.Stop()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	listing, err := s.typed(ctx, lab.Director, "ipvsadm -Ln --stats")
 	if err != nil {
 		return nil, nil, err
 	}
+
 	e := newEvidence(s.play, s.lab.Topology, s.family, packets)
 	for _, event := range e.exhibits() {
 		s.show(event)
 	}
+
 	checks := append(checkAnswers(shares, failure), e.checks(listing)...)
 	for _, c := range checks {
 		s.show(c)
 	}
+
 	return shares, checks, nil
 }
 
-// ask sends the demo's HTTP requests from the client to the VIP with curl, and counts the answers of each real server. It
-// stops at the first failed request, and returns curl's output in the result named failure.
+// ask sends the demo's HTTP requests from the client to the VIP with curl, and counts the answers
+// of each real server. It stops at the first failed request, and returns curl's output in the
+// result named failure.
 func (s *stage) ask(ctx context.Context) (shares []Share, failure string, err error) {
 	url, err := s.lab.URL(s.family, "/")
 	if err != nil {
 		return nil, "", err
 	}
+
 	line := "curl -sS -m 5 " + url
 	shares = s.shares()
 	for n := range requests {
 		s.show(Waiting{Text: "sending requests", Done: n, Of: requests})
 		output, err := s.run(ctx, lab.Client, line)
+
 		if ctx.Err() != nil {
 			return nil, "", ctx.Err()
 		}
 		if n == 0 || err != nil {
 			s.show(Command{Node: lab.Client, Line: line, Output: output})
 		}
+
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			failure = strings.TrimSpace(output)
 			break
@@ -150,6 +168,7 @@ func (s *stage) ask(ctx context.Context) (shares []Share, failure string, err er
 		if err != nil {
 			return nil, "", err
 		}
+
 		server, _, _ := strings.Cut(output, ":")
 		for i := range shares {
 			if shares[i].Server == server {
@@ -157,6 +176,7 @@ func (s *stage) ask(ctx context.Context) (shares []Share, failure string, err er
 			}
 		}
 	}
+
 	s.show(Answers{Requests: requests, Servers: shares})
 	return shares, failure, nil
 }
@@ -166,13 +186,16 @@ func (s *stage) ask(ctx context.Context) (shares []Share, failure string, err er
 func (s *stage) typed(ctx context.Context, node, line string) (output string, err error) {
 	s.show(Waiting{Text: line})
 	output, err = s.run(ctx, node, line)
+
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
+
 	s.show(Command{Node: node, Line: line, Output: output})
 	if err != nil {
 		return "", fmt.Errorf("run %s on the %s: %w: %s", line, node, err, strings.TrimSpace(output))
 	}
+
 	return output, nil
 }
 
@@ -184,14 +207,17 @@ func (s *stage) run(ctx context.Context, node, line string) (string, error) {
 	if cmd.Env == nil {
 		cmd.Env = os.Environ()
 	}
+
 	cmd.Env = append(cmd.Env, "no_proxy=*")
 	var output strings.Builder
 	cmd.Stdout = &output
 	cmd.Stderr = &output
+
 	err := s.lab.Start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()
 	}
+
 	return output.String(), err
 }
 

@@ -41,27 +41,34 @@ func (s *diskStage) perform(ctx context.Context, name string, acts ...func(conte
 		return result, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(s.folder)) }()
+
 	s.show(Waiting{Text: "bringing the lab up"})
+
 	program := filepath.Join(s.folder, "drover") // a copy: the servers' own disks may hide this one
 	if out, err := exec.Command("cp", fmt.Sprintf("/proc/%d/exe", os.Getpid()), program).CombinedOutput(); err != nil {
 		return result, fmt.Errorf("copy drover: %w: %s", err, out)
 	}
+
 	if s.lab, err = lab.Up(ctx, lab.Config{Name: name, Mode: lab.DR, Family: lab.V4, Program: program}); err != nil {
 		return result, err
 	}
+
 	for _, act := range acts {
 		if s.err == nil {
 			act(ctx)
 		}
 	}
+
 	s.show(Waiting{Text: "taking the lab down"})
 	for _, stop := range slices.Backward(s.stops) {
 		stop()
 	}
+
 	err = errors.Join(cmp.Or(ctx.Err(), s.err), s.lab.Down())
 	for _, c := range s.checks {
 		s.show(c)
 	}
+
 	return Result{Lab: name, Mode: lab.DR, Family: lab.V4, Checks: s.checks}, err
 }
 
@@ -76,10 +83,12 @@ func (s *diskStage) daemonCommand(line string) *exec.Cmd {
 	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+
 	s.stops = append(s.stops, func() {
 		stop()
 		_ = cmd.Wait() // it was told to end
 	})
+
 	return cmd
 }
 
@@ -91,12 +100,15 @@ func (s *diskStage) start(node string, cmd *exec.Cmd) error {
 		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 			return err
 		}
+
 		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
 			return err
 		}
+
 		if err := unix.Mount(s.path(node, ""), disk, "", unix.MS_BIND, ""); err != nil {
 			return fmt.Errorf("give %s its own %s: %w", node, disk, err)
 		}
+
 		return cmd.Start()
 	})
 }
@@ -110,6 +122,7 @@ func (s *diskStage) shell(ctx context.Context, node, line string) (string, error
 	cmd.Stderr = &output
 	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
+
 	err := s.start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()
@@ -117,6 +130,7 @@ func (s *diskStage) shell(ctx context.Context, node, line string) (string, error
 	if err != nil {
 		err = fmt.Errorf("run %s on %s: %w: %s", line, node, err, strings.TrimSpace(output.String()))
 	}
+
 	return output.String(), err
 }
 
@@ -126,6 +140,7 @@ func until(ctx context.Context, try func() error) error {
 		if err := try(); err == nil || time.Since(begin) > waitTimeout {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

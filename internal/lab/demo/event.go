@@ -6,8 +6,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// An Event is one step of a demo, sent in display order. It is a Scene, Heading, Text, Table, Command, Waiting, Answers,
-// Crossing, Sightings, Outage or Check.
+// An Event is one step of a demo, sent in display order. It is a Scene, Heading, Text, Table,
+// Command, Waiting, Answers, Crossing, Sightings, Outage or Check.
 type Event interface{ event() }
 
 // A Scene is the event that shows the lab's nodes and networks once the lab is up.

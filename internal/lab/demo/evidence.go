@@ -23,13 +23,19 @@ type evidence struct {
 
 func newEvidence(p play, t *lab.Topology, f lab.Family, packets []capture.Packet) *evidence {
 	e := &evidence{
-		play: p, topology: t, family: f, packets: packets,
-		service: service(t, f), client: t.Addr(lab.Client, f),
+		play:     p,
+		topology: t,
+		family:   f,
+		packets:  packets,
+		service:  service(t, f),
+		client:   t.Addr(lab.Client, f),
 	}
+
 	e.requests = e.match(e.isRequest, e.isForwarded)
 	if p.mode.Translates() {
 		e.replies = e.match(e.isReply, e.isReturned)
 	}
+
 	return e
 }
 
@@ -60,30 +66,38 @@ func (e *evidence) mac(node, network string) lab.MAC {
 
 // isRequest reports whether p is a client's packet on its way into the director.
 func (e *evidence) isRequest(p capture.Packet) bool {
-	return e.at(p, lab.Director, "front") && p.Destination == e.service && bytes.Equal(p.To, e.mac(lab.Director, "front"))
+	return e.at(p, lab.Director, "front") &&
+		p.Destination == e.service &&
+		bytes.Equal(p.To, e.mac(lab.Director, "front"))
 }
 
 // isForwarded reports whether p is a client's packet that the director has forwarded.
 func (e *evidence) isForwarded(p capture.Packet) bool {
-	return e.at(p, lab.Director, e.inside()) && p.Source.Addr() == e.source() && bytes.Equal(p.From, e.mac(lab.Director, e.inside()))
+	return e.at(p, lab.Director, e.inside()) &&
+		p.Source.Addr() == e.source() &&
+		bytes.Equal(p.From, e.mac(lab.Director, e.inside()))
 }
 
 // isReply reports whether p is a server's reply on its way into the director.
 func (e *evidence) isReply(p capture.Packet) bool {
-	return e.at(p, lab.Director, e.inside()) && p.Destination.Addr() == e.source() && bytes.Equal(p.To, e.mac(lab.Director, e.inside()))
+	return e.at(p, lab.Director, e.inside()) &&
+		p.Destination.Addr() == e.source() &&
+		bytes.Equal(p.To, e.mac(lab.Director, e.inside()))
 }
 
 // isReturned reports whether p is a reply that the director has forwarded to the client.
 func (e *evidence) isReturned(p capture.Packet) bool {
-	return e.at(p, lab.Director, "front") && p.Destination.Addr() == e.client && bytes.Equal(p.From, e.mac(lab.Director, "front"))
+	return e.at(p, lab.Director, "front") &&
+		p.Destination.Addr() == e.client &&
+		bytes.Equal(p.From, e.mac(lab.Director, "front"))
 }
 
 func (e *evidence) at(p capture.Packet, node, network string) bool {
 	return p.Node == node && p.Network == network
 }
 
-// crossings holds the captured packets of one direction: requests or replies. It pairs each packet that entered the director
-// with the same packet as it left, and lists those without a partner.
+// crossings holds the captured packets of one direction: requests or replies. It pairs each packet
+// that entered the director with the same packet as it left, and lists those without a partner.
 type crossings struct {
 	pairs    []pair
 	lost     []capture.Packet // went in, never came out
@@ -92,8 +106,8 @@ type crossings struct {
 
 type pair struct{ before, after capture.Packet }
 
-// An identity holds the parts of a packet that the director never changes. It serves to recognize one packet in the capture
-// both before and after the director.
+// An identity holds the parts of a packet that the director never changes. It serves to recognize
+// one packet in the capture both before and after the director.
 type identity struct {
 	client   netip.AddrPort
 	seq, ack uint32
@@ -109,6 +123,7 @@ func (e *evidence) identify(p capture.Packet) identity {
 	if e.mode == lab.FNAT { // it changes the port too, so the random sequence numbers must do
 		client = netip.AddrPort{}
 	}
+
 	return identity{client, p.Seq, p.Ack, p.Flags, string(p.Payload)}
 }
 
@@ -122,31 +137,38 @@ func (e *evidence) match(in, out func(capture.Packet) bool) crossings {
 			waiting[e.identify(p)] = append(waiting[e.identify(p)], p)
 		}
 	}
+
 	for _, p := range e.packets {
 		if !in(p) {
 			continue
 		}
+
 		id := e.identify(p)
 		if len(waiting[id]) == 0 {
 			c.lost = append(c.lost, p)
 			continue
 		}
+
 		c.pairs = append(c.pairs, pair{p, waiting[id][0]})
 		waiting[id] = waiting[id][1:]
 	}
+
 	for _, rest := range waiting {
 		c.invented = append(c.invented, rest...)
 	}
+
 	return c
 }
 
-// fromService returns the captured packets from the VIP that crossed a node's bridge port. For the director, and for all
-// nodes in modes NAT and FNAT, that is the port on the network named "front". Otherwise it is the port on the real servers' network.
+// fromService returns the captured packets from the VIP that crossed a node's bridge port. For the
+// director, and for all nodes in modes NAT and FNAT, that is the port on the network named "front".
+// Otherwise it is the port on the real servers' network.
 func (e *evidence) fromService(node string) []capture.Packet {
 	network := "front"
 	if !e.mode.Translates() && node != lab.Director {
 		network = e.servers()
 	}
+
 	return slices.DeleteFunc(slices.Clone(e.packets), func(p capture.Packet) bool {
 		return !e.at(p, node, network) || p.Source != e.service
 	})

@@ -9,19 +9,23 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/capture"
 )
 
-// exhibits returns the demo events that illustrate the packet capture. The first shows a request before and after the
-// director. The second shows a reply likewise in modes NAT and FNAT, and otherwise the bridge ports that the replies crossed.
+// exhibits returns the demo events that illustrate the packet capture. The first shows a request
+// before and after the director. The second shows a reply likewise in modes NAT and FNAT, and
+// otherwise the bridge ports that the replies crossed.
 func (e *evidence) exhibits() []Event {
 	var events []Event
 	if c, ok := e.show(e.requests, "GET /", "The packet with the request"); ok {
 		events = append(events, c)
 	}
+
 	if !e.mode.Translates() {
 		return append(events, e.sightings())
 	}
+
 	if c, ok := e.show(e.replies, "HTTP/1.1 ", "The packet with the reply"); ok {
 		events = append(events, c)
 	}
+
 	return events
 }
 
@@ -32,6 +36,7 @@ func (e *evidence) show(c crossings, payload, title string) (Crossing, bool) {
 	if i < 0 {
 		return Crossing{}, false
 	}
+
 	before, after := c.pairs[i].before, c.pairs[i].after
 	changed := capture.Differences(before, after)
 	shown := Crossing{
@@ -41,10 +46,12 @@ func (e *evidence) show(c crossings, payload, title string) (Crossing, bool) {
 		Rest:        before.Rest(),
 		RestChanged: slices.Contains(changed, capture.Other),
 	}
+
 	for _, f := range before.Fields {
 		g, _ := after.Field(f.Name)
 		shown.Rows = append(shown.Rows, CrossingRow{f.Name, f.Text, g.Text, slices.Contains(changed, f.Name)})
 	}
+
 	if t := after.Tunnel; t != nil {
 		var headers []CrossingRow
 		for _, header := range t.Headers() {
@@ -53,6 +60,7 @@ func (e *evidence) show(c crossings, payload, title string) (Crossing, bool) {
 		const macs = 2 // in front of what the tunnel adds
 		shown.Rows = slices.Insert(shown.Rows, macs, headers...)
 	}
+
 	return shown, true
 }
 

@@ -36,16 +36,23 @@ type request struct {
 	err    error
 }
 
-// startLoad starts sending HTTP requests from the client to the VIP in the background, loadRate per second. They go on until
-// ctx ends or the caller calls the result's stop or finish function.
+// startLoad starts sending HTTP requests from the client to the VIP in the background, loadRate per
+// second. They go on until ctx ends or the caller calls the result's stop or finish function.
 func startLoad(ctx context.Context, l *lab.Lab) *load {
 	ctx, cancel := context.WithCancel(ctx)
 	sending, enough := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	lo := &load{
-		stop:   func() { cancel(); asking.Wait() },
-		finish: func() { enough(); asking.Wait() },
+		stop: func() {
+			cancel()
+			asking.Wait()
+		},
+		finish: func() {
+			enough()
+			asking.Wait()
+		},
 	}
+
 	client := &http.Client{Timeout: loadTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, network, address string) (conn net.Conn, err error) {
@@ -57,10 +64,12 @@ func startLoad(ctx context.Context, l *lab.Lab) *load {
 			return conn, failed
 		},
 	}}
+
 	url, _ := l.URL(lab.V4, "/")
 	asking.Go(func() {
 		ticker := time.NewTicker(time.Second / loadRate)
 		defer ticker.Stop()
+
 		for {
 			select {
 			case <-sending.Done():
@@ -70,6 +79,7 @@ func startLoad(ctx context.Context, l *lab.Lab) *load {
 			}
 		}
 	})
+
 	return lo
 }
 
@@ -84,13 +94,17 @@ func (l *load) ask(ctx context.Context, client *http.Client, url string) {
 		r.server = response.Header.Get(lab.ServerHeader)
 		response.Body.Close()
 	}
+
 	if ctx.Err() != nil {
 		return
 	}
+
 	r.err = err
 	r.ended = time.Now()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.requests = append(l.requests, r)
 }
 
@@ -105,20 +119,25 @@ type tally struct {
 // between counts the requests that were begun in a span of time.
 func (l *load) between(from, to time.Time) tally {
 	t := tally{servers: map[string]int{}}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for _, r := range l.requests {
 		if r.begun.Before(from) || r.begun.After(to) {
 			continue
 		}
+
 		if r.err != nil {
 			t.failed++
 			t.reason = r.err.Error()
 			continue
 		}
+
 		t.servers[r.server]++
 		t.longest = max(t.longest, r.ended.Sub(r.begun))
 	}
+
 	return t
 }
 
@@ -126,17 +145,21 @@ func (l *load) between(from, to time.Time) tally {
 func (l *load) silence(from, to time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	answers := []time.Time{from, to}
 	for _, r := range l.requests {
 		if r.err == nil && r.ended.After(from) && r.ended.Before(to) {
 			answers = append(answers, r.ended)
 		}
 	}
+
 	slices.SortFunc(answers, time.Time.Compare)
+
 	longest := time.Duration(0)
 	for i := range answers[1:] {
 		longest = max(longest, answers[i+1].Sub(answers[i]))
 	}
+
 	return longest
 }
 

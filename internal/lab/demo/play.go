@@ -19,20 +19,36 @@ type play struct {
 
 var plays = map[lab.Mode]play{
 	lab.DR: {
-		mode: lab.DR, scheduler: "wrr", forwarding: "-g", port: 80,
-		weights: []int{3, 2, 1}, networks: []string{"front"},
+		mode:       lab.DR,
+		scheduler:  "wrr",
+		forwarding: "-g",
+		port:       80,
+		weights:    []int{3, 2, 1},
+		networks:   []string{"front"},
 	},
 	lab.NAT: {
-		mode: lab.NAT, scheduler: "rr", forwarding: "-m", port: 8080,
-		weights: []int{1, 1, 1}, networks: []string{"front", "back"},
+		mode:       lab.NAT,
+		scheduler:  "rr",
+		forwarding: "-m",
+		port:       8080,
+		weights:    []int{1, 1, 1},
+		networks:   []string{"front", "back"},
 	},
 	lab.TUN: {
-		mode: lab.TUN, scheduler: "rr", forwarding: "-i", port: 80,
-		weights: []int{1, 1, 1}, networks: []string{"front", "back"},
+		mode:       lab.TUN,
+		scheduler:  "rr",
+		forwarding: "-i",
+		port:       80,
+		weights:    []int{1, 1, 1},
+		networks:   []string{"front", "back"},
 	},
 	lab.FNAT: {
-		mode: lab.FNAT, scheduler: "rr", forwarding: "--fullnat", port: 8080,
-		weights: []int{1, 1, 1}, networks: []string{"front", "back"},
+		mode:       lab.FNAT,
+		scheduler:  "rr",
+		forwarding: "--fullnat",
+		port:       8080,
+		weights:    []int{1, 1, 1},
+		networks:   []string{"front", "back"},
 	},
 }
 
@@ -44,6 +60,7 @@ func (p play) commands(t *lab.Topology, f lab.Family) []string {
 		server := netip.AddrPortFrom(t.Addr(rs, f), p.port)
 		lines = append(lines, fmt.Sprintf("ipvsadm -a -t %v -r %v %s -w %d", vip, server, p.forwarding, p.weights[i]))
 	}
+
 	return append(lines, "ipvsadm -Ln")
 }
 
@@ -60,9 +77,11 @@ func (p play) shares() []Share {
 	for _, w := range p.weights {
 		total += w
 	}
+
 	var shares []Share
 	for i, rs := range lab.Servers {
 		shares = append(shares, Share{Server: rs, Weight: p.weights[i], Want: requests * p.weights[i] / total})
 	}
+
 	return shares
 }

@@ -31,14 +31,15 @@ type proxyStage struct {
 	processes map[string]*exec.Cmd // of the proxies by node, and of the web servers by name
 }
 
-// RunProxy runs two proxies behind a VIP, and checks how they dispatch by path, cookie and network. Then it kills a web server
-// under load. It removes everything at the end.
+// RunProxy runs two proxies behind a VIP, and checks how they dispatch by path, cookie and network.
+// Then it kills a web server under load. It removes everything at the end.
 func RunProxy(ctx context.Context, cfg Config, show func(Event)) (Result, error) {
 	for _, program := range []string{"ip", "nginx", "php-cgi"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return Result{}, fmt.Errorf("%s is missing: apt install iproute2 nginx php-cgi", program)
 		}
 	}
+
 	s := &proxyStage{diskStage: diskStage{stage: stage{family: lab.V4, show: show}}, processes: map[string]*exec.Cmd{}}
 	return s.perform(ctx, cfg.Name, s.setUp, s.splitByPath, s.keepByCookie, s.guardByNetwork, s.killUnderLoad)
 }
@@ -46,25 +47,30 @@ func RunProxy(ctx context.Context, cfg Config, show func(Event)) (Result, error)
 func (s *proxyStage) setUp(ctx context.Context) {
 	s.heading("Layer 7 behind layer 4, from one file")
 	s.show(Text(proxyPicture))
+
 	s.err = s.startAll(ctx)
 	if s.err != nil {
 		return
 	}
+
 	s.show(Command{Node: lab.Director, Line: "cat /srv/keepalived.conf", Output: proxyConfig})
 	_, s.err = s.typed(ctx, lab.Director, "drover status --wide=false")
 	if s.err != nil {
 		return
 	}
+
 	var want, got []string
 	for _, node := range proxyNodes {
 		want = append(want, fmt.Sprintf("user %d, capabilities %016x", proxyUser, bindPorts))
 		got = append(got, privileges(s.processes[node].Process.Pid))
 	}
+
 	s.check("the proxies run without privileges", fmt.Sprint(want), fmt.Sprint(got), "as nobody; they may bind ports")
 }
 
 func (s *proxyStage) splitByPath(ctx context.Context) {
 	s.heading("The path picks the pool")
+
 	v := s.newVisitor(lab.Client)
 	table := Table{Columns: []string{"URL", "status", "proxy", "server"}}
 	var wrong string
@@ -74,14 +80,18 @@ func (s *proxyStage) splitByPath(ctx context.Context) {
 		if s.err != nil {
 			return
 		}
+
 		table.Rows = append(table.Rows, []string{siteURL + path, strconv.Itoa(p.status), p.proxy, p.server})
+
 		content, ok := staticFiles[path]
 		if ok && (p.status != http.StatusOK || p.pool() != "static" || p.body != content) {
 			wrong = fmt.Sprintf("%s: status %d and %d bytes from %q", path, p.status, len(p.body), p.server)
 		}
 	}
+
 	s.show(table)
-	s.checks = append(s.checks, verdict("static servers send pictures, CSS and JS", wrong, fmt.Sprintf("%d files, byte for byte", len(staticFiles))))
+	s.checks = append(s.checks, verdict("static servers send pictures, CSS and JS", wrong, fmt.Sprintf("%d files, byte for byte",
+		len(staticFiles))))
 	s.check("the client verifies the certificate", "true", strconv.FormatBool(len(p.tls.VerifiedChains) > 0), tls.VersionName(p.tls.Version))
 	s.check("PHP sees HTTPS and the client's address", s.phpPage(1), p.body, s.lab.Topology.Addr(lab.Client, lab.V4).String())
 }
@@ -94,6 +104,7 @@ func (s *proxyStage) phpPage(n int) string {
 func (s *proxyStage) keepByCookie(ctx context.Context) {
 	const visits = 6
 	s.heading("A cookie keeps the visitor on the server that has the PHP session")
+
 	v := s.newVisitor(lab.Client)
 	table := Table{Columns: []string{"proxy", "server", "page"}}
 	proxies, servers := map[string]bool{}, map[string]bool{}
@@ -104,13 +115,16 @@ func (s *proxyStage) keepByCookie(ctx context.Context) {
 		if err != nil {
 			return
 		}
+
 		table.Rows = append(table.Rows, []string{p.proxy, p.server, strings.TrimSpace(p.body)})
 		proxies[p.proxy] = true
 		servers[p.server] = true
+
 		if p.body == s.phpPage(n+1) {
 			counted++
 		}
 	}
+
 	s.show(table)
 	const summary = "proxies %d, servers %d, visits %d"
 	s.check("the session holds across both proxies", fmt.Sprintf(summary, len(proxyNodes), 1, visits), fmt.Sprintf(summary, len(proxies), len(servers), counted),
@@ -120,6 +134,7 @@ func (s *proxyStage) keepByCookie(ctx context.Context) {
 func (s *proxyStage) guardByNetwork(ctx context.Context) {
 	const path = "/admin/index.php"
 	s.heading("Only 203.0.113.0/24 may open /admin")
+
 	table := Table{Columns: []string{"from", "URL", "status", "proxy"}}
 	var want, got []int
 	for _, from := range []struct {
@@ -132,11 +147,13 @@ func (s *proxyStage) guardByNetwork(ctx context.Context) {
 			if err != nil {
 				return
 			}
+
 			table.Rows = append(table.Rows, []string{p.from, siteURL + path, strconv.Itoa(p.status), p.proxy})
 			want = append(want, from.status)
 			got = append(got, p.status)
 		}
 	}
+
 	s.show(table)
 	s.check("one network is allowed, another refused", fmt.Sprint(want), fmt.Sprint(got), "200 and 403")
 }

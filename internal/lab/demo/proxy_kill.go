@@ -14,7 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// The load of the proxy demo. Each visitor loads its pages one after the other, and victim dies after a third of all pages.
+// The load of the proxy demo. Each visitor loads its pages one after the other, and victim dies
+// after a third of all pages.
 const (
 	crowdSize = 8
 	pagesEach = 45
@@ -36,8 +37,10 @@ func (c *crowd) count(p page, err error) {
 	if err == nil && (p.status != http.StatusOK || !strings.HasSuffix(p.body, " by https\n")) {
 		err = fmt.Errorf("status %d: %.40q", p.status, p.body)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	t := &c.before
 	if c.killed {
 		t = &c.after
@@ -48,6 +51,7 @@ func (c *crowd) count(p page, err error) {
 	} else {
 		t.servers[p.server]++
 	}
+
 	if !c.killed && t.all() >= crowdSize*pagesEach/3 {
 		c.killed = true
 		c.err = c.kill()
@@ -59,10 +63,12 @@ func (c *crowd) verdict() Check {
 	complaint := ""
 	all := c.before.all() + c.after.all()
 	if failed := c.before.failed + c.after.failed; failed > 0 {
-		complaint = fmt.Sprintf("%d of %d failed: %s", failed, all, strings.TrimSpace(c.before.reason+" "+c.after.reason))
+		complaint = fmt.Sprintf("%d of %d failed: %s",
+			failed, all, strings.TrimSpace(c.before.reason+" "+c.after.reason))
 	} else if c.before.servers[victim] == 0 || !c.killed {
 		complaint = victim + " was not killed under load"
 	}
+
 	return verdict("no page fails when a server is killed", complaint, fmt.Sprintf("%d pages", all))
 }
 
@@ -75,6 +81,7 @@ func (c *crowd) table() Table {
 		}
 		return append(cells, strconv.Itoa(t.failed))
 	}
+
 	return Table{
 		Columns: slices.Concat([]string{"pages"}, servers, []string{"failed"}),
 		Rows:    [][]string{row("ended before kill -9", c.before), row("ended after it", c.after)},
@@ -84,7 +91,13 @@ func (c *crowd) table() Table {
 func (s *proxyStage) killUnderLoad(ctx context.Context) {
 	s.heading(fmt.Sprintf("%s is killed while %d visitors load pages", victim, crowdSize))
 	s.show(Waiting{Text: "loading pages"})
-	c := crowd{kill: s.processes[victim].Process.Kill, before: tally{servers: map[string]int{}}, after: tally{servers: map[string]int{}}}
+
+	c := crowd{
+		kill:   s.processes[victim].Process.Kill,
+		before: tally{servers: map[string]int{}},
+		after:  tally{servers: map[string]int{}},
+	}
+
 	var visitors sync.WaitGroup
 	for range crowdSize {
 		v := s.newVisitor(lab.Client)
@@ -94,11 +107,13 @@ func (s *proxyStage) killUnderLoad(ctx context.Context) {
 			}
 		})
 	}
+
 	visitors.Wait()
 	s.err = cmp.Or(ctx.Err(), c.err)
 	if s.err != nil {
 		return
 	}
+
 	s.show(c.table())
 	s.checks = append(s.checks, c.verdict())
 	s.step(proxyNodes[0], "drover proxy status", func() (string, error) {

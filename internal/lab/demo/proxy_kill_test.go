@@ -28,6 +28,7 @@ func TestCrowdVerdict(t *testing.T) {
 			for range 200 {
 				c.count(row.usual, nil)
 			}
+
 			c.count(row.last, row.err)
 			if diff := cmp.Diff(Check{"no page fails when a server is killed", row.ok, row.detail}, c.verdict()); diff != "" {
 				t.Errorf("verdict (-want +got):\n%s", diff)

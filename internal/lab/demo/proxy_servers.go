@@ -63,11 +63,16 @@ drover {
 var (
 	proxyNodes = lab.Servers[:2]
 	webNode    = lab.Servers[2]
-	webServers = map[string]string{"static1": "192.0.2.21", "static2": "192.0.2.22", "php1": "192.0.2.31", "php2": "192.0.2.32"}
+	webServers = map[string]string{
+		"static1": "192.0.2.21",
+		"static2": "192.0.2.22",
+		"php1":    "192.0.2.31",
+		"php2":    "192.0.2.32",
+	}
 )
 
-// The proxies run as the user nobody, with the one capability that their systemd unit has. proxyRun is the environment that
-// says where their sockets are.
+// The proxies run as the user nobody, with the one capability that their systemd unit has. proxyRun
+// is the environment that says where their sockets are.
 const (
 	proxyUser = 65534
 	bindPorts = 1 << unix.CAP_NET_BIND_SERVICE
@@ -106,39 +111,48 @@ http {
 // startAll starts the web servers, the proxies and the director, and waits until pages come through both proxies.
 func (s *proxyStage) startAll(ctx context.Context) error {
 	s.show(Waiting{Text: "starting nginx, PHP, the proxies and the director"})
+
 	certificate, err := newCertificate()
 	if err != nil {
 		return err
 	}
+
 	s.roots = x509.NewCertPool()
 	s.roots.AppendCertsFromPEM(certificate)
+
 	for _, node := range lab.Servers { // their own small web servers have port 80
 		if err := s.lab.StopServer(ctx, node); err != nil {
 			return err
 		}
 	}
+
 	for name, address := range webServers {
 		if err := s.startWebServer(ctx, name, address); err != nil {
 			return fmt.Errorf("start %s: %w", name, err)
 		}
 	}
+
 	for _, node := range proxyNodes {
 		if err := s.startProxy(ctx, node, certificate); err != nil {
 			return fmt.Errorf("start the proxy on %s: %w", node, err)
 		}
 	}
+
 	if err := errors.Join(s.write(lab.Director, "keepalived.conf", proxyConfig), s.daemon(lab.Director, "drover director -f /srv/keepalived.conf")); err != nil {
 		return fmt.Errorf("start the director: %w", err)
 	}
+
 	seen := map[string]bool{}
 	return until(ctx, func() error {
 		p, err := s.newVisitor(lab.Client).get(ctx, "/index.php")
 		if err == nil && p.status == http.StatusOK {
 			seen[p.proxy] = true
 		}
+
 		if len(seen) < len(proxyNodes) {
 			return errors.Join(fmt.Errorf("pages come through %d of the proxies; the last had status %d", len(seen), p.status), err)
 		}
+
 		_, err = s.shell(ctx, lab.Director, "drover status | grep -c ':443  *up ' | grep -x 2") // both checks have run
 		return err
 	})
@@ -153,24 +167,30 @@ func (s *proxyStage) startWebServer(ctx context.Context, name, address string) e
 	folder := filepath.Join(disk, name)
 	port := 80
 	command := "nginx -p " + folder + " -c nginx.conf -e stderr"
+
 	files := map[string]string{name + "/nginx.conf": strings.NewReplacer("{name}", name, "{address}", address).Replace(webNginx)}
 	for path, content := range staticFiles {
 		files[name+"/www"+path] = content
 	}
+
 	if strings.HasPrefix(name, "php") {
 		port = 9000
-		command = fmt.Sprintf("env NAME=%s PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s:9000 -d session.save_path=%s", name, address, folder)
+		command = fmt.Sprintf("env NAME=%s PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s:9000 -d session.save_path=%s",
+			name, address, folder)
 		files = map[string]string{"www/index.php": phpScript, "www/admin/index.php": phpScript}
 	}
+
 	err := os.MkdirAll(s.path(webNode, name), 0o755)
 	for path, content := range files {
 		err = errors.Join(err, s.write(webNode, path, content))
 	}
+
 	_, noAddress := s.shell(ctx, webNode, "ip address add "+address+"/24 dev eth0")
 	s.processes[name] = s.daemonCommand(command)
 	if err := errors.Join(err, noAddress, s.start(webNode, s.processes[name])); err != nil {
 		return err
 	}
+
 	return until(ctx, func() error {
 		_, err := s.shell(ctx, webNode, fmt.Sprintf(": </dev/tcp/%s/%d", address, port))
 		return err
@@ -183,16 +203,22 @@ func (s *proxyStage) startProxy(ctx context.Context, node string, certificate []
 	for _, name := range []string{"", "keepalived.conf", "site.pem"} {
 		err = errors.Join(err, os.Chown(s.path(node, name), proxyUser, proxyUser))
 	}
+
 	cmd := s.daemonCommand("/srv/drover proxy -f /srv/keepalived.conf --name main --stop-timeout 0 -i " + node)
 	cmd.Env = []string{proxyRun}
 	cmd.Dir = "/"
 	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: proxyUser, Gid: proxyUser}
 	cmd.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_NET_BIND_SERVICE}
 	s.processes[node] = cmd
+
 	if err := errors.Join(err, s.start(node, cmd)); err != nil {
 		return err
 	}
-	return until(ctx, func() error { _, err := s.shell(ctx, node, proxyRun+" drover proxy status"); return err })
+
+	return until(ctx, func() error {
+		_, err := s.shell(ctx, node, proxyRun+" drover proxy status")
+		return err
+	})
 }
 
 var statusFields = lazy.Compile(`(?s)\nUid:\t\d+\t(\d+).*\nCapPrm:\t(\w+)`)

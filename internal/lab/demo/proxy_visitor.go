@@ -26,8 +26,8 @@ const (
 	siteURL  = "https://" + siteName
 )
 
-// A visitor loads the site's pages through the VIP, and keeps cookies. It opens a connection for each request, so it never
-// repeats one.
+// A visitor loads the site's pages through the VIP, and keeps cookies. It opens a connection for
+// each request, so it never repeats one.
 type visitor struct{ client *http.Client }
 
 // A page is the site's answer to a visitor.
@@ -51,8 +51,14 @@ func (s *proxyStage) newVisitor(node string) visitor {
 		})
 		return c, err
 	}
+
 	jar, _ := cookiejar.New(nil) // it never fails
-	transport := &http.Transport{DialContext: dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: s.roots}}
+	transport := &http.Transport{
+		DialContext:       dial,
+		DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{RootCAs: s.roots},
+	}
+
 	return visitor{&http.Client{Jar: jar, Timeout: 30 * time.Second, Transport: transport}}
 }
 
@@ -61,15 +67,18 @@ func (v visitor) get(ctx context.Context, path string) (page, error) {
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
 		from, _, _ = net.SplitHostPort(c.Conn.LocalAddr().String())
 	}})
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, siteURL+path, nil)
 	if err != nil {
 		return page{}, err
 	}
+
 	r, err := v.client.Do(request)
 	if err != nil {
 		return page{}, err
 	}
 	defer r.Body.Close()
+
 	body, err := io.ReadAll(r.Body)
 	return page{r.StatusCode, from, r.Header.Get("X-Proxy"), r.Header.Get(lab.ServerHeader), string(body), r.TLS}, err
 }
@@ -80,11 +89,18 @@ func newCertificate() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{DNSNames: []string{siteName}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 3, 0)}
+
+	template := &x509.Certificate{
+		DNSNames:  []string{siteName},
+		NotBefore: time.Now().Add(-time.Hour),
+		NotAfter:  time.Now().AddDate(0, 3, 0),
+	}
+
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
 }

@@ -47,6 +47,7 @@ func (f *Fleet) Arrive(perSecond int, services ...netip.AddrPort) *Arrivals {
 			a.record("", err)
 		}
 	})
+
 	return a
 }
 
@@ -57,16 +58,19 @@ func (a *Arrivals) run(interval time.Duration, services []netip.AddrPort) {
 		if earliest := time.Now().Add(-maxBacklog); due.Before(earliest) {
 			due = earliest
 		}
+
 		select {
 		case <-a.stop:
 			return
 		case <-time.After(time.Until(due)):
 		}
+
 		conn, err := connect(services[i%len(services)])
 		if err != nil {
 			a.record("", err)
 			continue
 		}
+
 		room <- struct{}{}
 		a.running.Go(func() {
 			a.record(visit(conn))
@@ -83,36 +87,45 @@ func connect(at netip.AddrPort) (*os.File, error) {
 		family = unix.AF_INET
 		to = &unix.SockaddrInet4{Addr: at.Addr().As4(), Port: int(at.Port())}
 	}
+
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := unix.Connect(fd, to); err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
+
 	return os.NewFile(uintptr(fd), at.String()), nil
 }
 
 func visit(conn *os.File) (server string, err error) {
 	defer conn.Close()
+
 	if err := conn.SetDeadline(time.Now().Add(visitTimeout)); err != nil {
 		return "", err
 	}
+
 	reader := bufio.NewReader(conn)
 	for _, pause := range []time.Duration{0, requestPause} {
 		time.Sleep(pause)
 		if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: lab\r\n\r\n"); err != nil {
 			return "", err
 		}
+
 		response, err := http.ReadResponse(reader, nil)
 		if err != nil {
 			return "", err
 		}
+
 		if err := response.Body.Close(); err != nil { // reads the rest
 			return "", err
 		}
+
 		server = response.Header.Get(lab.ServerHeader)
 	}
+
 	return server, nil
 }
 
@@ -145,8 +158,10 @@ func (c Count) Totals() (served, broken int) {
 	for _, n := range c.Served {
 		served += n
 	}
+
 	for _, n := range c.Broken {
 		broken += n
 	}
+
 	return served, broken
 }

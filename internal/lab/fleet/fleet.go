@@ -60,10 +60,12 @@ func Up(ctx context.Context, c Config) (*Fleet, error) {
 	c.Lab.Active = true
 	c.Lab.Directors = cmp.Or(c.Lab.Directors, 3)
 	c.Lab.Layout = cmp.Or(c.Lab.Layout, lab.Router)
+
 	l, err := lab.Up(ctx, c.Lab)
 	if err != nil {
 		return nil, err
 	}
+
 	f := &Fleet{Lab: l, Directors: l.Topology.DirectorNodes(), config: c}
 	err = errors.Join(
 		os.WriteFile(f.File("sync.key"), []byte(rand.Text()+rand.Text()+"\n"), 0o600),
@@ -76,6 +78,7 @@ func Up(ctx context.Context, c Config) (*Fleet, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.Down())
 	}
+
 	return f, nil
 }
 
@@ -120,20 +123,26 @@ func (f *Fleet) Text(s Settings) string {
 	if s.Servers == nil {
 		s.Servers = lab.Servers
 	}
+
 	for _, vip := range f.Topology.VIPs {
 		neighbors += block("neighbor "+f.Front(lab.Gate, vip).String(), fmt.Sprint("remote_as ", RouterAS), s.Neighbor)
+
 		lines := []string{cmp.Or(s.Service, "lvs_sched mh\nmh-port"), "lvs_method " + strings.ToUpper(string(f.Config.Mode)), "protocol TCP", "delay_loop 1"}
 		if f.Config.Mode == lab.FNAT {
 			lines = append(lines, "laddr_group_name "+LocalGroup)
 		}
+
 		for _, rs := range s.Servers {
 			lines = append(lines, block(fmt.Sprintf("real_server %v 80", f.Topology.Addr(rs, familyOf(vip))), block("TCP_CHECK")))
 		}
+
 		services += block(fmt.Sprintf("virtual_server %v 80", vip), lines...)
 	}
+
 	if !s.NoSync {
 		sync = block("connection_sync", "interface eth0", "key_file "+f.File("sync.key"))
 	}
+
 	return block("drover", block("bgp", fmt.Sprint("local_as ", DirectorAS), neighbors, s.BGP), sync, s.Drover) + services + s.More
 }
 
@@ -145,6 +154,7 @@ func block(head string, content ...string) string {
 			text += "    " + strings.TrimSuffix(line, "\n") + "\n"
 		}
 	}
+
 	return text + "}\n"
 }
 
@@ -156,6 +166,7 @@ func (f *Fleet) Front(node string, like netip.Addr) netip.Addr {
 			return a.Addr()
 		}
 	}
+
 	return netip.Addr{}
 }
 

@@ -37,6 +37,7 @@ func (f *Fleet) startRouter(ctx context.Context) error {
 	case f.config.Router == FRR:
 		return f.startFRR(ctx)
 	}
+
 	return f.StartBird(ctx, lab.Gate, f.birdConfig())
 }
 
@@ -59,12 +60,14 @@ func (f *Fleet) birdConfig() string {
 	if f.config.Password != "" {
 		options += fmt.Sprintf(" password %q;", f.config.Password)
 	}
+
 	for _, node := range f.Directors {
 		for _, vip := range f.Topology.VIPs {
 			text += fmt.Sprintf("protocol bgp %s_%s {\n    local as %d; neighbor %v as %d; passive on; error wait time 1, 2; %s\n"+
 				"    ip%[2]s { import all; export where source = RTS_DEVICE; };\n}\n", node, familyOf(vip), RouterAS, f.Front(node, vip), DirectorAS, options)
 		}
 	}
+
 	return text
 }
 
@@ -88,15 +91,20 @@ func (f *Fleet) bgpdConfig() string {
 	text := fmt.Sprintf("router bgp %d\n bgp router-id 192.0.2.254\n no bgp ebgp-requires-policy\n no bgp default ipv4-unicast\n", RouterAS)
 	for _, vip := range f.Topology.VIPs {
 		group := "directors_" + string(familyOf(vip))
-		text += fmt.Sprintf(" neighbor %s peer-group\n neighbor %[1]s remote-as %d\n neighbor %[1]s passive\n neighbor %[1]s bfd\n", group, DirectorAS)
+		text += fmt.Sprintf(" neighbor %s peer-group\n neighbor %[1]s remote-as %d\n neighbor %[1]s passive\n neighbor %[1]s bfd\n",
+			group, DirectorAS)
 		if f.config.Password != "" {
 			text += fmt.Sprintf(" neighbor %s password %s\n", group, f.config.Password)
 		}
+
 		for _, node := range f.Directors {
 			text += fmt.Sprintf(" neighbor %v peer-group %s\n", f.Front(node, vip), group)
 		}
-		text += fmt.Sprintf(" address-family ip%s unicast\n  neighbor %s activate\n exit-address-family\n", familyOf(vip), group)
+
+		text += fmt.Sprintf(" address-family ip%s unicast\n  neighbor %s activate\n exit-address-family\n",
+			familyOf(vip), group)
 	}
+
 	return text
 }
 
@@ -104,9 +112,11 @@ func (f *Fleet) bfddConfig() string {
 	text := "bfd\n"
 	for _, node := range f.Directors {
 		for _, vip := range f.Topology.VIPs {
-			text += fmt.Sprintf(" peer %v local-address %v interface eth1\n  receive-interval 100\n  transmit-interval 100\n exit\n", f.Front(node, vip), f.Front(lab.Gate, vip))
+			text += fmt.Sprintf(" peer %v local-address %v interface eth1\n  receive-interval 100\n  transmit-interval 100\n exit\n",
+				f.Front(node, vip), f.Front(lab.Gate, vip))
 		}
 	}
+
 	return text
 }
 
@@ -115,19 +125,23 @@ func (f *Fleet) startFRR(ctx context.Context) error {
 	if err := errors.Join(os.Mkdir(folder, 0o755), os.Chmod(folder, 0o777|os.ModeSticky)); err != nil { // the daemons become user frr
 		return err
 	}
+
 	for _, d := range []struct{ name, config string }{{"zebra", ""}, {"bfdd", f.bfddConfig()}, {"bgpd", f.bgpdConfig()}} {
 		file := folder + "/" + d.name
 		if err := os.WriteFile(file+".conf", []byte(d.config), 0o644); err != nil {
 			return err
 		}
+
 		args := []string{"-f", file + ".conf", "-i", file + ".pid", "-z", folder + "/zserv.api", "--vty_socket", folder, "-P", "0", "--log", "stdout"}
 		if d.name == "bfdd" {
 			args = append(args, "--bfdctl", file+".sock")
 		}
+
 		if err := f.startDaemon(ctx, lab.Gate, d.name, file+".vty", exec.Command("/usr/lib/frr/"+d.name, args...)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -137,6 +151,7 @@ func (f *Fleet) startDaemon(ctx context.Context, node, name, socket string, cmd 
 	if err != nil {
 		return err
 	}
+
 	return poll(ctx, 20*time.Millisecond, func() (bool, error) {
 		if !p.Alive() {
 			log, _ := os.ReadFile(f.File(name + ".log"))

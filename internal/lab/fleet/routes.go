@@ -23,11 +23,13 @@ const timeout = 90 * time.Second
 func poll(ctx context.Context, pause time.Duration, try func() (done bool, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	for {
 		done, err := try()
 		if done {
 			return err
 		}
+
 		if ended := sleep.For(ctx, pause); ended != nil {
 			return errors.Join(err, ended)
 		}
@@ -38,19 +40,21 @@ func hostRoute(vip netip.Addr) *netlink.Route {
 	return &netlink.Route{Dst: &net.IPNet{IP: vip.AsSlice(), Mask: net.CIDRMask(vip.BitLen(), vip.BitLen())}}
 }
 
-// discardUnrouted makes the router drop packets for a VIP or a local address without a route, as the wider route of a real
-// site does. Call it on the router.
+// discardUnrouted makes the router drop packets for a VIP or a local address without a route, as
+// the wider route of a real site does. Call it on the router.
 func (f *Fleet) discardUnrouted() (err error) {
 	routed := slices.Clone(f.Topology.VIPs)
 	for _, node := range f.Directors {
 		routed = append(routed, f.Local(node)...)
 	}
+
 	for _, vip := range routed {
 		route := hostRoute(vip)
 		route.Type = unix.RTN_BLACKHOLE
 		route.Dst.Mask = net.CIDRMask(vip.BitLen()-1, vip.BitLen())
 		err = errors.Join(err, netlink.RouteAdd(route))
 	}
+
 	return err
 }
 
@@ -61,14 +65,17 @@ func (f *Fleet) NextHops(vip netip.Addr) (directors []string, err error) {
 		routes, err = netlink.RouteListFiltered(netlink.FAMILY_ALL, hostRoute(vip), netlink.RT_FILTER_DST)
 		return err
 	})
+
 	for _, node := range f.Directors {
 		is := net.IP(f.Front(node, vip).AsSlice()).Equal
 		if slices.ContainsFunc(routes, func(r netlink.Route) bool {
-			return is(r.Gw) || slices.ContainsFunc(r.MultiPath, func(hop *netlink.NexthopInfo) bool { return is(hop.Gw) })
+			return is(r.Gw) ||
+				slices.ContainsFunc(r.MultiPath, func(hop *netlink.NexthopInfo) bool { return is(hop.Gw) })
 		}) {
 			directors = append(directors, node)
 		}
 	}
+
 	return directors, err
 }
 
@@ -77,10 +84,15 @@ func (f *Fleet) AwaitRoutes(ctx context.Context, present bool, directors ...stri
 	return poll(ctx, 20*time.Millisecond, func() (bool, error) {
 		for _, vip := range f.Topology.VIPs {
 			hops, err := f.NextHops(vip)
-			if err != nil || slices.ContainsFunc(directors, func(node string) bool { return slices.Contains(hops, node) != present }) {
-				return false, errors.Join(err, fmt.Errorf("wait for the routes of %v: %v goes to %v", directors, vip, hops))
+			if err != nil ||
+				slices.ContainsFunc(directors, func(node string) bool {
+					return slices.Contains(hops, node) != present
+				}) {
+				return false, errors.Join(err, fmt.Errorf("wait for the routes of %v: %v goes to %v",
+					directors, vip, hops))
 			}
 		}
+
 		return true, nil
 	})
 }
@@ -93,10 +105,12 @@ func (f *Fleet) SetRoutes(directors ...string) error {
 			for _, node := range directors {
 				route.MultiPath = append(route.MultiPath, &netlink.NexthopInfo{Gw: f.Front(node, vip).AsSlice()})
 			}
+
 			if err := netlink.RouteReplace(route); err != nil {
 				return fmt.Errorf("route %v: %w", vip, err)
 			}
 		}
+
 		return nil
 	})
 }

@@ -20,23 +20,36 @@ type act struct {
 
 var acts = []act{
 	{
-		title: "Save a page", outcome: "rs2 and rs3 serve it", do: (*play).savePage,
-		story: "A page is saved on rs1 and read from the other servers.",
+		title:   "Save a page",
+		outcome: "rs2 and rs3 serve it",
+		do:      (*play).savePage,
+		story:   "A page is saved on rs1 and read from the other servers.",
 	},
 	{
-		title: "Kill the primary", outcome: "the shop takes orders again", do: (*play).killPrimary, after: (*play).showSuccessors, revive: "rs1",
-		story: "rs1 loses power: the database's primary, the origin of the code, and a web\nserver. Nobody types anything.",
+		title:   "Kill the primary",
+		outcome: "the shop takes orders again",
+		do:      (*play).killPrimary,
+		after:   (*play).showSuccessors,
+		revive:  "rs1",
+		story:   "rs1 loses power: the database's primary, the origin of the code, and a web\nserver. Nobody types anything.",
 	},
 	{
-		title: "Move the database", outcome: "rs1 is the primary", do: (*play).moveDatabase,
-		story: "rs1 has rejoined by itself. The primary moves back while orders come in. New\nconnections wait at the director meanwhile.",
+		title:   "Move the database",
+		outcome: "rs1 is the primary",
+		do:      (*play).moveDatabase,
+		story:   "rs1 has rejoined by itself. The primary moves back while orders come in. New\nconnections wait at the director meanwhile.",
 	},
 	{
-		title: "Kill the director", outcome: "director2 has the VIPs", do: (*play).killDirector, revive: "director1",
-		story: "director1 loses power. It carries both the web and the database connections.",
+		title:   "Kill the director",
+		outcome: "director2 has the VIPs",
+		do:      (*play).killDirector,
+		revive:  "director1",
+		story:   "director1 loses power. It carries both the web and the database connections.",
 	},
 	{
-		title: "Drop a table", outcome: "the table is back", do: (*play).dropTable,
+		title:   "Drop a table",
+		outcome: "the table is back",
+		do:      (*play).dropTable,
 		story: "Somebody drops the orders. The backup is older than all of them, so they come\n" +
 			"from the binary logs, up to the second before. An order from the very second of\n" +
 			"the DROP would be missing; these visitors place none in that second.",
@@ -47,6 +60,7 @@ func (p *play) savePage(ctx context.Context) error {
 	if err := p.show(ctx, "rs1", `echo 'Sale, says <?= gethostname();' >/var/www/shop/public/sale.php`); err != nil {
 		return err
 	}
+
 	for _, node := range lab.Servers[1:] {
 		address := p.Topology.Addr(node, lab.V4)
 		want := "Sale, says " + node
@@ -60,8 +74,14 @@ func (p *play) savePage(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		p.audience.Show(demo.Command{Node: lab.Client, Line: fmt.Sprintf("GET http://%v/sale.php", address), Output: want})
+
+		p.audience.Show(demo.Command{
+			Node:   lab.Client,
+			Line:   fmt.Sprintf("GET http://%v/sale.php", address),
+			Output: want,
+		})
 	}
+
 	return nil
 }
 
@@ -106,9 +126,11 @@ func (p *play) killDirector(ctx context.Context) error {
 	if err := p.Until(ctx, "director1", hasVIP); err != nil {
 		return err
 	}
+
 	if err := p.powerOff(ctx, "director1"); err != nil {
 		return err
 	}
+
 	return p.Until(ctx, "director2", hasVIP)
 }
 
@@ -118,29 +140,37 @@ func (p *play) powerOff(ctx context.Context, node string) error {
 	return p.StopServer(ctx, node)
 }
 
-// revive boots a machine, and waits until director1 has the VIP and the site is whole again. The machine's systemd units
-// bring it back into service without any command.
+// revive boots a machine, and waits until director1 has the VIP and the site is whole again. The
+// machine's systemd units bring it back into service without any command.
 func (p *play) revive(ctx context.Context, node string) error {
 	p.showLab("start", node)
 	p.audience.Show(demo.Waiting{Text: node + " is booting"})
+
 	if err := p.StartServer(ctx, node); err != nil {
 		return err
 	}
+
 	if err := p.AwaitBoot(ctx, node); err != nil {
 		return err
 	}
+
 	if err := p.Until(ctx, "director1", hasVIP+"\n"+webPoolHasRS1); err != nil {
 		return err
 	}
+
 	return p.awaitReady(ctx)
 }
 
 func (p *play) showLab(verb, node string) {
-	p.audience.Show(demo.Command{Node: "host", Line: fmt.Sprintf("drover lab %s --name %s %s", verb, p.Config.Name, node)})
+	p.audience.Show(demo.Command{
+		Node: "host",
+		Line: fmt.Sprintf("drover lab %s --name %s %s", verb, p.Config.Name, node),
+	})
 }
 
 func (p *play) dropTable(ctx context.Context) error {
 	p.crowd.browsing.Store(true)
+
 	err := Await(ctx, func() error {
 		if p.crowd.ordering.Load() > 0 {
 			return errors.New("an order is still on its way")
@@ -150,12 +180,15 @@ func (p *play) dropTable(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	before := time.Now().UTC().Truncate(time.Second) // the machines' time zone
 	time.Sleep(time.Until(before.Add(time.Second)))
 	p.happened = time.Now()
+
 	if err := p.show(ctx, "rs1", `mariadb -e 'DROP TABLE shop.orders'; date +%T`); err != nil {
 		return err
 	}
+
 	p.crowd.browsing.Store(false)
 	return p.show(ctx, "rs1", "drover backup restore --table shop.orders --to "+before.Format(time.TimeOnly))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// offered lists the packages that apt can install on a bare machine: those that `drover deploy` may ask for, and a few that
-// a server of the user's own may have.
+// offered lists the packages that apt can install on a bare machine: those that `drover deploy` may
+// ask for, and a few that a server of the user's own may have.
 const offered = `apache2 libapache2-mod-php nginx php-fpm php-mysql php-opcache mariadb-server mariadb-backup rsync
 wordpress wordpress-theme-twentytwentythree php-mbstring php-xml php-zip openssl ca-certificates kmod nftables
 php cron msmtp msmtp-mta systemd-timesyncd sudo php-curl php-bcmath php-gd php-gmp pebble`
@@ -25,18 +25,22 @@ func (c Config) bareRoot() debian.Root {
 	return root.Offering(strings.Fields(offered)...)
 }
 
-// bootBare boots servers without Drover. The client is the administrator's machine: it has Drover, and SSH logins to them.
+// bootBare boots servers without Drover. The client is the administrator's machine: it has Drover,
+// and SSH logins to them.
 func (s Site) bootBare(ctx context.Context, c Config, begin func(string)) error {
 	for _, node := range c.ServerNodes() {
 		if err := s.makeDisk(ctx, node, c.bareRoot(), begin); err != nil {
 			return err
 		}
 	}
+
 	if err := s.makeDisk(ctx, lab.Client, debian.Minimal(c.Release()), begin); err != nil {
 		return err
 	}
+
 	if err := install(s.Machine(lab.Client), s.Config.Program); err != nil {
 		return fmt.Errorf("install Drover on %s: %w", lab.Client, err)
 	}
+
 	return s.start(ctx, lab.Client, begin)
 }

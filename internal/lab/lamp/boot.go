@@ -14,8 +14,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// packaged embeds the files of Drover's package that the site needs besides the program: the example shop, the system users
-// and the systemd units. The units are copies of deploy/systemd, which embed can't reach; TestPackaged compares them.
+// packaged embeds the files of Drover's package that the site needs besides the program: the
+// example shop, the system users and the systemd units. The units are copies of deploy/systemd,
+// which embed can't reach; TestPackaged compares them.
 //
 //go:embed shop sysusers units
 var packaged embed.FS
@@ -32,7 +33,8 @@ ExecStartPre=
 ExecStartPre=-/usr/bin/ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key
 `
 
-// rootOf returns the Debian file tree for a node: a minimal system, plus the packages that the guide's steps install there.
+// rootOf returns the Debian file tree for a node: a minimal system, plus the packages that the
+// guide's steps install there.
 func rootOf(release debian.Release, node string, steps []Step) debian.Root {
 	root := debian.Minimal(release)
 	for _, s := range steps {
@@ -40,6 +42,7 @@ func rootOf(release debian.Release, node string, steps []Step) debian.Root {
 			root = root.With(packages...)
 		}
 	}
+
 	return root
 }
 
@@ -51,29 +54,36 @@ func (s Site) boot(ctx context.Context, steps []Step, repository fs.FS, begin fu
 			return err
 		}
 	}
+
 	if repository != nil {
 		if err := put(s.Machine(lab.Servers[0]), repository, func(path string) string { return oldRepository + "/" + path }); err != nil {
 			return fmt.Errorf("copy the repository to %s: %w", lab.Servers[0], err)
 		}
 	}
+
 	for _, node := range s.Machines() {
 		if err := install(s.Machine(node), s.Config.Program); err != nil {
 			return fmt.Errorf("install Drover on %s: %w", node, err)
 		}
 	}
+
 	return s.start(ctx, lab.Servers[0], begin)
 }
 
 // makeDisk creates the disk of a machine, and first its root if the cache lacks that.
 func (s Site) makeDisk(ctx context.Context, node string, root debian.Root, begin func(string)) error {
-	folder, err := root.Folder(ctx, func(r debian.Root) { begin("Download and install " + r.Name + " (only the first time)") })
+	folder, err := root.Folder(ctx, func(r debian.Root) {
+		begin("Download and install " + r.Name + " (only the first time)")
+	})
 	if err != nil {
 		return err
 	}
+
 	m := s.Machine(node)
 	if err := errors.Join(m.Create(folder), m.Put("/etc/systemd/system/ssh.service.d/keys.conf", []byte(hostKeys), 0o644)); err != nil {
 		return fmt.Errorf("make the disk of %s: %w", node, err)
 	}
+
 	return nil
 }
 
@@ -85,11 +95,13 @@ func (s Site) start(ctx context.Context, admin string, begin func(string)) error
 			return err
 		}
 	}
+
 	for _, node := range s.Machines() {
 		if err := s.AwaitBoot(ctx, node); err != nil {
 			return err
 		}
 	}
+
 	return s.allowLogin(ctx, admin)
 }
 
@@ -98,6 +110,7 @@ func install(m debian.Machine, program string) error {
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(
 		m.Put("/usr/sbin/drover", binary, 0o755),
 		m.Put("/etc/drover/.keep", nil, 0o644),
@@ -125,10 +138,12 @@ cat .ssh/id_ed25519.pub`)
 	if err != nil {
 		return err
 	}
+
 	for _, node := range s.Machines() {
 		if _, err := s.Exec(ctx, node, "sh", "-c", `mkdir -p .ssh && echo "$0" >.ssh/authorized_keys`, key); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -25,7 +25,8 @@ const (
 	Blog    = "http://blog.example.test"
 )
 
-// A Browser visits the site from the client. It keeps cookies, follows no redirect, and opens a connection for each request.
+// A Browser visits the site from the client. It keeps cookies, follows no redirect, and opens a
+// connection for each request.
 type Browser struct{ client *http.Client }
 
 // A Page is the site's answer.
@@ -49,6 +50,7 @@ func (s Site) BrowserAt(address netip.Addr) Browser {
 		})
 		return c, err
 	}
+
 	jar, _ := cookiejar.New(nil) // it never fails
 	return Browser{&http.Client{
 		Jar:           jar,
@@ -69,18 +71,22 @@ func (b Browser) Send(ctx context.Context, method, url, contentType, body string
 	if err != nil {
 		return Page{}, err
 	}
+
 	if contentType != "" {
 		request.Header.Set("Content-Type", contentType)
 	}
+
 	response, err := b.client.Do(request)
 	if err != nil {
 		return Page{}, err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode >= http.StatusBadRequest {
 		err = fmt.Errorf("%s %s: %s", method, url, response.Status)
 	}
+
 	return Page{response.StatusCode, response.Header.Get("X-Server"), response.Header, string(text)}, err
 }
 
@@ -111,6 +117,13 @@ func (b Browser) Register(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	_, err = b.Post(ctx, Shop+"/login", url.Values{"csrf": page.Form()["csrf"], "name": {name}, "password": {rand.Text()}, "register": {""}})
+
+	_, err = b.Post(ctx, Shop+"/login", url.Values{
+		"csrf":     page.Form()["csrf"],
+		"name":     {name},
+		"password": {rand.Text()},
+		"register": {""},
+	})
+
 	return err
 }

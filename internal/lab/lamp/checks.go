@@ -19,15 +19,18 @@ func (p *play) checks(ctx context.Context, confirmed []string) []demo.Check {
 		}
 		all = append(all, demo.Check{Name: name, OK: err == nil, Detail: detail})
 	}
+
 	for _, node := range lab.Servers {
 		add(node+" has every confirmed order, once", fmt.Sprintf("%d orders", len(confirmed)), p.HasOrders(ctx, node, confirmed))
 	}
+
 	for _, c := range []struct{ name, command string }{
 		{"replication is healthy", "drover mariadb status"},
 		{"all servers have the same files", "drover files diff"},
 	} {
 		add(c.name, c.command, p.Until(ctx, "rs1", c.command))
 	}
+
 	return all
 }
 
@@ -43,23 +46,27 @@ func (s Site) HasOrders(ctx context.Context, node string, tokens []string) error
 	})
 }
 
-// compareOrders compares the orders that the shop confirmed with those in the database (stored). It returns an error if a
-// confirmed order is missing, or an order is stored twice. A stored order that was never confirmed is fine: its answer may
-// have been lost.
+// compareOrders compares the orders that the shop confirmed with those in the database (stored). It
+// returns an error if a confirmed order is missing, or an order is stored twice. A stored order
+// that was never confirmed is fine: its answer may have been lost.
 func compareOrders(confirmed, stored []string) error {
 	have := map[string]bool{}
 	for _, token := range stored {
 		have[token] = true
 	}
+
 	lost := 0
 	doubled := len(stored) - len(have)
+
 	for _, token := range confirmed {
 		if !have[token] {
 			lost++
 		}
 	}
+
 	if lost+doubled > 0 {
 		return fmt.Errorf("%d of %d lost, %d doubled", lost, len(confirmed), doubled)
 	}
+
 	return nil
 }

@@ -29,6 +29,7 @@ func (s Site) consoleSteps() []Step {
 	const chapter = "Start the consoles"
 	servers := s.Config.LAMP.ServerNodes()
 	directors := s.Config.LAMP.DirectorNodes()
+
 	return []Step{
 		{Chapter: chapter, Nodes: servers, Commands: allowOrders},
 		{Chapter: chapter, Nodes: directors, Commands: fmt.Sprintf(startConsole, s.Topology.Addr(directors[0], lab.V4), s.Topology.Addr(directors[1], lab.V4))},

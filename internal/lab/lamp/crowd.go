@@ -49,6 +49,7 @@ func newCrowd(ctx context.Context, b Browser) *crowd {
 			}
 		}
 	})
+
 	return c
 }
 
@@ -56,15 +57,19 @@ func (c *crowd) visit(ctx context.Context) {
 	page, ok := c.note(ctx, "", func(ctx context.Context) (Page, error) { return c.browser.Get(ctx, Shop+"/") })
 	c.ordering.Add(1)
 	defer c.ordering.Add(-1)
+
 	form := page.Form()
 	if ok && !c.browsing.Load() {
-		c.note(ctx, form.Get("token"), func(ctx context.Context) (Page, error) { return c.browser.Post(ctx, Shop+"/orders", form) })
+		c.note(ctx, form.Get("token"), func(ctx context.Context) (Page, error) {
+			return c.browser.Post(ctx, Shop+"/orders", form)
+		})
 	}
 }
 
 func (c *crowd) note(ctx context.Context, order string, send func(context.Context) (Page, error)) (Page, bool) {
 	ctx, stop := context.WithTimeout(ctx, GiveUp)
 	defer stop()
+
 	began := time.Now()
 	page, err := send(ctx)
 	r := Request{At: began.Sub(c.began), Took: time.Since(began), Server: page.Server, Order: order}
@@ -72,8 +77,10 @@ func (c *crowd) note(ctx context.Context, order string, send func(context.Contex
 		r.Error = err.Error()
 		r.Order = ""
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.requests = append(c.requests, r)
 	return page, err == nil
 }
@@ -82,11 +89,13 @@ func (c *crowd) note(ctx context.Context, order string, send func(context.Contex
 func (c *crowd) confirmedSince(t time.Time) (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, r := range c.requests {
 		if r.Order != "" && r.At > t.Sub(c.began) {
 			n++
 		}
 	}
+
 	return n
 }
 

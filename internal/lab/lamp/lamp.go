@@ -34,22 +34,25 @@ type Config struct {
 // A Site is a running lab of Debian machines that serves the example web shop.
 type Site struct{ *lab.Lab }
 
-// Up builds a site, and calls begin with the title of each stage. If it fails or ctx ends, it removes the lab. Its errors
-// may wrap lab.ErrConfig and lab.ErrUp.
+// Up builds a site, and calls begin with the title of each stage. If it fails or ctx ends, it
+// removes the lab. Its errors may wrap lab.ErrConfig and lab.ErrUp.
 func Up(ctx context.Context, c Config, begin func(stage string)) (Site, error) {
 	cfg := lab.Config{Name: c.Name, Server: c.Web, Program: c.Program, LAMP: &c.LAMP, Console: c.Console}
 	l, err := lab.Up(ctx, cfg)
 	if err != nil {
 		return Site{}, err
 	}
+
 	s := Site{l}
 	build := s.build
 	if c.Bare {
 		build = s.bootBare
 	}
+
 	if err := build(ctx, c, begin); err != nil {
 		return Site{}, errors.Join(err, l.Down())
 	}
+
 	return s, nil
 }
 
@@ -59,9 +62,11 @@ func (s Site) build(ctx context.Context, c Config, begin func(string)) error {
 	if c.Console {
 		steps = append(steps, s.consoleSteps()...)
 	}
+
 	if err := s.boot(ctx, steps, c.Repository, begin); err != nil {
 		return err
 	}
+
 	return s.follow(ctx, steps, begin)
 }
 
@@ -77,18 +82,25 @@ func (s Site) follow(ctx context.Context, steps []Step, begin func(string)) erro
 		if step.packages() != nil {
 			continue
 		}
+
 		if step.Chapter != chapter {
 			chapter = step.Chapter
 			begin(chapter)
 		}
+
 		var all errgroup.Group
 		for _, node := range step.Nodes {
-			all.Go(func() error { _, err := s.Type(ctx, node, step.Commands); return err })
+			all.Go(func() error {
+				_, err := s.Type(ctx, node, step.Commands)
+				return err
+			})
 		}
+
 		if err := all.Wait(); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -99,6 +111,7 @@ const stopAtError = `set -eo pipefail; trap 'echo "failed: ${BASH_COMMAND%%<<*}"
 func (s Site) Type(ctx context.Context, node, commands string) (string, error) {
 	limited, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
+
 	out, err := s.Machine(node).Command(limited, "bash", "-c", stopAtError+commands).CombinedOutput()
 	text := strings.TrimRight(string(out), "\n")
 	switch {
@@ -109,6 +122,7 @@ func (s Site) Type(ctx context.Context, node, commands string) (string, error) {
 	case err != nil:
 		return text, fmt.Errorf("on %s: %w:\n%s", node, err, text)
 	}
+
 	return text, nil
 }
 
@@ -119,6 +133,7 @@ func Await(ctx context.Context, try func() error) error {
 		if err == nil || time.Since(began) > timeout {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -47,9 +47,11 @@ func (s Site) Play(ctx context.Context, a Audience) (Report, error) {
 	if err := p.browser.Register(ctx, "visitor"); err != nil {
 		return Report{}, fmt.Errorf("log in to the shop: %w", err)
 	}
+
 	if err := s.awaitReady(ctx); err != nil {
 		return Report{}, err
 	}
+
 	report := Report{OK: true}
 	var confirmed []string
 	for _, act := range acts {
@@ -57,6 +59,7 @@ func (s Site) Play(ctx context.Context, a Audience) (Report, error) {
 		if err != nil {
 			return Report{}, fmt.Errorf("%s: %w", strings.ToLower(act.title), err)
 		}
+
 		report.Scenes = append(report.Scenes, scene)
 		for _, r := range scene.Requests {
 			if r.Order != "" {
@@ -64,20 +67,24 @@ func (s Site) Play(ctx context.Context, a Audience) (Report, error) {
 			}
 		}
 	}
+
 	a.Show(demo.Waiting{Text: "looking for every order on every server"})
 	report.Checks = p.checks(ctx, confirmed)
 	for _, c := range report.Checks {
 		report.OK = report.OK && c.OK
 	}
+
 	return report, ctx.Err()
 }
 
 func (p *play) perform(ctx context.Context, a act) (Scene, error) {
 	p.audience.Begin(a.title, a.story)
+
 	scene, err := p.watch(ctx, a)
 	if err != nil {
 		return scene, err
 	}
+
 	p.audience.End(scene)
 	if a.after != nil {
 		err = a.after(p, ctx)
@@ -85,21 +92,25 @@ func (p *play) perform(ctx context.Context, a act) (Scene, error) {
 	if err == nil && a.revive != "" {
 		err = p.revive(ctx, a.revive)
 	}
+
 	return scene, err
 }
 
-// watch runs one act of the demo, such as saving a page, while simulated visitors place orders before, during and after it.
-// It returns what the visitors saw, as a Scene.
+// watch runs one act of the demo, such as saving a page, while simulated visitors place orders
+// before, during and after it. It returns what the visitors saw, as a Scene.
 func (p *play) watch(ctx context.Context, a act) (scene Scene, err error) {
 	p.crowd = newCrowd(ctx, p.browser)
 	defer func() { scene.Requests = p.crowd.end() }()
+
 	if err := p.awaitOrders(ctx, 10); err != nil {
 		return scene, err
 	}
+
 	p.happened = time.Now()
 	if err := a.do(p, ctx); err != nil {
 		return scene, err
 	}
+
 	scene = Scene{Title: a.title, Outcome: a.outcome, At: p.happened.Sub(p.crowd.began), Took: time.Since(p.happened)}
 	return scene, p.awaitOrders(ctx, 20)
 }
@@ -107,6 +118,7 @@ func (p *play) watch(ctx context.Context, a act) (scene Scene, err error) {
 func (p *play) awaitOrders(ctx context.Context, n int) error {
 	p.audience.Show(demo.Waiting{Text: "visitors are ordering"})
 	since := time.Now()
+
 	return Await(ctx, func() error {
 		if p.crowd.confirmedSince(since) < n {
 			return errors.New("the shop takes no orders")
@@ -127,5 +139,8 @@ func (p *play) show(ctx context.Context, node, line string) error {
 
 // Until runs shell commands on a machine repeatedly, until they succeed or Await times out.
 func (s Site) Until(ctx context.Context, node, commands string) error {
-	return Await(ctx, func() error { _, err := s.Type(ctx, node, commands); return err })
+	return Await(ctx, func() error {
+		_, err := s.Type(ctx, node, commands)
+		return err
+	})
 }

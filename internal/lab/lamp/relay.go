@@ -12,9 +12,12 @@ func (s Site) relaySteps() []Step {
 	if s.Config.LAMP.App == lab.WordPress {
 		return []Step{{Chapter: "Open WordPress to this machine's browser", Nodes: servers, Commands: s.alias("blog", "", "127.0.0.1")}}
 	}
-	// The shop is the default site. Its pictures need a name of their own, and browsers resolve *.localhost to loopback.
+
+	// The shop is the default site. Its pictures need a name of their own, and browsers resolve *.localhost
+	// to loopback.
 	const chapter, uploads = "Open the shop to this machine's browser", "uploads.localhost"
 	address := strings.TrimSuffix(strings.Replace(s.SiteURL(), "http://127.0.0.1", uploads, 1), "/")
+
 	return []Step{
 		{Chapter: chapter, Nodes: servers, Commands: s.alias("shop", "uploads", uploads)},
 		{Chapter: chapter, Nodes: servers[:1], Commands: "sed -i 's|^uploads = .*|uploads = //" + address + "|' /var/www/shop/shop.ini\ndrover files sync"},

@@ -9,8 +9,9 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// The shell commands of docs/guide/lamp.md: the setup, WordPress, HTTPS and recovery. In these files, "## TITLE" begins a
-// chapter. "# NODES" or "# NODES (VARIANT)" begins a step: a block of commands to run on the named machines.
+// The shell commands of docs/guide/lamp.md: the setup, WordPress, HTTPS and recovery. In these
+// files, "## TITLE" begins a chapter. "# NODES" or "# NODES (VARIANT)" begins a step: a block of
+// commands to run on the named machines.
 var (
 	//go:embed setup.txt
 	setup string
@@ -56,14 +57,16 @@ func parseSteps(text string) []Step {
 			steps[len(steps)-1].Commands += line
 		}
 	}
+
 	for i := range steps {
 		steps[i].Commands = strings.TrimSpace(steps[i].Commands)
 	}
+
 	return steps
 }
 
-// thirdServer matches the parts of the guide's commands that a site with only two servers leaves out: the real_server blocks
-// of the third server, rs3, and the lines that name it.
+// thirdServer matches the parts of the guide's commands that a site with only two servers leaves
+// out: the real_server blocks of the third server, rs3, and the lines that name it.
 var thirdServer = lazy.Compile(`(?m)^    real_server 192\.0\.2\.13 (?s:.*?)^    }\n|^.*\brs3\b.*\n?`)
 
 // automatic matches the lines that turn automatic failover on.
@@ -85,13 +88,16 @@ func (c Config) adapt(text string) []Step {
 		text = recovering.Replace(text)
 		content = ""
 	}
+
 	if c.Combined {
 		text = strings.NewReplacer("director1", "rs1", "director2", "rs2").Replace(text)
 		layout = "combined"
 	}
+
 	if c.Combined && c.Servers == 2 { // two machines have no majority without each other
 		text = automatic.ReplaceAllString(text, "")
 	}
+
 	var steps []Step
 	for _, s := range parseSteps(text) {
 		slices.Sort(s.Nodes)
@@ -100,10 +106,12 @@ func (c Config) adapt(text string) []Step {
 			s.Nodes = slices.DeleteFunc(s.Nodes, func(node string) bool { return node == lab.Servers[2] })
 			s.Commands = strings.TrimSpace(thirdServer.ReplaceAllString(s.Commands, ""))
 		}
+
 		if slices.Contains([]string{"", layout, content, string(c.Web)}, s.variant) && len(s.Nodes) > 0 {
 			steps = append(steps, s)
 		}
 	}
+
 	return steps
 }
 

@@ -16,7 +16,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// TestGuide checks that the lab types all that the pages print, on the same machines and in the same order, and nothing else.
+// TestGuide checks that the lab types all that the pages print, on the same machines and in the
+// same order, and nothing else.
 func TestGuide(t *testing.T) {
 	commands := setup + chapters(wordPress) + chapters(https) + chapters(recovery)
 	for _, page := range []string{"lamp.md", "zh/lamp.md"} {
@@ -24,10 +25,12 @@ func TestGuide(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var printed strings.Builder
 		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(text, -1) {
 			printed.Write(block[1])
 		}
+
 		if diff := cmp.Diff(parseSteps(commands), parseSteps(printed.String()), cmp.AllowUnexported(Step{}), cmpopts.IgnoreFields(Step{}, "Chapter")); diff != "" {
 			t.Errorf("%s (-lab +page):\n%s", page, diff)
 		}
@@ -55,6 +58,7 @@ func TestSteps(t *testing.T) {
 					t.Errorf("packages %q from:\n%s", s.packages(), s.Commands)
 				}
 			}
+
 			if found := regexp.MustCompile(row.absent).FindString(all); found != "" {
 				t.Errorf("the steps mention %s", found)
 			}
@@ -74,15 +78,18 @@ func TestPackaged(t *testing.T) {
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	err := fs.WalkDir(packaged, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
+
 		got, _ := packaged.ReadFile(path)
 		want, err := os.ReadFile(filepath.Join(folder, installedAt(path)))
 		if diff := cmp.Diff(string(want), string(got)); err == nil && diff != "" {
 			t.Errorf("copy %s from deploy/systemd again (-package +lab):\n%s", path, diff)
 		}
+
 		return err
 	})
 	if err != nil {

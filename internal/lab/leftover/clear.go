@@ -24,27 +24,33 @@ func (r Run) clear() error {
 	if err != nil {
 		return err
 	}
+
 	if err := r.stopProcesses(names); err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if err := remove(name); err != nil {
 			return err
 		}
 	}
+
 	mounts, err := mountsBelow(r.folder)
 	if err != nil {
 		return err
 	}
+
 	for _, mount := range slices.Backward(mounts) { // the last one first, as one may be over another
 		if err := unmount(mount); err != nil {
 			return err
 		}
 	}
+
 	states, err := filepath.Glob(filepath.Join(labs, r.prefix()+"*"))
 	for _, folder := range append(states, r.folder) {
 		err = errors.Join(err, os.RemoveAll(folder))
 	}
+
 	return err
 }
 
@@ -53,9 +59,11 @@ func remove(name string) error {
 	if err := unmount(name); err != nil {
 		return err
 	}
+
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	return nil
 }
 
@@ -75,18 +83,21 @@ func mountsBelow(folder string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var found []string
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) > 4 && strings.HasPrefix(fields[4], folder+"/") {
 			found = append(found, fields[4])
 		}
 	}
+
 	return found, nil
 }
 
-// stopProcesses stops the processes that the test run started. It recognizes them by the run's folder in their environment.
-// Some programs overwrite their environment with their title, so it also stops all processes in the run's network
-// namespaces. names holds the paths of those namespaces.
+// stopProcesses stops the processes that the test run started. It recognizes them by the run's
+// folder in their environment. Some programs overwrite their environment with their title, so it
+// also stops all processes in the run's network namespaces. names holds the paths of those
+// namespaces.
 func (r Run) stopProcesses(names []string) error {
 	own := map[inode]bool{}
 	for _, name := range names {
@@ -94,10 +105,12 @@ func (r Run) stopProcesses(names []string) error {
 			own[i] = true
 		}
 	}
+
 	all, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
 		return err
 	}
+
 	var group sync.WaitGroup
 	failed := make([]error, len(all))
 	for i, path := range all {
@@ -106,10 +119,12 @@ func (r Run) stopProcesses(names []string) error {
 		if err != nil || errStart != nil || pid == os.Getpid() || !r.started(path, own) {
 			continue
 		}
+
 		group.Go(func() {
 			failed[i] = process.Stop(pid, func() bool { return process.Alive(pid, start) })
 		})
 	}
+
 	group.Wait()
 	return errors.Join(failed...)
 }
@@ -122,6 +137,7 @@ func (r Run) started(process string, own map[inode]bool) bool {
 			return true
 		}
 	}
+
 	i, err := inodeOf(filepath.Join(process, "ns/net"))
 	return err == nil && own[i]
 }

@@ -33,15 +33,18 @@ func Begin() (Run, error) {
 	if err := Sweep(); err != nil {
 		return Run{}, err
 	}
+
 	r := Run{pid: os.Getpid()}
 	var err error
 	if r.start, err = process.Start(r.pid); err != nil {
 		return r, err
 	}
+
 	r.folder = filepath.Join(os.TempDir(), fmt.Sprintf("drover-%d-%d", r.pid, r.start))
 	if err := os.Mkdir(r.folder, 0o755); err != nil {
 		return r, err
 	}
+
 	// As /tmp is: some tests run programs as other users.
 	return r, errors.Join(os.Chmod(r.folder, 0o777|os.ModeSticky), os.Setenv("TMPDIR", r.folder), os.Setenv("DROVER_RUN", r.RunFolder()))
 }
@@ -57,6 +60,7 @@ func Tests(m interface{ Run() int }) (status int) {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+
 	return status
 }
 
@@ -83,9 +87,11 @@ func (r Run) End() error {
 			left = append(left, fmt.Errorf("left behind: %q", found))
 		}
 	}
+
 	if found, err := mountsBelow(r.folder); err != nil || len(found) > 0 {
 		left = append(left, fmt.Errorf("left behind: mounts %q", found), err)
 	}
+
 	return errors.Join(errors.Join(left...), r.clear())
 }
 
@@ -105,18 +111,22 @@ func sweep(temporary string) error {
 	if err != nil {
 		return err
 	}
+
 	var failed []error
 	for _, entry := range entries {
 		fields := folderName.FindStringSubmatch(entry.Name())
 		if fields == nil {
 			continue
 		}
+
 		pid, errPID := strconv.Atoi(fields[1])
 		start, errStart := strconv.ParseUint(fields[2], 10, 64)
 		if errPID != nil || errStart != nil || process.Alive(pid, start) {
 			continue
 		}
+
 		failed = append(failed, Run{pid, start, filepath.Join(temporary, entry.Name())}.clear())
 	}
+
 	return errors.Join(failed...)
 }

@@ -30,12 +30,13 @@ type Change struct {
 	Lines []string `json:"lines"`
 }
 
-// Break makes a mistake in a lab, and returns what it did. A lab has one mistake at a time. If Break fails, it leaves the
-// lab as it was.
+// Break makes a mistake in a lab, and returns what it did. A lab has one mistake at a time. If
+// Break fails, it leaves the lab as it was.
 func Break(ctx context.Context, l *lab.Lab, m Mistake) ([]Change, error) {
 	if !m.Fits(l.Config) {
 		return nil, fmt.Errorf("%s %w", m.Name, ErrLab)
 	}
+
 	for _, s := range m.steps {
 		if commands, ok := s.action.(shell); ok {
 			if err := commands.missingProgram(); err != nil {
@@ -43,18 +44,22 @@ func Break(ctx context.Context, l *lab.Lab, m Mistake) ([]Change, error) {
 			}
 		}
 	}
+
 	unlock, err := lock(l)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
+
 	if name := Current(l); name != "" {
 		return nil, fmt.Errorf("lab %q %w: %s", l.Config.Name, ErrBroken, name)
 	}
+
 	// The name is stored first, so that Mend can clean up after a Break that was killed.
 	if err := atomicfile.Write(nameFile(l), []byte(m.Name), 0o644); err != nil {
 		return nil, err
 	}
+
 	var changes []Change
 	for i, s := range m.steps {
 		for _, node := range s.nodes {
@@ -67,6 +72,7 @@ func Break(ctx context.Context, l *lab.Lab, m Mistake) ([]Change, error) {
 			}
 		}
 	}
+
 	return changes, nil
 }
 
@@ -78,14 +84,17 @@ func Mend(ctx context.Context, l *lab.Lab) (string, error) {
 		return "", err
 	}
 	defer unlock()
+
 	name := Current(l)
 	if name == "" {
 		return "", nil
 	}
+
 	m, ok := Find(name)
 	if !ok {
 		return "", fmt.Errorf("this version can't undo the mistake %q: build the lab again", name)
 	}
+
 	return name, undo(ctx, l, m.steps)
 }
 
@@ -107,6 +116,7 @@ func undo(ctx context.Context, l *lab.Lab, steps []step) (err error) {
 	if err != nil {
 		return fmt.Errorf("undo the mistake: %w", err)
 	}
+
 	return os.Remove(nameFile(l))
 }
 
@@ -119,9 +129,11 @@ func lock(l *lab.Lab) (unlock func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock lab %q: %w", l.Config.Name, err)
 	}
+
 	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX); err != nil {
 		file.Close()
 		return nil, fmt.Errorf("lock lab %q: %w", l.Config.Name, err)
 	}
+
 	return func() { file.Close() }, nil
 }

@@ -36,6 +36,7 @@ func (e edit) apply(text string) (edited string, diff []string, err error) {
 		text = strings.ReplaceAll(text, r.old, r.new)
 		diff = slices.Concat(diff, linesOnlyIn(r.old, r.new, "# - "), linesOnlyIn(r.new, r.old, "# + "))
 	}
+
 	return text, diff, nil
 }
 
@@ -46,6 +47,7 @@ func linesOnlyIn(text, other, mark string) (lines []string) {
 			lines = append(lines, mark+line)
 		}
 	}
+
 	return lines
 }
 
@@ -55,16 +57,20 @@ func (e edit) do(ctx context.Context, l *lab.Lab, node string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+
 	edited, diff, err := e.apply(string(old))
 	if err != nil {
 		return nil, fmt.Errorf("edit %s: %w", file, err)
 	}
+
 	if err := atomicfile.Write(file+".good", old, 0o644); err != nil {
 		return nil, err
 	}
+
 	if err := atomicfile.Write(file, []byte(edited), 0o644); err != nil {
 		return nil, err
 	}
+
 	return slices.Concat([]string{"# edit " + file}, diff, []string{"drover reload"}), reload(ctx, l, node)
 }
 
@@ -85,6 +91,7 @@ func reload(ctx context.Context, l *lab.Lab, node string) error {
 	if !slices.ContainsFunc(current.Status().Processes, func(p lab.ProcessStatus) bool { return p.Node == node && p.Alive }) {
 		return nil
 	}
+
 	_, err = l.Exec(ctx, node, "drover", "reload")
 	return err
 }

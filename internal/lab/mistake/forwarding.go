@@ -22,13 +22,17 @@ func defaultRoute(gateway string) string {
 
 func directRouting() []Mistake {
 	return []Mistake{{
-		Name: "no-vip", Lab: DR, Symptom: "some clients hang, and all checks pass",
+		Name:    "no-vip",
+		Lab:     DR,
+		Symptom: "some clients hang, and all checks pass",
 		Cause: "rs2 does not have the VIP. Direct routing leaves the destination address as it is, so rs2 drops the packets. " +
 			"The health check uses rs2's own address, and passes.",
 		Try:   []string{requests},
 		steps: []step{on("rs2", command("ip address del 192.0.2.100/32 dev lo", serverUp))},
 	}, {
-		Name: "server-answers-arp", Lab: DR, Symptom: "one server gets all requests",
+		Name:    "server-answers-arp",
+		Lab:     DR,
+		Symptom: "one server gets all requests",
 		Cause: "rs2 has the VIP on lo, and announces it by ARP. Once the router has learned rs2's MAC address for the VIP, " +
 			"clients bypass the director.",
 		Try: []string{requests, "exec router -- ip neighbour show 192.0.2.100"},
@@ -44,7 +48,9 @@ func directRouting() []Mistake {
 			}),
 		},
 	}, {
-		Name: "vip-netmask", Lab: DR, Symptom: "a server is down, though it runs",
+		Name:    "vip-netmask",
+		Lab:     DR,
+		Symptom: "a server is down, though it runs",
 		Cause: "rs2 has the VIP on lo as /24. On lo, that makes the whole network local, so rs2 can't exchange packets " +
 			"with its neighbours.",
 		Try: []string{"exec director -- curl -m 3 192.0.2.12", "exec rs2 -- ip route get 192.0.2.1"},
@@ -53,13 +59,17 @@ func directRouting() []Mistake {
 			mend: []string{"ip address flush dev lo to 192.0.2.100/32", serverUp},
 		})},
 	}, {
-		Name: "listen-address", Lab: DR, Symptom: "some clients are refused, and all checks pass",
+		Name:    "listen-address",
+		Lab:     DR,
+		Symptom: "some clients are refused, and all checks pass",
 		Cause: "The web server of rs2 listens only on rs2's own address. Clients' packets are addressed to the VIP, " +
 			"where nothing listens.",
 		Try:   []string{requests, "exec rs2 -- ss -ltn"},
 		steps: []step{on("rs2", listen{"192.0.2.12:80"})},
 	}, {
-		Name: "server-port", Lab: DR, Symptom: "all clients are refused, and all checks pass",
+		Name:    "server-port",
+		Lab:     DR,
+		Symptom: "all clients are refused, and all checks pass",
 		Cause: "The servers listen on port 8080, and the file names that port. Only NAT changes ports: with DR and TUN, " +
 			"packets still arrive at port 80.",
 		Try: []string{requests},
@@ -68,16 +78,20 @@ func directRouting() []Mistake {
 			{lab.Servers, listen{":8080"}},
 		},
 	}, {
-		Name: "dr-behind-router", Lab: TUN, Symptom: "all clients fail, and all checks pass",
+		Name:    "dr-behind-router",
+		Lab:     TUN,
+		Symptom: "all clients fail, and all checks pass",
 		Cause: "The service uses DR, and the servers are behind a router. DR changes only the MAC address, so it can't " +
 			"cross a router.",
 		Try:   []string{"curl", "exec director -- ip route get 198.51.100.11"},
 		steps: []step{on(lab.Director, edit{{"lb_kind TUN", "lb_kind DR"}})},
 	}, {
-		Name: "no-route-back", Lab: DR, Symptom: "some clients from other networks hang",
-		Cause: "rs2 has no default route. With DR it replies to clients directly, so it reaches only those on its own network.",
-		Try:   []string{requests, "exec rs2 -- ip route"},
-		steps: []step{on("rs2", command("ip route del default", defaultRoute("192.0.2.254")))},
+		Name:    "no-route-back",
+		Lab:     DR,
+		Symptom: "some clients from other networks hang",
+		Cause:   "rs2 has no default route. With DR it replies to clients directly, so it reaches only those on its own network.",
+		Try:     []string{requests, "exec rs2 -- ip route"},
+		steps:   []step{on("rs2", command("ip route del default", defaultRoute("192.0.2.254")))},
 	}}
 }
 
@@ -89,13 +103,17 @@ func serverPort(host int) replacement {
 func masquerading() []Mistake {
 	otherGateway := command("ip route replace default via 198.51.100.254", defaultRoute("198.51.100.1"))
 	return []Mistake{{
-		Name: "nat-gateway", Lab: NAT, Symptom: "some clients hang, and all checks pass",
+		Name:    "nat-gateway",
+		Lab:     NAT,
+		Symptom: "some clients hang, and all checks pass",
 		Cause: "The default gateway of rs2 is not the director. With NAT, replies must pass the director, which puts the VIP " +
 			"back as their source.",
 		Try:   []string{requests, "exec rs2 -- ip route"},
 		steps: []step{on("rs2", otherGateway)},
 	}, {
-		Name: "nat-local-client", Lab: NAT, Symptom: "clients on the servers' network hang",
+		Name:    "nat-local-client",
+		Lab:     NAT,
+		Symptom: "clients on the servers' network hang",
 		Cause: "The client has moved to the servers' network. The servers reply to it directly, from their own addresses, " +
 			"and it rejects those replies. Clients on other networks are served.",
 		Try: []string{"curl", "exec router -- curl -sS 192.0.2.100"},
@@ -111,7 +129,9 @@ func masquerading() []Mistake {
 			}}),
 		},
 	}, {
-		Name: "nat-masquerade", Lab: NAT, Symptom: "all clients hang, despite a MASQUERADE rule",
+		Name:    "nat-masquerade",
+		Lab:     NAT,
+		Symptom: "all clients hang, despite a MASQUERADE rule",
 		Cause: "The servers have another gateway, and a MASQUERADE rule should bring their replies back to the director. " +
 			"Drover forwards before netfilter, so the rule never sees those packets.",
 		Try: []string{"curl", "exec director -- nft list ruleset"},
@@ -120,7 +140,9 @@ func masquerading() []Mistake {
 			{lab.Servers, otherGateway},
 		},
 	}, {
-		Name: "nat-ftp", Lab: NAT, Symptom: "FTP logs in, and transfers fail",
+		Name:    "nat-ftp",
+		Lab:     NAT,
+		Symptom: "FTP logs in, and transfers fail",
 		Cause: "FTP opens a second connection for data, at an address and port that the server names. The director " +
 			"follows that with NAT, but this service uses FULLNAT.",
 		Try: []string{"exec client -- curl -v -m 5 ftp://192.0.2.100/"},
@@ -146,12 +168,16 @@ const ftpService = `virtual_server 192.0.2.100 21 {
 func tunnelling() []Mistake {
 	tunnelUp := fmt.Sprintf("%s --tunnel xdp --tunnel-port %d --interface eth0", serverUp, lab.TunnelPort)
 	return []Mistake{{
-		Name: "no-tunnel", Lab: TUN, Symptom: "some clients fail, and all checks pass",
-		Cause: "rs2 has the VIP, and no tunnel end. It can't unpack the packets that the director sends.",
-		Try:   []string{requests, "exec rs2 -- drover realserver status"},
-		steps: []step{on("rs2", command(serverUp, tunnelUp))},
+		Name:    "no-tunnel",
+		Lab:     TUN,
+		Symptom: "some clients fail, and all checks pass",
+		Cause:   "rs2 has the VIP, and no tunnel end. It can't unpack the packets that the director sends.",
+		Try:     []string{requests, "exec rs2 -- drover realserver status"},
+		steps:   []step{on("rs2", command(serverUp, tunnelUp))},
 	}, {
-		Name: "icmp-filtered", Lab: TUN, Symptom: "pages load, and uploads hang",
+		Name:    "icmp-filtered",
+		Lab:     TUN,
+		Symptom: "pages load, and uploads hang",
 		Cause: "The router drops ICMP. A full-sized packet does not fit into the tunnel, and the client never gets the " +
 			"director's request to send smaller ones.",
 		Try: []string{"curl", "exec client -- curl -m 5 --data-binary @/bin/sh 192.0.2.100"},

@@ -64,6 +64,7 @@ func (k Kind) Flags() string {
 	case Pair:
 		return "--services --directors 2 --family v4"
 	}
+
 	return "--services --mode " + string(k)
 }
 
@@ -77,6 +78,7 @@ func (m Mistake) Fits(c lab.Config) bool {
 	case c.Family == lab.V6, want.Family != "" && c.Family != want.Family:
 		return false
 	}
+
 	return !slices.ContainsFunc(m.steps, func(s step) bool { return !s.fits(c) })
 }
 

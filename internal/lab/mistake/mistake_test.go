@@ -37,6 +37,7 @@ func TestFits(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			c := lab.Config{Mode: lab.DR, Layout: lab.Router, Family: lab.Both, Server: lab.Builtin, Directors: 1, Services: true}
 			row.change(&c)
+
 			m, _ := Find(row.mistake)
 			if got := m.Fits(c); got != row.want {
 				t.Fatalf("Fits = %t, want %t", got, row.want)
@@ -44,6 +45,7 @@ func TestFits(t *testing.T) {
 			if row.want {
 				return
 			}
+
 			// This lab has no nodes and no folder, so any change would fail with another error.
 			if _, err := Break(t.Context(), &lab.Lab{Config: c}, m); !errors.Is(err, ErrLab) {
 				t.Errorf("Break: %v, want ErrLab", err)
@@ -56,6 +58,7 @@ func TestGuideNamesEachMistake(t *testing.T) {
 	for _, page := range []string{"doctor.md", "zh/doctor.md"} {
 		text, err := os.ReadFile("../../../docs/guide/" + page)
 		must.NoError(t, err)
+
 		for _, m := range All() {
 			if !strings.Contains(string(text), "| `"+m.Name+"` |\n") {
 				t.Errorf("%s has no row for %s", page, m.Name)
@@ -68,6 +71,7 @@ func TestEdit(t *testing.T) {
 	e := edit{after("a {\n", "    new\n"), {"port 80", "port 8080"}}
 	text, diff, err := e.apply("a {\n    port 80\n    port 80\n}\n")
 	must.NoError(t, err)
+
 	want := []string{"a {\n    new\n    port 8080\n    port 8080\n}\n", "# +     new", "# - port 80", "# + port 8080"}
 	if diff := cmp.Diff(want, append([]string{text}, diff...)); diff != "" {
 		t.Errorf("text and diff (-want +got):\n%s", diff)

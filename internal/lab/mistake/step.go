@@ -57,6 +57,7 @@ func (s shell) missingProgram() error {
 			return fmt.Errorf("%s is not installed (apt-get install %s)", program, packages[program])
 		}
 	}
+
 	return nil
 }
 
@@ -77,6 +78,7 @@ func run(ctx context.Context, l *lab.Lab, node string, commands []string) (typed
 		}
 		typed = append(typed, line)
 	}
+
 	return typed, nil
 }
 

@@ -39,25 +39,31 @@ func (s *Server) prepare(ctx context.Context, o Options) (string, error) {
 	if err := errors.Join(os.MkdirAll(o.Folder, 0o700), os.MkdirAll(jail, 0o755)); err != nil {
 		return "", err
 	}
+
 	private := strings.TrimSuffix(s.HostKey, ".pub")
 	public, err := Key(ctx, private)
 	if err != nil {
 		return "", err
 	}
+
 	host := o.Listen.Addr().String()
 	if o.Listen.Port() != 22 {
 		host = fmt.Sprintf("[%s]:%d", host, o.Listen.Port())
 	}
+
 	s.KnownHost = host + " " + public + "\n"
+
 	env := fmt.Sprintf("%q", "HOME="+o.Folder) // or the shell would read root's start-up files
 	for _, variable := range o.Env {
 		env += fmt.Sprintf(" %q", variable)
 	}
+
 	for _, name := range []string{"DROVER_RUN", "TMPDIR"} {
 		if value := os.Getenv(name); value != "" {
 			env += fmt.Sprintf(" %q", name+"="+value)
 		}
 	}
+
 	config := filepath.Join(o.Folder, "sshd_config")
 	text := fmt.Appendf(nil, serverConfig, o.Listen, private, s.AuthorizedKeys, env, o.SFTP)
 	return config, errors.Join(os.WriteFile(config, text, 0o600), os.WriteFile(s.Log, nil, 0o600), appendTo(s.AuthorizedKeys, ""))
@@ -71,6 +77,7 @@ func Key(ctx context.Context, path string) (string, error) {
 			return "", fmt.Errorf("run ssh-keygen: %w: %s", err, out)
 		}
 	}
+
 	public, err := os.ReadFile(path + ".pub")
 	return strings.TrimSpace(string(public)), err
 }
@@ -88,15 +95,18 @@ func NewLogin(ctx context.Context, folder string, servers ...*Server) (Login, er
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return l, err
 	}
+
 	public, err := Key(ctx, l.Key)
 	if err != nil {
 		return l, err
 	}
+
 	for _, s := range servers {
 		if err := errors.Join(s.Authorize(public), appendTo(l.KnownHosts, s.KnownHost)); err != nil {
 			return l, err
 		}
 	}
+
 	return l, os.WriteFile(l.Config, fmt.Appendf(nil, clientConfig, l.Key, l.KnownHosts), 0o600)
 }
 

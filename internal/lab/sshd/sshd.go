@@ -1,5 +1,5 @@
-// Package sshd runs the installed OpenSSH server for a lab or a test. The server has its own configuration, host key and
-// authorized_keys file, and reads nothing from /etc/ssh or ~/.ssh.
+// Package sshd runs the installed OpenSSH server for a lab or a test. The server has its own
+// configuration, host key and authorized_keys file, and reads nothing from /etc/ssh or ~/.ssh.
 package sshd
 
 import (
@@ -47,28 +47,37 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	if _, err := os.Stat(program); err != nil {
 		return nil, errors.New("sshd is not installed (apt-get install openssh-server)")
 	}
+
 	s := &Server{
-		AuthorizedKeys: filepath.Join(o.Folder, "authorized_keys"), HostKey: filepath.Join(o.Folder, "host_key.pub"),
-		Log: filepath.Join(o.Folder, "sshd.log"), ended: make(chan struct{}),
+		AuthorizedKeys: filepath.Join(o.Folder, "authorized_keys"),
+		HostKey:        filepath.Join(o.Folder, "host_key.pub"),
+		Log:            filepath.Join(o.Folder, "sshd.log"),
+		ended:          make(chan struct{}),
 	}
+
 	config, err := s.prepare(ctx, o)
 	if err != nil {
 		return nil, fmt.Errorf("prepare sshd: %w", err)
 	}
+
 	s.cmd = exec.Command(program, "-D", "-f", config, "-E", s.Log)
+
 	// As the first process of a PID namespace, sshd takes all its sessions along when it ends.
 	s.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Setsid: true}
 	if err := o.Start(s.cmd); err != nil {
 		return nil, fmt.Errorf("start sshd: %w", err)
 	}
+
 	go func() {
 		_ = s.cmd.Wait() // the log says why
 		close(s.ended)
 	}()
+
 	if err := s.await(ctx); err != nil {
 		s.Stop()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -77,6 +86,7 @@ func (s *Server) await(ctx context.Context) error {
 		if log, _ := os.ReadFile(s.Log); bytes.Contains(log, []byte("Server listening on")) {
 			return nil
 		}
+
 		select {
 		case <-s.ended:
 			log, _ := os.ReadFile(s.Log)

@@ -24,6 +24,7 @@ func TestStopEndsSessions(t *testing.T) {
 		if err := exec.Command("sh", "-c", "ip link set lo up && ip address add 192.0.2.1/32 dev lo").Run(); err != nil {
 			return err
 		}
+
 		s, err := Start(t.Context(), Options{
 			Folder: t.TempDir(), Listen: netip.MustParseAddrPort("192.0.2.1:2222"), Env: []string{"WORD=a b"}, Start: (*exec.Cmd).Start,
 		})
@@ -31,21 +32,25 @@ func TestStopEndsSessions(t *testing.T) {
 			return err
 		}
 		defer s.Stop()
+
 		login, err := NewLogin(t.Context(), t.TempDir(), s)
 		if err != nil {
 			return err
 		}
+
 		ssh := exec.CommandContext(t.Context(), "ssh", "-F", login.Config, "-p", "2222", "192.0.2.1", "echo $WORD; sleep 60")
 		out, _ := ssh.StdoutPipe()
 		if err := ssh.Start(); err != nil {
 			return err
 		}
+
 		line, _ := bufio.NewReader(out).ReadString('\n')
 		s.Stop()
 		if err := ssh.Wait(); err == nil || line != "a b\n" {
 			log, _ := os.ReadFile(s.Log)
 			return fmt.Errorf("the session printed %q and ended with %v, want \"a b\" and an error\n%s", line, err, log)
 		}
+
 		return nil
 	})
 	if err != nil {

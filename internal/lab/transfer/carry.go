@@ -41,11 +41,13 @@ func (s *Set) download(t *transfer, started func()) error {
 	if err != nil {
 		return err
 	}
+
 	response, err := http.ReadResponse(bufio.NewReader(t.conn), nil)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	go func() {
 		select {
 		case <-t.end:
@@ -53,6 +55,7 @@ func (s *Set) download(t *transfer, started func()) error {
 		case <-t.finished:
 		}
 	}()
+
 	sum := sha256.New()
 	length := 0
 	buffer := make([]byte, 4096)
@@ -60,9 +63,11 @@ func (s *Set) download(t *transfer, started func()) error {
 		if err := t.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 			return err
 		}
+
 		n, err := response.Body.Read(buffer)
 		sum.Write(buffer[:n])
 		length += n
+
 		if n > 0 {
 			s.moves(t, 0)
 			started()
@@ -74,26 +79,32 @@ func (s *Set) download(t *transfer, started func()) error {
 			return err
 		}
 	}
+
 	select {
 	case <-t.end:
 	default:
 		return errors.New("ended early")
 	}
+
 	if string(sum.Sum(nil)) != sumOfPattern(length) {
 		return errors.New("other bytes than were sent")
 	}
+
 	return nil
 }
 
-// upload sends a few bytes every lab.SlowPause until t.end is closed, and then checks the hash that the server returns for
-// them. It measures progress by TCP acknowledgements, and calls started when bytes are acknowledged.
+// upload sends a few bytes every lab.SlowPause until t.end is closed, and then checks the hash that
+// the server returns for them. It measures progress by TCP acknowledgements, and calls started when
+// bytes are acknowledged.
 func (s *Set) upload(t *transfer, started func()) error {
 	body, err := t.ask("/")
 	if err != nil {
 		return err
 	}
+
 	ticker := time.NewTicker(lab.SlowPause)
 	defer ticker.Stop()
+
 	length := 0
 	before := uint64(0)
 	since := time.Now()
@@ -101,15 +112,18 @@ func (s *Set) upload(t *transfer, started func()) error {
 		if err := t.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 			return err
 		}
+
 		if _, err := body.Write(lab.Pattern(length, lab.SlowPiece)); err != nil {
 			return err
 		}
+
 		length += lab.SlowPiece
 		select {
 		case <-ticker.C:
 		case <-t.end:
 			ending = true
 		}
+
 		bytes, ago, err := t.acknowledged()
 		switch {
 		case err != nil:
@@ -123,19 +137,23 @@ func (s *Set) upload(t *transfer, started func()) error {
 			return unix.ETIMEDOUT
 		}
 	}
+
 	if err := t.finish(body); err != nil {
 		return err
 	}
+
 	response, err := http.ReadResponse(bufio.NewReader(t.conn), nil)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	answer, err := io.ReadAll(response.Body)
 	want := fmt.Sprintf("%x %d", sumOfPattern(length), length)
 	if err == nil && strings.TrimSpace(string(answer)) != want {
 		err = errors.New("other bytes than were sent")
 	}
+
 	return err
 }
 
@@ -145,11 +163,15 @@ func (t *transfer) acknowledged() (bytes uint64, ago time.Duration, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
+
 	var info *unix.TCPInfo
-	failed := raw.Control(func(fd uintptr) { info, err = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO) })
+	failed := raw.Control(func(fd uintptr) {
+		info, err = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	})
 	if err = errors.Join(failed, err); err != nil {
 		return 0, 0, err
 	}
+
 	return info.Bytes_acked, time.Duration(info.Last_ack_recv) * time.Millisecond, nil
 }
 

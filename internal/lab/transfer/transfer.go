@@ -44,7 +44,8 @@ type transfer struct {
 	moved time.Time // when it last made progress; Set.mu protects it
 }
 
-// Tally summarizes the downloads and uploads of a Set: how many are open, how many broke and why, and the longest stall.
+// Tally summarizes the downloads and uploads of a Set: how many are open, how many broke and why,
+// and the longest stall.
 type Tally struct {
 	Open    int            `json:"open"`
 	Broken  map[string]int `json:"broken"`             // since the last Tally, by what has happened
@@ -83,25 +84,30 @@ func (s *Set) Fill(ctx context.Context) error {
 			}
 		}
 	}
+
 	opening.Wait()
 	close(failed)
+
 	for err := range failed {
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
 func (s *Set) open(at netip.AddrPort, upload bool) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	n := 0
 	for _, t := range s.transfers {
 		if t.at == at && t.upload == upload {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -117,18 +123,22 @@ func (s *Set) begin(ctx context.Context, at netip.AddrPort, upload bool) error {
 	if err != nil {
 		return err
 	}
+
 	carry := s.download
 	if upload {
 		carry = s.upload
 	}
+
 	s.mu.Lock()
 	s.transfers = append(s.transfers, t)
 	s.mu.Unlock()
+
 	started := make(chan struct{})
 	go func() {
 		err := carry(t, sync.OnceFunc(func() { close(started) }))
 		s.ended(t, err)
 	}()
+
 	select {
 	case <-started:
 		return nil
@@ -137,10 +147,12 @@ func (s *Set) begin(ctx context.Context, at netip.AddrPort, upload bool) error {
 	}
 }
 
-// moves records that a transfer made progress, and updates the longest stall. ago is how long ago the progress happened.
+// moves records that a transfer made progress, and updates the longest stall. ago is how long ago
+// the progress happened.
 func (s *Set) moves(t *transfer, ago time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if at := time.Now().Add(-ago); at.After(t.moved) {
 		s.longest = max(s.longest, at.Sub(t.moved))
 		t.moved = at
@@ -150,9 +162,11 @@ func (s *Set) moves(t *transfer, ago time.Duration) {
 // ended closes t and removes it from the Set. If err is not nil, it counts t as broken.
 func (s *Set) ended(t *transfer, err error) {
 	t.conn.Close()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer close(t.finished)
+
 	s.transfers = slices.DeleteFunc(s.transfers, func(other *transfer) bool { return other == t })
 	if err != nil {
 		s.broken[reason(err)]++
@@ -166,6 +180,7 @@ func reason(err error) string {
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, unix.ETIMEDOUT):
 		return "stood still"
 	}
+
 	return err.Error()
 }
 
@@ -173,12 +188,14 @@ func reason(err error) string {
 func (s *Set) Standing(since time.Time) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	n := 0
 	for _, t := range s.transfers {
 		if !t.moved.After(since) {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -186,10 +203,12 @@ func (s *Set) Standing(since time.Time) int {
 func (s *Set) Tally() Tally {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	tally := Tally{Open: len(s.transfers), Broken: s.broken, Longest: s.longest}
 	for _, t := range s.transfers {
 		tally.Longest = max(tally.Longest, time.Since(t.moved))
 	}
+
 	s.broken = map[string]int{}
 	s.longest = 0
 	return tally
@@ -200,12 +219,15 @@ func (s *Set) End() Tally {
 	s.mu.Lock()
 	open := slices.Clone(s.transfers)
 	s.mu.Unlock()
+
 	for _, t := range open {
 		close(t.end)
 	}
+
 	for _, t := range open {
 		<-t.finished
 	}
+
 	tally := s.Tally()
 	tally.Open = len(open) - tally.Lost()
 	return tally
@@ -216,9 +238,11 @@ func (s *Set) Close() {
 	s.mu.Lock()
 	open := slices.Clone(s.transfers)
 	s.mu.Unlock()
+
 	for _, t := range open {
 		t.conn.Close()
 	}
+
 	for _, t := range open {
 		<-t.finished
 	}

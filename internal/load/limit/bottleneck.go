@@ -48,12 +48,14 @@ func (s *Search) Explain(t Target) (*Bottleneck, Step) {
 	if len(broken) == 0 {
 		return nil, Step{}
 	}
+
 	first := Explain(broken[0].Measurement, t)
 	for _, step := range broken[1:] {
 		if b := Explain(step.Measurement, t); !first.Known() && b.Kind == OnMachine {
 			return b, step
 		}
 	}
+
 	return first, broken[0]
 }
 
@@ -74,6 +76,7 @@ func Explain(m *site.Measurement, t Target) *Bottleneck {
 	if b == nil {
 		b = noMachine(m.Machines)
 	}
+
 	allowForPinning(b, m)
 	b.Rate = m.Rate
 	return b
@@ -81,8 +84,8 @@ func Explain(m *site.Measurement, t Target) *Bottleneck {
 
 func hasQuota(m site.Machine) bool { return m.Saturated.Resource == string(status.ResourceLimit) }
 
-// suspectsOf returns the saturated machines of the site, the likeliest cause first. A slow database makes web servers pile
-// up requests, and a machine that was busy anyway says little.
+// suspectsOf returns the saturated machines of the site, the likeliest cause first. A slow database
+// makes web servers pile up requests, and a machine that was busy anyway says little.
 func suspectsOf(machines []site.Machine) []site.Machine {
 	suspects := slices.DeleteFunc(slices.Clone(machines), func(m site.Machine) bool {
 		return m.Saturated == nil || m.Role == site.RoleGenerator || m.Role == site.RoleOther && m.BusyBefore
@@ -95,8 +98,10 @@ func suspectsOf(machines []site.Machine) []site.Machine {
 		if !hasQuota(m) {
 			n += 5
 		}
+
 		return n
 	}
+
 	slices.SortStableFunc(suspects, func(a, b site.Machine) int { return rank(a) - rank(b) })
 	return suspects
 }
@@ -113,6 +118,7 @@ func blame(suspects, all []site.Machine) *Bottleneck {
 			others = append(others, m.Name)
 		}
 	}
+
 	b.Text = fmt.Sprintf("The bottleneck is %s (%s): %s.", first.Name, first.Role, first.Saturated.Text)
 	if first.BusyBefore {
 		b.Text += " It was saturated before the test too."
@@ -123,9 +129,14 @@ func blame(suspects, all []site.Machine) *Bottleneck {
 	if len(others) > 0 {
 		b.Text += " Also saturated: " + list(others) + "."
 	}
+
 	spare := slices.ContainsFunc(all, func(m site.Machine) bool {
-		return (m.Role == site.RoleWeb || m.Role == site.RoleBoth) && m.Usage != nil && !slices.Contains(b.Machines, m.Name) && m.Saturated == nil
+		return (m.Role == site.RoleWeb || m.Role == site.RoleBoth) &&
+			m.Usage != nil &&
+			!slices.Contains(b.Machines, m.Name) &&
+			m.Saturated == nil
 	})
+
 	b.Advice = advice(first, spare)
 	return b
 }
@@ -148,6 +159,7 @@ func advice(m site.Machine, spare bool) string {
 	case m.Role == site.RoleWeb:
 		return "Add a web server, and measure again."
 	}
+
 	return "Give it more of that resource, and measure again."
 }
 
@@ -158,20 +170,26 @@ func noMachine(machines []site.Machine) *Bottleneck {
 			silent = append(silent, m.Name)
 		}
 	}
+
 	switch {
 	case !slices.ContainsFunc(machines, func(m site.Machine) bool { return m.Role != site.RoleGenerator }):
 		return &Bottleneck{
-			Kind: NoReports, Text: "The bottleneck is unknown, because there are no reports from the site's machines.",
+			Kind:   NoReports,
+			Text:   "The bottleneck is unknown, because there are no reports from the site's machines.",
 			Advice: `Name a director with --director. "drover machines" there must list its agents.`,
 		}
 	case len(silent) > 0:
 		return &Bottleneck{
-			Kind: NoReports, Machines: silent, Advice: `An overloaded machine may stop reporting. "drover machines" shows whether it reports without load.`,
-			Text: "The bottleneck is unknown: no machine that reported was saturated, but reports from " + list(silent) + " are missing.",
+			Kind:     NoReports,
+			Machines: silent,
+			Advice:   `An overloaded machine may stop reporting. "drover machines" shows whether it reports without load.`,
+			Text:     "The bottleneck is unknown: no machine that reported was saturated, but reports from " + list(silent) + " are missing.",
 		}
 	}
+
 	return &Bottleneck{
-		Kind: OnNone, Text: "No machine ran out of CPU, memory, disk or network.",
+		Kind:   OnNone,
+		Text:   "No machine ran out of CPU, memory, disk or network.",
 		Advice: "Look for a limit in software, such as PHP's pm.max_children, a rate limit, a lock or a single thread, or for a machine without an agent.",
 	}
 }
@@ -182,8 +200,10 @@ func list(names []string) string {
 	if len(names) > most {
 		names = append(slices.Clone(names[:most-1]), fmt.Sprintf("%d more", len(names)-most+1))
 	}
+
 	if len(names) == 1 {
 		return names[0]
 	}
+
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }

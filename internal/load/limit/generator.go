@@ -10,7 +10,13 @@ import (
 const largerMachine = "Run the test on a larger or a separate machine, or on several at once."
 
 func onGenerator(resource, why, advice string) *Bottleneck {
-	return &Bottleneck{Kind: OnGenerator, Role: site.RoleGenerator, Resource: resource, Advice: advice, Text: "The load generator was the limit: " + why + "."}
+	return &Bottleneck{
+		Kind:     OnGenerator,
+		Role:     site.RoleGenerator,
+		Resource: resource,
+		Advice:   advice,
+		Text:     "The load generator was the limit: " + why + ".",
+	}
 }
 
 // generatorProcess returns the limit that this process has hit, or nil.
@@ -25,6 +31,7 @@ func generatorProcess(m *site.Measurement, t Target) *Bottleneck {
 	case m.GeneratorCPU >= fullProcess:
 		return onGenerator("cpu", fmt.Sprintf("it used %.0f%% of the CPU that it can get", 100*m.GeneratorCPU), largerMachine)
 	}
+
 	return nil
 }
 
@@ -37,6 +44,7 @@ func generatorMachine(m *site.Measurement) *Bottleneck {
 			return onGenerator(s.Resource, "its machine was saturated ("+s.Text+")", largerMachine)
 		}
 	}
+
 	return nil
 }
 
@@ -47,6 +55,7 @@ func generatorQueue(m *site.Measurement, t Target) *Bottleneck {
 	sent.Requests = m.Requests - unsent
 	sent.Failed = m.Failed - unsent
 	sent.Latency = m.Response
+
 	switch {
 	case t.Missed(&sent) != "":
 		return nil
@@ -55,5 +64,6 @@ func generatorQueue(m *site.Measurement, t Target) *Bottleneck {
 	case m.Latency.P99 > 2*m.Response.P99:
 		return onGenerator("cpu", "it sent its requests late", largerMachine)
 	}
+
 	return nil
 }

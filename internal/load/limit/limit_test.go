@@ -45,16 +45,19 @@ func TestFind(t *testing.T) {
 				if rate > row.capacity || len(rates) == row.hiccup {
 					m = measured(rate, time.Second)
 				}
+
 				m.Interrupted = len(rates) == row.interrupt
 				if row.capacity < 0 {
 					m.Succeeded = 0
 					m.Failed = 100
 				}
+
 				return m, nil
 			}})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := fmt.Sprintf("%v %d..%d", rates, s.Limit, s.BreaksAt)
 			if got != row.want || s.Interrupted != (row.interrupt > 0) {
 				t.Errorf("%s: got %s (interrupted: %v), want %s", row.name, got, s.Interrupted, row.want)
@@ -63,8 +66,8 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// machines reads "NAME[:RESOURCE] ...". A name's first letter is its role. The resource ? stands for missing reports, and
-// a final ! for a machine that was busy before.
+// machines reads "NAME[:RESOURCE] ...". A name's first letter is its role. The resource ? stands
+// for missing reports, and a final ! for a machine that was busy before.
 func machines(text string) (all []site.Machine) {
 	roles := map[byte]site.Role{'w': site.RoleWeb, 'd': site.RoleDatabase, 'l': site.RoleDirector, 'o': site.RoleOther, 'g': site.RoleGenerator}
 	for word := range strings.FieldsSeq(text) {
@@ -77,14 +80,17 @@ func machines(text string) (all []site.Machine) {
 		} else if resource != "" {
 			m.Saturated = &site.Shortage{Resource: resource}
 		}
+
 		all = append(all, m)
 	}
+
 	return all
 }
 
 func TestExplain(t *testing.T) {
 	quickAnswers := func(m *site.Measurement) { m.Response.P99 = time.Millisecond }
 	pinned := func(m *site.Measurement) { m.PinnedBy = "persistence" }
+
 	limited := func(n uint64) func(*site.Measurement) {
 		return func(m *site.Measurement) {
 			m.Succeeded = 70
@@ -92,6 +98,7 @@ func TestExplain(t *testing.T) {
 			m.Statuses = map[int]uint64{429: n}
 		}
 	}
+
 	for _, row := range []struct {
 		name, machines string
 		change         func(*site.Measurement)
@@ -124,6 +131,7 @@ func TestExplain(t *testing.T) {
 		if row.change != nil {
 			row.change(m)
 		}
+
 		b := Explain(m, target)
 		diff := cmp.Diff(row.want, fmt.Sprintf("%s %v %s", b.Kind, b.Machines, b.Resource))
 		if diff != "" || !strings.Contains(b.Advice, row.advice) {

@@ -14,14 +14,18 @@ func rateLimit(m *site.Measurement, t Target) *Bottleneck {
 	if 2*limited <= m.Failed || m.FailedShare() <= t.Errors {
 		return nil
 	}
+
 	return &Bottleneck{
-		Kind: OnRateLimit, OneClient: true, Advice: "Exempt this client from the rate limit, and measure again.",
-		Text: fmt.Sprintf("A rate limit stopped the test: %s of the requests got status 429.", load.PercentText(float64(limited)/float64(m.Requests))),
+		Kind:      OnRateLimit,
+		OneClient: true,
+		Advice:    "Exempt this client from the rate limit, and measure again.",
+		Text: fmt.Sprintf("A rate limit stopped the test: %s of the requests got status 429.",
+			load.PercentText(float64(limited)/float64(m.Requests))),
 	}
 }
 
-// allowForPinning corrects a bottleneck that may lie in the one web server that got all the load. Neither a lower weight
-// nor another server would change that.
+// allowForPinning corrects a bottleneck that may lie in the one web server that got all the load.
+// Neither a lower weight nor another server would change that.
 func allowForPinning(b *Bottleneck, m *site.Measurement) {
 	if m.PinnedBy == "" || b.Known() && b.Role != site.RoleWeb && b.Role != site.RoleBoth {
 		return

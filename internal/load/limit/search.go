@@ -35,6 +35,7 @@ func (t Target) Missed(r *load.Result) string {
 	case t.Latency > 0 && r.Latency.P99 > t.Latency:
 		return fmt.Sprintf("p99 was %s, over %s", load.LatencyText(r.Latency.P99), load.LatencyText(t.Latency))
 	}
+
 	return ""
 }
 
@@ -64,8 +65,8 @@ type Plan struct {
 	Done    func(Step)
 }
 
-// Find doubles the rate until a step misses the target, and then narrows the limit down to a tenth. If ctx ends, it returns
-// the steps so far; there is always at least one.
+// Find doubles the rate until a step misses the target, and then narrows the limit down to a tenth.
+// If ctx ends, it returns the steps so far; there is always at least one.
 func Find(ctx context.Context, p Plan) (*Search, error) {
 	s := &Search{}
 	for rate := p.From; rate > 0 && len(s.Steps) < maxSteps; rate = s.next(p.To) {
@@ -73,22 +74,27 @@ func Find(ctx context.Context, p Plan) (*Search, error) {
 			s.Interrupted = true
 			break
 		}
+
 		m, err := p.Measure(ctx, rate)
 		if err != nil {
 			return nil, err
 		}
+
 		step := Step{Measurement: m}
 		s.Interrupted = m.Interrupted
 		if s.Interrupted {
 			s.Steps = append(s.Steps, step)
 			break
 		}
+
 		step.Missed = p.Target.Missed(m.Result)
 		s.add(step)
+
 		if p.Done != nil {
 			p.Done(step)
 		}
 	}
+
 	return s, nil
 }
 
@@ -97,6 +103,7 @@ func (s *Search) add(step Step) {
 	if step.Held() {
 		s.Limit = max(s.Limit, step.Rate)
 	}
+
 	s.BreaksAt = 0
 	if broken := s.Broken(); len(broken) > 0 {
 		s.BreaksAt = broken[0].Rate
@@ -105,7 +112,9 @@ func (s *Search) add(step Step) {
 
 // Broken returns the steps above the limit that missed the target, the lowest rate first.
 func (s *Search) Broken() []Step {
-	broken := slices.DeleteFunc(slices.Clone(s.Steps), func(step Step) bool { return step.Missed == "" || step.Rate <= s.Limit })
+	broken := slices.DeleteFunc(slices.Clone(s.Steps), func(step Step) bool {
+		return step.Missed == "" || step.Rate <= s.Limit
+	})
 	slices.SortStableFunc(broken, func(a, b Step) int { return a.Rate - b.Rate })
 	return broken
 }
@@ -135,5 +144,6 @@ func (s *Search) next(highest int) int {
 	case s.Limit > 0 && len(s.Broken()) == 1: // one miss may be a hiccup
 		return s.BreaksAt
 	}
+
 	return 0
 }

@@ -20,14 +20,17 @@ func linearAxis(most float64) axis {
 	for i := 0; step*5 < most; i++ {
 		step *= [3]float64{2, 2.5, 2}[i%3]
 	}
+
 	a := axis{ticks: []float64{0}, label: rate}
 	for value := step; value < max(most, 1)+step; value += step {
 		a.ticks = append(a.ticks, value)
 	}
+
 	return a
 }
 
-// latencyAxis returns a logarithmic axis of nanoseconds that covers the positive values, with a tick for each power of ten.
+// latencyAxis returns a logarithmic axis of nanoseconds that covers the positive values, with a
+// tick for each power of ten.
 func latencyAxis(values ...float64) axis {
 	least := math.Inf(1)
 	most := float64(time.Millisecond)
@@ -37,11 +40,13 @@ func latencyAxis(values ...float64) axis {
 			most = max(most, v)
 		}
 	}
+
 	a := axis{log: true, label: func(v float64) string { return load.LatencyText(time.Duration(v)) }}
 	a.ticks = []float64{max(float64(10*time.Microsecond), math.Pow10(int(math.Log10(min(least, most)))))}
 	for len(a.ticks) < 2 || a.ticks[len(a.ticks)-1] < most {
 		a.ticks = append(a.ticks, 10*a.ticks[len(a.ticks)-1])
 	}
+
 	return a
 }
 

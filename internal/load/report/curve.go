@@ -23,7 +23,9 @@ func (r *Report) timedSteps() []limit.Step {
 	if r.Search == nil {
 		return nil
 	}
-	return slices.DeleteFunc(byRate(r.Search.Steps), func(s limit.Step) bool { return s.Interrupted || s.Latency.Max == 0 })
+	return slices.DeleteFunc(byRate(r.Search.Steps), func(s limit.Step) bool {
+		return s.Interrupted || s.Latency.Max == 0
+	})
 }
 
 // Curve draws a search's p99 over its rate in ASCII. It returns no lines unless there are two steps to join.
@@ -74,7 +76,8 @@ func (r *Report) Curve() (lines []string) {
 		put(column(float64(s.Rate)), row(values[i+1]), mark)
 	}
 
-	lines = []string{fmt.Sprintf("p99 by requests a second: o held, x broke, - - %s", load.LatencyText(r.Target.Latency))}
+	lines = []string{fmt.Sprintf("p99 by requests a second: o held, x broke, - - %s",
+		load.LatencyText(r.Target.Latency))}
 	for i, cells := range slices.Backward(grid) {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("%*s |%s", labelColumns, labels[i], cells), " "))
 	}

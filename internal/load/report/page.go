@@ -20,10 +20,12 @@ func (r *Report) HTML() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var out bytes.Buffer
 	err = t.Execute(&out, struct {
 		*Report
 		Plots []plot
 	}{r, r.plots()})
+
 	return out.Bytes(), err
 }

@@ -49,7 +49,8 @@ func OfTest(request Request, m *site.Measurement) *Report {
 	switch missed := request.Target.Missed(m.Result); {
 	case m.Interrupted:
 		r.Outcome = Interrupted
-		r.Verdict = fmt.Sprintf("Interrupted after %s, with %s unfinished.", seconds(m.Duration), plural(m.Unfinished, "request"))
+		r.Verdict = fmt.Sprintf("Interrupted after %s, with %s unfinished.",
+			seconds(m.Duration), plural(m.Unfinished, "request"))
 	case missed != "":
 		r.Outcome = Failed
 		r.Verdict = "Failed: " + missed + "."
@@ -66,6 +67,7 @@ func OfTest(request Request, m *site.Measurement) *Report {
 		r.Outcome = Passed
 		r.Verdict = "Passed: every request succeeded."
 	}
+
 	return r
 }
 
@@ -77,6 +79,7 @@ func OfSearch(request Request, s *limit.Search) *Report {
 		r.Bottleneck = b
 		r.evidence = step.Measurement
 	}
+
 	atLeast := fmt.Sprintf("The site holds at least %s a second", plural(uint64(s.Limit), "request"))
 	switch {
 	case s.Interrupted && s.Limit == 0:
@@ -96,8 +99,10 @@ func OfSearch(request Request, s *limit.Search) *Report {
 		r.Verdict = atLeast + "."
 	default:
 		r.Outcome = Passed
-		r.Verdict = fmt.Sprintf("The limit is %s a second. At %s, %s.", plural(uint64(s.Limit), "request"), count(uint64(s.BreaksAt)), s.Broken()[0].Missed)
+		r.Verdict = fmt.Sprintf("The limit is %s a second. At %s, %s.",
+			plural(uint64(s.Limit), "request"), count(uint64(s.BreaksAt)), s.Broken()[0].Missed)
 	}
+
 	return r
 }
 

@@ -76,6 +76,7 @@ func TestCurve(t *testing.T) {
 			marks = append(marks, strings.TrimSpace(line[:labelColumns])+" "+strings.Repeat(">", (i-labelColumns-2)/15)+line[i:i+1])
 		}
 	}
+
 	if diff := cmp.Diff([]string{"1 s >>>>x", "10 ms >>o", "1 ms >o"}, marks); diff != "" { // > is 100 requests a second
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -87,6 +88,7 @@ func TestPageEscapesAndStandsAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for text, want := range map[string]int{"<svg": plots, "<script": 0, "src=": 0, "href=": 0, "url(": 0, "NaN": 0, "Zgotmpl": 0} {
 			if got := strings.Count(string(page), text); got != want {
 				t.Errorf("the page has %q %d times, want %d", text, got, want)

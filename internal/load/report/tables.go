@@ -47,6 +47,7 @@ func (r *Report) Summary() string {
 	if r.KeepAlive {
 		return text + " to " + r.Address + ", with keep-alive"
 	}
+
 	return text + " to " + r.Address + ", without keep-alive"
 }
 
@@ -60,6 +61,7 @@ func (r *Report) Tables() []Table {
 		tables = []Table{stepTable(r.Search.Steps)}
 		at = func(m *site.Measurement) string { return fmt.Sprintf(" at %s a second", count(uint64(m.Rate))) }
 	}
+
 	m := r.evidence
 	tables = append(tables, errorTable(m.Result, at(m)), shareTable(m, at(m)), machineTable(m.Machines, at(m)))
 	return slices.DeleteFunc(tables, func(t Table) bool { return len(t.Rows) == 0 })
@@ -73,15 +75,19 @@ func (r *Report) Remarks() []string {
 		remarks = append(remarks, "Redirects count as successes, and are not followed. The first led to "+m.Redirect)
 	}
 	if m.Resent > 0 {
-		remarks = append(remarks, fmt.Sprintf("The server closed %s without an answer. Those requests were sent again, as a browser would.", plural(m.Resent, "reused connection")))
+		remarks = append(remarks, fmt.Sprintf("The server closed %s without an answer. Those requests were sent again, as a browser would.",
+			plural(m.Resent, "reused connection")))
 	}
+
 	if r.Search == nil && m.Latency.P99 > 2*m.Response.P99+5*time.Millisecond {
 		why := "this machine was busy"
 		if m.PeakConnections >= m.MaxConnections {
 			why = "all of --connections were in use"
 		}
-		remarks = append(remarks, fmt.Sprintf("Requests were sent late, because %s. Counted from their sending, p99 is %s.", why, load.LatencyText(m.Response.P99)))
+		remarks = append(remarks, fmt.Sprintf("Requests were sent late, because %s. Counted from their sending, p99 is %s.",
+			why, load.LatencyText(m.Response.P99)))
 	}
+
 	return remarks
 }
 
@@ -90,9 +96,11 @@ func requestTable(r *load.Result) Table {
 	for _, status := range slices.Sorted(maps.Keys(r.Statuses)) {
 		statuses = append(statuses, fmt.Sprintf("%d: %s", status, count(r.Statuses[status])))
 	}
+
 	if len(statuses) > 0 {
 		statuses[0] = "status " + statuses[0]
 	}
+
 	return Table{"Requests", []string{"#TOTAL", "#FAILED", "#GOOD/S", "#CONNECTIONS", "#RECEIVED", ""}, [][]string{
 		{count(r.Requests), count(r.Failed), rate(r.Throughput), count(r.Connections), humanize.IBytes(r.Bytes), strings.Join(statuses, ", ")},
 	}}
@@ -115,6 +123,7 @@ func latencies(list ...time.Duration) (texts []string) {
 			texts = append(texts, load.LatencyText(d))
 		}
 	}
+
 	return texts
 }
 
@@ -132,6 +141,7 @@ func stepTable(steps []limit.Step) Table {
 		}
 		t.Rows = append(t.Rows, slices.Concat([]string{count(uint64(s.Rate)), rate(s.Throughput)}, latencies(s.Latency.P50, s.Latency.P99), []string{count(s.Failed), remark}))
 	}
+
 	return t
 }
 
@@ -148,6 +158,7 @@ func shareTable(m *site.Measurement, at string) Table {
 	if m.SharesFrom == site.FromHeader {
 		t.Heading = []string{"SERVER", "#ANSWERS", "#SHARE", "#P50", "#P99"}
 	}
+
 	for _, s := range m.Servers {
 		row := []string{s.Server, count(s.Count), load.PercentText(s.Share), s.Machine}
 		if s.Latency != nil {
@@ -155,6 +166,7 @@ func shareTable(m *site.Measurement, at string) Table {
 		}
 		t.Rows = append(t.Rows, row)
 	}
+
 	return t
 }
 
@@ -165,13 +177,17 @@ func machineTable(machines []site.Machine, at string) Table {
 		if u := m.Usage; u != nil {
 			copy(row[2:], []string{fmt.Sprintf("%.0f%%", 100*u.Busy()), fmt.Sprintf("%.0f%%", 100*u.Memory()), humanize.IBytes(u.Received), humanize.IBytes(u.Sent)})
 		}
+
 		if m.Saturated != nil {
 			row[6] = "saturated"
 		}
+
 		t.Rows = append(t.Rows, row)
 	}
+
 	if len(machines) == 1 && machines[0].Saturated == nil { // the generator alone is no news
 		t.Rows = nil
 	}
+
 	return t
 }

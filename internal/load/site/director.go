@@ -1,5 +1,5 @@
-// Package site watches a site during a load test: each server's share from a director's counters, and each machine's load
-// from the agents' reports.
+// Package site watches a site during a load test: each server's share from a director's counters,
+// and each machine's load from the agents' reports.
 package site
 
 import (
@@ -41,7 +41,11 @@ func AtSocket(path string) Director {
 
 // AtConsole returns the director behind the console at an https URL.
 func AtConsole(base, token string, config *tls.Config) Director {
-	return &client{base: strings.TrimRight(base, "/"), token: token, transport: &http.Transport{TLSClientConfig: config}}
+	return &client{
+		base:      strings.TrimRight(base, "/"),
+		token:     token,
+		transport: &http.Transport{TLSClientConfig: config},
+	}
 }
 
 func (c *client) Status(ctx context.Context) (s *status.Snapshot, err error) {
@@ -63,22 +67,27 @@ func (c *client) get(ctx context.Context, path string, result any) error {
 	if err != nil {
 		return err
 	}
+
 	if c.token != "" {
 		request.Header.Set("Authorization", "Bearer "+c.token)
 	}
+
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	body := json.NewDecoder(io.LimitReader(response.Body, maxAnswer))
 	if response.StatusCode != http.StatusOK {
 		refusal := struct{ Error string }{response.Status}
 		_ = body.Decode(&refusal) // another program has no such body, and the status says enough
 		return fmt.Errorf("GET %s: %s", path, load.Printable(refusal.Error))
 	}
+
 	if err := body.Decode(result); err != nil {
 		return fmt.Errorf("GET %s: %w", path, err)
 	}
+
 	return nil
 }

@@ -56,11 +56,13 @@ func shortage(u *status.Usage) *Shortage {
 	case u.Pressure.Memory >= memoryWait:
 		return short("memory", "its programs waited for memory %.0f%% of the time", 100*u.Pressure.Memory)
 	case u.Limit != nil && u.Limit.Used >= fullCPU:
-		return short(string(status.ResourceLimit), "it used %.0f%% of its CPU quota of %.2g cores (cgroup %s)", 100*u.Limit.Used, u.Limit.Cores, u.Limit.Group)
+		return short(string(status.ResourceLimit), "it used %.0f%% of its CPU quota of %.2g cores (cgroup %s)",
+			100*u.Limit.Used, u.Limit.Cores, u.Limit.Group)
 	case u.Link >= fullLink:
 		return short("network", "its network link was %.0f%% full", 100*u.Link)
 	case busy >= fullCPU && u.Steal > u.CPU/4:
-		return short(string(status.ResourceSteal), "its CPU was %.0f%% busy, and the hypervisor took %.0f%% for other guests", 100*busy, 100*u.Steal)
+		return short(string(status.ResourceSteal), "its CPU was %.0f%% busy, and the hypervisor took %.0f%% for other guests",
+			100*busy, 100*u.Steal)
 	case busy >= fullCPU:
 		return short(string(status.ResourceCPU), "its CPU was %.0f%% busy", 100*busy)
 	case u.SoftIRQ >= fullCPU && !u.Contained:
@@ -70,6 +72,7 @@ func shortage(u *status.Usage) *Shortage {
 	case u.Memory() >= fullMemory:
 		return short("memory", "its memory was %.0f%% full", 100*u.Memory())
 	}
+
 	return nil
 }
 
@@ -86,6 +89,7 @@ func roleOf(m *status.Machine, s *status.Snapshot, service string) Role {
 			}
 		}
 	}
+
 	switch {
 	case web && database:
 		return RoleBoth
@@ -94,6 +98,7 @@ func roleOf(m *status.Machine, s *status.Snapshot, service string) Role {
 	case database:
 		return RoleDatabase
 	}
+
 	return RoleOther
 }
 
@@ -102,6 +107,7 @@ func machinesOf(s *status.Snapshot, service string) (machines []Machine) {
 	if len(s.Machines) == 0 {
 		return nil
 	}
+
 	for i := range s.Machines {
 		m := &s.Machines[i]
 		machine := Machine{Name: m.Name, Role: roleOf(m, s, service), Missing: "its agent does not answer"}
@@ -109,9 +115,16 @@ func machinesOf(s *status.Snapshot, service string) (machines []Machine) {
 			machine.Usage = m.Usage
 			machine.Missing = "its agent reports no load"
 		}
+
 		machines = append(machines, machine)
 	}
-	return append(machines, Machine{Name: cmp.Or(s.Router, "director"), Role: RoleDirector, Usage: s.Usage, Missing: "it reports no load"})
+
+	return append(machines, Machine{
+		Name:    cmp.Or(s.Router, "director"),
+		Role:    RoleDirector,
+		Usage:   s.Usage,
+		Missing: "it reports no load",
+	})
 }
 
 // namesOf returns the names of the machines, by address.
@@ -124,5 +137,6 @@ func namesOf(s *status.Snapshot) map[netip.Addr]string {
 			}
 		}
 	}
+
 	return names
 }

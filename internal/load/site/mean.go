@@ -21,6 +21,7 @@ func (all *means) add(machines ...Machine) {
 			i = len(*all)
 			*all = append(*all, mean{Machine: Machine{Name: m.Name, Role: m.Role}})
 		}
+
 		known := &(*all)[i]
 		if m.Usage == nil {
 			known.Missing = m.Missing
@@ -41,6 +42,7 @@ func (all means) machines(idle []Machine) []Machine {
 		if m.Usage != nil {
 			m.Saturated = shortage(m.Usage)
 		}
+
 		m.BusyBefore = slices.ContainsFunc(idle, func(before Machine) bool {
 			if !m.is(before) || before.Usage == nil || m.Saturated == nil {
 				return false
@@ -48,8 +50,10 @@ func (all means) machines(idle []Machine) []Machine {
 			short := shortage(before.Usage)
 			return short != nil && short.Resource == m.Saturated.Resource
 		})
+
 		list = append(list, m.Machine)
 	}
+
 	return list
 }
 
@@ -58,6 +62,7 @@ func blend(old, next *status.Usage, weight float64) *status.Usage {
 	if old == nil {
 		return next
 	}
+
 	mix := func(a, b float64) float64 { return a + (b-a)*weight }
 	mixCounts := func(a, b uint64) uint64 { return uint64(mix(float64(a), float64(b))) }
 	u := *next
@@ -68,13 +73,16 @@ func blend(old, next *status.Usage, weight float64) *status.Usage {
 	u.MemoryUsed = mixCounts(old.MemoryUsed, u.MemoryUsed)
 	u.Received = mixCounts(old.Received, u.Received)
 	u.Sent = mixCounts(old.Sent, u.Sent)
+
 	was, is := old.Pressure, u.Pressure
 	u.Pressure = status.Pressure{CPU: mix(was.CPU, is.CPU), Memory: mix(was.Memory, is.Memory), IO: mix(was.IO, is.IO)}
+
 	if old.Limit != nil && u.Limit != nil {
 		limit := *u.Limit
 		limit.Used = mix(old.Limit.Used, limit.Used)
 		limit.Throttled = mix(old.Limit.Throttled, limit.Throttled)
 		u.Limit = &limit
 	}
+
 	return &u
 }

@@ -38,12 +38,15 @@ func (w *watch) readCounters(ctx context.Context) {
 	if w.Director == nil || w.Service == "" || w.counter.last == nil && w.errCounters != nil { // the first reading has failed
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
+
 	services, err := w.Director.Services(ctx, rules.ServiceFilter{Service: w.Service})
 	if err == nil && len(services) != 1 {
 		err = errors.New("the service is gone")
 	}
+
 	w.errCounters = err
 	if err == nil {
 		w.counter.read(services[0])
@@ -52,17 +55,26 @@ func (w *watch) readCounters(ctx context.Context) {
 }
 
 func (w *watch) readReports(ctx context.Context) {
-	w.local.add(Machine{Name: "this machine", Role: RoleGenerator, Usage: w.Generator(), Missing: "its load is unknown"})
+	w.local.add(Machine{
+		Name:    "this machine",
+		Role:    RoleGenerator,
+		Usage:   w.Generator(),
+		Missing: "its load is unknown",
+	})
+
 	if w.Director == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
+
 	s, err := w.Director.Status(ctx)
 	if err != nil {
 		w.errReports = err
 		return
 	}
+
 	w.means.add(machinesOf(s, w.Service)...)
 	w.names = namesOf(s)
 }
@@ -82,9 +94,11 @@ func (w *watch) addShares(m *Measurement, o load.Options) {
 	case note == "":
 		note = "The servers' shares are unknown: name a director with --director, or a response header with --server-header."
 	}
+
 	if note != "" {
 		m.Notes = append(m.Notes, note)
 	}
+
 	m.PinnedBy = w.pinned
 	if m.PinnedBy != "" {
 		m.Notes = append(m.Notes, "This test measures one server, not the site: "+m.PinnedBy+" keeps a client on one server.")

@@ -19,10 +19,12 @@ func serviceFor(services []rules.Service, address netip.AddrPort) string {
 			return name
 		}
 	}
+
 	return ""
 }
 
-// pinnedBy returns what sends all connections of one client to the same one of a service's servers, or "" if nothing does.
+// pinnedBy returns what sends all connections of one client to the same one of a service's servers,
+// or "" if nothing does.
 func pinnedBy(service rules.Service) string {
 	var serving int
 	for _, s := range service.Servers {
@@ -30,6 +32,7 @@ func pinnedBy(service rules.Service) string {
 			serving++
 		}
 	}
+
 	switch {
 	case serving < 2:
 		return ""
@@ -38,6 +41,7 @@ func pinnedBy(service rules.Service) string {
 	case (service.Scheduler == "sh" || service.Scheduler == "mh") && !service.HashPort:
 		return "the scheduler " + service.Scheduler
 	}
+
 	return ""
 }
 
@@ -54,6 +58,7 @@ func (c *counter) read(service rules.Service) {
 		c.last = map[string]uint64{}
 		c.gained = map[string]uint64{}
 	}
+
 	for _, s := range service.Servers {
 		now := s.Total.Connections
 		before := c.last[s.Server]
@@ -63,6 +68,7 @@ func (c *counter) read(service rules.Service) {
 		case now < before: // the counters were zeroed, or the server is back with new ones
 			before = 0
 		}
+
 		c.gained[s.Server] += now - before
 		c.last[s.Server] = now
 	}
@@ -78,6 +84,7 @@ func (c *counter) shares(opened uint64, names map[netip.Addr]string) (shares []l
 		}
 		shares = append(shares, share)
 	}
+
 	switch total := load.Apportion(shares); {
 	case total == 0 && opened > 0:
 		return []load.Share{}, "The director counted no connections, so the load did not go through it. Is it the MASTER?"
@@ -86,5 +93,6 @@ func (c *counter) shares(opened uint64, names map[netip.Addr]string) (shares []l
 	case total < opened-opened/100:
 		note = fmt.Sprintf("The director counted only %d of the test's %d connections, so the shares are inexact.", total, opened)
 	}
+
 	return shares, note
 }

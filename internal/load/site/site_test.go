@@ -34,6 +34,7 @@ func TestCounterSurvivesChanges(t *testing.T) {
 	for _, counts := range []map[string]uint64{{"a": 100, "b": 100}, {"a": 130, "b": 120}, {"a": 20, "c": 30}} { // zeroed, b left, c came
 		c.read(serviceWith(counts))
 	}
+
 	want := []load.Share{{Server: "a", Count: 50, Share: 0.5}, {Server: "b", Count: 20, Share: 0.2}, {Server: "c", Count: 30, Share: 0.3}}
 	for opened, wantNote := range map[uint64]string{100: "", 50: "other clients", 200: "only 100"} {
 		got, note := c.shares(opened, nil)
@@ -99,8 +100,10 @@ func (d lateDirector) Status(context.Context) (*status.Snapshot, error) {
 	if since := time.Since(d.start); since > 1500*time.Millisecond && since < 5500*time.Millisecond {
 		usage.CPU = 1
 	}
+
 	web := netip.MustParseAddrPort("192.0.2.11:80")
 	db := netip.MustParseAddrPort("192.0.2.21:3306")
+
 	return &status.Snapshot{
 		Router: "lvs1", Usage: &status.Usage{CPU: 0.25},
 		VirtualServers: []status.VirtualStatus{
@@ -113,16 +116,22 @@ func (d lateDirector) Status(context.Context) (*status.Snapshot, error) {
 	}, nil
 }
 
-// Neither the reports from before the test nor those from its last timeouts may dilute the means. Stale ones don't count.
+// Neither the reports from before the test nor those from its last timeouts may dilute the means.
+// Stale ones don't count.
 func TestMeasureTakesReportsOfTheLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &Watcher{Director: lateDirector{time.Now()}, Generator: func() *status.Usage { return &status.Usage{CPU: 0.5} }}
 		must.NoError(t, w.Start(t.Context(), netip.MustParseAddrPort("192.0.2.100:80")))
+
 		m, err := w.Measure(t.Context(), load.Options{
 			URL: "http://site.example", Rate: 2, Duration: 4 * time.Second,
-			Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { <-ctx.Done(); return nil, syscall.ETIMEDOUT },
+			Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				<-ctx.Done()
+				return nil, syscall.ETIMEDOUT
+			},
 		})
 		must.NoError(t, err)
+
 		var got []string
 		for _, machine := range m.Machines {
 			state := machine.Missing
@@ -131,6 +140,7 @@ func TestMeasureTakesReportsOfTheLoad(t *testing.T) {
 			}
 			got = append(got, fmt.Sprintf("%s, %s: %s", machine.Name, machine.Role, state))
 		}
+
 		want := []string{"web1, web server: 1 true", "db1, database: its agent does not answer", "lvs1, director: 0.25 false", "this machine, load generator: 0.5 false"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)

@@ -51,30 +51,36 @@ type Watcher struct {
 	noShares string // why there is no Service
 }
 
-// Start finds the service for the address, and reads the idle site. It returns an error if the director can't be read, or
-// does not have the Service that was set.
+// Start finds the service for the address, and reads the idle site. It returns an error if the
+// director can't be read, or does not have the Service that was set.
 func (w *Watcher) Start(ctx context.Context, address netip.AddrPort) error {
 	w.Generator()
 	if w.Director == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 3*pollTimeout)
 	defer cancel()
+
 	services, err := w.Director.Services(ctx, rules.ServiceFilter{Service: w.Service})
 	if err != nil {
 		return err
 	}
+
 	if w.Service != "" && len(services) == 1 {
 		w.Service = services[0].Service // as the director spells it
 	} else {
 		w.Service = serviceFor(services, address)
 	}
+
 	if w.Service == "" && len(services) > 0 {
 		w.noShares = fmt.Sprintf("The shares are unknown, because the director has no service at %v. Name the service with --service.", address)
 	}
+
 	if s, err := w.Director.Status(ctx); err == nil {
 		w.idle = machinesOf(s, w.Service)
 	}
+
 	return nil
 }
 
@@ -83,31 +89,40 @@ func (w *Watcher) Measure(ctx context.Context, o load.Options) (*Measurement, er
 	seen := &watch{Watcher: w}
 	seen.readCounters(ctx)
 	w.Generator()
+
 	polling, stop := context.WithCancel(ctx)
 	var poller sync.WaitGroup
 	poller.Go(func() { seen.poll(polling, o.Duration) })
+
 	before := processTime()
 	r, err := load.Run(ctx, o)
 	used := processTime() - before
+
 	stop()
 	poller.Wait()
 	if err != nil {
 		return nil, err
 	}
+
 	m := &Measurement{Result: r, Notes: []string{}, GeneratorCPU: cpuShare(used, time.Since(r.Started))}
 	ctx = context.WithoutCancel(ctx) // an interrupted test has shares too
 	seen.readCounters(ctx)
+
 	if len(seen.local) == 0 {
 		seen.readReports(ctx)
 		if len(seen.means) > 0 {
 			m.Notes = append(m.Notes, "The test was too short for the agents' reports: the machines' load may be from before it.")
 		}
 	}
+
 	m.Machines = slices.Concat(seen.means.machines(w.idle), seen.local.machines(nil))
+
 	// This machine's services may have no director, and so no reports. One that the user has named must answer.
 	if _, named := w.Director.(*client); seen.errReports != nil && (named || len(w.idle) > 0) {
-		m.Notes = append(m.Notes, fmt.Sprintf("Some reports are missing, because the director did not answer: %v.", seen.errReports))
+		m.Notes = append(m.Notes, fmt.Sprintf("Some reports are missing, because the director did not answer: %v.",
+			seen.errReports))
 	}
+
 	seen.addShares(m, o)
 	return m, nil
 }

@@ -34,15 +34,23 @@ type importer struct {
 	assumed bool // a rule has tested the route back to the source
 }
 
-// Access returns access rules that allow and deny the same clients as netfilter, for each service. It judges the first
-// packet of a connection. If the verdict for any client of a service depends on a rule that it can't evaluate, it makes no
-// rule for that service, and reports that rule.
+// Access returns access rules that allow and deny the same clients as netfilter, for each service.
+// It judges the first packet of a connection. If the verdict for any client of a service depends on
+// a rule that it can't evaluate, it makes no rule for that service, and reports that rule.
 func (rs *Ruleset) Access(h Host) ([]lvs.AccessRule, Report, error) {
-	im := &importer{Ruleset: rs, Host: h, rules: reachable(rs.base...), trees: map[lvs.Family]*sourceTree{}, total: maxSteps}
+	im := &importer{
+		Ruleset: rs,
+		Host:    h,
+		rules:   reachable(rs.base...),
+		trees:   map[lvs.Family]*sourceTree{},
+		total:   maxSteps,
+	}
+
 	im.Addresses = append(slices.Clone(h.Addresses), netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback())
 	if err := im.prepare(); err != nil {
 		return nil, Report{}, err
 	}
+
 	guarded := rs.denies(im.rules)
 	made := map[lvs.ServiceKey][]lvs.AccessRule{}
 	count := 0
@@ -54,25 +62,31 @@ func (rs *Ruleset) Access(h Host) ([]lvs.AccessRule, Report, error) {
 			}
 			continue
 		}
+
 		if rules, ok := im.rulesFor(s); ok {
 			rules, ok = present.respect(im, s, rules)
 			if ok {
 				made[s] = rules
 			}
 		}
+
 		count += len(made[s])
 		if count > maxImported {
 			return nil, Report{}, errTooManyMade
 		}
 	}
+
 	im.mergeAllPorts(made)
+
 	var all []lvs.AccessRule
 	for _, s := range h.Services {
 		all = append(all, made[s]...)
 	}
+
 	im.reportStale(made, all)
 	im.noteReturnPath()
 	shortenReasons(all)
+
 	return all, im.report, nil
 }
 
@@ -93,26 +107,38 @@ func (im *importer) rulesFor(s lvs.ServiceKey) (rules []lvs.AccessRule, ok bool)
 		im.skip(s, errTooMuchWork.Error())
 		return nil, false
 	}
+
 	im.left = maxServiceSteps
 	defer func() { im.total -= maxServiceSteps - im.left }()
+
 	tree := im.trees[s.Family]
 	if tree == nil {
 		tree = newSourceTree(s.Family, im.rules)
 		im.trees[s.Family] = tree
 	}
+
 	var verdicts []groupVerdict
 	for _, g := range im.groups {
 		v := groupVerdict{interfaceGroup: g, sources: tree.all()}
 		if g.example == loopback {
 			v.sources = tree.containing(append(im.Addresses, s.Addr.Addr()))
 		}
-		w := &walk{importer: im, packet: packet{service: s, in: g.example}, tree: tree, deniedBy: make([]*rule, len(tree.prefixes))}
+
+		w := &walk{
+			importer: im,
+			packet:   packet{service: s, in: g.example},
+			tree:     tree,
+			deniedBy: make([]*rule, len(tree.prefixes)),
+		}
+
 		w.spend(len(tree.prefixes) / 2)
 		w.start(v.sources)
+
 		if w.err != nil {
 			im.skip(s, w.err.Error())
 			return nil, false
 		}
+
 		node, undecided := w.undecided()
 		switch {
 		case g.absent && (undecided || !slices.Equal(w.denied.words, verdicts[0].denied.words)):
@@ -127,6 +153,7 @@ func (im *importer) rulesFor(s lvs.ServiceKey) (rules []lvs.AccessRule, ok bool)
 			verdicts = append(verdicts, v)
 		}
 	}
+
 	return accessRules(s, tree, verdicts), true
 }
 
@@ -138,14 +165,22 @@ const maxSuspects = 200
 func (im *importer) blame(failed *walk, node int) {
 	ignored := map[Place]bool{}
 	retry := func() *walk {
-		w := &walk{importer: im, packet: packet{service: failed.service, in: failed.in}, tree: failed.tree, ignored: ignored}
+		w := &walk{
+			importer: im,
+			packet:   packet{service: failed.service, in: failed.in},
+			tree:     failed.tree,
+			ignored:  ignored,
+		}
+
 		w.start(oneNode(node))
 		return w
 	}
+
 	last := retry()
 	if last.err != nil {
 		last = failed
 	}
+
 	suspects := last.doubts
 	for _, suspect := range slices.Backward(suspects[max(0, len(suspects)-maxSuspects):]) {
 		ignored[suspect.Place] = true
@@ -156,13 +191,15 @@ func (im *importer) blame(failed *walk, node int) {
 			delete(ignored, suspect.Place)
 		}
 	}
+
 	im.skip(failed.service, "it depends on "+last.doubts[0].Name())
 	for _, d := range last.doubts {
 		im.report.Skipped.add(d.Place, d.Reason)
 	}
 }
 
-// noteReturnPath reports the rules that filter by the route back to the source. The import assumes that each client passes.
+// noteReturnPath reports the rules that filter by the route back to the source. The import assumes
+// that each client passes.
 func (im *importer) noteReturnPath() {
 	for _, r := range im.rules {
 		if im.assumed && slices.ContainsFunc(r.conditions, func(c condition) bool { return c.field == returnPath }) {

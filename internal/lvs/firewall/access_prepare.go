@@ -17,9 +17,11 @@ type interfaceGroup struct {
 func (im *importer) prepare() error {
 	im.groupInterfaces()
 	im.tied = map[*chain]bool{}
+
 	if !testsMark(im.rules...) {
 		return nil
 	}
+
 	type use struct{ sets, tests bool }
 	uses := map[*chain]use{}
 	for i, c := range im.base {
@@ -27,16 +29,20 @@ func (im *importer) prepare() error {
 		if !im.total.spend(i + 8*len(rules)) {
 			return errTooComplex
 		}
+
 		u := use{slices.ContainsFunc(rules, func(r *rule) bool { return r.mark != nil }), testsMark(rules...)}
 		uses[c] = u
 		for _, o := range im.base[:i] {
-			tie := o.hook == c.hook && o.order() == c.order() && (o.family == c.family || o.family == 0 || c.family == 0)
+			tie := o.hook == c.hook &&
+				o.order() == c.order() &&
+				(o.family == c.family || o.family == 0 || c.family == 0)
 			if tie && (u.sets && (uses[o].sets || uses[o].tests) || u.tests && uses[o].sets) {
 				im.tied[c] = true
 				im.tied[o] = true
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -49,6 +55,7 @@ func (im *importer) groupInterfaces() {
 			}
 		}
 	})
+
 	im.groups = []interfaceGroup{{}}
 	index := map[string]int{}
 	used := map[string]bool{"*": true}
@@ -57,14 +64,17 @@ func (im *importer) groupInterfaces() {
 		if patterns[name] {
 			matches = append(matches, name)
 		}
+
 		for n := 1; n <= len(name); n++ {
 			if patterns[name[:n]+"*"] {
 				matches = append(matches, name[:n]+"*")
 			}
 		}
+
 		for _, pattern := range matches {
 			used[pattern] = true
 		}
+
 		key := strings.Join(matches, "/")
 		switch i, ok := index[key]; {
 		case key == "":
@@ -75,6 +85,7 @@ func (im *importer) groupInterfaces() {
 			im.groups = append(im.groups, interfaceGroup{example: name, names: []string{name}})
 		}
 	}
+
 	for _, pattern := range slices.Sorted(maps.Keys(patterns)) {
 		if !used[pattern] {
 			im.groups = append(im.groups, interfaceGroup{example: pattern, absent: true})

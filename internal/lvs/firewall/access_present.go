@@ -25,12 +25,13 @@ func indexPresent(rules []lvs.AccessRule) presentRules {
 			present[r.Source] = append(present[r.Source], r)
 		}
 	}
+
 	return present
 }
 
-// respect keeps a service's imported rules from allowing a client that the operator has denied. It leaves out an allowing
-// rule whose clients are all denied for good. If only some are, or only for a while, no set of rules is right, and it
-// reports false.
+// respect keeps a service's imported rules from allowing a client that the operator has denied. It
+// leaves out an allowing rule whose clients are all denied for good. If only some are, or only for
+// a while, no set of rules is right, and it reports false.
 func (present presentRules) respect(im *importer, s lvs.ServiceKey, rules []lvs.AccessRule) (kept []lvs.AccessRule, ok bool) {
 	for _, r := range rules {
 		o, found := present.outranked(r)
@@ -44,6 +45,7 @@ func (present presentRules) respect(im *importer, s lvs.ServiceKey, rules []lvs.
 			return nil, false
 		}
 	}
+
 	return kept, true
 }
 
@@ -52,6 +54,7 @@ func (present presentRules) outranked(r lvs.AccessRule) (o lvs.AccessRule, found
 	if r.Deny || len(present) == 0 {
 		return o, false
 	}
+
 	for bits := r.Source.Bits(); bits >= 0; bits-- {
 		var shared []lvs.AccessRule
 		for _, o := range present[netip.PrefixFrom(r.Source.Addr(), bits).Masked()] {
@@ -59,7 +62,9 @@ func (present presentRules) outranked(r lvs.AccessRule) (o lvs.AccessRule, found
 				shared = append(shared, o)
 			}
 		}
+
 		slices.SortFunc(shared, func(a, b lvs.AccessRule) int { return b.Scope() - a.Scope() })
+
 		for _, o := range shared {
 			switch {
 			case o.Deny && (bits < r.Source.Bits() || r.Scope() >= o.Scope()):
@@ -69,12 +74,15 @@ func (present presentRules) outranked(r lvs.AccessRule) (o lvs.AccessRule, found
 			}
 		}
 	}
+
 	return o, false
 }
 
 // covers reports whether o, which shares packets with r, applies to all of r's destinations and interfaces for good.
 func covers(o, r lvs.AccessRule) bool {
-	return o.Expires.IsZero() && (o.Interface == "" || o.Interface == r.Interface) && (o.Protocol == lvs.ProtocolNone || r.Port != 0)
+	return o.Expires.IsZero() &&
+		(o.Interface == "" || o.Interface == r.Interface) &&
+		(o.Protocol == lvs.ProtocolNone || r.Port != 0)
 }
 
 // sharesPackets reports whether two rules have a destination and an interface in common.

@@ -12,20 +12,23 @@ func destinationOf(r lvs.AccessRule) lvs.AccessRule {
 	return lvs.AccessRule{VIP: r.VIP, Protocol: r.Protocol, Port: r.Port}
 }
 
-// reportStale warns about the present rules that stay in force and contradict the firewall: those that an earlier import
-// made to deny, and those that allow.
+// reportStale warns about the present rules that stay in force and contradict the firewall: those
+// that an earlier import made to deny, and those that allow.
 func (im *importer) reportStale(made map[lvs.ServiceKey][]lvs.AccessRule, all []lvs.AccessRule) {
 	imported := map[lvs.AccessRule]bool{}
 	bySource := map[netip.Prefix][]lvs.AccessRule{}
+
 	for s := range made {
 		imported[lvs.AccessRule{VIP: s.Addr.Addr(), Protocol: s.Protocol, Port: s.Addr.Port()}] = true
 		if s.Addr.Port() == 0 {
 			imported[lvs.AccessRule{VIP: s.Addr.Addr()}] = true
 		}
 	}
+
 	for _, r := range all {
 		bySource[r.Source] = append(bySource[r.Source], r)
 	}
+
 	for _, r := range im.Present {
 		switch {
 		case slices.ContainsFunc(bySource[r.Source], r.Same):
@@ -48,8 +51,10 @@ func overrides(allow lvs.AccessRule, bySource map[netip.Prefix][]lvs.AccessRule)
 			if r.Deny && (bits < allow.Source.Bits() || allow.Scope() > r.Scope()) {
 				return true
 			}
+
 			decided[destinationOf(r)] = r.Interface == "" || r.Interface == allow.Interface
 		}
 	}
+
 	return false
 }

@@ -22,6 +22,7 @@ func testHost(services ...string) Host {
 		to := netip.MustParseAddrPort(addr)
 		h.Services = append(h.Services, lvs.ServiceKey{Protocol: lvs.Protocol(symbols[protocol][name]), Addr: to, Family: lvs.FamilyOf(to.Addr())})
 	}
+
 	return h
 }
 
@@ -29,12 +30,14 @@ func testHost(services ...string) Host {
 func filter(policy, rules string) *dump {
 	var text strings.Builder
 	text.WriteString("*filter\n:INPUT " + policy + " [0:0]\n:site - [0:0]\n")
+
 	for rule := range strings.Lines(rules) {
 		if !strings.ContainsAny(rule[:1], "*:") && !strings.HasPrefix(rule, "-A") {
 			text.WriteString("-A INPUT ")
 		}
 		text.WriteString(rule)
 	}
+
 	return &dump{iptables: []iptablesDump{{"iptables", lvs.IPv4, text.String()}}}
 }
 
@@ -64,6 +67,7 @@ func describe(rules []lvs.AccessRule, report Report) (all []string) {
 		}
 		all = append(all, strings.TrimSpace(fmt.Sprintf("%s %v :%d %s", action, r.Source, r.Port, r.Interface)))
 	}
+
 	return append(append(all, lines(report.Skipped)...), lines(report.Notes)...)
 }
 
@@ -137,13 +141,15 @@ func TestAccessOfAllPorts(t *testing.T) {
 	check(t, []string{denyAll, skipped + "it depends on INPUT rule 1", "INPUT rule 1: it matches only some ports of a service for all ports"},
 		describe(importAccess(t, filter("DROP", "-p tcp -m tcp --dport 443 -j ACCEPT"), host)))
 	host.Services[1] = lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
+
 	check(t, []string{
 		"service FWM 7: left unchanged: it has a firewall mark, and access rules need an address",
 		skipped + "its rules could also apply to a service with a firewall mark",
 	}, describe(importAccess(t, filter("DROP", ""), host)))
 }
 
-// TestAccessBesidePresentRules: an import never allows a client that the operator has denied, nor denies others for that.
+// TestAccessBesidePresentRules: an import never allows a client that the operator has denied, nor
+// denies others for that.
 func TestAccessBesidePresentRules(t *testing.T) {
 	wide := netip.MustParsePrefix("203.0.113.0/24")
 	overrides := []string{"service TCP 192.0.2.10:80: left unchanged: allowing 203.0.113.66/32 would override the rule that denies 203.0.113.0/24"}
@@ -185,6 +191,7 @@ func testdata(t testing.TB, name string) string {
 func TestRecorded(t *testing.T) {
 	host := testHost("tcp 192.0.2.10:80", "tcp 192.0.2.10:22", "tcp 192.0.2.10:8080", "tcp [2001:db8::10]:443")
 	host.Interfaces = append(host.Interfaces, "docker0")
+
 	for name, d := range map[string]*dump{
 		"ufw":       {iptables: []iptablesDump{{"iptables", lvs.IPv4, testdata(t, "ufw.rules")}, {"ip6tables", lvs.IPv6, testdata(t, "ufw6.rules")}}},
 		"firewalld": {nft: testdata(t, "firewalld.json"), outline: testdata(t, "firewalld.nft")},
@@ -196,9 +203,11 @@ func TestRecorded(t *testing.T) {
 			for _, f := range append(report.Skipped.List, report.Notes.List...) {
 				got = append(got, f.String())
 			}
+
 			if *update {
 				must.NoError(t, os.WriteFile("testdata/"+name+".golden", []byte(strings.Join(got, "\n")+"\n"), 0o644))
 			}
+
 			check(t, strings.Split(strings.TrimSpace(testdata(t, name+".golden")), "\n"), got)
 		})
 	}

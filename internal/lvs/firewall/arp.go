@@ -27,16 +27,19 @@ func (rules ARPRules) Hide(addr netip.Addr, device string) (answers, requests bo
 			requests = requests || r.outgoing
 		}
 	}
+
 	return answers, requests
 }
 
-// ReadARP returns the ARP rules of the calling thread's network namespace. It leaves out the rules that it can't read or
-// understand, so an address may be hidden although the result does not say so. Without ARP tables it runs no program.
+// ReadARP returns the ARP rules of the calling thread's network namespace. It leaves out the rules
+// that it can't read or understand, so an address may be hidden although the result does not say
+// so. Without ARP tables it runs no program.
 func ReadARP(ctx context.Context) (rules ARPRules) {
 	output := func(name string, args ...string) string {
 		text, _ := run(ctx, name, args...) // without the program, the rules stay unknown
 		return text
 	}
+
 	if legacy, _ := os.ReadFile("/proc/thread-self/net/arp_tables_names"); len(legacy) > 0 {
 		if installed("arptables-legacy-save") {
 			rules = parseARP(output("arptables-legacy-save"))
@@ -44,12 +47,14 @@ func ReadARP(ctx context.Context) (rules ARPRules) {
 			rules = parseARP(output("arptables-save"))
 		}
 	}
+
 	switch {
 	case nftUnloaded() || !slices.ContainsFunc(allNFTTables(), func(t nftTable) bool { return t.arp }):
 		return rules
 	case installed("nft"):
 		return append(rules, parseARP(output("nft", "list", "ruleset", "arp"))...)
 	}
+
 	return append(rules, parseARP(output("arptables-nft-save"))...)
 }
 
@@ -67,8 +72,8 @@ var (
 	arpAccept  = lazy.Compile(`\b(accept|return|jump|goto|ACCEPT|RETURN)\b`)
 )
 
-// parseARP parses the output of "nft list ruleset arp" or arptables-save. It reads the base chains, each up to the first
-// other rule that may let a packet pass.
+// parseARP parses the output of "nft list ruleset arp" or arptables-save. It reads the base chains,
+// each up to the first other rule that may let a packet pass.
 func parseARP(text string) (rules ARPRules) {
 	hook := ""
 	dormant := false
@@ -93,13 +98,16 @@ func parseARP(text string) (rules ARPRules) {
 		case strings.HasPrefix(words[0], ":"):
 			continue
 		}
+
 		if dormant || passed[hook] || hook != "input" && hook != "output" {
 			continue
 		}
+
 		found := parseARPRule(line, hook == "output")
 		rules = append(rules, found...)
 		passed[hook] = found == nil && arpAccept.MatchString(line)
 	}
+
 	return rules
 }
 
@@ -113,18 +121,22 @@ func parseARPRule(line string, outgoing bool) (rules ARPRules) {
 		line = strings.Replace(line, match[0], "", 1)
 		return match[1]
 	}
+
 	line = arpNoise.ReplaceAllString(line, "")
 	device := take(arpDevice)
+
 	address := arpSender
 	if !outgoing {
 		address = arpTarget
 		line = arpRequest.ReplaceAllString(line, "")
 	}
+
 	list := take(address)
 	action := strings.Join(strings.Fields(line), " ")
 	if !arpDrop.MatchString(action) && (!outgoing || !arpRewrite.MatchString(action)) {
 		return nil
 	}
+
 	for word := range strings.FieldsFuncSeq(list, func(r rune) bool { return strings.ContainsRune("{}, ", r) }) {
 		if !strings.Contains(word, "/") {
 			word += "/32"
@@ -133,5 +145,6 @@ func parseARPRule(line string, outgoing bool) (rules ARPRules) {
 			rules = append(rules, arpRule{prefix, device, outgoing})
 		}
 	}
+
 	return rules
 }

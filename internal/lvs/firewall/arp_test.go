@@ -33,7 +33,8 @@ func TestARPRules(t *testing.T) {
 	} {
 		answers, requests := parseARP(row.text).Hide(netip.MustParseAddr("192.0.2.100"), "eth0")
 		if answers != row.answers || requests != row.requests {
-			t.Errorf("%shides answers %v and requests %v, want %v and %v", row.text, answers, requests, row.answers, row.requests)
+			t.Errorf("%shides answers %v and requests %v, want %v and %v",
+				row.text, answers, requests, row.answers, row.requests)
 		}
 	}
 }

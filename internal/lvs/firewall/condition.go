@@ -45,11 +45,43 @@ const allBits = ^uint32(0)
 
 // symbols holds the names that nft and iptables print for a field's values, in lower case.
 var symbols = map[field]map[string]uint32{
-	protocol: {"tcp": uint32(lvs.TCP), "udp": uint32(lvs.UDP), "sctp": uint32(lvs.SCTP), "icmp": 1, "ipv6-icmp": 58, "vrrp": VRRP},
-	family:   {"ipv4": uint32(lvs.IPv4), "ip": uint32(lvs.IPv4), "ipv6": uint32(lvs.IPv6), "ip6": uint32(lvs.IPv6), "arp": 0},
-	ctState:  {"invalid": stateInvalid, "established": 2, "related": 4, "new": stateNew, "untracked": stateUntracked, "snat": 128, "dnat": 256},
+	protocol: {
+		"tcp":       uint32(lvs.TCP),
+		"udp":       uint32(lvs.UDP),
+		"sctp":      uint32(lvs.SCTP),
+		"icmp":      1,
+		"ipv6-icmp": 58,
+		"vrrp":      VRRP,
+	},
+	family: {
+		"ipv4": uint32(lvs.IPv4),
+		"ip":   uint32(lvs.IPv4),
+		"ipv6": uint32(lvs.IPv6),
+		"ip6":  uint32(lvs.IPv6),
+		"arp":  0,
+	},
+	ctState: {
+		"invalid":     stateInvalid,
+		"established": 2,
+		"related":     4,
+		"new":         stateNew,
+		"untracked":   stateUntracked,
+		"snat":        128,
+		"dnat":        256,
+	},
 	ctStatus: {"expected": 1, "seen-reply": 2, "assured": 4, "confirmed": 8, "snat": 16, "dnat": 32, "dying": 512},
-	tcpFlags: {"none": 0, "fin": 1, "syn": 2, "rst": 4, "psh": 8, "ack": 16, "urg": 32, "ecn": 64, "cwr": 128, "all": 63},
+	tcpFlags: {
+		"none": 0,
+		"fin":  1,
+		"syn":  2,
+		"rst":  4,
+		"psh":  8,
+		"ack":  16,
+		"urg":  32,
+		"ecn":  64,
+		"cwr":  128,
+		"all":  63,
+	},
 }
 
 // otherProtocol stands for every named protocol that no service can have.
@@ -114,10 +146,12 @@ func (f field) number(text string) (uint32, bool) {
 	if n, ok := symbols[f][strings.ToLower(text)]; ok {
 		return n, true
 	}
+
 	n, err := strconv.ParseUint(text, 0, 32)
 	if err != nil && f == protocol && text != "" {
 		return otherProtocol, true
 	}
+
 	return uint32(n), err == nil
 }
 
@@ -132,6 +166,7 @@ func (v *values) addAddresses(text string) bool {
 	} else {
 		return false
 	}
+
 	return true
 }
 
@@ -154,6 +189,7 @@ func eachCondition(rules []*rule, visit func(condition)) {
 			if c.size() > 1 {
 				seen[c.values] = true
 			}
+
 			visit(c)
 			if c.field == anyOf {
 				for _, alternative := range c.alternatives {
@@ -162,6 +198,7 @@ func eachCondition(rules []*rule, visit func(condition)) {
 			}
 		}
 	}
+
 	for _, r := range rules {
 		each(r.conditions)
 	}

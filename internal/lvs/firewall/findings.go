@@ -29,9 +29,11 @@ func (f *Findings) add(at Place, reason string) {
 	if f.seen[found] {
 		return
 	}
+
 	if f.seen == nil {
 		f.seen = map[Finding]bool{}
 	}
+
 	f.seen[found] = true
 	f.Count++
 	if f.Count <= maxFindings {

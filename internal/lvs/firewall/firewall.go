@@ -111,6 +111,7 @@ func (c *chain) order() int {
 	case c.nat:
 		return snatPriority
 	}
+
 	return c.priority
 }
 
@@ -119,10 +120,12 @@ func newRuleset(chains []*chain) *Ruleset {
 	slices.SortStableFunc(base, func(a, b *chain) int {
 		return cmp.Or(cmp.Compare(a.hook, b.hook), cmp.Compare(a.order(), b.order()), cmp.Compare(a.priority, b.priority))
 	})
+
 	end := slices.IndexFunc(base, func(c *chain) bool { return c.hook == postrouting })
 	if end < 0 {
 		end = len(base)
 	}
+
 	return &Ruleset{base[:end:end], slices.DeleteFunc(base[end:], func(c *chain) bool { return !c.nat })}
 }
 
@@ -138,6 +141,7 @@ func reachable(chains ...*chain) (rules []*rule) {
 			}
 		}
 	}
+
 	return rules
 }
 
@@ -152,10 +156,12 @@ func (rs *Ruleset) Bypassed() (found Findings) {
 			found.add(r.Place, "use drover acl import")
 		}
 	}
+
 	for _, c := range rs.base {
 		if c.drops {
 			found.add(c.policy().Place, "use drover acl import")
 		}
 	}
+
 	return found
 }

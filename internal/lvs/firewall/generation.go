@@ -22,9 +22,11 @@ func ReadGeneration() Generation {
 		names, _ := os.ReadFile(file) // missing unless the kernel's module is loaded
 		g.Legacy = g.Legacy || len(names) > 0
 	}
+
 	g.Empty = !g.Legacy
 	request := nl.NewNetlinkRequest(unix.NFNL_SUBSYS_NFTABLES<<8|unix.NFT_MSG_GETGEN, 0)
 	request.AddData(&nl.Nfgenmsg{})
+
 	messages, _ := request.Execute(unix.NETLINK_NETFILTER, 0) // a kernel that does not answer has no nftables
 	for _, m := range messages {
 		attributes, _ := nl.ParseRouteAttr(m[min(len(m), nl.SizeofNfgenmsg):])
@@ -34,8 +36,10 @@ func ReadGeneration() Generation {
 			}
 		}
 	}
+
 	for _, t := range nftTables() {
 		g.Empty = g.Empty && t.name == ownTable
 	}
+
 	return g
 }

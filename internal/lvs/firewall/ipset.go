@@ -24,19 +24,23 @@ func parseIPSets(text string, dumps []iptablesDump, left *budget) (ipsets, error
 	if strings.Count(text, "\n") > maxValues {
 		return nil, errTooManyValues
 	}
+
 	sets := ipsets{}
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line[:min(len(line), maxLine)])
 		if len(words) < 3 {
 			continue
 		}
+
 		options := words[3:]
 		if i := slices.Index(options, "comment"); i >= 0 && words[0] == "add" {
 			options = options[:i]
 		}
+
 		switch s := sets[words[1]]; {
 		case words[0] == "create":
 			sets[words[1]] = newIPSet(words[2], options)
+
 		case words[0] == "add" && s != nil && s.problem == "":
 			before := s.size()
 			if slices.Contains(options, "nomatch") || !s.addAddresses(words[2]) {
@@ -47,6 +51,7 @@ func parseIPSets(text string, dumps []iptablesDump, left *budget) (ipsets, error
 			}
 		}
 	}
+
 	for _, d := range dumps {
 		for _, m := range setTarget.FindAllStringSubmatch(d.text, maxRules) {
 			if s := sets[m[1]]; s != nil {
@@ -54,6 +59,7 @@ func parseIPSets(text string, dumps []iptablesDump, left *budget) (ipsets, error
 			}
 		}
 	}
+
 	return sets, nil
 }
 
@@ -65,6 +71,7 @@ func newIPSet(kind string, options []string) *ipset {
 		slices.Contains(options, "netmask"), slices.Contains(options, "bitmask"):
 		return &ipset{problem: "is not a plain list of addresses"}
 	}
+
 	return &ipset{}
 }
 
@@ -79,5 +86,6 @@ func (sets ipsets) condition(name, direction string) condition {
 	case strings.HasPrefix(direction, "src"):
 		return condition{field: source, values: &s.values}
 	}
+
 	return condition{field: destination, values: &s.values}
 }

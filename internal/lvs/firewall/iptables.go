@@ -44,6 +44,7 @@ func (d iptablesDump) parse(sets ipsets, left *budget) (*iptablesChains, error) 
 	if strings.Count(d.text, "\n-A ")+strings.Count(d.text, "\n:") > maxRules {
 		return nil, fmt.Errorf("%s: %w", d.program, errTooManyRules)
 	}
+
 	p := &iptablesChains{iptablesDump: d, byName: map[string]*chain{}}
 	table := ""
 	for n, line := range input.Lines(d.text) {
@@ -64,6 +65,7 @@ func (d iptablesDump) parse(sets ipsets, left *budget) (*iptablesChains, error) 
 		default:
 			err = fmt.Errorf("%q: expected what iptables-save prints", clip(line))
 		}
+
 		if err == nil && !left.spend(0) {
 			err = errTooManyValues
 		}
@@ -71,6 +73,7 @@ func (d iptablesDump) parse(sets ipsets, left *budget) (*iptablesChains, error) 
 			return nil, fmt.Errorf("%s: line %d: %w", d.program, n, err)
 		}
 	}
+
 	return p, nil
 }
 
@@ -79,12 +82,18 @@ func (p *iptablesChains) addChain(table, line string) error {
 	if len(words) < 2 {
 		return fmt.Errorf("%q: expected a chain and its policy", clip(line))
 	}
+
 	name := table + " " + words[0]
 	at := iptablesHooks[name]
 	c := &chain{
-		where: p.program + " " + name, family: p.family,
-		hook: at.hook, priority: at.priority, nat: table == "nat", drops: words[1] == "DROP",
+		where:    p.program + " " + name,
+		family:   p.family,
+		hook:     at.hook,
+		priority: at.priority,
+		nat:      table == "nat",
+		drops:    words[1] == "DROP",
 	}
+
 	p.all = append(p.all, c)
 	p.byName[name] = c
 	return nil
@@ -95,20 +104,25 @@ func (p *iptablesChains) addRule(table, line string, sets ipsets, left *budget) 
 	if err != nil {
 		return err
 	}
+
 	c := p.byName[table+" "+words[1].text]
 	if c == nil {
 		return fmt.Errorf("chain %q is not declared", clip(words[1].text))
 	}
+
 	c.count++
+
 	r := &rule{Place: Place{c.where, c.count, line}}
 	matches, target := cutAt(words[2:], "-j", "-g")
 	r.conditions = iptablesConditions(matches, sets)
 	for _, c := range r.conditions {
 		left.spend(1 + min(c.size(), 256)) // larger lists are ipsets, which are counted already
 	}
+
 	if len(target) > 0 {
 		r.setTarget(target, func(name string) *chain { return p.byName[table+" "+name] })
 	}
+
 	c.rules = append(c.rules, r)
 	return nil
 }
@@ -133,18 +147,22 @@ func splitWords(line string) (words []word, err error) {
 			line = rest
 			continue
 		}
+
 		end := 1
 		for ; end < len(line) && line[end] != '"'; end++ {
 			if line[end] == '\\' {
 				end++
 			}
 		}
+
 		if end >= len(line) {
 			return nil, errors.New("a quotation mark is missing")
 		}
+
 		words = append(words, word{unescape.Replace(line[1:end]), true})
 		line = line[end+1:]
 	}
+
 	return words, nil
 }
 
@@ -157,6 +175,7 @@ func cutAt(words []word, options ...string) (before, rest []word) {
 			}
 		}
 	}
+
 	return words, nil
 }
 
@@ -189,5 +208,6 @@ func parseOptions(words []word) (options []option) {
 			last.args = append(last.args, w.text)
 		}
 	}
+
 	return options
 }

@@ -5,22 +5,25 @@ import (
 	"strings"
 )
 
-// iptablesConditions parses the part of a rule before its target. iptables-save prints the basic options first, and then
-// each module with its options.
+// iptablesConditions parses the part of a rule before its target. iptables-save prints the basic
+// options first, and then each module with its options.
 func iptablesConditions(words []word, sets ipsets) (all []condition) {
 	basic, words := cutAt(words, "-m")
 	for _, o := range parseOptions(basic) {
 		all = append(all, optionCondition(o, "").negated(o.not))
 	}
+
 	for len(words) > 1 {
 		module := words[1].text
 		var own []word
 		own, words = cutAt(words[2:], "-m")
 		all = append(all, moduleConditions(module, parseOptions(own), sets)...)
 	}
+
 	if len(words) > 0 {
 		all = append(all, unknown("it ends too early"))
 	}
+
 	return all
 }
 
@@ -31,27 +34,35 @@ func moduleConditions(module string, options []option, sets ipsets) (all []condi
 	switch module {
 	case "comment":
 		return nil
+
 	case "tcp", "udp", "sctp", "multiport", "conntrack", "state", "iprange", "mark", "pkttype", "addrtype":
 		if has("--limit-iface-in") || has("--limit-iface-out") {
 			break
 		}
+
 		for _, o := range options {
 			all = append(all, optionCondition(o, module).negated(o.not))
 		}
+
 		return all
+
 	case "rt", "frag", "hbh", "dst", "mh", "ah", "esp", "icmp", "icmp6": // each needs a header of its own
 		return []condition{always(false)}
+
 	case "rpfilter":
 		return []condition{{field: returnPath, not: has("--invert")}}
+
 	case "recent":
 		if has("--set") {
 			return nil
 		}
+
 	case "set":
 		if len(options) == 1 && options[0].name == "--match-set" {
 			return []condition{sets.condition(options[0].arg(0), options[0].arg(1)).negated(options[0].not)}
 		}
 	}
+
 	return []condition{unknown("it matches what Drover can't (-m %s)", module)}
 }
 
@@ -118,12 +129,14 @@ func optionCondition(o option, module string) condition {
 		c = always(slices.Contains(strings.Split(arg, ","), "LOCAL"))
 		ok = true
 	}
+
 	switch {
 	case ok:
 		return c
 	case module != "":
 		return unknown("it matches what Drover can't (-m %s %s)", module, o.name)
 	}
+
 	return unknown("it matches what Drover can't (%s %s)", o.name, arg)
 }
 
@@ -135,13 +148,16 @@ func portCondition(f field, list string) (condition, bool) {
 		if !ranged {
 			to = from
 		}
+
 		first, okFirst := f.number(from)
 		last, okLast := f.number(to)
 		if !okFirst || !okLast || first > last || last > 65535 {
 			return c, false
 		}
+
 		c.spans = append(c.spans, span{first, last})
 	}
+
 	return c, true
 }
 
@@ -154,6 +170,7 @@ func namedBits(f field, list string) (bits uint32, ok bool) {
 		}
 		bits |= bit
 	}
+
 	return bits, true
 }
 
@@ -164,6 +181,7 @@ func valueAndMask(text string) (value, mask uint32, ok bool) {
 	if !ok || !hasMask {
 		return value, allBits, ok
 	}
+
 	mask, ok = mark.number(maskText)
 	return value, mask, ok
 }

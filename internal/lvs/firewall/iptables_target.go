@@ -15,28 +15,37 @@ func (r *rule) setTarget(words []word, find func(name string) *chain) {
 		r.problem = "it ends too early"
 		return
 	}
+
 	name := words[1].text
 	first := option{}
 	if options := parseOptions(words[2:]); len(options) > 0 {
 		first = options[0]
 	}
+
 	switch name {
 	case "ACCEPT":
 		r.verdict = accept
+
 	case "RETURN":
 		r.verdict = back
+
 	case "DROP", "REJECT":
 		r.verdict = deny
+
 	case "MARK":
 		r.mark = iptablesMark(first)
+
 	case "HMARK":
 		r.mark = &markChange{problem: "its mark is a hash (HMARK)"}
+
 	case "CONNMARK":
 		if first.name == "--restore-mark" {
 			r.mark = &markChange{problem: "it uses the connection's mark (CONNMARK)"}
 		}
+
 	case "NOTRACK", "CT":
 		r.notrack = name == "NOTRACK" || first.name == "--notrack"
+
 	default:
 		r.to = find(name)
 		switch {
@@ -57,6 +66,7 @@ func iptablesMark(o option) *markChange {
 	if !ok {
 		return &markChange{problem: "the mark is not a number"}
 	}
+
 	switch o.name {
 	case "--set-xmark":
 		return &markChange{value: value, mask: mask}
@@ -69,5 +79,6 @@ func iptablesMark(o option) *markChange {
 	case "--xor-mark":
 		return &markChange{value: value}
 	}
+
 	return &markChange{problem: "MARK " + o.name + " is not known"}
 }

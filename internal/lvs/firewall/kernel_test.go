@@ -37,40 +37,50 @@ var probedInterfaces = []string{"in0", "in1", "dmz0"}
 // inNamespace runs f on a thread in a new network namespace.
 func inNamespace(t *testing.T, f func(*kernel)) {
 	t.Helper()
+
 	if os.Getuid() != 0 {
 		t.Fatal("this test makes network namespaces: run it as root")
 	}
+
 	runtime.LockOSThread()
 	home, err := netns.Get()
 	must.NoError(t, err)
 	defer home.Close()
+
 	made, err := netns.New()
 	must.NoError(t, err)
 	defer func() {
 		must.NoError(t, errors.Join(netns.Set(home), made.Close()))
 		runtime.UnlockOSThread()
 	}()
+
 	k := &kernel{t: t, devices: map[string]int{}, receivers: map[[2]int]int{}}
 	for _, name := range []string{"all", "default"} {
 		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/rp_filter", []byte("0"), 0o644))
 	}
+
 	setup := "link set lo up\naddress add 2001:db8::10/128 dev lo nodad\n"
 	for _, last := range "0123456" {
 		setup += "address add 192.0.2.1" + string(last) + "/32 dev lo\n"
 	}
+
 	for i, name := range probedInterfaces {
 		fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC, 0)
 		must.NoError(t, err)
 		defer unix.Close(fd)
+
 		request, err := unix.NewIfreq(name)
 		must.NoError(t, err)
 		request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 		must.NoError(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
 		k.devices[name] = fd
+
 		via := " dev " + name + " metric " + string(rune('1'+i)) + "\n"
 		setup += "link set " + name + " up\nroute add 203.0.113.0/24" + via + "route add 198.51.100.0/24" + via + "route add 2001:db8::/32" + via
 	}
+
 	k.run(setup, "ip", "-batch", "-")
+
 	for _, family := range []int{unix.AF_INET, unix.AF_INET6} {
 		for _, protocol := range []int{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {
 			fd, err := unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
@@ -80,6 +90,7 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 			k.receivers[[2]int{family, protocol}] = fd
 		}
 	}
+
 	// The kernel adds the local route of an IPv6 address in the background.
 	from := netip.MustParseAddrPort("[2001:db8:1::1]:0")
 	to := netip.MustParseAddrPort("[2001:db8::10]:9")
@@ -91,6 +102,7 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 			t.Fatal("no probe arrives without a firewall")
 		}
 	}
+
 	f(k)
 }
 
@@ -104,8 +116,9 @@ func (k *kernel) run(stdin string, command ...string) {
 	}
 }
 
-// probe sends the first packet of a connection, and returns its mark if it passes netfilter. Without a source port it takes
-// a fresh one. Source ports, hop limits and ECN vary from probe to probe.
+// probe sends the first packet of a connection, and returns its mark if it passes netfilter.
+// Without a source port it takes a fresh one. Source ports, hop limits and ECN vary from probe to
+// probe.
 func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 	k.t.Helper()
 	k.sent++
@@ -162,6 +175,7 @@ func (k *kernel) routeBack(p lvs.MarkedPacket) {
 	if !k.strict || p.From.Addr().Is4() {
 		return
 	}
+
 	link, err := netlink.LinkByName(p.Interface)
 	must.NoError(k.t, err)
 	to := &net.IPNet{IP: p.From.Addr().AsSlice(), Mask: net.CIDRMask(128, 128)}
@@ -179,6 +193,7 @@ func probesFor(s lvs.ServiceKey) (probes []lvs.MarkedPacket) {
 	if ports[0] == 0 {
 		ports = []uint16{53, 80, 9999}
 	}
+
 	for _, text := range probedSources {
 		from := netip.AddrPortFrom(netip.MustParseAddr(text), 0)
 		for _, in := range probedInterfaces {
@@ -189,6 +204,7 @@ func probesFor(s lvs.ServiceKey) (probes []lvs.MarkedPacket) {
 			}
 		}
 	}
+
 	return probes
 }
 
@@ -198,21 +214,25 @@ type comparison struct {
 	unchanged       []string // services
 }
 
-// compareAccess imports the namespace's firewall. The rules must deny the same probes as netfilter, or none if the import
-// has reported the service. about describes the firewall.
+// compareAccess imports the namespace's firewall. The rules must deny the same probes as netfilter,
+// or none if the import has reported the service. about describes the firewall.
 func (k *kernel) compareAccess(host Host, about string) (c comparison) {
 	k.t.Helper()
+
 	ruleset, err := Read(k.t.Context())
 	if err != nil {
 		k.t.Fatalf("%v\n%s", err, about)
 	}
+
 	rules, report, err := ruleset.Access(host)
 	must.NoError(k.t, err)
+
 	for _, s := range host.Services {
 		reported := strings.Contains(strings.Join(lines(report.Skipped), "\n"), "service "+s.String()+": left unchanged")
 		if reported {
 			c.unchanged = append(c.unchanged, s.String())
 		}
+
 		for _, p := range probesFor(s) {
 			k.routeBack(p)
 			_, arrived := k.probe(p)
@@ -220,7 +240,8 @@ func (k *kernel) compareAccess(host Host, about string) (c comparison) {
 			switch {
 			case reported && !denied:
 			case reported && s.Addr.Port() != 0, denied == arrived:
-				k.t.Fatalf("%+v: netfilter allows it: %t, the import: %t\n%s\n%s", p, arrived, !denied, about, strings.Join(describe(rules, report), "\n"))
+				k.t.Fatalf("%+v: netfilter allows it: %t, the import: %t\n%s\n%s",
+					p, arrived, !denied, about, strings.Join(describe(rules, report), "\n"))
 			case denied:
 				c.denied++
 			default:
@@ -228,29 +249,35 @@ func (k *kernel) compareAccess(host Host, about string) (c comparison) {
 			}
 		}
 	}
+
 	return c
 }
 
-// compareMarks imports the namespace's marks. The rules must give each probe netfilter's mark, or none if the import has
-// left a rule out. It returns how many probes they mark.
+// compareMarks imports the namespace's marks. The rules must give each probe netfilter's mark, or
+// none if the import has left a rule out. It returns how many probes they mark.
 func (k *kernel) compareMarks(probes []lvs.MarkedPacket, about string) (marked int, report Report) {
 	k.t.Helper()
+
 	ruleset, err := Read(k.t.Context())
 	must.NoError(k.t, err)
 	rules, report, err := ruleset.Marks(probedInterfaces)
 	must.NoError(k.t, err)
+
 	for _, p := range probes {
 		if p.From.Port() == 0 {
 			p.From = netip.AddrPortFrom(p.From.Addr(), 20000+k.sent%2*30000+k.sent/2)
 		}
+
 		want, arrived := k.probe(p)
 		got := lvs.Mark(rules, p)
 		if arrived && got != want && (got != 0 || report.Skipped.Count == 0) {
-			k.t.Fatalf("%+v: mark %#x by netfilter, %#x by the import\n%s\n%+v\n%s", p, want, got, about, rules, strings.Join(lines(report.Skipped), "\n"))
+			k.t.Fatalf("%+v: mark %#x by netfilter, %#x by the import\n%s\n%+v\n%s",
+				p, want, got, about, rules, strings.Join(lines(report.Skipped), "\n"))
 		}
 		if arrived && got != 0 {
 			marked++
 		}
 	}
+
 	return marked, report
 }

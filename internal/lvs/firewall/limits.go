@@ -23,9 +23,11 @@ var (
 	errTooManyRules  = fmt.Errorf("more than %d rules and chains, which is the limit", maxRules)
 	errTooManyValues = fmt.Errorf("more than %d addresses, ports and other values, which is the limit", maxValues)
 	errTooDeep       = fmt.Errorf("the jumps nest more than %d deep, which is the limit", maxDepth)
-	errTooComplex    = fmt.Errorf("the chains have too many paths to follow: the limit is %d million steps", maxServiceSteps/1_000_000)
-	errTooMuchWork   = fmt.Errorf("too many services for this firewall: the limit is %d million steps", maxSteps/1_000_000)
-	errTooManyMade   = fmt.Errorf("the import would make more than %d rules, which is the limit", maxImported)
+	errTooComplex    = fmt.Errorf("the chains have too many paths to follow: the limit is %d million steps",
+		maxServiceSteps/1_000_000)
+	errTooMuchWork = fmt.Errorf("too many services for this firewall: the limit is %d million steps",
+		maxSteps/1_000_000)
+	errTooManyMade = fmt.Errorf("the import would make more than %d rules, which is the limit", maxImported)
 )
 
 // A budget is the number of steps or values that are left.

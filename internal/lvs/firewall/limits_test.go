@@ -68,8 +68,19 @@ func allocated(f func()) uint64 {
 // TestSlowLimits: what is beyond a limit is refused, before it has taken 200 MB.
 func TestSlowLimits(t *testing.T) {
 	tier.Slow(t)
-	endless := func() error { _, err := run(t.Context(), "yes"); return err }
-	parse := func(d *dump) func() error { return func() error { _, err := d.parse(); return err } }
+
+	endless := func() error {
+		_, err := run(t.Context(), "yes")
+		return err
+	}
+
+	parse := func(d *dump) func() error {
+		return func() error {
+			_, err := d.parse()
+			return err
+		}
+	}
+
 	access := func(d *dump) func() error {
 		return func() error {
 			rules, report := importAccess(t, d, testHost("tcp 192.0.2.10:80", "tcp 192.0.2.10:443"))
@@ -77,6 +88,7 @@ func TestSlowLimits(t *testing.T) {
 			return errors.New(strings.Join(lines(report.Skipped), "\n"))
 		}
 	}
+
 	marks := func(d *dump) func() error {
 		return func() error {
 			ruleset, err := d.parse()
@@ -85,8 +97,10 @@ func TestSlowLimits(t *testing.T) {
 			return err
 		}
 	}
+
 	product := filter("ACCEPT", "-m set --match-set s src -m set --match-set s dst -j MARK --set-mark 1")
 	product.ipsets = "create s hash:ip\n" + repeated(2000, "add s 10.%d.%d.%d\n")
+
 	for _, c := range []struct {
 		name string
 		try  func() error
@@ -124,10 +138,12 @@ func TestSlowLimits(t *testing.T) {
 // TestSlowLargeSites: long block lists and many services are within the limits.
 func TestSlowLargeSites(t *testing.T) {
 	tier.Slow(t)
+
 	var services []string
 	for i := range 1000 {
 		services = append(services, fmt.Sprintf("tcp 192.0.2.10:%d", 1000+i))
 	}
+
 	for _, c := range []struct {
 		name     string
 		dump     *dump
@@ -150,9 +166,11 @@ func TestSlowLargeSites(t *testing.T) {
 func TestFindingsAreLimited(t *testing.T) {
 	ruleset, err := filter("ACCEPT", strings.Repeat("-m comment --comment "+strings.Repeat("x", 1000)+" -j DROP\n", 150)).parse()
 	must.NoError(t, err)
+
 	found := ruleset.Bypassed()
 	if found.Count != 150 || len(found.List) != maxFindings || len(found.List[0].Text) != maxText+len("...") {
-		t.Errorf("%d findings, %d listed, the first with %d bytes", found.Count, len(found.List), len(found.List[0].Text))
+		t.Errorf("%d findings, %d listed, the first with %d bytes",
+			found.Count, len(found.List), len(found.List[0].Text))
 	}
 }
 
@@ -163,13 +181,16 @@ func FuzzImport(f *testing.F) {
 	f.Add(filter("DROP", "-m set --match-set s src -g site\n-A site -p tcp -m multiport ! --ports 1:80 -j ACCEPT").iptables[0].text, "create s hash:ip\nadd s 203.0.113.66\n", "", "")
 	f.Add("", "", nftWithSet(`{"prefix": {"addr": "198.51.100.0", "len": 24}},`).nft, "table ip t { # handle 1\n\tflags owner\n")
 	f.Add("", "", testdata(f, "matches.json"), "")
+
 	f.Fuzz(func(t *testing.T, iptables, sets, nft, outline string) {
 		ruleset, err := (&dump{[]iptablesDump{{"iptables-nft", lvs.IPv4, iptables}}, sets, nft, outline}).parse()
 		if err != nil {
 			return
 		}
+
 		ruleset.Bypassed()
 		_, _, _ = ruleset.Marks(probedInterfaces) // an error is a fine answer
+
 		for _, service := range []string{"tcp 192.0.2.10:80", "udp [2001:db8::10]:0"} {
 			if rules, report, _ := ruleset.Access(testHost(service)); report.Unchanged > 0 && len(rules) > 0 {
 				t.Errorf("%q", describe(rules, report))

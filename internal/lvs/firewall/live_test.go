@@ -25,13 +25,16 @@ var liveHost = testHost("tcp 192.0.2.10:80", "tcp 192.0.2.10:443", "udp 192.0.2.
 // TestSlowRandomRulesets sends the same probes through netfilter and through the imported rules.
 func TestSlowRandomRulesets(t *testing.T) {
 	tier.Slow(t)
+
 	first := *firstSeed
 	if first == 0 {
 		first = rand.Uint64N(1 << 40)
 	}
+
 	for _, variant := range []string{"nft", "iptables-nft", "iptables-legacy"} {
 		t.Run(variant, func(t *testing.T) {
 			t.Parallel()
+
 			var allowed, denied, unchanged, marked int
 			for seed := first; seed < first+*seeds; seed++ {
 				inNamespace(t, func(k *kernel) {
@@ -41,11 +44,13 @@ func TestSlowRandomRulesets(t *testing.T) {
 					if !g.opaque && c.unchanged != nil {
 						t.Fatalf("left unchanged, though every rule can be read: %v\n%s", c.unchanged, about)
 					}
+
 					k.compareAccess(testHost("tcp 192.0.2.12:0", "udp 192.0.2.12:53"), about)
 					var probes []lvs.MarkedPacket
 					for _, s := range liveHost.Services {
 						probes = append(probes, probesFor(s)...)
 					}
+
 					n, _ := k.compareMarks(probes, about)
 					allowed = allowed + c.allowed
 					denied = denied + c.denied
@@ -53,7 +58,9 @@ func TestSlowRandomRulesets(t *testing.T) {
 					marked = marked + n
 				})
 			}
-			t.Logf("%d probes allowed, %d denied, %d marked; %d services left unchanged", allowed, denied, marked, unchanged)
+
+			t.Logf("%d probes allowed, %d denied, %d marked; %d services left unchanged",
+				allowed, denied, marked, unchanged)
 			least := 10 * int(*seeds)
 			if *seeds >= 30 && (allowed < least || denied < least || marked < least/3) {
 				t.Error("little was tested")
@@ -69,9 +76,11 @@ func (k *kernel) loadRandom(g generator, variant string) string {
 		k.run(text, "nft", "-f", "-")
 		return text
 	}
+
 	four, six := g.iptables(false), g.iptables(true)
 	k.run(four, variant+"-restore")
 	k.run(six, "ip6"+variant[len("ip"):]+"-restore")
+
 	return four + six
 }
 
@@ -91,10 +100,12 @@ const (
 // TestSlowRealFirewalls compares the import with netfilter, for the rules that the real ufw and firewalld write.
 func TestSlowRealFirewalls(t *testing.T) {
 	tier.Slow(t)
+
 	const script = "../../../scripts/firewalls.sh"
 	(&kernel{t: t}).run("", script, "--unpack")
 	host := testHost("tcp 192.0.2.10:22", "tcp 192.0.2.10:8080")
 	host.Services = append(host.Services, liveHost.Services...)
+
 	limited := "TCP 192.0.2.10:22"
 	forwarded := "TCP 192.0.2.10:8080"
 	for _, c := range []struct {
@@ -110,13 +121,16 @@ func TestSlowRealFirewalls(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			inNamespace(t, func(k *kernel) {
 				k.run("", script, c.program, c.commands)
 				k.strict = true
+
 				got := k.compareAccess(host, c.commands)
 				diff := cmp.Diff(c.unchanged, got.unchanged)
 				if diff != "" || got.allowed < 20 || got.denied < 20 {
-					t.Errorf("%d probes allowed, %d denied; services left unchanged (-want +got):\n%s", got.allowed, got.denied, diff)
+					t.Errorf("%d probes allowed, %d denied; services left unchanged (-want +got):\n%s",
+						got.allowed, got.denied, diff)
 				}
 				if *update && c.name == c.program {
 					record(t, c.name)
@@ -130,10 +144,12 @@ func TestSlowRealFirewalls(t *testing.T) {
 func record(t *testing.T, name string) {
 	d, err := readDump(t.Context())
 	must.NoError(t, err)
+
 	files := map[string]string{".json": d.nft, ".nft": d.outline}
 	if name == "ufw" {
 		files = map[string]string{".rules": d.iptables[0].text, "6.rules": d.iptables[2].text}
 	}
+
 	for suffix, text := range files {
 		must.NoError(t, os.WriteFile("testdata/"+name+suffix, []byte(text), 0o644))
 	}

@@ -31,31 +31,38 @@ func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Repo
 		if i > 0 && (c.hook != rs.base[i-1].hook || c.order() != rs.base[i-1].order()) {
 			sameSince = len(im.marking)
 		}
+
 		all := reachable(c)
 		if !im.left.spend(8*len(all)) || !slices.ContainsFunc(all, func(r *rule) bool { return r.mark != nil }) {
 			continue
 		}
+
 		var start selection
 		if c.family != 0 {
 			start.Families = []lvs.Family{c.family}
 		}
+
 		switch {
 		case c.hook == ingress:
 			start.problem = ingressDoubt
 		case c.nat:
 			start.problem = "its chain sees only the first packet of a connection"
 		}
+
 		im.ends = nil
 		im.rivals = im.marking[sameSince:]
 		im.follow(c, start, nil, 0)
 	}
+
 	im.spreadProblems()
+
 	switch {
 	case im.tooDeep:
 		return nil, report, errTooDeep
 	case im.left < 0:
 		return nil, report, errTooComplex
 	}
+
 	for _, v := range im.marking {
 		if v.selection.problem != "" {
 			report.Skipped.add(v.Place, v.selection.problem)
@@ -66,10 +73,12 @@ func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Repo
 			}
 		}
 	}
+
 	return rules, report, nil
 }
 
-// follow visits the rules of a chain for the selected packets. returns holds the rules that may have left a calling chain.
+// follow visits the rules of a chain for the selected packets. returns holds the rules that may
+// have left a calling chain.
 func (im *markImporter) follow(c *chain, s selection, returns []visit, depth int) {
 	im.tooDeep = im.tooDeep || depth > maxDepth
 	returns = slices.Clip(returns)
@@ -77,10 +86,12 @@ func (im *markImporter) follow(c *chain, s selection, returns []visit, depth int
 		if im.tooDeep || !im.left.spend(16*allocationSteps) {
 			return
 		}
+
 		matching, possible := s.narrow(r.conditions, &im.left)
 		if !possible {
 			continue
 		}
+
 		v := visit{r, matching}
 		if r.mark != nil {
 			im.addMarking(v, returns)
@@ -88,6 +99,7 @@ func (im *markImporter) follow(c *chain, s selection, returns []visit, depth int
 		if r.to != nil {
 			im.follow(r.to, matching, returns, depth+1)
 		}
+
 		switch {
 		case r.verdict == back || r.verdict == goTo:
 			im.left.spend(len(returns) / 8)
@@ -95,6 +107,7 @@ func (im *markImporter) follow(c *chain, s selection, returns []visit, depth int
 		case r.verdict != next && r.verdict != jump:
 			im.ends = append(im.ends, v)
 		}
+
 		if r.verdict != next && r.verdict != jump && r.verdict != leave && len(r.conditions) == 0 {
 			return
 		}
@@ -109,9 +122,11 @@ func (im *markImporter) addMarking(v visit, returns []visit) {
 			s.problem = cmp.Or(s.problem, earlier[i].in(v.Where)+" may end the chain before it")
 		}
 	}
+
 	if i := slices.IndexFunc(im.rivals, func(o visit) bool { return im.overlap(o, v) && *o.mark != *v.mark }); i >= 0 {
 		s.problem = cmp.Or(s.problem, "it may run before or after "+im.rivals[i].Name()+", which has the same priority")
 	}
+
 	if len(s.Protocols) > 0 {
 		s.Protocols = slices.DeleteFunc(slices.Clone(s.Protocols), func(p lvs.Protocol) bool { return !p.HasPorts() })
 		if len(s.Protocols) == 0 {
@@ -119,6 +134,7 @@ func (im *markImporter) addMarking(v visit, returns []visit) {
 			s.problem = "its protocol is not TCP, UDP or SCTP"
 		}
 	}
+
 	im.marking = append(im.marking, v)
 }
 
@@ -134,6 +150,7 @@ func (im *markImporter) spreadProblems() {
 			queue = append(queue, i)
 		}
 	}
+
 	for ; len(queue) > 0 && im.left.spend(len(im.marking)); queue = queue[1:] {
 		lost := im.marking[queue[0]]
 		for i := range im.marking {

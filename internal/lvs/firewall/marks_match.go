@@ -20,12 +20,15 @@ func (s selection) narrow(conditions []condition, left *budget) (selection, bool
 		if c.field == constant && c.not || !left.spend(allocationSteps+s.size()*c.size()) {
 			return s, false
 		}
+
 		m, problem := c.match()
 		if s.disjoint(m) {
 			return s, false
 		}
+
 		s = selection{s.and(m), cmp.Or(s.problem, problem)}
 	}
+
 	return s, true
 }
 
@@ -47,6 +50,7 @@ func (c condition) match() (m match, problem string) {
 	case c.size() == 0:
 		return m, "its set is empty"
 	}
+
 	switch c.field {
 	case source:
 		m.Sources = outermost(c.prefixes)
@@ -58,6 +62,7 @@ func (c condition) match() (m match, problem string) {
 		}
 		m.Interfaces = c.names
 	}
+
 	for _, s := range c.spans {
 		ports := lvs.PortRange{First: uint16(min(s.first, 65535)), Last: uint16(min(s.last, 65535))}
 		switch {
@@ -73,6 +78,7 @@ func (c condition) match() (m match, problem string) {
 			return match{}, "it matches a number that a mark rule can't have"
 		}
 	}
+
 	m.SourcePorts = merged(m.SourcePorts)
 	m.Ports = merged(m.Ports)
 	return m, ""

@@ -20,16 +20,20 @@ func (v visit) appendRules(rules []lvs.MarkRule, interfaces []string, report *Re
 	if len(made) > maxImported {
 		return append(rules, made...) // the caller refuses them
 	}
+
 	for _, r := range made {
 		if len(m.Families) == 1 && r.Family() == 0 {
 			r.Only = m.Families[0]
 		}
+
 		if r.Interface != "" && !slices.Contains(interfaces, r.Interface) {
 			report.Notes.add(Place{Where: "interface " + r.Interface}, absentInterface)
 			continue
 		}
+
 		rules = append(rules, r)
 	}
+
 	return rules
 }
 
@@ -39,6 +43,7 @@ func multiply[T any](rules []lvs.MarkRule, values []T, set func(*lvs.MarkRule, T
 	if len(values) == 0 || len(rules) > maxImported {
 		return rules
 	}
+
 	for _, r := range rules {
 		for _, v := range values {
 			set(&r, v)
@@ -48,5 +53,6 @@ func multiply[T any](rules []lvs.MarkRule, values []T, set func(*lvs.MarkRule, T
 			}
 		}
 	}
+
 	return all
 }

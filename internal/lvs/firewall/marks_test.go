@@ -35,10 +35,12 @@ func TestMarks(t *testing.T) {
 			must.NoError(t, err)
 			rules, report, err := ruleset.Marks(probedInterfaces)
 			must.NoError(t, err)
+
 			var got []string
 			for _, r := range rules {
 				got = append(got, strings.TrimSpace(fmt.Sprint(r.Value, r.Destination, r.Ports)))
 			}
+
 			check(t, c.want, append(got, describe(nil, report)...))
 		})
 	}
@@ -50,14 +52,15 @@ func TestMarksOfEqualPriority(t *testing.T) {
 	d.iptables = append(d.iptables, iptablesDump{"other", lvs.IPv4, "*filter\n:INPUT ACCEPT\n-A INPUT -j MARK --set-mark 2\n"})
 	ruleset, err := d.parse()
 	must.NoError(t, err)
+
 	rules, report, err := ruleset.Marks(nil)
 	if err != nil || len(rules) > 0 || report.Skipped.Count != 2 {
 		t.Errorf("got %v, %q, %v, want both rules left out", rules, lines(report.Skipped), err)
 	}
 }
 
-// TestMarksOfKernel: each of twenty rules is imported or refused with a reason, and the imported ones mark packets as the
-// kernel does.
+// TestMarksOfKernel: each of twenty rules is imported or refused with a reason, and the imported
+// ones mark packets as the kernel does.
 func TestMarksOfKernel(t *testing.T) {
 	legacyLeft := []string{"12: its protocol", "13: it has a negated", "14: it matches what", "16: rule 15 may end", "18: it matches the mark"}
 	for _, c := range []struct {
@@ -77,11 +80,13 @@ func TestMarksOfKernel(t *testing.T) {
 				for i := range probes {
 					probes[i] = randomPacket(random)
 				}
+
 				marked, report := k.compareMarks(probes, c.fixture)
 				left := lines(report.Skipped)
 				if marked < 500 || len(left) != len(c.left) {
 					t.Fatalf("%d packets were marked; left out: %q", marked, left)
 				}
+
 				for i, want := range c.left {
 					if !strings.Contains(left[i], " rule "+want) {
 						t.Errorf("got %q, want rule %s...", left[i], want)

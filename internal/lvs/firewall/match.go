@@ -7,7 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A match holds conditions in the form that mark rules have. A packet must match one item of each list, and an empty list matches everything.
+// A match holds conditions in the form that mark rules have. A packet must match one item of each
+// list, and an empty list matches everything.
 type match struct {
 	Families     []lvs.Family
 	Protocols    []lvs.Protocol
@@ -35,8 +36,8 @@ func same[T comparable](a, b T) bool { return a == b }
 
 func overlap(a, b lvs.PortRange) bool { return a.First <= b.Last && b.First <= a.Last }
 
-// apart reports whether two lists of conditions exclude each other: both are non-empty, and no item of a overlaps an item of
-// b. The function meet reports whether two items overlap.
+// apart reports whether two lists of conditions exclude each other: both are non-empty, and no item
+// of a overlaps an item of b. The function meet reports whether two items overlap.
 func apart[T any](a, b []T, meet func(T, T) bool) bool {
 	for _, x := range a {
 		if slices.ContainsFunc(b, func(y T) bool { return meet(x, y) }) {
@@ -68,6 +69,7 @@ func common[T any](a, b []T, meet func(T, T) bool, of func(T, T) T) (all []T) {
 	case len(b) == 0:
 		return a
 	}
+
 	for _, x := range a {
 		for _, y := range b {
 			if meet(x, y) {
@@ -75,6 +77,7 @@ func common[T any](a, b []T, meet func(T, T) bool, of func(T, T) T) (all []T) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -95,6 +98,7 @@ func inBoth(a, b lvs.PortRange) lvs.PortRange {
 // once.
 func merged(ports []lvs.PortRange) []lvs.PortRange {
 	slices.SortFunc(ports, func(a, b lvs.PortRange) int { return int(a.First) - int(b.First) })
+
 	var all []lvs.PortRange
 	for _, r := range ports {
 		if n := len(all); n > 0 && int(r.First) <= int(all[n-1].Last)+1 {
@@ -103,5 +107,6 @@ func merged(ports []lvs.PortRange) []lvs.PortRange {
 		}
 		all = append(all, r)
 	}
+
 	return all
 }

@@ -14,10 +14,12 @@ func nftUnloaded() bool {
 	if _, err := os.Stat("/sys/module/nf_tables"); err == nil || errSys != nil {
 		return false
 	}
+
 	var system unix.Utsname
 	if unix.Uname(&system) != nil {
 		return false
 	}
+
 	modules, _ := os.ReadFile("/lib/modules/" + unix.ByteSliceToString(system.Release[:]) + "/modules.dep") // without it, ask
 	return bytes.Contains(modules, []byte("/nf_tables.ko"))
 }

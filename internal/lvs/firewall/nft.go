@@ -36,13 +36,18 @@ type nftSet struct {
 // An nftName identifies a chain or a set, or a table if name is empty.
 type nftName struct{ family, table, name string }
 
-// ownTable is the nftables table that package announce creates for VRRP's no_accept. It does not block traffic to virtual
-// services.
+// ownTable is the nftables table that package announce creates for VRRP's no_accept. It does not
+// block traffic to virtual services.
 const ownTable = "drover_vrrp"
 
 var (
 	nftFamilies = map[string]lvs.Family{"ip": lvs.IPv4, "ip6": lvs.IPv6}
-	nftHooks    = map[string]hook{"ingress": ingress, "prerouting": prerouting, "input": localIn, "postrouting": postrouting}
+	nftHooks    = map[string]hook{
+		"ingress":     ingress,
+		"prerouting":  prerouting,
+		"input":       localIn,
+		"postrouting": postrouting,
+	}
 )
 
 // An nftParser turns nft's objects into chains.
@@ -57,26 +62,34 @@ type nftParser struct {
 
 // parseNFT parses the output of "nft -j list ruleset", or of several "nft -j list table".
 //
-// The tables of iptables-nft are in there too, and neither program shows all rules correctly: nft hides the options of
-// iptables' extensions, and iptables-save drops what only nft can write, sometimes silently. So a rule is taken from the
-// twins, which iptables-nft-save printed, only if it has such an extension.
+// The tables of iptables-nft are in there too, and neither program shows all rules correctly: nft
+// hides the options of iptables' extensions, and iptables-save drops what only nft can write,
+// sometimes silently. So a rule is taken from the twins, which iptables-nft-save printed, only if
+// it has such an extension.
 func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, left *budget) ([]*chain, error) {
 	if strings.Count(text, `{"rule":`)+strings.Count(text, `{"chain":`) > maxRules {
 		return nil, errTooManyRules
 	}
+
 	const valuesPerMatch = 3 // at least: the statement, its key and its value
 	if strings.Count(text, ",") > maxParts || valuesPerMatch*strings.Count(text, `{"match":`) > maxValues {
 		return nil, errTooManyValues
 	}
+
 	p := &nftParser{
-		texts: texts, left: left,
-		chains: map[nftName]*chain{}, rules: map[*chain][]*nftRule{}, sets: map[nftName]*nftSet{},
+		texts:  texts,
+		left:   left,
+		chains: map[nftName]*chain{},
+		rules:  map[*chain][]*nftRule{},
+		sets:   map[nftName]*nftSet{},
 	}
+
 	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
 		if err := p.decode(d); err != nil {
 			return nil, err
 		}
 	}
+
 	twinOf := map[*chain]*chain{}
 	original := map[*chain]*chain{}
 	for name, c := range p.chains {
@@ -91,6 +104,7 @@ func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, 
 			}
 		}
 	}
+
 	for _, c := range p.all {
 		for _, r := range p.rules[c] {
 			p.addRule(c, r, twinOf[c], original)
@@ -99,6 +113,7 @@ func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, 
 			}
 		}
 	}
+
 	return p.all, nil
 }
 
@@ -109,6 +124,7 @@ func (p *nftParser) decode(d *json.Decoder) error {
 			return errors.New("expected a ruleset in JSON")
 		}
 	}
+
 	for n := 0; d.More(); n++ {
 		var o nftObject
 		if err := d.Decode(&o); err != nil {
@@ -117,18 +133,22 @@ func (p *nftParser) decode(d *json.Decoder) error {
 			}
 			return err
 		}
+
 		if n > 2*maxRules { // tables, sets and counters are objects too
 			return errTooManyRules
 		}
+
 		if err := p.add(o); err != nil {
 			return err
 		}
 	}
+
 	for _, want := range []json.Delim{']', '}'} {
 		if got, err := d.Token(); err != nil || got != want {
 			return errors.New("the JSON breaks off")
 		}
 	}
+
 	return nil
 }
 
@@ -138,10 +158,15 @@ func (p *nftParser) add(o nftObject) error {
 			p.sets[nftName{s.Family, s.Table, s.Name}] = s
 		}
 	}
+
 	if c := o.Chain; c != nil {
 		made := &chain{
-			where: "nft " + c.Family + " " + c.Table + " " + c.Name, family: nftFamilies[c.Family],
-			hook: nftHooks[c.Hook], priority: c.Prio, nat: c.Type == "nat", drops: c.Policy == "drop",
+			where:    "nft " + c.Family + " " + c.Table + " " + c.Name,
+			family:   nftFamilies[c.Family],
+			hook:     nftHooks[c.Hook],
+			priority: c.Prio,
+			nat:      c.Type == "nat",
+			drops:    c.Policy == "drop",
 		}
 		switch {
 		case c.Table == ownTable || c.Family == "arp" || c.Family == "bridge" && made.hook == postrouting:
@@ -149,9 +174,11 @@ func (p *nftParser) add(o nftObject) error {
 		case c.Family == "bridge" && made.hook != noHook:
 			made.hook = ingress
 		}
+
 		p.all = append(p.all, made)
 		p.chains[nftName{c.Family, c.Table, c.Name}] = made
 	}
+
 	if r := o.Rule; r != nil {
 		c := p.chains[nftName{r.Family, r.Table, r.Chain}]
 		if c == nil {
@@ -160,6 +187,7 @@ func (p *nftParser) add(o nftObject) error {
 		p.rules[c] = append(p.rules[c], r)
 		p.noteChangedSets(r)
 	}
+
 	return nil
 }
 
@@ -168,6 +196,7 @@ func (p *nftParser) noteChangedSets(r *nftRule) {
 	if !bytes.Contains(r.Expr, []byte(`"elem"`)) && !bytes.Contains(r.Expr, []byte(`"meter"`)) {
 		return
 	}
+
 	for _, statement := range list(p.tree(r.Expr)) {
 		_, body := only(statement)
 		for _, key := range []string{"set", "map", "name"} {
@@ -189,10 +218,12 @@ func (p *nftParser) addRule(c *chain, r *nftRule, twin *chain, original map[*cha
 			c.rules = append(c.rules, t)
 			return
 		}
+
 		if bytes.Contains(r.Expr, []byte(`{"counter":`)) { // iptables adds one to each rule
 			at.Text = t.Text
 		}
 	}
+
 	b := nftBuilder{nftParser: p, from: r, rule: &rule{Place: at}}
 	c.rules = append(c.rules, b.build()...)
 }

@@ -14,6 +14,7 @@ func (p *nftParser) tree(text json.RawMessage) (v any) {
 		p.left.spend(parts)
 		return nil
 	}
+
 	_ = json.Unmarshal(text, &v) // the decoder has checked it; an absent value is nil
 	return v
 }

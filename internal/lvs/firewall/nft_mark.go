@@ -6,14 +6,17 @@ func nftMark(v any) (keep, value uint32, ok bool) {
 	if ok {
 		return 0, value, true
 	}
+
 	op, body := only(v)
 	if op == "meta" {
 		return allBits, 0, get(body, "key") == "mark"
 	}
+
 	sides := list(body)
 	if len(sides) < 2 {
 		return 0, 0, false
 	}
+
 	keep, value, ok = nftMark(sides[0])
 	for _, side := range sides[1:] {
 		n, isNumber := mark.number(str(side))
@@ -29,5 +32,6 @@ func nftMark(v any) (keep, value uint32, ok bool) {
 			ok = false
 		}
 	}
+
 	return keep, value, ok
 }

@@ -36,6 +36,7 @@ func outlineTables(outline string) (tables []nftName, dormant bool) {
 			dormant = true
 		}
 	}
+
 	return tables, dormant
 }
 
@@ -54,5 +55,6 @@ func ruleTexts(outline string) map[nftHandle]string {
 			}
 		}
 	}
+
 	return texts
 }

@@ -19,13 +19,16 @@ func (b *nftBuilder) build() []*rule {
 		if b.rule.verdict != next || !b.left.spend(1) {
 			break
 		}
+
 		kind, body := only(statement)
 		if kind == "vmap" {
 			b.verdictMap(body)
 			break
 		}
+
 		b.statement(kind, body)
 	}
+
 	return append(b.done, b.rule)
 }
 
@@ -33,15 +36,21 @@ func (b *nftBuilder) statement(kind string, body any) {
 	switch kind {
 	case "match":
 		b.require(b.match(str(get(body, "op")), get(body, "left"), get(body, "right"))...)
+
 	case "mangle":
 		b.mangle(get(body, "key"), get(body, "value"))
+
 	case "notrack":
 		b.rule.notrack = true
+
 	case "counter", "log", "comment", "continue", "dup", "ct helper", "ct timeout", "ct expectation", "secmark", "last":
+
 	case "limit", "quota", "ct count", "meter":
 		b.require(unknown("it matches what Drover can't (%s)", kind))
+
 	case "set", "map": // fails if the set is full, or by a limit in the element
 		b.require(unknown("it depends on the set %s, which %s", str(get(body, kind)), changingSet))
+
 	case "reject": // nft hides the condition that the kind of answer implies
 		switch str(get(body, "type")) {
 		case "tcp reset":
@@ -51,9 +60,12 @@ func (b *nftBuilder) statement(kind string, body any) {
 		case "icmpv6":
 			b.require(equals(family, uint32(lvs.IPv6)))
 		}
+
 		b.rule.verdict = deny
+
 	case "xt":
 		b.extension(str(get(body, "type")), str(get(body, "name")))
+
 	default:
 		b.setVerdict(b.rule, kind, body)
 	}
@@ -115,10 +127,12 @@ func (b *nftBuilder) split() {
 	if b.rule.mark == nil && !b.rule.notrack {
 		return
 	}
+
 	first := b.rule
 	b.done = append(b.done, first)
 	b.rule = &rule{Place: first.Place, conditions: slices.Clone(first.conditions)}
 	b.left.spend(len(b.rule.conditions))
+
 	for i, c := range b.rule.conditions {
 		if first.mark != nil && c.tests(mark) || first.notrack && c.tests(ctState) {
 			b.rule.conditions[i] = unknown("it changes what it has tested")

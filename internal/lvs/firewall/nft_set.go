@@ -18,6 +18,7 @@ func (b *nftBuilder) lookup(keys []nftKey, right any) condition {
 			return c
 		}
 	}
+
 	var c condition
 	switch elements, problem := b.elements(right); {
 	case problem != "":
@@ -27,12 +28,14 @@ func (b *nftBuilder) lookup(keys []nftKey, right any) condition {
 	default:
 		c = b.amongTuples(keys, elements)
 	}
+
 	if s != nil {
 		if s.parsed == nil {
 			s.parsed = map[string]condition{}
 		}
 		s.parsed[id] = c
 	}
+
 	return c
 }
 
@@ -49,9 +52,11 @@ func (b *nftBuilder) elements(right any) (elements []any, problem string) {
 	if kind, body := only(right); kind == "set" {
 		return list(body), ""
 	}
+
 	if !strings.HasPrefix(str(right), "@") {
 		return []any{right}, ""
 	}
+
 	s := b.namedSet(right)
 	switch {
 	case s == nil:
@@ -60,6 +65,7 @@ func (b *nftBuilder) elements(right any) (elements []any, problem string) {
 		s.Stmt != nil && !bytes.Contains(s.Stmt, []byte("counter")):
 		return nil, "the set " + str(right) + " " + changingSet
 	}
+
 	elements = list(b.tree(s.Elem))
 	b.left.spend(len(s.Elem) / 1024) // for the work, in case many rules can't use the result
 	return elements, ""
@@ -71,12 +77,14 @@ func plainElement(e any) any {
 	if kind != "elem" {
 		return e
 	}
+
 	attributes, _ := body.(map[string]any)
 	for name := range attributes {
 		if name != "val" && name != "comment" && name != "counter" {
 			return nil
 		}
 	}
+
 	return attributes["val"]
 }
 
@@ -87,12 +95,14 @@ func (b *nftBuilder) among(k nftKey, elements []any) condition {
 	if isConstant {
 		c.field = inInterface // compared as a name
 	}
+
 	for _, e := range elements {
 		before := c.size()
 		if !c.addElement(plainElement(e)) || !b.left.spend(c.size()-before) {
 			return unknown("it matches what Drover can't (%s)", k.name)
 		}
 	}
+
 	switch {
 	case isConstant:
 		result := always(c.hasName(fixed))
@@ -103,6 +113,7 @@ func (b *nftBuilder) among(k nftKey, elements []any) condition {
 	case len(elements) == 0:
 		return always(false)
 	}
+
 	return c
 }
 
@@ -114,12 +125,15 @@ func (b *nftBuilder) amongTuples(keys []nftKey, elements []any) condition {
 		if len(parts) != len(keys) || !b.left.spend(len(keys)) {
 			return unknown("its set has an element that Drover can't read")
 		}
+
 		tuple := make([]condition, len(keys))
 		for i, k := range keys {
 			tuple[i] = b.among(k, parts[i:i+1])
 		}
+
 		c.alternatives = append(c.alternatives, tuple)
 	}
+
 	return c
 }
 
@@ -130,9 +144,11 @@ func (c condition) addElement(e any) bool {
 	if ends := list(body); kind == "range" && len(ends) == 2 {
 		first, last = ends[0], ends[1]
 	}
+
 	switch c.field {
 	case unknownField:
 		return false
+
 	case source, destination:
 		switch kind {
 		case "prefix":
@@ -140,15 +156,19 @@ func (c condition) addElement(e any) bool {
 		case "range":
 			return c.addAddresses(str(first) + "-" + str(last))
 		}
+
 		return c.addAddresses(str(e))
+
 	case inInterface:
 		name := str(e)
 		c.names = append(c.names, name)
 		return name != "" && name != "*" && !strings.Contains(name, `\`)
 	}
+
 	from, okFrom := nftBits(c.field, first)
 	to, okTo := nftBits(c.field, last)
 	c.spans = append(c.spans, span{from, to})
+
 	inexact := kind == "range" && c.field == protocol && (from == otherProtocol || to == otherProtocol)
 	return okFrom && okTo && from <= to && !inexact
 }

@@ -74,9 +74,11 @@ func TestWithoutNFT(t *testing.T) {
 		nft, err := exec.LookPath("nft")
 		must.NoError(t, err)
 		k.run("", "iptables-nft", "-P", "INPUT", "DROP")
+
 		folder := t.TempDir()
 		must.NoError(t, os.Symlink(save, filepath.Join(folder, "iptables-nft-save")))
 		onlyProgramsIn(t, folder)
+
 		d, err := readDump(t.Context())
 		must.NoError(t, err)
 		check(t, []string{denyAll}, describe(importAccess(t, d, testHost("tcp 192.0.2.10:80"))))

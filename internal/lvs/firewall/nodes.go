@@ -60,11 +60,13 @@ func (s nodes) within(runs []nodeRun) nodes {
 	if len(runs) == 0 {
 		return nodes{}
 	}
+
 	from := max(s.offset, int(runs[0].first)/64)
 	to := min(s.offset+len(s.words), (int(runs[len(runs)-1].end)+63)/64)
 	if from >= to {
 		return nodes{}
 	}
+
 	found := nodes{from, make([]uint64, to-from)}
 	for _, r := range runs {
 		first := max(int(r.first), from*64)
@@ -74,6 +76,7 @@ func (s nodes) within(runs []nodeRun) nodes {
 			found.words[i-from] |= s.words[i-s.offset] & mask
 		}
 	}
+
 	return found
 }
 

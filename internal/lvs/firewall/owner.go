@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	// ownerMatch captures iptables' negation, u or g, nft's operator, and the IDs, which both programs print as numbers. It captures
-	// no IDs of a named set, a map or a concatenation.
+	// ownerMatch captures iptables' negation, u or g, nft's operator, and the IDs, which both
+	// programs print as numbers. It captures no IDs of a named set, a map or a concatenation.
 	ownerMatch = lazy.Compile(`(! )?(?:--|meta sk)([ug])id(?:-owner)? (!= |[<>]=? )?(\{[\d, -]*\}|\d[\d-]*)?`)
 	idRange    = lazy.Compile(`(\d+)(?:-(\d+))?`)
 	comment    = lazy.Compile(` (-m comment --)?comment ("(\\.|[^"\\])*"|\S+)`)
@@ -22,16 +22,18 @@ var (
 	onlyAccepts = lazy.Compile(`^(-A \S+ -m owner +-j ACCEPT| *(counter( packets \d+ bytes \d+)? )?accept)$`)
 )
 
-// OwnerRule returns the first rule that may stop the sockets of a user while those of root pass. It returns "" if there is none, or
-// if it can't read the rules.
+// OwnerRule returns the first rule that may stop the sockets of a user while those of root pass. It
+// returns "" if there is none, or if it can't read the rules.
 func OwnerRule(ctx context.Context, uid, gid int) string {
 	if ReadGeneration().Empty {
 		return ""
 	}
+
 	d, err := readDump(ctx)
 	if err != nil {
 		return ""
 	}
+
 	return d.ownerRule(map[string]int{"u": uid, "g": gid})
 }
 
@@ -44,8 +46,9 @@ func (d *dump) ownerRule(ids map[string]int) string {
 	return ""
 }
 
-// doubtfulRule returns the first of a chain's rules that may treat root and the user differently. A rule that accepts the user without
-// any other condition makes up for the later rules, and for the earlier ones that accept.
+// doubtfulRule returns the first of a chain's rules that may treat root and the user differently. A
+// rule that accepts the user without any other condition makes up for the later rules, and for the
+// earlier ones that accept.
 func doubtfulRule(rules []string, ids map[string]int) (first string) {
 	for _, line := range rules {
 		rule := comment.ReplaceAllString(line, "")
@@ -64,6 +67,7 @@ func doubtfulRule(rules []string, ids map[string]int) (first string) {
 			}
 		}
 	}
+
 	return first
 }
 
@@ -73,6 +77,7 @@ func (d *dump) ownerChains() (chains [][]string) {
 	for _, iptables := range d.iptables {
 		text += iptables.text
 	}
+
 	active, _ := outlineTables(d.outline)
 	inForce, last := true, "" // the chain of the last rule that was added
 	for line := range strings.Lines(text + d.outline) {
@@ -92,6 +97,7 @@ func (d *dump) ownerChains() (chains [][]string) {
 			}
 		}
 	}
+
 	return chains
 }
 

@@ -55,9 +55,11 @@ func TestOwnerRule(t *testing.T) {
 					nft += "\t\t" + line
 				}
 			}
+
 			if row.warns {
 				want, _, _ = strings.Cut(strings.Split(row.rules, "\n")[0], " # handle")
 			}
+
 			d := &dump{iptables: []iptablesDump{{"iptables", lvs.IPv4, iptables + "COMMIT\n"}}, outline: "table inet t { # handle 3\n" + nft + "}\n"}
 			check(t, []string{want}, []string{d.ownerRule(nobody)})
 		})

@@ -46,6 +46,7 @@ func (p *packet) sinceConntrack() truth {
 	case p.at.hook == prerouting:
 		return truthOf(p.at.order() > conntrackPriority)
 	}
+
 	return truthOf(p.at.hook > prerouting)
 }
 
@@ -61,22 +62,32 @@ func (p *packet) has(c *condition) truth {
 	switch c.field {
 	case constant, returnPath:
 		return yes
+
 	case destination:
-		return truthOf(slices.ContainsFunc(c.prefixes, func(q netip.Prefix) bool { return q.Contains(p.service.Addr.Addr()) }))
+		return truthOf(slices.ContainsFunc(c.prefixes, func(q netip.Prefix) bool {
+			return q.Contains(p.service.Addr.Addr())
+		}))
+
 	case inInterface:
 		if p.at.hook != ingress {
 			return truthOf(c.hasName(p.in))
 		}
+
 	case sourcePort:
 		return c.hasPort(0)
+
 	case port:
 		return c.hasPort(p.service.Addr.Port())
+
 	case protocol:
 		return c.hasNumber(uint32(p.service.Protocol), 0)
+
 	case family:
 		return c.hasNumber(uint32(p.service.Family), 0)
+
 	case mark:
 		return c.hasNumber(p.mark, p.unknownMark)
+
 	case ctState:
 		switch since := p.sinceConntrack(); {
 		case p.untracked:
@@ -86,14 +97,19 @@ func (p *packet) has(c *condition) truth {
 		case since == no:
 			return c.hasNumber(stateInvalid, 0)
 		}
+
 		return c.hasNumber(0, stateNew|stateInvalid)
+
 	case ctStatus:
 		return c.hasNumber(0, 0x180) // the bits that say that NAT has looked at it
+
 	case tcpFlags:
 		return c.hasNumber(0x02, 0xc0) // SYN, with or without ECN's two bits
+
 	case fragment:
 		return c.hasNumber(0, 0x4000) // with or without "don't fragment"
 	}
+
 	return maybe
 }
 
@@ -105,6 +121,7 @@ func (c *condition) hasPort(n uint16) truth {
 	case c.mask != allBits:
 		return c.hasNumber(0, 0xffff)
 	}
+
 	found := no
 	for _, s := range c.spans {
 		if s.first <= 1 && s.last >= 65535 {
@@ -114,6 +131,7 @@ func (c *condition) hasPort(n uint16) truth {
 			found = maybe
 		}
 	}
+
 	return found
 }
 
@@ -132,6 +150,7 @@ func (c *condition) hasNumber(n, open uint32) truth {
 			found = maybe
 		}
 	}
+
 	return found
 }
 
@@ -146,6 +165,7 @@ func (p *packet) after(r *rule) state {
 		s.unknownMark &^= m.mask
 		s.mark = (s.mark&^m.mask ^ m.value) &^ s.unknownMark
 	}
+
 	s.untracked = s.untracked || r.notrack && p.sinceConntrack() != yes
 	return s
 }
@@ -166,6 +186,7 @@ func (c *condition) doubt(p *packet) string {
 	case inInterface:
 		return ingressDoubt
 	}
+
 	return "it matches what differs between a client's packets"
 }
 

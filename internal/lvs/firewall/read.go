@@ -35,11 +35,15 @@ func Read(ctx context.Context) (*Ruleset, error) {
 func readDump(ctx context.Context) (*dump, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
+
 	var d dump
 	if err := errors.Join(d.readIPTables(ctx, "iptables", lvs.IPv4), d.readIPTables(ctx, "ip6tables", lvs.IPv6)); err != nil {
 		return nil, err
 	}
-	usesSets := slices.ContainsFunc(d.iptables, func(d iptablesDump) bool { return strings.Contains(d.text, " --match-set ") })
+
+	usesSets := slices.ContainsFunc(d.iptables, func(d iptablesDump) bool {
+		return strings.Contains(d.text, " --match-set ")
+	})
 	if usesSets && installed("ipset") {
 		text, err := run(ctx, "ipset", "save")
 		if err != nil {
@@ -47,9 +51,11 @@ func readDump(ctx context.Context) (*dump, error) {
 		}
 		d.ipsets = text
 	}
+
 	if nftUnloaded() {
 		return &d, nil
 	}
+
 	return &d, d.readNFT(ctx)
 }
 
@@ -59,27 +65,33 @@ func (d *dump) readIPTables(ctx context.Context, prefix string, family lvs.Famil
 	if !installed(programs[0]+"-save") && !installed(programs[1]+"-save") {
 		programs = []string{prefix}
 	}
+
 	if nftUnloaded() { // the last program may be the legacy variant
 		programs = programs[len(programs)-1:]
 		if len(legacy) == 0 {
 			return nil
 		}
 	}
+
 	for _, program := range programs {
 		if !installed(program + "-save") {
 			continue
 		}
+
 		text, err := run(ctx, program+"-save")
 		if err != nil {
 			return err
 		}
+
 		d.iptables = append(d.iptables, iptablesDump{program, family, text})
 	}
+
 	for table := range strings.FieldsSeq(string(legacy)) {
 		if !slices.ContainsFunc(d.iptables, func(d iptablesDump) bool { return !d.usesNFT() && d.has(family, table) }) {
 			return fmt.Errorf("can't read the legacy table %s: install %s-legacy-save", table, prefix)
 		}
 	}
+
 	return nil
 }
 
@@ -105,6 +117,7 @@ func (d *dump) parse() (*Ruleset, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ipset: %w", err)
 	}
+
 	hasNFT := d.outline != "" || d.nft != ""
 	var chains []*chain
 	var twins []*iptablesChains
@@ -121,6 +134,7 @@ func (d *dump) parse() (*Ruleset, error) {
 			chains = append(chains, parsed.all...)
 		}
 	}
+
 	if hasNFT {
 		parsed, err := parseNFT(d.nft, ruleTexts(d.outline), twins, &left)
 		if err != nil {
@@ -128,5 +142,6 @@ func (d *dump) parse() (*Ruleset, error) {
 		}
 		chains = append(chains, parsed...)
 	}
+
 	return newRuleset(chains), nil
 }

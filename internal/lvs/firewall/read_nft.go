@@ -23,13 +23,16 @@ func (d *dump) readNFT(ctx context.Context) (err error) {
 		}
 		return nil
 	}
+
 	if d.outline, err = run(ctx, "nft", "--handle", "--terse", "list", "ruleset"); err != nil {
 		return err
 	}
+
 	tables, dormant := outlineTables(d.outline)
 	if !dormant && len(tables) > 0 {
 		return d.addJSON(ctx, "ruleset")
 	}
+
 	// nft 1.0.6 prints freed memory for a dormant table's flags, which can break off its JSON.
 	for _, t := range tables {
 		if !plainName.MatchString(t.table) {
@@ -39,6 +42,7 @@ func (d *dump) readNFT(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -53,6 +57,7 @@ func (d *dump) addJSON(ctx context.Context, what ...string) error {
 	case len(d.nft)+len(text) > maxDump:
 		return fmt.Errorf("output of nft: %w", &input.TooLargeError{Limit: maxDump})
 	}
+
 	d.nft += text
 	return nil
 }

@@ -19,11 +19,13 @@ func locate(name string) string {
 	if path, err := exec.LookPath(name); err == nil {
 		return path
 	}
+
 	for _, folder := range systemFolders {
 		if path, err := exec.LookPath(filepath.Join(folder, name)); err == nil {
 			return path
 		}
 	}
+
 	return ""
 }
 
@@ -33,10 +35,12 @@ func installed(name string) bool { return locate(name) != "" }
 func run(ctx context.Context, name string, args ...string) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, locate(name), args...)
 	var stderr firstBytes
 	cmd.Stderr = &stderr
 	cmd.WaitDelay = time.Second
+
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -44,15 +48,18 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
+
 	text, err := input.ReadAll(stdout, maxDump)
 	if err != nil {
 		cancel()
 		_ = cmd.Wait() // it was killed
 		return "", fmt.Errorf("output of %s: %w", name, err)
 	}
+
 	if err := cmd.Wait(); err != nil {
 		return "", fmt.Errorf("%s: %w: %s", name, err, bytes.TrimSpace(stderr))
 	}
+
 	return text, nil
 }
 

@@ -8,9 +8,10 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A sourceTree divides the addresses of a family into classes that no rule can tell apart. Each prefix that a rule names
-// is a node, and stands for its addresses that are in no longer prefix. The nodes are in depth-first order, so the
-// addresses of a prefix are a run of nodes. Node 0 is the whole family.
+// A sourceTree divides the addresses of a family into classes that no rule can tell apart. Each
+// prefix that a rule names is a node, and stands for its addresses that are in no longer prefix.
+// The nodes are in depth-first order, so the addresses of a prefix are a run of nodes. Node 0 is
+// the whole family.
 type sourceTree struct {
 	prefixes []netip.Prefix
 	parent   []int
@@ -30,17 +31,20 @@ func newSourceTree(f lvs.Family, rules []*rule) *sourceTree {
 	if f == lvs.IPv6 {
 		everyone = netip.PrefixFrom(netip.IPv6Unspecified(), 0)
 	}
+
 	t := &sourceTree{prefixes: []netip.Prefix{everyone}, runs: map[*values][]nodeRun{}}
 	eachCondition(rules, func(c condition) {
 		if c.field != source {
 			return
 		}
+
 		for _, p := range c.prefixes {
 			if lvs.FamilyOf(p.Addr()) == f {
 				t.prefixes = append(t.prefixes, p)
 			}
 		}
 	})
+
 	slices.SortFunc(t.prefixes, comparePrefixes)
 	t.prefixes = slices.Compact(t.prefixes)
 	n := len(t.prefixes)
@@ -53,6 +57,7 @@ func newSourceTree(f lvs.Family, rules []*rule) *sourceTree {
 		}
 		t.parent[i] = above
 	}
+
 	return t
 }
 
@@ -62,11 +67,13 @@ func (t *sourceTree) runsOf(v *values) []nodeRun {
 	if ok {
 		return runs
 	}
+
 	for _, p := range outermost(v.prefixes) {
 		if i, found := slices.BinarySearchFunc(t.prefixes, p, comparePrefixes); found {
 			runs = append(runs, nodeRun{int32(i), int32(t.end[i])})
 		}
 	}
+
 	t.runs[v] = runs
 	return runs
 }
@@ -100,11 +107,13 @@ func (t *sourceTree) containing(addresses []netip.Addr) nodes {
 		if !exact {
 			i--
 		}
+
 		for ; i > 0; i = t.parent[i] {
 			if t.prefixes[i].Contains(a) {
 				found.words[i/64] |= 1 << (i % 64)
 			}
 		}
 	}
+
 	return found
 }

@@ -55,7 +55,9 @@ func firstEnd(chains []*chain, p Packet) *rule {
 		if c.hook == ingress || c.family != 0 && c.family != service.Family || c.nat && t.untracked {
 			continue
 		}
+
 		t.at = c
+
 		r := t.follow(c, 0)
 		if r == nil {
 			r = c.policy()
@@ -64,6 +66,7 @@ func firstEnd(chains []*chain, p Packet) *rule {
 			return r
 		}
 	}
+
 	return &rule{verdict: accept}
 }
 
@@ -79,7 +82,9 @@ func (t *trace) follow(c *chain, depth int) *rule {
 		case matches == maybe:
 			return inDoubt
 		}
+
 		t.state = t.after(r)
+
 		switch r.verdict {
 		case next:
 		case back:
@@ -92,6 +97,7 @@ func (t *trace) follow(c *chain, depth int) *rule {
 			return r
 		}
 	}
+
 	return nil
 }
 
@@ -105,6 +111,7 @@ func (t *trace) all(conditions []condition) truth {
 
 func (t *trace) one(c *condition) truth {
 	t.left.spend(1 + c.size())
+
 	result := no
 	switch {
 	case c.out != nil: // c.not says whether it holds without an interface
@@ -120,8 +127,10 @@ func (t *trace) one(c *condition) truth {
 	default:
 		return t.holds(c)
 	}
+
 	if c.not {
 		return yes - result
 	}
+
 	return result
 }

@@ -14,6 +14,7 @@ func TestTrace(t *testing.T) {
 	toServer := Packet{Protocol: lvs.TCP, From: client, To: netip.MustParseAddrPort("198.51.100.11:80"), Out: "eth1"}
 	toVIP := Packet{Protocol: lvs.TCP, From: client, To: netip.MustParseAddrPort("192.0.2.10:80"), In: "eth0"}
 	advert := Packet{Protocol: VRRP, From: netip.MustParseAddr("192.0.2.2"), To: netip.MustParseAddrPort("224.0.0.18:0"), In: "eth0"}
+
 	snat := func(rs *Ruleset) (Place, bool) { return rs.SourceNAT(toServer) }
 	dnat := func(rs *Ruleset) (Place, bool) { return rs.DestinationNAT(toVIP) }
 	vrrp := func(rs *Ruleset) (Place, bool) { return rs.Denies(advert) }
@@ -38,10 +39,12 @@ func TestTrace(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			ruleset, err := filter("ACCEPT", row.rules).parse()
 			must.NoError(t, err)
+
 			got := ""
 			if at, found := row.find(ruleset); found {
 				got = at.Name()
 			}
+
 			check(t, []string{row.want}, []string{got})
 		})
 	}

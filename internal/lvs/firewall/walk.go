@@ -61,6 +61,7 @@ func (w *walk) start(sources nodes) {
 	w.accepted = sources.blank()
 	w.denied = sources.blank()
 	w.lost = sources.blank()
+
 	current := flows{{nodes: sources.clone()}}
 	for _, c := range w.base {
 		if !w.spend(allocationSteps + len(sources.words)) {
@@ -70,6 +71,7 @@ func (w *walk) start(sources nodes) {
 			current = w.baseChain(c, current, sources)
 		}
 	}
+
 	for _, f := range current {
 		w.accepted.add(f.nodes)
 	}
@@ -78,19 +80,23 @@ func (w *walk) start(sources nodes) {
 // baseChain returns the flows that the chain lets pass.
 func (w *walk) baseChain(c *chain, entering flows, frame nodes) (passed flows) {
 	w.at = c
+
 	whole := Place{Where: c.where}
 	if c.hook == ingress && w.ignored[whole] {
 		return entering
 	}
+
 	for _, f := range w.blurTied(c, entering, frame) {
 		if c.nat && f.untracked {
 			w.collect(&passed, f.state, f.nodes, frame)
 			continue
 		}
+
 		if c.hook == ingress {
 			w.noteDoubt(whole, ingressDoubt)
 			w.collect(&passed, f.state, f.nodes, frame)
 		}
+
 		for _, rest := range w.chain(c, f, &passed, 0) {
 			if c.drops {
 				w.deny(c.policy(), rest.nodes)
@@ -99,18 +105,21 @@ func (w *walk) baseChain(c *chain, entering flows, frame nodes) (passed flows) {
 			}
 		}
 	}
+
 	return w.blurTied(c, passed, frame)
 }
 
-// blurTied forgets the mark around a chain whose order among those of equal priority matters. The kernel's order depends
-// on when they were loaded, which no program shows.
+// blurTied forgets the mark around a chain whose order among those of equal priority matters. The
+// kernel's order depends on when they were loaded, which no program shows.
 func (w *walk) blurTied(c *chain, fs flows, frame nodes) (blurred flows) {
 	if !w.tied[c] {
 		return fs
 	}
+
 	for _, f := range fs {
 		w.collect(&blurred, state{unknownMark: allBits, untracked: f.untracked}, f.nodes, frame)
 	}
+
 	return blurred
 }
 
@@ -119,9 +128,11 @@ func (w *walk) chain(c *chain, entering flow, passed *flows, depth int) (returne
 	if depth > maxDepth && w.err == nil {
 		w.err = errTooDeep
 	}
+
 	frame := entering.nodes
 	live := flows{entering}
 	w.spend(2 * allocationSteps)
+
 	for _, r := range c.rules {
 		if !w.spend(1) {
 			return nil
@@ -129,6 +140,7 @@ func (w *walk) chain(c *chain, entering flow, passed *flows, depth int) (returne
 		if r.verdict == next && r.mark == nil && !r.notrack {
 			continue
 		}
+
 		var onward flows // kept apart, so that no source passes the rule twice
 		for _, f := range live {
 			w.state = f.state
@@ -137,15 +149,18 @@ func (w *walk) chain(c *chain, entering flow, passed *flows, depth int) (returne
 				w.apply(r, flow{w.after(r), hit}, &onward, &returned, passed, frame, depth)
 			}
 		}
+
 		for _, f := range onward {
 			w.collect(&live, f.state, f.nodes, frame)
 		}
 	}
+
 	for _, f := range live {
 		if !f.empty() {
 			w.collect(&returned, f.state, f.nodes, frame)
 		}
 	}
+
 	return returned
 }
 
@@ -155,6 +170,7 @@ func (w *walk) take(r *rule, live nodes) nodes {
 	if m.may.empty() {
 		return nodes{}
 	}
+
 	doubt := m.doubt
 	switch {
 	case r.verdict == leave:
@@ -168,15 +184,18 @@ func (w *walk) take(r *rule, live nodes) nodes {
 		doubt = "it denies in a chain of type nat"
 		m.must = nodes{}
 	}
+
 	if doubt != "" && w.ignored[r.Place] {
 		return nodes{}
 	}
 	if doubt != "" {
 		w.noteDoubt(r.Place, doubt)
 	}
+
 	w.spend(allocationSteps + len(m.may.words))
 	hit := m.may.clone()
 	live.remove(m.must)
+
 	return hit
 }
 
@@ -185,19 +204,25 @@ func (w *walk) apply(r *rule, hit flow, onward, returned, passed *flows, frame n
 	switch r.verdict {
 	case next:
 		w.collect(onward, hit.state, hit.nodes, frame)
+
 	case accept:
 		w.collect(passed, hit.state, hit.nodes, w.accepted)
+
 	case deny:
 		w.deny(r, hit.nodes)
+
 	case leave:
 		w.lost.add(hit.nodes)
+
 	case back:
 		w.collect(returned, hit.state, hit.nodes, frame)
+
 	case jump, goTo:
 		to := onward
 		if r.verdict == goTo {
 			to = returned
 		}
+
 		for _, f := range w.chain(r.to, hit, passed, depth+1) {
 			w.collect(to, f.state, f.nodes, frame)
 		}
@@ -209,6 +234,7 @@ func (w *walk) deny(r *rule, sources nodes) {
 	if w.deniedBy == nil {
 		return
 	}
+
 	n := 0
 	for i := range sources.each() {
 		n++
@@ -216,6 +242,7 @@ func (w *walk) deny(r *rule, sources nodes) {
 			w.deniedBy[i] = r
 		}
 	}
+
 	w.spend(n / 8)
 }
 
@@ -226,6 +253,7 @@ func (w *walk) noteDoubt(at Place, reason string) {
 	if w.doubted == nil {
 		w.doubted = map[Place]bool{}
 	}
+
 	w.doubted[at] = true
 	w.doubts = append(w.doubts, Finding{at, reason})
 	w.spend(8 * allocationSteps)
@@ -237,8 +265,10 @@ func (w *walk) undecided() (node int, found bool) {
 	for i := range open.words {
 		open.words[i] |= w.accepted.words[i] & w.denied.words[i]
 	}
+
 	for i := range open.each() {
 		return i, true
 	}
+
 	return 0, false
 }

@@ -16,7 +16,9 @@ func (w *walk) match(conditions []condition, sources nodes) matched {
 		if c.field == source || c.field == anyOf {
 			continue
 		}
+
 		w.spend(1 + c.size())
+
 		switch w.holds(c) {
 		case no:
 			w.assumed = w.assumed || c.field == returnPath
@@ -26,9 +28,12 @@ func (w *walk) match(conditions []condition, sources nodes) matched {
 				doubt = c.doubt(&w.packet)
 			}
 		}
+
 		assumes = assumes || c.field == returnPath
 	}
+
 	w.assumed = w.assumed || assumes
+
 	m := matched{may: sources, must: sources}
 	for i := range conditions {
 		switch c := &conditions[i]; c.field {
@@ -43,11 +48,13 @@ func (w *walk) match(conditions []condition, sources nodes) matched {
 			m = w.anyOf(c, m)
 		}
 	}
+
 	w.spend(len(m.may.words) / wordsPerStep)
 	if doubt != "" {
 		m.must = nodes{}
 		m.doubt = doubt
 	}
+
 	return m
 }
 
@@ -58,6 +65,7 @@ func (w *walk) from(c *condition, sources nodes) nodes {
 	if c.not {
 		found = sources.without(found)
 	}
+
 	w.spend(2*allocationSteps + len(runs) + len(found.words))
 	return found
 }
@@ -69,19 +77,24 @@ func (w *walk) anyOf(c *condition, m matched) matched {
 		if !w.spend(1) {
 			break
 		}
+
 		one := w.match(alternative, m.may)
 		may.add(one.may)
 		must.add(one.must)
+
 		if m.doubt == "" && !one.may.empty() {
 			m.doubt = one.doubt
 		}
 	}
+
 	if c.not {
 		may, must = m.may.without(must), m.may.without(may)
 	}
+
 	for i := range must.words {
 		must.words[i] &= m.must.word(must.offset + i)
 	}
+
 	w.spend(4 * (allocationSteps + len(may.words)))
 	return matched{may, must, m.doubt}
 }

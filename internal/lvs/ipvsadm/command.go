@@ -28,11 +28,23 @@ const (
 
 // commandNames maps each command to its name in error messages.
 var commandNames = map[command]string{
-	addService: "add-service", editService: "edit-service", deleteService: "delete-service",
-	flush: "flush", list: "list", addServer: "add-server", deleteServer: "delete-server",
-	editServer: "edit-server", setTimeouts: "set", startDaemon: "start-daemon",
-	stopDaemon: "stop-daemon", restore: "restore", save: "save", zero: "zero",
-	addLocal: "add-laddr", deleteLocal: "del-laddr", listLocal: "get-laddr",
+	addService:    "add-service",
+	editService:   "edit-service",
+	deleteService: "delete-service",
+	flush:         "flush",
+	list:          "list",
+	addServer:     "add-server",
+	deleteServer:  "delete-server",
+	editServer:    "edit-server",
+	setTimeouts:   "set",
+	startDaemon:   "start-daemon",
+	stopDaemon:    "stop-daemon",
+	restore:       "restore",
+	save:          "save",
+	zero:          "zero",
+	addLocal:      "add-laddr",
+	deleteLocal:   "del-laddr",
+	listLocal:     "get-laddr",
 }
 
 func (c command) String() string { return commandNames[c] }
@@ -45,5 +57,6 @@ func (c command) mode() Mode {
 	case addService, setTimeouts:
 		return Add
 	}
+
 	return Change
 }

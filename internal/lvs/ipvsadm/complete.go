@@ -11,6 +11,7 @@ func (p *parser) complete() error {
 	if err := commandRules[p.command].check(p.options, "'"+p.command.String()+"' command"); err != nil {
 		return err
 	}
+
 	switch p.command {
 	case addService, editService:
 		return p.completeService()
@@ -23,6 +24,7 @@ func (p *parser) complete() error {
 			p.daemon.Interface = defaultMcast
 		}
 	}
+
 	return nil
 }
 
@@ -40,6 +42,7 @@ func (p *parser) completeService() error {
 	if svc.Scheduler == "" {
 		svc.Scheduler = defaultScheduler
 	}
+
 	return nil
 }
 
@@ -56,6 +59,7 @@ func (p *parser) completeServer() error {
 	if p.options.hasAny(tunnelOptions) && dst.Forwarding != lvs.Tunnel {
 		return refuse("Tunnel options conflict with forward method")
 	}
+
 	place := "'" + tunnelTypeNames[dst.TunnelType] + "' tunnel type"
 	return tunnelRules[dst.TunnelType].check(p.options&^setOf(optTunType)&tunnelOptions, place)
 }
@@ -67,5 +71,6 @@ func (p *parser) completeList() error {
 		p.options.hasAny(setOf(optTimeout, optDaemon)) && p.options.has(optPersistentConn):
 		return refuse("options conflicts in the list command")
 	}
+
 	return nil
 }

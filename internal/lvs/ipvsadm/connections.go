@@ -9,18 +9,22 @@ func (s *session) listConnections(r *request) error {
 	if err != nil {
 		return err
 	}
+
 	f := formatOf(r)
 	engine := r.options.has(optPersistentConn)
 	s.print("IPVS connection entries\n")
+
 	if engine {
 		s.print("pro expire %-11s %-18s %-18s %-18s %-16s %s\n",
 			"state", "source", "virtual", "destination", "pe name", "pe_data")
 	} else {
 		s.print("pro expire %-11s %-18s %-18s %s\n", "state", "source", "virtual", "destination")
 	}
+
 	for i := range connections {
 		s.printConnection(f, &connections[i], engine)
 	}
+
 	return nil
 }
 
@@ -29,10 +33,12 @@ func (s *session) printConnection(f format, c *lvs.Connection, engine bool) {
 	destination := s.endpoint(f, c.Protocol, c.Destination)
 	s.print("%-3s %02d:%02d  %-11s %-18s %-18s ", connectionProtocol(c.Protocol), left/60, left%60,
 		connectionState(c), s.endpoint(f, c.Protocol, c.Client), s.endpoint(f, c.Protocol, c.Virtual))
+
 	if engine && c.PEName != "" && c.PEData != "" {
 		s.print("%-16s %-18s %s\n", destination, c.PEName, c.PEData)
 		return
 	}
+
 	s.print("%s\n", destination)
 }
 
@@ -54,5 +60,6 @@ func connectionState(c *lvs.Connection) string {
 	case c.Template:
 		return "NONE"
 	}
+
 	return lvs.StateName(c.Protocol, c.State)
 }

@@ -17,6 +17,7 @@ func (p *parser) endpoint(s string) (netip.Addr, port, bool) {
 	if strings.Trim(s, "0123456789") == "" {
 		return netip.Addr{}, port{}, false // a port alone, or nothing
 	}
+
 	host := s
 	portText := ""
 	hasPort := false
@@ -26,6 +27,7 @@ func (p *parser) endpoint(s string) (netip.Addr, port, bool) {
 			return netip.Addr{}, port{}, false
 		}
 	}
+
 	addr, ok := ipv6Address(host)
 	if !ok {
 		// ipvsadm ignores the port after brackets that hold no IPv6 address.
@@ -34,14 +36,17 @@ func (p *parser) endpoint(s string) (netip.Addr, port, bool) {
 			i := strings.LastIndexByte(host, ':')
 			host, portText, hasPort = host[:i], host[i+1:], true
 		}
+
 		addr, ok = p.ipv4Host(host)
 		if !ok {
 			return netip.Addr{}, port{}, false
 		}
 	}
+
 	if !hasPort {
 		return addr, port{}, true
 	}
+
 	number, ok := p.portNumber(portText)
 	return addr, port{number, true}, ok
 }

@@ -13,6 +13,7 @@ func (s *session) printService(f format, svc *lvs.ServiceState) {
 		s.printServiceRule(f, svc)
 		return
 	}
+
 	name := s.serviceName(f, &svc.Service)
 	switch f.layout {
 	case statsLayout:
@@ -23,6 +24,7 @@ func (s *session) printService(f format, svc *lvs.ServiceState) {
 	default:
 		s.print("%s %s%s\n", name, svc.Scheduler, serviceProperties(&svc.Service))
 	}
+
 	for _, dst := range sortedDestinations(f, svc) {
 		s.printDestination(f, svc.Protocol, &dst)
 	}
@@ -36,10 +38,12 @@ func (s *session) serviceName(f format, svc *lvs.Service) string {
 	case svc.Mark != 0:
 		return fmt.Sprintf("FWM  %d", int32(svc.Mark))
 	}
+
 	name := fmt.Sprintf("%-4s %s", svc.Protocol, s.endpoint(f, svc.Protocol, svc.Addr))
 	if svc.Family == lvs.IPv6 {
 		return name
 	}
+
 	return cut(name, serviceWidth)
 }
 
@@ -49,18 +53,22 @@ func serviceProperties(svc *lvs.Service) string {
 	if svc.Flags&anySchedulerFlag != 0 {
 		fmt.Fprintf(&b, " (%s)", schedulerFlagNames(svc))
 	}
+
 	if svc.Flags&lvs.Persistent != 0 {
 		fmt.Fprintf(&b, " persistent %d", seconds(svc.Timeout))
 		if mask := granularity(svc); mask != "" {
 			b.WriteString(" mask " + mask)
 		}
+
 		if svc.PE != "" {
 			b.WriteString(" pe " + svc.PE)
 		}
 	}
+
 	if svc.Flags&lvs.OnePacket != 0 {
 		b.WriteString(" ops")
 	}
+
 	b.WriteString(proxyWords(svc.Flags, " synproxy", " ppv2"))
 	return b.String()
 }
@@ -73,6 +81,7 @@ func granularity(svc *lvs.Service) string {
 	case svc.Family == lvs.IPv6 || !svc.Netmask.IsValid() || svc.Netmask.String() == "255.255.255.255":
 		return ""
 	}
+
 	return svc.Netmask.String()
 }
 
@@ -81,7 +90,9 @@ func (s *session) printDestination(f format, protocol lvs.Protocol, dst *lvs.Des
 	if dst.Addr.Addr().Is4() {
 		name = cut(name, destinationWidth)
 	}
+
 	s.print("  -> %-28s", name)
+
 	switch f.layout {
 	case statsLayout:
 		s.print("%s\n", totals(&dst.Stats, f.exact))
@@ -99,6 +110,7 @@ func (s *session) printDestination(f format, protocol lvs.Protocol, dst *lvs.Des
 	default:
 		s.print(" %-7s %-6d", dst.Forwarding, dst.Weight)
 	}
+
 	s.print(" %-10d %-10d\n", dst.ActiveConns, dst.InactConns)
 }
 

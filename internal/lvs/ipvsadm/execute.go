@@ -43,6 +43,7 @@ func (s *session) ipvsadm(words []string) outcome {
 			return s.failed(err)
 		}
 	}
+
 	switch r.command {
 	case help:
 		s.printUsage()
@@ -53,30 +54,37 @@ func (s *session) ipvsadm(words []string) outcome {
 	case restore:
 		return s.restore()
 	}
+
 	if err := s.open(r.command.mode()); err != nil {
 		return s.failed(err)
 	}
+
 	if r.command.mode() == Read {
 		return s.read(&r)
 	}
+
 	err := s.execute(&r)
 	defer s.explainLimit(r.command, err)
+
 	return s.failed(err)
 }
 
-// read runs a listing command, -L, -S or -G. If a restore's transaction is open, read commits it first, and begins a new one
-// afterwards.
+// read runs a listing command, -L, -S or -G. If a restore's transaction is open, read commits it
+// first, and begins a new one afterwards.
 func (s *session) read(r *request) outcome {
 	if !s.inTransaction {
 		return s.failed(s.execute(r))
 	}
+
 	if err := s.table.Commit(); err != nil {
 		return s.failed(err)
 	}
+
 	last := s.failed(s.execute(r))
 	if err := s.table.Begin(); err != nil {
 		return s.failed(err)
 	}
+
 	return last
 }
 
@@ -86,9 +94,11 @@ func (s *session) finish(last outcome) outcome {
 	if s.table == nil {
 		return last
 	}
+
 	if err := s.table.Commit(); err != nil {
 		return s.failed(err)
 	}
+
 	return last
 }
 
@@ -97,9 +107,11 @@ func (s *session) open(mode Mode) error {
 	if s.table != nil && (s.mode >= mode || s.mode == Change && s.table.Writable()) {
 		return nil
 	}
+
 	if err := s.close(); err != nil {
 		return &refusal{status: statusRefused, text: "close table: " + err.Error()}
 	}
+
 	table, err := s.env.Open(mode)
 	if unsupported := new(lvs.UnsupportedError); errors.As(err, &unsupported) {
 		return err
@@ -107,11 +119,14 @@ func (s *session) open(mode Mode) error {
 	if err != nil {
 		return &refusal{status: statusRefused, text: "Can't initialize ipvs: " + err.Error()}
 	}
+
 	s.table = table
 	s.mode = mode
+
 	if s.inTransaction {
 		return table.Begin()
 	}
+
 	return nil
 }
 
@@ -135,8 +150,10 @@ func (s *session) failed(err error) outcome {
 	if s.overflows(err) {
 		return s.skip(err)
 	}
+
 	var r *refusal
 	var unsupported *lvs.UnsupportedError
+
 	counted := s.line > 0 && (!errors.As(err, &r) || r.nonFatal)
 	if counted {
 		s.messages++
@@ -144,6 +161,7 @@ func (s *session) failed(err error) outcome {
 	if !counted || s.messages <= mostMessages {
 		s.printError(err.Error())
 	}
+
 	switch {
 	case errors.As(err, &r):
 		return outcome{r.status, !r.nonFatal}
@@ -151,6 +169,7 @@ func (s *session) failed(err error) outcome {
 		s.unsupported = true
 		return outcome{status: statusRefused}
 	}
+
 	return outcome{status: statusTable}
 }
 
@@ -175,6 +194,7 @@ func (s *session) execute(r *request) error {
 	case stopDaemon:
 		return s.table.StopDaemon(r.daemon.Role)
 	}
+
 	return change(s.table, r)
 }
 
@@ -206,5 +226,6 @@ func change(t Store, r *request) error {
 	case setTimeouts:
 		return t.SetTimeouts(r.timeouts)
 	}
+
 	return fmt.Errorf("command %d is not carried out here", r.command)
 }

@@ -69,6 +69,7 @@ func (t *fakeTable) checkService(svc lvs.Service) error {
 	if !slices.Contains(schedulers, svc.Scheduler) || svc.PE != "" && svc.PE != "sip" {
 		return lvs.ErrNoScheduler
 	}
+
 	return nil
 }
 
@@ -79,6 +80,7 @@ func (t *fakeTable) AddService(svc lvs.Service) error {
 	if err := t.checkService(svc); err != nil {
 		return err
 	}
+
 	t.services = append(t.services, lvs.ServiceState{Service: svc})
 	return nil
 }
@@ -91,6 +93,7 @@ func (t *fakeTable) EditService(svc lvs.Service) error {
 	if err := t.checkService(svc); err != nil {
 		return err
 	}
+
 	svc.Stats = t.services[i].Stats
 	t.services[i].Service = svc
 	return nil
@@ -114,6 +117,7 @@ func (t *fakeTable) Zero(key *lvs.ServiceKey) error {
 	if key != nil && t.find(*key) < 0 {
 		return lvs.ErrNoService
 	}
+
 	for i := range t.services {
 		if svc := &t.services[i]; key == nil || svc.ServiceKey == *key {
 			svc.Stats = lvs.Stats{}
@@ -122,6 +126,7 @@ func (t *fakeTable) Zero(key *lvs.ServiceKey) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -142,6 +147,7 @@ func checkDestination(d lvs.Destination) error {
 	case d.Addr.Addr().IsUnspecified() || d.Addr.Addr().IsMulticast():
 		return lvs.ErrInvalidDestination
 	}
+
 	return nil
 }
 
@@ -156,6 +162,7 @@ func (t *fakeTable) AddDestination(key lvs.ServiceKey, d lvs.Destination) error 
 	if i >= 0 {
 		return lvs.ErrDestinationExists
 	}
+
 	svc.Destinations = slices.Insert(svc.Destinations, 0, d) // the newest first
 	return nil
 }
@@ -171,6 +178,7 @@ func (t *fakeTable) EditDestination(key lvs.ServiceKey, d lvs.Destination) error
 	if i < 0 {
 		return lvs.ErrNoDestination
 	}
+
 	svc.Destinations[i] = d
 	return nil
 }
@@ -183,6 +191,7 @@ func (t *fakeTable) DeleteDestination(key lvs.ServiceKey, addr netip.AddrPort) e
 	if i < 0 {
 		return lvs.ErrNoDestination
 	}
+
 	svc.Destinations = slices.Delete(svc.Destinations, i, i+1)
 	return nil
 }
@@ -201,6 +210,7 @@ func (t *fakeTable) SetTimeouts(set lvs.Timeouts) error {
 			*p.to = *p.from
 		}
 	}
+
 	return nil
 }
 
@@ -219,18 +229,22 @@ func (t *fakeTable) StartDaemon(d lvs.SyncDaemon) error {
 	case !ok || mtu == 0: // no multicast
 		return lvs.ErrInvalidDestination
 	}
+
 	if !d.Group.IsValid() {
 		d.Group = netip.AddrFrom4([4]byte{224, 0, 0, 81})
 	}
+
 	headers := uint16(28) // of IPv4 and UDP
 	if d.Group.Is6() {
 		headers = 48
 	}
+
 	d.MaxLen = cmp.Or(d.MaxLen, uint16(mtu)-headers)
 	d.Port = cmp.Or(d.Port, 8848)
 	d.TTL = cmp.Or(d.TTL, 1)
 	t.daemons = append(t.daemons, d)
 	slices.SortFunc(t.daemons, func(a, b lvs.SyncDaemon) int { return cmp.Compare(a.Role, b.Role) })
+
 	return nil
 }
 

@@ -29,7 +29,8 @@ type format struct {
 	exact   bool // counters are not shortened
 }
 
-// formatOf returns the listing format for a request. If the request selects several layouts, the first of these wins: -S,
+// formatOf returns the listing format for a request. If the request selects several layouts, the
+// first of these wins: -S,
 // --stats, --rate, --thresholds, --persistent-conn, --tun-info.
 func formatOf(r *request) format {
 	f := format{
@@ -37,6 +38,7 @@ func formatOf(r *request) format {
 		sorted:  !r.options.has(optNoSort),
 		exact:   r.options.has(optExact),
 	}
+
 	switch {
 	case r.command == save:
 		f.layout = rulesLayout
@@ -51,6 +53,7 @@ func formatOf(r *request) format {
 	case r.options.has(optTunInfo):
 		f.layout = tunnelLayout
 	}
+
 	return f
 }
 
@@ -60,6 +63,7 @@ func (f format) title() string {
 	columns := func(layout string, names ...any) string {
 		return fmt.Sprintf("%-33s", local) + fmt.Sprintf(layout, names...) + "\n" + remote + "\n"
 	}
+
 	const counters = " %8s %8s %8s %8s %8s"
 	switch f.layout {
 	case rulesLayout:
@@ -75,6 +79,7 @@ func (f format) title() string {
 	case tunnelLayout:
 		return local + " Scheduler Flags\n" + remote + "           Forward TunnelInfo    Weight ActiveConn InActConn\n"
 	}
+
 	return local + " Scheduler Flags\n" + remote + "           Forward Weight ActiveConn InActConn\n"
 }
 
@@ -97,9 +102,11 @@ func (s *session) endpoint(f format, protocol lvs.Protocol, a netip.AddrPort) st
 			port = name
 		}
 	}
+
 	if !a.Addr().Is4() {
 		host = "[" + host + "]"
 	}
+
 	return cut(host+":"+port, endpointWidth)
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// The switches of FULLNAT are those of Alibaba's LVS and of DPVS. The scanner accepts each only where it has a meaning, so
-// that all other command lines get the messages of ipvsadm 1.31.
+// The switches of FULLNAT are those of Alibaba's LVS and of DPVS. The scanner accepts each only
+// where it has a meaning, so that all other command lines get the messages of ipvsadm 1.31.
 var (
 	fullNATSwitch = switchSpec{long: "fullnat", short: 'b', apply: forwarding(lvs.FullNAT)}
 	proxySwitches = []switchSpec{
@@ -25,9 +25,12 @@ var (
 			{long: "del-laddr", short: 'Q', command: deleteLocal},
 			{long: "get-laddr", short: 'G', command: listLocal},
 		},
-		addService: proxySwitches, editService: proxySwitches,
-		addServer: {fullNATSwitch}, editServer: {fullNATSwitch},
-		addLocal: localSwitches, deleteLocal: localSwitches,
+		addService:  proxySwitches,
+		editService: proxySwitches,
+		addServer:   {fullNATSwitch},
+		editServer:  {fullNATSwitch},
+		addLocal:    localSwitches,
+		deleteLocal: localSwitches,
 	}
 )
 
@@ -40,11 +43,13 @@ func (s *scanner) findFullNAT(long string, short byte) *switchSpec {
 	if (short == 'P' || short == 'Q') && s.next == len(s.words) { // alone, it is more likely a typo
 		return nil
 	}
+
 	for _, spec := range fullNATSwitches[s.command] {
 		if spec.long == long || short != 0 && spec.short == short {
 			return &spec
 		}
 	}
+
 	return nil
 }
 
@@ -93,6 +98,7 @@ func changeLocal(t Store, r *request) error {
 	default:
 		svc.Local = svc.Local.With(r.local)
 	}
+
 	return t.EditService(svc)
 }
 
@@ -106,22 +112,27 @@ func (s *session) listLocal(r *request) error {
 	if err != nil {
 		return err
 	}
+
 	inUse, err := s.table.CountLocal()
 	if err != nil {
 		return err
 	}
+
 	const row = "%-20s %-8v %-20s %-10s %v\n"
 	s.print(row, "VIP:VPORT", "TOTAL", "SNAT_IP", "CONFLICTS", "CONNS")
+
 	for _, svc := range mergeSort(services, compareServices) {
 		name := svc.Addr.String()
 		if svc.Mark != 0 {
 			name = svc.Text()
 		}
+
 		s.print("%-20s %d\n", name, svc.Local.Len())
 		for _, a := range svc.Local.All() {
 			s.print(row, "", "", a, "-", inUse[lvs.LocalUse{Service: svc.ServiceKey, Addr: a}])
 		}
 	}
+
 	return nil
 }
 
@@ -133,5 +144,6 @@ func proxyWords(flags lvs.ServiceFlags, synProxy, proxyProtocol string) (text st
 	if flags&lvs.ProxyProtocol != 0 {
 		text += proxyProtocol
 	}
+
 	return text
 }

@@ -18,10 +18,12 @@ func TestFullNAT(t *testing.T) {
 			"-P" + service + "-z 198.51.100.200\n" +
 			"-a" + service + "-r 198.51.100.11:8080 --fullnat -w 2\n"
 	)
+
 	table := newFake()
 	local := netip.MustParseAddr("198.51.100.200")
 	web := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Family: lvs.IPv6}
 	table.local = map[lvs.LocalUse]int{{Service: web, Addr: local}: 1, {Service: lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}, Addr: local}: 2}
+
 	for _, step := range []struct {
 		line string
 		want result
@@ -56,6 +58,7 @@ func TestFullNAT(t *testing.T) {
 			t.Errorf("ipvsadm %s (-want +got):\n%s", step.line, diff)
 		}
 	}
+
 	restored := newFake()
 	for line := range strings.Lines(saved) {
 		rule, err := ParseRule(strings.Fields(line))
@@ -66,6 +69,7 @@ func TestFullNAT(t *testing.T) {
 			t.Fatalf("%s: %v", line, err)
 		}
 	}
+
 	services, _ := restored.Services()
 	if diff := cmp.Diff(saved, strings.Join(Rules(&services[0]), "\n")+"\n"); diff != "" {
 		t.Errorf("saved again (-want +got):\n%s", diff)

@@ -17,6 +17,7 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(line)
 	}
+
 	ports := NewPorts("testdata/services")
 	f.Fuzz(func(t *testing.T, line string) {
 		r, err := parse("ipvsadm", strings.Split(line, " "), goldenHosts, ports)
@@ -40,8 +41,10 @@ func FuzzRestore(f *testing.F) {
 
 func saveTwice(t *testing.T, rules string) {
 	t.Helper()
+
 	table := newFake()
 	run(table, goldenHosts, rules, "ipvsadm", "-R")
+
 	saved := run(table, goldenHosts, "", "ipvsadm", "-Sn").Stdout
 	if again := restoreText(t, saved); again != saved {
 		t.Errorf("saved %q, after restoring it %q", saved, again)
@@ -64,11 +67,13 @@ func TestRestoreRandom(t *testing.T) {
 				one("198.51.100.1", "198.51.100.2:8080", "[2001:db8::2]:80", "200.0.0.1"), one("-m", "-g", "-i", ""), r.IntN(3),
 				one("", "-x 9 -y 3", "--tun-type gue --tun-port 6080", "--tun-type gre --tun-csum"))
 		}
+
 		table := newFake()
 		run(table, goldenHosts, rules, "ipvsadm", "-R")
 		kept += len(table.services)
 		saveTwice(t, rules)
 	}
+
 	if kept < 500 {
 		t.Errorf("%d of 2000 random services were accepted, too few to prove anything", kept)
 	}
@@ -78,8 +83,10 @@ func TestRestoreRandom(t *testing.T) {
 func TestRestoreMany(t *testing.T) {
 	var rules strings.Builder
 	for i := range 10_000 {
-		fmt.Fprintf(&rules, "-A -t 192.0.2.%d:%d -s rr\n-a -t 192.0.2.%d:%d -r 198.51.100.1 -m\n", i%250, i+1, i%250, i+1)
+		fmt.Fprintf(&rules, "-A -t 192.0.2.%d:%d -s rr\n-a -t 192.0.2.%d:%d -r 198.51.100.1 -m\n",
+			i%250, i+1, i%250, i+1)
 	}
+
 	table := newFake()
 	got := run(table, goldenHosts, rules.String(), "ipvsadm", "-R")
 	if got != (result{}) || len(table.services) != 10_000 {

@@ -19,19 +19,23 @@ var goldenHosts = fakeHosts{{"localhost", "127.0.0.1"}}
 func TestGolden(t *testing.T) {
 	table := newFake()
 	table.order = readOrder(t, readState(t, "10-config-Ln-nosort.txt"))
+
 	commands := readTranscript(t, "40-golden.txt")
 	if len(commands) != 120 {
 		t.Fatalf("%d commands in the transcript, want 120", len(commands))
 	}
+
 	section := ""
 	for _, r := range commands {
 		if r.section != section {
 			section = r.section
 			beginSection(t, section, table)
 		}
+
 		if strings.Contains(r.state, "30-traffic-Lnc") {
 			table.connections = readConnections(t, r.stdout)
 		}
+
 		r.replay(t, table, goldenHosts)
 	}
 }
@@ -84,11 +88,13 @@ func counters(n [10]uint64) lvs.Stats {
 
 func service(t *testing.T, table *fakeTable, key string) *lvs.ServiceState {
 	t.Helper()
+
 	for i := range table.services {
 		if table.services[i].ServiceKey.String() == key {
 			return &table.services[i]
 		}
 	}
+
 	t.Fatalf("no service %s", key)
 	return nil
 }
@@ -96,6 +102,7 @@ func service(t *testing.T, table *fakeTable, key string) *lvs.ServiceState {
 // readOrder reads the order of services from a listing with --nosort.
 func readOrder(t *testing.T, listing string) map[lvs.ServiceKey]int {
 	t.Helper()
+
 	order := map[lvs.ServiceKey]int{}
 	for line := range strings.Lines(listing) {
 		fields := strings.Fields(line)
@@ -105,27 +112,33 @@ func readOrder(t *testing.T, listing string) map[lvs.ServiceKey]int {
 			key.Protocol = map[string]lvs.Protocol{"TCP": lvs.TCP, "UDP": lvs.UDP, "SCTP": lvs.SCTP}[fields[0]]
 			key.Addr = netip.MustParseAddrPort(fields[1])
 			key.Family = lvs.FamilyOf(key.Addr.Addr())
+
 		case "FWM":
 			var mark int32
 			if _, err := fmt.Sscan(fields[1], &mark); err != nil {
 				t.Fatal(err)
 			}
+
 			key.Mark = uint32(mark)
 			key.Family = lvs.IPv4
 			if fields[2] == "IPv6" {
 				key.Family = lvs.IPv6
 			}
+
 		default:
 			continue
 		}
+
 		order[key] = len(order)
 	}
+
 	return order
 }
 
 // readConnections reads what -Lnc printed.
 func readConnections(t *testing.T, listing string) []lvs.Connection {
 	t.Helper()
+
 	var all []lvs.Connection
 	for line := range strings.Lines(listing) {
 		var state, client, virtual, destination string
@@ -134,6 +147,7 @@ func readConnections(t *testing.T, listing string) []lvs.Connection {
 		if n != 6 {
 			continue
 		}
+
 		c := lvs.Connection{
 			Protocol:    lvs.TCP,
 			Client:      netip.MustParseAddrPort(client),
@@ -141,13 +155,16 @@ func readConnections(t *testing.T, listing string) []lvs.Connection {
 			Destination: netip.MustParseAddrPort(destination),
 			Expires:     time.Duration(minutes*60+seconds)*time.Second + 900*time.Millisecond,
 		}
+
 		c.State = map[string]lvs.State{
 			"ASSURED": 1, "ESTABLISHED": lvs.StateEstablished,
 			"SYN_RECV": lvs.StateSynRecv, "TIME_WAIT": lvs.StateTimeWait,
 		}[state]
+
 		c.Template = state == "ASSURED"
 		all = append(all, c)
 	}
+
 	return all
 }
 
@@ -175,9 +192,11 @@ func TestErrors(t *testing.T) {
 		r.replay(t, table, goldenHosts)
 		count++
 	}
+
 	if count != 127 {
 		t.Errorf("%d commands in the transcript, want 127", count)
 	}
+
 	restoreWithBadLines(t, table)
 }
 

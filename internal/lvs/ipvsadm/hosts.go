@@ -37,5 +37,6 @@ func (r *resolver) Name(addr netip.Addr) (string, bool) {
 		}
 		r.names[addr] = name
 	}
+
 	return name, name != ""
 }

@@ -14,22 +14,27 @@ func ipv4Address(s string) (netip.Addr, bool) {
 	if i := strings.IndexAny(s, blanks); i >= 0 {
 		s = s[:i]
 	}
+
 	parts := strings.Split(s, ".")
 	if len(parts) > 4 {
 		return netip.Addr{}, false
 	}
+
 	var address uint32
 	for i, part := range parts {
 		bytes := 1 // that this part fills
 		if i == len(parts)-1 {
 			bytes = 4 - i
 		}
+
 		n, ok := ipv4Part(part)
 		if !ok || n >= 1<<(8*bytes) {
 			return netip.Addr{}, false
 		}
+
 		address |= uint32(n) << (8 * (4 - i - bytes))
 	}
+
 	return netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, address))), true
 }
 
@@ -43,6 +48,7 @@ func ipv4Part(s string) (uint64, bool) {
 		base = 8
 		s = s[1:]
 	}
+
 	n, err := strconv.ParseUint(s, base, 32)
 	return n, err == nil
 }

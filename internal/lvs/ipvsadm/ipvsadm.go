@@ -32,10 +32,12 @@ func Run(env Env, name string, args []string) int {
 		s.printError("close table: " + err.Error())
 		status = statusRefused
 	}
+
 	if err := out.Flush(); err != nil && status == 0 {
 		s.printError("write: " + err.Error())
 		status = statusListing
 	}
+
 	return status
 }
 
@@ -46,5 +48,6 @@ func (s *session) runProgram(program string, args []string) int {
 	case "ipvsadm-restore":
 		return s.restoreScript()
 	}
+
 	return s.ipvsadm(args).status
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// list prints the output of -L, -S or -G. It returns an *lvs.UnsupportedError as it is, and any other error as a *refusal with
-// exit status 1 (statusListing).
+// list prints the output of -L, -S or -G. It returns an *lvs.UnsupportedError as it is, and any
+// other error as a *refusal with exit status 1 (statusListing).
 func (s *session) list(r *request) error {
 	var err error
 	switch {
@@ -26,10 +26,12 @@ func (s *session) list(r *request) error {
 	default:
 		err = s.listServices(formatOf(r))
 	}
+
 	var unsupported *lvs.UnsupportedError
 	if err == nil || errors.As(err, &unsupported) {
 		return err
 	}
+
 	return &refusal{status: statusListing, text: err.Error()}
 }
 
@@ -38,6 +40,7 @@ func (s *session) listService(f format, key lvs.ServiceKey) error {
 	if err != nil {
 		return err
 	}
+
 	s.print("%s", f.title())
 	s.printService(f, &svc)
 	return nil
@@ -51,17 +54,21 @@ func (s *session) listServices(f format) error {
 		}
 		s.print("IP Virtual Server version %s (size=%d)\n", ipvsVersion, size)
 	}
+
 	services, err := s.table.Services()
 	if err != nil {
 		return err
 	}
+
 	if f.sorted {
 		services = mergeSort(services, compareServices)
 	}
+
 	s.print("%s", f.title())
 	for i := range services {
 		s.printService(f, &services[i])
 	}
+
 	return nil
 }
 
@@ -81,16 +88,20 @@ func (s *session) listDaemons() error {
 	if err != nil {
 		return err
 	}
+
 	for _, d := range daemons {
 		s.print("%s sync daemon (mcast=%s, syncid=%d", d.Role, d.Interface, d.SyncID)
 		s.printUnlessZero(", maxlen=%d", d.MaxLen)
+
 		if d.Group.IsValid() {
 			s.print(", group=%s", d.Group)
 		}
+
 		s.printUnlessZero(", port=%d", d.Port)
 		s.printUnlessZero(", ttl=%d", uint16(d.TTL))
 		s.print(")\n")
 	}
+
 	return nil
 }
 

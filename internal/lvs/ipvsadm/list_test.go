@@ -59,6 +59,7 @@ func TestConnections(t *testing.T) {
 			Destination: addr("[2001:db8::1]:8080"), State: lvs.StateClose, Expires: time.Second,
 		},
 	}
+
 	for _, row := range []struct {
 		args []string
 		want string

@@ -38,9 +38,11 @@ func TestNamesAndRestores(t *testing.T) {
 			table.order = readOrder(t, r.stdout)
 		}
 	}
+
 	if len(table.order) != 14 || len(commands) != 75 {
 		t.Fatalf("%d services and %d commands in the recording, want 14 and 75", len(table.order), len(commands))
 	}
+
 	for _, r := range commands {
 		r.stdout = unrestorable.Replace(r.stdout)
 		r.replay(t, table, recordedHosts)
@@ -53,6 +55,7 @@ func TestPorts(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ports := NewPorts(file)
 	for _, row := range []struct {
 		name     string
@@ -77,6 +80,7 @@ func TestPorts(t *testing.T) {
 			t.Errorf("name of %d/%s: %q, want %q", row.port, row.protocol, back, row.back)
 		}
 	}
+
 	if _, ok := NewPorts(filepath.Join(t.TempDir(), "none")).Port("http", lvs.TCP); ok {
 		t.Error("a missing file has names")
 	}

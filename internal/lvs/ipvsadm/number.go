@@ -26,6 +26,7 @@ func leadingNumber(s string) (int64, string) {
 	if negative || strings.HasPrefix(digits, "+") {
 		digits = digits[1:]
 	}
+
 	n := int64(0)
 	i := 0
 	for i < len(digits) && '0' <= digits[i] && digits[i] <= '9' {
@@ -36,12 +37,14 @@ func leadingNumber(s string) (int64, string) {
 		}
 		i++
 	}
+
 	if i == 0 {
 		return 0, s
 	}
 	if negative {
 		n = -n
 	}
+
 	return n, digits[i:]
 }
 
@@ -60,5 +63,6 @@ func largeNumber(n uint64, exact bool) string {
 	case n < 1e14:
 		return fmt.Sprintf("%8dG", n/1e9)
 	}
+
 	return fmt.Sprintf("%8dT", n/1e12)
 }

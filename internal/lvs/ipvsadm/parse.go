@@ -47,22 +47,28 @@ const (
 func parse(program string, words []string, hosts Hosts, ports Ports) (request, error) {
 	p := parser{hosts: hosts, ports: ports}
 	p.destination = lvs.Destination{Weight: 1, Forwarding: lvs.DirectRoute}
+
 	sc := scanner{words: words}
 	if err := p.readCommand(&sc, program); err != nil {
 		return request{}, err
 	}
+
 	if p.command == help || p.command == version {
 		return p.request, nil
 	}
+
 	if err := p.readOptions(&sc); err != nil {
 		return request{}, err
 	}
+
 	if err := p.readOthers(sc.others); err != nil {
 		return request{}, err
 	}
+
 	if err := p.readSchedulerFlags(); err != nil {
 		return request{}, err
 	}
+
 	return p.request, p.complete()
 }
 
@@ -72,11 +78,14 @@ func (p *parser) readCommand(sc *scanner, program string) error {
 	if err != nil || spec.command == noCommand {
 		return tryHelp(program)
 	}
+
 	p.command = spec.command
 	sc.command = spec.command
+
 	if spec.apply == nil {
 		return nil
 	}
+
 	return spec.apply(p, arg)
 }
 
@@ -91,6 +100,7 @@ func (p *parser) readOptions(sc *scanner) error {
 		case spec.command != noCommand:
 			return refuse("invalid option `%s'", sc.word())
 		}
+
 		if err := spec.apply(p, arg); err != nil {
 			return err
 		}
@@ -103,17 +113,21 @@ func (p *parser) readOthers(words []string) error {
 		if len(words) < 3 {
 			return refuse("--set option requires 3 timeout values")
 		}
+
 		for i, t := range []*time.Duration{&p.timeouts.TCP, &p.timeouts.TCPFin, &p.timeouts.UDP} {
 			var err error
 			if *t, err = parseTimeout(words[i], 0); err != nil {
 				return err
 			}
 		}
+
 		words = words[3:]
 	}
+
 	if len(words) > 0 {
 		return refuse("unexpected argument %s", words[0])
 	}
+
 	return nil
 }
 

@@ -29,6 +29,7 @@ func (p *parser) role(arg argument, otherwise string) error {
 			return nil
 		}
 	}
+
 	return refuse("%s", otherwise)
 }
 
@@ -47,14 +48,17 @@ func (p *parser) mcastGroup(arg argument) error {
 	if err := p.options.add(optMcastGroup); err != nil {
 		return err
 	}
+
 	family := "IPv4"
 	if strings.Contains(arg.text, ":") {
 		family = "IPv6"
 	}
+
 	group, err := netip.ParseAddr(arg.text)
 	if err != nil || group.Zone() != "" || !isMulticast(group) {
 		return refuse("invalid %s mcast-group `%s'", family, arg.text)
 	}
+
 	p.daemon.Group = group
 	return nil
 }

@@ -12,6 +12,7 @@ func (p *parser) realServer(arg argument) error {
 	if err := p.options.add(optServer); err != nil {
 		return err
 	}
+
 	addr, port, ok := p.endpoint(arg.text)
 	if !ok {
 		return refuse("illegal real server address[:port] specified")
@@ -19,6 +20,7 @@ func (p *parser) realServer(arg argument) error {
 	if !port.given {
 		port.number = p.service.Addr.Port()
 	}
+
 	p.destination.Addr = netip.AddrPortFrom(addr, port.number)
 	return nil
 }
@@ -31,16 +33,19 @@ func forwarding(method lvs.Forwarding) func(*parser, argument) error {
 	}
 }
 
-// number records that option o was given, and parses its argument as a number from least to most. For an invalid argument,
-// it returns the error "illegal NAME specified", where NAME is the parameter name.
+// number records that option o was given, and parses its argument as a number from least to most.
+// For an invalid argument, it returns the error "illegal NAME specified", where NAME is the
+// parameter name.
 func (p *parser) number(o option, arg argument, name string, least, most int64) (int64, error) {
 	if err := p.options.add(o); err != nil {
 		return 0, err
 	}
+
 	n, ok := parseNumber(arg.text, least, most)
 	if !ok {
 		return 0, refuse("illegal %s specified", name)
 	}
+
 	return n, nil
 }
 
@@ -66,12 +71,14 @@ func (p *parser) tunnelType(arg argument) error {
 	if err := p.options.add(optTunType); err != nil {
 		return err
 	}
+
 	for t, name := range tunnelTypeNames {
 		if name == arg.text {
 			p.destination.TunnelType = lvs.TunnelType(t)
 			return nil
 		}
 	}
+
 	return refuse("illegal tunnel type specified")
 }
 

@@ -20,14 +20,18 @@ func serviceAddress(protocol lvs.Protocol) func(*parser, argument) error {
 		if err := p.options.add(optService); err != nil {
 			return err
 		}
+
 		p.protocol = protocol
+
 		addr, port, ok := p.endpoint(arg.text)
 		if !ok {
 			return refuse("illegal virtual server address[:port] specified")
 		}
+
 		p.service.Protocol = protocol
 		p.service.Addr = netip.AddrPortFrom(addr, port.number)
 		p.setFamily(lvs.FamilyOf(addr))
+
 		return nil
 	}
 }
@@ -47,13 +51,16 @@ func (p *parser) fwmark(arg argument) error {
 	if err := p.options.add(optService); err != nil {
 		return err
 	}
+
 	mark, ok := parseNumber(arg.text, 1, 1<<32-1)
 	if !ok {
 		return refuse("invalid fwmark value `%s' specified", arg.text)
 	}
+
 	p.protocol = lvs.TCP
 	p.service.Mark = uint32(mark)
 	p.setFamily(lvs.IPv4)
+
 	return nil
 }
 
@@ -74,11 +81,14 @@ func (p *parser) persistent(arg argument) error {
 	if err := p.options.add(optPersistent); err != nil {
 		return err
 	}
+
 	p.service.Flags |= lvs.Persistent
 	p.service.Timeout = defaultPersistence
+
 	if !arg.given {
 		return nil
 	}
+
 	var err error
 	p.service.Timeout, err = parseTimeout(arg.text, 1)
 	return err
@@ -97,6 +107,7 @@ func (p *parser) netmask(arg argument) error {
 	if err := p.options.add(optNetmask); err != nil {
 		return err
 	}
+
 	if p.family == lvs.IPv6 {
 		length, _ := leadingNumber(arg.text)
 		if length < 1 || length > 128 {
@@ -105,10 +116,12 @@ func (p *parser) netmask(arg argument) error {
 		p.service.PrefixLen = int(length)
 		return nil
 	}
+
 	mask, ok := p.ipv4Host(arg.text)
 	if !ok {
 		return refuse("illegal virtual server persistent mask specified")
 	}
+
 	p.service.Netmask = mask
 	return nil
 }

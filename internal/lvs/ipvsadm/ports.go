@@ -49,12 +49,15 @@ func (s *servicesFile) load() {
 	if s.names != nil {
 		return
 	}
+
 	s.names = map[portKey]string{}
 	s.ports = map[nameKey]uint16{}
+
 	text, err := os.ReadFile(s.file)
 	if err != nil {
 		return
 	}
+
 	for line := range strings.Lines(string(text)) {
 		s.read(line)
 	}
@@ -64,19 +67,23 @@ func (s *servicesFile) load() {
 // port or name, the first wins.
 func (s *servicesFile) read(line string) {
 	line, _, _ = strings.Cut(line, "#")
+
 	fields := strings.Fields(line)
 	if len(fields) < 2 {
 		return
 	}
+
 	number, word, _ := strings.Cut(fields[1], "/")
 	port, ok := parseNumber(number, 0, 65535)
 	protocol, known := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "sctp": lvs.SCTP}[word]
 	if !ok || !known {
 		return
 	}
+
 	if key := (portKey{uint16(port), protocol}); s.names[key] == "" {
 		s.names[key] = fields[0]
 	}
+
 	for i, name := range fields {
 		if _, taken := s.ports[nameKey{name, protocol}]; i != 1 && !taken {
 			s.ports[nameKey{name, protocol}] = uint16(port)

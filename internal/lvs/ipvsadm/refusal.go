@@ -18,7 +18,8 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.text }
 
-// refuse returns an error that rejects a command line with exit status 2, as ipvsadm does. Such an error ends a restore.
+// refuse returns an error that rejects a command line with exit status 2, as ipvsadm does. Such an
+// error ends a restore.
 func refuse(format string, args ...any) error {
 	return &refusal{status: statusRefused, text: fmt.Sprintf(format, args...)}
 }

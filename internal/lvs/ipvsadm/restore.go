@@ -19,31 +19,39 @@ func (s *session) restore() outcome {
 	if s.restoring {
 		return s.failed(tryHelp(s.name)) // a line -R would read the lines after it
 	}
+
 	rules, err := readRules(s.env.Stdin)
 	if err != nil {
 		return s.failed(err)
 	}
+
 	s.restoring = true
 	s.inTransaction = true
+
 	if s.script {
 		s.ipvsadm([]string{"-C"})
 	}
+
 	last := s.restoreLines(rules)
 	s.line = 0
 	s.reportOverflow()
+
 	if s.messages > mostMessages {
 		s.printError(fmt.Sprintf("%d more errors are not shown", s.messages-mostMessages))
 	}
+
 	return s.finish(last)
 }
 
-// readRules returns the text of a restore. It refuses the whole text if a line is not text, or has a character that only
-// looks plain: no option or value contains one, and stopping at that line would leave half of the rules.
+// readRules returns the text of a restore. It refuses the whole text if a line is not text, or has
+// a character that only looks plain: no option or value contains one, and stopping at that line
+// would leave half of the rules.
 func readRules(stdin io.Reader) (string, error) {
 	rules, err := input.ReadRules(stdin)
 	if err != nil {
 		return "", &refusal{status: statusListing, text: "read rules: " + err.Error()}
 	}
+
 	for number, line := range input.Lines(rules) {
 		err := input.CheckLine(line)
 		if l, found := input.Find(line); found && !strings.HasPrefix(strings.TrimSpace(line), "#") {
@@ -53,6 +61,7 @@ func readRules(stdin io.Reader) (string, error) {
 			return "", &refusal{status: statusRefused, text: fmt.Sprintf("%v (line %d)", err, number)}
 		}
 	}
+
 	return rules, nil
 }
 
@@ -61,18 +70,22 @@ func (s *session) restoreLines(rules string) outcome {
 	last := outcome{}
 	for number, line := range input.Lines(rules) {
 		s.line = number
+
 		words := ruleWords(line)
 		if len(words) == 0 || s.script && strings.HasPrefix(line, "#") {
 			continue
 		}
+
 		last = s.ipvsadm(words)
 		if last.final {
 			return last
 		}
 	}
+
 	if s.unsupported {
 		last.status = statusRefused
 	}
+
 	return last
 }
 
@@ -83,6 +96,7 @@ func ruleWords(line string) []string {
 			words = append(words, word)
 		}
 	}
+
 	return words
 }
 
@@ -99,6 +113,7 @@ func (s *session) saveScript(args []string) int {
 			return statusListing
 		}
 	}
+
 	s.name = "ipvsadm"
 	return s.ipvsadm(words).status
 }

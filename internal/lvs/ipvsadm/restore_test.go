@@ -44,7 +44,10 @@ type crowdedTable struct {
 }
 
 func (*crowdedTable) AddDestination(lvs.ServiceKey, lvs.Destination) error { return lvs.ErrMemory }
-func (c *crowdedTable) Commit() error                                      { c.committed = true; return nil }
+func (c *crowdedTable) Commit() error {
+	c.committed = true
+	return nil
+}
 
 func (c *crowdedTable) restore(program string, input io.Reader) (status int, stderr string) {
 	var text strings.Builder
@@ -56,6 +59,7 @@ func TestRestorePastLimit(t *testing.T) {
 	type ending struct {
 		Status, Services, Messages int
 	}
+
 	for _, program := range []string{"ipvsadm", "ipvsadm-restore"} {
 		for servers, want := range map[int]ending{
 			3_000:  {Services: 2, Messages: overflowShown + 1},
@@ -63,6 +67,7 @@ func TestRestorePastLimit(t *testing.T) {
 		} {
 			input := strings.NewReader("-A -f 1\n" + strings.Repeat("-a -f 1 -r 192.0.2.11:80\n", servers) + "-A -f 2\n")
 			table := &crowdedTable{fakeTable: newFake()}
+
 			status, stderr := table.restore(program, input)
 			got := ending{status, len(table.services), strings.Count(stderr, "\n")}
 			if diff := cmp.Diff(want, got); diff != "" {

@@ -24,22 +24,26 @@ func (s *session) serverRule(f format, svc *lvs.ServiceState, dst *lvs.Destinati
 
 func (s *session) printAddService(f format, svc *lvs.ServiceState, flags string) {
 	s.print("-A %s -s %s", s.serviceSwitch(f, &svc.Service), svc.Scheduler)
+
 	if svc.Flags&lvs.Persistent != 0 {
 		s.print(" -p %d", seconds(svc.Timeout))
 		if mask := granularity(&svc.Service); mask != "" {
 			s.print(" -M %s", mask)
 		}
 	}
+
 	if svc.PE != "" {
 		s.print(" --pe %s", svc.PE)
 	}
 	if svc.Flags&lvs.OnePacket != 0 {
 		s.print(" -o")
 	}
+
 	// sh and mh have no name for the third flag, for which ipvsadm prints a -b without argument.
 	if flags != "" {
 		s.print(" -b %s", flags)
 	}
+
 	s.print("%s\n", proxyWords(svc.Flags, " --synproxy enable", " --proxy-protocol v2"))
 	for _, a := range svc.Local.All() {
 		s.print("-P %s -z %s\n", s.serviceSwitch(f, &svc.Service), a)
@@ -55,6 +59,7 @@ func (s *session) serviceSwitch(f format, svc *lvs.Service) string {
 	case svc.Mark != 0:
 		return fmt.Sprintf("-f %d", svc.Mark)
 	}
+
 	return protocolSwitches[svc.Protocol] + " " + s.endpoint(f, svc.Protocol, svc.Addr)
 }
 
@@ -67,5 +72,6 @@ func forwardingSwitch(f lvs.Forwarding) string {
 	case lvs.Tunnel:
 		return "-i"
 	}
+
 	return "-g"
 }

@@ -52,8 +52,8 @@ var (
 	}
 )
 
-// check returns an error if the given options omit a required one, conflict, or include one that is not allowed. place is
-// how the message names the command or tunnel type, such as "'list' command".
+// check returns an error if the given options omit a required one, conflict, or include one that is
+// not allowed. place is how the message names the command or tunnel type, such as "'list' command".
 func (r rules) check(given optionSet, place string) error {
 	last := optionCount
 	for o := range optionCount {
@@ -70,5 +70,6 @@ func (r rules) check(given optionSet, place string) error {
 			return refuse("Illegal '%s' option with the %s", o, place)
 		}
 	}
+
 	return nil
 }

@@ -52,6 +52,7 @@ func TestModes(t *testing.T) {
 			Hosts: goldenHosts,
 			Ports: NewPorts("testdata/services"),
 		}, words[0], words[1:])
+
 		if !slices.Equal(opened, row.want) || closed != len(row.want) {
 			t.Errorf("%s < %q opened %v and closed %d, want %v", row.command, row.stdin, opened, closed, row.want)
 		}
@@ -92,6 +93,7 @@ func TestTransactions(t *testing.T) {
 	} {
 		table := newFake()
 		table.commitErr = row.err
+
 		words := strings.Fields(row.command)
 		got := run(table, goldenHosts, row.stdin, words[0], words[1:]...)
 		if calls := strings.Join(table.calls, " "); calls != row.want || got.Status != row.status {
@@ -124,6 +126,7 @@ func TestSchedulerFlagsOfSeparators(t *testing.T) {
 			t.Errorf("-b %q: saved %q, want %q", row.flags, saved, row.saved)
 		}
 	}
+
 	table := newFake()
 	got := run(table, goldenHosts, add+",\n"+list+"\n", "ipvsadm", "-R")
 	if saved := run(table, goldenHosts, "", "ipvsadm", "-Sn").Stdout; got.Status != 2 || saved != "" {
@@ -161,15 +164,18 @@ func TestUnsupported(t *testing.T) {
 	const complaint = "Drover's data path does not support the scheduler mh yet\n"
 	table := newFake()
 	table.unsupported = "mh"
+
 	got := run(table, goldenHosts, "", "ipvsadm", "-A", "-t", "192.0.2.1:80", "-s", "mh")
 	if want := (result{Stderr: complaint, Status: 2}); got != want {
 		t.Errorf("one command: %+v, want %+v", got, want)
 	}
+
 	table.daemonless = true
 	got = run(table, goldenHosts, "", "ipvsadm", "-L", "--daemon")
 	if want := (result{Stderr: "Drover's data path does not support the sync daemon yet\n", Status: 2}); got != want {
 		t.Errorf("listing: %+v, want %+v", got, want)
 	}
+
 	got = run(table, goldenHosts, "-A -t 192.0.2.1:80 -s mh\n-A -t 192.0.2.2:80 -s rr\n-Sn\n", "ipvsadm", "-R")
 	if want := (result{Stdout: "-A -t 192.0.2.2:80 -s rr\n", Stderr: strings.TrimSpace(complaint) + " (line 1)\n", Status: 2}); got != want {
 		t.Errorf("restore: %+v, want %+v", got, want)
@@ -180,6 +186,7 @@ func TestUnsupported(t *testing.T) {
 func TestScripts(t *testing.T) {
 	table := newFake()
 	run(table, goldenHosts, "", "ipvsadm", "-A", "-t", "127.0.0.1:80", "-s", "rr")
+
 	const saveUsage = "ipvsadm-save: Script to save the IPVS table to stdout.\n" +
 		"   With the -n option, prints out the table in numeric format.\n"
 	for _, row := range []struct {
@@ -213,6 +220,7 @@ func TestBrokenStreams(t *testing.T) {
 	var stderr bytes.Buffer
 	env := Env{Stdin: brokenStream{}, Stdout: brokenStream{}, Stderr: &stderr, Hosts: goldenHosts}
 	env.Open = func(Mode) (Table, error) { return &brokenTable{newFake()}, nil }
+
 	for _, row := range []struct {
 		args   string
 		status int

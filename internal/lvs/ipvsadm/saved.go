@@ -20,6 +20,7 @@ func Rules(svc *lvs.ServiceState) []string {
 	s := session{out: bufio.NewWriter(&text)}
 	f := format{layout: rulesLayout, numeric: true}
 	s.printAddService(f, svc, flagNames(svc.Flags))
+
 	for _, dst := range slices.Backward(svc.Destinations) {
 		s.print("%s", s.serverRule(f, svc, &dst))
 		if dst.Upper != 0 {
@@ -28,8 +29,10 @@ func Rules(svc *lvs.ServiceState) []string {
 		if dst.Lower != 0 {
 			s.print(" -y %d", dst.Lower)
 		}
+
 		s.print("\n")
 	}
+
 	s.out.Flush() //nolint:errcheck // into memory
 	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
 }
@@ -42,6 +45,7 @@ func flagNames(flags lvs.ServiceFlags) string {
 			names = append(names, f.name)
 		}
 	}
+
 	return strings.Join(names, ",")
 }
 
@@ -60,10 +64,12 @@ func ParseRule(words []string) (Rule, error) {
 		text, _, _ := strings.Cut(err.Error(), "\n")
 		return Rule{}, errors.New(text)
 	}
+
 	switch r.command {
 	case addService, addServer, addLocal, setTimeouts:
 		return Rule{r}, nil
 	}
+
 	return Rule{}, errors.New("expected -A, -a or --set")
 }
 

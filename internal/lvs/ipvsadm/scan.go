@@ -42,6 +42,7 @@ func (s *scanner) scan() (*switchSpec, argument, error) {
 		if !ok {
 			return nil, argument{}, io.EOF
 		}
+
 		name, isLong := strings.CutPrefix(word, "--")
 		if !isLong {
 			s.bundle = word[1:]
@@ -53,17 +54,20 @@ func (s *scanner) scan() (*switchSpec, argument, error) {
 			}
 		}
 	}
+
 	if found == nil {
 		found = cmp.Or(s.findFullNAT("", s.bundle[0]), findShort(s.bundle[0]))
 		if found == nil {
 			return nil, argument{}, errUnknownOption
 		}
+
 		s.bundle = s.bundle[1:]
 		if after, ok := strings.CutPrefix(s.bundle, "="); ok {
 			joined = argument{after, true}
 			s.bundle = ""
 		}
 	}
+
 	arg, err := s.argument(found, joined)
 	return found, arg, err
 }
@@ -74,6 +78,7 @@ func (s *scanner) switchWord() (string, bool) {
 	for s.next < len(s.words) {
 		word := s.words[s.next]
 		s.next++
+
 		switch {
 		case s.rest || !strings.HasPrefix(word, "-") || word == "-":
 			s.others = append(s.others, word)
@@ -83,6 +88,7 @@ func (s *scanner) switchWord() (string, bool) {
 			return word, true
 		}
 	}
+
 	return "", false
 }
 
@@ -102,6 +108,7 @@ func (s *scanner) argument(spec *switchSpec, joined argument) (argument, error) 
 	case s.next == len(s.words), spec.takes == mayHaveArgument && strings.HasPrefix(s.words[s.next], "-"):
 		return argument{}, nil
 	}
+
 	s.next++
 	return argument{s.words[s.next-1], true}, nil
 }

@@ -9,6 +9,7 @@ func TestGrammar(t *testing.T) {
 	if len(commands) != 79 {
 		t.Fatalf("%d commands in the recording, want 79", len(commands))
 	}
+
 	for _, r := range commands {
 		r.replay(t, newFake(), goldenHosts)
 	}

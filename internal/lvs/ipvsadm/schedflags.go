@@ -32,23 +32,29 @@ func (p *parser) readSchedulerFlags() error {
 	if p.flagsNames != "" && strings.Trim(p.flagsNames, ",") == "" {
 		return refuse("invalid scheduler flag `%s'", p.flagsNames)
 	}
+
 	scheduler := p.service.Scheduler
 	if scheduler == "" {
 		scheduler = defaultScheduler
 	}
+
 	for name := range strings.SplitSeq(p.flagsNames, ",") {
 		if name == "" {
 			continue
 		}
+
 		i := slices.IndexFunc(schedulerFlags, func(f schedulerFlag) bool { return f.name == name })
 		if i < 0 {
 			return refuse("invalid scheduler flag `%s'", name)
 		}
+
 		if s := schedulerFlags[i].scheduler; s != "" && s != scheduler {
 			return refuse("incompatible scheduler flag `%s'", name)
 		}
+
 		p.service.Flags |= schedulerFlags[i].bit
 	}
+
 	return nil
 }
 
@@ -59,11 +65,13 @@ func schedulerFlagNames(svc *lvs.Service) string {
 	if svc.Scheduler == "sh" || svc.Scheduler == "mh" {
 		owner = svc.Scheduler
 	}
+
 	var names []string
 	for _, f := range schedulerFlags {
 		if f.scheduler == owner && svc.Flags&f.bit != 0 {
 			names = append(names, f.name)
 		}
 	}
+
 	return strings.Join(names, ",")
 }

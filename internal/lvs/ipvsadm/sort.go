@@ -17,12 +17,14 @@ func compareServices(a, b *lvs.ServiceState) int {
 	if d := difference(a.Mark, b.Mark); d != 0 {
 		return d
 	}
+
 	if a.Family != b.Family {
 		return int(a.Family) - int(b.Family)
 	}
 	if a.Protocol != b.Protocol {
 		return int(a.Protocol) - int(b.Protocol)
 	}
+
 	return compareEndpoints(a.Addr, b.Addr)
 }
 
@@ -34,11 +36,13 @@ func compareEndpoints(a, b netip.AddrPort) int {
 	if a.Addr().Is6() {
 		words = 4
 	}
+
 	for i := range words {
 		if d := difference(aw[i], bw[i]); d != 0 {
 			return d
 		}
 	}
+
 	return int(a.Port()) - int(b.Port())
 }
 
@@ -64,6 +68,7 @@ func mergeSort[T any](s []T, compare func(a, b *T) int) []T {
 	if len(s) <= 1 {
 		return s
 	}
+
 	a := mergeSort(s[:len(s)/2], compare)
 	b := mergeSort(s[len(s)/2:], compare)
 	merged := make([]T, 0, len(s))
@@ -76,5 +81,6 @@ func mergeSort[T any](s []T, compare func(a, b *T) int) []T {
 			b = b[1:]
 		}
 	}
+
 	return append(append(merged, a...), b...)
 }

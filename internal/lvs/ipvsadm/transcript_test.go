@@ -30,8 +30,10 @@ type recorded struct {
 // then "out: ", "err: " and "rc: " lines, or the state file that has them.
 func readTranscript(t *testing.T, name string) []recorded {
 	t.Helper()
+
 	text, err := os.ReadFile(filepath.Join("testdata", name))
 	must.NoError(t, err)
+
 	var all []recorded
 	section := ""
 	for line := range strings.SplitSeq(string(text), "\n") {
@@ -39,6 +41,7 @@ func readTranscript(t *testing.T, name string) []recorded {
 			section = heading
 			continue
 		}
+
 		if command, ok := strings.CutPrefix(line, "$ ipvsadm"); ok {
 			command, state, stated := strings.Cut(command, "   -> state/")
 			r := recorded{section: section, args: strings.Fields(command)}
@@ -46,19 +49,23 @@ func readTranscript(t *testing.T, name string) []recorded {
 				_, _ = fmt.Sscanf(state, "%s rc=%d", &r.state, &r.status)
 				r.stdout = readState(t, r.state)
 			}
+
 			all = append(all, r)
 			continue
 		}
+
 		if rules, ok := strings.CutPrefix(line, "< "); ok {
 			stdin, err := strconv.Unquote(`"` + rules + `"`)
 			must.NoError(t, err)
 			all = append(all, recorded{section: section, args: []string{"-R"}, stdin: stdin})
 			continue
 		}
+
 		if len(all) > 0 {
 			all[len(all)-1].read(line)
 		}
 	}
+
 	return all
 }
 
@@ -104,6 +111,7 @@ func run(table *fakeTable, hosts Hosts, stdin, name string, args ...string) resu
 		Hosts:  hosts,
 		Ports:  NewPorts("testdata/services"),
 	}, name, args)
+
 	out, _, _ := strings.Cut(stdout.String(), ownHelp)
 	return result{out, stderr.String(), status}
 }
@@ -111,10 +119,12 @@ func run(table *fakeTable, hosts Hosts, stdin, name string, args ...string) resu
 // replay runs a recorded command and compares what comes out.
 func (r *recorded) replay(t *testing.T, table *fakeTable, hosts Hosts) {
 	t.Helper()
+
 	got := run(table, hosts, r.stdin, "ipvsadm", r.args...)
 	if r.stdin != "" {
 		got.Stderr = withoutLineNumbers(got.Stderr)
 	}
+
 	want := result{r.stdout, r.stderr, r.status}
 	if r.cut {
 		if lines := len(strings.FieldsFunc(got.Stdout, func(c rune) bool { return c == '\n' })); lines != r.lines {
@@ -122,6 +132,7 @@ func (r *recorded) replay(t *testing.T, table *fakeTable, hosts Hosts) {
 		}
 		got.Stdout = strings.Join(strings.SplitAfterN(got.Stdout, "\n", 4)[:3], "")
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("ipvsadm %s < %q (-want +got):\n%s", strings.Join(r.args, " "), r.stdin, diff)
 	}

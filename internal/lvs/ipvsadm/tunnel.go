@@ -19,6 +19,7 @@ func checksumOf(flags lvs.TunnelFlags) checksumName {
 	case flags&lvs.TunnelChecksum != 0:
 		return checksumName{"--tun-csum", "+c"}
 	}
+
 	return checksumName{"--tun-nocsum", "-c"}
 }
 
@@ -27,6 +28,7 @@ func tunnelInfo(dst *lvs.Destination) string {
 	if dst.Forwarding != lvs.Tunnel {
 		return "n/a"
 	}
+
 	switch dst.TunnelType {
 	case lvs.IPIP:
 		return "ipip"
@@ -35,6 +37,7 @@ func tunnelInfo(dst *lvs.Destination) string {
 	case lvs.GRE:
 		return "gre:" + checksumOf(dst.TunnelFlags).word
 	}
+
 	return "n/a"
 }
 
@@ -43,6 +46,7 @@ func tunnelRule(dst *lvs.Destination) string {
 	if dst.Forwarding != lvs.Tunnel {
 		return ""
 	}
+
 	switch dst.TunnelType {
 	case lvs.IPIP:
 		return " --tun-type ipip"
@@ -51,5 +55,6 @@ func tunnelRule(dst *lvs.Destination) string {
 	case lvs.GRE:
 		return " --tun-type gre " + checksumOf(dst.TunnelFlags).option
 	}
+
 	return ""
 }

@@ -1,6 +1,7 @@
 package schedule
 
-// heaviest returns the usable server with the highest weight among those that pass the filter (fit). Ties go to the first.
+// heaviest returns the usable server with the highest weight among those that pass the filter
+// (fit). Ties go to the first.
 func heaviest(servers []Server, fit func(Server) bool) (index int, ok bool) {
 	for i, s := range servers {
 		if s.usable() && fit(s) && (!ok || s.Weight > servers[index].Weight) {
@@ -8,6 +9,7 @@ func heaviest(servers []Server, fit func(Server) bool) (index int, ok bool) {
 			ok = true
 		}
 	}
+
 	return index, ok
 }
 

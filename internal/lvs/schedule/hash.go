@@ -25,11 +25,13 @@ func Fold(a netip.Addr) uint32 {
 		b := a.As4()
 		return binary.BigEndian.Uint32(b[:])
 	}
+
 	b := a.As16()
 	var v uint32
 	for i := 0; i < len(b); i += 4 {
 		v ^= binary.BigEndian.Uint32(b[i:])
 	}
+
 	return v
 }
 
@@ -55,6 +57,7 @@ func fill(n int, weight func(i int) int32) Table {
 			t[b] = NoServer
 			continue
 		}
+
 		t[b] = int32(server)
 		filled++
 		if filled >= weight(server) {
@@ -62,5 +65,6 @@ func fill(n int, weight func(i int) int32) Table {
 			filled = 0
 		}
 	}
+
 	return t
 }

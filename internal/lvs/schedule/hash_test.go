@@ -14,6 +14,7 @@ func TestHash32(t *testing.T) {
 		v    uint32
 		want uint8
 	}{{0, 0}, {1, 0x61}, {2, 0xC3}, {3, 0x25}, {0xFFFFFFFF, 0x9E}}
+
 	for _, test := range tests {
 		if got := Hash32(test.v); got != test.want {
 			t.Errorf("Hash32(%#x) = %#x, want %#x", test.v, got, test.want)
@@ -32,6 +33,7 @@ func TestFold(t *testing.T) {
 		{"2001:db8:1:2:3:4:5:6", 0x20010DB8 ^ 0x00010002 ^ 0x00030004 ^ 0x00050006},
 		{"::ffff:192.0.2.1", 0x0000FFFF ^ 0xC0000201},
 	}
+
 	for _, test := range tests {
 		if got := Fold(netip.MustParseAddr(test.addr)); got != test.want {
 			t.Errorf("Fold(%s) = %#x, want %#x", test.addr, got, test.want)
@@ -52,12 +54,14 @@ func TestSourceHashTable(t *testing.T) {
 		{"all at 0", []int32{0, 0}, []int32{0, 1}},
 		{"larger than the table", []int32{300, 1}, []int32{0}},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var want Table
 			for b := range want {
 				want[b] = test.want[b%len(test.want)]
 			}
+
 			if diff := cmp.Diff(want, SourceHashTable(test.weights)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -75,6 +79,7 @@ func TestDestinationHashTable(t *testing.T) {
 			}
 		}
 	})
+
 	if got := DestinationHashTable(0)[255]; got != NoServer {
 		t.Errorf("a bucket without servers is %d's", got)
 	}

@@ -17,12 +17,14 @@ func cheapest(servers []Server, load func(Server) uint64, weight func(Server) ui
 		if !s.usable() {
 			continue
 		}
+
 		best := servers[index]
 		if !ok || load(s)*weight(best) < load(best)*weight(s) {
 			index = i
 			ok = true
 		}
 	}
+
 	return index, ok
 }
 

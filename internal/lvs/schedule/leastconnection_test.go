@@ -55,6 +55,7 @@ func TestLeastConnection(t *testing.T) {
 			map[string]int{"lc": 1, "wlc": 1, "sed": 1, "nq": 1},
 		},
 	}
+
 	for _, test := range tests {
 		for scheduler, want := range test.want {
 			t.Run(test.name+"/"+scheduler, func(t *testing.T) {
@@ -81,6 +82,7 @@ func TestLeastRatio(t *testing.T) {
 			Overloaded: rapid.IntRange(0, 4).Draw(t, "overloaded") == 0,
 		}
 	})
+
 	tests := []struct {
 		name string
 		load func(Server) int64
@@ -88,6 +90,7 @@ func TestLeastRatio(t *testing.T) {
 		{"wlc", func(s Server) int64 { return int64(s.Active)*256 + int64(s.Inactive) }},
 		{"sed", func(s Server) int64 { return int64(s.Active) + 1 }},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
@@ -98,12 +101,14 @@ func TestLeastRatio(t *testing.T) {
 					if s.Weight == 0 || s.Overloaded {
 						continue
 					}
+
 					ratio := big.NewRat(test.load(s), int64(s.Weight))
 					if least == nil || ratio.Cmp(least) < 0 {
 						want = i
 						least = ratio
 					}
 				}
+
 				s, _ := New(test.name, 0)
 				if i, ok := s.Pick(servers, Packet{}); ok != (want >= 0) || ok && i != want {
 					t.Fatalf("picked %d (%t), want %d", i, ok, want)

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// LocalityExpiration is how long lblc and lblcr cache an unused destination address. It is also how long lblcr's set of
-// servers for a destination must stay unchanged before it loses a server. These are ip_vs's defaults for lblc_expiration and
-// lblcr_expiration, though ip_vs expires entries only every half hour.
+// LocalityExpiration is how long lblc and lblcr cache an unused destination address. It is also how
+// long lblcr's set of servers for a destination must stay unchanged before it loses a server. These
+// are ip_vs's defaults for lblc_expiration and lblcr_expiration, though ip_vs expires entries only
+// every half hour.
 const LocalityExpiration = 24 * time.Hour
 
 // lightest picks a server as wlc does. lblc and lblcr use it for a new destination, or when the cached servers are too
@@ -28,9 +29,10 @@ func indexOf(servers []Server, addr netip.AddrPort) int {
 	return slices.IndexFunc(servers, func(s Server) bool { return s.Addr == addr })
 }
 
-// localityBased implements lblc: connections to a destination address keep going to the same server, until that server has
-// weight 0, reaches its upper threshold, or is much busier than another (see overburdened). It was designed for caches,
-// where a firewall mark sends many addresses to one service. A service with one VIP has only one destination.
+// localityBased implements lblc: connections to a destination address keep going to the same
+// server, until that server has weight 0, reaches its upper threshold, or is much busier than
+// another (see overburdened). It was designed for caches, where a firewall mark sends many
+// addresses to one service. A service with one VIP has only one destination.
 type localityBased struct{ cache map[netip.Addr]cached }
 
 type cached struct {
@@ -42,9 +44,9 @@ func newLocalityBased() *localityBased {
 	return &localityBased{cache: map[netip.Addr]cached{}}
 }
 
-// Pick returns the server that lblc has cached for the destination address. If there is none, or it is too busy or has
-// weight 0, Pick chooses as wlc does and caches the choice. A server at its upper connection threshold counts as too busy;
-// in Linux before 6.1.194 it does not.
+// Pick returns the server that lblc has cached for the destination address. If there is none, or it
+// is too busy or has weight 0, Pick chooses as wlc does and caches the choice. A server at its
+// upper connection threshold counts as too busy; in Linux before 6.1.194 it does not.
 func (l *localityBased) Pick(servers []Server, p Packet) (int, bool) {
 	destination := p.Virtual.Addr()
 	if c, known := l.cache[destination]; known && p.At-c.used <= LocalityExpiration {
@@ -54,15 +56,17 @@ func (l *localityBased) Pick(servers []Server, p Packet) (int, bool) {
 			return i, true
 		}
 	}
+
 	i, ok := lightest(servers)
 	if ok {
 		l.cache[destination] = cached{servers[i].Addr, p.At}
 	}
+
 	return i, ok
 }
 
-// Changed does nothing: lblc remembers the server of each destination address when the server list changes. So a server that
-// is deleted and added again gets its destination addresses back.
+// Changed does nothing: lblc remembers the server of each destination address when the server list
+// changes. So a server that is deleted and added again gets its destination addresses back.
 func (l *localityBased) Changed(_, _ []Server) {}
 
 // localityReplicated is lblcr: lblc with a set of servers for each destination. When the least loaded
@@ -78,9 +82,10 @@ func newLocalityReplicated() *localityReplicated {
 	return &localityReplicated{sets: map[netip.Addr]*serverSet{}}
 }
 
-// Pick implements lblcr, which keeps a set of servers for each destination address. It returns the set's least loaded
-// server, or if that is too busy, adds the service's least loaded server and returns it. A set that is unchanged for
-// LocalityExpiration loses its most loaded server. That happens after the choice, so Pick may return the removed server.
+// Pick implements lblcr, which keeps a set of servers for each destination address. It returns the
+// set's least loaded server, or if that is too busy, adds the service's least loaded server and
+// returns it. A set that is unchanged for LocalityExpiration loses its most loaded server. That
+// happens after the choice, so Pick may return the removed server.
 func (l *localityReplicated) Pick(servers []Server, p Packet) (int, bool) {
 	destination := p.Virtual.Addr()
 	set, known := l.sets[destination]
@@ -91,19 +96,23 @@ func (l *localityReplicated) Pick(servers []Server, p Packet) (int, bool) {
 		}
 		return i, ok
 	}
+
 	set.used = p.At
 	least := set.least(servers)
+
 	if len(set.servers) > 1 && p.At-set.changed > LocalityExpiration {
 		set.removeMost(slices.Concat(servers, p.Deleted), p.At)
 	}
 	if least >= 0 && !overburdened(servers[least], servers) {
 		return least, true
 	}
+
 	i, ok := lightest(servers)
 	if ok && !slices.Contains(set.servers, servers[i].Addr) {
 		set.servers = slices.Insert(set.servers, 0, servers[i].Addr)
 		set.changed = p.At
 	}
+
 	return i, ok
 }
 
@@ -118,6 +127,7 @@ func (s *serverSet) members(servers []Server) []Server {
 			all = append(all, servers[i])
 		}
 	}
+
 	return all
 }
 
@@ -131,8 +141,9 @@ func (s *serverSet) least(servers []Server) int {
 	return -1
 }
 
-// removeMost removes the most loaded server with a non-zero weight from lblcr's set of servers for one destination address.
-// Servers that are overloaded, or were deleted from the service, count too. Ties go to the first.
+// removeMost removes the most loaded server with a non-zero weight from lblcr's set of servers for
+// one destination address. Servers that are overloaded, or were deleted from the service, count
+// too. Ties go to the first.
 func (s *serverSet) removeMost(servers []Server, now time.Duration) {
 	var most Server
 	for _, m := range s.members(servers) {
@@ -140,6 +151,7 @@ func (s *serverSet) removeMost(servers []Server, now time.Duration) {
 			most = m
 		}
 	}
+
 	if most.Weight > 0 {
 		at := slices.Index(s.servers, most.Addr)
 		s.servers = slices.Delete(s.servers, at, at+1)

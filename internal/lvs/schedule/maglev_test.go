@@ -18,6 +18,7 @@ func TestSipHash(t *testing.T) {
 		seen[sipHash13(1<<bit, maglevKey)] = true
 		seen[sipHash13(0, maglevKey^1<<bit)] = true
 	}
+
 	if len(seen) != 64 {
 		t.Errorf("%d different hashes of 64 different inputs", len(seen))
 	}
@@ -39,12 +40,14 @@ func TestMaglevShares(t *testing.T) {
 		unit := rapid.Int32Range(1, 1000).Draw(t, "unit")
 		weights := rapid.SliceOfN(rapid.Int32Range(1, 63), 1, 20).Draw(t, "weights")
 		weights[0] = 1 // so that the unit is the common divisor
+
 		total := 0
 		var scaled []int32
 		for _, w := range weights {
 			total += int(w)
 			scaled = append(scaled, w*unit)
 		}
+
 		for i, got := range shares(NewMaglevTable(list(scaled...), lvs.IPv4), len(weights)) {
 			least := MaglevBuckets / total * int(weights[i])
 			if got < least || got > least+int(weights[i]) {
@@ -67,6 +70,7 @@ func TestMaglevTurns(t *testing.T) {
 		{"seven are cut", []int32{64, 3, 1}, []int32{32, 1, 1}},
 		{"the largest", []int32{1<<31 - 1, 1 << 25, 1}, []int32{63, 1, 1}},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := maglevTurns(list(test.weights...))
@@ -90,6 +94,7 @@ func TestMaglevDisruption(t *testing.T) {
 			moved++
 		}
 	}
+
 	if moved == 0 || moved > MaglevBuckets/10 {
 		t.Errorf("%d of %d buckets of servers that stayed went to others", moved, MaglevBuckets)
 	}
@@ -107,6 +112,7 @@ func TestFoldAs(t *testing.T) {
 		{lvs.IPv4, "2001:db8::1", 0x20010DB8},
 		{lvs.IPv6, "2001:db8::1", 0x20010DB9},
 	}
+
 	for _, test := range tests {
 		if got := foldAs(test.family, netip.MustParseAddr(test.addr)); got != test.want {
 			t.Errorf("foldAs(%v, %s) = %#x, want %#x", test.family, test.addr, got, test.want)
@@ -121,6 +127,7 @@ func BenchmarkMaglevTable(b *testing.B) {
 		addr := netip.AddrFrom4([4]byte{203, 0, 113, byte(i)})
 		servers = append(servers, Server{Addr: netip.AddrPortFrom(addr, uint16(i))}.Reweigh(int32(i%100+1)))
 	}
+
 	for b.Loop() {
 		NewMaglevTable(servers, lvs.IPv4)
 	}
@@ -133,6 +140,7 @@ func TestMaglevOfTooMany(t *testing.T) {
 	for i := range servers {
 		servers[i] = Server{Addr: netip.AddrPortFrom(netip.MustParseAddr("198.51.100.1"), uint16(1+i))}.Reweigh(1)
 	}
+
 	servers[0].LastWeight = 1000 // it does not scale the others either
 	before := NewMaglevTable(servers[newer:], lvs.IPv4)
 	after := NewMaglevTable(servers, lvs.IPv4)
@@ -141,6 +149,7 @@ func TestMaglevOfTooMany(t *testing.T) {
 			t.Fatalf("bucket %d has server %d, want %d", b, i, before[b]+newer)
 		}
 	}
+
 	if got := shares(before, MaglevBuckets); slices.Contains(got, 0) {
 		t.Errorf("server %d of the oldest has no bucket", slices.Index(got, 0))
 	}

@@ -13,6 +13,7 @@ func TestEdits(t *testing.T) {
 	if len(sections) != 115 {
 		t.Fatalf("the recording has %d sections, want 115", len(sections))
 	}
+
 	for _, section := range sections {
 		lines := strings.Split(strings.TrimSpace(section), "\n")
 		t.Run(lines[0], func(t *testing.T) { replayAll(t, lines[1:]) })
@@ -31,14 +32,17 @@ func TestRuns(t *testing.T) {
 	if len(lines) != 87 {
 		t.Fatalf("the recording has %d runs, want 87", len(lines))
 	}
+
 	for _, line := range lines {
 		m := run.FindStringSubmatch(line)
 		if m == nil {
 			t.Fatalf("not a run: %q", line)
 		}
+
 		sources := strings.Replace(m[4], "..", "+", 1)
 		steps := append([]string{strings.TrimSpace("service " + m[6] + ":80 " + m[1] + " " + m[3])}, adds(m[2])...)
 		steps = append(steps, "connect "+strings.Replace(m[7], "held", "hold", 1)+" "+sources+" "+m[5]+": "+m[8])
+
 		head, _, _ := strings.Cut(line, ": ")
 		t.Run(head, func(t *testing.T) { replayAll(t, steps) })
 	}
@@ -55,6 +59,7 @@ func TestRunsWithEdits(t *testing.T) {
 			answers = append(answers, line[strings.LastIndex(line, ": ")+1:])
 		}
 	}
+
 	const closed, window = " closed 10.1.0.2 20000:", " window8 10.1.0.2 20000:"
 	tests := []struct {
 		name    string
@@ -87,6 +92,7 @@ func TestRunsWithEdits(t *testing.T) {
 			[]string{"add r1 1 4", "add r2 1", "connect hold 10.1.0.2 20000:"},
 		},
 	}
+
 	for _, test := range tests {
 		steps := append([]string{"service " + test.service}, adds(test.weights)...)
 		for _, step := range test.steps {
@@ -96,8 +102,10 @@ func TestRunsWithEdits(t *testing.T) {
 			}
 			steps = append(steps, step)
 		}
+
 		t.Run(test.name, func(t *testing.T) { replayAll(t, steps) })
 	}
+
 	if len(answers) != 0 {
 		t.Errorf("%d lines of the recording were not replayed", len(answers))
 	}
@@ -111,11 +119,13 @@ func adds(weights string) []string {
 			lines = append(lines, "add r"+string(rune('1'+i))+" "+w)
 		}
 	}
+
 	return lines
 }
 
 func replayAll(t *testing.T, lines []string) {
 	t.Helper()
+
 	var r replay
 	for _, line := range lines {
 		if err := r.do(line); err != nil {

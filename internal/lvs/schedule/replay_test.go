@@ -32,16 +32,20 @@ func (r *replay) do(line string) error {
 	switch command {
 	case "service":
 		return r.service(args)
+
 	case "scheduler":
 		if args[0] == r.name {
 			return nil
 		}
 		return r.schedule(args[0])
+
 	case "add", "edit", "delete":
 		return r.change(command, args)
+
 	case "connect":
 		how, answers, _ := strings.Cut(rest, ": ")
 		return r.connect(strings.Fields(how), strings.Fields(answers))
+
 	case "expire":
 		for i := range r.servers {
 			s := &r.servers[i]
@@ -49,13 +53,16 @@ func (r *replay) do(line string) error {
 			s.Inactive = 0
 			s.Overloaded = false
 		}
+
 		return nil
+
 	case "pass":
 		for _, set := range r.scheduler.(*localityReplicated).sets {
 			set.changed -= LocalityExpiration + time.Second // in use, but not changed
 		}
 		return nil
 	}
+
 	return fmt.Errorf("unknown command %q", command)
 }
 
@@ -66,7 +73,9 @@ func (r *replay) service(args []string) error {
 	if err != nil {
 		return fmt.Errorf("read VIP: %w", err)
 	}
+
 	r.virtual = virtual
+
 	for _, flag := range strings.Split(strings.Join(args[2:], ""), ",") {
 		switch flag {
 		case "sh-fallback", "mh-fallback":
@@ -75,6 +84,7 @@ func (r *replay) service(args []string) error {
 			r.flags |= lvs.SchedFlag2
 		}
 	}
+
 	return r.schedule(args[1])
 }
 
@@ -83,9 +93,11 @@ func (r *replay) schedule(name string) error {
 	if !ok {
 		return fmt.Errorf("no model of %q", name)
 	}
+
 	s.Changed(nil, r.servers)
 	r.scheduler = s
 	r.name = name
+
 	return nil
 }
 
@@ -94,6 +106,7 @@ func (r *replay) change(command string, args []string) error {
 	addr := r.address(args[0])
 	before := slices.Clone(r.servers)
 	at := slices.IndexFunc(r.servers, func(s Server) bool { return s.Addr == addr })
+
 	var weight int
 	if command != "delete" {
 		w, err := strconv.Atoi(args[1])
@@ -102,6 +115,7 @@ func (r *replay) change(command string, args []string) error {
 		}
 		weight = w
 	}
+
 	switch command {
 	case "add":
 		s := r.trash[addr]
@@ -117,14 +131,17 @@ func (r *replay) change(command string, args []string) error {
 			}
 			r.upper[addr] = uint32(upper)
 		}
+
 	case "edit":
 		r.servers[at] = r.servers[at].Reweigh(int32(weight))
 		r.servers[at].Overloaded = false // ipvsadm -e without -x takes the threshold away
 		delete(r.upper, addr)
+
 	case "delete":
 		r.trash[addr] = r.servers[at]
 		r.servers = slices.Delete(r.servers, at, at+1)
 	}
+
 	r.scheduler.Changed(before, r.servers)
 	return nil
 }
@@ -136,10 +153,12 @@ func (r *replay) connect(args, recorded []string) error {
 	if err != nil {
 		return err
 	}
+
 	port, err := strconv.Atoi(args[2])
 	if err != nil {
 		return fmt.Errorf("read port: %w", err)
 	}
+
 	var modelled []string
 	for n := range recorded {
 		client := netip.AddrPortFrom(sources[n%len(sources)], uint16(port+n))
@@ -150,16 +169,20 @@ func (r *replay) connect(args, recorded []string) error {
 			modelled = append(modelled, "ERR")
 			continue
 		}
+
 		modelled = append(modelled, name(r.servers[i].Addr))
 		r.count(&r.servers[i], args[0])
 	}
+
 	for n, s := range recorded {
 		recorded[n], _, _ = strings.Cut(s, ":") // ERR:connection
 	}
+
 	if !slices.Equal(recorded, modelled) {
 		return fmt.Errorf("connect %s\n  kernel %s\n  model  %s", strings.Join(args, " "),
 			strings.Join(recorded, " "), strings.Join(modelled, " "))
 	}
+
 	return nil
 }
 
@@ -171,9 +194,11 @@ func (r *replay) count(s *Server, treatment string) {
 		s.Active++
 		r.open = append(r.open, s.Addr)
 	}
+
 	if upper := r.upper[s.Addr]; upper > 0 && s.Active+s.Inactive >= upper {
 		s.Overloaded = true
 	}
+
 	window, err := strconv.Atoi(strings.TrimPrefix(treatment, "window"))
 	if err == nil && len(r.open) > window {
 		oldest := slices.IndexFunc(r.servers, func(s Server) bool { return s.Addr == r.open[0] })
@@ -194,9 +219,11 @@ func (r *replay) address(name string) netip.AddrPort {
 	case r.virtual.Addr().As4()[0] == 10:
 		base = netip.MustParseAddr("10.2.0.0")
 	}
+
 	b := base.AsSlice()
 	b[len(b)-1] = byte(n)
 	addr, _ := netip.AddrFromSlice(b)
+
 	return netip.AddrPortFrom(addr, 80)
 }
 
@@ -215,16 +242,19 @@ func expand(list string) ([]netip.Addr, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read source: %w", err)
 		}
+
 		n := 1
 		if ok {
 			if n, err = strconv.Atoi(count); err != nil {
 				return nil, fmt.Errorf("read number of sources: %w", err)
 			}
 		}
+
 		for ; n > 0; n-- {
 			addrs = append(addrs, addr)
 			addr = addr.Next()
 		}
 	}
+
 	return addrs, nil
 }

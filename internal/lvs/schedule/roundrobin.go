@@ -5,19 +5,22 @@ import "net/netip"
 // Head is the position before the first server of a list, where a round robin begins.
 const Head = -1
 
-// Follow translates an index (at) in the old server list (before) to the same server's index in the new list (after). If
-// that server is gone, it uses the nearest earlier server that remains, or returns Head. The lists hold keys that identify
-// the servers. This is how ip_vs moves rr's pointer when servers are added or deleted.
+// Follow translates an index (at) in the old server list (before) to the same server's index in the
+// new list (after). If that server is gone, it uses the nearest earlier server that remains, or
+// returns Head. The lists hold keys that identify the servers. This is how ip_vs moves rr's pointer
+// when servers are added or deleted.
 func Follow[K comparable](at int, before, after []K) int {
 	index := make(map[K]int, len(after))
 	for i, k := range after {
 		index[k] = i
 	}
+
 	for ; at > Head; at-- {
 		if i, ok := index[before[at]]; ok {
 			return i
 		}
 	}
+
 	return Head
 }
 
@@ -38,6 +41,7 @@ func (r *roundRobin) Pick(servers []Server, _ Packet) (int, bool) {
 			return i, true
 		}
 	}
+
 	return 0, false
 }
 

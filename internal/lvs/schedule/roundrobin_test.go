@@ -24,6 +24,7 @@ func TestFollow(t *testing.T) {
 		{"itself and the one ahead deleted", 2, "d c b a", "d a", 0},
 		{"all deleted", 1, "b a", "", Head},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := Follow(test.at, strings.Fields(test.before), strings.Fields(test.after)); got != test.want {
@@ -44,17 +45,21 @@ func TestRoundRobinIsFair(t *testing.T) {
 				usable++
 			}
 		}
+
 		r := newRoundRobin()
 		r.Changed(nil, servers)
+
 		for range rapid.IntRange(0, 20).Draw(t, "skipped") {
 			r.Pick(servers, Packet{})
 		}
+
 		picks := make([]int, len(servers))
 		for range usable {
 			if i, ok := r.Pick(servers, Packet{}); ok {
 				picks[i]++
 			}
 		}
+
 		for i, n := range picks {
 			if n != int(min(weights[i], 1)) {
 				t.Fatalf("server %d of weights %v was picked %d times", i, weights, n)

@@ -16,6 +16,7 @@ func TestNames(t *testing.T) {
 	if diff := cmp.Diff([]string{"rr", "wrr", "lc", "wlc", "sed", "nq", "sh", "dh", "mh", "fo", "ovf", "lblc", "lblcr", "twos"}, Names()); diff != "" {
 		t.Errorf("Names (-want +got):\n%s", diff)
 	}
+
 	for _, name := range Names() {
 		if _, ok := New(name, 0); !ok || !Known(name) {
 			t.Errorf("New(%q) gives %t, Known %t", name, ok, Known(name))
@@ -68,6 +69,7 @@ func change(t *rapid.T, s Scheduler, before []Server) []Server {
 	default:
 		after[at] = after[at].Reweigh(weight)
 	}
+
 	s.Changed(before, after)
 	return after
 }
@@ -77,12 +79,14 @@ func checkPick(t *rapid.T, name string, s Scheduler, servers []Server) {
 		servers[i].Overloaded = rapid.Bool().Draw(t, "overloaded")
 		servers[i].Active = rapid.Uint32Range(0, 3).Draw(t, "active")
 	}
+
 	client := netip.AddrFrom4([4]byte{198, 51, 100, rapid.Byte().Draw(t, "client")})
 	p := Packet{Client: netip.AddrPortFrom(client, 1024), Virtual: netip.MustParseAddrPort("192.0.2.1:80")}
 	i, ok := s.Pick(servers, p)
 	if ok && !servers[i].usable() {
 		t.Fatalf("picked %d of %+v", i, servers)
 	}
+
 	mayRefuse := slices.Contains([]string{"sh", "dh", "mh", "ovf"}, name)
 	if !ok && !mayRefuse && slices.ContainsFunc(servers, Server.usable) {
 		t.Fatalf("refused with %+v", servers)

@@ -14,8 +14,9 @@ func (twoChoices) Changed(_, _ []Server) {}
 
 func newTwoChoices() twoChoices { return twoChoices{random: rand.Uint32} }
 
-// TwoChoices returns the server that the twos scheduler picks. Each of the two random numbers draws one server. The second
-// server wins only if its load, counted as for wlc, is lower in relation to its weight.
+// TwoChoices returns the server that the twos scheduler picks. Each of the two random numbers draws
+// one server. The second server wins only if its load, counted as for wlc, is lower in relation to
+// its weight.
 func TwoChoices(servers []Server, first, second uint32) (index int, ok bool) {
 	var total uint64
 	for _, s := range servers {
@@ -23,15 +24,18 @@ func TwoChoices(servers []Server, first, second uint32) (index int, ok bool) {
 			total += uint64(s.Weight)
 		}
 	}
+
 	if total == 0 {
 		return 0, false
 	}
+
 	i := drawn(servers, total, first)
 	j := drawn(servers, total, second)
 	a, b := servers[i], servers[j]
 	if overhead(b)*uint64(a.Weight) < overhead(a)*uint64(b.Weight) {
 		return j, true
 	}
+
 	return i, true
 }
 
@@ -46,11 +50,14 @@ func drawn(servers []Server, total uint64, random uint32) int {
 		if !s.usable() {
 			continue
 		}
+
 		last = i
 		if share <= uint64(s.Weight) {
 			break
 		}
+
 		share -= uint64(s.Weight)
 	}
+
 	return last
 }

@@ -7,11 +7,14 @@ func TestTwoChoices(t *testing.T) {
 	const quarter = 1 << 30
 	idle, loaded := list(1, 0, 2), list(1, 0, 2)
 	loaded[0].Active = 1
+
 	tied := list(1, 2)
 	tied[0].Active = 1
 	tied[1].Active = 2
+
 	full := list(1, 2)
 	full[0].Overloaded = true
+
 	tests := []struct {
 		name          string
 		servers       []Server
@@ -31,6 +34,7 @@ func TestTwoChoices(t *testing.T) {
 		{"equal load for the weight", tied, 1<<32 - 1, 0, 1},
 		{"at its threshold", full, 0, 0, 1},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			i, ok := TwoChoices(test.servers, test.first, test.second)

@@ -11,6 +11,7 @@ func WRRParameters(weights []int32) (step, maximum int32) {
 			largest = max(largest, w)
 		}
 	}
+
 	step = max(step, 1)
 	return step, largest - (step - 1)
 }
@@ -22,18 +23,20 @@ func gcd(a, b int32) int32 {
 	return a
 }
 
-// A WRR holds the falling weight threshold by which the weighted round robin scheduler, wrr, picks servers. The zero value
-// suits a service without servers, although WRRParameters gives such a service a Step of 1.
+// A WRR holds the falling weight threshold by which the weighted round robin scheduler, wrr, picks
+// servers. The zero value suits a service without servers, although WRRParameters gives such a
+// service a Step of 1.
 type WRR struct {
 	Step    int32 // how much Current falls between two passes
 	Maximum int32 // Current in the first pass of a round; 0: no server is usable
 	Current int32 // the minimum weight that the current pass accepts
 }
 
-// Changed returns wrr's state after a server was added, edited or deleted, given the new weights. The caller must go back
-// to the head of the list, even if the state is the same. Current, the lowest weight that this pass over the list accepts,
-// is kept, but starts again at the new maximum if it is 0 or above that maximum. With a step above 1, a kept Current is
-// aligned so that the round's last pass accepts weight 1.
+// Changed returns wrr's state after a server was added, edited or deleted, given the new weights.
+// The caller must go back to the head of the list, even if the state is the same. Current, the
+// lowest weight that this pass over the list accepts, is kept, but starts again at the new maximum
+// if it is 0 or above that maximum. With a step above 1, a kept Current is aligned so that the
+// round's last pass accepts weight 1.
 func (w WRR) Changed(weights []int32) WRR { return w.Adjusted(WRRParameters(weights)) }
 
 // Adjusted returns wrr's state after the server list has changed, given the new step and maximum from WRRParameters.
@@ -48,11 +51,12 @@ func (w WRR) Adjusted(step, maximum int32) WRR {
 	case w.Step > 1:
 		w.Current = w.Current/w.Step*w.Step + 1
 	}
+
 	return w
 }
 
-// lastPass reports whether this pass over the server list has the lowest weight threshold. wrr lowers the threshold with
-// each pass, and starts again at the maximum after the last.
+// lastPass reports whether this pass over the server list has the lowest weight threshold. wrr
+// lowers the threshold with each pass, and starts again at the maximum after the last.
 func (w WRR) lastPass() bool { return w.Current <= w.Step }
 
 // next lowers the weight threshold for the next pass over the servers. It reports whether that pass starts a new round.
@@ -74,13 +78,15 @@ type weightedRoundRobin struct {
 
 func newWeightedRoundRobin() *weightedRoundRobin { return &weightedRoundRobin{last: Head} }
 
-// Pick returns the next server that is not overloaded and reaches the weight threshold, starting after the last pick. It
-// gives up once it has tried every server with the threshold at 1. That happens only under overload, because otherwise any
-// pass over the list finds the heaviest server. The next Pick continues where this one gave up.
+// Pick returns the next server that is not overloaded and reaches the weight threshold, starting
+// after the last pick. It gives up once it has tried every server with the threshold at 1. That
+// happens only under overload, because otherwise any pass over the list finds the heaviest server.
+// The next Pick continues where this one gave up.
 func (r *weightedRoundRobin) Pick(servers []Server, _ Packet) (int, bool) {
 	if r.Maximum == 0 {
 		return 0, false
 	}
+
 	start := r.last
 	triedAll := false // all servers were tried at weight 1
 	restarted := false
@@ -89,13 +95,16 @@ func (r *weightedRoundRobin) Pick(servers []Server, _ Packet) (int, bool) {
 			r.last = i
 			return i, true
 		}
+
 		r.last = Head
+
 		if r.next() {
 			if triedAll || start == Head {
 				return 0, false
 			}
 			restarted = true
 		}
+
 		triedAll = r.lastPass()
 		if triedAll && restarted && start != Head {
 			return r.pickUpTo(servers, start)
@@ -124,7 +133,8 @@ func (r *weightedRoundRobin) find(servers []Server, i int) (int, bool) {
 	return 0, false
 }
 
-// Changed adapts wrr to a new server list. It recomputes its state from the new weights, and restarts at the first server.
+// Changed adapts wrr to a new server list. It recomputes its state from the new weights, and
+// restarts at the first server.
 func (r *weightedRoundRobin) Changed(_, after []Server) {
 	r.WRR = r.WRR.Changed(weightsOf(after))
 	r.last = Head

@@ -22,6 +22,7 @@ func TestWRRParameters(t *testing.T) {
 		{"0 does not count", []int32{6, 0, 9}, 3, 7},
 		{"the largest weights", []int32{math.MaxInt32, 1}, 1, math.MaxInt32},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			step, maximum := WRRParameters(test.weights)
@@ -47,6 +48,7 @@ func TestWRRChanged(t *testing.T) {
 		{"no usable server", WRR{1, 5, 4}, []int32{0, 0}, WRR{1, 0, 0}},
 		{"usable again", WRR{1, 0, 0}, []int32{4, 0}, WRR{4, 1, 1}},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if diff := cmp.Diff(test.want, test.before.Changed(test.weights)); diff != "" {
@@ -63,13 +65,16 @@ func TestWRRIsFair(t *testing.T) {
 		servers := list(weights...)
 		r := newWeightedRoundRobin()
 		r.Changed(nil, servers)
+
 		for range rapid.IntRange(0, 50).Draw(t, "skipped") {
 			r.Pick(servers, Packet{})
 		}
+
 		var sum int32
 		for _, w := range weights {
 			sum += w
 		}
+
 		picks := make([]int32, len(servers))
 		for range sum / r.Step {
 			i, ok := r.Pick(servers, Packet{})
@@ -78,6 +83,7 @@ func TestWRRIsFair(t *testing.T) {
 			}
 			picks[i]++
 		}
+
 		for i, w := range weights {
 			if picks[i] != w/r.Step {
 				t.Fatalf("server %d of weights %v was picked %d times, step %d", i, weights, picks[i], r.Step)

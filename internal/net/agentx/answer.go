@@ -22,6 +22,7 @@ func (e Error) Error() string {
 	case errDuplicate:
 		return "another subagent has registered it"
 	}
+
 	return fmt.Sprintf("the master agent answers with AgentX error %d", uint16(e))
 }
 
@@ -46,11 +47,13 @@ func (m MIB) answer(p *pdu) []byte {
 	case p.kind != pduGet && p.kind != pduGetNext && p.kind != pduGetBulk:
 		return response(errProcessing, 0)
 	}
+
 	d := p.decoder()
 	var once, repetitions uint16
 	if p.kind == pduGetBulk {
 		once, repetitions = d.pair()
 	}
+
 	var ranges []searchRange
 	for len(d.rest) > 0 {
 		var r searchRange
@@ -58,9 +61,11 @@ func (m MIB) answer(p *pdu) []byte {
 		r.end, _ = d.oid()
 		ranges = append(ranges, r)
 	}
+
 	if d.err != nil {
 		return response(errParse, 0)
 	}
+
 	e := response(0, 0)
 	switch p.kind {
 	case pduGet:
@@ -76,10 +81,12 @@ func (m MIB) answer(p *pdu) []byte {
 			e, more = m.advance(e, ranges[n:])
 		}
 	}
+
 	return e
 }
 
-// advance appends the next variable of each range to e, and moves the range past it. It reports whether any range had one.
+// advance appends the next variable of each range to e, and moves the range past it. It reports
+// whether any range had one.
 func (m MIB) advance(e encoder, ranges []searchRange) (_ encoder, found bool) {
 	for i := range ranges {
 		r := &ranges[i]
@@ -87,10 +94,12 @@ func (m MIB) advance(e encoder, ranges []searchRange) (_ encoder, found bool) {
 		if !ok {
 			v = Variable{r.start, Value{Type: endOfView}}
 		}
+
 		e = e.variable(&v)
 		found = found || ok
 		r.start = v.Name
 		r.include = false
 	}
+
 	return e, found
 }

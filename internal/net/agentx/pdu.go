@@ -43,15 +43,18 @@ func readPDU(r io.Reader) (*pdu, error) {
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return nil, err
 	}
+
 	p := &pdu{kind: header[1], flags: header[2], payload: header[4:]}
 	d := p.decoder()
 	p.session = d.uint32()
 	p.transaction = d.uint32()
 	p.packet = d.uint32()
+
 	size := d.uint32()
 	if header[0] != version || size > maxPayload {
 		return nil, fmt.Errorf("it doesn't speak AgentX: it sent %q", header[:])
 	}
+
 	p.payload = make([]byte, size)
 	_, err := io.ReadFull(r, p.payload)
 	return p, err
@@ -91,6 +94,7 @@ func (e encoder) variable(v *Variable) encoder {
 	case TypeString, TypeIPAddress:
 		return e.string(v.Bytes)
 	}
+
 	return e
 }
 
@@ -115,6 +119,7 @@ func (d *decoder) word() (w []byte) {
 		d.err = errors.New("its message is cut short")
 		return make([]byte, 4)
 	}
+
 	w = d.rest[:4]
 	d.rest = d.rest[4:]
 	return w
@@ -133,8 +138,10 @@ func (d *decoder) oid() (o OID, include bool) {
 	if w[1] != 0 {
 		o = append(o, 1, 3, 6, 1, uint32(w[1]))
 	}
+
 	for range w[0] {
 		o = append(o, d.uint32())
 	}
+
 	return o, w[2] != 0
 }

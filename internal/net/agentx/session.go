@@ -16,8 +16,8 @@ const timeout = 5 * time.Second
 
 var trapOID = OID{1, 3, 6, 1, 6, 3, 1, 1, 4, 1, 0} // snmpTrapOID.0
 
-// A Session is a subagent's connection to its master agent. It answers requests on a goroutine of its own. Only one goroutine
-// at a time may call its methods.
+// A Session is a subagent's connection to its master agent. It answers requests on a goroutine of
+// its own. Only one goroutine at a time may call its methods.
 type Session struct {
 	conn       net.Conn
 	id, packet uint32
@@ -41,11 +41,13 @@ func Open(ctx context.Context, conn net.Conn, name string, mib MIB) (*Session, e
 			s.err = errors.New("the master agent has closed the connection")
 		}
 	}()
+
 	response, err := s.call(ctx, pduOpen, encoder{byte(timeout / time.Second), 0, 0, 0}.oid(nil).string(name))
 	if err != nil {
 		s.Close()
 		return nil, err
 	}
+
 	s.id = response.session
 	return s, nil
 }
@@ -56,12 +58,14 @@ func (s *Session) serve(mib MIB) (err error) {
 			err = fmt.Errorf("answering a request panicked: %v", fault)
 		}
 	}()
+
 	r := bufio.NewReaderSize(s.conn, 1<<16) // holds a whole datagram
 	for {
 		p, err := readPDU(r)
 		if err != nil {
 			return err
 		}
+
 		switch p.kind {
 		case pduClose:
 			return io.EOF
@@ -92,9 +96,11 @@ func (s *Session) call(ctx context.Context, kind uint8, payload encoder) (*pdu, 
 	s.packet++
 	r := &request{s.packet, make(chan *pdu, 1)}
 	s.pending.Store(r)
+
 	if err := s.write(&pdu{kind: kind, session: s.id, packet: s.packet, payload: payload}); err != nil {
 		return nil, err
 	}
+
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -142,6 +148,7 @@ func (s *Session) Notify(ctx context.Context, t *Trap) error {
 			e = e.variable(&v)
 		}
 	}
+
 	_, err := s.call(ctx, pduNotify, e)
 	return err
 }

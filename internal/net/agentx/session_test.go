@@ -31,6 +31,7 @@ func TestAnswers(t *testing.T) {
 		text   = " 06000000 00000001 00000002 00000001 00000004 00000007 00000001 "
 		beyond = " 0082 0000" + last
 	)
+
 	for name, c := range map[string]struct {
 		kind, flags   uint8
 		request, want string
@@ -76,6 +77,7 @@ func (m master) expect(kind uint8, payload string, code Error) {
 		m.Errorf("got %+v, %v; want type %d with %s", p, err, kind, payload)
 		return
 	}
+
 	if kind != pduClose && kind != pduResponse {
 		m.send(&pdu{kind: pduResponse, session: 9, packet: p.packet, payload: encoder{}.uint32(0).uint16(uint16(code)).uint16(0)})
 	}
@@ -104,16 +106,19 @@ func TestSession(t *testing.T) {
 				01000000 00000008 0042 0000 01000000 00000002 00000007`, 0)
 			m.expect(pduPing, "", errNotOpen)
 		}()
+
 		err := s.Register(t.Context(), &mib[0])
 		if !Refused(err) || !strings.Contains(err.Error(), "another subagent") {
 			t.Errorf("a duplicate: %v", err)
 		}
+
 		must.NoError(t, s.Register(t.Context(), &mib[1]))
 		synctest.Wait()
 		must.NoError(t, s.Notify(t.Context(), &Trap{OID{8}, []Variable{{OID{1}, Value{}}, {OID{2}, Gauge(7)}}}))
 		if err := s.Ping(t.Context()); Refused(err) || !errors.Is(err, errNotOpen) {
 			t.Errorf("a forgotten session: %v", err)
 		}
+
 		m.send(&pdu{kind: pduCleanupSet, session: 9})
 		m.send(&pdu{kind: pduGet, session: 9, payload: unhex("01000000 00000004 00000000")})
 		m.expect(pduResponse, "00000000 0000 0000 0080 0000 01000000 00000004", 0)
@@ -145,6 +150,7 @@ func TestSilentMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go func() { must.Get(readPDU(theirs)) }()
+
 		began := time.Now()
 		_, err := Open(t.Context(), ours, "me", nil)
 		if got, want := fmt.Sprint(err, ", ", time.Since(began)), "the master agent has not answered for 5s, 5.1s"; got != want {

@@ -30,6 +30,7 @@ func ParseSocket(text string) (network, address string, err error) {
 		network = "tcp4"
 		rest = text
 	}
+
 	host, port, err := net.SplitHostPort(rest)
 	if err != nil {
 		host = strings.Trim(rest, "[]")
@@ -39,9 +40,11 @@ func ParseSocket(text string) (network, address string, err error) {
 			port = rest
 		}
 	}
+
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || text == "" || !isHost(host) {
 		return "", "", fmt.Errorf("%q: expected a path from /, or tcp:HOST:PORT", text)
 	}
+
 	return network, net.JoinHostPort(cmp.Or(host, "localhost"), port), nil
 }
 

@@ -26,8 +26,9 @@ func Scalars(oid OID, values Row) *Table {
 	return t
 }
 
-// Add adds a row, unless the table has one with that index. Each request that needs the row calls the function, so a large
-// table takes little memory. All rows must have the same length. Adding rows in ascending order is fastest.
+// Add adds a row, unless the table has one with that index. Each request that needs the row calls
+// the function, so a large table takes little memory. All rows must have the same length. Adding
+// rows in ascending order is fastest.
 func (t *Table) Add(index OID, row func() Row) {
 	if i, found := t.search(index); !found {
 		t.rows = slices.Insert(t.rows, i, indexed{index, row})
@@ -35,7 +36,9 @@ func (t *Table) Add(index OID, row func() Row) {
 }
 
 func (t *Table) search(index OID) (int, bool) {
-	return slices.BinarySearchFunc(t.rows, index, func(r indexed, index OID) int { return slices.Compare(r.index, index) })
+	return slices.BinarySearchFunc(t.rows, index, func(r indexed, index OID) int {
+		return slices.Compare(r.index, index)
+	})
 }
 
 // next returns the table's first variable after start, or start itself if include is set and it exists.
@@ -43,6 +46,7 @@ func (t *Table) next(start OID, include bool) (Variable, bool) {
 	if len(t.rows) == 0 || t.oid.precedes(start) {
 		return Variable{}, false
 	}
+
 	column := uint64(0)
 	first := 0
 	if len(start) > len(t.oid) && start.hasPrefix(t.oid) {
@@ -53,6 +57,7 @@ func (t *Table) next(start OID, include bool) (Variable, bool) {
 			first++
 		}
 	}
+
 	for ; ; column, first = column+1, 0 {
 		for _, r := range t.rows[first:] {
 			row := r.row()
@@ -76,8 +81,8 @@ type Subtree struct {
 // A MIB is a list of subtrees that don't overlap.
 type MIB []Subtree
 
-// Next returns the first variable after start and before end (RFC 2741, Section 7.2.3.2). With include, that may be start
-// itself. An empty end means no limit.
+// Next returns the first variable after start and before end (RFC 2741, Section 7.2.3.2). With
+// include, that may be start itself. An empty end means no limit.
 func (m MIB) Next(start OID, include bool, end OID) (Variable, bool) {
 	below := func(o OID) bool { return len(end) == 0 || slices.Compare(o, end) < 0 }
 	var best Variable
@@ -85,16 +90,19 @@ func (m MIB) Next(start OID, include bool, end OID) (Variable, bool) {
 		if s.OID.precedes(start) || !below(s.OID) {
 			continue
 		}
+
 		for _, t := range s.Tables() {
 			if !below(t.oid) {
 				continue
 			}
+
 			if v, ok := t.next(start, include); ok && below(v.Name) {
 				best = v
 				end = v.Name
 			}
 		}
 	}
+
 	return best, best.Type != 0
 }
 
@@ -105,11 +113,14 @@ func (m MIB) get(name OID) Value {
 		if !name.hasPrefix(s.OID) {
 			continue
 		}
+
 		for _, t := range s.Tables() {
 			if len(name) <= len(t.oid) || !name.hasPrefix(t.oid) {
 				continue
 			}
+
 			missing.Type = noSuchInstance
+
 			if i, found := t.search(name[len(t.oid)+1:]); found {
 				row := t.rows[i].row()
 				column := uint64(name[len(t.oid)])
@@ -119,5 +130,6 @@ func (m MIB) get(name OID) Value {
 			}
 		}
 	}
+
 	return missing
 }

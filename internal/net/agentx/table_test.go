@@ -17,6 +17,7 @@ func sample() MIB {
 	for _, n := range []uint32{7, 3, 7} {
 		table.Add(OID{n, 1}, func() Row { return Row{2: Gauge(n), 4: String("seven").If(n == 7), 5: {}} })
 	}
+
 	return MIB{
 		{OID: OID{5}, Tables: func() []*Table { return []*Table{Scalars(OID{5}, Row{1: Counter64(1 << 40)})} }},
 		{OID: OID{1}, Description: "first", Tables: func() []*Table {
@@ -34,6 +35,7 @@ func TestLookups(t *testing.T) {
 		base := rapid.SampledFrom(sampleNames).Draw(t, "base")
 		return base[:rapid.IntRange(0, len(base)).Draw(t, "keep")].Child(rapid.SliceOfN(rapid.SampledFrom([]uint32{0, 1, 2, 3, 5, 6, 7, 1<<32 - 1}), 0, 2).Draw(t, "more")...)
 	})
+
 	check := func(t interface{ Errorf(string, ...any) }, start, end OID, include bool) {
 		var want OID
 		for _, name := range sampleNames {
@@ -42,6 +44,7 @@ func TestLookups(t *testing.T) {
 				want = name
 			}
 		}
+
 		got, ok := mib.Next(start, include, end)
 		if !slices.Equal(got.Name, want) || ok != (want != nil) || ok && got.Value != mib.get(want) {
 			t.Errorf("next after %v before %v, include %v: %v, want %v", start, end, include, got, want)
@@ -50,15 +53,18 @@ func TestLookups(t *testing.T) {
 			t.Errorf("get %v: %v", start, mib.get(start))
 		}
 	}
+
 	for _, start := range sampleNames {
 		for _, end := range append(sampleNames, nil) {
 			check(t, start, end, true)
 			check(t, start, end, false)
 		}
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		check(t, oids.Draw(t, "start"), oids.Draw(t, "end"), rapid.Bool().Draw(t, "include"))
 	})
+
 	for name, want := range map[string][2]any{
 		"no such row": {OID{1, 2, 1, 2, 4, 1}, noSuchInstance}, "past the last column": {OID{1, 2, 1, 6, 3, 1}, noSuchInstance},
 		"no table": {OID{1}, noSuchObject}, "no subtree": {OID{4, 1, 0}, noSuchObject},
@@ -71,7 +77,11 @@ func TestLookups(t *testing.T) {
 
 // TestNextBuildsOnlyWhatItNeeds: a walk of the VRRP tables must not read thousands of real servers.
 func TestNextBuildsOnlyWhatItNeeds(t *testing.T) {
-	other := func() []*Table { t.Error("another subtree was built"); return nil }
+	other := func() []*Table {
+		t.Error("another subtree was built")
+		return nil
+	}
+
 	mib := append(MIB{{OID: OID{0}, Tables: other}, {OID: OID{6}, Tables: other}}, sample()...)
 	if v, ok := mib.Next(OID{5}, false, OID{6}); !ok || mib.get(v.Name) != v.Value {
 		t.Errorf("got %v", v)
@@ -82,6 +92,7 @@ func TestValues(t *testing.T) {
 	v4 := netip.MustParseAddr("192.0.2.1")
 	v6 := netip.MustParseAddr("2001:db8::1")
 	got := []Value{Integer(-2), Counter(1<<32 + 5), Ticks(3 * time.Second), Truth(false), Address(v4), Address(netip.Addr{}), IPAddress(v4), IPAddress(v6)}
+
 	want := []Value{
 		{TypeInteger, 1<<32 - 2, ""},
 		{TypeCounter32, 5, ""},
@@ -92,6 +103,7 @@ func TestValues(t *testing.T) {
 		{TypeIPAddress, 0, "\xc0\x00\x02\x01"},
 		{TypeIPAddress, 0, "\x00\x00\x00\x00"},
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -1,5 +1,5 @@
-// Package agentx is a read-only SNMP subagent (RFC 2741). It registers subtrees with a master agent such as snmpd, answers
-// that agent's requests from tables, and sends traps through it.
+// Package agentx is a read-only SNMP subagent (RFC 2741). It registers subtrees with a master agent
+// such as snmpd, answers that agent's requests from tables, and sends traps through it.
 package agentx
 
 import (

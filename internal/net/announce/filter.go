@@ -32,8 +32,10 @@ func (s Service) restriction() string {
 		family = "ip6"
 	}
 	if len(s.Allow) > 0 {
-		except = fmt.Sprintf(" %s saddr != { %s }", family, strings.ReplaceAll(strings.Trim(fmt.Sprint(s.Allow), "[]"), " ", ", "))
+		except = fmt.Sprintf(" %s saddr != { %s }",
+			family, strings.ReplaceAll(strings.Trim(fmt.Sprint(s.Allow), "[]"), " ", ", "))
 	}
+
 	return fmt.Sprintf("\t\t%s daddr %s %s dport %d%s drop\n", family, s.Addr.Addr(), s.Protocol, s.Addr.Port(), except)
 }
 
@@ -44,17 +46,19 @@ type Filter struct {
 	Services  []Service
 }
 
-// filterTable is the nftables table with our rules. It is always replaced whole, which also removes what a killed process
-// left behind.
+// filterTable is the nftables table with our rules. It is always replaced whole, which also removes
+// what a killed process left behind.
 const filterTable = "drover_vrrp"
 
 // rules returns the nft script that installs the filter in one transaction.
 func (b *Filter) rules() string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "add table inet %s\ndelete table inet %s\n", filterTable, filterTable)
+
 	if len(b.Addresses) == 0 {
 		return out.String()
 	}
+
 	sets := []*nftSet{
 		{name: "vips", kind: "ipv4_addr"},
 		{name: "vips6", kind: "ipv6_addr"},
@@ -65,6 +69,7 @@ func (b *Filter) rules() string {
 		{name: "all_ports", kind: "ipv4_addr . inet_proto"},
 		{name: "all_ports6", kind: "ipv6_addr . inet_proto"},
 	}
+
 	for _, a := range b.Addresses {
 		switch addr := a.Prefix.Addr(); {
 		case addr.Is4():
@@ -75,39 +80,47 @@ func (b *Filter) rules() string {
 			sets[1].add(addr.String())
 		}
 	}
+
 	restrictions := map[string]string{} // during a reload a service comes twice, and the later one counts
 	for _, s := range b.Services {
 		if s.Restricted {
 			restrictions[s.Protocol+s.Addr.String()] = s.restriction()
 		}
+
 		onePort, allPorts := sets[3], sets[5]
 		if s.Addr.Addr().Is6() {
 			onePort, allPorts = sets[4], sets[6]
 		}
+
 		if s.Addr.Port() == 0 {
 			allPorts.add(fmt.Sprintf("%s . %s", s.Addr.Addr(), s.Protocol))
 		} else {
 			onePort.add(fmt.Sprintf("%s . %s . %d", s.Addr.Addr(), s.Protocol, s.Addr.Port()))
 		}
 	}
+
 	fmt.Fprintf(&out, "table inet %s {\n", filterTable)
 	for _, s := range sets {
 		out.WriteString(s.text())
 	}
+
 	fmt.Fprintf(&out, "\tchain clients {\n%s\t}\n", strings.Join(slices.Sorted(maps.Values(restrictions)), ""))
 	out.WriteString(filterChains + "}\n")
 	return out.String()
 }
 
-// nftInterface quotes an interface's name for nft. Its strings have no escapes, except that a final * is a wildcard unless a
-// backslash precedes it. They can't hold a double quote: nft refuses such a name.
+// nftInterface quotes an interface's name for nft. Its strings have no escapes, except that a final *
+// is a wildcard unless a backslash precedes it. They can't hold a double quote: nft refuses such a
+// name.
 func nftInterface(name string) string {
 	if strings.Contains(name, `"`) {
 		return strconv.Quote(name)
 	}
+
 	if start, found := strings.CutSuffix(name, "*"); found {
 		name = start + `\*`
 	}
+
 	return `"` + name + `"`
 }
 
@@ -129,8 +142,9 @@ func (s *nftSet) text() string {
 	return text + " }\n"
 }
 
-// filterChains holds the nftables chains. Like keepalived's, they run just before the standard filter priority, so other
-// firewalls can still drop a packet that we accept. The services need the ICMP errors of path MTU discovery.
+// filterChains holds the nftables chains. Like keepalived's, they run just before the standard
+// filter priority, so other firewalls can still drop a packet that we accept. The services need the
+// ICMP errors of path MTU discovery.
 const filterChains = `	chain in {
 		type filter hook input priority filter - 1; policy accept;
 		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
@@ -170,10 +184,12 @@ const filterChains = `	chain in {
 func (*Host) SetFilter(b *Filter) error {
 	cmd := exec.Command("nft", "-f", "-")
 	cmd.Stdin = strings.NewReader(b.rules())
+
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return nil
 	}
+
 	text, _, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	if len(b.Addresses) == 0 {
 		if errors.Is(err, exec.ErrNotFound) || strings.Contains(text, "not supported") {
@@ -181,10 +197,12 @@ func (*Host) SetFilter(b *Filter) error {
 		}
 		return fmt.Errorf("no_accept: can't remove its rules: nft: %w: %s", err, text)
 	}
+
 	return fmt.Errorf("no_accept: can't block packets to the addresses: nft: %w: %s", err, text)
 }
 
-// LacksFilter implements Kernel. It asks the kernel for our table by netlink, because running nft every second costs too much.
+// LacksFilter implements Kernel. It asks the kernel for our table by netlink, because running nft
+// every second costs too much.
 func (*Host) LacksFilter() bool {
 	m := nl.NewNetlinkRequest(unix.NFNL_SUBSYS_NFTABLES<<8|unix.NFT_MSG_GETTABLE, 0)
 	m.AddData(&nl.Nfgenmsg{NfgenFamily: unix.NFPROTO_INET, Version: unix.NFNETLINK_V0})
@@ -203,11 +221,12 @@ func filterFor(routers []*Resources) *Filter {
 			f.Services = append(f.Services, r.Services...)
 		}
 	}
+
 	return &f
 }
 
-// setFilter installs the nftables rules that block packets to no_accept VIPs, unless the same rules are installed already.
-// It restores them if a reload of the host's firewall has deleted them.
+// setFilter installs the nftables rules that block packets to no_accept VIPs, unless the same rules
+// are installed already. It restores them if a reload of the host's firewall has deleted them.
 func (k *Manager) setFilter(f *Filter, now time.Time) {
 	var err error
 	if text := f.rules(); text != k.filterRules || len(f.Addresses) > 0 && k.options.Kernel.LacksFilter() {
@@ -216,5 +235,6 @@ func (k *Manager) setFilter(f *Filter, now time.Time) {
 			k.filterRules = text
 		}
 	}
+
 	k.record(&k.filterFailure, "", err, now)
 }

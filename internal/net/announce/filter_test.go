@@ -16,10 +16,12 @@ import (
 // TestFilterRules: nft accepts the rules for every kind of address and service, and for an empty filter.
 func TestFilterRules(t *testing.T) {
 	t.Parallel()
+
 	full := Filter{
 		Addresses: []Address{{Prefix: netip.MustParsePrefix("192.0.2.100/24"), Device: "eth0"}, {Prefix: netip.MustParsePrefix("2001:db8::100/64")}, {Prefix: netip.MustParsePrefix("fe80::100/64"), Device: "eth0"}},
 		Services:  []Service{{Addr: netip.MustParseAddrPort("192.0.2.100:80"), Protocol: "tcp"}, {Addr: netip.MustParseAddrPort("192.0.2.100:0"), Protocol: "udp"}, {Addr: netip.MustParseAddrPort("[2001:db8::100]:53"), Protocol: "udp"}},
 	}
+
 	full.Services = append(full.Services, Service{Addr: netip.MustParseAddrPort("192.0.2.100:53"), Protocol: "udp"}) // a single port overlapping with all ports
 	text := full.rules()
 	for _, want := range []string{"192.0.2.100 . tcp . 80", "192.0.2.100 . udp }", `fe80::100 . "eth0"`, "2001:db8::100 . udp . 53", "elements = { 2001:db8::100 }"} {
@@ -27,9 +29,11 @@ func TestFilterRules(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
+
 	if strings.Contains((&Filter{}).rules(), "{") {
 		t.Error("a barrier without addresses has rules")
 	}
+
 	cmd := exec.Command("unshare", "--user", "--map-root-user", "--net", "nft", "--check", "-f", "-")
 	cmd.Stdin = strings.NewReader(text)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -39,6 +43,7 @@ func TestFilterRules(t *testing.T) {
 
 func TestFilterInterfaceNames(t *testing.T) {
 	t.Parallel()
+
 	for name, want := range map[string]string{"a*": `"a\*"`, `b\x`: `"b\x"`, "g\xb2\xe2": "\"g\xb2\xe2\""} {
 		f := Filter{Addresses: []Address{{Prefix: netip.MustParsePrefix("fe80::100/64"), Device: name}}}
 		if got := f.rules(); !strings.Contains(got, "fe80::100 . "+want) {
@@ -58,11 +63,13 @@ func TestFilterRestrictsClients(t *testing.T) {
 		{at("127.0.0.100:3"), "udp", true, nil},
 		{at("[2001:db8::100]:2"), "tcp", true, []netip.Prefix{network("2001:db8::/64")}},
 	}}
+
 	links.Within(t, func() {
 		if err := errors.Join(exec.Command("ip", "link", "set", "lo", "up").Run(), new(Host).SetFilter(filter)); err != nil {
 			t.Error(err)
 			return
 		}
+
 		var got []string
 		for _, to := range []string{"127.0.0.100:1", "127.0.0.100:2", "127.0.0.100:3", "127.0.0.100:4"} {
 			for _, from := range []string{"127.0.1.1:9", "127.0.2.1:9"} {
@@ -71,6 +78,7 @@ func TestFilterRestrictsClients(t *testing.T) {
 				}
 			}
 		}
+
 		if want := []string{"127.0.1.1:9 127.0.0.100:1", "127.0.2.1:9 127.0.0.100:1", "127.0.1.1:9 127.0.0.100:2"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -87,9 +95,11 @@ func arrives(t *testing.T, from, to netip.AddrPort) bool {
 	}
 	defer server.Close()
 	defer client.Close()
+
 	_, _ = client.WriteToUDPAddrPort([]byte{1}, to)
 	_, _ = client.WriteToUDPAddrPort([]byte{2}, netip.AddrPortFrom(from.Addr(), to.Port()))
 	_ = server.SetDeadline(time.Now().Add(time.Minute))
+
 	first := []byte{0}
 	_, _ = server.Read(first)
 	return first[0] == 1

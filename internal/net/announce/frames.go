@@ -25,8 +25,8 @@ const (
 	icmpv6                 = 58
 )
 
-// garp returns the Ethernet frame of a gratuitous ARP request (RFC 826; RFC 5227, Section 3). It updates the MAC in each
-// neighbour that has addr in its cache.
+// garp returns the Ethernet frame of a gratuitous ARP request (RFC 826; RFC 5227, Section 3). It
+// updates the MAC in each neighbour that has addr in its cache.
 func garp(mac net.HardwareAddr, addr netip.Addr) []byte {
 	b := ethernet(broadcast, mac, etherARP)
 	b = append(b, 0, 1, 8, 0, 6, 4, 0, 1) // Ethernet, IPv4, lengths, request
@@ -43,10 +43,12 @@ func unsolicitedNA(mac net.HardwareAddr, addr netip.Addr, router bool) []byte {
 	b := ethernet(allNodes6, mac, etherIPv6)
 	b = append(b, 0x60, 0, 0, 0, 0, size, icmpv6, 255)
 	b = append(append(b, addr.AsSlice()...), to.AsSlice()...)
+
 	flags := byte(flagOverride)
 	if router {
 		flags |= flagRouter
 	}
+
 	message := append([]byte{neighbourAdvertisement, 0, 0, 0, flags, 0, 0, 0}, addr.AsSlice()...)
 	message = append(append(message, targetLinkLayer, 1), mac...)
 	sum := uint32(size + icmpv6)
@@ -55,9 +57,11 @@ func unsolicitedNA(mac net.HardwareAddr, addr netip.Addr, router bool) []byte {
 			sum += uint32(binary.BigEndian.Uint16(part[i:]))
 		}
 	}
+
 	for sum>>16 != 0 {
 		sum = sum&0xffff + sum>>16
 	}
+
 	binary.BigEndian.PutUint16(message[2:], ^uint16(sum))
 	return append(b, message...)
 }

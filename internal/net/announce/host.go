@@ -33,9 +33,10 @@ type Host struct {
 	links map[string]netlink.Link // the interfaces that were looked up since the last change of any
 }
 
-// Watch implements Kernel: it signals when something may have been removed from the host. It ignores added addresses and
-// rules; otherwise each renewal of a VIP's lifetime would signal, because it looks like a new address. Added routes do
-// signal: "ip route replace" removes a route without a separate notification.
+// Watch implements Kernel: it signals when something may have been removed from the host. It
+// ignores added addresses and rules; otherwise each renewal of a VIP's lifetime would signal,
+// because it looks like a new address. Added routes do signal: "ip route replace" removes a route
+// without a separate notification.
 func (h *Host) Watch() (changed <-chan struct{}, err error) {
 	h.watcher, err = rtnl.Watch(rtnl.Link|rtnl.Address|rtnl.Route|rtnl.Rule, func(c rtnl.Change) bool {
 		return c.Kind&(rtnl.Address|rtnl.Rule) != 0 && !c.Deleted
@@ -52,6 +53,7 @@ func (h *Host) TakeChanges() bool {
 		defer h.mu.Unlock()
 		clear(h.links)
 	}
+
 	return h.watcher == nil || kinds != 0
 }
 
@@ -73,14 +75,16 @@ func (h *Host) Close() {
 
 var errNoInterface = errors.New("there is no such interface")
 
-// link looks up a network interface by name, and caches it. It returns errNoInterface if the kernel reports that there is no
-// such interface, and another error if the lookup itself fails.
+// link looks up a network interface by name, and caches it. It returns errNoInterface if the kernel
+// reports that there is no such interface, and another error if the lookup itself fails.
 func (h *Host) link(name string) (netlink.Link, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if link := h.links[name]; link != nil {
 		return link, nil
 	}
+
 	link, err := netlink.LinkByName(name)
 	if errors.As(err, new(netlink.LinkNotFoundError)) {
 		return nil, errNoInterface
@@ -91,6 +95,7 @@ func (h *Host) link(name string) (netlink.Link, error) {
 	if h.links == nil {
 		h.links = map[string]netlink.Link{}
 	}
+
 	h.links[name] = link
 	return link, nil
 }
@@ -102,8 +107,9 @@ func (h *Host) forget(name string) {
 	delete(h.links, name)
 }
 
-// realName returns the name under which an interface has its sysctls. The argument may be an alternative name (altname), which
-// netlink accepts and /proc does not. If the lookup fails, realName returns its argument.
+// realName returns the name under which an interface has its sysctls. The argument may be an
+// alternative name (altname), which netlink accepts and /proc does not. If the lookup fails,
+// realName returns its argument.
 func (h *Host) realName(name string) string {
 	if link, err := h.link(name); err == nil {
 		return link.Attrs().Name

@@ -17,6 +17,7 @@ func (h *Host) Add(all []Lease) []Result {
 	if err != nil {
 		there = nil
 	}
+
 	results := make([]Result, len(all))
 	var requests []request
 	var owners []int // the index in all of each request
@@ -26,11 +27,14 @@ func (h *Host) Add(all []Lease) []Result {
 		a.deprecateBeside(own)
 		more, err := h.prepareAdd(&a, there, promoted)
 		results[i].Err = err
+
 		for range more {
 			owners = append(owners, i)
 		}
+
 		requests = append(requests, more...)
 	}
+
 	for j, err := range execute(requests) {
 		r := &results[owners[j]]
 		switch adding := requests[j].kind == unix.RTM_NEWADDR; {
@@ -40,15 +44,18 @@ func (h *Host) Add(all []Lease) []Result {
 			r.Err = err
 		}
 	}
+
 	var added []addressID
 	for j, r := range requests {
 		if r.kind == unix.RTM_NEWADDR && results[owners[j]].Changed {
 			added = append(added, parseEntry(r.body).addressID)
 		}
 	}
+
 	if len(added) > 0 {
 		writeMarks(added)
 	}
+
 	for i, r := range results {
 		if r.Err != nil {
 			results[i].Err = fmt.Errorf("add %s to %s: %w", all[i].Prefix, all[i].Device, r.Err)
@@ -56,6 +63,7 @@ func (h *Host) Add(all []Lease) []Result {
 			results[i].NewMAC = h.noteMAC(&all[i].Address)
 		}
 	}
+
 	return results
 }
 
@@ -65,20 +73,24 @@ func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[stri
 	if err != nil {
 		return nil, err
 	}
+
 	index := link.Attrs().Index
 	e, exists := there[a.id(index)]
 	h.noteOrigin(&a.Address, exists && !e.marked)
+
 	if exists {
 		return nil, nil
 	}
-	// A VIP that expires must not take the rest of its subnet with it. The setting is never restored, because it matters
-	// most once this process is dead; systemd sets it by default.
+
+	// A VIP that expires must not take the rest of its subnet with it. The setting is never
+	// restored, because it matters most once this process is dead; systemd sets it by default.
 	if a.Lifetime > 0 && a.Prefix.Addr().Is4() && !a.Prefix.IsSingleIP() && !promoted[a.Device] {
 		if _, err := promoteSecondaries(link.Attrs().Name); err != nil {
 			return nil, err
 		}
 		promoted[a.Device] = true
 	}
+
 	var flags uint32
 	if base := h.bases[a.Device]; base != "" {
 		if requests, flags, err = h.yieldParent(base, a.Prefix.Addr(), there); err != nil {
@@ -88,16 +100,18 @@ func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[stri
 			requests = nil
 		}
 	}
+
 	if a.Metric > 0 {
 		flags &^= unix.IFA_F_NOPREFIXROUTE
 	}
+
 	return append(requests, request{unix.RTM_NEWADDR, unix.NLM_F_CREATE | unix.NLM_F_EXCL, a.message(index, flags)}), nil
 }
 
-// yieldParent returns the netlink requests that delete addr from a VMAC's parent interface, which would otherwise answer
-// for addr with its own MAC. It also returns the flags for adding addr to the VMAC: IFA_F_NOPREFIXROUTE if the parent has
-// an address in the same subnet, because a second route to that subnet would send this host's own packets through the
-// VMAC.
+// yieldParent returns the netlink requests that delete addr from a VMAC's parent interface, which
+// would otherwise answer for addr with its own MAC. It also returns the flags for adding addr to
+// the VMAC: IFA_F_NOPREFIXROUTE if the parent has an address in the same subnet, because a second
+// route to that subnet would send this host's own packets through the VMAC.
 func (h *Host) yieldParent(base string, addr netip.Addr, there map[addressID]entry) (requests []request, flags uint32, err error) {
 	parent, err := h.link(base)
 	if err == nil && there == nil {
@@ -106,6 +120,7 @@ func (h *Host) yieldParent(base string, addr netip.Addr, there map[addressID]ent
 	if err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", base, err)
 	}
+
 	index := parent.Attrs().Index
 	for id := range there {
 		switch {
@@ -116,6 +131,7 @@ func (h *Host) yieldParent(base string, addr netip.Addr, there map[addressID]ent
 			flags = unix.IFA_F_NOPREFIXROUTE
 		}
 	}
+
 	return requests, flags, nil
 }
 
@@ -130,9 +146,11 @@ func (h *Host) Delete(all []Address) []Result {
 		hostsOwn := h.hostsOwn[a]
 		delete(h.hostsOwn, a)
 		delete(h.macs, a)
+
 		if hostsOwn {
 			continue
 		}
+
 		link, err := h.link(a.Device)
 		if err == nil {
 			ids = append(ids, a.id(link.Attrs().Index))
@@ -143,6 +161,7 @@ func (h *Host) Delete(all []Address) []Result {
 			results[i].Err = fmt.Errorf("delete %s from %s: %w", a.Prefix, a.Device, err)
 		}
 	}
+
 	for j, err := range deleteAddresses(ids, devices) {
 		i := owners[j]
 		results[i].Changed = err == nil
@@ -150,6 +169,7 @@ func (h *Host) Delete(all []Address) []Result {
 			results[i].Err = fmt.Errorf("delete %s from %s: %w", all[i].Prefix, all[i].Device, err)
 		}
 	}
+
 	return results
 }
 
@@ -165,13 +185,16 @@ func deleteAddresses(ids []addressID, promote map[string]bool) []error {
 			defer sysctl.Set(ipv4Setting(device, "promote_secondaries"), "0") //nolint:errcheck // a write has just succeeded
 		}
 	}
+
 	requests := make([]request, len(ids))
 	for i, id := range ids {
 		requests[i] = id.deletion()
 	}
+
 	if len(ids) > 0 {
 		defer writeMarks(nil)
 	}
+
 	return execute(requests)
 }
 
@@ -198,6 +221,7 @@ func (h *Host) Renew(all []Lease) error {
 	own := ownIPv6(there)
 	for _, a := range all {
 		a.deprecateBeside(own)
+
 		link, err := h.link(a.Device)
 		if err != nil {
 			if !errors.Is(err, errNoInterface) { // else its addresses are gone too
@@ -205,16 +229,19 @@ func (h *Host) Renew(all []Lease) error {
 			}
 			continue
 		}
+
 		index := link.Attrs().Index
 		if e, exists := there[a.id(index)]; exists && !e.permanent() {
 			requests = append(requests, request{unix.RTM_NEWADDR, unix.NLM_F_REPLACE, a.message(index, e.flags&unix.IFA_F_NOPREFIXROUTE)})
 			renewed = append(renewed, a)
 		}
 	}
+
 	for i, err := range execute(requests) {
 		if err != nil && !isGone(err) {
 			failed = append(failed, fmt.Errorf("renew %s on %s: %w", renewed[i].Prefix, renewed[i].Device, err))
 		}
 	}
+
 	return errors.Join(failed...)
 }

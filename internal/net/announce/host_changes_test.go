@@ -32,14 +32,17 @@ func errorOf(results []Result) (err error) {
 // TestHostAlternativeName: an interface's altname works wherever its name does.
 func TestHostAlternativeName(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		var h Host
 		defer h.Close()
+
 		all := []Lease{leaseOn("enp0s3", "192.0.2.100/24"), leaseOn("enp0s3", "2001:db8::100/64")}
 		vmacs := []VMAC{{Name: "v0", Base: "enp0s3", MAC: [6]byte{0, 0, 0x5e, 0, 1, 51}}}
 		err := netlink.LinkAddAltName(links.Device(t, "eth0"), "enp0s3")
 		_, added := h.SetVMACs(nil, vmacs)
 		err = errors.Join(err, errorOf(added), errorOf(h.Add(all)), h.Announce(all[1].Address))
+
 		_, sweepErr := h.Sweep(all, vmacs)
 		if err := errors.Join(err, sweepErr); err != nil {
 			t.Error(err)
@@ -50,16 +53,20 @@ func TestHostAlternativeName(t *testing.T) {
 	}, eth0)
 }
 
-// TestHostRouteThroughVMAC: with a Metric, a VMAC can carry a route with a gateway. The host's own packets stay on the parent.
+// TestHostRouteThroughVMAC: with a Metric, a VMAC can carry a route with a gateway. The host's own
+// packets stay on the parent.
 func TestHostRouteThroughVMAC(t *testing.T) {
 	t.Parallel()
+
 	for vip, gateway := range map[string]string{"192.0.2.100/24": "192.0.2.9", "2001:db8::100/64": "2001:db8::9"} {
 		links.Within(t, func() {
 			var h Host
 			a := leaseOn("v0", vip)
 			a.Metric = 65535
+
 			ipv6 := a.Prefix.Addr().Is6()
 			_, vmacs := h.SetVMACs(nil, []VMAC{{Name: "v0", Base: "eth0", MAC: [6]byte{0, 0, 0x5e, 0, 1, 51}, IPv6: ipv6}})
+
 			err := errors.Join(errorOf(vmacs), errorOf(h.Add([]Lease{a})), h.Renew([]Lease{a}))
 			_, routes := h.SetRoutes(nil, []Route{{IPv6: ipv6, Verb: "add", Args: []string{"default", "via", gateway, "dev", "v0"}}})
 			own, getErr := netlink.RouteGet(net.ParseIP(gateway))
@@ -75,16 +82,20 @@ func TestHostRouteThroughVMAC(t *testing.T) {
 // TestNewMAC: a MASTER announces its addresses again when their interface gets another MAC.
 func TestNewMAC(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		h := new(Host)
 		k := NewManager(Options{Kernel: h})
 		r := &router{Resources: &Resources{Addresses: []Address{vip}}, alive: true}
+
 		k.addresses.begin()
 		k.want(r)
+
 		for i, mac := range []byte{1, 1, 2, 2} {
 			if err := netlink.LinkSetHardwareAddr(links.Device(t, "eth0"), net.HardwareAddr{2, 0, 0, 0, 0, mac}); err != nil {
 				t.Error(err)
 			}
+
 			h.TakeChanges()
 			r.schedule = nil
 			k.reconcileAddresses(time.Now())
@@ -98,6 +109,7 @@ func TestNewMAC(t *testing.T) {
 // TestHostRestoresFilter: the no_accept rules return after the host's firewall has flushed them.
 func TestHostRestoresFilter(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		h := new(Host)
 		k := NewManager(Options{Kernel: h, Log: func(text string) { t.Error(text) }})
@@ -118,9 +130,11 @@ func TestHostRestoresFilter(t *testing.T) {
 // TestHostKeepsOwnAddress: a static address that the host had first stays when the director removes its own.
 func TestHostKeepsOwnAddress(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		var h Host
 		before := links.Addresses(t)
+
 		own := Address{Prefix: netip.MustParsePrefix("192.0.2.1/24"), Device: "eth0", Static: true}
 		added := Address{Prefix: netip.MustParsePrefix("192.0.2.50/24"), Device: "eth0", Static: true}
 		err := errorOf(h.Add([]Lease{{Address: own}, {Address: added}}))
@@ -133,10 +147,11 @@ func TestHostKeepsOwnAddress(t *testing.T) {
 	}, eth0)
 }
 
-// TestIPv6VMAC: it holds its VIPs even if new interfaces have IPv6 disabled. It answers no ARP request for the host's IPv4
-// addresses, and takes no address or route from a router advertisement.
+// TestIPv6VMAC: it holds its VIPs even if new interfaces have IPv6 disabled. It answers no ARP
+// request for the host's IPv4 addresses, and takes no address or route from a router advertisement.
 func TestIPv6VMAC(t *testing.T) {
 	t.Parallel()
+
 	links.Within(t, func() {
 		var h Host
 		err := sysctl.Set("net/ipv6/conf/default/disable_ipv6", "1")
@@ -144,6 +159,7 @@ func TestIPv6VMAC(t *testing.T) {
 		if err := errors.Join(err, errorOf(vmacs), errorOf(h.Add([]Lease{leaseOn("v0", "2001:db8::100/64")}))); err != nil {
 			t.Error(err)
 		}
+
 		for name, want := range map[string]string{"net/ipv4/conf/v0/arp_ignore": "1", "net/ipv6/conf/v0/accept_ra": "0"} {
 			if got, err := sysctl.Get(name); got != want {
 				t.Errorf("%s = %q, %v, want %s", name, got, err, want)

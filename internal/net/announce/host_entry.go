@@ -50,6 +50,7 @@ func listAddresses() (map[addressID]entry, error) {
 	if err != nil {
 		err = fmt.Errorf("list the addresses: %w", err)
 	}
+
 	all := make(map[addressID]entry, len(messages))
 	for _, m := range messages {
 		e := parseEntry(m)
@@ -58,6 +59,7 @@ func listAddresses() (map[addressID]entry, error) {
 			kernelMarks.Store(true)
 		}
 	}
+
 	readMarks(all)
 	return all, err
 }
@@ -73,13 +75,16 @@ func parseEntry(message []byte) (e entry) {
 	if !e.local.IsValid() {
 		e.local = e.peer
 	}
+
 	if b := attribute(attributes, unix.IFA_FLAGS); len(b) == 4 {
 		e.flags = binary.NativeEndian.Uint32(b)
 	}
+
 	if b := attribute(attributes, unix.IFA_CACHEINFO); len(b) >= 12 {
 		e.created = binary.NativeEndian.Uint32(b[8:])
 		e.valid = time.Duration(binary.NativeEndian.Uint32(b[4:])) * time.Second
 	}
+
 	e.marked = bytes.Equal(attribute(attributes, ifaProto), []byte{ownProtocol})
 	return e
 }
@@ -90,17 +95,20 @@ func (id addressID) message(scope int) []byte {
 	if id.local.Is6() {
 		header.Family = unix.AF_INET6
 	}
+
 	header.Index = uint32(id.index)
 	header.Prefixlen = uint8(id.bits)
 	header.Scope = uint8(scope)
+
 	m := appendAttribute(bytes.Clone(header.Serialize()), unix.IFA_LOCAL, id.local.AsSlice())
 	return appendAttribute(m, unix.IFA_ADDRESS, id.peer.AsSlice())
 }
 
 func (id addressID) deletion() request { return request{unix.RTM_DELADDR, 0, id.message(0)} }
 
-// message returns the netlink message that adds or renews the address. It sets IFA_PROTO to mark the address as Drover's. It
-// skips duplicate address detection, because the previous master may still have the address for a moment.
+// message returns the netlink message that adds or renews the address. It sets IFA_PROTO to mark
+// the address as Drover's. It skips duplicate address detection, because the previous master may
+// still have the address for a moment.
 func (a *Lease) message(index int, flags uint32) []byte {
 	m := a.id(index).message(a.Scope)
 	if a.Prefix.Addr().Is6() {
@@ -115,10 +123,12 @@ func (a *Lease) message(index int, flags uint32) []byte {
 	if a.Metric > 0 {
 		m = appendAttribute(m, unix.IFA_RT_PRIORITY, nl.Uint32Attr(uint32(a.Metric)))
 	}
+
 	var lifetimes nl.IfaCacheInfo
 	lifetimes.Valid, lifetimes.Prefered = a.lifetimes()
 	m = appendAttribute(m, unix.IFA_CACHEINFO, lifetimes.Serialize())
 	m = appendAttribute(m, unix.IFA_FLAGS, nl.Uint32Attr(flags|uint32(a.Flags)))
+
 	return appendAttribute(m, int(ifaProto), []byte{ownProtocol})
 }
 
@@ -132,6 +142,7 @@ func (a *Lease) lifetimes() (valid, preferred uint32) {
 	if a.Expires {
 		return valid, min(uint32(max(a.Preferred-a.Age, 0)/time.Second), valid)
 	}
+
 	return valid, valid
 }
 
@@ -145,9 +156,10 @@ func ownIPv6(there map[addressID]entry) (own []netip.Addr) {
 	return own
 }
 
-// deprecateBeside marks an IPv6 VIP as deprecated, so that this host doesn't pick it as the source of its own connections.
-// It does so for a /128, and for a VIP with a lifetime whose subnet has another of the host's addresses (own). A VIP that is
-// alone in a larger subnet stays preferred, or the kernel would pick an address of another interface.
+// deprecateBeside marks an IPv6 VIP as deprecated, so that this host doesn't pick it as the source
+// of its own connections. It does so for a /128, and for a VIP with a lifetime whose subnet has
+// another of the host's addresses (own). A VIP that is alone in a larger subnet stays preferred, or
+// the kernel would pick an address of another interface.
 func (a *Lease) deprecateBeside(own []netip.Addr) {
 	addr := a.Prefix.Addr()
 	beside := func(x netip.Addr) bool { return x != addr && a.Prefix.Contains(x) }

@@ -5,9 +5,11 @@ func (h *Host) noteOrigin(a *Address, hostsOwn bool) {
 	if _, known := h.hostsOwn[*a]; known || !a.Static {
 		return
 	}
+
 	if h.hostsOwn == nil {
 		h.hostsOwn = map[Address]bool{}
 	}
+
 	h.hostsOwn[*a] = hostsOwn
 }
 
@@ -17,11 +19,14 @@ func (h *Host) noteMAC(a *Address) (changed bool) {
 	if err != nil {
 		return false
 	}
+
 	if h.macs == nil {
 		h.macs = map[Address]string{}
 	}
+
 	mac := string(link.Attrs().HardwareAddr)
 	was, known := h.macs[*a]
 	h.macs[*a] = mac
+
 	return known && was != mac
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestMarksInFile: where the kernel ignores the mark, a new director still removes what a dead one has left, and nothing else.
+// TestMarksInFile: where the kernel ignores the mark, a new director still removes what a dead one
+// has left, and nothing else.
 func TestMarksInFile(t *testing.T) {
 	run := t.TempDir()
 	attribute := ifaProto
@@ -20,6 +21,7 @@ func TestMarksInFile(t *testing.T) {
 	ifaProto = 999 // which no kernel knows
 	kernelMarks.Store(false)
 	defer func() { ifaProto = attribute }()
+
 	links.Within(t, func() {
 		eth0, err := netlink.LinkByName("eth0")
 		must.NoError(t, err)

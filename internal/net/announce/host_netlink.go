@@ -29,19 +29,23 @@ func execute(requests []request) []error {
 	if len(requests) == 0 {
 		return answers
 	}
+
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
 	if err == nil {
 		defer unix.Close(fd)
 	}
+
 	for at := 0; at < len(requests); at += batchSize {
 		end := min(at+batchSize, len(requests))
 		if err == nil {
 			err = executeBatch(fd, requests[at:end], answers[at:end])
 		}
+
 		for i := at; err != nil && i < end; i++ {
 			answers[i] = fmt.Errorf("netlink: %v", err) //nolint:errorlint // it must not pass for the kernel's answer
 		}
 	}
+
 	return answers
 }
 
@@ -53,33 +57,43 @@ func executeBatch(fd int, requests []request, answers []error) error {
 		m.RawData = r.body
 		out = append(out, m.Serialize()...)
 	}
+
 	if err := unix.Sendto(fd, out, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return err
 	}
+
 	in := make([]byte, len(out)+unix.Getpagesize()) // an error quotes its request
 	for i := range requests {                       // the kernel has answered all of them, in order, before Sendto returns
 		n, _, err := unix.Recvfrom(fd, in, unix.MSG_DONTWAIT)
 		if err != nil {
 			return err
 		}
+
 		m, err := syscall.ParseNetlinkMessage(in[:n])
-		if err != nil || len(m) != 1 || m[0].Header.Type != unix.NLMSG_ERROR || m[0].Header.Seq != uint32(i) || len(m[0].Data) < 4 {
+		if err != nil ||
+			len(m) != 1 ||
+			m[0].Header.Type != unix.NLMSG_ERROR ||
+			m[0].Header.Seq != uint32(i) ||
+			len(m[0].Data) < 4 {
 			return errors.New("unexpected answer")
 		}
+
 		if code := int32(binary.NativeEndian.Uint32(m[0].Data)); code != 0 {
 			answers[i] = unix.Errno(-code)
 		}
 	}
+
 	return nil
 }
 
-// dump lists the objects of one kind and family, and returns the messages that keep accepts. header is the size of their
-// fixed part.
+// dump lists the objects of one kind and family, and returns the messages that keep accepts. header
+// is the size of their fixed part.
 func dump(kind, family, header int, keep func(message []byte) bool) ([][]byte, error) {
 	return rtnl.Retry(func() (all [][]byte, err error) {
 		m := nl.NewNetlinkRequest(kind, unix.NLM_F_DUMP)
 		m.RawData = make([]byte, header)
 		m.RawData[0] = byte(family)
+
 		err = m.ExecuteIter(unix.NETLINK_ROUTE, 0, func(message []byte) bool {
 			// A kernel without IPv6 answers a dump of that family with all families.
 			if len(message) >= header && (family == unix.AF_UNSPEC || int(message[0]) == family) && keep(message) {
@@ -87,6 +101,7 @@ func dump(kind, family, header int, keep func(message []byte) bool) ([][]byte, e
 			}
 			return true
 		})
+
 		return all, err
 	})
 }
@@ -98,11 +113,14 @@ func attribute(attributes []byte, kind uint16) []byte {
 		if size < unix.SizeofRtAttr || size > len(attributes) {
 			break
 		}
+
 		if binary.NativeEndian.Uint16(attributes[2:])&nl.NLA_TYPE_MASK == kind {
 			return attributes[unix.SizeofRtAttr:size]
 		}
+
 		attributes = attributes[min((size+unix.RTA_ALIGNTO-1)&^(unix.RTA_ALIGNTO-1), len(attributes)):]
 	}
+
 	return nil
 }
 
@@ -112,5 +130,7 @@ func appendAttribute(message []byte, kind int, value []byte) []byte {
 
 // isGone reports whether the kernel's answer to a deletion means that there was nothing to delete.
 func isGone(err error) bool {
-	return slices.ContainsFunc([]error{unix.EADDRNOTAVAIL, unix.ENOENT, unix.ESRCH, unix.ENODEV, unix.ENXIO}, func(e error) bool { return errors.Is(err, e) })
+	return slices.ContainsFunc([]error{unix.EADDRNOTAVAIL, unix.ENOENT, unix.ESRCH, unix.ENODEV, unix.ENXIO}, func(e error) bool {
+		return errors.Is(err, e)
+	})
 }

@@ -19,19 +19,23 @@ func OwnAddresses() ([]OwnAddress, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
+
 	links, err := rtnl.Links()
 	if err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	names := map[int]string{}
 	for _, l := range links {
 		names[l.Attrs().Index] = l.Attrs().Name
 	}
+
 	var own []OwnAddress
 	for id, e := range there {
 		if !e.marked {
 			own = append(own, OwnAddress{netip.PrefixFrom(id.local, id.bits), names[id.index]})
 		}
 	}
+
 	return own, nil
 }

@@ -25,16 +25,19 @@ func (*Host) SetRoutes(remove, add []Route) (removed, added []Result) {
 				owners = append(owners, i)
 			}
 		}
+
 		for j, complaint := range runIP(family, commands) {
 			i := owners[j]
 			results[i] = routeResult(all[i], i >= len(remove), complaint)
 		}
 	}
+
 	return results[:len(remove)], results[len(remove):]
 }
 
-// command returns the arguments with which ip adds or deletes the route or rule. They include the routing protocol number
-// that marks the route as ours. The kernel compares that number, so the host's own route to the same destination stays.
+// command returns the arguments with which ip adds or deletes the route or rule. They include the
+// routing protocol number that marks the route as ours. The kernel compares that number, so the
+// host's own route to the same destination stays.
 func (r Route) command(add bool) []string {
 	words := []string{"route", "del", "protocol", cmp.Or(r.Protocol, strconv.Itoa(ownProtocol))}
 	if r.Rule {
@@ -46,11 +49,12 @@ func (r Route) command(add bool) []string {
 	if r.Priority != "" {
 		words = append(words, "priority", r.Priority)
 	}
+
 	return append(words, r.Args...)
 }
 
-// unmarked returns the route or rule as Drover 0.2.0 added it: without a Priority, and with ip's default protocol number
-// in place of the number that marks it as ours.
+// unmarked returns the route or rule as Drover 0.2.0 added it: without a Priority, and with ip's
+// default protocol number in place of the number that marks it as ours.
 func (r Route) unmarked() Route {
 	r.Priority = ""
 	if r.Rule {
@@ -58,6 +62,7 @@ func (r Route) unmarked() Route {
 	} else {
 		r.Protocol = cmp.Or(r.Protocol, "boot")
 	}
+
 	return r
 }
 
@@ -68,15 +73,18 @@ func routeResult(r Route, add bool, complaint string) Result {
 		verb = "delete"
 		harmless = []string{"No such process", "No such file or directory", "Cannot find device", "FIB table does not exist"}
 	}
+
 	switch {
 	case complaint == "":
 		return Result{Changed: true}
 	case !strings.HasPrefix(complaint, cantRun) && slices.ContainsFunc(harmless, func(s string) bool { return strings.Contains(complaint, s) }):
 		return Result{}
 	}
+
 	for _, prefix := range []string{"RTNETLINK answers: ", "Error: "} {
 		complaint = strings.TrimPrefix(complaint, prefix)
 	}
+
 	return Result{Err: fmt.Errorf("%s %s: %s", verb, r, strings.TrimSuffix(complaint, "."))}
 }
 
@@ -87,6 +95,7 @@ func runIP(family string, commands [][]string) []string {
 	if len(commands) > 1 && runBatch(family, commands, complaints) {
 		return complaints
 	}
+
 	for i, words := range commands {
 		out, err := ip("", append([]string{family}, words...)...)
 		complaints[i] = ""
@@ -94,6 +103,7 @@ func runIP(family string, commands [][]string) []string {
 			complaints[i], _, _ = strings.Cut(cmp.Or(out, cantRun+err.Error()), "\n")
 		}
 	}
+
 	return complaints
 }
 
@@ -109,11 +119,13 @@ func runBatch(family string, commands [][]string, complaints []string) (complete
 		}
 		script.WriteString(strings.Join(words, " ") + "\n")
 	}
+
 	out, err := ip(script.String(), family, "-force", "-batch", "-")
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	if err == nil || !exited || exit.ExitCode() != 1 || out == "" {
 		return err == nil
 	}
+
 	complaint := ""
 	for line := range strings.SplitSeq(out, "\n") {
 		var n int
@@ -124,6 +136,7 @@ func runBatch(family string, commands [][]string, complaints []string) (complete
 			complaint = cmp.Or(complaint, line)
 		}
 	}
+
 	return complaint == ""
 }
 
@@ -133,8 +146,10 @@ const ipTimeout = 10 * time.Second
 func ip(input string, args ...string) (output string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), ipTimeout)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "ip", args...)
 	cmd.Stdin, cmd.Env = strings.NewReader(input), append(cmd.Environ(), "LC_ALL=C")
 	out, err := cmd.CombinedOutput()
+
 	return strings.TrimSpace(string(out)), err
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
-// Sweep implements Kernel: it removes the routes, rules, addresses and VMACs that an earlier director has left, except the
-// listed addresses and VMACs. It returns the expiring addresses that are not marked as Drover's, with their remaining
-// lifetimes.
+// Sweep implements Kernel: it removes the routes, rules, addresses and VMACs that an earlier
+// director has left, except the listed addresses and VMACs. It returns the expiring addresses that
+// are not marked as Drover's, with their remaining lifetimes.
 func (h *Host) Sweep(addresses []Lease, vmacs []VMAC) (expiring map[netip.Addr]time.Duration, err error) {
 	links, err := rtnl.Links()
 	if err == nil {
@@ -27,9 +27,11 @@ func (h *Host) Sweep(addresses []Lease, vmacs []VMAC) (expiring map[netip.Addr]t
 		expiring, err = h.sweepAddresses(addresses, names)
 		err = errors.Join(err, h.sweepVMACs(vmacs, links, names), sweepRoutes(unix.AF_INET), sweepRoutes(unix.AF_INET6))
 	}
+
 	if err != nil {
 		return expiring, fmt.Errorf("remove what an earlier director has left: %w", err)
 	}
+
 	return expiring, nil
 }
 
@@ -38,14 +40,17 @@ func (h *Host) sweepAddresses(keep []Lease, names map[int]string) (expiring map[
 	if err != nil {
 		return nil, err
 	}
+
 	indexes := map[string]int{}
 	for index, name := range names {
 		indexes[name] = index
 	}
+
 	wanted := map[addressID]bool{} // and whether it is to be permanent
 	for _, a := range keep {
 		wanted[a.id(indexes[h.realName(a.Device)])] = a.Lifetime == 0
 	}
+
 	expiring = map[netip.Addr]time.Duration{}
 	var ids []addressID
 	devices := map[string]bool{}
@@ -58,6 +63,7 @@ func (h *Host) sweepAddresses(keep []Lease, names map[int]string) (expiring map[
 			expiring[id.local] = e.valid
 		}
 	}
+
 	return expiring, firstFailure(deleteAddresses(ids, devices))
 }
 
@@ -66,6 +72,7 @@ func (h *Host) sweepVMACs(keep []VMAC, links []netlink.Link, names map[int]strin
 	for _, v := range keep {
 		wanted[v.Name] = true
 	}
+
 	var left []VMAC
 	for _, l := range links {
 		switch a := l.Attrs(); {
@@ -76,10 +83,12 @@ func (h *Host) sweepVMACs(keep []VMAC, links []netlink.Link, names map[int]strin
 			left = append(left, VMAC{Name: a.Name, Base: names[a.ParentIndex], IPVLAN: "bridge"})
 		}
 	}
+
 	var failed []error
 	for _, r := range h.deleteVMACs(left) {
 		failed = append(failed, r.Err)
 	}
+
 	return errors.Join(append(failed, h.restoreParents(h.withRealBases(keep)))...)
 }
 
@@ -88,28 +97,32 @@ func (h *Host) sweepVMACs(keep []VMAC, links []netlink.Link, names map[int]strin
 func sweepRoutes(family int) error {
 	const protocolAt = 5 // rtm_protocol in struct rtmsg
 	routes, err := dump(unix.RTM_GETROUTE, family, unix.SizeofRtMsg, func(m []byte) bool {
-		// IPv6 lists routes that differ only in their gateways as one, with the protocol of the first. The kernel then deletes
-		// those with the protocol of the request.
+		// IPv6 lists routes that differ only in their gateways as one, with the protocol of the
+		// first. The kernel then deletes those with the protocol of the request.
 		return m[protocolAt] == ownProtocol || family == unix.AF_INET6 && attribute(m[unix.SizeofRtMsg:], unix.RTA_MULTIPATH) != nil &&
 			attribute(m[unix.SizeofRtMsg:], rtaNexthopID) == nil
 	})
 	if err != nil {
 		return fmt.Errorf("list the routes: %w", err)
 	}
+
 	rules, err := dump(unix.RTM_GETRULE, family, unix.SizeofRtMsg, func(m []byte) bool {
 		return bytes.Equal(attribute(m[unix.SizeofRtMsg:], unix.FRA_PROTOCOL), []byte{ownProtocol})
 	})
 	if err != nil && !errors.Is(err, unix.EAFNOSUPPORT) && !errors.Is(err, unix.EOPNOTSUPP) { // a kernel without rules has none of ours
 		return fmt.Errorf("list the rules: %w", err)
 	}
+
 	var requests []request
 	for _, m := range rules {
 		requests = append(requests, request{unix.RTM_DELRULE, 0, m})
 	}
+
 	for _, m := range routes {
 		m[protocolAt] = ownProtocol
 		requests = append(requests, request{unix.RTM_DELROUTE, 0, m})
 	}
+
 	return firstFailure(execute(requests))
 }
 

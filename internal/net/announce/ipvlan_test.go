@@ -13,6 +13,7 @@ func TestNewLink(t *testing.T) {
 	if l.Type() != "macvlan" || l.Attrs().HardwareAddr.String() != "00:00:5e:00:01:33" || l.Attrs().ParentIndex != 7 {
 		t.Errorf("a VMAC: got %+v", l)
 	}
+
 	v.IPVLAN = "vepa"
 	if l, ok := v.newLink(base).(*netlink.IPVlan); !ok || l.Flag != netlink.IPVLAN_FLAG_VEPA || l.Name != "v0" || l.HardwareAddr != nil {
 		t.Errorf("an ipvlan: got %+v", l)

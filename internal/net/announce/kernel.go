@@ -17,8 +17,9 @@ type Kernel interface {
 	IsDown(device string) bool
 	Close()
 
-	// Sweep removes all routes and rules that carry Drover's mark, and the marked addresses and VMACs that are not listed.
-	// It returns the addresses that have no mark but expire, with their remaining lifetimes.
+	// Sweep removes all routes and rules that carry Drover's mark, and the marked addresses and
+	// VMACs that are not listed. It returns the addresses that have no mark but expire, with their
+	// remaining lifetimes.
 	Sweep(addresses []Lease, vmacs []VMAC) (expiring map[netip.Addr]time.Duration, err error)
 
 	// Add adds addresses. Each expires unless it is renewed within its Lifetime; 0 makes it permanent.

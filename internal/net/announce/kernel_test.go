@@ -29,6 +29,7 @@ func (k *fakeKernel) note(format string, args ...any) error {
 		k.notes = append(k.notes, at+text+": failed")
 		return errors.New(text + ": no such device")
 	}
+
 	k.notes = append(k.notes, at+text)
 	return nil
 }
@@ -37,9 +38,11 @@ func (k *fakeKernel) note(format string, args ...any) error {
 func each[T any](k *fakeKernel, all []T, f func(T) Result) (results []Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for _, x := range all {
 		results = append(results, f(x))
 	}
+
 	return results
 }
 
@@ -81,6 +84,7 @@ func (k *fakeKernel) Close()                          {}
 func (k *fakeKernel) TakeChanges() (lost bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	lost = k.lost
 	k.lost = false
 	return lost
@@ -98,11 +102,13 @@ func (*fakeKernel) IsDown(string) bool { return false }
 func (k *fakeKernel) Renew(all []Lease) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for _, a := range all {
 		if k.has[a.Prefix.String()] {
 			_ = k.note("renew %s for %v", a.Prefix, a.Lifetime)
 		}
 	}
+
 	return nil
 }
 
@@ -113,14 +119,17 @@ func (k *fakeKernel) Delete(all []Address) []Result {
 func (k *fakeKernel) SetFilter(b *Filter) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	var all []string
 	for _, a := range b.Addresses {
 		all = append(all, a.Prefix.String())
 	}
+
 	text := strings.Join(slices.Compact(all), " ")
 	if text == k.shut {
 		return nil
 	}
+
 	k.shut = text
 	return k.note("shut %q", text)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A Lease is an address that expires unless it is renewed. If this process dies or hangs, another host takes over, and the
-// kernel removes the address with no help from a process or the data path.
+// A Lease is an address that expires unless it is renewed. If this process dies or hangs, another
+// host takes over, and the kernel removes the address with no help from a process or the data path.
 type Lease struct {
 	Address
 	Lifetime time.Duration // in whole seconds
@@ -47,17 +47,19 @@ type leaseState struct {
 	added, renewed  time.Time
 }
 
-// AdvertSent records that a virtual router has sent a VRRP advert. If a router sends none for longer than its addresses'
-// lifetime (Resources.Lasts), another host may have taken over. The addresses are then neither renewed nor restored until
-// its next advert.
+// AdvertSent records that a virtual router has sent a VRRP advert. If a router sends none for
+// longer than its addresses' lifetime (Resources.Lasts), another host may have taken over. The
+// addresses are then neither renewed nor restored until its next advert.
 func (k *Manager) AdvertSent(name string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	now := time.Now()
 	if w := k.byName[name]; w != nil && w.owned && now.Sub(k.lastAdvert[name]) > w.Lasts {
 		w.resumed = true
 		k.touch()
 	}
+
 	k.lastAdvert[name] = now
 }
 
@@ -75,42 +77,50 @@ func (k *Manager) sinceAdvert(name string, now time.Time) time.Duration {
 func (k *Manager) addAddresses(items []*item[Lease]) []Result {
 	l := &k.leases
 	now := time.Now()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	results := k.options.Kernel.Add(valuesOf(items))
 	for i, it := range items {
 		a := it.value
 		owner := it.owners[0]
+
 		if a.Lifetime == 0 || results[i].Err != nil {
 			continue
 		}
+
 		switch {
 		case results[i].Changed:
 			l.all[a.Address] = &leaseState{added: now, renewed: now}
 		case l.all[a.Address] == nil: // an earlier process has added it, so it may be about to expire
 			l.all[a.Address] = &leaseState{added: now}
 		}
+
 		x := l.all[a.Address]
 		x.owner = owner.Name
 		x.lasts = owner.Lasts
 		x.lifetime = a.Lifetime
 	}
+
 	return results
 }
 
 func (k *Manager) deleteAddresses(items []*item[Lease]) []Result {
 	k.leases.mu.Lock()
 	defer k.leases.mu.Unlock()
+
 	all := make([]Address, len(items))
 	for i, it := range items {
 		all[i] = it.value.Address
 		delete(k.leases.all, all[i])
 	}
+
 	return k.options.Kernel.Delete(all)
 }
 
-// renew renews leases until ctx ends. It has its own goroutine, so that slow work on routes, rules or the data path can't
-// delay it.
+// renew renews leases until ctx ends. It has its own goroutine, so that slow work on routes, rules
+// or the data path can't delay it.
 func (k *Manager) renew(ctx context.Context) {
 	for sleep.ToTick(ctx, renewInterval) == nil {
 		k.renewDue(time.Now())
@@ -119,8 +129,10 @@ func (k *Manager) renew(ctx context.Context) {
 
 func (k *Manager) renewDue(now time.Time) {
 	l := &k.leases
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var due []Lease
 	for a, x := range l.all {
 		if now.Sub(x.renewed) >= x.lifetime/renewDivisor && k.sinceAdvert(x.owner, now) <= x.lasts {
@@ -128,15 +140,19 @@ func (k *Manager) renewDue(now time.Time) {
 			x.renewed = now
 		}
 	}
+
 	if len(due) == 0 {
 		return
 	}
+
 	text := ""
 	if err := k.options.Kernel.Renew(due); err != nil {
 		text = err.Error()
 	}
+
 	if text != "" && text != l.lastError {
 		k.options.Log(text)
 	}
+
 	l.lastError = text
 }

@@ -19,16 +19,18 @@ func leased() Resources {
 	return h
 }
 
-// TestLeases: addresses are renewed while adverts are sent. After a stall they are neither renewed nor restored until the
-// next advert, because another host may have them.
+// TestLeases: addresses are renewed while adverts are sent. After a stall they are neither renewed
+// nor restored until the next advert, because another host may have them.
 func TestLeases(t *testing.T) {
 	t.Parallel()
+
 	adverts := func(k *Manager, n int) {
 		for range n {
 			k.AdvertSent("VI_1")
 			time.Sleep(100 * time.Millisecond)
 		}
 	}
+
 	got := runManager(t, func(k *Manager, kernel *fakeKernel) {
 		k.Set([]Resources{leased()})
 		time.Sleep(50 * time.Millisecond)
@@ -36,12 +38,15 @@ func TestLeases(t *testing.T) {
 		k.SetOwned(map[string]bool{"VI_1": true})
 		adverts(k, 20)
 		time.Sleep(5 * time.Second) // no adverts, so the address expires
+
 		kernel.mu.Lock()
 		clear(kernel.has)
 		kernel.mu.Unlock()
+
 		time.Sleep(5 * time.Second)
 		adverts(k, 10)
 	})
+
 	want := `0.0 delete 192.0.2.100/32
 told VI_1 false
 told VI_1 true
@@ -55,6 +60,7 @@ told VI_1 true
 12.9 renew 192.0.2.100/32 for 3s
 13.1 delete 192.0.2.100/32
 told`
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -63,6 +69,7 @@ told`
 // TestTogether: a hundred virtual routers that change together cause one update of the data path.
 func TestTogether(t *testing.T) {
 	t.Parallel()
+
 	const n = 100
 	got := runManager(t, func(k *Manager, _ *fakeKernel) {
 		var all []Resources
@@ -74,11 +81,13 @@ func TestTogether(t *testing.T) {
 			for j := range 3 {
 				h.Addresses = append(h.Addresses, Address{Prefix: netip.PrefixFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), 32-j), Device: "eth0"})
 			}
+
 			h.VMACs = []VMAC{{Name: fmt.Sprintf("vrrp.%d", i), Base: "eth0"}}
 			all = append(all, h)
 			come[h.Name] = true
 			leave[h.Name] = false
 		}
+
 		k.Set(all)
 		time.Sleep(1500 * time.Millisecond)
 		k.SetOwned(come)
@@ -86,6 +95,7 @@ func TestTogether(t *testing.T) {
 		k.SetOwned(leave)
 		time.Sleep(time.Second)
 	})
+
 	if reported := strings.Count(got, "told"); reported != 3 { // at the start, when they come, and when they go
 		t.Errorf("%d changes of the data path, want 3", reported)
 	}

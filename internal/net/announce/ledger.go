@@ -29,8 +29,8 @@ type ledger[T any] struct {
 	before map[any]*item[T] // from begin to end: wanted and stale as they were
 }
 
-// begin starts rebuilding the list of addresses, VMACs, routes or rules that the kernel should have. The caller then calls
-// ledger.want for each of them, and ledger.end to finish.
+// begin starts rebuilding the list of addresses, VMACs, routes or rules that the kernel should
+// have. The caller then calls ledger.want for each of them, and ledger.end to finish.
 func (l *ledger[T]) begin() {
 	l.stale = slices.Concat(l.stale, l.wanted)
 	l.wanted = nil
@@ -41,8 +41,8 @@ func (l *ledger[T]) begin() {
 	}
 }
 
-// want records that a virtual router needs an address, VMAC, route or rule in the kernel. It reports whether that item is
-// new, which means that we have not yet tried to add it.
+// want records that a virtual router needs an address, VMAC, route or rule in the kernel. It
+// reports whether that item is new, which means that we have not yet tried to add it.
 func (l *ledger[T]) want(key any, value T, owner *router, tracked bool) (isNew bool) {
 	it := l.byKey[key]
 	if it == nil {
@@ -53,18 +53,21 @@ func (l *ledger[T]) want(key any, value T, owner *router, tracked bool) (isNew b
 			it.existed = was.existed
 			it.failure = was.failure
 		}
+
 		l.wanted = append(l.wanted, it)
 		l.byKey[key] = it
 	}
+
 	isNew = !it.tried
 	it.owners = append(it.owners, owner)
 	it.tracked = it.tracked || tracked
 	it.placed = it.placed && !owner.reinstall
+
 	return isNew
 }
 
-// discard schedules the removal of an address, VMAC, route or rule that an earlier process may have left in the kernel. It
-// is not removed if a virtual router wants it.
+// discard schedules the removal of an address, VMAC, route or rule that an earlier process may have
+// left in the kernel. It is not removed if a virtual router wants it.
 func (l *ledger[T]) discard(key any, value T, owner *router) {
 	l.stale = append(l.stale, &item[T]{key: key, value: value, owners: []*router{owner}, tracked: true, leftover: true})
 }
@@ -79,12 +82,14 @@ func (l *ledger[T]) end() {
 		it.tried = false
 		return drop
 	})
+
 	l.before = nil
 }
 
-// due returns the desired addresses, VMACs, routes or rules to add to the kernel in this reconciliation. New ones are always
-// due. Those that failed, or that must be restored if they disappear, are due only while a virtual router that holds them is
-// alive: it has sent an advert recently, or its addresses never expire.
+// due returns the desired addresses, VMACs, routes or rules to add to the kernel in this
+// reconciliation. New ones are always due. Those that failed, or that must be restored if they
+// disappear, are due only while a virtual router that holds them is alive: it has sent an advert
+// recently, or its addresses never expire.
 func (l *ledger[T]) due() (all []*item[T]) {
 	for _, it := range l.wanted {
 		alive := slices.ContainsFunc(it.owners, func(r *router) bool { return r.alive })
@@ -92,17 +97,18 @@ func (l *ledger[T]) due() (all []*item[T]) {
 			all = append(all, it)
 		}
 	}
+
 	return all
 }
 
-// failing reports whether an address, VMAC, route or rule has yet to be added to the kernel or removed from it, and so needs
-// another attempt.
+// failing reports whether an address, VMAC, route or rule has yet to be added to the kernel or
+// removed from it, and so needs another attempt.
 func (l *ledger[T]) failing() bool {
 	return len(l.stale) > 0 || slices.ContainsFunc(l.wanted, func(it *item[T]) bool { return !it.placed })
 }
 
-// added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns those that the kernel did
-// not have before, and the addresses that have a new MAC.
+// added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns
+// those that the kernel did not have before, and the addresses that have a new MAC.
 func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
 	for i, it := range items {
 		r := results[i]
@@ -110,6 +116,7 @@ func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now ti
 		it.placed = r.Err == nil
 		it.existed = it.existed || r.Err == nil
 		k.record(&it.failure, it.owners[0].Name, r.Err, now)
+
 		if r.Note != "" {
 			k.options.Log(r.Note)
 		}
@@ -117,12 +124,13 @@ func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now ti
 			changed = append(changed, it)
 		}
 	}
+
 	return changed
 }
 
-// removed records the results of removing the addresses, VMACs, routes or rules that are no longer wanted (l.stale), and
-// reports whether the kernel had any of them. One that can't be removed stays for another attempt, unless the kernel never
-// accepted it, such as a route with a wrong option.
+// removed records the results of removing the addresses, VMACs, routes or rules that are no longer
+// wanted (l.stale), and reports whether the kernel had any of them. One that can't be removed stays
+// for another attempt, unless the kernel never accepted it, such as a route with a wrong option.
 func (l *ledger[T]) removed(k *Manager, results []Result, now time.Time) (changed bool) {
 	var left []*item[T]
 	for i, it := range l.stale {
@@ -132,6 +140,7 @@ func (l *ledger[T]) removed(k *Manager, results []Result, now time.Time) (change
 			left = append(left, it)
 		}
 	}
+
 	l.stale = left
 	return changed
 }

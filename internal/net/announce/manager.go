@@ -26,8 +26,8 @@ type Ownership struct {
 	Owned bool
 }
 
-// A Manager keeps the kernel in line with the desired Resources. Run does the work; the other methods don't wait for the
-// kernel.
+// A Manager keeps the kernel in line with the desired Resources. Run does the work; the other
+// methods don't wait for the kernel.
 type Manager struct {
 	options Options
 	changed chan struct{}
@@ -75,17 +75,22 @@ type desiredState struct {
 // NewManager returns a Manager without resources.
 func NewManager(o Options) *Manager {
 	return &Manager{
-		options: o, changed: make(chan struct{}, 1), lastSent: map[string]time.Time{}, lastAdvert: map[string]time.Time{},
-		leases: leaseTable{all: map[Address]*leaseState{}},
+		options:    o,
+		changed:    make(chan struct{}, 1),
+		lastSent:   map[string]time.Time{},
+		lastAdvert: map[string]time.Time{},
+		leases:     leaseTable{all: map[Address]*leaseState{}},
 	}
 }
 
-// Set replaces the addresses, VMACs, routes and rules of all virtual routers. Those no longer listed are removed from the
-// kernel. Those of a new router, unless Static, are installed only once SetOwned gives the router to this host. Until then,
-// any copies that an earlier process left behind are removed.
+// Set replaces the addresses, VMACs, routes and rules of all virtual routers. Those no longer
+// listed are removed from the kernel. Those of a new router, unless Static, are installed only once
+// SetOwned gives the router to this host. Until then, any copies that an earlier process left
+// behind are removed.
 func (k *Manager) Set(all []Resources) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	before := k.byName
 	k.desired = nil
 	k.byName = map[string]*desiredState{}
@@ -94,6 +99,7 @@ func (k *Manager) Set(all []Resources) {
 		k.desired = append(k.desired, w)
 		k.byName[h.Name] = w
 	}
+
 	k.touch()
 }
 
@@ -105,8 +111,8 @@ func (k *Manager) Batch(change func()) {
 	change()
 }
 
-// SetRateLimits sets the minimum gaps between announcements. An interface uses the last limit that names it or that names
-// no interface.
+// SetRateLimits sets the minimum gaps between announcements. An interface uses the last limit that
+// names it or that names no interface.
 func (k *Manager) SetRateLimits(limits []RateLimit) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -118,6 +124,7 @@ func (k *Manager) SetRateLimits(limits []RateLimit) {
 func (k *Manager) SetOwned(own map[string]bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for name, owned := range own {
 		if w := k.byName[name]; w != nil && w.owned != owned {
 			w.owned = owned
@@ -130,6 +137,7 @@ func (k *Manager) SetOwned(own map[string]bool) {
 func (k *Manager) Reannounce(name string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if w := k.byName[name]; w != nil {
 		w.reannounce = true
 		k.touch()
@@ -140,17 +148,21 @@ func (k *Manager) Reannounce(name string) {
 func (k *Manager) AnnounceOnce(device string, addr netip.Addr) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if a := (Address{Prefix: netip.PrefixFrom(addr, addr.BitLen()), Device: device}); !slices.Contains(k.once, a) {
 		k.once = append(k.once, a)
 	}
+
 	k.wake()
 }
 
-// Refresh makes the Manager call the callback Options.OnOwnership soon with changed = true, even if nothing has changed. Use
-// it when the callback's side has lost track of which virtual routers this host holds.
+// Refresh makes the Manager call the callback Options.OnOwnership soon with changed = true, even if
+// nothing has changed. Use it when the callback's side has lost track of which virtual routers this
+// host holds.
 func (k *Manager) Refresh() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.forceNotify = true
 	k.wake()
 }
@@ -159,9 +171,11 @@ func (k *Manager) Refresh() {
 func (k *Manager) Applied() <-chan struct{} {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	done := make(chan struct{})
 	k.waiters = append(k.waiters, done)
 	k.wake()
+
 	return done
 }
 
@@ -171,10 +185,12 @@ func (k *Manager) pass(now time.Time) (next time.Time) {
 	waiters := k.waiters
 	k.waiters = nil
 	k.mu.Unlock()
+
 	next = k.reconcile(now)
 	for _, done := range waiters {
 		close(done)
 	}
+
 	return next
 }
 
@@ -192,11 +208,11 @@ func (k *Manager) wake() {
 }
 
 const (
-	// reconcileInterval is how often the Manager retries failures, and checks the sysctls, for which the kernel sends no
-	// notices.
+	// reconcileInterval is how often the Manager retries failures, and checks the sysctls, for
+	// which the kernel sends no notices.
 	reconcileInterval = time.Second
-	// repairDelay is the time from a change on the host to its repair. It lets a command such as ifdown finish, and bounds
-	// the work on a host whose routes change all the time.
+	// repairDelay is the time from a change on the host to its repair. It lets a command such as
+	// ifdown finish, and bounds the work on a host whose routes change all the time.
 	repairDelay = 100 * time.Millisecond
 )
 
@@ -207,13 +223,16 @@ func (k *Manager) Run(ctx context.Context) {
 		k.options.Log("addresses, routes and rules are checked only once a second: " + err.Error())
 	}
 	defer k.options.Kernel.Close()
+
 	renewing, end := context.WithCancel(context.WithoutCancel(ctx))
 	var renewal sync.WaitGroup
 	renewal.Go(func() { k.renew(renewing) })
 	defer renewal.Wait()
 	defer end()
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	var due time.Time // of the next pass
 	for {
 		select {
@@ -229,9 +248,11 @@ func (k *Manager) Run(ctx context.Context) {
 			}
 		case <-timer.C:
 		}
+
 		if now := time.Now(); !now.Before(due) {
 			due = k.pass(now)
 		}
+
 		timer.Reset(time.Until(k.announce(time.Now(), due)))
 	}
 }

@@ -19,6 +19,7 @@ import (
 // runManager runs a scenario on a Manager, and returns the kernel calls that it made.
 func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 	t.Helper()
+
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(480 * time.Millisecond) // so that no tick coincides with a step of the test
 		kernel := &fakeKernel{begin: time.Now(), has: map[string]bool{}, signal: make(chan struct{})}
@@ -27,10 +28,12 @@ func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 			OnOwnership: func(all []Ownership, changed bool) {
 				kernel.mu.Lock()
 				defer kernel.mu.Unlock()
+
 				text := "told"
 				for _, h := range all {
 					text += fmt.Sprint(" ", h.Name, " ", h.Owned)
 				}
+
 				if changed {
 					kernel.notes = append(kernel.notes, text)
 				}
@@ -41,6 +44,7 @@ func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 				kernel.notes = append(kernel.notes, "log "+text)
 			},
 		})
+
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		running.Go(func() { k.Run(ctx) })
@@ -50,6 +54,7 @@ func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 		running.Wait()
 		notes = strings.Join(kernel.notes, "\n")
 	})
+
 	return notes
 }
 
@@ -61,6 +66,7 @@ func holding() Resources {
 
 func TestManager(t *testing.T) {
 	t.Parallel()
+
 	const left = "delete 192.0.2.100/32\ntold VI_1 false\n0.0 route false [default]18\n"
 	const entered = "told VI_1 true\n1.5 add 192.0.2.100/32\n1.5 route true [default]\n1.5 announce 192.0.2.100/32\n1.5 announce 192.0.2.100/32\n"
 	wait := func(s float64) { time.Sleep(time.Duration(s * float64(time.Second))) }
@@ -167,6 +173,7 @@ func TestManager(t *testing.T) {
 				wait(1.5)
 				k.SetOwned(map[string]bool{"VI_1": true})
 				wait(0.5)
+
 				h := holding()
 				h.Addresses = slices.Clone(h.Addresses)
 				h.Addresses[0].Prefix = netip.MustParsePrefix("192.0.2.101/32")
@@ -182,8 +189,10 @@ func TestManager(t *testing.T) {
 				wait(1.5)
 				k.SetOwned(map[string]bool{"VI_1": true})
 				wait(0.5)
+
 				h := holding()
 				h.Addresses = []Address{{Prefix: netip.MustParsePrefix("192.0.2.101/32"), Device: "eth0"}}
+
 				k.Batch(func() {
 					k.Set([]Resources{h})
 					for range 100 { // the clock stands still while the Manager waits for a mutex
@@ -191,6 +200,7 @@ func TestManager(t *testing.T) {
 					}
 					k.SetOwned(map[string]bool{"VI_1": false})
 				})
+
 				wait(1)
 			},
 		},
@@ -238,12 +248,15 @@ func TestManager(t *testing.T) {
 
 func TestApplied(t *testing.T) {
 	t.Parallel()
+
 	runManager(t, func(k *Manager, kernel *fakeKernel) {
 		k.Set([]Resources{holding()})
+
 		for _, owned := range []bool{true, true, false} {
 			began := time.Now()
 			k.SetOwned(map[string]bool{"VI_1": owned})
 			<-k.Applied()
+
 			kernel.mu.Lock()
 			has := slices.Contains(slices.Collect(maps.Values(kernel.has)), true)
 			if has != owned || time.Since(began) > 0 {

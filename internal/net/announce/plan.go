@@ -18,18 +18,21 @@ type router struct {
 	announceFailure failure
 }
 
-// snapshot returns a copy of each virtual router's desired state, if any has changed since the last call; dirty reports
-// whether one has. forceNotify reports that the data path must be sent the addresses that this host holds (OnOwnership),
-// even if they are the same as before.
+// snapshot returns a copy of each virtual router's desired state, if any has changed since the last
+// call; dirty reports whether one has. forceNotify reports that the data path must be sent the
+// addresses that this host holds (OnOwnership), even if they are the same as before.
 func (k *Manager) snapshot() (all []desiredState, dirty, forceNotify bool) {
 	k.batch.Lock()
 	defer k.batch.Unlock()
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	dirty, forceNotify = k.dirty, k.forceNotify
 	k.dirty = false
 	k.forceNotify = false
 	k.activeLimits = k.limits
+
 	if dirty {
 		for _, w := range k.desired {
 			all = append(all, *w)
@@ -37,42 +40,50 @@ func (k *Manager) snapshot() (all []desiredState, dirty, forceNotify bool) {
 			w.resumed = false
 		}
 	}
+
 	return all, dirty, forceNotify
 }
 
-// plan takes the desired state of all virtual routers, and works out which addresses, VMACs and routes this host should
-// have. It does not touch the kernel. It reports whether the data path needs an update: a router's addresses have changed,
-// or this host is to start or stop holding them.
+// plan takes the desired state of all virtual routers, and works out which addresses, VMACs and
+// routes this host should have. It does not touch the kernel. It reports whether the data path
+// needs an update: a router's addresses have changed, or this host is to start or stop holding
+// them.
 func (k *Manager) plan(desired []desiredState, now time.Time) (changed bool) {
 	before := map[string]*router{}
 	for _, r := range k.routers {
 		before[r.Name] = r
 	}
+
 	k.routers = nil
 	k.addresses.begin()
 	k.vmacs.begin()
 	k.routes.begin()
+
 	for _, w := range desired {
 		was := before[w.Name]
 		delete(before, w.Name)
 		changed = changed || was == nil || was.owned != w.owned || !slices.Equal(was.Addresses, w.Addresses)
 		k.routers = append(k.routers, k.planRouter(was, &w, now))
 	}
+
 	for _, r := range before {
 		r.replaced = true
 		changed = changed || r.owned && len(r.Addresses) > 0
 	}
+
 	k.addresses.end()
 	k.vmacs.end()
 	k.routes.end()
+
 	return changed
 }
 
-// planRouter records which of a virtual router's resources are wanted on this host, and schedules its announcements. The
-// first argument is the router's previous state, or nil for a new router.
+// planRouter records which of a virtual router's resources are wanted on this host, and schedules
+// its announcements. The first argument is the router's previous state, or nil for a new router.
 func (k *Manager) planRouter(was *router, w *desiredState, now time.Time) *router {
 	r := was
 	wasOwned := was != nil && was.owned
+
 	if was == nil || was.Resources != w.Resources {
 		r = &router{Resources: w.Resources}
 		if was != nil {
@@ -80,20 +91,25 @@ func (k *Manager) planRouter(was *router, w *desiredState, now time.Time) *route
 			was.replaced = true
 		}
 	}
+
 	r.owned, r.reinstall = w.owned, !wasOwned || r != was || w.resumed
 	if was == nil {
 		k.discardLeftovers(r)
 	}
+
 	if !r.owned {
 		r.schedule = nil
 		return r
 	}
+
 	if newAddresses := k.want(r); newAddresses || !wasOwned {
 		r.schedule = newSchedule(&r.Timing, now)
 	}
+
 	if w.reannounce {
 		r.reannounce(now)
 	}
+
 	return r
 }
 
@@ -103,13 +119,16 @@ func (k *Manager) want(r *router) (newAddresses bool) {
 	for _, v := range r.VMACs {
 		k.vmacs.want(v, v, r, true)
 	}
+
 	for _, a := range r.Addresses {
 		key, lease := r.leaseOf(a)
 		newAddresses = k.addresses.want(key, lease, r, !a.NoTrack) || newAddresses
 	}
+
 	for _, route := range r.Routes {
 		k.routes.want(route.key(), route, r, !route.NoTrack)
 	}
+
 	return newAddresses
 }
 
@@ -119,10 +138,12 @@ func (k *Manager) discardLeftovers(r *router) {
 	for _, v := range r.VMACs {
 		k.vmacs.discard(v, v, r)
 	}
+
 	for _, a := range r.Addresses {
 		key, lease := r.leaseOf(a)
 		k.addresses.discard(key, lease, r)
 	}
+
 	for _, route := range r.Routes {
 		if route.Protocol != "" { // Sweep finds the others
 			k.routes.discard(route.key(), route, r)

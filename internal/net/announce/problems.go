@@ -12,8 +12,8 @@ type Problem struct {
 	Error string
 }
 
-// Problems returns what the Manager failed to add or remove in its last pass. Failures of addresses, routes and rules that
-// are configured with no_track are left out, and only logged.
+// Problems returns what the Manager failed to add or remove in its last pass. Failures of
+// addresses, routes and rules that are configured with no_track are left out, and only logged.
 func (k *Manager) Problems() []Problem {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -24,16 +24,18 @@ func (k *Manager) Problems() []Problem {
 // operation succeeds.
 type failure Problem
 
-// record stores in f the error of an operation that the Manager retries, or clears f if err is nil. It logs the error unless
-// it is the same as last time.
+// record stores in f the error of an operation that the Manager retries, or clears f if err is nil.
+// It logs the error unless it is the same as last time.
 func (k *Manager) record(f *failure, owner string, err error, now time.Time) {
 	if err == nil {
 		*f = failure{}
 		return
 	}
+
 	if f.Error == "" {
 		f.Since = now
 	}
+
 	if text := err.Error(); text != f.Error {
 		f.Owner = owner
 		f.Error = text
@@ -51,8 +53,10 @@ func (k *Manager) publishProblems() {
 			all = append(all, Problem(f))
 		}
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.problems = all
 }
 

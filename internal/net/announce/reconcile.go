@@ -8,17 +8,21 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// reconcile brings the kernel's addresses, VMACs and routes to the desired state, and returns when to run again. Each step
-// is one batch for all virtual routers. Addresses are added and removed before routes, which take longer.
+// reconcile brings the kernel's addresses, VMACs and routes to the desired state, and returns when
+// to run again. Each step is one batch for all virtual routers. Addresses are added and removed
+// before routes, which take longer.
 //
-// The OnOwnership callback, which tells the data path what this host holds, runs once for all changes: after removals, and
-// before new addresses are added. New VMACs exist by then, because the data path needs them to recognize their frames.
+// The OnOwnership callback, which tells the data path what this host holds, runs once for all
+// changes: after removals, and before new addresses are added. New VMACs exist by then, because the
+// data path needs them to recognize their frames.
 func (k *Manager) reconcile(now time.Time) (next time.Time) {
 	desired, dirty, changed := k.snapshot()
 	if !dirty && k.filter == nil {
 		return now.Add(reconcileInterval) // without a configuration, we can't tell a leftover from what is wanted
 	}
+
 	k.routesDue = k.options.Kernel.TakeChanges() || k.routesDue || dirty
+
 	filter := k.filter
 	if dirty {
 		before := k.owned()
@@ -26,23 +30,29 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		k.filter = filterFor(k.owned())
 		filter = filterFor(slices.Concat(before, k.owned()))
 	}
+
 	for _, r := range k.routers {
 		alive := r.owned && k.isAlive(r, now)
 		k.routesDue = k.routesDue || alive && !r.alive
 		r.alive = alive
 	}
+
 	k.setFilter(filter, now) // covers the addresses that are about to come, and those that have yet to go
 	k.sweep(now)
+
 	if len(k.addresses.stale) > 0 {
 		k.addresses.removed(k, k.deleteAddresses(k.addresses.stale), now)
 	}
+
 	changed = k.reconcileVMACs(now) || changed
 	k.notifyOwnership(changed, now)
 	k.reconcileAddresses(now)
 	k.reconcileRoutes(now)
+
 	if filter != k.filter {
 		k.setFilter(k.filter, now)
 	}
+
 	k.publishProblems()
 	return sleep.Next(k.lastNotified, reconcileInterval)
 }
@@ -63,13 +73,16 @@ func (k *Manager) sweep(now time.Time) {
 	if k.swept {
 		return
 	}
+
 	expiring, err := k.options.Kernel.Sweep(valuesOf(k.addresses.wanted), valuesOf(k.vmacs.wanted))
 	k.record(&k.sweepFailure, "", err, now)
 	k.swept = err == nil
 	k.routesDue = true
+
 	for _, it := range k.routes.wanted {
 		it.placed = false
 	}
+
 	for _, r := range k.routers {
 		if r.wasHeldUnmarked(expiring) {
 			for _, route := range r.Routes {
@@ -80,9 +93,10 @@ func (k *Manager) sweep(now time.Time) {
 	}
 }
 
-// wasHeldUnmarked reports whether a Drover 0.2.0 director was MASTER of r moments ago. That version put no protocol number
-// on its addresses and routes, so the sign is an unmarked VIP of r that is about to expire. Only then is it safe to delete
-// unmarked routes that match r's: that director had replaced any such route of the host's with its own.
+// wasHeldUnmarked reports whether a Drover 0.2.0 director was MASTER of r moments ago. That version
+// put no protocol number on its addresses and routes, so the sign is an unmarked VIP of r that is
+// about to expire. Only then is it safe to delete unmarked routes that match r's: that director had
+// replaced any such route of the host's with its own.
 func (r *router) wasHeldUnmarked(expiring map[netip.Addr]time.Duration) bool {
 	return slices.ContainsFunc(r.Addresses, func(a Address) bool {
 		left, expires := expiring[a.Prefix.Addr()]
@@ -96,51 +110,61 @@ func (k *Manager) reconcileVMACs(now time.Time) (changed bool) {
 	if len(due)+len(k.vmacs.stale) == 0 {
 		return false
 	}
+
 	removed, added := k.options.Kernel.SetVMACs(valuesOf(k.vmacs.stale), valuesOf(due))
 	changed = k.vmacs.removed(k, removed, now)
+
 	created := map[string]bool{}
 	for _, it := range k.vmacs.added(k, due, added, now) {
 		created[it.value.Name] = true
 	}
+
 	for _, it := range k.addresses.wanted { // a new VMAC lacks the no_track addresses too
 		it.placed = it.placed && !created[it.value.Device]
 	}
+
 	return changed || len(created) > 0
 }
 
-// notifyOwnership tells the OnOwnership callback which virtual routers' addresses this host should hold. It does so at once
-// after a change, and otherwise once per reconcileInterval.
+// notifyOwnership tells the OnOwnership callback which virtual routers' addresses this host should
+// hold. It does so at once after a change, and otherwise once per reconcileInterval.
 func (k *Manager) notifyOwnership(changed bool, now time.Time) {
 	if !changed && now.Before(sleep.Next(k.lastNotified, reconcileInterval)) {
 		return
 	}
+
 	k.lastNotified = now
 	if k.options.OnOwnership == nil {
 		return
 	}
+
 	var all []Ownership
 	for _, r := range k.routers {
 		all = append(all, Ownership{r.Resources, r.owned})
 	}
+
 	k.options.OnOwnership(all, changed)
 }
 
-// reconcileAddresses adds the missing addresses. It schedules an announcement for each address that it adds or that has a
-// new MAC, unless one is already due.
+// reconcileAddresses adds the missing addresses. It schedules an announcement for each address that
+// it adds or that has a new MAC, unless one is already due.
 func (k *Manager) reconcileAddresses(now time.Time) {
-	// An interface that goes down loses its IPv6 addresses that expire, even with keep_addr_on_down. That is our lease's
-	// doing, so no_track does not apply.
+	// An interface that goes down loses its IPv6 addresses that expire, even with
+	// keep_addr_on_down. That is our lease's doing, so no_track does not apply.
 	for _, it := range k.addresses.wanted {
 		if !it.tracked && it.value.Prefix.Addr().Is6() && k.options.Kernel.IsDown(it.value.Device) {
 			it.placed = false
 		}
 	}
+
 	due := k.addresses.due()
 	if len(due) == 0 {
 		return
 	}
+
 	for _, it := range k.addresses.added(k, due, k.addAddresses(due), now) {
 		k.routesDue = true // routes may depend on the address
+
 		for _, r := range it.owners {
 			pending := func(a announcement) bool { return !a.extra && a.done == 0 && !a.at.After(now) }
 			if !slices.ContainsFunc(r.schedule, pending) {
@@ -150,18 +174,22 @@ func (k *Manager) reconcileAddresses(now time.Time) {
 	}
 }
 
-// reconcileRoutes deletes the routes and routing rules that are no longer wanted, and adds the wanted ones whenever some may
-// be missing. Adding one twice is harmless, because the kernel refuses a duplicate.
+// reconcileRoutes deletes the routes and routing rules that are no longer wanted, and adds the
+// wanted ones whenever some may be missing. Adding one twice is harmless, because the kernel
+// refuses a duplicate.
 func (k *Manager) reconcileRoutes(now time.Time) {
 	if !k.routesDue && (!k.routes.failing() || now.Sub(k.routesTried) < reconcileInterval/2) {
 		return
 	}
+
 	k.routesDue = false
 	k.routesTried = now
+
 	due := k.routes.due()
 	if len(due)+len(k.routes.stale) == 0 {
 		return
 	}
+
 	removed, added := k.options.Kernel.SetRoutes(valuesOf(k.routes.stale), valuesOf(due))
 	k.routes.removed(k, removed, now)
 	k.routes.added(k, due, added, now)

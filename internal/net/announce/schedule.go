@@ -37,6 +37,7 @@ func newSchedule(t *Timing, now time.Time) []announcement {
 	if t.Extra > 0 {
 		plan = append(plan, announcement{at: now.Add(t.Extra), repeat: 1, extra: true})
 	}
+
 	return plan
 }
 
@@ -47,9 +48,11 @@ func (k *Manager) announce(now, next time.Time) time.Time {
 	once := k.once
 	k.once = nil
 	k.mu.Unlock()
+
 	for _, a := range once {
 		_ = k.options.Kernel.Announce(a) // it only saves the neighbours a request
 	}
+
 	for _, h := range k.routers {
 		if !h.owned || !k.isAlive(h, now) {
 			continue // after a stall, first find out whether another host has taken over
@@ -58,6 +61,7 @@ func (k *Manager) announce(now, next time.Time) time.Time {
 			next = at
 		}
 	}
+
 	return next
 }
 
@@ -67,6 +71,7 @@ func (r *router) reannounce(now time.Time) {
 	if r.Timing.LowerRepeat == 0 {
 		return
 	}
+
 	r.schedule = append(r.schedule, announcement{at: now, repeat: r.Timing.LowerRepeat})
 	if r.Timing.LowerDelay > 0 {
 		r.schedule = append(r.schedule, announcement{at: now.Add(r.Timing.LowerDelay), repeat: r.Timing.LowerRepeat})
@@ -84,24 +89,28 @@ func (k *Manager) announceDue(h *router, now time.Time) (next time.Time) {
 			}
 			t.at, t.done, t.waits = now.Add(h.Timing.Extra), 0, 0 // repeats for as long as we hold the addresses
 		}
+
 		left = append(left, t)
 		refreshes = refreshes || !t.extra
 	}
+
 	if refresh := h.Timing.Refresh; h.owned && refresh > 0 && !refreshes {
 		left = append(left, announcement{at: now.Add(refresh), repeat: h.Timing.RefreshRepeat})
 	}
+
 	h.schedule = left
 	for _, t := range left {
 		if next.IsZero() || t.at.Before(next) {
 			next = t.at
 		}
 	}
+
 	return next
 }
 
-// announceNow sends one gratuitous ARP or neighbour advertisement for each address, and reports whether round t has more
-// to send. It leaves the repeats to later calls, so that every address has its first message before any has its second,
-// and no address change has to wait for a whole round.
+// announceNow sends one gratuitous ARP or neighbour advertisement for each address, and reports
+// whether round t has more to send. It leaves the repeats to later calls, so that every address has
+// its first message before any has its second, and no address change has to wait for a whole round.
 func (k *Manager) announceNow(h *router, t *announcement, now time.Time) (more bool) {
 	var failed error
 	all := t.repeat * len(h.Addresses)
@@ -110,24 +119,28 @@ func (k *Manager) announceNow(h *router, t *announcement, now time.Time) (more b
 		if t.extra && !a.Extra {
 			continue
 		}
+
 		if at := k.reserveSlot(&a, now); at.After(now) {
 			t.at = at
 			return true
 		}
+
 		err := k.options.Kernel.Announce(a)
 		if errors.Is(err, errQueueFull) && t.waits < maxQueueWaits {
 			t.at = now.Add(time.Millisecond)
 			t.waits = t.waits + 1
 			return true
 		}
+
 		failed = cmp.Or(failed, err)
 	}
+
 	k.record(&h.announceFailure, h.Name, failed, now)
 	return t.done < all
 }
 
-// reserveSlot returns the earliest time at which the rate limit lets us announce an address. If that is now, it records the
-// announcement as sent.
+// reserveSlot returns the earliest time at which the rate limit lets us announce an address. If
+// that is now, it records the announcement as sent.
 func (k *Manager) reserveSlot(a *Address, now time.Time) time.Time {
 	var limit RateLimit
 	name := a.Device
@@ -139,17 +152,21 @@ func (k *Manager) reserveSlot(a *Address, now time.Time) time.Time {
 			name = "group of " + p.Interfaces[0]
 		}
 	}
+
 	gap := limit.ARP
 	if a.Prefix.Addr().Is6() {
 		gap = limit.NA
 		name = name + " of IPv6"
 	}
+
 	if gap <= 0 {
 		return now
 	}
+
 	if next := k.lastSent[name].Add(gap); next.After(now) {
 		return next
 	}
+
 	k.lastSent[name] = now
 	return now
 }

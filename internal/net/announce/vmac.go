@@ -12,15 +12,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A VMAC is a macvlan interface that holds a virtual router's addresses under its virtual MAC address, so that the MAC
-// moves with them (RFC 9568, Section 7.3). It exists only while this host is MASTER; otherwise a BACKUP would also accept
-// frames that a switch floods.
+// A VMAC is a macvlan interface that holds a virtual router's addresses under its virtual MAC
+// address, so that the MAC moves with them (RFC 9568, Section 7.3). It exists only while this host
+// is MASTER; otherwise a BACKUP would also accept frames that a switch floods.
 type VMAC struct {
 	Name, Base string
 	MAC        [6]byte
 	IPv6       bool
-	// IPVLAN makes it an ipvlan interface of this mode: "bridge", "private" or "vepa". That has the MAC address of its parent,
-	// so a BACKUP may have it too.
+	// IPVLAN makes it an ipvlan interface of this mode: "bridge", "private" or "vepa". That has the
+	// MAC address of its parent, so a BACKUP may have it too.
 	IPVLAN string
 }
 
@@ -39,7 +39,8 @@ func isVMAC(link netlink.Link) bool {
 	return link.Type() == "macvlan" && len(mac) == 6 && bytes.HasPrefix(mac, []byte{0, 0, 0x5e, 0})
 }
 
-// SetVMACs deletes the VMAC interfaces in the first list, and sets up those in the second. It returns a result for each.
+// SetVMACs deletes the VMAC interfaces in the first list, and sets up those in the second. It
+// returns a result for each.
 func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
 	remove = h.withRealBases(remove)
 	add = h.withRealBases(add)
@@ -52,11 +53,13 @@ func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
 			added[i].Err = fmt.Errorf("set up the VMAC %s on %s: %w", v.Name, v.Base, added[i].Err)
 		}
 	}
+
 	if len(remove) > 0 {
 		if err := h.restoreParents(add); err != nil {
 			removed[0].Err = errors.Join(removed[0].Err, err)
 		}
 	}
+
 	return removed, added
 }
 
@@ -75,12 +78,14 @@ func (h *Host) ensureVMAC(v *VMAC) (r Result) {
 	if err != nil {
 		return Result{Err: err}
 	}
+
 	link, err := h.link(v.Name)
 	if err == nil && !v.matches(link) {
 		return Result{Err: errNameTaken}
 	}
 	if err == nil {
 		h.adopt(v, link)
+
 		if !isUsable(link, base) {
 			h.forget(v.Name)
 			err = netlink.LinkDel(link)
@@ -89,6 +94,7 @@ func (h *Host) ensureVMAC(v *VMAC) (r Result) {
 			}
 		}
 	}
+
 	if errors.Is(err, errNoInterface) {
 		link, err = h.createVMAC(v, base)
 		r.Changed = err == nil
@@ -101,10 +107,13 @@ func (h *Host) ensureVMAC(v *VMAC) (r Result) {
 		err = netlink.LinkSetUp(link)
 		if after, err := netlink.LinkByName(v.Base); err == nil && after.Attrs().Promisc > base.Attrs().Promisc {
 			h.forget(v.Base)
-			r.Note = fmt.Sprintf("%s can't filter by a second MAC address: while %s exists, it receives all frames (promiscuous mode)", v.Base, v.Name)
+			r.Note = fmt.Sprintf("%s can't filter by a second MAC address: while %s exists, it receives all frames (promiscuous mode)",
+				v.Base, v.Name)
 		}
+
 		r.Changed = err == nil
 	}
+
 	r.Err = err
 	return r
 }
@@ -117,9 +126,11 @@ func isUsable(link, base netlink.Link) bool {
 	if base.Type() == link.Type() { // the kernel makes the two siblings
 		parent = base.Attrs().ParentIndex
 	}
+
 	if ipvlan, ok := link.(*netlink.IPVlan); ok {
 		return ipvlan.Mode == netlink.IPVLAN_MODE_L2 && ipvlan.ParentIndex == parent
 	}
+
 	macvlan, ok := link.(*netlink.Macvlan)
 	return ok && macvlan.Mode == netlink.MACVLAN_MODE_BRIDGE && macvlan.ParentIndex == parent
 }
@@ -128,15 +139,17 @@ func (h *Host) createVMAC(v *VMAC, base netlink.Link) (netlink.Link, error) {
 	if err := netlink.LinkAdd(v.newLink(base)); err != nil {
 		return nil, err
 	}
+
 	link, err := h.link(v.Name)
 	if err == nil {
 		h.adopt(v, link)
 	}
+
 	return link, err
 }
 
-// maxDeletions is how many interfaces are deleted at a time. Each deletion waits tens of milliseconds in the kernel, and
-// those waits overlap.
+// maxDeletions is how many interfaces are deleted at a time. Each deletion waits tens of
+// milliseconds in the kernel, and those waits overlap.
 const maxDeletions = 64
 
 // deleteVMACs deletes VMACs in parallel, and returns a result for each. It skips an unrelated interface that merely has
@@ -153,27 +166,33 @@ func (h *Host) deleteVMACs(all []VMAC) []Result {
 					results[i].Err = fmt.Errorf("delete the VMAC %s: %w", v.Name, err)
 				}
 			}
+
 			link, err := h.link(v.Name)
 			h.forget(v.Name)
 			if err == nil && !v.matches(link) {
 				err = errNoInterface
 			}
+
 			var handle *netlink.Handle
 			if err == nil {
 				h.adopt(v, link)
 				handle, err = netlink.NewHandle(unix.NETLINK_ROUTE) // here, in this thread's namespace
 			}
+
 			delete(h.bases, v.Name)
 			if err != nil {
 				done(err)
 				continue
 			}
+
 			deletions.Go(func() {
 				defer handle.Close()
 				done(handle.LinkDel(link))
 			})
 		}
+
 		deletions.Wait()
 	}
+
 	return results
 }

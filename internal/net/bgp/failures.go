@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// failures is the log handler of a session's speaker. GoBGP reports only in its log why it can't connect. The handler takes
-// that as the session's reason, and discards the rest.
+// failures is the log handler of a session's speaker. GoBGP reports only in its log why it can't
+// connect. The handler takes that as the session's reason, and discards the rest.
 type failures struct{ session *Session }
 
 func (failures) Enabled(context.Context, slog.Level) bool { return true }
@@ -20,8 +20,10 @@ func (f failures) Handle(_ context.Context, r slog.Record) error { //nolint:gocr
 	switch r.Message {
 	case "failed to connect":
 		reason = s.settings.explainDial(valueOf(&r, "Error"))
+
 	case "outgoing connection IO error":
 		reason = "the router closes the connection: it may not know this director"
+
 	case "sent notification": // RFC 4271, Section 4.5
 		code := valueOf(&r, "Code")
 		subcode := valueOf(&r, "Subcode")
@@ -34,12 +36,14 @@ func (f failures) Handle(_ context.Context, r slog.Record) error { //nolint:gocr
 			reason = refused
 		}
 	}
+
 	if reason != "" {
 		s.mu.Lock()
 		s.state.Reason = reason
 		s.mu.Unlock()
 		s.changed()
 	}
+
 	return nil
 }
 
@@ -63,6 +67,7 @@ func (s *Settings) explainDial(text string) string {
 	case s.Password != "":
 		return "the router does not answer, or has another password"
 	}
+
 	return "the router does not answer, or expects a password"
 }
 

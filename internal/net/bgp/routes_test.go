@@ -13,6 +13,7 @@ import (
 
 func TestLastResortRanksLast(t *testing.T) {
 	t.Parallel()
+
 	for name, row := range map[string]struct {
 		remoteAS   uint32
 		lastResort bool
@@ -25,6 +26,7 @@ func TestLastResortRanksLast(t *testing.T) {
 		s := Settings{LocalAS: 64497, RemoteAS: row.remoteAS}
 		paths, err := s.pathOf(netip.MustParseAddr("198.51.100.100"), Attributes{Communities: []uint32{7}, LastResort: row.lastResort})
 		must.NoError(t, err)
+
 		var got []string
 		for _, attribute := range paths[0].Attrs {
 			switch a := attribute.(type) {
@@ -36,6 +38,7 @@ func TestLastResortRanksLast(t *testing.T) {
 				got = append(got, fmt.Sprintf("communities %x", a.Value))
 			}
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

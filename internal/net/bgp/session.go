@@ -59,17 +59,24 @@ func Open(settings Settings, changed func()) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, unwatch := context.WithCancel(context.Background())
 	s := &Session{settings: settings, changed: changed, unwatch: unwatch, routes: map[netip.Addr]Attributes{}}
 	s.speaker = server.NewBgpServer(server.LoggerOption(slog.New(failures{s}), &slog.LevelVar{}))
 	go s.speaker.Serve()
-	err = s.speaker.StartBgp(ctx, &api.StartBgpRequest{Global: &api.Global{Asn: settings.LocalAS, RouterId: id.String(), ListenPort: -1}})
+
+	err = s.speaker.StartBgp(ctx, &api.StartBgpRequest{Global: &api.Global{
+		Asn:        settings.LocalAS,
+		RouterId:   id.String(),
+		ListenPort: -1,
+	}})
 	if err == nil {
 		err = errors.Join(
 			s.rejectImports(ctx),
 			s.speaker.WatchEvent(ctx, server.WatchEventMessageCallbacks{OnPeerUpdate: s.follow}, server.WatchPeer()),
 		)
 	}
+
 	if err == nil {
 		err = s.speaker.AddPeer(ctx, &api.AddPeerRequest{Peer: settings.peer()})
 	}
@@ -77,21 +84,25 @@ func Open(settings Settings, changed func()) (*Session, error) {
 		s.Close(false)
 		return nil, fmt.Errorf("start the session: %w", err)
 	}
+
 	return s, nil
 }
 
-// rejectImports keeps the router's routes out of the table, where one to a VIP could displace ours. Our own routes pass the
-// import policy too, so it can't simply reject everything.
+// rejectImports keeps the router's routes out of the table, where one to a VIP could displace ours.
+// Our own routes pass the import policy too, so it can't simply reject everything.
 func (s *Session) rejectImports(ctx context.Context) error {
 	policy := &api.Policy{Name: "local", Statements: []*api.Statement{{
 		Conditions: &api.Conditions{RouteType: api.Conditions_ROUTE_TYPE_LOCAL},
 		Actions:    &api.Actions{RouteAction: api.RouteAction_ROUTE_ACTION_ACCEPT},
 	}}}
+
 	if err := s.speaker.AddPolicy(ctx, &api.AddPolicyRequest{Policy: policy}); err != nil {
 		return err
 	}
+
 	return s.speaker.SetPolicyAssignment(ctx, &api.SetPolicyAssignmentRequest{Assignment: &api.PolicyAssignment{
-		Direction: api.PolicyDirection_POLICY_DIRECTION_IMPORT, Policies: []*api.Policy{{Name: policy.Name}},
+		Direction:     api.PolicyDirection_POLICY_DIRECTION_IMPORT,
+		Policies:      []*api.Policy{{Name: policy.Name}},
 		DefaultAction: api.RouteAction_ROUTE_ACTION_REJECT,
 	}})
 }
@@ -100,7 +111,9 @@ func (s *Session) follow(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time) {
 	if e.Type != apiutil.PEER_EVENT_STATE {
 		return
 	}
+
 	peer := &e.Peer.State
+
 	s.mu.Lock()
 	switch peer.SessionState {
 	case wire.BGP_FSM_ESTABLISHED:
@@ -110,6 +123,7 @@ func (s *Session) follow(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time) {
 		s.state = State{Reason: explain(peer.DisconnectMessage)}
 	}
 	s.mu.Unlock()
+
 	s.changed()
 }
 
@@ -123,6 +137,7 @@ func families(capabilities []wire.ParameterCapabilityInterface) (ipv4, ipv6 bool
 			ipv6 = ipv6 || multi.CapValue == wire.RF_IPv6_UC
 		}
 	}
+
 	return ipv4 || !named, ipv6
 }
 
@@ -133,8 +148,8 @@ func (s *Session) State() State {
 	return s.state
 }
 
-// Close ends the session, and the router drops its routes. With restarting, a router that has agreed to graceful restart
-// keeps them.
+// Close ends the session, and the router drops its routes. With restarting, a router that has
+// agreed to graceful restart keeps them.
 func (s *Session) Close(restarting bool) {
 	s.unwatch()
 	_ = s.speaker.StopBgp(context.Background(), &api.StopBgpRequest{AllowGracefulRestart: restarting}) // fails only if it has stopped

@@ -16,14 +16,16 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestRouteRightAfterUp announces a route as soon as a session is up. The moment in which GoBGP would drop it is short, so the
-// test takes many sessions.
+// TestRouteRightAfterUp announces a route as soon as a session is up. The moment in which GoBGP
+// would drop it is short, so the test takes many sessions.
 func TestRouteRightAfterUp(t *testing.T) {
 	t.Parallel()
+
 	var links []link
 	for range 20 { // in turn and before any traffic, because GoBGP writes package variables at each start
 		links = append(links, newLink(t))
 	}
+
 	var all sync.WaitGroup
 	for _, l := range links {
 		all.Go(func() {
@@ -32,6 +34,7 @@ func TestRouteRightAfterUp(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 }
 
@@ -46,6 +49,7 @@ func newLink(t *testing.T) link {
 	router, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IP{127, 0, 0, 1}})
 	must.NoError(t, err)
 	t.Cleanup(func() { router.Close() })
+
 	events := make(chan struct{}, 1)
 	settings := Settings{Neighbor: router.Addr().(*net.TCPAddr).AddrPort(), LocalAS: 64497, RemoteAS: 64496, HoldTime: 180 * time.Second, IPv4: true}
 	s, err := Open(settings, func() {
@@ -56,6 +60,7 @@ func newLink(t *testing.T) link {
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { s.Close(false) })
+
 	return link{s, router, events}
 }
 
@@ -68,6 +73,7 @@ func (l link) announceAtOnce(deadline time.Time) error {
 		}
 		received <- err
 	}()
+
 	for !l.State().Up {
 		select {
 		case <-l.events:
@@ -75,6 +81,7 @@ func (l link) announceAtOnce(deadline time.Time) error {
 			return fmt.Errorf("the session is not up: %w", err)
 		}
 	}
+
 	return errors.Join(l.Announce(map[netip.Addr]Attributes{netip.MustParseAddr("198.51.100.100"): {}}), <-received)
 }
 
@@ -83,31 +90,38 @@ func receiveUpdate(l *net.TCPListener, deadline time.Time) error {
 	if err := l.SetDeadline(deadline); err != nil {
 		return err
 	}
+
 	conn, err := l.Accept()
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
+
 	open, err := wire.NewBGPOpenMessage(64496, 180, netip.MustParseAddr("192.0.2.254"), nil)
 	if err != nil {
 		return err
 	}
+
 	for _, m := range []*wire.BGPMessage{open, wire.NewBGPKeepAliveMessage()} {
 		data, errEncode := m.Serialize()
 		_, errWrite := conn.Write(data)
 		err = errors.Join(err, errEncode, errWrite, conn.SetDeadline(deadline))
 	}
+
 	const emptyUpdate = 4 // bytes after the header
 	for err == nil {
 		var header [wire.BGP_HEADER_LENGTH]byte
 		if _, err = io.ReadFull(conn, header[:]); err != nil {
 			break
 		}
+
 		length := int64(binary.BigEndian.Uint16(header[16:])) - wire.BGP_HEADER_LENGTH
 		if header[18] == wire.BGP_MSG_UPDATE && length > emptyUpdate {
 			return nil
 		}
+
 		_, err = io.CopyN(io.Discard, conn, length)
 	}
+
 	return fmt.Errorf("the router got no route: %w", err)
 }

@@ -32,6 +32,7 @@ func serve(settings Settings, h privsep.Handlers) error {
 		default:
 		}
 	})
+
 	announce.Handle(h, func(_ context.Context, routes map[netip.Addr]Attributes, _ []*os.File) (privsep.None, error) {
 		return privsep.None{}, s.Announce(routes)
 	})
@@ -42,10 +43,12 @@ func serve(settings Settings, h privsep.Handlers) error {
 		}
 		return s.State(), nil
 	})
+
 	closeSession.Handle(h, func(_ context.Context, restarting bool, _ []*os.File) (privsep.None, error) {
 		s.Close(restarting)
 		return privsep.None{}, nil
 	})
+
 	return err
 }
 
@@ -64,6 +67,7 @@ func OpenInWorker(settings Settings, changed func()) (s *WorkerSession, err erro
 	if s.process, err = Worker.Start(settings, s.timeout); err != nil {
 		return nil, err
 	}
+
 	s.state.Store(&State{})
 	go s.follow(changed)
 	return s, nil
@@ -75,6 +79,7 @@ func (s *WorkerSession) follow(changed func()) {
 		if err != nil {
 			state = State{Reason: err.Error()}
 		}
+
 		s.state.Store(&state)
 		changed()
 		if err != nil {
@@ -92,11 +97,14 @@ func (s *WorkerSession) Announce(routes map[netip.Addr]Attributes) error {
 	if s.synced && reflect.DeepEqual(routes, s.routes) {
 		return s.process.Err()
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
+
 	_, err := announce.Call(ctx, s.process, routes)
 	s.routes = maps.Clone(routes)
 	s.synced = err == nil
+
 	return err
 }
 
@@ -104,6 +112,7 @@ func (s *WorkerSession) Announce(routes map[netip.Addr]Attributes) error {
 func (s *WorkerSession) Close(restarting bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
+
 	_, _ = closeSession.Call(ctx, s.process, restarting) // the worker's end closes the connection too
 	s.process.Close()
 }

@@ -37,6 +37,7 @@ func TestDeadWorkerIsDown(t *testing.T) {
 	received := make(chan error, 1)
 	await := func(holds func(State) bool) {
 		t.Helper()
+
 		for !holds(s.State()) {
 			select {
 			case <-events:

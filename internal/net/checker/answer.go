@@ -43,6 +43,7 @@ func readHead(r *bufio.Reader) (head, error) {
 		if err != nil {
 			return h, err
 		}
+
 		line = strings.TrimRight(line, "\r\n")
 		name, value, _ := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
@@ -69,18 +70,21 @@ func parseStatusLine(line string) (int, error) {
 	if len(words) < 2 || !strings.HasPrefix(words[0], "HTTP/") || len(words[1]) != 3 {
 		return 0, errNotHTTP
 	}
+
 	status, err := strconv.Atoi(words[1])
 	if err != nil || status < 100 {
 		return 0, errNotHTTP
 	}
+
 	return status, nil
 }
 
 // hasBody reports whether a response with this status has a body (RFC 9112, Section 6.3).
 func (h *head) hasBody() bool { return h.status >= 200 && h.status != 204 && h.status != 304 }
 
-// A body is an HTTP response's body in every form from which the configured MD5 digest may have been computed. A chunked
-// body has two: keepalived digests it with its chunk headers, while early Drover digested only the decoded text.
+// A body is an HTTP response's body in every form from which the configured MD5 digest may have
+// been computed. A chunked body has two: keepalived digests it with its chunk headers, while early
+// Drover digested only the decoded text.
 type body struct {
 	forms []form
 	note  string // describes a wrong length; empty if the length is right
@@ -104,16 +108,17 @@ func (f *form) Write(p []byte) (int, error) {
 // digest returns the MD5 of the HTTP body, as 32 hexadecimal digits.
 func (f *form) digest() string { return hex.EncodeToString(f.sum.Sum(nil)) }
 
-// readLength reads a body that ends at Content-Length or with the stream, and reports whether it has read Content-Length
-// bytes. As in keepalived, bytes beyond that length are not digested, but the check's regular expression sees them. The
-// flag all asks for those bytes: readLength then reads on until the server closes, and calls abort if that takes longer
-// than lingerTimeout.
+// readLength reads a body that ends at Content-Length or with the stream, and reports whether it
+// has read Content-Length bytes. As in keepalived, bytes beyond that length are not digested, but
+// the check's regular expression sees them. The flag all asks for those bytes: readLength then
+// reads on until the server closes, and calls abort if that takes longer than lingerTimeout.
 func (h *head) readLength(r *bufio.Reader, all bool, abort func()) (b body, whole bool) {
 	f := newForm()
 	announced := int64(maxBody)
 	if h.length >= 0 {
 		announced = min(h.length, maxBody)
 	}
+
 	n, _ := io.Copy(f, io.LimitReader(r, announced)) // the caller checks stream.err
 	whole = n == announced
 	more := int64(r.Buffered())
@@ -123,6 +128,7 @@ func (h *head) readLength(r *bufio.Reader, all bool, abort func()) (b body, whol
 		more, _ = io.Copy(rest, io.LimitReader(r, maxMatch))
 		f.text = rest.text
 	}
+
 	switch {
 	case h.length < 0:
 	case !whole:
@@ -130,6 +136,7 @@ func (h *head) readLength(r *bufio.Reader, all bool, abort func()) (b body, whol
 	case more > 0 && h.length <= maxBody:
 		b.note = fmt.Sprintf("Content-Length is %d, the body has more bytes", h.length)
 	}
+
 	b.forms = []form{*f}
 	return b, whole
 }
@@ -148,6 +155,7 @@ func readChunks(r io.Reader) (b body, whole bool) {
 		b.note = "the body does not end as one in chunks does"
 		_, _ = io.Copy(io.Discard, stream) // as above
 	}
+
 	b.forms = []form{*raw, *text}
 	return b, whole
 }

@@ -29,6 +29,7 @@ const (
 // keepalived's.
 func TestWrongLength(t *testing.T) {
 	t.Parallel()
+
 	chunks := "Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n"
 	for _, c := range []struct{ name, answer, digest, note string }{
 		{"right", "Content-Length: 5\r\n\r\nhello", md5Hello, ""},
@@ -48,23 +49,29 @@ func TestWrongLength(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			serve := func(conn net.Conn) {
 				_, _ = http.ReadRequest(bufio.NewReader(conn))
 				_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n"+c.answer)
 			}
+
 			regex := &Regex{Pattern: "lo\\s*"}
 			must.NoError(t, regex.Compile())
+
 			urls := []URL{{Path: "/"}, {Path: "/", Digest: c.digest}}
 			if strings.Contains(c.answer, "hello") {
 				urls = append(urls, URL{Path: "/", Regex: regex})
 			}
+
 			for _, u := range urls {
 				check := Check{Kind: KindHTTP, Endpoint: endpointOf(serveTCP(t, serve)), HTTP: &HTTP{URLs: []URL{u}}, Timing: Timing{Timeout: time.Minute}}
 				got := runProbe(t.Context(), newProber(&check))
+
 				want := Result{OK: true}
 				if c.note != "" {
 					want.Note = "/: " + c.note
 				}
+
 				got.At = want.At
 				got.Took = want.Took
 				if diff := cmp.Diff(want, got); diff != "" {
@@ -79,8 +86,10 @@ func TestWrongLength(t *testing.T) {
 // set.
 func TestWrongLengthOverTLS(t *testing.T) {
 	t.Parallel()
+
 	identity := httptest.NewTLSServer(nil)
 	defer identity.Close()
+
 	for _, c := range []struct {
 		name                 string
 		says, cut, compliant bool
@@ -95,6 +104,7 @@ func TestWrongLengthOverTLS(t *testing.T) {
 			secured := tls.Server(conn, &tls.Config{Certificates: identity.TLS.Certificates})
 			_, _ = http.ReadRequest(bufio.NewReader(secured))
 			_, _ = io.WriteString(secured, "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")
+
 			switch {
 			case c.says:
 				secured.Close()
@@ -102,6 +112,7 @@ func TestWrongLengthOverTLS(t *testing.T) {
 				_, _ = conn.Write([]byte{23, 3, 3, 0, 100, 1, 2}) // of a record of 100 bytes
 			}
 		})
+
 		check := Check{Kind: KindSSL, Endpoint: endpointOf(l), HTTP: &HTTP{TLSCompliant: c.compliant, URLs: []URL{{Path: "/", Digest: md5Hello}}}}
 		if got := probeOnce(t, check); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
@@ -112,6 +123,7 @@ func TestWrongLengthOverTLS(t *testing.T) {
 // TestBrokenOff checks that a reset or a stall fails the check, unless the body was complete.
 func TestBrokenOff(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name    string
 		length  int
@@ -125,6 +137,7 @@ func TestBrokenOff(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			l := serveTCP(t, func(conn net.Conn) {
 				_, _ = http.ReadRequest(bufio.NewReader(conn))
 				_, _ = fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\nhello", c.length)
@@ -132,10 +145,13 @@ func TestBrokenOff(t *testing.T) {
 					_ = conn.(*net.TCPConn).SetLinger(0)
 					return
 				}
+
 				silent(conn)
 			})
+
 			regex := &Regex{Pattern: "^hello$"}
 			must.NoError(t, regex.Compile())
+
 			check := Check{Kind: KindHTTP, Endpoint: endpointOf(l), HTTP: &HTTP{URLs: []URL{{Path: "/", Regex: regex}}}, Timing: Timing{Timeout: c.timeout}}
 			if got := probeOnce(t, check); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)

@@ -192,11 +192,13 @@ func (c *Check) Key() Key {
 	if err != nil {
 		panic(err) // every Check can be marshalled
 	}
+
 	for _, s := range c.rawStrings() {
 		if !utf8.ValidString(s) { // JSON maps all invalid bytes to the same character
 			text = strconv.AppendQuote(text, s)
 		}
 	}
+
 	return Key(text)
 }
 
@@ -216,6 +218,7 @@ func (c *Check) rawStrings() (all []string) {
 		d := c.Dialog
 		all = []string{d.User, d.Password, d.PasswordFile, d.Database, d.Request}
 	}
+
 	return all
 }
 

@@ -27,21 +27,26 @@ func queryMySQL(ctx context.Context, c *Check) (answer, error) {
 	if d.User == "" {
 		return nil, greetMySQL(ctx, c)
 	}
+
 	db, err := openMySQL(c)
 	if err != nil {
 		return nil, err
 	}
 	defer db.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)
 	defer cancel()
+
 	if d.Request == "" {
 		return nil, db.PingContext(ctx)
 	}
+
 	rows, err := db.QueryContext(ctx, d.Request)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
+
 	return readRows(rows)
 }
 
@@ -51,11 +56,13 @@ func readRows(rows *sql.Rows) (answer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	values := make([][]byte, len(columns))
 	targets := make([]any, len(columns))
 	for i := range values {
 		targets[i] = &values[i]
 	}
+
 	var t table
 	for !t.full() && rows.Next() {
 		if err := rows.Scan(targets...); err != nil {
@@ -63,12 +70,15 @@ func readRows(rows *sql.Rows) (answer, error) {
 		}
 		t.add(values)
 	}
+
 	if err := rows.Err(); err != nil {
 		return nil, err
 	}
+
 	if t.rows == 0 {
 		return nil, errors.New("the answer has no rows")
 	}
+
 	return t.answer(), nil
 }
 
@@ -86,12 +96,14 @@ func (t *table) add(values [][]byte) {
 	if t.full() || len(values) == 0 {
 		return
 	}
+
 	t.rows++
 	if t.rows == 1 {
 		t.first = string(values[0])
 	} else {
 		t.text = append(t.text, '\n')
 	}
+
 	t.text = append(t.text, bytes.Join(values, []byte("\t"))...)
 }
 
@@ -105,6 +117,7 @@ func openMySQL(c *Check) (*sql.DB, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config := mysql.NewConfig()
 	config.User = d.User
 	config.Passwd = password
@@ -115,6 +128,7 @@ func openMySQL(c *Check) (*sql.DB, error) {
 	config.ReadTimeout = c.Timing.Timeout
 	config.WriteTimeout = c.Timing.Timeout
 	config.Logger = &mysql.NopLogger{}
+
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		conn, err := c.dial(ctx, "tcp")
 		if err != nil {
@@ -122,16 +136,19 @@ func openMySQL(c *Check) (*sql.DB, error) {
 		}
 		return &mysqlConn{Conn: conn, check: c}, nil
 	}
+
 	if d.TLS {
 		config.TLSConfig = "skip-verify"
 	}
 	if d.Role != nil && d.User == RoleLogin {
 		config.ServerPubKey = unusableKey()
 	}
+
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return nil, err
 	}
+
 	return sql.OpenDB(connector), nil
 }
 
@@ -144,33 +161,42 @@ func queryPostgreSQL(ctx context.Context, c *Check) (answer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config.Host = c.Addr.Addr().String()
 	config.Port = c.Addr.Port()
 	config.User = d.User
 	config.Password = d.Password
 	config.Database = d.Database
+
 	if config.User == "" {
 		config.User = "postgres"
 	}
+
 	config.TLSConfig = nil
 	config.Fallbacks = nil
+
 	if d.TLS {
 		config.TLSConfig = (*TLS)(nil).config("")
 	}
+
 	config.ConnectTimeout = c.Timing.Timeout
 	config.MaxProtocolMessageBodyLen = maxRow
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx, "tcp") }
 	config.LookupFunc = func(context.Context, string) ([]string, error) { return []string{c.Addr.Addr().String()}, nil }
+
 	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)
 	defer cancel()
+
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, innermost(err)
 	}
 	defer conn.Close(ctx) //nolint:errcheck // the probe already has its result
+
 	if d.Request == "" {
 		return nil, nil
 	}
+
 	return readResults(conn.Exec(ctx, d.Request))
 }
 
@@ -184,9 +210,11 @@ func readResults(results *pgconn.MultiResultReader) (answer, error) {
 		}
 		_, _ = rows.Close() // results.Close returns the error too
 	}
+
 	if err := results.Close(); err != nil {
 		return nil, innermost(err)
 	}
+
 	return t.answer(), nil
 }
 
@@ -197,9 +225,11 @@ func innermost(err error) error {
 	if errors.As(err, &e) {
 		return errors.New(e.Message)
 	}
+
 	if _, large := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); large {
 		return fmt.Errorf("a row or message is %w", &input.TooLargeError{Limit: maxRow})
 	}
+
 	for {
 		next := errors.Unwrap(err)
 		if next == nil {

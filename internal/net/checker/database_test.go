@@ -20,15 +20,18 @@ import (
 // freePort returns an unused port below the ephemeral range, which the other tests draw on heavily.
 func freePort(t *testing.T) uint16 {
 	t.Helper()
+
 	for range 100 {
 		port := uint16(20000 + rand.IntN(10000))
 		l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: int(port)})
 		if err != nil {
 			continue
 		}
+
 		must.NoError(t, l.Close())
 		return port
 	}
+
 	t.Fatal("no port is free")
 	return 0
 }
@@ -36,6 +39,7 @@ func freePort(t *testing.T) uint16 {
 // daemon runs a server as a user until the test ends.
 func daemon(t *testing.T, program string, args ...string) {
 	t.Helper()
+
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must.NoError(t, err)
 	cmd := exec.Command(program, args...)
@@ -46,10 +50,12 @@ func daemon(t *testing.T, program string, args ...string) {
 		_ = cmd.Process.Signal(unix.SIGTERM)
 		timer := time.AfterFunc(10*time.Second, func() { _ = cmd.Process.Kill() })
 		defer timer.Stop()
+
 		_ = cmd.Wait()
 		if text, err := os.ReadFile(log.Name()); err == nil && t.Failed() {
 			t.Logf("%s said:\n%s", program, text)
 		}
+
 		log.Close()
 	})
 }
@@ -57,6 +63,7 @@ func daemon(t *testing.T, program string, args ...string) {
 // awaitResult repeats a probe until it has the wanted result.
 func awaitResult(t *testing.T, c Check, want string) {
 	t.Helper()
+
 	var got string
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		got = probeOnce(t, c)
@@ -64,22 +71,26 @@ func awaitResult(t *testing.T, c Check, want string) {
 			return
 		}
 	}
+
 	t.Fatalf("%s, want %s", got, want)
 }
 
 // TestMariaDB probes a real server.
 func TestMariaDB(t *testing.T) {
 	t.Parallel()
+
 	server := startMariaDB(t, nil, "--skip-name-resolve")
 	check := func(d Dialog) Check {
 		d.Protocol = "mysql"
 		return Check{Kind: KindDialog, Dialog: &d, Endpoint: Endpoint{Addr: server.addr}}
 	}
+
 	awaitResult(t, check(Dialog{}), "ok")
 	server.sql(t, "CREATE USER lvs@'127.0.0.1' IDENTIFIED BY 's3cret'")
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret"}), "ok")
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret", Request: "SELECT 40+2", Receive: "^42$"}), "ok")
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret", Request: "SELECT 1", Receive: "^2$"}), `the answer "1" does not match "^2$"`)
+
 	for _, c := range []struct{ name, request, receive, want string }{
 		{"two columns", "SHOW STATUS LIKE 'Uptime'", "", "ok"},
 		{"the second column", "SHOW VARIABLES LIKE 'read_only'", `^read_only\tOFF$`, "ok"},
@@ -92,6 +103,7 @@ func TestMariaDB(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
+
 	if got := probeOnce(t, check(Dialog{User: "lvs", Password: "wrong"})); !strings.Contains(got, "Access denied") {
 		t.Errorf("a wrong password: %s", got)
 	}
@@ -100,10 +112,12 @@ func TestMariaDB(t *testing.T) {
 // TestPostgreSQL probes a mock that sends the documented messages: trust authentication, a result and an error.
 func TestPostgreSQL(t *testing.T) {
 	t.Parallel()
+
 	message := func(kind byte, body string) string {
 		n := len(body) + 4
 		return string([]byte{kind, byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}) + body
 	}
+
 	const ready = "Z\x00\x00\x00\x05I"
 	serve := func(answer string) net.Listener {
 		return serveTCP(t, func(c net.Conn) {
@@ -111,17 +125,22 @@ func TestPostgreSQL(t *testing.T) {
 			if _, err := c.Read(buffer); err != nil { // the startup message
 				return
 			}
+
 			if answer == "" {
 				_, _ = c.Write([]byte(message('E', "SFATAL\x00C28000\x00Mno entry for this host\x00\x00")))
 				return
 			}
+
 			_, _ = c.Write([]byte(message('R', "\x00\x00\x00\x00") + ready))
+
 			for {
 				if _, err := c.Read(buffer); err != nil || buffer[0] == 'X' {
 					return
 				}
+
 				row := "\x00\x01\x00\x00\x00" + string(byte(len(answer))) + answer
 				column := "\x00\x01a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xff\xff\xff\xff\xff\xff\x00\x00"
+
 				rows := message('D', row)
 				switch answer {
 				case "many":
@@ -131,10 +150,12 @@ func TestPostgreSQL(t *testing.T) {
 				case "late":
 					rows += message('E', "SERROR\x00C22012\x00Mdivision by zero\x00\x00")
 				}
+
 				_, _ = c.Write([]byte(message('T', column) + rows + message('C', "SELECT 1\x00") + ready))
 			}
 		})
 	}
+
 	for _, c := range []struct {
 		name   string
 		server net.Listener
@@ -155,6 +176,7 @@ func TestPostgreSQL(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
+
 	silentOne := Check{Kind: KindDialog, Endpoint: endpointOf(serveTCP(t, silent)), Dialog: &Dialog{Protocol: "pgsql"}, Timing: Timing{Timeout: 100 * time.Millisecond}}
 	if got := probeOnce(t, silentOne); got == "ok" {
 		t.Error("a server that says nothing is ok")
@@ -166,6 +188,7 @@ func TestPostgreSQL(t *testing.T) {
 
 func TestMySQLGreeting(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ name, greeting, want string }{
 		{"a server", "\x07\x00\x00\x00\x0a8.0.1\x00", "ok"},
 		{"half a greeting", "\x4a\x00\x00\x00\x0a8.0.1\x00", "the server has closed the connection"},

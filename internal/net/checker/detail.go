@@ -23,5 +23,6 @@ func (c *Check) detail() string {
 	case c.Dialog != nil:
 		return c.Dialog.Protocol
 	}
+
 	return ""
 }

@@ -24,14 +24,17 @@ func (c *Check) dial(ctx context.Context, network string) (net.Conn, error) {
 	if err != nil {
 		return nil, c.explain(err)
 	}
+
 	conn, err := c.dialFrom(ctx, network, bind)
 	if err != nil || !c.ProxyHeader || network != "tcp" {
 		return conn, err
 	}
+
 	if _, err := io.WriteString(conn, proxyLocal); err != nil { // it can't block: the socket's buffer is empty
 		conn.Close()
 		return nil, c.explain(err)
 	}
+
 	return conn, nil
 }
 
@@ -46,9 +49,11 @@ func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPor
 		conn, err := privsep.DialUnix(ctx, c.Socket) // it does not wait
 		return conn, c.explain(err)
 	}
+
 	if helper != nil && c.dialsAsRoot() {
 		return c.dialByHelper(ctx, network)
 	}
+
 	d := net.Dialer{Timeout: c.Timing.Timeout, KeepAlive: -1, FallbackDelay: -1, Control: c.control}
 	if bind.IsValid() {
 		if network == "udp" {
@@ -57,11 +62,14 @@ func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPor
 			d.LocalAddr = net.TCPAddrFromAddrPort(bind)
 		}
 	}
+
 	d.SetMultipathTCP(false)
+
 	conn, err := d.DialContext(ctx, network, c.Addr.String())
 	if err != nil {
 		return nil, c.explain(err)
 	}
+
 	return conn, nil
 }
 
@@ -71,6 +79,7 @@ func (c *Check) control(_, _ string, raw syscall.RawConn) error {
 	if c.Mark == 0 && c.Interface == "" && c.Bind.Port() == 0 {
 		return nil
 	}
+
 	var failed error
 	err := raw.Control(func(fd uintptr) {
 		if c.Mark != 0 {
@@ -83,6 +92,7 @@ func (c *Check) control(_, _ string, raw syscall.RawConn) error {
 			failed = errors.Join(failed, unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEADDR, 1))
 		}
 	})
+
 	return errors.Join(err, failed)
 }
 
@@ -95,6 +105,7 @@ func (c *Check) explain(err error) error {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("the server has closed the connection")
 	}
+
 	return err
 }
 
@@ -112,6 +123,7 @@ func reason(err error) string {
 	if errors.As(err, &op) && errors.As(err, &number) {
 		return number.Error()
 	}
+
 	text := []rune(charset.Readable(err.Error()))
 	return string(text[:min(len(text), 200)])
 }
@@ -123,16 +135,20 @@ func short(d time.Duration) string { return d.Round(time.Millisecond).String() }
 func (c *Check) secure(ctx context.Context, conn net.Conn, t *TLS, name string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timing.Timeout)
 	defer cancel()
+
 	secured := tls.Client(conn, t.config(name))
 	if err := secured.HandshakeContext(ctx); err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
 			return nil, fmt.Errorf("TLS handshake: no answer in %s", short(c.Timing.Timeout))
 		}
+
 		if explained := c.explain(err); explained != err {
 			return nil, fmt.Errorf("TLS handshake: %w", explained)
 		}
+
 		return nil, fmt.Errorf("TLS handshake: %s", reason(err))
 	}
+
 	return secured, nil
 }
 
@@ -156,10 +172,12 @@ func (p *timeoutConn) Read(b []byte) (int, error) {
 	if err := p.SetReadDeadline(time.Now().Add(p.check.Timing.Timeout)); err != nil {
 		return 0, err
 	}
+
 	n, err := p.Conn.Read(b)
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) { // the caller decides what EOF means
 		err = p.check.explain(err)
 	}
+
 	return n, err
 }
 
@@ -167,9 +185,11 @@ func (p *timeoutConn) Write(b []byte) (int, error) {
 	if err := p.SetWriteDeadline(time.Now().Add(p.check.Timing.Timeout)); err != nil {
 		return 0, err
 	}
+
 	n, err := p.Conn.Write(b)
 	if err != nil {
 		err = p.check.explain(err)
 	}
+
 	return n, err
 }

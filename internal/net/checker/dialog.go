@@ -39,20 +39,24 @@ func (a *dialogProber) probe(ctx context.Context) (int, bool, error) {
 	if err != nil {
 		return 0, false, err
 	}
+
 	d := a.check.Dialog
 	if d.Receive == "" {
 		return 0, false, nil
 	}
+
 	wanted, err := regexp.Compile(d.Receive)
 	if err != nil {
 		return 0, false, err
 	}
+
 	if len(got) == 0 {
 		got = answer{""}
 	}
 	if !slices.ContainsFunc(got, wanted.MatchString) {
 		return 0, false, fmt.Errorf("the answer %.60q does not match %q", got[0], d.Receive)
 	}
+
 	return 0, false, nil
 }
 
@@ -61,18 +65,22 @@ func (a *dialogProber) converse(ctx context.Context) (answer, error) {
 	if database, ok := databases[d.Protocol]; ok {
 		return database(ctx, a.check)
 	}
+
 	dialog, ok := dialogs[d.Protocol]
 	if d.Protocol == "simple" {
 		dialog = a.simpleDialog
 		ok = true
 	}
+
 	if !ok {
 		return nil, errors.New("no such protocol: " + d.Protocol)
 	}
+
 	conn, err := a.check.dial(ctx, "tcp")
 	if err != nil {
 		return nil, err
 	}
+
 	stream := net.Conn(conn)
 	if d.TLS {
 		if stream, err = a.check.secure(ctx, conn, nil, ""); err != nil {
@@ -80,8 +88,10 @@ func (a *dialogProber) converse(ctx context.Context) (answer, error) {
 			return nil, err
 		}
 	}
+
 	stream, release := a.check.converse(ctx, stream)
 	defer release()
+
 	got, err := dialog(d, limitReader(stream), stream)
 	return got, a.check.explainDialog(err)
 }
@@ -122,13 +132,16 @@ func (a *dialogProber) simpleDialog(d *Dialog, r *bufio.Reader, w io.Writer) (an
 			return nil, err
 		}
 	}
+
 	if d.Receive == "" {
 		return nil, nil
 	}
+
 	wanted, err := regexp.Compile(d.Receive)
 	if err != nil {
 		return nil, err
 	}
+
 	text := make([]byte, maxSimple)
 	size := 0
 	deadline := time.Now().Add(a.check.Timing.Timeout)

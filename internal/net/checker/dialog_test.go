@@ -12,6 +12,7 @@ import (
 
 func TestDialogs(t *testing.T) {
 	t.Parallel()
+
 	ldap := func(code byte) net.Listener {
 		return serveTCP(t, func(c net.Conn) {
 			request := make([]byte, 14)
@@ -22,6 +23,7 @@ func TestDialogs(t *testing.T) {
 			silent(c)
 		})
 	}
+
 	for _, c := range []struct {
 		name   string
 		dialog Dialog
@@ -72,6 +74,7 @@ func TestDialogs(t *testing.T) {
 // serveRedis takes pairs of a request, with a semicolon for each CRLF, and its reply. It hangs up on any other request.
 func serveRedis(t *testing.T, pairs ...string) net.Listener {
 	t.Helper()
+
 	return serveTCP(t, func(c net.Conn) {
 		for pair := range slices.Chunk(pairs, 2) {
 			for _, want := range []byte(strings.ReplaceAll(pair[0], ";", "\r\n")) {
@@ -80,6 +83,7 @@ func serveRedis(t *testing.T, pairs ...string) net.Listener {
 					return
 				}
 			}
+
 			_, _ = io.WriteString(c, pair[1]+"\r\n")
 		}
 	})
@@ -91,6 +95,7 @@ func trickle(text string) *bufio.Reader {
 
 func TestReadRESP(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ name, sent, want string }{
 		{"a number", ":1\r\n", ":1"},
 		{"null", "$-1\r\n", "$-1"},
@@ -111,6 +116,7 @@ func TestReadRESP(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
+
 	long, err := readRESP(limitReader(strings.NewReader("$500000000\r\n" + strings.Repeat("x", maxDialog))))
 	if err != nil || len(long) > maxMatch {
 		t.Errorf("a long string: %d bytes, %v", len(long), err)

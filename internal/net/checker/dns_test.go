@@ -9,6 +9,7 @@ import (
 
 func TestDNS(t *testing.T) {
 	t.Parallel()
+
 	answerWith := func(code dnsmessage.RCode) func([]byte) []byte {
 		return func(question []byte) []byte {
 			var m dnsmessage.Message
@@ -18,12 +19,15 @@ func TestDNS(t *testing.T) {
 			if m.Questions[0].Name.String() != "example.com." || m.Questions[0].Type != dnsmessage.TypeMX {
 				code = dnsmessage.RCodeRefused
 			}
+
 			m.Response = true
 			m.RCode = code
 			reply, _ := m.Pack()
+
 			return reply
 		}
 	}
+
 	for _, c := range []struct {
 		name    string
 		answer  func([]byte) []byte

@@ -24,6 +24,7 @@ func (a *fileProber) probe(context.Context) (weight int, sets bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
+
 	weight, err = f.weigh(value.Number)
 	return weight, false, err
 }

@@ -11,6 +11,7 @@ import (
 
 func TestFile(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		text string
 		file File
@@ -36,8 +37,10 @@ func TestFile(t *testing.T) {
 
 func TestFileWithLongDash(t *testing.T) {
 	t.Parallel()
+
 	path := filepath.Join(t.TempDir(), "number")
 	must.NoError(t, os.WriteFile(path, []byte("–7"), 0o644))
+
 	r := runProbe(t.Context(), newProber(&Check{Kind: KindFile, File: &File{Path: path}}))
 	if !r.OK || !strings.Contains(r.Note, "long dash") {
 		t.Errorf("got %+v, want a pass with a note", r)

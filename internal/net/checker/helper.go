@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// A process that has dropped root leaves some steps to its helper: scripts, pings, and connections with a mark, an interface
-// or a source port. It reads the answers on those connections itself.
+// A process that has dropped root leaves some steps to its helper: scripts, pings, and connections
+// with a mark, an interface or a source port. It reads the answers on those connections itself.
 
 var helper *privsep.Process
 
@@ -67,6 +67,7 @@ func find(lists []Allowed, id checkID) (Check, bool) {
 			}
 		}
 	}
+
 	return Check{}, false
 }
 
@@ -79,16 +80,19 @@ func HandleChecks(h privsep.Handlers, allowed func() []Allowed) {
 		}
 		return Once(ctx, c, &VIPs{}), nil
 	})
+
 	dialInHelper.Handle(h, func(ctx context.Context, r dialRequest) (*os.File, error) {
 		c, ok := find(allowed(), r.Check)
 		if !ok || c.probesAsRoot() {
 			return nil, privsep.ErrNotNamed
 		}
+
 		conn, err := c.dialFrom(ctx, map[bool]string{false: "tcp", true: "udp"}[r.UDP], c.Bind)
 		if err != nil {
 			return nil, errors.New(reason(err))
 		}
 		defer conn.Close()
+
 		return conn.(interface{ File() (*os.File, error) }).File()
 	})
 }

@@ -27,6 +27,7 @@ func (a *httpProber) note() string { return a.warning }
 func (a *httpProber) probe(ctx context.Context) (int, bool, error) {
 	urls := a.check.HTTP.URLs
 	a.warning = ""
+
 	for i := range urls {
 		at := (a.first + i) % len(urls)
 		if err := a.probeURL(ctx, &urls[at]); err != nil {
@@ -37,6 +38,7 @@ func (a *httpProber) probe(ctx context.Context) (int, bool, error) {
 			return 0, false, err
 		}
 	}
+
 	a.first = 0
 	return 0, false, nil
 }
@@ -49,6 +51,7 @@ func (a *httpProber) probeURL(ctx context.Context, u *URL) error {
 	if body.note != "" && a.warning == "" {
 		a.warning = redact.URL(u.Path) + ": " + body.note
 	}
+
 	return u.verify(status, body)
 }
 
@@ -64,12 +67,14 @@ func (u *URL) verify(status int, b body) error {
 	if u.Digest != "" && !slices.ContainsFunc(b.forms, func(f form) bool { return f.digest() == u.Digest }) {
 		return fmt.Errorf("the body's MD5 is %s, expected %s", b.forms[0].digest(), u.Digest)
 	}
+
 	if u.Regex != nil && !slices.ContainsFunc(b.forms, func(f form) bool { return u.Regex.accepts(f.text) }) {
 		if u.Regex.Not {
 			return fmt.Errorf("the body matches %q", u.Regex.Pattern)
 		}
 		return fmt.Errorf("the body does not match %q", u.Regex.Pattern)
 	}
+
 	return nil
 }
 
@@ -104,17 +109,21 @@ func (c *Check) get(ctx context.Context, u *URL) (status int, b body, err error)
 		return 0, b, err
 	}
 	defer func() { _ = closeAtOnce(conn) }()
+
 	plain := net.Conn(conn)
 	if c.Kind == KindSSL {
 		if plain, err = c.secure(ctx, conn, c.HTTP.TLS, c.serverName(u)); err != nil {
 			return 0, b, err
 		}
 	}
+
 	timed, release := c.converse(ctx, plain)
 	defer release()
+
 	if _, err := io.WriteString(timed, c.request(u)); err != nil {
 		return 0, b, err
 	}
+
 	answer := &stream{Reader: timed}
 	limited := &io.LimitedReader{R: answer, N: maxHead}
 	reader := bufio.NewReaderSize(limited, 4096)
@@ -125,6 +134,7 @@ func (c *Check) get(ctx context.Context, u *URL) (status int, b body, err error)
 	case err != nil:
 		return 0, b, c.explain(err)
 	}
+
 	limited.N = 2 * maxBody // readLength and readChunks have their own limits
 	b, err = c.readBody(reader, &h, answer, u, func() { conn.Close() })
 	return h.status, b, err
@@ -143,9 +153,14 @@ func (c *Check) readBody(r *bufio.Reader, h *head, s *stream, u *URL, abort func
 		closes := c.HTTP.Version != HTTP10K && c.HTTP.Version != HTTP11K
 		b, whole = h.readLength(r, u.Regex != nil && closes, abort)
 	}
-	if whole || s.err == nil || errors.Is(s.err, io.EOF) || c.Kind == KindSSL && !c.HTTP.TLSCompliant && errors.Is(s.err, io.ErrUnexpectedEOF) {
+
+	if whole ||
+		s.err == nil ||
+		errors.Is(s.err, io.EOF) ||
+		c.Kind == KindSSL && !c.HTTP.TLSCompliant && errors.Is(s.err, io.ErrUnexpectedEOF) {
 		return b, nil
 	}
+
 	return body{}, c.explain(s.err)
 }
 
@@ -163,6 +178,7 @@ func (c *Check) request(u *URL) string {
 		version = "1.1"
 		connection = "Connection: keep-alive\r\n"
 	}
+
 	host := c.virtualHost(u)
 	if host == "" && c.Socket != "" {
 		host = "localhost"
@@ -171,10 +187,12 @@ func (c *Check) request(u *URL) string {
 		if c.Addr.Addr().Is6() {
 			host = "[" + host + "]"
 		}
+
 		if port := c.Addr.Port(); c.Kind == KindHTTP && port != 80 || c.Kind == KindSSL && port != 443 {
 			host += ":" + strconv.Itoa(int(port))
 		}
 	}
+
 	return "GET " + u.Path + " HTTP/" + version + "\r\nUser-Agent: KeepAliveClient\r\n" + connection + "Host: " + host + "\r\n\r\n"
 }
 
@@ -193,6 +211,7 @@ func (c *Check) serverName(u *URL) string {
 	case c.HTTP.SNIName != "":
 		return c.HTTP.SNIName
 	}
+
 	return c.virtualHost(u)
 }
 

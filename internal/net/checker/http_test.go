@@ -15,6 +15,7 @@ import (
 
 func TestHTTP(t *testing.T) {
 	t.Parallel()
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "hello %s %s", r.Host, r.Proto) })
 	mux.HandleFunc("/agent", func(w http.ResponseWriter, r *http.Request) {
@@ -22,10 +23,13 @@ func TestHTTP(t *testing.T) {
 	})
 	mux.HandleFunc("/down", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusServiceUnavailable) })
 	mux.HandleFunc("/fixed", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "fixed\n") })
+
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
+
 	secure := httptest.NewTLSServer(mux)
 	t.Cleanup(secure.Close)
+
 	get := func(u URL) Check {
 		return Check{Kind: KindHTTP, Endpoint: endpointOf(server.Listener), HTTP: &HTTP{Version: HTTP10, URLs: []URL{u}}}
 	}
@@ -35,6 +39,7 @@ func TestHTTP(t *testing.T) {
 		}
 		return &r
 	}
+
 	raw := func(answer string) Check {
 		c := get(URL{Path: "/"})
 		c.Endpoint = endpointOf(serveTCP(t, func(c net.Conn) {
@@ -43,10 +48,12 @@ func TestHTTP(t *testing.T) {
 		}))
 		return c
 	}
+
 	with := func(c Check, change func(*Check)) Check {
 		change(&c)
 		return c
 	}
+
 	for _, c := range []struct {
 		name  string
 		check Check
@@ -107,6 +114,7 @@ func TestTLSSilent(t *testing.T) {
 // TestURLs checks that all URLs must pass, and that the one that failed is requested first.
 func TestURLs(t *testing.T) {
 	t.Parallel()
+
 	var asked []string
 	bad := "/b"
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -116,6 +124,7 @@ func TestURLs(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
+
 	c := Check{Kind: KindHTTP, Endpoint: endpointOf(server.Listener), Timing: unhurried, HTTP: &HTTP{Version: HTTP10, URLs: []URL{{Path: "/a"}, {Path: "/b"}, {Path: "/c"}}}}
 	a := newProber(&c)
 	for _, step := range []struct{ bad, want, reason string }{
@@ -135,14 +144,17 @@ func TestURLs(t *testing.T) {
 
 func TestSNI(t *testing.T) {
 	t.Parallel()
+
 	names := make(chan string, 1)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	server.TLS = &tls.Config{GetConfigForClient: func(h *tls.ClientHelloInfo) (*tls.Config, error) {
 		names <- h.ServerName
 		return nil, nil
 	}}
+
 	server.StartTLS()
 	t.Cleanup(server.Close)
+
 	for _, c := range []struct {
 		http HTTP
 		want string

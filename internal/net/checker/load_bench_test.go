@@ -30,12 +30,15 @@ func TestMain(m *testing.M) {
 	if os.Getenv("CHECKER_BENCH_SERVER") == "" {
 		os.Exit(m.Run())
 	}
+
 	l, err := net.Listen("tcp", ":0")
 	if err != nil {
 		os.Exit(1)
 	}
+
 	fmt.Println(l.Addr())
 	os.Stdout.Close()
+
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -45,6 +48,7 @@ func TestMain(m *testing.M) {
 			c.Close()
 		}
 	}()
+
 	_, _ = io.Copy(io.Discard, os.Stdin)
 	os.Exit(0)
 }
@@ -62,14 +66,20 @@ func TestBenchChecks(t *testing.T) {
 	server.Env = append(os.Environ(), "CHECKER_BENCH_SERVER=1")
 	stdin, err := server.StdinPipe()
 	must.NoError(t, err)
+
 	stdout, err := server.StdoutPipe()
 	must.NoError(t, err)
 	must.NoError(t, server.Start())
-	defer func() { stdin.Close(); _ = server.Wait() }()
+	defer func() {
+		stdin.Close()
+		_ = server.Wait()
+	}()
+
 	var address string
 	if _, err := fmt.Fscan(stdout, &address); err != nil {
 		t.Fatal(err)
 	}
+
 	port := netip.MustParseAddrPort(address).Port()
 	checks := make([]Check, benchChecks)
 	for i := range checks {
@@ -77,11 +87,13 @@ func TestBenchChecks(t *testing.T) {
 		if i%256 == 0 || i%256 == 255 {
 			addr = netip.AddrFrom4([4]byte{127, 99, byte(i / 256), byte(1 + i%256/255)})
 		}
+
 		checks[i] = Check{
 			Kind: KindTCP, Endpoint: Endpoint{Addr: netip.AddrPortFrom(addr, port)},
 			Timing: Timing{Delay: time.Second, Warmup: time.Second, Timeout: 5 * time.Second, Retry: 1, RetryDelay: time.Second},
 		}
 	}
+
 	var failed atomic.Int64
 	r := New(func(report Report) {
 		if !report.State.Up {
@@ -89,19 +101,23 @@ func TestBenchChecks(t *testing.T) {
 		}
 	})
 	defer r.Close()
+
 	r.Set(checks, nil)
 	time.Sleep(3 * time.Second)
 	slots := map[time.Duration]int{}
 	seen := map[Key]time.Time{}
 	begin := time.Now()
 	cpu := cpuTime(t)
+
 	time.Sleep(benchTime)
 	used := cpuTime(t) - cpu
 	wall := time.Since(begin)
+
 	for key, s := range r.States() {
 		seen[key] = s.Last.At
 		slots[s.Last.At.Sub(begin)/(10*time.Millisecond)]++
 	}
+
 	counts := slices.Sorted(maps.Values(slots))
 	t.Logf("%d checks a second apart: %.2f of a core over %v, %d failed; answers in slots of 10 ms: median %d, 90 %% %d, most %d",
 		len(seen), used.Seconds()/wall.Seconds(), wall.Round(time.Second), failed.Load(), counts[len(counts)/2], counts[len(counts)*9/10], counts[len(counts)-1])

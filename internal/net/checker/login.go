@@ -12,16 +12,19 @@ func imapDialog(d *Dialog, r *bufio.Reader, w io.Writer) (answer, error) {
 	if err != nil || !strings.HasPrefix(greeting, "* OK") && !strings.HasPrefix(greeting, "* PREAUTH") {
 		return nil, replyError("greeting", greeting, err)
 	}
+
 	if d.User != "" && !strings.HasPrefix(greeting, "* PREAUTH") { // after PREAUTH, LOGIN is an error
 		quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 		if err := sendLine(w, `a1 LOGIN "`+quote.Replace(d.User)+`" "`+quote.Replace(d.Password)+`"`); err != nil {
 			return nil, err
 		}
+
 		for {
 			line, err := readLine(r)
 			if err != nil {
 				return nil, err
 			}
+
 			if rest, ok := strings.CutPrefix(line, "a1 "); ok {
 				if !strings.HasPrefix(rest, "OK") {
 					return nil, replyError("LOGIN", rest, nil)
@@ -30,6 +33,7 @@ func imapDialog(d *Dialog, r *bufio.Reader, w io.Writer) (answer, error) {
 			}
 		}
 	}
+
 	return answer{greeting}, sendLine(w, "a2 LOGOUT")
 }
 
@@ -45,8 +49,9 @@ func ftpDialog(d *Dialog, r *bufio.Reader, w io.Writer) (answer, error) {
 	return lineDialog(d, next, w, func(line string) bool { return line != "" && (line[0] == '2' || line[0] == '3') })
 }
 
-// ftpReply returns all lines of a reply, with LF between them. After "220-" any text may follow, up to a line that begins
-// with "220 " (RFC 959, Section 4.2). It skips preliminary replies, such as "120 ready in a moment".
+// ftpReply returns all lines of a reply, with LF between them. After "220-" any text may follow, up
+// to a line that begins with "220 " (RFC 959, Section 4.2). It skips preliminary replies, such as
+// "120 ready in a moment".
 func ftpReply(r *bufio.Reader) (string, error) {
 	for {
 		line, err := readLine(r)
@@ -57,6 +62,7 @@ func ftpReply(r *bufio.Reader) (string, error) {
 				lines = append(lines, line)
 			}
 		}
+
 		if err != nil || !strings.HasPrefix(line, "1") {
 			return strings.Join(lines, "\n"), err
 		}
@@ -69,11 +75,13 @@ func lineDialog(d *Dialog, next func() (string, error), w io.Writer, positive fu
 	if err != nil || !positive(greeting) {
 		return nil, replyError("greeting", greeting, err)
 	}
+
 	if d.User != "" {
 		for _, line := range []string{"USER " + d.User, "PASS " + d.Password} {
 			if err := sendLine(w, line); err != nil {
 				return nil, err
 			}
+
 			name := line[:4]
 			reply, err := next()
 			if err != nil || !positive(reply) {
@@ -84,5 +92,6 @@ func lineDialog(d *Dialog, next func() (string, error), w io.Writer, positive fu
 			}
 		}
 	}
+
 	return append(answer{greeting}, strings.Split(greeting, "\n")...), sendLine(w, "QUIT")
 }

@@ -15,10 +15,12 @@ func (a *miscProber) probe(ctx context.Context) (weight int, sets bool, err erro
 	if m.Refused != "" {
 		return 0, false, errors.New(m.Refused)
 	}
+
 	exit, err := script.Run(ctx, script.Command{Args: m.Command, User: m.User, Group: m.Group, Timeout: m.Timeout})
 	if err != nil {
 		return 0, false, err
 	}
+
 	switch {
 	case exit.TimedOut, exit.Signal != "":
 	case exit.Status == 0:
@@ -26,5 +28,6 @@ func (a *miscProber) probe(ctx context.Context) (weight int, sets bool, err erro
 	case m.Dynamic && exit.Status >= 2:
 		return exit.Status - 2, true, nil
 	}
+
 	return 0, false, errors.New(exit.String())
 }

@@ -7,6 +7,7 @@ import (
 
 func TestMisc(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		shell   string
 		dynamic bool
@@ -25,6 +26,7 @@ func TestMisc(t *testing.T) {
 		if c.shell == "sleep 60" {
 			timeout = 100 * time.Millisecond
 		}
+
 		got := probeOnce(t, Check{Kind: KindMisc, Misc: &Misc{Command: []string{"/bin/sh", "-c", c.shell}, User: "root", Dynamic: c.dynamic, Timeout: timeout}})
 		if got != c.want {
 			t.Errorf("%s, dynamic %v: %s, want %s", c.shell, c.dynamic, got, c.want)

@@ -29,25 +29,31 @@ func greetMySQL(ctx context.Context, c *Check) error {
 	if err != nil {
 		return err
 	}
+
 	stream, release := c.converse(ctx, conn)
 	defer release()
+
 	r := limitReader(stream)
 	first, err := r.Peek(5)
 	if err != nil {
 		return c.explain(err)
 	}
+
 	refused := first[4] == 0xff
 	if !refused && first[4] != mysqlVersion {
 		return errors.New("the answer is not MySQL")
 	}
+
 	_, greeting, err := readMySQL(r)
 	if refused {
 		text := greeting[min(len(greeting), 3):min(len(greeting), 512)]
-		return fmt.Errorf("the server refuses: %s", strings.TrimFunc(string(text), func(r rune) bool { return r < ' ' }))
+		return fmt.Errorf("the server refuses: %s",
+			strings.TrimFunc(string(text), func(r rune) bool { return r < ' ' }))
 	}
 	if err != nil {
 		return c.explain(err)
 	}
+
 	finishHandshake(stream, r)
 	return nil
 }
@@ -63,11 +69,13 @@ func finishHandshake(stream net.Conn, r *bufio.Reader) {
 	if writeMySQL(stream, 1, login) != nil {
 		return // the greeting has arrived, so the check has passed
 	}
+
 	for range 4 { // no authentication plugin has more steps
 		number, answer, err := readMySQL(r)
 		if err != nil {
 			return
 		}
+
 		switch answer[0] {
 		case 0xff: // refused, as expected
 			return
@@ -80,14 +88,16 @@ func finishHandshake(stream net.Conn, r *bufio.Reader) {
 		default:
 			err = writeMySQL(stream, number+1, nil)
 		}
+
 		if err != nil {
 			return
 		}
 	}
 }
 
-// dummyCredentials maps a MySQL authentication plugin to a login response that the server counts as a wrong password, and
-// not as a broken handshake. For all other plugins an empty response does that.
+// dummyCredentials maps a MySQL authentication plugin to a login response that the server counts as
+// a wrong password, and not as a broken handshake. For all other plugins an empty response does
+// that.
 var dummyCredentials = map[string][]byte{
 	"client_ed25519": make([]byte, 64), // a signature
 	"parsec":         {0},              // stands for an empty response
@@ -99,10 +109,12 @@ func readMySQL(r *bufio.Reader) (number byte, payload []byte, err error) {
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return 0, nil, err
 	}
+
 	n := int(head[0]) | int(head[1])<<8 | int(head[2])<<16
 	if n == 0 || n > maxMySQLPacket {
 		return 0, nil, fmt.Errorf("a packet of %d bytes", n)
 	}
+
 	payload = make([]byte, n)
 	got, err := io.ReadFull(r, payload)
 	return head[3], payload[:got], err

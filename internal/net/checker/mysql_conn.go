@@ -31,6 +31,7 @@ func (m *mysqlConn) Write(p []byte) (int, error) {
 func (m *mysqlConn) setGreeted(yes bool) (was bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	was = m.greeted
 	m.greeted = yes
 	return was

@@ -23,22 +23,28 @@ type mariaDB struct {
 // startMariaDB starts a server with the given options. before is an optional command that wraps it.
 func startMariaDB(t *testing.T, before []string, options ...string) *mariaDB {
 	t.Helper()
+
 	folder := t.TempDir()
 	port := freePort(t)
+
 	for _, at := range []string{folder, filepath.Dir(folder)} {
 		must.NoError(t, os.Chmod(at, 0o777))
 	}
+
 	data := filepath.Join(folder, "data")
+
 	// A server that starts deletes all temporary tables in its tmpdir, so each needs its own.
 	install := exec.CommandContext(t.Context(), "mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir="+data, "--tmpdir="+folder, "--skip-test-db", "--auth-root-authentication-method=normal")
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("install the database: %v\n%s", err, out)
 	}
+
 	server := &mariaDB{netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), port), filepath.Join(folder, "socket")}
 	command := append(before, "mariadbd", "--no-defaults", "--user=mysql", "--datadir="+data, "--socket="+server.socket, "--pid-file="+filepath.Join(folder, "pid"),
 		"--tmpdir="+folder, "--bind-address=127.0.0.1", "--port="+strconv.Itoa(int(port)), "--innodb-buffer-pool-size=16M")
 	command = append(command, options...)
 	daemon(t, command[0], command[1:]...)
+
 	return server
 }
 
@@ -55,12 +61,14 @@ func (s *mariaDB) sql(t *testing.T, text string) string {
 // withHosts returns a wrapper command that replaces /etc/hosts with names and disables DNS.
 func withHosts(t *testing.T, names string) []string {
 	t.Helper()
+
 	folder := t.TempDir()
 	hosts := filepath.Join(folder, "hosts")
 	order := filepath.Join(folder, "nsswitch.conf")
 	for path, text := range map[string]string{hosts: names, order: "hosts: files\npasswd: files\ngroup: files\n"} {
 		must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
+
 	must.NoError(t, os.Chmod(folder, 0o755))
 	return []string{"unshare", "--mount", "sh", "-ec", `mount --bind "$1" /etc/hosts; mount --bind "$2" /etc/nsswitch.conf; shift 2; exec "$@"`, "sh", hosts, order}
 }
@@ -69,41 +77,49 @@ func withHosts(t *testing.T, names string) []string {
 // plugin the server asks for. The server blocks a host after three such errors.
 func TestGreetingsDoNotBlock(t *testing.T) {
 	t.Parallel()
+
 	// The server never blocks 127.0.0.1, nor an address without a name.
 	server := startMariaDB(t, withHosts(t, "127.0.0.9 director.example.com\n"), "--max-connect-errors=3", "--performance-schema=ON")
 	check := Check{
 		Kind: KindDialog, Dialog: &Dialog{Protocol: "mysql"}, Timing: Timing{Timeout: 20 * time.Second},
 		Endpoint: Endpoint{Addr: server.addr, Bind: netip.MustParseAddrPort("127.0.0.9:0")},
 	}
+
 	local := check
 	local.Bind = netip.AddrPort{}
 	awaitResult(t, local, "ok")
 	server.sql(t, "INSTALL SONAME 'auth_ed25519'; CREATE USER lvs@'%' IDENTIFIED BY 's3cret';"+
 		"INSTALL SONAME 'auth_pam'; CREATE USER pam@'%' IDENTIFIED VIA pam")
+
 	for i := range 12 { // a stranger is asked as one of the users is
 		server.sql(t, fmt.Sprintf("CREATE USER u%d@'%%' IDENTIFIED VIA ed25519 USING PASSWORD('x')", i))
 		if got := probeOnce(t, check); got != "ok" {
 			t.Fatalf("check %d: %s", i+1, got)
 		}
 	}
+
 	for _, login := range []Dialog{{User: "lvs", Password: "s3cret", TLS: true}, {User: "pam", Password: "x"}} {
 		login.Protocol = "mysql"
 		check.Dialog = &login
+
 		for range 4 { // the check gives up before it has logged in
 			if got := probeOnce(t, check); got == "ok" || strings.Contains(got, "blocked") {
 				t.Fatalf("%s: %s", login.User, got)
 			}
 		}
 	}
+
 	errors := server.sql(t, "SELECT ip, sum_connect_errors, count_handshake_errors, count_host_blocked_errors FROM performance_schema.host_cache")
 	if want := "127.0.0.9\t0\t0\t0\n"; errors != want {
 		t.Errorf("the server has counted %q, want %q", errors, want)
 	}
+
 	for line := range strings.Lines(server.sql(t, "SHOW GLOBAL STATUS LIKE 'Connection_errors%'")) {
 		if !strings.HasSuffix(line, "\t0\n") {
 			t.Errorf("the server has counted %s", line)
 		}
 	}
+
 	check.Dialog = &Dialog{Protocol: "mysql", User: "lvs", Password: "s3cret"}
 	if got := probeOnce(t, check); got != "ok" {
 		t.Errorf("a client from there: %s", got)

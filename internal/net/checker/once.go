@@ -5,7 +5,8 @@ import (
 	"net/netip"
 )
 
-// NewVIPs returns the addresses that checks avoid as their source. The map says for each whether real servers have it too.
+// NewVIPs returns the addresses that checks avoid as their source. The map says for each whether
+// real servers have it too.
 func NewVIPs(onServers map[netip.Addr]bool) *VIPs {
 	v := &VIPs{}
 	v.set(onServers)

@@ -28,33 +28,42 @@ func (a *pingProber) probe(ctx context.Context) (int, bool, error) {
 		request = ipv6.ICMPTypeEchoRequest
 		reply = ipv6.ICMPTypeEchoReply
 	}
+
 	bind, err := a.check.source()
 	if err != nil {
 		return 0, false, err
 	}
+
 	d := net.Dialer{Control: a.check.control}
 	if bind.IsValid() {
 		d.LocalAddr = &net.IPAddr{IP: bind.Addr().AsSlice()}
 	}
+
 	conn, err := d.DialContext(ctx, network, a.check.Addr.Addr().String())
 	if err != nil {
 		return 0, false, err
 	}
 	defer conn.Close()
+
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
+
 	a.sequence++
+
 	echo := &icmp.Echo{ID: int(rand.N(1 << 16)), Seq: a.sequence & 0xffff, Data: []byte("drover")}
 	packet, err := (&icmp.Message{Type: request, Body: echo}).Marshal(nil)
 	if err != nil {
 		return 0, false, err
 	}
+
 	if err := conn.SetDeadline(time.Now().Add(a.check.Timing.Timeout)); err != nil {
 		return 0, false, err
 	}
+
 	if _, err := conn.Write(packet); err != nil {
 		return 0, false, a.check.explain(err)
 	}
+
 	return 0, false, a.await(conn.(*net.IPConn), protocol, reply, echo)
 }
 
@@ -67,14 +76,17 @@ func (a *pingProber) await(conn *net.IPConn, protocol int, reply icmp.Type, echo
 		if err != nil {
 			return a.check.explain(err)
 		}
+
 		message, err := icmp.ParseMessage(protocol, buffer[:n])
 		if err != nil {
 			continue
 		}
+
 		got, ok := message.Body.(*icmp.Echo)
 		if ok && message.Type == reply && got.ID == echo.ID && got.Seq == echo.Seq {
 			return nil
 		}
+
 		if _, ok := message.Body.(*icmp.DstUnreach); ok {
 			return fmt.Errorf("%v, code %d", message.Type, message.Code)
 		}

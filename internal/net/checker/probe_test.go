@@ -16,9 +16,11 @@ import (
 // probeOnce runs one probe and returns "ok" or the reason for its failure.
 func probeOnce(t *testing.T, c Check) string {
 	t.Helper()
+
 	if c.Timing.Timeout == 0 {
 		c.Timing.Timeout = time.Minute
 	}
+
 	r := runProbe(t.Context(), newProber(&c))
 	if !r.OK {
 		return r.Reason
@@ -26,6 +28,7 @@ func probeOnce(t *testing.T, c Check) string {
 	if r.SetsWeight || r.Weight != 0 {
 		return fmt.Sprintf("ok, weight %d", r.Weight)
 	}
+
 	return "ok"
 }
 
@@ -33,12 +36,14 @@ func probeOnce(t *testing.T, c Check) string {
 // for the timeout. On a busy machine a short timeout can pass at an earlier step, so it then tries a longer one.
 func probeSilent(t *testing.T, c Check, want string) {
 	t.Helper()
+
 	for c.Timing.Timeout = 50 * time.Millisecond; ; c.Timing.Timeout *= 2 {
 		got := probeOnce(t, c)
 		timeout := c.Timing.Timeout.String()
 		if got == strings.ReplaceAll(want, "TIMEOUT", timeout) {
 			return
 		}
+
 		if got != "no answer in "+timeout || c.Timing.Timeout > 10*time.Second {
 			t.Errorf("%s, want %s", got, want)
 			return
@@ -53,21 +58,25 @@ func endpointOf(l net.Listener) Endpoint {
 // serveTCP calls handle for each connection until the test ends.
 func serveTCP(t *testing.T, handle func(net.Conn)) net.Listener {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for {
 			c, err := l.Accept()
 			if err != nil {
 				return
 			}
+
 			go func() {
 				defer c.Close()
 				handle(c)
 			}()
 		}
 	}()
+
 	return l
 }
 
@@ -86,11 +95,14 @@ func closedPort(t *testing.T) Endpoint {
 // TestInterrupted checks that a cancelled probe returns at once.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
+
 	l := serveTCP(t, silent)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
+
 	c := Check{Kind: KindHTTP, Endpoint: endpointOf(l), HTTP: &HTTP{URLs: []URL{{Path: "/"}}}, Timing: Timing{Timeout: time.Hour}}
 	runProbe(ctx, newProber(&c)) // it would wait for an hour
+
 	_, _, err := newProber(&c).probe(ctx)
 	if err == nil {
 		t.Error("it is done though its time was up")
@@ -108,6 +120,7 @@ func serveLines(t *testing.T, greeting string, answers ...string) net.Listener {
 			}
 			_, _ = io.WriteString(c, answer)
 		}
+
 		_, _ = io.Copy(io.Discard, r)
 	})
 }
@@ -117,6 +130,7 @@ func serveUDP(t *testing.T, answer func([]byte) []byte) Endpoint {
 	c, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	must.NoError(t, err)
 	t.Cleanup(func() { c.Close() })
+
 	go func() {
 		buffer := make([]byte, 65536)
 		for {
@@ -129,5 +143,6 @@ func serveUDP(t *testing.T, answer func([]byte) []byte) Endpoint {
 			}
 		}
 	}()
+
 	return Endpoint{Addr: c.LocalAddr().(*net.UDPAddr).AddrPort()}
 }

@@ -37,6 +37,7 @@ func NewQuickProbe(to Endpoint, trusted bool, connect ConnectFunc, changed func(
 func (q *QuickProbe) Suspect() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if !q.state.reported {
 		q.state.reported = true
 		q.schedule()
@@ -68,6 +69,7 @@ func (q *QuickProbe) run() {
 	if !ok {
 		return
 	}
+
 	began := time.Now()
 	outcome, reason := q.connect(q.ctx, q.to, timeout)
 	if q.ctx.Err() == nil && q.end(outcome, reason, time.Since(began)) {
@@ -79,10 +81,12 @@ func (q *QuickProbe) run() {
 func (q *QuickProbe) begin() (time.Duration, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	now := time.Now()
 	if at, needed := q.state.due(); q.running || !needed || now.Before(at) || q.ctx.Err() != nil {
 		return 0, false
 	}
+
 	q.running = true
 	return q.state.begin(now), true
 }
@@ -90,10 +94,12 @@ func (q *QuickProbe) begin() (time.Duration, bool) {
 func (q *QuickProbe) end(outcome Outcome, reason string, took time.Duration) (changed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	changed = q.state.end(outcome, took)
 	if changed {
 		q.reason = reason
 	}
+
 	q.running = false
 	q.schedule()
 	return changed

@@ -17,7 +17,8 @@ type ConnectFunc func(ctx context.Context, to Endpoint, timeout time.Duration) (
 
 // Connect is the ConnectFunc of real sockets. It chooses its source address as the Runner's checks do.
 //
-// It answers the SYN-ACK with a reset, so the server's program never gets a connection to log or to count against this host.
+// It answers the SYN-ACK with a reset, so the server's program never gets a connection to log or to
+// count against this host.
 //
 // When the time is up, it asks the kernel whether the SYN is still unanswered. So a process that got no CPU does not
 // blame a server whose answer it has yet to read.
@@ -27,17 +28,21 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 	if err != nil {
 		return Inconclusive, reason(err)
 	}
+
 	var socket atomic.Pointer[syscall.RawConn]
 	d := net.Dialer{KeepAlive: -1, Control: func(network, address string, raw syscall.RawConn) error {
 		socket.Store(&raw)
 		return errors.Join(c.control(network, address, raw), delayLastACK(raw))
 	}}
+
 	if bind.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(bind)
 	}
+
 	d.SetMultipathTCP(false)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	ended := make(chan error, 1)
 	go func() {
 		conn, err := d.DialContext(ctx, "tcp", to.Addr.String())
@@ -46,6 +51,7 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 		}
 		ended <- err
 	}()
+
 	for {
 		began := time.Now()
 		select {
@@ -53,6 +59,7 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 			return outcomeOf(err)
 		case <-time.After(timeout):
 		}
+
 		switch raw := socket.Load(); {
 		case raw == nil || !awaitsAnswer(*raw):
 		case time.Since(began) > 2*timeout:
@@ -67,7 +74,9 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 // connects, that is the effect of TCP_DEFER_ACCEPT.
 func delayLastACK(raw syscall.RawConn) error {
 	var failed error
-	err := raw.Control(func(fd uintptr) { failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, 1) })
+	err := raw.Control(func(fd uintptr) {
+		failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, 1)
+	})
 	return errors.Join(err, os.NewSyscallError("TCP_DEFER_ACCEPT", failed))
 }
 
@@ -91,5 +100,6 @@ func outcomeOf(err error) (Outcome, string) {
 	case errors.Is(err, unix.EHOSTUNREACH), errors.Is(err, unix.ENETUNREACH):
 		return Silent, reason(err)
 	}
+
 	return Inconclusive, reason(err)
 }

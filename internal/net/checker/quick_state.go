@@ -53,6 +53,7 @@ func (s *quickState) due() (time.Time, bool) {
 	case s.reported:
 		return s.began.Add(quickInterval), true
 	}
+
 	return s.began.Add(measureInterval), s.trip == 0
 }
 
@@ -61,9 +62,11 @@ func (s *quickState) begin(now time.Time) time.Duration {
 	s.judging = s.trusted && s.failure == "" && (s.reported || s.silent)
 	s.began = now
 	s.reported = false
+
 	if !s.judging {
 		return max(longTimeout, 2*s.trip)
 	}
+
 	return max(quickTimeout, 2*s.trip)
 }
 
@@ -87,5 +90,6 @@ func (s *quickState) end(o Outcome, took time.Duration) bool {
 	case s.judging || s.failure != "":
 		s.failure = o
 	}
+
 	return s.failure != was
 }

@@ -67,36 +67,45 @@ func TestQuickProbe(t *testing.T) {
 					got []string
 					q   *QuickProbe
 				)
+
 				start := time.Now()
 				answers := row.answers
 				note := func(what any) { got = append(got, fmt.Sprintf("%v %v", time.Since(start), what)) }
+
 				mu.Lock()
 				q = NewQuickProbe(Endpoint{}, !row.untrusted, func(_ context.Context, _ Endpoint, timeout time.Duration) (Outcome, string) {
 					mu.Lock()
 					note(timeout)
+
 					o := Accepted
 					if len(answers) > 0 {
 						o = answers[0]
 						answers = answers[1:]
 					}
 					mu.Unlock()
+
 					time.Sleep(map[Outcome]time.Duration{Silent: timeout, Accepted: row.trip}[o])
 					return o, "why"
 				}, func() {
 					mu.Lock()
 					defer mu.Unlock()
+
 					failure, _ := q.Failure()
 					note(failure)
 				})
 				mu.Unlock()
+
 				for _, at := range row.reports {
 					time.Sleep(time.Duration(at)*time.Millisecond - time.Since(start))
 					q.Suspect()
 				}
+
 				time.Sleep(15 * time.Second)
 				q.Close()
+
 				mu.Lock()
 				defer mu.Unlock()
+
 				if diff := cmp.Diff(row.want, got); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
 				}
@@ -107,15 +116,19 @@ func TestQuickProbe(t *testing.T) {
 
 func TestQuickConnect(t *testing.T) {
 	t.Parallel()
+
 	r := New(func(Report) {})
 	defer r.Close()
+
 	var plain net.ListenConfig
 	plain.SetMultipathTCP(false) // it takes no filter
 	l, err := plain.Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	defer l.Close()
+
 	raw, err := l.(*net.TCPListener).SyscallConn()
 	must.NoError(t, err)
+
 	change := func(f func(fd int) error) {
 		t.Helper()
 		var failed error
@@ -123,18 +136,22 @@ func TestQuickConnect(t *testing.T) {
 			t.Fatal(err, failed)
 		}
 	}
+
 	to := Endpoint{Addr: l.Addr().(*net.TCPAddr).AddrPort()}
 	wants := func(timeout time.Duration, want string) {
 		t.Helper()
+
 		outcome := Inconclusive
 		why := ""
 		for deadline := time.Now().Add(time.Minute); outcome == Inconclusive && time.Now().Before(deadline); {
 			outcome, why = r.Connect(t.Context(), to, timeout)
 		}
+
 		if got := fmt.Sprintf("%s: %s", outcome, why); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+
 	wants(time.Minute, "accepted: ")
 	dropAll := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K}}
 	change(func(fd int) error {
@@ -148,27 +165,35 @@ func TestQuickConnect(t *testing.T) {
 // A server such as sshd or a mail server counts each connection that says nothing against its client.
 func TestQuickConnectIsNotAccepted(t *testing.T) {
 	t.Parallel()
+
 	r := New(func(Report) {})
 	defer r.Close()
+
 	accepted := func() bool {
 		l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 		must.NoError(t, err)
 		defer l.Close()
+
 		if outcome, why := r.Connect(t.Context(), Endpoint{Addr: l.Addr().(*net.TCPAddr).AddrPort()}, time.Minute); outcome != Accepted {
 			t.Fatal(outcome, why)
 		}
+
 		client, err := net.Dial("tcp", l.Addr().String())
 		must.NoError(t, err)
 		defer client.Close()
+
 		first, err := l.Accept()
 		must.NoError(t, err)
 		defer first.Close()
+
 		return first.RemoteAddr().String() != client.LocalAddr().String()
 	}
+
 	for range 5 { // a stalled machine completes the handshake
 		if !accepted() {
 			return
 		}
 	}
+
 	t.Error("the server's program got the probe's connection")
 }

@@ -16,20 +16,24 @@ func redisDialog(d *Dialog, r *bufio.Reader, w io.Writer) (answer, error) {
 	if err := redisLogin(d, r, w); err != nil {
 		return nil, err
 	}
+
 	request := cmp.Or(d.Request, "PING")
 	if err := sendLine(w, request); err != nil {
 		return nil, err
 	}
+
 	first, _ := r.Peek(1)
 	kind := string(first)
 	if kind == "-" {
 		line, err := readLine(r)
 		return nil, replyError(request, line, err)
 	}
+
 	text, err := readRESP(r)
 	if kind == "+" || kind == ":" {
 		return answer{text, strings.TrimPrefix(text, kind)}, err
 	}
+
 	return append(answer{text}, strings.Split(text, "\n")...), err
 }
 
@@ -44,15 +48,18 @@ func redisLogin(d *Dialog, r *bufio.Reader, w io.Writer) error {
 			return replyError("AUTH", line, err)
 		}
 	}
+
 	if n, err := strconv.ParseUint(d.Database, 10, 31); err == nil && n > 0 {
 		request := fmt.Sprintf("SELECT %d", n)
 		if err := sendLine(w, request); err != nil {
 			return err
 		}
+
 		if line, err := readLine(r); err != nil || !strings.HasPrefix(line, "+OK") {
 			return replyError(request, line, err)
 		}
 	}
+
 	return nil
 }
 
@@ -76,6 +83,7 @@ func readRESP(r *bufio.Reader) (string, error) {
 		if err != nil {
 			return "", err
 		}
+
 		room -= len(line) + len("\r\n")
 		if strings.IndexAny(line, "$*%") == 0 {
 			n, err := strconv.ParseInt(line[1:], 10, 32)
@@ -94,8 +102,10 @@ func readRESP(r *bufio.Reader) (string, error) {
 				room -= int(n) + len("\r\n")
 			}
 		}
+
 		lines = append(lines, line)
 	}
+
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "\r\n", "\n"), nil
 }
 
@@ -106,9 +116,11 @@ func readBulk(r *bufio.Reader, size, room int) (string, error) {
 	if _, err := io.ReadFull(r, text); err != nil || size > room {
 		return string(text), err
 	}
+
 	rest, err := readLine(r)
 	if err == nil && rest != "" {
 		err = errNotRedis
 	}
+
 	return string(text), err
 }

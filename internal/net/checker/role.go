@@ -61,6 +61,7 @@ type roleProber struct {
 func (a *roleProber) probe(ctx context.Context) (int, bool, error) {
 	query, cancel := context.WithTimeout(ctx, a.check.Timing.Timeout)
 	defer cancel()
+
 	serving := a.groups.begin(a.member, cancel)
 	sample, err := a.sample(query, serving)
 	if err != nil {
@@ -69,11 +70,13 @@ func (a *roleProber) probe(ctx context.Context) (int, bool, error) {
 			err = fmt.Errorf("no answer in %s", short(a.check.Timing.Timeout))
 		}
 	}
+
 	a.groups.record(a.member, sample, err)
 	a.groups.awaitPeers(ctx, a.member)
 	verdict := a.groups.judge(a.member)
 	asked := a.hold.update(time.Now(), sample.epoch, verdict == nil && sample.asksHold)
 	a.holds = asked || err != nil && serving && a.member.Wait() > 0
+
 	return 0, false, verdict
 }
 
@@ -100,12 +103,15 @@ func (a *roleProber) connect(ctx context.Context) error {
 	if !ok || e.Number != errTooManyConnections || a.member.AdminPort == 0 {
 		return err
 	}
+
 	a.disconnect()
 	spare := *a.check
 	spare.Addr = netip.AddrPortFrom(spare.Addr.Addr(), a.member.AdminPort)
+
 	if second := a.login(ctx, &spare); second != nil {
 		return fmt.Errorf("%w; port %d: %w", err, a.member.AdminPort, second)
 	}
+
 	return nil
 }
 
@@ -123,11 +129,13 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 			return s, err
 		}
 	}
+
 	var format, ms int64
 	err = a.db.QueryRowContext(ctx, `SELECT format, @@global.server_id, server_id, epoch, @@read_only IN ('0', 'OFF'), alone > 0, ms, `+
 		a.hold.columns(&a.member.Role)+` FROM drover.state JOIN drover.heartbeat USING (id)`).
 		Scan(&format, &s.id, &s.primaryID, &s.epoch, &s.writable, &s.canCommit, &ms, &s.asksHold, new(any))
 	s.heartbeat = time.Duration(ms) * time.Millisecond
+
 	switch {
 	case err != nil:
 	case format > 1:
@@ -142,6 +150,7 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 		err = a.db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_clients'").Scan(new(string), &replicas)
 		s.canCommit = replicas > 0
 	}
+
 	return s, err
 }
 
@@ -154,28 +163,35 @@ func (a *roleProber) sampleReplication(ctx context.Context, s *roleSample) error
 		return err
 	}
 	defer rows.Close()
+
 	names, err := rows.Columns()
 	if err != nil || !rows.Next() {
 		return errors.Join(err, rows.Err())
 	}
+
 	values := make([]any, len(names))
 	for i := range values {
 		values[i] = new(sql.NullString)
 	}
+
 	if err := rows.Scan(values...); err != nil {
 		return err
 	}
+
 	status := map[string]string{}
 	for i, name := range names {
 		status[mariaDBColumns.Replace(name)] = values[i].(*sql.NullString).String
 	}
+
 	s.isReplica = true
+
 	if status["Slave_IO_Running"] == "Yes" && status["Slave_SQL_Running"] == "Yes" {
 		id, _ := strconv.ParseUint(status["Master_Server_Id"], 10, 32)
 		seconds, _ := strconv.Atoi(status["Seconds_Behind_Master"])
 		s.sourceID = uint32(id)
 		s.behind = time.Duration(seconds) * time.Second
 	}
+
 	return nil
 }
 
@@ -187,6 +203,7 @@ func (a *roleProber) sampleVerified(ctx context.Context, s *roleSample) error {
 	if errors.Is(err, sql.ErrNoRows) || errors.Is(err, &mysql.MySQLError{Number: errNoTable}) {
 		return nil
 	}
+
 	s.differs = differs(text, s.id, s.primaryID)
 	return err
 }
@@ -198,13 +215,16 @@ func differs(note []byte, id, primaryID uint32) (found bool) {
 			Confirmed bool   `json:"confirmed"`
 		} `json:"differing"`
 	}
+
 	_ = json.Unmarshal(note, &verified) // a damaged note counts as missing
+
 	for _, d := range verified.Differing {
 		if d.ID == primaryID {
 			return false
 		}
 		found = found || d.ID == id && d.Confirmed
 	}
+
 	return found
 }
 
@@ -214,9 +234,11 @@ func (d *Dialog) password() (string, error) {
 	if d.PasswordFile == "" {
 		return d.Password, nil
 	}
+
 	password, err := input.ReadPassword(d.PasswordFile)
 	if err != nil {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
+
 	return password, nil
 }

@@ -13,8 +13,9 @@ type wrongRole string
 
 func (w wrongRole) Error() string { return string(w) }
 
-// roleGroups holds the latest replication state of each MariaDB server that a Runner checks for being writer or reader.
-// Checks compare these states, because one server's answer is not enough: an old primary still claims to be the primary.
+// roleGroups holds the latest replication state of each MariaDB server that a Runner checks for
+// being writer or reader. Checks compare these states, because one server's answer is not enough:
+// an old primary still claims to be the primary.
 type roleGroups struct {
 	mu       sync.Mutex // protects the fields below, and all that the members hold
 	members  []*roleMember
@@ -35,13 +36,14 @@ type roleMember struct {
 	cancel     func()        // cancels the probe in progress
 }
 
-// stalledAfter is how long the MariaDB primary's heartbeat counter may stand still. After that, comparing heartbeats can't
-// show a replica's lag, so we also use its Seconds_Behind_Master.
+// stalledAfter is how long the MariaDB primary's heartbeat counter may stand still. After that,
+// comparing heartbeats can't show a replica's lag, so we also use its Seconds_Behind_Master.
 const stalledAfter = 2 * time.Second
 
 func (g *roleGroups) join(r *Role, address netip.Addr, serving bool) *roleMember {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	m := &roleMember{Role: *r, address: address, serving: serving, probed: make(chan struct{}), cancel: func() {}}
 	g.members = append(g.members, m)
 	return m
@@ -50,6 +52,7 @@ func (g *roleGroups) join(r *Role, address netip.Addr, serving bool) *roleMember
 func (g *roleGroups) leave(m *roleMember) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	m.markProbed()
 	g.members = slices.DeleteFunc(g.members, func(other *roleMember) bool { return other == m })
 }
@@ -71,25 +74,31 @@ func (g *roleGroups) peers(m *roleMember) []*roleMember {
 func (g *roleGroups) begin(m *roleMember, cancel func()) (serving bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	m.cancel = cancel
 	return m.serving
 }
 
-// record stores the replication state or the error from a probe of MariaDB server m. If the state shows that a new primary
-// was promoted, record cancels the running probe of the old primary, which may never answer.
+// record stores the replication state or the error from a probe of MariaDB server m. If the state
+// shows that a new primary was promoted, record cancels the running probe of the old primary, which
+// may never answer.
 func (g *roleGroups) record(m *roleMember, s roleSample, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	defer m.markProbed()
+
 	m.err = err
 	if err != nil {
 		return
 	}
+
 	if s.heartbeat != m.heartbeat {
 		m.beatAt = time.Now()
 	}
+
 	m.roleSample = s
 	m.stalled = time.Since(m.beatAt) > stalledAfter
+
 	for _, peer := range g.peers(m) {
 		if peer.Writer && peer.serving && peer.epoch > 0 && peer.epoch < s.epoch && peer.id != s.primaryID {
 			peer.cancel()
@@ -102,6 +111,7 @@ func (g *roleGroups) awaitPeers(ctx context.Context, m *roleMember) {
 	g.mu.Lock()
 	peers := g.peers(m)
 	g.mu.Unlock()
+
 	for _, peer := range peers {
 		select {
 		case <-peer.probed:
@@ -113,37 +123,42 @@ func (g *roleGroups) awaitPeers(ctx context.Context, m *roleMember) {
 func (g *roleGroups) judge(m *roleMember) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if m.Writer {
 		return m.asWriter(g.peers(m))
 	}
+
 	return m.asReader(g.peers(m), slices.Concat(g.draining, g.disabled[m.Group]))
 }
 
-// SetDraining names the machines that have asked to be drained. If no other replica can take the reads, the primary passes its
-// reader check, so that the pool can spare them.
+// SetDraining names the machines that have asked to be drained. If no other replica can take the
+// reads, the primary passes its reader check, so that the pool can spare them.
 func (r *Runner) SetDraining(machines []netip.Addr) {
 	r.roles.mu.Lock()
 	defer r.roles.mu.Unlock()
 	r.roles.draining = slices.Clone(machines)
 }
 
-// SetDisabled names the servers of a Role.Group that get no connections even if they pass their checks. The primary does not
-// leave the reads to them.
+// SetDisabled names the servers of a Role.Group that get no connections even if they pass their
+// checks. The primary does not leave the reads to them.
 func (r *Runner) SetDisabled(group string, servers []netip.Addr) {
 	r.roles.mu.Lock()
 	defer r.roles.mu.Unlock()
+
 	if r.roles.disabled == nil {
 		r.roles.disabled = map[string][]netip.Addr{}
 	}
+
 	if len(servers) == 0 {
 		delete(r.roles.disabled, group)
 		return
 	}
+
 	r.roles.disabled[group] = slices.Clone(servers)
 }
 
-// setServing records whether a MariaDB server gets traffic from its pool of writers or readers. A server that doesn't answer
-// stays in the pool while its check has retries left.
+// setServing records whether a MariaDB server gets traffic from its pool of writers or readers. A
+// server that doesn't answer stays in the pool while its check has retries left.
 func (g *roleGroups) setServing(m *roleMember, serving bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -187,6 +202,7 @@ func (m *roleMember) asWriter(peers []*roleMember) error {
 	case !m.serving && !m.canCommit:
 		return wrongRole("no replica acknowledges")
 	}
+
 	return nil
 }
 
@@ -195,12 +211,14 @@ func (m *roleMember) asReader(peers []*roleMember, draining []netip.Addr) error 
 		m.fresh = false
 		return m.err
 	}
+
 	var primary *roleMember
 	for _, p := range peers {
 		if p.err == nil && p.claimsPrimary() && !p.outdated(peers) {
 			primary = p
 		}
 	}
+
 	if m == primary {
 		m.fresh = false
 		if slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !slices.Contains(draining, p.address) }) {
@@ -208,36 +226,43 @@ func (m *roleMember) asReader(peers []*roleMember, draining []netip.Addr) error 
 		}
 		return nil
 	}
+
 	err := m.asReplica(primary, peers)
 	m.fresh = err == nil
+
 	relieved := slices.ContainsFunc(peers, func(p *roleMember) bool { return p != m && p.err == nil && p.serving })
 	if m.serving && primary != nil && !relieved {
 		return nil // until the primary's next check lets it in, or the VIP would have no server
 	}
+
 	return err
 }
 
-// asReplica returns nil if server m is a replica with little enough lag to serve reads. It measures lag by comparing the
-// servers' replicated heartbeats, which are counters, so no clocks need to agree. Without a primary, the most advanced
-// replicas serve.
+// asReplica returns nil if server m is a replica with little enough lag to serve reads. It measures
+// lag by comparing the servers' replicated heartbeats, which are counters, so no clocks need to
+// agree. Without a primary, the most advanced replicas serve.
 func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
 	if !m.isReplica || primary != nil && primary.writable && m.sourceID != primary.id {
 		return wrongRole("it is not replicating")
 	}
-	if m.differs && (primary != nil || slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !p.differs })) {
+	if m.differs &&
+		(primary != nil || slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !p.differs })) {
 		return wrongRole("its data differs")
 	}
+
 	var lag time.Duration
 	for _, p := range peers {
 		if !p.outdated(peers) {
 			lag = max(lag, p.heartbeat-m.heartbeat)
 		}
 	}
+
 	if primary != nil && primary.stalled {
 		lag = max(lag, m.behind)
 	}
 	if lag > m.MaxLag || !m.fresh && lag > m.MaxLag/2 {
 		return wrongRole("it is too far behind")
 	}
+
 	return nil
 }

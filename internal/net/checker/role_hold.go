@@ -28,6 +28,7 @@ func (r *Role) Wait() time.Duration {
 	case r.MaxWait == nil:
 		return DefaultMaxWait
 	}
+
 	return *r.MaxWait
 }
 
@@ -57,12 +58,14 @@ func (h *hold) update(now time.Time, epoch uint64, asked bool) bool {
 		h.period = now
 		h.spent = 0
 	}
+
 	was := h.active
 	h.last = now
 	h.active = asked && h.spent < holdBudget
 	if !h.active || !was {
 		h.confirmed.Store(false)
 	}
+
 	return h.active
 }
 
@@ -74,6 +77,7 @@ func (h *hold) columns(r *Role) string {
 	case h.confirmed.Load():
 		return holdAskedSQL + ", " + markHeldSQL
 	}
+
 	return holdAskedSQL + ", " + markOpenSQL
 }
 
@@ -81,6 +85,7 @@ func (h *hold) columns(r *Role) string {
 func (r *Runner) ConfirmHold(key Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if run := r.running[key]; run != nil {
 		run.hold.confirmed.Store(true)
 	}

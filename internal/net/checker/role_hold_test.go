@@ -19,6 +19,7 @@ func TestHoldIsBounded(t *testing.T) {
 				held++
 			}
 		}
+
 		if held != 30 {
 			t.Errorf("%s: held for %d s of two minutes, want 30", name, held)
 		}

@@ -12,6 +12,7 @@ import (
 
 func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 	t.Parallel()
+
 	packet := func(sequence byte, body string) []byte {
 		return append([]byte{byte(len(body)), 0, 0, sequence}, body...)
 	}
@@ -19,32 +20,39 @@ func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 	for user, want := range map[string]bool{RoleLogin: false, "monitor": true} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		must.NoError(t, err)
+
 		asked := make(chan bool)
 		go func() {
 			defer close(asked)
+
 			conn, err := l.Accept()
 			l.Close()
 			if err != nil {
 				return
 			}
 			defer conn.Close()
+
 			head := make([]byte, 4)
 			_, _ = conn.Write(packet(0, greeting))
 			_, _ = io.ReadFull(conn, head)
 			_, _ = io.CopyN(io.Discard, conn, int64(head[0])|int64(head[1])<<8)
 			_, _ = conn.Write(packet(2, "\x01\x04")) // full authentication
 			_ = conn.(*net.TCPConn).CloseWrite()
+
 			next, _ := io.ReadAll(conn)
 			asked <- len(next) > 0
 		}()
+
 		c := &Check{Dialog: &Dialog{User: user, Password: "secret", Role: &Role{}}}
 		c.Addr = netip.MustParseAddrPort(l.Addr().String())
 		c.Timing.Timeout = time.Minute
+
 		db, err := openMySQL(c)
 		must.NoError(t, err)
 		if err, got := db.PingContext(t.Context()), <-asked; err == nil || got != want {
 			t.Errorf("%s: asked for the key: %v; error: %v", user, got, err)
 		}
+
 		db.Close()
 	}
 }

@@ -15,12 +15,14 @@ func TestRoles(t *testing.T) {
 		return roleSample{id: 2, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1, heartbeat: seconds * time.Second}
 	}
 	var silent roleSample
+
 	type step struct {
 		name   string
 		server int
 		says   roleSample
 		serves bool
 	}
+
 	for writer, steps := range map[bool][]step{
 		true: {
 			{"a primary that can't commit stays out", 1, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true}, false},
@@ -53,6 +55,7 @@ func TestRoles(t *testing.T) {
 			if s.says == silent {
 				err = io.EOF
 			}
+
 			g.record(members[s.server], s.says, err)
 			err = g.judge(members[s.server])
 			g.setServing(members[s.server], err == nil)
@@ -94,8 +97,10 @@ func TestPrimaryRelievesDrainingReplica(t *testing.T) {
 	address := netip.MustParseAddr("192.0.2.12")
 	primary := g.join(role, address.Prev(), false)
 	replica := g.join(role, address, true)
+
 	g.record(primary, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true, canCommit: true}, nil)
 	g.record(replica, roleSample{id: 2, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1}, nil)
+
 	for _, draining := range [][]netip.Addr{nil, {address}, nil} {
 		r.SetDraining(draining)
 		if err := g.judge(replica); err != nil {
@@ -115,6 +120,7 @@ func TestPrimaryRelievesDisabledReplicas(t *testing.T) {
 	db3 := netip.MustParseAddr("192.0.2.13")
 	primary := g.join(role, db2.Prev(), false)
 	g.record(primary, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true, canCommit: true}, nil)
+
 	for id, address := range map[uint32]netip.Addr{2: db2, 3: db3} {
 		replica := g.join(role, address, true)
 		g.record(replica, roleSample{id: id, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1}, nil)
@@ -122,6 +128,7 @@ func TestPrimaryRelievesDisabledReplicas(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, step := range []struct {
 		name, group        string
 		disabled, draining []netip.Addr

@@ -53,24 +53,29 @@ func New(report func(Report)) *Runner {
 			}
 		}
 	})
+
 	return r
 }
 
-// Set replaces the set of running checks. Checks that already run are not disturbed, and equal checks run only once. The
-// map known supplies the first state of a new check. A check without an entry starts up, or down if Timing.StartDown is
-// set.
+// Set replaces the set of running checks. Checks that already run are not disturbed, and equal
+// checks run only once. The map known supplies the first state of a new check. A check without an
+// entry starts up, or down if Timing.StartDown is set.
 func (r *Runner) Set(checks []Check, known map[Key]State) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	begin := make(chan struct{}) // checks with a role must know all their peers first
 	defer close(begin)
+
 	wanted := make(map[Key]bool, len(checks))
 	for i := range checks {
 		key := checks[i].Key()
 		if wanted[key] {
 			continue
 		}
+
 		wanted[key] = true
+
 		if r.running[key] == nil {
 			state, ok := known[key]
 			if !ok {
@@ -79,6 +84,7 @@ func (r *Runner) Set(checks []Check, known map[Key]State) {
 			r.start(checks[i], key, state, begin)
 		}
 	}
+
 	for key, run := range r.running {
 		if !wanted[key] {
 			run.stop()
@@ -87,20 +93,23 @@ func (r *Runner) Set(checks []Check, known map[Key]State) {
 	}
 }
 
-// SetVIPs replaces the VIPs, which checks avoid as their source address. The map's keys are the VIPs, and a value is true
-// if the real servers have that VIP too. The Runner keeps the map, and does not copy it.
+// SetVIPs replaces the VIPs, which checks avoid as their source address. The map's keys are the
+// VIPs, and a value is true if the real servers have that VIP too. The Runner keeps the map, and
+// does not copy it.
 func (r *Runner) SetVIPs(onServers map[netip.Addr]bool) { r.vips.set(onServers) }
 
 // States returns the current state of each check.
 func (r *Runner) States() map[Key]State {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	states := make(map[Key]State, len(r.running))
 	for key, run := range r.running {
 		run.mu.Lock()
 		states[key] = run.state
 		run.mu.Unlock()
 	}
+
 	return states
 }
 
@@ -109,11 +118,14 @@ func (r *Runner) State(key Key) (State, bool) {
 	r.mu.Lock()
 	run := r.running[key]
 	r.mu.Unlock()
+
 	if run == nil {
 		return State{}, false
 	}
+
 	run.mu.Lock()
 	defer run.mu.Unlock()
+
 	return run.state, true
 }
 
@@ -129,10 +141,17 @@ func (r *Runner) start(c Check, key Key, state State, begin <-chan struct{}) {
 	c.VIPs = &r.vips
 	run := &run{check: c, key: key, stop: stop, state: state}
 	r.running[key] = run
+
 	prober := newProber(&run.check)
 	if role := c.Role(); role != nil {
-		prober = &roleProber{check: &run.check, groups: &r.roles, hold: &run.hold, member: r.roles.join(role, c.Addr.Addr(), state.Up)}
+		prober = &roleProber{
+			check:  &run.check,
+			groups: &r.roles,
+			hold:   &run.hold,
+			member: r.roles.join(role, c.Addr.Addr(), state.Up),
+		}
 	}
+
 	r.probing.Go(func() {
 		defer stop()
 		<-begin
@@ -147,27 +166,34 @@ func (r *Runner) loop(ctx context.Context, run *run, prober prober) {
 	if hasRole {
 		defer role.close()
 	}
+
 	if waits, ok := prober.(interface{ interrupt() }); ok {
 		defer context.AfterFunc(ctx, waits.interrupt)()
 	}
+
 	due := schedule{every: run.check.Delay, next: time.Now().Add(randomUpTo(run.check.Warmup))}
 	timer := time.NewTimer(time.Until(due.next))
 	defer timer.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		}
+
 		result := runProbe(ctx, prober)
 		if ctx.Err() != nil {
 			return // a cancelled probe is not a failure
 		}
+
 		was := run.state // only this goroutine writes it
 		next, report, retry := step(was, result, &run.check.Timing)
+
 		run.mu.Lock()
 		run.state = next
 		run.mu.Unlock()
+
 		if shouldReport(was, &report, &run.check.Timing) {
 			report.Key = run.key
 			select {
@@ -176,9 +202,11 @@ func (r *Runner) loop(ctx context.Context, run *run, prober prober) {
 				return
 			}
 		}
+
 		if hasRole {
 			r.roles.setServing(role.member, next.Up)
 		}
+
 		if retry {
 			timer.Reset(run.check.RetryDelay)
 		} else {
@@ -194,8 +222,8 @@ type schedule struct {
 	next  time.Time
 }
 
-// after moves a check's schedule on to its next probe, and returns the time until then. It skips a probe that would come
-// within half of the check's interval.
+// after moves a check's schedule on to its next probe, and returns the time until then. It skips a
+// probe that would come within half of the check's interval.
 func (s *schedule) after(now time.Time) time.Duration {
 	late := now.Add(s.every / 2).Sub(s.next)
 	s.next = s.next.Add((late/s.every + 1) * s.every)
@@ -209,8 +237,9 @@ func randomUpTo(d time.Duration) time.Duration {
 	return rand.N(d)
 }
 
-// A prober probes one server, and may keep state between probes. An error from probe says why the server is unhealthy. The
-// returned weight replaces the server's weight if the result named sets is true, and is added to it otherwise.
+// A prober probes one server, and may keep state between probes. An error from probe says why the
+// server is unhealthy. The returned weight replaces the server's weight if the result named sets is
+// true, and is added to it otherwise.
 type prober interface {
 	probe(ctx context.Context) (weight int, sets bool, err error)
 }
@@ -221,9 +250,11 @@ func runProbe(ctx context.Context, a prober) Result {
 	weight, sets, err := a.probe(ctx)
 	r := Result{At: time.Now(), OK: err == nil, Weight: weight, SetsWeight: sets}
 	r.Took = r.At.Sub(begin)
+
 	if notes, ok := a.(interface{ note() string }); ok {
 		r.Note = charset.Readable(notes.note())
 	}
+
 	if role, ok := a.(*roleProber); ok {
 		r.Holds = role.holds
 	}
@@ -231,6 +262,7 @@ func runProbe(ctx context.Context, a prober) Result {
 		r.Reason = reason(err)
 		_, r.Final = errors.AsType[wrongRole](err)
 	}
+
 	return r
 }
 
@@ -239,6 +271,7 @@ func newProber(c *Check) prober {
 	if helper != nil && c.probesAsRoot() {
 		return helperProber{c.id()}
 	}
+
 	switch c.Kind {
 	case KindHTTP, KindSSL:
 		return &httpProber{check: c}
@@ -257,5 +290,6 @@ func newProber(c *Check) prober {
 	case KindDialog:
 		return &dialogProber{check: c}
 	}
+
 	return newTCPProber(c)
 }

@@ -16,8 +16,10 @@ func (a *smtpProber) probe(ctx context.Context) (int, bool, error) {
 	if err != nil {
 		return 0, false, err
 	}
+
 	stream, release := a.check.converse(ctx, conn)
 	defer release()
+
 	name := a.check.SMTP.Name()
 	text := textproto.NewReader(limitReader(stream))
 	for _, step := range []struct{ command, name string }{{"", "greeting"}, {"HELO " + name, "HELO"}, {"QUIT", "QUIT"}} {
@@ -26,6 +28,7 @@ func (a *smtpProber) probe(ctx context.Context) (int, bool, error) {
 				return 0, false, err
 			}
 		}
+
 		code, answer, err := text.ReadResponse(2)
 		if code != 0 && err != nil {
 			return 0, false, fmt.Errorf("%s: the answer is %d %s", step.name, code, answer)
@@ -34,6 +37,7 @@ func (a *smtpProber) probe(ctx context.Context) (int, bool, error) {
 			return 0, false, a.check.explain(err)
 		}
 	}
+
 	return 0, false, nil
 }
 

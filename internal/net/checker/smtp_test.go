@@ -8,6 +8,7 @@ import (
 
 func TestSMTP(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name   string
 		server net.Listener

@@ -13,6 +13,7 @@ func (c *Check) source() (netip.AddrPort, error) {
 	if c.Bind.Addr().IsValid() && !c.Bind.Addr().IsUnspecified() {
 		return c.Bind, nil
 	}
+
 	if c.Via.IsValid() {
 		own, err := new(Endpoint).kernelSource(netip.AddrPortFrom(c.Via, discardPort))
 		if err != nil {
@@ -20,13 +21,16 @@ func (c *Check) source() (netip.AddrPort, error) {
 		}
 		return netip.AddrPortFrom(c.VIPs.avoid(own, c.Via), c.Bind.Port()), nil
 	}
+
 	if c.Socket != "" || !c.VIPs.hasFamily(c.Addr.Addr()) || c.Addr.Addr().Zone() != "" {
 		return c.Bind, nil
 	}
+
 	chosen, err := c.kernelSource(c.Addr)
 	if own := c.VIPs.avoid(chosen, c.Addr.Addr()); err == nil && own != chosen {
 		return netip.AddrPortFrom(own, c.Bind.Port()), nil
 	}
+
 	return c.Bind, nil // without a route, the check's own connect reports it
 }
 
@@ -41,12 +45,15 @@ func (e *Endpoint) kernelSource(to netip.AddrPort) (netip.Addr, error) {
 		return netip.Addr{}, os.NewSyscallError("socket", err)
 	}
 	defer unix.Close(fd)
+
 	if err := e.steer(fd); err != nil {
 		return netip.Addr{}, err
 	}
+
 	if err := unix.Connect(fd, peer); err != nil {
 		return netip.Addr{}, os.NewSyscallError("connect", err)
 	}
+
 	local, err := unix.Getsockname(fd)
 	switch local := local.(type) {
 	case *unix.SockaddrInet4:
@@ -54,6 +61,7 @@ func (e *Endpoint) kernelSource(to netip.AddrPort) (netip.Addr, error) {
 	case *unix.SockaddrInet6:
 		return netip.AddrFrom16(local.Addr), nil
 	}
+
 	return netip.Addr{}, os.NewSyscallError("getsockname", err)
 }
 
@@ -64,9 +72,11 @@ func (e *Endpoint) steer(fd int) error {
 			return os.NewSyscallError("SO_MARK", err)
 		}
 	}
+
 	if e.Interface != "" {
 		return os.NewSyscallError("SO_BINDTODEVICE", unix.BindToDevice(fd, e.Interface))
 	}
+
 	return nil
 }
 

@@ -17,14 +17,17 @@ func TestSourceIsNoVIP(t *testing.T) {
 	links.Enter(t)
 	onServer := links.Other(t)
 	links.AddVethTo(t, "director", "server", onServer)
+
 	// IPv4 prefers the first address of a network, and IPv6 the last.
 	for _, cidr := range []string{"192.0.2.100/24", "192.0.2.1/24", "2001:db8::1/64", "2001:db8::100/64"} {
 		links.AddAddress(t, "director", cidr)
 	}
+
 	onServer(func() {
 		links.AddAddress(t, "server", "192.0.2.200/24")
 		links.AddAddress(t, "server", "2001:db8::1:11/64")
 	})
+
 	addr := netip.MustParseAddr
 	for _, f := range []struct {
 		ip, icmp         string
@@ -35,6 +38,7 @@ func TestSourceIsNoVIP(t *testing.T) {
 	} {
 		vips := new(VIPs)
 		vips.set(map[netip.Addr]bool{f.vip: true})
+
 		web := &HTTP{URLs: []URL{{Path: "/"}}}
 		for _, row := range []struct {
 			name, protocol string
@@ -57,13 +61,16 @@ func TestSourceIsNoVIP(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			row.check.Addr = netip.AddrPortFrom(f.server, 80)
 			row.check.Timing.Timeout = time.Minute
+
 			result := probeOnce(t, row.check)
 			from, err := firstSender(server, row.protocol)
 			if err != nil || !from.IP.Equal(row.want.AsSlice()) {
 				t.Errorf("%s%s: sent from %v (%v), want %s; result: %s", f.ip, row.name, from, err, row.want, result)
 			}
+
 			server.Close()
 		}
 	}
@@ -74,6 +81,7 @@ func firstSender(conn *net.IPConn, protocol string) (*net.IPAddr, error) {
 	if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		return nil, err
 	}
+
 	packet := make([]byte, 1500)
 	for {
 		_, from, err := conn.ReadFromIP(packet)

@@ -13,6 +13,7 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 	next = s
 	next.HasRun = true
 	next.Last = r
+
 	if r.OK {
 		next.Up = true
 		next.Failures = 0
@@ -23,6 +24,7 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 	} else {
 		next.Failures++
 		next.Weight = s.Weight
+
 		switch {
 		case !s.Up: // it stays down
 		case !s.HasRun || r.Final || next.Failures > t.Retry:
@@ -31,17 +33,23 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 			retry = true
 		}
 	}
+
 	if next.Up != s.Up {
 		next.Since = r.At
 	}
+
 	report.State = next
-	report.Changed = next.Up != s.Up || next.Weight != s.Weight || r.OK && r.SetsWeight != s.Last.SetsWeight || r.Holds != s.Last.Holds
+	report.Changed = next.Up != s.Up ||
+		next.Weight != s.Weight ||
+		r.OK && r.SetsWeight != s.Last.SetsWeight ||
+		r.Holds != s.Last.Holds
+
 	return next, report, retry
 }
 
-// shouldReport reports whether the Runner should pass r to its callback. It should for a check's first result, a change of
-// health or weight, a new MariaDB role, a changed State.Note, and, with log_all_failures, any failure of a check that was
-// up.
+// shouldReport reports whether the Runner should pass r to its callback. It should for a check's
+// first result, a change of health or weight, a new MariaDB role, a changed State.Note, and, with
+// log_all_failures, any failure of a check that was up.
 func shouldReport(was State, r *Report, t *Timing) bool {
 	otherRole := (r.State.Last.Final || was.Last.Final) && r.State.Last.Reason != was.Last.Reason
 	return r.Changed || otherRole || !was.HasRun || r.State.Note != was.Note || !r.State.Last.OK && t.LogAll && was.Up

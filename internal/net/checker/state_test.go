@@ -16,6 +16,7 @@ import (
 // if it is reported as a change. "'" marks a retry.
 func TestStep(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name    string
 		begin   State
@@ -38,6 +39,7 @@ func TestStep(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			timing := Timing{Delay: 10 * time.Second, Retry: c.retry, RetryDelay: time.Second}
 			state := c.begin
 			var words []string
@@ -53,9 +55,11 @@ func TestStep(t *testing.T) {
 				if retry {
 					word += "'"
 				}
+
 				words = append(words, word)
 				state = next
 			}
+
 			if diff := cmp.Diff(c.want, strings.Join(words, " ")); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -66,6 +70,7 @@ func TestStep(t *testing.T) {
 // TestSchedule checks that probes spread out again after a stall, and that two probes of one check are never too close.
 func TestSchedule(t *testing.T) {
 	t.Parallel()
+
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		name        string
@@ -93,6 +98,7 @@ func numberFile(t *testing.T) (check Check, set func(int)) {
 			t.Error(err)
 		}
 	}
+
 	set(0)
 	return Check{Kind: KindFile, File: &File{Path: path}, Timing: Timing{Delay: 10 * time.Second, Retry: 1, RetryDelay: time.Second}}, set
 }
@@ -100,6 +106,7 @@ func numberFile(t *testing.T) (check Check, set func(int)) {
 // TestRunner runs checks on a fake clock.
 func TestRunner(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		reports := make(chan string, 100)
 		begin := time.Now()
@@ -107,17 +114,21 @@ func TestRunner(t *testing.T) {
 			reports <- fmt.Sprintf("%v up=%v changed=%v", time.Since(begin), report.State.Up, report.Changed)
 		})
 		defer r.Close()
+
 		expect := func(when string, want ...string) {
 			t.Helper()
+
 			synctest.Wait()
 			var got []string
 			for range len(reports) {
 				got = append(got, <-reports)
 			}
+
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", when, diff)
 			}
 		}
+
 		check, set := numberFile(t)
 		r.Set([]Check{check, check}, nil)
 		expect("at once, and once though there are two", "0s up=true changed=false")
@@ -148,18 +159,22 @@ func TestRunner(t *testing.T) {
 // TestWarmup checks that the first probes are spread over the warmup.
 func TestWarmup(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		firsts := map[time.Duration]int{}
 		r := New(func(Report) { firsts[time.Since(begin)/time.Second]++ })
 		defer r.Close()
+
 		var checks []Check
 		for i := range 1000 {
 			checks = append(checks, Check{Kind: KindFile, File: &File{Path: fmt.Sprintf("/nonexistent/%d", i)}, Timing: Timing{Delay: time.Hour, Warmup: 10 * time.Second}})
 		}
+
 		r.Set(checks, nil)
 		time.Sleep(11 * time.Second)
 		synctest.Wait()
+
 		for second := range time.Duration(10) {
 			if n := firsts[second]; n < 50 || n > 200 {
 				t.Errorf("second %d has %d first questions, want about 100", second, n)
@@ -170,10 +185,12 @@ func TestWarmup(t *testing.T) {
 
 func TestLogAll(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		said := 0
 		r := New(func(Report) { said++ })
 		defer r.Close()
+
 		check, set := numberFile(t)
 		check.LogAll = true
 		check.Retry = 3
@@ -191,6 +208,7 @@ func TestLogAll(t *testing.T) {
 // TestNote checks that a warning about a healthy server is reported once.
 func TestNote(t *testing.T) {
 	t.Parallel()
+
 	state := State{Up: true, HasRun: true}
 	reported := 0
 	for _, answer := range []Result{{OK: true}, {OK: true, Note: "short"}, {OK: true, Note: "short"}, {}, {OK: true}, {OK: true, Note: "short"}} {
@@ -200,6 +218,7 @@ func TestNote(t *testing.T) {
 		}
 		state = next
 	}
+
 	if reported != 1 || state.Note != "short" {
 		t.Errorf("told %d times, want once; the note is %q", reported, state.Note)
 	}

@@ -30,6 +30,7 @@ func newTCPProber(c *Check) *tcpProber {
 		a.to = &unix.SockaddrInet6{Port: int(c.Addr.Port()), Addr: c.Addr.Addr().As16()}
 		a.pool = sockets6
 	}
+
 	return a
 }
 
@@ -39,6 +40,7 @@ func (a *tcpProber) probe(ctx context.Context) (int, bool, error) {
 	if err != nil {
 		return 0, false, c.explain(err)
 	}
+
 	if bind.IsValid() || c.Interface != "" || c.Mark != 0 || c.Socket != "" || c.Addr.Addr().Zone() != "" {
 		conn, err := c.dialFrom(ctx, "tcp", bind)
 		if err != nil {
@@ -46,6 +48,7 @@ func (a *tcpProber) probe(ctx context.Context) (int, bool, error) {
 		}
 		return 0, false, closeAtOnce(conn)
 	}
+
 	return 0, false, a.connectPooled(ctx)
 }
 
@@ -67,8 +70,10 @@ func (a *tcpProber) connectPooled(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	a.busy.Store(socket)
 	defer a.busy.Store(nil)
+
 	err = ctx.Err()
 	if err == nil { // else interrupt may have come before there was a socket
 		err = socket.connect(a.to, a.check.Timing.Timeout)
@@ -77,6 +82,7 @@ func (a *tcpProber) connectPooled(ctx context.Context) error {
 		a.pool.put(socket)
 		return nil
 	}
+
 	return errors.Join(a.check.explain(err), socket.file.Close())
 }
 
@@ -115,25 +121,30 @@ func (p *socketPool) take() (*probeSocket, error) {
 		return k, nil
 	}
 	p.mu.Unlock()
+
 	fd, err := unix.Socket(p.family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
+
 	file := os.NewFile(uintptr(fd), "check")
 	raw, err := file.SyscallConn()
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
+
 	return &probeSocket{file, raw}, nil
 }
 
 func (p *socketPool) put(k *probeSocket) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if len(p.idle) == maxIdle {
 		k.file.Close()
 		return
 	}
+
 	p.idle = append(p.idle, k)
 }
 
@@ -142,6 +153,7 @@ func (k *probeSocket) connect(to unix.Sockaddr, timeout time.Duration) error {
 	if err := k.file.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
+
 	var result error
 	err := k.raw.Write(func(fd uintptr) bool {
 		// A second connect(2) returns the result of the first.
@@ -151,6 +163,7 @@ func (k *probeSocket) connect(to unix.Sockaddr, timeout time.Duration) error {
 	if err == nil && result != nil && result != unix.EISCONN {
 		err = &net.OpError{Op: "connect", Net: "tcp", Err: os.NewSyscallError("connect", result)}
 	}
+
 	return err
 }
 
@@ -163,5 +176,6 @@ func (k *probeSocket) disconnect() error {
 			result = number
 		}
 	})
+
 	return errors.Join(err, result)
 }

@@ -25,32 +25,40 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 		if !x509.NewCertPool().AppendCertsFromPEM(text) {
 			return nil, input.Explain(fmt.Errorf("%s: no certificate in PEM", ca), string(text))
 		}
+
 		t.CA = text
 	}
+
 	if key == "" && certificate == "" {
 		return t, nil
 	}
 	if key == "" || certificate == "" {
 		return nil, errors.New("expected both key and certificate, or neither")
 	}
+
 	certText, err := input.ReadKeys(certificate)
 	if err != nil {
 		return nil, err
 	}
+
 	keyText, err := input.ReadKeys(key)
 	if err != nil {
 		return nil, err
 	}
+
 	if keyText, err = decrypt(keyText, password); err != nil {
 		return nil, fmt.Errorf("%s: %w", key, err)
 	}
+
 	pair, err := tls.X509KeyPair(certText, keyText)
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", certificate, key, input.Explain(err, string(certText)))
 	}
+
 	t.Certificates = []tls.Certificate{pair}
 	sum := sha256.Sum256(append(certText, keyText...))
 	t.Print = hex.EncodeToString(sum[:])
+
 	return t, nil
 }
 
@@ -59,15 +67,18 @@ func decrypt(text []byte, password string) ([]byte, error) {
 	if block == nil {
 		return nil, input.Explain(errors.New("no key in PEM"), string(text))
 	}
+
 	//nolint:staticcheck // keepalived's users have such keys; file permissions are the real protection
 	if !x509.IsEncryptedPEMBlock(block) {
 		return text, nil
 	}
+
 	//nolint:staticcheck // as above
 	der, err := x509.DecryptPEMBlock(block, []byte(password))
 	if err != nil {
 		return nil, err
 	}
+
 	return pem.EncodeToMemory(&pem.Block{Type: block.Type, Bytes: der}), nil
 }
 
@@ -77,11 +88,13 @@ var cipherSuites = func() (ids []uint16) {
 	for _, s := range tls.CipherSuites() {
 		ids = append(ids, s.ID)
 	}
+
 	for _, s := range tls.InsecureCipherSuites() {
 		if strings.Contains(s.Name, "_AES_") {
 			ids = append(ids, s.ID)
 		}
 	}
+
 	return ids
 }()
 
@@ -89,13 +102,17 @@ var cipherSuites = func() (ids []uint16) {
 func (t *TLS) config(name string) *tls.Config {
 	c := &tls.Config{ServerName: name, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10} //nolint:gosec // as keepalived's
 	c.CipherSuites = cipherSuites
+
 	if t == nil {
 		return c
 	}
+
 	c.Certificates = t.Certificates
+
 	if len(t.CA) > 0 {
 		c.RootCAs = x509.NewCertPool()
 		c.RootCAs.AppendCertsFromPEM(t.CA)
+
 		c.VerifyConnection = func(state tls.ConnectionState) error {
 			chain := x509.NewCertPool()
 			for _, cert := range state.PeerCertificates[1:] {
@@ -105,5 +122,6 @@ func (t *TLS) config(name string) *tls.Config {
 			return err
 		}
 	}
+
 	return c
 }

@@ -22,15 +22,19 @@ func (a *udpProber) probe(ctx context.Context) (int, bool, error) {
 		payload = make([]byte, randomPayload)
 		_, _ = rand.Read(payload) // it never fails
 	}
+
 	conn, err := a.check.dial(ctx, "udp")
 	if err != nil {
 		return 0, false, err
 	}
+
 	stream, release := a.check.converse(ctx, conn)
 	defer release()
+
 	if _, err := stream.Write(payload); err != nil {
 		return 0, false, err
 	}
+
 	answer := make([]byte, 65535)
 	n, err := stream.Read(answer)
 	if errors.Is(err, os.ErrDeadlineExceeded) && !u.Require {
@@ -42,6 +46,7 @@ func (a *udpProber) probe(ctx context.Context) (int, bool, error) {
 	if len(u.Reply) == 0 { // keepalived checks the length only together with the data
 		return 0, false, nil
 	}
+
 	return 0, false, u.verify(answer[:n])
 }
 
@@ -50,6 +55,7 @@ func (u *UDP) verify(answer []byte) error {
 	if n := len(answer); n < u.MinReply || n > u.MaxReply {
 		return fmt.Errorf("the answer has %d bytes, expected %d to %d", n, u.MinReply, u.MaxReply)
 	}
+
 	for i := range min(len(answer), len(u.Reply)) {
 		mask := byte(0xff)
 		if i < len(u.ReplyMask) {
@@ -59,5 +65,6 @@ func (u *UDP) verify(answer []byte) error {
 			return fmt.Errorf("byte %d of the answer is %02x, expected %02x", i+1, answer[i], u.Reply[i])
 		}
 	}
+
 	return nil
 }

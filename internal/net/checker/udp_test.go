@@ -6,6 +6,7 @@ import (
 
 func TestUDP(t *testing.T) {
 	t.Parallel()
+
 	echo := func(b []byte) []byte { return b }
 	nobody := closedPort(t)
 	for _, c := range []struct {

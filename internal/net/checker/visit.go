@@ -90,6 +90,7 @@ func (v *Visit) Compile() error {
 	case v.Regex != nil:
 		return v.Regex.Compile()
 	}
+
 	return nil
 }
 
@@ -99,10 +100,12 @@ func (v *Visit) Port() uint16 {
 	if u.Port() == "" {
 		return map[string]uint16{"http": 80, "https": 443}[u.Scheme]
 	}
+
 	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	if err != nil {
 		return 0
 	}
+
 	return uint16(port)
 }
 
@@ -127,6 +130,7 @@ func encoded(text string) string {
 			out = fmt.Appendf(out, "%%%02X", c)
 		}
 	}
+
 	return string(out)
 }
 
@@ -141,12 +145,15 @@ func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
 	if u.Scheme == "https" {
 		plain = tls.Client(wire, (*TLS)(nil).config(u.Hostname()))
 	}
+
 	var p Progress
 	_, err := io.WriteString(plain, "GET "+u.RequestURI()+" HTTP/1.1\r\nHost: "+u.Host+"\r\nUser-Agent: DroverClientCheck\r\nAccept: */*\r\nConnection: close\r\n\r\n")
 	if err == nil {
 		p = v.read(plain)
 	}
+
 	p.Bytes = wire.received
+
 	switch {
 	case p.Stage != "":
 	case errors.Is(wire.err, os.ErrDeadlineExceeded):
@@ -156,6 +163,7 @@ func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
 	default:
 		p.Stage = Garbled
 	}
+
 	return p
 }
 
@@ -163,6 +171,7 @@ func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
 func (v *Visit) read(r io.Reader) Progress {
 	answer := &stream{Reader: r}
 	limited := &io.LimitedReader{R: answer, N: maxHead}
+
 	reader := bufio.NewReader(limited)
 	h, err := readHead(reader)
 	for err == nil && h.status < 200 { // such as 103 Early Hints
@@ -171,7 +180,9 @@ func (v *Visit) read(r io.Reader) Progress {
 	if err != nil {
 		return Progress{}
 	}
+
 	limited.N = 2 * maxBody // readLength and readChunks have their own limits
+
 	b := body{forms: []form{*newForm()}}
 	whole := true
 	switch {
@@ -182,6 +193,7 @@ func (v *Visit) read(r io.Reader) Progress {
 		b, whole = h.readLength(reader, false, nil)
 		whole = whole || h.length < 0 && errors.Is(answer.err, io.EOF)
 	}
+
 	p := Progress{Status: h.status}
 	switch {
 	case (&URL{Status: v.Status}).verify(h.status, b) != nil:
@@ -192,6 +204,7 @@ func (v *Visit) read(r io.Reader) Progress {
 	default:
 		p.Stage = Passed
 	}
+
 	return p
 }
 
@@ -223,5 +236,6 @@ func (c *visitConn) step(do func([]byte) (int, error), b []byte) (n int, err err
 	if err != nil {
 		c.err = err
 	}
+
 	return n, err
 }

@@ -41,17 +41,21 @@ func TestVisit(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()
 			defer client.Close()
+
 			go func() {
 				defer server.Close()
+
 				r := must.Get(http.ReadRequest(bufio.NewReader(server)))
 				if r.Host != "shop:81" || r.RequestURI != "/a?b" || !r.Close {
 					t.Errorf("the request is %+v", r)
 				}
+
 				_, _ = io.WriteString(server, row.response)
 				if row.hangs {
 					_, _ = io.Copy(io.Discard, server)
 				}
 			}()
+
 			v := Visit{URL: "http://shop:81/a?b", Regex: &Regex{Pattern: "hello"}, Timeout: time.Second}
 			must.NoError(t, v.Compile())
 			if got, want := v.Run(t.Context(), openEnded{client}), (Progress{row.want, row.status, int64(len(row.response))}); got != want {
@@ -72,8 +76,10 @@ func (c openEnded) SetDeadline(t time.Time) error {
 func TestVisitWithTLS(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.TLS.ServerName) }))
 	defer server.Close()
+
 	ended, end := context.WithCancel(t.Context())
 	end()
+
 	for want, ctx := range map[Stage]context.Context{Passed: t.Context(), Stalled: ended} {
 		conn := must.Get(net.Dial("tcp", server.Listener.Addr().String()))
 		v := Visit{URL: "https://shop.example", Regex: &Regex{Pattern: "^shop.example$"}, Timeout: LongestVisitTimeout}
@@ -81,6 +87,7 @@ func TestVisitWithTLS(t *testing.T) {
 		if got := v.Run(ctx, conn); got.Stage != want {
 			t.Errorf("got %+v, want %s", got, want)
 		}
+
 		conn.Close()
 	}
 }
@@ -96,11 +103,13 @@ func TestVisitSettings(t *testing.T) {
 			t.Errorf("%.30q: port %d and %v, want %d", url, v.Port(), err, port)
 		}
 	}
+
 	for _, v := range []Visit{{URL: "http://a"}, {URL: "http://a", Timeout: time.Second, Regex: &Regex{Pattern: "("}}} {
 		if v.Compile() == nil {
 			t.Errorf("%+v is accepted", v)
 		}
 	}
+
 	for _, s := range Stages {
 		if want := strings.Contains("passed status text garbled", string(s)); s.Responded() != want {
 			t.Errorf("%s: want Responded to be %v", s, want)

@@ -22,6 +22,7 @@ func adopt(t Table, connections []lvs.SyncedConnection, stats *Stats, log *rateL
 		log.warn("take connections of others", err)
 		return err
 	}
+
 	stats.waiting.Add(uint64(max(len(connections)-n, 0))) // n may include connections from earlier calls
 	return nil
 }
@@ -37,8 +38,9 @@ type adopter struct {
 	parsed []lvs.SyncedConnection // reused
 }
 
-// adoptBodies adds the connections of datagrams to the table, in their order, and returns the table's first error. It skips a
-// body that doesn't parse: the sender built it wrongly, so a resend would not help.
+// adoptBodies adds the connections of datagrams to the table, in their order, and returns the
+// table's first error. It skips a body that doesn't parse: the sender built it wrongly, so a resend
+// would not help.
 func (a *adopter) adoptBodies(bodies [][]byte) (first error) {
 	for {
 		for a.parsed = a.parsed[:0]; len(bodies) > 0 && len(a.parsed) < adoptBatch; bodies = bodies[1:] {
@@ -47,9 +49,11 @@ func (a *adopter) adoptBodies(bodies [][]byte) (first error) {
 				a.stats.refused[refusal.Reason].Add(1)
 				a.log.warn("drop connections", err)
 			}
+
 			a.parsed = m.Connections
 			a.stats.leftOut.Add(uint64(m.LeftOut))
 		}
+
 		a.stats.receivedConnections.Add(uint64(len(a.parsed)))
 		first = cmp.Or(first, adopt(a.table, a.parsed, a.stats, a.log))
 		if len(bodies) == 0 {
@@ -58,8 +62,8 @@ func (a *adopter) adoptBodies(bodies [][]byte) (first error) {
 	}
 }
 
-// A rateLogger logs each distinct warning at most once a minute. It is for errors that can occur on every datagram, which
-// the counters record in full.
+// A rateLogger logs each distinct warning at most once a minute. It is for errors that can occur on
+// every datagram, which the counters record in full.
 type rateLogger struct {
 	log        *slog.Logger
 	lastLogged map[string]time.Time

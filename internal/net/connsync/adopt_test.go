@@ -28,12 +28,14 @@ func (t *batchTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 
 func TestAdoptBodies(t *testing.T) {
 	t.Parallel()
+
 	body := func(n int) (b []byte) {
 		for range n {
 			b = appendRecord(b, &connection)
 		}
 		return b
 	}
+
 	unknown := appendRecord(nil, new(change(connection, func(c *lvs.SyncedConnection) { c.Protocol = 99 })))
 	for _, row := range []struct {
 		name   string
@@ -57,6 +59,7 @@ func TestAdoptBodies(t *testing.T) {
 			if err := a.adoptBodies(row.bodies); !errors.Is(err, errFirstBatch) {
 				t.Errorf("error %v, want %v", err, errFirstBatch)
 			}
+
 			row.want.TableFailures = 1
 			if row.want.Refused == nil {
 				row.want.Refused = map[string]uint64{}
@@ -71,6 +74,7 @@ func TestAdoptBodies(t *testing.T) {
 // TestQueuedRecordsAge: the time in the send queue comes off the timeouts, whatever the records' sizes.
 func TestQueuedRecordsAge(t *testing.T) {
 	t.Parallel()
+
 	const s = time.Second
 	body := func(timeouts [3]time.Duration) (b []byte) {
 		for i, c := range []lvs.SyncedConnection{
@@ -81,8 +85,10 @@ func TestQueuedRecordsAge(t *testing.T) {
 			c.Timeout = timeouts[i]
 			b = appendRecord(b, &c)
 		}
+
 		return b
 	}
+
 	queued := [3]time.Duration{900 * s, 6 * s, 2 * s}
 	for waited, want := range map[time.Duration][3]time.Duration{s - 1: queued, s: {899 * s, 5 * s, s}, 6*s + s/2: {894 * s, s, s}} {
 		var st stream

@@ -13,8 +13,8 @@ type backup struct {
 	log    *rateLogger
 }
 
-// run receives messages until the socket is closed or its interface disappears. Table errors are only logged and counted,
-// because the master soon resends all connections.
+// run receives messages until the socket is closed or its interface disappears. Table errors are
+// only logged and counted, because the master soon resends all connections.
 func (b *backup) run(conn *socket) error {
 	buffer := make([]byte, maxPayload)
 	for {
@@ -40,11 +40,13 @@ func (b *backup) receive(datagram []byte) {
 		b.stats.refused[ReasonSyncID].Add(1)
 		return
 	}
+
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		b.stats.refused[refusal.Reason].Add(1)
 		b.log.warn("drop a datagram", err)
 		return
 	}
+
 	b.stats.received.Add(1)
 	b.stats.receivedConnections.Add(uint64(len(m.Connections)))
 	b.stats.leftOut.Add(uint64(m.LeftOut))

@@ -10,6 +10,7 @@ import (
 // TestComplete: the default message length matches ip_vs on Linux 6.1, for lo with its MTU of 65536.
 func TestComplete(t *testing.T) {
 	t.Parallel()
+
 	group6 := netip.MustParseAddr("ff02::51")
 	for _, row := range []struct {
 		name  string

@@ -18,8 +18,8 @@ import (
 const (
 	DefaultPort = 8848
 	defaultTTL  = 1
-	// defaultMTU limits a master's messages even if its interface has a larger MTU, because a backup may not accept longer
-	// ones.
+	// defaultMTU limits a master's messages even if its interface has a larger MTU, because a
+	// backup may not accept longer ones.
 	defaultMTU       = 1500
 	maxPacketSize    = 1<<16 - 1 // of an IP packet
 	minBackupPayload = 1024      // lower bound of a backup's MaxLen
@@ -41,13 +41,14 @@ type Options struct {
 	Ready    func() // optional; called once the socket is open, and again each time it is reopened
 }
 
-// Complete fills the zero fields of d with defaults. It fails if the interface is missing or the group is not a multicast
-// address.
+// Complete fills the zero fields of d with defaults. It fails if the interface is missing or the
+// group is not a multicast address.
 func Complete(d lvs.SyncDaemon) (lvs.SyncDaemon, error) {
 	on, err := net.InterfaceByName(d.Interface)
 	if err != nil {
 		return d, fmt.Errorf("interface %q: %w", d.Interface, err)
 	}
+
 	if !d.Group.IsValid() {
 		d.Group = DefaultGroup
 	}
@@ -60,29 +61,35 @@ func Complete(d lvs.SyncDaemon) (lvs.SyncDaemon, error) {
 	if d.TTL == 0 {
 		d.TTL = defaultTTL
 	}
+
 	mtu := defaultMTU
 	least := 1
 	if d.Role == lvs.SyncBackup {
 		mtu = min(max(on.MTU, defaultMTU), maxPacketSize)
 		least = minBackupPayload
 	}
+
 	if d.MaxLen == 0 {
 		d.MaxLen = uint16(payloadSize(mtu, d.Group))
 	}
+
 	d.MaxLen = uint16(min(max(int(d.MaxLen), least), payloadSize(maxPacketSize, d.Group)))
 	return d, nil
 }
 
-// Run runs an IPVS sync daemon until ctx ends. It opens its sockets in the network namespace of the calling goroutine. It
-// returns an error only if the daemon can't start; if the interface disappears later, Run waits for it to return.
+// Run runs an IPVS sync daemon until ctx ends. It opens its sockets in the network namespace of the
+// calling goroutine. It returns an error only if the daemon can't start; if the interface
+// disappears later, Run waits for it to return.
 func Run(ctx context.Context, d lvs.SyncDaemon, o Options) error {
 	d, err := Complete(d)
 	if err != nil {
 		return fmt.Errorf("connection sync: %w", err)
 	}
+
 	if o.Stats == nil {
 		o.Stats = &Stats{}
 	}
+
 	log := o.Log.With("role", d.Role.String(), "interface", d.Interface)
 	return withSocket(ctx, log, func() (*socket, error) { return openDaemon(d) }, func(s *socket) error {
 		log.Info("sync daemon started", "group", d.Group, "port", d.Port, "syncid", d.SyncID)
@@ -106,9 +113,11 @@ func withSocket[S io.Closer](ctx context.Context, log *slog.Logger, open func() 
 		} else if !began {
 			return fmt.Errorf("connection sync: %w", err)
 		}
+
 		if ctx.Err() != nil {
 			return nil
 		}
+
 		log.Warn("connection sync is waiting for its interface", "error", err)
 		if sleep.For(ctx, time.Second) != nil {
 			return nil
@@ -121,13 +130,19 @@ func runRole(ctx context.Context, conn *socket, d lvs.SyncDaemon, o Options, log
 		b := &backup{table: o.Table, syncID: d.SyncID, stats: o.Stats, log: newRateLogger(log)}
 		return b.run(conn)
 	}
+
 	m := &master{
-		table: o.Table, stats: o.Stats, log: newRateLogger(log), conn: conn,
+		table:  o.Table,
+		stats:  o.Stats,
+		log:    newRateLogger(log),
+		conn:   conn,
 		packer: packer{version: version1, maxLen: max(int(d.MaxLen), minMessageSize), syncID: d.SyncID},
 	}
+
 	if o.Version0 {
 		m.packer.version = 0
 	}
+
 	return m.run(ctx)
 }
 

@@ -53,6 +53,7 @@ func (h *hello) marshal() []byte {
 		for _, n := range []uint64{o.id, o.challenge, o.answer, o.received} {
 			b = binary.BigEndian.AppendUint64(b, n)
 		}
+
 		state := uint64(0)
 		if o.needsTable {
 			state |= stateNeedsTable
@@ -69,30 +70,46 @@ func (h *hello) marshal() []byte {
 		if o.knowsOptions {
 			state |= stateKnowsOptions
 		}
+
 		b = binary.BigEndian.AppendUint64(b, state<<56|o.checksum&checksumMask)
 	}
+
 	return b
 }
 
 // parseHello parses the body of a hello. Any error is a *Refusal.
 func parseHello(b []byte) (*hello, error) {
-	if len(b) < helloHeaderSize || uint64(len(b)-helloHeaderSize) != helloEntrySize*uint64(binary.BigEndian.Uint32(b[16:])) {
+	if len(b) < helloHeaderSize ||
+		uint64(len(b)-helloHeaderSize) != helloEntrySize*uint64(binary.BigEndian.Uint32(b[16:])) {
 		return nil, refuse(ReasonLength, "a hello of %d bytes", len(b))
 	}
-	h := &hello{oldest: binary.BigEndian.Uint64(b), connections: binary.BigEndian.Uint32(b[8:]), unserved: binary.BigEndian.Uint32(b[12:])}
+
+	h := &hello{
+		oldest:      binary.BigEndian.Uint64(b),
+		connections: binary.BigEndian.Uint32(b[8:]),
+		unserved:    binary.BigEndian.Uint32(b[12:]),
+	}
+
 	for b = b[helloHeaderSize:]; len(b) > 0; b = b[helloEntrySize:] {
 		h.peers = append(h.peers, helloEntry{
-			id: binary.BigEndian.Uint64(b), challenge: binary.BigEndian.Uint64(b[8:]), answer: binary.BigEndian.Uint64(b[16:]),
-			received: binary.BigEndian.Uint64(b[24:]), needsTable: b[32]&stateNeedsTable != 0, hasTable: b[32]&stateHasTable != 0,
-			acceptsOverrides: b[32]&stateAcceptsOverrides != 0, checksum: binary.BigEndian.Uint64(b[32:]) & checksumMask,
-			withdrawn: b[32]&stateWithdrawn != 0, knowsOptions: b[32]&stateKnowsOptions != 0,
+			id:               binary.BigEndian.Uint64(b),
+			challenge:        binary.BigEndian.Uint64(b[8:]),
+			answer:           binary.BigEndian.Uint64(b[16:]),
+			received:         binary.BigEndian.Uint64(b[24:]),
+			needsTable:       b[32]&stateNeedsTable != 0,
+			hasTable:         b[32]&stateHasTable != 0,
+			acceptsOverrides: b[32]&stateAcceptsOverrides != 0,
+			checksum:         binary.BigEndian.Uint64(b[32:]) & checksumMask,
+			withdrawn:        b[32]&stateWithdrawn != 0,
+			knowsOptions:     b[32]&stateKnowsOptions != 0,
 		})
 	}
+
 	return h, nil
 }
 
-// A span is an inclusive range of sequence numbers. The body of a NACK is the ID of the stream's sender, followed by the
-// spans to resend, 16 bytes each.
+// A span is an inclusive range of sequence numbers. The body of a NACK is the ID of the stream's
+// sender, followed by the spans to resend, 16 bytes each.
 type span struct{ first, last uint64 }
 
 func marshalNack(of uint64, lost []span) []byte {
@@ -108,7 +125,9 @@ func parseNack(b []byte) (of uint64, lost []span, err error) {
 	if len(b)%16 != 8 {
 		return 0, nil, refuse(ReasonLength, "a question of %d bytes", len(b))
 	}
+
 	of = binary.BigEndian.Uint64(b)
+
 	for b = b[8:]; len(b) > 0; b = b[16:] {
 		s := span{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
 		if s.last < s.first {
@@ -116,11 +135,12 @@ func parseNack(b []byte) (of uint64, lost []span, err error) {
 		}
 		lost = append(lost, s)
 	}
+
 	return of, lost, nil
 }
 
-// parseConnections parses the body of a datagram of connections, and appends them to earlier. Any error is a *Refusal, and
-// then it appends none.
+// parseConnections parses the body of a datagram of connections, and appends them to earlier. Any
+// error is a *Refusal, and then it appends none.
 func parseConnections(earlier []lvs.SyncedConnection, b []byte) (Message, error) {
 	m := Message{Connections: earlier}
 	for len(b) > 0 {
@@ -128,12 +148,15 @@ func parseConnections(earlier []lvs.SyncedConnection, b []byte) (Message, error)
 		if err != nil {
 			return Message{Connections: earlier}, err
 		}
+
 		if known {
 			m.Connections = append(m.Connections, c)
 		} else {
 			m.LeftOut++
 		}
+
 		b = b[size:]
 	}
+
 	return m, nil
 }

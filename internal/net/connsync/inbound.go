@@ -22,8 +22,8 @@ const (
 // receiveLoop reads datagrams from the socket and sends them to a channel, until the socket is closed or its interface
 // disappears.
 //
-// Waking the goroutines behind the channel costs more than a datagram's connections. So it sends all datagrams that wait as
-// one batch, and lets the rest of a burst gather in the socket.
+// Waking the goroutines behind the channel costs more than a datagram's connections. So it sends
+// all datagrams that wait as one batch, and lets the rest of a burst gather in the socket.
 func receiveLoop(c transport, incoming chan<- []inbound, closing <-chan struct{}) error {
 	buffer := make([]byte, maxPayload)
 	var batch []inbound
@@ -38,17 +38,20 @@ func receiveLoop(c transport, incoming chan<- []inbound, closing <-chan struct{}
 		case err != nil:
 			return err
 		}
+
 		batch = append(batch, inbound{from, bytes.Clone(buffer[:size])})
 		more := c.Pending()
 		if more && len(batch) < maxBatch {
 			continue
 		}
+
 		select {
 		case incoming <- batch:
 			batch = nil
 		case <-closing:
 			return nil
 		}
+
 		if !more && size > burstDatagram {
 			select {
 			case <-time.After(burstPause):

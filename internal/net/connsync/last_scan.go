@@ -18,11 +18,16 @@ func lingering(ctx context.Context) (_ context.Context, end func()) {
 			cancel()
 		}
 	})
-	return later, func() { stop(); cancel() }
+
+	return later, func() {
+		stop()
+		cancel()
+	}
 }
 
-// sendLast scans the table once more, and sends what has changed. A director that stops has given up its VIPs by then, and
-// its successor would reset the connections that have opened since the previous scan. No task may be running.
+// sendLast scans the table once more, and sends what has changed. A director that stops has given
+// up its VIPs by then, and its successor would reset the connections that have opened since the
+// previous scan. No task may be running.
 func (n *node) sendLast(table *adopter) {
 	deadline := time.Now().Add(lastScanTimeout)
 	flush := func() {
@@ -30,7 +35,9 @@ func (n *node) sendLast(table *adopter) {
 			time.Sleep(burstPause)
 		}
 	}
+
 	flush()
+
 	if n.shouldScan() {
 		t := &task{scan: true}
 		t.run(table, n.maxBody)

@@ -19,12 +19,14 @@ func (n *node) sendLocal(now time.Time) {
 	if n.local == nil {
 		return
 	}
+
 	ranges := n.local()
 	var body []byte
 	for _, r := range ranges[:min(len(ranges), maxLocalRanges)] {
 		from, to := r.From().As16(), r.To().As16()
 		body = append(append(body, from[:]...), to[:]...)
 	}
+
 	for _, o := range n.remotes {
 		if len(body) > 0 && o.verified && !o.old {
 			n.emit(now, o.address, frame{kind: kindLocal, body: body})
@@ -37,13 +39,16 @@ func (o *remote) takeLocal(now time.Time, body []byte) error {
 	if len(body)%localRangeSize != 0 {
 		return refuse(ReasonLength, "local addresses of %d bytes", len(body))
 	}
+
 	o.local = nil
 	o.localAt = now
+
 	for ; len(body) > 0; body = body[localRangeSize:] {
 		from := netip.AddrFrom16([16]byte(body))
 		to := netip.AddrFrom16([16]byte(body[16:]))
 		o.local = append(o.local, netipx.IPRangeFrom(from.Unmap(), to.Unmap()))
 	}
+
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 func TestLocalAddresses(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	both := []netipx.IPRange{netipx.MustParseIPRange("192.0.2.8-192.0.2.11"), netipx.MustParseIPRange("2001:db8::1-2001:db8::1")}
 	many := slices.Repeat(both, maxLocalRanges)
@@ -33,6 +34,7 @@ func TestLocalAddresses(t *testing.T) {
 		from.local = func() []netipx.IPRange { return row.sent }
 		from.send = func(_ netip.AddrPort, b []byte) { to.receive(now, netip.AddrPort{}, b) }
 		from.sendHello(now)
+
 		got := to.status(now.Add(peerTimeout - 1)).Peers[0].Local
 		if sent := from.stats.sent.Load(); !slices.Equal(got, row.want) || (sent == 1) != (row.want == nil) {
 			t.Errorf("%s: got %v in %d datagrams, want %v", row.name, got, sent, row.want)
@@ -41,6 +43,7 @@ func TestLocalAddresses(t *testing.T) {
 			t.Errorf("%s: %v outlives the peer's silence", row.name, got)
 		}
 	}
+
 	if new(remote).takeLocal(now, make([]byte, localRangeSize+1)) == nil {
 		t.Error("a cut range was taken")
 	}

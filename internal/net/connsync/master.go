@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// A master resends its whole table periodically, because a backup that started later has missed connections and can't
-	// ask for them. Directors often start only moments apart, so the interval begins at the minimum and doubles up to the
-	// maximum.
+	// A master resends its whole table periodically, because a backup that started later has missed
+	// connections and can't ask for them. Directors often start only moments apart, so the interval
+	// begins at the minimum and doubles up to the maximum.
 	maxFullSyncInterval = time.Minute
 	minFullSyncInterval = time.Second
 	// A burst fits into a socket's default receive buffer, and the receiver drains it during the pause.
@@ -34,7 +34,8 @@ type master struct {
 	pacer  scanPacer
 }
 
-// run sends changes until ctx ends or the interface disappears. After a failed scan or send, it resends the whole table.
+// run sends changes until ctx ends or the interface disappears. After a failed scan or send, it
+// resends the whole table.
 func (m *master) run(ctx context.Context) error {
 	all := true
 	since := time.Now()
@@ -43,16 +44,19 @@ func (m *master) run(ctx context.Context) error {
 		if err := m.conn.Check(); err != nil {
 			return err
 		}
+
 		send := m.sendChanges
 		if all {
 			send = m.sendTable
 			since = time.Now()
 		}
+
 		done := send(ctx)
 		all = !done || time.Since(since) >= every
 		if all {
 			every = min(2*every, maxFullSyncInterval)
 		}
+
 		pause := m.pacer.pause()
 		if !done {
 			pause = time.Second
@@ -63,7 +67,8 @@ func (m *master) run(ctx context.Context) error {
 	}
 }
 
-// sendTable sends every connection, and between the pages the changes that are due. It reports whether it read and sent all.
+// sendTable sends every connection, and between the pages the changes that are due. It reports
+// whether it read and sent all.
 func (m *master) sendTable(ctx context.Context) bool {
 	for from, scanned := 0, time.Now(); ; {
 		p := m.packer
@@ -72,9 +77,11 @@ func (m *master) sendTable(ctx context.Context) bool {
 		if ok := m.send(ctx, &p, err); !ok || from == 0 {
 			return ok
 		}
+
 		if sleep.For(ctx, burstPause) != nil {
 			return false
 		}
+
 		if time.Since(scanned) >= m.pacer.pause() {
 			if !m.sendChanges(ctx) {
 				return false
@@ -98,18 +105,23 @@ func (m *master) send(ctx context.Context, p *packer, err error) bool {
 		m.stats.tableFails.Add(1)
 		m.log.warn("read the connection table", err)
 	}
+
 	m.stats.leftOut.Add(uint64(p.leftOut))
+
 	for i, message := range p.messages {
 		if i > 0 && i%burstSize == 0 && sleep.For(ctx, burstPause) != nil {
 			return false
 		}
+
 		if err := m.conn.Send(message); err != nil {
 			m.stats.unsent.Add(uint64(len(p.messages) - i))
 			m.log.warn("send connections", err)
 			return false
 		}
+
 		m.stats.sent.Add(1)
 		m.stats.sentConnections.Add(uint64(p.count(message)))
 	}
+
 	return err == nil
 }

@@ -35,6 +35,7 @@ func (w *fakeSender) Send(b []byte) error {
 // TestMaster: a master sends its existing connections, then changes, and everything again after a failure.
 func TestMaster(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		from, to := newFakeTable(), newFakeTable()
 		for n := range 10000 {
@@ -49,10 +50,12 @@ func TestMaster(t *testing.T) {
 		go func() { ended <- m.run(ctx) }()
 		after := func(d time.Duration, what string) {
 			t.Helper()
+
 			time.Sleep(d)
 			synctest.Wait()
 			if !same(from, to) { // cmp.Diff is slow with ten thousand
-				t.Fatalf("%s: the backup's table (-want +got):\n%.2000s", what, cmp.Diff(from.all(), to.all(), compareAddrs))
+				t.Fatalf("%s: the backup's table (-want +got):\n%.2000s",
+					what, cmp.Diff(from.all(), to.all(), compareAddrs))
 			}
 		}
 		after(time.Second+minFullSyncInterval/2, "all that there was") // sent twice, then not again for a while
@@ -94,9 +97,11 @@ func TestMaster(t *testing.T) {
 // TestBackup: a backup counts adopted, waiting and refused connections.
 func TestBackup(t *testing.T) {
 	t.Parallel()
+
 	to := newFakeTable()
 	elsewhere := change(numbered(2), func(c *lvs.SyncedConnection) { c.Destination = end("203.0.113.9:80") })
 	to.refuses[elsewhere.Destination.Addr()] = true
+
 	b := &backup{table: to, syncID: 7, stats: &Stats{}, log: newRateLogger(slog.New(slog.DiscardHandler))}
 	good := pack(1, 7, 1472, []lvs.SyncedConnection{numbered(1), elsewhere})[0]
 	b.receive(good)
@@ -104,10 +109,12 @@ func TestBackup(t *testing.T) {
 	b.receive(pack(1, 8, 1472, []lvs.SyncedConnection{numbered(3)})[0])
 	b.receive(pack(0, 7, 1472, []lvs.SyncedConnection{numbered(4)})[0])
 	b.receive([]byte{0, 7, 0, 8, 0, 2, 0, 0})
+
 	want := Counts{
 		Received: 2, ReceivedConnections: 3, Adopted: 2, Waiting: 1,
 		Refused: map[string]uint64{"length": 1, "syncid": 1, "version": 1},
 	}
+
 	if diff := cmp.Diff(want, b.stats.Counts()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

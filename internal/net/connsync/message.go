@@ -6,8 +6,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Sizes and limits of an IPVS sync message, which is one datagram. The version 1 header has 8 bytes: 0, sync ID, length (16
-// bits), number of connections, version, 0 (16 bits). The version 0 header has 4: number of connections, sync ID, length.
+// Sizes and limits of an IPVS sync message, which is one datagram. The version 1 header has 8
+// bytes: 0, sync ID, length (16 bits), number of connections, version, 0 (16 bits). The version 0
+// header has 4: number of connections, sync ID, length.
 const (
 	header1  = 8
 	header0  = 4
@@ -30,9 +31,11 @@ func Parse(b []byte) (*Message, error) {
 	if len(b) < header0 {
 		return nil, refuse(ReasonLength, "%d bytes, expected at least %d", len(b), header0)
 	}
+
 	if said := binary.BigEndian.Uint16(b[2:]); int(said) != len(b) {
 		return nil, refuse(ReasonLength, "%d bytes, and it says %d", len(b), said)
 	}
+
 	m := &Message{Version: 0, SyncID: b[1]}
 	next := header0
 	parse := parseRecord0
@@ -44,16 +47,19 @@ func Parse(b []byte) (*Message, error) {
 		if b[5] != version1 || b[6] != 0 || b[7] != 0 {
 			return nil, refuse(ReasonVersion, "version %d, expected 0 or 1", b[5])
 		}
+
 		m.Version = 1
 		next = header1
 		parse = parseRecord
 		count = int(b[4])
 	}
+
 	for range count {
 		c, size, known, err := parse(b[next:])
 		if err != nil {
 			return nil, err
 		}
+
 		next += size
 		if known && !needsOwnProtocol(&c) {
 			m.Connections = append(m.Connections, c)
@@ -61,9 +67,11 @@ func Parse(b []byte) (*Message, error) {
 			m.LeftOut++
 		}
 	}
+
 	if next != len(b) {
 		return nil, refuse(ReasonLength, "%d bytes behind the last connection", len(b)-next)
 	}
+
 	return m, nil
 }
 
@@ -75,13 +83,15 @@ type packer struct {
 	leftOut         int
 }
 
-// add appends a connection to the last message, or to a new one if that is full. It skips and counts what the format can't
-// carry: tunnels between address families, FULLNAT, spliced connections, and IPv6 in version 0.
+// add appends a connection to the last message, or to a new one if that is full. It skips and
+// counts what the format can't carry: tunnels between address families, FULLNAT, spliced
+// connections, and IPv6 in version 0.
 func (p *packer) add(c lvs.SyncedConnection) {
 	if isMixed(&c) || needsOwnProtocol(&c) || p.version == 0 && !isIPv4(&c) {
 		p.leftOut++
 		return
 	}
+
 	size := recordSize4
 	count := 4
 	switch {
@@ -91,22 +101,26 @@ func (p *packer) add(c lvs.SyncedConnection) {
 	case !isIPv4(&c):
 		size = recordSize6
 	}
+
 	last := len(p.messages) - 1
 	if last < 0 || len(p.messages[last])+size > p.maxLen || p.messages[last][count] == maxConnections {
 		head := make([]byte, header0, p.maxLen)
 		if p.version == version1 {
 			head = append(head, 0, version1, 0, 0)
 		}
+
 		head[1] = p.syncID
 		p.messages = append(p.messages, head)
 		last++
 	}
+
 	m := p.messages[last]
 	if p.version == 0 {
 		m = appendRecord0(m, &c)
 	} else {
 		m = appendRecord(m, &c)
 	}
+
 	m[count]++
 	binary.BigEndian.PutUint16(m[2:], uint16(len(m)))
 	p.messages[last] = m
@@ -120,7 +134,8 @@ func (p *packer) count(message []byte) int {
 	return int(message[4])
 }
 
-// Pack returns the messages, in version 1 of the protocol, that carry connections to the backup daemon d. Its MaxLen must be set.
+// Pack returns the messages, in version 1 of the protocol, that carry connections to the backup
+// daemon d. Its MaxLen must be set.
 func Pack(d lvs.SyncDaemon, connections []lvs.SyncedConnection) [][]byte {
 	p := packer{version: version1, maxLen: int(d.MaxLen), syncID: d.SyncID}
 	for _, c := range connections {

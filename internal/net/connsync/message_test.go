@@ -32,12 +32,14 @@ func recorded(t testing.TB, version int) []byte {
 
 func line(c lvs.SyncedConnection) string {
 	kind := map[bool]string{true: "template", false: "connection"}[c.Template]
-	return fmt.Sprintf("%d %s -> %s -> %s %s state %d, %v, inactive %v, %s", c.Protocol, c.Client, c.Virtual, c.Destination, c.Forwarding, c.State, c.Timeout, c.Inactive, kind)
+	return fmt.Sprintf("%d %s -> %s -> %s %s state %d, %v, inactive %v, %s",
+		c.Protocol, c.Client, c.Virtual, c.Destination, c.Forwarding, c.State, c.Timeout, c.Inactive, kind)
 }
 
 // TestKernelsMessages parses messages captured from ip_vs, and encodes them to the same bytes.
 func TestKernelsMessages(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		version, connections int
 		some                 map[int]string
@@ -60,15 +62,19 @@ func TestKernelsMessages(t *testing.T) {
 			m, err := Parse(b)
 			must.NoError(t, err)
 			if m.Version != row.version || m.SyncID != 7 || len(m.Connections) != row.connections || m.LeftOut != 0 {
-				t.Errorf("version %d, sync id %d, %d connections, %d left out", m.Version, m.SyncID, len(m.Connections), m.LeftOut)
+				t.Errorf("version %d, sync id %d, %d connections, %d left out",
+					m.Version, m.SyncID, len(m.Connections), m.LeftOut)
 			}
+
 			got := map[int]string{}
 			for i := range row.some {
 				got[i] = line(m.Connections[i])
 			}
+
 			if diff := cmp.Diff(row.some, got); diff != "" {
 				t.Errorf("connections (-want +got):\n%s", diff)
 			}
+
 			again := pack(row.version, 7, 1472, m.Connections)
 			if len(again) != 1 || !bytes.Equal(again[0], b) {
 				t.Errorf("made again:\n%x\nwant\n%x", again, b)
@@ -88,6 +94,7 @@ func pack(version int, syncID uint8, maxLen int, connections []lvs.SyncedConnect
 // TestCutMessages: a message that is truncated, or longer than its header says, is refused as a whole.
 func TestCutMessages(t *testing.T) {
 	t.Parallel()
+
 	for version := range 2 {
 		b := recorded(t, version)
 		for n := range len(b) {
@@ -98,6 +105,7 @@ func TestCutMessages(t *testing.T) {
 			if n < header0 {
 				continue
 			}
+
 			cut[2], cut[3] = byte(n>>8), byte(n) // make the length field match
 			if m, err := Parse(cut); err == nil {
 				t.Fatalf("version %d, cut to %d bytes and says so: %+v", version, n, m)
@@ -128,11 +136,13 @@ func change(c lvs.SyncedConnection, f func(*lvs.SyncedConnection)) lvs.SyncedCon
 // TestRecords encodes and parses every kind of connection, and corrupted versions of their records.
 func TestRecords(t *testing.T) {
 	t.Parallel()
+
 	six := change(connection, func(c *lvs.SyncedConnection) {
 		c.Client = end("[2001:db8::7]:40000")
 		c.Virtual = end("[2001:db8::1]:80")
 		c.Destination = end("[2001:db8::5]:80")
 	})
+
 	for _, row := range []struct {
 		name string
 		c    lvs.SyncedConnection
@@ -164,6 +174,7 @@ func TestRecords(t *testing.T) {
 // TestOptions: depending on the option, it is skipped, its connection is left out, or the whole message is refused.
 func TestOptions(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name, options string
 		want          string
@@ -181,13 +192,16 @@ func TestOptions(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			options, err := hex.DecodeString(row.options)
 			must.NoError(t, err)
+
 			b := append(pack(1, 0, 1472, []lvs.SyncedConnection{connection})[0], options...)
 			b[header1+3] += byte(len(options))
 			for len(b)%4 != 0 {
 				b = append(b, 0)
 			}
+
 			b = appendRecord(b, &connection)
 			b[2], b[3], b[4] = byte(len(b)>>8), byte(len(b)), 2
+
 			m, err := Parse(b)
 			got := "taken"
 			if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
@@ -195,6 +209,7 @@ func TestOptions(t *testing.T) {
 			} else if m.LeftOut == 1 && len(m.Connections) == 1 {
 				got = "left out"
 			}
+
 			if got != row.want {
 				t.Errorf("%s, want %s: %+v, %v", got, row.want, m, err)
 			}
@@ -205,10 +220,12 @@ func TestOptions(t *testing.T) {
 // TestPacking: messages are filled up to the limits on size and on the number of connections.
 func TestPacking(t *testing.T) {
 	t.Parallel()
+
 	many := make([]lvs.SyncedConnection, 600)
 	for i := range many {
 		many[i] = connection
 	}
+
 	for _, row := range []struct {
 		name            string
 		version, maxLen int
@@ -225,6 +242,7 @@ func TestPacking(t *testing.T) {
 				must.NoError(t, err)
 				got = append(got, len(m.Connections))
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" {
 				t.Errorf("connections in each (-want +got):\n%s", diff)
 			}
@@ -236,6 +254,7 @@ func TestPacking(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(recorded(f, 0))
 	f.Add(recorded(f, 1))
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := Parse(b)
 		if refusal := (*Refusal)(nil); err != nil && !errors.As(err, &refusal) {
@@ -244,6 +263,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		var got []lvs.SyncedConnection
 		for _, c := range m.Connections {
 			again, size, known, err := parseRecord(appendRecord(nil, &c))
@@ -252,6 +272,7 @@ func FuzzParse(f *testing.F) {
 			}
 			got = append(got, again)
 		}
+
 		if diff := cmp.Diff(m.Connections, got, compareAddrs); diff != "" {
 			t.Fatalf("(-want +got):\n%s", diff)
 		}

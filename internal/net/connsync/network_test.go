@@ -29,6 +29,7 @@ func (h host) do(f func() error) error {
 // twoHosts returns two hosts joined by a veth pair.
 func twoHosts(t *testing.T) [2]host {
 	t.Helper()
+
 	var hosts [2]host
 	for i := range hosts {
 		err := namespace.OnOwnThread(func() (err error) {
@@ -41,12 +42,14 @@ func twoHosts(t *testing.T) [2]host {
 		must.NoError(t, err)
 		t.Cleanup(func() { hosts[i].ns.Close() })
 	}
+
 	plug(t, hosts)
 	return hosts
 }
 
 func plug(t *testing.T, hosts [2]host) {
 	t.Helper()
+
 	err := hosts[0].do(func() error {
 		return netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "sync"}, PeerName: "sync", PeerNamespace: netlink.NsFd(hosts[1].ns)})
 	})
@@ -56,35 +59,43 @@ func plug(t *testing.T, hosts [2]host) {
 			if err != nil {
 				return err
 			}
+
 			for _, text := range []string{"192.0.2.%d/24", "2001:db8::%d/64"} {
 				addr, err := netlink.ParseAddr(fmt.Sprintf(text, i+1))
 				if err != nil {
 					return err
 				}
+
 				addr.Flags = unix.IFA_F_NODAD
 				if err := netlink.AddrAdd(link, addr); err != nil {
 					return err
 				}
 			}
+
 			return netlink.LinkSetUp(link)
 		}))
 	}
+
 	must.NoError(t, err)
 }
 
 // start runs f in a host until the test ends or stop is called.
 func start(t *testing.T, h host, f func(context.Context) error) (stop func()) {
 	t.Helper()
+
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- h.do(func() error { return f(ctx) }) }()
+
 	stopped := false
 	stop = func() {
 		if stopped {
 			return
 		}
+
 		stopped = true
 		cancel()
+
 		select {
 		case err := <-ended:
 			if err != nil {
@@ -95,11 +106,12 @@ func start(t *testing.T, h host, f func(context.Context) error) (stop func()) {
 		}
 	}
 	t.Cleanup(stop)
+
 	return stop
 }
 
-// syncTimeout is the timeout for tests on the real clock. A stall during a scan causes a pause that is scanPauseFactor times
-// as long, and a master's resends are up to maxFullSyncInterval apart.
+// syncTimeout is the timeout for tests on the real clock. A stall during a scan causes a pause that
+// is scanPauseFactor times as long, and a master's resends are up to maxFullSyncInterval apart.
 const syncTimeout = 3 * time.Minute
 
 // until waits for ok to return true. On a timeout, what describes the current state.
@@ -119,13 +131,16 @@ func TestDaemons(t *testing.T) {
 			hosts := twoHosts(t)
 			tables := [2]*fakeTable{newFakeTable(), newFakeTable()}
 			stats := [2]*Stats{{}, {}}
+
 			for n := range 20000 {
 				tables[0].set(numbered(n))
 			}
+
 			d := lvs.SyncDaemon{Interface: "sync", SyncID: 7}
 			if group != "" {
 				d.Group = netip.MustParseAddr(group)
 			}
+
 			for i, role := range []lvs.SyncRole{lvs.SyncMaster, lvs.SyncBackup} {
 				d := d
 				d.Role = role
@@ -133,6 +148,7 @@ func TestDaemons(t *testing.T) {
 					return Run(ctx, d, Options{Table: tables[i], Log: logTo(t), Stats: stats[i]})
 				})
 			}
+
 			what := func() string { return fmt.Sprintf("sent %+v\nheard %+v", stats[0].Counts(), stats[1].Counts()) }
 			tables[0].set(numbered(20001))
 			until(t, func() bool { return tables[1].len() > 0 }, what)
@@ -158,6 +174,7 @@ func unplug() error {
 // TestBadDaemons: a daemon with invalid settings fails at once.
 func TestBadDaemons(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name, want string
 		d          lvs.SyncDaemon
@@ -202,6 +219,7 @@ func TestPeersOnLink(t *testing.T) {
 			for n := range 20000 {
 				s.tables[n%2].set(numbered(n))
 			}
+
 			for i, o := range row.options {
 				o.Table = s.tables[i]
 				o.Log = logTo(t).With("host", i)
@@ -210,6 +228,7 @@ func TestPeersOnLink(t *testing.T) {
 				s.peers = append(s.peers, p)
 				start(t, hosts[i], p.Run)
 			}
+
 			t.Logf("in step after %v", s.waitSynced(syncTimeout, "two hosts"))
 			s.tables[0].set(numbered(30000))
 			t.Logf("a new connection after %v", s.waitSynced(syncTimeout, "a new connection"))

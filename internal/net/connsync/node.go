@@ -20,8 +20,9 @@ const (
 	maxPeers          = 16
 )
 
-// A node is the state machine of Drover's own sync protocol. It has no socket, clock or table. The caller passes in the
-// time and received datagrams; the node sends through its send function, and requests work on the table through nextTask.
+// A node is the state machine of Drover's own sync protocol. It has no socket, clock or table. The
+// caller passes in the time and received datagrams; the node sends through its send function, and
+// requests work on the table through nextTask.
 type node struct {
 	id        uint64
 	key       []byte
@@ -63,9 +64,19 @@ type resend struct {
 
 func newNode(now time.Time, key []byte, random func() uint64, stats *Stats, log *slog.Logger) *node {
 	n := &node{
-		id: random(), key: key, random: random, stats: stats, log: log, warn: newRateLogger(log),
-		remotes: map[uint64]*remote{}, started: now, helloAt: now, unserved: func() int { return 0 }, maxBody: defaultMTU - frameOverhead,
+		id:       random(),
+		key:      key,
+		random:   random,
+		stats:    stats,
+		log:      log,
+		warn:     newRateLogger(log),
+		remotes:  map[uint64]*remote{},
+		started:  now,
+		helloAt:  now,
+		unserved: func() int { return 0 },
+		maxBody:  defaultMTU - frameOverhead,
 	}
+
 	n.count = func() int { return n.lastCount }
 	return n
 }
@@ -87,6 +98,7 @@ func (n *node) tick(now time.Time) {
 			n.drop(id, "it is silent")
 		}
 	}
+
 	for _, o := range n.remotes {
 		if o.verified && o.received < o.last && !now.Before(o.nackAt) {
 			o.nackAt = now.Add(nackInterval)
@@ -96,9 +108,11 @@ func (n *node) tick(now time.Time) {
 			}
 		}
 	}
+
 	for _, o := range n.remotes {
 		n.sendOverrides(now, o)
 	}
+
 	if !now.Before(n.helloAt) {
 		n.sendHello(now)
 	}
@@ -107,7 +121,8 @@ func (n *node) tick(now time.Time) {
 	}
 }
 
-// nextTick returns when the sync state machine next has work to do: a datagram to send, or a task on the connection table.
+// nextTick returns when the sync state machine next has work to do: a datagram to send, or a task
+// on the connection table.
 func (n *node) nextTick() time.Time {
 	at := n.helloAt
 	for _, o := range n.remotes {
@@ -121,6 +136,7 @@ func (n *node) nextTick() time.Time {
 			at = o.pendingAt
 		}
 	}
+
 	if (len(n.stream.queue) > 0 && n.windowOpen() || len(n.resends) > 0) && n.sendAt.Before(at) {
 		at = n.sendAt
 	}
@@ -130,6 +146,7 @@ func (n *node) nextTick() time.Time {
 	if !n.taskRunning && n.adoptAt.Before(at) {
 		at = n.adoptAt
 	}
+
 	return at
 }
 
@@ -145,12 +162,15 @@ func (n *node) sendHello(now time.Time) {
 	h := hello{oldest: n.stream.oldest(), connections: uint32(n.count()), unserved: uint32(n.unserved())}
 	sum := uint64(0)
 	withdrawn := n.withdrawn != nil && n.withdrawn()
+
 	if n.overrides != nil {
 		sum = n.overrides().checksum
 	}
+
 	for _, o := range n.remotes {
 		h.peers = append(h.peers, helloEntry{o.id, o.challenge, o.answer, o.applied, o.needsFullTable(), o.synced, n.overrides != nil, sum, withdrawn, true})
 	}
+
 	n.emit(now, netip.AddrPort{}, frame{kind: kindHello, sequence: n.stream.last, body: h.marshal()})
 	n.sendLocal(now)
 }
@@ -166,11 +186,13 @@ func (n *node) sendBurst(now time.Time) {
 			n.emit(now, r.to, frame{kind: kindConnections, marks: p.marks, sequence: r.seq, body: p.body})
 		}
 	}
+
 	for ; left > 0 && len(n.stream.queue) > 0 && n.windowOpen(); left-- {
 		seq, p := n.stream.next(now)
 		n.stats.sentConnections.Add(uint64(p.connections))
 		n.emit(now, netip.AddrPort{}, frame{kind: kindConnections, marks: p.marks, sequence: seq, body: p.body})
 	}
+
 	if left < burstSize {
 		n.sendAt = now.Add(burstPause)
 	}
@@ -196,8 +218,9 @@ func (n *node) drop(id uint64, why string) {
 	n.trim()
 }
 
-// trim discards the datagrams kept for resending that all verified peers have acknowledged. If there is no verified peer,
-// it also empties the send and resend queues, because a new peer gets our whole connection table anyway.
+// trim discards the datagrams kept for resending that all verified peers have acknowledged. If
+// there is no verified peer, it also empties the send and resend queues, because a new peer gets
+// our whole connection table anyway.
 func (n *node) trim() {
 	acked := n.stream.last
 	anybody := false
@@ -207,7 +230,9 @@ func (n *node) trim() {
 			anybody = true
 		}
 	}
+
 	n.stream.discard(acked)
+
 	if !anybody {
 		n.stream.queue = nil
 		n.stream.tableQueued = false

@@ -33,19 +33,23 @@ func TestOwnOptions(t *testing.T) {
 				c.Forwarding = lvs.FullNAT
 				c.Local = netip.MustParseAddrPort(row.local)
 			}
+
 			if row.six {
 				c.Client = netip.MustParseAddrPort("[2001:db8::9]:4000")
 				c.Virtual = netip.MustParseAddrPort("[2001:db8::1]:80")
 				fixed = recordSize6
 			}
+
 			b := appendRecord(nil, &c)
 			if got := hex.EncodeToString(b[fixed:]); got != row.options || len(b) > maxRecordSize {
 				t.Errorf("options %s, want %s; %d bytes in all", got, row.options, len(b))
 			}
+
 			m, err := parseConnections(nil, appendRecord(b, &connection))
 			if err != nil || len(m.Connections) != 2 || m.Connections[0] != c {
 				t.Errorf("parsed %+v, %v; want %+v first", m, err, c)
 			}
+
 			// To an older director the option's type is as unknown as this one is to us.
 			b[fixed] += 8
 			if m, err := parseConnections(nil, appendRecord(b, &connection)); err != nil || m.LeftOut != 1 || len(m.Connections) != 1 {

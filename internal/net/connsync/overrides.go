@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// An Override is an operator's setting that directors share, such as a disabled server. Of the overrides with the same Key,
-// the newest wins on all directors.
+// An Override is an operator's setting that directors share, such as a disabled server. Of the
+// overrides with the same Key, the newest wins on all directors.
 type Override struct {
 	Key     string
 	Updated time.Time // by the clock of the director that set it; always later than the previous one for Key
@@ -25,10 +25,12 @@ type Overrides struct {
 func NewOverrides(list []Override) *Overrides {
 	w := &Overrides{list: slices.Clone(list)}
 	slices.SortFunc(w.list, func(a, b Override) int { return b.Updated.Compare(a.Updated) })
+
 	for i := range w.list {
 		h := sha256.Sum256(appendOverride(nil, Override{Key: w.list[i].Key, Updated: w.list[i].Updated}))
 		w.checksum ^= binary.BigEndian.Uint64(h[:]) & checksumMask
 	}
+
 	return w
 }
 
@@ -50,6 +52,7 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 	if n.overrides == nil || !o.verified {
 		return
 	}
+
 	w := n.overrides()
 	switch {
 	case !o.acceptsOverrides:
@@ -57,12 +60,14 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 			o.warnedOld = true
 			n.log.Warn("a peer has an older version and ignores overrides: set them there, too", "peer", o.address)
 		}
+
 	case w.checksum == o.checksum:
 		o.overridesSynced = true
 		o.overridesPending = false
 		o.nextOverride = 0
 		o.resendBackoff = minOverrideBackoff
 		o.resendAt = now.Add(minOverrideBackoff)
+
 	case !now.Before(o.resendAt):
 		for range burstSize {
 			n.emit(now, o.address, frame{kind: kindOverrides, body: w.nextBody(&o.nextOverride, n.maxBody)})
@@ -71,12 +76,14 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 				break
 			}
 		}
+
 		o.overridesPending = false
 		o.resendAt = now.Add(overrideBurstPause)
 		if o.nextOverride == 0 {
 			o.resendAt = now.Add(max(o.resendBackoff, minOverrideBackoff))
 			o.resendBackoff = min(2*max(o.resendBackoff, minOverrideBackoff), maxOverrideBackoff)
 		}
+
 	case o.overridesPending && !now.Before(o.pendingAt):
 		first := 0
 		n.emit(now, o.address, frame{kind: kindOverrides, body: w.nextBody(&first, n.maxBody)})
@@ -93,8 +100,9 @@ func (n *node) overridesChanged() {
 	}
 }
 
-// nextBody encodes the next overrides as the body of one datagram. It starts at index *from, and advances that index. room
-// is the body's maximum size in bytes; a single override that exceeds it gets a body of its own.
+// nextBody encodes the next overrides as the body of one datagram. It starts at index *from, and
+// advances that index. room is the body's maximum size in bytes; a single override that exceeds it
+// gets a body of its own.
 func (w *Overrides) nextBody(from *int, room int) []byte {
 	var b []byte
 	for *from < len(w.list) {
@@ -105,11 +113,12 @@ func (w *Overrides) nextBody(from *int, room int) []byte {
 		b = longer
 		*from++
 	}
+
 	return b
 }
 
-// appendOverride appends the encoding of w to b: its time in nanoseconds since 1970 (8 bytes), the lengths of its key and
-// value (2 bytes each), the key, and the value.
+// appendOverride appends the encoding of w to b: its time in nanoseconds since 1970 (8 bytes), the
+// lengths of its key and value (2 bytes each), the key, and the value.
 func appendOverride(b []byte, w Override) []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(w.Updated.UnixNano()))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(w.Key)))
@@ -123,17 +132,23 @@ func parseOverrides(b []byte) (list []Override, err error) {
 		if len(b) < overrideHeaderSize {
 			return nil, refuse(ReasonLength, "%d bytes are no word", len(b))
 		}
+
 		keyLen := int(binary.BigEndian.Uint16(b[8:]))
 		valueLen := int(binary.BigEndian.Uint16(b[10:]))
 		end := overrideHeaderSize + keyLen + valueLen
 		if len(b) < end {
 			return nil, refuse(ReasonLength, "a word of %d bytes in %d", end, len(b))
 		}
+
 		list = append(list, Override{
-			Key: string(b[overrideHeaderSize : overrideHeaderSize+keyLen]), Updated: time.Unix(0, int64(binary.BigEndian.Uint64(b))), Value: slices.Clone(b[overrideHeaderSize+keyLen : end]),
+			Key:     string(b[overrideHeaderSize : overrideHeaderSize+keyLen]),
+			Updated: time.Unix(0, int64(binary.BigEndian.Uint64(b))),
+			Value:   slices.Clone(b[overrideHeaderSize+keyLen : end]),
 		})
+
 		b = b[end:]
 	}
+
 	return list, nil
 }
 

@@ -33,15 +33,18 @@ func (o *fakeOperator) words() *Overrides {
 func (o *fakeOperator) receive(overrides []Override) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for _, w := range overrides {
 		if w.Updated.After(o.all[w.Key].Updated) {
 			o.all[w.Key] = w
 		}
 	}
+
 	var list []Override
 	for _, w := range o.all {
 		list = append(list, w)
 	}
+
 	o.is = NewOverrides(list)
 }
 
@@ -59,10 +62,12 @@ func (o *fakeOperator) len() int {
 func (o *fakeOperator) texts() map[string]string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	texts := map[string]string{}
 	for about, w := range o.all {
 		texts[about] = string(w.Value)
 	}
+
 	return texts
 }
 
@@ -72,57 +77,68 @@ func operated(t *testing.T, hosts int, older ...int) *site {
 	for i := range tables {
 		tables[i] = newFakeTable()
 	}
+
 	s := newSite(t, tables...)
 	s.operators = map[int]*fakeOperator{}
 	for i := range tables {
 		s.stops[i]()
 		s.operators[i] = newOperator()
 	}
+
 	for _, i := range older {
 		delete(s.operators, i)
 	}
+
 	for i := range tables {
 		s.start(i)
 	}
+
 	return s
 }
 
-// agreed reports whether all hosts have the same overrides. Tests poll it, so it copies nothing while their numbers differ.
+// agreed reports whether all hosts have the same overrides. Tests poll it, so it copies nothing
+// while their numbers differ.
 func (s *site) agreed() bool {
 	for _, o := range s.operators {
 		if o.len() != s.operators[0].len() {
 			return false
 		}
 	}
+
 	first := s.operators[0].texts()
 	for _, o := range s.operators {
 		if !maps.Equal(first, o.texts()) {
 			return false
 		}
 	}
+
 	return true
 }
 
 // agree waits until all hosts have the same overrides, and returns how long that took.
 func (s *site) agree(limit time.Duration, when string) time.Duration {
 	s.t.Helper()
+
 	for began := time.Now(); ; time.Sleep(time.Millisecond) {
 		if s.agreed() {
 			return time.Since(began)
 		}
+
 		if time.Since(began) > limit {
 			for i, o := range s.operators {
-				s.t.Errorf("%s: after %v host %d has not heard what host 0 has (-want +got):\n%s", when, limit, i, cmp.Diff(s.operators[0].texts(), o.texts()))
+				s.t.Errorf("%s: after %v host %d has not heard what host 0 has (-want +got):\n%s",
+					when, limit, i, cmp.Diff(s.operators[0].texts(), o.texts()))
 			}
 			s.t.FailNow()
 		}
 	}
 }
 
-// TestOverrides: an override reaches every director, even over a bad network, after an absence, or after a loss of state.
-// The newest wins.
+// TestOverrides: an override reaches every director, even over a bad network, after an absence, or
+// after a loss of state. The newest wins.
 func TestOverrides(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := operated(t, 3)
 		s.waitSynced(5*time.Second, "at the beginning")
@@ -164,6 +180,7 @@ func TestOverrides(t *testing.T) {
 // TestOlderPeer: a peer whose version lacks overrides is sent none, and stays synced.
 func TestOlderPeer(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := operated(t, 3, 1)
 		s.operators[0].say("rs1", "disabled")
@@ -175,6 +192,7 @@ func TestOlderPeer(t *testing.T) {
 		if refused := s.peers[1].Status().Counts.Refused; len(refused) > 0 {
 			t.Errorf("the older one has refused %v", refused)
 		}
+
 		s.stops[2]()
 		time.Sleep(2 * peerTimeout)
 		before := s.network.kinds()[kindOverrides]

@@ -21,6 +21,7 @@ func TestScanPacer(t *testing.T) {
 		for _, took := range row.scans {
 			p.record(took)
 		}
+
 		if got := p.pause(); got != row.want {
 			t.Errorf("%s: the pause is %v, want %v", row.name, got, row.want)
 		}

@@ -33,21 +33,22 @@ type PeerOptions struct {
 	// Count returns the current number of connections, which peers show in their status. It must not block, and may be
 	// called concurrently with Table's methods. If it is nil, the count from the last full scan is sent.
 	Count func() int
-	// Unserved returns the number of local virtual servers without quorum. A peer checks it before it hands over to this
-	// director. If it is nil, 0 is sent.
+	// Unserved returns the number of local virtual servers without quorum. A peer checks it before
+	// it hands over to this director. If it is nil, 0 is sent.
 	Unserved func() int
 	// Withdrawn reports whether this director has a VIP that it does not announce by BGP. It may be nil.
 	Withdrawn func() bool
-	// Local returns the local addresses of FULLNAT that this director announces by BGP. It may be nil, and must not block.
+	// Local returns the local addresses of FULLNAT that this director announces by BGP. It may be
+	// nil, and must not block.
 	Local func() []netipx.IPRange
-	// Overrides returns all known overrides, set here or on a peer. OnOverrides receives those that a peer sends, and must
-	// not block. Leave both nil to share no overrides.
+	// Overrides returns all known overrides, set here or on a peer. OnOverrides receives those that
+	// a peer sends, and must not block. Leave both nil to share no overrides.
 	Overrides   func() *Overrides
 	OnOverrides func([]Override)
 }
 
-// A Peer synchronizes this host's connection table with other Drover directors. Each one sends its own changes and adopts
-// those of the others.
+// A Peer synchronizes this host's connection table with other Drover directors. Each one sends its
+// own changes and adopts those of the others.
 type Peer struct {
 	options          PeerOptions
 	keys             atomic.Pointer[[][]byte] // from KeyFile; the first signs
@@ -74,6 +75,7 @@ func NewPeer(o PeerOptions) (*Peer, error) {
 	if !o.Group.IsValid() {
 		o.Group = DefaultGroup
 	}
+
 	switch {
 	case len(o.Key) == 0 && !o.NoKey:
 		return nil, errors.New("connection sync: expected a key_file, or no_key for a link that only directors use")
@@ -84,20 +86,24 @@ func NewPeer(o PeerOptions) (*Peer, error) {
 	case len(o.Peers) == 0 && !o.Group.IsMulticast():
 		return nil, errors.New("connection sync: group " + o.Group.String() + ": expected a multicast address")
 	}
+
 	others := make([]netip.AddrPort, len(o.Peers))
 	for i, a := range o.Peers {
 		if a.Addr().Is4() != o.Peers[0].Addr().Is4() {
 			return nil, errors.New("connection sync: expected peers of one address family, got IPv4 and IPv6")
 		}
+
 		others[i] = a
 		if a.Port() == 0 {
 			others[i] = netip.AddrPortFrom(a.Addr(), o.Port)
 		}
 	}
+
 	o.Peers = others
 	p := &Peer{options: o, overridesChanged: make(chan struct{}, 1)}
 	p.open = func() (transport, error) { return openPeer(&p.options) }
 	p.status.Store(&Status{})
+
 	return p, nil
 }
 
@@ -124,12 +130,15 @@ func (p *Peer) Run(ctx context.Context) error {
 	if p.options.Unserved != nil {
 		n.unserved = p.options.Unserved
 	}
+
 	n.overrides = p.options.Overrides
 	n.onOverrides = p.options.OnOverrides
 	n.withdrawn = p.options.Withdrawn
 	n.local = p.options.Local
+
 	socket, end := lingering(ctx) // it stays open for the last changes
 	defer end()
+
 	go p.followKeys(socket)
 	return withSocket(socket, log, p.open, func(c transport) error {
 		err := p.serve(ctx, c, n)
@@ -146,8 +155,9 @@ func random() uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// serve runs the sync protocol's state machine n until the socket fails or ctx ends. It feeds n the time and the received
-// datagrams, sends n's datagrams, and does n's work on the connection table in another goroutine.
+// serve runs the sync protocol's state machine n until the socket fails or ctx ends. It feeds n the
+// time and the received datagrams, sends n's datagrams, and does n's work on the connection table
+// in another goroutine.
 func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 	n.send = func(to netip.AddrPort, b []byte) {
 		err := error(nil)
@@ -161,11 +171,13 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 			n.warn.warn("send to peers", err)
 		}
 	}
+
 	n.maxBody = c.MaxPayload() - frameOverhead
 	incoming := make(chan []inbound, 4)
 	failed := make(chan error, 1)
 	closing := make(chan struct{})
 	go func() { failed <- receiveLoop(c, incoming, closing) }()
+
 	tasks, done := make(chan *task, 1), make(chan *task, 1)
 	table := &adopter{table: p.options.Table, stats: n.stats, log: newRateLogger(p.options.Log)}
 	go func() {
@@ -175,14 +187,17 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 			done <- t
 		}
 	}()
+
 	err := p.loop(ctx, n, incoming, failed, tasks, done)
 	close(tasks)
+
 	for t := range done {
 		n.finishTask(time.Now(), t)
 	}
 	if err == nil {
 		n.sendLast(table)
 	}
+
 	close(closing)
 	return err
 }
@@ -190,6 +205,7 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan []inbound, failed <-chan error, tasks chan<- *task, done <-chan *task) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	shown := time.Time{}
 	for {
 		now := time.Now()
@@ -197,15 +213,19 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan []inbound, fai
 			n.key = (*keys)[0]
 			n.otherKeys = (*keys)[1:]
 		}
+
 		n.tick(now)
 		if t := n.nextTask(now); t != nil {
 			tasks <- t // never blocks: a node has one task at a time
 		}
+
 		if now.Sub(shown) >= statusInterval {
 			shown = now
 			p.status.Store(n.status(now))
 		}
+
 		timer.Reset(time.Until(n.nextTick()))
+
 		select {
 		case <-ctx.Done():
 			return nil

@@ -50,6 +50,7 @@ func (n *fakeNetwork) connect(number int) *fakeTransport {
 func (n *fakeNetwork) set(lose, double float64, late time.Duration, between func(from, to netip.AddrPort) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	n.lose = lose
 	n.double = double
 	n.late = late
@@ -65,17 +66,20 @@ func (n *fakeNetwork) recorded() [][]byte {
 func (c *fakeTransport) Send(b []byte) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
+
 	for to := range c.network.at {
 		if to != c.own {
 			c.network.carry(c.own, to, b)
 		}
 	}
+
 	return nil
 }
 
 func (c *fakeTransport) SendTo(b []byte, to netip.AddrPort) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
+
 	c.network.carry(c.own, to, b)
 	return nil
 }
@@ -87,6 +91,7 @@ func (n *fakeNetwork) carry(from, to netip.AddrPort, b []byte) {
 	if n.between != nil && !n.between(from, to) {
 		return
 	}
+
 	for range 2 {
 		if n.random.Float64() >= n.lose {
 			time.AfterFunc(time.Duration(n.random.Float64()*float64(n.late)), func() { n.deliver(from, to, b) })
@@ -101,6 +106,7 @@ func (n *fakeNetwork) carry(from, to netip.AddrPort, b []byte) {
 func (n *fakeNetwork) deliver(from, to netip.AddrPort, b []byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if c := n.at[to]; c != nil {
 		select {
 		case c.arrived <- inbound{from, b}:
@@ -123,7 +129,10 @@ func (c *fakeTransport) Receive(b []byte) (int, netip.AddrPort, error) {
 func (c *fakeTransport) Pending() bool   { return len(c.arrived) > 0 }
 func (c *fakeTransport) Check() error    { return nil }
 func (c *fakeTransport) MaxPayload() int { return 1472 }
-func (c *fakeTransport) Close() error    { c.once.Do(func() { close(c.closed) }); return nil }
+func (c *fakeTransport) Close() error {
+	c.once.Do(func() { close(c.closed) })
+	return nil
+}
 
 // A site is a set of directors on a fakeNetwork.
 type site struct {
@@ -140,30 +149,36 @@ func newSite(t *testing.T, tables ...*fakeTable) *site {
 	s := &site{t: t, network: &fakeNetwork{random: rand.New(rand.NewPCG(1, 2)), at: map[netip.AddrPort]*fakeTransport{}}, tables: tables}
 	s.peers = make([]*Peer, len(tables))
 	s.stops = make([]func(), len(tables))
+
 	for i := range tables {
 		s.start(i)
 	}
+
 	t.Cleanup(func() {
 		for _, stop := range s.stops {
 			stop()
 		}
 	})
+
 	return s
 }
 
 func (s *site) start(i int) {
 	options := PeerOptions{Table: s.tables[i], Log: logTo(s.t).With("host", i), Interface: "sync", Key: []byte("a key that both have")}
 	options.KeyFile = s.keyFiles[i]
+
 	operator := s.operators[i]
 	if operator != nil {
 		options.Overrides = operator.words
 		options.OnOverrides = operator.receive
 	}
+
 	p, err := NewPeer(options)
 	must.NoError(s.t, err)
 	if operator != nil {
 		operator.latest = p.OverridesChanged
 	}
+
 	p.open = func() (transport, error) { return s.network.connect(i + 1), nil }
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
@@ -173,8 +188,12 @@ func (s *site) start(i int) {
 			s.t.Error(err)
 		}
 	}()
+
 	s.peers[i] = p
-	s.stops[i] = func() { cancel(); <-ended }
+	s.stops[i] = func() {
+		cancel()
+		<-ended
+	}
 }
 
 // synced reports whether all hosts have the same connections, and report that they are synced.
@@ -184,25 +203,30 @@ func (s *site) synced() bool {
 		if !status.Synced || len(status.Peers) != len(s.peers)-1 {
 			return false
 		}
+
 		for _, o := range status.Peers {
 			if !o.Synced || !o.HasOurs || o.Behind != (Lag{}) || o.Lag != (Lag{}) {
 				return false
 			}
 		}
+
 		if !same(s.tables[0], s.tables[i]) {
 			return false
 		}
 	}
+
 	return true
 }
 
 // waitSynced returns how long the hosts took to sync. It fails the test after limit.
 func (s *site) waitSynced(limit time.Duration, what string) time.Duration {
 	s.t.Helper()
+
 	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		if s.synced() {
 			return time.Since(began)
 		}
+
 		if time.Since(began) > limit {
 			text := ""
 			for i, p := range s.peers {
@@ -216,22 +240,27 @@ func (s *site) waitSynced(limit time.Duration, what string) time.Duration {
 // TestPeersOnBadNetwork syncs three changing tables over a network that loses, duplicates and reorders datagrams.
 func TestPeersOnBadNetwork(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		tables := []*fakeTable{newFakeTable(), newFakeTable(), newFakeTable()}
 		for n := range 30000 {
 			tables[n%2].set(numbered(n))
 		}
+
 		s := newSite(t, tables...)
 		s.network.set(0.1, 0.1, 20*time.Millisecond, nil)
 		s.waitSynced(10*time.Second, "at the beginning")
+
 		for n := range 2000 {
 			tables[n%3].set(numbered(100000 + n))
 			// The host that created a connection keeps changing it, often between two scans.
 			tables[n%3].set(change(numbered(100000+n-n%30+n%3), func(c *lvs.SyncedConnection) { c.State = lvs.State(n % 11) }))
 			time.Sleep(5 * time.Millisecond)
 		}
+
 		s.network.set(0, 0, time.Millisecond, nil)
 		s.waitSynced(3*time.Second, "after a bad network")
+
 		counts := s.peers[0].Status().Counts
 		if counts.Nacks == 0 || counts.Resent == 0 || counts.Refused["replayed"] == 0 {
 			t.Errorf("nothing was lost or doubled: %+v", counts)
@@ -242,6 +271,7 @@ func TestPeersOnBadNetwork(t *testing.T) {
 // TestPeersApart: changes made during a partition arrive once it heals, and a restarted peer gets the full table.
 func TestPeersApart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		tables := []*fakeTable{newFakeTable(), newFakeTable()}
 		for n := range 20000 {
@@ -255,10 +285,12 @@ func TestPeersApart(t *testing.T) {
 			s.network.set(0, 0, time.Millisecond, func(_, _ netip.AddrPort) bool { return false })
 			changed := change(numbered(1), func(c *lvs.SyncedConnection) { c.State = lvs.State(cut / time.Second) })
 			tables[0].set(changed)
+
 			for n := range 1000 {
 				tables[n%2].set(numbered(200000 + n + int(cut/time.Millisecond)))
 				time.Sleep(cut / 1000)
 			}
+
 			s.network.set(0, 0, time.Millisecond, nil)
 			s.waitSynced(5*time.Second, fmt.Sprintf("after %v without the network", cut))
 			changed.Timeout = 0
@@ -310,6 +342,7 @@ func TestPeersApart(t *testing.T) {
 // TestAlone: a director without peers counts as synced after a second.
 func TestAlone(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, newFakeTable())
 		time.Sleep(discoveryTimeout / 2)
@@ -324,16 +357,19 @@ func TestAlone(t *testing.T) {
 // TestServerComesLater: connections wait for their real server, even after the peer that sent them has gone.
 func TestServerComesLater(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		tables := []*fakeTable{newFakeTable(), newFakeTable()}
 		c := numbered(1)
 		tables[0].set(c)
 		tables[1].refuses[c.Destination.Addr()] = true
+
 		s := newSite(t, tables...)
 		time.Sleep(time.Second)
 		s.stops[0]()
 		time.Sleep(2 * peerTimeout)
 		tables[1].serverComes(c.Destination.Addr())
+
 		before := len(tables[1].all())
 		time.Sleep(2 * adoptInterval)
 		if after := len(tables[1].all()); before != 0 || after != 1 {
@@ -345,6 +381,7 @@ func TestServerComesLater(t *testing.T) {
 // TestRecordings replays a site's datagrams, to the same site and to one started later.
 func TestRecordings(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		tables := []*fakeTable{newFakeTable(), newFakeTable()}
 		tables[0].set(numbered(1))

@@ -15,9 +15,13 @@ func openPeer(o *PeerOptions) (transport, error) {
 			return nil, fmt.Errorf("interface %q: %w", o.Interface, err)
 		}
 	}
+
 	if len(o.Peers) > 0 {
 		return openSocket(on, anyAddress(o.Peers[0].Addr(), o.Port), o.Peers)
 	}
+
 	group := []netip.AddrPort{netip.AddrPortFrom(o.Group, o.Port)}
-	return openSocket(on, anyAddress(o.Group, o.Port), group, joinGroup, func(s *socket) error { return s.multicast(defaultTTL) })
+	return openSocket(on, anyAddress(o.Group, o.Port), group, joinGroup, func(s *socket) error {
+		return s.multicast(defaultTTL)
+	})
 }

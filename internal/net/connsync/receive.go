@@ -16,6 +16,7 @@ func (n *node) receive(now time.Time, from netip.AddrPort, datagram []byte) {
 		}
 		return
 	}
+
 	n.stats.received.Add(1)
 }
 
@@ -27,6 +28,7 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 	if err != nil {
 		return err
 	}
+
 	o, err := n.lookupRemote(now, f)
 	if err != nil {
 		return err
@@ -34,6 +36,7 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 	if !o.seen.accept(f.number) {
 		return refuse(ReasonReplayed, "datagram %d of %s came again, or too late", f.number, from)
 	}
+
 	switch f.kind {
 	case kindHello:
 		o.lastSeen = now
@@ -45,13 +48,16 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 		}
 		return n.handleNack(o, f.body)
 	}
+
 	if !o.verified {
 		return refuse(ReasonStranger, "%s tells something before it was greeted", from)
 	}
+
 	o.lastSeen = now
 	if f.kind == kindLocal {
 		return o.takeLocal(now, f.body)
 	}
+
 	if f.kind == kindOverrides {
 		overrides, err := parseOverrides(f.body)
 		if err == nil && n.onOverrides != nil {
@@ -59,29 +65,34 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 		}
 		return err
 	}
+
 	o.insert(f.sequence, segment{f.marks, f.body})
 	n.advance(now, o, f.sequence, f.at)
 	return nil
 }
 
-// lookupRemote returns our state for the director that sent datagram f. It registers an unknown sender only if f is a hello,
-// the datagram by which a director announces itself.
+// lookupRemote returns our state for the director that sent datagram f. It registers an unknown
+// sender only if f is a hello, the datagram by which a director announces itself.
 func (n *node) lookupRemote(now time.Time, f *frame) (*remote, error) {
 	if f.sender == n.id {
 		return nil, refuse(ReasonReplayed, "a datagram of our own")
 	}
+
 	if o := n.remotes[f.sender]; o != nil {
 		return o, nil
 	}
+
 	if f.kind != kindHello {
 		return nil, refuse(ReasonStranger, "its sender is unknown")
 	}
 	if len(n.remotes) >= maxPeers && !n.evictUnverified() {
 		return nil, refuse(ReasonCrowd, "more than %d peers", maxPeers)
 	}
+
 	o := &remote{id: f.sender, challenge: n.random() | 1, lastSeen: now}
 	n.remotes[o.id] = o
 	n.helloSoon(now)
+
 	return o, nil
 }
 
@@ -94,6 +105,7 @@ func (n *node) evictUnverified() bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -102,24 +114,30 @@ func (n *node) handleHello(now time.Time, o *remote, f *frame) error {
 	if err != nil {
 		return err
 	}
+
 	o.connections = h.connections
 	o.unserved = h.unserved
+
 	for _, us := range h.peers {
 		if us.id != n.id {
 			continue
 		}
+
 		if o.answer != us.challenge { // it has only now learned of us, so we may have missed earlier changes
 			o.answer = us.challenge
 			o.requestFullTable()
 			n.helloSoon(now)
 		}
+
 		if !o.verified && us.answer == o.challenge {
 			n.verify(now, o, f.sequence)
 		}
+
 		if us.received != o.acked || us.received == n.stream.last {
 			o.acked = us.received
 			o.ackedAt = now
 		}
+
 		o.needsOurTable = us.needsTable
 		o.hasOurTable = us.hasTable
 		o.withdrawn = us.withdrawn
@@ -127,36 +145,43 @@ func (n *node) handleHello(now time.Time, o *remote, f *frame) error {
 		o.checksum = us.checksum
 		o.old = !us.knowsOptions
 	}
+
 	if !o.verified {
 		return nil
 	}
+
 	if h.oldest > o.received+1 {
 		n.stats.lost.Add(h.oldest - o.received - 1)
-		n.log.Warn("changes from a peer were lost: asking for its whole table", "peer", o.address, "datagrams", h.oldest-o.received-1)
+		n.log.Warn("changes from a peer were lost: asking for its whole table",
+			"peer", o.address, "datagrams", h.oldest-o.received-1)
 		o.skipTo(h.oldest)
 		n.helloSoon(now)
 	}
+
 	n.advance(now, o, f.sequence, f.at)
 	n.trim()
 	return nil
 }
 
-// verify starts syncing with a peer that has echoed our random challenge, and so is not a replay. It drops any verified peer
-// with the same address, because that is the same director before a restart.
+// verify starts syncing with a peer that has echoed our random challenge, and so is not a replay.
+// It drops any verified peer with the same address, because that is the same director before a
+// restart.
 func (n *node) verify(now time.Time, o *remote, at uint64) {
 	for id, old := range n.remotes {
 		if old.verified && old.address == o.address {
 			n.drop(id, "it was restarted")
 		}
 	}
+
 	o.verify(now, at)
 	n.log.Info("found a peer", "peer", o.address)
 	n.scanAt = now.Add(scanInterval)
 	n.helloSoon(now)
 }
 
-// advance records that a peer has sent its datagrams up to sequence number seq. If that is the first sign that we lack some,
-// it schedules a NACK. The NACK waits briefly, since the missing datagrams may still be in flight.
+// advance records that a peer has sent its datagrams up to sequence number seq. If that is the
+// first sign that we lack some, it schedules a NACK. The NACK waits briefly, since the missing
+// datagrams may still be in flight.
 func (n *node) advance(now time.Time, o *remote, seq uint64, at time.Time) {
 	complete := o.received >= o.last
 	o.advance(seq, at)
@@ -171,10 +196,12 @@ func (n *node) handleNack(o *remote, body []byte) error {
 	if err != nil || of != n.id {
 		return err
 	}
+
 	for _, s := range lost {
 		for seq := max(s.first, n.stream.oldest()); seq <= min(s.last, n.stream.last) && len(n.resends) < 4*burstSize; seq++ {
 			n.resends = append(n.resends, resend{seq, o.address})
 		}
 	}
+
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// The layout of a connection record in version 1 of the IPVS sync protocol, by byte offset. Drover's own protocol uses the
-// same records. Numbers are big-endian.
+// The layout of a connection record in version 1 of the IPVS sync protocol, by byte offset.
+// Drover's own protocol uses the same records. Numbers are big-endian.
 //
 //	 0 type (bit 0: IPv6)   1 protocol   2 version (4 bits), length with options (12 bits)
 //	 4 flags                8 state     10 client port   12 virtual port   14 destination port
@@ -64,23 +64,27 @@ func flagsOf(c *lvs.SyncedConnection) uint16 {
 			flags |= f.bit
 		}
 	}
+
 	return flags
 }
 
-// applyFlags fills in connection c from the flags and state fields of its sync record, and sets a default timeout if c has
-// none. It reports whether our connection table supports such a connection.
+// applyFlags fills in connection c from the flags and state fields of its sync record, and sets a
+// default timeout if c has none. It reports whether our connection table supports such a
+// connection.
 func applyFlags(c *lvs.SyncedConnection, flags, state uint16) bool {
 	c.Forwarding = lvs.Forwarding(flags & flagForwarding)
 	c.NoOutput = flags&flagNoOutput != 0
 	c.Inactive = flags&flagInactive != 0
 	c.Template = flags&flagTemplate != 0
 	c.Copy = flags&flagCopy != 0
+
 	if c.Forwarding > lvs.FullNAT || flags&flagNoClientPort != 0 {
 		return false
 	}
 	if c.Local.IsValid() != (c.Forwarding == lvs.FullNAT && !c.Template) { // Alibaba's LVS sends FULLNAT in its own way
 		return false
 	}
+
 	if c.Template {
 		c.State = lvs.State(min(state, 1)) // 1 means that it has had an established connection
 		if c.Protocol == lvs.ProtocolNone && c.Mark == 0 {
@@ -94,9 +98,11 @@ func applyFlags(c *lvs.SyncedConnection, flags, state uint16) bool {
 	} else {
 		c.State = lvs.State(state)
 	}
+
 	if c.Timeout == 0 {
 		c.Timeout = defaultTimeout(c)
 	}
+
 	return true
 }
 
@@ -109,6 +115,7 @@ func defaultTimeout(c *lvs.SyncedConnection) time.Duration {
 	case c.Protocol == lvs.SCTP:
 		return lvs.SCTPTimeout(c.State)
 	}
+
 	return lvs.DefaultTimeouts.UDP
 }
 
@@ -127,15 +134,18 @@ func isMixed(c *lvs.SyncedConnection) bool {
 func appendRecord(b []byte, c *lvs.SyncedConnection) []byte {
 	kind := byte(0)
 	start := len(b)
+
 	if !isIPv4(c) {
 		kind = typeIPv6
 	}
+
 	b = append(b, kind, byte(c.Protocol), 0, 0)
 	b = binary.BigEndian.AppendUint32(b, uint32(flagsOf(c)))
 	b = binary.BigEndian.AppendUint16(b, stateOf(c))
 	for _, a := range []netip.AddrPort{c.Client, c.Virtual, c.Destination} {
 		b = binary.BigEndian.AppendUint16(b, a.Port())
 	}
+
 	b = binary.BigEndian.AppendUint32(b, c.Mark)
 	b = binary.BigEndian.AppendUint32(b, wholeSeconds(c.Timeout))
 	for _, a := range []netip.AddrPort{c.Client, c.Virtual, c.Destination} {
@@ -146,14 +156,17 @@ func appendRecord(b []byte, c *lvs.SyncedConnection) []byte {
 			b = append(b, a.Addr().AsSlice()...)
 		}
 	}
+
 	b = appendOptions(b, c)
 	size := len(b) - start
 	binary.BigEndian.PutUint16(b[start+2:], uint16(size))
+
 	return append(b, make([]byte, -size&3)...)
 }
 
-// ageRecords takes the whole seconds that our records have waited off their timeouts, and leaves at least one. A peer judges
-// by the timeout which report is the later one, so an old report would otherwise reopen a connection that has closed since.
+// ageRecords takes the whole seconds that our records have waited off their timeouts, and leaves at
+// least one. A peer judges by the timeout which report is the later one, so an old report would
+// otherwise reopen a connection that has closed since.
 func ageRecords(b []byte, waited time.Duration) {
 	seconds := uint32(waited / time.Second)
 	for ; seconds > 0 && len(b) > 0; b = b[(binary.BigEndian.Uint16(b[2:])+3)&^3:] {
@@ -166,18 +179,21 @@ func wholeSeconds(d time.Duration) uint32 {
 	return uint32(min((max(d, 0)+time.Second-1)/time.Second, 1<<32-1))
 }
 
-// parseRecord parses the version 1 record at the start of b. size is its length including padding. known is false if the
-// record is well-formed but unsupported. Any error is a *Refusal.
+// parseRecord parses the version 1 record at the start of b. size is its length including padding.
+// known is false if the record is well-formed but unsupported. Any error is a *Refusal.
 func parseRecord(b []byte) (c lvs.SyncedConnection, size int, known bool, err error) {
 	if len(b) < recordSize4 {
-		return c, 0, false, refuse(ReasonConnection, "%d bytes left, expected at least %d for a connection", len(b), recordSize4)
+		return c, 0, false, refuse(ReasonConnection, "%d bytes left, expected at least %d for a connection",
+			len(b), recordSize4)
 	}
+
 	width := 4
 	fixed := recordSize4
 	if b[0]&typeIPv6 != 0 {
 		width = 16
 		fixed = recordSize6
 	}
+
 	length := binary.BigEndian.Uint16(b[2:])
 	size = int(length & lengthMask)
 	switch {
@@ -188,19 +204,24 @@ func parseRecord(b []byte) (c lvs.SyncedConnection, size int, known bool, err er
 	case size < fixed || size > len(b):
 		return c, 0, false, refuse(ReasonConnection, "a connection of %d bytes, expected %d to %d", size, fixed, len(b))
 	}
+
 	known, err = parseOptions(&c, b[fixed:size])
 	if err != nil {
 		return c, 0, false, err
 	}
+
 	c.Protocol = lvs.Protocol(b[1])
 	c.Mark = binary.BigEndian.Uint32(b[16:])
 	c.Timeout = time.Duration(binary.BigEndian.Uint32(b[20:])) * time.Second
+
 	for i, to := range []*netip.AddrPort{&c.Client, &c.Virtual, &c.Destination} {
 		addr, _ := netip.AddrFromSlice(b[recordHeaderSize+i*width : recordHeaderSize+(i+1)*width])
 		*to = netip.AddrPortFrom(addr.Unmap(), binary.BigEndian.Uint16(b[10+2*i:]))
 	}
+
 	flags := binary.BigEndian.Uint32(b[4:])
 	state := binary.BigEndian.Uint16(b[8:])
 	known = applyFlags(&c, uint16(flags), state) && known
+
 	return c, min((size+3)&^3, len(b)), known, nil
 }

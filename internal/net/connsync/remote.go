@@ -21,8 +21,8 @@ type remote struct {
 	answer    uint64 // the peer's challenge, which we echo
 	verified  bool
 
-	// The peer's stream. Every datagram up to received has arrived, and those up to applied are in the table. last is the
-	// highest sequence number that we know it has sent.
+	// The peer's stream. Every datagram up to received has arrived, and those up to applied are in
+	// the table. last is the highest sequence number that we know it has sent.
 	received, applied, last uint64
 	outOfOrder              map[uint64]segment // datagrams that wait for a gap to be filled
 	ready                   [][]byte           // the bodies of those up to received, until a task takes them
@@ -80,6 +80,7 @@ func (o *remote) advance(seq uint64, at time.Time) {
 		}
 		o.last = seq
 	}
+
 	if at.After(o.lastStamp) {
 		o.lastStamp = at
 	}
@@ -101,13 +102,16 @@ func (o *remote) deliverInOrder() {
 		if !here || o.received >= o.applied+maxRetained { // a gap, or the table is too far behind
 			return
 		}
+
 		o.received++
 		delete(o.outOfOrder, o.received)
 		o.ready = append(o.ready, a.body)
+
 		if a.marks&markBegin != 0 {
 			o.tableBegun = true
 			o.tableEnd = 0
 		}
+
 		if a.marks&markEnd != 0 && o.tableBegun {
 			o.tableBegun = false
 			o.tableEnd = o.received
@@ -123,6 +127,7 @@ func (o *remote) skipTo(oldest uint64) {
 			delete(o.outOfOrder, seq)
 		}
 	}
+
 	o.received = oldest - 1
 	o.requestFullTable()
 	o.deliverInOrder()
@@ -135,17 +140,21 @@ func (o *remote) requestFullTable() {
 	o.tableEnd = 0
 }
 
-// apply records that the peer's datagrams up to sequence number seq have been written to our connection table. It reports
-// whether the peer has just become synced, which means that we have a full copy of its table.
+// apply records that the peer's datagrams up to sequence number seq have been written to our
+// connection table. It reports whether the peer has just become synced, which means that we have a
+// full copy of its table.
 func (o *remote) apply(seq uint64) bool {
 	o.applied = max(o.applied, seq)
 	o.deliverInOrder()
+
 	if o.tableEnd == 0 || o.applied < o.tableEnd {
 		return false
 	}
+
 	o.tableEnd = 0
 	became := !o.synced
 	o.synced = true
+
 	return became
 }
 
@@ -162,6 +171,7 @@ func (o *remote) missing() (lost []span) {
 		if _, here := o.outOfOrder[seq]; here {
 			continue
 		}
+
 		n++
 		if i := len(lost) - 1; i >= 0 && lost[i].last == seq-1 {
 			lost[i].last = seq
@@ -169,5 +179,6 @@ func (o *remote) missing() (lost []span) {
 			lost = append(lost, span{seq, seq})
 		}
 	}
+
 	return lost
 }

@@ -62,6 +62,7 @@ func (f *frame) seal(key []byte) []byte {
 	for _, n := range []uint64{f.sender, f.number, uint64(f.at.UnixNano()), f.sequence} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
+
 	b = append(b, f.body...)
 	return appendMAC(key, b, b)
 }
@@ -80,17 +81,25 @@ func openFrame(b, key []byte) (*frame, error) {
 	if b[4] != frameVersion {
 		return nil, refuse(ReasonVersion, "version %d, expected %d", b[4], frameVersion)
 	}
+
 	signed := b[:len(b)-sha256.Size]
 	signature := b[len(b)-sha256.Size:]
 	if !hmac.Equal(signature, appendMAC(key, signed, nil)) {
 		return nil, refuse(ReasonForged, "wrong signature: another key, or the datagram was changed on the way")
 	}
+
 	f := &frame{
-		kind: kind(b[5]), marks: mark(b[6]), sender: binary.BigEndian.Uint64(b[8:]), number: binary.BigEndian.Uint64(b[16:]),
-		at: time.Unix(0, int64(binary.BigEndian.Uint64(b[24:]))), sequence: binary.BigEndian.Uint64(b[32:]), body: signed[frameHeaderSize:],
+		kind:     kind(b[5]),
+		marks:    mark(b[6]),
+		sender:   binary.BigEndian.Uint64(b[8:]),
+		number:   binary.BigEndian.Uint64(b[16:]),
+		at:       time.Unix(0, int64(binary.BigEndian.Uint64(b[24:]))),
+		sequence: binary.BigEndian.Uint64(b[32:]),
+		body:     signed[frameHeaderSize:],
 	}
 	if f.kind == 0 || f.kind >= kinds {
 		return nil, refuse(ReasonVersion, "kind %d is not known", f.kind)
 	}
+
 	return f, nil
 }

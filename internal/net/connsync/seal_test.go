@@ -25,19 +25,23 @@ func sealed(k kind, body []byte) []byte {
 // TestFrames signs and verifies a datagram, and corrupts each of its bytes in turn.
 func TestFrames(t *testing.T) {
 	t.Parallel()
+
 	b := sealed(kindConnections, appendRecord(nil, &connection))
 	f, err := openFrame(b, testKey)
 	must.NoError(t, err)
+
 	m, err := parseConnections(nil, f.body)
 	diff := cmp.Diff([]lvs.SyncedConnection{connection}, m.Connections, compareAddrs)
 	if diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
+
 	f.body = nil
 	want := frame{kind: kindConnections, marks: markEnd, sender: 1 << 63, number: 2, at: time.Unix(3, 4), sequence: 5}
 	if diff := cmp.Diff(want, *f, cmp.AllowUnexported(frame{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	for i := range b {
 		changed := bytes.Clone(b)
 		changed[i] ^= 0x10
@@ -48,6 +52,7 @@ func TestFrames(t *testing.T) {
 			t.Errorf("cut to %d bytes, and nobody noticed", i)
 		}
 	}
+
 	if _, err := openFrame(b, []byte("another key")); err == nil || err.(*Refusal).Reason != ReasonForged {
 		t.Errorf("another key: %v", err)
 	}
@@ -60,6 +65,7 @@ func FuzzBodies(f *testing.F) {
 	f.Add(byte(kindOverrides), appendOverride(appendOverride(nil, Override{Key: "a"}), Override{"b", time.Unix(1, 2), []byte("c")}))
 	f.Add(byte(kindNack), marshalNack(1, []span{{2, 3}, {5, 5}}))
 	f.Add(byte(kindConnections), appendRecord(appendRecord(nil, &connection), &connection))
+
 	f.Fuzz(func(t *testing.T, k byte, body []byte) {
 		var first, second any
 		var err error
@@ -71,6 +77,7 @@ func FuzzBodies(f *testing.F) {
 				b, err = parseHello(a.marshal())
 			}
 			first, second = a, b
+
 		case kindNack:
 			var of uint64
 			var a, b []span
@@ -78,7 +85,9 @@ func FuzzBodies(f *testing.F) {
 			if err == nil {
 				_, b, err = parseNack(marshalNack(of, a))
 			}
+
 			first, second = a, b
+
 		case kindOverrides:
 			var a, b []Override
 			a, err = parseOverrides(body)
@@ -89,7 +98,9 @@ func FuzzBodies(f *testing.F) {
 				}
 				b, err = parseOverrides(again)
 			}
+
 			first, second = a, b
+
 		case kindConnections:
 			var a, b Message
 			a, err = parseConnections(nil, body)
@@ -100,11 +111,14 @@ func FuzzBodies(f *testing.F) {
 				}
 				b, err = parseConnections(nil, again)
 			}
+
 			first, second = a.Connections, b.Connections
 		}
+
 		if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 			return
 		}
+
 		diff := cmp.Diff(first, second, cmp.AllowUnexported(hello{}, helloEntry{}, span{}), compareAddrs)
 		if diff != "" || err != nil {
 			t.Fatalf("%v (-first +again):\n%s", err, diff)
@@ -115,6 +129,7 @@ func FuzzBodies(f *testing.F) {
 // TestWindow compares replayWindow with an unbounded set.
 func TestWindow(t *testing.T) {
 	t.Parallel()
+
 	w := &replayWindow{}
 	seen := map[uint64]bool{}
 	highest := uint64(0)
@@ -125,10 +140,12 @@ func TestWindow(t *testing.T) {
 		if state>>33&0xfff == 0 {
 			n = highest + windowBits*3/2
 		}
+
 		want := n != 0 && !seen[n] && n+windowBits > highest
 		if got := w.accept(n); got != want {
 			t.Fatalf("%d after %d: first %v, want %v", n, highest, got, want)
 		}
+
 		seen[n] = true
 		highest = max(highest, n)
 	}
@@ -136,6 +153,7 @@ func TestWindow(t *testing.T) {
 
 func TestReadKey(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name, content string
 		mode          os.FileMode
@@ -151,6 +169,7 @@ func TestReadKey(t *testing.T) {
 			if row.mode != 0 {
 				must.NoError(t, os.WriteFile(path, []byte(row.content), row.mode))
 			}
+
 			key, err := ReadKey(path)
 			text := ""
 			if err != nil {
@@ -166,6 +185,7 @@ func TestReadKey(t *testing.T) {
 // TestPeerOptions: unsafe or unworkable options are refused.
 func TestPeerOptions(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct {
 		name, want string
 		o          PeerOptions

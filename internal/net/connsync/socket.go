@@ -26,17 +26,22 @@ type socket struct {
 	to    []netip.AddrPort
 }
 
-// openDaemon opens the socket of an IPVS sync daemon. A backup binds to the group's address, so it receives nothing else.
+// openDaemon opens the socket of an IPVS sync daemon. A backup binds to the group's address, so it
+// receives nothing else.
 func openDaemon(d lvs.SyncDaemon) (*socket, error) {
 	on, err := net.InterfaceByName(d.Interface)
 	if err != nil {
 		return nil, fmt.Errorf("interface %q: %w", d.Interface, err)
 	}
+
 	group := netip.AddrPortFrom(d.Group, d.Port)
 	if d.Role == lvs.SyncBackup {
 		return openSocket(on, group, []netip.AddrPort{group}, joinGroup)
 	}
-	return openSocket(on, anyAddress(d.Group, 0), []netip.AddrPort{group}, func(s *socket) error { return s.multicast(int(d.TTL)) })
+
+	return openSocket(on, anyAddress(d.Group, 0), []netip.AddrPort{group}, func(s *socket) error {
+		return s.multicast(int(d.TTL))
+	})
 }
 
 // anyAddress returns the wildcard address (0.0.0.0 or ::) of the given address's family, with the given port.
@@ -52,6 +57,7 @@ func openSocket(on *net.Interface, own netip.AddrPort, to []netip.AddrPort, sett
 	if err != nil {
 		return nil, fmt.Errorf("listen at %s: %w", own, err)
 	}
+
 	s := &socket{conn, on, to}
 	for _, set := range settings {
 		if err := set(s); err != nil {
@@ -59,11 +65,12 @@ func openSocket(on *net.Interface, own netip.AddrPort, to []netip.AddrPort, sett
 			return nil, fmt.Errorf("group %s on %s: %w", to[0].Addr(), on.Name, err)
 		}
 	}
+
 	return s, nil
 }
 
-// listen opens a UDP socket bound to the given address, and to the interface unless that is nil. It avoids net.ListenUDP,
-// which binds the wildcard address when given a multicast address.
+// listen opens a UDP socket bound to the given address, and to the interface unless that is nil. It
+// avoids net.ListenUDP, which binds the wildcard address when given a multicast address.
 func listen(on *net.Interface, own netip.AddrPort) (*net.UDPConn, error) {
 	family := unix.AF_INET6
 	at := unix.Sockaddr(&unix.SockaddrInet6{Port: int(own.Port()), Addr: own.Addr().As16()})
@@ -71,12 +78,15 @@ func listen(on *net.Interface, own netip.AddrPort) (*net.UDPConn, error) {
 		family = unix.AF_INET
 		at = &unix.SockaddrInet4{Port: int(own.Port()), Addr: own.Addr().As4()}
 	}
+
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
+
 	file := os.NewFile(uintptr(fd), "sync")
 	defer file.Close() // FilePacketConn duplicates the descriptor
+
 	// This needs CAP_NET_ADMIN. Without it, we keep the default size.
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer)
 	if own.Addr().IsMulticast() { // multicast reaches every listener; unicast would reach only the last to bind
@@ -94,10 +104,12 @@ func listen(on *net.Interface, own netip.AddrPort) (*net.UDPConn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := net.FilePacketConn(file)
 	if err != nil {
 		return nil, err
 	}
+
 	return conn.(*net.UDPConn), nil
 }
 
@@ -134,8 +146,8 @@ func (s *socket) SendTo(b []byte, to netip.AddrPort) error {
 	return err
 }
 
-// Receive waits up to one second for a datagram. It returns os.ErrDeadlineExceeded if none arrives, and net.ErrClosed after
-// Close.
+// Receive waits up to one second for a datagram. It returns os.ErrDeadlineExceeded if none arrives,
+// and net.ErrClosed after Close.
 func (s *socket) Receive(b []byte) (int, netip.AddrPort, error) {
 	if err := s.SetReadDeadline(time.Now().Add(time.Second)); err != nil {
 		return 0, netip.AddrPort{}, err
@@ -168,26 +180,31 @@ func payloadSize(mtu int, to netip.Addr) int {
 	return mtu - ip6Header - udpHeader
 }
 
-// Check returns errInterfaceGone if the socket's interface was deleted or recreated. It looks in the socket's own network
-// namespace.
+// Check returns errInterfaceGone if the socket's interface was deleted or recreated. It looks in
+// the socket's own network namespace.
 func (s *socket) Check() error {
 	if s.iface == nil {
 		return nil
 	}
+
 	request, err := unix.NewIfreq(s.iface.Name)
 	if err != nil {
 		return err
 	}
+
 	raw, err := s.SyscallConn()
 	if err != nil {
 		return err
 	}
+
 	var failed error
 	if err := raw.Control(func(fd uintptr) { failed = unix.IoctlIfreq(int(fd), unix.SIOCGIFINDEX, request) }); err != nil {
 		return err
 	}
+
 	if failed != nil || request.Uint32() != uint32(s.iface.Index) {
 		return errInterfaceGone
 	}
+
 	return nil
 }

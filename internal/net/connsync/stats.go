@@ -27,16 +27,26 @@ type Counts struct {
 // Counts returns a snapshot of the counters.
 func (s *Stats) Counts() Counts {
 	c := Counts{
-		Sent: s.sent.Load(), SentConnections: s.sentConnections.Load(), Unsent: s.unsent.Load(),
-		Received: s.received.Load(), ReceivedConnections: s.receivedConnections.Load(),
-		Adopted: s.adopted.Load(), Waiting: s.waiting.Load(), LeftOut: s.leftOut.Load(), TableFailures: s.tableFails.Load(),
-		Nacks: s.nacks.Load(), Resent: s.resent.Load(), Lost: s.lost.Load(),
-		Refused: map[string]uint64{},
+		Sent:                s.sent.Load(),
+		SentConnections:     s.sentConnections.Load(),
+		Unsent:              s.unsent.Load(),
+		Received:            s.received.Load(),
+		ReceivedConnections: s.receivedConnections.Load(),
+		Adopted:             s.adopted.Load(),
+		Waiting:             s.waiting.Load(),
+		LeftOut:             s.leftOut.Load(),
+		TableFailures:       s.tableFails.Load(),
+		Nacks:               s.nacks.Load(),
+		Resent:              s.resent.Load(),
+		Lost:                s.lost.Load(),
+		Refused:             map[string]uint64{},
 	}
+
 	for r := range reasons {
 		if n := s.refused[r].Load(); n > 0 {
 			c.Refused[r.String()] = n
 		}
 	}
+
 	return c
 }

@@ -13,8 +13,8 @@ import (
 
 // Status is a snapshot of the sync state of this director and its peers.
 type Status struct {
-	// Synced means that this host knows its peers' connections: it has received a full table, or it has no peers and has
-	// been running for a second.
+	// Synced means that this host knows its peers' connections: it has received a full table, or it
+	// has no peers and has been running for a second.
 	Synced      bool
 	Discovered  bool // it has listened for long enough to know every running peer
 	Connections int  // in our table
@@ -52,20 +52,37 @@ func (n *node) status(now time.Time) *Status {
 	for _, key := range append([][]byte{n.key}, n.otherKeys...) {
 		s.Keys = append(s.Keys, keyring.ID(string(key)))
 	}
+
 	for _, o := range n.remotes {
 		if !o.verified {
 			continue
 		}
+
 		s.Peers = append(s.Peers, PeerStatus{
-			Address: o.address, Since: o.since, LastSeen: o.lastSeen, Synced: o.synced, HasOurs: o.hasOurTable, OverridesSynced: n.overrides != nil && o.acceptsOverrides && n.overrides().checksum == o.checksum, Connections: int(o.connections), Unserved: int(o.unserved),
-			Withdrawn: o.withdrawn, Old: o.old, Behind: o.lag(), Lag: n.stream.lag(now, o.acked), Local: o.currentLocal(now),
+			Address:         o.address,
+			Since:           o.since,
+			LastSeen:        o.lastSeen,
+			Synced:          o.synced,
+			HasOurs:         o.hasOurTable,
+			OverridesSynced: n.overrides != nil && o.acceptsOverrides && n.overrides().checksum == o.checksum,
+			Connections:     int(o.connections),
+			Unserved:        int(o.unserved),
+			Withdrawn:       o.withdrawn,
+			Old:             o.old,
+			Behind:          o.lag(),
+			Lag:             n.stream.lag(now, o.acked),
+			Local:           o.currentLocal(now),
 		})
-		s.Synced = s.Synced || o.synced && (o.overridesSynced || !o.acceptsOverrides || n.overrides == nil || now.Sub(o.since) > overrideSyncTimeout)
+
+		s.Synced = s.Synced ||
+			o.synced && (o.overridesSynced || !o.acceptsOverrides || n.overrides == nil || now.Sub(o.since) > overrideSyncTimeout)
 	}
+
 	slices.SortFunc(s.Peers, func(a, b PeerStatus) int { return cmp.Compare(a.Address.String(), b.Address.String()) })
 	if len(s.Peers) == 0 {
 		s.Synced = s.Discovered
 	}
+
 	return s
 }
 
@@ -80,9 +97,11 @@ func (s *stream) lag(now time.Time, acked uint64) Lag {
 	if acked >= s.last {
 		return Lag{}
 	}
+
 	l := Lag{Datagrams: s.last - acked}
 	if p, kept := s.at(max(acked+1, s.oldest())); kept {
 		l.Time = now.Sub(p.at)
 	}
+
 	return l
 }

@@ -10,8 +10,8 @@ type chunk struct {
 	at          time.Time // when it was queued, and then when it was first sent
 }
 
-// A stream is the sequence of chunks that we send to peers, numbered from 1. A sent chunk is retained for resends until all
-// peers have acknowledged it, or more than maxRetained pile up.
+// A stream is the sequence of chunks that we send to peers, numbered from 1. A sent chunk is
+// retained for resends until all peers have acknowledged it, or more than maxRetained pile up.
 type stream struct {
 	queue       []chunk // not sent or numbered yet
 	sent        []chunk
@@ -32,13 +32,15 @@ func (s *stream) add(now time.Time, chunks []chunk) {
 	for i := range chunks {
 		chunks[i].at = now
 	}
+
 	s.queue = append(s.queue, chunks...)
 	if n := len(chunks); n > 0 && chunks[n-1].marks&markEnd != 0 {
 		s.tableQueued = true
 	}
 }
 
-// next takes the next datagram of connections off the send queue, gives it a sequence number, and keeps it for resending.
+// next takes the next datagram of connections off the send queue, gives it a sequence number, and
+// keeps it for resending.
 func (s *stream) next(now time.Time) (seq uint64, p chunk) {
 	p = s.queue[0]
 	s.queue[0] = chunk{}
@@ -50,10 +52,12 @@ func (s *stream) next(now time.Time) (seq uint64, p chunk) {
 	if len(s.sent) > maxRetained {
 		s.discard(s.oldest())
 	}
+
 	if p.marks&markEnd != 0 {
 		s.tableEnd = s.last
 		s.tableQueued = false
 	}
+
 	return s.last, p
 }
 

@@ -44,12 +44,15 @@ func keyOf(c lvs.SyncedConnection) fakeKey { return fakeKey{c.Protocol, c.Client
 func (t *fakeTable) Changes(f func(lvs.SyncedConnection)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.fails != nil {
 		return t.fails
 	}
+
 	for key := range t.changed {
 		t.emit(key, f)
 	}
+
 	return nil
 }
 
@@ -58,16 +61,20 @@ const fakePage = 4096 // connections
 func (t *fakeTable) Page(from int, f func(lvs.SyncedConnection)) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.fails != nil {
 		return 0, t.fails
 	}
+
 	next := min(from+fakePage, len(t.order))
 	for _, key := range t.order[from:next] {
 		t.emit(key, f)
 	}
+
 	if next == len(t.order) {
 		return 0, nil
 	}
+
 	return next, nil
 }
 
@@ -88,6 +95,7 @@ func (t *fakeTable) put(e fakeEntry) { //nolint:gocritic // the map holds values
 func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	n := 0
 	connections = append(t.waiting, connections...)
 	t.waiting = nil
@@ -96,6 +104,7 @@ func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 			t.waiting = append(t.waiting, c)
 			continue
 		}
+
 		n++
 		idle := fakeTimeout - c.Timeout
 		if e, known := t.has[keyOf(c)]; known {
@@ -103,16 +112,19 @@ func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 				continue
 			}
 		}
+
 		c.Timeout = 0
 		t.put(fakeEntry{c, time.Now().Add(-idle), false})
 		delete(t.changed, keyOf(c))
 	}
+
 	return n, t.fails
 }
 
 func (t *fakeTable) set(connections ...lvs.SyncedConnection) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	for _, c := range connections {
 		c.Timeout = 0
 		t.put(fakeEntry{c, time.Now(), true})
@@ -137,10 +149,12 @@ func (t *fakeTable) fail(err error) {
 func (t *fakeTable) all() map[fakeKey]lvs.SyncedConnection {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	all := make(map[fakeKey]lvs.SyncedConnection, len(t.has))
 	for key, e := range t.has {
 		all[key] = e.c
 	}
+
 	return all
 }
 
@@ -150,7 +164,8 @@ func (t *fakeTable) len() int {
 	return len(t.has)
 }
 
-// same reports whether two tables have the same connections. Tests poll it, so it copies nothing while the sizes differ.
+// same reports whether two tables have the same connections. Tests poll it, so it copies nothing
+// while the sizes differ.
 func same(a, b *fakeTable) bool { return a == b || a.len() == b.len() && maps.Equal(a.all(), b.all()) }
 
 // numbered returns the n-th of a series of distinct connections.

@@ -23,17 +23,19 @@ type task struct {
 // A pageCursor is how far the whole table has been read. The zero value is its beginning.
 type pageCursor struct{ position, connections int }
 
-// shouldScan reports whether it is useful to scan the connection table for changes: some peer has answered our challenge,
-// and the changes from the previous scan have been sent.
+// shouldScan reports whether it is useful to scan the connection table for changes: some peer has
+// answered our challenge, and the changes from the previous scan have been sent.
 func (n *node) shouldScan() bool {
 	if len(n.stream.queue) > 0 {
 		return false
 	}
+
 	for _, o := range n.remotes {
 		if o.verified {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -43,6 +45,7 @@ func (n *node) nextTask(now time.Time) *task {
 	if n.taskRunning {
 		return nil
 	}
+
 	t := &task{upTo: map[uint64]uint64{}}
 	for id, o := range n.remotes {
 		if o.received > o.applied {
@@ -51,43 +54,52 @@ func (n *node) nextTask(now time.Time) *task {
 			o.ready = nil
 		}
 	}
+
 	if n.shouldScan() && !now.Before(n.scanAt) {
 		t.scan = true
 		n.scanAt = now.Add(scanInterval)
+
 		if n.fullTableDue(now) {
 			n.nextPage = &pageCursor{}
 			n.fullTableAt = now.Add(fullTableInterval)
 			n.changesLost = false
 		}
 	}
+
 	if n.shouldScan() {
 		t.page = n.nextPage
 		n.nextPage = nil
 	}
+
 	if !t.scan && t.page == nil && len(t.upTo) == 0 && now.Before(n.adoptAt) {
 		return nil
 	}
+
 	n.adoptAt = now.Add(adoptInterval)
 	n.taskRunning = true
 	return t
 }
 
-// fullTableDue reports whether to send our whole connection table to the peers now. It is due if a failed scan for changes
-// has lost some, or if a peer still asks for the table after acknowledging the last copy that we sent.
+// fullTableDue reports whether to send our whole connection table to the peers now. It is due if a
+// failed scan for changes has lost some, or if a peer still asks for the table after acknowledging
+// the last copy that we sent.
 func (n *node) fullTableDue(now time.Time) bool {
 	if n.nextPage != nil || n.stream.tableQueued || now.Before(n.fullTableAt) {
 		return false
 	}
+
 	for _, o := range n.remotes {
 		if o.verified && (n.changesLost || o.needsOurTable && o.acked >= n.stream.tableEnd) {
 			return true
 		}
 	}
+
 	return false
 }
 
-// run adds the peers' connections to the connection table, and scans it for connections to send if the task asks for that.
-// It stores the results in t, with the connections packed into datagram bodies of at most size bytes.
+// run adds the peers' connections to the connection table, and scans it for connections to send if
+// the task asks for that. It stores the results in t, with the connections packed into datagram
+// bodies of at most size bytes.
 func (t *task) run(a *adopter, size int) {
 	t.adoptErr = a.adoptBodies(t.adopt)
 	add := func(c lvs.SyncedConnection) {
@@ -95,13 +107,16 @@ func (t *task) run(a *adopter, size int) {
 		if needsOwnProtocol(&c) {
 			most = maxRecordSize
 		}
+
 		if last := len(t.chunks) - 1; last < 0 || len(t.chunks[last].body)+most > size {
 			t.chunks = append(t.chunks, chunk{body: make([]byte, 0, size)})
 		}
+
 		p := &t.chunks[len(t.chunks)-1]
 		p.body = appendRecord(p.body, &c)
 		p.connections++
 	}
+
 	var marks mark
 	if t.page != nil {
 		marks, t.scanErr = t.page.read(a.table, add)
@@ -109,11 +124,13 @@ func (t *task) run(a *adopter, size int) {
 	if t.scan && t.scanErr == nil {
 		t.took = busyTime(func() { t.scanErr = a.table.Changes(add) })
 	}
+
 	if t.scanErr != nil {
 		a.stats.tableFails.Add(1)
 		a.log.warn("read the connection table", t.scanErr)
 		return
 	}
+
 	if marks != 0 {
 		if len(t.chunks) == 0 {
 			t.chunks = []chunk{{}}
@@ -128,6 +145,7 @@ func (p *pageCursor) read(table Table, f func(lvs.SyncedConnection)) (marks mark
 	if p.position == 0 {
 		marks |= markBegin
 	}
+
 	p.position, err = table.Page(p.position, func(c lvs.SyncedConnection) {
 		p.connections++
 		f(c)
@@ -135,36 +153,44 @@ func (p *pageCursor) read(table Table, f func(lvs.SyncedConnection)) (marks mark
 	if p.position == 0 {
 		marks |= markEnd
 	}
+
 	return marks, err
 }
 
-// finishTask takes the results of a finished job on the connection table. It records which of the peers' datagrams have been
-// applied, and queues the connections that the scan found for sending.
+// finishTask takes the results of a finished job on the connection table. It records which of the
+// peers' datagrams have been applied, and queues the connections that the scan found for sending.
 func (n *node) finishTask(now time.Time, t *task) {
 	n.taskRunning = false
+
 	for id, seq := range t.upTo {
 		o := n.remotes[id]
 		if o == nil {
 			continue
 		}
+
 		if t.adoptErr != nil {
 			o.requestFullTable()
 		}
+
 		if o.apply(seq) {
 			n.log.Info("in step with a peer", "peer", o.address, "connections", o.connections)
 			n.helloSoon(now)
 		}
 	}
+
 	defer n.trim()
+
 	if t.scanErr != nil {
 		n.changesLost = true
 		return
 	}
+
 	n.stream.add(now, t.chunks)
 	if t.scan {
 		n.pacer.record(t.took)
 		n.scanAt = now.Add(n.pacer.pause())
 	}
+
 	switch {
 	case t.page == nil:
 	case t.page.position == 0:

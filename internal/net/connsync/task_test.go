@@ -30,29 +30,35 @@ func awaitFirstPage(to *fakeTable) {
 // closeOvertakesTable closes a connection of the first page. The receiver must hear that before it has the last page.
 func closeOvertakesTable(t *testing.T, from, to *fakeTable) {
 	t.Helper()
+
 	awaitFirstPage(to)
 	closed := change(numbered(0), func(c *lvs.SyncedConnection) { c.State = lvs.StateClose })
 	from.set(closed)
 	time.Sleep(2 * scanInterval)
 	synctest.Wait()
 	if got := to.all()[keyOf(closed)].State; got != closed.State || to.len() == from.len() {
-		t.Errorf("the state is %v with %d of %d connections, want %v before the last one", got, to.len(), from.len(), closed.State)
+		t.Errorf("the state is %v with %d of %d connections, want %v before the last one",
+			got, to.len(), from.len(), closed.State)
 	}
 }
 
 // A closed connection that expires before a scan has seen it stays open on all peers.
 func TestTableHoldsUpNoChange(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		from := largeTable()
 		to := newFakeTable()
 		s := newSite(t, from, to)
+
 		closeOvertakesTable(t, from, to)
 		if s.peers[1].Status().Synced {
 			t.Error("it is synced before the last page")
 		}
+
 		s.waitSynced(time.Second, "after the last page")
 		time.Sleep(2 * fullTableInterval)
+
 		got := s.peers[0].Status()
 		if got.Connections != from.len() || got.Counts.SentConnections != uint64(from.len()+1) {
 			t.Errorf("got %+v, want %d connections, each sent once, and one change", got, from.len())
@@ -62,6 +68,7 @@ func TestTableHoldsUpNoChange(t *testing.T) {
 
 func TestMastersTableHoldsUpNoChange(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		from := largeTable()
 		to := newFakeTable()
@@ -70,6 +77,7 @@ func TestMastersTableHoldsUpNoChange(t *testing.T) {
 		m := &master{table: from, conn: wire, stats: &Stats{}, log: log, packer: packer{version: 1, maxLen: 1472}}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
+
 		go func() { _ = m.run(ctx) }()
 		closeOvertakesTable(t, from, to)
 	})
@@ -77,11 +85,13 @@ func TestMastersTableHoldsUpNoChange(t *testing.T) {
 
 func TestFailedPageRestartsTheTable(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		from, to := newFakeTable(), newFakeTable()
 		for n := range 3 * fakePage {
 			from.set(numbered(n))
 		}
+
 		clear(from.changed)
 		s := newSite(t, from, to)
 		awaitFirstPage(to)
@@ -90,6 +100,7 @@ func TestFailedPageRestartsTheTable(t *testing.T) {
 		if s.peers[1].Status().Synced {
 			t.Errorf("it is synced with %d of %d connections", to.len(), from.len())
 		}
+
 		from.fail(nil)
 		s.waitSynced(2*fullTableInterval, "after a page that failed")
 	})
@@ -98,6 +109,7 @@ func TestFailedPageRestartsTheTable(t *testing.T) {
 // A table that takes longer than fullTableInterval must not begin anew, or it would never end.
 func TestOneTableAtATime(t *testing.T) {
 	t.Parallel()
+
 	for name, row := range map[string]struct {
 		page        *pageCursor
 		queued, due bool
@@ -113,10 +125,12 @@ func TestOneTableAtATime(t *testing.T) {
 // Pages follow each other closely, so a scan with each would cost far more than the pacer allows.
 func TestPageAloneScansNothing(t *testing.T) {
 	t.Parallel()
+
 	table := newFakeTable()
 	for n := range fakePage + 1 {
 		table.set(numbered(n))
 	}
+
 	page := &task{page: &pageCursor{}}
 	page.run(&adopter{table: table, stats: &Stats{}}, 1400)
 	if len(table.changed) != 1 || page.chunks[0].marks != markBegin || page.chunks[len(page.chunks)-1].marks != 0 {
@@ -131,6 +145,7 @@ func (unscannable) Changes(func(lvs.SyncedConnection)) error { return errors.New
 
 func TestMasterReportsAnUnfinishedTable(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		log := newRateLogger(slog.New(slog.DiscardHandler))
 		wire := &fakeSender{to: &backup{syncID: 1, stats: &Stats{}, log: log}} // it refuses all
@@ -138,6 +153,7 @@ func TestMasterReportsAnUnfinishedTable(t *testing.T) {
 		if m.sendTable(t.Context()) {
 			t.Error("it is done, although a scan has failed")
 		}
+
 		ended, end := context.WithCancel(t.Context())
 		end()
 		m.packer.maxLen = 1<<16 - 1

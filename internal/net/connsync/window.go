@@ -8,22 +8,26 @@ type replayWindow struct {
 
 const windowBits = 8192
 
-// accept marks datagram number n as seen, and reports whether it is new. It rejects 0, and a number too old for the window.
+// accept marks datagram number n as seen, and reports whether it is new. It rejects 0, and a number
+// too old for the window.
 func (w *replayWindow) accept(n uint64) bool {
 	if n+windowBits <= w.highest || n == 0 {
 		return false
 	}
+
 	if n > w.highest {
 		for i := max(w.highest, n-min(n, windowBits)) + 1; i <= n; i++ {
 			w.seen[i%windowBits/64] &^= 1 << (i % 64)
 		}
 		w.highest = n
 	}
+
 	word := &w.seen[n%windowBits/64]
 	bit := uint64(1) << (n % 64)
 	if *word&bit != 0 {
 		return false
 	}
+
 	*word |= bit
 	return true
 }

@@ -26,18 +26,21 @@ func (a *Access) Grants() []Grant {
 	return a.grants
 }
 
-// Set replaces the roles granted to users and groups, and updates the socket's ACL. If writing the ACL fails, Set returns
-// the error, but Access.Grants still returns the new grants.
+// Set replaces the roles granted to users and groups, and updates the socket's ACL. If writing the
+// ACL fails, Set returns the error, but Access.Grants still returns the new grants.
 func (a *Access) Set(grants []Grant) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if slices.Equal(a.grants, grants) {
 		return nil
 	}
+
 	a.grants = grants
 	if err := unix.Setxattr(a.Socket, "system.posix_acl_access", acl(grants), 0); err != nil {
 		return fmt.Errorf("set the ACL of %s: %w", a.Socket, err)
 	}
+
 	return nil
 }
 
@@ -55,8 +58,8 @@ const (
 	aclReadWrite = 6
 )
 
-// acl returns the control socket's POSIX ACL, encoded as an extended attribute: mode 0660, plus read and write access for
-// each user and group that has been granted a role.
+// acl returns the control socket's POSIX ACL, encoded as an extended attribute: mode 0660, plus
+// read and write access for each user and group that has been granted a role.
 func acl(grants []Grant) []byte {
 	ids := map[uint16][]uint32{aclOwner: {aclNoID}, aclOwningGroup: {aclNoID}, aclMask: {aclNoID}, aclOthers: {aclNoID}}
 	for _, g := range grants {
@@ -66,12 +69,14 @@ func acl(grants []Grant) []byte {
 		}
 		ids[tag] = append(ids[tag], g.ID)
 	}
+
 	out := binary.LittleEndian.AppendUint32(nil, aclVersion)
 	for tag := aclOwner; tag <= aclOthers; tag <<= 1 {
 		rights := uint16(aclReadWrite)
 		if tag == aclOthers {
 			rights = 0
 		}
+
 		slices.Sort(ids[tag])
 		for _, id := range slices.Compact(ids[tag]) {
 			out = binary.LittleEndian.AppendUint16(out, tag)
@@ -79,5 +84,6 @@ func acl(grants []Grant) []byte {
 			out = binary.LittleEndian.AppendUint32(out, id)
 		}
 	}
+
 	return out
 }

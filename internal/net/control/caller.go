@@ -69,6 +69,7 @@ func writeHeaders(ctx context.Context, h http.Header) {
 	if c.Reason != "" {
 		h.Set(HeaderReason, url.PathEscape(c.Reason))
 	}
+
 	if c.Name != "" {
 		h.Set(HeaderUser, url.PathEscape(c.Name))
 		h.Set(HeaderFrom, url.PathEscape(c.From))
@@ -85,12 +86,16 @@ func (c *Caller) readHeaders(h http.Header) error {
 		if decoded, err := url.PathUnescape(text); err == nil {
 			text = decoded
 		}
+
 		if len(text) > longestHeader {
 			return Invalid(name, "%s: expected at most %d bytes", name, longestHeader)
 		}
+
 		said[name] = OneLine(text)
 	}
+
 	c.Reason = cmp.Or(said[HeaderReason], c.Reason)
+
 	switch {
 	case len(h.Values(HeaderUser))+len(h.Values(HeaderFrom))+len(h.Values(HeaderRole)) == 0:
 		return nil
@@ -99,14 +104,20 @@ func (c *Caller) readHeaders(h http.Header) error {
 	case said[HeaderUser] == "":
 		return Invalid(HeaderUser, "%s: expected the name of the user that you act for", HeaderUser)
 	}
+
 	var role Role
 	if err := role.UnmarshalText([]byte(said[HeaderRole])); err != nil {
 		return Invalid(HeaderRole, "%v", err)
 	}
+
 	*c = Caller{
-		Name: said[HeaderUser], From: cmp.Or(said[HeaderFrom], c.From), Via: c.Name,
-		Role: min(role, c.Role, Administrator), Reason: c.Reason,
+		Name:   said[HeaderUser],
+		From:   cmp.Or(said[HeaderFrom], c.From),
+		Via:    c.Name,
+		Role:   min(role, c.Role, Administrator),
+		Reason: c.Reason,
 	}
+
 	return nil
 }
 
@@ -116,6 +127,7 @@ func OneLine(text string) string {
 	if len(text) > longestHeader {
 		text = strings.ToValidUTF8(text[:longestHeader-len("...")], "") + "..."
 	}
+
 	return strings.Map(func(c rune) rune {
 		if !unicode.IsGraphic(c) {
 			return ' '

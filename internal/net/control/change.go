@@ -49,10 +49,12 @@ func (c *Change) keep(request any, secret bool) {
 	if err != nil {
 		return
 	}
+
 	var said struct{ Reason string }
 	if json.Unmarshal(text, &said) == nil && said.Reason != "" {
 		c.Reason = OneLine(said.Reason)
 	}
+
 	if !secret && len(text) <= largestKept && string(text) != "{}" {
 		c.Request = text
 	}

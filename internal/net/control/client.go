@@ -21,8 +21,8 @@ type Client struct {
 	notRunning error
 }
 
-// NewClient returns a client for the Unix socket at path. If no daemon listens there, the client's methods return the error
-// passed as notRunning.
+// NewClient returns a client for the Unix socket at path. If no daemon listens there, the client's
+// methods return the error passed as notRunning.
 func NewClient(path string, notRunning error) *Client {
 	return &Client{&http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -32,17 +32,20 @@ func NewClient(path string, notRunning error) *Client {
 	}}, notRunning}
 }
 
-// Call sends a request to a route made by Typed; pattern has the form "METHOD /path". The request value (in) becomes the
-// query or the body, depending on the method, and the response is decoded into out. Either value may be nil.
+// Call sends a request to a route made by Typed; pattern has the form "METHOD /path". The request
+// value (in) becomes the query or the body, depending on the method, and the response is decoded
+// into out. Either value may be nil.
 func (c *Client) Call(ctx context.Context, pattern string, in, out any) error {
 	method, path, _ := strings.Cut(pattern, " ")
 	if HasBody(method) {
 		return c.Do(ctx, method, path, in, out)
 	}
+
 	query, err := writeQuery(in)
 	if err != nil {
 		return err
 	}
+
 	return c.Do(ctx, method, strings.TrimSuffix(path+"?"+query, "?"), nil, out)
 }
 
@@ -54,14 +57,16 @@ func (c *Client) Do(ctx context.Context, method, path string, body, result any) 
 		return err
 	}
 	defer answer.Close()
+
 	if result == nil {
 		return nil
 	}
+
 	return json.NewDecoder(answer).Decode(result)
 }
 
-// Open sends a request with an optional JSON body, and returns the response body for streaming. The caller must close it. If
-// the daemon refuses the request, the error is an *Error.
+// Open sends a request with an optional JSON body, and returns the response body for streaming. The
+// caller must close it. If the daemon refuses the request, the error is an *Error.
 func (c *Client) Open(ctx context.Context, method, path string, body any) (io.ReadCloser, error) {
 	var content io.Reader
 	if body != nil {
@@ -71,11 +76,14 @@ func (c *Client) Open(ctx context.Context, method, path string, body any) (io.Re
 		}
 		content = bytes.NewReader(text)
 	}
+
 	request, err := http.NewRequestWithContext(ctx, method, "http://daemon"+path, content)
 	if err != nil {
 		return nil, err
 	}
+
 	writeHeaders(ctx, request.Header)
+
 	response, err := c.http.Do(request)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ECONNREFUSED) {
 		return nil, c.notRunning
@@ -83,6 +91,7 @@ func (c *Client) Open(ctx context.Context, method, path string, body any) (io.Re
 	if err != nil {
 		return nil, err
 	}
+
 	if response.StatusCode != http.StatusOK {
 		defer response.Body.Close()
 		e := &Error{Status: response.StatusCode}
@@ -91,5 +100,6 @@ func (c *Client) Open(ctx context.Context, method, path string, body any) (io.Re
 		}
 		return nil, e
 	}
+
 	return response.Body, nil
 }

@@ -16,8 +16,8 @@ type Gate struct {
 	Record func(Change)       // gets every change, also the refused ones; may be nil
 }
 
-// Handler returns an HTTP handler that serves the routes and checks each caller's role. It grants no user or group an extra
-// role, and keeps no audit log. Use a Gate for those.
+// Handler returns an HTTP handler that serves the routes and checks each caller's role. It grants
+// no user or group an extra role, and keeps no audit log. Use a Gate for those.
 func Handler(routes []Route, fail func(error) *Error) http.Handler {
 	return Gate{Routes: routes, Fail: fail}.Handler()
 }
@@ -28,6 +28,7 @@ func (g Gate) Handler() http.Handler {
 	for _, route := range g.Routes {
 		mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) { g.serve(&route, w, r) })
 	}
+
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		Answer(w, http.StatusNotFound, NotFound("", "%s %s: no such request", r.Method, r.URL.Path))
 	})
@@ -49,6 +50,7 @@ func (g Gate) serve(route *Route, w http.ResponseWriter, r *http.Request) {
 		change.Error = e.Message
 		Answer(w, e.Status, e)
 	}
+
 	if route.Change && g.Record != nil {
 		change.Error = OneLine(change.Error)
 		g.Record(*change)
@@ -59,10 +61,12 @@ func (g Gate) caller(ctx context.Context) Caller {
 	if c, ok := ctx.Value(callerKey{}).(*Caller); ok {
 		return *c
 	}
+
 	p, _ := ctx.Value(peerKey{}).(peer)
 	if g.Grants == nil {
 		return p.caller(nil)
 	}
+
 	return p.caller(g.Grants())
 }
 
@@ -74,7 +78,9 @@ func (c *Caller) needs(role Role) error {
 	case role == Root:
 		return Refuse(http.StatusForbidden, "only root and the daemon's own user may do this")
 	}
-	return Refuse(http.StatusForbidden, fmt.Sprintf("only root and users with the role %q may do this; %s has the role %q", role, c.Name, c.Role))
+
+	return Refuse(http.StatusForbidden, fmt.Sprintf("only root and users with the role %q may do this; %s has the role %q",
+		role, c.Name, c.Role))
 }
 
 func (g Gate) translate(err error) *Error {
@@ -85,5 +91,6 @@ func (g Gate) translate(err error) *Error {
 	if e == nil {
 		return Refuse(http.StatusInternalServerError, err.Error())
 	}
+
 	return e
 }

@@ -25,12 +25,15 @@ func Listen(path string) (net.Listener, error) {
 	if !errors.Is(err, unix.EADDRINUSE) {
 		return l, err
 	}
+
 	if c, err := net.DialTimeout("unix", path, time.Second); err == nil {
 		return nil, errors.Join(c.Close(), fmt.Errorf("%s: %w", path, ErrRunning))
 	}
+
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	return net.Listen("unix", path)
 }
 
@@ -43,10 +46,13 @@ func Serve(ctx context.Context, l net.Listener, handler http.Handler) error {
 		ConnContext:       withPeer,
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
+
 	stop := context.AfterFunc(ctx, func() { server.Close() }) //nolint:errcheck // it ends
 	defer stop()
+
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
+
 	return nil
 }

@@ -26,16 +26,25 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	if !ok {
 		return ctx
 	}
+
 	raw, err := u.SyscallConn()
 	if err != nil {
 		return ctx
 	}
+
 	var p peer
 	_ = raw.Control(func(fd uintptr) {
 		if cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
-			p = peer{known: true, uid: cred.Uid, pid: cred.Pid, groups: append(peerGroups(fd), cred.Gid), name: userName(cred.Uid)}
+			p = peer{
+				known:  true,
+				uid:    cred.Uid,
+				pid:    cred.Pid,
+				groups: append(peerGroups(fd), cred.Gid),
+				name:   userName(cred.Uid),
+			}
 		}
 	})
+
 	return context.WithValue(ctx, peerKey{}, p)
 }
 

@@ -15,24 +15,29 @@ func readQuery(r *http.Request, v reflect.Value) error {
 	if err != nil {
 		return Invalid("", "can't read the query: %v", err)
 	}
+
 	fields := Fields(v.Type())
 	for _, f := range fields {
 		texts := slices.DeleteFunc(query[f.Name], func(text string) bool { return text == "" })
 		delete(query, f.Name)
+
 		if len(texts) == 0 && f.Required {
 			return missing(f)
 		}
+
 		for _, text := range texts {
 			if err := readParameter(text, v.FieldByIndex(f.index)); err != nil {
 				return wrongValue(f, err)
 			}
 		}
 	}
+
 	if r.Method == http.MethodDelete {
 		for name := range query {
 			return unknown(name, fields)
 		}
 	}
+
 	return nil
 }
 
@@ -42,10 +47,12 @@ func readParameter(text string, v reflect.Value) error {
 		v.Set(reflect.Append(v, reflect.Zero(v.Type().Elem())))
 		v = v.Index(v.Len() - 1)
 	}
+
 	value := []byte(text)
 	if isText(v.Type()) {
 		value, _ = json.Marshal(text) // a string can't fail
 	}
+
 	return json.Unmarshal(value, v.Addr().Interface())
 }
 
@@ -57,21 +64,25 @@ func writeQuery(in any) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return "", err
 	}
+
 	query := url.Values{}
 	for name, value := range fields {
 		var items []json.RawMessage
 		if json.Unmarshal(value, &items) != nil {
 			items = []json.RawMessage{value}
 		}
+
 		for _, item := range items {
 			word := string(item)
 			_ = json.Unmarshal(item, &word) // numbers and booleans stay as they are
 			query.Add(name, word)
 		}
 	}
+
 	return query.Encode(), nil
 }

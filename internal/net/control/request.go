@@ -32,6 +32,7 @@ func Fields(t reflect.Type) []Field {
 	if t.Kind() != reflect.Struct {
 		return nil
 	}
+
 	var fields []Field
 	for _, f := range reflect.VisibleFields(t) {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
@@ -39,6 +40,7 @@ func Fields(t reflect.Type) []Field {
 			fields = append(fields, Field{cmp.Or(name, f.Name), !strings.Contains(options, "omit"), f.Type, f.Index})
 		}
 	}
+
 	return fields
 }
 
@@ -66,6 +68,7 @@ func readRequest(w http.ResponseWriter, r *http.Request, limit int64, in any) er
 	if _, none := in.(*None); none {
 		return nil
 	}
+
 	v := reflect.ValueOf(in).Elem()
 	switch {
 	case !HasBody(r.Method):
@@ -73,6 +76,7 @@ func readRequest(w http.ResponseWriter, r *http.Request, limit int64, in any) er
 	case v.Kind() != reflect.Struct:
 		return Read(w, r, in)
 	}
+
 	var given map[string]json.RawMessage
 	err := decode(input.NewReader(http.MaxBytesReader(w, r.Body, cmp.Or(limit, largestRequest))), &given)
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
@@ -81,6 +85,7 @@ func readRequest(w http.ResponseWriter, r *http.Request, limit int64, in any) er
 	if err != nil && !errors.Is(err, io.EOF) {
 		return Invalid("", "expected a JSON object in the request's body")
 	}
+
 	return readFields(given, v)
 }
 
@@ -92,17 +97,21 @@ func readFields(given map[string]json.RawMessage, v reflect.Value) error {
 		if i < 0 {
 			return unknown(name, fields)
 		}
+
 		f := &fields[i]
 		if err := decode(bytes.NewReader(given[name]), v.FieldByIndex(f.index).Addr().Interface()); err != nil {
 			return wrongValue(*f, err)
 		}
+
 		f.Required = f.Required && string(given[name]) == "null" && f.Type.Kind() != reflect.Slice &&
 			f.Type.Kind() != reflect.Map && f.Type.Kind() != reflect.Pointer
 	}
+
 	for _, f := range fields {
 		if f.Required {
 			return missing(f)
 		}
 	}
+
 	return nil
 }

@@ -18,14 +18,17 @@ type order struct {
 
 func TestRequests(t *testing.T) {
 	t.Parallel()
+
 	var routes []Route
 	for _, method := range []string{"GET", "POST", "DELETE"} {
 		routes = append(routes, Typed(Op{Pattern: method + " /x", Role: Reader, Limit: 100}, func(_ context.Context, o order) (order, error) { return o, nil }))
 	}
+
 	query, err := writeQuery(order{netip.MustParseAddr("192.0.2.1"), []uint16{1, 2}, new(false), `a&"b"`})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, row := range []struct{ method, query, body, want string }{
 		{"GET", query + "&other=1", "", `{"server":"192.0.2.1","port":[1,2],"force":false,"reason":"a\u0026\"b\""}`},
 		{"GET", "", "", "invalid, server: server is missing: expected an IP address"},
@@ -41,6 +44,7 @@ func TestRequests(t *testing.T) {
 	} {
 		w := httptest.NewRecorder()
 		Handler(routes, nil).ServeHTTP(w, httptest.NewRequest(row.method, "/x?"+row.query, strings.NewReader(row.body)))
+
 		got := strings.TrimSpace(w.Body.String())
 		if e := new(Error); w.Code != 200 && json.Unmarshal(w.Body.Bytes(), e) == nil {
 			got = e.Code + ", " + e.Field + ": " + e.Message

@@ -51,17 +51,20 @@ func (p peer) caller(grants []Grant) Caller {
 	if !p.known {
 		return Caller{Name: "unknown", Role: Reader}
 	}
+
 	c := Caller{Name: p.name, From: fmt.Sprintf("pid %d", p.pid), Role: Reader}
 	if p.uid == 0 || int(p.uid) == owner {
 		c.Role = Root
 		c.Delegate = true
 		return c
 	}
+
 	for _, g := range grants {
 		if (g.Group && slices.Contains(p.groups, g.ID)) || (!g.Group && g.ID == p.uid) {
 			c.Role = max(c.Role, min(g.Role, Administrator))
 			c.Delegate = c.Delegate || g.Delegate
 		}
 	}
+
 	return c
 }

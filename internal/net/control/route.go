@@ -40,34 +40,41 @@ func (r *Route) Role() Role {
 	case r.Change:
 		return Root
 	}
+
 	return Reader
 }
 
 // None is the request type of an API operation that takes no input, or the response type of one that returns nothing.
 type None struct{}
 
-// Typed makes a route that answers with JSON. In is a struct with json tags: the query of a GET or DELETE, otherwise the
-// body. Its fields are required unless they have omitempty or omitzero.
+// Typed makes a route that answers with JSON. In is a struct with json tags: the query of a GET or
+// DELETE, otherwise the body. Its fields are required unless they have omitempty or omitzero.
 func Typed[In, Out any](op Op, do func(context.Context, In) (Out, error)) Route {
 	return Raw[In, Out](op, "application/json", func(w http.ResponseWriter, r *http.Request, in In) error {
 		out, err := do(r.Context(), in)
 		if err != nil {
 			return err
 		}
+
 		if v := reflect.ValueOf(&out).Elem(); v.Kind() == reflect.Slice && v.IsNil() {
 			v.Set(reflect.MakeSlice(v.Type(), 0, 0)) // an empty list is [], not null
 		}
+
 		Answer(w, http.StatusOK, out)
 		return nil
 	})
 }
 
-// Raw makes a route whose handler writes the HTTP response itself. The type parameter Out describes that response, or one
-// item of a stream, for the OpenAPI description.
+// Raw makes a route whose handler writes the HTTP response itself. The type parameter Out describes
+// that response, or one item of a stream, for the OpenAPI description.
 func Raw[In, Out any](op Op, media string, do func(http.ResponseWriter, *http.Request, In) error) Route {
 	return Route{
-		Pattern: op.Pattern, Change: !op.ReadOnly && !strings.HasPrefix(op.Pattern, "GET "),
-		Op: op, In: reflect.TypeFor[In](), Out: reflect.TypeFor[Out](), Media: media,
+		Pattern: op.Pattern,
+		Change:  !op.ReadOnly && !strings.HasPrefix(op.Pattern, "GET "),
+		Op:      op,
+		In:      reflect.TypeFor[In](),
+		Out:     reflect.TypeFor[Out](),
+		Media:   media,
 		Handle: func(w http.ResponseWriter, r *http.Request) error {
 			var in In
 			if err := readRequest(w, r, op.Limit, &in); err != nil {

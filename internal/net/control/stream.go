@@ -26,15 +26,19 @@ func Stream(w http.ResponseWriter, job func(*progress.Meter) (result any, err er
 		_ = json.NewEncoder(w).Encode(line)
 		_ = http.NewResponseController(w).Flush()
 	}
+
 	reports := make(chan progress.Report, 64)
 	ended := make(chan streamed, 1)
+
 	meter := progress.NewMeter(func(r progress.Report) {
 		select {
 		case reports <- r:
 		default: // a client that does not read must not hold the job up
 		}
 	})
+
 	go func() { ended <- outcome(job, meter) }()
+
 	for {
 		select {
 		case r := <-reports:
@@ -57,6 +61,7 @@ func outcome(job func(*progress.Meter) (any, error), meter *progress.Meter) (las
 			last = streamed{Error: fmt.Sprintf("internal error: %v", fault)}
 		}
 	}()
+
 	result, err := job(meter)
 	if err == nil {
 		last.Result, err = json.Marshal(result)
@@ -64,17 +69,20 @@ func outcome(job func(*progress.Meter) (any, error), meter *progress.Meter) (las
 	if err != nil {
 		last.Error = err.Error()
 	}
+
 	return last
 }
 
-// Follow sends a request for a long job, and reads the JSON lines that Stream writes in response. It passes each progress
-// report to the function show. At the end it returns the job's error, or decodes its outcome into result, which may be nil.
+// Follow sends a request for a long job, and reads the JSON lines that Stream writes in response.
+// It passes each progress report to the function show. At the end it returns the job's error, or
+// decodes its outcome into result, which may be nil.
 func (c *Client) Follow(ctx context.Context, method, path string, body, result any, show func(progress.Report)) error {
 	answer, err := c.Open(ctx, method, path, body)
 	if err != nil {
 		return err
 	}
 	defer answer.Close()
+
 	for lines := json.NewDecoder(answer); ; {
 		var line streamed
 		switch err := lines.Decode(&line); {

@@ -26,6 +26,7 @@ func TestStream(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			shown := make(chan struct{}, 2)
 			handler := Handler([]Route{{Pattern: "POST /job", Handle: func(w http.ResponseWriter, _ *http.Request) error {
 				return Stream(w, func(m *progress.Meter) (any, error) {
@@ -35,6 +36,7 @@ func TestStream(t *testing.T) {
 					return row.end()
 				})
 			}}}, nil)
+
 			go Serve(t.Context(), l, handler) //nolint:errcheck // the client would fail
 			var steps []string
 			var result int
@@ -42,6 +44,7 @@ func TestStream(t *testing.T) {
 				steps = append(steps, r.Step)
 				shown <- struct{}{}
 			})
+
 			if got := fmt.Sprint(steps, result, err); got != row.want {
 				t.Errorf("got %q, want %q", got, row.want)
 			}

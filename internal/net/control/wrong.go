@@ -30,9 +30,11 @@ func wrongValue(f Field, err error) error {
 		name := strings.TrimSuffix(f.Name+"."+e.Field, ".")
 		return Invalid(name, "%s: expected %s", name, expected(e.Type))
 	}
+
 	if _, syntax := errors.AsType[*json.SyntaxError](err); syntax || forms[f.Type] != "" {
 		return Invalid(f.Name, "%s: expected %s", f.Name, expected(f.Type))
 	}
+
 	return Invalid(f.Name, "%s: %s", f.Name, OneLine(strings.TrimPrefix(err.Error(), "json: ")))
 }
 
@@ -72,5 +74,6 @@ func expected(t reflect.Type) string {
 	case t.Kind() == reflect.Slice:
 		return "a list"
 	}
+
 	return "an object"
 }

@@ -29,6 +29,7 @@ func ParseAddress(text string) (Address, error) {
 		a.User = user
 		a.Host = host
 	}
+
 	if host, port, err := net.SplitHostPort(a.Host); err == nil {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
@@ -39,10 +40,12 @@ func ParseAddress(text string) (Address, error) {
 	} else if strings.HasPrefix(a.Host, "[") && strings.HasSuffix(a.Host, "]") {
 		a.Host = a.Host[1 : len(a.Host)-1]
 	}
+
 	_, err := netip.ParseAddr(a.Host)
 	if (err != nil && !word.MatchString(a.Host)) || !word.MatchString(a.User) {
 		return Address{}, fmt.Errorf("%q: expected [USER@]HOST[:PORT]", text)
 	}
+
 	return a, nil
 }
 

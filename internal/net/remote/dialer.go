@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// Since OpenSSH 9.8, sshd adds up a penalty for each failed login from an address, and bars the address once more than 15
-// seconds are outstanding (sshd_config(5), PerSourcePenalties). The first two values are sshd's defaults.
+// Since OpenSSH 9.8, sshd adds up a penalty for each failed login from an address, and bars the
+// address once more than 15 seconds are outstanding (sshd_config(5), PerSourcePenalties). The first
+// two values are sshd's defaults.
 const (
 	deniedPenalty  = 5 * time.Second // authfail
 	hostKeyPenalty = time.Second     // noauth: we hang up before the login
@@ -42,8 +43,9 @@ func (d *Dialer) Open(ctx context.Context, to Address, key Key, hostKeys []Publi
 	return s, err
 }
 
-// Do paces a login that the caller makes by other means, such as the ssh program. It calls login when the server's turn
-// has come, or returns the error of a recent call. An error of login that matches ErrDenied or ErrHostKey begins a pause.
+// Do paces a login that the caller makes by other means, such as the ssh program. It calls login
+// when the server's turn has come, or returns the error of a recent call. An error of login that
+// matches ErrDenied or ErrHostKey begins a pause.
 func (d *Dialer) Do(ctx context.Context, to Address, login func() error) error {
 	return d.gate(to).pass(ctx, login)
 }
@@ -55,12 +57,14 @@ func (d *Dialer) Retry(to Address) { d.gate(to).retries.Add(1) }
 func (d *Dialer) gate(to Address) *gate {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.gates == nil {
 		d.gates = map[Address]*gate{}
 	}
 	if d.gates[to] == nil {
 		d.gates[to] = &gate{turn: make(chan struct{}, 1)}
 	}
+
 	return d.gates[to]
 }
 
@@ -79,15 +83,18 @@ type gate struct {
 // pass calls login when it is safe to, or returns the error of a recent call.
 func (g *gate) pass(ctx context.Context, login func() error) error {
 	arrived := time.Now()
+
 	select {
 	case g.turn <- struct{}{}:
 		defer func() { <-g.turn }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	if g.err != nil && g.errRetries == g.retries.Load() && arrived.Before(g.errUntil) {
 		return g.err
 	}
+
 	if wait := time.Until(g.penaltyEnd.Add(-penaltyBudget)); wait > 0 {
 		select {
 		case <-time.After(wait):
@@ -95,12 +102,14 @@ func (g *gate) pass(ctx context.Context, login func() error) error {
 			return ctx.Err()
 		}
 	}
+
 	retries := g.retries.Load()
 	err := login()
 	if ctx.Err() == nil { // one caller's cancellation says nothing about the server
 		g.errRetries = retries
 		g.record(err)
 	}
+
 	return err
 }
 
@@ -110,9 +119,11 @@ func (g *gate) record(err error) {
 	now := time.Now()
 	g.err = err
 	g.errUntil = now
+
 	if g.penaltyEnd.Before(now) {
 		g.penaltyEnd = now
 	}
+
 	switch {
 	case err == nil:
 		g.pause = 0

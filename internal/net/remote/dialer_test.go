@@ -23,6 +23,7 @@ func (s *strictServer) login() error {
 	if s.expiry.Before(time.Now()) {
 		s.expiry = time.Now()
 	}
+
 	s.expiry = s.expiry.Add(5 * time.Second)
 	s.barred = s.barred || time.Until(s.expiry) > 15*time.Second
 	return ErrDenied
@@ -54,9 +55,11 @@ func TestRefusedLoginsEarnNoBan(t *testing.T) {
 						}
 					})
 				}
+
 				callers.Wait()
 				if server.barred || server.logins < c.least || server.logins > c.most {
-					t.Errorf("barred: %t after %d logins; want no ban, and %d to %d", server.barred, server.logins, c.least, c.most)
+					t.Errorf("barred: %t after %d logins; want no ban, and %d to %d",
+						server.barred, server.logins, c.least, c.most)
 				}
 			})
 		})
@@ -69,6 +72,7 @@ func TestRetryEndsThePause(t *testing.T) {
 		web1 := Address{Host: "web1"}
 		web2 := Address{Host: "web2"}
 		accept := func() error { return nil }
+
 		_ = d.gate(web1).pass(t.Context(), func() error { return ErrDenied })
 		if err := d.gate(web1).pass(t.Context(), accept); !errors.Is(err, ErrDenied) {
 			t.Errorf("during the pause: %v", err)
@@ -76,6 +80,7 @@ func TestRetryEndsThePause(t *testing.T) {
 		if err := d.gate(web2).pass(t.Context(), accept); err != nil {
 			t.Errorf("another server: %v", err)
 		}
+
 		d.Retry(web1)
 		if err := d.gate(web1).pass(t.Context(), accept); err != nil {
 			t.Errorf("after Retry: %v", err)
@@ -87,12 +92,17 @@ func TestDeadServerCostsOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := new(Dialer).gate(Address{})
 		began := time.Now()
+
 		var callers sync.WaitGroup
 		for range 10 {
 			callers.Go(func() {
-				_ = g.pass(t.Context(), func() error { time.Sleep(5 * time.Second); return os.ErrDeadlineExceeded })
+				_ = g.pass(t.Context(), func() error {
+					time.Sleep(5 * time.Second)
+					return os.ErrDeadlineExceeded
+				})
 			})
 		}
+
 		callers.Wait()
 		if time.Since(began) != 5*time.Second {
 			t.Errorf("ten callers took %v", time.Since(began))
@@ -108,7 +118,14 @@ func TestCancellationIsNotShared(t *testing.T) {
 		g := new(Dialer).gate(Address{})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		go func() { _ = g.pass(ctx, func() error { <-ctx.Done(); return ctx.Err() }) }()
+
+		go func() {
+			_ = g.pass(ctx, func() error {
+				<-ctx.Done()
+				return ctx.Err()
+			})
+		}()
+
 		synctest.Wait()
 		if err := g.pass(t.Context(), func() error { return nil }); err != nil {
 			t.Error(err)

@@ -51,10 +51,12 @@ func ReadKey(path string) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
+
 	signer, err := ssh.ParsePrivateKey(text)
 	if err != nil {
 		return Key{}, fmt.Errorf("read %s: %w", path, input.Explain(err, string(text)))
 	}
+
 	return Key{signer}, nil
 }
 
@@ -64,9 +66,11 @@ func EnsureKey(path string) (key Key, made bool, err error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return key, false, err
 	}
+
 	if err := replace(path, []byte(NewKeyText())); err != nil {
 		return key, false, err
 	}
+
 	key, err = ReadKey(path)
 	return key, true, err
 }
@@ -100,9 +104,11 @@ func ReadHostKeys(pattern string) (keys []PublicKey, err error) {
 			keys = append(keys, key)
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil, cmp.Or(err, fmt.Errorf("%w %s", ErrNoHostKey, pattern))
 	}
+
 	return keys, nil
 }
 

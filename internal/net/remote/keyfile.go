@@ -14,8 +14,9 @@ import (
 // maxKeyFile is far more bytes than the largest RSA key has.
 const maxKeyFile = 1 << 20
 
-// CheckKeyFile returns an error that says why the ssh program can't log in with the private key at path, and what to do.
-// It returns nil if it finds no fault. Call it after a refused login: ssh can get around some faults with an agent.
+// CheckKeyFile returns an error that says why the ssh program can't log in with the private key at
+// path, and what to do. It returns nil if it finds no fault. Call it after a refused login: ssh can
+// get around some faults with an agent.
 func CheckKeyFile(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -26,18 +27,22 @@ func CheckKeyFile(path string) error {
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("the key %s is not a file: correct the path", path)
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("read the key: %w", err)
 	}
 	defer f.Close()
+
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile))
 	if err != nil {
 		return fmt.Errorf("read the key: %w", err)
 	}
+
 	if fault := keyFault(text, info.Mode().Perm()); fault != "" {
 		return fmt.Errorf("the key %s %s", path, fault)
 	}
+
 	return nil
 }
 
@@ -65,5 +70,6 @@ func keyFault(text []byte, mode fs.FileMode) string {
 	case locked:
 		return "has a passphrase: remove it with ssh-keygen -p"
 	}
+
 	return ""
 }

@@ -19,11 +19,13 @@ func TestCheckKeyFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	key, _, err := EnsureKey("good")
 	must.NoError(t, err)
+
 	text, err := os.ReadFile("good")
 	must.NoError(t, err)
 	good := string(text)
 	locked, err := ssh.MarshalPrivateKeyWithPassphrase(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "", []byte("a phrase"))
 	must.NoError(t, err)
+
 	for name, c := range map[string]struct {
 		text string
 		mode fs.FileMode
@@ -45,6 +47,7 @@ func TestCheckKeyFile(t *testing.T) {
 			must.NoError(t, os.WriteFile(name, []byte(c.text), 0o600))
 			must.NoError(t, os.Chmod(name, c.mode))
 		}
+
 		if got := fmt.Sprint(CheckKeyFile(name)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
@@ -59,6 +62,7 @@ func TestUnknownHostKeyType(t *testing.T) {
 	if _, err := ReadHostKeys("*.pub"); fmt.Sprint(err) != "a.pub: expected a public key of type Ed25519, ECDSA or RSA" {
 		t.Errorf("only an unknown type: %v", err)
 	}
+
 	known := newKey(t).Public()
 	must.NoError(t, os.WriteFile("b.pub", []byte(known.String()), 0o600))
 	if keys, err := ReadHostKeys("*.pub"); fmt.Sprint(keys) != fmt.Sprint([]PublicKey{known}) || err != nil {

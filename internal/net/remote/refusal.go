@@ -24,8 +24,11 @@ var (
 func explain(err error, to Address, greeting []byte) error {
 	mismatch, _ := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 	isSSH := bytes.Contains(greeting, []byte("SSH-"))
+
 	// sshd sends one of these lines when it drops a connection. A reset can overtake it.
-	dropped := len(greeting) == 0 || bytes.HasPrefix(greeting, []byte("Not allowed")) || bytes.HasPrefix(greeting, []byte("Exceeded MaxStartups"))
+	dropped := len(greeting) == 0 ||
+		bytes.HasPrefix(greeting, []byte("Not allowed")) ||
+		bytes.HasPrefix(greeting, []byte("Exceeded MaxStartups"))
 	switch {
 	case errors.Is(err, ErrHostKey), mismatch != nil && mismatch.What == "host key":
 		return ErrHostKey
@@ -38,6 +41,7 @@ func explain(err error, to Address, greeting []byte) error {
 		line, _, _ := bytes.Cut(greeting, []byte("\n"))
 		return fmt.Errorf("%s answers %.40q: expected an SSH server", to.HostPort(), bytes.TrimSpace(line))
 	}
+
 	return fmt.Errorf("log in to %s: %w", to, err)
 }
 

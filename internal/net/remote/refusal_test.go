@@ -27,8 +27,10 @@ func TestOpenNamesTheCause(t *testing.T) {
 	host := newKey(t)
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must.NoError(t, err)
+
 	otherType, err := ssh.NewSignerFromKey(private)
 	must.NoError(t, err)
+
 	sshd := func(hostKey ssh.Signer) func(net.Conn) {
 		config := &ssh.ServerConfig{PublicKeyCallback: func(ssh.ConnMetadata, ssh.PublicKey) (*ssh.Permissions, error) {
 			return nil, errors.New("unknown key")
@@ -36,6 +38,7 @@ func TestOpenNamesTheCause(t *testing.T) {
 		config.AddHostKey(hostKey)
 		return func(c net.Conn) { _, _, _, _ = ssh.NewServerConn(c, config) }
 	}
+
 	for name, c := range map[string]struct {
 		serve func(net.Conn)
 		want  string
@@ -54,14 +57,17 @@ func TestOpenNamesTheCause(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			must.NoError(t, err)
 			defer l.Close()
+
 			go func() {
 				if conn, err := l.Accept(); err == nil {
 					c.serve(conn)
 					conn.Close()
 				}
 			}()
+
 			to, err := ParseAddress(l.Addr().String())
 			must.NoError(t, err)
+
 			_, err = new(Dialer).Open(t.Context(), to, host, []PublicKey{host.Public()})
 			if !strings.HasSuffix(fmt.Sprint(err), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)

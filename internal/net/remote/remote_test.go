@@ -36,15 +36,18 @@ func TestAuthorizeKeepsOtherLines(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile("real", []byte("# mine\nold label\nno newline"), 0o600), os.Symlink("real", "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []bool{true, false} {
 		changed, err := Authorize("link", "label", key.Public(), []string{"/bin/x", `a "b"`})
 		if changed != want || err != nil {
 			t.Errorf("got %t, %v; want %t", changed, err, want)
 		}
 	}
+
 	if _, err := Authorize("link", "label", key.Public(), []string{"two\nlines"}); err == nil {
 		t.Error("a newline went into authorized_keys")
 	}
+
 	got, _ := os.ReadFile("real")
 	want := "# mine\n" + `restrict,command="/bin/x 'a \"b\"'" ` + key.Public().String() + " label\nno newline\n"
 	if diff := cmp.Diff(want, string(got)); diff != "" {

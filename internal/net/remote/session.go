@@ -38,12 +38,14 @@ func open(ctx context.Context, to Address, key Key, hostKeys []PublicKey) (*Sess
 	if err != nil {
 		return nil, err
 	}
+
 	watched := &greetingConn{Conn: silenceConn{conn}}
 	s := &Session{conn: watched, ended: make(chan struct{}), unhook: context.AfterFunc(ctx, func() { conn.Close() })}
 	if err := s.start(to, clientConfig(to, key, hostKeys)); err != nil {
 		s.Close()
 		return nil, explain(err, to, watched.greeting)
 	}
+
 	return s, nil
 }
 
@@ -56,6 +58,7 @@ func clientConfig(to Address, key Key, hostKeys []PublicKey) *ssh.ClientConfig {
 		}
 		c.HostKeyAlgorithms = append(c.HostKeyAlgorithms, algorithms...)
 	}
+
 	c.HostKeyCallback = func(_ string, _ net.Addr, shown ssh.PublicKey) error {
 		for _, k := range hostKeys {
 			if bytes.Equal(k.key.Marshal(), shown.Marshal()) {
@@ -64,6 +67,7 @@ func clientConfig(to Address, key Key, hostKeys []PublicKey) *ssh.ClientConfig {
 		}
 		return ErrHostKey
 	}
+
 	return c
 }
 
@@ -72,18 +76,22 @@ func (s *Session) start(to Address, config *ssh.ClientConfig) error {
 	if err != nil {
 		return err
 	}
+
 	session, err := ssh.NewClient(conn, channels, requests).NewSession()
 	if err != nil {
 		return err
 	}
+
 	// The pipes of a new session can't fail.
 	s.Writer, _ = session.StdinPipe()
 	s.stdout, _ = session.StdoutPipe()
+
 	stderr, _ := session.StderrPipe()
 	go func() {
 		s.complaint = strings.Join(strings.Fields(tail(stderr, 4096)), " ")
 		close(s.ended)
 	}()
+
 	go s.keepAlive(conn)
 	return session.Start("echo our key has no forced command in authorized_keys >&2")
 }
@@ -120,6 +128,7 @@ func (s *Session) Read(p []byte) (int, error) {
 			err = StderrError(s.complaint)
 		}
 	}
+
 	return n, err
 }
 
@@ -136,9 +145,11 @@ func (c silenceConn) Read(p []byte) (int, error) {
 	if err := c.SetReadDeadline(time.Now().Add(silence)); err != nil {
 		return 0, err
 	}
+
 	n, err := c.Conn.Read(p)
 	if err != nil {
 		c.Close() // frees a blocked writer
 	}
+
 	return n, err
 }

@@ -18,7 +18,8 @@ type ShellOutputError struct {
 
 func (e *ShellOutputError) Error() string {
 	if e.Err == nil {
-		return fmt.Sprintf("the login shell there prints more than %d KiB: silence its startup files, such as ~/.bashrc", maxShellOutput>>10)
+		return fmt.Sprintf("the login shell there prints more than %d KiB: silence its startup files, such as ~/.bashrc",
+			maxShellOutput>>10)
 	}
 	return fmt.Sprintf("the login shell there printed %.100q and ended: check that user's shell and its startup files",
 		strings.Join(strings.Fields(e.Text), " "))
@@ -43,9 +44,11 @@ func (s *shellSkipper) Read(p []byte) (int, error) {
 		s.err = s.skip()
 		s.start = nil
 	}
+
 	if s.err != nil {
 		return 0, s.err
 	}
+
 	return s.r.Read(p)
 }
 
@@ -64,5 +67,6 @@ func (s *shellSkipper) skip() error {
 			return &ShellOutputError{string(seen), err}
 		}
 	}
+
 	return &ShellOutputError{Text: string(seen)}
 }

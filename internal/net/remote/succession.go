@@ -23,23 +23,26 @@ func NewSuccession(old, next string) (*Succession, error) {
 	if err = errors.Join(errOld, err); err != nil {
 		return nil, err
 	}
+
 	s := &Succession{Old: Key{from}.Public(), New: Key{to}.Public()}
 	signature, err := from.Sign(rand.Reader, s.message())
 	if err != nil {
 		return nil, err
 	}
+
 	s.Signature = *signature
 	return s, nil
 }
 
 func (s *Succession) message() []byte { return []byte("drover succession\x00" + s.New.String()) }
 
-// Apply returns the text of an authorized_keys in which each line of the old key has a twin for the new one, with the same
-// options. With retire, it drops the old key's lines.
+// Apply returns the text of an authorized_keys in which each line of the old key has a twin for the
+// new one, with the same options. With retire, it drops the old key's lines.
 func (s *Succession) Apply(text string, retire bool) (string, error) {
 	if s.Old.IsZero() || s.New.IsZero() || s.Old.key.Verify(s.message(), &s.Signature) != nil {
 		return "", errors.New("the old key has not signed the new one")
 	}
+
 	lines := strings.Split(text, "\n")
 	var result []string
 	for _, line := range lines {
@@ -48,10 +51,12 @@ func (s *Succession) Apply(text string, retire bool) (string, error) {
 		if !isOld || !retire {
 			result = append(result, line)
 		}
+
 		twin := strings.TrimSpace(strings.Join(options, ",") + " " + s.New.String())
 		if isOld && !slices.Contains(lines, twin) {
 			result = append(result, twin)
 		}
 	}
+
 	return strings.Join(result, "\n"), nil
 }

@@ -11,6 +11,7 @@ func TestSuccession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	spell := strings.NewReplacer("OLD", s.Old.String(), "NEW", s.New.String(), "OTHER", other.Old.String(), "LIMIT", `restrict,command="a, b"`).Replace
 	for _, row := range []struct {
 		name, text, want string
@@ -25,11 +26,13 @@ func TestSuccession(t *testing.T) {
 			t.Errorf("%s: got %q, %v", row.name, got, err)
 		}
 	}
+
 	for _, bad := range []Succession{{}, {other.Old, s.New, s.Signature}, {s.Old, other.New, s.Signature}} {
 		if _, err := bad.Apply("", false); err == nil {
 			t.Errorf("accepted %v", bad)
 		}
 	}
+
 	if _, err := NewSuccession("damaged", NewKeyText()); err == nil {
 		t.Error("accepted a damaged key")
 	}

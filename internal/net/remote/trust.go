@@ -23,8 +23,8 @@ func Authorize(path, label string, key PublicKey, command []string) (changed boo
 	return replaceLines(path, line, func(old string) bool { return strings.HasSuffix(old, " "+label) })
 }
 
-// Pin records a server's host keys in a known_hosts file. It lists them under the given name, which ssh can look up with
-// HostKeyAlias.
+// Pin records a server's host keys in a known_hosts file. It lists them under the given name, which
+// ssh can look up with HostKeyAlias.
 func Pin(path, name string, keys []PublicKey) (changed bool, err error) {
 	var lines strings.Builder
 	for _, key := range keys {
@@ -39,6 +39,7 @@ func Pinned(path, name string) ([]PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var keys []PublicKey
 	for line := range strings.Lines(string(text)) {
 		var key PublicKey
@@ -46,22 +47,26 @@ func Pinned(path, name string) ([]PublicKey, error) {
 			keys = append(keys, key)
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("host key of %s: %w", name, fs.ErrNotExist)
 	}
+
 	return keys, nil
 }
 
-// replaceLines removes each line of a file that the function ours selects, and puts the new lines in place of the first.
-// If it selects none, the new lines are appended.
+// replaceLines removes each line of a file that the function ours selects, and puts the new lines
+// in place of the first. If it selects none, the new lines are appended.
 func replaceLines(path, lines string, ours func(string) bool) (changed bool, err error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
+
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
+
 	var text strings.Builder
 	for line := range strings.Lines(string(old)) {
 		line = strings.TrimSuffix(line, "\n")
@@ -72,12 +77,15 @@ func replaceLines(path, lines string, ours func(string) bool) (changed bool, err
 			text.WriteString(line + "\n")
 		}
 	}
+
 	text.WriteString(lines)
 	if text.String() == string(old) {
 		return false, nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return false, err
 	}
+
 	return true, replace(path, []byte(text.String()))
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestPrivateLock: only its owner can open a daemon's file, even one left by an earlier version. Anyone who could open it
-// could lock it, and so fake a running daemon.
+// TestPrivateLock: only its owner can open a daemon's file, even one left by an earlier version.
+// Anyone who could open it could lock it, and so fake a running daemon.
 func TestPrivateLock(t *testing.T) {
 	h := At(t.TempDir(), 1)
 	daemon := lvs.SyncDaemon{Role: lvs.SyncMaster}
@@ -17,6 +17,7 @@ func TestPrivateLock(t *testing.T) {
 		if left {
 			must.NoError(t, os.WriteFile(h.path(daemon.Role), nil, 0o644))
 		}
+
 		release, err := h.claim(daemon)
 		must.NoError(t, err)
 		info, err := os.Stat(h.path(daemon.Role))
@@ -24,6 +25,7 @@ func TestPrivateLock(t *testing.T) {
 		if mode := info.Mode().Perm(); mode != 0o600 {
 			t.Errorf("left by an earlier version: %v, mode %#o, want 0600", left, mode)
 		}
+
 		release()
 	}
 }

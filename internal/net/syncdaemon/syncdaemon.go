@@ -58,6 +58,7 @@ func (h Host) Daemons() ([]lvs.SyncDaemon, error) {
 			all = append(all, r.Daemon)
 		}
 	}
+
 	return all, nil
 }
 
@@ -71,13 +72,16 @@ func (h Host) read(role lvs.SyncRole) (*record, error) {
 		return nil, err
 	}
 	defer file.Close()
+
 	if err := unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB); err == nil {
 		return nil, nil // not locked, so a killed daemon left it behind
 	}
+
 	var r record
 	if err := json.NewDecoder(file).Decode(&r); err != nil {
 		return nil, fmt.Errorf("read who the %s sync daemon is: %w", role, err)
 	}
+
 	return &r, nil
 }
 
@@ -87,6 +91,7 @@ func (h Host) claim(d lvs.SyncDaemon) (release func(), err error) {
 	if err := os.MkdirAll(h.Folder, 0o755); err != nil {
 		return nil, err
 	}
+
 	path := h.path(d.Role)
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // private, because anyone who can read it can lock it
 	if err != nil {
@@ -97,18 +102,22 @@ func (h Host) claim(d lvs.SyncDaemon) (release func(), err error) {
 			file.Close()
 		}
 	}()
+
 	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
 		return nil, lvs.ErrDaemonRuns
 	} else if err != nil {
 		return nil, err
 	}
+
 	text, err := json.Marshal(record{os.Getpid(), d})
 	if err != nil {
 		return nil, err
 	}
+
 	if err := errors.Join(file.Chmod(0o600), file.Truncate(0), writeAt(file, text)); err != nil {
 		return nil, err
 	}
+
 	return func() {
 		_ = os.Remove(path) // a leftover file is harmless: only its lock counts
 		file.Close()
@@ -130,6 +139,7 @@ func (h Host) StopDaemon(role lvs.SyncRole) error {
 	if r == nil {
 		return lvs.ErrNoDaemon
 	}
+
 	err = process.Stop(r.PID, func() bool {
 		again, err := h.read(role)
 		return err == nil && again != nil && again.PID == r.PID
@@ -137,6 +147,7 @@ func (h Host) StopDaemon(role lvs.SyncRole) error {
 	if err != nil {
 		return fmt.Errorf("%s sync daemon: %w", role, err)
 	}
+
 	return nil
 }
 
@@ -148,5 +159,6 @@ func (h Host) StopAll() error {
 			all = errors.Join(all, err)
 		}
 	}
+
 	return all
 }

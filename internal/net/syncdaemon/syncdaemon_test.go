@@ -25,8 +25,10 @@ func TestMain(m *testing.M) {
 	if folder == "" {
 		os.Exit(m.Run())
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), unix.SIGTERM)
 	defer stop()
+
 	err := Host{Folder: folder, Cookie: 7}.Serve(os.Args[1], func(d lvs.SyncDaemon, ready func()) error {
 		if d.SyncID == 13 {
 			return errors.New("unlucky")
@@ -54,6 +56,7 @@ func TestDaemons(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	daemon := func(role lvs.SyncRole, id uint8) lvs.SyncDaemon {
 		return lvs.SyncDaemon{Role: role, Interface: "eth0", SyncID: id, MaxLen: 1472, Group: netip.MustParseAddr("224.0.0.81"), Port: 8848, TTL: 1}
 	}
@@ -64,15 +67,18 @@ func TestDaemons(t *testing.T) {
 			t.Fatalf("daemons (-want +got): %v\n%s", err, diff)
 		}
 	}
+
 	master := daemon(lvs.SyncMaster, 1)
 	backup := daemon(lvs.SyncBackup, 2)
 	runs()
 	if err := h.StopDaemon(lvs.SyncMaster); !errors.Is(err, lvs.ErrNoDaemon) {
 		t.Errorf("stop what does not run: %v", err)
 	}
+
 	for _, d := range []lvs.SyncDaemon{backup, master} {
 		must.NoError(t, h.Start(d, program))
 	}
+
 	runs(master, backup)
 	if err := h.Start(daemon(lvs.SyncMaster, 3), program); !errors.Is(err, lvs.ErrDaemonRuns) {
 		t.Errorf("a second master: %v", err)
@@ -80,22 +86,26 @@ func TestDaemons(t *testing.T) {
 	if err := h.StopDaemon(lvs.SyncBackup); err != nil {
 		t.Error(err)
 	}
+
 	runs(master)
 	kill(t, h, lvs.SyncMaster)
 	runs()
 	if err := h.Start(daemon(lvs.SyncMaster, 13), program); err == nil || err.Error() != "unlucky" {
 		t.Errorf("one that can't begin: %v", err)
 	}
+
 	runs()
 }
 
 // kill ends a daemon abruptly, as a crash would.
 func kill(t *testing.T, h Host, role lvs.SyncRole) {
 	t.Helper()
+
 	r, err := h.read(role)
 	if err != nil || r == nil || r.PID <= 1 {
 		t.Fatalf("the %s's process: %+v, %v", role, r, err)
 	}
+
 	p, err := os.FindProcess(r.PID)
 	must.NoError(t, err)
 	must.NoError(t, p.Kill())

@@ -14,6 +14,7 @@ import (
 func TestRefused(t *testing.T) {
 	table := Table{Store: datapath.EmptyTable{}, Host: Host{Folder: t.TempDir(), Cookie: 7}}
 	table.FindDrover = func() (string, error) { return "", fs.ErrNotExist }
+
 	for _, row := range []struct {
 		name string
 		d    lvs.SyncDaemon

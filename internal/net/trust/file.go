@@ -29,7 +29,8 @@ func ReadKey(path string, role Role) (*Key, error) {
 	case errors.Is(err, fs.ErrNotExist) && role == Proxy:
 		return nil, fmt.Errorf("%s: %w: run %s on one node, and copy the file here", path, fs.ErrNotExist, role.maker())
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s: %w: run drover machines key on one director, and copy its %s here", path, fs.ErrNotExist, role.FileName())
+		return nil, fmt.Errorf("%s: %w: run drover machines key on one director, and copy its %s here",
+			path, fs.ErrNotExist, role.FileName())
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular() || info.Size() > largestFile:
@@ -39,14 +40,17 @@ func ReadKey(path string, role Role) (*Key, error) {
 	case role != Proxy && info.Mode().Perm()&0o077 != 0:
 		return nil, fmt.Errorf("%s is open to other users: run chmod 600 on it", path)
 	}
+
 	text, err := input.ReadText(path, largestFile)
 	if err != nil {
 		return nil, err
 	}
+
 	k, err := ParseKey(text, role)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, input.Explain(err, text))
 	}
+
 	return k, nil
 }
 
@@ -55,6 +59,7 @@ func ReadKey(path string, role Role) (*Key, error) {
 func MakeKeys(folder string) (fresh bool, err error) {
 	directorFile := filepath.Join(folder, Director.FileName())
 	agentFile := filepath.Join(folder, Agent.FileName())
+
 	key, err := ReadKey(directorFile, Director)
 	fresh = errors.Is(err, fs.ErrNotExist)
 	if fresh {
@@ -62,20 +67,25 @@ func MakeKeys(folder string) (fresh bool, err error) {
 	} else if err != nil {
 		return false, err
 	}
+
 	switch old, err := ReadKey(agentFile, Agent); {
 	case err == nil && !old.private.Equal(key.ForAgents().private):
-		return false, fmt.Errorf("%s belongs to a %s that is not here: copy that from a director, or delete this file", agentFile, Director.FileName())
+		return false, fmt.Errorf("%s belongs to a %s that is not here: copy that from a director, or delete this file",
+			agentFile, Director.FileName())
 	case !errors.Is(err, fs.ErrNotExist):
 		return false, err
 	}
+
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return false, err
 	}
+
 	if fresh {
 		if err := key.write(directorFile); err != nil {
 			return false, err
 		}
 	}
+
 	return fresh, key.ForAgents().write(agentFile)
 }
 

@@ -99,6 +99,7 @@ func ParseKey(text string, role Role) (*Key, error) {
 	case words[1] != keyVersion:
 		return nil, errors.New("a newer Drover made this key: upgrade this machine")
 	}
+
 	data, err := base64.StdEncoding.DecodeString(words[2])
 	switch {
 	case err == nil && role == Director && len(data) == ed25519.SeedSize:
@@ -108,5 +109,6 @@ func ParseKey(text string, role Role) (*Key, error) {
 	case err == nil && role == Agent && len(data) == ed25519.SeedSize+ed25519.PublicKeySize:
 		return agentKey(data[:ed25519.SeedSize], data[ed25519.SeedSize:]), nil
 	}
+
 	return nil, errors.New("the key is damaged: copy it again")
 }

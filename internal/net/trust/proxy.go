@@ -11,8 +11,8 @@ import (
 // ProxyKeyFile is the default path of the proxies' key.
 const ProxyKeyFile = Folder + "/proxy.key"
 
-// proxyKey returns the key of the proxies behind one VIP. It has nothing in common with the directors' key, because a proxy
-// faces the Internet and may run on a web server.
+// proxyKey returns the key of the proxies behind one VIP. It has nothing in common with the
+// directors' key, because a proxy faces the Internet and may run on a web server.
 func proxyKey(seed []byte) *Key {
 	private := ed25519.NewKeyFromSeed(seed)
 	return &Key{Proxy, private, map[Role]ed25519.PublicKey{Proxy: publicOf(private)}}
@@ -26,8 +26,10 @@ func MakeProxyKey(path string) (fresh bool, err error) {
 	if _, err := ReadKey(path, Proxy); !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return false, err
 	}
+
 	return true, NewProxyKey().write(path)
 }

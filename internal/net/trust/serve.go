@@ -36,16 +36,25 @@ func ServeTo(ctx context.Context, l net.Listener, c Credentials, clients Role, h
 		}
 		h.ServeHTTP(w, r)
 	})
+
 	server := &http.Server{
-		Handler: rechecked, ReadTimeout: Timeout, WriteTimeout: Timeout, IdleTimeout: idleTimeout,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
+		Handler:      rechecked,
+		ReadTimeout:  Timeout,
+		WriteTimeout: Timeout,
+		IdleTimeout:  idleTimeout,
+		ErrorLog:     slog.NewLogLogger(log.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
 	}
 	defer server.Close()
 	defer context.AfterFunc(ctx, func() { server.Close() })()
-	settings := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return n.ServerTLS(clients, hello) }}
+
+	settings := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		return n.ServerTLS(clients, hello)
+	}}
 	err := server.Serve(tls.NewListener(netutil.LimitListener(l, mostConnections), settings))
+
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	return err
 }

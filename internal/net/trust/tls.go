@@ -20,8 +20,8 @@ type Credentials interface {
 	TLS(peer Role) (*tls.Config, error)
 }
 
-// Negotiating Credentials choose for each connection how to authenticate, and can withdraw their trust while it is open.
-// Client and Serve use these methods in place of TLS.
+// Negotiating Credentials choose for each connection how to authenticate, and can withdraw their
+// trust while it is open. Client and Serve use these methods in place of TLS.
 type Negotiating interface {
 	Credentials
 	// ClientTLS returns settings for one connection to the machine at address.
@@ -57,18 +57,21 @@ func negotiating(c Credentials) Negotiating {
 // ErrOtherKey says that the other machine does not hold the expected key.
 var ErrOtherKey = errors.New("it has another key")
 
-// TLS returns a configuration that accepts the other machine only if it holds the cluster's key for the given role, director
-// or agent. It ignores names and dates in certificates, so clocks need not agree.
+// TLS returns a configuration that accepts the other machine only if it holds the cluster's key for
+// the given role, director or agent. It ignores names and dates in certificates, so clocks need not
+// agree.
 func (k *Key) TLS(peer Role) (*tls.Config, error) {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "drover " + string(k.role)},
 		NotBefore: time.Unix(0, 0),
 		NotAfter:  time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never: RFC 5280, Section 4.1.2.5
 	}
+
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, k.private.Public(), k.private)
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate: %w", err)
 	}
+
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		Certificates:       []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: k.private}},
@@ -99,10 +102,12 @@ func (f KeyFile) TLS(peer Role) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config, err := k.TLS(peer)
 	if err == nil {
 		config.VerifyConnection = func(s tls.ConnectionState) error { return f.verify(peer, s) }
 	}
+
 	return config, err
 }
 

@@ -18,11 +18,13 @@ import (
 
 func serve(t *testing.T, c Credentials, h http.HandlerFunc) netip.AddrPort {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	ended := make(chan error)
 	go func() { ended <- Serve(t.Context(), l, c, h, slog.New(slog.DiscardHandler)) }()
 	t.Cleanup(func() { must.NoError(t, <-ended) })
+
 	return netip.MustParseAddrPort(l.Addr().String())
 }
 
@@ -55,6 +57,7 @@ func TestWhoMayAsk(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			client := NewClient(row.client, row.expects, serve(t, row.server, says("true")), 100)
 			defer client.Close()
+
 			var got bool
 			if err := client.Ask(t.Context(), "/", nil, &got); got != row.want || (err == nil) != row.want {
 				t.Errorf("answered: %v, error: %v", got, err)
@@ -120,11 +123,13 @@ func TestMakeKeysReplacesNothing(t *testing.T) {
 		must.NoError(t, err)
 		return key.Text()
 	}
+
 	first, second := made(), made()
 	must.NoError(t, os.Remove(agentFile))
 	if third := made(); first != second || first != third {
 		t.Error("the agents' key has changed")
 	}
+
 	must.NoError(t, os.Remove(filepath.Join(folder, "director.key")))
 	if _, err := MakeKeys(folder); err == nil {
 		t.Error("it made a new key on a real server")

@@ -9,7 +9,8 @@ import (
 	"net/netip"
 )
 
-// protocolAH is the IP protocol number of the Authentication Header (RFC 2402), which carries adverts under auth_type AH.
+// protocolAH is the IP protocol number of the Authentication Header (RFC 2402), which carries
+// adverts under auth_type AH.
 const protocolAH = 51
 
 const (
@@ -20,8 +21,8 @@ const (
 	icvOffset    = ipHeaderSize + ahSize - icvSize
 )
 
-// wrapAH returns a complete IPv4 datagram that carries the advert behind an Authentication Header, signed with HMAC-MD5-96
-// (RFC 2403). The SPI is the source address, as in keepalived.
+// wrapAH returns a complete IPv4 datagram that carries the advert behind an Authentication Header,
+// signed with HMAC-MD5-96 (RFC 2403). The SPI is the source address, as in keepalived.
 func wrapAH(advert []byte, source, to netip.Addr, sequence uint32, password [authSize]byte, ttl byte, withTTL bool) []byte {
 	id := uint16(sequence) | 1 // the kernel would replace an ID of 0, and invalidate the ICV
 	ah := make([]byte, ahSize)
@@ -29,14 +30,17 @@ func wrapAH(advert []byte, source, to netip.Addr, sequence uint32, password [aut
 	ah[1] = ahSize/4 - 2
 	copy(ah[4:], source.AsSlice())
 	binary.BigEndian.PutUint32(ah[8:], sequence)
+
 	b := append(append(ipv4Header(protocolAH, ahSize+len(advert), id, source, to), ah...), advert...)
 	b[ttlOffset] = ttl
 	copy(b[icvOffset:], icv(b, password, withTTL))
+
 	return b
 }
 
-// ahDatagrams returns the AH datagrams that carry an advert to one address. Drover 0.1.0 includes the TTL in the ICV for
-// unicast too. A peer that does so gets both forms, so that a pair can be upgraded one director at a time.
+// ahDatagrams returns the AH datagrams that carry an advert to one address. Drover 0.1.0 includes
+// the TTL in the ICV for unicast too. A peer that does so gets both forms, so that a pair can be
+// upgraded one director at a time.
 func (x *router) ahDatagrams(advert []byte, source, to netip.Addr) (all [][]byte) {
 	ttl := byte(cmp.Or(x.TTL, maxTTL))
 	if to.IsMulticast() || x.includesTTL[to] {
@@ -45,6 +49,7 @@ func (x *router) ahDatagrams(advert []byte, source, to netip.Addr) (all [][]byte
 	if !to.IsMulticast() {
 		all = append(all, wrapAH(advert, source, to, x.next(), x.Password, ttl, false))
 	}
+
 	return all
 }
 
@@ -55,10 +60,12 @@ func icv(datagram []byte, password [authSize]byte, withTTL bool) []byte {
 	if !withTTL {
 		b[ttlOffset] = 0
 	}
+
 	b[1] = 0      // type of service
 	clear(b[6:8]) // flags and offset
 	clear(b[10:12])
 	clear(b[icvOffset : icvOffset+icvSize])
+
 	mac := hmac.New(md5.New, password[:])
 	mac.Write(b)
 	return mac.Sum(nil)[:icvSize]
@@ -66,9 +73,13 @@ func icv(datagram []byte, password [authSize]byte, withTTL bool) []byte {
 
 // unwrapAH returns the advert inside an AH datagram, or nil if it holds none. It does not verify the ICV.
 func unwrapAH(datagram []byte) []byte {
-	if len(datagram) < ipHeaderSize+ahSize || datagram[0] != 0x45 || datagram[ipHeaderSize] != Protocol || datagram[ipHeaderSize+1] != ahSize/4-2 {
+	if len(datagram) < ipHeaderSize+ahSize ||
+		datagram[0] != 0x45 ||
+		datagram[ipHeaderSize] != Protocol ||
+		datagram[ipHeaderSize+1] != ahSize/4-2 {
 		return nil
 	}
+
 	return datagram[ipHeaderSize+ahSize:]
 }
 
@@ -91,19 +102,24 @@ func (s *ahSequence) check(d *Datagram, password [authSize]byte) error {
 	if spi := [4]byte(ah[4:8]); netip.AddrFrom4(spi) != d.Source {
 		return &ParseError{FaultAuth, fmt.Sprintf("SPI %x: expected the source address", spi)}
 	}
+
 	sent := d.AH[icvOffset : icvOffset+icvSize]
 	withTTL := hmac.Equal(icv(d.AH, password, true), sent)
 	if !withTTL && (d.Destination.IsMulticast() || !hmac.Equal(icv(d.AH, password, false), sent)) {
 		return &ParseError{FaultAuth, "another password, or the advert was changed on the way"}
 	}
+
 	if s.includesTTL == nil {
 		s.includesTTL = map[netip.Addr]bool{}
 	}
+
 	s.includesTTL[d.Source] = withTTL
+
 	n := binary.BigEndian.Uint32(ah[8:])
 	if n <= s.last {
 		return &ParseError{FaultAuth, fmt.Sprintf("sequence %d after %d: the advert was replayed", n, s.last)}
 	}
+
 	s.last = n
 	return nil
 }

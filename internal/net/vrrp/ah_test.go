@@ -17,10 +17,12 @@ const ahByKeepalived = "45c0004000010000ff3318b6c0000201e0000012" + "70040000c00
 // TestAH: our AH datagrams match keepalived's, and AH errors are detected before any other check.
 func TestAH(t *testing.T) {
 	t.Parallel()
+
 	source, all := addr("192.0.2.1"), addr("224.0.0.18")
 	password := [8]byte([]byte("secret12"))
 	theirs, err := hex.DecodeString(ahByKeepalived)
 	must.NoError(t, err)
+
 	expected := Expected{VRID: 51, Version: 2, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}, Auth: AuthAH, Password: password}
 	a := &Advert{Version: 2, VRID: 51, Priority: 150, Interval: time.Second, Addresses: expected.Addresses, Auth: AuthAH}
 	ours := newRouter(&Instance{Expected: expected}).ahDatagrams(a.Marshal(source, all, true), source, all)[0]
@@ -29,6 +31,7 @@ func TestAH(t *testing.T) {
 	if got, want := hex.EncodeToString(ours), hex.EncodeToString(theirsUnchecked); got != want {
 		t.Errorf("sealed %s, want %s", got, want)
 	}
+
 	for _, c := range []struct {
 		name   string
 		change func(*router, []byte)
@@ -44,6 +47,7 @@ func TestAH(t *testing.T) {
 			x := newRouter(&Instance{Expected: expected})
 			b := append([]byte(nil), theirs...)
 			c.change(x, b)
+
 			got, err := x.check(&Datagram{Source: source, Destination: all, TTL: 255, Payload: unwrapAH(b), AH: b})
 			var fault *ParseError
 			switch {
@@ -56,6 +60,7 @@ func TestAH(t *testing.T) {
 			}
 		})
 	}
+
 	x := newRouter(&Instance{Expected: expected})
 	if _, err := x.check(&Datagram{Source: source, Destination: all, TTL: 255, Payload: a.Marshal(source, all, true)}); err == nil {
 		t.Error("an advert without the header is taken that says that it has one")
@@ -67,15 +72,18 @@ const unicastByKeepalived = "45c0004000010000ff330000c0000201c0000202" + "700400
 
 func TestSealUnicast(t *testing.T) {
 	t.Parallel()
+
 	a, b := addr("192.0.2.1"), addr("192.0.2.2")
 	theirs, err := hex.DecodeString(unicastByKeepalived)
 	must.NoError(t, err)
+
 	advert := unwrapAH(theirs)
 	instance := &Instance{Expected: Expected{Password: [8]byte([]byte("secret12"))}}
 	ours := newRouter(instance).ahDatagrams(advert, a, b)
 	if len(ours) != 1 || hex.EncodeToString(ours[0]) != unicastByKeepalived {
 		t.Errorf("sealed %x, want %s", ours, unicastByKeepalived)
 	}
+
 	theirs[ttlOffset]--
 	x := newRouter(instance)
 	for _, c := range []struct {

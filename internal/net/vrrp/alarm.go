@@ -32,8 +32,8 @@ type Alarm struct {
 	Mismatch Mismatch
 }
 
-// A detector raises and clears the alarms of one virtual router, based on the adverts that it sees. The caller supplies the
-// time.
+// A detector raises and clears the alarms of one virtual router, based on the adverts that it sees.
+// The caller supplies the time.
 type detector struct {
 	senders    map[netip.Addr]*sender // other routers that claim to be MASTER
 	lastAdvert time.Time              // the last advert from any of them
@@ -61,14 +61,17 @@ func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused,
 		delete(w.senders, source)
 		return
 	}
+
 	w.lastAdvert = now
 	if s == nil && len(w.senders) >= maxSenders {
 		return
 	}
+
 	if s == nil || now.Sub(s.last) > s.timeout() {
 		s = &sender{first: now}
 		w.senders[source] = s
 	}
+
 	s.last = now
 	s.interval = a.Interval
 	s.priority = a.Priority
@@ -80,20 +83,21 @@ func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused,
 // timeout returns how long another router may send no advert and still count as MASTER: 3.5 of its advert intervals.
 func (s *sender) timeout() time.Duration { return 3*s.interval + s.interval/2 }
 
-// splitBrainGrace returns how long two routers may both be MASTER before it counts as split brain. It allows for one lost
-// advert.
+// splitBrainGrace returns how long two routers may both be MASTER before it counts as split brain.
+// It allows for one lost advert.
 func splitBrainGrace(interval time.Duration) time.Duration {
 	return max(interval+interval/2, 200*time.Millisecond)
 }
 
-// evaluate returns the alarms that have begun or ended since the last call. The time since is when state machine m entered
-// its current state. linkDown means that no adverts can be received.
+// evaluate returns the alarms that have begun or ended since the last call. The time since is when
+// state machine m entered its current state. linkDown means that no adverts can be received.
 func (w *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown bool) []Alarm {
 	for addr, s := range w.senders {
 		if now.Sub(s.last) > s.timeout() {
 			delete(w.senders, addr)
 		}
 	}
+
 	var changed []Alarm
 	for _, p := range Problems {
 		what, advice := w.diagnose(p, now, m, since, linkDown)
@@ -108,6 +112,7 @@ func (w *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown
 			changed = append(changed, was)
 		}
 	}
+
 	return changed
 }
 
@@ -115,16 +120,20 @@ func (w *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown
 func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Time, linkDown bool) (what, advice string) {
 	switch {
 	case m.state == Init:
+
 	case p == SplitBrain:
 		return w.splitBrain(m, since)
+
 	case p == NoMaster:
 		if was, is := w.raised[p]; is && m.state != Master && !w.lastAdvert.After(was.Since) {
 			return was.What, was.Advice // stays raised until some router is MASTER
 		}
+
 		silent := now.Sub(latest(w.lastAdvert, since))
 		if m.state != Master && !linkDown && silent > 2*m.downInterval()+time.Second {
 			return "nobody is MASTER: no host has the VIPs", "this host is in " + m.state.String() + ", and no other sends adverts: check drover vrrp here and on the others"
 		}
+
 	case p == OtherAddresses:
 		for _, addr := range w.sorted() {
 			if s := w.senders[addr]; s.addressError != "" && s.refused == "" {
@@ -136,22 +145,25 @@ func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Tim
 			}
 		}
 	}
+
 	return "", ""
 }
 
-// splitBrain looks for two routers that have both been MASTER for longer than splitBrainGrace: this host and another, or
-// two others.
+// splitBrain looks for two routers that have both been MASTER for longer than splitBrainGrace: this
+// host and another, or two others.
 func (w *detector) splitBrain(m *Machine, since time.Time) (what, advice string) {
 	all := w.sorted()
 	for i, addr := range all {
 		s := w.senders[addr]
-		if m.state == Master && s.last.Sub(latest(s.first, since)) >= splitBrainGrace(max(s.interval, m.settings.Interval)) {
+		if m.state == Master &&
+			s.last.Sub(latest(s.first, since)) >= splitBrainGrace(max(s.interval, m.settings.Interval)) {
 			advice = "the other one does not receive our adverts: look for a firewall or a switch that drops them"
 			if s.refused != "" {
 				advice = "its adverts are refused here: " + s.refused
 			}
 			return fmt.Sprintf("two are MASTER, this host and %s (priority %d)", addr, s.priority), advice
 		}
+
 		for _, other := range all[:i] {
 			o := w.senders[other]
 			end := s.last
@@ -163,6 +175,7 @@ func (w *detector) splitBrain(m *Machine, since time.Time) (what, advice string)
 			}
 		}
 	}
+
 	return "", ""
 }
 
@@ -193,6 +206,7 @@ func (w *detector) cause(p Problem) (found Mismatch) {
 			found = m
 		}
 	}
+
 	return found
 }
 
@@ -205,5 +219,6 @@ func (w *detector) list() []Alarm {
 			all = append(all, a)
 		}
 	}
+
 	return all
 }

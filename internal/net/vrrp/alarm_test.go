@@ -9,6 +9,7 @@ import (
 // TestAlarms: a problem between two hosts raises one alarm with advice, which is cleared when the problem ends.
 func TestAlarms(t *testing.T) {
 	t.Parallel()
+
 	ended := func(at string) string { return at + " high VI_1 INIT\n" + at + " low VI_1 INIT" }
 	nobody := " VI_1 no_master: nobody is MASTER: no host has the VIPs; this host is in FAULT, and no other sends adverts: check drover vrrp here and on the others\n"
 	for _, c := range []struct {
@@ -22,9 +23,11 @@ func TestAlarms(t *testing.T) {
 				"13023 high VI_1 again\n14023 high VI_1 again\n14500 low VI_1 INIT\n14500 high VI_1 over: split_brain\n20000 high VI_1 INIT",
 			func(_, low *host) {
 				time.Sleep(8 * time.Second)
+
 				low.end.mu.Lock()
 				low.end.deaf = true
 				low.end.mu.Unlock()
+
 				time.Sleep(6500 * time.Millisecond)
 				low.stop()
 				time.Sleep(5500 * time.Millisecond)
@@ -66,6 +69,7 @@ func TestAlarms(t *testing.T) {
 					h.track(100, "a script fails")
 					time.Sleep(900 * time.Millisecond)
 				}
+
 				time.Sleep(13200 * time.Millisecond)
 				high.track(150)
 				time.Sleep(10 * time.Second)

@@ -1,7 +1,7 @@
 package vrrp
 
-// Faults returns why each virtual router would be in FAULT if a Runner got these inputs. A router without a fault of its own
-// has that of its sync group. Faults opens no socket.
+// Faults returns why each virtual router would be in FAULT if a Runner got these inputs. A router
+// without a fault of its own has that of its sync group. Faults opens no socket.
 func Faults(instances []Instance, in Inputs) [][]string {
 	r := &Runner{links: in.Links}
 	for i := range instances {
@@ -9,10 +9,12 @@ func Faults(instances []Instance, in Inputs) [][]string {
 		if err := r.usable(x, r.links[x.Interface]); err != nil {
 			x.linkFault = err.Error()
 		}
+
 		x.tracked = in.Tracked[x.Name]
 		x.collectFaults()
 		r.routers = append(r.routers, x)
 	}
+
 	ofGroup := r.groupFaults()
 	all := make([][]string, len(instances))
 	for i, x := range r.routers {
@@ -21,5 +23,6 @@ func Faults(instances []Instance, in Inputs) [][]string {
 			all[i] = []string{"sync group " + x.SyncGroup + ": " + ofGroup[x.SyncGroup]}
 		}
 	}
+
 	return all
 }

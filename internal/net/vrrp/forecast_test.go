@@ -9,6 +9,7 @@ import (
 
 func TestFaults(t *testing.T) {
 	t.Parallel()
+
 	got := Faults([]Instance{
 		{Name: "fine", Interface: "eth0"},
 		{Name: "down", Interface: "eth1"},
@@ -19,6 +20,7 @@ func TestFaults(t *testing.T) {
 		Links:   map[string]Link{"eth0": {Index: 1, Up: true, IPv4: netip.MustParseAddr("192.0.2.1")}, "eth1": {Index: 2, Reason: "is down"}},
 		Tracked: map[string]Tracked{"tracks": {Faults: []string{"script s"}}},
 	})
+
 	if diff := cmp.Diff([][]string{nil, {"eth1 is down"}, {"sync group G: script s"}, {"script s"}, nil}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A Group is a vrrp_sync_group: either all of its virtual routers are MASTER, or none is. A nil Group is valid, and stands
-// for a virtual router without a group.
+// A Group is a vrrp_sync_group: either all of its virtual routers are MASTER, or none is. A nil
+// Group is valid, and stands for a virtual router without a group.
 type Group struct{ members []*Machine }
 
 // NewGroup puts machines into a sync group.
@@ -45,10 +45,12 @@ func (g *Group) align(now time.Time) {
 	if !g.has((*Machine).isMaster) {
 		return
 	}
+
 	if g.has(func(m *Machine) bool { return m.state == Backup && now.Sub(m.lastAdvert.At) < m.downInterval() }) {
 		g.stepDownOthers(nil, now)
 		return
 	}
+
 	for _, m := range g.members {
 		if m.state == Backup {
 			m.takeOver(now, "its sync group is MASTER")
@@ -56,12 +58,13 @@ func (g *Group) align(now time.Time) {
 	}
 }
 
-// stepDownOthers makes the other members leave MASTER after one has. They send priority 0, so that their backups take over
-// without waiting for a timeout.
+// stepDownOthers makes the other members leave MASTER after one has. They send priority 0, so that
+// their backups take over without waiting for a timeout.
 func (g *Group) stepDownOthers(from *Machine, now time.Time) {
 	if g == nil {
 		return
 	}
+
 	for _, m := range g.members {
 		if m != from && m.state == Master {
 			m.send(0)
@@ -75,8 +78,8 @@ func (g *Group) stepDownOthers(from *Machine, now time.Time) {
 // State returns the GroupState of the members.
 func (g *Group) State() State { return GroupState(g.members, (*Machine).State) }
 
-// GroupState returns FAULT if any member of a sync group is in FAULT, the common state if all agree, and BACKUP otherwise.
-// Members that have not started yet don't count.
+// GroupState returns FAULT if any member of a sync group is in FAULT, the common state if all
+// agree, and BACKUP otherwise. Members that have not started yet don't count.
 func GroupState[M any](members []M, stateOf func(M) State) State {
 	state := Init
 	for _, m := range members {
@@ -89,5 +92,6 @@ func GroupState[M any](members []M, stateOf func(M) State) State {
 			state = Backup
 		}
 	}
+
 	return state
 }

@@ -8,10 +8,12 @@ import (
 // TestGroup: either all members are MASTER or none.
 func TestGroup(t *testing.T) {
 	t.Parallel()
+
 	settings := Settings{Version: 3, Priority: 100, Interval: 100 * time.Millisecond, DownAdverts: 3, Source: addr("192.0.2.1")}
 	now := dawn
 	a, b := NewMachine(settings), NewMachine(settings)
 	g := NewGroup(a, b)
+
 	drive := func(d time.Duration, each func()) {
 		for end := now.Add(d); now.Before(end); now = now.Add(time.Millisecond) {
 			each()
@@ -19,15 +21,18 @@ func TestGroup(t *testing.T) {
 			b.Tick(now)
 		}
 	}
+
 	expect := func(what string, want State) {
 		t.Helper()
 		if a.State() != want || b.State() != want || g.State() != want {
 			t.Fatalf("%s: %s and %s, the group %s; want %s", what, a.State(), b.State(), g.State(), want)
 		}
 	}
+
 	advert := &Advert{Version: 3, Priority: 200, Interval: settings.Interval}
 	a.Start(now)
 	b.Start(now)
+
 	n := 0
 	drive(2*time.Second, func() {
 		n++
@@ -35,6 +40,7 @@ func TestGroup(t *testing.T) {
 			b.Receive(now, advert, addr("192.0.2.2"))
 		}
 	})
+
 	expect("one would, the other not", Backup)
 	drive(time.Second, func() {})
 	expect("both would", Master)
@@ -45,6 +51,7 @@ func TestGroup(t *testing.T) {
 	if actions := a.TakeActions(); len(actions) != 2 || actions[0].Kind != Send || actions[0].Priority != 0 {
 		t.Errorf("the other does %+v, want an advert of priority 0 first", actions)
 	}
+
 	drive(time.Second, func() {})
 	expect("both would, again", Master)
 	a.setFault(now, true, "eth0 is down")

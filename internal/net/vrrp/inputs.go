@@ -11,7 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
-// Inputs is what a Runner learns from its host. Interfaces and virtual routers that are left out keep their last values.
+// Inputs is what a Runner learns from its host. Interfaces and virtual routers that are left out
+// keep their last values.
 type Inputs struct {
 	Links   map[string]Link    // by interface; "" stands for the whole host
 	Tracked map[string]Tracked // by virtual router
@@ -34,37 +35,44 @@ const LinkGone = "does not exist"
 type Tracked struct {
 	Priority int      // effective priority, including the trackers' weights
 	Faults   []string // the reason for each failure that means FAULT
-	// Waiting means that a tracker which may cause a fault has no result yet. The router and its sync group then neither
-	// start nor leave FAULT.
+	// Waiting means that a tracker which may cause a fault has no result yet. The router and its
+	// sync group then neither start nor leave FAULT.
 	Waiting bool
 	Deaf    bool // adverts can't reach it, so their absence raises no alarm
 }
 
-// Update applies new interface states and tracker results in one step, so that a virtual router which trades one fault for
-// another stays in FAULT.
+// Update applies new interface states and tracker results in one step, so that a virtual router
+// which trades one fault for another stays in FAULT.
 func (r *Runner) Update(in Inputs) { r.loop.Do(func() { r.apply(in, false) }) }
 
-// apply passes new interface states and tracker results to the virtual routers. After a reload it also checks every router's
-// interface, and brings the members of each sync group into the same state.
+// apply passes new interface states and tracker results to the virtual routers. After a reload it
+// also checks every router's interface, and brings the members of each sync group into the same
+// state.
 func (r *Runner) apply(in Inputs, reloaded bool) {
 	maps.Copy(r.links, in.Links)
+
 	for _, x := range r.routers {
 		if _, changed := in.Links[x.Interface]; changed || reloaded {
 			r.checkLink(x)
 		}
+
 		if t, changed := in.Tracked[x.Name]; changed {
 			x.tracked = t
 			r.setPriority(x, t.Priority)
 		}
+
 		x.collectFaults()
 	}
+
 	now := time.Now()
 	r.applyFaults(now)
+
 	if reloaded {
 		for _, g := range r.groups {
 			g.align(now)
 		}
 	}
+
 	r.startPending(now)
 	r.runActions()
 	r.closeUnused()
@@ -74,8 +82,17 @@ func (r *Runner) setPriority(x *router, priority int) {
 	was := x.machine.Priority()
 	state := x.machine.State()
 	x.machine.SetPriority(priority)
+
 	if now := x.machine.Priority(); now != was {
-		r.options.OnChange(Change{At: time.Now(), Name: x.Name, From: state, To: state, Priority: now, Notice: NewPriority, Why: fmt.Sprintf("from %d to %d", was, now)})
+		r.options.OnChange(Change{
+			At:       time.Now(),
+			Name:     x.Name,
+			From:     state,
+			To:       state,
+			Priority: now,
+			Notice:   NewPriority,
+			Why:      fmt.Sprintf("from %d to %d", was, now),
+		})
 	}
 }
 
@@ -84,9 +101,11 @@ func (x *router) collectFaults() {
 	if x.linkFault != "" {
 		x.faults = append(x.faults, charset.Readable(x.linkFault))
 	}
+
 	for _, reason := range x.tracked.Faults {
 		x.faults = append(x.faults, charset.Readable(reason))
 	}
+
 	slices.Sort(x.faults)
 	x.machine.failed = len(x.faults) > 0
 	x.machine.waiting = x.tracked.Waiting
@@ -100,6 +119,7 @@ func (r *Runner) groupFaults() map[string]string {
 			ofGroup[x.SyncGroup] = x.faults[0]
 		}
 	}
+
 	return ofGroup
 }
 
@@ -115,6 +135,7 @@ func (r *Runner) applyFaults(now time.Time) {
 		if why != "" && x.machine.canStart() && !now.Before(r.startAt) {
 			x.machine.become(Failed, why)
 		}
+
 		x.machine.applyFault(now, cmp.Or(why, "the fault is over"))
 	}
 }

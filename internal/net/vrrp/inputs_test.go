@@ -32,6 +32,7 @@ func (h *host) setTracked(tracked map[string]Tracked, instances ...Instance) {
 // TestInputs: the transitions that trackers and reloads cause on one host, with their times in milliseconds.
 func TestInputs(t *testing.T) {
 	t.Parallel()
+
 	one, two := member(1, 100, "G"), member(2, 100, "G")
 	waiting := func(name string) map[string]Tracked { return map[string]Tracked{name: {Priority: 100, Waiting: true}} }
 	const alone = "0 VI_1 BACKUP, 0 G BACKUP, 3609 VI_1 MASTER, 3609 G MASTER, "
@@ -100,10 +101,13 @@ func TestInputs(t *testing.T) {
 				peer := newHost(s, "peer", 2, time.Now(), &others)
 				defer h.stop()
 				defer peer.stop()
+
 				c.run(h, peer)
 				time.Sleep(time.Second / 2)
+
 				s.mu.Lock()
 				defer s.mu.Unlock()
+
 				if diff := cmp.Diff(c.want, strings.ReplaceAll(strings.Join(events, ", "), " h ", " ")); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
 				}
@@ -115,6 +119,7 @@ func TestInputs(t *testing.T) {
 // TestFirstPriority: a weight that applies from the start is reported like a later change.
 func TestFirstPriority(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var events []string
 		s := &segment{}
@@ -130,6 +135,7 @@ func TestFirstPriority(t *testing.T) {
 // TestAnnouncedSource: a unicast router announces its own address when it leaves FAULT, and a multicast one does not.
 func TestAnnouncedSource(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
 		r := NewRunner(Options{
@@ -137,6 +143,7 @@ func TestAnnouncedSource(t *testing.T) {
 			Open:           func(SocketKey) (Conn, error) { return new(segment).end(addr("192.0.2.1")), nil },
 			AnnounceSource: func(device string, source netip.Addr) { got = append(got, device+" "+source.String()) },
 		})
+
 		go r.Run(t.Context())
 		unicast := member(1, 100, "")
 		unicast.Peers = []Peer{{Addr: addr("192.0.2.2")}}
@@ -148,15 +155,18 @@ func TestAnnouncedSource(t *testing.T) {
 	})
 }
 
-// TestRecreatedInterface: a socket is bound to an interface's index, so a new interface of the same name needs a new one.
+// TestRecreatedInterface: a socket is bound to an interface's index, so a new interface of the same
+// name needs a new one.
 func TestRecreatedInterface(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var opened []int
 		r := NewRunner(Options{SetOwned: func(map[string]bool) {}, OnChange: func(Change) {}, Open: func(key SocketKey) (Conn, error) {
 			opened = append(opened, key.Index)
 			return new(segment).end(addr("192.0.2.1")), nil
 		}})
+
 		go r.Run(t.Context())
 		r.Set([]Instance{instance(100)}, Inputs{Links: map[string]Link{"eth0": {Index: 2, Up: true, IPv4: addr("192.0.2.1")}}})
 		r.Update(Inputs{Links: map[string]Link{"eth0": {Index: 7, Up: true, IPv4: addr("192.0.2.1")}}})
@@ -169,14 +179,17 @@ func TestRecreatedInterface(t *testing.T) {
 // TestWithoutInterface: two unicast routers that name no interface hear each other by real sockets.
 func TestWithoutInterface(t *testing.T) {
 	t.Parallel()
+
 	for _, pair := range [][2]string{{"192.0.2.1", "198.51.100.1"}, {"2001:db8:1::1", "2001:db8:2::1"}} {
 		a, b := addr(pair[0]), addr(pair[1])
 		links.Within(t, func() {
 			if err := netlink.LinkSetUp(links.Device(t, "lo")); err != nil {
 				t.Error(err)
 			}
+
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
+
 			routed(ctx, t, a, b, 255)
 			backup := routed(ctx, t, b, a, 100)
 			for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
@@ -184,6 +197,7 @@ func TestWithoutInterface(t *testing.T) {
 					return
 				}
 			}
+
 			t.Errorf("%s does not follow %s", b, a)
 		}, links.Interface{Name: "eth0", Addresses: []string{netip.PrefixFrom(a, a.BitLen()).String()}},
 			links.Interface{Name: "eth1", Addresses: []string{netip.PrefixFrom(b, b.BitLen()).String()}})
@@ -200,11 +214,13 @@ func routed(ctx context.Context, t *testing.T, source, peer netip.Addr, priority
 	if err != nil {
 		t.Error(err)
 	}
+
 	go r.Run(ctx)
 	r.Set([]Instance{{
 		Name: "VI_1", IPv6: source.Is6(),
 		Settings: Settings{Version: 3, Priority: priority, Interval: 10 * time.Millisecond, DownAdverts: 3, Source: source},
 		Expected: Expected{VRID: 51, Peers: []Peer{{Addr: peer, MaxTTL: 255}}},
 	}}, Inputs{Links: map[string]Link{"": {Up: true}}})
+
 	return r
 }

@@ -25,8 +25,10 @@ func newWire(s Settings, intervals ...time.Duration) *wire {
 			s.Source = netip.AddrFrom4([4]byte{192, 0, 2, byte(2 - host)})
 			w.hosts[host] = append(w.hosts[host], NewMachine(s))
 		}
+
 		NewGroup(w.hosts[host]...)
 	}
+
 	return w
 }
 
@@ -57,16 +59,20 @@ func (w *wire) run() int {
 			}
 			w.deliver()
 		}
+
 		if w.hosts[0][0].state != Master && w.hosts[1][0].state != Master {
 			w.unheld += step
 		}
+
 		w.unrenewed = max(w.unrenewed, w.now.Sub(w.renewed))
 	}
+
 	for host, machines := range w.hosts {
 		if machines[0].group.State() == Master && w.hosts[1-host][0].state != Master {
 			return host
 		}
 	}
+
 	return -1
 }
 
@@ -77,6 +83,7 @@ func (w *wire) deliver() {
 				if i == 0 && (a.Kind == Renew || a.Kind == Send && a.Priority > 0) {
 					w.renewed = w.now
 				}
+
 				if a.Kind == Send {
 					w.hosts[1-host][i].Receive(w.now, &Advert{Priority: a.Priority, Interval: m.settings.Interval}, m.settings.Source)
 				} else if a.Kind == Become && a.To == Master && i == 0 {
@@ -105,6 +112,7 @@ func TestLastResort(t *testing.T) {
 						when, got, w.takeovers, w.unheld, w.unrenewed, master, takeovers)
 				}
 			}
+
 			w.setPriority(0, LastResort)
 			w.start(0)
 			w.run()

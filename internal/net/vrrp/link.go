@@ -13,6 +13,7 @@ func (r *Runner) checkLink(x *router) {
 	x.index = link.Index
 	x.linkFault = ""
 	x.machine.settings.Source = r.source(x)
+
 	err := r.usable(x, link)
 	if err == nil {
 		err = r.open(x)
@@ -35,6 +36,7 @@ func (r *Runner) usable(x *router, link Link) error {
 	case x.TrackSource && x.Source.IsValid() && !slices.Contains(link.All, x.Source):
 		return fmt.Errorf("%s does not have %s", cmp.Or(x.Interface, "this host"), x.Source)
 	}
+
 	return nil
 }
 
@@ -46,20 +48,25 @@ func (r *Runner) open(x *router) error {
 			if err != nil {
 				return err
 			}
+
 			w = &socket{conn}
 			r.sockets[key] = w
+
 			go r.loop.Read(func() (arrival, error) {
 				d, err := conn.Receive()
 				return arrival{key, w, d}, err
 			})
 		}
+
 		if len(x.Peers) > 0 {
 			continue
 		}
+
 		if err := w.conn.Join(x.Instance.Group); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -71,6 +78,7 @@ func (r *Runner) closeUnused() {
 			used[key] = true
 		}
 	}
+
 	for key, w := range r.sockets {
 		if !used[key] {
 			w.conn.Close()

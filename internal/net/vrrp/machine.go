@@ -130,8 +130,9 @@ func (m *Machine) downInterval() time.Duration {
 	return time.Duration(m.settings.DownAdverts)*m.lastAdvert.Interval + m.skew()
 }
 
-// canStart reports whether the machine is in Init and can leave it. It must wait for the first results of its own and its
-// sync group's trackers, unless a fault already means that it starts in FAULT.
+// canStart reports whether the machine is in Init and can leave it. It must wait for the first
+// results of its own and its sync group's trackers, unless a fault already means that it starts in
+// FAULT.
 func (m *Machine) canStart() bool { return m.state == Init && (!m.isWaiting() || m.isFailed()) }
 
 func (m *Machine) isWaiting() bool {
@@ -165,6 +166,7 @@ func (m *Machine) Receive(now time.Time, a *Advert, source netip.Addr) {
 	case Master:
 		m.receiveAsMaster(now, a, source)
 	}
+
 	if a.Priority > 0 {
 		m.lastAdvert = LastAdvert{source, a.Priority, m.lastAdvert.Interval, now}
 	}
@@ -175,22 +177,29 @@ func (m *Machine) receiveAsBackup(now time.Time, a *Advert) {
 		m.follow(now, a)
 		return
 	}
+
 	if a.Priority == 0 {
 		m.masterResigned = true
 		m.due = now.Add(m.skew())
 		return
 	}
+
 	if int(a.Priority) >= m.priority {
 		m.preemptSince = time.Time{}
 	} else {
 		if m.preemptSince.IsZero() {
 			m.preemptSince = now
 		}
-		if !m.behind && !m.settings.NoPreempt && !m.handover.inEffect(now) && now.Sub(m.preemptSince) >= m.settings.PreemptDelay {
+
+		if !m.behind &&
+			!m.settings.NoPreempt &&
+			!m.handover.inEffect(now) &&
+			now.Sub(m.preemptSince) >= m.settings.PreemptDelay {
 			m.preempting = true
 			return // ignore the advert, so that our timer expires and we preempt
 		}
 	}
+
 	m.follow(now, a)
 }
 
@@ -199,6 +208,7 @@ func (m *Machine) follow(now time.Time, a *Advert) {
 	if m.settings.Version == 3 {
 		m.lastAdvert.Interval = a.Interval
 	}
+
 	m.ready = false
 	m.extraWait = false
 	m.masterResigned = false
@@ -211,19 +221,23 @@ func (m *Machine) receiveAsMaster(now time.Time, a *Advert, source netip.Addr) {
 	switch {
 	case a.Priority == 0: // the backups have received it too, and would take over
 		m.advertise(now)
+
 	case higher, m.isOffering(now):
-		// A last advert makes the winner send gratuitous ARP again: after a split brain, the neighbours point at this host.
-		// The whole group steps down, so each member sends one.
+		// A last advert makes the winner send gratuitous ARP again: after a split brain, the
+		// neighbours point at this host. The whole group steps down, so each member sends one.
 		for _, member := range m.group.membersOf(m) {
 			if member.state == Master && member.settings.HigherSend && higher { // on a tie it would unseat the taker of an offer
 				member.send(uint8(member.priority))
 			}
 		}
 		m.stepDown(now, a, "an advert of higher priority")
+
 	case now.Sub(m.due) > time.Duration(m.settings.DownAdverts-1)*m.settings.Interval:
-		// This process stalled for so long that another router took over. Taking the VIPs back at once could make them flap
-		// if it stalls again, so it must first run as a backup for a whole down interval.
+		// This process stalled for so long that another router took over. Taking the VIPs back at
+		// once could make them flap if it stalls again, so it must first run as a backup for a
+		// whole down interval.
 		m.stepDown(now, a, "this host was delayed, and another has taken over")
+
 	default:
 		if !m.settings.LowerNoAdvert {
 			m.advertise(now)
@@ -243,6 +257,7 @@ func (m *Machine) Tick(now time.Time) {
 	if m.due.IsZero() || now.Before(m.due) {
 		return
 	}
+
 	switch m.state {
 	case Backup:
 		// After a long stall, this host may have lost the adverts of a healthy master. Wait for one more.
@@ -251,12 +266,16 @@ func (m *Machine) Tick(now time.Time) {
 			m.due = now.Add(m.lastAdvert.Interval + m.skew())
 			return
 		}
+
 		m.ready = true
+
 		why := "no advert in time"
 		if m.masterResigned {
 			why = "the master has stepped down"
 		}
+
 		m.tryMaster(now, why)
+
 	case Master:
 		m.sendPeriodic(now)
 		m.due = m.due.Add(m.settings.Interval)
@@ -275,6 +294,7 @@ func (m *Machine) tryMaster(now time.Time, why string) {
 		m.due = now.Add(m.lastAdvert.Interval + m.settings.Interval/256)
 		return
 	}
+
 	for _, member := range m.group.membersOf(m) {
 		if member.state != Master {
 			member.takeOver(now, why)
@@ -306,6 +326,7 @@ func (m *Machine) become(s State, why string) {
 	m.extraWait = false
 	m.masterResigned = false
 	m.preempting = false
+
 	if s != Master {
 		m.ready = false
 	}

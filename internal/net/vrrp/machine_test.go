@@ -14,8 +14,9 @@ import (
 
 var dawn = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// play feeds events to a machine, one per line: a time in milliseconds, and what happens then. Between events it calls Tick
-// whenever that is due, unless the machine is asleep. It returns the machine's actions with their times.
+// play feeds events to a machine, one per line: a time in milliseconds, and what happens then.
+// Between events it calls Tick whenever that is due, unless the machine is asleep. It returns the
+// machine's actions with their times.
 //
 //	0 begin           500 hear PRIORITY [SOURCE [INTERVAL]]    700 fault    800 well
 //	900 behind        950 even        970 priority N           1000 sleep (until the next event)
@@ -23,6 +24,7 @@ var dawn = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 //	2100 yield (until 10000)    2200 back
 func play(t *testing.T, m *Machine, events string) string {
 	t.Helper()
+
 	var out []string
 	now := dawn
 	note := func() {
@@ -38,26 +40,31 @@ func play(t *testing.T, m *Machine, events string) string {
 			}
 		}
 	}
+
 	asleep := false
 	for line := range strings.Lines(events) {
 		words := strings.Fields(line)
 		if len(words) == 0 {
 			continue
 		}
+
 		ms, err := strconv.Atoi(words[0])
 		if err != nil {
 			t.Fatalf("%q: %v", line, err)
 		}
+
 		at := dawn.Add(time.Duration(ms) * time.Millisecond)
 		for !asleep && !m.Due().IsZero() && !m.Due().After(at) {
 			now = m.Due()
 			m.Tick(now)
 			note()
 		}
+
 		now = at
 		switch word := append(words, "")[1]; word {
 		case "begin":
 			m.Start(now)
+
 		case "hear":
 			priority, err := strconv.ParseUint(words[2], 10, 8)
 			must.NoError(t, err)
@@ -66,34 +73,47 @@ func play(t *testing.T, m *Machine, events string) string {
 			if len(words) > 3 {
 				source = words[3]
 			}
+
 			if len(words) > 4 {
 				if interval, err = time.ParseDuration(words[4]); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			m.Receive(now, &Advert{Version: m.settings.Version, Priority: uint8(priority), Interval: interval}, addr(source))
+
 		case "fault":
 			m.setFault(now, true, "eth0 is down")
+
 		case "well":
 			m.setFault(now, false, "eth0 is up")
+
 		case "priority":
 			n, err := strconv.Atoi(words[2])
 			must.NoError(t, err)
 			m.SetPriority(n)
+
 		case "behind", "even":
 			m.SetBehind(words[1] == "behind")
+
 		case "sleep":
 			asleep = true
+
 		case "yield":
 			m.Yield(now, Handover{Active: true, Until: dawn.Add(10 * time.Second)}, "by hand")
+
 		case "back":
 			m.Yield(now, Handover{}, "by hand")
+
 		case "stop":
 			m.Stop()
+
 		case "":
+
 		default:
 			t.Fatalf("what is %q?", line)
 		}
+
 		note()
 		if asleep && append(words, "")[1] != "sleep" { // on waking, handle received adverts before timers
 			asleep = false
@@ -101,17 +121,20 @@ func play(t *testing.T, m *Machine, events string) string {
 			note()
 		}
 	}
+
 	return strings.Join(out, "\n")
 }
 
 func TestMachine(t *testing.T) {
 	t.Parallel()
+
 	v2 := Settings{Version: 2, Priority: 100, Interval: time.Second, DownAdverts: 3, Source: addr("192.0.2.1")}
 	with := func(change func(*Settings)) Settings {
 		s := v2
 		change(&s)
 		return s
 	}
+
 	for _, c := range []struct {
 		name         string
 		settings     Settings

@@ -53,5 +53,6 @@ func (e *Expected) Mismatch(d *Datagram, a *Advert) Mismatch {
 	case e.checkCast(d, a) != nil:
 		return differs("unicast_peer", "multicast", "unicast")
 	}
+
 	return Mismatch{}
 }

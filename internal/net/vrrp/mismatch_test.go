@@ -37,6 +37,7 @@ func TestMismatch(t *testing.T) {
 			t.Errorf("%s: got %+v, want %+v; concerns us: %v", name, got, row.want, ours.Concerns(a))
 		}
 	}
+
 	six := Expected{VRID: 51, Addresses: []netip.Addr{addr("fe80::1"), addr("2001:db8::100")}}
 	if six.Concerns(&Advert{VRID: 52, Addresses: []netip.Addr{addr("fe80::1"), addr("2001:db8::200")}}) {
 		t.Error("a shared link-local address makes another router ours")

@@ -1,6 +1,6 @@
-// Package vrrp implements the Virtual Router Redundancy Protocol, versions 2 and 3 (RFC 3768 and RFC 9568): the encoding
-// and validation of adverts, and the state machines of virtual routers and sync groups. These use neither sockets nor
-// clocks; a Runner connects them to both.
+// Package vrrp implements the Virtual Router Redundancy Protocol, versions 2 and 3 (RFC 3768 and
+// RFC 9568): the encoding and validation of adverts, and the state machines of virtual routers and
+// sync groups. These use neither sockets nor clocks; a Runner connects them to both.
 package vrrp
 
 import (
@@ -60,22 +60,27 @@ func (a *Advert) Marshal(source, destination netip.Addr, pseudo bool) []byte {
 	} else {
 		binary.BigEndian.PutUint16(b[4:], uint16(a.Interval/centisecond)&intervalMask3)
 	}
+
 	for _, addr := range a.Addresses {
 		b = append(b, addr.AsSlice()...)
 	}
+
 	if a.Version == 2 {
 		var password [authSize]byte
 		if a.Auth == AuthPass {
 			password = a.Password
 		}
+
 		b = append(b, password[:]...)
 		binary.BigEndian.PutUint16(b[6:], checksum(b, 0))
 		return b
 	}
+
 	sum := uint32(0)
 	if pseudo || source.Is6() {
 		sum = pseudoSum(source, destination, len(b))
 	}
+
 	binary.BigEndian.PutUint16(b[6:], checksum(b, sum))
 	return b
 }
@@ -88,16 +93,18 @@ type ParseError struct {
 
 func (e *ParseError) Error() string { return e.Reason }
 
-// Parse decodes an advert whose addresses have size bytes each: 4 or 16. It ignores trailing padding, and checks neither
-// the type nor the checksum. A bad length or version results in a *ParseError.
+// Parse decodes an advert whose addresses have size bytes each: 4 or 16. It ignores trailing
+// padding, and checks neither the type nor the checksum. A bad length or version results in a *ParseError.
 func Parse(b []byte, size int) (*Advert, error) {
 	if len(b) < headerSize {
 		return nil, &ParseError{FaultLength, fmt.Sprintf("%d bytes, expected at least %d", len(b), headerSize)}
 	}
+
 	a := &Advert{Version: int(b[0] >> versionShift), VRID: b[1], Priority: b[2]}
 	if a.Version != 2 && a.Version != 3 {
 		return nil, &ParseError{FaultVersion, fmt.Sprintf("version %d", a.Version)}
 	}
+
 	want := headerSize + int(b[3])*size
 	if a.Version == 2 {
 		want += authSize
@@ -105,10 +112,12 @@ func Parse(b []byte, size int) (*Advert, error) {
 	if len(b) < want {
 		return nil, &ParseError{FaultLength, fmt.Sprintf("%d bytes, expected %d for %d addresses", len(b), want, b[3])}
 	}
+
 	for i := range int(b[3]) {
 		addr, _ := netip.AddrFromSlice(b[headerSize+i*size : headerSize+(i+1)*size])
 		a.Addresses = append(a.Addresses, addr)
 	}
+
 	if a.Version == 2 {
 		a.Auth = AuthType(b[4])
 		a.Interval = time.Duration(b[5]) * time.Second
@@ -116,14 +125,15 @@ func Parse(b []byte, size int) (*Advert, error) {
 	} else {
 		a.Interval = time.Duration(binary.BigEndian.Uint16(b[4:])&intervalMask3) * centisecond
 	}
+
 	return a, nil
 }
 
 // ErrChecksum means that an advert was corrupted in transit.
 var ErrChecksum = errors.New("wrong checksum")
 
-// VerifyChecksum returns ErrChecksum if b, from which the advert was parsed, has a wrong checksum. For version 3 over IPv4
-// it accepts checksums with and without a pseudo header (see Marshal).
+// VerifyChecksum returns ErrChecksum if b, from which the advert was parsed, has a wrong checksum.
+// For version 3 over IPv4 it accepts checksums with and without a pseudo header (see Marshal).
 func (a *Advert) VerifyChecksum(b []byte, source, destination netip.Addr) error {
 	if source.Is4() && checksum(b, 0) == 0 {
 		return nil
@@ -131,6 +141,7 @@ func (a *Advert) VerifyChecksum(b []byte, source, destination netip.Addr) error 
 	if a.Version == 3 && checksum(b, pseudoSum(source, destination, len(b))) == 0 {
 		return nil
 	}
+
 	return ErrChecksum
 }
 
@@ -139,17 +150,20 @@ func checksum(b []byte, sum uint32) uint16 {
 	for ; len(b) >= 2; b = b[2:] {
 		sum += uint32(binary.BigEndian.Uint16(b))
 	}
+
 	if len(b) == 1 {
 		sum += uint32(b[0]) << 8
 	}
+
 	for sum>>16 != 0 {
 		sum = sum&0xffff + sum>>16
 	}
+
 	return ^uint16(sum)
 }
 
-// pseudoSum returns the partial checksum of a pseudo header: both addresses, the length and the protocol (RFC 8200, Section
-// 8.1).
+// pseudoSum returns the partial checksum of a pseudo header: both addresses, the length and the
+// protocol (RFC 8200, Section 8.1).
 func pseudoSum(source, destination netip.Addr, length int) uint32 {
 	sum := uint32(Protocol) + uint32(length)
 	for _, addr := range []netip.Addr{source, destination} {
@@ -157,5 +171,6 @@ func pseudoSum(source, destination netip.Addr, length int) uint32 {
 			sum += uint32(binary.BigEndian.Uint16(b))
 		}
 	}
+
 	return sum
 }

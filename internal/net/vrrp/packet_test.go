@@ -20,6 +20,7 @@ var compareAddrs = cmp.Comparer(func(a, b netip.Addr) bool { return a == b })
 // TestKeepalivedAdverts parses and encodes adverts captured from keepalived 2.2.7.
 func TestKeepalivedAdverts(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name, bytes string
 		want        Advert
@@ -50,6 +51,7 @@ func TestKeepalivedAdverts(t *testing.T) {
 
 func TestChecksum(t *testing.T) {
 	t.Parallel()
+
 	four := []netip.Addr{addr("192.0.2.100"), addr("192.0.2.101")}
 	six := []netip.Addr{addr("fe80::100"), addr("2001:db8::100")}
 	for _, c := range []struct {
@@ -73,6 +75,7 @@ func TestChecksum(t *testing.T) {
 			if err := got.VerifyChecksum(b, c.source, c.all); err != nil {
 				t.Error(err)
 			}
+
 			for i := range b { // a single flipped bit is detected
 				b[i] ^= 0x10
 				if err := got.VerifyChecksum(b, c.source, c.all); !errors.Is(err, ErrChecksum) {
@@ -86,12 +89,14 @@ func TestChecksum(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	t.Parallel()
+
 	whole := (&Advert{Version: 2, VRID: 1, Priority: 100, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}}).Marshal(addr("192.0.2.1"), addr("224.0.0.18"), false)
 	with := func(i int, value byte) []byte {
 		b := append([]byte(nil), whole...)
 		b[i] = value
 		return b
 	}
+
 	for _, c := range []struct {
 		name  string
 		bytes []byte
@@ -108,6 +113,7 @@ func TestParseRefuses(t *testing.T) {
 			t.Errorf("%s: %v, want %s", c.name, err, c.want)
 		}
 	}
+
 	if _, err := Parse(append(whole, 0, 0, 0), 4); err != nil {
 		t.Errorf("padding: %v", err)
 	}
@@ -118,11 +124,13 @@ func FuzzParse(f *testing.F) {
 	for _, version := range []int{2, 3} {
 		f.Add((&Advert{Version: version, VRID: 1, Priority: 100, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}}).Marshal(source, all, true))
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		a, err := Parse(b, 4)
 		if err != nil {
 			return
 		}
+
 		made := a.Marshal(source, all, false)
 		again, err := Parse(made, 4)
 		if err != nil {

@@ -1,6 +1,7 @@
 package vrrp
 
-// A Reason says why a virtual router became MASTER. The numbers are those of vrrpv3StatisticsNewMasterReason (RFC 6527).
+// A Reason says why a virtual router became MASTER. The numbers are those of
+// vrrpv3StatisticsNewMasterReason (RFC 6527).
 type Reason uint8
 
 // The reasons.
@@ -18,5 +19,6 @@ func (m *Machine) takeOverReason() Reason {
 	case m.preempting, m.priority == OwnerPriority:
 		return Preempted
 	}
+
 	return MasterSilent
 }

@@ -47,11 +47,13 @@ func TestOnInvalid(t *testing.T) {
 		theirs := newHost(s, "theirs", 2, time.Now(), new([]string))
 		defer ours.stop()
 		defer theirs.stop()
+
 		ours.loop.Do(func() {
 			ours.options.OnInvalid = func(name string, kind Fault, sender netip.Addr) {
 				got <- name + ", " + string(kind) + ", " + sender.String()
 			}
 		})
+
 		other := instance(255)
 		other.Auth = AuthPass
 		ours.set(instance(100))

@@ -26,8 +26,8 @@ type Expected struct {
 	Auth      AuthType
 	Password  [authSize]byte
 	Peers     []Peer // unicast peers; if empty, adverts are multicast
-	// CheckSource drops adverts from hosts that are not in Peers (check_unicast_src). SkipAddresses skips the comparison of
-	// VIPs (skip_check_adv_addr).
+	// CheckSource drops adverts from hosts that are not in Peers (check_unicast_src). SkipAddresses
+	// skips the comparison of VIPs (skip_check_adv_addr).
 	CheckSource, SkipAddresses bool
 }
 
@@ -52,6 +52,7 @@ func (s *Stats) count(f Fault) {
 	if s.Faults == nil {
 		s.Faults = map[Fault]uint64{}
 	}
+
 	s.Faults[f]++
 	if f == FaultTTL || f == FaultVersion || f == FaultChecksum {
 		s.LastHeaderFault = f
@@ -61,9 +62,9 @@ func (s *Stats) count(f Fault) {
 // isWarning reports whether an advert with this fault is still accepted.
 func isWarning(f Fault) bool { return f == FaultAddressList }
 
-// Check parses and validates an advert, in keepalived's order: length, TTL, version, authentication, interval, type,
-// checksum, unicast or multicast, source, addresses. Any error is a *ParseError. FaultAddressList is only a warning, so the
-// advert is returned along with it.
+// Check parses and validates an advert, in keepalived's order: length, TTL, version,
+// authentication, interval, type, checksum, unicast or multicast, source, addresses. Any error is a *ParseError.
+// FaultAddressList is only a warning, so the advert is returned along with it.
 func (e *Expected) Check(d *Datagram) (*Advert, error) {
 	a, err := Parse(d.Payload, d.Source.BitLen()/8)
 	if err != nil {
@@ -73,6 +74,7 @@ func (e *Expected) Check(d *Datagram) (*Advert, error) {
 		}
 		return nil, err
 	}
+
 	for _, check := range []func(*Datagram, *Advert) error{
 		e.checkTTL, e.checkVersion, e.checkAuth, e.checkInterval, checkType, e.checkChecksum, e.checkCast, e.checkSource, e.checkAddresses,
 	} {
@@ -84,6 +86,7 @@ func (e *Expected) Check(d *Datagram) (*Advert, error) {
 			return nil, err
 		}
 	}
+
 	return a, nil
 }
 
@@ -103,9 +106,11 @@ func (e *Expected) checkTTL(d *Datagram, _ *Advert) error {
 			low, high = e.Peers[i].MinTTL, e.Peers[i].MaxTTL
 		}
 	}
+
 	if d.TTL >= 0 && (d.TTL < low || d.TTL > high) {
 		return wrongTTL(d.TTL, low, high)
 	}
+
 	return nil
 }
 
@@ -128,6 +133,7 @@ func (e *Expected) checkAuth(d *Datagram, a *Advert) error {
 	case a.Auth == AuthPass && a.Password != e.Password:
 		return &ParseError{FaultAuth, "another password"}
 	}
+
 	return nil
 }
 
@@ -140,11 +146,12 @@ func (t AuthType) String() string {
 	case AuthAH:
 		return "AH"
 	}
+
 	return fmt.Sprintf("type %d", uint8(t))
 }
 
-// checkInterval requires a version 2 advert to have our interval. In version 3, a backup adopts its master's, so only 0 is
-// refused.
+// checkInterval requires a version 2 advert to have our interval. In version 3, a backup adopts its
+// master's, so only 0 is refused.
 func (e *Expected) checkInterval(_ *Datagram, a *Advert) error {
 	if a.Version == 2 && a.Interval != e.Interval {
 		return &ParseError{FaultInterval, fmt.Sprintf("an advert each %v, expected each %v", a.Interval, e.Interval)}
@@ -152,6 +159,7 @@ func (e *Expected) checkInterval(_ *Datagram, a *Advert) error {
 	if a.Interval == 0 {
 		return &ParseError{FaultInterval, "an advert each 0 s"}
 	}
+
 	return nil
 }
 
@@ -177,11 +185,14 @@ func (e *Expected) checkCast(d *Datagram, _ *Advert) error {
 		}
 		return &ParseError{FaultCast, fmt.Sprintf("sent to %s, expected it by %s", d.Destination, expected)}
 	}
+
 	return nil
 }
 
 func (e *Expected) checkSource(d *Datagram, _ *Advert) error {
-	if e.CheckSource && len(e.Peers) > 0 && !slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Addr == d.Source }) {
+	if e.CheckSource &&
+		len(e.Peers) > 0 &&
+		!slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Addr == d.Source }) {
 		return &ParseError{FaultSource, fmt.Sprintf("%s is not a unicast_peer", d.Source)}
 	}
 	return nil
@@ -192,12 +203,15 @@ func (e *Expected) checkAddresses(_ *Datagram, a *Advert) error {
 		return nil
 	}
 	if len(a.Addresses) != len(e.Addresses) {
-		return &ParseError{FaultAddressList, fmt.Sprintf("%d addresses, expected %d", len(a.Addresses), len(e.Addresses))}
+		return &ParseError{FaultAddressList, fmt.Sprintf("%d addresses, expected %d",
+			len(a.Addresses), len(e.Addresses))}
 	}
+
 	for _, addr := range a.Addresses {
 		if !slices.Contains(e.Addresses, addr) {
 			return &ParseError{FaultAddressList, fmt.Sprintf("the address %s is not in our virtual_ipaddress", addr)}
 		}
 	}
+
 	return nil
 }

@@ -9,8 +9,10 @@ import (
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
+
 	peer := addr("192.0.2.2")
 	all := addr("224.0.0.18")
+
 	vip := addr("192.0.2.100")
 	expected := Expected{Version: 2, VRID: 51, Interval: time.Second, Addresses: []netip.Addr{vip}, Auth: AuthPass, Password: [8]byte{'s'}}
 	type change struct {
@@ -18,6 +20,7 @@ func TestCheck(t *testing.T) {
 		advert   func(*Advert)
 		datagram func(*Datagram)
 	}
+
 	unicast := func(e *Expected) { e.Peers = []Peer{{addr("192.0.2.3"), 255, 255}} }
 	for _, c := range []struct {
 		name string
@@ -37,7 +40,10 @@ func TestCheck(t *testing.T) {
 		{"changed on its way", change{datagram: func(d *Datagram) { d.Payload[2]++ }}, FaultChecksum, "wrong checksum"},
 		{"unicast", change{datagram: func(d *Datagram) { d.Destination = addr("192.0.2.1") }}, FaultCast, "sent to 192.0.2.1, expected it by multicast"},
 		{"multicast", change{expected: unicast}, FaultCast, "sent to 224.0.0.18, expected it by unicast"},
-		{"no peer", change{expected: func(e *Expected) { unicast(e); e.CheckSource = true }, datagram: func(d *Datagram) { d.Destination = addr("192.0.2.1") }}, FaultSource, "192.0.2.2 is not a unicast_peer"},
+		{"no peer", change{expected: func(e *Expected) {
+			unicast(e)
+			e.CheckSource = true
+		}, datagram: func(d *Datagram) { d.Destination = addr("192.0.2.1") }}, FaultSource, "192.0.2.2 is not a unicast_peer"},
 		{"another address", change{advert: func(a *Advert) { a.Addresses[0] = addr("192.0.2.101") }}, FaultAddressList, "the address 192.0.2.101 is not in our virtual_ipaddress"},
 		{"two addresses", change{advert: func(a *Advert) { a.Addresses = append(a.Addresses, vip) }}, FaultAddressList, "2 addresses, expected 1"},
 		{"not looked at", change{expected: func(e *Expected) { e.SkipAddresses = true }, advert: func(a *Advert) { a.Addresses = nil }}, "", ""},
@@ -53,10 +59,12 @@ func TestCheck(t *testing.T) {
 			if c.advert != nil {
 				c.advert(a)
 			}
+
 			d := &Datagram{Source: peer, Destination: all, TTL: 255, Payload: a.Marshal(peer, all, true)}
 			if c.datagram != nil {
 				c.datagram(d)
 			}
+
 			got, err := e.Check(d)
 			var fault *ParseError
 			switch {

@@ -23,7 +23,8 @@ type Instance struct {
 	NoPseudo  bool       // omit the pseudo header from the checksum (v3_checksum_as_v2)
 	SyncGroup string     // empty if it has none
 	Untracked bool       // it may be MASTER while its interface is down (dont_track_primary)
-	// TTL applies to unicast adverts; 0 means 255. TrackSource puts the router into FAULT while the interface lacks Source.
+	// TTL applies to unicast adverts; 0 means 255. TrackSource puts the router into FAULT while the
+	// interface lacks Source.
 	TTL         int
 	TrackSource bool
 	// IgnoreAdverts makes the address owner ignore all adverts (owner_ignore_adverts).
@@ -80,14 +81,16 @@ type Status struct {
 // Options holds a Runner's dependencies and callbacks. None of the functions may block.
 type Options struct {
 	Open func(SocketKey) (Conn, error)
-	// SetOwned receives, by virtual router name, whether this host should hold its VIPs. Routers that change together come
-	// in one call. Reannounce asks for a router's VIPs to be announced again.
+	// SetOwned receives, by virtual router name, whether this host should hold its VIPs. Routers
+	// that change together come in one call. Reannounce asks for a router's VIPs to be announced
+	// again.
 	SetOwned   func(own map[string]bool)
 	Reannounce func(name string)
-	// AnnounceSource asks for a gratuitous ARP or neighbour advertisement for the source of a router's adverts. It may be nil.
+	// AnnounceSource asks for a gratuitous ARP or neighbour advertisement for the source of a
+	// router's adverts. It may be nil.
 	AnnounceSource func(device string, source netip.Addr)
-	// Behind reports whether a router that has been BACKUP for the given time should put off preempting a lower-priority
-	// master. If Behind is nil, it never does.
+	// Behind reports whether a router that has been BACKUP for the given time should put off
+	// preempting a lower-priority master. If Behind is nil, it never does.
 	Behind func(time.Duration) bool
 	// RenewLease is called each time that a MASTER sends an advert, or tries to. lasts is how long the backups will now
 	// wait before they take over. It may be nil.
@@ -97,8 +100,9 @@ type Options struct {
 	Log        func(name, text string)                          // for warnings that are not a Change; name may be empty
 }
 
-// A Runner runs virtual routers: it sends and receives their adverts, and drives their timers. The goroutine of Run owns
-// all state and does no other work, so that a reload or a slow disk can't delay an advert.
+// A Runner runs virtual routers: it sends and receives their adverts, and drives their timers. The
+// goroutine of Run owns all state and does no other work, so that a reload or a slow disk can't
+// delay an advert.
 type Runner struct {
 	options Options
 	loop    *loop.Loop[arrival]
@@ -154,8 +158,8 @@ func (x *router) sendSocket() SocketKey {
 	return SocketKey{x.Interface, x.index, x.IPv6, x.Auth == AuthAH, x.MAC, x.TTL}
 }
 
-// socketKeys returns the keys of all sockets that the router needs, with the sending one last. With auth_type AH it also
-// listens for plain adverts, to detect peers that don't use AH.
+// socketKeys returns the keys of all sockets that the router needs, with the sending one last. With
+// auth_type AH it also listens for plain adverts, to detect peers that don't use AH.
 func (x *router) socketKeys() []SocketKey {
 	all := []SocketKey{{Device: x.Interface, Index: x.index, IPv6: x.IPv6}}
 	if x.Auth == AuthAH {
@@ -164,13 +168,17 @@ func (x *router) socketKeys() []SocketKey {
 	if x.MAC != (MAC{}) || x.TTL != 0 {
 		all = append(all, x.sendSocket())
 	}
+
 	return all
 }
 
 func newRouter(i *Instance) *router {
 	return &router{
-		Instance: *i, machine: NewMachine(i.Settings), lastWarned: map[Fault]time.Time{}, since: time.Now(),
-		detector: detector{senders: map[netip.Addr]*sender{}, raised: map[Problem]Alarm{}},
+		Instance:   *i,
+		machine:    NewMachine(i.Settings),
+		lastWarned: map[Fault]time.Time{},
+		since:      time.Now(),
+		detector:   detector{senders: map[netip.Addr]*sender{}, raised: map[Problem]Alarm{}},
 	}
 }
 
@@ -183,8 +191,12 @@ type syncGroup struct {
 // NewRunner returns a Runner without virtual routers. Add them with Set.
 func NewRunner(o Options) *Runner {
 	return &Runner{
-		options: o, loop: loop.New[arrival](stallThreshold),
-		sockets: map[SocketKey]*socket{}, links: map[string]Link{}, loggedUnknown: map[string]bool{}, owned: map[string]bool{},
+		options:       o,
+		loop:          loop.New[arrival](stallThreshold),
+		sockets:       map[SocketKey]*socket{},
+		links:         map[string]Link{},
+		loggedUnknown: map[string]bool{},
+		owned:         map[string]bool{},
 	}
 }
 
@@ -200,14 +212,23 @@ func (r *Runner) Run(ctx context.Context) {
 
 const stallThreshold = 20 * time.Millisecond // see loop.New
 
-// alarmInterval is how often we check the alarms that depend on silence: no router is MASTER, or a second MASTER has gone.
+// alarmInterval is how often we check the alarms that depend on silence: no router is MASTER, or a
+// second MASTER has gone.
 const alarmInterval = time.Second
 
 // checkAlarms reports each alarm of a virtual router that has begun or ended.
 func (r *Runner) checkAlarms(x *router) {
 	now := time.Now()
 	for _, a := range x.detector.evaluate(now, x.machine, x.since, x.linkFault != "" || x.tracked.Deaf) {
-		r.options.OnChange(Change{At: now, Name: x.Name, From: x.machine.State(), To: x.machine.State(), Priority: x.machine.Priority(), Why: a.Advice, Alarm: &a})
+		r.options.OnChange(Change{
+			At:       now,
+			Name:     x.Name,
+			From:     x.machine.State(),
+			To:       x.machine.State(),
+			Priority: x.machine.Priority(),
+			Why:      a.Advice,
+			Alarm:    &a,
+		})
 	}
 }
 
@@ -219,6 +240,7 @@ func (r *Runner) nextDue() time.Time {
 		}
 		next = loop.Earlier(next, x.machine.Due())
 	}
+
 	return next
 }
 
@@ -227,7 +249,9 @@ func (r *Runner) tick(now time.Time) {
 	for _, x := range r.routers {
 		x.machine.Tick(now)
 	}
+
 	r.runActions()
+
 	if !now.Before(r.alarmsDue) {
 		r.alarmsDue = now.Add(alarmInterval)
 		for _, x := range r.routers {
@@ -257,6 +281,7 @@ func (r *Runner) runActions() {
 			}
 		}
 	}
+
 	r.flushOwned()
 	r.updateGroups()
 }
@@ -268,18 +293,27 @@ func (r *Runner) flushOwned() {
 	}
 }
 
-// lowerNoticeInterval limits how often a MASTER reports a lower-priority advert, because each report runs notify scripts.
+// lowerNoticeInterval limits how often a MASTER reports a lower-priority advert, because each
+// report runs notify scripts.
 const lowerNoticeInterval = time.Second
 
 func (r *Runner) noticeLowerPriority(x *router) {
 	if time.Since(x.lastLowerNotice) >= lowerNoticeInterval {
 		x.lastLowerNotice = time.Now()
-		r.options.OnChange(Change{At: x.lastLowerNotice, Name: x.Name, From: Master, To: Master, Priority: x.machine.Priority(), Notice: LowerPriority})
+		r.options.OnChange(Change{
+			At:       x.lastLowerNotice,
+			Name:     x.Name,
+			From:     Master,
+			To:       Master,
+			Priority: x.machine.Priority(),
+			Notice:   LowerPriority,
+		})
 	}
 }
 
 func (r *Runner) become(x *router, action Action) {
 	x.since = time.Now()
+
 	var vacancy time.Duration
 	if action.To == Master {
 		x.stats.BecameMaster++
@@ -289,13 +323,29 @@ func (r *Runner) become(x *router, action Action) {
 			vacancy = x.skewUnit(x.Settings.Interval)
 		}
 	}
+
 	r.owned[x.Name] = action.To == Master
-	// During the fault, a unicast MASTER may have lost our MAC address. It asks only once a second, and until it has an answer
-	// we get no adverts, and could take over.
-	if action.From == Failed && action.To == Backup && len(x.Peers) > 0 && x.Interface != "" && r.options.AnnounceSource != nil {
+
+	// During the fault, a unicast MASTER may have lost our MAC address. It asks only once a second,
+	// and until it has an answer we get no adverts, and could take over.
+	if action.From == Failed &&
+		action.To == Backup &&
+		len(x.Peers) > 0 &&
+		x.Interface != "" &&
+		r.options.AnnounceSource != nil {
 		r.options.AnnounceSource(x.Interface, r.source(x))
 	}
-	r.options.OnChange(Change{At: x.since, Name: x.Name, From: action.From, To: action.To, Priority: x.machine.Priority(), Why: action.Why, Deleted: x.deleted, Vacancy: vacancy})
+
+	r.options.OnChange(Change{
+		At:       x.since,
+		Name:     x.Name,
+		From:     action.From,
+		To:       action.To,
+		Priority: x.machine.Priority(),
+		Why:      action.Why,
+		Deleted:  x.deleted,
+		Vacancy:  vacancy,
+	})
 }
 
 func (r *Runner) updateGroups() {
@@ -321,8 +371,15 @@ func (r *Runner) status(clearStats bool) []Status {
 	r.loop.Do(func() {
 		for _, x := range r.routers {
 			s := Status{
-				Instance: x.Instance, State: x.machine.State(), Since: x.since, Priority: x.machine.Priority(),
-				Faults: slices.Clone(x.faults), Alarms: x.detector.list(), LastAdvert: x.machine.LastAdvert(), Reason: x.machine.reason, Stats: x.stats,
+				Instance:   x.Instance,
+				State:      x.machine.State(),
+				Since:      x.since,
+				Priority:   x.machine.Priority(),
+				Faults:     slices.Clone(x.faults),
+				Alarms:     x.detector.list(),
+				LastAdvert: x.machine.LastAdvert(),
+				Reason:     x.machine.reason,
+				Stats:      x.stats,
 			}
 			s.Stats.Faults = maps.Clone(x.stats.Faults)
 			s.Source = r.source(x)
@@ -337,5 +394,6 @@ func (r *Runner) status(clearStats bool) []Status {
 			}
 		}
 	})
+
 	return all
 }

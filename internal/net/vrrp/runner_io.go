@@ -13,12 +13,23 @@ func (r *Runner) send(x *router, priority uint8) {
 	if r.options.RenewLease != nil && priority > 0 { // even if sending fails, this host is still MASTER
 		defer r.options.RenewLease(x.Name, x.machine.downInterval())
 	}
+
 	w := r.sockets[x.sendSocket()]
 	source := r.source(x)
 	if w == nil || !source.IsValid() {
 		return
 	}
-	a := Advert{Version: x.Settings.Version, VRID: x.VRID, Priority: priority, Interval: x.Settings.Interval, Addresses: x.Addresses, Auth: x.Auth, Password: x.Password}
+
+	a := Advert{
+		Version:   x.Settings.Version,
+		VRID:      x.VRID,
+		Priority:  priority,
+		Interval:  x.Settings.Interval,
+		Addresses: x.Addresses,
+		Auth:      x.Auth,
+		Password:  x.Password,
+	}
+
 	to := []netip.Addr{x.Instance.Group}
 	if len(x.Peers) > 0 {
 		to = nil
@@ -26,17 +37,20 @@ func (r *Runner) send(x *router, priority uint8) {
 			to = append(to, p.Addr)
 		}
 	}
+
 	for _, addr := range to {
 		datagrams := [][]byte{a.Marshal(source, addr, !x.NoPseudo)}
 		if x.Auth == AuthAH {
 			datagrams = x.ahDatagrams(datagrams[0], source, addr)
 		}
+
 		for _, datagram := range datagrams {
 			if err := w.conn.Send(datagram, source, addr); err != nil {
 				r.warn(x, "send", fmt.Sprintf("can't send an advert to %s: %v", addr, err))
 			}
 		}
 	}
+
 	x.stats.Sent++
 	if priority == 0 {
 		x.stats.ZeroSent++
@@ -48,10 +62,12 @@ func (r *Runner) source(x *router) netip.Addr {
 	if x.Source.IsValid() {
 		return x.Source
 	}
+
 	link := r.links[x.Interface]
 	if x.IPv6 {
 		return link.IPv6
 	}
+
 	return link.IPv4
 }
 
@@ -59,6 +75,7 @@ func (r *Runner) receive(a arrival) {
 	if r.sockets[a.key] != a.socket || a.key.TTL != 0 || len(a.d.Payload) < headerSize {
 		return // for example, from a socket that has since been closed
 	}
+
 	vrid := a.d.Payload[1]
 	var here, known []*router
 	for _, x := range r.routers {
@@ -78,12 +95,15 @@ func (r *Runner) receive(a arrival) {
 			}
 		}
 	}
+
 	for _, x := range known {
 		r.receiveFor(x, a.d)
 	}
+
 	if len(known) == 0 {
 		r.receiveUnknown(here, a.d)
 	}
+
 	r.runActions()
 }
 
@@ -96,14 +116,18 @@ func (r *Runner) receiveUnknown(here []*router, d *Datagram) {
 		if d.Source == r.source(x) {
 			return
 		}
+
 		x.stats.count(FaultVRID)
-		if err == nil && slices.ContainsFunc(a.Addresses, func(vip netip.Addr) bool { return slices.Contains(x.Addresses, vip) }) {
+		if err == nil &&
+			slices.ContainsFunc(a.Addresses, func(vip netip.Addr) bool { return slices.Contains(x.Addresses, vip) }) {
 			x.detector.observe(d.At, d.Source, a, fmt.Sprintf("it has virtual_router_id %d, ours is %d", vrid, x.VRID), "", x.Mismatch(d, a))
 			r.checkAlarms(x)
 		}
 	}
+
 	if len(here) > 0 {
-		r.logUnknown(fmt.Sprintf("%s: received an advert for virtual router %d from %s; this host has no such virtual router", here[0].Interface, vrid, d.Source))
+		r.logUnknown(fmt.Sprintf("%s: received an advert for virtual router %d from %s; this host has no such virtual router",
+			here[0].Interface, vrid, d.Source))
 	}
 }
 
@@ -111,10 +135,12 @@ func (r *Runner) receiveFor(x *router, d *Datagram) {
 	if d.Source == r.source(x) {
 		return // our own advert, sent to us by unicast
 	}
+
 	a, err := x.check(d)
 	if a != nil {
 		x.stats.Received++
 	}
+
 	var fault *ParseError
 	if errors.As(err, &fault) {
 		x.stats.count(fault.Kind)
@@ -123,6 +149,7 @@ func (r *Runner) receiveFor(x *router, d *Datagram) {
 		}
 		r.warn(x, fault.Kind, fmt.Sprintf("advert from %s: %s: %s", d.Source, fault.Kind, fault.Reason))
 	}
+
 	r.observe(x, d, a, fault)
 	if a == nil || x.IgnoreAdverts && x.machine.Priority() == OwnerPriority {
 		return
@@ -131,8 +158,10 @@ func (r *Runner) receiveFor(x *router, d *Datagram) {
 		x.stats.ZeroReceived++
 	}
 	if x.machine.State() == Master && a.Priority > 0 {
-		r.warn(x, "master", fmt.Sprintf("%s is MASTER too, with priority %d; ours is %d", d.Source, a.Priority, x.machine.Priority()))
+		r.warn(x, "master", fmt.Sprintf("%s is MASTER too, with priority %d; ours is %d",
+			d.Source, a.Priority, x.machine.Priority()))
 	}
+
 	x.machine.SetBehind(r.options.Behind != nil && r.options.Behind(d.At.Sub(x.since)))
 	x.machine.Receive(d.At, a, d.Source)
 }
@@ -153,17 +182,21 @@ func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
 	if a != nil && fault != nil {
 		addresses = fault.Reason
 	}
+
 	if a == nil {
 		if fault.Kind == FaultTTL || fault.Kind == FaultSource || fault.Kind == FaultLength {
 			return
 		}
+
 		size := d.Source.BitLen() / 8
 		a, _ = Parse(d.Payload, size)
 		if a == nil {
 			return
 		}
+
 		refused = fmt.Sprintf("%s: %s", fault.Kind, fault.Reason)
 	}
+
 	x.detector.observe(d.At, d.Source, a, refused, addresses, x.Mismatch(d, a))
 	r.checkAlarms(x)
 }

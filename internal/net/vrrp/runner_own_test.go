@@ -17,6 +17,7 @@ import (
 // TestOwnTogether: a hundred virtual routers in a sync group change state together, with one call of SetOwned.
 func TestOwnTogether(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		s := &segment{}
 		end := s.end(netip.MustParseAddr("192.0.2.1"))
@@ -28,9 +29,11 @@ func TestOwnTogether(t *testing.T) {
 			},
 			Reannounce: func(string) {}, OnChange: func(Change) {}, Log: func(_, _ string) {},
 		})
+
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		running.Go(func() { r.Run(ctx) })
+
 		var all []Instance
 		for i := range 100 {
 			in := instance(100)
@@ -39,6 +42,7 @@ func TestOwnTogether(t *testing.T) {
 			in.SyncGroup = "VG"
 			all = append(all, in)
 		}
+
 		r.Set(all, Inputs{Links: map[string]Link{"eth0": {Up: true, IPv4: end.address}}})
 		time.Sleep(10 * time.Second)
 		cancel()

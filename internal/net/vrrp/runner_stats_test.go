@@ -11,6 +11,7 @@ import (
 // TestReceived: as in keepalived, an advert that fails authentication does not count as received.
 func TestReceived(t *testing.T) {
 	t.Parallel()
+
 	for auth, want := range map[AuthType][2]uint64{AuthNone: {3, 0}, AuthPass: {0, 3}} {
 		synctest.Test(t, func(t *testing.T) {
 			var events []string
@@ -19,12 +20,14 @@ func TestReceived(t *testing.T) {
 			low := newHost(s, "low", 2, time.Now(), &events)
 			defer high.stop()
 			defer low.stop()
+
 			listener := instance(100)
 			listener.Auth = auth
 			listener.DownAdverts = 10
 			high.set(instance(150))
 			low.set(listener)
 			time.Sleep(6 * time.Second)
+
 			stats := low.Status()[0].Stats
 			if diff := cmp.Diff(want, [2]uint64{stats.Received, stats.Faults[FaultAuthMatch]}); diff != "" {
 				t.Errorf("authentication %s: received and refused (-want +got):\n%s", auth, diff)
@@ -35,6 +38,7 @@ func TestReceived(t *testing.T) {
 
 func TestStatusAndClear(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var events []string
 		h := newHost(&segment{}, "alone", 1, time.Now(), &events)

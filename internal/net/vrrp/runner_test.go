@@ -45,6 +45,7 @@ func (e *end) Join(netip.Addr) error { return nil }
 func (e *end) Send(payload []byte, source, to netip.Addr) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	for _, other := range e.ends {
 		if other != e && !e.cut && !other.cut && !other.deaf && (to.IsMulticast() || to == other.address) {
 			select {
@@ -53,6 +54,7 @@ func (e *end) Send(payload []byte, source, to netip.Addr) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -65,7 +67,10 @@ func (e *end) Receive() (*Datagram, error) {
 	}
 }
 
-func (e *end) Close() error { close(e.closed); return nil }
+func (e *end) Close() error {
+	close(e.closed)
+	return nil
+}
 
 // A host is a Runner on a segment, with a record of what it reported.
 type host struct {
@@ -83,6 +88,7 @@ func newHost(s *segment, name string, n byte, begin time.Time, events *[]string)
 		defer s.mu.Unlock()
 		*events = append(*events, fmt.Sprintf("%d %s ", time.Since(begin).Milliseconds(), name)+fmt.Sprintf(format, args...))
 	}
+
 	h.Runner = NewRunner(Options{
 		Open:       func(SocketKey) (Conn, error) { return h.end, nil },
 		SetOwned:   func(map[string]bool) {},
@@ -107,10 +113,19 @@ func newHost(s *segment, name string, n byte, begin time.Time, events *[]string)
 		},
 		Log: func(_, text string) { note("%s", text) },
 	})
+
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { h.Run(ctx); close(ended) }()
-	h.stop = func() { cancel(); <-ended }
+	go func() {
+		h.Run(ctx)
+		close(ended)
+	}()
+
+	h.stop = func() {
+		cancel()
+		<-ended
+	}
+
 	return h
 }
 
@@ -133,22 +148,28 @@ func instance(priority int) Instance {
 // live runs a scenario on two hosts, and compares what they reported with want.
 func live(t *testing.T, want string, what func(high, low *host)) {
 	t.Helper()
+
 	synctest.Test(t, func(t *testing.T) {
 		var events []string
 		s := &segment{}
 		begin := time.Now()
 		high := newHost(s, "high", 1, begin, &events)
 		low := newHost(s, "low", 2, begin, &events)
+
 		high.set(instance(150))
 		low.set(instance(100))
 		what(high, low)
+
 		s.mu.Lock()
 		low.end.deaf = true // otherwise it would receive the other's last advert only by chance
 		s.mu.Unlock()
+
 		high.stop()
 		low.stop()
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
+
 		if diff := cmp.Diff(byHost(strings.Split(strings.TrimSpace(want), "\n")), byHost(events)); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -169,6 +190,7 @@ const elected = "0 high VI_1 BACKUP\n0 low VI_1 BACKUP\n3414 high VI_1 MASTER\n"
 
 func TestElection(t *testing.T) {
 	t.Parallel()
+
 	t.Run("stopped", func(t *testing.T) {
 		live(t, elected+"10000 high VI_1 INIT\n10609 low VI_1 MASTER\n20000 low VI_1 INIT", func(high, _ *host) {
 			time.Sleep(10 * time.Second)
@@ -176,43 +198,56 @@ func TestElection(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		})
 	})
+
 	t.Run("cut off", func(t *testing.T) {
 		want := elected + "12023 low VI_1 MASTER\n" +
 			"20023 high 192.0.2.2 is MASTER too, with priority 100; ours is 150\n20023 high VI_1 again\n" +
 			"20023 low 192.0.2.1 is MASTER too, with priority 150; ours is 100\n20023 low VI_1 BACKUP\n" +
 			"25000 high VI_1 INIT\n25000 low VI_1 INIT"
+
 		live(t, want, func(high, _ *host) {
 			time.Sleep(9 * time.Second) // the last advert was at 8414
+
 			high.end.mu.Lock()
 			high.end.cut = true
 			high.end.mu.Unlock()
+
 			time.Sleep(11 * time.Second)
+
 			high.end.mu.Lock()
 			high.end.cut = false
 			high.end.mu.Unlock()
+
 			time.Sleep(5 * time.Second)
 		})
 	})
+
 	t.Run("cut off, and then heard before it hears", func(t *testing.T) {
 		want := elected + "12023 low VI_1 MASTER\n" +
 			"20414 low 192.0.2.1 is MASTER too, with priority 150; ours is 100\n20414 low VI_1 BACKUP\n" +
 			"20414 high 192.0.2.2 is MASTER too, with priority 100; ours is 150\n20414 high VI_1 again\n" +
 			"25200 high VI_1 INIT\n25200 low VI_1 INIT"
+
 		live(t, want, func(high, low *host) {
 			lower := instance(100)
 			lower.HigherSend = true
 			low.set(lower)
 			time.Sleep(9 * time.Second)
+
 			high.end.mu.Lock()
 			high.end.cut = true
 			high.end.mu.Unlock()
+
 			time.Sleep(11200 * time.Millisecond) // low sends at 20023, high at 20414
+
 			high.end.mu.Lock()
 			high.end.cut = false
 			high.end.mu.Unlock()
+
 			time.Sleep(5 * time.Second)
 		})
 	})
+
 	t.Run("interface down and up", func(t *testing.T) {
 		want := elected + "10000 high VI_1 FAULT\n10609 low VI_1 MASTER\n15000 high VI_1 BACKUP\n" +
 			"18414 high VI_1 MASTER\n18414 low 192.0.2.1 is MASTER too, with priority 150; ours is 100\n18414 low VI_1 BACKUP\n" +
@@ -231,6 +266,7 @@ func TestElection(t *testing.T) {
 // once. A reload keeps the tracker weights.
 func TestNotices(t *testing.T) {
 	t.Parallel()
+
 	var s *segment
 	heard := "5400 high 192.0.2.3 is MASTER too, with priority 90; ours is 140\n5400 high VI_1 again\n5800 high VI_1 again\n6200 high VI_1 again\n"
 	live(t, elected+heard+"9000 high VI_1 INIT\n9000 low VI_1 INIT", func(high, low *host) {
@@ -239,14 +275,17 @@ func TestNotices(t *testing.T) {
 			high.track(140)
 			high.set(instance(150))
 		}
+
 		time.Sleep(5 * time.Second)
 		a := Advert{Version: 2, VRID: 51, Priority: 90, Interval: time.Second, Addresses: instance(90).Addresses}
 		for range 3 {
 			time.Sleep(400 * time.Millisecond)
 			_ = low.end.Send(a.Marshal(addr("192.0.2.3"), addr("224.0.0.18"), true), addr("192.0.2.3"), addr("224.0.0.18")) // the segment loses nothing
 		}
+
 		time.Sleep(2800 * time.Millisecond)
 	})
+
 	want := "0 high PRIORITY 140 from 150 to 140\n5400 high RX_LOWER_PRI 140 "
 	if diff := cmp.Diff(want, strings.Join(s.news, "\n")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -256,6 +295,7 @@ func TestNotices(t *testing.T) {
 // TestDelayStart: no router starts before vrrp_startup_delay has passed.
 func TestDelayStart(t *testing.T) {
 	t.Parallel()
+
 	synctest.Test(t, func(t *testing.T) {
 		var events []string
 		h := newHost(&segment{}, "alone", 1, time.Now(), &events)
@@ -263,6 +303,7 @@ func TestDelayStart(t *testing.T) {
 		h.set(instance(150))
 		time.Sleep(10 * time.Second)
 		h.stop()
+
 		want := []string{"5000 alone VI_1 BACKUP", "8414 alone VI_1 MASTER", "10000 alone VI_1 INIT"}
 		if diff := cmp.Diff(want, events); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
@@ -273,8 +314,10 @@ func TestDelayStart(t *testing.T) {
 // TestReload: a reload doesn't restart a backup's timer, whatever else it changes.
 func TestReload(t *testing.T) {
 	t.Parallel()
+
 	want := elected + "11023 low VI_1 MASTER\n15000 low VI_2 INIT\n15000 low VI_1 INIT"
 	want = strings.Replace(want, "3414 high", "2000 low VI_2 BACKUP\n3414 high", 1)
+
 	second := "two are MASTER, this host and 192.0.2.2 (priority 100); its adverts are refused here: it has virtual_router_id 52, ours is 51"
 	want = strings.Replace(want, "11023", "7609 high VI_1 split_brain: "+second+"\n11023", 1)
 	want = strings.Replace(want, "15000", "12000 high VI_1 over: split_brain\n15000", 1)
@@ -286,13 +329,16 @@ func TestReload(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		low.set(second, instance(100))
 		time.Sleep(6 * time.Second)
+
 		high.end.mu.Lock()
 		high.end.cut = true
 		high.end.mu.Unlock()
+
 		for range 7 {
 			time.Sleep(time.Second)
 			low.set(second, instance(100))
 		}
+
 		high.loop.Do(func() { high.routers = nil }) // so that it doesn't resign when it stops
 	})
 }

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Set replaces the virtual routers and applies their inputs, in one step: no router starts, or stays MASTER, without regard
-// to its trackers. A router keeps its state and timers if its name, interface, VRID, family and version are unchanged.
+// Set replaces the virtual routers and applies their inputs, in one step: no router starts, or
+// stays MASTER, without regard to its trackers. A router keeps its state and timers if its name,
+// interface, VRID, family and version are unchanged.
 func (r *Runner) Set(instances []Instance, in Inputs) {
 	r.loop.Do(func() {
 		before := r.routers
@@ -15,11 +16,13 @@ func (r *Runner) Set(instances []Instance, in Inputs) {
 		for _, x := range before {
 			old[x.identity()] = x
 		}
+
 		r.routers = nil
 		kept := map[*router]bool{}
 		for _, i := range instances {
 			i.Expected.Version = i.Settings.Version
 			i.Expected.Interval = i.Settings.Interval
+
 			x := old[i.identity()]
 			if x == nil || kept[x] {
 				x = newRouter(&i)
@@ -28,12 +31,15 @@ func (r *Runner) Set(instances []Instance, in Inputs) {
 				kept[x] = true
 				x.machine.reconfigure(i.Settings)
 			}
+
 			r.routers = append(r.routers, x)
 		}
+
 		gone := slices.DeleteFunc(before, func(x *router) bool { return kept[x] })
 		for _, x := range gone {
 			x.deleted = true
 		}
+
 		r.stop(gone)
 		r.regroup()
 		r.apply(in, true)
@@ -46,13 +52,29 @@ func (r *Runner) Restate(since time.Time) {
 	r.loop.Do(func() {
 		changed := func(x *router) bool { return !x.since.Before(since) }
 		for _, g := range r.groups {
-			if g.state != Init && !slices.ContainsFunc(r.routers, func(x *router) bool { return x.SyncGroup == g.name && changed(x) }) {
-				r.options.OnChange(Change{At: since, Name: g.name, Group: true, From: g.state, To: g.state, Notice: Unchanged})
+			if g.state != Init &&
+				!slices.ContainsFunc(r.routers, func(x *router) bool { return x.SyncGroup == g.name && changed(x) }) {
+				r.options.OnChange(Change{
+					At:     since,
+					Name:   g.name,
+					Group:  true,
+					From:   g.state,
+					To:     g.state,
+					Notice: Unchanged,
+				})
 			}
 		}
+
 		for _, x := range r.routers {
 			if state := x.machine.State(); (state == Backup || state == Failed) && !changed(x) {
-				r.options.OnChange(Change{At: since, Name: x.Name, From: state, To: state, Priority: x.machine.Priority(), Notice: Unchanged})
+				r.options.OnChange(Change{
+					At:       since,
+					Name:     x.Name,
+					From:     state,
+					To:       state,
+					Priority: x.machine.Priority(),
+					Notice:   Unchanged,
+				})
 			}
 		}
 	})
@@ -88,6 +110,7 @@ func (r *Runner) regroup() {
 	for _, g := range r.groups {
 		states[g.name] = g.state
 	}
+
 	members := map[string][]*Machine{}
 	for _, x := range r.routers {
 		x.machine.group = nil
@@ -95,6 +118,7 @@ func (r *Runner) regroup() {
 			members[x.SyncGroup] = append(members[x.SyncGroup], x.machine)
 		}
 	}
+
 	r.groups = nil
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		g := &syncGroup{NewGroup(members[name]...), name, states[name]}
@@ -109,6 +133,7 @@ func (r *Runner) regroup() {
 func (r *Runner) stop(gone []*router) {
 	for _, x := range gone {
 		x.machine.Stop()
+
 		for _, action := range x.machine.TakeActions() {
 			if action.Kind == Send {
 				r.send(x, action.Priority)
@@ -117,5 +142,6 @@ func (r *Runner) stop(gone []*router) {
 			}
 		}
 	}
+
 	r.flushOwned()
 }

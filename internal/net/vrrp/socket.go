@@ -39,16 +39,19 @@ func Listen(ctx context.Context, at SocketKey) (_ *Socket, err error) {
 			err = fmt.Errorf("VRRP on %s: %w", at.where(), err)
 		}
 	}()
+
 	network := fmt.Sprintf("ip4:%d", Protocol)
 	any := "0.0.0.0"
 	if isIPv6 {
 		network = fmt.Sprintf("ip6:%d", Protocol)
 		any = "::"
 	}
+
 	on, conn, err := listenOn(ctx, at, network, any)
 	if err != nil {
 		return nil, err
 	}
+
 	w := &Socket{device: on, close: conn.Close}
 	if isIPv6 {
 		w.v6 = ipv6.NewPacketConn(conn)
@@ -59,21 +62,23 @@ func Listen(ctx context.Context, at SocketKey) (_ *Socket, err error) {
 		err = errors.Join(w.v4.SetControlMessage(ipv4.FlagTTL|ipv4.FlagDst|ipv4.FlagSrc, true), w.v4.SetMulticastInterface(on),
 			w.v4.SetMulticastLoopback(false), w.v4.SetMulticastTTL(maxTTL), w.v4.SetTTL(ttl), w.v4.SetTOS(trafficClass))
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
+
 	return w, nil
 }
 
-// device returns the socket's interface as a net.Interface with only its index and name set. It avoids net.InterfaceByName,
-// which would list all of the host's interfaces for each socket.
+// device returns the socket's interface as a net.Interface with only its index and name set. It
+// avoids net.InterfaceByName, which would list all of the host's interfaces for each socket.
 func (k SocketKey) device() *net.Interface { return &net.Interface{Index: k.Index, Name: k.Device} }
 
 func (k SocketKey) where() string { return cmp.Or(k.Device, "all interfaces") }
 
-// listenOn opens a raw socket bound to one interface. The socket may send from an address that this host doesn't have, as
-// keepalived does with mcast_src_ip. Otherwise a MASTER with such a source could send no adverts, and its backups would
-// become MASTER too.
+// listenOn opens a raw socket bound to one interface. The socket may send from an address that this
+// host doesn't have, as keepalived does with mcast_src_ip. Otherwise a MASTER with such a source
+// could send no adverts, and its backups would become MASTER too.
 func listenOn(ctx context.Context, at SocketKey, network, address string) (*net.Interface, net.PacketConn, error) {
 	bound := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error {
 		var failed error
@@ -82,12 +87,15 @@ func listenOn(ctx context.Context, at SocketKey, network, address string) (*net.
 			level = unix.SOL_IPV6
 			transparent = unix.IPV6_TRANSPARENT
 		}
+
 		err := raw.Control(func(fd uintptr) {
 			failed = errors.Join(os.NewSyscallError("SO_BINDTODEVICE", unix.BindToDevice(int(fd), at.Device)),
 				os.NewSyscallError("IP_TRANSPARENT", unix.SetsockoptInt(int(fd), level, transparent, 1)))
 		})
+
 		return errors.Join(err, failed)
 	}}
+
 	conn, err := bound.ListenPacket(ctx, network, address)
 	return at.device(), conn, err
 }
@@ -104,6 +112,7 @@ func (w *Socket) Join(group netip.Addr) error {
 	if errors.Is(err, unix.EADDRINUSE) {
 		return nil
 	}
+
 	return err
 }
 
@@ -114,6 +123,7 @@ func (w *Socket) Send(payload []byte, source, to netip.Addr) error {
 		_, err := w.v6.WriteTo(payload, &ipv6.ControlMessage{Src: source.AsSlice(), IfIndex: w.device.Index}, address)
 		return err
 	}
+
 	_, err := w.v4.WriteTo(payload, &ipv4.ControlMessage{Src: source.AsSlice(), IfIndex: w.device.Index}, address)
 	return err
 }
@@ -122,6 +132,7 @@ func (w *Socket) Send(payload []byte, source, to netip.Addr) error {
 func (w *Socket) Receive() (*Datagram, error) {
 	buffer := make([]byte, maxDatagramSize)
 	d := &Datagram{TTL: -1}
+
 	var n int
 	var from net.Addr
 	var destination net.IP
@@ -141,18 +152,23 @@ func (w *Socket) Receive() (*Datagram, error) {
 			destination = about.Dst
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	d.At = time.Now()
+
 	host, _, _ := strings.Cut(from.String(), "%")
 	if d.Source, err = netip.ParseAddr(host); err != nil {
 		return nil, fmt.Errorf("a datagram from %q: %w", host, err)
 	}
+
 	d.Destination, _ = netip.AddrFromSlice(destination)
 	d.Source = d.Source.Unmap()
 	d.Destination = d.Destination.Unmap()
 	d.Payload = buffer[:n]
+
 	return d, nil
 }
 

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An AHSocket sends and receives adverts with an Authentication Header. It handles whole IPv4 datagrams, because AH also
-// covers the IP header.
+// An AHSocket sends and receives adverts with an Authentication Header. It handles whole IPv4
+// datagrams, because AH also covers the IP header.
 type AHSocket struct {
 	device *net.Interface
 	raw    *ipv4.RawConn
@@ -25,6 +25,7 @@ func ListenAH(ctx context.Context, at SocketKey) (*AHSocket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("VRRP with auth_type AH on %s: %w", at.where(), err)
 	}
+
 	raw, err := ipv4.NewRawConn(conn)
 	if err == nil {
 		err = errors.Join(raw.SetMulticastInterface(on), raw.SetMulticastLoopback(false))
@@ -32,6 +33,7 @@ func ListenAH(ctx context.Context, at SocketKey) (*AHSocket, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("VRRP with auth_type AH on %s: %w", at.where(), err), conn.Close())
 	}
+
 	return &AHSocket{on, raw}, nil
 }
 
@@ -60,14 +62,17 @@ func (w *AHSocket) Receive() (*Datagram, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		whole := buffer[:header.Len+len(payload)]
 		advert := unwrapAH(whole)
 		if advert == nil {
 			continue // AH traffic that is not VRRP
 		}
+
 		d := &Datagram{At: time.Now(), TTL: header.TTL, Payload: advert, AH: whole}
 		d.Source, _ = netip.AddrFromSlice(header.Src.To4())
 		d.Destination, _ = netip.AddrFromSlice(header.Dst.To4())
+
 		return d, nil
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/mdlayher/packet"
 )
 
-// A VMACSocket sends adverts from a virtual router's MAC address (RFC 9568, Section 7.3), so that switches learn where that
-// address is. It works without the VMAC interface, and receives nothing.
+// A VMACSocket sends adverts from a virtual router's MAC address (RFC 9568, Section 7.3), so that
+// switches learn where that address is. It works without the VMAC interface, and receives nothing.
 type VMACSocket struct {
 	mac  MAC
 	ah   bool
@@ -39,6 +39,7 @@ func (w *VMACSocket) Send(payload []byte, source, to netip.Addr) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = w.conn.WriteTo(frame, &packet.Addr{HardwareAddr: group[:]})
 	return err
 }
@@ -57,6 +58,7 @@ func (w *VMACSocket) frame(payload []byte, source, to netip.Addr, group MAC) ([]
 	if !to.IsMulticast() {
 		return nil, fmt.Errorf("%s is no multicast address: unicast needs vmac_xmit_base", to)
 	}
+
 	b := append(append(make([]byte, 0, len(payload)+64), group[:]...), w.mac[:]...)
 	switch {
 	case to.Is6():
@@ -69,10 +71,12 @@ func (w *VMACSocket) frame(payload []byte, source, to netip.Addr, group MAC) ([]
 		header := ipv4Header(Protocol, len(payload), 0, source, to)
 		payload = append(header, payload...)
 	}
+
 	b = append(b, 0x08, 0x00)
 	at := len(b)
 	b = append(b, payload...)
 	binary.BigEndian.PutUint16(b[at+10:], checksum(b[at:at+ipHeaderSize], 0))
+
 	return b, nil
 }
 
@@ -87,6 +91,7 @@ func ipv4Header(protocol byte, length int, id uint16, source, to netip.Addr) []b
 	binary.BigEndian.PutUint16(b[4:], id)
 	copy(b[12:], source.AsSlice())
 	copy(b[16:], to.AsSlice())
+
 	return b
 }
 

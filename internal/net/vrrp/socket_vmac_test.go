@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// TestFrame: VMAC frames match those that keepalived 2.2.7 sent with use_vmac, except for the IP ID, which is 0 here, and
-// the flow label.
+// TestFrame: VMAC frames match those that keepalived 2.2.7 sent with use_vmac, except for the IP
+// ID, which is 0 here, and the flow label.
 func TestFrame(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name        string
 		advert      Advert

@@ -13,12 +13,13 @@ func (s Handover) inEffect(now time.Time) bool {
 	return s.Active && (s.Until.IsZero() || now.Before(s.Until))
 }
 
-// Yield applies an operator's request to leave the VIPs to another router: each MASTER in this machine's sync group resigns.
-// The zero Handover cancels the request. If no other router takes over within the master down interval, this one becomes
-// MASTER again.
+// Yield applies an operator's request to leave the VIPs to another router: each MASTER in this
+// machine's sync group resigns. The zero Handover cancels the request. If no other router takes
+// over within the master down interval, this one becomes MASTER again.
 func (m *Machine) Yield(now time.Time, s Handover, why string) {
 	for _, member := range m.group.membersOf(m) {
 		member.handover = s
+
 		if member.state == Master && s.inEffect(now) {
 			member.send(0)
 			member.become(Backup, why)
@@ -28,8 +29,9 @@ func (m *Machine) Yield(now time.Time, s Handover, why string) {
 	}
 }
 
-// Yield makes the named virtual router and its sync group leave their VIPs to another router, for as long as the operator's
-// request s is in effect. If no other router takes over, they become MASTER again. The zero Handover cancels the request.
+// Yield makes the named virtual router and its sync group leave their VIPs to another router, for
+// as long as the operator's request s is in effect. If no other router takes over, they become
+// MASTER again. The zero Handover cancels the request.
 func (r *Runner) Yield(name string, s Handover, why string) {
 	r.loop.Do(func() {
 		for _, x := range r.routers {

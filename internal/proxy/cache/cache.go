@@ -43,6 +43,7 @@ type body struct {
 func (c *Cache) Resize(limit int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.limit = limit
 	c.reserve(0)
 }
@@ -68,21 +69,24 @@ func (c *Cache) reserve(n int64) bool {
 		}
 		c.remove(c.recent.Back().Value.(*entry))
 	}
+
 	c.used += n
 	return true
 }
 
-// grow allocates room in a new body for size bytes, and for up to spare more. It reports false if the body is too large, or
-// the memory is in use.
+// grow allocates room in a new body for size bytes, and for up to spare more. It reports false if
+// the body is too large, or the memory is in use.
 func (c *Cache) grow(b *body, size, spare int64) bool {
 	c.mu.Lock()
 	largest := min(largestBody, c.limit/8)
 	capacity := min(size+spare, largest)
 	ok := size <= largest && c.reserve(capacity-int64(cap(b.data)))
 	c.mu.Unlock()
+
 	if ok {
 		b.data = append(make([]byte, 0, capacity), b.data...)
 	}
+
 	return ok
 }
 
@@ -91,6 +95,7 @@ func (c *Cache) drop(b *body) {
 	if b == nil {
 		return
 	}
+
 	b.holders--
 	if b.holders == 0 {
 		c.used -= int64(cap(b.data))
@@ -109,9 +114,11 @@ func (c *Cache) add(e *entry) {
 	if !c.reserve(e.size) {
 		return
 	}
+
 	r := c.resource(e.address)
 	r.entries = append(r.entries, e)
 	e.place = c.recent.PushFront(e)
+
 	if e.body != nil {
 		e.body.holders++
 	}
@@ -136,12 +143,14 @@ func (c *Cache) removeWhere(a address, match func(*entry) bool) (n int) {
 			if !match(e) {
 				continue
 			}
+
 			c.remove(e)
 			if e.body != nil {
 				n++
 			}
 		}
 	}
+
 	return n
 }
 
@@ -155,6 +164,7 @@ func (c *Cache) resource(a address) *resource {
 		r = &resource{}
 		c.resources[a] = r
 	}
+
 	return r
 }
 

@@ -37,9 +37,11 @@ func run(t *testing.T, name string, test func(*rig)) {
 			r.actions.Cache = &model.Cache{TTL: time.Hour}
 			r.cache.Resize(1 << 20)
 			test(r)
+
 			_, err := r.cache.Purge(Filter{All: true})
 			if err != nil || r.cache.used != 0 || len(r.cache.resources) != 0 {
-				t.Errorf("after a purge, %d bytes and %d resources are left: %v", r.cache.used, len(r.cache.resources), err)
+				t.Errorf("after a purge, %d bytes and %d resources are left: %v",
+					r.cache.used, len(r.cache.resources), err)
 			}
 		})
 	})
@@ -60,6 +62,7 @@ func (r *rig) Fetch(w message.ResponseWriter, q *message.Request) {
 		r.server(w, q)
 		return
 	}
+
 	time.Sleep(time.Second)
 	fmt.Fprint(w, n)
 }
@@ -74,12 +77,14 @@ func (r *rig) serve(w message.ResponseWriter, url, headers string) string {
 		Request: &message.Request{Method: "GET", Host: q.Host, Context: r.Context(), Text: new(message.Text)}, Route: &q, Site: &model.Site{Hosts: []string{"*.example"}},
 		Actions: &r.actions, OwnCookie: "SRV", Origin: r, ServerHost: q.Host, ServerTarget: q.Path + "?" + q.Query,
 	}
+
 	request.Path, _ = route.CleanPath(q.Path)
 	addHeaders(&request.Header, headers)
 	q.Header = request.Header
 	request.Fields = request.Header
 	defer request.Text.Reset()
 	defer func() { r.status.Store(&q.CacheStatus) }()
+
 	return r.cache.Serve(w, request)
 }
 
@@ -92,6 +97,7 @@ func (r *rig) fetch(url, headers string) (result string) {
 			result = "cut"
 		}
 	}()
+
 	w := new(engine.Recorder)
 	outcome := r.serve(w, url, headers)
 	return fmt.Sprint(outcome, " ", w.Code, " ", &w.Body)
@@ -108,11 +114,13 @@ func (r *rig) expect(headers, want string) {
 func (r *rig) together(headers ...string) string {
 	results := make([]string, len(headers))
 	began := time.Now()
+
 	var all sync.WaitGroup
 	for i, h := range headers {
 		all.Go(func() { results[i] = r.fetch(page, h) })
 		time.Sleep(time.Millisecond)
 	}
+
 	all.Wait()
 	slices.Sort(results)
 	return fmt.Sprint(strings.Join(results, ", "), " in ", time.Since(began).Truncate(time.Second))
@@ -171,12 +179,14 @@ func TestWhoSharesAResponse(t *testing.T) {
 			r.response = row.response
 			r.actions.RequestEdits = []route.Edit{{Name: "X-Place"}, {Name: "X-Real-Ip"}}
 		}
+
 		want := map[bool]string{true: "hit 200 1", false: "miss 200 2"}[row.shared]
 		run(t, row.name, func(r *rig) {
 			setUp(r)
 			r.fetch(page, row.first)
 			r.expect(row.second, want)
 		})
+
 		run(t, row.name+", at once", func(r *rig) {
 			setUp(r)
 			got := r.together(row.first, row.second)
@@ -221,6 +231,7 @@ func TestWaiting(t *testing.T) {
 		r.expect("", "miss 200 7")
 		r.expect("", "hit 200 7")
 	})
+
 	run(t, "variants go side by side", func(r *rig) {
 		r.response += "|Vary: A"
 		r.server = func(w message.ResponseWriter, q *message.Request) {
@@ -229,6 +240,7 @@ func TestWaiting(t *testing.T) {
 		}
 		r.equal(r.together("A: x", "A: y", "A: z", "A: y"), "hit 200 y, miss 200 x, miss 200 y, miss 200 z in 2s")
 	})
+
 	run(t, "a waiter takes over from a cut response", func(r *rig) {
 		r.response += "|Content-Length: 2"
 		r.server = func(w message.ResponseWriter, _ *message.Request) {
@@ -239,12 +251,15 @@ func TestWaiting(t *testing.T) {
 			}
 			fmt.Fprint(w, "k")
 		}
+
 		r.equal(r.together("", "", ""), "cut, hit 200 ok, miss 200 ok in 2s")
 	})
+
 	run(t, "a server that hangs", func(r *rig) {
 		r.server = func(message.ResponseWriter, *message.Request) { time.Sleep(time.Minute) }
 		r.equal(r.together("", "", ""), "miss 200 , miss 200 , miss 200  in 1m5s")
 	})
+
 	run(t, "a slow client", func(r *rig) {
 		r.response += "|Content-Length: 1"
 		var slow sync.WaitGroup
@@ -271,10 +286,12 @@ func TestValidation(t *testing.T) {
 				w.WriteHeader(http.StatusNotModified)
 				return
 			}
+
 			w.Header().Set("Content-Length", "5")
 			fmt.Fprint(w, "hello")
 		}
 	}
+
 	run(t, "conditions and ranges", func(r *rig) {
 		validating(r, "")
 		r.expect(`If-None-Match: "1"`, "miss 304 ")
@@ -282,12 +299,14 @@ func TestValidation(t *testing.T) {
 		r.expect("Range: bytes=1-2", "hit 206 el")
 		r.expect(`Range: bytes=1-2|If-Range: "0"`, "hit 200 hello")
 		time.Sleep(59 * time.Second)
+
 		w := new(engine.Recorder)
 		r.equal(r.serve(w, page, "")+" "+w.Header().Get("Age"), "hit 59")
 		time.Sleep(time.Second)
 		r.expect(`If-None-Match: "0"`, "revalidated 200 hello")
 		r.expect("", "hit 200 hello")
 	})
+
 	run(t, "a 304 with a cookie is for one visitor", func(r *rig) {
 		validating(r, "Set-Cookie: id=1")
 		r.fetch(page, "")
@@ -296,6 +315,7 @@ func TestValidation(t *testing.T) {
 		r.equal(r.serve(w, page, "")+" "+w.Header().Get("Set-Cookie"), "revalidated id=1")
 		r.expect("", "miss 200 hello")
 	})
+
 	run(t, "a validator does not share a visitor's page", func(r *rig) {
 		r.response = "Cache-Control: no-cache"
 		validating(r, "")
@@ -316,25 +336,30 @@ func TestMemory(t *testing.T) {
 					}
 				}
 			}
+
 			var all sync.WaitGroup
 			for i := range 30 {
 				all.Go(func() { r.serve(slowClient{new(engine.Recorder)}, fmt.Sprint(page, i), "") })
 				synctest.Wait()
 			}
+
 			r.equal(r.cache.Usage().Bytes > 700_000, true)
 			r.equal(len(r.fetch(page, "")), len("miss 200 ")+100_000)
 			all.Wait()
 		})
 	}
+
 	run(t, "the least recently used goes", func(r *rig) {
 		r.cache.Resize(4000)
 		for i := range 20 {
 			r.fetch(fmt.Sprint(page, i), "")
 			r.fetch(page, "")
 		}
+
 		r.expect("", "hit 200 2")
 		r.equal(r.fetch(page+"0", "")[:4], "miss")
 	})
+
 	run(t, "too large", func(r *rig) {
 		r.server = func(w message.ResponseWriter, _ *message.Request) { _, _ = w.Write(make([]byte, 1<<17+1)) }
 		r.fetch(page, "")
@@ -358,6 +383,7 @@ func TestPurge(t *testing.T) {
 			r.equal(cmp.Or(err, fmt.Errorf("%d", n)).Error(), want)
 		})
 	}
+
 	post := func(r *rig, path string, status int, location string) {
 		r.cache.Invalidate(&route.Request{Method: "POST", Scheme: "https", Host: "a.example"}, path, status, message.Header{{Name: "Location", Value: location}})
 	}
@@ -369,6 +395,7 @@ func TestPurge(t *testing.T) {
 		post(r, "/form", 303, "page")
 		r.expect("", "miss 200 2")
 	})
+
 	for name, remove := range map[string]func(*rig){
 		"a purge": func(r *rig) { _, _ = r.cache.Purge(Filter{URL: page}) }, "a POST": func(r *rig) { post(r, "/page", 200, "") },
 	} {

@@ -31,6 +31,7 @@ func parseDirectives(h message.Header, header string) directives {
 			d.set(strings.ToLower(strings.TrimSpace(name)), value)
 		}
 	}
+
 	return d
 }
 
@@ -53,6 +54,7 @@ func (d *directives) set(name, value string) {
 	case "s-maxage":
 		d.sharedMaxAge = shorter(d.sharedMaxAge, value)
 	}
+
 	// Servers write "private; max-age=60" and "max-age=0 no-store" too. What forbids sharing still counts.
 	if item := name + "=" + strings.ToLower(value); !strings.Contains(item, `"`) {
 		d.private = d.private || strings.Contains(item, "private")
@@ -61,8 +63,8 @@ func (d *directives) set(name, value string) {
 	}
 }
 
-// cutItem splits a list at its first comma outside a quoted string. A quote that is not closed hides nothing: the rest of the
-// list is one item without quotes.
+// cutItem splits a list at its first comma outside a quoted string. A quote that is not closed
+// hides nothing: the rest of the list is one item without quotes.
 func cutItem(list string) (item, rest string) {
 	quoted := false
 	for i := 0; i < len(list); i++ {
@@ -75,9 +77,11 @@ func cutItem(list string) (item, rest string) {
 			return strings.TrimSpace(list[:i]), list[i+1:]
 		}
 	}
+
 	if quoted {
 		return strings.ReplaceAll(list, `"`, " "), ""
 	}
+
 	return strings.TrimSpace(list), ""
 }
 

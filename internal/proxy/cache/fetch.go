@@ -29,21 +29,34 @@ type fetch struct {
 
 // begin registers a fetch. The caller holds the lock.
 func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary message.Header, shared bool) *fetch {
-	f := &fetch{cache: c, lookup: *l, visitor: visitor, whole: shared, awaitable: shared, decided: make(chan struct{}), sent: time.Now()}
+	f := &fetch{
+		cache:     c,
+		lookup:    *l,
+		visitor:   visitor,
+		whole:     shared,
+		awaitable: shared,
+		decided:   make(chan struct{}),
+		sent:      time.Now(),
+	}
+
 	f.address = address{strings.Clone(l.address.host), strings.Clone(l.address.path), strings.Clone(l.address.query)}
 	f.variant = strings.Clone(l.variant)
+
 	for _, field := range vary {
 		f.selecting = append(f.selecting, l.selecting([]string{field.Name})...)
 	}
+
 	if stored != nil && stored.hasValidator() && stored.status == http.StatusOK && !isPartial(l.Header) {
 		f.stale = stored
 		f.whole = true
 		stored.body.holders++
 	}
+
 	if stored != nil && stored.mayStandIn(l.Request, f.sent) {
 		f.standIn = stored
 		stored.body.holders++
 	}
+
 	r := c.resource(f.address)
 	r.fetches = append(r.fetches, f)
 	return f
@@ -53,14 +66,17 @@ func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary message.H
 func (f *fetch) run(w message.ResponseWriter) string {
 	fill := &fill{fetch: f, client: w}
 	defer func() { f.end(fill.body) }()
+
 	f.Origin.Fetch(fill, f.serverRequest())
 	fill.finish()
+
 	switch {
 	case fill.dropped:
 		return Stale
 	case fill.confirmed:
 		return Revalidated
 	}
+
 	return f.outcome
 }
 
@@ -70,6 +86,7 @@ func (f *fetch) serverRequest() *message.Request {
 	if !f.whole || f.stale == nil && !r.Header.Has("If-None-Match") && !r.Header.Has("If-Modified-Since") {
 		return r
 	}
+
 	r = new(*r)
 	r.Header = slices.Clone(r.Header)
 	for _, names := range [...][2]string{{"If-None-Match", "Etag"}, {"If-Modified-Since", "Last-Modified"}} {
@@ -79,6 +96,7 @@ func (f *fetch) serverRequest() *message.Request {
 			r.Header.Add(condition, f.stale.header.Get(validator))
 		}
 	}
+
 	return r
 }
 
@@ -91,31 +109,39 @@ func (f *fetch) newEntry() *entry {
 func (f *fetch) store(e *entry) {
 	e.measure()
 	c := f.cache
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if !f.void {
 		c.removeWhere(f.address, f.matches)
 		c.add(e)
 	}
+
 	f.wake(!e.fresh(time.Now()))
 }
 
-// pass records that the response can't be stored, and sends the waiters to the server. An error, or the answer to a range
-// or a condition, says nothing about the stored response or the next one.
+// pass records that the response can't be stored, and sends the waiters to the server. An error, or
+// the answer to a range or a condition, says nothing about the stored response or the next one.
 func (f *fetch) pass(status int) {
 	marker := f.newEntry()
 	marker.born = time.Now()
 	marker.lifetime = passTime
 	marker.measure()
+
 	c := f.cache
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if status < 500 && status != http.StatusPartialContent && status != http.StatusNotModified && !isPartial(f.Header) {
 		c.removeWhere(f.address, func(e *entry) bool {
-			return f.matches(e) && (e.body == nil && e.audience == f.visitor || e.body != nil && (f.visitor == anonymous || e == f.stale))
+			return f.matches(e) &&
+				(e.body == nil && e.audience == f.visitor || e.body != nil && (f.visitor == anonymous || e == f.stale))
 		})
 		c.add(marker)
 	}
+
 	f.wake(true)
 }
 
@@ -131,15 +157,19 @@ func (f *fetch) wake(unusable bool) {
 // end releases all that the fetch holds. It also runs after a cut response, when a waiter takes over.
 func (f *fetch) end(filled *body) {
 	c := f.cache
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	f.wake(false)
 	c.drop(filled)
+
 	for _, held := range [...]*entry{f.stale, f.standIn} {
 		if held != nil {
 			c.drop(held.body)
 		}
 	}
+
 	r := c.resources[f.address]
 	r.fetches = slices.DeleteFunc(r.fetches, func(other *fetch) bool { return other == f })
 	c.tidy(f.address)

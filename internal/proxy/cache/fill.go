@@ -8,8 +8,9 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// A fill receives the response of a fetch. It collects a storable body of known length before the client gets any of it,
-// so a slow client delays no waiter. Any other response may be a stream, and goes on to the client at once.
+// A fill receives the response of a fetch. It collects a storable body of known length before the
+// client gets any of it, so a slow client delays no waiter. Any other response may be a stream, and
+// goes on to the client at once.
 type fill struct {
 	*fetch
 	client message.ResponseWriter
@@ -37,11 +38,13 @@ func (f *fill) WriteHeader(status int) {
 	if f.status != 0 {
 		return
 	}
+
 	f.status = status
 	if f.givesWay(status) {
 		f.standBack()
 		return
 	}
+
 	f.confirmed = status == http.StatusNotModified && f.stale != nil
 	if f.confirmed {
 		f.collects = true
@@ -49,19 +52,23 @@ func (f *fill) WriteHeader(status int) {
 		f.refresh()
 		return
 	}
+
 	e := f.newEntry()
 	e.status = status
 	e.header = f.Header().Clone()
+
 	length, err := strconv.ParseInt(e.header.Get("Content-Length"), 10, 64)
 	if err != nil || length < 0 || status == http.StatusNoContent {
 		length = -1
 	}
+
 	f.body = &body{holders: 1}
 	if !e.describe(f.Request, f.sent) || !f.cache.grow(f.body, max(length, 0), 0) {
 		f.pass(status)
 	} else {
 		e.body, f.entry, f.length, f.collects = f.body, e, length, length >= 0
 	}
+
 	if !f.collects {
 		f.client.WriteHeader(status)
 	}
@@ -74,14 +81,17 @@ func (f *fill) refresh() {
 	e.status = f.stale.status
 	e.header = slices.Clone(f.stale.header)
 	e.body = f.stale.body
+
 	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range", "Content-Md5", "Etag"} { // the body stays as it is
 		update.Del(name)
 	}
+
 	e.header.Del("Age")
 	e.header.Del("Date")
 	e.header.Update(update)
 	e.header = e.header.Clone() // or each refresh would keep the text of an earlier one
 	f.entry = e
+
 	if e.describe(f.Request, f.sent) {
 		f.store(e)
 	} else {
@@ -94,6 +104,7 @@ func (f *fill) Write(p []byte) (int, error) {
 	if f.dropped {
 		return len(p), nil
 	}
+
 	if f.collects {
 		if f.confirmed || int64(len(f.body.data)+len(p)) > f.length {
 			return 0, http.ErrContentLength
@@ -101,9 +112,11 @@ func (f *fill) Write(p []byte) (int, error) {
 		f.body.data = append(f.body.data, p...)
 		return len(p), nil
 	}
+
 	if f.entry != nil {
 		f.keep(p)
 	}
+
 	return f.client.Write(p)
 }
 
@@ -114,6 +127,7 @@ func (f *fill) keep(p []byte) {
 		f.body.data = append(f.body.data, p...)
 		return
 	}
+
 	f.cache.release(f.body)
 	f.entry = nil
 	f.body = nil
@@ -131,6 +145,7 @@ func (f *fill) Flush() error {
 // finish stores a complete response, and answers a client that has got nothing so far.
 func (f *fill) finish() {
 	f.WriteHeader(http.StatusOK)
+
 	e := f.entry
 	switch {
 	case e == nil || f.confirmed || f.dropped:
@@ -144,6 +159,7 @@ func (f *fill) finish() {
 		}
 		f.store(e)
 	}
+
 	if f.collects {
 		f.Header().Reset()
 		e.send(f.client, f.Request.Request)

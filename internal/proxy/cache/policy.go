@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// An entry is a stored response. Without a body, it records that the last response could not be stored, so that requests
-// don't wait for each other. Only place changes once it is stored.
+// An entry is a stored response. Without a body, it records that the last response could not be
+// stored, so that requests don't wait for each other. Only place changes once it is stored.
 type entry struct {
 	address   address
 	variant   string
@@ -74,6 +74,7 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 		if lifetime == 0 {
 			return false
 		}
+
 		if static {
 			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
 		}
@@ -84,10 +85,11 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 	return e.fresh(now) || e.hasValidator()
 }
 
-// audienceOf returns the visitors among whom the server has agreed to share a response. Without a lifetime it has agreed
-// to nothing: /account/x.css may be a visitor's own page, and a date that two visitors' pages share would validate either.
-// A lifetime alone is no consent either, unless the type is static: Apache's ExpiresDefault adds one to every PHP page.
-// RFC 9111 lets must-revalidate share an authorized response too, but many private pages have it.
+// audienceOf returns the visitors among whom the server has agreed to share a response. Without a
+// lifetime it has agreed to nothing: /account/x.css may be a visitor's own page, and a date that
+// two visitors' pages share would validate either. A lifetime alone is no consent either, unless
+// the type is static: Apache's ExpiresDefault adds one to every PHP page. RFC 9111 lets
+// must-revalidate share an authorized response too, but many private pages have it.
 func audienceOf(d directives, lifetime time.Duration, static bool) identity {
 	switch {
 	case lifetime != 0 && (d.public || d.sharedMaxAge > 0):
@@ -95,6 +97,7 @@ func audienceOf(d directives, lifetime time.Duration, static bool) identity {
 	case lifetime > 0 && static:
 		return known
 	}
+
 	return anonymous
 }
 
@@ -106,13 +109,16 @@ func storable(status int, h message.Header, d directives) bool {
 		http.StatusRequestHeaderFieldsTooLarge: // these answer one request, and must not lock out others
 		return false
 	}
+
 	return !d.noStore && !d.private && (!d.mustUnderstand || http.StatusText(status) != "") &&
 		!h.Has("Set-Cookie") && !h.Has("Trailer") && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
 }
 
 // intercepts reports whether an error page replaces the response, whose body is then not read.
 func intercepts(r *Request, status int) bool {
-	return slices.ContainsFunc(r.Actions.ErrorPages, func(p model.ErrorPage) bool { return p.Intercept && slices.Contains(p.Statuses, status) })
+	return slices.ContainsFunc(r.Actions.ErrorPages, func(p model.ErrorPage) bool {
+		return p.Intercept && slices.Contains(p.Statuses, status)
+	})
 }
 
 // statedLifetime returns how long the server lets a response be reused, or unset (RFC 9111, Section 4.2.1).
@@ -133,6 +139,7 @@ func statedLifetime(h message.Header, d directives, date time.Time) time.Duratio
 	case parseDirectives(h, "Pragma").noCache:
 		return 0
 	}
+
 	return unset
 }
 
@@ -141,9 +148,11 @@ func statedAge(h message.Header) time.Duration {
 	if !h.Has("Age") {
 		return 0
 	}
+
 	if age, ok := parseSeconds(h.Join("Age", ",")); ok {
 		return age
 	}
+
 	return longest
 }
 
@@ -155,9 +164,11 @@ func varyOf(h message.Header) (names []string, ok bool) {
 		}
 		names = append(names, textproto.CanonicalMIMEHeaderKey(name))
 	}
+
 	if h.Has("Content-Encoding") { // some servers compress without saying that it varies
 		names = append(names, "Accept-Encoding")
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names), true
 }

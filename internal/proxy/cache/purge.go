@@ -27,8 +27,10 @@ func (c *Cache) Purge(f Filter) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	n := 0
 	for a, r := range c.resources {
 		for _, fetch := range r.fetches {
@@ -38,6 +40,7 @@ func (c *Cache) Purge(f Filter) (int, error) {
 			n += c.removeWhere(a, func(e *entry) bool { return selects(a, e.site) })
 		}
 	}
+
 	return n, nil
 }
 
@@ -50,26 +53,34 @@ func (f Filter) Validate() error {
 func (f Filter) compile() (selects func(a address, site []string) bool, err error) {
 	switch f {
 	case Filter{}:
+
 	case Filter{All: true}:
 		return func(address, []string) bool { return true }, nil
+
 	case Filter{Site: f.Site}:
 		if strings.Contains(f.Site, "/") {
 			return nil, fmt.Errorf("%q: expected a host name, without scheme or path", f.Site)
 		}
 		name := route.HostName(f.Site)
 		return func(a address, site []string) bool { return a.host == name || slices.Contains(site, name) }, nil
+
 	case Filter{URL: f.URL}:
 		want, err := parseAddress(f.URL)
 		return func(a address, _ []string) bool {
 			return a.host == want.host && a.path == want.path && (want.query == "" || a.query == want.query)
 		}, err
+
 	case Filter{Prefix: f.Prefix}:
 		want, err := parseAddress(f.Prefix)
 		if want.query != "" {
 			err = fmt.Errorf("%q: expected a prefix without a query", f.Prefix)
 		}
-		return func(a address, _ []string) bool { return a.host == want.host && strings.HasPrefix(a.path, want.path) }, err
+
+		return func(a address, _ []string) bool {
+			return a.host == want.host && strings.HasPrefix(a.path, want.path)
+		}, err
 	}
+
 	return nil, errors.New("expected one of a URL, a prefix, a site and all")
 }
 
@@ -78,10 +89,12 @@ func parseAddress(text string) (address, error) {
 	if err != nil {
 		return address{}, err
 	}
+
 	path, ok := route.CleanPath(u.Path)
 	if !ok {
 		return address{}, fmt.Errorf("%q: its path is malformed", text)
 	}
+
 	return address{route.HostName(u.Host), path, u.Query}, nil
 }
 
@@ -92,9 +105,11 @@ func (c *Cache) Invalidate(r *route.Request, path string, status int, h message.
 	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace:
 		return
 	}
+
 	if status >= 400 {
 		return
 	}
+
 	changed := []address{addressOf(r, path)}
 	for _, location := range slices.AppendSeq(slices.Collect(h.Values("Location")), h.Values("Content-Location")) {
 		if u, err := (&url.URL{Scheme: r.Scheme, Host: r.Host, Path: path}).Parse(location); err == nil {
@@ -103,8 +118,10 @@ func (c *Cache) Invalidate(r *route.Request, path string, status int, h message.
 			}
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, a := range changed {
 		if r := c.resources[a]; r != nil {
 			for _, f := range r.fetches {

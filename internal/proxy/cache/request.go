@@ -61,33 +61,39 @@ func (r *Request) variant() string {
 	for _, part := range [...]string{r.Actions.Key, r.Route.Listener, r.Route.Scheme, r.Host, r.Route.OriginalURI, r.ServerHost, r.ServerTarget, r.User} {
 		add(part)
 	}
+
 	if r.Actions.Cache.Key != "" {
 		add(r.Actions.CacheKey.Expand(r.Route))
 	}
+
 	for _, param := range r.Actions.Params {
 		if slices.ContainsFunc(personal, param.Uses) {
 			add(param.Expand(r.Route))
 		}
 	}
+
 	names := make([]string, 0, 8)
 	for _, f := range r.Fields {
 		if r.isKeyed(f.Name) {
 			names = append(names, f.Name)
 		}
 	}
+
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		add(name)
 		add(r.field(name))
 	}
+
 	return r.Text.Copy(key)
 }
 
 // personal are the variables by which a FastCGI parameter can tell a script more than the URL and the client's address.
 var personal = []string{"auth", "cookie", "group", "header", "label", "map", "sni", "user"}
 
-// isKeyed reports whether a header is part of the key. Those are the headers that change the URL or the method that an
-// application sees, and those that the rule sets. The client's address and a request's ID are not: each request has its own.
+// isKeyed reports whether a header is part of the key. Those are the headers that change the URL or
+// the method that an application sees, and those that the rule sets. The client's address and a
+// request's ID are not: each request has its own.
 func (r *Request) isKeyed(name string) bool {
 	switch name {
 	case "X-Forwarded-For", "X-Real-Ip":
@@ -95,6 +101,7 @@ func (r *Request) isKeyed(name string) bool {
 	case "Forwarded", "X-Host", "X-Original-Url", "X-Rewrite-Url", "X-Http-Method", "X-Http-Method-Override", "X-Method-Override":
 		return true
 	}
+
 	return strings.HasPrefix(name, "X-Forwarded-") || slices.ContainsFunc(r.Actions.RequestEdits, func(e route.Edit) bool {
 		return e.Name == name && !e.Value.Is("request_id")
 	})
@@ -152,6 +159,7 @@ func (r *Request) identity() identity {
 			id = known
 		}
 	}
+
 	return id
 }
 
@@ -162,6 +170,7 @@ func hasOtherCookie(line, own string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -169,11 +178,13 @@ func looksLikeCredential(name string) bool {
 	if name == "Priority" || name == "Upgrade-Insecure-Requests" {
 		return false
 	}
+
 	for _, prefix := range [...]string{"Accept", "Sec-", "If-", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "User-Agent", "Referer", "Cookie"} {
 		if strings.HasPrefix(name, prefix) { // what each browser sends
 			return false
 		}
 	}
+
 	name = strings.ToLower(name)
 	return slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(name, word) })
 }

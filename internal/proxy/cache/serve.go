@@ -22,8 +22,9 @@ const (
 	passTime    = time.Minute     // how long requests don't wait after a response that could not be stored
 )
 
-// Serve answers a request from the cache or through its Origin, and returns the outcome. It calls the Origin at most once, on the
-// caller's goroutine. Before it writes a header, it sets the request's CacheStatus to nginx's word for the outcome.
+// Serve answers a request from the cache or through its Origin, and returns the outcome. It calls
+// the Origin at most once, on the caller's goroutine. Before it writes a header, it sets the
+// request's CacheStatus to nginx's word for the outcome.
 func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 	d := parseDirectives(r.Header, "Cache-Control")
 	if d.noStore || r.ContentLength != 0 {
@@ -31,13 +32,21 @@ func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 		r.Origin.Fetch(w, r.Request)
 		return Bypass
 	}
+
 	l := lookup{
-		Request: r, address: addressOf(r.Route, r.Path), variant: r.variant(), maxAge: d.maxAge, mayWait: true,
-		bypass: r.anyHolds(r.Actions.CacheBypass), noStore: r.Method == http.MethodHead || r.anyHolds(r.Actions.CacheNoStore),
+		Request: r,
+		address: addressOf(r.Route, r.Path),
+		variant: r.variant(),
+		maxAge:  d.maxAge,
+		mayWait: true,
+		bypass:  r.anyHolds(r.Actions.CacheBypass),
+		noStore: r.Method == http.MethodHead || r.anyHolds(r.Actions.CacheNoStore),
 	}
+
 	if d.noCache || r.Header.Get("Pragma") == "no-cache" && !r.Header.Has("Cache-Control") {
 		l.maxAge = 0
 	}
+
 	var timeout <-chan time.Time
 	for {
 		hit, other, own := c.find(&l)
@@ -51,9 +60,11 @@ func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 			r.Origin.Fetch(w, r.Request)
 			return l.outcome
 		}
+
 		if timeout == nil {
 			timeout = time.After(longestWait)
 		}
+
 		select {
 		case <-other.decided: // the next lookup judges its response like any other
 			l.maxAge = unset
@@ -91,8 +102,10 @@ func (l *lookup) matches(e *entry) bool { return e.variant == l.variant && l.sel
 func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 	now := time.Now()
 	visitor := l.identity()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	r := c.resources[l.address]
 	stored, vary, pass := r.search(l, visitor, now)
 	switch {
@@ -112,9 +125,11 @@ func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 		l.outcome = Miss
 		l.Route.CacheStatus = "EXPIRED"
 	}
+
 	if l.noStore {
 		return nil, nil, nil
 	}
+
 	// A part of a large file must not wait for the whole, and a response that always needs validation serves no waiter.
 	shared := !pass && !isPartial(l.Header) && (stored == nil || stored.lifetime > 0)
 	other = r.awaitable(l, visitor)
@@ -126,6 +141,7 @@ func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 		l.Route.CacheStatus = "UPDATING"
 		return c.hold(stored), nil, nil
 	}
+
 	return nil, other, nil
 }
 
@@ -135,12 +151,14 @@ func (c *Cache) hold(e *entry) *entry {
 	return e
 }
 
-// search returns the latest response that the visitor may get, fresh or not. vary is that of the latest response, which predicts
-// that of the next. pass says that the last one could not be stored. r may be nil.
+// search returns the latest response that the visitor may get, fresh or not. vary is that of the
+// latest response, which predicts that of the next. pass says that the last one could not be
+// stored. r may be nil.
 func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *entry, vary message.Header, pass bool) {
 	if r == nil {
 		return nil, nil, false
 	}
+
 	for _, e := range r.entries {
 		switch {
 		case e.variant != l.variant:
@@ -153,6 +171,7 @@ func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *e
 			}
 		}
 	}
+
 	return stored, vary, pass
 }
 
@@ -161,11 +180,13 @@ func (r *resource) awaitable(l *lookup, visitor identity) *fetch {
 	if r == nil {
 		return nil
 	}
+
 	for _, f := range r.fetches {
 		if f.awaitable && !f.void && f.variant == l.variant && f.visitor == visitor && l.selects(f.selecting) {
 			return f
 		}
 	}
+
 	return nil
 }
 
@@ -179,12 +200,14 @@ func (e *entry) send(w message.ResponseWriter, r *message.Request) {
 	h := w.Header()
 	*h = append(*h, e.header...)
 	h.Set("Age", r.Text.Number(int64(e.age(time.Now())/time.Second), 10))
+
 	if e.status == http.StatusOK && message.IsConditional(r.Header) {
 		modified, _ := http.ParseTime(e.header.Get("Last-Modified"))
 		h.Del("Content-Length")
 		message.ServeContent(w, r, modified, bytes.NewReader(e.body.data))
 		return
 	}
+
 	w.WriteHeader(e.status)
 	if len(e.body.data) > 0 && r.Method != http.MethodHead {
 		_, _ = w.Write(e.body.data) // a client that has left is the writer's to record

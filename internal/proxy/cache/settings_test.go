@@ -47,6 +47,7 @@ func TestLifetimes(t *testing.T) {
 				r.expect("", fmt.Sprint("hit ", status, " 1"))
 				time.Sleep(time.Millisecond)
 			}
+
 			r.expect("", fmt.Sprint("miss ", status, " 2"))
 		})
 	}
@@ -60,12 +61,14 @@ func TestTemplates(t *testing.T) {
 		r.expectStatus("Device: b", "MISS miss 200 2")
 		r.expectStatus("Device: a", "HIT hit 200 1")
 	})
+
 	run(t, "FastCGI parameters", func(r *rig) {
 		r.actions.Params = append(templates("{header.From}"), templates("{client_port}")...)
 		r.expect("From: a", "miss 200 1")
 		r.expect("From: b", "miss 200 2")
 		r.expect("From: a", "hit 200 1")
 	})
+
 	run(t, "a bypass renews the response", func(r *rig) {
 		r.actions.CacheBypass = templates("{header.Skip}")
 		r.expect("", "miss 200 1")
@@ -74,12 +77,14 @@ func TestTemplates(t *testing.T) {
 		r.expect("", "hit 200 2")
 		r.expectStatus("Cache-Control: no-store", "BYPASS bypass 200 3")
 	})
+
 	run(t, "no_store still reads", func(r *rig) {
 		r.actions.CacheNoStore = templates("{header.Skip}")
 		r.expect("Skip: 1", "miss 200 1")
 		r.expect("", "miss 200 2")
 		r.expect("Skip: 1", "hit 200 2")
 	})
+
 	run(t, "a confirmed response", func(r *rig) {
 		r.response = `Cache-Control: no-cache|Etag: "a"`
 		r.expect("", "miss 200 1")
@@ -120,6 +125,7 @@ func TestStale(t *testing.T) {
 			}
 		})
 	}
+
 	for updating, want := range map[bool]string{false: "hit 200 2, hit 200 2, miss 200 2 in 1s", true: "hit 200 2, miss 200 2, stale 200 1 in 1s"} {
 		run(t, fmt.Sprint("updating ", updating), func(r *rig) {
 			r.actions.Cache = &model.Cache{StaleOnError: time.Hour, StaleUpdating: updating}

@@ -21,6 +21,7 @@ func (f *fetch) givesWay(status int) bool {
 	if f.Origin.Failed() {
 		return status >= http.StatusBadGateway
 	}
+
 	return slices.Contains(f.Actions.Cache.StaleStatuses, status)
 }
 
@@ -31,7 +32,9 @@ func (f *fill) standBack() {
 	f.collects = true
 	f.dropped = true
 	f.Route.CacheStatus = "STALE"
+
 	f.cache.mu.Lock()
 	defer f.cache.mu.Unlock()
+
 	f.wake(true)
 }

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// How often the authority is asked about a name. The shortest time also spaces the orders if it wants each certificate replaced.
+// How often the authority is asked about a name. The shortest time also spaces the orders if it
+// wants each certificate replaced.
 const (
 	shortestPoll = time.Hour
 	usualPoll    = 6 * time.Hour
@@ -44,9 +45,11 @@ func (a *auto) renewsAt(leaf *x509.Certificate) time.Time {
 func (a *auto) toPoll(directory string, now time.Time) *x509.Certificate {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if now.Before(a.info.nextPoll) || a.due(directory, now) {
 		return nil
 	}
+
 	return a.slot.Load().Leaf
 }
 
@@ -57,14 +60,18 @@ func (m *Manager) pollRenewals(ctx context.Context, c *Config) {
 		if leaf == nil {
 			continue
 		}
+
 		w, wait, err := m.window(ctx, c.authority, leaf)
 		if ctx.Err() != nil {
 			return
 		} else if err != nil {
-			m.options.Log.Warn("Asking the authority when to renew has failed", "name", a.name, "error", oneLine(err.Error()))
+			m.options.Log.Warn("Asking the authority when to renew has failed",
+				"name", a.name, "error", oneLine(err.Error()))
 		}
+
 		a.mu.Lock()
 		a.info.nextPoll = time.Now().Add(min(max(wait, shortestPoll), longestPoll))
+
 		if w.End.After(w.Start) && (a.info.leaf != leaf || a.info.window != w) {
 			a.info.leaf = leaf
 			a.info.window = w
@@ -83,17 +90,21 @@ func askWindow(ctx context.Context, ca *authority, leaf *x509.Certificate) (w wi
 	} else if directory.RenewalInfo == "" {
 		return w, longestPoll, nil
 	}
+
 	var answer struct{ SuggestedWindow window }
 	if wait, err = ca.get(ctx, strings.TrimSuffix(directory.RenewalInfo, "/")+"/"+certificateID(leaf), &answer); err != nil {
 		return w, wait, err
 	}
+
 	w = (window{answer.SuggestedWindow.Start.UTC(), answer.SuggestedWindow.End.UTC()})
 	if w.Start.IsZero() || !w.End.After(w.Start) {
 		return window{}, wait, errors.New("its answer has no valid window")
 	}
+
 	if wait <= 0 {
 		wait = usualPoll
 	}
+
 	return w, wait, nil
 }
 
@@ -109,15 +120,19 @@ func (ca *authority) get(ctx context.Context, url string, value any) (time.Durat
 	if err != nil {
 		return 0, err
 	}
+
 	request.Header.Set("User-Agent", "drover")
+
 	response, err := ca.http.Do(request)
 	if err != nil {
 		return 0, err
 	}
 	defer response.Body.Close()
+
 	wait := retryAfter(response.Header, time.Now(), 0)
 	if response.StatusCode != http.StatusOK {
 		return wait, fmt.Errorf("it answers %s", response.Status)
 	}
+
 	return wait, json.NewDecoder(io.LimitReader(response.Body, largestFile)).Decode(value)
 }

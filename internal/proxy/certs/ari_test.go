@@ -35,12 +35,14 @@ func TestRenewalFollowsTheWindow(t *testing.T) {
 				minutes = append(minutes, int(time.Since(began).Minutes()))
 				return sample{names: "a.example", life: 2 * time.Hour}.pem(), nil
 			}
+
 			m.window = func(_ context.Context, _ *authority, leaf *x509.Certificate) (w window, _ time.Duration, _ error) {
 				if row.err == nil {
 					w = window{leaf.NotBefore.Add(row.from), leaf.NotBefore.Add(row.from + time.Second)}
 				}
 				return w, time.Second, row.err
 			}
+
 			m.runFor(85 * time.Minute)
 			expect(t, name, fmt.Sprint(minutes), row.want)
 			expect(t, name+": overdue", m.Report(time.Now()).Certificates[0].Overdue, false)
@@ -55,10 +57,12 @@ func TestRevokedCertificateIsOverdue(t *testing.T) {
 		m.order = func(context.Context, *Config, *auto) (string, error) {
 			return sample{names: "a.example", life: day}.pem(), refusal
 		}
+
 		m.window = func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) {
 			refusal = errors.New("refused")
 			return window{time.Now().Add(-day), time.Now().Add(-time.Hour)}, 0, nil
 		}
+
 		m.runFor(time.Minute)
 		s := m.Report(time.Now()).Certificates[0]
 		expect(t, "the status", fmt.Sprintf("%s %t %s", s.State, s.Overdue, s.Error), "valid true refused")
@@ -80,10 +84,12 @@ func TestAskWindow(t *testing.T) {
 		mux.HandleFunc("/dir", func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(w, `{%q: "http://%s%s"}`, row.field, r.Host, row.path)
 		})
+
 		mux.HandleFunc("/info/aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Retry-After", row.retry)
 			fmt.Fprint(w, row.answer)
 		})
+
 		server := httptest.NewServer(mux)
 		w, wait, err := askWindow(t.Context(), &authority{directory: server.URL + "/dir", http: server.Client()}, leaf)
 		server.Close()

@@ -40,17 +40,21 @@ func (m *Manager) prepareAuthority(settings model.ACME) (*authority, error) {
 		if ca.caText, err = readFile(settings.CAFile); err != nil {
 			return nil, err
 		}
+
 		ca.caText = string(input.PlainKeys(ca.caText))
 		if _, err := parseChain(ca.caText); err != nil {
 			return nil, fmt.Errorf("%s: %w", settings.CAFile, err)
 		}
+
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(ca.caText))
 	}
+
 	old := m.config.Load().authority
 	if old != nil && old.directory == ca.directory && old.email == ca.email && old.caText == ca.caText {
 		return old, nil
 	}
+
 	ca.http = &http.Client{Transport: transport, Timeout: 30 * time.Second}
 	return ca, nil
 }
@@ -59,20 +63,31 @@ func (m *Manager) prepareAuthority(settings model.ACME) (*authority, error) {
 func (ca *authority) account(ctx context.Context, s store) (*acme.Client, error) {
 	ca.mu.Lock()
 	defer ca.mu.Unlock()
+
 	if ca.client != nil {
 		return ca.client, nil
 	} else if time.Now().Before(ca.retry) {
 		return nil, ca.refusal
 	}
+
 	key, err := s.accountKey()
 	if err != nil {
 		return nil, err
 	}
-	client := &acme.Client{Key: key, DirectoryURL: ca.directory, HTTPClient: ca.http, UserAgent: "drover", RetryBackoff: retryRequest}
+
+	client := &acme.Client{
+		Key:          key,
+		DirectoryURL: ca.directory,
+		HTTPClient:   ca.http,
+		UserAgent:    "drover",
+		RetryBackoff: retryRequest,
+	}
+
 	account := &acme.Account{}
 	if ca.email != "" {
 		account.Contact = []string{"mailto:" + ca.email}
 	}
+
 	switch _, err := client.Register(ctx, account, acme.AcceptTOS); {
 	case errors.Is(err, acme.ErrAccountAlreadyExists):
 		if ca.email != "" {
@@ -85,6 +100,7 @@ func (ca *authority) account(ctx context.Context, s store) (*acme.Client, error)
 		}
 		return nil, err
 	}
+
 	ca.client = client
 	return client, nil
 }
@@ -99,8 +115,8 @@ func (ca *authority) forgetAccount(err error) {
 	}
 }
 
-// retryRequest returns the wait before one request is repeated, or 0 to give up. The library's own repeats it for ever, even
-// against a rate limit.
+// retryRequest returns the wait before one request is repeated, or 0 to give up. The library's own
+// repeats it for ever, even against a rate limit.
 func retryRequest(n int, _ *http.Request, r *http.Response) time.Duration {
 	switch {
 	case r.StatusCode == http.StatusBadRequest && n <= 10: // a stale nonce
@@ -108,10 +124,12 @@ func retryRequest(n int, _ *http.Request, r *http.Response) time.Duration {
 	case r.StatusCode >= 500 && n <= 2 && r.Header.Get("Retry-After") == "":
 		return time.Duration(n) * time.Second
 	}
+
 	return 0
 }
 
-// explain returns an order's error as one line, whether the authority has refused the order, and how long it asks to wait.
+// explain returns an order's error as one line, whether the authority has refused the order, and
+// how long it asks to wait.
 func explain(err error, now time.Time) (reason string, refused bool, limit time.Duration) {
 	if e, ok := errors.AsType[*acme.AuthorizationError](err); ok {
 		refused = true
@@ -124,6 +142,7 @@ func explain(err error, now time.Time) (reason string, refused bool, limit time.
 			err = e.Problem
 		}
 	}
+
 	reason = err.Error()
 	if e, ok := errors.AsType[*acme.Error](err); ok {
 		reason = "the authority says: " + cmp.Or(e.Detail, e.ProblemType, http.StatusText(e.StatusCode))
@@ -137,6 +156,7 @@ func explain(err error, now time.Time) (reason string, refused bool, limit time.
 	} else if errors.Is(err, context.DeadlineExceeded) {
 		reason = fmt.Sprint("the authority has not finished the order in ", orderTimeout)
 	}
+
 	return oneLine(reason), refused, limit
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// backoff has the waits after the first, second and later failures. Let's Encrypt allows five failed validations of a name in an
-// hour; these make four.
+// backoff has the waits after the first, second and later failures. Let's Encrypt allows five
+// failed validations of a name in an hour; these make four.
 var backoff = []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 45 * time.Minute, 2 * time.Hour, 6 * time.Hour}
 
 const (
@@ -77,11 +77,14 @@ func (a *auto) mayOrder(directory string, now time.Time) bool {
 // begin reports whether renew should run. If so, the caller must call end.
 func (a *auto) begin(directory string, now time.Time) bool {
 	may := a.mayOrder(directory, now)
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.working || now.Before(a.resume) || !may && a.unsaved == nil {
 		return false
 	}
+
 	a.working = true
 	return true
 }
@@ -90,6 +93,7 @@ func (a *auto) begin(directory string, now time.Time) bool {
 func (a *auto) end(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.working = false
 	a.resume = now.Add(rand.N(2 * time.Second))
 	if a.unsaved != nil {
@@ -101,15 +105,18 @@ func (a *auto) end(now time.Time) {
 func (a *auto) hurry(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.info.nextPoll = now
 	f := &a.record.Failure
 	a.resume = now
+
 	if f.Count == 0 || f.Limited {
 		return
 	}
 	if f.Refused && f.Count >= freeRetries {
 		now = f.Last.Add(shortestRetry)
 	}
+
 	if now.Before(f.Retry) {
 		f.Retry = now
 		a.hurried = true
@@ -120,14 +127,17 @@ func (a *auto) hurry(now time.Time) {
 func (a *auto) fail(directory string, err error, now time.Time) failure {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	f := a.record.failed(directory)
 	if f.Count <= 0 {
 		f = failure{Directory: directory, Since: now}
 	}
+
 	wait := backoff[min(f.Count, len(backoff)-1)]
 	if pair := a.slot.Load(); pair != nil {
 		wait = min(wait, max(lifetime(pair.Leaf)/20, time.Second))
 	}
+
 	var limit time.Duration
 	f.Reason, f.Refused, limit = explain(err, now)
 	f.Count = f.Count + 1
@@ -136,6 +146,7 @@ func (a *auto) fail(directory string, err error, now time.Time) failure {
 	f.Retry = now.Add(max(wait, min(limit, longestLimit)))
 	a.record.Failure = f
 	a.hurried = false
+
 	return f
 }
 

@@ -49,34 +49,41 @@ func (m *Manager) challengeFor(name string) (c challenge) {
 	if a == nil {
 		return c
 	}
+
 	_ = m.store.read(name+".challenge", &c) // usually there is none
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.challenge.Until.After(c.Until) {
 		c = a.challenge
 	}
 	if time.Now().After(c.Until) {
 		return challenge{}
 	}
+
 	return c
 }
 
-// ServeChallenge answers a request for a pending challenge, and reports whether it did. Other tokens are left to the site, whose
-// servers may order certificates of their own.
+// ServeChallenge answers a request for a pending challenge, and reports whether it did. Other
+// tokens are left to the site, whose servers may order certificates of their own.
 func (m *Manager) ServeChallenge(w message.ResponseWriter, r *message.Request) bool {
 	token, ok := strings.CutPrefix(r.Target, challengePath)
 	token, _, _ = strings.Cut(token, "?")
 	if !ok || token == "" || r.Method != http.MethodGet || r.ContentLength != 0 {
 		return false
 	}
+
 	c := m.challengeFor(strings.Clone(route.HostName(r.Host)))
 	if c.Token != token {
 		return false
 	}
+
 	w.Header().Set("Date", message.Date())
 	w.Header().Set("Content-Type", "text/plain")
 	w.Header().Set("Cache-Control", "no-store")
 	_, _ = io.WriteString(w, c.Response) // the authority reports it
+
 	return true
 }
 

@@ -45,15 +45,17 @@ const (
 	fitting = valid | named | supported
 )
 
-// choose returns the best of the site's certificates, unless another on the listener fits the name better. A client that names
-// no site with certificates gets the first site's.
+// choose returns the best of the site's certificates, unless another on the listener fits the name
+// better. A client that names no site with certificates gets the first site's.
 func (c *Config) choose(listener string, hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	pick := picker{hello: *hello, name: route.HostName(hello.ServerName), now: time.Now()}
 	pick.hello.ServerName = "" // so that SupportsCertificate only judges the algorithms
+
 	var own []*slot
 	if site := c.table.Site(listener, pick.name); site != nil {
 		own = c.bySite[site.Index]
 	}
+
 	pick.among(own)
 	if pick.merit&fitting != fitting && pick.name != "" {
 		pick.among(c.index.Load().find(listener, pick.name))
@@ -64,6 +66,7 @@ func (c *Config) choose(listener string, hello *tls.ClientHelloInfo) (*tls.Certi
 	if pick.best == nil {
 		return nil, fmt.Errorf("no certificate for %q yet", pick.name)
 	}
+
 	return pick.best, nil
 }
 
@@ -90,6 +93,7 @@ func (p *picker) among(slots []*slot) {
 	for _, s := range slots {
 		pair := s.Load()
 		merit := 0
+
 		if pair == nil {
 			continue
 		}
@@ -105,6 +109,7 @@ func (p *picker) among(slots []*slot) {
 		if p.hello.SupportsCertificate(pair) == nil {
 			merit |= supported
 		}
+
 		if p.best == nil || merit > p.merit {
 			p.best = pair
 			p.merit = merit

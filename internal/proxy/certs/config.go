@@ -28,10 +28,17 @@ type Config struct {
 	peers     []*peer
 }
 
-// Prepare reads the files that a configuration names. It changes nothing, and contacts no other machine. Calls of Prepare and
-// Set must not overlap.
+// Prepare reads the files that a configuration names. It changes nothing, and contacts no other
+// machine. Calls of Prepare and Set must not overlap.
 func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, err error) {
-	c = &Config{model: from, table: table, autoNamed: map[string]*auto{}, bySite: make([][]*slot, len(from.Sites)), sitesAt: map[string][]int{}}
+	c = &Config{
+		model:     from,
+		table:     table,
+		autoNamed: map[string]*auto{},
+		bySite:    make([][]*slot, len(from.Sites)),
+		sitesAt:   map[string][]int{},
+	}
+
 	files := map[model.Certificate]*file{}
 	roots := servedRoots(table)
 	var bad model.FileErrors
@@ -42,6 +49,7 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 				c.bySite[i] = append(c.bySite[i], m.addAutos(c, site)...)
 				continue
 			}
+
 			f := files[wanted]
 			if f == nil {
 				f = &file{Certificate: wanted, at: site.At}
@@ -50,13 +58,19 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 					err = roots.refuse(cmp.Or(f.KeyFile, f.File))
 				}
 				if err != nil {
-					bad = append(bad, model.FileError{At: site.At, Err: fmt.Errorf("certificate %w", m.options.Advise(err))})
+					bad = append(bad, model.FileError{
+						At:  site.At,
+						Err: fmt.Errorf("certificate %w", m.options.Advise(err)),
+					})
 				}
+
 				files[wanted] = f
 				c.files = append(c.files, f)
 			}
+
 			c.bySite[i] = append(c.bySite[i], &f.slot)
 		}
+
 		for _, l := range site.Listen {
 			c.plain = c.plain || !l.TLS && !site.TCP
 			if l.TLS {
@@ -64,21 +78,26 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 			}
 		}
 	}
+
 	if bad != nil {
 		return nil, bad
 	}
+
 	if len(c.autos) > 0 {
 		if c.authority, err = m.prepareAuthority(from.ACME); err != nil {
 			return nil, fmt.Errorf("acme: ca_file %w", m.options.Advise(err))
 		}
 	}
+
 	// Keys stay in the store after the last "certificate auto" has gone.
 	if err := roots.refuse(string(m.store)); err != nil && m.store != "" && (len(c.autos) > 0 || m.store.exists()) {
 		return nil, fmt.Errorf("the store of certificates %w", err)
 	}
+
 	if c.peers, err = m.preparePeers(from.Peers, roots); err != nil {
 		return nil, fmt.Errorf("peers: %w", m.options.Advise(err))
 	}
+
 	c.reindex()
 	return c, nil
 }
@@ -89,17 +108,21 @@ func (m *Manager) addAutos(c *Config, site *model.Site) (slots []*slot) {
 		if _, err := netip.ParseAddr(name); err == nil || isPattern(name) {
 			continue
 		}
+
 		if c.autoNamed[name] == nil {
 			a := m.config.Load().autoNamed[name]
 			if a == nil {
 				a = &auto{name: name}
 				m.restore(a)
 			}
+
 			c.autoNamed[name] = a
 			c.autos = append(c.autos, a)
 		}
+
 		slots = append(slots, &c.autoNamed[name].slot)
 	}
+
 	return slots
 }
 

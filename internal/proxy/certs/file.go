@@ -60,16 +60,20 @@ func (f *file) refresh(now time.Time) (changed bool, err error) {
 	if old != nil && stamps == f.stamps && f.trouble.Load() == nil {
 		return false, nil
 	}
+
 	pair, err := readPair(f.File, f.KeyFile)
 	if err != nil {
 		return false, err
 	}
 	if old != nil && validAt(old.Leaf, now) && !validAt(pair.Leaf, now) {
-		return false, fmt.Errorf("%s: it is valid only from %s to %s", f.File, Date(pair.Leaf.NotBefore), Date(pair.Leaf.NotAfter))
+		return false, fmt.Errorf("%s: it is valid only from %s to %s",
+			f.File, Date(pair.Leaf.NotBefore), Date(pair.Leaf.NotAfter))
 	}
+
 	f.stamps = stamps
 	f.slot.Store(pair)
 	f.fault.Store(new(chainOf(pair).fault(now)))
+
 	return old == nil || !old.Leaf.Equal(pair.Leaf), nil
 }
 
@@ -90,12 +94,14 @@ func (m *Manager) refreshFiles(now time.Time) {
 			f.trouble.Store(&trouble{since, m.options.Advise(err).Error()})
 			continue
 		}
+
 		f.trouble.Store(nil)
 		if changed {
 			reindex = true
 			m.options.Log.Info("A new certificate is in use", "file", f.File, "expires", f.slot.Load().Leaf.NotAfter)
 		}
 	}
+
 	if reindex {
 		c.reindex()
 	}

@@ -25,12 +25,14 @@ func TestChoose(t *testing.T) {
 			sample{label: "b", names: "b.example"}.file(t), sample{label: "c", names: "C.example *.d.example"}.file(t)),
 		site("borrows.d.example"),
 	}})
+
 	for name, want := range map[string]string{
 		"a.example": "ecdsa", "A.Example.": "ecdsa", "b.example": "b", "c.example": "c", "x.d.example": "c", "borrows.d.example": "c",
 		"lacking.example": "b", "unknown.example": "ecdsa", "": "ecdsa", "pending.example": "none",
 	} {
 		expect(t, name, m.served(name), want)
 	}
+
 	expect(t, "a client with only RSA", m.served("a.example", tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256), "rsa")
 	expect(t, "uncovered", fmt.Sprint(m.Report(time.Now()).Uncovered), "[{lacking.example :0}]")
 }
@@ -51,6 +53,7 @@ func TestBadFiles(t *testing.T) {
 		_, err := readPair(write(t, filepath.Join(folder, "chain"), row.chain), write(t, filepath.Join(folder, "key"), row.key))
 		expectError(t, row.name, err, row.want)
 	}
+
 	_, err := readPair(write(t, filepath.Join(folder, "windows"), "\ufeff"+strings.ReplaceAll(chain+key, "\n", "\r\n")), "")
 	expect(t, "saved on Windows", err, nil)
 	pasted := strings.NewReplacer(" ", "\u00a0", "\n", "\n    ").Replace(strings.TrimSpace(chain) + key)
@@ -66,16 +69,20 @@ func TestBadFiles(t *testing.T) {
 func TestChangedFiles(t *testing.T) {
 	folder := t.TempDir()
 	files := model.Certificate{File: filepath.Join(folder, "fullchain.pem"), KeyFile: filepath.Join(folder, "privkey.pem")}
+
 	link := func(path, text string) {
 		_ = os.Remove(path)
 		must.NoError(t, os.Symlink(write(t, filepath.Join(folder, rand.Text()), text), path))
 	}
+
 	chain, key := sample{label: "old", names: "a.example"}.parts()
 	link(files.File, chain)
 	link(files.KeyFile, key)
+
 	m := manager(t, "", &model.Config{Sites: []model.Site{site("a.example b.example", files)}})
 	step := func(what, want, trouble string) {
 		t.Helper()
+
 		m.refreshFiles(time.Now())
 		expect(t, what, m.served("a.example"), want)
 		if trouble == "" {
@@ -84,6 +91,7 @@ func TestChangedFiles(t *testing.T) {
 			expectError(t, what, errors.New(m.first().Error), trouble)
 		}
 	}
+
 	chain, key = sample{label: "new", names: "a.example b.example"}.parts()
 	link(files.File, chain)
 	step("half of the pair", "old", "does not belong")
@@ -121,10 +129,12 @@ func TestStates(t *testing.T) {
 func TestKeysStayOutOfWebTrees(t *testing.T) {
 	own := sample{names: "a.example"}.file(t)
 	web := t.TempDir()
+
 	serving := func(c *model.Config, root string) *model.Config {
 		c.Sites[0].Default.Files = &model.Files{Root: root}
 		return c
 	}
+
 	link := filepath.Join(t.TempDir(), "link")
 	must.NoError(t, os.Symlink(web, link))
 	const want = "would serve its private key"

@@ -33,9 +33,11 @@ func (c *Config) reindex() {
 	for _, f := range c.files {
 		names[&f.slot] = namesOf(f.slot.Load().Leaf)
 	}
+
 	for _, a := range c.autos {
 		names[&a.slot] = []string{a.name}
 	}
+
 	for address, sites := range c.sitesAt {
 		slots := map[*slot]bool{}
 		for _, i := range sites {
@@ -47,6 +49,7 @@ func (c *Config) reindex() {
 			}
 		}
 	}
+
 	for i := range c.model.Sites {
 		site := &c.model.Sites[i]
 		for _, name := range site.Hosts {
@@ -56,5 +59,6 @@ func (c *Config) reindex() {
 			}
 		}
 	}
+
 	c.index.Store(x)
 }

@@ -40,7 +40,8 @@ func expectError(t *testing.T, what string, err error, want string) {
 	}
 }
 
-// A sample describes a certificate for a test. By default it is self-signed, has a new ECDSA key, and is valid for 90 days.
+// A sample describes a certificate for a test. By default it is self-signed, has a new ECDSA key,
+// and is valid for 90 days.
 type sample struct {
 	label  string // the common name
 	names  string
@@ -57,17 +58,20 @@ func (s sample) parts() (chain, key string) {
 	if s.life == 0 {
 		s.life = 90 * day
 	}
+
 	from := time.Now().Add(-s.age)
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: s.label}, DNSNames: strings.Fields(s.names), NotBefore: from, NotAfter: from.Add(s.life),
 		IsCA: s.names == "", BasicConstraintsValid: true,
 	}
+
 	parent := template
 	signer := s.key
 	if s.issuer != nil {
 		parent = s.issuer.Leaf
 		signer = s.issuer.PrivateKey.(*ecdsa.PrivateKey)
 	}
+
 	der := must.Get(x509.CreateCertificate(rand.Reader, template, parent, s.key.Public(), signer))
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must.Get(x509.MarshalPKCS8PrivateKey(s.key))}))
@@ -106,12 +110,14 @@ func (m *Manager) load(c *model.Config) error {
 // manager returns a Manager that reaches no authority.
 func manager(t *testing.T, folder string, c *model.Config) *Manager {
 	t.Helper()
+
 	m := New(Options{Folder: folder})
 	m.order = func(context.Context, *Config, *auto) (string, error) { return "", errors.New("no order was expected") }
 	m.window = func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) {
 		return window{}, 0, nil
 	}
 	must.NoError(t, m.load(c))
+
 	return m
 }
 
@@ -120,12 +126,14 @@ func (m *Manager) served(name string, suites ...uint16) string {
 	if suites == nil {
 		suites = []uint16{tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}
 	}
+
 	pair, err := m.TLS(":443").GetCertificate(&tls.ClientHelloInfo{
 		ServerName: name, CipherSuites: suites, SupportedVersions: []uint16{tls.VersionTLS12}, SupportedCurves: []tls.CurveID{tls.CurveP256},
 	})
 	if err != nil {
 		return "none"
 	}
+
 	return pair.Leaf.Subject.CommonName
 }
 

@@ -1,5 +1,6 @@
-// Package certs has the proxy's TLS certificates. It reads them from files or orders them by ACME (RFC 8555), renews them, and
-// shares them with the other nodes behind a VIP. See docs/design/proxy.md.
+// Package certs has the proxy's TLS certificates. It reads them from files or orders them by ACME
+// (RFC 8555), renews them, and shares them with the other nodes behind a VIP. See
+// docs/design/proxy.md.
 package certs
 
 import (
@@ -47,10 +48,12 @@ func New(o Options) *Manager {
 	if o.Advise == nil {
 		o.Advise = func(err error) error { return err }
 	}
+
 	m := &Manager{options: o, id: rand.Text(), store: store(o.Folder), wake: make(chan struct{}, 1)}
 	m.order = m.orderByACME
 	m.window = askWindow
 	m.config.Store(&Config{})
+
 	return m
 }
 
@@ -62,11 +65,13 @@ func (m *Manager) Set(c *Config) {
 			a.hurry(time.Now())
 		}
 	}
+
 	for _, p := range old.peers {
 		if !slices.Contains(c.peers, p) {
 			p.client.Close()
 		}
 	}
+
 	m.nudge()
 }
 
@@ -83,6 +88,7 @@ func (m *Manager) Run(ctx context.Context) {
 	background.Go(func() { m.watchFiles(ctx) })
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+
 	for ctx.Err() == nil {
 		c := m.config.Load()
 		for _, p := range c.peers {
@@ -90,12 +96,14 @@ func (m *Manager) Run(ctx context.Context) {
 				background.Go(func() { m.sync(ctx, c, p) })
 			}
 		}
+
 		if len(c.autos) > 0 && !m.polling.Swap(true) {
 			background.Go(func() {
 				defer m.polling.Store(false)
 				m.pollRenewals(ctx, c)
 			})
 		}
+
 		m.beginOrders(ctx, c)
 		select {
 		case <-ctx.Done():
@@ -103,8 +111,10 @@ func (m *Manager) Run(ctx context.Context) {
 		case <-m.wake:
 		}
 	}
+
 	background.Wait()
 	m.orders.Wait()
+
 	for _, p := range m.config.Load().peers {
 		p.client.Close()
 	}
@@ -113,6 +123,7 @@ func (m *Manager) Run(ctx context.Context) {
 func (m *Manager) beginOrders(ctx context.Context, c *Config) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	for _, a := range c.autos {
 		if m.finished || m.running == mostOrders {
 			return
@@ -120,6 +131,7 @@ func (m *Manager) beginOrders(ctx context.Context, c *Config) {
 		if !a.begin(c.authority.directory, time.Now()) {
 			continue
 		}
+
 		m.running++
 		m.orders.Go(func() {
 			m.renew(ctx, c, a)
@@ -132,17 +144,21 @@ func (m *Manager) beginOrders(ctx context.Context, c *Config) {
 	}
 }
 
-// Finish begins no more orders, and waits for those under way, at most for timeout. A process calls it once its successor
-// serves: the successor answers their challenges, and finds the certificates in the store.
+// Finish begins no more orders, and waits for those under way, at most for timeout. A process calls
+// it once its successor serves: the successor answers their challenges, and finds the certificates
+// in the store.
 func (m *Manager) Finish(ctx context.Context, timeout time.Duration) {
 	m.mu.Lock()
 	m.finished = true
 	m.mu.Unlock()
+
 	ctx, done := context.WithTimeout(ctx, timeout)
 	defer done()
+
 	go func() {
 		m.orders.Wait()
 		done()
 	}()
+
 	<-ctx.Done()
 }

@@ -25,10 +25,12 @@ func readFile(path string) (string, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s: expected a regular file", path)
 	}
+
 	text, err := input.ReadText(path, largestFile)
 	if e, ok := errors.AsType[*fs.PathError](err); ok {
 		return "", fmt.Errorf("%s: %w", path, e.Err)
 	}
+
 	return text, err
 }
 
@@ -42,6 +44,7 @@ func readPair(file, keyFile string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return parsePair(file, string(input.PlainKeys(chain)), cmp.Or(keyFile, file), string(input.PlainKeys(key)))
 }
 
@@ -51,24 +54,30 @@ func parsePair(chainName, chain, keyName, key string) (*tls.Certificate, error) 
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", chainName, err)
 	}
+
 	switch {
 	case strings.Contains(key, "ENCRYPTED PRIVATE KEY-----") || strings.Contains(key, "Proc-Type: 4,ENCRYPTED"):
 		return nil, fmt.Errorf(`%s: the key has a passphrase: remove it with "openssl pkey"`, keyName)
 	case !strings.Contains(key, "PRIVATE KEY-----"):
 		return nil, fmt.Errorf("%s: it has no private key: expected the key in PEM, in this file or a second one", keyName)
 	}
+
 	pair, err := tls.X509KeyPair([]byte(chain), []byte(key))
 	switch {
 	case err == nil:
 		return &pair, nil
+
 	case strings.Contains(err.Error(), "does not match"): // crypto/tls has no error value for it
 		for i, c := range all {
 			if _, err := tls.X509KeyPair(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), []byte(key)); err == nil {
-				return nil, fmt.Errorf("%s: the chain is in the wrong order: certificate %d belongs to the key, so put it first", chainName, i+1)
+				return nil, fmt.Errorf("%s: the chain is in the wrong order: certificate %d belongs to the key, so put it first",
+					chainName, i+1)
 			}
 		}
+
 		return nil, fmt.Errorf("%s: the key does not belong to the first certificate in %s", keyName, chainName)
 	}
+
 	return nil, fmt.Errorf("%s: the key is damaged, or is not RSA, ECDSA or Ed25519", keyName)
 }
 
@@ -80,18 +89,22 @@ func parseChain(text string) (chain []*x509.Certificate, err error) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
+
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("certificate %d is damaged: %w", len(chain)+1, err)
 		}
+
 		chain = append(chain, c)
 	}
+
 	switch {
 	case blocks < strings.Count(text, "-----BEGIN"):
 		return nil, errors.New("a PEM block is cut off or damaged")
 	case len(chain) == 0:
 		return nil, errors.New("it has no certificate: expected PEM, with -----BEGIN CERTIFICATE-----")
 	}
+
 	return chain, nil
 }
 
@@ -111,9 +124,11 @@ func namesOf(c *x509.Certificate) []string {
 	for _, name := range c.DNSNames {
 		names = append(names, strings.ToLower(name))
 	}
+
 	for _, ip := range c.IPAddresses {
 		names = append(names, ip.String())
 	}
+
 	return names
 }
 

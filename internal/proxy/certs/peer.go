@@ -43,27 +43,34 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 	if !settings.Listen.IsValid() {
 		return nil, nil
 	}
+
 	key := KeyOf(settings)
 	old := m.config.Load().peers
+
 	if _, err := trust.ReadKey(key.Path, key.Role); err != nil {
 		return nil, err
 	}
+
 	if err := served.refuse(key.Path); err != nil {
 		return nil, err
 	}
+
 	for _, address := range settings.Nodes {
 		same := func(p *peer) bool { return p.address == address && p.key == key }
 		if address == settings.Listen || slices.ContainsFunc(peers, same) {
 			continue
 		}
+
 		if i := slices.IndexFunc(old, same); i >= 0 {
 			peers = append(peers, old[i])
 			continue
 		}
+
 		p := &peer{address: address, key: key, client: trust.NewClient(key, trust.Proxy, address, largestMessage)}
 		p.client.Timeout = peerTimeout
 		peers = append(peers, p)
 	}
+
 	return peers, nil
 }
 
@@ -71,11 +78,13 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 func (m *Manager) call(ctx context.Context, c *Config, p *peer, question peerMessage) (answer peerMessage, err error) {
 	question.Node = m.id
 	question.Directory = c.directory()
+
 	began := time.Now()
 	err = p.client.Ask(ctx, peerPath, question, &answer)
 	if err != nil && ctx.Err() == nil && time.Since(began) < peerTimeout {
 		err = p.client.Ask(ctx, peerPath, question, &answer) // the peer may have closed an idle connection
 	}
+
 	switch {
 	case errors.Is(err, trust.ErrOtherKey):
 		return peerMessage{}, fmt.Errorf("%w than %s", trust.ErrOtherKey, p.key.Path)
@@ -85,6 +94,7 @@ func (m *Manager) call(ctx context.Context, c *Config, p *peer, question peerMes
 		return peerMessage{}, fmt.Errorf("the peer uses the ACME server %s, but this node uses %s",
 			cmp.Or(answer.Directory, "none"), cmp.Or(question.Directory, "none"))
 	}
+
 	return answer, nil
 }
 
@@ -97,11 +107,13 @@ func (m *Manager) broadcast(ctx context.Context, c *Config, news peerMessage) {
 	all.Wait()
 }
 
-// claim takes what the peers know of a name, and reports whether none of them is ordering it. The caller holds the name's lock,
-// which is what peers ask for; so of two nodes that reach each other, at least one yields.
+// claim takes what the peers know of a name, and reports whether none of them is ordering it. The
+// caller holds the name's lock, which is what peers ask for; so of two nodes that reach each other,
+// at least one yields.
 func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 	ctx, yield := context.WithCancel(ctx) // a node that yields must not hold its lock while it waits for a dead one
 	defer yield()
+
 	question := peerMessage{Have: map[string]time.Time{a.name: a.have(c.directory())}, Claim: a.name}
 	var all sync.WaitGroup
 	for _, p := range c.peers {
@@ -113,6 +125,7 @@ func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 			}
 		})
 	}
+
 	all.Wait()
 	return ctx.Err() == nil
 }
@@ -121,9 +134,11 @@ func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 func (p *peer) beginSync(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.syncing || now.Before(p.next) {
 		return false
 	}
+
 	p.syncing = true
 	return true
 }
@@ -134,13 +149,17 @@ func (m *Manager) sync(ctx context.Context, c *Config, p *peer) {
 	for _, a := range c.autos {
 		question.Have[a.name] = a.have(c.directory())
 	}
+
 	answer, err := m.call(ctx, c, p, question)
 	if err == nil {
 		err = m.receive(c, answer)
 	}
+
 	now := time.Now()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.syncing = false
 	p.next = now.Add(syncRetry)
 	p.self = answer.Node == m.id
@@ -148,8 +167,10 @@ func (m *Manager) sync(ctx context.Context, c *Config, p *peer) {
 		p.trouble = &trouble{cmp.Or(p.trouble, &trouble{since: now}).since, oneLine(err.Error())}
 		return
 	}
+
 	p.trouble = nil
 	p.synced = now
+
 	if len(answer.Records) < mostRecords {
 		p.next = now.Add(syncInterval)
 	}

@@ -29,19 +29,24 @@ func cluster(t *testing.T, keys ...string) (nodes []*Manager) {
 	for range keys {
 		l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 		t.Cleanup(func() { l.Close() })
+
 		listeners = append(listeners, l)
 		addresses = append(addresses, netip.MustParseAddrPort(l.Addr().String()))
 	}
+
 	for i, key := range keys {
 		c := autoConfig("a.example")
 		c.Peers = model.Peers{Listen: addresses[i], Nodes: addresses, KeyFile: key}
+
 		m := manager(t, t.TempDir(), c)
 		for _, p := range m.config.Load().peers {
 			p.client.Timeout = time.Minute
 		}
+
 		go m.ServePeers(listeners[i], c.Peers)
 		nodes = append(nodes, m)
 	}
+
 	return nodes
 }
 
@@ -58,6 +63,7 @@ func TestOneNodeOrders(t *testing.T) {
 		expect(t, "the other node's error", nodes[1].first().Error, "")
 		return sample{label: "shared", names: "a.example"}.pem(), nil
 	}
+
 	nodes[0].renewFirst()
 	expect(t, "the peer", nodes[1].served("a.example"), "shared")
 	expect(t, "the peer after a restart", manager(t, string(nodes[1].store), autoConfig("a.example")).served("a.example"), "shared")
@@ -105,6 +111,7 @@ func TestReceivedCertificateIsChecked(t *testing.T) {
 		m.answer(peerMessage{Directory: directory, Records: map[string]record{"a.example": {Directory: directory, PEM: row.pem}, "b.example": {}}})
 		expect(t, row.name, m.served("a.example"), row.want)
 	}
+
 	forged := record{Directory: acme.LetsEncryptURL, PEM: sample{names: "a.example"}.pem()}
 	_, err := (&auto{name: "a.example"}).adopt(&authority{directory: forged.Directory}, forged, time.Now())
 	expectError(t, "a first certificate from a public authority", err, "no authority that this machine trusts")
@@ -113,10 +120,12 @@ func TestReceivedCertificateIsChecked(t *testing.T) {
 func TestProxyRefusesOtherKeys(t *testing.T) {
 	folder := t.TempDir()
 	must.Get(trust.MakeKeys(folder))
+
 	for file, want := range map[string]string{"director.key": "a proxy must not hold", "agent.key": "a proxy must not hold", "absent": "run drover proxy key"} {
 		peers := model.Peers{Listen: netip.MustParseAddrPort("127.0.0.1:1"), KeyFile: filepath.Join(folder, file)}
 		expectError(t, file, New(Options{}).load(&model.Config{Peers: peers}), want)
 	}
+
 	key := newProxyKey(t)
 	_, err := trust.ReadKey(key, trust.Director)
 	expectError(t, "as a director's key", err, "expected a copy of director.key")

@@ -13,7 +13,8 @@ import (
 // orderTimeout bounds one order, and the life of its challenge.
 const orderTimeout = 3 * time.Minute
 
-// renew gets a certificate for a name: from the store, where another process may have put it, from a peer, or from the authority.
+// renew gets a certificate for a name: from the store, where another process may have put it, from
+// a peer, or from the authority.
 func (m *Manager) renew(ctx context.Context, c *Config, a *auto) {
 	directory := c.authority.directory
 	unlock, err := m.store.lock(a.name)
@@ -24,16 +25,20 @@ func (m *Manager) renew(ctx context.Context, c *Config, a *auto) {
 		return
 	}
 	defer unlock()
+
 	m.restore(a)
 	if !a.mayOrder(directory, time.Now()) {
 		m.save(a)
 		return
 	}
+
 	if !m.claim(ctx, c, a) || !a.mayOrder(directory, time.Now()) {
 		return
 	}
+
 	limited, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
+
 	pem, err := m.order(limited, c, a)
 	m.dropChallenge(a)
 	if err == nil {
@@ -42,6 +47,7 @@ func (m *Manager) renew(ctx context.Context, c *Config, a *auto) {
 	if err != nil && ctx.Err() == nil {
 		m.failed(c, a, err)
 	}
+
 	m.save(a)
 	m.broadcast(ctx, c, peerMessage{Records: map[string]record{a.name: a.shared()}})
 }
@@ -52,15 +58,19 @@ func (m *Manager) accept(a *auto, directory, pem string) error {
 	if err != nil {
 		return err
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	earlier := a.record.Failure
 	a.install(pair, directory, pem)
 	m.options.Log.Info("A certificate was issued", "name", a.name, "expires", pair.Leaf.NotAfter)
+
 	if a.due(directory, time.Now()) { // without a wait, orders would follow each other for ever
 		a.record.Failure = earlier
 		return errors.New("the new certificate is due for renewal already: check this machine's clock")
 	}
+
 	return nil
 }
 
@@ -91,11 +101,14 @@ func (m *Manager) restore(a *auto) {
 		}
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if old := a.slot.Load(); pair != nil && (old == nil || pair.Leaf.NotBefore.After(old.Leaf.NotBefore)) {
 		a.install(pair, r.Directory, r.PEM)
 	}
+
 	if r.PEM == a.record.PEM && r.Failure.Last.After(a.record.Failure.Last) {
 		a.record.Failure = r.Failure
 	}
@@ -105,10 +118,13 @@ func (m *Manager) restore(a *auto) {
 func (m *Manager) save(a *auto) {
 	a.saving.Lock()
 	defer a.saving.Unlock()
+
 	a.mu.Lock()
 	r := a.record
 	a.mu.Unlock()
+
 	err := m.store.setRecord(a.name, r)
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err == nil {

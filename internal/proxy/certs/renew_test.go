@@ -47,20 +47,25 @@ func TestRenewalAndBackoff(t *testing.T) {
 			m.order = func(_ context.Context, _ *Config, a *auto) (string, error) {
 				mu.Lock()
 				defer mu.Unlock()
+
 				minutes[a.name] = append(minutes[a.name], int(time.Since(began).Minutes()))
 				if a.name == "bad.example" {
 					return "", errRefused
 				}
+
 				return sample{label: "good", names: a.name, life: time.Hour}.pem(), nil
 			}
+
 			return m
 		}
+
 		start().runFor(10 * time.Minute)
 		m := start() // a restart changes nothing
 		expect(t, "after a restart", m.served("good.example"), "good")
 		m.runFor(60 * time.Minute)
 		expect(t, "the orders", fmt.Sprint(minutes), "map[bad.example:[0 1 6 21 66] good.example:[0 40]]")
 		expect(t, "the error", m.first().Error, "the authority says: no such name")
+
 		_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error {
 			expect(t, "the rights of others on "+path, must.Get(os.Stat(path)).Mode()&0o077, fs.FileMode(0))
 			return nil
@@ -87,6 +92,7 @@ func TestWaitAfterFailure(t *testing.T) {
 		for range row.count {
 			a.fail(directory, row.err, now)
 		}
+
 		expect(t, row.name, a.record.Failure.Retry.Sub(now), row.wait)
 		a.hurry(now)
 		expect(t, row.name+", after a reload", a.record.Failure.Retry.Sub(now), row.reloaded)
@@ -102,14 +108,17 @@ func TestRateLimitCostsOneRequest(t *testing.T) {
 		http.Error(w, `{"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too many"}`, http.StatusTooManyRequests)
 	}))
 	defer ca.Close()
+
 	c := autoConfig("a.example b.example")
 	c.ACME.Directory = ca.URL
 	m := manager(t, t.TempDir(), c)
 	m.order = m.orderByACME
+
 	for _, a := range m.config.Load().autos {
 		m.renew(t.Context(), m.config.Load(), a)
 		expect(t, "the wait", a.record.Failure.Retry.Sub(a.record.Failure.Last), 2*time.Hour)
 	}
+
 	expect(t, "requests", requests.Load(), int32(1))
 }
 
@@ -126,7 +135,8 @@ func TestStore(t *testing.T) {
 		return filepath.Dir(write(t, filepath.Join(t.TempDir(), "a.example.json"), text))
 	}
 	version1 := func(directory string) string {
-		return stored(fmt.Sprintf(`{"version": 1, "directory": %q, "pem": %q}`, directory, sample{label: "stored", names: "a.example"}.pem()))
+		return stored(fmt.Sprintf(`{"version": 1, "directory": %q, "pem": %q}`,
+			directory, sample{label: "stored", names: "a.example"}.pem()))
 	}
 	expect(t, "version 1", issuing(version1(directory), "new", 0).served("a.example"), "stored")
 	expect(t, "from another authority, at first", manager(t, version1("staging"), autoConfig("a.example")).served("a.example"), "stored")
@@ -144,6 +154,7 @@ func TestChallenge(t *testing.T) {
 	response := "token." + strings.Repeat("x", 43)
 	old := manager(t, folder, autoConfig("a.example b.example"))
 	successor := manager(t, folder, autoConfig("a.example"))
+
 	get := func(m *Manager, host, token string) string {
 		w := new(engine.Recorder)
 		if !m.ServeChallenge(w, &message.Request{Method: "GET", Host: host, Target: challengePath + token}) {
@@ -151,6 +162,7 @@ func TestChallenge(t *testing.T) {
 		}
 		return w.Body.String()
 	}
+
 	a := old.config.Load().autos[0]
 	old.setChallenge(a, challenge{Token: "token", Response: response})
 	expect(t, "the challenge", get(old, "A.example:80", "token"), response)

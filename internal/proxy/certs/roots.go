@@ -20,6 +20,7 @@ func servedRoots(table *route.Table) roots {
 			seen[a.Files.Root] = true
 		}
 	}
+
 	return all
 }
 
@@ -28,6 +29,7 @@ func (r roots) refuse(path string) error {
 	if len(r) == 0 {
 		return nil
 	}
+
 	for folder := realPath(path); ; folder = filepath.Dir(folder) {
 		if root, served := r[folder]; served {
 			return fmt.Errorf(`%s: "files %s" would serve its private key: move one of them`, path, root)
@@ -43,11 +45,14 @@ func realPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
+
 	if resolved, err := privsep.EvalSymlinks(path); err == nil {
 		return resolved
 	}
+
 	if parent := filepath.Dir(path); parent != path {
 		return filepath.Join(realPath(parent), filepath.Base(path))
 	}
+
 	return path
 }

@@ -39,23 +39,32 @@ func (m *Manager) ServePeers(l net.Listener, settings model.Peers) {
 		}
 		_ = json.NewEncoder(w).Encode(m.answer(question)) // the peer reports it
 	})
+
 	_ = trust.ServeTo(context.Background(), l, KeyOf(settings), trust.Proxy, mux, m.options.Log) // its error is that l is closed
 }
 
 func (m *Manager) answer(question peerMessage) peerMessage {
 	c := m.config.Load()
-	answer := peerMessage{Node: m.id, Directory: c.directory(), Records: map[string]record{}, Challenges: map[string]challenge{}}
+	answer := peerMessage{
+		Node:       m.id,
+		Directory:  c.directory(),
+		Records:    map[string]record{},
+		Challenges: map[string]challenge{},
+	}
 	if question.Node == m.id || question.Directory != answer.Directory {
 		return answer
 	}
+
 	if err := m.receive(c, question); err != nil {
 		m.options.Log.Warn("A peer's certificate is refused", "error", err)
 	}
+
 	// The lock comes first: once it is free, the record has the result of the order.
 	if a := c.autoNamed[question.Claim]; a != nil {
 		answer.Busy = m.store.locked(a.name)
 		m.restore(a) // a predecessor may have held the lock
 	}
+
 	for name, theirs := range question.Have {
 		a := c.autoNamed[name]
 		if a == nil {
@@ -64,12 +73,14 @@ func (m *Manager) answer(question peerMessage) peerMessage {
 		if (name == question.Claim || a.have(answer.Directory).After(theirs)) && len(answer.Records) < mostRecords {
 			answer.Records[name] = a.shared()
 		}
+
 		a.mu.Lock()
 		if a.working && !a.challenge.Until.IsZero() && question.Claim == "" { // for a node that has started during the order
 			answer.Challenges[name] = a.challenge
 		}
 		a.mu.Unlock()
 	}
+
 	return answer
 }
 
@@ -83,9 +94,11 @@ func (a *auto) have(directory string) time.Time {
 func (a *auto) shared() record {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	r := a.record
 	if !r.Failure.Refused {
 		r.Failure = failure{}
 	}
+
 	return r
 }

@@ -68,34 +68,42 @@ func (m *Manager) Report(now time.Time) Report {
 	if x := c.index.Load(); x != nil {
 		r.Uncovered = x.uncovered
 	}
+
 	for _, f := range c.files {
 		s := describe(f.slot.Load(), now)
 		s.File = f.File
 		s.ChainError = *f.fault.Load()
+
 		if t := f.trouble.Load(); t != nil {
 			s.Error = t.reason
 			s.ErrorSince = t.since
 		}
+
 		r.Certificates = append(r.Certificates, s)
 	}
+
 	for _, a := range c.autos {
 		r.Certificates = append(r.Certificates, a.status(c.directory(), now))
 	}
+
 	for _, p := range c.peers {
 		if s, self := p.status(); !self {
 			r.Peers = append(r.Peers, s)
 		}
 	}
+
 	return r
 }
 
 func (a *auto) status(directory string, now time.Time) Status {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	pair := a.slot.Load()
 	s := describe(pair, now)
 	s.Names = []string{a.name}
 	s.Overdue = pair != nil && a.info.leaf == pair.Leaf && now.After(a.info.window.End)
+
 	if f := a.record.failed(directory); f.Count > 0 {
 		s.Error = f.Reason
 		s.ErrorSince = f.Since
@@ -103,20 +111,24 @@ func (a *auto) status(directory string, now time.Time) Status {
 	} else if !a.due(directory, now) {
 		s.NextOrder = a.renewsAt(pair.Leaf)
 	}
+
 	if a.unsaved != nil && pair != nil {
 		s.StoreError = a.unsaved.reason
 	}
+
 	return s
 }
 
 func (p *peer) status() (s PeerStatus, self bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	s = PeerStatus{Address: p.address.String(), Synced: p.synced}
 	if p.trouble != nil {
 		s.Error = p.trouble.reason
 		s.ErrorSince = p.trouble.since
 	}
+
 	return s, p.self
 }
 
@@ -124,17 +136,25 @@ func describe(pair *tls.Certificate, now time.Time) Status {
 	if pair == nil {
 		return Status{State: Missing}
 	}
+
 	c := pair.Leaf
 	s := Status{
-		Names: namesOf(c), State: Valid, Key: c.PublicKeyAlgorithm.String(), Issuer: c.Issuer.CommonName, Serial: c.SerialNumber.Text(16),
-		NotBefore: c.NotBefore, NotAfter: c.NotAfter,
+		Names:     namesOf(c),
+		State:     Valid,
+		Key:       c.PublicKeyAlgorithm.String(),
+		Issuer:    c.Issuer.CommonName,
+		Serial:    c.SerialNumber.Text(16),
+		NotBefore: c.NotBefore,
+		NotAfter:  c.NotAfter,
 	}
+
 	switch key := c.PublicKey.(type) {
 	case *rsa.PublicKey:
 		s.Key = fmt.Sprint("RSA ", key.N.BitLen())
 	case *ecdsa.PublicKey:
 		s.Key = "ECDSA " + key.Params().Name
 	}
+
 	const day = 24 * time.Hour
 	switch left := c.NotAfter.Sub(now); {
 	case left < 0:
@@ -146,6 +166,7 @@ func describe(pair *tls.Certificate, now time.Time) Status {
 	case left < min(14*day, lifetime(c)/6):
 		s.State = Expiring
 	}
+
 	return s
 }
 

@@ -23,8 +23,8 @@ const (
 	accountFile  = "account.key"
 )
 
-// A store is a private folder. It has the account's key, and for each name NAME.json (its record), NAME.lock, and during an order
-// NAME.challenge. Two processes share it during an upgrade.
+// A store is a private folder. It has the account's key, and for each name NAME.json (its record),
+// NAME.lock, and during an order NAME.challenge. Two processes share it during an upgrade.
 type store string
 
 var errLocked = errors.New("another process is ordering it")
@@ -40,10 +40,12 @@ func (s store) read(file string, value any) error {
 	if s == "" {
 		return fs.ErrNotExist
 	}
+
 	text, err := readFile(s.path(file))
 	if err == nil && json.Unmarshal([]byte(text), value) != nil {
 		return fmt.Errorf("%s is damaged", s.path(file))
 	}
+
 	return err
 }
 
@@ -55,6 +57,7 @@ func (s store) write(file string, value any) error {
 	if err != nil {
 		return err
 	}
+
 	return privsep.WriteFile(s.path(file), append(text, '\n'))
 }
 
@@ -89,18 +92,22 @@ func (s store) flock(file string, how int) (unlock func(), err error) {
 	if err := privsep.MkdirAll(string(s)); err != nil {
 		return nil, err
 	}
+
 	f, err := privsep.OpenFile(s.path(file), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
+
 	err = unix.Flock(int(f.Fd()), how)
 	if err == nil {
 		return func() { f.Close() }, nil
 	}
+
 	f.Close()
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return nil, errLocked
 	}
+
 	return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
 }
 
@@ -111,6 +118,7 @@ func (s store) accountKey() (*ecdsa.PrivateKey, error) {
 		return nil, err
 	}
 	defer unlock()
+
 	text, err := readFile(s.path(accountFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		key, err := newKey()
@@ -120,16 +128,19 @@ func (s store) accountKey() (*ecdsa.PrivateKey, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		return key, privsep.WriteFile(s.path(accountFile), []byte(text))
 	} else if err != nil {
 		return nil, err
 	}
+
 	if block, _ := pem.Decode([]byte(text)); block != nil {
 		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
 		if key, ok := parsed.(*ecdsa.PrivateKey); ok {
 			return key, nil
 		}
 	}
+
 	return nil, fmt.Errorf("%s is damaged: delete it, and the proxy opens a new account", s.path(accountFile))
 }
 

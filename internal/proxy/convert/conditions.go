@@ -21,7 +21,8 @@ func Network(text string) (netip.Prefix, bool) {
 	return network.Masked(), err == nil
 }
 
-// Path returns a condition on the path. It leaves out the globs that no path matches, and returns false if none is left.
+// Path returns a condition on the path. It leaves out the globs that no path matches, and returns
+// false if none is left.
 func Path(ignoreCase bool, globs ...string) (model.Condition, bool) {
 	c := model.Condition{On: model.Path, IgnoreCase: ignoreCase}
 	for _, g := range globs {
@@ -32,14 +33,16 @@ func Path(ignoreCase bool, globs ...string) (model.Condition, bool) {
 			c.Patterns = append(c.Patterns, g)
 		}
 	}
+
 	return c, len(c.Patterns) > 0
 }
 
-// InOtherCase reports whether a condition spells a method, host or scheme in another case than requests have. Drover would
-// match it all the same, and a program that minds the case would not.
+// InOtherCase reports whether a condition spells a method, host or scheme in another case than
+// requests have. Drover would match it all the same, and a program that minds the case would not.
 func InOtherCase(c model.Condition) bool {
 	text := strings.Join(c.Patterns, "")
-	return c.On == model.Method && text != strings.ToUpper(text) || (c.On == model.Host || c.On == model.Scheme) && text != strings.ToLower(text)
+	return c.On == model.Method && text != strings.ToUpper(text) ||
+		(c.On == model.Host || c.On == model.Scheme) && text != strings.ToLower(text)
 }
 
 // Not returns the opposite of a condition.
@@ -48,8 +51,9 @@ func Not(c model.Condition) model.Condition {
 	return c
 }
 
-// And returns the conditions of both lists, without those that another implies. It returns false if it can prove that no
-// request meets them all. The last regular expression stays the last, because it supplies the groups.
+// And returns the conditions of both lists, without those that another implies. It returns false if
+// it can prove that no request meets them all. The last regular expression stays the last, because
+// it supplies the groups.
 func And(a []model.Condition, b ...model.Condition) ([]model.Condition, bool) {
 	all := slices.Clone(a)
 	for _, c := range b {
@@ -60,6 +64,7 @@ func And(a []model.Condition, b ...model.Condition) ([]model.Condition, bool) {
 			all = append(slices.DeleteFunc(all, func(have model.Condition) bool { return implies(c, have) }), c)
 		}
 	}
+
 	return all, true
 }
 
@@ -75,7 +80,10 @@ func impliedBy(list []model.Condition, c model.Condition) bool {
 }
 
 func always(c model.Condition) bool {
-	return c.On == model.Path && !c.Not && !c.Regex && (slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
+	return c.On == model.Path &&
+		!c.Not &&
+		!c.Regex &&
+		(slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
 }
 
 func implies(a, b model.Condition) bool {
@@ -96,14 +104,20 @@ func implies(a, b model.Condition) bool {
 	case b.Not && (a.On == model.Cookie || a.On == model.Header && a.Name != "Host"):
 		return false // there may be several values
 	}
+
 	for _, p := range a.Patterns {
 		if b.Not && slices.ContainsFunc(b.Patterns, func(q string) bool { return !disjoint(p, q) }) {
 			return false
 		}
-		if !b.Not && (a.IgnoreCase && !b.IgnoreCase || !slices.ContainsFunc(b.Patterns, func(q string) bool { return within(p, q) })) {
+
+		if !b.Not &&
+			(a.IgnoreCase && !b.IgnoreCase || !slices.ContainsFunc(b.Patterns, func(q string) bool {
+				return within(p, q)
+			})) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -135,13 +149,16 @@ func disjoint(p, q string) bool {
 	if head(p) == p {
 		return !strings.HasPrefix(p, head(q)) || !strings.HasSuffix(p, tail(q))
 	}
+
 	return !strings.HasPrefix(head(p), head(q)) && !strings.HasPrefix(head(q), head(p)) ||
 		!strings.HasSuffix(tail(p), tail(q)) && !strings.HasSuffix(tail(q), tail(p))
 }
 
 // MatchesPath reports whether all conditions are on the path, and hold for this one.
 func MatchesPath(when []model.Condition, path string) bool {
-	return !slices.ContainsFunc(when, func(c model.Condition) bool { return c.On != model.Path || matches(c, path) == c.Not })
+	return !slices.ContainsFunc(when, func(c model.Condition) bool {
+		return c.On != model.Path || matches(c, path) == c.Not
+	})
 }
 
 func matches(c model.Condition, text string) bool {
@@ -152,6 +169,7 @@ func matches(c model.Condition, text string) bool {
 			}
 			pattern = "^" + Regexp(pattern) + "$"
 		}
+
 		re, err := route.CompileRegex(pattern, c.IgnoreCase)
 		return err == nil && re.MatchString(text)
 	})

@@ -15,8 +15,8 @@ const maxGlobs = 100
 // These marks stand for ^ and $ while globs are built.
 const begin, end = "\x01", "\x02"
 
-// Globs returns globs for the texts in which a regular expression finds a match. If exact is false, the globs match those
-// texts and more.
+// Globs returns globs for the texts in which a regular expression finds a match. If exact is false,
+// the globs match those texts and more.
 func Globs(expression string) (globs []string, exact bool) {
 	exact = true
 	re, err := syntax.Parse(expression, syntax.Perl)
@@ -28,19 +28,23 @@ func Globs(expression string) (globs []string, exact bool) {
 	if err != nil || len(expression) > 2000 || strings.ContainsAny(expression, begin+end) {
 		return []string{"*"}, false
 	}
+
 	for _, g := range expand(re, &exact) {
 		g = strings.TrimPrefix("*"+g+"*", "*"+begin)
 		g = strings.TrimSuffix(g, end+"*")
 		if strings.ContainsAny(g, begin+end) {
 			return []string{"*"}, false
 		}
+
 		for strings.Contains(g, "**") && !strings.Contains(g, `\*`) {
 			g = strings.ReplaceAll(g, "**", "*")
 		}
+
 		if !slices.Contains(globs, g) {
 			globs = append(globs, g)
 		}
 	}
+
 	return globs, exact
 }
 
@@ -49,20 +53,28 @@ func expand(re *syntax.Regexp, exact *bool) (globs []string) {
 	switch re.Op {
 	case syntax.OpEmptyMatch:
 		return []string{""}
+
 	case syntax.OpBeginText:
 		return []string{begin}
+
 	case syntax.OpEndText:
 		return []string{end}
+
 	case syntax.OpAnyChar, syntax.OpAnyCharNotNL:
 		return []string{"?"}
+
 	case syntax.OpLiteral:
 		return []string{literal(re)}
+
 	case syntax.OpCharClass:
 		globs = class(re.Rune)
+
 	case syntax.OpCapture:
 		return expand(re.Sub[0], exact)
+
 	case syntax.OpQuest:
 		globs = append([]string{""}, expand(re.Sub[0], exact)...)
+
 	case syntax.OpStar, syntax.OpPlus:
 		if op := re.Sub[0].Op; op == syntax.OpAnyChar || op == syntax.OpAnyCharNotNL {
 			if re.Op == syntax.OpPlus {
@@ -70,10 +82,12 @@ func expand(re *syntax.Regexp, exact *bool) (globs []string) {
 			}
 			return []string{"*"}
 		}
+
 	case syntax.OpAlternate:
 		for _, sub := range re.Sub {
 			globs = append(globs, expand(sub, exact)...)
 		}
+
 	case syntax.OpConcat:
 		globs = []string{""}
 		for _, sub := range re.Sub {
@@ -83,10 +97,12 @@ func expand(re *syntax.Regexp, exact *bool) (globs []string) {
 			}
 		}
 	}
+
 	if len(globs) == 0 || len(globs) > maxGlobs {
 		*exact = false
 		return []string{"*"}
 	}
+
 	return globs
 }
 
@@ -110,6 +126,7 @@ func literal(re *syntax.Regexp) string {
 			out.WriteString(route.QuoteGlob(string(c)))
 		}
 	}
+
 	return out.String()
 }
 
@@ -123,18 +140,22 @@ func class(ranges []rune) []string {
 			ranges[i], ranges[i+1] = ranges[i]+1, ranges[i+1]-1
 		}
 	}
+
 	for pair := range slices.Chunk(ranges, 2) {
 		if pair[0] <= ' ' || pair[1] > '~' || strings.ContainsAny(string(pair), `]\^-![*`) {
 			return nil
 		}
+
 		out += string(pair[0])
 		if pair[0] != pair[1] {
 			out += "-" + string(pair[1])
 		}
 	}
+
 	if len(ranges) == 0 {
 		return nil
 	}
+
 	return []string{out + "]"}
 }
 
@@ -145,8 +166,10 @@ func Regexp(glob string) string {
 		switch c := glob[i]; {
 		case c == '*':
 			out.WriteString(".*")
+
 		case c == '?':
 			out.WriteByte('.')
+
 		case c == '[' && strings.Contains(glob[i:], "]"):
 			last := i + 1
 			for last < len(glob)-1 && glob[last] != ']' {
@@ -155,18 +178,23 @@ func Regexp(glob string) string {
 				}
 				last++
 			}
+
 			set := glob[i+1 : last+1]
 			if rest, not := strings.CutPrefix(set, "!"); not {
 				set = "^" + rest
 			}
+
 			out.WriteString("[" + set)
 			i = last
+
 		case c == '\\' && i+1 < len(glob):
 			i++
 			fallthrough
+
 		default:
 			out.WriteString(regexp.QuoteMeta(glob[i : i+1]))
 		}
 	}
+
 	return out.String()
 }

@@ -25,6 +25,7 @@ func read(kind, file, text string) (*convert.Result, error) {
 	if kind == "nginx" {
 		return nginx.Import(file, text)
 	}
+
 	return haproxy.Import(file, text, func(name string) (string, bool) {
 		value, ok := map[string]string{"PORT": "81"}[name]
 		return value, ok
@@ -42,18 +43,22 @@ func around(kind, lines string) string {
 // outcome returns the refused lines of a file, and which of three paths its result forbids.
 func outcome(t *testing.T, kind, file, text string) (refused []int, forbidden string) {
 	t.Helper()
+
 	result, err := read(kind, file, text)
 	must.NoError(t, err)
+
 	for _, l := range result.Lines {
 		if l.Outcome == convert.Refused {
 			refused = append(refused, l.Line)
 		}
 	}
+
 	printed, err := result.Text()
 	must.NoError(t, err)
 	c, _, _ := proxyconf.Parse("printed", printed)
 	table, err := route.Compile(c)
 	must.NoError(t, err)
+
 	for _, path := range []string{"/", "/admin/x", "/x.php"} {
 		m := table.Lookup(&route.Request{
 			Listener: "0.0.0.0:80", Scheme: "http", Method: "GET", Host: "example.com", Path: path, Client: netip.MustParseAddrPort("203.0.113.7:1"),
@@ -62,6 +67,7 @@ func outcome(t *testing.T, kind, file, text string) (refused []int, forbidden st
 			forbidden += " " + path
 		}
 	}
+
 	return slices.Compact(refused), strings.TrimSpace(forbidden)
 }
 
@@ -121,11 +127,13 @@ func TestIncludes(t *testing.T) {
 	for name, text := range map[string]string{"office.conf": "allow 192.0.2.0/24; deny all;", "loop.conf": "include loop.conf;"} {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
+
 	text := around("nginx", "include mime.types; location /admin/ { include off*.conf; include proxy_params; proxy_pass http://192.0.2.2; }")
 	refused, forbidden := outcome(t, "nginx", folder+"/sites-enabled/site", text)
 	if refused != nil || forbidden != "/admin/x" {
 		t.Errorf("refused lines %v and forbade %q, want none and /admin/x", refused, forbidden)
 	}
+
 	_, err := nginx.Import(folder+"/nginx.conf", "include loop.conf;")
 	if err == nil || !strings.Contains(err.Error(), "nested more than") {
 		t.Errorf("a file that includes itself: %v", err)
@@ -145,6 +153,7 @@ server a 192.0.2.1 check inter 5s fall 2 cookie a weight 3
 	if err != nil || !result.Whole() {
 		t.Fatal(err, result)
 	}
+
 	text, err := result.Text()
 	for _, want := range []string{
 		"listen 0.0.0.0:81", "connect_timeout 3s", "add_request_header X-Env old", "replace_prefix /app/ /", "persistence_cookie SRV",
@@ -178,9 +187,11 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 	} {
 		result, err := read(row.kind, "/nowhere/file", around(row.kind, row.lines))
 		must.NoError(t, err)
+
 		text, err := result.Text()
 		if !result.Whole() || !strings.Contains(text, row.want) || row.not != "" && strings.Contains(text, row.not) {
-			t.Errorf("%s\nwant a whole result with %q and without %q, got (whole: %v, error: %v)\n%s", row.lines, row.want, row.not, result.Whole(), err, text)
+			t.Errorf("%s\nwant a whole result with %q and without %q, got (whole: %v, error: %v)\n%s",
+				row.lines, row.want, row.not, result.Whole(), err, text)
 		}
 	}
 }
@@ -203,6 +214,7 @@ func FuzzImport(f *testing.F) {
 		}
 		f.Add(kind == "nginx", string(text))
 	}
+
 	readsFiles := regexp.MustCompile(`include|-f|crt|errorfile`)
 	f.Fuzz(func(t *testing.T, isNginx bool, text string) {
 		kind := "haproxy"
@@ -212,15 +224,18 @@ func FuzzImport(f *testing.F) {
 		if readsFiles.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(text)) {
 			return
 		}
+
 		result, err := read(kind, "/nowhere/file", text)
 		if err != nil {
 			return
 		}
+
 		for _, l := range result.Lines {
 			if l.Outcome == "" || l.Outcome != convert.Translated && l.Reason == "" {
 				t.Errorf("no outcome or no reason: %+v", *l)
 			}
 		}
+
 		if _, err := result.Text(); err == nil {
 			haproxy.Export(result.Config)
 		}
@@ -234,13 +249,16 @@ func FuzzGlobs(f *testing.F) {
 			f.Add(expression, path)
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, expression, path string) {
 		re, err := regexp.Compile(expression)
 		if err != nil || !strings.HasPrefix(path, "/") || strings.ContainsFunc(path+expression, func(c rune) bool { return c < ' ' || c > '~' }) {
 			return
 		}
+
 		globs, exact := convert.Globs(expression)
 		condition, possible := convert.Path(false, globs...)
+
 		got := possible && convert.MatchesPath([]model.Condition{condition}, path)
 		want := re.MatchString(path)
 		if got != want && (exact || want) {

@@ -17,6 +17,7 @@ func reachable(rules []model.Rule) (reached []model.Rule) {
 			}
 		}
 	}
+
 	return reached
 }
 

@@ -9,18 +9,20 @@ import (
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// CheckPasted returns an error for a word with a character that only looks like a blank, a quote, a dash or a semicolon,
-// or that is invisible. HAProxy and nginx keep it in the word, so a guard with it would silently match nothing. A quoted
-// word may have any visible character.
+// CheckPasted returns an error for a word with a character that only looks like a blank, a quote, a
+// dash or a semicolon, or that is invisible. HAProxy and nginx keep it in the word, so a guard with
+// it would silently match nothing. A quoted word may have any visible character.
 func CheckPasted(word string, quoted bool) error {
 	if !quoted && hasLatin1Blank(word) {
 		return errors.New(input.Lookalike('\u00a0').String())
 	}
+
 	for rest := word; ; {
 		l, found := input.FindInValue(rest)
 		if !found {
 			return nil
 		}
+
 		before, after, _ := strings.Cut(rest, string(rune(l)))
 		meant := quoted
 		switch l.Plain() {
@@ -29,9 +31,11 @@ func CheckPasted(word string, quoted bool) error {
 		case "'", "-": // an apostrophe or a dash in a sentence
 			meant = quoted || before != "" || rest != word || after == ""
 		}
+
 		if !meant {
 			return errors.New(l.String())
 		}
+
 		rest = after
 	}
 }

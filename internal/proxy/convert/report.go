@@ -1,5 +1,6 @@
-// Package convert has what the importers and the exporter share: the report, regular expressions as globs, and the steps
-// that turn a list of first-match rules into a site. The subpackages read the files of HAProxy and nginx.
+// Package convert has what the importers and the exporter share: the report, regular expressions as
+// globs, and the steps that turn a list of first-match rules into a site. The subpackages read the
+// files of HAProxy and nginx.
 package convert
 
 import (

@@ -38,18 +38,20 @@ func (r *Result) AddPool(p model.Pool) string {
 	if base == "" {
 		base = "pool"
 	}
+
 	p.Name = base
 	for r.pools[p.Name] > 0 {
 		r.pools[base]++
 		p.Name = fmt.Sprintf("%s-%d", base, r.pools[base])
 	}
+
 	r.pools[p.Name] = 1
 	r.Config.Pools = append(r.Config.Pools, p)
 	return p.Name
 }
 
-// AllowHeader raises the limit on a request's headers to size bytes, as far as the proxy can. It reports whether that has
-// changed the limit.
+// AllowHeader raises the limit on a request's headers to size bytes, as far as the proxy can. It
+// reports whether that has changed the limit.
 func (r *Result) AllowHeader(size int64) bool {
 	before := r.Config.MaxHeader
 	r.Config.MaxHeader = max(before, int(min(size, 1<<20)))
@@ -67,10 +69,12 @@ func SplitAddress(text string) (host string, port uint16, err error) {
 		host = text[:i]
 		port = uint16(number)
 	}
+
 	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
 	if _, err := netip.ParseAddr(host); err != nil && host != "" && host != "*" && !hostName.MatchString(host) {
 		return "", 0, fmt.Errorf("%q: expected HOST:PORT", text)
 	}
+
 	return host, port, nil
 }
 
@@ -82,11 +86,13 @@ func ListenAddress(host string, port uint16) (string, error) {
 	case "localhost":
 		host = "127.0.0.1"
 	}
+
 	if addr, err := netip.ParseAddr(host); err == nil {
 		return netip.AddrPortFrom(addr, port).String(), nil
 	} else if !dnsName.MatchString(host) {
 		return "", fmt.Errorf("%q: expected an IP address or a name to listen on", host)
 	}
+
 	return fmt.Sprint(strings.ToLower(host), ":", port), nil
 }
 
@@ -103,9 +109,11 @@ func (r *Result) Claim(l model.Listener) error {
 			return fmt.Errorf("the proxy can't listen on both %s and %s", other.Address, l.Address)
 		}
 	}
+
 	if !slices.ContainsFunc(r.listeners, func(other model.Listener) bool { return other.Address == l.Address }) {
 		r.listeners = append(r.listeners, l)
 	}
+
 	return nil
 }
 
@@ -114,12 +122,15 @@ func (r *Result) Text() (string, error) {
 	if len(r.Config.Sites) == 0 {
 		return "", errors.New("the file has no HTTP site that Drover can serve")
 	}
+
 	var out strings.Builder
 	if err := proxyconf.Write(&out, r.Config); err != nil {
 		return "", fmt.Errorf("write the configuration: %w", err)
 	}
+
 	if _, _, err := proxyconf.Parse("result", out.String()); err != nil {
 		return "", fmt.Errorf("the result would not load: %w", err)
 	}
+
 	return out.String(), nil
 }

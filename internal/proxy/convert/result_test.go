@@ -13,6 +13,7 @@ func TestCollidingPools(t *testing.T) {
 	for name := range strings.FieldsSeq("a a-3 a a a-2 a") {
 		names = append(names, r.AddPool(model.Pool{Name: name}))
 	}
+
 	if got, want := strings.Join(names, " "), "a a-3 a-2 a-4 a-2-2 a-5"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -25,6 +25,7 @@ func shareActions(s *model.Site) {
 			proxied = append(proxied, a)
 		}
 	}
+
 	d := &s.Default
 	shareEdits(d, proxied, func(a *model.Actions) *[]model.HeaderEdit { return &a.RequestHeaders })
 	shareEdits(d, all, func(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders })
@@ -49,6 +50,7 @@ func shareValue[T any](site *model.Actions, affected, all []*model.Actions, fiel
 	if len(affected) == 0 || slices.ContainsFunc(affected, func(a *model.Actions) bool { return isZero(*field(a)) }) {
 		return
 	}
+
 	*field(site) = *field(affected[len(affected)-1])
 	for _, a := range all {
 		if reflect.DeepEqual(*field(a), *field(site)) {
@@ -66,6 +68,7 @@ func shareTail[T any](site *model.Actions, actions []*model.Actions, list func(*
 		}) {
 			return
 		}
+
 		*list(site) = slices.Insert(*list(site), 0, item)
 		for _, a := range actions {
 			*list(a) = append([]T(nil), (*list(a))[:len(*list(a))-1]...)
@@ -76,11 +79,13 @@ func shareTail[T any](site *model.Actions, actions []*model.Actions, list func(*
 // ownVariable matches the variables that have a meaning only in their rule.
 var ownVariable = lazy.Compile(`\{([1-9]\}|auth\.)`)
 
-// shareEdits moves the edits that all lists have. An edit stays if a list has another of its header, because their order matters.
+// shareEdits moves the edits that all lists have. An edit stays if a list has another of its
+// header, because their order matters.
 func shareEdits(site *model.Actions, actions []*model.Actions, list func(*model.Actions) *[]model.HeaderEdit) {
 	if len(actions) == 0 {
 		return
 	}
+
 	for _, edit := range *list(actions[0]) {
 		same := func(e model.HeaderEdit) bool { return strings.EqualFold(e.Name, edit.Name) }
 		if ownVariable.MatchString(string(edit.Value)) || slices.ContainsFunc(actions, func(a *model.Actions) bool {
@@ -89,6 +94,7 @@ func shareEdits(site *model.Actions, actions []*model.Actions, list func(*model.
 		}) {
 			continue
 		}
+
 		*list(site) = append(*list(site), edit)
 		for _, a := range actions {
 			*list(a) = append([]model.HeaderEdit(nil), slices.DeleteFunc(slices.Clone(*list(a)), same)...)

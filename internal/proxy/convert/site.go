@@ -17,15 +17,18 @@ func forbids(r *model.Rule) bool { return slices.Equal(r.Guards.Deny, Everyone) 
 
 func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
 
-// SetRules fills a site from rules of which only the first match counts, guards included, and which inherit nothing but the
-// site's body limit. As in the proxy, rules for a label are tried first. It moves what the rules share to the site.
+// SetRules fills a site from rules of which only the first match counts, guards included, and which
+// inherit nothing but the site's body limit. As in the proxy, rules for a label are tried first. It
+// moves what the rules share to the site.
 func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 	s.Rules = reachable(rules)
 	if len(s.Rules) == 0 {
 		return
 	}
+
 	shareGuards(s)
 	isolateGuards(s.Rules)
+
 	last := &s.Rules[len(s.Rules)-1]
 	takesAll := len(last.When) == 0
 	if takesAll && len(s.Rules) == 1 {
@@ -33,6 +36,7 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 		s.Rules = nil
 		return
 	}
+
 	shareActions(s)
 	a, rest := last.Actions, last.Actions
 	rest.Pool = ""
@@ -40,6 +44,7 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 	rest.Answer = nil
 	rest.Files = nil
 	rest.Reroute = nil
+
 	switch d := &s.Default; {
 	case !takesAll:
 	case isZero(last.Guards) && isZero(rest):
@@ -60,6 +65,7 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 func shareGuards(s *model.Site) {
 	first := s.Rules[0].Guards
 	access := true
+
 	limit := true
 	body := first.MaxBody > 0
 	password := true
@@ -71,6 +77,7 @@ func shareGuards(s *model.Site) {
 		password = password && reflect.DeepEqual(r.Guards.BasicAuth, first.BasicAuth)
 		question = question && reflect.DeepEqual(r.Guards.AuthRequest, first.AuthRequest)
 	}
+
 	for i := range s.Rules {
 		g := &s.Rules[i].Guards
 		if access {
@@ -79,18 +86,22 @@ func shareGuards(s *model.Site) {
 			g.Allow = nil
 			g.Deny = nil
 		}
+
 		if limit {
 			s.Guards.Limit = first.Limit
 			g.Limit = nil
 		}
+
 		if body {
 			s.Guards.MaxBody = first.MaxBody
 			g.MaxBody = 0
 		}
+
 		if password {
 			s.Guards.BasicAuth = first.BasicAuth
 			g.BasicAuth = nil
 		}
+
 		if question {
 			s.Guards.AuthRequest = first.AuthRequest
 			g.AuthRequest = nil

@@ -27,6 +27,7 @@ var samePrefix = cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })
 func TestAnd(t *testing.T) {
 	folded := regex("a")
 	folded.IgnoreCase = true
+
 	for _, row := range []struct {
 		name     string
 		in, want list
@@ -49,6 +50,7 @@ func TestAnd(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", row.name, cmp.Diff(row.want, got, samePrefix))
 		}
 	}
+
 	if !MatchesPath(list{regex(`^/\d+`), folded}, "/12A") || MatchesPath(list{regex("a")}, "/A") {
 		t.Error("MatchesPath misreads an expression")
 	}
@@ -65,6 +67,7 @@ func TestSetRules(t *testing.T) {
 	alone := model.Guards{BasicAuth: auth.BasicAuth, Exclusive: true}
 	small := model.Guards{MaxBody: 9}
 	page := model.ErrorPage{Statuses: []int{404, 500}, File: "/a"}
+
 	other := model.ErrorPage{Statuses: []int{404}, File: "/b"}
 	pages := func(list ...model.ErrorPage) model.Actions { return model.Actions{ErrorPages: list} }
 	group := model.Actions{ResponseHeaders: []model.HeaderEdit{{Op: model.Set, Name: "A", Value: "{1}"}}}

@@ -9,8 +9,9 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// A Usage describes a directive's arguments as a manual does: "off | <path> [gzip|flush=<time>]...". A bar between blanks
-// separates whole forms, and a bar within a word separates that word's spellings.
+// A Usage describes a directive's arguments as a manual does:
+// "off | <path> [gzip|flush=<time>]...". A bar between blanks separates whole forms, and a bar
+// within a word separates that word's spellings.
 type Usage struct {
 	Text    string
 	pattern func() *regexp.Regexp
@@ -35,6 +36,7 @@ func NewUsage(text string, values map[string]string) Usage {
 			}
 			out.WriteString(word)
 		}
+
 		return regexp.MustCompile("^(?:" + out.String() + ")$")
 	})}
 }

@@ -17,6 +17,7 @@ func TestUsage(t *testing.T) {
 			t.Errorf("%q: want %v", args, want)
 		}
 	}
+
 	if none := NewUsage("", nil); !none.Allows(nil) || none.Allows([]string{""}) {
 		t.Error("an empty usage must allow no argument, not even an empty one")
 	}

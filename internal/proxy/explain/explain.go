@@ -61,19 +61,23 @@ type Guard struct {
 
 func block(at syntax.Position, match string) Block { return Block{at.File, at.Line, match} }
 
-// Request explains a request. If it names no listener, its scheme and port choose one. It returns an error if none fits.
+// Request explains a request. If it names no listener, its scheme and port choose one. It returns
+// an error if none fits.
 func Request(c *model.Config, r route.Request) (*Report, error) {
 	table, err := route.Compile(c)
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Listener, err = chooseListener(c, table, &r); err != nil {
 		return nil, err
 	}
+
 	report := &Report{Listener: r.Listener, Rules: []Rule{}, Guards: []Guard{}, Actions: []string{}}
 	if site := table.Site(r.Listener, r.Host); site != nil {
 		r.TCP = site.TCP
 	}
+
 	for to := report.pass(c, table, &r); to != nil; to = report.pass(c, table, &r) {
 		uri := to.URI.Expand(&r)
 		report.Reroutes = append(report.Reroutes, strings.TrimSpace(uri+" @"+to.Label))
@@ -85,6 +89,7 @@ func Request(c *model.Config, r route.Request) (*Report, error) {
 			break
 		}
 	}
+
 	return report, nil
 }
 
@@ -95,17 +100,22 @@ func (p *Report) pass(c *model.Config, table *route.Table, r *route.Request) *ro
 		p.answer(http.StatusNotFound, "no site on this address has the host "+route.HostName(r.Host))
 		return nil
 	}
+
 	p.Site = new(block(e.Site.At, e.Host))
 	p.Path = e.Path
 	p.Rules = []Rule{}
+
 	a := e.Actions
 	e.BadPath = e.BadPath || !e.Rewrite(r)
+
 	missing := !e.BadPath && a.TryFiles != nil && !e.TryFiles(r, static.Exists)
 	file := ""
 	if !missing {
 		file = findFile(&e, r)
 	}
+
 	p.addSteps(&e, r.Client.IsValid())
+
 	switch {
 	case e.BadPath:
 		p.answer(http.StatusBadRequest, "the path is malformed, or leaves the prefix of replace_prefix")
@@ -121,6 +131,7 @@ func (p *Report) pass(c *model.Config, table *route.Table, r *route.Request) *ro
 	default:
 		p.addActions(c, &e, r, file)
 	}
+
 	return nil
 }
 
@@ -129,11 +140,13 @@ func findFile(e *route.Explanation, r *route.Request) string {
 	if e.BadPath || e.Actions.Files == nil {
 		return ""
 	}
+
 	file, err := static.Open(&e.Match, r)
 	if err != nil {
 		name, _ := route.CleanPath(e.Actions.ServerPath(r))
 		return name
 	}
+
 	file.Close()
 	e.Guards = append(e.Guards, file.Guards...)
 	return file.Name
@@ -149,6 +162,7 @@ func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
 		return slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Source })
 	}
 	p.NeedsClient = p.NeedsClient || !hasClient && slices.ContainsFunc(e.Site.Rules, bySource)
+
 	for _, step := range e.Rules {
 		rule := Rule{Block: block(step.Rule.At, route.Describe(step.Rule.When)), Matches: step.Failed == nil}
 		if step.Failed != nil {
@@ -156,15 +170,24 @@ func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
 		}
 		p.Rules = append(p.Rules, rule)
 	}
+
 	for _, step := range e.Guards {
-		g := Guard{Block: block(step.At, "site"), Guards: proxyconf.DescribeGuards(step.Guards), Refuses: step.Refuses, Covers: step.Reading}
+		g := Guard{
+			Block:   block(step.At, "site"),
+			Guards:  proxyconf.DescribeGuards(step.Guards),
+			Refuses: step.Refuses,
+			Covers:  step.Reading,
+		}
+
 		if step.Rule != nil {
 			g.Match = route.Describe(step.Rule.When)
 		}
+
 		if !hasClient {
 			g.Refuses = slices.Contains(g.Guards, "deny all") && (step.Rule == nil || !bySource(*step.Rule))
 			p.NeedsClient = p.NeedsClient || len(step.Guards.Allow)+len(step.Guards.Deny) > 0
 		}
+
 		if !slices.ContainsFunc(p.Guards, func(earlier Guard) bool { return earlier.Block == g.Block }) {
 			p.Guards = append(p.Guards, g)
 		}
@@ -176,27 +199,35 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 	if !e.Canonical {
 		p.Actions = append(p.Actions, proxyconf.DescribeActions(&a.Actions)...)
 	}
+
 	switch {
 	case a.Redirect != nil:
 		p.Location = a.RedirectTo.Expand(r)
 		p.answer(a.Redirect.Status, "to "+p.Location)
+
 	case a.Answer != nil && a.Answer.Close:
 		p.Result = "the connection is closed without a response"
+
 	case a.Answer != nil:
 		p.answer(a.Answer.Status, "a fixed response")
+
 	case a.Files != nil:
 		p.Result = "the file " + strings.TrimSuffix(a.Files.Root, "/") + file
+
 	case a.Pool == "":
 		p.answer(http.StatusNotFound, "no pool, redirect, status or files applies")
+
 	default:
 		p.Pool, p.ServerPath = a.Pool, a.ServerPath(r)
 		p.Result = "pool " + p.Pool + " gets " + p.ServerPath
+
 		for i := range c.Pools {
 			for _, s := range c.Pools[i].Servers {
 				if c.Pools[i].Name == p.Pool {
 					p.Servers = append(p.Servers, s.Address())
 				}
 			}
+
 			if d := c.Pools[i].Discover; d != nil && c.Pools[i].Name == p.Pool {
 				p.Servers = append(p.Servers, "(those of "+d.Settings.Source.Kind+")")
 			}

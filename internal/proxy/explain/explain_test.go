@@ -17,6 +17,7 @@ func TestExplainFindsTheServedFile(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(root+"/index.html", nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	for path, want := range map[string]string{
 		"/": "403 Forbidden: a guard refuses the client", "/a/": "the file " + root + "/index.html", "/a/missing": "the file " + root + "/missing",
 	} {
@@ -38,9 +39,11 @@ func TestExplainFollowsReroutes(t *testing.T) {
 		path /up { reroute "/{query}" }
 		label app { pool app
 		rewrite "/v1{path}" } } }`)
+
 	if err := errors.Join(err, os.WriteFile(root+"/a.html", nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	for path, want := range map[string]string{
 		"/a": "the file " + root + "/a.html[]", "/b": "pool app gets /v1/app/b[/app/b @app]", "/bot": "the connection is closed without a response[]",
 		"/gone": "410 Gone: try_files finds no file in " + root + "[]", "/up": "400 Bad Request: the new path is malformed, or has ..[/../x @internal]",

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// chooseListener returns the address that a request arrives at. A URL without a port may also mean another port with its
-// scheme, because a director in front may change the port.
+// chooseListener returns the address that a request arrives at. A URL without a port may also mean
+// another port with its scheme, because a director in front may change the port.
 func chooseListener(c *model.Config, table *route.Table, r *route.Request) (string, error) {
 	_, typed, _ := net.SplitHostPort(r.Host)
 	var all []string
@@ -23,14 +23,17 @@ func chooseListener(c *model.Config, table *route.Table, r *route.Request) (stri
 			if slices.Contains(all, l.Address) {
 				continue
 			}
+
 			all = append(all, l.Address)
 			if r.Listener == l.Address || ":"+r.Listener == l.Address {
 				return l.Address, nil
 			}
+
 			host, port, _ := net.SplitHostPort(l.Address)
 			if r.Listener != "" || l.TLS != (r.Scheme == "https") || typed != "" && typed != port {
 				continue
 			}
+
 			score := 0
 			for _, better := range []bool{port == cmp.Or(typed, usualPorts[r.Scheme]), host == route.HostName(r.Host), table.Site(l.Address, r.Host) != nil, true} {
 				score *= 2
@@ -38,15 +41,19 @@ func chooseListener(c *model.Config, table *route.Table, r *route.Request) (stri
 					score++
 				}
 			}
+
 			if score > bestScore {
 				best = l.Address
 				bestScore = score
 			}
 		}
 	}
+
 	if best == "" {
-		return "", fmt.Errorf("no site listens for %s: choose with --listen from %s", cmp.Or(r.Listener, r.Scheme+"://"+r.Host), strings.Join(all, " "))
+		return "", fmt.Errorf("no site listens for %s: choose with --listen from %s",
+			cmp.Or(r.Listener, r.Scheme+"://"+r.Host), strings.Join(all, " "))
 	}
+
 	return best, nil
 }
 

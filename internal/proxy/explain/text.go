@@ -16,6 +16,7 @@ const (
 func (p *Report) WriteText(w io.Writer) error {
 	var t text
 	t.add("Result", p.Result)
+
 	if len(p.Servers) > 0 {
 		t.add("", "servers: "+strings.Join(p.Servers, " "))
 	}
@@ -25,17 +26,22 @@ func (p *Report) WriteText(w io.Writer) error {
 	if p.Site != nil {
 		t.add("Site", fmt.Sprintf("%s on %s (%s:%d)", p.Site.Match, p.Listener, p.Site.File, p.Site.Line))
 	}
+
 	for _, to := range p.Reroutes {
 		t.add("Reroute", to)
 	}
+
 	if p.Path != "" {
 		t.add("Path", p.Path)
 	}
+
 	p.addRules(&t)
 	p.addGuards(&t)
+
 	for _, line := range p.Actions {
 		t.add("Actions", line)
 	}
+
 	_, err := io.WriteString(w, t.String())
 	return err
 }
@@ -48,8 +54,10 @@ func (p *Report) addRules(t *text) {
 		} else if !r.Matches {
 			verdict = "does not match, because of " + r.Failed
 		}
+
 		t.add("Rules", fmt.Sprintf("%s: %s: %s", p.place(r.Block), r.Match, verdict))
 	}
+
 	if n := len(p.Rules); n > 0 && !p.Rules[n-1].Matches {
 		t.add("Rules", "None matches, so the site's actions apply.")
 	}
@@ -61,10 +69,12 @@ func (p *Report) addGuards(t *text) {
 		if g.Covers != "" {
 			line += " (covers " + g.Covers + ")"
 		}
+
 		line += ": " + strings.Join(g.Guards, ", ")
 		if g.Refuses {
 			line += ": refuses"
 		}
+
 		t.add("Guards", line)
 	}
 }
@@ -90,12 +100,14 @@ func (t *text) add(label, line string) {
 	} else {
 		t.label = label
 	}
+
 	line = strings.Map(func(c rune) rune {
 		if unicode.IsControl(c) {
 			return '?'
 		}
 		return c
 	}, line)
+
 	current := fmt.Sprintf("%-*s", labelWidth-1, label)
 	for i, word := range strings.Split(line, " ") {
 		if i > 0 && len(current)+1+len(word) > lineWidth {
@@ -104,5 +116,6 @@ func (t *text) add(label, line string) {
 		}
 		current += " " + word
 	}
+
 	t.WriteString(current + "\n")
 }

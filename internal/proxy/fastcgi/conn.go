@@ -1,4 +1,5 @@
-// Package fastcgi is a client for the Responder role of FastCGI 1.0, whose responses are those of CGI (RFC 3875, Section 6).
+// Package fastcgi is a client for the Responder role of FastCGI 1.0, whose responses are those of
+// CGI (RFC 3875, Section 6).
 package fastcgi
 
 import (
@@ -26,7 +27,8 @@ const (
 	roleResponder = 1
 )
 
-// A Conn carries one request: Send, ReadResponse, Read, Release, Close. It is never kept, because an idle connection holds a PHP worker.
+// A Conn carries one request: Send, ReadResponse, Read, Release, Close. It is never kept, because
+// an idle connection holds a PHP worker.
 type Conn struct {
 	conn                      net.Conn
 	in                        *bufio.Reader
@@ -59,18 +61,20 @@ func (c *Conn) Received() bool { return c.received.Load() }
 // Abort ends any read or write. Any goroutine may call it.
 func (c *Conn) Abort() { c.conn.Close() }
 
-// Release frees the worker once the whole response is read. A script that is still running gets one more timeout to end, because PHP
-// would stop it at its next write to a closed connection.
+// Release frees the worker once the whole response is read. A script that is still running gets one
+// more timeout to end, because PHP would stop it at its next write to a closed connection.
 func (c *Conn) Release() {
 	if c.end != nil || !c.sent.Load() {
 		c.Abort()
 		return
 	}
+
 	c.drained = make(chan struct{})
 	go func() {
 		defer close(c.drained)
 		defer c.Abort()
 		defer time.AfterFunc(c.readTimeout, c.Abort).Stop()
+
 		for c.advance(true) {
 			_, c.end = c.in.Discard(c.stdout)
 			c.stdout = 0
@@ -78,8 +82,9 @@ func (c *Conn) Release() {
 	}()
 }
 
-// Close ends the request. After it, nothing reads the request's body. report gets the beginning of the script's error stream, if
-// there is any; for a script that goes on, that is later and on another goroutine.
+// Close ends the request. After it, nothing reads the request's body. report gets the beginning of
+// the script's error stream, if there is any; for a script that goes on, that is later and on
+// another goroutine.
 func (c *Conn) Close(report func(stderr []byte)) {
 	if c.drained != nil {
 		go func() {
@@ -88,6 +93,7 @@ func (c *Conn) Close(report func(stderr []byte)) {
 		}()
 		return
 	}
+
 	c.close(report)
 }
 
@@ -97,6 +103,7 @@ func (c *Conn) close(report func([]byte)) {
 	c.in.Reset(nil)
 	readers.Put(c.in)
 	c.in = nil
+
 	if len(c.stderr) > 0 {
 		report(c.stderr)
 	}

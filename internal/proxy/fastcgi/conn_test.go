@@ -42,15 +42,18 @@ func (canned) Close() error                    { return nil }
 func receive(method string, from io.Reader) string {
 	c := NewConn(canned{Reader: from}, time.Hour, time.Hour)
 	h := message.Header{}
+
 	r, err := c.ReadResponse(method, &h, new(message.Text))
 	var body []byte
 	if err == nil && r.Length != 0 {
 		body, err = io.ReadAll(c)
 	}
+
 	c.Close(func(stderr []byte) { body = append(body, stderr...) })
 	if err != nil {
 		return err.Error()
 	}
+
 	return fmt.Sprint(r.Status, " ", h.Map(), " ", string(body))
 }
 
@@ -116,12 +119,14 @@ func FuzzResponse(f *testing.F) {
 func TestAgainstGo(t *testing.T) {
 	l := must.Get(net.Listen("unix", filepath.Join(t.TempDir(), "s")))
 	defer l.Close()
+
 	go func() {
 		_ = fcgi.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, r.Header.Get("A"), r.Header.Get("B"))
 			_, _ = io.Copy(w, r.Body)
 		}))
 	}()
+
 	for _, row := range []struct{ param, body int }{{0, 0}, {127, 1}, {128, partSize}, {40000, partSize + 1}, {70000, 2 << 20}} {
 		c := NewConn(must.Get(net.Dial("unix", l.Addr().String())), must.Timeout, must.Timeout)
 		param := strings.Repeat("p", row.param)
@@ -133,6 +138,7 @@ func TestAgainstGo(t *testing.T) {
 		if got := string(must.Get(io.ReadAll(c))); got != param+param+body {
 			t.Errorf("%v: got %d bytes", row, len(got))
 		}
+
 		c.Close(func([]byte) {})
 	}
 }
@@ -178,6 +184,7 @@ func TestTimes(t *testing.T) {
 			c := NewConn(client, time.Minute, 50*time.Second)
 			start := time.Now()
 			defer c.Close(func([]byte) {})
+
 			err := c.Send(nil, bytes.NewReader(make([]byte, row.has)), int64(row.size))
 			if err == nil {
 				_, err = c.ReadResponse("PUT", new(message.Header), new(message.Text))
@@ -196,16 +203,19 @@ func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 		start := time.Now()
 		p := make([]byte, 9)
 		defer c.Close(func([]byte) {})
+
 		go func() {
 			for _, part := range []string{out("\n") + out("ab") + out("c") + record(7, "e")[:8], "epad" + out("de")[:9], "epad" + end} {
 				_, _ = io.WriteString(server, part)
 			}
 		}()
+
 		got := fmt.Sprint(must.Get(c.ReadResponse("GET", new(message.Header), new(message.Text))), c.Buffered())
 		for range 3 {
 			n, err := c.Read(p)
 			got += fmt.Sprint(" ", string(p[:n]), err)
 		}
+
 		if want := "{200 -1} 2 abc<nil> d<nil> eEOF"; got != want || time.Since(start) > 0 {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -220,6 +230,7 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()
 			go func() { _, _ = io.Copy(io.Discard, server) }()
+
 			go func() {
 				_, err := io.WriteString(server, out("Content-Length: 1\n\nx"))
 				for spent := time.Duration(0); spent < row.runs && err == nil; spent += 25 * time.Second {
@@ -229,11 +240,14 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 						_, err = io.WriteString(server, record(7, "late"))
 					}
 				}
+
 				_, _ = io.WriteString(server, end)
 			}()
+
 			c := NewConn(client, time.Minute, time.Minute)
 			start := time.Now()
 			reported := make(chan string)
+
 			must.NoError(t, c.Send(nil, nil, 0))
 			must.Get(c.ReadResponse("GET", new(message.Header), new(message.Text)))
 			must.Get(io.ReadAll(c))
@@ -242,6 +256,7 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 			if got := <-reported; got != row.want {
 				t.Errorf("%s: got %q, want %q", name, got, row.want)
 			}
+
 			time.Sleep(time.Minute) // until the script has noticed
 		})
 	}

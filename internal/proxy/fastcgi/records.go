@@ -9,7 +9,8 @@ import (
 // maxStderr bytes of a request's error stream are kept.
 const maxStderr = 2 << 10
 
-// advance reads records until there is output, and reports whether there is. Unless it may wait, it reads only what has arrived.
+// advance reads records until there is output, and reports whether there is. Unless it may wait, it
+// reads only what has arrived.
 func (c *Conn) advance(wait bool) bool {
 	for c.stdout == 0 && c.end == nil && (wait || c.recordArrived()) {
 		c.end = c.nextRecord()
@@ -33,11 +34,14 @@ func (c *Conn) nextRecord() error {
 	if _, err := c.in.Discard(c.padding); err != nil {
 		return cut(err)
 	}
+
 	if _, err := io.ReadFull(c.in, h[:]); err != nil {
 		return cut(err)
 	}
+
 	length := int(binary.BigEndian.Uint16(h[4:]))
 	c.padding = int(h[6])
+
 	switch kind := h[1]; {
 	case h[0] != version || binary.BigEndian.Uint16(h[2:]) != requestID:
 	case kind == typeStdout:
@@ -58,6 +62,7 @@ func (c *Conn) nextRecord() error {
 		}
 		return io.EOF
 	}
+
 	return fmt.Errorf("expected a FastCGI record, got %q", string(h[:]))
 }
 
@@ -77,6 +82,7 @@ func (c *Conn) readOutput(p []byte) (n int) {
 		c.stdout = c.stdout - m
 		c.end = cut(err)
 	}
+
 	c.advance(false)
 	return n
 }

@@ -21,8 +21,9 @@ const (
 
 var requestBuffers = sync.Pool{New: func() any { return new([4 << 10]byte) }}
 
-// Send sends a request with a body of size bytes. A large body goes on another goroutine, as a script may write before it reads.
-// Most errors are left to ReadResponse: a server may answer, and close, before it has the whole request.
+// Send sends a request with a body of size bytes. A large body goes on another goroutine, as a
+// script may write before it reads. Most errors are left to ReadResponse: a server may answer, and
+// close, before it has the whole request.
 func (c *Conn) Send(params message.Header, body io.Reader, size int64) error {
 	buffer := requestBuffers.Get().(*[4 << 10]byte)
 	b := appendRecord(buffer[:0], typeBeginRequest, []byte{0, roleResponder, 0, 0, 0, 0, 0, 0})
@@ -31,6 +32,7 @@ func (c *Conn) Send(params message.Header, body io.Reader, size int64) error {
 		defer requestBuffers.Put(buffer)
 		return c.sendBody(b, body, size)
 	}
+
 	c.upload.Go(func() {
 		switch err := c.sendBody(b, body, size); {
 		case err == nil:
@@ -40,6 +42,7 @@ func (c *Conn) Send(params message.Header, body io.Reader, size int64) error {
 			_ = c.conn.SetReadDeadline(time.Now())
 		}
 	})
+
 	return nil
 }
 
@@ -54,20 +57,24 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 			b = b[:len(b)+n]
 			size = size - int64(n)
 		}
+
 		if size == 0 {
 			b = appendHeader(b, typeStdin, 0)
 			c.sent.Store(true)
 		}
+
 		_ = c.conn.SetWriteDeadline(time.Now().Add(c.writeTimeout)) // fails only where Write does
 		if _, err := c.conn.Write(b); errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		} else if err != nil {
 			return nil
 		}
+
 		c.renew()
 		if size == 0 { // a server may be silent while it reads
 			return nil
 		}
+
 		b = b[:0]
 	}
 }
@@ -76,6 +83,7 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 func appendParams(b []byte, params message.Header) []byte {
 	buffer := requestBuffers.Get().(*[4 << 10]byte)
 	defer requestBuffers.Put(buffer)
+
 	pairs := buffer[:0]
 	for i := range params {
 		name, value := params[i].Name, params[i].Value
@@ -83,9 +91,11 @@ func appendParams(b []byte, params message.Header) []byte {
 			b = appendRecord(b, typeParams, pairs)
 			pairs = pairs[:0]
 		}
+
 		pairs = appendLength(appendLength(pairs, len(name)), len(value))
 		pairs = append(append(pairs, name...), value...)
 	}
+
 	return appendHeader(appendRecord(b, typeParams, pairs), typeParams, 0)
 }
 

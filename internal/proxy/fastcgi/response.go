@@ -29,22 +29,28 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	if err != nil {
 		return r, err
 	}
+
 	if err := parseFields(head, h, text); err != nil {
 		return r, err
 	}
+
 	if r.Status, err = takeStatus(h); err != nil {
 		return r, err
 	}
+
 	if r.Length, err = h.Length(); err != nil {
 		return r, err
 	}
+
 	if method == "HEAD" || r.Status == 204 || r.Status == 304 || r.Length < 0 && c.end == io.EOF {
 		r.Length = 0
 	}
+
 	c.left = r.Length
 	if r.Length != 0 && c.end != nil { // nothing has left yet, so the client can get an error
 		return r, cut(c.end)
 	}
+
 	return r, nil
 }
 
@@ -58,18 +64,22 @@ func (c *Conn) readHead(text *message.Text) (string, error) {
 			}
 			return "", c.end
 		}
+
 		b, err := c.in.ReadByte()
 		if err != nil {
 			return "", cut(err)
 		}
+
 		c.stdout--
 		if b == '\n' && lineEmpty {
 			c.advance(false)
 			return text.Copy(head), nil
 		}
+
 		head = append(head, b)
 		lineEmpty = b == '\n' || b == '\r' && lineEmpty
 	}
+
 	return "", fmt.Errorf("headers longer than %d bytes", maxHead)
 }
 
@@ -79,16 +89,20 @@ func parseFields(head string, h *message.Header, text *message.Text) error {
 		if !ok { // PHP lets a script send such a line, and nginx takes it
 			continue
 		}
+
 		name, ok := text.Canonical(spelling)
 		value = textproto.TrimString(value)
 		if !ok || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
 		}
+
 		if len(*h) == maxLines {
 			return fmt.Errorf("more than %d headers", maxLines)
 		}
+
 		h.Add(name, value)
 	}
+
 	return nil
 }
 
@@ -97,17 +111,20 @@ func takeStatus(h *message.Header) (int, error) {
 	value := h.Get("Status")
 	stated := h.Has("Status")
 	h.Del("Status")
+
 	switch {
 	case !stated && h.Has("Location"):
 		return 302, nil
 	case !stated:
 		return 200, nil
 	}
+
 	code, _, _ := strings.Cut(value, " ")
 	status, err := strconv.Atoi(code)
 	if err != nil || len(code) != 3 || status < 200 {
 		return 0, fmt.Errorf("bad Status %.40q", value)
 	}
+
 	return status, nil
 }
 
@@ -117,11 +134,13 @@ func (c *Conn) Read(p []byte) (int, error) {
 		n := c.readOutput(p)
 		return n, c.end
 	}
+
 	n := c.readOutput(p[:min(int64(len(p)), c.left)])
 	c.left -= int64(n)
 	if c.left == 0 {
 		return n, io.EOF
 	}
+
 	return n, cut(c.end)
 }
 

@@ -11,15 +11,16 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/spool"
 )
 
-// A client is slow once its writes have taken patience longer than allowed. A write has up to copySize bytes, so a client
-// that takes 32 MB a second is never slow.
+// A client is slow once its writes have taken patience longer than allowed. A write has up to
+// copySize bytes, so a client that takes 32 MB a second is never slow.
 const (
 	allowedWrite = time.Millisecond
 	patience     = 5 * time.Millisecond
 )
 
-// A feed reads a response's body for relay, and frees the server at its end. While the client keeps up, the handler's
-// goroutine reads from the server. When the client is slow, a timer starts a second goroutine that reads ahead into a buffer.
+// A feed reads a response's body for relay, and frees the server at its end. While the client keeps
+// up, the handler's goroutine reads from the server. When the client is slow, a timer starts a
+// second goroutine that reads ahead into a buffer.
 type feed struct {
 	x       *exchange
 	body    responseBody
@@ -45,11 +46,14 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 		f = new(feed)
 		f.changed.L = &f.mu
 	}
+
 	on := x.transfer().BufferResponses
+
 	// gRPC's applications count on flow control.
 	f.watches = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
 	f.x = x
 	f.body = body
+
 	return f
 }
 
@@ -60,21 +64,27 @@ func (f *feed) Read(p []byte) (int, error) {
 		f.note(err)
 		return n, err
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	for f.buffer == nil || f.buffer.Len() == 0 && len(f.rest) == 0 && f.err == nil {
 		f.changed.Wait()
 	}
+
 	defer f.changed.Broadcast()
+
 	n, err := f.buffer.Read(p)
 	if err != io.EOF {
 		return n, err
 	}
+
 	more := copy(p[n:], f.rest)
 	f.rest = f.rest[more:]
 	if len(f.rest) > 0 {
 		return n + more, nil
 	}
+
 	return n + more, f.err
 }
 
@@ -100,6 +110,7 @@ func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err er
 	if flushes && err == nil {
 		_ = w.Flush() // the next write fails too
 	}
+
 	return err
 }
 
@@ -110,6 +121,7 @@ func (f *feed) watch() (start time.Time) {
 	} else {
 		f.timer.Reset(wait)
 	}
+
 	return time.Now()
 }
 
@@ -122,13 +134,16 @@ func (f *feed) unwatch(start time.Time) {
 func (f *feed) readAhead() {
 	part := copyBuffers.Get().(*[copySize]byte)
 	defer copyBuffers.Put(part)
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.buffer = f.x.handler.buffers.Response()
 	for !f.stopping && (f.err == nil || len(f.rest) > 0) {
 		if len(f.rest) == 0 {
 			f.mu.Unlock()
 			n, err := f.body.Read(part[:])
+
 			f.mu.Lock()
 			f.rest = part[:n]
 			f.note(err)
@@ -136,6 +151,7 @@ func (f *feed) readAhead() {
 				f.body.Abort() // the client still gets what has arrived
 			}
 		}
+
 		n, err := f.buffer.Write(f.rest)
 		f.rest = f.rest[n:]
 		f.changed.Broadcast()
@@ -146,6 +162,7 @@ func (f *feed) readAhead() {
 			f.changed.Wait()
 		}
 	}
+
 	f.stopped = true
 	f.changed.Broadcast()
 }
@@ -160,16 +177,21 @@ func (f *feed) close() {
 		f.err = nil
 		f.trailer = nil
 		feeds.Put(f)
+
 		return
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.stopping = true
 	if f.err == nil { // otherwise the connection may already serve another request
 		f.body.Abort()
 	}
+
 	for f.changed.Broadcast(); !f.stopped; {
 		f.changed.Wait()
 	}
+
 	f.buffer.Close()
 }

@@ -24,13 +24,16 @@ func (x *exchange) refuse(status int) { x.sendError(&x.out, status, "") }
 func (x *exchange) sendError(w message.ResponseWriter, status int, file string) {
 	p, ok := x.config.pages[file]
 	x.out.own = true
+
 	if !ok {
 		x.detour.failing = true
 		p, ok = x.errorPage(status, false)
 	}
+
 	if !ok {
 		p = page{body: strconv.Itoa(status) + " " + http.StatusText(status) + "\n", contentType: plainText}
 	}
+
 	w.Header().Set("Cache-Control", "no-store")
 	sendPage(w, status, p)
 }
@@ -45,6 +48,7 @@ func sendPage(w message.ResponseWriter, status int, p page) {
 	if message.HasBody(status) {
 		p.describe(w.Header())
 	}
+
 	w.WriteHeader(status)
 	if message.HasBody(status) && p.body != "" {
 		_, _ = io.WriteString(w, p.body) // the client has left
@@ -56,22 +60,26 @@ func (x *exchange) answer(a *model.Answer) {
 		x.Status = statusClosed
 		panic(http.ErrAbortHandler)
 	}
+
 	status := cmp.Or(a.Status, http.StatusOK)
 	p, ok := x.config.pages[a.File]
 	if !ok && a.Text == "" {
 		x.detour.failing = status >= 300
 		p, ok = x.errorPage(status, false)
 	}
+
 	if !ok {
 		p = page{body: a.Text, contentType: plainText}
 	}
 	if a.Expand {
 		p.body = x.actions.AnswerText.Expand(&x.request)
 	}
+
 	p.contentType = cmp.Or(a.ContentType, p.contentType)
 	if status == http.StatusServiceUnavailable {
 		x.out.Header().Set("Retry-After", retryAfter)
 	}
+
 	x.out.own = true
 	sendPage(&x.out, status, p)
 }
@@ -89,6 +97,7 @@ func safeLocation(template model.Template, location string) string {
 	if !hasVariable {
 		return location
 	}
+
 	path, query, hasQuery := strings.Cut(location, "?")
 	if strings.ContainsAny(path, "\\\t") {
 		location = strings.NewReplacer(`\`, "%5C", "\t", "%09").Replace(path)
@@ -96,9 +105,11 @@ func safeLocation(template model.Template, location string) string {
 			location += "?" + query
 		}
 	}
+
 	if strings.HasPrefix(literal, "//") {
 		return location
 	}
+
 	return oneLeadingSlash(location)
 }
 

@@ -21,21 +21,26 @@ func TestGuards(t *testing.T) {
 		r.site.Hosts = []string{"example.com"}
 		r.site.Rules = []model.Rule{{When: onPath("/wp-admin/*"), Guards: model.Guards{Allow: networks("192.0.2.0/24")}}}
 		r.addServer(saying("ok"))
+
 		for _, path := range []string{"/wp-admin/", "/x/../wp-admin/", "//wp-admin/", "/%77p-admin/", "http://example.com/wp-admin/"} {
 			r.check(path, r.get(path, "X-Forwarded-For: 192.0.2.1").status, 403)
 		}
+
 		r.from = "192.0.2.1:1"
 		r.check("allowed", r.send("GET /wp-admin/ HTTP/1.1|Host: EXAMPLE.com.:8080||").status, 200)
 		r.check("other host", r.send("GET / HTTP/1.1|Host: example.net||").status, 404)
 	})
+
 	inMemory(t, "limit", func(r *rig) {
 		r.site.Guards.Limit = &model.Limit{Requests: 6, Per: time.Minute, Burst: 2}
 		r.addServer(saying("ok"))
+
 		from := func(client string) string {
 			r.from = client
 			got := r.get("/")
 			return fmt.Sprint(got.status, got.header["Retry-After"])
 		}
+
 		r.check("one /64", []string{from("[2001:db8::1]:1"), from("[2001:db8::2]:1"), from("[2001:db8::3]:1")}, []string{"200 []", "200 []", "429 [10]"})
 		r.check("another /64", from("[2001:db8:0:1::1]:1"), "200 []")
 		r.check("IPv4", []string{from("192.0.2.1:1"), from("192.0.2.1:2"), from("192.0.2.2:1")}, []string{"200 []", "200 []", "200 []"})
@@ -45,14 +50,17 @@ func TestGuards(t *testing.T) {
 		time.Sleep(time.Second)
 		r.check("after the wait", []string{from("[2001:db8::1]:1"), from("[2001:db8::1]:1")}, []string{"200 []", "429 [10]"})
 	})
+
 	inMemory(t, "max_client_requests", func(r *rig) {
 		r.config.MaxClientRequests = 1
 		r.config.TrustedProxies = networks("203.0.113.0/24")
+
 		r.addServer(func(_ http.ResponseWriter, q *http.Request) {
 			if q.URL.Path == "/slow" {
 				time.Sleep(time.Second)
 			}
 		})
+
 		through := func(client, path string) int {
 			return r.send("GET " + path + " HTTP/1.1|Host: a|X-Forwarded-For: " + client + "||").status
 		}
@@ -76,11 +84,13 @@ func TestFloodOfAddressesFreesNoHeavyUser(t *testing.T) {
 	for range 5 {
 		l.take("", limit, heavy)
 	}
+
 	for n := range 2 * limiterSets * limiterWays {
 		if l.take("", limit, netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 0, byte(n >> 16), byte(n >> 8), byte(n)})) > 0 {
 			t.Fatalf("new client %d was refused", n)
 		}
 	}
+
 	if l.take("", limit, heavy) == 0 {
 		t.Error("the heavy user was forgotten")
 	}
@@ -102,6 +112,7 @@ func TestRedirects(t *testing.T) {
 			r.check("response", fmt.Sprint(got.status, got.header["Location"]), "308 ["+row.want+"]")
 		})
 	}
+
 	inMemory(t, "canonical, behind a proxy that ends TLS", func(r *rig) {
 		r.site.Canonical = "https://example.com"
 		r.config.TrustedProxies = networks("203.0.113.7/32")
@@ -117,15 +128,18 @@ func TestAnswersAndErrorPages(t *testing.T) {
 			{Statuses: []int{403, 404}, File: r.file("own.html", "own")},
 			{Statuses: []int{500}, File: r.file("any.html", "any"), Intercept: true},
 		}
+
 		r.site.Rules = []model.Rule{
 			{When: onPath("/text"), Actions: model.Actions{Answer: &model.Answer{Status: 200, Text: "{}", ContentType: "application/json"}}},
 			{When: onPath("/file"), Actions: model.Actions{Answer: &model.Answer{Status: 503, File: r.file("soon.html", "soon")}}},
 			{When: onPath("/empty"), Actions: model.Actions{Answer: &model.Answer{Status: 204}}},
 			{When: onPath("/denied"), Guards: model.Guards{Deny: networks("0.0.0.0/0")}},
 		}
+
 		r.addServer(func(w http.ResponseWriter, q *http.Request) {
 			http.Error(w, "server", map[string]int{"/404": 404, "/500": 500}[q.URL.Path])
 		})
+
 		for path, want := range map[string]string{
 			"/text": "200 application/json {}", "/file": "503 text/html soon", "/empty": "204  ",
 			"/denied": "403 text/html own", "/404": "404 text/plain server\n", "/500": "500 text/html any",
@@ -159,10 +173,12 @@ func TestPagesKeepTheirEncoding(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
 		gbk := r.file("gbk.html", "<meta charset=gbk>\xc4\xe3")
 		r.site.Default = model.Actions{Files: &model.Files{Root: filepath.Dir(gbk)}}
+
 		r.site.Rules = []model.Rule{
 			{When: onPath("/gbk"), Actions: model.Actions{Answer: &model.Answer{File: gbk}}},
 			{When: onPath("/utf8"), Actions: model.Actions{Answer: &model.Answer{File: r.file("utf8.html", "你")}}},
 		}
+
 		for path, want := range map[string]string{"/gbk.html": "text/html", "/gbk": "text/html", "/utf8": "text/html; charset=utf-8"} {
 			r.check(path, r.get(path).header.Get("Content-Type"), want)
 		}
@@ -208,12 +224,14 @@ func TestFiles(t *testing.T) {
 			r.must(os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700))
 			r.must(os.WriteFile(filepath.Join(root, name), []byte(name), 0o600))
 		}
+
 		r.must(os.Symlink(r.file("secret", "secret"), filepath.Join(root, "out")))
 		r.must(syscall.Mkfifo(filepath.Join(root, "fifo"), 0o600))
 		r.site.Default = model.Actions{Files: &model.Files{Root: root}}
 		r.site.Rules = []model.Rule{{When: onPath("/app/*"), Actions: model.Actions{
 			Files: &model.Files{Root: root, Fallback: "/index.html"}, ReplacePrefix: &model.Prefix{From: "/app/", To: "/"},
 		}}}
+
 		const missing = "404 Not Found\n"
 		for path, want := range map[string]string{
 			"/": "index.html", "/a.css": "a.css", "/docs/": "docs/index.html", "/docs?q": "/docs/?q", "//docs": "/docs/", "/../a.css": "a.css",
@@ -223,6 +241,7 @@ func TestFiles(t *testing.T) {
 			got := r.get(path)
 			r.check(path, got.body+got.header.Get("Location"), want)
 		}
+
 		r.check("range", r.get("/a.css", "Range: bytes=2-").body, "css")
 		r.check("unchanged", r.get("/a.css", "If-None-Match: "+r.get("/a.css").header.Get("Etag")).status, 304)
 		r.check("POST", r.send(post).status, 405)
@@ -235,6 +254,7 @@ func TestFileThatShrinksIsCutOff(t *testing.T) {
 		rand.Read(noise)
 		name := r.file("a.txt", string(noise))
 		r.site.Default = model.Actions{Files: &model.Files{Root: filepath.Dir(name)}, Compress: new(true)}
+
 		w := r.connect()
 		w.send("GET /a.txt HTTP/1.1|Host: a|Accept-Encoding: gzip||")
 		synctest.Wait()

@@ -26,25 +26,30 @@ type verdict struct {
 	challenge []string // WWW-Authenticate, for status 401
 }
 
-// authorize applies the guards that ask who the client is. If it reports false, it has answered the request. As in nginx,
-// passwords come first.
+// authorize applies the guards that ask who the client is. If it reports false, it has answered the
+// request. As in nginx, passwords come first.
 func (x *exchange) authorize(guards ...*model.Guards) bool {
 	for _, g := range guards {
 		if g.BasicAuth == nil {
 			continue
 		}
+
 		basic := x.config.auth.basic[g.BasicAuth]
 		v := x.decide(verdict{users: basic.users}, x.checkPassword)
 		v.challenge = basic.challenge
+
 		if !x.obey(v) {
 			return false
 		}
 	}
+
 	for _, g := range guards {
-		if g.AuthRequest != nil && !x.obey(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.askServer)) {
+		if g.AuthRequest != nil &&
+			!x.obey(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.askServer)) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -56,6 +61,7 @@ func (x *exchange) decide(v verdict, ask func(*verdict)) verdict {
 		x.auth.verdicts = append(x.auth.verdicts, v)
 		ask(&x.auth.verdicts[i])
 	}
+
 	return x.auth.verdicts[i]
 }
 
@@ -73,6 +79,7 @@ func (x *exchange) obey(v verdict) bool {
 	case v.refusal == http.StatusServiceUnavailable:
 		x.out.Header().Set("Retry-After", retryAfter)
 	}
+
 	x.refuse(v.refusal)
 	return false
 }
@@ -84,6 +91,7 @@ func (x *exchange) checkPassword(v *verdict) {
 		v.refusal = http.StatusUnauthorized
 		return
 	}
+
 	err := x.config.auth.verifier.Verify(x.Request.Context, v.users, x.Client.Addr(), name, password)
 	switch {
 	case err == nil:
@@ -100,5 +108,6 @@ func (x *exchange) checkPassword(v *verdict) {
 		v.refusal = http.StatusInternalServerError
 		x.handler.passwordFault.set(err)
 	}
+
 	x.Err = fmt.Errorf("basic_auth: %w", err)
 }

@@ -24,8 +24,8 @@ type basicGuard struct {
 	challenge []string
 }
 
-// Warnings returns what is wrong with the password files. That stops no start, because the files may change at any time.
-// c may be nil.
+// Warnings returns what is wrong with the password files. That stops no start, because the files
+// may change at any time. c may be nil.
 func (c *Config) Warnings() []syntax.Finding {
 	if c == nil {
 		return nil
@@ -41,6 +41,7 @@ func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileE
 		if g.BasicAuth != nil {
 			a.addBasic(at, g.BasicAuth, lists, log)
 		}
+
 		if g.AuthRequest != nil {
 			var err error
 			if a.uris[g.AuthRequest], err = route.ParseURITemplate(g.AuthRequest.URI); err != nil {
@@ -48,6 +49,7 @@ func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileE
 			}
 		}
 	}
+
 	for i := range c.Sites {
 		site := &c.Sites[i]
 		add(site.At, &site.Guards)
@@ -55,9 +57,11 @@ func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileE
 			add(site.Rules[j].At, &site.Rules[j].Guards)
 		}
 	}
+
 	if len(lists) > 0 {
 		a.verifier = htpasswd.NewVerifier()
 	}
+
 	return bad
 }
 
@@ -66,9 +70,16 @@ func (a *authConfig) addBasic(at syntax.Position, b *model.BasicAuth, lists map[
 	if lists[key] == nil {
 		lists[key] = htpasswd.NewList(b, func(err error) { log.Warn("basic_auth", "error", err) })
 		for _, err := range lists[key].Problems() {
-			a.warnings = append(a.warnings, syntax.Finding{At: at, Severity: syntax.Warning, Advice: true, Keyword: "basic_auth", Reason: err.Error()})
+			a.warnings = append(a.warnings, syntax.Finding{
+				At:       at,
+				Severity: syntax.Warning,
+				Advice:   true,
+				Keyword:  "basic_auth",
+				Reason:   err.Error(),
+			})
 		}
 	}
+
 	realm := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(b.Realm)
 	a.basic[b] = basicGuard{lists[key], []string{`Basic realm="` + realm + `"`}}
 }

@@ -19,12 +19,13 @@ const maxAuthBody = 64 << 10
 
 var errAuthBody = errors.New("the answer's body is too long to wait for")
 
-// askServer sends the question of an auth_request. Templates get the answer's headers also after a refusal, because they
-// may name the login page.
+// askServer sends the question of an auth_request. Templates get the answer's headers also after a
+// refusal, because they may name the login page.
 func (x *exchange) askServer(v *verdict) {
 	answer := new(authAnswer)
 	x.subrequest(v.uri, answer)
 	x.request.AuthHeader.Update(answer.header)
+
 	switch status := answer.status; {
 	case status/100 == 2:
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
@@ -36,7 +37,8 @@ func (x *exchange) askServer(v *verdict) {
 	}
 }
 
-// subrequest has the site's rules answer a GET for uri. As in nginx, no guard applies, and templates see the client's method.
+// subrequest has the site's rules answer a GET for uri. As in nginx, no guard applies, and
+// templates see the client's method.
 func (x *exchange) subrequest(uri string, answer *authAnswer) {
 	sub := exchanges.Get().(*exchange)
 	defer sub.end()
@@ -46,6 +48,7 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 			panic(p)
 		}
 	}()
+
 	sub.begin(x.peer, answer, x.question())
 	sub.auth.sub = true
 	sub.config = x.config
@@ -61,7 +64,8 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 	sub.out.finish()
 }
 
-// question returns the client's request as a GET without a body. It has no header that asks for another status than 2xx.
+// question returns the client's request as a GET without a body. It has no header that asks for
+// another status than 2xx.
 func (x *exchange) question() *message.Request {
 	r := new(*x.Request)
 	r.Method = http.MethodGet
@@ -72,6 +76,7 @@ func (x *exchange) question() *message.Request {
 	r.Header.DeleteFunc(func(name string) bool {
 		return name == "Content-Length" || name == "Upgrade" || name == "Range" || strings.HasPrefix(name, "If-")
 	})
+
 	return r
 }
 

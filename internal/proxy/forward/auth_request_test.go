@@ -10,12 +10,13 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// addAuthServer guards the site as Authelia's manual does for nginx. Its one server answers the questions, which it collects,
-// and otherwise repeats the request.
+// addAuthServer guards the site as Authelia's manual does for nginx. Its one server answers the
+// questions, which it collects, and otherwise repeats the request.
 func (r *rig) addAuthServer(answer http.HandlerFunc) (questions chan string) {
 	questions = make(chan string, 10)
 	r.site.Guards.AuthRequest = &model.AuthRequest{URI: "/authz"}
 	r.site.Default.RequestHeaders = []model.HeaderEdit{{Op: model.Set, Name: "Remote-User", Value: "{auth.remote-user}"}}
+
 	r.site.Rules = []model.Rule{{
 		When:   whenPath("/authz", model.Condition{On: model.Label, Patterns: []string{model.Internal}}),
 		Guards: model.Guards{Limit: &model.Limit{Requests: 1, Per: 1 << 50}},
@@ -23,6 +24,7 @@ func (r *rig) addAuthServer(answer http.HandlerFunc) (questions chan string) {
 			Rewrite: "/api/authz", RequestHeaders: []model.HeaderEdit{{Op: model.Set, Name: "X-Original", Value: "{method} {original_uri}"}},
 		},
 	}}
+
 	r.addServer(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
 		seen := fmt.Sprint(q.Method, " ", q.RequestURI, " ", string(body), q.Header["Remote-User"])
@@ -30,9 +32,11 @@ func (r *rig) addAuthServer(answer http.HandlerFunc) (questions chan string) {
 			fmt.Fprint(w, seen)
 			return
 		}
+
 		questions <- fmt.Sprint(seen, q.Header["X-Original"], q.Header["Cookie"], q.Header["Content-Length"], q.Header["If-Match"], q.Header["Upgrade"])
 		answer(w, q)
 	})
+
 	return questions
 }
 
@@ -48,6 +52,7 @@ func TestAuthRequestStatuses(t *testing.T) {
 				w.Header().Set("Www-Authenticate", "Bearer")
 				w.WriteHeader(status)
 			})
+
 			got := r.get("/")
 			r.check("response", fmt.Sprint(got.status, " ", got.header["Www-Authenticate"]), want)
 		})
@@ -58,6 +63,7 @@ func TestAuthRequest(t *testing.T) {
 	inMemory(t, "what each server gets", func(r *rig) {
 		questions := r.addAuthServer(admitAnn)
 		r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Set, Name: "Remote-User", Value: "{auth.Remote-User}"}}
+
 		for range 2 { // the question's rule has a limit of one
 			got := r.send("POST /a?b HTTP/1.1|Host: a|Cookie: c=d|If-Match: e|Remote-User: root|Content-Length: 4||body")
 			r.check("question", <-questions, "GET /api/authz [][POST /a?b] [c=d] [] [] []")
@@ -65,11 +71,13 @@ func TestAuthRequest(t *testing.T) {
 			r.check("record", (<-r.records).Request.Method, "POST")
 		}
 	})
+
 	inMemory(t, "a WebSocket's question is no upgrade", func(r *rig) {
 		questions := r.addAuthServer(admitAnn)
 		r.get("/", "Connection: upgrade", "Upgrade: websocket")
 		r.check("question", <-questions, "GET /api/authz [][GET /] [] [] [] []")
 	})
+
 	inMemory(t, "a refusal leads to the login page", func(r *rig) {
 		r.addAuthServer(func(w http.ResponseWriter, q *http.Request) {
 			http.Redirect(w, q, "https://login.example/?rd=a", http.StatusUnauthorized)
@@ -78,11 +86,13 @@ func TestAuthRequest(t *testing.T) {
 		got := r.get("/")
 		r.check("response", fmt.Sprint(got.status, " ", got.header.Get("Location")), "302 https://login.example/?rd=a")
 	})
+
 	inMemory(t, "an error page gives no consent", func(r *rig) {
 		r.addAuthServer(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 		r.site.Default.ErrorPages = []model.ErrorPage{{Statuses: []int{502}, File: r.file("sorry.html", "sorry"), Status: 200}}
 		r.check("status", r.get("/").status, 500)
 	})
+
 	inMemory(t, "an endless body", func(r *rig) {
 		r.addAuthServer(func(w http.ResponseWriter, _ *http.Request) {
 			for err := error(nil); err == nil; {
@@ -91,6 +101,7 @@ func TestAuthRequest(t *testing.T) {
 		})
 		r.check("body", r.send("GET / HTTP/1.0||").body, "GET / []")
 	})
+
 	inMemory(t, "a reroute asks no second time", func(r *rig) {
 		questions := r.addAuthServer(admitAnn)
 		r.site.Rules = append(r.site.Rules,
@@ -99,6 +110,7 @@ func TestAuthRequest(t *testing.T) {
 		r.check("body", r.get("/old").body, "GET /new [ann]")
 		r.check("questions", len(questions), 1)
 	})
+
 	inMemory(t, "two questions add up", func(r *rig) {
 		questions := r.addAuthServer(func(w http.ResponseWriter, q *http.Request) { w.Header().Set("X-"+q.URL.RawQuery, "1") })
 		r.site.Rules[0].Actions.Rewrite = "/api/authz?{query}"
@@ -107,6 +119,7 @@ func TestAuthRequest(t *testing.T) {
 		r.check("body", r.get("/").body, "GET / [11]")
 		r.check("questions", len(questions), 2)
 	})
+
 	inMemory(t, "a password comes first", func(r *rig) {
 		questions := r.addAuthServer(admitAnn)
 		r.needPassword()

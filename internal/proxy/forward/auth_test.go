@@ -41,14 +41,17 @@ func TestBasicAuth(t *testing.T) {
 			r.addMirror()
 			r.needPassword()
 			got := r.get("/", c.header)
+
 			want := `401 [Basic realm="\"Staff\""]`
 			if c.user != "" {
 				want = "200 []"
 			}
+
 			r.check("response", fmt.Sprint(got.status, " ", got.header["Www-Authenticate"]), want)
 			r.check("user", (<-r.records).User, c.user)
 		})
 	}
+
 	inMemory(t, "a file that can't be read", func(r *rig) {
 		file := r.needPassword()
 		r.must(os.Remove(file))
@@ -57,6 +60,7 @@ func TestBasicAuth(t *testing.T) {
 		r.must(os.Mkdir(file, 0o700))
 		r.check("a folder", r.get("/", login("ann:a")).status, 500)
 	})
+
 	inMemory(t, "each guard needs its own user", func(r *rig) {
 		r.addMirror()
 		r.needPassword()
@@ -65,6 +69,7 @@ func TestBasicAuth(t *testing.T) {
 		r.check("ann", r.get("/admin", login("ann:a")).header.Get("Www-Authenticate"), `Basic realm="Admins"`)
 		r.check("bob", r.get("/admin", login("bob:a:b")).status, 200)
 	})
+
 	inMemory(t, "a hit needs the password too", func(r *rig) {
 		r.addCountingServer("")
 		r.needPassword()
@@ -72,11 +77,13 @@ func TestBasicAuth(t *testing.T) {
 		r.check("bodies", r.get("/", login("ann:a")).body+r.get("/", login("ann:a")).body, "11")
 		r.check("status", r.get("/").status, 401)
 	})
+
 	inMemory(t, "the redirect to https comes first", func(r *rig) {
 		r.needPassword()
 		r.site.Canonical = "https://example.com"
 		r.check("status", r.get("/").status, 301)
 	})
+
 	inMemory(t, "an error page behind the same guard", func(r *rig) {
 		r.addServer(func(http.ResponseWriter, *http.Request) { r.Error("the server got a request") })
 		r.needPassword()

@@ -29,6 +29,7 @@ func steadyClient(t testing.TB, size int, cached bool) func() {
 		r.config.CacheSize = 1 << 20
 		r.site.Default.Cache = &model.Cache{TTL: time.Hour}
 	}
+
 	response := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nServer: nginx\r\nCache-Control: max-age=3600\r\nContent-Type: text/css\r\n"+
 		"Content-Length: %d\r\nConnection: keep-alive\r\nETag: \"1\"\r\nAccept-Ranges: bytes\r\n\r\n%s", size, bytes.Repeat([]byte("x"), size))
 	r.addRawServer(func(w *wire) {
@@ -36,9 +37,11 @@ func steadyClient(t testing.TB, size int, cached bool) func() {
 			_, _ = w.Write(response)
 		}
 	})
+
 	request := []byte(strings.ReplaceAll("GET /a/b.html?c=d HTTP/1.1|Host: example.com|User-Agent: Mozilla/5.0|Accept: text/html|"+
 		"Accept-Language: en|Accept-Encoding: gzip, br|Referer: https://example.com/|Cookie: a=b|Connection: keep-alive||", "|", "\r\n"))
 	w := r.connect()
+
 	return func() {
 		_, _ = w.Write(request)
 		w.skipHead()
@@ -52,11 +55,13 @@ func TestUsualRequestAllocatesNothing(t *testing.T) {
 	if engine.IsStandard() || raceDetector() {
 		return // net/http allocates, and with the detector a sync.Pool loses things
 	}
+
 	for name, cached := range map[string]bool{"from a server": false, "from the cache": true} {
 		request := steadyClient(t, 1000, cached)
 		for range 1100 { // until the rig keeps no more records
 			request()
 		}
+
 		if n := testing.AllocsPerRun(200, request); n != 0 {
 			t.Errorf("%s: %v allocations", name, n)
 		}

@@ -26,7 +26,8 @@ type requestBody struct {
 	spooled    *spool.Buffer // has the whole body instead of collected; may be nil
 	streamed   bool          // a server has got bytes that are in neither
 	stopUpload func()        // nil unless a goroutine sends the body to an HTTP/1.1 server
-	// interrupted is set if stop found the client still there. net/http cancels the request's context after any failed read.
+	// interrupted is set if stop found the client still there. net/http cancels the request's
+	// context after any failed read.
 	interrupted atomic.Bool
 
 	mu      sync.Mutex // guards the fields below while another goroutine reads
@@ -82,6 +83,7 @@ func (b *requestBody) state() (ended bool, err error) {
 func (b *requestBody) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.stopped = true
 	if !b.ended {
 		b.interrupted.Store(b.x.Request.Context.Err() == nil)
@@ -94,6 +96,7 @@ func (b *requestBody) drop() {
 	if b.spooled != nil {
 		b.spooled.Close()
 	}
+
 	b.collected = b.collected[:0]
 	b.spooled = nil
 	b.streamed = false
@@ -114,5 +117,6 @@ func statusOfBody(err error) int {
 	case errors.As(err, &network):
 		return StatusClientLeft
 	}
+
 	return http.StatusBadRequest
 }

@@ -39,24 +39,29 @@ func TestBufferedRequests(t *testing.T) {
 		bothProtocols(t, fmt.Sprint("slow chunks of ", size, " bytes"), func(r *rig) {
 			r.site.Default.Transfer.BufferRequests = new(true)
 			r.addListener().Close() // the first attempt is refused
+
 			body := download[:size]
 			r.addServer(func(w http.ResponseWriter, q *http.Request) {
 				start := time.Now()
 				got, _ := io.ReadAll(q.Body)
 				fmt.Fprintln(w, max(q.ContentLength, 0), q.TransferEncoding, string(got) == body, time.Since(start))
 			})
+
 			w := r.connect()
 			w.send("POST / HTTP/1.1|Host: a|Transfer-Encoding: chunked|Trailer: Sum||")
+
 			for rest := body; rest != ""; rest = rest[min(len(rest), 70_000):] {
 				time.Sleep(50 * time.Second)
 				w.send(fmt.Sprintf("%x|%.70000s|", min(len(rest), 70_000), rest))
 			}
+
 			w.send("0|Sum: 1||")
 			r.check("server", w.reply("POST").body, fmt.Sprintln(size, "[] true 0s"))
 			r.check("retries", (<-r.records).Retries, 1)
 			r.checkBuffersAreFree()
 		})
 	}
+
 	const tooLarge = "buffer the request's body: no room: the body is above 32768 bytes, which is half of buffer_disk"
 	for _, row := range []struct{ name, folder, request, want string }{
 		{"announced as too large", "", "Content-Length: 32769|Expect: 100-continue||", "507 " + tooLarge},
@@ -73,6 +78,7 @@ func TestBufferedRequests(t *testing.T) {
 			r.checkBuffersAreFree()
 		})
 	}
+
 	inMemory(t, "a form needs no buffer", func(r *rig) {
 		r.site.Default.Transfer.BufferRequests = new(true)
 		r.config.Buffers = model.Buffers{Memory: 1, Folder: "/missing"}
@@ -87,11 +93,13 @@ func (r *rig) addDownloads() {
 		for name, values := range q.URL.Query() {
 			w.Header()[name] = values
 		}
+
 		if q.URL.Path == "/file" {
 			fmt.Fprint(w, download)
 			w.Header().Set(http.TrailerPrefix+"Sum", "1")
 		}
 	})
+
 	r.pool.Servers[0].MaxConn = 1
 }
 
@@ -117,14 +125,17 @@ func TestReadAhead(t *testing.T) {
 			w.send("GET /file?" + row.query + " HTTP/1.1|Host: a||")
 			time.Sleep(10 * time.Millisecond)
 			r.check("a page meanwhile", r.get("/").status, row.page)
+
 			got := w.reply("GET")
 			r.check("the body is whole", got.body == download && got.err == nil, true)
 			if row.query == "" {
 				r.check("trailer", got.trailer.Get("Sum"), "1")
 			}
+
 			r.checkBuffersAreFree()
 		})
 	}
+
 	inMemory(t, "the connection serves others meanwhile", func(r *rig) {
 		var conns atomic.Int32
 		r.addRawServer(func(w *wire) {
@@ -132,9 +143,11 @@ func TestReadAhead(t *testing.T) {
 				w.send("HTTP/1.1 200 OK|Content-Length: 400000||" + download)
 			}
 		})
+
 		slow := r.connect()
 		slow.send(get)
 		time.Sleep(10 * time.Millisecond)
+
 		other := r.connect()
 		other.send(get)
 		synctest.Wait()
@@ -143,20 +156,24 @@ func TestReadAhead(t *testing.T) {
 		r.check("connections", conns.Load(), int32(1))
 		r.checkBuffersAreFree()
 	})
+
 	for pause, ahead := range map[time.Duration]bool{allowedWrite: false, 3 * allowedWrite: true} {
 		inMemory(t, fmt.Sprint("a client that takes 32K in ", pause), func(r *rig) {
 			r.addDownloads()
 			w := r.connect()
 			w.send("GET /file HTTP/1.1|Host: a||")
+
 			for range 8 {
 				time.Sleep(pause)
 				_, err := io.ReadFull(w.Conn, make([]byte, copySize))
 				r.must(err)
 			}
+
 			memory, disk := r.handler.buffers.Used()
 			r.check("it is read ahead", memory+disk > 0, ahead)
 		})
 	}
+
 	inMemory(t, "a full buffer keeps the server moving", func(r *rig) {
 		r.config.Buffers.Disk = 1 << 20
 		var sent atomic.Int64
@@ -168,8 +185,10 @@ func TestReadAhead(t *testing.T) {
 				}
 			}
 		})
+
 		w := r.connect()
 		w.send(get)
+
 		for range 5 {
 			time.Sleep(time.Second)
 			before := sent.Load()
@@ -178,6 +197,7 @@ func TestReadAhead(t *testing.T) {
 			r.check("the server went on", sent.Load() > before, true)
 		}
 	})
+
 	inMemory(t, "a fault of the folder is logged once", func(r *rig) {
 		r.config.Buffers.Folder = "/missing"
 		r.addDownloads()
@@ -201,13 +221,16 @@ func TestReadAheadOfAStream(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			then(w, q)
 		})
+
 		w := r.connect()
 		w.send(get)
 		time.Sleep(time.Second)
+
 		response, err := http.ReadResponse(w.in, nil)
 		r.must(err)
 		return w, response.Body
 	}
+
 	bothProtocols(t, "events stay live", func(r *rig) {
 		start := time.Now()
 		w, body := begin(r, func(w http.ResponseWriter, q *http.Request) {
@@ -215,6 +238,7 @@ func TestReadAheadOfAStream(t *testing.T) {
 			flush(w)
 			<-q.Context().Done()
 		})
+
 		_, err := io.CopyN(io.Discard, body, int64(len(download)+1))
 		r.must(err)
 		r.check("the event came after", time.Since(start).Round(time.Second), 10*time.Second)
@@ -222,12 +246,14 @@ func TestReadAheadOfAStream(t *testing.T) {
 		r.check("the request ended after", (<-r.records).Total.Round(time.Second), 10*time.Second)
 		r.checkBuffersAreFree()
 	})
+
 	bothProtocols(t, "a cut comes after all that has arrived", func(r *rig) {
 		_, body := begin(r, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 		time.Sleep(20 * time.Second)
 		got, err := io.ReadAll(body)
 		r.check("result", fmt.Sprint(string(got) == download, err), "true unexpected EOF")
 	})
+
 	bothProtocols(t, "a client that times out ends the reading", func(r *rig) {
 		r.site.Default.Transfer.ClientWrite = 5 * time.Second
 		begin(r, func(http.ResponseWriter, *http.Request) {})
@@ -241,6 +267,7 @@ func TestReadAheadBesideSplice(t *testing.T) {
 	const copies = 25 // more than the sockets hold
 	r := newRig(t, true)
 	r.config.Buffers.Disk = 1 << 30
+
 	r.addRawServer(func(w *wire) {
 		for head := w.head(); head != ""; head = w.head() {
 			w.send(fmt.Sprintf("HTTP/1.1 200 OK|Content-Length: %d||", copies*len(download)))
@@ -249,13 +276,16 @@ func TestReadAheadBesideSplice(t *testing.T) {
 			}
 		}
 	})
+
 	r.pool.Servers[0].MaxConn = 1
 	r.pool.Queue = 1
 	r.pool.QueueTimeout = 30 * time.Second
+
 	w := r.connect()
 	w.send(get)
 	w.head()
 	r.check("a page meanwhile", r.send("HEAD / HTTP/1.1|Host: a||").status, 200)
+
 	part := make([]byte, len(download))
 	for range copies {
 		_, err := io.ReadFull(w.in, part)

@@ -13,25 +13,38 @@ func (h *Handler) Cache() *cache.Cache { return &h.cache }
 // cacheable reports whether the cache may answer the request.
 func (x *exchange) cacheable() bool {
 	r := x.Request
-	return x.actions.Cache != nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) && upgradeOf(r) == "" && !x.peer.isPrivate()
+	return x.actions.Cache != nil &&
+		(r.Method == http.MethodGet || r.Method == http.MethodHead) &&
+		upgradeOf(r) == "" &&
+		!x.peer.isPrivate()
 }
 
-// serveCached answers through the cache. Header edits, error pages, gzip and the persistence cookie are applied behind it,
-// so it never stores them.
+// serveCached answers through the cache. Header edits, error pages, gzip and the persistence cookie
+// are applied behind it, so it never stores them.
 func (x *exchange) serveCached() {
 	x.prepare(x.Request)
 	x.cachedFields = append(x.cachedFields[:0], x.fields...) // a fetch prepares x.fields again
 	r := &x.cached
 	*r = cache.Request{
-		Request: x.Request, Route: &x.request, Site: x.Site, Actions: x.actions, Path: x.Path,
-		ServerHost: x.host, ServerTarget: x.target, Fields: x.cachedFields, Origin: (*origin)(x),
+		Request:      x.Request,
+		Route:        &x.request,
+		Site:         x.Site,
+		Actions:      x.actions,
+		Path:         x.Path,
+		ServerHost:   x.host,
+		ServerTarget: x.target,
+		Fields:       x.cachedFields,
+		Origin:       (*origin)(x),
 	}
+
 	if p := x.config.pools[x.Pool]; p != nil {
 		r.OwnCookie = p.Cookie
 	}
+
 	if x.request.Script.Name != "" {
 		r.User = x.User
 	}
+
 	x.Cache = x.handler.cache.Serve(&x.out, r)
 }
 

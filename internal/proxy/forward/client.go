@@ -16,18 +16,21 @@ func (x *exchange) identifyClient() {
 	if x.Request.TLS != nil {
 		q.Scheme = "https"
 	}
+
 	x.trusted = x.config.trusts(q.Client.Addr())
 	if x.trusted {
 		if chain := header.Join("X-Forwarded-For", ", "); chain != "" {
 			q.Client = x.config.clientIn(chain, q.Client)
 			q.ForwardedFor = x.Request.Text.Concat(chain, ", ", x.peer.ip)
 		}
+
 		// The last value is the trusted proxy's own, if it appends to what a client sent.
 		_, last := cutLast(header.Join("X-Forwarded-Proto", ","))
 		if scheme := strings.ToLower(last); scheme == "http" || scheme == "https" {
 			q.Scheme = scheme
 		}
 	}
+
 	x.Client = q.Client
 }
 
@@ -44,12 +47,15 @@ func (c *Config) clientIn(chain string, client netip.AddrPort) netip.AddrPort {
 		if last == "" {
 			continue
 		}
+
 		hop := parseAddrPort(last)
 		if !hop.IsValid() {
 			break
 		}
+
 		client = hop
 	}
+
 	return client
 }
 

@@ -13,7 +13,8 @@ import (
 const (
 	// maxCollected bytes of any body arrive before a server is picked, so that a slow client holds none of its workers.
 	maxCollected = 64 << 10
-	// spoolAbove is the size above which a buffered body counts against the proxy's buffers. A form gets through when they are full.
+	// spoolAbove is the size above which a buffered body counts against the proxy's buffers. A form
+	// gets through when they are full.
 	spoolAbove = 16 << 10
 )
 
@@ -32,32 +33,40 @@ func (b *requestBody) collect() error {
 	if ended, err := b.state(); ended || err != nil || b.streamed {
 		return err
 	}
+
 	if b.pooled == nil {
 		b.pooled = collectBuffers.Get().(*[]byte)
 		b.collected = (*b.pooled)[:0]
 	}
+
 	if !b.buffered() {
 		return b.fill(maxCollected)
 	}
+
 	store := &b.x.handler.buffers
 	if err := store.CheckRequest(b.x.Request.ContentLength); err != nil {
 		return b.refuse(err)
 	}
+
 	for !b.ended {
 		if err := b.fill(spoolAbove); err != nil || b.ended && b.spooled == nil {
 			return err
 		}
+
 		if b.spooled == nil {
 			b.spooled = store.Request()
 		}
+
 		if _, err := b.spooled.Write(b.collected); err != nil {
 			if store.CheckRequest(b.size) == nil { // else the client has sent too much
 				b.x.handler.bufferFault.set(err)
 			}
 			return b.refuse(err)
 		}
+
 		b.collected = b.collected[:0]
 	}
+
 	return nil
 }
 
@@ -67,12 +76,14 @@ func (b *requestBody) fill(size int) error {
 		if have := len(b.collected); have == cap(b.collected) {
 			b.collected = append(make([]byte, 0, min(max(4*have, 1<<10+1), size+1)), b.collected...)
 		}
+
 		n, err := b.Read(b.collected[len(b.collected):cap(b.collected)])
 		b.collected = b.collected[:len(b.collected)+n]
 		if err != nil && err != io.EOF {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -80,6 +91,7 @@ func (b *requestBody) fill(size int) error {
 func (b *requestBody) refuse(err error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.err = fmt.Errorf("%w: %w", errNoBuffer, err)
 	return b.err
 }
@@ -96,6 +108,7 @@ func (b *requestBody) release() {
 	if b.spooled != nil {
 		b.spooled.Close()
 	}
+
 	if b.pooled != nil {
 		*b.pooled = b.collected
 		collectBuffers.Put(b.pooled)

@@ -51,10 +51,18 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ready := &Config{
-		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
-		buffers: c.Buffers, pages: map[string]page{}, pools: map[string]*pool{},
+		table:             table,
+		trusted:           c.TrustedProxies,
+		needsID:           table.Uses("request_id"),
+		cacheSize:         c.CacheSize,
+		maxClientRequests: c.MaxClientRequests,
+		buffers:           c.Buffers,
+		pages:             map[string]page{},
+		pools:             map[string]*pool{},
 	}
+
 	bad := ready.auth.prepare(c, h.options.Log)
 	for i := range c.Sites {
 		site := &c.Sites[i]
@@ -63,14 +71,17 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 			bad = append(bad, ready.readPages(site.Rules[j].At, &site.Rules[j].Actions)...)
 		}
 	}
+
 	for i := range c.Pools {
 		if err := ready.addPool(&c.Pools[i]); err != nil {
 			bad = append(bad, model.FileError{At: c.Pools[i].At, Err: fmt.Errorf("pool %s: %w", c.Pools[i].Name, err)})
 		}
 	}
+
 	if bad != nil {
 		return nil, bad
 	}
+
 	return ready, nil
 }
 
@@ -80,29 +91,37 @@ func (c *Config) addPool(m *model.Pool) error {
 		p.hashText, _ = route.ParseTemplate(model.Template(m.HashOn.Name)) // proxyconf has checked it
 		c.needsID = c.needsID || p.hashText.Uses("request_id")
 	}
+
 	if m.TLS != nil {
 		p.tls = &tls.Config{
-			ServerName: m.TLS.Name, InsecureSkipVerify: m.TLS.Insecure, NextProtos: []string{"http/1.1"},
+			ServerName:         m.TLS.Name,
+			InsecureSkipVerify: m.TLS.Insecure,
+			NextProtos:         []string{"http/1.1"},
 			ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		}
+
 		if m.Protocol == model.HTTP2 {
 			p.tls.NextProtos = []string{"h2"}
 		}
+
 		if m.TLS.CAFile != "" {
 			roots, err := readFile(m.TLS.CAFile)
 			if err != nil {
 				return fmt.Errorf("read CA file: %w", err)
 			}
+
 			p.tls.RootCAs = x509.NewCertPool()
 			if !p.tls.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
 				return fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
 			}
 		}
 	}
+
 	if m.Protocol == model.HTTP2 {
 		p.http2 = newTransport()
 		setReuse(p.http2, m.Reuse)
 	}
+
 	c.pools[m.Name] = p
 	return c.readPage(m.SorryPage, false)
 }

@@ -37,6 +37,7 @@ func (x *exchange) key() http1.Key {
 	if a.pool.SendProxy != 0 {
 		key.Preface = proxyHeader(a.pool.SendProxy, x.Client, x.peer.local)
 	}
+
 	return key
 }
 
@@ -64,6 +65,7 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 		}
 		local = netip.AddrPortFrom(unspecified, local.Port())
 	}
+
 	header := proxyproto.HeaderProxyFromAddrs(byte(version), net.TCPAddrFromAddrPort(client), net.TCPAddrFromAddrPort(local))
 	text, _ := header.Format() // fails only for mixed families
 	return string(text)
@@ -77,12 +79,15 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 			return conn, nil
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(h.closing, cmp.Or(p.ConnectTimeout, defaultConnectTimeout))
 	defer cancel()
+
 	conn, err := h.dial(ctx, &key)
 	if err != nil {
 		return nil, connectError{err}
 	}
+
 	socket := conn
 	if key.Preface != "" {
 		_, err = conn.Write([]byte(key.Preface))
@@ -92,26 +97,31 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 		config.ServerName = key.Name
 		secure := tls.Client(conn, config)
 		conn = secure
+
 		err = secure.HandshakeContext(ctx)
 		if err == nil && p.http2 != nil && secure.ConnectionState().NegotiatedProtocol != "h2" {
 			err = errors.New("the server does not offer HTTP/2")
 		}
 	}
+
 	if err != nil {
 		socket.Close()
 		return nil, connectError{err}
 	}
+
 	return conn, nil
 }
 
 // backlogPause is the time between two connects to a Unix socket whose backlog is full.
 const backlogPause = 20 * time.Millisecond
 
-// dial connects to a key's server. A full backlog delays a connect by TCP, but fails one to a Unix socket, so dial waits.
+// dial connects to a key's server. A full backlog delays a connect by TCP, but fails one to a Unix
+// socket, so dial waits.
 func (h *Handler) dial(ctx context.Context, key *http1.Key) (net.Conn, error) {
 	if key.Socket == "" {
 		return h.options.Dial(ctx, key.Server)
 	}
+
 	for {
 		conn, err := privsep.DialUnix(ctx, key.Socket)
 		if !errors.Is(err, syscall.EAGAIN) {

@@ -39,13 +39,16 @@ func TestReuse(t *testing.T) {
 		inMemory(t, name, func(r *rig) {
 			r.pool.Reuse = row.pool.Reuse
 			r.pool.SendProxy = row.pool.SendProxy
+
 			var connections atomic.Int64
 			r.addRawServer(func(w *wire) {
 				for connections.Add(1); w.head() != ""; w.send("HTTP/1.1 204 OK||") {
 					time.Sleep(time.Millisecond)
 				}
 			})
+
 			r.load()
+
 			for range 3 {
 				var pair sync.WaitGroup
 				pair.Go(func() { r.get("/") })
@@ -54,18 +57,22 @@ func TestReuse(t *testing.T) {
 				synctest.Wait()
 				time.Sleep(row.pause)
 			}
+
 			r.check("connections", connections.Load(), row.want)
 		})
 	}
+
 	for name, reuse := range map[string]model.Reuse{"off": {Off: true}, "idle_timeout": {IdleTimeout: s}} {
 		inMemory(t, name+" with HTTP/2", func(r *rig) {
 			r.pool.Protocol = model.HTTP2
 			r.pool.Reuse = reuse
+
 			var connections sync.Map
 			r.addServer(func(_ http.ResponseWriter, q *http.Request) {
 				_, known := connections.LoadOrStore(q.Context().Value(connKey{}), true)
 				r.check("reused", known, false)
 			})
+
 			r.get("/")
 			time.Sleep(2 * s)
 			r.get("/")
@@ -77,7 +84,11 @@ func TestReuse(t *testing.T) {
 func listenUnix(t *testing.T) *net.UnixListener {
 	folder := must.Get(os.MkdirTemp("", "s"))
 	l := must.Get(net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(folder, "s")}))
-	t.Cleanup(func() { l.Close(); _ = os.Remove(folder) })
+	t.Cleanup(func() {
+		l.Close()
+		_ = os.Remove(folder)
+	})
+
 	return l
 }
 
@@ -85,11 +96,13 @@ func TestServersOnUnixSockets(t *testing.T) {
 	for _, protocol := range []model.Protocol{model.HTTP1, model.HTTP2} {
 		r := newRig(t, true)
 		r.pool.Protocol = protocol
+
 		for _, name := range []string{"a", "b"} {
 			l := listenUnix(t)
 			r.pool.Servers = append(r.pool.Servers, model.Server{Socket: l.Addr().String(), Weight: 1})
 			r.serveHTTP(l, saying(name))
 		}
+
 		r.check("bodies", r.get("/").body+r.get("/").body+r.get("/").body+r.get("/").body, "abab")
 	}
 }
@@ -99,8 +112,10 @@ func TestFullBacklogDelaysConnect(t *testing.T) {
 	must.NoError(t, must.Get(l.SyscallConn()).Control(func(fd uintptr) { must.NoError(t, unix.Listen(int(fd), 0)) }))
 	key := &http1.Key{Socket: l.Addr().String()}
 	defer must.Get(new(Handler).dial(t.Context(), key)).Close()
+
 	ctx, cancel := context.WithTimeout(t.Context(), backlogPause)
 	defer cancel()
+
 	if _, err := new(Handler).dial(ctx, key); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want a timeout", err)
 	}

@@ -55,6 +55,7 @@ func (s *scratch) reset() {
 	s.scriptParams.Reset()
 	s.wire = s.wire[:0]
 	s.limits = s.limits[:0]
+
 	if cap(s.wire) > 16<<10 {
 		s.wire = nil
 	}
@@ -81,16 +82,20 @@ func (x *exchange) end() {
 	x.Request = cmp.Or(x.detour.original, x.Request)
 	x.Total = time.Since(x.Start)
 	x.BytesIn = x.BytesIn + x.in.size
+
 	if x.Err != nil && x.Status != StatusClientLeft && (x.Status >= 500 || x.out.cut) {
 		x.handler.logFailure(&x.Record)
 	}
+
 	if observe := x.handler.options.Observe; observe != nil && !x.auth.sub {
 		x.Route = &x.request
 		observe(&x.Record)
 	}
+
 	if x.counted.IsValid() {
 		x.handler.inFlight.leave(x.counted)
 	}
+
 	x.in.release()
 	x.out.releaseGzip()
 	x.reset()
@@ -130,21 +135,33 @@ func (x *exchange) serve(listener string) {
 func (x *exchange) describe(listener string) bool {
 	r := x.Request
 	q := &x.request
-	*q = route.Request{Listener: listener, Method: r.Method, Host: r.Host, Header: r.Header, Local: x.peer.local, Protocol: r.Proto}
+	*q = route.Request{
+		Listener: listener,
+		Method:   r.Method,
+		Host:     r.Host,
+		Header:   r.Header,
+		Local:    x.peer.local,
+		Protocol: r.Proto,
+	}
+
 	if r.TLS != nil {
 		q.SNI = r.TLS.ServerName
 	}
+
 	var hasQuery bool
 	q.Path, q.Query, hasQuery = strings.Cut(r.Target, "?")
 	q.ForceQuery = hasQuery && q.Query == ""
+
 	if _, rest, ok := strings.Cut(q.Path, "://"); ok && q.Path[0] != '/' {
 		_, path, _ := strings.Cut(rest, "/")
 		q.Path = "/" + path
 	}
+
 	x.identifyClient()
 	if x.config.needsID {
 		q.ID = x.ID()
 	}
+
 	// A server would end the path at a #, and so see another path than the guards.
 	return httpguts.ValidHeaderFieldName(r.Method) && httpguts.ValidHostHeader(r.Host) &&
 		!strings.Contains(r.Target, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
@@ -157,6 +174,7 @@ func (x *exchange) clientLeft() bool {
 // abort ends the response so that the client cannot take it for complete. It does not return.
 func (x *exchange) abort(err error) {
 	x.Err = err
+
 	if x.Status == 0 {
 		x.Status = http.StatusBadGateway
 		if x.clientLeft() {
@@ -166,8 +184,10 @@ func (x *exchange) abort(err error) {
 		x.out.cut = !x.clientLeft()
 		_ = x.out.Flush() // the client gets an error either way
 	}
+
 	if x.Request.Version == message.HTTP10 { // such a body may end with the connection
 		x.peer.reset()
 	}
+
 	panic(http.ErrAbortHandler)
 }

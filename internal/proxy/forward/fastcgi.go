@@ -23,12 +23,15 @@ func (x *exchange) findScript(match *route.Match) bool {
 	if x.actions.Script == nil {
 		return true
 	}
+
 	x.setScriptRoot()
+
 	guards, err := static.FindScript(match, &x.request)
 	if err != nil {
 		x.refuseFile(err)
 		return false
 	}
+
 	return x.passGuards(guards) && x.fitsFastCGI()
 }
 
@@ -59,16 +62,19 @@ func (x *exchange) fitsFastCGI() bool {
 	for _, f := range x.request.Header {
 		all += len(f.Name) + len(f.Value) + len(", ")
 	}
+
 	if all > fastcgi.MaxParam/2 {
 		for name, values := range x.request.Header.Map() {
 			longest = max(longest, len(name)+len(strings.Join(values, ", ")))
 		}
 	}
+
 	const room = 5 << 10 // for the parameter's name, and a folder's
 	if longest > fastcgi.MaxParam-room {
 		x.refuse(http.StatusRequestHeaderFieldsTooLarge)
 		return false
 	}
+
 	return true
 }
 
@@ -99,10 +105,12 @@ func (x *exchange) tryFastCGI() error {
 	return nil
 }
 
-// afterLeaving calls f when the client leaves, until stop is called. Most responses come before it begins to watch for that.
+// afterLeaving calls f when the client leaves, until stop is called. Most responses come before it
+// begins to watch for that.
 func afterLeaving(ctx context.Context, f func()) (stop func()) {
 	unwatch := make(chan func() bool, 1)
 	timer := time.AfterFunc(http1.WatchAfter, func() { unwatch <- context.AfterFunc(ctx, f) })
+
 	return func() {
 		if !timer.Stop() {
 			(<-unwatch)()

@@ -41,6 +41,7 @@ func (s *scriptRun) read() {
 		}
 		_, _ = io.CopyN(&streams[h[1]], s.in, int64(binary.BigEndian.Uint16(h[4:])))
 	}
+
 	pairs := &streams[4]
 	length := func() int {
 		if pairs.Bytes()[0] < 128 {
@@ -48,6 +49,7 @@ func (s *scriptRun) read() {
 		}
 		return int(binary.BigEndian.Uint32(pairs.Next(4)) &^ (1 << 31))
 	}
+
 	for s.body = streams[5].String(); pairs.Len() > 0; {
 		name, value := length(), length()
 		s.params[string(pairs.Next(name))] = string(pairs.Next(value))
@@ -58,6 +60,7 @@ func (s *scriptRun) read() {
 func (r *rig) addPHP(serve func(*scriptRun)) {
 	r.pool.Protocol = model.FCGI
 	r.site.Default.FastCGI = &model.FastCGI{Root: "/remote"}
+
 	r.addRawServer(func(w *wire) {
 		s := &scriptRun{wire: w, params: map[string]string{}}
 		s.read()
@@ -79,18 +82,25 @@ func echoing(names ...string) func(*scriptRun) {
 func TestParams(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
 		runs := make(chan *scriptRun, 2)
-		r.addPHP(func(s *scriptRun) { runs <- s; s.finish("Status: 201\nA: b\n\nmade") })
+		r.addPHP(func(s *scriptRun) {
+			runs <- s
+			s.finish("Status: 201\nA: b\n\nmade")
+		})
+
 		r.site.Hosts = []string{"example.com", "*"}
 		r.config.TrustedProxies = networks("203.0.113.7/32")
 		r.site.Default.FastCGI.Params = []model.Param{
 			{Name: "PHP_VALUE", Value: "a=1\nb={method}"}, {Name: "REDIRECT_STATUS", NotEmpty: true}, {Name: "EMPTY"}, {Name: "HTTP_B", Value: "own"},
 		}
+
 		body := strings.Repeat("x", 100_000)
 		got := r.send("POST /a%20b.php/c?d=%20 HTTP/1.1|Host: b.example:8|Transfer-Encoding: chunked|Content-Type: a/b|Cookie: a=1|Cookie: b=2|" +
 			"A: 1|A: 2|B: client|Proxy: p|X_Forwarded_Proto: x|X-Forwarded-Proto: https|Authorization: Basic dTpw||186a0|" + body + "|0||")
 		r.check("response", fmt.Sprint(got.status, got.header["A"], got.header["Status"], got.body), "201 [b] []made")
+
 		run := <-runs
 		r.check("body", run.body == body, true)
+
 		r.check("parameters", run.params, map[string]string{
 			"SCRIPT_FILENAME": "/remote/a b.php", "SCRIPT_NAME": "/a b.php", "PATH_INFO": "/c", "QUERY_STRING": "d=%20", "REQUEST_METHOD": "POST",
 			"REQUEST_URI": "/a%20b.php/c?d=%20", "DOCUMENT_URI": "/a b.php/c", "DOCUMENT_ROOT": "/remote", "CONTENT_TYPE": "a/b", "CONTENT_LENGTH": "100000",
@@ -100,10 +110,12 @@ func TestParams(t *testing.T) {
 			"HTTP_HOST": "b.example:8", "HTTP_CONTENT_TYPE": "a/b", "HTTP_CONTENT_LENGTH": "100000", "HTTP_COOKIE": "a=1; b=2", "HTTP_A": "1, 2", "HTTP_B": "own",
 			"HTTP_AUTHORIZATION": "Basic dTpw", "HTTP_X_FORWARDED_FOR": "203.0.113.7", "HTTP_X_FORWARDED_PROTO": "https", "HTTP_X_FORWARDED_HOST": "b.example:8",
 		})
+
 		r.site.Hosts = []string{"*"}
 		r.load()
 		r.get("/a.php")
 		run = <-runs
+
 		_, hasInfo := run.params["PATH_INFO"]
 		r.check("of a GET", fmt.Sprint(run.params["SERVER_NAME"], run.params["CONTENT_LENGTH"], run.params["HTTPS"], hasInfo), "example.comfalse")
 		r.check("a header that no record holds", r.get("/a.php", "A: "+body[:31_000], "A: "+body[:31_000]).status, 431)
@@ -128,6 +140,7 @@ func TestScriptFailures(t *testing.T) {
 			r.check("response", fmt.Sprint(got.status, " ", got.body, got.err), row.want)
 		})
 	}
+
 	for name, first := range map[string]func(*scriptRun){"dies": func(*scriptRun) {}, "is busy": func(s *scriptRun) { s.finish("Status: 503\n\n") }} {
 		inMemory(t, "one of two "+name, func(r *rig) {
 			r.addPHP(first)
@@ -136,13 +149,19 @@ func TestScriptFailures(t *testing.T) {
 			r.check("responses", r.get("/a.php").body+r.get("/b.php").body, "/a.php/b.php")
 		})
 	}
+
 	inMemory(t, "the client leaves", func(r *rig) {
 		closed := make(chan time.Time, 1)
-		r.addPHP(func(s *scriptRun) { _, _ = s.in.ReadByte(); closed <- time.Now() })
+		r.addPHP(func(s *scriptRun) {
+			_, _ = s.in.ReadByte()
+			closed <- time.Now()
+		})
+
 		client := r.connect()
 		client.send("GET /a.php HTTP/1.1|Host: a||")
 		synctest.Wait()
 		client.Close()
+
 		left := time.Now()
 		r.check("the script ends soon", (<-closed).Sub(left), http1.WatchAfter)
 	})
@@ -150,14 +169,20 @@ func TestScriptFailures(t *testing.T) {
 
 func TestStderrIsLoggedWithinABound(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
-		r.addPHP(func(s *scriptRun) { s.record(7, s.params["HTTP_A"]+"\n"); s.finish("\n") })
+		r.addPHP(func(s *scriptRun) {
+			s.record(7, s.params["HTTP_A"]+"\n")
+			s.finish("\n")
+		})
+
 		r.load()
 		var log strings.Builder
 		r.handler.options.Log = slog.New(slog.NewTextHandler(&log, nil))
 		r.get("/quiet.php")
+
 		for range 101 {
 			r.get("/a.php", "A: a notice")
 		}
+
 		synctest.Wait()
 		r.check("lines", strings.Count(log.String(), ` path=/a.php server=198.51.100.1:80 text="a notice"`+"\n"), 100)
 	})
@@ -176,6 +201,7 @@ func (r *rig) folderWith(names ...string) string {
 // expectPages compares the statuses and bodies, or the Locations, that some request lines get.
 func (r *rig) expectPages(want map[string]string) {
 	r.Helper()
+
 	for line, want := range want {
 		got := r.send(line + " HTTP/1.1|Host: a||")
 		if got.status >= 300 {
@@ -191,6 +217,7 @@ func TestPHPInAFolder(t *testing.T) {
 		r.site.Rules = []model.Rule{{When: onPath("/staff/index.php"), Guards: model.Guards{Deny: networks("0.0.0.0/0")}}}
 		return r.folderWith("index.php", "a.css", "admin/index.php", "staff/index.php", "uploads/a.jpg", "a.php.bak")
 	}
+
 	want := map[string]string{
 		"GET /":            "GET|/index.php|||/",
 		"POST /admin/?a":   "POST|/admin/index.php||a|/admin/?a",
@@ -200,21 +227,25 @@ func TestPHPInAFolder(t *testing.T) {
 		"GET /a.css": "a.css", "POST /a.css": "405", "GET /admin?a": "301/admin/?a", "GET /a.php.bak": "404",
 		"GET /staff/": "403", "GET /staff/index.php/x": "403",
 	}
+
 	inMemory(t, "the short form", func(r *rig) {
 		r.site.Default = model.Actions{Files: &model.Files{Root: site(r), PHP: "web", Fallback: "/index.php"}}
 		r.expectPages(want)
 	})
+
 	inMemory(t, "as in nginx", func(r *rig) {
 		r.site.Default = model.Actions{
 			Files:    &model.Files{Root: site(r), Index: []string{"index.php"}, RerouteIndex: true},
 			TryFiles: &model.TryFiles{Names: []model.Template{"{path}", "{path}/"}, Else: &model.Target{URI: "/index.php?{query}"}},
 		}
+
 		r.site.Rules = append([]model.Rule{{When: []model.Condition{{On: model.Path, Patterns: []string{"*.php", "*.php/*"}}}, Actions: model.Actions{
 			Pool: "web", TryFiles: &model.TryFiles{Names: []model.Template{"{script_name}"}},
 		}}}, r.site.Rules...)
 		r.expectPages(want)
 		r.expectPages(map[string]string{"GET /uploads/": "403", "GET /uploads/a.jpg/x.php": "404"})
 	})
+
 	inMemory(t, "all goes to the pool", func(r *rig) {
 		root := site(r)
 		r.site.Default.FastCGI.Root = root
@@ -223,6 +254,7 @@ func TestPHPInAFolder(t *testing.T) {
 		r.load()
 		r.expectPages(map[string]string{"GET /staff/": "403"})
 	})
+
 	inMemory(t, "a rule only looks for the script", func(r *rig) {
 		root := site(r)
 		r.site.Rules = []model.Rule{{When: onPath("*"), Actions: model.Actions{
@@ -230,12 +262,14 @@ func TestPHPInAFolder(t *testing.T) {
 		}}}
 		r.expectPages(map[string]string{"GET /index.php/x": "found", "GET /b.php/x": "404"})
 	})
+
 	inMemory(t, "DOCUMENT_URI", func(r *rig) {
 		r.addPHP(echoing("DOCUMENT_URI"))
 		r.site.Default = model.Actions{Files: &model.Files{Root: r.folderWith("index.php", "a.php"), PHP: "web"}}
 		r.site.Rules = []model.Rule{{When: onPath("/a*"), Actions: model.Actions{Pool: "web", TryFiles: &model.TryFiles{Names: []model.Template{"{script_name}"}}}}}
 		r.expectPages(map[string]string{"GET /": "/index.php", "GET /a.php/x": "/a.php"})
 	})
+
 	inMemory(t, "the real root", func(r *rig) {
 		r.addPHP(echoing("A"))
 		root := r.folderWith("1/a.php")
@@ -243,6 +277,7 @@ func TestPHPInAFolder(t *testing.T) {
 		r.site.Default.FastCGI = &model.FastCGI{Root: root + "/current", Params: []model.Param{{Name: "A", Value: "{real_root}"}}}
 		r.expectPages(map[string]string{"GET /a.php": root + "/1"})
 	})
+
 	inMemory(t, "cached pages of one script", func(r *rig) {
 		root := site(r)
 		r.config.CacheSize = 1 << 20
@@ -259,6 +294,7 @@ func TestFoldersWithoutIndex(t *testing.T) {
 		r.site.Default = model.Actions{Files: &model.Files{Root: r.folderWith("a/x", "to/a/index.html"), NoIndex: "/to{uri}"}}
 		r.expectPages(map[string]string{"GET /a/": "to/a/index.html", "GET /a": "301/a/", "POST /a/": "405"})
 	})
+
 	inMemory(t, "listing", func(r *rig) {
 		r.site.Default = model.Actions{Files: &model.Files{Root: r.folderWith("<a>/b:<#>", "<a>/a/x", "<a>/.env", "<a>/x.php"), Listing: true}}
 		const head = "<!DOCTYPE html>\n<title>Index of /&lt;a&gt;/</title>\n<h1>Index of /&lt;a&gt;/</h1>\n<pre><a href=\"../\">../</a>\n" +

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A Fault is why the proxy last refused a request through no fault of its client or a server. The zero value means never.
+// A Fault is why the proxy last refused a request through no fault of its client or a server. The
+// zero value means never.
 type Fault struct {
 	At     time.Time
 	Reason string
@@ -34,10 +35,12 @@ func CheckBufferFolder(folder string) error {
 	if folder == "" {
 		return nil
 	}
+
 	if info, err := os.Stat(folder); err != nil {
 		return fmt.Errorf("buffer_folder: %w", err)
 	} else if !info.IsDir() {
 		return fmt.Errorf("buffer_folder: %s: expected a folder", folder)
 	}
+
 	return nil
 }

@@ -46,6 +46,7 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 		x.fail(upstream.ErrNoServer)
 		return
 	}
+
 	x.prepare(r)
 	x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 	if !x.in.duplex {
@@ -54,20 +55,25 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 			return
 		}
 	}
+
 	a.pick.Key = x.hashKey(a.pool)
 	a.pick.Repeatable = x.repeatable()
+
 	if a.pool.Cookie != "" {
 		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
 	}
+
 	if last := x.peer.server.Load(); last != nil && a.pick.Cookie == "" {
 		a.pick.Cookie = last.Cookie()
 	}
+
 	var err error
 	for a.next, err = a.servers.Pick(r.Context, a.pick); a.next != nil; {
 		err = x.try()
 		if err == nil {
 			return
 		}
+
 		w.Header().Reset()
 		if a.next == nil {
 			x.retry(err)
@@ -76,6 +82,7 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 			x.Retries++
 		}
 	}
+
 	x.fail(err)
 }
 
@@ -96,11 +103,13 @@ func (x *exchange) try() (err error) {
 		if _, bodyErr := x.in.state(); failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
 			a.outcome = upstream.Canceled
 		}
+
 		x.judgeFailure(err)
 		if !a.released {
 			a.server.Release(a.outcome)
 		}
 	}()
+
 	switch a.pool.Protocol {
 	case model.HTTP2:
 		err = x.tryHTTP2()
@@ -109,6 +118,7 @@ func (x *exchange) try() (err error) {
 	default:
 		err = x.tryHTTP1()
 	}
+
 	a.outcome = outcomeOf(err)
 	return err
 }
@@ -126,12 +136,14 @@ func (x *exchange) accept(status int) bool {
 	x.FirstByte = time.Since(x.Start)
 	x.ServerStatus = status
 	x.judgeResponse(status)
+
 	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false
 	}
 	if x.peer.isPrivate() {
 		x.peer.server.Store(a.server)
 	}
+
 	if a.pool.Cookie != "" {
 		if value := a.server.Cookie(); value != "" && value != a.pick.Cookie {
 			x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"
@@ -140,6 +152,7 @@ func (x *exchange) accept(status int) bool {
 			}
 		}
 	}
+
 	return true
 }
 
@@ -152,22 +165,27 @@ func (x *exchange) fail(err error) {
 	case bodyErr != nil:
 		status = statusOfBody(bodyErr)
 		err = bodyErr
+
 		if status == StatusClientLeft || status == http.StatusBadRequest && x.clientLeft() {
 			// The client may have closed only its half of the connection, and still read.
 			defer func() { x.Status = StatusClientLeft }()
 			status = http.StatusBadRequest
 		}
+
 	case x.clientLeft():
 		x.abort(context.Canceled)
+
 	case a.server == nil || a.outcome == upstream.Refused && a.pool.SorryPage != "":
 		status = http.StatusServiceUnavailable
 		a.w.Header().Set("Retry-After", retryAfter)
 		if a.pool != nil {
 			file = a.pool.SorryPage
 		}
+
 	case errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded):
 		status = http.StatusGatewayTimeout
 	}
+
 	x.Err = err
 	x.sendError(a.w, status, file)
 }
@@ -177,6 +195,7 @@ func (x *exchange) hashKey(p *pool) string {
 	if p.Scheduler != model.ConsistentHash {
 		return ""
 	}
+
 	switch p.HashOn.On {
 	case model.Path:
 		return x.Path
@@ -193,8 +212,10 @@ func (x *exchange) hashKey(p *pool) string {
 	case model.Value:
 		return p.hashText.Expand(&x.request)
 	}
+
 	if !x.trusted {
 		return x.peer.ip
 	}
+
 	return x.Client.Addr().String()
 }

@@ -54,32 +54,42 @@ func TestRetries(t *testing.T) {
 			} else {
 				r.addServer(row.first)
 			}
+
 			r.addServer(saying("second"))
 			r.check("body", r.send(row.request).body, row.want)
 			r.check("retried", (<-r.records).Retries == 1, row.want == "second")
 		})
 	}
+
 	inMemory(t, "the last server's status is passed on", func(r *rig) {
 		r.pool.RetryOn = []int{503}
 		r.addServer(busy)
 		r.check("body", r.get("/").body, "busy\n")
 	})
+
 	inMemory(t, "a malformed response is not repeated", func(r *rig) {
 		r.answerWith("HTTP/1.1 2||")
 		r.addServer(saying("second"))
 		r.check("status", r.get("/").status, 502)
 	})
+
 	inMemory(t, "no storm when all servers are slow", func(r *rig) {
 		var count atomic.Int64
 		r.site.Default.Timeout = time.Second
+
 		for range 3 {
-			r.addServer(func(w http.ResponseWriter, q *http.Request) { count.Add(1); silent(w, q) })
+			r.addServer(func(w http.ResponseWriter, q *http.Request) {
+				count.Add(1)
+				silent(w, q)
+			})
 		}
+
 		r.load()
 		var clients sync.WaitGroup
 		for range 200 {
 			clients.Go(func() { r.check("status", r.get("/").status, 504) })
 		}
+
 		clients.Wait()
 		r.check("requests at the servers", count.Load(), int64(220))
 	})
@@ -104,12 +114,14 @@ func TestIdleClose(t *testing.T) {
 					w.send("HTTP/1.1 204 No Content|" + row.header + "|")
 				}
 			})
+
 			for _, pause := range []time.Duration{0, 0, row.closes - time.Millisecond, row.closes} {
 				time.Sleep(pause)
 				r.check("status", r.send(post).status, 204)
 			}
 		})
 	}
+
 	inMemory(t, "a GET that crosses the FIN is repeated, and a POST is not", func(r *rig) {
 		r.pool.Retries = 0
 		r.addRawServer(func(w *wire) {
@@ -117,6 +129,7 @@ func TestIdleClose(t *testing.T) {
 			w.send("HTTP/1.1 204 No Content||")
 			w.head()
 		})
+
 		r.check("statuses", []int{r.send(get).status, r.send(get).status, r.send(post).status}, []int{204, 204, 502})
 	})
 }
@@ -128,10 +141,12 @@ func TestPoolDownOrFull(t *testing.T) {
 		r.check("response", []any{got.status, got.header.Get("Retry-After"), got.header.Get("Content-Type"), got.body},
 			[]any{503, "5", "text/html; charset=utf-8", "soon"})
 	}
+
 	inMemory(t, "no server", func(r *rig) {
 		r.pool.SorryPage = r.file("soon.html", "soon")
 		sorry(r)
 	})
+
 	bothProtocols(t, "all refuse", func(r *rig) {
 		r.addListener().Close()
 		r.check("status without a page", r.get("/").status, 502)
@@ -139,6 +154,7 @@ func TestPoolDownOrFull(t *testing.T) {
 		r.load()
 		sorry(r)
 	})
+
 	inMemory(t, "full", func(r *rig) {
 		r.pool.SorryPage = r.file("soon.html", "soon")
 		r.addServer(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Second) })
@@ -162,10 +178,12 @@ func TestClientLeaves(t *testing.T) {
 					canceled <- time.Now()
 				})
 			}
+
 			w := r.connect()
 			w.send(request)
 			time.Sleep(time.Second)
 			w.Close()
+
 			left := time.Now()
 			r.check("the server learns it after", (<-canceled).Sub(left), time.Duration(0))
 			record := <-r.records
@@ -179,14 +197,17 @@ func TestPersistenceAndHash(t *testing.T) {
 		r.pool.Cookie = "SRV"
 		r.addServer(saying("1"))
 		r.addServer(saying("2"))
+
 		first := r.get("/")
 		cookie, attributes, _ := strings.Cut(first.header.Get("Set-Cookie"), ";")
 		r.check("attributes", attributes, " Path=/; HttpOnly")
+
 		for range 3 {
 			got := r.get("/", "Cookie: a=b; "+cookie)
 			r.check("server", got.body+got.header.Get("Set-Cookie"), first.body)
 		}
 	})
+
 	for _, key := range []model.HashKey{
 		{On: model.Source},
 		{On: model.Path},
@@ -200,6 +221,7 @@ func TestPersistenceAndHash(t *testing.T) {
 			r.pool.HashOn = key
 			r.addServer(saying("1"))
 			r.addServer(saying("2"))
+
 			seen := map[string]bool{}
 			for n := range 20 {
 				r.from = fmt.Sprintf("203.0.113.%d:1", n)
@@ -208,6 +230,7 @@ func TestPersistenceAndHash(t *testing.T) {
 				}
 				seen[ask()+ask()] = true
 			}
+
 			r.check("pairs", seen, map[string]bool{"11": true, "22": true})
 		})
 	}
@@ -220,6 +243,7 @@ func TestSendProxy(t *testing.T) {
 			r.serveHTTP(&proxyproto.Listener{Listener: r.addListener()}, http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 				fmt.Fprint(w, q.RemoteAddr)
 			}))
+
 			for _, r.from = range []string{"203.0.113.1:1", "203.0.113.2:2", "[2001:db8::1]:3", "203.0.113.1:1"} {
 				r.check("client", r.get("/").body, r.from)
 			}
@@ -235,8 +259,10 @@ func TestServerTLS(t *testing.T) {
 			w.Header().Set("From", q.RemoteAddr)
 			fmt.Fprintf(w, "http%d %s", q.ProtoMajor, q.TLS.ServerName)
 		})}
+
 		server.StartTLS()
 		t.Cleanup(server.Close)
+
 		ca := r.file("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 		for _, row := range []struct {
 			settings model.ServerTLS
@@ -253,6 +279,7 @@ func TestServerTLS(t *testing.T) {
 			pool.TLS = &row.settings
 			r.config.Pools = []model.Pool{pool}
 			r.load()
+
 			first := r.get("/")
 			<-r.records
 			r.check("body", first.body, row.want)
@@ -271,6 +298,7 @@ func TestRecord(t *testing.T) {
 			time.Sleep(time.Second)
 			fmt.Fprint(w, "12345")
 		})
+
 		r.send("POST /x/../a HTTP/1.1|Host: a|Content-Length: 3||abc")
 		got := <-r.records
 		r.check("record", fmt.Sprintln(got.Client, got.Site == r.site, got.Rule == &r.site.Rules[0], got.Path, got.Pool, got.ServerName, got.Status,

@@ -30,10 +30,12 @@ func (x *exchange) serveFile(match *route.Match) {
 		x.refuseWrite()
 		return
 	}
+
 	file, err := static.Open(match, &x.request)
 	if err == nil {
 		defer file.Close()
 	}
+
 	switch {
 	case errors.Is(err, static.ErrNeedsSlash):
 		x.redirect(x.withQuery(strings.TrimSuffix(match.Path, "/")+"/"), http.StatusMovedPermanently)
@@ -83,25 +85,31 @@ func (x *exchange) sendFile(file *static.File) {
 	r := x.Request
 	size := file.Size
 	modified := file.Modified
+
 	h.Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
 	h.Set("Etag", r.Text.Concat(`"`, r.Text.Number(modified.Unix(), 16), "-", r.Text.Number(size, 16), `"`))
 	x.out.own = true
+
 	if message.IsConditional(r.Header) {
 		var content io.ReadSeeker = file.Content
 		if size < static.Small && r.Header.Has("Range") { // for several, a goroutine may read on when the descriptor is another file's
 			text, _ := io.ReadAll(io.LimitReader(content, size)) // a short one is noticed
 			content = io.NewSectionReader(bytes.NewReader(text), 0, size)
 		}
+
 		message.ServeContent(fileWriter{&x.out}, r, modified, content)
 		return
 	}
+
 	if modified.Unix() != 0 { // which stands for unknown
 		var date [len(http.TimeFormat)]byte
 		h.Set("Last-Modified", r.Text.Copy(modified.UTC().AppendFormat(date[:0], http.TimeFormat)))
 	}
+
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Content-Length", r.Text.Number(size, 10))
 	x.out.WriteHeader(http.StatusOK)
+
 	if r.Method != http.MethodHead {
 		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the error is in x.out.err
 	}
@@ -115,15 +123,18 @@ func (w fileWriter) ReadFrom(r io.Reader) (int64, error) {
 	if w.replaced {
 		return 0, nil
 	}
+
 	rest, ok := r.(*io.LimitedReader)
 	if !ok {
 		return io.Copy(w.responseWriter, r)
 	}
+
 	size := rest.N
 	n, err := w.send(rest)
 	if n < size && w.err == nil {
 		w.x.abort(cmp.Or(err, errShortFile))
 	}
+
 	return n, err
 }
 
@@ -133,6 +144,7 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 		defer copyBuffers.Put(buffer)
 		return io.CopyBuffer(w.responseWriter, rest, buffer[:])
 	}
+
 	for size := rest.N; written < size && err == nil; {
 		var n int64
 		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
@@ -140,9 +152,11 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 		if err == nil && rest.N > 0 {
 			return written + n, nil
 		}
+
 		written = written + n
 		w.err = err
 	}
+
 	return written, err
 }
 
@@ -152,11 +166,13 @@ func (x *exchange) sendListing(path string, folder *static.File) {
 		x.refuseFile(err)
 		return
 	}
+
 	x.out.own = true
 	sendPage(&x.out, http.StatusOK, page{body: text, contentType: "text/html; charset=utf-8"})
 }
 
-// withoutCharset removes the charset that package mime adds to text. Browsers would prefer it to the file's own, such as GBK.
+// withoutCharset removes the charset that package mime adds to text. Browsers would prefer it to
+// the file's own, such as GBK.
 func withoutCharset(contentType string) string {
 	return strings.TrimSuffix(contentType, "; charset=utf-8")
 }

@@ -28,26 +28,33 @@ func (w *responseWriter) startGzip(status int, h *message.Header) {
 		h.Has("Content-Encoding") || h.HasToken("Cache-Control", "no-transform") {
 		return
 	}
+
 	if length, err := strconv.Atoi(h.Get("Content-Length")); err == nil && length < minGzip {
 		return
 	}
+
 	if !h.HasToken("Vary", "Accept-Encoding") {
 		h.Add("Vary", "Accept-Encoding")
 	}
+
 	if r := w.x.Request; r.Method == http.MethodHead || !acceptsGzip(r.Header) {
 		return
 	}
+
 	select {
 	case compressors <- struct{}{}:
 	default:
 		return
 	}
+
 	h.Del("Content-Length")
 	h.Del("Accept-Ranges")
 	h.Set("Content-Encoding", "gzip")
+
 	if tag := h.Get("Etag"); strings.HasPrefix(tag, `"`) {
 		h.Set("Etag", "W/"+tag) // the bytes differ: RFC 9110, Section 8.8.1
 	}
+
 	w.gzip = gzipWriters.Get().(*gzip.Writer)
 	w.gzip.Reset(toClient{w})
 }
@@ -65,7 +72,8 @@ func (w *responseWriter) releaseGzip() {
 	}
 }
 
-// isText reports whether a media type is worth compressing. Event streams are not: they would hold a compressor for hours.
+// isText reports whether a media type is worth compressing. Event streams are not: they would hold
+// a compressor for hours.
 func isText(contentType string) bool {
 	media, _, _ := strings.Cut(contentType, ";")
 	media = strings.ToLower(strings.TrimSpace(media))
@@ -75,6 +83,7 @@ func isText(contentType string) bool {
 	case "application/json", "application/javascript", "application/x-javascript", "application/xml", "application/wasm":
 		return true
 	}
+
 	return strings.HasPrefix(media, "text/") || strings.HasSuffix(media, "+xml") || strings.HasSuffix(media, "+json")
 }
 
@@ -87,5 +96,6 @@ func acceptsGzip(h message.Header) bool {
 			return !weighted || strings.Trim(weight, "0. ") != ""
 		}
 	}
+
 	return false
 }

@@ -23,7 +23,8 @@ import (
 type Options struct {
 	Pools *upstream.Set
 	Log   *slog.Logger // nil for no log
-	// Observe is called on each request's goroutine when the request has ended. It must keep neither the Record nor its strings.
+	// Observe is called on each request's goroutine when the request has ended. It must keep
+	// neither the Record nor its strings.
 	Observe func(*Record)
 	// Dial connects to a server. Nil means by TCP.
 	Dial func(context.Context, netip.AddrPort) (net.Conn, error)
@@ -54,11 +55,13 @@ func New(options Options) *Handler {
 	if options.Log == nil {
 		options.Log = slog.New(slog.DiscardHandler)
 	}
+
 	if options.Dial == nil {
 		options.Dial = func(ctx context.Context, server netip.AddrPort) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", server.String())
 		}
 	}
+
 	h := &Handler{options: options, limiter: newLimiter(), inFlight: inFlight{counts: map[netip.Prefix]int{}}}
 	h.closing, h.close = context.WithCancel(context.Background())
 	return h
@@ -73,7 +76,8 @@ func (h *Handler) Set(c *Config) {
 	}
 }
 
-// Open returns the handler for a client's connection to a listener's address. It answers an upgrade only when that has ended.
+// Open returns the handler for a client's connection to a listener's address. It answers an upgrade
+// only when that has ended.
 func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
 	p := newPeer(socket)
 	p.handler = h
@@ -84,6 +88,7 @@ func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
 func (p *peer) Serve(w message.Client, r *message.Request) {
 	x := exchanges.Get().(*exchange)
 	defer x.end()
+
 	x.begin(p, w, r)
 	x.serve(p.listener)
 	x.out.finish()
@@ -106,10 +111,12 @@ func (h *Handler) logFailure(r *Record) {
 	if now := time.Now().Unix(); h.logged.Swap(now) == now {
 		return
 	}
+
 	attributes := []any{"status", r.Status, "host", strings.Clone(r.Request.Host), "path", strings.Clone(r.Path)}
 	if r.ServerName != "" {
 		attributes = append(attributes, "pool", r.Pool, "server", r.ServerName)
 	}
+
 	h.options.Log.Warn("request failed", append(attributes, "error", r.Err)...)
 }
 

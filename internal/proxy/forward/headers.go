@@ -47,9 +47,12 @@ func (x *exchange) passesOdd(name string) bool {
 	if all := x.transfer().AllHeaders; all == nil || !*all {
 		return false
 	}
+
 	twin := textproto.CanonicalMIMEHeaderKey(cgiName(name))
 	return passesFrom(false, twin) &&
-		!slices.ContainsFunc(x.actions.RequestEdits, func(e route.Edit) bool { return strings.EqualFold(cgiName(e.Name), twin) })
+		!slices.ContainsFunc(x.actions.RequestEdits, func(e route.Edit) bool {
+			return strings.EqualFold(cgiName(e.Name), twin)
+		})
 }
 
 // cgiName replaces what CGI can't tell from a hyphen.
@@ -71,6 +74,7 @@ func passesFrom(trusted bool, name string) bool {
 	case "Forwarded", "X-Real-Ip":
 		return trusted
 	}
+
 	return !hopByHop(name) && !writtenAnew(name) && (trusted || !strings.HasPrefix(name, "X-Forwarded-"))
 }
 
@@ -110,6 +114,7 @@ func (x *exchange) editRequest() {
 		if edit.Op == model.Remove || writtenAnew(edit.Name) {
 			continue
 		}
+
 		switch value := fieldValue(edit.Value.Expand(&x.request)); {
 		case edit.Name == "Host":
 			x.host = cmp.Or(value, x.host)
@@ -125,10 +130,12 @@ func (x *exchange) editResponse(h *message.Header, status int) {
 		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" || edit.OnSuccess && status >= 400 {
 			continue
 		}
+
 		value := fieldValue(edit.Value.Expand(&x.request)) // before the header goes, because the value may use it
 		if edit.Op != model.Add {
 			h.Del(edit.Name)
 		}
+
 		if edit.Op != model.Remove && value != "" {
 			*h = append(*h, message.Field{Name: edit.Name, Value: value, Spelling: edit.Spelling})
 			for _, cookie := range edit.Value.MoreCookies(&x.request) {
@@ -143,6 +150,7 @@ func fieldValue(value string) string {
 	if message.IsValue(value) {
 		return value
 	}
+
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
@@ -167,5 +175,6 @@ func namedByConnection(h message.Header) (named map[string]bool) {
 		}
 		named[textproto.CanonicalMIMEHeaderKey(token)] = true
 	}
+
 	return named
 }

@@ -13,19 +13,28 @@ import (
 func (x *exchange) tryHTTP1() error {
 	a, key := &x.attempt, x.key()
 	x.upgrade = upgradeOf(x.Request)
+
 	if conn := x.handler.idle.Get(key); conn != nil {
 		// The server may close an idle connection just as the request is sent. That is no failure of the server.
 		a.reused = true
+
 		err := x.roundTrip(conn)
-		if err == nil || a.received || !x.repeatable() || errors.Is(err, os.ErrDeadlineExceeded) || a.r.Context.Err() != nil {
+		if err == nil ||
+			a.received ||
+			!x.repeatable() ||
+			errors.Is(err, os.ErrDeadlineExceeded) ||
+			a.r.Context.Err() != nil {
 			return err
 		}
+
 		a.reused = false
 	}
+
 	conn, err := x.handler.connect(a.pool, key)
 	if err != nil {
 		return err
 	}
+
 	return x.roundTrip(x.handler.idle.NewConn(key, conn))
 }
 
@@ -75,11 +84,14 @@ func (x *exchange) readResponse(conn *http1.Conn) (http1.Response, error) {
 		if err != nil || response.Status >= 200 || response.Status == http.StatusSwitchingProtocols {
 			return response, err
 		}
+
 		if x.direct() {
 			x.out.interim(response.Status)
 		}
+
 		a.w.Header().Reset()
 	}
+
 	return http1.Response{}, errInterim
 }
 

@@ -35,6 +35,7 @@ func newTransport() *http.Transport {
 		MaxResponseHeaderBytes: 256 << 10,
 		HTTP2:                  &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10},
 	}
+
 	t.Protocols.SetUnencryptedHTTP2(true)
 	return t
 }
@@ -53,6 +54,7 @@ func (x *exchange) tryHTTP2() error {
 			return cmp.Or(context.Cause(ctx), err)
 		}
 		defer conn.Close()
+
 		s.connected(x)
 		transport = conn
 	}
@@ -93,6 +95,7 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 		GotFirstResponseByte: func() { s.received.Store(true) },
 		Got1xxResponse:       interim.pass,
 	})
+
 	target := &url.URL{Scheme: "http", Host: key.Host()}
 	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(strings.Clone(x.target), "?")
 	if strings.HasPrefix(target.Opaque, "//") { // which Opaque would take for a host
@@ -100,42 +103,58 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 		target.RawPath = target.Opaque
 		target.Opaque = ""
 	}
-	out := &http.Request{Method: strings.Clone(r.Method), URL: target, Host: strings.Clone(x.host), Header: x.fields.Clone().Map()}
+
+	out := &http.Request{
+		Method: strings.Clone(r.Method),
+		URL:    target,
+		Host:   strings.Clone(x.host),
+		Header: x.fields.Clone().Map(),
+	}
 	if out.Header["User-Agent"] == nil {
 		out.Header["User-Agent"] = []string{""} // keeps the Transport from adding its own
 	}
+
 	if r.Header.HasToken("Te", "trailers") {
 		out.Header["Te"] = []string{"trailers"}
 	}
 	if r.ContentLength != 0 {
 		s.addBody(x, out)
 	}
+
 	return out.WithContext(ctx)
 }
 
-// addBody gives out the client's body. The Transport may read it after the exchange has ended, so what was collected is copied.
+// addBody gives out the client's body. The Transport may read it after the exchange has ended, so
+// what was collected is copied.
 func (s *stream) addBody(x *exchange, out *http.Request) {
 	out.ContentLength = x.attempt.r.ContentLength
+
 	if x.sendsTrailers() {
 		s.trailer = http.Header{}
 		for _, name := range x.trailerNames() {
 			s.trailer[name] = nil
 		}
+
 		if x.in.ended {
 			maps.Copy(s.trailer, x.trailers().Map())
 		}
+
 		out.Trailer = s.trailer
 	}
+
 	var arrived io.ReaderAt = bytes.NewReader(bytes.Clone(x.in.collected))
 	size := x.in.size
 	whole := x.in.ended
+
 	if x.in.spooled != nil {
 		arrived = x.in.spooled
 	}
+
 	body := func() (io.ReadCloser, error) {
 		return streamUpload{s, io.NewSectionReader(arrived, 0, size), whole}, nil
 	}
 	out.Body, _ = body()
+
 	if whole {
 		out.GetBody = body // lets the Transport repeat a stream that the server has refused unread
 		if x.in.buffered() && size > 0 {

@@ -14,11 +14,14 @@ type inFlight struct {
 // enter counts a request, unless its client is at the limit. It returns what leave takes, or else the zero value.
 func (f *inFlight) enter(client netip.Addr, limit int) (counted netip.Prefix) {
 	network, _ := client.Prefix(min(client.BitLen(), 64)) // one subscriber has a whole /64
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.counts[network] >= limit {
 		return netip.Prefix{}
 	}
+
 	f.counts[network]++
 	return network
 }
@@ -26,6 +29,7 @@ func (f *inFlight) enter(client netip.Addr, limit int) (counted netip.Prefix) {
 func (f *inFlight) leave(counted netip.Prefix) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.counts[counted]--
 	if f.counts[counted] == 0 {
 		delete(f.counts, counted)

@@ -23,16 +23,19 @@ type interimRelay struct {
 func (r *interimRelay) pass(status int, header textproto.MIMEHeader) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.count++
 	if r.count >= maxInterim {
 		return errInterim
 	}
+
 	if r.x != nil && r.x.direct() {
 		h := r.x.out.Header()
 		*h = append(*h, message.HeaderOf(header)...)
 		r.x.out.interim(status)
 		h.Reset()
 	}
+
 	return nil
 }
 

@@ -32,8 +32,11 @@ type allowance struct {
 
 func newLimiter() *limiter {
 	return &limiter{
-		seed: maphash.MakeSeed(), epoch: time.Now(),
-		sets: sync.OnceValue(func() *[limiterSets][limiterWays]allowance { return new([limiterSets][limiterWays]allowance) }),
+		seed:  maphash.MakeSeed(),
+		epoch: time.Now(),
+		sets: sync.OnceValue(func() *[limiterSets][limiterWays]allowance {
+			return new([limiterSets][limiterWays]allowance)
+		}),
 	}
 }
 
@@ -64,6 +67,7 @@ func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.D
 			entry = &set[i]
 			break
 		}
+
 		if set[i].full < entry.full {
 			entry = &set[i]
 		}

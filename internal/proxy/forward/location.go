@@ -27,15 +27,18 @@ func (x *exchange) publicLocation(location string) string {
 			return oneLeadingSlash(p.To + rest)
 		}
 	}
+
 	p := x.actions.ReplacePrefix
 	if p == nil || p.OneWay {
 		return location
 	}
+
 	origin := ""
 	path := location
 	if scheme, rest, ok := strings.Cut(location, "://"); ok && (scheme == "http" || scheme == "https") {
 		host, _, _ := strings.Cut(rest, "/")
 		path = rest[len(host):]
+
 		switch route.HostName(host) {
 		case route.HostName(x.Request.Host):
 			origin = scheme + "://" + host
@@ -47,19 +50,23 @@ func (x *exchange) publicLocation(location string) string {
 	} else if strings.HasPrefix(location, "//") {
 		return location
 	}
+
 	from := escapePath(p.From)
 	to := p.To
 	rest, ok := strings.CutPrefix(path, to)
 	if !ok || !strings.HasPrefix(path, "/") {
 		return location
 	}
+
 	if x.knowsPrefix(path, from, to) {
 		return origin + path
 	}
+
 	if strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/") || to == "" && strings.HasSuffix(from, "/") {
 		from = strings.TrimSuffix(from, "/") + "/"
 		rest = strings.TrimPrefix(rest, "/")
 	}
+
 	return origin + oneLeadingSlash(from+rest)
 }
 

@@ -32,11 +32,13 @@ func TestLargeBodiesAreStreamed(t *testing.T) {
 		n, _ := io.Copy(io.Discard, q.Body)
 		_, _ = io.CopyN(w, zeros{}, n)
 	})
+
 	r.load()
 	before := memory().TotalAlloc
 	transport := &http.Transport{DialContext: r.dial, DisableKeepAlives: true}
 	response, err := (&http.Client{Transport: transport}).Post("http://a/", "", io.LimitReader(zeros{}, size))
 	r.must(err)
+
 	n, err := io.Copy(io.Discard, response.Body)
 	r.must(err)
 	r.check("bytes", n, int64(size))
@@ -47,20 +49,25 @@ func TestLargeBodiesAreStreamed(t *testing.T) {
 
 func TestSlowClientsStayUnderACap(t *testing.T) {
 	tier.Slow(t)
+
 	const clients, bytesEach = 5000, 40 << 10
 	r := newRig(t, true)
 	r.addRawServer(func(*wire) { t.Error("a slow client has reached the server") })
 	r.load()
+
 	before := memory()
+
 	for range clients {
 		conn, err := r.dial(context.Background(), "", "")
 		r.must(err)
 		defer conn.Close()
+
 		w := newWire(conn)
 		w.send("POST / HTTP/1.1|Host: a|Content-Length: 1000000|Expect: 100-continue||")
 		r.check("interim", w.head(), "HTTP/1.1 100 Continue||") // the handler has begun to read
 		w.send("x")
 	}
+
 	after := memory()
 	each := int64(after.HeapInuse+after.StackInuse-before.HeapInuse-before.StackInuse) / clients
 	t.Logf("%d bytes for each client", each)

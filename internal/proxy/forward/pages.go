@@ -66,12 +66,15 @@ func (c *Config) readPages(at syntax.Position, actions *model.Actions) (bad mode
 			bad = append(bad, model.FileError{At: at, Err: err})
 		}
 	}
+
 	if actions.Answer != nil {
 		read(actions.Answer.File, false)
 	}
+
 	for _, p := range actions.ErrorPages {
 		read(p.File, p.Raw)
 	}
+
 	return bad
 }
 
@@ -80,11 +83,14 @@ func (c *Config) readPage(name string, raw bool) error {
 	if _, ok := c.pages[key]; ok || name == "" {
 		return nil
 	}
+
 	c.pages[key] = page{} // one error for each file
+
 	body, err := readFile(name)
 	if err != nil {
 		return fmt.Errorf("read page: %w", err)
 	}
+
 	p := page{body: string(body), contentType: cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)}
 	if raw {
 		if p, err = parseResponse(p.body); err != nil {
@@ -93,37 +99,46 @@ func (c *Config) readPage(name string, raw bool) error {
 	} else if !utf8.Valid(body) {
 		p.contentType = withoutCharset(p.contentType)
 	}
+
 	c.pages[key] = p
 	return nil
 }
 
-// parseResponse reads a whole response as people type it: lines may end in LF or CR alone, and its length need not be right.
+// parseResponse reads a whole response as people type it: lines may end in LF or CR alone, and its
+// length need not be right.
 func parseResponse(text string) (p page, err error) {
 	if !strings.Contains(text, "\n") {
 		text = input.LineEnds(text)
 	}
+
 	line, text, _ := strings.Cut(strings.TrimPrefix(text, "\ufeff"), "\n")
 	if words := strings.Fields(line); len(words) > 1 && strings.HasPrefix(words[0], "HTTP/1.") {
 		p.status, _ = strconv.Atoi(words[1])
 	}
+
 	if p.status < 200 || p.status > 599 {
 		return p, fmt.Errorf("line 1: %.40q: expected a status line, such as HTTP/1.1 503 Service Unavailable", line)
 	}
+
 	for n := 2; ; n++ {
 		line, text, _ = strings.Cut(text, "\n")
 		if strings.TrimSpace(line) == "" {
 			break
 		}
+
 		name, value, ok := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
 		if !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return p, fmt.Errorf("line %d: %.40q: expected a header, or an empty line before the body", n, line)
 		}
+
 		p.header.Add(http.CanonicalHeaderKey(name), value)
 	}
+
 	dropHopByHop(&p.header)
 	p.body = text
 	p.contentType = cmp.Or(p.header.Get("Content-Type"), "text/html")
+
 	return p, nil
 }
 
@@ -134,8 +149,10 @@ func readFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
+
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() > maxPage {
 		return nil, fmt.Errorf("%s: expected a regular file of at most %d MiB", name, maxPage>>20)
 	}
+
 	return io.ReadAll(io.LimitReader(file, maxPage))
 }

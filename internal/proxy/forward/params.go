@@ -27,6 +27,7 @@ var usualParams = sync.OnceValue(func() (params []param) {
 		value, _ := route.ParseTemplate(text) // the tests expand each
 		params = append(params, param{name, value})
 	}
+
 	return params
 })
 
@@ -36,24 +37,30 @@ func (x *exchange) params(size int64) message.Header {
 	text := x.Request.Text
 	p := &x.scriptParams
 	p.Reset()
+
 	for i := range x.fields {
 		addHeaderParam(p, text, &x.fields[i])
 	}
+
 	for _, usual := range usualParams() {
 		p.Add(usual.name, usual.value.Expand(q))
 	}
+
 	p.Add("REQUEST_METHOD", x.attempt.r.Method)
 	p.Add("CONTENT_TYPE", p.Get("HTTP_CONTENT_TYPE"))
 	p.Set("HTTP_HOST", cmp.Or(x.host, x.serverHost()))
+
 	length := ""
 	if size > 0 || q.Header.Has("Content-Length") {
 		length = text.Number(size, 10)
 		p.Set("HTTP_CONTENT_LENGTH", length)
 	}
+
 	p.Add("CONTENT_LENGTH", length)
 	if name := x.actions.Site.Name; !strings.ContainsAny(name, "*?[") { // unlike Host, it is not the client's choice
 		p.Set("SERVER_NAME", name)
 	}
+
 	if x.actions.Files != nil { // an index or a fallback has left the path as it was
 		p.Set("DOCUMENT_URI", q.Script.Name+q.Script.PathInfo)
 	}
@@ -63,6 +70,7 @@ func (x *exchange) params(size int64) message.Header {
 	if q.Script.PathInfo != "" {
 		p.Add("PATH_INFO", q.Script.PathInfo)
 	}
+
 	for i, template := range x.actions.Params {
 		own := &x.actions.FastCGI.Params[i]
 		value := template.Expand(q)
@@ -72,6 +80,7 @@ func (x *exchange) params(size int64) message.Header {
 			p.Set(own.Name, value)
 		}
 	}
+
 	return *p
 }
 
@@ -86,6 +95,7 @@ func addHeaderParam(p *message.Header, text *message.Text, f *message.Field) {
 		}
 		b = append(b, c)
 	}
+
 	switch name := text.Copy(b); {
 	case !p.Has(name):
 		p.Add(name, f.Value)

@@ -9,14 +9,17 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
-// watchHang counts the attempt as failed if its response is late. Its timeout would do that too, but few clients wait so long.
+// watchHang counts the attempt as failed if its response is late. Its timeout would do that too,
+// but few clients wait so long.
 func (x *exchange) watchHang() {
 	a := &x.attempt
 	a.judged = false
 	a.hang = nil
+
 	if a.pool.Passive == nil || a.pool.Passive.Hang == 0 {
 		return
 	}
+
 	if ended, _ := x.in.state(); ended { // else the server may be waiting for the client
 		server := a.server
 		began := time.Now()
@@ -56,6 +59,7 @@ func (x *exchange) judgeFailure(err error) {
 	if !a.firstJudge() {
 		return
 	}
+
 	ended, _ := x.in.state()
 	failure := a.failure(err)
 	fault := ""
@@ -73,6 +77,7 @@ func (x *exchange) judgeFailure(err error) {
 	case failure == model.FailedMalformed:
 		fault = "got a malformed answer"
 	}
+
 	if fault != "" {
 		a.server.Fail(x.Start.Add(x.Connect), fault)
 	}

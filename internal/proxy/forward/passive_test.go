@@ -69,6 +69,7 @@ func TestClientsFaultNeverCounts(t *testing.T) {
 			r.pool.Passive = &model.Passive{Failures: 1, Time: time.Second, Hang: 5 * time.Second}
 			r.addFaulty(row.sent)
 			r.addServer(saying("second"))
+
 			w := r.connect()
 			go w.send(row.request)
 			time.Sleep(row.stays)
@@ -83,17 +84,20 @@ func TestPassiveHealth(t *testing.T) {
 	inMemory(t, "a closing idle connection does not count", func(r *rig) {
 		r.pool.Scheduler = model.First
 		r.pool.Passive = &model.Passive{Failures: 1, Time: time.Second}
+
 		r.addRawServer(func(w *wire) {
 			w.head()
 			w.send("HTTP/1.1 204 OK||")
 			w.head()
 		})
+
 		r.addServer(saying("second"))
 		r.get("/")
 		synctest.Wait()
 		r.check("status", r.send(post).status, 502)
 		r.check("reason", r.whyOut(), "")
 	})
+
 	inMemory(t, "a late answer counts once, and against the server", func(r *rig) {
 		r.pool.Scheduler = model.First
 		r.pool.Passive = &model.Passive{Failures: 2, Time: time.Minute, Hang: time.Second}
@@ -101,6 +105,7 @@ func TestPassiveHealth(t *testing.T) {
 		r.addServer(saying("second"))
 		r.check("bodies", []string{r.get("/").body, r.get("/").body, r.get("/").body}, []string{"", "", "second"})
 	})
+
 	inMemory(t, "without the keyword, a server that drops requests leaves and returns", func(r *rig) {
 		var dropped atomic.Int64
 		r.addServer(func(w http.ResponseWriter, _ *http.Request) {
@@ -108,24 +113,29 @@ func TestPassiveHealth(t *testing.T) {
 				panic(http.ErrAbortHandler)
 			}
 		})
+
 		r.addServer(saying("second"))
 		for range 30 {
 			r.check("body", r.get("/").body, "second")
 		}
+
 		r.check("reason", r.whyOut(), "3 requests failed in a row; the last got no answer")
 		time.Sleep(3 * time.Second)
 		r.get("/")
 		r.get("/")
 		r.check("reason", r.whyOut(), "")
 	})
+
 	for name, sent := range map[string][2]string{"it times out": {"silence", "HTTP/1.1 204 OK||"}, "all drop": {"", ""}, "the other fails": {"", status500}} {
 		inMemory(t, "but not if "+name, func(r *rig) {
 			r.pool.Scheduler = model.First
 			r.addFaulty(sent[0])
 			r.addFaulty(sent[1])
+
 			for range 5 {
 				r.get("/")
 			}
+
 			r.check("reason", r.whyOut(), "")
 		})
 	}
@@ -142,11 +152,13 @@ func TestRetryWhen(t *testing.T) {
 				if when != "" {
 					r.pool.RetryWhen = []model.Failure{when}
 				}
+
 				if fault == "connect" {
 					r.addListener().Close()
 				} else {
 					r.addFaulty(fault)
 				}
+
 				r.addServer(saying("second"))
 				r.check("status", fmt.Sprint(r.get("/").status), strings.Fields(want)[i])
 			})
@@ -162,12 +174,14 @@ func TestRetryMethods(t *testing.T) {
 			r.pool.Passive = &model.Passive{Failures: 100}
 			r.addFaulty("")
 			r.addMirror()
+
 			var repeated []string
 			for method := range strings.FieldsSeq("GET PUT DELETE POST PATCH LOCK") {
 				if strings.HasSuffix(r.send(method+strings.TrimPrefix(post, "POST")).body, "abc") {
 					repeated = append(repeated, method)
 				}
 			}
+
 			r.check("repeated", strings.Join(repeated, " "), want)
 			r.check("a streamed body", r.send("PUT / HTTP/1.1|Host: a|Content-Length: 70000||"+strings.Repeat("x", 70000)).status, 502)
 		})

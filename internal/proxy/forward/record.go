@@ -50,13 +50,16 @@ func (r *Record) ID() string {
 	return r.id
 }
 
-// AppendID appends the request's ID without allocating. If nothing has called ID, it appends a new one, and doesn't keep it.
+// AppendID appends the request's ID without allocating. If nothing has called ID, it appends a new
+// one, and doesn't keep it.
 func (r *Record) AppendID(b []byte) []byte {
 	if r.id != "" {
 		return append(b, r.id...)
 	}
+
 	var random [16]byte
 	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
 	binary.LittleEndian.PutUint64(random[8:], rand.Uint64())
+
 	return hex.AppendEncode(b, random[:])
 }

@@ -26,23 +26,27 @@ type responseBody interface {
 	Release() // frees the connection; relay calls it together with x.release, after io.EOF
 }
 
-// relay passes on a response whose headers are in the attempt's writer. A length of -1 is unknown. If the body breaks off,
-// relay aborts the client's response too.
+// relay passes on a response whose headers are in the attempt's writer. A length of -1 is unknown.
+// If the body breaks off, relay aborts the client's response too.
 func (x *exchange) relay(status int, length int64, body responseBody) {
 	w := x.attempt.w
 	h := w.Header()
 	dropHopByHop(h)
+
 	f := x.newFeed(body, h)
 	defer f.close()
+
 	w.WriteHeader(status)
 	if x.out.replaced && x.direct() {
 		return
 	}
+
 	if length == 0 {
 		f.note(io.EOF)
 	} else if err := x.copyBody(w, length, f); err != nil {
 		x.abort(err)
 	}
+
 	f.trailer.DeleteFunc(func(name string) bool { return !httpguts.ValidTrailerHeader(name) })
 	if len(f.trailer) > 0 && !x.out.replaced {
 		w.SetTrailer(f.trailer)
@@ -54,8 +58,10 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 	if length < 0 && f.body.Buffered() == 0 {
 		_ = f.send(w, nil, true) // an event stream's first event may be far away
 	}
+
 	buffer := copyBuffers.Get().(*[copySize]byte)
 	defer copyBuffers.Put(buffer)
+
 	conn, _ := f.body.(*http1.Conn)
 	for {
 		n, err := f.Read(buffer[:])
@@ -64,6 +70,7 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 		if err := f.send(w, buffer[:n], err == nil && length != 0 && (!splices || !conn.MoreArrived())); err != nil {
 			return err
 		}
+
 		if splices && !f.ahead {
 			err = x.splice(conn, f.watches)
 		}
@@ -75,10 +82,12 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 	}
 }
 
-// splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and two file descriptors.
+// splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and
+// two file descriptors.
 var splices = make(chan struct{}, 64)
 
-// splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with wary it stops before the client blocks.
+// splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with wary it
+// stops before the client blocks.
 func (x *exchange) splice(conn *http1.Conn, wary bool) error {
 	select {
 	case splices <- struct{}{}:
@@ -86,14 +95,17 @@ func (x *exchange) splice(conn *http1.Conn, wary bool) error {
 	default:
 		return nil
 	}
+
 	var gauge *tcp.Gauge
 	if wary {
 		gauge = x.peer.gauge()
 	}
+
 	err := conn.Splice(toSocket{&x.out}, x.clientWrite(), gauge)
 	x.out.client.SetWriteTimeout(x.clientWrite())
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err
 	}
+
 	return err
 }

@@ -102,6 +102,7 @@ func TestFraming(t *testing.T) {
 			r.check("status", r.send(row.request).status, row.want)
 		})
 	}
+
 	inMemory(t, "length and chunks", func(r *rig) {
 		r.addRawServer(func(w *wire) {
 			head := w.head()
@@ -110,12 +111,15 @@ func TestFraming(t *testing.T) {
 				"POST / HTTP/1.1|Host: a|X-Forwarded-For: 203.0.113.7|X-Forwarded-Proto: http|X-Forwarded-Host: a|Content-Length: 3||abc")
 			w.send("HTTP/1.1 204 No Content||")
 		})
+
 		r.check("status", r.send("POST / HTTP/1.1|Host: a|Content-Length: 1|Transfer-Encoding: chunked||3|abc|0||").status, 204)
 	})
+
 	inMemory(t, "space in an HTTP/2 path", func(r *rig) {
 		r.addMirror()
 		request, _ := http.NewRequest("GET", "http://a/", nil)
 		request.URL.Opaque = "/admin HTTP/1.1/../../x"
+
 		response, err := r.http2Client().Do(request)
 		r.must(err)
 		response.Body.Close()
@@ -155,6 +159,7 @@ func TestRequestEdits(t *testing.T) {
 			{Op: model.Set, Name: "C", Value: "{header.Missing}"},
 			{Op: model.Set, Name: "Id", Value: "{request_id}"},
 		}
+
 		r.addMirror()
 		got := r.send("GET /app/%0d%0aX:1?q HTTP/1.1|Host: a|A: 1|B: 2|C: 3||")
 		record := <-r.records
@@ -169,6 +174,7 @@ func TestBodies(t *testing.T) {
 				body, _ := io.ReadAll(q.Body)
 				_, _ = w.Write(body)
 			})
+
 			body := strings.Repeat("0123456789", size/10+1)[:size]
 			for _, request := range []string{
 				fmt.Sprintf("PUT / HTTP/1.1|Host: a|Content-Length: %d||%s", size, body),
@@ -190,24 +196,31 @@ func TestUploads(t *testing.T) {
 			n, _ := io.Copy(io.Discard, q.Body)
 			fmt.Fprint(w, n, " in ", time.Since(start))
 		})
+
 		w := r.connect()
 		w.send("POST / HTTP/1.1|Host: a|Content-Length: 60000||")
+
 		for range 10 {
 			time.Sleep(time.Second)
 			w.send(large[:6000])
 		}
+
 		r.check("server", w.reply("POST").body, "60000 in 0s")
 	})
+
 	bothProtocols(t, "a body is not silence", func(r *rig) {
 		r.addMirror()
 		w := r.connect()
 		w.send("POST / HTTP/1.1|Host: a|Content-Length: 100010||" + large)
+
 		for range 10 {
 			time.Sleep(50 * time.Second)
 			w.send("x")
 		}
+
 		r.check("status", w.reply("POST").status, 200)
 	})
+
 	for _, row := range []struct {
 		name, request string
 		want          int
@@ -225,10 +238,12 @@ func TestUploads(t *testing.T) {
 					r.Error("the server got a complete body")
 				}
 			})
+
 			r.check("status", r.send("POST / HTTP/1.1|Host: a|"+row.request).status, row.want)
 			r.check("recorded", (<-r.records).Status, row.want)
 		})
 	}
+
 	inMemory(t, "100-continue", func(r *rig) {
 		r.addMirror()
 		w := r.connect()
@@ -237,6 +252,7 @@ func TestUploads(t *testing.T) {
 		w.send("abc")
 		r.check("request", w.reply("POST").body, "POST /\nHost: a\nContent-Length: 3\n"+forwarded+"abc")
 	})
+
 	inMemory(t, "the server dies while the client is silent", func(r *rig) {
 		r.addRawServer(func(w *wire) {
 			w.head()
@@ -245,6 +261,7 @@ func TestUploads(t *testing.T) {
 		})
 		r.check("status", r.send("POST / HTTP/1.1|Host: a|Content-Length: 120000||"+large).status, 502)
 	})
+
 	bothProtocols(t, "early answer while the client is silent", func(r *rig) {
 		r.addServer(func(w http.ResponseWriter, q *http.Request) {
 			_, _ = io.CopyN(io.Discard, q.Body, int64(len(large)))
@@ -253,10 +270,12 @@ func TestUploads(t *testing.T) {
 			time.Sleep(time.Second)
 			fmt.Fprint(w, "no")
 		})
+
 		start := time.Now()
 		got := r.send("POST / HTTP/1.1|Host: a|Content-Length: 900000||" + large)
 		r.check("response", fmt.Sprintln(got.status, got.body, got.err, time.Since(start)), "403 no <nil> 1s\n")
 	})
+
 	inMemory(t, "a refused client cannot stay by withholding its body", func(r *rig) {
 		r.site.Guards.Deny = networks("0.0.0.0/0")
 		w := r.connect()
@@ -267,12 +286,14 @@ func TestUploads(t *testing.T) {
 		_, _ = io.Copy(io.Discard, w.in)
 		r.check("closed within 3 s", time.Since(start) < 3*time.Second, true)
 	})
+
 	t.Run("early answer", func(t *testing.T) {
 		r := newRig(t, true)
 		r.addRawServer(func(w *wire) {
 			w.head()
 			w.send("HTTP/1.1 413 Too Large|Content-Length: 2|Connection: close||no")
 		})
+
 		request := "POST / HTTP/1.1|Host: a|Content-Length: 3000000||" + strings.Repeat(large, 30)
 		for range 20 {
 			got := r.send(request)

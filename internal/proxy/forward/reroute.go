@@ -46,24 +46,29 @@ func (x *exchange) divert(status int) bool {
 	h := x.out.Header()
 	x.request.ResponseHeader = h
 	x.request.Server = x.ServerName
+
 	if x.actions == nil {
 		return false
 	}
 	if x.followAccel(h) || x.followErrorPage(status, h) {
 		return true
 	}
+
 	if d.failing {
 		d.kept = nil
 	} else if d.status != 0 && message.HasBody(status) {
 		x.Status = d.status
 	}
+
 	if d.kept != nil {
 		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.kept.Has(name) })
 		*h = slices.Insert(*h, 0, d.kept...)
 	}
+
 	if x.actions.Charset != "" {
 		addCharset(h, x.actions.Charset)
 	}
+
 	return false
 }
 
@@ -72,16 +77,19 @@ func (x *exchange) followAccel(h *message.Header) bool {
 	if a := x.actions.AccelRedirect; a == nil || !*a || x.out.own {
 		return false
 	}
+
 	to := h.Get("X-Accel-Redirect")
 	if to == "" {
 		return false
 	}
+
 	if label, ok := strings.CutPrefix(to, "@"); ok && x.canResend() {
 		x.reroute("", label)
 	} else {
 		x.reroute(to, "")
 		x.detour.asGET = true
 	}
+
 	x.detour.keep(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires")
 	return true
 }
@@ -92,10 +100,12 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	if d.paged || x.out.own && !d.failing {
 		return false
 	}
+
 	i := x.findErrorPage(status, !x.out.own)
 	if i < 0 || onlyBody(&x.actions.ErrorPages[i]) {
 		return false
 	}
+
 	p := &x.actions.ErrorPages[i]
 	to := &x.actions.ErrorTargets[i]
 	switch {
@@ -111,14 +121,17 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 		x.reroute(to.URI.Expand(&x.request), to.Label)
 		d.asGET = p.Reroute.URI != ""
 	}
+
 	d.pending = true
 	d.paged = true
 	d.status = max(cmp.Or(p.Status, status), 0)
 	d.kept = nil
 	d.keep(h, "Www-Authenticate")
+
 	if d.status == x.Status {
 		d.keep(h, "Retry-After", "Allow")
 	}
+
 	return true
 }
 
@@ -177,20 +190,28 @@ func (x *exchange) becomeGET() {
 	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() { // a failed read has cancelled it, although the client is there
 		ctx = context.WithoutCancel(ctx)
 	}
+
 	if x.Request.ContentLength != 0 {
 		x.in.drop()
 	}
+
 	r := new(*x.Request)
 	r.Context = ctx
 	r.Header = slices.Clone(r.Header)
 	r.ContentLength = 0
 	r.Body = nil
+
 	if r.Method != http.MethodHead {
 		r.Method = http.MethodGet
 	}
+
 	r.Header.DeleteFunc(func(name string) bool {
-		return name == "Content-Length" || name == "Content-Type" || name == "Upgrade" || x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-"))
+		return name == "Content-Length" ||
+			name == "Content-Type" ||
+			name == "Upgrade" ||
+			x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-"))
 	})
+
 	x.detour.original = cmp.Or(x.detour.original, x.Request)
 	x.Request = r
 	x.request.Method = r.Method

@@ -16,6 +16,7 @@ import (
 // useSite gives the rig's site these lines. ROOT stands for a folder with a few files.
 func (r *rig) useSite(lines string) {
 	r.Helper()
+
 	root := r.TempDir()
 	for name, content := range map[string]string{
 		"a.html": "page a", "a b.txt": "blank", "dir/index.html": "index", "secret.html": "secret", "404.html": "lost",
@@ -24,13 +25,15 @@ func (r *rig) useSite(lines string) {
 		r.must(os.MkdirAll(filepath.Dir(root+"/"+name), 0o700))
 		r.must(os.WriteFile(root+"/"+name, []byte(content), 0o600))
 	}
+
 	lines = strings.NewReplacer("ROOT", root, "; ", "\n").Replace(lines)
 	c, _, err := proxyconf.Parse("site", "drover { pool web { real_server 192.0.2.1 80 }\nsite * {\n"+lines+"\n} }")
 	r.must(err)
 	*r.site = c.Sites[0]
 }
 
-// addEcho adds a server that answers with what it got. The headers X-Status and X-Accel say how, unless the path has "ok".
+// addEcho adds a server that answers with what it got. The headers X-Status and X-Accel say how,
+// unless the path has "ok".
 func (r *rig) addEcho() {
 	r.addServer(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
@@ -41,6 +44,7 @@ func (r *rig) addEcho() {
 			w.Header().Set("Set-Cookie", "a=1")
 			w.Header().Set("Www-Authenticate", "Basic")
 		}
+
 		w.Header().Set("Content-Type", "text/html")
 		w.WriteHeader(status)
 		fmt.Fprint(w, strings.TrimSpace(fmt.Sprint(q.Method, " ", q.RequestURI, " ", string(body), q.Header.Get("X-Var"))))
@@ -55,6 +59,7 @@ func TestRules(t *testing.T) {
 		mapping = `map tier "{query.t}" { match gold 1; match GOLD 2 ignore_case; regex "^v(\d+)" "v{1}"; match v1 never; network 192.0.2.0/24 net; default none }; ` +
 			`status 200 template "{map.tier}"`
 	)
+
 	for _, c := range []struct {
 		name, site, request, want string
 		header                    string // NAME: VALUE that the response has
@@ -123,16 +128,19 @@ func TestRules(t *testing.T) {
 		inMemory(t, c.name, func(r *rig) {
 			r.addEcho()
 			r.useSite(c.site)
+
 			line, headers, _ := strings.Cut(c.request+"|Host: example.com", "|")
 			body := "|"
 			if strings.HasPrefix(line, "POST") {
 				body = "Content-Length: 4||body"
 			}
+
 			got := r.send(line + " HTTP/1.1|" + headers + "|" + body)
 			r.check("response", fmt.Sprint(got.status, " ", strings.TrimSpace(got.body)), c.want)
 			if name, value, ok := strings.Cut(c.header, ": "); ok {
 				r.check(name, got.header.Get(name), value)
 			}
+
 			record := <-r.records
 			r.check("the record", fmt.Sprint(record.Request.Method, " ", record.Status), fmt.Sprint(strings.Fields(line)[0], " ", cmp.Or(got.status, statusClosed)))
 		})

@@ -51,15 +51,18 @@ func TestCutBodyStaysCut(t *testing.T) {
 			r := newRig(t, true)
 			r.site.Default.Compress = new(true)
 			r.answerWith("HTTP/1.1 200 OK|Content-Type: text/plain|" + response)
+
 			for _, request := range []string{"HTTP/1.1|Host: a", "HTTP/1.1|Host: a|Accept-Encoding: gzip", "HTTP/1.0"} {
 				if got := r.send("GET / " + request + "||"); got.err == nil {
 					t.Errorf("%s: got a complete response with %d bytes", request, len(got.body))
 				}
 			}
+
 			got, err := r.http2Client().Get("http://a/")
 			if err == nil {
 				_, err = io.ReadAll(got.Body)
 			}
+
 			r.check("HTTP/2 has an error", err != nil, true)
 		})
 	}
@@ -73,11 +76,13 @@ func TestResponseHeaders(t *testing.T) {
 		r.answerWith("HTTP/1.1 200 OK|Server: x|Connection: a|A: 1|Keep-Alive: timeout=5|Set-Cookie: a=1|Set-Cookie: b=2|Content-Length: 6||<html>")
 		r.check("headers", r.get("/").header, http.Header{"Content-Length": {"6"}, "Date": {"today"}, "Set-Cookie": {"a=1", "b=2", "c=example.com"}})
 	})
+
 	inMemory(t, "a value that uses its own header", func(r *rig) {
 		r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Set, Name: "A", Value: "{response.A}2"}}
 		r.answerWith("HTTP/1.1 200 OK|A: 1||")
 		r.check("header", r.get("/").header["A"], []string{"12"})
 	})
+
 	bothProtocols(t, "1xx and trailers", func(r *rig) {
 		r.addServer(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Link", "</a.css>")
@@ -89,14 +94,17 @@ func TestResponseHeaders(t *testing.T) {
 			w.Header().Set("Sum", "1")
 			w.Header().Set(http.TrailerPrefix+"Late", "2")
 		})
+
 		w := r.connect()
 		w.send("GET / HTTP/1.1|Host: a||")
 		r.check("interim", w.head(), "HTTP/1.1 103 Early Hints|Link: </a.css>||")
+
 		got := w.reply("GET")
 		r.check("body", got.body+got.header.Get("Link"), "abc")
 		r.check("trailers", got.trailer, http.Header{"Sum": {"1"}, "Late": {"2"}})
 		r.check("status for HTTP/1.0", r.send("GET / HTTP/1.0||").status, 200)
 	})
+
 	bothProtocols(t, "HEAD", func(r *rig) {
 		r.addServer(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Length", "99") })
 		got := r.send("HEAD / HTTP/1.1|Host: a||")
@@ -148,9 +156,11 @@ func TestStreams(t *testing.T) {
 			time.Sleep(50 * time.Second)
 			fmt.Fprint(w, "x")
 		}
+
 		w.(http.Flusher).Flush()
 		time.Sleep(time.Hour)
 	}
+
 	// arrivals returns the seconds at which the header, each byte and the error came.
 	arrivals := func(start time.Time, body io.Reader) (seconds []int) {
 		for err := error(nil); ; _, err = io.ReadFull(body, make([]byte, 1)) {
@@ -160,6 +170,7 @@ func TestStreams(t *testing.T) {
 			}
 		}
 	}
+
 	want := []int{0, 50, 100, 150, 200, 250, 310}
 	bothProtocols(t, "events with gzip", func(r *rig) {
 		r.site.Default.Compress = new(true)
@@ -167,27 +178,32 @@ func TestStreams(t *testing.T) {
 		w := r.connect()
 		start := time.Now()
 		w.send("GET / HTTP/1.1|Host: a|Accept-Encoding: gzip||")
+
 		response, err := http.ReadResponse(w.in, nil)
 		r.must(err)
 		body, err := gzip.NewReader(response.Body)
 		r.must(err)
 		r.check("arrivals", arrivals(start, body), want)
 	})
+
 	bothProtocols(t, "parts of a known length with gzip", func(r *rig) {
 		r.site.Default.Compress = new(true)
 		r.addServer(func(w http.ResponseWriter, q *http.Request) {
 			w.Header().Set("Content-Length", "1000")
 			events(w, q)
 		})
+
 		w := r.connect()
 		start := time.Now()
 		w.send("GET / HTTP/1.1|Host: a|Accept-Encoding: gzip||")
+
 		response, err := http.ReadResponse(w.in, nil)
 		r.must(err)
 		body, err := gzip.NewReader(response.Body)
 		r.must(err)
 		r.check("arrivals", arrivals(start, body)[1:], want[1:])
 	})
+
 	bothProtocols(t, "events by HTTP/2", func(r *rig) {
 		r.addServer(events)
 		start := time.Now()
@@ -196,6 +212,7 @@ func TestStreams(t *testing.T) {
 		defer response.Body.Close()
 		r.check("arrivals", arrivals(start, response.Body), want)
 	})
+
 	inMemory(t, "gRPC in both directions", func(r *rig) {
 		r.pool.Protocol = model.HTTP2
 		r.addServer(func(w http.ResponseWriter, q *http.Request) {
@@ -203,11 +220,14 @@ func TestStreams(t *testing.T) {
 			_, _ = io.CopyN(w, q.Body, 1)
 			events(w, q)
 		})
+
 		body, client := io.Pipe()
 		defer client.Close()
+
 		go fmt.Fprint(client, "a")
 		request, _ := http.NewRequest("POST", "http://a/", body)
 		request.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+
 		start := time.Now()
 		response, err := r.http2Client().Do(request)
 		r.must(err)
@@ -221,17 +241,21 @@ func TestClientsThatReadSlowly(t *testing.T) {
 			_, err = w.Write(make([]byte, 10_000))
 		}
 	}
+
 	bothProtocols(t, "each write renews the timeout", func(r *rig) {
 		r.addServer(endless)
 		w := r.connect()
 		w.send("GET / HTTP/1.1|Host: a||")
+
 		for range 10 {
 			time.Sleep(50 * time.Second)
 			_, err := w.in.Discard(100_000)
 			r.must(err)
 		}
+
 		r.check("time until the proxy gives up", (<-r.records).Total, 560*time.Second)
 	})
+
 	inMemory(t, "an HTTP/2 client that reads nothing", func(r *rig) {
 		r.addServer(endless)
 		response, err := r.http2Client().Get("http://a/")
@@ -247,11 +271,13 @@ func TestSplice(t *testing.T) {
 	for i := 0; text.Len() < 1_000_000; i++ {
 		fmt.Fprintln(&text, i)
 	}
+
 	r.addRawServer(func(w *wire) {
 		for w.head() != "" {
 			w.send(fmt.Sprintf("HTTP/1.1 200 OK|Content-Length: %d||%s", text.Len(), &text))
 		}
 	})
+
 	w := r.connect()
 	for range 3 {
 		w.send("GET / HTTP/1.1|Host: a||")
@@ -265,12 +291,14 @@ func TestSpliceTimesOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, true)
 			r.site.Default.Timeout = 50 * time.Millisecond
+
 			r.addRawServer(func(w *wire) {
 				w.head()
 				w.send("HTTP/1.1 200 OK|Content-Length: 2000000000||")
 				_, _ = io.CopyN(w, zeros{}, int64(size))
 				w.head()
 			})
+
 			r.connect().send(get)
 			r.check("the response was cut", (<-r.records).Err != nil, true)
 			r.check("splices in use", len(splices), 0)
@@ -302,6 +330,7 @@ func TestGzip(t *testing.T) {
 				r.must(err)
 				got.body = string(plain)
 			}
+
 			r.check("body", got.body, text)
 		})
 	}

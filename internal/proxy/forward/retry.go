@@ -23,6 +23,7 @@ func outcomeOf(err error) upstream.Outcome {
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE):
 		return upstream.Lost
 	}
+
 	return upstream.Failed
 }
 
@@ -38,6 +39,7 @@ func (a *attempt) failure(err error) model.Failure {
 	case a.outcome == upstream.Lost || !a.received:
 		return model.FailedBroken
 	}
+
 	return model.FailedMalformed
 }
 
@@ -75,8 +77,8 @@ func (x *exchange) retry(err error) {
 	}
 }
 
-// moveOn picks another server after a failed connect. Beyond the pool's Retries, it leaves out the servers that are known
-// to refuse, and it gives up after the rule's timeout.
+// moveOn picks another server after a failed connect. Beyond the pool's Retries, it leaves out the
+// servers that are known to refuse, and it gives up after the rule's timeout.
 func (x *exchange) moveOn() {
 	a := &x.attempt
 	if !a.pool.retriesAfter(model.FailedConnect) {
@@ -85,6 +87,7 @@ func (x *exchange) moveOn() {
 	if a.firstRefusal.IsZero() {
 		a.firstRefusal = time.Now()
 	}
+
 	if x.Retries < a.pool.Retries || a.pool.Retries > 0 && time.Since(a.firstRefusal) < x.timeout {
 		a.pick.OnlyAccepting = x.Retries >= a.pool.Retries
 		x.pickAnother()
@@ -108,6 +111,7 @@ func (x *exchange) pickAnother() bool {
 	if a.r.Context.Err() != nil {
 		return false
 	}
+
 	a.pick.Tried = append(a.pick.Tried, a.server)
 	a.next, _ = a.servers.Pick(a.r.Context, a.pick)
 	return a.next != nil

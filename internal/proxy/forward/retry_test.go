@@ -22,6 +22,7 @@ func TestFailedConnects(t *testing.T) {
 			r.check("body", r.send(request).body, "last")
 		})
 	}
+
 	inMemory(t, "they leave the retry for a broken request", func(r *rig) {
 		r.addListener().Close()
 		r.answerWith("")
@@ -30,6 +31,7 @@ func TestFailedConnects(t *testing.T) {
 		r.pool.Servers[3].Backup = true
 		r.check("body", r.get("/").body, "last")
 	})
+
 	inMemory(t, "known failures are not all tried again", func(r *rig) {
 		for range 5 {
 			r.addListener().Close()
@@ -38,6 +40,7 @@ func TestFailedConnects(t *testing.T) {
 			r.check("status and retries", []int{r.get("/").status, (<-r.records).Retries}, []int{502, want})
 		}
 	})
+
 	inMemory(t, "request_retries 0", func(r *rig) {
 		r.pool.Retries = 0
 		r.addListener().Close()
@@ -58,13 +61,16 @@ func TestServerDies(t *testing.T) {
 			r.check("response", got.body+got.header.Get("Secret"), "second")
 		})
 	}
+
 	inMemory(t, "with many slow requests", func(r *rig) {
 		r.addRawServer(func(w *wire) {
 			w.head()
 			time.Sleep(time.Minute / 2)
 		})
+
 		r.addServer(saying("second"))
 		r.load()
+
 		var failed atomic.Int64
 		var clients sync.WaitGroup
 		for range 100 {
@@ -74,18 +80,25 @@ func TestServerDies(t *testing.T) {
 				}
 			})
 		}
+
 		clients.Wait()
 		r.check("failed requests", failed.Load(), int64(0))
 	})
+
 	inMemory(t, "no storm when all servers drop each request", func(r *rig) {
 		var count atomic.Int64
 		for range 2 {
-			r.addRawServer(func(w *wire) { w.head(); count.Add(1) })
+			r.addRawServer(func(w *wire) {
+				w.head()
+				count.Add(1)
+			})
 		}
+
 		for range 200 {
 			r.get("/")
 			<-r.records
 		}
+
 		r.check("requests at the servers", count.Load(), int64(222))
 	})
 }
@@ -95,6 +108,7 @@ func TestConnectionAuthentication(t *testing.T) {
 		inMemory(t, scheme, func(r *rig) {
 			r.config.CacheSize = 1 << 20
 			r.site.Default.Cache = &model.Cache{TTL: time.Hour}
+
 			for range 2 {
 				r.addRawServer(func(w *wire) {
 					user := "nobody"
@@ -106,12 +120,14 @@ func TestConnectionAuthentication(t *testing.T) {
 					}
 				})
 			}
+
 			alice := r.connect()
 			for _, header := range []string{"Authorization: " + scheme + " abc|", "", ""} {
 				alice.send("GET / HTTP/1.1|Host: example.com|" + header + "|")
 				r.check("the client's user", alice.reply(http.MethodGet).body, "alice")
 				<-r.records
 			}
+
 			for _, path := range []string{"/", "/a", "/b"} {
 				r.check("another client's user", r.get(path).body, "nobody")
 			}

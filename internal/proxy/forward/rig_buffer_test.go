@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// A bufferedConn has a send buffer, as a socket does. An HTTP/2 client holds a mutex while it writes, and its reader needs
-// that mutex. On a bare net.Pipe both ends can then block in a write, and synctest's clock stands still.
+// A bufferedConn has a send buffer, as a socket does. An HTTP/2 client holds a mutex while it
+// writes, and its reader needs that mutex. On a bare net.Pipe both ends can then block in a write,
+// and synctest's clock stands still.
 type bufferedConn struct {
 	net.Conn
 	queue  chan []byte
@@ -27,6 +28,7 @@ func withSendBuffer(conn net.Conn) net.Conn {
 			}
 		}
 	}()
+
 	return c
 }
 

@@ -47,11 +47,13 @@ func newRig(t testing.TB, sockets bool) *rig {
 		TB: t, sockets: sockets, from: "203.0.113.7:4000", pools: upstream.New(upstream.Options{}),
 		records: make(chan Record, 2000), listeners: map[netip.AddrPort]net.Listener{},
 	}
+
 	r.config.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Default: model.Actions{Pool: "web"}}}
 	r.config.Pools = []model.Pool{{Name: "web", Scheduler: model.RoundRobin, Quorum: 1, Retries: 1}}
 	r.config.Buffers = model.Buffers{Disk: 8 << 20, Folder: os.TempDir()} // an endless server would fill the default
 	r.site = &r.config.Sites[0]
 	r.pool = &r.config.Pools[0]
+
 	return r
 }
 
@@ -70,13 +72,16 @@ func (r *rig) listen() net.Listener {
 		addr:  net.TCPAddrFromAddrPort(netip.MustParseAddrPort(fmt.Sprintf("198.51.100.%d:80", len(r.listeners)+1))),
 		conns: make(chan net.Conn), closed: make(chan struct{}),
 	}
+
 	if r.sockets {
 		var err error
 		l, err = net.Listen("tcp", "127.0.0.1:0")
 		r.must(err)
 	}
+
 	r.listeners[l.Addr().(*net.TCPAddr).AddrPort()] = l
 	r.Cleanup(func() { l.Close() })
+
 	return l
 }
 
@@ -113,6 +118,7 @@ func (r *rig) addRawServer(serve func(*wire)) {
 			if err != nil {
 				return
 			}
+
 			go func() {
 				defer conn.Close()
 				serve(newWire(conn))
@@ -128,6 +134,7 @@ func (r *rig) addMirror() {
 		if err != nil {
 			return
 		}
+
 		var text strings.Builder
 		fmt.Fprintf(&text, "%s %s\nHost: %s\n", q.Method, q.RequestURI, q.Host)
 		_ = q.Header.Write(&text)
@@ -140,12 +147,14 @@ func (r *rig) addMirror() {
 // load starts the proxy, or reloads it.
 func (r *rig) load() {
 	r.Helper()
+
 	if r.handler == nil {
 		options := Options{Pools: r.pools, Observe: func(record *Record) {
 			if len(r.records) < cap(r.records)/2 { // so that it never waits
 				r.records <- lasting(record)
 			}
 		}}
+
 		if !r.sockets {
 			http2 := r.pool.Protocol == model.HTTP2
 			options.Dial = func(_ context.Context, to netip.AddrPort) (net.Conn, error) {
@@ -156,11 +165,13 @@ func (r *rig) load() {
 				return conn, err
 			}
 		}
+
 		r.handler = New(options)
 		r.front = r.listen()
 		engine.Serve(r, r.front, r.handler, r.site.Listen[0].Address)
 		r.Cleanup(r.handler.Close)
 	}
+
 	config, err := r.handler.Prepare(&r.config)
 	r.must(err)
 	r.pools.Set(r.config.Pools)
@@ -179,12 +190,15 @@ func lasting(record *Record) Record {
 // connect opens a client's connection to the proxy.
 func (r *rig) connect() *wire {
 	r.Helper()
+
 	if r.handler == nil {
 		r.load()
 	}
+
 	conn, err := r.dial(context.Background(), "", "")
 	r.must(err)
 	r.Cleanup(func() { conn.Close() })
+
 	return newWire(conn)
 }
 
@@ -260,6 +274,7 @@ func (w *wire) head() (text string) {
 		}
 		text += strings.ReplaceAll(line, "\r\n", "|")
 	}
+
 	return text
 }
 
@@ -311,6 +326,7 @@ func (l *memoryListener) dial(from string) (net.Conn, error) {
 	case <-l.closed:
 		return nil, syscall.ECONNREFUSED
 	}
+
 	for _, ends := range [][2]net.Conn{{a, b}, {b, a}} {
 		go func() {
 			if _, err := io.Copy(ends[0], ends[1]); err == nil {
@@ -318,6 +334,7 @@ func (l *memoryListener) dial(from string) (net.Conn, error) {
 			}
 		}()
 	}
+
 	return client, nil
 }
 

@@ -22,6 +22,7 @@ func (x *exchange) lookup() route.Match {
 		x.Rule = match.Actions.Rule
 		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
 	}
+
 	x.in.limit = match.MaxBody
 	return match
 }
@@ -63,6 +64,7 @@ func (x *exchange) guard(match *route.Match) bool {
 	default:
 		return x.authorize(match.Auth...)
 	}
+
 	return false
 }
 
@@ -76,6 +78,7 @@ func (x *exchange) passGuards(steps []route.GuardStep) bool {
 			match.Auth = append(match.Auth, g)
 		}
 	}
+
 	return x.guard(&match)
 }
 
@@ -85,12 +88,15 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 		if slices.Contains(x.limits, limit.Key) {
 			continue
 		}
+
 		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr()); wait > 0 {
 			x.out.Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
 			return false
 		}
+
 		x.limits = append(x.limits, limit.Key)
 	}
+
 	return true
 }
 

@@ -20,15 +20,18 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	if host == "" {
 		host = x.serverHost()
 	}
+
 	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
 	b = appendField(b, "Host", host)
 	for i := range x.fields {
 		b = appendField(b, spelled(&x.fields[i]), x.fields[i].Value)
 	}
+
 	length := r.ContentLength
 	if length < 0 {
 		length = x.in.size
 	}
+
 	switch {
 	case chunked:
 		b = appendField(b, "Transfer-Encoding", "chunked")
@@ -38,20 +41,23 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	case length > 0 || r.Header.Has("Content-Length") || r.Method == http.MethodPost || r.Method == http.MethodPut || r.Method == http.MethodPatch:
 		b = append(strconv.AppendInt(append(b, "Content-Length: "...), length, 10), "\r\n"...)
 	}
+
 	if x.upgrade != "" {
 		b = appendField(appendField(b, "Connection", "Upgrade"), "Upgrade", x.upgrade)
 	} else if x.attempt.pool.Reuse.Off {
 		b = appendField(b, "Connection", "close")
 	}
+
 	return append(b, "\r\n"...)
 }
 
-// spelled returns a header's name for an HTTP/1.1 server. HTTP/2 and net/http lose the client's spelling. Some names then get that of
-// their standard, because small servers compare it exactly.
+// spelled returns a header's name for an HTTP/1.1 server. HTTP/2 and net/http lose the client's
+// spelling. Some names then get that of their standard, because small servers compare it exactly.
 func spelled(f *message.Field) string {
 	if f.Spelling != "" {
 		return f.Spelling
 	}
+
 	switch f.Name {
 	case "Sec-Websocket-Key":
 		return "Sec-WebSocket-Key"
@@ -66,6 +72,7 @@ func spelled(f *message.Field) string {
 	case "Content-Md5":
 		return "Content-MD5"
 	}
+
 	return f.Name
 }
 
@@ -78,21 +85,26 @@ func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
 	if !chunked {
 		return append(b, part...)
 	}
+
 	if len(part) > 0 {
 		b = append(strconv.AppendInt(b, int64(len(part)), 16), "\r\n"...)
 		b = append(append(b, part...), "\r\n"...)
 	}
+
 	if !last {
 		return b
 	}
+
 	b = append(b, "0\r\n"...)
 	for _, f := range x.trailers() {
 		b = appendField(b, f.Spelled(), f.Value)
 	}
+
 	return append(b, "\r\n"...)
 }
 
-// sendsTrailers reports whether the request keeps its trailers. A buffered one gets a length, which leaves no place for them.
+// sendsTrailers reports whether the request keeps its trailers. A buffered one gets a length, which
+// leaves no place for them.
 func (x *exchange) sendsTrailers() bool {
 	has := x.Request.Body != nil && (x.Request.Header.Has("Trailer") || x.in.ended && len(x.Request.Body.Trailer()) > 0)
 	return has && x.in.spooled == nil && !x.in.buffered()
@@ -114,11 +126,13 @@ func (x *exchange) trailerNames() (names []string) {
 	for name := range x.Request.Header.Tokens("Trailer") {
 		names = append(names, http.CanonicalHeaderKey(strings.Clone(name)))
 	}
+
 	if x.in.ended {
 		for _, f := range x.Request.Body.Trailer() {
 			names = append(names, f.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), x.dropsTrailer)
 }
@@ -132,23 +146,29 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 	} else {
 		x.in.streamed = true
 	}
+
 	conn.BeginUpload()
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer conn.EndUpload()
+
 		buffer := copyBuffers.Get().(*[copySize]byte)
 		defer copyBuffers.Put(buffer)
+
 		for part, last := x.wire, false; ; {
 			if _, err := conn.Write(part); err != nil || last {
 				return
 			}
+
 			n, err := rest.Read(buffer[:])
 			last = err == io.EOF
 			if err != nil && !last {
 				conn.Abort() // the server must not take the body for complete
 				return
 			}
+
 			part = buffer[:n]
 			if chunked {
 				x.wire = x.appendBody(x.wire[:0], part, true, last)
@@ -156,6 +176,7 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 			}
 		}
 	}()
+
 	return func() {
 		select {
 		case <-done:

@@ -18,6 +18,7 @@ func namesIn(head string) string {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return strings.Join(names, " ")
 }
@@ -44,6 +45,7 @@ func TestSpelling(t *testing.T) {
 			r.check("names", namesIn(w.head()), row.want)
 		})
 	}
+
 	inMemory(t, "a request", func(r *rig) {
 		r.site.Default.RequestHeaders = []model.HeaderEdit{{Op: model.Set, Name: "X-Real-IP", Value: "1"}}
 		const names = "Content-MD5 SOAPAction Sec-WebSocket-Extensions Sec-WebSocket-Key Sec-WebSocket-Protocol Sec-WebSocket-Version"
@@ -55,12 +57,14 @@ func TestHeadersKeepTheirOrderAndCase(t *testing.T) {
 	if engine.IsStandard() {
 		return // net/http has them in maps
 	}
+
 	const fields = "|zeta: 1|ALPHA: 2|Zeta: 3|"
 	inMemory(t, "both ways", func(r *rig) {
 		r.addRawServer(func(w *wire) {
 			r.check("the request has them", strings.Contains(w.head(), fields), true)
 			w.send("HTTP/1.1 204 No Content" + fields + "|")
 		})
+
 		w := r.connect()
 		w.send("GET / HTTP/1.1|Host: a" + fields + "|")
 		r.check("the response has them", strings.Contains(w.head(), fields), true)

@@ -42,16 +42,20 @@ func newStream(x *exchange) (context.Context, *stream) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	s := &stream{x: x, readTimeout: x.serverRead(), writeTimeout: x.serverWrite(), duplex: x.in.duplex, cancel: cancel}
 	s.sending.Store(x.attempt.r.ContentLength != 0 && !s.duplex)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.silence = time.AfterFunc(s.timeout()+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
 	s.unwatch = context.AfterFunc(client, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
+
 		if !s.interrupted {
 			cancel(context.Canceled)
 		}
 	})
+
 	return ctx, s
 }
 
@@ -80,6 +84,7 @@ func (s *stream) timeOut() {
 	s.mu.Lock()
 	waitsForClient := s.reading && !s.duplex || s.relaying.Load() // the client has its own timeouts
 	s.mu.Unlock()
+
 	if !waitsForClient {
 		s.cancel(os.ErrDeadlineExceeded)
 		s.detach() // the Transport does not notice the context while it reads
@@ -90,10 +95,12 @@ func (s *stream) timeOut() {
 func (s *stream) detach() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.x != nil && s.reading {
 		s.interrupted = true
 		s.x.in.stop()
 	}
+
 	s.x = nil
 }
 

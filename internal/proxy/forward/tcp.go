@@ -27,28 +27,50 @@ func (h *Handler) Site(listener, name string) *route.Site {
 	return h.config.Load().table.Site(listener, name)
 }
 
-// ServeTCP applies the guards to a connection, and joins it to a server of its pool. It returns when the connection has ended.
-// The Record has the method TCP, and the status that a request would have got.
+// ServeTCP applies the guards to a connection, and joins it to a server of its pool. It returns
+// when the connection has ended. The Record has the method TCP, and the status that a request would
+// have got.
 func (h *Handler) ServeTCP(c TCPClient) {
 	defer c.Conn.Close()
+
 	x := exchanges.Get().(*exchange)
 	defer x.end()
+
 	x.handler = h
 	x.config = h.config.Load()
 	x.Start = time.Now()
 	x.peer = newPeer(c.Conn)
 	x.Client = x.peer.remote
-	x.Request = &message.Request{Method: "TCP", Target: cmp.Or(c.Name, "-"), Proto: "TCP", Host: c.Name, Context: h.closing}
-	x.request = route.Request{TCP: true, Listener: c.Listener, Host: c.Name, SNI: c.Name, Path: "/", Client: x.Client, Local: x.peer.local}
+
+	x.Request = &message.Request{
+		Method:  "TCP",
+		Target:  cmp.Or(c.Name, "-"),
+		Proto:   "TCP",
+		Host:    c.Name,
+		Context: h.closing,
+	}
+
+	x.request = route.Request{
+		TCP:      true,
+		Listener: c.Listener,
+		Host:     c.Name,
+		SNI:      c.Name,
+		Path:     "/",
+		Client:   x.Client,
+		Local:    x.peer.local,
+	}
+
 	x.Status = x.guardTCP()
 	if x.Status != http.StatusOK {
 		return
 	}
+
 	x.Err = x.endTLS(c)
 	if x.Err != nil {
 		x.Status = http.StatusBadRequest
 		return
 	}
+
 	server, err := x.connectTCP()
 	if err != nil {
 		x.Status = http.StatusBadGateway
@@ -59,12 +81,18 @@ func (h *Handler) ServeTCP(c TCPClient) {
 		return
 	}
 	defer server.Close()
+
 	x.attempt.server.Connected()
 	defer x.attempt.server.Release(upstream.Canceled) // the end of an old connection says nothing of the server's health
+
 	x.Connect = time.Since(x.Start)
 	x.FirstByte = x.Connect                      // or a long connection would count as a slow answer
 	x.timeout = max(x.timeout, minTunnelTimeout) // either side may also pause in reading, or after the other's half-close
-	x.BytesIn, x.BytesOut = x.carry(c.Conn, server, nil, nil, func() { server.Close(); c.Conn.Close() })
+
+	x.BytesIn, x.BytesOut = x.carry(c.Conn, server, nil, nil, func() {
+		server.Close()
+		c.Conn.Close()
+	})
 }
 
 // guardTCP finds the connection's pool. It returns 200 if the client may use it.
@@ -73,10 +101,12 @@ func (x *exchange) guardTCP() (status int) {
 	if match.Site == nil {
 		return http.StatusNotFound
 	}
+
 	x.Site = match.Site.Site
 	x.actions = match.Actions
 	x.Rule = match.Actions.Rule
 	x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
+
 	switch {
 	case match.Forbidden:
 		return http.StatusForbidden
@@ -87,18 +117,22 @@ func (x *exchange) guardTCP() (status int) {
 	case x.actions.Pool == "":
 		return http.StatusNotFound
 	}
+
 	x.Pool = x.actions.Pool
 	return http.StatusOK
 }
 
-// endTLS makes the handshake, if there is one. It comes after the guards because it costs much, and before a server is picked.
+// endTLS makes the handshake, if there is one. It comes after the guards because it costs much, and
+// before a server is picked.
 func (x *exchange) endTLS(c TCPClient) error {
 	secure, ok := c.Conn.(*tls.Conn)
 	if !ok {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(x.handler.closing, c.Timeout)
 	defer cancel()
+
 	err := secure.HandshakeContext(ctx)
 	x.Request.TLS = new(secure.ConnectionState())
 	return err
@@ -111,25 +145,32 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 	if a.servers == nil { // a reload has just removed the pool
 		return nil, upstream.ErrNoServer
 	}
+
 	a.pick.Key = x.Client.Addr().String()
+
 	for a.next, err = a.servers.Pick(x.handler.closing, a.pick); a.next != nil; x.Retries++ {
 		a.server = a.next
 		a.next = nil
 		x.ServerName = a.server.Address()
+
 		key := x.key()
 		if key.TLS != nil {
 			key.TLS = key.TLS.Clone()
 			key.TLS.NextProtos = nil // only the client knows what it speaks
 		}
+
 		conn, err = x.handler.connect(a.pool, key)
 		if err == nil {
 			break
 		}
+
 		a.server.Release(upstream.Refused)
 		x.moveOn()
+
 		if a.next == nil {
 			break
 		}
 	}
+
 	return conn, err
 }

@@ -16,6 +16,7 @@ func TestEachSideHasItsTimeouts(t *testing.T) {
 		_, _ = io.Copy(io.Discard, q.Body)
 		time.Sleep(time.Hour)
 	}
+
 	sends := func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, download) }
 	upload := "POST / HTTP/1.1|Host: a|Content-Length: 2000000||" + numbered(2_000_000)
 	for _, row := range []struct {
@@ -37,12 +38,14 @@ func TestEachSideHasItsTimeouts(t *testing.T) {
 				BufferRequests: &row.buffers, BufferResponses: new(false),
 				ClientRead: 11 * time.Second, ClientWrite: 12 * time.Second, ServerRead: 3 * time.Second, ServerWrite: 4 * time.Second,
 			}
+
 			r.addServer(row.server)
 			go r.connect().send(row.request)
 			record := <-r.records
 			r.check("end", fmt.Sprint(record.Status, " after ", record.Total), row.want)
 		})
 	}
+
 	bothProtocols(t, "a client's pause is not the server's", func(r *rig) {
 		r.site.Default.Transfer = model.Transfer{BufferResponses: new(false), ServerRead: time.Second}
 		r.addServer(sends)
@@ -51,6 +54,7 @@ func TestEachSideHasItsTimeouts(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		r.check("the body is whole", w.reply("GET").body == download, true)
 	})
+
 	bothProtocols(t, "a server's pause is not the client's", func(r *rig) {
 		r.site.Default.Transfer = model.Transfer{ClientRead: time.Second, ClientWrite: time.Second}
 		r.addServer(func(w http.ResponseWriter, _ *http.Request) {
@@ -59,9 +63,11 @@ func TestEachSideHasItsTimeouts(t *testing.T) {
 			flush(w)
 			time.Sleep(30 * time.Second)
 		})
+
 		got := r.send("POST / HTTP/1.1|Host: a|Content-Length: 1||a")
 		r.check("response", fmt.Sprintln(got.body, got.err), "a <nil>\n")
 	})
+
 	inMemory(t, "tunnel", func(r *rig) {
 		r.site.Default.Transfer.Tunnel = 5 * time.Second
 		r.openTunnel()

@@ -28,12 +28,14 @@ func upgradeOf(r *message.Request) string {
 	if r.Version != message.HTTP11 || r.ContentLength != 0 || !r.Header.HasToken("Connection", "upgrade") {
 		return ""
 	}
+
 	protocols := r.Header.Join("Upgrade", ", ")
 	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), func(r rune) bool { return !httpguts.IsTokenRune(r) }) {
 		if strings.HasPrefix(word, "h2") || word == "http" || word == "tls" {
 			return ""
 		}
 	}
+
 	return protocols
 }
 
@@ -65,7 +67,10 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	}
 	head = append(append(head, "\r\n"...), fromServer...)
 
-	in, out := x.carry(client, server, head, fromClient, func() { conn.Abort(); client.Close() })
+	in, out := x.carry(client, server, head, fromClient, func() {
+		conn.Abort()
+		client.Close()
+	})
 	x.BytesIn = int64(len(fromClient)) + in
 	x.BytesOut = int64(len(fromServer)) + out
 	return nil
@@ -80,9 +85,11 @@ func (x *exchange) carry(client, server net.Conn, toClient, toServer []byte, clo
 	s := side{server, cmp.Or(set, x.serverRead()), cmp.Or(set, x.serverWrite())}
 	defer context.AfterFunc(x.handler.closing, t.close)()
 	defer x.attempt.server.AfterDown(t.close)()
+
 	received := make(chan int64)
 	go func() { received <- t.copy(s, c, toServer) }()
 	out = t.copy(c, s, toClient)
+
 	return <-received, out
 }
 
@@ -103,6 +110,7 @@ type tunnel struct {
 // copy writes first, and then all that it reads. It returns the number of bytes read.
 func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 	err := to.write(first)
+
 	// A quiet connection waits with a small buffer, and a busy one borrows a large one.
 	small := make([]byte, 2<<10)
 	for n := 0; err == nil; total += int64(n) {
@@ -110,15 +118,18 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 			n, err = t.move(to, from, small)
 			continue
 		}
+
 		large := copyBuffers.Get().(*[copySize]byte)
 		n, err = t.move(to, from, large[:])
 		copyBuffers.Put(large)
 	}
+
 	half, ok := to.Conn.(interface{ CloseWrite() error })
 	if err != io.EOF || !ok || half.CloseWrite() != nil {
 		t.close()
 		return total
 	}
+
 	t.halfClosed.Store(true)
 	_ = to.SetReadDeadline(time.Now().Add(to.readTimeout))
 	return total
@@ -127,10 +138,13 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
 	timeout := t.timeout
 	moves := t.moves.Load()
+
 	if t.halfClosed.Load() {
 		timeout = from.readTimeout
 	}
+
 	_ = from.SetReadDeadline(time.Now().Add(timeout))
+
 	n, err := from.Read(buffer)
 	if n > 0 {
 		t.moves.Add(1)
@@ -138,9 +152,11 @@ func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
 			return n, err
 		}
 	}
+
 	if errors.Is(err, os.ErrDeadlineExceeded) && t.moves.Load() != moves {
 		return n, nil
 	}
+
 	return n, err
 }
 

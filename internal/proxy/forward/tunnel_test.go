@@ -22,10 +22,12 @@ func (r *rig) openTunnel() *wire {
 		_, _ = io.Copy(w, w.in)
 		w.send("bye")
 	})
+
 	w := r.connect()
 	w.send(upgrade + "early||")
 	r.check("response", w.head(), switched)
 	r.check("first bytes", w.head(), "hello early||")
+
 	return w
 }
 
@@ -39,25 +41,30 @@ func TestTunnel(t *testing.T) {
 			go w.send(message)
 			r.check("echo", w.head() == message, true)
 		}
+
 		r.check("open tunnels", r.handler.Tunnels(), 1)
 		record := <-r.records
 		r.check("record", []int64{int64(record.Status), record.BytesIn, record.BytesOut}, []int64{101, 950_089, 950_095})
 		r.check("open tunnels", r.handler.Tunnels(), 0)
 	})
+
 	inMemory(t, "ends with Close", func(r *rig) {
 		r.openTunnel()
 		r.handler.Close()
 		synctest.Wait()
 		r.check("open tunnels", r.handler.Tunnels(), 0)
 	})
+
 	inMemory(t, "a refusal opens none", func(r *rig) {
 		r.answerWith("HTTP/1.1 426 Upgrade Required|Content-Length: 0||")
 		r.check("status", r.send(upgrade).status, 426)
 	})
+
 	inMemory(t, "another protocol than was asked for", func(r *rig) {
 		r.answerWith("HTTP/1.1 101 Switching Protocols|Connection: Upgrade|Upgrade: h2c||")
 		r.check("status", r.send(upgrade).status, 502)
 	})
+
 	t.Run("half close", func(t *testing.T) {
 		r := newRig(t, true)
 		w := r.openTunnel()

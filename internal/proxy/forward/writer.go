@@ -40,15 +40,18 @@ func (w *responseWriter) SetTrailer(h message.Header) {
 func (w *responseWriter) WriteHeader(status int) {
 	x := w.x
 	h := w.Header()
+
 	if x.Status != 0 || status < 200 {
 		return
 	}
+
 	x.Status = status
 	w.diverted = x.divert(status)
 	if w.diverted {
 		w.replaced = true
 		return
 	}
+
 	status = x.Status // an error page may have another
 	var replacement page
 	if !w.own {
@@ -60,15 +63,19 @@ func (w *responseWriter) WriteHeader(status int) {
 			replacement.describe(h)
 		}
 	}
+
 	if !h.Has("Date") {
 		h.Add("Date", message.Date())
 	}
+
 	w.edit(h, status)
 	if x.actions != nil && x.actions.Compress != nil && *x.actions.Compress && !w.replaced {
 		w.startGzip(status, h)
 	}
+
 	w.client.SetWriteTimeout(x.clientWrite())
 	w.client.WriteHeader(status)
+
 	if w.replaced {
 		_, _ = toClient{w}.Write([]byte(replacement.body))
 	}
@@ -78,10 +85,12 @@ func (w *responseWriter) edit(h *message.Header, status int) {
 	if w.x.actions == nil {
 		return
 	}
+
 	if !w.own {
 		w.x.rewriteLocation(h)
 		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, *h) // also where this rule has no cache
 	}
+
 	w.x.editResponse(h, status)
 	if w.cookie != "" {
 		h.Add("Set-Cookie", w.cookie)
@@ -99,12 +108,14 @@ func (w *responseWriter) interim(status int) {
 
 func (w *responseWriter) Write(p []byte) (int, error) {
 	w.WriteHeader(http.StatusOK)
+
 	switch {
 	case w.replaced || w.x.Request.Method == http.MethodHead:
 		return len(p), nil
 	case w.gzip != nil:
 		return w.gzip.Write(p)
 	}
+
 	return toClient{w}.Write(p)
 }
 
@@ -118,6 +129,7 @@ func (w toClient) Write(p []byte) (written int, err error) {
 		written = written + n
 		p = p[n:]
 	}
+
 	w.x.BytesOut += int64(written)
 	return written, w.err
 }
@@ -131,6 +143,7 @@ func (w *responseWriter) Flush() error {
 	if w.gzip != nil {
 		_ = w.gzip.Flush() // the error is in w.err
 	}
+
 	w.err = cmp.Or(w.err, w.client.Flush())
 	return w.err
 }

@@ -44,14 +44,18 @@ type conn struct {
 
 func (c *conn) start() {
 	defer c.survivePanic()
+
 	c.idle.Store(true)
 	c.handler = c.server.settings.Open(c.socket)
+
 	if config := c.server.settings.TLS; config != nil && !c.handshake(config) {
 		c.close()
 		return
 	}
+
 	c.since = time.Now()
 	c.takeBuffer()
+
 	switch {
 	case c.tls == nil || c.tls.NegotiatedProtocol == "" || c.tls.NegotiatedProtocol == "http/1.1":
 		c.serveHTTP1()
@@ -65,6 +69,7 @@ func (c *conn) start() {
 func (c *conn) handshake(config *tls.Config) bool {
 	secure := tls.Server(c.socket, config)
 	_ = secure.SetDeadline(time.Now().Add(c.server.settings.HeaderTimeout)) // fails only where the handshake does
+
 	err := secure.Handshake()
 	record, ok := errors.AsType[tls.RecordHeaderError](err)
 	if ok && record.Conn != nil && 'A' <= record.RecordHeader[0] && record.RecordHeader[0] <= 'Z' {
@@ -75,9 +80,11 @@ func (c *conn) handshake(config *tls.Config) bool {
 		c.server.settings.Log.Debug("TLS handshake failed", "client", c.RemoteAddr(), "error", err)
 		return false
 	}
+
 	c.Conn = secure
 	c.tls = new(secure.ConnectionState())
 	c.allowKeyUpdate()
+
 	return true
 }
 
@@ -106,10 +113,12 @@ func (s source) Read(p []byte) (int, error) {
 		s.hasFirst = false
 		return 1, nil
 	}
+
 	if s.headTimeout > 0 {
 		_ = s.SetReadDeadline(time.Now().Add(s.headTimeout)) // fails only where Read does
 		s.headTimeout = 0
 	}
+
 	return s.Conn.Read(p)
 }
 
@@ -126,7 +135,8 @@ func (c *conn) dropBuffer() {
 	}
 }
 
-// sleep waits for a byte until the read deadline, on a new goroutine whose stack is still small. The caller must return.
+// sleep waits for a byte until the read deadline, on a new goroutine whose stack is still small.
+// The caller must return.
 func (c *conn) sleep() {
 	c.dropBuffer()
 	go func() {
@@ -138,7 +148,9 @@ func (c *conn) sleep() {
 //go:noinline
 func (c *conn) wake(arrived bool, err error) {
 	defer c.survivePanic()
+
 	c.hasFirst = arrived
+
 	switch h2 := c.http2.Load(); {
 	case h2 != nil && (arrived || isTimeout(err)):
 		c.takeBuffer()

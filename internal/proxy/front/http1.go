@@ -35,6 +35,7 @@ type request1 struct {
 func (x *request1) serve(err error) {
 	c := x.conn
 	x.open(c)
+
 	complete := false
 	if err == nil {
 		if !x.ended {
@@ -49,9 +50,11 @@ func (x *request1) serve(err error) {
 		complete = true
 		x.refuse(status, err)
 	}
+
 	if !x.hijacked && (!complete || x.finish() != nil || x.Flush() != nil) {
 		x.last = true
 	}
+
 	x.dropWriter()
 }
 
@@ -77,21 +80,25 @@ func (x *request1) Read(p []byte) (int, error) {
 		_, _ = x.conn.write([]byte("HTTP/1.1 100 Continue\r\n\r\n"), usualWriteTimeout) // the read fails too
 	}
 	x.mu.Unlock()
+
 	n, err := x.body.Read(p)
 	if err == io.EOF {
 		x.mu.Lock()
 		defer x.mu.Unlock()
+
 		x.ended = true
 		x.startWatching()
 	} else if _, isNetwork := errors.AsType[*net.OpError](err); isNetwork && !isTimeout(err) || errors.Is(err, io.ErrUnexpectedEOF) {
 		x.lifetime.leave()
 	}
+
 	return n, err
 }
 
 func (x *request1) SetReadDeadline(t time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+
 	if !x.ended {
 		_ = x.conn.SetReadDeadline(t) // fails only where Read does
 	}
@@ -101,6 +108,7 @@ func (x *request1) SetReadDeadline(t time.Time) {
 func (x *request1) watch() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+
 	x.wanted = true
 	x.startWatching()
 }
@@ -109,9 +117,11 @@ func (x *request1) startWatching() {
 	if !x.wanted || !x.ended || x.watching != nil || x.hijacked {
 		return
 	}
+
 	_ = x.conn.SetReadDeadline(time.Time{})
 	done := make(chan struct{})
 	x.watching = done
+
 	go func() {
 		defer close(done)
 		in := x.conn.in
@@ -128,6 +138,7 @@ func (x *request1) unwatch() {
 	x.watching = nil
 	x.wanted = false
 	x.mu.Unlock()
+
 	if done != nil {
 		_ = x.conn.SetReadDeadline(time.Unix(1, 0))
 		<-done
@@ -140,8 +151,10 @@ func (x *request1) Hijack() (net.Conn, []byte, error) {
 	x.unwatch()
 	x.hijacked = true
 	c.server.remove(c)
+
 	early, _ := c.in.Peek(c.in.Buffered())
 	early = bytes.Clone(early)
 	c.dropBuffer()
+
 	return c.Conn, early, c.SetDeadline(time.Time{})
 }

@@ -15,6 +15,7 @@ func (c *conn) serveHTTP1() {
 		x = new(request1)
 		x.wire, x.lifetime.watch = x, x.watch
 	}
+
 	x.conn = c
 	next := x.serveAll()
 	x.reset()
@@ -27,18 +28,23 @@ func (c *conn) serveHTTP1() {
 // serveAll returns what becomes of the connection.
 func (x *request1) serveAll() (next func(*conn)) {
 	c := x.conn
+
 	// A connection is busy, and waits awake, if it is new or if a request has followed another soon.
 	for busy := !c.served; ; x.reset() {
 		if next := c.awaitRequest(busy); next != nil {
 			return next
 		}
+
 		busy = c.served && (busy || time.Since(c.since) < awake)
+
 		err := x.readHead()
 		c.headTimeout = 0
 		if errors.Is(err, errHTTP2) {
 			return func(c *conn) { c.startHTTP2(preface[len(prefaceLine)+2:]) }
 		}
+
 		x.serve(err)
+
 		switch {
 		case x.hijacked:
 			return (*conn).dropBuffer
@@ -48,6 +54,7 @@ func (x *request1) serveAll() (next func(*conn)) {
 			}
 			return (*conn).close
 		}
+
 		c.since = time.Now()
 		c.served = true
 		c.lineEnds = 0
@@ -65,16 +72,20 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 				return next
 			}
 		}
+
 		if first, _ := c.in.Peek(1); c.lineEnds == 0 || first[0] != '\r' && first[0] != '\n' {
 			break
 		}
+
 		_, _ = c.in.Discard(1)
 	}
+
 	c.idle.Store(false)
 	c.headTimeout = c.server.settings.HeaderTimeout
 	if !c.served {
 		c.headTimeout = max(c.headTimeout-time.Since(c.since), 1)
 	}
+
 	return nil
 }
 
@@ -83,7 +94,9 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 	if !c.served {
 		timeout = c.server.settings.HeaderTimeout
 	}
+
 	c.idle.Store(true)
+
 	if busy && c.awaitUntil(c.since.Add(min(awake, timeout))) {
 		if _, err := c.in.Peek(1); err == nil {
 			return nil
@@ -91,13 +104,16 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 			return (*conn).close
 		}
 	}
+
 	if c.awaitUntil(c.since.Add(timeout)) {
 		return (*conn).sleep
 	}
+
 	return (*conn).close
 }
 
-// awaitUntil sets an idle connection's deadline. It reports false after Shutdown, whose own deadline it may have replaced.
+// awaitUntil sets an idle connection's deadline. It reports false after Shutdown, whose own
+// deadline it may have replaced.
 func (c *conn) awaitUntil(t time.Time) bool {
 	return c.SetReadDeadline(t) == nil && !c.server.stopping.Load()
 }

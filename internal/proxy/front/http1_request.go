@@ -33,6 +33,7 @@ func refusalOf(err error) int {
 	case errors.As(err, new(message.SyntaxError)), errors.Is(err, io.ErrUnexpectedEOF):
 		return http.StatusBadRequest
 	}
+
 	return 0
 }
 
@@ -44,6 +45,7 @@ func bad(what, text string) error {
 func (x *request1) readHead() error {
 	c := x.conn
 	r := &x.request
+
 	head := message.Head{In: c.in, Text: &x.text, Bytes: c.server.settings.MaxHeader + headerSlack, Lines: maxFields}
 	line, err := head.Line()
 	if err != nil {
@@ -52,30 +54,41 @@ func (x *request1) readHead() error {
 	if line == prefaceLine && !c.served && c.tls == nil {
 		return errHTTP2
 	}
+
 	if err := parseRequestLine(r, line); err != nil {
 		return err
 	}
+
 	if err := head.Fields(&r.Header); err != nil {
 		return err
 	}
+
 	host := r.Header.Get("Host")
 	hosts := r.Header.Count("Host")
-	if hosts > 1 || hosts == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect || !httpguts.ValidHostHeader(host) {
+	if hosts > 1 ||
+		hosts == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect ||
+		!httpguts.ValidHostHeader(host) {
 		return message.SyntaxError("expected one Host header with a host's name")
 	}
+
 	if r.Host == "" {
 		r.Host = host
 	}
+
 	if err := x.readFraming(); err != nil {
 		return err
 	}
+
 	if expect := r.Header.Get("Expect"); expect != "" {
 		if !hasWord(expect, "100-continue") {
 			return errExpect
 		}
 		x.mayContinue = r.Version == message.HTTP11 && r.ContentLength != 0
 	}
-	keeps := r.Version == message.HTTP11 || r.Header.HasToken("Connection", "keep-alive") || hasWord(r.Header.Get("Connection"), "keep-alive")
+
+	keeps := r.Version == message.HTTP11 ||
+		r.Header.HasToken("Connection", "keep-alive") ||
+		hasWord(r.Header.Get("Connection"), "keep-alive")
 	x.last = x.last || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
 	return nil
 }
@@ -100,11 +113,13 @@ func parseRequestLine(r *message.Request, line string) (err error) {
 	case major != 1:
 		return errVersion
 	}
+
 	r.Method = method
 	r.Target = target
 	r.Proto = proto
 	r.Version = message.HTTP10 + message.Version(min(minor, 1))
 	r.Host, err = hostOf(method, target)
+
 	return err
 }
 
@@ -113,14 +128,17 @@ func hostOf(method, target string) (string, error) {
 	if isPath(target) {
 		return "", nil
 	}
+
 	absolute := target
 	if method == http.MethodConnect && !strings.HasPrefix(target, "/") {
 		absolute = "http://" + target
 	}
+
 	u, err := url.ParseRequestURI(absolute)
 	if err != nil {
 		return "", bad("target", target)
 	}
+
 	return u.Host, nil
 }
 
@@ -130,6 +148,7 @@ func isPath(target string) bool {
 	if target == "" || target[0] != '/' || !message.IsValue(target) || strings.IndexByte(target, '\t') >= 0 {
 		return false
 	}
+
 	path, _, _ := strings.Cut(target, "?")
 	for {
 		var escaped bool
@@ -142,8 +161,8 @@ func isPath(target string) bool {
 	}
 }
 
-// readFraming finds where the request ends. If a proxy in front may disagree about that, the request is its connection's last
-// (RFC 9112, Section 6.1).
+// readFraming finds where the request ends. If a proxy in front may disagree about that, the
+// request is its connection's last (RFC 9112, Section 6.1).
 func (x *request1) readFraming() error {
 	r := &x.request
 	if r.Version == message.HTTP10 && r.Header.Has("Transfer-Encoding") {
@@ -151,14 +170,17 @@ func (x *request1) readFraming() error {
 		x.last = true
 		x.lingers = true
 	}
+
 	chunked, err := r.Header.Chunked()
 	if err != nil {
 		return err
 	}
+
 	length, err := r.Header.Length()
 	if err != nil {
 		return err
 	}
+
 	r.ContentLength = max(length, 0)
 	x.body = message.Body{In: x.conn.in, Left: r.ContentLength}
 	if chunked {
@@ -167,16 +189,19 @@ func (x *request1) readFraming() error {
 				return bad("trailer", name)
 			}
 		}
+
 		r.Header.Del("Content-Length")
 		x.last = x.last || length >= 0
 		r.ContentLength = -1
 		x.body.Left = 0
 		x.body.Chunked = true
 	}
+
 	x.ended = r.ContentLength == 0
 	if !x.ended {
 		r.Body = x
 	}
+
 	return nil
 }
 

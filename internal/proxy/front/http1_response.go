@@ -46,9 +46,11 @@ func (x *request1) Flush() error {
 		x.err = x.out.Flush()
 		x.dropWriter()
 	}
+
 	if x.err != nil {
 		x.lifetime.leave()
 	}
+
 	return x.err
 }
 
@@ -58,17 +60,21 @@ func (x *request1) ReadFrom(r io.Reader) (int64, error) {
 	if x.length < 0 || !x.hasBody() {
 		return io.Copy(&x.exchange, r)
 	}
+
 	if socket, ok := x.conn.Conn.(interface{ More(bool) }); ok { // the header shares a packet with what follows
 		socket.More(true)
 		_ = x.Flush() // the error is in x.err
 		socket.More(false)
 	}
+
 	if err := x.Flush(); err != nil {
 		return 0, err
 	}
+
 	_ = x.conn.SetWriteDeadline(time.Now().Add(x.timeout))
 	n, err := x.conn.readFrom(r)
 	x.written += n
+
 	return n, err
 }
 
@@ -92,7 +98,11 @@ func (x *request1) sendHeader(bool) error {
 	x.mu.Unlock()
 	old, unsized := x.request.Version == message.HTTP10, x.length < 0 && x.hasBody()
 	x.chunked = unsized && !old
-	x.last = x.last || x.lingers || unsized && old || x.conn.server.stopping.Load() || x.header.HasToken("Connection", "close")
+	x.last = x.last ||
+		x.lingers ||
+		unsized && old ||
+		x.conn.server.stopping.Load() ||
+		x.header.HasToken("Connection", "close")
 
 	out := x.writer()
 	b := x.appendHead(out.AvailableBuffer(), x.status)
@@ -113,6 +123,7 @@ func (x *request1) appendHead(b []byte, status int) []byte {
 	if x.request.Version == message.HTTP10 {
 		b[len(b)-2] = '0'
 	}
+
 	b = append(append(append(strconv.AppendInt(b, int64(status), 10), ' '), http.StatusText(status)...), "\r\n"...)
 	for i := range x.header {
 		switch f := &x.header[i]; {
@@ -122,10 +133,12 @@ func (x *request1) appendHead(b []byte, status int) []byte {
 			b = appendField(b, f)
 		}
 	}
+
 	return b
 }
 
-// spelled returns a field's name for HTTP/1. Those that net/http and simple clients look for are canonical, as from nginx.
+// spelled returns a field's name for HTTP/1. Those that net/http and simple clients look for are
+// canonical, as from nginx.
 func spelled(f *message.Field) string {
 	switch f.Name {
 	case "Content-Length", "Content-Type", "Content-Encoding", "Date", "Trailer", "Connection", "Upgrade", "Transfer-Encoding":
@@ -149,10 +162,12 @@ func (x *request1) sendBody(p []byte, _ bool) error {
 	if x.chunked {
 		_, _ = out.Write(append(strconv.AppendInt(out.AvailableBuffer(), int64(len(p)), 16), "\r\n"...))
 	}
+
 	_, err := out.Write(p)
 	if x.chunked {
 		_, err = out.WriteString("\r\n")
 	}
+
 	return err
 }
 
@@ -160,10 +175,12 @@ func (x *request1) sendTrailer() error {
 	if !x.chunked {
 		return nil
 	}
+
 	b := append(x.writer().AvailableBuffer(), "0\r\n"...)
 	for i := range x.trailer {
 		b = appendField(b, &x.trailer[i])
 	}
+
 	_, err := x.out.Write(append(b, "\r\n"...))
 	return err
 }

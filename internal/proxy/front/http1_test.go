@@ -13,7 +13,9 @@ func TestHTTP1(t *testing.T) {
 		lastOK  = "200 OK|Content-Length: 2|Connection: close||ok"
 		expects = " HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\n"
 	)
+
 	get := func(target string) string { return "GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n" }
+
 	// A step is bytes to send, the second to wait for, or an action.
 	type steps []any
 	leave := func(r *rig) { r.Close() }
@@ -61,6 +63,7 @@ func TestHTTP1(t *testing.T) {
 					}
 				}
 			}
+
 			r.play(t, client, func() (string, error) {
 				b := make([]byte, 1<<10)
 				n, err := r.Read(b)
@@ -68,6 +71,7 @@ func TestHTTP1(t *testing.T) {
 			}, row.want)
 		})
 	}
+
 	withRig(t, "the client never reads", func(t *testing.T, r *rig) {
 		_, _ = io.WriteString(r, get("/"))
 		r.server.Wait()

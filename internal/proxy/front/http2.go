@@ -29,8 +29,8 @@ const (
 	lastWrite = time.Second // for the frames that are queued when a connection fails
 )
 
-// A session is an HTTP/2 connection. One goroutine reads its frames, and never waits for anything else. Each request runs as a job,
-// and queues frames. Another job writes all that are queued.
+// A session is an HTTP/2 connection. One goroutine reads its frames, and never waits for anything
+// else. Each request runs as a job, and queues frames. Another job writes all that are queued.
 type session struct {
 	*conn
 
@@ -83,23 +83,39 @@ func (c *conn) startHTTP2(rest string) {
 		c.close()
 		return
 	}
+
 	_, _ = c.in.Discard(len(rest))
+
 	limit := c.server.settings.MaxHeader + headerSlack
 	s := &session{
-		conn: c, streams: map[uint32]*stream{}, roomSignal: make(chan struct{}, 1), windowSignal: make(chan struct{}, 1),
-		window: initialWindow, streamWindow: initialWindow, idleSince: c.since, block: headerBlock{limit: limit},
+		conn:         c,
+		streams:      map[uint32]*stream{},
+		roomSignal:   make(chan struct{}, 1),
+		windowSignal: make(chan struct{}, 1),
+		window:       initialWindow,
+		streamWindow: initialWindow,
+		idleSince:    c.since,
+		block:        headerBlock{limit: limit},
 	}
+
 	s.decoder = hpack.NewDecoder(tableSize, s.addField)
 	s.decoder.SetMaxStringLength(2 * limit)
 	s.encoder = hpack.NewEncoder(&s.encoded)
+
 	s.mu.Lock()
-	_ = s.queue().WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams}, http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: uint32(limit)})
+	_ = s.queue().WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams}, http2.Setting{
+		ID:  http2.SettingMaxHeaderListSize,
+		Val: uint32(limit),
+	})
+
 	_ = s.queue().WriteWindowUpdate(0, connectionWindow-initialWindow)
 	s.mu.Unlock()
+
 	c.http2.Store(s)
 	if c.server.stopping.Load() {
 		s.shutdown()
 	}
+
 	s.read()
 }
 
@@ -116,6 +132,7 @@ func (c *session) read() {
 				_, err = c.in.Peek(1)
 			}
 		}
+
 		if isTimeout(err) {
 			err = c.awaitFor(settings.IdleTimeout)
 			if err == nil {
@@ -126,6 +143,7 @@ func (c *session) read() {
 				return
 			}
 		}
+
 		if err == nil && !c.frameArrived() {
 			err = c.awaitFor(max(settings.IdleTimeout, time.Minute))
 		}
@@ -133,6 +151,7 @@ func (c *session) read() {
 			err = c.readFrame()
 		}
 	}
+
 	c.end(err)
 }
 
@@ -145,21 +164,25 @@ func (c *session) frameArrived() bool {
 func (c *session) awaitFor(d time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	now := time.Now()
 	if c.handlers == 0 && !c.goingAway {
 		timeout := c.server.settings.IdleTimeout
 		if !c.greeted {
 			timeout = c.server.settings.HeaderTimeout
 		}
+
 		if left := timeout - now.Sub(c.idleSince); left > 0 {
 			d = min(d, left)
 		} else {
 			c.goAway(http2.ErrCodeNo)
 		}
 	}
+
 	if c.closed {
 		return errClosed
 	}
+
 	return c.SetReadDeadline(now.Add(d))
 }
 
@@ -196,24 +219,30 @@ func (c *session) end(err error) {
 		code = http2.ConnectionError(http2.ErrCodeFrameSize)
 		violated = true
 	}
+
 	if violated {
 		c.server.logViolation(c.RemoteAddr(), code)
 		c.goAway(http2.ErrCode(code))
 	}
+
 	if c.goingAway {
 		linger(c.socket)
 	}
+
 	c.closed = true
 	for _, s := range c.streams {
 		s.close(errClosed)
 	}
+
 	_ = c.SetWriteDeadline(time.Now().Add(lastWrite))
 	c.mu.Unlock()
+
 	c.writer.Wait()
 	c.close()
 }
 
-// logViolation warns of a flood at most once a minute, since a client may only seem to be one. Anyone can cause the other lines.
+// logViolation warns of a flood at most once a minute, since a client may only seem to be one.
+// Anyone can cause the other lines.
 func (s *Server) logViolation(client net.Addr, code http2.ConnectionError) {
 	if minute := time.Now().Unix() / 60; code == errFlood && s.loggedFlood.Swap(minute) != minute {
 		s.settings.Log.Warn("Closed an HTTP/2 connection that sent too many frames without content", "client", client)

@@ -12,9 +12,10 @@ const (
 	errFlood    = http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
 )
 
-// An allowance bounds what a client does besides its requests. A connection has one for the streams that end in a reset, and one for
-// all frames that carry no part of a request, whatever their kind. Time refills both. So do responses, because clients answer each
-// frame and each small read, and cancel some downloads.
+// An allowance bounds what a client does besides its requests. A connection has one for the streams
+// that end in a reset, and one for all frames that carry no part of a request, whatever their kind.
+// Time refills both. So do responses, because clients answer each frame and each small read, and
+// cancel some downloads.
 type allowance struct {
 	left     int
 	refilled time.Time
@@ -42,6 +43,7 @@ func (a *allowance) spend(n int) error {
 			return errFlood
 		}
 	}
+
 	return nil
 }
 
@@ -51,24 +53,29 @@ func (c *session) readFrame() error {
 	if err != nil {
 		return err
 	}
+
 	if header.Type == http2.FrameHeaders && c.in.Buffered() < int(header.Length) {
 		if err := c.awaitFor(c.server.settings.HeaderTimeout); err != nil {
 			return err
 		}
 	}
+
 	frame, err := c.framer.ReadFrameForHeader(header)
 	if !c.greeted && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
 		return errProtocol
 	}
+
 	c.greeted = true
 	if f, ok := frame.(*http2.HeadersFrame); ok && err == nil {
 		return c.readHeaders(f)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
 		err = c.handle(frame)
 	}
+
 	// HEADERS that were not decoded leave the two tables of HPACK apart.
 	failed, ok := errors.AsType[http2.StreamError](err)
 	if ok && header.Type != http2.FrameHeaders && !c.isIdle(failed.StreamID) {
@@ -76,6 +83,7 @@ func (c *session) readFrame() error {
 	} else if ok {
 		return errProtocol
 	}
+
 	return err
 }
 
@@ -86,7 +94,8 @@ func (c *session) refuse(id uint32, code http2.ErrCode) error {
 	return c.charge(1)
 }
 
-// countReset sends a client with too many to a new connection. Its other streams go on: deadlines may pass in a healthy one.
+// countReset sends a client with too many to a new connection. Its other streams go on: deadlines
+// may pass in a healthy one.
 func (c *session) countReset() {
 	if c.resets.spend(resetCost) != nil {
 		c.goAway(http2.ErrCodeNo)
@@ -115,12 +124,16 @@ func (c *session) handle(frame http2.Frame) (err error) {
 			cost = 0
 			c.dropping = c.dropping - size
 		}
+
 		err = c.handleData(f)
+
 	case *http2.SettingsFrame:
 		cost += f.NumSettings() / 8
 		err = c.handleSettings(f)
+
 	case *http2.WindowUpdateFrame:
 		err = c.handleWindowUpdate(f)
+
 	case *http2.RSTStreamFrame:
 		if c.isIdle(f.StreamID) {
 			return errProtocol
@@ -129,23 +142,30 @@ func (c *session) handle(frame http2.Frame) (err error) {
 			c.countReset()
 			cost = 0
 		}
+
 		c.forget(f.StreamID)
+
 	case *http2.PingFrame:
 		if !f.IsAck() {
 			_ = c.queue().WritePing(true, f.Data)
 		}
+
 	case *http2.PriorityFrame: // otherwise ignored, as RFC 9113 allows
 		if f.StreamDep == f.StreamID {
 			return errProtocol
 		}
+
 	case *http2.GoAwayFrame:
 		c.goAway(http2.ErrCodeNo)
+
 	case *http2.PushPromiseFrame:
 		return errProtocol
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return c.charge(cost)
 }
 
@@ -155,6 +175,7 @@ func (c *session) handleData(f *http2.DataFrame) error {
 		_ = c.queue().WriteWindowUpdate(0, uint32(c.received))
 		c.received = 0
 	}
+
 	switch s := c.streams[f.StreamID]; {
 	case s != nil:
 		return s.receive(f)
@@ -166,6 +187,7 @@ func (c *session) handleData(f *http2.DataFrame) error {
 		}
 		return nil
 	}
+
 	return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeStreamClosed}
 }
 
@@ -173,7 +195,9 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 	if f.IsAck() {
 		return nil
 	}
+
 	before := c.streamWindow
+
 	for i := range f.NumSettings() {
 		switch s := f.Setting(i); {
 		case s.Valid() != nil:
@@ -184,6 +208,7 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 			c.encoder.SetMaxDynamicTableSize(s.Val)
 		}
 	}
+
 	if c.streamWindow != before {
 		for _, s := range c.streams {
 			if err := c.charge(1); err != nil {
@@ -193,6 +218,7 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 			}
 		}
 	}
+
 	return c.queue().WriteSettingsAck()
 }
 
@@ -209,5 +235,6 @@ func (c *session) handleWindowUpdate(f *http2.WindowUpdateFrame) error {
 	case s != nil && !s.widen(int64(f.Increment)):
 		return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeFlowControl}
 	}
+
 	return nil
 }

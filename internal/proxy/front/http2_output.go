@@ -15,7 +15,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// The bytes in a connection's queue at which responses wait, and at which the client has asked for too much without reading.
+// The bytes in a connection's queue at which responses wait, and at which the client has asked for
+// too much without reading.
 const (
 	maxQueued   = 64 << 10
 	floodQueued = 512 << 10
@@ -57,36 +58,45 @@ func (c *session) queue() *http2.Framer {
 	if c.frames == nil {
 		c.frames = spareFrames.Get().(*frames)
 	}
+
 	if !c.writing && !c.closed {
 		c.writing = true
 		c.writer.Add(1)
 		c.server.dispatch(c)
 	}
+
 	return c.frames.framer
 }
 
 // run writes the queue until it stays empty.
 func (c *session) run() {
 	defer c.writer.Done()
+
 	runtime.Gosched() // the other requests that are ready add their responses first
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for c.frames != nil {
 		batch := c.frames
 		c.frames = nil
 		c.offer()
+
 		for part := range slices.Chunk(batch.Bytes(), 2*frameSize) {
 			c.writePart(part)
 		}
+
 		batch.Reset()
 		if batch.Cap() <= 4*maxQueued {
 			spareFrames.Put(batch)
 		}
 	}
+
 	c.writing = false
 	if !c.closed {
 		c.allowKeyUpdate()
 	}
+
 	c.settle()
 }
 
@@ -97,6 +107,7 @@ func (c *session) writePart(p []byte) {
 	}
 	c.mu.Unlock()
 	defer c.mu.Lock()
+
 	if _, err := c.Write(p); err != nil {
 		c.socket.Close() // which the reader notices
 	}
@@ -108,18 +119,27 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 		var digits [3]byte
 		c.encode(0, ":status", string(strconv.AppendInt(digits[:0], int64(status), 10)))
 	}
+
 	for i := range h {
 		f := &h[i]
 		if !isOfConnection(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
 			c.encode(i+1, f.Name, f.Value)
 		}
 	}
+
 	part := c.encoded.Next(frameSize)
-	_ = c.queue().WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: part, EndStream: last, EndHeaders: c.encoded.Len() == 0})
+	_ = c.queue().WriteHeaders(http2.HeadersFrameParam{
+		StreamID:      id,
+		BlockFragment: part,
+		EndStream:     last,
+		EndHeaders:    c.encoded.Len() == 0,
+	})
+
 	for c.encoded.Len() > 0 {
 		part = c.encoded.Next(frameSize)
 		_ = c.queue().WriteContinuation(id, c.encoded.Len() == 0, part)
 	}
+
 	c.encoded.Reset()
 	if c.encoded.Cap() > tableSize {
 		c.encoded = bytes.Buffer{}
@@ -136,6 +156,7 @@ func (o *output) encode(position int, name, value string) {
 		}
 		f = &o.recent[position]
 	}
+
 	value = message.Trim(value)
 	if f.Value != value {
 		if !message.IsValue(value) {
@@ -143,8 +164,10 @@ func (o *output) encode(position int, name, value string) {
 		}
 		f.Value = strings.Clone(value)
 	}
+
 	if !message.IsWord(f.Name, name) {
 		f.Name = strings.ToLower(strings.Clone(name))
 	}
+
 	_ = o.encoder.WriteField(*f)
 }

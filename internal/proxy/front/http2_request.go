@@ -25,6 +25,7 @@ func (c *session) addField(f hpack.HeaderField) {
 	if len(*b.fields) == maxFields {
 		b.size = b.limit + 1
 	}
+
 	if b.tooLarge() {
 		c.decoder.SetEmitEnabled(false)
 	} else {
@@ -32,11 +33,13 @@ func (c *session) addField(f hpack.HeaderField) {
 	}
 }
 
-// decode reads a whole block. Even one that is too large changes the decoder's table, but one of twice the limit ends the connection.
+// decode reads a whole block. Even one that is too large changes the decoder's table, but one of
+// twice the limit ends the connection.
 func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (continuations int, err error) {
 	c.block.fields = fields
 	c.block.size = 0
 	c.decoder.SetEmitEnabled(true)
+
 	fragment := first.HeaderBlockFragment()
 	ended := first.HeadersEnded()
 	if !ended {
@@ -44,20 +47,25 @@ func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (con
 			return 0, err
 		}
 	}
+
 	for size := len(fragment); ; continuations++ {
 		if size > 2*c.block.limit || continuations > allowedAtOnce {
 			return 0, errFlood
 		}
+
 		if _, err := c.decoder.Write(fragment); err != nil || ended && c.decoder.Close() != nil {
 			return 0, http2.ConnectionError(http2.ErrCodeCompression)
 		}
+
 		if ended {
 			return continuations, nil
 		}
+
 		frame, err := c.framer.ReadFrame()
 		if err != nil {
 			return 0, err
 		}
+
 		next := frame.(*http2.ContinuationFrame) // the Framer lets no other through
 		fragment = next.HeaderBlockFragment()
 		ended = next.HeadersEnded()
@@ -108,7 +116,8 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	return c.charge(continuations)
 }
 
-// describe turns the decoded fields into a request. It reports whether that is well formed (RFC 9113, Sections 8.2 and 8.3).
+// describe turns the decoded fields into a request. It reports whether that is well formed (RFC
+// 9113, Sections 8.2 and 8.3).
 func (s *stream) describe(ended bool) bool {
 	r := &s.request
 	r.Proto = "HTTP/2.0"
@@ -132,9 +141,11 @@ func (s *stream) describe(ended bool) bool {
 			r.Target = f.Value
 			bit = 8
 		}
+
 		if bit == 0 || seen&bit != 0 || !message.IsValue(f.Value) {
 			return false
 		}
+
 		seen |= bit
 	}
 	r.Header = append(r.Header[:0], r.Header[pseudo:]...)
@@ -170,11 +181,17 @@ func canonicalize(h message.Header, text *message.Text) bool {
 	for i := range h {
 		f := &h[i]
 		name, ok := text.Canonical(f.Name)
-		if !ok || hasUpper(f.Name) || !message.IsValue(f.Value) || isOfConnection(name) || name == "Te" && f.Value != "trailers" && f.Value != "" {
+		if !ok ||
+			hasUpper(f.Name) ||
+			!message.IsValue(f.Value) ||
+			isOfConnection(name) ||
+			name == "Te" && f.Value != "trailers" && f.Value != "" {
 			return false
 		}
+
 		f.Name = name
 	}
+
 	return true
 }
 
@@ -195,7 +212,11 @@ func hasUpper(name string) bool {
 }
 
 func isOfConnection(name string) bool {
-	return name == "Connection" || name == "Keep-Alive" || name == "Proxy-Connection" || name == "Transfer-Encoding" || name == "Upgrade"
+	return name == "Connection" ||
+		name == "Keep-Alive" ||
+		name == "Proxy-Connection" ||
+		name == "Transfer-Encoding" ||
+		name == "Upgrade"
 }
 
 // joinCookies puts together what the client has split for better compression.
@@ -204,6 +225,7 @@ func (s *stream) joinCookies() {
 	for value := range s.request.Header.Values("Cookie") {
 		parts = append(parts, "; ", value)
 	}
+
 	if len(parts) > 2 {
 		s.request.Header.Set("Cookie", s.text.Concat(parts[1:]...))
 	}

@@ -34,18 +34,23 @@ func (s *stream) sendTrailer() error {
 
 func (s *stream) sendFields(status int, h message.Header, last bool) error {
 	c := s.session
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var deadline time.Time
 	if err := s.awaitRoom(false, &deadline); err != nil {
 		return err
 	}
+
 	c.longestTimeout = max(c.longestTimeout, s.timeout)
 	s.mayContinue = s.mayContinue && status < 200
 	c.queueHeaders(s.id, status, h, last)
+
 	if status >= 200 {
 		c.resets.earn(resetCost, allowedAtOnce)
 	}
+
 	s.sent(last)
 	return nil
 }
@@ -53,13 +58,16 @@ func (s *stream) sendFields(status int, h message.Header, last bool) error {
 // sendBody has one timeout for all of p, so a client can't keep the stream by taking a byte now and then.
 func (s *stream) sendBody(p []byte, last bool) error {
 	c := s.session
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var deadline time.Time
 	for more := true; more; {
 		if err := s.awaitRoom(len(p) > 0, &deadline); err != nil {
 			return err
 		}
+
 		n := max(0, min(int64(len(p)), frameSize, s.window, c.window))
 		s.window = s.window - n
 		c.window = c.window - n
@@ -69,6 +77,7 @@ func (s *stream) sendBody(p []byte, last bool) error {
 		c.overhead.earn(int(n)/bytesPerEarned, mostEarned)
 		s.sent(last && !more)
 	}
+
 	return nil
 }
 
@@ -77,6 +86,7 @@ func (s *stream) sent(last bool) {
 	c := s.session
 	c.overhead.earn(earnedPerFrame, mostEarned)
 	c.offer()
+
 	if last && s.ended {
 		s.close(errReset)
 	} else if last {
@@ -98,14 +108,17 @@ func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
 		default:
 			return nil
 		}
+
 		if deadline.IsZero() {
 			*deadline = time.Now().Add(s.timeout)
 		}
+
 		c.offer()
 		if !s.wait(s.writable, shared, *deadline) && s.closed == nil {
 			c.reset(s.id, http2.ErrCodeInternal, os.ErrDeadlineExceeded)
 		}
 	}
+
 	c.offer()
 	return s.closed
 }
@@ -117,7 +130,8 @@ func (s *stream) widen(n int64) bool {
 	return s.window <= maxWindow
 }
 
-// offer wakes the next stream that waits for what there is. Each passes the turn on, so one byte of window doesn't wake them all.
+// offer wakes the next stream that waits for what there is. Each passes the turn on, so one byte of
+// window doesn't wake them all.
 func (c *session) offer() {
 	if c.window > 0 {
 		signal(c.windowSignal)

@@ -16,7 +16,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// A few uploads of a connection get a large window, once their handler has begun to read. The others keep the initial one.
+// A few uploads of a connection get a large window, once their handler has begun to read. The
+// others keep the initial one.
 const (
 	largeWindow = 512 << 10
 	maxGrown    = 8
@@ -60,9 +61,11 @@ func (c *session) newStream(id uint32) *stream {
 		s = &stream{readable: make(chan struct{}, 1), writable: make(chan struct{}, 1)}
 		s.wire = s
 	}
+
 	s.session = c
 	s.id = id
 	s.open(c.conn)
+
 	return s
 }
 
@@ -97,9 +100,11 @@ func (s *stream) close(cause error) {
 	delete(s.session.streams, s.id)
 	s.closed = cause
 	s.body = (bytes.Buffer{})
+
 	if s.grown {
 		s.session.grown--
 	}
+
 	s.lifetime.leave()
 	signal(s.readable)
 	signal(s.writable)
@@ -116,18 +121,21 @@ func signal(c chan struct{}) {
 func (s *stream) wait(own, shared chan struct{}, deadline time.Time) bool {
 	s.session.mu.Unlock()
 	defer s.session.mu.Lock()
+
 	var timeout <-chan time.Time
 	if !deadline.IsZero() {
 		timer := time.NewTimer(time.Until(deadline))
 		defer timer.Stop()
 		timeout = timer.C
 	}
+
 	select {
 	case <-own:
 	case <-shared:
 	case <-timeout:
 		return false
 	}
+
 	return true
 }
 
@@ -151,18 +159,22 @@ func (s *stream) receive(f *http2.DataFrame) error {
 	case s.expected >= 0 && (size > s.expected || f.StreamEnded() && size < s.expected):
 		code = http2.ErrCodeProtocol
 	}
+
 	if code != http2.ErrCodeNo {
 		return http2.StreamError{StreamID: s.id, Code: code}
 	}
+
 	s.body.Write(f.Data())
 	s.expected = s.expected - size
 	s.ended = f.StreamEnded()
 	s.consume(int(f.Length)-int(size), false) // the padding
 	signal(s.readable)
+
 	return nil
 }
 
-// receiveTrailer ends the body with the fields of another stream. It returns the client's error. The caller holds the lock.
+// receiveTrailer ends the body with the fields of another stream. It returns the client's error.
+// The caller holds the lock.
 func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	trailer := block.request.Header
 	switch {
@@ -171,6 +183,7 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	case !ends || block.tooLarge || s.expected > 0 || !canonicalize(trailer, &block.text):
 		return http2.ErrCodeProtocol
 	}
+
 	named := map[string]bool{} // only those are kept, as in net/http
 	for name := range s.request.Header.Tokens("Trailer") {
 		name = http.CanonicalHeaderKey(name)
@@ -178,13 +191,17 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 			named[name] = true
 		}
 	}
-	if len(named) > 0 && slices.ContainsFunc(trailer, func(f message.Field) bool { return !httpguts.ValidTrailerHeader(f.Name) }) {
+
+	if len(named) > 0 &&
+		slices.ContainsFunc(trailer, func(f message.Field) bool { return !httpguts.ValidTrailerHeader(f.Name) }) {
 		return http2.ErrCodeProtocol
 	}
+
 	trailer.DeleteFunc(func(name string) bool { return !named[name] })
 	trimValues(trailer)
 	s.bodyTrailer, s.ended = trailer, true // block is never used again
 	signal(s.readable)
+
 	return http2.ErrCodeNo
 }
 
@@ -196,10 +213,12 @@ func (s *stream) consume(n int, mayGrow bool) {
 	if s.consumed < before/4 || s.ended {
 		return
 	}
+
 	if mayGrow && !s.grown && c.grown < maxGrown {
 		s.grown = true
 		c.grown++
 	}
+
 	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+s.receiveWindow()-before))
 	s.used = s.used - s.consumed
 	s.consumed = 0
@@ -207,25 +226,32 @@ func (s *stream) consume(n int, mayGrow bool) {
 
 func (s *stream) Read(p []byte) (int, error) {
 	c := s.session
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if s.mayContinue && s.closed == nil {
 		s.mayContinue = false
 		c.queueHeaders(s.id, http.StatusContinue, nil, false)
 	}
+
 	for s.closed == nil && s.body.Len() == 0 && !s.ended {
 		if deadline := s.readDeadline; !s.wait(s.readable, nil, deadline) && deadline.Equal(s.readDeadline) {
 			return 0, os.ErrDeadlineExceeded
 		}
 	}
+
 	if s.closed != nil {
 		return 0, s.closed
 	}
+
 	n, _ := s.body.Read(p)
 	s.consume(n, true)
+
 	if s.ended && s.body.Len() == 0 {
 		return n, io.EOF
 	}
+
 	return n, nil
 }
 
@@ -238,6 +264,7 @@ func (s *stream) Trailer() message.Header {
 func (s *stream) SetReadDeadline(t time.Time) {
 	s.session.mu.Lock()
 	defer s.session.mu.Unlock()
+
 	s.readDeadline = t
 	signal(s.readable)
 }

@@ -44,6 +44,7 @@ func TestHTTP2(t *testing.T) {
 			c.at(5)
 			c.server.Shutdown()
 			c.post(3, "/count")
+
 			for range 2 * allowedAtOnce {
 				_ = c.WriteData(3, false, []byte("a"))
 			}
@@ -119,6 +120,7 @@ func TestHTTP2KeepsNoText(t *testing.T) {
 				t.Errorf("response %d: %q, %v", i, got, err)
 				return
 			}
+
 			c.finish(t, 1, nil)
 			synctest.Wait() // for the stream's reuse
 		}
@@ -134,6 +136,7 @@ func TestHTTP2Bounds(t *testing.T) {
 			_ = c.WriteRSTStream(id, http2.ErrCodeCancel)
 		}
 	}
+
 	for name, row := range map[string]struct {
 		step     func(c rig2, id uint32)
 		requests int64
@@ -150,14 +153,22 @@ func TestHTTP2Bounds(t *testing.T) {
 		withRig(t, name, func(t *testing.T, r *rig) {
 			c := r.greet(initialWindow)
 			id := uint32(1)
+
 			var ended atomic.Bool
-			go func() { r.server.Wait(); ended.Store(true) }()
+			go func() {
+				r.server.Wait()
+				ended.Store(true)
+			}()
+
 			for ; id < 8000 && !ended.Load(); id += 2 {
 				row.step(c, id)
 			}
+
 			if !ended.Load() || r.requests.Load() != row.requests {
-				t.Errorf("ended: %v, after %d requests; want an end after %d", ended.Load(), r.requests.Load(), row.requests)
+				t.Errorf("ended: %v, after %d requests; want an end after %d",
+					ended.Load(), r.requests.Load(), row.requests)
 			}
+
 			time.Sleep(time.Second) // for the handlers
 		})
 	}
@@ -188,6 +199,7 @@ func TestHTTP2HeavyClients(t *testing.T) {
 					synctest.Wait()
 				}
 			}
+
 			c.get(1001, "/")
 			return c.finish(t, 1, nil)
 		}, 2},
@@ -198,6 +210,7 @@ func TestHTTP2HeavyClients(t *testing.T) {
 					_ = c.WriteData(id, false, make([]byte, initialWindow/4))
 				}
 			}
+
 			// The last upload may go on only if both its window and the connection's are open.
 			for windows := map[uint32]int{0: -20 * initialWindow}; windows[0] <= 0 || windows[41] <= 0; {
 				switch f, err := c.ReadFrame(); f := f.(type) {
@@ -208,6 +221,7 @@ func TestHTTP2HeavyClients(t *testing.T) {
 					return 0
 				}
 			}
+
 			_ = c.WriteData(41, true, []byte("x"))
 			return c.finish(t, 1, nil)
 		}, len("65533")},
@@ -223,9 +237,11 @@ func TestHTTP2HeavyClients(t *testing.T) {
 			for i := range uint32(50) {
 				c.get(2*i+1, "/")
 			}
+
 			synctest.Wait()
 			first := c.finish(t, 1, nil)
 			c.Close() // a read of a pipe takes one write, so the others are in the buffer
+
 			return first + c.finish(t, 49, nil)
 		}, 50 * 2},
 	} {

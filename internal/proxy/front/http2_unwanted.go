@@ -6,8 +6,8 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// resetDelay is how long an upload goes on after its whole response. curl 7 loses a response that comes together with a reset,
-// and Java 17 reads none until it has sent all.
+// resetDelay is how long an upload goes on after its whole response. curl 7 loses a response that
+// comes together with a reset, and Java 17 reads none until it has sent all.
 const resetDelay = 200 * time.Millisecond
 
 // unwanted is what a session knows of the uploads that no handler reads. The session's lock guards it.
@@ -27,6 +27,7 @@ func (c *session) drop(id uint32, window int) {
 func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 	_ = c.queue().WriteRSTStream(id, code)
 	c.forget(id)
+
 	if s := c.streams[id]; s != nil {
 		c.drop(id, s.receiveWindow())
 		s.close(cause)
@@ -45,12 +46,15 @@ func (s *stream) resetSoon() {
 	} else if c.delayed == nil {
 		c.delayed = map[uint32]*time.Timer{}
 	}
+
 	_ = c.queue().WriteWindowUpdate(id, largeWindow)
 	c.drop(id, s.receiveWindow()+largeWindow)
 	s.close(errReset)
+
 	c.delayed[id] = time.AfterFunc(resetDelay, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		if c.delayed[id] != nil {
 			c.reset(id, http2.ErrCodeNo, errReset)
 		}

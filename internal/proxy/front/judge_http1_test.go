@@ -39,6 +39,7 @@ func FuzzHTTP1(f *testing.F) {
 	for i, stream := range streams1(40) {
 		f.Add([]byte(stream), uint16(i))
 	}
+
 	f.Add([]byte(crlf(chunked+"1|a|0||"+get)), uint16(everyByte))
 	f.Fuzz(func(t *testing.T, stream []byte, cut uint16) {
 		synctest.Test(t, func(t *testing.T) { judge1(t, string(stream), int(cut)) })
@@ -50,15 +51,18 @@ func judge1(t *testing.T, stream string, cut int) (exception string) {
 	if strings.HasPrefix(stream, preface) {
 		return ""
 	}
+
 	ours := start(false, nil)
 	ours.send(stream, cut)
 	ours.end(t)
+
 	want, texts, rest := verdict(t, stream, cut)
 	got := ours.got
 	i := 0
 	for i < min(len(got), len(want)) && same(*got[i], *want[i]) {
 		i++
 	}
+
 	if i < len(got) || i < len(want) {
 		for _, e := range exceptions1 {
 			if e.part == "body" && i == len(got)-1 && i < len(want) && failsAlone(*got[i], *want[i]) && e.pattern.MatchString(texts[i]) ||
@@ -67,14 +71,17 @@ func judge1(t *testing.T, stream string, cut int) (exception string) {
 				exception = e.name
 			}
 		}
+
 		if exception == "" {
 			t.Fatalf("%q, cut at %d (-net/http +ours):\n%s", stream, cut, cmp.Diff(want, got))
 		}
 	}
+
 	exact := exception == "" && !strings.HasPrefix(stream, "PRI * HTTP/2.0") // a bad preface needs no answer: RFC 9113, Section 3.4
 	if problem := checkResponses(bufio.NewReader(&ours.out), got, exact, rest); problem != "" {
 		t.Fatalf("%q, cut at %d: %s", stream, cut, problem)
 	}
+
 	return exception
 }
 
@@ -96,8 +103,9 @@ func failsAlone(a, b request) bool {
 // keepAlive is as loose as net/http's server, which is looser than ReadRequest.
 var keepAlive = regexp.MustCompile(`(?i)(^|[ \t,])keep-alive($|[ \t,])`)
 
-// verdict returns the requests that net/http finds, the text of each, and what is left. The standard engine also closes where
-// a request only may have two framings, or has "close" as a word within a token. It resumes there, as ReadRequest allows.
+// verdict returns the requests that net/http finds, the text of each, and what is left. The
+// standard engine also closes where a request only may have two framings, or has "close" as a word
+// within a token. It resumes there, as ReadRequest allows.
 func verdict(t *testing.T, stream string, cut int) (requests []*request, texts []string, rest string) {
 	rest = stream
 	for resume := true; resume && rest != "" && !strings.HasPrefix(rest, preface); {
@@ -107,6 +115,7 @@ func verdict(t *testing.T, stream string, cut int) (requests []*request, texts [
 		} else {
 			standard.send(rest, cut)
 		}
+
 		standard.end(t)
 		resume = false
 		for _, got := range standard.got {
@@ -116,6 +125,7 @@ func verdict(t *testing.T, stream string, cut int) (requests []*request, texts [
 			if err != nil {
 				t.Fatalf("the judge has lost its place at %q: %v", rest, err)
 			}
+
 			_, _ = io.Copy(io.Discard, q.Body) // got has the result
 			text := rest[:len(rest)-source.Len()-in.Buffered()]
 			requests = append(requests, got)
@@ -124,14 +134,19 @@ func verdict(t *testing.T, stream string, cut int) (requests []*request, texts [
 			if q.Method == http.MethodPost { // RFC 9112, Section 2.2
 				rest = rest[min(4, len(rest)-len(strings.TrimLeft(rest, "\r\n"))):]
 			}
+
 			_, fields, _ := strings.Cut(text, "\n")
 			h, _ := textproto.NewReader(bufio.NewReader(strings.NewReader(fields))).ReadMIMEHeader()
 			twoFramings := h["Transfer-Encoding"] != nil && (h["Content-Length"] != nil || !q.ProtoAtLeast(1, 1))
-			closes := q.TransferEncoding != nil || !q.ProtoAtLeast(1, 1) || strings.Contains(strings.ToLower(h.Get("Connection")), "close")
-			keeps := !q.Close || !q.ProtoAtLeast(1, 1) && keepAlive.MatchString(h.Get("Connection")) && !httpguts.HeaderValuesContainsToken(h["Connection"], "close")
+			closes := q.TransferEncoding != nil ||
+				!q.ProtoAtLeast(1, 1) ||
+				strings.Contains(strings.ToLower(h.Get("Connection")), "close")
+			keeps := !q.Close ||
+				!q.ProtoAtLeast(1, 1) && keepAlive.MatchString(h.Get("Connection")) && !httpguts.HeaderValuesContainsToken(h["Connection"], "close")
 			resume = closes && got.End == "well" && keeps && !twoFramings && q.Method != http.MethodConnect
 		}
 	}
+
 	return requests, texts, rest
 }
 
@@ -146,6 +161,7 @@ func checkResponses(in *bufio.Reader, served []*request, exact bool, rest string
 		} else if err != nil {
 			return ""
 		}
+
 		r, err := http.ReadResponse(in, &http.Request{Method: method})
 		if err == nil && r.StatusCode == http.StatusContinue && q != nil && q.Header["Expect"] != nil {
 			r, err = http.ReadResponse(in, r.Request)
@@ -153,10 +169,12 @@ func checkResponses(in *bufio.Reader, served []*request, exact bool, rest string
 		if err != nil {
 			return err.Error()
 		}
+
 		body, err := io.ReadAll(r.Body)
 		if err != nil || q == nil && (r.StatusCode < 400 || !r.Close) || q != nil && (r.Header["Served"] == nil || method != http.MethodHead && string(body) != q.answer()) {
 			return "wrong response: " + r.Status + " " + string(body)
 		}
+
 		if r.Close {
 			if in.Buffered() > 0 || q != nil && q != served[len(served)-1] {
 				return "more follows the last response"
@@ -164,5 +182,6 @@ func checkResponses(in *bufio.Reader, served []*request, exact bool, rest string
 			break
 		}
 	}
+
 	return ""
 }

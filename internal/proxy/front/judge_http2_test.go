@@ -32,7 +32,8 @@ type step struct {
 
 func (s step) has(name string, match func(value string) bool) bool {
 	f, ok := s.frame.(*http2.MetaHeadersFrame)
-	return ok && slices.ContainsFunc(f.Fields, func(f hpack.HeaderField) bool { return f.Name == name && match(f.Value) })
+	return ok &&
+		slices.ContainsFunc(f.Fields, func(f hpack.HeaderField) bool { return f.Name == name && match(f.Value) })
 }
 
 func anything(string) bool { return true }
@@ -43,14 +44,18 @@ var exceptions2 = []struct {
 	match        func(step) bool
 }{
 	{"a length that is no number", headers(1, endAll, post2+"content-length=x"), func(s step) bool {
-		return s.has("content-length", func(v string) bool { _, err := strconv.ParseUint(v, 10, 63); return err != nil })
+		return s.has("content-length", func(v string) bool {
+			_, err := strconv.ParseUint(v, 10, 63)
+			return err != nil
+		})
 	}},
 	{"an empty :protocol", headers(1, endAll, get2+":protocol="), func(s step) bool { return s.has(":protocol", anything) }},
 	{"a user in CONNECT", headers(1, endAll, ":method=CONNECT|:authority=u@a:1"), func(s step) bool {
 		return s.has(":authority", func(v string) bool { return strings.Contains(v, "@") })
 	}},
 	{"a trailer of the connection", headers(1, endHeaders, post2) + headers(1, endAll, "upgrade=a"), func(s step) bool {
-		return s.old && slices.ContainsFunc(strings.Fields("connection keep-alive proxy-connection transfer-encoding upgrade te"), func(name string) bool { return s.has(name, anything) })
+		return s.old &&
+			slices.ContainsFunc(strings.Fields("connection keep-alive proxy-connection transfer-encoding upgrade te"), func(name string) bool { return s.has(name, anything) })
 	}},
 	{"a stream that depends on itself", frame(http2.FramePriority, 0, 1, "\x00\x00\x00\x01\x00"), func(s step) bool {
 		f, ok := s.frame.(*http2.PriorityFrame)
@@ -85,8 +90,11 @@ func (s step) endsStandard() bool {
 	case *http2.MetaHeadersFrame: // trailers that cross a reset
 		return s.old
 	}
+
 	// Ours ignores PRIORITY_UPDATE, and resets only the stream if a bad field has a CONTINUATION.
-	return s.skipped || s.Type == http2.FramePriorityUpdate || s.Type == http2.FrameHeaders && s.err != nil && !s.Flags.Has(http2.FlagHeadersEndHeaders)
+	return s.skipped ||
+		s.Type == http2.FramePriorityUpdate ||
+		s.Type == http2.FrameHeaders && s.err != nil && !s.Flags.Has(http2.FlagHeadersEndHeaders)
 }
 
 func FuzzHTTP2(f *testing.F) {
@@ -133,15 +141,18 @@ func (r *trial2) take(t *testing.T, s step, text string, cut int) {
 			}
 		}
 	}
+
 	for r.send(text, cut); r.out.Len() > 0; {
 		f, err := r.framer.ReadFrame()
 		if err != nil {
 			t.Errorf("%T wrote a bad frame: %v", r.engine, err)
 			return
 		}
+
 		if last, ok := f.(*http2.GoAwayFrame); ok {
 			r.code = last.ErrCode
 		}
+
 		h := f.Header()
 		r.gone = r.gone || h.Type == http2.FrameGoAway
 		if h.Type == http2.FrameData && h.Length > 0 {
@@ -154,7 +165,8 @@ func (r *trial2) take(t *testing.T, s step, text string, cut int) {
 	}
 }
 
-// requests evens out more habits of net/http: it hides an expectation, and the names of framing in Trailer. No server gets those.
+// requests evens out more habits of net/http: it hides an expectation, and the names of framing in
+// Trailer. No server gets those.
 func (r *trial2) requests() (all []request) {
 	for _, got := range r.got {
 		q := *got
@@ -162,6 +174,7 @@ func (r *trial2) requests() (all []request) {
 		if strings.Contains(strings.ToLower(strings.Join(q.Header["Expect"], ",")), "100-continue") {
 			delete(q.Header, "Expect")
 		}
+
 		q.Header["Trailer"] = append([]string{}, slices.DeleteFunc(q.Header["Trailer"], func(name string) bool {
 			return name == "Content-Length" || name == "Transfer-Encoding" || name == "Trailer"
 		})...)
@@ -169,8 +182,10 @@ func (r *trial2) requests() (all []request) {
 			q.End = "badly"
 			q.Body = ""
 		}
+
 		all = append(all, q)
 	}
+
 	return all
 }
 
@@ -181,6 +196,7 @@ func judge2(t *testing.T, frames string, cut int) (exception string) {
 	source := strings.NewReader(frames)
 	defer standard.end(t)
 	defer ours.end(t)
+
 	var last, counted uint32
 	for in, parted := newFramer(source), false; source.Len() > 0; {
 		var s step
@@ -190,6 +206,7 @@ func judge2(t *testing.T, frames string, cut int) (exception string) {
 		if s.err != nil {
 			s.frame = nil
 		}
+
 		s.old = s.StreamID <= last
 		s.skipped = counted < s.StreamID && s.StreamID <= last
 		if s.Type == http2.FrameHeaders {
@@ -198,33 +215,45 @@ func judge2(t *testing.T, frames string, cut int) (exception string) {
 				counted = max(counted, s.StreamID)
 			}
 		}
+
 		text := frames[begin : len(frames)-source.Len()]
 		at := cut
 		if cut != everyByte {
 			at -= begin
 		}
+
 		ours.take(t, s, text, at)
 		if !parted {
 			standard.take(t, s, text, at)
 			got, want := ours.requests(), standard.requests()
 			s.ours = ours.code
+
 			differ := !reflect.DeepEqual(got, want) || ours.gone != standard.gone
-			stricter := ours.gone || len(got) < len(want) || len(got) == len(want) && slices.EqualFunc(got, want, func(a, b request) bool { return same(a, b) || failsAlone(a, b) })
+			stricter := ours.gone ||
+				len(got) < len(want) ||
+				len(got) == len(want) && slices.EqualFunc(got, want, func(a, b request) bool { return same(a, b) || failsAlone(a, b) })
 			for _, e := range exceptions2 {
 				if differ && stricter && len(got) <= len(want) && e.match(s) {
 					exception = e.name
 				}
 			}
+
 			// Each engine announces its own largest frame.
-			excused := exception != "" || ours.gone && errors.Is(s.err, http2.ErrFrameTooLarge) || standard.gone && !ours.gone && s.endsStandard()
+			excused := exception != "" ||
+				ours.gone && errors.Is(s.err, http2.ErrFrameTooLarge) ||
+				standard.gone && !ours.gone && s.endsStandard()
 			if differ && !excused {
-				t.Fatalf("%q, cut at %d, after %v (%v): GOAWAY from net/http %t, from ours %t (-net/http +ours):\n%s", frames, cut, s.FrameHeader, s.err, standard.gone, ours.gone, cmp.Diff(want, got))
+				t.Fatalf("%q, cut at %d, after %v (%v): GOAWAY from net/http %t, from ours %t (-net/http +ours):\n%s",
+					frames, cut, s.FrameHeader, s.err, standard.gone, ours.gone, cmp.Diff(want, got))
 			}
+
 			parted = differ || ours.gone
 		}
+
 		if _, goesOn := s.err.(http2.StreamError); s.err != nil && !goesOn {
 			break
 		}
 	}
+
 	return exception
 }

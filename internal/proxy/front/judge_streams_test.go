@@ -57,6 +57,7 @@ func (d dice) request1() string {
 	for range d.IntN(3) {
 		text += d.pick("A: b", "a:\tc ", "A:", "A: b| c", "Pragma: no-cache", "Cookie: a=b", "Connection: keep-alive", "Connection: a, Close", "Expect: 100-continue", "Te: trailers") + d.mostly("|", "\n")
 	}
+
 	body := d.pick("a", "0\r\n\r\n", "GET / HTTP/1.0\n\n")
 	return text + d.pick("|", fmt.Sprintf("Content-Length: %s%d||%s", d.mostly("", "0", "-"), len(body), body),
 		fmt.Sprintf("Transfer-Encoding: %s|%s|%x%s|%s|0|%s|", d.mostly("chunked", "Chunked", "gzip"), d.mostly("", "Trailer: b, A|", "Content-Length: 1|"),
@@ -75,9 +76,11 @@ func streams1(n int) (streams []string) {
 	for _, text := range odd1 {
 		streams = append(streams, crlf(text+get))
 	}
+
 	for _, e := range exceptions1 {
 		streams = append(streams, crlf(e.sample))
 	}
+
 	return append(streams, generated1(n)...)
 }
 
@@ -109,6 +112,7 @@ func (d dice) request2(id uint32) string {
 		frame(http2.FrameSettings, 0, 0, "\x00\x04\x00\x00\x00\x01"), frame(http2.FrameWindowUpdate, 0, id, "\x00\x01\x00\x00"), frame(http2.FrameGoAway, 0, 0, "\x00\x00\x00\x00\x00\x00\x00\x00"))
 	open := d.pick(frame(http2.FrameHeaders, endHeaders, id, head), frame(http2.FrameHeaders, 0, id, head[:4])+frame(http2.FrameContinuation, endHeaders, id, head[4:])) +
 		d.pick(frame(http2.FrameData, 0, id, "a"), frame(http2.FrameData, http2.FlagDataPadded, id, "\x01ab\x00")) + other
+
 	return d.pick(frame(http2.FrameHeaders, endAll, id, head)+other, open+frame(http2.FrameData, http2.FlagDataEndStream, id, "b"), open+headers(id, endAll, "a=b"))
 }
 
@@ -125,11 +129,14 @@ func streams2(n int) []string {
 		headers(1, endHeaders, post2+"trailer=host") + headers(1, endAll, "host=b"),
 		headers(1, endAll, get2+"te=trailers|te=trailers"), headers(1, endAll, get2+"cookie=a |cookie= b"),
 	}
+
 	for _, e := range exceptions2 {
 		streams = append(streams, e.sample)
 	}
+
 	for d := (dice{rand.New(rand.NewPCG(2, 2))}); n > 0; n-- {
 		streams = append(streams, d.request2(1)+d.request2(3))
 	}
+
 	return streams
 }

@@ -62,17 +62,20 @@ func start(standard bool, open func(net.Conn) message.Handler) *trial {
 	if open == nil {
 		open = func(net.Conn) message.Handler { return r }
 	}
+
 	s := front.Settings{Open: open, MaxHeader: 1 << 20, HeaderTimeout: time.Hour, IdleTimeout: time.Hour, Log: slog.New(slog.NewTextHandler(&r.log, nil))}
 	r.engine = front.New(s)
 	if standard {
 		r.engine = front.NewStandard(s)
 	}
+
 	client, server := net.Pipe()
 	l := make(queue, 1)
 	l <- tap{server, &r.out}
 	close(l)
 	r.client = client
 	r.engine.Start(l)
+
 	return r
 }
 
@@ -85,9 +88,11 @@ func (r *trial) send(text string, cut int) {
 		} else if n == len(text) && 0 < cut && cut < n {
 			n = cut
 		}
+
 		_, _ = r.client.Write(rest[:n]) // the engine may have closed
 		rest = rest[n:]
 	}
+
 	synctest.Wait()
 }
 
@@ -109,6 +114,7 @@ func (r *trial) Serve(w message.Client, q *message.Request) {
 		Method: strings.Clone(q.Method), Target: strings.Clone(q.Target), Host: strings.Clone(q.Host), Proto: strings.Clone(q.Proto),
 		Length: q.ContentLength, Header: normal(q.Header),
 	}
+
 	r.got = append(r.got, got)
 	end := "well"
 	if q.Body != nil {
@@ -120,11 +126,13 @@ func (r *trial) Serve(w message.Client, q *message.Request) {
 			got.Trailer = normal(trailer)
 		}
 	}
+
 	got.End = end
 	w.Header().Add("Served", "yes")
 	if strings.Contains(q.Target, "flush") && q.Version != message.HTTP10 {
 		_ = w.Flush()
 	}
+
 	_, _ = io.WriteString(w, got.answer())
 }
 
@@ -154,11 +162,13 @@ func normal(fields message.Header) http.Header {
 			h[f.Name] = append(h[f.Name], value)
 		}
 	}
+
 	if h["Trailer"] == nil {
 		delete(h, "Trailer")
 	}
 	if h.Get("Pragma") == "no-cache" && h["Cache-Control"] == nil {
 		h.Set("Cache-Control", "no-cache")
 	}
+
 	return h
 }

@@ -29,6 +29,7 @@ func (l *lifetime) Err() error {
 func (l *lifetime) Done() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.inner == nil {
 		l.inner, l.cancel = context.WithCancel(context.Background())
 		if l.left.Load() {
@@ -37,6 +38,7 @@ func (l *lifetime) Done() <-chan struct{} {
 			l.watch()
 		}
 	}
+
 	return l.inner.Done()
 }
 
@@ -44,9 +46,11 @@ func (l *lifetime) Done() <-chan struct{} {
 func (l *lifetime) Value(key any) any {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.inner == nil {
 		return nil
 	}
+
 	return l.inner.Value(key)
 }
 
@@ -64,10 +68,12 @@ func (l *lifetime) leave() {
 func (l *lifetime) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.inner != nil {
 		l.cancel()
 		l.inner = nil
 		l.cancel = nil
 	}
+
 	l.left.Store(false)
 }

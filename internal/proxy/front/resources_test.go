@@ -41,15 +41,18 @@ func TestOnlyBusyConnectionsHoldABuffer(t *testing.T) {
 			must.Get(io.ReadAll(must.Get(http.ReadResponse(r.in, nil)).Body))
 			got = append(got, r.holdsBuffer())
 		}
+
 		time.Sleep(awake)
 		if diff := cmp.Diff([]bool{false, true, true, false, true, false}, append(got, r.holdsBuffer())); diff != "" {
 			t.Errorf("after each request, and a pause (-want +got):\n%s", diff)
 		}
 	})
+
 	withRig(t, "HTTP/2", func(t *testing.T, r *rig) {
 		c := r.greet(initialWindow)
 		c.get(1, "/")
 		c.finish(t, 1, nil)
+
 		busy := r.holdsBuffer()
 		time.Sleep(awake)
 		if !busy || r.holdsBuffer() {
@@ -62,6 +65,7 @@ func TestUploadGetsItsWindowBack(t *testing.T) {
 	withRig(t, "a quarter at a time", func(t *testing.T, r *rig) {
 		c := r.greet(initialWindow)
 		c.post(1, "/count")
+
 		go func() {
 			for range 17 {
 				_ = c.WriteData(1, false, make([]byte, frameSize))
@@ -69,12 +73,14 @@ func TestUploadGetsItsWindowBack(t *testing.T) {
 			}
 			c.Close()
 		}()
+
 		var got []uint32
 		for frame, err := c.ReadFrame(); err == nil; frame, err = c.ReadFrame() {
 			if f, ok := frame.(*http2.WindowUpdateFrame); ok && f.StreamID == 1 {
 				got = append(got, f.Increment)
 			}
 		}
+
 		if diff := cmp.Diff([]uint32{frameSize + largeWindow - initialWindow, largeWindow / 4, largeWindow / 4}, got); diff != "" {
 			t.Errorf("increments (-want +got):\n%s", diff)
 		}

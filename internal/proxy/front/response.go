@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2 leaves with its header.
+	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2
+	// leaves with its header.
 	maxHeld = 4 << 10
 	// usualWriteTimeout applies until the handler sets its own.
 	usualWriteTimeout = time.Minute
@@ -89,6 +90,7 @@ func (x *exchange) Write(p []byte) (int, error) {
 	if !x.hasBody() || len(p) == 0 {
 		return len(p), nil
 	}
+
 	x.written += int64(len(p))
 	switch {
 	case x.err != nil:
@@ -99,15 +101,18 @@ func (x *exchange) Write(p []byte) (int, error) {
 	case x.begin(false) == nil:
 		x.err = x.wire.sendBody(p, false)
 	}
+
 	if x.err != nil {
 		return 0, x.err
 	}
+
 	return len(p), nil
 }
 
 // begin sends the header and the held bytes.
 func (x *exchange) begin(last bool) error {
 	x.WriteHeader(http.StatusOK)
+
 	if !x.begun && x.err == nil {
 		x.begun = true
 		x.err = x.wire.sendHeader(last && len(x.held) == 0)
@@ -115,12 +120,14 @@ func (x *exchange) begin(last bool) error {
 			x.err = x.wire.sendBody(x.held, last)
 		}
 	}
+
 	return x.err
 }
 
 // finish ends the response. After an error, the client must not take it for complete.
 func (x *exchange) finish() error {
 	x.WriteHeader(http.StatusOK)
+
 	switch whole := !x.begun && x.trailer == nil; {
 	case x.hasBody() && x.length >= 0 && x.written != x.length:
 		return http.ErrContentLength
@@ -133,6 +140,7 @@ func (x *exchange) finish() error {
 	case x.begin(false) != nil:
 		return x.err
 	}
+
 	return x.wire.sendTrailer()
 }
 

@@ -48,6 +48,7 @@ func (c rig2) next() (string, error) {
 		if err != nil {
 			return "", err
 		}
+
 		switch f := frame.(type) {
 		case *http2.MetaHeadersFrame:
 			text := fmt.Sprint("#", f.StreamID)
@@ -56,26 +57,33 @@ func (c rig2) next() (string, error) {
 					text += " " + field.Value
 				}
 			}
+
 			return text + stop[f.StreamEnded()], nil
+
 		case *http2.DataFrame:
 			return fmt.Sprintf("#%d %s%s", f.StreamID, bytes.ReplaceAll(f.Data(), []byte{0}, []byte("0")), stop[f.StreamEnded()]), nil
+
 		case *http2.RSTStreamFrame:
 			return fmt.Sprint("#", f.StreamID, " ", f.ErrCode), nil
+
 		case *http2.GoAwayFrame:
 			return fmt.Sprint("GOAWAY ", f.LastStreamID, " ", f.ErrCode), nil
 		}
 	}
 }
 
-// finish reads until so many responses have ended, and returns the size of their bodies. It calls each after a DATA frame.
+// finish reads until so many responses have ended, and returns the size of their bodies. It calls
+// each after a DATA frame.
 func (c rig2) finish(t *testing.T, responses int, each func(id, size uint32)) (total int) {
 	t.Helper()
+
 	for responses > 0 {
 		frame, err := c.ReadFrame()
 		switch f := frame.(type) {
 		case nil, *http2.RSTStreamFrame, *http2.GoAwayFrame:
 			t.Errorf("%d responses are missing: %v, %v", responses, f, err)
 			return total
+
 		case *http2.DataFrame:
 			total += int(f.Length)
 			if f.StreamEnded() {
@@ -86,5 +94,6 @@ func (c rig2) finish(t *testing.T, responses int, each func(id, size uint32)) (t
 			}
 		}
 	}
+
 	return total
 }

@@ -35,7 +35,10 @@ type rig struct {
 // A pipeListener accepts the connections in its channel.
 type pipeListener chan net.Conn
 
-func (l pipeListener) Close() error   { close(l); return nil }
+func (l pipeListener) Close() error {
+	close(l)
+	return nil
+}
 func (l pipeListener) Addr() net.Addr { return nil }
 func (l pipeListener) Accept() (net.Conn, error) {
 	if c, ok := <-l; ok {
@@ -51,10 +54,12 @@ func withRig(t *testing.T, name string, test func(*testing.T, *rig)) {
 			client, socket := net.Pipe()
 			r := &rig{Conn: client, in: bufio.NewReaderSize(client, 64<<10), began: time.Now()}
 			l := make(pipeListener, 1)
+
 			r.server = New(Settings{
 				Open:      func(net.Conn) message.Handler { return r },
 				MaxHeader: 32 << 10, HeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second, Log: slog.New(slog.DiscardHandler),
 			})
+
 			l <- measuredConn{socket, &r.room}
 			l.Close()
 			r.server.Start(l)
@@ -81,14 +86,18 @@ func (r *rig) note(event string) {
 func (r *rig) play(t *testing.T, client func(), next func() (string, error), want []string) {
 	var clients sync.WaitGroup
 	clients.Go(client)
+
 	for event, err := next(); err == nil; event, err = next() {
 		r.note(event)
 	}
+
 	r.note("end")
 	clients.Wait()
 	time.Sleep(time.Minute) // for the handlers
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if diff := cmp.Diff(want, r.events); diff != "" {
 		t.Errorf("seconds and events (-want +got):\n%s", diff)
 	}
@@ -101,6 +110,7 @@ func (r *rig) Serve(w message.Client, request *message.Request) {
 	path, query, _ := strings.Cut(request.Target, "?")
 	var n int
 	_, _ = fmt.Sscan(query, &n)
+
 	switch path {
 	case "/sleep":
 		time.Sleep(time.Duration(n) * time.Second)
@@ -133,5 +143,6 @@ func (r *rig) Serve(w message.Client, request *message.Request) {
 		_ = w.Flush()
 		panic(http.ErrAbortHandler)
 	}
+
 	fmt.Fprint(w, "ok")
 }

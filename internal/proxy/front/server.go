@@ -1,7 +1,7 @@
 // Package front speaks HTTP/1.1 (RFC 9112) and HTTP/2 (RFC 9113) with the proxy's clients.
 //
-// Server is the usual engine. Standard does the same with net/http, and is the judge of Server's tests. Both accept the same
-// requests, and give them to a message.Handler.
+// Server is the usual engine. Standard does the same with net/http, and is the judge of Server's
+// tests. Both accept the same requests, and give them to a message.Handler.
 package front
 
 import (
@@ -91,6 +91,7 @@ func (s *Server) Start(l net.Listener) {
 				time.Sleep(acceptPause)
 				continue
 			}
+
 			if c := (&conn{Conn: socket, socket: socket, server: s}); s.add(c) {
 				go c.start()
 			}
@@ -101,10 +102,12 @@ func (s *Server) Start(l net.Listener) {
 func (s *Server) add(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.conns == nil {
 		c.socket.Close()
 		return false
 	}
+
 	s.open.Add(1)
 	s.conns[c] = struct{}{}
 	return true
@@ -113,6 +116,7 @@ func (s *Server) add(c *conn) bool {
 func (s *Server) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	delete(s.conns, c)
 	if !c.removed {
 		c.removed = true
@@ -126,8 +130,10 @@ func (s *Server) Wait() { s.open.Wait() }
 // Shutdown implements Engine.
 func (s *Server) Shutdown() {
 	s.stopping.Store(true)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for c := range s.conns {
 		if h2 := c.http2.Load(); h2 != nil {
 			h2.shutdown()
@@ -141,9 +147,11 @@ func (s *Server) Shutdown() {
 func (s *Server) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for c := range s.conns {
 		c.socket.Close()
 	}
+
 	if s.conns != nil {
 		s.conns = nil
 		close(s.closed)
@@ -175,8 +183,8 @@ func (s *Server) work(j job) {
 	}
 }
 
-// growStack grows a new goroutine's stack to what a request needs, in one step and while few frames are on it. The runtime
-// copies the stack each time it doubles.
+// growStack grows a new goroutine's stack to what a request needs, in one step and while few frames
+// are on it. The runtime copies the stack each time it doubles.
 //
 //go:noinline
 func growStack(i int) byte {
@@ -192,6 +200,7 @@ func (s *Server) call(h message.Handler, w message.Client, r *message.Request) (
 			s.logPanic(p)
 		}
 	}()
+
 	h.Serve(w, r)
 	return true
 }

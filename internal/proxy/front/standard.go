@@ -31,24 +31,38 @@ type connKey struct{}
 func NewStandard(s Settings) *Standard {
 	e := new(Standard)
 	e.server = http.Server{
-		Handler: http.HandlerFunc(serveStandard), ConnState: e.track, Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
-		MaxHeaderBytes: s.MaxHeader, ReadHeaderTimeout: s.HeaderTimeout, IdleTimeout: s.IdleTimeout, TLSConfig: s.TLS,
-		ErrorLog: slog.NewLogLogger(serverLog{s.Log.Handler()}, slog.LevelError),
+		Handler:                      http.HandlerFunc(serveStandard),
+		ConnState:                    e.track,
+		Protocols:                    new(http.Protocols),
+		DisableGeneralOptionsHandler: true,
+		MaxHeaderBytes:               s.MaxHeader,
+		ReadHeaderTimeout:            s.HeaderTimeout,
+		IdleTimeout:                  s.IdleTimeout,
+		TLSConfig:                    s.TLS,
+		ErrorLog:                     slog.NewLogLogger(serverLog{s.Log.Handler()}, slog.LevelError),
 		ConnContext: func(ctx context.Context, socket net.Conn) context.Context {
 			if secure, ok := socket.(*tls.Conn); ok {
 				socket = secure.NetConn()
 			}
-			return context.WithValue(ctx, connKey{}, &standardConn{socket, sync.OnceValue(func() message.Handler { return s.Open(socket) })})
+			return context.WithValue(ctx, connKey{}, &standardConn{socket, sync.OnceValue(func() message.Handler {
+				return s.Open(socket)
+			})})
 		},
 		HTTP2: &http.HTTP2Config{
-			WriteByteTimeout: max(s.IdleTimeout, time.Minute), MaxConcurrentStreams: maxStreams,
-			// It takes eight stalled uploads to hold up the others. net/http allows less than 4 MiB, and a frame must fit into a window.
-			MaxReceiveBufferPerStream: largeWindow, MaxReceiveBufferPerConnection: maxGrown*largeWindow - 1, MaxReadFrameSize: largeWindow,
+			WriteByteTimeout:     max(s.IdleTimeout, time.Minute),
+			MaxConcurrentStreams: maxStreams,
+			// It takes eight stalled uploads to hold up the others. net/http allows less than 4
+			// MiB, and a frame must fit into a window.
+			MaxReceiveBufferPerStream:     largeWindow,
+			MaxReceiveBufferPerConnection: maxGrown*largeWindow - 1,
+			MaxReadFrameSize:              largeWindow,
 		},
 	}
+
 	e.server.Protocols.SetHTTP1(true)
 	e.server.Protocols.SetHTTP2(s.TLS != nil)
 	e.server.Protocols.SetUnencryptedHTTP2(s.TLS == nil)
+
 	return e
 }
 
@@ -94,6 +108,7 @@ func (l serverLog) Handle(ctx context.Context, r slog.Record) error {
 			return nil
 		}
 	}
+
 	return l.Handler.Handle(ctx, r)
 }
 
@@ -101,28 +116,48 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor == 2 { // each has a new goroutine
 		growStack(0)
 	}
+
 	conn := r.Context().Value(connKey{}).(*standardConn)
-	c := &standardClient{w: w, r: r, control: http.NewResponseController(w), timeout: usualWriteTimeout, last: mayHaveTwoFramings(r)}
-	request := &message.Request{
-		Method: r.Method, Target: r.RequestURI, Host: r.Host, Proto: r.Proto, Header: message.HeaderOf(r.Header),
-		Version: message.Version(10*r.ProtoMajor + min(r.ProtoMinor, 1)), ContentLength: r.ContentLength, TLS: r.TLS,
-		Context: r.Context(), Text: new(message.Text),
+	c := &standardClient{
+		w:       w,
+		r:       r,
+		control: http.NewResponseController(w),
+		timeout: usualWriteTimeout,
+		last:    mayHaveTwoFramings(r),
 	}
+
+	request := &message.Request{
+		Method:        r.Method,
+		Target:        r.RequestURI,
+		Host:          r.Host,
+		Proto:         r.Proto,
+		Header:        message.HeaderOf(r.Header),
+		Version:       message.Version(10*r.ProtoMajor + min(r.ProtoMinor, 1)),
+		ContentLength: r.ContentLength,
+		TLS:           r.TLS,
+		Context:       r.Context(),
+		Text:          new(message.Text),
+	}
+
 	if len(r.TransferEncoding) > 0 { // net/http has removed these headers
 		request.Header.Add("Transfer-Encoding", "chunked")
 	}
+
 	for name := range r.Trailer {
 		request.Header.Add("Trailer", name)
 	}
+
 	c.ended.Store(r.ContentLength == 0)
 	if r.ContentLength != 0 {
 		request.Body = c
 	}
+
 	if r.ProtoMajor == 1 {
 		conn.handler().Serve(standardSocket{c}, request)
 	} else {
 		conn.handler().Serve(c, request)
 	}
+
 	c.finish(conn.socket)
 }
 

@@ -39,6 +39,7 @@ func (c *standardClient) Read(p []byte) (int, error) {
 	} else if err == nil && c.r.ProtoMajor == 2 {
 		c.SetReadDeadline(time.Time{}) // a stream's deadline also passes between two reads
 	}
+
 	return n, err
 }
 
@@ -62,9 +63,11 @@ func (c *standardClient) WriteHeader(status int) {
 	if c.begun {
 		return
 	}
+
 	h := c.w.Header()
 	clear(h)
-	h["Content-Type"], h["Date"] = nil, nil        // or net/http would add its own
+	h["Content-Type"], h["Date"] = nil, nil // or net/http would add its own
+
 	keys := make(map[string]string, len(c.header)) // one for each name, or its values would lose their order
 	for i := range c.header {
 		f := &c.header[i]
@@ -73,8 +76,10 @@ func (c *standardClient) WriteHeader(status int) {
 			key = cmp.Or(keys[f.Name], spelled(f))
 			keys[f.Name] = key
 		}
+
 		h[key] = append(h[key], f.Value)
 	}
+
 	c.begun = status >= http.StatusOK
 	if !c.begun {
 		c.arm()
@@ -82,11 +87,14 @@ func (c *standardClient) WriteHeader(status int) {
 	} else if c.last {
 		h.Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
-	// net/http would read the rest of the body first. Only MaxBytesReader makes it close the connection gracefully instead.
+
+	// net/http would read the rest of the body first. Only MaxBytesReader makes it close the
+	// connection gracefully instead.
 	c.unread = c.begun && !c.ended.Load() && c.r.ProtoMajor == 1
 	if c.unread {
 		_, _ = http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
 	}
+
 	c.w.WriteHeader(status)
 }
 
@@ -112,13 +120,16 @@ func (c *standardClient) SetTrailer(trailer message.Header) {
 	}
 }
 
-// finish prepares for what net/http does after the handler: it sends the rest of the response, and reads that of the request.
+// finish prepares for what net/http does after the handler: it sends the rest of the response, and
+// reads that of the request.
 func (c *standardClient) finish(socket net.Conn) {
 	if c.hijacked {
 		return
 	}
+
 	c.WriteHeader(http.StatusOK)
 	c.arm()
+
 	if c.unread {
 		c.SetReadDeadline(time.Now().Add(unwantedBody))
 		linger(socket)
@@ -140,6 +151,7 @@ func (c standardSocket) Hijack() (net.Conn, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	c.hijacked = true
 	early, _ := buffered.Peek(buffered.Reader.Buffered())
 	return conn, early, nil

@@ -40,17 +40,21 @@ func TestQuietTLSHasNoWriteDeadline(t *testing.T) {
 			near, far := net.Pipe()
 			socket := &watchedConn{Conn: far}
 			l := make(pipeListener, 1)
+
 			s := New(Settings{
 				Open: func(net.Conn) message.Handler { return new(rig) }, MaxHeader: 1 << 10, HeaderTimeout: time.Minute, IdleTimeout: time.Minute,
 				TLS: &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: []string{protocol}, SessionTicketsDisabled: true},
 			})
 			defer s.Close()
+
 			l <- socket
 			l.Close()
 			s.Start(l)
+
 			client := tls.Client(near, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protocol}})
 			must.NoError(t, client.Handshake())
 			go func() { _, _ = io.Copy(io.Discard, client) }()
+
 			for _, text := range []string{"", request} {
 				fmt.Fprint(client, text)
 				synctest.Wait()

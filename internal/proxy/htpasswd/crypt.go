@@ -21,9 +21,11 @@ func shaCrypt(h hash.Hash, password, salt []byte, rounds int) []byte {
 	for n := len(password); n > 0; n >>= 1 {
 		parts = append(parts, byBit(n, password, alternate))
 	}
+
 	sum := digest(h, parts...)
 	password = stretch(digest(h, bytes.Repeat(password, len(password))), len(password))
 	salt = stretch(digest(h, bytes.Repeat(salt, 16+int(sum[0]))), len(salt))
+
 	return mix(h, sum, password, salt, rounds)
 }
 
@@ -32,15 +34,18 @@ func mix(h hash.Hash, sum, password, salt []byte, rounds int) []byte {
 	for i := range rounds {
 		h.Reset()
 		h.Write(byBit(i, sum, password))
+
 		if i%3 != 0 {
 			h.Write(salt)
 		}
 		if i%7 != 0 {
 			h.Write(password)
 		}
+
 		h.Write(byBit(i, password, sum))
 		sum = h.Sum(sum[:0])
 	}
+
 	return sum
 }
 
@@ -81,5 +86,6 @@ func encode(sum, order []byte) (text []byte) {
 			text = append(text, alphabet[value&63])
 		}
 	}
+
 	return append(text, alphabet[value]) // no sum's length is a multiple of 3
 }

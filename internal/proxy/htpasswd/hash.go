@@ -1,5 +1,5 @@
-// Package htpasswd verifies passwords against the files that Apache's htpasswd writes, and against hashes of the same forms.
-// No error of this package has a name, a hash or a password in it.
+// Package htpasswd verifies passwords against the files that Apache's htpasswd writes, and against
+// hashes of the same forms. No error of this package has a name, a hash or a password in it.
 package htpasswd
 
 import (
@@ -42,28 +42,37 @@ func Check(hash string) error {
 func parseHash(hash string) matcher {
 	if plain, ok := strings.CutPrefix(hash, "{PLAIN}"); ok {
 		sum := sha256.Sum256([]byte(plain)) // hides its length
-		return func(password []byte) bool { got := sha256.Sum256(password); return equal(got[:], sum[:]) }
+		return func(password []byte) bool {
+			got := sha256.Sum256(password)
+			return equal(got[:], sum[:])
+		}
 	}
+
 	if kind, text, _ := strings.Cut(hash, "}"); kind == "{SHA" || kind == "{SSHA" {
 		raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 		if err != nil || len(raw) < sha1.Size || kind == "{SHA" && len(raw) > sha1.Size {
 			return nil
 		}
+
 		return func(password []byte) bool {
 			return equal(digest(sha1.New(), password, raw[sha1.Size:]), raw[:sha1.Size])
 		}
 	}
+
 	if bcryptForm.MatchString(hash) {
 		return func(password []byte) bool { return bcrypt.CompareHashAndPassword([]byte(hash), password) == nil }
 	}
+
 	if m := md5Form.FindStringSubmatch(hash); m != nil {
 		return func(password []byte) bool {
 			return equal(encode(md5Crypt(md5.New(), password, []byte(m[1]), []byte(m[2])), md5Order), []byte(m[3]))
 		}
 	}
+
 	if m := shaForm.FindStringSubmatch(hash); m != nil {
 		return parseSHACrypt(m[1], m[2], m[3], m[4])
 	}
+
 	return nil
 }
 
@@ -74,13 +83,16 @@ func parseSHACrypt(kind, statedRounds, salt, sum string) matcher {
 		newHash = sha512.New
 		order = sha512Order
 	}
+
 	if len(sum) != base64.RawStdEncoding.EncodedLen(len(order)) {
 		return nil
 	}
+
 	rounds, err := strconv.Atoi(statedRounds)
 	if err != nil {
 		rounds = 5000
 	}
+
 	return func(password []byte) bool {
 		return equal(encode(shaCrypt(newHash(), password, []byte(salt), rounds), order), []byte(sum))
 	}

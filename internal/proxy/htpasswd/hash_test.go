@@ -28,6 +28,7 @@ func TestHashes(t *testing.T) {
 			if err := Check(c.hash); err != nil {
 				t.Fatal(err)
 			}
+
 			matches := parseHash(c.hash)
 			if right, wrong := matches([]byte(c.password)), matches([]byte("y"+c.password)); !right || wrong {
 				t.Errorf("the right password matches: %v; a wrong one: %v", right, wrong)

@@ -70,25 +70,31 @@ func (l *List) users() (*users, error) {
 	if l.holds(old) {
 		return old, nil
 	}
+
 	l.reading.Lock()
 	defer l.reading.Unlock()
+
 	old = l.current.Load()
 	if l.holds(old) {
 		return old, nil
 	}
+
 	u, warnings, err := l.read(old)
 	if err != nil && !l.missed {
 		l.warn(refusal(err))
 	}
+
 	l.missed = err != nil
 	if l.missed {
 		return nil, err
 	}
+
 	if old == nil || old.secret != u.secret {
 		for _, w := range warnings {
 			l.warn(w)
 		}
 	}
+
 	l.current.Store(u)
 	return u, nil
 }
@@ -98,8 +104,13 @@ func (l *List) holds(u *users) bool {
 	if u == nil || l.settings.File == "" {
 		return u != nil
 	}
+
 	now, err := privsep.Stat(l.settings.File)
-	return err == nil && u.file != nil && os.SameFile(now, u.file) && now.Size() == u.file.Size() && changed(now).Equal(changed(u.file))
+	return err == nil &&
+		u.file != nil &&
+		os.SameFile(now, u.file) &&
+		now.Size() == u.file.Size() &&
+		changed(now).Equal(changed(u.file))
 }
 
 // changed returns a file's ctime, which no copy can set back.
@@ -114,15 +125,18 @@ func (l *List) read(old *users) (u *users, warnings []error, err error) {
 			return nil, nil, err
 		}
 	}
+
 	u.secret = sha256.Sum256(fmt.Append(nil, l.settings.Users, text))
 	for _, fixed := range l.settings.Users {
 		_ = u.add(fixed.Name, fixed.Hash, old) // proxyconf has checked it
 	}
+
 	for number, line := range input.Lines(text) {
 		if err := u.addLine(strings.TrimSpace(line), old); err != nil && len(warnings) < mostWarnings {
 			warnings = append(warnings, fmt.Errorf("%s:%d: the line admits nobody: %w", l.settings.File, number, err))
 		}
 	}
+
 	return u, warnings, nil
 }
 
@@ -131,10 +145,12 @@ func (u *users) addLine(line string, old *users) error {
 	if line == "" || line[0] == '#' {
 		return nil
 	}
+
 	name, rest, ok := strings.Cut(line, ":")
 	if !ok || name == "" {
 		return errors.New("expected NAME:HASH")
 	}
+
 	hash, _, _ := strings.Cut(rest, ":")
 	return u.add(name, hash, old)
 }
@@ -143,14 +159,17 @@ func (u *users) add(name, hash string, old *users) error {
 	if _, ok := u.byName[name]; ok {
 		return errors.New("an earlier user has the same name")
 	}
+
 	added := &user{hash: hash, matches: parseHash(hash)}
 	if added.matches == nil {
 		u.byName[name] = nil
 		return ErrUnsupported
 	}
+
 	if old != nil && old.byName[name] != nil && old.byName[name].hash == hash {
 		added = old.byName[name]
 	}
+
 	u.byName[name] = added
 	u.all = append(u.all, added)
 	return nil
@@ -163,6 +182,7 @@ func readFile(name string) (string, fs.FileInfo, error) {
 		return "", nil, err
 	}
 	defer file.Close()
+
 	info, err := file.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Size() > largestFile {
 		return "", nil, fmt.Errorf("%s: expected a regular file of at most %d MiB", name, largestFile>>20)
@@ -170,6 +190,7 @@ func readFile(name string) (string, fs.FileInfo, error) {
 	if time.Since(changed(info)).Abs() < clockTick {
 		info = nil
 	}
+
 	data, err := input.ReadAll(file, largestFile)
 	return input.Text(data), info, err
 }

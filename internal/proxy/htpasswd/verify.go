@@ -25,7 +25,8 @@ var (
 // A Verifier bounds the CPU time that passwords take, and shares it among the clients.
 type Verifier struct {
 	slots chan struct{} // one for each hash that is being computed
-	// A client waits in its lane, and only the first of each lane waits for a slot. So a flood delays others by one hash.
+	// A client waits in its lane, and only the first of each lane waits for a slot. So a flood
+	// delays others by one hash.
 	lanes [256]chan struct{}
 	seed  maphash.Seed
 }
@@ -48,13 +49,16 @@ func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name,
 	if len(all.all) == 0 || len(password) > longestPassword {
 		return ErrWrong
 	}
+
 	u, known := all.find(name)
 	quick := sha256.Sum256(append(append(make([]byte, 0, 256), u.hash...), password...))
 	if u.isProven(quick) && known {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, longestWait)
 	defer cancel()
+
 	for _, turn := range [...]chan struct{}{v.laneOf(client), v.slots} {
 		select {
 		case turn <- struct{}{}:
@@ -62,18 +66,22 @@ func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name,
 		case <-ctx.Done():
 			return ErrBusy
 		}
+
 		if u.isProven(quick) && known { // a browser sends several requests at once
 			return nil
 		}
 	}
+
 	if !u.matches([]byte(password)) || !known {
 		return ErrWrong
 	}
+
 	u.proven.Store(new(quick))
 	return nil
 }
 
-// find returns a user. For an unknown name it returns another, always the same, whose hash takes as long as a real name's.
+// find returns a user. For an unknown name it returns another, always the same, whose hash takes as
+// long as a real name's.
 func (u *users) find(name string) (found *user, known bool) {
 	sum := sha256.Sum256(append(append(make([]byte, 0, 128), u.secret[:]...), name...))
 	found = u.byName[name]

@@ -55,6 +55,7 @@ func TestFormsOfFiles(t *testing.T) {
 			for login, want := range map[string]error{"ann:a": nil, "bob:b": nil, "ann:b": ErrWrong, "Ann:a": ErrWrong, "#bob:x": ErrWrong} {
 				expect(t, v, l, login, want)
 			}
+
 			if problems := l.Problems(); problems != nil {
 				t.Error(problems)
 			}
@@ -69,16 +70,19 @@ func TestBadLinesAdmitNobodyAndSpareTheOthers(t *testing.T) {
 		model.User{Name: "bob", Hash: "{PLAIN}fixed"})
 	var warned []string
 	l.warn = func(err error) { warned = append(warned, strings.TrimPrefix(err.Error(), l.settings.File)) }
+
 	for login, want := range map[string]error{
 		"ann:secret": ErrWrong, "ann:a": ErrWrong, ":": ErrWrong, "bob:b": ErrWrong, "bob:fixed": nil, "cy:c": nil, "f:" + long: nil, "g:x" + long: ErrWrong,
 	} {
 		expect(t, v, l, login, want)
 	}
+
 	want := []string{
 		":1: the line admits nobody: expected NAME:HASH", ":2: the line admits nobody: " + ErrUnsupported.Error(),
 		":3: the line admits nobody: an earlier user has the same name", ":4: the line admits nobody: expected NAME:HASH",
 		":5: the line admits nobody: an earlier user has the same name",
 	}
+
 	if diff := cmp.Diff(want, warned); diff != "" || len(l.Problems()) != len(want) {
 		t.Errorf("%d problems; warnings (-want +got):\n%s", len(l.Problems()), diff)
 	}
@@ -88,21 +92,26 @@ func TestChangesCountAtOnce(t *testing.T) {
 	v := NewVerifier()
 	l := listOf(t, "ann:{PLAIN}a")
 	path := l.settings.File
+
 	expect(t, v, l, "ann:a", nil)
 	write(t, path, "ann:{PLAIN}b") // perhaps within the same tick
 	expect(t, v, l, "ann:a", ErrWrong)
+
 	for deadline := time.Now().Add(time.Minute); l.current.Load().file == nil && time.Now().Before(deadline); {
 		expect(t, v, l, "ann:b", nil)
 	}
+
 	if !l.holds(l.current.Load()) {
 		t.Error("an unchanged file is read again")
 	}
+
 	write(t, path, "ann:{PLAIN}c")
 	expect(t, v, l, "ann:b", ErrWrong)
 	expect(t, v, l, "ann:c", nil)
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
+
 	problems := l.Problems()
 	l.warn = func(err error) { problems = append(problems, err) }
 	expect(t, v, l, "ann:c", fs.ErrNotExist)
@@ -110,6 +119,7 @@ func TestChangesCountAtOnce(t *testing.T) {
 	if len(problems) != 2 || !errors.Is(problems[0], fs.ErrNotExist) || !errors.Is(problems[1], fs.ErrNotExist) {
 		t.Errorf("one problem and one warning: got %v", problems)
 	}
+
 	write(t, path, "")
 	expect(t, v, l, "ann:c", ErrWrong)
 }
@@ -120,6 +130,7 @@ func slowed(t *testing.T, l *List) (hashes map[*user]int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var mu sync.Mutex
 	hashes = map[*user]int{}
 	for _, u := range all.all {
@@ -132,6 +143,7 @@ func slowed(t *testing.T, l *List) (hashes map[*user]int) {
 			return matches(password)
 		}
 	}
+
 	return hashes
 }
 
@@ -140,17 +152,20 @@ func TestWhatIsHashed(t *testing.T) {
 		v := NewVerifier()
 		l := listOf(t, "ann:{PLAIN}a\nbob:{PLAIN}a\n")
 		hashes := slowed(t, l)
+
 		takes := func(what string, want time.Duration, times int, login string, result error) {
 			start := time.Now()
 			var all sync.WaitGroup
 			for range times {
 				all.Go(func() { expect(t, v, l, login, result) })
 			}
+
 			all.Wait()
 			if time.Since(start) != want {
 				t.Errorf("%s: took %v, want %v", what, time.Since(start), want)
 			}
 		}
+
 		takes("a browser's first requests", time.Second, 6, "ann:a", nil)
 		takes("another user", time.Second, 1, "bob:a", nil)
 		takes("a wrong password", 2*time.Second, 2, "ann:b", ErrWrong)
@@ -159,12 +174,15 @@ func TestWhatIsHashed(t *testing.T) {
 		if len(hashes) != 1 {
 			t.Errorf("one unknown name took the time of %d users", len(hashes))
 		}
+
 		for i := range 20 {
 			takes("other unknown names", time.Second, 1, fmt.Sprint(i, ":a"), ErrWrong)
 		}
+
 		if len(hashes) != 2 {
 			t.Error("all unknown names take the time of one user")
 		}
+
 		write(t, l.settings.File, "ann:{PLAIN}a\n")
 		takes("a proven password, after a change of the file", 0, 1, "ann:a", nil)
 	})
@@ -177,31 +195,38 @@ func TestFloodDelaysOthersByOneHash(t *testing.T) {
 		v.slots = make(chan struct{}, 1)
 		slowed(t, l)
 		expect(t, v, l, "ann:a", nil)
+
 		flooder := netip.MustParseAddr("2001:db8::")
 		for v.laneOf(flooder) == v.laneOf(client) {
 			v = &Verifier{slots: v.slots, lanes: v.lanes, seed: NewVerifier().seed}
 		}
+
 		results := make(chan error, 100)
 		start := time.Now()
+
 		for range cap(results) {
 			flooder = flooder.Next()
 			go func(from netip.Addr) { results <- v.Verify(t.Context(), l, from, "ann", "x") }(flooder)
 		}
+
 		synctest.Wait()
 		expect(t, v, l, "ann:a", nil)
 		if time.Since(start) != 0 {
 			t.Errorf("a proven password took %v", time.Since(start))
 		}
+
 		expect(t, v, l, "bob:b", nil)
 		if time.Since(start) != 2*time.Second {
 			t.Errorf("a first login took %v", time.Since(start))
 		}
+
 		hashed := 0
 		for range cap(results) {
 			if !errors.Is(<-results, ErrBusy) {
 				hashed++
 			}
 		}
+
 		if hashed != 9 && hashed != 10 {
 			t.Errorf("%d of the flood's passwords were hashed within %v", hashed, longestWait)
 		}

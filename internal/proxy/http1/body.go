@@ -52,6 +52,7 @@ var ErrSink = errors.New("the client does not read")
 func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) error {
 	piece := &c.piece
 	piece.R = c.conn
+
 	progress := time.Now()
 	for now := progress; c.Left > 0; {
 		piece.N = min(c.Left, splicePiece)
@@ -62,11 +63,13 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 			}
 			piece.N = min(piece.N, room)
 		}
+
 		// A write that times out loses bytes, and a read does not. Both return the same error, so the deadlines differ.
 		wait := min(spliceWait, c.readTimeout)
 		writeBy := now.Add(wait + writeTimeout)
 		_ = c.conn.SetReadDeadline(now.Add(wait))
 		w.SetWriteTimeout(wait + writeTimeout)
+
 		n, err := w.ReadFrom(piece)
 		start := now
 		c.Left = c.Left - n
@@ -74,6 +77,7 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 		if n > 0 {
 			progress = now
 		}
+
 		switch {
 		case err == nil && piece.N > 0:
 			return io.ErrUnexpectedEOF
@@ -90,5 +94,6 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 			return c.ctx.Err()
 		}
 	}
+
 	return nil
 }

@@ -67,11 +67,13 @@ func (c *Conn) Received() bool { return c.received }
 // Write sends a part of the request. After an error, the server's response may still be there to read.
 func (c *Conn) Write(p []byte) (int, error) {
 	_ = c.conn.SetWriteDeadline(time.Now().Add(c.writeTimeout)) // fails only where Write does
+
 	n, err := c.stream.Write(p)
 	if err != nil {
 		c.spoiled.Store(true)
 		c.stalled.Store(errors.Is(err, os.ErrDeadlineExceeded))
 	}
+
 	return n, err
 }
 
@@ -84,8 +86,10 @@ func (c *Conn) Ask(p []byte) {
 		if len(p) == 0 {
 			return
 		}
+
 		c.asked = time.Time{}
 	}
+
 	_, _ = c.Write(p)
 }
 
@@ -109,10 +113,12 @@ func (c *Conn) Release() {
 	aborted := c.unwatch != nil && !c.unwatch()
 	c.ctx = nil
 	c.unwatch = nil
+
 	if aborted || c.spoiled.Load() || !c.Ended() || c.keepAlive <= 0 || c.in.Buffered() > 0 {
 		c.socket.Close()
 		return
 	}
+
 	c.idle.put(c)
 }
 
@@ -134,10 +140,12 @@ func (s source) Read(p []byte) (int, error) {
 	c := s.Conn
 	now := c.asked
 	armed := !c.asked.IsZero()
+
 	c.asked = (time.Time{})
 	if !armed {
 		now = time.Now()
 	}
+
 	since := now
 	for {
 		// A read that saw an upload in progress counts the server's silence from the moment at which it wakes.
@@ -146,10 +154,13 @@ func (s source) Read(p []byte) (int, error) {
 		if soon := now.Add(WatchAfter); c.unwatch == nil && soon.Before(deadline) {
 			deadline = soon
 		}
+
 		if !armed {
 			_ = c.conn.SetReadDeadline(deadline) // fails only where Read does
 		}
+
 		armed = false
+
 		n, err := c.stream.Read(p)
 		if n > 0 {
 			c.received = true
@@ -163,12 +174,14 @@ func (s source) Read(p []byte) (int, error) {
 		if c.stalled.Load() && !c.received {
 			return 0, err
 		}
+
 		now = time.Now()
 		if uploading {
 			since = now
 		} else if now.Sub(since) >= c.readTimeout {
 			return 0, err
 		}
+
 		if c.unwatch == nil {
 			c.unwatch = context.AfterFunc(c.ctx, c.Abort)
 		}

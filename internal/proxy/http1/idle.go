@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// usualIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A request that crosses the
-	// server's FIN is lost, and a POST cannot be repeated.
+	// usualIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A
+	// request that crosses the server's FIN is lost, and a POST cannot be repeated.
 	usualIdleTime = 4 * time.Second
 	usualIdle     = 1024 // connections for one Key
 	sweepEvery    = time.Second
@@ -58,6 +58,7 @@ func (k *Key) idleTime() time.Duration {
 	case k.Preface != "" || k.Owner != 0: // each client has its own Key, so only the time bounds their connections
 		return min(k.Reuse.IdleTimeout, usualIdleTime)
 	}
+
 	return k.Reuse.IdleTimeout
 }
 
@@ -69,6 +70,7 @@ func (r *Reuse) room(requests int) int {
 	case r.Off || requests == r.MaxRequests:
 		return 0
 	}
+
 	return cmp.Or(r.MaxIdle, usualIdle)
 }
 
@@ -89,6 +91,7 @@ func (i *Idle) NewConn(key Key, conn net.Conn) *Conn {
 	case *net.TCPConn:
 		c.stream = tcp.New(conn)
 	}
+
 	c.probe.init(c.socket)
 	c.in = bufio.NewReaderSize(source{c}, bufferSize)
 	return c
@@ -108,40 +111,49 @@ func (i *Idle) Get(key Key) *Conn {
 func (i *Idle) pop(key Key) *Conn {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	list := i.conns[key]
 	if list == nil || len(*list) == 0 {
 		return nil
 	}
+
 	last := len(*list) - 1
 	c := (*list)[last]
 	*list = slices.Delete(*list, last, last+1)
+
 	return c
 }
 
 func (i *Idle) put(c *Conn) {
 	c.requests++
 	c.expires = time.Now().Add(c.keepAlive)
+
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if i.sweep == nil && !i.closed {
 		i.conns = map[Key]*[]*Conn{}
 		i.sweep = time.AfterFunc(sweepEvery, i.closeExpired)
 	}
+
 	list := i.conns[c.key]
 	if list == nil && !i.closed {
 		list = new([]*Conn)
 		i.conns[c.key] = list
 	}
+
 	if i.closed || len(*list) >= c.key.Reuse.room(c.requests) {
 		c.socket.Close()
 		return
 	}
+
 	*list = append(*list, c)
 }
 
 func (i *Idle) closeExpired() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	now := time.Now()
 	for key, list := range i.conns {
 		*list = slices.DeleteFunc(*list, func(c *Conn) bool {
@@ -155,10 +167,12 @@ func (i *Idle) closeExpired() {
 			delete(i.conns, key)
 		}
 	}
+
 	if len(i.conns) == 0 {
 		i.sweep = nil
 		return
 	}
+
 	i.sweep.Reset(sweepEvery)
 }
 
@@ -166,14 +180,17 @@ func (i *Idle) closeExpired() {
 func (i *Idle) Close() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	for _, list := range i.conns {
 		for _, c := range *list {
 			c.socket.Close()
 		}
 	}
+
 	if i.sweep != nil {
 		i.sweep.Stop()
 	}
+
 	i.conns = nil
 	i.closed = true
 }

@@ -19,18 +19,21 @@ func TestIdleConnectionMustBeQuiet(t *testing.T) {
 			client, server := socketPair(t)
 			var idle Idle
 			defer idle.Close()
+
 			c := idle.NewConn(Key{}, client)
 			c.Begin(t.Context(), time.Minute, time.Minute)
 			_, _ = io.WriteString(server, "HTTP/1.1 204 No Content\r\n\r\n")
 			if _, err := c.ReadResponse("GET", new(message.Header), new(message.Text)); err != nil {
 				t.Fatal(err)
 			}
+
 			if disturb != nil {
 				disturb(server)
 				for deadline := time.Now().Add(time.Minute); c.quiet() && time.Now().Before(deadline); {
 					time.Sleep(time.Millisecond)
 				}
 			}
+
 			c.keepAlive = time.Hour
 			c.Release()
 			if idle.Get(Key{Preface: "another client"}) != nil {
@@ -49,12 +52,17 @@ func socketPair(t *testing.T) (client, server net.Conn) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	if client, err = net.Dial("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
 	if server, err = l.Accept(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { client.Close(); server.Close() })
+	t.Cleanup(func() {
+		client.Close()
+		server.Close()
+	})
+
 	return client, server
 }

@@ -25,6 +25,7 @@ func (p *probe) init(conn net.Conn) {
 	if !ok {
 		return
 	}
+
 	p.raw, _ = socket.SyscallConn()
 	p.peek = func(fd uintptr) {
 		fds := [1]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
@@ -44,5 +45,6 @@ func (c *Conn) quiet() bool {
 			return false
 		}
 	}
+
 	return c.probe.raw == nil || c.probe.raw.Control(c.probe.peek) == nil && c.probe.empty
 }

@@ -23,8 +23,9 @@ type Response struct {
 	Length int64 // of the body that follows; -1 if unknown
 }
 
-// ReadResponse reads the head of the next response, which may be an interim one, and adds its headers to the empty h. Their
-// strings are in text. It refuses a response whose end is ambiguous (RFC 9112, Section 6.3).
+// ReadResponse reads the head of the next response, which may be an interim one, and adds its
+// headers to the empty h. Their strings are in text. It refuses a response whose end is ambiguous
+// (RFC 9112, Section 6.3).
 func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text) (Response, error) {
 	head := message.Head{In: c.in, Text: text, Bytes: maxHead, Lines: maxLines, Lenient: true}
 	line, err := head.Line()
@@ -39,11 +40,13 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	} else if err != nil {
 		return Response{}, err
 	}
+
 	http11 := line[7] == '1'
 	length, chunked, err := framing(h, http11)
 	if err != nil {
 		return Response{}, err
 	}
+
 	c.keepAlive = keepAlive(*h, http11, c.key.idleTime())
 	switch {
 	case status < 200:
@@ -60,6 +63,7 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	case length < 0:
 		c.keepAlive = 0
 	}
+
 	c.Body = message.Body{In: c.in, Left: length}
 	return Response{status, length}, nil
 }
@@ -85,6 +89,7 @@ func framing(h *message.Header, http11 bool) (length int64, chunked bool, err er
 	case !http11:
 		err = fmt.Errorf("%w %.40q", message.ErrEncoding, h.Get("Transfer-Encoding"))
 	}
+
 	return -1, true, err
 }
 
@@ -93,6 +98,7 @@ func keepAlive(h message.Header, http11 bool, longest time.Duration) time.Durati
 	if h.HasToken("Connection", "close") || !http11 && !h.HasToken("Connection", "keep-alive") {
 		return 0
 	}
+
 	for parameter := range h.Tokens("Keep-Alive") {
 		if text, ok := strings.CutPrefix(parameter, "timeout="); ok {
 			if seconds, err := strconv.ParseUint(text, 10, 16); err == nil {
@@ -100,5 +106,6 @@ func keepAlive(h message.Header, http11 bool, longest time.Duration) time.Durati
 			}
 		}
 	}
+
 	return longest
 }

@@ -40,16 +40,19 @@ func read(in io.Reader, method string) (*Conn, received, error) {
 	c := new(Idle).NewConn(Key{}, script{in: in})
 	m := received{}
 	c.Begin(context.Background(), time.Minute, time.Minute)
+
 	var h message.Header
 	response, err := c.ReadResponse(method, &h, new(message.Text))
 	m.Header = h.Map()
 	if err != nil {
 		return c, m, err
 	}
+
 	body, err := io.ReadAll(c)
 	m.Status = response.Status
 	m.Body = string(body)
 	m.Trailer = c.Trailer().Map()
+
 	return c, m, err
 }
 
@@ -125,6 +128,7 @@ func TestChunksAreNotHeldBack(t *testing.T) {
 		if _, err := c.ReadResponse("GET", new(message.Header), new(message.Text)); err != nil {
 			t.Fatal(err)
 		}
+
 		p := make([]byte, 10)
 		if n, err := c.Read(p); string(p[:n]) != row.want || err != row.end {
 			t.Errorf("%s: got %q, %v, want %q, %v", row.name, p[:n], err, row.want, row.end)
@@ -132,7 +136,8 @@ func TestChunksAreNotHeldBack(t *testing.T) {
 	}
 }
 
-// stricter matches net/http's errors for what nginx and HAProxy accept, and for announced trailers, which we pass on unread.
+// stricter matches net/http's errors for what nginx and HAProxy accept, and for announced trailers,
+// which we pass on unread.
 var stricter = regexp.MustCompile(`bad trailer key|malformed MIME header line|invalid byte in chunk length|too much non-data|chunk length too large|line too long`)
 
 // FuzzResponse checks that net/http reads the same in a response that we accept, and ends at the same byte.
@@ -140,6 +145,7 @@ func FuzzResponse(f *testing.F) {
 	for _, row := range responses {
 		f.Add([]byte(strings.ReplaceAll(row.text, "|", "\r\n")), false)
 	}
+
 	f.Fuzz(func(t *testing.T, text []byte, head bool) {
 		method := map[bool]string{false: "GET", true: "HEAD"}[head]
 		ours := bytes.NewReader(text)
@@ -147,6 +153,7 @@ func FuzzResponse(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		theirs := bufio.NewReaderSize(bytes.NewReader(text), maxHead)
 		response, err := http.ReadResponse(theirs, &http.Request{Method: method})
 		if err != nil {
@@ -155,6 +162,7 @@ func FuzzResponse(f *testing.F) {
 			}
 			t.Fatalf("net/http: %v", err)
 		}
+
 		body, err := io.ReadAll(response.Body)
 		if err != nil {
 			if stricter.MatchString(err.Error()) {
@@ -162,10 +170,13 @@ func FuzzResponse(f *testing.F) {
 			}
 			t.Fatalf("net/http: %v", err)
 		}
+
 		// net/http moves, drops or adds these headers, and lists trailers that were only announced.
 		ignore := cmpopts.IgnoreMapEntries(func(name string, values []string) bool {
-			return values == nil || strings.Contains(" Connection Transfer-Encoding Trailer Cache-Control ", " "+name+" ")
+			return values == nil ||
+				strings.Contains(" Connection Transfer-Encoding Trailer Cache-Control ", " "+name+" ")
 		})
+
 		trim := cmp.Comparer(func(a, b []string) bool { // and keeps the space of an empty folded line
 			return fmt.Sprint(len(a), strings.Fields(strings.Join(a, " , "))) == fmt.Sprint(len(b), strings.Fields(strings.Join(b, " , ")))
 		})
@@ -175,6 +186,7 @@ func FuzzResponse(f *testing.F) {
 				m.Trailer = http.Header{}
 			}
 		}
+
 		if diff := cmp.Diff(want, got, ignore, trim); diff != "" {
 			t.Errorf("(-net/http +ours):\n%s", diff)
 		}

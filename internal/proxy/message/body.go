@@ -60,11 +60,13 @@ func (b *Body) Read(p []byte) (n int, err error) {
 			b.Left = 0
 		}
 	}
+
 	if b.Ended() {
 		return n, io.EOF
 	} else if err == io.EOF {
 		return n, io.ErrUnexpectedEOF
 	}
+
 	return n, err
 }
 
@@ -90,6 +92,7 @@ func (b *Body) readChunks(p []byte) (n int, err error) {
 			err = b.readChunkLine()
 		}
 	}
+
 	return n, err
 }
 
@@ -102,6 +105,7 @@ func (b *Body) canGoOn() bool {
 	case b.next == trailerSection:
 		return bytes.HasPrefix(arrived, []byte("\r\n"))
 	}
+
 	return bytes.IndexByte(arrived, '\n') >= 0
 }
 
@@ -111,27 +115,34 @@ func (b *Body) readChunkLine() error {
 	if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 		return err
 	}
+
 	line, ended := bytes.CutSuffix(raw, []byte("\r\n"))
 	if ended && b.next == endOfData && len(line) == 0 {
 		b.next = sizeLine
 		return nil
 	}
+
 	digits, _, _ := bytes.Cut(bytes.TrimRight(line, " \t"), []byte(";"))
 	if b.Lenient {
 		digits = bytes.TrimRight(digits, " \t")
 	}
+
 	size, err := strconv.ParseUint(string(digits), 16, 63)
+
 	// Extensions count for no limit on the body's size, so they must not be most of it.
 	b.overhead = max(0, b.overhead+int64(len(raw))-16-2*int64(min(size, 1<<32)))
+
 	tooLong := len(raw) > maxChunkLine || !b.Lenient && (len(digits) > 16 || b.overhead > maxOverhead)
 	if err != nil || !ended || b.next == endOfData || bytes.IndexByte(line, '\r') >= 0 || tooLong {
 		return malformed("bad line in a chunked body:", string(raw))
 	}
+
 	b.Left = int64(size)
 	b.next = endOfData
 	if size == 0 {
 		b.next = trailerSection
 	}
+
 	return nil
 }
 
@@ -141,15 +152,18 @@ func (b *Body) readTrailer() error {
 		_, err := b.In.Discard(2)
 		return err
 	}
+
 	head := Head{In: b.In, Text: new(Text), Bytes: maxChunkLine, Lines: 500, Lenient: b.Lenient, needCRLF: true}
 	if b.Lenient {
 		head.Bytes = 256 << 10
 	}
+
 	var trailer Header
 	err := head.Fields(&trailer)
 	if err == nil {
 		b.next = nothing
 		b.trailer = trailer
 	}
+
 	return err
 }

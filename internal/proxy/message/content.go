@@ -15,10 +15,12 @@ func IsConditional(h Header) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
-// ServeContent answers ranges and conditions, by http.ServeContent. It guesses no type. If w is an io.ReaderFrom, that gets the content.
+// ServeContent answers ranges and conditions, by http.ServeContent. It guesses no type. If w is an
+// io.ReaderFrom, that gets the content.
 func ServeContent(w ResponseWriter, r *Request, modified time.Time, content io.ReadSeeker) {
 	header := w.Header().Map()
 	if header["Content-Type"] == nil {
@@ -40,6 +42,7 @@ func (w *mapWriter) WriteHeader(status int) {
 	h := w.to.Header()
 	before := h.Map()
 	h.DeleteFunc(func(name string) bool { return !slices.Equal(before[name], w.header[name]) })
+
 	added := HeaderOf(w.header)
 	added.DeleteFunc(h.Has)
 	*h = append(*h, added...)

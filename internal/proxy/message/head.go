@@ -43,6 +43,7 @@ func (r *Head) Line() (string, error) {
 			line = append(line, more...)
 		}
 	}
+
 	r.Bytes -= len(line)
 	switch n := len(line); {
 	case r.Bytes < 0:
@@ -68,10 +69,12 @@ func (r *Head) fieldLine() (string, error) {
 		_, _ = r.In.Discard(n + 2) // they are buffered
 		return r.Text.Copy(b[:n]), nil
 	}
+
 	line, err := r.Line()
 	if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
 		return "", malformed("bad header", line)
 	}
+
 	return line, err
 }
 
@@ -83,24 +86,29 @@ func (r *Head) Fields(h *Header) error {
 		if err != nil || line == "" {
 			return err
 		}
+
 		r.Lines--
 		if r.Lines < 0 {
 			return ErrTooLarge
 		}
+
 		if isBlank(line[0]) && len(*h) > 0 && (r.Lenient || Trim(line) != "") {
 			last := &(*h)[len(*h)-1]
 			if folded.Len() == 0 {
 				folded.WriteString(last.Value)
 			}
+
 			folded.WriteString(" " + Trim(line))
 			last.Value = Trim(folded.String())
 			continue
 		}
+
 		colon := strings.IndexByte(line, ':')
 		name, ok := r.Text.Canonical(line[:max(colon, 0)])
 		if !ok {
 			return malformed("bad header", line)
 		}
+
 		*h = append(*h, Field{name, Trim(line[colon+1:]), line[:colon]})
 		folded.Reset()
 	}
@@ -113,9 +121,11 @@ func Trim(s string) string {
 	for s != "" && isBlank(s[0]) {
 		s = s[1:]
 	}
+
 	for s != "" && isBlank(s[len(s)-1]) {
 		s = s[:len(s)-1]
 	}
+
 	return s
 }
 
@@ -125,6 +135,7 @@ func (h *Header) Length() (int64, error) {
 	if i < 0 {
 		return -1, nil
 	}
+
 	text := (*h)[i].Value
 	n, err := strconv.ParseUint(text, 10, 63)
 	repeated := false
@@ -134,12 +145,14 @@ func (h *Header) Length() (int64, error) {
 			err = strconv.ErrSyntax
 		}
 	}
+
 	if err != nil {
 		return -1, malformed("bad Content-Length", h.Join("Content-Length", ", "))
 	}
 	if repeated {
 		h.Set("Content-Length", text)
 	}
+
 	return int64(n), nil
 }
 
@@ -148,8 +161,10 @@ func (h Header) Chunked() (bool, error) {
 	if !h.Has("Transfer-Encoding") {
 		return false, nil
 	}
+
 	if coding := h.Join("Transfer-Encoding", ", "); !IsWord(coding, "chunked") {
 		return false, fmt.Errorf("%w %.40q", ErrEncoding, coding)
 	}
+
 	return true, nil
 }

@@ -22,7 +22,8 @@ func (f *Field) Spelled() string {
 	return f.Name
 }
 
-// A Header has fields in their order. Its methods take canonical names. A search through a few fields is faster than a map.
+// A Header has fields in their order. Its methods take canonical names. A search through a few
+// fields is faster than a map.
 type Header []Field
 
 // HeaderOf returns the fields of an http.Header, sorted by name.
@@ -33,6 +34,7 @@ func HeaderOf(m map[string][]string) Header {
 			h.Add(name, value)
 		}
 	}
+
 	slices.SortStableFunc(h, func(a, b Field) int { return cmp.Compare(a.Name, b.Name) })
 	return h
 }
@@ -94,6 +96,7 @@ func (h Header) Join(name, separator string) string {
 	case !h[i+1:].Has(name):
 		return h[i].Value
 	}
+
 	return strings.Join(slices.Collect(h.Values(name)), separator)
 }
 
@@ -104,6 +107,7 @@ func (h Header) Tokens(name string) iter.Seq[string] {
 			if h[i].Name != name {
 				continue
 			}
+
 			for rest := h[i].Value; rest != ""; {
 				var token string
 				token, rest, _ = strings.Cut(rest, ",")
@@ -139,6 +143,7 @@ func (h *Header) Set(name, value string) {
 		h.Add(name, value)
 		return
 	}
+
 	rest := (*h)[i+1:]
 	rest.Del(name)
 	(*h)[i].Value = value
@@ -162,8 +167,10 @@ func (h *Header) DeleteFunc(match func(name string) bool) {
 		if kept < i {
 			(*h)[kept] = (*h)[i]
 		}
+
 		kept++
 	}
+
 	clear((*h)[kept:])
 	*h = (*h)[:kept]
 }
@@ -189,10 +196,12 @@ func (h Header) Clone() Header {
 	for _, f := range h {
 		size += len(f.Name) + len(f.Value) + len(f.Spelling)
 	}
+
 	text := Text{block: make([]byte, 0, size)}
 	clone := make(Header, len(h))
 	for i, f := range h {
 		clone[i] = Field{text.Concat(f.Name), text.Concat(f.Value), text.Concat(f.Spelling)}
 	}
+
 	return clone
 }

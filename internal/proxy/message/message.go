@@ -1,7 +1,7 @@
 // Package message has the proxy's requests and responses, and the syntax that HTTP/1 gives both (RFC 9112).
 //
-// A request's strings point into memory that the next request uses again. They are valid until its handler returns: clone
-// what must last longer.
+// A request's strings point into memory that the next request uses again. They are valid until its
+// handler returns: clone what must last longer.
 package message
 
 import (
@@ -37,7 +37,8 @@ type Request struct {
 	Body          RequestBody          // nil if ContentLength is 0
 	TLS           *tls.ConnectionState // nil for plain text
 
-	// Context ends when the client leaves. Its Done may have to start a goroutine, so call that only before a long wait.
+	// Context ends when the client leaves. Its Done may have to start a goroutine, so call that
+	// only before a long wait.
 	Context context.Context
 	Text    *Text // for more strings that last as long as the request
 }
@@ -59,8 +60,9 @@ type ResponseWriter interface {
 	SetTrailer(Header)
 }
 
-// A Client is a front's end of one request. If it is an io.ReaderFrom, that lets the kernel copy a part of a body whose length
-// the header states. Unless all before is flushed, that part must begin at once.
+// A Client is a front's end of one request. If it is an io.ReaderFrom, that lets the kernel copy a
+// part of a body whose length the header states. Unless all before is flushed, that part must begin
+// at once.
 type Client interface {
 	ResponseWriter
 	// SetReadDeadline bounds the reads of the request's body, also one in progress.
@@ -101,5 +103,6 @@ func Date() string {
 		s = &stamp{now.Unix(), now.UTC().Format(http.TimeFormat)}
 		lastStamp.Store(s)
 	}
+
 	return s.text
 }

@@ -23,10 +23,12 @@ func TestNamesAndValuesAsNetHTTP(t *testing.T) {
 		if got := IsValue(s); got != httpguts.ValidHeaderFieldValue(s) {
 			t.Fatalf("IsValue(%q) is %v", s, got)
 		}
+
 		got, ok := text.Canonical(s)
 		if ok != httpguts.ValidHeaderFieldName(s) || ok && got != textproto.CanonicalMIMEHeaderKey(s) {
 			t.Fatalf("Canonical(%q) is %q, %v", s, got, ok)
 		}
+
 		text.Reset()
 	}
 }
@@ -37,11 +39,13 @@ func TestStringsLastUntilReset(t *testing.T) {
 	for i := range int64(20_000) {
 		numbers = append(numbers, text.Number(i, 10))
 	}
+
 	for i, s := range numbers {
 		if s != fmt.Sprint(i) {
 			t.Fatalf("%d has become %q", i, s)
 		}
 	}
+
 	h := Header{{text.Concat("A"), text.Concat("b", "c"), text.Concat("a")}}
 	clone := h.Clone()
 	text.Reset()
@@ -59,10 +63,12 @@ func TestEdits(t *testing.T) {
 	} {
 		h := Header{{"A", "1", "a"}, {"B", "2", "b"}, {"A", "3", "a"}}
 		edit(&h)
+
 		var got []string
 		for _, f := range h {
 			got = append(got, f.Spelled()+"="+f.Value)
 		}
+
 		if strings.Join(got, " ") != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -117,6 +123,7 @@ func TestBodies(t *testing.T) {
 		for lenient, want := range map[bool]string{false: row.client, true: row.lenient} {
 			in := bufio.NewReaderSize(strings.NewReader(strings.ReplaceAll(row.text, "|", "\r\n")), 16<<10)
 			b := &Body{In: in, Left: row.length, Chunked: row.length == 0, Lenient: lenient}
+
 			body, err := io.ReadAll(b)
 			got := string(body) + b.Trailer().Get("A")
 			if err != nil {

@@ -49,10 +49,12 @@ func (t *Text) Concat(parts ...string) string {
 	for _, part := range parts {
 		size += len(part)
 	}
+
 	start := t.reserve(size)
 	for _, part := range parts {
 		t.block = append(t.block, part...)
 	}
+
 	return t.since(start)
 }
 
@@ -74,6 +76,7 @@ var canonical = func() (table [2][256]byte) {
 			table[1][c] = c
 		}
 	}
+
 	return table
 }()
 
@@ -82,20 +85,24 @@ func (t *Text) Canonical(name string) (string, bool) {
 	if isCanonical(name) {
 		return name, name != ""
 	}
+
 	start := t.reserve(len(name))
 	table := &canonical[1]
 	t.block = t.block[:start+len(name)]
+
 	out := t.block[start:]
 	for i := range out {
 		out[i] = table[name[i]]
 		if out[i] == 0 {
 			return "", false
 		}
+
 		table = &canonical[0]
 		if name[i] == '-' {
 			table = &canonical[1]
 		}
 	}
+
 	return t.since(start), true
 }
 
@@ -106,11 +113,13 @@ func isCanonical(name string) bool {
 		if previous == '-' {
 			want = canonical[1][c]
 		}
+
 		previous = c
 		if want != c || c == 0 {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -122,6 +131,7 @@ func IsValue(s string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -134,8 +144,10 @@ func printable(b []byte) (n int) {
 			return n + bits.TrailingZeros64(odd)/8
 		}
 	}
+
 	for n < len(b) && b[n]-' ' <= '~'-' ' {
 		n++
 	}
+
 	return n
 }

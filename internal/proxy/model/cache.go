@@ -37,8 +37,10 @@ func (c *Cache) LifetimeOf(status int) time.Duration {
 			other = cmp.Or(other, l.TTL)
 		}
 	}
+
 	if status == 200 || status == 301 {
 		return cmp.Or(c.TTL, other)
 	}
+
 	return other
 }

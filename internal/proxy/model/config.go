@@ -38,7 +38,8 @@ type Config struct {
 // A Site is a set of host names, and the rules for their requests.
 type Site struct {
 	At syntax.Position
-	// Hosts are in lower case, without port or final dot. They may be globs; "*" takes the hosts that no other site has.
+	// Hosts are in lower case, without port or final dot. They may be globs; "*" takes the hosts
+	// that no other site has.
 	Hosts        []string
 	Listen       []Listener // never empty: the reader fills in ports 80 and 443
 	Certificates []Certificate

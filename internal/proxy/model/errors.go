@@ -24,9 +24,11 @@ func (list FileErrors) Error() string {
 	for _, e := range list[:min(len(list), shown)] {
 		lines = append(lines, fmt.Sprintf("%s:%d: %v", e.At.File, e.At.Line, e.Err))
 	}
+
 	if len(list) > shown {
 		lines = append(lines, `"drover proxy check" shows the other errors`)
 	}
+
 	return strings.Join(lines, "\n")
 }
 

@@ -10,7 +10,8 @@ type Files struct {
 	Types       []MediaType // come before the system's table
 	// OuterLinks lets symbolic links lead out of Root. Links that stay below it are always followed.
 	OuterLinks bool
-	// RerouteIndex looks the rules up again with the path of a folder's index file, as nginx does, instead of sending it.
+	// RerouteIndex looks the rules up again with the path of a folder's index file, as nginx does,
+	// instead of sending it.
 	RerouteIndex bool
 	// A folder without an index file is rerouted to NoIndex, or with Listing shows its entries.
 	NoIndex Template
@@ -40,6 +41,7 @@ func (f *Files) IndexNames() []string {
 	case f.PHP != "":
 		return defaultPHPIndex
 	}
+
 	return defaultIndex
 }
 

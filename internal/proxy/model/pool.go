@@ -98,7 +98,8 @@ type Server struct {
 	Found     bool // a discover block has added it
 	Leaving   bool // it is found, and stays only for its requests in progress
 	SlowStart time.Duration
-	// Checks are the director's. For a DNS name, an address that is not valid in Endpoint.Addr stands for each of the name's.
+	// Checks are the director's. For a DNS name, an address that is not valid in Endpoint.Addr
+	// stands for each of the name's.
 	Checks []checker.Check
 }
 

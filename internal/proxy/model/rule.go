@@ -24,8 +24,8 @@ type Condition struct {
 	Networks   []netip.Prefix // for Source, instead of Patterns
 	IgnoreCase bool
 	Not        bool
-	// Regex makes Patterns regular expressions (RE2), for Path and Value. The groups of a rule's last such condition that has
-	// groups, and no Not, are the variables {1} to {9}.
+	// Regex makes Patterns regular expressions (RE2), for Path and Value. The groups of a rule's
+	// last such condition that has groups, and no Not, are the variables {1} to {9}.
 	Regex bool
 }
 
@@ -112,13 +112,15 @@ func (a *Actions) Answers() bool {
 // A Template is text with variables, such as {client_ip}. Two opening braces stand for one.
 type Template string
 
-// Variables are the names that a Template may use. uri is the path and query as they came, or as a Rewrite, Target or TryFiles has
-// set them; original_uri never changes. path and query are the parts of uri, and clean_path is the path as rules see it.
-// query_suffix is the query with its ?, if there is one. host has no port, and http_host is the Host header as it came.
-// user is the name in a Basic Authorization header. The last four describe the script of a FastCGI request.
+// Variables are the names that a Template may use. uri is the path and query as they came, or as a
+// Rewrite, Target or TryFiles has set them; original_uri never changes. path and query are the
+// parts of uri, and clean_path is the path as rules see it. query_suffix is the query with its ?,
+// if there is one. host has no port, and http_host is the Host header as it came. user is the name
+// in a Basic Authorization header. The last four describe the script of a FastCGI request.
 //
-// There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME}, {response.NAME} and {1} to {9}. clean_path and the groups
-// of a Path condition are decoded, so they are escaped again in a Redirect, a Rewrite and a Target.
+// There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME},
+// {response.NAME} and {1} to {9}. clean_path and the groups of a Path condition are decoded, so
+// they are escaped again in a Redirect, a Rewrite and a Target.
 var Variables = []string{
 	"clean_path", "client_ip", "client_port", "forwarded_for", "host", "http_host", "label", "local_ip", "local_port",
 	"method", "original_uri", "path", "protocol", "query", "query_suffix", "request_id", "scheme", "sni", "uri", "user",
@@ -177,7 +179,8 @@ type ErrorPage struct {
 	Reroute  *Target
 	Redirect Template
 
-	// Status replaces the error's. 0 keeps that, or for Redirect means 302. StatusOfTarget takes the one that Reroute leads to.
+	// Status replaces the error's. 0 keeps that, or for Redirect means 302. StatusOfTarget takes
+	// the one that Reroute leads to.
 	Status int
 }
 

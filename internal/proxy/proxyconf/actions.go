@@ -28,7 +28,9 @@ var actionRows = slices.Concat(answerRows, fileRows, rerouteRows, keyword.Table[
 		name, err := l.Text()
 		return name, cmp.Or(err, token(name, "charset"))
 	}, func(b *block) *string { return &b.Actions.Charset }),
-	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", optionalSwitch, func(b *block) **bool { return &b.Actions.Compress }),
+	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", optionalSwitch, func(b *block) **bool {
+		return &b.Actions.Compress
+	}),
 }, transferRows, cacheRows, keyword.Table[block]{mapRow()})
 
 func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHeaders }
@@ -43,24 +45,29 @@ func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actio
 		shown = "NAME"
 		usage = "one name"
 	}
+
 	conditional := op != model.Remove && !strings.Contains(name, "request")
 	if conditional {
 		shown = shown + " [on_success]"
 		help = help + ". With `on_success`, only if the status is below 400"
 	}
+
 	return keyword.Row[block]{Name: name, Values: shown, Help: help, Repeats: true, Read: func(b *block, l *line) error {
 		most := count
 		if words := l.Statement().Values(); conditional && len(words) == 3 && words[2] == "on_success" {
 			most++
 		}
+
 		words, err := values(l, count, most, usage)
 		if err != nil {
 			return err
 		}
+
 		e := model.HeaderEdit{Op: op, Name: words[0], OnSuccess: most > count}
 		if err := token(e.Name, "header"); err != nil {
 			return err
 		}
+
 		if strings.EqualFold(e.Name, "Content-Length") || strings.EqualFold(e.Name, "Transfer-Encoding") {
 			return fmt.Errorf("%s says where a message ends: only the proxy sets it", e.Name)
 		}
@@ -70,6 +77,7 @@ func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actio
 		if strings.EqualFold(e.Name, "Host") {
 			e.Value = model.Template(asciiHost(string(e.Value)))
 		}
+
 		*at(&b.Actions) = append(*at(&b.Actions), e)
 		return err
 	}}
@@ -80,6 +88,7 @@ func readReplacePrefix(b *block, l *line) error {
 	if words := l.Statement().Values(); len(words) == 3 && words[2] == "keep_location" {
 		most++
 	}
+
 	words, err := values(l, 2, most, "two paths, such as /app/ /")
 	if err != nil {
 		return err
@@ -87,10 +96,13 @@ func readReplacePrefix(b *block, l *line) error {
 	if !strings.HasPrefix(words[0], "/") {
 		return fmt.Errorf("%q: expected a path that begins with /", words[0])
 	}
+
 	to := words[1]
-	if to != "" && to[0] != '/' || strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
+	if to != "" && to[0] != '/' ||
+		strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
 		return fmt.Errorf("%q: expected a path that begins with /, escaped as in a URL", to)
 	}
+
 	b.Actions.ReplacePrefix = &model.Prefix{From: words[0], To: words[1], OneWay: most == 3}
 	return nil
 }
@@ -103,6 +115,7 @@ func readReplaceLocation(b *block, l *line) error {
 	if words[0] == "" || strings.ContainsFunc(words[1], func(c rune) bool { return c < ' ' || c == 0x7f }) {
 		return errors.New("expected two beginnings of URLs")
 	}
+
 	b.Actions.Locations = append(b.Actions.Locations, model.Prefix{From: words[0], To: words[1]})
 	return nil
 }

@@ -19,7 +19,10 @@ import (
 var answerRows = keyword.Table[block]{
 	{Name: "pool", Values: "NAME", Help: "Sends the request to a server of this pool", Read: readPoolUse},
 	{
-		Name: "redirect", Values: "TEMPLATE [STATUS] [exact]", Repeats: true, Read: readRedirect,
+		Name:    "redirect",
+		Values:  "TEMPLATE [STATUS] [exact]",
+		Repeats: true,
+		Read:    readRedirect,
 		Help: "Redirects, by default with 302. A bare origin such as `https://example.com` keeps the path and query, unless `exact` follows. " +
 			"Directly in a site and without a status, it redirects only the requests for another scheme or host, with 301 or 308",
 	},
@@ -38,6 +41,7 @@ func mediaType(l *line) (string, error) {
 	if !strings.Contains(text, "/") { // browsers would guess
 		return "", fmt.Errorf("%q: expected a type and a subtype, such as text/plain", text)
 	}
+
 	return text, checkMediaType(text)
 }
 
@@ -53,8 +57,10 @@ func (b *block) claimAnswer(l *line) error {
 	s := l.Statement()
 	other := b.answer
 	if other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
-		return fmt.Errorf("%s at %s already answers these requests: remove one of them", other.Keyword(), route.Place(other.At, s.At))
+		return fmt.Errorf("%s at %s already answers these requests: remove one of them",
+			other.Keyword(), route.Place(other.At, s.At))
 	}
+
 	b.answer = s
 	return nil
 }
@@ -104,30 +110,37 @@ func readRedirect(b *block, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	words = slices.Concat([]string{asciiURL(words[0])}, words[1:])
 	if b.site != nil && len(words) == 1 && isOrigin(strings.TrimSuffix(words[0], "/")) {
 		return b.site.setCanonical(strings.TrimSuffix(words[0], "/"))
 	}
+
 	r := &model.Redirect{Status: 302}
 	rest := words[1:]
+
 	if r.To, err = template(words[0]); err != nil {
 		return err
 	}
+
 	first, _, _ := strings.Cut(words[0], "/")
 	if words[0] == "" || first != "" && !strings.ContainsAny(first, ":{?") {
 		return fmt.Errorf("%q: expected a URL that begins with https://, http:// or /", words[0])
 	}
+
 	if len(rest) > 0 && rest[len(rest)-1] == "exact" {
 		rest = rest[:len(rest)-1]
 	} else if isOrigin(words[0]) {
 		r.To += "{uri}"
 	}
+
 	if len(rest) > 0 {
 		r.Status, _ = number(rest[0], 301, 308, "")
 	}
 	if len(rest) > 1 || !slices.Contains(redirectStatuses, r.Status) {
 		return fmt.Errorf("%q: expected the status 301, 302, 303, 307 or 308", strings.Join(rest, " "))
 	}
+
 	b.Actions.Redirect = r
 	return b.claimAnswer(l)
 }
@@ -146,11 +159,14 @@ func readAnswer(b *block, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	a := &model.Answer{}
 	rest := words[1:]
+
 	if a.Status, err = number(words[0], 200, 599, "a status"); err != nil {
 		return err
 	}
+
 	if len(rest) > 1 && (rest[0] == "text" || rest[0] == "template") {
 		a.Text = rest[1]
 		a.Expand = rest[0] == "template"
@@ -159,6 +175,7 @@ func readAnswer(b *block, l *line) error {
 		a.File, _ = absolutePath(rest[0])
 		rest = rest[1:]
 	}
+
 	if len(rest) == 2 && rest[0] == "type" {
 		a.ContentType = rest[1]
 		rest = nil
@@ -166,9 +183,11 @@ func readAnswer(b *block, l *line) error {
 			return err
 		}
 	}
+
 	if len(rest) > 0 {
 		return errors.New("expected " + usage)
 	}
+
 	b.Actions.Answer = a
 	return b.claimAnswer(l)
 }

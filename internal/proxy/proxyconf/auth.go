@@ -15,19 +15,27 @@ import (
 
 var authRows = keyword.Table[block]{
 	{
-		Name: "basic_auth", Values: "REALM [FILE] [{ ... }]", Read: readBasicAuth, Inner: userTable.Entries,
-		Help: "Clients without a user's password get 401. FILE is as `htpasswd` writes it, and its changes count without a reload",
+		Name:   "basic_auth",
+		Values: "REALM [FILE] [{ ... }]",
+		Read:   readBasicAuth,
+		Inner:  userTable.Entries,
+		Help:   "Clients without a user's password get 401. FILE is as `htpasswd` writes it, and its changes count without a reload",
 	},
 	{
-		Name: "auth_request", Values: "PATH", Read: readAuthRequest,
+		Name:   "auth_request",
+		Values: "PATH",
+		Read:   readAuthRequest,
 		Help: "First sends a GET for this template through the site's rules, with the request's headers and the label `internal`. " +
 			"2xx admits the request, 401 and 403 refuse it, and all else gives 500. `{auth.NAME}` is a header of the answer",
 	},
 }
 
 var userTable = strict(keyword.Table[model.BasicAuth]{{
-	Name: "user", Values: `NAME password "HASH"`, Repeats: true, Read: readUser,
-	Help: "A user besides those of the file. Hashes are bcrypt, `$apr1$`, `$1$`, `$5$`, `$6$`, `{SHA}`, `{SSHA}` or `{PLAIN}`",
+	Name:    "user",
+	Values:  `NAME password "HASH"`,
+	Repeats: true,
+	Read:    readUser,
+	Help:    "A user besides those of the file. Hashes are bcrypt, `$apr1$`, `$1$`, `$5$`, `$6$`, `{SHA}`, `{SSHA}` or `{PLAIN}`",
 }})
 
 func readBasicAuth(b *block, l *line) error {
@@ -43,6 +51,7 @@ func readBasicAuth(b *block, l *line) error {
 	case !httpguts.ValidHeaderFieldValue(words[0]):
 		return fmt.Errorf("%q: expected no control characters", words[0])
 	}
+
 	b.Guards.BasicAuth = &model.BasicAuth{Realm: words[0]}
 	if len(words) == 2 {
 		b.Guards.BasicAuth.File, err = absolutePath(words[1])
@@ -50,6 +59,7 @@ func readBasicAuth(b *block, l *line) error {
 	if l.Statement().HasBlock {
 		keyword.ReadBlock(l, userTable, b.Guards.BasicAuth)
 	}
+
 	return err
 }
 
@@ -64,6 +74,7 @@ func readUser(a *model.BasicAuth, l *line) error {
 	case slices.ContainsFunc(a.Users, func(u model.User) bool { return u.Name == words[0] }):
 		return errors.New("the block already has a user with this name")
 	}
+
 	a.Users = append(a.Users, model.User{Name: words[0], Hash: words[2]})
 	return htpasswd.Check(words[2])
 }
@@ -78,6 +89,7 @@ func readAuthRequest(b *block, l *line) error {
 	case b.Guards.AuthRequest != nil:
 		return errTwice
 	}
+
 	b.Guards.AuthRequest = &model.AuthRequest{URI: uri}
 	return nil
 }
@@ -90,6 +102,7 @@ func (p *printer) auth(g *model.Guards) {
 			}
 		})
 	}
+
 	if g.AuthRequest != nil {
 		p.line("auth_request", string(g.AuthRequest.URI))
 	}

@@ -52,6 +52,7 @@ func TestGuardsAreDescribedWithoutHashes(t *testing.T) {
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
 	}
+
 	g := &c.Sites[0].Guards
 	got := fmt.Sprint(DescribeGuards(g))
 	if got != "[basic_auth a /users]" || g.BasicAuth.Users[0].Hash != hash {

@@ -12,20 +12,34 @@ import (
 )
 
 var cacheRows = keyword.Table[block]{{
-	Name: "cache", Values: "[TIME|off] [{ ... }]", Read: readCache, Inner: cacheTable.Entries,
-	Help: "Keeps the responses that the server marks as cacheable. TIME is the lifetime of those that state none: see [the cache](#the-cache)",
+	Name:   "cache",
+	Values: "[TIME|off] [{ ... }]",
+	Read:   readCache,
+	Inner:  cacheTable.Entries,
+	Help:   "Keeps the responses that the server marks as cacheable. TIME is the lifetime of those that state none: see [the cache](#the-cache)",
 }}
 
 var cacheTable = strict(keyword.Table[model.Cache]{
 	{
-		Name: "lifetime", Values: "TIME [STATUS...]", Repeats: true, Read: readLifetime,
-		Help: "For responses with these statuses that state no lifetime. Without a status, for all others that may be stored",
+		Name:    "lifetime",
+		Values:  "TIME [STATUS...]",
+		Repeats: true,
+		Read:    readLifetime,
+		Help:    "For responses with these statuses that state no lifetime. Without a status, for all others that may be stored",
 	},
-	keyword.Of("vary", "TEMPLATE", "Only requests with the same text share a response", oneTemplate, func(c *model.Cache) *model.Template { return &c.Key }),
-	switchesRow("bypass", "The request goes to the server if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template { return &c.Bypass }),
-	switchesRow("no_store", "The response is not stored if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template { return &c.NoStore }),
+	keyword.Of("vary", "TEMPLATE", "Only requests with the same text share a response", oneTemplate, func(c *model.Cache) *model.Template {
+		return &c.Key
+	}),
+	switchesRow("bypass", "The request goes to the server if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template {
+		return &c.Bypass
+	}),
+	switchesRow("no_store", "The response is not stored if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template {
+		return &c.NoStore
+	}),
 	{
-		Name: "stale", Values: "TIME [STATUS...] [updating]", Read: readStale,
+		Name:   "stale",
+		Values: "TIME [STATUS...] [updating]",
+		Read:   readStale,
 		Help: "For so long after it expires, a response stands in if no server answers, or one answers with such a status. " +
 			"With `updating`, also while another request fetches it",
 	},
@@ -38,13 +52,16 @@ func readCache(b *block, l *line) (err error) {
 	} else {
 		c.TTL, err = l.Duration()
 	}
+
 	b.Actions.Cache = c
 	if err != nil || !l.Statement().HasBlock {
 		return err
 	}
+
 	if c.Off {
 		return errors.New("expected no block after off")
 	}
+
 	keyword.ReadBlock(l, cacheTable, c)
 	return nil
 }
@@ -68,6 +85,7 @@ func switchesRow(name, help string, at func(*model.Cache) *[]model.Template) key
 			}
 			*at(c) = append(*at(c), t)
 		}
+
 		return err
 	}}
 }
@@ -76,10 +94,12 @@ func timeAndStatuses(words []string, lowest int) (time.Duration, []int, error) {
 	if len(words) == 0 {
 		return 0, nil, errors.New("expected a time such as 10min, and optionally statuses")
 	}
+
 	d, err := units.ParseDuration(words[0])
 	if err != nil {
 		return 0, nil, fmt.Errorf("%q: %w", words[0], err)
 	}
+
 	list, err := statuses(words[1:], lowest)
 	return d, list, err
 }
@@ -95,10 +115,12 @@ func readStale(c *model.Cache, l *line) (err error) {
 	words := l.Statement().Values()
 	c.StaleUpdating = slices.Contains(words, "updating")
 	words = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == "updating" })
+
 	c.StaleOnError, c.StaleStatuses, err = timeAndStatuses(words, 400)
 	if err == nil && c.StaleOnError == 0 {
 		err = errors.New("expected a time above 0")
 	}
+
 	return err
 }
 
@@ -106,17 +128,21 @@ func (p *printer) cache(c *model.Cache) {
 	if c == nil {
 		return
 	}
+
 	if c.Off {
 		p.line("cache", "off")
 		return
 	}
+
 	p.lineOrBlock("cache", appendIf(nil, c.TTL != 0, formatDuration(c.TTL)), func() {
 		for _, life := range c.Lifetimes {
 			p.line("lifetime", append([]string{formatDuration(life.TTL)}, texts(life.Statuses)...)...)
 		}
+
 		p.list("vary", string(c.Key))
 		p.list("bypass", texts(c.Bypass)...)
 		p.list("no_store", texts(c.NoStore)...)
+
 		stale := append([]string{formatDuration(c.StaleOnError)}, texts(c.StaleStatuses)...)
 		p.lineIf(c.StaleOnError != 0, "stale", appendIf(stale, c.StaleUpdating, "updating")...)
 	})

@@ -9,7 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// A discover is a discover block that is being read. Its real_server is the proxy's, and the director's code reads the rest.
+// A discover is a discover block that is being read. Its real_server is the proxy's, and the
+// director's code reads the rest.
 type discover struct {
 	block  syntax.Statement
 	server server
@@ -23,6 +24,7 @@ var discoverTable = keyword.Table[server]{{Name: "real_server", Read: func(s *se
 		}
 		s.Port = uint16(port)
 	}
+
 	s.At = l.Statement().At
 	keyword.ReadBlock(l, serverTable, s)
 	return nil
@@ -34,6 +36,7 @@ func readDiscover(p *pool, l *line) error {
 	} else if !l.Statement().HasBlock {
 		return errNoBlock
 	}
+
 	p.discover = &discover{block: *l.Statement(), server: server{Server: NewServer("", 0)}}
 	return nil
 }
@@ -42,17 +45,21 @@ func readDiscover(p *pool, l *line) error {
 func (f *file) finishDiscover(p *pool) {
 	d := p.discover
 	before := len(f.findings)
+
 	var own []syntax.Statement
 	for _, s := range d.block.Block {
 		if s.Keyword() == "real_server" {
 			own = append(own, s)
 		}
 	}
+
 	f.findings = append(f.findings, discoverTable.Read(&d.server, own)...)
 	f.finishServer(p, &d.server)
+
 	settings, findings := discoverconf.ReadInPool(p.Name, &d.block, d.server.Port, d.server.Checks)
 	if !hasErrors(f.findings[before:]) { // else the checks may be missing for a reason that is reported
 		f.findings = append(f.findings, findings...)
 	}
+
 	p.Discover = &model.Discover{Settings: settings, Server: d.server.Server}
 }

@@ -10,14 +10,17 @@ func TestDiscover(t *testing.T) {
 	parse := func(block, more string) string {
 		return "drover {\npool web {\ndiscover {\n" + block + "}\n" + more + "\n}\nsite * {\npool web\n}\n}\n"
 	}
+
 	c, _, err := Parse("conf", parse(network+file+checked, "weight 3\nquorum 9"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d := c.Pools[0].Discover
 	if d.Settings.Name != "web" || d.Server.Weight != 3 || d.Server.MaxConn != 4 || len(d.Server.Checks) != 1 {
 		t.Errorf("got %+v", d)
 	}
+
 	for _, row := range []struct{ block, more, want string }{
 		{network + checked, "", "conf:3: discover: expected a source in it"},
 		{file + checked, "", "conf:3: discover: expected a network in it"},

@@ -16,6 +16,7 @@ func warnOfCondition(l *line, c model.Condition) {
 	for _, reason := range reasons {
 		l.Warn("%s", reason)
 	}
+
 	switch name := strings.ToLower(c.Name); {
 	case len(reasons) > 0, c.Regex:
 	case c.On == model.Path:
@@ -38,41 +39,50 @@ func warnOfPasted(l *line) {
 	if !slices.Contains([]string{"rewrite", "reroute", "try_files", "auth_request", "access_log", "php", "param"}, s.Keyword()) {
 		return
 	}
+
 	for _, word := range s.Values() {
 		if variable := nginxVariable.FindString(word); variable != "" {
 			l.Warn(`%s stays as it is: write variables in braces, such as "{1}" or "{path}"`, variable)
 		}
 	}
+
 	if strings.HasSuffix(s.Text, ";") {
 		l.Warn("the ; at the end is part of the value: remove it")
 	}
 }
 
-// stricterReading warns of a list of networks in another program's syntax, and returns the reading that admits fewer clients.
+// stricterReading warns of a list of networks in another program's syntax, and returns the reading
+// that admits fewer clients.
 func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 	masked, reasons := route.Doubts(model.Condition{On: model.Source, Networks: list})
 	for _, reason := range reasons {
 		l.Warn("%s", reason)
 	}
+
 	warnOfHostBits(l)
+
 	for _, p := range l.Statement().Exceptions(list) {
 		if denies {
 			l.Warn("%v is denied too: ! begins a comment", p)
 			continue
 		}
+
 		l.Warn("%v counts as an exception, although ! begins a comment: list only the others, or begin the comment with #", p)
 		list = without(list, p)
 		if len(list) == 0 { // an empty allow would admit all
 			list = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 32)}
 		}
 	}
+
 	if denies {
 		return masked.Networks
 	}
+
 	return list
 }
 
-// warnOfHostBits warns of a network whose length has lost a digit. People do write 192.0.2.7/24 on purpose, as "ip address" prints it.
+// warnOfHostBits warns of a network whose length has lost a digit. People do write 192.0.2.7/24 on
+// purpose, as "ip address" prints it.
 func warnOfHostBits(l *line) {
 	for _, word := range l.Statement().Values() {
 		p, err := netip.ParsePrefix(word)
@@ -89,6 +99,7 @@ func without(list []netip.Prefix, p netip.Prefix) (rest []netip.Prefix) {
 			rest = append(rest, n)
 			continue
 		}
+
 		for bit := n.Bits(); bit < p.Bits(); bit++ {
 			bytes := p.Addr().AsSlice()
 			bytes[bit/8] ^= 0x80 >> (bit % 8)
@@ -96,6 +107,7 @@ func without(list []netip.Prefix, p netip.Prefix) (rest []netip.Prefix) {
 			rest = append(rest, netip.PrefixFrom(other, bit+1).Masked())
 		}
 	}
+
 	return rest
 }
 
@@ -115,7 +127,8 @@ func (f *file) warnOfBypasses(table *route.Table) {
 		if b.Through != nil {
 			through = "the block at " + route.Place(b.Through.At, b.Guard.At)
 		}
-		f.warnf(b.Guard.At, "path", `%s serves the same as %s: guard that too, or give it "allow all"`, through, b.Pattern)
+		f.warnf(b.Guard.At, "path", `%s serves the same as %s: guard that too, or give it "allow all"`,
+			through, b.Pattern)
 	}
 }
 
@@ -124,7 +137,8 @@ func deniesOnlyIPv4(g *model.Guards) bool {
 	return len(g.Allow) == 0 && slices.Equal(g.Deny, everyone[:1])
 }
 
-// warnOfPaths warns of patterns that are written for another kind of matching, where the meaning is too unsure to guard.
+// warnOfPaths warns of patterns that are written for another kind of matching, where the meaning is
+// too unsure to guard.
 func warnOfPaths(l *line, patterns []string) {
 	for _, p := range patterns {
 		switch {

@@ -26,6 +26,7 @@ func TestDoubtfulNetworksOpenNothing(t *testing.T) {
 		must.NoError(t, err)
 		table, err := route.Compile(c)
 		must.NoError(t, err)
+
 		got := []byte("........")
 		for i := range got {
 			client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), 1)
@@ -33,6 +34,7 @@ func TestDoubtfulNetworksOpenNothing(t *testing.T) {
 				got[i] = 'x'
 			}
 		}
+
 		if string(got) != want || len(findings) == 0 {
 			t.Errorf("%s: got %s and %v, want %s and a warning", line, got, findings, want)
 		}

@@ -11,7 +11,10 @@ import (
 )
 
 var errorPageRow = keyword.Row[block]{
-	Name: "error_page", Values: "STATUS... FILE [raw]|reroute TARGET|redirect TEMPLATE [as STATUS|target] [intercept]", Repeats: true, Read: readErrorPage,
+	Name:    "error_page",
+	Values:  "STATUS... FILE [raw]|reroute TARGET|redirect TEMPLATE [as STATUS|target] [intercept]",
+	Repeats: true,
+	Read:    readErrorPage,
 	Help: "Replaces the proxy's own errors, and with `intercept` also the servers' responses with these statuses. " +
 		"A `raw` file is a whole HTTP response, as HAProxy's are. `as` changes the status; `as target` takes the one that the reroute leads to",
 }
@@ -27,8 +30,10 @@ func readErrorPage(b *block, l *line) (err error) {
 				return err
 			}
 		}
+
 		words = words[:n-2]
 	}
+
 	words, page.Raw = cutLastWord(words, "raw")
 	end := slices.IndexFunc(words, func(word string) bool { return word == "reroute" || word == "redirect" })
 	if end < 0 {
@@ -37,10 +42,12 @@ func readErrorPage(b *block, l *line) (err error) {
 	if end < 1 {
 		return errors.New("expected statuses and a file, such as 502 504 /etc/drover/sorry.html")
 	}
+
 	page.Statuses, err = statuses(words[:end], 300)
 	if err == nil {
 		err = readErrorSource(&page, words[end], words[end+1:])
 	}
+
 	b.Actions.ErrorPages = append(b.Actions.ErrorPages, page)
 	return err
 }
@@ -63,6 +70,7 @@ func readErrorSource(page *model.ErrorPage, first string, rest []string) (err er
 	default:
 		page.Redirect, err = template(rest[0])
 	}
+
 	return err
 }
 
@@ -79,6 +87,7 @@ func (p *printer) errorPage(page *model.ErrorPage) {
 	if page.Reroute != nil {
 		words = append(append(words, "reroute"), targetWords(page.Reroute)...)
 	}
+
 	words = appendIf(words, page.Status > 0, "as", strconv.Itoa(page.Status))
 	words = appendIf(words, page.Status == model.StatusOfTarget, "as", "target")
 	p.line("error_page", appendIf(words, page.Intercept, "intercept")...)

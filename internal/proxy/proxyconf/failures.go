@@ -13,11 +13,17 @@ import (
 var failureRows = keyword.Table[pool]{
 	keyword.Number("request_retries", "NUMBER", "How many other servers a GET or HEAD may try after one has failed it. A failed connect moves any request on without counting, unless this is 0. Default: 1", 0, 100,
 		func(p *pool) *int { return &p.Retries }),
-	statusRow("retry_on", "Statuses on which a GET or HEAD goes to another server", func(p *pool) *[]int { return &p.RetryOn }),
+	statusRow("retry_on", "Statuses on which a GET or HEAD goes to another server", func(p *pool) *[]int {
+		return &p.RetryOn
+	}),
 	keyword.Of("retry_when", "FAILURE...", "The failures after which a request goes to another server: `connect`, `broken` (the connection ends early), "+
-		"`timeout`, `malformed`; or `never`. Default: all but `malformed`", failures, func(p *pool) *[]model.Failure { return &p.RetryWhen }),
+		"`timeout`, `malformed`; or `never`. Default: all but `malformed`", failures, func(p *pool) *[]model.Failure {
+		return &p.RetryWhen
+	}),
 	keyword.Of("retry_methods", "idempotent|all", "Repeats more than GET and HEAD: all methods but POST, PATCH and LOCK, or those too. "+
-		"A body above 64 KiB that is not buffered is never repeated", retryMethods, func(p *pool) *model.Methods { return &p.RetryMethods }),
+		"A body above 64 KiB that is not buffered is never repeated", retryMethods, func(p *pool) *model.Methods {
+		return &p.RetryMethods
+	}),
 	keyword.OptionalBlock("passive_check", "[{ ... }]", "Takes a server out when its requests break off, time out or get a malformed answer, whatever its checks say. "+
 		"It returns after a trial request, slowly. Half of the servers always stay", passiveTable,
 		func(p *pool, l *line) (*model.Passive, error) {
@@ -27,10 +33,14 @@ var failureRows = keyword.Table[pool]{
 }
 
 var passiveTable = strict(keyword.Table[model.Passive]{
-	keyword.Number("failures", "NUMBER", "How many requests must fail in a row. Default: 3", 1, 1<<20, func(p *model.Passive) *int { return &p.Failures }),
+	keyword.Number("failures", "NUMBER", "How many requests must fail in a row. Default: 3", 1, 1<<20, func(p *model.Passive) *int {
+		return &p.Failures
+	}),
 	keyword.Of("time", "TIME", "How long the server stays out. That doubles while it goes on failing, up to 8 times as long. Default: 10s", outTime,
 		func(p *model.Passive) *time.Duration { return &p.Time }),
-	statusRow("status", "Statuses that count as failures. Default: none", func(p *model.Passive) *[]int { return &p.Statuses }),
+	statusRow("status", "Statuses that count as failures. Default: none", func(p *model.Passive) *[]int {
+		return &p.Statuses
+	}),
 	keyword.Of("hang", "TIME", "A request counts as failed, and goes on, when it has waited this long for its response to begin. Default: only its `timeout` counts", timeout,
 		func(p *model.Passive) *time.Duration { return &p.Hang }),
 })
@@ -42,6 +52,7 @@ func statusRow[T any](name, help string, at func(*T) *[]int) keyword.Row[T] {
 		if err != nil {
 			return err
 		}
+
 		list, err := statuses(words, 400)
 		*at(t) = append(*at(t), list...)
 		return err
@@ -66,9 +77,11 @@ func failures(l *line) (list []model.Failure, err error) {
 		}
 		list = append(list, f)
 	}
+
 	if len(list) > 1 && slices.Contains(list, model.NoFailure) {
 		return nil, errors.New("expected never alone")
 	}
+
 	return list, err
 }
 
@@ -93,6 +106,7 @@ func (p *printer) failures(pool, byDefault *model.Pool) {
 	p.list("retry_on", texts(pool.RetryOn)...)
 	p.list("retry_when", texts(pool.RetryWhen)...)
 	p.list("retry_methods", string(pool.RetryMethods))
+
 	c := pool.Passive
 	d := NewPassive()
 	if c != nil {

@@ -12,12 +12,17 @@ import (
 )
 
 var fastCGITable = strict(keyword.Table[model.FastCGI]{
-	keyword.Text("index", "NAME", "The script for a path that ends in a slash. Default: none", func(f *model.FastCGI) *string { return &f.Index }),
+	keyword.Text("index", "NAME", "The script for a path that ends in a slash. Default: none", func(f *model.FastCGI) *string {
+		return &f.Index
+	}),
 	keyword.Of("split", "REGEX", "Its two groups are the script's name and PATH_INFO. Default: the name ends at the first .php",
 		splitPattern, func(f *model.FastCGI) *string { return &f.Split }),
 	{
-		Name: "param", Values: "NAME TEMPLATE [if_not_empty]", Repeats: true, Read: readParam,
-		Help: "Sends a parameter, besides or instead of the headers and those of nginx's fastcgi.conf",
+		Name:    "param",
+		Values:  "NAME TEMPLATE [if_not_empty]",
+		Repeats: true,
+		Read:    readParam,
+		Help:    "Sends a parameter, besides or instead of the headers and those of nginx's fastcgi.conf",
 	},
 })
 
@@ -35,9 +40,11 @@ func splitPattern(l *line) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if re, err := regexp.Compile(text); err != nil || re.NumSubexp() != 2 {
 		return "", fmt.Errorf(`%q: expected a regular expression (RE2) with two groups, such as ^(.+?\.php)(/.*)$`, text)
 	}
+
 	return text, nil
 }
 
@@ -54,9 +61,11 @@ func readParam(f *model.FastCGI, l *line) error {
 	case strings.Contains(words[1], "\x00"): // other control characters may stay: PHP_VALUE has lines
 		return fmt.Errorf("%q: expected no NUL", words[1])
 	}
+
 	p := model.Param{Name: words[0], Value: model.Template(words[1]), NotEmpty: len(words) == 3}
 	f.Params = append(f.Params, p)
 	_, err = route.ParseTemplate(p.Value)
+
 	return err
 }
 
@@ -65,20 +74,24 @@ func readPHP(f *filesBlock, l *line) (err error) {
 	if f.PHP, err = l.Text(); err != nil {
 		return err
 	}
+
 	if !strings.Contains(f.PHP, "/") {
 		f.file.poolUses = append(f.file.poolUses, poolUse{l.Statement().At, f.PHP})
 		return nil
 	}
+
 	s, err := socketServer(l)
 	if err != nil {
 		return err
 	}
+
 	f.PHP = "php:" + strings.Map(func(c rune) rune {
 		if isPoolName(string(c)) {
 			return c
 		}
 		return '-'
 	}, s.Socket[1:])
+
 	return f.file.addPHPPool(f.PHP, s)
 }
 
@@ -88,15 +101,19 @@ func (f *file) addPHPPool(name string, s model.Server) error {
 			return nil
 		}
 	}
+
 	if other, ok := f.pools[name]; ok {
-		return fmt.Errorf("its pool %s is already defined at %s: define another pool, and name it here", name, route.Place(other, s.At))
+		return fmt.Errorf("its pool %s is already defined at %s: define another pool, and name it here",
+			name, route.Place(other, s.At))
 	}
+
 	p := NewPool(name)
 	p.At = s.At
 	p.Protocol = model.FCGI
 	p.Servers = []model.Server{s}
 	f.pools[name] = s.At
 	f.Pools = append(f.Pools, p)
+
 	return nil
 }
 
@@ -110,12 +127,14 @@ func (f *file) checkScripts(table *route.Table) {
 			at = a.Rule.At
 			word = keywordOf(a.Rule)
 		}
+
 		if a.Files != nil && a.Files.PHP != "" && !pools[a.Files.PHP] {
 			f.errorf(at, word, "php needs protocol fastcgi in the pool %s", a.Files.PHP)
 		}
 		if pools[a.Pool] && a.Script.Root == "" && a.FileParam() < 0 {
 			f.errorf(at, word, "the pool %s needs the folder of its scripts: add fastcgi FOLDER", a.Pool)
 		}
+
 		for _, page := range pagesOf(&a.Actions) {
 			if a.Site.RunsScripts && route.IsSource(page) {
 				f.errorf(at, word, "%s would be sent as it is, not run: name a file that is no script", page)
@@ -128,9 +147,11 @@ func pagesOf(a *model.Actions) (files []string) {
 	if a.Answer != nil {
 		files = append(files, a.Answer.File)
 	}
+
 	for i := range a.ErrorPages {
 		files = append(files, a.ErrorPages[i].File)
 	}
+
 	return files
 }
 
@@ -138,6 +159,7 @@ func (p *printer) fastCGI(f *model.FastCGI) {
 	if f == nil {
 		return
 	}
+
 	p.lineOrBlock("fastcgi", appendIf(nil, f.Root != "", f.Root), func() {
 		p.list("index", f.Index)
 		p.list("split", f.Split)

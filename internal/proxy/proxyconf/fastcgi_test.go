@@ -17,13 +17,16 @@ func TestPHPDefinesAPool(t *testing.T) {
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
 	}
+
 	want := NewPool("php:run-php-php8.2-fpm.sock")
 	want.Protocol = model.FCGI
 	want.Servers = []model.Server{{Socket: "/run/php/php8.2-fpm.sock", Weight: 1}}
+
 	diff := cmp.Diff([]model.Pool{want}, c.Pools, sameMeaning)
 	if diff != "" || c.Sites[1].Default.Files.PHP != want.Name {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	again, _, err := Parse("f", written(t, c))
 	must.NoError(t, err)
 	if diff := cmp.Diff(c, again, sameMeaning); diff != "" {

@@ -30,14 +30,20 @@ var filesTable = strict(keyword.Table[filesBlock]{
 	keyword.Of("default_type", "MEDIA_TYPE", "The type of a file whose extension is unknown. The content decides nothing. Default: application/octet-stream",
 		mediaType, func(f *filesBlock) *string { return &f.DefaultType }),
 	{Name: "type", Values: "MEDIA_TYPE EXTENSION...", Help: "The type of the files with these extensions. Default: by /etc/mime.types", Repeats: true, Read: readType},
-	keyword.Switch("outer_links", "Follows symbolic links that lead out of the folder", func(f *filesBlock) *bool { return &f.OuterLinks }),
+	keyword.Switch("outer_links", "Follows symbolic links that lead out of the folder", func(f *filesBlock) *bool {
+		return &f.OuterLinks
+	}),
 	keyword.Switch("reroute_index", "Looks the rules up again with the path of a folder's index file, as nginx does. A folder without one gets 403",
 		func(f *filesBlock) *bool { return &f.RerouteIndex }),
 	{Name: "no_index", Values: "TEMPLATE", Help: "Reroutes a request for a folder without an index file to this path and query", Read: readNoIndex},
-	keyword.Switch("listing", "Lists a folder without an index file, if the proxy's user may read it", func(f *filesBlock) *bool { return &f.Listing }),
+	keyword.Switch("listing", "Lists a folder without an index file, if the proxy's user may read it", func(f *filesBlock) *bool {
+		return &f.Listing
+	}),
 	{
-		Name: "php", Values: "unix:PATH|POOL", Read: readPHP,
-		Help: "Runs the folder's .php files, also as index or fallback, on PHP-FPM's socket or on a pool with `protocol fastcgi`",
+		Name:   "php",
+		Values: "unix:PATH|POOL",
+		Read:   readPHP,
+		Help:   "Runs the folder's .php files, also as index or fallback, on PHP-FPM's socket or on a pool with `protocol fastcgi`",
 	},
 	keyword.Texts("uploads", "NAME...", "Names of folders, at any depth, in which `php` runs nothing. Default: upload uploads files storage",
 		func(f *filesBlock) *[]string { return &f.Uploads }),
@@ -58,9 +64,11 @@ func endFiles(_ *block, f *filesBlock) error {
 			return fmt.Errorf("uploads %q: expected the name of a folder, without a slash", name)
 		}
 	}
+
 	if f.PHP == "" && f.Uploads != nil {
 		return errors.New("uploads needs php")
 	}
+
 	return nil
 }
 
@@ -70,10 +78,14 @@ func readType(f *filesBlock, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	t := model.MediaType{Type: words[0], Extensions: strings.Fields(strings.ToLower(strings.Join(words[1:], " ")))}
-	if !strings.Contains(t.Type, "/") || len(t.Extensions) == 0 || strings.ContainsAny(strings.Join(t.Extensions, ""), "./") {
+	if !strings.Contains(t.Type, "/") ||
+		len(t.Extensions) == 0 ||
+		strings.ContainsAny(strings.Join(t.Extensions, ""), "./") {
 		return errors.New("expected " + usage)
 	}
+
 	f.Types = append(f.Types, t)
 	return checkMediaType(t.Type)
 }
@@ -93,9 +105,11 @@ func (p *printer) files(a *model.Actions) {
 			p.list("index", f.Index...)
 			p.list("fallback", f.Fallback)
 			p.list("default_type", f.DefaultType)
+
 			for _, t := range f.Types {
 				p.line("type", append([]string{t.Type}, t.Extensions...)...)
 			}
+
 			p.lineIf(f.OuterLinks, "outer_links")
 			p.lineIf(f.RerouteIndex, "reroute_index")
 			p.list("no_index", string(f.NoIndex))
@@ -104,5 +118,6 @@ func (p *printer) files(a *model.Actions) {
 			p.list("uploads", f.Uploads...)
 		})
 	}
+
 	p.fastCGI(a.FastCGI)
 }

@@ -14,7 +14,9 @@ import (
 
 var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("allow", "Other clients get 403", func(b *block) *[]netip.Prefix { return &b.Guards.Allow }),
-	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix { return &b.Guards.Deny }),
+	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix {
+		return &b.Guards.Deny
+	}),
 	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [zone NAME]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429. Limits with the same zone and rate count together", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
 	keyword.Of("exclusive", "[on|off]", "Keeps the block's guards away from the requests that an earlier block matches, as nginx's locations do", (*line).Switch,
@@ -31,24 +33,29 @@ func readLimit(b *block, l *line) (err error) {
 	if n := len(words); n > 2 && words[n-2] == "zone" {
 		words, limit.Zone = words[:n-2], words[n-1]
 	}
+
 	if len(words) != 1 && (len(words) != 3 || words[1] != "burst") {
 		return errors.New("expected " + usage)
 	}
 	if b.Guards.Limit != nil {
 		return errTwice
 	}
+
 	count, period, _ := strings.Cut(words[0], "/")
 	if period != "" && !strings.ContainsAny(period[:1], ".0123456789") {
 		period = "1" + period
 	}
+
 	limit.Per, _ = units.ParseDuration(period)
 	limit.Requests, err = number(count, 1, 1<<30, "")
 	if err != nil || limit.Per == 0 {
 		return fmt.Errorf("%q: expected %s", words[0], usage)
 	}
+
 	if len(words) == 3 {
 		limit.Burst, err = number(words[2], 1, 1<<30, "a burst")
 	}
+
 	b.Guards.Limit = limit
 	return err
 }
@@ -57,9 +64,11 @@ func readMaxBody(b *block, l *line) (err error) {
 	if b.Guards.MaxBody != 0 {
 		return errTwice
 	}
+
 	b.Guards.MaxBody, err = l.Size()
 	if err == nil && b.Guards.MaxBody == 0 {
 		err = errors.New("expected a size above 0; without the line there is no limit")
 	}
+
 	return err
 }

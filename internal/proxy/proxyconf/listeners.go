@@ -22,10 +22,13 @@ func siteAddress(word string) (string, error) {
 	if !ok || path != "" && strings.Trim(path, "0123456789") == "" { // a port of the host "unix"
 		return listenAddress(word)
 	}
+
 	path = filepath.Clean(path)
 	if !filepath.IsAbs(path) || path == "/" || len(path) > maxSocketPath || strings.Contains(path, "\x00") {
-		return "", fmt.Errorf("%q: expected unix: and a file name that begins with /, of at most %d bytes", word, maxSocketPath)
+		return "", fmt.Errorf("%q: expected unix: and a file name that begins with /, of at most %d bytes",
+			word, maxSocketPath)
 	}
+
 	return "unix:" + path, nil
 }
 
@@ -38,8 +41,9 @@ type addressUse struct {
 	https, http bool // a site without it has tls, or has none
 }
 
-// add enters a site. It returns an error if that disagrees with the earlier ones. The name in a ClientHello tells a TCP site's
-// connections from the others, so each TCP site decides for itself whether TLS ends here.
+// add enters a site. It returns an error if that disagrees with the earlier ones. The name in a
+// ClientHello tells a TCP site's connections from the others, so each TCP site decides for itself
+// whether TLS ends here.
 func (u *addressUse) add(s *model.Site, l model.Listener) error {
 	u.TLS = u.TLS || l.TLS
 	u.certificate = u.certificate || len(s.Certificates) > 0
@@ -52,6 +56,7 @@ func (u *addressUse) add(s *model.Site, l model.Listener) error {
 	case u.http && u.tcp:
 		return fmt.Errorf("the site at %s has it too, and mode tcp can't share an address with HTTP, only with HTTPS", first)
 	}
+
 	return nil
 }
 
@@ -67,6 +72,7 @@ func (f *file) checkListeners() {
 				byAddress[l.Address] = first
 				all = append(all, first)
 			}
+
 			u := *byAddress[l.Address] // a copy, so that one site's mistake is not blamed on the next ones too
 			if err := u.add(s, l); err != nil {
 				f.errorf(s.At, "site", "listen %s: %v", l.Address, err)
@@ -75,19 +81,23 @@ func (f *file) checkListeners() {
 			}
 		}
 	}
+
 	for _, u := range all {
 		if u.TLS && !u.certificate {
 			f.errorf(u.at, "site", "listen %s has tls, but none of its sites has a certificate", u.Address)
 		}
+
 		host, port, _ := net.SplitHostPort(u.Address)
 		if wide := byAddress[":"+port]; wide != nil && host != "" && port != "0" {
-			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike", u.Address, route.Place(wide.at, u.at))
+			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike",
+				u.Address, route.Place(wide.at, u.at))
 		}
 	}
 }
 
 func (p *printer) listeners(s *model.Site) {
 	p.lineIf(s.TCP, "mode", "tcp")
+
 	if s.TCP || !reflect.DeepEqual(s.Listen, defaultListeners(s)) {
 		for _, l := range s.Listen {
 			words := appendIf([]string{strings.TrimPrefix(l.Address, ":")}, l.TLS, "tls")

@@ -32,6 +32,7 @@ func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error
 	if err != nil {
 		return nil, nil, err
 	}
+
 	findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })
 	for i := range findings { // the director tolerates a missing include or quotation mark, but it may hide a guard
 		if f := &findings[i]; !f.Advice || f.Misread {
@@ -41,6 +42,7 @@ func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error
 			f.Reason = withoutOutcome(f.Reason)
 		}
 	}
+
 	c, more := build(part.Blocks)
 	c.Access = part.Access
 	findings = sorted(append(more, findings...))
@@ -50,6 +52,7 @@ func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error
 	if hasErrors(findings) {
 		return nil, findings, summarize(findings)
 	}
+
 	return c, findings, nil
 }
 
@@ -61,6 +64,7 @@ func Parse(name, text string) (*model.Config, []syntax.Finding, error) {
 			at.File = name
 		}
 	}
+
 	for i := range findings {
 		rename(&findings[i].At)
 	}
@@ -70,6 +74,7 @@ func Parse(name, text string) (*model.Config, []syntax.Finding, error) {
 	if c != nil {
 		eachPosition(c, rename)
 	}
+
 	return c, findings, err
 }
 
@@ -95,12 +100,15 @@ func eachPosition(c *model.Config, visit func(*syntax.Position)) {
 			visit(&c.Sites[i].Rules[j].At)
 		}
 	}
+
 	for i := range c.Pools {
 		p := &c.Pools[i]
 		visit(&p.At)
+
 		for j := range p.Servers {
 			visit(&p.Servers[j].At)
 		}
+
 		if p.Sorry != nil {
 			visit(&p.Sorry.At)
 		}
@@ -125,12 +133,14 @@ func build(blocks []syntax.Statement) (*model.Config, []syntax.Finding) {
 	f := &file{Config: NewConfig(), pools: map[string]syntax.Position{}}
 	findings := fileTable().Read(f, withEscapes(blocks))
 	f.checkPoolUses()
+
 	findings = append(findings, f.findings...)
 	if !hasErrors(findings) {
 		f.findings = nil
 		f.checkWhole()
 		findings = append(findings, f.findings...)
 	}
+
 	return f.Config, sorted(findings)
 }
 
@@ -139,8 +149,11 @@ func fileTable() keyword.Table[file] {
 		{Name: "proxy", Values: "{ ... }", Help: "Settings of the process", Repeats: true, Read: readSettings},
 		{Name: "pool", Values: "NAME { ... }", Help: "Servers that answer the same requests", Repeats: true, Read: readPool},
 		{
-			Name: "site", Values: "NAME... { ... }", Repeats: true, Read: readSite,
-			Help: "Host names, and the rules for their requests. An exact name wins, then the longest `*.example.com`, then the first other pattern, then `*`",
+			Name:    "site",
+			Values:  "NAME... { ... }",
+			Repeats: true,
+			Read:    readSite,
+			Help:    "Host names, and the rules for their requests. An exact name wins, then the longest `*.example.com`, then the first other pattern, then `*`",
 		},
 	}
 }
@@ -150,7 +163,13 @@ func (f *file) errorf(at syntax.Position, word, format string, args ...any) {
 }
 
 func (f *file) warnf(at syntax.Position, word, format string, args ...any) {
-	f.findings = append(f.findings, syntax.Finding{At: at, Severity: syntax.Warning, Advice: true, Keyword: word, Reason: fmt.Sprintf(format, args...)})
+	f.findings = append(f.findings, syntax.Finding{
+		At:       at,
+		Severity: syntax.Warning,
+		Advice:   true,
+		Keyword:  word,
+		Reason:   fmt.Sprintf(format, args...),
+	})
 }
 
 func errorAt(at syntax.Position, word, reason string) syntax.Finding {
@@ -177,8 +196,10 @@ func summarize(findings []syntax.Finding) error {
 			lines = append(lines, errors.New(f.String()))
 		}
 	}
+
 	if len(lines) > shown {
 		lines = append(lines[:shown], errors.New(`"drover proxy check" shows the other errors`))
 	}
+
 	return invalidError{errors.Join(lines...)}
 }

@@ -106,6 +106,7 @@ func TestFindings(t *testing.T) {
 		for _, f := range findings {
 			got += fmt.Sprint(map[bool]string{true: "error ", false: "warning "}[isError(f)], f)
 		}
+
 		refused := strings.HasPrefix(want, "error")
 		if strings.HasSuffix(want, ": ") { // the rest is the system's
 			got = got[:min(len(got), len(want))]
@@ -159,6 +160,7 @@ func TestOneFileForBothLayers(t *testing.T) {
 	text := "virtual_server 192.0.2.9 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n" + server + "}\n" +
 		"drover {\nmetrics 127.0.0.1:9100\npool web {\n" + server + "}\nsite * { pool web }\n}\n"
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
 	director, findings, err := parts.Load(file, config.Options{CheckProxy: Check})
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
@@ -188,6 +190,7 @@ func TestReference(t *testing.T) {
 	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
 		t.Errorf("run: go run ./cmd/drover proxy keywords > docs/reference/proxy-keywords.md (-want +got):\n%s", diff)
 	}
+
 	mustParse(t, strings.Split(reference, "```")[1])
 	for _, name := range model.Variables {
 		if !strings.Contains(reference, "`{"+name+"}`") {

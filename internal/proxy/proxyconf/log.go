@@ -11,7 +11,9 @@ import (
 )
 
 var logRows = keyword.Table[model.Config]{{
-	Name: "access_log", Values: "FILE|- [json] [format TEMPLATE]", Read: readAccessLog,
+	Name:   "access_log",
+	Values: "FILE|- [json] [format TEMPLATE]",
+	Read:   readAccessLog,
 	Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log. " +
 		"With `json`, a template's values are escaped for JSON strings. It may also use `{" +
 		strings.Join(model.LogVariables, "}`, `{") + "}`",
@@ -26,9 +28,11 @@ func readAccessLog(c *model.Config, l *line) (err error) {
 		}
 		words = words[:n]
 	}
+
 	if len(words) == 0 || len(words) > 2 || words[len(words)-1] == "format" {
 		return errors.New(`expected a file or -, and optionally json and format TEMPLATE; put " around the template`)
 	}
+
 	log.Path = words[0]
 	if len(words) == 2 {
 		log.JSON, err = choice(words[1], []string{"combined", "json"}, map[string]bool{"combined": false, "json": true})
@@ -36,6 +40,7 @@ func readAccessLog(c *model.Config, l *line) (err error) {
 	if err == nil && log.Path != "-" {
 		log.Path, err = absolutePath(log.Path)
 	}
+
 	c.AccessLog = log
 	return err
 }

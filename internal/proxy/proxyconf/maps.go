@@ -34,13 +34,16 @@ func beginMap(b *block, l *line) (*model.Map, error) {
 	if b.site == nil {
 		return nil, errors.New("expected it directly in the site: move it out of this block")
 	}
+
 	words, err := values(l, 2, 2, `a name and a template, such as backend "{header.X-Version}"`)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := token(words[0], "map"); err != nil {
 		return nil, err
 	}
+
 	of, err := template(words[1])
 	b.site.Maps = append(b.site.Maps, model.Map{Name: words[0], Of: of})
 	return &b.site.Maps[len(b.site.Maps)-1], err
@@ -51,10 +54,12 @@ func readCase(m *model.Map, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	c := model.Case{Pattern: words[0], Regex: l.Statement().Keyword() == "regex", IgnoreCase: len(words) == 3}
 	if c.IgnoreCase && words[2] != "ignore_case" {
 		return fmt.Errorf(`%q: expected ignore_case; put " around a value with blanks`, words[2])
 	}
+
 	if c.Regex {
 		_, err = route.CompileRegex(c.Pattern, false)
 	} else if _, err = glob.Parse(c.Pattern); err != nil {
@@ -63,6 +68,7 @@ func readCase(m *model.Map, l *line) error {
 	if err == nil {
 		c.Value, err = template(words[1])
 	}
+
 	m.Cases = append(m.Cases, c)
 	return err
 }
@@ -72,11 +78,13 @@ func readNetworkCase(m *model.Map, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	var c model.Case
 	c.Networks, err = networks(words[:len(words)-1])
 	if err == nil {
 		c.Value, err = template(words[len(words)-1])
 	}
+
 	m.Cases = append(m.Cases, c)
 	return err
 }
@@ -89,6 +97,7 @@ func (p *printer) valueMap(m *model.Map) {
 			p.lineIf(!c.Regex && c.Networks == nil, "match", words...)
 			p.lineIf(c.Networks != nil, "network", append(networkWords(c.Networks), string(c.Value))...)
 		}
+
 		p.list("default", string(m.Default))
 	})
 }

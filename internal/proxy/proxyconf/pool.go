@@ -34,21 +34,26 @@ func readPool(f *file, l *line) error {
 	if err != nil || !isPoolName(name) {
 		return errors.New("expected one name, of letters, digits, dots, dashes, colons and underscores")
 	}
+
 	at := l.Statement().At
 	if other, ok := f.pools[name]; ok {
 		return fmt.Errorf("%s is already defined at %s", name, route.Place(other, at))
 	}
+
 	f.pools[name] = at
 	if !l.Statement().HasBlock {
 		return errNoBlock
 	}
+
 	p := &pool{Pool: NewPool(name), quorum: amount{n: 1}}
 	p.At = at
 	ok := keyword.ReadBlock(l, poolTable, p)
 	f.finishServers(p)
+
 	if !ok {
 		return nil
 	}
+
 	err = p.finish()
 	f.Pools = append(f.Pools, p.Pool)
 	return err
@@ -64,6 +69,7 @@ func (p *pool) finish() error {
 	for _, s := range p.Servers {
 		total += s.Weight
 	}
+
 	p.Quorum = max(1, p.quorum.of(total))
 	p.Hysteresis = p.hysteresis.of(total)
 	switch {
@@ -84,11 +90,13 @@ func (p *pool) finish() error {
 	case p.HashOn.On == "":
 		p.HashOn = p.impliedHash
 	}
+
 	return nil
 }
 
 func (p *pool) hasSocket() bool {
-	return p.Sorry != nil && p.Sorry.Socket != "" || slices.ContainsFunc(p.Servers, func(s model.Server) bool { return s.Socket != "" })
+	return p.Sorry != nil && p.Sorry.Socket != "" ||
+		slices.ContainsFunc(p.Servers, func(s model.Server) bool { return s.Socket != "" })
 }
 
 func (a amount) of(total int) int {
@@ -101,27 +109,39 @@ func (a amount) of(total int) int {
 var poolTable = strict(slices.Concat(keyword.Table[pool]{
 	{Name: "real_server", Values: "HOST PORT|unix:PATH [{ ... }]", Repeats: true, Read: readServer, Help: "A server. Each address of a DNS name is a server"},
 	{
-		Name: "discover", Values: "{ ... }", Read: readDiscover,
+		Name:   "discover",
+		Values: "{ ... }",
+		Read:   readDiscover,
 		Help: "Adds the servers of [a registry](../guide/registries.md). It has [the director's keywords](keywords.md#discover) but `service`, " +
 			"and `real_server [PORT] { ... }` with the proxy's",
 	},
 	{
-		Name: "lb_algo", Values: "SCHEDULER", Read: readScheduler,
+		Name:   "lb_algo",
+		Values: "SCHEDULER",
+		Read:   readScheduler,
 		Help: "Picks the server for each request, by weight: `rr` (the default; also `wrr`, `roundrobin`), `random`, " +
 			"`lc` (also `wlc`, `leastconn`, `leastactive`) or `hash` (also `sh`, `mh`, `consistenthash`; `dh` hashes the path). " +
 			"`first` takes the first server that is below its `max_conn`",
 	},
 	{Name: "lvs_sched", Values: "SCHEDULER", Read: readScheduler, Help: "The same as `lb_algo`"},
 	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME|template TEMPLATE", Read: readHashKey, Help: "What `hash` hashes. If that is empty, the servers take turns. Default: source, the client's address"},
-	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string { return &p.Cookie }),
-	keyword.Switch("one_backup", "Of the `backup` servers, only the first that is up serves", func(p *pool) *bool { return &p.OneBackup }),
-	keyword.Switch("close_when_down", "Ends a server's WebSockets and plain TCP connections when its checks fail", func(p *pool) *bool { return &p.CloseWhenDown }),
+	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string {
+		return &p.Cookie
+	}),
+	keyword.Switch("one_backup", "Of the `backup` servers, only the first that is up serves", func(p *pool) *bool {
+		return &p.OneBackup
+	}),
+	keyword.Switch("close_when_down", "Ends a server's WebSockets and plain TCP connections when its checks fail", func(p *pool) *bool {
+		return &p.CloseWhenDown
+	}),
 	{Name: "sorry_server", Values: "HOST PORT|unix:PATH", Help: "Serves while the pool has no quorum", Read: func(p *pool, l *line) error {
 		s, err := serverOf(l)
 		p.Sorry = &s
 		return err
 	}},
-	keyword.Path("sorry_page", "The page that is sent with 503 when no server can take a request", func(p *pool) *string { return &p.SorryPage }),
+	keyword.Path("sorry_page", "The page that is sent with 503 when no server can take a request", func(p *pool) *string {
+		return &p.SorryPage
+	}),
 	keyword.Of("quorum", "WEIGHT|PERCENT%", "The least weight of healthy servers with which the pool serves. Default: 1", amountFrom(1),
 		func(p *pool) *amount { return &p.quorum }),
 	keyword.Of("hysteresis", "WEIGHT|PERCENT%", "The margin around the quorum, as in a virtual_server. Default: 0", amountFrom(0),
@@ -142,25 +162,43 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 	}},
 	{Name: "connect_timeout", Values: "TIME", Help: "How long a connection to a server may take, for requests and checks. Default: 5s", Read: readConnectTimeout},
 	reuseRow,
-	keyword.Number("queue", "NUMBER", "Requests that may wait while all servers are at `max_conn`. Default: 1000", 0, 1<<24, func(p *pool) *int { return &p.Queue }),
-	keyword.Of("queue_timeout", "TIME", "How long they may wait. Default: 10s", timeout, func(p *pool) *time.Duration { return &p.QueueTimeout }),
+	keyword.Number("queue", "NUMBER", "Requests that may wait while all servers are at `max_conn`. Default: 1000", 0, 1<<24, func(p *pool) *int {
+		return &p.Queue
+	}),
+	keyword.Of("queue_timeout", "TIME", "How long they may wait. Default: 10s", timeout, func(p *pool) *time.Duration {
+		return &p.QueueTimeout
+	}),
 }, failureRows, slices.DeleteFunc(serverRows(func(p *pool) *serverDefaults { return &p.serverDefaults }), func(r keyword.Row[pool]) bool {
 	return r.Name == "connect_timeout"
 })))
 
 var tlsTable = strict(keyword.Table[model.ServerTLS]{
-	keyword.Text("name", "NAME", "The name to send and verify. Default: the server's HOST", func(t *model.ServerTLS) *string { return &t.Name }),
-	keyword.Path("ca_file", "Roots that verify the servers. Default: the system's", func(t *model.ServerTLS) *string { return &t.CAFile }),
+	keyword.Text("name", "NAME", "The name to send and verify. Default: the server's HOST", func(t *model.ServerTLS) *string {
+		return &t.Name
+	}),
+	keyword.Path("ca_file", "Roots that verify the servers. Default: the system's", func(t *model.ServerTLS) *string {
+		return &t.CAFile
+	}),
 	keyword.Switch("insecure", "Accepts any certificate", func(t *model.ServerTLS) *bool { return &t.Insecure }),
 })
 
 var (
 	schedulerNames = strings.Fields("rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash first")
 	schedulers     = map[string]model.Scheduler{
-		"rr": model.RoundRobin, "wrr": model.RoundRobin, "roundrobin": model.RoundRobin, "random": model.Random,
-		"lc": model.LeastActive, "wlc": model.LeastActive, "leastconn": model.LeastActive, "leastactive": model.LeastActive,
-		"hash": model.ConsistentHash, "sh": model.ConsistentHash, "mh": model.ConsistentHash, "dh": model.ConsistentHash,
-		"consistenthash": model.ConsistentHash, "first": model.First,
+		"rr":             model.RoundRobin,
+		"wrr":            model.RoundRobin,
+		"roundrobin":     model.RoundRobin,
+		"random":         model.Random,
+		"lc":             model.LeastActive,
+		"wlc":            model.LeastActive,
+		"leastconn":      model.LeastActive,
+		"leastactive":    model.LeastActive,
+		"hash":           model.ConsistentHash,
+		"sh":             model.ConsistentHash,
+		"mh":             model.ConsistentHash,
+		"dh":             model.ConsistentHash,
+		"consistenthash": model.ConsistentHash,
+		"first":          model.First,
 	}
 )
 
@@ -169,6 +207,7 @@ func readScheduler(p *pool, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	p.Scheduler, err = choice(name, schedulerNames, schedulers)
 	p.impliedHash = (model.HashKey{})
 	switch {
@@ -177,11 +216,17 @@ func readScheduler(p *pool, l *line) error {
 	case p.Scheduler == model.ConsistentHash:
 		p.impliedHash.On = model.Source
 	}
+
 	return err
 }
 
 var hashKeys = map[string]model.Property{
-	"source": model.Source, "path": model.Path, "uri": model.Query, "header": model.Header, "cookie": model.Cookie, "template": model.Value,
+	"source":   model.Source,
+	"path":     model.Path,
+	"uri":      model.Query,
+	"header":   model.Header,
+	"cookie":   model.Cookie,
+	"template": model.Value,
 }
 
 func readHashKey(p *pool, l *line) error {
@@ -190,6 +235,7 @@ func readHashKey(p *pool, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	p.HashOn = model.HashKey{On: hashKeys[words[0]]}
 	named := p.HashOn.On == model.Header || p.HashOn.On == model.Cookie || p.HashOn.On == model.Value
 	if p.HashOn.On == "" || named != (len(words) == 2) {
@@ -198,11 +244,13 @@ func readHashKey(p *pool, l *line) error {
 	if !named {
 		return nil
 	}
+
 	p.HashOn.Name = words[1]
 	if p.HashOn.On == model.Value {
 		_, err = template(words[1])
 		return err
 	}
+
 	return token(words[1], words[0])
 }
 
@@ -228,12 +276,14 @@ func amountFrom(least int) func(*line) (amount, error) {
 		if err != nil {
 			return a, err
 		}
+
 		word, a.percent = strings.CutSuffix(word, "%")
 		if a.percent {
 			a.n, err = number(word, least, 100, "a percentage")
 		} else {
 			a.n, err = number(word, least, math.MaxInt32, "a weight")
 		}
+
 		return a, err
 	}
 }
@@ -246,5 +296,6 @@ func readConnectTimeout(p *pool, l *line) (err error) {
 		s.Words = []string{s.Keyword(), seconds(p.ConnectTimeout)}
 		p.checks = append(p.checks, s)
 	}
+
 	return err
 }

@@ -16,8 +16,14 @@ var reference string
 
 func tables() map[string][]keyword.Entry {
 	return map[string][]keyword.Entry{
-		"drover": fileTable().Entries(), "proxy": settingsTable.Entries(), "pool": poolTable.Entries(), "real_server": serverTable.Entries(),
-		"site": siteRows.Entries(), "conditions": conditionRows().Entries(), "guards": guardRows.Entries(), "actions": actionRows.Entries(),
+		"drover":      fileTable().Entries(),
+		"proxy":       settingsTable.Entries(),
+		"pool":        poolTable.Entries(),
+		"real_server": serverTable.Entries(),
+		"site":        siteRows.Entries(),
+		"conditions":  conditionRows().Entries(),
+		"guards":      guardRows.Entries(),
+		"actions":     actionRows.Entries(),
 	}
 }
 
@@ -31,9 +37,11 @@ func WriteKeywords(w io.Writer) error {
 			page.WriteString(line)
 			continue
 		}
+
 		page.WriteString("| keyword | meaning |\n|---|---|\n")
 		writeRows(&page, "", all[strings.TrimSpace(name)])
 	}
+
 	_, err := io.WriteString(w, page.String())
 	return err
 }
@@ -46,10 +54,12 @@ func writeRows(page *strings.Builder, block string, entries []keyword.Entry) {
 		if block != "" {
 			form = block + " { " + form + " }"
 		}
+
 		forms = append(forms, "`"+strings.ReplaceAll(form, "|", `\|`)+"`")
 		if i+1 < len(entries) && entries[i+1].Help == e.Help {
 			continue
 		}
+
 		fmt.Fprintf(page, "| %s | %s. |\n", strings.Join(forms, ", "), e.Help)
 		forms = nil
 		writeRows(page, e.Name, e.Inner)

@@ -27,7 +27,9 @@ var rerouteRows = keyword.Table[block]{
 		return err
 	}},
 	{
-		Name: "try_files", Values: "TEMPLATE... [in FOLDER] [else STATUS|TARGET]", Read: readTryFiles,
+		Name:   "try_files",
+		Values: "TEMPLATE... [in FOLDER] [else STATUS|TARGET]",
+		Read:   readTryFiles,
 		Help: "Gives the request the first of these paths that exists, by default in the folder of `files`. One that ends in a slash must be a folder. " +
 			"If none exists, the request is rerouted, or gets the status. Default: 404",
 	},
@@ -55,11 +57,13 @@ func target(words []string) (t *model.Target, err error) {
 		t.Label = words[n-1][1:]
 		words = words[:n-1]
 	}
+
 	if len(words) > 1 || len(words) == 0 && t.Label == "" {
 		return nil, errors.New("expected a path, a @LABEL, or both")
 	} else if len(words) == 1 {
 		t.URI, err = pathTemplate(words[0])
 	}
+
 	return t, err
 }
 
@@ -81,8 +85,10 @@ func readTryFiles(b *block, l *line) (err error) {
 			t.Status = 0
 			t.Else, err = target(rest)
 		}
+
 		words = words[:i]
 	}
+
 	if n := len(words); err == nil && n > 1 && words[n-2] == "in" {
 		t.Root, err = absolutePath(words[n-1])
 		words = words[:n-2]
@@ -90,6 +96,7 @@ func readTryFiles(b *block, l *line) (err error) {
 	if err == nil && len(words) == 0 {
 		err = errors.New(`expected paths, such as "{path}" "{path}/" else /index.php`)
 	}
+
 	for i := 0; err == nil && i < len(words); i++ {
 		if words[i] == "" || strings.ContainsAny(words[i][:1], "=@") || strings.Contains(words[i], "?") {
 			return fmt.Errorf(`%q: expected a file's path; write "else" before a status or a target`, words[i])
@@ -98,12 +105,14 @@ func readTryFiles(b *block, l *line) (err error) {
 		name, err = pathTemplate(words[i])
 		t.Names = append(t.Names, name)
 	}
+
 	b.Actions.TryFiles = t
 	return err
 }
 
 func (p *printer) reroutes(a *model.Actions) {
 	p.list("rewrite", string(a.Rewrite))
+
 	if t := a.TryFiles; t != nil {
 		words := appendIf(texts(t.Names), t.Root != "", "in", t.Root)
 		if t.Else != nil {
@@ -111,6 +120,7 @@ func (p *printer) reroutes(a *model.Actions) {
 		}
 		p.line("try_files", appendIf(words, t.Else == nil && t.Status != 0 && t.Status != 404, "else", strconv.Itoa(t.Status))...)
 	}
+
 	if a.Reroute != nil {
 		p.line("reroute", targetWords(a.Reroute)...)
 	}

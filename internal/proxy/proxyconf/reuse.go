@@ -22,7 +22,9 @@ var reuseRow = keyword.OptionalBlock("reuse", "off|{ ... }", "How connections to
 var reuseTable = strict(keyword.Table[model.Reuse]{
 	keyword.Of("idle_timeout", "TIME", "How long one may be idle. Keep it below the servers' own time, or a POST may meet a closing connection. Default: 4s, and 30s for http2", timeout,
 		func(r *model.Reuse) *time.Duration { return &r.IdleTimeout }),
-	keyword.Number("max_idle", "NUMBER", "How many to one server may be idle. Default: 1024", 1, 1<<16, func(r *model.Reuse) *int { return &r.MaxIdle }),
+	keyword.Number("max_idle", "NUMBER", "How many to one server may be idle. Default: 1024", 1, 1<<16, func(r *model.Reuse) *int {
+		return &r.MaxIdle
+	}),
 	keyword.Number("max_requests", "NUMBER", "How many requests one carries; not for http2. Default: no limit", 1, math.MaxInt32,
 		func(r *model.Reuse) *int { return &r.MaxRequests }),
 })
@@ -32,6 +34,7 @@ func (p *printer) reuse(r model.Reuse) {
 		p.line("reuse", "off")
 		return
 	}
+
 	p.optionalBlock("reuse", func() {
 		p.duration("idle_timeout", r.IdleTimeout, 0)
 		p.number("max_idle", r.MaxIdle, 0)

@@ -32,12 +32,15 @@ func (b *block) appendRules(rules []model.Rule, parent model.Rule) []model.Rule 
 	r.When = slices.Concat(parent.When, r.When)
 	r.Actions = route.Merge(parent.Actions, b.Actions)
 	r.Actions.Cache = cmp.Or(b.Actions.Cache, parent.Actions.Cache) // "cache off" must still override the site
+
 	for _, inner := range b.blocks {
 		rules = inner.appendRules(rules, r)
 	}
+
 	if b.isRule {
 		rules = append(rules, r)
 	}
+
 	return rules
 }
 
@@ -61,8 +64,15 @@ var conditions = []struct {
 
 func conditionRows() (table keyword.Table[block]) {
 	for _, c := range conditions {
-		table = append(table, keyword.Row[block]{Name: string(c.keyword), Values: c.values + " { ... }", Help: c.help, Repeats: true, Read: readRule})
+		table = append(table, keyword.Row[block]{
+			Name:    string(c.keyword),
+			Values:  c.values + " { ... }",
+			Help:    c.help,
+			Repeats: true,
+			Read:    readRule,
+		})
 	}
+
 	return table
 }
 
@@ -80,29 +90,36 @@ func readRule(parent *block, l *line) error {
 	if !utf8.ValidString(s.Text) { // browsers send UTF-8, so the block's guards would never apply
 		return errors.New(`the line is not UTF-8: save the file as UTF-8, or write other bytes as "\xHH"`)
 	}
+
 	c, err := parseCondition(s.Keyword(), s.Values())
 	if err != nil {
 		return err
 	}
+
 	if !s.HasBlock {
 		return errNoBlock
 	}
+
 	b := &block{Rule: model.Rule{At: s.At, When: []model.Condition{c}}, file: parent.file}
-	b.isRule = len(s.Block) == 0 || slices.ContainsFunc(s.Block, func(inner syntax.Statement) bool { return !isCondition(inner) })
+	b.isRule = len(s.Block) == 0 ||
+		slices.ContainsFunc(s.Block, func(inner syntax.Statement) bool { return !isCondition(inner) })
 	parent.blocks = append(parent.blocks, b)
 	keyword.ReadBlock(l, ruleTable, b)
 	warnOfCondition(l, c)
+
 	return nil
 }
 
 // modifiers are the words that may stand before a condition's values. The last ends them.
 var modifiers = []string{"not", "ignore_case", "--"}
 
-// readModifiers applies the modifiers to c, and returns the other words. They may follow the name of a header or cookie.
-// A later one is an error, because as a pattern it would turn a guard around unnoticed.
+// readModifiers applies the modifiers to c, and returns the other words. They may follow the name
+// of a header or cookie. A later one is an error, because as a pattern it would turn a guard around
+// unnoticed.
 func readModifiers(c *model.Condition, words []string) (rest []string, err error) {
 	for i, word := range words {
-		afterName := len(rest) == 1 && (c.On == model.Value || (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "="))
+		afterName := len(rest) == 1 &&
+			(c.On == model.Value || (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "="))
 		switch {
 		case !slices.Contains(modifiers, word):
 			rest = append(rest, word)
@@ -115,6 +132,7 @@ func readModifiers(c *model.Condition, words []string) (rest []string, err error
 			c.IgnoreCase = c.IgnoreCase || word == "ignore_case"
 		}
 	}
+
 	return rest, nil
 }
 
@@ -122,19 +140,24 @@ func parseCondition(keyword string, words []string) (c model.Condition, err erro
 	keyword, c.Regex = strings.CutSuffix(keyword, "_regex")
 	on := model.Property(keyword)
 	c.On = on
+
 	if words, err = readModifiers(&c, words); err != nil {
 		return c, err
 	}
+
 	if len(words) == 0 && on != model.Query {
 		return c, errors.New(`expected what to match; ! begins a comment, so write "not" for the opposite`)
 	}
+
 	switch on {
 	case model.Source:
 		c.Networks, err = networks(words)
 		return c, err
+
 	case model.Host:
 		c.Patterns, err = hostPatterns(words)
 		return c, err
+
 	case model.Value:
 		c.Name = words[0]
 		words = words[1:]
@@ -143,6 +166,7 @@ func parseCondition(keyword string, words []string) (c model.Condition, err erro
 		} else if !strings.Contains(c.Name, "{") || c.Regex && len(words) == 0 {
 			return c, errors.New(`expected a template with a variable, such as "{query.page}", and then what to match`)
 		}
+
 	case model.Header, model.Cookie:
 		c.Name = words[0]
 		words = words[1:]
@@ -150,10 +174,12 @@ func parseCondition(keyword string, words []string) (c model.Condition, err erro
 			c.Name = name
 			words = append([]string{value}, words...)
 		}
+
 		if err := token(c.Name, strings.TrimPrefix(string(on), "when_")); err != nil {
 			return c, err
 		}
 	}
+
 	for _, word := range words {
 		if c.Regex {
 			if _, err := route.CompileRegex(word, false); err != nil {
@@ -162,8 +188,10 @@ func parseCondition(keyword string, words []string) (c model.Condition, err erro
 		} else if err := checkPattern(on, word); err != nil {
 			return c, fmt.Errorf("%q: %w", word, err)
 		}
+
 		c.Patterns = append(c.Patterns, word)
 	}
+
 	return c, nil
 }
 
@@ -172,6 +200,7 @@ func checkPattern(on model.Property, word string) error {
 	if _, err := glob.Parse(word); err != nil {
 		return err
 	}
+
 	switch {
 	case on == model.Path && (word == "" || !strings.ContainsRune("/*", rune(word[0]))):
 		return errors.New("expected a pattern that begins with / or *, such as /images/* or *.css")
@@ -182,5 +211,6 @@ func checkPattern(on model.Property, word string) error {
 	case on == model.Method && token(word, "") != nil:
 		return errors.New("expected a method, such as GET; put blanks between several")
 	}
+
 	return nil
 }

@@ -25,9 +25,14 @@ func socketServer(l *line) (model.Server, error) {
 	words := l.Statement().Values()
 	path, ok := strings.CutPrefix(words[0], model.UnixPrefix)
 	path, err := absolutePath(path)
-	if !ok || err != nil || len(words) > 1 || len(path) > maxServerSocket || strings.ContainsFunc(path, unicode.IsControl) {
+	if !ok ||
+		err != nil ||
+		len(words) > 1 ||
+		len(path) > maxServerSocket ||
+		strings.ContainsFunc(path, unicode.IsControl) {
 		return s, fmt.Errorf("%q: expected unix:/PATH, with at most %d bytes and no port", words[0], maxServerSocket)
 	}
+
 	s.At = l.Statement().At
 	s.Socket = path
 	return s, nil
@@ -50,5 +55,6 @@ func pointAtSocket(c *checker.Check, socket string) error {
 	default:
 		return errors.New("expected connect_ip and connect_port: only a TCP_CHECK, HTTP_GET or SSL_GET without addresses goes to the Unix socket")
 	}
+
 	return nil
 }

@@ -17,10 +17,12 @@ func readSettings(f *file, l *line) error {
 	if l.HasValue() || !l.Statement().HasBlock {
 		return errors.New("expected only a block { ... } after it")
 	}
+
 	p := &f.Peers
 	if keyword.ReadBlock(l, settingsTable, f.Config) && p.Listen.IsValid() != (len(p.Nodes) > 0) {
 		return errors.New("peers: expected both listen and node")
 	}
+
 	return nil
 }
 
@@ -32,7 +34,9 @@ var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[mode
 	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
 		func(c *model.Config) *int { return &c.MaxConnections }),
 	keyword.Number("max_client_requests", "NUMBER", "Requests and WebSockets that one address or IPv6 /64 may have in progress; further ones get 429. "+
-		"Keep it well below `max_connections`. Default: no limit", 1, 1<<24, func(c *model.Config) *int { return &c.MaxClientRequests }),
+		"Keep it well below `max_connections`. Default: no limit", 1, 1<<24, func(c *model.Config) *int {
+		return &c.MaxClientRequests
+	}),
 	keyword.Of("max_header", "SIZE", "The largest request line with its headers. Default: 32K", headerSize,
 		func(c *model.Config) *int { return &c.MaxHeader }),
 	keyword.Of("header_timeout", "TIME", "How long a client may take to send its headers. Default: 10s", timeout,
@@ -52,9 +56,15 @@ var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[mode
 }))
 
 var acmeTable = strict(keyword.Table[model.ACME]{
-	keyword.Of("directory", "URL", "The authority's directory. Default: Let's Encrypt", directoryURL, func(a *model.ACME) *string { return &a.Directory }),
-	keyword.Of("email", "ADDRESS", "The account's contact", mailAddress, func(a *model.ACME) *string { return &a.Email }),
-	keyword.Path("ca_file", "Roots that verify the directory's certificate. Default: the system's", func(a *model.ACME) *string { return &a.CAFile }),
+	keyword.Of("directory", "URL", "The authority's directory. Default: Let's Encrypt", directoryURL, func(a *model.ACME) *string {
+		return &a.Directory
+	}),
+	keyword.Of("email", "ADDRESS", "The account's contact", mailAddress, func(a *model.ACME) *string {
+		return &a.Email
+	}),
+	keyword.Path("ca_file", "Roots that verify the directory's certificate. Default: the system's", func(a *model.ACME) *string {
+		return &a.CAFile
+	}),
 })
 
 var peersTable = strict(keyword.Table[model.Peers]{
@@ -72,9 +82,12 @@ var peersTable = strict(keyword.Table[model.Peers]{
 			node, err = addressPort(words[i])
 			p.Nodes = append(p.Nodes, node)
 		}
+
 		return err
 	}},
-	keyword.Path("key_file", "The key that all nodes share, made by `drover proxy key`. Default: /etc/drover/proxy.key", func(p *model.Peers) *string { return &p.KeyFile }),
+	keyword.Path("key_file", "The key that all nodes share, made by `drover proxy key`. Default: /etc/drover/proxy.key", func(p *model.Peers) *string {
+		return &p.KeyFile
+	}),
 })
 
 func noValues(l *line) error {
@@ -106,10 +119,12 @@ func hostPort(l *line) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	address, err := listenAddress(word)
 	if err != nil || address == ":"+word {
 		return "", fmt.Errorf("%q: expected HOST:PORT, such as 127.0.0.1:9180", word)
 	}
+
 	return address, nil
 }
 

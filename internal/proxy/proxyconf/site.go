@@ -30,15 +30,21 @@ func init() {
 
 var siteRows = strict(keyword.Table[block]{
 	{
-		Name: "listen", Values: "[HOST:]PORT|unix:PATH [tls|plain] [accept_proxy NETWORK...]", Repeats: true, Read: readListen,
+		Name:    "listen",
+		Values:  "[HOST:]PORT|unix:PATH [tls|plain] [accept_proxy NETWORK...]",
+		Repeats: true,
+		Read:    readListen,
 		Help: "An address to serve the site on. Default: port 80, and with a certificate also 443, where `tls` is the default. " +
 			"Peers in the networks of `accept_proxy` must send a PROXY protocol header. " +
 			"Every user may connect to a Unix socket, unless its folder keeps them out. Its clients have the address `unix:`, which is 0.0.0.0",
 	},
 	modeRow,
 	{
-		Name: "certificate", Values: "auto|FILE [KEY_FILE]", Repeats: true, Read: readCertificate,
-		Help: "A certificate in PEM files, or one that is ordered by ACME for the site's exact names",
+		Name:    "certificate",
+		Values:  "auto|FILE [KEY_FILE]",
+		Repeats: true,
+		Read:    readCertificate,
+		Help:    "A certificate in PEM files, or one that is ordered by ACME for the site's exact names",
 	},
 })
 
@@ -48,31 +54,41 @@ func readSite(f *file, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	if s.Hosts, err = hostPatterns(names); err != nil {
 		return err
 	}
+
 	if !l.Statement().HasBlock {
 		return errNoBlock
 	}
+
 	warnOfHosts(l, names)
+
 	b := &block{file: f, site: s}
 	if !keyword.ReadBlock(l, siteTable, b) {
 		return nil
 	}
+
 	if s.TCP {
 		f.checkTCP(l, &s.Site)
 	}
+
 	s.Guards = b.Guards
 	s.Default = b.Actions
+
 	for _, inner := range b.blocks {
 		s.Rules = inner.appendRules(s.Rules, model.Rule{})
 	}
+
 	for _, i := range s.undecided {
 		s.Listen[i].TLS = tlsByDefault(&s.Site, s.Listen[i].Address)
 	}
+
 	if len(s.Listen) == 0 {
 		s.Listen = defaultListeners(&s.Site)
 	}
+
 	f.Sites = append(f.Sites, s.Site)
 	return nil
 }
@@ -87,17 +103,24 @@ func hostPatterns(words []string) (patterns []string, err error) {
 		if !utf8.ValidString(word) {
 			return nil, fmt.Errorf("%q: it is not UTF-8: save the file as UTF-8", word)
 		}
+
 		name := strings.TrimSuffix(route.ASCIIHost(word), ".")
 		if a, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil {
 			patterns = append(patterns, a.String())
 			continue
 		}
+
 		_, bad := glob.Parse(name)
-		if bad != nil || name == "" || name[0] == '.' || strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
+		if bad != nil ||
+			name == "" ||
+			name[0] == '.' ||
+			strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
 			return nil, fmt.Errorf("%q: expected a host name or a pattern such as *.example.com, without scheme or port", word)
 		}
+
 		patterns = append(patterns, name)
 	}
+
 	return patterns, nil
 }
 
@@ -107,28 +130,35 @@ func readListen(b *block, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	var listener model.Listener
 	if listener.Address, err = siteAddress(words[0]); err != nil {
 		return err
 	}
+
 	s := b.site
 	rest := words[1:]
+
 	if slices.ContainsFunc(s.Listen, func(other model.Listener) bool { return other.Address == listener.Address }) {
 		return errors.New("the site already has this address")
 	}
+
 	decided := len(rest) > 0 && (rest[0] == "tls" || rest[0] == "plain")
 	if decided {
 		listener.TLS = rest[0] == "tls"
 		rest = rest[1:]
 	}
+
 	if len(rest) > 0 && rest[0] != "accept_proxy" {
 		return fmt.Errorf("%q: expected %s", rest[0], usage)
 	} else if len(rest) > 0 {
 		listener.AcceptProxy, err = networks(rest[1:])
 	}
+
 	if !decided {
 		s.undecided = append(s.undecided, len(s.Listen))
 	}
+
 	s.Listen = append(s.Listen, listener)
 	return err
 }
@@ -138,6 +168,7 @@ func readCertificate(b *block, l *line) error {
 	if err != nil {
 		return err
 	}
+
 	c := model.Certificate{Auto: slices.Equal(words, []string{"auto"})}
 	if !c.Auto {
 		c.File, err = absolutePath(words[0])
@@ -146,9 +177,11 @@ func readCertificate(b *block, l *line) error {
 	} else if i := slices.IndexFunc(b.site.Hosts, isPattern); i >= 0 {
 		l.Warn("auto does not cover %s: give its certificate as a file", b.site.Hosts[i])
 	}
+
 	if err == nil && len(words) == 2 {
 		c.KeyFile, err = absolutePath(words[1])
 	}
+
 	b.site.Certificates = append(b.site.Certificates, c)
 	return err
 }

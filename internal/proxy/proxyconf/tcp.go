@@ -40,7 +40,8 @@ func (f *file) refuseHTTP(block []syntax.Statement) {
 		if s := &block[i]; slices.Contains(tcpKeywords, s.Keyword()) {
 			f.refuseHTTP(s.Block)
 		} else {
-			f.errorf(s.At, s.Keyword(), "mode tcp reads no HTTP: expected one of %s", strings.Join(tcpKeywords[1:], " "))
+			f.errorf(s.At, s.Keyword(), "mode tcp reads no HTTP: expected one of %s",
+				strings.Join(tcpKeywords[1:], " "))
 		}
 	}
 }

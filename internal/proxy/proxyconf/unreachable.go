@@ -20,12 +20,15 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 			f.warnf(r.At, keywordOf(r), "no request can match both it and the blocks around it")
 			continue
 		}
+
 		if reflect.ValueOf(r.Actions).IsZero() {
 			continue // its guards apply in any case
 		}
+
 		for j := range min(i, mostCompared) {
 			if earlier := rules[j]; shadows(earlier, r) {
-				f.warnf(r.At, keywordOf(r), "the block at %s matches all its requests first, so only its guards apply: move it up", route.Place(earlier.At, r.At))
+				f.warnf(r.At, keywordOf(r), "the block at %s matches all its requests first, so only its guards apply: move it up",
+					route.Place(earlier.At, r.At))
 				break
 			}
 		}
@@ -35,8 +38,12 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 // shadows reports whether earlier is sure to match each request that later matches.
 func shadows(earlier, later *model.Rule) bool {
 	return every(earlier.When, func(wide model.Condition) bool {
-		always := wide.On == model.Path && !wide.Not && !wide.Regex && (slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
-		return always || slices.ContainsFunc(later.When, func(narrow model.Condition) bool { return implies(narrow, wide) })
+		always := wide.On == model.Path &&
+			!wide.Not &&
+			!wide.Regex &&
+			(slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
+		return always ||
+			slices.ContainsFunc(later.When, func(narrow model.Condition) bool { return implies(narrow, wide) })
 	})
 }
 
@@ -48,6 +55,7 @@ func implies(narrow, wide model.Condition) bool {
 	case narrow.On != wide.On || narrow.Name != wide.Name || narrow.Not || wide.Not || narrow.Regex || wide.Regex || narrow.IgnoreCase && !wide.IgnoreCase:
 		return false
 	}
+
 	return len(narrow.Patterns) > 0 && every(narrow.Patterns, func(n string) bool {
 		return slices.ContainsFunc(wide.Patterns, func(w string) bool { return covers(w, n) })
 	})
@@ -79,12 +87,15 @@ func contradicts(s *model.Site, r *model.Rule) bool {
 		for _, b := range all[:i] {
 			single := a.On == model.Path || a.On == model.Host || a.On == model.Method || a.On == model.Scheme
 			if single && a.On == b.On && !a.Not && !b.Not && !a.Regex && !b.Regex && every(a.Patterns, func(x string) bool {
-				return every(b.Patterns, func(y string) bool { return disjoint(strings.ToLower(x), strings.ToLower(y)) })
+				return every(b.Patterns, func(y string) bool {
+					return disjoint(strings.ToLower(x), strings.ToLower(y))
+				})
 			}) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 

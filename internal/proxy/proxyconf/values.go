@@ -27,6 +27,7 @@ func strict[T any](table keyword.Table[T]) keyword.Table[T] {
 		if strings.Contains(row.Values, "{") {
 			continue
 		}
+
 		table[i].Read = func(t *T, l *line) error {
 			if l.Statement().HasBlock {
 				return errors.New(`expected no block after it; put " around a value with braces`)
@@ -35,6 +36,7 @@ func strict[T any](table keyword.Table[T]) keyword.Table[T] {
 			return row.Read(t, l)
 		}
 	}
+
 	return table
 }
 
@@ -58,10 +60,12 @@ func choice[V any](word string, names []string, meanings map[string]V) (V, error
 	if ok {
 		return v, nil
 	}
+
 	hint := ""
 	if near := syntax.Nearest(word, names); near != "" {
 		hint = " (did you mean " + near + "?)"
 	}
+
 	return v, fmt.Errorf("%q: expected one of %s%s", word, strings.Join(names, " "), hint)
 }
 
@@ -81,6 +85,7 @@ func statuses(words []string, low int) (list []int, err error) {
 		}
 		list = append(list, n)
 	}
+
 	return list, nil
 }
 
@@ -107,6 +112,7 @@ func networks(words []string) (list []netip.Prefix, err error) {
 	if len(words) == 0 {
 		return nil, errors.New("expected addresses or networks, such as 192.0.2.0/24")
 	}
+
 	for _, word := range words {
 		if word == "all" {
 			list = append(list, everyone...)
@@ -120,6 +126,7 @@ func networks(words []string) (list []netip.Prefix, err error) {
 			return nil, fmt.Errorf("%q: expected an address, a network such as 192.0.2.0/24, or all", word)
 		}
 	}
+
 	return list, nil
 }
 
@@ -139,6 +146,7 @@ func listenAddress(word string) (string, error) {
 		host = ""
 		port = word
 	}
+
 	n, err := strconv.ParseUint(port, 10, 16)
 	if a, bad := netip.ParseAddr(host); bad == nil {
 		host = a.String()
@@ -147,9 +155,11 @@ func listenAddress(word string) (string, error) {
 	} else if host != "" && !isDNSName(host) {
 		err = bad
 	}
+
 	if err != nil {
 		return "", fmt.Errorf("%q: expected PORT, ADDRESS:PORT or [IPV6]:PORT", word)
 	}
+
 	return net.JoinHostPort(host, strconv.FormatUint(n, 10)), nil
 }
 
@@ -174,11 +184,13 @@ func template(word string) (model.Template, error) {
 	if !httpguts.ValidHeaderFieldValue(word) {
 		return "", fmt.Errorf("%q: expected no control characters", word)
 	}
+
 	if _, err := route.ParseTemplate(model.Template(word)); err != nil {
 		if strings.LastIndexByte(word, '{') > strings.LastIndexByte(word, '}') {
 			return "", fmt.Errorf(`%q: expected } after {; put " around a value with braces`, word)
 		}
 		return "", err
 	}
+
 	return model.Template(word), nil
 }

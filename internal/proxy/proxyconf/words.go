@@ -20,13 +20,16 @@ func withEscapes(statements []syntax.Statement) []syntax.Statement {
 		if slices.Contains(checkSettings, s.Keyword()) || slices.Contains(checkKinds, s.Keyword()) {
 			continue
 		}
+
 		if strings.Contains(s.Text, `\`) {
 			if words := splitWords(s.Text); len(words) > 0 {
 				s.Words = append([]string{s.Keyword()}, words[1:]...) // the editor's guard has judged this keyword
 			}
 		}
+
 		s.Block = withEscapes(s.Block)
 	}
+
 	return statements
 }
 
@@ -57,11 +60,14 @@ func splitWords(text string) (words []string) {
 			word.WriteString(text[:size])
 			begun = true
 		}
+
 		text = text[size:]
 	}
+
 	if begun {
 		words = append(words, word.String())
 	}
+
 	return words
 }
 
@@ -70,14 +76,17 @@ func unescape(text string, open rune) (value string, size int) {
 	if rune(text[1]) == open {
 		return text[1:2], 2
 	}
+
 	if i := strings.IndexByte(`\nrt`, text[1]); i >= 0 && open == '"' {
 		return "\\\n\r\t"[i : i+1], 2
 	}
+
 	if len(text) >= 4 && text[1] == 'x' && open == '"' {
 		if n, err := strconv.ParseUint(text[2:4], 16, 8); err == nil {
 			return string([]byte{byte(n)}), 4
 		}
 	}
+
 	return text[:2], 2
 }
 
@@ -93,6 +102,7 @@ func quote(word string) string {
 	if !needsQuotes(word) {
 		return word
 	}
+
 	var out strings.Builder
 	for word != "" {
 		c, size := utf8.DecodeRuneInString(word)
@@ -106,8 +116,10 @@ func quote(word string) string {
 		default:
 			out.WriteString(word[:size])
 		}
+
 		word = word[size:]
 	}
+
 	return `"` + out.String() + `"`
 }
 
@@ -132,5 +144,6 @@ func withoutOutcome(reason string) string {
 	} {
 		reason, _, _ = strings.Cut(reason, outcome)
 	}
+
 	return reason
 }

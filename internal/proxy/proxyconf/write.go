@@ -21,17 +21,21 @@ func Write(w io.Writer, c *model.Config) error {
 			p.lineIf(a.Group, "api_group", a.Name, a.Role)
 			p.lineIf(!a.Group, "api_user", appendIf([]string{a.Name, a.Role}, a.Delegate, "delegate")...)
 		}
+
 		p.optionalBlock("proxy", func() { p.settings(c) })
 		for i := range c.Pools {
 			p.pool(&c.Pools[i])
 		}
+
 		for i := range c.Sites {
 			p.site(&c.Sites[i])
 		}
 	})
+
 	if p.err != nil {
 		return p.err
 	}
+
 	_, err := w.Write(p.out)
 	return err
 }
@@ -86,6 +90,7 @@ func (p *printer) block(keyword string, values []string, fill func()) bool {
 	p.depth++
 	fill()
 	p.depth--
+
 	filled := len(p.out) > before
 	p.raw("}")
 	return filled
@@ -122,11 +127,13 @@ func (p *printer) settings(c *model.Config) {
 	p.lineIf(c.StandardEngine, "http_engine", "standard")
 	p.list("metrics", c.Metrics)
 	p.list("agent_check", c.AgentCheck)
+
 	p.optionalBlock("acme", func() {
 		p.list("directory", c.ACME.Directory)
 		p.list("email", c.ACME.Email)
 		p.list("ca_file", c.ACME.CAFile)
 	})
+
 	p.optionalBlock("peers", func() {
 		p.lineIf(c.Peers.Listen.IsValid(), "listen", c.Peers.Listen.String())
 		p.list("node", texts(c.Peers.Nodes)...)
@@ -158,6 +165,7 @@ func formatDuration(d time.Duration) string {
 			return fmt.Sprintf("%d%s", d/u.size, u.name)
 		}
 	}
+
 	return fmt.Sprintf("%dns", d)
 }
 

@@ -16,6 +16,7 @@ func (p *printer) pool(pool *model.Pool) {
 	if pool.Discover != nil {
 		p.err = fmt.Errorf("pool %s: a discover block can't be written", pool.Name)
 	}
+
 	d := NewPool("")
 	p.block("pool", []string{pool.Name}, func() {
 		p.lineIf(pool.Scheduler != "" && pool.Scheduler != d.Scheduler, "lb_algo", string(pool.Scheduler))
@@ -24,8 +25,10 @@ func (p *printer) pool(pool *model.Pool) {
 				p.line("hash_on", appendIf([]string{word}, pool.HashOn.Name != "", pool.HashOn.Name)...)
 			}
 		}
+
 		p.list("persistence_cookie", pool.Cookie)
 		p.lineIf(pool.Protocol != "" && pool.Protocol != d.Protocol, "protocol", string(pool.Protocol))
+
 		if t := pool.TLS; t != nil {
 			p.lineOrBlock("tls", nil, func() {
 				p.list("name", t.Name)
@@ -33,6 +36,7 @@ func (p *printer) pool(pool *model.Pool) {
 				p.lineIf(t.Insecure, "insecure")
 			})
 		}
+
 		p.number("send_proxy", pool.SendProxy, 0)
 		p.duration("connect_timeout", pool.ConnectTimeout, d.ConnectTimeout)
 		p.reuse(pool.Reuse)
@@ -43,9 +47,11 @@ func (p *printer) pool(pool *model.Pool) {
 		p.number("hysteresis", pool.Hysteresis, 0)
 		p.lineIf(pool.OneBackup, "one_backup")
 		p.lineIf(pool.CloseWhenDown, "close_when_down")
+
 		if s := pool.Sorry; s != nil {
 			p.line("sorry_server", addressWords(s)...)
 		}
+
 		p.list("sorry_page", pool.SorryPage)
 		for i := range pool.Servers {
 			p.server(&pool.Servers[i], cmp.Or(pool.ConnectTimeout, d.ConnectTimeout))
@@ -68,6 +74,7 @@ func (p *printer) server(s *model.Server, timeout time.Duration) {
 		p.lineIf(s.Backup, "backup")
 		p.duration("slow_start", s.SlowStart, 0)
 		p.lineIf(slices.ContainsFunc(s.Checks, func(c checker.Check) bool { return c.ProxyHeader }), "check_send_proxy")
+
 		for i := range s.Checks {
 			p.check(&s.Checks[i], s, timeout)
 		}
@@ -84,11 +91,13 @@ func (p *printer) check(c *checker.Check, s *model.Server, timeout time.Duration
 		p.err = fmt.Errorf("server %s: a %s can't be written", cmp.Or(s.Host, s.Address()), c.Keyword())
 		return
 	}
+
 	d.Timing.Timeout = timeout
 	p.block(c.Keyword(), nil, func() {
 		if c.SMTP != nil {
 			p.checkText("helo_name", c.SMTP.HELO)
 		}
+
 		p.dialog(c.Dialog)
 		p.httpCheck(c.HTTP)
 		p.endpoint(&c.Endpoint, &d.Endpoint)
@@ -100,6 +109,7 @@ func (p *printer) dialog(d *checker.Dialog) {
 	if d == nil {
 		return
 	}
+
 	p.checkText("login", d.User)
 	p.checkText("passwd", d.Password)
 	p.checkText("passwd_file", d.PasswordFile)
@@ -140,19 +150,23 @@ func (p *printer) httpCheck(h *checker.HTTP) {
 	if h == nil {
 		return
 	}
+
 	for _, u := range h.URLs {
 		p.block("url", nil, func() {
 			p.checkText("path", u.Path)
+
 			var codes []string
 			for _, r := range u.Status {
 				codes = append(codes, strings.Join(appendIf([]string{strconv.Itoa(r.From)}, r.To != r.From, strconv.Itoa(r.To)), "-"))
 			}
+
 			p.list("status_code", codes...)
 			p.checkText("virtualhost", u.VirtualHost)
 			p.checkText("digest", u.Digest)
 			p.regex(u.Regex)
 		})
 	}
+
 	p.lineIf(h.Version != "" && h.Version != checker.HTTP10, "http_protocol", string(h.Version))
 	p.checkText("virtualhost", h.VirtualHost)
 	p.lineIf(h.SNI && h.SNIName == "", "enable_sni")
@@ -165,11 +179,19 @@ func (p *printer) regex(r *checker.Regex) {
 	if r == nil {
 		return
 	}
+
 	p.line("regex", r.Pattern) // the director resolves the same escapes here
+
 	var options []string
 	for _, flag := range r.Flags {
-		options = append(options, map[rune]string{'i': "caseless", 'm': "multiline", 's': "dotall", 'U': "ungreedy"}[flag])
+		options = append(options, map[rune]string{
+			'i': "caseless",
+			'm': "multiline",
+			's': "dotall",
+			'U': "ungreedy",
+		}[flag])
 	}
+
 	p.list("regex_options", options...)
 	p.lineIf(r.Not, "regex_no_match")
 	p.number("regex_min_offset", r.MinOffset, 0)

@@ -18,12 +18,15 @@ func (p *printer) site(s *model.Site) {
 			p.lineIf(c.Auto, "certificate", "auto")
 			p.lineIf(!c.Auto, "certificate", appendIf([]string{c.File}, c.KeyFile != "", c.KeyFile)...)
 		}
+
 		p.list("redirect", s.Canonical)
 		for i := range s.Maps {
 			p.valueMap(&s.Maps[i])
 		}
+
 		p.guards(&s.Guards)
 		p.actions(&s.Default)
+
 		for i := range s.Rules {
 			if r := &s.Rules[i]; len(r.When) > 0 {
 				p.rule(r, r.When)
@@ -41,6 +44,7 @@ func (p *printer) rule(r *model.Rule, when []model.Condition) {
 		p.actions(&r.Actions)
 		return
 	}
+
 	c := when[0]
 	values := slices.Concat(appendIf(nil, c.Name != "", c.Name), c.Patterns, networkWords(c.Networks))
 	words := appendIf(appendIf(nil, c.Not, "not"), c.IgnoreCase, "ignore_case")
@@ -72,6 +76,7 @@ func lines(fill func(*printer)) []string {
 func (p *printer) guards(g *model.Guards) {
 	p.list("allow", networkWords(g.Allow)...)
 	p.list("deny", networkWords(g.Deny)...)
+
 	if l := g.Limit; l != nil {
 		period := formatDuration(l.Per)
 		if period[0] == '1' && period[1] > '9' {
@@ -80,6 +85,7 @@ func (p *printer) guards(g *model.Guards) {
 		words := appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))
 		p.line("limit", appendIf(words, l.Zone != "", "zone", l.Zone)...)
 	}
+
 	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))
 	p.auth(g)
 	p.lineIf(g.Exclusive, "exclusive")
@@ -89,21 +95,27 @@ func (p *printer) actions(a *model.Actions) {
 	p.answer(a)
 	p.files(a)
 	p.reroutes(a)
+
 	if r := a.ReplacePrefix; r != nil {
 		p.line("replace_prefix", appendIf([]string{r.From, r.To}, r.OneWay, "keep_location")...)
 	}
+
 	for _, r := range a.Locations {
 		p.line("replace_location", r.From, r.To)
 	}
+
 	p.edits("request_header", a.RequestHeaders)
 	p.edits("header", a.ResponseHeaders)
+
 	for i := range a.ErrorPages {
 		p.errorPage(&a.ErrorPages[i])
 	}
+
 	p.duration("timeout", a.Timeout, 0)
 	p.transfer(&a.Transfer)
 	p.cache(a.Cache)
 	p.list("charset", a.Charset)
+
 	if a.Compress != nil {
 		p.line("compress", appendIf(nil, !*a.Compress, "off")...)
 	}
@@ -114,6 +126,7 @@ func (p *printer) answer(a *model.Actions) {
 	if r := a.Redirect; r != nil {
 		p.line("redirect", appendIf([]string{string(r.To), strconv.Itoa(r.Status)}, isOrigin(string(r.To)), "exact")...)
 	}
+
 	if fixed := a.Answer; fixed != nil && fixed.Close {
 		p.line("close")
 	} else if fixed != nil {

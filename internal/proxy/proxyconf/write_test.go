@@ -50,7 +50,8 @@ func markSet(v reflect.Value, set map[string]bool) {
 	}
 }
 
-// TestEveryField checks that the files all*.conf are printed as they were read, and that they set each field of the model.
+// TestEveryField checks that the files all*.conf are printed as they were read, and that they set
+// each field of the model.
 func TestEveryField(t *testing.T) {
 	set := map[string]bool{}
 	files, _ := filepath.Glob("testdata/all*.conf")
@@ -59,6 +60,7 @@ func TestEveryField(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c, findings, err := Load(file, syntax.Options{})
 		if err != nil || len(findings) > 0 {
 			t.Fatal(findings, err)
@@ -69,8 +71,10 @@ func TestEveryField(t *testing.T) {
 		if formatted, _ := syntax.Format(string(text)); string(formatted) != string(text) {
 			t.Errorf("config format changes %s:\n%s", file, formatted)
 		}
+
 		markSet(reflect.ValueOf(c), set)
 	}
+
 	set["Pool.Retries"], set["Pool.Queue"] = true, true                                 // 0 is not their default
 	set["Pool.Discover"], set["Server.Found"], set["Server.Leaving"] = true, true, true // no import makes them, and Write refuses them
 	set["Config.Warnings"] = true
@@ -87,6 +91,7 @@ func textStaysText(t *rapid.T) {
 		"a", " ", "#", "!", `"`, "'", `\`, "$", "${_PWD}", "$_PWD", "@x", "~SEQ(i,2)", "{", "}", "=", "*", "[", "not", "--", "text",
 		"x41", "n", "é", "中", "\u00a0", "\u3000", "“", "\ufeff", "\xff", "include",
 	}
+
 	draw := func(more ...string) string {
 		return strings.Join(rapid.SliceOfN(rapid.SampledFrom(append(more, pieces...)), 0, 5).Draw(t, "text"), "")
 	}
@@ -95,12 +100,14 @@ func textStaysText(t *rapid.T) {
 	check.Delay = time.Duration(rapid.IntRange(1, 1e6).Draw(t, "delay")) * time.Millisecond
 	check.HTTP.URLs[0].Path = "/" + strings.Map(func(c rune) rune { return min(c, '~') }, draw())
 	server.Checks = []checker.Check{check}
+
 	c := NewConfig()
 	pool := NewPool("p")
 	pool.Servers = []model.Server{server}
 	pool.SorryPage = "/x" + draw()
 	c.Pools = []model.Pool{pool}
 	c.CacheSize = rapid.Int64Min(0).Draw(t, "size")
+
 	c.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Rules: []model.Rule{{
 		When: []model.Condition{
 			{On: model.Path, Patterns: []string{"/" + route.QuoteGlob(draw())}},
@@ -114,6 +121,7 @@ func textStaysText(t *rapid.T) {
 			Locations:      []model.Prefix{{From: "x" + draw(), To: draw()}},
 		},
 	}}}}
+
 	text := written(t, c)
 	formatted, _ := syntax.Format(text)
 	for _, text := range []string{text, string(formatted)} {
@@ -126,18 +134,22 @@ func textStaysText(t *rapid.T) {
 
 func TestTextStaysText(t *testing.T) { rapid.Check(t, textStaysText) }
 
-// FuzzLoad checks that no text makes the reader panic, and that each site that it accepts can be written and read again.
+// FuzzLoad checks that no text makes the reader panic, and that each site that it accepts can be
+// written and read again.
 func FuzzLoad(f *testing.F) {
 	f.Add("path not /a* {\n limit 1/s\n cookie a=b { status 200 text \"\\x41\" }\n}")
 	f.Add("listen [::1]:443\ncertificate /a\nredirect https://a\nheader A \"{uri}\"")
+
 	f.Fuzz(func(t *testing.T, body string) {
 		if strings.Contains(body, "include") || strings.ContainsAny(body, "~$") || strings.Contains(body, "_CHECK") {
 			t.Skip("it may read other files, or expand for long")
 		}
+
 		c, _, err := Parse("f", "drover {\nsite a {\n"+body+"\n}\n}\n")
 		if err != nil {
 			return
 		}
+
 		again, _, err := Parse("f", written(t, c))
 		if diff := cmp.Diff(c, again, sameMeaning); err != nil || diff != "" {
 			t.Errorf("%v (-want +got):\n%s", err, diff)

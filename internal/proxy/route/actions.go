@@ -18,7 +18,8 @@ type Actions struct {
 	Site  *Site
 	Rule  *model.Rule // nil for the site's own actions
 	Index int         // in Table.Actions
-	// Key is the same for the actions of two tables if their site, conditions, pool and cache are. It is empty without a cache.
+	// Key is the same for the actions of two tables if their site, conditions, pool and cache are.
+	// It is empty without a cache.
 	Key string
 
 	RedirectTo, RewriteTo, AnswerText Template
@@ -58,9 +59,11 @@ func Merge(site, rule model.Actions) model.Actions {
 		a.Reroute = site.Reroute
 		a.TryFiles = cmp.Or(rule.TryFiles, site.TryFiles)
 	}
+
 	if rule.Redirect == nil && rule.Answer == nil && rule.Reroute == nil {
 		a.Rewrite = cmp.Or(rule.Rewrite, site.Rewrite)
 	}
+
 	a.AccelRedirect = cmp.Or(rule.AccelRedirect, site.AccelRedirect)
 	a.ReplacePrefix = cmp.Or(rule.ReplacePrefix, site.ReplacePrefix)
 	a.Locations = slices.Concat(rule.Locations, site.Locations)
@@ -76,24 +79,30 @@ func Merge(site, rule model.Actions) model.Actions {
 	if a.Cache != nil && a.Cache.Off {
 		a.Cache = nil
 	}
+
 	return a
 }
 
 func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Actions, err error) {
 	a = &Actions{Actions: Merge(s.Default, own), Site: s, Rule: r, Index: len(t.actions)}
 	t.actions = append(t.actions, a)
-	a.foldsPath = r != nil && slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
+	a.foldsPath = r != nil &&
+		slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
+
 	if a.Cache != nil {
 		a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", *a.Cache)
 		if r != nil {
 			a.Key += " " + Describe(r.When)
 		}
 	}
+
 	c := templates{table: t, site: s}
 	c.compile(a)
+
 	if c.err == nil && a.TryFiles != nil && a.TriedRoot == "" {
 		return nil, errors.New(`try_files has no folder: add "in FOLDER", or files`)
 	}
+
 	return a, c.err
 }
 
@@ -107,21 +116,24 @@ func (t *Table) compileCanonical(s *Site) (*canonical, error) {
 	if s.Canonical == "" {
 		return nil, nil
 	}
+
 	u, err := url.Parse(s.Canonical)
 	if err != nil || u.Host == "" {
 		return nil, fmt.Errorf("%q: expected an origin such as https://www.example.com", s.Canonical)
 	}
+
 	c := &canonical{scheme: u.Scheme, host: HostName(u.Host)}
 	to := model.Template(strings.TrimSuffix(s.Canonical, "/") + "{uri}")
 	if c.get, err = t.compileActions(s, nil, model.Actions{Redirect: &model.Redirect{To: to, Status: 301}}); err != nil {
 		return nil, err
 	}
+
 	c.other, err = t.compileActions(s, nil, model.Actions{Redirect: &model.Redirect{To: to, Status: 308}})
 	return c, err
 }
 
-// redirect returns the actions for a request to another origin, and otherwise nil. It ignores ports, which a forwarder in
-// front of the proxy may change.
+// redirect returns the actions for a request to another origin, and otherwise nil. It ignores
+// ports, which a forwarder in front of the proxy may change.
 func (c *canonical) redirect(v *view) *Actions {
 	switch {
 	case c == nil || v.Scheme == c.scheme && v.host == c.host || v.path == "*":
@@ -129,5 +141,6 @@ func (c *canonical) redirect(v *view) *Actions {
 	case v.Method == "GET" || v.Method == "HEAD":
 		return c.get
 	}
+
 	return c.other
 }

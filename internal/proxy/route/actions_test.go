@@ -30,6 +30,7 @@ func TestPrefixFollowsTheCaseOfItsRule(t *testing.T) {
 			When:    []model.Condition{{On: model.Path, Patterns: []string{"/*"}, IgnoreCase: c.ignoreCase}},
 			Actions: model.Actions{ReplacePrefix: &model.Prefix{From: "/app/"}},
 		}}}).Lookup(get(c.path))
+
 		if got := m.Actions.ServerPath(get(c.path)); got != c.want || m.BadPath {
 			t.Errorf("%+v: got %s, refused: %t", c, got, m.BadPath)
 		}

@@ -17,28 +17,33 @@ type Bypass struct {
 // mostBypassTests bounds the work of Bypasses, so that a huge site still loads quickly.
 const mostBypassTests = 2000
 
-// Bypasses returns the paths without allow or deny that reach the same file, or the same path of a pool, as one with them.
+// Bypasses returns the paths without allow or deny that reach the same file, or the same path of a
+// pool, as one with them.
 func (t *Table) Bypasses() (found []Bypass) {
 	tests := map[*Site]int{}
 	for _, a := range t.actions {
 		if a.ReplacePrefix == nil && a.Files == nil {
 			continue
 		}
+
 		for _, r := range a.Site.guarded {
 			if len(r.when) != 1 || len(r.when[0].covered) == 0 || !r.guard.hasNetworks() {
 				continue
 			}
+
 			for _, p := range r.when[0].patterns {
 				tests[a.Site]++
 				if tests[a.Site] > mostBypassTests {
 					break
 				}
+
 				if other := a.secondPath(p.text); other != "" {
 					found = append(found, Bypass{r.actions.Rule, a.Rule, other})
 				}
 			}
 		}
 	}
+
 	return found
 }
 
@@ -50,16 +55,19 @@ func (a *Actions) secondPath(guarded string) string {
 		v.Scheme = c.scheme
 		v.host = c.host
 	}
+
 	first := a.Site.choose(&v)
 	name, ok := strings.CutPrefix(first.origin()+first.ServerPath(v.Request), a.origin()+"/")
 	if !ok {
 		return ""
 	}
+
 	v.path, ok = a.PublicPath("/" + name)
 	guards := func(r *rule) bool { return r.guard.hasNetworks() && r.mayHoldAt(&v, v.path) }
 	if ok != (a.ReplacePrefix != nil) || a.Site.choose(&v) != a || slices.ContainsFunc(a.Site.guarded, guards) {
 		return ""
 	}
+
 	return v.path
 }
 

@@ -24,6 +24,7 @@ func (c *templates) text(text model.Template) Template {
 			err = fmt.Errorf("{map.%s}: the site has no such map; a map can use only those above it", p.text)
 		}
 	}
+
 	c.err = cmp.Or(c.err, err)
 	return t
 }
@@ -56,8 +57,15 @@ func (c *templates) target(t *model.Target) Target {
 
 func (c *templates) edits(list []model.HeaderEdit) (edits []Edit) {
 	for _, e := range list {
-		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Spelling: e.Name, Value: c.text(e.Value), OnSuccess: e.OnSuccess})
+		edits = append(edits, Edit{
+			Op:        e.Op,
+			Name:      textproto.CanonicalMIMEHeaderKey(e.Name),
+			Spelling:  e.Name,
+			Value:     c.text(e.Value),
+			OnSuccess: e.OnSuccess,
+		})
 	}
+
 	return edits
 }
 
@@ -67,12 +75,14 @@ func (c *templates) compile(a *Actions) {
 	a.RerouteTo = c.target(a.Reroute)
 	a.RequestEdits = c.edits(a.RequestHeaders)
 	a.ResponseEdits = c.edits(a.ResponseHeaders)
+
 	if a.Files != nil {
 		a.NoIndexTo = c.uri(a.Files.NoIndex)
 	}
 	if a.Redirect != nil {
 		a.RedirectTo = c.location(a.Redirect.To)
 	}
+
 	if a.Answer != nil && a.Answer.Expand {
 		a.AnswerText = c.text(model.Template(a.Answer.Text))
 		media := strings.ToLower(a.Answer.ContentType)
@@ -80,6 +90,7 @@ func (c *templates) compile(a *Actions) {
 			a.AnswerText.context = inHTML
 		}
 	}
+
 	for _, page := range a.ErrorPages {
 		target := c.target(page.Reroute)
 		if page.Redirect != "" {
@@ -87,14 +98,17 @@ func (c *templates) compile(a *Actions) {
 		}
 		a.ErrorTargets = append(a.ErrorTargets, target)
 	}
+
 	if a.TryFiles != nil {
 		c.tryFiles(a)
 	}
+
 	if a.FastCGI != nil {
 		for _, p := range a.FastCGI.Params {
 			a.Params = append(a.Params, c.text(p.Value))
 		}
 	}
+
 	if a.Cache != nil {
 		a.CacheKey = c.text(a.Cache.Key)
 		a.CacheBypass = c.texts(a.Cache.Bypass)
@@ -106,6 +120,7 @@ func (c *templates) tryFiles(a *Actions) {
 	a.tried = c.texts(a.TryFiles.Names)
 	a.TriedElse = c.target(a.TryFiles.Else)
 	a.TriedRoot = a.TryFiles.Root
+
 	for _, t := range a.tried {
 		for i := range t.parts {
 			if t.parts[i].variable == "path" { // a file's name has no escapes
@@ -113,12 +128,14 @@ func (c *templates) tryFiles(a *Actions) {
 			}
 		}
 	}
+
 	if a.Files != nil {
 		a.TriedRoot = cmp.Or(a.TriedRoot, a.Files.Root)
 	}
 	if a.FastCGI != nil {
 		a.TriedRoot = cmp.Or(a.TriedRoot, a.FastCGI.Root)
 	}
+
 	if f := a.Site.Default.Files; f != nil {
 		a.TriedRoot = cmp.Or(a.TriedRoot, f.Root)
 	}

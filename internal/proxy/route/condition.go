@@ -30,10 +30,13 @@ func (t *Table) compileConditions(s *Site, list []model.Condition) ([]condition,
 		switch from.On {
 		case model.Host, model.Method, model.Scheme:
 			fold = true
+
 		case model.Header:
 			c.name = textproto.CanonicalMIMEHeaderKey(from.Name)
+
 		case model.Source:
 			c.networks = networkSet(from.Networks)
+
 		case model.Value:
 			compiler := templates{table: t, site: s}
 			c.value = compiler.text(model.Template(from.Name))
@@ -42,27 +45,33 @@ func (t *Table) compileConditions(s *Site, list []model.Condition) ([]condition,
 			} else if c.value.Uses("group") {
 				return nil, fmt.Errorf("%q: a condition can't use the groups {1} to {9}", from.Name)
 			}
+
 		case model.Path, model.Cookie, model.Query, model.Label:
+
 		default:
 			return nil, fmt.Errorf("%q: a rule can't test this", from.On)
 		}
+
 		for _, text := range from.Patterns {
 			p, err := compileEither(text, from.Regex, fold)
 			if err != nil {
 				return nil, err
 			}
+
 			c.patterns = append(c.patterns, p)
 			if c.on == model.Path && !c.not && !c.regex {
 				c.covered = append(c.covered, coveredBy(p)...)
 			}
 		}
+
 		compiled[i] = c
 	}
+
 	return compiled, nil
 }
 
-// coveredBy returns the patterns that a guard on a path covers: the path, what lies below it, because a script takes that
-// as an argument, and a folder's name without its slash.
+// coveredBy returns the patterns that a guard on a path covers: the path, what lies below it,
+// because a script takes that as an argument, and a folder's name without its slash.
 func coveredBy(p pattern) []pattern {
 	var texts []string
 	if !strings.HasSuffix(p.text, "/") && !strings.HasSuffix(p.text, "/*") {
@@ -70,12 +79,14 @@ func coveredBy(p pattern) []pattern {
 	} else if folder := p.text[:strings.LastIndexByte(p.text, '/')]; folder != "" && !strings.HasSuffix(folder, "*") {
 		texts = append(texts, folder)
 	}
+
 	covered := []pattern{p}
 	for _, text := range texts {
 		if more, err := compilePattern(text, p.fold); err == nil {
 			covered = append(covered, more)
 		}
 	}
+
 	return covered
 }
 
@@ -91,21 +102,29 @@ func (c *condition) matches(v *view) bool {
 	switch c.on {
 	case model.Path:
 		return c.accepts(v.path)
+
 	case model.Host:
 		return c.accepts(v.host)
+
 	case model.Method:
 		return c.accepts(v.Method)
+
 	case model.Scheme:
 		return c.accepts(v.Scheme)
+
 	case model.Label:
 		return v.Label != "" && c.accepts(v.Label)
+
 	case model.Value:
 		text := c.value.Expand(v.Request)
 		return text != "" && len(c.patterns) == 0 || matchAny(c.patterns, text)
+
 	case model.Source:
 		return c.networks.Contains(v.client)
+
 	case model.Query:
 		return v.Query != "" && len(c.patterns) == 0 || matchAny(c.patterns, v.Query)
+
 	case model.Cookie:
 		cookies := cookieScanner{fields: v.Header}
 		for value, ok := cookies.next(c.name); ok; value, ok = cookies.next(c.name) {
@@ -113,21 +132,25 @@ func (c *condition) matches(v *view) bool {
 				return true
 			}
 		}
+
 		return false
 	}
+
 	if c.name == "Host" { // an absolute target or HTTP/2 may have it instead
 		return c.accepts(v.Host)
 	}
+
 	for value := range v.Header.Values(c.name) {
 		if c.accepts(value) {
 			return true
 		}
 	}
+
 	return false
 }
 
-// mayHold reports whether the condition holds under any reading of the request's headers and query, with this reading of
-// its path.
+// mayHold reports whether the condition holds under any reading of the request's headers and query,
+// with this reading of its path.
 func (c *condition) mayHold(v *view, path string) bool {
 	switch {
 	case c.meant != nil && c.meant[0].mayHold(v, path):
@@ -154,6 +177,7 @@ func (c *condition) mayHold(v *view, path string) bool {
 	case c.on == model.Header:
 		return c.mayHoldForHeader(v.Header)
 	}
+
 	return false
 }
 
@@ -164,6 +188,7 @@ func decodeForm(text string) string {
 	if !strings.ContainsAny(text, "%+") {
 		return text
 	}
+
 	var out strings.Builder
 	for i := 0; i < len(text); i++ {
 		if text[i] == '%' && i+3 <= len(text) && len(decode(text[i:i+3])) == 1 {
@@ -175,6 +200,7 @@ func decodeForm(text string) string {
 			out.WriteByte(text[i])
 		}
 	}
+
 	return out.String()
 }
 
@@ -193,11 +219,13 @@ func (r *rule) mayHold(v *view, otherPaths []string) (string, bool) {
 	if r.mayHoldAt(v, v.path) {
 		return v.path, true
 	}
+
 	for _, path := range otherPaths {
 		if r.mayHoldAt(v, path) {
 			return path, true
 		}
 	}
+
 	return "", false
 }
 
@@ -217,5 +245,6 @@ func anyHolds(rules []rule, v view, path string) bool {
 			return true
 		}
 	}
+
 	return false
 }

@@ -13,8 +13,17 @@ func TestConditions(t *testing.T) {
 	on := func(p model.Property, name string, patterns ...string) model.Condition {
 		return model.Condition{On: p, Name: name, Patterns: patterns}
 	}
-	not := func(c model.Condition) model.Condition { c.Not = true; return c }
-	folded := func(c model.Condition) model.Condition { c.IgnoreCase = true; return c }
+
+	not := func(c model.Condition) model.Condition {
+		c.Not = true
+		return c
+	}
+
+	folded := func(c model.Condition) model.Condition {
+		c.IgnoreCase = true
+		return c
+	}
+
 	cookie := on(model.Cookie, "a", "b c")
 	header := on(model.Header, "x-a", "1")
 	admin := on(model.Path, "", "/admin/*")

@@ -23,11 +23,13 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 	if c.Regex || c.On == model.Value || c.On == model.Label {
 		return c, nil
 	}
+
 	meant = c
 	words := c.Patterns
 	if strings.EqualFold(c.Name, "not") && len(words) > 0 {
 		meant.Name, words = words[0], slices.Concat([]string{c.Name}, words[1:])
 	}
+
 	meant.Patterns = nil
 	meant.Networks, reasons = withNetmasks(c.Networks)
 	for i, word := range words {
@@ -47,14 +49,17 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 			meant.IgnoreCase = meant.IgnoreCase || word == "~*"
 			patterns = globsOf(words[i+1])
 		}
+
 		meant.Patterns = append(meant.Patterns, patterns...)
 		if reason != "" {
 			reasons = append(reasons, label(meant, word)+": "+reason)
 		}
 	}
+
 	if c.Not && meant.Not { // the guard already covers all but the literal value, which may be a token with any sign in it
 		return c, reasons
 	}
+
 	return meant, reasons
 }
 
@@ -69,6 +74,7 @@ func withNetmasks(list []netip.Prefix) (meant []netip.Prefix, reasons []string) 
 			reasons = append(reasons, fmt.Sprintf("%v counts as an address: write %v", mask.Addr(), network))
 		}
 	}
+
 	return meant, reasons
 }
 
@@ -112,34 +118,42 @@ func respell(c *model.Condition, word string) (patterns []string, reason string)
 	case regexpSign.MatchString(bare):
 		patterns = globsOf(word)
 		reason = notRegexp
+
 	case listSign.MatchString(bare), c.On == model.Path && pathList.MatchString(bare):
 		patterns = alternatives(pathList.ReplaceAllString(word, "|$1"))
 		reason = notList
+
 	case c.On == model.Path && textEscape.MatchString(bare):
 		patterns = []string{decode(word)}
 		reason = "paths are matched after decoding: write the character itself"
+
 	case c.On == model.Method && !slices.Contains(methods, word):
 		i := slices.IndexFunc(methods, func(m string) bool { return english.TypoDistance(word, m) == 1 })
 		if i >= 0 && !isGlob(word) {
 			patterns = methods[i : i+1]
 			reason = "no such method is known: write " + methods[i]
 		}
+
 	case c.On == model.Query && strings.HasPrefix(word, "?"):
 		patterns = []string{word[1:]}
 		reason = "a query is matched without its ?: remove it"
+
 	case c.On == model.Header && strings.EqualFold(c.Name, "Host"):
 		host := word
 		if r, err := ParseURL(word); err == nil {
 			host = r.Host
 		}
+
 		if host != word {
 			patterns = []string{host}
 			reason = "clients send " + host + ": use a host block"
 		}
 	}
+
 	if len(patterns) == 0 || slices.ContainsFunc(patterns, unusable) {
 		return []string{word}, ""
 	}
+
 	return patterns, reason
 }
 
@@ -166,8 +180,10 @@ func globsOf(expression string) (patterns []string) {
 		if !ends {
 			p += "*"
 		}
+
 		patterns = append(patterns, p)
 	}
+
 	return patterns
 }
 
@@ -187,5 +203,6 @@ func alternatives(word string) (all []string) {
 			}
 		}
 	}
+
 	return all
 }

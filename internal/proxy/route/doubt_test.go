@@ -18,9 +18,11 @@ func typed(line string) model.Condition {
 		c.Name = words[0]
 		words = words[1:]
 	}
+
 	for _, word := range words {
 		c.Patterns = append(c.Patterns, strings.ReplaceAll(word, "␣", " "))
 	}
+
 	return c
 }
 
@@ -55,6 +57,7 @@ func TestDoubtfulConditionsOpenNothing(t *testing.T) {
 		if got := Describe([]model.Condition{meant}); got != want || len(reasons) != 1 {
 			t.Errorf("%s: got %s for %q, want %s", line, got, reasons, want)
 		}
+
 		m := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{typed(line)}, Guards: office}}}).Lookup(r)
 		if !m.Forbidden || m.Actions.Rule != nil {
 			t.Errorf("%s: expected its guards, and not its actions", line)
@@ -75,6 +78,7 @@ func TestNetmaskAfterAddress(t *testing.T) {
 		for word := range strings.FieldsSeq(list) {
 			c.Networks = append(c.Networks, netip.MustParsePrefix(word))
 		}
+
 		meant, reasons := Doubts(c)
 		added := meant.Networks[len(c.Networks):]
 		if fmt.Sprint(added) != want || len(reasons) != len(added) {

@@ -31,7 +31,8 @@ type GuardStep struct {
 	Guards  *model.Guards
 	Limits  []*Limit
 	Refuses bool
-	// Reading is set if the rule does not match as it is written, but covers the request. It is the path that it covers.
+	// Reading is set if the rule does not match as it is written, but covers the request. It is the
+	// path that it covers.
 	Reading string
 }
 
@@ -41,19 +42,23 @@ func (t *Table) Explain(r *Request) Explanation {
 	if e.Site == nil {
 		return e
 	}
+
 	v := newView(r)
 	_, e.Host = t.listeners[r.Listener].find(v.host)
 	if strings.HasPrefix(e.Host, ".") {
 		e.Host = "*" + e.Host
 	}
+
 	v.path = e.Path
 	if v.path == "" {
 		return e
 	}
+
 	e.Canonical = e.Site.canonical.redirect(&v) != nil
 	if !e.Canonical {
 		e.Rules = e.Site.ruleSteps(&v)
 	}
+
 	e.Guards = e.Site.guardSteps(&v)
 	return e
 }
@@ -66,35 +71,53 @@ func (s *Site) ruleSteps(v *view) (steps []RuleStep) {
 				step.Failed = &step.Rule.When[j]
 			}
 		}
+
 		steps = append(steps, step)
 		if step.Failed == nil {
 			break
 		}
 	}
+
 	return steps
 }
 
 func (s *Site) guardSteps(v *view) (steps []GuardStep) {
 	if s.guard != nil {
-		steps = append(steps, GuardStep{At: s.At, Guards: &s.Guards, Limits: s.guard.limits, Refuses: s.guard.refuses(v.client)})
+		steps = append(steps, GuardStep{
+			At:      s.At,
+			Guards:  &s.Guards,
+			Limits:  s.guard.limits,
+			Refuses: s.guard.refuses(v.client),
+		})
 	}
+
 	others := otherReadings(v.Path, v.path)
 	for _, r := range s.guarded {
 		path, ok := r.mayHold(v, others)
 		if !ok {
 			continue
 		}
+
 		if r.holds(v) {
 			path = ""
 		}
+
 		steps = append(steps, r.guardStep(v, path))
 	}
+
 	return steps
 }
 
 func (r *rule) guardStep(v *view, reading string) GuardStep {
 	from := r.actions.Rule
-	return GuardStep{At: from.At, Rule: from, Guards: &from.Guards, Limits: r.guard.limits, Refuses: r.guard.refuses(v.client), Reading: reading}
+	return GuardStep{
+		At:      from.At,
+		Rule:    from,
+		Guards:  &from.Guards,
+		Limits:  r.guard.limits,
+		Refuses: r.guard.refuses(v.client),
+		Reading: reading,
+	}
 }
 
 // Describe returns conditions in the words of the configuration file, for people to read.
@@ -111,9 +134,11 @@ func Describe(conditions []model.Condition) string {
 		if c.Name != "" {
 			words = append(words, c.Name)
 		}
+
 		words = append(words, c.Patterns...)
 		all = append(all, strings.Join(append(words, NetworkWords(c.Networks)...), " "))
 	}
+
 	return strings.Join(all, " and ")
 }
 
@@ -126,6 +151,7 @@ func NetworkWords(networks []netip.Prefix) (words []string) {
 			words = append(words, n.String())
 		}
 	}
+
 	return words
 }
 

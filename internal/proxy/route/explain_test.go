@@ -16,6 +16,7 @@ func TestExplainNamesEachReason(t *testing.T) {
 		{At: syntax.Position{Line: 3}, When: append(paths("/a"), post), Guards: office},
 		{At: syntax.Position{Line: 4}, When: paths("/b"), Guards: office},
 	}})
+
 	for url, want := range map[string][]string{
 		"example.net/":          nil,
 		"example.com/%":         nil,
@@ -27,6 +28,7 @@ func TestExplainNamesEachReason(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r.Listener = ":80"
 		var got []string
 		e := table.Explain(&r)
@@ -35,9 +37,11 @@ func TestExplainNamesEachReason(t *testing.T) {
 				got = append(got, "no "+Describe([]model.Condition{*step.Failed}))
 			}
 		}
+
 		for _, step := range e.Guards {
 			got = append(got, fmt.Sprint("line ", step.At.Line, step.Refuses, step.Reading))
 		}
+
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", url, diff)
 		}

@@ -23,6 +23,7 @@ func (m *Match) FileGuards(r *Request, f Served) (steps []GuardStep) {
 	if f.Target == "" && f.Index == "" && !f.Fallback && !m.isIndex(f.Name) {
 		return nil
 	}
+
 	v := newView(r)
 	v.path = m.Path
 	final, aliases := m.filePaths(v, f)
@@ -33,10 +34,12 @@ func (m *Match) FileGuards(r *Request, f Served) (steps []GuardStep) {
 		} else if !rule.mayHoldAt(&v, final) {
 			continue
 		}
+
 		if _, applied := rule.mayHold(&v, otherReadings(v.Path, v.path)); !applied {
 			steps = append(steps, rule.guardStep(&v, reading))
 		}
 	}
+
 	return steps
 }
 
@@ -47,16 +50,19 @@ func (m *Match) filePaths(v view, f Served) (final string, aliases []string) {
 	if f.Fallback {
 		final = cmp.Or(m.pathOf(v, f.Name), m.Path)
 	}
+
 	for _, p := range []string{final, m.pathOf(v, f.Target)} {
 		if p != "" {
 			aliases = append(aliases, p)
 		}
+
 		// A fallback is often the root's index, and a guard on / alone must not close all of an application's routes.
 		folder, _ := path.Split(p)
 		if m.isIndex(p) && !f.Fallback {
 			aliases = append(aliases, folder)
 		}
 	}
+
 	return final, aliases
 }
 
@@ -69,15 +75,19 @@ func (m *Match) pathOf(v view, name string) string {
 	if name == "" || m.Actions.ServerPath(v.Request) == v.Path {
 		return name
 	}
+
 	if public, ok := m.Actions.PublicPath(name); ok {
 		return public
 	}
+
 	other := *v.Request // choose keeps groups in it
 	v.Request = &other
 	v.path = name
+
 	if root := m.Site.choose(&v).root(); root != "" && root == m.Actions.root() {
 		return name
 	}
+
 	return ""
 }
 
@@ -89,6 +99,7 @@ func (a *Actions) root() string {
 	case a.Script != nil:
 		return a.Script.Root
 	}
+
 	return ""
 }
 
@@ -97,10 +108,12 @@ func (a *Actions) PublicPath(name string) (string, bool) {
 	if a.ReplacePrefix == nil {
 		return name, false
 	}
+
 	to := decode(a.ReplacePrefix.To)
 	if !strings.HasPrefix(name, to) {
 		return name, false
 	}
+
 	return removeDots(a.ReplacePrefix.From+name[len(strings.TrimSuffix(to, "/")):], keepDots), true
 }
 

@@ -44,6 +44,7 @@ func TestGuardsCoverTheServedFile(t *testing.T) {
 		for _, step := range m.FileGuards(r, row.file) {
 			got += step.Reading
 		}
+
 		if got != row.want || !m.Site.GuardsPaths {
 			t.Errorf("%s: covers %q, want %q", row.name, got, row.want)
 		}
@@ -55,6 +56,7 @@ func TestBypasses(t *testing.T) {
 	guarded, limited := stripped, stripped
 	guarded.Guards = office
 	limited.Guards.MaxBody = 1
+
 	for _, row := range []struct {
 		name string
 		site model.Actions
@@ -74,6 +76,7 @@ func TestBypasses(t *testing.T) {
 		for _, b := range compile(t, site).Bypasses() {
 			got += b.Pattern
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}

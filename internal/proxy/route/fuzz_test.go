@@ -21,11 +21,13 @@ func joined(parts ...string) *rapid.Generator[string] {
 func matchesAsRegexp(t *rapid.T) {
 	text := joined("a", "B", "/", "é", "*", "*", "?", "[a-b]", "[!a]", `\*`).Draw(t, "pattern")
 	name := joined("a", "A", "b", "B", "/", "é", "*").Draw(t, "name")
+
 	fold := rapid.Bool().Draw(t, "fold")
 	expression := "^" + strings.NewReplacer(`\*`, `\*`, "*", ".*", "?", ".", "[!", "[^").Replace(text) + "$"
 	if fold {
 		expression = "(?i)" + expression
 	}
+
 	p, err := compilePattern(text, fold)
 	if want := regexp.MustCompile(expression).MatchString(name); err != nil || p.match(name) != want {
 		t.Fatalf("got %v, %v; want %v", !want, err, want)
@@ -34,9 +36,14 @@ func matchesAsRegexp(t *rapid.T) {
 
 // serverViews returns the paths that simple models of real servers see.
 func serverViews(raw string) []string {
-	decode := func(s string) string { s, _ = url.PathUnescape(s); return s }
+	decode := func(s string) string {
+		s, _ = url.PathUnescape(s)
+		return s
+	}
+
 	parameters := regexp.MustCompile(`;[^/]*`)
 	resolved := (&url.URL{Path: "/"}).ResolveReference(&url.URL{Path: decode(raw)}).Path
+
 	return []string{
 		path.Clean(decode(raw)),                                  // nginx
 		path.Clean(decode(parameters.ReplaceAllString(raw, ""))), // Tomcat
@@ -47,7 +54,8 @@ func serverViews(raw string) []string {
 	}
 }
 
-// guardsAsServers checks that no server sees a guarded path in a request that passes, and that actions follow nginx's view.
+// guardsAsServers checks that no server sees a guarded path in a request that passes, and that
+// actions follow nginx's view.
 func guardsAsServers(table *Table) func(*rapid.T) {
 	return func(t *rapid.T) {
 		raw := "/" + joined("/", "/", "/a/", "a", "b", "..", "/../", ".", "%2f", "%2e", "%61", `\`, "%5c", ";").Draw(t, "path")
@@ -78,6 +86,7 @@ func FuzzReadings(f *testing.F) { f.Fuzz(rapid.MakeFuzz(guardsAsServers(guarded(
 func FuzzLookup(f *testing.F) {
 	f.Add("/[a-", "/a", "/%61/..;", "a=%")
 	f.Add("/*[]-]?", "/é", "/%c3%a9//x", `a="`)
+
 	f.Fuzz(func(_ *testing.T, pattern, prefix, uri, cookie string) {
 		table, err := Compile(&model.Config{Sites: []model.Site{{Hosts: []string{"*"}, Listen: port80, Rules: []model.Rule{
 			{When: paths(pattern), Guards: office, Actions: model.Actions{ReplacePrefix: &model.Prefix{From: prefix, To: "/"}}},

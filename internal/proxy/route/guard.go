@@ -12,7 +12,8 @@ import (
 // A Limit is the rate limit of one block.
 type Limit struct {
 	model.Limit
-	// Key is unique in its table, unless the limit has a zone. It stays the same over a reload that leaves the block's conditions and limit alone.
+	// Key is unique in its table, unless the limit has a zone. It stays the same over a reload that
+	// leaves the block's conditions and limit alone.
 	Key string
 }
 
@@ -33,6 +34,7 @@ func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *g
 	if len(from.Allow)+len(from.Deny) == 0 && from.Limit == nil && from.MaxBody == 0 && !asks {
 		return nil
 	}
+
 	g := &guard{maxBody: from.MaxBody}
 	if asks {
 		g.auth = from
@@ -43,18 +45,22 @@ func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *g
 	if len(from.Deny) > 0 {
 		g.deny = networkSet(from.Deny)
 	}
+
 	if from.Limit != nil {
 		key := fmt.Sprint(s.Name, " ", *from.Limit)
 		if r != nil {
 			key += " " + Describe(r.When)
 		}
+
 		keys[key]++
 		key = fmt.Sprint(key, " ", keys[key])
 		if from.Limit.Zone != "" {
 			key = fmt.Sprint("zone ", from.Limit.Zone, " ", from.Limit.Requests, "/", from.Limit.Per)
 		}
+
 		g.limits = []*Limit{{Limit: *from.Limit, Key: key}}
 	}
+
 	return g
 }
 
@@ -66,6 +72,7 @@ func networkSet(networks []netip.Prefix) *netipx.IPSet {
 		}
 		b.AddPrefix(n)
 	}
+
 	set, _ := b.IPSet() // it skips an invalid prefix, which contains no address
 	return set
 }
@@ -81,6 +88,7 @@ func (g *guard) apply(m *Match, client netip.Addr) {
 	if g.auth != nil {
 		m.Auth = append(m.Auth, g.auth)
 	}
+
 	if m.Limits == nil {
 		m.Limits = g.limits // it has no spare capacity, so a second limit copies it
 	} else {

@@ -30,9 +30,11 @@ func HostName(host string) string {
 	} else if i := strings.IndexByte(host, ':'); i >= 0 {
 		host = host[:i]
 	}
+
 	for strings.HasSuffix(host, ".") {
 		host = host[:len(host)-1]
 	}
+
 	return strings.ToLower(host)
 }
 
@@ -47,9 +49,11 @@ func (h *hosts) find(name string) (*Site, string) {
 	if h == nil {
 		return nil, ""
 	}
+
 	if s := h.exact[name]; s != nil {
 		return s, name
 	}
+
 	for i := max(0, len(name)-h.longest); i < len(name); i++ {
 		if name[i] != '.' {
 			continue
@@ -58,11 +62,13 @@ func (h *hosts) find(name string) (*Site, string) {
 			return s, name[i:]
 		}
 	}
+
 	for i := range h.globs {
 		if g := &h.globs[i]; g.pattern.match(name) {
 			return g.site, g.pattern.text
 		}
 	}
+
 	return h.rest, "*"
 }
 
@@ -74,6 +80,7 @@ func (t *Table) addHosts(s *Site) error {
 			h = &hosts{exact: map[string]*Site{}, suffixes: map[string]*Site{}}
 			t.listeners[l.Address] = h
 		}
+
 		for _, name := range s.Hosts {
 			other, err := h.add(name, s)
 			if err != nil {
@@ -84,6 +91,7 @@ func (t *Table) addHosts(s *Site) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -93,24 +101,30 @@ func (h *hosts) add(name string, s *Site) (other *Site, err error) {
 	case name == "*":
 		other = h.rest
 		h.rest = s
+
 	case !isGlob(name):
 		other = h.exact[name]
 		h.exact[name] = s
+
 	case strings.HasPrefix(name, "*.") && !isGlob(name[1:]):
 		other = h.suffixes[name[1:]]
 		h.suffixes[name[1:]] = s
 		h.longest = max(h.longest, len(name)-1)
+
 	default:
 		for _, g := range h.globs {
 			if g.pattern.text == name {
 				return g.site, nil
 			}
 		}
+
 		p, err := compilePattern(name, true)
 		if err != nil {
 			return nil, err
 		}
+
 		h.globs = append(h.globs, hostGlob{p, s})
 	}
+
 	return other, nil
 }

@@ -23,18 +23,23 @@ func (t *Table) Lookup(r *Request) Match {
 	if site == nil || site.TCP != r.TCP {
 		return Match{}
 	}
+
 	r.site = site
+
 	path, ok := CleanPath(r.Path)
 	if !ok {
 		return Match{Site: site, Actions: site.fallback, BadPath: true}
 	}
+
 	v.path = path
 	m := Match{Site: site, Actions: site.choose(&v), Path: path}
 	m.BadPath = m.Actions.ReplacePrefix != nil && m.Actions.leavesPrefix(r.Path, path)
 	site.applyGuards(&m, &v)
+
 	if m.Auth != nil && site.canonical.redirect(&v) != nil {
 		m.Auth = nil // a browser must not send a password before it is at https
 	}
+
 	return m
 }
 
@@ -47,21 +52,25 @@ func (s *Site) choose(v *view) *Actions {
 	if a := s.canonical.redirect(v); a != nil {
 		return a
 	}
+
 	for i := range s.rules {
 		if s.rules[i].holds(v) {
 			s.rules[i].capture(v)
 			return s.rules[i].actions
 		}
 	}
+
 	return s.fallback
 }
 
-// applyGuards adds the guards of the site, and of each rule that matches under any reading. A rule's body limit replaces
-// the site's only if the path has one reading, because that may raise the limit.
+// applyGuards adds the guards of the site, and of each rule that matches under any reading. A
+// rule's body limit replaces the site's only if the path has one reading, because that may raise
+// the limit.
 func (s *Site) applyGuards(m *Match, v *view) {
 	if s.guard != nil {
 		s.guard.apply(m, v.client)
 	}
+
 	replaced := false
 	if len(s.guarded) > 0 {
 		others := otherReadings(v.Path, v.path)
@@ -74,6 +83,7 @@ func (s *Site) applyGuards(m *Match, v *view) {
 			}
 		}
 	}
+
 	if !replaced {
 		m.MaxBody = smaller(m.MaxBody, s.Guards.MaxBody)
 	}

@@ -26,6 +26,7 @@ func (t *Table) compileMaps(s *Site) (err error) {
 			return fmt.Errorf("map %s: %w", from.Name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -37,11 +38,14 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if line.Networks != nil {
 			p = pattern{networks: networkSet(line.Networks)}
 		}
+
 		m.patterns = append(m.patterns, p)
 		m.values = append(m.values, c.text(line.Value))
+
 		if line.Regex || len(p.tokens) != 1 || p.tokens[0].literal == "" {
 			m.others = append(m.others, i)
 		} else if key := lowerASCII(p.tokens[0].literal); m.exact[key] == 0 {
@@ -50,6 +54,7 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 			m.others = append(m.others, i)
 		}
 	}
+
 	return m, c.err
 }
 
@@ -58,22 +63,27 @@ func (s *Site) mapValue(name string, r *Request, c context) string {
 	if s == nil || s.maps[name] == nil {
 		return ""
 	}
+
 	m := s.maps[name]
 	outer := r.groups
 	defer func() { r.groups = outer }()
+
 	text := m.of.Expand(r)
 	found := len(m.patterns)
 	if i := m.exact[lowerASCII(text)] - 1; i >= 0 && m.patterns[i].match(text) {
 		found = i
 	}
+
 	for _, i := range m.others {
 		if i < found && r.capture(&m.patterns[i], text, m.of.Uses("clean_path")) {
 			found = i
 		}
 	}
+
 	if found == len(m.patterns) {
 		return m.fallback.expand(r, c)
 	}
+
 	return m.values[found].expand(r, c)
 }
 
@@ -84,5 +94,6 @@ func lowerASCII(text string) string {
 			lower[i] |= 0x20
 		}
 	}
+
 	return string(lower)
 }

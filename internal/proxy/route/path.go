@@ -32,6 +32,7 @@ func isPlain(raw string) bool {
 			}
 		}
 	}
+
 	return true
 }
 
@@ -46,10 +47,12 @@ func CleanPath(raw string) (string, bool) {
 	if isPlain(raw) {
 		return raw, true
 	}
+
 	decoded, err := url.PathUnescape(raw)
 	if err != nil || strings.Contains(decoded, "\x00") || strings.Contains(raw, "#") { // nginx ends the path at #
 		return "", false
 	}
+
 	return removeDots(decoded, 0), true
 }
 
@@ -61,12 +64,14 @@ func otherReadings(raw, clean string) (others []string) {
 		}
 		return nil
 	}
+
 	possible := possibleReadings(raw)
 	for r := possible; r != 0; r = (r - 1) & possible { // each subset
 		if path := r.apply(raw); path != clean && !slices.Contains(others, path) {
 			others = append(others, path)
 		}
 	}
+
 	return others
 }
 
@@ -88,6 +93,7 @@ func possibleReadings(raw string) (r reading) {
 	if indexFold(decoded, ".php") >= 0 {
 		r |= cutPathInfo
 	}
+
 	return r
 }
 
@@ -106,16 +112,19 @@ func (r reading) apply(raw string) string {
 	case r&keepSlashes != 0:
 		path = dotsOnly.Replace(raw)
 	}
+
 	if r&backslashes != 0 {
 		path = backslashesToo.Replace(path)
 	}
 	if r&dropParameters != 0 {
 		path = withoutParameters(path)
 	}
+
 	if r&decodeLast != 0 && r&keepSlashes != 0 { // the spare combination: parameters go first, then all is decoded
 		path = decode(path)
 		late = false
 	}
+
 	path = removeDots(path, r)
 	if late {
 		path = removeDots(decode(path), keepDots)
@@ -123,6 +132,7 @@ func (r reading) apply(raw string) string {
 	if r&cutPathInfo != 0 {
 		path = scriptOf(path)
 	}
+
 	return path
 }
 
@@ -147,6 +157,7 @@ func removeDots(path string, r reading) string {
 	if !strings.Contains(path, "/.") && !strings.Contains(path, "//") {
 		return path
 	}
+
 	var kept []string
 	folder := false
 	for segment := range strings.SplitSeq(path[1:], "/") {
@@ -159,10 +170,12 @@ func removeDots(path string, r reading) string {
 			kept = append(kept, segment)
 		}
 	}
+
 	kept = slices.DeleteFunc(kept, func(segment string) bool { return segment == "" })
 	if folder {
 		kept = append(kept, "")
 	}
+
 	return "/" + strings.Join(kept, "/")
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
-// A pattern is a compiled glob whose wildcards match slashes too. Matching never returns to an earlier star, so its time
-// is linear in the length of the text.
+// A pattern is a compiled glob whose wildcards match slashes too. Matching never returns to an
+// earlier star, so its time is linear in the length of the text.
 type pattern struct {
 	text     string
 	tokens   []token
@@ -43,6 +43,7 @@ func QuoteGlob(text string) string {
 		}
 		out.WriteByte(text[i])
 	}
+
 	return quoteSigns(out.String())
 }
 
@@ -51,6 +52,7 @@ func compilePattern(text string, fold bool) (pattern, error) {
 	if err != nil {
 		return pattern{}, fmt.Errorf("%q: %w", text, err)
 	}
+
 	p := pattern{text: text, fold: fold}
 	for rest := string(parsed); rest != ""; {
 		var t token
@@ -63,6 +65,7 @@ func compilePattern(text string, fold bool) (pattern, error) {
 			p.tokens = append(p.tokens, t)
 		}
 	}
+
 	return p, nil
 }
 
@@ -71,10 +74,13 @@ func cutToken(text string) (t token, rest string) {
 	switch text[0] {
 	case '*':
 		return token{star: true}, text[1:]
+
 	case '?':
 		return token{not: true}, text[1:]
+
 	case '\\':
 		return token{literal: text[1:2]}, text[2:]
+
 	case '[':
 		rest, t.not = strings.CutPrefix(text[1:], "^")
 		for rest != "" && rest[0] != ']' {
@@ -84,10 +90,13 @@ func cutToken(text string) (t token, rest string) {
 			if strings.HasPrefix(rest, "-") {
 				high, rest = cutMember(rest[1:])
 			}
+
 			t.ranges = append(t.ranges, [2]rune{low, high})
 		}
+
 		return t, strings.TrimPrefix(rest, "]")
 	}
+
 	return token{literal: text[:1]}, text[1:]
 }
 
@@ -105,6 +114,7 @@ func (p *pattern) match(text string) bool {
 		address, _ := netip.ParseAddr(text)
 		return p.networks.Contains(address.Unmap())
 	}
+
 	next, afterStar, retry := 0, -1, "" // retry is the text after what the last star has taken
 	for {
 		switch left := p.tokens[next:]; {
@@ -128,9 +138,11 @@ func (p *pattern) match(text string) bool {
 			retry = text
 			continue
 		}
+
 		if afterStar < 0 || retry == "" {
 			return false
 		}
+
 		_, size := utf8.DecodeRuneInString(retry)
 		retry = retry[size:]
 		next = afterStar
@@ -146,10 +158,12 @@ func (t *token) take(text string, fold bool) int {
 		}
 		return 0
 	}
+
 	c, size := utf8.DecodeRuneInString(text)
 	if in := t.has(c) || fold && isLetter(c) && t.has(c^0x20); in == t.not {
 		return 0
 	}
+
 	return size
 }
 

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// ServerPath returns the raw path to send to the server: the request's, with ReplacePrefix applied. The rest of the path
-// keeps its escapes, unless it has dot segments. Only slashes that are not escaped are merged.
+// ServerPath returns the raw path to send to the server: the request's, with ReplacePrefix applied.
+// The rest of the path keeps its escapes, unless it has dot segments. Only slashes that are not
+// escaped are merged.
 func (a *Actions) ServerPath(r *Request) string {
 	if a.ReplacePrefix == nil {
 		return r.Path
@@ -22,18 +23,22 @@ func (a *Actions) replacePrefix(raw, clean string) (string, bool) {
 	if !strings.HasPrefix(clean, "/") || len(clean) < len(from) {
 		return raw, false
 	}
+
 	if head := clean[:len(from)]; head != from && (!a.foldsPath || !equalFold(head, from)) {
 		return raw, false
 	}
+
 	rest := raw
 	local := a.Files != nil || a.TryFiles != nil // a file has one name, for the sake of its guards
 	if decoded := decode(raw); decoded != clean && (local || removeDots(decoded, keepDots) != clean) {
 		rest = (&url.URL{Path: clean}).EscapedPath()
 	}
+
 	path := a.ReplacePrefix.To + cutDecoded(removeDots(rest, keepDots), from)
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
 	}
+
 	return path, true
 }
 
@@ -45,6 +50,7 @@ func cutDecoded(raw, prefix string) string {
 		}
 		raw = cutByte(raw)
 	}
+
 	return raw
 }
 
@@ -61,9 +67,11 @@ func (a *Actions) leavesPrefix(raw, clean string) bool {
 	if !strings.Contains(clean, ".") {
 		return false
 	}
+
 	path, replaced := a.replacePrefix(raw, clean)
 	if !replaced || isPlain(path) {
 		return false
 	}
+
 	return strings.Contains(withoutParameters(backslashesToo.Replace(decode(path)))+"/", "/../")
 }

@@ -19,7 +19,8 @@ func TestPrefixKeepsEscapes(t *testing.T) {
 		{"escaped dot segments", "/api/v1/a%2F%2e%2e%2Fb", "/b"},
 	} {
 		if m := table.Lookup(get(row.path)); m.BadPath || m.Actions.ServerPath(get(row.path)) != row.want {
-			t.Errorf("%s: got %s, refused: %t, want %s", row.name, m.Actions.ServerPath(get(row.path)), m.BadPath, row.want)
+			t.Errorf("%s: got %s, refused: %t, want %s",
+				row.name, m.Actions.ServerPath(get(row.path)), m.BadPath, row.want)
 		}
 	}
 }

@@ -16,13 +16,19 @@ func CompileRegex(text string, ignoreCase bool) (*regexp.Regexp, error) {
 	if ignoreCase {
 		flags = "(?si)"
 	}
+
 	re, err := regexp.Compile(flags + text)
 	if bad, ok := errors.AsType[*syntax.Error](err); ok {
-		if strings.Contains(text, "(?!") || strings.Contains(text, "(?=") || strings.Contains(text, "(?<!") || strings.Contains(text, "(?<=") {
+		if strings.Contains(text, "(?!") ||
+			strings.Contains(text, "(?=") ||
+			strings.Contains(text, "(?<!") ||
+			strings.Contains(text, "(?<=") {
 			return nil, fmt.Errorf("%q: RE2 has no lookahead or lookbehind: use a second condition", text)
 		}
+
 		return nil, fmt.Errorf("%q: %v: expected a regular expression of RE2", text, bad.Code)
 	}
+
 	return re, err
 }
 
@@ -45,10 +51,12 @@ func (r *Request) capture(p *pattern, text string, decoded bool) bool {
 	if p.regex == nil || p.regex.NumSubexp() == 0 {
 		return p.match(text)
 	}
+
 	texts := p.regex.FindStringSubmatch(text)
 	if texts != nil {
 		r.groups = groups{texts, decoded}
 	}
+
 	return texts != nil
 }
 
@@ -59,12 +67,14 @@ func (r *rule) capture(v *view) {
 		if !c.regex || c.not {
 			continue
 		}
+
 		text := v.path
 		decoded := true
 		if c.on == model.Value {
 			text = c.value.Expand(v.Request)
 			decoded = c.value.Uses("clean_path")
 		}
+
 		for j := range c.patterns {
 			if v.capture(&c.patterns[j], text, decoded) {
 				break

@@ -61,18 +61,23 @@ func (c *cookieScanner) next(name string) (string, bool) {
 			c.fields = c.fields[1:]
 			continue
 		}
+
 		var pair string
 		pair, c.rest, _ = strings.Cut(c.rest, ";")
+
 		key, value, _ := strings.Cut(pair, "=")
 		if strings.TrimSpace(key) != name {
 			continue
 		}
+
 		value = strings.TrimSpace(value)
 		if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
 			value = value[1 : len(value)-1]
 		}
+
 		return value, true
 	}
+
 	return "", false
 }
 

@@ -21,8 +21,9 @@ func (r *Request) Original() string {
 	return r.uri()
 }
 
-// Reroute gives the request a label, and unless uri is empty, another raw path and query. It reports false for a path that
-// a server could read as one with "..": a part of it may be the client's.
+// Reroute gives the request a label, and unless uri is empty, another raw path and query. It
+// reports false for a path that a server could read as one with "..": a part of it may be the
+// client's.
 func (r *Request) Reroute(uri, label string) bool {
 	r.Label = cmp.Or(label, model.Internal)
 	r.Script = Script{}
@@ -34,13 +35,16 @@ func (r *Request) moveTo(uri string) bool {
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
 	}
+
 	if _, ok := CleanPath(path); !ok || climbs(path) {
 		return false
 	}
+
 	r.OriginalURI = r.Original()
 	r.Path = path
 	r.Query = query
 	r.ForceQuery = false
+
 	return true
 }
 
@@ -49,7 +53,8 @@ func climbs(path string) bool {
 	return !isPlain(path) && strings.Contains(withoutParameters(backslashesToo.Replace(decode(path)))+"/", "/../")
 }
 
-// Rewrite applies the rule's rewrite to the request and the match. It reports false for a path that Reroute would refuse.
+// Rewrite applies the rule's rewrite to the request and the match. It reports false for a path that
+// Reroute would refuse.
 func (m *Match) Rewrite(r *Request) bool {
 	if m.Actions.Rewrite == "" {
 		return true
@@ -57,31 +62,37 @@ func (m *Match) Rewrite(r *Request) bool {
 	if !r.moveTo(m.Actions.RewriteTo.Expand(r)) {
 		return false
 	}
+
 	m.Path, _ = CleanPath(r.Path)
 	return m.Actions.ReplacePrefix == nil || !m.Actions.leavesPrefix(r.Path, m.Path)
 }
 
-// TryFiles gives the request and the match the path of the first name that exists, and adds the guards that name this path.
-// It reports false if there is none. exists gets a decoded path below the root.
+// TryFiles gives the request and the match the path of the first name that exists, and adds the
+// guards that name this path. It reports false if there is none. exists gets a decoded path below
+// the root.
 func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks bool) (isFile, isFolder bool)) bool {
 	a := m.Actions
 	if a.Script != nil {
 		r.Script.Name, r.Script.PathInfo = a.Script.Split(m.Path)
 	}
+
 	for i, template := range a.tried {
 		name := template.Expand(r)
 		wantsFolder := strings.HasSuffix(string(a.TryFiles.Names[i]), "/")
 		if wantsFolder {
 			name = strings.TrimSuffix(name, "/") // as in nginx, the client gets a redirect if its own path lacks the slash
 		}
+
 		moved := *r
 		if name != m.Path && !moved.moveTo(escapePath(name)+"?"+r.Query) {
 			continue
 		}
+
 		path, _ := CleanPath(moved.Path)
 		if a.ReplacePrefix != nil && a.leavesPrefix(moved.Path, path) {
 			continue
 		}
+
 		below, _ := CleanPath(a.ServerPath(&moved))
 		isFile, isFolder := exists(a.TriedRoot, below, a.outerLinks())
 		if wantsFolder && isFolder || !wantsFolder && isFile {
@@ -90,6 +101,7 @@ func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks b
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -102,6 +114,7 @@ func (a *Actions) outerLinks() bool {
 func (m *Match) addGuardsOf(r *Request, path string) {
 	v := newView(r)
 	v.path = m.Path
+
 	for _, rule := range m.Site.guarded {
 		if !rule.exclusive && rule.names(&v, path) {
 			rule.guard.apply(m, v.client)

@@ -25,6 +25,7 @@ func FastCGIPools(c *model.Config) map[string]bool {
 			pools[c.Pools[i].Name] = true
 		}
 	}
+
 	return pools
 }
 
@@ -34,12 +35,14 @@ func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *Fast
 	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") && !looksForScript {
 		return nil, nil
 	}
+
 	from := cmp.Or(a.FastCGI, &model.FastCGI{})
 	files := cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
 	f = &FastCGI{Root: cmp.Or(from.Root, files.Root), index: from.Index}
 	if from.Split != "" {
 		f.split, err = CompileRegex(from.Split, false)
 	}
+
 	return f, err
 }
 
@@ -60,9 +63,11 @@ func (f *FastCGI) Split(path string) (name, info string) {
 	} else if groups := f.split.FindStringSubmatch(path); len(groups) > 2 {
 		name, info = groups[1], groups[2]
 	}
+
 	if strings.HasSuffix(name, "/") {
 		name += f.index
 	}
+
 	return name, info
 }
 

@@ -71,10 +71,12 @@ func Compile(c *model.Config) (*Table, error) {
 		if err := t.compileSite(s, keys); err != nil {
 			return nil, err
 		}
+
 		if err := t.addHosts(s); err != nil {
 			return nil, &Error{s.At, err}
 		}
 	}
+
 	pools := FastCGIPools(c)
 	for _, a := range t.actions {
 		var err error
@@ -83,6 +85,7 @@ func Compile(c *model.Config) (*Table, error) {
 		}
 		a.Site.RunsScripts = a.Site.RunsScripts || a.Script != nil
 	}
+
 	return t, nil
 }
 
@@ -90,36 +93,46 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 	if len(s.Hosts) > 0 {
 		s.Name = s.Hosts[0]
 	}
+
 	if err := t.compileMaps(s); err != nil {
 		return &Error{s.At, err}
 	}
+
 	if err := t.checkAuth(s, &s.Guards); err != nil {
 		return &Error{s.At, err}
 	}
+
 	s.guard = compileGuard(&s.Guards, s, nil, keys)
 	if s.fallback, err = t.compileActions(s, nil, model.Actions{}); err != nil {
 		return &Error{s.At, err}
 	}
+
 	if s.canonical, err = t.compileCanonical(s); err != nil {
 		return &Error{s.At, err}
 	}
+
 	s.rules = make([]rule, len(s.Rules))
 	for i, from := range InOrder(s.Rules) {
 		to := &s.rules[i]
 		to.exclusive = from.Guards.Exclusive
 		to.earlier = s.rules[:i]
+
 		if to.when, err = t.compileConditions(s, from.When); err != nil {
 			return &Error{from.At, err}
 		}
+
 		if to.actions, err = t.compileActions(s, from, from.Actions); err != nil {
 			return &Error{from.At, err}
 		}
+
 		if err := t.checkAuth(s, &from.Guards); err != nil {
 			return &Error{from.At, err}
 		}
+
 		to.guard = compileGuard(&from.Guards, s, from, keys)
 		if to.guard != nil {
 			s.guarded = append(s.guarded, to)
+
 			for j, c := range from.When {
 				s.GuardsPaths = s.GuardsPaths || c.On == model.Path || c.On == model.Value
 				if meant, reasons := Doubts(c); reasons != nil {
@@ -128,6 +141,7 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -141,6 +155,7 @@ func InOrder(rules []model.Rule) (ordered []*model.Rule) {
 			others = append(others, &rules[i])
 		}
 	}
+
 	return append(ordered, others...)
 }
 

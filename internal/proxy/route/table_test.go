@@ -36,6 +36,7 @@ func TestKeysSurviveAReload(t *testing.T) {
 		m := compile(t, site).Lookup(get(path))
 		return [2]string{m.Actions.Key, m.Limits[0].Key}
 	}
+
 	a := keys("/a", "/a", "/b")
 	moved := keys("/a", "/b", "/a")
 	b := keys("/b", "/a", "/b")

@@ -37,32 +37,38 @@ func ParseURITemplate(text model.Template) (Template, error) {
 	return t, err
 }
 
-// ParseTemplateWith is ParseTemplate with more variables, which the caller expands: see Parts. A name that ends in a dot
-// stands for all that begin with it.
+// ParseTemplateWith is ParseTemplate with more variables, which the caller expands: see Parts. A
+// name that ends in a dot stands for all that begin with it.
 func ParseTemplateWith(text model.Template, extra []string) (Template, error) {
 	var t Template
 	for rest := string(text); rest != ""; {
 		literal, after, found := strings.Cut(rest, "{")
 		t.addText(literal)
+
 		if !found {
 			break
 		}
+
 		rest, found = strings.CutPrefix(after, "{")
 		if found {
 			t.addText("{")
 			continue
 		}
+
 		var name string
 		name, rest, found = strings.Cut(after, "}")
 		if !found {
 			return Template{}, fmt.Errorf("%q: expected } after {; write {{ for a brace", text)
 		}
+
 		p, err := parseVariable(name, extra)
 		if err != nil {
 			return Template{}, err
 		}
+
 		t.parts = append(t.parts, p)
 	}
+
 	return t, nil
 }
 
@@ -80,9 +86,11 @@ func parseVariable(name string, extra []string) (part, error) {
 	case kind == "cookie", kind == "map":
 		return part{kind, own}, nil
 	}
+
 	if near := syntax.Nearest(name, slices.Concat(model.Variables, extra)); near != "" {
 		return part{}, fmt.Errorf("unknown variable {%s} (did you mean {%s}?)", name, near)
 	}
+
 	return part{}, fmt.Errorf("unknown variable {%s}; write {{ for a brace", name)
 }
 
@@ -136,6 +144,7 @@ func (t Template) expand(r *Request, c context) string {
 	if len(t.parts) == 1 {
 		return t.parts[0].expandIn(r, c)
 	}
+
 	buffer := make([]byte, 0, 256)
 	for _, p := range t.parts {
 		text := p.expandIn(r, c)
@@ -144,5 +153,6 @@ func (t Template) expand(r *Request, c context) string {
 			c = inQuery
 		}
 	}
+
 	return string(buffer)
 }

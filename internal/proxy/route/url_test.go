@@ -15,6 +15,7 @@ func TestASCIIHost(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
+
 	if ValidIDN("bü*.example") || ValidIDN("\u0308a.example") {
 		t.Error("a name that no client sends is valid")
 	}

@@ -14,16 +14,19 @@ func (c *condition) mayHoldForQuery(query string) bool {
 	if all := holds(query); all || !strings.Contains(query, "&") {
 		return all
 	}
+
 	if c.not {
 		first := firstValues(strings.Split(query, "&"))
 		last := reversed(firstValues(reversed(strings.Split(query, "&"))))
 		return holds(strings.Join(first, "&")) || holds(strings.Join(last, "&"))
 	}
+
 	for parameter := range strings.SplitSeq(query, "&") {
 		if parameter != "" && holds(parameter) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -38,6 +41,7 @@ func firstValues(parameters []string) (kept []string) {
 			kept = append(kept, p)
 		}
 	}
+
 	return kept
 }
 
@@ -56,11 +60,13 @@ func (c *condition) mayHoldForHeader(h message.Header) bool {
 		if c.not || !strings.Contains(line, ",") {
 			continue
 		}
+
 		for value := range strings.SplitSeq(line, ",") {
 			if c.accepts(strings.TrimSpace(value)) {
 				return true
 			}
 		}
 	}
+
 	return h.Count(c.name) > 1 && c.holdsFor(h.Join(c.name, ", "))
 }

@@ -26,6 +26,7 @@ func (p part) expandIn(r *Request, c context) string {
 	if p.variable == "map" {
 		return r.site.mapValue(p.text, r, c)
 	}
+
 	switch text := p.expand(r); {
 	case c == inText || p.variable == "":
 		return text
@@ -48,10 +49,12 @@ func (p part) isDecoded(r *Request) bool {
 	return p.variable == "group" && r.groups.decoded
 }
 
-// escapePath escapes the bytes that can't stand in a URL's path (RFC 3986, Section 3.3), and the semicolon, which Tomcat
-// would take for the start of a parameter.
+// escapePath escapes the bytes that can't stand in a URL's path (RFC 3986, Section 3.3), and the
+// semicolon, which Tomcat would take for the start of a parameter.
 func escapePath(path string) string {
-	return escapeIf(path, func(c byte) bool { return c <= ' ' || c >= 0x7f || strings.IndexByte("\"#%;<>?[\\]^`{|}", c) >= 0 })
+	return escapeIf(path, func(c byte) bool {
+		return c <= ' ' || c >= 0x7f || strings.IndexByte("\"#%;<>?[\\]^`{|}", c) >= 0
+	})
 }
 
 func escapeIf(text string, needs func(byte) bool) string {
@@ -67,9 +70,11 @@ func escapeIf(text string, needs func(byte) bool) string {
 			out = append(out, c)
 		}
 	}
+
 	if out == nil {
 		return text
 	}
+
 	return string(out)
 }
 
@@ -154,6 +159,7 @@ func (p part) expand(r *Request) string {
 	case "user":
 		return r.user()
 	}
+
 	return p.text
 }
 
@@ -165,10 +171,12 @@ func (r *Request) headerValue(name string) string {
 	case "Cookie":
 		return r.Header.Join(name, "; ")
 	}
+
 	return r.Header.Join(name, ", ")
 }
 
-// oneLine returns the lines of a response's header as one. Cookies can't be joined, so the first stands for them, as in nginx.
+// oneLine returns the lines of a response's header as one. Cookies can't be joined, so the first
+// stands for them, as in nginx.
 func oneLine(h message.Header, name string) string {
 	if name == "Set-Cookie" {
 		return h.Get(name)

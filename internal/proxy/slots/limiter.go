@@ -26,6 +26,7 @@ type Limiter struct {
 func (l *Limiter) Acquire(s *Slot, conn Conn, closed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for len(l.open) >= l.limit {
 		if victim := l.nextVictim(time.Now()); victim != nil {
 			l.evict(victim)
@@ -33,6 +34,7 @@ func (l *Limiter) Acquire(s *Slot, conn Conn, closed <-chan struct{}) {
 			break
 		}
 	}
+
 	s.conn = conn
 	s.acquired = time.Now()
 	l.open[s] = true
@@ -52,23 +54,28 @@ func (l *Limiter) wait(closed <-chan struct{}) bool {
 	if l.room == nil {
 		l.room = make(chan struct{})
 	}
+
 	room := l.room
 	retry := time.After(l.rankInterval())
 	listening := true
+
 	l.waiting++
 	l.yielding.Store(l.ranking.heaviest)
 	l.mu.Unlock()
+
 	select {
 	case <-room:
 	case <-retry:
 	case <-closed:
 		listening = false
 	}
+
 	l.mu.Lock()
 	l.waiting--
 	if l.waiting == 0 {
 		l.yielding.Store(0)
 	}
+
 	l.lastFull = time.Now()
 	return listening
 }
@@ -81,6 +88,7 @@ func (l *Limiter) MustYield(s *Slot) bool { return l.yielding.Load() == s.source
 func (l *Limiter) Release(s *Slot) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	delete(l.open, s)
 	l.wake()
 }
@@ -89,10 +97,12 @@ func (l *Limiter) Release(s *Slot) {
 func (l *Limiter) SetLimit(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.limit = n
 	if l.open == nil {
 		l.open = map[*Slot]bool{}
 	}
+
 	l.wake()
 }
 
@@ -114,11 +124,13 @@ type Status struct {
 func (l *Limiter) Status(now time.Time) Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.waiting > 0 {
 		l.lastFull = now
 	}
 	if now.Sub(l.ranking.at) > rankingLifetime {
 		l.ranking = ranking{} // it keeps closed connections in memory
 	}
+
 	return Status{len(l.open), l.limit, l.lastFull, l.evicted}
 }

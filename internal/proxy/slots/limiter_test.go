@@ -26,8 +26,11 @@ type rig struct {
 
 type closer func()
 
-func (c closer) Close() error { c(); return nil }
-func (closer) Sending() bool  { return false }
+func (c closer) Close() error {
+	c()
+	return nil
+}
+func (closer) Sending() bool { return false }
 
 type sending struct{ Conn }
 
@@ -38,11 +41,13 @@ func whenFull(t *testing.T, name, letters string, test func(*rig)) {
 		synctest.Test(t, func(t *testing.T) {
 			r := &rig{t: t, stop: make(chan struct{})}
 			defer time.AfterFunc(time.Minute, func() { close(r.stop) }).Stop()
+
 			r.SetLimit(len(letters))
 			for _, letter := range letters {
 				time.Sleep(time.Microsecond)
 				r.connect(string(letter))
 			}
+
 			test(r)
 		})
 	})
@@ -51,16 +56,23 @@ func whenFull(t *testing.T, name, letters string, test func(*rig)) {
 // connect returns how long the connections have waited.
 func (r *rig) connect(letters string) time.Duration {
 	began := time.Now()
+
 	for _, letter := range letters {
 		s := new(Slot)
 		i := len(r.slots)
 		r.slots = append(r.slots, s)
 		s.SetClient(netip.MustParseAddr(addresses[letter|0x20]))
-		r.Acquire(s, closer(func() { r.closed = append(r.closed, i); r.Release(s) }), r.stop)
+
+		r.Acquire(s, closer(func() {
+			r.closed = append(r.closed, i)
+			r.Release(s)
+		}), r.stop)
+
 		if letter < 'a' {
 			s.Begin()
 		}
 	}
+
 	return time.Since(began)
 }
 
@@ -96,6 +108,7 @@ func TestResponseOnItsWayIsNotCutOff(t *testing.T) {
 		r.connect("C")
 		r.check("evicted", r.closed, []int{1})
 	})
+
 	whenFull(t, "up to half of the slots", "aaaa", func(r *rig) {
 		for _, s := range r.slots {
 			s.conn = sending{s.conn}
@@ -112,6 +125,7 @@ func TestGrace(t *testing.T) {
 			r.check("last full", r.Status(time.Time{}).LastFull, time.Now())
 		})
 	}
+
 	whenFull(t, "begins after the response", "bAAC", func(r *rig) {
 		time.Sleep(5 * grace)
 		r.slots[1].End(true)
@@ -120,6 +134,7 @@ func TestGrace(t *testing.T) {
 		r.check("wait", r.connect("C"), grace/2)
 		r.check("evicted", r.closed, []int{1})
 	})
+
 	for name, change := range map[string]func(*Slot){
 		"a request arrives": (*Slot).Begin, "a PROXY header arrives": func(s *Slot) { s.SetClient(netip.IPv6Loopback()) },
 	} {
@@ -140,14 +155,17 @@ func TestRankingIsRenewed(t *testing.T) {
 		r.Release(r.slots[250])
 		r.check("wait for the next", r.connect("CC"), 20*time.Millisecond)
 	})
+
 	whenFull(t, "when it is old", strings.Repeat("aB", 20), func(r *rig) {
 		r.connect("C")
+
 		for _, s := range r.slots {
 			if s.busy() {
 				s.End(true)
 				time.Sleep(grace)
 			}
 		}
+
 		r.connect("C")
 		r.check("evicted", r.closed, []int{0, 1})
 	})
@@ -162,6 +180,7 @@ func TestHeaviestYieldsWhileAClientWaits(t *testing.T) {
 				synctest.Wait()
 				return []bool{r.MustYield(r.slots[0]), r.MustYield(r.slots[1])}
 			}
+
 			go r.connect("c")
 			r.check("while it waits", yielding(), []bool{false, true})
 			r.check("status", r.Status(time.Now()), Status{Open: 3, Limit: 3, LastFull: time.Now()})

@@ -37,6 +37,7 @@ type candidate struct {
 func rank(open map[*Slot]bool, now time.Time) ranking {
 	r := ranking{at: now, spared: map[uint64]int{}}
 	idle := map[uint64]int{}
+
 	all := map[uint64]int{}
 	for s := range open {
 		c := candidate{slot: s, source: s.source.Load(), idleSince: s.idleSince.Load()}
@@ -44,17 +45,22 @@ func rank(open map[*Slot]bool, now time.Time) ranking {
 		if all[c.source] > all[r.heaviest] {
 			r.heaviest = c.source
 		}
+
 		if !s.busy() {
 			c.idleFor = now.Sub(s.acquired) - time.Duration(c.idleSince)
 			r.candidates = append(r.candidates, c)
 		}
 	}
+
 	slices.SortFunc(r.candidates, func(a, b candidate) int { return cmp.Compare(a.idleFor, b.idleFor) })
 	for i, c := range r.candidates {
 		idle[c.source]++
 		r.candidates[i].weight = idle[c.source]
 	}
-	slices.SortFunc(r.candidates, func(a, b candidate) int { return cmp.Or(b.weight-a.weight, cmp.Compare(b.idleFor, a.idleFor)) })
+
+	slices.SortFunc(r.candidates, func(a, b candidate) int {
+		return cmp.Or(b.weight-a.weight, cmp.Compare(b.idleFor, a.idleFor))
+	})
 	r.budget = 1 + len(r.candidates)/rankingShare
 	return r
 }
@@ -73,6 +79,7 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 	if age := now.Sub(r.at); age > rankingLifetime || r.spent() && age >= l.rankInterval() {
 		*r = rank(l.open, now)
 	}
+
 	for ; !r.spent(); r.candidates = r.candidates[1:] {
 		switch c := r.candidates[0]; {
 		case !l.open[c.slot]:
@@ -88,5 +95,6 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 			return c.slot
 		}
 	}
+
 	return nil
 }

@@ -1,5 +1,5 @@
-// Package sni reads the beginning of a connection, to learn which name a TLS client asks for (RFC 6066, Section 3). It sends
-// nothing, so the handshake can still be made, here or by a server.
+// Package sni reads the beginning of a connection, to learn which name a TLS client asks for (RFC
+// 6066, Section 3). It sends nothing, so the handshake can still be made, here or by a server.
 package sni
 
 import (
@@ -25,21 +25,26 @@ type Hello struct {
 
 var errEnough = errors.New("the ClientHello is read")
 
-// Read waits for a ClientHello, or for the first byte of anything else. A client that is silent for the whole timeout has an empty
-// Hello: it may be waiting for the server. It is an error if the client leaves before its first byte, or within a ClientHello.
+// Read waits for a ClientHello, or for the first byte of anything else. A client that is silent for
+// the whole timeout has an empty Hello: it may be waiting for the server. It is an error if the
+// client leaves before its first byte, or within a ClientHello.
 func Read(conn net.Conn, timeout time.Duration) (Hello, error) {
 	_ = conn.SetReadDeadline(time.Now().Add(timeout)) // the read reports a closed connection
 	defer func() { _ = conn.SetReadDeadline(time.Time{}) }()
+
 	r := &recorder{Conn: conn}
+
 	// The callback ends the handshake, so that always fails.
 	_ = tls.Server(r, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		r.hello.Name = hello.ServerName
 		r.hello.Protocols = hello.SupportedProtos
 		return nil, errEnough
 	}}).Handshake()
+
 	if len(r.hello.Bytes) == 0 && errors.Is(r.err, os.ErrDeadlineExceeded) {
 		return Hello{}, nil
 	}
+
 	return r.hello, r.err
 }
 
@@ -56,6 +61,7 @@ func (r *recorder) Read(p []byte) (n int, err error) {
 	if len(read) > 0 && read[0] != handshakeRecord || len(read) == maxBytes {
 		return 0, io.EOF
 	}
+
 	n, r.err = r.Conn.Read(p[:min(len(p), maxBytes-len(read))])
 	r.hello.Bytes = append(read, p[:n]...)
 	return n, r.err

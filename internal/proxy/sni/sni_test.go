@@ -18,9 +18,11 @@ import (
 func clientHello(name string) []byte {
 	client, server := net.Pipe()
 	defer server.Close()
+
 	go func() { _ = tls.Client(client, &tls.Config{ServerName: name, NextProtos: []string{"h2"}}).Handshake() }()
 	record := make([]byte, 16<<10)
 	n, _ := server.Read(record)
+
 	return record[:n]
 }
 
@@ -35,6 +37,7 @@ func inRecords(message []byte, size int) (records []byte) {
 func TestRead(t *testing.T) {
 	hello := clientHello("a.example")
 	split := inRecords(hello[5:], 3)
+
 	malformed := inRecords([]byte{1, 0, 0, 1, 0}, 5)
 	endless := inRecords(append([]byte{1, 0, 255, 255}, make([]byte, 60_000)...), 1)
 	early := append(slices.Clip(hello), "early data"...)
@@ -68,10 +71,12 @@ func TestRead(t *testing.T) {
 						}
 						time.Sleep(c.pause)
 					}
+
 					if c.leaves {
 						client.Close()
 					}
 				}()
+
 				got, err := Read(server, time.Second)
 				if !cmp.Equal(err, c.err, cmpopts.EquateErrors()) {
 					t.Errorf("got the error %v, want %v", err, c.err)
@@ -79,6 +84,7 @@ func TestRead(t *testing.T) {
 				if diff := cmp.Diff(c.want, got, cmp.Comparer(bytes.Equal)); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
 				}
+
 				server.Close()
 				time.Sleep(time.Second)
 			})

@@ -50,9 +50,11 @@ func (b *Buffer) Len() int64 {
 func (b *Buffer) Write(p []byte) (written int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.closed {
 		return 0, os.ErrClosed
 	}
+
 	for written < len(p) && err == nil {
 		end := b.start + b.size
 		if end == int64(len(b.blocks))*blockSize {
@@ -60,6 +62,7 @@ func (b *Buffer) Write(p []byte) (written int, err error) {
 				return written, err
 			}
 		}
+
 		last := b.blocks[end/blockSize]
 		at := end % blockSize
 		part := p[written:min(len(p), written+int(blockSize-at))]
@@ -69,9 +72,11 @@ func (b *Buffer) Write(p []byte) (written int, err error) {
 		} else {
 			n, err = b.file.WriteAt(part, last.offset+at)
 		}
+
 		written = written + n
 		b.size = b.size + int64(n)
 	}
+
 	return written, err
 }
 
@@ -82,14 +87,17 @@ func (b *Buffer) grow() error {
 		b.blocks = append(b.blocks, block{memory: memoryPool.Get().(*[blockSize]byte)})
 		return nil
 	}
+
 	if len(b.spare) == 0 {
 		if err := b.growFile(); err != nil {
 			return err
 		}
 	}
+
 	last := len(b.spare) - 1
 	b.blocks = append(b.blocks, block{offset: b.spare[last]})
 	b.spare = b.spare[:last]
+
 	return nil
 }
 
@@ -98,6 +106,7 @@ func (b *Buffer) growFile() (err error) {
 	if err := b.store.takeDisk(b.fileSize, b.response); err != nil {
 		return err
 	}
+
 	if b.file == nil {
 		b.file, err = b.store.create()
 	}
@@ -108,6 +117,7 @@ func (b *Buffer) growFile() (err error) {
 		b.store.returnDisk(blockSize, b.response)
 		return err
 	}
+
 	b.spare = append(b.spare, b.fileSize)
 	b.fileSize = b.fileSize + blockSize
 	return nil
@@ -124,10 +134,12 @@ func (b *Buffer) readAt(p []byte, offset int64) (read int, err error) {
 	if b.closed {
 		return 0, os.ErrClosed
 	}
+
 	for read < len(p) && err == nil {
 		if offset >= b.size {
 			return read, io.EOF
 		}
+
 		from := b.blocks[(b.start+offset)/blockSize]
 		at := (b.start + offset) % blockSize
 		part := p[read:][:min(int64(len(p)-read), blockSize-at, b.size-offset)]
@@ -140,9 +152,11 @@ func (b *Buffer) readAt(p []byte, offset int64) (read int, err error) {
 				err = io.ErrUnexpectedEOF
 			}
 		}
+
 		read = read + n
 		offset = offset + int64(n)
 	}
+
 	return read, err
 }
 
@@ -150,17 +164,21 @@ func (b *Buffer) readAt(p []byte, offset int64) (read int, err error) {
 func (b *Buffer) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	n, err := b.readAt(p, 0)
 	b.start = b.start + int64(n)
 	b.size = b.size - int64(n)
+
 	for b.start >= blockSize {
 		b.dropFirst()
 		b.start -= blockSize
 	}
+
 	if b.size == 0 && len(b.blocks) > 0 { // a quiet stream holds no memory
 		b.dropFirst()
 		b.start = 0
 	}
+
 	return n, err
 }
 
@@ -172,6 +190,7 @@ func (b *Buffer) dropFirst() {
 	} else {
 		b.spare = append(b.spare, first.offset)
 	}
+
 	b.blocks[0], b.blocks = block{}, b.blocks[1:]
 }
 
@@ -179,12 +198,15 @@ func (b *Buffer) dropFirst() {
 func (b *Buffer) Close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for b.inMemory > 0 {
 		b.dropFirst()
 	}
+
 	if b.file != nil {
 		b.file.Close()
 	}
+
 	b.store.returnDisk(b.fileSize, b.response)
 	b.blocks = nil
 	b.spare = nil

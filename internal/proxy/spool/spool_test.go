@@ -39,6 +39,7 @@ func TestBufferIsAQueue(t *testing.T) {
 	for i := range text {
 		text[i] = byte(i % 251)
 	}
+
 	sizes := rapid.OneOf(rapid.IntRange(1, len(text)), rapid.SampledFrom([]int{blockSize - 1, blockSize, blockSize + 1}))
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(Limits{Memory: rapid.Int64Range(1, 3*blockSize).Draw(t, "memory"), Disk: 32 * blockSize, Folder: folder})
@@ -54,15 +55,18 @@ func TestBufferIsAQueue(t *testing.T) {
 				}
 				continue
 			}
+
 			got := make([]byte, size)
 			n, err := b.Read(got)
 			if !bytes.Equal(got[:n], want.Next(size)) || (n < size) != (err == io.EOF) || b.Len() != int64(want.Len()) {
 				t.Fatalf("read %d wrong bytes: %v", n, err)
 			}
 		}
+
 		if rest, _ := io.ReadAll(io.NewSectionReader(b, 0, b.Len())); !bytes.Equal(rest, want.Bytes()) {
 			t.Fatal("ReadAt returns other bytes")
 		}
+
 		b.Close()
 		b.Close()
 		expectUse(t, s, 0, 0)
@@ -146,6 +150,7 @@ func TestFolder(t *testing.T) {
 		if _, err := fill(b); !errors.Is(err, row.want) {
 			t.Errorf("%s: got %v, want %v", name, err, row.want)
 		}
+
 		b.Close()
 		expectUse(t, s, 0, 0)
 	}
@@ -157,10 +162,12 @@ func TestFullDisk(t *testing.T) {
 		t.Skip("needs root:", err)
 	}
 	defer func() { must.NoError(t, unix.Unmount(folder, unix.MNT_DETACH)) }()
+
 	s := newStore(Limits{Memory: 1, Folder: folder})
 	most := s.Request()
 	response := s.Response()
 	last := s.Request()
+
 	must.Get(most.Write(make([]byte, 30*blockSize)))
 	if blocks, err := fill(response); blocks != 0 || err != ErrFull {
 		t.Errorf("a response took %d blocks of the last tenth: %v", blocks, err)
@@ -168,10 +175,12 @@ func TestFullDisk(t *testing.T) {
 	if blocks, err := fill(last); blocks != 2 || !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("a request took %d blocks: %v", blocks, err)
 	}
+
 	most.Close()
 	if _, err := last.Write([]byte("a")); err != nil || last.Len() != 2*blockSize+1 {
 		t.Errorf("with room again: %d bytes, %v", last.Len(), err)
 	}
+
 	response.Close()
 	last.Close()
 	expectUse(t, s, 0, 0)

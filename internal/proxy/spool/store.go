@@ -29,8 +29,8 @@ type Limits struct {
 
 // A Store accounts for the space of its Buffers. Call SetLimits first.
 //
-// A response can do without a buffer, and a request can't. So all responses together get half of the disk space, and the
-// other half is the largest request.
+// A response can do without a buffer, and a request can't. So all responses together get half of
+// the disk space, and the other half is the largest request.
 type Store struct {
 	limits                    atomic.Pointer[Limits]
 	memory, disk, ofResponses budget
@@ -70,12 +70,14 @@ func (s *Store) takeDisk(size int64, response bool) error {
 	} else if err := s.CheckRequest(size + 1); err != nil {
 		return err
 	}
+
 	if s.disk.take(limit) {
 		return nil
 	}
 	if response {
 		s.ofResponses.Add(-blockSize)
 	}
+
 	return fmt.Errorf("%w: all %d bytes of buffer_disk are in use", ErrFull, limit)
 }
 
@@ -86,7 +88,8 @@ func (s *Store) returnDisk(size int64, response bool) {
 	}
 }
 
-// create returns a new file, which the kernel removes when it is closed. /var/tmp comes before /tmp, which is often in memory.
+// create returns a new file, which the kernel removes when it is closed. /var/tmp comes before
+// /tmp, which is often in memory.
 func (s *Store) create() (*os.File, error) {
 	folder := cmp.Or(s.limits.Load().Folder, os.Getenv("TMPDIR"))
 	file, err := os.CreateTemp(cmp.Or(folder, "/var/tmp"), "drover-body-")
@@ -96,10 +99,12 @@ func (s *Store) create() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := os.Remove(file.Name()); err != nil {
 		file.Close()
 		return nil, err
 	}
+
 	return file, nil
 }
 

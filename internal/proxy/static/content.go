@@ -22,6 +22,7 @@ func (f smallFile) Read(p []byte) (int, error) {
 	if n == 0 && len(p) > 0 && err == nil {
 		err = io.EOF
 	}
+
 	return max(n, 0), err
 }
 
@@ -36,6 +37,7 @@ func (f *File) setContent(fd int) (err error) {
 	for err = unix.EINTR; err == unix.EINTR; {
 		err = unix.Fstat(fd, &stat)
 	}
+
 	switch {
 	case f.opened != nil:
 		f.Content = f.opened
@@ -44,14 +46,17 @@ func (f *File) setContent(fd int) (err error) {
 	default:
 		f.Content = os.NewFile(uintptr(fd), f.Name)
 	}
+
 	f.Size = stat.Size
 	f.Modified = time.Unix(stat.Mtim.Unix())
+
 	switch kind := stat.Mode & unix.S_IFMT; {
 	case err != nil, kind == unix.S_IFREG:
 		return err
 	case kind == unix.S_IFDIR:
 		return unix.EISDIR
 	}
+
 	return os.ErrNotExist
 }
 

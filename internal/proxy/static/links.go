@@ -19,21 +19,25 @@ func (f *File) resolve(files *model.Files) (e privsep.Entry, err error) {
 	if f.opened == nil || !hasLink(files.Root, path.Clean(f.Name)) {
 		return e, nil
 	}
+
 	if e.Root, err = privsep.EvalSymlinks(files.Root); err != nil {
 		return e, err
 	}
+
 	// The descriptor knows its path also in a folder that only the helper can enter.
 	e.Path, err = os.Readlink(fmt.Sprint("/proc/self/fd/", f.opened.Fd()))
 	e.Path = strings.TrimSuffix(e.Path, " (deleted)")
 	e.Folder = f.Kind == Listing
+
 	if _, below := e.Name(); !below && !files.OuterLinks { // the root has just been replaced
 		return e, cmp.Or(err, fs.ErrNotExist)
 	}
+
 	return e, err
 }
 
-// otherName returns the name below the root that links have turned a name into. It returns "" if there is no link, or if the
-// target is hidden or outside, and so has no path of its own.
+// otherName returns the name below the root that links have turned a name into. It returns "" if
+// there is no link, or if the target is hidden or outside, and so has no path of its own.
 func otherName(e privsep.Entry, name string) string {
 	target, below := e.Name()
 	if e.Folder && target != "/" {
@@ -42,6 +46,7 @@ func otherName(e privsep.Entry, name string) string {
 	if e.Path == "" || !below || Hidden(target) || target == name {
 		return ""
 	}
+
 	return target
 }
 

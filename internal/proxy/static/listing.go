@@ -20,6 +20,7 @@ const mostListed = 10_000
 
 func (t tree) listing(name string) (File, error) {
 	name = strings.TrimSuffix(path.Clean(name), "/") + "/"
+
 	folder, err := t.open(name)
 	if errors.Is(err, syscall.EISDIR) { // the helper hands out no folder
 		err = fs.ErrPermission
@@ -27,6 +28,7 @@ func (t tree) listing(name string) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
+
 	return File{Kind: Listing, Content: folder, opened: folder, Served: route.Served{Name: name}}, nil
 }
 
@@ -36,9 +38,12 @@ func (f *File) List(title string, hideSources bool) (string, error) {
 	if err != nil && err != io.EOF {
 		return "", err
 	}
+
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	var page strings.Builder
-	fmt.Fprintf(&page, "<!DOCTYPE html>\n<title>Index of %s</title>\n<h1>Index of %[1]s</h1>\n<pre><a href=\"../\">../</a>\n", html.EscapeString(title))
+	fmt.Fprintf(&page, "<!DOCTYPE html>\n<title>Index of %s</title>\n<h1>Index of %[1]s</h1>\n<pre><a href=\"../\">../</a>\n",
+		html.EscapeString(title))
+
 	for _, e := range entries {
 		name := e.Name()
 		slash := ""
@@ -46,11 +51,14 @@ func (f *File) List(title string, hideSources bool) (string, error) {
 			slash = "/"
 		}
 		if !Hidden(name) && (e.IsDir() || !hideSources || !route.IsSource(name)) {
-			fmt.Fprintf(&page, "<a href=\"./%s\">%s</a>\n", html.EscapeString(url.PathEscape(name)+slash), html.EscapeString(name+slash))
+			fmt.Fprintf(&page, "<a href=\"./%s\">%s</a>\n",
+				html.EscapeString(url.PathEscape(name)+slash), html.EscapeString(name+slash))
 		}
 	}
+
 	if len(entries) == mostListed {
 		fmt.Fprintf(&page, "The list ends after %d entries.\n", mostListed)
 	}
+
 	return page.String() + "</pre>\n", nil
 }

@@ -53,13 +53,15 @@ type File struct {
 	opened *os.File // the content, unless its name is known to have no link
 }
 
-// Open finds the file for a request whose actions have Files. In a site that runs scripts, it never opens the source of one.
+// Open finds the file for a request whose actions have Files. In a site that runs scripts, it never
+// opens the source of one.
 func Open(m *route.Match, r *route.Request) (File, error) {
 	name := localName(m, r)
 	files := m.Actions.Files
 	if Hidden(name) && files.PHP == "" {
 		return File{}, fs.ErrNotExist
 	}
+
 	t := tree{files}
 	f, err := t.named(name)
 	if errors.Is(err, syscall.EISDIR) {
@@ -79,6 +81,7 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 		f.Close()
 		return File{}, cmp.Or(t.checkRoot(), err)
 	}
+
 	return f, nil
 }
 
@@ -105,8 +108,10 @@ func (f *File) guard(m *route.Match, r *route.Request) error {
 		if m.Site.RunsScripts && f.Kind == Plain && (route.IsSource(f.Name) || route.IsSource(e.Path)) {
 			return fs.ErrNotExist
 		}
+
 		f.Target = otherName(e, f.Name)
 	}
+
 	f.Guards = guards(m, r, f.Served, f.PathInfo)
 	return nil
 }

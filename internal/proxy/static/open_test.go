@@ -35,13 +35,16 @@ func compile(t *testing.T) *route.Table {
 		name = filepath.Join(folder, "www", name)
 		must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, nil, 0o600)))
 	}
+
 	for name, target := range map[string]string{"current": "www", "www/l": "staff", "www/m.css": "l/a.css", "www/h.css": ".data/a.css"} {
 		must.NoError(t, os.Symlink(target, filepath.Join(folder, name)))
 	}
+
 	c, _, err := proxyconf.Parse("f", fmt.Sprintf(site, folder+"/current"))
 	must.NoError(t, err)
 	table, err := route.Compile(c)
 	must.NoError(t, err)
+
 	return table
 }
 
@@ -61,6 +64,7 @@ func TestOpen(t *testing.T) {
 		r := route.Request{Listener: ":80", Host: "a.example.com", Path: path}
 		f, err := Open(new(table.Lookup(&r)), &r)
 		f.Close()
+
 		_, noRoot := errors.AsType[RootError](err)
 		if f.Served != want || errors.Is(err, ErrNeedsSlash) != (path == "/r") || noRoot != (path == "/gone/x") {
 			t.Errorf("%s: got %+v and %v, want %+v", path, f.Served, err, want)
@@ -73,6 +77,7 @@ func TestSurvey(t *testing.T) {
 	for _, note := range Survey(compile(t)) {
 		got = append(got, note.String())
 	}
+
 	if diff := cmp.Diff([]string{
 		`f:3: path: its guards also cover "/l/a.css", which serves the same file as "/staff/a.css"`,
 		`f:2: path: its guards also cover "/r/", which serves the same file as "/r/index.html"`,

@@ -28,6 +28,7 @@ func (t tree) script(name string) (File, error) {
 	if e.Path != e.Root+name {
 		target, _ = filepath.Rel(e.Root, e.Path) // both are absolute
 	}
+
 	switch {
 	case err != nil:
 		return File{}, err
@@ -38,6 +39,7 @@ func (t tree) script(name string) (File, error) {
 	case t.isUpload(name), target != name && t.isUpload(target), !strings.HasSuffix(target, ".php") && !phpName.MatchString(target):
 		return File{}, fs.ErrPermission
 	}
+
 	return File{Kind: Script, Served: route.Served{Name: name, Target: otherName(e, name)}}, nil
 }
 
@@ -58,16 +60,19 @@ func RealRoot(root string) string {
 	return root
 }
 
-// FindScript sets the name and PATH_INFO in r.Script, which has its roots, for a request to a FastCGI pool. It returns the guards
-// of that script beyond those of the match, or an error if the server could run an upload. The script may be on another machine.
+// FindScript sets the name and PATH_INFO in r.Script, which has its roots, for a request to a
+// FastCGI pool. It returns the guards of that script beyond those of the match, or an error if the
+// server could run an upload. The script may be on another machine.
 func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 	s := &r.Script
 	local := localName(m, r)
 	name, info := m.Actions.Script.Split(local)
 	s.Name, s.PathInfo = name, cmp.Or(info, s.PathInfo) // try_files may have cut it off
-	if strings.Contains("/"+name+"/", "/../") {         // a split within a segment
+
+	if strings.Contains("/"+name+"/", "/../") { // a split within a segment
 		return nil, fs.ErrNotExist
 	}
+
 	root, file := scriptFile(m.Actions, r)
 	e, err := privsep.Find(root, file, true)
 	if script, rest := route.SplitPHP(file); rest != "" && errors.Is(err, syscall.ENOTDIR) { // PHP splits such a name by itself
@@ -77,12 +82,14 @@ func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 		file = script
 		e, err = privsep.Find(root, file, true)
 	}
+
 	switch {
 	case errors.Is(err, syscall.ENOTDIR), err != nil && passesFile(file):
 		return nil, fs.ErrNotExist // cgi.fix_pathinfo would run a.jpg for /a.jpg/x.php
 	case e.Regular && !e.Executable && !phpName.MatchString(file):
 		return nil, fs.ErrPermission
 	}
+
 	served := route.Served{Name: name}
 	if file == name {
 		served.Target = otherName(e, name)
@@ -90,6 +97,7 @@ func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 	if strings.HasSuffix(local, "/") && info == "" {
 		served.Index = strings.TrimPrefix(name, local)
 	}
+
 	return guards(m, r, served, info), nil
 }
 
@@ -99,15 +107,18 @@ func scriptFile(a *route.Actions, r *route.Request) (root, name string) {
 	if i < 0 {
 		return r.Script.Root, r.Script.Name
 	}
+
 	file := a.Params[i].Expand(r)
 	for _, root := range []string{r.Script.Root, r.Script.RealRoot} {
 		if name, ok := strings.CutPrefix(file, root+"/"); ok && !strings.Contains(file, "/../") {
 			return cmp.Or(r.Script.Root, "/"), "/" + name
 		}
 	}
+
 	if folder, ok := strings.CutSuffix(file, r.Script.Name); ok && folder != "" {
 		return folder, r.Script.Name
 	}
+
 	return path.Dir(file), "/" + path.Base(file)
 }
 
@@ -119,6 +130,7 @@ func passesFile(name string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -127,9 +139,11 @@ func guards(m *route.Match, r *route.Request, f route.Served, pathInfo string) [
 	if !m.Site.GuardsPaths {
 		return nil
 	}
+
 	steps := m.FileGuards(r, f)
 	if pathInfo != "" { // the script's own name is one more that leads to it
 		steps = append(steps, m.FileGuards(r, route.Served{Name: f.Name, Target: f.Name})...)
 	}
+
 	return steps
 }

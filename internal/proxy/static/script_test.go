@@ -64,12 +64,14 @@ func checkPaths(t *testing.T, want map[string]string, find func(*route.Match, *r
 	must.Get(exec.Command("sh", "-ec", `cd "$0"; `+phpTree, folder).Output())
 	c, _, err := proxyconf.Parse("f", strings.ReplaceAll(phpSites, "ROOT", folder+"/www"))
 	must.NoError(t, err)
+
 	table := must.Get(route.Compile(c))
 	for url, want := range want {
 		r := must.Get(route.ParseURL("http://" + url))
 		r.Listener = ":80"
 		r.Client = netip.MustParseAddrPort("192.0.2.7:1")
 		r.Header = message.Header{{Name: "File", Value: "raw/x.php"}}
+
 		m := table.Lookup(&r)
 		got, guards, err := find(&m, &r)
 		switch {
@@ -80,6 +82,7 @@ func checkPaths(t *testing.T, want map[string]string, find func(*route.Match, *r
 		case len(guards) > 0 || m.Forbidden:
 			got = "guarded"
 		}
+
 		if got != want {
 			t.Errorf("%s: got %s (%v), want %s", url, got, err, want)
 		}

@@ -27,20 +27,24 @@ func Survey(table *route.Table) []syntax.Finding {
 		if a.Files == nil || !s.first(a.Site.Index, a.Files.Root, a.ReplacePrefix) {
 			continue
 		}
+
 		left := mostSurveyed
 		_ = fs.WalkDir(os.DirFS(a.Files.Root), ".", func(name string, entry fs.DirEntry, err error) error { // it returns no error
 			left--
 			if left < 0 {
 				return fs.SkipAll
 			}
+
 			name = path.Join("/", name)
 			if err != nil || entry.IsDir() && Hidden(name) {
 				return fs.SkipDir
 			}
+
 			s.entry(a, name, entry.Type())
 			return nil
 		})
 	}
+
 	return s.notes
 }
 
@@ -63,8 +67,13 @@ func (s *survey) wideConditions(r *model.Rule) {
 	if r == nil || len(r.Guards.Allow)+len(r.Guards.Deny) == 0 {
 		return
 	}
+
 	for _, c := range r.When {
-		anchored := !c.Not && slices.ContainsFunc(c.Patterns, func(p string) bool { return !strings.HasPrefix(p, "*") || !strings.HasSuffix(p, "*") })
+		anchored := !c.Not &&
+			slices.ContainsFunc(c.Patterns, func(p string) bool {
+				return !strings.HasPrefix(p, "*") || !strings.HasSuffix(p, "*")
+			})
+
 		switch {
 		case c.On == model.Header && strings.EqualFold(c.Name, "Host") && !c.Not && len(c.Patterns) > 0:
 			s.note(r.At, "when_header", "its guards also apply to that host in capitals, or with a port")
@@ -82,6 +91,7 @@ func (s *survey) entry(a *route.Actions, name string, kind fs.FileMode) {
 		s.get(a, name+"/")
 		s.get(a, name+"/no-such-file")
 	}
+
 	if kind == fs.ModeSymlink { // WalkDir follows none
 		entries, _ := os.ReadDir(a.Files.Root + name)
 		for _, e := range entries[:min(len(entries), 100)] {
@@ -96,18 +106,22 @@ func (s *survey) get(a *route.Actions, name string) {
 	r, _ := route.ParseURL(cmp.Or(a.Site.Canonical, a.Site.Name))
 	r.Listener = a.Site.Listen[0].Address
 	r.Path = (&url.URL{Path: public}).EscapedPath()
+
 	m := s.table.Lookup(&r)
 	if m.Site != a.Site || m.Actions.Files == nil {
 		return
 	}
+
 	f, err := Open(&m, &r)
 	if err != nil {
 		return
 	}
+
 	f.Close()
 	for _, g := range f.Guards {
 		s.note(g.At, "path", "its guards also cover %q, which serves the same file as %q", m.Path, g.Reading)
 	}
+
 	if f.Kind == Plain && Type(f.Name, m.Actions.Files) == "" {
 		s.note(a.Site.At, "files", "browsers download files with an unknown extension, such as %q: default_type changes that", f.Name)
 	}
@@ -115,6 +129,11 @@ func (s *survey) get(a *route.Actions, name string) {
 
 func (s *survey) note(at syntax.Position, keyword, format string, args ...any) {
 	if s.first(at, keyword) {
-		s.notes = append(s.notes, syntax.Finding{At: at, Severity: syntax.Note, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
+		s.notes = append(s.notes, syntax.Finding{
+			At:       at,
+			Severity: syntax.Note,
+			Keyword:  keyword,
+			Reason:   fmt.Sprintf(format, args...),
+		})
 	}
 }

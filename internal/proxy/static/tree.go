@@ -49,9 +49,11 @@ func (t tree) named(name string) (File, error) {
 			}
 		}
 	}
+
 	if Hidden(name) {
 		return File{}, fs.ErrNotExist
 	}
+
 	return t.file(name)
 }
 
@@ -63,6 +65,7 @@ func (t tree) file(name string) (File, error) {
 	if !strings.HasPrefix(name, "/") {
 		name = "/" + name
 	}
+
 	f := File{Served: route.Served{Name: path.Clean(name)}}
 	fd, err := privsep.OpenDirect(t.Root, name)
 	if errors.Is(err, privsep.ErrIndirect) {
@@ -76,6 +79,7 @@ func (t tree) file(name string) (File, error) {
 		f.Close()
 		return File{}, err
 	}
+
 	return f, nil
 }
 
@@ -93,10 +97,12 @@ func (t tree) folder(name string, hasSlash bool) (File, error) {
 	default:
 		return f, err
 	}
+
 	if !hasSlash {
 		f.Close()
 		return File{}, ErrNeedsSlash
 	}
+
 	return f, err
 }
 
@@ -111,15 +117,18 @@ func (t tree) index(folder string) (f File, err error) {
 		} else {
 			err = fs.ErrNotExist
 		}
+
 		if err == nil {
 			f.Index = index
 			break
 		}
 	}
+
 	return f, err
 }
 
-// Type returns the media type for a file's name, or "". A guess from the content would turn an upload into a page of the site.
+// Type returns the media type for a file's name, or "". A guess from the content would turn an
+// upload into a page of the site.
 func Type(name string, files *model.Files) string {
 	extension := path.Ext(name)
 	for _, t := range files.Types {
@@ -127,9 +136,11 @@ func Type(name string, files *model.Files) string {
 			return t.Type
 		}
 	}
+
 	known := mime.TypeByExtension(extension)
 	if !strings.HasPrefix(known, "text/plain;") { // browsers prefer this charset to the file's own, but plain text can't name one
 		known = strings.TrimSuffix(known, "; charset=utf-8")
 	}
+
 	return cmp.Or(known, files.DefaultType)
 }

@@ -21,10 +21,12 @@ func NewGauge(conn net.Conn) *Gauge {
 	if socket, ok := conn.(syscall.Conn); ok {
 		g.raw, _ = socket.SyscallConn()
 	}
+
 	g.ask = func(fd uintptr) {
 		size := uint32(unsafe.Sizeof(g.memory))
 		_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&g.memory)), uintptr(unsafe.Pointer(&size)), 0)
 	}
+
 	return g
 }
 

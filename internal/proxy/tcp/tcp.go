@@ -1,8 +1,9 @@
 // Package tcp reads and writes TCP connections with less CPU than package net.
 //
-// Go's sockets never block, but package net announces each system call to the scheduler as one that might. That wakes the
-// runtime's monitor thread, which then hands the goroutines to another thread if the call takes 20 µs, as sending often
-// does. A Conn makes its calls unannounced, and still waits in Go's poller, so deadlines and Close work as usual.
+// Go's sockets never block, but package net announces each system call to the scheduler as one that
+// might. That wakes the runtime's monitor thread, which then hands the goroutines to another thread
+// if the call takes 20 µs, as sending often does. A Conn makes its calls unannounced, and still
+// waits in Go's poller, so deadlines and Close work as usual.
 package tcp
 
 import (
@@ -50,10 +51,12 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if len(p) == 0 || raceDetector {
 		return c.TCPConn.Read(p)
 	}
+
 	n, err := c.run(&c.in, "read", p, syscall.RawConn.Read)
 	if n == 0 && err == nil {
 		return 0, io.EOF
 	}
+
 	return n, err
 }
 
@@ -67,9 +70,9 @@ func (c *Conn) Write(p []byte) (int, error) {
 // More says whether more follows each Write at once. The kernel then keeps a packet that is not full for up to 200 ms.
 func (c *Conn) More(follows bool) { c.more = follows }
 
-// Ask sends as much of a request as the socket takes at once, and returns the count. If that is all, it waits for the answer or the
-// read deadline. A Read right after a Write would first find nothing. Go's poller forgets what came before the call, so nothing
-// may have come.
+// Ask sends as much of a request as the socket takes at once, and returns the count. If that is
+// all, it waits for the answer or the read deadline. A Read right after a Write would first find
+// nothing. Go's poller forgets what came before the call, so nothing may have come.
 func (c *Conn) Ask(request []byte) int {
 	if raceDetector {
 		return 0
@@ -87,16 +90,26 @@ func (c *Conn) sendThenWait(fd uintptr) bool {
 func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, func(uintptr) bool) error) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.data = p
 	t.n = 0
 	t.errno = 0
+
 	err := poll(c.raw, t.step)
 	t.data = nil
+
 	if failed, ok := err.(*net.OpError); ok {
 		failed.Op = op
 	} else if t.errno != 0 {
-		err = &net.OpError{Op: op, Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: os.NewSyscallError(op, t.errno)}
+		err = &net.OpError{
+			Op:     op,
+			Net:    "tcp",
+			Source: c.LocalAddr(),
+			Addr:   c.RemoteAddr(),
+			Err:    os.NewSyscallError(op, t.errno),
+		}
 	}
+
 	return t.n, err
 }
 
@@ -108,11 +121,13 @@ func (c *Conn) send(fd uintptr) bool {
 	if c.more {
 		flags |= unix.MSG_MORE
 	}
+
 	for t.n < len(t.data) && t.errno == 0 {
 		if !t.call(unix.SYS_SENDTO, fd, flags) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -129,6 +144,7 @@ func (t *transfer) call(number, fd, flags uintptr) bool {
 		case 0:
 			t.n += int(n)
 		}
+
 		t.errno = errno
 		return true
 	}

@@ -7,17 +7,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// DialUnix connects to a Unix socket if that works at once, as it mostly does. It saves three of package net's system calls, and a
-// context. FastCGI needs a connection for each request.
+// DialUnix connects to a Unix socket if that works at once, as it mostly does. It saves three of
+// package net's system calls, and a context. FastCGI needs a connection for each request.
 func DialUnix(path string) (net.Conn, bool) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, false
 	}
+
 	if unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
 		unix.Close(fd)
 		return nil, false
 	}
+
 	return unixConn{os.NewFile(uintptr(fd), path)}, true
 }
 

@@ -19,7 +19,8 @@ func classOf(status int) int {
 	return min(max(status/100-1, 0), class5xx)
 }
 
-// bounds are the upper bounds of the latency buckets: six in each decade, from 0.1 ms to 70 s. One more bucket takes the rest.
+// bounds are the upper bounds of the latency buckets: six in each decade, from 0.1 ms to 70 s. One
+// more bucket takes the rest.
 var bounds = func() (b [36]time.Duration) {
 	unit := 10 * time.Microsecond
 	for i := range b {
@@ -28,6 +29,7 @@ var bounds = func() (b [36]time.Duration) {
 			unit *= 10
 		}
 	}
+
 	return b
 }()
 
@@ -41,11 +43,19 @@ type sample struct {
 
 func sampleOf(r *forward.Record, started time.Time) sample {
 	// A long download or a WebSocket is no slow answer, so the time of a server's first byte counts if there is one.
-	s := sample{at: max(r.Start.Sub(started)+r.Total, 0), latency: r.FirstByte, class: classOf(r.Status), in: r.BytesIn, out: r.BytesOut}
+	s := sample{
+		at:      max(r.Start.Sub(started)+r.Total, 0),
+		latency: r.FirstByte,
+		class:   classOf(r.Status),
+		in:      r.BytesIn,
+		out:     r.BytesOut,
+	}
+
 	s.unanswered = s.class == class5xx && r.Err != nil && r.Connect > 0
 	if s.latency == 0 {
 		s.latency = r.Total
 	}
+
 	s.bucket, _ = slices.BinarySearch(bounds[:], s.latency)
 	return s
 }
@@ -64,6 +74,7 @@ func (c *counts[N]) add(s *sample) {
 	c.buckets[s.bucket]++
 	c.in += s.in
 	c.out += s.out
+
 	if s.unanswered {
 		c.unanswered++
 	}
@@ -73,9 +84,11 @@ func merge[N uint32 | uint64](sum *counts[uint64], c *counts[N]) {
 	for i, n := range c.classes {
 		sum.classes[i] += uint64(n)
 	}
+
 	for i, n := range c.buckets {
 		sum.buckets[i] += uint64(n)
 	}
+
 	sum.in += c.in
 	sum.out += c.out
 	sum.unanswered += uint64(c.unanswered)
@@ -88,13 +101,16 @@ func (c *counts[N]) requests() (sum N) {
 	return sum
 }
 
-// quantile estimates the latency in seconds that the share q of the requests stays within. It returns 0 without requests.
+// quantile estimates the latency in seconds that the share q of the requests stays within. It
+// returns 0 without requests.
 func (c *counts[N]) quantile(q float64) float64 {
 	rank := q * float64(c.requests())
 	lower := 0.0
+
 	if rank == 0 {
 		return 0
 	}
+
 	for i, bound := range bounds {
 		n := float64(c.buckets[i])
 		if rank <= n {
@@ -103,5 +119,6 @@ func (c *counts[N]) quantile(q float64) float64 {
 		rank = rank - n
 		lower = bound.Seconds()
 	}
+
 	return lower
 }

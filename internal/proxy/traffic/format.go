@@ -30,6 +30,7 @@ func stampOf(t time.Time) *stamp {
 		s = &stamp{t.Unix(), t.Format("02/Jan/2006:15:04:05 -0700"), date + t.Format("-07:00"), date, t.Format("Z07:00")}
 		lastStamp.Store(s)
 	}
+
 	return s
 }
 
@@ -40,8 +41,9 @@ func appendAddr(b []byte, a netip.Addr) []byte {
 	return a.Unmap().WithZone("").AppendTo(b)
 }
 
-// appendCombined appends a line in the combined format, as nginx writes it: with the time at which the request ended, so that
-// the lines are in order. Unlike nginx, it names only a user whose password was right.
+// appendCombined appends a line in the combined format, as nginx writes it: with the time at which
+// the request ended, so that the lines are in order. Unlike nginx, it names only a user whose
+// password was right.
 func appendCombined(b []byte, r *forward.Record) []byte {
 	b = append(appendAddr(b, r.Client.Addr()), " - "...)
 	b = append(appendEscaped(b, r.User), " ["...)
@@ -52,6 +54,7 @@ func appendCombined(b []byte, r *forward.Record) []byte {
 	b = append(strconv.AppendInt(b, int64(r.Status), 10), ' ')
 	b = append(strconv.AppendInt(b, r.BytesOut, 10), ` "`...)
 	b = append(appendEscaped(b, r.Request.Header.Get("Referer")), `" "`...)
+
 	return append(appendEscaped(b, r.Request.Header.Get("User-Agent")), "\"\n"...)
 }
 
@@ -70,17 +73,20 @@ func plainPrefix(text string) (n int) {
 	return n
 }
 
-// appendEscaped appends text with \xHH for quotes, backslashes and all that is not printable ASCII, or "-" if it is empty.
+// appendEscaped appends text with \xHH for quotes, backslashes and all that is not printable ASCII,
+// or "-" if it is empty.
 func appendEscaped(b []byte, text string) []byte {
 	if text == "" {
 		return append(b, '-')
 	}
+
 	for text = text[:min(len(text), longestField)]; ; {
 		n := plainPrefix(text)
 		b = append(b, text[:n]...)
 		if n == len(text) {
 			return b
 		}
+
 		b = append(b, '\\', 'x', hexDigits[text[n]>>4], hexDigits[text[n]&15])
 		text = text[n+1:]
 	}
@@ -97,6 +103,7 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 	if r.Site != nil {
 		b = appendText(b, `,"site":"`, siteName(r.Site))
 	}
+
 	b = appendText(b, `,"user":"`, r.User)
 	b = appendText(b, `,"host":"`, r.Request.Host)
 	b = appendText(b, `,"method":"`, r.Request.Method)
@@ -116,12 +123,14 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 	if r.FirstByte > 0 {
 		b = appendMilliseconds(append(b, `,"first_byte_ms":`...), r.FirstByte)
 	}
+
 	b = appendMilliseconds(append(b, `,"total_ms":`...), r.Total)
 	b = appendText(b, `,"referer":"`, r.Request.Header.Get("Referer"))
 	b = appendText(b, `,"user_agent":"`, r.Request.Header.Get("User-Agent"))
 	if r.Err != nil {
 		b = appendText(b, `,"error":"`, r.Err.Error())
 	}
+
 	return append(b, "}\n"...)
 }
 
@@ -145,7 +154,8 @@ func appendText(b []byte, opening, text string) []byte {
 	return append(appendInString(append(b, opening...), text), '"')
 }
 
-// appendInString appends text to a JSON string. Control characters are escaped, and bytes that are not UTF-8 become U+FFFD.
+// appendInString appends text to a JSON string. Control characters are escaped, and bytes that are
+// not UTF-8 become U+FFFD.
 func appendInString(b []byte, text string) []byte {
 	for text = text[:min(len(text), longestField)]; ; {
 		n := plainPrefix(text)
@@ -153,8 +163,10 @@ func appendInString(b []byte, text string) []byte {
 		if n == len(text) {
 			return b
 		}
+
 		r, size := utf8.DecodeRuneInString(text[n:])
 		text = text[n+size:]
+
 		if r < 0xa0 || r == '\u2028' || r == '\u2029' {
 			b = append(b, '\\', 'u', hexDigits[r>>12], hexDigits[r>>8&15], hexDigits[r>>4&15], hexDigits[r&15])
 		} else {

@@ -45,13 +45,22 @@ type queue struct {
 	closed bool
 }
 
-// Set sends the next lines to f, or nowhere if f is nil. It writes what is queued for the previous File, and closes that.
+// Set sends the next lines to f, or nowhere if f is nil. It writes what is queued for the previous
+// File, and closes that.
 func (l *Log) Set(f *File) {
 	var next *queue
 	if f != nil {
-		next = &queue{log: l, file: f, wake: make(chan struct{}, 1), closing: make(chan struct{}), end: make(chan struct{})}
+		next = &queue{
+			log:     l,
+			file:    f,
+			wake:    make(chan struct{}, 1),
+			closing: make(chan struct{}),
+			end:     make(chan struct{}),
+		}
+
 		go next.run()
 	}
+
 	if old := l.current.Swap(next); old != nil {
 		old.close()
 	}
@@ -70,6 +79,7 @@ func (l *Log) Observe(r *forward.Record) {
 		default:
 			line = appendCombined(space[:0], r)
 		}
+
 		if q.add(line) {
 			return
 		}
@@ -96,6 +106,7 @@ func (l *Log) lose(lines []byte, reason error) {
 func (q *queue) add(line []byte) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	switch {
 	case q.closed:
 		return false
@@ -108,6 +119,7 @@ func (q *queue) add(line []byte) bool {
 		default:
 		}
 	}
+
 	q.lines = append(q.lines, line...)
 	return true
 }
@@ -116,6 +128,7 @@ func (q *queue) add(line []byte) bool {
 func (q *queue) take(spare []byte) (lines []byte, closed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	lines = q.lines
 	q.lines = spare[:0]
 	return lines, q.closed
@@ -124,6 +137,7 @@ func (q *queue) take(spare []byte) (lines []byte, closed bool) {
 func (q *queue) run() {
 	defer close(q.end)
 	defer q.file.Close()
+
 	var lines []byte
 	for closed := false; !closed; {
 		select {
@@ -131,6 +145,7 @@ func (q *queue) run() {
 			time.Sleep(gatherFor)
 		case <-q.closing:
 		}
+
 		lines, closed = q.take(lines)
 		if len(lines) > 0 {
 			if n, err := q.file.write(lines); err != nil {
@@ -144,7 +159,9 @@ func (q *queue) close() {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
+
 	close(q.closing)
+
 	select {
 	case <-q.end:
 	case <-time.After(closeTimeout):

@@ -21,11 +21,13 @@ func TestFormats(t *testing.T) {
 	r.Request.Header.Set("User-Agent", "a\"\n\\\xff中")
 	r.Retries = 1
 	r.Err = errors.New("cut")
+
 	id := r.ID()
 	expect(t, "combined", string(appendCombined(nil, r)),
 		`198.51.100.7 - - [04/Mar/2026:05:06:07 +0800] "GET /cart?item=7 HTTP/1.1" 200 1000 "https://shop.example/" "a\x22\x0A\x5C\xFF\xE4\xB8\xAD"`+"\n")
 	var got map[string]any
 	expect(t, "error", json.Unmarshal(appendJSON(nil, r), &got), nil)
+
 	expect(t, "json", got, map[string]any{
 		"time": "2026-03-04T05:06:07.009+08:00", "id": id, "client": "198.51.100.7", "site": "shop.example", "host": "shop.example",
 		"method": "GET", "uri": "/cart?item=7", "protocol": "HTTP/1.1", "tls": false, "status": 200.0, "bytes_in": 0.0, "bytes_out": 1000.0,
@@ -39,6 +41,7 @@ func FuzzLines(f *testing.F) {
 	for _, text := range []string{"", "\" 200 1\n", "\\", "\x1b\u009b\u2028", strings.Repeat("中", 5000)} {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		r := record()
 		r.Request.Target = text
@@ -47,6 +50,7 @@ func FuzzLines(f *testing.F) {
 		if line := appendCombined(nil, r); !combined.Match(line) {
 			t.Errorf("%q", line)
 		}
+
 		line := appendJSON(nil, r)
 		if !json.Valid(line) || bytes.ContainsAny(line[:len(line)-1], "\n\x1b\u009b\u2028") {
 			t.Errorf("%q", line)
@@ -70,7 +74,9 @@ func TestReopeningLosesNoLine(t *testing.T) {
 	settings := model.AccessLog{Path: filepath.Join(t.TempDir(), "access.log")}
 	var l Log
 	var clients sync.WaitGroup
+
 	l.Set(must.Get(Open(settings)))
+
 	for range 4 {
 		clients.Go(func() {
 			for range 2000 {
@@ -78,9 +84,11 @@ func TestReopeningLosesNoLine(t *testing.T) {
 			}
 		})
 	}
+
 	for range 5 {
 		l.Set(must.Get(Open(settings)))
 	}
+
 	clients.Wait()
 	l.Set(nil)
 	expect(t, "lines", linesOf(settings.Path), 8000)

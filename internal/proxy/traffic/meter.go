@@ -1,5 +1,5 @@
-// Package traffic records the proxy's finished requests: in the access log, as metrics, and as statistics in bounded memory.
-// Recording a request allocates nothing, and never waits for a disk.
+// Package traffic records the proxy's finished requests: in the access log, as metrics, and as
+// statistics in bounded memory. Recording a request allocates nothing, and never waits for a disk.
 package traffic
 
 import (
@@ -20,7 +20,8 @@ const (
 	historyMinutes = 60
 )
 
-// A Meter keeps the statistics of one proxy. Any goroutine may call its methods, except that calls of Set must not overlap.
+// A Meter keeps the statistics of one proxy. Any goroutine may call its methods, except that calls
+// of Set must not overlap.
 type Meter struct {
 	started time.Time
 	sites   atomic.Pointer[sites]
@@ -90,17 +91,21 @@ func (m *Meter) Set(configured []model.Site) {
 		if next.byName[name] != nil {
 			return
 		}
+
 		s := old.byName[name]
 		if s == nil {
 			m.lastID++
 			s = &site{name: name, id: m.lastID}
 		}
+
 		next.byName[name] = s
 		next.list = append(next.list, s)
 	}
+
 	for i := range configured {
 		add(siteName(&configured[i]))
 	}
+
 	add(NoSite)
 	m.sites.Store(next)
 }
@@ -120,10 +125,12 @@ func (m *Meter) Observe(r *forward.Record) {
 		c.classes[sample.class].Add(1)
 		c.microseconds.Add(uint64(sample.latency.Microseconds()))
 	}
+
 	s := m.sites.Load().byName[siteName(r.Site)]
 	if s == nil { // a reload has removed it meanwhile
 		return
 	}
+
 	s.add(&sample, r)
 	if r.Path != "" {
 		m.paths.add(s.id, r.Path, &sample)
@@ -133,21 +140,26 @@ func (m *Meter) Observe(r *forward.Record) {
 func (s *site) add(sample *sample, r *forward.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.activity == nil {
 		s.activity = new(activity)
 	}
+
 	s.advance(sample.at)
 	s.total.add(sample)
 	s.slots[s.last/slotLength%slotCount].add(sample)
 	s.seconds += sample.latency.Seconds()
 	s.retries += uint64(r.Retries)
+
 	for i, outcome := range cacheOutcomes {
 		if r.Cache == outcome {
 			s.cache[i]++
 		}
 	}
+
 	minute := &s.history[s.last/time.Minute%historyMinutes]
 	minute.requests++
+
 	if sample.class == class5xx {
 		minute.errors++
 		s.sinceError = 0
@@ -176,14 +188,18 @@ func (m *Meter) server(key Server) *serverCounts {
 	m.mu.RLock()
 	c := m.servers[key]
 	m.mu.RUnlock()
+
 	if c != nil {
 		return c
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.servers[key] == nil {
 		m.servers[key] = new(serverCounts)
 	}
+
 	return m.servers[key]
 }
 
@@ -191,6 +207,7 @@ func (m *Meter) server(key Server) *serverCounts {
 func (m *Meter) KeepServers(current map[Server]bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	for key := range m.servers {
 		if !current[key] {
 			delete(m.servers, key)

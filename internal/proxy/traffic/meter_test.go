@@ -48,6 +48,7 @@ func observe(m *Meter, n int, at time.Duration, path string, code int, latency t
 	r.Path = path
 	r.Status = code
 	r.FirstByte = latency
+
 	for range n {
 		m.Observe(r)
 	}
@@ -118,9 +119,11 @@ func TestUnansweredRequests(t *testing.T) {
 		r.Status = 502
 		r.Err = http.ErrAbortHandler
 		r.Connect = row.connect
+
 		for range row.bad {
 			m.Observe(r)
 		}
+
 		observe(m, row.good, 0, "/", 200, 1)
 		_, failures := m.Recent(epoch)
 		expect(t, name, fmt.Sprint(failures), row.want)
@@ -131,9 +134,11 @@ func TestPathsSurviveAScan(t *testing.T) {
 	m := newMeter()
 	observe(m, 300, 0, "/busy", 200, time.Millisecond)
 	observe(m, 1, 0, "/slow \x1b[2J\xff商品", 500, 4*time.Second)
+
 	for i := range 30_000 {
 		observe(m, 1, 0, fmt.Sprint("/scan/", i), 404, time.Millisecond)
 	}
+
 	r := m.Report(epoch.Add(6*time.Minute), Query{})
 	expect(t, "busiest", r.Busiest[0], PathTraffic{"shop.example", "/busy", 300, 0, 0.001, 0.001})
 	expect(t, "slowest", r.Slowest[0], PathTraffic{"shop.example", "/slow%20%1B[2J%FF商品", 1, 1, 4, 4})
@@ -163,20 +168,24 @@ func TestManySitesAreBounded(t *testing.T) {
 		r.Site = &sites[i]
 		m.Observe(r)
 	}
+
 	report := m.Report(epoch, Query{})
 	expect(t, "listed, left out", []int{len(report.Sites), report.More}, []int{100, 9900})
 	expect(t, "filtered", len(m.Report(epoch, Query{Filter: "S999"}).Sites), 11)
 	if site, paths := unsafe.Sizeof(activity{}), unsafe.Sizeof(pathTable{}); site > 1792 || paths > 1500<<10 {
 		t.Errorf("a site takes %d bytes, and the paths %d", site, paths)
 	}
+
 	metrics := make(chan prometheus.Metric, 20_000)
 	counters := 0
 	m.Collect(metrics)
+
 	for len(metrics) > 0 {
 		if (<-metrics).Desc() == sentTotal {
 			counters++
 		}
 	}
+
 	expect(t, "site labels", counters, labelledSites+2)
 }
 
@@ -184,10 +193,14 @@ func TestNoAllocation(t *testing.T) {
 	m := newMeter()
 	r := record()
 	r.Path = strings.Repeat("/long", 100)
+
 	for _, json := range []bool{false, true} {
 		var l Log
 		l.current.Store(&queue{log: &l, file: &File{settings: model.AccessLog{JSON: json}}, lines: make([]byte, 0, 1<<20)})
-		expect(t, "allocations", testing.AllocsPerRun(100, func() { m.Observe(r); l.Observe(r) }), 0.0)
+		expect(t, "allocations", testing.AllocsPerRun(100, func() {
+			m.Observe(r)
+			l.Observe(r)
+		}), 0.0)
 	}
 }
 
@@ -201,17 +214,20 @@ func BenchmarkObserve(b *testing.B) {
 				r.Site = &sites[i]
 				m.Observe(r)
 			}
+
 			for i := 0; b.Loop(); i++ {
 				r.Site = &sites[i%n]
 				m.Observe(r)
 			}
 		})
 	}
+
 	for name, json := range map[string]bool{"combined": false, "json": true} {
 		b.Run(name, func(b *testing.B) {
 			var l Log
 			q := &queue{log: &l, file: &File{settings: model.AccessLog{JSON: json}}}
 			r := record()
+
 			l.current.Store(q)
 			for b.Loop() {
 				l.Observe(r)

@@ -53,6 +53,7 @@ func (m *Meter) Collect(out chan<- prometheus.Metric) {
 			s.addTotals(&others)
 			continue
 		}
+
 		var own activity
 		s.addTotals(&own)
 		own.collect(out, s.name)
@@ -76,12 +77,15 @@ func (m *Meter) Collect(out chan<- prometheus.Metric) {
 func (s *site) addTotals(sum *activity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.activity == nil {
 		return
 	}
+
 	merge(&sum.total, &s.total)
 	sum.seconds = sum.seconds + s.seconds
 	sum.retries = sum.retries + s.retries
+
 	for i, n := range s.cache {
 		sum.cache[i] += n
 	}
@@ -91,14 +95,17 @@ func (a *activity) collect(out chan<- prometheus.Metric, name string) {
 	for i, class := range Classes {
 		Send(out, requestsTotal, prometheus.CounterValue, float64(a.total.classes[i]), name, class)
 	}
+
 	Send(out, receivedTotal, prometheus.CounterValue, float64(a.total.in), name)
 	Send(out, sentTotal, prometheus.CounterValue, float64(a.total.out), name)
 	Send(out, retriesTotal, prometheus.CounterValue, float64(a.retries), name)
+
 	if slices.Max(a.cache[:]) > 0 {
 		for i, outcome := range cacheOutcomes {
 			Send(out, cacheTotal, prometheus.CounterValue, float64(a.cache[i]), name, outcome)
 		}
 	}
+
 	buckets := map[float64]uint64{}
 	within := uint64(0)
 	for i, bound := range bounds {
@@ -107,6 +114,7 @@ func (a *activity) collect(out chan<- prometheus.Metric, name string) {
 			buckets[bound.Seconds()] = within
 		}
 	}
+
 	if m, err := prometheus.NewConstHistogram(latency, a.total.requests(), a.seconds, buckets, name); err == nil {
 		out <- m
 	}

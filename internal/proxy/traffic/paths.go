@@ -19,10 +19,11 @@ const (
 	topPaths           = 10
 )
 
-// A pathTable finds the busiest and the slowest paths of all sites in fixed memory. A path hashes to one set. A path that
-// finds its set full takes its weight off the weakest entry, and replaces that entry once nothing is left, as in the
-// frequent-items algorithm of Misra and Gries. So a scan of random paths can't push out the busy ones. A slow request weighs
-// more, which keeps rare slow paths.
+// A pathTable finds the busiest and the slowest paths of all sites in fixed memory. A path hashes
+// to one set. A path that finds its set full takes its weight off the weakest entry, and replaces
+// that entry once nothing is left, as in the frequent-items algorithm of Misra and Gries. So a scan
+// of random paths can't push out the busy ones. A slow request weighs more, which keeps rare slow
+// paths.
 type pathTable struct {
 	seed maphash.Seed
 	sets [pathSets]pathSet
@@ -55,9 +56,12 @@ func (t *pathTable) add(site uint32, path string, s *sample) {
 	hash := maphash.String(t.seed, path) + uint64(site)
 	weight := 1 + uint64(min(s.latency, 10*time.Second)/(10*time.Millisecond))
 	set := &t.sets[hash%pathSets]
+
 	set.mu.Lock()
 	defer set.mu.Unlock()
+
 	set.advance(s.at)
+
 	i := slices.Index(set.hashes[:], hash)
 	if i < 0 {
 		i = slices.Index(set.scores[:], slices.Min(set.scores[:]))
@@ -65,16 +69,19 @@ func (t *pathTable) add(site uint32, path string, s *sample) {
 			set.scores[i] -= weight
 			return
 		}
+
 		set.hashes[i] = hash
 		set.scores[i] = 0
 		set.entries[i] = pathEntry{site: site, length: uint8(len(path))}
 		copy(set.entries[i].text[:], path)
 	}
+
 	set.scores[i] += weight
 	c := &set.entries[i].periods[0]
 	c.requests++
 	c.sum = c.sum + s.latency
 	c.longest = max(c.longest, s.latency)
+
 	if s.class == class5xx {
 		c.errors++
 	}
@@ -92,10 +99,12 @@ func (set *pathSet) advance(now time.Duration) {
 			}
 		}
 	}
+
 	set.period = max(set.period, period)
 }
 
-// A PathTraffic counts the requests for one path in the last 5 to 10 minutes. Among very many paths, the counts may be too low.
+// A PathTraffic counts the requests for one path in the last 5 to 10 minutes. Among very many
+// paths, the counts may be too low.
 type PathTraffic struct {
 	Site     string  `json:"site"`
 	Path     string  `json:"path"` // without the query; unprintable bytes are percent-encoded
@@ -110,31 +119,43 @@ func (t *pathTable) top(now time.Duration, names map[uint32]string) (busiest, sl
 	all := []PathTraffic{}
 	for i := range t.sets {
 		set := &t.sets[i]
+
 		set.mu.Lock()
 		set.advance(now)
+
 		for j := range set.entries {
 			e := &set.entries[j]
 			a, b := &e.periods[0], &e.periods[1]
 			if n := uint64(a.requests) + uint64(b.requests); n > 0 && names[e.site] != "" {
 				all = append(all, PathTraffic{
-					Site: names[e.site], Path: string(e.text[:e.length]), Requests: n, Errors: uint64(a.errors) + uint64(b.errors),
-					Mean: (a.sum + b.sum).Seconds() / float64(n), Longest: max(a.longest, b.longest).Seconds(),
+					Site:     names[e.site],
+					Path:     string(e.text[:e.length]),
+					Requests: n,
+					Errors:   uint64(a.errors) + uint64(b.errors),
+					Mean:     (a.sum + b.sum).Seconds() / float64(n),
+					Longest:  max(a.longest, b.longest).Seconds(),
 				})
 			}
 		}
 		set.mu.Unlock()
 	}
+
 	best := func(by func(*PathTraffic) float64) []PathTraffic {
 		slices.SortFunc(all, func(a, b PathTraffic) int {
 			return cmp.Or(cmp.Compare(by(&b), by(&a)), cmp.Compare(a.Path, b.Path), cmp.Compare(a.Site, b.Site))
 		})
+
 		list := slices.Clone(all[:min(len(all), topPaths)])
 		for i := range list {
 			list[i].Path = printable(list[i].Path)
 		}
+
 		return list
 	}
-	return best(func(p *PathTraffic) float64 { return float64(p.Requests) }), best(func(p *PathTraffic) float64 { return p.Mean })
+
+	return best(func(p *PathTraffic) float64 { return float64(p.Requests) }), best(func(p *PathTraffic) float64 {
+		return p.Mean
+	})
 }
 
 // printable makes a client's path safe for a terminal, and marks one that may have been cut.
@@ -148,10 +169,13 @@ func printable(path string) string {
 		} else {
 			b.WriteRune(r)
 		}
+
 		rest = rest[size:]
 	}
+
 	if len(path) == longestPath {
 		b.WriteString("...")
 	}
+
 	return b.String()
 }

@@ -60,10 +60,12 @@ func (s *site) recent(now time.Duration) (sum counts[uint64], failing bool) {
 	if s.activity == nil {
 		return sum, false
 	}
+
 	s.advance(now)
 	for i := range s.slots {
 		merge(&sum, &s.slots[i])
 	}
+
 	errors := sum.classes[class5xx]
 	return sum, errors >= leastErrors && 2*errors > sum.requests()-sum.classes[classLeft] && s.sinceError < recovery
 }
@@ -71,9 +73,19 @@ func (s *site) recent(now time.Duration) (sum counts[uint64], failing bool) {
 func ratesOf(c *counts[uint64], now time.Duration) status.RequestRates {
 	seconds := max(min(now, (slotCount-1)*slotLength+now%slotLength), time.Second).Seconds()
 	return status.RequestRates{
-		Requests: c.requests(), PerSecond: float64(c.requests()) / seconds, BytesIn: float64(c.in) / seconds, BytesOut: float64(c.out) / seconds,
-		Informational: c.classes[0], Successful: c.classes[1], Redirected: c.classes[2], ClientErrors: c.classes[3],
-		ServerErrors: c.classes[class5xx], Left: c.classes[classLeft], P50: c.quantile(0.5), P90: c.quantile(0.9), P99: c.quantile(0.99),
+		Requests:      c.requests(),
+		PerSecond:     float64(c.requests()) / seconds,
+		BytesIn:       float64(c.in) / seconds,
+		BytesOut:      float64(c.out) / seconds,
+		Informational: c.classes[0],
+		Successful:    c.classes[1],
+		Redirected:    c.classes[2],
+		ClientErrors:  c.classes[3],
+		ServerErrors:  c.classes[class5xx],
+		Left:          c.classes[classLeft],
+		P50:           c.quantile(0.5),
+		P90:           c.quantile(0.9),
+		P99:           c.quantile(0.99),
 	}
 }
 
@@ -86,6 +98,7 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 		if s.activity != nil {
 			sum, failing := s.recent(now)
 			merge(&all, &sum)
+
 			if failing {
 				failures = append(failures, Failure{s.name, s.errorPool, sum.classes[class5xx], sum.requests(), false})
 			} else if sum.unanswered >= leastErrors && 100*sum.unanswered >= unansweredPercent*sum.requests() {
@@ -94,6 +107,7 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 		}
 		s.mu.Unlock()
 	}
+
 	return ratesOf(&all, now), failures
 }
 
@@ -106,13 +120,16 @@ func (m *Meter) Sites(at time.Time, q Query, limit int) (list []status.SiteRates
 		if !strings.Contains(s.name, filter) {
 			continue
 		}
+
 		s.mu.Lock()
 		sum, failing := s.recent(now)
 		s.mu.Unlock()
+
 		if s.name != NoSite || sum.requests() > 0 {
 			list = append(list, status.SiteRates{Name: s.name, Failing: failing, RequestRates: ratesOf(&sum, now)})
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b status.SiteRates) int {
 		if a.Failing && !b.Failing {
 			return -1
@@ -121,6 +138,7 @@ func (m *Meter) Sites(at time.Time, q Query, limit int) (list []status.SiteRates
 		}
 		return cmp.Compare(b.Requests, a.Requests)
 	})
+
 	return list[:min(len(list), limit)], max(len(list)-limit, 0)
 }
 
@@ -131,6 +149,7 @@ func (m *Meter) selected(q Query) []*site {
 	} else if s := all.byName[strings.ToLower(q.Site)]; s != nil {
 		return []*site{s}
 	}
+
 	return nil
 }
 
@@ -138,14 +157,17 @@ func (m *Meter) selected(q Query) []*site {
 func (m *Meter) Report(at time.Time, q Query) *Report {
 	selected := m.selected(q)
 	now := at.Sub(m.started)
+
 	if selected == nil {
 		return nil
 	}
+
 	first := max(int(now/time.Minute)-historyMinutes+1, 0)
 	r := &Report{Site: q.Site, Since: m.started, History: make([]Minute, int(now/time.Minute)-first+1)}
 	for i := range r.History {
 		r.History[i].Start = m.started.Add(time.Duration(first+i) * time.Minute)
 	}
+
 	var all counts[uint64]
 	names := map[uint32]string{}
 	for _, s := range selected {
@@ -155,6 +177,7 @@ func (m *Meter) Report(at time.Time, q Query) *Report {
 			merge(&all, &sum)
 			names[s.id] = s.name
 			r.Requests = r.Requests + s.total.requests()
+
 			for i := range r.History {
 				minute := s.history[(first+i)%historyMinutes]
 				r.History[i].Requests += uint64(minute.requests)
@@ -163,8 +186,10 @@ func (m *Meter) Report(at time.Time, q Query) *Report {
 		}
 		s.mu.Unlock()
 	}
+
 	r.Recent = ratesOf(&all, now)
 	r.Busiest, r.Slowest = m.paths.top(now, names)
 	r.Sites, r.More = m.Sites(at, q, listedSites)
+
 	return r
 }

@@ -24,12 +24,14 @@ func (f *format) appendLine(b []byte, r *forward.Record) []byte {
 			b = append(b, text...)
 			continue
 		}
+
 		before := len(b)
 		b = f.appendVariable(b, r, part)
 		if len(b) == before && !f.json {
 			b = append(b, '-')
 		}
 	}
+
 	return append(b, '\n')
 }
 
@@ -39,6 +41,7 @@ func (f *format) appendVariable(b []byte, r *forward.Record, part route.Template
 	if longer, ok := appendNumber(b, r, variable); ok {
 		return longer
 	}
+
 	switch variable {
 	case "request_line":
 		return f.escape(append(f.escape(append(f.escape(b, r.Request.Method), ' '), r.Request.Target), ' '), r.Request.Proto)
@@ -51,6 +54,7 @@ func (f *format) appendVariable(b []byte, r *forward.Record, part route.Template
 			return f.escape(append(b, '?'), r.Route.Query)
 		}
 	}
+
 	return f.escape(b, textOf(r, part))
 }
 
@@ -61,6 +65,7 @@ func (f *format) escape(b []byte, text string) []byte {
 	case f.json:
 		return appendInString(b, text)
 	}
+
 	return appendEscaped(b, text)
 }
 
@@ -85,6 +90,7 @@ func textOf(r *forward.Record, part route.Template) string {
 	case variable == "tls_cipher" && r.Request.TLS != nil:
 		return tlsNames()[r.Request.TLS.CipherSuite]
 	}
+
 	return part.Expand(r.Route) // empty for the log's own variables
 }
 
@@ -137,6 +143,7 @@ func appendNumber(b []byte, r *forward.Record, variable string) ([]byte, bool) {
 	default:
 		return b, false
 	}
+
 	return strconv.AppendInt(b, n, 10), true
 }
 
@@ -148,5 +155,6 @@ func appendDuration(b []byte, variable string, d time.Duration, known bool) []by
 	case strings.HasSuffix(variable, "_ms"):
 		return strconv.AppendInt(b, d.Milliseconds(), 10)
 	}
+
 	return appendThousandths(b, d.Milliseconds())
 }

@@ -29,6 +29,7 @@ func fullRecord() *forward.Record {
 	r.BytesIn = 3
 	r.Err = errors.New("cut")
 	r.Connect = r.FirstByte / 4
+
 	return r
 }
 
@@ -65,6 +66,7 @@ func TestTemplates(t *testing.T) {
 			l.Observe(c.record)
 			l.Set(nil)
 			expect(t, "line", string(must.Get(os.ReadFile(path))), c.want+"\n")
+
 			space := make([]byte, 0, 1024)
 			expect(t, "allocations", testing.AllocsPerRun(10, func() { file.format.appendLine(space, c.record) }), 0.0)
 		})

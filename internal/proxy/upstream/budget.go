@@ -39,23 +39,26 @@ func (b *budget) retry(now time.Time) bool {
 			retries = retries + s.retries
 		}
 	}
+
 	if retries >= max(budgetFloor, requests*budgetPercent/100) {
 		return false
 	}
+
 	current.retries++
 	return true
 }
 
-// Retry reports whether the pool's budget allows one more retry, and counts it. A failed connect needs no budget, because
-// it has put no load on a server.
+// Retry reports whether the pool's budget allows one more retry, and counts it. A failed connect
+// needs no budget, because it has put no load on a server.
 func (p *Pool) Retry() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.budget.retry(time.Now())
 }
 
-// A crash is a server's allowance beyond the budget. A server that dies loses all its requests at once, however quiet the
-// site is, so within budgetSeconds it may pass on as many as it had in progress.
+// A crash is a server's allowance beyond the budget. A server that dies loses all its requests at
+// once, however quiet the site is, so within budgetSeconds it may pass on as many as it had in
+// progress.
 type crash struct {
 	since            time.Time
 	allowed, retries int
@@ -72,9 +75,11 @@ func (c *crash) lose(now time.Time, active int) {
 func (s *Server) RetryLost() bool {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+
 	if s.crash.retries < s.crash.allowed {
 		s.crash.retries++
 		return true
 	}
+
 	return s.pool.budget.retry(time.Now())
 }

@@ -17,6 +17,7 @@ func (s *Set) emitChange(p *Pool, c pool.Change) {
 	if c.Server >= 0 {
 		e.RealServer = p.servers[c.Server].address
 	}
+
 	switch c.Kind {
 	case pool.ServerUp:
 		e.Kind = status.KindServer
@@ -30,7 +31,8 @@ func (s *Set) emitChange(p *Pool, c pool.Change) {
 	case pool.WeightChanged:
 		e.Kind = status.KindWeight
 		e.State = fmt.Sprint(c.To)
-		e.Message = fmt.Sprintf("The weight of server %s of pool %s changes from %d to %d", e.RealServer, p.name, c.From, c.To)
+		e.Message = fmt.Sprintf("The weight of server %s of pool %s changes from %d to %d",
+			e.RealServer, p.name, c.From, c.To)
 	case pool.QuorumUp:
 		e.Kind = status.KindVirtual
 		e.State = "UP"
@@ -48,9 +50,11 @@ func (s *Set) emitChange(p *Pool, c pool.Change) {
 		e.State = "DOWN"
 		e.Message = fmt.Sprintf("The sorry server of pool %s stops serving", p.name)
 	}
+
 	if e.State == "DOWN" && e.Kind != status.KindSorry {
 		e.Level = slog.LevelWarn
 	}
+
 	p.emit(e)
 }
 
@@ -66,16 +70,25 @@ func (s *Server) emitRefusing(refuses bool) {
 		e.Reason = refusingReason
 		e.Message = fmt.Sprintf("Server %s of pool %s is avoided", s.address, s.pool.name)
 	}
+
 	s.pool.emit(e)
 }
 
 // emitStanding emits the event for a change by passive health. The caller holds Pool.mu.
 func (s *Server) emitStanding(state, what, reason string) {
-	e := status.Event{Kind: status.KindServer, State: state, VirtualServer: s.pool.name, RealServer: s.address, Reason: reason}
+	e := status.Event{
+		Kind:          status.KindServer,
+		State:         state,
+		VirtualServer: s.pool.name,
+		RealServer:    s.address,
+		Reason:        reason,
+	}
+
 	e.Message = fmt.Sprintf("Server %s of pool %s %s", s.address, s.pool.name, what)
 	if state == "DOWN" {
 		e.Level = slog.LevelWarn
 	}
+
 	s.pool.emit(e)
 }
 
@@ -87,12 +100,19 @@ func (s *Server) failingReason() string {
 }
 
 func (s *Set) emitName(host string, n *name) {
-	e := status.Event{Kind: KindName, State: "RESOLVED", RealServer: host, Message: fmt.Sprintf("%s has the addresses %v", host, n.addrs)}
+	e := status.Event{
+		Kind:       KindName,
+		State:      "RESOLVED",
+		RealServer: host,
+		Message:    fmt.Sprintf("%s has the addresses %v", host, n.addrs),
+	}
+
 	if n.err != nil {
 		e.State = "FAILED"
 		e.Level = slog.LevelWarn
 		e.Reason = n.err.Error()
 		e.Message = "Can't resolve " + host
 	}
+
 	s.options.Emit(e)
 }

@@ -15,19 +15,23 @@ func (s *Set) Refresh() {
 	s.rebuild()
 }
 
-// foundBlocks returns a real_server block for each server that a pool's discover block has found. The caller holds s.mu.
+// foundBlocks returns a real_server block for each server that a pool's discover block has found.
+// The caller holds s.mu.
 func (s *Set) foundBlocks(p *Pool) []model.Server {
 	d := p.Config().Discover
 	if d == nil {
 		return nil
 	}
+
 	if found, ok := s.options.Found()[p.name]; ok { // else a reload is about to replace the pool's settings
 		p.found = found
 	}
+
 	checks := slices.Clone(d.Server.Checks)
 	for i := range checks {
 		checks[i].Warmup = min(checks[i].Warmup, d.Settings.Warmup())
 	}
+
 	blocks := make([]model.Server, len(p.found))
 	for i, f := range p.found {
 		blocks[i] = d.Server
@@ -37,10 +41,12 @@ func (s *Set) foundBlocks(p *Pool) []model.Server {
 		b.Checks = checks
 		b.Found = true
 		b.Leaving = f.Leaving
+
 		if f.HasWeight {
 			b.Weight = int(f.Weight)
 		}
 	}
+
 	return blocks
 }
 
@@ -48,6 +54,7 @@ func (s *Set) foundBlocks(p *Pool) []model.Server {
 func (s *Set) Health(name string) func(netip.AddrPort) pool.Health {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	health := map[netip.AddrPort]pool.Health{}
 	if p := s.current(name); p != nil && s.runner != nil {
 		states := s.runner.States() // it has the results that changed nothing too
@@ -55,6 +62,7 @@ func (s *Set) Health(name string) func(netip.AddrPort) pool.Health {
 			health[server.Addr] = pool.HealthOf(server.keys, states)
 		}
 	}
+
 	return func(at netip.AddrPort) pool.Health { return health[at] }
 }
 
@@ -62,15 +70,18 @@ func (s *Set) Health(name string) func(netip.AddrPort) pool.Health {
 func (s *Set) InUse(name string) map[netip.AddrPort]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	used := map[netip.AddrPort]bool{}
 	if p := s.current(name); p != nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		for _, server := range p.servers {
 			if server.settings.Leaving && server.active > 0 {
 				used[server.Addr] = true
 			}
 		}
 	}
+
 	return used
 }

@@ -19,12 +19,14 @@ func (s *Set) runChecks() {
 	if s.runner == nil {
 		return
 	}
+
 	var checks []checker.Check
 	for _, p := range s.pools {
 		for _, server := range p.servers {
 			checks = append(checks, server.checks...)
 		}
 	}
+
 	s.runner.Set(checks, s.states)
 }
 
@@ -33,6 +35,7 @@ func (s *Set) report(r checker.Report) {
 	s.reporting.Lock()
 	s.reports = append(s.reports, r)
 	s.reporting.Unlock()
+
 	select {
 	case s.reported <- struct{}{}:
 	default:
@@ -55,10 +58,12 @@ func (s *Set) applyReports(ctx context.Context) {
 func (s *Set) applyQueued() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.reporting.Lock()
 	reports := s.reports
 	s.reports = nil
 	s.reporting.Unlock()
+
 	changed := map[*Pool]bool{}
 	for _, r := range reports {
 		for _, p := range s.users[r.Key] { // none if a reload has removed the check
@@ -66,6 +71,7 @@ func (s *Set) applyQueued() {
 			changed[p] = true
 		}
 	}
+
 	for p := range changed {
 		s.evaluatePool(p, p.servers, p.sorry)
 	}
@@ -87,10 +93,16 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 	ramps := make([]int, len(servers))
 	for i, server := range servers {
 		o := s.override(server)
-		verdicts[i] = pool.Verdict{Alive: true, Leaving: server.settings.Leaving, Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight}}
+		verdicts[i] = pool.Verdict{
+			Alive:    true,
+			Leaving:  server.settings.Leaving,
+			Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight},
+		}
+
 		for j, key := range server.keys {
 			verdicts[i].AddCheck(&server.checks[j], s.states[key])
 		}
+
 		was.Servers[i] = server.state
 		ramps[i], server.rampStart = pool.Ramp(now, server.rampStart, server.settings.SlowStart, server.state, verdicts[i].Alive)
 		s.ramping = s.ramping || ramps[i] > 0
@@ -118,6 +130,7 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 			server.share = 0
 			server.credit = 0
 		}
+
 		server.followChecks()
 		server.rise(now)
 		s.ramping = s.ramping || server.rising
@@ -137,20 +150,24 @@ func (p *Pool) setServers(servers []*Server, sorry *Server) {
 	if sorry != nil {
 		all = append(slices.Clip(servers), sorry)
 	}
+
 	for _, s := range all {
 		s.maxConn = s.settings.MaxConn
 	}
+
 	if !slices.Equal(all, p.all) {
 		stays := make(map[*Server]bool, len(all))
 		for _, s := range all {
 			stays[s] = true
 		}
+
 		for _, s := range p.all {
 			if !stays[s] {
 				close(s.gone)
 			}
 		}
 	}
+
 	p.servers = servers
 	p.sorry = sorry
 	p.all = all

@@ -14,15 +14,19 @@ import (
 func (s *Set) rebuild() {
 	states := map[checker.Key]checker.State{}
 	s.users = map[checker.Key][]*Pool{}
+
 	members := make([][]*Server, len(s.pools))
 	for i, p := range s.pools {
 		members[i] = s.members(p, states)
 	}
+
 	s.states = states
 	s.ramping = false
+
 	for i, p := range s.pools {
 		s.evaluatePool(p, members[i], s.sorry(p))
 	}
+
 	s.runChecks()
 }
 
@@ -30,10 +34,12 @@ func (s *Set) rebuild() {
 func (s *Set) members(p *Pool, states map[checker.Key]checker.State) []*Server {
 	settings := p.Config()
 	p.virtual = config.VirtualServer{Quorum: settings.Quorum, Hysteresis: settings.Hysteresis}
+
 	known := make(map[string]*Server, len(p.servers))
 	for _, server := range p.servers {
 		known[server.address] = server
 	}
+
 	var servers []*Server
 	seen := map[string]bool{}
 	all := slices.Concat(settings.Servers, s.foundBlocks(p))
@@ -44,18 +50,22 @@ func (s *Set) members(p *Pool, states map[checker.Key]checker.State) []*Server {
 			if seen[address] {
 				continue // two names of one machine, or a found server that the file has
 			}
+
 			seen[address] = true
+
 			server := known[address]
 			if server == nil || server.Host != block.Host {
 				server = s.newServer(p, block, addr)
 				server.cookie = cookieOf(p.name, address)
 			}
+
 			server.settings = block
 			s.setChecks(server, states)
 			servers = append(servers, server)
 			p.virtual.RealServers = append(p.virtual.RealServers, config.RealServer{Destination: lvs.Destination{Weight: int32(block.Weight)}})
 		}
 	}
+
 	return servers
 }
 
@@ -64,9 +74,11 @@ func (s *Set) endpoints(block *model.Server) (all []netip.AddrPort) {
 	if block.Socket != "" {
 		return []netip.AddrPort{{}}
 	}
+
 	for _, ip := range s.addresses(block.Host) {
 		all = append(all, netip.AddrPortFrom(ip, block.Port))
 	}
+
 	return all
 }
 
@@ -84,6 +96,7 @@ func (s *Set) setChecks(server *Server, states map[checker.Key]checker.State) {
 			}
 			c.Addr = netip.AddrPortFrom(server.Addr.Addr(), port)
 		}
+
 		key := c.Key()
 		state, ok := s.states[key]
 		if !ok {
@@ -91,6 +104,7 @@ func (s *Set) setChecks(server *Server, states map[checker.Key]checker.State) {
 			startsDown := c.StartDown || server.settings.Found && s.started
 			state.Up = server.state.Alive || !server.state.Known && !startsDown
 		}
+
 		states[key] = state
 		server.keys = append(server.keys, key)
 		s.users[key] = append(s.users[key], server.pool)
@@ -103,11 +117,13 @@ func (s *Set) sorry(p *Pool) *Server {
 	if block == nil || len(s.endpoints(block)) == 0 {
 		return nil
 	}
+
 	addr := s.endpoints(block)[0]
 	server := p.sorry
 	if server == nil || server.address != addressOf(block, addr) || server.Host != block.Host {
 		server = s.newServer(p, block, addr)
 	}
+
 	server.settings = block
 	return server
 }

@@ -46,6 +46,7 @@ func hostNames(pools []model.Pool) map[string]bool {
 			}
 		}
 	}
+
 	return hosts
 }
 
@@ -54,9 +55,11 @@ func (s *Set) addresses(host string) []netip.Addr {
 	if n := s.names[host]; n != nil {
 		return n.addrs
 	}
+
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip.Unmap()}
 	}
+
 	return nil
 }
 
@@ -64,7 +67,10 @@ func (s *Set) addresses(host string) []netip.Addr {
 func (s *Set) unknown(hosts map[string]bool) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Keys(hosts)), func(host string) bool { return len(s.addresses(host)) > 0 })
+
+	return slices.DeleteFunc(slices.Collect(maps.Keys(hosts)), func(host string) bool {
+		return len(s.addresses(host)) > 0
+	})
 }
 
 // lookUp resolves the hosts in parallel. Unless ctx has a deadline, it takes firstLookup at most.
@@ -74,10 +80,12 @@ func (s *Set) lookUp(ctx context.Context, hosts []string) map[string]answer {
 		ctx, cancel = context.WithTimeout(ctx, firstLookup)
 		defer cancel()
 	}
+
 	var mu sync.Mutex // protects found
 	found := map[string]answer{}
 	var lookups errgroup.Group
 	lookups.SetLimit(parallelLookups)
+
 	for _, host := range hosts {
 		lookups.Go(func() error {
 			a := tidy(s.options.Lookup(ctx, host))
@@ -87,6 +95,7 @@ func (s *Set) lookUp(ctx context.Context, hosts []string) map[string]answer {
 			return nil
 		})
 	}
+
 	_ = lookups.Wait() // the errors are in found
 	return found
 }
@@ -98,10 +107,12 @@ func tidy(addrs []netip.Addr, err error) answer {
 	if err == nil && len(addrs) == 0 {
 		err = errors.New("the name has no address")
 	}
+
 	var sorted []netip.Addr
 	for _, ip := range addrs {
 		sorted = append(sorted, ip.Unmap())
 	}
+
 	slices.SortFunc(sorted, netip.Addr.Compare)
 	return answer{slices.Compact(sorted), err}
 }
@@ -114,6 +125,7 @@ func (s *Set) keepNames(hosts map[string]bool, found map[string]answer) {
 			s.names[host] = &name{}
 		}
 	}
+
 	s.record(found)
 }
 
@@ -124,13 +136,16 @@ func (s *Set) record(found map[string]answer) (changed bool) {
 		if n == nil {
 			continue // a reload has removed it
 		}
+
 		moved := a.err == nil && !slices.Equal(n.addrs, a.addrs)
 		if moved {
 			n.addrs = a.addrs
 			changed = true
 		}
+
 		toggled := (a.err == nil) != (n.err == nil)
 		n.err = a.err
+
 		if toggled {
 			n.since = time.Now()
 		}
@@ -138,6 +153,7 @@ func (s *Set) record(found map[string]answer) (changed bool) {
 			s.emitName(host, n)
 		}
 	}
+
 	return changed
 }
 
@@ -147,9 +163,11 @@ func (s *Set) resolve(ctx context.Context) {
 		s.mu.Lock()
 		hosts := slices.Collect(maps.Keys(s.names))
 		s.mu.Unlock()
+
 		limited, cancel := context.WithTimeout(ctx, laterLookup)
 		found := s.lookUp(limited, hosts)
 		cancel()
+
 		s.mu.Lock()
 		if ctx.Err() == nil && s.record(found) {
 			s.rebuild()

@@ -13,8 +13,8 @@ const (
 	trialWait = time.Second
 )
 
-// withoutKeyword applies to a pool without passive_check. There the losses of one crash count once, and only Blame takes a
-// server out.
+// withoutKeyword applies to a pool without passive_check. There the losses of one crash count once,
+// and only Blame takes a server out.
 var withoutKeyword = model.Passive{Failures: 3, Time: avoidFor}
 
 // A standing is what a server's last requests say about it. Pool.mu protects it.
@@ -56,8 +56,10 @@ func (s *Server) Succeed(began time.Time) {
 	if !s.suspect.Load() {
 		return
 	}
+
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+
 	switch {
 	case !s.isOut():
 		s.acquit()
@@ -81,17 +83,22 @@ func (s *Server) acquit() {
 func (s *Server) Fail(began time.Time, fault string) {
 	p := s.pool
 	now := time.Now()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if began.Before(s.from) {
 		return
 	}
+
 	s.suspect.Store(true)
 	s.streak = s.streak + 1
 	s.fault = fault
+
 	if p.Config().Passive == nil {
 		s.from = now
 	}
+
 	switch in, out := p.othersThan(s); {
 	case s.isOut() && s.early: // the request may be one that fails everywhere
 		s.from = now
@@ -112,11 +119,12 @@ func (s *Server) Fail(began time.Time, fault string) {
 	}
 }
 
-// Blame records that another server has answered a request which this one has not. So the request is not at fault, and the
-// server may leave even if half of the pool is out.
+// Blame records that another server has answered a request which this one has not. So the request
+// is not at fault, and the server may leave even if half of the pool is out.
 func (s *Server) Blame() {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+
 	if !s.isOut() && s.failing() && s.pool.spares(s) {
 		s.leave(time.Now())
 	}
@@ -130,6 +138,7 @@ func (s *Server) leave(now time.Time) {
 	if now.Sub(s.back) > s.pool.passive().Time<<mostDoublings {
 		s.doublings = 0
 	}
+
 	s.out = now
 	s.from = now
 	s.tried = now
@@ -152,6 +161,7 @@ func (p *Pool) othersThan(s *Server) (in, out int) {
 			in++
 		}
 	}
+
 	return in, out
 }
 
@@ -163,6 +173,7 @@ func (p *Pool) spares(s *Server) bool {
 			weight += int(other.state.Weight)
 		}
 	}
+
 	return weight >= max(p.Config().Quorum, 1)
 }
 

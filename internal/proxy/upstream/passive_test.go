@@ -43,6 +43,7 @@ func leftOut(s *Set) (letters string) {
 			letters += string(rune('a' + i))
 		}
 	}
+
 	return letters
 }
 
@@ -79,6 +80,7 @@ func TestWhoLeaves(t *testing.T) {
 		if row.change != nil {
 			row.change(&settings)
 		}
+
 		s, p := start(settings)
 		play(p, row.script)
 		expect(t, name, leftOut(s), row.want)
@@ -91,6 +93,7 @@ func TestOneCrashCountsOnceWithoutKeyword(t *testing.T) {
 	for range 10 {
 		p.servers[0].Fail(began, "got no answer")
 	}
+
 	play(p, "a!")
 	expect(t, "out", leftOut(s), "")
 }
@@ -100,6 +103,7 @@ func TestTrials(t *testing.T) {
 		s, p := start(watched(2))
 		a := p.servers[0]
 		early := time.Now()
+
 		// untilTrial sends two requests a second, and returns the time until a gets one.
 		untilTrial := func(r Request) string {
 			since := time.Now()
@@ -108,6 +112,7 @@ func TestTrials(t *testing.T) {
 			}
 			return time.Since(since).String() + " "
 		}
+
 		time.Sleep(time.Second)
 		play(p, "a- a-")
 		a.Succeed(early)
@@ -115,11 +120,13 @@ func TestTrials(t *testing.T) {
 		expect(t, "its cookie", picks(p, 2, Request{Cookie: a.cookie}), "bb")
 		expect(t, "earlier requests change nothing", untilTrial(safe), "10s ")
 		expect(t, "a trial without a result, then a POST", untilTrial(Request{}), "11s ")
+
 		got := ""
 		for range 4 {
 			play(p, "a-")
 			got += untilTrial(safe)
 		}
+
 		expect(t, "failed trials", got, "20s 40s 1m20s 1m20s ")
 		play(p, "a+")
 		expect(t, "a good trial", leftOut(s), "")
@@ -156,15 +163,18 @@ func TestReturnIsSlow(t *testing.T) {
 		s.Set([]model.Pool{settings})
 		events = nil
 		go s.Run(t.Context())
+
 		p := s.Pool("web")
 		got := ""
 		play(p, "a- a- a+")
+
 		for range 3 {
 			pool, _ := s.PoolStatus("web")
 			got += fmt.Sprint(pool.Servers[0].Share, pool.Servers[0].SlowStart, pool.Servers[0].Ejections, "; ")
 			time.Sleep(5 * time.Second)
 			synctest.Wait()
 		}
+
 		expect(t, "share, slow start and ejections", got, "100 true 1; 500 true 1; 1000 false 1; ")
 		expect(t, "events", strings.Join(events, "\n"),
 			"DOWN Server 192.0.2.1:80 of pool web is left out: 2 requests failed in a row; the last timed out\nUP Server 192.0.2.1:80 of pool web answers again: ")

@@ -58,19 +58,22 @@ type Request struct {
 // Config returns the pool's settings. The caller must not change them.
 func (p *Pool) Config() *model.Pool { return p.settings.Load() }
 
-// Pick returns the server for a request, which the caller must release. While all servers are at their limit, it waits in
-// the pool's queue. The error is ErrNoServer, ErrFull or that of ctx.
+// Pick returns the server for a request, which the caller must release. While all servers are at
+// their limit, it waits in the pool's queue. The error is ErrNoServer, ErrFull or that of ctx.
 func (p *Pool) Pick(ctx context.Context, r Request) (*Server, error) {
 	now := time.Now()
+
 	p.mu.Lock()
 	if len(r.Tried) == 0 {
 		p.budget.request(now)
 	}
+
 	s, err := p.take(&r, now)
 	if err != ErrFull {
 		p.mu.Unlock()
 		return s, err
 	}
+
 	return p.wait(ctx, r)
 }
 
@@ -83,14 +86,17 @@ func (p *Pool) take(r *Request, now time.Time) (*Server, error) {
 	if s.full() {
 		return nil, ErrFull
 	}
+
 	s.active++
 	s.requests++
+
 	if !s.refusing.IsZero() {
 		s.avoidUntil = now.Add(avoidFor) // one request finds out, and the others stay away
 	}
 	if s.isOut() {
 		s.tried = now // likewise
 	}
+
 	return s, nil
 }
 
@@ -100,28 +106,39 @@ func (p *Pool) choose(r *Request, now time.Time) (*Server, error) {
 	if p.sorryServes {
 		return p.chooseSorry(r)
 	}
+
 	if r.Cookie != "" {
 		for _, s := range p.servers {
-			if s.cookie == r.Cookie && s.takesCookies && !s.avoided(now) && !s.keptFrom(r, now) && !slices.Contains(r.Tried, s) {
+			if s.cookie == r.Cookie &&
+				s.takesCookies &&
+				!s.avoided(now) &&
+				!s.keptFrom(r, now) &&
+				!slices.Contains(r.Tried, s) {
 				return s, nil
 			}
 		}
 	}
+
 	for _, backup := range [...]bool{false, true} {
-		s, err := p.chooseAmong(r, func(s *Server) bool { return s.backup == backup && !s.avoided(now) && !s.keptFrom(r, now) })
+		s, err := p.chooseAmong(r, func(s *Server) bool {
+			return s.backup == backup && !s.avoided(now) && !s.keptFrom(r, now)
+		})
 		if err != ErrNoServer {
 			return s, err
 		}
 	}
+
 	// The sorry server stands in for servers that are gone, and not for those whose answers the caller has rejected.
 	if !slices.ContainsFunc(p.servers, func(s *Server) bool { return s.share > 0 && !s.avoided(now) }) {
 		if s, err := p.chooseSorry(r); err == nil {
 			return s, nil
 		}
 	}
+
 	if r.OnlyAccepting {
 		return nil, ErrNoServer
 	}
+
 	return p.chooseAmong(r, func(s *Server) bool { return !s.waits(now) })
 }
 
@@ -145,12 +162,15 @@ func (p *Pool) chooseAmong(r *Request, member func(*Server) bool) (*Server, erro
 		default:
 			p.candidates = append(p.candidates, s)
 		}
+
 		if s.backup && p.Config().OneBackup {
 			break
 		}
 	}
+
 	if len(p.candidates) == 0 {
 		return nil, err
 	}
+
 	return p.schedule(p.candidates, r.Key), nil
 }

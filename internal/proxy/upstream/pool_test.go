@@ -49,9 +49,11 @@ func picks(p *Pool, n int, r Request) (letters string) {
 			letters += "-"
 			continue
 		}
+
 		letters += letter(s)
 		s.Release(Answered)
 	}
+
 	return letters
 }
 
@@ -69,6 +71,7 @@ func TestRoundRobinIsSmoothAndSurvivesReloads(t *testing.T) {
 		got += picks(p, 1, Request{})
 		s.Set([]model.Pool{web(model.RoundRobin, 5, 1, 1, 0)})
 	}
+
 	expect(t, "order", got, "aabacaaaabacaa")
 }
 
@@ -85,10 +88,12 @@ func TestLeastActive(t *testing.T) {
 	expect(t, "idle servers take turns by weight", picks(p, 6, Request{}), "abaaba")
 	held := pick(t, p, Request{})
 	expect(t, "while "+letter(held)+" is busy", picks(p, 3, Request{}), "bbb")
+
 	got := letter(held)
 	for range 29 {
 		got += letter(pick(t, p, Request{}))
 	}
+
 	expect(t, "requests in progress on a", fmt.Sprint(strings.Count(got, "a")), "20")
 }
 
@@ -100,15 +105,18 @@ func TestConsistentHash(t *testing.T) {
 		}
 		return all
 	}
+
 	before := owners(web(model.ConsistentHash, 1, 1, 2))
 	if c := strings.Count(before, "c"); c < 2350 || c > 2650 {
 		t.Errorf("c has half of the weight and %d of 5000 keys", c)
 	}
+
 	reordered := web(model.ConsistentHash, 1, 1, 2)
 	reordered.Servers[0], reordered.Servers[2] = reordered.Servers[2], reordered.Servers[0]
 	if owners(reordered) != before {
 		t.Error("the order of the servers moves keys")
 	}
+
 	for i, owner := range owners(web(model.ConsistentHash, 1, 1, 2, 1)) {
 		if owner != rune(before[i]) && owner != 'd' {
 			t.Fatalf("adding d moves key %d from %c to %c", i, before[i], owner)
@@ -152,17 +160,21 @@ func TestQueue(t *testing.T) {
 		settings.Servers[1].Backup = true
 		settings.Queue = 3
 		settings.QueueTimeout = time.Minute
+
 		_, p := start(settings)
 		held := pick(t, p, Request{})
+
 		leaves, leave := context.WithCancel(t.Context())
 		results := make([]error, 3)
 		for i, ctx := range []context.Context{leaves, t.Context(), t.Context()} {
 			go func() { _, results[i] = p.Pick(ctx, Request{}) }()
 			synctest.Wait()
 		}
+
 		if _, err := p.Pick(t.Context(), Request{}); !errors.Is(err, ErrFull) {
 			t.Errorf("a full queue: %v", err)
 		}
+
 		leave()
 		synctest.Wait()
 		held.Release(Answered)
@@ -182,6 +194,7 @@ func TestRetryBudget(t *testing.T) {
 			}
 			return n
 		}
+
 		picks(p, 1000, Request{})
 		expect(t, "after 1000 requests", fmt.Sprint(granted()), "100")
 		time.Sleep(9 * time.Second)

@@ -22,7 +22,10 @@ func (p *Pool) wait(ctx context.Context, r Request) (*Server, error) {
 		p.lastFull = time.Now()
 		return nil, ErrFull
 	}
-	w := &waiter{request: Request{Tried: slices.Clone(r.Tried), OnlyAccepting: r.OnlyAccepting, Repeatable: r.Repeatable}, done: make(chan struct{})}
+	w := &waiter{
+		request: Request{Tried: slices.Clone(r.Tried), OnlyAccepting: r.OnlyAccepting, Repeatable: r.Repeatable},
+		done:    make(chan struct{}),
+	}
 	w.request.Key, w.request.Cookie = string([]byte(r.Key)), string([]byte(r.Cookie)) // copies, so that r stays on the caller's stack
 	element := p.queue.PushBack(w)
 	p.mu.Unlock()
@@ -52,19 +55,23 @@ func (p *Pool) dispatch(all bool) {
 	if p.queue.Len() == 0 {
 		return
 	}
+
 	now := time.Now()
 	for next := p.queue.Front(); next != nil; {
 		element := next
 		w := next.Value.(*waiter)
 		next = element.Next()
+
 		s, err := p.take(&w.request, now)
 		if err == ErrFull {
 			continue
 		}
+
 		p.queue.Remove(element)
 		w.server = s
 		w.err = err
 		close(w.done)
+
 		if s != nil && !all {
 			return
 		}

@@ -17,7 +17,8 @@ const (
 	probeTimeout = time.Second
 )
 
-// setRefusing records whether the last connection failed, and reports whether that is a change. The caller holds Pool.mu.
+// setRefusing records whether the last connection failed, and reports whether that is a change. The
+// caller holds Pool.mu.
 func (s *Server) setRefusing(refused bool) (changed bool) {
 	changed = refused == s.refusing.IsZero()
 	if !refused {
@@ -26,20 +27,24 @@ func (s *Server) setRefusing(refused bool) (changed bool) {
 		s.refusal = ""
 		return changed
 	}
+
 	now := time.Now()
 	s.avoidUntil = now.Add(avoidFor)
+
 	if changed {
 		s.refusing = now
 		s.acquit() // the probes decide when it returns
 		s.pool.recall()
 	}
+
 	return changed
 }
 
 func (s *Server) avoided(now time.Time) bool { return !s.refusing.IsZero() && now.Before(s.avoidUntil) }
 
-// probeRefusing connects to the servers that refuse connections until ctx ends. So a server returns without traffic, and
-// no client waits for one that is still gone. It leaves out pools with TLS, where an open port proves nothing.
+// probeRefusing connects to the servers that refuse connections until ctx ends. So a server returns
+// without traffic, and no client waits for one that is still gone. It leaves out pools with TLS,
+// where an open port proves nothing.
 func (s *Set) probeRefusing(ctx context.Context) {
 	for sleep.For(ctx, probeEvery) == nil {
 		var probes sync.WaitGroup
@@ -52,6 +57,7 @@ func (s *Set) probeRefusing(ctx context.Context) {
 			}
 			p.mu.Unlock()
 		}
+
 		probes.Wait()
 	}
 }
@@ -59,17 +65,21 @@ func (s *Set) probeRefusing(ctx context.Context) {
 func (s *Server) probe(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+
 	c, err := s.dial(ctx)
 	if err == nil {
 		c.Close()
 		s.Connected()
 		return
 	}
+
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+
 	if s.refusing.IsZero() {
 		return
 	}
+
 	s.setRefusing(true)
 	if s.Socket != "" { // a wrong path or mode is the usual cause
 		_, s.refusal, _ = strings.Cut(err.Error(), s.Socket+": ")
@@ -90,6 +100,7 @@ func (s *Server) Connected() {
 	changed := s.setRefusing(false)
 	s.pool.dispatch(changed)
 	s.pool.mu.Unlock()
+
 	if changed {
 		s.emitRefusing(false)
 	}

@@ -21,6 +21,7 @@ func (p *Pool) schedule(servers []*Server, key string) *Server {
 	case scheduler == model.ConsistentHash && key != "":
 		return rendezvous(servers, key)
 	}
+
 	return roundRobin(servers)
 }
 
@@ -35,6 +36,7 @@ func roundRobin(servers []*Server) *Server {
 			best = s
 		}
 	}
+
 	best.credit -= total
 	return best
 }
@@ -44,10 +46,12 @@ func weightedRandom(servers []*Server) *Server {
 	for _, s := range servers {
 		total += s.share
 	}
+
 	i := 0
 	for n := rand.N(total); n >= servers[i].share; i++ {
 		n -= servers[i].share
 	}
+
 	return servers[i]
 }
 
@@ -64,11 +68,13 @@ func leastActive(servers []*Server) []*Server {
 			least = append(least, s)
 		}
 	}
+
 	return least
 }
 
-// rendezvous is weighted rendezvous hashing. A server's score depends only on the key, its address and its weight. So all
-// nodes agree, and a change of one server moves keys only to or from that server.
+// rendezvous is weighted rendezvous hashing. A server's score depends only on the key, its address
+// and its weight. So all nodes agree, and a change of one server moves keys only to or from that
+// server.
 func rendezvous(servers []*Server, key string) *Server {
 	hash := xxhash.Sum64String(key)
 	best := servers[0]
@@ -80,6 +86,7 @@ func rendezvous(servers []*Server, key string) *Server {
 			highest = score
 		}
 	}
+
 	return best
 }
 

@@ -53,12 +53,21 @@ type Server struct {
 }
 
 func (s *Set) newServer(p *Pool, block *model.Server, addr netip.AddrPort) *Server {
-	server := &Server{Addr: addr, Host: block.Host, Socket: block.Socket, pool: p, address: addressOf(block, addr), gone: make(chan struct{})}
+	server := &Server{
+		Addr:    addr,
+		Host:    block.Host,
+		Socket:  block.Socket,
+		pool:    p,
+		address: addressOf(block, addr),
+		gone:    make(chan struct{}),
+	}
+
 	server.seed = xxhash.Sum64String(server.address)
 	if since, ok := s.options.Memory.Refusing[p.name+" "+server.address]; ok {
 		server.refusing = since
 		server.avoidUntil = time.Now().Add(avoidFor)
 	}
+
 	return server
 }
 
@@ -89,9 +98,11 @@ func (s *Server) Gone() <-chan struct{} { return s.gone }
 func (s *Server) AfterDown(f func()) (stop func() bool) {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+
 	if s.up == nil || !s.pool.Config().CloseWhenDown {
 		return func() bool { return true }
 	}
+
 	return context.AfterFunc(s.up, f)
 }
 
@@ -100,6 +111,7 @@ func (s *Server) followChecks() {
 	if s.up == nil || s.state.Alive && s.up.Err() != nil {
 		s.up, s.down = context.WithCancel(context.Background())
 	}
+
 	if !s.state.Alive {
 		s.down()
 		s.acquit() // the checks decide when it returns
@@ -123,11 +135,14 @@ const (
 // Release ends a request. Call it exactly once for each server that Pick returned.
 func (s *Server) Release(o Outcome) {
 	p := s.pool
+
 	p.mu.Lock()
 	if o == Lost {
 		s.crash.lose(time.Now(), s.active)
 	}
+
 	s.active--
+
 	switch o {
 	case Answered:
 		s.unanswered = 0
@@ -137,9 +152,11 @@ func (s *Server) Release(o Outcome) {
 	case Refused:
 		s.failures++
 	}
+
 	changed := (o == Answered || o == Refused) && s.setRefusing(o == Refused)
 	p.dispatch(changed)
 	p.mu.Unlock()
+
 	if changed {
 		s.emitRefusing(o == Refused)
 	}

@@ -64,24 +64,34 @@ func New(o Options) *Set {
 	if o.Emit == nil {
 		o.Emit = func(status.Event) {}
 	}
+
 	if o.Lookup == nil {
 		o.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		}
 	}
-	s := &Set{options: o, names: map[string]*name{}, states: map[checker.Key]checker.State{}, overrides: map[status.ServerID]status.Override{}}
+
+	s := &Set{
+		options:   o,
+		names:     map[string]*name{},
+		states:    map[checker.Key]checker.State{},
+		overrides: map[status.ServerID]status.Override{},
+	}
+
 	s.reported = make(chan struct{}, 1)
 	maps.Copy(s.states, o.Memory.Checks)
+
 	for host, addrs := range o.Memory.Addresses {
 		s.names[host] = &name{addrs: addrs}
 	}
+
 	s.byName.Store(&map[string]*Pool{})
 	s.previous.Store(s.byName.Load())
 	return s
 }
 
-// Pool returns the pool with the given name, or nil. A pool that the last call of Set has removed is still found, for the
-// requests that the old rules have routed.
+// Pool returns the pool with the given name, or nil. A pool that the last call of Set has removed
+// is still found, for the requests that the old rules have routed.
 func (s *Set) Pool(name string) *Pool {
 	if p := s.current(name); p != nil {
 		return p
@@ -91,8 +101,8 @@ func (s *Set) Pool(name string) *Pool {
 
 func (s *Set) current(name string) *Pool { return (*s.byName.Load())[name] }
 
-// Set replaces the pools. Pools and servers that stay keep their state. It waits up to two seconds for the addresses of new
-// names.
+// Set replaces the pools. Pools and servers that stay keep their state. It waits up to two seconds
+// for the addresses of new names.
 func (s *Set) Set(pools []model.Pool) {
 	hosts := hostNames(pools)
 	found := s.lookUp(context.Background(), s.unknown(hosts))
@@ -107,6 +117,7 @@ func (s *Set) Set(pools []model.Pool) {
 		if p == nil {
 			p = &Pool{name: pools[i].Name, emit: s.options.Emit, returned: &s.returned}
 		}
+
 		p.settings.Store(&pools[i])
 		s.pools[i] = p
 		byName[p.name] = p
@@ -156,6 +167,7 @@ func (s *Set) Run(ctx context.Context) {
 func (s *Set) Memory() Memory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	m := Memory{Checks: maps.Clone(s.states), Addresses: map[string][]netip.Addr{}, Refusing: map[string]time.Time{}}
 	for _, p := range s.pools {
 		p.mu.Lock()
@@ -166,10 +178,12 @@ func (s *Set) Memory() Memory {
 		}
 		p.mu.Unlock()
 	}
+
 	for host, n := range s.names {
 		if n.err == nil || len(n.addrs) > 0 {
 			m.Addresses[host] = n.addrs
 		}
 	}
+
 	return m
 }

@@ -41,6 +41,7 @@ func TestCookie(t *testing.T) {
 	_, otherNode := start(web(model.RoundRobin, 1, 1))
 	r := Request{Cookie: otherNode.servers[1].Cookie()}
 	expect(t, "the value, which clients store", r.Cookie, "lmYHugKJnWrntkDr")
+
 	s, p := start(checked(web(model.RoundRobin, 1, 1), time.Second))
 	expect(t, "a known cookie", picks(p, 3, r), "bbb")
 	expect(t, "an unknown cookie", picks(p, 2, Request{Cookie: "x"}), "ab")
@@ -98,17 +99,22 @@ func TestNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var zone atomic.Value
 		zone.Store("")
+
 		s := New(Options{Lookup: func(context.Context, string) (addrs []netip.Addr, err error) {
 			for _, c := range zone.Load().(string) {
 				addrs = append(addrs, netip.AddrFrom4([4]byte{192, 0, 2, byte(c - 'a' + 1)}))
 			}
+
 			if addrs == nil {
 				err = errors.New("no such host")
 			}
+
 			return addrs, err
 		}})
+
 		s.Set([]model.Pool{{Name: "web", Servers: []model.Server{{Host: "app.example", Port: 80, Weight: 1}}}})
 		go s.Run(t.Context())
+
 		step := func(addresses string) string {
 			zone.Store(addresses)
 			time.Sleep(resolveEvery)
@@ -116,6 +122,7 @@ func TestNames(t *testing.T) {
 			_, failed := s.Status()
 			return fmt.Sprint(picks(s.Pool("web"), 2, Request{}), len(failed))
 		}
+
 		expect(t, "unknown at the start", step(""), "--1")
 		expect(t, "two addresses", step("ba"), "ab0")
 		expect(t, "a failed lookup", step(""), "ab1")
@@ -135,6 +142,7 @@ func TestOverrideThatCannotBeSavedChangesNothing(t *testing.T) {
 	if _, err := s.Override(status.ServerQuery{RealServer: "192.0.2.1"}, status.Cause{}, disable, func(Overrides) error { return full }); !errors.Is(err, full) {
 		t.Fatal(err)
 	}
+
 	s.Set([]model.Pool{web(model.RoundRobin, 1, 1)})
 	expect(t, "order", picks(p, 2, Request{}), "ab")
 }
@@ -143,20 +151,25 @@ func TestRealCheckAndProbe(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	defer l.Close()
+
 	events := make(chan string, 100)
 	s := New(Options{Emit: func(e status.Event) { events <- e.Message }})
 	check := checker.Check{Kind: checker.KindTCP, Timing: checker.Timing{Delay: 10 * time.Millisecond, Timeout: time.Minute}}
 	port := l.Addr().(*net.TCPAddr).AddrPort().Port()
 	s.Set([]model.Pool{{Name: "web", Servers: []model.Server{{Host: "127.0.0.1", Port: port, Weight: 1, Checks: []checker.Check{check}}}}})
+
 	server := pick(t, s.Pool("web"), Request{})
 	server.Release(Refused)
 	server.probe(t.Context())
 	if pools, _ := s.Status(); !pools[0].Servers[0].Alive {
 		t.Error("the probe has not brought the server back")
 	}
+
 	go s.Run(t.Context())
 	l.Close()
+
 	for !strings.HasSuffix(<-events, "is down") {
 	}
+
 	expect(t, "after the check has failed", picks(s.Pool("web"), 1, Request{}), "-")
 }

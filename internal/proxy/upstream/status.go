@@ -27,8 +27,8 @@ type PoolStatus struct {
 	SorryRefuses bool `json:"sorry_refuses,omitempty"`
 }
 
-// A ServerStatus is the status of one server of a pool. Alive is false if a check fails, the server refuses connections,
-// or it is left out.
+// A ServerStatus is the status of one server of a pool. Alive is false if a check fails, the server
+// refuses connections, or it is left out.
 type ServerStatus struct {
 	status.ServerStatus
 	Host       string `json:"host"` // HOST:PORT as the configuration has it, or unix:PATH
@@ -67,10 +67,12 @@ type NameStatus struct {
 func (s *Set) Status() ([]PoolStatus, []NameStatus) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	states := maps.Clone(s.states)
 	if s.runner != nil { // it has the results that changed nothing too
 		maps.Copy(states, s.runner.States())
 	}
+
 	shared := map[checker.Key]int{}
 	for _, p := range s.pools {
 		for _, server := range p.servers {
@@ -79,16 +81,19 @@ func (s *Set) Status() ([]PoolStatus, []NameStatus) {
 			}
 		}
 	}
+
 	pools := make([]PoolStatus, len(s.pools))
 	for i, p := range s.pools {
 		pools[i] = s.poolStatus(p, states, shared)
 	}
+
 	var names []NameStatus
 	for _, host := range slices.Sorted(maps.Keys(s.names)) {
 		if n := s.names[host]; n.err != nil {
 			names = append(names, NameStatus{Name: host, Error: n.err.Error(), Since: n.since, Addresses: len(n.addrs)})
 		}
 	}
+
 	return pools, names
 }
 
@@ -96,58 +101,91 @@ func (s *Set) Status() ([]PoolStatus, []NameStatus) {
 func (s *Set) PoolStatus(name string) (PoolStatus, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if p := s.current(name); p != nil {
 		return s.poolStatus(p, s.states, nil), true
 	}
+
 	return PoolStatus{}, false
 }
 
 func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared map[checker.Key]int) PoolStatus {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	ps := PoolStatus{
-		Name: p.name, Scheduler: string(p.Config().Scheduler), Quorum: p.quorum, Since: p.since, Sum: p.sum, Needed: max(p.Config().Quorum, 1),
-		Cookie: p.Config().Cookie, Queued: p.queue.Len(), LastFull: p.lastFull, Servers: make([]ServerStatus, len(p.servers)),
+		Name:      p.name,
+		Scheduler: string(p.Config().Scheduler),
+		Quorum:    p.quorum,
+		Since:     p.since,
+		Sum:       p.sum,
+		Needed:    max(p.Config().Quorum, 1),
+		Cookie:    p.Config().Cookie,
+		Queued:    p.queue.Len(),
+		LastFull:  p.lastFull,
+		Servers:   make([]ServerStatus, len(p.servers)),
 	}
+
 	serving := false
 	for i, server := range p.servers {
 		ps.Servers[i] = s.serverStatus(server, states, shared)
 		serving = serving || ps.Servers[i].Serves()
 	}
+
 	if p.sorry != nil {
 		ps.Sorry = &status.SorryStatus{Name: p.sorry.address, Serves: p.sorryServes || !serving}
 		ps.SorryRefuses = !p.sorry.refusing.IsZero()
 	}
+
 	return ps
 }
 
 func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State, shared map[checker.Key]int) ServerStatus {
 	ss := ServerStatus{
-		Host: server.settings.Address(), Backup: server.backup, Discovered: server.settings.Found, Refusing: !server.refusing.IsZero(),
-		SlowStart: !server.rampStart.IsZero() || server.rising, Ejections: server.ejections,
-		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures, Unanswered: server.unanswered,
+		Host:       server.settings.Address(),
+		Backup:     server.backup,
+		Discovered: server.settings.Found,
+		Refusing:   !server.refusing.IsZero(),
+		SlowStart:  !server.rampStart.IsZero() || server.rising,
+		Ejections:  server.ejections,
+		Share:      server.share,
+		Active:     server.active,
+		Requests:   server.requests,
+		Failures:   server.failures,
+		Unanswered: server.unanswered,
 	}
+
 	ss.ServerStatus = status.ServerStatus{
-		Name: server.address, Address: server.Addr, Forwarding: "Proxy", Alive: server.state.Alive, Configured: int32(server.settings.Weight),
-		Weight: int32((server.share + fullShare - 1) / fullShare), Checks: make([]status.CheckStatus, len(server.keys)),
+		Name:       server.address,
+		Address:    server.Addr,
+		Forwarding: "Proxy",
+		Alive:      server.state.Alive,
+		Configured: int32(server.settings.Weight),
+		Weight:     int32((server.share + fullShare - 1) / fullShare),
+		Checks:     make([]status.CheckStatus, len(server.keys)),
 	}
+
 	for i, key := range server.keys {
 		ss.Checks[i] = status.NewCheckStatus(&server.checks[i], states[key], shared[key])
 		if states[key].Since.After(ss.Since) {
 			ss.Since = states[key].Since
 		}
 	}
+
 	switch {
 	case !ss.Alive:
 		ss.Reason = cmp.Or(downReason(server, states), downReason(server, s.states))
+
 	case ss.Refusing:
 		ss.Alive = false
 		ss.Weight = 0
 		ss.Reason = refusingReason
 		ss.Since = server.refusing
+
 		if server.refusal != "" {
 			ss.Reason += ": " + server.refusal
 		}
+
 	case server.isOut():
 		ss.Alive = false
 		ss.Weight = 0
@@ -158,12 +196,15 @@ func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State,
 		if now := time.Now(); ss.LeftOut.NextTrial.Before(now) {
 			ss.LeftOut.NextTrial = now
 		}
+
 	case server.back.After(ss.Since):
 		ss.Since = server.back
 	}
+
 	if o := s.override(server); !o.Empty() {
 		ss.Override = &o
 	}
+
 	return ss
 }
 

@@ -1,5 +1,5 @@
-// Package atomicfile replaces files with renameio, and also flushes their folder. Readers see the old content or the new
-// one, and so does the machine after a power cut.
+// Package atomicfile replaces files with renameio, and also flushes their folder. Readers see the
+// old content or the new one, and so does the machine after a power cut.
 package atomicfile
 
 import (
@@ -23,14 +23,14 @@ func Write(path string, data []byte, mode fs.FileMode) error {
 	})
 }
 
-// Fill atomically replaces whatever is at path with a file of exactly this mode. The callback writes the file's content; if
-// it fails, the old file stays.
+// Fill atomically replaces whatever is at path with a file of exactly this mode. The callback
+// writes the file's content; if it fails, the old file stays.
 func Fill(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 	return replace(path, mode, func(f *os.File) error { return fill(f) })
 }
 
-// Update changes the content of a user's file. It keeps the owner and the mode, and follows a symbolic link. A file that
-// doesn't exist yet gets mode 0600.
+// Update changes the content of a user's file. It keeps the owner and the mode, and follows a
+// symbolic link. A file that doesn't exist yet gets mode 0600.
 func Update(path string, data []byte) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
@@ -46,6 +46,7 @@ func WriteLike(path string, data []byte, model string) error {
 	} else if err != nil {
 		return err
 	}
+
 	return replace(path, old.Mode().Perm(), func(f *os.File) error {
 		owner := old.Sys().(*syscall.Stat_t)
 		if err := f.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
@@ -62,15 +63,19 @@ func replace(path string, mode fs.FileMode, fill func(*os.File) error) error {
 		return err
 	}
 	defer f.Cleanup() //nolint:errcheck // the first error is the one to report
+
 	if err := fill(f.File); err != nil {
 		return err
 	}
+
 	if err := f.CloseAtomicallyReplace(); err != nil {
 		return err
 	}
+
 	if err := Sync(filepath.Dir(path)); !errors.Is(err, syscall.EINVAL) { // some file systems can't flush a folder
 		return err
 	}
+
 	return nil
 }
 

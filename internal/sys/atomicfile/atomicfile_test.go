@@ -18,6 +18,7 @@ func TestReplace(t *testing.T) {
 		link = "link -> file"
 		old  = "file -rw-rw-rw- old"
 	)
+
 	text := []byte("new")
 	errFull := errors.New("disk full")
 	for _, row := range []struct {
@@ -51,16 +52,19 @@ func TestReplace(t *testing.T) {
 func listFiles(t *testing.T) (lines []string) {
 	names, err := filepath.Glob("*")
 	must.NoError(t, err)
+
 	for _, name := range names {
 		if target, err := os.Readlink(name); err == nil {
 			lines = append(lines, name+" -> "+target)
 			continue
 		}
+
 		info, err := os.Stat(name)
 		must.NoError(t, err)
 		text, err := os.ReadFile(name)
 		must.NoError(t, err)
 		lines = append(lines, fmt.Sprintf("%s %v %s", name, info.Mode(), text))
 	}
+
 	return lines
 }

@@ -42,8 +42,8 @@ func Same(a, b string) bool {
 	return filepath.Base(a) == filepath.Base(b) && os.SameFile(one, other)
 }
 
-// RefuseCopy returns an error if the file used holds a copy of the cluster's file shared, which a rotation would leave behind.
-// The error's text lacks its subject.
+// RefuseCopy returns an error if the file used holds a copy of the cluster's file shared, which a
+// rotation would leave behind. The error's text lacks its subject.
 func RefuseCopy(used, shared string) error {
 	one, err := input.ReadFile(used, input.MaxPEM)
 	other, _ := input.ReadFile(shared, input.MaxPEM) // the caller has just read it

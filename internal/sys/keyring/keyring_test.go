@@ -15,14 +15,17 @@ func TestFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if diff := cmp.Diff([][]byte{[]byte("new")}, Staged("key", os.ReadFile)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	for used, isCopy := range map[string]bool{"./key": false, "key.next": false, "missing": false, other: true, "conf": true} {
 		if err := RefuseCopy(used, "key"); (err != nil) != isCopy {
 			t.Errorf("%s: %v", used, err)
 		}
 	}
+
 	if id := ID("abc\n"); id != "ba7816bf" {
 		t.Errorf("the ID is %s", id)
 	}

@@ -33,31 +33,44 @@ type Handlers[P any] struct {
 // stalled. It then gives the Read goroutines a moment to deliver the packets that arrived meanwhile, and handles those
 // before any timeout.
 func New[P any](stall time.Duration) *Loop[P] {
-	return &Loop[P]{stall: stall, requests: make(chan func()), packets: make(chan P, queueSize), done: make(chan struct{})}
+	return &Loop[P]{
+		stall:    stall,
+		requests: make(chan func()),
+		packets:  make(chan P, queueSize),
+		done:     make(chan struct{}),
+	}
 }
 
 // Run calls the handlers, and the functions passed to Do, until ctx ends.
 func (l *Loop[P]) Run(ctx context.Context, h Handlers[P]) {
 	defer close(l.done)
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	for {
 		due := Earlier(h.Due(), time.Now().Add(idleSleep))
 		timer.Reset(time.Until(due))
+
 		select {
 		case <-ctx.Done():
 			return
+
 		case f := <-l.requests:
 			f()
+
 		case p := <-l.packets:
 			h.Receive(p)
+
 		case <-timer.C:
 			if time.Since(due) > l.stall {
 				time.Sleep(briefPause)
 			}
+
 			for range len(l.packets) {
 				h.Receive(<-l.packets)
 			}
+
 			h.Tick(time.Now())
 		}
 	}
@@ -73,8 +86,9 @@ func (l *Loop[P]) Do(f func()) {
 	}
 }
 
-// Read calls the function receive repeatedly, and passes each packet to Run's goroutine, until it gets net.ErrClosed. After
-// any other error it tries again, because an interface that is down may come back.
+// Read calls the function receive repeatedly, and passes each packet to Run's goroutine, until it
+// gets net.ErrClosed. After any other error it tries again, because an interface that is down may
+// come back.
 func (l *Loop[P]) Read(receive func() (P, error)) {
 	for {
 		p, err := receive()
@@ -85,6 +99,7 @@ func (l *Loop[P]) Read(receive func() (P, error)) {
 			time.Sleep(briefPause)
 			continue
 		}
+
 		select {
 		case l.packets <- p:
 		case <-l.done:

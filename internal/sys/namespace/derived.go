@@ -19,16 +19,19 @@ func derivedCookie() (uint64, error) {
 	if err := unix.Stat("/proc/thread-self/ns/net", &own); err != nil {
 		return 0, &os.PathError{Op: "stat", Path: "/proc/thread-self/ns/net", Err: err}
 	}
+
 	for range 5 { // the list can skip a line while other sockets close
 		list, err := os.ReadFile("/proc/thread-self/net/netlink")
 		if err != nil {
 			return 0, err
 		}
+
 		if socket, ok := kernelSocket(string(list)); ok {
 			// Bit 52 sets the ID apart from the kernel's cookies, and JavaScript still reads it exactly.
 			return 1<<52 | own.Ino%(1<<20)<<32 | socket, nil
 		}
 	}
+
 	return 0, errors.New("/proc/net/netlink does not list the kernel's routing socket")
 }
 
@@ -42,5 +45,6 @@ func kernelSocket(list string) (inode uint64, ok bool) {
 			return inode, err == nil && inode != 0
 		}
 	}
+
 	return 0, false
 }

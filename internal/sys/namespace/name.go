@@ -19,19 +19,23 @@ func Name() string {
 	if _, err := os.Stat("/proc/sys/net/core/netdev_budget"); err == nil {
 		return Host
 	}
+
 	own, err := os.Stat("/proc/thread-self/ns/net")
 	if err != nil {
 		return ""
 	}
+
 	names, _ := filepath.Glob("/run/netns/*") // the pattern is valid
 	for _, name := range names {
 		if info, err := os.Stat(name); err == nil && os.SameFile(own, info) {
 			return "netns-" + filepath.Base(name)
 		}
 	}
+
 	if sharedWithInit() {
 		return Container
 	}
+
 	return ""
 }
 

@@ -25,13 +25,16 @@ func TestName(t *testing.T) {
 			return err
 		}
 		defer func() { err = errors.Join(err, os.Remove(path)) }()
+
 		if err := unix.Mount("/proc/thread-self/ns/net", path, "", unix.MS_BIND, ""); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, unix.Unmount(path, unix.MNT_DETACH)) }()
+
 		if got := Name(); got != "netns-"+name {
 			t.Errorf("as %s it is %q", path, got)
 		}
+
 		return nil
 	})
 	if err != nil {

@@ -19,6 +19,7 @@ func Cookie() (uint64, error) {
 		return 0, fmt.Errorf("open a socket for the network namespace's cookie: %w", err)
 	}
 	defer unix.Close(fd)
+
 	cookie, err := unix.GetsockoptUint64(fd, unix.SOL_SOCKET, unix.SO_NETNS_COOKIE)
 	if errors.Is(err, unix.ENOPROTOOPT) {
 		cookie, err = derivedCookie()
@@ -26,6 +27,7 @@ func Cookie() (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the network namespace's cookie: %w", err)
 	}
+
 	return cookie, nil
 }
 
@@ -39,13 +41,16 @@ func OnOwnThread(f func() error) error {
 	go func() {
 		err := errors.New("the function ended its goroutine")
 		defer func() { done <- err }() // also after runtime.Goexit, as t.FailNow does it
+
 		runtime.LockOSThread()
 		if unix.Gettid() == unix.Getpid() {
 			err = OnOwnThread(f) // the main thread stays locked, so the call gets another thread
 			runtime.UnlockOSThread()
 			return
 		}
+
 		err = f() // never unlocked: the runtime ends the thread with the goroutine
 	}()
+
 	return <-done
 }

@@ -15,6 +15,7 @@ import (
 func TestCookie(t *testing.T) {
 	own, err := Cookie()
 	must.NoError(t, err)
+
 	err = OnOwnThread(func() error {
 		if same, err := Cookie(); err != nil || same != own {
 			t.Errorf("cookie %d on another thread, want %d (%v)", same, own, err)
@@ -25,6 +26,7 @@ func TestCookie(t *testing.T) {
 		if other, err := Cookie(); err != nil || other == own || other == 0 {
 			t.Errorf("cookie %d in another namespace, %d in this one (%v)", other, own, err)
 		}
+
 		return nil
 	})
 	if err != nil {
@@ -43,6 +45,7 @@ func TestOnOwnThread(t *testing.T) {
 	failure := errors.New("as asked")
 	var entered, ended sync.WaitGroup
 	entered.Add(50)
+
 	for range 50 {
 		ended.Go(func() {
 			err := OnOwnThread(func() error {
@@ -58,6 +61,7 @@ func TestOnOwnThread(t *testing.T) {
 			}
 		})
 	}
+
 	ended.Wait()
 	if after, err := os.Readlink("/proc/self/ns/net"); err != nil || after != before {
 		t.Errorf("the process is in %s, was in %s (%v)", after, before, err)

@@ -1,7 +1,7 @@
 // Package priority raises the scheduling priority of this process, and locks its memory.
 //
-// A priority applies to all threads. Any thread of a Go program may run the timers, poll the sockets or hold up the garbage
-// collector, so one urgent thread would still wait for the others.
+// A priority applies to all threads. Any thread of a Go program may run the timers, poll the
+// sockets or hold up the garbage collector, so one urgent thread would still wait for the others.
 package priority
 
 import (
@@ -26,10 +26,12 @@ var (
 	original *unix.SchedAttr // nil until the first Set
 )
 
-// Set gives all threads a level, which new threads inherit. It never goes below the level that the process was started with.
+// Set gives all threads a level, which new threads inherit. It never goes below the level that the
+// process was started with.
 func Set(l Level) error {
 	mu.Lock()
 	defer mu.Unlock()
+
 	if original == nil {
 		attr, err := unix.SchedGetAttr(0, 0)
 		if err != nil {
@@ -37,25 +39,30 @@ func Set(l Level) error {
 		}
 		original = attr
 	}
+
 	attr := l.over(original)
 	for done, more := map[string]bool{}, true; more; { // a thread may start another before it has its level
 		threads, err := os.ReadDir("/proc/self/task")
 		if err != nil {
 			return err
 		}
+
 		more = false
 		for _, thread := range threads {
 			if done[thread.Name()] {
 				continue
 			}
+
 			done[thread.Name()] = true
 			more = true
+
 			id, _ := strconv.Atoi(thread.Name()) // the kernel lists only numbers
 			if err := unix.SchedSetAttr(id, &attr, 0); err != nil && !errors.Is(err, unix.ESRCH) {
 				return os.NewSyscallError("sched_setattr", err)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -67,6 +74,7 @@ func (l Level) over(base *unix.SchedAttr) unix.SchedAttr {
 	case base.Priority == 0 && l.Nice < min(0, int(base.Nice)):
 		return unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: int32(l.Nice)}
 	}
+
 	return unix.SchedAttr{Policy: base.Policy, Flags: base.Flags, Nice: base.Nice, Priority: base.Priority}
 }
 
@@ -74,11 +82,14 @@ func (l Level) over(base *unix.SchedAttr) unix.SchedAttr {
 func Start(start func() error) error {
 	mu.RLock()
 	defer mu.RUnlock()
+
 	if original == nil {
 		return start()
 	}
+
 	runtime.LockOSThread() // the runtime then starts no threads from this one, which the flag would reset too
 	defer runtime.UnlockOSThread()
+
 	attr, err := unix.SchedGetAttr(0, 0)
 	if err == nil && (attr.Priority > original.Priority || attr.Nice < original.Nice) {
 		reset := *attr
@@ -88,5 +99,6 @@ func Start(start func() error) error {
 		}
 		defer unix.SchedSetAttr(0, attr, 0) //nolint:errcheck // without CAP_SYS_NICE the flag stays, and new threads start at normal priority
 	}
+
 	return start()
 }

@@ -37,13 +37,16 @@ func TestSet(t *testing.T) {
 		t.Skipf("it needs CAP_SYS_NICE: %v", err)
 	}
 	defer Set(Level{}) //nolint:errcheck // the test is over
+
 	child := exec.Command("sleep", "9")
 	must.NoError(t, Start(child.Start))
 	if attr := must.Get(unix.SchedGetAttr(child.Process.Pid, 0)); attr.Nice < min(0, original.Nice) {
 		t.Errorf("the child has %+v", attr)
 	}
+
 	must.NoError(t, child.Process.Kill())
 	_ = child.Wait()
+
 	for _, thread := range must.Get(os.ReadDir("/proc/self/task")) {
 		attr, err := unix.SchedGetAttr(must.Get(strconv.Atoi(thread.Name())), 0)
 		if err == nil && (attr.Nice > -3 || attr.Flags != 0) {
@@ -58,8 +61,10 @@ func TestLockMemory(t *testing.T) {
 		status := string(must.Get(os.ReadFile("/proc/self/status")))
 		return must.Get(strconv.Atoi(regexp.MustCompile(name + `:\s*(\d+)`).FindStringSubmatch(status)[1]))
 	}
+
 	reserved := must.Get(unix.Mmap(-1, 0, 64<<20, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS))
 	defer unix.Munmap(reserved) //nolint:errcheck // the test is over
+
 	before := kib("VmRSS")
 	err := LockMemory(true)
 	if os.Geteuid() != 0 {
@@ -68,6 +73,7 @@ func TestLockMemory(t *testing.T) {
 	if locked, grown := kib("VmLck"), kib("VmRSS")-before; locked == 0 || grown > 32<<10 {
 		t.Errorf("%d KiB are locked, and %d KiB more are in RAM", locked, grown)
 	}
+
 	must.NoError(t, LockMemory(false))
 	if kib("VmLck") != 0 {
 		t.Error("the memory stays locked")

@@ -20,20 +20,24 @@ func (p Policy) openBelow(_ context.Context, b below) (*os.File, error) {
 		return nil, err
 	}
 	defer folder.Close()
+
 	root, err := os.OpenRoot(pathOf(int(folder.Fd())))
 	if err != nil {
 		return nil, withoutPath(err)
 	}
 	defer root.Close()
+
 	f, err := root.OpenFile(b.Name, readFlags, 0)
 	if !escapes(err) {
 		return regular(f, withoutPath(err))
 	}
+
 	f, _, err = p.follow(folder, b)
 	if f, err = regular(f, err); err != nil { // opening a device can have effects
 		return nil, err
 	}
 	defer f.Close()
+
 	return openAt(unix.AT_FDCWD, pathOf(int(f.Fd())), readFlags|unix.O_CLOEXEC, 0)
 }
 
@@ -43,10 +47,12 @@ func (p Policy) findBelow(_ context.Context, b below, _ []*os.File) (Entry, erro
 		return Entry{}, err
 	}
 	defer folder.Close()
+
 	f, e, err := p.follow(folder, b)
 	if err == nil {
 		f.Close()
 	}
+
 	return e, err
 }
 
@@ -56,30 +62,37 @@ func (p Policy) openRoot(b *below, needs Rights) (*os.File, error) {
 	if rights&needs == 0 {
 		return nil, ErrNotNamed
 	}
+
 	b.OuterLinks = b.OuterLinks && (needs == Look || rights&Leave != 0)
+
 	folder, err := p.Open(b.Root, unix.O_PATH|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return nil, &remoteError{fmt.Sprintf("%s: %v", b.Root, err), unix.EIO}
 	}
+
 	return folder, nil
 }
 
-// follow opens a name below a folder with O_PATH. Outside the folder, it reaches only what the owners of the folder and of
-// each link could read.
+// follow opens a name below a folder with O_PATH. Outside the folder, it reaches only what the
+// owners of the folder and of each link could read.
 func (p Policy) follow(folder *os.File, b below) (*os.File, Entry, error) {
 	var owner unix.Stat_t
 	if err := unix.Fstat(int(folder.Fd()), &owner); err != nil {
 		return nil, Entry{}, err
 	}
+
 	at, err := unix.FcntlInt(folder.Fd(), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
 		return nil, Entry{}, err
 	}
+
 	p.trail = &trail{owners: []uint32{owner.Uid}}
+
 	f, err := p.openFrom(at, "."+b.clean(), unix.O_PATH, 0)
 	if err != nil {
 		return nil, Entry{}, err
 	}
+
 	e, err := b.describe(folder, f)
 	if _, inside := e.Name(); err == nil && !inside {
 		err = p.trail.admits(f, unix.R_OK)
@@ -88,6 +101,7 @@ func (p Policy) follow(folder *os.File, b below) (*os.File, Entry, error) {
 		f.Close()
 		return nil, Entry{}, err
 	}
+
 	return f, e, nil
 }
 
@@ -98,6 +112,7 @@ func (b below) describe(folder, f *os.File) (Entry, error) {
 	if err = cmp.Or(noRoot, noPath, err); err != nil {
 		return Entry{}, err
 	}
+
 	return b.entry(root, path, info.Mode())
 }
 
@@ -119,15 +134,19 @@ func (t *trail) admits(f *os.File, access uint32) error {
 	if err := unix.Fstat(int(f.Fd()), &file); err != nil {
 		return err
 	}
+
 	for _, user := range t.owners {
 		ok := mayUse(user, &file, access)
 		for i := range t.folders {
 			ok = ok && mayUse(user, &t.folders[i], unix.X_OK)
 		}
+
 		if !ok {
-			return fmt.Errorf("%w: a link leads where user %d, who owns it or its root, has no access", unix.EACCES, user)
+			return fmt.Errorf("%w: a link leads where user %d, who owns it or its root, has no access",
+				unix.EACCES, user)
 		}
 	}
+
 	return nil
 }
 

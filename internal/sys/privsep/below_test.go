@@ -14,11 +14,13 @@ import (
 func readBelow(folder, name string, outerLinks bool) string {
 	root := must.Get(OpenRoot(folder, outerLinks))
 	defer root.Close()
+
 	f, err := root.Open(name)
 	if err != nil {
 		return err.Error()
 	}
 	defer f.Close()
+
 	return string(must.Get(io.ReadAll(f)))
 }
 
@@ -32,6 +34,7 @@ func TestHelperFollowsLinksAsFarAsTheirOwners(t *testing.T) {
 		chown -h 65534 www/inner; chown -h 2 www/theirs roots/theirs
 		chmod 711 ..`,
 		map[string]Rights{"www/*": Read | Leave, "roots/*": Read | Leave, "./www/*": Read, "www/./*": Look})
+
 	const noAccess = "who owns it or its root, has no access"
 	for _, row := range []struct {
 		root, name string
@@ -55,6 +58,7 @@ func TestHelperFollowsLinksAsFarAsTheirOwners(t *testing.T) {
 	} {
 		contains(t, fmt.Sprint(row.root, row.name, ": ", readBelow(row.root, row.name, row.outerLinks)), row.want)
 	}
+
 	contains(t, fmt.Sprint(must.Get(Find("www/.", "/inner", false)).Name()), "/atrue")
 	contains(t, fmt.Sprint(must.Get(Find("www/.", "/own", true)).Regular, must.Get(Find("www/.", "/", false)).Folder), "true true")
 	contains(t, second(Find("www/.", "/a/", true)), "not a directory")
@@ -69,6 +73,7 @@ func TestDialUnix(t *testing.T) {
 		l := must.Get(net.Listen("unix", folder+name))
 		t.Cleanup(func() { l.Close() })
 	}
+
 	withHelper(t, `chmod 755 .; mv `+folder+`/php `+folder+`/roots .; chmod 660 php; chmod 600 roots; chown 1:1 php; touch dead
 		ln -s php link; ln -s php theirs; ln -s roots trap; chown -h 1 theirs trap`,
 		map[string]Rights{"php": Connect, "link": Connect, "theirs": Connect, "trap": Connect, "dead": Connect, "roots": Read})
@@ -79,14 +84,17 @@ func TestDialUnix(t *testing.T) {
 		}
 		return err
 	}
+
 	for path, want := range map[string]string{
 		"php": "<nil>", "link": "<nil>", "theirs": "<nil>", "trap": "has no access", "roots": ErrNotNamed.Error(), "dead": "connect to dead: connection refused",
 	} {
 		contains(t, dial(path), want)
 	}
+
 	started := helper
 	helper = nil
 	defer func() { helper = started }()
+
 	contains(t, dial("php"), "for the unit: usermod -aG daemon drover-proxy")
 	contains(t, adviceOnSocket("roots"), "give the socket mode 0660, and a group")
 	contains(t, adviceOnSocket(folder+"/php"), "enter the socket's folder")

@@ -62,8 +62,10 @@ func newChannel(socket *os.File) (*channel, error) {
 func (c *channel) send(m message, files []*os.File) {
 	m.Files = len(files)
 	data, _ := encode(&m) // a message has only plain values
+
 	c.sending.Lock()
 	defer c.sending.Unlock()
+
 	_, err := (&net.Buffers{binary.BigEndian.AppendUint32(nil, uint32(len(data))), data}).WriteTo(c.UnixConn)
 	for i := 0; err == nil && i < len(files); i++ {
 		if c.sendFile(files[i]) != nil {
@@ -84,7 +86,8 @@ func (c *channel) sendFile(f *os.File) error {
 	return errors.Join(closed, err)
 }
 
-// receive returns the next message and its descriptors. If one is missing, it returns none, and sets the message's error.
+// receive returns the next message and its descriptors. If one is missing, it returns none, and
+// sets the message's error.
 func (c *channel) receive(maxFiles int) (m message, fds []int, err error) {
 	var size uint32
 	if err := binary.Read(c, binary.BigEndian, &size); err != nil {
@@ -92,14 +95,17 @@ func (c *channel) receive(maxFiles int) (m message, fds []int, err error) {
 	} else if size > 2*largestBody {
 		return m, nil, errTooLarge
 	}
+
 	data := make([]byte, size)
 	_, err = io.ReadFull(c, data)
 	if err == nil {
 		err = decode(data, &m)
 	}
+
 	if m.Files > maxFiles {
 		return m, nil, unix.EMFILE
 	}
+
 	for i := 0; err == nil && i < m.Files; i++ {
 		var n int
 		control := make([]byte, unix.CmsgSpace(4))
@@ -109,11 +115,13 @@ func (c *channel) receive(maxFiles int) (m message, fds []int, err error) {
 			fds = append(fds, more...)
 		}
 	}
+
 	if err != nil || len(fds) != m.Files {
 		closeAll(filesOf(fds, ""))
 		fds = nil
 		m.Err = errorOf(unix.EMFILE)
 	}
+
 	return m, fds, err
 }
 

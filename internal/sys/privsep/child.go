@@ -26,20 +26,24 @@ func Main(children ...Child) {
 		if len(os.Args) != 2 || os.Args[0] != child.name() || os.Args[1] != childFlag {
 			continue
 		}
+
 		// A signal to the whole group or unit is for the parent, which needs its children while it stops.
 		signal.Notify(make(chan os.Signal, 1), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 		_ = os.WriteFile("/proc/self/comm", []byte(child.name()), 0) // or ps shows "exe"
+
 		c, err := newChannel(os.NewFile(3, "parent"))
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", child.name(), err)
 			os.Exit(1)
 		}
+
 		// Only the first message has settings. A helper's parent sends it while it is still root.
 		if m, _, err := c.receive(0); err == nil {
 			handlers, err := child.setUp(m.Body)
 			c.send(message{ID: m.ID, Err: errorOf(err)}, nil)
 			handlers.serve(c)
 		}
+
 		os.Exit(0)
 	}
 }
@@ -48,14 +52,17 @@ func Main(children ...Child) {
 func (h Handlers) serve(c *channel) {
 	var running sync.WaitGroup
 	defer running.Wait()
+
 	all, cancelAll := context.WithCancel(context.Background())
 	defer cancelAll()
+
 	var cancels sync.Map // by ID
 	for {
 		m, fds, err := c.receive(math.MaxInt)
 		if err != nil {
 			return
 		}
+
 		files := filesOf(fds, m.Method)
 		if m.Method == "" {
 			if cancel, ok := cancels.Load(m.ID); ok {
@@ -64,11 +71,14 @@ func (h Handlers) serve(c *channel) {
 			closeAll(files)
 			continue
 		}
+
 		ctx, cancel := context.WithCancel(all)
 		cancels.Store(m.ID, cancel)
+
 		running.Go(func() {
 			defer cancel()
 			defer cancels.Delete(m.ID)
+
 			body, opened, err := h.answer(ctx, m, files)
 			c.send(message{ID: m.ID, Body: body, Err: errorOf(err)}, opened)
 			closeAll(opened)
@@ -78,11 +88,13 @@ func (h Handlers) serve(c *channel) {
 
 func (h Handlers) answer(ctx context.Context, m message, files []*os.File) ([]byte, []*os.File, error) {
 	defer closeAll(files)
+
 	switch {
 	case m.Err != nil:
 		return nil, nil, m.Err
 	case h[m.Method] == nil:
 		return nil, nil, fmt.Errorf("there is no call %.40q", m.Method)
 	}
+
 	return h[m.Method](ctx, m.Body, files)
 }

@@ -47,6 +47,7 @@ func (d *decoder) value(v reflect.Value) {
 	if d.number() == 0 {
 		return
 	}
+
 	switch own, isBinary := v.Addr().Interface().(binaryValue); {
 	case isBinary:
 		if err := own.UnmarshalBinary(d.bytes()); err != nil {
@@ -75,16 +76,20 @@ func (d *decoder) composite(v reflect.Value) {
 		for i := range v.NumField() {
 			d.value(field(v, i))
 		}
+
 	case reflect.Slice, reflect.Array:
 		n := d.length()
 		if v.Kind() == reflect.Slice {
 			v.Set(reflect.MakeSlice(v.Type(), n, n))
 		}
+
 		for i := range n {
 			d.value(v.Index(i))
 		}
+
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
+
 		for range d.length() {
 			key := reflect.New(v.Type().Key()).Elem()
 			value := reflect.New(v.Type().Elem()).Elem()
@@ -92,14 +97,17 @@ func (d *decoder) composite(v reflect.Value) {
 			d.value(value)
 			v.SetMapIndex(key, value)
 		}
+
 	case reflect.Pointer:
 		if earlier := d.number(); earlier > 0 {
 			v.Set(d.pointers[earlier-1])
 			return
 		}
+
 		v.Set(reflect.New(v.Type().Elem()))
 		d.pointers = append(d.pointers, v)
 		d.value(v.Elem())
+
 	default:
 		panic("it has a value of type " + v.Type().String())
 	}

@@ -14,7 +14,12 @@ var ErrIndirect = errors.New("the name is not direct")
 
 // isDirect reports whether a root and a name can be joined as they are.
 func isDirect(root, name string) bool {
-	return len(root) > 1 && len(name) > 1 && root[0] == '/' && name[0] == '/' && path.Clean(root) == root && path.Clean(name) == name
+	return len(root) > 1 &&
+		len(name) > 1 &&
+		root[0] == '/' &&
+		name[0] == '/' &&
+		path.Clean(root) == root &&
+		path.Clean(name) == name
 }
 
 // directError keeps the one error that a link can't have caused.
@@ -25,12 +30,14 @@ func directError(err error) error {
 	return ErrIndirect
 }
 
-// OpenDirect opens a name below a root for reading, with one system call for each of its parts. The root may have links, and the
-// name must not. openat2 would do that at once, but systemd's RestrictSUIDSGID forbids it.
+// OpenDirect opens a name below a root for reading, with one system call for each of its parts. The
+// root may have links, and the name must not. openat2 would do that at once, but systemd's
+// RestrictSUIDSGID forbids it.
 func OpenDirect(root, name string) (fd int, err error) {
 	if !isDirect(root, name) {
 		return -1, ErrIndirect
 	}
+
 	whole := root + name
 	folder := unix.AT_FDCWD
 	for start, end := 0, len(root)+1; ; start, end = end+1, end+1 {
@@ -41,10 +48,12 @@ func OpenDirect(root, name string) (fd int, err error) {
 			end = len(whole)
 			flags = readFlags
 		}
+
 		fd, err = unix.Openat(folder, whole[start:end], flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 		if folder != unix.AT_FDCWD {
 			unix.Close(folder)
 		}
+
 		folder = fd
 		if err != nil {
 			return -1, directError(err)
@@ -59,6 +68,7 @@ func (b below) findDirect() (Entry, error) {
 	if !isDirect(b.Root, b.Name) {
 		return Entry{}, ErrIndirect
 	}
+
 	whole := b.Root + b.Name
 	var stat unix.Stat_t
 	for end := len(b.Root) + 1; end <= len(whole); end++ {
@@ -69,6 +79,7 @@ func (b below) findDirect() (Entry, error) {
 			return Entry{}, directError(err)
 		}
 	}
+
 	kind := stat.Mode & unix.S_IFMT
 	return Entry{b.Root, whole, kind == unix.S_IFREG, kind == unix.S_IFDIR, fs.FileMode(stat.Mode)&0o111 != 0}, nil
 }

@@ -8,8 +8,9 @@ import (
 	"reflect"
 )
 
-// Both processes run the same program, so a value is just its fields in order. JSON and gob would change a configuration:
-// they drop unexported fields and duplicate shared pointers, JSON spoils names in GBK, and gob drops a pointer to false.
+// Both processes run the same program, so a value is just its fields in order. JSON and gob would
+// change a configuration: they drop unexported fields and duplicate shared pointers, JSON spoils
+// names in GBK, and gob drops a pointer to false.
 
 // A binaryValue encodes itself, as addresses and times do.
 type binaryValue interface {
@@ -55,12 +56,14 @@ func (e *encoder) value(v reflect.Value) {
 		e.number(0)
 		return
 	}
+
 	e.number(1)
 	if !v.CanAddr() { // it is in a map
 		copied := reflect.New(v.Type()).Elem()
 		copied.Set(v)
 		v = copied
 	}
+
 	switch own, isBinary := v.Addr().Interface().(binaryValue); {
 	case isBinary:
 		b, err := own.MarshalBinary()

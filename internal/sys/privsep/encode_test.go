@@ -31,15 +31,18 @@ func TestValuesArriveUnchanged(t *testing.T) {
 	if err := decode(data, &got); err != nil || !reflect.DeepEqual(&got, newSample()) || got.off != got.same {
 		t.Errorf("got %+v, %v", got, err)
 	}
+
 	for n := range data {
 		if decode(data[:n], new(sample)) == nil {
 			t.Errorf("the first %d bytes pass", n)
 		}
 	}
+
 	var pattern regexp.Regexp
 	if err := decode(must.Get(encode(regexp.MustCompile("^a+b"))), &pattern); err != nil || !pattern.MatchString("aab") {
 		t.Errorf("the pattern is lost: %v", err)
 	}
+
 	_, err := encode(&sample{Nothing: 1})
 	contains(t, err, "of type interface")
 	contains(t, decode([]byte{1}, new(any)), "of type interface")

@@ -43,6 +43,7 @@ func OpenFile(path string, flags int, mode fs.FileMode) (*os.File, error) {
 		}
 		method = openToRead
 	}
+
 	f, err := method.Call(context.Background(), helper, path, path)
 	return f, pathError("open", path, err)
 }
@@ -62,11 +63,13 @@ func Stat(path string) (fs.FileInfo, error) {
 	if info, err := os.Stat(path); !needsHelper(err) {
 		return info, err
 	}
+
 	f, err := openToStat.Call(context.Background(), helper, path, path)
 	if err != nil {
 		return nil, pathError("stat", path, err)
 	}
 	defer f.Close()
+
 	return f.Stat()
 }
 

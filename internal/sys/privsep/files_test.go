@@ -45,8 +45,10 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 		"key": Read, "link": Read, "loop": Read, "fifo": Read, "folder": Read, "missing": Read, "log": Append, "new": Append,
 		"own": Write, "folder/own": Write, "/dev/stdin": Append,
 	})
+
 	contains(t, must.Get(input.ReadFile("link", 10)), "key")
 	contains(t, must.Get(EvalSymlinks("link")), "/key")
+
 	for _, name := range []string{"log", "new", "/dev/stdin"} {
 		log := must.Get(OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0o777))
 		if name != "/dev/stdin" {
@@ -54,11 +56,14 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 		}
 		log.Close()
 	}
+
 	contains(t, fmt.Sprint(must.Get(Stat("log")).Size(), must.Get(Stat("new")).Mode()&^0o040), "8 -rw-------")
 	for name, want := range map[string]string{"loop": "too many levels", "fifo": "expected a regular file", "folder": "is a directory", "missing": "open missing: no such file"} {
 		contains(t, second(ReadFile(name)), want)
 	}
+
 	contains(t, second(Stat("folder")), "is a directory")
+
 	for i, err := range []error{
 		second(ReadFile("other")), second(ReadFile("log")), second(Stat("other")), second(EvalSymlinks("other")), second(OpenFile("key", os.O_RDWR, 0)),
 		WriteFile("key", nil), Remove("key"), Remove("own"), MkdirAll("missing"), Rename("own", "key"), Rename("key", "own"), Rename("own", "folder/own"),
@@ -72,12 +77,14 @@ func TestHelperFollowsNoLinkOfItsParent(t *testing.T) {
 	withHelper(t, `echo key >key; ln -s key log; ln -s . up; ln -s log chain; chown -h 65534 log up
 		mkdir -m 1777 tmp; ln -s ../key tmp/theirs; ln -s ../key tmp/ours; ln -s key others; chown -h 1 tmp/theirs others`,
 		map[string]Rights{"log": Append, "chain": Read, "up/key": Write | Delete, "up/a/b": Mkdir, "up/*": Read, "tmp/theirs": Read, "tmp/ours": Read, "others": Read})
+
 	for i, err := range []error{
 		second(OpenFile("log", os.O_WRONLY, 0)), second(ReadFile("chain")), WriteFile("up/key", nil), Remove("up/key"), MkdirAll("up/a/b"),
 		second(must.Get(OpenRoot("up", false)).Open("key")), second(ReadFile("tmp/theirs")),
 	} {
 		contains(t, fmt.Sprint(i, err), "belongs to user")
 	}
+
 	contains(t, string(must.Get(ReadFile("tmp/ours")))+string(must.Get(ReadFile("others"))), "key\nkey\n")
 }
 
@@ -88,6 +95,7 @@ func TestStateWithAndWithoutHelper(t *testing.T) {
 		contains(t, fmt.Sprint(string(must.Get(ReadFile("a/b/y"))), must.Get(Stat("a/b/y")).Mode(), must.Get(Stat("a/b/x")).Mode()), "text-rw------- -rw-------")
 		contains(t, fmt.Sprint(Remove("a/b/y"), Remove("a/b/y")), "<nil> remove a/b/y: no such file")
 	}
+
 	t.Chdir(t.TempDir())
 	use()
 	withHelper(t, "", map[string]Rights{"a/b": Mkdir, "a/b/x": Write, "a/b/y": Read | Write | Delete})
@@ -102,14 +110,17 @@ func TestHelperStaysBelowRoot(t *testing.T) {
 		defer root.Close()
 		return root.Open(name)
 	}
+
 	for _, folder := range []string{"www", "open"} {
 		f := must.Get(open(folder, "a.html"))
 		contains(t, must.Get(f.Stat()).Name()+" "+string(must.Get(io.ReadAll(f))), "a.html page")
 		f.Close()
 	}
+
 	for name, want := range map[string]string{"out": "escapes", "../key": "no such file", ".": "is a directory", "b": "no such file"} {
 		contains(t, second(open("www", name)), want)
 	}
+
 	contains(t, errors.Is(second(open("www/gone", "a.html")), unix.EIO), "true")
 	helper.Close()
 	contains(t, errors.Is(second(open("www", "a.html")), unix.EIO), "true")

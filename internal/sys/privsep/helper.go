@@ -6,8 +6,8 @@ import (
 	"os/exec"
 )
 
-// A Helper is a child that keeps root for a parent that drops it. S is the type of its settings, which are all that it may
-// trust.
+// A Helper is a child that keeps root for a parent that drops it. S is the type of its settings,
+// which are all that it may trust.
 type Helper[S any] struct {
 	Name  string // for ps; at most 15 bytes
 	SetUp func(S, Handlers)
@@ -28,6 +28,7 @@ func (h Helper[S]) setUp(body []byte) (Handlers, error) {
 	if err := decode(body, &settings); err != nil {
 		return nil, err
 	}
+
 	handlers := Handlers{}
 	h.SetUp(settings, handlers)
 	return handlers, nil

@@ -35,10 +35,12 @@ func (m Method[In, Out]) Handle(h Handlers, f func(context.Context, In, []*os.Fi
 		if err := decode(body, &in); err != nil {
 			return nil, nil, err
 		}
+
 		out, err := f(ctx, in, files)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		body, err = encodeBody(&out)
 		return body, nil, err
 	}
@@ -55,6 +57,7 @@ func (m FileMethod[In]) Call(ctx context.Context, p *Process, in In, name string
 		closeAll(files)
 		return nil, err
 	}
+
 	return files[0], nil
 }
 
@@ -65,10 +68,12 @@ func (m FileMethod[In]) Handle(h Handlers, f func(context.Context, In) (*os.File
 		if err := decode(body, &in); err != nil {
 			return nil, nil, err
 		}
+
 		file, err := f(ctx, in)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		return nil, []*os.File{file}, nil
 	}
 }

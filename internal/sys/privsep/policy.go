@@ -67,12 +67,14 @@ func (p Policy) HandleFiles(h Handlers) {
 		}
 		return regular(p.open(path, Write, unix.O_RDWR|unix.O_CREAT, 0o600))
 	})
+
 	openToStat.Handle(h, func(_ context.Context, path string) (*os.File, error) {
 		return noFolder(p.open(path, anyRight, unix.O_PATH, 0))
 	})
 	openBelow.Handle(h, p.openBelow)
 	findBelow.Handle(h, p.findBelow)
 	connectTo.Handle(h, p.connect)
+
 	realPath.Handle(h, func(_ context.Context, path string, _ []*os.File) (string, error) {
 		f, err := p.open(path, anyRight, unix.O_PATH, 0)
 		if err != nil {
@@ -81,7 +83,10 @@ func (p Policy) HandleFiles(h Handlers) {
 		defer f.Close()
 		return os.Readlink(pathOf(int(f.Fd())))
 	})
-	changeFile.Handle(h, func(_ context.Context, c change, _ []*os.File) (None, error) { return None{}, withoutPath(p.change(c)) })
+
+	changeFile.Handle(h, func(_ context.Context, c change, _ []*os.File) (None, error) {
+		return None{}, withoutPath(p.change(c))
+	})
 }
 
 func (p Policy) open(path string, needs Rights, flags int, mode fs.FileMode) (*os.File, error) {
@@ -107,7 +112,10 @@ func (p Policy) change(c change) error {
 	default:
 		return ErrNotNamed
 	}
-	return p.inFolder(filepath.Dir(c.Path), func(folder string) error { return do(folder + "/" + filepath.Base(c.Path)) })
+
+	return p.inFolder(filepath.Dir(c.Path), func(folder string) error {
+		return do(folder + "/" + filepath.Base(c.Path))
+	})
 }
 
 func (p Policy) mkdirAll(path string) error {
@@ -117,6 +125,7 @@ func (p Policy) mkdirAll(path string) error {
 	if errors.Is(err, fs.ErrNotExist) && parent != path && p.mkdirAll(parent) == nil {
 		return p.inFolder(parent, mkdir)
 	}
+
 	return err
 }
 
@@ -137,6 +146,7 @@ func refuse(f *os.File, err error, types fs.FileMode) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch info, failed := f.Stat(); {
 	case failed != nil:
 		err = failed
@@ -147,6 +157,7 @@ func refuse(f *os.File, err error, types fs.FileMode) (*os.File, error) {
 	default:
 		err = errors.New("expected a regular file")
 	}
+
 	f.Close()
 	return nil, err
 }

@@ -45,10 +45,13 @@ func start(ctx context.Context, name string, settings any, adjust func(*exec.Cmd
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
+
 	ends := filesOf(pair[:], name)
+
 	// This path leads to our own version, also after an upgrade has replaced the file.
 	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{name, childFlag}, Stderr: os.Stderr, ExtraFiles: ends[1:]}
 	adjust(cmd)
+
 	p := &Process{name: name, cmd: cmd, exited: make(chan struct{}), pending: map[uint64]chan reply{}}
 	p.channel, err = newChannel(ends[0])
 	if err == nil {
@@ -56,16 +59,20 @@ func start(ctx context.Context, name string, settings any, adjust func(*exec.Cmd
 			p.channel.Close()
 		}
 	}
+
 	ends[1].Close()
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
+
 	p.alive, p.end = context.WithCancelCause(context.Background())
 	go p.receive()
+
 	if _, err := p.call(ctx, "start", settings, nil); err != nil {
 		p.Close()
 		return nil, err
 	}
+
 	return p, nil
 }
 
@@ -76,6 +83,7 @@ func (p *Process) receive() {
 		if err != nil {
 			break
 		}
+
 		p.mu.Lock()
 		select {
 		case p.pending[m.ID] <- reply{m, fds}:
@@ -84,8 +92,10 @@ func (p *Process) receive() {
 		}
 		p.mu.Unlock()
 	}
+
 	p.channel.Close()
 	defer time.AfterFunc(exitTimeout, p.kill).Stop()
+
 	_ = p.cmd.Wait() // the state says it
 	p.end(fmt.Errorf("process %s has ended (%v)", p.name, p.cmd.ProcessState))
 	close(p.exited)
@@ -103,7 +113,9 @@ func (p *Process) call(ctx context.Context, method string, in any, files []*os.F
 	if err != nil {
 		return r, err
 	}
+
 	replies := make(chan reply, 1)
+
 	p.mu.Lock()
 	p.lastID++
 	id := p.lastID
@@ -112,12 +124,15 @@ func (p *Process) call(ctx context.Context, method string, in any, files []*os.F
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		delete(p.pending, id)
 		if len(replies) > 0 {
 			closeAll(filesOf((<-replies).fds, ""))
 		}
 	}()
+
 	p.channel.send(message{ID: id, Method: method, Body: body}, files)
+
 	select {
 	case r = <-replies:
 		if r.Err != nil {

@@ -29,6 +29,7 @@ var testWorker = Worker[string]{Name: "test-worker", SetUp: func(word string, h 
 	if word == "" {
 		return fmt.Errorf("expected a word: %w", unix.EINVAL)
 	}
+
 	describe.Handle(h, func(_ context.Context, _ None, files []*os.File) (string, error) {
 		return fmt.Sprintln(word, len(files), os.Getenv("SECRET")+os.Getenv("GOGC"), must.Get(unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0))), nil
 	})
@@ -38,6 +39,7 @@ var testWorker = Worker[string]{Name: "test-worker", SetUp: func(word string, h 
 		close(ended)
 		return None{}, nil
 	})
+
 	cancelled.Handle(h, func(context.Context, None, []*os.File) (None, error) { return <-ended, nil })
 	return nil
 }}
@@ -71,12 +73,15 @@ func TestWorkerHasNoPrivileges(t *testing.T) {
 	links.NeedRoot(t)
 	t.Setenv("SECRET", "secret")
 	t.Setenv("GOGC", "99")
+
 	p := must.Get(testWorker.Start("hello", time.Minute))
 	defer p.Close()
+
 	user, err := LookupUser(workerUser)
 	if err != nil {
 		user = Nobody
 	}
+
 	threadsHave(t, p, fmt.Sprintf("Uid: %d %[1]d %[1]d %[1]d Gid: %d %[2]d %[2]d %[2]d", user.UID, user.GID), "Groups: NS", noCapabilities, "NoNewPrivs: 1")
 	contains(t, string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/comm", p.PID())))), "test-worker")
 	contains(t, must.Get(describe.Call(t.Context(), p, None{})), "hello 0 99 0")
@@ -90,11 +95,13 @@ func TestWorkerInNamespaceWithOneUser(t *testing.T) {
 		cmd.Stderr = &log
 		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWUSER, UidMappings: root, GidMappings: root}
 	}))
+
 	want := "keeps its capabilities"
 	if _, _, withCgo := syscall.AllThreadsSyscall(unix.SYS_GETPID, 0, 0, 0); withCgo == 0 {
 		want = "keeps user ID 0"
 		threadsHave(t, p, noCapabilities, "NoNewPrivs: 1")
 	}
+
 	p.Close()
 	contains(t, &log, want)
 }
@@ -103,6 +110,7 @@ func TestCalls(t *testing.T) {
 	if _, err := testWorker.Start("", time.Minute); !errors.Is(err, unix.EINVAL) {
 		t.Errorf("refused settings: got %v", err)
 	}
+
 	p := must.Get(testWorker.Start("hello", time.Minute))
 	contains(t, p.cmd.Process.Signal(unix.SIGTERM), "<nil>")
 	file := must.Get(os.Open(os.DevNull))
@@ -111,6 +119,7 @@ func TestCalls(t *testing.T) {
 	contains(t, second(describe.Call(t.Context(), p, None{}, file)), "too many open files")
 	contains(t, second(Method[None, None]("start").Call(t.Context(), p, None{})), `there is no call "start"`)
 	contains(t, second(FileMethod[None](describe).Call(t.Context(), p, None{}, "")), "expected one file")
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	contains(t, second(block.Call(ctx, p, None{})), "canceled")

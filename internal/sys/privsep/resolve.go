@@ -29,8 +29,8 @@ func (p Policy) inFolder(path string, f func(folder string) error) error {
 	return f(pathOf(int(folder.Fd())))
 }
 
-// Open opens any path, but follows no link that the parent's user owns. That user may be able to write in the folder of a
-// log, and could point the log's name at /etc/passwd.
+// Open opens any path, but follows no link that the parent's user owns. That user may be able to
+// write in the folder of a log, and could point the log's name at /etc/passwd.
 func (p Policy) Open(path string, flags int, mode os.FileMode) (*os.File, error) {
 	return p.openFrom(unix.AT_FDCWD, path, flags, mode)
 }
@@ -39,6 +39,7 @@ func (p Policy) Open(path string, flags int, mode os.FileMode) (*os.File, error)
 func (p Policy) openFrom(at int, path string, flags int, mode os.FileMode) (*os.File, error) {
 	links := 0
 	defer func() { unix.Close(at) }()
+
 	flags |= unix.O_CLOEXEC | unix.O_NOCTTY
 	for rest := steps(path); len(rest) > 0; {
 		name := rest[0]
@@ -59,6 +60,7 @@ func (p Policy) openFrom(at int, path string, flags int, mode os.FileMode) (*os.
 			rest = append(steps(target), rest...)
 		}
 	}
+
 	return openAt(unix.AT_FDCWD, pathOf(at), flags, mode)
 }
 
@@ -82,18 +84,22 @@ func (p Policy) step(at int, name string) (fd int, target string, err error) {
 	if p.trail != nil && name != "/" {
 		p.trail.search(at)
 	}
+
 	if fd, err = unix.Openat(at, cmp.Or(name, "."), flags|unix.O_NOFOLLOW, 0); err != nil {
 		return -1, "", err
 	}
+
 	var entry unix.Stat_t
 	err = unix.Fstat(fd, &entry)
 	if err == nil && entry.Mode&unix.S_IFMT != unix.S_IFLNK {
 		return fd, "", nil
 	}
 	defer unix.Close(fd)
+
 	var system unix.Statfs_t
 	var folder unix.Stat_t
 	const shared = unix.S_ISVTX | unix.S_IWOTH
+
 	err = cmp.Or(err, unix.Fstatfs(fd, &system), unix.Fstatat(at, ".", &folder, 0))
 	switch {
 	case err != nil:
@@ -109,6 +115,7 @@ func (p Policy) step(at int, name string) (fd int, target string, err error) {
 		folder.Mode&shared == shared && entry.Uid != 0 && entry.Uid != folder.Uid: // the rule of fs.protected_symlinks
 		return -1, "", fmt.Errorf("the link %s belongs to user %d: %w", name, entry.Uid, ErrLink)
 	}
+
 	buffer := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", buffer)
 	return -1, string(buffer[:max(n, 0)]), err

@@ -29,18 +29,20 @@ func OpenRoot(path string, outerLinks bool) (Root, error) {
 	return Root{path, outerLinks, own}, err
 }
 
-// Open opens a file by its relative name. The helper opens only regular files, and refuses a folder with EISDIR. EIO means
-// that the helper or the root is gone.
+// Open opens a file by its relative name. The helper opens only regular files, and refuses a folder
+// with EISDIR. EIO means that the helper or the root is gone.
 func (r Root) Open(name string) (*os.File, error) {
 	if r.own != nil {
 		if f, err := r.openOwn(name); !needsHelper(err) {
 			return f, err
 		}
 	}
+
 	f, err := openBelow.Call(context.Background(), helper, below{r.path, name, r.outerLinks}, filepath.Join(r.path, name))
 	if err != nil && helper.Err() != nil {
 		err = &remoteError{err.Error(), unix.EIO}
 	}
+
 	return f, pathError("open", name, err)
 }
 
@@ -49,13 +51,16 @@ func (r Root) openOwn(name string) (*os.File, error) {
 	if !escapes(err) {
 		return f, err
 	}
+
 	e, err := below{r.path, name, r.outerLinks}.find()
 	if err != nil {
 		return nil, err
 	}
+
 	if inner, ok := e.Name(); ok {
 		return r.own.OpenFile("."+inner, readFlags, 0) // a link may have changed since
 	}
+
 	return os.OpenFile(e.Path, readFlags, 0)
 }
 
@@ -94,9 +99,11 @@ func Find(root, name string, outerLinks bool) (Entry, error) {
 	if e, err := b.findDirect(); !errors.Is(err, ErrIndirect) {
 		return e, err
 	}
+
 	if e, err := b.find(); !needsHelper(err) {
 		return e, err
 	}
+
 	return findBelow.Call(context.Background(), helper, b)
 }
 
@@ -106,7 +113,8 @@ type below struct {
 	OuterLinks bool
 }
 
-// clean returns the name with a leading slash, and without dot segments. A final slash stays, since it asks for a folder.
+// clean returns the name with a leading slash, and without dot segments. A final slash stays, since
+// it asks for a folder.
 func (b below) clean() string {
 	if strings.HasSuffix(b.Name, "/") {
 		return filepath.Join("/", b.Name) + "/."
@@ -119,14 +127,17 @@ func (b below) find() (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
+
 	path, err := filepath.EvalSymlinks(root + b.clean())
 	if err != nil {
 		return Entry{}, err
 	}
+
 	info, err := os.Lstat(path)
 	if err != nil {
 		return Entry{}, err
 	}
+
 	return b.entry(root, path, info.Mode())
 }
 

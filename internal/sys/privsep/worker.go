@@ -41,10 +41,12 @@ type workerSettings[S any] struct {
 func (w Worker[S]) Start(settings S, timeout time.Duration) (*Process, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
+
 	p, err := start(ctx, w.Name, &workerSettings[S]{settings, timeout}, func(cmd *exec.Cmd) {
 		cmd.Dir = "/"
 		cmd.Env = []string{}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+
 		for _, variable := range os.Environ() { // the others may hold secrets
 			switch name, _, _ := strings.Cut(variable, "="); name {
 			case "GODEBUG", "GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GORACE", "GOTRACEBACK":
@@ -55,6 +57,7 @@ func (w Worker[S]) Start(settings S, timeout time.Duration) (*Process, error) {
 	if err == nil {
 		go p.watch(timeout)
 	}
+
 	return p, err
 }
 
@@ -62,10 +65,12 @@ func (w Worker[S]) Start(settings S, timeout time.Duration) (*Process, error) {
 func (p *Process) watch(timeout time.Duration) {
 	watchdog := time.AfterFunc(timeout, p.kill)
 	defer watchdog.Stop()
+
 	for p.Err() == nil {
 		if _, err := ping.Call(context.Background(), p, None{}); err == nil {
 			watchdog.Reset(timeout)
 		}
+
 		select {
 		case <-time.After(timeout / 10):
 		case <-p.Done():
@@ -80,21 +85,25 @@ func (w Worker[S]) setUp(body []byte) (Handlers, error) {
 	if err := decode(body, &s); err != nil {
 		return nil, err
 	}
+
 	user, _ := WorkerUser()
 	if warning, err := Drop(user); err != nil {
 		return nil, err
 	} else if warning != "" {
 		fmt.Fprintf(os.Stderr, "warning: %s %s\n", w.Name, warning)
 	}
+
 	h := Handlers{}
 	if err := w.SetUp(s.Settings, h); err != nil {
 		return nil, err
 	}
+
 	// A worker must not go on speaking for a parent that hangs.
 	watchdog := time.AfterFunc(s.Timeout, func() { os.Exit(1) })
 	ping.Handle(h, func(context.Context, None, []*os.File) (None, error) {
 		watchdog.Reset(s.Timeout)
 		return None{}, nil
 	})
+
 	return h, nil
 }

@@ -26,11 +26,13 @@ func readStat(pid int) (start uint64, status string, err error) {
 	if err != nil {
 		return 0, "", err
 	}
+
 	// The second field is the name in parentheses, which may contain spaces and parentheses: parse from the last ")".
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 	if len(fields) < 20 {
 		return 0, "", fmt.Errorf("read /proc/%d/stat: %d fields", pid, len(fields))
 	}
+
 	start, err = strconv.ParseUint(fields[19], 10, 64)
 	return start, fields[0], err
 }

@@ -12,9 +12,11 @@ func TestStopWithoutPidfd(t *testing.T) {
 	cmd := exec.Command("sleep", "600")
 	must.NoError(t, cmd.Start())
 	defer cmd.Process.Kill() //nolint:errcheck // it has ended, unless the test failed
+
 	pid := cmd.Process.Pid
 	start, err := Start(pid)
 	must.NoError(t, err)
+
 	t.Run("old kernel", func(t *testing.T) {
 		must.NoError(t, oldkernel.Enter())
 		for _, isIt := range []bool{false, true, true} {
@@ -23,6 +25,7 @@ func TestStopWithoutPidfd(t *testing.T) {
 			}
 		}
 	})
+
 	if t.Failed() {
 		return
 	}

@@ -44,13 +44,16 @@ func stop(pid int, isIt func() bool, steps ...step) error {
 		return fmt.Errorf("stop process %d: %w", pid, err)
 	}
 	defer unix.Close(fd)
+
 	if !isIt() {
 		return nil
 	}
+
 	for _, step := range steps {
 		if err := unix.PidfdSendSignal(fd, step.signal, nil, 0); err != nil && !errors.Is(err, unix.ESRCH) {
 			return fmt.Errorf("stop process %d: %w", pid, err)
 		}
+
 		ended, err := waitEnd(fd, step.timeout)
 		if err != nil {
 			return fmt.Errorf("stop process %d: %w", pid, err)
@@ -59,6 +62,7 @@ func stop(pid int, isIt func() bool, steps ...step) error {
 			return nil
 		}
 	}
+
 	return fmt.Errorf("stop process %d: still there after SIGKILL", pid)
 }
 

@@ -11,8 +11,9 @@ import (
 // A Kind is a bit set of the types of kernel object that a Watcher follows.
 type Kind uint8
 
-// The kernel sends no notice for the IPv4 routes that go with a link or an address, or for the filters that go with a qdisc or a
-// link. So watch Link and Address too if you watch Route or Filter.
+// The kernel sends no notice for the IPv4 routes that go with a link or an address, or for the
+// filters that go with a qdisc or a link. So watch Link and Address too if you watch Route or
+// Filter.
 const (
 	Link      Kind = 1 << iota // also a link's XDP program
 	Address                    // also each renewal of an address's lifetime
@@ -51,28 +52,36 @@ func parse(m syscall.NetlinkMessage) Change {
 	case unix.RTM_NEWLINK:
 		c.Kind = Link
 		c.Link = index(m.Data)
+
 	case unix.RTM_NEWADDR:
 		c.Kind = Address
 		c.Link = index(m.Data)
+
 		// On a point-to-point link IFA_ADDRESS is the peer's. IPv6 has IFA_LOCAL only there.
 		c.Addr = address(m.Data, unix.SizeofIfAddrmsg, unix.IFA_LOCAL)
 		if !c.Addr.IsValid() {
 			c.Addr = address(m.Data, unix.SizeofIfAddrmsg, unix.IFA_ADDRESS)
 		}
+
 	case unix.RTM_NEWROUTE:
 		c.Kind = Route
+
 	case unix.RTM_NEWRULE:
 		c.Kind = Rule
+
 	case unix.RTM_NEWNEIGH:
 		c.Kind = Neighbour
 		c.Link = index(m.Data)
 		c.Addr = address(m.Data, unix.SizeofNdMsg, unix.NDA_DST)
+
 	case unix.RTM_NEWNETCONF:
 		c.Kind = Setting
+
 	case unix.RTM_NEWQDISC, unix.RTM_NEWTFILTER:
 		c.Kind = Filter
 		c.Link = index(m.Data)
 	}
+
 	return c
 }
 
@@ -92,11 +101,14 @@ func address(data []byte, header int, attribute uint16) netip.Addr {
 		if size < unix.SizeofRtAttr || at+size > len(data) {
 			break
 		}
+
 		if binary.NativeEndian.Uint16(data[at+2:]) == attribute {
 			addr, _ := netip.AddrFromSlice(data[at+unix.SizeofRtAttr : at+size])
 			return addr
 		}
+
 		at += (size + unix.RTA_ALIGNTO - 1) &^ (unix.RTA_ALIGNTO - 1)
 	}
+
 	return netip.Addr{}
 }

@@ -1,7 +1,9 @@
-// Package rtnl lists the links, addresses and routes of the calling thread's network namespace, and watches for changes.
+// Package rtnl lists the links, addresses and routes of the calling thread's network namespace, and
+// watches for changes.
 //
-// The kernel marks a list as interrupted if something changed while it was read (NLM_F_DUMP_INTR, netlink(7)), and this package
-// then reads it again. An error means that the list is unknown, not that it is empty: keep the last state, and try again.
+// The kernel marks a list as interrupted if something changed while it was read (NLM_F_DUMP_INTR,
+// netlink(7)), and this package then reads it again. An error means that the list is unknown, not
+// that it is empty: keep the last state, and try again.
 package rtnl
 
 import (
@@ -13,7 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// attempts is how many times, at most, Retry tries a netlink dump. The pauses between the attempts add up to about 0.2 s.
+// attempts is how many times, at most, Retry tries a netlink dump. The pauses between the attempts
+// add up to about 0.2 s.
 const attempts = 20
 
 // Links returns all links.
@@ -36,8 +39,8 @@ func IsLocal(addr netip.Addr) bool {
 	return err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
 }
 
-// Retry runs the netlink dump in list, and repeats it a limited number of times while the kernel reports that a concurrent
-// change has interrupted it.
+// Retry runs the netlink dump in list, and repeats it a limited number of times while the kernel
+// reports that a concurrent change has interrupted it.
 func Retry[T any](list func() ([]T, error)) ([]T, error) {
 	for attempt := 1; ; attempt++ {
 		all, err := list()

@@ -27,6 +27,7 @@ func watch(t *testing.T, kinds rtnl.Kind, ignore func(rtnl.Change) bool) *rtnl.W
 // await returns all kinds that changed until want did.
 func await(t *testing.T, w *rtnl.Watcher, want rtnl.Kind) (got rtnl.Kind) {
 	t.Helper()
+
 	for got&want != want {
 		select {
 		case <-w.Changed():
@@ -35,6 +36,7 @@ func await(t *testing.T, w *rtnl.Watcher, want rtnl.Kind) (got rtnl.Kind) {
 			t.Fatalf("got changes %07b, want %07b", got, want)
 		}
 	}
+
 	return got
 }
 
@@ -44,14 +46,17 @@ func TestWatch(t *testing.T) {
 	a := links.Device(t, "a")
 	rule := netlink.NewRule()
 	rule.Table = 7
+
 	neighbour := &netlink.Neigh{
 		LinkIndex: a.Attrs().Index, IP: net.ParseIP("192.0.2.9"), HardwareAddr: net.HardwareAddr{2, 0, 0, 0, 0, 9}, State: netlink.NUD_PERMANENT,
 	}
 	clsact := &netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: a.Attrs().Index, Parent: netlink.HANDLE_CLSACT, Handle: 0xffff0000}}
+
 	on := func(kind rtnl.Kind, addr string) rtnl.Change {
 		ip, _ := netip.ParseAddr(addr)
 		return rtnl.Change{Kind: kind, Link: a.Attrs().Index, Addr: ip}
 	}
+
 	for _, step := range []struct {
 		want rtnl.Change
 		do   func()
@@ -87,15 +92,22 @@ func TestWatchOverflow(t *testing.T) {
 	stalled := make(chan struct{})
 	resume := sync.OnceFunc(func() { close(stalled) })
 	defer resume()
-	w := watch(t, rtnl.Link|rtnl.Rule, func(rtnl.Change) bool { <-stalled; return true })
+
+	w := watch(t, rtnl.Link|rtnl.Rule, func(rtnl.Change) bool {
+		<-stalled
+		return true
+	})
+
 	var size int
 	text, err := sysctl.Get("net/core/rmem_default")
 	if _, errScan := fmt.Sscan(text, &size); err != nil || errScan != nil {
 		size = 1 << 22 // older kernels show it only in the first namespace
 	}
+
 	for n := range size / 1000 {
 		must.NoError(t, netlink.LinkSetAlias(links.Device(t, "lo"), fmt.Sprint(n)))
 	}
+
 	rule := netlink.NewRule()
 	rule.Table = 7
 	must.NoError(t, netlink.RuleAdd(rule))

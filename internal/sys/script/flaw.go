@@ -27,16 +27,19 @@ func Check(program string) error {
 	case err != nil:
 		return fmt.Errorf("%s does not exist", program)
 	}
+
 	return flaw(path)
 }
 
-// flaw returns an error if the start of the script at path keeps the kernel from running its interpreter. The kernel's own
-// errors mislead: for a CR after the interpreter's name, it reports that the script does not exist.
+// flaw returns an error if the start of the script at path keeps the kernel from running its
+// interpreter. The kernel's own errors mislead: for a CR after the interpreter's name, it reports
+// that the script does not exist.
 func flaw(path string) error {
 	head := readHead(path)
 	if _, form := charset.Decode(head); form != "" {
 		return fmt.Errorf("%s is %s: save it as plain UTF-8", path, form)
 	}
+
 	line, _, _ := strings.Cut(head, "\n")
 	line, isScript := strings.CutPrefix(line, "#!")
 	if !isScript {
@@ -45,11 +48,13 @@ func flaw(path string) error {
 	if strings.Contains(line, "\r") {
 		return fmt.Errorf("%s has CRLF or CR line ends: save it with LF", path)
 	}
+
 	if words := strings.Fields(line); len(words) > 0 && strings.HasPrefix(words[0], "/") {
 		if _, err := os.Stat(words[0]); errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s needs the interpreter %q, which does not exist", path, words[0])
 		}
 	}
+
 	return nil
 }
 
@@ -58,11 +63,13 @@ func readHead(path string) string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return ""
 	}
 	defer file.Close()
+
 	head := make([]byte, maxHead)
 	n, _ := file.Read(head)
 	return string(head[:n])

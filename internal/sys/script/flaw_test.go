@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestFlaws: Check names what is wrong with a script, and so does the result of running it. It is not parallel, because a
-// fork in another test could keep a new script open for writing.
+// TestFlaws: Check names what is wrong with a script, and so does the result of running it. It is
+// not parallel, because a fork in another test could keep a new script open for writing.
 func TestFlaws(t *testing.T) {
 	for text, want := range map[string]string{
 		"#!/bin/sh\r\nexit 1\r\n":             "has CRLF or CR line ends",
@@ -26,6 +26,7 @@ func TestFlaws(t *testing.T) {
 		if err := Check(path); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: Check returns %v, want %q", text, err, want)
 		}
+
 		exit, err := Run(t.Context(), Command{Args: []string{path}, User: fmt.Sprint(os.Getuid())})
 		if got := fmt.Sprint(exit, err); !strings.Contains(got, want) {
 			t.Errorf("%q: Run returns %s, want %q", text, got, want)
@@ -35,10 +36,12 @@ func TestFlaws(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	for name, mode := range map[string]os.FileMode{"good": 0o700, "plain": 0o600} {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\necho '\r'\n"), mode))
 	}
+
 	for program, want := range map[string]string{
 		"sh": "<nil>", folder + "/good": "<nil>", folder + "/plain": "is not executable", folder + "/none": "does not exist", folder: "is a folder",
 	} {

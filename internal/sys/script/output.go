@@ -31,7 +31,9 @@ func newOutput() (*output, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	_ = w.Chmod(0o666) // or a script of another user can't open /dev/stderr
+
 	o := &output{reader: r, writer: w, done: make(chan error, 1)}
 	go func() {
 		var err error
@@ -41,25 +43,30 @@ func newOutput() (*output, error) {
 		}
 		o.done <- err
 	}()
+
 	return o, nil
 }
 
-// finish returns the start of the output as a single line, without control characters. Call it after the program has exited.
+// finish returns the start of the output as a single line, without control characters. Call it
+// after the program has exited.
 func (o *output) finish() string {
 	o.writer.Close()
 	_ = o.reader.SetReadDeadline(time.Now().Add(outputDelay)) // pipes support deadlines
+
 	if err := <-o.done; errors.Is(err, os.ErrDeadlineExceeded) {
 		o.readPending()
 		go discard(o.reader)
 	} else {
 		o.reader.Close()
 	}
+
 	text := strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
 		}
 		return r
 	}, charset.Readable(string(o.head)))
+
 	return strings.Join(strings.Fields(text), " ")
 }
 
@@ -70,6 +77,7 @@ func (o *output) readPending() {
 	if err != nil {
 		return
 	}
+
 	rest := make([]byte, maxOutput-len(o.head))
 	_ = raw.Control(func(fd uintptr) { // fails only if the pipe is closed
 		if n, err := syscall.Read(int(fd), rest); err == nil { // os.Pipe made it nonblocking
@@ -78,15 +86,18 @@ func (o *output) readPending() {
 	})
 }
 
-// discard reads the output of a program's background jobs until they end. Without a reader they would die of SIGPIPE. They
-// may outlive this process, so the reader is a process of its own where possible.
+// discard reads the output of a program's background jobs until they end. Without a reader they
+// would die of SIGPIPE. They may outlive this process, so the reader is a process of its own where
+// possible.
 func discard(pipe *os.File) {
 	defer pipe.Close()
+
 	_ = pipe.SetReadDeadline(time.Time{})
 	cat := exec.Command("/bin/cat")
 	cat.Stdin = pipe
 	cat.Dir = "/"
 	cat.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+
 	if cat.Run() != nil {
 		_, _ = io.Copy(io.Discard, pipe)
 	}

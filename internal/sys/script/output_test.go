@@ -10,6 +10,7 @@ import (
 // TestLateReader: a program's output is kept even if the deadline passes before anything was read.
 func TestLateReader(t *testing.T) {
 	t.Parallel()
+
 	o, err := newOutput()
 	must.NoError(t, err)
 	must.NoError(t, o.reader.SetReadDeadline(time.Unix(1, 0)))

@@ -1,5 +1,5 @@
-// Package script runs the external programs that a configuration names. It can run them as another user and with a timeout,
-// which kills their children too.
+// Package script runs the external programs that a configuration names. It can run them as another
+// user and with a timeout, which kills their children too.
 package script
 
 import (
@@ -50,18 +50,21 @@ func (e Exit) String() string {
 	default:
 		text = fmt.Sprintf("exit status %d", e.Status)
 	}
+
 	if e.Flaw != "" {
 		text += " (" + e.Flaw + ")"
 	}
 	if e.Output != "" {
 		text += ", it said: " + e.Output
 	}
+
 	return text
 }
 
-// Run runs a program and waits for it. If the timeout passes or ctx ends, the program's whole process group gets SIGTERM,
-// and SIGKILL after a grace period. The error is for a program that could not be started; a nonzero status is only reported
-// in Exit. Background jobs of a program that exits in time keep running.
+// Run runs a program and waits for it. If the timeout passes or ctx ends, the program's whole
+// process group gets SIGTERM, and SIGKILL after a grace period. The error is for a program that
+// could not be started; a nonzero status is only reported in Exit. Background jobs of a program
+// that exits in time keep running.
 func Run(ctx context.Context, c Command) (Exit, error) {
 	output, err := newOutput()
 	if err != nil {
@@ -113,13 +116,16 @@ func killOnCancel(ctx context.Context, group int, ended <-chan struct{}) bool {
 		return false
 	case <-ctx.Done():
 	}
+
 	_ = unix.Kill(-group, unix.SIGTERM)
 	timer := time.NewTimer(killGracePeriod)
 	defer timer.Stop()
+
 	select {
 	case <-ended:
 	case <-timer.C:
 	}
+
 	// Also kill whatever the program has left behind in its group.
 	_ = unix.Kill(-group, unix.SIGKILL)
 	return true

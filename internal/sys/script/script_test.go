@@ -19,20 +19,25 @@ import (
 // write creates a shell script that any user may run.
 func write(t *testing.T, text string) string {
 	t.Helper()
+
 	folder := t.TempDir()
 	for at := folder; at != os.TempDir() && at != "/"; at = filepath.Dir(at) {
 		must.NoError(t, os.Chmod(at, 0o755))
 	}
+
 	path := filepath.Join(folder, "program")
+
 	// If another test forked now, its child would hold the file open for writing, and the script could not be run.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
+
 	must.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o755))
 	return path
 }
 
 func TestRun(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name, text string
 		command    Command
@@ -60,6 +65,7 @@ func TestRun(t *testing.T) {
 
 func TestRunRefusals(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name    string
 		command Command
@@ -79,14 +85,17 @@ func TestRunRefusals(t *testing.T) {
 // TestChildren: a program that ignores SIGTERM is killed, along with its children.
 func TestChildren(t *testing.T) {
 	t.Parallel()
+
 	pids := filepath.Join(t.TempDir(), "pids")
 	path := write(t, `trap "" TERM
 sleep 600 & echo $! >> `+pids+`
 sh -c 'trap "" TERM; sleep 600 & echo $! >> `+pids+`; echo $$ >> `+pids+`; wait' &
 echo $$ >> `+pids+`
 wait`)
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	go func() { // stops the program once all its processes have started
 		defer cancel()
 		for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
@@ -95,22 +104,27 @@ wait`)
 			}
 		}
 	}()
+
 	exit, err := Run(ctx, Command{Args: []string{path}, User: "root"})
 	if err != nil || !exit.TimedOut {
 		t.Fatalf("%v, %v", exit, err)
 	}
+
 	text, err := os.ReadFile(pids)
 	must.NoError(t, err)
+
 	fields := strings.Fields(string(text))
 	if len(fields) != 4 {
 		t.Fatalf("%d processes, want 4: %q", len(fields), text)
 	}
+
 	for _, field := range fields {
 		pid, _ := strconv.Atoi(field)
 		for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 			if err := unix.Kill(pid, 0); errors.Is(err, unix.ESRCH) || isZombie(pid) {
 				break
 			}
+
 			if time.Now().After(deadline) {
 				t.Errorf("process %d is still there", pid)
 				break
@@ -127,13 +141,16 @@ func isZombie(pid int) bool {
 // TestDaemon: a child that keeps the output open doesn't block Run.
 func TestDaemon(t *testing.T) {
 	t.Parallel()
+
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
+
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	exit, err := Run(ctx, Command{Args: []string{write(t, "sleep 600 & echo $! > "+pidFile)}, User: "root"})
 	if err != nil || exit.Status != 0 || exit.TimedOut {
 		t.Errorf("%v, %v", exit, err)
 	}
+
 	text, _ := os.ReadFile(pidFile)
 	if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
 		_ = unix.Kill(pid, unix.SIGKILL)
@@ -142,6 +159,7 @@ func TestDaemon(t *testing.T) {
 
 func TestSecure(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	make := func(name string, mode os.FileMode, uid int) string {
 		path := filepath.Join(folder, name)
@@ -149,9 +167,11 @@ func TestSecure(t *testing.T) {
 		must.NoError(t, errors.Join(os.Chmod(path, mode), os.Chown(path, uid, 0)))
 		return path
 	}
+
 	link := filepath.Join(folder, "link")
 	open := make("open", 0o777, 0)
 	must.NoError(t, os.Symlink(open, link))
+
 	for _, c := range []struct {
 		name, path, user string
 		insecure         bool

@@ -13,21 +13,24 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/priority"
 )
 
-// start starts c in its own process group. adjust may change the exec.Cmd first. As with execvp(3), a script without a "#!"
-// line runs under /bin/sh.
+// start starts c in its own process group. adjust may change the exec.Cmd first. As with execvp(3),
+// a script without a "#!" line runs under /bin/sh.
 func (c *Command) start(adjust func(*exec.Cmd)) (*exec.Cmd, error) {
 	if len(c.Args) == 0 {
 		return nil, errors.New("no program")
 	}
+
 	if c.Secure {
 		if err := Secure(c.Args[0], c.User); err != nil {
 			return nil, err
 		}
 	}
+
 	credential, err := credentials(c.User, c.Group)
 	if err != nil {
 		return nil, err
 	}
+
 	try := func(program string, args []string) (*exec.Cmd, error) {
 		cmd := exec.Command(program, args...)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: credential}
@@ -35,6 +38,7 @@ func (c *Command) start(adjust func(*exec.Cmd)) (*exec.Cmd, error) {
 		cmd.Env = slices.DeleteFunc(cmd.Environ(), isSupervisorVariable)
 		return cmd, starting.pass(func() error { return priority.Start(cmd.Start) })
 	}
+
 	cmd, err := try(c.Args[0], c.Args[1:])
 	if errors.Is(err, syscall.ENOENT) {
 		return nil, cmp.Or(flaw(cmd.Path), unwrapPath(err))
@@ -45,11 +49,12 @@ func (c *Command) start(adjust func(*exec.Cmd)) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, unwrapPath(err)
 	}
+
 	return cmd, nil
 }
 
-// isSupervisorVariable reports whether a NAME=VALUE pair is one that systemd has set for the daemon alone. A program that
-// finds these would report to systemd in the daemon's name (sd_notify(3)).
+// isSupervisorVariable reports whether a NAME=VALUE pair is one that systemd has set for the daemon
+// alone. A program that finds these would report to systemd in the daemon's name (sd_notify(3)).
 func isSupervisorVariable(pair string) bool {
 	name, _, _ := strings.Cut(pair, "=")
 	return name == "NOTIFY_SOCKET" || name == "WATCHDOG_USEC" || name == "WATCHDOG_PID"

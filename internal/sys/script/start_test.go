@@ -13,13 +13,16 @@ import (
 // TestBackgroundJob: a job that a script leaves behind can go on writing, even more than a pipe holds.
 func TestBackgroundJob(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	path := write(t, `cd "$1"; (until [ -e go ]; do sleep 0.01; done; head -c 1000000 /dev/zero && touch done) & echo started`)
 	exit, err := Run(t.Context(), Command{Args: []string{path, folder}, User: "root"})
 	if err != nil || exit.Status != 0 {
 		t.Errorf("%v, %v", exit, err)
 	}
+
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "go"), nil, 0o600))
+
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(filepath.Join(folder, "done")); err == nil {
 			return
@@ -35,15 +38,18 @@ func TestLikeKeepalived(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", "/run/systemd/notify")
 	t.Setenv("WATCHDOG_USEC", "1")
 	t.Setenv("SITE", "one")
+
 	for _, c := range []struct{ name, text, user, want string }{
 		{"without #!", `echo "$1"`, "root", "a b"},
 		{"another user opens stderr", "#!/bin/sh\necho hello >/dev/stderr", "nobody", "hello"},
 		{"environment", "#!/bin/sh\necho $SITE $NOTIFY_SOCKET $WATCHDOG_USEC", "root", "one"},
 	} {
 		path := write(t, "")
+
 		syscall.ForkLock.RLock()
 		err := os.WriteFile(path, []byte(c.text), 0o755)
 		syscall.ForkLock.RUnlock()
+
 		must.NoError(t, err)
 		exit, err := Run(t.Context(), Command{Args: []string{path, "a b"}, User: c.user})
 		if err != nil || exit != (Exit{Output: c.want}) {

@@ -8,8 +8,9 @@ import (
 // Quick is the interval of all polls that run more than once a second. They share its ticks.
 const Quick = 400 * time.Millisecond
 
-// Next returns the first tick of an interval after t. Ticks are multiples of the interval on the wall clock, so all polls
-// of a process wake it together: waking costs more than most polls do. Ticks of less than a second start anew each second.
+// Next returns the first tick of an interval after t. Ticks are multiples of the interval on the
+// wall clock, so all polls of a process wake it together: waking costs more than most polls do.
+// Ticks of less than a second start anew each second.
 func Next(t time.Time, interval time.Duration) time.Time {
 	if interval >= time.Second {
 		return t.Add(interval - time.Duration(t.UnixNano())%interval)
@@ -28,8 +29,9 @@ func ToTick(ctx context.Context, interval time.Duration) error {
 	return For(ctx, time.Until(Next(time.Now(), interval)))
 }
 
-// Paced returns how long to wait after a poll: until the interval's next tick, or rest if that is longer than the interval.
-// A poll whose cost grows with the site passes a multiple of its duration as rest.
+// Paced returns how long to wait after a poll: until the interval's next tick, or rest if that is
+// longer than the interval. A poll whose cost grows with the site passes a multiple of its duration
+// as rest.
 func Paced(interval, rest time.Duration) time.Duration {
 	if rest > interval {
 		return rest

@@ -16,6 +16,7 @@ func TestTicks(t *testing.T) {
 		"ToTick": func(d time.Duration) { _ = ToTick(context.Background(), d) },
 		"Paced":  func(d time.Duration) { time.Sleep(Paced(d, d)) },
 	}
+
 	for name, wait := range waits {
 		for interval, want := range map[time.Duration][]time.Duration{
 			Quick:           {400 * ms, 800 * ms, 1000 * ms, 1400 * ms},
@@ -28,6 +29,7 @@ func TestTicks(t *testing.T) {
 					time.Sleep(70 * ms) // the poll's own work
 					wait(interval)
 				}
+
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Errorf("%s(%v) (-want +got):\n%s", name, interval, diff)
 				}

@@ -18,18 +18,20 @@ func Open(names []string) *Files {
 	return f
 }
 
-// AllAre reports whether each setting has this short value. It also returns false if f is nil or closed, or a setting was
-// removed since Open. Use Get to learn more.
+// AllAre reports whether each setting has this short value. It also returns false if f is nil or
+// closed, or a setting was removed since Open. Use Get to learn more.
 func (f *Files) AllAre(value string) bool {
 	if f == nil {
 		return false
 	}
+
 	text := make([]byte, len(value)+1)
 	for _, file := range f.open {
 		if _, err := file.ReadAt(text, 0); err != nil || string(text) != value+"\n" {
 			return false
 		}
 	}
+
 	return true
 }
 

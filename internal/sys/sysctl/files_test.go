@@ -9,10 +9,12 @@ func TestFiles(t *testing.T) {
 	closed := Open([]string{name})
 	defer there.Close()
 	defer missing.Close()
+
 	closed.Close()
 	if first := there.AllAre("Linux"); !first || !there.AllAre("Linux") {
 		t.Error("the value is not found twice")
 	}
+
 	for what, got := range map[string]bool{
 		"another value": there.AllAre("Minix"), "a prefix": there.AllAre("Lin"), "a missing setting": missing.AllAre("Linux"),
 		"closed": closed.AllAre("Linux"), "nil": (*Files)(nil).AllAre("Linux"),

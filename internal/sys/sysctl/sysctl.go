@@ -1,7 +1,8 @@
-// Package sysctl reads and writes kernel settings. Those below net are the ones of the calling thread's network namespace.
+// Package sysctl reads and writes kernel settings. Those below net are the ones of the calling
+// thread's network namespace.
 //
-// A name is a path below /proc/sys, such as net/ipv4/conf/eth0.10/rp_filter, because an interface's name may have dots. The error
-// for a setting that does not exist matches fs.ErrNotExist.
+// A name is a path below /proc/sys, such as net/ipv4/conf/eth0.10/rp_filter, because an interface's
+// name may have dots. The error for a setting that does not exist matches fs.ErrNotExist.
 package sysctl
 
 import (

@@ -37,21 +37,25 @@ func Read(path string) (Value, error) {
 		return Value{}, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
 	defer unix.Close(fd)
+
 	data := make([]byte, maxLength)
 	n, err := unix.Read(fd, data)
 	if err != nil {
 		return Value{}, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
+
 	text := input.Blanks(input.Text(string(data[:n])))
 	number, err := strconv.ParseInt(numberIn(text), 0, 32)
 	if err != nil {
 		return Value{}, fmt.Errorf("%s: %s is out of range", path, numberIn(text))
 	}
+
 	v := Value{Number: int(number), Empty: n == 0}
 	l, found := input.Find(text)
 	if found && numberIn(strings.ReplaceAll(text, string(rune(l)), l.Plain())) != numberIn(text) {
 		v.Doubt = fmt.Sprintf("%s counts as %d: %v", path, number, l)
 	}
+
 	return v, nil
 }
 

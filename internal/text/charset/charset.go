@@ -21,19 +21,23 @@ func NewReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, utf.BOMOverride(transform.Nop))
 }
 
-// Decode returns a file's content without its byte-order mark, converted to UTF-8 if the mark is that of UTF-16. The result
-// form names the encoding that it found, or is empty if the text is unchanged.
+// Decode returns a file's content without its byte-order mark, converted to UTF-8 if the mark is
+// that of UTF-16. The result form names the encoding that it found, or is empty if the text is
+// unchanged.
 func Decode(file string) (text, form string) {
 	if text, ok := strings.CutPrefix(file, BOM); ok {
 		return text, "UTF-8 with a byte-order mark"
 	}
+
 	if !strings.HasPrefix(file, "\xff\xfe") && !strings.HasPrefix(file, "\xfe\xff") {
 		return file, ""
 	}
+
 	text, _, err := transform.String(utf.BOMOverride(transform.Nop), file)
 	if err != nil || text == file {
 		return file, ""
 	}
+
 	return text, "UTF-16"
 }
 
@@ -42,6 +46,7 @@ func Readable(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
+
 	var out strings.Builder
 	for word := range strings.SplitAfterSeq(text, " ") {
 		if decoded, ok := fromGBK(word); ok {
@@ -49,6 +54,7 @@ func Readable(text string) string {
 		}
 		out.WriteString(Escape(word))
 	}
+
 	return out.String()
 }
 
@@ -56,8 +62,11 @@ func fromGBK(word string) (string, bool) {
 	if utf8.ValidString(word) || !hasHighPair(word) {
 		return "", false
 	}
+
 	text, err := simplifiedchinese.GB18030.NewDecoder().String(word)
-	return text, err == nil && !strings.ContainsFunc(text, func(c rune) bool { return c == utf8.RuneError || unicode.Is(unicode.Co, c) })
+	return text, err == nil && !strings.ContainsFunc(text, func(c rune) bool {
+		return c == utf8.RuneError || unicode.Is(unicode.Co, c)
+	})
 }
 
 // hasHighPair reports whether word has two non-ASCII bytes in a row. That distinguishes GBK, where a common Chinese
@@ -76,6 +85,7 @@ func Escape(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
+
 	var out strings.Builder
 	for _, c := range []byte(text) {
 		if c < utf8.RuneSelf {
@@ -84,5 +94,6 @@ func Escape(text string) string {
 			fmt.Fprintf(&out, `\x%02x`, c)
 		}
 	}
+
 	return out.String()
 }

@@ -41,6 +41,7 @@ func TestDecode(t *testing.T) {
 		if text, form := Decode(c.file); text != c.text || form != c.form {
 			t.Errorf("%s: got %q, %q; want %q, %q", c.name, text, form, c.text, c.form)
 		}
+
 		text, err := io.ReadAll(NewReader(strings.NewReader(c.file)))
 		if err != nil || string(text) != c.text {
 			t.Errorf("%s: read %q, %v; want %q", c.name, text, err, c.text)

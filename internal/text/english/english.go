@@ -24,9 +24,11 @@ func distance(a, b string, swaps bool) int {
 	before := make([]int, len(b)+1)
 	last := make([]int, len(b)+1)
 	row := make([]int, len(b)+1)
+
 	for j := range last {
 		last[j] = j
 	}
+
 	for i := 1; i <= len(a); i++ {
 		row[0] = i
 		for j := 1; j <= len(b); j++ {
@@ -34,12 +36,15 @@ func distance(a, b string, swaps bool) int {
 			if a[i-1] == b[j-1] {
 				cost = 0
 			}
+
 			row[j] = min(last[j]+1, row[j-1]+1, last[j-1]+cost)
 			if swaps && i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}
 		}
+
 		before, last, row = last, row, before
 	}
+
 	return last[len(b)]
 }

@@ -14,6 +14,7 @@ func TestDistance(t *testing.T) {
 	if got := EditDistance("wieght", "weight"); got != 2 {
 		t.Errorf("EditDistance of a swap: got %d, want 2", got)
 	}
+
 	for _, row := range []struct {
 		name, a, b string
 		want       int

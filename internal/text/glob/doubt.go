@@ -32,14 +32,20 @@ func Doubt(text string) string {
 			return s.reason
 		}
 	}
+
 	for _, set := range sets {
 		if hasReversedRange(set) {
 			return "a range that runs backwards matches nothing: put the lower end first"
 		}
-		if strings.Contains(set, "[.") || strings.Contains(set, "[=") || strings.Contains(set[1:], "[:") || className.MatchString(set) {
+
+		if strings.Contains(set, "[.") ||
+			strings.Contains(set, "[=") ||
+			strings.Contains(set[1:], "[:") ||
+			className.MatchString(set) {
 			return "expected characters, ranges or a class such as [[:digit:]] in the brackets"
 		}
 	}
+
 	return ""
 }
 
@@ -51,7 +57,8 @@ func DoubtBytes(text string) string {
 	return Doubt(text)
 }
 
-// split returns a pattern's outline, in which an underscore replaces each set and escaped byte, and its translated sets.
+// split returns a pattern's outline, in which an underscore replaces each set and escaped byte, and
+// its translated sets.
 func split(text string) (outline string, sets []string) {
 	var out strings.Builder
 	for text != "" {
@@ -63,8 +70,10 @@ func split(text string) (outline string, sets []string) {
 		if len(token) > 1 {
 			token = "_"
 		}
+
 		out.WriteString(token)
 	}
+
 	return out.String(), sets
 }
 
@@ -86,5 +95,6 @@ func hasReversedRange(set string) bool {
 			inRange = false
 		}
 	}
+
 	return false
 }

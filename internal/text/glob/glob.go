@@ -22,6 +22,7 @@ func Parse(text string) (Pattern, error) {
 	if len(text) > maxLength {
 		return "", errors.New("expected a pattern of at most 4096 bytes")
 	}
+
 	var out strings.Builder
 	for text != "" {
 		token, rest, err := next(text)
@@ -31,6 +32,7 @@ func Parse(text string) (Pattern, error) {
 		out.WriteString(token)
 		text = rest
 	}
+
 	return Pattern(out.String()), nil
 }
 
@@ -44,6 +46,7 @@ func next(text string) (token, rest string, err error) {
 	case text[0] == '\\':
 		return text[:2], text[2:], nil
 	}
+
 	return text[:1], text[1:], nil
 }
 
@@ -57,8 +60,8 @@ func (p Pattern) Match(name string) bool {
 	return match
 }
 
-// matchCharacters is a slower Match in which * takes only whole characters. In path.Match it can take a part of one, and
-// leave the other bytes to ? or a set.
+// matchCharacters is a slower Match in which * takes only whole characters. In path.Match it can
+// take a part of one, and leave the other bytes to ? or a set.
 func (p Pattern) matchCharacters(name string) bool {
 	pattern, afterStar, retry := string(p), "", "" // retry is where the last * ends in name
 	for pattern != "" || name != "" {
@@ -74,6 +77,7 @@ func (p Pattern) matchCharacters(name string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -82,7 +86,9 @@ func matchFirst(pattern, name string) (rest string, size int) {
 	if pattern == "" || name == "" {
 		return "", 0
 	}
+
 	_, rest, _ = next(pattern)
+
 	token := pattern[:len(pattern)-len(rest)] // it is translated already
 	size = 1
 	if token[0] == '?' || token[0] == '[' {
@@ -91,9 +97,11 @@ func matchFirst(pattern, name string) (rest string, size int) {
 		}
 		_, size = utf8.DecodeRuneInString(name)
 	}
+
 	if match, _ := path.Match(token, name[:size]); !match {
 		return "", 0
 	}
+
 	return rest, size
 }
 
@@ -106,6 +114,7 @@ func (p Pattern) slashes() (n int) {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -121,10 +130,12 @@ func widen(text string) string {
 	if isASCII(text) {
 		return text
 	}
+
 	wide := make([]rune, len(text))
 	for i := range wide {
 		wide[i] = rune(text[i])
 	}
+
 	return string(wide)
 }
 
@@ -140,9 +151,11 @@ func CutFolder(pattern, folder string) (rest string, ok bool) {
 	if len(names) < depth {
 		return "", false
 	}
+
 	head := strings.Join(names[:depth], "/")
 	if p, err := Parse(head); head != folder && (err != nil || !p.Match(folder)) {
 		return "", false
 	}
+
 	return pattern[len(head):], true
 }

@@ -36,6 +36,7 @@ func TestMatch(t *testing.T) {
 			t.Errorf("%q, read as %q, %v: want it to match %q and not %q", row.pattern, p, err, row.yes, row.no)
 		}
 	}
+
 	if !MatchBytes("???.txt", "图.txt") || MatchBytes("?.txt", "图.txt") {
 		t.Error("MatchBytes: want ? to match one byte")
 	}
@@ -71,20 +72,26 @@ func TestDoubt(t *testing.T) {
 			}
 		}
 	}
+
 	if DoubtBytes("[图片]*") == "" {
 		t.Error("DoubtBytes accepts a set of characters beyond ASCII")
 	}
 }
 
-// FuzzParse checks that path.Match takes each translation, and that a pattern which it always read correctly stays as it is.
+// FuzzParse checks that path.Match takes each translation, and that a pattern which it always read
+// correctly stays as it is.
 func FuzzParse(f *testing.F) {
 	for _, row := range matches {
 		f.Add(row.pattern, row.yes)
 	}
+
 	f.Fuzz(func(t *testing.T, text, name string) {
 		p, err := Parse(text)
 		_, malformed := path.Match(text, "")
-		same := malformed == nil && len(text) <= maxLength && !strings.Contains(text, "[!") && !strings.Contains(text, "[:")
+		same := malformed == nil &&
+			len(text) <= maxLength &&
+			!strings.Contains(text, "[!") &&
+			!strings.Contains(text, "[:")
 		if same && (err != nil || string(p) != text) {
 			t.Errorf("got %q, %v; want it unchanged", p, err)
 		}
@@ -94,6 +101,7 @@ func FuzzParse(f *testing.F) {
 		if match := p.Match(name); err == nil && isASCII(name) && match != p.matchCharacters(name) {
 			t.Errorf("%q and %q: Match returns %t, and matchCharacters does not", p, name, match)
 		}
+
 		MatchBytes(text, name)
 		DoubtBytes(text)
 	})

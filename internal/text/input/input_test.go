@@ -37,6 +37,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("%q: got %U, %t; want %U", text, rune(got), found, rune(want))
 		}
 	}
+
 	const want = "bad; U+FF1A (：) is a full-width character: type : instead"
 	if got := Explain(errors.New("bad"), "a：80"); fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
@@ -67,16 +68,19 @@ func FuzzText(f *testing.F) {
 	for _, row := range textRows {
 		f.Add(row.data)
 	}
+
 	f.Fuzz(func(t *testing.T, data string) {
 		plain := strings.ReplaceAll(data, "\r", "\n")
 		if got := LineEnds(data); strings.ReplaceAll(got, "\r", "\n") != plain {
 			t.Errorf("LineEnds(%q) = %q", data, got)
 		}
+
 		for _, end := range []string{"\r", "\r\n"} {
 			if got, want := Text("a"+strings.ReplaceAll(plain, "\n", end)), Text("a"+plain); got != want {
 				t.Errorf("with %q: got %q, want %q", end, got, want)
 			}
 		}
+
 		if l, found := FindInValue(Blanks(data)); found && IsWideBlank(rune(l)) {
 			t.Errorf("Blanks(%q) leaves %U", data, rune(l))
 		}

@@ -32,6 +32,7 @@ func find(text string, blanks bool) (Lookalike, bool) {
 			return l, utf8.ValidString(text)
 		}
 	}
+
 	return 0, false
 }
 
@@ -48,6 +49,7 @@ func (l Lookalike) name() string {
 	case unicode.Is(unicode.Cf, c):
 		return "an invisible character"
 	}
+
 	return ""
 }
 
@@ -67,6 +69,7 @@ func (l Lookalike) Plain() string {
 	case IsWideBlank(c):
 		return " "
 	}
+
 	return ""
 }
 
@@ -89,30 +92,36 @@ func Explain(err error, text string) error {
 	if err == nil {
 		return nil
 	}
+
 	if l, found := Find(text); found {
 		return fmt.Errorf("%w; %v", err, l)
 	}
+
 	return err
 }
 
 // MaxMessage is the limit for a message that quotes input, in bytes.
 const MaxMessage = 2000
 
-// Clip shortens a message of more than MaxMessage bytes. It cuts out the middle, because the start says where the problem is, and
-// the end says what was expected.
+// Clip shortens a message of more than MaxMessage bytes. It cuts out the middle, because the start
+// says where the problem is, and the end says what was expected.
 func Clip(message string) string {
 	if len(message) <= MaxMessage {
 		return message
 	}
+
 	const gap = " ... "
 	head := 300
 	tail := len(message) - 300
+
 	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(message[head]); n++ {
 		head--
 	}
+
 	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(message[tail]); n++ {
 		tail++
 	}
+
 	return message[:head] + gap + message[tail:]
 }
 
@@ -123,8 +132,10 @@ func ClipLines(message string) string {
 	if len(lines) > most {
 		lines[most] = "..."
 	}
+
 	for i, line := range lines {
 		lines[i] = Clip(line)
 	}
+
 	return strings.Join(lines, "\n")
 }

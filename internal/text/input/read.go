@@ -30,6 +30,7 @@ func sizeText(n int) string {
 	case n >= 1<<10 && n%(1<<10) == 0:
 		return fmt.Sprintf("%d KiB", n>>10)
 	}
+
 	return fmt.Sprintf("%d bytes", n)
 }
 
@@ -44,6 +45,7 @@ func ReadAll(r io.Reader, limit int) (string, error) {
 		if size > limit {
 			return "", &TooLargeError{limit}
 		}
+
 		chunks = append(chunks, string(buffer[:n]))
 		if errors.Is(err, io.EOF) {
 			return strings.Join(chunks, ""), nil
@@ -64,10 +66,12 @@ func ReadFile(path string, limit int) (string, error) {
 		return "", err
 	}
 	defer file.Close()
+
 	data, err := readOpen(file, limit)
 	if _, large := errors.AsType[*TooLargeError](err); large {
 		return "", &fs.PathError{Op: "read", Path: path, Err: err}
 	}
+
 	return data, err
 }
 
@@ -80,12 +84,15 @@ func readOpen(file *os.File, limit int) (string, error) {
 	if info.Size() > int64(limit) {
 		return "", &TooLargeError{limit}
 	}
+
 	var data strings.Builder
 	data.Grow(int(info.Size()))
+
 	n, err := io.Copy(&data, io.LimitReader(file, int64(limit)+1))
 	if n > int64(limit) {
 		return "", &TooLargeError{limit}
 	}
+
 	return data.String(), err
 }
 

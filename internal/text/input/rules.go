@@ -23,10 +23,12 @@ func ReadRules(r io.Reader) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	text := Text(data)
 	if strings.Count(text, "\n") > MaxLines {
 		return "", fmt.Errorf("too large: expected at most %d lines", MaxLines)
 	}
+
 	return text, nil
 }
 
@@ -38,5 +40,6 @@ func CheckLine(line string) error {
 	if strings.IndexByte(line, 0) >= 0 {
 		return ErrBinary
 	}
+
 	return nil
 }

@@ -22,6 +22,7 @@ func TestReadPassword(t *testing.T) {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
+
 	if _, err := ReadPassword("/dev/zero"); err == nil || !strings.Contains(err.Error(), "at most 64 KiB") {
 		t.Errorf("an endless file: got %v", err)
 	}

@@ -28,19 +28,24 @@ func LineEnds(text string) string {
 	if !strings.Contains(text, "\n") {
 		return strings.ReplaceAll(text, "\r", "\n")
 	}
+
 	plain := strings.TrimSpace(text)
 	oneComment := !strings.Contains(plain, "\n") && strings.IndexAny(plain, "#!") == 0 // unless CR ends its lines
 	var out strings.Builder
 	out.Grow(len(text))
+
 	for line := range strings.Lines(text) {
 		body := strings.TrimRight(line, "\r\n")
 		end := line[len(body):]
+
 		if oneComment || joinsLines(body) {
 			body = strings.ReplaceAll(body, "\r", "\n")
 		}
+
 		out.WriteString(body)
 		out.WriteString(end)
 	}
+
 	return out.String()
 }
 
@@ -52,11 +57,13 @@ func joinsLines(line string) bool {
 		case '"':
 			i += strings.IndexByte(line[i+1:], '"') + 1
 		case '\r':
-			if next < utf8.RuneSelf && (unicode.IsLetter(next) || unicode.IsDigit(next) || strings.ContainsRune("#!}-$@~", next)) {
+			if next < utf8.RuneSelf &&
+				(unicode.IsLetter(next) || unicode.IsDigit(next) || strings.ContainsRune("#!}-$@~", next)) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -82,6 +89,7 @@ func Blanks(text string) string {
 	if !strings.ContainsFunc(text, IsWideBlank) {
 		return text
 	}
+
 	var out strings.Builder
 	for text != "" {
 		c, size := utf8.DecodeRuneInString(text)
@@ -90,7 +98,9 @@ func Blanks(text string) string {
 		} else {
 			out.WriteString(text[:size])
 		}
+
 		text = text[size:]
 	}
+
 	return out.String()
 }

@@ -15,7 +15,8 @@ type Regexp struct {
 	get     func() *regexp.Regexp
 }
 
-// Compile is regexp.MustCompile, put off until the first use. In a test it compiles at once, so that a bad pattern is found.
+// Compile is regexp.MustCompile, put off until the first use. In a test it compiles at once, so
+// that a bad pattern is found.
 func Compile(pattern string) *Regexp {
 	r := &Regexp{pattern, sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })}
 	if len(os.Args) > 0 && strings.HasSuffix(os.Args[0], ".test") {

@@ -15,7 +15,9 @@ func TestCompile(t *testing.T) {
 	if !panics(func() { Compile("(") }) {
 		t.Error("a test does not notice a bad pattern")
 	}
+
 	defer func(args []string) { os.Args = args }(os.Args)
+
 	os.Args = []string{"drover"}
 	bad := Compile("(")
 	if !panics(func() { bad.MatchString("") }) {

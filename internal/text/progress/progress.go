@@ -78,8 +78,10 @@ func (m *Meter) change(change func()) {
 	if m == nil {
 		return
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	change()
 	if m.onReport != nil && time.Since(m.reported) >= interval {
 		m.reported = time.Now()

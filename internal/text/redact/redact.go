@@ -53,6 +53,7 @@ func Find(line string) (found []Span) {
 		if !strings.Contains(line, p.hint) {
 			continue
 		}
+
 		for _, m := range p.FindAllStringSubmatchIndex(line, -1) {
 			for group := range slices.Chunk(m[2:], 2) {
 				if group[0] >= 0 {
@@ -61,6 +62,7 @@ func Find(line string) (found []Span) {
 			}
 		}
 	}
+
 	slices.SortFunc(found, func(a, b Span) int { return a.From - b.From })
 	return found
 }
@@ -68,7 +70,8 @@ func Find(line string) (found []Span) {
 // URL returns a URL or its path with each secret replaced by ***.
 func URL(text string) string { return hide(text, Find(text)) }
 
-// login matches the commands by which Redis, SMTP, POP3, FTP and IMAP log in. A line ends as in a file, or as it is sent.
+// login matches the commands by which Redis, SMTP, POP3, FTP and IMAP log in. A line ends as in a
+// file, or as it is sent.
 var login = lazy.Compile(`(?i:(?:^|[\s"']|\\n)(?:auth|pass|login))` + gap)
 
 // Request returns the text that a check sends to a server, with *** from its first secret on.
@@ -77,19 +80,23 @@ func Request(text string) string {
 	if m := login.FindStringIndex(text); m != nil {
 		end = m[1]
 	}
+
 	if found := Find(text); len(found) > 0 {
 		end = min(end, found[0].From)
 	}
+
 	if end < len(text) {
 		return text[:end] + "***"
 	}
+
 	return text
 }
 
 var everydayHeader = lazy.Compile(`(?i)^(?:host|accept(?:-\w+)?|content-\w+|user-agent|origin|referer|upgrade|connection|cache-control|` +
 	`forwarded|x-forwarded-(?:for|host|port|proto|prefix|ssl)|x-real-ip|x-request-id|x-requested-with)$`)
 
-// SecretHeader reports whether the value of a request's header may be a secret. A CDN proves itself by a header of any name.
+// SecretHeader reports whether the value of a request's header may be a secret. A CDN proves itself
+// by a header of any name.
 func SecretHeader(name string) bool { return !everydayHeader.MatchString(name) }
 
 // Command joins a program's arguments with spaces, and replaces each secret with ***. It hides the rest of the argument
@@ -104,6 +111,7 @@ func Command(args []string) string {
 		}
 		found[i].To = end
 	}
+
 	return hide(line, found)
 }
 
@@ -116,5 +124,6 @@ func hide(text string, found []Span) string {
 		}
 		at = max(at, s.To)
 	}
+
 	return out.String() + text[at:]
 }

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Split returns the words of one line, by the shell's rules for quotes, backslashes and comments. It expands nothing, and knows
-// no operators. Any Unicode space separates words.
+// Split returns the words of one line, by the shell's rules for quotes, backslashes and comments.
+// It expands nothing, and knows no operators. Any Unicode space separates words.
 func Split(line string) (words []string, _ error) {
 	var word []byte // nil between words
 	var quote rune
@@ -24,6 +24,7 @@ func Split(line string) (words []string, _ error) {
 			}
 			word = []byte{}
 		}
+
 		switch {
 		case escaped:
 			if quote != 0 && !strings.ContainsRune("$`\"\\", c) {
@@ -44,6 +45,7 @@ func Split(line string) (words []string, _ error) {
 			word = append(word, line[:size]...)
 		}
 	}
+
 	switch {
 	case quote != 0:
 		return nil, errors.New("a quotation mark is missing")
@@ -52,5 +54,6 @@ func Split(line string) (words []string, _ error) {
 	case word != nil:
 		words = append(words, string(word))
 	}
+
 	return words, nil
 }

@@ -8,11 +8,20 @@ import (
 
 // sizeUnits are all powers of 1024. A size is looked up in upper case.
 var sizeUnits = map[string]int64{
-	"": 1, "B": 1,
-	"K": 1 << 10, "KB": 1 << 10, "KIB": 1 << 10,
-	"M": 1 << 20, "MB": 1 << 20, "MIB": 1 << 20,
-	"G": 1 << 30, "GB": 1 << 30, "GIB": 1 << 30,
-	"T": 1 << 40, "TB": 1 << 40, "TIB": 1 << 40,
+	"":    1,
+	"B":   1,
+	"K":   1 << 10,
+	"KB":  1 << 10,
+	"KIB": 1 << 10,
+	"M":   1 << 20,
+	"MB":  1 << 20,
+	"MIB": 1 << 20,
+	"G":   1 << 30,
+	"GB":  1 << 30,
+	"GIB": 1 << 30,
+	"T":   1 << 40,
+	"TB":  1 << 40,
+	"TIB": 1 << 40,
 }
 
 var errSize = errors.New("expected a size such as 500M or 20G")
@@ -23,12 +32,14 @@ func ParseSize(text string) (int64, error) {
 	if len(text) > maxLength {
 		return 0, errSize
 	}
+
 	number, unit, rest := cutTerm(strings.TrimPrefix(text, "+"))
 	size, known := sizeUnits[strings.ToUpper(unit)]
 	n, ok := scale(number, size)
 	if !known || !ok || rest != "" || size == 1 && strings.Contains(number, ".") {
 		return 0, errSize
 	}
+
 	return n, nil
 }
 
@@ -39,9 +50,11 @@ func scale(number string, unit int64) (int64, bool) {
 	if !ok {
 		return 0, false
 	}
+
 	n.Mul(n, big.NewInt(unit))
 	for range fraction {
 		n.Quo(n, big.NewInt(10))
 	}
+
 	return n.Int64(), n.IsInt64()
 }

@@ -19,6 +19,7 @@ func TestParseDuration(t *testing.T) {
 			t.Errorf("%q: got %v, %v; want %v", text, got, err, want)
 		}
 	}
+
 	for _, text := range []string{
 		"", "+", ".", "d", "-1", "1h30", "6M", "6mo", "1y", "1,5h", "1.2.3s", "1e3", "0x10", "1_0", "1 h", "inf", "999999w",
 		"15000w15000w", strings.Repeat("1s", 1000),
@@ -47,6 +48,7 @@ func FuzzDuration(f *testing.F) {
 		f.Add(text)
 		f.Add("-" + text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		var got, again DurationFlag
 		err := got.Set(text)
@@ -63,6 +65,7 @@ func FuzzDuration(f *testing.F) {
 func FuzzSize(f *testing.F) {
 	f.Add("1.5GiB")
 	f.Add("9223372036854775807")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := ParseSize(text)
 		want, plain := strconv.ParseUint(text, 10, 63)
@@ -77,6 +80,7 @@ func TestFlagsTakeGoNumbers(t *testing.T) {
 	if err := size.Set("0x100"); err != nil || size != 256 {
 		t.Errorf("size 0x100: got %d, %v", size, err)
 	}
+
 	var timeout DurationFlag
 	if err := timeout.Set("0x10"); err != nil || time.Duration(timeout) != 16*time.Second {
 		t.Errorf("duration 0x10: got %v, %v", &timeout, err)

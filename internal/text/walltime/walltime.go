@@ -44,6 +44,7 @@ func parse(text string, now time.Time, side direction) (time.Time, error) {
 	if t, ok := parseAny(spaced, exactLayout, "2006-01-02 15:04"+offsetLayout); ok {
 		return t, nil
 	}
+
 	wall, hasDate := parseAny(spaced, time.DateTime, "2006-01-02 15:04")
 	if !hasDate {
 		clock, ok := parseAny(text, time.TimeOnly, "15:04")
@@ -52,9 +53,12 @@ func parse(text string, now time.Time, side direction) (time.Time, error) {
 		}
 		wall = nearestDay(clock, now, side)
 	}
+
 	if now.Location() == unknownZone {
-		return time.Time{}, fmt.Errorf("%q: the time zone in TZ is unknown: correct it, or add a date and offset, as in %s", text, now.Format(time.RFC3339))
+		return time.Time{}, fmt.Errorf("%q: the time zone in TZ is unknown: correct it, or add a date and offset, as in %s",
+			text, now.Format(time.RFC3339))
 	}
+
 	all := instants(wall, now.Location())
 	switch fitting := onSide(all, now, side); {
 	case len(all) == 0:
@@ -64,7 +68,9 @@ func parse(text string, now time.Time, side direction) (time.Time, error) {
 	case len(fitting) == 1:
 		return fitting[0], nil
 	}
-	return time.Time{}, fmt.Errorf("%q occurs twice, because the clocks go back: write %s or %s", text, all[0].Format(time.RFC3339), all[1].Format(time.RFC3339))
+
+	return time.Time{}, fmt.Errorf("%q occurs twice, because the clocks go back: write %s or %s",
+		text, all[0].Format(time.RFC3339), all[1].Format(time.RFC3339))
 }
 
 func parseAny(text string, layouts ...string) (time.Time, bool) {
@@ -76,7 +82,8 @@ func parseAny(text string, layouts ...string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// nearestDay adds a date to a time of day: today if that lies on the expected side of now, or else yesterday or tomorrow.
+// nearestDay adds a date to a time of day: today if that lies on the expected side of now, or else
+// yesterday or tomorrow.
 func nearestDay(clock, now time.Time, side direction) time.Time {
 	wall := time.Date(now.Year(), now.Month(), now.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, time.UTC)
 	all := instants(wall, now.Location())
@@ -84,6 +91,7 @@ func nearestDay(clock, now time.Time, side direction) time.Time {
 	if skipped || len(onSide(all, now, side)) > 0 {
 		return wall
 	}
+
 	return wall.AddDate(0, 0, int(side))
 }
 
@@ -107,6 +115,7 @@ func instants(wall time.Time, zone *time.Location) (all []time.Time) {
 			all = append(all, t)
 		}
 	}
+
 	return all
 }
 

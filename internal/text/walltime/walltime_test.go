@@ -42,6 +42,7 @@ func TestParse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		at, err := row.parse(row.text, now.In(zone))
 		got := at.UTC().Format(time.DateTime)
 		if err != nil {
@@ -66,6 +67,7 @@ func FuzzFormat(f *testing.F) {
 	for _, hour := range []int{0, 1, 2} {
 		f.Add(uint32(time.Date(2026, 10, 25, hour, 30, 0, 0, time.UTC).Unix()), "02:30")
 	}
+
 	zone, _ := Zone(berlin)
 	f.Fuzz(func(t *testing.T, second uint32, text string) {
 		want := time.Unix(int64(second), 0).In(zone)

@@ -19,16 +19,20 @@ func Zone(tz string) (*time.Location, error) {
 	if zone, err := load(name); err == nil {
 		return zone, nil
 	}
+
 	switch name {
 	case "Etc/UTC", "GMT", "/etc/localtime": // these mean UTC on a machine without zone files too
 		return time.UTC, nil
 	}
+
 	if zone, err := time.LoadLocationFromTZData(name, zoneFile(name)); err == nil {
 		if abbreviation, _ := time.Unix(0, 0).In(zone).Zone(); abbreviation != noRule {
 			return zone, nil
 		}
 	}
-	return unknownZone, fmt.Errorf("TZ=%q is unknown, so times are in UTC: correct it, or install %s", tz, zonePackage())
+
+	return unknownZone, fmt.Errorf("TZ=%q is unknown, so times are in UTC: correct it, or install %s",
+		tz, zonePackage())
 }
 
 // zonePackage names the package that may have a missing zone. Debian 13 has moved old names such as PRC and US/Eastern
@@ -48,13 +52,16 @@ func load(name string) (*time.Location, error) {
 	if !strings.HasPrefix(name, "/") {
 		return time.LoadLocation(name)
 	}
+
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || info.Size() > maxZoneFile {
 		return nil, os.ErrInvalid
 	}
+
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
+
 	return time.LoadLocationFromTZData(name, data)
 }
 

@@ -25,20 +25,28 @@ A login sets a session cookie. Every request but a GET needs "Content-Type: appl
 
 // document is the whole description (OpenAPI 3.1, Section 4.8.1).
 func document(s *schemas, a api) (object, error) {
-	refused := object{"description": "The request was refused.", "content": content("application/json", s.of(reflect.TypeFor[control.Error]()))}
+	refused := object{
+		"description": "The request was refused.",
+		"content":     content("application/json", s.of(reflect.TypeFor[control.Error]())),
+	}
+
 	paths := map[string]object{}
 	names := map[string]bool{}
 	for _, r := range a.routes() {
 		if r.Op.Name == "" || r.Op.Summary == "" || r.Op.Role == 0 || names[r.Op.Name] {
 			return nil, fmt.Errorf("%s: expected a control.Op with a summary, a role and a name of its own", r.Pattern)
 		}
+
 		names[r.Op.Name] = true
+
 		method, path, _ := strings.Cut(r.Pattern, " ")
 		if paths[path] == nil {
 			paths[path] = object{}
 		}
+
 		paths[path][strings.ToLower(method)] = operation(s, method, &r)
 	}
+
 	return object{
 		"openapi":    "3.1.0",
 		"info":       object{"title": a.title, "version": "1", "description": a.about},
@@ -51,16 +59,23 @@ func operation(s *schemas, method string, r *control.Route) object {
 	answer := s.of(r.Out)
 	if r.Media == control.JobMedia {
 		answer = object{"type": "object", "description": "One line. The last one has the result or the error.", "properties": object{
-			"progress": s.of(reflect.TypeFor[progress.Report]()), "result": answer, "error": object{"type": "string"},
+			"progress": s.of(reflect.TypeFor[progress.Report]()),
+			"result":   answer,
+			"error":    object{"type": "string"},
 		}}
 	}
+
 	o := object{
-		"operationId": r.Op.Name, "summary": r.Op.Summary, "x-role": r.Role(), "x-audited": r.Change,
+		"operationId": r.Op.Name,
+		"summary":     r.Op.Summary,
+		"x-role":      r.Role(),
+		"x-audited":   r.Change,
 		"responses": object{
 			"200":     object{"description": "Done.", "content": content(r.Media, answer)},
 			"default": object{"$ref": "#/components/responses/Refusal"},
 		},
 	}
+
 	switch {
 	case r.In == reflect.TypeFor[control.None]():
 	case control.HasBody(method):
@@ -68,6 +83,7 @@ func operation(s *schemas, method string, r *control.Route) object {
 	default:
 		o["parameters"] = parameters(s, r.In)
 	}
+
 	return o
 }
 
@@ -81,8 +97,10 @@ func parameters(s *schemas, query reflect.Type) []object {
 			p["description"] = text
 			delete(schema, "description")
 		}
+
 		list = append(list, p)
 	}
+
 	return list
 }
 

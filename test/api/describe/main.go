@@ -35,11 +35,13 @@ func writeAll() error {
 	if err := os.Chdir("../../.."); err != nil { // go generate runs in internal/director/api
 		return err
 	}
+
 	for _, a := range apis {
 		if err := write(a); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -48,10 +50,12 @@ func write(a api) error {
 	if err := s.reflector.AddGoComments(module, "internal"); err != nil {
 		return err
 	}
+
 	text, err := describe(s, a)
 	if err != nil {
 		return err
 	}
+
 	return os.WriteFile(a.file, text, 0o644)
 }
 

@@ -19,12 +19,15 @@ func TestDescription(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return o
 	}
+
 	comments := cmpopts.IgnoreMapEntries(func(key string, value any) bool {
 		_, text := value.(string)
 		return key == "description" && text
 	})
+
 	for _, a := range apis {
 		if diff := cmp.Diff(parse(describe(newSchemas(), a)), parse(os.ReadFile("../../../"+a.file)), comments); diff != "" {
 			t.Errorf("%s is out of date: run go generate ./internal/director/api (-want +got):\n%s", a.file, diff)

@@ -43,6 +43,7 @@ func simple(t reflect.Type) *jsonschema.Schema {
 	case t.Kind() == reflect.Float64:
 		return &jsonschema.Schema{Type: "number", Format: "double"}
 	}
+
 	return nil
 }
 
@@ -90,17 +91,21 @@ func (s *schemas) name(t reflect.Type) string {
 	if t.PkgPath() == "" || kind != reflect.Struct && kind != reflect.Slice && kind != reflect.Map {
 		return ""
 	}
+
 	name := title(notName.ReplaceAllString(t.Name(), ""))
 	from := path.Base(t.PkgPath())
 	if !slices.Contains(plainNames, from) && !strings.HasPrefix(name, title(from)) {
 		name = title(from) + name
 	}
+
 	if promised, ok := wireNames[name]; ok && from == "wire" {
 		name = promised
 	}
+
 	if other, taken := s.types[name]; taken && other != t {
 		panic(fmt.Sprintf("%s and %s would both be %s: rename the newer one", other, t, name))
 	}
+
 	s.types[name] = t
 	return name
 }
@@ -121,6 +126,7 @@ func (s *schemas) properties(t reflect.Type) object {
 		schema = own
 		delete(named, s.name(t))
 	}
+
 	maps.Copy(s.named, named)
 	return schema["properties"].(object)
 }
@@ -133,9 +139,11 @@ func (s *schemas) reflect(t reflect.Type) (schema, named object) {
 	if err != nil {
 		panic(err) // the library has made something that is not JSON
 	}
+
 	named, _ = schema["$defs"].(object)
 	delete(schema, "$defs")
 	delete(schema, "$schema")
+
 	for name, one := range named {
 		properties, _ := one.(object)["properties"].(object)
 		for _, f := range control.Fields(s.types[name]) {
@@ -144,6 +152,7 @@ func (s *schemas) reflect(t reflect.Type) (schema, named object) {
 			}
 		}
 	}
+
 	return schema, named
 }
 
@@ -153,15 +162,18 @@ func withNull(f control.Field, property any) object {
 	if !ok {
 		return object{} // any value; not all generators understand the schema "true"
 	}
+
 	kind := f.Type.Kind()
 	if !f.Required || kind != reflect.Pointer && kind != reflect.Slice && kind != reflect.Map {
 		return schema
 	}
+
 	if kind, ok := schema["type"]; ok {
 		schema["type"] = []any{kind, "null"}
 	} else if ref, ok := schema["$ref"]; ok {
 		schema["anyOf"] = []object{{"$ref": ref}, {"type": "null"}}
 		delete(schema, "$ref")
 	}
+
 	return schema
 }

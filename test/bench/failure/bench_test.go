@@ -52,6 +52,7 @@ type trial struct {
 func printTable(t *testing.T, balancers ...balancer) {
 	const format = "%-19s %-4s %-10s %6v %7v %15v %10v\n"
 	fmt.Printf("\n"+format, "balancer", "mode", "fault", "begun", "failed", "failed or >1.5s", "longest")
+
 	for _, b := range balancers {
 		t.Run(b.name, func(t *testing.T) {
 			trials := []trial{{mode: lab.DR}, {mode: lab.DR, powerCut: true}, {mode: lab.NAT}, {mode: lab.NAT, powerCut: true}}
@@ -59,13 +60,16 @@ func printTable(t *testing.T, balancers ...balancer) {
 			for _, r := range trials {
 				labs = append(labs, newSite(t, b, r.mode))
 			}
+
 			var running sync.WaitGroup
 			failures := make([]error, len(trials))
 			for i := range trials {
 				running.Go(func() { failures[i] = trials[i].run(t.Context(), labs[i], b.rate) })
 			}
+
 			running.Wait()
 			must.NoError(t, errors.Join(failures...))
+
 			for _, r := range trials {
 				fault := "killed"
 				if r.powerCut {
@@ -83,6 +87,7 @@ func (r *trial) run(ctx context.Context, l *lab.Lab, rate int) error {
 	if err := awaitCheck(l); err != nil {
 		return err
 	}
+
 	var from, to time.Time // of the fault
 	done := make(chan error, 1)
 	time.AfterFunc(lead, func() {
@@ -93,18 +98,22 @@ func (r *trial) run(ctx context.Context, l *lab.Lab, rate int) error {
 		} else {
 			err = l.KillServer(ctx, victim)
 		}
+
 		to = time.Now()
 		done <- err
 	})
+
 	var samples []load.Sample
 	url, _ := l.URL(lab.V4, "/") // the lab has IPv4
 	result, err := load.Run(ctx, load.Options{
 		URL: url, Rate: rate, Duration: lead + window + time.Second, Timeout: timeout, Dial: dialer(l), ServerHeader: lab.ServerHeader,
 		Each: func(s load.Sample) { samples = append(samples, s) },
 	})
+
 	if err := errors.Join(err, <-done); err != nil {
 		return err
 	}
+
 	return r.count(samples, from.Sub(result.Started), to.Sub(result.Started))
 }
 
@@ -117,18 +126,23 @@ func (r *trial) count(samples []load.Sample, from, to time.Duration) error {
 		if sent < to || sent >= to+window {
 			continue
 		}
+
 		r.begun++
 		if s.Cause != "" {
 			r.failed++
 		} else {
 			r.longest = max(r.longest, s.Latency)
 		}
+
 		if s.Cause != "" || s.Latency > slow {
 			r.late++
 		}
 	}
+
 	if !served || r.begun == 0 {
-		return fmt.Errorf("%s: %s served before the fault: %t; connections after it: %d", r.mode, victim, served, r.begun)
+		return fmt.Errorf("%s: %s served before the fault: %t; connections after it: %d",
+			r.mode, victim, served, r.begun)
 	}
+
 	return nil
 }

@@ -37,14 +37,18 @@ func (b balancer) config(mode lab.Mode) string {
 	if mode == lab.NAT {
 		network = "198.51.100"
 	}
+
 	var text strings.Builder
-	fmt.Fprintf(&text, "virtual_server 192.0.2.100 80 {\n delay_loop %.0f\n lb_algo rr\n lb_kind %s\n protocol TCP\n", delayLoop.Seconds(), strings.ToUpper(string(mode)))
+	fmt.Fprintf(&text, "virtual_server 192.0.2.100 80 {\n delay_loop %.0f\n lb_algo rr\n lb_kind %s\n protocol TCP\n",
+		delayLoop.Seconds(), strings.ToUpper(string(mode)))
 	if b.quickProbe {
 		text.WriteString(" quick_probe\n")
 	}
+
 	for i := range lab.Servers {
 		fmt.Fprintf(&text, " real_server %s.%d 80 {\n  TCP_CHECK {\n   connect_timeout 3\n  }\n }\n", network, 11+i)
 	}
+
 	return text.String() + "}\n"
 }
 
@@ -53,8 +57,10 @@ var labsMade atomic.Int32
 // newSite returns a lab with three nginx servers behind the balancer. It is gone after the test.
 func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 	t.Helper()
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(b.config(mode)), 0o644))
+
 	cfg := lab.Config{
 		Name: fmt.Sprint(leftover.Prefix(), labsMade.Add(1)), Mode: mode, Family: lab.V4, Server: lab.Nginx, Program: os.Getenv("DROVER"),
 	}
@@ -64,15 +70,18 @@ func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 	if !b.keepalived {
 		cfg.Keepalived = file
 	}
+
 	l, err := lab.Up(t.Context(), cfg)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Down()) })
+
 	if b.quickProbe {
 		must.NoError(t, l.QuietPorts(80))
 	}
 	if b.expire {
 		must.NoError(t, l.Do(lab.Director, func() error { return os.WriteFile("/proc/sys/net/ipv4/vs/expire_nodest_conn", []byte("1"), 0o644) }))
 	}
+
 	if b.keepalived {
 		cmd := l.Command(t.Context(), "keepalived", "--check", "-nf", file, "-p", file+".pid", "-c", file+".check")
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -80,6 +89,7 @@ func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 		must.NoError(t, l.Start(lab.Director, cmd))
 		t.Cleanup(func() { _ = cmd.Wait() }) // it ends by the signal
 	}
+
 	return l
 }
 
@@ -92,6 +102,7 @@ func awaitCheck(l *lab.Lab) error {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	return err
 }
 

@@ -34,8 +34,10 @@ func TestBeside(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := files.New(t, 3, "max_delete 100%")
 	c.Start()
+
 	all := []*contender{{name: "drover", folder: "site", cases: len(cases)}}
 	for _, l := range []*contender{
 		{name: "lsyncd, defaults", folder: "defaults"},
@@ -48,11 +50,13 @@ func TestBeside(t *testing.T) {
 				l.cases = i + 1
 			}
 		}
+
 		if l.cases > 0 {
 			l.startLsyncd(t, c)
 			all = append(all, l)
 		}
 	}
+
 	for round := range options.Rounds {
 		for i := range all {
 			x := all[(i+round)%len(all)]
@@ -60,6 +64,7 @@ func TestBeside(t *testing.T) {
 			t.Logf("%s: %.0f ms", x.name, x.took)
 		}
 	}
+
 	table := rounds.Table{Title: "From the first change until two receivers have it", Columns: []string{"case", "program", "ms", "of it on the origin", "drover / it"}}
 	for i, name := range cases {
 		for _, x := range all {
@@ -70,6 +75,7 @@ func TestBeside(t *testing.T) {
 				name, x.name, x.took[i].Text(0), x.local[i].Text(0), all[0].took[i].Over(x.took[i]).Text(3))
 		}
 	}
+
 	table.Note("By default lsyncd collects events for 15 s, or until it has 1,000. It logs in again for each batch, unless ssh has a ControlMaster.")
 	table.Note("Drover moves deleted files to its trash, and unlinks them when they expire.")
 	c.Must(table.Print(os.Stdout))
@@ -79,10 +85,12 @@ func (x *contender) startLsyncd(t *testing.T, c *files.Cluster) {
 	origin := c.Servers[0]
 	config := ""
 	origin.Run("mkdir " + x.folder + "; touch " + x.folder + "/ready")
+
 	for _, s := range c.Servers[1:] {
 		config += fmt.Sprintf("sync{default.rsync, source=%q, target=%q, %s rsync={archive=true, rsh=%q}}\n",
 			filepath.Join(origin.Home, x.folder), s.Addr.String()+":"+filepath.Join(s.Home, x.folder), x.lua, "ssh -F "+c.Login.Config+" "+x.ssh)
 	}
+
 	file := filepath.Join(c.Folder, x.folder+".lua")
 	c.Must(os.WriteFile(file, []byte(config), 0o644))
 	lsyncd := exec.Command("lsyncd", "-nodaemon", "-log", "scarce", file)
@@ -92,6 +100,7 @@ func (x *contender) startLsyncd(t *testing.T, c *files.Cluster) {
 		_ = lsyncd.Process.Kill()
 		_ = lsyncd.Wait()
 	})
+
 	x.await(c, []string{"ready"}, 0)
 }
 
@@ -105,11 +114,13 @@ func (x *contender) round(c *files.Cluster, round, count int) {
 			c.Must(os.WriteFile(filepath.Join(top, name), content, 0o644))
 		}
 	}
+
 	tree := fmt.Sprint("tree", round)
 	many := make([]string, count)
 	for i := range many {
 		many[i] = fmt.Sprintf("%s/%d/%d", tree, i/100, i)
 	}
+
 	for i, step := range []struct {
 		change func(...string)
 		names  []string
@@ -122,6 +133,7 @@ func (x *contender) round(c *files.Cluster, round, count int) {
 		if i == x.cases {
 			return
 		}
+
 		time.Sleep(1500 * time.Millisecond) // what is left of the last case ends
 		begin := time.Now()
 		step.change(step.names...)

@@ -43,6 +43,7 @@ var balancers = []balancer{
 // up makes the balancer's lab and starts it, and gives the lab and the address that the client asks.
 func (b balancer) up(ctx context.Context, t *testing.T) (cluster *lab.Lab, asked netip.Addr, err error) {
 	t.Helper()
+
 	cluster, err = lab.Up(ctx, lab.Config{
 		Name: fmt.Sprintf("b%d-%s", os.Getpid(), b.label), Mode: b.mode, Family: lab.V4,
 		Server: lab.Nginx, Program: os.Getenv("DROVER"),
@@ -55,11 +56,13 @@ func (b balancer) up(ctx context.Context, t *testing.T) (cluster *lab.Lab, asked
 			t.Error(err)
 		}
 	})
+
 	asked = serverOf(cluster)
 	if b.start != nil {
 		asked = cluster.Topology.VIP(lab.V4)
 		err = b.start(ctx, t, cluster)
 	}
+
 	return cluster, asked, err
 }
 
@@ -75,11 +78,13 @@ func drover(forwarding string) func(context.Context, *testing.T, *lab.Lab) error
 				[]string{"ipvsadm", "-A", "-t", service, "-s", "rr"},
 				[]string{"ipvsadm", "-a", "-t", service, "-r", serverOf(cluster).String(), forwarding})
 		}
+
 		for _, command := range commands {
 			if _, err := cluster.Exec(ctx, lab.Director, command...); err != nil {
 				return err
 			}
 		}
+
 		return nil
 	}
 }
@@ -96,6 +101,7 @@ func nftables(ctx context.Context, _ *testing.T, cluster *lab.Lab) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -111,6 +117,7 @@ listen web
   maxconn 4000
   server rs1 %[2]v
 `, cluster.Topology.VIP(lab.V4), serverOf(cluster), bulkPort)
+
 	return run(ctx, t, cluster, config, "haproxy", "-db", "-f")
 }
 
@@ -133,6 +140,7 @@ stream {
   }
 }
 `, streamModule, filepath.Join(t.TempDir(), "pid"), cluster.Topology.VIP(lab.V4), serverOf(cluster), bulkPort)
+
 	return run(ctx, t, cluster, config, "nginx", "-e", "stderr", "-c")
 }
 
@@ -143,15 +151,18 @@ const streamModule = "/usr/lib/nginx/modules/ngx_stream_module.so"
 // until it accepts connections. It ends with the test, before the lab.
 func run(ctx context.Context, t *testing.T, cluster *lab.Lab, config string, command ...string) error {
 	t.Helper()
+
 	file := filepath.Join(t.TempDir(), "config")
 	if err := os.WriteFile(file, []byte(config), 0o644); err != nil {
 		return err
 	}
+
 	running, stop := context.WithCancel(ctx)
 	cmd := cluster.Command(running, command[0], append(command[1:], file)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 5 * time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an interrupt is for us to hand on
+
 	var said strings.Builder
 	cmd.Stdout = &said
 	cmd.Stderr = &said
@@ -159,22 +170,26 @@ func run(ctx context.Context, t *testing.T, cluster *lab.Lab, config string, com
 		stop()
 		return err
 	}
+
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_ = cmd.Wait() // that it does not answer is told below, with what it said
 	}()
+
 	end := func() {
 		stop()
 		<-ended
 	}
 	t.Cleanup(end)
+
 	url := fmt.Sprintf("http://%v/", cluster.Topology.VIP(lab.V4))
 	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		answer, err := cluster.Curl(ctx, url)
 		if err == nil && !answer.Failed() {
 			return nil
 		}
+
 		if time.Now().After(deadline) {
 			end()
 			return fmt.Errorf("%s does not answer: %v %s\n%s", command[0], err, answer.Error, said.String())

@@ -50,13 +50,16 @@ type row struct {
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
 	must.NoError(t, err)
+
 	// An interrupt ends the test, and so its cleanups are made.
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	rows := start(ctx, t, options)
 	if len(rows) == 0 {
 		t.Skip("DROVER_BENCH matches no way")
 	}
+
 	order := slices.Clone(rows)
 	for range options.Rounds {
 		for i, l := range loads {
@@ -69,11 +72,14 @@ func TestBench(t *testing.T) {
 				r.failed[i] = r.failed[i] + failed
 			}
 		}
+
 		slices.Reverse(order) // nobody is always first
 	}
+
 	for i := range loads {
 		must.NoError(t, tableOf(i, rows).Print(os.Stdout))
 	}
+
 	fmt.Printf("\n%d rounds, the ways in turn, over veth devices as Linux makes them.\n", options.Rounds)
 	fmt.Println("The client, the director and the server share this machine's CPUs.")
 }
@@ -82,10 +88,12 @@ func TestBench(t *testing.T) {
 // aloud.
 func start(ctx context.Context, t *testing.T, options rounds.Options) (rows []*row) {
 	t.Helper()
+
 	for _, b := range balancers {
 		if !options.Chosen(b.name) {
 			continue
 		}
+
 		cluster, asked, err := b.up(ctx, t)
 		switch {
 		case err == nil:
@@ -96,6 +104,7 @@ func start(ctx context.Context, t *testing.T, options rounds.Options) (rows []*r
 			t.Fatalf("%s: %v", b.name, err)
 		}
 	}
+
 	return rows
 }
 
@@ -107,10 +116,12 @@ func tableOf(i int, rows []*row) *rounds.Table {
 		Title:   l.name + ": median (least .. most)",
 		Columns: []string{"way", l.unit, "of " + base.name, "failed"},
 	}
+
 	for _, r := range rows {
 		share := r.speed[i].Over(base.speed[i])
 		table.Row(map[string]any{"way": r.name, "per_second": r.speed[i], "ratio": share, "failed": r.failed[i]},
 			r.name, r.speed[i].Text(l.digits), share.Text(2), fmt.Sprint(r.failed[i]))
 	}
+
 	return table
 }

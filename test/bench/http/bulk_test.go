@@ -46,10 +46,12 @@ func (r *row) connect(ctx context.Context) (client, server net.Conn, err error) 
 		return nil, nil, err
 	}
 	defer listener.Close()
+
 	dialer := net.Dialer{Deadline: time.Now().Add(20 * time.Second)}
 	if err := listener.SetDeadline(dialer.Deadline); err != nil {
 		return nil, nil, err
 	}
+
 	err = r.cluster.Do(lab.Client, func() (err error) {
 		client, err = dialer.DialContext(ctx, "tcp4", netip.AddrPortFrom(r.asked, bulkPort).String())
 		return err
@@ -60,6 +62,7 @@ func (r *row) connect(ctx context.Context) (client, server net.Conn, err error) 
 	if server, err = listener.Accept(); err != nil {
 		return nil, nil, errors.Join(err, client.Close())
 	}
+
 	return client, server, nil
 }
 
@@ -67,6 +70,7 @@ func (r *row) connect(ctx context.Context) (client, server net.Conn, err error) 
 func pour(to, from net.Conn, seconds int) (float64, error) {
 	defer to.Close()
 	defer from.Close()
+
 	go func() {
 		for buffer := make([]byte, bulkBuffer); ; {
 			if _, err := from.Write(buffer); err != nil {
@@ -74,6 +78,7 @@ func pour(to, from net.Conn, seconds int) (float64, error) {
 			}
 		}
 	}()
+
 	begin := time.Now()
 	buffer := make([]byte, bulkBuffer)
 	bytes := 0
@@ -84,5 +89,6 @@ func pour(to, from net.Conn, seconds int) (float64, error) {
 	if bytes == 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 		return 0, fmt.Errorf("after %d bytes: %w", bytes, err)
 	}
+
 	return 8e-9 * float64(bytes) / time.Since(begin).Seconds(), nil
 }

@@ -26,6 +26,7 @@ func loadLab(t *testing.T, name string) (*lab.Lab, func(node, line string) strin
 	l, err := lab.Up(t.Context(), lab.Config{Name: fmt.Sprintf("b%d-%s", os.Getpid(), name), Mode: lab.DR, Family: lab.V4, Program: os.Getenv("DROVER")})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Down()) })
+
 	return l, func(node, line string) string {
 		output, err := l.Exec(t.Context(), node, "sh", "-c", line)
 		if err != nil {
@@ -35,11 +36,15 @@ func loadLab(t *testing.T, name string) (*lab.Lab, func(node, line string) strin
 	}
 }
 
-// TestLoadAgreesWithWrk lets wrk measure a server with known delays, and then runs drover load at the rate that wrk reached.
+// TestLoadAgreesWithWrk lets wrk measure a server with known delays, and then runs drover load at
+// the rate that wrk reached.
 func TestLoadAgreesWithWrk(t *testing.T) {
 	l, run := loadLab(t, "wrk")
 	var listener net.Listener
-	must.NoError(t, l.Do(lab.Servers[0], func() (err error) { listener, err = net.Listen("tcp4", ":8090"); return err }))
+	must.NoError(t, l.Do(lab.Servers[0], func() (err error) {
+		listener, err = net.Listen("tcp4", ":8090")
+		return err
+	}))
 	var n atomic.Int64
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		time.Sleep(time.Duration(20+n.Add(1)*13%21) * time.Millisecond) // wrk adds samples for delays of twice the mean
@@ -68,6 +73,7 @@ func TestLoadAgreesWithWrk(t *testing.T) {
 		if found == nil {
 			t.Fatalf("wrk shows no p%s in ms:\n%s", percent, output)
 		}
+
 		theirs, err := strconv.ParseFloat(found[1], 64)
 		must.NoError(t, err)
 		compare("p"+percent+", ms", theirs, ours.Seconds()*1000)

@@ -19,20 +19,25 @@ func ReadWrk(output string) (speed float64, failed int, err error) {
 	if found == nil {
 		return 0, 0, fmt.Errorf("wrk tells no speed:\n%s", output)
 	}
+
 	if speed, err = strconv.ParseFloat(found[1], 64); err != nil {
 		return 0, 0, fmt.Errorf("read wrk's speed: %w", err)
 	}
+
 	for _, pattern := range []*regexp.Regexp{wrkErrors, wrkOther} {
 		for i, text := range pattern.FindStringSubmatch(output) {
 			if i == 0 {
 				continue // the whole match
 			}
+
 			n, err := strconv.Atoi(text)
 			if err != nil {
 				return 0, 0, fmt.Errorf("read wrk's errors: %w", err)
 			}
+
 			failed += n
 		}
 	}
+
 	return speed, failed, nil
 }

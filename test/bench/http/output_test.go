@@ -10,6 +10,7 @@ func TestReadWrk(t *testing.T) {
     Req/Sec     9.14k     1.89k   12.09k    73.33%
   27311 requests in 3.01s, 5.86MB read
 `
+
 	const sockets = "  Socket errors: connect 1, read 20, write 300, timeout 4000\n"
 	const end = "Requests/sec:   9079.11\nTransfer/sec:      1.95MB\n"
 	for _, row := range []struct {

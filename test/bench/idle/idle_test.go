@@ -29,6 +29,7 @@ const (
 func TestBench(t *testing.T) {
 	drover := []string{cmp.Or(os.Getenv("DROVER"), "drover"), "director", "-l"}
 	fmt.Printf("%-28s %-11s %12s %22s\n", "idle", "", "wake-ups/s", "CPU ms/min (3 runs)")
+
 	for _, row := range []struct {
 		name, file string
 		peer       bool
@@ -50,18 +51,22 @@ func measure(t *testing.T, name, text string, command []string) {
 		links.Enter(t)
 		links.PrivateRun(t)
 		addServer(t)
+
 		folder := t.TempDir()
 		file := filepath.Join(folder, "keepalived.conf")
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
 		cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "-f", file, "-p", folder+"/pid")...)
 		cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+folder)
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 		must.NoError(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() }) // the signal ends it
-		time.Sleep(20 * time.Second)         // past the start, the gratuitous ARPs and the first probes
+
+		time.Sleep(20 * time.Second) // past the start, the gratuitous ARPs and the first probes
 		if addresses := strings.Join(links.Addresses(t), " "); !strings.Contains(addresses, "192.0.2.100") {
 			t.Fatalf("the host has no VIP: %s", addresses)
 		}
+
 		const runs, span = 3, 10 * time.Second
 		var wakeUps int
 		var cpu string
@@ -72,7 +77,9 @@ func measure(t *testing.T, name, text string, command []string) {
 			wakeUps += wakeUpsAfter - wakeUpsBefore
 			cpu += fmt.Sprintf(" %6d", ((cpuAfter - cpuBefore) * (time.Minute / span)).Milliseconds())
 		}
-		fmt.Printf("%-28s %-11.11s %12.0f %22s\n", name, filepath.Base(command[0]), float64(wakeUps)/(runs*span).Seconds(), cpu)
+
+		fmt.Printf("%-28s %-11.11s %12.0f %22s\n",
+			name, filepath.Base(command[0]), float64(wakeUps)/(runs*span).Seconds(), cpu)
 	})
 }
 
@@ -81,14 +88,17 @@ func addServer(t *testing.T) {
 	server := links.Other(t)
 	links.AddVethTo(t, "e0", "e1", server)
 	links.AddAddress(t, "e0", "192.0.2.2/24")
+
 	server(func() {
 		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_ignore", []byte("1"), 0))
 		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_announce", []byte("2"), 0))
 		links.AddAddress(t, "e1", "192.0.2.12/24")
 		links.AddAddress(t, "lo", "192.0.2.100/32")
+
 		l, err := net.Listen("tcp", ":80")
 		must.NoError(t, err)
 		t.Cleanup(func() { l.Close() })
+
 		go func() {
 			for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 				c.Close()
@@ -105,6 +115,7 @@ func usage(pid int) (wakeUps int, cpu time.Duration) {
 			text, _ := os.ReadFile(filepath.Join(thread, name))
 			return string(text)
 		}
+
 		_, switches, _ := strings.Cut(read("status"), "\nvoluntary_ctxt_switches:")
 		wakeUps = wakeUps + number(switches)
 		cpu = cpu + time.Duration(number(read("schedstat")))
@@ -114,6 +125,7 @@ func usage(pid int) (wakeUps int, cpu time.Duration) {
 			cpu = cpu + c
 		}
 	}
+
 	return wakeUps, cpu
 }
 

@@ -25,6 +25,7 @@ func TestBenchList(t *testing.T) {
 		run          string
 		seconds      rounds.Values
 	}
+
 	old := release.Program(t, release.V020)
 	drover := os.Getenv("DROVER")
 	programs := []*program{
@@ -32,20 +33,25 @@ func TestBenchList(t *testing.T) {
 		{name: "drover ipvsadm", drover: drover, ipvsadm: []string{drover, "ipvsadm"}},
 		{name: "ipvsadm", drover: drover, ipvsadm: []string{filepath.Join(filepath.Dir(drover), "ipvsadm")}},
 	}
+
 	links.Enter(t)
+
 	for _, p := range programs {
 		links.PrivateRun(t)
 		p.in = links.Other(t)
 		p.run = os.Getenv("DROVER_RUN")
+
 		p.in(func() {
 			links.AddVeth(t, "e0", "e1")
 			must.Run(t, p.drover, "datapath", "load", "-i", "e0")
 		})
 	}
+
 	for range must.Get(rounds.FromEnvironment(200)).Rounds {
 		for _, p := range programs {
 			cmd := exec.CommandContext(t.Context(), p.ipvsadm[0], append(p.ipvsadm[1:], "-Ln")...)
 			cmd.Env = append(os.Environ(), "DROVER_RUN="+p.run)
+
 			p.in(func() {
 				began := time.Now()
 				must.NoError(t, cmd.Run())
@@ -53,6 +59,7 @@ func TestBenchList(t *testing.T) {
 			})
 		}
 	}
+
 	for _, p := range programs {
 		fmt.Printf("%-22s %5.1f ms  %s\n", p.name, 1000*p.seconds.Median(), p.seconds.Over(programs[0].seconds).Text(2))
 	}

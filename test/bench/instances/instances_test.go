@@ -1,6 +1,7 @@
 //go:build bench
 
-// Package instances measures what many VRRP instances cost Drover and keepalived, each instance on an interface of its own.
+// Package instances measures what many VRRP instances cost Drover and keepalived, each instance on
+// an interface of its own.
 package instances
 
 import (
@@ -22,8 +23,9 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestBench prints the CPU time of a check, the time from the start until all VIPs are there, the time from a reload until
-// the VIP of one more instance is there, and the CPU time of the whole run, which then idles for 3 s and stops.
+// TestBench prints the CPU time of a check, the time from the start until all VIPs are there, the
+// time from a reload until the VIP of one more instance is there, and the CPU time of the whole
+// run, which then idles for 3 s and stops.
 func TestBench(t *testing.T) {
 	drover := cmp.Or(os.Getenv("DROVER"), "drover")
 	for _, n := range []int{50, 500} {
@@ -31,14 +33,17 @@ func TestBench(t *testing.T) {
 			links.Enter(t)
 			links.PrivateRun(t)
 			addInterfaces(t, n+1)
+
 			folder := t.TempDir()
 			file := filepath.Join(folder, "keepalived.conf")
 			theirs := measure(t, n, file, []string{"keepalived", "-t", "-f", file},
 				[]string{"keepalived", "-nlGP", "-f", file, "-p", folder + "/main.pid", "-r", folder + "/vrrp.pid"})
 			ours := measure(t, n, file, []string{drover, "config", "check", file}, []string{drover, "director", "--vrrp", "-l", "-f", file})
+
 			fmt.Printf("%-16s %10s %10s %6s\n", fmt.Sprint(n, " instances"), "Drover", "keepalived", "ratio")
 			for i, what := range []string{"check, CPU", "start", "reload", "whole run, CPU"} {
-				fmt.Printf("%-16s %8.3f s %8.3f s %6.1f\n", what, ours[i].Seconds(), theirs[i].Seconds(), ours[i].Seconds()/theirs[i].Seconds())
+				fmt.Printf("%-16s %8.3f s %8.3f s %6.1f\n",
+					what, ours[i].Seconds(), theirs[i].Seconds(), ours[i].Seconds()/theirs[i].Seconds())
 			}
 		})
 	}
@@ -51,15 +56,18 @@ func addInterfaces(t *testing.T, n int) {
 		links.AddVeth(t, name, "far-"+name)
 		links.AddAddress(t, name, "192.0.2.1/32")
 	}
+
 	await(t, "carriers", func() bool {
 		all, err := rtnl.Links()
 		must.NoError(t, err)
+
 		up := 0
 		for _, l := range all {
 			if l.Attrs().OperState == netlink.OperUp {
 				up++
 			}
 		}
+
 		return up == 2*n
 	})
 }
@@ -74,6 +82,7 @@ func writeConfig(t *testing.T, file string, n int) {
 		}
 		fmt.Fprintf(&text, "vrrp_instance VI_%d {\ninterface e%[1]d\nvirtual_router_id 51\nstate MASTER\npriority 255\nvirtual_ipaddress {\n%s/32\n}\n}\n", i, vip)
 	}
+
 	must.NoError(t, os.WriteFile(file, []byte(text.String()), 0o600))
 }
 
@@ -112,11 +121,13 @@ func measure(t *testing.T, n int, file string, check, daemon []string) (times [4
 // await returns how long it took until done returned true.
 func await(t *testing.T, what string, done func() bool) time.Duration {
 	t.Helper()
+
 	begin := time.Now()
 	for ; !done(); time.Sleep(5 * time.Millisecond) {
 		if time.Since(begin) > 3*time.Minute {
 			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
+
 	return time.Since(begin)
 }

@@ -60,19 +60,23 @@ func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(trafficRounds)
 	must.NoError(t, err)
 	begin := time.Now()
+
 	b := &bench{wire: newWire(t), Options: options}
 	b.directors = [...]*director{
 		ipvs:  newDirector(t, "ipvs", "ipvsadm"),
 		byXDP: newDrover(t, "by-xdp", os.Getenv("DROVER"), "--hook", "xdp"),
 		byTC:  newDrover(t, "by-tc", os.Getenv("DROVER"), "--hook", "tc"),
 	}
+
 	for _, i := range []int{ipvs, byTC} {
 		b.attach(b.objects.PassFrame, b.directors[i].namespace(), "front")
 	}
+
 	for _, d := range b.directors {
 		b.count(d.name)
 		d.balance()
 	}
+
 	ip(t, "link add %s netns %s type veth peer name %s netns %s", alone, clientsSide, alone, serversSide)
 	ip(t, "-n %s link set %s up", clientsSide, alone)
 	ip(t, "-n %s link set %s up", serversSide, alone)
@@ -88,10 +92,12 @@ func (b *bench) traffic() {
 		Title:   "Microseconds for a frame, the generator's taken off: medians",
 		Columns: []string{"case", "generator", "ip_vs", "XDP", "TC"},
 	}
+
 	kernel := rounds.Table{
 		Title:   "Times as fast as ip_vs: median (least .. most)",
 		Columns: []string{"case", "XDP", "TC"},
 	}
+
 	for _, c := range trafficCases {
 		if !b.Chosen(c.name) {
 			continue
@@ -108,9 +114,11 @@ func (b *bench) traffic() {
 		kernel.Row(map[string]any{"case": c.name, "ratio": xdp, "tc_ratio": tc},
 			c.name, xdp.Text(1), tc.Text(2))
 	}
+
 	times.Note("%d rounds, in turn, on one CPU of an emulated machine (QEMU, no KVM).", b.Rounds)
 	times.Note("A round's time is that of the fastest of %d volleys.", volleys)
 	times.Note("The generator's time is that of frames that go straight to the counter.")
+
 	for _, table := range []*rounds.Table{&times, &kernel} {
 		must.NoError(b.t, table.Print(os.Stdout))
 	}

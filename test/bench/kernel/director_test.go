@@ -67,6 +67,7 @@ func newDirector(t *testing.T, name string, ipvsadm ...string) *director {
 	addNamespace(t, d.namespace())
 	d.attach("front", clientsSide)
 	d.attach("back", serversSide)
+
 	commands := []string{
 		fmt.Sprintf("link set front address %v up", frontMAC),
 		"link set back up",
@@ -75,17 +76,21 @@ func newDirector(t *testing.T, name string, ipvsadm ...string) *director {
 		fmt.Sprintf("neighbour add 192.0.2.254 lladdr %v dev front nud permanent", routerMAC),
 		"route add 203.0.113.0/24 via 192.0.2.254",
 	}
+
 	for _, m := range []mode{dr, nat, tun} {
 		commands = append(commands, fmt.Sprintf("address add %v/32 dev front", m.vip))
 	}
+
 	for host := range servers {
 		commands = append(commands, fmt.Sprintf("neighbour add %v lladdr 02:00:00:00:03:%02x dev back nud permanent",
 			server(host), 2+host))
 	}
+
 	batch := strings.NewReader(strings.Join(commands, "\n") + "\n")
 	_, err := execute(t.Context(), batch, "ip", "-n", d.namespace(), "-batch", "-")
 	must.NoError(t, err)
 	d.run(nil, "sysctl", "-qw", "net.ipv4.ip_forward=1")
+
 	return d
 }
 
@@ -105,11 +110,13 @@ func newDrover(t *testing.T, name, program string, flags ...string) *director {
 	drover := []string{"env", "DROVER_RUN=/run/drover-" + name, program}
 	d := newDirector(t, name, drover[0], drover[1], filepath.Join(filepath.Dir(program), "ipvsadm"))
 	d.drover = drover
+
 	inside(t, d.namespace(), func() {
 		pinToCPU(t, 1) // its timer stays there, and takes no time from another director's frames
 		d.run(nil, slices.Concat(drover, []string{"datapath", "load", "-i", "front", "-i", "back"}, flags)...)
 	})
 	t.Cleanup(func() { d.run(nil, append(drover, "datapath", "unload")...) })
+
 	return d
 }
 
@@ -122,6 +129,7 @@ func (d *director) balance() {
 			fmt.Fprintf(&rules, "-a -t %v:80 -r %v:80 %s\n", m.vip, server(i), m.option)
 		}
 	}
+
 	d.admin(strings.NewReader(rules.String()), "-R")
 }
 
@@ -180,5 +188,6 @@ func execute(ctx context.Context, stdin io.Reader, command ...string) (stdout []
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, strings.TrimSpace(errs.String()))
 	}
+
 	return out.Bytes(), nil
 }

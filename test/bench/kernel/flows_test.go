@@ -21,6 +21,7 @@ func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) f
 	copy(h, director)
 	copy(h[6:], routerMAC)
 	binary.BigEndian.PutUint16(h[12:], 0x0800)
+
 	ip, tcp := h[14:34], h[34:]
 	ip[0] = 0x45
 	ip[8] = 64
@@ -28,23 +29,29 @@ func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) f
 	binary.BigEndian.PutUint16(ip[2:], 40)
 	copy(ip[12:], client.AsSlice())
 	copy(ip[16:], vip.AsSlice())
+
 	check := sum(ip)
 	for check>>16 != 0 {
 		check = check&0xffff + check>>16
 	}
+
 	binary.LittleEndian.PutUint16(ip[10:], ^uint16(check))
 	binary.BigEndian.PutUint16(tcp[2:], 80)
 	tcp[12] = 0x50
 	tcp[13] = flags
+
 	pseudo := []byte{0, 6, 0, 20}
 	f.TcpSum = sum(ip[12:20]) + sum(pseudo) + sum(tcp)
 	f.Head = binary.LittleEndian.Uint64(h)
+
 	for i := range f.Words {
 		f.Words[i] = binary.LittleEndian.Uint64(h[2+8*i:])
 	}
+
 	if flags == flagSYN {
 		f.Stride = 1
 	}
+
 	return f
 }
 

@@ -33,15 +33,18 @@ type wire struct {
 
 func newWire(t *testing.T) *wire {
 	t.Helper()
+
 	w := &wire{t: t}
 	softirqsFirst(t)
 	addNamespace(t, clientsSide)
 	addNamespace(t, serversSide)
+
 	spec, err := loadFrames()
 	must.NoError(t, err)
 	must.NoError(t, spec.Variables[framesVarServersNet].Set(serversNet.Addr().As4()))
 	must.NoError(t, spec.LoadAndAssign(&w.objects, nil))
 	t.Cleanup(func() { must.NoError(t, w.objects.Close()) })
+
 	return w
 }
 
@@ -51,6 +54,7 @@ func (w *wire) count(device string) { w.attach(w.objects.CountFrame, serversSide
 // attach attaches a program to a device, which then receives redirected frames, until the test ends.
 func (w *wire) attach(program *ebpf.Program, namespace, device string) {
 	w.t.Helper()
+
 	inside(w.t, namespace, func() {
 		l, err := link.AttachXDP(link.XDPOptions{
 			Program: program, Interface: index(w.t, device), Flags: link.XDPDriverMode,
@@ -80,6 +84,7 @@ func (v volley) lost() float64 { return 1 - float64(v.arrived)/float64(v.made) }
 // the servers in the form that is wanted.
 func (w *wire) send(device string, f framesFlows, frames int, wanted framesArrival) volley {
 	w.t.Helper()
+
 	var v volley
 	inside(w.t, clientsSide, func() {
 		yieldingOnOneCPU(w.t)
@@ -103,33 +108,41 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 		v.arrived = after - before
 		v.offCPU = offCPU - offCPUBefore
 	})
+
 	return v
 }
 
 // arrivals returns the number of frames of one form so far, and how many of them the first CPU did not count.
 func (w *wire) arrivals(form framesArrival) (n, offCPU int) {
 	w.t.Helper()
+
 	var perCPU []uint64
 	must.NoError(w.t, w.objects.Arrivals.Lookup(form, &perCPU))
+
 	for _, count := range perCPU {
 		n += int(count)
 	}
+
 	return n, n - int(perCPU[0])
 }
 
 // inside runs fn on a thread in a network namespace. The thread ends with it.
 func inside(t *testing.T, namespace string, fn func()) {
 	t.Helper()
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done) // also after FailNow
+
 		runtime.LockOSThread()
 		ns, err := netns.GetFromName(namespace)
 		must.NoError(t, err)
 		defer ns.Close()
+
 		must.NoError(t, netns.Set(ns))
 		fn()
 	}()
+
 	<-done
 	if t.Failed() {
 		t.FailNow()
@@ -160,8 +173,10 @@ func pinToCPU(t *testing.T, cpu int) {
 // softirqsFirst lets ksoftirqd of the first CPU finish before any other thread there goes on.
 func softirqsFirst(t *testing.T) {
 	t.Helper()
+
 	names, err := filepath.Glob("/proc/[0-9]*/comm")
 	must.NoError(t, err)
+
 	for _, name := range names {
 		if text, err := os.ReadFile(name); err == nil && string(text) == "ksoftirqd/0\n" {
 			pid, err := strconv.Atoi(filepath.Base(filepath.Dir(name)))
@@ -171,6 +186,7 @@ func softirqsFirst(t *testing.T) {
 			return
 		}
 	}
+
 	t.Fatal("there is no ksoftirqd/0")
 }
 

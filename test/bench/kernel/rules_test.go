@@ -24,6 +24,7 @@ func (b *bench) rules() {
 	if !b.Chosen(restoring) && !b.Chosen(listing) {
 		return
 	}
+
 	services := b.Scale(ruleServices)
 	turns := min(b.Rounds, ruleRounds)
 	restored := make([]rounds.Values, 2)
@@ -39,15 +40,19 @@ func (b *bench) rules() {
 			started[i] = append(started[i], time.Since(begin).Seconds())
 		}
 	}
+
 	table := rounds.Table{
-		Title:   fmt.Sprintf("%d services with %d servers each, seconds: median (least .. most)", services, ruleServers),
+		Title: fmt.Sprintf("%d services with %d servers each, seconds: median (least .. most)",
+			services, ruleServers),
 		Columns: []string{"command", "ip_vs", "Drover", "times as fast"},
 	}
+
 	addRow := func(command string, took []rounds.Values) {
 		ratio := took[0].Over(took[1])
 		table.Row(map[string]any{"command": command, "ipvs_seconds": took[0], "drover_seconds": took[1], "ratio": ratio},
 			command, took[0].Text(2), took[1].Text(2), ratio.Text(1))
 	}
+
 	addRow(restoring, restored)
 	addRow(listing, listed)
 	addRow(listing+", empty", started)
@@ -58,16 +63,19 @@ func (b *bench) rules() {
 // timeRules returns the seconds that a director takes to restore the rules and to list them.
 func timeRules(d *director, services int) (restore, list float64) {
 	d.t.Helper()
+
 	d.admin(nil, "-C")
 	begin := time.Now()
 	d.admin(strings.NewReader(rulesText(services)), "-R")
 	restore = time.Since(begin).Seconds()
 	begin = time.Now()
+
 	text := string(d.admin(nil, "-L", "-n"))
 	list = time.Since(begin).Seconds()
 	if n := strings.Count(text, "Route"); n != services*ruleServers {
 		d.t.Fatalf("%s: %d servers are listed, want %d", d.name, n, services*ruleServers)
 	}
+
 	d.admin(nil, "-C")
 	return restore, list
 }
@@ -82,5 +90,6 @@ func rulesText(services int) string {
 			fmt.Fprintf(&text, "-a -t %s -r %v:%d -g -w 1\n", service, server(host), 80+i/100)
 		}
 	}
+
 	return text.String()
 }

@@ -29,11 +29,13 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 	} else {
 		b.connect(c)
 	}
+
 	for round := range b.Rounds {
 		var straight []float64
 		var through [directors][]float64
 		for range volleys {
 			straight = append(straight, b.send(alone, flows, frames, dr.arrives).each())
+
 			for _, i := range []int{byXDP, byTC, ipvs} { // the quickest right after the generator
 				v := b.volley(c, b.directors[i], flows, frames)
 				if v.lost() > tolerable {
@@ -41,20 +43,25 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 				}
 				through[i] = append(through[i], v.each())
 			}
+
 			flows.Next = (flows.Next + uint32(frames)) % flows.Count
 		}
-		// The fastest counts: the emulator often runs at half speed for a whole volley, which would swamp the difference.
+
+		// The fastest counts: the emulator often runs at half speed for a whole volley, which would
+		// swamp the difference.
 		generator = append(generator, slices.Min(straight))
 		for i := range us {
 			us[i] = append(us[i], slices.Min(through[i])-slices.Min(straight))
 		}
 	}
+
 	b.forget(c)
 	return generator, us
 }
 
 func (b *bench) volley(c trafficCase, d *director, flows framesFlows, frames int) volley {
 	b.t.Helper()
+
 	v := b.send(d.name, flows, frames, c.mode.arrives)
 	if v.arrived < v.made {
 		v.losses = fmt.Sprintf("%d of %d frames were lost: %s; %d arrived on another CPU",
@@ -63,12 +70,14 @@ func (b *bench) volley(c trafficCase, d *director, flows framesFlows, frames int
 	if v.arrived == 0 {
 		b.t.Fatalf("%s, %s: %s", c.name, d.name, v.losses)
 	}
+
 	return v
 }
 
 // connect establishes a case's connections.
 func (b *bench) connect(c trafficCase) {
 	b.t.Helper()
+
 	for _, d := range b.directors {
 		d.admin(nil, "--set", "900", "120", "300")
 		for _, flags := range []byte{flagSYN, flagACK} {
@@ -80,11 +89,13 @@ func (b *bench) connect(c trafficCase) {
 // forget ends a case's connections: each gets a packet that establishes it with a timeout of a second.
 func (b *bench) forget(c trafficCase) {
 	b.t.Helper()
+
 	acks := flowsTo(frontMAC, c.mode.vip, c.flows, flagACK)
 	for _, d := range b.directors {
 		d.admin(nil, "--set", "1", "120", "300")
 		b.send(d.name, acks, c.flows, c.mode.arrives)
 	}
+
 	for _, d := range b.directors {
 		for tries := 1; connections(b.t, d) > 0; tries++ {
 			switch {
@@ -93,6 +104,7 @@ func (b *bench) forget(c trafficCase) {
 			case tries%25 == 0: // a frame was lost
 				b.send(d.name, acks, c.flows, c.mode.arrives)
 			}
+
 			time.Sleep(200 * time.Millisecond)
 		}
 	}
@@ -101,6 +113,7 @@ func (b *bench) forget(c trafficCase) {
 // connections is the number that a director has, by its listing: the last two columns of the servers.
 func connections(t *testing.T, d *director) (n int) {
 	t.Helper()
+
 	for line := range strings.Lines(string(d.admin(nil, "-L", "-n"))) {
 		fields := strings.Fields(line)
 		if len(fields) == 6 && fields[0] == "->" && fields[1] != "RemoteAddress:Port" {
@@ -111,5 +124,6 @@ func connections(t *testing.T, d *director) (n int) {
 			n += active + inactive
 		}
 	}
+
 	return n
 }

@@ -49,6 +49,7 @@ var rows = []row{
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
 	must.NoError(t, err)
+
 	b := newBench(t)
 	for _, table := range []*rounds.Table{b.cpuTable(t, options), b.memoryTable(t, options), b.latencyTable(t, options)} {
 		if table == nil {
@@ -65,21 +66,25 @@ func (b *bench) cpuTable(t *testing.T, options rounds.Options) (table *rounds.Ta
 		if !options.Chosen(r.name) {
 			continue
 		}
+
 		if table == nil {
 			table = &rounds.Table{
 				Title:   "CPU per request: median (least .. most)",
 				Columns: []string{"case", "proxy", "µs", "times the first", "target"},
 			}
 		}
+
 		t.Run(r.name, func(t *testing.T) { r.report(t, table, b.measure(t, r, options, table, cpu)) })
 	}
+
 	return table
 }
 
 // A meter runs one round, and returns its figure in microseconds.
 type meter func(*process, load) (float64, error)
 
-// measure returns the figures of each entry, round by round. It leaves out the void rounds, and notes them in the table.
+// measure returns the figures of each entry, round by round. It leaves out the void rounds, and
+// notes them in the table.
 func (b *bench) measure(t *testing.T, r row, options rounds.Options, table *rounds.Table, m meter) []rounds.Values {
 	proxies := make([]*process, len(r.entries))
 	for i, e := range r.entries {
@@ -89,6 +94,7 @@ func (b *bench) measure(t *testing.T, r row, options rounds.Options, table *roun
 			t.Fatalf("warm up %s: %v", e.way.name, err)
 		}
 	}
+
 	values := make([]rounds.Values, len(r.entries))
 rounds:
 	for round := range options.Rounds {
@@ -101,15 +107,18 @@ rounds:
 				continue rounds
 			}
 		}
+
 		for i, value := range micros {
 			values[i] = append(values[i], value)
 		}
 	}
+
 	for i, e := range r.entries {
 		if e.load.logged {
 			b.verifyLog(t, proxies[i])
 		}
 	}
+
 	return values
 }
 
@@ -117,6 +126,7 @@ func (r row) report(t *testing.T, table *rounds.Table, values []rounds.Values) {
 	if len(values[0]) == 0 {
 		t.Fatal("all rounds are void")
 	}
+
 	for i, e := range r.entries {
 		ratio := values[i].Over(values[0])
 		name := r.name
@@ -126,9 +136,11 @@ func (r row) report(t *testing.T, table *rounds.Table, values []rounds.Values) {
 			name = ""
 			times = ratio.Text(2)
 		}
+
 		if i == len(r.entries)-1 && r.target > 0 {
 			target = verdict(ratio.Median(), r.target)
 		}
+
 		table.Row(map[string]any{"case": r.name, "proxy": e.way.name, "microseconds": values[i], "ratio": ratio},
 			name, e.way.name, values[i].Text(0), times, target)
 	}

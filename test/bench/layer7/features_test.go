@@ -49,9 +49,11 @@ func (b *bench) startPHP(t *testing.T) {
 	if len(programs) == 0 {
 		t.Fatal("this needs php-fpm: run make bench-proxy")
 	}
+
 	file := filepath.Join(b.dir, "www", script.path)
 	check(os.MkdirAll(filepath.Dir(file), 0o755))
 	check(os.WriteFile(file, fmt.Appendf(nil, "<?php echo str_repeat('x', %d);", script.size), 0o644))
+
 	b.startAt(t, way{
 		name: "PHP-FPM", socket: phpSocket,
 		command: []string{programs[0], "--nodaemonize", "--allow-to-run-as-root", "--no-php-ini", "--fpm-config", "$FILE"},

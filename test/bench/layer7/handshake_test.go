@@ -19,6 +19,7 @@ import (
 func (b *bench) handshakes(p *process, l load, requests int) error {
 	var cpu unix.CPUSet
 	cpu.Set(must.Get(strconv.Atoi(b.loadCPU)))
+
 	var clients sync.WaitGroup
 	errs := make([]error, 32)
 	for i := range errs {
@@ -30,6 +31,7 @@ func (b *bench) handshakes(p *process, l load, requests int) error {
 			}
 		})
 	}
+
 	clients.Wait()
 	return cmp.Or(errs...)
 }
@@ -41,9 +43,11 @@ func (b *bench) fullHandshake(p *process, l load) error {
 		return err
 	}
 	defer conn.Close()
+
 	s := conn.(*tls.Conn).ConnectionState()
 	if s.DidResume || s.CurveID != tls.X25519 || s.Version != tls.VersionTLS13 {
 		return fmt.Errorf("got %s with %s, resumed: %v", tls.VersionName(s.Version), s.CurveID, s.DidResume)
 	}
+
 	return nil
 }

@@ -25,10 +25,12 @@ func (b *bench) latencyTable(t *testing.T, options rounds.Options) *rounds.Table
 	if !options.Chosen(r.name) {
 		return nil
 	}
+
 	table := &rounds.Table{
 		Title:   "Latency, 99th percentile: median (least .. most)",
 		Columns: []string{"case", "proxy", "µs", "times the first", "target"},
 	}
+
 	t.Run(r.name, func(t *testing.T) {
 		p := b.start(t, nginx)
 		highest := 0.0
@@ -37,12 +39,14 @@ func (b *bench) latencyTable(t *testing.T, options rounds.Options) *rounds.Table
 			must.NoError(t, err)
 			highest = max(highest, rate)
 		}
+
 		clients := max(1, int(highest/2/clientRate))
 		table.Note("The rate is %d requests a second. nginx's highest is %.0f.", clients*clientRate, highest)
 		r.report(t, table, b.measure(t, r, options, table, func(p *process, l load) (float64, error) {
 			return b.paced(t.Context(), p, l, clients, options.Scale(2*clientRate))
 		}))
 	})
+
 	return table
 }
 
@@ -57,14 +61,16 @@ func (b *bench) paced(ctx context.Context, p *process, l load, clients, requests
 	return p99, err
 }
 
-// timed returns the requests per second, and the 99th percentile of their times in microseconds. It leaves out the first
-// and the last tenth, in which the connections open and close.
+// timed returns the requests per second, and the 99th percentile of their times in microseconds. It
+// leaves out the first and the last tenth, in which the connections open and close.
 func (b *bench) timed(ctx context.Context, p *process, l load, requests int, clients ...string) (rate, p99 float64, err error) {
 	file := filepath.Join(b.dir, "times")
 	defer func() { _ = os.Remove(file) }() // h2load appends
+
 	if err := b.send(ctx, p, l, requests, append(clients, "--h1", "--log-file", file)...); err != nil {
 		return 0, 0, err
 	}
+
 	var ends, times []float64
 	lines := slices.Collect(strings.Lines(string(must.Get(os.ReadFile(file)))))
 	for _, line := range lines[requests/10 : requests-requests/10] {
@@ -73,6 +79,7 @@ func (b *bench) timed(ctx context.Context, p *process, l load, requests int, cli
 		ends = append(ends, start+micros)
 		times = append(times, micros)
 	}
+
 	slices.Sort(times)
 	return float64(len(ends)) / (slices.Max(ends) - slices.Min(ends)) * 1e6, times[len(times)*99/100], nil
 }

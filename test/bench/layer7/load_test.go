@@ -64,6 +64,7 @@ func (b *bench) run(ctx context.Context, p *process, l load, requests int) (floa
 	requests = max(requests, 32)
 	var err error
 	before := p.cpuTime()
+
 	switch {
 	case l.single:
 		err = b.handshakes(p, l, requests)
@@ -72,6 +73,7 @@ func (b *bench) run(ctx context.Context, p *process, l load, requests int) (floa
 	default:
 		err = b.send(ctx, p, l, requests, "-c", "32", "--h1")
 	}
+
 	used := p.cpuTime() - before
 	return float64(used.Microseconds()) / float64(requests), err
 }
@@ -80,28 +82,34 @@ func (b *bench) run(ctx context.Context, p *process, l load, requests int) (floa
 func (b *bench) send(ctx context.Context, p *process, l load, requests int, clients ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
+
 	args := []string{"-c", b.loadCPU, "h2load", "-n", strconv.Itoa(requests), "--tls13-ciphers", "TLS_AES_128_GCM_SHA256", "-H", ":authority: " + host}
 	for _, line := range browser {
 		args = append(args, "-H", line)
 	}
+
 	args = append(args, clients...)
 	url := "http://" + host + l.path
 	if l.tls {
 		url = "https://" + host + l.path
 	}
+
 	output, err := exec.CommandContext(ctx, "taskset", append(args, "--connect-to", l.address(p), url)...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("h2load: %w: %s", err, output)
 	}
+
 	wanted := []string{fmt.Sprintf(" %d succeeded,", requests), fmt.Sprintf(" %d 2xx,", requests), fmt.Sprintf("(%d) data", requests*l.size)}
 	if l.http2 {
 		wanted = append(wanted, "Application protocol: h2\n")
 	}
+
 	for _, want := range wanted {
 		if !strings.Contains(string(output), want) {
 			return fmt.Errorf("h2load did not report %q:\n%s", want, output)
 		}
 	}
+
 	p.answered += requests
 	return nil
 }

@@ -44,20 +44,25 @@ func newBench(t *testing.T) *bench {
 	if len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
 		t.Fatal("this needs DROVER and a new network namespace: run make bench-proxy")
 	}
+
 	for _, args := range []string{"link set lo up", "address add 192.0.2.0/24 dev lo"} {
 		must.Run(t, "ip", strings.Fields(args)...)
 	}
+
 	b := &bench{dir: t.TempDir()}
 	check(os.Chmod(filepath.Dir(b.dir), 0o755)) // or Drover's helper would open the files, and its time is not counted
 	interrupt := make(chan os.Signal, 1)
 	signal.Notify(interrupt, os.Interrupt, unix.SIGTERM)
+
 	go func() {
 		<-interrupt
 		_ = os.RemoveAll(filepath.Dir(b.dir))
 		os.Exit(1) // the other processes end with the PID namespace
 	}()
+
 	var allowed unix.CPUSet
 	check(unix.SchedGetaffinity(0, &allowed))
+
 	for cpu, found := 0, 0; found < min(2, allowed.Count()); cpu++ {
 		if allowed.IsSet(cpu) {
 			b.loadCPU = cmp.Or(b.loadCPU, strconv.Itoa(cpu))
@@ -65,14 +70,17 @@ func newBench(t *testing.T) *bench {
 			found = found + 1
 		}
 	}
+
 	for _, l := range []load{plain, large, huge, cached} {
 		file := filepath.Join(b.dir, "www", l.path)
 		check(os.MkdirAll(filepath.Dir(file), 0o755))
 		check(os.WriteFile(file, bytes.Repeat([]byte("x"), l.size), 0o644))
 	}
+
 	b.writeCertificate()
 	b.startPHP(t)
 	b.startAt(t, server, serverAddress, b.loadCPU)
+
 	return b
 }
 
@@ -93,33 +101,40 @@ func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	file := filepath.Join(b.dir, address+".conf")
 	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER")).Replace
 	check(os.WriteFile(file, []byte(expand(w.config)), 0o644))
+
 	var args []string
 	if !w.unpinned {
 		args = []string{"taskset", "-c", cpu}
 	}
+
 	for _, arg := range w.command {
 		args = append(args, expand(arg))
 	}
+
 	log := must.Get(os.Create(file + ".log"))
 	defer log.Close()
+
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+b.dir)
 	cmd.Stdout = log
 	cmd.Stderr = log
 	check(cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+
 	network := "tcp"
 	listener := address + ":80"
 	if w.socket != "" {
 		network = "unix"
 		listener = expand(w.socket)
 	}
+
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		conn, err := net.Dial(network, listener)
 		if err == nil {
 			conn.Close()
 			return &process{pid: cmd.Process.Pid, address: address}
 		}
+
 		if time.Now().After(deadline) {
 			t.Fatalf("start %s: %v\n%s", w.name, err, must.Get(os.ReadFile(log.Name())))
 		}

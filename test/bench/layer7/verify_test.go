@@ -31,6 +31,7 @@ func (b *bench) get(p *process, l load) (_ net.Conn, _ http.Header, err error) {
 			conn.Close()
 		}
 	}()
+
 	if l.tls {
 		config := b.tls.Clone()
 		if l.single {
@@ -38,10 +39,12 @@ func (b *bench) get(p *process, l load) (_ net.Conn, _ http.Header, err error) {
 		}
 		conn = tls.Client(conn, config)
 	}
+
 	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // fails only where the write does
 	if _, err := io.WriteString(conn, l.request()); err != nil {
 		return nil, nil, err
 	}
+
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return nil, nil, err
@@ -49,6 +52,7 @@ func (b *bench) get(p *process, l load) (_ net.Conn, _ http.Header, err error) {
 	if n, err := io.Copy(io.Discard, response.Body); err != nil || response.StatusCode != http.StatusOK || n != int64(l.size) || response.Close {
 		return nil, nil, errors.Join(fmt.Errorf("got %s with %d bytes", response.Status, n), err)
 	}
+
 	return conn, response.Header, nil
 }
 
@@ -57,11 +61,13 @@ func (b *bench) verify(t *testing.T, p *process, l load) {
 	if size := len(l.request()); size != 920 {
 		t.Fatalf("the request has %d bytes, want 920", size)
 	}
+
 	for i := range 2 {
 		conn, header, err := b.get(p, l)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		conn.Close()
 		if hit := header["Age"] != nil; i == 1 && hit != l.hit {
 			t.Fatalf("cache hit: %v, want %v", hit, l.hit)

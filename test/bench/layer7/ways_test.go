@@ -103,9 +103,11 @@ func droverConfig(sites int) string {
 	const rules = "listen $ADDRESS:80\npool web\npath /cached/* {\ncache\n}\n}\n"
 	var b strings.Builder
 	b.WriteString("drover {\npool web {\nreal_server " + serverAddress + " 80\n}\n")
+
 	for i := 1; i < sites; i++ {
 		fmt.Fprintf(&b, "site www%d.example.com {\n%s", i, rules)
 	}
+
 	b.WriteString("site " + host + " {\nlisten $ADDRESS:443 tls\ncertificate $DIR/site.pem\n" + rules + "}\n")
 	return b.String()
 }

@@ -42,6 +42,7 @@ type figures struct{ checks, packets rounds.Values }
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(9)
 	must.NoError(t, err)
+
 	b := &bench{Cluster: system.NewCluster(t, lab.Config{Console: true, Family: lab.V4}), t: t}
 	var quiet, flooded figures
 	for range options.Rounds {
@@ -50,6 +51,7 @@ func TestBench(t *testing.T) {
 		b.measure(&flooded)
 		stop()
 	}
+
 	table := rounds.Table{Title: "A flood of logins", Columns: []string{"", "quiet, µs", "flooded, µs", "ratio"}}
 	row := func(name string, quiet, flooded rounds.Values) {
 		table.Row(map[string]any{name: flooded.Over(quiet)}, name, quiet.Text(0), flooded.Text(0), flooded.Over(quiet).Text(2))
@@ -68,7 +70,10 @@ func (b *bench) client(node string, from net.IP) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(_ context.Context, network, address string) (conn net.Conn, err error) {
-			err = b.Do(node, func() error { conn, err = dialer.Dial(network, address); return err })
+			err = b.Do(node, func() error {
+				conn, err = dialer.Dial(network, address)
+				return err
+			})
 			return conn, err
 		},
 	}}
@@ -82,6 +87,7 @@ func (b *bench) flood() (stop func()) {
 		all.Go(func() {
 			client := b.client(lab.Director, net.IPv4(127, 0, 1, byte(1+i)))
 			defer client.CloseIdleConnections()
+
 			for ; ctx.Err() == nil; time.Sleep(time.Second / 2) {
 				login := strings.NewReader(fmt.Sprintf(`{"user":%q,"password":"guess"}`, rand.Text()))
 				r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1:8443/console/login", login)
@@ -95,7 +101,11 @@ func (b *bench) flood() (stop func()) {
 			}
 		})
 	}
-	return func() { cancel(); all.Wait() }
+
+	return func() {
+		cancel()
+		all.Wait()
+	}
 }
 
 // finish returns the status, or 0 without an answer.
@@ -104,6 +114,7 @@ func finish(r *http.Response, err error) int {
 		return 0
 	}
 	defer r.Body.Close()
+
 	_, _ = io.Copy(io.Discard, r.Body)
 	return r.StatusCode
 }
@@ -112,6 +123,7 @@ func (b *bench) measure(f *figures) {
 	var checks, packets rounds.Values
 	client := b.client(lab.Client, nil)
 	defer client.CloseIdleConnections()
+
 	for range 3 { // each check runs once a second
 		for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
 			began := time.Now()
@@ -120,8 +132,10 @@ func (b *bench) measure(f *figures) {
 			}
 			packets = append(packets, float64(time.Since(began).Microseconds()))
 		}
+
 		checks = append(checks, b.lastChecks()...)
 	}
+
 	f.checks = append(f.checks, checks.Median())
 	f.packets = append(f.packets, packets.Median())
 }
@@ -129,6 +143,7 @@ func (b *bench) measure(f *figures) {
 func (b *bench) lastChecks() (took rounds.Values) {
 	var s status.Snapshot
 	must.NoError(b.t, json.Unmarshal([]byte(b.Run(lab.Director, "drover status --json")), &s))
+
 	for _, service := range s.VirtualServers {
 		for _, server := range service.Servers {
 			check := server.Checks[0]
@@ -138,5 +153,6 @@ func (b *bench) lastChecks() (took rounds.Values) {
 			took = append(took, float64(check.Took.Microseconds()))
 		}
 	}
+
 	return took
 }

@@ -47,9 +47,12 @@ func main() {
 		measure(must(strconv.Atoi(os.Args[1])), os.Args[2])
 		return
 	}
+
 	for i, s := range services {
-		fmt.Printf("virtual_server 192.0.2.100 %d {\ndelay_loop 1\nlvs_sched rr\nprotocol TCP\nlvs_method %s\n", portOf(i), s.method)
-		fmt.Printf("real_server 198.51.100.11 %d {\n%s\nTCP_CHECK {\nconnect_port %d\n}\n}\n", portOf(i), s.options, checkPort)
+		fmt.Printf("virtual_server 192.0.2.100 %d {\ndelay_loop 1\nlvs_sched rr\nprotocol TCP\nlvs_method %s\n",
+			portOf(i), s.method)
+		fmt.Printf("real_server 198.51.100.11 %d {\n%s\nTCP_CHECK {\nconnect_port %d\n}\n}\n",
+			portOf(i), s.options, checkPort)
 		fmt.Printf("real_server 198.51.100.12 %d {\n}\n}\n", portOf(i))
 	}
 }
@@ -94,7 +97,8 @@ func measure(firstPort int, list string) {
 	for i, s := range services {
 		fmt.Printf("  %-3s %-15s  %2d of %d requests lost", s.method, s.name, counts[i].lost.Load(), ports*rounds)
 		if !s.dies {
-			fmt.Printf(", %2d went to it; %2d of %d open connections cut", counts[i].stuck.Load(), counts[i].cut.Load(), ports)
+			fmt.Printf(", %2d went to it; %2d of %d open connections cut",
+				counts[i].stuck.Load(), counts[i].cut.Load(), ports)
 		}
 		fmt.Println()
 	}

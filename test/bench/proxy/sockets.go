@@ -18,14 +18,17 @@ func in[T any](name string, open func() (T, error)) (socket T, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+
 		runtime.LockOSThread() // the thread ends with the goroutine
 		handle := must(netns.GetFromName(name))
 		defer handle.Close()
+
 		err = netns.Set(handle)
 		if err == nil {
 			socket, err = open()
 		}
 	}()
+
 	<-done
 	return socket, err
 }
@@ -39,6 +42,7 @@ func serve(name string, port int) net.Listener {
 			if err != nil {
 				return
 			}
+
 			go func() {
 				defer c.Close()
 				if _, err := c.Read(make([]byte, 1)); err == nil {
@@ -47,6 +51,7 @@ func serve(name string, port int) net.Listener {
 			}()
 		}
 	}()
+
 	return l
 }
 
@@ -57,6 +62,7 @@ func dial(from, to int, timeout time.Duration) (net.Conn, error) {
 			must(fd, syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
 		})
 	}
+
 	return in("proxy", func() (net.Conn, error) { return d.Dial("tcp4", fmt.Sprint("192.0.2.100:", to)) })
 }
 
@@ -70,12 +76,15 @@ func request(from, to int, timeout time.Duration) (server string, err error) {
 
 func ask(c net.Conn, timeout time.Duration) (server string, err error) {
 	defer c.Close()
+
 	if err := c.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return "", err
 	}
+
 	if _, err := io.WriteString(c, "?"); err != nil {
 		return "", err
 	}
+
 	name, err := io.ReadAll(c)
 	return string(name), err
 }

@@ -28,18 +28,21 @@ func FromEnvironment(rounds int) (Options, error) {
 	if o.cases, err = regexp.Compile(os.Getenv("DROVER_BENCH")); err != nil {
 		return o, fmt.Errorf("DROVER_BENCH: %w", err)
 	}
+
 	if text := os.Getenv("DROVER_BENCH_ROUNDS"); text != "" {
 		o.Rounds, err = strconv.Atoi(text)
 		if err != nil || o.Rounds < 1 {
 			return o, fmt.Errorf("DROVER_BENCH_ROUNDS: %q: want 1 or more", text)
 		}
 	}
+
 	if text := os.Getenv("DROVER_BENCH_SCALE"); text != "" {
 		o.scale, err = strconv.ParseFloat(text, 64)
 		if err != nil || !(o.scale > 0 && o.scale <= 1) {
 			return o, fmt.Errorf("DROVER_BENCH_SCALE: %q: want a number above 0, up to 1", text)
 		}
 	}
+
 	return o, nil
 }
 

@@ -41,6 +41,7 @@ func TestOptions(t *testing.T) {
 			t.Setenv("DROVER_BENCH", row.cases)
 			t.Setenv("DROVER_BENCH_ROUNDS", row.rounds)
 			t.Setenv("DROVER_BENCH_SCALE", row.scale)
+
 			o, err := FromEnvironment(5)
 			if err != nil || row.wantError != "" {
 				if err == nil || err.Error() != row.wantError {
@@ -48,8 +49,10 @@ func TestOptions(t *testing.T) {
 				}
 				return
 			}
+
 			if o.Rounds != row.wantRounds || o.Scale(1000) != row.wantScaled {
-				t.Errorf("%d rounds, 1000 scaled to %d; want %d, %d", o.Rounds, o.Scale(1000), row.wantRounds, row.wantScaled)
+				t.Errorf("%d rounds, 1000 scaled to %d; want %d, %d",
+					o.Rounds, o.Scale(1000), row.wantRounds, row.wantScaled)
 			}
 			if !o.Chosen("DR, 1 flow") || o.Chosen("NAT") == (row.cases != "") {
 				t.Errorf("%q chooses wrongly", row.cases)
@@ -64,10 +67,12 @@ func TestTable(t *testing.T) {
 	table.Row(map[string]any{"case": "a long name", "ns": Values{1}}, "a long name", "1")
 	table.Row(map[string]any{"case": "b", "ns": Values{22}}, "b", "22")
 	table.Note("%d case is left out", 1)
+
 	var out strings.Builder
 	if err := table.Print(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	want := `
 Speed
 case         ns
@@ -76,6 +81,7 @@ b            22
 1 case is left out
 {"title":"Speed","rows":[{"case":"a long name","ns":[1]},{"case":"b","ns":[22]}],"notes":["1 case is left out"]}
 `
+
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Errorf("table (-want +got):\n%s", diff)
 	}

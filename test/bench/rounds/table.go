@@ -32,19 +32,24 @@ func (t *Table) Note(format string, args ...any) {
 // Print writes the table, and where DROVER_BENCH_JSON=1 asks for it a line of JSON.
 func (t *Table) Print(w io.Writer) error {
 	fmt.Fprintf(w, "\n%s\n", t.Title)
+
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range append([][]string{t.Columns}, t.rows...) {
 		fmt.Fprintln(table, strings.Join(row, "\t"))
 	}
+
 	if err := table.Flush(); err != nil {
 		return err
 	}
+
 	for _, note := range t.notes {
 		fmt.Fprintln(w, note)
 	}
+
 	if os.Getenv("DROVER_BENCH_JSON") != "1" {
 		return nil
 	}
+
 	return json.NewEncoder(w).Encode(struct {
 		Title string   `json:"title"`
 		Rows  []any    `json:"rows"`

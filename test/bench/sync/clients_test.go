@@ -46,22 +46,27 @@ type entrance struct {
 
 func openEntrance(t *testing.T, f *fleet.Fleet, node string) *entrance {
 	t.Helper()
+
 	e := &entrance{node: node}
 	must.NoError(t, loadClientsObjects(&e.clientsObjects, nil))
 	t.Cleanup(func() { must.NoError(t, e.Close()) })
+
 	link := func() error {
 		folder, err := pins.Own(pins.Director)
 		if err != nil {
 			return err
 		}
+
 		entry, err := ebpf.LoadPinnedProgram(folder.Pin("program_drover_tc"), nil)
 		if err != nil {
 			return err
 		}
 		defer entry.Close()
+
 		e.device, err = net.InterfaceByName("eth0")
 		return errors.Join(err, e.Director.Put(uint32(0), entry))
 	}
+
 	must.NoError(t, f.Do(node, func() error { return pins.InInitialMounts(link) }))
 	return e
 }
@@ -78,6 +83,7 @@ func (e *entrance) send(from, to netip.AddrPort, n int, tcp layers.TCP) error {
 	if err := errors.Join(err, e.Batch.Set(batch)); err != nil {
 		return err
 	}
+
 	skb := [11]uint32{10: uint32(e.device.Index)} // struct __sk_buff, up to its ifindex
 	_, err = e.SendSegment.Run(&ebpf.RunOptions{Data: frame.Bytes(), Context: skb, Repeat: uint32(n)})
 	return err
@@ -94,13 +100,18 @@ func (b *bench) start() (stop func()) {
 		}
 		ended <- err
 	}()
-	return func() { cancel(); must.NoError(b.t, <-ended) }
+
+	return func() {
+		cancel()
+		must.NoError(b.t, <-ended)
+	}
 }
 
 func (b *bench) tick() error {
 	n := int(b.ticks.Load())
 	service := b.Services()[0]
 	defer b.ticks.Add(1)
+
 	e := b.entrances[n%senders]
 	return b.Do(e.node, func() error {
 		err := errors.Join(e.send(clientOf(n), service, b.batch, layers.TCP{SYN: true}), e.send(clientOf(n), service, b.batch, layers.TCP{ACK: true}))

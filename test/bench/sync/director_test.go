@@ -68,7 +68,8 @@ func (d *director) poll(what string, holds func(status.SyncStatus) bool) {
 // awaitPeers waits until the director has the tables of n peers, and lags behind none by more than a second.
 func (d *director) awaitPeers(n int) {
 	d.poll("is in step", func(s status.SyncStatus) bool {
-		return len(s.Peers) == n && !slices.ContainsFunc(s.Peers, func(p status.SyncPeer) bool { return !p.Synced || p.Behind.Seconds > 1 })
+		return len(s.Peers) == n &&
+			!slices.ContainsFunc(s.Peers, func(p status.SyncPeer) bool { return !p.Synced || p.Behind.Seconds > 1 })
 	})
 }
 
@@ -86,8 +87,9 @@ func (d *director) awaitSteady() {
 	})
 }
 
-// checkTable fails unless the director has each connection of the batches from first on, in the right state, and takes no
-// older one for open. Call it once the clients have stopped, and before the first of these connections expires.
+// checkTable fails unless the director has each connection of the batches from first on, in the
+// right state, and takes no older one for open. Call it once the clients have stopped, and before
+// the first of these connections expires.
 func (d *director) checkTable(first int) {
 	ticks := int(d.ticks.Load())
 	var received uint64
@@ -95,15 +97,19 @@ func (d *director) checkTable(first int) {
 		time.Sleep(time.Second) // a sender may take this long to see that a connection has closed
 		before := received
 		received = s.Counters["received_connections"]
-		return received == before && !slices.ContainsFunc(s.Peers, func(p status.SyncPeer) bool { return p.Behind.Datagrams > 0 })
+		return received == before &&
+			!slices.ContainsFunc(s.Peers, func(p status.SyncPeer) bool { return p.Behind.Datagrams > 0 })
 	})
+
 	established := map[netip.AddrPort]bool{}
 	open := 0
+
 	for line := range strings.Lines(string(d.run("ipvsadm", "-Lnc"))) {
 		if f := strings.Fields(line); f[0] == "TCP" {
 			established[netip.MustParseAddrPort(f[3])] = f[2] == "ESTABLISHED"
 		}
 	}
+
 	missing, wrong := 0, 0
 	for n := min(first, ticks-openTicks); n < ticks; n++ {
 		for i := range d.batch {
@@ -115,12 +121,15 @@ func (d *director) checkTable(first int) {
 			}
 		}
 	}
+
 	for _, is := range established {
 		if is {
 			open++
 		}
 	}
+
 	if want := openTicks * d.batch; missing > 0 || wrong > 0 || open != want {
-		d.t.Errorf("%s lacks %d connections, and has %d in the wrong state; %d are open, want %d", d.node, missing, wrong, open, want)
+		d.t.Errorf("%s lacks %d connections, and has %d in the wrong state; %d are open, want %d",
+			d.node, missing, wrong, open, want)
 	}
 }

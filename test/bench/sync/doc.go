@@ -1,5 +1,6 @@
-// Package sync measures what connection sync costs, with the load of the capacity plan in docs/guide/bgp.md. Real directors
-// get generated frames, so that clients and servers take no CPU time.
+// Package sync measures what connection sync costs, with the load of the capacity plan in
+// docs/guide/bgp.md. Real directors get generated frames, so that clients and servers take no CPU
+// time.
 //
 // It is built with the tag bench: run make bench-sync.
 package sync

@@ -49,21 +49,26 @@ func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(3)
 	must.NoError(t, err)
 	b, groups := newBench(t)
+
 	table := rounds.Table{Title: "A slow server", Columns: []string{"", "p50, ms", "p99, ms", "failed, %", "to " + slow + ", %", "weights"}}
 	row := func(name string, f *figures) {
 		record := map[string]any{"case": name, "p50_ms": f.p50, "p99_ms": f.p99}
 		table.Row(record, name, f.p50.Text(2), f.p99.Text(1), fmt.Sprintf("%.0f", f.failed.Median()), fmt.Sprintf("%.0f", f.share.Median()), fmt.Sprint(f.weights))
 	}
+
 	if options.Chosen("equal") {
 		var plain, byLoad figures
 		for range options.Rounds {
 			b.measure(&plain, "wrr", "off", time.Second, 1)
 			b.measure(&byLoad, "wrr", "on", 5*time.Second, 1)
 		}
+
 		row("equal: wrr", &plain)
 		row("equal: wrr by load", &byLoad)
-		table.Note("Equal servers, by load over wrr: p50 %s, p99 %s.", byLoad.p50.Over(plain.p50).Text(2), byLoad.p99.Over(plain.p99).Text(2))
+		table.Note("Equal servers, by load over wrr: p50 %s, p99 %s.",
+			byLoad.p50.Over(plain.p50).Text(2), byLoad.p99.Over(plain.p99).Text(2))
 	}
+
 	if options.Chosen("slow") {
 		groups[slow].limit(quota / 5)
 		var wrr, wlc, wrrByLoad, wlcByLoad figures
@@ -76,8 +81,10 @@ func TestBench(t *testing.T) {
 		row("slow: wlc", &wlc)
 		row("slow: wrr by load", &wrrByLoad)
 		row("slow: wlc by load", &wlcByLoad)
-		table.Note("A slow server, p99 of wrr by load: over wrr %s, over wlc %s.", wrrByLoad.p99.Over(wrr.p99).Text(3), wrrByLoad.p99.Over(wlc.p99).Text(2))
+		table.Note("A slow server, p99 of wrr by load: over wrr %s, over wlc %s.",
+			wrrByLoad.p99.Over(wrr.p99).Text(3), wrrByLoad.p99.Over(wlc.p99).Text(2))
 	}
+
 	table.Note("%d requests a second. Each server has %d %% of a core, and the slow one %d %%.", rate, quota, quota/5)
 	must.NoError(t, table.Print(os.Stdout))
 }
@@ -88,13 +95,16 @@ func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 	_, err := trust.MakeKeys(b.folder)
 	must.NoError(t, err)
 	b.Cluster = system.NewCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4, Keepalived: b.configure("wrr", "off")})
+
 	self, err := os.Executable()
 	must.NoError(t, err)
+
 	groups := map[string]*cgroup{}
 	for _, node := range lab.Servers {
 		g := newCgroup(t, b.Namespace(node))
 		state := filepath.Join(b.folder, node)
 		g.limit(quota)
+
 		server := b.Command(t.Context(), self)
 		server.Env = append(server.Env, serverVariable+"="+node)
 		g.start(b.Cluster, node, server)
@@ -102,6 +112,7 @@ func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 		g.start(b.Cluster, node, b.Command(t.Context(), "drover", "agent", "-l", "-f", state+".conf", "--state", state))
 		groups[node] = g
 	}
+
 	system.Eventually(t, time.Minute, func() string {
 		time.Sleep(time.Second)
 		machines := b.status().Machines
@@ -110,16 +121,19 @@ func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 		}
 		return ""
 	})
+
 	return b, groups
 }
 
 // configure writes the director's file, and returns its path.
 func (b *bench) configure(scheduler, byLoad string) string {
 	text := fmt.Sprintf("drover {\n machines {\n key_file %s/director.key\n }\n}\n", b.folder)
-	text += fmt.Sprintf("virtual_server 192.0.2.100 %d {\n protocol TCP\n lb_kind DR\n lb_algo %s\n weight_by_load %s\n", port, scheduler, byLoad)
+	text += fmt.Sprintf("virtual_server 192.0.2.100 %d {\n protocol TCP\n lb_kind DR\n lb_algo %s\n weight_by_load %s\n",
+		port, scheduler, byLoad)
 	for i := range lab.Servers {
 		text += fmt.Sprintf(" real_server 192.0.2.%d %d {\n }\n", 11+i, port)
 	}
+
 	file := filepath.Join(b.folder, "keepalived.conf")
 	must.NoError(b.t, os.WriteFile(file, []byte(text+"}\n"), 0o600))
 	return file
@@ -135,7 +149,10 @@ func (b *bench) status() (s status.Snapshot) {
 // minutes gets the server that it had before, whatever the weights.
 func (b *bench) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{Port: 1024 + int(b.dials.Add(1)%64000)}}
-	err = b.Do(lab.Client, func() error { conn, err = dialer.DialContext(ctx, network, address); return err })
+	err = b.Do(lab.Client, func() error {
+		conn, err = dialer.DialContext(ctx, network, address)
+		return err
+	})
 	return conn, err
 }
 
@@ -143,6 +160,7 @@ func (b *bench) dial(ctx context.Context, network, address string) (conn net.Con
 func (b *bench) measure(f *figures, scheduler, byLoad string, warmUp time.Duration, count int) {
 	b.configure(scheduler, byLoad)
 	b.Run(lab.Director, "drover reload")
+
 	samples := make([][]load.Sample, count)
 	_, err := load.Run(b.t.Context(), load.Options{
 		URL: fmt.Sprintf("http://192.0.2.100:%d/", port), Rate: rate, Duration: warmUp + time.Duration(count)*round, Timeout: timeout, ServerHeader: "X-Server",
@@ -154,9 +172,11 @@ func (b *bench) measure(f *figures, scheduler, byLoad string, warmUp time.Durati
 		},
 	})
 	must.NoError(b.t, err)
+
 	for _, all := range samples {
 		f.add(all)
 	}
+
 	f.weights = nil
 	for _, s := range b.status().VirtualServers[0].Servers {
 		f.weights = append(f.weights, s.Weight)
@@ -173,8 +193,10 @@ func (f *figures) add(samples []load.Sample) {
 		} else if s.Server == slow {
 			toSlow++
 		}
+
 		took = append(took, s.Latency.Seconds()*1000)
 	}
+
 	slices.Sort(took)
 	n := len(took)
 	f.p50 = append(f.p50, took[n/2])

@@ -53,7 +53,8 @@ func cpuTime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// A cgroup holds a real server's web server and agent, as a container would. It has a folder in each hierarchy that matters.
+// A cgroup holds a real server's web server and agent, as a container would. It has a folder in
+// each hierarchy that matters.
 type cgroup struct {
 	t       *testing.T
 	folders []string // that with the quota comes first
@@ -62,24 +63,30 @@ type cgroup struct {
 func newCgroup(t *testing.T, name string) *cgroup {
 	g := &cgroup{t: t}
 	seen := map[string]bool{}
+
 	roots := []string{"/sys/fs/cgroup/cpu", "/sys/fs/cgroup/cpuacct", "/sys/fs/cgroup/unified"}
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
 		roots = []string{"/sys/fs/cgroup"}
 	}
+
 	for _, root := range roots {
 		root, err := filepath.EvalSymlinks(root)
 		if err != nil || seen[root] {
 			continue
 		}
+
 		folder := filepath.Join(root, "drover-"+name)
 		must.NoError(t, os.Mkdir(folder, 0o755))
 		t.Cleanup(func() { must.NoError(t, os.Remove(folder)) })
+
 		seen[root] = true
 		g.folders = append(g.folders, folder)
 	}
+
 	if len(g.folders) == 0 {
 		t.Fatal("needs cgroups in /sys/fs/cgroup")
 	}
+
 	return g
 }
 
@@ -96,6 +103,7 @@ func (g *cgroup) limit(percent int) {
 func (g *cgroup) start(c *system.Cluster, node string, cmd *exec.Cmd) {
 	must.NoError(g.t, c.Do(node, cmd.Start))
 	g.t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has killed it
+
 	for _, folder := range g.folders {
 		must.NoError(g.t, os.WriteFile(filepath.Join(folder, "cgroup.procs"), []byte(strconv.Itoa(cmd.Process.Pid)), 0))
 	}

@@ -1,6 +1,6 @@
-// Package clock shifts the wall clock of a program that imports it, and leaves the host's clock alone. Linux has no namespace
-// for that clock, and libfaketime can't enter a static program. So this package replaces the runtime's pointer to the vDSO's
-// clock_gettime. It works on amd64 only.
+// Package clock shifts the wall clock of a program that imports it, and leaves the host's clock
+// alone. Linux has no namespace for that clock, and libfaketime can't enter a static program. So
+// this package replaces the runtime's pointer to the vDSO's clock_gettime. It works on amd64 only.
 package clock
 
 import (

@@ -14,9 +14,11 @@ func init() {
 		return
 	}
 	defer f.Close()
+
 	seconds, err := syscall.Mmap(int(f.Fd()), 0, 8, syscall.PROT_READ, syscall.MAP_SHARED)
 	if err != nil {
 		panic(err)
 	}
+
 	intercept(&seconds[0])
 }

@@ -1,5 +1,5 @@
-// Package samples has small files of nginx and HAProxy, and what an import must make of each. The importers' tests check
-// that, and test/convert has the real programs confirm it.
+// Package samples has small files of nginx and HAProxy, and what an import must make of each. The
+// importers' tests check that, and test/convert has the real programs confirm it.
 package samples
 
 import (
@@ -50,6 +50,7 @@ func Folder(t *testing.T) string {
 		file := filepath.Join(folder, name)
 		must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)))
 	}
+
 	return folder
 }
 
@@ -61,17 +62,25 @@ func (s Sample) Check(t *testing.T, result *convert.Result, err error) {
 		}
 		return
 	}
+
 	table, err := route.Compile(result.Config)
 	must.NoError(t, err)
+
 	var refused []string
 	for path := range strings.FieldsSeq(Paths) {
 		m := table.Lookup(&route.Request{
-			Listener: "0.0.0.0:8080", Scheme: "http", Method: "GET", Host: "one.example", Path: path, Client: netip.MustParseAddrPort("127.0.0.1:1"),
+			Listener: "0.0.0.0:8080",
+			Scheme:   "http",
+			Method:   "GET",
+			Host:     "one.example",
+			Path:     path,
+			Client:   netip.MustParseAddrPort("127.0.0.1:1"),
 		})
 		if m.Forbidden || m.Actions.Answer != nil && m.Actions.Answer.Status >= 400 {
 			refused = append(refused, path)
 		}
 	}
+
 	if got := strings.Join(refused, " "); got != s.Want || result.Whole() != (s.Verdict == Whole) {
 		t.Errorf("got %q (whole: %v), want %s: %q", got, result.Whole(), s.Verdict, s.Want)
 	}

@@ -67,17 +67,21 @@ func changeDirectors(s site, l load) {
 		if broken > 0 || served == 0 {
 			s.t.Errorf("new connections: %+v, want none broken", count)
 		}
+
 		s.t.Logf("%d new connections, %.0f a second", served, float64(served)/took.Seconds())
 	}()
 	// survived waits until every transfer has carried data since the change.
 	survived := func(change string) {
 		s.t.Helper()
+
 		since := time.Now()
 		s.await(func() string { return fmt.Sprintf("<%d stand still>", transfers.Standing(since)) }, "<0 ")
+
 		tally := transfers.Tally()
 		if tally.Open != l.open {
 			s.t.Fatalf("%s: %+v, want %d open", change, tally, l.open)
 		}
+
 		s.t.Logf("%s: %d open, longest stall %v", change, tally.Open, tally.Longest.Round(time.Millisecond))
 	}
 
@@ -90,7 +94,10 @@ func changeDirectors(s site, l load) {
 	s.leavesQuickly("drained", first, func() error {
 		_, err := s.Exec(ctx, first, "drover", "bgp", "drain", "--reason", "a new kernel")
 		return err
-	}, func() { survived("drained"); s.typed(first, "drover bgp resume") })
+	}, func() {
+		survived("drained")
+		s.typed(first, "drover bgp resume")
+	})
 	survived("resumed")
 
 	s.leavesQuickly("stopped", second, func() error { return s.StopServer(ctx, second) }, func() {
@@ -119,10 +126,12 @@ func changeDirectors(s site, l load) {
 // leavesQuickly makes a director leave and return, until its routes have once gone within a second.
 func (s site) leavesQuickly(how, director string, leave func() error, mend func()) {
 	s.t.Helper()
+
 	for range 8 {
 		began := time.Now()
 		left := make(chan error, 1)
 		go func() { left <- leave() }()
+
 		gone := s.AwaitRoutes(s.t.Context(), false, director)
 		took := time.Since(began)
 		s.must(<-left)
@@ -134,24 +143,29 @@ func (s site) leavesQuickly(how, director string, leave func() error, mend func(
 			return
 		}
 	}
+
 	s.t.Errorf("%s: the routes never went within a second", how)
 }
 
 func TestLastDirectorIsNotDrained(t *testing.T) {
 	t.Parallel()
+
 	s := up(t, "last", &fleet.Config{Lab: lab.Config{Directors: 2, Family: lab.V4}})
 	s.must(s.Join(t.Context(), s.Directors...))
+
 	drain := func(node string) func() string {
 		return func() string {
 			_, err := s.Exec(t.Context(), node, "drover", "bgp", "drain")
 			return fmt.Sprint(err)
 		}
 	}
+
 	s.await(drain(s.Directors[0]), "<nil>")
 	s.await(func() string { // until a hello has brought the news
 		defer s.typed(s.Directors[1], "drover bgp resume")
 		return drain(s.Directors[1])()
 	}, "no other director announces")
+
 	s.typed(s.Directors[1], "drover bgp drain --force")
 	s.await(func() string { return fmt.Sprint(s.status(s.Directors[0]).Verdict.Level) }, "critical")
 	s.typed(s.Directors[1], "drover bgp resume")

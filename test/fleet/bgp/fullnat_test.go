@@ -31,6 +31,7 @@ type fullNATSite struct {
 
 func upFullNAT(t *testing.T, name string) fullNATSite {
 	t.Helper()
+
 	s := fullNATSite{site: up(t, name, &fleet.Config{Lab: lab.Config{Mode: lab.FNAT, Layout: lab.Remote}})}
 	s.services = s.Services()
 	for i, lines := range []string{"lvs_sched mh\nmh-port", "lvs_sched rr\nsyn_proxy"} {
@@ -39,12 +40,15 @@ func upFullNAT(t *testing.T, name string) fullNATSite {
 		s.settings.More += fmt.Sprintf("virtual_server %v 8080 {\nprotocol TCP\nlvs_method FNAT\nladdr_group_name %s\n%s\nreal_server %v 8080 {\nTCP_CHECK {\n}\n}\n}\n",
 			vip, fleet.LocalGroup, lines, s.Topology.Addr(lab.Servers[0], lab.V4))
 	}
+
 	s.settings.More += fmt.Sprintf("virtual_server %v 53 {\nprotocol UDP\nlvs_method FNAT\nladdr_group_name %s\nreal_server %v 53 {\n}\n}\n",
 		s.Topology.VIPs[0], fleet.LocalGroup, s.Topology.Addr(lab.Servers[0], lab.V4))
 	s.must(s.Write(s.settings, s.Directors...))
+
 	for _, node := range slices.Concat(s.Directors, lab.Servers, []string{lab.Gate}) {
 		s.must(s.Do(node, func() error { return sysctl.Set("net/ipv4/conf/all/rp_filter", "1") }))
 	}
+
 	return s
 }
 
@@ -60,12 +64,15 @@ func (s fullNATSite) open(each int) *transfer.Set {
 // carry waits until every transfer has carried data since a change.
 func (s fullNATSite) carry(change string, transfers *transfer.Set) {
 	s.t.Helper()
+
 	since := time.Now()
 	s.await(func() string { return fmt.Sprintf("<%d stand still>", transfers.Standing(since)) }, "<0 ")
+
 	tally := transfers.Tally()
 	if tally.Lost() > 0 {
 		s.t.Fatalf("%s: %+v, want none broken", change, tally)
 	}
+
 	s.t.Logf("%s: %d open, longest stall %v", change, tally.Open, tally.Longest.Round(time.Millisecond))
 }
 
@@ -86,6 +93,7 @@ func (s fullNATSite) openOn(node string) string {
 // dial opens a connection to each service, and returns a function that makes a request on each.
 func (s fullNATSite) dial() (ask func()) {
 	s.t.Helper()
+
 	conns := make([]net.Conn, len(s.services))
 	for i, at := range s.services {
 		s.must(s.Do(lab.Client, func() (err error) {
@@ -94,8 +102,10 @@ func (s fullNATSite) dial() (ask func()) {
 		}))
 		s.t.Cleanup(func() { conns[i].Close() })
 	}
+
 	return func() {
 		s.t.Helper()
+
 		for _, conn := range conns {
 			s.must(conn.SetDeadline(time.Now().Add(harness.Timeout)))
 			_, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: lab\r\n\r\n")
@@ -110,15 +120,18 @@ func (s fullNATSite) dial() (ask func()) {
 // flow opens a UDP flow, and returns a function that waits for an echo on it.
 func (s fullNATSite) flow() (echo func()) {
 	s.t.Helper()
+
 	var conn *net.UDPConn
 	s.must(s.Do(lab.Client, func() (err error) {
 		conn, err = net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(s.Topology.VIPs[0], 53)))
 		return err
 	}))
 	s.t.Cleanup(func() { conn.Close() })
+
 	sent := 0
 	return func() {
 		s.t.Helper()
+
 		sent++
 		s.await(func() string {
 			answer := make([]byte, 1500)
@@ -193,7 +206,8 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 	}
 }
 
-// TestFullNATWithoutOwner measures what a restart and a power cut cost: the owner's connections wait for it, and no others.
+// TestFullNATWithoutOwner measures what a restart and a power cut cost: the owner's connections
+// wait for it, and no others.
 func TestFullNATWithoutOwner(t *testing.T) {
 	t.Parallel()
 	s := upFullNAT(t, "owner")

@@ -36,6 +36,7 @@ type site struct {
 
 func up(t *testing.T, name string, c *fleet.Config) site {
 	t.Helper()
+
 	c.Lab.Name = leftover.Prefix() + name
 	c.Lab.Program = harness.Program
 	f, err := fleet.Up(t.Context(), *c)
@@ -46,10 +47,12 @@ func up(t *testing.T, name string, c *fleet.Config) site {
 				t.Logf("%s:\n%s", node, log)
 			}
 		}
+
 		if err := f.Down(); err != nil {
 			t.Error(err)
 		}
 	})
+
 	return site{f, t}
 }
 
@@ -78,6 +81,7 @@ func (s site) status(node string) *status.Snapshot {
 // await polls until the text that get returns contains all that is wanted.
 func (s site) await(get func() string, want ...string) {
 	s.t.Helper()
+
 	harness.Eventually(s.t, func() string {
 		got := get()
 		if slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(got, text) }) {

@@ -67,7 +67,8 @@ func TestTwoRouters(t *testing.T) {
 	s.await(s.routes("rs3"), "198.51.100.100/32", "2001:db8:3::100/128", "BGP.next_hop: 2001:db8:2::1")
 	s.await(s.routes(lab.Gate), "BGP.community: (64497,80)", "BGP.med: 7")
 
-	// The drain's delay lets each router's own routes arrive. They must neither pass on, nor keep ours from coming back.
+	// The drain's delay lets each router's own routes arrive. They must neither pass on, nor keep
+	// ours from coming back.
 	out, err := s.Exec(t.Context(), only, "drover", "bgp", "drain")
 	if err == nil || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("drain of the only director: %v\n%s\nwant a refusal", err, out)
@@ -134,25 +135,31 @@ func TestWithdrawsWhatItCannotServe(t *testing.T) {
 
 func TestGracefulRestart(t *testing.T) {
 	t.Parallel()
+
 	s := up(t, "graceful", &fleet.Config{
 		Lab: lab.Config{Directors: 1, Family: lab.V4}, GracefulRestart: true,
 		Settings: fleet.Settings{Neighbor: "hold_time 240", BGP: "graceful_restart 240", NoSync: true},
 	})
+
 	s.must(s.Join(t.Context(), only))
+
 	for how, end := range map[string]func(context.Context, string) error{"killed": s.KillServer, "stopped": s.StopServer} {
 		s.must(end(t.Context(), only))
 		s.await(s.sessions, "graceful restart active")
 		s.must(s.StartServer(t.Context(), only))
+
 		for deadline := time.Now().Add(harness.Timeout); ; time.Sleep(10 * time.Millisecond) {
 			done := !strings.Contains(s.sessions(), "graceful restart active")
 			if hops, err := s.NextHops(s.Topology.VIPs[0]); len(hops) == 0 || time.Now().After(deadline) {
-				t.Fatalf("%s: next hops %v, %v; want the route all through the restart:\n%s", how, hops, err, s.sessions())
+				t.Fatalf("%s: next hops %v, %v; want the route all through the restart:\n%s",
+					how, hops, err, s.sessions())
 			}
 			if done {
 				break
 			}
 		}
 	}
+
 	s.awaitStatus(only, "All is well", "announced")
 }
 

@@ -1,7 +1,7 @@
 //go:build fleet
 
-// Package dns tests the director's name server behind bind9 and unbound. All of it runs in one network namespace without
-// links, with a root server of its own.
+// Package dns tests the director's name server behind bind9 and unbound. All of it runs in one
+// network namespace without links, with a root server of its own.
 package dns
 
 import (
@@ -45,6 +45,7 @@ func drover(t *testing.T, args ...string) string {
 
 func addAddresses(t *testing.T, addresses ...string) {
 	t.Helper()
+
 	for _, a := range addresses {
 		args := []string{"address", "replace", a, "dev", "lo"}
 		if strings.Contains(a, ":") {
@@ -63,6 +64,7 @@ func write(t *testing.T, path, text string) string {
 // eventually polls until got returns a text that contains want, and returns how long that took.
 func eventually(t *testing.T, want string, got func() string) time.Duration {
 	t.Helper()
+
 	for begin := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		text := got()
 		if strings.Contains(text, want) {
@@ -96,17 +98,24 @@ func (d daemon) log() string {
 
 func start(t *testing.T, program string, args ...string) daemon {
 	t.Helper()
+
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must.NoError(t, err)
 	defer log.Close()
+
 	cmd := exec.Command(program, args...)
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+t.TempDir())
 	must.NoError(t, cmd.Start())
+
 	d := daemon{cmd.Process.Pid, log.Name()}
 	t.Cleanup(func() {
-		kill := time.AfterFunc(30*time.Second, func() { t.Errorf("%s ignores SIGTERM", program); _ = cmd.Process.Kill() })
+		kill := time.AfterFunc(30*time.Second, func() {
+			t.Errorf("%s ignores SIGTERM", program)
+			_ = cmd.Process.Kill()
+		})
+
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 		kill.Stop()
@@ -115,18 +124,22 @@ func start(t *testing.T, program string, args ...string) daemon {
 			t.Logf("%s:\n%s", program, text[max(0, len(text)-3000):])
 		}
 	})
+
 	return d
 }
 
 // startDirector runs a director, and returns it with the path of its file once its API answers.
 func startDirector(t *testing.T, text string) (daemon, string) {
 	t.Helper()
+
 	file := write(t, filepath.Join(t.TempDir(), "keepalived.conf"), text)
 	d := start(t, os.Getenv("DROVER"), "director", "-l", "-f", file)
+
 	eventually(t, "Zone ", func() string {
 		out, _ := exec.Command(os.Getenv("DROVER"), "dns").CombinedOutput()
 		return string(out)
 	})
+
 	return d, file
 }
 
@@ -135,10 +148,12 @@ func problems(t *testing.T) func() string {
 	return func() string {
 		var s status.Snapshot
 		must.NoError(t, json.Unmarshal([]byte(drover(t, "status", "--json")), &s))
+
 		var codes []status.Code
 		for _, p := range s.Verdict.Problems {
 			codes = append(codes, p.Code)
 		}
+
 		return fmt.Sprint(codes)
 	}
 }
@@ -146,12 +161,15 @@ func problems(t *testing.T) func() string {
 // startNamed runs bind9 at an address, with one zone.
 func startNamed(t *testing.T, address, options, name, kind, records string) daemon {
 	t.Helper()
+
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "zone"), records)
+
 	d := start(t, "named", "-g", "-4", "-c", write(t, filepath.Join(folder, "named.conf"), fmt.Sprintf(`
 options { directory %q; pid-file none; session-keyfile none; listen-on { %s; }; dnssec-validation no; notify no; %s };
 controls { };
 zone %q { type %s; file "zone"; };`, folder, address, options, name, kind)))
+
 	eventually(t, " running\n", d.log)
 	return d
 }
@@ -161,6 +179,7 @@ type site struct{ failing, silent atomic.Bool }
 
 func startSite(t *testing.T, addresses ...string) *site {
 	t.Helper()
+
 	addAddresses(t, addresses...)
 	s := &site{}
 	web := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -171,12 +190,14 @@ func startSite(t *testing.T, addresses ...string) *site {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})}
+
 	for _, a := range addresses {
 		l, err := net.Listen("tcp", net.JoinHostPort(a, "80"))
 		must.NoError(t, err)
 		go web.Serve(l) //nolint:errcheck // it ends by Close
 	}
 	t.Cleanup(func() { web.Close() })
+
 	return s
 }
 
@@ -190,10 +211,12 @@ func ask(at string, m *dns.Msg) string {
 	if err != nil {
 		return err.Error()
 	}
+
 	var data []string
 	for _, record := range r.Answer {
 		data = append(data, dns.Field(record, 1))
 	}
+
 	slices.Sort(data)
 	return fmt.Sprint(dns.RcodeToString[r.Rcode], " ", data)
 }
@@ -206,7 +229,8 @@ func only(address string) string { return "NOERROR [" + address + "]" }
 
 const httpCheck = "HTTP_GET {\nconnect_port 80\nurl {\npath /\n}\n}\n"
 
-// zoneFile returns a keepalived.conf with two sites. Its arguments are further lines for the zone and for the site east.
+// zoneFile returns a keepalived.conf with two sites. Its arguments are further lines for the zone
+// and for the site east.
 func zoneFile(inZone, inEast string) string {
 	return `drover {
 metrics 127.0.0.1:9650

@@ -51,27 +51,36 @@ drover {
     }
 }
 `)
+
 	l, err := lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + "dns", Program: os.Getenv("DROVER"), Directors: 2, Keepalived: file})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Down()) })
+
 	if got := l.Topology.VIP(lab.V6); got != netip.MustParseAddr(vip6) {
 		t.Fatal("the lab's VIP is", got)
 	}
+
 	gives := func(want string) {
 		t.Helper()
+
 		for _, at := range []string{vip4, vip6} { // a connected socket takes only replies from the address that it has asked
 			eventually(t, only(want), func() (got string) {
-				must.NoError(t, l.Do(lab.Client, func() error { got = lookUp(at, "shop")(); return nil }))
+				must.NoError(t, l.Do(lab.Client, func() error {
+					got = lookUp(at, "shop")()
+					return nil
+				}))
 				return got
 			})
 		}
 	}
+
 	gives(vip4)
 	directors := l.Topology.DirectorNodes()
 	eventually(t, "stands by", func() string {
 		out, err := l.Exec(t.Context(), directors[1], "drover", "dns")
 		return fmt.Sprint(string(out), err)
 	})
+
 	must.NoError(t, l.StopServer(t.Context(), lab.Servers[0]))
 	gives(away)
 	must.NoError(t, l.StartServer(t.Context(), lab.Servers[0]))

@@ -24,10 +24,13 @@ var resolvers = map[string]string{"bind9": bind, "unbound": unbound}
 // startResolvers runs a root server that delegates the zone, and both resolvers at their strictest.
 func startResolvers(t *testing.T) {
 	t.Helper()
+
 	addAddresses(t, root, bind, unbound)
 	startNamed(t, root, "recursion no;", ".", "primary",
-		fmt.Sprintf(". 3600 SOA root. root. 1 1 1 1 1\n%s%[2]s. 3600 NS ns.%[2]s.\nns.%[2]s. 3600 A %s\n", hints, zone, server))
+		fmt.Sprintf(". 3600 SOA root. root. 1 1 1 1 1\n%s%[2]s. 3600 NS ns.%[2]s.\nns.%[2]s. 3600 A %s\n",
+			hints, zone, server))
 	startNamed(t, bind, "allow-recursion { any; }; qname-minimization strict; query-source address "+bind+";", ".", "hint", hints)
+
 	folder := t.TempDir()
 	start(t, "unbound", "-d", "-c", write(t, filepath.Join(folder, "unbound.conf"), fmt.Sprintf(`server:
 	interface: %[1]s
@@ -46,6 +49,7 @@ func startResolvers(t *testing.T) {
 	client-subnet-zone: "near.%[4]s"
 	max-client-subnet-ipv4: 32
 `, unbound, folder, write(t, filepath.Join(folder, "hints"), hints), zone)))
+
 	for _, at := range resolvers {
 		eventually(t, only(east), lookUp(at, "shop"))
 	}
@@ -54,11 +58,14 @@ func startResolvers(t *testing.T) {
 // follow makes the site east fail, and returns how long each resolver went on giving it.
 func follow(t *testing.T, fault *atomic.Bool) map[string]time.Duration {
 	t.Helper()
+
 	for _, at := range resolvers { // from now on they have it for the whole TTL
 		eventually(t, only(east), lookUp(at, "shop"))
 	}
+
 	fault.Store(true)
 	defer fault.Store(false)
+
 	begin := time.Now()
 	took := map[string]time.Duration{}
 	eventually(t, "both", func() string {
@@ -67,23 +74,28 @@ func follow(t *testing.T, fault *atomic.Bool) map[string]time.Duration {
 				took[name] = time.Since(begin)
 			}
 		}
+
 		if len(took) < len(resolvers) {
 			return fmt.Sprint(took)
 		}
+
 		return "both"
 	})
+
 	t.Log("followed after", took)
 	return took
 }
 
 func followsWithin(t *testing.T, fault *atomic.Bool, limit time.Duration) {
 	t.Helper()
+
 	limit += time.Second // unbound counts in whole seconds, and keeps a record through the last one
 	for range 5 {
 		if took := follow(t, fault); max(took["bind9"], took["unbound"]) <= limit {
 			return
 		}
 	}
+
 	t.Errorf("the resolvers never followed within %v", limit)
 }
 
@@ -103,6 +115,7 @@ func TestBehindResolvers(t *testing.T) {
 			expect(t, ask(at, question("shop", dns.TypeAAAA)), only(east6))
 			expect(t, lookUp(at, "nothing")(), "NXDOMAIN []")
 			expect(t, lookUp(at, "near")(), only(map[string]string{bind: east, unbound: west}[at]))
+
 			eventually(t, "asked 1 more", func() string { // an empty answer is cached, unless its TTL ends meanwhile
 				m := question("shop", dns.TypeMX)
 				ask(at, m)
@@ -110,6 +123,7 @@ func TestBehindResolvers(t *testing.T) {
 				ask(at, m)
 				ask(at, m)
 				ask(server, m)
+
 				return fmt.Sprint("asked ", counter(t, "empty")-before, " more")
 			})
 		})
@@ -140,6 +154,7 @@ func TestDefaultTimes(t *testing.T) {
 	startDirector(t, zoneFile("", ""))
 	eventually(t, only(east), lookUp(server, "shop"))
 	startResolvers(t)
+
 	const delay, timeout, pause, ttl = 5, 5, 3, 30
 	followsWithin(t, &eastSite.silent, (delay+timeout+pause+timeout+ttl)*time.Second)
 }

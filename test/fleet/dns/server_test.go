@@ -36,7 +36,8 @@ func TestServer(t *testing.T) {
 	}
 	large := ""
 	for i := range 3 {
-		large += fmt.Sprintf("site s%d {\naddress %s\nTCP_CHECK {\nconnect_port 80\n}\n}\n", i, strings.Join(many[8*i:8*i+8], " "))
+		large += fmt.Sprintf("site s%d {\naddress %s\nTCP_CHECK {\nconnect_port 80\n}\n}\n",
+			i, strings.Join(many[8*i:8*i+8], " "))
 	}
 	large += "name large {\nsite s0\nsite s1\nsite s2\n}\n"
 	file := func(inZone, inEast string) string {
@@ -62,6 +63,7 @@ func TestServer(t *testing.T) {
 				expect(t, dig(t, at, transport+" sHoP."+zone), "flags: qr aa;", "udp: 1232", "sHoP."+zone+". 30 IN A "+east)
 			}
 		}
+
 		for line, want := range map[string]string{
 			"+recurse example.org":                    "status: REFUSED",
 			"+opcode=notify " + zone + " SOA":         "opcode: NOTIFY, status: REFUSED",
@@ -80,6 +82,7 @@ func TestServer(t *testing.T) {
 		done := make(chan struct{})
 		defer asking.Wait()
 		defer close(done)
+
 		asking.Go(func() {
 			for {
 				select {
@@ -87,6 +90,7 @@ func TestServer(t *testing.T) {
 					return
 				case <-time.After(10 * time.Millisecond):
 				}
+
 				r, _, err := (&dns.Client{Timeout: time.Minute}).Exchange(question("shop", dns.TypeA), server+":53")
 				if err != nil || len(r.Answer) != 1 || dns.Field(r.Answer[0], 1) != east {
 					t.Errorf("during the reload: %v, %v", r, err)
@@ -94,6 +98,7 @@ func TestServer(t *testing.T) {
 				}
 			}
 		})
+
 		eastSite.silent.Store(true)
 		reload(t, "name new {\npolicy failover\nsite east\nsite west\n}", "virtualhost shop.example.com")
 		eventually(t, "The reloaded zone takes effect when", func() string { return drover(t, "dns") })
@@ -117,6 +122,7 @@ func TestServer(t *testing.T) {
 		other, err := net.Listen("tcp", second+":53")
 		must.NoError(t, err)
 		defer other.Close()
+
 		reload(t, "listen "+second, "")
 		eventually(t, "[dns_not_listening]", problems(t))
 		expect(t, lookUp(server, "shop")(), only(east))
@@ -129,15 +135,18 @@ func TestServer(t *testing.T) {
 		conn, err := dns.Dial("udp", server+":53")
 		must.NoError(t, err)
 		defer conn.Close()
+
 		must.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 		good := question("shop", dns.TypeA)
 		wire, _ := good.Pack()
 		response, _ := new(dns.Msg).SetReply(question("shop", dns.TypeA)).Pack()
 		logged := len(director.log())
+
 		for n := range wire {
 			_, _ = conn.Write(wire[:n])
 			_, _ = conn.Write(response)
 		}
+
 		must.NoError(t, conn.WriteMsg(good))
 		if first, err := conn.ReadMsg(); err != nil || len(first.Answer) != 1 || counter(t, "malformed") != 2*len(wire) {
 			t.Errorf("the first response is %v, %v; %d were malformed", first, err, counter(t, "malformed"))
@@ -156,10 +165,12 @@ func TestServer(t *testing.T) {
 				first = conn
 			}
 		}
+
 		expect(t, dig(t, server, "+tcp shop."+zone), "A "+east)
 		if open := strings.Count(must.Run(t, "ss", "-Htn", "state", "established", "sport", "=", ":53"), "\n"); open > 32 {
 			t.Errorf("%d connections are open", open)
 		}
+
 		must.NoError(t, first.SetDeadline(time.Now().Add(time.Minute)))
 		if _, err := first.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			t.Errorf("the oldest connection: %v", err)
@@ -170,12 +181,14 @@ func TestServer(t *testing.T) {
 		conn, err := dns.Dial("udp", server+":53")
 		must.NoError(t, err)
 		defer conn.Close()
+
 		eventually(t, "true true", func() string {
 			for range 20 {
 				must.NoError(t, conn.WriteMsg(question("shop", dns.TypeA)))
 			}
 			return fmt.Sprint(counter(t, "slipped") > 0, counter(t, "dropped") > 0)
 		})
+
 		expect(t, dig(t, server, "+tcp shop."+zone), "A "+east)
 	})
 	t.Run("the zone is removed", func(t *testing.T) {

@@ -17,6 +17,7 @@ func TestECMP(t *testing.T) {
 	for _, mode := range []lab.Mode{lab.DR, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
+
 			s := newSite(t, mode, 3, variant{withoutRS3: true})
 			s.subtest("a server that one director lacks", (*site).lackingServer) // all have rs3 afterwards
 			s.subtest("young connections", (*site).young)
@@ -36,6 +37,7 @@ func (s *site) young() {
 			defer s.run(node, "ip address del %v/%d dev lo", vip, vip.BitLen())
 		}
 	}
+
 	old := s.dialAll(50, wlcPort)
 	for i := range 4 {
 		young := append(s.dialAll(10, wlcPort), s.dialAll(10, mhPort)...)
@@ -56,21 +58,25 @@ func (s *site) persistence() {
 				s.t.Errorf("%v reaches the servers %s", client, servers)
 			}
 		}
+
 		if len(used) != len(lab.Servers) {
 			s.t.Errorf("the clients of %v reach %d servers", vip, len(used))
 		}
 	}
 }
 
-// lackingServer moves connections to a director that gets their server later. They wait, although mh would pick another.
+// lackingServer moves connections to a director that gets their server later. They wait, although
+// mh would pick another.
 func (s *site) lackingServer() {
 	first, last := s.Directors[0], s.Directors[2]
 	s.reload(variant{}, first)
 	s.via(first)
+
 	conns := s.dialAll(30, mhPort)
 	want := s.whole("before", conns)
 	s.await("the lack is reported", func() bool { return s.syncOf(last).Stranded >= strings.Count(want, "3") })
 	s.via(last)
+
 	got := make(chan string, 1)
 	go func() { got <- ask(conns, 1) }()
 	s.await("packets are held back", func() bool { return len(got) > 0 || s.dropsAwaited(last) })
@@ -78,6 +84,7 @@ func (s *site) lackingServer() {
 	if got := <-got; got != want || !strings.Contains(want, "3") {
 		s.t.Errorf("the servers were %s, and are %s", want, got)
 	}
+
 	s.await("the lack is over", func() bool { return s.syncOf(last).Stranded == 0 })
 }
 
@@ -91,17 +98,19 @@ func (s *site) dropsAwaited(node string) bool {
 // counter returns a counter of packets, as drover datapath status prints it.
 func (s *site) counter(node, name string) string {
 	s.t.Helper()
+
 	for line := range strings.Lines(s.run(node, "drover datapath status --all")) {
 		if words := strings.Fields(line); len(words) > 2 && words[1] == name {
 			return words[2]
 		}
 	}
+
 	s.t.Fatalf("%s has no counter %s", node, name)
 	return ""
 }
 
-// lostServer fails the checks of rs2 on one director. That director carries the others' connections to rs2 meanwhile, and
-// hashes as they do afterwards, which shows without sync.
+// lostServer fails the checks of rs2 on one director. That director carries the others' connections
+// to rs2 meanwhile, and hashes as they do afterwards, which shows without sync.
 func (s *site) lostServer() {
 	first, second := s.Directors[0], s.Directors[1]
 	idle := func() int {
@@ -136,12 +145,13 @@ func (s *site) lostServer() {
 	s.whole("without sync", conns)
 }
 
-// TestSoakEightDirectors hands busy connections from one director to the next, and leaves them at each for longer than a
-// bystander's copy would last.
+// TestSoakEightDirectors hands busy connections from one director to the next, and leaves them at
+// each for longer than a bystander's copy would last.
 func TestSoakEightDirectors(t *testing.T) {
 	const established = 12 * time.Second
 	s := newSite(t, lab.DR, 8, variant{more: "global_defs {\nlvs_timeouts tcp 12\n}\n"})
 	s.via(s.Directors...)
+
 	conns := s.dialAll(100, wlcPort)
 	want := s.whole("at first", conns)
 	for i, node := range s.Directors {
@@ -149,6 +159,7 @@ func TestSoakEightDirectors(t *testing.T) {
 		if i%2 == 1 { // the former owner returns with its old table
 			must.NoError(t, s.StopServer(t.Context(), s.Directors[i-1]))
 		}
+
 		for began := time.Now(); time.Since(began) < established*5/4; time.Sleep(time.Second) {
 			if got := s.whole("at "+node, conns); got != want {
 				t.Fatalf("at %s: the servers were %s, and are %s", node, want, got)

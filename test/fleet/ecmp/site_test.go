@@ -49,22 +49,26 @@ type variant struct {
 
 func newSite(t *testing.T, mode lab.Mode, directors int, v variant) *site {
 	t.Helper()
+
 	f, err := fleet.Up(t.Context(), fleet.Config{Router: fleet.NoRouter, Lab: lab.Config{
 		Name: fmt.Sprintf("%s%s%d", leftover.Prefix(), mode, directors), Program: harness.Program,
 		Mode: mode, Layout: mode.Layouts()[0], Directors: directors,
 	}})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, f.Down()) })
+
 	s := &site{f, t}
 	for _, rs := range lab.Servers {
 		for port := wlcPort; port <= persistentPort; port++ {
 			s.serve(rs, port)
 		}
 	}
+
 	must.NoError(t, f.Write(s.settings(v), f.Directors...))
 	for _, node := range f.Directors {
 		must.NoError(t, f.StartServer(t.Context(), node))
 	}
+
 	s.awaitSync()
 	return s
 }
@@ -84,19 +88,25 @@ func (s *site) settings(v variant) fleet.Settings {
 	if v.withoutRS3 {
 		servers = servers[:2]
 	}
+
 	for _, vip := range s.Topology.VIPs {
 		add := func(port int, lines string) {
-			text += fmt.Sprintf("virtual_server %v %d {\nlvs_method %s\ndelay_loop 1\n%s\n", vip, port, strings.ToUpper(string(s.Config.Mode)), lines)
+			text += fmt.Sprintf("virtual_server %v %d {\nlvs_method %s\ndelay_loop 1\n%s\n",
+				vip, port, strings.ToUpper(string(s.Config.Mode)), lines)
 			for i, rs := range servers {
-				text += fmt.Sprintf("real_server %v %d {\nweight %d\nTCP_CHECK {\nconnect_port 80\nconnect_timeout 2\nretry 1\ndelay_before_retry 1\n}\n}\n", s.addr(rs, vip), port, 7+i)
+				text += fmt.Sprintf("real_server %v %d {\nweight %d\nTCP_CHECK {\nconnect_port 80\nconnect_timeout 2\nretry 1\ndelay_before_retry 1\n}\n}\n",
+					s.addr(rs, vip), port, 7+i)
 			}
+
 			text += "}\n"
 		}
+
 		add(wlcPort, "protocol TCP\nlvs_sched wlc")
 		add(mhPort, "protocol TCP")
 		add(persistentPort, "protocol TCP\nlvs_sched wlc\npersistence_timeout 300")
 		add(echoPort, "protocol UDP")
 	}
+
 	return fleet.Settings{Neighbor: "hold_time 9", Servers: servers, More: text, NoSync: v.noSync}
 }
 
@@ -129,6 +139,7 @@ func (s *site) via(directors ...string) {
 
 func (s *site) await(what string, done func() bool) {
 	s.t.Helper()
+
 	harness.Eventually(s.t, func() string {
 		if done() {
 			return ""
@@ -146,10 +157,12 @@ func (s *site) syncOf(node string) status.SyncStatus {
 
 func (s *site) awaitSync() {
 	s.t.Helper()
+
 	for _, node := range s.Directors {
 		s.await(node+" is in step with all", func() bool {
 			peers := s.syncOf(node).Peers
-			return len(peers) == len(s.Directors)-1 && !slices.ContainsFunc(peers, func(p status.SyncPeer) bool { return !p.Synced })
+			return len(peers) == len(s.Directors)-1 &&
+				!slices.ContainsFunc(peers, func(p status.SyncPeer) bool { return !p.Synced })
 		})
 	}
 }
@@ -161,13 +174,16 @@ func (s *site) serve(rs string, port int) {
 		l, err = net.Listen("tcp", netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(port)).String())
 		return err
 	}))
+
 	ctx := s.t.Context()
 	s.t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			go func() {
 				defer c.Close()
 				defer context.AfterFunc(ctx, func() { c.Close() })()
+
 				buffer := make([]byte, 4096)
 				for n, err := c.Read(buffer); err == nil; n, err = c.Read(buffer) {
 					_, _ = c.Write(bytes.Repeat([]byte(rs[len(rs)-1:]), n)) // the next read fails too
@@ -180,6 +196,7 @@ func (s *site) serve(rs string, port int) {
 // dial opens n connections to an address. The client picks their source if it is the zero value.
 func (s *site) dial(n int, source netip.Addr, to netip.AddrPort) (conns []net.Conn) {
 	s.t.Helper()
+
 	dialer := net.Dialer{Timeout: harness.Timeout, LocalAddr: &net.TCPAddr{IP: source.AsSlice()}}
 	must.NoError(s.t, s.Do(lab.Client, func() error {
 		for range n {
@@ -190,8 +207,10 @@ func (s *site) dial(n int, source netip.Addr, to netip.AddrPort) (conns []net.Co
 			s.t.Cleanup(func() { c.Close() })
 			conns = append(conns, c)
 		}
+
 		return nil
 	}))
+
 	return conns
 }
 
@@ -204,7 +223,8 @@ func (s *site) dialAll(n int, port uint16) (conns []net.Conn) {
 	return conns
 }
 
-// ask exchanges size bytes on each connection at once. It returns a digit for each one's server, or "!" if it is broken.
+// ask exchanges size bytes on each connection at once. It returns a digit for each one's server, or
+// "!" if it is broken.
 func ask(conns []net.Conn, size int) string {
 	servers := bytes.Repeat([]byte("!"), len(conns))
 	var all sync.WaitGroup
@@ -220,6 +240,7 @@ func ask(conns []net.Conn, size int) string {
 			}
 		})
 	}
+
 	all.Wait()
 	return string(servers)
 }
@@ -237,6 +258,7 @@ func (s *site) whole(what string, conns []net.Conn) string {
 // newClients gives the client the addresses that end in first and the n-1 next numbers, in a VIP's family.
 func (s *site) newClients(vip netip.Addr, first, n int) (addrs []netip.Addr) {
 	s.t.Helper()
+
 	var commands string
 	for i := range n {
 		b := s.addr(lab.Client, vip).AsSlice()
@@ -247,8 +269,10 @@ func (s *site) newClients(vip netip.Addr, first, n int) (addrs []netip.Addr) {
 		if a.Is6() {
 			commands += " nodad preferred_lft 0" // no other test's source
 		}
+
 		commands += "\n"
 	}
+
 	s.run(lab.Client, "echo '%s' | ip -b -", commands)
 	return addrs
 }

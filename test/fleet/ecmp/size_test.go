@@ -13,15 +13,18 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// pathMTU narrows the link to the client. The connections pass one director, and the router's ICMP errors another. Through
-// a tunnel, the client's full packets are too large as well.
+// pathMTU narrows the link to the client. The connections pass one director, and the router's ICMP
+// errors another. Through a tunnel, the client's full packets are too large as well.
 func (s *site) pathMTU() {
 	flows, errors := s.Directors[0], s.Directors[1]
 	s.via(flows)
+
 	for _, vip := range s.Topology.VIPs {
 		ip := map[bool]string{true: "ip -4", false: "ip -6"}[vip.Is4()]
-		s.run(lab.Gate, "%s route add %v via %v table 100; %[1]s rule add iif lo to %[2]v table 100", ip, vip, s.Front(errors, vip))
+		s.run(lab.Gate, "%s route add %v via %v table 100; %[1]s rule add iif lo to %[2]v table 100",
+			ip, vip, s.Front(errors, vip))
 		defer s.run(lab.Gate, "%s rule del table 100", ip)
+
 		for i, client := range s.newClients(vip, 201, 2) { // a server remembers each client's path
 			s.run(lab.Gate, "ip route add %v dev eth0 mtu lock 1280", client)
 			to := netip.AddrPortFrom(vip, []uint16{wlcPort, mhPort}[i])
@@ -47,6 +50,7 @@ func (s *site) fragments() {
 				return err
 			}))
 			defer c.Close()
+
 			if small, large := s.echo(c, 10), s.echo(c, 4000); small != large {
 				s.t.Errorf("%v: a small datagram reaches %s, and a large one %s", c.LocalAddr(), small, large)
 			}
@@ -54,9 +58,11 @@ func (s *site) fragments() {
 	}
 }
 
-// echo repeats a datagram until it comes back, and returns the server's name. The first one may only teach a path's MTU.
+// echo repeats a datagram until it comes back, and returns the server's name. The first one may
+// only teach a path's MTU.
 func (s *site) echo(c net.Conn, size int) (server string) {
 	s.t.Helper()
+
 	sent := lab.Pattern(0, size)
 	buffer := make([]byte, 2*size)
 	s.await("a datagram comes back", func() bool {
@@ -66,5 +72,6 @@ func (s *site) echo(c net.Conn, size int) (server string) {
 		server, _, _ = strings.Cut(string(buffer[:n]), " ")
 		return bytes.HasSuffix(buffer[:n], sent)
 	})
+
 	return server
 }

@@ -28,10 +28,12 @@ func run(m *testing.M) error {
 	if _, err := os.Stat(Program); err != nil {
 		return fmt.Errorf("set DROVER to the program, as make test-fleet does: %w", err)
 	}
+
 	r, err := leftover.Begin()
 	if err != nil {
 		return err
 	}
+
 	m.Run() // the test binary exits with its result
 	return r.End()
 }
@@ -39,11 +41,13 @@ func run(m *testing.M) error {
 // Eventually polls until complaint returns "". After Timeout, it ends the test with the last complaint.
 func Eventually(t testing.TB, complaint func() string) {
 	t.Helper()
+
 	for deadline := time.Now().Add(Timeout); ; time.Sleep(50 * time.Millisecond) {
 		text := complaint()
 		if text == "" {
 			return
 		}
+
 		if time.Now().After(deadline) {
 			t.Fatalf("after %v: %s", Timeout, text)
 		}

@@ -32,9 +32,11 @@ func newHost(t *testing.T, l *lab.Lab, image string) *host {
 	layout := "oci:" + filepath.Join(t.TempDir(), "layout") + ":test"
 	run(t, "skopeo", "copy", "--insecure-policy", "--quiet", "oci-archive:"+image, layout)
 	run(t, "umoci", "unpack", "--image", strings.TrimPrefix(layout, "oci:"), h.bundle)
+
 	pins := h.path("/sys/fs/bpf") // as systemd mounts it
 	must.NoError(t, unix.Mount("bpf", pins, "bpf", 0, "mode=0700"))
 	t.Cleanup(func() { must.NoError(t, unix.Unmount(pins, unix.MNT_DETACH)) })
+
 	return h
 }
 
@@ -49,6 +51,7 @@ func (h *host) configure(s service) {
 	file := filepath.Join(h.bundle, "config.json")
 	text, err := os.ReadFile(file)
 	must.NoError(h.t, err)
+
 	var spec struct {
 		Version string         `json:"ociVersion"`
 		Process map[string]any `json:"process"`
@@ -56,11 +59,13 @@ func (h *host) configure(s service) {
 		Mounts  []any          `json:"mounts"`
 		Linux   map[string]any `json:"linux"`
 	}
+
 	must.NoError(h.t, json.Unmarshal(text, &spec))
 	var capabilities []string
 	for _, name := range s.Capabilities {
 		capabilities = append(capabilities, "CAP_"+name)
 	}
+
 	spec.Process["capabilities"] = map[string]any{"bounding": capabilities, "effective": capabilities, "permitted": capabilities}
 	spec.Process["terminal"] = false
 	spec.Root["readonly"] = s.ReadOnly
@@ -70,6 +75,7 @@ func (h *host) configure(s service) {
 			spec.Mounts = append(spec.Mounts, map[string]any{"source": h.path(from), "destination": to, "options": []string{"rbind", "rprivate"}})
 		}
 	}
+
 	spec.Linux = map[string]any{"readonlyPaths": []string{"/proc/sys"}, "namespaces": []map[string]string{
 		{"type": "pid"}, {"type": "ipc"}, {"type": "mount"}, {"type": "network", "path": "/run/netns/" + h.lab.Namespace(lab.Director)},
 	}}
@@ -105,6 +111,7 @@ func (h *host) start(s service) *container {
 			h.t.Logf("%s:\n%s", c.name, &c.log)
 		}
 	})
+
 	return c
 }
 
@@ -118,6 +125,7 @@ func (c *container) stop(signal string) int {
 // await runs a command in the container until it has this exit status, and prints this text.
 func (c *container) await(command []string, status int, text string) {
 	c.t.Helper()
+
 	harness.Eventually(c.t, func() string {
 		cmd := c.command(append([]string{"exec", c.name}, command...)...)
 		out, _ := cmd.CombinedOutput()

@@ -37,7 +37,8 @@ func composeService(t *testing.T) service {
 	return file.Services.Director
 }
 
-// TestExamplesAgree checks that the Kubernetes example has the settings that TestImage runs, and that both name this version.
+// TestExamplesAgree checks that the Kubernetes example has the settings that TestImage runs, and
+// that both name this version.
 func TestExamplesAgree(t *testing.T) {
 	type pod struct {
 		Containers []struct {
@@ -54,21 +55,26 @@ func TestExamplesAgree(t *testing.T) {
 			HostPath struct{ Path string }
 		}
 	}
+
 	var file struct {
 		Spec struct{ Template struct{ Spec pod } }
 	}
 	readExample(t, "kubernetes.yaml", &file)
 	c := file.Spec.Template.Spec.Containers[0]
+
 	paths := map[string]string{}
 	for _, v := range file.Spec.Template.Spec.Volumes {
 		paths[v.Name] = v.HostPath.Path
 	}
+
 	paths["config"] = "/etc/keepalived" // a Secret
 	got := service{Image: c.Image, ReadOnly: c.SecurityContext.ReadOnlyRootFilesystem, Capabilities: c.SecurityContext.Capabilities.Add}
 	got.Healthcheck.Test = append([]string{"CMD"}, c.ReadinessProbe.Exec.Command...)
+
 	for _, m := range c.VolumeMounts {
 		got.Volumes = append(got.Volumes, paths[m.Name]+":"+m.MountPath)
 	}
+
 	if diff := cmp.Diff(composeService(t), got); diff != "" {
 		t.Errorf("-Compose +Kubernetes:\n%s", diff)
 	}

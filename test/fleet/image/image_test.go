@@ -81,8 +81,10 @@ func TestImage(t *testing.T) {
 		if status := c.stop(signal); signal == "TERM" && status != 0 {
 			t.Errorf("exit status %d", status)
 		}
+
 		c = h.start(s)
 		c.await(s.probe(), 0, "ready")
+
 		since := time.Now()
 		harness.Eventually(t, func() string {
 			if n := transfers.Standing(since); n > 0 {

@@ -17,11 +17,13 @@ const ticketRoute = "POST /console/login/kerberos"
 // negotiate logs in with curl, and then asks with the session's cookie who that is. It returns all that curl prints.
 func (s *site) negotiate(cache, host, body string) string {
 	s.t.Helper()
+
 	url := fmt.Sprintf("https://%s:%d", host, s.Port)
 	common := []string{
 		"-kv", "--no-progress-meter", "--noproxy", "*", "--connect-to", "::" + s.Address(), "-b", "/dev/null",
 		"--interface", fmt.Sprint("127.0.1.", s.clients.Add(1)),
 	}
+
 	args := append([]string{"env", cache, "curl", "--negotiate", "-u", ":", "--json", body, url + "/console/login/kerberos"}, common...)
 	return s.company.Run(s.t, "", append(append(args, "--next", url+"/v1/whoami"), common...)...)
 }

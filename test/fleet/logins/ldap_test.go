@@ -85,17 +85,20 @@ func testIdentity(t *testing.T, c *company.Company) {
 func testLockout(t *testing.T, c *company.Company) {
 	s := newSite(t, c, []string{c.Directory.LDAPS})
 	known := s.browser().logIn("200", "vic", password)
+
 	for _, typed := range []string{"ｖic", "vｉc", "viｃ", "vic"} {
 		for b, i := s.browser(), 0; i < 5; i++ {
 			b.call("POST /console/login", "user", typed, "password", "a guess")
 		}
 	}
+
 	// A slow machine regains tries meanwhile, but fewer than the 10 that an address has by itself.
 	late := s.browser()
 	got := ""
 	for i := 0; i < 9 && !strings.Contains(got, "too_many_tries"); i++ {
 		got = late.call("POST /console/login", "user", "ＶＩＣ", "password", "a guess")
 	}
+
 	has(t, got, "too_many_tries")
 	known.logIn("200", "vic", password)
 }

@@ -33,6 +33,7 @@ func TestMain(m *testing.M) { harness.Main(m) }
 func TestLogins(t *testing.T) {
 	c := company.New(t, harness.Program)
 	serveDirector(t, c)
+
 	for name, test := range map[string]func(*testing.T, *company.Company){
 		"passwords": testPasswords, "local users": testLocalUsers, "identity": testIdentity, "lockout": testLockout, "leaving": testLeaving,
 		"frozen": testFrozen, "outage": testOutage, "check-login": testCheckLogin, "tickets": testTickets, "default times": testDefaultTimes,
@@ -49,6 +50,7 @@ func serveDirector(t *testing.T, c *company.Company) {
 	l, err := net.Listen("unix", c.File("director.sock"))
 	must.NoError(t, err)
 	must.NoError(t, os.Chmod(c.File("director.sock"), 0o666))
+
 	server := &http.Server{ReadHeaderTimeout: harness.Timeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "#", r.Header.Get("Drover-User"), r.Header.Get("Drover-Role"))
 	})}
@@ -74,6 +76,7 @@ func newSite(t *testing.T, c *company.Company, servers []string, lines ...string
 	must.NoError(t, json.Unmarshal([]byte(out), &setup))
 	s.browser().logIn("wrong_login", "ann", password) // a local administrator comes first
 	s.admin = s.browser().want("200", "POST /console/setup", "token", setup.Token, "user", "admin", "password", localPassword)
+
 	return s
 }
 
@@ -87,6 +90,7 @@ type browser struct {
 func (s *site) browser() *browser {
 	jar, _ := cookiejar.New(nil)
 	from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(s.clients.Add(1)))}
+
 	return &browser{site: s, Client: &http.Client{Jar: jar, Timeout: harness.Timeout, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			return s.company.Dial(ctx, from, address)
@@ -101,18 +105,22 @@ func (b *browser) call(route string, pairs ...any) string {
 	for i := 0; i < len(pairs); i += 2 {
 		fields[pairs[i].(string)] = pairs[i+1]
 	}
+
 	body, _ := json.Marshal(fields)
 	method, path, _ := strings.Cut(route, " ")
 	if method == http.MethodGet {
 		body = nil
 	}
+
 	r, _ := http.NewRequest(method, "https://"+b.site.Address()+path, bytes.NewReader(body))
 	r.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {b.authorization}}
+
 	response, err := b.Do(r)
 	if err != nil {
 		return err.Error()
 	}
 	defer response.Body.Close()
+
 	text, _ := io.ReadAll(response.Body)
 	return fmt.Sprintf("%d %s", response.StatusCode, text)
 }

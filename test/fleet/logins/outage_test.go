@@ -16,19 +16,23 @@ func testFrozen(t *testing.T, c *company.Company) {
 	slapd := c.NewSlapd(t)
 	s := newSite(t, c, []string{slapd.LDAPS})
 	slapd.Freeze(t, true)
+
 	const tries, waiting = 12, 4
 	office := s.browser()
 	answers := make(chan string, tries)
 	for range tries {
 		go func() { answers <- office.call("POST /console/login", "user", "ann", "password", password) }()
 	}
+
 	for range tries - waiting {
 		has(t, <-answers, "busy")
 	}
+
 	office.logIn("200", "admin", localPassword).is("# admin").want("200", "GET /console/directory")
 	if len(answers) > 0 {
 		t.Fatalf("a login did not wait: %s", <-answers)
 	}
+
 	slapd.Freeze(t, false)
 	for range waiting {
 		has(t, <-answers, "200")

@@ -22,9 +22,11 @@ pool AAAA 2001:db8::11
 _none._tcp SRV 0 0 0 .
 `
 
-// awaitFound waits until a block of the director has this many servers, and an error and skipped records that contain text.
+// awaitFound waits until a block of the director has this many servers, and an error and skipped
+// records that contain text.
 func (s *site) awaitFound(block, servers int, text string) {
 	s.t.Helper()
+
 	s.await("", func() string {
 		d := s.found(block)
 		trouble := d.Error + strings.Join(d.Skipped, " ")
@@ -48,7 +50,8 @@ func TestDNS(t *testing.T) {
 		s.write("zone", fmt.Sprintf("$TTL 1\n@ SOA ns hostmaster %d 1 1 1 1\n@ NS ns\nns A 127.0.0.1\n", serial)+hosts+crowd+records)
 	}
 	zone("_http._tcp SRV 10 0 80 rs1\n_http._tcp SRV 10 5 8080 rs2\n_http._tcp SRV 20 2 80 rs3\n_http._tcp SRV 10 1 80 gone\n")
-	// The interval is longer than any wait, so only the TTL brings a change. Nothing listens on the first server's port.
+	// The interval is longer than any wait, so only the TTL brings a change. Nothing listens on the
+	// first server's port.
 	source := func(name, more string) string {
 		return fmt.Sprintf("max 100\ndns %s {\nserver 127.0.0.1 54\nserver 127.0.0.1\ninterval 1h\n%s\n}\n", name, more)
 	}

@@ -20,11 +20,13 @@ func targets(servers ...string) string {
 		if !strings.Contains(server, ".") {
 			server = network + server
 		}
+
 		groups[i] = fmt.Sprintf(`{"targets": [%q]}`, server)
 		if hasWeight {
 			groups[i] = fmt.Sprintf(`{"targets": [%q], "labels": {"weight": %q}}`, server, weight)
 		}
 	}
+
 	return "[" + strings.Join(groups, ",\n") + "]"
 }
 
@@ -39,6 +41,7 @@ func (s *site) answering(node, url string) string {
 			nodes = append(nodes, "none")
 		}
 	}
+
 	slices.Sort(nodes)
 	return strings.Join(slices.Compact(nodes), " ")
 }

@@ -25,8 +25,12 @@ func echoAfterUpgrade(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *site) openWebSocket(node, address string) (c net.Conn) {
-	must.NoError(s.t, s.Do(node, func() (err error) { c, err = net.DialTimeout("tcp", address, limit); return err }))
+	must.NoError(s.t, s.Do(node, func() (err error) {
+		c, err = net.DialTimeout("tcp", address, limit)
+		return err
+	}))
 	s.t.Cleanup(func() { c.Close() })
+
 	must.NoError(s.t, c.SetDeadline(time.Now().Add(limit)))
 	fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: app\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
 	answer, err := http.ReadResponse(bufio.NewReader(c), nil)
@@ -35,6 +39,7 @@ func (s *site) openWebSocket(node, address string) (c net.Conn) {
 	if answer.StatusCode != http.StatusSwitchingProtocols {
 		s.t.Fatalf("%s answers %s", address, answer.Status)
 	}
+
 	return c
 }
 
@@ -44,7 +49,10 @@ func TestLeaving(t *testing.T) {
 	body := "file " + s.write("web.json", targets("11:9000")) + "\n" + checked
 	s.up(body, body)
 	var l net.Listener
-	must.NoError(t, s.Do(lab.Servers[0], func() (err error) { l, err = net.Listen("tcp4", ":9000"); return err }))
+	must.NoError(t, s.Do(lab.Servers[0], func() (err error) {
+		l, err = net.Listen("tcp4", ":9000")
+		return err
+	}))
 	server := &http.Server{Handler: http.HandlerFunc(echoAfterUpgrade)}
 	t.Cleanup(func() { server.Close() })
 	go func() { _ = server.Serve(l) }() // it ends by Close

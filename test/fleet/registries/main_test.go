@@ -1,7 +1,7 @@
 //go:build fleet
 
-// Package registries tests discover blocks with files and with bind9, in a director and in a proxy. Each test has a NAT lab,
-// with all of them in the director's namespace.
+// Package registries tests discover blocks with files and with bind9, in a director and in a proxy.
+// Each test has a NAT lab, with all of them in the director's namespace.
 package registries
 
 import (
@@ -58,15 +58,18 @@ func (s *site) write(name, text string) string {
 	return path
 }
 
-// up starts the director with a virtual server for each of the bodies of discover blocks: web0 on port 80, web1 on 81, and
-// so on. The proxy gets the pool "app" with the last body, and listens on port 8088.
+// up starts the director with a virtual server for each of the bodies of discover blocks: web0 on
+// port 80, web1 on 81, and so on. The proxy gets the pool "app" with the last body, and listens on
+// port 8088.
 func (s *site) up(bodies ...string) {
 	var services, blocks string
 	for i, body := range bodies[:len(bodies)-1] {
 		services += fmt.Sprintf("virtual_server %s %d {\nlb_algo rr\nlb_kind NAT\nprotocol TCP\n}\n", vip, 80+i)
 		blocks += fmt.Sprintf("discover web%d {\nservice %s %d\nnetwork %s0/24\n%s\n}\n", i, vip, 80+i, network, body)
 	}
-	blocks += fmt.Sprintf("pool app {\ndiscover {\nnetwork %s0/24\n%s\n}\n}\nsite * {\npool app\nlisten 127.0.0.1:8088\n}\n", network, bodies[len(bodies)-1])
+
+	blocks += fmt.Sprintf("pool app {\ndiscover {\nnetwork %s0/24\n%s\n}\n}\nsite * {\npool app\nlisten 127.0.0.1:8088\n}\n",
+		network, bodies[len(bodies)-1])
 	blocks += "metrics 127.0.0.1:9100\nproxy {\nmetrics 127.0.0.1:9101\n}\n"
 	var err error
 	s.Lab, err = lab.Up(s.t.Context(), lab.Config{
@@ -75,6 +78,7 @@ func (s *site) up(bodies ...string) {
 	})
 	must.NoError(s.t, err)
 	s.t.Cleanup(func() { must.NoError(s.t, s.Down()) })
+
 	s.startProxy()
 }
 
@@ -85,6 +89,7 @@ func (s *site) startProxy() {
 // start runs a program in the director's namespace until the test ends.
 func (s *site) start(args ...string) *exec.Cmd {
 	s.t.Helper()
+
 	var log strings.Builder
 	cmd := s.Command(context.Background(), args[0], args[1:]...)
 	cmd.Stdout = &log
@@ -96,6 +101,7 @@ func (s *site) start(args ...string) *exec.Cmd {
 			s.t.Logf("%s:\n%s", args, log.String()[max(0, log.Len()-2000):])
 		}
 	})
+
 	return cmd
 }
 
@@ -114,6 +120,7 @@ func (s *site) run(args ...string) string {
 
 func (s *site) await(want string, read func() string) {
 	s.t.Helper()
+
 	for begin := time.Now(); ; time.Sleep(min(20*time.Millisecond+time.Since(begin)/10, time.Second)) {
 		if got := read(); got == want {
 			return
@@ -126,6 +133,7 @@ func (s *site) await(want string, read func() string) {
 // awaitText waits until a command prints each of the texts.
 func (s *site) awaitText(command string, texts ...string) {
 	s.t.Helper()
+
 	s.await("", func() string {
 		out := s.run(strings.Fields(command)...)
 		if i := slices.IndexFunc(texts, func(text string) bool { return !strings.Contains(out, text) }); i >= 0 {
@@ -143,6 +151,7 @@ func (s *site) table(port int) string {
 			list = append(list, strings.TrimPrefix(fields[1], network)+"="+fields[3])
 		}
 	}
+
 	slices.Sort(list)
 	return strings.Join(list, " ")
 }
@@ -153,12 +162,14 @@ func (s *site) pool() string {
 	if err := json.Unmarshal([]byte(s.run("drover", "proxy", "status", "--json")), &p); err != nil {
 		return err.Error()
 	}
+
 	var list []string
 	for _, server := range p.Pools[0].Servers {
 		if server.Alive {
 			list = append(list, fmt.Sprint(strings.TrimPrefix(server.Name, network), "=", server.Weight))
 		}
 	}
+
 	slices.Sort(list)
 	return strings.Join(list, " ")
 }

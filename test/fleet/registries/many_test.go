@@ -39,7 +39,8 @@ func TestMany(t *testing.T) {
 	}
 	var bodies []string
 	body := func(name string, most int) string {
-		return fmt.Sprintf("file %s\nmax %d\nreal_server {\nTCP_CHECK {\nconnect_timeout 60\ndelay_loop 3600\n}\n}", s.write(name, "[]"), most)
+		return fmt.Sprintf("file %s\nmax %d\nreal_server {\nTCP_CHECK {\nconnect_timeout 60\ndelay_loop 3600\n}\n}",
+			s.write(name, "[]"), most)
 	}
 	for i := range blocks {
 		bodies = append(bodies, body(fmt.Sprint(i), 1024))
@@ -53,6 +54,7 @@ func TestMany(t *testing.T) {
 			if err != nil {
 				return err
 			}
+
 			server := &http.Server{
 				Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, firstPort+i) }),
 				ConnState: func(_ net.Conn, state http.ConnState) {
@@ -62,8 +64,10 @@ func TestMany(t *testing.T) {
 				},
 			}
 			t.Cleanup(func() { server.Close() })
+
 			go func() { _ = server.Serve(l) }() // it ends by Close
 		}
+
 		return nil
 	}))
 	began := time.Now()
@@ -87,6 +91,7 @@ func TestMany(t *testing.T) {
 	} {
 		cpu := s.cpuTime(layer.pid)
 		start := time.Now()
+
 		var times []time.Duration
 		servers := slices.Clone(layer.others)
 		for range rounds {
@@ -97,12 +102,15 @@ func TestMany(t *testing.T) {
 					t.Fatalf("the %s sends no client to port %d", layer.name, port)
 				}
 			}
+
 			times = append(times, time.Since(began).Round(time.Millisecond))
 			servers = append(servers, fmt.Sprint("11:", port, "=0"))
 			port++
 		}
+
 		slices.Sort(times)
-		t.Logf("%-8s a new server has its first client after %v [%v-%v]", layer.name, times[rounds/2], times[0], times[rounds-1])
+		t.Logf("%-8s a new server has its first client after %v [%v-%v]",
+			layer.name, times[rounds/2], times[0], times[rounds-1])
 		t.Logf("%-8s used %v of CPU time in the %v of each round", layer.name,
 			((s.cpuTime(layer.pid) - cpu) / rounds).Round(time.Millisecond), (time.Since(start) / rounds).Round(time.Millisecond))
 		if times[0] >= time.Second {
@@ -134,9 +142,11 @@ func (s *site) ask(node, address string) string {
 		return err
 	}))
 	defer c.Close()
+
 	must.NoError(s.t, c.SetDeadline(time.Now().Add(limit)))
 	fmt.Fprint(c, "GET / HTTP/1.0\r\nHost: web\r\n\r\n")
 	answer, _ := io.ReadAll(c)
 	_, body, _ := strings.Cut(string(answer), "\r\n\r\n")
+
 	return body
 }

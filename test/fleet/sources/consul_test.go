@@ -48,7 +48,8 @@ func TestConsul(t *testing.T) {
 	folder := t.TempDir()
 	installed(t, "programs")
 	source := func(settings string) string {
-		return fmt.Sprintf("consul {\n server http://127.0.0.1:8500\n token_file %s\n %s\n }", write(t, folder, "token", "unknown"), settings)
+		return fmt.Sprintf("consul {\n server http://127.0.0.1:8500\n token_file %s\n %s\n }",
+			write(t, folder, "token", "unknown"), settings)
 	}
 	s := newSite(t, folder, block{"web", source("service web"), checked}, block{"blue", source("service web\n tag blue\n datacenter dc1"), checked},
 		block{"typo", source("service wbe"), checked}, block{"many", source("service many"), anyPort})
@@ -114,8 +115,10 @@ func TestConsul(t *testing.T) {
 		var operations []string
 		for i := first; i < first+50; i++ {
 			address, port := member(i)
-			operations = append(operations, fmt.Sprintf(`{"Service":{"Verb":"set","Node":"n12","Service":{"ID":"m%d","Service":"many","Address":%q,"Port":%d}}}`, i, address, port))
+			operations = append(operations, fmt.Sprintf(`{"Service":{"Verb":"set","Node":"n12","Service":{"ID":"m%d","Service":"many","Address":%q,"Port":%d}}}`,
+				i, address, port))
 		}
+
 		c.do("PUT", "txn", "[%s]", strings.Join(operations, ","))
 	}
 	s.signalDirector(syscall.SIGCONT)

@@ -45,7 +45,8 @@ func (k *kubernetes) addPod(n, port int) {
 
 // setReady writes a pod's status, as its kubelet would.
 func (k *kubernetes) setReady(n int, ready string) {
-	k.do("PATCH", fmt.Sprintf("%spods/p%d/status", core, n), `{"status":{"phase":"Running","podIP":"%s%d","conditions":[{"type":"Ready","status":%q}]}}`, servers, n, ready)
+	k.do("PATCH", fmt.Sprintf("%spods/p%d/status", core, n), `{"status":{"phase":"Running","podIP":"%s%d","conditions":[{"type":"Ready","status":%q}]}}`,
+		servers, n, ready)
 }
 
 // addSlice adds a slice by hand. Its endpoints have no conditions.
@@ -61,7 +62,8 @@ func TestKubernetes(t *testing.T) {
 	server := newCertificate(t, folder, "server")
 	client := newCertificate(t, folder, "drover")
 	source := func(ca, settings string) string {
-		return fmt.Sprintf("kubernetes {\n server %s\n namespace shop\n ca_file %s.crt\n %s\n }", apiServer, ca, settings)
+		return fmt.Sprintf("kubernetes {\n server %s\n namespace shop\n ca_file %s.crt\n %s\n }",
+			apiServer, ca, settings)
 	}
 	token := "\n token_file " + write(t, folder, "token", "expired")
 	s := newSite(t, folder, block{"web", source(server, "service web\n port_name http"+token), checked},
@@ -81,6 +83,7 @@ func TestKubernetes(t *testing.T) {
 			"--token-auth-file", write(t, folder, "tokens", "root,root,1,system:masters\nfresh,drover,2\n"), "--service-cluster-ip-range=203.0.113.0/24",
 			"--service-account-key-file", server+".crt", "--service-account-signing-key-file", server+".key", "--service-account-issuer", apiServer,
 			"--disable-admission-plugins=ServiceAccount")
+
 		k.ready("/readyz")
 		return p
 	}
@@ -154,6 +157,7 @@ func TestKubernetes(t *testing.T) {
 		k.addSlice("many", fmt.Sprint("many", first), "IPv4", port, addresses...)
 	}
 	s.quickAmongMany(func(weight int) {
-		k.do("PATCH", slicesAt+"/one", `{"endpoints":[{"addresses":["%s11"],"conditions":{"ready":%t}}]}`, servers, weight > 0)
+		k.do("PATCH", slicesAt+"/one", `{"endpoints":[{"addresses":["%s11"],"conditions":{"ready":%t}}]}`,
+			servers, weight > 0)
 	})
 }

@@ -1,7 +1,8 @@
 //go:build fleet
 
-// Package sources tests the registries ZooKeeper, Kubernetes and Consul with the real programs. Each test has a NAT lab,
-// and its peer listens on the loopback address of the director's namespace.
+// Package sources tests the registries ZooKeeper, Kubernetes and Consul with the real programs.
+// Each test has a NAT lab, and its peer listens on the loopback address of the director's
+// namespace.
 package sources
 
 import (
@@ -62,9 +63,11 @@ type peer struct {
 
 func (s *site) start(node string, args ...string) *peer {
 	s.t.Helper()
+
 	log, err := os.CreateTemp(s.folder, "log")
 	must.NoError(s.t, err)
 	defer log.Close()
+
 	p := &peer{t: s.t, cmd: s.Command(context.Background(), args[0], args[1:]...), log: log.Name()}
 	p.cmd.Stdout = log
 	p.cmd.Stderr = log
@@ -76,6 +79,7 @@ func (s *site) start(node string, args ...string) *peer {
 			s.t.Logf("%s:\n%s", strings.Join(args, " "), text[max(0, len(text)-1500):])
 		}
 	})
+
 	return p
 }
 
@@ -113,11 +117,13 @@ func (a *api) try(method, path, body string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	request.Header.Set("Authorization", "Bearer "+a.token)
 	request.Header.Set("Content-Type", "application/json")
 	if method == http.MethodPatch {
 		request.Header.Set("Content-Type", "application/merge-patch+json")
 	}
+
 	dial := func(_ context.Context, network, address string) (net.Conn, error) {
 		return a.dial(network, address, limit)
 	}
@@ -127,10 +133,12 @@ func (a *api) try(method, path, body string) (string, error) {
 		return "", err
 	}
 	defer response.Body.Close()
+
 	answer, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode >= 300 {
 		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, bytes.TrimSpace(answer))
 	}
+
 	return string(answer), err
 }
 

@@ -40,6 +40,7 @@ type site struct {
 
 func newSite(t *testing.T, folder string, blocks ...block) *site {
 	t.Helper()
+
 	s := &site{t: t, folder: folder, blocks: blocks}
 	var services, discover strings.Builder
 	for _, b := range blocks {
@@ -48,6 +49,7 @@ func newSite(t *testing.T, folder string, blocks ...block) *site {
 		fmt.Fprintf(&discover, "discover %s {\n service %s\n network %s0/24 192.0.2.0/24\n max 1000\n %s\n real_server {\n %s\n }\n}\n",
 			b.name, service, servers, b.source, b.check)
 	}
+
 	var err error
 	s.Lab, err = lab.Up(t.Context(), lab.Config{
 		Name: leftover.Prefix() + strings.ToLower(t.Name()[4:5]), Mode: lab.NAT, Family: lab.V4, Program: harness.Program,
@@ -55,6 +57,7 @@ func newSite(t *testing.T, folder string, blocks ...block) *site {
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, s.Down()) })
+
 	s.run("rs2", "ip", "route", "add", "local", servers+"128/25", "dev", "lo")
 	return s
 }
@@ -81,6 +84,7 @@ func (s *site) step(name string) {
 
 func (s *site) poll(want string, read func() string, fits func(got string) bool) {
 	s.t.Helper()
+
 	for begin := time.Now(); ; time.Sleep(min(20*time.Millisecond+time.Since(begin)/10, time.Second)) {
 		if got := read(); fits(got) {
 			return
@@ -104,6 +108,7 @@ func (s *site) pool(name string) string {
 			list = append(list, strings.TrimPrefix(fields[1], servers)+"="+fields[3])
 		}
 	}
+
 	slices.Sort(list)
 	return strings.Join(list, " ")
 }
@@ -113,20 +118,23 @@ func (s *site) awaitPool(name, want string) {
 	s.poll(want, func() string { return s.pool(name) }, func(got string) bool { return got == want })
 }
 
-// report returns what the director's status says about a block: its error or "no error", how many servers are listed, and
-// those that are skipped, refused or held.
+// report returns what the director's status says about a block: its error or "no error", how many
+// servers are listed, and those that are skipped, refused or held.
 func (s *site) report(name string) string {
 	out, _ := s.Exec(s.t.Context(), lab.Director, "drover", "status", "--json") // the exit status is the verdict
 	var snapshot struct{ Discover []status.Discovery }
 	must.NoError(s.t, json.Unmarshal(out, &snapshot))
+
 	for _, d := range snapshot.Discover {
 		if d.Name != name {
 			continue
 		}
+
 		lines := append([]string{"no error", fmt.Sprint("listed ", len(d.Servers), ".")}, d.Skipped...)
 		if d.Error != "" {
 			lines[0] = d.Error
 		}
+
 		for _, server := range d.Servers {
 			if server.Refused != "" {
 				lines = append(lines, fmt.Sprintf("refused %s: %s", server.Address, server.Refused))
@@ -134,8 +142,10 @@ func (s *site) report(name string) string {
 				lines = append(lines, fmt.Sprint("held ", server.Address))
 			}
 		}
+
 		return strings.Join(lines, "\n")
 	}
+
 	return "no such block"
 }
 
@@ -163,8 +173,10 @@ func member(i int) (string, int) { return fmt.Sprint(servers, 128+i%125), 10000 
 // within three seconds.
 func (s *site) quickAmongMany(setWeight func(weight int)) {
 	s.t.Helper()
+
 	s.awaitReport("many", fmt.Sprint("listed ", crowd+1, "."))
 	s.await("1000", func() string { return fmt.Sprint(len(strings.Fields(s.pool("many")))) })
+
 	const most = 3 * time.Second
 	var times []time.Duration
 	for i := range 30 {
@@ -177,6 +189,7 @@ func (s *site) quickAmongMany(setWeight func(weight int)) {
 			return
 		}
 	}
+
 	s.t.Errorf("no change among %d servers was in force within %v: %v", crowd, most, times)
 }
 

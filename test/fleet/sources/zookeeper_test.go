@@ -41,10 +41,12 @@ func startZooKeeper(s *site) *zooKeeper {
 		"dataDir="+data+"\nclientPortAddress=127.0.0.1\nclientPort=2181\ntickTime=1000\nmaxSessionTimeout=600000\nforceSync=no\n"+
 			"admin.enableServer=false\n4lw.commands.whitelist=mntr\n"))...)}
 	s.await("zk_global_sessions", z.metrics)
+
 	var err error
 	z.client, _, err = zk.Connect([]string{zooKeeperAt}, limit, zk.WithDialer(s.dial), zk.WithLogger(z))
 	must.NoError(s.t, err)
 	s.t.Cleanup(z.client.Close)
+
 	return z
 }
 
@@ -56,9 +58,11 @@ func (z *zooKeeper) metrics() string {
 		return err.Error()
 	}
 	defer c.Close()
+
 	_ = c.SetDeadline(time.Now().Add(5 * time.Second))
 	fmt.Fprint(c, "mntr")
 	text, _ := io.ReadAll(c)
+
 	return string(text)
 }
 
@@ -86,7 +90,8 @@ func provider(n int, query string) string {
 }
 
 func instance(address string, port, weight int) string {
-	return fmt.Sprintf(`{"name":"many","address":%q,"port":%d,"payload":{"metadata":{"weight":"%d"}}}`, address, port, weight)
+	return fmt.Sprintf(`{"name":"many","address":%q,"port":%d,"payload":{"metadata":{"weight":"%d"}}}`,
+		address, port, weight)
 }
 
 func TestZooKeeper(t *testing.T) {
@@ -207,22 +212,27 @@ func manyProviders(z *zooKeeper) {
 	z.create("/services/many/one", instance(servers+"11", 80, 1), everyone)
 	s.awaitPool("many", "11:80=1")
 	s.signalDirector(syscall.SIGSTOP) // or it would read the list after each transaction
+
 	for first := 0; first < crowd; first += 250 {
 		var requests []any
 		for i := first; i < first+250; i++ {
 			address, port := member(i)
-			name := url.QueryEscape(fmt.Sprintf("dubbo://%s:%d/Many?methods=%s", address, port, strings.Repeat("method,", 50)))
+			name := url.QueryEscape(fmt.Sprintf("dubbo://%s:%d/Many?methods=%s",
+				address, port, strings.Repeat("method,", 50)))
 			requests = append(requests, &zk.CreateRequest{Path: "/dubbo/Many/providers/" + name, Acl: everyone},
 				&zk.CreateRequest{Path: fmt.Sprint("/services/many/", i), Data: []byte(instance(address, port, 1)), Acl: everyone})
 		}
+
 		_, err := z.client.Multi(requests...)
 		must.NoError(s.t, err)
 	}
+
 	s.signalDirector(syscall.SIGCONT)
 	s.quickAmongMany(func(weight int) {
 		_, err := z.client.Set("/services/many/one", []byte(instance(servers+"11", 80, weight)), -1)
 		must.NoError(s.t, err)
 	})
+
 	started := 0
 	s.quickAmongMany(func(weight int) {
 		started++

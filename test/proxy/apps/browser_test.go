@@ -70,11 +70,14 @@ func (b browser) upload(path, name, content string) page {
 // is ends the test unless the page has a status and matches a pattern. It returns the text of the pattern's last group.
 func (p page) is(status int, pattern string) string {
 	p.Helper()
+
 	text := p.Header.Get("Location") + p.text
 	found := regexp.MustCompile(pattern).FindStringSubmatch(text)
 	if p.StatusCode != status || found == nil {
-		p.Fatalf("%s: got %d, want %d and %s:\n%s", p.Request.URL, p.StatusCode, status, pattern, text[max(0, len(text)-2000):])
+		p.Fatalf("%s: got %d, want %d and %s:\n%s",
+			p.Request.URL, p.StatusCode, status, pattern, text[max(0, len(text)-2000):])
 	}
+
 	return found[len(found)-1]
 }
 

@@ -18,7 +18,8 @@ var (
 
 // install copies an application from testdata.
 func (m machine) install(application string) {
-	m.shell(fmt.Sprintf("cp -r %q /var/www; chown -R www-data /var/www/%s", must.Get(filepath.Abs("testdata/"+application)), application))
+	m.shell(fmt.Sprintf("cp -r %q /var/www; chown -R www-data /var/www/%s",
+		must.Get(filepath.Abs("testdata/"+application)), application))
 }
 
 func TestSlowImportedLaravel(t *testing.T) {

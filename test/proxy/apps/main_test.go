@@ -53,6 +53,7 @@ func (m machine) shell(script string) string {
 // start runs a server until the test ends, and waits until it listens. Its output is in the file NAME.log.
 func (m machine) start(name, command, network, listens string) {
 	m.Helper()
+
 	cmd := exec.Command("sh", "-c", fmt.Sprintf("exec %s >%s.log 2>&1", m.local(command), name))
 	cmd.Dir = m.root
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
@@ -64,13 +65,15 @@ func (m machine) start(name, command, network, listens string) {
 			m.Log(m.shell("tail -n 20 " + name + ".log"))
 		}
 	})
+
 	must.Eventually(m.T, name, func() bool {
 		conn, err := net.Dial(network, m.local(listens))
 		return err == nil && conn.Close() == nil
 	})
 }
 
-// startPHP starts PHP-FPM with Debian's socket, which only www-data may use. It would run any file, so only the proxy protects uploads.
+// startPHP starts PHP-FPM with Debian's socket, which only www-data may use. It would run any file,
+// so only the proxy protects uploads.
 func (m machine) startPHP() {
 	m.write("fpm.conf", `[global]
 error_log = /dev/stderr
@@ -86,6 +89,7 @@ security.limit_extensions =
 php_admin_value[sendmail_path] = /bin/true
 php_admin_value[upload_max_filesize] = 10M
 `)
+
 	m.shell("ln -s php8-fpm.sock /run/php/php-fpm.sock")
 	m.start("php", "$(ls /usr/sbin/php-fpm* | tail -n 1) -F -y fpm.conf", "unix", "/run/php/php-fpm.sock")
 }

@@ -69,6 +69,7 @@ func (m machine) installWordPress() {
 	m.shell(`cd /var/www/wordpress; mkdir wp-content/uploads; chown www-data wp-content/uploads
 		chgrp www-data wp-config.php; chmod 640 wp-config.php
 		cp wp-config.php wp-config.php.bak; cp wp-config.php wp-config.php~; cp wp-config.php old.PHP; ln -s wp-config.php link.txt`)
+
 	const database = "--no-defaults --datadir=/run/data --user=www-data --innodb-log-file-size=4M --innodb-flush-log-at-trx-commit=0"
 	m.shell("mariadb-install-db " + database + " --skip-test-db")
 	m.start("mariadb", "mariadbd "+database+" --skip-networking --socket=/run/mysql.sock", "unix", "/run/mysql.sock")

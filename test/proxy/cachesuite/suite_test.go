@@ -57,9 +57,11 @@ func TestSlowCacheSuite(t *testing.T) {
 			ID, Suite, Kind, Result string
 			Passed                  bool
 		}
+
 		must.NoError(t, json.Unmarshal(lines.Bytes(), &test))
 		total[test.Kind]++
 		total[test.Suite]++
+
 		switch {
 		case test.Passed:
 			passed[test.Kind]++
@@ -70,7 +72,8 @@ func TestSlowCacheSuite(t *testing.T) {
 		}
 	}
 	must.NoError(t, suite.Wait())
-	t.Logf("passed: %d of %d required, %d of %d optimal", passed["required"], total["required"], passed["optimal"], total["optimal"])
+	t.Logf("passed: %d of %d required, %d of %d optimal",
+		passed["required"], total["required"], passed["optimal"], total["optimal"])
 	if passed["required"] < leastRequired || slices.ContainsFunc(wholeSuites, func(name string) bool { return total[name] == 0 }) {
 		t.Errorf("want at least %d required tests, and the suites %v", leastRequired, wholeSuites)
 	}
@@ -83,10 +86,12 @@ func startProxy(t *testing.T, port string) string {
 	pools := upstream.New(upstream.Options{})
 	handler := forward.New(forward.Options{Pools: pools})
 	t.Cleanup(handler.Close)
+
 	prepared, err := handler.Prepare(c)
 	must.NoError(t, err)
 	pools.Set(c.Pools)
 	handler.Set(prepared)
+
 	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 	engine.Serve(t, l, handler, c.Sites[0].Listen[0].Address)
 	return "http://" + l.Addr().String()
@@ -99,6 +104,7 @@ func unpack(t *testing.T) string {
 	downloads := filepath.Join(caches, "drover", "npm")
 	folder := t.TempDir()
 	must.NoError(t, os.MkdirAll(downloads, 0o755))
+
 	for _, p := range packages {
 		archive := filepath.Join(downloads, p.name+"-"+p.version+".tgz")
 		intact := func() bool {
@@ -111,9 +117,11 @@ func unpack(t *testing.T) string {
 		if !intact() {
 			t.Fatalf("%s does not have the SHA-256 %s", archive, p.sha256)
 		}
+
 		must.NoError(t, os.Mkdir(filepath.Join(folder, p.name), 0o755))
 		run(t, filepath.Join(folder, p.name), "tar", "--strip-components=1", "--no-same-owner", "-xzf", archive)
 	}
+
 	return folder
 }
 

@@ -27,6 +27,7 @@ type heardAdvert struct {
 // listen hands on the adverts of the segment until the test ends.
 func (d *duo) listen() <-chan heardAdvert {
 	d.t.Helper()
+
 	all := make(chan heardAdvert, 10_000)
 	var conn *packet.Conn
 	err := links.InNamed(d.node("segment"), func() error {
@@ -39,6 +40,7 @@ func (d *duo) listen() <-chan heardAdvert {
 	})
 	must.NoError(d.t, err)
 	d.t.Cleanup(func() { conn.Close() })
+
 	go func() {
 		frame := make([]byte, 2048)
 		for {
@@ -51,11 +53,12 @@ func (d *duo) listen() <-chan heardAdvert {
 			}
 		}
 	}()
+
 	return all
 }
 
-// TestBenchFailover measures how long nobody is MASTER: from the last advert of the one that ends to the first of the other, beside
-// keepalived's in the same run.
+// TestBenchFailover measures how long nobody is MASTER: from the last advert of the one that ends
+// to the first of the other, beside keepalived's in the same run.
 func TestBenchFailover(t *testing.T) {
 	for _, advert := range []struct {
 		interval float64
@@ -76,11 +79,13 @@ func failover(t *testing.T, who, how string, interval float64, rounds int) {
 	adverts := d.listen()
 	more := fmt.Sprintf("version 3\n advert_int %v\n virtual_ipaddress {\n 192.0.2.100/32\n }", interval)
 	d.start(low, who, more, 100)
+
 	var took, since []float64 // from the last advert, from what was done
 	for round := range rounds {
 		if d.runs[high] == nil {
 			d.start(high, who, more, 150)
 		}
+
 		settled := time.Duration(max(interval*6, 1.5) * float64(time.Second))
 		begin := time.Now()
 		last := time.Time{}
@@ -94,13 +99,16 @@ func failover(t *testing.T, who, how string, interval float64, rounds int) {
 			case <-time.After(20 * time.Second):
 				t.Fatal("nobody sends adverts")
 			}
+
 			if time.Since(begin) > time.Minute {
 				t.Fatal("the higher does not become MASTER")
 			}
 		}
+
 		time.Sleep(time.Duration(interval * float64(time.Second) * float64(round) / float64(rounds))) // at another moment each time
 		done := time.Now()
 		undo := d.fail(how)
+
 		var first time.Time
 		for first.IsZero() {
 			select {
@@ -114,11 +122,14 @@ func failover(t *testing.T, who, how string, interval float64, rounds int) {
 				t.Fatal("nobody takes over")
 			}
 		}
+
 		took = append(took, float64(first.Sub(last).Microseconds())/1000)
 		since = append(since, float64(first.Sub(done).Microseconds())/1000)
 		undo()
 	}
-	fmt.Printf("advert %v s, %s, %s, n=%d: from the last advert %s; from what was done %s\n", interval, how, who, len(took), spread(took), spread(since))
+
+	fmt.Printf("advert %v s, %s, %s, n=%d: from the last advert %s; from what was done %s\n",
+		interval, how, who, len(took), spread(took), spread(since))
 }
 
 func spread(took []float64) string {
@@ -147,5 +158,6 @@ func (d *duo) fail(how string) (undo func()) {
 			_ = exec.Command("ip", "-n", d.node(high), "address", "add", "fe80::1/64", "dev", "eth0", "nodad").Run()
 		}
 	}
+
 	return func() {}
 }

@@ -21,9 +21,10 @@ import (
 	"github.com/drover-lvs/drover/test/system"
 )
 
-// TestBenchManyVIPs measures how long a director takes to hold and announce all its VIPs after its first advert, and to give
-// them up after the first advert of a higher priority. Drover runs with its data path and a service on each VIP. keepalived
-// runs without services, because they would need ip_vs.
+// TestBenchManyVIPs measures how long a director takes to hold and announce all its VIPs after its
+// first advert, and to give them up after the first advert of a higher priority. Drover runs with
+// its data path and a service on each VIP. keepalived runs without services, because they would
+// need ip_vs.
 func TestBenchManyVIPs(t *testing.T) {
 	const rounds = 9
 	for _, n := range []int{20, 200} {
@@ -37,6 +38,7 @@ func TestBenchManyVIPs(t *testing.T) {
 				d.watchVIPs(held, released)
 				d.listenARP(announced)
 				d.startWithVIPs(who, n)
+
 				var take, give []float64
 				for range rounds {
 					begin := firstAdvert(t, adverts, 2)
@@ -46,12 +48,16 @@ func TestBenchManyVIPs(t *testing.T) {
 					d.start(high, "keepalived", "version 3\n advert_int 0.1\n virtual_ipaddress {\n 192.0.2.100\n }", 150)
 					give = append(give, lastSighting(t, released, n, firstAdvert(t, adverts, 1)))
 					time.Sleep(300 * time.Millisecond)
+
 					for len(adverts) > 0 {
 						<-adverts
 					}
+
 					d.end(high, unix.SIGTERM)
 				}
-				fmt.Printf("%d VIPs, %s, n=%d: held and announced %s; given up %s\n", n, who, rounds, spread(take), spread(give))
+
+				fmt.Printf("%d VIPs, %s, n=%d: held and announced %s; given up %s\n",
+					n, who, rounds, spread(take), spread(give))
 			})
 		}
 	}
@@ -71,15 +77,18 @@ func (d *duo) startWithVIPs(who string, n int) {
 		vips += fmt.Sprintf("198.51.100.%d\n", i)
 		services += fmt.Sprintf("virtual_server 198.51.100.%d 80 {\n lb_algo rr\n lb_kind DR\n protocol TCP\n real_server 192.0.2.1 80 {\n }\n}\n", i)
 	}
+
 	more := "version 3\n advert_int 0.1\n garp_master_delay 0\n virtual_ipaddress {\n 192.0.2.100\n }\n virtual_ipaddress_excluded {\n" + vips + "}"
 	if who == "keepalived" {
 		d.start(low, who, more, 100)
 		return
 	}
+
 	file := filepath.Join(d.folder, "vips.conf")
 	run := filepath.Join(d.folder, "run")
 	text := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 100\n" + more + "\n}\n" + services
 	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
+
 	cmd := exec.Command(system.Program(), "director", "-l", "-f", file)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+run)
 	d.inside(low, cmd.Start)
@@ -105,6 +114,7 @@ func (d *duo) watchVIPs(held, released chan<- sighting) {
 			return true
 		})
 		d.t.Cleanup(w.Close)
+
 		return err
 	})
 }
@@ -119,6 +129,7 @@ func (d *duo) listenARP(announced chan<- sighting) {
 		return err
 	})
 	d.t.Cleanup(func() { conn.Close() })
+
 	go func() {
 		for frame := make([]byte, 100); ; {
 			if _, _, err := conn.ReadFrom(frame); err != nil {
@@ -132,6 +143,7 @@ func (d *duo) listenARP(announced chan<- sighting) {
 // firstAdvert waits for an advert, other than a resignation, whose source address ends in from.
 func firstAdvert(t *testing.T, adverts <-chan heardAdvert, from byte) time.Time {
 	t.Helper()
+
 	for {
 		select {
 		case a := <-adverts:
@@ -147,6 +159,7 @@ func firstAdvert(t *testing.T, adverts <-chan heardAdvert, from byte) time.Time 
 // lastSighting waits until n VIPs have been seen, and returns the milliseconds from begin to the last.
 func lastSighting(t *testing.T, all <-chan sighting, n int, begin time.Time) float64 {
 	t.Helper()
+
 	for seen := map[netip.Addr]bool{}; ; {
 		select {
 		case s := <-all:
@@ -157,6 +170,7 @@ func lastSighting(t *testing.T, all <-chan sighting, n int, begin time.Time) flo
 			if len(seen) == n {
 				return float64(s.at.Sub(begin).Microseconds()) / 1000
 			}
+
 		case <-time.After(20 * time.Second):
 			t.Fatalf("%d of %d VIPs were seen", len(seen), n)
 		}

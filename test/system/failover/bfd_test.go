@@ -10,10 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestBFD runs BFD between Drover and Debian's keepalived, and between two directors. Each host has its own virtual router
-// that tracks the session, so its VIP shows whether that host sees the other as up.
+// TestBFD runs BFD between Drover and Debian's keepalived, and between two directors. Each host has
+// its own virtual router that tracks the session, so its VIP shows whether that host sees the other
+// as up.
 func TestBFD(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name      string
 		addresses [2]string
@@ -32,9 +34,12 @@ func TestBFD(t *testing.T) {
 				if c.addresses[i] != fmt.Sprintf("192.0.2.%d", i+1) {
 					ip(t, fmt.Sprintf("-n %s address add %s/64 dev eth0 nodad", d.node(n), c.addresses[i]))
 				}
-				text := fmt.Sprintf("bfd_instance other {\n neighbor_ip %s\n source_ip %s\n min_rx 50\n min_tx 50\n %s\n}\n", c.addresses[1-i], c.addresses[i], c.more) +
+
+				text := fmt.Sprintf("bfd_instance other {\n neighbor_ip %s\n source_ip %s\n min_rx 50\n min_tx 50\n %s\n}\n",
+					c.addresses[1-i], c.addresses[i], c.more) +
 					fmt.Sprintf("vrrp_instance VI_%d {\n interface eth0\n virtual_router_id 5%d\n version 3\n advert_int 0.1\n", i+1, i+1) +
 					fmt.Sprintf(" track_bfd {\n other\n }\n virtual_ipaddress {\n 192.0.2.10%d/32\n }\n}\n", i+1)
+
 				files[n] = filepath.Join(d.folder, n+".conf")
 				if err := os.WriteFile(files[n], []byte(text), 0o644); err != nil {
 					t.Fatal(err)

@@ -50,8 +50,9 @@ virtual_server 192.0.2.100 3306 {
 `
 )
 
-// TestSlowHandoverOfWriterVIP moves the writer VIP to the other director and back, while both directors and a third machine
-// open short connections to it. Each must reach the primary, and none may be reset.
+// TestSlowHandoverOfWriterVIP moves the writer VIP to the other director and back, while both
+// directors and a third machine open short connections to it. Each must reach the primary, and none
+// may be reset.
 func TestSlowHandoverOfWriterVIP(t *testing.T) {
 	tier.Slow(t)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
@@ -110,13 +111,16 @@ func TestSlowHandoverOfWriterVIP(t *testing.T) {
 // holdWriterVIP starts an agent that holds the VIP as on a database server.
 func (p *pair) holdWriterVIP(node string) {
 	p.t.Helper()
+
 	folder := p.t.TempDir()
 	file := filepath.Join(folder, "drover.conf")
 	must.NoError(p.t, os.WriteFile(file, fmt.Appendf(nil, writerAgent, folder), 0o644))
 	p.Run(node, "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2")
+
 	agent := p.Command(p.t.Context(), "drover", "agent", "-f", file, "--state", folder)
 	must.NoError(p.t, p.Start(node, agent))
 	p.t.Cleanup(func() { _ = agent.Wait() }) // the test's context kills it
+
 	eventually(p.t, limit, func() string {
 		if p.Run(node, "sysctl -n net.ipv4.conf.eth0.accept_local") != "1\n" {
 			return "the agent of " + node + " does not hold the VIP"
@@ -128,11 +132,13 @@ func (p *pair) holdWriterVIP(node string) {
 // answerWithName stands in for a database: it answers each line with the node's name.
 func (p *pair) answerWithName(node string) {
 	p.t.Helper()
+
 	var listener net.Listener
 	if err := p.Do(node, func() (err error) { listener, err = net.Listen("tcp4", ":3306"); return err }); err != nil {
 		p.t.Fatal(err)
 	}
 	p.t.Cleanup(func() { listener.Close() })
+
 	go func() {
 		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
 			go func() {
@@ -156,9 +162,11 @@ func (p *pair) session(node, primary string) error {
 		return err
 	}
 	defer c.Close()
+
 	if err := c.SetDeadline(time.Now().Add(limit)); err != nil {
 		return err
 	}
+
 	for range 5 {
 		var server string
 		if _, err := fmt.Fprintln(c, "who"); err != nil {
@@ -170,7 +178,9 @@ func (p *pair) session(node, primary string) error {
 		if server != primary {
 			return fmt.Errorf("%s answered, want %s", server, primary)
 		}
+
 		time.Sleep(20 * time.Millisecond) // a page's own work
 	}
+
 	return nil
 }

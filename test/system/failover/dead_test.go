@@ -18,11 +18,13 @@ import (
 // keep runs a full director on a host, as its systemd unit would.
 func (d *duo) keep(n, text string) {
 	d.t.Helper()
+
 	file := filepath.Join(d.folder, n+".conf")
 	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
 	log, err := os.Create(filepath.Join(d.folder, n+".log"))
 	must.NoError(d.t, err)
 	defer log.Close()
+
 	cmd := exec.Command("ip", "netns", "exec", d.node(n), system.Program(), "director", "-l", "-f", file)
 	cmd.Stdout = log
 	cmd.Stderr = log
@@ -31,20 +33,24 @@ func (d *duo) keep(n, text string) {
 	d.runs[n] = cmd
 }
 
-// TestDeadDirector kills a director that has no virtual_server, and so no data path. Its VIPs must still expire, leaving
-// keepalived as their only holder. The host's other addresses in the same subnets must stay, and so must their routes.
+// TestDeadDirector kills a director that has no virtual_server, and so no data path. Its VIPs must
+// still expire, leaving keepalived as their only holder. The host's other addresses in the same
+// subnets must stay, and so must their routes.
 func TestDeadDirector(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range []struct{ name, vip, addresses string }{
 		{"v4", duoVIP, "192.0.2.100/24\n 198.51.100.100/24"},
 		{"v6", duoVIP6, "fe80::100/64\n 2001:db8::100/64"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			d := newDuo(t)
 			ip(t, "-n "+d.node(high)+" address add 2001:db8::1/64 dev eth0 nodad")
 			more := "version 3\n advert_int 0.2\n virtual_ipaddress {\n " + row.addresses + "\n }"
 			ip(t, "-n "+d.node(high)+" address add 198.51.100.1/24 dev eth0")
+
 			before := d.rest(high)
 			ip(t, "-n "+d.node(high)+" address del 198.51.100.1/24 dev eth0")
 			d.keep(high, "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n "+more+"\n}\n")
@@ -65,6 +71,7 @@ func TestDeadDirector(t *testing.T) {
 // rest returns a host's permanent addresses and its routes.
 func (d *duo) rest(n string) string {
 	d.t.Helper()
+
 	var all strings.Builder
 	for _, line := range []string{"-o address show dev eth0 permanent", "-4 route show", "-6 route show"} {
 		out, err := exec.Command("ip", append([]string{"-n", d.node(n)}, strings.Fields(line)...)...).CombinedOutput()
@@ -73,5 +80,6 @@ func (d *duo) rest(n string) string {
 		}
 		all.Write(out)
 	}
+
 	return all.String()
 }

@@ -26,9 +26,11 @@ func (a *asked) by(server string) int {
 func (a *asked) all() (n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	for _, of := range a.answers {
 		n += of
 	}
+
 	return n
 }
 
@@ -48,7 +50,9 @@ func (p *pair) keepAsking(f lab.Family) (a *asked, end func()) {
 					return
 				default:
 				}
+
 				server, err := p.Ask(f)
+
 				a.mu.Lock()
 				if err != nil {
 					a.failed = append(a.failed, err)
@@ -59,12 +63,16 @@ func (p *pair) keepAsking(f lab.Family) (a *asked, end func()) {
 			}
 		})
 	}
-	return a, sync.OnceFunc(func() { close(stop); clients.Wait() })
+
+	return a, sync.OnceFunc(func() {
+		close(stop)
+		clients.Wait()
+	})
 }
 
-// TestSlowDisabledServerAfterTakeover checks that a disabled server gets no request from the director that takes over. The
-// server is then enabled there. When the first director returns, it must use the server too, because its own override is
-// older.
+// TestSlowDisabledServerAfterTakeover checks that a disabled server gets no request from the
+// director that takes over. The server is then enabled there. When the first director returns, it
+// must use the server too, because its own override is older.
 func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -83,6 +91,7 @@ func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 	t.Cleanup(end)
 	more := func(when string) {
 		t.Helper()
+
 		before := load.all()
 		eventually(t, limit, func() string {
 			if n := load.all() - before; n < 200 {

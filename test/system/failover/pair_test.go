@@ -21,8 +21,9 @@ type pair struct {
 	t *testing.T
 }
 
-// steadyRouters replaces the virtual routers of a DR lab, for tests that count on the VIPs staying where they are. A director may
-// stall for two seconds before its peer takes over. With the lab's own routers, that happens after a third of a second.
+// steadyRouters replaces the virtual routers of a DR lab, for tests that count on the VIPs staying
+// where they are. A director may stall for two seconds before its peer takes over. With the lab's
+// own routers, that happens after a third of a second.
 const steadyRouters = `vrrp_instance VI_4 {
  interface eth0
  virtual_router_id 51
@@ -57,8 +58,10 @@ vrrp_sync_group VIPS {
 // newPair starts two directors with connection sync. If routers is empty, they run the lab's virtual routers.
 func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 	t.Helper()
+
 	cfg := lab.Config{Mode: mode, Directors: 2, OwnVRRP: routers != ""}
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
+
 	text := withSync + routers
 	more := map[lab.Family]string{}
 	if mode == lab.FNAT {
@@ -66,19 +69,23 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 		more[lab.V4] = "laddr_group_name local\n syn_proxy"
 		more[lab.V6] = "laddr_group_name local"
 	}
+
 	text += poolOf(cfg, lab.V4, more[lab.V4], 1, 2, 3) + poolOf(cfg, lab.V6, more[lab.V6], 1, 2, 3)
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	cfg.Keepalived = file
+
 	p := &pair{system.NewCluster(t, cfg), t}
 	t.Cleanup(func() {
 		if !t.Failed() {
 			return
 		}
+
 		for _, director := range lab.Directors {
 			out, err := p.Exec(context.WithoutCancel(t.Context()), director, "drover", "logs")
 			t.Logf("%s, %v:\n%s", director, err, out)
 		}
 	})
+
 	p.master(lab.Directors[0])
 	p.awaitSync()
 	return p
@@ -87,6 +94,7 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 // awaitSync waits until each director has synced the other's connections.
 func (p *pair) awaitSync() {
 	p.t.Helper()
+
 	for _, director := range lab.Directors {
 		eventually(p.t, limit, func() string {
 			out, err := p.Try(director, "drover sync")
@@ -101,6 +109,7 @@ func (p *pair) awaitSync() {
 // master waits until a director reports that it is MASTER of both virtual routers.
 func (p *pair) master(director string) {
 	p.t.Helper()
+
 	eventually(p.t, limit, func() string {
 		out, err := p.Try(director, "drover vrrp")
 		if err != nil || strings.Count(out, "MASTER") != 2 {
@@ -122,9 +131,11 @@ func (p *pair) startAgain() {
 // ports changes the switch ports of the first director; %s stands for the network.
 func (p *pair) ports(change string) {
 	p.t.Helper()
+
 	for _, port := range p.Topology.Ports {
 		if port.Node == p.first() {
-			ip(p.t, fmt.Sprintf("-n %s link set %s %s", p.Namespace(lab.Segment), port.BridgePort(), strings.ReplaceAll(change, "%s", port.Network)))
+			ip(p.t, fmt.Sprintf("-n %s link set %s %s",
+				p.Namespace(lab.Segment), port.BridgePort(), strings.ReplaceAll(change, "%s", port.Network)))
 		}
 	}
 }
@@ -148,8 +159,10 @@ func (p *pair) powerOn() {
 // director, they must not move.
 func TestFailoverByHand(t *testing.T) {
 	t.Parallel()
+
 	p := newPair(t, lab.DR, steadyRouters)
 	first, other := lab.Directors[0], lab.Directors[1]
+
 	serves := func() {
 		t.Helper()
 		for _, f := range []lab.Family{lab.V4, lab.V6} {
@@ -158,22 +171,27 @@ func TestFailoverByHand(t *testing.T) {
 			}
 		}
 	}
+
 	if out := p.Run(first, "drover failover VI_4 --for 1h"); !strings.HasPrefix(out, "VI_4: 192.0.2.2 is MASTER, after ") {
 		t.Errorf("given up: %s", out)
 	}
+
 	p.master(other) // of VI_6 too, which is in its group
 	serves()
 	if out := p.Run(first, "drover vrrp"); strings.Count(out, "stays BACKUP for ") != 2 {
 		t.Errorf("drover vrrp on %s:\n%s", first, out)
 	}
+
 	out, err := p.Try(first, "drover failover VI_4")
 	if err == nil || !strings.Contains(err.Error(), "VI_4 is BACKUP here") {
 		t.Errorf("given up twice: %s, %v", out, err)
 	}
+
 	p.Run(first, "drover failover VI_6 --back")
 	p.master(first)
 	serves()
 	must.NoError(t, p.StopServer(t.Context(), other))
+
 	eventually(t, limit, func() string {
 		out, err := p.Try(first, "drover failover VI_4")
 		if err == nil || !strings.Contains(err.Error(), "no messages arrive from another director") {
@@ -181,9 +199,11 @@ func TestFailoverByHand(t *testing.T) {
 		}
 		return ""
 	})
+
 	if out, err := p.Try(first, "drover failover VI_4 --force"); err == nil || !strings.Contains(err.Error(), "no other director has taken over VI_4: it is MASTER here again") {
 		t.Errorf("given up to nobody: %s, %v", out, err)
 	}
+
 	p.master(first)
 	serves()
 }

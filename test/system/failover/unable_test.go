@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowUnableDirectorGivesWay: a director that can't get its hook back leaves the VIP to a peer with nopreempt, and keeps
-// it if that can't forward either.
+// TestSlowUnableDirectorGivesWay: a director that can't get its hook back leaves the VIP to a peer
+// with nopreempt, and keeps it if that can't forward either.
 func TestSlowUnableDirectorGivesWay(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -29,6 +29,7 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 	first, second := lab.Directors[0], lab.Directors[1]
 	want := func(director, jq, value string) {
 		t.Helper()
+
 		eventually(t, limit, func() string {
 			out, err := p.Exec(t.Context(), director, "sh", "-c", "drover status --json | jq -c '"+jq+"'")
 			if strings.TrimSpace(string(out)) != value {
@@ -39,6 +40,7 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 	}
 	serves := func(director string) {
 		t.Helper()
+
 		want(director, ".vrrp[0].state", `"MASTER"`)
 		eventually(t, limit, func() string {
 			if _, err := p.Ask(lab.V4); err != nil {
@@ -75,15 +77,18 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 	want(second, standing, `["MASTER",1,"hook_lost"]`)
 }
 
-// TestSlowFullNATGivesWay: a MASTER whose checks get no answer leaves the VIPs to its peer, which keeps them when it is cut
-// off too.
+// TestSlowFullNATGivesWay: a MASTER whose checks get no answer leaves the VIPs to its peer, which
+// keeps them when it is cut off too.
 func TestSlowFullNATGivesWay(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	p := newPair(t, lab.FNAT, steadyRouters)
 	first, second := lab.Directors[0], lab.Directors[1]
+
 	cutOff := func(director string) {
 		t.Helper()
+
 		p.Run(director, "nft add table inet cut { chain out { type filter hook output priority 0 ; meta l4proto tcp reject ; } ; }")
 		eventually(t, limit, func() string {
 			if out, _ := p.Try(director, "drover status"); !strings.Contains(out, "gives way") {
@@ -92,6 +97,7 @@ func TestSlowFullNATGivesWay(t *testing.T) {
 			return ""
 		})
 	}
+
 	cutOff(first)
 	p.master(second)
 	cutOff(second)

@@ -19,7 +19,9 @@ import (
 // TestDumps checks that the director writes the same files as keepalived on its signals, apart from times and counts.
 func TestDumps(t *testing.T) {
 	t.Parallel()
+
 	d := newDuo(t)
+
 	// The script runs only once: while it runs, keepalived dumps another state for it.
 	text := "global_defs {\n router_id dumps\n umask 027\n script_user root\n}\nvrrp_script good {\n script \"/usr/bin/true\"\n interval 600\n}\n" +
 		"vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n advert_int 1\n authentication {\n auth_type PASS\n auth_pass secret12\n }\n" +
@@ -31,9 +33,11 @@ func TestDumps(t *testing.T) {
 		"vrrp_instance VI_3 {\n interface eth0\n virtual_router_id 53\n use_vmac\n advert_int 1\n no_accept\n authentication {\n auth_type AH\n auth_pass secret12\n }\n" +
 		" virtual_ipaddress {\n 192.0.2.104/24 brd +\n 192.0.2.105 scope link\n }\n}\n" +
 		"vrrp_instance VI_4 {\n interface eth0\n virtual_router_id 54\n advert_int 1\n virtual_ipaddress {\n fe80::100\n 2001:db8::100/64\n }\n}\n"
+
 	file := filepath.Join(d.folder, "dumps.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	volatile := regexp.MustCompile(`"last_transition":[0-9.]+|"advert_(sent|rcvd)":[0-9]+|(Sent|Received): \d+`)
+
 	// written returns the three files.
 	written := func(who string) (json, stats, data string) {
 		d.run(high, who, file)
@@ -53,17 +57,20 @@ func TestDumps(t *testing.T) {
 			path := filepath.Join(d.folder, name)
 			_ = os.Remove(path)
 			must.NoError(t, unix.Kill(to, s))
+
 			eventually(t, limit, func() string { // keepalived writes it piece by piece
 				if info, err := os.Stat(path); err != nil || info.Size() == 0 || hasOpen(to, info) {
 					return fmt.Sprintf("%s is not complete: %v", path, err)
 				}
 				return ""
 			})
+
 			text, err := os.ReadFile(path)
 			must.NoError(t, err)
 			if mode := must.Get(os.Stat(path)).Mode(); mode != 0o640 {
 				t.Errorf("%s writes %s with the mode %v", who, name, mode)
 			}
+
 			_ = os.Remove(path)
 			return strings.TrimSpace(volatile.ReplaceAllString(strings.ReplaceAll(string(text), `\/`, "/"), "…")) // JSON has both forms
 		}
@@ -78,6 +85,7 @@ func TestDumps(t *testing.T) {
 		d.end(high, unix.SIGTERM)
 		return json, stats, data
 	}
+
 	kj, ks, kd := written("keepalived")
 	dj, ds, dd := written("drover")
 	if diff := gocmp.Diff(strings.Split(kj, ","), strings.Split(dj, ",")); diff != "" {
@@ -86,6 +94,7 @@ func TestDumps(t *testing.T) {
 	if diff := gocmp.Diff(ks, ds); diff != "" {
 		t.Errorf("counters (-keepalived +drover):\n%s", diff)
 	}
+
 	theirs := strings.Split(kd, "\n") // which has more: of its processes and sockets
 	for line := range strings.Lines(dd) {
 		line = strings.TrimRight(line, "\n")

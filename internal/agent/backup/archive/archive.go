@@ -1,5 +1,5 @@
-// Package archive writes and reads the files of a repository: compressed with zstd, optionally encrypted with age, and hashed so
-// that damage can be located.
+// Package archive writes and reads the files of a repository: compressed with zstd, optionally
+// encrypted with age, and hashed so that damage can be located.
 package archive
 
 import (
@@ -29,8 +29,8 @@ type Repository struct {
 // ErrNoIdentity says that a file is encrypted and this machine has no key.
 var ErrNoIdentity = errors.New("the backup is encrypted: give the age key with --identity FILE")
 
-// Write stores the output of the callback fill, compressed, as name.zst. If the repository has public keys, it also encrypts
-// the file and names it name.zst.age.
+// Write stores the output of the callback fill, compressed, as name.zst. If the repository has
+// public keys, it also encrypts the file and names it name.zst.age.
 func (r *Repository) Write(ctx context.Context, name string, fill func(io.Writer) error) (File, error) {
 	h := newHasher()
 	name = r.fullName(name)
@@ -47,17 +47,24 @@ func (r *Repository) WriteSpooled(ctx context.Context, name, folder string, fill
 		return File{}, err
 	}
 	defer spool.Close()
+
 	if err := os.Remove(spool.Name()); err != nil {
 		return File{}, err
 	}
+
 	h := newHasher()
 	name = r.fullName(name)
+
 	err = tool.Pipe(
 		func(w io.Writer) error { return r.seal(w, fill) },
-		func(in io.Reader) error { _, err := io.Copy(io.MultiWriter(spool, h), in); return err })
+		func(in io.Reader) error {
+			_, err := io.Copy(io.MultiWriter(spool, h), in)
+			return err
+		})
 	if err != nil {
 		return File{}, err
 	}
+
 	return h.file(name), r.Put(ctx, name, io.TeeReader(io.NewSectionReader(spool, 0, h.size), upload(h.size)))
 }
 
@@ -72,13 +79,16 @@ func (r *Repository) seal(w io.Writer, fill func(io.Writer) error) error {
 	if len(r.Recipients) == 0 {
 		return compress(w, fill)
 	}
+
 	encrypted, err := age.Encrypt(w, r.Recipients...)
 	if err != nil {
 		return err
 	}
+
 	if err := compress(encrypted, fill); err != nil {
 		return err
 	}
+
 	return encrypted.Close()
 }
 
@@ -87,32 +97,37 @@ func compress(w io.Writer, fill func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
+
 	if err := fill(z); err != nil {
 		z.Close()
 		return err
 	}
+
 	return z.Close()
 }
 
-// Read passes a file's decrypted, decompressed content to the callback use, and reports the stored bytes read to count. It
-// checks the hashes last, so don't trust the content until Read returns nil. For a damaged file it returns a *DamageError
-// instead of the callback's error.
+// Read passes a file's decrypted, decompressed content to the callback use, and reports the stored
+// bytes read to count. It checks the hashes last, so don't trust the content until Read returns
+// nil. For a damaged file it returns a *DamageError instead of the callback's error.
 func (r *Repository) Read(ctx context.Context, f File, count tool.Counter, use func(io.Reader) error) error {
 	identities, err := r.identities(f)
 	if err != nil {
 		return err
 	}
+
 	return r.read(ctx, f, count, func(in io.Reader) error {
 		if identities != nil {
 			if in, err = age.Decrypt(in, identities...); err != nil {
 				return fmt.Errorf("the key in %s does not open %s: %w", r.Identity, f.Name, err)
 			}
 		}
+
 		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1))
 		if err != nil {
 			return err
 		}
 		defer z.Close()
+
 		return use(z)
 	})
 }
@@ -131,15 +146,19 @@ func (r *Repository) read(ctx context.Context, f File, count tool.Counter, use f
 		return err
 	}
 	defer stored.Close()
+
 	h := newHasher()
 	in := io.TeeReader(&stickyReader{ctx: ctx, r: stored}, io.MultiWriter(h, count))
 	used := use(in)
+
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return fmt.Errorf("read %s: %w", f.Name, err)
 	}
+
 	if err := f.compare(h.file(f.Name)); err != nil {
 		return err
 	}
+
 	return used
 }
 
@@ -157,6 +176,7 @@ func (s *stickyReader) Read(p []byte) (n int, _ error) {
 	if s.err == nil {
 		n, s.err = s.r.Read(p)
 	}
+
 	return n, s.err
 }
 
@@ -167,6 +187,7 @@ func (r *Repository) identities(f File) ([]age.Identity, error) {
 	if r.Identity == "" {
 		return nil, ErrNoIdentity
 	}
+
 	return ReadIdentities(r.Identity)
 }
 
@@ -176,9 +197,11 @@ func ReadIdentities(path string) ([]age.Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w (%v)", ErrNoIdentity, err)
 	}
+
 	all, err := age.ParseIdentities(strings.NewReader(string(text)))
 	if err != nil { // not wrapped: it may quote the key
 		return nil, input.Explain(fmt.Errorf("%s: expected a key as age-keygen writes it", path), string(text))
 	}
+
 	return all, nil
 }

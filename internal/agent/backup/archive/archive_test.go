@@ -13,6 +13,7 @@ func TestDamageIsLocated(t *testing.T) {
 		_, _ = h.Write(data[777:])
 		return h.file("f")
 	}
+
 	good := hash()
 	for at, place := range map[int]string{0: "0 to 16383", 16383: "0 to 16383", 16384: "16384 to 32767", 2000000: "1998848 to 2015231", 3<<20 + 4: "3145728 to 3145732"} {
 		data[at]++
@@ -31,6 +32,7 @@ func TestRecord(t *testing.T) {
 	if err := decode("r", text, &got); err != nil || got != want {
 		t.Fatalf("got %q, %v; want %q", got, err, want)
 	}
+
 	for i := range text {
 		text[i]++
 		if decode("r", text, &got) == nil || decode("r", text[:i], &got) == nil {

@@ -34,10 +34,12 @@ func (f File) compare(got File) error {
 	if err := f.CheckSize(got.Size); err != nil || got.SHA256 == f.SHA256 {
 		return err
 	}
+
 	same := 0
 	for same < min(len(f.Marks), len(got.Marks)) && f.Marks[same] == got.Marks[same] {
 		same++
 	}
+
 	from := int64(same/markDigits) * f.Block
 	return &DamageError{f.Name, fmt.Sprintf("the first change is in bytes %d to %d", from, min(from+f.Block, f.Size)-1)}
 }
@@ -48,8 +50,9 @@ const (
 	markDigits = 8
 )
 
-// A hasher computes a stream's SHA-256, and records the hash so far (a mark) at the end of each block. When it has too many
-// marks it drops every other one, so one pass over a stream of any length gives a short list.
+// A hasher computes a stream's SHA-256, and records the hash so far (a mark) at the end of each
+// block. When it has too many marks it drops every other one, so one pass over a stream of any
+// length gives a short list.
 type hasher struct {
 	sum         hash.Hash
 	size, block int64
@@ -64,10 +67,12 @@ func (h *hasher) Write(p []byte) (int, error) {
 		h.sum.Write(rest[:n])
 		h.size = h.size + n
 		rest = rest[n:]
+
 		if h.size%h.block == 0 {
 			h.mark()
 		}
 	}
+
 	return len(p), nil
 }
 
@@ -76,9 +81,11 @@ func (h *hasher) mark() {
 	if len(h.marks) < maxMarks {
 		return
 	}
+
 	for i := range maxMarks / 2 {
 		h.marks[i] = h.marks[2*i+1]
 	}
+
 	h.marks = h.marks[:maxMarks/2]
 	h.block = 2 * h.block
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
-// The format versions of the JSON records that backups and restores write, and of the files that those list. A record gets the
-// oldest that can describe it, so that older programs read all that they understand, and refuse the rest.
+// The format versions of the JSON records that backups and restores write, and of the files that
+// those list. A record gets the oldest that can describe it, so that older programs read all that
+// they understand, and refuse the rest.
 const (
 	FormatMariaDB = 1
 	FormatMySQL   = 2 // the record describes a backup or a binary log of MySQL
@@ -32,10 +33,12 @@ func encode(v any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	version := FormatMariaDB
 	if record, is := v.(interface{ Format() int }); is {
 		version = record.Format()
 	}
+
 	return withChecksum(fmt.Appendf(nil, "{\n  \"version\": %d,%s,\n", version, fields[1:len(fields)-2])), nil
 }
 
@@ -48,13 +51,16 @@ func decode(name string, text []byte, v any) error {
 	if json.Unmarshal(text, &head) == nil && head.Version > newestFormat {
 		return fmt.Errorf("%s has format %d; %w", name, head.Version, ErrNewer)
 	}
+
 	end := bytes.LastIndex(text, []byte(checksumKey))
 	if end < 0 || !bytes.Equal(withChecksum(text[:end]), text) {
 		return &DamageError{name, "it does not match its checksum"}
 	}
+
 	if err := json.Unmarshal(text, v); err != nil {
 		return &DamageError{name, err.Error()}
 	}
+
 	return nil
 }
 

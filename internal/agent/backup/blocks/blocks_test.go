@@ -30,6 +30,7 @@ func read(t *testing.T, folder string) map[string]string {
 		all[path] = fmt.Sprint(d.IsDir(), string(data))
 		return err
 	}))
+
 	return all
 }
 
@@ -51,24 +52,29 @@ func TestChain(t *testing.T) {
 	} {
 		folder := t.TempDir()
 		next := filepath.Join(t.TempDir(), "data")
+
 		for name, text := range step.files {
 			must.NoError(t, os.MkdirAll(filepath.Dir(folder+"/"+name), 0o700))
 			if !strings.HasSuffix(name, "/") {
 				must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 			}
 		}
+
 		var packed bytes.Buffer
 		var err error
 		base, err = Pack(t.Context(), &packed, folder, base)
 		must.NoError(t, err)
+
 		var members []string
 		in := tar.NewReader(bytes.NewReader(packed.Bytes()))
 		for h, err := in.Next(); err == nil; h, err = in.Next() {
 			members = append(members, h.Name)
 		}
+
 		if diff := cmp.Diff(step.members, strings.Join(members, " ")); diff != "" {
 			t.Errorf("the members of archive %d (-want +got):\n%s", i, diff)
 		}
+
 		must.NoError(t, Unpack(&packed, next, restored))
 		restored = next
 		if !cmp.Equal(read(t, folder), read(t, restored)) {
@@ -83,6 +89,7 @@ func TestBadMembers(t *testing.T) {
 		out := tar.NewWriter(&packed)
 		must.NoError(t, out.WriteHeader(&h))
 		must.NoError(t, out.Close())
+
 		err := Unpack(&packed, filepath.Join(t.TempDir(), "new"), t.TempDir())
 		if err == nil || !strings.Contains(err.Error(), "expected") {
 			t.Errorf("%s: got %v", h.Name, err)

@@ -1,4 +1,5 @@
-// Package blocks stores a folder that nothing writes to as a tar archive: whole, or as the blocks that differ from an earlier state.
+// Package blocks stores a folder that nothing writes to as a tar archive: whole, or as the blocks
+// that differ from an earlier state.
 //
 // A whole archive is an ordinary one. An increment has every folder, and for every file:
 //
@@ -38,7 +39,14 @@ func Pack(ctx context.Context, w io.Writer, folder string, base *Hashes) (*Hashe
 		return nil, err
 	}
 	defer root.Close()
-	p := packer{out: tar.NewWriter(w), base: base, now: &Hashes{Files: map[string][]byte{}}, buffer: make([]byte, maxRun)}
+
+	p := packer{
+		out:    tar.NewWriter(w),
+		base:   base,
+		now:    &Hashes{Files: map[string][]byte{}},
+		buffer: make([]byte, maxRun),
+	}
+
 	err = fs.WalkDir(root.FS(), ".", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || path == ".":
@@ -48,16 +56,19 @@ func Pack(ctx context.Context, w io.Writer, folder string, base *Hashes) (*Hashe
 		case !d.Type().IsRegular():
 			return fmt.Errorf("%s: expected a file or a folder", path)
 		}
+
 		f, err := root.Open(path)
 		if err != nil {
 			return err
 		}
 		defer f.Close()
+
 		return p.file(ctx, path, f)
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	return p.now, p.out.Close()
 }
 
@@ -76,6 +87,7 @@ func (p *packer) file(ctx context.Context, path string, f *os.File) error {
 	if err == nil && p.base == nil {
 		err = p.header(path, stat.Size())
 	}
+
 	for offset := int64(0); err == nil && offset < stat.Size(); offset += maxRun {
 		chunk := p.buffer[:min(maxRun, stat.Size()-offset)]
 		_, err = io.ReadFull(f, chunk)
@@ -84,9 +96,11 @@ func (p *packer) file(ctx context.Context, path string, f *os.File) error {
 			err = p.chunk(path, offset, chunk)
 		}
 	}
+
 	if err != nil || p.base == nil {
 		return err
 	}
+
 	return p.header(fmt.Sprint(path, "@", stat.Size()), 0)
 }
 
@@ -97,10 +111,12 @@ func (p *packer) chunk(path string, offset int64, data []byte) error {
 		end := min(at+blockSize, len(data))
 		sum := sha256.Sum256(data[at:end])
 		before := len(p.now.Files[path])
+
 		p.now.Files[path] = append(p.now.Files[path], sum[:hashSize]...)
 		if p.base == nil {
 			continue
 		}
+
 		if old := p.base.Files[path]; before < len(old) && bytes.HasPrefix(old[before:], sum[:hashSize]) {
 			if err := p.run(path, offset+int64(start), data[start:at]); err != nil {
 				return err
@@ -108,6 +124,7 @@ func (p *packer) chunk(path string, offset int64, data []byte) error {
 			start = end
 		}
 	}
+
 	return p.run(path, offset+int64(start), data[start:])
 }
 
@@ -117,6 +134,7 @@ func (p *packer) run(path string, offset int64, data []byte) error {
 			return err
 		}
 	}
+
 	_, err := p.out.Write(data)
 	return err
 }

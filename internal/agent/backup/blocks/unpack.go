@@ -12,12 +12,14 @@ import (
 	"strings"
 )
 
-// Unpack unpacks an archive into a new folder. For an increment, base is the folder with the earlier state, on the same file
-// system: Unpack moves the files out of it. For a whole archive, base is "".
+// Unpack unpacks an archive into a new folder. For an increment, base is the folder with the
+// earlier state, on the same file system: Unpack moves the files out of it. For a whole archive,
+// base is "".
 func Unpack(r io.Reader, folder, base string) error {
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return err
 	}
+
 	for in := tar.NewReader(r); ; {
 		h, err := in.Next()
 		switch {
@@ -34,6 +36,7 @@ func Unpack(r io.Reader, folder, base string) error {
 		default:
 			err = patch(folder, base, h, in)
 		}
+
 		if err != nil {
 			return err
 		}
@@ -46,10 +49,12 @@ func patch(folder, base string, h *tar.Header, data io.Reader) error {
 	if at < 0 || err != nil || !filepath.IsLocal(h.Name[:at]) {
 		return fmt.Errorf("the archive has %q: expected PATH@OFFSET", h.Name)
 	}
+
 	path := filepath.Join(folder, h.Name[:at])
 	if err := os.Rename(filepath.Join(base, h.Name[:at]), path); err != nil && !errors.Is(err, fs.ErrNotExist) { // new, or moved already
 		return err
 	}
+
 	return write(path, int64(offset), h.Size, data)
 }
 
@@ -59,10 +64,12 @@ func write(path string, offset, size int64, data io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	if size == 0 {
 		err = f.Truncate(offset)
 	} else {
 		_, err = io.CopyN(io.NewOffsetWriter(f, offset), data, size)
 	}
+
 	return errors.Join(err, f.Close())
 }

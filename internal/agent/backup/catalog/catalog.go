@@ -49,12 +49,14 @@ func Load(ctx context.Context, r *archive.Repository) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	folders := map[string][]store.File{}
 	for _, f := range files {
 		if id := path.Dir(f.Name); IsID(id) {
 			folders[id] = append(folders[id], f)
 		}
 	}
+
 	c := &Catalog{Backups: []*Backup{}}
 	for _, id := range slices.Sorted(maps.Keys(folders)) {
 		switch b, err := load(ctx, r, id, folders[id]); {
@@ -66,6 +68,7 @@ func Load(ctx context.Context, r *archive.Repository) (*Catalog, error) {
 			c.add(b)
 		}
 	}
+
 	return c, nil
 }
 
@@ -77,6 +80,7 @@ func load(ctx context.Context, r *archive.Repository, id string, files []store.F
 		}
 		return r.GetRecord(ctx, name, v)
 	}
+
 	b := new(Backup)
 	err := get(entryName, &b.Entry)
 	if err == nil && b.ID != id {
@@ -88,13 +92,16 @@ func load(ctx context.Context, r *archive.Repository, id string, files []store.F
 			err = nil // not verified
 		}
 	}
+
 	if archive.Damaged(err) || errors.Is(err, archive.ErrNewer) {
 		return &Backup{Entry: Entry{ID: id}, Problem: err.Error(), Unreadable: err}, nil
 	}
+
 	b.Problem = cmp.Or(b.Check.Damage, b.Check.Mismatch)
 	if err := b.checkSizes(files); err != nil {
 		b.Problem = err.Error()
 	}
+
 	return b, err
 }
 
@@ -111,6 +118,7 @@ func (c *Catalog) parent(b *Backup) (*Backup, error) {
 	if b.Unreadable != nil || b.Kind == Full {
 		return nil, b.Unreadable
 	}
+
 	p := c.Get(b.Parent)
 	switch {
 	case p == nil || p.ID >= b.ID:
@@ -118,6 +126,7 @@ func (c *Catalog) parent(b *Backup) (*Backup, error) {
 	case p.Unreadable == nil && (b.Files != nil && p.Files == nil || b.Database != nil && (p.Database == nil || p.Database.ToLSN != b.Database.FromLSN)):
 		return nil, fmt.Errorf("%s does not begin where its base %s ends", b.ID, p.ID)
 	}
+
 	return p, nil
 }
 
@@ -152,6 +161,7 @@ func (c *Catalog) Find(text string) (*Backup, error) {
 	if c.Newest(func(b *Backup) bool { return b != found && strings.HasPrefix(b.ID, text) }) != nil {
 		return nil, fmt.Errorf("several backups begin with %q: give the whole ID", text)
 	}
+
 	return found, nil
 }
 
@@ -163,6 +173,7 @@ func (c *Catalog) NewID(kind Kind, now time.Time) string {
 			now = t.Add(time.Second)
 		}
 	}
+
 	var unique [2]byte // two servers may start in the same second
 	rand.Read(unique[:])
 	return fmt.Sprintf("%s-%.4s-%x", now.UTC().Format(idTime), kind, unique)

@@ -21,6 +21,7 @@ import (
 func stored(t *testing.T, c *Catalog) *archive.Repository {
 	place, err := store.Open(t.Context(), store.Config{Path: t.TempDir()})
 	must.NoError(t, err)
+
 	r := &archive.Repository{Store: place}
 	for _, b := range c.Backups {
 		b.Files = &Files{Archive: archive.File{Name: b.ID + "/data"}, Notes: archive.File{Name: b.ID + "/notes"}}
@@ -29,6 +30,7 @@ func stored(t *testing.T, c *Catalog) *archive.Repository {
 		}
 		must.NoError(t, b.Commit(t.Context(), r))
 	}
+
 	return r
 }
 
@@ -61,8 +63,10 @@ func TestOnlyASoundBackupExpiresAnother(t *testing.T) {
 		default:
 			must.NoError(t, r.PutRecord(t.Context(), name, content))
 		}
+
 		c, err := Load(t.Context(), r)
 		must.NoError(t, err)
+
 		var states []string
 		for _, b := range c.Backups {
 			state := "valid"
@@ -71,8 +75,10 @@ func TestOnlyASoundBackupExpiresAnother(t *testing.T) {
 			} else if !b.Valid() {
 				state = "broken"
 			}
+
 			states = append(states, state)
 		}
+
 		if got := strings.Join(states, " "); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}
@@ -93,6 +99,7 @@ func TestInterruptedRemovalLeavesNoBackup(t *testing.T) {
 	if err := RemoveFolder(t.Context(), &archive.Repository{Store: failing{r.Store}}, id); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("got %v, want the store's error", err)
 	}
+
 	c, err := Load(t.Context(), r)
 	must.NoError(t, err)
 	if diff := cmp.Diff(&Catalog{Backups: []*Backup{}, Unfinished: []string{id}}, c); diff != "" {

@@ -54,9 +54,11 @@ func (e *Entry) checkSizes(files []store.File) error {
 		if i < 0 {
 			return &archive.DamageError{Name: want.Name, Problem: "it is missing"}
 		}
+
 		if err := want.CheckSize(files[i].Size); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

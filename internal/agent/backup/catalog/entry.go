@@ -107,6 +107,7 @@ func (e *Entry) Stored() (all []archive.File) {
 	if e.Database != nil {
 		all = append(all, e.Database.Archive, e.Database.Notes)
 	}
+
 	return all
 }
 
@@ -125,17 +126,21 @@ func (e *Entry) sums() (text string) {
 	return text
 }
 
-// Commit completes a backup: it writes SHA256SUMS, and then e as backup.json. Until then, the backup counts as unfinished.
+// Commit completes a backup: it writes SHA256SUMS, and then e as backup.json. Until then, the
+// backup counts as unfinished.
 func (e *Entry) Commit(ctx context.Context, r *archive.Repository) error {
 	if err := r.Put(ctx, path.Join(e.ID, sumsName), strings.NewReader(e.sums())); err != nil {
 		return err
 	}
+
 	files, err := r.List(ctx, e.ID)
 	if err != nil {
 		return err
 	}
+
 	if err := e.checkSizes(files); err != nil {
 		return err
 	}
+
 	return r.PutRecord(ctx, path.Join(e.ID, entryName), e)
 }

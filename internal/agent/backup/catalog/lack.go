@@ -66,35 +66,38 @@ func (e *Entry) Missing() Lacks {
 	return e.Lacks
 }
 
-// Covers reports whether this backup is at least as complete as a backup that misses the parts listed in lacks: it misses no
-// other part of the site.
+// Covers reports whether this backup is at least as complete as a backup that misses the parts
+// listed in lacks: it misses no other part of the site.
 func (e *Entry) Covers(lacks Lacks) bool {
 	return !slices.ContainsFunc(e.Missing(), func(mine Lack) bool {
 		return !slices.ContainsFunc(lacks, func(l Lack) bool { return l.Kind == mine.Kind && l.Path == mine.Path })
 	})
 }
 
-// Reduced reports whether the backup leaves out a whole folder or the database. Such backups build only on each other, in
-// incremental chains apart from those of the other backups.
+// Reduced reports whether the backup leaves out a whole folder or the database. Such backups build
+// only on each other, in incremental chains apart from those of the other backups.
 func (e *Entry) Reduced() bool { return e.Missing().Has(NoFolder, NoDatabase, Unknown) }
 
-// A Baseline holds the folder sizes, mounts and table count that the next backup expects, so that it can detect lost data. A
-// backup that finds too little passes the earlier values on, so a loss stays known however many backups follow.
+// A Baseline holds the folder sizes, mounts and table count that the next backup expects, so that
+// it can detect lost data. A backup that finds too little passes the earlier values on, so a loss
+// stays known however many backups follow.
 type Baseline struct {
 	Areas  []Area         `json:"areas,omitempty"`
 	Mounts []archive.Text `json:"mounts,omitempty"` // of the server that took the backup
 	Tables int            `json:"tables,omitempty"`
 }
 
-// An Area is the size of a configured folder, or of a mount or a synced tree in one. The path / stands for all folders together.
+// An Area is the size of a configured folder, or of a mount or a synced tree in one. The path /
+// stands for all folders together.
 type Area struct {
 	Path  archive.Text `json:"path"`
 	Files int          `json:"files"`
 	Bytes int64        `json:"bytes"`
 }
 
-// Baseline returns the folder sizes, table count and mounts that a server's next backup expects, to detect lost data. The
-// sizes and the count come from the newest backup of any server, the mounts only from that server's.
+// Baseline returns the folder sizes, table count and mounts that a server's next backup expects, to
+// detect lost data. The sizes and the count come from the newest backup of any server, the mounts
+// only from that server's.
 func (c *Catalog) Baseline(server string) (base Baseline) {
 	if b := c.Newest(func(b *Backup) bool { return b.Baseline != nil }); b != nil {
 		base.Areas = b.Baseline.Areas
@@ -104,8 +107,10 @@ func (c *Catalog) Baseline(server string) (base Baseline) {
 			base.Areas = []Area{{"/", b.Files.Count, b.Files.Bytes}}
 		}
 	}
+
 	if b := c.Newest(func(b *Backup) bool { return b.Baseline != nil && b.Server == server }); b != nil {
 		base.Mounts = b.Baseline.Mounts
 	}
+
 	return base
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 )
 
-// Retention says which backups to keep, by the number of full backups and by age. A backup stays if either rule keeps it.
+// Retention says which backups to keep, by the number of full backups and by age. A backup stays if
+// either rule keeps it.
 type Retention struct {
 	Full int           // this many valid full backups, and everything after the oldest of them
 	For  time.Duration // everything that a restore to a time this long ago needs
@@ -34,16 +35,19 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 			}
 		}
 	}
+
 	b := c.Newest(func(b *Backup) bool { return b.Valid() && !b.Partial && !b.Check.Proven.IsZero() })
 	if b != nil && keep[b] == "" {
 		keep[b] = "last proven restore"
 	}
+
 	c.KeepBases(keep)
 	for _, b := range c.Backups {
 		if r.Doubtful && keep[b] == "" {
 			keep[b] = "retention in doubt"
 		}
 	}
+
 	return keep
 }
 
@@ -56,8 +60,8 @@ func (c *Catalog) KeepBases(keep map[*Backup]string) {
 	}
 }
 
-// keepPeers applies the retention rules to the backups that miss the same parts of the site as the given backup. It returns
-// the reason to keep each, or "" if it expires.
+// keepPeers applies the retention rules to the backups that miss the same parts of the site as the
+// given backup. It returns the reason to keep each, or "" if it expires.
 func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 	reasons := map[*Backup]string{}
 	fulls := 0
@@ -67,6 +71,7 @@ func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 		if !b.Covers(one.Missing()) {
 			continue
 		}
+
 		switch {
 		case !one.Covers(b.Missing()):
 		case fulls < max(r.Full, 1):
@@ -76,6 +81,7 @@ func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 		default:
 			reasons[b] = ""
 		}
+
 		if !b.Missing().Has(Unknown) && b.Valid() && !b.Check.Failed {
 			covered = age.add(b.Time) >= r.For
 			if b.Kind == Full {
@@ -83,12 +89,14 @@ func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 			}
 		}
 	}
+
 	return reasons
 }
 
-// A span measures a backup's age for retention, by adding up the gaps between backups from the newest back. The longest gap
-// counts only as much as the second longest: it may be a clock that jumped, or a month without backups. The age is at most
-// the range of the times: when two servers take turns, the gaps count the difference between their clocks at each turn.
+// A span measures a backup's age for retention, by adding up the gaps between backups from the
+// newest back. The longest gap counts only as much as the second longest: it may be a clock that
+// jumped, or a month without backups. The age is at most the range of the times: when two servers
+// take turns, the gaps count the difference between their clocks at each turn.
 type span struct {
 	last, earliest, latest time.Time
 	sum, longest, second   time.Duration
@@ -98,12 +106,14 @@ func (s *span) add(t time.Time) time.Duration {
 	if gap := s.last.Sub(t); gap > 0 {
 		s.sum, s.longest, s.second = s.sum+min(gap, s.longest), max(s.longest, gap), max(s.second, min(gap, s.longest))
 	}
+
 	if s.earliest.IsZero() || t.Before(s.earliest) {
 		s.earliest = t
 	}
 	if t.After(s.latest) {
 		s.latest = t
 	}
+
 	s.last = t
 	return min(s.sum+s.second, s.latest.Sub(s.earliest))
 }
@@ -119,5 +129,6 @@ func RemoveFolder(ctx context.Context, r *archive.Repository, folder string) err
 			}
 		}
 	}
+
 	return err
 }

@@ -11,33 +11,39 @@ import (
 
 const day = 24 * time.Hour
 
-// history makes a catalog of words such as F0 i1 i2<0: a kind, a day, and the index of the base if it is not the one before.
-// A word with ! is broken, one with ? partial, one with + proven. Each letter after ~ is a mount that it lacks.
+// history makes a catalog of words such as F0 i1 i2<0: a kind, a day, and the index of the base if
+// it is not the one before. A word with ! is broken, one with ? partial, one with + proven. Each
+// letter after ~ is a mount that it lacks.
 func history(text string) *Catalog {
 	c := new(Catalog)
 	for i, word := range strings.Fields(text) {
 		days := 0
 		base := i - 1
 		_, _ = fmt.Sscanf(word[1:], "%d<%d", &days, &base)
+
 		b := &Backup{Entry: Entry{Kind: Full, Time: time.Unix(1.8e9, 0).Add(time.Duration(days) * day), Partial: strings.Contains(word, "?")}}
 		_, mounts, _ := strings.Cut(word, "~")
 		for _, name := range mounts {
 			b.Partial = true
 			b.Lacks = append(b.Lacks, Lack{Kind: NoMount, Path: archive.Text(name)})
 		}
+
 		if word[0] == 'i' {
 			b.Kind = Incremental
 			b.Parent = c.Backups[base].ID
 		}
+
 		if strings.Contains(word, "!") {
 			b.Problem = "damaged"
 		}
 		if strings.Contains(word, "+") {
 			b.Check.Proven = b.Time
 		}
+
 		b.ID = c.NewID(b.Kind, b.Time)
 		c.add(b)
 	}
+
 	return c
 }
 
@@ -74,6 +80,7 @@ func TestKeep(t *testing.T) {
 				kept = append(kept, word)
 			}
 		}
+
 		if got := strings.Join(kept, " "); got != c.want {
 			t.Errorf("%s: kept %s, want %s", c.name, got, c.want)
 		}

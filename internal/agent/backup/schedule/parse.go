@@ -30,9 +30,11 @@ func Parse(words []string) (When, error) {
 		w.days, ok = parseDays(words[:len(words)-1])
 		ok = ok && err == nil
 	}
+
 	if !ok {
 		return When{}, fmt.Errorf("%q: expected a schedule, as sunday 03:00, mon-sat 03:00, daily 03:00, hourly or every 15min", w.text)
 	}
+
 	return w, nil
 }
 
@@ -40,20 +42,25 @@ func parseDays(words []string) (days [7]bool, ok bool) {
 	if len(words) == 0 || len(words) == 1 && words[0] == "daily" {
 		words = []string{"sun-sat"}
 	}
+
 	for _, word := range words {
 		from, to, isRange := strings.Cut(word, "-")
 		if !isRange {
 			to = from
 		}
+
 		first, last := weekday(from), weekday(to)
 		if first < 0 || last < 0 {
 			return days, false
 		}
+
 		for day := first; day != last; day = (day + 1) % 7 {
 			days[day] = true
 		}
+
 		days[last] = true
 	}
+
 	return days, true
 }
 

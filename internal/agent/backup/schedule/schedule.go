@@ -26,6 +26,7 @@ func (w When) Next(after time.Time) time.Time {
 	if w.every > 0 {
 		return after.Truncate(w.every).Add(w.every) // on a grid, so that runs do not drift by their own length
 	}
+
 	year, month, today := after.Date()
 	for day := today; day <= today+len(w.days); day++ {
 		weekday := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Weekday()
@@ -34,6 +35,7 @@ func (w When) Next(after time.Time) time.Time {
 			return at
 		}
 	}
+
 	return time.Time{}
 }
 

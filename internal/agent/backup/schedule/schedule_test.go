@@ -45,6 +45,7 @@ func TestNext(t *testing.T) {
 				at = w.Next(at)
 				got = append(got, at.Format("Mon 02 15:04"))
 			}
+
 			if diff := cmp.Diff(row.want, got); diff != "" {
 				t.Errorf("runs (-want +got):\n%s", diff)
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 )
 
-// In an append-only repository, a client writes only to partial files. A rename finishes a file: it gets the store's time,
-// and its bytes never change again.
+// In an append-only repository, a client writes only to partial files. A rename finishes a file: it
+// gets the store's time, and its bytes never change again.
 
 func isPartial(name string) bool { return store.File{Name: name}.Partial() }
 
@@ -56,6 +56,7 @@ func (u *upload) WriteAt(p []byte, offset int64) (n int, err error) {
 		n, err = u.file.WriteAt(p, offset)
 		return err
 	})
+
 	return n, err
 }
 
@@ -87,6 +88,7 @@ func (f *Folder) remove(name string) error {
 	if err != nil {
 		return err
 	}
+
 	return f.root.Remove(name)
 }
 
@@ -95,6 +97,7 @@ func (f *Folder) rename(from, to string) error {
 	if err != nil {
 		return err
 	}
+
 	now := time.Now()
 	if f.appendOnly() {
 		if !isPartial(from) || !info.Mode().IsRegular() {
@@ -104,6 +107,7 @@ func (f *Folder) rename(from, to string) error {
 			return err
 		}
 	}
+
 	return cmp.Or(f.root.Rename(from, to), f.flush(path.Dir(to)))
 }
 

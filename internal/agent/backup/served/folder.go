@@ -30,15 +30,18 @@ type Policy struct {
 	Since time.Time `json:"since"` // Rewind can't reach further back than this
 }
 
-// ParseDays parses a policy's period, such as 30d. It returns 0 for "off". The error leaves it to the caller to quote the text.
+// ParseDays parses a policy's period, such as 30d. It returns 0 for "off". The error leaves it to
+// the caller to quote the text.
 func ParseDays(text string) (int, error) {
 	if text == "off" {
 		return 0, nil
 	}
+
 	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
 	if err != nil || days < 1 || days > 3650 {
 		return 0, errors.New("expected days from 1d to 3650d, or off")
 	}
+
 	return days, nil
 }
 
@@ -61,15 +64,18 @@ func Open(path string) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := os.OpenRoot(path)
 	if err != nil {
 		return nil, err
 	}
+
 	top, err := root.Open(".")
 	if err != nil {
 		root.Close()
 		return nil, err
 	}
+
 	return &Folder{root: root, top: top}, nil
 }
 
@@ -80,9 +86,11 @@ func (f *Folder) Close() error { return cmp.Or(f.top.Close(), f.root.Close()) }
 func (f *Folder) locked(do func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if err := unix.Flock(int(f.top.Fd()), unix.LOCK_EX); err != nil {
 		return err
 	}
+
 	return cmp.Or(do(), unix.Flock(int(f.top.Fd()), unix.LOCK_UN))
 }
 
@@ -105,20 +113,26 @@ func (f *Folder) SetDays(days int) error {
 	if days == 0 {
 		return f.locked(func() error { return cmp.Or(f.root.RemoveAll(PolicyName), f.root.RemoveAll(history)) })
 	}
+
 	if inner := f.innerRepository(); inner != "" {
-		return fmt.Errorf("expected a repository, but this folder holds others: name %s", filepath.Join(f.root.Name(), inner))
+		return fmt.Errorf("expected a repository, but this folder holds others: name %s",
+			filepath.Join(f.root.Name(), inner))
 	}
+
 	since := time.Now().UTC()
 	if old, _ := f.Policy(); old.Days > 0 { // a damaged policy is replaced
 		since = old.Reach()
 	}
+
 	if err := archive.SaveRecord(filepath.Join(f.root.Name(), PolicyName), Policy{days, since}); err != nil {
 		return err
 	}
+
 	return f.root.Chmod(PolicyName, 0o644) // root writes it, and the repository's owner reads it
 }
 
-// innerRepository returns a subfolder if this folder has some, but nothing of a repository. Its policy would protect none of them.
+// innerRepository returns a subfolder if this folder has some, but nothing of a repository. Its
+// policy would protect none of them.
 func (f *Folder) innerRepository() (inner string) {
 	entries, _ := fs.ReadDir(f.root.FS(), ".") // writing the policy reports the error
 	for _, e := range entries {
@@ -129,6 +143,7 @@ func (f *Folder) innerRepository() (inner string) {
 			inner = name
 		}
 	}
+
 	return inner
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 )
 
-// Interval is the time between two checkpoints, by the store's clock. An append-only repository knows its state at each.
+// Interval is the time between two checkpoints, by the store's clock. An append-only repository
+// knows its state at each.
 const Interval = 5 * time.Minute
 
 // history has a folder for each checkpoint, with the files that existed then and were gone at the next.
@@ -27,10 +28,12 @@ func (f *Folder) save(name string, finished, now time.Time) error {
 	if checkpoint(finished) == checkpoint(now) {
 		return nil
 	}
+
 	saved := path.Join(history, checkpoint(now), name)
 	if err := f.root.MkdirAll(path.Dir(saved), 0o700); err != nil {
 		return err
 	}
+
 	return unless(fs.ErrExist, f.root.Link(name, saved))
 }
 
@@ -51,6 +54,7 @@ func (f *Folder) checkpoints(t time.Time) (before, since []string, err error) {
 			since = append(since, path.Join(history, e.Name()))
 		}
 	}
+
 	return before, since, unless(fs.ErrNotExist, err)
 }
 
@@ -69,15 +73,18 @@ func (f *Folder) Rewind(t time.Time, into string) error {
 	if err := os.Mkdir(into, 0o700); err != nil {
 		return err
 	}
+
 	// Clients need not wait for this. A file that goes meanwhile is in the history by the time that we read that.
 	err := f.linkOlder(".", t, into)
 	_, since, unread := f.checkpoints(t)
 	for _, folder := range since {
 		err = cmp.Or(err, f.linkOlder(folder, t, into))
 	}
+
 	if err = cmp.Or(err, unread, f.giveToOwner(into)); err != nil {
 		return errors.Join(err, os.RemoveAll(into))
 	}
+
 	return nil
 }
 
@@ -92,6 +99,7 @@ func (f *Folder) linkOlder(top string, t time.Time, into string) error {
 		case !e.Type().IsRegular() || isPartial(name) || name == PolicyName:
 			return nil
 		}
+
 		return f.locked(func() error {
 			info, err := f.root.Lstat(name)
 			if err != nil || !info.ModTime().Before(t.Truncate(Interval)) {
@@ -109,6 +117,7 @@ func (f *Folder) giveToOwner(top string) error {
 	if err != nil || os.Geteuid() != 0 {
 		return err
 	}
+
 	owner := info.Sys().(*syscall.Stat_t)
 	return filepath.WalkDir(top, func(name string, e fs.DirEntry, err error) error {
 		if err != nil || !e.IsDir() {

@@ -37,9 +37,11 @@ func connect(t *testing.T, folder string) client {
 	ours, theirs := net.Pipe()
 	done := make(chan error)
 	go func() { done <- f.Serve(theirs, func(request string) []byte { return []byte("pruned " + request) }) }()
+
 	c, err := sftp.NewClientPipe(ours, ours)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, errors.Join(c.Close(), <-done, f.Close())) })
+
 	return client{c, f}
 }
 
@@ -64,6 +66,7 @@ func (c client) read(name string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+
 	text, err := io.ReadAll(f)
 	return string(text), err
 }
@@ -89,6 +92,7 @@ func content(t *testing.T, folder string) string {
 		}
 		return err
 	}))
+
 	return strings.Join(all, " ")
 }
 
@@ -98,6 +102,7 @@ func TestKeyReachesOnlyItsRepository(t *testing.T) {
 		os.WriteFile(home+"/site2/f", []byte("other"), 0o600), os.WriteFile(home+"/site/.ssh/f", []byte("key"), 0o600)))
 	c := connect(t, home+"/site")
 	must.NoError(t, errors.Join(c.put("d/old", "long"), c.write("d/old", "1"), c.Rename("d/old", home+"/site/f"), c.put("d/f", ""), c.RemoveAll("d")))
+
 	for _, at := range []string{home + "/site2", "../site2", "link", ".ssh"} {
 		refused(t, map[string]error{
 			"read " + at: failure(c.read(at + "/f")), "list " + at: failure(c.ReadDir(at)), "stat " + at: failure(c.Stat(at + "/f")),
@@ -105,15 +110,18 @@ func TestKeyReachesOnlyItsRepository(t *testing.T) {
 			"rename to " + at: c.Rename("f", at+"/f"), "rename from " + at: c.Rename(at+"/f", "g"),
 		})
 	}
+
 	must.NoError(t, c.MkdirAll(strings.Repeat("d/", maxDepth)))
 	refused(t, map[string]error{
 		"symlink": c.Symlink(home+"/site/f", "g"), "link": c.Link("f", "g"), "setuid": c.Chmod("f", fs.ModeSetuid|0o755), "chown": c.Chown("f", 1, 1),
 		"policy": c.write(PolicyName, ""), "prune": failure(c.read(PruneName)), "deep": c.Mkdir(strings.Repeat("d/", maxDepth+1)),
 	})
+
 	same(t, content(t, home), "site/.ssh/f=key site/f=1 site2/f=other")
 	listed, err := c.ReadDir(".")
 	must.NoError(t, err)
 	same(t, len(listed), 3)
+
 	room, err := c.StatVFS(".")
 	must.NoError(t, err)
 	same(t, room.FreeSpace() > 0, true)
@@ -123,12 +131,15 @@ func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 	folder := t.TempDir()
 	c, other := connect(t, folder), connect(t, folder)
 	must.NoError(t, errors.Join(c.put("b/data", "good"), c.put("b/backup.json", "good"), c.put("binlog/log.json", "good")))
+
 	early, err := c.OpenFile("b/data", os.O_WRONLY)
 	must.NoError(t, err)
 	must.NoError(t, other.folder.SetDays(1))
+
 	held, err := c.Create("b/more.partial")
 	must.NoError(t, err)
 	must.NoError(t, errors.Join(other.put("b/more", "good"), other.write("b/more.partial", ""), c.Mkdir("d.partial")))
+
 	refused(t, map[string]error{
 		"remove": c.Remove("b/data"), "rmdir of a file": c.RemoveDirectory("b/data"), "rmdir": c.RemoveDirectory("b"),
 		"open": failure(c.OpenFile("b/data", os.O_WRONLY)), "overwrite": c.write("b/data", ""), "truncate": c.Truncate("b/data", 0),
@@ -137,9 +148,11 @@ func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 		"chmod": c.Chmod("b", 0), "backdate": c.Chtimes("b/data", time.Unix(1, 0), time.Unix(1, 0)), "end the policy": c.Remove(PolicyName),
 		"a handle from before the policy": failure(early.Write([]byte("bad"))), "a handle from before the rename": failure(held.Write([]byte("bad"))),
 	})
+
 	must.NoError(t, errors.Join(early.Close(), held.Close(), c.Remove("b/more.partial"), c.RemoveDirectory("d.partial")))
 	same(t, errors.Is(c.Remove("b/missing"), fs.ErrNotExist), true)
 	same(t, content(t, folder), "b/backup.json=good b/data=good b/more=good binlog/log.json=good")
+
 	answer, err := c.read(PruneName + "all")
 	must.NoError(t, cmp.Or(err, failure(c.Stat(PruneName+"all"))))
 	same(t, answer, "pruned all")
@@ -153,22 +166,27 @@ func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 		c := connect(t, folder)
 		must.NoError(t, errors.Join(os.Chown(folder, 7, 8), c.folder.SetDays(1), c.write("early.partial", "forged"), c.write("old.partial", "")))
 		must.NoError(t, os.Chtimes(folder+"/old.partial", start, start))
+
 		for _, text := range []string{"1", "2", "bad"} {
 			for _, name := range []string{"b/verified.json", "binlog/piece", "servers/a"} {
 				must.NoError(t, errors.Join(c.put(name, "between checkpoints"), c.put(name, text)))
 			}
 			time.Sleep(Interval)
 		}
+
 		must.NoError(t, errors.Join(c.Remove("binlog/piece"), c.Rename("early.partial", "early")))
 		rewound := func(after time.Duration) string {
 			into := t.TempDir() + "/new"
 			must.NoError(t, c.folder.Rewind(start.Add(after), into))
 			same(t, errors.Is(c.folder.Rewind(start, into), fs.ErrExist), true)
+
 			info, err := os.Stat(into)
 			must.NoError(t, err)
 			same(t, info.Sys().(*syscall.Stat_t).Uid, 7)
+
 			return content(t, into)
 		}
+
 		same(t, rewound(Interval-1), "")
 		same(t, rewound(Interval), "b/verified.json=1 binlog/piece=1 servers/a=1")
 		same(t, rewound(3*Interval), "b/verified.json=bad binlog/piece=bad servers/a=bad")
@@ -187,6 +205,7 @@ func TestMoreDaysBringNoHistoryBack(t *testing.T) {
 		must.NoError(t, f.SetDays(1))
 		time.Sleep(72 * time.Hour)
 		must.NoError(t, f.SetDays(30))
+
 		p, err := f.Policy()
 		must.NoError(t, err)
 		same(t, p.Reach().Sub(start), 48*time.Hour)

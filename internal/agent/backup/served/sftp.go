@@ -14,8 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PruneName begins the name of a file that only an append-only repository has, and only through Serve. A client reads it
-// to have the store prune. The rest of the name is the request, and the content is the answer.
+// PruneName begins the name of a file that only an append-only repository has, and only through
+// Serve. A client reads it to have the store prune. The rest of the name is the request, and the
+// content is the answer.
 const PruneName = ".prune-"
 
 const errDenied = sftp.ErrSSHFxPermissionDenied
@@ -34,6 +35,7 @@ func (f *Folder) Serve(conn io.ReadWriteCloser, prune func(request string) []byt
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
+
 	return err
 }
 
@@ -56,10 +58,12 @@ func (s session) Fileread(r *sftp.Request) (io.ReaderAt, error) {
 	if request, is := s.pruneRequest(r.Filepath); is {
 		return bytes.NewReader(s.prune(request)), nil
 	}
+
 	name, err := s.name(r.Filepath)
 	if err != nil {
 		return nil, err
 	}
+
 	return s.root.Open(name)
 }
 
@@ -72,15 +76,18 @@ func (s session) Filelist(r *sftp.Request) (sftp.ListerAt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Method != "List" {
 		info, err := s.root.Stat(name)
 		return listing{info}, err
 	}
+
 	folder, err := s.root.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer folder.Close()
+
 	all, err := folder.Readdir(0)
 	return listing(slices.DeleteFunc(all, func(e fs.FileInfo) bool { return e.Name()[0] == '.' })), err
 }
@@ -99,9 +106,11 @@ func (s session) Filewrite(r *sftp.Request) (io.WriterAt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Pflags().Trunc {
 		return s.create(name, os.O_TRUNC)
 	}
+
 	return s.create(name, 0)
 }
 
@@ -111,6 +120,7 @@ func (s session) Filecmd(r *sftp.Request) error {
 	if err != nil {
 		return err
 	}
+
 	switch r.Method {
 	case "Mkdir":
 		return s.mkdir(name)
@@ -123,6 +133,7 @@ func (s session) Filecmd(r *sftp.Request) error {
 		}
 		return s.locked(func() error { return s.rename(name, target) })
 	}
+
 	return sftp.ErrSSHFxOpUnsupported
 }
 

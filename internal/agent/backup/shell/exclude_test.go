@@ -15,10 +15,12 @@ func TestPatternsAgree(t *testing.T) {
 	excludes := tree.Excludes{"a[!i]", "b[^i]", "c[[:digit:]]", "d[]x-]", "e?", "f???", `g\*`, `h\,`, "i[[:punct:]]", s.path(www + "/j[!x]k")}
 	kept := strings.Fields("ai bi cd dy e图 f图图 gx h ia jxk j/k")
 	left := strings.Fields("ax a! bx c1 d] d- ex f图 g* h, i_ j-k")
+
 	s.configure(func(c *backup.Config) { c.Exclude = excludes })
 	for _, name := range append(kept, left...) {
 		s.must(os.MkdirAll(s.path(www+"/"+name), 0o755))
 	}
+
 	id := s.script("full")
 	byTar := s.sh("site/my backups", `zstd -dq <"$1/files.tar.zst" | tar --list --quoting-style=literal`, id) + "\n"
 	byFind := s.sh("site/my backups", `tr '\0' '\n' <"$1/folders"`, id) + "\n"

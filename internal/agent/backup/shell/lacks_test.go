@@ -70,9 +70,11 @@ func TestLossesOfDrover(t *testing.T) {
 	s := newSite(t, false)
 	s.configure(func(c *backup.Config) { c.Folders = append(c.Folders, s.path("site/missing")) })
 	s.sh(www, "touch page")
+
 	drover, err := backup.Open(t.Context(), s.config, s.path("state"))
 	s.must(err)
 	defer drover.Close()
+
 	_, err = drover.Run(t.Context(), catalog.Full)
 	s.must(err)
 	s.says(s.script("list"), "incomplete")
@@ -107,7 +109,10 @@ func TestBusyFolders(t *testing.T) {
 		defer close(done)
 		_, _ = s.run(www, "bash", "-c", "until [ -e ../stop ]; do mkdir -p {a/cache,sessions}/{1..60}/html; rm -r a/cache/* sessions/*; done")
 	}()
-	defer func() { s.sh("site", "touch stop"); <-done }()
+	defer func() {
+		s.sh("site", "touch stop")
+		<-done
+	}()
 	for range 6 {
 		s.script("incremental")
 	}
@@ -123,8 +128,13 @@ func TestACLsByNumber(t *testing.T) {
 				drover, err := backup.Open(t.Context(), s.config, s.path("state"))
 				s.must(err)
 				defer drover.Close()
-				backUp = func(kind catalog.Kind) { _, err := drover.Run(t.Context(), kind); s.must(err) }
+
+				backUp = func(kind catalog.Kind) {
+					_, err := drover.Run(t.Context(), kind)
+					s.must(err)
+				}
 			}
+
 			s.sh(".", "echo www-data:x:33:33::/:/bin/false >root/etc/passwd")
 			s.sh(www, `mkdir var $'\xd6\n' was; touch var/{f,plain} was/f; setfacl -Rm u:33:rwX -m d:u:33:rwX *; setfacl -b var/plain`)
 			backUp(catalog.Full)

@@ -38,9 +38,11 @@ var sharedRoot = sync.OnceValues(func() (string, error) {
 	if onMySQL {
 		programs = []string{"mysql", "chown", "dd", "split", "truncate", "sh"}
 	}
+
 	cmd := exec.Command("bash", append([]string{"-ec", makeRoot, "-"}, programs...)...)
 	cmd.Dir = os.TempDir()
 	cmd.Stderr = os.Stderr
+
 	return filepath.Join(cmd.Dir, "root"), cmd.Run()
 })
 
@@ -86,10 +88,12 @@ func (s *site) path(name string) string { return filepath.Join(s.folder, name) }
 // newSite makes a site; one with a database encrypts its backups too.
 func newSite(t *testing.T, withDatabase bool) *site {
 	t.Parallel()
+
 	s := &site{T: t, folder: t.TempDir(), config: backup.Defaults()}
 	if onMySQL {
 		s.must(useMySQL())
 	}
+
 	root, err := sharedRoot()
 	s.must(err)
 	s.sh(".", `cp -al "$1" root; mkdir -p "root$PWD/site"`, root)
@@ -104,11 +108,14 @@ func newSite(t *testing.T, withDatabase bool) *site {
 		if !onMySQL {
 			s.sh("site", installDatabase, serverOptions()...)
 		}
+
 		s.db, err = database.Start(t.Context(), database.Options{Folder: s.path("site/db"), Arguments: serverOptions()})
 		s.must(err)
 		t.Cleanup(func() { s.db.Close() })
+
 		s.config.MariaDB = &backup.MariaDB{Account: mariadb.Account{Socket: s.db.Socket, User: "root"}}
 	}
+
 	s.must(os.WriteFile(s.path("root/backup.sh"), []byte(Script(s.config)), 0o600))
 	return s
 }
@@ -145,8 +152,10 @@ func (s *site) script(arguments ...string) string {
 // restores checks that the newest backup is the site as it stands.
 func (s *site) restores() string {
 	s.Helper()
+
 	out := s.script("restore", s.path("site/new"))
 	defer s.sh("site", "rm -r new")
+
 	restored := s.path("site/new/files") + s.path(www)
 	if diff := s.sh(www, `rsync -aHAXnci --delete --delete-excluded --exclude='*.log' ./ "$1"`, restored); diff != "" {
 		s.Errorf("the files differ:\n%s", diff)
@@ -154,17 +163,21 @@ func (s *site) restores() string {
 	if s.db == nil {
 		return out
 	}
+
 	s.sh("site/new", "mv m[ay]* data")
 	db, err := database.Start(s.Context(), database.Options{Folder: s.path("site/new"), Arguments: serverOptions()})
 	s.must(err)
 	defer db.Close()
+
 	const all = "USE shop; SHOW TABLES; CHECKSUM TABLE orders, notes; SELECT SUM(n) FROM orders"
 	want, err := s.db.SQL(s.Context(), all)
 	s.must(err)
+
 	got, err := db.SQL(s.Context(), all)
 	s.must(err)
 	if diff := cmp.Diff(want, got); diff != "" {
 		s.Errorf("the database (-want +got):\n%s", diff)
 	}
+
 	return out
 }

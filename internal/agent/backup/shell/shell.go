@@ -23,10 +23,12 @@ func Script(c backup.Config) string {
 	if c.Repository.Scheme != "" {
 		repository = Folder
 	}
+
 	var db backup.MariaDB
 	if c.MariaDB != nil {
 		db = *c.MariaDB
 	}
+
 	settings := fmt.Sprintf(`repository=%s
 identity=%s # the file with the secret age key, for restoring
 recipients=(%s) # public age keys; none: no encryption
@@ -38,6 +40,7 @@ password_file=%s
 clone_folder=%s # where MySQL may write a copy of its data; empty: the script chooses
 `, quote(repository), quote(c.Identity), quote(c.Recipients...), quote(c.Folders...), quote(tree.Excludes(c.Exclude).Arguments()...),
 		quote(db.Socket), quote(db.User), quote(db.PasswordFile), quote(db.CloneFolder))
+
 	return strings.Replace(script, "#SETTINGS", settings, 1)
 }
 

@@ -33,6 +33,7 @@ func (s *site) live(engine string, backUp func(catalog.Kind)) {
 		s.must(err)
 		backUp(day.kind)
 	}
+
 	out := s.restores()
 	if got := strings.Join(regexp.MustCompile(`-(full|diff|incr)`).FindAllString(out, -1), ""); got != "-full-diff-incr" {
 		s.Errorf("want the full, the differential and the last incremental backup unpacked:\n%s", out)
@@ -41,12 +42,14 @@ func (s *site) live(engine string, backUp func(catalog.Kind)) {
 
 func TestSlowOwn(t *testing.T) {
 	tier.Slow(t)
+
 	s := newSite(t, true)
 	backUp := func(kind catalog.Kind) { s.script(string(kind)) }
 	if !onMySQL {
 		s.live("MyISAM", backUp)
 		return
 	}
+
 	s.live("InnoDB", backUp)
 	_, err := s.db.SQL(t.Context(), "ALTER TABLE shop.notes ENGINE=MyISAM")
 	s.must(err)
@@ -58,6 +61,7 @@ func TestDrovers(t *testing.T) {
 	drover, err := backup.Open(t.Context(), s.config, s.path("state"))
 	s.must(err)
 	defer drover.Close()
+
 	s.live("MyISAM", func(kind catalog.Kind) {
 		_, err := drover.Run(t.Context(), kind)
 		s.must(err)

@@ -35,6 +35,7 @@ func (c Config) String() string {
 	case c.User != "":
 		return c.Scheme + "://" + c.User + "@" + c.Host + c.Path
 	}
+
 	return c.Scheme + "://" + c.Host + c.Path
 }
 
@@ -43,34 +44,50 @@ func Parse(text string) (Config, error) {
 	if path.IsAbs(text) {
 		return Config{Path: path.Clean(text)}, nil
 	}
+
 	scheme, rest, _ := strings.Cut(text, "://")
 	if login, _, ok := strings.Cut(rest, "@"); ok && scheme == "s3" && strings.Contains(login, ":") {
 		return Config{}, errors.New("expected no keys in the address: put them in a file, and name it with credentials")
 	}
+
 	authority, folder, hasFolder := strings.Cut(rest, "/")
 	wrong := fmt.Errorf("%q: expected /FOLDER, ssh://USER@HOST/FOLDER or s3://BUCKET/PREFIX", text)
 	u, err := url.Parse("//" + authority)
 	if err != nil || u.Hostname() == "" || strings.HasPrefix(u.Host, "-") {
 		return Config{}, wrong
 	}
+
 	if _, ok := u.User.Password(); ok {
 		return Config{}, errors.New("expected no password in the address: SSH logs in with a key")
 	}
+
 	if port, err := strconv.ParseUint(u.Port(), 10, 16); u.Port() != "" && (err != nil || port == 0) {
 		return Config{}, fmt.Errorf("%q: expected a port from 1 to 65535", text)
 	}
+
 	if scheme == "ssh" && hasFolder || scheme == "s3" && u.User == nil && u.Port() == "" {
 		return Config{Scheme: scheme, User: u.User.Username(), Host: u.Host, Path: path.Clean("/" + folder)}, nil
 	}
+
 	return Config{}, wrong
 }
 
 var keywords = keyword.Table[Config]{
-	keyword.Path("key", "ssh: the private key; default: what root's ssh uses", func(c *Config) *string { return &c.Key }),
-	keyword.Path("known_hosts", "ssh: the file that has the machine's host key; default: what root's ssh uses", func(c *Config) *string { return &c.KnownHosts }),
-	keyword.Text("endpoint", "URL", "s3: the service, as https://s3.example.com", func(c *Config) *string { return &c.Endpoint }),
-	keyword.Text("region", "NAME", "s3: the bucket's region; default: ask the service", func(c *Config) *string { return &c.Region }),
-	keyword.Path("credentials", "s3: a file in the form of ~/.aws/credentials, with a profile [default]", func(c *Config) *string { return &c.Credentials }),
+	keyword.Path("key", "ssh: the private key; default: what root's ssh uses", func(c *Config) *string {
+		return &c.Key
+	}),
+	keyword.Path("known_hosts", "ssh: the file that has the machine's host key; default: what root's ssh uses", func(c *Config) *string {
+		return &c.KnownHosts
+	}),
+	keyword.Text("endpoint", "URL", "s3: the service, as https://s3.example.com", func(c *Config) *string {
+		return &c.Endpoint
+	}),
+	keyword.Text("region", "NAME", "s3: the bucket's region; default: ask the service", func(c *Config) *string {
+		return &c.Region
+	}),
+	keyword.Path("credentials", "s3: a file in the form of ~/.aws/credentials, with a profile [default]", func(c *Config) *string {
+		return &c.Credentials
+	}),
 	keyword.Of("bucket_lookup", "auto|host|path", "s3: whether the bucket goes into the host name or the path of a request; default: auto, which tries both",
 		readLookup, func(c *Config) *string { return &c.BucketLookup }),
 }
@@ -90,12 +107,15 @@ func Keyword[T any](at func(*T) *Config) keyword.Row[T] {
 		if err == nil {
 			*at(t), err = Parse(text)
 		}
+
 		_, folder, _ := strings.Cut(strings.TrimPrefix(text, "ssh://"), "/")
 		if err == nil && at(t).Scheme == "ssh" && looksRelative(folder) {
 			l.Warn("%q means %s, not a folder in the user's home: write the whole path", text, at(t).Path)
 		}
+
 		return at(t), err
 	}
+
 	return keyword.OptionalBlock("repository", "PLACE [{ ... }]", "where backups go: /FOLDER, ssh://USER@HOST:PORT/FOLDER or s3://BUCKET/PREFIX",
 		keywords, begin, func(_ *T, c *Config) error { return c.check() })
 }
@@ -120,18 +140,25 @@ func (c Config) check() error {
 	case c.Endpoint == "" || c.Credentials == "":
 		return errors.New("expected { endpoint URL  credentials PATH } after an s3:// repository")
 	}
+
 	endpoint, err := c.endpoint()
 	if err == nil && c.BucketLookup == lookupHost && isAddress(endpoint) {
 		return errors.New("bucket_lookup host: expected an endpoint with a host name, not an address")
 	}
+
 	return err
 }
 
 func (c Config) endpoint() (*url.URL, error) {
 	u, err := url.Parse(c.Endpoint)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
+	if err != nil ||
+		u.Scheme != "https" && u.Scheme != "http" ||
+		u.Host == "" ||
+		u.User != nil ||
+		strings.Trim(u.Path, "/") != "" {
 		return nil, errors.New("endpoint: expected https://HOST or https://HOST:PORT, without a bucket")
 	}
+
 	return u, nil
 }
 
@@ -143,11 +170,13 @@ func open(ctx context.Context, c Config, t timeouts) (Store, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
+
 	switch c.Scheme {
 	case "ssh":
 		return openSSH(ctx, c, t)
 	case "s3":
 		return openS3(ctx, c, t)
 	}
+
 	return &tree{config: c, disks: local{}}, nil
 }

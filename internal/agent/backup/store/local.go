@@ -33,9 +33,11 @@ func (local) put(aside, name string, r io.Reader) error {
 	if err := writeNew(aside, r); err != nil {
 		return err
 	}
+
 	if err := os.Rename(aside, name); err != nil {
 		return err
 	}
+
 	return flushFolderOf(name)
 }
 
@@ -44,10 +46,12 @@ func writeNew(name string, r io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(f, r)
 	if err == nil {
 		err = f.Sync()
 	}
+
 	return cmp.Or(err, f.Close())
 }
 
@@ -58,9 +62,11 @@ func flushFolderOf(name string) error {
 		return err
 	}
 	defer f.Close()
+
 	if err := f.Sync(); !errors.Is(err, unix.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
+
 	return nil
 }
 

@@ -36,14 +36,17 @@ func (r *resumer) connect() error {
 	if r.body != nil {
 		return nil
 	}
+
 	body, version, err := r.open(r.offset)
 	if err != nil {
 		return err
 	}
+
 	if r.offset > 0 && version != r.version {
 		body.Close()
 		return errReplaced
 	}
+
 	r.body = body
 	r.version = version
 	return nil
@@ -53,27 +56,34 @@ func (r *resumer) Read(p []byte) (n int, _ error) {
 	if r.err != nil {
 		return 0, r.err
 	}
+
 	var ended bool
 	r.err = r.retrier.do(r.ctx, func() error {
 		err := r.connect()
 		if err != nil {
 			return err
 		}
+
 		n, err = r.body.Read(p)
 		r.offset += int64(n)
+
 		ended = err == io.EOF
 		if ended || err == nil {
 			return nil
 		}
+
 		r.hangUp()
 		if n > 0 { // the next read connects again
 			return nil
 		}
+
 		return err
 	})
+
 	if ended {
 		r.err = io.EOF
 	}
+
 	return n, r.err
 }
 

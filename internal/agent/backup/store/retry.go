@@ -40,6 +40,7 @@ func (r *retrier) do(ctx context.Context, step func() error) error {
 	if isTemporary(err) && r.working.Load() {
 		err = r.repeat(ctx, err, step)
 	}
+
 	switch {
 	case err == nil:
 		r.working.Store(true)
@@ -48,6 +49,7 @@ func (r *retrier) do(ctx context.Context, step func() error) error {
 	case isTemporary(err):
 		r.working.Store(false)
 	}
+
 	return err
 }
 
@@ -57,13 +59,16 @@ func (r *retrier) repeat(ctx context.Context, err error, step func() error) erro
 		if time.Now().After(deadline) {
 			return fmt.Errorf("gave up after trying for %v: %w", r.retry, err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(pause):
 		}
+
 		err = step()
 	}
+
 	return err
 }
 

@@ -38,6 +38,7 @@ func classifyS3(err error) error {
 		answer.Code == "RequestTimeout", answer.Code == "InternalError":
 		return temporaryError{err}
 	}
+
 	return err
 }
 
@@ -53,10 +54,14 @@ func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	r, err := resume(ctx, &b.retrier, func(offset int64) (io.ReadCloser, string, error) { return b.openAt(ctx, b.key(name), offset) })
+
+	r, err := resume(ctx, &b.retrier, func(offset int64) (io.ReadCloser, string, error) {
+		return b.openAt(ctx, b.key(name), offset)
+	})
 	if err != nil {
 		return nil, b.config.failed("read", name, err)
 	}
+
 	return &download{ctx, r, b.config, name}, nil
 }
 
@@ -66,6 +71,7 @@ func (b *bucket) openAt(ctx context.Context, key string, offset int64) (io.ReadC
 	if offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", offset))
 	}
+
 	body, object, header, err := b.client.GetObject(ctx, b.config.Host, key, options)
 	if s3Error(err).Code == minio.NoSuchKey {
 		return nil, "", fs.ErrNotExist
@@ -73,6 +79,7 @@ func (b *bucket) openAt(ctx context.Context, key string, offset int64) (io.ReadC
 	if err != nil {
 		return nil, "", classifyS3(err)
 	}
+
 	if header.Get("Content-Range") == "" { // a server may ignore Range: RFC 9110, Section 14.2
 		if _, err := io.CopyN(io.Discard, body, offset); err != nil {
 			body.Close()
@@ -82,6 +89,7 @@ func (b *bucket) openAt(ctx context.Context, key string, offset int64) (io.ReadC
 			return nil, "", err
 		}
 	}
+
 	return body, object.ETag, nil
 }
 
@@ -90,10 +98,12 @@ func (b *bucket) List(ctx context.Context, folder string) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := b.list(ctx, folder)
 	if err != nil {
 		return nil, b.config.failed("list", folder, err)
 	}
+
 	return sorted(files), nil
 }
 
@@ -109,8 +119,10 @@ func (b *bucket) list(ctx context.Context, folder string) (files []File, err err
 				files = append(files, File{path.Join(folder, strings.TrimPrefix(object.Key, prefix)), object.Size})
 			}
 		}
+
 		return ctx.Err() // a cancelled listing ends without an error
 	})
+
 	return files, err
 }
 

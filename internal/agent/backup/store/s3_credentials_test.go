@@ -17,6 +17,7 @@ func TestCredentialsAsTyped(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		keys, err := readCredentials(file)
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)

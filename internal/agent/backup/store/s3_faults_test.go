@@ -28,14 +28,17 @@ func TestS3Resumes(t *testing.T) {
 
 func TestSlowS3RepeatsOnlyOnePart(t *testing.T) {
 	tier.Slow(t)
+
 	c, p := new(mockS3).start(t)
 	s := opened(t, c)
 	const size = partSize + smallFile
+
 	p.after(partSize+smallFile/2, func() {})
 	must.NoError(t, s.Put(t.Context(), "file", noise(size)))
 	if sent := p.passed.Load(); sent > size+smallFile {
 		t.Errorf("sent %d bytes for a file of %d", sent, size)
 	}
+
 	has(t, s, "file", noise(size))
 }
 
@@ -68,16 +71,19 @@ func TestS3Download(t *testing.T) {
 func TestS3Busy(t *testing.T) {
 	mock := new(mockS3)
 	c, _ := mock.start(t)
+
 	setBusy := func(requests int) {
 		mock.mu.Lock()
 		defer mock.mu.Unlock()
 		mock.busy = requests
 	}
+
 	waits := opened(t, c)
 	givesUp := openedWith(t, c, timeouts{stall: time.Minute, flush: time.Minute, retry: time.Millisecond})
 	setBusy(4)
 	must.NoError(t, waits.Put(t.Context(), "file", noise(1)))
 	setBusy(1000)
+
 	err := givesUp.Put(t.Context(), "file", noise(1))
 	if err == nil || !strings.Contains(err.Error(), "gave up") {
 		t.Errorf("a service that stays busy: %v", err)
@@ -103,6 +109,7 @@ func TestBucketLookup(t *testing.T) {
 				refused(t, c, row.refusal)
 				return
 			}
+
 			keepsPromises(t, opened(t, c), 100)
 		})
 	}
@@ -112,6 +119,7 @@ func TestBucketLookup(t *testing.T) {
 func resolveAllTo(t *testing.T, address string) {
 	usual := minio.DefaultTransport
 	t.Cleanup(func() { minio.DefaultTransport = usual })
+
 	minio.DefaultTransport = func(bool) (*http.Transport, error) {
 		return &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, address)

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A stallGuard ends requests that make no progress. TCP never would: the peer of a stalled transfer still answers keepalives.
+// A stallGuard ends requests that make no progress. TCP never would: the peer of a stalled transfer
+// still answers keepalives.
 type stallGuard struct {
 	http.RoundTripper
 	timeouts
@@ -18,23 +19,29 @@ func (g stallGuard) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.Method == http.MethodPost { // the service joins the parts of an upload
 		limit = g.flush
 	}
+
 	ctx, cancel := context.WithCancelCause(request.Context())
 	stalled := func() { cancel(errStalled(limit)) }
+
 	// The kernel still holds the end of an upload when we have written it, so the answer gets more time.
 	sending := time.AfterFunc(2*limit, stalled)
 	defer sending.Stop()
+
 	request = request.WithContext(ctx)
 	if request.Body != nil && request.Body != http.NoBody {
 		request.Body = sentBody{request.Body, func() { sending.Reset(2 * limit) }}
 	}
+
 	response, err := g.RoundTripper.RoundTrip(request)
 	if err != nil {
 		cancel(nil)
 		return nil, err
 	}
+
 	receiving := time.AfterFunc(limit, stalled)
 	receiving.Stop()
 	response.Body = receivedBody{response.Body, receiving, limit, cancel}
+
 	return response, nil
 }
 
@@ -60,10 +67,12 @@ type receivedBody struct {
 func (b receivedBody) Read(p []byte) (int, error) {
 	b.timer.Reset(b.limit)
 	defer b.timer.Stop()
+
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && err != io.EOF {
 		err = temporaryError{err}
 	}
+
 	return n, err
 }
 

@@ -31,6 +31,7 @@ func (b *bucket) upload(ctx context.Context, key string, r io.Reader) error {
 	if len(head) == smallFile {
 		return b.uploadParts(ctx, key, io.MultiReader(bytes.NewReader(head), r))
 	}
+
 	return b.do(ctx, func() error {
 		_, err := b.client.Client.PutObject(ctx, b.config.Host, key, bytes.NewReader(head), int64(len(head)), minio.PutObjectOptions{SendContentMd5: true})
 		return err
@@ -48,6 +49,7 @@ func (b *bucket) uploadParts(ctx context.Context, key string, r io.Reader) error
 	if err != nil {
 		return err
 	}
+
 	parts, err := b.sendParts(ctx, key, id, r)
 	if err == nil {
 		err = b.do(ctx, func() error { return b.complete(ctx, key, id, mark, parts) })
@@ -57,6 +59,7 @@ func (b *bucket) uploadParts(ctx context.Context, key string, r io.Reader) error
 		defer cancel()
 		_ = b.client.AbortMultipartUpload(ctx, b.config.Host, key, id)
 	}
+
 	return err
 }
 
@@ -72,8 +75,10 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, r io.Reader) (pa
 		case number > mostParts:
 			return nil, fmt.Errorf("a file in S3 can have %d GiB at most: use a folder or SSH", mostParts*partSize>>30)
 		}
+
 		sum := md5.Sum(buffer[:n])
 		options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:])}
+
 		var part minio.ObjectPart
 		err = b.do(ctx, func() (err error) {
 			part, err = b.client.PutObjectPart(ctx, b.config.Host, key, id, number, bytes.NewReader(buffer[:n]), int64(n), options)
@@ -82,20 +87,24 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, r io.Reader) (pa
 		if err != nil {
 			return nil, err
 		}
+
 		parts = append(parts, minio.CompletePart{PartNumber: number, ETag: part.ETag})
 	}
 }
 
-// complete finishes a multipart upload. If the response to an earlier attempt was lost, the upload is gone and the object
-// exists. That counts as success if the object's metadata holds mark, the value that identifies this upload.
+// complete finishes a multipart upload. If the response to an earlier attempt was lost, the upload
+// is gone and the object exists. That counts as success if the object's metadata holds mark, the
+// value that identifies this upload.
 func (b *bucket) complete(ctx context.Context, key, id, mark string, parts []minio.CompletePart) error {
 	_, err := b.client.CompleteMultipartUpload(ctx, b.config.Host, key, id, parts, minio.PutObjectOptions{})
 	if s3Error(err).Code != minio.NoSuchUpload {
 		return err
 	}
+
 	object, statErr := b.client.StatObject(ctx, b.config.Host, key, minio.StatObjectOptions{})
 	if statErr == nil && object.Metadata.Get(uploadMark) == mark {
 		return nil
 	}
+
 	return err
 }

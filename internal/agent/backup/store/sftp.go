@@ -27,12 +27,18 @@ func (d distant) do(requests func(*connection) error) error {
 }
 
 func (d distant) stat(name string) (info fs.FileInfo, err error) {
-	err = d.do(func(c *connection) (err error) { info, err = c.Stat(name); return err })
+	err = d.do(func(c *connection) (err error) {
+		info, err = c.Stat(name)
+		return err
+	})
 	return info, err
 }
 
 func (d distant) readDir(name string) (entries []fs.FileInfo, err error) {
-	err = d.do(func(c *connection) (err error) { entries, err = c.ReadDir(name); return err })
+	err = d.do(func(c *connection) (err error) {
+		entries, err = c.ReadDir(name)
+		return err
+	})
 	return entries, err
 }
 
@@ -69,6 +75,7 @@ func (d distant) open(name string) (io.ReadCloser, error) {
 			if err != nil {
 				return err
 			}
+
 			info, err := f.Stat()
 			if isAnswer(err) {
 				info, err = c.Stat(name)
@@ -77,14 +84,18 @@ func (d distant) open(name string) (io.ReadCloser, error) {
 				f.Close()
 				return err
 			}
+
 			file := &distantFile{c, f, offset}
 			version = fmt.Sprint(info.Size(), info.ModTime().Unix())
+
 			r = struct {
 				io.Reader
 				io.Closer
 			}{bufio.NewReaderSize(file, int(min(info.Size()+1, window))), file}
+
 			return nil
 		})
+
 		return r, version, err
 	})
 }
@@ -97,11 +108,16 @@ type distantFile struct {
 }
 
 func (f *distantFile) Read(p []byte) (n int, err error) {
-	err = f.connection.call(func(*connection) (err error) { n, err = f.file.ReadAt(p, f.offset); return err })
+	err = f.connection.call(func(*connection) (err error) {
+		n, err = f.file.ReadAt(p, f.offset)
+		return err
+	})
+
 	f.offset += int64(n)
 	if n > 0 && err == io.EOF { // the client takes a short answer for the end, but a server may send less than it has
 		err = nil
 	}
+
 	return n, err
 }
 
@@ -117,19 +133,24 @@ func (c *connection) replace(from, to string) error {
 			return err
 		}
 	}
+
 	err := c.Rename(from, to)
 	for tries := 0; isAnswer(err) && tries < 5; tries++ { // another machine may be writing the same name
 		if _, err := c.Stat(from); err != nil {
 			return err
 		}
+
 		if err := optional(c.stepAside(to)); err != nil {
 			return err
 		}
+
 		err = c.Rename(from, to)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return optional(c.Remove(to + replaced))
 }
 
@@ -137,12 +158,15 @@ func (c *connection) stepAside(name string) error {
 	if info, err := c.Stat(name); err != nil || info.IsDir() {
 		return err
 	}
+
 	err := c.Rename(name, name+replaced)
 	if !isAnswer(err) || errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	if err := c.Remove(name + replaced); err != nil { // an interrupted replace has left it
 		return err
 	}
+
 	return c.Rename(name, name+replaced)
 }

@@ -43,14 +43,20 @@ func (d distant) put(aside, name string, r io.Reader) error {
 	if err != nil {
 		return u.abandon(err)
 	}
+
 	if err := u.verify(aside, u.doubtful, u.doubtfulSum); err != nil {
 		return err
 	}
+
 	attempts := 0
-	err = u.do(func(c *connection) error { attempts++; return c.replace(aside, name) })
+	err = u.do(func(c *connection) error {
+		attempts++
+		return c.replace(aside, name)
+	})
 	if attempts > 1 && errors.Is(err, fs.ErrNotExist) { // the rename may have worked, and only its answer was lost
 		return u.verify(name, u.size, u.hash.Sum64())
 	}
+
 	return err
 }
 
@@ -59,16 +65,20 @@ func (u *upload) copy(r io.Reader) error {
 	var buffers [2]bytes.Buffer
 	sent := make(chan error, 1)
 	sent <- nil
+
 	for i := 0; ; i++ {
 		chunk := &buffers[i%2]
 		chunk.Reset()
+
 		n, err := chunk.ReadFrom(io.LimitReader(r, chunkSize))
 		if err = cmp.Or(<-sent, err); err != nil {
 			return err
 		}
+
 		if n < chunkSize {
 			return u.send(chunk.Bytes())
 		}
+
 		go func() { sent <- u.send(chunk.Bytes()) }()
 	}
 }
@@ -80,6 +90,7 @@ func (u *upload) send(chunk []byte) error {
 			if err := u.attach(c); err != nil {
 				return err
 			}
+
 			// A stalled server that wakes up later writes the same bytes to the same places.
 			n, err := u.file.WriteAt(chunk[done:], u.size)
 			_, _ = u.hash.Write(chunk[done : done+n]) // never fails
@@ -89,12 +100,14 @@ func (u *upload) send(chunk []byte) error {
 				c.hangUp()
 				return nil
 			}
+
 			return err
 		})
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -103,21 +116,26 @@ func (u *upload) attach(c *connection) error {
 	if c == u.connection {
 		return nil
 	}
+
 	f, err := c.OpenFile(u.name, os.O_WRONLY|os.O_CREATE)
 	if err != nil {
 		return err
 	}
+
 	u.connection = c
 	u.file = f
 	u.doubtful = u.size
 	u.doubtfulSum = u.hash.Sum64()
+
 	if u.size == 0 {
 		return optional(f.Chmod(0o600))
 	}
+
 	info, err := c.Stat(u.name)
 	if err == nil && info.Size() < u.size {
 		return errLostData
 	}
+
 	return err
 }
 
@@ -126,13 +144,16 @@ func (u *upload) finish(c *connection) error {
 	if err := u.attach(c); err != nil {
 		return err
 	}
+
 	c.flushing.Add(1) // some servers store the file only when it is closed
 	defer c.flushing.Add(-1)
+
 	if _, has := c.HasExtension("fsync@openssh.com"); has {
 		if err := u.file.Sync(); err != nil && !isUnsupported(err) {
 			return err
 		}
 	}
+
 	u.connection = nil
 	return u.file.Close()
 }
@@ -142,16 +163,21 @@ func (u *upload) finish(c *connection) error {
 func (u *upload) abandon(cause error) error {
 	if status, is := errors.AsType[*sftp.StatusError](cause); is && status.FxCode() == sftp.ErrSSHFxFailure {
 		var room *sftp.StatVFS
-		err := u.do(func(c *connection) (err error) { room, err = c.StatVFS(u.name); return err })
+		err := u.do(func(c *connection) (err error) {
+			room, err = c.StatVFS(u.name)
+			return err
+		})
 		if err == nil && room.Bavail*room.Frsize < window {
 			cause = unix.ENOSPC
 		} else {
 			cause = fmt.Errorf("%w: check the server's free space and your quota", cause)
 		}
 	}
+
 	if u.connection != nil {
 		_ = u.connection.call(func(*connection) error { return u.file.Close() })
 	}
+
 	return cause
 }
 
@@ -160,18 +186,23 @@ func (u *upload) verify(name string, size int64, sum uint64) error {
 	if size == 0 && name == u.name {
 		return nil
 	}
+
 	r, err := u.open(name)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
+
 	var stored maphash.Hash
 	stored.SetSeed(u.hash.Seed())
+
 	if _, err := io.Copy(&stored, io.LimitReader(r, size)); err != nil {
 		return err
 	}
+
 	if stored.Sum64() != sum {
 		return errLostData
 	}
+
 	return nil
 }

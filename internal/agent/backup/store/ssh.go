@@ -26,10 +26,12 @@ func openSSH(ctx context.Context, c Config, t timeouts) (Store, error) {
 	if c.dialer == nil {
 		c.dialer = new(remote.Dialer)
 	}
+
 	s := &session{config: c, retrier: retrier{timeouts: t}}
 	if _, err := s.connect(ctx); err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", c, err)
 	}
+
 	s.retrier.working.Store(true)
 	return &tree{config: c, disks: s}, nil
 }
@@ -53,6 +55,7 @@ func (c Config) sshArguments() []string {
 		"-oServerAliveCountMax=5", "-oClearAllForwardings=yes", "-oControlPath=none", "-oRemoteCommand=none",
 		"-oLogLevel=ERROR", "-axT",
 	}
+
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace // as ssh_config(5) reads a path
 	if c.Key != "" {
 		args = append(args, "-oIdentitiesOnly=yes", `-oIdentityFile="`+quote(c.Key)+`"`)
@@ -63,10 +66,12 @@ func (c Config) sshArguments() []string {
 	if c.User != "" {
 		args = append(args, "-l", c.User)
 	}
+
 	u := url.URL{Host: c.Host}
 	if u.Port() != "" {
 		args = append(args, "-p", u.Port())
 	}
+
 	return append(args, "-s", "--", u.Hostname(), "sftp")
 }
 
@@ -76,17 +81,20 @@ func (s *session) disk(ctx context.Context) disk { return distant{ctx, s} }
 func (s *session) connect(ctx context.Context) (_ *connection, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.closed {
 		return nil, fs.ErrClosed
 	}
 	if s.connection != nil && !s.connection.ended.Load() {
 		return s.connection, nil
 	}
+
 	s.connection = nil
 	err = s.config.dialer.Do(ctx, s.config.server(), func() (err error) {
 		s.connection, err = dial(ctx, s.config, s.retrier.timeouts)
 		return err
 	})
+
 	return s.connection, err
 }
 
@@ -102,9 +110,11 @@ func (s *session) call(ctx context.Context, requests func(*connection) error) er
 func (s *session) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.connection != nil {
 		s.connection.hangUp()
 	}
+
 	s.closed = true
 	return nil
 }

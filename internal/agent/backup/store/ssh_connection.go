@@ -35,26 +35,32 @@ func dial(ctx context.Context, config Config, t timeouts) (*connection, error) {
 	cmd := exec.Command("ssh", config.sshArguments()...) // it ends with its input, also when this process is killed
 	cmd.Stderr = &complaint
 	cmd.WaitDelay = time.Second
+
 	to, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
+
 	from, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
+
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("%w: install openssh-client", err)
 	}
+
 	c := &connection{timeouts: t}
 	c.hangUp = sync.OnceFunc(func() {
 		c.ended.Store(true)
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
+
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errStalled(loginTimeout))
 	defer cancel()
 	defer context.AfterFunc(ctx, c.hangUp)()
+
 	replies := remote.SkipShellOutput(from, versionPacket)
 	if c.Client, err = sftp.NewClientPipe(countingReader{replies, &c.received}, to, sftp.UseConcurrentWrites(true)); err != nil {
 		c.hangUp()
@@ -63,10 +69,12 @@ func dial(ctx context.Context, config Config, t timeouts) (*connection, error) {
 		}
 		return nil, config.refusal(complaint.String(), err)
 	}
+
 	go func() {
 		_ = c.Wait() // the calls that were under way have the error
 		c.hangUp()
 	}()
+
 	return c, nil
 }
 
@@ -79,20 +87,24 @@ func versionPacket(output []byte) int {
 // loginTimeout leaves ssh the time to report its own ConnectTimeout.
 const loginTimeout = time.Minute
 
-// call runs a function that makes SFTP requests, and closes the connection if the server stalls. It returns a failure of the
-// connection as a temporaryError.
+// call runs a function that makes SFTP requests, and closes the connection if the server stalls. It
+// returns a failure of the connection as a temporaryError.
 func (c *connection) call(requests func(*connection) error) error {
 	done := make(chan struct{})
 	defer close(done)
+
 	go c.watch(done)
+
 	err := requests(c)
 	if err == nil || err == io.EOF || isAnswer(err) {
 		return err
 	}
+
 	c.hangUp()
 	if c.stalled.Load() {
 		return errStalled(c.stall)
 	}
+
 	return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
 }
 
@@ -100,16 +112,19 @@ func (c *connection) call(requests func(*connection) error) error {
 func (c *connection) watch(done <-chan struct{}) {
 	ticker := time.NewTicker(c.stall / 10)
 	defer ticker.Stop()
+
 	for received, since := c.received.Load(), time.Now(); ; {
 		select {
 		case <-done:
 			return
 		case <-ticker.C:
 		}
+
 		limit := c.stall
 		if c.flushing.Load() > 0 {
 			limit = c.flush
 		}
+
 		if now := c.received.Load(); now != received {
 			received = now
 			since = time.Now()

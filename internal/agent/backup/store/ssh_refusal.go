@@ -33,9 +33,11 @@ func (e refusedError) Is(target error) bool { return target == e.kind }
 func (c Config) refusal(stderr string, err error) error {
 	stderr = strings.TrimSpace(stderr)
 	last := strings.TrimSuffix(stderr[strings.LastIndexByte(stderr, '\n')+1:], ".")
+
 	if printed, ok := errors.AsType[*remote.ShellOutputError](err); ok {
 		return fmt.Errorf(`%w, or set "Subsystem sftp internal-sftp" in its sshd_config`, printed)
 	}
+
 	switch {
 	case last == "": // sshd drops what an SFTP server says on stderr
 		return temporaryError{fmt.Errorf("%v: if the key has a command in authorized_keys, try that on the server", err)} // not wrapped: it may hold io.EOF
@@ -52,6 +54,7 @@ func (c Config) refusal(stderr string, err error) error {
 	case dropped.MatchString(stderr):
 		return temporaryError{fmt.Errorf("%s: %w", last, remote.ErrDropped)}
 	}
+
 	return temporaryError{errors.New(last)}
 }
 
@@ -59,9 +62,11 @@ func (c Config) hostKeyError(stderr, last string) error {
 	if strings.Contains(stderr, "IDENTIFICATION HAS CHANGED") {
 		return fmt.Errorf("%w: if you know why, replace its line in known_hosts", remote.ErrHostKey)
 	}
+
 	if _, err := os.Stat(c.KnownHosts); c.KnownHosts != "" && errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("known_hosts %s does not exist: create it with the machine's host key", c.KnownHosts)
 	}
+
 	return fmt.Errorf("%s: check the machine's host key, and add it to known_hosts", last)
 }
 
@@ -72,13 +77,16 @@ func (c Config) loginError(stderr, last string) error {
 	if key == "" && unusable != nil {
 		key = unusable[1]
 	}
+
 	if key != "" {
 		if err := remote.CheckKeyFile(key); err != nil {
 			return err
 		}
 	}
+
 	if unusable != nil {
 		return fmt.Errorf("ssh can't load the key %s (%s): copy it again", unusable[1], unusable[2])
 	}
+
 	return fmt.Errorf("%s: add the public key to that user's authorized_keys", last)
 }

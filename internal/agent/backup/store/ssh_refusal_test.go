@@ -63,6 +63,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	for range 3 {
 		stores.Go(func() { refused(t, c, "authorized_keys") })
 	}
+
 	stores.Wait()
 	if got, err := os.ReadFile(log); string(got) != "login\n" {
 		t.Errorf("got %q, %v; want one login", got, err)
@@ -73,6 +74,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 func TestRemoteCommandIsIgnored(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config")
 	must.NoError(t, os.WriteFile(file, []byte("RemoteCommand tmux attach\n"), 0o600))
+
 	args := append([]string{"-G", "-F", file}, Config{Host: "192.0.2.1"}.sshArguments()...) // -G only prints the settings
 	out, err := exec.Command("ssh", args...).CombinedOutput()
 	if err != nil || strings.Contains(string(out), "tmux") {

@@ -1,5 +1,5 @@
-// Package store keeps named files in a folder, on another machine by SSH, or in S3-compatible storage. It knows nothing of
-// what is in them.
+// Package store keeps named files in a folder, on another machine by SSH, or in S3-compatible
+// storage. It knows nothing of what is in them.
 package store
 
 import (
@@ -37,8 +37,8 @@ const Private = ".store"
 // partial is the name suffix of a file that is being written.
 const partial = ".partial"
 
-// replaced is the name suffix of a file's old version, on a server that can't rename one file over another. Readers use the
-// old version until the new one has the file's name.
+// replaced is the name suffix of a file's old version, on a server that can't rename one file over
+// another. Readers use the old version until the new one has the file's name.
 const replaced = ".replaced"
 
 // Partial reports whether the file belongs to a running or interrupted Put.

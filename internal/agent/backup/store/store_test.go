@@ -40,12 +40,15 @@ func noise(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]byt
 
 func has(t *testing.T, s Store, name string, want io.Reader) {
 	t.Helper()
+
 	r, err := s.Get(t.Context(), name)
 	must.NoError(t, err)
 	defer r.Close()
+
 	got, wanted := sha256.New(), sha256.New()
 	n, err := io.Copy(got, r)
 	must.NoError(t, err)
+
 	size, _ := io.Copy(wanted, want)
 	if !bytes.Equal(got.Sum(nil), wanted.Sum(nil)) {
 		t.Errorf("%s has %d bytes that are not the %d that were put", name, n, size)
@@ -65,17 +68,21 @@ func lists(t *testing.T, s Store, folder string, want ...File) {
 func keepsPromises(t *testing.T, s Store, large int64) {
 	ctx := t.Context()
 	lists(t, s, "")
+
 	files := []File{{"a/b/a 100% odd+name?", 5}, {"a/empty", 0}, {"ab/large", large}}
 	for _, f := range files {
 		must.NoError(t, s.Put(ctx, f.Name, strings.NewReader("what was there before")))
 		must.NoError(t, s.Put(ctx, f.Name, noise(f.Size)))
+
 		for _, cause := range []error{io.ErrUnexpectedEOF, unix.EIO} {
 			if err := s.Put(ctx, f.Name, io.MultiReader(noise(f.Size+1), iotest.ErrReader(cause))); !errors.Is(err, cause) {
 				t.Errorf("%s from a source that fails with %q: %v", f.Name, cause, err)
 			}
 		}
+
 		has(t, s, f.Name, noise(f.Size))
 	}
+
 	lists(t, s, "", files...)
 	lists(t, s, "a", files[:2]...)
 	lists(t, s, "nothing")
@@ -85,14 +92,17 @@ func keepsPromises(t *testing.T, s Store, large int64) {
 	if err := s.Put(ctx, "../outside", noise(1)); err == nil {
 		t.Error("a name outside the store was taken")
 	}
+
 	over, cancel := context.WithCancel(ctx)
 	cancel()
 	if got, err := s.List(over, ""); err == nil {
 		t.Errorf("a listing that was cancelled gives %v, and no error", got)
 	}
+
 	for _, f := range append(files, files...) {
 		must.NoError(t, s.Remove(ctx, f.Name))
 	}
+
 	lists(t, s, "")
 }
 
@@ -101,6 +111,7 @@ func keepsFolder(t *testing.T, c Config) {
 	disk := t.TempDir()
 	must.NoError(t, unix.Mount("none", disk, "tmpfs", 0, "size=12M"))
 	defer unix.Unmount(disk, unix.MNT_DETACH) //nolint:errcheck // TestMain looks for mounts
+
 	c.Path = filepath.Join(disk, "my backups/site")
 	s := opened(t, c)
 	keepsPromises(t, s, 2*window+17)
@@ -110,6 +121,7 @@ func keepsFolder(t *testing.T, c Config) {
 	if left, err := os.ReadDir(c.Path); len(left) > 0 || err != nil {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
+
 	must.NoError(t, s.Put(t.Context(), "secret", noise(1)))
 	if info, err := os.Stat(filepath.Join(c.Path, "secret")); err != nil || info.Mode() != 0o600 {
 		t.Errorf("want a file for its owner alone: %v, %v", info, err)

@@ -48,9 +48,11 @@ func (c Config) failed(verb, name string, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if inner, ok := err.(*fs.PathError); ok && strings.HasPrefix(inner.Path, c.Path) { // or the path would stand there twice
 		err = inner.Err
 	}
+
 	c.Path = path.Join(c.Path, name)
 	return fmt.Errorf("%s %s: %w", verb, c, err)
 }
@@ -60,12 +62,14 @@ func (t *tree) Put(ctx context.Context, name string, r io.Reader) error {
 		if err := makeFolder(d, path.Dir(file)); err != nil {
 			return err
 		}
+
 		aside := file + "." + rand.Text()[:8] + partial
 		from := &source{ctx: ctx, r: r}
 		err := from.blame(d.put(aside, file, from))
 		if err != nil {
 			_ = t.removeUp(d, aside) // where that fails too, List shows it
 		}
+
 		return err
 	})
 }
@@ -74,13 +78,16 @@ func makeFolder(d disk, name string) error {
 	if _, err := d.stat(name); !errors.Is(err, fs.ErrNotExist) || name == "/" {
 		return err
 	}
+
 	if err := makeFolder(d, path.Dir(name)); err != nil {
 		return err
 	}
+
 	err := d.mkdir(name)
 	if _, missing := d.stat(name); missing == nil { // another Put may have been quicker
 		return nil
 	}
+
 	return err
 }
 
@@ -92,6 +99,7 @@ func (t *tree) Get(ctx context.Context, name string) (r io.ReadCloser, err error
 		}
 		return err
 	})
+
 	return r, err
 }
 
@@ -103,6 +111,7 @@ func openCurrent(d disk, file string) (r io.ReadCloser, err error) {
 			break
 		}
 	}
+
 	return r, err
 }
 
@@ -111,16 +120,19 @@ func (t *tree) List(ctx context.Context, folder string) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := t.disk(ctx)
 	var files []File
 	for folders := []string{folder}; len(folders) > 0; folders = folders[1:] {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		entries, err := d.readDir(path.Join(t.config.Path, folders[0]))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, t.config.failed("list", folders[0], err)
 		}
+
 		for _, e := range entries {
 			switch name := path.Join(folders[0], e.Name()); {
 			case name == "lost+found": // of a disk that is the repository; only root may look into it
@@ -132,6 +144,7 @@ func (t *tree) List(ctx context.Context, folder string) ([]File, error) {
 			}
 		}
 	}
+
 	return sorted(files), nil
 }
 
@@ -160,8 +173,10 @@ func (t *tree) removeUp(d disk, file string) error {
 	if err := d.remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	for folder := path.Dir(file); folder != t.config.Path && d.rmdir(folder) == nil; {
 		folder = path.Dir(folder)
 	}
+
 	return nil
 }

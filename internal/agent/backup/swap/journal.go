@@ -14,29 +14,34 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 )
 
-// A Journal is a file that lists the staging folders of one restore, so the next run can clean up or finish after a crash.
+// A Journal is a file that lists the staging folders of one restore, so the next run can clean up
+// or finish after a crash.
 type Journal struct {
 	Path      string   `json:"-"`
 	Stages    []*Stage `json:"stages"`
 	Committed bool     `json:"committed"`
 }
 
-// Stage creates the staging folder in which to build the replacement for the path target, and records it in the journal.
-// root is the backed-up folder that is or contains target.
+// Stage creates the staging folder in which to build the replacement for the path target, and
+// records it in the journal. root is the backed-up folder that is or contains target.
 func (j *Journal) Stage(target, root string) (*Stage, error) {
 	at, err := place(target, root)
 	if err != nil {
 		return nil, err
 	}
+
 	name := Prefix + time.Now().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
 	s := &Stage{Folder: archive.Text(filepath.Join(at, name)), Target: archive.Text(target)}
 	j.Stages = append(j.Stages, s)
+
 	if err := archive.SaveRecord(j.Path, j); err != nil {
 		return nil, err
 	}
+
 	if err := s.create(); err != nil {
 		return nil, err
 	}
+
 	return s, s.checkExchange()
 }
 
@@ -47,10 +52,12 @@ func (j *Journal) Commit() error {
 			return err
 		}
 	}
+
 	j.Committed = true
 	if err := archive.SaveRecord(j.Path, j); err != nil {
 		return err
 	}
+
 	return j.finish()
 }
 
@@ -72,6 +79,7 @@ func Recover(path string) error {
 	} else if err != nil {
 		return err
 	}
+
 	var begun []*Stage
 	for _, s := range j.Stages {
 		if j.Committed && s.begun() {
@@ -80,6 +88,7 @@ func Recover(path string) error {
 			return err
 		}
 	}
+
 	j.Stages = begun
 	return j.finish()
 }
@@ -89,20 +98,23 @@ func (s *Stage) begun() bool {
 	if !exists(s.Old()) {
 		return false
 	}
+
 	for _, m := range s.Moves {
 		var stat unix.Stat_t
 		if unix.Lstat(string(m.From), &stat) != nil || stat.Ino != m.Inode {
 			return true
 		}
+
 		if strings.HasPrefix(string(m.From), s.Old()) {
 			break
 		}
 	}
+
 	return false
 }
 
-// discard deletes a staging folder. It first renames the subfolder "old" away, so that after a crash Recover can't mistake a
-// half-deleted staging folder for a replacement that has begun.
+// discard deletes a staging folder. It first renames the subfolder "old" away, so that after a
+// crash Recover can't mistake a half-deleted staging folder for a replacement that has begun.
 func (s *Stage) discard() error {
 	if err := os.Rename(s.Old(), s.Old()+".unused"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -118,11 +130,13 @@ func (j *Journal) finish() error {
 			}
 		}
 	}
+
 	for _, s := range j.Stages {
 		if err := os.RemoveAll(s.New()); err != nil {
 			return err
 		}
 		_, _ = unix.Rmdir(s.Old()), unix.Rmdir(string(s.Folder)) // only if nothing was replaced
 	}
+
 	return os.Remove(j.Path)
 }

@@ -18,8 +18,8 @@ import (
 // Prefix begins the name of every staging folder of a restore.
 const Prefix = ".drover-restore-"
 
-// A Stage is a private folder on the file system of what it replaces. The new data is built in its folder "new", and the old
-// data ends up in "old".
+// A Stage is a private folder on the file system of what it replaces. The new data is built in its
+// folder "new", and the old data ends up in "old".
 type Stage struct {
 	Folder archive.Text `json:"folder"`
 	Target archive.Text `json:"target"`
@@ -40,23 +40,27 @@ func Check(target string) error {
 			return fmt.Errorf("%q is mounted inside %q: restore the folders in it one by one with --folder, or use --into", mount, target)
 		}
 	}
+
 	return err
 }
 
-// place returns the folder in which to create the staging folder for target. Normally that is the parent of the backed-up
-// folder (root), so that the web server does not serve the staged files. If target is on a mount below that parent, place
-// returns the mount point, because a rename can't cross mounts.
+// place returns the folder in which to create the staging folder for target. Normally that is the
+// parent of the backed-up folder (root), so that the web server does not serve the staged files. If
+// target is on a mount below that parent, place returns the mount point, because a rename can't
+// cross mounts.
 func place(target, root string) (string, error) {
 	mounts, err := mountPoints()
 	if err := errors.Join(err, Check(target)); err != nil {
 		return "", err
 	}
+
 	at := filepath.Dir(root)
 	for _, mount := range mounts {
 		if len(mount) > len(at) && strings.HasPrefix(target+"/", mount+"/") {
 			at = mount
 		}
 	}
+
 	return at, os.MkdirAll(at, 0o755)
 }
 
@@ -69,6 +73,7 @@ func mountPoints() (all []string, err error) {
 			all = append(all, unescapeMount.Replace(fields[4]))
 		}
 	}
+
 	return all, err
 }
 
@@ -81,19 +86,23 @@ func (s *Stage) create() error {
 	return errors.Join(os.Chmod(string(s.Folder), 0o700), os.Mkdir(s.New(), 0o700))
 }
 
-// checkExchange tests that the file system supports RENAME_EXCHANGE, which will swap the restored data with the live data.
-// NFS, for one, does not, and a restore must find that out before it replaces any database table.
+// checkExchange tests that the file system supports RENAME_EXCHANGE, which will swap the restored
+// data with the live data. NFS, for one, does not, and a restore must find that out before it
+// replaces any database table.
 func (s *Stage) checkExchange() error {
 	if !exists(string(s.Target)) {
 		return nil
 	}
+
 	a, b := s.New()+"/a", s.New()+"/b"
 	if err := errors.Join(os.Mkdir(a, 0o700), os.Mkdir(b, 0o700)); err != nil {
 		return err
 	}
+
 	if err := unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE); err != nil {
 		return fmt.Errorf("the file system of %q can't exchange two folders (%w): move it away first, or use --into", s.Target, err)
 	}
+
 	return errors.Join(os.Remove(a), os.Remove(b))
 }
 
@@ -101,22 +110,26 @@ func (s *Stage) checkExchange() error {
 // s.New(). carry lists paths, relative to the live folder, that move from the old data into the new.
 func (s *Stage) Plan(built string, carry []string) error {
 	target := string(s.Target)
-	// An exchange leaves the old data where the new was. So the new data goes to Old first: the old is then never in New, which
-	// gets deleted.
+
+	// An exchange leaves the old data where the new was. So the new data goes to Old first: the old
+	// is then never in New, which gets deleted.
 	if err := os.Rename(built, s.Old()); err != nil {
 		return err
 	}
+
 	if filepath.Dir(string(s.Folder)) != target {
 		s.add(s.Old(), s.Old(), target)
 	} else if err := s.planMountPoint(); err != nil {
 		return err
 	}
+
 	for _, path := range carry {
 		old := filepath.Join(s.Old(), path)
 		if exists(filepath.Dir(old)) && !exists(old) && !strings.HasPrefix(path, Prefix) {
 			s.add(filepath.Join(target, path), old, filepath.Join(target, path))
 		}
 	}
+
 	return nil
 }
 
@@ -125,6 +138,7 @@ func (s *Stage) planMountPoint() error {
 	target := string(s.Target)
 	olds, err1 := os.ReadDir(target)
 	news, err2 := os.ReadDir(s.Old())
+
 	for _, e := range olds {
 		live := filepath.Join(target, e.Name())
 		kept := filepath.Join(s.Old(), e.Name())
@@ -132,14 +146,17 @@ func (s *Stage) planMountPoint() error {
 			s.add(live, live, kept)
 		}
 	}
+
 	for _, e := range news {
 		built := filepath.Join(s.Old(), e.Name())
 		s.add(built, built, filepath.Join(target, e.Name()))
 	}
+
 	return errors.Join(err1, err2)
 }
 
-// add appends a rename to the plan. The parameter now is the file's path at planning time, from which add reads the inode.
+// add appends a rename to the plan. The parameter now is the file's path at planning time, from
+// which add reads the inode.
 func (s *Stage) add(now, from, to string) {
 	var stat unix.Stat_t
 	if unix.Lstat(now, &stat) == nil {
@@ -160,6 +177,7 @@ func (m move) do() error {
 	if err := unix.Lstat(from, &stat); errors.Is(err, fs.ErrNotExist) || err == nil && stat.Ino != m.Inode {
 		return nil
 	}
+
 	var err error
 	if exists(to) {
 		err = unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_EXCHANGE)
@@ -169,9 +187,11 @@ func (m move) do() error {
 			err = unix.Rename(from, to)
 		}
 	}
+
 	if err != nil { // NFS, for one, can't exchange
 		return fmt.Errorf("replace %q: %w; move it away and run the restore again", to, err)
 	}
+
 	return atomicfile.Sync(filepath.Dir(to))
 }
 

@@ -28,11 +28,13 @@ func TestCrashAfterEachMove(t *testing.T) {
 			folder := t.TempDir()
 			target := folder + "/www"
 			j := &Journal{Path: folder + "/journal"}
+
 			sh(t, target, "")
 			if mountPoint {
 				must.NoError(t, unix.Mount("tmpfs", target, "tmpfs", 0, "size=1M"))
 				t.Cleanup(func() { must.NoError(t, unix.Unmount(target, 0)) })
 			}
+
 			sh(t, target, "echo old | tee a.log both gone")
 			s, err := j.Stage(target, target)
 			must.NoError(t, err)
@@ -41,9 +43,11 @@ func TestCrashAfterEachMove(t *testing.T) {
 			j.Committed = true
 			moves = len(s.Moves)
 			must.NoError(t, archive.SaveRecord(j.Path, j))
+
 			for _, m := range s.Moves[:done] {
 				must.NoError(t, m.do())
 			}
+
 			must.NoError(t, Recover(j.Path))
 			want := "a.log:old\nboth:new\ncome:new\naside: both:old\ngone:old\n"
 			if done == 0 {

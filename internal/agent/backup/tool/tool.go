@@ -17,9 +17,15 @@ import (
 
 // packages names the Debian package of each program.
 var packages = map[string]string{
-	"tar": "tar", "mariadb-backup": "mariadb-backup", "mbstream": "mariadb-backup",
-	"mariadbd": "mariadb-server", "mariadb-binlog": "mariadb-server", "mariadb": "mariadb-client",
-	"mysqld": "mysql-server", "mysqlbinlog": "mysql-server", "mysql": "mysql-client",
+	"tar":            "tar",
+	"mariadb-backup": "mariadb-backup",
+	"mbstream":       "mariadb-backup",
+	"mariadbd":       "mariadb-server",
+	"mariadb-binlog": "mariadb-server",
+	"mariadb":        "mariadb-client",
+	"mysqld":         "mysql-server",
+	"mysqlbinlog":    "mysql-server",
+	"mysql":          "mysql-client",
 }
 
 // A Cmd is an exec.Cmd whose error includes the program's own message from stderr.
@@ -39,11 +45,13 @@ func Command(ctx context.Context, name string, arguments ...string) *Cmd {
 	return c
 }
 
-// Run runs the program and waits for it. If the program fails, the error wraps an *exec.ExitError, unless the cause lies
-// outside it: the context has ended, the program is not installed, the disk is full, or it got SIGKILL.
+// Run runs the program and waits for it. If the program fails, the error wraps an *exec.ExitError,
+// unless the cause lies outside it: the context has ended, the program is not installed, the disk
+// is full, or it got SIGKILL.
 func (c *Cmd) Run() error {
 	runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
 	defer runtime.UnlockOSThread()
+
 	err := c.Cmd.Run()
 	name := c.Args[0]
 	switch {
@@ -58,6 +66,7 @@ func (c *Cmd) Run() error {
 	case c.ProcessState != nil && c.ProcessState.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL:
 		return fmt.Errorf("%s was killed: check whether the machine ran out of memory", name)
 	}
+
 	return fmt.Errorf("%s: %s (%w)", name, strings.TrimPrefix(c.complaint(), name+": "), err)
 }
 
@@ -78,6 +87,7 @@ func (c *Cmd) complaint() string {
 			break
 		}
 	}
+
 	return fmt.Sprintf("%.300s", stamp.ReplaceAllString(strings.TrimSpace(line), ""))
 }
 
@@ -103,16 +113,20 @@ func Pipe(write func(io.Writer) error, read func(io.Reader) error) error {
 		results <- err
 		w.CloseWithError(err)
 	}()
+
 	err := read(r)
 	if err == nil {
 		_, err = io.Copy(io.Discard, r)
 	}
+
 	results <- err
 	r.CloseWithError(err)
+
 	first, second := <-results, <-results
 	if first != nil {
 		return first
 	}
+
 	return second
 }
 

@@ -31,16 +31,20 @@ func (m Manifest) SetAttributes(ctx context.Context, root, top string) error {
 		if err != nil {
 			return err
 		}
+
 		if item, known := m[at[len(root):]]; known && d.Type() != fs.ModeSymlink {
 			if err := item.setAttributes(at, buffer); err != nil {
-				return fmt.Errorf("set the ACL and attributes of %q: %w; unpack on a file system that has them", item.Path, err)
+				return fmt.Errorf("set the ACL and attributes of %q: %w; unpack on a file system that has them",
+					item.Path, err)
 			}
 		}
+
 		return ctx.Err()
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // Compare names what is missing
 	}
+
 	return err
 }
 
@@ -51,6 +55,7 @@ func (item Item) setAttributes(at string, buffer []byte) error {
 	} else if err != nil {
 		return err
 	}
+
 	for name := range strings.SplitSeq(string(buffer[:n]), "\x00") {
 		_, wanted := item.Xattrs[name]
 		if !wanted && (slices.Contains(aclNames, name) || strings.HasPrefix(name, "user.") && noted(name)) {
@@ -59,6 +64,7 @@ func (item Item) setAttributes(at string, buffer []byte) error {
 			}
 		}
 	}
+
 	for _, name := range aclNames {
 		if value, wanted := item.Xattrs[name]; wanted {
 			if err := unix.Lsetxattr(at, name, value, 0); err != nil {
@@ -66,5 +72,6 @@ func (item Item) setAttributes(at string, buffer []byte) error {
 			}
 		}
 	}
+
 	return nil
 }

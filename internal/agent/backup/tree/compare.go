@@ -25,11 +25,13 @@ import (
 func (m Manifest) Compare(ctx context.Context, root, top string, count tool.Counter) error {
 	var found archive.MismatchError
 	seen := map[string]bool{}
+
 	buffer := make([]byte, 64<<10)
 	err := filepath.WalkDir(filepath.Join(root, top), func(at string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
+
 		path := at[len(root):]
 		problem := "is not in the backup"
 		if item, known := m[path]; known {
@@ -37,20 +39,24 @@ func (m Manifest) Compare(ctx context.Context, root, top string, count tool.Coun
 		} else if d.IsDir() {
 			problem = "" // tar makes the parents of a file whose folder it missed
 		}
+
 		seen[path] = true
 		if problem != "" {
 			found = append(found, fmt.Sprintf("%q %s", path, problem))
 		}
+
 		return errors.Join(err, ctx.Err())
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	for path := range m {
 		if Within(path, top) && !seen[path] {
 			found = append(found, fmt.Sprintf("%q is missing", path))
 		}
 	}
+
 	slices.Sort(found)
 	return found.OrNil()
 }
@@ -63,10 +69,12 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 	if info.Mode() != item.Mode {
 		return fmt.Sprintf("has mode %v instead of %v", info.Mode(), item.Mode), nil
 	}
+
 	stat := info.Sys().(*syscall.Stat_t)
 	if os.Geteuid() == 0 && (int(stat.Uid) != item.UID || int(stat.Gid) != item.GID) {
 		return "has another owner", nil
 	}
+
 	for name, want := range item.Xattrs {
 		n, err := unix.Lgetxattr(at, name, buffer)
 		if errors.Is(err, unix.ENOTSUP) { // not the backup's fault
@@ -76,6 +84,7 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 			return fmt.Sprintf("has lost the attribute %q", name), nil
 		}
 	}
+
 	switch item.Mode.Type() {
 	case fs.ModeSymlink:
 		if link, err := os.Readlink(at); link != string(item.Link) {
@@ -86,6 +95,7 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 			return "has other content", err
 		}
 	}
+
 	return "", nil
 }
 
@@ -95,6 +105,7 @@ func hashFile(path string, buffer []byte, count tool.Counter) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+
 	sum := sha256.New()
 	_, err = io.CopyBuffer(sum, io.TeeReader(f, count), buffer)
 	return hex.EncodeToString(sum.Sum(nil)), err
@@ -109,6 +120,7 @@ func (e Excludes) Find(top string) (found []string) {
 		found = append(found, path[len(top)+1:])
 		return skip(d)
 	})
+
 	return found
 }
 

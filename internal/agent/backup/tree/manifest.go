@@ -31,7 +31,8 @@ type Item struct {
 	Xattrs   map[string][]byte `json:"xattrs,omitempty"` // with the ACLs
 }
 
-// A Manifest lists, by path, every item that results from unpacking a backup over the earlier backups that it builds on.
+// A Manifest lists, by path, every item that results from unpacking a backup over the earlier
+// backups that it builds on.
 type Manifest map[string]Item
 
 // Write writes one line of JSON for each item.
@@ -43,6 +44,7 @@ func (m Manifest) Write(w io.Writer) error {
 			return err
 		}
 	}
+
 	return out.Flush()
 }
 
@@ -55,6 +57,7 @@ func (m Manifest) Read(r io.Reader) error {
 		} else if err != nil {
 			return err
 		}
+
 		m[string(item.Path)] = item
 	}
 }
@@ -67,6 +70,7 @@ func (m Manifest) Total(top string) (files int, bytes int64) {
 			bytes = bytes + item.Size
 		}
 	}
+
 	return files, bytes
 }
 
@@ -100,5 +104,6 @@ func (e Excludes) Arguments() []string {
 			all = append(all, "--no-anchored", "--exclude="+pattern)
 		}
 	}
+
 	return all
 }

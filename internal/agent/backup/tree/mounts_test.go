@@ -14,6 +14,7 @@ func TestParseMounts(t *testing.T) {
 24 20 8:1 /etc /etc ro - ext4 /dev/sda1 rw
 25 21 8:2 / /srv rw - ext4 /dev/sda2 rw
 `)
+
 	if diff := cmp.Diff([]string{"/srv", "/srv/www/my uploads"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

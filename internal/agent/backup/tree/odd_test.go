@@ -10,13 +10,16 @@ import (
 // A map of 80,000 holes is over 1 MiB. Here they lie far out, so that each takes more digits and fewer are enough.
 func TestSlowManyHoles(t *testing.T) {
 	tier.Slow(t)
+
 	s := newSeries(t)
 	f, err := os.Create(s.folder + "/disk.img")
 	s.must(err)
+
 	for i := range int64(72000) {
 		_, err := f.WriteAt([]byte{byte(i) | 1}, 100e6+i*8192)
 		s.must(err)
 	}
+
 	s.must(f.Close())
 	s.sh("echo after > z")
 	if files, _ := s.backUp(nil).Manifest.Total("/"); files != 2 {

@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 )
 
-// Scan lists what a backup of the folders would hold, with only each item's mode, size and link. It skips what it can't read.
+// Scan lists what a backup of the folders would hold, with only each item's mode, size and link. It
+// skips what it can't read.
 func Scan(ctx context.Context, folders []string, exclude Excludes) Manifest {
 	m := Manifest{}
 	visit := func(path string, d fs.DirEntry, err error) error {
@@ -20,6 +21,7 @@ func Scan(ctx context.Context, folders []string, exclude Excludes) Manifest {
 		if exclude.Match(path) {
 			return skip(d)
 		}
+
 		if info, err := d.Info(); err == nil {
 			item := Item{Path: archive.Text(path), Mode: info.Mode()}
 			if item.Mode.IsRegular() {
@@ -27,13 +29,17 @@ func Scan(ctx context.Context, folders []string, exclude Excludes) Manifest {
 			} else if link, err := os.Readlink(path); err == nil {
 				item.Link = archive.Text(link)
 			}
+
 			m[path] = item
 		}
+
 		return ctx.Err()
 	}
+
 	for _, folder := range folders {
 		_ = filepath.WalkDir(folder, visit) // the caller checks ctx
 	}
+
 	return m
 }
 
@@ -44,6 +50,7 @@ func (m Manifest) Links() (links []string) {
 			links = append(links, path)
 		}
 	}
+
 	slices.Sort(links)
 	return links
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
-// The files that Pack leaves in the folder Job.Memory for the next incremental backup: tar's snapshot file and the manifest.
+// The files that Pack leaves in the folder Job.Memory for the next incremental backup: tar's
+// snapshot file and the manifest.
 const (
 	snapshotFile = "files.snar"
 	manifestFile = "files.jsonl"
@@ -34,22 +35,25 @@ func (b Base) Total() (files int, bytes int64) { return b.manifest.Total("/") }
 // Forget returns a copy of b without tar's snapshot, so tar reads every file again.
 func (b Base) Forget() Base { return Base{manifest: b.manifest} }
 
-// LoadBase reads what an incremental backup needs to know about an earlier one: tar's snapshot file and the manifest. The
-// argument is the folder in which that backup left them (Job.Memory).
+// LoadBase reads what an incremental backup needs to know about an earlier one: tar's snapshot file
+// and the manifest. The argument is the folder in which that backup left them (Job.Memory).
 func LoadBase(memory string) (Base, error) {
 	text, err := os.ReadFile(filepath.Join(memory, snapshotFile))
 	if err != nil {
 		return Base{}, err
 	}
+
 	s, err := parseSnapshot(string(text))
 	if err != nil {
 		return Base{}, err
 	}
+
 	f, err := os.Open(filepath.Join(memory, manifestFile))
 	if err != nil {
 		return Base{}, err
 	}
 	defer f.Close()
+
 	m := Manifest{}
 	return Base{*s, m}, m.Read(f)
 }
@@ -70,21 +74,24 @@ type Packed struct {
 	Failed   []string // its lines about files that it could not read
 }
 
-// Pack runs tar on the job's folders and writes the archive to w. It returns ErrRenamed if a concurrent rename has made the
-// incremental archive impossible to unpack.
+// Pack runs tar on the job's folders and writes the archive to w. It returns ErrRenamed if a
+// concurrent rename has made the incremental archive impossible to unpack.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	bytes, snapshot := j.Base.snapshot.survey(j.Folders, j.Exclude, j.Base.manifest)
 	snar := filepath.Join(j.Memory, snapshotFile)
 	if err := os.WriteFile(snar, []byte(snapshot), 0o600); err != nil {
 		return p, err
 	}
+
 	arguments := slices.Concat([]string{
 		"--create", "--format=posix", "--acls", "--sparse", "--sparse-version=1.0", "--no-check-device", "--listed-incremental=" + snar,
 		"--warning=no-file-ignored", "--warning=no-file-removed", "--directory=/",
 	}, common, j.Exclude.Arguments(), []string{"--no-wildcards", "--"})
+
 	for _, folder := range j.Folders {
 		arguments = append(arguments, folder[1:])
 	}
+
 	cmd := tool.Command(ctx, "tar", arguments...)
 	err = tool.Pipe(func(out io.Writer) error {
 		cmd.Stdout = out
@@ -100,11 +107,14 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	if err != nil {
 		return p, err
 	}
+
 	p.sort(cmd.Log())
+
 	f, err := os.Create(filepath.Join(j.Memory, manifestFile))
 	if err != nil {
 		return p, err
 	}
+
 	return p, errors.Join(p.Manifest.Write(f), f.Sync(), f.Close(), atomicfile.Sync(snar))
 }
 
@@ -136,17 +146,19 @@ func (p *Packed) sort(log string) {
 // ErrLinkOutside says that a file is a hard link to one that was not unpacked.
 var ErrLinkOutside = errors.New("a hard link leads out of the folder")
 
-// Unpack unpacks an archive into the folder root, where the backups that it builds on are already unpacked. It takes only
-// what is at or below the path top. It is no error if the archive lacks that path. After the last archive, call
-// Manifest.SetAttributes.
+// Unpack unpacks an archive into the folder root, where the backups that it builds on are already
+// unpacked. It takes only what is at or below the path top. It is no error if the archive lacks
+// that path. After the last archive, call Manifest.SetAttributes.
 func Unpack(ctx context.Context, r io.Reader, root, top string) error {
 	arguments := append([]string{"--extract", "--incremental", "--same-permissions", "--read-full-records", "--warning=no-timestamp"}, common...)
 	if top != "/" {
 		arguments = append(arguments, "--no-wildcards", "--", top[1:])
 	}
+
 	cmd := tool.Command(ctx, "tar", arguments...)
 	cmd.Stdin = r
 	cmd.Dir = root
+
 	err := cmd.Run()
 	if top != "/" && strings.Contains(cmd.Log(), ": Cannot hard link to ") {
 		return ErrLinkOutside
@@ -154,5 +166,6 @@ func Unpack(ctx context.Context, r io.Reader, root, top string) error {
 	if strings.HasSuffix(cmd.Log(), ": Not found in archive\n"+carriedOn) && strings.Count(cmd.Log(), "\n") == 2 {
 		return nil
 	}
+
 	return err
 }

@@ -50,6 +50,7 @@ func (s *series) sh(script string) {
 // backUp passes the number of bytes that tar has written to meanwhile, which may be nil.
 func (s *series) backUp(meanwhile tool.Counter) Packed {
 	s.Helper()
+
 	var archive bytes.Buffer
 	job := Job{Folders: []string{s.folder}, Base: s.base, Memory: s.TempDir(), Begin: func(int64) tool.Counter { return nil }}
 	p, err := job.Pack(s.Context(), io.MultiWriter(&archive, meanwhile))
@@ -57,12 +58,14 @@ func (s *series) backUp(meanwhile tool.Counter) Packed {
 		s.base = s.base.Forget()
 		return s.backUp(nil)
 	}
+
 	s.must(err)
 	s.base, err = LoadBase(job.Memory)
 	s.must(err)
 	s.must(Unpack(s.Context(), &archive, s.root, s.folder))
 	s.must(s.base.manifest.SetAttributes(s.Context(), s.root, s.folder))
 	s.must(s.base.manifest.Compare(s.Context(), s.root, s.folder, nil))
+
 	return p
 }
 
@@ -93,7 +96,8 @@ func TestRandomChanges(t *testing.T) {
 	for range 30 {
 		script := ""
 		for range 8 {
-			script += fmt.Sprintf("a=%s b=%s; { %s; } 2>/dev/null || true\n", path(), path(), changes[r.IntN(len(changes))])
+			script += fmt.Sprintf("a=%s b=%s; { %s; } 2>/dev/null || true\n",
+				path(), path(), changes[r.IntN(len(changes))])
 		}
 		s.step(script)
 	}
@@ -117,6 +121,7 @@ func TestChangesWhileTarReads(t *testing.T) {
 		s := newSeries(t)
 		s.step("mkdir z; echo old | tee b c > z/f")
 		s.sh("head -c 4M /dev/urandom > a; echo new | tee b c e > z/f")
+
 		var written int64
 		p := s.backUp(func(n int64) {
 			written += n
@@ -127,6 +132,7 @@ func TestChangesWhileTarReads(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(p.Changed), want) || p.Failed != nil {
 			t.Errorf("%s: changed: %q, failed: %q; want %q and no failure", script, p.Changed, p.Failed, want)
 		}
+
 		s.step("true")
 	}
 }

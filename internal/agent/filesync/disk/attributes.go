@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// carried reports whether an extended attribute is synced. The others grant privileges (security.capability) or belong to
-// one machine (trusted.*).
+// carried reports whether an extended attribute is synced. The others grant privileges
+// (security.capability) or belong to one machine (trusted.*).
 func carried(name string) bool {
 	return strings.HasPrefix(name, "user.") || strings.HasPrefix(name, "system.posix_acl_") || name == selinuxLabel
 }
@@ -20,6 +20,7 @@ const selinuxLabel = "security.selinux"
 func xattrs(path string) (url.Values, error) {
 	buffer := blocks.Get().(*[blockSize]byte) // as large as the kernel's limit for a list or a value
 	defer blocks.Put(buffer)
+
 	n, err := unix.Listxattr(path, nil)
 	if n > 0 {
 		n, err = unix.Listxattr(path, buffer[:])
@@ -30,17 +31,20 @@ func xattrs(path string) (url.Values, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := url.Values{}
 	for name := range strings.SplitSeq(string(buffer[:n]), "\x00") {
 		if !carried(name) {
 			continue
 		}
+
 		if n, err := unix.Getxattr(path, name, buffer[:]); err == nil {
 			all.Set(name, string(buffer[:n]))
 		} else if !errors.Is(err, unix.ENODATA) {
 			return nil, err
 		}
 	}
+
 	return all, nil
 }
 
@@ -54,10 +58,12 @@ func writeXattrs(path string, encoded Text) error {
 	if err != nil {
 		return err
 	}
+
 	have, err := xattrs(path)
 	if err != nil {
 		return err
 	}
+
 	for name := range have {
 		if !want.Has(name) && name != selinuxLabel { // a label can't be removed
 			if err := unix.Removexattr(path, name); err != nil {
@@ -65,6 +71,7 @@ func writeXattrs(path string, encoded Text) error {
 			}
 		}
 	}
+
 	for name := range want {
 		if carried(name) && (!have.Has(name) || have.Get(name) != want.Get(name)) {
 			if err := unix.Setxattr(path, name, []byte(want.Get(name)), 0); err != nil {
@@ -72,6 +79,7 @@ func writeXattrs(path string, encoded Text) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -90,19 +98,23 @@ func setOpen(fd int, e Entry) error {
 	if err := unix.Fstat(fd, &s); err != nil {
 		return err
 	}
+
 	if kinds[s.Mode&unix.S_IFMT] != e.Kind {
 		return errors.New("another program replaced it")
 	}
+
 	if s.Uid != e.UID || s.Gid != e.GID {
 		if err := unix.Fchownat(fd, "", int(e.UID), int(e.GID), unix.AT_EMPTY_PATH); err != nil {
 			return err
 		}
 	}
+
 	if e.Kind != Symlink {
 		if err := errors.Join(writeXattrs(pinned(fd), e.Xattrs), unix.Chmod(pinned(fd), e.Mode)); err != nil {
 			return err
 		}
 	}
+
 	return setTime(fd, e.Mtime)
 }
 

@@ -1,5 +1,5 @@
-// Package disk reads and changes the files of a tree. It never follows a symbolic link inside the tree, and it changes each
-// name in one step, so a web server sees the old file or the new one.
+// Package disk reads and changes the files of a tree. It never follows a symbolic link inside the
+// tree, and it changes each name in one step, so a web server sees the old file or the new one.
 package disk
 
 import (
@@ -28,8 +28,8 @@ const (
 
 var kinds = map[uint32]Kind{unix.S_IFDIR: Folder, unix.S_IFREG: File, unix.S_IFLNK: Symlink, unix.S_IFIFO: FIFO}
 
-// An Entry holds the properties of a path that must be equal on all servers: type, content, owner, mode, mtime and extended
-// attributes. The zero Entry means that the path does not exist.
+// An Entry holds the properties of a path that must be equal on all servers: type, content, owner,
+// mode, mtime and extended attributes. The zero Entry means that the path does not exist.
 type Entry struct {
 	Kind   Kind   `json:"kind"`
 	Mode   uint32 `json:"mode,omitempty"`

@@ -30,6 +30,7 @@ func differsFromParent(path string) bool {
 	if err != nil {
 		return false
 	}
+
 	own := mountID(path)
 	parent := mountID(filepath.Dir(path))
 	return path == "/" || own != "" && parent != "" && own != parent
@@ -42,9 +43,11 @@ func mountID(path string) string {
 		return ""
 	}
 	defer unix.Close(fd)
+
 	info, _ := os.ReadFile("/proc/self/fdinfo/" + strconv.Itoa(fd))
 	_, rest, _ := strings.Cut(string(info), "mnt_id:")
 	id, _, _ := strings.Cut(rest, "\n")
+
 	return id
 }
 
@@ -58,6 +61,7 @@ func MountsBelow(folder string) (names []string) {
 	if err != nil {
 		return nil
 	}
+
 	table, _ := os.ReadFile(mountinfo) // nothing works without /proc
 	for line := range strings.Lines(string(table)) {
 		if fields := strings.Split(line, " "); len(fields) > 4 {
@@ -66,6 +70,7 @@ func MountsBelow(folder string) (names []string) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }

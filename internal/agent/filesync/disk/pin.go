@@ -17,10 +17,12 @@ func Pin(tree string, names []string, use func(links string)) error {
 		return err
 	}
 	defer r.Close()
+
 	pid, err := os.Readlink("/proc/self")
 	if err != nil {
 		return err
 	}
+
 	links, err := os.MkdirTemp("/dev/shm", "drover") // a server with a full disk must still send
 	if err != nil {
 		if links, err = os.MkdirTemp("", "drover"); err != nil {
@@ -28,18 +30,23 @@ func Pin(tree string, names []string, use func(links string)) error {
 		}
 	}
 	defer func() { _ = os.RemoveAll(links) }()
+
 	for _, name := range names {
 		fd, err := r.open(name, unix.O_PATH)
 		if err != nil {
 			continue
 		}
 		defer unix.Close(fd)
+
 		var s unix.Stat_t
 		link := filepath.Join(links, name)
-		if unix.Fstat(fd, &s) == nil && kinds[s.Mode&unix.S_IFMT] == File && os.MkdirAll(filepath.Dir(link), 0o700) == nil {
+		if unix.Fstat(fd, &s) == nil &&
+			kinds[s.Mode&unix.S_IFMT] == File &&
+			os.MkdirAll(filepath.Dir(link), 0o700) == nil {
 			_ = os.Symlink(fmt.Sprintf("/proc/%s/fd/%d", pid, fd), link) // the receiver reports a missing file
 		}
 	}
+
 	use(links)
 	return nil
 }

@@ -13,12 +13,14 @@ func TestPinnedFilesOutliveTheirFolder(t *testing.T) {
 			t.Errorf("%v:\n%s", err, out)
 		}
 	}
+
 	sh("mkdir -p tree/d out; echo page >tree/d/f; echo secret >out/f; ln -s ../out tree/link")
 	used := "."
 	err := Pin("tree", []string{"link/f", "link", "d", "d/f"}, func(links string) {
 		used = links
 		sh("rm -r tree/d; ln -s ../out tree/d; cd " + links + `; test "$(ls) $(cat d/f)" = "d page"`)
 	})
+
 	if _, left := os.Stat(used); err != nil || left == nil {
 		t.Errorf("got %v, and %s is left", err, used)
 	}

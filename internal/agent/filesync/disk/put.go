@@ -17,9 +17,11 @@ func (r *Root) replace(name string, create func(spare string) error) error {
 	return r.in(name, func(folder, base string) error {
 		spare := folder + spareName
 		defer func() { _ = os.Remove(spare) }() // usually renamed already
+
 		if err := create(spare); err != nil {
 			return err
 		}
+
 		return unix.Rename(spare, folder+base)
 	})
 }
@@ -40,9 +42,11 @@ func create(path string, e Entry) (err error) {
 	default:
 		err = fmt.Errorf("unknown kind of file %d", e.Kind)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return setAttributes(path, e)
 }
 
@@ -58,13 +62,16 @@ func (r *Root) Put(name, from string, e Entry) error {
 	if err := setAttributes(from, e); err != nil {
 		return err
 	}
+
 	err := r.in(name, func(folder, base string) error { return unix.Rename(from, folder+base) })
 	if !errors.Is(err, unix.EXDEV) {
 		return err
 	}
+
 	if err := r.replace(name, func(spare string) error { return copyFile(from, spare, e) }); err != nil {
 		return err
 	}
+
 	return os.Remove(from)
 }
 

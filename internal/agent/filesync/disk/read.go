@@ -38,9 +38,11 @@ func (r *Root) stat(name string) (fd int, s unix.Stat_t, err error) {
 	if fd, err = r.open(name, unix.O_PATH); err != nil {
 		return fd, s, err
 	}
+
 	if err = unix.Fstat(fd, &s); err != nil {
 		unix.Close(fd)
 	}
+
 	return fd, s, err
 }
 
@@ -55,6 +57,7 @@ func (r *Root) Read(ctx context.Context, name string, known Entry, last Stamp) (
 		return known, last, err
 	}
 	defer unix.Close(fd)
+
 	e := Entry{Kind: kinds[s.Mode&unix.S_IFMT], Mode: s.Mode & 0o7777, UID: s.Uid, GID: s.Gid, Mtime: s.Mtim.Nano()}
 	stamp := stampOf(&s)
 	if stamp.Inode == last.Inode && stamp.Ctime == last.Ctime && e.Kind == known.Kind {
@@ -63,6 +66,7 @@ func (r *Root) Read(ctx context.Context, name string, known Entry, last Stamp) (
 	if time.Since(time.Unix(0, stamp.Ctime)).Abs() < tick {
 		stamp.Ctime = 0
 	}
+
 	switch e.Kind {
 	case Gone:
 		return Entry{}, Stamp{}, nil
@@ -75,9 +79,11 @@ func (r *Root) Read(ctx context.Context, name string, known Entry, last Stamp) (
 		e.Data = Text(target[:max(n, 0)])
 		return e, stamp, err
 	}
+
 	if err == nil {
 		e.Xattrs, err = readXattrs(pinned(fd))
 	}
+
 	return e, stamp, bare(err)
 }
 
@@ -88,15 +94,18 @@ var (
 	blocks = sync.Pool{New: func() any { return new([blockSize]byte) }}
 )
 
-// eachBlock calls do for each block in the first size bytes of f that is not all zeros. It skips holes without reading them.
+// eachBlock calls do for each block in the first size bytes of f that is not all zeros. It skips
+// holes without reading them.
 func eachBlock(f *os.File, size int64, do func(offset int64, block []byte) error) error {
 	buffer := blocks.Get().(*[blockSize]byte)
 	defer blocks.Put(buffer)
+
 	for offset := int64(0); offset < size; offset += blockSize {
 		n, err := f.ReadAt(buffer[:min(blockSize, size-offset)], offset)
 		if err != nil && err != io.EOF {
 			return err
 		}
+
 		if !bytes.Equal(buffer[:n], zeros[:n]) {
 			if err := do(offset, buffer[:n]); err != nil {
 				return err
@@ -107,6 +116,7 @@ func eachBlock(f *os.File, size int64, do func(offset int64, block []byte) error
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -116,36 +126,42 @@ func hashFile(ctx context.Context, path string, size int64) (Text, error) {
 	if err != nil {
 		return "", err
 	}
+
 	f := os.NewFile(uintptr(fd), path)
 	defer f.Close()
+
 	sum := sha256.New()
 	err = eachBlock(f, size, func(offset int64, block []byte) error {
 		sum.Write(binary.BigEndian.AppendUint64(nil, uint64(offset)))
 		sum.Write(block)
 		return ctx.Err()
 	})
+
 	return Text(base64.RawStdEncoding.EncodeToString(sum.Sum(nil))), err
 }
 
 // ErrContent says that a received file is not the one that was announced.
 var ErrContent = errors.New("the file changed while it was sent")
 
-// Verify checks that the received file at path has the size and hash in e. It first truncates a longer file to that size, so
-// that a file which grew on the sender during the transfer passes too.
+// Verify checks that the received file at path has the size and hash in e. It first truncates a
+// longer file to that size, so that a file which grew on the sender during the transfer passes too.
 func Verify(ctx context.Context, path string, e Entry) error {
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() < e.Size {
 		return ErrContent
 	}
+
 	if info.Size() > e.Size {
 		if err := os.Truncate(path, e.Size); err != nil {
 			return bare(err)
 		}
 	}
+
 	hash, err := hashFile(ctx, path, e.Size)
 	if err == nil && hash != e.Data {
 		return ErrContent
 	}
+
 	return bare(err)
 }
 

@@ -24,11 +24,13 @@ func Open(folder string) (*Root, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: folder, Err: err}
 	}
+
 	var s unix.Stat_t
 	if err := unix.Fstat(fd, &s); err != nil {
 		unix.Close(fd)
 		return nil, err
 	}
+
 	return &Root{fd, stampOf(&s).Inode}, nil
 }
 
@@ -53,7 +55,8 @@ func (r *Root) Sync() error { return unix.Syncfs(r.fd) }
 func (r *Root) open(name string, flags uint64) (int, error) {
 	for {
 		fd, err := unix.Openat2(r.fd, name, &unix.OpenHow{
-			Flags: flags | unix.O_CLOEXEC | unix.O_NOFOLLOW, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
+			Flags:   flags | unix.O_CLOEXEC | unix.O_NOFOLLOW,
+			Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
 		})
 		if err == unix.ENOSYS || err == unix.EPERM { // older seccomp filters answer EPERM to calls that they don't know
 			fd, err = walk(r.fd, name, int(flags))
@@ -101,16 +104,21 @@ func (r *Root) List(folder string, opened func(path string)) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := os.NewFile(uintptr(fd), folder)
 	defer f.Close()
+
 	opened(pinned(fd))
+
 	names, err := f.Readdirnames(0)
 	if err != nil && !isGone(err) {
 		return nil, bare(err)
 	}
+
 	if i := slices.Index(names, spareName); i >= 0 { // left by a crash
 		_ = os.Remove(pinned(fd) + "/" + spareName)
 		names = slices.Delete(names, i, i+1)
 	}
+
 	return names, nil
 }

@@ -25,6 +25,7 @@ func TestOpenWithoutOpenat2(t *testing.T) {
 	r, openErr := Open("tree")
 	must.NoError(t, errors.Join(err, openErr))
 	defer r.Close()
+
 	names := strings.Fields(`. a a/ a//b ./a/./b a/file a/file/ a/file/x a/none/x out out/ out/. out/file in in/file a/link a/link/
 		dead dead/x .. ../file a/../../file /`)
 	names = append(names, "", filepath.Join(top, "file"), strings.Repeat("x", 300), strings.Repeat("./", 2048)+"a")
@@ -39,8 +40,10 @@ func TestOpenWithoutOpenat2(t *testing.T) {
 				all = append(all, fmt.Sprintf("%.40s %#x: inode %d, %v", name, flags, s.Ino, err))
 			}
 		}
+
 		return all
 	}
+
 	want := outcomes()
 	must.NoError(t, oldkernel.Enter())
 	if diff := cmp.Diff(want, outcomes()); diff != "" {
@@ -63,6 +66,7 @@ func TestDiffersFromParent(t *testing.T) {
 			done <- err
 			return
 		}
+
 		err = errors.Join(os.MkdirAll(at("plain/below"), 0o755), os.MkdirAll(at("bound/below"), 0o755), os.Symlink("bound", at("link")),
 			unix.Mount(at("plain"), at("bound/below"), "", unix.MS_BIND, ""), unix.Mount(at("plain"), at("bound"), "", unix.MS_BIND, ""))
 		for path, want := range map[string]bool{"/": true, at("bound"): true, at("link"): true, at("plain"): false, at("bound/below"): false, at("none"): false} {
@@ -70,7 +74,9 @@ func TestDiffersFromParent(t *testing.T) {
 				t.Errorf("%s: got %t, and %t from IsMount; want %t", path, got, IsMount(path), want)
 			}
 		}
+
 		done <- err
 	}()
+
 	must.NoError(t, <-done)
 }

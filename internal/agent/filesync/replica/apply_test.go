@@ -14,6 +14,7 @@ func TestChangesArrive(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			a, b := pair(t, kind, smallSite)
 			commit(t, b.offer(a, ".")) // each server has made its own top folder
+
 			for _, step := range []struct{ name, script, sent, trash string }{
 				{"an edit", "echo 4 > d/g", "d/g", "overwritten d/g"},
 				{"a longer text", "echo 55 > f", "f", "overwritten f"},
@@ -40,6 +41,7 @@ func TestChangesArrive(t *testing.T) {
 				equal(t, step.name+": sent back", "", b.sync(a))
 				equal(t, step.name+": offered again", nil, a.queue)
 			}
+
 			b.wantEvents()
 		})
 	}

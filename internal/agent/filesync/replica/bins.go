@@ -22,8 +22,8 @@ const (
 	Rescued     Reason = "rescued" // from a former origin, or from a server that has missed an Expiry; it never expires
 )
 
-// trashLayout is the format of the time that names a folder in the trash (bin). For any Reason but Deleted, a dash and the
-// reason follow the time.
+// trashLayout is the format of the time that names a folder in the trash (bin). For any Reason but
+// Deleted, a dash and the reason follow the time.
 const trashLayout = "20060102T150405.000000Z"
 
 // A bin is a folder in the trash. It holds what one batch removed for one reason, under the paths it had in the tree.
@@ -50,15 +50,18 @@ func listBins(trash string) (all []*bin, err error) {
 	if os.IsNotExist(err) {
 		return nil, nil
 	}
+
 	for _, entry := range entries {
 		stamp, reason, _ := strings.Cut(entry.Name(), "-")
 		if reason == "" {
 			reason = string(Deleted)
 		}
+
 		if at, other := time.Parse(trashLayout, stamp); other == nil {
 			all = append(all, &bin{name: entry.Name(), time: at, reason: Reason(reason)})
 		}
 	}
+
 	return all, err
 }
 
@@ -77,6 +80,7 @@ func (b *bin) measure(trash string) {
 			b.files = b.files + 1
 			b.sample = strings.TrimPrefix(path, folder+"/")
 		}
+
 		return nil // what we can't read, we can't count
 	})
 }
@@ -95,12 +99,14 @@ func (r *Replica) readTrash(all bool) error {
 	if err != nil {
 		return err
 	}
+
 	known := map[string]*bin{}
 	for _, some := range r.bins {
 		for _, b := range some {
 			known[b.name] = b
 		}
 	}
+
 	r.bins = map[Reason][]*bin{}
 	r.trashed = 0
 	for _, b := range listed {
@@ -111,9 +117,11 @@ func (r *Replica) readTrash(all bool) error {
 		if all || old == nil {
 			b.measure(r.trashFolder())
 		}
+
 		r.bins[b.reason] = append(r.bins[b.reason], b)
 		r.trashed = r.trashed + b.bytes
 	}
+
 	return nil
 }
 
@@ -124,13 +132,16 @@ func (r *Replica) evict(enough func() bool) bool {
 		if len(r.bins[Overwritten]) == 0 {
 			return false
 		}
+
 		b := r.bins[Overwritten][0]
 		if r.warn(emptying, os.RemoveAll(filepath.Join(r.trashFolder(), b.name))) {
 			return false
 		}
+
 		r.bins[Overwritten] = r.bins[Overwritten][1:]
 		r.trashed = r.trashed - b.bytes
 	}
+
 	return true
 }
 
@@ -143,11 +154,13 @@ func (v *visit) currentBin(name string, reason Reason) *bin {
 			return b
 		}
 	}
+
 	_, now := v.clocks()
 	b := newBin(now, reason)
 	b.bytes = nameCost * int64(1+strings.Count(name, "/"))
 	v.bins[reason] = append(v.bins[reason], b)
 	v.filling = append(v.filling, b)
 	v.trashed = v.trashed + b.bytes
+
 	return b
 }

@@ -11,20 +11,25 @@ import (
 func TestEmptyTrash(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "")
 	a.rules.Trash = 48 * time.Hour
+
 	a.inBubble(func(t *testing.T) { // it is midnight on 2000-01-01
 		a.shell(`mkdir ../work/trash; cd ../work/trash
 			for bin in notes 19991231T230000.000000Z{,-conflict,-overwritten,-rescued} 20000101T000000.000000Z-{conflict,overwritten}; do
 				mkdir $bin; : > $bin/${bin:0:4}
 			done`)
+
 		after := func(d time.Duration, want ...string) Status {
 			t.Helper()
+
 			time.Sleep(d)
 			a.emptyTrash()
 			must.NoError(t, a.Scan())
 			wantTrash(t, a.Replica, want...)
 			equal(t, "bytes", int64(len(want))*2*nameCost, a.Status().Trash)
+
 			return a.Status()
 		}
+
 		a.rules.TrashSize = 5 * 2 * nameCost
 		five := []string{"deleted 1999", "conflict 1999", "rescued 1999", "conflict 2000", "overwritten 2000"}
 		equal(t, "conflicts", Notice{Count: 2, Path: "2000", Time: time.Now()}, after(0, five...).Conflicts)
@@ -41,12 +46,15 @@ func TestTrashHasAFolderForEachBatchAndReason(t *testing.T) {
 		a.run(script)
 		a.sync(b)
 	}
+
 	bins, err := os.ReadDir(b.trashFolder())
 	must.NoError(t, err)
+
 	var endings []string
 	for _, bin := range bins {
 		endings = append(endings, bin.Name()[len(trashLayout):])
 	}
+
 	equal(t, "endings", []string{"", "-overwritten", ""}, endings)
 }
 

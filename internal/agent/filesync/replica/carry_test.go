@@ -29,12 +29,14 @@ func sortOffers(offers []Offer) {
 func (p *peer) transfer(to *peer, offers []Offer) *Delivery {
 	d, err := to.Expect(p.sender(), offers)
 	must.NoError(p.t, err)
+
 	for _, name := range d.Needs {
 		content, err := os.ReadFile(filepath.Join(p.rules.Path, name))
 		must.NoError(p.t, err)
 		must.NoError(p.t, os.MkdirAll(filepath.Dir(filepath.Join(d.Folder, name)), 0o700))
 		must.NoError(p.t, os.WriteFile(filepath.Join(d.Folder, name), content, 0o600))
 	}
+
 	return d
 }
 
@@ -46,17 +48,21 @@ func (p *peer) offer(to *peer, paths ...string) *Delivery {
 	return p.transfer(to, offers)
 }
 
-// sync delivers the queue, and then the paths that the receiver wants. It returns the queue's files whose content was sent.
+// sync delivers the queue, and then the paths that the receiver wants. It returns the queue's files
+// whose content was sent.
 func (p *peer) sync(to *peer, want ...Failure) string {
 	p.t.Helper()
+
 	d := p.offer(to, p.queue...)
 	p.queue = nil
 	commit(p.t, d, want...)
+
 	wanted, err := to.Wanted(p.sender())
 	must.NoError(p.t, err)
 	if len(wanted) > 0 {
 		commit(p.t, p.offer(to, wanted...))
 	}
+
 	must.NoError(p.t, to.Scan())
 	return strings.Join(d.Needs, " ")
 }
@@ -66,29 +72,34 @@ func (p *peer) send(to *peer, most int) int {
 	must.NoError(p.t, p.catchUp(to))
 	ours, err := p.Records()
 	must.NoError(p.t, err)
+
 	theirs, err := to.Records()
 	must.NoError(p.t, err)
 	offers := slices.DeleteFunc(ours, func(o Offer) bool {
 		return slices.ContainsFunc(theirs, func(t Offer) bool { return t.Path == o.Path && t.Record == o.Record })
 	})
 	sortOffers(offers)
+
 	d := p.transfer(to, offers[:min(most, len(offers))])
 	_, err = d.Commit(nil) // a name that fails is offered again
 	must.NoError(p.t, err)
 	dropStamps(to.Replica)
 	to.Tidy(p.name)
 	must.NoError(p.t, to.Scan())
+
 	return len(offers)
 }
 
 // converge lets the peers talk until their records are equal, and returns their files.
 func converge(t *testing.T, all ...*peer) map[string]string {
 	t.Helper()
+
 	for round, differ := 0, 1; differ > 0; round++ {
 		differ = 0
 		if round == 10 {
 			t.Fatal("the records keep changing")
 		}
+
 		for _, from := range all {
 			for _, to := range all {
 				if from != to {
@@ -97,11 +108,13 @@ func converge(t *testing.T, all ...*peer) map[string]string {
 			}
 		}
 	}
+
 	want := contents(t, all[0].rules.Path)
 	for _, p := range all[1:] {
 		if diff := cmp.Diff(want, contents(t, p.rules.Path)); diff != "" {
 			t.Fatalf("%s differs (-%s +%[1]s):\n%[3]s", p.name, all[0].name, diff)
 		}
 	}
+
 	return want
 }

@@ -41,6 +41,7 @@ func (v *visit) weigh() loss {
 			}
 		}
 	}
+
 	for _, n := range v.drift {
 		switch same := copies[n.Data]; {
 		case counts(n.Entry) == 0:
@@ -53,6 +54,7 @@ func (v *visit) weigh() loss {
 			l.counted = append(l.counted, n)
 		}
 	}
+
 	return l
 }
 
@@ -77,11 +79,12 @@ func (v *visit) movedNames(l loss) map[string]bool {
 			moved[name] = livesOn && (all || !known)
 		}
 	}
+
 	return moved
 }
 
-// inheritAge clears the creation time in the records of moved files. Deleting a recently created file does not count against
-// the deletion limit max_delete, but mv followed by rm must count.
+// inheritAge clears the creation time in the records of moved files. Deleting a recently created
+// file does not count against the deletion limit max_delete, but mv followed by rm must count.
 func (v *visit) inheritAge(l loss) {
 	for _, n := range l.moved {
 		record := n.Record
@@ -91,8 +94,9 @@ func (v *visit) inheritAge(l loss) {
 	}
 }
 
-// passTemporary sends the deletions of recently created paths to the peers while a mass deletion is paused, so that a lock
-// file does not stay on the other servers. A path that was deleted together with an older folder waits with that folder.
+// passTemporary sends the deletions of recently created paths to the peers while a mass deletion is
+// paused, so that a lock file does not stay on the other servers. A path that was deleted together
+// with an older folder waits with that folder.
 func (v *visit) passTemporary() {
 	held := map[string]bool{}
 	for _, n := range v.drift {
@@ -102,19 +106,21 @@ func (v *visit) passTemporary() {
 			}
 		}
 	}
+
 	for _, n := range v.drift {
 		waits := false
 		for name := n.path; name != disk.Top; name = path.Dir(name) {
 			waits = waits || held[name] && v.drift[name] != nil
 		}
+
 		if !waits && !n.heal {
 			v.accept(n)
 		}
 	}
 }
 
-// deleted returns how many files were deleted in the last hour. It subtracts its argument, the number of files that have
-// since come back.
+// deleted returns how many files were deleted in the last hour. It subtracts its argument, the
+// number of files that have since come back.
 func (s *state) deleted(returned int) (files int) {
 	for _, n := range s.Deleted {
 		files += n
@@ -122,15 +128,18 @@ func (s *state) deleted(returned int) (files int) {
 	return max(0, files-returned)
 }
 
-// recount updates the last hour's per-minute counts of deleted files. It subtracts the files that have come back (returned),
-// newest minute first, and adds the new deletions (gone) to the current minute.
+// recount updates the last hour's per-minute counts of deleted files. It subtracts the files that
+// have come back (returned), newest minute first, and adds the new deletions (gone) to the current
+// minute.
 func (s *state) recount(gone, returned int) {
 	if len(s.Deleted) == 0 {
 		s.Deleted = []int{0}
 	}
+
 	for i, n := range s.Deleted {
 		s.Deleted[i] = max(0, n-returned)
 		returned = max(0, returned-n)
 	}
+
 	s.Deleted[0] += gone
 }

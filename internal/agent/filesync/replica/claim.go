@@ -20,8 +20,9 @@ type Sender struct {
 
 func (s Sender) isOrigin() bool { return s.Name == s.Claim.Origin }
 
-// claim returns the stored Claim, which names the tree's origin: the server on which files are edited. Until two servers
-// have agreed on a claim, it returns the origin from the configuration, with epoch 1.
+// claim returns the stored Claim, which names the tree's origin: the server on which files are
+// edited. Until two servers have agreed on a claim, it returns the origin from the configuration,
+// with epoch 1.
 func (r *Replica) claim() Claim {
 	if r.state.Claim.Epoch == 0 {
 		return Claim{Epoch: 1, Origin: r.rules.Origin}
@@ -42,11 +43,13 @@ func (r *Replica) NotOrigin() error {
 	return fmt.Errorf("%s is not the origin of %s: run this on %s", r.self, r.rules.Name, r.Status().Origin)
 }
 
-// Meet compares a peer's Claim about which server is the tree's origin with ours, and adopts it if its epoch is higher. It
-// returns an error if the two claims name different origins in the same epoch.
+// Meet compares a peer's Claim about which server is the tree's origin with ours, and adopts it if
+// its epoch is higher. It returns an error if the two claims name different origins in the same
+// epoch.
 func (r *Replica) Meet(other Sender) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	switch ours := r.claim(); {
 	case other.Claim == r.state.Claim || other.Claim.Epoch < ours.Epoch:
 		return nil
@@ -54,17 +57,21 @@ func (r *Replica) Meet(other Sender) error {
 		return fmt.Errorf("two origins in epoch %d: %s follows %s, and %s follows %s. On the right one, run drover files move-origin --force",
 			ours.Epoch, r.self, ours.Origin, other.Name, other.Claim.Origin)
 	}
+
 	if err := r.noteDeposed(other.Claim); err != nil {
 		return err
 	}
+
 	return r.setClaim(other.Claim)
 }
 
-// admit returns an error unless the sender agrees with us on which server is the tree's origin, and in which epoch. Call it
-// before applying any change from a peer, and keep the replica locked from the call until the change is done.
+// admit returns an error unless the sender agrees with us on which server is the tree's origin, and
+// in which epoch. Call it before applying any change from a peer, and keep the replica locked from
+// the call until the change is done.
 func (r *Replica) admit(from Sender) error {
 	if ours := r.claim(); from.Claim != ours {
-		return fmt.Errorf("%s sent epoch %d, but the origin is %s in epoch %d", from.Name, from.Claim.Epoch, ours.Origin, ours.Epoch)
+		return fmt.Errorf("%s sent epoch %d, but the origin is %s in epoch %d",
+			from.Name, from.Claim.Epoch, ours.Origin, ours.Epoch)
 	}
 	return nil
 }
@@ -73,10 +80,13 @@ func (r *Replica) setClaim(c Claim) error {
 	if err := r.ctx.Err(); err != nil {
 		return err
 	}
+
 	if c == r.claim() {
 		return r.store(func(s *state) { s.Claim = c })
 	}
+
 	defer r.publish()
+
 	if err := r.store(func(s *state) {
 		s.Claim = c
 		s.Paused = s.Paused && (r.rules.Shared || c.Origin == r.self)
@@ -84,12 +94,15 @@ func (r *Replica) setClaim(c Claim) error {
 	}); err != nil {
 		return err
 	}
+
 	r.caughtUp = false
+
 	v := &visit{Replica: r} // judge does not touch the disk
 	for _, n := range r.drift {
 		n.heal = false
 		v.judge(n)
 	}
+
 	v.finish()
 	r.emit("ORIGIN", slog.LevelWarn, "the origin is now %s, in epoch %d", c.Origin, c.Epoch)
 	return nil
@@ -115,15 +128,18 @@ func (r *Replica) HandOver(to string, generation uint64) error {
 		if !v.isOrigin() {
 			return v.NotOrigin()
 		}
+
 		v.scan()
 		if len(v.drift) > 0 || !v.rules.Merge && (len(v.changed) > 0 || v.generation != generation) {
 			return ErrBusy
 		}
+
 		return v.setClaim(Claim{Epoch: v.claim().Epoch + 1, Origin: to})
 	})
 }
 
-// Seize makes this server the tree's origin, where files are edited, without asking the current origin or comparing files.
+// Seize makes this server the tree's origin, where files are edited, without asking the current
+// origin or comparing files.
 func (r *Replica) Seize() error {
 	return r.visit(func(v *visit) error { return v.setClaim(Claim{Epoch: v.claim().Epoch + 1, Origin: v.self}) })
 }

@@ -38,6 +38,7 @@ func TestHandOver(t *testing.T) {
 			a := newPeer(t, row.kind, "web1", "echo 1 > f")
 			compared := a.Generation()
 			want := origin.Claim
+
 			a.run(row.seen)
 			a.shell(row.unseen)
 			if err := a.HandOver("web2", compared); !errors.Is(err, row.want) {
@@ -45,6 +46,7 @@ func TestHandOver(t *testing.T) {
 			} else if err == nil {
 				want = Claim{Epoch: 2, Origin: "web2"}
 			}
+
 			equal(t, "claim", want, a.Status().Claim)
 		})
 	}

@@ -23,12 +23,14 @@ func TestLocalChangesAreUndone(t *testing.T) {
 		a.sync(b)
 		b.wantEvents(fmt.Sprintf("DRIFT changed on web2, which is not the origin: %s (%s)", row.path, row.what))
 		equal(t, row.what, a.snapshot(), b.snapshot())
+
 		s := b.Status()
 		equal(t, row.what, Status{
 			Claim: origin.Claim, Files: 4, Bytes: 8, Healed: i + 1, Trash: s.Trash, Checked: s.Checked, Writing: s.Writing,
 			Undone: Notice{Count: i + 1, Path: disk.Text(row.path), Time: s.Undone.Time},
 		}, s)
 	}
+
 	wantTrash(t, b.Replica, "overwritten f", "deleted d/n")
 	b.ahead(61 * time.Minute)
 	must.NoError(t, b.Scan())
@@ -42,6 +44,7 @@ func TestKeptChangesWaitForHeal(t *testing.T) {
 	b.wantEvents("DRIFT changed on web2, which is not the origin: f (content) and 1 more")
 	a.queue = []string{"f", "n"}
 	a.sync(b)
+
 	names, err := b.Heal()
 	must.NoError(t, err)
 	equal(t, "paths to heal", 2, names)
@@ -61,6 +64,7 @@ func TestFilesThatTheOriginNeverHadStay(t *testing.T) {
 			b.run(row.script)
 			a.sync(b)
 			b.wantNames(row.stay)
+
 			_, err := b.Heal()
 			must.NoError(t, err)
 			must.NoError(t, b.Scan())
@@ -74,6 +78,7 @@ func TestFilesThatTheOriginNeverHadStay(t *testing.T) {
 func TestOnlyTheOriginUndoesChanges(t *testing.T) {
 	_, b := pair(t, oneWay, smallSite)
 	b.run("rm f")
+
 	for name, from := range map[string]Sender{"a receiver": {"web3", origin.Claim}, "another epoch": {"web1", Claim{Epoch: 2, Origin: "web1"}}} {
 		wanted, err := b.Wanted(from)
 		must.NoError(t, err)
@@ -87,7 +92,12 @@ func TestOnlyTheOriginUndoesChanges(t *testing.T) {
 func TestPeerDoesNotHurryADeletion(t *testing.T) {
 	a, b := pair(t, oneWay, smallSite)
 	a.shell("rm f")
-	must.NoError(t, a.visit(func(v *visit) error { v.scan(); return nil }))
+
+	must.NoError(t, a.visit(func(v *visit) error {
+		v.scan()
+		return nil
+	}))
+
 	_, err := a.Wanted(b.sender())
 	must.NoError(t, err)
 	a.sync(b)
@@ -99,6 +109,7 @@ func TestForgottenFileWaitsUntilTheOriginHasSentAll(t *testing.T) {
 	must.NoError(t, b.Forget(origin, []string{".", "f", "unknown"}))
 	must.NoError(t, b.Scan())
 	b.wantEvents()
+
 	wanted, err := b.Wanted(origin)
 	must.NoError(t, err)
 	equal(t, "wanted", []string{"f"}, wanted)

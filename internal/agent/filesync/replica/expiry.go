@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 )
 
-// An Expiry is what a server of a shared tree keeps in place of the tombstones that it has dropped. Servers drop them in numbered
-// rounds: first all prepare, and then all drop. One that has missed a round may still have the deleted files.
+// An Expiry is what a server of a shared tree keeps in place of the tombstones that it has dropped.
+// Servers drop them in numbered rounds: first all prepare, and then all drop. One that has missed a
+// round may still have the deleted files.
 type Expiry struct {
 	Prepared int64  `json:"prepared,omitempty"` // the last round whose deletions this server has
 	Dropped  int64  `json:"dropped,omitempty"`  // the last round whose tombstones are gone
@@ -72,20 +73,24 @@ func (r *Replica) Expire(round Expiry, tombstones []Offer) error {
 		if v.state.Expiry.Missed(round) {
 			return errMissedRound
 		}
+
 		if err := v.store(func(s *state) { s.Expiry = s.Expiry.add(round) }); err != nil {
 			return err
 		}
+
 		for _, t := range tombstones {
 			if n := v.node(t.Path); n.Kind == disk.Gone && n.Record == t.Record && !n.drifts() {
 				v.setRecord(n, Record{})
 			}
 		}
+
 		return nil
 	})
 }
 
-// CatchUp takes a peer's records and its Expiry. If this server has missed a round, it moves the files that the peer seems to
-// have deleted into the part of the trash that never expires. That leaves no tombstone, so a mistake does not spread.
+// CatchUp takes a peer's records and its Expiry. If this server has missed a round, it moves the
+// files that the peer seems to have deleted into the part of the trash that never expires. That
+// leaves no tombstone, so a mistake does not spread.
 func (r *Replica) CatchUp(peer Expiry, theirs map[string]Offer) error {
 	return r.visit(func(v *visit) error {
 		e := v.state.Expiry
@@ -99,13 +104,16 @@ func (r *Replica) CatchUp(peer Expiry, theirs map[string]Offer) error {
 			}
 			e.Prepared = peer.Dropped
 		}
+
 		if missed || e.Partial && !peer.Partial && !peer.Missed(e) {
 			e.Partial = v.lacksOld(peer, theirs)
 		}
+
 		e = e.add(peer)
 		if e == v.state.Expiry {
 			return nil
 		}
+
 		return v.store(func(s *state) { s.Expiry = e })
 	})
 }
@@ -118,6 +126,7 @@ func (v *visit) lacksOld(peer Expiry, theirs map[string]Offer) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -127,6 +136,7 @@ func (v *visit) removeOutdated(peer Expiry, theirs map[string]Offer) error {
 		if name == disk.Top || !peer.outdates(before, theirs[name].Record) {
 			continue
 		}
+
 		n, err := v.look(name, watch.Touched)
 		if err == nil && n.Write == before.Write {
 			err = v.remove(n, Rescued)
@@ -134,10 +144,12 @@ func (v *visit) removeOutdated(peer Expiry, theirs map[string]Offer) error {
 				v.adopt(n, Record{})
 			}
 		}
+
 		if err != nil && !errors.Is(err, errInUse) {
 			return fmt.Errorf("remove %s, which was deleted while %s was away: %w", disk.Text(name), v.self, err)
 		}
 	}
+
 	v.resets++
 	return v.saveIndexLocked()
 }

@@ -13,28 +13,34 @@ func expire(all ...*peer) int {
 	t := all[0].t
 	tombstones, err := all[0].Records()
 	must.NoError(t, err)
+
 	for _, p := range all {
 		tombstones = slices.DeleteFunc(tombstones, func(o Offer) bool { return o.Kind != disk.Gone || p.node(o.Path).Record != o.Record })
 	}
+
 	round := all[0].NextRound(tombstones)
 	for _, p := range all {
 		if p.Prepare(round) != nil {
 			return 0
 		}
 	}
+
 	for _, p := range all {
 		must.NoError(t, p.Expire(round, tombstones))
 	}
+
 	return len(tombstones)
 }
 
 func (p *peer) catchUp(with *peer) error {
 	list, err := with.Records()
 	must.NoError(p.t, err)
+
 	theirs := map[string]Offer{}
 	for _, o := range list {
 		theirs[o.Path] = o
 	}
+
 	return p.CatchUp(with.Expiry(), theirs)
 }
 
@@ -59,6 +65,7 @@ func TestReturnAfterExpiry(t *testing.T) {
 			wantError(t, c.Prepare(a.NextRound(nil)), "missed")
 			wantError(t, a.Prepare(c.NextRound(nil)), "missed")
 			wantError(t, c.Expire(a.NextRound(nil), nil), "missed")
+
 			tree := converge(t, c, a, b)
 			c.shell("test ! -e d -a ! -e e/1; cat ../work/trash/*-rescued/{d,e}/1")
 			equal(t, "files", "new new new old", tree["again"]+" "+tree["e/2"]+" "+tree["edited"]+" "+tree["stays"])
@@ -88,10 +95,12 @@ func TestPartialServerProvesNothing(t *testing.T) {
 func TestInheritedTrashDoesNotCount(t *testing.T) {
 	a, b := pair(t, oneWay, "touch page stays")
 	b.rules.TrashSize = 64 << 10
+
 	b.away(func() {
 		shell(t, b.home, `sed -i 's/,"trash_since":1//' state/state.json; bin=work/trash/$(date -u -d '1 minute ago' +%Y%m%dT%H%M%S.000000Z)
 			mkdir -p $bin; head -c 99999 /dev/urandom >$bin/feed`)
 	})
+
 	a.run("rm page")
 	a.sync(b)
 	b.wantNames("stays")

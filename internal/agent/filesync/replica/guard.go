@@ -19,12 +19,13 @@ const (
 	guardMinutes = 60
 	// updateTime is how long an updater may take to put back the files that it has deleted.
 	updateTime = 2 * time.Minute
-	// tombstoneLife is how long a one-way tree keeps the record of a deletion. A merging tree keeps it forever, and a shared one until its Expiry.
+	// tombstoneLife is how long a one-way tree keeps the record of a deletion. A merging tree keeps
+	// it forever, and a shared one until its Expiry.
 	tombstoneLife = 30 * 24 * time.Hour
 )
 
-// guard is the state of the check against mass deletions, and of the decisions about drift. Drift is a local change on the
-// disk that has not been recorded, and so does not go to the peers.
+// guard is the state of the check against mass deletions, and of the decisions about drift. Drift
+// is a local change on the disk that has not been recorded, and so does not go to the peers.
 type guard struct {
 	first, last time.Time // when the first and the last undecided drift was seen
 	decided     int       // how much drift there was after the last decision
@@ -44,15 +45,18 @@ func (g *guard) unsettle() {
 	}
 }
 
-// review decides what to do about unrecorded local changes (drift), once none has appeared for quietTime, or longestWait
-// after the first at the latest. It returns how long to wait before the next review.
+// review decides what to do about unrecorded local changes (drift), once none has appeared for
+// quietTime, or longestWait after the first at the latest. It returns how long to wait before the
+// next review.
 func (v *visit) review() time.Duration {
 	if v.first.IsZero() && len(v.drift) == v.decided && v.state.Paused == (v.paused != "" && v.deletes()) {
 		return longestWait
 	}
+
 	if wait := min(quietTime-time.Since(v.last), longestWait-time.Since(v.first)); wait > 0 {
 		return wait
 	}
+
 	v.decide()
 	return longestWait
 }
@@ -61,19 +65,23 @@ func (v *visit) decide() {
 	if v.ctx.Err() != nil || v.checkMounts() != nil { // the scan may have seen only a part
 		return
 	}
+
 	was := v.paused
 	v.first = time.Time{}
 	v.paused = ""
+
 	if !v.deletes() {
 		v.decideDrift()
 	} else if err := v.decideDeletions(); v.warn("pass on deletions", err) {
 		v.unsettle()
 	}
+
 	if was == "" && v.paused != "" {
 		v.emit("PAUSED", slog.LevelError, "%s", v.paused)
 	} else if was != "" && v.paused == "" {
 		v.emit("RESUMED", slog.LevelInfo, "deletions are no longer paused")
 	}
+
 	v.decided = len(v.drift)
 	v.examples = examples(v.drift)
 }
@@ -84,74 +92,90 @@ func (v *visit) decideDeletions() error {
 	l := v.weigh()
 	gone := len(l.counted)
 	earlier := v.state.deleted(v.returned)
-	// An empty tree may be a wrong disk. A shared tree has its own check for that, and its users may delete their last file.
+
+	// An empty tree may be a wrong disk. A shared tree has its own check for that, and its users
+	// may delete their last file.
 	emptied := v.present == 0 && (gone+l.young > v.rules.FreeDeletes || gone > 0 && !v.rules.Shared)
 	if emptied {
 		gone += l.young
 	}
+
 	total := max(v.before, gone) + earlier
 	if !emptied && (gone == 0 || !v.rules.tooMany(gone+earlier, total)) && !v.staysPaused(gone) {
 		return v.passOn(l)
 	}
+
 	if !emptied {
 		v.passTemporary()
 	}
 	if len(v.drift) == 0 {
 		return v.passOn(l)
 	}
+
 	v.paused = fmt.Sprintf("%d of %d files were deleted on %s. The other servers still have %d of them. "+
 		"To delete them there: drover files confirm %s. To get them back: drover files heal %[5]s", gone+earlier, total, v.self, gone, v.rules.Name)
 	v.mostHeld = max(v.mostHeld, gone)
+
 	if v.state.Paused {
 		return nil
 	}
+
 	v.pausedAt = v.now()
 	v.mostHeld = gone
 	return v.store(func(s *state) { s.Paused = true })
 }
 
-// staysPaused reports whether deletions stay paused although the number of missing files (gone) is below the limit for mass
-// deletions. The pause ends by itself only if files come back within updateTime, as during a software update. If they come
-// back later, the rest may be files that a restore lacked, so an operator decides.
+// staysPaused reports whether deletions stay paused although the number of missing files (gone) is
+// below the limit for mass deletions. The pause ends by itself only if files come back within
+// updateTime, as during a software update. If they come back later, the rest may be files that a
+// restore lacked, so an operator decides.
 func (v *visit) staysPaused(gone int) bool {
 	return v.state.Paused && (gone >= v.mostHeld || v.now().Sub(v.pausedAt) > updateTime)
 }
 
-// passOn lets the pending local deletions go to the peers. It first adds them to the stored count for the max_delete check,
-// and ends any pause of deletions. It then writes their tombstones to the index.
+// passOn lets the pending local deletions go to the peers. It first adds them to the stored count
+// for the max_delete check, and ends any pause of deletions. It then writes their tombstones to the
+// index.
 func (v *visit) passOn(l loss) error {
 	if len(l.counted) > 0 || v.returned > 0 || v.state.Paused {
 		if err := v.store(func(s *state) { s.Paused = false; s.recount(len(l.counted), v.returned) }); err != nil {
 			return err
 		}
 	}
+
 	v.returned = 0
 	v.inheritAge(l)
+
 	moved := v.movedNames(l)
 	for _, n := range v.drift {
 		v.accept(n)
 		n.Moved = n.Kind == disk.Gone && moved[n.path]
 	}
+
 	for _, n := range l.counted {
 		n.counted = n.Kind == disk.Gone
 	}
+
 	return nil
 }
 
-// age runs once a minute. It shifts the per-minute counts of deletions, drops expired tombstones, and forgets the paths that
-// are no longer new enough to count as temporary files.
+// age runs once a minute. It shifts the per-minute counts of deletions, drops expired tombstones,
+// and forgets the paths that are no longer new enough to count as temporary files.
 func (r *Replica) age() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if len(r.state.Deleted) > 0 && slices.Max(r.state.Deleted) > 0 && !r.state.Paused {
 		r.warn("count deletions", r.store(func(s *state) {
 			s.Deleted = append([]int{0}, s.Deleted[:min(len(s.Deleted), guardMinutes-1)]...)
 		}))
 	}
+
 	maps.DeleteFunc(r.born, func(_ string, n *node) bool { return !r.isYoung(n) })
 	if r.rules.Merge {
 		return
 	}
+
 	oldest := time.Now().Add(-tombstoneLife).Unix()
 	for _, n := range r.all {
 		if n.Deleted != 0 && n.Deleted < oldest {

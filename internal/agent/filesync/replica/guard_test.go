@@ -39,6 +39,7 @@ func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			r := server(t, "web1", site+"fill core; fill plugin; "+row.before)
 			r.rules.FreeDeletes = 5
+
 			for step := range strings.SplitSeq(row.steps, " | ") {
 				if step == "later" {
 					r.now = func() time.Time { return time.Now().Add(15 * time.Minute) }
@@ -46,6 +47,7 @@ func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
 					run(t, r, site+step)
 				}
 			}
+
 			if got := r.Status().Paused; (got != "") != row.paused {
 				t.Errorf("paused is %q, want %t", got, row.paused)
 			}
@@ -77,10 +79,12 @@ func TestGuardCounts(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			a := newPeer(t, row.kind, "web1", "for i in "+row.files+"; do echo $i > $i; done")
 			a.rules.FreeDeletes = 2
+
 			for step := range strings.SplitSeq(row.steps, " | ") {
 				a.run(step)
 				a.age()
 			}
+
 			got, _, _ := strings.Cut(a.Status().Paused, " files")
 			equal(t, "paused", row.paused, got)
 		})
@@ -92,16 +96,25 @@ func TestDeletionsWaitForQuiet(t *testing.T) {
 	a.inBubble(func(t *testing.T) {
 		waiting := func(after time.Duration) int {
 			time.Sleep(after)
-			must.NoError(t, a.visit(func(v *visit) error { v.review(); return nil }))
+			must.NoError(t, a.visit(func(v *visit) error {
+				v.review()
+				return nil
+			}))
 			return a.Status().Drift
 		}
+
 		remove := func(i int) {
 			must.NoError(t, os.Remove(fmt.Sprint(a.rules.Path, "/", i)))
-			must.NoError(t, a.visit(func(v *visit) error { _, err := v.look(fmt.Sprint(i), watch.Named); return err }))
+			must.NoError(t, a.visit(func(v *visit) error {
+				_, err := v.look(fmt.Sprint(i), watch.Named)
+				return err
+			}))
 		}
+
 		remove(0)
 		equal(t, "after 199 ms", 1, waiting(199*time.Millisecond))
 		equal(t, "after 200 ms", 0, waiting(time.Millisecond))
+
 		for i := 1; i <= 50; i++ {
 			remove(i)
 			equal(t, "in 5 s without quiet", i%50, waiting(100*time.Millisecond))

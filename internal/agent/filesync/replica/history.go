@@ -10,14 +10,16 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 )
 
-// A Write identifies one change of a path: which server made it, and its number among that server's changes of the path.
+// A Write identifies one change of a path: which server made it, and its number among that server's
+// changes of the path.
 type Write struct {
 	Writer string `json:"writer"` // a random ID of one server's records
 	Number int64  `json:"number"` // milliseconds since 1970, but more than the writer's last number for the name
 }
 
-// A Vector is a version vector: for each server, the latest of its changes to a path (Write) that a record includes. It is
-// sorted text of the form "WRITER:NUMBER ...", so that records can be compared with ==.
+// A Vector is a version vector: for each server, the latest of its changes to a path (Write) that a
+// record includes. It is sorted text of the form "WRITER:NUMBER ...", so that records can be
+// compared with ==.
 type Vector string
 
 func (v Vector) numbers() map[string]int64 {
@@ -35,21 +37,24 @@ func (v Vector) union(other Vector) Vector {
 	if v == other {
 		return v
 	}
+
 	all := v.numbers()
 	for writer, number := range other.numbers() {
 		all[writer] = max(all[writer], number)
 	}
+
 	var fields []string
 	for _, writer := range slices.Sorted(maps.Keys(all)) {
 		fields = append(fields, string(Write{writer, all[writer]}.vector()))
 	}
+
 	return Vector(strings.Join(fields, " "))
 }
 
 func (w Write) vector() Vector { return Vector(w.Writer + ":" + strconv.FormatInt(w.Number, 10)) }
 
-// sign marks a record as a new change by this server: it sets the field Write, and adds that to the version vector Seen. It
-// returns the result.
+// sign marks a record as a new change by this server: it sets the field Write, and adds that to the
+// version vector Seen. It returns the result.
 func (r *Replica) sign(record Record) Record {
 	writer := r.state.Writer
 	record.Write = Write{writer, max(r.now().UnixMilli(), record.Seen.numbers()[writer]+1, r.state.Expiry.Seen.numbers()[writer]+1)}
@@ -68,17 +73,18 @@ func (r Record) rank() int {
 	case disk.Folder:
 		return 2
 	}
+
 	return 1
 }
 
-// deletes reports whether r is a tombstone from a server that had already seen the content of record o. That server then
-// missed at most a change of attributes.
+// deletes reports whether r is a tombstone from a server that had already seen the content of
+// record o. That server then missed at most a change of attributes.
 func (r Record) deletes(o Record) bool {
 	return r.Kind == disk.Gone && o.Edit != Write{} && r.Seen.covers(o.Edit)
 }
 
-// beats reports whether r wins over o, another record of the same path, in a tree where every server may edit and delete. Of
-// two different records, exactly one wins.
+// beats reports whether r wins over o, another record of the same path, in a tree where every
+// server may edit and delete. Of two different records, exactly one wins.
 func (r Record) beats(o Record) bool {
 	ours := r.Seen.covers(o.Write)
 	theirs := o.Seen.covers(r.Write)
@@ -95,18 +101,21 @@ func (r Record) beats(o Record) bool {
 	case o.rank() > r.rank() && !o.Found:
 		return false
 	}
+
 	order := cmp.Or(
 		cmp.Compare(r.Version, o.Version), cmp.Compare(r.rank(), o.rank()),
 		cmp.Compare(o.Write.Number, r.Write.Number), cmp.Compare(r.Write.Writer, o.Write.Writer),
 	)
+
 	return order > 0 || order == 0 && r.Newer(o)
 }
 
-// join merges our record of a path with a peer's, in a tree where every server may edit and delete, and returns the result.
+// join merges our record of a path with a peer's, in a tree where every server may edit and delete,
+// and returns the result.
 //
-// If our record wins a conflict, it stays unchanged. Only a server that has the losing version merges the two version
-// vectors, and it saves the losing content when it does. So no server takes a conflict for a plain overwrite before that
-// content is safe.
+// If our record wins a conflict, it stays unchanged. Only a server that has the losing version
+// merges the two version vectors, and it saves the losing content when it does. So no server takes
+// a conflict for a plain overwrite before that content is safe.
 func join(ours, theirs Record) Record {
 	winner := theirs
 	switch {
@@ -120,9 +129,11 @@ func join(ours, theirs Record) Record {
 	default:
 		winner = ours
 	}
+
 	if ours.Write == theirs.Write {
 		winner.Born = min(ours.Born, theirs.Born)
 	}
+
 	winner.Version = max(ours.Version, theirs.Version)
 	winner.Seen = ours.Seen.union(theirs.Seen)
 	return winner

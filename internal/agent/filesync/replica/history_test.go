@@ -12,12 +12,15 @@ func TestBeats(t *testing.T) {
 		writer := string(seen[:1])
 		return Record{Entry: disk.Entry{Kind: kind}, Version: version, Write: Write{writer, seen.numbers()[writer]}, Seen: seen}
 	}
+
 	found := record(disk.File, 5, "b:1")
 	chmod := record(disk.File, 9, "b:1 a:1")
 	later := record(disk.Folder, 1, "a:1")
+
 	found.Found = true
 	chmod.Edit = Write{"a", 1}
 	later.Mtime = 1
+
 	for _, row := range []struct {
 		name          string
 		winner, loser Record

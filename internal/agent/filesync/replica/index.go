@@ -44,13 +44,18 @@ const deltaSize = 32 << 10
 
 func newIndex() index {
 	return index{
-		all: nodes{}, drift: nodes{}, unsaved: nodes{}, born: nodes{},
-		children: map[string]nodes{}, inodes: map[disk.Inode][]*node{}, contents: map[disk.Text][]*node{},
+		all:      nodes{},
+		drift:    nodes{},
+		unsaved:  nodes{},
+		born:     nodes{},
+		children: map[string]nodes{},
+		inodes:   map[disk.Inode][]*node{},
+		contents: map[disk.Text][]*node{},
 	}
 }
 
-// node returns the index's entry for a path. For an unknown path it returns a new node, which is not in the index until it
-// is passed to setRecord or setDisk.
+// node returns the index's entry for a path. For an unknown path it returns a new node, which is
+// not in the index until it is passed to setRecord or setDisk.
 func (x *index) node(name string) *node {
 	if n, ok := x.all[name]; ok {
 		return n
@@ -61,14 +66,17 @@ func (x *index) node(name string) *node {
 func (x *index) setRecord(n *node, r Record) {
 	x.files += counts(r.Entry) - counts(n.Entry)
 	x.bytes += r.Size - n.Size
+
 	if n.counted && r.Kind != disk.Gone {
 		n.counted, r.Born = false, 0 // it is as old as the file that it replaces
 		x.returned++
 	}
+
 	delete(x.born, n.path)
 	if r.Born != 0 {
 		x.born[n.path] = n
 	}
+
 	n.Record = r
 	x.update(n)
 }
@@ -83,6 +91,7 @@ func (x *index) setDisk(n *node, e disk.Entry, stamp disk.Stamp) {
 	if e == n.have && stamp == n.stamp {
 		return
 	}
+
 	x.leave(n)
 	n.have = e
 	n.stamp = stamp
@@ -93,14 +102,17 @@ func (x *index) setDisk(n *node, e disk.Entry, stamp disk.Stamp) {
 func (x *index) update(n *node) {
 	x.all[n.path] = n
 	x.unsaved[n.path] = n
+
 	if n.drifts() {
 		x.drift[n.path] = n
 		return
 	}
+
 	delete(x.drift, n.path)
 	n.heal = false
 	n.reported = false
 	n.ordered = false
+
 	if n.Record == (Record{}) {
 		delete(x.all, n.path)
 	}
@@ -110,18 +122,22 @@ func (x *index) enter(n *node) {
 	if n.have.Kind == disk.Gone || n.path == disk.Top {
 		return
 	}
+
 	folder := path.Dir(n.path)
 	if x.children[folder] == nil {
 		x.children[folder] = nodes{}
 	}
+
 	x.children[folder][n.path] = n
 	if n.have.Kind == disk.Folder {
 		return
 	}
+
 	x.present++
 	names := x.inodes[n.stamp.Inode]
 	at, _ := slices.BinarySearchFunc(names, n, byPath)
 	x.inodes[n.stamp.Inode] = slices.Insert(names, at, n)
+
 	if n.have.Size >= deltaSize {
 		x.contents[n.have.Data] = append(x.contents[n.have.Data], n)
 	}
@@ -130,18 +146,22 @@ func (x *index) enter(n *node) {
 func (x *index) leave(n *node) {
 	folder := path.Dir(n.path)
 	delete(x.children[folder], n.path)
+
 	if len(x.children[folder]) == 0 {
 		delete(x.children, folder)
 	}
 	if counts(n.have) == 0 {
 		return
 	}
+
 	x.present--
+
 	inode := n.stamp.Inode
 	x.inodes[inode] = slices.DeleteFunc(x.inodes[inode], func(o *node) bool { return o == n })
 	if len(x.inodes[inode]) == 0 {
 		delete(x.inodes, inode)
 	}
+
 	hash := n.have.Data
 	x.contents[hash] = slices.DeleteFunc(x.contents[hash], func(o *node) bool { return o == n })
 	if len(x.contents[hash]) == 0 {

@@ -18,6 +18,7 @@ func TestContentOutlivesOneOfItsNames(t *testing.T) {
 		if x.holder(video.Data) != x.node(stays) {
 			t.Errorf("without %s, %s does not hold the content", gone, stays)
 		}
+
 		x.setDisk(x.node(stays), disk.Entry{}, disk.Stamp{})
 		if len(x.contents) != 0 {
 			t.Errorf("no file is left, but the index has %v", x.contents)

@@ -15,11 +15,13 @@ func (v *visit) look(name string, change watch.Change) (*node, error) {
 	if err := v.read(n, change); err != nil {
 		return n, err
 	}
+
 	for _, other := range slices.Clone(v.links(n)) {
 		if other.have != n.have {
 			_ = v.read(other, watch.Written) // the next scan reports it
 		}
 	}
+
 	return n, nil
 }
 
@@ -28,29 +30,36 @@ func (v *visit) read(n *node, change watch.Change) error {
 	if change&watch.Written != 0 {
 		last = disk.Stamp{}
 	}
+
 	e, stamp, err := v.root.Read(v.ctx, n.path, n.have, last)
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case e.Kind == disk.Folder && v.touched[n.path] != nil:
 		e.Mtime = n.have.Mtime // finish will set it
 	case e.Kind == n.Kind && e.Mtime == n.Mtime-n.Mtime%int64(time.Second):
 		e.Mtime = n.Mtime // some file systems store whole seconds
 	}
+
 	if e.Kind == disk.Folder && e != n.Entry && onlyTime(e, n.Entry) && !v.sends() {
 		e, v.touched[n.path] = n.Entry, n // a side effect of other drift, and not worth a report
 	}
+
 	news := e != n.have || e.Kind == disk.File && stamp.Inode != n.stamp.Inode
 	v.setDisk(n, e, stamp)
+
 	if news {
 		v.judge(n)
 	}
+
 	return nil
 }
 
-// judge handles a local change of n on the disk. If this server sends its changes to the peers, judge records the change at
-// once, unless it is a deletion. Any other change stays unrecorded (drift) until visit.review decides about it.
+// judge handles a local change of n on the disk. If this server sends its changes to the peers,
+// judge records the change at once, unless it is a deletion. Any other change stays unrecorded
+// (drift) until visit.review decides about it.
 func (v *visit) judge(n *node) {
 	deletes := n.have.Kind == disk.Gone || n.Kind == disk.Folder && n.have.Kind != disk.Folder
 	switch {

@@ -18,6 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	var err error
 	flag.Parse()
+
 	switch {
 	case os.Getenv(apart) == "":
 		err = restartApart()
@@ -26,6 +27,7 @@ func TestMain(m *testing.M) {
 	default:
 		m.Run()
 	}
+
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "set up mounts (needs root):", err)
 		os.Exit(1)
@@ -42,6 +44,7 @@ func restartApart() error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
 		return err
 	}
+
 	return unix.Exec("/proc/self/exe", os.Args, append(os.Environ(), apart+"=1"))
 }
 
@@ -51,11 +54,13 @@ func runInMemory(m *testing.M) error {
 	if err != nil {
 		return err
 	}
+
 	err = errors.Join(unix.Mount("tmpfs", folder, "tmpfs", 0, ""), os.Setenv("TMPDIR", folder))
 	if err == nil {
 		m.Run()
 		err = unix.Unmount(folder, unix.MNT_DETACH)
 	}
+
 	return errors.Join(err, os.Remove(folder))
 }
 

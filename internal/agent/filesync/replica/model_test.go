@@ -41,10 +41,13 @@ func (m *model) change(p *peer) {
 	switch m.IntN(7) {
 	case 6:
 		_ = os.Chmod(at, 0o700|os.FileMode(m.IntN(0o100)))
+
 	case 0:
 		_ = os.RemoveAll(at)
+
 	case 1:
 		_ = os.Rename(at, filepath.Join(p.rules.Path, m.name()))
+
 	default:
 		m.writes++
 		content := fmt.Sprint("write ", m.writes)
@@ -54,6 +57,7 @@ func (m *model) change(p *peer) {
 			must.NoError(m.t, os.Chtimes(at, when, when))
 		}
 	}
+
 	after := slices.Collect(maps.Values(contents(m.t, p.rules.Path)))
 	for _, content := range before {
 		if !slices.Contains(after, content) {
@@ -72,6 +76,7 @@ func (m *model) kept(tree map[string]string) []string {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -83,6 +88,7 @@ func (m *model) check() map[string]string {
 			m.t.Fatalf("%q is lost", content)
 		}
 	}
+
 	return tree
 }
 
@@ -114,24 +120,31 @@ func (m *model) partitions(peers []*peer, steps int) {
 func (m *model) absence() {
 	m.Shuffle(len(m.peers), func(i, j int) { m.peers[i], m.peers[j] = m.peers[j], m.peers[i] })
 	p := m.peers[0]
+
 	others := m.peers[1:]
 	for _, o := range others {
 		o.now = func() time.Time { return time.Now().AddDate(0, 0, 60) }
 	}
+
 	m.partitions(others, 20)
 	want := converge(m.t, others...)
+
 	for _, o := range others {
 		o.age()
 	}
+
 	if m.IntN(3) > 0 { // it was removed from the configuration
 		expire(others...)
 	}
+
 	mishaps := []string{
 		"true", "rm -r state", "rm state/index.db", "rm -r site", "find site -mindepth 1 -delete", "rm -r site state",
 		"cp -a site copy; rm -rf copy/a site; mv copy site",
 	}
+
 	mishap := mishaps[m.IntN(len(mishaps))]
 	p.away(func() { shell(m.t, p.home, mishap) })
+
 	got := converge(m.t, m.peers...)
 	if diff := cmp.Diff(want, got); diff != "" {
 		m.t.Fatalf("%s returned after %q, and the tree changed (-want +got):\n%s", p.name, mishap, diff)

@@ -37,17 +37,20 @@ func (r *Replica) recentConflicts() (n Notice) {
 		if r.now().Sub(b.time) > conflictShown {
 			break
 		}
+
 		if n.Count == 0 && b.files > 0 {
 			n.Path = disk.Text(b.sample)
 			n.Time = b.time
 		}
+
 		n.Count += b.files
 	}
+
 	return n
 }
 
-// reportConflicts emits a CONFLICT event if the current operation has moved files to the trash because they changed on two
-// servers at once.
+// reportConflicts emits a CONFLICT event if the current operation has moved files to the trash
+// because they changed on two servers at once.
 func (v *visit) reportConflicts() {
 	for _, b := range v.filling {
 		if b.reason == Conflict && b.files > 0 {

@@ -12,10 +12,12 @@ func (x *index) offer(n *node) Offer {
 	return Offer{Path: n.path, Record: n.Record, Link: x.firstLink(n), Used: n.stamp.Used}
 }
 
-// Offers returns the records to send to a peer, for the paths that the callback returns and for their hard links. It skips a
-// path whose file differs from its record, because we can't send the recorded content.
+// Offers returns the records to send to a peer, for the paths that the callback returns and for
+// their hard links. It skips a path whose file differs from its record, because we can't send the
+// recorded content.
 //
-// It runs the callback with the replica locked, so a folder's tombstone is never sent before the tombstones of its files.
+// It runs the callback with the replica locked, so a folder's tombstone is never sent before the
+// tombstones of its files.
 func (r *Replica) Offers(paths func() []string) (offers []Offer, err error) {
 	err = r.visit(func(v *visit) error {
 		seen := map[string]bool{}
@@ -23,6 +25,7 @@ func (r *Replica) Offers(paths func() []string) (offers []Offer, err error) {
 			if seen[name] {
 				continue
 			}
+
 			named := v.node(name)
 			for _, n := range append([]*node{named}, v.links(named)...) {
 				if !seen[n.path] && !n.drifts() {
@@ -31,18 +34,22 @@ func (r *Replica) Offers(paths func() []string) (offers []Offer, err error) {
 				seen[n.path] = true
 			}
 		}
+
 		return nil
 	})
+
 	r.saveVersions()
 	if !r.rules.Merge {
 		unmove(offers)
 	}
+
 	return offers, err
 }
 
-// unmove clears the flag Moved in the tombstone of each folder in which some file was deleted rather than moved. A peer that
-// was offline still has that file. If only the origin edits the tree, the peer puts the whole folder in its trash. With
-// Moved set, the folder would count as overwritten there, and could be evicted before it expires.
+// unmove clears the flag Moved in the tombstone of each folder in which some file was deleted
+// rather than moved. A peer that was offline still has that file. If only the origin edits the
+// tree, the peer puts the whole folder in its trash. With Moved set, the folder would count as
+// overwritten there, and could be evicted before it expires.
 func unmove(offers []Offer) {
 	lost := map[string]bool{}
 	for _, o := range offers {
@@ -50,6 +57,7 @@ func unmove(offers []Offer) {
 			lost[name] = true
 		}
 	}
+
 	for i, o := range offers {
 		offers[i].Moved = o.Moved && !lost[o.Path]
 	}
@@ -76,8 +84,10 @@ func (r *Replica) list(record func(*node) Record) (all []Offer, err error) {
 				all = append(all, o)
 			}
 		}
+
 		return v.ctx.Err()
 	})
+
 	return all, err
 }
 
@@ -95,6 +105,7 @@ func (r *Replica) WithoutDeleted(failures []Failure) []Failure {
 	if len(failures) == 0 {
 		return nil
 	}
+
 	_ = r.visit(func(v *visit) error { // on an error, all failures stay
 		failures = slices.DeleteFunc(failures, func(f Failure) bool {
 			n := v.all[string(f.Path)]
@@ -104,7 +115,9 @@ func (r *Replica) WithoutDeleted(failures []Failure) []Failure {
 			_, err := v.look(n.path, watch.Touched)
 			return err == nil && n.have.Kind == disk.Gone
 		})
+
 		return nil
 	})
+
 	return failures
 }

@@ -38,11 +38,13 @@ func newPeer(t *testing.T, kind, name, script string) *peer {
 	p := &peer{t: t, name: name, home: t.TempDir()}
 	must.NoError(t, os.Mkdir(p.home+"/site", 0o755))
 	shell(t, p.home+"/site", script)
+
 	p.start(Rules{
 		Name: "site", Path: p.home + "/site", Work: p.home + "/work", Origin: "web1", Merge: kind != oneWay, Shared: kind == shared,
 		Exclude: []Pattern{"*.tmp"}, MaxDelete: 25, FreeDeletes: 1000, Trash: time.Hour, Rescan: time.Hour,
 	})
 	t.Cleanup(func() { p.stop() })
+
 	return p
 }
 
@@ -74,7 +76,12 @@ func (p *peer) start(rules Rules) {
 	must.NoError(p.t, err)
 	r.db.NoSync, r.lostAt = true, time.Now().Add(-swapTime) // don't wait for a missing folder
 	p.Replica = r
-	p.stop = sync.OnceFunc(func() { cancel(); r.Run() })
+
+	p.stop = sync.OnceFunc(func() {
+		cancel()
+		r.Run()
+	})
+
 	must.NoError(p.t, r.Scan())
 }
 
@@ -93,6 +100,7 @@ func (p *peer) shell(script string) {
 // inBubble runs do with the clock of synctest. A replica must start outside, because it waits for inotify.
 func (p *peer) inBubble(do func(*testing.T)) {
 	defer func(t *testing.T) { p.t = t }(p.t)
+
 	synctest.Test(p.t, func(t *testing.T) {
 		p.t = t
 		p.started = time.Now()

@@ -13,6 +13,7 @@ func TestBasisAndHoles(t *testing.T) {
 	a, b := pair(t, oneWay, "echo 1 > small; "+random+"edited old")
 	before := contents(t, b.rules.Path)
 	a.run("echo 2 | tee -a small edited; mv old new; truncate -s 1M holes")
+
 	d := a.offer(b, "small", "edited", "new")
 	equal(t, "basis", map[string]string{"edited": before["edited"], "new": before["old"]}, contents(t, d.Basis))
 	equal(t, "sparse", false, d.Sparse)
@@ -22,6 +23,7 @@ func TestBasisAndHoles(t *testing.T) {
 func TestOnlyAnInterruptedFileStaysToResume(t *testing.T) {
 	a, b := pair(t, merging, "")
 	a.run("echo whole > f")
+
 	for _, row := range []struct {
 		name   string
 		err    error
@@ -55,10 +57,12 @@ func TestOffersNameEachPathOnceAndSkipDrift(t *testing.T) {
 	b.run("echo local > f")
 	offers, err := b.Offers(func() []string { return []string{"f", "i", "h", "i"} })
 	must.NoError(t, err)
+
 	var got [][2]string
 	for _, o := range offers {
 		got = append(got, [2]string{o.Path, o.Link})
 	}
+
 	equal(t, "paths and links", [][2]string{{"i", "h"}, {"h", ""}}, got)
 }
 

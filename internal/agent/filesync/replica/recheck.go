@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 )
 
-// The timing of the periodic scans (rechecks) that compare each file's inode and ctime with the stored values. They find the
-// writes that inotify does not report: through a memory map, through a hard link outside the tree, or from another machine.
+// The timing of the periodic scans (rechecks) that compare each file's inode and ctime with the
+// stored values. They find the writes that inotify does not report: through a memory map, through a
+// hard link outside the tree, or from another machine.
 const (
 	recheckPause = 3 * time.Second
 	recheckShare = 200 // the pause is at least this multiple of the last recheck's duration
@@ -21,7 +22,8 @@ const (
 	blindShare   = 10
 	blindOverdue = 3 * time.Second
 
-	// suspectFor is how long we read a file again after a change that inotify missed. More writes to a mapped page change no stamp.
+	// suspectFor is how long we read a file again after a change that inotify missed. More writes
+	// to a mapped page change no stamp.
 	suspectFor = 10 * time.Minute
 )
 
@@ -48,10 +50,12 @@ func (r *Replica) recheckIsDue() bool {
 func (v *visit) recheck() {
 	begin := time.Now()
 	maps.DeleteFunc(v.suspects, func(_ string, at time.Time) bool { return time.Since(at) > suspectFor })
+
 	w := walk{visit: v, changes: map[string]watch.Change{}, seen: map[string]bool{}, rechecks: true}
 	for name := range v.suspects {
 		w.changes[name] = watch.Written
 	}
+
 	w.enter(disk.Top, watch.Named)
 	v.warn(watching, w.blind)
 	v.checked = begin
@@ -65,18 +69,22 @@ func (r *Replica) unchecked() string {
 			return r.warnings[job]
 		}
 	}
+
 	if r.isBlind() && time.Since(r.checked) > blindOverdue {
 		return cmp.Or(r.warnings[watching], "other machines can write to "+r.rules.Path+", and only a scan sees that")
 	}
+
 	return ""
 }
 
-// followMounts checks whether the mounts inside the tree have changed, which inotify does not report. If so, it makes the
-// next operation scan the whole tree, as if the tree's folder had been replaced.
+// followMounts checks whether the mounts inside the tree have changed, which inotify does not
+// report. If so, it makes the next operation scan the whole tree, as if the tree's folder had been
+// replaced.
 func (r *Replica) followMounts() {
 	if !r.mountTable.Changed() {
 		return
 	}
+
 	if mounts := r.innerMounts(); !slices.Equal(mounts, r.inner) {
 		r.inner = mounts
 		r.top = disk.Inode{}

@@ -24,8 +24,13 @@ func TestBlindTreeIsUncheckedUntilARecheck(t *testing.T) {
 			if r.unchecked() == "" {
 				t.Error("the tree counts as checked")
 			}
+
 			begin := time.Now()
-			must.NoError(t, r.visit(func(v *visit) error { v.follow(); return nil }))
+			must.NoError(t, r.visit(func(v *visit) error {
+				v.follow()
+				return nil
+			}))
+
 			if s := r.Status(); s.Files != 1 || s.Checked.Before(begin) {
 				t.Errorf("got %+v, want one file and a new check", s)
 			}
@@ -39,9 +44,13 @@ func TestRecheckFindsUnreportedWrites(t *testing.T) {
 	a.inBubble(func(t *testing.T) {
 		size := func(after time.Duration) int64 {
 			time.Sleep(after)
-			must.NoError(t, a.visit(func(v *visit) error { v.follow(); return nil }))
+			must.NoError(t, a.visit(func(v *visit) error {
+				v.follow()
+				return nil
+			}))
 			return a.Status().Bytes
 		}
+
 		const grow = "echo >> ../outside"
 		a.shell(grow)
 		a.node("f").stamp.Ctime = 0 // both writes may fall into one tick of the kernel's clock

@@ -8,20 +8,21 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
-// A Record is the synced state of one path: what the servers agree should be there. A record of kind Gone is a tombstone: a
-// server deleted the path.
+// A Record is the synced state of one path: what the servers agree should be there. A record of
+// kind Gone is a tombstone: a server deleted the path.
 type Record struct {
 	disk.Entry
-	// Version orders the records of a name in a merging tree. It is the file's time, but always more than the version that
-	// the change replaced. So an edit beats what it was made from, whatever the clocks say, and a deletion beats only what
-	// the origin had seen.
+	// Version orders the records of a name in a merging tree. It is the file's time, but always
+	// more than the version that the change replaced. So an edit beats what it was made from,
+	// whatever the clocks say, and a deletion beats only what the origin had seen.
 	Version int64 `json:"version,omitempty"`
 	Deleted int64 `json:"deleted,omitempty"` // seconds since 1970
 	Born    int64 `json:"born,omitempty"`    // when the name was created, in seconds since 1970; 0: long ago
 
 	Moved bool `json:"moved,omitempty"` // in a tombstone: the content has another name, or a later release
 
-	// Write and Seen are a dotted version vector. They order the records of a shared tree, and show conflicts in a merging one.
+	// Write and Seen are a dotted version vector. They order the records of a shared tree, and show
+	// conflicts in a merging one.
 	Write Write  `json:"write,omitzero"`
 	Seen  Vector `json:"seen,omitempty"`  // Write, and all writes that it replaces
 	Found bool   `json:"found,omitempty"` // a scan found the name when the agent started, so it may be a stale copy
@@ -36,6 +37,7 @@ func (v *visit) next(r Record, e disk.Entry) Record {
 	if v.finding {
 		return v.found(e)
 	}
+
 	next := Record{Entry: e, Version: max(e.Mtime, r.Version+1), Born: r.Born}
 	switch {
 	case e.Kind == disk.Gone:
@@ -50,17 +52,21 @@ func (v *visit) next(r Record, e disk.Entry) Record {
 	case r.Kind == disk.Gone:
 		next.Born = v.now().Unix()
 	}
+
 	if !v.rules.Merge {
 		return next
 	}
+
 	next.Seen = r.Seen
 	next.Found = v.crashed && e.Kind != disk.Gone
 	if next.Found && e.Kind == disk.Folder {
 		next.Version = r.Version + 1
 	}
+
 	if v.rules.Shared && onlyAttributes(r.Entry, e) {
 		next.Edit = cmp.Or(r.Edit, r.Write)
 	}
+
 	return v.sign(next)
 }
 
@@ -92,6 +98,7 @@ func ComparePaths(a, b string) int {
 	if b == disk.Top {
 		b = ""
 	}
+
 	return strings.Compare(a, b)
 }
 
@@ -113,6 +120,7 @@ func Differ(want, have disk.Entry) string {
 	case onlyTime(want, have):
 		return "time"
 	}
+
 	return "attributes"
 }
 
@@ -121,8 +129,9 @@ func onlyTime(a, b disk.Entry) bool {
 	return a == b
 }
 
-// onlyAttributes reports whether two versions of an existing path differ at most in owner, mode and extended attributes. It
-// ignores a folder's mtime, which changes whenever a name in the folder does.
+// onlyAttributes reports whether two versions of an existing path differ at most in owner, mode and
+// extended attributes. It ignores a folder's mtime, which changes whenever a name in the folder
+// does.
 func onlyAttributes(a, b disk.Entry) bool {
 	return a.Kind != disk.Gone && a.SameData(b) && (a.Kind == disk.Folder || a.Mtime == b.Mtime)
 }

@@ -15,19 +15,22 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 )
 
-// errInUse means that a folder which a peer has deleted must stay, because it holds files that the peer had not seen. That
-// happens only if all servers send changes (Merge).
+// errInUse means that a folder which a peer has deleted must stay, because it holds files that the
+// peer had not seen. That happens only if all servers send changes (Merge).
 var errInUse = errors.New("the folder has new files")
 
-// remove moves a file or folder to the trash. If every server may change the tree, each file's deletion must be recorded
-// separately. There, remove takes only an empty folder, and returns errInUse for any other.
+// remove moves a file or folder to the trash. If every server may change the tree, each file's
+// deletion must be recorded separately. There, remove takes only an empty folder, and returns
+// errInUse for any other.
 func (v *visit) remove(n *node, reason Reason) error {
 	if n.have.Kind == disk.Gone {
 		return nil
 	}
+
 	if err := v.prepare(path.Dir(n.path)); err != nil {
 		return err
 	}
+
 	if v.rules.Merge && n.have.Kind == disk.Folder {
 		err := v.root.RemoveEmpty(n.path)
 		if errors.Is(err, unix.ENOTEMPTY) {
@@ -35,12 +38,15 @@ func (v *visit) remove(n *node, reason Reason) error {
 		}
 		return err
 	}
+
 	if own := v.excludedIn(n); own != "" { // such as another tree; what is around it goes name by name
 		return fmt.Errorf("the folder should go, but it holds the excluded %s: move that away", disk.Text(own))
 	}
+
 	if reason == Overwritten && v.driftsBelow(n) {
 		reason = Deleted
 	}
+
 	saved, err := v.discard(n, reason, v.root.MoveOut)
 	if err == nil && !saved {
 		err = v.root.RemoveAll(n.path)
@@ -48,6 +54,7 @@ func (v *visit) remove(n *node, reason Reason) error {
 	if err != nil {
 		return err
 	}
+
 	v.bury(n.path, reason == Overwritten)
 	return nil
 }
@@ -72,6 +79,7 @@ func (v *visit) excludedIn(n *node) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -86,13 +94,15 @@ func (v *visit) bury(folder string, moved bool) {
 	}
 }
 
-// Drop moves the folder of an old release of the site to the trash, and sends the deletion to the peers without checking the
-// deletion limit max_delete. It works only on the origin, the server on which the tree is edited.
+// Drop moves the folder of an old release of the site to the trash, and sends the deletion to the
+// peers without checking the deletion limit max_delete. It works only on the origin, the server on
+// which the tree is edited.
 func (r *Replica) Drop(name string) error {
 	return r.visit(func(v *visit) error {
 		if !v.isOrigin() {
 			return v.NotOrigin()
 		}
+
 		n, err := v.look(name, watch.Touched)
 		if err == nil {
 			err = v.remove(n, Overwritten)
@@ -101,6 +111,7 @@ func (r *Replica) Drop(name string) error {
 			v.adopt(n, v.next(n.Record, disk.Entry{}))
 			n.Moved = true
 		}
+
 		return err
 	})
 }

@@ -76,24 +76,37 @@ type Replica struct {
 // Open loads a replica's state from folder. The caller must call Run, which ends with ctx.
 func Open(ctx context.Context, rules Rules, self, folder string, hooks Hooks) (_ *Replica, err error) {
 	r := &Replica{
-		ctx: ctx, rules: rules, self: self, folder: folder, hooks: hooks,
-		now: time.Now, started: time.Now(), index: newIndex(), warnings: map[string]string{},
-		coming: map[string]int64{}, checks: checks{suspects: map[string]time.Time{}},
+		ctx:      ctx,
+		rules:    rules,
+		self:     self,
+		folder:   folder,
+		hooks:    hooks,
+		now:      time.Now,
+		started:  time.Now(),
+		index:    newIndex(),
+		warnings: map[string]string{},
+		coming:   map[string]int64{},
+		checks:   checks{suspects: map[string]time.Time{}},
 	}
+
 	for _, own := range []string{folder, rules.Work} {
 		if disk.Within(own, rules.Path) {
 			return nil, fmt.Errorf("the agent's folder %s is inside the tree, where visitors could read it", own)
 		}
 	}
+
 	if err := errors.Join(os.MkdirAll(folder, 0o700), os.MkdirAll(rules.Work, 0o700)); err != nil {
 		return nil, err
 	}
+
 	if err := r.loadState(); err != nil {
 		return nil, err
 	}
+
 	if r.mountTable, err = disk.OpenMountTable(); err != nil {
 		return nil, err
 	}
+
 	err = r.loadIndex()
 	if err == nil {
 		r.watcher, err = watch.New(rules.Path, filepath.Join(folder, "canary"))
@@ -105,6 +118,7 @@ func Open(ctx context.Context, rules Rules, self, folder string, hooks Hooks) (_
 		}
 		return nil, err
 	}
+
 	r.publish()
 	return r, nil
 }
@@ -122,10 +136,12 @@ func (r *Replica) Run() {
 	chores.Go(func() { r.every(CanaryEvery, r.watcher.SendCanary) })
 	chores.Go(func() { r.every(time.Second, r.saveIndex) })
 	chores.Go(func() { r.every(time.Minute, r.age) })
+
 	chores.Go(func() {
 		r.emptyTrash() // reads the conflicts of before a restart
 		r.every(min(time.Minute, max(r.rules.Trash, time.Second)), r.emptyTrash)
 	})
+
 	for r.ctx.Err() == nil {
 		begin := time.Now()
 		pause := time.Second
@@ -134,14 +150,17 @@ func (r *Replica) Run() {
 			pause = min(pause, v.review())
 			return nil
 		})
+
 		next := time.After(pause)
 		time.Sleep(min(4*time.Since(begin), longestWindow)) // the window grows with the work
+
 		select {
 		case <-r.watcher.Ready:
 		case <-next:
 		case <-r.ctx.Done():
 		}
 	}
+
 	chores.Wait()
 	r.saveIndex() // waits for the last visit
 	r.noteCleanStop()
@@ -157,6 +176,7 @@ func (r *Replica) close() {
 func (r *Replica) every(interval time.Duration, do func()) {
 	ticks := time.NewTicker(interval)
 	defer ticks.Stop()
+
 	for {
 		select {
 		case <-ticks.C:

@@ -22,12 +22,15 @@ var origin = Sender{"web1", Claim{Epoch: 1, Origin: "web1"}}
 // server opens a replica that does not run by itself. script fills its tree.
 func server(t *testing.T, name, script string) *Replica {
 	t.Helper()
+
 	home := t.TempDir()
 	rules := Rules{Name: "site", Path: home + "/site", Work: home + "/work", Origin: "web1", MaxDelete: 25, Trash: time.Hour, Exclude: []Pattern{"/var/own"}}
 	must.NoError(t, os.Mkdir(rules.Path, 0o755))
+
 	r, err := Open(t.Context(), rules, name, home+"/state", Hooks{Changed: func([]string) {}, Emit: func(daemon.Event) {}})
 	must.NoError(t, err)
 	t.Cleanup(r.close)
+
 	run(t, r, script)
 	return r
 }
@@ -41,9 +44,11 @@ func run(t *testing.T, r *Replica, script string) {
 
 func shell(t *testing.T, folder, script string) {
 	t.Helper()
+
 	if script == "" {
 		return
 	}
+
 	cmd := exec.Command("bash", "-ec", script)
 	cmd.Dir = folder
 	cmd.Env = append(os.Environ(), "LC_ALL=C")
@@ -55,12 +60,15 @@ func shell(t *testing.T, folder, script string) {
 // fetch begins a delivery of all that from has.
 func fetch(t *testing.T, from, to *Replica) *Delivery {
 	t.Helper()
+
 	offers, err := from.Records()
 	must.NoError(t, err)
 	slices.SortFunc(offers, func(a, b Offer) int { return ComparePaths(a.Path, b.Path) })
+
 	d, err := to.Expect(Sender{from.self, from.claim()}, offers)
 	must.NoError(t, err)
 	must.NoError(t, exec.Command("cp", "-rT", from.rules.Path, d.Folder).Run())
+
 	return d
 }
 
@@ -74,6 +82,7 @@ func dropStamps(r *Replica) {
 
 func commit(t *testing.T, d *Delivery, want ...Failure) {
 	t.Helper()
+
 	got, err := d.Commit(nil)
 	must.NoError(t, err)
 	dropStamps(d.replica)
@@ -98,6 +107,7 @@ func TestOffersStayInTheTree(t *testing.T) {
 		{Path: "good", Record: folder},
 	})
 	must.NoError(t, err)
+
 	const leaves = "not a path inside the tree"
 	commit(t, d, Failure{"../outside/a", leaves}, Failure{disk.Text(outside + "/b"), leaves}, Failure{"door/c", "door is not a folder"},
 		Failure{"linked", leaves}, Failure{".", leaves}, Failure{"device", "not a valid file"},
@@ -110,6 +120,7 @@ func TestFolderBecomesALinkDuringADelivery(t *testing.T) {
 	to := server(t, "web2", "mkdir -p ../outside/b")
 	commit(t, fetch(t, from, to))
 	run(t, from, "echo x > a/b/page")
+
 	d := fetch(t, from, to)
 	run(t, to, "rm -r a; ln -s ../outside a")
 	commit(t, d)
@@ -120,11 +131,13 @@ func TestEpochIsCheckedAtCommit(t *testing.T) {
 	from := server(t, "web1", "echo stale > page")
 	to := server(t, "web2", "")
 	d := fetch(t, from, to)
+
 	must.NoError(t, to.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
 	_, err := d.Commit(nil)
 	if err == nil || !strings.Contains(err.Error(), "the origin is web3 in epoch 2") {
 		t.Errorf("got %v, want a refusal", err)
 	}
+
 	must.NoError(t, from.Meet(Sender{"web2", to.claim()}))
 	commit(t, fetch(t, from, to)) // the right epoch, but not from the origin
 	run(t, to, "test ! -e page")
@@ -161,9 +174,11 @@ func TestDeletionsCountForAnHour(t *testing.T) {
 	for minutes, want := range map[int]bool{59: true, 60: false} {
 		r := server(t, "web1", "touch {1..20}")
 		run(t, r, "rm {1..4}")
+
 		for range minutes {
 			r.age()
 		}
+
 		run(t, r, "rm {5..8}")
 		if got := r.Status().Paused != ""; got != want {
 			t.Errorf("after %d minutes: paused is %t, want %t", minutes, got, want)
@@ -175,10 +190,12 @@ func TestDeletionsCountForAnHour(t *testing.T) {
 func TestFormatOne(t *testing.T) {
 	r := server(t, "web2", "")
 	must.NoError(t, r.loadRow([]byte("link"), []byte(`{"kind":3,"mode":511,"uid":1,"gid":2,"mtime":3,"data":"\\xd6\\n","version":4,"device":5,"inode":6}`)))
+
 	want := Record{Entry: disk.Entry{Kind: disk.Symlink, Mode: 0o777, UID: 1, GID: 2, Mtime: 3, Data: "\xd6\n"}, Version: 4}
 	if diff := cmp.Diff(want, r.node("link").Record); diff != "" {
 		t.Errorf("record (-want +got):\n%s", diff)
 	}
+
 	var got state
 	must.NoError(t, json.Unmarshal([]byte(`{"version":1,"path":"/srv/a","claim":{"epoch":2,"origin":"b"},"mounts":["/srv"],"paused":true,"deleted":[0,7]}`), &got))
 	if diff := cmp.Diff(state{Version: 1, Path: "/srv/a", Claim: Claim{Epoch: 2, Origin: "b"}, Mounts: []disk.Text{"/srv"}, Paused: true, Deleted: []int{0, 7}}, got); diff != "" {

@@ -47,6 +47,7 @@ func TestDeliveryEvictsOnlyIfThatHelps(t *testing.T) {
 		a.run("echo > " + name)
 		a.sync(b)
 	}
+
 	b.away(func() {})
 	a.run("cat d e d e > huge; cp d new")
 	d := a.offer(b, "huge", "new")
@@ -58,6 +59,7 @@ func TestDeliveryEvictsOnlyIfThatHelps(t *testing.T) {
 func TestSendersShareTheRoom(t *testing.T) {
 	b := newPeer(t, merging, "web2", "")
 	mount(t, b.rules.Work)
+
 	expect := func(from string, want ...string) *Delivery {
 		t.Helper()
 		const size = 600 << 10
@@ -66,6 +68,7 @@ func TestSendersShareTheRoom(t *testing.T) {
 		equal(t, "needed from "+from, want, d.Needs)
 		return d
 	}
+
 	first := expect("web1", "f")
 	expect("web3")
 	first.Abandon()
@@ -77,6 +80,7 @@ func TestTrashKeepsRoomForSmallFiles(t *testing.T) {
 	a, b := pair(t, oneWay, "touch index lock; "+random+"video")
 	b.rules.TrashSize = 320 << 10
 	a.run("rm lock video")
+
 	d := a.offer(b, "lock", "video")
 	must.NoError(t, os.RemoveAll(b.rules.Work)) // an operator may
 	commit(t, d, full("video", b.Replica))

@@ -33,8 +33,8 @@ type Rules struct {
 // A Pattern matches paths to exclude. It is a glob.Pattern for a name at any depth, or a slash and a glob.Pattern for a
 // path from the top of the tree.
 //
-// Servers compare their patterns in this form. So a version that reads [!a] the wrong way round has other terms, and the
-// tree waits until all servers agree.
+// Servers compare their patterns in this form. So a version that reads [!a] the wrong way round has
+// other terms, and the tree waits until all servers agree.
 type Pattern string
 
 // ParsePattern validates and normalizes a shell pattern. One with a slash matches from the top of the tree, but a
@@ -45,13 +45,16 @@ func ParsePattern(text string) (Pattern, error) {
 	if strings.Contains(p, "**") || !disk.ValidPath(inner) || inner == disk.Top {
 		return "", fmt.Errorf("%q: expected a pattern such as *.tmp or /var/cache; ** and .. don't work", text)
 	}
+
 	parsed, err := glob.Parse(inner)
 	if err != nil {
 		return "", fmt.Errorf("%q: %w", text, err)
 	}
+
 	if strings.Contains(p, "/") {
 		parsed = "/" + parsed
 	}
+
 	return Pattern(parsed), nil
 }
 
@@ -63,6 +66,7 @@ func (r *Rules) Excludes(name string) bool {
 	if strings.HasPrefix(name, ownPrefix) || strings.Contains(name, "/"+ownPrefix) {
 		return true
 	}
+
 	for ; name != disk.Top && len(r.Exclude) > 0; name = path.Dir(name) {
 		for _, p := range r.Exclude {
 			pattern, fromTop := strings.CutPrefix(string(p), "/")
@@ -75,11 +79,12 @@ func (r *Rules) Excludes(name string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
-// tooMany reports whether a deletion needs an operator's confirmation: it removes more than FreeDeletes files, and more than
-// MaxDelete percent of the total.
+// tooMany reports whether a deletion needs an operator's confirmation: it removes more than
+// FreeDeletes files, and more than MaxDelete percent of the total.
 func (r *Rules) tooMany(deleted, total int) bool {
 	return deleted > r.FreeDeletes && deleted*100 > total*r.MaxDelete
 }

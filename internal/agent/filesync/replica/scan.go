@@ -14,14 +14,16 @@ import (
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
-// Keys of the warnings that the next scan clears or renews. The key of a read error is the constant reading plus the path.
+// Keys of the warnings that the next scan clears or renews. The key of a read error is the constant
+// reading plus the path.
 const (
 	watching = "watch the tree"
 	reading  = "read "
 )
 
-// follow updates the index for the changes that inotify has reported, and runs a full scan or a recheck for missed changes
-// if either is due. If the events include the marker that measures the sync delay (canary), it calls Hooks.Canary.
+// follow updates the index for the changes that inotify has reported, and runs a full scan or a
+// recheck for missed changes if either is due. If the events include the marker that measures the
+// sync delay (canary), it calls Hooks.Canary.
 func (v *visit) follow() {
 	batch := v.watcher.Take()
 	w := walk{visit: v, changes: batch.Changes, seen: map[string]bool{}}
@@ -31,14 +33,17 @@ func (v *visit) follow() {
 		}
 		w.enter(name, watch.Touched)
 	}
+
 	if batch.Overflow {
 		v.emit("OVERFLOW", slog.LevelInfo, "inotify dropped events, so the agent scans the whole tree")
 	}
+
 	if batch.Overflow || time.Since(v.scanned) > v.rules.Rescan {
 		v.scan()
 	} else if v.recheckIsDue() {
 		v.recheck()
 	}
+
 	if !batch.Canary.IsZero() {
 		v.finish()
 		v.changed = nil
@@ -47,10 +52,12 @@ func (v *visit) follow() {
 	}
 }
 
-// scan walks the whole tree to find local changes. It reads only the files whose inode or ctime (disk.Stamp) has changed.
+// scan walks the whole tree to find local changes. It reads only the files whose inode or ctime
+// (disk.Stamp) has changed.
 func (v *visit) scan() {
 	v.meter.Begin("scanning", int64(v.present), "files")
 	defer v.meter.Begin("", 0, "")
+
 	begin := time.Now()
 	v.inner = v.innerMounts()
 	v.remote = false
@@ -58,14 +65,17 @@ func (v *visit) scan() {
 		v.noteMounts(folder)
 		v.remote = v.remote || disk.IsRemote(path.Join(v.rules.Path, folder))
 	}
+
 	maps.DeleteFunc(v.warnings, func(what, _ string) bool { return strings.HasPrefix(what, reading) })
 	w := walk{visit: v, seen: map[string]bool{}}
 	w.enter(disk.Top, watch.Named)
+
 	for name, n := range v.all {
 		if n.have.Kind != disk.Gone {
 			w.enter(name, watch.Touched)
 		}
 	}
+
 	v.warn(watching, w.blind)
 	v.top = v.root.Inode
 	v.scanned = time.Now()
@@ -85,14 +95,18 @@ func (w *walk) enter(name string, change watch.Change) {
 	if w.seen[name] || w.ctx.Err() != nil || w.rules.Excludes(name) || w.changes != nil && w.watcher.Writing(name) {
 		return
 	}
+
 	w.seen[name] = true
 	change |= w.changes[name]
+
 	before := w.node(name).have
 	n, err := w.look(name, change)
 	if w.rechecks && !w.isBlind() && before.Kind == disk.File && !n.have.SameData(before) {
 		w.suspects[name] = time.Now()
 	}
+
 	w.meter.Add(int64(counts(n.have)))
+
 	switch {
 	case err != nil:
 	case n.have.Kind != disk.Folder:
@@ -102,6 +116,7 @@ func (w *walk) enter(name string, change watch.Change) {
 	default:
 		err = w.list(n)
 	}
+
 	w.warn(reading+name, err)
 	if err == nil {
 		for _, child := range slices.Collect(maps.Keys(w.children[name])) {
@@ -114,6 +129,7 @@ func (w *walk) list(folder *node) error {
 	if folder.stamp.Device != w.node(path.Dir(folder.path)).stamp.Device {
 		w.noteMounts(folder.path)
 	}
+
 	names, err := w.root.List(folder.path, func(at string) {
 		if err := w.watcher.Add(folder.path, at); err != nil {
 			w.blind = err
@@ -123,15 +139,17 @@ func (w *walk) list(folder *node) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		w.enter(path.Join(folder.path, name), watch.Named)
 	}
+
 	_, err = w.look(folder.path, watch.Touched) // it may have changed before the watch began
 	return err
 }
 
-// Scan walks the whole tree to find local changes. It then decides at once whether deletions go to the peers, are paused or
-// are undone, without the usual wait for further changes.
+// Scan walks the whole tree to find local changes. It then decides at once whether deletions go to
+// the peers, are paused or are undone, without the usual wait for further changes.
 func (r *Replica) Scan() error {
 	return r.visit(func(v *visit) error {
 		v.scan()
@@ -146,11 +164,14 @@ func (r *Replica) Reread(ctx context.Context, meter *progress.Meter) error {
 	if err := r.Scan(); err != nil {
 		return err
 	}
+
 	all, err := r.OnDisk()
 	if err != nil {
 		return err
 	}
+
 	meter.Begin("reading", r.Status().Bytes, progress.Bytes)
+
 	for some := range slices.Chunk(all, 64) {
 		err := r.visit(func(v *visit) error {
 			for _, o := range some {
@@ -159,11 +180,13 @@ func (r *Replica) Reread(ctx context.Context, meter *progress.Meter) error {
 				}
 				meter.Add(o.Size)
 			}
+
 			return ctx.Err()
 		})
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

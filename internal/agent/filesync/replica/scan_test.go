@@ -13,14 +13,23 @@ import (
 // follow runs a script, takes its changes from inotify without a scan, and decides about its deletions.
 func (p *peer) follow(script string) {
 	p.t.Helper()
+
 	p.shell(script)
 	p.canary = false
 	p.checked = time.Now().Add(time.Hour)
+
 	for p.watcher.SendCanary(); !p.canary; {
 		<-p.watcher.Ready
-		must.NoError(p.t, p.visit(func(v *visit) error { v.follow(); return nil }))
+		must.NoError(p.t, p.visit(func(v *visit) error {
+			v.follow()
+			return nil
+		}))
 	}
-	must.NoError(p.t, p.visit(func(v *visit) error { v.decide(); return nil }))
+
+	must.NoError(p.t, p.visit(func(v *visit) error {
+		v.decide()
+		return nil
+	}))
 }
 
 // writeUnseen writes a file, and leaves its stamp as the index has it. So does a second write to a mapped page.
@@ -37,10 +46,16 @@ func TestOpenFileWaitsForItsWriter(t *testing.T) {
 	f, err := os.Create(a.rules.Path + "/f")
 	must.NoError(t, err)
 	defer f.Close()
+
 	for !a.Status().Writing {
 		<-a.watcher.Ready
 	}
-	must.NoError(t, a.visit(func(v *visit) error { v.recheck(); return nil }))
+
+	must.NoError(t, a.visit(func(v *visit) error {
+		v.recheck()
+		return nil
+	}))
+
 	equal(t, "bytes after a recheck", 2, a.Status().Bytes)
 	must.NoError(t, a.Scan())
 	equal(t, "bytes after an operator's scan", 0, a.Status().Bytes)
@@ -83,6 +98,7 @@ func TestRecheckRemembersANewMount(t *testing.T) {
 		unmount()
 		return nil
 	}))
+
 	wantError(t, a.Scan(), at+" is not mounted on web1")
 }
 

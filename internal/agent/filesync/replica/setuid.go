@@ -20,7 +20,8 @@ func (r *Rules) refuses(e disk.Entry) bool {
 		e.Mode&unix.S_ISGID != 0 && !slices.Contains(r.AllowSetgid, e.GID))
 }
 
-// Refused walks the tree, and returns the files that a server with these rules would not accept. It skips what it can't read.
+// Refused walks the tree, and returns the files that a server with these rules would not accept. It
+// skips what it can't read.
 func (r *Rules) Refused() (names []string) {
 	_ = filepath.WalkDir(r.Path+"/", func(path string, e fs.DirEntry, err error) error {
 		name, _ := filepath.Rel(r.Path, path)
@@ -33,7 +34,9 @@ func (r *Rules) Refused() (names []string) {
 		case r.refuses(disk.Entry{Kind: disk.File, Mode: s.Mode, UID: s.Uid, GID: s.Gid}):
 			names = append(names, name)
 		}
+
 		return nil
 	})
+
 	return names
 }

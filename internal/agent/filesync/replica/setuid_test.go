@@ -50,6 +50,7 @@ func TestCapabilitiesDoNotArrive(t *testing.T) {
 	netRaw := "%01%00%00%02%00%20" + strings.Repeat("%00", 14)
 	d.offers[1].Xattrs = disk.Text("security.capability=" + netRaw + "&trusted.x=1")
 	commit(t, d)
+
 	for _, name := range []string{"security.capability", "trusted.x"} {
 		if _, err := unix.Getxattr(to.rules.Path+"/program", name, nil); err != unix.ENODATA {
 			t.Errorf("%s: got %v, want %v", name, err, unix.ENODATA)
@@ -63,10 +64,12 @@ func TestLinksLeadNowhere(t *testing.T) {
 	outside, err := disk.Open(r.rules.Path + "/../outside")
 	must.NoError(t, err)
 	defer outside.Close()
+
 	file, _, err := outside.Read(t.Context(), "f", disk.Entry{}, disk.Stamp{})
 	must.NoError(t, err)
 	open := file
 	open.Mode = 0o666
+
 	d, err := r.Expect(origin, []Offer{
 		{Path: "hard", Link: "door/f", Record: Record{Entry: file}},
 		{Path: "door/f", Record: Record{Entry: open}},

@@ -12,13 +12,15 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
-// takesShared reports whether a peer's offer should change the disk, in a tree where every server may edit and delete. If
-// the offer changes only the path's record, takesShared stores that itself and returns false.
+// takesShared reports whether a peer's offer should change the disk, in a tree where every server
+// may edit and delete. If the offer changes only the path's record, takesShared stores that itself
+// and returns false.
 func (v *visit) takesShared(n *node, o Offer) bool {
 	joined := join(n.Record, o.Record)
 	if joined != o.Record {
 		v.changed = append(v.changed, n.path) // the sender is behind
 	}
+
 	switch {
 	case n.heal && o.Entry == joined.Entry:
 		return true
@@ -35,27 +37,31 @@ func (v *visit) takesShared(n *node, o Offer) bool {
 		v.setRecord(n, joined)
 		v.changed = append(v.changed, n.path)
 	}
+
 	return false
 }
 
-// keepFolder returns a new record for the folder n, which a peer's change o would remove, but which stays because it holds
-// files that the peer had not seen. The record has a higher version than o.
+// keepFolder returns a new record for the folder n, which a peer's change o would remove, but which
+// stays because it holds files that the peer had not seen. The record has a higher version than o.
 func (v *visit) keepFolder(n *node, o Offer) Record {
 	kept := Record{Entry: n.have, Version: o.Version + 1}
 	if !v.rules.Shared {
 		return kept
 	}
+
 	kept.Version = max(kept.Version, n.Version)
 	kept.Seen = n.Seen
 	kept.Born = n.Born
+
 	if o.Kind == disk.Gone { // a file must lose as in a conflict, so that its server keeps it
 		kept.Seen = kept.Seen.union(o.Seen)
 	}
+
 	return v.sign(kept)
 }
 
-// found returns a new record for a path on the disk whose history is unknown: in the first scan, or when the stored records
-// may not describe this folder (see doubt).
+// found returns a new record for a path on the disk whose history is unknown: in the first scan, or
+// when the stored records may not describe this folder (see doubt).
 func (v *visit) found(e disk.Entry) Record {
 	record := Record{Entry: e, Version: e.Mtime}
 	switch {
@@ -65,10 +71,12 @@ func (v *visit) found(e disk.Entry) Record {
 	case v.rules.Shared:
 		record.Version = 2
 	}
+
 	if v.rules.Shared {
 		record.Found = true
 		return v.sign(record)
 	}
+
 	return record
 }
 
@@ -91,6 +99,7 @@ func (v *visit) doubt() string {
 	case v.state.Folder != v.root.ID() && (starting || v.root.Inode.Device != v.node(disk.Top).stamp.Device):
 		return v.rules.Path + " is another folder than before" // a swap under a running agent is a restore or a deployment
 	}
+
 	top, _ := filepath.EvalSymlinks(v.rules.Path) // it is open
 	for _, name := range v.innerMounts() {
 		known := slices.Contains(v.state.Mounts, disk.Text(path.Join(top, name)))
@@ -98,9 +107,11 @@ func (v *visit) doubt() string {
 			return "another file system is mounted at " + disk.Text(name).String()
 		}
 	}
+
 	if v.state.Running != "" && v.state.Running != bootID() {
 		return powerCut
 	}
+
 	return ""
 }
 
@@ -115,36 +126,43 @@ func (v *visit) holdsNoFile(folder string) bool {
 	})
 }
 
-// scanNewFolder scans the tree when its folder was not being watched, as at startup or after a mount. If the stored records
-// may not describe this folder (see doubt), differences don't count as local changes: a missing file is fetched again, and a
-// different file competes with the peers' versions by its mtime.
+// scanNewFolder scans the tree when its folder was not being watched, as at startup or after a
+// mount. If the stored records may not describe this folder (see doubt), differences don't count as
+// local changes: a missing file is fetched again, and a different file competes with the peers'
+// versions by its mtime.
 func (v *visit) scanNewFolder() error {
 	first := len(v.all) == 0
 	doubt := v.doubt()
+
 	folder, running := "", ""
 	if v.rules.Shared {
 		folder = v.root.ID()
 		running = bootID()
 	}
+
 	if v.rules.Merge && (first || doubt != "" || v.state.Writer == "") {
 		// Take a new writer ID, so that new writes don't appear to supersede writes that we have forgotten.
 		if err := v.store(func(s *state) { s.Writer = rand.Text()[:8] }); err != nil {
 			return err
 		}
 	}
+
 	if v.state.Expiry != (Expiry{}) && (first || doubt != "" && doubt != powerCut || !v.rules.Shared) { // the files may be from a backup
 		if err := v.store(func(s *state) { s.Expiry = Expiry{} }); err != nil {
 			return err
 		}
 	}
+
 	v.finding = first || doubt != ""
 	v.crashed = v.rules.Shared && v.scanned.IsZero() && v.state.Running != ""
 	v.scan()
 	v.finding = false
 	v.crashed = false
+
 	if v.ctx.Err() != nil {
 		return errStopping
 	}
+
 	if doubt != "" {
 		v.forgetMissing(doubt)
 		if err := v.saveIndexLocked(); err != nil { // before the state says that the records are right
@@ -152,9 +170,11 @@ func (v *visit) scanNewFolder() error {
 			return err
 		}
 	}
+
 	if folder == v.state.Folder && running == v.state.Running {
 		return nil
 	}
+
 	return v.store(func(s *state) {
 		s.Folder = folder
 		s.Running = running
@@ -173,8 +193,10 @@ func (v *visit) forgetMissing(why string) {
 		case v.state.Folder == "" && n.Write.Writer != v.state.Writer: // the record of another kind of tree
 			v.setRecord(n, v.sign(Record{Entry: n.Entry, Version: n.Version, Deleted: n.Deleted, Found: true}))
 		}
+
 		v.changed = append(v.changed, n.path)
 	}
+
 	v.resets++
 	if missing > 0 {
 		v.emit("REFILL", slog.LevelWarn, "%s: fetching %s from the other servers", why, countFiles(missing))
@@ -192,6 +214,7 @@ func countFiles(n int) string {
 func (r *Replica) noteCleanStop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.state.Running == bootID() {
 		_ = r.store(func(s *state) { s.Running = "" }) // else the next start is only more careful
 	}

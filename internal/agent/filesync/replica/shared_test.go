@@ -10,6 +10,7 @@ import (
 
 func TestSharedRules(t *testing.T) {
 	type files = map[string]string
+
 	for _, row := range []struct {
 		name, web1, web2 string
 		want             files
@@ -81,22 +82,27 @@ func TestMergingTreeBecomesShared(t *testing.T) {
 	run(t, all[0].Replica, "echo 0 | tee a b c")
 	converge(t, all...)
 	run(t, all[0].Replica, "rm a")
+
 	for _, p := range all {
 		for _, n := range p.all {
 			p.setRecord(n, Record{Entry: n.Entry, Version: n.Version, Deleted: n.Deleted})
 		}
+
 		must.NoError(t, p.store(func(s *state) {
 			s.Writer = ""
 			s.Folder = ""
 			s.Running = ""
 		}))
+
 		p.away(func() {})
 	}
+
 	converge(t, all...)
 	run(t, all[1].Replica, "rm b; echo 1 > c")
 	if diff := cmp.Diff(map[string]string{"c": "1"}, converge(t, all...)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	wantTrash(t, all[0].Replica, "deleted b", "overwritten c")
 }
 

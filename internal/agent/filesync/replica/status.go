@@ -27,15 +27,26 @@ func (r *Replica) Status() Status {
 
 func (r *Replica) publish() {
 	s := &Status{
-		Claim: r.claim(), Files: r.files, Bytes: r.bytes, Problem: r.problem,
-		Warnings: slices.Sorted(maps.Values(r.warnings)), Drift: len(r.drift), Healed: r.healed, Resets: r.resets,
-		Undone: r.recentlyUndone(), Conflicts: r.recentConflicts(), Rescued: r.rescued(),
-		Trash: r.trashed, Checked: r.checked, Unchecked: r.unchecked(),
+		Claim:     r.claim(),
+		Files:     r.files,
+		Bytes:     r.bytes,
+		Problem:   r.problem,
+		Warnings:  slices.Sorted(maps.Values(r.warnings)),
+		Drift:     len(r.drift),
+		Healed:    r.healed,
+		Resets:    r.resets,
+		Undone:    r.recentlyUndone(),
+		Conflicts: r.recentConflicts(),
+		Rescued:   r.rescued(),
+		Trash:     r.trashed,
+		Checked:   r.checked,
+		Unchecked: r.unchecked(),
 	}
 	if s.Drift > 0 {
 		s.Paused = r.paused
 		s.Examples = r.examples
 	}
+
 	r.status.Store(s)
 	r.expiry.Store(new(r.state.Expiry))
 }
@@ -49,10 +60,14 @@ func (r *Replica) warn(job string, err error) bool {
 		delete(r.warnings, job)
 		return false
 	}
-	if r.warnings[job] == "" && r.ctx.Err() == nil && (len(r.warnings) < mostWarnings || job == watching || strings.HasPrefix(job, reading) && r.unchecked() == "") {
+
+	if r.warnings[job] == "" &&
+		r.ctx.Err() == nil &&
+		(len(r.warnings) < mostWarnings || job == watching || strings.HasPrefix(job, reading) && r.unchecked() == "") {
 		r.warnings[job] = fmt.Sprintf("can't %s: %v", disk.Text(job), err)
 		r.emit("FAILED", slog.LevelWarn, "%s", r.warnings[job])
 	}
+
 	return true
 }
 

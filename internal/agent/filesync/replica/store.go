@@ -35,7 +35,8 @@ type state struct {
 	Deposed bool        `json:"deposed,omitempty"` // see noteDeposed
 	Expiry  Expiry      `json:"expiry,omitzero"`
 
-	// TrashSince is when this version first ran, in microseconds since 1970, or 1 if no other ran before. See inherited.
+	// TrashSince is when this version first ran, in microseconds since 1970, or 1 if no other ran
+	// before. See inherited.
 	TrashSince int64 `json:"trash_since,omitempty"`
 }
 
@@ -45,9 +46,11 @@ func (r *Replica) loadState() error {
 	if err == nil {
 		err = json.Unmarshal(text, &r.state)
 	}
+
 	switch {
 	case r.state.Version > format:
-		return fmt.Errorf("%s has version %d, and this Drover reads version %d: upgrade it", file, r.state.Version, format)
+		return fmt.Errorf("%s has version %d, and this Drover reads version %d: upgrade it",
+			file, r.state.Version, format)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("read %s: %w", file, err)
 	case err != nil:
@@ -55,9 +58,11 @@ func (r *Replica) loadState() error {
 	case r.state.TrashSince == 0:
 		_ = r.store(func(s *state) { s.TrashSince = r.now().UnixMicro() }) // else the next start does that
 	}
+
 	if r.state.Path == disk.Text(r.rules.Path) {
 		return nil
 	}
+
 	return r.store(func(s *state) {
 		s.Version = format
 		s.Path = disk.Text(r.rules.Path)
@@ -65,12 +70,14 @@ func (r *Replica) loadState() error {
 	})
 }
 
-// store applies change to a copy of the replica's state and writes that to state.json. Only then does it update r.state.
+// store applies change to a copy of the replica's state and writes that to state.json. Only then
+// does it update r.state.
 func (r *Replica) store(change func(*state)) error {
 	s := r.state
 	s.Mounts = slices.Clone(s.Mounts)
 	s.Deleted = slices.Clone(s.Deleted)
 	change(&s)
+
 	text, err := json.Marshal(s)
 	if err == nil {
 		err = atomicfile.Write(filepath.Join(r.folder, "state.json"), text, 0o600)
@@ -78,6 +85,7 @@ func (r *Replica) store(change func(*state)) error {
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)
 	}
+
 	r.state = s
 	return nil
 }
@@ -101,9 +109,11 @@ func (r *Replica) loadIndex() (err error) {
 			err = fmt.Errorf("read %s: %w; if it is damaged, remove it and the agent builds a new one", file, err)
 		}
 	}()
+
 	if r.db, err = bbolt.Open(file, 0o600, &bbolt.Options{Timeout: time.Second}); err != nil {
 		return err
 	}
+
 	return r.db.View(func(tx *bbolt.Tx) error {
 		if b := tx.Bucket(bucket); b != nil {
 			return b.ForEach(r.loadRow)
@@ -117,14 +127,17 @@ func (r *Replica) loadRow(key, value []byte) error {
 	if err := json.Unmarshal(value, &saved); err != nil {
 		return err
 	}
+
 	n := r.node(string(key))
 	if r.rules.Excludes(n.path) {
 		r.unsaved[n.path] = n // without a record, so the next save drops it
 		return nil
 	}
+
 	r.setRecord(n, saved.Record)
 	r.setDisk(n, saved.Entry, saved.Stamp)
 	delete(r.unsaved, n.path)
+
 	return nil
 }
 
@@ -133,9 +146,11 @@ func (r *Replica) loadRow(key, value []byte) error {
 func (r *Replica) saveIndex() {
 	r.saving.Lock()
 	defer r.saving.Unlock()
+
 	r.mu.Lock()
 	rows := r.takeRows()
 	r.mu.Unlock()
+
 	err := r.writeRows(rows)
 	if len(rows) > 0 {
 		r.mu.Lock()
@@ -152,8 +167,8 @@ func (r *Replica) saveIndexLocked() error {
 	return err
 }
 
-// takeRows returns the records not yet saved to index.db, as rows by path, and marks them as saved. It locks r.writing: the
-// caller must pass the rows to writeRows, which unlocks it.
+// takeRows returns the records not yet saved to index.db, as rows by path, and marks them as saved.
+// It locks r.writing: the caller must pass the rows to writeRows, which unlocks it.
 func (r *Replica) takeRows() map[string]row {
 	r.writing.Lock()
 	rows := make(map[string]row, len(r.unsaved))
@@ -164,6 +179,7 @@ func (r *Replica) takeRows() map[string]row {
 		}
 		rows[name] = row{n.Record, stamp}
 	}
+
 	r.unsaved = nodes{}
 	return rows
 }
@@ -184,8 +200,9 @@ func (r *Replica) noteSaved(rows map[string]row, err error) {
 	}
 }
 
-// saveVersions writes the changed records to index.db if all servers send changes (Merge). Call it before a peer learns of a
-// change: if a crash made us forget a file that the peers have, they would bring it back after we delete it.
+// saveVersions writes the changed records to index.db if all servers send changes (Merge). Call it
+// before a peer learns of a change: if a crash made us forget a file that the peers have, they
+// would bring it back after we delete it.
 func (r *Replica) saveVersions() {
 	if r.rules.Merge {
 		r.saveIndex()
@@ -197,6 +214,7 @@ func putRows(tx *bbolt.Tx, rows map[string]row) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(rows)) { // bbolt is slow with many keys in random order
 		if rows[name].Record == (Record{}) {
 			err = b.Delete([]byte(name))
@@ -204,9 +222,11 @@ func putRows(tx *bbolt.Tx, rows map[string]row) error {
 			value, _ := json.Marshal(rows[name]) // numbers and texts
 			err = b.Put([]byte(name), value)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -9,10 +9,12 @@ import (
 func (p *peer) records() map[string]Record {
 	offers, err := p.Records()
 	must.NoError(p.t, err)
+
 	all := map[string]Record{}
 	for _, o := range offers {
 		all[o.Path] = o.Record
 	}
+
 	return all
 }
 

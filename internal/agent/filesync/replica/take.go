@@ -15,21 +15,24 @@ func (o Offer) check() error {
 	case o.Kind > disk.FIFO || o.Size < 0 || o.Mode > 0o7777 || o.UID == noID || o.GID == noID:
 		return errors.New("not a valid file")
 	}
+
 	return nil
 }
 
 const noID = ^uint32(0) // chown(2) would leave the owner unchanged, which is root
 
-// takes decides whether a peer's version of a path (the offer o) is to be written to the disk here. If so, it returns the
-// path's node in the index, and otherwise nil.
+// takes decides whether a peer's version of a path (the offer o) is to be written to the disk here.
+// If so, it returns the path's node in the index, and otherwise nil.
 func (v *visit) takes(from Sender, o Offer) (*node, error) {
 	if err := o.check(); err != nil || v.rules.Excludes(o.Path) {
 		return nil, err
 	}
+
 	n, err := v.look(o.Path, watch.Touched)
 	if err != nil {
 		return nil, err
 	}
+
 	var take bool
 	switch {
 	case v.rules.Shared:
@@ -44,12 +47,14 @@ func (v *visit) takes(from Sender, o Offer) (*node, error) {
 	case from.isOrigin():
 		take = o.Entry != n.Entry || v.linksDiffer(n, o)
 	}
+
 	if !take {
 		return nil, nil
 	}
 	if o.Entry != n.have && v.rules.refuses(o.Entry) {
 		return nil, ErrSetuid
 	}
+
 	return n, nil
 }
 
@@ -60,9 +65,11 @@ func (v *visit) linksDiffer(n *node, o Offer) bool {
 	if o.Kind != disk.File || o.Entry != n.have || n.drifts() || v.rules.Merge && n.Newer(o.Record) {
 		return false
 	}
+
 	if first := v.linkFor(o); first != nil {
 		return first.stamp.Inode != n.stamp.Inode
 	}
+
 	return o.Link == "" && !v.rules.Merge && v.firstLink(n) != ""
 }
 
@@ -71,9 +78,11 @@ func (v *visit) linkFor(o Offer) *node {
 	if o.Kind != disk.File || o.Link == "" || v.rules.Excludes(o.Link) {
 		return nil
 	}
+
 	if first, err := v.look(o.Link, watch.Touched); err == nil && first.have == o.Entry {
 		return first
 	}
+
 	return nil
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 )
 
-// clocks returns the current time by two clocks, the earlier first: the wall clock, and the replica's start time plus the
-// monotonic time since. The trash stamps a file with the later time and checks expiry against the earlier, so setting the
-// clock does not empty the trash.
+// clocks returns the current time by two clocks, the earlier first: the wall clock, and the
+// replica's start time plus the monotonic time since. The trash stamps a file with the later time
+// and checks expiry against the earlier, so setting the clock does not empty the trash.
 func (r *Replica) clocks() (earlier, later time.Time) {
 	wall := r.now().UTC()
 	steady := r.started.Add(time.Since(r.started)).UTC()
@@ -52,6 +52,7 @@ func (v *visit) usualReason(n *node, o Record) Reason {
 	case n.have.Kind == disk.Folder || o.Kind == disk.Folder:
 		return Deleted
 	}
+
 	return Overwritten
 }
 
@@ -64,11 +65,12 @@ func (x *index) weight(n *node) (bytes int64, files int) {
 		bytes = bytes + b
 		files = files + f
 	}
+
 	return bytes, files
 }
 
-// discard makes room in the trash, and calls save to put the file or folder n there. It reports whether n was saved. If n
-// does not fit, that is an error unless the reason is Overwritten.
+// discard makes room in the trash, and calls save to put the file or folder n there. It reports
+// whether n was saved. If n does not fit, that is an error unless the reason is Overwritten.
 func (v *visit) discard(n *node, reason Reason, save func(ctx context.Context, name, to string) error) (bool, error) {
 	bytes, files := v.weight(n)
 	if err := v.makeRoom(bytes, n.stamp.Device, reason); err != nil && reason == Overwritten {
@@ -76,14 +78,17 @@ func (v *visit) discard(n *node, reason Reason, save func(ctx context.Context, n
 	} else if err != nil {
 		return false, err
 	}
+
 	b := v.currentBin(n.path, reason)
 	if err := save(v.ctx, n.path, filepath.Join(v.trashFolder(), b.name, n.path)); err != nil {
 		return false, fmt.Errorf("move to the trash: %w", err)
 	}
+
 	b.bytes = b.bytes + bytes
 	b.files = b.files + files
 	b.sample = n.path
 	v.trashed = v.trashed + bytes
+
 	return true, nil
 }
 
@@ -98,12 +103,15 @@ func (r *Replica) emptyTrash() {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(r.trashFolder(), b.name)))
 		}
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.warn(emptying, errors.Join(err, r.readTrash(false)))
 	if work, err := disk.SpaceAt(r.rules.Work); err == nil {
 		r.evict(func() bool { return r.trashed-r.inherited() <= r.trashLimit(work) && r.workSpare() >= 0 })
 	}
+
 	r.dropAbandoned()
 }
 
@@ -130,8 +138,10 @@ func (r *Replica) Trash(below string) ([]Trashed, error) {
 			if errors.Is(err, fs.ErrNotExist) { // it has just expired
 				return nil
 			}
+
 			return err
 		}))
 	}
+
 	return all, err
 }

@@ -15,11 +15,14 @@ import (
 // trashed lists a trash as "REASON PATH", the oldest first.
 func trashed(t *testing.T, r *Replica) (all []string) {
 	t.Helper()
+
 	files, err := r.Trash(".")
 	must.NoError(t, err)
+
 	for _, f := range files {
 		all = append(all, fmt.Sprint(f.Reason, " ", f.Path))
 	}
+
 	return all
 }
 
@@ -41,11 +44,13 @@ func TestTrashLimit(t *testing.T) {
 	to := server(t, "web2", "")
 	from.rules.MaxDelete = 100
 	to.rules.TrashSize = 1 << 20
+
 	step := func(script string, want ...Failure) {
 		t.Helper()
 		run(t, from, script)
 		commit(t, fetch(t, from, to), want...)
 	}
+
 	step("true")
 	step("rm a")
 	step("echo more >> big")
@@ -98,6 +103,7 @@ func TestLeftoversAreBounded(t *testing.T) {
 	_, err := r.Expect(origin, []Offer{{Path: "a"}})
 	must.NoError(t, err)
 	r.emptyTrash()
+
 	got := contents(t, r.incoming(""))
 	_, ok := got["web1/files/a"]
 	if !ok || len(got) != 5 || !strings.HasSuffix(got["web1/files/large"], "99") {
@@ -112,6 +118,7 @@ func TestMovedFolderWithADeletedFile(t *testing.T) {
 	commit(t, fetch(t, from, to))
 	run(t, from, "rm a/1")
 	run(t, from, "mv a c; mv b d")
+
 	offers, err := from.Offers(func() []string { return []string{"a", "a/1", "a/2", "b", "b/3"} })
 	must.NoError(t, err)
 	d, err := to.Expect(origin, offers)
@@ -123,12 +130,14 @@ func TestMovedFolderWithADeletedFile(t *testing.T) {
 func TestOldReleaseMayLeaveTheTrashEarlyUnlessEdited(t *testing.T) {
 	a, b := pair(t, oneWay, "mkdir -p {1,2}/d; echo 1 | tee {1,2}/d/f")
 	b.run("echo local > 2/d/f")
+
 	for _, release := range []string{"1", "2"} {
 		must.NoError(t, a.Drop(release))
 		offers, err := a.Offers(func() []string { return []string{release, release + "/d", release + "/d/f"} })
 		must.NoError(t, err)
 		commit(t, a.transfer(b, offers))
 	}
+
 	wantTrash(t, a.Replica, "overwritten 1/d/f", "overwritten 2/d/f")
 	wantTrash(t, b.Replica, "overwritten 1/d/f", "deleted 2/d/f")
 }

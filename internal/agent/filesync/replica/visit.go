@@ -31,28 +31,36 @@ var errStopping = errors.New("the agent is stopping or reloading")
 func (r *Replica) visit(do func(*visit) error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.ctx.Err() != nil {
 		return errStopping
 	}
+
 	defer r.publish()
+
 	r.followMounts()
+
 	root, err := r.open()
 	r.setProblem(err)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	v := &visit{Replica: r, root: root, touched: nodes{}}
 	defer v.finish()
+
 	if len(r.drift) == 0 {
 		r.before = r.files
 	}
+
 	if root.Inode != r.top {
 		if err := v.scanNewFolder(); err != nil {
 			r.setProblem(err)
 			return err
 		}
 	}
+
 	return do(v)
 }
 
@@ -61,6 +69,7 @@ func (v *visit) finish() {
 	for _, n := range v.touched {
 		_ = v.root.SetTime(n.path, n.have.Mtime) // it may be gone; else the watcher reports the difference
 	}
+
 	if len(v.changed) > 0 && v.sends() {
 		v.generation++
 		v.hooks.Changed(v.changed)
@@ -75,21 +84,27 @@ func (r *Replica) open() (*disk.Root, error) {
 	if err := r.checkMounts(); err != nil {
 		return nil, err
 	}
+
 	root, err := disk.Open(r.rules.Path)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return root, err
 	}
+
 	top := r.node(disk.Top)
-	if r.isOrigin() && !r.rules.Shared || top.Kind == disk.Folder && (r.lostAt.IsZero() || time.Since(r.lostAt) < swapTime) {
+	if r.isOrigin() && !r.rules.Shared ||
+		top.Kind == disk.Folder && (r.lostAt.IsZero() || time.Since(r.lostAt) < swapTime) {
 		return nil, fmt.Errorf("%s does not exist on %s", r.rules.Path, r.self)
 	}
+
 	if err := os.MkdirAll(r.rules.Path, 0o755); err != nil {
 		return nil, err
 	}
+
 	root, err = disk.Open(r.rules.Path)
 	if err == nil && top.Kind == disk.Folder {
 		_ = root.SetAttributes(disk.Top, top.Entry) // the scan sees what is wrong
 	}
+
 	return root, err
 }
 
@@ -99,6 +114,7 @@ func (r *Replica) setProblem(err error) {
 		r.lostAt = time.Time{}
 		return
 	}
+
 	r.top = (disk.Inode{})
 	if r.lostAt.IsZero() {
 		r.lostAt = time.Now()
@@ -112,9 +128,11 @@ func (r *Replica) setProblem(err error) {
 func (r *Replica) checkMounts() error {
 	for _, mount := range r.state.Mounts {
 		if !disk.IsMount(string(mount)) {
-			return fmt.Errorf("%s is not mounted on %s: mount it, or run drover files confirm %s there to go on without it", mount, r.self, r.rules.Name)
+			return fmt.Errorf("%s is not mounted on %s: mount it, or run drover files confirm %s there to go on without it",
+				mount, r.self, r.rules.Name)
 		}
 	}
+
 	return nil
 }
 

@@ -30,6 +30,7 @@ func TestMissingFolder(t *testing.T) {
 					equal(t, "problem", shown, p.Status().Problem)
 					time.Sleep(700 * time.Millisecond)
 				}
+
 				p.wantEvents("STOPPED " + problem)
 				equal(t, "made again", row.remade, p.Scan() == nil)
 				if row.remade {
@@ -44,9 +45,17 @@ func TestMissingMountDeletesNothingUntilConfirmed(t *testing.T) {
 	a, b := pair(t, oneWay, "echo 1 > f")
 	at := a.rules.Path + "/d"
 	unmount := mount(t, at)
+
 	a.follow("echo 2 > d/g")
 	a.sync(b)
-	must.NoError(t, a.visit(func(v *visit) error { unmount(); v.scan(); v.decide(); return nil }))
+
+	must.NoError(t, a.visit(func(v *visit) error {
+		unmount()
+		v.scan()
+		v.decide()
+		return nil
+	}))
+
 	wantError(t, a.Scan(), at+" is not mounted on web1")
 	equal(t, "files", 2, a.Status().Files)
 	a.confirm(Confirmed{Mounts: []disk.Text{disk.Text(at)}})
@@ -59,10 +68,17 @@ func TestNewMountInASharedTreeIsRefilled(t *testing.T) {
 	a, b := pair(t, shared, "mkdir d; echo 1 | tee f d/g")
 	const refill = "REFILL another file system is mounted at d: fetching "
 	unmount := mount(t, b.rules.Path+"/d")
+
 	b.run("echo 2 > d/n")
 	b.wantEvents(refill + "1 file from")
 	converge(t, a, b)
-	b.away(func() { unmount(); mount(t, b.rules.Path+"/d"); b.shell("echo > d/excluded.tmp") })
+
+	b.away(func() {
+		unmount()
+		mount(t, b.rules.Path+"/d")
+		b.shell("echo > d/excluded.tmp")
+	})
+
 	b.wantEvents(refill + "2 files from")
 	b.shell("rm d/excluded.tmp")
 	converge(t, a, b)

@@ -54,6 +54,7 @@ func (p *peer) snapshot() map[string]string {
 		must.NoError(p.t, unix.Lstat(filepath.Join(p.rules.Path, name), &s))
 		all[name] = fmt.Sprintf("%o %d:%d %d %d %s", s.Mode, s.Uid, s.Gid, s.Mtim.Nano(), s.Nlink, content)
 	}
+
 	return all
 }
 
@@ -69,7 +70,9 @@ func contents(t *testing.T, folder string) map[string]string {
 		} else if err == nil && path != folder {
 			all[name] = "/"
 		}
+
 		return nil
 	})
+
 	return all
 }

@@ -1,5 +1,5 @@
-// Package rsync runs the two ends of an rsync transfer over a connection that is open already. Each end picks its own folder
-// and options. Only the content of regular files travels.
+// Package rsync runs the two ends of an rsync transfer over a connection that is open already. Each
+// end picks its own folder and options. Only the content of regular files travels.
 package rsync
 
 import (
@@ -28,8 +28,8 @@ type Stream interface {
 	CloseWrite() error
 }
 
-// shell is the remote shell that rsync runs in place of ssh. It writes rsync's remote command line to file descriptor 3, and
-// then relays rsync's traffic in both directions over that descriptor.
+// shell is the remote shell that rsync runs in place of ssh. It writes rsync's remote command line
+// to file descriptor 3, and then relays rsync's traffic in both directions over that descriptor.
 const shell = `sh -c 'echo "$*" >&3; exec 4<&0; cat <&4 >&3 & exec cat <&3' sh`
 
 // Send sends files, named by their paths below folder. It follows no symbolic link there.
@@ -51,9 +51,10 @@ func sendLinked(ctx context.Context, s Stream, folder string, files []string) er
 // features matches the sender's rsync command line, and captures the option letters that announce its capabilities.
 var features = lazy.Compile(` --server -[A-Za-z]*(e\d*\.\d*[A-Za-z]*) `)
 
-// Receive runs the receiving rsync for a peer's Send, and writes the files below folder. It resumes a file that is there
-// already. Otherwise it looks for the same path below the folder basis, and fetches only the difference. Of the command line
-// that the sender asks it to run, it uses only the letters that announce rsync's capabilities.
+// Receive runs the receiving rsync for a peer's Send, and writes the files below folder. It resumes
+// a file that is there already. Otherwise it looks for the same path below the folder basis, and
+// fetches only the difference. Of the command line that the sender asks it to run, it uses only the
+// letters that announce rsync's capabilities.
 func Receive(ctx context.Context, s Stream, folder, basis string, sparse bool) error {
 	in := bufio.NewReader(s)
 	line, _ := in.ReadSlice('\n')
@@ -61,13 +62,16 @@ func Receive(ctx context.Context, s Stream, folder, basis string, sparse bool) e
 	if found == nil {
 		return giveUp(s, errors.New("the sender's rsync did not start"))
 	}
+
 	args := []string{"--server", "-IR" + string(found[1]), "--inplace"}
 	if sparse { // this and --copy-dest cost system calls for every file
 		args = append(args, "--sparse")
 	}
+
 	if older, _ := os.ReadDir(basis); len(older) > 0 {
 		args = append(args, "--copy-dest", basis)
 	}
+
 	cmd := command(ctx, append(args, ".", folder+"/")...)
 	return run(cmd, s, in, func(socket *os.File) {
 		cmd.Stdin = socket
@@ -105,19 +109,23 @@ func run(cmd *exec.Cmd, s Stream, in io.Reader, attach func(*os.File)) error {
 		return giveUp(s, err)
 	}
 	defer ours.Close()
+
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	attach(theirs)
+
 	err = cmd.Start()
 	theirs.Close()
 	if err != nil {
 		return giveUp(s, err)
 	}
+
 	exited := make(chan error, 1)
 	go func() { // the children of a killed rsync would wait for input forever, and keep the socket open
 		exited <- cmd.Wait()
 		_ = ours.CloseWrite()
 	}()
+
 	sent := make(chan struct{})
 	go func() { // rsync reports a copy that breaks off
 		defer close(sent)
@@ -125,15 +133,18 @@ func run(cmd *exec.Cmd, s Stream, in io.Reader, attach func(*os.File)) error {
 		_ = s.CloseWrite()
 		_ = ours.CloseRead()
 	}()
+
 	_, _ = io.Copy(ours, in)
 	_ = ours.CloseWrite()
 	_, _ = io.Copy(io.Discard, in)
 	<-sent
 	ours.Close()
+
 	err = <-exited
 	if errors.Is(err, exec.ErrWaitDelay) {
 		return nil // rsync succeeded, and a child waited for a slow link
 	}
+
 	return explain(err, stderr.Bytes())
 }
 
@@ -150,14 +161,17 @@ func socketPair() (*net.UnixConn, *os.File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	ours := os.NewFile(uintptr(fds[0]), "socket")
 	theirs := os.NewFile(uintptr(fds[1]), "socket")
 	defer ours.Close()
+
 	conn, err := net.FileConn(ours)
 	if err != nil {
 		theirs.Close()
 		return nil, nil, err
 	}
+
 	return conn.(*net.UnixConn), theirs, nil
 }
 
@@ -166,8 +180,10 @@ func explain(err error, output []byte) error {
 	if err == nil {
 		return nil
 	}
+
 	if line, _, _ := strings.Cut(strings.TrimSpace(string(output)), "\n"); line != "" {
 		return errors.New(line)
 	}
+
 	return fmt.Errorf("run rsync: %w", err)
 }

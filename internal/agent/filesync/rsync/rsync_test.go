@@ -41,14 +41,17 @@ func TestReceiverDecides(t *testing.T) {
 	if err := <-sent; err != nil {
 		t.Error(err)
 	}
+
 	sh(t, `rmdir outside; grep new to/page; test "$(echo to/*)" = "to/page to/tool" -a ! -u to/tool -a ! -g to/tool`)
 }
 
-// The children of a killed rsync keep its socket open. If the other end is waiting too, this test hangs unless run ends them.
+// The children of a killed rsync keep its socket open. If the other end is waiting too, this test
+// hangs unless run ends them.
 func TestKilledWhileBothWait(t *testing.T) {
 	up, upWriter := io.Pipe()
 	down, downWriter := io.Pipe()
 	sender := pipes{down, upWriter}
+
 	cmd := command(t.Context(), "--blocking-io", "--rsh", shell, t.TempDir(), "receiver:.")
 	go func() {
 		defer downWriter.Close()
@@ -56,6 +59,7 @@ func TestKilledWhileBothWait(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_, _ = io.Copy(io.Discard, up)
 	}()
+
 	err := run(cmd, sender, sender, func(f *os.File) { cmd.ExtraFiles = []*os.File{f} })
 	if err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("got %v, want that rsync was killed", err)

@@ -17,10 +17,12 @@ const (
 	silence = 4 * time.Second
 	// maxLag is how far a complete copy may have been behind when the origin was last heard.
 	maxLag = 5 * time.Second
-	// maxUnheard bounds the time from a copy's last proof to the end of the lease. It covers the lease and an election in
-	// the store. After a longer time, the origin has outlived our connection to it.
+	// maxUnheard bounds the time from a copy's last proof to the end of the lease. It covers the
+	// lease and an election in the store. After a longer time, the origin has outlived our
+	// connection to it.
 	maxUnheard = 30 * time.Second
-	// settling is how long after its start or a move a Keeper gives no reason, because connections are still being made.
+	// settling is how long after its start or a move a Keeper gives no reason, because connections
+	// are still being made.
 	settling = 15 * time.Second
 	// moveEvery is the shortest time between two automatic moves of a tree.
 	moveEvery = 10 * time.Minute
@@ -68,13 +70,17 @@ func (k *Keeper) observe(session *cluster.Session, state store.State) {
 			m = move{}
 		}
 	}
+
 	claim := k.Tree.Claim()
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.state = state
 	if m.Epoch > k.last.Epoch && m.Epoch <= claim.Epoch+maxEpochStep {
 		k.last = m
 	}
+
 	k.noteLease(claim)
 }
 
@@ -90,6 +96,7 @@ func (k *Keeper) noteLease(claim wire.Claim) {
 	} else if k.free.IsZero() || claim != k.claim {
 		k.free = time.Now()
 	}
+
 	if claim != k.claim {
 		k.claim = claim
 		k.started = time.Now()
@@ -100,9 +107,12 @@ func (k *Keeper) noteLease(claim wire.Claim) {
 // the origin seems to be alive.
 func (k *Keeper) judge(claim wire.Claim) (e Evidence, fit bool, reason string) {
 	e = k.Tree.Evidence(claim)
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.noteLease(claim)
+
 	switch {
 	case k.session == nil, claim.Origin == k.Self, age(e.Heard) < silence:
 	case e.Complete.IsZero() && age(k.started) < settling:
@@ -117,7 +127,8 @@ func (k *Keeper) judge(claim wire.Claim) (e Evidence, fit bool, reason string) {
 	case e.Heard.Sub(e.Complete) > maxLag:
 		reason = fmt.Sprintf("%s was %v behind", k.Self, e.Heard.Sub(e.Complete).Round(time.Second))
 	case k.free.Sub(e.Complete) > maxUnheard:
-		reason = fmt.Sprintf("%s may have run for %v without reaching %s", claim.Origin, k.free.Sub(e.Complete).Round(time.Second), k.Self)
+		reason = fmt.Sprintf("%s may have run for %v without reaching %s",
+			claim.Origin, k.free.Sub(e.Complete).Round(time.Second), k.Self)
 	case k.session.Roster().Paused:
 		reason = "the cluster is paused"
 	case age(k.last.At).Abs() < moveEvery:
@@ -125,5 +136,6 @@ func (k *Keeper) judge(claim wire.Claim) (e Evidence, fit bool, reason string) {
 	default:
 		fit = true
 	}
+
 	return e, fit, reason
 }

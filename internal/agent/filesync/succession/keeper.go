@@ -1,7 +1,8 @@
 // Package succession moves a tree's origin when that server is gone, to a copy that is known to be complete.
 //
-// The origin holds a lease in the cluster's store. A free lease is necessary for a move, but never enough: the receivers
-// must also have lost the origin on their own connections, and agree on who follows it. See docs/design/files.md.
+// The origin holds a lease in the cluster's store. A free lease is necessary for a move, but never
+// enough: the receivers must also have lost the origin on their own connections, and agree on who
+// follows it. See docs/design/files.md.
 package succession
 
 import (
@@ -77,6 +78,7 @@ func (k *Keeper) Run(ctx context.Context, session *cluster.Session) {
 	defer k.reset(nil)
 	defer helpers.Wait()
 	defer stop()
+
 	helpers.Go(func() {
 		select {
 		case <-session.Done():
@@ -84,24 +86,29 @@ func (k *Keeper) Run(ctx context.Context, session *cluster.Session) {
 		case <-ctx.Done():
 		}
 	})
+
 	helpers.Go(func() {
 		for state := range session.Store().Watch(ctx, k.prefix()) {
 			k.observe(session, state)
 		}
 	})
+
 	for pause := lookEvery; sleep.For(ctx, pause) == nil; {
 		claim := k.Tree.Claim()
 		pause = lookEvery
+
 		if claim.Origin == k.Self {
 			k.setReason("")
 			k.hold(ctx, session.Store(), claim)
 			continue
 		}
+
 		_, fit, reason := k.judge(claim)
 		if fit {
 			reason = k.takeOver(ctx, session, claim)
 			pause = retryAfter
 		}
+
 		if ctx.Err() == nil {
 			k.setReason(reason)
 		}
@@ -114,6 +121,7 @@ func (k *Keeper) Run(ctx context.Context, session *cluster.Session) {
 func (k *Keeper) reset(session *cluster.Session) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.session = session
 	k.started = time.Now()
 	k.state = store.State{Err: store.ErrUnavailable}
@@ -121,26 +129,30 @@ func (k *Keeper) reset(session *cluster.Session) {
 	k.reason = ""
 }
 
-// hold holds the lease until the claim changes, or the lease is lost. When the agent stops, the lease runs out by itself,
-// so a restart moves nothing.
+// hold holds the lease until the claim changes, or the lease is lost. When the agent stops, the
+// lease runs out by itself, so a restart moves nothing.
 func (k *Keeper) hold(ctx context.Context, s store.Store, claim wire.Claim) {
 	lease, err := s.Grant(ctx, leaseTime)
 	if err != nil {
 		return
 	}
+
 	reign, end := context.WithCancel(ctx)
 	defer end()
+
 	go func() {
 		for k.Tree.Claim() == claim && sleep.For(reign, lookEvery) == nil {
 		}
 		end()
 	}()
+
 	if held, err := store.Hold(reign, s, lease, k.leaseName(), store.HoldOptions{Data: []byte(k.Self)}); err == nil {
 		select {
 		case <-held.Lost():
 		case <-reign.Done():
 		}
 	}
+
 	lease.Detach()
 	if ctx.Err() == nil {
 		_ = lease.Revoke(ctx) // else it expires
@@ -173,6 +185,7 @@ func (k *Keeper) setReason(reason string) {
 	changed := k.reason != reason
 	k.reason = reason
 	k.mu.Unlock()
+
 	if changed && reason != "" && k.Waits != nil {
 		k.Waits(reason)
 	}

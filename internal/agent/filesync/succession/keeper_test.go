@@ -62,6 +62,7 @@ func TestSuccession(t *testing.T) {
 				s.b.lagging = true
 				s.c.evidence.Unfit = "c has local changes"
 			})
+
 			s.wait(8)
 			s.a.stop()
 			s.want(20, "b>a b was 8s behind; c>a c has local changes")
@@ -90,20 +91,24 @@ func TestSuccession(t *testing.T) {
 			s.wait(5)
 			s.b.stop()
 			s.want(10, "a>b "+limit+"; c>b "+limit)
+
 			for _, x := range s.all() { // waiting that long would take seconds
 				x.keeper.mu.Lock()
 				x.keeper.last.At = x.keeper.last.At.Add(-moveEvery)
 				x.keeper.mu.Unlock()
 			}
+
 			s.want(5, "a>a; c>a")
 		},
 		"the first receiver asks once, skips an epoch and holds the lease": func(s *site) {
 			polls := 0
 			s.change(func() { s.b.polled = func() { polls++ } })
 			s.a.stop()
+
 			for i := 0; i < 10 && s.b.Claim().Origin == "a"; i++ {
 				s.wait(1)
 			}
+
 			s.equal("claim", wire.Claim{Epoch: 3, Origin: "b"}, s.b.Claim())
 			s.equal("holders", []string{"b"}, s.holders())
 			s.change(func() { s.equal("polls", 1, polls) })
@@ -114,6 +119,7 @@ func TestSuccession(t *testing.T) {
 				s.b.evidence.Unfit = "not yet"
 				s.c.polled = func() { time.AfterFunc(100*time.Millisecond, heal) }
 			})
+
 			s.a.stop()
 			s.want(12, "b>b; c>b")
 		},

@@ -18,8 +18,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
-// A site is the servers a, b and c with one tree, whose origin is a. Each second, every origin sends a proof to the servers
-// that it reaches.
+// A site is the servers a, b and c with one tree, whose origin is a. Each second, every origin
+// sends a proof to the servers that it reaches.
 type site struct {
 	*clustertest.Cluster
 	t       *testing.T
@@ -52,12 +52,15 @@ func newSite(t *testing.T) *site {
 		x.keeper = New(Options{Name: "site", Self: name, Servers: []string{"a", "b", "c"}, Tree: x, Waits: waits})
 		return x
 	}
+
 	s.a = add("a", cluster.Server)
 	s.b = add("b", cluster.Server)
 	s.c = add("c", cluster.Server)
+
 	for _, x := range s.all() {
 		x.start()
 	}
+
 	s.want(3, "a>a; b>a; c>a")
 	return s
 }
@@ -86,10 +89,12 @@ func (s *site) meet(x, y *server) bool {
 	if x.claim.Epoch > y.claim.Epoch {
 		x, y = y, x
 	}
+
 	if x.claim.Epoch < y.claim.Epoch {
 		x.claim = y.claim
 		x.evidence = Evidence{}
 	}
+
 	return true
 }
 
@@ -125,11 +130,13 @@ func (s *server) Poll(context.Context, wire.Claim) map[string]Opinion {
 			opinions[other.name] = other.keeper.Opinion(other.Claim())
 		}
 	}
+
 	s.change(func() {
 		if s.polled != nil {
 			s.polled()
 		}
 	})
+
 	return opinions
 }
 
@@ -145,6 +152,7 @@ func (s *server) Succeed(from wire.Claim, epoch uint64) (err error) {
 			}
 		}
 	})
+
 	return err
 }
 
@@ -153,7 +161,12 @@ func (s *server) start() {
 	var running sync.WaitGroup
 	running.Go(func() { s.keeper.Run(ctx, s.session) })
 	s.change(func() { s.dead = false })
-	s.stop = func() { cancel(); running.Wait(); s.change(func() { s.dead = true }) }
+
+	s.stop = func() {
+		cancel()
+		running.Wait()
+		s.change(func() { s.dead = true })
+	}
 	s.t.Cleanup(s.stop)
 }
 
@@ -167,6 +180,7 @@ func (s *site) wait(seconds int) {
 // want lets some seconds pass, and checks each running server's origin and reason.
 func (s *site) want(seconds int, want string) {
 	s.t.Helper()
+
 	s.wait(seconds)
 	var got []string
 	for _, x := range s.all() {
@@ -174,6 +188,7 @@ func (s *site) want(seconds int, want string) {
 			got = append(got, strings.TrimSpace(fmt.Sprintf("%s>%s %s", x.name, x.Claim().Origin, x.keeper.Reason())))
 		}
 	}
+
 	if strings.Join(got, "; ") != want {
 		s.t.Fatalf("\n got %s\nwant %s", strings.Join(got, "; "), want)
 	}
@@ -191,9 +206,11 @@ func (s *site) holders() (names []string) {
 	synctest.Wait()
 	state, err := s.Server.Client().List(s.t.Context(), "files/site/origin/")
 	s.equal("error", nil, err)
+
 	for _, h := range store.Holders(state) {
 		names = append(names, string(h.Data))
 	}
+
 	return names
 }
 
@@ -204,6 +221,7 @@ func (s *site) record(signer *server, epoch uint64, age time.Duration) {
 	if signer != nil {
 		data = signer.session.Sign(key, data)
 	}
+
 	_, err := s.Server.Client().Commit(s.t.Context(), store.Txn{Put: map[string][]byte{key: data}})
 	s.equal("error", nil, err)
 	synctest.Wait()

@@ -10,6 +10,7 @@ func TestSuccessor(t *testing.T) {
 	fit := func(silent, behind time.Duration) Opinion {
 		return Opinion{silent * time.Second, behind * time.Second, true}
 	}
+
 	good := fit(4, 4)
 	unfit := Opinion{Silent: 4 * time.Second}
 	for _, row := range []struct {

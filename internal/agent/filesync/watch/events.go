@@ -18,6 +18,7 @@ func (w *Watcher) read() {
 		if err != nil {
 			return
 		}
+
 		w.mu.Lock()
 		for rest := buffer[:n]; len(rest) > 0; { // struct inotify_event: wd, mask, cookie, len, name
 			field := func(i int) uint32 { return binary.NativeEndian.Uint32(rest[4*i:]) }
@@ -26,10 +27,12 @@ func (w *Watcher) read() {
 			rest = rest[end:]
 		}
 		w.mu.Unlock()
+
 		select {
 		case w.Ready <- struct{}{}:
 		default:
 		}
+
 		time.Sleep(time.Millisecond) // in a flood, one read takes many events
 	}
 }
@@ -59,6 +62,7 @@ func (w *Watcher) note(wd int, mask uint32, base string) {
 	default:
 		w.batch.Changes[name] |= Touched
 	}
+
 	if watched && mask&naming != 0 {
 		w.batch.Changes[folder] |= Touched
 	}
@@ -73,5 +77,8 @@ func (w *Watcher) report(name string, c Change) {
 // just created from a new link, for which no close event will come.
 func (w *Watcher) isEmptyFile(name string) bool {
 	var s unix.Stat_t
-	return unix.Lstat(path.Join(w.root, name), &s) == nil && s.Mode&unix.S_IFMT == unix.S_IFREG && s.Size == 0 && s.Nlink == 1
+	return unix.Lstat(path.Join(w.root, name), &s) == nil &&
+		s.Mode&unix.S_IFMT == unix.S_IFREG &&
+		s.Size == 0 &&
+		s.Nlink == 1
 }

@@ -50,24 +50,36 @@ type Watcher struct {
 	sent    time.Time // of the canary that is on its way
 }
 
-// New returns a Watcher for the tree at root. It watches no folder until Add is called. New also creates the file canary,
-// outside the tree, which SendCanary uses to put a marker into inotify's queue.
+// New returns a Watcher for the tree at root. It watches no folder until Add is called. New also
+// creates the file canary, outside the tree, which SendCanary uses to put a marker into inotify's
+// queue.
 func New(root, canary string) (*Watcher, error) {
 	if err := os.WriteFile(canary, nil, 0o600); err != nil {
 		return nil, err
 	}
+
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		return nil, fmt.Errorf("start inotify: %w: raise the sysctl fs.inotify.max_user_instances", err)
 	}
+
 	w := &Watcher{
-		Ready: make(chan struct{}, 1), fd: fd, file: os.NewFile(uintptr(fd), "inotify"), root: root, canary: canary,
-		folders: map[int]string{}, watches: map[string]int{}, writing: map[string]time.Time{}, batch: Batch{Changes: map[string]Change{}},
+		Ready:   make(chan struct{}, 1),
+		fd:      fd,
+		file:    os.NewFile(uintptr(fd), "inotify"),
+		root:    root,
+		canary:  canary,
+		folders: map[int]string{},
+		watches: map[string]int{},
+		writing: map[string]time.Time{},
+		batch:   Batch{Changes: map[string]Change{}},
 	}
+
 	if w.canaryWatch, err = w.watch(canary); err != nil {
 		w.Close()
 		return nil, err
 	}
+
 	go w.read()
 	return w, nil
 }
@@ -88,6 +100,7 @@ func (w *Watcher) watch(path string) (int, error) {
 func (w *Watcher) Add(folder, path string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	wd, err := w.watch(path)
 	if err != nil {
 		return err
@@ -95,9 +108,11 @@ func (w *Watcher) Add(folder, path string) error {
 	if w.watches[folder] != wd {
 		w.remove(folder)
 	}
+
 	delete(w.watches, w.folders[wd])
 	w.folders[wd] = folder
 	w.watches[folder] = wd
+
 	return nil
 }
 
@@ -121,6 +136,7 @@ func (w *Watcher) remove(folder string) {
 func (w *Watcher) SendCanary() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if now := time.Now(); w.sent.IsZero() && os.Chtimes(w.canary, now, now) == nil {
 		w.sent = now
 	}
@@ -131,6 +147,7 @@ func (w *Watcher) SendCanary() {
 func (w *Watcher) Writing(name string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	_, ok := w.writing[name]
 	return ok
 }
@@ -147,11 +164,13 @@ func (w *Watcher) Busy() bool {
 func (w *Watcher) Take() Batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for name, since := range w.writing {
 		if time.Since(since) > writeTime {
 			w.report(name, Written)
 		}
 	}
+
 	b := w.batch
 	w.batch = Batch{Changes: map[string]Change{}}
 	return b

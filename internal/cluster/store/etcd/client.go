@@ -59,24 +59,29 @@ func Dial(o Options) *Client {
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.closed = true
 	for _, conn := range c.conns {
 		conn.Close()
 	}
+
 	clear(c.conns)
 }
 
 // endpoints returns a connection to each endpoint, the best first. It closes those to former endpoints.
 func (c *Client) endpoints() ([]*grpc.ClientConn, error) {
 	addresses := c.options.Endpoints()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for address, conn := range c.conns {
 		if !slices.Contains(addresses, address) {
 			conn.Close()
 			delete(c.conns, address)
 		}
 	}
+
 	var conns []*grpc.ClientConn
 	failure := errors.New("no voter is known")
 	for _, address := range addresses {
@@ -90,9 +95,11 @@ func (c *Client) endpoints() ([]*grpc.ClientConn, error) {
 			conns = append(conns, conn)
 		}
 	}
+
 	if len(conns) == 0 {
 		return nil, failure
 	}
+
 	return conns, nil
 }
 
@@ -100,13 +107,16 @@ func (c *Client) connect(address string) (*grpc.ClientConn, error) {
 	if c.closed {
 		return nil, net.ErrClosed
 	}
+
 	if conn := c.conns[address]; conn != nil {
 		return conn, nil
 	}
+
 	security := insecure.NewCredentials()
 	if c.options.TLS != nil {
 		security = freshTLS{credentials.NewTLS(nil), c.options.TLS}
 	}
+
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(security),
 		grpc.WithNoProxy(),
@@ -114,12 +124,18 @@ func (c *Client) connect(address string) (*grpc.ClientConn, error) {
 		// The timeout is also TCP_USER_TIMEOUT, so no connection sits in a long backoff after a partition.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+			Backoff: backoff.Config{
+				BaseDelay:  100 * time.Millisecond,
+				Multiplier: 1.6,
+				Jitter:     0.2,
+				MaxDelay:   time.Second,
+			},
 			MinConnectTimeout: 3 * time.Second,
 		}))
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %q: %w", address, err)
 	}
+
 	c.conns[address] = conn
 	return conn, nil
 }

@@ -31,8 +31,11 @@ func (c *Client) prefix(prefix string) *pb.RangeRequest {
 
 func (c *Client) value(kv *mvccpb.KeyValue) store.Value {
 	return store.Value{
-		Key: strings.TrimPrefix(string(kv.GetKey()), c.options.Prefix), Data: kv.GetValue(),
-		Version: store.Version(kv.GetModRevision()), Created: store.Version(kv.GetCreateRevision()), Lease: store.LeaseID(kv.GetLease()),
+		Key:     strings.TrimPrefix(string(kv.GetKey()), c.options.Prefix),
+		Data:    kv.GetValue(),
+		Version: store.Version(kv.GetModRevision()),
+		Created: store.Version(kv.GetCreateRevision()),
+		Lease:   store.LeaseID(kv.GetLease()),
 	}
 }
 
@@ -80,6 +83,7 @@ func (c *Client) Commit(ctx context.Context, t store.Txn) (store.State, error) {
 	case t.List == "":
 		return c.state(response.GetHeader(), nil), nil
 	}
+
 	return c.state(response.GetHeader(), response.GetResponses()[len(request.Success)-1].GetResponseRange().GetKvs()), nil
 }
 
@@ -87,19 +91,26 @@ func (c *Client) txn(t store.Txn) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
 	for key, version := range t.If {
 		r.Compare = append(r.Compare, &pb.Compare{
-			Key: c.key(key).Key, Target: pb.Compare_MOD, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_ModRevision{ModRevision: int64(version)},
+			Key:         c.key(key).Key,
+			Target:      pb.Compare_MOD,
+			Result:      pb.Compare_EQUAL,
+			TargetUnion: &pb.Compare_ModRevision{ModRevision: int64(version)},
 		})
 	}
+
 	for key, data := range t.Put {
 		put := &pb.PutRequest{Key: c.key(key).Key, Value: data, Lease: int64(t.Lease)}
 		r.Success = append(r.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
 	}
+
 	for _, key := range t.Delete {
 		remove := &pb.DeleteRangeRequest{Key: c.key(key).Key}
 		r.Success = append(r.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: remove}})
 	}
+
 	if t.List != "" {
 		r.Success = append(r.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: c.prefix(t.List)}})
 	}
+
 	return r
 }

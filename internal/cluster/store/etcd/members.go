@@ -34,6 +34,7 @@ func membersOf(list []*pb.Member) []Member {
 		}
 		members = append(members, member)
 	}
+
 	return members
 }
 
@@ -46,6 +47,7 @@ func (c *Client) Members(ctx context.Context) ([]Member, error) {
 	if err == nil {
 		c.proved(conn, response.GetHeader(), asked)
 	}
+
 	return membersOf(response.GetMembers()), err
 }
 
@@ -53,8 +55,12 @@ func (c *Client) Members(ctx context.Context) ([]Member, error) {
 // 5 seconds after the last one, so callers try again.
 func (c *Client) AddLearner(ctx context.Context, address netip.AddrPort) (id uint64, err error) {
 	response, err := once(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*pb.MemberAddResponse, error) {
-		return pb.NewClusterClient(conn).MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{"https://" + address.String()}, IsLearner: true})
+		return pb.NewClusterClient(conn).MemberAdd(ctx, &pb.MemberAddRequest{
+			PeerURLs:  []string{"https://" + address.String()},
+			IsLearner: true,
+		})
 	})
+
 	return response.GetMember().GetID(), err
 }
 
@@ -80,8 +86,10 @@ func (c *Client) Snapshot(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	stream, err := pb.NewMaintenanceClient(from.conn).Snapshot(ctx, &pb.SnapshotRequest{})
 	for err == nil {
 		var part *pb.SnapshotResponse
@@ -93,6 +101,7 @@ func (c *Client) Snapshot(ctx context.Context, w io.Writer) error {
 			_, err = w.Write(part.GetBlob())
 		}
 	}
+
 	return translate(err)
 }
 
@@ -112,12 +121,14 @@ type Health struct {
 func (c *Client) Health(ctx context.Context) []Health {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
+
 	addresses := c.options.Endpoints()
 	all := make([]Health, len(addresses))
 	var asking sync.WaitGroup
 	for i, address := range addresses {
 		asking.Go(func() { all[i] = c.health(ctx, address) })
 	}
+
 	asking.Wait()
 	return all
 }
@@ -129,12 +140,19 @@ func (c *Client) health(ctx context.Context, address string) Health {
 	if err != nil {
 		return Health{Endpoint: address, Err: err}
 	}
+
 	s, err := pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{})
 	if err != nil {
 		return Health{Endpoint: address, Err: errors.New(status.Convert(err).Message())}
 	}
+
 	return Health{
-		Endpoint: address, Leader: s.GetLeader() == s.GetHeader().GetMemberId(), HasLeader: s.GetLeader() != 0,
-		Version: s.GetVersion(), Size: s.GetDbSize(), Index: s.GetRaftAppliedIndex(), Alarms: s.GetErrors(),
+		Endpoint:  address,
+		Leader:    s.GetLeader() == s.GetHeader().GetMemberId(),
+		HasLeader: s.GetLeader() != 0,
+		Version:   s.GetVersion(),
+		Size:      s.GetDbSize(),
+		Index:     s.GetRaftAppliedIndex(),
+		Alarms:    s.GetErrors(),
 	}
 }

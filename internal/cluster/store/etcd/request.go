@@ -49,18 +49,22 @@ func hedged[T any](parent context.Context, c *Client, f call[T]) (none T, _ *grp
 	if err != nil {
 		return none, nil, unavailable(parent, err)
 	}
+
 	ctx, cancel := context.WithTimeout(withLeader(parent), readTimeout)
 	defer cancel()
+
 	type result struct {
 		value T
 		conn  *grpc.ClientConn
 		err   error
 	}
+
 	results := make(chan result)
 	sent := 0
 	send := func() {
 		conn := conns[sent%len(conns)]
 		sent++
+
 		go func() {
 			value, err := f(ctx, conn)
 			select {
@@ -69,8 +73,10 @@ func hedged[T any](parent context.Context, c *Client, f call[T]) (none T, _ *grp
 			}
 		}()
 	}
+
 	ticker := time.NewTicker(hedgeDelay)
 	defer ticker.Stop()
+
 	failure := errors.New("no voter answers")
 	for send(); ; {
 		select {
@@ -84,8 +90,10 @@ func hedged[T any](parent context.Context, c *Client, f call[T]) (none T, _ *grp
 			if sent%len(conns) != 0 { // the next round waits for the ticker
 				send()
 			}
+
 		case <-ticker.C:
 			send()
+
 		case <-ctx.Done():
 			return none, nil, unavailable(parent, failure)
 		}
@@ -101,6 +109,7 @@ func (c *Client) read(ctx context.Context, r *pb.RangeRequest) (*pb.RangeRespons
 	if err != nil {
 		return nil, contact{}, err
 	}
+
 	return response, c.proved(conn, response.GetHeader(), asked), nil
 }
 
@@ -108,6 +117,7 @@ func (c *Client) read(ctx context.Context, r *pb.RangeRequest) (*pb.RangeRespons
 func (c *Client) proved(conn *grpc.ClientConn, header *pb.ResponseHeader, asked time.Time) contact {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.best = contact{conn, header.GetRaftTerm(), asked}
 	return c.best
 }
@@ -117,9 +127,11 @@ func (c *Client) probe(ctx context.Context, maxAge time.Duration) (contact, erro
 	c.mu.Lock()
 	best := c.best
 	c.mu.Unlock()
+
 	if best.conn != nil && time.Since(best.at) < maxAge && best.conn.GetState() == connectivity.Ready {
 		return best, nil
 	}
+
 	_, best, err := c.read(ctx, c.probeKey())
 	return best, err
 }
@@ -136,11 +148,14 @@ func once[T any](parent context.Context, c *Client, f call[T]) (none T, _ error)
 		if err != nil {
 			return none, err
 		}
+
 		ctx, cancel := context.WithTimeout(parent, writeTimeout)
 		guard := time.AfterFunc(probeInterval, func() { c.cancelAfterElection(ctx, to.term, cancel) })
 		value, err := f(withLeader(ctx), to.conn)
+
 		guard.Stop()
 		cancel()
+
 		switch {
 		case errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader): // it was not proposed
 		case transient(err):
@@ -150,6 +165,7 @@ func once[T any](parent context.Context, c *Client, f call[T]) (none T, _ error)
 			return value, translate(err)
 		}
 	}
+
 	return none, unavailable(parent, rpctypes.ErrNoLeader)
 }
 
@@ -157,11 +173,13 @@ func once[T any](parent context.Context, c *Client, f call[T]) (none T, _ error)
 func (c *Client) cancelAfterElection(ctx context.Context, term uint64, cancel func()) {
 	ticker := time.NewTicker(hedgeDelay)
 	defer ticker.Stop()
+
 	for {
 		if now, err := c.probe(ctx, hedgeDelay); err == nil && now.term != term {
 			time.AfterFunc(hedgeDelay, cancel) // the new leader may have committed it
 			return
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -183,8 +201,10 @@ func transient(err error) bool {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Internal, codes.Unknown:
 		return true
 	}
+
 	err = rpctypes.Error(err)
-	return errors.Is(err, rpctypes.Error(rpctypes.ErrGRPCNotSupportedForLearner)) || errors.Is(err, rpctypes.ErrTooManyRequests)
+	return errors.Is(err, rpctypes.Error(rpctypes.ErrGRPCNotSupportedForLearner)) ||
+		errors.Is(err, rpctypes.ErrTooManyRequests)
 }
 
 func translate(err error) error {
@@ -195,6 +215,7 @@ func translate(err error) error {
 	if status.Code(err) == codes.PermissionDenied {
 		return errors.New("etcd refuses: " + status.Convert(err).Message())
 	}
+
 	return err
 }
 

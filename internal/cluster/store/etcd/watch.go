@@ -35,6 +35,7 @@ func (c *Client) watch(ctx context.Context, keys *pb.RangeRequest) iter.Seq[stor
 	return func(yield func(store.State) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+
 		newest := make(chan store.State, 1)
 		go c.follow(ctx, keys, func(s store.State) {
 			select {
@@ -43,16 +44,21 @@ func (c *Client) watch(ctx context.Context, keys *pb.RangeRequest) iter.Seq[stor
 			}
 			newest <- s
 		})
+
 		var last store.State
 		for first := true; ; first = false {
 			select {
 			case <-ctx.Done():
 				return
+
 			case s := <-newest:
-				news := first || (s.Err == nil) != (last.Err == nil) || !slices.EqualFunc(s.Values, last.Values, sameValue)
+				news := first ||
+					(s.Err == nil) != (last.Err == nil) ||
+					!slices.EqualFunc(s.Values, last.Values, sameValue)
 				if ctx.Err() != nil || (news && !yield(s)) {
 					return
 				}
+
 				last = s
 			}
 		}
@@ -63,11 +69,15 @@ func (c *Client) watch(ctx context.Context, keys *pb.RangeRequest) iter.Seq[stor
 func (c *Client) follow(ctx context.Context, keys *pb.RangeRequest, publish func(store.State)) {
 	var last store.State
 	for {
-		err := c.stream(ctx, keys, func(s store.State) { last = s; publish(s) })
+		err := c.stream(ctx, keys, func(s store.State) {
+			last = s
+			publish(s)
+		})
 		if err != nil {
 			last.Err = err
 			publish(last)
 		}
+
 		c.forget()
 		if sleep.For(ctx, hedgeDelay/5) != nil || (err != nil && sleep.For(ctx, hedgeDelay) != nil) {
 			return
@@ -80,14 +90,17 @@ func (c *Client) follow(ctx context.Context, keys *pb.RangeRequest, publish func
 func (c *Client) stream(ctx context.Context, keys *pb.RangeRequest, publish func(store.State)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	from, err := c.probe(ctx, probeInterval)
 	if err != nil {
 		return err
 	}
+
 	responses := make(chan *pb.WatchResponse)
 	go receive(ctx, from.conn, keys, responses)
 	ticker := time.NewTicker(probeInterval)
 	defer ticker.Stop()
+
 	var s store.State
 	for {
 		select {
@@ -96,10 +109,13 @@ func (c *Client) stream(ctx context.Context, keys *pb.RangeRequest, publish func
 			if err != nil || best.conn != from.conn {
 				return err
 			}
+
 			if s.At.IsZero() {
 				continue
 			}
+
 			s.At = best.at
+
 		case r, open := <-responses:
 			switch {
 			case !open || r.GetCanceled():
@@ -110,15 +126,20 @@ func (c *Client) stream(ctx context.Context, keys *pb.RangeRequest, publish func
 						_ = sleep.For(ctx, hedgeDelay)
 					}
 				}
+
 				return err
+
 			case s.At.IsZero():
-				// The watch begins before the read. One that begins in the past would wait up to 100 ms for etcd to catch up.
+				// The watch begins before the read. One that begins in the past would wait up to
+				// 100 ms for etcd to catch up.
 				if s, err = c.list(ctx, keys); err != nil {
 					return err
 				}
 			}
+
 			s = c.apply(s, r.GetEvents())
 		}
+
 		publish(s)
 	}
 }
@@ -126,19 +147,23 @@ func (c *Client) stream(ctx context.Context, keys *pb.RangeRequest, publish func
 // receive sends the responses of a new watch to out, and closes it when the stream ends.
 func receive(ctx context.Context, conn *grpc.ClientConn, keys *pb.RangeRequest, out chan<- *pb.WatchResponse) {
 	defer close(out)
+
 	stream, err := pb.NewWatchClient(conn).Watch(withLeader(ctx))
 	if err != nil {
 		return
 	}
+
 	create := &pb.WatchCreateRequest{Key: keys.Key, RangeEnd: keys.RangeEnd}
 	if stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}) != nil {
 		return
 	}
+
 	for {
 		r, err := stream.Recv()
 		if err != nil {
 			return
 		}
+
 		select {
 		case out <- r:
 		case <-ctx.Done():
@@ -156,15 +181,21 @@ func (c *Client) apply(s store.State, events []*mvccpb.Event) store.State {
 		if v.Version <= known {
 			continue
 		}
+
 		s.Version = v.Version
 		s.At = time.Now()
-		i, found := slices.BinarySearchFunc(s.Values, v.Key, func(v store.Value, key string) int { return strings.Compare(v.Key, key) })
+
+		i, found := slices.BinarySearchFunc(s.Values, v.Key, func(v store.Value, key string) int {
+			return strings.Compare(v.Key, key)
+		})
 		if found {
 			s.Values = slices.Delete(s.Values, i, i+1)
 		}
+
 		if e.GetType() == mvccpb.Event_PUT {
 			s.Values = slices.Insert(s.Values, i, v)
 		}
 	}
+
 	return s
 }

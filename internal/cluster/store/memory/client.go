@@ -21,6 +21,7 @@ var _ store.Store = (*Client)(nil)
 func (c *Client) Cut(cut bool) {
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
+
 	c.cut = cut
 	c.server.notify()
 }
@@ -29,12 +30,14 @@ func (c *Client) Cut(cut bool) {
 func request[T any](ctx context.Context, c *Client, f func(*Server) (T, error)) (none T, err error) {
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
+
 	switch {
 	case ctx.Err() != nil:
 		return none, ctx.Err()
 	case c.cut || c.server.down:
 		return none, store.ErrUnavailable
 	}
+
 	return f(c.server)
 }
 
@@ -63,6 +66,7 @@ func (c *Client) Watch(ctx context.Context, prefix string) iter.Seq[store.State]
 			c.server.mu.Lock()
 			changed := c.server.changed
 			c.server.mu.Unlock()
+
 			state, err := c.List(ctx, prefix)
 			if ctx.Err() != nil {
 				return
@@ -70,10 +74,14 @@ func (c *Client) Watch(ctx context.Context, prefix string) iter.Seq[store.State]
 			if err != nil {
 				state, state.Err = last, err
 			}
-			news := first || (err == nil) != (last.Err == nil) || !slices.EqualFunc(state.Values, last.Values, sameValue)
+
+			news := first ||
+				(err == nil) != (last.Err == nil) ||
+				!slices.EqualFunc(state.Values, last.Values, sameValue)
 			if news && !yield(state) {
 				return
 			}
+
 			last = state
 			select {
 			case <-changed:

@@ -31,7 +31,12 @@ type lease struct {
 
 // New returns an empty store.
 func New() *Server {
-	return &Server{version: 1, values: map[string]store.Value{}, leases: map[store.LeaseID]*lease{}, changed: make(chan struct{})}
+	return &Server{
+		version: 1,
+		values:  map[string]store.Value{},
+		leases:  map[store.LeaseID]*lease{},
+		changed: make(chan struct{}),
+	}
 }
 
 // Client returns a new connection to the store.
@@ -41,13 +46,16 @@ func (s *Server) Client() *Client { return &Client{server: s} }
 func (s *Server) Down(down bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.down = down
+
 	for _, l := range s.leases {
 		l.expiry.Stop()
 		if !down {
 			l.expiry.Reset(l.ttl)
 		}
 	}
+
 	s.notify()
 }
 
@@ -82,6 +90,7 @@ func (s *Server) list(prefix string) store.State {
 			state.Values = append(state.Values, v)
 		}
 	}
+
 	return state
 }
 
@@ -91,23 +100,35 @@ func (s *Server) commit(t store.Txn) (store.State, error) {
 			return store.State{}, store.ErrChanged
 		}
 	}
+
 	if t.Lease != 0 && len(t.Put) > 0 && s.leases[t.Lease] == nil {
 		return store.State{}, store.ErrLeaseLost
 	}
+
 	s.version++
 	for key, data := range t.Put {
 		created := s.values[key].Created
 		if created == 0 {
 			created = s.version
 		}
-		s.values[key] = store.Value{Key: key, Data: bytes.Clone(data), Version: s.version, Created: created, Lease: t.Lease}
+
+		s.values[key] = store.Value{
+			Key:     key,
+			Data:    bytes.Clone(data),
+			Version: s.version,
+			Created: created,
+			Lease:   t.Lease,
+		}
 	}
+
 	for _, key := range t.Delete {
 		delete(s.values, key)
 	}
+
 	s.notify()
 	if t.List == "" {
 		return store.State{Version: s.version, At: time.Now()}, nil
 	}
+
 	return s.list(t.List), nil
 }

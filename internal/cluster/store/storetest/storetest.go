@@ -62,20 +62,32 @@ func transactions(t *testing.T, s store.Store) {
 	ctx := t.Context()
 	first := must(store.Put(ctx, s, "txn/a", []byte("1"), 0))(t)
 	must(store.Put(ctx, s, "txn0", []byte("beside the prefix"), 0))(t)
-	_, err := s.Commit(ctx, store.Txn{If: map[string]store.Version{"txn/a": 0}, Put: map[string][]byte{"txn/c": nil}, Delete: []string{"txn/a"}})
+
+	_, err := s.Commit(ctx, store.Txn{
+		If:     map[string]store.Version{"txn/a": 0},
+		Put:    map[string][]byte{"txn/c": nil},
+		Delete: []string{"txn/a"},
+	})
+
 	want(t, "a failed condition", err, store.ErrChanged)
 	after := must(s.Commit(ctx, store.Txn{
-		If: map[string]store.Version{"txn/a": first, "txn/b": 0}, Put: map[string][]byte{"txn/b": []byte("3"), "txn/a": []byte("2")}, List: "txn/",
+		If:   map[string]store.Version{"txn/a": first, "txn/b": 0},
+		Put:  map[string][]byte{"txn/b": []byte("3"), "txn/a": []byte("2")},
+		List: "txn/",
 	}))(t)
+
 	if got := text(after); got != "txn/a=2 txn/b=3" {
 		t.Errorf("after the transaction: %s", got)
 	}
+
 	v := must(s.Get(ctx, "txn/a"))(t)
 	if v.Created != first || v.Version != after.Version || v.Version <= first {
 		t.Errorf("got %+v, want it created at %d and changed at %d", v, first, after.Version)
 	}
+
 	want(t, "deleting an old version", store.Delete(ctx, s, "txn/a", first), store.ErrChanged)
 	want(t, "deleting", store.Delete(ctx, s, "txn/a", after.Version), nil)
+
 	if v := must(s.Get(ctx, "txn/a"))(t); v.Version != 0 {
 		t.Errorf("a deleted key: %+v", v)
 	}
@@ -91,16 +103,19 @@ func watch(t *testing.T, s store.Store) {
 		{"watch/a=2 watch/b=3", store.Txn{Delete: []string{"watch/a"}}},
 		{"watch/b=3", store.Txn{}},
 	}
+
 	for state := range s.Watch(t.Context(), "watch/") {
 		if got := text(state); got != steps[0].want || state.Err != nil {
 			t.Fatalf("got %q, %v; want %q", got, state.Err, steps[0].want)
 		}
+
 		must(s.Commit(t.Context(), steps[0].next))(t)
 		steps = steps[1:]
 		if len(steps) == 0 {
 			return
 		}
 	}
+
 	t.Fatal("the watch has ended")
 }
 
@@ -109,9 +124,11 @@ func leases(t *testing.T, s store.Store) {
 	l := grant(t, s)
 	put := store.Txn{Put: map[string][]byte{"lease/a": nil}, Lease: l.ID()}
 	version := must(s.Commit(ctx, put))(t).Version
+
 	want(t, "revoking", l.Revoke(ctx), nil)
 	want(t, "revoking again", l.Revoke(ctx), nil)
 	want(t, "waiting for the key to go", s.Await(ctx, "lease/a", version), nil)
+
 	_, err := s.Commit(ctx, put)
 	want(t, "using a revoked lease", err, store.ErrLeaseLost)
 	_, err = s.Resume(ctx, l.ID())
@@ -121,8 +138,10 @@ func leases(t *testing.T, s store.Store) {
 // awaitQueue waits until the contenders for "queue/a" are as in want, where a dot marks one that waits.
 func awaitQueue(t *testing.T, s store.Store, want string) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	var got string
 	for state := range s.Watch(ctx, "queue/a/") {
 		got = ""
@@ -131,10 +150,12 @@ func awaitQueue(t *testing.T, s store.Store, want string) {
 				got += string(h.Data) + map[bool]string{true: "."}[h.Waiting]
 			}
 		}
+
 		if got == want {
 			return
 		}
 	}
+
 	t.Fatalf("the queue is %q, want %q", got, want)
 }
 
@@ -148,6 +169,7 @@ func queue(t *testing.T, s store.Store) {
 			h, _ := store.Hold(ctx, s, l, "queue/a", store.HoldOptions{Data: []byte(data), Shared: shared})
 			result <- h
 		}()
+
 		return result
 	}
 	r := <-contend(ctx, "r", true)
@@ -161,7 +183,11 @@ func queue(t *testing.T, s store.Store) {
 	late := contend(ctx, "s", true)
 	awaitQueue(t, s, "rqW.X.s.")
 
-	_, err := store.Hold(ctx, s, grant(t, s), "queue/a", store.HoldOptions{Data: []byte("n"), Shared: true, NoWait: true})
+	_, err := store.Hold(ctx, s, grant(t, s), "queue/a", store.HoldOptions{
+		Data:   []byte("n"),
+		Shared: true,
+		NoWait: true,
+	})
 	if busy, ok := errors.AsType[*store.BusyError](err); !ok || len(busy.Ahead) != 5 {
 		t.Fatalf("without waiting: got %v, want five ahead", err)
 	}
@@ -190,15 +216,19 @@ func exclusion(t *testing.T, s store.Store) {
 		if err != nil {
 			return err
 		}
+
 		others := inside.Add(1) - 1
 		before := lastToken.Swap(h.Token)
 		_, err = s.Commit(t.Context(), store.Txn{If: map[string]store.Version{h.Key: h.Version}})
 		inside.Add(-1)
+
 		if others > 0 || before >= h.Token {
 			err = fmt.Errorf("%d other holders, token %d after %d", others, h.Token, before)
 		}
+
 		return errors.Join(err, h.Release(t.Context()))
 	}
+
 	var all sync.WaitGroup
 	for range 5 {
 		l := grant(t, s)
@@ -210,6 +240,7 @@ func exclusion(t *testing.T, s store.Store) {
 			}
 		})
 	}
+
 	all.Wait()
 }
 
@@ -218,14 +249,18 @@ func resume(t *testing.T, s store.Store) {
 	l := grant(t, s)
 	me := store.HoldOptions{ID: "me", NoWait: true}
 	before := must(store.Hold(ctx, s, l, "resume", me))(t)
+
 	l.Detach()
 	<-before.Lost()
+
 	_, err := store.Hold(ctx, s, grant(t, s), "resume", me)
 	if _, ok := errors.AsType[*store.BusyError](err); !ok {
 		t.Fatalf("the same ID with another lease: got %v, want it busy", err)
 	}
+
 	l = must(s.Resume(ctx, l.ID()))(t)
 	defer l.Detach()
+
 	if after := must(store.Hold(ctx, s, l, "resume", me))(t); after.Token != before.Token {
 		t.Errorf("token %d after the restart, want %d", after.Token, before.Token)
 	}

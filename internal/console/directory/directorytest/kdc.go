@@ -37,6 +37,7 @@ func NewKDC(t testing.TB, services ...string) *KDC {
 	for _, service := range services {
 		must(t, keys.AddEntry(service, realm, rand.Text(), time.Now(), 1, cipher))
 	}
+
 	data, err := keys.Marshal()
 	must(t, err)
 	return &KDC{write(t, data), t, keys}
@@ -63,12 +64,15 @@ func (k *KDC) Token(t Ticket) string {
 	ticket, key, err := messages.NewTicket(name(t.User), cmp.Or(t.Realm, realm), name(cmp.Or(t.Service, "HTTP/lvs1")), realm,
 		types.NewKrbFlags(), k.keys, cipher, 1, start, start, start.Add(time.Hour), start.Add(time.Hour))
 	must(k.t, err)
+
 	first, err := spnego.NewNegTokenInitKRB5(&client.Client{Credentials: credentials.New(t.User, realm)}, ticket, key)
 	must(k.t, err)
+
 	token := first.MechTokenBytes
 	if !t.Bare {
 		token, err = (&spnego.SPNEGOToken{Init: true, NegTokenInit: first}).Marshal()
 		must(k.t, err)
 	}
+
 	return base64.StdEncoding.EncodeToString(token)
 }

@@ -21,12 +21,15 @@ type session struct {
 
 func (s *Server) serve(conn net.Conn) {
 	defer conn.Close()
+
 	for c := (&session{conn: conn}); ; {
 		message, err := ber.ReadPacket(c.conn)
 		if err != nil {
 			return
 		}
+
 		c.id = message.Children[0]
+
 		switch request := message.Children[1]; request.Tag {
 		case ldap.ApplicationExtendedRequest: // StartTLS
 			c.finish(ldap.ApplicationExtendedResponse, 0)
@@ -47,9 +50,11 @@ func (s *Server) begin(dn string) (_ map[string]Entry, code uint16) {
 	entries := maps.Clone(s.entries)
 	hook := s.hooks[dn]
 	s.mu.Unlock()
+
 	if hook != nil {
 		code = hook()
 	}
+
 	return entries, code
 }
 
@@ -57,11 +62,13 @@ func (s *Server) bind(c *session, dn, password string) uint16 {
 	if _, encrypted := c.conn.(*tls.Conn); !encrypted {
 		s.t.Errorf("the password of %s came in plain text", dn)
 	}
+
 	entries, code := s.begin(dn)
 	c.bound = code == 0 && entries[dn] != nil && password == Password
 	if code == 0 && !c.bound && password != "" {
 		return ldap.LDAPResultInvalidCredentials
 	}
+
 	return code
 }
 
@@ -69,6 +76,7 @@ func (s *Server) search(c *session, request *ber.Packet) uint16 {
 	base := field(request, 0)
 	scope := request.Children[1].Value.(int64)
 	room := request.Children[3].Value.(int64)
+
 	entries, code := s.begin(base)
 	if code != 0 {
 		return code
@@ -76,18 +84,22 @@ func (s *Server) search(c *session, request *ber.Packet) uint16 {
 	if !c.bound || entries[base] == nil {
 		return ldap.LDAPResultNoSuchObject
 	}
+
 	room = min(room, cmp.Or(s.SizeLimit.Load(), room))
 	for dn, e := range entries {
 		inScope := dn == base || scope == ldap.ScopeWholeSubtree && strings.HasSuffix(dn, ","+base)
 		if !inScope || !e.matches(request.Children[6]) {
 			continue
 		}
+
 		room--
 		if room < 0 {
 			return ldap.LDAPResultSizeLimitExceeded
 		}
+
 		c.send(ldap.ApplicationSearchResultEntry, text(dn), e.encode(request.Children[7].Children))
 	}
+
 	return 0
 }
 
@@ -102,8 +114,11 @@ func (e Entry) matches(filter *ber.Packet) bool {
 	case ldap.FilterPresent:
 		return filter.Data.String() == "objectClass" || len(e[filter.Data.String()]) > 0
 	}
+
 	last := len(filter.Children) - 1 // equality; a matching rule before the attribute is ignored
-	return slices.ContainsFunc(e[field(filter, last-1)], func(v string) bool { return strings.EqualFold(v, field(filter, last)) })
+	return slices.ContainsFunc(e[field(filter, last-1)], func(v string) bool {
+		return strings.EqualFold(v, field(filter, last))
+	})
 }
 
 // encode returns the named attributes.
@@ -114,10 +129,12 @@ func (e Entry) encode(names []*ber.Packet) *ber.Packet {
 		for _, v := range e[name.Data.String()] {
 			values.AppendChild(text(v))
 		}
+
 		if len(values.Children) > 0 {
 			all.AppendChild(list(ber.ClassUniversal, ber.TagSequence, name, values))
 		}
 	}
+
 	return all
 }
 

@@ -32,8 +32,8 @@ const (
 // An Entry holds the values of each attribute.
 type Entry map[string][]string
 
-// A Server answers like the slapd of test/fleet/logins: it ignores case, lets an empty password bind, and lets only bound
-// users search.
+// A Server answers like the slapd of test/fleet/logins: it ignores case, lets an empty password
+// bind, and lets only bound users search.
 type Server struct {
 	LDAPS, StartTLS      string // URLs
 	CAFile, PasswordFile string
@@ -54,14 +54,19 @@ func NewServer(t testing.TB) *Server {
 	template := &x509.Certificate{NotAfter: time.Now().AddDate(1, 0, 0), IPAddresses: []net.IP{{127, 0, 0, 1}}}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	must(t, err)
+
 	s := &Server{
-		CAFile: write(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})), PasswordFile: write(t, []byte(Password)),
-		t: t, tls: &tls.Config{
+		CAFile:       write(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})),
+		PasswordFile: write(t, []byte(Password)),
+		t:            t,
+		tls: &tls.Config{
 			Certificates:     []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: private}},
 			CurvePreferences: []tls.CurveID{tls.X25519},
 		},
-		entries: map[string]Entry{People: {}, Searcher: {}, Admins: {}, Operators: {}, Viewers: {}}, hooks: map[string]func() uint16{},
+		entries: map[string]Entry{People: {}, Searcher: {}, Admins: {}, Operators: {}, Viewers: {}},
+		hooks:   map[string]func() uint16{},
 	}
+
 	s.LDAPS, s.StartTLS = s.listen("ldaps"), s.listen("ldap")
 	return s
 }
@@ -69,9 +74,11 @@ func NewServer(t testing.TB) *Server {
 func (s *Server) listen(scheme string) (url string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err)
+
 	if scheme == "ldaps" {
 		l = tls.NewListener(l, s.tls)
 	}
+
 	var all sync.WaitGroup
 	all.Go(func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
@@ -82,6 +89,7 @@ func (s *Server) listen(scheme string) (url string) {
 		l.Close()
 		all.Wait()
 	})
+
 	return scheme + "://" + l.Addr().String()
 }
 
@@ -96,6 +104,7 @@ func (s *Server) Settings(more ...string) string {
 func (s *Server) Set(dn string, e Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.entries[dn] = e
 	if e == nil {
 		delete(s.entries, dn)

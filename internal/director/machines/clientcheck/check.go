@@ -31,7 +31,8 @@ type Site struct {
 	Shared  bool         // other directors forward the service too
 	Brief   bool         // try a new router only if no other way works
 	Mode    string       // as in status.ClientCheck
-	// Trials, unless it is nil, has an element for each check that is trying a new router. A round waits a while for room.
+	// Trials, unless it is nil, has an element for each check that is trying a new router. A round
+	// waits a while for room.
 	Trials chan struct{}
 	// Find returns the real servers of the connections from some clients to an address, or nil if it can't tell.
 	Find func(to netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr
@@ -51,8 +52,15 @@ type Check struct {
 // New returns the check for a compiled request. delay is the time between its rounds.
 func New(visit checker.Visit, to netip.AddrPort, delay time.Duration) *Check {
 	return &Check{
-		request: request.Request{Visit: visit, To: to}, delay: delay, tally: newTally(),
-		status: status.ClientCheck{Service: to, URL: redact.URL(visit.URL), Timeout: visit.Timeout.Seconds(), Ways: []status.RequestWay{}},
+		request: request.Request{Visit: visit, To: to},
+		delay:   delay,
+		tally:   newTally(),
+		status: status.ClientCheck{
+			Service: to,
+			URL:     redact.URL(visit.URL),
+			Timeout: visit.Timeout.Seconds(),
+			Ways:    []status.RequestWay{},
+		},
 	}
 }
 
@@ -66,6 +74,7 @@ func (c *Check) Status() status.ClientCheck {
 func (c *Check) publish(change func(*status.ClientCheck)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.tally.fill(&c.status)
 	change(&c.status)
 }
@@ -95,10 +104,12 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 	r := &round{Check: c, Site: s, settled: map[netip.Addr]bool{}}
 	c.tally.keep(s, c.began.Add(c.delay-max(forgetAfter, 3*c.delay))) // a slow round must not outlast its own failures
 	c.began = time.Now()
+
 	c.publish(func(out *status.ClientCheck) {
 		out.Servers = len(s.Servers)
 		out.Mode = s.Mode
 	})
+
 	untried := r.run(ctx)
 	if !r.counted || !s.Brief { // last, so that their timeouts delay no finding
 		r.tryRouters(ctx, untried)
@@ -106,6 +117,7 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	c.publish(func(out *status.ClientCheck) {
 		out.Rounds = out.Rounds + 1
 		out.Unsent = ""
@@ -120,6 +132,7 @@ func excuse(senders []Sender, ways []status.RequestWay) string {
 	if len(senders) == 0 {
 		return "no other director or agent answers"
 	}
+
 	var reasons []string
 	for _, m := range senders[:min(len(senders), mostSenders)] {
 		var own []string
@@ -128,7 +141,9 @@ func excuse(senders []Sender, ways []status.RequestWay) string {
 				own = append(own, w.Unsent)
 			}
 		}
+
 		reasons = append(reasons, m.Name+": "+strings.Join(own, ", and "))
 	}
+
 	return strings.Join(reasons, "; ")
 }

@@ -45,17 +45,21 @@ func TestFaults(t *testing.T) {
 			if !row.early {
 				m.rounds(2)
 			}
+
 			m.fault = row.fault
 			m.rounds(4)
+
 			s := m.Status()
 			if m.failures() != row.want || !strings.HasPrefix(s.Unsent, row.unsent) || (s.Unsent == "") != (row.unsent == "") || row.unsent != "" && !s.Passed.IsZero() {
 				t.Errorf("%s: got %q and %+v, want %q and %q", name, m.failures(), s, row.want, row.unsent)
 			}
+
 			m.fault = healthy
 			m.rounds(1)
 			if m.failures() != "" {
 				t.Errorf("%s: %q outlasts the fault", name, m.failures())
 			}
+
 			m.rounds(7)
 			if len(row.senders) > 0 && (m.Status().Unsent != "" || time.Since(m.Status().Passed) > delay) {
 				t.Errorf("%s: no request passes afterwards: %+v", name, m.Status())
@@ -81,6 +85,7 @@ func TestSpeed(t *testing.T) {
 			}
 		})
 	}
+
 	if late > 2 {
 		t.Errorf("%d of 200 faults took more than 20 s", late)
 	}
@@ -92,6 +97,7 @@ func TestOneLostRequest(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newModel(t, 9)
 				m.blind = blind
+
 				for range 3 {
 					m.rounds(2)
 					next := m.sent + 1
@@ -140,11 +146,23 @@ func TestCost(t *testing.T) {
 
 func TestFailuresEnd(t *testing.T) {
 	for name, change := range map[string]func(*model){
-		"the server leaves the pool": func(m *model) { m.Servers = m.Servers[:1]; m.rounds(1) },
-		"the sender falls silent":    func(m *model) { m.Senders = nil; m.rounds(1) },
-		"the sender refuses":         func(m *model) { m.fault = when(checker.NotSent, always); m.rounds(1) },
-		"the server gets no request": func(m *model) { m.choose = func() int { return 1 }; m.rounds(13) },
-		"the director stands by":     func(m *model) { m.Suspend() },
+		"the server leaves the pool": func(m *model) {
+			m.Servers = m.Servers[:1]
+			m.rounds(1)
+		},
+		"the sender falls silent": func(m *model) {
+			m.Senders = nil
+			m.rounds(1)
+		},
+		"the sender refuses": func(m *model) {
+			m.fault = when(checker.NotSent, always)
+			m.rounds(1)
+		},
+		"the server gets no request": func(m *model) {
+			m.choose = func() int { return 1 }
+			m.rounds(13)
+		},
+		"the director stands by": func(m *model) { m.Suspend() },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m := newModel(t, 9)
@@ -153,6 +171,7 @@ func TestFailuresEnd(t *testing.T) {
 			if m.failures() == "" {
 				t.Fatal("nothing fails")
 			}
+
 			change(m)
 			if m.failures() != "" {
 				t.Errorf("%s: %q stays", name, m.failures())
@@ -195,6 +214,7 @@ func TestWhatIsNoSuccess(t *testing.T) {
 		if !m.Status().Passed.IsZero() || !strings.Contains(m.Status().Unsent, "back to this real server") {
 			t.Errorf("a server's request to itself: %+v", m.Status())
 		}
+
 		m = newModel(t, 9)
 		m.Brief = true
 		m.fault = when(checker.NoSYNACK, toSecond)
@@ -211,17 +231,24 @@ func TestTrialsOfRoutersAreLimited(t *testing.T) {
 		tried := false
 		m.Mode = "dr"
 		m.Trials = make(chan struct{}, 1)
-		m.fault = func(t trip) checker.Stage { tried = tried || t.byRouter; return "" }
+
+		m.fault = func(t trip) checker.Stage {
+			tried = tried || t.byRouter
+			return ""
+		}
+
 		m.Trials <- struct{}{}
 		m.rounds(1)
 		if tried {
 			t.Error("the router was tried out of turn")
 		}
+
 		<-m.Trials
 		m.rounds(1)
 		if !tried || len(m.Trials) != 0 || m.Status().Mode != "dr" || m.Status().Timeout != 3 {
 			t.Errorf("tried: %v, trials: %d, status: %+v", tried, len(m.Trials), m.Status())
 		}
+
 		only := newModel(t, 9)
 		only.Trials = m.Trials
 		only.fault = when(checker.NotSent, func(t trip) bool { return !t.byRouter })
@@ -239,6 +266,7 @@ func TestLateRoundKeepsItsFailures(t *testing.T) {
 		m := newModel(t, 9)
 		m.fault = when(checker.WrongStatus, toSecond)
 		m.rounds(1)
+
 		since := m.Status().Failures[0].Since
 		_ = sleep.For(t.Context(), 2*forgetAfter)
 		m.rounds(1)

@@ -47,16 +47,20 @@ func newModel(t *testing.T, senders ...int) *model {
 	m := &model{t: t, table: map[netip.AddrPort]netip.Addr{}, fault: func(trip) checker.Stage { return "" }}
 	m.Check = New(checker.Visit{URL: "http://a/", Timeout: checker.VisitTimeout}, netip.MustParseAddrPort("192.0.2.100:80"), delay)
 	m.Servers = []netip.Addr{server(1), server(2), server(3)}
+
 	m.Find = func(_ netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {
 		if m.blind {
 			return nil
 		}
+
 		found := map[netip.AddrPort]netip.Addr{}
 		for _, client := range clients {
 			found[client] = m.table[client]
 		}
+
 		return found
 	}
+
 	for _, n := range senders {
 		m.Senders = append(m.Senders, Sender{fmt.Sprint("m", n), []netip.Addr{server(n)}, func(ctx context.Context, q request.Request) request.Result {
 			r := m.send(n, &q)
@@ -66,21 +70,25 @@ func newModel(t *testing.T, senders ...int) *model {
 			return r
 		}})
 	}
+
 	return m
 }
 
 func (m *model) send(from int, q *request.Request) (r request.Result) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	m.sent++
 	to := m.turn%len(m.Servers) + 1
 	if m.choose != nil {
 		to = m.choose()
 	}
+
 	r.From = netip.AddrPortFrom(server(from), uint16(m.sent))
 	if q.ByRouter {
 		r.Router = router
 	}
+
 	r.Stage = m.fault(trip{from, to, q.ByRouter})
 	switch r.Stage {
 	case checker.NotSent:
@@ -93,6 +101,7 @@ func (m *model) send(from int, q *request.Request) (r request.Result) {
 	case "":
 		r.Stage = checker.Passed
 	}
+
 	m.turn++
 	m.table[r.From] = server(to)
 	r.AtHome = from == to && q.AtHome
@@ -101,6 +110,7 @@ func (m *model) send(from int, q *request.Request) (r request.Result) {
 	} else {
 		m.pages++
 	}
+
 	return r
 }
 
@@ -126,8 +136,10 @@ func (m *model) failures() (text string) {
 		if f.Lost {
 			f.Stage = lost
 		}
+
 		text += " " + string(f.Stage) + ";"
 	}
+
 	return text
 }
 

@@ -37,17 +37,21 @@ func (r *round) run(ctx context.Context) (untried []*Sender) {
 	for i := range r.Senders {
 		m := &r.Senders[i]
 		routed := r.tally.way(way{m.Name, true})
+
 		straight := way{m.Name, false}
 		spare := used >= mostSenders || asked >= mostAsked
-		if (spare || r.missing(m, nil) == 0) && len(r.tally.failing(straight))+len(r.tally.failing(way{m.Name, true})) == 0 {
+		if (spare || r.missing(m, nil) == 0) &&
+			len(r.tally.failing(straight))+len(r.tally.failing(way{m.Name, true})) == 0 {
 			continue
 		}
+
 		first := routed.Worked || len(r.tally.failing(way{m.Name, true})) > 0
 		sent := first && r.walk(ctx, m, true, 0)
 		sent = r.walk(ctx, m, false, 0) || sent
 		if sent {
 			used++
 		}
+
 		if !time.Now().Before(routed.retryAt) {
 			asked++
 			if !first {
@@ -55,6 +59,7 @@ func (r *round) run(ctx context.Context) (untried []*Sender) {
 			}
 		}
 	}
+
 	return untried
 }
 
@@ -66,6 +71,7 @@ func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 		if !r.counted { // a router is the only hope
 			wait = longestRest
 		}
+
 		select {
 		case r.Trials <- struct{}{}:
 			defer func() { <-r.Trials }()
@@ -75,9 +81,12 @@ func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 			return
 		}
 	}
+
 	for _, m := range untried {
 		began := time.Now()
-		if r.walk(ctx, m, true, 1) && !r.tally.way(way{m.Name, true}).Worked && (r.counted || time.Since(began) >= r.request.Timeout) {
+		if r.walk(ctx, m, true, 1) &&
+			!r.tally.way(way{m.Name, true}).Worked &&
+			(r.counted || time.Since(began) >= r.request.Timeout) {
 			return
 		}
 	}
@@ -91,13 +100,15 @@ func (r *round) missing(m *Sender, visited map[netip.Addr]bool) int {
 			open++
 		}
 	}
+
 	return max(0, min(open, min(goal, len(r.Servers))-len(r.settled)-r.blind))
 }
 
 // alone reports whether all other senders have been tried in vain. A real server then has to test itself.
 func (r *round) alone(m *Sender) bool {
 	return !slices.ContainsFunc(r.Senders, func(other Sender) bool {
-		return other.Name != m.Name && (r.tally.hasWorked(other.Name) || r.tally.way(way{other.Name, false}).Unsent == "")
+		return other.Name != m.Name &&
+			(r.tally.hasWorked(other.Name) || r.tally.way(way{other.Name, false}).Unsent == "")
 	})
 }
 
@@ -109,9 +120,11 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 	state := r.tally.way(w)
 	visited := map[netip.Addr]bool{}
 	counted := false
+
 	if began.Before(state.retryAt) {
 		return false
 	}
+
 	for total := 0; total < mostRequests && ctx.Err() == nil; {
 		n, due := r.repeats(w, began)
 		if total == 0 || !r.Sticky {
@@ -123,19 +136,29 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 		if r.Sticky || byRouter && !state.Worked {
 			n = 1
 		}
+
 		total += n
+
 		arrived := false
 		for _, o := range r.batch(ctx, m, byRouter, n) {
 			counts := r.take(&o)
 			sent = sent || o.Stage != checker.NotSent
 			counted = counted || counts
 			visited[o.server] = true
+
 			if o.Stage == checker.Looped && least == 1 { // the next one goes to another server
 				least++
 			}
-			arrived = arrived || o.Stage == checker.Looped || o.AtHome || o.Stage.Responded() || o.server.IsValid() && (counts || state.Worked)
+
+			arrived = arrived ||
+				o.Stage == checker.Looped ||
+				o.AtHome ||
+				o.Stage.Responded() ||
+				o.server.IsValid() && (counts || state.Worked)
 		}
+
 		r.publish(func(*status.ClientCheck) {})
+
 		if n, _ := r.repeats(w, began); !arrived && n == 0 {
 			if !counted { // the way does not work, or the sender refuses
 				state.rest = min(max(2*state.rest, r.delay/2), longestRest)
@@ -144,14 +167,16 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 			break
 		}
 	}
+
 	if counted {
 		state.rest = 0
 	}
+
 	return sent
 }
 
-// repeats returns how many requests a way needs to confirm or to end its failures, and when they are due. A failure that
-// has been confirmed needs one request in each round.
+// repeats returns how many requests a way needs to confirm or to end its failures, and when they
+// are due. A failure that has been confirmed needs one request in each round.
 func (r *round) repeats(w way, began time.Time) (n int, due time.Time) {
 	for _, f := range r.tally.failing(w) {
 		if !f.confirmed() {
@@ -161,12 +186,14 @@ func (r *round) repeats(w way, began time.Time) (n int, due time.Time) {
 			n = max(n, min(goal, len(r.Servers)))
 		}
 	}
+
 	return n, due
 }
 
 func (r *round) take(o *outcome) bool {
 	counts := r.tally.note(o)
 	r.counted = r.counted || counts
+
 	switch {
 	case !o.Stage.Responded():
 	case o.server.IsValid():
@@ -174,6 +201,7 @@ func (r *round) take(o *outcome) bool {
 	default:
 		r.blind++
 	}
+
 	return counts
 }
 
@@ -182,6 +210,7 @@ func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []ou
 	q := r.request
 	q.ByRouter = byRouter
 	q.AtHome = r.Sticky || r.alone(m)
+
 	outcomes := make([]outcome, n)
 	clients := make([]netip.AddrPort, n)
 	var group sync.WaitGroup
@@ -192,20 +221,25 @@ func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []ou
 			clients[i] = outcomes[i].From
 		})
 	}
+
 	group.Wait()
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	servers := r.Find(q.To, clients)
 	for i := range outcomes {
 		o := &outcomes[i]
 		o.server = servers[o.From]
+
 		unseen := servers != nil && !r.Shared && !o.server.IsValid()
 		if unseen && (o.Stage == checker.Looped || o.AtHome) { // the router takes the sender for the director
 			o.Progress = checker.Progress{Stage: checker.NoSYNACK}
 			o.AtHome = false
 		}
+
 		o.lost = unseen && (o.Stage == checker.NoSYNACK || o.Stage == checker.SYNRefused)
 	}
+
 	return outcomes
 }

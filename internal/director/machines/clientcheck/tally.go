@@ -13,10 +13,12 @@ import (
 )
 
 const (
-	// confirmAfter is the least time between the starts of two failed requests that raise an alarm. It covers the restart
-	// of a server's program, and leaves a quick health check time to take the server out.
+	// confirmAfter is the least time between the starts of two failed requests that raise an alarm.
+	// It covers the restart of a server's program, and leaves a quick health check time to take the
+	// server out.
 	confirmAfter = 1500 * time.Millisecond
-	// blindPasses is how many passes in a row end a failure if the connection table shows no servers: two for each of three.
+	// blindPasses is how many passes in a row end a failure if the connection table shows no
+	// servers: two for each of three.
 	blindPasses = 6
 )
 
@@ -66,8 +68,11 @@ type tally struct {
 
 func newTally() *tally {
 	return &tally{
-		ways: map[way]*wayState{}, answered: map[target]bool{}, ignored: map[target]bool{},
-		failures: map[target]*failure{}, hairpins: map[netip.Addr]bool{},
+		ways:     map[way]*wayState{},
+		answered: map[target]bool{},
+		ignored:  map[target]bool{},
+		failures: map[target]*failure{},
+		hairpins: map[netip.Addr]bool{},
 	}
 }
 
@@ -86,19 +91,23 @@ func (t *tally) note(o *outcome) bool {
 		w.Unsent = o.Reason
 		return false
 	}
+
 	w.Router = o.Router
+
 	if o.Stage.Responded() && !o.AtHome {
 		pair := target{way{sender: o.sender}, o.server}
 		w.Worked = true
 		t.answered[pair] = true
 		delete(t.ignored, pair)
 	}
+
 	w.Unsent = t.doubt(o)
 	if o.Stage == checker.Passed {
 		t.pass(o)
 	} else if w.Unsent == "" {
 		t.fail(o)
 	}
+
 	return w.Unsent == ""
 }
 
@@ -124,12 +133,14 @@ func (t *tally) doubt(o *outcome) string {
 	case t.answered[pair]:
 		return ""
 	}
+
 	t.ignored[pair] = true
 	for other := range t.ignored {
 		if other.server == o.server && other.sender != o.sender && w.Worked { // other servers answer, so the way is fine
 			return ""
 		}
 	}
+
 	return "it has never got a response from " + o.server.String()
 }
 
@@ -143,6 +154,7 @@ func (t *tally) pass(o *outcome) {
 		t.passed = o.began
 		t.ways[o.way].Passed = o.began
 	}
+
 	for at, f := range t.failures {
 		switch {
 		case o.server.IsValid() && at.server == o.server && (at.way == o.way || f.Stage.Responded()):
@@ -162,12 +174,14 @@ func (t *tally) fail(o *outcome) {
 		f = &failure{RequestFailure: status.RequestFailure{From: o.sender, Server: o.server, Since: o.began}}
 		t.failures[o.target] = f
 	}
+
 	f.Router = o.Router
 	f.Progress = o.Progress
 	f.Lost = o.lost
 	f.last = o.began
 	f.passes = 0
 	f.Count++
+
 	before := (target{way: o.way})
 	if o.server.IsValid() && t.failures[before] != nil && t.failures[before].Lost {
 		delete(t.failures, before) // requests arrive again
@@ -200,9 +214,11 @@ func (t *tally) unreached() []netip.Addr {
 	for at := range t.ignored {
 		servers[at.server] = true
 	}
+
 	for at := range t.answered {
 		delete(servers, at.server)
 	}
+
 	return slices.SortedFunc(maps.Keys(servers), netip.Addr.Compare)
 }
 
@@ -210,23 +226,27 @@ func (t *tally) fill(c *status.ClientCheck) {
 	c.Passed = t.passed
 	c.Ways = []status.RequestWay{}
 	c.Failures = nil
+
 	for _, w := range t.ways {
 		if w.Worked || w.Unsent != "" {
 			c.Ways = append(c.Ways, w.RequestWay)
 		}
 	}
+
 	c.Unreached = t.unreached()
 	for _, f := range t.failures {
 		if f.confirmed() {
 			c.Failures = append(c.Failures, f.RequestFailure)
 		}
 	}
+
 	slices.SortFunc(c.Ways, func(a, b status.RequestWay) int {
 		if a.From == b.From && a.ByRouter {
 			return 1
 		}
 		return cmp.Or(cmp.Compare(a.From, b.From), -1)
 	})
+
 	slices.SortFunc(c.Failures, func(a, b status.RequestFailure) int {
 		return cmp.Or(a.Server.Compare(b.Server), cmp.Compare(a.From, b.From), a.Router.Compare(b.Router))
 	})

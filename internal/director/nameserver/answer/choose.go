@@ -20,18 +20,21 @@ func (s *Sites) Add(site int) { *s |= only(site) }
 // Health is the state of a zone's sites. A site that is in neither set is down.
 type Health struct{ Up, Disabled Sites }
 
-// usable returns the sites of a name that are up. If there is none, it returns all that are not disabled, or else all: an
-// empty answer would be cached beyond the fault, and the fault may be this server's own view.
+// usable returns the sites of a name that are up. If there is none, it returns all that are not
+// disabled, or else all: an empty answer would be cached beyond the fault, and the fault may be
+// this server's own view.
 func (h Health) usable(n *zoneconf.ZoneName) (sites Sites, allDown bool) {
 	for _, s := range n.Sites {
 		sites.Add(s.Site)
 	}
+
 	switch {
 	case sites&h.Up != 0:
 		return sites & h.Up, false
 	case sites&^h.Disabled != 0:
 		return sites &^ h.Disabled, true
 	}
+
 	return sites, true
 }
 
@@ -41,6 +44,7 @@ func (h Health) Answers(z *zoneconf.Zone, n *zoneconf.ZoneName) (sites Sites, al
 	if allDown || !n.Failover {
 		return usable, allDown
 	}
+
 	var served [2]bool // the families for which a site is found
 	for _, s := range n.Sites {
 		if !usable.Has(s.Site) {
@@ -49,6 +53,7 @@ func (h Health) Answers(z *zoneconf.Zone, n *zoneconf.ZoneName) (sites Sites, al
 		if !n.ByNetwork {
 			return only(s.Site), false
 		}
+
 		for _, a := range z.Sites[s.Site].Addresses {
 			if !served[familyOf(a)] || len(z.Sites[s.Site].Networks) > 0 {
 				served[familyOf(a)] = true
@@ -56,6 +61,7 @@ func (h Health) Answers(z *zoneconf.Zone, n *zoneconf.ZoneName) (sites Sites, al
 			}
 		}
 	}
+
 	return sites, false
 }
 
@@ -65,17 +71,21 @@ func (z *Zone) choose(n *zoneconf.ZoneName, family int, client netip.Prefix, r *
 	if allDown {
 		return sites, 0
 	}
+
 	if n.Failover && !n.ByNetwork { // a standby site gets no client, not even for a family that the first lacks
 		return first(n, sites), 0
 	}
+
 	for _, s := range n.Sites {
 		if z.sites[s.Site][family].count == 0 {
 			sites &^= only(s.Site)
 		}
 	}
+
 	if sites == 0 {
 		return 0, 0
 	}
+
 	if n.ByNetwork {
 		var near Sites
 		near, scope = z.networks.match(client, sites)
@@ -83,9 +93,11 @@ func (z *Zone) choose(n *zoneconf.ZoneName, family int, client netip.Prefix, r *
 			return near, scope
 		}
 	}
+
 	if n.Failover {
 		return first(n, sites), scope
 	}
+
 	return byWeight(n, sites, r.Random), scope
 }
 
@@ -106,15 +118,18 @@ func byWeight(n *zoneconf.ZoneName, among Sites, random uint32) Sites {
 			total += s.Weight
 		}
 	}
+
 	lot := int(random % uint32(total))
 	for _, s := range n.Sites {
 		if !among.Has(s.Site) {
 			continue
 		}
+
 		lot -= s.Weight
 		if lot < 0 {
 			return only(s.Site)
 		}
 	}
+
 	return 0
 }

@@ -10,8 +10,9 @@ import (
 // limiterSlots is the number of budgets. Each takes 8 bytes.
 const limiterSlots = 1 << 16
 
-// A Limiter limits the responses to each client network, so that forged queries can't aim much traffic at a victim. Networks
-// share a fixed table by a secret hash, so no flood can evict a budget or choose whose it shares. Any goroutine may use it.
+// A Limiter limits the responses to each client network, so that forged queries can't aim much
+// traffic at a victim. Networks share a fixed table by a secret hash, so no flood can evict a
+// budget or choose whose it shares. Any goroutine may use it.
 type Limiter struct {
 	interval time.Duration // what one response costs
 	seed     maphash.Seed
@@ -32,17 +33,20 @@ func Network(a netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(a, [2]int{24, 56}[familyOf(a)]).Masked()
 }
 
-// Allow reports whether a client may get a response, and charges it if so. Names that exist have a budget of their own, so
-// that a flood of random names through a resolver does not cost it the real ones.
+// Allow reports whether a client may get a response, and charges it if so. Names that exist have a
+// budget of their own, so that a flood of random names through a resolver does not cost it the real
+// ones.
 func (l *Limiter) Allow(client netip.Addr, exists bool, now time.Duration) bool {
 	if l == nil {
 		return true
 	}
+
 	key := Network(client).Addr().As16()
 	slot := maphash.Bytes(l.seed, key[:]) % limiterSlots &^ 1
 	if exists {
 		slot++
 	}
+
 	for {
 		was := l.spent[slot].Load()
 		until := max(time.Duration(was), now) + l.interval

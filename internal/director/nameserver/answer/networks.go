@@ -28,16 +28,19 @@ func newNetworks(sites []*zoneconf.Site) networks {
 				}
 				at = trie[at].next[bit]
 			}
+
 			trie[at].site = only(i)
 		}
 	}
+
 	return trie
 }
 
 // match returns the site among the given ones that has the longest network around a client, or none.
 //
-// scope is the length of the largest network around the client in which all addresses get the same result. A resolver uses
-// the answer for all of them (RFC 7871, Section 7.2.1). It exceeds the client's own length if that is too short to decide.
+// scope is the length of the largest network around the client in which all addresses get the same
+// result. A resolver uses the answer for all of them (RFC 7871, Section 7.2.1). It exceeds the
+// client's own length if that is too short to decide.
 func (trie networks) match(client netip.Prefix, among Sites) (site Sites, scope int) {
 	bytes := bytesOf(client.Addr())
 	at := &trie[familyOf(client.Addr())]
@@ -48,10 +51,12 @@ func (trie networks) match(client netip.Prefix, among Sites) (site Sites, scope 
 		if at.next == [2]int32{} {
 			return site, depth
 		}
+
 		next := at.next[bitOf(&bytes, depth)]
 		if next == 0 || depth == client.Bits() {
 			return site, depth + 1
 		}
+
 		at = &trie[next]
 	}
 }

@@ -52,17 +52,19 @@ type query struct {
 // name returns the question's name in wire format.
 func (q *query) name() []byte { return q.question[:len(q.question)-4] }
 
-// parse reads a request, and reports whether it is one: not a response, and complete. It has one question, or none: RFC 8906
-// tests unknown opcodes so, and RFC 7873 asks for a cookie so.
+// parse reads a request, and reports whether it is one: not a response, and complete. It has one
+// question, or none: RFC 8906 tests unknown opcodes so, and RFC 7873 asks for a cookie so.
 func (q *query) parse(msg []byte) bool {
 	if len(msg) < headerSize {
 		return false
 	}
+
 	q.flags = be.Uint16(msg[2:])
 	questions := be.Uint16(msg[4:])
 	if q.flags&flagResponse != 0 || questions > 1 || questions == 1 && !q.readQuestion(msg) {
 		return false
 	}
+
 	at := headerSize + len(q.question)
 	additional := int(be.Uint16(msg[10:]))
 	for left := int(be.Uint16(msg[6:])) + int(be.Uint16(msg[8:])) + additional; left > 0; left-- {
@@ -70,16 +72,20 @@ func (q *query) parse(msg []byte) bool {
 		if fixed < 0 || fixed+10 > len(msg) {
 			return false
 		}
+
 		next := fixed + 10 + int(be.Uint16(msg[fixed+8:]))
 		if next > len(msg) {
 			return false
 		}
+
 		if be.Uint16(msg[fixed:]) == typeOPT {
 			q.badEDNS = q.badEDNS || q.edns || msg[at] != 0 || left > additional // one, at the root, in the last section
 			q.readOPT(msg[fixed:next])
 		}
+
 		at = next
 	}
+
 	return questions == 1 || at == len(msg)
 }
 
@@ -88,9 +94,11 @@ func (q *query) readQuestion(msg []byte) bool {
 	if end < 0 || compressed || end+4 > len(msg) {
 		return false
 	}
+
 	q.question = msg[headerSize : end+4]
 	q.qtype = be.Uint16(msg[end:])
 	q.class = be.Uint16(msg[end+2:])
+
 	return true
 }
 
@@ -106,6 +114,7 @@ func nameEnd(msg []byte, start int) (end int, compressed bool) {
 			return -1, false
 		}
 	}
+
 	return -1, false
 }
 
@@ -115,15 +124,18 @@ func (q *query) readOPT(record []byte) {
 	q.size = int(be.Uint16(record[2:]))
 	q.version = record[5]
 	q.dnssecOK = be.Uint16(record[6:])&flagDNSSECOK != 0
+
 	for options := record[10:]; len(options) > 0 && q.version == 0; {
 		if len(options) < 4 || 4+int(be.Uint16(options[2:])) > len(options) {
 			q.badEDNS = true
 			return
 		}
+
 		end := 4 + int(be.Uint16(options[2:]))
 		if be.Uint16(options) == optionSubnet && !q.readSubnet(options[4:end]) {
 			q.badEDNS = true
 		}
+
 		options = options[end:]
 	}
 }
@@ -133,8 +145,10 @@ func (q *query) readSubnet(data []byte) bool {
 	if len(data) < 4 || q.subnet.IsValid() || data[3] != 0 || len(data)-4 != (int(data[2])+7)/8 {
 		return false
 	}
+
 	var bytes [16]byte
 	copy(bytes[:], data[4:])
+
 	bits := int(data[2])
 	switch be.Uint16(data) {
 	case 1:
@@ -142,5 +156,6 @@ func (q *query) readSubnet(data []byte) bool {
 	case 2:
 		q.subnet = netip.PrefixFrom(netip.AddrFrom16(bytes), bits)
 	}
+
 	return q.subnet.IsValid() && q.subnet == q.subnet.Masked()
 }

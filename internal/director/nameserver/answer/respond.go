@@ -57,30 +57,37 @@ func (z *Zone) Respond(buffer []byte, r *Request) ([]byte, Outcome) {
 	if !q.parse(r.Message) {
 		return nil, Malformed
 	}
+
 	found := (*node)(nil)
 	apex := -1
 	if q.question != nil {
 		found, apex = z.find(q.name())
 	}
+
 	out := response{flags: flagResponse | q.flags&flagsCopied, code: refusal(&q, apex >= 0)}
 	out.wire = append(append(buffer[:0], r.Message[:headerSize]...), q.question...)
 	outcome := Refused
+
 	if out.code == 0 {
 		out.flags |= flagAuthoritative
 	}
+
 	if !r.TCP && !r.Limiter.Allow(r.From, found != nil && out.code == 0, r.Now) {
 		if r.Random&1 == 0 {
 			return nil, Dropped
 		}
 		return out.truncate(&q), Slipped
 	}
+
 	if out.code == 0 {
 		outcome = z.fill(&out, &q, r, found, apex)
 	}
+
 	wire := out.finish(&q)
 	if !r.TCP && len(wire) > min(max(q.size, plainSize), ednsSize) {
 		return out.truncate(&q), Truncated
 	}
+
 	return wire, outcome
 }
 
@@ -100,6 +107,7 @@ func refusal(q *query, inZone bool) uint16 {
 	case !inZone || q.class != classIN || q.qtype == typeAXFR || q.qtype == typeIXFR:
 		return codeRefused
 	}
+
 	return 0
 }
 
@@ -123,15 +131,19 @@ func (z *Zone) fill(out *response, q *query, r *Request, found *node, apex int) 
 			z.addAddresses(out, q, r, found, ipv6)
 		}
 	}
+
 	if out.answers > 0 {
 		return Answered
 	}
+
 	// Resolvers cache an empty answer only if it has the SOA record (RFC 2308, Section 5).
 	out.wire = append(be.AppendUint16(out.wire, uint16(toQuestion+apex)), z.soa...)
 	out.authority = 1
+
 	if found == nil {
 		return NoName
 	}
+
 	return Empty
 }
 
@@ -140,14 +152,17 @@ func (z *Zone) addAddresses(out *response, q *query, r *Request, found *node, fa
 		out.add(found.fixed[family])
 		return
 	}
+
 	client, hasSubnet := q.subnet, q.subnet.Bits() > 0 // a length of 0 asks us not to use the client's address
 	if !hasSubnet {
 		client = netip.PrefixFrom(r.From, r.From.BitLen())
 	}
+
 	sites, scope := z.choose(found.name, family, client, r)
 	if hasSubnet {
 		out.scope = scope
 	}
+
 	for _, s := range found.name.Sites {
 		if sites.Has(s.Site) {
 			out.add(z.sites[s.Site][family])

@@ -38,6 +38,7 @@ func testZone() *zoneconf.Zone {
 	for i := range 50 {
 		many.Addresses = append(many.Addresses, netip.AddrFrom4([4]byte{203, 0, 113, byte(i)}), netip.MustParseAddr(fmt.Sprint("2001:db8::", i)))
 	}
+
 	three := []zoneconf.SiteShare{{Site: 0, Weight: 3}, {Site: 1, Weight: 1}, {Site: 2, Weight: 2}}
 	return &zoneconf.Zone{
 		Name: "sites.example", TTL: 30 * time.Second,
@@ -60,19 +61,23 @@ type change func(*dns.Msg, *Request)
 // request returns a query for "NAME TYPE". A name without a last dot is below the zone.
 func request(t testing.TB, question string, changes ...change) *Request {
 	t.Helper()
+
 	name, kind, _ := strings.Cut(question, " ")
 	if !dns.IsFqdn(name) {
 		name += ".sites.example."
 	}
+
 	m := new(dns.Msg).SetQuestion(name, dns.StringToType[kind])
 	r := &Request{From: netip.MustParseAddr("203.0.113.200"), Health: Health{Up: everywhere}}
 	for _, c := range changes {
 		c(m, r)
 	}
+
 	var err error
 	if r.Message, err = m.Pack(); err != nil {
 		t.Fatal(err)
 	}
+
 	return r
 }
 
@@ -103,11 +108,13 @@ func rawSubnet(data ...byte) change {
 // summary decodes a response with another library, and describes it in a line.
 func summary(t *testing.T, r *Request, wire []byte) string {
 	t.Helper()
+
 	var m dns.Msg
 	err := m.Unpack(wire)
 	if err != nil || !m.Response || m.RecursionAvailable || m.Id != be.Uint16(r.Message) {
 		t.Fatalf("%v in %v", err, &m)
 	}
+
 	words := []string{dns.RcodeToString[m.Rcode]}
 	if m.Authoritative {
 		words = append(words, "aa")
@@ -115,25 +122,30 @@ func summary(t *testing.T, r *Request, wire []byte) string {
 	if m.Truncated {
 		words = append(words, "tc")
 	}
+
 	if len(m.Answer) > 9 {
 		words = append(words, fmt.Sprint(len(m.Answer), " records"))
 		m.Answer = nil
 	}
+
 	for _, record := range m.Answer {
 		words = append(words, strings.TrimPrefix(record.String(), record.Header().String()))
 		if record.Header().Name != m.Question[0].Name {
 			t.Errorf("%v answers %v", record, m.Question)
 		}
 	}
+
 	for _, record := range m.Ns {
 		words = append(words, fmt.Sprint("soa=", record.Header().Name, record.Header().Ttl, "/", record.(*dns.SOA).Minttl))
 	}
+
 	if opt := m.IsEdns0(); opt != nil {
 		words = append(words, fmt.Sprint("opt=", opt.UDPSize()))
 		for _, o := range opt.Option {
 			words = append(words, o.String())
 		}
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -222,6 +234,7 @@ func TestWeights(t *testing.T) {
 			wire, _ := z.Respond(nil, r)
 			got[wire[len(wire)-1]]++
 		}
+
 		if got != row.want {
 			t.Errorf("%s with sites %b: got %v, want %v", row.question, row.up, got, row.want)
 		}
@@ -243,6 +256,7 @@ func TestAnswersAreWhatClientsGet(t *testing.T) {
 					got |= four | six
 				}
 			}
+
 			if shown, _ := r.Health.Answers(c, n); shown != got {
 				t.Errorf("%s with sites %b up: shown are %b, given are %b", n.Name, up, shown, got)
 			}
@@ -257,6 +271,7 @@ func TestScope(t *testing.T) {
 	for i := range 512 {
 		all = append(all, netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 51, byte(100 + i/256), byte(i)}), 32))
 	}
+
 	for _, client := range all {
 		site, scope := trie.match(client, everywhere)
 		for _, other := range all {
@@ -272,6 +287,7 @@ func TestRateLimit(t *testing.T) {
 	z := New(testZone())
 	limiter := NewLimiter(10)
 	limited := func(_ *dns.Msg, r *Request) { r.Limiter = limiter }
+
 	flood := func(r *Request) (got [Outcomes]int) {
 		for r.Random = range uint32(30) {
 			wire, outcome := z.Respond(nil, r)
@@ -280,8 +296,10 @@ func TestRateLimit(t *testing.T) {
 				t.Errorf("a query of %d bytes slips with %d: %s", len(r.Message), len(wire), summary(t, r, wire))
 			}
 		}
+
 		return got
 	}
+
 	for _, row := range []struct {
 		name string
 		r    *Request
@@ -297,6 +315,7 @@ func TestRateLimit(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
 		}
 	}
+
 	// Either may share the slot by chance, but hardly both.
 	if !limiter.Allow(netip.MustParseAddr("192.0.2.1"), true, 0) && !limiter.Allow(netip.MustParseAddr("2001:db8::1"), true, 0) {
 		t.Error("other networks are limited too")
@@ -307,11 +326,13 @@ func TestMalformedGetsNothing(t *testing.T) {
 	z := New(testZone())
 	good := request(t, "near A", subnet("198.51.100.0/24")).Message
 	set := func(at int, to byte) []byte { return slices.Replace(slices.Clone(good), at, at+1, to) }
+
 	long := slices.Concat(good[:10], []byte{0, 0}, slices.Repeat([]byte{1, 'a'}, 128), []byte{0, 0, 1, 0, 1})
 	bad := [][]byte{set(2, 0x80), set(5, 0), set(5, 2), set(6, 0xff), set(headerSize, 0xc0), set(headerSize, 64), long}
 	for n := range good {
 		bad = append(bad, good[:n])
 	}
+
 	for _, message := range bad {
 		if wire, outcome := z.Respond(nil, &Request{Message: message}); wire != nil || outcome != Malformed {
 			t.Errorf("%x gets %x, %v", message, wire, outcome)
@@ -337,12 +358,14 @@ func FuzzRespond(f *testing.F) {
 		f.Add(request(f, question).Message, uint8(15), uint32(0))
 		f.Add(request(f, question, subnet("2001:db8:2::/56")).Message, uint8(2), uint32(7))
 	}
+
 	f.Fuzz(func(t *testing.T, message []byte, sites uint8, random uint32) {
 		r := &Request{Message: message, From: netip.MustParseAddr("198.51.100.1"), Health: Health{Sites(sites & 15), Sites(sites >> 4)}, Random: random}
 		wire, _ := z.Respond(nil, r)
 		if wire == nil {
 			return
 		}
+
 		summary(t, r, wire)
 		end, _ := nameEnd(message, headerSize)
 		if len(wire) > ednsSize || message[5] == 1 && !slices.Equal(wire[headerSize:end+4], message[headerSize:end+4]) {

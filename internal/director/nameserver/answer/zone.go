@@ -1,5 +1,5 @@
-// Package answer turns DNS queries into the responses of a zone whose names lead to sites. It has no sockets and no clock,
-// and allocates nothing for a query.
+// Package answer turns DNS queries into the responses of a zone whose names lead to sites. It has
+// no sockets and no clock, and allocates nothing for a query.
 package answer
 
 import (
@@ -82,29 +82,36 @@ func New(c *zoneconf.Zone) *Zone {
 	ttl := uint32(c.TTL / time.Second)
 	z := &Zone{apex: string(wireName(c.Name)), nodes: map[string]*node{}, networks: newNetworks(c.Sites)}
 	z.add(c.Name)
+
 	soa := append(wireName(c.NameServers[0].Name), wireName("hostmaster."+c.Name)...)
+
 	// Without transfers nothing reads the serial and the three timers. The last number is the TTL of empty answers.
 	for _, n := range []uint32{1, 7200, 900, 1209600, ttl} {
 		soa = be.AppendUint32(soa, n)
 	}
+
 	z.soa = appendRecord(nil, typeSOA, ttl, soa)
+
 	for _, server := range c.NameServers {
 		z.ns.add(typeNS, nameServerTTL, wireName(server.Name))
 		if c.Contains(server.Name) {
 			z.add(server.Name).fixed = addressRecords(server.Addresses, nameServerTTL)
 		}
 	}
+
 	for _, s := range c.Sites {
 		z.sites = append(z.sites, addressRecords(s.Addresses, ttl))
 	}
+
 	for _, n := range c.Names {
 		z.add(n.Name).name = n
 	}
+
 	return z
 }
 
-// add returns the node of a name in the zone. It also creates the names between that and the apex, because NXDOMAIN for one
-// of them would deny all below it (RFC 8020).
+// add returns the node of a name in the zone. It also creates the names between that and the apex,
+// because NXDOMAIN for one of them would deny all below it (RFC 8020).
 func (z *Zone) add(name string) *node {
 	wire := string(wireName(name))
 	for rest := wire; len(rest) >= len(z.apex); rest = rest[1+rest[0]:] {
@@ -112,10 +119,12 @@ func (z *Zone) add(name string) *node {
 			z.nodes[rest] = &node{}
 		}
 	}
+
 	return z.nodes[wire]
 }
 
-// find returns the node of a name, or nil, and the offset of the apex in the name. That is -1 for a name outside the zone.
+// find returns the node of a name, or nil, and the offset of the apex in the name. That is -1 for a
+// name outside the zone.
 func (z *Zone) find(name []byte) (found *node, apex int) {
 	var buffer [maxName]byte
 	lower := buffer[:len(name)]
@@ -125,11 +134,14 @@ func (z *Zone) find(name []byte) (found *node, apex int) {
 		}
 		lower[i] = c
 	}
+
 	for len(lower)-apex > len(z.apex) {
 		apex += 1 + int(lower[apex])
 	}
+
 	if string(lower[apex:]) != z.apex {
 		return nil, -1
 	}
+
 	return z.nodes[string(lower)], apex
 }

@@ -24,9 +24,19 @@ type scope struct {
 }
 
 var predefined = map[string]string{
-	"TRUE": "always_true", "FALSE": "always_false", "HTTP": "req.proto_http", "WAIT_END": "always_true", "LOCALHOST": "src 127.0.0.0/8 ::1",
-	"METH_GET": "method GET HEAD", "METH_HEAD": "method HEAD", "METH_POST": "method POST", "METH_PUT": "method PUT",
-	"METH_DELETE": "method DELETE", "METH_OPTIONS": "method OPTIONS", "METH_TRACE": "method TRACE", "METH_CONNECT": "method CONNECT",
+	"TRUE":         "always_true",
+	"FALSE":        "always_false",
+	"HTTP":         "req.proto_http",
+	"WAIT_END":     "always_true",
+	"LOCALHOST":    "src 127.0.0.0/8 ::1",
+	"METH_GET":     "method GET HEAD",
+	"METH_HEAD":    "method HEAD",
+	"METH_POST":    "method POST",
+	"METH_PUT":     "method PUT",
+	"METH_DELETE":  "method DELETE",
+	"METH_OPTIONS": "method OPTIONS",
+	"METH_TRACE":   "method TRACE",
+	"METH_CONNECT": "method CONNECT",
 }
 
 // named translates an ACL of a section by its name. Several lines with one name are alternatives.
@@ -37,12 +47,14 @@ func (s scope) named(name string, in *section) (all choice, err error) {
 			return nil, err
 		}
 	}
+
 	for _, l := range lines {
 		c, err := s.test(l.words[min(2, len(l.words)):])
 		if err = cmp.Or(l.err, err); err != nil {
 			l.Refuse("%v", err)
 			return nil, fmt.Errorf("the ACL in line %d was refused", l.Line.Line)
 		}
+
 		l.Translate()
 		if s.response && requestFetch.MatchString(l.word(2)) {
 			l.Note("in a rule for responses, HAProxy never finds it true")
@@ -50,16 +62,25 @@ func (s scope) named(name string, in *section) (all choice, err error) {
 		if len(all) == 1 && len(c) == 1 && len(all[0]) == 1 && len(c[0]) == 1 && join(&all[0][0], c[0][0]) {
 			continue
 		}
+
 		all = append(all, c...)
 	}
+
 	return all, nil
 }
 
 // join makes a hold where b holds too, if one condition can say that.
 func join(a *model.Condition, b model.Condition) bool {
-	if a.On != b.On || a.Name != b.Name || a.IgnoreCase != b.IgnoreCase || a.Regex != b.Regex || a.Not || b.Not || (a.Patterns == nil) != (b.Patterns == nil) {
+	if a.On != b.On ||
+		a.Name != b.Name ||
+		a.IgnoreCase != b.IgnoreCase ||
+		a.Regex != b.Regex ||
+		a.Not ||
+		b.Not ||
+		(a.Patterns == nil) != (b.Patterns == nil) {
 		return false
 	}
+
 	a.Patterns = slices.Concat(a.Patterns, b.Patterns)
 	a.Networks = slices.Concat(a.Networks, b.Networks)
 	return true
@@ -71,6 +92,7 @@ func (s scope) patterns(c *model.Condition, method string, words []string) (_ st
 		if values != nil && (words[0] == "-m" || words[0] == "-i" && !c.IgnoreCase) {
 			return "", nil, fmt.Errorf("expected %s before -f", words[0])
 		}
+
 		switch words[0] {
 		case "--":
 			return method, append(values, words[1:]...), nil
@@ -91,6 +113,7 @@ func (s scope) patterns(c *model.Condition, method string, words []string) (_ st
 			return "", nil, fmt.Errorf("the proxy has nothing like %q", words[0])
 		}
 	}
+
 	return method, append(values, words...), nil
 }
 
@@ -100,6 +123,7 @@ func readList(file string) (list []string, err error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", file)
 	}
+
 	text, err := convert.ReadText(file)
 	for number, line := range input.Lines(text) {
 		line, _, _ = strings.Cut(line, "\r")
@@ -110,5 +134,6 @@ func readList(file string) (list []string, err error) {
 			list = append(list, strings.TrimLeft(line, " \t"))
 		}
 	}
+
 	return list, err
 }

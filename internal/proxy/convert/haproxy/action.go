@@ -36,31 +36,40 @@ func (s scope) action(st *step, words []string) (err error) {
 	switch words[0] {
 	case "use_backend":
 		st.backend, err = s.backend(verb)
+
 	case "block":
 		st.deny = true
+
 	case "monitor-uri":
 		path, _ := convert.Path(false, route.QuoteGlob(verb))
 		noQuery := model.Condition{On: model.Query, Not: true, Patterns: []string{"?*"}}
 		st.when = (choice{{path, noQuery}})
 		st.actions.Answer = (&model.Answer{Status: 200})
+
 		if path.Patterns == nil {
 			st.when = yes
 			return errors.New("expected a path")
 		}
+
 	case "tcp-request":
 		return s.connectionAction(st, verb, args)
+
 	case "redirect":
 		return s.redirect(st, words[1:])
+
 	case "http-request":
 		return s.requestAction(st, verb, args)
+
 	case "http-response", "http-after-response":
 		if verb == "cache-store" && st.when.always() {
 			return errDone // cache-use translates it
 		}
 		return s.editResponse(st, verb, args)
+
 	default:
 		return s.oldAction(st, words[0], verb, at(args, 0))
 	}
+
 	return err
 }
 
@@ -70,10 +79,13 @@ func (s scope) connectionAction(st *step, verb string, args []string) error {
 		st.Note("where a rule needs a ClientHello, Drover waits for it until header_timeout")
 		_, err := duration(action)
 		return cmp.Or(err, errDone)
+
 	case !has("connection session content", verb):
+
 	case action == "accept":
 		st.allow = true
 		return nil
+
 	case action == "reject" || action == "silent-drop":
 		st.deny = true
 		if s.http {
@@ -81,15 +93,20 @@ func (s scope) connectionAction(st *step, verb string, args []string) error {
 		} else if action != "reject" {
 			st.Note("Drover closes the connection")
 		}
+
 		return nil
+
 	case action == expectProxy && s.expectedProxies() != nil:
 		return errDone
+
 	case strings.HasPrefix(action, "track-sc"):
 		return s.track(st, args)
+
 	case at(args, 0) == "capture":
 		st.Ignore(ownLog)
 		return errDone
 	}
+
 	return errUnknown
 }
 
@@ -97,34 +114,45 @@ func (s scope) requestAction(st *step, verb string, args []string) (err error) {
 	switch verb {
 	case "allow":
 		st.allow = true
+
 	case "deny", "tarpit", "reject", "silent-drop":
 		if verb != "deny" {
 			st.Note("Drover answers 403 at once")
 		}
+
 		st.deny = len(args) == 0
 		if !st.deny {
 			return s.answer(st, 403, args)
 		}
+
 	case "return":
 		return s.answer(st, 200, args)
+
 	case "use-service":
 		st.actions.Answer = (&model.Answer{Status: 404})
 		if at(args, 0) != exporterService {
 			return errUnknown
 		}
 		st.Note("these requests get 404: Drover has metrics of its own, at the address of metrics in the proxy block")
+
 	case "redirect":
 		return s.redirect(st, args)
+
 	case "auth":
 		return s.authenticate(st, args)
+
 	case "cache-use":
 		st.actions.Cache, err = s.cache(st.line, at(args, 0))
+
 	case "set-src":
 		return s.setSource(st, args)
+
 	case "set-timeout":
 		return st.setTimeout(args)
+
 	case "set-path", "set-pathq", "set-uri", "set-query", "replace-path", "replace-pathq", "replace-uri":
 		return s.rewrite(st, verb, args)
+
 	default:
 		if strings.HasPrefix(verb, "track-sc") {
 			return s.track(st, append([]string{verb}, args...))
@@ -133,6 +161,7 @@ func (s scope) requestAction(st *step, verb string, args []string) (err error) {
 		}
 		st.actions.RequestHeaders, err = s.edit(verb, args)
 	}
+
 	return err
 }
 
@@ -147,6 +176,7 @@ func (st *step) setTimeout(args []string) error {
 		st.actions.Transfer.Tunnel = t
 		return nil
 	}
+
 	return errors.New("expected server or tunnel, and a time")
 }
 
@@ -158,5 +188,6 @@ func (s scope) backend(name string) (*proxy, error) {
 	} else if b.http != s.own.http {
 		return nil, errors.New("the backend has another mode than the frontend")
 	}
+
 	return b, nil
 }

@@ -27,9 +27,11 @@ func (s scope) redirect(st *step, args []string) error {
 			err = fmt.Errorf("the proxy's redirect has nothing like %q", args[i])
 		}
 	}
+
 	if slash {
 		rest = s.newMap(rest, rest+"/", model.Case{Pattern: "*/", Value: rest})
 	}
+
 	switch kind := at(args, 0); {
 	case to == "" || !has("location prefix scheme", kind):
 		err = cmp.Or(err, errors.New("expected location, prefix or scheme, and its value"))
@@ -44,10 +46,12 @@ func (s scope) redirect(st *step, args []string) error {
 	default:
 		r.To = to + rest
 	}
+
 	if first, _, _ := strings.Cut(string(r.To), "/"); first != "" && !strings.ContainsAny(first, ":{?") {
 		r.To = s.newMap("{path}", "/", model.Case{Pattern: "^(.*/)", Regex: true, Value: "{1}"}) + r.To
 		st.Note("Drover resolves the relative URL for the client")
 	}
+
 	st.actions.Redirect = r
 	return err
 }
@@ -79,15 +83,18 @@ func (s scope) answer(st *step, status int, args []string) (err error) {
 		default:
 			err = fmt.Errorf("the proxy's fixed response has nothing like %q", args[0])
 		}
+
 		if err == nil && len(args) < 2 {
 			err = errors.New("expected a value after each option")
 		}
 	}
+
 	_, paged := s.pages[a.Status]
 	if body := a.Text + a.File; body != "" && !strings.Contains(a.ContentType, "/") {
 		err = cmp.Or(err, errors.New("expected a content-type, such as text/plain, with a body"))
 	} else if body == "" && paged && (st.word(1) == "return" || st.actions.ResponseHeaders != nil) {
 		st.Note("Drover sends the error page of this status")
 	}
+
 	return err
 }

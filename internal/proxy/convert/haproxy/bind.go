@@ -20,15 +20,18 @@ func (s scope) bind(l *line) error {
 	if err = cmp.Or(l.err, err); err != nil {
 		return err
 	}
+
 	for _, c := range certificates {
 		if !slices.Contains(s.site.Certificates, c) {
 			s.site.Certificates = append(s.site.Certificates, c)
 		}
 	}
+
 	for _, address := range expandPorts(l.word(1)) {
 		if listener.Address, err = s.listenAddress(l, address); err != nil {
 			return err
 		}
+
 		same := func(have model.Listener) bool { return have.Address == listener.Address }
 		if slices.ContainsFunc(s.site.Listen, same) {
 			continue
@@ -36,11 +39,14 @@ func (s scope) bind(l *line) error {
 		if slices.ContainsFunc(s.Config.Sites, func(site model.Site) bool { return slices.ContainsFunc(site.Listen, same) }) {
 			return errors.New("another frontend has this address")
 		}
+
 		if err := s.Claim(listener); err != nil {
 			return err
 		}
+
 		s.site.Listen = append(s.site.Listen, listener)
 	}
+
 	return nil
 }
 
@@ -57,10 +63,12 @@ func expandPorts(list string) (addresses []string) {
 			addresses = append(addresses, address)
 			continue
 		}
+
 		for port := r[0].From; port <= r[0].To; port++ {
 			addresses = append(addresses, fmt.Sprint(m[1], port))
 		}
 	}
+
 	return addresses
 }
 
@@ -75,6 +83,7 @@ func (s scope) listenAddress(l *line, text string) (string, error) {
 	case err != nil || port == 0:
 		return "", cmp.Or(err, fmt.Errorf("%q: expected [HOST]:PORT", text))
 	}
+
 	address, err := convert.ListenAddress(host, port)
 	both := fmt.Sprint(":", port)
 	if host == "::" || strings.HasPrefix(address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
@@ -83,13 +92,16 @@ func (s scope) listenAddress(l *line, text string) (string, error) {
 		}
 		return both, nil
 	}
+
 	return address, err
 }
 
 // bindsPort reports whether the frontend binds a port, given as ":80", on one of these hosts.
 func (s scope) bindsPort(port string, hosts ...string) bool {
 	return slices.ContainsFunc(s.binds, func(l *line) bool {
-		return slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(strings.Split(l.word(1), ","), host+port) })
+		return slices.ContainsFunc(hosts, func(host string) bool {
+			return slices.Contains(strings.Split(l.word(1), ","), host+port)
+		})
 	})
 }
 
@@ -116,6 +128,7 @@ func (s scope) bindOptions(l *line) (listener model.Listener, certificates []mod
 			err = s.bindValue(l, option, l.word(i))
 		}
 	}
+
 	if listener.TLS && (s.tlsGuard != nil || onlyTLS13(l.words)) {
 		err = errors.New("the proxy always accepts TLS 1.2")
 	} else if listener.TLS && certificates == nil {
@@ -123,6 +136,7 @@ func (s scope) bindOptions(l *line) (listener model.Listener, certificates []mod
 	} else if !listener.TLS {
 		certificates = nil
 	}
+
 	return listener, certificates, err
 }
 
@@ -143,6 +157,7 @@ func (s scope) bindValue(l *line, option, value string) error {
 	case !has("name id backlog process thread shards nice ca-file mode user group uid gid", option):
 		return fmt.Errorf("the proxy has nothing like %q", option)
 	}
+
 	return nil
 }
 
@@ -157,6 +172,7 @@ func (im *importer) certificates(name string, isList bool) (list []model.Certifi
 	} else if info == nil && filepath.Ext(name) == "" {
 		return nil, fmt.Errorf("%s may be a folder of certificates, but can't be read", name)
 	}
+
 	for _, file := range files {
 		if isList && file[0] == '#' {
 			continue
@@ -165,13 +181,16 @@ func (im *importer) certificates(name string, isList bool) (list []model.Certifi
 		} else if isList {
 			file = im.path(im.crtBase, strings.Fields(file)[0])
 		}
+
 		c := model.Certificate{File: file}
 		if _, err := os.Stat(file + ".key"); err == nil {
 			c.KeyFile = file + ".key"
 		}
+
 		if !has(".key .ocsp .issuer .sctl", filepath.Ext(file)) {
 			list = append(list, c)
 		}
 	}
+
 	return list, err
 }

@@ -15,7 +15,9 @@ func (s scope) cache(use *line, name string) (*model.Cache, error) {
 	if section == nil || !slices.ContainsFunc(s.rules[responding], stores) {
 		return nil, fmt.Errorf("expected a cache section %q, and a cache-store without a condition in this section", name)
 	}
+
 	section.head.Translate()
+
 	for _, l := range section.lines {
 		if megabytes, err := number(l.word(1), 1, 4095); err == nil && l.is("total-max-size") {
 			l.Note("Drover has one cache, of the largest size")
@@ -24,6 +26,7 @@ func (s scope) cache(use *line, name string) (*model.Cache, error) {
 			l.Note("Drover keeps a response for the lifetime that it states, and has its own bounds")
 		}
 	}
+
 	use.Note("Drover stores only responses that state a lifetime, and only for the requests of this rule")
 	return &model.Cache{}, nil
 }

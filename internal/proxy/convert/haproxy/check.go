@@ -38,13 +38,16 @@ const checkOptions = "httpchk tcp-check ssl-hello-chk mysql-check pgsql-check re
 func (c *check) choose(l *line, option string, on bool) (err error) {
 	c.option = ""
 	c.first = (probe{})
+
 	if !on {
 		return nil
 	}
+
 	c.option = option
 	if option == "httpchk" {
 		return c.first.readRequest(l)
 	}
+
 	return c.first.readProtocol(l)
 }
 
@@ -54,13 +57,16 @@ func (c *check) read(l *line) error {
 		l.Note("a server that answers 404 is down, also for the clients with its cookie")
 		return nil
 	}
+
 	if c.rulesOf != l.section {
 		c.rulesOf = l.section
 		c.probes = nil
 	}
+
 	if l.word(1) == "connect" || c.probes == nil {
 		c.probes = append(c.probes, probe{})
 	}
+
 	switch p := &c.probes[len(c.probes)-1]; {
 	case l.word(1) == "comment":
 		return nil
@@ -91,6 +97,7 @@ func (p *probe) readConnect(l *line) (err error) {
 			err = fmt.Errorf("the proxy's check has nothing like %q", option)
 		}
 	}
+
 	return err
 }
 
@@ -143,6 +150,7 @@ func (s *probing) setProbing(l *line, option, value string) (err error) {
 			err = fmt.Errorf("the proxy has nothing like %q", option)
 		}
 	}
+
 	return err
 }
 
@@ -151,15 +159,18 @@ func (s *probing) passive(l *line, http bool) *model.Passive {
 	if !has("layer4 layer7", s.observe) || s.onError == "fastinter" {
 		return nil
 	}
+
 	if s.observe == "layer4" || !http {
 		l.Note("Drover avoids a server from its first failed connect")
 		return nil
 	}
+
 	l.Note("error-limit failures take the server out for the time of rise checks, unless it is among the last")
 	p := proxyconf.NewPassive()
 	p.Failures = s.errorLimit
 	p.Time = min(max(s.inter*time.Duration(s.rise), time.Second), 24*time.Hour)
 	p.Statuses = []int{500, 502, 503, 504}
+
 	return p
 }
 
@@ -169,6 +180,7 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 	if c.probes != nil && has("httpchk tcp-check", c.option) {
 		probes = c.probes
 	}
+
 	for _, p := range probes {
 		check := c.connect(s, &p)
 		switch {
@@ -179,16 +191,18 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 		default:
 			p.asDialog(&check)
 		}
+
 		checks = append(checks, check)
 		if check.ProxyHeader != checks[0].ProxyHeader {
 			return nil, errors.New("all checks of a server send the PROXY header, or none")
 		}
 	}
+
 	return checks, err
 }
 
-// connect returns a check that only connects. With an address or port of its own, a check has neither the server's TLS nor
-// its PROXY header.
+// connect returns a check that only connects. With an address or port of its own, a check has
+// neither the server's TLS nor its PROXY header.
 func (c *check) connect(s *server, p *probe) checker.Check {
 	check := proxyconf.NewCheck(checker.KindTCP, s.Server)
 	interval := min(max(s.inter, 100*time.Millisecond), longestConnect)
@@ -198,9 +212,11 @@ func (c *check) connect(s *server, p *probe) checker.Check {
 	check.Retry = s.fall - 1
 	check.Timeout = cmp.Or(c.timeout, interval)
 	check.Addr = netip.AddrPortFrom(cmp.Or(s.checkAddr, check.Addr.Addr()), uint16(cmp.Or(p.port, s.checkPort, int(s.Port))))
+
 	own := p.port != 0 || s.checkPort != 0 || s.checkAddr.IsValid()
 	p.tls = p.tls || *cmp.Or(s.checkTLS, new(s.tls && !own))
 	p.sni = cmp.Or(p.sni, s.checkSNI)
 	check.ProxyHeader = s.checkProxy || s.sendProxy != 0 && !own
+
 	return check
 }

@@ -22,14 +22,17 @@ func (p *probe) readRequest(l *line) error {
 	if l.word(2) != "GET" {
 		l.Note(usesGet)
 	}
+
 	path := cmp.Or(l.word(3), l.word(2), "/")
 	m := checkVersion.FindStringSubmatch(l.word(4))
 	if m == nil || len(l.words) > 5 || path[0] != '/' {
 		return errors.New("expected a method, a path, and at most a version with a Host header")
 	}
+
 	p.url.Path = path
 	p.web.Version = checker.Version(m[1])
 	p.web.VirtualHost = m[2]
+
 	return nil
 }
 
@@ -40,6 +43,7 @@ func (p *probe) readHTTP(l *line) error {
 	} else if l.word(1) != "send" {
 		return errUnknown
 	}
+
 	for i := 2; i < len(l.words); i += 2 {
 		option, value := l.word(i), l.word(i+1)
 		switch {
@@ -59,6 +63,7 @@ func (p *probe) readHTTP(l *line) error {
 			return errors.New("the proxy's check sends only a path and a Host header")
 		}
 	}
+
 	return nil
 }
 
@@ -68,10 +73,12 @@ func (p *probe) expect(words []string) error {
 	if not {
 		words = words[1:]
 	}
+
 	kind, pattern := at(words, 0), at(words, 1)
 	if kind == "string" {
 		pattern = regexp.QuoteMeta(pattern)
 	}
+
 	re, err := regexp.Compile(pattern)
 	switch {
 	case pattern == "" || err != nil || len(words) > 2 && words[2] != "comment":
@@ -84,6 +91,7 @@ func (p *probe) expect(words []string) error {
 		ranges, err := numberRanges(strings.Split(pattern, ","), "-")
 		return cmp.Or(err, p.keepStatuses(func(status int) bool { return within(ranges, status) != not }))
 	}
+
 	return errUnknown
 }
 
@@ -94,16 +102,19 @@ func (p *probe) keepStatuses(good func(int) bool) error {
 		if !good(status) || p.url.Status != nil && !within(p.url.Status, status) {
 			continue
 		}
+
 		if last := len(kept) - 1; last >= 0 && kept[last].To == status-1 {
 			kept[last].To = status
 		} else {
 			kept = append(kept, checker.StatusRange{From: status, To: status})
 		}
 	}
+
 	p.url.Status = kept
 	if kept == nil {
 		return errors.New("no status meets it")
 	}
+
 	return nil
 }
 
@@ -116,8 +127,10 @@ func numberRanges(words []string, separator string) (ranges []checker.StatusRang
 		if err1 != nil || err2 != nil || strings.HasSuffix(word, separator) {
 			return nil, fmt.Errorf("%q: expected a number or a range", word)
 		}
+
 		ranges = append(ranges, checker.StatusRange{From: from, To: to})
 	}
+
 	return ranges, nil
 }
 
@@ -129,16 +142,21 @@ func within(ranges []checker.StatusRange, n int) bool {
 func (p *probe) asHTTP(check *checker.Check, option *probe) {
 	url := p.url
 	url.Path = cmp.Or(url.Path, option.url.Path, "/")
+
 	switch {
 	case url.Status == nil && url.Regex == nil:
 		url.Status = []checker.StatusRange{{From: 200, To: 399}}
 	case url.Status == nil:
 		url.Status = []checker.StatusRange{{From: 100, To: 599}}
 	}
+
 	check.Kind = checker.KindHTTP
 	check.HTTP = &checker.HTTP{
-		URLs: []checker.URL{url}, Version: cmp.Or(p.web.Version, option.web.Version), VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
+		URLs:        []checker.URL{url},
+		Version:     cmp.Or(p.web.Version, option.web.Version),
+		VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
 	}
+
 	if p.tls {
 		check.Kind = checker.KindSSL
 		check.HTTP.SNI = p.sni != ""

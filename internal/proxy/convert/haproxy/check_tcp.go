@@ -20,7 +20,10 @@ func (p *probe) readProtocol(l *line) error {
 		p.talk = checker.Dialog{Protocol: "mysql", User: l.after("user", "")}
 	case "pgsql-check": // PGSQL_CHECK would log in. HAProxy sends a StartupMessage, and expects a request to authenticate.
 		startup := "\x00\x03\x00\x00user\x00" + l.word(3) + "\x00\x00"
-		p.talk = checker.Dialog{Request: string(binary.BigEndian.AppendUint32(nil, uint32(4+len(startup)))) + startup, Receive: "^R"}
+		p.talk = checker.Dialog{
+			Request: string(binary.BigEndian.AppendUint32(nil, uint32(4+len(startup)))) + startup,
+			Receive: "^R",
+		}
 	case "redis-check":
 		p.talk.Protocol = "redis"
 	case "ldap-check":
@@ -31,6 +34,7 @@ func (p *probe) readProtocol(l *line) error {
 			l.Note("Drover's check says HELO")
 		}
 	}
+
 	return nil
 }
 
@@ -41,6 +45,7 @@ func (p *probe) readDialog(l *line) error {
 	if n := len(args) - 2; at(args, n) == "comment" {
 		args = args[:n]
 	}
+
 	text := at(args, len(args)-1)
 	if verb == "send-binary" || at(args, 0) == "binary" {
 		data, err := hex.DecodeString(text)
@@ -49,6 +54,7 @@ func (p *probe) readDialog(l *line) error {
 			return errors.New("expected pairs of hex digits")
 		}
 	}
+
 	switch {
 	case has("send send-binary", verb) && len(args) == 1:
 		p.talk.Request += text
@@ -65,12 +71,15 @@ func (p *probe) readDialog(l *line) error {
 	default:
 		text = "(?:" + text + ")"
 	}
+
 	if _, err := regexp.Compile(text); err != nil {
 		return errors.New("expected UTF-8, and a regular expression that RE2 can read")
 	}
+
 	if p.talk.Receive != "" {
 		p.talk.Receive += "(?s:.*)"
 	}
+
 	p.talk.Receive += text
 	return nil
 }

@@ -21,12 +21,14 @@ func (c choice) networks() (all []netip.Prefix) {
 	if c.always() {
 		return convert.Everyone
 	}
+
 	for _, term := range c {
 		if len(term) != 1 || !isSource(term[0]) || term[0].Not {
 			return nil
 		}
 		all = append(all, term[0].Networks...)
 	}
+
 	return all
 }
 
@@ -41,6 +43,7 @@ func (s scope) expectedProxies() (all []netip.Prefix) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -76,15 +79,18 @@ func (im *importer) trustProxies() {
 	}
 	matters := slices.ContainsFunc(im.Config.Sites, func(s model.Site) bool {
 		return !s.TCP && (guards(s.Guards) || slices.ContainsFunc(s.Rules, func(r model.Rule) bool {
-			return guards(r.Guards) || slices.ContainsFunc(r.When, func(c model.Condition) bool { return isSource(c) || c.On == model.Scheme })
+			return guards(r.Guards) ||
+				slices.ContainsFunc(r.When, func(c model.Condition) bool { return isSource(c) || c.On == model.Scheme })
 		}))
 	})
+
 	for _, t := range im.trusts {
 		if !matters {
 			t.Note("trusted_proxies applies to all sites and all X-Forwarded headers, and skips every trusted address")
 			im.Config.TrustedProxies = slices.Compact(slices.Concat(im.Config.TrustedProxies, t.peers))
 			continue
 		}
+
 		t.Close("rules test the client's address or scheme, and trusted_proxies would change that for all of them")
 		for i := range im.Config.Sites {
 			if s := &im.Config.Sites[i]; s.At == t.site {

@@ -28,7 +28,8 @@ func (l *line) cutCondition() (action, condition []string) {
 	return l.words[:n], l.words[n:]
 }
 
-// parseCondition returns the alternatives of "if ..." or "unless ...". As in HAProxy, one without operands does not count.
+// parseCondition returns the alternatives of "if ..." or "unless ...". As in HAProxy, one without
+// operands does not count.
 func parseCondition(words []string) (terms [][]operand, err error) {
 	var term []operand
 	not := false
@@ -51,8 +52,10 @@ func parseCondition(words []string) (terms [][]operand, err error) {
 		default:
 			term = append(term, operand{not: not, name: word})
 		}
+
 		not = false
 	}
+
 	return slices.DeleteFunc(append(terms, term), func(term []operand) bool { return term == nil }), nil
 }
 
@@ -63,6 +66,7 @@ func (s scope) condition(l *line) (all choice, err error) {
 	if words == nil || err != nil {
 		return yes, err
 	}
+
 	for _, operands := range terms {
 		term := yes
 		for _, o := range operands {
@@ -72,13 +76,16 @@ func (s scope) condition(l *line) (all choice, err error) {
 			}
 			err = cmp.Or(err, bad)
 		}
+
 		all = append(all, term...)
 	}
+
 	if words[0] == "if" {
 		return all, err
 	} else if err != nil {
 		return yes, err
 	}
+
 	return all.not()
 }
 
@@ -91,6 +98,7 @@ func (s scope) operand(o operand, in *section) (c choice, err error) {
 	if o.not && err == nil {
 		return c.not()
 	}
+
 	return c, err
 }
 
@@ -110,10 +118,12 @@ func (c choice) and(other choice) (both choice, err error) {
 				both = append(both, term)
 			}
 		}
+
 		if len(both) > maxTerms {
 			return yes, errTooMany
 		}
 	}
+
 	return both, nil
 }
 
@@ -124,10 +134,12 @@ func (c choice) not() (opposite choice, err error) {
 		for _, condition := range term {
 			failing = append(failing, []model.Condition{convert.Not(condition)})
 		}
+
 		if opposite, err = opposite.and(failing); err != nil {
 			break
 		}
 	}
+
 	return opposite, err
 }
 

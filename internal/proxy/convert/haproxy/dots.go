@@ -18,7 +18,13 @@ func (f *fetch) needsRawPath(pattern string) bool {
 	return onlyRaw.MatchString(pattern)
 }
 
-var hasDotSegment = model.Condition{On: model.Value, Name: "{path}", Regex: true, IgnoreCase: true, Patterns: []string{`(?:/|%2f)(?:\.|%2e){1,2}(?:/|%2f|$)`}}
+var hasDotSegment = model.Condition{
+	On:         model.Value,
+	Name:       "{path}",
+	Regex:      true,
+	IgnoreCase: true,
+	Patterns:   []string{`(?:/|%2f)(?:\.|%2e){1,2}(?:/|%2f|$)`},
+}
 
 // keepsOut reports whether a step's answer or redirect may be meant to keep requests from the servers.
 func (st *step) keepsOut() bool {

@@ -21,7 +21,11 @@ func headerEdit(op model.HeaderOp, name string, value model.Template) (model.Hea
 }
 
 var editOps = map[string]model.HeaderOp{
-	"set-header": model.Set, "add-header": model.Add, "del-header": model.Remove, "replace-header": model.Set, "replace-value": model.Set,
+	"set-header":     model.Set,
+	"add-header":     model.Add,
+	"del-header":     model.Remove,
+	"replace-header": model.Set,
+	"replace-value":  model.Set,
 }
 
 // edit translates a change of a header. With an error in the value, it returns an edit that removes the header.
@@ -47,12 +51,14 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 	default:
 		e.Value, err = s.template(args[1])
 	}
+
 	if err == nil && e.Value == "" && (e.Op == model.Add || isHost && e.Op == model.Set) {
 		return nil, nil
 	} else if err != nil || e.Value == "" {
 		e.Op = model.Remove
 		e.Value = ""
 	}
+
 	return []model.HeaderEdit{e}, err
 }
 
@@ -67,6 +73,7 @@ func (s scope) oldAction(st *step, keyword, first, second string) (err error) {
 	if s.response {
 		list = &st.actions.ResponseHeaders
 	}
+
 	header := wholeHeader.FindStringSubmatch(first)
 	prefix := requestLine.FindStringSubmatch(first + " " + second)
 	switch {
@@ -82,15 +89,18 @@ func (s scope) oldAction(st *step, keyword, first, second string) (err error) {
 	default:
 		err = errors.New("expected ^NAME: for a whole header, or a prefix of the path")
 	}
+
 	return err
 }
 
-// afterResponse returns the changes of http-after-response, which unlike http-response also apply to HAProxy's own answers.
+// afterResponse returns the changes of http-after-response, which unlike http-response also apply
+// to HAProxy's own answers.
 func (s scope) afterResponse(when []model.Condition) (edits []model.HeaderEdit) {
 	steps := s.steps[s.proxy]
 	if s.proxy != s.own {
 		steps = slices.Concat(steps, s.steps[s.own])
 	}
+
 	for _, st := range steps {
 		switch {
 		case st.word(0) != "http-after-response":
@@ -100,6 +110,7 @@ func (s scope) afterResponse(when []model.Condition) (edits []model.HeaderEdit) 
 			st.Note("with a condition, Drover may leave it out of redirects and fixed responses")
 		}
 	}
+
 	return edits
 }
 
@@ -107,10 +118,13 @@ var lastValue = lazy.Compile(`%\[(?:req\.)?hdr\(([\w-]+)\)\]`)
 
 // copiesLastValue reports whether a log format has an hdr() of a header that may be a list.
 func copiesLastValue(format string) bool {
-	return slices.ContainsFunc(lastValue.FindAllStringSubmatch(format, -1), func(m []string) bool { return !strings.EqualFold(m[1], "Host") })
+	return slices.ContainsFunc(lastValue.FindAllStringSubmatch(format, -1), func(m []string) bool {
+		return !strings.EqualFold(m[1], "Host")
+	})
 }
 
-// setVariable lets a variable stand for the value that a rule gives it. Only this rule may set it, and for every request.
+// setVariable lets a variable stand for the value that a rule gives it. Only this rule may set it,
+// and for every request.
 func (s scope) setVariable(st *step, verb string, args []string) error {
 	name := at(setter.FindStringSubmatch(verb), 1)
 	value, err := s.sample(strings.Join(args, " "))
@@ -120,9 +134,14 @@ func (s scope) setVariable(st *step, verb string, args []string) error {
 	}
 	if err != nil {
 		return err
-	} else if !strings.HasPrefix(name, "txn.") || s.setters[name] > 1 || !st.when.always() || s.proxy != s.own || slices.ContainsFunc(s.rules[requesting], mayChange) {
+	} else if !strings.HasPrefix(name, "txn.") ||
+		s.setters[name] > 1 ||
+		!st.when.always() ||
+		s.proxy != s.own ||
+		slices.ContainsFunc(s.rules[requesting], mayChange) {
 		return errors.New("expected a txn variable that only this rule of a frontend sets, from what the client sent, and always")
 	}
+
 	s.variables[name] = value
 	return errDone
 }
@@ -139,5 +158,6 @@ func countSetters(sections []*section) map[string]int {
 			}
 		}
 	}
+
 	return counts
 }

@@ -38,13 +38,19 @@ type lack struct {
 // Export returns a configuration for HAProxy 2.6 or later. The report has only what HAProxy can't say.
 func Export(c *model.Config) (string, *convert.Report) {
 	e := &exporter{
-		Config: c, siteBlocks: map[*model.Site][]*block{}, poolBlocks: map[string][]*block{},
-		tableOf: map[any]int{}, fastCGI: map[string]bool{}, reported: map[lack]bool{},
+		Config:     c,
+		siteBlocks: map[*model.Site][]*block{},
+		poolBlocks: map[string][]*block{},
+		tableOf:    map[any]int{},
+		fastCGI:    map[string]bool{},
+		reported:   map[lack]bool{},
 	}
+
 	e.preamble()
 	for i := range c.Pools {
 		e.fastCGI[c.Pools[i].Name] = c.Pools[i].Protocol == model.FCGI
 	}
+
 	var listeners []model.Listener
 	sitesAt := map[string][]*model.Site{}
 	for i := range c.Sites {
@@ -53,33 +59,42 @@ func Export(c *model.Config) (string, *convert.Report) {
 			e.lacks(s.At, "mode", "the export has only HTTP sites: add a frontend in mode tcp")
 			continue
 		}
+
 		e.addBlocks(s)
+
 		for _, l := range s.Listen {
 			if strings.HasPrefix(l.Address, model.UnixPrefix) {
 				e.lacks(s.At, "listen", "in HAProxy, a client of a Unix socket has no address for the guards, so the socket is left out")
 				continue
 			}
+
 			if sitesAt[l.Address] == nil {
 				listeners = append(listeners, l)
 			}
+
 			sitesAt[l.Address] = append(sitesAt[l.Address], s)
 		}
 	}
+
 	for _, l := range listeners {
 		e.frontend(l, slices.Compact(sitesAt[l.Address]))
 	}
+
 	for i := range c.Pools {
 		e.backend(&c.Pools[i])
 	}
+
 	for i, l := range e.tables {
 		_, period := window(l)
 		e.section("backend limit:%d", i)
 		e.line("stick-table type ipv6 size 100k expire %s store http_req_rate(%[1]s)", milliseconds(period))
 	}
+
 	if e.resolves {
 		e.section("resolvers system")
 		e.line("parse-resolv-conf")
 	}
+
 	return strings.TrimPrefix(e.out.String(), "\n"), &e.report
 }
 
@@ -104,20 +119,24 @@ func (e *exporter) preamble() {
 	if e.MaxConnections > 0 {
 		e.line("maxconn %d", e.MaxConnections)
 	}
+
 	if e.AccessLog.Path == "-" {
 		e.line("log stdout format raw local0")
 	} else if e.AccessLog.Path != "" {
 		e.line("log /dev/log local0")
 		e.lacks(syntax.Position{}, "access_log", "HAProxy logs to syslog, in its own format")
 	}
+
 	e.line("tune.bufsize %d", max(e.MaxHeader, 16<<10))
 	e.line("ssl-default-bind-options ssl-min-ver TLSv1.2")
 	e.section("defaults")
 	e.line("mode http")
+
 	if e.AccessLog.Path != "" {
 		e.line("log global")
 		e.line("option httplog")
 	}
+
 	e.line("option redispatch 1")
 	e.line("timeout client 60s")
 	e.line("timeout server 60s")
@@ -125,6 +144,7 @@ func (e *exporter) preamble() {
 	e.line("timeout connect 5s")
 	e.line("timeout http-request %s", milliseconds(e.HeaderTimeout))
 	e.line("timeout http-keep-alive %s", milliseconds(e.IdleTimeout))
+
 	if e.AccessLog.JSON || e.AccessLog.Format != "" {
 		e.lacks(syntax.Position{}, "access_log", "HAProxy logs in its own format")
 	}
@@ -154,6 +174,7 @@ func quote(text string) string {
 	case !strings.ContainsAny(text, "'\t\r\n"):
 		return "'" + text + "'"
 	}
+
 	return `"` + escapes.Replace(text) + `"`
 }
 
@@ -164,6 +185,7 @@ func (e *exporter) bind(l model.Listener, sites []*model.Site) bool {
 	if host == "" {
 		words = []string{"bind", ":::" + port, "v4v6"}
 	}
+
 	var files []string
 	listed := map[string]bool{}
 	for _, s := range sites {
@@ -173,7 +195,8 @@ func (e *exporter) bind(l model.Listener, sites []*model.Site) bool {
 			case c.Auto:
 				e.lacks(s.At, "certificate", "HAProxy orders no certificates: add a crt from an ACME client")
 			case c.KeyFile != "" && c.KeyFile != c.File && c.KeyFile != c.File+".key":
-				e.lacks(s.At, "certificate", fmt.Sprintf("HAProxy looks for the key in %s.key: link %s there", c.File, c.KeyFile))
+				e.lacks(s.At, "certificate", fmt.Sprintf("HAProxy looks for the key in %s.key: link %s there",
+					c.File, c.KeyFile))
 				fallthrough
 			case !listed[c.File]:
 				listed[c.File] = true
@@ -181,15 +204,19 @@ func (e *exporter) bind(l model.Listener, sites []*model.Site) bool {
 			}
 		}
 	}
+
 	if l.TLS && files == nil {
 		return false
 	} else if l.TLS {
 		words = slices.Concat(words, []string{"ssl"}, files, []string{"alpn h2,http/1.1"})
 	}
+
 	e.section("frontend on:%s", strings.NewReplacer("[", "", "]", "", "%", "-").Replace(strings.TrimPrefix(l.Address, ":")))
 	e.line("%s", strings.Join(words, " "))
+
 	if l.AcceptProxy != nil {
 		e.line("tcp-request connection expect-proxy layer4 if %s", e.source(l.AcceptProxy))
 	}
+
 	return true
 }

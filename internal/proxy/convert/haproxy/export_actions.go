@@ -16,8 +16,16 @@ import (
 var (
 	templatePart = lazy.Compile(`\{\{|\{[^{}]*\}|%`)
 	formats      = map[string]string{
-		"{{": "{", "%": "%%", "{client_ip}": "%[src]", "{client_port}": "%[src_port]", "{local_ip}": "%[dst]", "{local_port}": "%[dst_port]",
-		"{original_uri}": "%[var(txn.uri)]", "{sni}": "%[ssl_fc_sni]", "{method}": "%[capture.req.method]", "{path}": "%[var(txn.raw_path)]",
+		"{{":             "{",
+		"%":              "%%",
+		"{client_ip}":    "%[src]",
+		"{client_port}":  "%[src_port]",
+		"{local_ip}":     "%[dst]",
+		"{local_port}":   "%[dst_port]",
+		"{original_uri}": "%[var(txn.uri)]",
+		"{sni}":          "%[ssl_fc_sni]",
+		"{method}":       "%[capture.req.method]",
+		"{path}":         "%[var(txn.raw_path)]",
 	}
 	notInVariable = lazy.Compile(`[^a-z0-9_]`)
 )
@@ -45,7 +53,9 @@ func (e *exporter) keepVariables(blocks []*block) {
 			tested = append(tested, string(t))
 		}
 	}
+
 	slices.Sort(parts)
+
 	for _, part := range slices.Compact(parts) {
 		if name, ok := strings.CutPrefix(strings.Trim(part, "{}"), "header."); ok {
 			e.line("http-request set-var(%s) %s", variableOf(part), quote("req.fhdr("+name+")"))
@@ -55,6 +65,7 @@ func (e *exporter) keepVariables(blocks []*block) {
 			e.line("http-request set-var-fmt(txn.query_suffix) ?%%[query] if { query -m len gt 0 }")
 		}
 	}
+
 	slices.Sort(tested)
 	for _, t := range slices.Compact(tested) {
 		e.line("http-request set-var-fmt(%s) %s", valueOf(t), quote(format(model.Template(t))))
@@ -70,9 +81,11 @@ func (e *exporter) actions(b *block) {
 			e.edit("http-after-response", edit, when)
 		}
 	}
+
 	if a.ErrorPages != nil {
 		e.lacks(b.At, "error_page", "HAProxy sets error pages for a whole frontend, with http-error")
 	}
+
 	switch {
 	case a.Pool != "":
 		e.forward(b)
@@ -100,6 +113,7 @@ func content(a *model.Answer) string {
 	case a.Text != "":
 		return fmt.Sprintf(" content-type %s string %s", kind, quote(a.Text))
 	}
+
 	return ""
 }
 
@@ -116,7 +130,8 @@ func replacement(prefix string) string {
 	return quote(strings.NewReplacer("%", "%%", `\`, `\\`).Replace(prefix) + `\1`)
 }
 
-// escaped returns an expression for a prefix of a raw path, in which any character may be escaped and slashes may repeat.
+// escaped returns an expression for a prefix of a raw path, in which any character may be escaped
+// and slashes may repeat.
 func escaped(prefix string) string {
 	var out strings.Builder
 	for _, c := range []byte(prefix) {
@@ -125,6 +140,7 @@ func escaped(prefix string) string {
 			out.WriteByte('+')
 		}
 	}
+
 	return out.String()
 }
 
@@ -134,25 +150,30 @@ func (e *exporter) forward(b *block) {
 	for _, edit := range a.RequestHeaders {
 		e.edit("http-request", edit, when)
 	}
+
 	var moves [][2]string // an expression for a Location, and its replacement
 	for _, p := range a.Locations {
 		moves = append(moves, [2]string{"^" + regexp.QuoteMeta(p.From) + "(.*)", replacement(p.To)})
 	}
+
 	if p := a.ReplacePrefix; p != nil && !p.OneWay {
 		moves = append(moves, [2]string{"^(?!//)" + regexp.QuoteMeta(cmp.Or(p.To, "/")) + "(.*)", replacement(p.From)})
 		e.lacks(b.At, "replace_prefix", "HAProxy undoes the prefix only in a Location without a host")
 	}
+
 	if p := a.ReplacePrefix; p != nil {
 		e.line("http-request replace-path %s %s if %s", quote("^"+escaped(p.From)+"(.*)"), replacement(p.To), when)
 		e.line("http-request set-path /%%[path] if %s !{ path -m beg / }", when)
 		e.line(`http-request deny deny_status 400 if %s { path,url_dec -m reg '/\.\.([/;\x5c]|$)' }`, when)
 	}
+
 	for _, move := range moves {
 		test := fmt.Sprintf("%s !{ var(txn.moved) -m found } { res.fhdr(location) -m reg %s }", when, quote(move[0]))
 		e.line("http-response set-var(txn.moving) int(1) if %s", test)
 		e.line("http-response replace-header Location %s %s if %s", quote(move[0]), move[1], test)
 		e.line("http-response set-var(txn.moved) var(txn.moving) if %s", when)
 	}
+
 	if a.Cache != nil {
 		e.lacks(b.At, "cache", "HAProxy's cache follows other rules: add a cache section yourself")
 	}

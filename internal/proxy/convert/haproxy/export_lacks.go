@@ -22,6 +22,7 @@ func (e *exporter) reportGaps(b *block, reason string, gaps ...gap) (found bool)
 			found = true
 		}
 	}
+
 	return found
 }
 
@@ -33,8 +34,8 @@ func exportable(t model.Template) bool {
 	})
 }
 
-// reduce removes from a block what the export lacks. If that is a guard or a condition, the block's requests get 403. If it
-// decides their answer, they get 503.
+// reduce removes from a block what the export lacks. If that is a guard or a condition, the block's
+// requests get 403. If it decides their answer, they get 503.
 func (e *exporter) reduce(b *block) {
 	unknown := func(c model.Condition) bool { return c.On == model.Value && !exportable(model.Template(c.Name)) }
 	if e.reportGaps(b, "the export lacks it, or one of its variables; these requests get 403",
@@ -42,12 +43,16 @@ func (e *exporter) reduce(b *block) {
 		b.When = slices.DeleteFunc(slices.Clone(b.When), unknown)
 		b.Guards.Deny = convert.Everyone
 	}
+
 	a := &b.Actions
 	if e.reportGaps(b, "the export lacks it; these requests get 503",
 		gap{"rewrite", a.Rewrite != ""}, gap{"reroute", a.Reroute != nil}, gap{"try_files", a.TryFiles != nil}, gap{"fastcgi", e.fastCGI[a.Pool]},
-		gap{"variable", slices.ContainsFunc(templatesOf(&model.Rule{Actions: *a}), func(t model.Template) bool { return !exportable(t) })}) {
+		gap{"variable", slices.ContainsFunc(templatesOf(&model.Rule{Actions: *a}), func(t model.Template) bool {
+			return !exportable(t)
+		})}) {
 		*a = model.Actions{Answer: &model.Answer{Status: 503}}
 	}
+
 	t := &a.Transfer
 	on := func(setting *bool) bool { return a.Pool != "" && setting != nil && *setting }
 	e.reportGaps(b, "HAProxy has nothing like it",

@@ -14,17 +14,19 @@ const lineWords = 64
 // quotedWord matches a word as quote writes it.
 var quotedWord = lazy.Compile(`(?:'[^']*'|"(?:\\.|[^"\\])*"|\S)+`)
 
-// shorten returns a rule that HAProxy can read. If the rule has too many words, its tests in braces become named ACLs, which
-// shorten writes out.
+// shorten returns a rule that HAProxy can read. If the rule has too many words, its tests in braces
+// become named ACLs, which shorten writes out.
 func (e *exporter) shorten(rule string) string {
 	if strings.Count(rule, " ") < lineWords-1 { // much quicker than finding the words
 		return rule
 	}
+
 	words := quotedWord.FindAllString(rule, -1)
 	first := slices.Index(words, "if")
 	if len(words) < lineWords || first < 0 {
 		return rule
 	}
+
 	short := slices.Clone(words[:first])
 	for i := first; i < len(words); i++ {
 		word := words[i]
@@ -37,7 +39,9 @@ func (e *exporter) shorten(rule string) string {
 				i = i + n
 			}
 		}
+
 		short = append(short, word)
 	}
+
 	return strings.Join(short, " ")
 }

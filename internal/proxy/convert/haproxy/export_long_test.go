@@ -12,11 +12,13 @@ func TestLongRuleGetsNamedACLs(t *testing.T) {
 	var e exporter
 	e.line("http-request deny if { path%s }", many)
 	e.line(`http-request deny if { path 'a  }'%s } METH_GET !{ query "it's \" }"%[1]s }`, many)
+
 	want := `    http-request deny if { path... }
     acl test1 path 'a  }'...
     acl test2 query "it's \" }"...
     http-request deny if test1 METH_GET !test2
 `
+
 	if diff := cmp.Diff(want, strings.ReplaceAll(e.out.String(), many, "...")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

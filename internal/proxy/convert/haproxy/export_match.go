@@ -20,13 +20,16 @@ func (e *exporter) source(networks []netip.Prefix) string {
 	for i, n := range networks {
 		words[i] = n.String()
 	}
+
 	if len(words) <= maxWords {
 		return "{ src " + strings.Join(words, " ") + " }"
 	}
+
 	e.lists++
 	for some := range slices.Chunk(words, 2*maxWords) {
 		e.line("acl networks%d src %s", e.lists, strings.Join(some, " "))
 	}
+
 	return fmt.Sprint("networks", e.lists)
 }
 
@@ -38,6 +41,7 @@ func match(fetch string, globs []string, ignoreCase bool) string {
 	if ignoreCase {
 		fetch += " -i"
 	}
+
 	for _, method := range []string{"str", "beg", "end", "sub"} {
 		before, after, _ := strings.Cut(shapes[method], "%")
 		var words []string
@@ -47,14 +51,17 @@ func match(fetch string, globs []string, ignoreCase bool) string {
 				words = append(words, quote(text))
 			}
 		}
+
 		if len(words) == len(globs) && len(words) <= maxWords {
 			return fmt.Sprintf("{ %s -m %s %s }", fetch, method, strings.Join(words, " "))
 		}
 	}
+
 	expressions := make([]string, len(globs))
 	for i, glob := range globs {
 		expressions[i] = convert.Regexp(glob)
 	}
+
 	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(`(?s)^(`+strings.Join(expressions, "|")+`)\z`))
 }
 
@@ -82,23 +89,29 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 			words = append(words, fmt.Sprintf("{ %s gt 1 }", quote(counter+"("+c.Name+")")))
 			continue
 		}
+
 		switch c.On {
 		case model.Source:
 			test = e.source(c.Networks)
+
 		case model.Path:
 			if r.covering && !c.Not && !c.Regex {
 				c.Patterns = covered(c.Patterns)
 			}
 			test = matchText("var("+r.path+")", c)
+
 		case model.Value:
 			if c.Patterns == nil {
 				c.Patterns = []string{"?*"}
 			}
 			test = matchText("var("+valueOf(c.Name)+")", c)
+
 		case model.Host, model.Scheme:
 			test = match("var(txn."+string(c.On)+")", c.Patterns, true)
+
 		case model.Method:
 			test = match("method,concat()", c.Patterns, true)
+
 		case model.Query:
 			fetch := "var(txn.query)"
 			if r.loose {
@@ -107,16 +120,19 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 			if r.parts && !c.Not {
 				c.Patterns = amongParameters(c.Patterns)
 			}
+
 			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
 			if c.Patterns == nil {
 				test = match("var(txn.query)", []string{"?*"}, false)
 			}
+
 		case model.Cookie:
 			fetch := "req.cook(" + c.Name + ")" + unquote
 			if r.loose {
 				fetch += decodeForm
 			}
 			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
+
 		default:
 			fetch := "req.fhdr(" + c.Name + ")"
 			if r.parts && !c.Not {
@@ -125,13 +141,17 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 					fetch = "var(txn.host)"
 				}
 			}
+
 			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
 		}
+
 		if c.Not {
 			test = "!" + test
 		}
+
 		words = append(words, test)
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -143,6 +163,7 @@ func amongParameters(globs []string) (all []string) {
 			all = append(all, glob+"&*", "*&"+glob, "*&"+glob+"&*")
 		}
 	}
+
 	return all
 }
 
@@ -156,6 +177,7 @@ func covered(globs []string) []string {
 			all = append(all, folder)
 		}
 	}
+
 	return all
 }
 
@@ -185,10 +207,12 @@ func (e *exporter) guarded(b *block) (all []string) {
 	ambiguous := slices.ContainsFunc(when, func(c model.Condition) bool {
 		return c.On == model.Query || c.On == model.Cookie || c.On == model.Header && c.Not && c.Name != "Host"
 	})
+
 	meant := slices.Clone(when)
 	for i := range meant {
 		meant[i], _ = route.Doubts(when[i])
 	}
+
 	for _, loose := range slices.Compact([]bool{false, ambiguous}) {
 		for _, path := range []string{"txn.path", "txn.loose"} {
 			for _, parts := range []bool{false, true} {
@@ -197,6 +221,7 @@ func (e *exporter) guarded(b *block) (all []string) {
 			}
 		}
 	}
+
 	slices.Sort(all)
 	return slices.Compact(all)
 }

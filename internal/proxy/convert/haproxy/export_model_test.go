@@ -42,6 +42,7 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	export := func() (string, string) {
 		text, report := Export(c)
 		lines := ""
@@ -50,6 +51,7 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 		}
 		return text, lines
 	}
+
 	var walk func(v reflect.Value, path string)
 	walk = func(v reflect.Value, path string) {
 		for names := range needless {
@@ -57,6 +59,7 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 				return
 			}
 		}
+
 		sample, known := samplesOf[v.Type().String()]
 		switch {
 		case v.Kind() == reflect.Struct:
@@ -68,13 +71,16 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 			walk(v.Index(0), path)
 			return
 		}
+
 		text, report := export()
 		old := reflect.ValueOf(v.Interface())
 		defer v.Set(old)
+
 		change(v)
 		if known {
 			v.Set(reflect.ValueOf(sample))
 		}
+
 		newText, newReport := export()
 		if newText == text && newReport == report {
 			t.Errorf("%s is neither exported nor reported", path)
@@ -82,6 +88,7 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 			walk(v.Elem(), path)
 		}
 	}
+
 	c.Sites[0].Rules[0].Guards.Deny = convert.Everyone
 	walk(reflect.ValueOf(c).Elem(), "Config")
 }
@@ -114,6 +121,7 @@ func TestLackingGuardsClose(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		const deny = "http-request deny if { var(txn.site) -m int 1 } { var(txn.path) -m reg '(?s)^(/a|/a/.*)\\z' } { src 0.0.0.0/0 ::/0 }"
 		if text, report := Export(c); report.Whole() || !strings.Contains(text, deny) {
 			t.Errorf("%s is open:\n%s", block, text)

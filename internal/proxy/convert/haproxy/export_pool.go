@@ -22,16 +22,20 @@ func (e *exporter) backend(p *model.Pool) {
 		e.lacks(p.At, "protocol", "add an fcgi-app, and a backend that uses it")
 		return
 	}
+
 	e.section("backend %s", p.Name)
 	e.balance(p)
 	e.line("timeout connect %s", milliseconds(p.ConnectTimeout))
 	e.line("timeout queue %s", milliseconds(p.QueueTimeout))
 	e.line("retries %d", p.Retries)
 	e.retryOn(p)
+
 	if p.Cookie != "" {
 		e.line("cookie %s insert indirect nocache httponly", quote(p.Cookie))
-		e.line(`http-after-response replace-header Set-Cookie %s '\1; Secure' if { var(txn.scheme) -m str https }`, quote("^("+regexp.QuoteMeta(p.Cookie)+"=.*)"))
+		e.line(`http-after-response replace-header Set-Cookie %s '\1; Secure' if { var(txn.scheme) -m str https }`,
+			quote("^("+regexp.QuoteMeta(p.Cookie)+"=.*)"))
 	}
+
 	if p.SorryPage != "" {
 		e.line("http-error status 503%s hdr Retry-After 5", content(&model.Answer{File: p.SorryPage}))
 	}
@@ -47,21 +51,26 @@ func (e *exporter) backend(p *model.Pool) {
 	if p.Discover != nil {
 		e.lacks(p.Discover.Settings.At, "discover", "add the servers with server-template, or by HAProxy's API")
 	}
+
 	e.settingsOfRules(p)
 	shared := e.httpCheck(p)
+
 	backups := false
 	heaviest := 256
 	for _, s := range p.Servers {
 		backups = backups || s.Backup
 		heaviest = max(heaviest, s.Weight)
 	}
+
 	if backups && !p.OneBackup {
 		e.line("option allbackups")
 	}
+
 	for _, s := range p.Servers {
 		s.Weight = (s.Weight*256 + heaviest - 1) / heaviest // HAProxy's weights end at 256
 		e.server(p, &s, shared, true)
 	}
+
 	if p.Sorry != nil && backups {
 		e.lacks(p.At, "sorry_server", "HAProxy has only one level of backup servers")
 	} else if p.Sorry != nil {
@@ -74,13 +83,18 @@ func (e *exporter) balance(p *model.Pool) {
 		e.line("balance %s", cmp.Or(map[model.Scheduler]string{model.Random: "random(1)", model.LeastActive: "leastconn", model.First: "first"}[p.Scheduler], "roundrobin"))
 		return
 	}
+
 	if p.HashOn.On == model.Value {
 		e.lacks(p.At, "hash_on", "the result hashes the client's address; write balance hash with an expression")
 	}
+
 	e.line("balance %s", cmp.Or(map[model.Property]string{
-		model.Path: "uri path-only", model.Query: "uri path-only whole",
-		model.Header: quote("hdr(" + p.HashOn.Name + ")"), model.Cookie: "hash " + quote("req.cook("+p.HashOn.Name+")"),
+		model.Path:   "uri path-only",
+		model.Query:  "uri path-only whole",
+		model.Header: quote("hdr(" + p.HashOn.Name + ")"),
+		model.Cookie: "hash " + quote("req.cook("+p.HashOn.Name+")"),
 	}[p.HashOn.On], "source"))
+
 	e.line("hash-type consistent")
 }
 
@@ -90,11 +104,13 @@ func (e *exporter) retryOn(p *model.Pool) {
 	if when == nil {
 		when = []model.Failure{model.FailedConnect, model.FailedBroken, model.FailedTimeout}
 	}
+
 	for _, word := range slices.Sorted(maps.Keys(failures)) {
 		if slices.Contains(when, failures[word]) {
 			words += " " + word
 		}
 	}
+
 	for _, status := range p.RetryOn {
 		if slices.Contains([]int{401, 403, 404, 408, 425, 500, 501, 502, 503, 504}, status) {
 			words += fmt.Sprint(" ", status)
@@ -102,6 +118,7 @@ func (e *exporter) retryOn(p *model.Pool) {
 			e.lacks(p.At, "retry_on", fmt.Sprintf("HAProxy can't retry on %d", status))
 		}
 	}
+
 	e.line("retry-on%s", cmp.Or(words, " none"))
 	if p.RetryMethods == model.Idempotent {
 		e.line("http-request disable-l7-retry if { method POST PATCH LOCK }")
@@ -118,15 +135,18 @@ func (e *exporter) settingsOfRules(p *model.Pool) {
 		if t := cmp.Or(b.Actions.Transfer.ServerRead, b.Actions.Timeout); t != 0 {
 			e.line("http-request set-timeout server %s if %s", milliseconds(t), b.chosen())
 		}
+
 		if t := b.Actions.Transfer.Tunnel; t != 0 {
 			e.line("http-request set-timeout tunnel %s if %s", milliseconds(t), b.chosen())
 		}
+
 		if c := b.Actions.Compress; c != nil && *c {
 			compressed = append(compressed, b)
 		} else {
 			all = false
 		}
 	}
+
 	if all && compressed != nil {
 		e.line("compression algo gzip")
 		e.line("compression type text/html text/plain text/css text/xml text/javascript application/javascript application/json application/xml image/svg+xml")
@@ -141,23 +161,30 @@ func (e *exporter) httpCheck(p *model.Pool) *checker.HTTP {
 		if len(s.Checks) == 0 || s.Checks[0].HTTP == nil {
 			continue
 		}
+
 		h := s.Checks[0].HTTP
 		e.line("option httpchk")
 		e.line("timeout check %s", milliseconds(s.Checks[0].Timeout))
+
 		for i, u := range h.URLs {
 			if i > 0 {
 				e.line("http-check connect default")
 			}
+
 			host := ""
 			if name := cmp.Or(u.VirtualHost, h.VirtualHost); name != "" {
 				host = "hdr Host " + quote(strings.ReplaceAll(name, "%", "%%"))
 			}
+
 			e.line("http-check send meth GET uri %s %s", quote(u.Path), host)
+
 			var statuses []string
 			for _, r := range u.Status {
 				statuses = append(statuses, fmt.Sprintf("%d-%d", r.From, r.To))
 			}
+
 			e.line("http-check expect status %s", cmp.Or(strings.Join(statuses, ","), "200-299"))
+
 			if r := u.Regex; u.Digest != "" || r != nil && r.MinOffset+r.MaxOffset > 0 {
 				e.lacks(s.At, "url", "HAProxy's check has neither digests nor offsets")
 			} else if r != nil && r.Not {
@@ -166,8 +193,10 @@ func (e *exporter) httpCheck(p *model.Pool) *checker.HTTP {
 				e.line("http-check expect rstring %s", quote("(?"+r.Flags+":"+r.Pattern+")"))
 			}
 		}
+
 		return h
 	}
+
 	return nil
 }
 
@@ -178,11 +207,13 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 	if s.Socket != "" {
 		words = []string{"server", "unix:" + cookieValue("", s.Socket), quote(s.Socket)}
 	}
+
 	add := func(condition bool, format string, args ...any) {
 		if condition {
 			words = append(words, fmt.Sprintf(format, args...))
 		}
 	}
+
 	_, notAnAddress := netip.ParseAddr(s.Host)
 	named := notAnAddress != nil && s.Socket == ""
 	e.resolves = e.resolves || named
@@ -199,23 +230,29 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 	add(p.SendProxy == 1, "send-proxy")
 	add(p.SendProxy == 2, "send-proxy-v2")
 	add(p.Protocol == model.HTTP2 && p.TLS == nil, "proto h2")
+
 	if t := p.TLS; t != nil {
 		add(t.Insecure, "ssl verify none")
-		add(!t.Insecure, "ssl verify required ca-file %s verifyhost %s", quote(cmp.Or(t.CAFile, "@system-ca")), quote(cmp.Or(t.Name, s.Host)))
+		add(!t.Insecure, "ssl verify required ca-file %s verifyhost %s",
+			quote(cmp.Or(t.CAFile, "@system-ca")), quote(cmp.Or(t.Name, s.Host)))
 		add(t.Name != "" || named, "sni %s", quote("str("+cmp.Or(t.Name, s.Host)+")"))
 		add(p.Protocol == model.HTTP2, "alpn h2")
 	}
+
 	agent := e.AgentCheck != "" && member
 	if agent {
 		host, port, _ := net.SplitHostPort(e.AgentCheck)
-		add(true, "agent-check agent-addr %s agent-port %s agent-inter 2s agent-send %s", cmp.Or(host, "127.0.0.1"), port, quote(p.Name+" "+address+"\n"))
+		add(true, "agent-check agent-addr %s agent-port %s agent-inter 2s agent-send %s",
+			cmp.Or(host, "127.0.0.1"), port, quote(p.Name+" "+address+"\n"))
 	}
+
 	if len(s.Checks) > 0 {
 		c := s.Checks[0]
 		same := c.Kind == checker.KindTCP && shared == nil || c.HTTP != nil && reflect.DeepEqual(c.HTTP, shared)
 		if (!same || len(s.Checks) > 1) && !agent {
 			e.lacks(s.At, string(c.Kind), "HAProxy has one TCP or HTTP check for a backend: set agent_check, and it asks Drover")
 		}
+
 		add(same, "check inter %s fall %d rise 1", milliseconds(c.Delay), c.Retry+1)
 		add(same && c.ProxyHeader, "check-send-proxy")
 		add(same && c.Addr.Port() != s.Port, "port %d", c.Addr.Port())
@@ -224,6 +261,7 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 		add(same && c.Kind == checker.KindSSL && p.TLS != nil, "check-ssl")
 		add(same && c.Kind == checker.KindHTTP && p.TLS != nil, "no-check-ssl")
 	}
+
 	e.line("%s", strings.Join(words, " "))
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// A block is a rule with its site's actions merged in. The last block of a site has no conditions, and the site's guards.
+// A block is a rule with its site's actions merged in. The last block of a site has no conditions,
+// and the site's guards.
 type block struct {
 	model.Rule
 	site *model.Site
@@ -28,9 +29,11 @@ func (e *exporter) addBlocks(s *model.Site) {
 		if slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Label && !c.Not }) {
 			continue
 		}
+
 		r.When = slices.DeleteFunc(slices.Clone(r.When), func(c model.Condition) bool { return c.On == model.Label })
 		r.Actions = route.Merge(s.Default, r.Actions)
 		e.blocks++
+
 		b := &block{r, s, e.blocks}
 		e.reduce(b)
 		e.siteBlocks[s] = append(e.siteBlocks[s], b)
@@ -58,27 +61,34 @@ func (e *exporter) frontend(l model.Listener, sites []*model.Site) {
 	if !e.bind(l, sites) {
 		return
 	}
+
 	for line := range strings.Lines(readRequest) {
 		e.line("%s", line)
 	}
+
 	e.trust()
 	e.chooseSite(sites)
+
 	var blocks []*block
 	for _, s := range sites {
 		blocks = append(blocks, e.siteBlocks[s]...)
 	}
+
 	e.keepVariables(blocks)
 	for i, s := range sites {
 		e.line("# site %s", strings.Join(s.Hosts, " "))
 		e.site(fmt.Sprintf("{ var(txn.site) -m int %d }", i+1), e.siteBlocks[s])
 	}
+
 	e.line("# the actions of each rule")
 	e.line("http-request set-header X-Forwarded-For %%[var(txn.forwarded_for)]")
 	e.line("http-request set-header X-Forwarded-Proto %%[var(txn.scheme)]")
 	e.line("http-request set-header X-Forwarded-Host %%[var(txn.http_host)] unless { req.fhdr(x-forwarded-host) -m found }")
+
 	for _, b := range blocks {
 		e.actions(b)
 	}
+
 	for _, b := range blocks {
 		if b.Actions.Pool != "" {
 			e.line("use_backend %s if %s", b.Actions.Pool, b.chosen())
@@ -92,17 +102,22 @@ func (e *exporter) trust() {
 	if e.TrustedProxies != nil {
 		unless = "unless " + e.source(e.TrustedProxies)
 	}
+
 	e.line("http-request del-header x-forwarded- -m beg %s", unless)
 	e.line("http-request del-header Forwarded %s", unless)
 	e.line("http-request del-header X-Real-IP %s", unless)
+
 	if unless == "" {
 		return
 	}
+
 	e.line("http-request set-var(txn.scheme) req.hdr(x-forwarded-proto),lower if { req.hdr(x-forwarded-proto,-1) -i http https }")
 	e.line("http-request set-var-fmt(txn.forwarded_for) '%%[req.fhdr(x-forwarded-for)], %%[src]' if { req.fhdr(x-forwarded-for) -m found }")
+
 	for i := 1; i <= 4; i++ {
 		e.line("http-request set-src req.hdr_ip(x-forwarded-for,-%d) if %s", i, e.source(e.TrustedProxies))
 	}
+
 	e.line("http-request deny if %s { req.hdr_cnt(x-forwarded-for) gt 4 }", e.source(e.TrustedProxies))
 }
 
@@ -112,6 +127,7 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 		glob       string
 		site, rank int
 	}
+
 	var names []name
 	for i, s := range sites {
 		for _, glob := range s.Hosts {
@@ -124,10 +140,13 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 			} else if suffix == route.QuoteGlob(suffix) {
 				n.rank = -len(glob)
 			}
+
 			names = append(names, n)
 		}
 	}
+
 	slices.SortStableFunc(names, func(a, b name) int { return a.rank - b.rank })
+
 	for _, n := range names {
 		test := ""
 		if n.glob != "*" {
@@ -135,13 +154,15 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 		}
 		e.line("http-request set-var(txn.site) int(%d) if !{ var(txn.site) -m found } %s", n.site, test)
 	}
+
 	e.line("http-request return status 404 if !{ var(txn.site) -m found }")
 }
 
 // choose stores the first block that matches, with one reading of the path.
 func (e *exporter) choose(in string, blocks []*block, path string) {
 	for _, b := range blocks {
-		e.line("http-request set-var(%s) int(%d) if %s !{ var(%[1]s) -m found } %[4]s", ruleBy[path], b.id, in, e.tests(b.When, reading{path: path}))
+		e.line("http-request set-var(%s) int(%d) if %s !{ var(%[1]s) -m found } %[4]s",
+			ruleBy[path], b.id, in, e.tests(b.When, reading{path: path}))
 	}
 }
 
@@ -154,7 +175,9 @@ func (e *exporter) site(in string, blocks []*block) {
 	if slices.ContainsFunc(blocks, func(b *block) bool { return b.Guards.Exclusive }) {
 		e.choose(in, blocks, "txn.loose")
 	}
+
 	counters := 0
+
 	for _, b := range blocks {
 		for _, when := range e.guarded(b) {
 			if b.Guards.Allow != nil {
@@ -165,17 +188,20 @@ func (e *exporter) site(in string, blocks []*block) {
 			}
 		}
 	}
+
 	var raised string
 	for _, b := range blocks {
 		if b.Guards.Limit != nil {
 			e.limit(b, in, counters)
 			counters++
 		}
+
 		if b.Guards.MaxBody > 0 {
 			e.maxBody(b, in, raised)
 			raised = "!{ var(txn.own_limit) -m found }"
 		}
 	}
+
 	if u, err := url.Parse(blocks[0].site.Canonical); err == nil && u.Host != "" {
 		u.Host = route.ASCIIHost(u.Host)
 		to := quote(format(route.QuoteTemplate(strings.TrimSuffix(u.String(), "/")) + "{uri}"))
@@ -199,10 +225,12 @@ func (e *exporter) limit(b *block, in string, counter int) {
 	if b.Guards.Limit.Zone != "" {
 		key = *b.Guards.Limit
 	}
+
 	if _, ok := e.tableOf[key]; !ok {
 		e.tableOf[key] = len(e.tables)
 		e.tables = append(e.tables, b.Guards.Limit)
 	}
+
 	most, _ := window(b.Guards.Limit)
 	for _, when := range e.guarded(b) {
 		if counter > 2 {
@@ -210,6 +238,7 @@ func (e *exporter) limit(b *block, in string, counter int) {
 			e.line("http-request deny if %s", both(in, when))
 			continue
 		}
+
 		e.line("http-request track-sc%d src table limit:%d if %s", counter, e.tableOf[key], both(in, when))
 		e.line("http-request deny deny_status 429 if %s { sc_http_req_rate(%d) gt %d }", both(in, when), counter, most)
 	}
@@ -218,16 +247,20 @@ func (e *exporter) limit(b *block, in string, counter int) {
 // maxBody adds a body limit. That of a rule replaces the site's, which is tested last and with the test raised.
 func (e *exporter) maxBody(b *block, in, raised string) {
 	e.lacks(b.At, "max_body", "HAProxy can't count a body, so a request with a body of unknown length gets 411")
+
 	for _, when := range e.guarded(b) {
 		when = both(in, when)
 		if len(b.When) == 0 {
 			when = both(when, raised)
 		}
+
 		e.line("http-request deny deny_status 413 if %s { req.hdr_val(content-length) gt %d }", when, b.Guards.MaxBody)
 		e.line("http-request return status 411 if %s { req.hdr(transfer-encoding) -m found }", when)
 		e.line("http-request return status 411 if %s { req.ver 2.0 } !METH_GET !METH_OPTIONS !{ req.hdr(content-length) -m found }", when)
 	}
+
 	if len(b.When) > 0 {
-		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.own(b, b.When, reading{path: "txn.path"}), e.own(b, b.When, reading{path: "txn.loose"}))
+		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s",
+			in, e.own(b, b.When, reading{path: "txn.path"}), e.own(b, b.When, reading{path: "txn.loose"}))
 	}
 }

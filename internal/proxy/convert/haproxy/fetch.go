@@ -23,10 +23,23 @@ var (
 
 // fetched has what each fetch reads. The Name of a Value is its template.
 var fetched = map[string]model.Condition{
-	"path": {On: model.Path}, "method": {On: model.Method}, "query": {On: model.Query}, "src": {On: model.Source},
-	"hdr": {On: model.Header}, "req.hdr": {On: model.Header}, "req.fhdr": {On: model.Header}, "cook": {On: model.Cookie}, "req.cook": {On: model.Cookie},
-	"url": {On: model.Value, Name: "{uri}"}, "base": {On: model.Value, Name: "{http_host}{path}"}, "ssl_fc_sni": {On: model.Value, Name: "{sni}"},
-	"url_param": {On: model.Query}, "urlp": {On: model.Query}, "var": {On: model.Value}, "req.ssl_sni": {On: model.Host}, "req_ssl_sni": {On: model.Host},
+	"path":        {On: model.Path},
+	"method":      {On: model.Method},
+	"query":       {On: model.Query},
+	"src":         {On: model.Source},
+	"hdr":         {On: model.Header},
+	"req.hdr":     {On: model.Header},
+	"req.fhdr":    {On: model.Header},
+	"cook":        {On: model.Cookie},
+	"req.cook":    {On: model.Cookie},
+	"url":         {On: model.Value, Name: "{uri}"},
+	"base":        {On: model.Value, Name: "{http_host}{path}"},
+	"ssl_fc_sni":  {On: model.Value, Name: "{sni}"},
+	"url_param":   {On: model.Query},
+	"urlp":        {On: model.Query},
+	"var":         {On: model.Value},
+	"req.ssl_sni": {On: model.Host},
+	"req_ssl_sni": {On: model.Host},
 }
 
 // withSuffix are the fetches that also have spellings such as path_beg.
@@ -45,10 +58,12 @@ func (s scope) test(words []string) (choice, error) {
 	if c, ok, err := s.special(words); ok {
 		return c, err
 	}
+
 	m := fetchSyntax.FindStringSubmatch(at(words, 0))
 	if m == nil {
 		return nil, noCondition(at(words, 0))
 	}
+
 	f := fetch{m[1], m[2], m[3], strings.Contains(m[4], "lower"), strings.ReplaceAll(m[4], ",lower", "") != ""}
 	c, ok := s.property(&f)
 	if !ok {
@@ -56,12 +71,15 @@ func (s scope) test(words []string) (choice, error) {
 	} else if f.method != "" && m[4] != "" && !slices.Contains(words, "-m") {
 		return nil, fmt.Errorf("HAProxy 2.6 forgets _%s before a converter: add -m %[1]s", f.method)
 	}
+
 	usual := "str"
 	if c.On == model.Source {
 		usual = "ip"
 	}
+
 	method, values, err := s.patterns(&c, cmp.Or(f.method, usual), words[1:])
 	f.method = method
+
 	switch {
 	case err != nil:
 		return nil, err
@@ -74,6 +92,7 @@ func (s scope) test(words []string) (choice, error) {
 	case len(values) == 0:
 		return nil, errors.New("expected a pattern")
 	}
+
 	return f.match(c, values)
 }
 
@@ -102,6 +121,7 @@ func (s scope) property(f *fetch) (model.Condition, bool) {
 		c.Name = string(s.variables[f.argument])
 		return c, c.Name != "" && (s.response || !strings.Contains(c.Name, "{header."))
 	}
+
 	return c, f.isParameter() == httpguts.ValidHeaderFieldName(f.argument) && (f.argument == "" || f.isParameter())
 }
 
@@ -121,6 +141,7 @@ func (f *fetch) found(c model.Condition) (choice, error) {
 	} else if c.On == model.Host {
 		c = hasName
 	}
+
 	c.IgnoreCase = false
 	return choice{{c}}, nil
 }
@@ -139,6 +160,7 @@ func (s scope) special(words []string) (_ choice, ok bool, err error) {
 	if c, ok := pending(words); ok {
 		return choice{{c}}, true, nil
 	}
+
 	switch m := headerCount.FindStringSubmatch(text); {
 	case text == "always_true", text == "req.proto_http" && s.http:
 		return yes, true, nil
@@ -157,5 +179,6 @@ func (s scope) special(words []string) (_ choice, ok bool, err error) {
 		}
 		return nil, true, err
 	}
+
 	return nil, false, nil
 }

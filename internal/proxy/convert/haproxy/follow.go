@@ -20,30 +20,35 @@ func (f *frontend) overworked() bool {
 // follow adds first-match rules for all requests that meet r.When, and that have come along r to these steps.
 func (s scope) follow(steps []step, r trail) {
 	s.before = r
+
 	for i, st := range steps {
 		for _, term := range st.when {
 			s.work++
 			if s.overworked() {
 				return
 			}
+
 			if seen, ok := s.see(term); st.phase != responding && ok {
 				term = seen
 			} else if st.phase != responding {
 				s.forbid(st.line, r, "it depends on what an earlier rule changes")
 				return
 			}
+
 			taken := r
 			var possible bool
 			taken.When, possible = convert.And(r.When, term...)
 			if !possible {
 				continue
 			}
+
 			s.take(st, steps[i+1:], taken)
 			if convert.Implies(r.When, term) {
 				return
 			}
 		}
 	}
+
 	s.finish(r)
 }
 
@@ -58,9 +63,12 @@ func (s scope) again(st step) (step, error) {
 	action, _ := st.cutCondition()
 	reads := st.rewriter != nil || st.actions.ReplacePrefix != nil || st.actions.Redirect != nil ||
 		st.phase != responding && (st.actions.RequestHeaders != nil || st.actions.Answer != nil && st.is("http-request"))
-	if !reads || st.Outcome == convert.Refused && st.actions.RequestHeaders != nil || !s.before.rewritten() && s.before.Actions.RequestHeaders == nil {
+	if !reads ||
+		st.Outcome == convert.Refused && st.actions.RequestHeaders != nil ||
+		!s.before.rewritten() && s.before.Actions.RequestHeaders == nil {
 		return st, nil
 	}
+
 	fresh := step{line: st.line, phase: st.phase, when: st.when}
 	err := s.action(&fresh, action)
 	edits := fresh.actions.RequestHeaders
@@ -68,6 +76,7 @@ func (s scope) again(st step) (step, error) {
 		st.Refuse("%v; the header is removed", err)
 		return fresh, nil
 	}
+
 	return fresh, err
 }
 
@@ -122,19 +131,23 @@ func (t *trail) add(st *step) {
 	}
 }
 
-// enter follows the requests that a frontend passes to a backend. The backend edits a response before the frontend does.
+// enter follows the requests that a frontend passes to a backend. The backend edits a response
+// before the frontend does.
 func (s scope) enter(backend *proxy, r trail) {
 	s.collect(&r.Actions)
 	outer := r.Actions.ResponseHeaders
 	first := len(s.out)
 	r.Actions.ResponseHeaders = nil
+
 	inner := scope{importer: s.importer, proxy: backend, frontend: s.frontend, entered: true}
 	backend.head.Translate()
+
 	if backend == s.proxy {
 		inner.finish(r)
 	} else {
 		inner.follow(slices.DeleteFunc(slices.Clone(inner.proxySteps()), step.forFrontends), r)
 	}
+
 	for i := range s.out[first:] {
 		if a := &s.out[first+i].Actions; a.Pool != "" {
 			a.ResponseHeaders = slices.Concat(a.ResponseHeaders, outer)
@@ -153,13 +166,16 @@ func (s scope) finish(r trail) {
 			s.forbid(s.fallback, r, err.Error())
 			return
 		}
+
 		s.fallback.Refuse("%v", err)
 	}
+
 	a := &r.Actions
 	s.collect(a)
 	setTimeouts(a, s.own, s.proxy)
 	a.Pool = s.poolName()
 	a.FastCGI = s.proxy.fastCGI
+
 	switch {
 	case a.Pool != "" && !s.disabled:
 		r.finishRewrite()
@@ -168,12 +184,14 @@ func (s scope) finish(r trail) {
 	default:
 		r.Rule = convert.Forbidden(r.At, r.When)
 	}
+
 	for i, e := range a.RequestHeaders { // Drover sends these by itself, so one more value would repeat them
 		if e.Op == model.Add && has("x-forwarded-proto x-forwarded-host x-forwarded-for", strings.ToLower(e.Name)) {
 			a.RequestHeaders = slices.Clone(a.RequestHeaders)
 			a.RequestHeaders[i].Op = model.Set
 		}
 	}
+
 	s.end(r)
 }
 

@@ -8,8 +8,9 @@ import (
 )
 
 var placeholders = map[string]string{
-	"<number>": `\d+`, "<name>": `[\w.:-]+`,
-	"<count>": `\d[^\x00]*`, "<time>": `\d+((us|[smhd])[^\x00]*)?`, // HAProxy ignores the rest of the word
+	"<number>": `\d+`,
+	"<name>":   `[\w.:-]+`,
+	"<count>":  `\d[^\x00]*`, "<time>": `\d+((us|[smhd])[^\x00]*)?`, // HAProxy ignores the rest of the word
 	"<facility>": `kern|user|mail|daemon|auth2?|syslog|lpr|news|uucp|cron2?|ftp|ntp|audit|alert|local[0-7]`,
 	"<level>":    `emerg|alert|crit|err|warning|notice|info|debug`,
 }
@@ -21,9 +22,9 @@ const (
 	anything     = "[<word>]..."
 )
 
-// grammar has the keywords that the import translates, ignores or takes for harmless, as HAProxy 2.6 reads them, and those
-// that it translates for older versions. It maps the kinds of sections to usages, and each usage to its keywords.
-// A + stands for the blank in a keyword.
+// grammar has the keywords that the import translates, ignores or takes for harmless, as HAProxy
+// 2.6 reads them, and those that it translates for older versions. It maps the kinds of sections to
+// usages, and each usage to its keywords. A + stands for the blank in a keyword.
 var grammar = map[string]map[string]string{
 	"global": {
 		"": `daemon debug quiet nosplice noepoll nopoll busy-polling insecure-setuid-wanted insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives
@@ -99,7 +100,10 @@ var grammar = map[string]map[string]string{
 		"cookie <cookie> len <count> | request|response header <header> len <count>":        "capture",
 		"capture request|response len <number>":                                             "declare",
 	},
-	"backend listen": {"<name> <address> [<option>]...": "server", "<name> <count> <address> [<option>]...": "server-template"},
+	"backend listen": {
+		"<name> <address> [<option>]...":         "server",
+		"<name> <count> <address> [<option>]...": "server-template",
+	},
 }
 
 // otherSections has the keywords of the sections that count only where a proxy uses them.
@@ -135,6 +139,7 @@ var forms = sync.OnceValue(func() map[string]*form {
 			}
 		}
 	}
+
 	return all
 })
 
@@ -143,16 +148,20 @@ func formOf(words []string) (*form, []string) {
 	if at(words, 0) == "no" && at(words, 1) == "option" {
 		words = words[1:]
 	}
+
 	if f := forms()[words[0]+" "+at(words, 1)]; f != nil {
 		return f, words[2:]
 	}
+
 	for _, family := range []string{"tune.", "ssl-default-"} {
 		if strings.HasPrefix(words[0], family) && forms()[words[0]] == nil {
 			return forms()[family], words[1:]
 		}
 	}
+
 	if strings.Contains(words[0], " ") {
 		return nil, nil
 	}
+
 	return forms()[words[0]], words[1:]
 }

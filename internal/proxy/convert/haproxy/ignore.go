@@ -75,6 +75,7 @@ func (l *line) needsNoTranslation() bool {
 	} else {
 		return false
 	}
+
 	return true
 }
 
@@ -88,9 +89,11 @@ func Ignored() (keywords []string) {
 			keywords = append(keywords, keyword)
 		}
 	}
+
 	for option := range strings.FieldsSeq(invisibleFlags + " " + invisibleOptions) {
 		keywords = append(keywords, "server "+option)
 	}
+
 	slices.Sort(keywords)
 	return keywords
 }

@@ -30,22 +30,29 @@ type importer struct {
 // HAProxy refuses.
 func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.Result, error) {
 	im := &importer{
-		Result: convert.NewResult(), env: &environment{lookupEnv, map[string]*string{}},
-		backends: map[string]*proxy{}, sections: map[string]*section{},
+		Result:   convert.NewResult(),
+		env:      &environment{lookupEnv, map[string]*string{}},
+		backends: map[string]*proxy{},
+		sections: map[string]*section{},
 	}
+
 	im.folder, _ = filepath.Abs(filepath.Dir(file)) // without it, relative paths are refused
+
 	sections, err := parse(&im.Report, file, text, im.env)
 	if err != nil {
 		return nil, err
 	}
+
 	var proxies []*proxy
 	im.setters = countSetters(sections)
+
 	for _, s := range sections {
 		im.sections[s.kind()+" "+s.name()] = s
 		if s.kind() == "global" {
 			im.global(s)
 		}
 	}
+
 	for _, s := range sections {
 		switch s.kind() {
 		case "global":
@@ -61,19 +68,24 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 			s.settle("the section counts only where it is used")
 		}
 	}
+
 	for _, p := range proxies {
 		if p.kind() != "backend" {
 			im.addSites(p)
 		}
 	}
+
 	im.limitClients()
 	im.trustProxies()
+
 	for _, p := range proxies {
 		im.refuseUnreadable(p)
 	}
+
 	for _, s := range sections {
 		s.settle("no request gets this far")
 	}
+
 	return im.Result, nil
 }
 
@@ -90,6 +102,7 @@ func (im *importer) find(kinds, name string) *section {
 // settle marks the lines of a section that have no outcome as ignored, and refuses the unknown ones.
 func (s *section) settle(reason string) {
 	s.head.Ignore(reason)
+
 	for _, l := range s.lines {
 		l.Ignore(reason)
 		if l.unknown {
@@ -108,17 +121,21 @@ func has(list, word string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
 func (im *importer) global(s *section) {
 	s.head.Translate()
+
 	for _, l := range s.lines {
 		err := l.err
 		size, _ := number(l.word(1), 1, 1<<30)
+
 		if l.word(0) == "chroot" {
 			im.chroot = l.word(1)
 		}
+
 		switch word := l.word(0); {
 		case word == "tune.bufsize" && im.AllowHeader(int64(size)):
 		case word == "ssl-default-bind-options" && onlyTLS13(l.words):
@@ -138,6 +155,7 @@ func (im *importer) global(s *section) {
 		default:
 			err = errUnknown
 		}
+
 		l.Translate()
 		if err != nil {
 			l.Refuse("%v", err)
@@ -158,5 +176,6 @@ func (im *importer) path(base, name string) string {
 	if !filepath.IsAbs(name) {
 		name = filepath.Join(im.folder, name)
 	}
+
 	return name
 }

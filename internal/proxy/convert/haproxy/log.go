@@ -9,10 +9,26 @@ import (
 
 // logVariables has the variables of a log format besides those of any template.
 var logVariables = map[string]model.Template{
-	"t": "{time_local}", "tr": "{time_local}", "trl": "{time_local}", "Tl": "{time_local}", "Ts": "{time_unix}", "ST": "{status}",
-	"B": "{bytes_out}", "U": "{bytes_in}", "Ta": "{total_ms}", "Tt": "{total_ms}", "Tc": "{connect_ms}", "Tr": "{first_byte_ms}",
-	"b": "{pool}", "s": "{server}", "rc": "{retries}", "r": "{request_line}", "HV": "{protocol}", "HQ": "{query_suffix}",
-	"sslv": "{tls_protocol}", "sslc": "{tls_cipher}",
+	"t":    "{time_local}",
+	"tr":   "{time_local}",
+	"trl":  "{time_local}",
+	"Tl":   "{time_local}",
+	"Ts":   "{time_unix}",
+	"ST":   "{status}",
+	"B":    "{bytes_out}",
+	"U":    "{bytes_in}",
+	"Ta":   "{total_ms}",
+	"Tt":   "{total_ms}",
+	"Tc":   "{connect_ms}",
+	"Tr":   "{first_byte_ms}",
+	"b":    "{pool}",
+	"s":    "{server}",
+	"rc":   "{retries}",
+	"r":    "{request_line}",
+	"HV":   "{protocol}",
+	"HQ":   "{query_suffix}",
+	"sslv": "{tls_protocol}",
+	"sslc": "{tls_cipher}",
 }
 
 // setLog gives the access log the log-format of the first frontend that has one. A log never refuses a line.
@@ -21,12 +37,14 @@ func (s scope) setLog() {
 	if l == nil || l.err != nil || !s.http || target == nil || target.word(0) == "no" {
 		return
 	}
+
 	format, _ := expandFormat(l.word(1), func(name string) (model.Template, error) {
 		flags, rest, found := strings.Cut(name, "}")
 		if !found || flags[0] != '{' {
 			flags = ""
 			rest = name
 		}
+
 		value, err := s.variable(rest)
 		switch {
 		case has("f ft", rest):
@@ -37,11 +55,14 @@ func (s scope) setLog() {
 			l.Note("a variable that Drover lacks is written as -")
 			value = "-"
 		}
+
 		if strings.Contains(flags, "+Q") {
 			value = `"` + value + `"`
 		}
+
 		return value, nil
 	})
+
 	if log := &s.Config.AccessLog; log.Format == "" || log.Format == format {
 		log.Path = "-"
 		log.Format = format

@@ -16,6 +16,7 @@ func (p *proxy) setOption(l *line) (err error) {
 	if !on && name == "option" {
 		name = l.word(2)
 	}
+
 	switch {
 	case has(checkOptions, name):
 		return p.check.choose(l, name, on)
@@ -37,10 +38,12 @@ func (p *proxy) setOption(l *line) (err error) {
 	case !has(connectionModes+" http-buffer-request forwardfor originalto allbackups redispatch", name):
 		return errUnknown
 	}
+
 	delete(p.options, name)
 	if on && err == nil {
 		p.options[name] = l
 	}
+
 	return err
 }
 
@@ -64,12 +67,15 @@ func (p *proxy) collect(a *model.Actions) {
 			a.RequestHeaders = append(slices.Clip(a.RequestHeaders), e)
 		}
 	}
+
 	if l := p.options["forwardfor"]; l != nil {
 		add(model.Set, l.after("header", ""), "{client_ip}")
 	}
+
 	if l := p.options["originalto"]; l != nil {
 		add(model.Set, l.after("header", "X-Original-To"), "{local_ip}")
 	}
+
 	if p.options["http-buffer-request"] != nil {
 		a.Transfer.BufferRequests = new(true)
 	}

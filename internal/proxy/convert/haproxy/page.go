@@ -21,12 +21,14 @@ func (im *importer) setPage(p *proxy, l *line) error {
 	if l.is("errorfiles") {
 		return im.setPages(p, l)
 	}
+
 	status, err := number(l.after("status", l.word(1)), 200, 599)
 	if err != nil {
 		return err
 	} else if status < 400 {
 		return errors.New("the proxy has pages only for errors")
 	}
+
 	page := model.ErrorPage{Statuses: []int{status}}
 	switch file := l.after("file", ""); {
 	case l.is("errorloc*"):
@@ -44,12 +46,14 @@ func (im *importer) setPage(p *proxy, l *line) error {
 	default:
 		return errors.New("expected a status, and a file with the page")
 	}
+
 	if err == nil {
 		p.pages[status] = page
 	}
 	if status == 503 && page.Statuses != nil {
 		l.Note("where servers refuse connections, Drover's error is 502; without a page of its own, that gets this one")
 	}
+
 	return err
 }
 
@@ -59,7 +63,9 @@ func (im *importer) setPages(p *proxy, l *line) error {
 	if s == nil {
 		return fmt.Errorf("no http-errors section has the name %q", l.word(1))
 	}
+
 	s.head.Translate()
+
 	for _, own := range s.lines {
 		if !own.is("errorfile") || len(l.words) > 2 && !slices.Contains(l.words[2:], own.word(1)) {
 			continue
@@ -68,6 +74,7 @@ func (im *importer) setPages(p *proxy, l *line) error {
 		}
 		own.Translate()
 	}
+
 	return nil
 }
 
@@ -77,17 +84,20 @@ var (
 	statusLine = lazy.Compile(`^HTTP/1\.[01] [2-5]\d\d`)
 )
 
-// rawPage returns the page for a file with a whole response. For a page of HAProxy's packages, which would go with them,
-// it returns the zero page. The name decides that if the file can't be read.
+// rawPage returns the page for a file with a whole response. For a page of HAProxy's packages,
+// which would go with them, it returns the zero page. The name decides that if the file can't be
+// read.
 func (im *importer) rawPage(l *line, page model.ErrorPage, name string) (model.ErrorPage, error) {
 	file := filepath.Clean(im.path("", name))
 	if file == "/dev/null" {
 		l.Note("Drover may send its own page instead of nothing")
 		return model.ErrorPage{}, nil
 	}
+
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() { // reading a FIFO would never end
 		return page, fmt.Errorf("%s is not a regular file", file)
 	}
+
 	text, err := input.ReadText(file, convert.MaxInput)
 	switch {
 	case stockName.MatchString(file) && (err != nil || stockBody.MatchString(text)):
@@ -96,6 +106,7 @@ func (im *importer) rawPage(l *line, page model.ErrorPage, name string) (model.E
 	case err == nil && !statusLine.MatchString(text):
 		err = fmt.Errorf("%s: expected a whole HTTP response", file)
 	}
+
 	page.File = file
 	page.Raw = true
 	return page, err
@@ -108,10 +119,13 @@ func errorPages(own, outer map[int]model.ErrorPage) (list []model.ErrorPage) {
 		if page.Statuses == nil || reflect.DeepEqual(page, outer[status]) {
 			continue
 		}
+
 		if status == 503 && own[502].Statuses == nil && outer[502].Statuses == nil {
 			page.Statuses = []int{502, 503}
 		}
+
 		list = append(list, page)
 	}
+
 	return list
 }

@@ -82,42 +82,54 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 		if err := cmp.Or(input.CheckLine(raw), checkPasted(raw)); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
+
 		words, err := split(raw, env)
 		_, unset := errors.AsType[unsetError](err)
 		if err != nil && (!unset || slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl") {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
+
 		if len(words) == 0 {
 			continue
 		}
+
 		keyword := words[0]
 		if slices.Contains(twoWords, keyword) && len(words) > 1 {
 			keyword += " " + words[1]
 		}
+
 		l := &line{Line: report.Add(syntax.Position{File: file, Line: number}, keyword), words: words, err: err}
 		switch {
 		case len(report.Lines) > maxLines:
 			return nil, fmt.Errorf("%s:%d: expected at most %d directives", file, number, maxLines)
+
 		case strings.HasPrefix(keyword, "."):
-			return nil, fmt.Errorf("%s:%d: conditional blocks can't be translated: keep one branch of %q", file, number, keyword)
+			return nil, fmt.Errorf("%s:%d: conditional blocks can't be translated: keep one branch of %q",
+				file, number, keyword)
+
 		case slices.Contains(sectionKinds, keyword):
 			s := &section{head: l}
 			if keyword != "defaults" {
 				s.defaults = defaults
 			}
+
 			if i := len(words) - 2; at(words, i) == "from" {
 				s.defaults = named[at(words, i+1)]
 				if s.defaults == nil || len(s.defaults.all()) > maxLines {
-					return nil, fmt.Errorf("%s:%d: no earlier defaults section has the name %q", file, number, at(words, i+1))
+					return nil, fmt.Errorf("%s:%d: no earlier defaults section has the name %q",
+						file, number, at(words, i+1))
 				}
 				l.words = words[:i]
 			}
+
 			sections = append(sections, s)
 			if keyword == "defaults" {
 				defaults, named[s.name()] = s, s
 			}
+
 		case len(sections) == 0:
 			return nil, l.invalid(errors.New("expected a section such as global before it"))
+
 		default:
 			l.section = sections[len(sections)-1]
 			l.section.lines = append(l.section.lines, l)
@@ -126,9 +138,11 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 			}
 		}
 	}
+
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		return nil, fmt.Errorf("%s: HAProxy refuses a last line without a line end: add one if the file is whole", file)
 	}
+
 	return sections, validate(sections)
 }
 
@@ -154,12 +168,20 @@ var timeSyntax = lazy.Compile(`^(\d+)(?:(us|ms|[smhd]).*)?$`)
 func duration(text string) (time.Duration, error) {
 	m := timeSyntax.FindStringSubmatch(text)
 	unit := map[string]time.Duration{
-		"us": time.Microsecond, "": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
+		"us": time.Microsecond,
+		"":   time.Millisecond,
+		"ms": time.Millisecond,
+		"s":  time.Second,
+		"m":  time.Minute,
+		"h":  time.Hour,
+		"d":  24 * time.Hour,
 	}[at(m, 2)]
+
 	n, err := strconv.ParseUint(at(m, 1), 10, 31)
 	if err != nil || float64(n)*float64(unit) > float64(longest) {
 		return 0, fmt.Errorf("%q: expected a time such as 30s, of at most 24 days", text)
 	}
+
 	return time.Duration(n) * unit, nil
 }
 

@@ -15,9 +15,19 @@ import (
 // parameterShapes for url_param(), with a % for the name.
 var (
 	shapes = map[string]string{
-		"str": "%", "beg": "%*", "end": "*%", "sub": "*%*", "dir": "*/%|*/%/*", "dom": "%|%[.:]*|*[.:]%|*[.:]%[.:]*",
+		"str": "%",
+		"beg": "%*",
+		"end": "*%",
+		"sub": "*%*",
+		"dir": "*/%|*/%/*",
+		"dom": "%|%[.:]*|*[.:]%|*[.:]%[.:]*",
 	}
-	listShapes      = map[string]string{"str": "%|%,*|*,%|*, %|*,%,*|*, %,*", "beg": "%*|*,%*|*, %*", "end": "*%|*%,*", "sub": "*%*"}
+	listShapes = map[string]string{
+		"str": "%|%,*|*,%|*, %|*,%,*|*, %,*",
+		"beg": "%*|*,%*|*, %*",
+		"end": "*%|*%,*",
+		"sub": "*%*",
+	}
 	parameterShapes = map[string]string{"str": "%|%[&;]*|*[&;]%|*[&;]%[&;]*", "beg": "%*|*[&;]%*"}
 )
 
@@ -28,26 +38,34 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 		c.On = model.Path
 		c.Name = ""
 	}
+
 	if c.On == model.Path && slices.ContainsFunc(values, f.needsRawPath) {
 		c.On = model.Value
 		c.Name = "{path}"
 	}
+
 	if c.On == model.Path && strings.Contains(text, "%") {
 		return nil, errors.New("the proxy matches decoded paths: write the pattern without % escapes")
 	}
+
 	mindsCase := !c.IgnoreCase
 	c.IgnoreCase = c.IgnoreCase || f.lower
-	if f.method == "reg" && (f.isList(c) && strings.ContainsAny(text, "^$") || slices.ContainsFunc(values, needsRegex)) {
+
+	if f.method == "reg" &&
+		(f.isList(c) && strings.ContainsAny(text, "^$") || slices.ContainsFunc(values, needsRegex)) {
 		return f.matchRegex(c, values)
 	}
+
 	for _, value := range values {
 		if err := f.addPattern(&c, value); err != nil {
 			return nil, err
 		}
 	}
+
 	if mindsCase && (f.lower && text != strings.ToLower(text) || !f.lower && convert.InOtherCase(c)) {
 		return nil, errors.New("no usual request has this pattern's case: correct it, or add -i")
 	}
+
 	possible := true
 	switch c.On {
 	case model.Host, model.Method, model.Source:
@@ -55,9 +73,11 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	case model.Path:
 		c, possible = convert.Path(c.IgnoreCase, c.Patterns...)
 	}
+
 	if !possible {
 		return nil, nil
 	}
+
 	return choice{{c}}, nil
 }
 
@@ -79,6 +99,7 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 		shape = parameterShapes[f.method]
 		value = f.argument + "=" + value
 	}
+
 	switch {
 	case c.On == model.Source:
 		network, ok := convert.Network(value)
@@ -101,9 +122,11 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 	case f.method == "dom":
 		value = strings.Trim(value, ".")
 	}
+
 	for one := range strings.SplitSeq(shape, "|") {
 		c.Patterns = append(c.Patterns, strings.Replace(one, "%", route.QuoteGlob(value), 1))
 	}
+
 	return nil
 }
 
@@ -118,16 +141,20 @@ func (f *fetch) matchRegex(c model.Condition, expressions []string) (choice, err
 		} else if list {
 			text = strings.NewReplacer("[^", "[^", "^", "(?:^|, *)", `\$`, `\$`, "$", "(?: *,|$)").Replace(text)
 		}
+
 		re, err := route.CompileRegex(text, false)
 		if err != nil {
 			return nil, err
 		}
+
 		c.Patterns = append(c.Patterns, text)
 		if c.On == model.Header && re.MatchString("") {
 			term = []model.Condition{{On: model.Header, Name: c.Name}}
 		}
 	}
+
 	c.Regex = true
+
 	switch {
 	case c.On == model.Header:
 		c.On = model.Value
@@ -137,5 +164,6 @@ func (f *fetch) matchRegex(c model.Condition, expressions []string) (choice, err
 	case c.On != model.Path && c.On != model.Value:
 		return nil, errors.New("globs can't say this regular expression")
 	}
+
 	return choice{append(term, c)}, nil
 }

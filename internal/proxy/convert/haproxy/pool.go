@@ -45,6 +45,7 @@ func (p *proxy) setPool(l *line) (err error) {
 	default:
 		return errUnknown
 	}
+
 	return nil
 }
 
@@ -73,15 +74,19 @@ func (p *proxy) setBalance(l *line) error {
 		p.pool.Scheduler = model.RoundRobin
 		return errUnknown
 	}
+
 	if p.pool.Scheduler == model.ConsistentHash {
 		l.Note("Drover has another hash function, so each key is placed anew once")
 	}
+
 	return nil
 }
 
 var failures = map[string]model.Failure{
-	"conn-failure": model.FailedConnect, "empty-response": model.FailedBroken,
-	"response-timeout": model.FailedTimeout, "junk-response": model.FailedMalformed,
+	"conn-failure":     model.FailedConnect,
+	"empty-response":   model.FailedBroken,
+	"response-timeout": model.FailedTimeout,
+	"junk-response":    model.FailedMalformed,
 }
 
 func (p *proxy) setRetries(l *line) error {
@@ -90,6 +95,7 @@ func (p *proxy) setRetries(l *line) error {
 	p.pool.RetryWhen = nil
 	p.pool.RetryOn = nil
 	p.pool.RetryMethods = ""
+
 	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(words))) {
 		if status, err := number(word, 400, 599); err == nil {
 			p.pool.RetryOn = append(p.pool.RetryOn, status)
@@ -99,12 +105,14 @@ func (p *proxy) setRetries(l *line) error {
 			return fmt.Errorf("the proxy can't retry on %q", word)
 		}
 	}
+
 	if p.pool.RetryWhen == nil {
 		p.pool.RetryWhen = []model.Failure{model.NoFailure}
 	}
 	if !has("conn-failure none", words) && p.last("http-request+disable-l7-retry") == nil {
 		p.pool.RetryMethods = model.AllMethods
 	}
+
 	return nil
 }
 
@@ -112,11 +120,14 @@ func (p *proxy) setCookie(l *line) error {
 	if !httpguts.ValidHeaderFieldName(l.word(1)) {
 		return fmt.Errorf("%q: expected the name of a cookie", l.word(1))
 	}
+
 	p.cookie = l
 	l.Note("the cookie's values differ, so each client is placed anew once")
+
 	if !slices.Contains(l.words, "insert") {
 		l.Note("Drover leaves this cookie alone, and sets its own")
 	}
+
 	for i := 2; i < len(l.words); i++ {
 		switch word := l.word(i); {
 		case has("domain attr maxidle maxlife", word):
@@ -128,6 +139,7 @@ func (p *proxy) setCookie(l *line) error {
 			return fmt.Errorf("the proxy's cookie has nothing like %q", word)
 		}
 	}
+
 	return nil
 }
 
@@ -147,6 +159,7 @@ func (s scope) poolName() string {
 	if s.needsPort() {
 		use.port = s.port
 	}
+
 	if _, ok := s.pools[use]; !ok {
 		pool := s.newPool(use)
 		s.pools[use] = ""
@@ -154,12 +167,14 @@ func (s scope) poolName() string {
 			s.pools[use] = s.AddPool(pool)
 		}
 	}
+
 	return s.pools[use]
 }
 
 func (s scope) newPool(use poolUse) model.Pool {
 	pool := s.pool
 	pool.ConnectTimeout = cmp.Or(s.connect, pool.ConnectTimeout)
+
 	var first *server
 	var earlier []server
 	for i, l := range s.serverAt {
@@ -174,34 +189,42 @@ func (s scope) newPool(use poolUse) model.Pool {
 			first = cmp.Or(first, sv)
 			err = s.addServer(&pool, l, sv)
 		}
+
 		l.Translate()
 		if err != nil {
 			l.Refuse("%v", err)
 		}
 	}
+
 	if first == nil {
 		return pool
 	}
+
 	pool.SendProxy = first.sendProxy
 	if first.tls {
 		pool.TLS = &first.verify
 	}
+
 	if l := s.last("stick"); l != nil && l.word(2) == "src" {
 		pool.Scheduler = model.ConsistentHash
 		pool.HashOn = model.HashKey{On: model.Source}
 	}
+
 	if !s.http {
 		return pool
 	}
+
 	pool.Protocol = cmp.Or(first.protocol, pool.Protocol)
 	if pool.RetryWhen == nil {
 		pool.RetryWhen = []model.Failure{model.FailedConnect}
 	}
+
 	if pool.Reuse.Off || use.closes && pool.Protocol != model.HTTP2 {
 		pool.Reuse = model.Reuse{Off: true}
 	} else if pool.Protocol == model.HTTP1 {
 		pool.Reuse = first.reuse
 	}
+
 	return pool
 }
 
@@ -221,23 +244,31 @@ func (p *proxy) addServer(pool *model.Pool, l *line, s *server) (err error) {
 		twin.Weight += s.Weight
 		return nil
 	}
-	if s.Backup && p.options["allbackups"] == nil && slices.ContainsFunc(pool.Servers, func(have model.Server) bool { return have.Backup }) {
+
+	if s.Backup &&
+		p.options["allbackups"] == nil &&
+		slices.ContainsFunc(pool.Servers, func(have model.Server) bool { return have.Backup }) {
 		pool.OneBackup = true
 	}
+
 	pool.CloseWhenDown = pool.CloseWhenDown || s.closesWhenDown
+
 	if c := p.cookie; c != nil && (s.cookie || slices.Contains(c.words, "dynamic")) {
 		pool.Cookie = c.word(1)
 		if !slices.Contains(c.words, "insert") {
 			pool.Cookie += "-server"
 		}
 	}
+
 	if s.MaxConn > 0 {
 		pool.QueueTimeout = cmp.Or(p.queue, p.connect, pool.QueueTimeout)
 	}
+
 	if s.check {
 		s.Checks, err = p.check.build(s)
 		pool.Passive = cmp.Or(pool.Passive, s.passive(l, p.http))
 	}
+
 	pool.Servers = append(pool.Servers, s.Server)
 	return err
 }

@@ -51,10 +51,22 @@ const (
 )
 
 var phaseOf = map[string]int{
-	"tcp-request": connecting, "monitor-uri": monitoring, "block": requesting, "http-request": requesting,
-	"reqadd": rewriting, "reqrep": rewriting, "reqirep": rewriting, "reqdel": rewriting, "reqidel": rewriting,
-	"redirect": redirecting, "use_backend": switching,
-	"http-response": responding, "http-after-response": responding, "rspadd": responding, "rspdel": responding, "rspidel": responding,
+	"tcp-request":         connecting,
+	"monitor-uri":         monitoring,
+	"block":               requesting,
+	"http-request":        requesting,
+	"reqadd":              rewriting,
+	"reqrep":              rewriting,
+	"reqirep":             rewriting,
+	"reqdel":              rewriting,
+	"reqidel":             rewriting,
+	"redirect":            redirecting,
+	"use_backend":         switching,
+	"http-response":       responding,
+	"http-after-response": responding,
+	"rspadd":              responding,
+	"rspdel":              responding,
+	"rspidel":             responding,
 }
 
 func (s *section) mode() string {
@@ -64,7 +76,8 @@ func (s *section) mode() string {
 	return "tcp"
 }
 
-// speaksHTTP reports whether a section reads HTTP. A frontend in mode tcp does once it has chosen a backend in mode http.
+// speaksHTTP reports whether a section reads HTTP. A frontend in mode tcp does once it has chosen a
+// backend in mode http.
 func (im *importer) speaksHTTP(s *section) bool {
 	l := s.last("default_backend")
 	if l != nil && s.mode() == "tcp" && s.kind() != "backend" && s.last("use_backend server server-template") == nil {
@@ -75,14 +88,22 @@ func (im *importer) speaksHTTP(s *section) bool {
 
 func (im *importer) readProxy(s *section) *proxy {
 	p := &proxy{
-		section: s, http: im.speaksHTTP(s), acls: map[string][]*line{}, options: map[string]*line{}, pages: map[int]model.ErrorPage{},
-		pool: proxyconf.NewPool(s.name()), pools: map[poolUse]string{},
+		section: s,
+		http:    im.speaksHTTP(s),
+		acls:    map[string][]*line{},
+		options: map[string]*line{},
+		pages:   map[int]model.ErrorPage{},
+		pool:    proxyconf.NewPool(s.name()),
+		pools:   map[poolUse]string{},
 	}
+
 	p.pool.At = s.head.At()
 	p.pool.Retries = 3
+
 	if address := s.head.word(2); address != "" && s.kind() != "backend" {
 		p.binds = []*line{{Line: s.head.Line, words: []string{"bind", address}}}
 	}
+
 	for _, l := range s.all() {
 		if !p.http && l.is(httpWords) && !l.unknown {
 			l.Ignore(onlyHTTP)
@@ -95,6 +116,7 @@ func (im *importer) readProxy(s *section) *proxy {
 			p.closed = true
 		}
 	}
+
 	return p
 }
 
@@ -112,33 +134,42 @@ func (im *importer) read(p *proxy, l *line) (err error) {
 		} else if phase == monitoring { // only the last one counts
 			p.rules[phase] = nil
 		}
+
 		p.rules[phase] = append(p.rules[phase], l)
 		return nil
 	}
+
 	switch l.word(0) {
 	case "bind":
 		p.binds = append(p.binds, l)
+
 	case "server", "server-template":
 		p.servers = append(p.servers, slices.Concat(p.template, l.serverOptions()))
 		p.serverAt = append(p.serverAt, l)
+
 	case "acl":
 		p.acls[l.word(1)] = append(p.acls[l.word(1)], l)
+
 	case "stats":
 		if p.statsPath == nil || l.word(1) == "uri" {
 			p.statsPath = l
 		}
+
 		l.Ignore(ownStats)
 		if l.word(1) == "uri" {
 			return l.err
 		}
+
 	case "log-format":
 		l.Ignore(ownLog)
+
 	default:
 		err = cmp.Or(l.err, im.set(p, l))
 		if err == nil {
 			l.Translate()
 		}
 	}
+
 	return err
 }
 
@@ -179,5 +210,6 @@ func (im *importer) set(p *proxy, l *line) (err error) {
 	default:
 		return p.setPool(l)
 	}
+
 	return err
 }

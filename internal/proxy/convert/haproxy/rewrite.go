@@ -28,14 +28,21 @@ type target struct {
 func (t *trail) rewritten() bool { return t.rewriter != nil || t.Actions.ReplacePrefix != nil }
 
 func (t *trail) edits(header string) bool {
-	return slices.ContainsFunc(t.Actions.RequestHeaders, func(e model.HeaderEdit) bool { return strings.EqualFold(e.Name, header) })
+	return slices.ContainsFunc(t.Actions.RequestHeaders, func(e model.HeaderEdit) bool {
+		return strings.EqualFold(e.Name, header)
+	})
 }
 
 // currentPath returns the raw path after the earlier rules.
 func (s scope) currentPath() model.Template {
 	if p := s.before.Actions.ReplacePrefix; p != nil {
-		return s.newMap("{path}", "{path}", model.Case{Pattern: "^" + regexp.QuoteMeta(p.From) + "(.*)", Regex: true, Value: route.QuoteTemplate(p.To) + "{1}"})
+		return s.newMap("{path}", "{path}", model.Case{
+			Pattern: "^" + regexp.QuoteMeta(p.From) + "(.*)",
+			Regex:   true,
+			Value:   route.QuoteTemplate(p.To) + "{1}",
+		})
 	}
+
 	return cmp.Or(s.before.path, "{path}")
 }
 
@@ -70,6 +77,7 @@ func (s scope) rewrite(st *step, verb string, args []string) (err error) {
 			return nil
 		}
 	}
+
 	to := target{s.currentPath(), s.before.query, st.line}
 	var text model.Template
 	switch verb {
@@ -80,6 +88,7 @@ func (s scope) rewrite(st *step, verb string, args []string) (err error) {
 	default:
 		text, err = s.template(at(args, 0))
 	}
+
 	switch format := at(args, len(args)-1); {
 	case verb == "set-query":
 		to.query = new("?" + text)
@@ -91,6 +100,7 @@ func (s scope) rewrite(st *step, verb string, args []string) (err error) {
 		to.path = s.newMap(text, text, model.Case{Pattern: `^([^?]*)\?`, Regex: true, Value: "{1}"})
 		to.query = new(s.newMap(text, "", model.Case{Pattern: `(\?.*)`, Regex: true, Value: "{1}"}))
 	}
+
 	st.target = to
 	return err
 }
@@ -112,6 +122,7 @@ func (s scope) see(term []model.Condition) (_ []model.Condition, ok bool) {
 			term[i].Name = string(s.currentPath())
 		}
 	}
+
 	return term, true
 }
 
@@ -125,6 +136,7 @@ func (t *trail) finishRewrite() {
 	if t.rewriter == nil {
 		return
 	}
+
 	a := &t.Actions
 	a.Rewrite = t.uri(t.path)
 	a.RequestHeaders = slices.Clone(a.RequestHeaders)

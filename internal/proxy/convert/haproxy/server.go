@@ -43,16 +43,18 @@ func (l *line) serverOptions() []string {
 	return l.words[min(3+strings.Count(l.word(0), "-"), len(l.words)):]
 }
 
-// splitAddress parses the address of a bind or server line, in which HAProxy expands variables. The host of a Unix socket
-// is its path.
+// splitAddress parses the address of a bind or server line, in which HAProxy expands variables. The
+// host of a Unix socket is its path.
 func (im *importer) splitAddress(text string) (string, uint16, error) {
 	text, err := im.env.expand(text)
 	if err != nil {
 		return "", 0, err
 	}
+
 	if path := strings.TrimPrefix(text, "unix@"); filepath.IsAbs(path) {
 		return filepath.Clean(path), 0, nil
 	}
+
 	return convert.SplitAddress(strings.TrimPrefix(strings.TrimPrefix(text, "ipv4@"), "ipv6@"))
 }
 
@@ -79,6 +81,7 @@ func (im *importer) locate(l *line, clientPort uint16) (model.Server, error) {
 	case l.is("server-template") && notAnAddress != nil:
 		l.Note("each address of the name is a server, however many it has")
 	}
+
 	return proxyconf.NewServer(strings.ToLower(host), cmp.Or(port, clientPort)), err
 }
 
@@ -86,6 +89,7 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (_ 
 	s := &server{probing: probing{inter: 2 * time.Second, fall: 3, rise: 2, errorLimit: 10}}
 	s.Server, err = im.locate(l, clientPort)
 	s.verify.Insecure = im.noVerify
+
 	for i := 0; i < len(options) && err == nil; i++ {
 		if !s.setFlag(l, options[i]) {
 			err = im.setServer(l, s, options[i], at(options, i+1))
@@ -95,9 +99,11 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (_ 
 			}
 		}
 	}
+
 	if s.disabled {
 		s.Weight = 0
 	}
+
 	switch _, notAnAddress := netip.ParseAddr(s.Host); {
 	case !s.tls:
 		s.verify = model.ServerTLS{}
@@ -111,6 +117,7 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (_ 
 	default:
 		l.Note("Drover also verifies that the certificate has the server's name")
 	}
+
 	return s, err
 }
 
@@ -139,6 +146,7 @@ func (s *server) setFlag(l *line, option string) bool {
 	default:
 		return has(invisibleFlags, option)
 	}
+
 	return true
 }
 
@@ -182,6 +190,7 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 	default:
 		return s.setProbing(l, option, value)
 	}
+
 	return err
 }
 
@@ -206,5 +215,6 @@ func (im *importer) setVerification(t *model.ServerTLS, option, value string) er
 			return errors.New("expected sni str(NAME)")
 		}
 	}
+
 	return nil
 }

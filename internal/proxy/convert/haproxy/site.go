@@ -26,8 +26,12 @@ type frontend struct {
 
 func newFrontend(p *proxy) *frontend {
 	return &frontend{
-		own: p, site: model.Site{At: p.head.At(), Hosts: []string{"*"}, TCP: !p.http}, steps: map[*proxy][]step{},
-		variables: map[string]model.Template{}, tracked: map[string]tracker{}, mapNames: map[string]model.Template{},
+		own:       p,
+		site:      model.Site{At: p.head.At(), Hosts: []string{"*"}, TCP: !p.http},
+		steps:     map[*proxy][]step{},
+		variables: map[string]model.Template{},
+		tracked:   map[string]tracker{},
+		mapNames:  map[string]model.Template{},
 	}
 }
 
@@ -39,6 +43,7 @@ func (f *frontend) isTLS() choice {
 	case !slices.ContainsFunc(f.site.Listen, func(l model.Listener) bool { return !l.TLS }):
 		return yes
 	}
+
 	return choice{{{On: model.Scheme, Patterns: []string{"https"}}}}
 }
 
@@ -46,7 +51,8 @@ func (f *frontend) isTLS() choice {
 func (p *proxy) servesOnlyStats() bool {
 	return p.last("stats http-request+use-service") != nil && p.serverAt == nil && p.last("default_backend use_backend monitor-uri") == nil &&
 		!slices.ContainsFunc(p.all(), func(l *line) bool {
-			return l.is("redirect http-request+redirect http-request+return") || l.is("http-request+use-service") && l.word(2) != exporterService
+			return l.is("redirect http-request+redirect http-request+return") ||
+				l.is("http-request+use-service") && l.word(2) != exporterService
 		})
 }
 
@@ -63,6 +69,7 @@ func (im *importer) addSites(p *proxy) {
 		p.settle(ownStats)
 		return
 	}
+
 	s := scope{importer: im, proxy: p, frontend: newFrontend(p)}
 	for _, l := range p.binds {
 		if err := s.bind(l); err != nil {
@@ -70,19 +77,23 @@ func (im *importer) addSites(p *proxy) {
 		}
 		l.Translate()
 	}
+
 	p.head.Translate()
 	if s.site.Listen != nil {
 		im.served = append(im.served, p)
 		s.setLog()
 	}
+
 	byPort := s.listenersByPort()
 	for _, port := range slices.Sorted(maps.Keys(byPort)) {
 		f := newFrontend(p)
 		f.port = uint16(port)
 		f.site.Listen = byPort[port]
+
 		if f.isTLS() != nil {
 			f.site.Certificates = s.site.Certificates
 		}
+
 		scope{importer: im, proxy: p, frontend: f}.addSite()
 	}
 }
@@ -95,12 +106,14 @@ func (s scope) listenersByPort() map[int][]model.Listener {
 	if s.site.Listen == nil || !matters(s.proxy) && !slices.ContainsFunc(s.all(), leadsThere) {
 		return map[int][]model.Listener{0: s.site.Listen}
 	}
+
 	byPort := map[int][]model.Listener{}
 	for _, l := range s.site.Listen {
 		_, text, _ := net.SplitHostPort(l.Address)
 		port, _ := number(text, 1, 65535)
 		byPort[port] = append(byPort[port], l)
 	}
+
 	return byPort
 }
 
@@ -110,15 +123,18 @@ func (s scope) addSite() {
 	if l != nil && s.http && s.last("unique-id-format") != nil && l.Outcome != convert.Refused {
 		start.Actions.RequestHeaders = []model.HeaderEdit{{Op: model.Add, Name: l.word(1), Value: "{request_id}"}}
 	}
+
 	s.follow(s.proxySteps(), start)
 	if s.overworked() {
 		s.head.Close("%v", errTooMany)
 		s.out = []model.Rule{convert.Forbidden(s.head.At(), nil)}
 	}
+
 	s.forbidDotSegments()
 	s.dropUnusedMaps()
 	s.SetRules(&s.site, s.out)
 	s.site.Default.ErrorPages = append(s.site.Default.ErrorPages, errorPages(s.pages, nil)...)
+
 	if s.site.Listen != nil {
 		s.Config.Sites = append(s.Config.Sites, s.site)
 	}
@@ -129,6 +145,7 @@ func (f *frontend) dropUnusedMaps() {
 	if f.site.Maps == nil {
 		return
 	}
+
 	used := map[string]bool{}
 	mark := func(t model.Template) {
 		for _, part := range strings.Split(string(t), "{map.")[1:] {
@@ -136,11 +153,13 @@ func (f *frontend) dropUnusedMaps() {
 			used[name] = true
 		}
 	}
+
 	for _, r := range f.out {
 		for _, t := range templatesOf(&r) {
 			mark(t)
 		}
 	}
+
 	for _, m := range slices.Backward(f.site.Maps) {
 		if used[m.Name] {
 			mark(m.Of + m.Default)
@@ -149,6 +168,7 @@ func (f *frontend) dropUnusedMaps() {
 			}
 		}
 	}
+
 	f.site.Maps = slices.DeleteFunc(f.site.Maps, func(m model.Map) bool { return !used[m.Name] })
 }
 
@@ -161,14 +181,17 @@ func templatesOf(r *model.Rule) []model.Template {
 			all = append(all, model.Template(c.Name))
 		}
 	}
+
 	for _, e := range slices.Concat(a.RequestHeaders, a.ResponseHeaders) {
 		all = append(all, e.Value)
 	}
+
 	if a.Redirect != nil {
 		all = append(all, a.Redirect.To)
 	}
 	if a.Answer != nil && a.Answer.Expand {
 		all = append(all, model.Template(a.Answer.Text))
 	}
+
 	return all
 }

@@ -16,14 +16,17 @@ func (s scope) proxySteps() []step {
 	if ok {
 		return steps
 	}
+
 	if s.closed {
 		steps = append(steps, step{line: s.head, when: yes, deny: true})
 	}
+
 	// HAProxy edits only the responses of servers, so these steps come after all that may answer a request.
 	for _, phase := range []int{connecting, inspecting, monitoring, requesting, rewriting, redirecting, responding, switching} {
 		if phase == rewriting && s.statsPath != nil {
 			steps = append(steps, s.statsStep())
 		}
+
 		for i, l := range s.rules[phase] {
 			if !slices.ContainsFunc(s.rules[phase][i:], func(next *line) bool { return !next.accepts() }) {
 				l.Translate() // it skips no rule, whatever its condition
@@ -32,6 +35,7 @@ func (s scope) proxySteps() []step {
 			}
 		}
 	}
+
 	s.steps[s.proxy] = steps
 	return steps
 }
@@ -39,10 +43,12 @@ func (s scope) proxySteps() []step {
 // statsStep keeps the path of the statistics page away from the servers.
 func (s scope) statsStep() step {
 	s.statsPath.Note("its path gets 404: " + ownStats)
+
 	uri := "/haproxy?stats"
 	if s.statsPath.word(1) == "uri" {
 		uri = s.statsPath.word(2)
 	}
+
 	path, query, hasQuery := strings.Cut(uri, "?")
 	when := []model.Condition{{On: model.Path, Patterns: []string{"/" + route.QuoteGlob(strings.TrimPrefix(path, "/"))}}}
 	if hasQuery {
@@ -50,7 +56,13 @@ func (s scope) statsStep() step {
 	} else {
 		when[0].Patterns[0] += "*"
 	}
-	return step{line: s.statsPath, phase: rewriting, when: choice{when}, actions: model.Actions{Answer: &model.Answer{Status: 404}}}
+
+	return step{
+		line:    s.statsPath,
+		phase:   rewriting,
+		when:    choice{when},
+		actions: model.Actions{Answer: &model.Answer{Status: 404}},
+	}
 }
 
 // accepts reports whether a line does no more than end the rules of a connection.
@@ -70,6 +82,7 @@ func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
 	s.response = phase == responding
 	s.before = trail{}
 	st = step{line: l, phase: phase}
+
 	err := s.translate(&st, earlier)
 	switch edits := st.actions.RequestHeaders; {
 	case errors.Is(err, errDone):
@@ -92,6 +105,7 @@ func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
 		l.Close("%v", err)
 		st = step{line: l, phase: phase, when: st.when, deny: true}
 	}
+
 	return st, true
 }
 
@@ -103,22 +117,27 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 		st.when = yes
 		unsure = errors.New("its condition tests what an earlier rule changes")
 	}
+
 	if s.testsPeer(*st) {
 		st.when = yes
 		unsure = errors.New("it tests the balancer's address: name the balancers after accept_proxy")
 	}
+
 	if unsure != nil && has("set-var* set-src", st.word(1)) {
 		return unsure
 	}
+
 	err := s.action(st, action)
 	refuses := st.deny || st.actions.Answer != nil && st.actions.Answer.Status >= 400
 	if err == nil && refuses && st.when.has(isPending) {
 		err = s.limit(st)
 	}
+
 	if st.when.has(isPending) {
 		st.dropPending()
 		unsure = cmp.Or(unsure, errors.New("the proxy's rules can't test a password or a rate"))
 	}
+
 	if st.when.has(func(c model.Condition) bool {
 		return slices.Equal(c.Patterns, hasName.Patterns) && c.On == model.Host && c.Not == st.allow
 	}) {
@@ -128,12 +147,16 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 			unsure = errors.New("a ClientHello without a name would get past it")
 		}
 	}
-	if (st.deny || st.allow || st.keepsOut()) && st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
+
+	if (st.deny || st.allow || st.keepsOut()) &&
+		st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
 		st.Note("for Drover only a semicolon ends a cookie, so it does not see one after a comma")
 	}
-	if slices.ContainsFunc(action, copiesLastValue) || strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
+	if slices.ContainsFunc(action, copiesLastValue) ||
+		strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
 		st.Note("Drover takes all values of the header as one")
 	}
+
 	return cmp.Or(unsure, err)
 }
 

@@ -23,13 +23,30 @@ var (
 	portless    = lazy.Compile(`^(req\.)?f?hdr\((?i:host)\)(,lower)?,(host_only|field\(1,:\)|word\(1,:\))(,lower)?$`)
 	// aliases has the sample expression of each short variable of a log format.
 	aliases = map[string]string{
-		"ci": "src", "cp": "src_port", "fi": "dst", "fp": "dst_port", "HM": "method", "HU": "url", "HP": "path", "HPO": "path", "ID": "unique-id",
-		"s": "srv_name",
+		"ci":  "src",
+		"cp":  "src_port",
+		"fi":  "dst",
+		"fp":  "dst_port",
+		"HM":  "method",
+		"HU":  "url",
+		"HP":  "path",
+		"HPO": "path",
+		"ID":  "unique-id",
+		"s":   "srv_name",
 	}
 	variables = map[string]model.Template{
-		"src": "{client_ip}", "src_port": "{client_port}", "dst": "{local_ip}", "dst_port": "{local_port}", "method": "{method}",
-		"capture.req.method": "{method}", "capture.req.uri": "{uri}", "ssl_fc,iif(https,http)": "{scheme}", "ssl_fc_sni": "{sni}",
-		"uuid()": "{request_id}", "uuid": "{request_id}", "unique-id": "{request_id}",
+		"src":                    "{client_ip}",
+		"src_port":               "{client_port}",
+		"dst":                    "{local_ip}",
+		"dst_port":               "{local_port}",
+		"method":                 "{method}",
+		"capture.req.method":     "{method}",
+		"capture.req.uri":        "{uri}",
+		"ssl_fc,iif(https,http)": "{scheme}",
+		"ssl_fc_sni":             "{sni}",
+		"uuid()":                 "{request_id}",
+		"uuid":                   "{request_id}",
+		"unique-id":              "{request_id}",
 	}
 )
 
@@ -48,6 +65,7 @@ func expandFormat(text string, variable func(string) (model.Template, error)) (o
 		if at == nil {
 			return out + route.QuoteTemplate(text), nil
 		}
+
 		value := model.Template("%")
 		err := error(nil)
 		if name := text[at[0]+1 : at[1]]; name != "%" {
@@ -55,6 +73,7 @@ func expandFormat(text string, variable func(string) (model.Template, error)) (o
 				return "", err
 			}
 		}
+
 		out = out + route.QuoteTemplate(text[:at[0]]) + value
 		text = text[at[1]:]
 	}
@@ -69,8 +88,8 @@ func (s scope) variable(name string) (model.Template, error) {
 	return "", fmt.Errorf("the proxy has no variable like %%%s", name)
 }
 
-// sample translates a sample expression. Drover's variables have what the client sent, so what an earlier rule has changed
-// is replaced with that rule's value.
+// sample translates a sample expression. Drover's variables have what the client sent, so what an
+// earlier rule has changed is replaced with that rule's value.
 func (s scope) sample(text string) (model.Template, error) {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(text, ")"), "(")
 	header := headerFetch.FindStringSubmatch(text)
@@ -106,6 +125,7 @@ func (s scope) sample(text string) (model.Template, error) {
 	case text == "query" && s.before.query == nil:
 		return "{query}", nil
 	}
+
 	return "", fmt.Errorf("the proxy has no variable like %%[%s]", text)
 }
 
@@ -126,6 +146,7 @@ func (t *trail) header(name string) (model.Template, error) {
 		}
 		return e.Value, nil
 	}
+
 	return headerVariable(name), nil
 }
 
@@ -139,6 +160,7 @@ func (f *frontend) newMap(of, otherwise model.Template, cases ...model.Case) mod
 		f.site.Maps = append(f.site.Maps, m)
 		f.mapNames[key] = model.Template("{map." + m.Name + "}")
 	}
+
 	return f.mapNames[key]
 }
 
@@ -153,6 +175,7 @@ func (s scope) replace(of model.Template, expression, format string) (model.Temp
 	if err != nil {
 		return "", err
 	}
+
 	value, err := s.template(format)
 	value = model.Template(backReference.ReplaceAllStringFunc(string(value), func(reference string) string {
 		group, bad := number(reference[1:], 1, 9)
@@ -162,10 +185,12 @@ func (s scope) replace(of model.Template, expression, format string) (model.Temp
 		}
 		return "{" + reference[1:] + "}"
 	}))
+
 	cases := []model.Case{{Pattern: expression, Regex: true, Value: value}}
 	if re.MatchString("") && !ofPath.MatchString(string(of)) { // an absent header stays absent
 		cases = slices.Insert(cases, 0, model.Case{Pattern: "^$", Regex: true})
 	}
+
 	return s.newMap(of, of, cases...), err
 }
 
@@ -173,17 +198,22 @@ func (s scope) replace(of model.Template, expression, format string) (model.Temp
 func (s scope) substitute(of model.Template, expression, text string, ignoreCase bool) (model.Template, error) {
 	expression = strings.Trim(expression, `'"`)
 	text = strings.Trim(text, `'"`)
+
 	re, err := route.CompileRegex(expression, false)
 	if err != nil || re.NumSubexp() > 7 {
 		return "", cmp.Or(err, errors.New("expected at most 7 groups"))
 	}
+
 	value := backReference.ReplaceAllStringFunc(string(route.QuoteTemplate(text)), func(reference string) string {
 		group, bad := number(reference[1:], 1, re.NumSubexp())
 		err = cmp.Or(err, bad)
 		return fmt.Sprintf("{%d}", group+1)
 	})
+
 	return s.newMap(of, of, model.Case{
-		Pattern: "^(.*?)(?:" + expression + ")(.*)$", Regex: true, IgnoreCase: ignoreCase,
-		Value: model.Template(fmt.Sprintf("{1}%s{%d}", value, re.NumSubexp()+2)),
+		Pattern:    "^(.*?)(?:" + expression + ")(.*)$",
+		Regex:      true,
+		IgnoreCase: ignoreCase,
+		Value:      model.Template(fmt.Sprintf("{1}%s{%d}", value, re.NumSubexp()+2)),
 	}), err
 }

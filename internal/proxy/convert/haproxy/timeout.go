@@ -20,14 +20,22 @@ const (
 
 func (p *proxy) setTimeout(l *line, name, value string) error {
 	field := map[string]*time.Duration{
-		"connect": &p.connect, "client": &p.client, "server": &p.server, "tunnel": &p.tunnel, "queue": &p.queue,
-		"http-request": &p.request, "http-keep-alive": &p.keepAlive, "check": &p.check.timeout,
+		"connect":         &p.connect,
+		"client":          &p.client,
+		"server":          &p.server,
+		"tunnel":          &p.tunnel,
+		"queue":           &p.queue,
+		"http-request":    &p.request,
+		"http-keep-alive": &p.keepAlive,
+		"check":           &p.check.timeout,
 	}[name]
+
 	t, err := duration(value)
 	most := longest
 	if has("connect check", name) {
 		most = longestConnect
 	}
+
 	switch {
 	case field == nil:
 		return fmt.Errorf("the proxy has no timeout like %q", name)
@@ -37,19 +45,23 @@ func (p *proxy) setTimeout(l *line, name, value string) error {
 		l.Note(fmt.Sprintf("Drover waits %.0f seconds at most", most.Seconds()))
 		t = most
 	}
+
 	*field = t
 	return nil
 }
 
-// setTimeouts gives the actions the frontend's timeout for clients, and the backend's for servers, unless a rule has set that.
+// setTimeouts gives the actions the frontend's timeout for clients, and the backend's for servers,
+// unless a rule has set that.
 func setTimeouts(a *model.Actions, frontend, backend *proxy) {
 	server := cmp.Or(a.Timeout, backend.server)
 	client := frontend.client
+
 	// Without timeout tunnel, the side with the shorter timeout ends a silent tunnel.
 	a.Transfer.Tunnel = cmp.Or(a.Transfer.Tunnel, backend.tunnel, min(cmp.Or(client, server), cmp.Or(server, client)))
 	if !backend.http {
 		return
 	}
+
 	a.Timeout = server
 	client = cmp.Or(client, usualTimeout)
 	if client != cmp.Or(server, usualTimeout) {
@@ -71,12 +83,15 @@ func (im *importer) limitClients() {
 			idle = max(idle, cmp.Or(p.keepAlive, p.request, p.client))
 		}
 	}
+
 	c := im.Config
 	c.HeaderTimeout = cmp.Or(header, c.HeaderTimeout)
 	c.IdleTimeout = cmp.Or(idle, c.IdleTimeout)
+
 	if limited {
 		c.MaxConnections = cmp.Or(c.MaxConnections, min(connections, maxConnections))
 	}
+
 	for _, p := range im.served {
 		for keyword, differs := range map[string]bool{"timeout+http-request": p.request < header, "timeout+http-keep-alive": p.keepAlive < idle} {
 			if l := p.last(keyword); l != nil && p.http && differs {

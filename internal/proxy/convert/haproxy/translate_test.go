@@ -20,10 +20,13 @@ func TestTranslations(t *testing.T) {
 		twin  = "\nserver t 192.0.2.1:80 backup "
 		table = "stick-table type ip size 1k store http_req_rate(1s),conn_rate(1m)\n"
 	)
+
 	folder := t.TempDir()
 	must.NoError(t, os.WriteFile(folder+"/page", []byte("HTTP/1.0 200 OK\r\n\r\n"), 0o600))
 	must.NoError(t, syscall.Mkfifo(folder+"/fifo", 0o600))
-	// want has parts of the result, between bars. A ! marks one that must be absent, and REFUSED stands for a refused line.
+
+	// want has parts of the result, between bars. A ! marks one that must be absent, and REFUSED
+	// stands for a refused line.
 	for _, row := range []struct{ name, lines, want string }{
 		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
 		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all"},
@@ -103,6 +106,7 @@ func TestTranslations(t *testing.T) {
 			if !strings.Contains(row.want, "REFUSED") {
 				row.want += "|!REFUSED"
 			}
+
 			for part := range strings.SplitSeq(row.want, "|") {
 				if word, not := strings.CutPrefix(part, "!"); strings.Contains(text, word) == not {
 					t.Errorf("want %q of\n%s", part, text)

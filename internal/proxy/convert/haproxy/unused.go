@@ -18,9 +18,11 @@ func (im *importer) refuseUnreadable(p *proxy) {
 		if l.Outcome != "" && l != p.fallback || l.err != nil {
 			continue
 		}
+
 		var err error
 		scratch := *l
 		scratch.Line = &convert.Line{}
+
 		switch _, isStep := phaseOf[l.word(0)]; {
 		case l.word(0) == "acl":
 			if name, _, _ := strings.Cut(l.word(2), "("); !has(otherFetches, name) {
@@ -36,6 +38,7 @@ func (im *importer) refuseUnreadable(p *proxy) {
 				err = errors.New(scratch.Reason)
 			}
 		}
+
 		if err != nil {
 			l.Refuse("%v; no request needs the line, so remove it", err)
 		}

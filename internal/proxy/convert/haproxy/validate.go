@@ -16,6 +16,7 @@ func validate(sections []*section) error {
 		if err := s.checkHead(taken); err != nil {
 			return s.head.invalid(err)
 		}
+
 		declared := map[string]bool{}
 		for _, l := range s.lines {
 			err := s.checkForm(l)
@@ -27,6 +28,7 @@ func validate(sections []*section) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -45,6 +47,7 @@ func (s *section) checkHead(taken map[string]bool) error {
 	if has("frontend listen", s.kind()) && strings.Contains(at(args, 1), ":") { // an address, up to HAProxy 1.5
 		args = slices.Concat(args[:1], args[2:])
 	}
+
 	switch {
 	case len(args) == 0 && has("global defaults traces crt-store", s.kind()):
 	case s.kind() == "global":
@@ -52,11 +55,14 @@ func (s *section) checkHead(taken map[string]bool) error {
 	case len(args) != 1 || !validName.MatchString(args[0]):
 		return errors.New("expected one name of letters, digits and .:-_")
 	}
+
 	for _, role := range roles[s.kind()] {
 		if taken[role+" "+s.name()] {
 			return fmt.Errorf("an earlier %s has this name", role)
 		}
+
 		taken[role+" "+s.name()] = true
+
 		if d := s.defaults; d != nil && slices.ContainsFunc(d.lines, isRule) {
 			if d.role != "" && d.role != role {
 				return errors.New("frontends and backends can't share defaults that have rules")
@@ -64,6 +70,7 @@ func (s *section) checkHead(taken map[string]bool) error {
 			d.role = role
 		}
 	}
+
 	return nil
 }
 
@@ -92,12 +99,14 @@ func (s *section) checkForm(l *line) error {
 	case l.err == nil && !f.usage.Allows(args):
 		return fmt.Errorf("expected %s", f.usage.Text)
 	}
+
 	return nil
 }
 
 // forFrontends reports whether a rule has no effect in a proxy that acts as the backend.
 func (l *line) forFrontends() bool {
-	return has("use_backend monitor-uri", l.word(0)) || l.word(0) == "tcp-request" && has("connection session", l.word(1))
+	return has("use_backend monitor-uri", l.word(0)) ||
+		l.word(0) == "tcp-request" && has("connection session", l.word(1))
 }
 
 // untranslated are the ACLs that HAProxy has besides those in predefined.
@@ -109,11 +118,14 @@ func checkNames(l *line, declared map[string]bool) error {
 	switch key := l.word(0) + " " + l.word(1); {
 	case l.word(0) == "acl" && isOr(l.word(1)):
 		return errors.New("this name is an operator: choose another")
+
 	case l.word(0) == "server" && declared[key] && l.err == nil && !slices.Contains(l.words, "id"):
 		return errors.New("an earlier server has this name")
+
 	case has("acl server", l.word(0)):
 		l.extends = declared["predefined "+l.word(1)]
 		declared[key] = true
+
 	case (conditional || key == "stats admin" || key == "stats http-request") && l.err == nil:
 		_, condition := l.cutCondition()
 		terms, err := parseCondition(condition)
@@ -125,7 +137,9 @@ func checkNames(l *line, declared map[string]bool) error {
 			}
 			declared["predefined "+o.name] = true
 		}
+
 		return err
 	}
+
 	return nil
 }

@@ -34,22 +34,28 @@ func (e *environment) lookup(name string) (string, bool) {
 	} else if value == nil {
 		return "", false
 	}
+
 	return *value, true
 }
 
 // apply follows a line of the global section, if it changes variables.
 func (e *environment) apply(l *line) {
-	isSet := func() bool { _, ok := e.lookup(l.word(1)); return ok }
+	isSet := func() bool {
+		_, ok := e.lookup(l.word(1))
+		return ok
+	}
 	switch {
 	case l.word(0) == "setenv", l.word(0) == "presetenv" && !isSet():
 		e.changed[l.word(1)] = nil
 		if l.err == nil {
 			e.changed[l.word(1)] = new(l.word(2))
 		}
+
 	case l.word(0) == "unsetenv":
 		for _, name := range l.words[1:] {
 			e.changed[name] = nil
 		}
+
 	case l.word(0) == "resetenv":
 		kept := map[string]*string{}
 		for _, name := range l.words[1:] {
@@ -57,6 +63,7 @@ func (e *environment) apply(l *line) {
 				kept[name] = &value
 			}
 		}
+
 		e.outer = func(string) (string, bool) { return "", false }
 		e.changed = kept
 	}
@@ -72,8 +79,10 @@ func (e *environment) expand(text string) (_ string, err error) {
 		} else if !hasDefault {
 			err = unsetError(name)
 		}
+
 		return fallback
 	})
+
 	return text, err
 }
 
@@ -102,8 +111,8 @@ func (w *wordList) add(c byte, separates bool) {
 
 func (w *wordList) all() []string { return append(w.done, string(w.last)) }
 
-// split returns the words of a line, without quotes, escapes and comment. With an unsetError, the last word is incomplete
-// and the rest is missing.
+// split returns the words of a line, without quotes, escapes and comment. With an unsetError, the
+// last word is incomplete and the rest is missing.
 func split(text string, env *environment) ([]string, error) {
 	var w wordList
 	var quote byte
@@ -113,41 +122,52 @@ func split(text string, env *environment) ([]string, error) {
 		switch {
 		case c == '\r' && w.open: // it ends the line, but after a blank it is one more blank
 			n = len(text)
+
 		case c == quote:
 			quote = 0
 			w.open = true
+
 		case quote == 0 && (c == '"' || c == '\''):
 			quote = c
 			w.open = true
+
 		case quote != '\'' && c == '\\':
 			c, n = unescape(text, quote != 0)
 			if c == 0 {
 				return nil, errors.New(`expected two hex digits after \x, other than 00`)
 			}
 			w.add(c, false)
+
 		case quote == '"' && c == '$':
 			m := reference.FindStringSubmatch(text)
 			if m == nil {
 				return nil, errors.New(`expected a variable's name after $: write \$ for the sign itself`)
 			}
+
 			value, err := env.expand("${" + strings.TrimSuffix(strings.TrimLeft(m[0], "${"), "}") + "}")
 			if err != nil {
 				return w.all(), err
 			} else if len(w.last)+len(value) > input.MaxLine {
 				return nil, errors.New("the variables make this word too long")
 			}
+
 			for _, c := range []byte(value) {
 				w.add(c, m[1] != "")
 			}
+
 			n = len(m[0])
+
 		default:
 			w.add(c, quote == 0)
 		}
+
 		text = text[n:]
 	}
+
 	if quote != 0 {
 		return nil, errors.New("a quote is never closed")
 	}
+
 	return w.finish()
 }
 
@@ -156,17 +176,20 @@ func (w *wordList) finish() ([]string, error) {
 	if len(words) > lineWords { // HAProxy also counts the empty word after a final blank
 		return nil, fmt.Errorf("expected at most %d words: split the line", lineWords)
 	}
+
 	for len(words) > 0 && words[len(words)-1] == "" {
 		words = words[:len(words)-1]
 	}
+
 	if slices.Contains(words, "") {
 		return nil, errors.New("an empty word hides the rest of the line from HAProxy: remove it")
 	}
+
 	return words, nil
 }
 
-// unescape returns the byte that a text's leading backslash stands for, and the length of the escape. The byte is 0 if the
-// escape is malformed.
+// unescape returns the byte that a text's leading backslash stands for, and the length of the
+// escape. The byte is 0 if the escape is malformed.
 func unescape(text string, quoted bool) (c byte, length int) {
 	if digits, ok := strings.CutPrefix(text, `\x`); ok {
 		if b, _ := hex.DecodeString(digits[:min(2, len(digits))]); len(b) == 1 {
@@ -174,10 +197,12 @@ func unescape(text string, quoted bool) (c byte, length int) {
 		}
 		return c, 4
 	}
+
 	if len(text) > 1 && (quoted || text[1] != '$') {
 		if i := strings.IndexByte(` #\'"$nrt`, text[1]); i >= 0 {
 			return " #\\'\"$\n\r\t"[i], 2
 		}
 	}
+
 	return '\\', 1
 }

@@ -23,10 +23,12 @@ func (sv *server) guards(s *scope, g *model.Guards) bool {
 			}
 		}
 	}
+
 	if set.satisfiesAny(g) && g.BasicAuth != nil && g.AuthRequest != nil {
 		set.use("satisfy").Close("Drover demands both the password and the server's consent")
 		return false
 	}
+
 	return ok
 }
 
@@ -38,9 +40,11 @@ func (sv *server) basicAuth(s *scope, d *directive, g *model.Guards) error {
 	if errors.Join(err, bad) != nil || realmRest+fileRest != "" || fileText == "" {
 		return errors.New("expected a realm and an auth_basic_user_file, both without variables")
 	}
+
 	if realmText != "off" {
 		g.BasicAuth = &model.BasicAuth{Realm: realmText, File: sv.path(fileText)}
 	}
+
 	return nil
 }
 
@@ -61,6 +65,7 @@ func (s *scope) fromAnswer(name string) (model.Template, bool) {
 			return model.Template("{auth." + strings.ReplaceAll(header, "_", "-") + "}"), true
 		}
 	}
+
 	return "", false
 }
 
@@ -74,16 +79,20 @@ func (s *settings) satisfy(r model.Rule) []model.Rule {
 	if !s.satisfiesAny(&r.Guards) {
 		return []model.Rule{r}
 	}
+
 	r.Guards.Allow = nil
 	r.Guards.Deny = nil
+
 	allowed := allowedBy(s.lists["allow"])
 	if allowed == nil {
 		return []model.Rule{r}
 	}
+
 	inside := r
 	inside.When = append([]model.Condition{{On: model.Source, Networks: allowed}}, r.When...)
 	inside.Guards.BasicAuth = nil
 	inside.Guards.AuthRequest = nil
+
 	return []model.Rule{inside, r}
 }
 
@@ -92,8 +101,10 @@ func allowedBy(list []*directive) []netip.Prefix {
 	var g model.Guards
 	denyAll := &directive{Line: &convert.Line{}, name: "deny", args: []string{"all"}}
 	access(append(slices.Clip(list), denyAll), &g)
+
 	if g.Allow != nil || slices.Equal(g.Deny, convert.Everyone) {
 		return g.Allow
 	}
+
 	return except(g.Deny)
 }

@@ -19,6 +19,7 @@ func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 	} else if own && !t.onFile() && sc.rewrites && name != "uri" && !isGroup(name) && sc.moves(t.subject) {
 		return ways, errors.New(staleValue) //nolint:staticcheck // it begins with a name
 	}
+
 	l := sc.top.inside(sc.server.importer, d)
 	if t.onFile() {
 		return sc.branchOnFile(d, t, l, ways)
@@ -26,29 +27,35 @@ func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 	if t.pattern.groups != nil {
 		sc.match("", pattern{})
 	}
+
 	outer := sc.scope
 	if t.pattern.groups != nil && !t.not {
 		sc.match(t.subject, t.pattern)
 	}
+
 	when := t.conditions(t.pattern.usedIn(d))
 	inside, rest := narrow(ways, when)
 	for i := range inside {
 		inside[i].branches = []branch{{location: l}}
 	}
+
 	before := len(sc.rules)
 	past := sc.run(l.script, inside)
 	sc.leave(t, outer)
+
 	for _, w := range past {
 		if w.changed && len(w.when) == 1 && w.when[0].On == model.Label {
 			rest = join(rest, w)
 		}
 	}
+
 	if len(past) > 0 { // the requests that stay are on their old ways, with other settings
 		for _, w := range ways {
 			if convert.Implies(w.when, when) {
 				rest = append(rest, w)
 			}
 		}
+
 		for i, w := range rest {
 			if l.differs(sc.top) || len(w.branches) > 1 {
 				rest[i].branches = append(slices.Clip(w.branches), branch{when, l})
@@ -56,9 +63,11 @@ func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 			}
 		}
 	}
+
 	if before != len(sc.rules) {
 		sc.need(t.subject)
 	}
+
 	return rest, nil
 }
 
@@ -66,6 +75,7 @@ func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 func (sc *script) leave(t test, outer scope) {
 	inner := sc.scope
 	sc.scope = outer
+
 	for _, name := range slices.Sorted(maps.Keys(inner.vars)) {
 		old, had := outer.vars[name]
 		value := inner.vars[name]
@@ -86,6 +96,7 @@ func (sc *script) branchOnFile(d *directive, t test, l *location, ways []way) ([
 	} else if slices.ContainsFunc(l.script, func(d *directive) bool { return d.name == "set" }) {
 		return ways, errors.New("a variable can't depend on a file")
 	}
+
 	var inside, rest []way
 	for _, w := range ways {
 		sc.byOrigin(w, func(w way, kind string) {
@@ -96,13 +107,22 @@ func (sc *script) branchOnFile(d *directive, t test, l *location, ways []way) ([
 			r.Actions.TryFiles = &try
 			r.Actions.Reroute = &model.Target{Label: found}
 			try.Else = &model.Target{Label: missing}
+
 			if try.Names[0] != cleanPath && try.Names[0] != cleanPath+"/" { // a group keeps the path, which try_files changes
-				r.When = append(slices.Clip(r.When), model.Condition{On: model.Value, Name: "{uri}", Patterns: []string{"(.*)"}, Regex: true})
+				r.When = append(slices.Clip(r.When), model.Condition{
+					On:       model.Value,
+					Name:     "{uri}",
+					Patterns: []string{"(.*)"},
+					Regex:    true,
+				})
+
 				r.Actions.Reroute.URI = "{1}"
 			}
+
 			if t.not {
 				yes, no = no, yes
 			}
+
 			yes.branches = []branch{{location: l}}
 			sc.responseActions(sc.top, sc.scope, &r.Actions)
 			sc.rules = append(sc.rules, r)
@@ -110,6 +130,7 @@ func (sc *script) branchOnFile(d *directive, t test, l *location, ways []way) ([
 			rest = append(rest, no)
 		})
 	}
+
 	sc.match("", pattern{})
 	return append(sc.run(l.script, inside), rest...), nil
 }
@@ -127,24 +148,29 @@ func (sc *script) lookFor(t test) (a model.Actions, err error) {
 	if name == "{script_name}" {
 		a.FastCGI = sc.top.scriptName(root)
 	}
+
 	a.TryFiles = &model.TryFiles{Root: root}
 	sc.need(name)
+
 	if t.op != "-d" {
 		a.TryFiles.Names = append(a.TryFiles.Names, name)
 	}
 	if t.op != "-f" {
 		a.TryFiles.Names = append(a.TryFiles.Names, name+"/")
 	}
+
 	return a, err
 }
 
-// inside returns the location as it is for the requests that have entered an if or a limit_except. They lose its try_files.
+// inside returns the location as it is for the requests that have entered an if or a limit_except.
+// They lose its try_files.
 func (l *location) inside(im *importer, d *directive) *location {
 	inner := *l
 	inner.directive = d
 	inner.script = nil
 	inner.try = nil
 	inner.except = nil
+
 	var rest []*directive
 	for _, child := range d.block {
 		switch {
@@ -156,6 +182,7 @@ func (l *location) inside(im *importer, d *directive) *location {
 			rest = append(rest, child)
 		}
 	}
+
 	inner.settings = im.settings(l.settings, rest)
 	return &inner
 }

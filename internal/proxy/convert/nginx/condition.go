@@ -39,6 +39,7 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 		t.op, t.not = strings.CutPrefix(words[1], "!")
 		t.text = words[2]
 	}
+
 	switch {
 	case len(words) == 2 && t.onFile():
 	case !strings.HasPrefix(t.word, "$") || variable.FindString(t.word) != t.word || len(words) != 1 && len(words) != 3:
@@ -52,18 +53,22 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 	case len(words) == 3 && t.op != "=":
 		err = fmt.Errorf("%q: expected =, ~ or ~*", t.op)
 	}
+
 	if err != nil {
 		return t, err
 	}
+
 	t.subject, err = s.expand(t.word)
 	if err == nil && t.op == "=" && variable.MatchString(t.text) {
 		err = s.compareWithVariable(&t)
 	}
+
 	if strings.HasPrefix(t.word, "$cookie_") {
 		d.Note("Drover minds the case of a cookie's name, and nginx does not")
 	} else if strings.HasPrefix(t.word, "$http_") && t.not != (len(words) == 1) {
 		d.Note("if the header comes twice, Drover may test another value than nginx")
 	}
+
 	t.subject = s.lasting(t.subject)
 	return t, err
 }
@@ -76,13 +81,18 @@ func (s *scope) compareWithVariable(t *test) error {
 	if err == nil && rest != "" {
 		err = errors.New("the proxy can't compare two variables")
 	}
+
 	return err
 }
 
 func (t test) onFile() bool { return t.op == "-f" || t.op == "-d" || t.op == "-e" }
 
 var properties = map[model.Template]model.Property{
-	"{method}": model.Method, "{host}": model.Host, "{scheme}": model.Scheme, cleanPath: model.Path, "{query}": model.Query,
+	"{method}": model.Method,
+	"{host}":   model.Host,
+	"{scheme}": model.Scheme,
+	cleanPath:  model.Path,
+	"{query}":  model.Query,
 }
 
 // conditions returns the conditions of a test on a text.
@@ -91,12 +101,15 @@ func (t test) conditions(groups bool) []model.Condition {
 	if t.op == "~" {
 		c.Patterns = t.pattern.globs()
 	}
+
 	name, ok := strings.CutPrefix(string(t.subject), "{header.")
 	if ok && strings.HasPrefix(t.word, "$http_") {
 		c.On = model.Header
 		c.Name = strings.TrimSuffix(name, "}")
 	}
+
 	c.IgnoreCase = t.pattern.fold && (c.On == model.Header || c.On == model.Query)
+
 	// nginx reads a missing header as an empty one, and minds the case of all texts.
 	plain := c.On != "" && c.On != model.Path && c.Patterns != nil && !slices.Contains(c.Patterns, "") && !slices.Contains(c.Patterns, "*") &&
 		(t.pattern.fold || !convert.InOtherCase(c)) && (!groups || len(t.pattern.groups) < 2)
@@ -110,6 +123,7 @@ func (t test) conditions(groups bool) []model.Condition {
 	case t.text == "":
 		return []model.Condition{{On: model.Value, Name: string(t.subject), Not: !t.not}}
 	}
+
 	return []model.Condition{{On: model.Value, Name: string(t.subject), Not: t.not, Patterns: c.Patterns}}
 }
 
@@ -118,9 +132,16 @@ func (t test) choice(value, otherwise model.Template) model.Map {
 	if t.not {
 		value, otherwise = otherwise, value
 	}
-	m := model.Map{Of: t.subject, Cases: []model.Case{{Pattern: route.QuoteGlob(t.text), Value: value}}, Default: otherwise}
+
+	m := model.Map{
+		Of:      t.subject,
+		Cases:   []model.Case{{Pattern: route.QuoteGlob(t.text), Value: value}},
+		Default: otherwise,
+	}
+
 	if t.op == "~" {
 		m.Cases = t.pattern.cases(value, otherwise)
 	}
+
 	return m
 }

@@ -14,11 +14,26 @@ import (
 
 // usualParams are the lines of nginx's fastcgi_params, and what Drover sends without being told.
 var usualParams = map[string]string{
-	"QUERY_STRING": "$query_string", "REQUEST_METHOD": "$request_method", "CONTENT_TYPE": "$content_type", "CONTENT_LENGTH": "$content_length",
-	"SCRIPT_NAME": "$fastcgi_script_name", "REQUEST_URI": "$request_uri", "DOCUMENT_URI": "$document_uri", "DOCUMENT_ROOT": "$document_root",
-	"SERVER_PROTOCOL": "$server_protocol", "REQUEST_SCHEME": "$scheme", "HTTPS": "$https", "GATEWAY_INTERFACE": "CGI/1.1",
-	"SERVER_SOFTWARE": "nginx/$nginx_version", "REMOTE_ADDR": "$remote_addr", "REMOTE_PORT": "$remote_port", "REMOTE_USER": "$remote_user",
-	"SERVER_ADDR": "$server_addr", "SERVER_PORT": "$server_port", "SERVER_NAME": "$server_name", "REDIRECT_STATUS": "200",
+	"QUERY_STRING":      "$query_string",
+	"REQUEST_METHOD":    "$request_method",
+	"CONTENT_TYPE":      "$content_type",
+	"CONTENT_LENGTH":    "$content_length",
+	"SCRIPT_NAME":       "$fastcgi_script_name",
+	"REQUEST_URI":       "$request_uri",
+	"DOCUMENT_URI":      "$document_uri",
+	"DOCUMENT_ROOT":     "$document_root",
+	"SERVER_PROTOCOL":   "$server_protocol",
+	"REQUEST_SCHEME":    "$scheme",
+	"HTTPS":             "$https",
+	"GATEWAY_INTERFACE": "CGI/1.1",
+	"SERVER_SOFTWARE":   "nginx/$nginx_version",
+	"REMOTE_ADDR":       "$remote_addr",
+	"REMOTE_PORT":       "$remote_port",
+	"REMOTE_USER":       "$remote_user",
+	"SERVER_ADDR":       "$server_addr",
+	"SERVER_PORT":       "$server_port",
+	"SERVER_NAME":       "$server_name",
+	"REDIRECT_STATUS":   "200",
 }
 
 // wholePath is the Split of a location without fastcgi_split_path_info.
@@ -26,10 +41,15 @@ const wholePath = "^(.*)()$"
 
 // scriptName returns the settings from which Drover gets the location's $fastcgi_script_name.
 func (l *location) scriptName(root string) *model.FastCGI {
-	f := &model.FastCGI{Root: root, Index: l.settings.use("fastcgi_index").arg(0), Split: l.settings.use("fastcgi_split_path_info").arg(0)}
+	f := &model.FastCGI{
+		Root:  root,
+		Index: l.settings.use("fastcgi_index").arg(0),
+		Split: l.settings.use("fastcgi_split_path_info").arg(0),
+	}
 	if f.Split == "" && !strings.HasSuffix(l.text, ".php$") && (l.kind != "=" || !strings.HasSuffix(l.text, ".php")) {
 		f.Split = wholePath
 	}
+
 	return f
 }
 
@@ -39,21 +59,26 @@ func (sv *server) fastCGI(address model.Template, s *scope, a *model.Actions) er
 	if rest != "" {
 		return errors.New("expected an address that is fixed or comes from a map")
 	}
+
 	var own model.Actions
 	root, err := s.localFolder(&own)
 	if err != nil || own.Rewrite != "" && l.try != nil {
 		return cmp.Or(err, errors.New("with try_files, expected a root without variables"))
 	}
+
 	a.FastCGI = l.scriptName(root)
 	if p, err := readPattern(a.FastCGI.Split, false); a.FastCGI.Split != "" && (err != nil || p.text != a.FastCGI.Split || len(p.groups) != 3) {
 		return errors.New("expected an expression of RE2 with two groups in fastcgi_split_path_info")
 	}
+
 	if own.ReplacePrefix != nil && l.try != nil {
 		return errors.New("the proxy can't try a script below an alias")
 	}
+
 	if err := s.params(a.FastCGI); err != nil {
 		return err
 	}
+
 	a.Pool, err = s.pool(sv.poolKey(&l.settings, "fastcgi", target, false))
 	return err
 }
@@ -61,14 +86,22 @@ func (sv *server) fastCGI(address model.Template, s *scope, a *model.Actions) er
 // params translates the fastcgi_param lines. Of several with one name, PHP takes the last.
 func (s *scope) params(f *model.FastCGI) error {
 	root, _ := s.root() // localFolder has read it
-	defaults := map[string]model.Template{"SCRIPT_FILENAME": model.Template(f.Root) + "{script_name}", "PATH_INFO": "{path_info}"}
+	defaults := map[string]model.Template{
+		"SCRIPT_FILENAME": model.Template(f.Root) + "{script_name}",
+		"PATH_INFO":       "{path_info}",
+	}
+
 	for _, d := range s.at.settings.lists["fastcgi_param"] {
 		p := model.Param{Name: d.arg(0), NotEmpty: d.arg(2) != ""}
 		f.Params = slices.DeleteFunc(f.Params, func(have model.Param) bool { return have.Name == p.Name })
 		d.Translate()
-		if usualParams[p.Name] == d.arg(1) && d.arg(1) != "" && (p.Name != "DOCUMENT_ROOT" || path.Clean(string(root)) == f.Root) {
+
+		if usualParams[p.Name] == d.arg(1) &&
+			d.arg(1) != "" &&
+			(p.Name != "DOCUMENT_ROOT" || path.Clean(string(root)) == f.Root) {
 			continue
 		}
+
 		value, err := s.expand(d.arg(1))
 		p.Value = s.need(value)
 		switch {
@@ -83,5 +116,6 @@ func (s *scope) params(f *model.FastCGI) error {
 			f.Params = append(f.Params, p)
 		}
 	}
+
 	return nil
 }

@@ -28,13 +28,16 @@ func (s *scope) root() (model.Template, error) {
 		t = route.QuoteTemplate(prefix+"/") + t
 		cmp.Or(d, s.at.directive).Note("a relative root depends on how nginx was built; check the guess " + path.Join(prefix, text))
 	}
+
 	if d == nil || d.name == "root" {
 		t = model.Template(strings.TrimSuffix(string(t), "/"))
 	}
+
 	return t, err
 }
 
-// installedIn guesses the folder that a relative root starts from: that of a build from source, of nginx.org's packages, or Debian's.
+// installedIn guesses the folder that a relative root starts from: that of a build from source, of
+// nginx.org's packages, or Debian's.
 func installedIn(config, root string) string {
 	for _, prefix := range []string{filepath.Dir(config), config} {
 		if _, err := os.Stat(filepath.Join(prefix, root)); err == nil {
@@ -49,11 +52,14 @@ func (s *scope) onDisk(name string) (model.Template, error) {
 	if slices.Contains(s.open, name) {
 		return "", errors.New("the root depends on itself")
 	}
+
 	s.open = append(s.open, name)
 	defer func() { s.open = s.open[:len(s.open)-1] }()
+
 	if name == "document_root" {
 		return s.root()
 	}
+
 	return s.fileName()
 }
 
@@ -66,6 +72,7 @@ func (s *scope) fileName() (model.Template, error) {
 	case set.rootOf.kind == "~":
 		return root, err
 	}
+
 	below := pattern{text: "^" + regexp.QuoteMeta(s.at.settings.rootOf.text) + "(.*)"}
 	return root + s.add("alias", model.Map{Of: cleanPath, Cases: below.cases("{1}", "")}, nil), err
 }
@@ -80,25 +87,31 @@ func splitRoot(t model.Template) (root string, below model.Template, err error) 
 		text, name = path.Split(text)
 		rest = route.QuoteTemplate("/"+name) + rest
 	}
+
 	if !path.IsAbs(text) || path.Clean(text) == "/" && rest != cleanPath && strings.Contains(string(rest), "{") {
 		return "", "", errors.New("expected a path that begins with a fixed folder")
 	}
+
 	return path.Clean(text), rest, nil
 }
 
-// localFolder returns the folder of the scope's location, and sets the actions that turn a request's path into one below it.
+// localFolder returns the folder of the scope's location, and sets the actions that turn a
+// request's path into one below it.
 func (s *scope) localFolder(a *model.Actions) (string, error) {
 	set := &s.at.settings
 	t, err := s.root()
 	if err != nil {
 		return "", err
 	}
+
 	text, rest := literal(t)
 	switch l := set.rootOf; {
 	case !set.hasAlias() && rest == "":
 		return path.Clean("/" + text), nil
+
 	case a.Rewrite != "" || a.ReplacePrefix != nil:
 		return "", errors.New("after a rewrite with break, expected a root without variables")
+
 	case set.hasAlias() && rest == "" && l.kind != "~" && l.kind != "=":
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/"}
 		info, err := os.Stat(text)
@@ -108,12 +121,15 @@ func (s *scope) localFolder(a *model.Actions) (string, error) {
 		} else if !strings.HasSuffix(l.text, "/") {
 			set.root.Note("paths that only begin like the prefix stay inside the folder")
 		}
+
 		return path.Clean(text), nil
+
 	case !set.hasAlias() || l.kind != "=":
 		if t, err = s.fileName(); err != nil {
 			return "", err
 		}
 	}
+
 	root, below, err := splitRoot(t)
 	a.Rewrite = s.need(below) + "{query_suffix}"
 	return root, err
@@ -126,32 +142,43 @@ func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
 		*a = fixed(404)
 		return true
 	}
+
 	moved := a.Rewrite != ""
 	root, err := s.localFolder(a)
 	if err != nil {
 		cmp.Or(set.root, l.directive).Close("%v", err)
 		return false
 	}
-	f := &model.Files{Root: root, OuterLinks: set.use("disable_symlinks").arg(0) == "" || set.use("disable_symlinks").arg(0) == "off"}
+
+	f := &model.Files{
+		Root:       root,
+		OuterLinks: set.use("disable_symlinks").arg(0) == "" || set.use("disable_symlinks").arg(0) == "off",
+	}
+
 	if set.defaultType != "application/octet-stream" {
 		f.DefaultType = set.defaultType
 	}
+
 	f.Listing = set.on("autoindex")
 	if f.Listing {
 		set.use("autoindex").Note("Drover's list has another look")
 	}
+
 	if set.use("etag").arg(0) == "off" {
 		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Remove, Name: "ETag"})
 	}
+
 	a.Files = f
 	a.Transfer.ClientWrite = set.use("send_timeout").time()
 	set.types(a)
+
 	f.RerouteIndex = moved || a.Rewrite == "" // otherwise the path is no longer one of the site
 	if !f.RerouteIndex && slices.ContainsFunc(set.lists["index"], func(d *directive) bool { return strings.Contains(strings.Join(d.args, " "), ".php") }) &&
 		slices.ContainsFunc(sv.entries, func(e entry) bool { return e.pass != nil }) && (set.rootOf == nil || !set.hasAlias()) {
 		set.root.Close("Drover can't run an index below a root with variables")
 		return false
 	}
+
 	return s.index(set, f)
 }
 
@@ -161,6 +188,7 @@ func shareFiles(site *model.Site) {
 	if n := len(site.Rules); n > 0 && !site.Default.Answers() && convert.Implies(nil, site.Rules[n-1].When) {
 		files = site.Rules[n-1].Actions.Files
 	}
+
 	for i := range site.Rules {
 		if a := &site.Rules[i].Actions; files != nil && reflect.DeepEqual(a.Files, files) {
 			site.Default.Files = files
@@ -173,6 +201,7 @@ func shareFiles(site *model.Site) {
 func (s *scope) index(set *settings, f *model.Files) bool {
 	for _, d := range set.lists["index"] {
 		d.Translate()
+
 		for _, name := range d.args {
 			var err error
 			switch {
@@ -184,15 +213,18 @@ func (s *scope) index(set *settings, f *model.Files) bool {
 			case !slices.Contains(f.Index, name):
 				f.Index = append(f.Index, name)
 			}
+
 			if err != nil {
 				d.Close("%v", err)
 				return false
 			}
 		}
 	}
+
 	if slices.Equal(f.Index, []string{"index.html"}) {
 		f.Index = nil
 	}
+
 	return true
 }
 
@@ -201,10 +233,12 @@ func (s *settings) types(a *model.Actions) {
 	standard := s.lists["types"] == nil
 	for _, d := range s.lists["types"] {
 		d.walk(func(d *directive) { d.Translate() })
+
 		for _, e := range d.block {
 			t := model.MediaType{Type: e.name, Extensions: strings.Fields(strings.ToLower(strings.Join(e.args, " ")))}
 			t.Extensions = slices.DeleteFunc(t.Extensions, func(text string) bool { return strings.ContainsAny(text, "./") }) // nginx never finds them
 			standard = standard || e.name == standardTypes
+
 			if len(t.Extensions) > 0 && !isMediaType(t.Type) {
 				e.Refuse("expected a media type such as text/html")
 			} else if len(t.Extensions) > 0 {
@@ -212,10 +246,16 @@ func (s *settings) types(a *model.Actions) {
 			}
 		}
 	}
+
 	switch {
 	case standard:
 	case a.Files.Types == nil && s.defaultType != "":
-		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Set, Name: "Content-Type", Value: route.QuoteTemplate(s.defaultType), OnSuccess: true})
+		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{
+			Op:        model.Set,
+			Name:      "Content-Type",
+			Value:     route.QuoteTemplate(s.defaultType),
+			OnSuccess: true,
+		})
 	default:
 		s.lists["types"][0].Note("other extensions have the system's types")
 	}

@@ -8,12 +8,14 @@ import (
 	"strings"
 )
 
-// glob returns the files of an include as glob(3) does: no wildcard matches a leading dot, [!a] is [^a], and the whole paths
-// are sorted. A folder that can't be read is an error, because nginx may find guards there.
+// glob returns the files of an include as glob(3) does: no wildcard matches a leading dot, [!a] is
+// [^a], and the whole paths are sorted. A folder that can't be read is an error, because nginx may
+// find guards there.
 func glob(pattern string) ([]string, error) {
 	if !strings.ContainsAny(pattern, "*?[") {
 		return []string{pattern}, nil
 	}
+
 	files, err := filepath.Glob(strings.ReplaceAll(pattern, "[!", "[^"))
 	if err != nil || strings.Contains(pattern, "[:") {
 		return nil, errors.New("expected a pattern with *, ? and sets such as [a-z]")
@@ -21,6 +23,7 @@ func glob(pattern string) ([]string, error) {
 	if len(files) == 0 {
 		_, err = os.ReadDir(filepath.Dir(pattern))
 	}
+
 	files = slices.DeleteFunc(files, func(file string) bool { return hidden(pattern, file) })
 	slices.Sort(files)
 	return files, err

@@ -51,7 +51,11 @@ var (
 )
 
 var placeholders = map[string]string{
-	"<number>": `\d+`, "<count>": `0*[1-9]\d*`, "<size>": `\d+[kKmM]?`, "<length>": `\d+[kKmMgG]?`, "<status>": `0*[45]\d\d`,
+	"<number>":   `\d+`,
+	"<count>":    `0*[1-9]\d*`,
+	"<size>":     `\d+[kKmM]?`,
+	"<length>":   `\d+[kKmMgG]?`,
+	"<status>":   `0*[45]\d\d`,
 	"<time>":     `\b(\d+y *)?(\d+M *)?(\d+w *)?(\d+d *)?(\d+h *)?(\d+m *)?(\d+s *)?(\d+ms *)?\d*`,
 	"<code>":     `0*\d{1,3}`,
 	"<url>":      `(https?://|\$scheme)[^\x00]*`,
@@ -70,8 +74,9 @@ const (
 	failures  = "error|timeout|invalid_header|non_idempotent|updating|http_403|http_404|http_429|http_500|http_502|http_503|http_504|off..."
 )
 
-// grammar has the directives that the import translates, ignores or takes for harmless, as nginx 1.22 reads them, with the
-// additions of later versions. It maps each usage to the names that have it.
+// grammar has the directives that the import translates, ignores or takes for harmless, as nginx
+// 1.22 reads them, with the additions of later versions. It maps each usage to the names that have
+// it.
 var grammar = map[context]map[string]string{
 	inMain: {
 		"":                    "events http stream",
@@ -114,7 +119,11 @@ var grammar = map[context]map[string]string{
 		"<time>":                  "keepalive_timeout",
 		"<address> [<option>]...": "server",
 	},
-	inUpstream | toLocation | toStream: {"<time>": "keepalive_time resolver_timeout", "<number>": "keepalive_requests", "<word>...": "resolver"},
+	inUpstream | toLocation | toStream: {
+		"<time>":    "keepalive_time resolver_timeout",
+		"<number>":  "keepalive_requests",
+		"<word>...": "resolver",
+	},
 	toStream: {
 		flag:        "ssl_preread proxy_protocol proxy_ssl proxy_next_upstream proxy_ssl_verify proxy_ssl_server_name tcp_nodelay proxy_socket_keepalive",
 		"<time>":    "proxy_timeout proxy_connect_timeout proxy_next_upstream_timeout",
@@ -213,11 +222,20 @@ var grammar = map[context]map[string]string{
 		"<file> [<format> [gzip|gzip=<count>|buffer=<size>|flush=<time>|if=<text>]...]": "access_log",
 	},
 	inServer | inStreamServer: {"<address> [<option>]...": "listen", "<name>...": "server_name"},
-	inServer | inLocation:     {"[<modifier>] <path>": "location", "<text> <text>...": "try_files", "<condition>...": "if"},
-	inLocation:                {"": "internal empty_gif", "<text>": "alias", "[on]": "stub_status", "<method>...": "limit_except"},
-	inLocation | inLocationIf: {"<text>": "grpc_pass fastcgi_pass"},
+	inServer | inLocation: {
+		"[<modifier>] <path>": "location",
+		"<text> <text>...":    "try_files",
+		"<condition>...":      "if",
+	},
+	inLocation: {
+		"":            "internal empty_gif",
+		"<text>":      "alias",
+		"[on]":        "stub_status",
+		"<method>...": "limit_except",
+	},
+	inLocation | inLocationIf:                                  {"<text>": "grpc_pass fastcgi_pass"},
 	inLocation | inLocationIf | inLimitExcept | inStreamServer: {"<text>": "proxy_pass"},
-	inHTTP | inScript: {flag: "rewrite_log uninitialized_variable_warn"},
+	inHTTP | inScript:                                          {flag: "rewrite_log uninitialized_variable_warn"},
 	inScript: {
 		"":                        "break",
 		"<code> [<text>] | <url>": "return",
@@ -237,5 +255,6 @@ var forms = sync.OnceValue(func() map[string][]form {
 			}
 		}
 	}
+
 	return all
 })

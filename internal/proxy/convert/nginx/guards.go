@@ -22,6 +22,7 @@ func access(list []*directive, g *model.Guards) bool {
 	for i := len(list) - 1; i >= 0; i-- { // backwards, so that an earlier line overrides
 		d := list[i]
 		d.Translate()
+
 		network, ok := convert.Network(strings.Replace(d.arg(0), "unix:", "0.0.0.0", 1)) // the address of a Unix socket's clients
 		switch {
 		case d.arg(0) == "all":
@@ -39,6 +40,7 @@ func access(list []*directive, g *model.Guards) bool {
 			allowed.RemovePrefix(network)
 		}
 	}
+
 	if !denyRest {
 		g.Deny = prefixes(&denied)
 	} else {
@@ -47,6 +49,7 @@ func access(list []*directive, g *model.Guards) bool {
 			g.Deny = convert.Everyone
 		}
 	}
+
 	return true
 }
 
@@ -79,6 +82,7 @@ func (im *importer) readZone(d *directive) {
 			}
 		}
 	}
+
 	switch byClient := variables[variableName(d.arg(0))] == "{client_ip}"; {
 	case byClient && d.name == "limit_conn_zone":
 		im.perClient[rate.Zone] = true
@@ -88,6 +92,7 @@ func (im *importer) readZone(d *directive) {
 		d.Ignore("a zone counts only where it is used")
 		return
 	}
+
 	d.Translate()
 }
 

@@ -11,7 +11,11 @@ import (
 )
 
 // sentAnyway are the request headers that Drover sends without being told.
-var sentAnyway = map[string]model.Template{"host": "{http_host}", "x-forwarded-for": "{forwarded_for}", "x-forwarded-proto": "{scheme}"}
+var sentAnyway = map[string]model.Template{
+	"host":              "{http_host}",
+	"x-forwarded-for":   "{forwarded_for}",
+	"x-forwarded-proto": "{scheme}",
+}
 
 var (
 	forwarding = lazy.Compile(`^(x-forwarded-.*|x-real-ip|forwarded)$`) // Drover takes these only from a trusted proxy
@@ -24,9 +28,11 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 	for _, d := range list {
 		name := strings.ToLower(d.arg(0))
 		d.Translate()
+
 		if name == "connection" || name == "upgrade" {
 			continue // Drover passes WebSocket upgrades by itself, and keepsConnections has read the rest
 		}
+
 		e, err := s.edit(d, model.Set)
 		switch {
 		case framing(name):
@@ -47,12 +53,19 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 		case sentAnyway[name] != e.Value:
 			a.RequestHeaders = append(a.RequestHeaders, e)
 		}
+
 		seen[name] = true
 		ownHost = ownHost || name == "host" && !strings.Contains(d.arg(1), "proxy_host")
 	}
+
 	if !seen["host"] {
-		a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Set, Name: "Host", Value: s.vars["proxy_host"]})
+		a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{
+			Op:    model.Set,
+			Name:  "Host",
+			Value: s.vars["proxy_host"],
+		})
 	}
+
 	return ownHost
 }
 
@@ -62,8 +75,10 @@ func (s *settings) hideHeaders(module string, a *model.Actions) {
 	for _, d := range passed {
 		d.Translate()
 	}
+
 	for _, d := range s.lists[module+"_hide_header"] {
 		d.Translate()
+
 		switch {
 		case framing(d.arg(0)) || !httpguts.ValidHeaderFieldName(d.arg(0)):
 			d.Refuse("%q: expected the name of a header that may be removed", d.arg(0))

@@ -13,8 +13,8 @@ const (
 	ownTLS      = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and curves"
 )
 
-// ignorable lists for each reason the directives that neither clients nor servers notice. A name that ends in _ stands for all
-// in the grammar that begin with it.
+// ignorable lists for each reason the directives that neither clients nor servers notice. A name
+// that ends in _ stands for all in the grammar that begin with it.
 var ignorable = map[string]string{
 	ownProcess: `user pid daemon master_process worker_ load_module pcre_jit timer_resolution thread_pool lock_file env working_directory
 		accept_mutex accept_mutex_delay multi_accept debug_connection use epoll_events zone`,
@@ -46,6 +46,7 @@ var reasons = sync.OnceValue(func() map[string]string {
 			}
 		}
 	}
+
 	return all
 })
 
@@ -88,13 +89,16 @@ var differences = map[string]difference{
 	"ssl_stapling":              {same: "off", remark: "Drover staples no OCSP response"},
 	"ssl_early_data":            {same: "off", remark: "Drover takes no early data"},
 
-	"proxy_force_ranges":      {same: "off", remark: "Drover leaves ranges to the server"},
-	"msie_padding":            {same: "off", remark: "Drover pads no error page"},
-	"gzip_static":             {same: "off", remark: "Drover does not look for a .gz file"},
-	"gunzip":                  {same: "off", remark: "Drover unpacks no response", refuse: true},
-	"brotli":                  {same: "off", remark: "Drover compresses only with gzip"},
-	"charset_types":           {remark: "Drover adds the charset to HTML, XML, JavaScript and plain text"},
-	"if_modified_since":       {same: "before", remark: "Drover answers 304 for a file that is no newer than the client's"},
+	"proxy_force_ranges": {same: "off", remark: "Drover leaves ranges to the server"},
+	"msie_padding":       {same: "off", remark: "Drover pads no error page"},
+	"gzip_static":        {same: "off", remark: "Drover does not look for a .gz file"},
+	"gunzip":             {same: "off", remark: "Drover unpacks no response", refuse: true},
+	"brotli":             {same: "off", remark: "Drover compresses only with gzip"},
+	"charset_types":      {remark: "Drover adds the charset to HTML, XML, JavaScript and plain text"},
+	"if_modified_since": {
+		same:   "before",
+		remark: "Drover answers 304 for a file that is no newer than the client's",
+	},
 	"server_tokens":           {same: "off", remark: "Drover never sends its version"},
 	"resolver":                {remark: ownResolver},
 	"absolute_redirect":       {same: "off", remark: ownRedirects},

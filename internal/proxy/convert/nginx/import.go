@@ -23,38 +23,50 @@ type importer struct {
 	inactive  map[string]time.Duration // for which each cache keeps what nobody asks for
 }
 
-// Import translates the text of an nginx.conf, or of a file that its http block includes. It returns an error for a file
-// that nginx refuses.
+// Import translates the text of an nginx.conf, or of a file that its http block includes. It
+// returns an error for a file that nginx refuses.
 func Import(file, text string) (*convert.Result, error) {
 	im := &importer{
-		Result: convert.NewResult(), folder: configFolder(file),
-		upstreams: map[string]*upstream{}, pools: map[poolKey]string{}, blocks: map[string]*directive{},
-		zones: map[string]zone{}, rates: map[model.Limit]*model.Limit{}, perClient: map[string]bool{}, inactive: map[string]time.Duration{},
+		Result:    convert.NewResult(),
+		folder:    configFolder(file),
+		upstreams: map[string]*upstream{},
+		pools:     map[poolKey]string{},
+		blocks:    map[string]*directive{},
+		zones:     map[string]zone{},
+		rates:     map[model.Limit]*model.Limit{},
+		perClient: map[string]bool{},
+		inactive:  map[string]time.Duration{},
 	}
+
 	top, err := (&parser{report: &im.Report, folder: im.folder}).file(file, text, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	root := &directive{block: top}
 	where := inHTTP
 	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" || d.name == "stream" }) {
 		where = inMain
 	}
+
 	v := validator{whole: where == inMain, declared: map[string]bool{"format combined": true}}
 	if err := v.block(root, where); err != nil {
 		return nil, err
 	}
+
 	if where == inMain {
 		im.main(top)
 	} else {
 		im.http(top, defaults()) // it inherits a default_type that we don't know
 	}
+
 	im.refuseUnreadable(root)
 	for _, l := range im.Lines {
 		if l.Outcome == "" {
 			l.Refuse("it is part of a block that was refused")
 		}
 	}
+
 	return im.Result, nil
 }
 
@@ -67,6 +79,7 @@ func configFolder(file string) string {
 	if slices.Contains([]string{"conf.d", "sites-enabled", "sites-available"}, filepath.Base(folder)) {
 		return filepath.Dir(folder)
 	}
+
 	return folder
 }
 
@@ -88,12 +101,14 @@ func (im *importer) main(top []*directive) {
 			d.Refuse("%v", errUnknown)
 		}
 	}
+
 	for _, d := range streams {
 		im.stream(d)
 	}
 }
 
-// definitions reads what the servers of an http or stream block refer to by name. It returns the block's settings and servers.
+// definitions reads what the servers of an http or stream block refer to by name. It returns the
+// block's settings and servers.
 func (im *importer) definitions(list []*directive) (rest, servers []*directive) {
 	for _, d := range list {
 		switch {
@@ -117,17 +132,20 @@ func (im *importer) definitions(list []*directive) (rest, servers []*directive) 
 			rest = append(rest, d)
 		}
 	}
+
 	return rest, servers
 }
 
 func (im *importer) http(list []*directive, parent settings) {
 	im.accessLog(list)
+
 	rest, blocks := im.definitions(list)
 	s := im.settings(parent, rest)
 	var servers []*server
 	for _, d := range blocks {
 		servers = append(servers, im.readServer(d, s))
 	}
+
 	im.joinListeners(servers)
 	closeUsurpers(servers)
 	closeFallbacks(servers)

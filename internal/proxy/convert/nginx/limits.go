@@ -38,46 +38,59 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 				delays = false
 			}
 		}
+
 		key, err := s.expand(z.key)
 		if err != nil || !s.isClientOrEmpty(key) || sv.movesPaths && s.dependsOnURI(key) {
 			d.Close("expected a zone in this file whose key is the client's address, or a map to that or to nothing")
 			return nil, false
 		}
+
 		if slices.ContainsFunc(list, func(l limit) bool { return !s.exclude(l.key, key) }) {
 			d.Close("Drover has one limit in a block, and a request could count for two")
 			return nil, false
 		}
+
 		z.rate.Burst = burst + 1
 		if sv.rates[z.rate] == nil {
 			sv.rates[z.rate] = &z.rate
 		}
+
 		list = append(list, limit{sv.rates[z.rate], s.need(key)})
 		if delays && burst > 0 {
 			d.Note("Drover passes a burst at once, and answers 429 above it")
 		} else if set.use("limit_req_status").arg(0) != "429" {
 			d.Note("Drover answers 429 above the limit")
 		}
+
 		d.Translate()
 	}
+
 	return list, true
 }
 
 func (t *tables) isClientOrEmpty(key model.Template) bool {
 	values := t.values(key)
-	return slices.Contains(values, clientIP) && !slices.ContainsFunc(values, func(v model.Template) bool { return v != "" && v != clientIP })
+	return slices.Contains(values, clientIP) &&
+		!slices.ContainsFunc(values, func(v model.Template) bool { return v != "" && v != clientIP })
 }
 
-// dependsOnURI reports whether a key could differ between the choice of a rule and the end of a rewrite, where nginx counts.
+// dependsOnURI reports whether a key could differ between the choice of a rule and the end of a
+// rewrite, where nginx counts.
 func (t *tables) dependsOnURI(key model.Template) bool {
-	return t.moves(key) || slices.ContainsFunc(t.named(key), func(m *table) bool { return t.dependsOnURI(texts(m.Map)) })
+	return t.moves(key) ||
+		slices.ContainsFunc(t.named(key), func(m *table) bool { return t.dependsOnURI(texts(m.Map)) })
 }
 
-// exclude reports whether one of two keys is always empty: they are maps with the same lines, of which none gives both a value.
+// exclude reports whether one of two keys is always empty: they are maps with the same lines, of
+// which none gives both a value.
 func (t *tables) exclude(a, b model.Template) bool {
 	x, y := t.only(a), t.only(b)
 	return x != nil && y != nil && x.Of == y.Of && (x.Default == "" || y.Default == "") &&
 		slices.EqualFunc(x.Cases, y.Cases, func(c, d model.Case) bool {
-			same := c.Pattern == d.Pattern && c.Regex == d.Regex && c.IgnoreCase == d.IgnoreCase && slices.Equal(c.Networks, d.Networks)
+			same := c.Pattern == d.Pattern &&
+				c.Regex == d.Regex &&
+				c.IgnoreCase == d.IgnoreCase &&
+				slices.Equal(c.Networks, d.Networks)
 			return same && (c.Value == "" || d.Value == "")
 		})
 }
@@ -87,11 +100,14 @@ func limited(r model.Rule, limits []limit) (rules []model.Rule) {
 	for _, l := range limits {
 		own := r
 		own.Guards.Limit = l.Limit
+
 		if l.key == clientIP {
 			return []model.Rule{own}
 		}
+
 		own.When = append([]model.Condition{{On: model.Value, Name: string(l.key)}}, r.When...)
 		rules = append(rules, own)
 	}
+
 	return append(rules, r)
 }

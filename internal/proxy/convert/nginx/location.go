@@ -35,6 +35,7 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 			d.walk(func(d *directive) { d.Ignore("no request has this location's path") })
 			continue
 		}
+
 		sv.readLocation(l, parent)
 		d.Translate()
 		if err != nil {
@@ -43,12 +44,14 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 			l.nested = nil
 			l.script = nil
 		}
+
 		if l.kind == "@" {
 			sv.named = append(sv.named, l)
 		} else {
 			locations = append(locations, l)
 		}
 	}
+
 	return locations
 }
 
@@ -76,11 +79,13 @@ func (sv *server) readLocation(l *location, parent settings) {
 			rest = append(rest, child)
 		}
 	}
+
 	parent.inLocation = true
 	l.settings = sv.importer.settings(parent, rest)
 	if l.settings.root != parent.root {
 		l.settings.rootOf = l
 	}
+
 	l.nested = sv.readLocations(nested, l.settings)
 	if slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" && n.kind != "~" }) {
 		l.Close("the proxy can't try the locations in it in the same order")
@@ -95,11 +100,13 @@ func (d *directive) locationPath() (kind, text string) {
 	if len(d.args) == 2 {
 		return d.args[0], d.args[1]
 	}
+
 	for _, kind := range []string{"=", "^~", "~*", "~"} {
 		if text, ok := strings.CutPrefix(d.arg(0), kind); ok {
 			return kind, text
 		}
 	}
+
 	return "", d.arg(0)
 }
 
@@ -108,6 +115,7 @@ func (l *location) readPath() (possible bool, err error) {
 	kind, text := l.locationPath()
 	l.kind = strings.TrimSuffix(kind, "*")
 	l.text = text
+
 	globs := []string{route.QuoteGlob(text)}
 	switch {
 	case kind == "" && len(text) > 1 && text[0] == '@':
@@ -124,6 +132,7 @@ func (l *location) readPath() (possible bool, err error) {
 	case l.kind != "=":
 		globs[0] += "*"
 	}
+
 	path, possible := convert.Path(kind == "~*", globs...)
 	l.path = []model.Condition{path}
 	return possible, err
@@ -142,6 +151,7 @@ func labelOf(name string) string {
 	if ownLabel.MatchString(label) {
 		return "named-" + label
 	}
+
 	return label
 }
 
@@ -152,14 +162,16 @@ type entry struct {
 	addSlash bool // the request is for the location's prefix without its final slash
 }
 
-// order sorts the locations of one level as nginx searches them. The final entries end the search: exact paths, prefixes
-// with ^~, and regular expressions. The others count only if no regular expression of an outer level matches.
+// order sorts the locations of one level as nginx searches them. The final entries end the search:
+// exact paths, prefixes with ^~, and regular expressions. The others count only if no regular
+// expression of an outer level matches.
 func order(level []*location, outer []model.Condition) (final, others []entry) {
 	add := func(list *[]entry, l *location, slash bool, when ...model.Condition) {
 		if all, ok := convert.And(outer, when...); ok {
 			*list = append(*list, entry{all, l, slash})
 		}
 	}
+
 	var prefixes, expressions []*location
 	for _, l := range level {
 		switch l.kind {
@@ -171,15 +183,21 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 			prefixes = append(prefixes, l)
 		}
 	}
+
 	for _, l := range level {
 		bare, slash := strings.CutSuffix(l.text, "/")
-		named := slices.ContainsFunc(level, func(other *location) bool { return other.kind != "~" && other.text == bare })
+		named := slices.ContainsFunc(level, func(other *location) bool {
+			return other.kind != "~" && other.text == bare
+		})
+
 		path, ok := convert.Path(false, route.QuoteGlob(bare))
 		if ok && slash && l.kind != "~" && l.pass != nil && !named {
 			add(&final, l, true, path)
 		}
 	}
+
 	slices.SortStableFunc(prefixes, func(a, b *location) int { return len(b.text) - len(a.text) })
+
 	for i, l := range prefixes {
 		own := slices.Clone(l.path)
 		stops := l.kind == "^~" && len(expressions) > 0
@@ -188,10 +206,12 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 				own = append(own, convert.Not(longer.path[0]))
 			}
 		}
+
 		inner, ok := convert.And(outer, own...)
 		if !ok {
 			continue
 		}
+
 		nestedFinal, nestedOthers := order(l.nested, inner)
 		final = append(final, nestedFinal...)
 		if stops {
@@ -202,6 +222,7 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 			add(&others, l, false, l.path...)
 		}
 	}
+
 	for _, l := range expressions {
 		if inner, ok := convert.And(outer, l.path...); ok {
 			nested, _ := order(l.nested, inner)
@@ -209,5 +230,6 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 		}
 		add(&final, l, false, l.path...)
 	}
+
 	return final, others
 }

@@ -39,6 +39,7 @@ func (t *tables) add(name string, m model.Map, block *directive) model.Template 
 		if n > 1 {
 			m.Name = fmt.Sprint(name, "-", n)
 		}
+
 		have := t.find(m.Name)
 		if have == nil {
 			t.all = append(t.all, &table{Map: m, block: block, moving: block == nil && t.moves(texts(m))})
@@ -88,11 +89,13 @@ func (t *tables) values(text model.Template) (list []model.Template) {
 	if m == nil {
 		return []model.Template{text}
 	}
+
 	for _, c := range append(slices.Clone(m.Cases), model.Case{Value: m.Default}) {
 		if len(list) <= convert.MaxRules {
 			list = append(list, t.values(c.Value)...)
 		}
 	}
+
 	return list
 }
 
@@ -103,10 +106,12 @@ func (t *tables) need(text model.Template) model.Template {
 			m.needed = true
 			t.need(texts(m.Map))
 		}
+
 		if m.block != nil && m.block.Outcome != convert.Translated {
 			m.block.walk(func(d *directive) { d.Translate() })
 		}
 	}
+
 	return text
 }
 
@@ -121,9 +126,11 @@ func (t *tables) needed() (list []model.Map) {
 
 var partOfURI = lazy.Compile(`\{(clean_path|query[^{}]*)\}`)
 
-// moves reports whether a rewrite changes the value of a template. Drover computes a value where it is used, and nginx where it is set.
+// moves reports whether a rewrite changes the value of a template. Drover computes a value where it
+// is used, and nginx where it is set.
 func (t *tables) moves(text model.Template) bool {
-	return partOfURI.MatchString(string(text)) || slices.ContainsFunc(t.named(text), func(m *table) bool { return m.moving })
+	return partOfURI.MatchString(string(text)) ||
+		slices.ContainsFunc(t.named(text), func(m *table) bool { return m.moving })
 }
 
 // table translates the block that defines a variable.
@@ -132,14 +139,18 @@ func (s *scope) table(name string, d *directive) (model.Template, error) {
 	if s.cases > maxCases || slices.Contains(s.open, name) {
 		return "", fmt.Errorf("$%s depends on itself, or on more than %d lines", name, maxCases)
 	}
+
 	s.open = append(s.open, name)
 	defer func() { s.open = s.open[:len(s.open)-1] }()
+
 	inner := *s
 	of := "$remote_addr"
 	inner.match("", pattern{})
+
 	if len(d.args) == 2 {
 		of = d.arg(0)
 	}
+
 	var m model.Map
 	var err error
 	m.Of, err = inner.expand(of)
@@ -152,9 +163,11 @@ func (s *scope) table(name string, d *directive) (model.Template, error) {
 	default:
 		err = errUnknown
 	}
+
 	if err != nil {
 		return "", fmt.Errorf("%s of $%s: %w", d.name, name, err)
 	}
+
 	return s.add(name, m, d), nil
 }
 
@@ -172,44 +185,61 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 			if err != nil || p.except != "" && e != d.block[len(d.block)-1] {
 				return cmp.Or(err, errors.New("only its last line can have a lookahead"))
 			}
+
 			own.match(m.Of, p)
 			c = model.Case{Pattern: p.text, Regex: true, IgnoreCase: fold}
 			rank = expression
 			ranks[rank] = append(ranks[rank], p.cases("", m.Default)[:min(1, len(p.except))]...)
 		}
+
 		if c.Value, err = own.expand(e.arg(0)); err != nil {
 			return err
 		}
+
 		switch {
 		case e.name == "include":
 			return errors.New("it lacks an included file")
+
 		case len(e.args) == 0:
 			if e.name == "hostnames" {
 				hostnames = true
 				e.Note("a name with a final dot matches no line here, and does in nginx")
 			}
 			continue
+
 		case e.name == "default":
 			m.Default = c.Value
 			continue
+
 		case c.Regex || !hostnames:
+
 		case strings.HasPrefix(e.name, "."):
-			ranks[exactName] = append(ranks[exactName], model.Case{Pattern: c.Pattern[1:], IgnoreCase: true, Value: c.Value})
+			ranks[exactName] = append(ranks[exactName], model.Case{
+				Pattern:    c.Pattern[1:],
+				IgnoreCase: true,
+				Value:      c.Value,
+			})
+
 			c.Pattern = "*" + c.Pattern
 			rank = leadingStar
+
 		case strings.HasPrefix(e.name, "*."):
 			c.Pattern = "*" + route.QuoteGlob(e.name[1:])
 			rank = leadingStar
+
 		case strings.HasSuffix(e.name, ".*"):
 			c.Pattern = route.QuoteGlob(e.name[:len(e.name)-1]) + "*"
 			rank = trailingStar
 		}
+
 		c.IgnoreCase = c.IgnoreCase && strings.ToLower(c.Pattern) != strings.ToUpper(c.Pattern)
 		ranks[rank] = append(ranks[rank], c)
 	}
+
 	for _, wild := range ranks[leadingStar:expression] {
 		slices.SortStableFunc(wild, func(a, b model.Case) int { return len(b.Pattern) - len(a.Pattern) })
 	}
+
 	m.Cases = slices.Concat(ranks[:]...)
 	return nil
 }
@@ -218,7 +248,10 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 func geoCases(d *directive, m *model.Map) error {
 	for _, e := range d.block {
 		if network, ok := convert.Network(e.name); ok {
-			m.Cases = append(m.Cases, model.Case{Networks: []netip.Prefix{network}, Value: route.QuoteTemplate(e.arg(0))})
+			m.Cases = append(m.Cases, model.Case{
+				Networks: []netip.Prefix{network},
+				Value:    route.QuoteTemplate(e.arg(0)),
+			})
 		} else {
 			m.Default = route.QuoteTemplate(e.arg(0))
 			if e.name != "default" {
@@ -226,6 +259,7 @@ func geoCases(d *directive, m *model.Map) error {
 			}
 		}
 	}
+
 	slices.Reverse(m.Cases)
 	slices.SortStableFunc(m.Cases, func(a, b model.Case) int { return b.Networks[0].Bits() - a.Networks[0].Bits() })
 	return nil

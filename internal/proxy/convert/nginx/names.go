@@ -39,14 +39,19 @@ func (n hostName) ranks() (nginx, drover []int) {
 	default:
 		nginx, drover = []int{exactName}, []int{exactName}
 	}
+
 	if n.regexp {
 		nginx = []int{expression}
 	}
+
 	return nginx, drover
 }
 
 func (n hostName) overlaps(other hostName) bool {
-	_, both := convert.And([]model.Condition{{On: model.Host, Patterns: []string{n.glob}}}, model.Condition{On: model.Host, Patterns: []string{other.glob}})
+	_, both := convert.And([]model.Condition{{On: model.Host, Patterns: []string{n.glob}}}, model.Condition{
+		On:       model.Host,
+		Patterns: []string{other.glob},
+	})
 	return both
 }
 
@@ -56,7 +61,11 @@ func (sv *server) nameGroups(expression string) {
 	for i := 1; err == nil && i < min(len(p.groups), 10); i++ {
 		for _, name := range []string{strconv.Itoa(i), strings.ToLower(p.groups[i])} {
 			earlier := sv.given.vars[name]
-			sv.given.vars[name] = sv.given.add("group", model.Map{Of: "{host}", Cases: p.cases(model.Template(fmt.Sprintf("{%d}", i)), ""), Default: earlier}, nil)
+			sv.given.vars[name] = sv.given.add("group", model.Map{
+				Of:      "{host}",
+				Cases:   p.cases(model.Template(fmt.Sprintf("{%d}", i)), ""),
+				Default: earlier,
+			}, nil)
 		}
 	}
 }
@@ -69,13 +78,17 @@ func closeUsurpers(servers []*server) {
 			if nginx[0] < trailingStar {
 				continue
 			}
+
 			for j, rival := range servers {
 				if i == j || !sv.sharesAddress(rival) {
 					continue
 				}
+
 				for _, other := range rival.names {
 					otherNginx, otherDrover := other.ranks()
-					if cmp.Or(slices.Compare(nginx, otherNginx), i-j) > 0 && cmp.Or(slices.Compare(drover, otherDrover), i-j) < 0 && n.overlaps(other) {
+					if cmp.Or(slices.Compare(nginx, otherNginx), i-j) > 0 &&
+						cmp.Or(slices.Compare(drover, otherDrover), i-j) < 0 &&
+						n.overlaps(other) {
 						n.Close("Drover would try this name before %s in line %d", other.glob, other.Line.Line)
 						sv.usurps = true
 					}
@@ -98,9 +111,11 @@ func closeFallbacks(servers []*server) {
 			if lost.Outcome != convert.Refused && !sv.unnamed {
 				continue
 			}
+
 			for _, fallback := range servers {
 				if fallback != sv && slices.ContainsFunc(fallback.listens, lost.fallsTo) {
-					fallback.block.Close("it would get requests of the server in %s:%d; correct that one, and import again", sv.block.File, sv.block.Line.Line)
+					fallback.block.Close("it would get requests of the server in %s:%d; correct that one, and import again",
+						sv.block.File, sv.block.Line.Line)
 					fallback.usurps = true
 				}
 			}

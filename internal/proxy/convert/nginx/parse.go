@@ -58,8 +58,11 @@ const (
 
 // standardFiles come with nginx or certbot. Their text is used where they can't be read.
 var standardFiles = map[string]string{
-	"mime.types": "types { " + standardTypes + "; }", "options-ssl-nginx.conf": "", "uwsgi_params": "",
-	"fastcgi_params": usualParam, "fastcgi.conf": scriptParam,
+	"mime.types":             "types { " + standardTypes + "; }",
+	"options-ssl-nginx.conf": "",
+	"uwsgi_params":           "",
+	"fastcgi_params":         usualParam,
+	"fastcgi.conf":           scriptParam,
 	"fastcgi-php.conf": `fastcgi_split_path_info ^(.+?\.php)(/.*)$; try_files $fastcgi_script_name =404;
 		fastcgi_param PATH_INFO $fastcgi_path_info; fastcgi_index index.php;` + scriptParam,
 	"proxy_params": `proxy_set_header Host $http_host; proxy_set_header X-Real-IP $remote_addr;
@@ -97,15 +100,19 @@ func (s *scanner) next() (word string, mark byte, err error) {
 		if !strings.HasPrefix(s.text, "#") {
 			break
 		}
+
 		comment, _, _ := strings.Cut(s.text, "\n")
 		if len(comment) > maxWord {
 			return "", 0, s.errorf("nginx refuses a comment of more than %d bytes", maxWord)
 		}
+
 		s.skip(len(comment))
 	}
+
 	if s.text == "" {
 		return "", '$', nil
 	}
+
 	first := s.text[0]
 	i := 0
 	stops := " \t\r\n;{"
@@ -117,27 +124,33 @@ func (s *scanner) next() (word string, mark byte, err error) {
 		i = 1
 		stops = string(first)
 	}
+
 	start := i
 	for ; i < len(s.text) && strings.IndexByte(stops, s.text[i]) < 0; i++ {
 		if s.text[i] == '\\' || strings.HasPrefix(s.text[i:], "${") {
 			i++
 		}
 	}
+
 	if i >= len(s.text) && start == 1 {
 		return "", 0, s.errorf("this quote is never closed")
 	}
+
 	i = min(i, len(s.text))
 	word = escapes.Replace(s.text[start:i])
 	if err := convert.CheckPasted(word, start == 1); err != nil {
 		return "", 0, s.errorf("%v", err)
 	}
+
 	if i > maxWord || strings.Contains(word, "\x00") {
 		return "", 0, s.errorf("expected a word of at most %d bytes, without NUL", maxWord)
 	}
+
 	s.skip(i + start)
 	if start == 1 && strings.IndexAny(s.text, " \t\r\n;{)") != 0 {
 		return "", 0, s.errorf("expected a blank or ; after the closing quote")
 	}
+
 	return word, 0, nil
 }
 
@@ -146,27 +159,36 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 	if depth > maxDepth {
 		return nil, s.errorf("blocks and includes are nested more than %d deep", maxDepth)
 	}
+
 	var d *directive
 	for {
 		word, mark, err := s.next()
 		switch {
 		case err != nil:
 			return nil, err
+
 		case mark == 0 && d == nil:
 			d = &directive{Line: p.report.Add(syntax.Position{File: s.file, Line: s.line}, word), name: word}
+
 		case mark == 0:
 			d.args = append(d.args, word)
+
 		case d == nil && mark == last:
 			return list, nil
+
 		case d == nil && mark == '$':
 			return nil, s.errorf("expected } before the end of the file")
+
 		case d == nil:
 			return nil, s.errorf("expected a directive before %c", mark)
+
 		case mark == '}' || mark == '$':
 			s.line = d.Line.Line
 			return nil, s.errorf("expected ; after %q", d.Keyword)
+
 		case d.name == "include" && (mark != ';' || len(d.args) != 1):
 			return nil, d.invalid(errors.New("expected <file> and ;"))
+
 		case d.name == "include":
 			included, err := p.include(d, depth)
 			if err != nil {
@@ -174,6 +196,7 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 			}
 			list = append(list, included...)
 			d = nil
+
 		default:
 			d.opens = mark == '{'
 			if d.opens {
@@ -181,6 +204,7 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 					return nil, err
 				}
 			}
+
 			list = append(list, d)
 			d = nil
 		}
@@ -193,11 +217,13 @@ func (p *parser) include(d *directive, depth int) (list []*directive, err error)
 	if !filepath.IsAbs(pattern) {
 		pattern = filepath.Join(p.folder, pattern)
 	}
+
 	files, err := glob(pattern)
 	if err != nil {
 		d.Refuse("%v", err)
 		return []*directive{d}, nil
 	}
+
 	for _, file := range files {
 		text, err := readRegular(file)
 		standard, ok := standardFiles[filepath.Base(file)]
@@ -210,12 +236,15 @@ func (p *parser) include(d *directive, depth int) (list []*directive, err error)
 			list = append(list, d)
 			continue
 		}
+
 		more, err := p.file(file, text, depth+1)
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, more...)
 	}
+
 	d.Translate()
 	return list, nil
 }
@@ -232,7 +261,9 @@ func (p *parser) file(name, text string, depth int) ([]*directive, error) {
 	p.bytes = p.bytes + len(text)
 	p.files = p.files + 1
 	if p.bytes > convert.MaxInput || p.files > maxFiles {
-		return nil, fmt.Errorf("%s: the includes add up to more than %d MiB or %d files", name, convert.MaxInput>>20, maxFiles)
+		return nil, fmt.Errorf("%s: the includes add up to more than %d MiB or %d files",
+			name, convert.MaxInput>>20, maxFiles)
 	}
+
 	return p.block(&scanner{file: name, text: text, line: 1}, depth, '$')
 }

@@ -24,15 +24,18 @@ func (sv *server) pass(l *location, s *scope, a *model.Actions) bool {
 	} else if err == nil {
 		err = sv.proxy(address, s, a)
 	}
+
 	l.pass.Translate()
 	if err != nil {
 		l.pass.Close("%v", err)
 		return false
 	}
+
 	a.Transfer = set.transfer(module)
 	if !set.ignoresHeader(module, "x-accel-redirect") {
 		a.AccelRedirect = new(true)
 	}
+
 	set.hideHeaders(module, a)
 	s.cache(module, a)
 	return true
@@ -44,12 +47,16 @@ func (sv *server) splitByServer(s scope, r model.Rule) bool {
 	if head == nil {
 		return false
 	}
+
 	name := variableName(head[1])
 	t, _ := s.value(name) // pass reports the error
 	m := s.only(t)
-	if m == nil || strings.Contains(string(texts(model.Map{Cases: m.Cases, Default: m.Default})), "{1}") || len(sv.rules) > convert.MaxRules {
+	if m == nil ||
+		strings.Contains(string(texts(model.Map{Cases: m.Cases, Default: m.Default})), "{1}") ||
+		len(sv.rules) > convert.MaxRules {
 		return false
 	}
+
 	var seen []model.Template
 	for _, value := range s.values(s.need(t)) {
 		text, rest := literal(value)
@@ -60,23 +67,28 @@ func (sv *server) splitByServer(s scope, r model.Rule) bool {
 			s.at.pass.Close("expected fixed addresses in the map")
 			break
 		}
+
 		own := s
 		rule := r
 		own.define(name, value)
 		rule.When = append([]model.Condition{{On: model.Value, Name: string(t), Patterns: []string{route.QuoteGlob(text)}}}, r.When...)
 		seen = append(seen, value)
+
 		if text != "" {
 			sv.content(s.at, own, rule)
 		}
 	}
+
 	rest := model.Rule{At: r.At, When: r.When, Actions: fixed(500)}
 	if s.at.pass.Closed {
 		rest = convert.Forbidden(r.At, r.When)
 	}
+
 	s.at.pass.Translate()
 	if s.at.pass.Closed || slices.Contains(seen, "") {
 		sv.rules = append(sv.rules, rest)
 	}
+
 	return true
 }
 
@@ -94,10 +106,12 @@ func readURL(address model.Template, grpc bool) (u passURL, err error) {
 		scheme = "grpc"
 		after = text
 	}
+
 	scheme = strings.ToLower(scheme)
 	if grpc {
 		scheme = strings.Replace(scheme, "grpc", "http", 1)
 	}
+
 	path := ""
 	if socket, ok := strings.CutPrefix(after, model.UnixPrefix); ok {
 		socket, path, _ = strings.Cut(socket, ":")
@@ -105,11 +119,13 @@ func readURL(address model.Template, grpc bool) (u passURL, err error) {
 	} else if i := strings.IndexAny(after, "/?"); i >= 0 {
 		after, path = after[:i], after[i:]
 	}
+
 	u = passURL{scheme == "https", after, route.QuoteTemplate(path) + rest}
 	isPath := path != "" || rest == "" || beginsPath.MatchString(string(rest))
 	if scheme != "http" && scheme != "https" || !isPath || after == "" {
 		return u, errors.New("expected http://HOST[:PORT][/PATH], whose host is fixed or comes from a map")
 	}
+
 	return u, nil
 }
 
@@ -121,6 +137,7 @@ func (u passURL) host() string {
 	case u.tls:
 		return strings.TrimSuffix(u.target, ":443")
 	}
+
 	return strings.TrimSuffix(u.target, ":80")
 }
 
@@ -131,9 +148,11 @@ func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) erro
 	if err != nil {
 		return err
 	}
+
 	if a.Pool, err = s.pool(sv.poolKey(&l.settings, module, u.target, u.tls)); err != nil {
 		return err
 	}
+
 	dynamic := strings.Contains(l.pass.arg(0), "$")
 	path, _ := literal(u.path)
 	switch {
@@ -143,22 +162,33 @@ func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) erro
 	case a.ReplacePrefix == nil && a.Rewrite == "" && l.text != path:
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: path, OneWay: true}
 	}
+
 	s.define("proxy_host", route.QuoteTemplate(u.host()))
 	ownHost := s.requestHeaders(l.settings.lists[module+"_set_header"], a)
+
 	standard := model.Prefix{From: l.pass.arg(0) + "/", To: "/"}
 	if u.path != "" {
 		standard = model.Prefix{From: l.pass.arg(0), To: l.text}
 	}
+
 	// A server that never sees the upstream's name can't put it into a Location.
 	up := sv.upstreams[strings.ToLower(u.target)]
-	unseen := ownHost && up != nil && !slices.ContainsFunc(up.Servers, func(s model.Server) bool { return s.Host == u.target && s.Port == 80 })
-	if l.settings.lists["proxy_redirect"] == nil && !dynamic && !unseen && module == "proxy" && !strings.HasPrefix(u.target, model.UnixPrefix) {
+	unseen := ownHost &&
+		up != nil &&
+		!slices.ContainsFunc(up.Servers, func(s model.Server) bool { return s.Host == u.target && s.Port == 80 })
+	if l.settings.lists["proxy_redirect"] == nil &&
+		!dynamic &&
+		!unseen &&
+		module == "proxy" &&
+		!strings.HasPrefix(u.target, model.UnixPrefix) {
 		a.Locations = []model.Prefix{standard}
 	}
+
 	if module == "proxy" {
 		sv.locations(s, standard, a)
 		sv.requestBody(l)
 	}
+
 	return err
 }
 
@@ -174,21 +204,26 @@ func (sv *server) replacePath(path model.Template, s *scope, a *model.Actions) e
 	case path != "{original_uri}" || sv.movesPaths || a.Rewrite != "":
 		a.Rewrite = asPath(s.need(path))
 	}
+
 	return nil
 }
 
 // locations translates the proxy_redirect lines.
 func (sv *server) locations(s *scope, standard model.Prefix, a *model.Actions) {
 	own := *s
-	if !slices.ContainsFunc(sv.listens, func(l *listen) bool { return l.TLS != sv.listens[0].TLS }) && len(sv.listens) > 0 {
+	if !slices.ContainsFunc(sv.listens, func(l *listen) bool { return l.TLS != sv.listens[0].TLS }) &&
+		len(sv.listens) > 0 {
 		own.define("scheme", map[bool]model.Template{false: "http", true: "https"}[sv.listens[0].TLS])
 	}
+
 	for _, d := range s.at.settings.lists["proxy_redirect"] {
 		from, err := own.expand(d.arg(0))
 		to, bad := own.expand(ownOrigin.ReplaceAllString(d.arg(1), "/"))
 		fromText, fromRest := literal(from)
 		toText, toRest := literal(to)
+
 		d.Translate()
+
 		switch {
 		case len(d.args) == 1 && d.arg(0) == "default":
 			a.Locations = append(a.Locations, standard)
@@ -201,14 +236,19 @@ func (sv *server) locations(s *scope, standard model.Prefix, a *model.Actions) {
 	}
 }
 
-// requestBody translates the lines that keep a request's body from the server. Only the question of an auth_request has none.
+// requestBody translates the lines that keep a request's body from the server. Only the question of
+// an auth_request has none.
 func (sv *server) requestBody(l *location) {
 	d := l.settings.use("proxy_pass_request_body")
 	if d.arg(0) != "off" {
 		return
 	}
+
 	asked := false
-	sv.block.walk(func(d *directive) { asked = asked || d.name == "auth_request" && strings.HasPrefix(d.arg(0), l.text) })
+	sv.block.walk(func(d *directive) {
+		asked = asked || d.name == "auth_request" && strings.HasPrefix(d.arg(0), l.text)
+	})
+
 	if !asked && l.settings.internal == nil {
 		d.Refuse("the proxy sends each request with its body")
 	} else if l.settings.internal == nil {

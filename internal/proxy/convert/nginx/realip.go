@@ -19,8 +19,8 @@ type realIP struct {
 	recursive    bool
 }
 
-// knowsClient reports whether Drover finds the client's address as nginx does, where a block depends on it. Otherwise it
-// refuses the lines that would mean something else.
+// knowsClient reports whether Drover finds the client's address as nginx does, where a block
+// depends on it. Otherwise it refuses the lines that would mean something else.
 func (im *importer) knowsClient(s *settings) bool {
 	var own, all netipx.IPSetBuilder
 	everyone := false
@@ -29,24 +29,31 @@ func (im *importer) knowsClient(s *settings) bool {
 			d.Close("nginx reads X-Real-IP by default, and the proxy only X-Forwarded-For")
 			return false
 		}
+
 		if network, ok := convert.Network(d.arg(0)); ok {
 			own.AddPrefix(network)
 			everyone = everyone || network.Bits() == 0
 		}
 	}
+
 	for _, network := range im.Config.TrustedProxies {
 		all.AddPrefix(network)
 	}
+
 	reason := "another block has a set_real_ip_from, which Drover would apply here too"
 	if everyone && !s.realIP.recursive {
 		reason = "Drover skips all trusted addresses in X-Forwarded-For, so any client could forge its own"
 	} else if slices.Equal(prefixes(&own), prefixes(&all)) {
 		return true
 	}
-	guards := slices.DeleteFunc(slices.Concat(s.lists["allow"], s.lists["limit_req"]), func(d *directive) bool { return d.arg(0) == "all" })
+
+	guards := slices.DeleteFunc(slices.Concat(s.lists["allow"], s.lists["limit_req"]), func(d *directive) bool {
+		return d.arg(0) == "all"
+	})
 	for _, d := range guards {
 		d.Close("%s", reason)
 	}
+
 	return len(guards) == 0
 }
 
@@ -56,6 +63,7 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 	switch d.name {
 	case "real_ip_recursive":
 		r.recursive = value == "on"
+
 	case "real_ip_header":
 		r.forwardedFor = true
 		if strings.EqualFold(value, "CF-Connecting-IP") {
@@ -63,16 +71,20 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 		} else if !strings.EqualFold(value, "X-Forwarded-For") {
 			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
 		}
+
 	default:
 		network, ok := convert.Network(value)
 		if !ok {
 			return fmt.Errorf("%q: expected a network", value)
 		}
+
 		r.from = append(r.from, d)
 		if !slices.Contains(im.Config.TrustedProxies, network) {
 			im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
 		}
+
 		d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")
 	}
+
 	return nil
 }

@@ -18,6 +18,7 @@ func (sv *server) target(s *scope, text string) (*model.Target, error) {
 		}
 		return &model.Target{Label: label}, nil
 	}
+
 	uri, err := s.template(text)
 	return &model.Target{URI: asPath(uri)}, err
 }
@@ -27,17 +28,20 @@ func (sv *server) tryFiles(l *location, s *scope, a *model.Actions) bool {
 	if l.try == nil {
 		return true
 	}
+
 	err := sv.setTryFiles(l, s, a)
 	l.try.Translate()
 	if err != nil {
 		l.try.Close("%v", err)
 	}
+
 	return err == nil
 }
 
 func (sv *server) setTryFiles(l *location, s *scope, a *model.Actions) (err error) {
 	t := &model.TryFiles{}
 	names := l.try.args[:len(l.try.args)-1]
+
 	last := l.try.args[len(l.try.args)-1]
 	if status, ok := strings.CutPrefix(last, "="); ok {
 		t.Status, err = number(status, 200, 599)
@@ -56,13 +60,17 @@ func (sv *server) setTryFiles(l *location, s *scope, a *model.Actions) (err erro
 			t.Root = ""
 		}
 	}
+
 	for i := 0; i < len(names) && err == nil; i++ {
 		var name model.Template
 		name, err = s.template(names[i])
-		if !strings.Contains(string(name), "?") && !strings.HasPrefix(names[i], "=") && !strings.HasPrefix(names[i], "@") {
+		if !strings.Contains(string(name), "?") &&
+			!strings.HasPrefix(names[i], "=") &&
+			!strings.HasPrefix(names[i], "@") {
 			t.Names = append(t.Names, l.triedName(name, a))
 		}
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -71,20 +79,26 @@ func (sv *server) setTryFiles(l *location, s *scope, a *model.Actions) (err erro
 	case t.Names == nil:
 		t.Names = []model.Template{"/.none"}
 	}
+
 	a.TryFiles = t
 	return nil
 }
 
-// triedName returns the path of the site that stands for a name in try_files. Below an alias, nginx drops the prefix only from a
-// name with variables.
+// triedName returns the path of the site that stands for a name in try_files. Below an alias, nginx
+// drops the prefix only from a name with variables.
 func (l *location) triedName(name model.Template, a *model.Actions) model.Template {
 	if name == "" {
 		return cleanPath
 	}
+
 	text, rest := literal(name)
-	if l.settings.hasAlias() && a.ReplacePrefix != nil && text != "" && (rest == "" || !strings.HasPrefix(text, a.ReplacePrefix.From)) {
+	if l.settings.hasAlias() &&
+		a.ReplacePrefix != nil &&
+		text != "" &&
+		(rest == "" || !strings.HasPrefix(text, a.ReplacePrefix.From)) {
 		return model.Template(strings.TrimSuffix(a.ReplacePrefix.From, "/")) + asPath(name)
 	}
+
 	return asPath(name)
 }
 
@@ -94,12 +108,15 @@ func belowVariableRoot(t *model.TryFiles, a *model.Actions) error {
 	if !isRoot || placeholder.MatchString(folder) && strings.Contains(folder, "{1}") {
 		return errors.New("the proxy can't try files below this alias")
 	}
+
 	if t.Else != nil {
 		return errors.New("below a root with variables, expected a status as the last resort")
 	}
+
 	for i, name := range t.Names {
 		t.Names[i] = model.Template(folder) + name
 	}
+
 	a.TryFiles = t
 	a.Rewrite = ""
 	return nil
@@ -125,6 +142,7 @@ func (sv *server) errorPages(s *scope, a *model.Actions, only int) {
 
 func (sv *server) errorPage(s *scope, d *directive) (page model.ErrorPage, err error) {
 	to := d.args[len(d.args)-1]
+
 	for _, arg := range d.args[:len(d.args)-1] {
 		switch status, _ := number(arg, 300, 599); {
 		case arg == "=" || arg == "=0":
@@ -138,20 +156,28 @@ func (sv *server) errorPage(s *scope, d *directive) (page model.ErrorPage, err e
 		default:
 			page.Statuses = append(page.Statuses, status)
 		}
+
 		if err != nil {
 			return page, err
 		}
 	}
-	if strings.HasPrefix(to, "/") || strings.HasPrefix(to, "@") || strings.HasPrefix(to, "$uri") || strings.HasPrefix(to, "$request_uri") {
+
+	if strings.HasPrefix(to, "/") ||
+		strings.HasPrefix(to, "@") ||
+		strings.HasPrefix(to, "$uri") ||
+		strings.HasPrefix(to, "$request_uri") {
 		page.Reroute, err = sv.target(s, to)
 		return page, err
 	}
+
 	if !slices.Contains([]int{301, 303, 307, 308}, page.Status) {
 		page.Status = 0
 	}
+
 	page.Redirect, err = s.template(to)
 	if err == nil && (to == "" || to[0] == '$' && !isURL(to)) {
 		err = errors.New("expected a path, a named location or a URL")
 	}
+
 	return page, err
 }

@@ -30,10 +30,12 @@ func readPattern(text string, fold bool) (p pattern, err error) {
 	} else if head, ahead, tail, ok := cutGroup(text, "(?="); ok && tail == "" {
 		p.text = head + "(?:" + ahead + ")"
 	}
+
 	re, bad := regexp.Compile(p.text)
 	if _, worse := regexp.Compile(p.except); errors.Join(err, bad, worse) != nil {
 		return pattern{}, fmt.Errorf("%q: expected a regular expression that RE2 can say", text)
 	}
+
 	p.groups = re.SubexpNames()
 	return p, nil
 }
@@ -49,19 +51,21 @@ func cutGroup(text, open string) (head, inside, tail string, ok bool) {
 			return head, rest[:i], rest[i+1:], found
 		}
 	}
+
 	return "", "", "", false
 }
 
 var errLookahead = errors.New("lookahead")
 
-// withoutLookahead translates HEAD(?!AHEAD)TAIL. A second expression can stand for the lookahead only if HEAD has one place
-// to end: /\.(?!well-known) also matches /.well-known/.git.
+// withoutLookahead translates HEAD(?!AHEAD)TAIL. A second expression can stand for the lookahead
+// only if HEAD has one place to end: /\.(?!well-known) also matches /.well-known/.git.
 func withoutLookahead(head, ahead, tail string) (text, except string, err error) {
 	inner, err := syntax.Parse(ahead, syntax.Perl)
 	whole, bad := syntax.Parse(head+"(?P<ahead>)"+tail, syntax.Perl)
 	if err != nil || bad != nil {
 		return "", "", errLookahead
 	}
+
 	empty := strings.Repeat("()", inner.MaxCap()) // keeps the numbers of later groups
 	parts := sequence(whole)
 	i := slices.IndexFunc(parts, func(re *syntax.Regexp) bool { return re.Name == "ahead" })
@@ -75,6 +79,7 @@ func withoutLookahead(head, ahead, tail string) (text, except string, err error)
 	case inner.Op == syntax.OpLiteral && inner.Flags&syntax.FoldCase == 0 && slices.Contains([]string{"", ".*", ".*$"}, tail):
 		return head + notBeginning(inner.Rune), "", nil
 	}
+
 	return "", "", errLookahead
 }
 
@@ -83,9 +88,11 @@ func sequence(re *syntax.Regexp) (parts []*syntax.Regexp) {
 	if re.Op != syntax.OpConcat && (re.Op != syntax.OpCapture || re.Name == "ahead") {
 		return []*syntax.Regexp{re}
 	}
+
 	for _, sub := range re.Sub {
 		parts = append(parts, sequence(sub)...)
 	}
+
 	return parts
 }
 
@@ -110,9 +117,17 @@ func (p pattern) globs() []string {
 	return nil
 }
 
-// on returns the conditions under which a text matches. Unless the groups are needed, a path is tested by globs if it can be.
+// on returns the conditions under which a text matches. Unless the groups are needed, a path is
+// tested by globs if it can be.
 func (p pattern) on(subject model.Template, groups bool) []model.Condition {
-	c := model.Condition{On: model.Value, Name: string(subject), Patterns: []string{p.text}, Regex: true, IgnoreCase: p.fold}
+	c := model.Condition{
+		On:         model.Value,
+		Name:       string(subject),
+		Patterns:   []string{p.text},
+		Regex:      true,
+		IgnoreCase: p.fold,
+	}
+
 	if subject == cleanPath {
 		if path, ok := convert.Path(p.fold, p.globs()...); ok && (!groups || len(p.groups) == 1) {
 			return []model.Condition{path}
@@ -120,15 +135,18 @@ func (p pattern) on(subject model.Template, groups bool) []model.Condition {
 		c.On = model.Path
 		c.Name = ""
 	}
+
 	if p.except == "" {
 		return []model.Condition{c}
 	}
+
 	except := convert.Not(c)
 	except.Patterns = []string{p.except}
 	return []model.Condition{except, c}
 }
 
-// cases returns the lines of a map that give a matching text one value, and leave the others to a later line or to otherwise.
+// cases returns the lines of a map that give a matching text one value, and leave the others to a
+// later line or to otherwise.
 func (p pattern) cases(value, otherwise model.Template) (cases []model.Case) {
 	if p.except != "" {
 		cases = []model.Case{{Pattern: p.except, Regex: true, IgnoreCase: p.fold, Value: otherwise}}
@@ -141,9 +159,12 @@ func (p pattern) usedIn(d *directive) (used bool) {
 	d.walk(func(d *directive) {
 		for _, text := range variable.FindAllString(strings.Join(d.args, " "), -1) {
 			name := variableName(text)
-			used = used || isGroup(name) || slices.ContainsFunc(p.groups, func(own string) bool { return strings.EqualFold(own, name) })
+			used = used ||
+				isGroup(name) ||
+				slices.ContainsFunc(p.groups, func(own string) bool { return strings.EqualFold(own, name) })
 		}
 	})
+
 	return used
 }
 

@@ -15,6 +15,7 @@ import (
 func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 	set := &l.settings
 	s.at = l
+
 	if set.on("gzip") {
 		a.Compress = new(true)
 		for _, name := range strings.Fields("gzip_types gzip_min_length gzip_proxied gzip_disable gzip_vary gzip_http_version") {
@@ -23,18 +24,21 @@ func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 			}
 		}
 	}
+
 	d := set.use("charset")
 	if d != nil && !httpguts.ValidHeaderFieldName(d.arg(0)) || strings.Contains(d.arg(0), "$") {
 		d.Refuse("expected a name such as utf-8")
 	} else if d.arg(0) != "off" {
 		a.Charset = d.arg(0)
 	}
+
 	if d := set.use("expires"); d != nil && d.arg(0) != "off" {
 		if err := s.expires(d, a); err != nil {
 			d.Refuse("%v", err)
 		}
 		d.Note("Drover sends Cache-Control alone, which overrides Expires")
 	}
+
 	for _, d := range set.lists["add_header"] {
 		e, err := s.edit(d, model.Add)
 		switch {
@@ -48,8 +52,10 @@ func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 			e.OnSuccess = d.arg(2) != "always"
 			a.ResponseHeaders = append(a.ResponseHeaders, e)
 		}
+
 		d.Translate()
 	}
+
 	sv.errorPages(&s, a, 0)
 }
 
@@ -75,6 +81,7 @@ func (s *scope) expires(d *directive, a *model.Actions) error {
 	if err != nil || len(d.args) > 1 {
 		return errors.New("expected a time from now, or a map of such")
 	}
+
 	e := model.HeaderEdit{Op: model.Set, Name: "Cache-Control", OnSuccess: true}
 	e.Value, err = s.cacheControl(t)
 	if strings.HasPrefix(string(e.Value), "{") {
@@ -83,6 +90,7 @@ func (s *scope) expires(d *directive, a *model.Actions) error {
 	if err == nil && s.need(e.Value) != "" {
 		a.ResponseHeaders = append(a.ResponseHeaders, e)
 	}
+
 	return err
 }
 
@@ -102,6 +110,7 @@ func (s *scope) cacheControl(t model.Template) (value model.Template, err error)
 	case t == "max":
 		return "max-age=315360000", nil
 	}
+
 	age, err := duration(strings.TrimPrefix(string(t), "+"))
 	return model.Template(fmt.Sprint("max-age=", int64(age.Seconds()))), err
 }

@@ -29,8 +29,9 @@ type branch struct {
 	*location
 }
 
-// A script translates if, set, rewrite, return and break, which nginx runs before any guard. Where a request goes on with another
-// path, or after a look at the disk, a reroute gives it a label, and the later lines get rules for that label too.
+// A script translates if, set, rewrite, return and break, which nginx runs before any guard. Where
+// a request goes on with another path, or after a look at the disk, a reroute gives it a label, and
+// the later lines get rules for that label too.
 type script struct {
 	*server
 	scope
@@ -44,6 +45,7 @@ func isScript(d *directive) bool {
 
 func (sv *server) newScript(l *location, s scope) *script {
 	s.at = l
+
 	sc := &script{server: sv, scope: s, top: l}
 	for _, d := range l.script {
 		d.walk(func(d *directive) {
@@ -52,6 +54,7 @@ func (sv *server) newScript(l *location, s scope) *script {
 			}
 		})
 	}
+
 	return sc
 }
 
@@ -63,12 +66,15 @@ func (sc *script) run(lines []*directive, ways []way) []way {
 		if d.name != "set" {
 			sc.left--
 		}
+
 		if len(ways) == 0 || len(sc.rules) > convert.MaxRules {
 			d.walk(func(d *directive) { d.Ignore(unreached) })
 			continue
 		}
+
 		var err error
 		d.Translate()
+
 		switch d.name {
 		case "set":
 			err = sc.set(d)
@@ -77,11 +83,14 @@ func (sc *script) run(lines []*directive, ways []way) []way {
 		case "rewrite":
 			ways, err = sc.rewrite(d, ways)
 		case "return":
-			ways, err = nil, sc.each(d, ways, func(l *location, r *model.Rule) error { return sc.answer(d, &l.settings, &r.Actions) })
+			ways, err = nil, sc.each(d, ways, func(l *location, r *model.Rule) error {
+				return sc.answer(d, &l.settings, &r.Actions)
+			})
 		case "break":
 			sc.stop(d, ways)
 			ways = nil
 		}
+
 		if err != nil {
 			d.walk(func(d *directive) { d.Close("%v", err) })
 			for _, w := range ways {
@@ -90,6 +99,7 @@ func (sc *script) run(lines []*directive, ways []way) []way {
 			ways = nil
 		}
 	}
+
 	return ways
 }
 
@@ -104,9 +114,11 @@ func (sc *script) each(d *directive, ways []way, fill func(*location, *model.Rul
 			} else {
 				sc.responseActions(b.location, sc.scope, &r.Actions)
 			}
+
 			sc.rules = append(sc.rules, r)
 		}
 	}
+
 	return failure
 }
 
@@ -130,6 +142,7 @@ func narrow(ways []way, more []model.Condition) (inside, rest []way) {
 			inside = append(inside, way{when, w.changed, w.branches})
 		}
 	}
+
 	return inside, rest
 }
 
@@ -160,9 +173,11 @@ func (sc *script) byOrigin(w way, f func(w way, kind string)) {
 		f(w, tested)
 		return
 	}
+
 	if outside, _ := narrow([]way{w}, []model.Condition{sc.fromOutside()}); outside != nil && !w.changed {
 		f(outside[0], tested)
 	}
+
 	f(w, rewritten)
 }
 
@@ -193,10 +208,12 @@ func (sc *script) set(d *directive) error {
 	} else if err != nil {
 		return err
 	}
+
 	sc.define(name, value)
 	if sc.movesPaths && sc.moves(value) {
 		d.Note(staleValue)
 	}
+
 	return nil
 }
 

@@ -26,8 +26,8 @@ type server struct {
 	rest       *location // for the paths that no other has
 	given      scope     // the variables before the script
 
-	// What the block has somewhere: a rewrite that does not redirect, that or try_files, an internal location, and a script that
-	// needs the label tested.
+	// What the block has somewhere: a rewrite that does not redirect, that or try_files, an
+	// internal location, and a script that needs the label tested.
 	rewrites, movesPaths, hasInternal, testsFiles bool
 
 	entries []entry
@@ -46,13 +46,18 @@ type listen struct {
 
 func (im *importer) newServer(block *directive) *server {
 	block.Translate()
-	return &server{importer: im, block: block, given: scope{tables: &tables{importer: im}, vars: map[string]model.Template{}}}
+	return &server{
+		importer: im,
+		block:    block,
+		given:    scope{tables: &tables{importer: im}, vars: map[string]model.Template{}},
+	}
 }
 
 func (im *importer) readServer(block *directive, parent settings) *server {
 	sv := im.newServer(block)
 	sv.rest = &location{directive: block, text: "/"}
 	var rest, locations []*directive
+
 	listens := false
 	allTLS := false
 	unsure := false
@@ -78,18 +83,22 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 			rest = append(rest, d)
 		}
 	}
+
 	if !listens {
 		sv.listens = []*listen{{Line: block.Line, Listener: model.Listener{Address: "0.0.0.0:80"}}}
 		sv.written = slices.Clone(sv.listens)
 	}
+
 	for _, l := range sv.listens {
 		l.TLS = l.TLS || allTLS
 	}
+
 	sv.settings = im.settings(parent, rest)
 	sv.settings.closed = sv.settings.closed || unsure
 	sv.rest.settings = sv.settings
 	sv.given.vars["server_name"] = route.QuoteTemplate(strings.TrimPrefix(first, "."))
 	sv.top = sv.readLocations(locations, sv.settings)
+
 	return sv
 }
 
@@ -100,20 +109,24 @@ func listenAddress(text string) (string, error) {
 	if strings.Trim(text, "0123456789") == "" {
 		text = ":" + text
 	}
+
 	host, port, err := convert.SplitAddress(text)
 	if err != nil {
 		return "", err
 	}
+
 	return convert.ListenAddress(host, cmp.Or(port, 80))
 }
 
 func (sv *server) readListen(d *directive) {
 	address, err := listenAddress(d.arg(0))
 	l := &listen{Line: d.Line, Listener: model.Listener{Address: address}}
+
 	if slices.Contains(d.args, "quic") {
 		d.Note("Drover has no HTTP/3, so clients stay with TCP")
 		return
 	}
+
 	if !strings.HasPrefix(d.arg(0), model.UnixPrefix) {
 		sv.written = append(sv.written, l)
 	}
@@ -121,6 +134,7 @@ func (sv *server) readListen(d *directive) {
 		d.Refuse("%v", err)
 		return
 	}
+
 	for _, arg := range d.args[1:] {
 		switch key, _, _ := strings.Cut(arg, "="); key {
 		case "ssl":
@@ -139,6 +153,7 @@ func (sv *server) readListen(d *directive) {
 			return
 		}
 	}
+
 	d.Translate()
 	sv.listens = append(sv.listens, l)
 }
@@ -154,6 +169,7 @@ func (sv *server) readNames(d *directive) (exact bool) {
 			sv.names = append(sv.names, hostName{d, glob, regexp})
 		}
 	}
+
 	for _, name := range d.args {
 		switch lower := strings.ToLower(name); {
 		case name == "" || name == "_":
@@ -173,32 +189,37 @@ func (sv *server) readNames(d *directive) (exact bool) {
 			add(false, lower)
 		}
 	}
+
 	d.Translate()
 	if !exact {
 		d.Close("globs can't say this regular expression")
 	}
+
 	return exact
 }
 
-// joinListeners makes one listener of the IPv4 and IPv6 wildcards of a port, and spreads ssl to all servers of an address.
-// It removes the listeners that Drover can't open.
+// joinListeners makes one listener of the IPv4 and IPv6 wildcards of a port, and spreads ssl to all
+// servers of an address. It removes the listeners that Drover can't open.
 func (im *importer) joinListeners(servers []*server) {
 	dual, tls := map[string]bool{}, map[string]bool{}
 	var all []*listen
 	for _, sv := range servers {
 		all = append(all, sv.listens...)
 	}
+
 	for _, l := range all {
 		if host, port, _ := net.SplitHostPort(l.Address); host == "::" {
 			dual[port] = true
 		}
 	}
+
 	for _, l := range all {
 		if host, port, _ := net.SplitHostPort(l.Address); dual[port] && (host == "::" || host == "0.0.0.0") {
 			l.Address = ":" + port
 		}
 		tls[l.Address] = tls[l.Address] || l.TLS
 	}
+
 	for _, sv := range servers {
 		sv.noteFamilies()
 		sv.listens = slices.DeleteFunc(sv.listens, func(l *listen) bool {
@@ -208,6 +229,7 @@ func (im *importer) joinListeners(servers []*server) {
 			} else if err := im.Claim(l.Listener); err != nil {
 				l.Refuse("%v", err)
 			}
+
 			return l.Outcome == convert.Refused
 		})
 	}
@@ -235,12 +257,19 @@ func (im *importer) addSites(servers []*server) {
 			}
 		}
 	}
+
 	taken := map[[2]string]bool{}
 	for _, sv := range servers {
 		sv.translate()
-		base := model.Site{At: sv.block.At(), Guards: model.Guards{MaxBody: sv.settings.maxBody}, Maps: sv.given.needed()}
+		base := model.Site{
+			At:     sv.block.At(),
+			Guards: model.Guards{MaxBody: sv.settings.maxBody},
+			Maps:   sv.given.needed(),
+		}
+
 		im.SetRules(&base, sv.rules)
 		shareFiles(&base)
+
 		first := len(im.Config.Sites)
 		for _, l := range sv.listens {
 			var hosts []string
@@ -252,6 +281,7 @@ func (im *importer) addSites(servers []*server) {
 					hosts = append(hosts, name)
 				}
 			}
+
 			if hosts != nil {
 				sv.addListener(base, first, hosts, l.Listener)
 			}
@@ -267,8 +297,10 @@ func (sv *server) addListener(base model.Site, first int, hosts []string, l mode
 		i = len(sv.Config.Sites) - first
 		sv.Config.Sites = append(sv.Config.Sites, base)
 	}
+
 	site := &sv.Config.Sites[first+i]
 	site.Listen = append(site.Listen, l)
+
 	if l.TLS && site.Certificates == nil {
 		for i, file := range sv.settings.certificates {
 			site.Certificates = append(site.Certificates, model.Certificate{File: file, KeyFile: sv.settings.keys[i]})

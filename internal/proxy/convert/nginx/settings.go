@@ -33,7 +33,12 @@ type settings struct {
 }
 
 func defaults() settings {
-	return settings{lists: map[string][]*directive{}, one: map[string]*directive{}, guards: map[string]bool{}, maxBody: 1 << 20}
+	return settings{
+		lists:   map[string][]*directive{},
+		one:     map[string]*directive{},
+		guards:  map[string]bool{},
+		maxBody: 1 << 20,
+	}
 }
 
 var (
@@ -54,6 +59,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	s.certificates = nil
 	s.keys = nil
 	s.realIP.from = nil
+
 	own := map[string][]*directive{}
 	for _, d := range list {
 		diff, differs := differences[d.name]
@@ -83,6 +89,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 			d.Translate()
 		}
 	}
+
 	maps.Copy(s.lists, own)
 	if s.certificates == nil {
 		s.certificates = parent.certificates
@@ -93,6 +100,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	if s.keys == nil {
 		s.keys = parent.keys
 	}
+
 	return s
 }
 
@@ -159,6 +167,7 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 	default:
 		err = errUnknown
 	}
+
 	return err
 }
 

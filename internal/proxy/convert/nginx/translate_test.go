@@ -14,15 +14,18 @@ import (
 // imported returns the result of a file on one line, and its refused lines.
 func imported(t *testing.T, text string) (result, refused string) {
 	t.Helper()
+
 	r, err := Import("/nowhere/conf", text)
 	must.NoError(t, err)
 	result, err = r.Text()
 	must.NoError(t, err)
+
 	for _, l := range r.Lines {
 		if l.Outcome == convert.Refused {
 			refused += l.Keyword + ": " + l.Reason + "\n"
 		}
 	}
+
 	return strings.Join(strings.Fields(result), " "), refused
 }
 
@@ -31,6 +34,7 @@ func TestApplicationsImportWhole(t *testing.T) {
 	if err != nil || files == nil {
 		t.Fatal("no files:", err)
 	}
+
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must.NoError(t, err)
@@ -138,8 +142,10 @@ func TestLookahead(t *testing.T) {
 	} {
 		p, err := readPattern(row.expression, false)
 		must.NoError(t, err)
+
 		for path := range strings.FieldsSeq(row.matching + " " + row.others) {
-			got := regexp.MustCompile(p.text).MatchString(path) && (p.except == "" || !regexp.MustCompile(p.except).MatchString(path))
+			got := regexp.MustCompile(p.text).MatchString(path) &&
+				(p.except == "" || !regexp.MustCompile(p.except).MatchString(path))
 			if want := strings.Contains(" "+row.matching+" ", " "+path+" "); got != want {
 				t.Errorf("%s on %s: got %v", row.expression, path, got)
 			}

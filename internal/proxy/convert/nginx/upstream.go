@@ -26,6 +26,7 @@ func (im *importer) readUpstream(block *directive) {
 	u.Reuse.IdleTimeout = time.Minute
 	im.upstreams[strings.ToLower(block.arg(0))] = u
 	block.Translate()
+
 	for _, d := range block.block {
 		if d.name == "zone" {
 			d.Ignore(ownProcess)
@@ -35,6 +36,7 @@ func (im *importer) readUpstream(block *directive) {
 			d.Translate()
 		}
 	}
+
 	if len(u.Servers) < 2 || u.Passive.Failures == 0 || u.Passive.Time == 0 { // nginx never avoids a single server
 		u.Passive = nil
 	}
@@ -45,14 +47,17 @@ func (u *upstream) set(d *directive) (err error) {
 	switch d.name {
 	case "server":
 		err = u.addServer(d)
+
 	case "least_conn":
 		u.Scheduler = model.LeastActive
+
 	case "random":
 		u.Scheduler = model.Random
 		if value == "two" {
 			u.Scheduler = model.LeastActive
 			d.Note("Drover compares all servers, not two")
 		}
+
 	case "ip_hash", "hash":
 		u.Scheduler = model.ConsistentHash
 		u.HashOn = hashKey(cmp.Or(value, "$remote_addr"))
@@ -61,20 +66,28 @@ func (u *upstream) set(d *directive) (err error) {
 			u.HashOn.On = model.Source
 			u.hash = d
 		}
+
 		d.Note("Drover has another hash function, so clients move once")
+
 	case "keepalive":
 		u.Reuse.MaxIdle, err = number(value, 0, 65536)
+
 	case "keepalive_requests":
 		u.Reuse.MaxRequests, err = number(value, 0, 1<<30)
+
 	case "keepalive_timeout":
 		u.Reuse.IdleTimeout = d.time()
+
 	case "keepalive_time":
 		d.Note("Drover keeps a busy connection for any time")
+
 	case "resolver", "resolver_timeout":
 		d.Note(ownResolver)
+
 	default:
 		err = errUnknown
 	}
+
 	return err
 }
 
@@ -93,6 +106,7 @@ func hashKey(key string) model.HashKey {
 	case alone && strings.HasPrefix(key, "$http_"):
 		return model.HashKey{On: model.Header, Name: strings.ReplaceAll(key[len("$http_"):], "_", "-")}
 	}
+
 	return model.HashKey{}
 }
 
@@ -105,6 +119,7 @@ func (s *scope) pool(k poolKey) (string, error) {
 			k.hash = key
 		}
 	}
+
 	return s.importer.pool(k)
 }
 
@@ -112,11 +127,13 @@ func newServer(address string, defaultPort uint16) (model.Server, error) {
 	if socket, ok := strings.CutPrefix(address, "unix:"); ok && path.IsAbs(socket) {
 		return model.Server{Socket: path.Clean(socket), Weight: 1}, nil
 	}
+
 	host, port, err := convert.SplitAddress(address)
 	port = cmp.Or(port, defaultPort)
 	if err != nil || host == "" || host == "*" || port == 0 {
 		return model.Server{}, fmt.Errorf("%q: expected HOST:PORT or unix:/PATH", address)
 	}
+
 	return proxyconf.NewServer(host, port), nil
 }
 
@@ -142,17 +159,21 @@ func (u *upstream) addServer(d *directive) error {
 			err = fmt.Errorf("the proxy has nothing like %q", key)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if u.Passive == nil {
 		u.Passive = &passive
 	} else if passive.Failures != u.Passive.Failures || passive.Time != u.Passive.Time {
 		d.Note("the first server's max_fails and fail_timeout count for all")
 	}
+
 	if slices.Contains(d.args, "down") {
 		s.Weight = 0
 	}
+
 	return u.add(s)
 }
 
@@ -169,5 +190,6 @@ func (u *upstream) add(s model.Server) error {
 	default:
 		u.Servers[i].Weight += s.Weight
 	}
+
 	return nil
 }

@@ -16,38 +16,50 @@ type validator struct {
 }
 
 var inside = map[string]context{
-	"events": inEvents, "http": inHTTP, "upstream": inUpstream, "server": inServer, "location": inLocation,
-	"limit_except": inLimitExcept, "stream": inStream,
+	"events":       inEvents,
+	"http":         inHTTP,
+	"upstream":     inUpstream,
+	"server":       inServer,
+	"location":     inLocation,
+	"limit_except": inLimitExcept,
+	"stream":       inStream,
 }
 
-// block returns an error for the first directive in a block that nginx refuses. It writes words such as ON in lower case.
+// block returns an error for the first directive in a block that nginx refuses. It writes words
+// such as ON in lower case.
 func (v *validator) block(parent *directive, where context) error {
 	seen := map[string]bool{}
 	for _, d := range parent.block {
-		inOtherPlace := where&toStream != 0 && !slices.ContainsFunc(forms()[d.name], func(f form) bool { return f.where&where != 0 })
+		inOtherPlace := where&toStream != 0 &&
+			!slices.ContainsFunc(forms()[d.name], func(f form) bool { return f.where&where != 0 })
 		if forms()[d.name] == nil || inOtherPlace { // the grammar has only a part of the stream modules
 			d.Refuse("%v", errUnknown)
 			v.whole = v.whole && d.name != "include"
 			continue
 		}
+
 		err := d.checkForm(where)
 		if err == nil {
 			err = v.checkValues(d, parent)
 		}
+
 		if key := d.identity(); err == nil && key != "" {
 			if seen[key] {
 				err = errors.New("the block has it already; remove one")
 			}
 			seen[key] = true
 		}
+
 		if err != nil {
 			return d.invalid(err)
 		}
+
 		d.valid = true
 		if err := v.content(d, where); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -62,12 +74,15 @@ func (v *validator) content(d *directive, where context) error {
 	case inside[d.name] != 0:
 		return v.block(d, inside[d.name])
 	}
+
 	for _, e := range d.block { // the entries of a table
-		alone := len(e.args) == 0 && slices.Contains([]string{"hostnames", "volatile", "ranges", "proxy_recursive"}, e.name)
+		alone := len(e.args) == 0 &&
+			slices.Contains([]string{"hostnames", "volatile", "ranges", "proxy_recursive"}, e.name)
 		if e.opens || d.name != "types" && len(e.args) != 1 && !alone {
 			return e.invalid(errors.New("expected a key, a value and ;"))
 		}
 	}
+
 	return nil
 }
 
@@ -80,18 +95,21 @@ func (d *directive) checkForm(where context) error {
 	if i < 0 {
 		return errors.New("it can't stand in this block; check the braces")
 	}
+
 	usage := forms()[d.name][i].usage
 	if !strings.Contains(usage.Text, "<") {
 		for i, arg := range d.args {
 			d.args[i] = strings.ToLower(arg)
 		}
 	}
+
 	switch opens := slices.Contains(withBlock, d.name) && where != inUpstream; {
 	case opens && (!d.opens || !usage.Allows(d.args)):
 		return fmt.Errorf("expected %s and {", usage.Text)
 	case opens != d.opens || !usage.Allows(d.args):
 		return fmt.Errorf("expected %s and ;", usage.Text)
 	}
+
 	return nil
 }
 
@@ -117,6 +135,7 @@ func (d *directive) identity() string {
 	case !slices.Contains(repeatable, d.name):
 		return d.name
 	}
+
 	return ""
 }
 
@@ -141,10 +160,12 @@ func (v *validator) checkValues(d, parent *directive) error {
 	switch d.name {
 	case "location":
 		return checkNesting(d, parent)
+
 	case "if":
 		if !parenthesised.MatchString(strings.Join(d.args, " ")) {
 			return errors.New("expected a condition in parentheses")
 		}
+
 	case "listen":
 		key := "default " + d.socket()
 		if slices.Contains(d.args, "default_server") || slices.Contains(d.args, "default") {
@@ -153,34 +174,44 @@ func (v *validator) checkValues(d, parent *directive) error {
 			}
 			v.declared[key] = true
 		}
+
 	case "server_name":
 		if slices.ContainsFunc(d.args, func(name string) bool { return !validHost.MatchString(name) }) {
 			return errors.New("expected names such as example.com, *.example.com or www.*")
 		}
+
 	case "upstream":
 		if !slices.ContainsFunc(d.block, func(e *directive) bool {
 			return e.name == "include" || e.name == "server" && !slices.Contains(e.args, "backup")
 		}) {
 			return errors.New("expected a server in it that is no backup")
 		}
+
 	case "log_format":
 		v.declared["format "+d.arg(0)] = true
+
 	case "access_log":
 		format := d.arg(1)
-		if len(d.args) > 1 && (d.arg(0) == "off" || !v.declared["format "+format] && (v.whole || guardName.MatchString(format))) {
+		if len(d.args) > 1 &&
+			(d.arg(0) == "off" || !v.declared["format "+format] && (v.whole || guardName.MatchString(format))) {
 			return errors.New("expected off, or a file with an earlier log_format, and ;")
 		}
+
 	case "resolver", "proxy_cookie_flags":
 		if slices.ContainsFunc(d.args[1:], guardName.MatchString) {
 			return errors.New("expected ; before the next directive")
 		}
+
 	case "proxy_pass":
 		kind, text := parent.locationPath()
-		hasPath := strings.Count(d.arg(0), "/") > 2 && !strings.Contains(d.arg(0), "$") && !strings.Contains(d.arg(0), "unix:")
+		hasPath := strings.Count(d.arg(0), "/") > 2 &&
+			!strings.Contains(d.arg(0), "$") &&
+			!strings.Contains(d.arg(0), "unix:")
 		if hasPath && (parent.name == "if" || strings.HasPrefix(kind, "~") || strings.HasPrefix(text, "@")) {
 			return errors.New("expected a URL without a path in this block")
 		}
 	}
+
 	return nil
 }
 
@@ -188,10 +219,14 @@ func checkNesting(d, parent *directive) error {
 	if parent.name != "location" {
 		return nil
 	}
+
 	kind, text := d.locationPath()
 	outerKind, outer := parent.locationPath()
-	if outerKind == "=" || strings.HasPrefix(outer, "@") || !strings.HasPrefix(kind, "~") && !strings.HasPrefix(text, outer) {
+	if outerKind == "=" ||
+		strings.HasPrefix(outer, "@") ||
+		!strings.HasPrefix(kind, "~") && !strings.HasPrefix(text, outer) {
 		return fmt.Errorf("it can't be inside the location of line %d", parent.Line.Line)
 	}
+
 	return nil
 }

@@ -16,8 +16,15 @@ var (
 )
 
 var timeUnits = map[string]time.Duration{
-	"ms": time.Millisecond, "": time.Second, "s": time.Second, "m": time.Minute, "h": time.Hour,
-	"d": 24 * time.Hour, "w": 7 * 24 * time.Hour, "M": 30 * 24 * time.Hour, "y": 365 * 24 * time.Hour,
+	"ms": time.Millisecond,
+	"":   time.Second,
+	"s":  time.Second,
+	"m":  time.Minute,
+	"h":  time.Hour,
+	"d":  24 * time.Hour,
+	"w":  7 * 24 * time.Hour,
+	"M":  30 * 24 * time.Hour,
+	"y":  365 * 24 * time.Hour,
 }
 
 func duration(text string) (total time.Duration, err error) {
@@ -26,10 +33,12 @@ func duration(text string) (total time.Duration, err error) {
 		if m == nil {
 			return 0, fmt.Errorf("%q: expected a time such as 30s", text)
 		}
+
 		n, _ := strconv.Atoi(m[1])
 		if float64(total)+float64(n)*float64(timeUnits[m[2]]) > float64(100*timeUnits["y"]) {
 			return 0, errors.New("expected at most 100 years")
 		}
+
 		total += time.Duration(n) * timeUnits[m[2]]
 		rest = rest[len(m[0]):]
 		if rest == "" {
@@ -43,10 +52,12 @@ func (d *directive) time() time.Duration {
 	if d == nil {
 		return 0
 	}
+
 	t, err := duration(d.arg(0))
 	if err != nil {
 		d.Refuse("%v", err)
 	}
+
 	return t
 }
 
@@ -55,10 +66,12 @@ func size(text string) (int64, error) {
 	if m == nil {
 		return 0, fmt.Errorf("%q: expected a size such as 10m", text)
 	}
+
 	n, _ := strconv.ParseInt(m[1], 10, 64)
 	if m[2] != "" {
 		n <<= 10 * (1 + strings.Index("kmg", m[2]))
 	}
+
 	return n, nil
 }
 

@@ -22,17 +22,43 @@ var (
 const cleanPath = "{clean_path}"
 
 var variables = map[string]model.Template{
-	"remote_addr": "{client_ip}", "binary_remote_addr": "{client_ip}", "remote_port": "{client_port}", "remote_user": "{user}",
-	"proxy_add_x_forwarded_for": "{forwarded_for}", "host": "{host}", "http_host": "{http_host}", "server_addr": "{local_ip}",
-	"server_port": "{local_port}", "server_protocol": "{protocol}", "request_method": "{method}", "uri": cleanPath, "document_uri": cleanPath,
-	"args": "{query}", "query_string": "{query}", "request_id": "{request_id}", "scheme": "{scheme}", "request_uri": "{original_uri}",
-	"content_type": "{header.content-type}", "content_length": "{header.content-length}", "ssl_server_name": "{sni}",
-	"fastcgi_script_name": "{script_name}", "fastcgi_path_info": "{path_info}", "realpath_root": "{real_root}",
-	"upstream_cache_status": "{cache_status}", "upstream_addr": "{server}", "ssl_early_data": "",
+	"remote_addr":               "{client_ip}",
+	"binary_remote_addr":        "{client_ip}",
+	"remote_port":               "{client_port}",
+	"remote_user":               "{user}",
+	"proxy_add_x_forwarded_for": "{forwarded_for}",
+	"host":                      "{host}",
+	"http_host":                 "{http_host}",
+	"server_addr":               "{local_ip}",
+	"server_port":               "{local_port}",
+	"server_protocol":           "{protocol}",
+	"request_method":            "{method}",
+	"uri":                       cleanPath,
+	"document_uri":              cleanPath,
+	"args":                      "{query}",
+	"query_string":              "{query}",
+	"request_id":                "{request_id}",
+	"scheme":                    "{scheme}",
+	"request_uri":               "{original_uri}",
+	"content_type":              "{header.content-type}",
+	"content_length":            "{header.content-length}",
+	"ssl_server_name":           "{sni}",
+	"fastcgi_script_name":       "{script_name}",
+	"fastcgi_path_info":         "{path_info}",
+	"realpath_root":             "{real_root}",
+	"upstream_cache_status":     "{cache_status}",
+	"upstream_addr":             "{server}",
+	"ssl_early_data":            "",
 }
 
 // families are the beginnings of the names that end in the name of a header, a cookie or a parameter.
-var families = map[string]string{"http_": "header", "sent_http_": "response", "upstream_http_": "response", "cookie_": "cookie", "arg_": "query"}
+var families = map[string]string{
+	"http_":          "header",
+	"sent_http_":     "response",
+	"upstream_http_": "response",
+	"cookie_":        "cookie",
+	"arg_":           "query",
+}
 
 // derived are the variables that a map makes from another.
 var derived = map[string]model.Map{
@@ -49,6 +75,7 @@ func builtIn(name string) (model.Template, bool) {
 	if value, ok := variables[name]; ok {
 		return value, true
 	}
+
 	for prefix, kind := range families {
 		if own, ok := strings.CutPrefix(name, prefix); ok && own != "" {
 			if strings.HasSuffix(prefix, "http_") {
@@ -57,6 +84,7 @@ func builtIn(name string) (model.Template, bool) {
 			return model.Template("{" + kind + "." + own + "}"), true
 		}
 	}
+
 	return "", false
 }
 
@@ -97,15 +125,18 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 		if at == nil {
 			return out + route.QuoteTemplate(text), nil
 		}
+
 		written := strings.Trim(text[at[0]:at[1]], "${}")
 		out = out + route.QuoteTemplate(text[:at[0]])
 		text = text[at[1]:]
+
 		next := variable.FindString(text)
 		if written == "is_args" && strings.HasPrefix(text, next) && variables[variableName(next)] == "{query}" {
 			out = out + "{query_suffix}"
 			text = text[len(next):]
 			continue
 		}
+
 		value, err := s.value(written)
 		out += value
 		if err != nil {
@@ -133,6 +164,7 @@ func (s *scope) value(written string) (model.Template, error) {
 	} else if value, ok := builtIn(name); ok {
 		return value, nil
 	}
+
 	return "", fmt.Errorf("the proxy has no variable like $%s here", name)
 }
 
@@ -144,6 +176,7 @@ func (s *scope) match(subject model.Template, p pattern) {
 			vars[name] = s.lasting(value)
 		}
 	}
+
 	for i := 1; i <= 9 && p.groups != nil; i++ {
 		vars[strconv.Itoa(i)] = ""
 		if i < len(p.groups) {
@@ -151,6 +184,7 @@ func (s *scope) match(subject model.Template, p pattern) {
 			vars[strconv.Itoa(i)], vars[strings.ToLower(p.groups[i])] = group, group
 		}
 	}
+
 	s.vars = vars
 	s.subject = subject
 	s.matched = p

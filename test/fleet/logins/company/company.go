@@ -41,19 +41,23 @@ type Company struct {
 // New starts a directory and a KDC, until the test ends. program is drover.
 func New(t *testing.T, program string) *Company {
 	t.Helper()
+
 	folder, err := os.MkdirTemp("", "co") // t.TempDir may be too long for a socket
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, os.RemoveAll(folder)) })
+
 	must.NoError(t, os.Chmod(folder, 0o755))
 	c := &Company{Folder: folder, name: leftover.Prefix() + "logins", program: program}
 	must.NoError(t, exec.Command("ip", "netns", "add", c.name).Run())
 	t.Cleanup(func() { must.NoError(t, exec.Command("ip", "netns", "delete", c.name).Run()) })
+
 	c.Run(t, "", "ip", "link", "set", "lo", "up")
 	c.writeCertificate(t, "ldap")
 	c.writeCertificate(t, "stranger")
 	c.Write(t, "search.password", "the searcher's secret\n")
 	c.Directory = c.NewSlapd(t)
 	c.startKDC(t)
+
 	return c
 }
 
@@ -94,37 +98,53 @@ func (c *Company) Command(args ...string) *exec.Cmd {
 // Run runs a command that must succeed, and returns its output.
 func (c *Company) Run(t *testing.T, input string, args ...string) string {
 	t.Helper()
+
 	var out bytes.Buffer
 	cmd := c.Command(args...)
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Stdout = &out
 	cmd.Stderr = &out
+
 	if err := c.Inside(cmd.Run); err != nil {
 		t.Fatalf("%s: %v\n%s", args, err, &out)
 	}
+
 	return out.String()
 }
 
 // start runs a server until the test ends or stop is called, and waits until it listens.
 func (c *Company) start(t *testing.T, cmd *exec.Cmd, logName, address string) (stop func()) {
 	t.Helper()
+
 	log, err := os.OpenFile(c.File(logName), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must.NoError(t, err)
 	defer log.Close()
+
 	cmd.Stdout = log
 	cmd.Stderr = log
 	must.NoError(t, c.Inside(cmd.Start))
+
 	ended, end := context.WithTimeout(context.Background(), timeout)
 	waited := make(chan struct{})
-	go func() { _ = cmd.Wait(); end(); close(waited) }()
-	stop = sync.OnceFunc(func() { _ = cmd.Process.Kill(); <-waited })
+	go func() {
+		_ = cmd.Wait()
+		end()
+		close(waited)
+	}()
+
+	stop = sync.OnceFunc(func() {
+		_ = cmd.Process.Kill()
+		<-waited
+	})
 	t.Cleanup(stop)
+
 	for ; ended.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		if conn, err := c.Dial(ended, nil, address); err == nil {
 			must.NoError(t, conn.Close())
 			return stop
 		}
 	}
+
 	text, _ := os.ReadFile(c.File(logName))
 	t.Fatalf("%s does not listen:\n%s", cmd.Args, text)
 	return nil

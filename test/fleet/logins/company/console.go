@@ -30,6 +30,7 @@ func (c *Company) Settings(servers []string, lines ...string) string {
 	for _, server := range servers {
 		text += "server " + server + "\n"
 	}
+
 	text += fmt.Sprintf(`ca_file %s
 bind_dn "cn=search,%[2]s"
 password_file %[3]s
@@ -47,6 +48,7 @@ realm %[4]s
 keytab %[5]s
 }
 `, c.File("ldap.pem"), Suffix, c.File("search.password"), Realm, c.File("console.keytab"))
+
 	for _, line := range lines {
 		keyword, _, _ := strings.Cut(line, " ")
 		if before, rest, ok := strings.Cut(text, "\n"+keyword+" "); ok {
@@ -56,12 +58,14 @@ keytab %[5]s
 			text = strings.Replace(text, "\n", "\n"+line+"\n", 1)
 		}
 	}
+
 	return text
 }
 
 // NewConsole starts a console with this logins.conf. Its director's socket is the company's file director.sock.
 func (c *Company) NewConsole(t *testing.T, settings string) *Console {
 	t.Helper()
+
 	k := &Console{Port: c.port(), company: c}
 	k.name = fmt.Sprint("console", k.Port)
 	k.State = c.File(k.name)
@@ -74,6 +78,7 @@ func (c *Company) NewConsole(t *testing.T, settings string) *Console {
 			t.Logf("the console's log:\n%s", k.Log())
 		}
 	})
+
 	return k
 }
 
@@ -86,12 +91,15 @@ func (k *Console) Configure(t *testing.T, settings string) string {
 // Start starts a console that was stopped.
 func (k *Console) Start(t *testing.T) {
 	t.Helper()
+
 	c := k.company
 	program, err := os.Open(c.program) // it may be in a folder that the console's user can't enter
 	must.NoError(t, err)
 	defer program.Close()
+
 	k.Stop = c.start(t, &exec.Cmd{
-		Path: "/proc/self/fd/3", ExtraFiles: []*os.File{program},
+		Path:       "/proc/self/fd/3",
+		ExtraFiles: []*os.File{program},
 		Args: []string{
 			"drover", "console", "-l", "--host-name", "lvs1", "--state", k.State, "--listen", k.Address(), "--socket", c.File("director.sock"),
 			"--logins", k.State + ".conf", "--cert", k.State + ".crt", "--key", k.State + ".key",
@@ -99,6 +107,7 @@ func (k *Console) Start(t *testing.T) {
 		Env:         []string{"DROVER_RUN=" + k.State},
 		SysProcAttr: &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: consoleUser, Gid: consoleUser}},
 	}, k.name+".log", k.Address())
+
 	c.Run(t, "", "curl", "-ksS", "--noproxy", "*", "https://"+k.Address()+"/console/state") // it listens before it opens its state
 }
 

@@ -66,18 +66,28 @@ func entries() string {
 		"dn: " + Group("viewers") + "\nobjectClass: posixGroup\ncn: viewers\ngidNumber: 1\nmemberUid: ann\nmemberUid: vic\nmemberUid: twin\nmemberUid: gone\n",
 		Person("gone", "gone") + "cn: gone\nemployeeType: former\n",
 	}
+
 	for cn, uid := range map[string]string{"ann": "ann", "admin": "admin", `Li\, Wei (ops)`: "li", "vic": "vic", "out": "out", "twin1": "twin", "twin2": "twin"} {
 		all = append(all, Person(cn, uid)+"cn: "+strings.ReplaceAll(cn, `\`, "")+"\n")
 	}
+
 	return strings.Join(all, "\n")
 }
 
 // NewSlapd starts a server. All servers start with the same entries, UUIDs included.
 func (c *Company) NewSlapd(t *testing.T) *Slapd {
 	t.Helper()
+
 	port := c.port()
-	s := &Slapd{LDAPS: fmt.Sprint("ldaps://127.0.0.1:", port), StartTLS: fmt.Sprint("ldap://127.0.0.1:", c.port()), company: c, name: fmt.Sprint("slapd", port)}
+	s := &Slapd{
+		LDAPS:    fmt.Sprint("ldaps://127.0.0.1:", port),
+		StartTLS: fmt.Sprint("ldap://127.0.0.1:", c.port()),
+		company:  c,
+		name:     fmt.Sprint("slapd", port),
+	}
+
 	must.NoError(t, os.Mkdir(c.File(s.name), 0o700))
+
 	conf := c.Write(t, s.name+".conf", fmt.Sprintf(slapdConf, c.Folder, s.name))
 	if c.Directory == nil {
 		c.Run(t, entries(), "slapadd", "-q", "-f", conf)
@@ -85,6 +95,7 @@ func (c *Company) NewSlapd(t *testing.T) *Slapd {
 	} else {
 		c.Run(t, "", "slapadd", "-q", "-f", conf, "-l", c.File("first.ldif"))
 	}
+
 	s.Start(t)
 	return s
 }
@@ -111,7 +122,13 @@ func (s *Slapd) Change(t *testing.T, ldif string) {
 
 func (c *Company) writeCertificate(t *testing.T, name string) {
 	t.Helper()
-	template := &x509.Certificate{NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
+
+	template := &x509.Certificate{
+		NotBefore:   time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().Add(24 * time.Hour),
+		IPAddresses: []net.IP{{127, 0, 0, 1}},
+	}
+
 	template.Subject.CommonName = name
 	certificate, key := selfsigned.PEM(template)
 	c.Write(t, name+".pem", string(certificate))
