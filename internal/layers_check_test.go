@@ -76,9 +76,6 @@ func faults(packages []goPackage) []string {
 	return found
 }
 
-// configPart matches the packages that read Drover's own blocks. They stand beside their parts, but belong to the layer config.
-var configPart = regexp.MustCompile(`^(config/parts|config/configtest|(director|discovery)/.*conf)$`)
-
 // place returns the layer of one of our packages: its index in layers, or len(layers) for programs and
 // tests, which stand on top. A package in a folder of a layer belongs to the layer.
 func place(path string) (at int, fault string) {
@@ -90,9 +87,6 @@ func place(path string) (at int, fault string) {
 		return 0, ""
 	case folder != "internal":
 		return 0, fmt.Sprintf("%s: packages belong under internal, cmd or test", path)
-	}
-	if configPart.MatchString(rest) {
-		rest = "config"
 	}
 	for name := rest; name != "."; name = filepath.Dir(name) {
 		at = slices.IndexFunc(layers, func(l layer) bool { return l.name == name })

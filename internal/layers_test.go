@@ -18,7 +18,7 @@ var above = []string{"*"}
 
 // directorPart returns the layers that every part of the director may use, followed by more.
 func directorPart(more ...string) []string {
-	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
+	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "config/parts", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
 }
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
@@ -89,7 +89,9 @@ var layers = []layer{
 	{"config/syntax", []string{"text/english", "text/charset"}},
 	{"config/keyword", nil},
 	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp"}},
-	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config"}},
+	{"config/configtest", []string{"config"}},
+	{"config/parts", []string{"text/english", "text/charset", "lvs", "net/checker", "config"}},
+	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config", "config/parts"}},
 	{"config/pool", above},
 
 	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config"}},
@@ -107,10 +109,10 @@ var layers = []layer{
 
 	{"proxy/message", nil},
 	{"proxy/front", []string{"proxy/message"}},
-	{"proxy/model", []string{"net/checker", "config"}},
+	{"proxy/model", []string{"net/checker", "config", "config/parts"}},
 	{"proxy/htpasswd", []string{"sys/privsep", "proxy/model"}},
 	{"proxy/route", []string{"proxy/message", "text/english", "text/redact", "proxy/model"}},
-	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route", "proxy/htpasswd"}},
+	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/parts", "config/keyword", "proxy/model", "proxy/route", "proxy/htpasswd"}},
 	{"proxy/static", []string{"sys/privsep", "proxy/model", "proxy/route"}},
 	{"proxy/explain", []string{"proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/message", "proxy/model", "proxy/route"}},
@@ -127,7 +129,7 @@ var layers = []layer{
 	{"proxy/traffic", []string{"sys/privsep", "daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
-		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace", "sys/privsep", "sys/keyring", "discovery",
+		"config/keyword", "config/parts", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace", "sys/privsep", "sys/keyring", "discovery",
 		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/certs", "proxy/tcp", "proxy/slots", "proxy/sni", "proxy/forward", "proxy/traffic",
 		"proxy/message", "proxy/front",
 	}},
@@ -171,7 +173,7 @@ var layers = []layer{
 	{"director/urgency", directorPart("sys/priority")},
 	{"director/allow", directorPart()},
 	{"director/examiner", directorPart("datapath", "doctor")},
-	{"director/nameserver/answer", []string{"config"}},
+	{"director/nameserver/answer", []string{"config", "config/parts"}},
 	{"director/nameserver", directorPart("sys/privsep", "net/checker", "director/nameserver/answer")},
 	{"director/membership", directorPart()},
 	{"director/verdict", directorPart("net/vrrp")},

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/configtest"
 	"github.com/drover-lvs/drover/internal/config/parts"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 )
 
 // TestMistakesShow: a director starts despite a mistake, so its status must name that, and its services must stay.

@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-// A Part defines one of Drover's own blocks in drover { }. It lives beside the code that acts on the block, and package
-// parts lists it.
+// A Part defines one of Drover's own blocks in drover { }. Each part is a package below package parts, which
+// lists them all.
 type Part struct {
 	Keyword string
 	Help    string     // its remark on the page of keywords

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/director/failover"
 	"github.com/drover-lvs/drover/internal/director/plan"
 	"github.com/drover-lvs/drover/internal/director/pools"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // The longest waits of Foretell. The packages' script allows for their sum.

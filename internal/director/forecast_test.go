@@ -13,9 +13,9 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/plan"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 )
 

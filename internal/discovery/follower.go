@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // Options holds a Follower's dependencies. It calls Health, InUse and Changed without a lock, and only from Run.

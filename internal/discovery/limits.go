@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // Limits say which of the listed servers may enter a pool.

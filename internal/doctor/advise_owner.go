@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )

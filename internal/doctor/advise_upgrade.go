@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/datapath"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 )
 
 // AdviseUpgrade warns of what an upgrade changes about BGP, while source still has another version's data path.

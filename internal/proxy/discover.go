@@ -8,10 +8,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/sources"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/model"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/kubernetes"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/net/control"

@@ -32,7 +32,7 @@ const (
 // The areas of the code, for the paths of slices.
 const (
 	packets  = "internal/datapath/ internal/lvs/ internal/ipvs/ internal/agent/realserver/ "
-	director = "internal/config/ internal/discovery/discoverconf/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
+	director = "internal/config/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
 	sqlLayer = "internal/net/sqlconn/ internal/net/gtid/ "
 	database = "internal/agent/mariadb/ internal/lab/database/ " + sqlLayer
 	backups  = "internal/agent/backup/ internal/agent/tabledef/ " + sqlLayer
@@ -168,11 +168,11 @@ var peerSlices = []slice{
 		fleet+"-run=^TestSoak ./test/fleet/ecmp",
 		fleet+"-run=^TestNoConnectionBreaks$ ./test/fleet/bgp -full-load",
 	)},
-	{name: "fleet-registries", tier: rotating, timeout: 30 * time.Minute, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
+	{name: "fleet-registries", tier: rotating, timeout: 30 * time.Minute, needs: "setup-test-fleet build", paths: "internal/discovery/ internal/config/parts/discoverconf/", commands: run(
 		fleet+"./test/fleet/registries ./test/fleet/sources",
 		slow+"./internal/discovery/...",
 	)},
-	{name: "fleet-dns", tier: rotating, timeout: 30 * time.Minute, needs: "setup-test-fleet build", paths: "internal/director/nameserver/", commands: run(
+	{name: "fleet-dns", tier: rotating, timeout: 30 * time.Minute, needs: "setup-test-fleet build", paths: "internal/director/nameserver/ internal/config/parts/zoneconf/", commands: run(
 		fleet + "./test/fleet/dns",
 	)},
 	{name: "fleet-logins", tier: rotating, timeout: 30 * time.Minute, needs: "setup-test-fleet build", paths: "internal/console/", commands: run(

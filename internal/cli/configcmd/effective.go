@@ -8,9 +8,9 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/local"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // showEffective prints a file with the servers that the running director has found. Without a file, it takes the director's.

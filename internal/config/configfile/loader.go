@@ -10,8 +10,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 // A Loader reads the director's configuration file at startup and on each reload. At startup it is as tolerant as

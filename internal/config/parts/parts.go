@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
+	"github.com/drover-lvs/drover/internal/config/parts/machinesconf"
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
-	"github.com/drover-lvs/drover/internal/director/machines/machinesconf"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // All returns the parts in the order in which they are finished and shown. A new part needs its package, and a line here.

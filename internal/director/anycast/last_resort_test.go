@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 )
 
 // A stand is what the router, the status and the peers know of the VIP.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 	"github.com/drover-lvs/drover/internal/text/input"
 )

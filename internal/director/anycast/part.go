@@ -13,10 +13,10 @@ import (
 	"go4.org/netipx"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 )
 

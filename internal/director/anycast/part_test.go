@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 	"github.com/drover-lvs/drover/test/must"
 )

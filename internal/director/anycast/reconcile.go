@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )

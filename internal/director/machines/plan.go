@@ -11,7 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director/machines/machinesconf"
+	"github.com/drover-lvs/drover/internal/config/parts/machinesconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/trust"
 )

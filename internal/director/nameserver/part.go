@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 

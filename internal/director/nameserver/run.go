@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 

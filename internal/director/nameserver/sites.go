@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 

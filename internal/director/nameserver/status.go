@@ -9,9 +9,9 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 func isUnknown(s status.ZoneSite) bool { return s.State == status.SiteUnknown }

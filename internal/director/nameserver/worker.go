@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 

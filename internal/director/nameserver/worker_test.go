@@ -13,9 +13,9 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/test/links"

@@ -8,7 +8,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/internal/net/vrrp"

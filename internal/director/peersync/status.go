@@ -3,8 +3,8 @@ package peersync
 import (
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )

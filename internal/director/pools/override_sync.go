@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 

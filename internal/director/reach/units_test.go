@@ -8,7 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
-	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 )
 
 func instance(n int) string {

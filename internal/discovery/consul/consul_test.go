@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 )
 

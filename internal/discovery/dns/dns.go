@@ -15,8 +15,8 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 func TestClient(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
 )
 

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )

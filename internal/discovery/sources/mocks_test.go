@@ -15,7 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 )
 

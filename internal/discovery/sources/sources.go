@@ -2,9 +2,9 @@
 package sources
 
 import (
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/discovery/consul"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/dns"
 	"github.com/drover-lvs/drover/internal/discovery/kubernetes"
 	"github.com/drover-lvs/drover/internal/discovery/prometheus"

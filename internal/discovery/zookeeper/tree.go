@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // A tree is the nodes of one service in both layouts.

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 

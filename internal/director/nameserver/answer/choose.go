@@ -3,7 +3,7 @@ package answer
 import (
 	"net/netip"
 
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 )
 
 // Sites is a set of a zone's sites, with one bit for each index.

@@ -3,7 +3,7 @@ package answer
 import (
 	"net/netip"
 
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 )
 
 // networks is a binary trie of the sites' client networks. Its first two branches are the roots of the two families.

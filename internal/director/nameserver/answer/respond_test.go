@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/miekg/dns"
 
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
+	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
+	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"

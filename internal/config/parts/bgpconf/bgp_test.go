@@ -12,7 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
-	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
+	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
 )
 
 // loadBGP loads a file with these lines in a complete bgp block, and returns the reasons of its findings.
