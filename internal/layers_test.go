@@ -18,7 +18,7 @@ var above = []string{"*"}
 
 // directorPart returns the layers that every part of the director may use, followed by more.
 func directorPart(more ...string) []string {
-	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "config/parts", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
+	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "config/dump", "config/parts", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
 }
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
@@ -89,6 +89,7 @@ var layers = []layer{
 	{"config/syntax", []string{"text/english", "text/charset"}},
 	{"config/keyword", nil},
 	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp"}},
+	{"config/dump", []string{"sys/script", "lvs", "net/checker", "config"}},
 	{"config/configtest", []string{"config"}},
 	{"config/parts", []string{"text/english", "text/charset", "lvs", "net/checker", "config"}},
 	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config", "config/parts"}},

@@ -178,7 +178,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 		return check, true
 	}
 	check.Delay = *orElse(s.delay, new(defaultDelay))
-	retry, retryDelay := defaultRetry(check.Kind, check.Delay)
+	retry, retryDelay := DefaultRetry(check.Kind, check.Delay)
 	check.Timing.Timeout = *orElse(s.timeout, new(defaultTimeout))
 	check.Warmup = *orElse(s.warmup, new(check.Delay))
 	check.Retry, check.RetryDelay = *orElse(s.retry, &retry), *orElse(s.retryDelay, &retryDelay)
@@ -212,10 +212,10 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	return check, b.finishKind(c, &check, s)
 }
 
-func (c *checkBuild) raw() checkRaw {
-	raw := checkRaw{logAll: *orElse(c.logAll, new(false)), host: c.virtualHost, hasPort: c.port > 0}
+func (c *checkBuild) raw() CheckBlock {
+	raw := CheckBlock{LogAll: *orElse(c.logAll, new(false)), VirtualHost: c.virtualHost, HasPort: c.port > 0}
 	if c.Misc != nil {
-		raw.timeout = c.Misc.Timeout
+		raw.MiscTimeout = c.Misc.Timeout
 	}
 	return raw
 }
@@ -311,8 +311,8 @@ const (
 	defaultTimeout = 5 * time.Second
 )
 
-// defaultRetry returns the default number of retries for a kind of check, and the delay before each.
-func defaultRetry(kind checker.Kind, delay time.Duration) (times int, after time.Duration) {
+// DefaultRetry returns the default number of retries for a kind of check, and the delay before each.
+func DefaultRetry(kind checker.Kind, delay time.Duration) (times int, after time.Duration) {
 	switch kind {
 	case checker.KindHTTP, checker.KindSSL:
 		return 1, 3 * time.Second

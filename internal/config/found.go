@@ -182,7 +182,7 @@ func (b *Builder) serverAt(v *VirtualServer, p *pattern, f Found, port uint16) R
 			if at == standIn {
 				at = a
 			}
-			if at.IsValid() && !p.raw.checks[i].hasPort {
+			if at.IsValid() && !p.raw.checks[i].HasPort {
 				port = cmp.Or(f.Addr.Port(), port)
 			}
 			check.Addr = netip.AddrPortFrom(at, port)

@@ -9,9 +9,12 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
+// DefaultSMTPTimeout is the default of smtp_connect_timeout.
+const DefaultSMTPTimeout = 30 * time.Second
+
 func defaultGlobal() Global {
 	host, _ := os.Hostname()
-	return Global{RouterID: host, SMTPTimeout: 30 * time.Second}
+	return Global{RouterID: host, SMTPTimeout: DefaultSMTPTimeout}
 }
 
 func global(b *Builder) *Global { return &b.Config.Global }

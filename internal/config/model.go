@@ -3,6 +3,7 @@ package config
 import (
 	"net/netip"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -120,15 +121,7 @@ type RealServer struct {
 // realRaw holds a real server's settings as the file has them, for dumps.
 type realRaw struct {
 	settings // what the checks inherit
-	checks   []checkRaw
-}
-
-// checkRaw holds the settings in a check's own block, for dumps.
-type checkRaw struct {
-	logAll  bool
-	hasPort bool          // connect_port
-	host    string        // virtualhost
-	timeout time.Duration // misc_timeout
+	checks   []CheckBlock
 }
 
 // A Script is a command to run, with the user and group to run it as.
@@ -211,4 +204,12 @@ type Webhook struct {
 	URL    string
 	Kind   string // "generic", "dingtalk", "wecom", "feishu"
 	Secret string // the signing secret for DingTalk and Feishu, or empty
+}
+
+// Quoted returns the command with each word in single quotes, as keepalived dumps it.
+func (s *Script) Quoted() string {
+	if s == nil {
+		return ""
+	}
+	return "'" + strings.Join(s.Command, "' '") + "'"
 }

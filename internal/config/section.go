@@ -124,3 +124,10 @@ func plural(key string) string {
 	}
 	return key + "s"
 }
+
+func choose(yes bool, a, b string) string {
+	if yes {
+		return a
+	}
+	return b
+}

@@ -2,11 +2,9 @@ package config
 
 import (
 	"cmp"
-	"net/netip"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
@@ -63,44 +61,4 @@ func (p *Writer) snmp(s *SNMP) {
 	p.Value("SNMP RFCv3", s.RFCv3)
 	p.Value("SNMP traps", s.Traps)
 	p.Value("SNMP socket", s.Socket)
-}
-
-// CheckDefaults are the settings that a virtual or real server passes on to its checks. Retry, RetryDelay and Warmup are 0 unless
-// the file sets them.
-type CheckDefaults struct {
-	Alpha                              bool
-	Retry                              int
-	Delay, Timeout, RetryDelay, Warmup time.Duration
-	VirtualHost                        string // from the server's own block
-}
-
-func (s settings) defaults() CheckDefaults {
-	var none time.Duration
-	return CheckDefaults{
-		Alpha: *orElse(s.alpha, new(false)), Retry: *orElse(s.retry, new(0)), VirtualHost: s.virtualHost,
-		Delay: *orElse(s.delay, new(defaultDelay)), Timeout: *orElse(s.timeout, new(defaultTimeout)),
-		RetryDelay: *orElse(s.retryDelay, &none), Warmup: *orElse(s.warmup, &none),
-	}
-}
-
-// ServerDefaults are the settings that a virtual server passes on to its real servers.
-type ServerDefaults struct {
-	CheckDefaults
-	Destination lvs.Destination // without an address
-	Inhibit     bool
-	Protocol    lvs.Protocol
-	Family      lvs.Family // 0: not known, or both
-}
-
-// Defaults returns what the virtual server's block says about all of its real servers.
-func (v *VirtualServer) Defaults() ServerDefaults {
-	r := &v.raw
-	return ServerDefaults{r.defaults(), r.method.destination(netip.AddrPort{}, r.weight), r.inhibit, r.protocol, r.family}
-}
-
-// DefaultsOf returns what the checks of one of its real servers inherit.
-func (v *VirtualServer) DefaultsOf(r *RealServer) CheckDefaults {
-	d := r.raw.or(v.raw.settings).defaults()
-	d.VirtualHost = r.raw.virtualHost
-	return d
 }

@@ -43,11 +43,12 @@ func TestDefaults(t *testing.T) {
 	c, _ := configtest.Load(t, "virtual_server 192.0.2.1 80 {\nlvs_method DR\nprotocol TCP\nweight 4\nretry 2\nvirtualhost outer\n"+
 		"real_server 192.0.2.11 80 {\nalpha\nwarmup 3\n}\n}\n")
 	v := &c.VirtualServers[0]
-	want := config.CheckDefaults{Retry: 2, Delay: time.Minute, Timeout: 5 * time.Second, VirtualHost: "outer"}
+	want := config.CheckDefaults{Retry: 2, HasRetry: true, Delay: time.Minute, Timeout: 5 * time.Second, VirtualHost: "outer"}
 	if got := v.Defaults(); got != (config.ServerDefaults{CheckDefaults: want, Destination: lvs.Destination{Forwarding: lvs.DirectRoute, Weight: 4}, Protocol: lvs.TCP, Family: lvs.IPv4}) {
 		t.Errorf("the virtual server: %+v", got)
 	}
 	want.Alpha, want.Warmup, want.VirtualHost = true, 3*time.Second, ""
+	want.HasWarmup = true
 	if got := v.DefaultsOf(&v.RealServers[0]); got != want {
 		t.Errorf("the real server: %+v, want %+v", got, want)
 	}

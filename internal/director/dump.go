@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/dump"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director/failover"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
@@ -40,11 +41,11 @@ var Signals = map[string]unix.Signal{
 
 // DumpConfig writes a configuration as "keepalived -d" logs it: in the format of the dumps, without runtime state.
 func DumpConfig(w io.Writer, c *config.Config) error {
-	return errors.Join(c.DumpGlobal(w), failover.DumpConfig(w, c), c.DumpPools(w, nil), c.DumpNeighbours(w, nil))
+	return errors.Join(dump.Global(w, c), failover.DumpConfig(w, c), dump.Pools(w, c, nil), dump.Neighbours(w, c, nil))
 }
 
-// A dump is one of the files that keepalived writes when it gets a signal.
-type dump struct {
+// A dumpFile is one of the files that keepalived writes when it gets a signal.
+type dumpFile struct {
 	signal os.Signal
 	name   string
 	write  func(io.Writer) error
@@ -60,7 +61,7 @@ func writeDumps(ctx context.Context, d *daemon.Director, p *parts, o *Options) {
 		}
 		return p.bfd.WriteData(w, c)
 	}
-	dumps := []dump{
+	dumps := []dumpFile{
 		{unix.SIGUSR1, "keepalived.data", p.routers.WriteData},
 		{unix.SIGUSR1, "keepalived_check.data", func(w io.Writer) error { return p.pools.WriteData(ctx, w) }},
 		{unix.SIGUSR1, "keepalived_bfd.data", writeBFD},
@@ -98,7 +99,7 @@ func writeDumps(ctx context.Context, d *daemon.Director, p *parts, o *Options) {
 }
 
 // path returns where the dump goes. As in keepalived, TMPDIR counts only if it is absolute.
-func (d *dump) path(o *Options, process *config.Process) string {
+func (d *dumpFile) path(o *Options, process *config.Process) string {
 	folder := o.Getenv("TMPDIR")
 	if !filepath.IsAbs(folder) {
 		folder = "/tmp"
@@ -106,7 +107,7 @@ func (d *dump) path(o *Options, process *config.Process) string {
 	return process.DumpPath(filepath.Join(folder, d.name))
 }
 
-func (d *dump) rewrite(o *Options, process *config.Process) error {
+func (d *dumpFile) rewrite(o *Options, process *config.Process) error {
 	var text bytes.Buffer
 	if err := d.write(&text); err != nil {
 		return err

@@ -26,7 +26,7 @@ func TestDumpMode(t *testing.T) {
 	} {
 		folder := t.TempDir()
 		o := &Options{Umask: row.flag, Getenv: func(name string) string { return map[string]string{"TMPDIR": folder}[name] }}
-		d := dump{name: "test.data", write: func(io.Writer) error { return nil }}
+		d := dumpFile{name: "test.data", write: func(io.Writer) error { return nil }}
 		must.NoError(t, d.rewrite(o, &config.Process{Umask: row.file}))
 
 		if got := must.Get(os.Stat(filepath.Join(folder, d.name))).Mode(); got != row.want {
@@ -39,7 +39,7 @@ func TestDumpPathWithoutTMPDIR(t *testing.T) {
 	t.Parallel()
 
 	for _, value := range []string{"", "relative"} {
-		d := dump{name: "keepalived.data"}
+		d := dumpFile{name: "keepalived.data"}
 		got := d.path(&Options{Getenv: func(string) string { return value }}, &config.Process{})
 		if got != "/tmp/keepalived.data" {
 			t.Errorf("TMPDIR=%s: got %s", value, got)

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/dump"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
@@ -151,7 +152,7 @@ func ownDump(t *testing.T, file string) string {
 	c, _, err := parts.Load(file, config.Options{})
 	must.NoError(t, err)
 	var out bytes.Buffer
-	must.NoError(t, firstError(c.DumpGlobal(&out), c.DumpPools(&out, nil)))
+	must.NoError(t, firstError(dump.Global(&out, c), dump.Pools(&out, c, nil)))
 	return out.String()
 }
 

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/dump"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -73,18 +74,18 @@ func neighbourStatus(s *Status) status.NeighbourStatus {
 
 // WriteData writes the bfd_instance blocks of c and their sessions, as keepalived dumps them.
 func (p *Part) WriteData(w io.Writer, c *config.Config) error {
-	sessions := map[string]config.Session{}
+	sessions := map[string]dump.Session{}
 	for _, s := range p.runner.Status() {
 		remote := Down // until a packet arrives
 		if s.Remote.MyDiscr != 0 {
 			remote = s.Remote.State
 		}
-		sessions[s.Name] = config.Session{Local: s.State.String(), Remote: remote.String()}
+		sessions[s.Name] = dump.Session{Local: s.State.String(), Remote: remote.String()}
 	}
 
-	if err := c.DumpGlobal(w); err != nil {
+	if err := dump.Global(w, c); err != nil {
 		return err
 	}
 
-	return c.DumpNeighbours(w, sessions)
+	return dump.Neighbours(w, c, sessions)
 }

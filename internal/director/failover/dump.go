@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/dump"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -256,7 +257,7 @@ func (r *Manager) WriteData(w io.Writer) error {
 	r.mu.Unlock()
 
 	if c != nil {
-		if err := c.DumpGlobal(&out); err != nil {
+		if err := dump.Global(&out, c); err != nil {
 			return err
 		}
 	}

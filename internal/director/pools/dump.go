@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/dump"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -17,11 +18,11 @@ func (d *Director) WriteData(ctx context.Context, w io.Writer) error {
 		return err
 	}
 
-	if err := c.DumpGlobal(w); err != nil {
+	if err := dump.Global(w, c); err != nil {
 		return err
 	}
 
-	return c.DumpPools(w, running)
+	return dump.Pools(w, c, running)
 }
 
 // Running returns the active configuration, and the state of its virtual servers by name.

@@ -1,13 +1,17 @@
-package config
+package dump
 
-import "io"
+import (
+	"io"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
 
 // A Session holds the local and the remote state of a BFD session. Each is "AdminDown", "Down", "Init" or "Up".
 type Session struct{ Local, Remote string }
 
-// DumpNeighbours writes the bfd_instances in the format of keepalived's dump, with the state of each that has a
+// Neighbours writes the bfd_instances in the format of keepalived's dump, with the state of each that has a
 // session.
-func (c *Config) DumpNeighbours(w io.Writer, sessions map[string]Session) error {
+func Neighbours(w io.Writer, c *config.Config, sessions map[string]Session) error {
 	var d dumper
 	if len(c.BFD) > 0 {
 		d.line("------< BFD Topology >------")
@@ -23,7 +27,7 @@ func (c *Config) DumpNeighbours(w io.Writer, sessions map[string]Session) error 
 	return err
 }
 
-func (d *dumper) neighbour(x *BFD) {
+func (d *dumper) neighbour(x *config.BFD) {
 	yes := func(b bool) string { return choose(b, "Yes", "No") }
 	d.line(" BFD Instance = %s", x.Name)
 	d.line("   Neighbor IP = %s", x.Neighbour)

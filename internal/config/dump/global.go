@@ -1,13 +1,15 @@
-package config
+package dump
 
 import (
 	"net"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
 )
 
 // global writes the settings of global_defs that apply to Drover.
-func (d *dumper) global(c *Config) {
+func (d *dumper) global(c *config.Config) {
 	g := &c.Global
 	d.line("------< Global definitions >------")
 	if name := g.Process.Instance; name != "" {
@@ -39,7 +41,7 @@ func (d *dumper) global(c *Config) {
 	}
 	d.syncDaemon(g.Sync)
 	d.line(" LVS flush = %v", g.Flush)
-	d.line(" LVS flush on stop = %s", map[FlushOnStop]string{FlushNothing: "disabled", FlushServers: "full", FlushServices: "VS"}[g.FlushOnStop])
+	d.line(" LVS flush on stop = %s", map[config.FlushOnStop]string{config.FlushNothing: "disabled", config.FlushServers: "full", config.FlushServices: "VS"}[g.FlushOnStop])
 	d.fifo("Global", g.NotifyFIFO, g)
 	d.fifo("VRRP", g.VRRPNotifyFIFO, g)
 	d.fifo("LVS", g.LVSNotifyFIFO, g)
@@ -54,7 +56,7 @@ func (d *dumper) global(c *Config) {
 	}
 }
 
-func (d *dumper) mail(g *Global) {
+func (d *dumper) mail(g *config.Global) {
 	if host, port, err := net.SplitHostPort(g.SMTPHost); err == nil {
 		d.line(" Smtp server = %s", host)
 		d.line(" Smtp server port = %s", port)
@@ -62,7 +64,7 @@ func (d *dumper) mail(g *Global) {
 	if g.SMTPHelo != "" {
 		d.line(" Smtp HELO name = %s", g.SMTPHelo)
 	}
-	if g.SMTPHost != "" || g.SMTPTimeout != defaultGlobal().SMTPTimeout {
+	if g.SMTPHost != "" || g.SMTPTimeout != config.DefaultSMTPTimeout {
 		d.line(" Smtp server connection timeout = %.0f", g.SMTPTimeout.Seconds())
 	}
 	if g.EmailFrom != "" {
@@ -85,7 +87,7 @@ func (d *dumper) mail(g *Global) {
 }
 
 // syncDaemon writes lvs_sync_daemon.
-func (d *dumper) syncDaemon(s *SyncDaemon) {
+func (d *dumper) syncDaemon(s *config.SyncDaemon) {
 	if s == nil || s.Instance == "" {
 		return // keepalived has none without an instance
 	}
@@ -106,7 +108,7 @@ func (d *dumper) syncDaemon(s *SyncDaemon) {
 	}
 }
 
-func (d *dumper) fifo(name string, f *FIFO, g *Global) {
+func (d *dumper) fifo(name string, f *config.FIFO, g *config.Global) {
 	if f == nil {
 		return
 	}
@@ -114,7 +116,7 @@ func (d *dumper) fifo(name string, f *FIFO, g *Global) {
 	d.script(" "+name+" notify fifo script", f.Script, g)
 }
 
-func (d *dumper) vrrpDefaults(v *VRRPDefaults) {
+func (d *dumper) vrrpDefaults(v *config.VRRPDefaults) {
 	d.line(" VRRP notify priority changes = %v", v.NotifyPriority)
 	d.line(" VRRP IPv4 mcast group = %s", v.Multicast4)
 	d.line(" VRRP IPv6 mcast group = %s", v.Multicast6)

@@ -1,4 +1,4 @@
-package config
+package dump
 
 import (
 	"fmt"
@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // checks writes the health checks of all servers, with FILE_CHECKs last.
-func (d *dumper) checks(c *Config, states []Running) {
+func (d *dumper) checks(c *config.Config, states []config.Running) {
 	title := "------< Health checkers >------\n"
 	for _, files := range []bool{false, true} {
 		for i := range c.VirtualServers {
@@ -22,9 +23,9 @@ func (d *dumper) checks(c *Config, states []Running) {
 						continue // keepalived only counts it as failed
 					}
 					if (r.Checks[k].File != nil) == files {
-						d.line("%s %s -> %s", title, v.dumpName(), r.Name)
+						d.line("%s %s -> %s", title, virtualName(v), r.Name)
 						title = ""
-						d.check(&r.Checks[k], &states[i].Servers[j].Checks[k], c, &r.raw.checks[k])
+						d.check(&r.Checks[k], &states[i].Servers[j].Checks[k], c, r.CheckBlock(k))
 					}
 				}
 			}
@@ -33,7 +34,7 @@ func (d *dumper) checks(c *Config, states []Running) {
 }
 
 // check writes a check's settings and its state.
-func (d *dumper) check(k *checker.Check, state *checker.State, c *Config, raw *checkRaw) {
+func (d *dumper) check(k *checker.Check, state *checker.State, c *config.Config, block config.CheckBlock) {
 	yes := func(b bool) string { return choose(b, "yes", "no") }
 	d.line("   Enabled = yes")
 	d.line("   Up = %s", yes(state.Up))
@@ -45,18 +46,18 @@ func (d *dumper) check(k *checker.Check, state *checker.State, c *Config, raw *c
 	if k.File == nil && k.BFD == nil {
 		d.times(k, state)
 	}
-	d.line("   Log all failures = %s", yes(raw.logAll))
+	d.line("   Log all failures = %s", yes(block.LogAll))
 	if k.File == nil && k.BFD == nil && k.Misc == nil {
 		d.endpoint(k)
 	}
 	switch {
 	case k.HTTP != nil:
-		d.http(k, raw.host)
+		d.http(k, block.VirtualHost)
 	case k.Dialog != nil:
 		d.line("   Keepalive method = %s_CHECK", strings.ToUpper(k.Dialog.Protocol))
 	default:
 		d.line("   Keepalive method = %s", k.Keyword())
-		d.kind(k, c, raw)
+		d.kind(k, c, block)
 	}
 }
 
@@ -72,7 +73,7 @@ func (d *dumper) times(k *checker.Check, state *checker.State) {
 		d.line("   Delay before retry = %s", micro(k.RetryDelay))
 		d.line("   Retries iterations = %d", failures)
 	}
-	_, again := defaultRetry(k.Kind, 0)
+	_, again := config.DefaultRetry(k.Kind, 0)
 	d.line("   Default delay before retry = %s", micro(again))
 }
 
@@ -92,13 +93,14 @@ func (d *dumper) endpoint(c *checker.Check) {
 }
 
 // kind writes the settings that are specific to the check's kind.
-func (d *dumper) kind(k *checker.Check, c *Config, raw *checkRaw) {
+func (d *dumper) kind(k *checker.Check, c *config.Config, block config.CheckBlock) {
 	switch {
 	case k.SMTP != nil:
 		d.line("   helo = %s", k.SMTP.Name())
 	case k.Misc != nil:
-		d.line("   script = %s", quoted(k.Misc.Command))
-		d.line("   timeout = %d", raw.timeout/time.Second)
+		script := config.Script{Command: k.Misc.Command}
+		d.line("   script = %s", script.Quoted())
+		d.line("   timeout = %d", block.MiscTimeout/time.Second)
 		d.line("   dynamic = %s", choose(k.Misc.Dynamic, "YES", "NO"))
 		d.line("   uid:gid = %s", ids(k.Misc.User, k.Misc.Group, &c.Global))
 	case k.DNS != nil:
@@ -107,7 +109,7 @@ func (d *dumper) kind(k *checker.Check, c *Config, raw *checkRaw) {
 	case k.UDP != nil:
 		d.udp(k.UDP)
 	case k.File != nil:
-		d.line("     Tracked file = %s", c.fileName(k.File.Path))
+		d.line("     Tracked file = %s", fileName(c, k.File.Path))
 		d.line("     Reloaded = No")
 	case k.BFD != nil:
 		d.line("   Name = %s", k.BFD.Name)

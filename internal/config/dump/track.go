@@ -1,14 +1,15 @@
-package config
+package dump
 
 import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // serverTrackers writes the track files and BFD sessions that a server's checks use.
-func (d *dumper) serverTrackers(r *RealServer, c *Config) {
+func (d *dumper) serverTrackers(r *config.RealServer, c *config.Config) {
 	for _, of := range []struct {
 		title string
 		text  func(*checker.Check) string
@@ -17,7 +18,7 @@ func (d *dumper) serverTrackers(r *RealServer, c *Config) {
 			if k.File == nil {
 				return ""
 			}
-			return c.fileName(k.File.Path) + ", " + weightText(k.File)
+			return fileName(c, k.File.Path) + ", " + weightText(k.File)
 		}},
 		{"BFDs", func(k *checker.Check) string {
 			if k.BFD == nil {
@@ -47,15 +48,15 @@ func weightText(f *checker.File) string {
 }
 
 // fileName returns the name of the track_file with the given path.
-func (c *Config) fileName(path string) string {
-	if i := slices.IndexFunc(c.VRRP.Files, func(f TrackFile) bool { return f.Path == path }); i >= 0 {
+func fileName(c *config.Config, path string) string {
+	if i := slices.IndexFunc(c.VRRP.Files, func(f config.TrackFile) bool { return f.Path == path }); i >= 0 {
 		return c.VRRP.Files[i].Name
 	}
 	return path
 }
 
 // tracked writes each track file and BFD session, with the servers whose checks use it.
-func (d *dumper) tracked(c *Config) {
+func (d *dumper) tracked(c *config.Config) {
 	if len(c.VRRP.Files) > 0 {
 		d.line("------< Checker track files >------")
 	}
@@ -64,20 +65,20 @@ func (d *dumper) tracked(c *Config) {
 		d.line("   File = %s", f.Path)
 		d.line("   Weight = %d%s", f.Weight, choose(f.Reverse, " reverse", ""))
 		d.line("   Tracking instances :")
-		c.eachCheck(func(v *VirtualServer, r *RealServer, k *checker.Check) {
+		eachCheck(c, func(v *config.VirtualServer, r *config.RealServer, k *checker.Check) {
 			if k.File != nil && k.File.Path == f.Path {
-				d.line("     %s -> %s, %s", v.dumpName(), r.Name, weightText(k.File))
+				d.line("     %s -> %s, %s", virtualName(v), r.Name, weightText(k.File))
 			}
 		})
 	}
-	watched := slices.DeleteFunc(slices.Clone(c.BFD), func(x BFD) bool { return !x.ForServers })
+	watched := slices.DeleteFunc(slices.Clone(c.BFD), func(x config.BFD) bool { return !x.ForServers })
 	if len(watched) > 0 {
 		d.line("------< Checker track BFDs >------")
 	}
 	for _, x := range watched {
 		d.line(" Checker Track BFD = %s", x.Name)
 		d.line("   Tracking RS :")
-		c.eachCheck(func(_ *VirtualServer, r *RealServer, k *checker.Check) {
+		eachCheck(c, func(_ *config.VirtualServer, r *config.RealServer, k *checker.Check) {
 			if k.BFD != nil && k.BFD.Name == x.Name {
 				d.line("   %s", r.Name)
 			}
@@ -85,7 +86,7 @@ func (d *dumper) tracked(c *Config) {
 	}
 }
 
-func (c *Config) eachCheck(f func(*VirtualServer, *RealServer, *checker.Check)) {
+func eachCheck(c *config.Config, f func(*config.VirtualServer, *config.RealServer, *checker.Check)) {
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
 		for j := range v.RealServers {
@@ -97,8 +98,10 @@ func (c *Config) eachCheck(f func(*VirtualServer, *RealServer, *checker.Check)) 
 	}
 }
 
-func (c *Config) hasSSL() bool {
+func hasSSL(c *config.Config) bool {
 	has := false
-	c.eachCheck(func(_ *VirtualServer, _ *RealServer, k *checker.Check) { has = has || k.Kind == checker.KindSSL })
+	eachCheck(c, func(_ *config.VirtualServer, _ *config.RealServer, k *checker.Check) {
+		has = has || k.Kind == checker.KindSSL
+	})
 	return has
 }

@@ -1,14 +1,15 @@
-package config
+package dump
 
 import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-func (d *dumper) topology(c *Config, states []Running) {
-	if c.hasSSL() {
+func (d *dumper) topology(c *config.Config, states []config.Running) {
+	if hasSSL(c) {
 		d.line("------< SSL definitions >------")
 		d.line(" Using autogen SSL context")
 	}
@@ -30,9 +31,9 @@ func (d *dumper) topology(c *Config, states []Running) {
 }
 
 // group writes a virtual_server_group: addresses first, then marks.
-func (d *dumper) group(g *Group, c *Config, states []Running) {
+func (d *dumper) group(g *config.Group, c *config.Config, states []config.Running) {
 	has := func(f lvs.Family) string {
-		return choose(slices.ContainsFunc(g.Lines, func(l GroupLine) bool { return l.Family == f }), "yes", "no")
+		return choose(slices.ContainsFunc(g.Lines, func(l config.GroupLine) bool { return l.Family == f }), "yes", "no")
 	}
 	d.line(" ------< Virtual server group >------")
 	d.line(" Virtual Server Group = %s, IPv4 = %s, IPv6 = %s", g.Name, has(lvs.IPv4), has(lvs.IPv6))
@@ -41,8 +42,8 @@ func (d *dumper) group(g *Group, c *Config, states []Running) {
 	for i := range c.VirtualServers {
 		if v := &c.VirtualServers[i]; v.Group == g.Name {
 			for _, s := range states[i].Servers {
-				alive[v.raw.protocol] += number(s.Set)
-				families[v.raw.family] += number(s.Set)
+				alive[v.Defaults().Protocol] += number(s.Set)
+				families[v.Defaults().Family] += number(s.Set)
 			}
 		}
 	}
@@ -68,24 +69,25 @@ func (d *dumper) group(g *Group, c *Config, states []Running) {
 }
 
 // virtual writes a virtual server's settings.
-func (d *dumper) virtual(v *VirtualServer, g *Global) {
-	t, raw := &v.Template, &v.raw
+func (d *dumper) virtual(v *config.VirtualServer, g *config.Global) {
+	t := &v.Template
+	defaults := v.Defaults()
 	d.line(" ------< Virtual server >------")
 	switch key := v.Services[0]; {
 	case v.Group != "":
-		d.line(" VS GROUP = %s", v.dumpName())
+		d.line(" VS GROUP = %s", virtualName(v))
 	case key.Mark != 0:
 		d.line(" VS FWMARK = %d", key.Mark)
 	default:
 		d.line(" VS VIP = %s, VPORT = %d", key.Addr.Addr(), key.Addr.Port())
 	}
-	if raw.virtualHost != "" {
-		d.line("   VirtualHost = %s", raw.virtualHost)
+	if defaults.VirtualHost != "" {
+		d.line("   VirtualHost = %s", defaults.VirtualHost)
 	}
-	d.line("   Address family = %s", map[lvs.Family]string{lvs.IPv4: "inet", lvs.IPv6: "inet6", 0: "IPv4 & IPv6"}[raw.family])
-	d.line("   connection timeout = %s", seconds(*orElse(raw.timeout, new(defaultTimeout))))
-	d.line("   delay_loop = %s", seconds(*orElse(raw.delay, new(defaultDelay))))
-	d.scheduler(t, raw.protocol == lvs.UDP)
+	d.line("   Address family = %s", map[lvs.Family]string{lvs.IPv4: "inet", lvs.IPv6: "inet6", 0: "IPv4 & IPv6"}[defaults.Family])
+	d.line("   connection timeout = %s", seconds(defaults.Timeout))
+	d.line("   delay_loop = %s", seconds(defaults.Delay))
+	d.scheduler(t, defaults.Protocol == lvs.UDP)
 	if t.Timeout > 0 {
 		d.line("   persistence timeout = %.0f", t.Timeout.Seconds())
 	}
@@ -94,11 +96,11 @@ func (d *dumper) virtual(v *VirtualServer, g *Global) {
 	} else if t.PrefixLen > 0 {
 		d.line("   persistence granularity = %d", t.PrefixLen)
 	}
-	d.line("   protocol = %s", choose(raw.protocol == 0, "none", raw.protocol.String()))
+	d.line("   protocol = %s", choose(defaults.Protocol == 0, "none", defaults.Protocol.String()))
 	d.line("   alpha is %s", onOff(v.Alpha))
 	d.line("   omega is %s", onOff(v.Omega))
-	d.retries(&raw.settings)
-	d.line("   Inhibit on failure is %s", onOff(raw.inhibit))
+	d.retries(&defaults.CheckDefaults)
+	d.line("   Inhibit on failure is %s", onOff(defaults.Inhibit))
 	d.line("   quorum = %d, hysteresis = %d", v.Quorum, v.Hysteresis)
 	d.script("   Quorum up notify script", v.QuorumUp, g)
 	d.script("   Quorum down notify script", v.QuorumDown, g)
@@ -106,10 +108,9 @@ func (d *dumper) virtual(v *VirtualServer, g *Global) {
 		d.line("   Using HA suspend")
 	}
 	d.line("   Using smtp notification = %s", choose(v.SMTPAlert, "yes", "no"))
-	by := raw.method.destination(v.RealServers[0].Destination.Addr, 0)
-	d.forwarding("default ", &by)
+	d.forwarding("default ", &defaults.Destination)
 	if v.Sorry != nil {
-		twice := slices.ContainsFunc(v.RealServers, func(r RealServer) bool { return r.Name == v.Sorry.Name })
+		twice := slices.ContainsFunc(v.RealServers, func(r config.RealServer) bool { return r.Name == v.Sorry.Name })
 		d.line("   sorry server %s= %s", choose(twice, "(duplicates rs) ", ""), v.Sorry.Name)
 		d.forwarding("  ", &v.Sorry.Destination)
 		d.line("     Inhibit on failure is %s", onOff(v.Sorry.Inhibit))
@@ -137,15 +138,15 @@ func (d *dumper) scheduler(t *lvs.Service, udp bool) {
 
 // retries writes the retry and warmup settings that were set explicitly. Each kind of check has its own defaults for
 // them.
-func (d *dumper) retries(s *settings) {
-	if s.retry != nil {
-		d.line("   Retry count = %d", *s.retry)
+func (d *dumper) retries(s *config.CheckDefaults) {
+	if s.HasRetry {
+		d.line("   Retry count = %d", s.Retry)
 	}
-	if s.retryDelay != nil {
-		d.line("   Retry delay = %s", seconds(*s.retryDelay))
+	if s.HasRetryDelay {
+		d.line("   Retry delay = %s", seconds(s.RetryDelay))
 	}
-	if s.warmup != nil {
-		d.line("   Warmup = %s", seconds(*s.warmup))
+	if s.HasWarmup {
+		d.line("   Warmup = %s", seconds(s.Warmup))
 	}
 }
 
@@ -169,8 +170,8 @@ func (d *dumper) forwarding(of string, to *lvs.Destination) {
 	d.line("   %sforwarding method = %s", of, text)
 }
 
-// dumpName returns the virtual server's name as it appears in a dump.
-func (v *VirtualServer) dumpName() string {
+// virtualName returns the virtual server's name as it appears in a dump.
+func virtualName(v *config.VirtualServer) string {
 	if v.Group != "" {
 		return "[" + v.Group + "]:0"
 	}
@@ -178,22 +179,22 @@ func (v *VirtualServer) dumpName() string {
 }
 
 // real writes a real server's settings and its state.
-func (d *dumper) real(v *VirtualServer, r *RealServer, state *RunningServer, c *Config) {
-	s := r.raw.or(v.raw.settings)
+func (d *dumper) real(v *config.VirtualServer, r *config.RealServer, state *config.RunningServer, c *config.Config) {
+	defaults := v.DefaultsOf(r)
 	to := &r.Destination
 	d.line("   ------< Real server >------")
 	d.line("   RIP = %s, RPORT = %d, WEIGHT = %d EFF WEIGHT = %d", to.Addr.Addr(), to.Addr.Port(), max(state.Weight, 0), state.Weight)
 	d.forwarding("", to)
-	d.line("   Alpha is %s", onOff(*orElse(s.alpha, new(false))))
-	d.line("   connection timeout = %s", seconds(*orElse(s.timeout, new(defaultTimeout))))
+	d.line("   Alpha is %s", onOff(defaults.Alpha))
+	d.line("   connection timeout = %s", seconds(defaults.Timeout))
 	d.line("   connection limit range = %d -> %d", to.Lower, to.Upper)
-	d.line("   Delay loop = %s", seconds(*orElse(s.delay, new(defaultDelay))))
-	d.retries(&s)
+	d.line("   Delay loop = %s", seconds(defaults.Delay))
+	d.retries(&defaults)
 	d.line("   Inhibit on failure is %s", onOff(r.Inhibit))
 	d.script("     RS up notify script", r.NotifyUp, &c.Global)
 	d.script("     RS down notify script", r.NotifyDown, &c.Global)
-	if r.raw.virtualHost != "" {
-		d.line("    VirtualHost = '%s'", r.raw.virtualHost)
+	if defaults.VirtualHost != "" {
+		d.line("    VirtualHost = '%s'", defaults.VirtualHost)
 	}
 	d.line("   Using smtp notification = %s", choose(r.SMTPAlert, "yes", "no"))
 	d.line("   initial weight = %d", to.Weight)

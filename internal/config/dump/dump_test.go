@@ -1,4 +1,4 @@
-package config
+package dump
 
 import (
 	"bytes"
@@ -10,13 +10,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestDump reads each file of testdata/dump: a configuration, a line of dashes, and what keepalived 2.2.7 logs of its pools with -d.
+// TestDump reads each file of testdata: a configuration, a line of dashes, and what keepalived 2.2.7 logs of its pools with -d.
 func TestDump(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("testdata/dump/*.txt")
+	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no files: %v", err)
 	}
@@ -26,10 +27,10 @@ func TestDump(t *testing.T) {
 		input, want, _ := strings.Cut(string(text), "--------\n")
 		conf := filepath.Join(t.TempDir(), "keepalived.conf")
 		must.NoError(t, os.WriteFile(conf, []byte(input), 0o600))
-		c, _, err := Load(conf, Options{})
+		c, _, err := config.Load(conf, config.Options{})
 		must.NoError(t, err)
 		var got bytes.Buffer
-		must.NoError(t, errors.Join(c.DumpPools(&got, nil), c.DumpNeighbours(&got, map[string]Session{"router": {"Up", "Init"}})))
+		must.NoError(t, errors.Join(Pools(&got, c, nil), Neighbours(&got, c, map[string]Session{"router": {"Up", "Init"}})))
 		if diff := cmp.Diff(want, got.String()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", file, diff)
 		}

@@ -1,4 +1,5 @@
-package config
+// Package dump writes a configuration and its running state in the format of keepalived 2.2.7's data dumps.
+package dump
 
 import (
 	"fmt"
@@ -7,57 +8,30 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/checker"
-	"github.com/drover-lvs/drover/internal/net/vrrp"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 )
 
-// Running is the state of a virtual server in a running director, for dumps.
-type Running struct {
-	Quorum  bool
-	Servers []RunningServer // in the order of the configuration
-}
-
-// RunningServer is the state of a real server in a running director.
-type RunningServer struct {
-	Alive  bool
-	Set    bool            // it is in the pool, even if with weight 0
-	Weight int32           // its weight while it is alive
-	Checks []checker.State // in the order of the configuration
-}
-
-// RunningVRRP is the state of VRRP in a running director. Its maps go by name, and lack the trackers that nothing uses.
-type RunningVRRP struct {
-	Routers                        map[string]*vrrp.Status
-	Scripts, Files, Processes, BFD map[string]RunningTracker
-}
-
-// RunningTracker is the state of a tracked script, file, process or BFD session.
-type RunningTracker struct {
-	Known   bool // it has a result
-	Healthy bool
-	Number  int // the file's value, or the number of processes
-}
-
-// DumpGlobal writes global_defs in the format of keepalived 2.2.7's dump, omitting settings that don't apply to Drover.
+// Global writes global_defs in the format of keepalived 2.2.7's dump, omitting settings that don't apply to Drover.
 // Every keepalived dump begins with this section.
-func (c *Config) DumpGlobal(w io.Writer) error {
+func Global(w io.Writer, c *config.Config) error {
 	var d dumper
 	d.global(c)
 	_, err := io.WriteString(w, d.String())
 	return err
 }
 
-// DumpPools writes the groups, virtual servers, real servers and checks in the format of keepalived's dump. A virtual
+// Pools writes the groups, virtual servers, real servers and checks in the format of keepalived's dump. A virtual
 // server that is missing from running is shown in its initial state.
-func (c *Config) DumpPools(w io.Writer, running map[string]Running) error {
+func Pools(w io.Writer, c *config.Config, running map[string]config.Running) error {
 	var d dumper
 	if len(c.VirtualServers) > 0 {
-		states := make([]Running, len(c.VirtualServers))
+		states := make([]config.Running, len(c.VirtualServers))
 		for i := range states {
 			var ok bool
 			if states[i], ok = running[c.VirtualServers[i].Name]; !ok {
-				states[i] = c.initialState(&c.VirtualServers[i])
+				states[i] = initialState(c, &c.VirtualServers[i])
 			}
 		}
 		d.topology(c, states)
@@ -69,17 +43,17 @@ func (c *Config) DumpPools(w io.Writer, running map[string]Running) error {
 }
 
 // initialState returns a virtual server's state before any check has run. Only FILE_CHECKs have a result by then.
-func (c *Config) initialState(v *VirtualServer) Running {
-	r := Running{Servers: make([]RunningServer, len(v.RealServers))}
+func initialState(c *config.Config, v *config.VirtualServer) config.Running {
+	r := config.Running{Servers: make([]config.RunningServer, len(v.RealServers))}
 	sum := 0
 	for i := range r.Servers {
 		rs := &v.RealServers[i]
 		s := &r.Servers[i]
-		*s = RunningServer{Alive: true, Weight: rs.Destination.Weight, Checks: make([]checker.State, len(rs.Checks))}
+		*s = config.RunningServer{Alive: true, Weight: rs.Destination.Weight, Checks: make([]checker.State, len(rs.Checks))}
 		for j := range s.Checks {
 			s.Checks[j].Up = !rs.Checks[j].StartDown
 			if f := rs.Checks[j].File; f != nil {
-				s.Checks[j] = c.initialFileState(f)
+				s.Checks[j] = initialFileState(c, f)
 				s.Weight += int32(s.Checks[j].Weight)
 			}
 			s.Alive = s.Alive && s.Checks[j].Up
@@ -96,7 +70,7 @@ func (c *Config) initialState(v *VirtualServer) Running {
 }
 
 // initialFileState returns the first result of a FILE_CHECK, assuming that the file holds its init_file value.
-func (c *Config) initialFileState(f *checker.File) checker.State {
+func initialFileState(c *config.Config, f *checker.File) checker.State {
 	number := 0
 	for _, file := range c.Files {
 		if file.Path == f.Path {
@@ -134,25 +108,15 @@ func pair(a netip.AddrPort) string { return fmt.Sprintf("[%s]:%d", a.Addr(), a.P
 // seconds formats a duration as seconds with six decimals.
 func seconds(t time.Duration) string { return fmt.Sprintf("%.6f", t.Seconds()) }
 
-// Quoted returns the command with each word in single quotes, as keepalived dumps it.
-func (s *Script) Quoted() string {
-	if s == nil {
-		return ""
-	}
-	return quoted(s.Command)
-}
-
-func quoted(command []string) string { return "'" + strings.Join(command, "' '") + "'" }
-
 // script writes a script's command and the user and group that it runs as.
-func (d *dumper) script(title string, s *Script, g *Global) {
+func (d *dumper) script(title string, s *config.Script, g *config.Global) {
 	if s != nil {
 		d.line("%s = %s, uid:gid %s", title, s.Quoted(), ids(s.User, s.Group, g))
 	}
 }
 
 // ids returns the numeric IDs of a user and group as "UID:GID". An empty user means script_user.
-func ids(user, group string, g *Global) string {
+func ids(user, group string, g *config.Global) string {
 	if user == "" {
 		user, group = g.ScriptUser, g.ScriptGroup
 	}
