@@ -88,10 +88,11 @@ var layers = []layer{
 
 	{"config/syntax", []string{"text/english", "text/charset"}},
 	{"config/keyword", nil},
-	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp"}},
+	{"config/parse", []string{"text/english", "text/charset", "config/keyword"}},
+	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp", "config/keyword", "config/parse"}},
 	{"config/dump", []string{"sys/script", "lvs", "net/checker", "config"}},
 	{"config/configtest", []string{"config"}},
-	{"config/parts", []string{"text/english", "text/charset", "lvs", "net/checker", "config"}},
+	{"config/parts", []string{"text/english", "text/charset", "lvs", "net/checker", "config/keyword", "config/parse", "config"}},
 	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config", "config/parts"}},
 	{"config/pool", above},
 

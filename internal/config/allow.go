@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/english"
 )
@@ -12,8 +14,8 @@ import (
 // maxAllowed is the limit for the networks of one virtual server.
 const maxAllowed = 4096
 
-var allowRows = []row{
-	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showErrors((*Builder).readAllow)},
+var allowRows = keyword.Table[Builder]{
+	parse.Row("allow", "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showErrors((*Builder).readAllow)),
 }
 
 // findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its line, or has slipped into an
@@ -68,7 +70,10 @@ func (b *Builder) finishAllow() {
 		for _, k := range v.Services {
 			if v.Restricted && (k.Addr.Port() == 0 || !b.Config.VRRP.Filters(k.Addr.Addr())) {
 				b.ErrorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
-				b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"}, v.Name, ""})
+				b.LeftOut = append(b.LeftOut, parse.LeftOut{
+					Finding:       syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"},
+					VirtualServer: v.Name,
+				})
 				return true
 			}
 			if len(v.Allow) > 0 && len(v.AllowedAt(k.Addr.Addr())) == 0 {

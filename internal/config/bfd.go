@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -34,35 +36,35 @@ const (
 
 func bfd(b *Builder) *BFD { return b.bfd }
 
-var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
-	{"neighbor_ip neighbour_ip", Acted, "", func(b *Builder, s *syntax.Statement) {
-		if a, ok := b.address(s, b.Text(s)); ok {
+var bfdKeywords = keyword.Table[Builder]{
+	parse.Row("neighbor_ip neighbour_ip", "", func(b *Builder, s *syntax.Statement) {
+		if a, ok := b.Address(s, b.Text(s)); ok {
 			bfd(b).Neighbour = a
 		} else {
 			b.badBFD = true
 		}
-	}},
-	{"source_ip", Acted, "source address of our packets; by default that of the route", func(b *Builder, s *syntax.Statement) {
-		if a, ok := b.address(s, b.Text(s)); ok {
+	}),
+	parse.Row("source_ip", "source address of our packets; by default that of the route", func(b *Builder, s *syntax.Statement) {
+		if a, ok := b.Address(s, b.Text(s)); ok {
 			bfd(b).Source = a
 		}
-	}},
-	{"min_rx", Acted, "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinRx })},
-	{"min_tx", Acted, "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinTx })},
-	{"idle_tx", Acted, "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration { return &bfd(b).IdleTx })},
-	{"multiplier", Acted, "number of intervals without a packet until the neighbour counts as down; 5 by default", Integer(1, 255, func(b *Builder) *int { return &bfd(b).Multiplier })},
-	{"passive", Acted, "send nothing before the neighbour does", setTrue(func(b *Builder) *bool { return &bfd(b).Passive })},
-	{"ttl hoplimit", Acted, "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", Integer(1, 255, func(b *Builder) *int { return &bfd(b).TTL })},
-	{"max_hops", Acted, "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", Integer(-1, 255, func(b *Builder) *int { return &bfd(b).MaxHops })},
-	{"multihop", Acted, "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", StoreBool(func(b *Builder) *bool { return &bfd(b).Multihop })},
-	{"weight", Acted, "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
-		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
+	}),
+	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinRx })),
+	parse.Row("min_tx", "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinTx })),
+	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration { return &bfd(b).IdleTx })),
+	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default", parse.Int(1, 255, func(b *Builder) *int { return &bfd(b).Multiplier })),
+	parse.Row("passive", "send nothing before the neighbour does", parse.Flag(func(b *Builder) *bool { return &bfd(b).Passive })),
+	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", parse.Int(1, 255, func(b *Builder) *int { return &bfd(b).TTL })),
+	parse.Row("max_hops", "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", parse.Int(-1, 255, func(b *Builder) *int { return &bfd(b).MaxHops })),
+	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", parse.Bool(func(b *Builder) *bool { return &bfd(b).Multihop })),
+	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
+		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			bfd(b).Weight, bfd(b).Reverse = n, reverse
 		}
-	}},
-	{"vrrp", Acted, "only for track_bfd; without vrrp and checker, the session is for both", setTrue(func(b *Builder) *bool { return &bfd(b).ForVRRP })},
-	{"checker", Acted, "for BFD_CHECK", setTrue(func(b *Builder) *bool { return &bfd(b).ForServers })},
-}}
+	}),
+	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both", parse.Flag(func(b *Builder) *bool { return &bfd(b).ForVRRP })),
+	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &bfd(b).ForServers })),
+}
 
 // milliseconds returns a readFunc for a time in milliseconds, with up to three decimals.
 func milliseconds(least float64, at func(*Builder) *time.Duration) readFunc {
@@ -87,8 +89,8 @@ func (b *Builder) readBFD(s *syntax.Statement) {
 		return
 	case len(name) > maxBFDName:
 		b.Errorf(s, "%s: expected a name of %d letters at most: it is ignored", name, maxBFDName)
-		isKnown := func(s syntax.Statement) bool { return bfdBlock.find(s.Keyword()) != nil }
-		b.walk(bfdBlock, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
+		isKnown := func(s syntax.Statement) bool { return bfdKeywords.Find(s.Keyword()) != nil }
+		parse.Lines(b, "bfd_instance", bfdKeywords, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
 		return
 	case slices.ContainsFunc(b.Config.BFD, func(x BFD) bool { return x.Name == name }):
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
@@ -99,7 +101,7 @@ func (b *Builder) readBFD(s *syntax.Statement) {
 	b.bfd, b.badBFD = &BFD{
 		At: s.At, Name: name, MinRx: 10 * time.Millisecond, MinTx: 10 * time.Millisecond, IdleTx: time.Second, Multiplier: 5,
 	}, false
-	b.enter(bfdBlock, s)
+	parse.BlockOrEmpty(b, "bfd_instance", bfdKeywords, s)
 	b.bfds[name] = b.bfd // even if it is unusable: its trackers then see it as down, as in keepalived
 	if b.finishBFD(s) {
 		b.Config.BFD = append(b.Config.BFD, *b.bfd)
@@ -137,10 +139,10 @@ func (b *Builder) finishBFD(s *syntax.Statement) bool {
 			x.MaxHops = x.TTL
 		}
 		if defaultTTL && x.Neighbour.Is6() && !x.Multihop { // RFC 5881, Section 5
-			b.report(s, syntax.Note, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour", "")
+			b.Note(s, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour")
 		}
 		if x.Multihop && x.MaxHops == 0 {
-			b.report(s, syntax.Note, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops", "")
+			b.Note(s, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops")
 		}
 		return true
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -12,7 +13,7 @@ import (
 // points to the first line affected. A keyword that did nothing there gets a warning, and all else a note. The upgrade steps
 // in CHANGELOG.md have the whole list.
 func (c *Config) Changes(older string) (all []syntax.Finding) {
-	add := func(severity syntax.Severity, effects []NewEffect) {
+	add := func(severity syntax.Severity, effects []parse.NewEffect) {
 		for _, e := range effects {
 			reason := "unlike in " + older + ", " + e.Effect
 			if isBefore(older, e.Release) && !slices.ContainsFunc(all, func(f syntax.Finding) bool { return f.Reason == reason }) {
@@ -34,13 +35,13 @@ func isBefore(version, other string) bool {
 }
 
 // corrections lists the lines that have always acted, but whose meaning a release has changed.
-type corrections []NewEffect
+type corrections []parse.NewEffect
 
 // in returns a function that adds a change of the release, if it applies.
 func (l *corrections) in(release string) func(applies bool, at syntax.Position, keyword, effect string) {
 	return func(applies bool, at syntax.Position, keyword, effect string) {
 		if applies {
-			*l = append(*l, NewEffect{At: at, Keyword: keyword, Release: release, Effect: effect})
+			*l = append(*l, parse.NewEffect{At: at, Keyword: keyword, Release: release, Effect: effect})
 		}
 	}
 }
@@ -139,3 +140,6 @@ func (l *corrections) pool(v *VirtualServer) {
 		}
 	}
 }
+
+// NewEffects returns the lines whose keywords began to act after the first release, in the order in which they were read.
+func (c *Config) NewEffects() []parse.NewEffect { return slices.Clone(c.newEffects) }

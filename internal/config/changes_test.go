@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -81,7 +82,7 @@ func TestChangesOfRegistries(t *testing.T) {
 
 func TestChangesByVersion(t *testing.T) {
 	t.Parallel()
-	c := &Config{newEffects: []NewEffect{{Keyword: "k", Release: "0.4.0", Effect: "it acts"}}}
+	c := &Config{newEffects: []parse.NewEffect{{Keyword: "k", Release: "0.4.0", Effect: "it acts"}}}
 	for version, changes := range map[string]bool{"0.3.0": true, "0.3.12+abc": true, "0.4.0": false, "0.10.0": false, "1.0.0": false, "": false} {
 		var want []syntax.Finding
 		if changes {

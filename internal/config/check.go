@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"math"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -37,18 +40,18 @@ type checkBuild struct {
 func check(b *Builder) *checkBuild { return b.check }
 
 // connectRows are the keywords that all checks with a network connection share.
-var connectRows = slices.Concat([]row{
-	{"connect_ip", Acted, "", func(b *Builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.Text(s))
+var connectRows = slices.Concat(keyword.Table[Builder]{
+	parse.Row("connect_ip", "", func(b *Builder, s *syntax.Statement) {
+		a, ok := b.Address(s, b.Text(s))
 		if from := check(b).bind; ok && from.IsValid() && from.Is4() != a.Is4() {
 			b.Errorf(s, "%s: it is of another family than bindto: it is ignored", a)
 		} else if ok {
 			check(b).ip = a
 		}
-	}},
-	{"connect_port", Acted, "", Integer(1, 65535, func(b *Builder) *int { return &check(b).port })},
-	{"bindto", Acted, "", func(b *Builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.Text(s))
+	}),
+	parse.Row("connect_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).port })),
+	parse.Row("bindto", "", func(b *Builder, s *syntax.Statement) {
+		a, ok := b.Address(s, b.Text(s))
 		to := check(b).ip
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
@@ -58,44 +61,44 @@ var connectRows = slices.Concat([]row{
 		} else if ok {
 			check(b).bind = a
 		}
-	}},
-	{"bind_if", Acted, "", func(b *Builder, s *syntax.Statement) {
-		if name := b.Text(s); len(name) > maxInterface {
-			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
+	}),
+	parse.Row("bind_if", "", func(b *Builder, s *syntax.Statement) {
+		if name := b.Text(s); len(name) > parse.MaxInterfaceName {
+			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, parse.MaxInterfaceName)
 		} else if name != "" {
 			check(b).Interface = name
 		}
-	}},
-	{"bind_port", Acted, "", Integer(1, 65535, func(b *Builder) *int { return &check(b).from })},
-	{"fwmark", Acted, "the mark of the check's own packets", Integer(0, math.MaxUint32, func(b *Builder) *int { return &check(b).mark })},
+	}),
+	parse.Row("bind_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).from })),
+	parse.Row("fwmark", "the mark of the check's own packets", parse.Int(0, math.MaxUint32, func(b *Builder) *int { return &check(b).mark })),
 }, timingRows)
 
 var timingRows = settingRows(0, func(b *Builder) *settings { return &check(b).settings })
 
 // checkRows are the keywords that add a health check to a real server.
-var checkRows = []row{
-	{"TCP_CHECK", Acted, "", checkReader(checker.KindTCP, &blockKind{name: "TCP_CHECK", rows: connectRows})},
-	{"HTTP_GET", Acted, "", checkReader(checker.KindHTTP, httpBlock)},
-	{"SSL_GET", Acted, "", checkReader(checker.KindSSL, httpBlock)},
-	{"SMTP_CHECK", Acted, "", checkReader(checker.KindSMTP, smtpBlock)},
-	{"DNS_CHECK", Acted, "", checkReader(checker.KindDNS, dnsBlock)},
-	{"UDP_CHECK", Acted, "", checkReader(checker.KindUDP, udpBlock)},
-	{"PING_CHECK", Acted, "", checkReader(checker.KindPing, &blockKind{name: "PING_CHECK", rows: connectRows})},
-	{"MISC_CHECK", Acted, "", checkReader(checker.KindMisc, miscBlock)},
-	{"FILE_CHECK", Acted, "", checkReader(checker.KindFile, fileBlock)},
-	{"BFD_CHECK", Acted, "", checkReader(checker.KindBFD, bfdCheckBlock)},
-	{"MYSQL_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("mysql")},
-	{"PGSQL_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("pgsql")},
-	{"REDIS_CHECK", Acted, "Drover's own", dialogReader("redis")},
-	{"LDAP_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("ldap")},
-	{"IMAP_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("imap")},
-	{"POP_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("pop")},
-	{"FTP_CHECK", Acted, "Drover's own, as ldirectord has it", dialogReader("ftp")},
-	{"SIMPLE_CHECK", Acted, "Drover's own: connect, send request, look for receive", dialogReader("simple")},
+var checkRows = keyword.Table[Builder]{
+	parse.Row("TCP_CHECK", "", checkReader(checker.KindTCP, "TCP_CHECK", connectRows)),
+	parse.Row("HTTP_GET", "", checkReader(checker.KindHTTP, "HTTP_GET", httpKeywords)),
+	parse.Row("SSL_GET", "", checkReader(checker.KindSSL, "HTTP_GET", httpKeywords)),
+	parse.Row("SMTP_CHECK", "", checkReader(checker.KindSMTP, "SMTP_CHECK", smtpKeywords())),
+	parse.Row("DNS_CHECK", "", checkReader(checker.KindDNS, "DNS_CHECK", dnsKeywords)),
+	parse.Row("UDP_CHECK", "", checkReader(checker.KindUDP, "UDP_CHECK", udpKeywords)),
+	parse.Row("PING_CHECK", "", checkReader(checker.KindPing, "PING_CHECK", connectRows)),
+	parse.Row("MISC_CHECK", "", checkReader(checker.KindMisc, "MISC_CHECK", miscKeywords)),
+	parse.Row("FILE_CHECK", "", checkReader(checker.KindFile, "FILE_CHECK", fileKeywords)),
+	parse.Row("BFD_CHECK", "", checkReader(checker.KindBFD, "BFD_CHECK", bfdCheckKeywords)),
+	parse.Row("MYSQL_CHECK", "Drover's own, as ldirectord has it", dialogReader("mysql")),
+	parse.Row("PGSQL_CHECK", "Drover's own, as ldirectord has it", dialogReader("pgsql")),
+	parse.Row("REDIS_CHECK", "Drover's own", dialogReader("redis")),
+	parse.Row("LDAP_CHECK", "Drover's own, as ldirectord has it", dialogReader("ldap")),
+	parse.Row("IMAP_CHECK", "Drover's own, as ldirectord has it", dialogReader("imap")),
+	parse.Row("POP_CHECK", "Drover's own, as ldirectord has it", dialogReader("pop")),
+	parse.Row("FTP_CHECK", "Drover's own, as ldirectord has it", dialogReader("ftp")),
+	parse.Row("SIMPLE_CHECK", "Drover's own: connect, send request, look for receive", dialogReader("simple")),
 }
 
-// checkReader returns the readFunc for the block of one kind of check.
-func checkReader(kind checker.Kind, block *blockKind) readFunc {
+// checkReader returns the readFunc for the block of one kind of check. Messages call that block by the given name.
+func checkReader(kind checker.Kind, block string, table keyword.Table[Builder]) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: kind}, at: s.At}
 		switch kind {
@@ -114,13 +117,13 @@ func checkReader(kind checker.Kind, block *blockKind) readFunc {
 		case checker.KindBFD:
 			c.BFD = &checker.BFD{}
 		}
-		b.readCheck(s, c, block)
+		b.readCheck(s, c, block, table)
 	}
 }
 
-func (b *Builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind) {
+func (b *Builder) readCheck(s *syntax.Statement, c *checkBuild, block string, table keyword.Table[Builder]) {
 	b.check = c
-	b.enter(block, s)
+	parse.BlockOrEmpty(b, block, table, s)
 	b.check = nil
 	if !b.complete(s, c) {
 		b.ignoreCheck(s.At, s.Keyword())
@@ -141,7 +144,7 @@ func (b *Builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind
 func (b *Builder) readHost(s *syntax.Statement) {
 	around := b.check
 	b.check = &checkBuild{Check: around.Check, at: s.At}
-	b.enter(b.at, s)
+	parse.BlockOrEmpty(b, "SMTP_CHECK", smtpKeywords(), s)
 	around.hosts = append(around.hosts, b.check)
 	b.check = around
 }
@@ -153,7 +156,7 @@ func (b *Builder) complete(s *syntax.Statement, c *checkBuild) bool {
 		b.Errorf(s, "no url: the check is ignored")
 	case c.Misc != nil && len(c.Misc.Command) == 0:
 		b.Errorf(s, "no misc_path: the check is ignored")
-	case c.Misc != nil && !b.userExists(s, c.Misc.User, c.Misc.Group):
+	case c.Misc != nil && !b.UserExists(s, c.Misc.User, c.Misc.Group):
 	case c.UDP != nil && c.UDP.Require && c.UDP.MinReply > c.UDP.MaxReply:
 		b.Errorf(s, "min_reply_length %d is more than max_reply_length %d: no reply can match", c.UDP.MinReply, c.UDP.MaxReply)
 		return true
@@ -174,16 +177,16 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	s := c.settings.or(r.settings).or(v.settings)
 	check := c.Check
 	if check.Kind == checker.KindBFD {
-		check.StartDown = *orElse(s.alpha, new(false))
+		check.StartDown = *cmp.Or(s.alpha, new(false))
 		return check, true
 	}
-	check.Delay = *orElse(s.delay, new(defaultDelay))
+	check.Delay = *cmp.Or(s.delay, new(defaultDelay))
 	retry, retryDelay := DefaultRetry(check.Kind, check.Delay)
-	check.Timing.Timeout = *orElse(s.timeout, new(defaultTimeout))
-	check.Warmup = *orElse(s.warmup, new(check.Delay))
-	check.Retry, check.RetryDelay = *orElse(s.retry, &retry), *orElse(s.retryDelay, &retryDelay)
-	check.StartDown = *orElse(s.alpha, new(false))
-	check.LogAll = *orElse(s.logAll, &b.Config.Global.LogAllFailures)
+	check.Timing.Timeout = *cmp.Or(s.timeout, new(defaultTimeout))
+	check.Warmup = *cmp.Or(s.warmup, new(check.Delay))
+	check.Retry, check.RetryDelay = *cmp.Or(s.retry, &retry), *cmp.Or(s.retryDelay, &retryDelay)
+	check.StartDown = *cmp.Or(s.alpha, new(false))
+	check.LogAll = *cmp.Or(s.logAll, &b.Config.Global.LogAllFailures)
 	check.Addr = addr
 	if c.ip.IsValid() {
 		check.Addr = netip.AddrPortFrom(c.ip, addr.Port())
@@ -205,7 +208,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	if check.Role() != nil {
 		finishRole(c, &check, r, v)
 	}
-	if *orElse(s.via, new(false)) {
+	if *cmp.Or(s.via, new(false)) {
 		b.viaVIP(c, &check, r, v)
 	}
 	check.ProxyHeader = v.wantsProxyHeader(r, &check)
@@ -213,7 +216,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 }
 
 func (c *checkBuild) raw() CheckBlock {
-	raw := CheckBlock{LogAll: *orElse(c.logAll, new(false)), VirtualHost: c.virtualHost, HasPort: c.port > 0}
+	raw := CheckBlock{LogAll: *cmp.Or(c.logAll, new(false)), VirtualHost: c.virtualHost, HasPort: c.port > 0}
 	if c.Misc != nil {
 		raw.MiscTimeout = c.Misc.Timeout
 	}

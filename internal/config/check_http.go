@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -14,28 +16,28 @@ import (
 // A urlBuild is a url block that is still being parsed.
 type urlBuild struct{ checker.URL }
 
-var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
-	{"url", Acted, "", (*Builder).readURL},
-	{"http_protocol", Acted, "", func(b *Builder, s *syntax.Statement) {
+var httpKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("url", "", (*Builder).readURL),
+	parse.Row("http_protocol", "", func(b *Builder, s *syntax.Statement) {
 		version := checker.Version(strings.ToUpper(b.Text(s)))
 		if !slices.Contains([]checker.Version{checker.HTTP10, checker.HTTP11, checker.HTTP10C, checker.HTTP10K, checker.HTTP11K}, version) {
 			b.Errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
 			return
 		}
 		check(b).HTTP.Version = version
-	}},
-	{"fast_recovery", Noted, "Drover requests all URLs in each round", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.FastRecovery })},
-	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &check(b).settings.virtualHost })},
-	{"enable_sni", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.SNI })},
-	{"sni_name", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Noted("fast_recovery", "Drover requests all URLs in each round", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.FastRecovery })),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &check(b).settings.virtualHost })),
+	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.SNI })),
+	parse.Row("sni_name", "", func(b *Builder, s *syntax.Statement) {
 		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.Text(s)
-	}},
-	{"tls_compliant", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.TLSCompliant })},
-}, connectRows)}
+	}),
+	parse.Row("tls_compliant", "", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.TLSCompliant })),
+}, connectRows)
 
-var urlBlock = &blockKind{name: "url", rows: []row{
-	{"path", Acted, "", storeText(func(b *Builder) *string { return &b.url.Path })},
-	{"digest", Acted, "", func(b *Builder, s *syntax.Statement) {
+var urlKeywords = keyword.Table[Builder]{
+	parse.Row("path", "", parse.Text(func(b *Builder) *string { return &b.url.Path })),
+	parse.Row("digest", "", func(b *Builder, s *syntax.Statement) {
 		digest := strings.ToLower(b.Text(s))
 		if len(digest) != 32 || strings.Trim(digest, "0123456789abcdef") != "" {
 			b.Errorf(s, "%q: expected 32 hexadecimal digits, as genhash prints", digest)
@@ -46,24 +48,24 @@ var urlBlock = &blockKind{name: "url", rows: []row{
 			return
 		}
 		b.url.Digest = digest
-	}},
-	{"status_code", Acted, "", (*Builder).readStatus},
-	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &b.url.VirtualHost })},
-	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", (*Builder).readRegex},
-	{"regex_no_match", Acted, "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }},
-	{"regex_min_offset", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("status_code", "", (*Builder).readStatus),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.url.VirtualHost })),
+	parse.Row("regex", "as Go's regexp package reads it (RE2): no back references, no lookaround", (*Builder).readRegex),
+	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
+	parse.Row("regex_min_offset", "", func(b *Builder, s *syntax.Statement) {
 		if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 			regex(b).MinOffset = n
 		}
-	}},
-	{"regex_max_offset", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("regex_max_offset", "", func(b *Builder, s *syntax.Statement) {
 		if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 			regex(b).MaxOffset = n
 		}
-	}},
-	{"regex_options", Acted, "caseless, multiline, dotall and ungreedy; the others do nothing", (*Builder).readRegexOptions},
-	{"regex_stack", Noted, "the expressions need no stack", nil},
-}}
+	}),
+	parse.Row("regex_options", "caseless, multiline, dotall and ungreedy; the others do nothing", (*Builder).readRegexOptions),
+	parse.Ignored[Builder]("regex_stack", "the expressions need no stack"),
+}
 
 func regex(b *Builder) *checker.Regex {
 	if b.url.Regex == nil {
@@ -85,14 +87,14 @@ func (b *Builder) readRegexOptions(s *syntax.Statement) {
 		if letter, ok := regexOptions[option]; ok {
 			regex(b).Flags += letter
 		} else {
-			b.report(s, syntax.Note, option+" does nothing here", "")
+			b.Note(s, option+" does nothing here")
 		}
 	}
 }
 
 func (b *Builder) readURL(s *syntax.Statement) {
 	b.url = &urlBuild{}
-	b.enter(urlBlock, s)
+	parse.BlockOrEmpty(b, "url", urlKeywords, s)
 	u := b.url.URL
 	b.url = nil
 	if u.Path == "" {
@@ -130,15 +132,15 @@ type sslBuild struct {
 	password, ca, certificate, key string
 }
 
-var sslBlock = &blockKind{name: "SSL", rows: []row{
-	{"password", Acted, "of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })},
-	{"ca", Acted, "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *Builder, s *syntax.Statement) {
+var sslKeywords = keyword.Table[Builder]{
+	parse.Row("password", "of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })),
+	parse.Row("ca", "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *Builder, s *syntax.Statement) {
 		sslWord(func(b *Builder) *string { return &b.ssl.ca })(b, s)
-		b.report(s, syntax.Note, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line", "")
-	}},
-	{"certificate", Acted, "", sslWord(func(b *Builder) *string { return &b.ssl.certificate })},
-	{"key", Acted, "", sslWord(func(b *Builder) *string { return &b.ssl.key })},
-}}
+		b.Note(s, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line")
+	}),
+	parse.Row("certificate", "", sslWord(func(b *Builder) *string { return &b.ssl.certificate })),
+	parse.Row("key", "", sslWord(func(b *Builder) *string { return &b.ssl.key })),
+}
 
 // sslWord returns a readFunc that stores a value of the SSL block. It warns, as keepalived does, if the keyword is
 // repeated.
@@ -147,7 +149,7 @@ func sslWord(at func(*Builder) *string) readFunc {
 		if *at(b) != "" {
 			b.Warn(s.At, s.Keyword(), "it is set twice: this one counts")
 		}
-		storeText(at)(b, s)
+		parse.Text(at)(b, s)
 	}
 }
 
@@ -157,7 +159,7 @@ func (b *Builder) readSSL(s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "it is also defined at %s:%d: this one counts", b.sslAt.File, b.sslAt.Line)
 	}
 	b.ssl, b.sslAt = sslBuild{}, s.At
-	opens(sslBlock)(b, s)
+	parse.Block(b, "SSL", sslKeywords, s)
 }
 
 // tls loads the certificates that the SSL block names. It returns nil if there is no such block, or on an error, which

@@ -5,34 +5,40 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-var smtpBlock = &blockKind{name: "SMTP_CHECK", rows: slices.Concat([]row{
-	{"host", Acted, "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*Builder).readHost},
-	{"helo_name", Acted, "", storeText(func(b *Builder) *string { return &check(b).SMTP.HELO })},
-}, connectRows)}
+// smtpKeywords returns the keywords of SMTP_CHECK. They can't be a variable, because a host block has them again.
+func smtpKeywords() keyword.Table[Builder] {
+	return slices.Concat(keyword.Table[Builder]{
+		parse.Row("host", "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*Builder).readHost),
+		parse.Row("helo_name", "", parse.Text(func(b *Builder) *string { return &check(b).SMTP.HELO })),
+	}, connectRows)
+}
 
 var dnsTypes = strings.Fields("A NS CNAME SOA MX TXT AAAA")
 
-var dnsBlock = &blockKind{name: "DNS_CHECK", rows: slices.Concat([]row{
-	{"type", Acted, "", func(b *Builder, s *syntax.Statement) {
+var dnsKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("type", "", func(b *Builder, s *syntax.Statement) {
 		name := strings.ToUpper(b.Text(s))
 		if !slices.Contains(dnsTypes, name) {
 			b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
 			return
 		}
 		check(b).DNS.Type = name
-	}},
-	{"name", Acted, "", storeText(func(b *Builder) *string { return &check(b).DNS.Name })},
-}, connectRows)}
+	}),
+	parse.Row("name", "", parse.Text(func(b *Builder) *string { return &check(b).DNS.Name })),
+}, connectRows)
 
-var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
-	{"payload", Acted, "", func(b *Builder, s *syntax.Statement) {
+var udpKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("payload", "", func(b *Builder, s *syntax.Statement) {
 		data, _, err := hexString(joined(s.Values()), false)
 		if err == nil && len(data) == 0 {
 			err = fmt.Errorf("want bytes as hexadecimal digits")
@@ -42,37 +48,37 @@ var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
 			return
 		}
 		check(b).UDP.Payload = data
-	}},
-	{"require_reply", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("require_reply", "", func(b *Builder, s *syntax.Statement) {
 		data, mask, err := hexString(joined(s.Values()), true)
 		if err != nil {
 			b.Errorf(s, "%v", err)
 			return
 		}
 		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
-	}},
-	{"min_reply_length", Acted, "only if require_reply has data", Integer(0, 65507, func(b *Builder) *int { return &check(b).UDP.MinReply })},
-	{"max_reply_length", Acted, "only if require_reply has data", Integer(0, 65507, func(b *Builder) *int { return &check(b).UDP.MaxReply })},
-}, connectRows)}
+	}),
+	parse.Row("min_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int { return &check(b).UDP.MinReply })),
+	parse.Row("max_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int { return &check(b).UDP.MaxReply })),
+}, connectRows)
 
-var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
-	{"misc_path", Acted, "", func(b *Builder, s *syntax.Statement) {
-		if script := b.script(s); script != nil {
+var miscKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("misc_path", "", func(b *Builder, s *syntax.Statement) {
+		if script := b.Script(s); script != nil {
 			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
-	}},
-	{"misc_timeout", Acted, "", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &check(b).Misc.Timeout })},
-	{"misc_dynamic", Acted, "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })},
-	{"user", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("misc_timeout", "", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &check(b).Misc.Timeout })),
+	parse.Row("misc_dynamic", "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })),
+	parse.Row("user", "", func(b *Builder, s *syntax.Statement) {
 		check(b).Misc.User = b.Text(s)
 		if len(s.Words) > 2 {
 			check(b).Misc.Group = s.Words[2]
 		}
-	}},
-}, timingRows)}
+	}),
+}, timingRows)
 
-var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
-	{"track_file", Acted, "", func(b *Builder, s *syntax.Statement) {
+var fileKeywords = keyword.Table[Builder]{
+	parse.Row("track_file", "", func(b *Builder, s *syntax.Statement) {
 		switch name := b.Text(s); {
 		case name == "":
 		case b.files[name] == nil:
@@ -80,20 +86,20 @@ var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
 		default:
 			check(b).file = name
 		}
-	}},
-	{"weight", Acted, "", (*Builder).readFileWeight},
-	{"dynamic", Noted, "the weight is added in any case, as in keepalived 2.2.7", nil},
-}}
+	}),
+	parse.Row("weight", "", (*Builder).readFileWeight),
+	parse.Ignored[Builder]("dynamic", "the weight is added in any case, as in keepalived 2.2.7"),
+}
 
-// bfdCheckBlock holds the keywords of BFD_CHECK, which has no timing settings.
-var bfdCheckBlock = &blockKind{name: "BFD_CHECK", rows: []row{
-	{"name", Acted, "of a bfd_instance before", (*Builder).readBFDName},
-	{"alpha", Acted, "", func(b *Builder, s *syntax.Statement) {
+// bfdCheckKeywords holds the keywords of BFD_CHECK, which has no timing settings.
+var bfdCheckKeywords = keyword.Table[Builder]{
+	parse.Row("name", "of a bfd_instance before", (*Builder).readBFDName),
+	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
 		if !check(b).invalid { // keepalived skips the rest of a check with a bad name
-			storeOptionalBool(func(b *Builder) **bool { return &check(b).alpha })(b, s)
+			parse.OptionalBool(func(b *Builder) **bool { return &check(b).alpha })(b, s)
 		}
-	}},
-}}
+	}),
+}
 
 func (b *Builder) readBFDName(s *syntax.Statement) {
 	c := check(b)
@@ -135,30 +141,69 @@ func (b *Builder) readFileWeight(s *syntax.Statement) {
 	check(b).weight = &n
 }
 
-var dialogBlock = &blockKind{name: "the check", own: true, rows: slices.Concat([]row{
-	{"login", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.User })},
-	{"passwd password", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.Password })},
-	{"database", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.Database })},
-	{"request", Acted, "", func(b *Builder, s *syntax.Statement) {
+// allOnce returns the keywords of a check that keepalived does not have. Each gets a warning when it is given twice.
+func allOnce(table keyword.Table[Builder]) keyword.Table[Builder] {
+	table = slices.Clone(table)
+	for i := range table {
+		table[i].Repeats = false
+	}
+
+	return table
+}
+
+var dialogKeywords = allOnce(slices.Concat(keyword.Table[Builder]{
+	parse.Row("login", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.User })),
+	parse.Row("passwd password", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.Password })),
+	parse.Row("database", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.Database })),
+	parse.Row("request", "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Request = words[1]
 		}
-	}},
-	{"receive", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("receive", "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Receive = words[1]
 		}
-	}},
-	{"tls", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).Dialog.TLS })},
-}, connectRows)}
+	}),
+	parse.Row("tls", "", parse.Bool(func(b *Builder) *bool { return &check(b).Dialog.TLS })),
+}, connectRows))
 
 func dialogReader(protocol string) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
-		block := dialogBlock
 		if protocol == "mysql" {
-			block = mysqlBlock
+			b.readCheck(s, c, "MYSQL_CHECK", mysqlKeywords)
+		} else {
+			b.readCheck(s, c, "the check", dialogKeywords)
 		}
-		b.readCheck(s, c, block)
 	}
+}
+
+// hexString parses keepalived's notation for bytes: groups of hexadecimal digits, where a group of odd length ends with
+// a one-digit byte. If wild is true, x matches any four bits. mask has the bits that must match.
+func hexString(text string, wild bool) (data, mask []byte, err error) {
+	for group := range strings.FieldsSeq(text) {
+		for len(group) > 0 {
+			part := group[:min(2, len(group))]
+			group = group[len(part):]
+			var value, bits byte
+			for _, c := range part {
+				value, bits = value<<4, bits<<4
+				switch {
+				case wild && (c == 'x' || c == 'X'):
+				default:
+					digit, err := strconv.ParseUint(string(c), 16, 8)
+					if err != nil {
+						return nil, nil, fmt.Errorf("%q: expected a hexadecimal digit", c)
+					}
+					value, bits = value|byte(digit), bits|0xf
+				}
+			}
+			if len(part) == 1 {
+				bits |= 0xf0
+			}
+			data, mask = append(data, value), append(mask, bits)
+		}
+	}
+	return data, mask, nil
 }

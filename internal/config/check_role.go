@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -17,14 +19,14 @@ const (
 	roleMaxLag       = 5 * time.Second
 )
 
-var mysqlBlock = &blockKind{name: "MYSQL_CHECK", own: true, rows: slices.Concat(roleRows, dialogBlock.rows)}
+var mysqlKeywords = allOnce(slices.Concat(roleRows, dialogKeywords))
 
-var roleRows = []row{
-	{"role", Acted, "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole},
-	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration { return &check(b).maxLag })},
-	{"max_wait", Acted, "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration { return &check(b).maxWait })},
-	{"admin_port", Acted, "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", Integer(1, 65535, func(b *Builder) *int { return &check(b).adminPort })},
-	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *Builder) *string { return &check(b).Dialog.PasswordFile })},
+var roleRows = keyword.Table[Builder]{
+	parse.Row("role", "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole),
+	parse.Row("max_lag", "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration { return &check(b).maxLag })),
+	parse.Row("max_wait", "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration { return &check(b).maxWait })),
+	parse.Row("admin_port", "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).adminPort })),
+	parse.Row("passwd_file", "Drover's own: a file with the password; with a role, "+rolePasswordFile+" by default", parse.Text(func(b *Builder) *string { return &check(b).Dialog.PasswordFile })),
 }
 
 func readRole(b *Builder, s *syntax.Statement) {
@@ -39,7 +41,7 @@ func readRole(b *Builder, s *syntax.Statement) {
 // has passed. After a failure it stays in the pool with weight 0, so that its connections can finish or be reset.
 func finishRole(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
 	d := check.Dialog
-	d.Role.Group, d.Role.MaxLag = v.Name, *orElse(c.maxLag, new(roleMaxLag))
+	d.Role.Group, d.Role.MaxLag = v.Name, *cmp.Or(c.maxLag, new(roleMaxLag))
 	d.Role.AdminPort, d.Role.MaxWait = uint16(cmp.Or(c.adminPort, roleAdminPort)), c.maxWait
 	d.User = cmp.Or(d.User, roleLogin)
 	if d.Password == "" {

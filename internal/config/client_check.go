@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -29,25 +31,25 @@ func (c *ClientCheck) Target(service lvs.ServiceKey) netip.AddrPort {
 // clientCheckDelay leaves time for two timeouts within 20 s.
 const clientCheckDelay = 10 * time.Second
 
-var clientCheckRows = []row{
-	{"client_check", Acted, "Drover's own: a URL that other directors or agents request through the VIP; a failure changes the verdict, but no pool", showErrors((*Builder).readClientCheck)},
+var clientCheckRows = keyword.Table[Builder]{
+	parse.Once("client_check", "Drover's own: a URL that other directors or agents request through the VIP; a failure changes the verdict, but no pool", showErrors((*Builder).readClientCheck)),
 }
 
-var clientCheckBlock = &blockKind{name: "client_check", rows: []row{
-	{"status_code", Acted, "as in url; default: 200-299", (*Builder).readStatus},
-	{"regex", Acted, "as in url", (*Builder).readRegex},
-	{"regex_no_match", Acted, "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }},
-	{"connect_timeout", Acted, "for each step, up to 30 s; default: 3 s", func(b *Builder, s *syntax.Statement) {
+var clientCheckKeywords = keyword.Table[Builder]{
+	parse.Row("status_code", "as in url; default: 200-299", (*Builder).readStatus),
+	parse.Row("regex", "as in url", (*Builder).readRegex),
+	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
+	parse.Row("connect_timeout", "for each step, up to 30 s; default: 3 s", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Millisecond); ok {
 			virtual(b).ClientCheck.Timeout = d
 		}
-	}},
-	{"delay_loop", Acted, "between rounds of requests; default: 10 s", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("delay_loop", "between rounds of requests; default: 10 s", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Second); ok {
 			virtual(b).ClientCheck.Delay = d
 		}
-	}},
-}}
+	}),
+}
 
 func (b *Builder) readClientCheck(s *syntax.Statement) {
 	if len(s.Values()) != 1 {
@@ -57,7 +59,7 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 	c := &ClientCheck{Visit: checker.Visit{URL: s.Values()[0], Timeout: checker.VisitTimeout}, Delay: clientCheckDelay}
 	virtual(b).ClientCheck, b.url = c, &urlBuild{}
 	if s.HasBlock {
-		b.enter(clientCheckBlock, s)
+		parse.BlockOrEmpty(b, "client_check", clientCheckKeywords, s)
 	}
 	c.Status, c.Regex, b.url = b.url.Status, b.url.Regex, nil
 	if c.Regex != nil && c.Regex.Pattern == "" {
@@ -83,7 +85,7 @@ func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	if len(c.Services) == 0 {
 		reason := v.title() + ": it needs a TCP service with an address; in a group, one with the URL's port: it is ignored"
 		b.Warn(v.At, "client_check", "%s", reason)
-		b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "client_check", Reason: "client_check of " + reason}})
+		b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "client_check", Reason: "client_check of " + reason}})
 		v.ClientCheck = nil
 	}
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net/netip"
 	"time"
 
@@ -21,12 +22,12 @@ type CheckDefaults struct {
 func (s settings) defaults() CheckDefaults {
 	var none time.Duration
 	return CheckDefaults{
-		Alpha:         *orElse(s.alpha, new(false)),
-		Retry:         *orElse(s.retry, new(0)),
-		Delay:         *orElse(s.delay, new(defaultDelay)),
-		Timeout:       *orElse(s.timeout, new(defaultTimeout)),
-		RetryDelay:    *orElse(s.retryDelay, &none),
-		Warmup:        *orElse(s.warmup, &none),
+		Alpha:         *cmp.Or(s.alpha, new(false)),
+		Retry:         *cmp.Or(s.retry, new(0)),
+		Delay:         *cmp.Or(s.delay, new(defaultDelay)),
+		Timeout:       *cmp.Or(s.timeout, new(defaultTimeout)),
+		RetryDelay:    *cmp.Or(s.retryDelay, &none),
+		Warmup:        *cmp.Or(s.warmup, &none),
 		VirtualHost:   s.virtualHost,
 		HasRetry:      s.retry != nil,
 		HasRetryDelay: s.retryDelay != nil,

@@ -7,36 +7,41 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // droverRootRows holds the top-level keywords that keepalived does not have.
-var droverRootRows = []row{
-	{"drover", Acted, "Drover's own", func(b *Builder, s *syntax.Statement) { opens(b.drover)(b, s) }},
+var droverRootRows = keyword.Table[Builder]{
+	parse.Row("drover", "Drover's own", func(b *Builder, s *syntax.Statement) { parse.MergedBlock(b, "drover", b.drover, s) }),
 }
 
 func drover(b *Builder) *Drover { return &b.Config.Drover }
 
-// droverBlock returns the kind of the block drover { }, with the keywords of the parts. read returns what reads a part's block.
-func droverBlock(parts []*Part, read func(*Part) readFunc) *blockKind {
-	rows := slices.Clone(droverRows)
-	for _, p := range parts {
-		rows = append(rows, row{p.Keyword, Acted, p.Help, read(p)})
+// droverKeywords returns the keywords of the block drover { }, with a row for each part.
+func droverKeywords(parts []*Part) keyword.Table[Builder] {
+	table := slices.Clone(droverRows)
+	for i, p := range parts {
+		read := func(b *Builder, s *syntax.Statement) { b.parts[i].Read(s) }
+		if p.ShowErrors {
+			read = showErrors(read)
+		}
+		table = append(table, parse.Row(p.Keyword, p.Help, read))
 	}
-	return &blockKind{name: "drover", rows: append(rows, proxyRows...)}
+
+	return append(table, proxyRows...)
 }
 
-func unread(*Part) readFunc { return nil }
-
-var droverRows = []row{
-	{"mass_failure_guard", Acted, "if this percentage of all real servers fails at once, the pools stay unchanged", func(b *Builder, s *syntax.Statement) {
+var droverRows = keyword.Table[Builder]{
+	parse.Once("mass_failure_guard", "if this percentage of all real servers fails at once, the pools stay unchanged", func(b *Builder, s *syntax.Statement) {
 		var unused int
 		b.weightOrPercent(s, 1, &unused, &drover(b).MassFailureGuard)
 		if unused > 0 {
 			drover(b).MassFailureGuard = min(unused, 100)
 		}
-	}},
-	{"metrics", Acted, "HOST:PORT with a loopback address, for Prometheus", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Once("metrics", "HOST:PORT with a loopback address, for Prometheus", func(b *Builder, s *syntax.Statement) {
 		address := b.Text(s)
 		host, _, err := net.SplitHostPort(address)
 		ip, bad := netip.ParseAddr(host)
@@ -45,25 +50,25 @@ var droverRows = []row{
 			return
 		}
 		drover(b).MetricsAddress = address
-	}},
-	{"api_user", Acted, "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*Builder).readAccess},
-	{"api_group", Acted, "GROUP ROLE: the same for the members of a group", (*Builder).readAccess},
-	{"metrics_compatible", Acted, "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("api_user", "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*Builder).readAccess),
+	parse.Row("api_group", "GROUP ROLE: the same for the members of a group", (*Builder).readAccess),
+	parse.Row("metrics_compatible", "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter", func(b *Builder, s *syntax.Statement) {
 		if len(s.Values()) > 0 {
 			b.Errorf(s, "expected no value")
 			return
 		}
 		drover(b).MetricsCompatible = true
-	}},
-	{"no_probes", Acted, "the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("no_probes", "the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes", func(b *Builder, s *syntax.Statement) {
 		if len(s.Values()) > 0 {
 			b.Errorf(s, "expected no value")
 			return
 		}
 		drover(b).NoProbes = true
-	}},
-	{"webhook", Acted, "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook},
-	{"data_path", Acted, "auto, bpf or ip_vs; a data path that is running stays until the next boot", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("webhook", "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
+	parse.Row("data_path", "auto, bpf or ip_vs; a data path that is running stays until the next boot", func(b *Builder, s *syntax.Statement) {
 		switch kind := strings.Join(s.Values(), " "); kind {
 		case "auto":
 			drover(b).DataPath = ""
@@ -72,10 +77,10 @@ var droverRows = []row{
 		default:
 			b.Errorf(s, "%q: expected auto, bpf or ip_vs", kind)
 		}
-	}},
-	{"interface", Acted, "interfaces for the data path; without it Drover chooses them", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("interface", "interfaces for the data path; without it Drover chooses them", func(b *Builder, s *syntax.Statement) {
 		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
-	}},
+	}),
 }
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -69,8 +70,8 @@ func (b *Builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 	if group, ok := b.Config.written[v.Group]; ok {
 		b.Config.written[v.Name] = strings.Replace(v.Name, v.Group, group, 1)
 	}
-	v.Alpha = *orElse(v.settings.alpha, new(false))
-	v.SMTPAlert = *orElse(v.smtpAlert, orElse(b.Config.Global.SMTPAlertChecker, orElse(b.Config.Global.SMTPAlert, new(false))))
+	v.Alpha = *cmp.Or(v.settings.alpha, new(false))
+	v.SMTPAlert = *cmp.Or(v.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(false))
 	v.raw = virtualRaw{settings: v.settings, method: *v.method, protocol: v.protocol, family: v.dumpedFamily(), inhibit: v.inhibit, weight: v.weight, head: v.raw.head}
 	if v.protocol == lvs.SCTP && slices.Contains(v.methods(), lvs.FullNAT) {
 		b.ErrorAt(v.At, "virtual_server", "%s: FNAT does not work with SCTP: use NAT, DR or TUN", v.title())
@@ -203,8 +204,8 @@ func serverName(a netip.AddrPort, p lvs.Protocol) string {
 func (b *Builder) finishReals(v *virtualBuild) {
 	names := map[string]bool{}
 	for _, r := range v.reals {
-		by := orElse(r.method, v.method)
-		r.Destination = by.destination(b.port(v, by, r.addr, r.At, "real_server"), *orElse(r.weight, &v.weight))
+		by := cmp.Or(r.method, v.method)
+		r.Destination = by.destination(b.port(v, by, r.addr, r.At, "real_server"), *cmp.Or(r.weight, &v.weight))
 		r.Destination.Upper, r.Destination.Lower = uint32(r.upper), uint32(r.lower)
 		b.thresholds(r)
 		r.Name = serverName(r.Destination.Addr, v.protocol)
@@ -221,9 +222,9 @@ func (b *Builder) finishReals(v *virtualBuild) {
 			continue
 		}
 		names[r.Name] = true
-		r.Inhibit = *orElse(r.inhibit, &v.inhibit)
-		r.SlowStart = *orElse(r.slowStart, &v.slowStart)
-		r.SMTPAlert = *orElse(r.smtpAlert, orElse(b.Config.Global.SMTPAlertChecker, orElse(b.Config.Global.SMTPAlert, new(true)))) // not inherited from the virtual server
+		r.Inhibit = *cmp.Or(r.inhibit, &v.inhibit)
+		r.SlowStart = *cmp.Or(r.slowStart, &v.slowStart)
+		r.SMTPAlert = *cmp.Or(r.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(true)) // not inherited from the virtual server
 		for _, c := range r.checks {
 			if check, ok := b.finishCheck(c, r, v, checkAddr(r.addr, r.Destination.Addr)); ok {
 				r.Checks = append(r.Checks, check)
@@ -295,7 +296,7 @@ func (b *Builder) finishSorry(v *virtualBuild) {
 	if v.sorryAddr == nil {
 		return
 	}
-	by := orElse(v.sorryBy, v.method)
+	by := cmp.Or(v.sorryBy, v.method)
 	if !b.familyFits(v, by, v.sorryAddr.Addr()) {
 		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", v.sorryAddr, v.title())
 		return

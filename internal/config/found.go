@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -43,7 +44,7 @@ func (v *virtualBuild) isNamedBy(service *syntax.Statement) bool {
 		mark, err := strconv.ParseUint(second, 0, 32)
 		return err == nil && mark != 0 && uint32(mark) == v.key.Mark
 	}
-	a, ok := ParseAddress(first)
+	a, ok := parse.Addr(first)
 	port, err := strconv.ParseUint(second, 10, 16)
 	return ok && err == nil && v.key.Addr == netip.AddrPortFrom(a, uint16(port))
 }
@@ -71,7 +72,7 @@ func (b *Builder) finishPatterns(v *virtualBuild) {
 		before := len(v.patterns)
 		for _, standIn := range d.standIns() {
 			r, alone := d.Server.real, *v
-			if !b.familyFits(v, orElse(r.method, v.method), standIn) {
+			if !b.familyFits(v, cmp.Or(r.method, v.method), standIn) {
 				continue
 			}
 			r.addr = netip.AddrPortFrom(standIn, r.addr.Port())

@@ -1,31 +1,34 @@
 package config
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
-var fullNATRows = []row{
-	{"laddr_group_name", Acted, "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *Builder, s *syntax.Statement) {
+var fullNATRows = keyword.Table[Builder]{
+	parse.Row("laddr_group_name", "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *Builder, s *syntax.Statement) {
 		virtual(b).LocalGroup, virtual(b).localAt = b.Text(s), s.At
-	}},
-	{"syn_proxy", Acted, "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*Builder).readSynProxy},
-	{"proxy_protocol", Acted, "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*Builder).readProxyProtocol},
-	{"establish_timeout", Noted, "DPVS's; use drover timeouts set, or lvs_timeouts for all services", nil},
-	{"vip_bind_dev", Noted, "Alibaba's; list the VIP in virtual_ipaddress or static_ipaddress", nil},
-	{"hash_target", Noted, "DPVS's, for conhash; lvs_sched mh hashes the client's address", nil},
-	{"expire_quiescent_conn", Noted, "DPVS's; open connections to a server with weight 0 go on", nil},
-	{"daddr_group_name waddr_group_name", Noted, dpvsAccess, nil},
+	}),
+	parse.Row("syn_proxy", "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*Builder).readSynProxy),
+	parse.Row("proxy_protocol", "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*Builder).readProxyProtocol),
+	parse.Ignored[Builder]("establish_timeout", "DPVS's; use drover timeouts set, or lvs_timeouts for all services"),
+	parse.Ignored[Builder]("vip_bind_dev", "Alibaba's; list the VIP in virtual_ipaddress or static_ipaddress"),
+	parse.Ignored[Builder]("hash_target", "DPVS's, for conhash; lvs_sched mh hashes the client's address"),
+	parse.Ignored[Builder]("expire_quiescent_conn", "DPVS's; open connections to a server with weight 0 go on"),
+	parse.Ignored[Builder]("daddr_group_name waddr_group_name", dpvsAccess),
 }
 
-var fullNATRootRows = []row{
-	{"local_address_group", Acted, "source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface", (*Builder).readLocalGroup},
-	{"deny_address_group allow_address_group", Noted, "DPVS's; a list that has addresses is an error: use drover acl", (*Builder).readAccessGroup},
+var fullNATRootRows = keyword.Table[Builder]{
+	parse.Row("local_address_group", "source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface", (*Builder).readLocalGroup),
+	parse.Noted("deny_address_group allow_address_group", "DPVS's; a list that has addresses is an error: use drover acl", (*Builder).readAccessGroup),
 }
 
 const dpvsAccess = "DPVS's access lists are not applied: use drover acl"
@@ -41,7 +44,7 @@ func (b *Builder) readAccessGroup(s *syntax.Statement) {
 func (b *Builder) readSynProxy(s *syntax.Statement) {
 	if word := joined(s.Values()); word == "enable" || word == "disable" {
 		virtual(b).synProxy = word == "enable"
-	} else if value, ok := b.boolean(s); ok {
+	} else if value, ok := b.Boolean(s); ok {
 		virtual(b).synProxy = value
 	}
 }
@@ -94,10 +97,10 @@ func (c *Config) AnnouncesFullNAT() bool {
 // methods returns the forwarding method of each server. It includes the virtual server's own if servers can be discovered.
 func (v *virtualBuild) methods() (all []lvs.Forwarding) {
 	for _, r := range v.reals {
-		all = append(all, orElse(r.method, v.method).forwarding)
+		all = append(all, cmp.Or(r.method, v.method).forwarding)
 	}
 	if v.sorryAddr != nil {
-		all = append(all, orElse(v.sorryBy, v.method).forwarding)
+		all = append(all, cmp.Or(v.sorryBy, v.method).forwarding)
 	}
 	if len(v.Discover) > 0 {
 		all = append(all, v.method.forwarding)

@@ -6,39 +6,30 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/text/charset"
-	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// ignore adds a tracker, a health check or an address that has no effect to Config.LeftOut. The status must name it: nothing
-// else would show that it is missing.
-func (b *Builder) ignore(at syntax.Position, keyword, format string, args ...any) {
-	reason := charset.Readable(input.Clip(keyword + " " + fmt.Sprintf(format, args...)))
-	b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason}})
-}
-
 func (b *Builder) ignoreCheck(at syntax.Position, keyword string) {
-	b.ignore(at, keyword, `is ignored: "drover config check" says why`)
+	b.Ignore(at, keyword, `is ignored: "drover config check" says why`)
 }
 
 func (b *Builder) ignoreFaulty(at syntax.Position, keyword, name string) {
-	b.ignore(at, keyword, `%s is ignored: "drover config check" says why`, name)
+	b.Ignore(at, keyword, `%s is ignored: "drover config check" says why`, name)
 }
 
 // refuseTracked reports an error for which a line of a track block is ignored.
 func (b *Builder) refuseTracked(t *tracker, s *syntax.Statement, format string, args ...any) {
 	reason := fmt.Sprintf(format, args...)
 	b.Errorf(s, "%s: it is ignored", reason)
-	b.ignore(s.At, t.keyword, "%s: %s", s.Keyword(), reason)
+	b.Ignore(s.At, t.keyword, "%s: %s", s.Keyword(), reason)
 }
 
 // ignoreUnknown records an unknown keyword if it is a track block, or one that VIPs or servers depend on, misspelt or in the wrong place.
-func (b *Builder) ignoreUnknown(s *syntax.Statement, suggestion string) {
+func (b *Builder) ignoreUnknown(s *syntax.Statement, where, suggestion string) {
 	meant := cmp.Or(suggestion, s.Keyword())
 	is := func(t *tracker) bool { return t.keyword == meant || t.keyword == s.Keyword() }
 	if slices.ContainsFunc([]*tracker{trackedInterface, trackedScript, trackedFile, trackedProcess, trackedBFD}, is) ||
 		slices.Contains([]string{"vrrp_instance", "virtual_ipaddress", "virtual_server", "real_server"}, meant) {
-		b.ignore(s.At, s.Keyword(), "is an unknown keyword%s", b.where())
+		b.Ignore(s.At, s.Keyword(), "is an unknown keyword%s", where)
 	}
 }
 
@@ -58,7 +49,7 @@ func (t *Track) lists() [5]trackList {
 func (b *Builder) ignoreAll(t *Track, why string) {
 	for _, list := range t.lists() {
 		for _, line := range list.lines {
-			b.ignore(line.At, list.kind.keyword, "%s: %s", line.Name, why)
+			b.Ignore(line.At, list.kind.keyword, "%s: %s", line.Name, why)
 		}
 	}
 }
@@ -79,13 +70,13 @@ func (b *Builder) ignoreDropped() {
 		if !slices.ContainsFunc(lists[:], func(l trackList) bool {
 			return l.kind == d.kind && slices.ContainsFunc(l.lines, func(t Tracked) bool { return t.Name == d.Name })
 		}) {
-			b.ignore(d.At, d.kind.keyword, "%s of %s: %s", d.Name, d.instance, d.why)
+			b.Ignore(d.At, d.kind.keyword, "%s of %s: %s", d.Name, d.instance, d.why)
 		}
 	}
 	for _, i := range b.vrrp.instances {
 		for _, t := range tracks[i.Name].Processes {
 			if i.Priority == 255 && t.Weight != 0 {
-				b.ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
+				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
 			}
 		}
 	}

@@ -60,7 +60,8 @@ func (b *Builder) warnMissingInterfaces(has func(string) bool) {
 		}
 		if !there[use.name] {
 			b.Config.lacksInterface = severity == syntax.Warning
-			b.report(use.statement, severity, fmt.Sprintf(format, use.name), "")
+			s := use.statement
+			b.Add(syntax.Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: fmt.Sprintf(format, use.name)})
 		}
 	}
 }

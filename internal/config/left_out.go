@@ -4,22 +4,20 @@ import (
 	"cmp"
 	"net/netip"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
-
-// A LeftOut is a real server, virtual server, health check or tracker that can never work, or an error in an allow line or in a
-// bgp, client_check, dns_zone or discover block. It is skipped, and the rest of the file is used.
-type LeftOut struct {
-	syntax.Finding
-	VirtualServer, RealServer string // their names in the model; both are empty for the other kinds
-}
 
 // leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty name (server) means that the
 // whole virtual server v is skipped.
 func (b *Builder) leaveOut(at syntax.Position, keyword string, v *virtualBuild, server, reason string) {
 	b.Warn(at, keyword, "%s: %s: it is left out", cmp.Or(server, v.title()), reason)
-	b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason}, v.Name, server})
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{
+		Finding:       syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason},
+		VirtualServer: v.Name,
+		RealServer:    server,
+	})
 }
 
 // InvalidAddress returns the reason why a real server can't have this address, or "" if it can. ip_vs rejects the same

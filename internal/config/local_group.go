@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -72,7 +73,7 @@ func (b *Builder) appendLocal(group []LocalAddress, s *syntax.Statement) []Local
 // looksLikeInterface reports whether a word can be an interface, and is no second address, port or end of a range. The host
 // need not have it, because a file from DPVS names a DPDK port.
 func looksLikeInterface(word string) bool {
-	return isInterfaceName(word) && strings.Trim(word, "0123456789.-") != ""
+	return parse.IsInterfaceName(word) && strings.Trim(word, "0123456789.-") != ""
 }
 
 // resolveLocal gives a virtual server the addresses of its local_address_group.

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
@@ -25,7 +26,7 @@ func (b *Builder) leaveOutMistakes() {
 		lines := map[syntax.Position]bool{}
 		addLines(lines, block)
 		i := slices.IndexFunc(b.Findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error && lines[f.At] })
-		if i < 0 || slices.ContainsFunc(b.Config.LeftOut, func(l LeftOut) bool { return l.At == b.Findings[i].At }) {
+		if i < 0 || slices.ContainsFunc(b.LeftOut, func(l parse.LeftOut) bool { return l.At == b.Findings[i].At }) {
 			continue
 		}
 		f := b.Findings[i]
@@ -37,7 +38,7 @@ func (b *Builder) leaveOutMistakes() {
 			head = head[:1]
 		}
 		f.Reason = charset.Readable(joined(head) + ": " + f.Reason)
-		b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: f})
+		b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: f})
 	}
 }
 

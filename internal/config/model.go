@@ -3,9 +3,9 @@ package config
 import (
 	"net/netip"
 	"reflect"
-	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -20,16 +20,16 @@ type Config struct {
 	Local          []LocalAddress // those in use that no VRRP instance and no static_ipaddress lists
 	VRRP           VRRP
 	BFD            []BFD
-	Files          []InitFile // track files to create when the director starts
-	Drover         Drover     // Drover's own settings
-	LeftOut        []LeftOut  // servers, checks and trackers in the file that can never work
+	Files          []InitFile      // track files to create when the director starts
+	Drover         Drover          // Drover's own settings
+	LeftOut        []parse.LeftOut // servers, checks and trackers in the file that can never work
 
 	parts          []*Part              // that it was loaded with
 	settings       map[reflect.Type]any // see Get
 	written        map[string]string    // see Written
 	pitfalls       []Pitfall
 	corrected      corrections // those that the model no longer shows
-	newEffects     []NewEffect
+	newEffects     []parse.NewEffect
 	lacksInterface bool // Load has warned of a missing interface
 
 	Redacted bool // set by Masked: its text and JSON hide the secrets in commands and URLs
@@ -71,7 +71,7 @@ type VirtualServer struct {
 	// pool's configured weight, and are Drover's own.
 	QuorumPercent, HysteresisPercent int
 
-	QuorumUp, QuorumDown *Script
+	QuorumUp, QuorumDown *syntax.Script
 	HASuspend            bool
 	SMTPAlert            bool
 	WeightByLoad         bool // weights follow the agents' load reports (Drover's own)
@@ -112,7 +112,7 @@ type RealServer struct {
 	Checks []checker.Check
 	// ViaMark is the firewall mark of the checks that go through the VIP (check_via), or 0 if none does.
 	ViaMark              uint32
-	NotifyUp, NotifyDown *Script
+	NotifyUp, NotifyDown *syntax.Script
 	SMTPAlert            bool
 
 	raw realRaw
@@ -122,14 +122,6 @@ type RealServer struct {
 type realRaw struct {
 	settings // what the checks inherit
 	checks   []CheckBlock
-}
-
-// A Script is a command to run, with the user and group to run it as.
-type Script struct {
-	At      syntax.Position
-	Command []string
-	User    string // by name or number; empty: the default
-	Group   string
 }
 
 // Global holds the settings of the global_defs block.
@@ -172,7 +164,7 @@ type FIFO struct {
 	Path   string
 	User   string // its owner; empty: the script's user, or script_user
 	Group  string
-	Script *Script
+	Script *syntax.Script
 }
 
 // FlushOnStop is the setting lvs_flush_on_stop [VS]: what the director removes when it stops.
@@ -204,12 +196,4 @@ type Webhook struct {
 	URL    string
 	Kind   string // "generic", "dingtalk", "wecom", "feishu"
 	Secret string // the signing secret for DingTalk and Feishu, or empty
-}
-
-// Quoted returns the command with each word in single quotes, as keepalived dumps it.
-func (s *Script) Quoted() string {
-	if s == nil {
-		return ""
-	}
-	return "'" + strings.Join(s.Command, "' '") + "'"
 }

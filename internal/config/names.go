@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // Written returns a name from the model as the file's original bytes. The model's names are always UTF-8, but scripts
@@ -96,3 +97,8 @@ func namesIn(block string, s *syntax.Statement) []string {
 	}
 	return nil
 }
+
+var validName = lazy.Compile(`^[A-Za-z0-9][\w.-]{0,62}$`)
+
+// ValidName reports whether a site, a discover block or an agent's offer may have this name.
+func ValidName(name string) bool { return validName.MatchString(name) }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -11,8 +12,9 @@ import (
 // lists them all.
 type Part struct {
 	Keyword string
-	Help    string     // its remark on the page of keywords
-	Tables  []AnyTable // for that page
+	Help    string // its remark on the page of keywords
+	// Sections returns the keywords of its blocks, for that page.
+	Sections func() []keyword.Section
 	// ShowErrors puts the first error of each block into Config.LeftOut, and so into the status.
 	ShowErrors bool
 	// Begin is called once by each Load, whether the file has the block or not.
@@ -40,15 +42,10 @@ const (
 )
 
 func (b *Builder) beginParts(parts []*Part) {
-	b.drover = droverBlock(parts, func(p *Part) readFunc {
-		part := p.Begin(b)
-		b.parts = append(b.parts, part)
-		read := func(_ *Builder, s *syntax.Statement) { part.Read(s) }
-		if p.ShowErrors {
-			return showErrors(read)
-		}
-		return read
-	})
+	b.drover = droverKeywords(parts)
+	for _, p := range parts {
+		b.parts = append(b.parts, p.Begin(b))
+	}
 }
 
 func (b *Builder) finishParts(stage Stage) {

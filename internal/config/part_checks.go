@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -26,30 +28,30 @@ func (b *Builder) ReadServer(s *syntax.Statement, port uint16) *Server {
 	server := &Server{statement: *s}
 	b.real = &server.real
 	b.real.At, b.real.addr = s.At, netip.AddrPortFrom(netip.Addr{}, port)
-	b.enter(realBlock, s)
+	parse.BlockOrEmpty(b, "real_server", realKeywords, s)
 	return server
 }
 
-// CheckRows returns the keywords that add a check to a Server. FILE_CHECK and BFD_CHECK are not among them.
-func CheckRows[B Building](at func(B) *Server) []Row[B] { return serverRows(poolChecks.rows, at) }
-
-// SettingRows returns the settings that the checks of a Server inherit, apart from those for their start.
-func SettingRows[B Building](at func(B) *Server) []Row[B] {
-	rows := slices.DeleteFunc(settingRows(0, func(b *Builder) *settings { return &b.real.settings }), func(r row) bool {
-		return !slices.Contains([]string{"delay_loop", "connect_timeout", "retry", "delay_before_retry"}, r.names)
-	})
-	return serverRows(append(rows, *poolSettings.find("virtualhost")), at)
+// CheckRows returns the keywords that add a check to a Server. FILE_CHECK and BFD_CHECK are not among them. at returns
+// the Builder that the part began with, and the Server.
+func CheckRows[T any](at func(*T) (*Builder, *Server)) keyword.Table[T] {
+	return serverRows(poolChecks, at)
 }
 
-func serverRows[B Building](rows []row, at func(B) *Server) (all []Row[B]) {
-	for _, r := range rows {
-		all = append(all, NewRow(r.names, r.remark, func(part B, s *syntax.Statement) {
-			b := part.builder()
-			b.real = &at(part).real
-			r.read(b, s)
-		}))
-	}
-	return all
+// SettingRows returns the settings that the checks of a Server inherit, apart from those for their start.
+func SettingRows[T any](at func(*T) (*Builder, *Server)) keyword.Table[T] {
+	all := settingRows(0, func(b *Builder) *settings { return &b.real.settings })
+	rows := only(all, "delay_loop", "connect_timeout", "retry", "delay_before_retry")
+	return serverRows(append(rows, *poolSettings.Find("virtualhost")), at)
+}
+
+// serverRows makes keywords of real_server apply to a part's Server.
+func serverRows[T any](table keyword.Table[Builder], at func(*T) (*Builder, *Server)) keyword.Table[T] {
+	return keyword.Embed(table, func(part *T) *Builder {
+		b, server := at(part)
+		b.real = &server.real
+		return b
+	})
 }
 
 // A Draft is a check of a Server as its block writes it, without defaults.

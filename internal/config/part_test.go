@@ -13,6 +13,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -29,15 +31,15 @@ type toy struct {
 	pool   string
 }
 
-func toyServer(b *toy) *config.Server { return &b.server }
+func toyServer(b *toy) (*config.Builder, *config.Server) { return b.Builder, &b.server }
 
-var toyBlock = &config.Table[*toy]{Name: "toy", Once: "size", Merged: true, Rows: slices.Concat([]config.Row[*toy]{
-	config.NewRow("size", "1 to 9", config.Integer(1, 9, func(b *toy) *int { return &b.size })),
-	config.NewRow("path", "", config.StorePath(func(b *toy) *string { return &b.path })),
-}, config.CheckRows(toyServer), config.SettingRows(toyServer))}
+var toyKeywords = slices.Concat(keyword.Table[toy]{
+	parse.Once("size", "1 to 9", parse.Int(1, 9, func(b *toy) *int { return &b.size })),
+	parse.Row("path", "", parse.Path(func(b *toy) *string { return &b.path })),
+}, config.CheckRows(toyServer), config.SettingRows(toyServer))
 
 func (b *toy) Read(s *syntax.Statement) {
-	toyBlock.ReadNamed(b, s)
+	parse.MergedBlock(b, "toy", toyKeywords, s)
 	config.Set(b.Config, b)
 }
 
@@ -50,8 +52,15 @@ func (b *toy) Finish(stage config.Stage) {
 }
 
 var toyPart = &config.Part{
-	Keyword: "toy", Help: "for tests", Tables: []config.AnyTable{toyBlock}, ShowErrors: true,
-	Begin: func(b *config.Builder) config.PartBuilder { return &toy{Builder: b} },
+	Keyword: "toy",
+	Help:    "for tests",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			toyKeywords.Section("toy"),
+		}
+	},
+	ShowErrors: true,
+	Begin:      func(b *config.Builder) config.PartBuilder { return &toy{Builder: b} },
 	Write: func(p *config.Writer, c *config.Config) {
 		if b := config.Get[*toy](c); b != nil {
 			p.Block("toy", b.path, func() { p.Value("size", b.size); p.Value("pool", b.pool); p.Check(&b.checks[0]) })

@@ -4,15 +4,17 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // proxyRows are the blocks of "drover proxy". This package only collects them: see Options.CheckProxy.
-var proxyRows = []row{
-	{"proxy", Acted, "settings of drover proxy: see proxy-keywords.md", (*Builder).keepForProxy},
-	{"pool", Acted, "NAME: servers of drover proxy", (*Builder).keepForProxy},
-	{"site", Acted, "NAME...: host names of drover proxy, and the rules for their requests", (*Builder).keepForProxy},
+var proxyRows = keyword.Table[Builder]{
+	parse.Row("proxy", "settings of drover proxy: see proxy-keywords.md", (*Builder).keepForProxy),
+	parse.Row("pool", "NAME: servers of drover proxy", (*Builder).keepForProxy),
+	parse.Row("site", "NAME...: host names of drover proxy, and the rules for their requests", (*Builder).keepForProxy),
 }
 
 func (b *Builder) keepForProxy(s *syntax.Statement) { b.proxy = append(b.proxy, *s) }
@@ -31,62 +33,79 @@ func ReadProxy(file string, o syntax.Options, parts []*Part) (*ProxyPart, []synt
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &Builder{Report: syntax.Report{Findings: findings}, Config: &Config{}}
-	access := []row{{"api_user api_group", Acted, "", func(b *Builder, s *syntax.Statement) {
-		before := len(b.Findings)
-		b.readAccess(s)
-		for i := before; i < len(b.Findings); i++ { // the user may exist only on the director
-			b.Findings[i].Severity, b.Findings[i].Advice = syntax.Warning, true
-		}
-	}}}
-	inDrover := &blockKind{name: "drover", rows: slices.Concat(proxyRows, access, skipped(droverBlock(parts, unread).rows))}
-	b.walk(&blockKind{rows: append([]row{{"drover", Acted, "", opens(inDrover)}}, skipped(rootBlock.rows)...)}, statements)
+
+	inDrover := slices.Concat(proxyRows, proxyAccessRows, skipped(droverKeywords(parts)))
+	droverRow := parse.Row("drover", "", func(b *Builder, s *syntax.Statement) {
+		parse.MergedBlock(b, "drover", inDrover, s)
+	})
+
+	b := &Builder{Config: &Config{}}
+	b.Findings = findings
+	parse.Lines(b, "", slices.Insert(skipped(rootKeywords), 0, droverRow), statements)
+
 	return &ProxyPart{b.proxy, b.Config.Drover.Access}, b.Findings, nil
 }
 
-// skipped returns rows that accept the same keywords, and read nothing.
-func skipped(rows []row) (same []row) {
-	for _, r := range rows {
-		same = append(same, row{names: r.names, status: Acted})
+var proxyAccessRows = keyword.Table[Builder]{parse.Row("api_user api_group", "", (*Builder).readProxyAccess)}
+
+// readProxyAccess is readAccess with advice in place of errors, because the user may exist only on the director.
+func (b *Builder) readProxyAccess(s *syntax.Statement) {
+	before := len(b.Findings)
+	b.readAccess(s)
+
+	for i := before; i < len(b.Findings); i++ {
+		b.Findings[i].Severity = syntax.Warning
+		b.Findings[i].Advice = true
 	}
-	return same
+}
+
+// skipped returns a table that accepts the same keywords, and reads nothing.
+func skipped(table keyword.Table[Builder]) keyword.Table[Builder] {
+	table = slices.Clone(table)
+	for i := range table {
+		table[i].Status = keyword.Acted
+		table[i].Read = func(*Builder, *keyword.Line) error { return nil }
+	}
+
+	return table
+}
+
+// only returns the rows with the given names, in the table's order.
+func only(table keyword.Table[Builder], names ...string) (rows keyword.Table[Builder]) {
+	for _, r := range table {
+		if slices.Contains(names, r.Name) {
+			rows = append(rows, r)
+		}
+	}
+
+	return rows
 }
 
 // IsRootKeyword reports whether a keyword belongs to the top level. keepalived acts on those even inside drover { }.
-func IsRootKeyword(keyword string) bool { return rootBlock.find(keyword) != nil }
+func IsRootKeyword(word string) bool { return rootKeywords.Find(word) != nil }
 
 // The keywords of a real server that work without a director. The other checks need its trackers and its data path.
 var (
-	poolSettings = &blockKind{name: "real_server", rows: slices.DeleteFunc(slices.Clone(realBlock.rows), func(r row) bool {
-		return !slices.Contains([]string{
-			"virtualhost", "delay_loop", "connect_timeout", "retry", "delay_before_retry", "warmup", "alpha", "log_all_failures",
-		}, r.names)
-	})}
-	poolChecks = &blockKind{name: "real_server", more: []*blockKind{poolSettings}, rows: slices.DeleteFunc(slices.Clone(checkRows), func(r row) bool {
-		return r.names == "FILE_CHECK" || r.names == "BFD_CHECK"
-	})}
+	poolSettings = only(realKeywords,
+		"virtualhost", "delay_loop", "connect_timeout", "retry", "delay_before_retry", "warmup", "alpha", "log_all_failures")
+	poolChecks = slices.DeleteFunc(slices.Clone(checkRows), func(r keyword.Row[Builder]) bool {
+		return r.Name == "FILE_CHECK" || r.Name == "BFD_CHECK"
+	})
+	poolServerKeywords = slices.Concat(poolChecks, poolSettings)
 )
 
 // CheckKeywords returns the keywords that ReadChecks takes: the settings that checks inherit, and the checks.
-func CheckKeywords() (settings, checks []string) {
-	for _, r := range poolSettings.rows {
-		settings = append(settings, r.names)
-	}
-	for _, r := range poolChecks.rows {
-		checks = append(checks, r.names)
-	}
-	return settings, checks
-}
+func CheckKeywords() (settings, checks []string) { return poolSettings.Names(), poolChecks.Names() }
 
 // ReadChecks builds the health checks of a server outside a virtual_server, as a real_server block does. pool has the
 // settings of the block around the server, and server its own settings and checks. The address in addr is not valid if
 // the server has a DNS name. global_defs and SSL have no effect on these checks.
 func ReadChecks(pool, server []syntax.Statement, addr netip.AddrPort) ([]checker.Check, []syntax.Finding) {
 	b := &Builder{Config: &Config{Global: defaultGlobal()}, secured: map[string]error{}, real: &realBuild{}}
-	b.walk(poolSettings, pool)
+	parse.Lines(b, "real_server", poolSettings, pool)
 	around := &virtualBuild{settings: b.real.settings}
 	b.real = &realBuild{addr: addr}
-	b.walk(poolChecks, server)
+	parse.Lines(b, "real_server", poolServerKeywords, server)
 	var checks []checker.Check
 	for _, c := range b.real.checks {
 		if c.via != nil && *c.via {

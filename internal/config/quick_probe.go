@@ -1,9 +1,13 @@
 package config
 
-import "github.com/drover-lvs/drover/internal/lvs"
+import (
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
 
-var quickProbeRows = []row{
-	{"quick_probe", Acted, "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", StoreBool(func(b *Builder) *bool { return &virtual(b).quickProbe })},
+var quickProbeRows = keyword.Table[Builder]{
+	parse.Once("quick_probe", "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", parse.Bool(func(b *Builder) *bool { return &virtual(b).quickProbe })),
 }
 
 // resolveQuickProbe sets the flag of quick_probe, or warns why it can't apply.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -25,22 +27,22 @@ type realBuild struct {
 	checks    []*checkBuild
 }
 
-var realBlock = &blockKind{name: "real_server", rows: slices.Concat([]row{
-	{"weight", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int {
+var realKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("weight", "", parse.Int(0, math.MaxInt32, func(b *Builder) *int {
 		b.real.weight = new(int)
 		return b.real.weight
-	})},
-	{"lvs_method", Acted, "", readMethod(func(b *Builder) **method { return &b.real.method })},
-	{"uthreshold", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int { return &b.real.upper })},
-	{"lthreshold", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int { return &b.real.lower })},
-	{"inhibit_on_failure", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.real.inhibit })},
-	{"notify_up", Acted, "", program(func(b *Builder) **Script { return &b.real.NotifyUp })},
-	{"notify_down", Acted, "", program(func(b *Builder) **Script { return &b.real.NotifyDown })},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.real.smtpAlert })},
-	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &b.real.settings.virtualHost })},
-	{"snmp_name", Acted, "", storeText(func(b *Builder) *string { return &b.real.SNMPName })},
-	{"slow_start", Acted, "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration { return &b.real.slowStart })},
-}, checkRows, settingRows(1, func(b *Builder) *settings { return &b.real.settings }))}
+	})),
+	parse.Row("lvs_method", "", readMethod(func(b *Builder) **method { return &b.real.method })),
+	parse.Row("uthreshold", "", parse.Int(0, math.MaxInt32, func(b *Builder) *int { return &b.real.upper })),
+	parse.Row("lthreshold", "", parse.Int(0, math.MaxInt32, func(b *Builder) *int { return &b.real.lower })),
+	parse.Row("inhibit_on_failure", "", parse.OptionalBool(func(b *Builder) **bool { return &b.real.inhibit })),
+	parse.Row("notify_up", "", parse.Program(func(b *Builder) **syntax.Script { return &b.real.NotifyUp })),
+	parse.Row("notify_down", "", parse.Program(func(b *Builder) **syntax.Script { return &b.real.NotifyDown })),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.real.smtpAlert })),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.real.settings.virtualHost })),
+	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &b.real.SNMPName })),
+	parse.Once("slow_start", "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration { return &b.real.slowStart })),
+}, checkRows, serverSettingRows(func(b *Builder) *settings { return &b.real.settings }))
 
 // readReal reads a real_server block.
 func (b *Builder) readReal(s *syntax.Statement) {
@@ -55,7 +57,7 @@ func (b *Builder) readReal(s *syntax.Statement) {
 	r := &realBuild{addr: addr}
 	r.At = s.At
 	b.real = r
-	b.enter(realBlock, s)
+	parse.BlockOrEmpty(b, "real_server", realKeywords, s)
 	b.real = nil
 	virtual(b).reals = append(virtual(b).reals, r)
 }
@@ -71,4 +73,23 @@ func (m *method) destination(addr netip.AddrPort, weight int) lvs.Destination {
 		Addr: addr, Weight: int32(weight), Forwarding: m.forwarding,
 		TunnelType: m.tunnel, TunnelPort: m.port, TunnelFlags: m.flags,
 	}
+}
+
+// endpoint parses "ADDRESS [PORT]", starting at word i of the statement.
+func (b *Builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
+	if len(s.Words) <= i {
+		b.Errorf(s, "expected an address, and a port")
+		return netip.AddrPort{}, false
+	}
+	a, ok := b.Address(s, s.Words[i])
+	if !ok {
+		return netip.AddrPort{}, false
+	}
+	port := 0
+	if len(s.Words) > i+1 {
+		if port, ok = b.NumberIn(s, s.Words[i+1], 0, 65535); !ok {
+			return netip.AddrPort{}, false
+		}
+	}
+	return netip.AddrPortFrom(a, uint16(port)), true
 }

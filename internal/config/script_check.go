@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 	"github.com/drover-lvs/drover/internal/text/charset"
@@ -15,13 +16,13 @@ import (
 // missing programs of vrrp_script and MISC_CHECK, which have warnings of their own.
 func (b *Builder) warnFlawedScripts() {
 	c, seen := b.Config, map[string]bool{}
-	check := func(s *Script, keyword string, mayBeMissing bool) {
+	check := func(s *syntax.Script, keyword string, mayBeMissing bool) {
 		program := s.Command[0]
 		if seen[keyword+program] || strings.HasPrefix(program, "<") {
 			return
 		}
 		seen[keyword+program] = true
-		if err := who.Check(program); err != nil && (!mayBeMissing || s.exists()) {
+		if err := who.Check(program); err != nil && (!mayBeMissing || scriptExists(s)) {
 			b.Findings = append(b.Findings, syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: keyword, Reason: err.Error(), Advice: true})
 		}
 	}
@@ -39,7 +40,7 @@ func (b *Builder) warnFlawedScripts() {
 			r := &c.VirtualServers[i].RealServers[j]
 			for k := range r.Checks {
 				if m := r.Checks[k].Misc; m != nil {
-					check(&Script{At: r.At, Command: m.Command}, "MISC_CHECK", true)
+					check(&syntax.Script{At: r.At, Command: m.Command}, "MISC_CHECK", true)
 				}
 			}
 		}
@@ -50,5 +51,5 @@ func (b *Builder) warnFlawedScripts() {
 // VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
 func (b *Builder) leaveOutScript(s *TrackScript, insecure error) {
 	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
-	b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
 }

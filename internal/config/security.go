@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 )
 
@@ -39,7 +40,7 @@ func (b *Builder) warnInsecure() {
 	}
 }
 
-func (g *Global) fifoScripts() (all []*Script) {
+func (g *Global) fifoScripts() (all []*syntax.Script) {
 	for _, f := range []*FIFO{g.NotifyFIFO, g.LVSNotifyFIFO, g.VRRPNotifyFIFO} {
 		if f != nil && f.Script != nil {
 			all = append(all, f.Script)
@@ -48,13 +49,13 @@ func (g *Global) fifoScripts() (all []*Script) {
 	return all
 }
 
-func (p *Process) scripts() []*Script {
-	return slices.DeleteFunc([]*Script{p.Startup.Script, p.Shutdown.Script}, func(s *Script) bool { return s == nil })
+func (p *Process) scripts() []*syntax.Script {
+	return slices.DeleteFunc([]*syntax.Script{p.Startup.Script, p.Shutdown.Script}, func(s *syntax.Script) bool { return s == nil })
 }
 
 // notifyScripts returns the notify scripts of all virtual servers, real servers, VRRP instances and sync groups.
-func (c *Config) notifyScripts() (all []*Script) {
-	add := func(scripts ...*Script) {
+func (c *Config) notifyScripts() (all []*syntax.Script) {
+	add := func(scripts ...*syntax.Script) {
 		for _, s := range scripts {
 			if s != nil {
 				all = append(all, s)

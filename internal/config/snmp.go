@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
@@ -21,24 +23,24 @@ type SNMP struct {
 func (s *SNMP) On() bool { return s.VRRP || s.Checker || s.RFCv2 || s.RFCv3 }
 
 func enableSNMP(enable func(*SNMP)) readFunc {
-	return since("0.4.0", "the director connects to snmpd, and serves this MIB", func(b *Builder, _ *syntax.Statement) { enable(&global(b).SNMP) })
+	return parse.Since("0.4.0", "the director connects to snmpd, and serves this MIB", func(b *Builder, _ *syntax.Statement) { enable(&global(b).SNMP) })
 }
 
-var snmpGlobals = &blockKind{name: "global_defs", rows: []row{
-	{"enable_snmp_vrrp enable_snmp_keepalived", Acted, "serves the VRRP tables of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) { s.VRRP = true })},
-	{"enable_snmp_checker", Acted, "serves its virtual and real servers", enableSNMP(func(s *SNMP) { s.Checker = true })},
-	{"enable_snmp_rfcv2", Acted, "serves the MIB of RFC 2787", enableSNMP(func(s *SNMP) { s.RFCv2 = true })},
-	{"enable_snmp_rfcv3", Acted, "serves the MIB of RFC 6527", enableSNMP(func(s *SNMP) { s.RFCv3 = true })},
-	{"enable_snmp_rfc", Acted, "serves both", enableSNMP(func(s *SNMP) { s.RFCv2, s.RFCv3 = true, true })},
-	{"enable_traps", Acted, "", since("0.4.0", "snmpd sends traps for the MIBs that the director serves", func(b *Builder, _ *syntax.Statement) { global(b).SNMP.Traps = true })},
-	{"snmp_socket", Acted, "snmpd's agentXSocket: a path, tcp:HOST:PORT or udp:HOST:PORT", (*Builder).readSNMPSocket},
-	{"snmp_vs_stats_update_interval snmp_rs_stats_update_interval", Acted, "how old the counters may be; the shorter one applies to both", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, time.Millisecond, 30*time.Second); ok {
+var snmpGlobals = keyword.Table[Builder]{
+	parse.Row("enable_snmp_vrrp enable_snmp_keepalived", "serves the VRRP tables of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) { s.VRRP = true })),
+	parse.Row("enable_snmp_checker", "serves its virtual and real servers", enableSNMP(func(s *SNMP) { s.Checker = true })),
+	parse.Row("enable_snmp_rfcv2", "serves the MIB of RFC 2787", enableSNMP(func(s *SNMP) { s.RFCv2 = true })),
+	parse.Row("enable_snmp_rfcv3", "serves the MIB of RFC 6527", enableSNMP(func(s *SNMP) { s.RFCv3 = true })),
+	parse.Row("enable_snmp_rfc", "serves both", enableSNMP(func(s *SNMP) { s.RFCv2, s.RFCv3 = true, true })),
+	parse.Row("enable_traps", "", parse.Since("0.4.0", "snmpd sends traps for the MIBs that the director serves", func(b *Builder, _ *syntax.Statement) { global(b).SNMP.Traps = true })),
+	parse.Row("snmp_socket", "snmpd's agentXSocket: a path, tcp:HOST:PORT or udp:HOST:PORT", (*Builder).readSNMPSocket),
+	parse.Row("snmp_vs_stats_update_interval snmp_rs_stats_update_interval", "how old the counters may be; the shorter one applies to both", func(b *Builder, s *syntax.Statement) {
+		if d, ok := b.Timer(s, time.Millisecond, 30*time.Second); ok {
 			snmp := &global(b).SNMP
 			snmp.Refresh = min(d, cmp.Or(snmp.Refresh, d))
 		}
-	}},
-}}
+	}),
+}
 
 func (b *Builder) readSNMPSocket(s *syntax.Statement) {
 	switch socket := &global(b).SNMP.Socket; {
@@ -49,7 +51,7 @@ func (b *Builder) readSNMPSocket(s *syntax.Statement) {
 	default:
 		*socket = s.Words[1]
 		if _, _, err := agentx.ParseSocket(*socket); err != nil { // keepalived accepts any text
-			b.report(s, syntax.Note, err.Error(), "")
+			b.Note(s, err.Error())
 		}
 	}
 }

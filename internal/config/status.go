@@ -38,17 +38,17 @@ func (c *Config) runsScripts() bool {
 	for i := range c.VirtualServers {
 		for j := range c.VirtualServers[i].RealServers {
 			for _, check := range c.VirtualServers[i].RealServers[j].Checks {
-				if check.Misc != nil && (&Script{Command: check.Misc.Command}).exists() {
+				if check.Misc != nil && scriptExists(&syntax.Script{Command: check.Misc.Command}) {
 					return true
 				}
 			}
 		}
 	}
-	return slices.ContainsFunc(c.notifyScripts(), (*Script).exists) ||
-		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s TrackScript) bool { return s.Script.exists() })
+	return slices.ContainsFunc(c.notifyScripts(), scriptExists) ||
+		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s TrackScript) bool { return scriptExists(s.Script) })
 }
 
-func (s *Script) exists() bool {
+func scriptExists(s *syntax.Script) bool {
 	if s == nil {
 		return false
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -19,8 +20,8 @@ func (b *Builder) readSyncDaemon(s *syntax.Statement) {
 	switch {
 	case name == "":
 		return
-	case len(name) > maxInterface:
-		b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
+	case len(name) > parse.MaxInterfaceName:
+		b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, parse.MaxInterfaceName)
 		return
 	case global(b).Sync != nil:
 		b.Errorf(s, "it is already set: this one is ignored")

@@ -4,6 +4,8 @@ import (
 	"math"
 	"os"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -18,24 +20,24 @@ type trackFile struct {
 	order     int // among the track_file blocks
 }
 
-var trackFileBlock = &blockKind{name: "track_file", rows: []row{
-	{"file", Acted, "", func(b *Builder, s *syntax.Statement) {
+var trackFileKeywords = keyword.Table[Builder]{
+	parse.Row("file", "", func(b *Builder, s *syntax.Statement) {
 		if b.file.path != "" {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
 		b.file.path = b.Text(s)
-	}},
-	{"weight", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("weight", "", func(b *Builder, s *syntax.Statement) {
 		if b.file.weightSet {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
-		if n, reverse, ok := b.weight(s, s.Values(), 254); ok {
+		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
 			b.file.weight, b.file.reverse, b.file.weightSet = n, reverse, true
 		}
-	}},
-	{"init_file", Acted, "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("init_file", "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *Builder, s *syntax.Statement) {
 		n := 0
 		for _, word := range s.Values() {
 			if word == "overwrite" {
@@ -48,8 +50,8 @@ var trackFileBlock = &blockKind{name: "track_file", rows: []row{
 			}
 		}
 		b.file.initial = &n
-	}},
-}}
+	}),
+}
 
 // InitialNumber returns the number that init_file would write to the file at path, if the director started now.
 func (c *Config) InitialNumber(path string) (number int, written bool) {
@@ -70,7 +72,7 @@ func (b *Builder) readTrackFile(s *syntax.Statement) {
 		return
 	}
 	b.file = &trackFile{weight: 1, order: len(b.files)}
-	b.enter(trackFileBlock, s)
+	parse.BlockOrEmpty(b, "track_file", trackFileKeywords, s)
 	if b.file.path == "" {
 		b.Errorf(s, "%s: no file", name)
 	} else {

@@ -1,12 +1,15 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"net/netip"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -22,20 +25,13 @@ type settings struct {
 
 // or returns s with its unset options taken from the enclosing block's.
 func (s settings) or(around settings) settings {
-	s.alpha, s.logAll, s.via = orElse(s.alpha, around.alpha), orElse(s.logAll, around.logAll), orElse(s.via, around.via)
-	s.timeout, s.retryDelay = orElse(s.timeout, around.timeout), orElse(s.retryDelay, around.retryDelay)
-	s.warmup, s.delay, s.retry = orElse(s.warmup, around.warmup), orElse(s.delay, around.delay), orElse(s.retry, around.retry)
+	s.alpha, s.logAll, s.via = cmp.Or(s.alpha, around.alpha), cmp.Or(s.logAll, around.logAll), cmp.Or(s.via, around.via)
+	s.timeout, s.retryDelay = cmp.Or(s.timeout, around.timeout), cmp.Or(s.retryDelay, around.retryDelay)
+	s.warmup, s.delay, s.retry = cmp.Or(s.warmup, around.warmup), cmp.Or(s.delay, around.delay), cmp.Or(s.retry, around.retry)
 	if s.virtualHost == "" {
 		s.virtualHost = around.virtualHost
 	}
 	return s
-}
-
-func orElse[T any](value, otherwise *T) *T {
-	if value != nil {
-		return value
-	}
-	return otherwise
 }
 
 // A virtualBuild is a virtual server that is still being parsed. Whatever depends on later lines is resolved in
@@ -78,26 +74,26 @@ func virtual(b *Builder) *virtualBuild { return b.virtual }
 
 // settingRows returns the keywords that a check inherits from its real or virtual server, such as delay_loop. retries is
 // the lowest value allowed for the keyword retry: keepalived accepts 0 only inside a check.
-func settingRows(retries int, at func(*Builder) *settings) []row {
-	return []row{
-		{"delay_loop", Acted, "", duration(time.Millisecond, maxTimer, func(b *Builder) **time.Duration { return &at(b).delay })},
-		{"connect_timeout", Acted, "", duration(time.Millisecond, maxTimer, func(b *Builder) **time.Duration { return &at(b).timeout })},
-		{"retry", Acted, "", func(b *Builder, s *syntax.Statement) {
+func settingRows(retries int, at func(*Builder) *settings) keyword.Table[Builder] {
+	return keyword.Table[Builder]{
+		parse.Row("delay_loop", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).delay })),
+		parse.Row("connect_timeout", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).timeout })),
+		parse.Row("retry", "", func(b *Builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, retries, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
-		}},
-		{"nb_get_retry nb_sock_retry", Acted, "the old names of retry, with a warning", func(b *Builder, s *syntax.Statement) {
+		}),
+		parse.Row("nb_get_retry nb_sock_retry", "the old names of retry, with a warning", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "its name is retry now")
 			if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
-		}},
-		{"delay_before_retry", Acted, "", duration(0, maxTimer, func(b *Builder) **time.Duration { return &at(b).retryDelay })},
-		{"warmup", Acted, "", duration(0, maxTimer, func(b *Builder) **time.Duration { return &at(b).warmup })},
-		{"alpha", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &at(b).alpha })},
-		{"log_all_failures", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &at(b).logAll })},
-		{"check_via", Acted, "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *Builder, s *syntax.Statement) {
+		}),
+		parse.Row("delay_before_retry", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).retryDelay })),
+		parse.Row("warmup", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).warmup })),
+		parse.Row("alpha", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).alpha })),
+		parse.Row("log_all_failures", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).logAll })),
+		parse.Row("check_via", "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *Builder, s *syntax.Statement) {
 			switch text := b.Text(s); text {
 			case "vip", "server":
 				via := text == "vip"
@@ -106,64 +102,71 @@ func settingRows(retries int, at func(*Builder) *settings) []row {
 			default:
 				b.Errorf(s, "%q: expected vip or server", text)
 			}
-		}},
+		}),
 	}
 }
 
-var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
-	{"lb_algo lvs_sched", Acted, "", (*Builder).readScheduler},
-	{"lb_kind lvs_method", Acted, "", readMethod(func(b *Builder) **method { return &virtual(b).method })},
-	{"protocol", Acted, "", (*Builder).readProtocol},
-	{"persistence_timeout", Acted, "", (*Builder).readPersistence},
-	{"persistence_granularity", Acted, "", (*Builder).readGranularity},
-	{"persistence_engine", Refused, "persistence engines are not supported: persistence goes by client address", nil},
-	{"ops", Acted, "", flag(lvs.OnePacket)},
-	{"flag-1", Acted, "", flag(lvs.SchedFlag1)},
-	{"flag-2", Acted, "", flag(lvs.SchedFlag2)},
-	{"flag-3", Acted, "", flag(lvs.SchedFlag3)},
-	{"sh-fallback", Acted, "", flagOf("sh", lvs.SchedFlag1)},
-	{"sh-port", Acted, "", flagOf("sh", lvs.SchedFlag2)},
-	{"mh-fallback", Acted, "", flagOf("mh", lvs.SchedFlag1)},
-	{"mh-port", Acted, "", flagOf("mh", lvs.SchedFlag2)},
-	{"hashed", Noted, "it does nothing in keepalived either", flagOf("sh", 0)},
-	{"ip_family", Acted, "", (*Builder).readFamily},
-	{"ha_suspend", Acted, "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool { return &virtual(b).HASuspend })},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &virtual(b).smtpAlert })},
-	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &virtual(b).settings.virtualHost })},
-	{"snmp_name", Acted, "", storeText(func(b *Builder) *string { return &virtual(b).SNMPName })},
-	{"omega", Acted, "", looseBool(func(b *Builder) *bool { return &virtual(b).Omega })},
-	{"weight", Acted, "for real servers that don't set their own", Integer(0, math.MaxInt32, func(b *Builder) *int { return &virtual(b).weight })},
-	{"quorum", Acted, "also in percent of the configured weights, as 60%", (*Builder).readQuorum},
-	{"alpha", Acted, "", func(b *Builder, s *syntax.Statement) {
+// serverSettingRows returns the settingRows of a virtual or real server, where a second check_via gets a warning.
+func serverSettingRows(at func(*Builder) *settings) keyword.Table[Builder] {
+	table := settingRows(1, at)
+	table.Find("check_via").Repeats = false
+	return table
+}
+
+var virtualKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("lb_algo lvs_sched", "", (*Builder).readScheduler),
+	parse.Row("lb_kind lvs_method", "", readMethod(func(b *Builder) **method { return &virtual(b).method })),
+	parse.Row("protocol", "", (*Builder).readProtocol),
+	parse.Row("persistence_timeout", "", (*Builder).readPersistence),
+	parse.Row("persistence_granularity", "", (*Builder).readGranularity),
+	parse.Refused[Builder]("persistence_engine", "persistence engines are not supported: persistence goes by client address"),
+	parse.Row("ops", "", flag(lvs.OnePacket)),
+	parse.Row("flag-1", "", flag(lvs.SchedFlag1)),
+	parse.Row("flag-2", "", flag(lvs.SchedFlag2)),
+	parse.Row("flag-3", "", flag(lvs.SchedFlag3)),
+	parse.Row("sh-fallback", "", flagOf("sh", lvs.SchedFlag1)),
+	parse.Row("sh-port", "", flagOf("sh", lvs.SchedFlag2)),
+	parse.Row("mh-fallback", "", flagOf("mh", lvs.SchedFlag1)),
+	parse.Row("mh-port", "", flagOf("mh", lvs.SchedFlag2)),
+	parse.Noted("hashed", "it does nothing in keepalived either", flagOf("sh", 0)),
+	parse.Row("ip_family", "", (*Builder).readFamily),
+	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool { return &virtual(b).HASuspend })),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &virtual(b).smtpAlert })),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &virtual(b).settings.virtualHost })),
+	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &virtual(b).SNMPName })),
+	parse.Row("omega", "", looseBool(func(b *Builder) *bool { return &virtual(b).Omega })),
+	parse.Row("weight", "for real servers that don't set their own", parse.Int(0, math.MaxInt32, func(b *Builder) *int { return &virtual(b).weight })),
+	parse.Row("quorum", "also in percent of the configured weights, as 60%", (*Builder).readQuorum),
+	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
 		virtual(b).settings.alpha = new(bool)
 		looseBool(func(b *Builder) *bool { return virtual(b).settings.alpha })(b, s)
-	}},
-	{"hysteresis", Acted, "also in percent", (*Builder).readHysteresis},
-	{"quorum_up", Acted, "", program(func(b *Builder) **Script { return &virtual(b).QuorumUp })},
-	{"quorum_down", Acted, "", program(func(b *Builder) **Script { return &virtual(b).QuorumDown })},
-	{"sorry_server", Acted, "", (*Builder).readSorry},
-	{"sorry_server_inhibit", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("hysteresis", "also in percent", (*Builder).readHysteresis),
+	parse.Row("quorum_up", "", parse.Program(func(b *Builder) **syntax.Script { return &virtual(b).QuorumUp })),
+	parse.Row("quorum_down", "", parse.Program(func(b *Builder) **syntax.Script { return &virtual(b).QuorumDown })),
+	parse.Row("sorry_server", "", (*Builder).readSorry),
+	parse.Row("sorry_server_inhibit", "", func(b *Builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
 		looseBool(func(b *Builder) *bool { return &virtual(b).sorryInhibit })(b, s)
-	}},
-	{"sorry_server_lvs_method", Acted, "", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("sorry_server_lvs_method", "", func(b *Builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
 		readMethod(func(b *Builder) **method { return &virtual(b).sorryBy })(b, s)
-	}},
-	{"inhibit_on_failure", Acted, "", looseBool(func(b *Builder) *bool { return &virtual(b).inhibit })},
-	{"real_server", Acted, "", (*Builder).readReal},
-	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("inhibit_on_failure", "", looseBool(func(b *Builder) *bool { return &virtual(b).inhibit })),
+	parse.Row("real_server", "", (*Builder).readReal),
+	parse.Once("slow_start", "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, 0); ok {
 			virtual(b).slowStart = d
 		}
-	}},
-}, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *Builder) *settings { return &virtual(b).settings }))}
+	}),
+}, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, serverSettingRows(func(b *Builder) *settings { return &virtual(b).settings }))
 
 // readVirtual reads a virtual_server block.
 func (b *Builder) readVirtual(s *syntax.Statement) {
@@ -198,7 +201,7 @@ func (b *Builder) readVirtual(s *syntax.Statement) {
 		return
 	}
 	b.virtual = v
-	b.enter(virtualBlock, s)
+	parse.BlockOrEmpty(b, "virtual_server", virtualKeywords, s)
 	b.findLostAllow(s.Block, false)
 	b.virtual = nil
 	b.servers = append(b.servers, v)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
-	"github.com/drover-lvs/drover/internal/text/english"
 )
 
 var schedulers = strings.Fields("rr wrr lc wlc lblc lblcr sh mh dh fo ovf sed nq twos")
@@ -23,22 +22,12 @@ func (b *Builder) readScheduler(s *syntax.Statement) {
 		return
 	}
 	if name != "" && !slices.Contains(schedulers, name) {
-		b.report(s, syntax.Error, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), nearest(name, schedulers))
+		b.ErrorNear(s, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), name, schedulers)
 		return
 	}
 	if name != "" {
 		virtual(b).Template.Scheduler = name
 	}
-}
-
-func nearest(word string, list []string) string {
-	best, distance := "", 3
-	for _, name := range list {
-		if d := english.TypoDistance(word, name); d < distance {
-			best, distance = name, d
-		}
-	}
-	return best
 }
 
 func (b *Builder) readProtocol(s *syntax.Statement) {
@@ -106,7 +95,7 @@ func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
 		case scheduler:
 			virtual(b).Template.Flags |= bit
 		case "sh", "mh":
-			b.report(s, syntax.Note, "it has no effect for "+name, "")
+			b.Note(s, "it has no effect for "+name)
 		default:
 			b.Errorf(s, "it is for lvs_sched %s, which must come before: it is ignored", scheduler)
 		}
@@ -159,5 +148,28 @@ func (b *Builder) readSorry(s *syntax.Statement) {
 	if addr, ok := b.endpoint(s, 1); ok {
 		virtual(b).sorryAddr = &addr
 		virtual(b).sorryAt = s.At
+	}
+}
+
+// looseBool returns a readFunc for a boolean keyword whose value keepalived ignores. Any word but off, false and no
+// means true.
+func looseBool(at func(*Builder) *bool) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		value := true
+		if len(s.Words) > 1 {
+			switch s.Words[1] {
+			case "off", "false", "no":
+				value = false
+			}
+		}
+		*at(b) = value
+	}
+}
+
+func ownDuration(least time.Duration, at func(*Builder) **time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		if d, ok := b.OwnTimer(s, least); ok {
+			*at(b) = &d
+		}
 	}
 }

@@ -139,10 +139,10 @@ type VMAC struct {
 
 // Notify holds the scripts that run when an instance or a sync group changes state.
 type Notify struct {
-	Any, Master, Backup, Fault, Stop, Deleted *Script
-	LowerPriority                             *Script // notify_master_rx_lower_pri
-	ReportDeleted                             bool    // notify_deleted: report DELETED instead of FAULT
-	Priority                                  bool    // notify_priority_changes
+	Any, Master, Backup, Fault, Stop, Deleted *syntax.Script
+	LowerPriority                             *syntax.Script // notify_master_rx_lower_pri
+	ReportDeleted                             bool           // notify_deleted: report DELETED instead of FAULT
+	Priority                                  bool           // notify_priority_changes
 }
 
 // A SyncGroup is a vrrp_sync_group block: instances that are MASTER together.

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"net/netip"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -38,16 +40,16 @@ var scopes = map[string]int{"global": 0, "site": 200, "link": 253, "host": 254, 
 // vips returns the readFunc for a block of addresses. With oneFamily, as for virtual_ipaddress, all must have the
 // instance's address family.
 func vips(at func(*Builder) *[]VIP, oneFamily bool) readFunc {
-	kind := &blockKind{name: "virtual_ipaddress", word: func(b *Builder, s *syntax.Statement) {
+	readLine := func(b *Builder, s *syntax.Statement) {
 		if v, ok := b.readVIP(s); ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
 			*at(b) = append(*at(b), v)
 		} else {
 			b.ignoreFaulty(s.At, "address", s.Keyword())
 		}
-	}}
+	}
 	return func(b *Builder, s *syntax.Statement) {
-		b.warnValues(s)
-		b.enter(kind, s)
+		b.WarnValues(s)
+		parse.List(b, s, readLine)
 	}
 }
 
@@ -120,8 +122,8 @@ func (b *Builder) vipOption(s *syntax.Statement, v *VIP, name, value string) boo
 			b.Errorf(s, "scope %q: expected global, site, link, host, nowhere or a number to 255", value)
 		}
 	case "label":
-		if len(value) > maxInterface { // the kernel would refuse the address
-			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label", value, maxInterface)
+		if len(value) > parse.MaxInterfaceName { // the kernel would refuse the address
+			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label", value, parse.MaxInterfaceName)
 			b.Findings = append(b.Findings, s.Advise(reason))
 			break
 		}
@@ -158,7 +160,7 @@ func parseScope(text string) (int, bool) {
 // broadcast reads the value of brd: an address, "+" or "-". It returns false if the VIP must be dropped, such as an
 // IPv6 address, which has no broadcast.
 func (b *Builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
-	a, ok := ParseAddress(value)
+	a, ok := parse.Addr(value)
 	switch {
 	case v.Prefix.Addr().Is6():
 		b.Errorf(s, "an IPv6 address has no broadcast: it is not used")
@@ -211,4 +213,21 @@ func (v *VIP) BroadcastAddr() netip.Addr {
 		b[i/8] |= 0x80 >> (i % 8)
 	}
 	return netip.AddrFrom4(b)
+}
+
+// prefix parses "ADDRESS[/LENGTH]". A missing or invalid length means a single host.
+func (b *Builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) {
+	host, length, cut := strings.Cut(text, "/")
+	a, err := netip.ParseAddr(host)
+	if err != nil {
+		b.Errorf(s, "%q: expected an IP address", host)
+		return netip.Prefix{}, false
+	}
+	bits := a.BitLen()
+	if cut {
+		if n, ok := b.NumberIn(s, length, 0, a.BitLen()); ok {
+			bits = n
+		}
+	}
+	return netip.PrefixFrom(a, bits), true
 }

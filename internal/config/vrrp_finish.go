@@ -54,15 +54,15 @@ type vrid struct {
 
 func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	d := defaults(b)
-	i.Strict = *orElse(i.strict, &d.Strict)
-	i.LowerNoAdvert = *orElse(i.lower, new(d.LowerPrioNoAdvert || i.Strict))
-	i.HigherSend = *orElse(i.higher, &d.HigherPrioSend)
-	i.SkipCheckAddr = *orElse(i.skip, &d.SkipCheckAddr)
-	i.ChecksumAsV2 = *orElse(i.checksumAsV2, &d.ChecksumAsV2)
+	i.Strict = *cmp.Or(i.strict, &d.Strict)
+	i.LowerNoAdvert = *cmp.Or(i.lower, new(d.LowerPrioNoAdvert || i.Strict))
+	i.HigherSend = *cmp.Or(i.higher, &d.HigherPrioSend)
+	i.SkipCheckAddr = *cmp.Or(i.skip, &d.SkipCheckAddr)
+	i.ChecksumAsV2 = *cmp.Or(i.checksumAsV2, &d.ChecksumAsV2)
 	i.CheckSource = i.CheckSource || d.CheckUnicastSource
-	i.DownTimerAdverts = *orElse(i.down, &d.DownTimerAdverts)
+	i.DownTimerAdverts = *cmp.Or(i.down, &d.DownTimerAdverts)
 	i.GARP = i.garp.or(d.GARP)
-	i.SMTPAlert = *orElse(i.alerts, orElse(b.Config.Global.SMTPAlertVRRP, orElse(b.Config.Global.SMTPAlert, new(false))))
+	i.SMTPAlert = *cmp.Or(i.alerts, b.Config.Global.SMTPAlertVRRP, b.Config.Global.SMTPAlert, new(false))
 	i.Notify.Priority = i.Notify.Priority || d.NotifyPriority
 	if i.Interface == "" {
 		b.resolveNoInterface(i)
@@ -129,7 +129,7 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 	if i.Master {
 		i.Priority = 255
 	}
-	i.Priority = *orElse(i.priority, &i.Priority)
+	i.Priority = *cmp.Or(i.priority, &i.Priority)
 	if i.Master && i.auth.AH {
 		b.Warn(i.At, "state", "%s: it can't start as MASTER with auth_type AH: it starts as BACKUP", i.Name)
 		i.Master = false
@@ -152,14 +152,14 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 // resolveVersion sets an instance's VRRP version, and adjusts the advert interval and the authentication to what that
 // version allows.
 func (b *Builder) resolveVersion(i *instanceBuild) {
-	i.Version = *orElse(i.version, &defaults(b).Version)
+	i.Version = *cmp.Or(i.version, &defaults(b).Version)
 	if i.Family == lvs.IPv6 {
 		if i.Strict && i.version != nil && i.Version == 2 {
 			b.Warn(i.At, "version", "%s: IPv6 needs version 3", i.Name)
 		}
 		i.Version = 3
 	}
-	i.Advert = *orElse(i.advert, new(time.Second))
+	i.Advert = *cmp.Or(i.advert, new(time.Second))
 	unit, most := time.Second, 255*time.Second
 	if i.Version == 3 {
 		unit, most = 10*time.Millisecond, 40950*time.Millisecond
@@ -225,7 +225,7 @@ func (b *Builder) resolveVMAC(i *instanceBuild) {
 // applyStrict resets, with a warning, the settings that strict mode does not allow.
 func (b *Builder) applyStrict(i *instanceBuild) {
 	owner := i.Priority == 255
-	i.NoAccept = !*orElse(i.accept, new(!i.Strict || owner))
+	i.NoAccept = !*cmp.Or(i.accept, new(!i.Strict || owner))
 	if !i.Strict {
 		return
 	}

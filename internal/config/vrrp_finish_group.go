@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"os/exec"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (b *Builder) finishGroups() {
 				b.Warn(g.At, "vrrp_sync_group", "%s: %s can't have a weight, because a member has priority 255", g.Name, t.Name)
 			})
 		}
-		g.SMTPAlert = *orElse(g.alerts, orElse(b.Config.Global.SMTPAlertVRRP, orElse(b.Config.Global.SMTPAlert, new(false))))
+		g.SMTPAlert = *cmp.Or(g.alerts, b.Config.Global.SMTPAlertVRRP, b.Config.Global.SMTPAlert, new(false))
 		b.Config.VRRP.Groups = append(b.Config.VRRP.Groups, g.SyncGroup)
 	}
 }

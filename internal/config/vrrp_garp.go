@@ -1,10 +1,13 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -16,7 +19,7 @@ type garpBuild struct {
 }
 
 // garpRows returns the garp_* keywords. The prefix is "vrrp_" in global_defs, and empty in an instance.
-func garpRows(prefix string, at func(*Builder) *garpBuild) []row {
+func garpRows(prefix string, at func(*Builder) *garpBuild) keyword.Table[Builder] {
 	seconds := func(field func(*garpBuild) **time.Duration) readFunc {
 		return func(b *Builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, 0, math.MaxInt32); ok {
@@ -37,18 +40,18 @@ func garpRows(prefix string, at func(*Builder) *garpBuild) []row {
 			}
 		}
 	}
-	return []row{
-		{prefix + "garp_master_delay", Acted, "seconds before the second set; 5 by default", seconds(func(g *garpBuild) **time.Duration { return &g.delay })},
-		{prefix + "garp_master_repeat", Acted, "number of messages in a set; 5 by default", count(func(g *garpBuild) **int { return &g.repeat }, 1)},
-		{prefix + "garp_master_refresh", Acted, "seconds between further sets; by default there are none", seconds(func(g *garpBuild) **time.Duration { return &g.refresh })},
-		{prefix + "garp_master_refresh_repeat", Acted, "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)},
-		{prefix + "garp_lower_prio_delay", Acted, "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })},
-		{prefix + "garp_lower_prio_repeat", Acted, "by default as garp_master_repeat", count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)},
-		{prefix + "garp_extra_if", Acted, "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) { b.readExtra(s, at(b)) }},
-		{prefix + "vmac_garp_intvl", Acted, "the old name of garp_extra_if, with a warning", func(b *Builder, s *syntax.Statement) {
+	return keyword.Table[Builder]{
+		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default", seconds(func(g *garpBuild) **time.Duration { return &g.delay })),
+		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default", count(func(g *garpBuild) **int { return &g.repeat }, 1)),
+		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none", seconds(func(g *garpBuild) **time.Duration { return &g.refresh })),
+		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)),
+		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })),
+		parse.Row(prefix+"garp_lower_prio_repeat", "by default as garp_master_repeat", count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)),
+		parse.Row(prefix+"garp_extra_if", "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) { b.readExtra(s, at(b)) }),
+		parse.Row(prefix+"vmac_garp_intvl", "the old name of garp_extra_if, with a warning", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
 			b.readExtra(s, at(b))
-		}},
+		}),
 	}
 }
 
@@ -73,9 +76,9 @@ func (b *Builder) readExtra(s *syntax.Statement, g *garpBuild) {
 // inherited settings (around).
 func (g *garpBuild) or(around GARP) GARP {
 	got := GARP{
-		Delay: *orElse(g.delay, &around.Delay), Repeat: *orElse(g.repeat, &around.Repeat),
-		Refresh: *orElse(g.refresh, &around.Refresh), RefreshRepeat: *orElse(g.refreshRepeat, &around.RefreshRepeat),
-		ExtraInterface: *orElse(g.extra, &around.ExtraInterface), ExtraAll: g.extraAll || g.extra == nil && around.ExtraAll,
+		Delay: *cmp.Or(g.delay, &around.Delay), Repeat: *cmp.Or(g.repeat, &around.Repeat),
+		Refresh: *cmp.Or(g.refresh, &around.Refresh), RefreshRepeat: *cmp.Or(g.refreshRepeat, &around.RefreshRepeat),
+		ExtraInterface: *cmp.Or(g.extra, &around.ExtraInterface), ExtraAll: g.extraAll || g.extra == nil && around.ExtraAll,
 	}
 	got.LowerDelay, got.LowerRepeat = around.LowerDelay, around.LowerRepeat
 	if g.delay != nil {
@@ -84,7 +87,7 @@ func (g *garpBuild) or(around GARP) GARP {
 	if g.repeat != nil {
 		got.LowerRepeat = got.Repeat
 	}
-	got.LowerDelay, got.LowerRepeat = *orElse(g.lowerDelay, &got.LowerDelay), *orElse(g.lowerRepeat, &got.LowerRepeat)
+	got.LowerDelay, got.LowerRepeat = *cmp.Or(g.lowerDelay, &got.LowerDelay), *cmp.Or(g.lowerRepeat, &got.LowerRepeat)
 	return got
 }
 
@@ -95,16 +98,16 @@ type GARPGroup struct {
 	Interfaces []string
 }
 
-var garpBlock = &blockKind{name: "garp_group", rows: []row{
-	{"garp_interval", Acted, "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })},
-	{"gna_interval", Acted, "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })},
-	{"interface", Acted, "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }},
-	{"interfaces", Acted, "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, words(s)) }},
-}}
+var garpKeywords = keyword.Table[Builder]{
+	parse.Row("garp_interval", "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })),
+	parse.Row("gna_interval", "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })),
+	parse.Row("interface", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }),
+	parse.Row("interfaces", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, parse.BlockWords(s)) }),
+}
 
 func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, 0, maxTimer); ok {
+		if d, ok := b.Timer(s, 0, parse.MaxTimer); ok {
 			*at(b.vrrp.garpGroup), b.vrrp.garpSet = d, true
 		}
 	}
@@ -123,7 +126,7 @@ func (b *Builder) garpInterfaces(s *syntax.Statement, names []string) {
 
 func (b *Builder) readGARPGroup(s *syntax.Statement) {
 	b.vrrp.garpGroup, b.vrrp.garpSet = &GARPGroup{At: s.At}, false
-	opens(garpBlock)(b, s)
+	parse.Block(b, "garp_group", garpKeywords, s)
 	g := *b.vrrp.garpGroup
 	b.vrrp.garpGroup = nil
 	if !b.vrrp.garpSet {

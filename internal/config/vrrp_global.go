@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -19,41 +21,41 @@ func defaultVRRP() VRRPDefaults {
 
 func defaults(b *Builder) *VRRPDefaults { return &b.Config.VRRP.Defaults }
 
-var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
-	{"vrrp_version", Acted, "2 or 3; 2 by default", Integer(2, 3, func(b *Builder) *int { return &defaults(b).Version })},
-	{"vrrp_strict", Acted, "allow only what the RFCs define", setTrue(func(b *Builder) *bool { return &defaults(b).Strict })},
-	{"vrrp_mcast_group4", Acted, "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast4 })},
-	{"vrrp_mcast_group6", Acted, "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast6 })},
-	{"default_interface", Acted, "of static addresses", storeText(func(b *Builder) *string { return &defaults(b).Interface })},
-	{"vrrp_down_timer_adverts", Acted, "1 to 100", Integer(1, 100, func(b *Builder) *int { return &defaults(b).DownTimerAdverts })},
-	{"vrrp_min_garp", Acted, "one message, and no second set", StoreBool(func(b *Builder) *bool { return &b.vrrp.minGARP })},
-	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &defaults(b).GARPInterval })},
-	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &defaults(b).GNAInterval })},
-	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &global(b).StartupDelay })},
-	{"vrrp_skip_check_adv_addr", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).SkipCheckAddr })},
-	{"v3_checksum_as_v2", Acted, "of version 2.3: the default for all instances", StoreBool(func(b *Builder) *bool { return &defaults(b).ChecksumAsV2 })},
-	{"vrrp_check_unicast_src", Acted, "", setTrue(func(b *Builder) *bool { return &defaults(b).CheckUnicastSource })},
-	{"vrrp_lower_prio_no_advert", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).LowerPrioNoAdvert })},
-	{"vrrp_higher_prio_send_advert", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).HigherPrioSend })},
-	{"vrrp_notify_priority_changes", Acted, "notify_priority_changes for all instances", StoreBool(func(b *Builder) *bool { return &defaults(b).NotifyPriority })},
-	{"dynamic_interfaces", Acted, "[allow_if_changes]: interfaces may appear later", func(b *Builder, s *syntax.Statement) {
+var vrrpGlobals = slices.Concat(keyword.Table[Builder]{
+	parse.Row("vrrp_version", "2 or 3; 2 by default", parse.Int(2, 3, func(b *Builder) *int { return &defaults(b).Version })),
+	parse.Row("vrrp_strict", "allow only what the RFCs define", parse.Flag(func(b *Builder) *bool { return &defaults(b).Strict })),
+	parse.Row("vrrp_mcast_group4", "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast4 })),
+	parse.Row("vrrp_mcast_group6", "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast6 })),
+	parse.Row("default_interface", "of static addresses", parse.Text(func(b *Builder) *string { return &defaults(b).Interface })),
+	parse.Row("vrrp_down_timer_adverts", "1 to 100", parse.Int(1, 100, func(b *Builder) *int { return &defaults(b).DownTimerAdverts })),
+	parse.Row("vrrp_min_garp", "one message, and no second set", parse.Bool(func(b *Builder) *bool { return &b.vrrp.minGARP })),
+	parse.Row("vrrp_garp_interval", "seconds between gratuitous ARPs", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &defaults(b).GARPInterval })),
+	parse.Row("vrrp_gna_interval", "seconds between neighbour advertisements", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &defaults(b).GNAInterval })),
+	parse.Row("vrrp_startup_delay vrrp_delay_after_boot", "seconds before VRRP starts", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &global(b).StartupDelay })),
+	parse.Row("vrrp_skip_check_adv_addr", "", parse.Bool(func(b *Builder) *bool { return &defaults(b).SkipCheckAddr })),
+	parse.Row("v3_checksum_as_v2", "of version 2.3: the default for all instances", parse.Bool(func(b *Builder) *bool { return &defaults(b).ChecksumAsV2 })),
+	parse.Row("vrrp_check_unicast_src", "", parse.Flag(func(b *Builder) *bool { return &defaults(b).CheckUnicastSource })),
+	parse.Row("vrrp_lower_prio_no_advert", "", parse.Bool(func(b *Builder) *bool { return &defaults(b).LowerPrioNoAdvert })),
+	parse.Row("vrrp_higher_prio_send_advert", "", parse.Bool(func(b *Builder) *bool { return &defaults(b).HigherPrioSend })),
+	parse.Row("vrrp_notify_priority_changes", "notify_priority_changes for all instances", parse.Bool(func(b *Builder) *bool { return &defaults(b).NotifyPriority })),
+	parse.Row("dynamic_interfaces", "[allow_if_changes]: interfaces may appear later", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "allow_if_changes" {
 			b.Errorf(s, "%q: expected allow_if_changes, or nothing", s.Words[1])
 		}
 		defaults(b).DynamicInterfaces = true
-	}},
-	{"log_unknown_vrids", Acted, "", setTrue(func(b *Builder) *bool { return &defaults(b).LogUnknownVRIDs })},
-	{"vrrp_owner_ignore_adverts", Noted, "of version 2.4: use owner_ignore_adverts of an instance", nil},
-	{"vmac_prefix", Acted, "of VMACs' names; vrrp by default", storeText(func(b *Builder) *string { return &defaults(b).VMACPrefix })},
-	{"vmac_addr_prefix", Acted, "of those on other interfaces", storeText(func(b *Builder) *string { return &defaults(b).VMACAddrPrefix })},
-	{"vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex", Noted, "Drover sets up its own nftables table for no_accept", nil},
-	{"vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs vrrp_netlink_monitor_rcv_bufs_force " +
-		"vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier", Noted, "Drover sizes its buffers itself", nil},
-}, garpRows("vrrp_", func(b *Builder) *garpBuild { return &b.vrrp.garp }))}
+	}),
+	parse.Row("log_unknown_vrids", "", parse.Flag(func(b *Builder) *bool { return &defaults(b).LogUnknownVRIDs })),
+	parse.Ignored[Builder]("vrrp_owner_ignore_adverts", "of version 2.4: use owner_ignore_adverts of an instance"),
+	parse.Row("vmac_prefix", "of VMACs' names; vrrp by default", parse.Text(func(b *Builder) *string { return &defaults(b).VMACPrefix })),
+	parse.Row("vmac_addr_prefix", "of those on other interfaces", parse.Text(func(b *Builder) *string { return &defaults(b).VMACAddrPrefix })),
+	parse.Ignored[Builder]("vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex", "Drover sets up its own nftables table for no_accept"),
+	parse.Ignored[Builder]("vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs vrrp_netlink_monitor_rcv_bufs_force "+
+		"vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier", "Drover sizes its buffers itself"),
+}, garpRows("vrrp_", func(b *Builder) *garpBuild { return &b.vrrp.garp }))
 
 func group4or6(at func(*Builder) *netip.Addr) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.Text(s))
+		a, ok := b.Address(s, b.Text(s))
 		switch {
 		case !ok:
 		case !a.IsMulticast() || a.Is4() != at(b).Is4():
@@ -64,18 +66,18 @@ func group4or6(at func(*Builder) *netip.Addr) readFunc {
 	}
 }
 
-var vrrpRootRows = []row{
-	{"vrrp_instance", Acted, "a virtual router", (*Builder).readInstance},
-	{"vrrp_sync_group", Acted, "instances that are MASTER together", (*Builder).readSyncGroup},
-	{"vrrp_script", Acted, "a script that is run at intervals", (*Builder).readVRRPScript},
-	{"vrrp_track_process", Acted, "processes that must run", (*Builder).readTrackProcess},
-	{"garp_group", Acted, "interfaces on which messages are sent at intervals", (*Builder).readGARPGroup},
-	{"static_ipaddress", Acted, "addresses that exist while the director runs", vips(func(b *Builder) *[]VIP { return &b.Config.VRRP.StaticAddresses }, false)},
-	{"static_routes", Acted, "as of ip route add", routes(func(b *Builder) *[]Route { return &b.Config.VRRP.StaticRoutes })},
-	{"static_rules", Acted, "as of ip rule add", rules(func(b *Builder) *[]Rule { return &b.Config.VRRP.StaticRules })},
-	{"track_group", Acted, "instances that track the interfaces of static addresses, routes and rules", (*Builder).readTrackGroup},
-	{"interface_up_down_delays", Acted, "NAME DOWN [UP], in seconds", func(b *Builder, s *syntax.Statement) {
-		b.enter(&blockKind{name: "interface_up_down_delays", word: (*Builder).readDelay}, s)
-	}},
-	{"bfd_instance", Acted, "a neighbour to which the path is watched", (*Builder).readBFD},
+var vrrpRootRows = keyword.Table[Builder]{
+	parse.Row("vrrp_instance", "a virtual router", (*Builder).readInstance),
+	parse.Row("vrrp_sync_group", "instances that are MASTER together", (*Builder).readSyncGroup),
+	parse.Row("vrrp_script", "a script that is run at intervals", (*Builder).readVRRPScript),
+	parse.Row("vrrp_track_process", "processes that must run", (*Builder).readTrackProcess),
+	parse.Row("garp_group", "interfaces on which messages are sent at intervals", (*Builder).readGARPGroup),
+	parse.Row("static_ipaddress", "addresses that exist while the director runs", vips(func(b *Builder) *[]VIP { return &b.Config.VRRP.StaticAddresses }, false)),
+	parse.Row("static_routes", "as of ip route add", routes(func(b *Builder) *[]Route { return &b.Config.VRRP.StaticRoutes })),
+	parse.Row("static_rules", "as of ip rule add", rules(func(b *Builder) *[]Rule { return &b.Config.VRRP.StaticRules })),
+	parse.Row("track_group", "instances that track the interfaces of static addresses, routes and rules", (*Builder).readTrackGroup),
+	parse.Row("interface_up_down_delays", "NAME DOWN [UP], in seconds", func(b *Builder, s *syntax.Statement) {
+		parse.List(b, s, (*Builder).readDelay)
+	}),
+	parse.Row("bfd_instance", "a neighbour to which the path is watched", (*Builder).readBFD),
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -33,40 +35,40 @@ type groupBuild struct {
 }
 
 // notifyRows returns the notify keywords, which instances and sync groups share.
-func notifyRows(at func(*Builder) *Notify) []row {
-	one := func(field func(*Notify) **Script) readFunc {
-		return program(func(b *Builder) **Script { return field(at(b)) })
+func notifyRows(at func(*Builder) *Notify) keyword.Table[Builder] {
+	one := func(field func(*Notify) **syntax.Script) readFunc {
+		return parse.Program(func(b *Builder) **syntax.Script { return field(at(b)) })
 	}
-	return []row{
-		{"notify", Acted, "run at each change, with the arguments INSTANCE or GROUP, name, state and priority", one(func(n *Notify) **Script { return &n.Any })},
-		{"notify_master", Acted, "run on becoming MASTER", one(func(n *Notify) **Script { return &n.Master })},
-		{"notify_backup", Acted, "run on becoming BACKUP", one(func(n *Notify) **Script { return &n.Backup })},
-		{"notify_fault", Acted, "run on FAULT", one(func(n *Notify) **Script { return &n.Fault })},
-		{"notify_stop", Acted, "run when VRRP ends", one(func(n *Notify) **Script { return &n.Stop })},
-		{"notify_deleted", Acted, "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *Builder, s *syntax.Statement) {
+	return keyword.Table[Builder]{
+		parse.Row("notify", "run at each change, with the arguments INSTANCE or GROUP, name, state and priority", one(func(n *Notify) **syntax.Script { return &n.Any })),
+		parse.Row("notify_master", "run on becoming MASTER", one(func(n *Notify) **syntax.Script { return &n.Master })),
+		parse.Row("notify_backup", "run on becoming BACKUP", one(func(n *Notify) **syntax.Script { return &n.Backup })),
+		parse.Row("notify_fault", "run on FAULT", one(func(n *Notify) **syntax.Script { return &n.Fault })),
+		parse.Row("notify_stop", "run when VRRP ends", one(func(n *Notify) **syntax.Script { return &n.Stop })),
+		parse.Row("notify_deleted", "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *Builder, s *syntax.Statement) {
 			at(b).ReportDeleted = true
 			if len(s.Words) > 1 {
-				one(func(n *Notify) **Script { return &n.Deleted })(b, s)
+				one(func(n *Notify) **syntax.Script { return &n.Deleted })(b, s)
 			}
-		}},
-		{"notify_master_rx_lower_pri", Acted, "run by a MASTER that receives an advert of lower priority", one(func(n *Notify) **Script { return &n.LowerPriority })},
-		{"notify_priority_changes", Acted, "write changes of priority to the FIFO", StoreBool(func(b *Builder) *bool { return &at(b).Priority })},
+		}),
+		parse.Row("notify_master_rx_lower_pri", "run by a MASTER that receives an advert of lower priority", one(func(n *Notify) **syntax.Script { return &n.LowerPriority })),
+		parse.Row("notify_priority_changes", "write changes of priority to the FIFO", parse.Bool(func(b *Builder) *bool { return &at(b).Priority })),
 	}
 }
 
-var syncGroupBlock = &blockKind{name: "vrrp_sync_group", rows: slices.Concat([]row{
-	{"group", Acted, "names of instances", func(b *Builder, s *syntax.Statement) {
-		b.vrrp.group.Members = append(b.vrrp.group.Members, b.wordsOf(s)...)
+var syncGroupKeywords = slices.Concat(keyword.Table[Builder]{
+	parse.Row("group", "names of instances", func(b *Builder, s *syntax.Statement) {
+		b.vrrp.group.Members = append(b.vrrp.group.Members, b.ListedWords(s)...)
 		if len(s.Block) == 0 {
 			b.Warn(s.At, s.Keyword(), "it has no instances")
 		}
-	}},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.vrrp.group.alerts })},
-	{"global_tracking", Noted, "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.vrrp.group.alerts })),
+	parse.Noted("global_tracking", "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
-	}},
-	{"sync_group_tracking_weight", Acted, "members may have weighted trackers", setTrue(func(b *Builder) *bool { return &b.vrrp.group.TrackingWeights })},
-}, notifyRows(func(b *Builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *Builder) *Track { return &b.vrrp.group.Track }))}
+	}),
+	parse.Row("sync_group_tracking_weight", "members may have weighted trackers", parse.Flag(func(b *Builder) *bool { return &b.vrrp.group.TrackingWeights })),
+}, notifyRows(func(b *Builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *Builder) *Track { return &b.vrrp.group.Track }))
 
 func (b *Builder) readSyncGroup(s *syntax.Statement) {
 	name := b.Text(s)
@@ -80,7 +82,7 @@ func (b *Builder) readSyncGroup(s *syntax.Statement) {
 	g := &groupBuild{}
 	g.At, g.Name = s.At, name
 	b.vrrp.group = g
-	b.enter(syncGroupBlock, s)
+	parse.BlockOrEmpty(b, "vrrp_sync_group", syncGroupKeywords, s)
 	b.vrrp.group = nil
 	b.vrrp.groups = append(b.vrrp.groups, g)
 }
@@ -99,13 +101,13 @@ func (b *Builder) readDelay(s *syntax.Statement) {
 	}
 	d := InterfaceDelay{At: s.At, Name: s.Keyword()}
 	var ok bool
-	if d.Down, ok = b.timer(s, 0, 255*time.Second); !ok {
+	if d.Down, ok = b.Timer(s, 0, 255*time.Second); !ok {
 		return
 	}
 	d.Up = d.Down
 	if len(s.Words) > 2 {
 		up := syntax.Statement{At: s.At, Words: s.Words[1:]}
-		if d.Up, ok = b.timer(&up, 0, 255*time.Second); !ok {
+		if d.Up, ok = b.Timer(&up, 0, 255*time.Second); !ok {
 			return
 		}
 	}

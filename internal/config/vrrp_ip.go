@@ -58,10 +58,10 @@ func (b *Builder) trackGroup(s *syntax.Statement, name string) string {
 	case name == "":
 	case b.vrrp.instance != nil:
 		b.Errorf(s, "track_group is for static addresses, routes and rules: it is ignored")
-		b.ignore(s.At, "track_group", "%s: it is for static addresses, routes and rules", name)
+		b.Ignore(s.At, "track_group", "%s: it is for static addresses, routes and rules", name)
 	case !slices.ContainsFunc(b.Config.VRRP.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
 		b.Errorf(s, "no track_group %s is defined before this line: it is ignored", name)
-		b.ignore(s.At, "track_group", "%s: it is not defined before this line", name)
+		b.Ignore(s.At, "track_group", "%s: it is not defined before this line", name)
 	default:
 		return name
 	}

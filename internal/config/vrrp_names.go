@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -103,10 +104,10 @@ func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]strin
 		family := choose(i.Family == lvs.IPv6, "6", "4")
 		name = fmt.Sprintf("%s%s.%d.%s", prefix, family, i.VRID, base)
 	}
-	name = name[:min(len(name), maxInterface)]
+	name = name[:min(len(name), parse.MaxInterfaceName)]
 	for n := 1; taken[name] != ""; n++ {
 		number := fmt.Sprintf("%d.%d", n, i.VRID)
-		name = prefix[:min(len(prefix), maxInterface-len(number))] + number
+		name = prefix[:min(len(prefix), parse.MaxInterfaceName-len(number))] + number
 	}
 	return name
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -20,12 +21,12 @@ type Route struct {
 }
 
 func routes(at func(*Builder) *[]Route) readFunc {
-	kind := &blockKind{name: "virtual_routes", word: func(b *Builder, s *syntax.Statement) {
+	readLine := func(b *Builder, s *syntax.Statement) {
 		if r, ok := b.readRoute(s); ok {
 			*at(b) = append(*at(b), r)
 		}
-	}}
-	return func(b *Builder, s *syntax.Statement) { b.enter(kind, s) }
+	}
+	return func(b *Builder, s *syntax.Statement) { parse.List(b, s, readLine) }
 }
 
 var routeTypes = strings.Fields("unicast local broadcast multicast throw unreachable prohibit blackhole nat")
@@ -169,7 +170,7 @@ func (b *Builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, 
 	prefix, ok := routePrefix(text)
 	if word != "from" {
 		var a netip.Addr
-		a, ok = ParseAddress(text)
+		a, ok = parse.Addr(text)
 		prefix, text = netip.PrefixFrom(a, a.BitLen()), a.String()
 	}
 	if !ok {

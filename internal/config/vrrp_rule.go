@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -23,7 +24,7 @@ type Rule struct {
 const firstPreference = 16384
 
 func rules(at func(*Builder) *[]Rule) readFunc {
-	kind := &blockKind{name: "virtual_rules", word: func(b *Builder, s *syntax.Statement) {
+	readLine := func(b *Builder, s *syntax.Statement) {
 		if r, ok := b.readRule(s); ok {
 			*at(b) = append(*at(b), r)
 			for i, name := range s.Values() {
@@ -32,8 +33,8 @@ func rules(at func(*Builder) *[]Rule) readFunc {
 				}
 			}
 		}
-	}}
-	return func(b *Builder, s *syntax.Statement) { b.enter(kind, s) }
+	}
+	return func(b *Builder, s *syntax.Statement) { parse.List(b, s, readLine) }
 }
 
 // ruleActions lists the actions of a routing rule that take no value. The others are in ruleWords.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -12,7 +14,7 @@ import (
 type TrackScript struct {
 	At         syntax.Position
 	Name       string
-	Script     *Script
+	Script     *syntax.Script
 	Interval   time.Duration
 	Timeout    time.Duration // 0: as Interval
 	Weight     int
@@ -48,26 +50,26 @@ func script(b *Builder) *TrackScript { return b.vrrp.script }
 // maxScriptTime bounds a vrrp_script's interval and timeout.
 const maxScriptTime = 4294 * time.Second
 
-var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
-	{"script", Acted, "the program", func(b *Builder, s *syntax.Statement) {
+var vrrpScriptKeywords = keyword.Table[Builder]{
+	parse.Row("script", "the program", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // a missing program is reported at the end of the block
-			if p := b.script(s); p != nil {
-				script(b).Script = &Script{At: s.At, Command: p.Command}
+			if p := b.Script(s); p != nil {
+				script(b).Script = &syntax.Script{At: s.At, Command: p.Command}
 			}
 		}
-	}},
-	{"interval", Acted, "seconds, such as 0.5; 1 by default", storeTime(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Interval })},
-	{"timeout", Acted, "seconds, by default the interval", storeTime(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Timeout })},
-	{"weight", Acted, "N [reverse]", func(b *Builder, s *syntax.Statement) {
-		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
+	}),
+	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Interval })),
+	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Timeout })),
+	parse.Row("weight", "N [reverse]", func(b *Builder, s *syntax.Statement) {
+		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			script(b).Weight, script(b).Reverse = n, reverse
 		}
-	}},
-	{"rise", Acted, "successes until it counts as up", Integer(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Rise })},
-	{"fall", Acted, "failures until it counts as down", Integer(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Fall })},
-	{"user", Acted, "USER [GROUP]", (*Builder).readTrackUser},
-	{"init_fail", Acted, "down until its first run", setTrue(func(b *Builder) *bool { return &script(b).InitFail })},
-}}
+	}),
+	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Rise })),
+	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Fall })),
+	parse.Row("user", "USER [GROUP]", (*Builder).readTrackUser),
+	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool { return &script(b).InitFail })),
+}
 
 func (b *Builder) readTrackUser(s *syntax.Statement) {
 	name, group := b.Text(s), ""
@@ -75,7 +77,7 @@ func (b *Builder) readTrackUser(s *syntax.Statement) {
 		group = s.Words[2]
 	}
 	switch {
-	case !b.userExists(s, name, group):
+	case !b.UserExists(s, name, group):
 		b.vrrp.badUser = true
 	case script(b).Script != nil:
 		script(b).Script.User, script(b).Script.Group = name, group
@@ -89,7 +91,7 @@ func (b *Builder) readVRRPScript(s *syntax.Statement) {
 	}
 	b.vrrp.script = &TrackScript{At: s.At, Name: name, Interval: time.Second, Rise: 1, Fall: 1}
 	b.vrrp.badUser = false
-	b.enter(vrrpScriptBlock, s)
+	parse.BlockOrEmpty(b, "vrrp_script", vrrpScriptKeywords, s)
 	t := *b.vrrp.script
 	b.vrrp.script = nil
 	switch {
@@ -97,7 +99,7 @@ func (b *Builder) readVRRPScript(s *syntax.Statement) {
 		b.Errorf(s, "%s: no script: it is ignored", name)
 	case b.vrrp.badUser:
 	case slices.ContainsFunc(b.Config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
-		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
+		b.Note(s, name+" is already defined: this one is ignored")
 	default:
 		b.Config.VRRP.Scripts = append(b.Config.VRRP.Scripts, t)
 	}
@@ -105,8 +107,8 @@ func (b *Builder) readVRRPScript(s *syntax.Statement) {
 
 func process(b *Builder) *TrackProcess { return b.vrrp.process }
 
-var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
-	{"process", Acted, "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *Builder, s *syntax.Statement) {
+var trackProcessKeywords = keyword.Table[Builder]{
+	parse.Row("process", "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *Builder, s *syntax.Statement) {
 		if process(b).Command != nil {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
@@ -115,8 +117,8 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 		if len(s.Words) > 2 && process(b).Match == "any" {
 			process(b).Match = "exact"
 		}
-	}},
-	{"param_match", Acted, "partial: more parameters may follow; initial: the last one may also be longer", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("param_match", "partial: more parameters may follow; initial: the last one may also be longer", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "initial" && s.Words[1] != "partial" {
 			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
 			return
@@ -125,19 +127,19 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 		if len(s.Words) > 1 {
 			process(b).Match = s.Words[1]
 		}
-	}},
-	{"weight", Acted, "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
-		if n, reverse, ok := b.weight(s, s.Values(), 254); ok {
+	}),
+	parse.Row("weight", "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
+		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
 			process(b).Weight, process(b).Reverse = n, reverse
 		}
-	}},
-	{"quorum", Acted, "lowest number of processes", (*Builder).readProcessQuorum},
-	{"quorum_max", Acted, "highest number of processes; with 0, none may run", (*Builder).readQuorumMax},
-	{"fork_delay", Acted, "delay in seconds before a process that has started counts", processDelay(true, false)},
-	{"terminate_delay", Acted, "delay in seconds before a process that has ended counts", processDelay(false, true)},
-	{"delay", Acted, "both", processDelay(true, true)},
-	{"full_command", Acted, "compare NAME with the first word of the command line", setTrue(func(b *Builder) *bool { return &process(b).FullCommand })},
-}}
+	}),
+	parse.Row("quorum", "lowest number of processes", (*Builder).readProcessQuorum),
+	parse.Row("quorum_max", "highest number of processes; with 0, none may run", (*Builder).readQuorumMax),
+	parse.Row("fork_delay", "delay in seconds before a process that has started counts", processDelay(true, false)),
+	parse.Row("terminate_delay", "delay in seconds before a process that has ended counts", processDelay(false, true)),
+	parse.Row("delay", "both", processDelay(true, true)),
+	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool { return &process(b).FullCommand })),
+}
 
 func (b *Builder) readQuorumMax(s *syntax.Statement) {
 	n, ok := b.Number(s, 0, 65535)
@@ -153,7 +155,7 @@ func (b *Builder) readQuorumMax(s *syntax.Statement) {
 
 func processDelay(fork, terminate bool) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		d, ok := b.timer(s, time.Microsecond, time.Hour)
+		d, ok := b.Timer(s, time.Microsecond, time.Hour)
 		if ok && fork {
 			process(b).ForkDelay = d
 		}
@@ -169,14 +171,14 @@ func (b *Builder) readTrackProcess(s *syntax.Statement) {
 		return
 	}
 	b.vrrp.process = &TrackProcess{At: s.At, Name: name, Match: "any", Quorum: 1, QuorumMax: -1}
-	b.enter(trackProcessBlock, s)
+	parse.BlockOrEmpty(b, "vrrp_track_process", trackProcessKeywords, s)
 	p := *b.vrrp.process
 	b.vrrp.process = nil
 	switch {
 	case len(p.Command) == 0:
 		b.Errorf(s, "%s: no process: it is ignored", name)
 	case slices.ContainsFunc(b.Config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
-		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
+		b.Note(s, name+" is already defined: this one is ignored")
 	default:
 		b.Config.VRRP.Processes = append(b.Config.VRRP.Processes, p)
 		weighted := slices.ContainsFunc(s.Block, func(line syntax.Statement) bool { return line.Keyword() == "weight" })

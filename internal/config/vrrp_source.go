@@ -1,28 +1,30 @@
 package config
 
 import (
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // sourceRows are the keywords for the source and the destination of adverts.
-var sourceRows = []row{
-	{"mcast_src_ip", Acted, "source of adverts", (*Builder).readSource},
-	{"unicast_src_ip", Acted, "source of adverts to peers", func(b *Builder, s *syntax.Statement) {
+var sourceRows = keyword.Table[Builder]{
+	parse.Row("mcast_src_ip", "source of adverts", (*Builder).readSource),
+	parse.Row("unicast_src_ip", "source of adverts to peers", func(b *Builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		b.readSource(s)
-	}},
-	{"track_src_ip", Acted, "go to FAULT while the source address is missing", setTrue(func(b *Builder) *bool { return &instance(b).TrackSource })},
-	{"mcast_dst_ip", Acted, "another group than 224.0.0.18 or ff02::12", (*Builder).readMulticast},
-	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *Builder, s *syntax.Statement) {
+	}),
+	parse.Row("track_src_ip", "go to FAULT while the source address is missing", parse.Flag(func(b *Builder) *bool { return &instance(b).TrackSource })),
+	parse.Row("mcast_dst_ip", "another group than 224.0.0.18 or ff02::12", (*Builder).readMulticast),
+	parse.Row("unicast_peer", "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *Builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
-		b.warnValues(s)
-		b.enter(peerBlock, s)
-	}},
-	{"unicast_ttl", Acted, "TTL of adverts to peers; 255 by default", Integer(0, 255, func(b *Builder) *int { return &instance(b).UnicastTTL })},
-	{"unicast_fault_no_peer", Acted, "without peers, go to FAULT instead of using multicast", setTrue(func(b *Builder) *bool { return &instance(b).FaultNoPeer })},
-	{"check_unicast_src", Acted, "drop adverts that don't come from a peer", unicast(setTrue(func(b *Builder) *bool { return &instance(b).CheckSource }))},
-	{"old_unicast_checksum", Noted, "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*Builder).readOldChecksum)},
+		b.WarnValues(s)
+		parse.List(b, s, (*Builder).readPeer)
+	}),
+	parse.Row("unicast_ttl", "TTL of adverts to peers; 255 by default", parse.Int(0, 255, func(b *Builder) *int { return &instance(b).UnicastTTL })),
+	parse.Row("unicast_fault_no_peer", "without peers, go to FAULT instead of using multicast", parse.Flag(func(b *Builder) *bool { return &instance(b).FaultNoPeer })),
+	parse.Row("check_unicast_src", "drop adverts that don't come from a peer", unicast(parse.Flag(func(b *Builder) *bool { return &instance(b).CheckSource }))),
+	parse.Noted("old_unicast_checksum", "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*Builder).readOldChecksum)),
 }
 
 // unicast wraps the parser of a keyword, so that the keyword also marks its VRRP instance as having a unicast setting.
@@ -34,13 +36,13 @@ func unicast(read readFunc) readFunc {
 }
 
 func (b *Builder) readSource(s *syntax.Statement) {
-	if a, ok := b.address(s, b.Text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
+	if a, ok := b.Address(s, b.Text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
 		instance(b).Source = a
 	}
 }
 
 func (b *Builder) readMulticast(s *syntax.Statement) {
-	a, ok := b.address(s, b.Text(s))
+	a, ok := b.Address(s, b.Text(s))
 	switch {
 	case !ok:
 	case !a.IsMulticast():
@@ -61,11 +63,9 @@ func (b *Builder) readOldChecksum(s *syntax.Statement) {
 	}
 }
 
-var peerBlock = &blockKind{name: "unicast_peer", word: (*Builder).readPeer}
-
 // readPeer reads "ADDRESS [min_ttl N] [max_ttl N]".
 func (b *Builder) readPeer(s *syntax.Statement) {
-	a, ok := b.address(s, s.Keyword())
+	a, ok := b.Address(s, s.Keyword())
 	if !ok || !b.sameFamily(s, lvs.FamilyOf(a), a.String()) {
 		return
 	}

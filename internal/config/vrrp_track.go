@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -29,7 +31,7 @@ type tracker struct {
 
 var (
 	trackedInterface = &tracker{"track_interface", "interface", 254, func(_ *Builder, name string) (int, bool, bool) {
-		return 0, false, len(name) <= maxInterface
+		return 0, false, len(name) <= parse.MaxInterfaceName
 	}}
 	trackedScript = &tracker{"track_script", "vrrp_script", 253, func(b *Builder, name string) (int, bool, bool) {
 		i := slices.IndexFunc(b.Config.VRRP.Scripts, func(s TrackScript) bool { return s.Name == name })
@@ -63,18 +65,18 @@ var (
 	}}
 )
 
-func trackRows(at func(*Builder) *Track) []row {
-	track := func(t *tracker, remark string, list func(*Track) *[]Tracked) row {
-		kind := &blockKind{name: t.keyword, word: func(b *Builder, s *syntax.Statement) { b.readTracked(t, s, list(at(b))) }}
-		return row{t.keyword, Acted, remark, func(b *Builder, s *syntax.Statement) {
-			b.warnValues(s)
+func trackRows(at func(*Builder) *Track) keyword.Table[Builder] {
+	track := func(t *tracker, remark string, list func(*Track) *[]Tracked) keyword.Row[Builder] {
+		readLine := func(b *Builder, s *syntax.Statement) { b.readTracked(t, s, list(at(b))) }
+		return parse.Row(t.keyword, remark, func(b *Builder, s *syntax.Statement) {
+			b.WarnValues(s)
 			if len(s.Words) > 1 && len(s.Block) == 0 {
-				b.ignore(s.At, t.keyword, "%s: expected the names in a block { ... }", joined(s.Values()))
+				b.Ignore(s.At, t.keyword, "%s: expected the names in a block { ... }", joined(s.Values()))
 			}
-			b.enter(kind, s)
-		}}
+			parse.List(b, s, readLine)
+		})
 	}
-	return []row{
+	return keyword.Table[Builder]{
 		track(trackedInterface, "NAME [weight N [reverse]]", func(t *Track) *[]Tracked { return &t.Interfaces }),
 		track(trackedScript, "NAME [weight N [reverse|noreverse]] of a vrrp_script before", func(t *Track) *[]Tracked { return &t.Scripts }),
 		track(trackedFile, "the same of a track_file before", func(t *Track) *[]Tracked { return &t.Files }),
@@ -109,7 +111,7 @@ func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 		b.refuseTracked(t, s, "weight: expected a number")
 		return
 	default:
-		if w, reverse, ok := b.weight(s, rest[1:], t.maxWeight); ok { // an invalid weight is ignored
+		if w, reverse, ok := b.Weight(s, rest[1:], t.maxWeight); ok { // an invalid weight is ignored
 			k.Weight = w
 			if len(rest) > 2 { // otherwise the definition's reverse stays, as in keepalived
 				k.Reverse = reverse
@@ -121,23 +123,4 @@ func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 		b.Warn(s.At, s.Keyword(), "expected at most 253 as the weight of an interface: it is set to %d", k.Weight)
 	}
 	*list = append(*list, k)
-}
-
-// weight parses a tracker's weight option, "N [reverse|noreverse]". N must be in the range [-most, most].
-func (b *Builder) weight(s *syntax.Statement, words []string, most int) (n int, reverse, ok bool) {
-	if len(words) == 0 {
-		b.Errorf(s, "expected a number from %d to %d", -most, most)
-		return 0, false, false
-	}
-	if n, ok = b.NumberIn(s, words[0], -most, most); !ok || len(words) == 1 {
-		return n, false, ok
-	}
-	switch words[1] {
-	case "reverse":
-		return n, true, true
-	case "noreverse", "no_reverse":
-		return n, false, true
-	}
-	b.Errorf(s, "%q: expected reverse, noreverse or nothing: it is ignored", words[1])
-	return n, false, false
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -15,10 +17,10 @@ type TrackGroup struct {
 	Members []string
 }
 
-var trackGroupBlock = &blockKind{name: "track_group", rows: []row{{"group", Acted, "the names of its instances", func(b *Builder, s *syntax.Statement) {
+var trackGroupKeywords = keyword.Table[Builder]{parse.Row("group", "the names of its instances", func(b *Builder, s *syntax.Statement) {
 	g := &b.Config.VRRP.TrackGroups[len(b.Config.VRRP.TrackGroups)-1]
-	g.Members = append(g.Members, b.wordsOf(s)...)
-}}}}
+	g.Members = append(g.Members, b.ListedWords(s)...)
+})}
 
 func (b *Builder) readTrackGroup(s *syntax.Statement) {
 	name := b.Text(s)
@@ -28,7 +30,7 @@ func (b *Builder) readTrackGroup(s *syntax.Statement) {
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 	default:
 		b.Config.VRRP.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
-		b.enter(trackGroupBlock, s)
+		parse.BlockOrEmpty(b, "track_group", trackGroupKeywords, s)
 	}
 }
 
@@ -41,7 +43,7 @@ func (b *Builder) finishTrackGroups() {
 				b.Findings = append(b.Findings, syntax.Finding{
 					At: g.At, Severity: syntax.Note, Keyword: "track_group", Reason: g.Name + ": vrrp_instance " + name + " does not exist",
 				})
-				b.ignore(g.At, "track_group", "%s: vrrp_instance %s does not exist", g.Name, name)
+				b.Ignore(g.At, "track_group", "%s: vrrp_instance %s does not exist", g.Name, name)
 			}
 		}
 	}

@@ -6,24 +6,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // vmacRows are the keywords that give a VRRP instance a virtual interface, such as use_vmac and use_ipvlan, or name its
 // VRF.
-var vmacRows = []row{
-	{"use_vmac", Acted, "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC},
-	{"use_vmac_addr", Acted, "also for addresses on other interfaces", setTrue(func(b *Builder) *bool { return &instance(b).VMACAddresses })},
-	{"vmac_xmit_base", Acted, "adverts use the underlying interface", setTrue(func(b *Builder) *bool { return &instance(b).xmitBase })},
-	{"use_ipvlan", Acted, "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that adverts come from; if the kernel refuses it, the parent gets the address", since("0.4.0",
-		"the director creates an ipvlan interface, and adds this address", (*Builder).readIPVLAN)},
-	{"vrf", Noted, "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
+var vmacRows = keyword.Table[Builder]{
+	parse.Row("use_vmac", "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC),
+	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool { return &instance(b).VMACAddresses })),
+	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool { return &instance(b).xmitBase })),
+	parse.Row("use_ipvlan", "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that adverts come from; if the kernel refuses it, the parent gets the address", parse.Since("0.4.0",
+		"the director creates an ipvlan interface, and adds this address", (*Builder).readIPVLAN)),
+	parse.Noted("vrf", "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
 		if instance(b).Interface != "" {
 			b.Errorf(s, "interface is already set: it is ignored")
 			return
 		}
 		instance(b).VRF = b.Text(s)
-	}},
+	}),
 }
 
 // linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and returns the other words. An
@@ -32,21 +34,17 @@ func (b *Builder) linkOptions(s *syntax.Statement, v *VMAC) (others []string) {
 	for rest := s.Values(); len(rest) > 0; rest = rest[1:] {
 		switch word, hasValue := rest[0], len(rest) > 1 && !isMAC(rest[1]); {
 		case word == "netlink_notify_msg":
-			b.report(s, syntax.Note, word+" does nothing", "")
+			b.Note(s, word+" does nothing")
 		case word == "group" && hasValue:
-			b.report(s, syntax.Note, "group "+rest[1]+" does nothing: the interface is in the default group", "")
+			b.Note(s, "group "+rest[1]+" does nothing: the interface is in the default group")
 			rest = rest[1:]
-		case word == "name" && hasValue && isInterfaceName(rest[1]):
+		case word == "name" && hasValue && parse.IsInterfaceName(rest[1]):
 			v.Name, rest = rest[1], rest[1:]
 		default:
 			others = append(others, word)
 		}
 	}
 	return others
-}
-
-func isInterfaceName(word string) bool {
-	return len(word) <= maxInterface && !strings.ContainsAny(word, "/:")
 }
 
 func (b *Builder) readVMAC(s *syntax.Statement) {
@@ -58,12 +56,12 @@ func (b *Builder) readVMAC(s *syntax.Statement) {
 				b.Errorf(s, "%s: expected a MAC address that VRRP does not reserve", word)
 				continue
 			}
-			b.report(s, syntax.Note, word+": the virtual router has its own MAC address, by which the data path knows its frames", "")
+			b.Note(s, word+": the virtual router has its own MAC address, by which the data path knows its frames")
 			v.MAC = word
 		case v.Name != "":
 			b.Errorf(s, "%q: expected [NAME] [MAC]", word)
-		case !isInterfaceName(word):
-			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", word, maxInterface)
+		case !parse.IsInterfaceName(word):
+			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", word, parse.MaxInterfaceName)
 		default:
 			v.Name = word
 		}
@@ -93,7 +91,7 @@ func (b *Builder) readIPVLAN(s *syntax.Statement) {
 			v.Addr = prefix
 		case slices.Contains([]string{"bridge", "private", "vepa"}, word):
 			v.Mode = word
-		case v.Name != "" || len(word) > maxInterface:
+		case v.Name != "" || len(word) > parse.MaxInterfaceName:
 			b.Errorf(s, "%q: expected [NAME] [ADDRESS] [bridge|private|vepa]", word)
 		default:
 			v.Name = word

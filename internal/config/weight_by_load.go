@@ -4,15 +4,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-var weightByLoadRows = []row{
-	{"weight_by_load", Acted, "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *Builder, s *syntax.Statement) {
-		if on, ok := b.boolean(s); ok {
+var weightByLoadRows = keyword.Table[Builder]{
+	parse.Once("weight_by_load", "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *Builder, s *syntax.Statement) {
+		if on, ok := b.Boolean(s); ok {
 			virtual(b).WeightByLoad, virtual(b).weightByLoadAt = on, s.At
 		}
-	}},
+	}),
 }
 
 // proportional lists the schedulers that share connections in proportion to the weights. The others ignore weights, read

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/text/charset"
@@ -79,10 +80,10 @@ func (p *Writer) Block(kind, name string, f func()) {
 
 // Value adds a field to the current section, unless its value is zero.
 func (p *Writer) Value(name string, value any) {
-	if script, ok := value.(*Script); ok {
+	if script, ok := value.(*syntax.Script); ok {
 		value = ""
 		if script != nil {
-			value = script.text(p.redacted)
+			value = scriptText(script, p.redacted)
 		}
 	}
 	if value != reflect.Zero(reflect.TypeOf(value)).Interface() {
@@ -105,7 +106,7 @@ func (p *Writer) Each(name string, values ...string) {
 	}
 }
 
-func (s *Script) text(redacted bool) string {
+func scriptText(s *syntax.Script, redacted bool) string {
 	text := strings.Join(s.Command, " ")
 	if redacted {
 		text = redact.Command(s.Command)
@@ -290,7 +291,7 @@ func (p *Writer) kind(c *checker.Check) {
 			p.url(&c.HTTP.URLs[i])
 		}
 	case c.Misc != nil:
-		p.Value("program", &Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
+		p.Value("program", &syntax.Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
 		p.Always("timeout", c.Misc.Timeout)
 		p.Value("dynamic", c.Misc.Dynamic)
 	case c.DNS != nil:

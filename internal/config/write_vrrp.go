@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // static adds the static addresses, routes and rules to the output. The host has these whatever its VRRP state.
@@ -61,7 +63,7 @@ func (p *Writer) vrrpScript(s *TrackScript) {
 
 func (p *Writer) process(t *TrackProcess) {
 	p.Block("track process", t.Name, func() {
-		p.Value("process", &Script{Command: t.Command})
+		p.Value("process", &syntax.Script{Command: t.Command})
 		p.Value("parameters", t.Match)
 		p.Value("full command", t.FullCommand)
 		p.Always("weight", t.Weight)

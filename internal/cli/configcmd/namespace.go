@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/conffile"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/director/plan"
@@ -24,7 +25,7 @@ func checkInNamespace(env *ui.Env, c *config.Config, running *director.Running) 
 		return nil
 	}
 	r, at := &plan.Restart{}, syntax.Position{File: c.File, Line: 1}
-	if i := slices.IndexFunc(c.NewEffects(), func(e config.NewEffect) bool { return e.Keyword == "net_namespace" }); i >= 0 {
+	if i := slices.IndexFunc(c.NewEffects(), func(e parse.NewEffect) bool { return e.Keyword == "net_namespace" }); i >= 0 {
 		at = c.NewEffects()[i].At
 	}
 	if running.Reads(c.File) {

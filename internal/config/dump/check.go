@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -98,7 +99,7 @@ func (d *dumper) kind(k *checker.Check, c *config.Config, block config.CheckBloc
 	case k.SMTP != nil:
 		d.line("   helo = %s", k.SMTP.Name())
 	case k.Misc != nil:
-		script := config.Script{Command: k.Misc.Command}
+		script := syntax.Script{Command: k.Misc.Command}
 		d.line("   script = %s", script.Quoted())
 		d.line("   timeout = %d", block.MiscTimeout/time.Second)
 		d.line("   dynamic = %s", choose(k.Misc.Dynamic, "YES", "NO"))

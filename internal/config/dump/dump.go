@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 )
@@ -109,7 +110,7 @@ func pair(a netip.AddrPort) string { return fmt.Sprintf("[%s]:%d", a.Addr(), a.P
 func seconds(t time.Duration) string { return fmt.Sprintf("%.6f", t.Seconds()) }
 
 // script writes a script's command and the user and group that it runs as.
-func (d *dumper) script(title string, s *config.Script, g *config.Global) {
+func (d *dumper) script(title string, s *syntax.Script, g *config.Global) {
 	if s != nil {
 		d.line("%s = %s, uid:gid %s", title, s.Quoted(), ids(s.User, s.Group, g))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -81,7 +82,7 @@ func TestEvents(t *testing.T) {
 func TestScriptsOfDeleted(t *testing.T) {
 	t.Parallel()
 
-	script := &config.Script{Command: []string{"/bin/true"}}
+	script := &syntax.Script{Command: []string{"/bin/true"}}
 	before := []config.Instance{{Name: "VI_1", Notify: config.Notify{Any: script, Fault: script}}}
 	e := stateEvent(vrrp.Change{Name: "VI_1", To: vrrp.Init, Deleted: true}, &config.VRRP{}, before)
 	if diff := cmp.Diff(config.Notify{Any: script}, e.Origin.Instance.Notify); diff != "" {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 func TestScriptTimeout(t *testing.T) {
@@ -15,7 +16,7 @@ func TestScriptTimeout(t *testing.T) {
 		timeout time.Duration
 		healthy bool
 	}{{"30", 0, false}, {"0.1", time.Minute, true}} { // without a timeout, the interval is one
-		s := config.TrackScript{Script: &config.Script{Command: []string{"/bin/sleep", row.seconds}}, Interval: time.Millisecond, Timeout: row.timeout}
+		s := config.TrackScript{Script: &syntax.Script{Command: []string{"/bin/sleep", row.seconds}}, Interval: time.Millisecond, Timeout: row.timeout}
 		if healthy, why := tryScript(t.Context(), &s, &config.Global{}); healthy != row.healthy {
 			t.Errorf("%+v: %s", row, why)
 		}

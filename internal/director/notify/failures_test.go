@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -47,9 +48,9 @@ func TestStatusShowsScriptsAndFIFOs(t *testing.T) {
 		t.Errorf("after a reload without it: %q", got)
 	}
 
-	n.Emit(event("DOWN", &config.RealServer{NotifyDown: &config.Script{Command: []string{folder + "/gone"}}}, nil))
+	n.Emit(event("DOWN", &config.RealServer{NotifyDown: &syntax.Script{Command: []string{folder + "/gone"}}}, nil))
 	must.Eventually(t, "a missing script is shown", func() bool { return strings.HasPrefix(shownFailure(n), "script "+folder) })
-	n.Set(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: folder + "/fifo", Script: &config.Script{Command: []string{"false"}}}}})
+	n.Set(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: folder + "/fifo", Script: &syntax.Script{Command: []string{"false"}}}}})
 	must.Eventually(t, "a failed reader is shown", func() bool { return strings.Contains(shownFailure(n), "false has ended") })
 }
 
@@ -84,7 +85,7 @@ func TestReaderIgnoresSIGTERM(t *testing.T) {
 	t.Parallel()
 
 	fifo := filepath.Join(t.TempDir(), "fifo")
-	deaf := &config.Script{Command: []string{"sh", "-c", `trap "" TERM; : >"$0.ready"; exec sleep 60`}, User: strconv.Itoa(os.Geteuid())}
+	deaf := &syntax.Script{Command: []string{"sh", "-c", `trap "" TERM; : >"$0.ready"; exec sleep 60`}, User: strconv.Itoa(os.Geteuid())}
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: fifo, Script: deaf}}})
 
 	must.Eventually(t, "the script runs", func() bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -21,13 +22,13 @@ func TestLongRunningScript(t *testing.T) {
 	t.Parallel()
 
 	master := filepath.Join(t.TempDir(), "master")
-	slow := &config.Script{Command: []string{"/bin/sh", "-c", "until [ -e " + master + " ]; do sleep 0.05; done"}, User: "root"}
+	slow := &syntax.Script{Command: []string{"/bin/sh", "-c", "until [ -e " + master + " ]; do sleep 0.05; done"}, User: "root"}
 	n, _ := newNotifier(&config.Config{})
 	defer n.Close(time.Minute)
 
 	n.Emit(event("DOWN", &config.RealServer{NotifyDown: slow}, nil))
 	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &config.Instance{
-		Notify: config.Notify{Master: &config.Script{Command: []string{"touch", master}, User: "root"}},
+		Notify: config.Notify{Master: &syntax.Script{Command: []string{"touch", master}, User: "root"}},
 	}}})
 
 	must.Eventually(t, "notify_master", func() bool {

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
 
-func asRoot(text string) *config.Script {
-	return &config.Script{Command: []string{"/bin/sh", "-c", text}, User: "root"}
+func asRoot(text string) *syntax.Script {
+	return &syntax.Script{Command: []string{"/bin/sh", "-c", text}, User: "root"}
 }
 
 func withScripts(startup, shutdown string) *config.Config {

@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -65,8 +66,8 @@ func TestScripts(t *testing.T) {
 	t.Parallel()
 
 	out := filepath.Join(t.TempDir(), "out")
-	shell := func(text string) *config.Script {
-		return &config.Script{Command: []string{"/bin/sh", "-c", text, "name", "one"}, User: "root"}
+	shell := func(text string) *syntax.Script {
+		return &syntax.Script{Command: []string{"/bin/sh", "-c", text, "name", "one"}, User: "root"}
 	}
 
 	rs := &config.RealServer{NotifyUp: shell(`sleep 0.1; echo "up $# $1" >> ` + out), NotifyDown: shell("echo down >> " + out + "; exit 3")}
@@ -102,7 +103,7 @@ func TestScriptSecurity(t *testing.T) {
 	must.NoError(t, os.Chmod(program, 0o777))
 
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true}})
-	n.Emit(event("UP", &config.RealServer{NotifyUp: &config.Script{Command: []string{program}, User: "root"}}, nil))
+	n.Emit(event("UP", &config.RealServer{NotifyUp: &syntax.Script{Command: []string{program}, User: "root"}}, nil))
 	n.Close(time.Minute)
 
 	_, err := os.Stat(out)
@@ -161,7 +162,7 @@ func TestPipeScript(t *testing.T) {
 	out := filepath.Join(folder, "out")
 	path := filepath.Join(folder, "fifo")
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{
-		Path: path, Script: &config.Script{Command: []string{"/bin/sh", "-c", `head -1 "$1" > ` + out + `; sleep 600`, "name"}},
+		Path: path, Script: &syntax.Script{Command: []string{"/bin/sh", "-c", `head -1 "$1" > ` + out + `; sleep 600`, "name"}},
 	}}})
 	n.Emit(event("UP", nil, nil))
 

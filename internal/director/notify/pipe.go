@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/script"
 )
@@ -144,7 +145,7 @@ func (n *Notifier) chownPipe(p *pipe, f *config.FIFO) error {
 
 	user, group := f.User, f.Group
 	if user == "" {
-		c := command(&config.Script{}, &n.config.Global)
+		c := command(&syntax.Script{}, &n.config.Global)
 		if f.Script != nil {
 			c = p.command
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -23,7 +24,7 @@ func TestPipeScriptUser(t *testing.T) {
 
 	out := filepath.Join(folder, "out")
 	path := filepath.Join(folder, "fifo")
-	reader := &config.Script{Command: []string{"/bin/sh", "-c", `(id -un; head -1 "$1") > ` + out, "name"}}
+	reader := &syntax.Script{Command: []string{"/bin/sh", "-c", `(id -un; head -1 "$1") > ` + out, "name"}}
 	c := &config.Config{Global: config.Global{LVSNotifyFIFO: &config.FIFO{Path: path}}}
 	first, _ := newNotifier(c)
 
@@ -71,7 +72,7 @@ func TestPipeScriptSecurity(t *testing.T) {
 	must.NoError(t, os.Chmod(program, 0o777))
 
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true, ScriptUser: "root", LVSNotifyFIFO: &config.FIFO{
-		Path: filepath.Join(folder, "fifo"), Script: &config.Script{Command: []string{program}},
+		Path: filepath.Join(folder, "fifo"), Script: &syntax.Script{Command: []string{program}},
 	}}})
 	defer n.Close(time.Minute)
 

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -23,8 +24,8 @@ func TestVirtualRouter(t *testing.T) {
 
 	folder := t.TempDir()
 	out := filepath.Join(folder, "out")
-	shell := func(name string) *config.Script {
-		return &config.Script{Command: []string{"/bin/sh", "-c", `echo "$0 $*" >> ` + out, name}, User: "root"}
+	shell := func(name string) *syntax.Script {
+		return &syntax.Script{Command: []string{"/bin/sh", "-c", `echo "$0 $*" >> ` + out, name}, User: "root"}
 	}
 	fifo := func(name string) *config.FIFO { return &config.FIFO{Path: filepath.Join(folder, name)} }
 	address, messages := mailServer(t, "")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/sys/script"
 	"github.com/drover-lvs/drover/internal/text/charset"
 	"github.com/drover-lvs/drover/internal/text/redact"
@@ -23,7 +24,7 @@ const (
 )
 
 // command returns the command for a configured script, with the global defaults for user and security applied.
-func command(s *config.Script, g *config.Global) script.Command {
+func command(s *syntax.Script, g *config.Global) script.Command {
 	c := script.Command{Args: s.Command, User: s.User, Group: s.Group, Secure: g.ScriptSecurity}
 	if c.User == "" {
 		c.User = g.ScriptUser
@@ -34,7 +35,7 @@ func command(s *config.Script, g *config.Global) script.Command {
 
 // run runs a notify script. It returns when the script ends or runInOrder stops waiting for it, so
 // that the next may start.
-func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) {
+func (n *Notifier) run(ctx context.Context, s *syntax.Script, g *config.Global) {
 	name := charset.Readable(redact.Command(s.Command))
 	n.runInOrder(ctx, name, func(ctx context.Context) {
 		exit, err := script.Run(ctx, command(s, g))

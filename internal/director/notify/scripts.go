@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -17,7 +18,7 @@ func (n *Notifier) runScripts(e status.Event) {
 		return
 	}
 
-	var s *config.Script
+	var s *syntax.Script
 	scripts := n.servers
 	object := e.VirtualServer + " " + e.RealServer
 	switch {
@@ -56,7 +57,7 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	}
 
 	global := n.config.Global
-	if s := map[string]*config.Script{"MASTER": notify.Master, "BACKUP": notify.Backup, "FAULT": notify.Fault, "STOP": notify.Stop, "DELETED": notify.Deleted}[e.State]; s != nil {
+	if s := map[string]*syntax.Script{"MASTER": notify.Master, "BACKUP": notify.Backup, "FAULT": notify.Fault, "STOP": notify.Stop, "DELETED": notify.Deleted}[e.State]; s != nil {
 		n.enqueueKeyed(n.routers, kind+" "+e.Instance, func(ctx context.Context) { n.run(ctx, s, &global) })
 	}
 
@@ -67,7 +68,7 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	}
 }
 
-func byState(state string, up, down *config.Script) *config.Script {
+func byState(state string, up, down *syntax.Script) *syntax.Script {
 	if state == "UP" {
 		return up
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
@@ -107,9 +108,9 @@ func addEach[T any](t *agentx.Table, outer agentx.OID, items []T, row func(*T) a
 // optional returns a string that is absent if it is empty.
 func optional(s string) agentx.Value { return agentx.String(s).If(s != "") }
 
-func command(s *config.Script) agentx.Value { return optional(s.Quoted()) }
+func command(s *syntax.Script) agentx.Value { return optional(s.Quoted()) }
 
-func program(s *config.Script) agentx.Value {
+func program(s *syntax.Script) agentx.Value {
 	if s == nil {
 		return agentx.Value{}
 	}

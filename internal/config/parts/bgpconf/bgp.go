@@ -10,15 +10,24 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // Part defines the block bgp.
 var Part = &config.Part{
-	Keyword: "bgp", Help: "announces the VIPs to routers, so that all directors are active",
-	Tables: []config.AnyTable{bgpBlock, bgpNeighborBlock}, ShowErrors: true,
-	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
-	Write: write,
+	Keyword: "bgp",
+	Help:    "announces the VIPs to routers, so that all directors are active",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			bgpKeywords.Section("bgp"),
+			bgpNeighborKeywords.Section("neighbor"),
+		}
+	},
+	ShowErrors: true,
+	Begin:      func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write:      write,
 }
 
 // Of returns the bgp block of a configuration, or nil.
@@ -67,27 +76,27 @@ const (
 	maxCommunities  = 32
 )
 
-var bgpBlock = &config.Table[*builder]{Name: "bgp", Once: "local_as router_id med graceful_restart withdraw_delay", Rows: []config.Row[*builder]{
-	config.NewRow("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
-	config.NewRow("router_id", "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
+var bgpKeywords = keyword.Table[builder]{
+	parse.Once("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
+	parse.Once("router_id", "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
 			b.Errorf(s, "%s: expected an IPv4 address", a)
 		} else if ok {
 			b.bgp.RouterID = a
 		}
 	}),
-	config.NewRow("neighbor", "ADDRESS { ... }: a router; may be repeated", (*builder).readBGPNeighbor),
-	config.NewRow("vip", "ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds", (*builder).readBGPVIP),
-	config.NewRow("community", "AS:VALUE... or no-export, for all routes", (*builder).readCommunities),
-	config.NewRow("med", "multi-exit discriminator: routers use the directors with the lowest", func(b *builder, s *syntax.Statement) {
+	parse.Row("neighbor", "ADDRESS { ... }: a router; may be repeated", (*builder).readBGPNeighbor),
+	parse.Row("vip", "ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds", (*builder).readBGPVIP),
+	parse.Row("community", "AS:VALUE... or no-export, for all routes", (*builder).readCommunities),
+	parse.Once("med", "multi-exit discriminator: routers use the directors with the lowest", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.Number(s, 0, math.MaxUint32); ok {
 			b.bgp.MED = new(uint32(n))
 		}
 	}),
-	config.NewRow("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
-	config.NewRow("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
-	config.NewRow("withdraw_without_quorum", "withdraws a VIP without a quorum even if no peer is known to announce it: for routes that also lead to another site", config.StoreBool(func(b *builder) *bool { return &b.bgp.WithdrawWithoutQuorum })),
-}}
+	parse.Once("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
+	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
+	parse.Row("withdraw_without_quorum", "withdraws a VIP without a quorum even if no peer is known to announce it: for routes that also lead to another site", parse.Bool(func(b *builder) *bool { return &b.bgp.WithdrawWithoutQuorum })),
+}
 
 // Read implements config.PartBuilder.
 func (b *builder) Read(s *syntax.Statement) {
@@ -97,7 +106,7 @@ func (b *builder) Read(s *syntax.Statement) {
 	}
 	c := &BGP{At: s.At, WithdrawDelay: time.Second}
 	b.bgp, b.ChoosesScheduler = c, true
-	bgpBlock.Read(b, s)
+	parse.Block(b, "bgp", bgpKeywords, s)
 	switch { // the block stays: the director must not count as ready, and its services must keep their form
 	case c.AS == 0:
 		b.Errorf(s, "expected local_as in it: nothing is announced")
@@ -128,7 +137,7 @@ func secondsIn(low, high time.Duration, at func(*builder) *time.Duration) func(*
 
 // hostAddress parses the address of one host. An empty text is an error that was reported.
 func (b *builder) hostAddress(s *syntax.Statement, text string) (netip.Addr, bool) {
-	a, ok := config.ParseAddress(text)
+	a, ok := parse.Addr(text)
 	if ok = ok && config.InvalidAddress(a) == ""; !ok && text != "" {
 		b.Errorf(s, "%q: expected the address of one host, and no link-local one", text)
 	} else if p, err := netip.ParsePrefix(text); err == nil && !p.IsSingleIP() {

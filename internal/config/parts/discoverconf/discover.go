@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -15,10 +17,21 @@ import (
 
 // Part defines the block discover.
 var Part = &config.Part{
-	Keyword: "discover", Help: "NAME { ... }: adds the servers of a source to virtual servers; without one, those of the cluster whose agents offer NAME",
-	Tables: []config.AnyTable{discoverBlock, urlSourceBlock, dnsSourceBlock, zooKeeperBlock, kubernetesBlock, consulBlock}, ShowErrors: true,
-	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
-	Write: write,
+	Keyword: "discover",
+	Help:    "NAME { ... }: adds the servers of a source to virtual servers; without one, those of the cluster whose agents offer NAME",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			discoverKeywords.Section("discover"),
+			urlSourceKeywords.Section("url of discover"),
+			dnsSourceKeywords.Section("dns of discover"),
+			zooKeeperKeywords.Section("zookeeper"),
+			kubernetesKeywords.Section("kubernetes"),
+			consulKeywords.Section("consul"),
+		}
+	},
+	ShowErrors: true,
+	Begin:      func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write:      write,
 }
 
 // Of returns the discover blocks of a configuration.
@@ -59,12 +72,12 @@ func (d *Discover) Warmup() time.Duration {
 	return time.Second
 }
 
-var discoverBlock = &config.Table[*builder]{Name: "discover", Once: "max real_server", Rows: append([]config.Row[*builder]{
-	config.NewRow("service", "ADDRESS PORT, fwmark N or group NAME of a virtual_server that gets the servers; may be repeated", (*builder).readDiscoverService),
-	config.NewRow("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required", (*builder).readDiscoverNetwork),
-	config.NewRow("max", "further servers are refused; 50", config.Integer(1, lvs.MaxServers, func(b *builder) *int { return &b.discover.Max })),
-	config.NewRow("real_server", "[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required", (*builder).readDiscoverServer),
-}, discoverSourceRows...)}
+var discoverKeywords = append(keyword.Table[builder]{
+	parse.Row("service", "ADDRESS PORT, fwmark N or group NAME of a virtual_server that gets the servers; may be repeated", (*builder).readDiscoverService),
+	parse.Row("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required", (*builder).readDiscoverNetwork),
+	parse.Once("max", "further servers are refused; 50", parse.Int(1, lvs.MaxServers, func(b *builder) *int { return &b.discover.Max })),
+	parse.Once("real_server", "[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required", (*builder).readDiscoverServer),
+}, discoverSourceRows...)
 
 // Read implements config.PartBuilder.
 func (b *builder) Read(s *syntax.Statement) {
@@ -78,7 +91,7 @@ func (b *builder) Read(s *syntax.Statement) {
 		return
 	}
 	b.discover = d
-	discoverBlock.ReadNamed(b, s)
+	parse.BlockOrEmpty(b, "discover", discoverKeywords, s)
 	d.Source.finish(d.Networks)
 	if kind := misspeltSource(s.Block); d.Source.Kind == "" && kind != "" {
 		d.Source.Kind, d.broken = kind, true

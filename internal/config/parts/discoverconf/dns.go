@@ -7,15 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-var dnsSourceBlock = &config.Table[*builder]{Name: "dns of discover", Once: "type interval", Rows: []config.Row[*builder]{
-	config.NewRow("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes),
-	config.NewRow("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer),
-	config.NewRow("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
-}}
+var dnsSourceKeywords = keyword.Table[builder]{
+	parse.Once("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes),
+	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer),
+	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
+}
 
 func (b *builder) readDNSSource(s *syntax.Statement) {
 	name := strings.TrimSuffix(strings.Join(s.Values(), " "), ".") + "."
@@ -24,7 +25,7 @@ func (b *builder) readDNSSource(s *syntax.Statement) {
 	}
 	sourceOf(b).DNS = &DNSSource{Name: name, Interval: defaultDNSInterval}
 	before := b.leftOut
-	dnsSourceBlock.ReadOptional(b, s)
+	parse.Lines(b, "dns of discover", dnsSourceKeywords, s.Block)
 	if len(sourceOf(b).DNS.Servers) == 0 && b.leftOut > before { // those of resolv.conf may know other servers by this name
 		b.discover.broken = true
 	}
@@ -41,7 +42,7 @@ func (b *builder) readRecordTypes(s *syntax.Statement) {
 }
 
 func (b *builder) readNameServer(s *syntax.Statement) {
-	a, ok := config.ParseAddress(b.Text(s))
+	a, ok := parse.Addr(b.Text(s))
 	if len(s.Values()) == 0 {
 		return
 	} else if !ok || len(s.Values()) > 2 {

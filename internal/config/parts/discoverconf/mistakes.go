@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 	"github.com/drover-lvs/drover/internal/text/english"
@@ -14,11 +14,11 @@ import (
 // leaveOut reports a wrong entry of a list, and names it in the director's status. The list's other entries stay in force.
 func (b *builder) leaveOut(s *syntax.Statement, format string, args ...any) {
 	b.Errorf(s, format, args...)
-	if b.leftOut++; b.Config != nil { // the proxy refuses a file with any mistake
-		reason := fmt.Sprintf("discover %s: %s: %s", b.discover.Name, s.Keyword(), fmt.Sprintf(format, args...))
-		finding := syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: charset.Readable(reason)}
-		b.Config.LeftOut = append(b.Config.LeftOut, config.LeftOut{Finding: finding})
-	}
+	b.leftOut++
+
+	reason := fmt.Sprintf("discover %s: %s: %s", b.discover.Name, s.Keyword(), fmt.Sprintf(format, args...))
+	finding := syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: charset.Readable(reason)}
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: finding})
 }
 
 // mistakes returns the number of errors so far, without the entries that are left out.

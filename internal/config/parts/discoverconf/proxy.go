@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -11,18 +13,18 @@ import (
 // maxFoundInPool is the most servers that a discover block adds to a pool of the proxy.
 const maxFoundInPool = 10_000
 
-var poolBlock = &config.Table[*builder]{Name: discoverBlock.Name, Once: discoverBlock.Once, Rows: append([]config.Row[*builder]{
-	config.NewRow("network", "", (*builder).readDiscoverNetwork),
-	config.NewRow("max", "", config.Integer(1, maxFoundInPool, func(b *builder) *int { return &b.discover.Max })),
-	config.NewRow("real_server", "", func(*builder, *syntax.Statement) {}),
-}, discoverSourceRows...)}
+var poolKeywords = append(keyword.Table[builder]{
+	parse.Row("network", "", (*builder).readDiscoverNetwork),
+	parse.Once("max", "", parse.Int(1, maxFoundInPool, func(b *builder) *int { return &b.discover.Max })),
+	parse.Once("real_server", "", func(*builder, *syntax.Statement) {}),
+}, discoverSourceRows...)
 
 // ReadInPool reads a discover block in the proxy's pool of that name. The caller reads the block's real_server, and passes
 // its port and checks. The result can be used only if no finding is an error.
 func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.Check) (*Discover, []syntax.Finding) {
 	d := &Discover{At: s.At, Name: pool, Max: defaultMaxFound, Port: port, needsPort: port == 0}
 	b := &builder{Builder: &config.Builder{}, discover: d}
-	poolBlock.ReadOptional(b, s)
+	parse.Lines(b, "discover", poolKeywords, s.Block)
 	d.Source.finish(d.Networks)
 	switch {
 	case b.Errors() > 0:

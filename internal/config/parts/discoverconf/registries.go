@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -49,31 +50,31 @@ type ConsulSource struct {
 	HTTPClient
 }
 
-var registryRows = []config.Row[*builder]{
-	config.NewRow("zookeeper", "{ ... }: the source is Dubbo's registry in ZooKeeper", readSource((*builder).readZooKeeper)),
-	config.NewRow("kubernetes", "{ ... }: the source is the EndpointSlices of a Service", readSource((*builder).readKubernetes)),
-	config.NewRow("consul", "{ ... }: the source is a service in Consul", readSource((*builder).readConsul)),
+var registryRows = keyword.Table[builder]{
+	parse.Row("zookeeper", "{ ... }: the source is Dubbo's registry in ZooKeeper", readSource((*builder).readZooKeeper)),
+	parse.Row("kubernetes", "{ ... }: the source is the EndpointSlices of a Service", readSource((*builder).readKubernetes)),
+	parse.Row("consul", "{ ... }: the source is a service in Consul", readSource((*builder).readConsul)),
 }
 
 func zooKeeper(b *builder) *ZooKeeperSource { return sourceOf(b).ZooKeeper }
 
-var zooKeeperBlock = &config.Table[*builder]{Name: "zookeeper", Once: "root interface application protocol group version user password_file", Rows: []config.Row[*builder]{
-	config.NewRow("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
-	config.NewRow("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", config.StorePath(func(b *builder) *string { return &zooKeeper(b).Root })),
-	config.NewRow("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
-	config.NewRow("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
-	config.NewRow("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
-	config.NewRow("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
-	config.NewRow("version", "the providers' version", storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
-	config.NewRow("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
-	config.NewRow("password_file", "PATH: the user's password", config.StorePath(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
-}}
+var zooKeeperKeywords = keyword.Table[builder]{
+	parse.Row("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
+	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", parse.Path(func(b *builder) *string { return &zooKeeper(b).Root })),
+	parse.Once("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
+	parse.Once("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
+	parse.Once("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
+	parse.Once("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
+	parse.Once("version", "the providers' version", storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
+	parse.Once("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
+	parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
+}
 
 func (b *builder) readZooKeeper(s *syntax.Statement) {
 	z := &ZooKeeperSource{Root: DubboRoot, Protocol: "dubbo"}
 	sourceOf(b).ZooKeeper = z
 	switch before := b.leftOut; {
-	case !b.enterSource(zooKeeperBlock, s):
+	case !b.enterSource(zooKeeperKeywords, s):
 	case len(z.Hosts) == 0 && b.leftOut > before:
 		b.discover.broken = true
 	case len(z.Hosts) == 0:
@@ -86,12 +87,12 @@ func (b *builder) readZooKeeper(s *syntax.Statement) {
 }
 
 // enterSource reads the block of a source, and reports whether it has no mistake.
-func (b *builder) enterSource(kind *config.Table[*builder], s *syntax.Statement) bool {
+func (b *builder) enterSource(table keyword.Table[builder], s *syntax.Statement) bool {
 	before := b.mistakes()
 	if len(s.Values()) > 0 {
 		b.Errorf(s, "expected only a block { ... }")
 	} else {
-		kind.Read(b, s)
+		parse.Block(b, s.Keyword(), table, s)
 	}
 	return b.mistakes() == before
 }
@@ -120,18 +121,18 @@ func isHost(text string) bool {
 
 func kubernetes(b *builder) *KubernetesSource { return sourceOf(b).Kubernetes }
 
-var kubernetesBlock = &config.Table[*builder]{Name: "kubernetes", Once: "server namespace service port_name " + httpClientKeywords, Rows: append([]config.Row[*builder]{
-	config.NewRow("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
-	config.NewRow("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
-	config.NewRow("service", "the Service's name; required", storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
-	config.NewRow("port_name", "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
-}, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)}
+var kubernetesKeywords = append(keyword.Table[builder]{
+	parse.Once("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
+	parse.Once("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
+	parse.Once("service", "the Service's name; required", storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
+	parse.Once("port_name", "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
+}, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)
 
 func (b *builder) readKubernetes(s *syntax.Statement) {
 	k := &KubernetesSource{}
 	sourceOf(b).Kubernetes = k
 	switch {
-	case !b.enterSource(kubernetesBlock, s):
+	case !b.enterSource(kubernetesKeywords, s):
 	case k.Service == "":
 		b.Errorf(s, "expected a service in it")
 	default:
@@ -141,21 +142,21 @@ func (b *builder) readKubernetes(s *syntax.Statement) {
 
 func consul(b *builder) *ConsulSource { return sourceOf(b).Consul }
 
-var consulBlock = &config.Table[*builder]{Name: "consul", Once: "server service datacenter " + httpClientKeywords, Rows: append([]config.Row[*builder]{
-	config.NewRow("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })),
-	config.NewRow("service", "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })),
-	config.NewRow("tag", "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
+var consulKeywords = append(keyword.Table[builder]{
+	parse.Once("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })),
+	parse.Once("service", "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })),
+	parse.Row("tag", "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
 	}),
-	config.NewRow("datacenter", "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
-}, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)}
+	parse.Once("datacenter", "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
+}, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)
 
 func (b *builder) readConsul(s *syntax.Statement) {
 	c := &ConsulSource{}
 	sourceOf(b).Consul = c
 	switch {
-	case !b.enterSource(consulBlock, s):
+	case !b.enterSource(consulKeywords, s):
 	case c.Server == "" || c.Service == "":
 		b.Errorf(s, "expected a server and a service in it")
 	default:

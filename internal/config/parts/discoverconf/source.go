@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -73,12 +75,12 @@ const (
 
 func sourceOf(b *builder) *Source { return &b.discover.Source }
 
-var discoverSourceRows = slices.Concat([]config.Row[*builder]{
-	config.NewRow("file", "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
-		config.StorePath(func(b *builder) *string { return &sourceOf(b).File })(b, s)
+var discoverSourceRows = slices.Concat(keyword.Table[builder]{
+	parse.Row("file", "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
+		parse.Path(func(b *builder) *string { return &sourceOf(b).File })(b, s)
 	})),
-	config.NewRow("url", "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)),
-	config.NewRow("dns", "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)),
+	parse.Row("url", "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)),
+	parse.Row("dns", "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)),
 }, registryRows)
 
 // readSource returns the read function of a source's keyword. After a mistake the source is not asked: without one of its
@@ -144,18 +146,16 @@ func storeInterval(at func(*builder) *time.Duration) func(*builder, *syntax.Stat
 	}
 }
 
-const httpClientKeywords = "ca_file server_name cert_file key_file token_file user password_file"
-
 // httpClientRows returns the keywords of every source that speaks HTTP.
-func httpClientRows(at func(*builder) *HTTPClient) []config.Row[*builder] {
-	return []config.Row[*builder]{
-		config.NewRow("ca_file", "PATH: the roots that verify the server; the system's", config.StorePath(func(b *builder) *string { return &at(b).CAFile })),
-		config.NewRow("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string { return &at(b).ServerName })),
-		config.NewRow("cert_file", "PATH: a client certificate", config.StorePath(func(b *builder) *string { return &at(b).CertFile })),
-		config.NewRow("key_file", "PATH: its key", config.StorePath(func(b *builder) *string { return &at(b).KeyFile })),
-		config.NewRow("token_file", "PATH: a bearer token", config.StorePath(func(b *builder) *string { return &at(b).TokenFile })),
-		config.NewRow("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
-		config.NewRow("password_file", "PATH: the user's password", config.StorePath(func(b *builder) *string { return &at(b).PasswordFile })),
+func httpClientRows(at func(*builder) *HTTPClient) keyword.Table[builder] {
+	return keyword.Table[builder]{
+		parse.Once("ca_file", "PATH: the roots that verify the server; the system's", parse.Path(func(b *builder) *string { return &at(b).CAFile })),
+		parse.Once("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string { return &at(b).ServerName })),
+		parse.Once("cert_file", "PATH: a client certificate", parse.Path(func(b *builder) *string { return &at(b).CertFile })),
+		parse.Once("key_file", "PATH: its key", parse.Path(func(b *builder) *string { return &at(b).KeyFile })),
+		parse.Once("token_file", "PATH: a bearer token", parse.Path(func(b *builder) *string { return &at(b).TokenFile })),
+		parse.Once("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
+		parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string { return &at(b).PasswordFile })),
 	}
 }
 
@@ -173,14 +173,14 @@ func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server str
 	}
 }
 
-var urlSourceBlock = &config.Table[*builder]{Name: "url of discover", Once: "interval " + httpClientKeywords, Rows: append([]config.Row[*builder]{
-	config.NewRow("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
-}, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)}
+var urlSourceKeywords = append(keyword.Table[builder]{
+	parse.Once("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
+}, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)
 
 func (b *builder) readURLSource(s *syntax.Statement) {
 	u := &URLSource{Interval: defaultURLInterval}
 	sourceOf(b).URL = u
 	storeURL(func(*builder) *string { return &u.URL })(b, s)
-	urlSourceBlock.ReadOptional(b, s)
+	parse.Lines(b, "url of discover", urlSourceKeywords, s.Block)
 	b.checkHTTPClient(s, &u.HTTPClient, u.URL)
 }

@@ -7,15 +7,22 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // Part defines the block machines.
 var Part = &config.Part{
-	Keyword: "machines", Help: "asks the agents of the real servers, and the other directors, how they are",
-	Tables: []config.AnyTable{machinesBlock},
-	Begin:  func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
-	Write:  write,
+	Keyword: "machines",
+	Help:    "asks the agents of the real servers, and the other directors, how they are",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			machinesKeywords.Section("machines"),
+		}
+	},
+	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write: write,
 }
 
 // Of returns the machines block of a configuration, or nil.
@@ -34,26 +41,26 @@ type Machines struct {
 	DirectorPort uint16
 }
 
-var machinesBlock = &config.Table[*builder]{Name: "machines", Merged: true, Once: "key_file agent_port director_port", Rows: []config.Row[*builder]{
-	config.NewRow("director", "ADDRESS of a director, one line for each; they show each other's status", (*builder).readDirector),
-	config.NewRow("key_file", "made by drover machines key; /etc/drover/director.key", func(b *builder, s *syntax.Statement) {
+var machinesKeywords = keyword.Table[builder]{
+	parse.Row("director", "ADDRESS of a director, one line for each; they show each other's status", (*builder).readDirector),
+	parse.Once("key_file", "made by drover machines key; /etc/drover/director.key", func(b *builder, s *syntax.Statement) {
 		if path := b.Text(s); filepath.IsAbs(path) {
 			b.machines.KeyFile = path
 		} else if path != "" {
 			b.Errorf(s, "%q: expected a path that begins with /", path)
 		}
 	}),
-	config.NewRow("agent_port", "TCP; 8850", func(b *builder, s *syntax.Statement) {
+	parse.Once("agent_port", "TCP; 8850", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.machines.AgentPort = uint16(n)
 		}
 	}),
-	config.NewRow("director_port", "TCP; 8851", func(b *builder, s *syntax.Statement) {
+	parse.Once("director_port", "TCP; 8851", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.machines.DirectorPort = uint16(n)
 		}
 	}),
-}}
+}
 
 // Read implements config.PartBuilder.
 func (b *builder) Read(s *syntax.Statement) {
@@ -62,7 +69,7 @@ func (b *builder) Read(s *syntax.Statement) {
 		config.Set(b.Config, b.machines)
 		b.HasLoadReports = true
 	}
-	machinesBlock.Read(b, s)
+	parse.MergedBlock(b, "machines", machinesKeywords, s)
 }
 
 // Finish does nothing: Read has checked the block.
@@ -74,7 +81,7 @@ func (b *builder) readDirector(s *syntax.Statement) {
 		return
 	}
 	m, text := b.machines, s.Values()[0]
-	if a, ok := config.ParseAddress(text); !ok || a.IsMulticast() || a.IsUnspecified() {
+	if a, ok := parse.Addr(text); !ok || a.IsMulticast() || a.IsUnspecified() {
 		b.Errorf(s, "%q: expected the IP address of a director", text)
 	} else if !slices.Contains(m.Directors, a) {
 		m.Directors = append(m.Directors, a)

@@ -5,15 +5,22 @@ import (
 	"net/netip"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // Part defines the block connection_sync.
 var Part = &config.Part{
-	Keyword: "connection_sync", Help: "sends connections to the other directors, so that they survive a failover",
-	Tables: []config.AnyTable{connectionSyncBlock},
-	Begin:  func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
-	Write:  write,
+	Keyword: "connection_sync",
+	Help:    "sends connections to the other directors, so that they survive a failover",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			connectionSyncKeywords.Section("connection_sync"),
+		}
+	},
+	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write: write,
 }
 
 // Of returns the connection_sync block of a configuration, or nil.
@@ -39,28 +46,28 @@ const connectionSyncPort = 8849
 
 var connectionSyncGroup = netip.AddrFrom4([4]byte{224, 0, 0, 81})
 
-var connectionSyncBlock = &config.Table[*builder]{Name: "connection_sync", Once: "interface group port key_file", Rows: []config.Row[*builder]{
-	config.NewRow("interface", "interface towards the other directors; without peers, messages go by multicast", func(b *builder, s *syntax.Statement) {
+var connectionSyncKeywords = keyword.Table[builder]{
+	parse.Once("interface", "interface towards the other directors; without peers, messages go by multicast", func(b *builder, s *syntax.Statement) {
 		b.sync.Interface = b.Text(s)
 	}),
-	config.NewRow("group", "multicast address; 224.0.0.81 by default", func(b *builder, s *syntax.Statement) {
+	parse.Once("group", "multicast address; 224.0.0.81 by default", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.Multicast(s, b.Text(s)); ok {
 			b.sync.Group = a
 		}
 	}),
-	config.NewRow("peer", "ADDRESS [PORT] of another director, one line for each; replaces multicast", (*builder).readSyncPeer),
-	config.NewRow("port", "UDP; 8849", func(b *builder, s *syntax.Statement) {
+	parse.Row("peer", "ADDRESS [PORT] of another director, one line for each; replaces multicast", (*builder).readSyncPeer),
+	parse.Once("port", "UDP; 8849", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.sync.Port = uint16(n)
 		}
 	}),
-	config.NewRow("key_file", "file with the key that all directors share; messages not signed with it are ignored", func(b *builder, s *syntax.Statement) {
+	parse.Once("key_file", "file with the key that all directors share; messages not signed with it are ignored", func(b *builder, s *syntax.Statement) {
 		b.sync.KeyFile = b.Text(s)
 	}),
-	config.NewRow("no_key", "no key is needed, because only the directors use the interface's link", func(b *builder, _ *syntax.Statement) {
+	parse.Row("no_key", "no key is needed, because only the directors use the interface's link", func(b *builder, _ *syntax.Statement) {
 		b.sync.NoKey = true
 	}),
-}}
+}
 
 // Read implements config.PartBuilder.
 func (b *builder) Read(s *syntax.Statement) {
@@ -70,7 +77,7 @@ func (b *builder) Read(s *syntax.Statement) {
 	}
 	c := &ConnectionSync{At: s.At, Group: connectionSyncGroup, Port: connectionSyncPort}
 	b.sync = c
-	connectionSyncBlock.Read(b, s)
+	parse.Block(b, "connection_sync", connectionSyncKeywords, s)
 	for i, p := range c.Peers {
 		if p.Port() == 0 {
 			c.Peers[i] = netip.AddrPortFrom(p.Addr(), c.Port)
@@ -102,7 +109,7 @@ func (b *builder) readSyncPeer(s *syntax.Statement) {
 		b.Errorf(s, "expected ADDRESS [PORT]")
 		return
 	}
-	a, ok := config.ParseAddress(values[0])
+	a, ok := parse.Addr(values[0])
 	c, port := b.sync, 0
 	if len(values) == 2 {
 		var fits bool

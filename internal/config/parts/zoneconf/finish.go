@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
@@ -47,7 +48,7 @@ func (b *builder) Finish(stage config.Stage) {
 func (b *builder) leaveOutOfZone(s *syntax.Statement, reason string) {
 	b.Errorf(s, "%s: the block is ignored", reason)
 	reason = charset.Readable(strings.Join(s.Words, " ") + ": " + reason)
-	b.Config.LeftOut = append(b.Config.LeftOut, config.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
 }
 
 func write(p *config.Writer, file *config.Config) {

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -45,12 +46,12 @@ type nameBuild struct {
 
 func lastName(b *builder) *nameBuild { return b.zone.names[len(b.zone.names)-1] }
 
-var nameBlock = &config.Table[*builder]{Name: "name of dns_zone", Once: "policy", Rows: []config.Row[*builder]{
-	config.NewRow("policy", "weight (the default), failover, network, or network failover", (*builder).readPolicy),
-	config.NewRow("site", "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *syntax.Statement) {
+var nameKeywords = keyword.Table[builder]{
+	parse.Once("policy", "weight (the default), failover, network, or network failover", (*builder).readPolicy),
+	parse.Row("site", "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *syntax.Statement) {
 		lastName(b).sites = append(lastName(b).sites, s)
 	}),
-}}
+}
 
 func (b *builder) readZoneName(s *syntax.Statement) {
 	if len(s.Values()) != 1 {
@@ -74,7 +75,7 @@ func (b *builder) readZoneName(s *syntax.Statement) {
 		b.Errorf(s, "there is a block for %s already: this one is ignored", name)
 	case b.HasRoom(s, len(z.names), maxZoneNames, "names"):
 		z.names = append(z.names, &nameBuild{ZoneName: ZoneName{Name: name}, statement: s})
-		nameBlock.ReadNamed(b, s)
+		parse.BlockOrEmpty(b, "name of dns_zone", nameKeywords, s)
 		if slices.ContainsFunc(s.Block, func(l syntax.Statement) bool {
 			return l.Keyword() != "policy" && syntax.Nearest(l.Keyword(), []string{"policy", "site"}) == "policy"
 		}) {

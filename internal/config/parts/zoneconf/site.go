@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -29,17 +31,17 @@ type siteBuild struct {
 
 func lastSite(b *builder) *siteBuild { return b.zone.sites[len(b.zone.sites)-1] }
 
-func siteChecks(b *builder) *config.Server { return &lastSite(b).server }
+func siteChecks(b *builder) (*config.Builder, *config.Server) { return b.Builder, &lastSite(b).server }
 
-var siteBlock = &config.Table[*builder]{Name: "site of dns_zone", Once: "disable_file", Rows: slices.Concat([]config.Row[*builder]{
-	config.NewRow("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
+var siteKeywords = slices.Concat(keyword.Table[builder]{
+	parse.Row("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
 		if b.Text(s) != "" {
 			lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())
 		}
 	}),
-	config.NewRow("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork),
-	config.NewRow("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", config.StorePath(func(b *builder) *string { return &lastSite(b).disableFile })),
-}, config.CheckRows(siteChecks), config.SettingRows(siteChecks))}
+	parse.Row("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork),
+	parse.Once("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", parse.Path(func(b *builder) *string { return &lastSite(b).disableFile })),
+}, config.CheckRows(siteChecks), config.SettingRows(siteChecks))
 
 func (b *builder) readSite(s *syntax.Statement) {
 	z := b.zone
@@ -50,7 +52,7 @@ func (b *builder) readSite(s *syntax.Statement) {
 		b.Errorf(s, "there is a block for %s already: this one is ignored", s.Words[1])
 	case b.HasRoom(s, len(z.sites), maxSites, "sites"):
 		z.sites = append(z.sites, &siteBuild{Site: Site{Name: s.Words[1]}, statement: s})
-		siteBlock.ReadNamed(b, s)
+		parse.BlockOrEmpty(b, "site of dns_zone", siteKeywords, s)
 	}
 }
 

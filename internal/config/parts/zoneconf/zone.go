@@ -8,16 +8,26 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // Part defines the block dns_zone.
 var Part = &config.Part{
-	Keyword: "dns_zone", Help: "NAME { ... }: answers DNS queries for this zone with the addresses of healthy sites",
-	Tables: []config.AnyTable{zoneBlock, siteBlock, nameBlock}, ShowErrors: true,
-	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
-	Write: write,
+	Keyword: "dns_zone",
+	Help:    "NAME { ... }: answers DNS queries for this zone with the addresses of healthy sites",
+	Sections: func() []keyword.Section {
+		return []keyword.Section{
+			zoneKeywords.Section("dns_zone"),
+			siteKeywords.Section("site of dns_zone"),
+			nameKeywords.Section("name of dns_zone"),
+		}
+	},
+	ShowErrors: true,
+	Begin:      func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write:      write,
 }
 
 // Of returns the zone of a configuration, or nil.
@@ -80,14 +90,14 @@ type zoneBuild struct {
 	networks map[netip.Prefix]string // the site of each
 }
 
-var zoneBlock = &config.Table[*builder]{Name: "dns_zone", Once: "ttl rate_limit", Rows: slices.Concat([]config.Row[*builder]{
-	config.NewRow("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen),
-	config.NewRow("nameserver", "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer),
-	config.NewRow("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
-	config.NewRow("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", config.Integer(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
-	config.NewRow("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
-	config.NewRow("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName),
-}, config.SettingRows(func(b *builder) *config.Server { return b.zone.settings }))}
+var zoneKeywords = slices.Concat(keyword.Table[builder]{
+	parse.Row("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen),
+	parse.Row("nameserver", "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer),
+	parse.Once("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
+	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", parse.Int(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
+	parse.Row("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
+	parse.Row("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName),
+}, config.SettingRows(func(b *builder) (*config.Builder, *config.Server) { return b.Builder, b.zone.settings }))
 
 var validLabel = lazy.Compile(`^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$`)
 
@@ -129,7 +139,7 @@ func (b *builder) Read(s *syntax.Statement) {
 	}
 	b.zone = &zoneBuild{Zone: Zone{At: s.At, Name: name, TTL: defaultTTL, RateLimit: defaultRateLimit}, networks: map[netip.Prefix]string{}}
 	b.zone.OwnPools, b.zone.settings = map[netip.AddrPort]string{}, config.NewServer(defaultSiteDelay)
-	zoneBlock.ReadNamed(b, s)
+	parse.BlockOrEmpty(b, "dns_zone", zoneKeywords, s)
 }
 
 func (b *builder) readListen(s *syntax.Statement) {

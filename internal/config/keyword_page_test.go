@@ -4,22 +4,20 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
 // TestKeywords: every keyword that keepalived knows has a row with a status, and what does nothing or is refused says why.
 func TestKeywords(t *testing.T) {
 	t.Parallel()
 	known := map[string]bool{}
-	for _, kind := range blockKinds(nil, nil) {
-		for i := range kind.rows {
-			r := &kind.rows[i]
-			if r.status == "" || (r.status == Noted || r.status == Refused) && r.remark == "" {
-				t.Errorf("%s in %s: status %q, remark %q", r.names, kind.name, r.status, r.remark)
+	for _, section := range pageSections(nil, nil) {
+		for _, e := range section.Entries {
+			if e.Status != keyword.Acted && e.Help == "" {
+				t.Errorf("%s in %s: status %q without a remark", e.Name, section.Title, e.Status)
 			}
-			if r.status == Acted && r.read == nil {
-				t.Errorf("%s in %s: acted on, and nothing reads it", r.names, kind.name)
-			}
-			for name := range strings.FieldsSeq(r.names) {
+			for _, name := range append([]string{e.Name}, e.Aliases...) {
 				known[name] = true
 			}
 		}

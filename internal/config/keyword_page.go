@@ -1,0 +1,101 @@
+package config
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
+)
+
+// connectTitle is the title of the keywords that all checks with a network connection share.
+const connectTitle = "each check that connects"
+
+// repeatConnectRows has the titles of the sections that list a keyword even if connectRows has it.
+var repeatConnectRows = []string{connectTitle, "virtual_server", "real_server", "MISC_CHECK", "client_check"}
+
+// pageSections returns all kinds of blocks, in the order of the documentation.
+func pageSections(keywords, tables []*Part) []keyword.Section {
+	sections := []keyword.Section{
+		rootKeywords.Section("top level"),
+		globalKeywords.Section("global_defs"),
+		virtualKeywords.Section("virtual_server"),
+		clientCheckKeywords.Section("client_check"),
+		realKeywords.Section("real_server"),
+		connectRows.Section(connectTitle),
+		httpKeywords.Section("HTTP_GET"),
+		urlKeywords.Section("url"),
+		smtpKeywords().Section("SMTP_CHECK"),
+		dnsKeywords.Section("DNS_CHECK"),
+		udpKeywords.Section("UDP_CHECK"),
+		miscKeywords.Section("MISC_CHECK"),
+		fileKeywords.Section("FILE_CHECK"),
+		bfdCheckKeywords.Section("BFD_CHECK"),
+		dialogKeywords.Section("checks of databases, mail and other protocols"),
+		roleRows.Section("MYSQL_CHECK"),
+		trackFileKeywords.Section("track_file"),
+		sslKeywords.Section("SSL"),
+		droverKeywords(keywords).Section("drover"),
+	}
+	for _, p := range tables {
+		sections = append(sections, p.Sections()...)
+	}
+	sections = append(sections, vrrpSections()...)
+
+	return append(sections, bfdKeywords.Section("bfd_instance"))
+}
+
+// vrrpSections returns the documentation of the blocks of VRRP.
+func vrrpSections() []keyword.Section {
+	return []keyword.Section{
+		instanceKeywords.Section("vrrp_instance"),
+		authenticationKeywords.Section("authentication"),
+		syncGroupKeywords.Section("vrrp_sync_group"),
+		vrrpScriptKeywords.Section("vrrp_script"),
+		trackProcessKeywords.Section("vrrp_track_process"),
+		trackGroupKeywords.Section("track_group"),
+		garpKeywords.Section("garp_group"),
+	}
+}
+
+// WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block. Keywords that are listed
+// under "each check that connects" are not repeated. The page lists the parts twice, each time in the given order: their
+// keywords under drover, and then their tables.
+func WriteKeywords(w io.Writer, keywords, tables []*Part) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprint(out, `# The keywords of keepalived.conf
+
+What Drover does with each keyword. "drover config keywords" prints this page from the table that it reads configurations by.
+
+- **acted on**: it works as in keepalived.
+- **does nothing**: Drover accepts it, but it has no effect, for the reason given.
+- **refused**: Drover reports an error and goes on without it, as the remark says.
+`)
+
+	for _, section := range pageSections(keywords, tables) {
+		writeKeywordSection(out, section)
+	}
+
+	return out.Flush()
+}
+
+func writeKeywordSection(w io.Writer, section keyword.Section) {
+	fmt.Fprintf(w, "\n## %s\n\n| keyword | status | remark |\n|---|---|---|\n", section.Title)
+
+	listed := map[string]bool{} // The first row with a keyword is the row that reads it.
+	for _, e := range section.Entries {
+		if connectRows.Find(e.Name) != nil && !slices.Contains(repeatConnectRows, section.Title) {
+			continue
+		}
+
+		for _, name := range append([]string{e.Name}, e.Aliases...) {
+			if listed[name] {
+				continue
+			}
+			listed[name] = true
+			fmt.Fprintf(w, "| %s | %s | %s |\n", name, e.Status, strings.ReplaceAll(e.Help, "|", `\|`))
+		}
+	}
+}
