@@ -18,7 +18,7 @@ var above = []string{"*"}
 
 // directorPart returns the layers that every part of the director may use, followed by more.
 func directorPart(more ...string) []string {
-	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "config/dump", "config/parts", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
+	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config/vrrpconf", "config", "config/dump", "config/parts", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
 }
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
@@ -89,14 +89,15 @@ var layers = []layer{
 	{"config/syntax", []string{"text/english", "text/charset"}},
 	{"config/keyword", nil},
 	{"config/parse", []string{"text/english", "text/charset", "config/keyword"}},
-	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp", "config/keyword", "config/parse"}},
-	{"config/dump", []string{"sys/script", "lvs", "net/checker", "config"}},
+	{"config/vrrpconf", []string{"text/charset", "sys/script", "lvs", "net/vrrp", "config/keyword", "config/parse"}},
+	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/agentx", "net/checker", "net/vrrp", "config/keyword", "config/parse", "config/vrrpconf"}},
+	{"config/dump", []string{"sys/script", "lvs", "net/checker", "config/vrrpconf", "config"}},
 	{"config/configtest", []string{"config"}},
 	{"config/parts", []string{"text/english", "text/charset", "lvs", "net/checker", "config/keyword", "config/parse", "config"}},
-	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config", "config/parts"}},
+	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config/vrrpconf", "config", "config/parts"}},
 	{"config/pool", above},
 
-	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config"}},
+	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config/vrrpconf", "config"}},
 	{"daemon/problem", []string{"net/checker", "net/vrrp", "daemon/status"}},
 	{"daemon/usage", []string{"sys/rtnl", "daemon/status"}},
 	{"daemon/logging", nil},
@@ -180,7 +181,7 @@ var layers = []layer{
 	{"director/membership", directorPart()},
 	{"director/verdict", directorPart("net/vrrp")},
 	{"director/notify", directorPart("sys/script")},
-	{"director/plan", []string{"text/charset", "text/english", "discovery", "lvs", "net/announce", "datapath", "datapath/active", "config", "daemon/status"}},
+	{"director/plan", []string{"text/charset", "text/english", "discovery", "lvs", "net/announce", "datapath", "datapath/active", "config/vrrpconf", "config", "daemon/status"}},
 	{"director/sharedconfig", directorPart("sys/atomicfile", "config/configfile")},
 	{"director/accounts", directorPart()},
 	{"director/api", []string{

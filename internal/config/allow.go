@@ -83,11 +83,3 @@ func (b *Builder) finishAllow() {
 		return false
 	})
 }
-
-// Filters reports whether no_accept is in effect for a VIP while this host has it.
-func (v *VRRP) Filters(vip netip.Addr) bool {
-	return slices.ContainsFunc(v.Instances, func(in Instance) bool {
-		return in.NoAccept && in.Priority != 255 &&
-			slices.ContainsFunc(slices.Concat(in.VIPs, in.Excluded), func(a VIP) bool { return a.Prefix.Addr() == vip })
-	})
-}

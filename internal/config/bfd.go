@@ -36,6 +36,10 @@ const (
 
 func bfd(b *Builder) *BFD { return b.bfd }
 
+var bfdRootRows = keyword.Table[Builder]{
+	parse.Row("bfd_instance", "a neighbour to which the path is watched", (*Builder).readBFD),
+}
+
 var bfdKeywords = keyword.Table[Builder]{
 	parse.Row("neighbor_ip neighbour_ip", "", func(b *Builder, s *syntax.Statement) {
 		if a, ok := b.Address(s, b.Text(s)); ok {

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
@@ -38,8 +39,8 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	b.Findings = findings
 	b.OnUnknown = b.ignoreUnknown
 	b.Config.Global = defaultGlobal()
-	b.Config.VRRP.Defaults = defaultVRRP()
 	b.Config.written = makeNamesReadable(statements)
+	b.beginVRRP()
 	b.beginParts(o.Parts)
 	parse.Lines(b, "", rootKeywords, statements)
 	if err := b.Err(); err != nil {
@@ -54,7 +55,9 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	}
 	b.warnInsecure()
 	b.warnFlawedScripts()
-	b.warnMissingInterfaces(o.HasInterface)
+	if o.HasInterface != nil {
+		b.Config.lacksInterface = b.vrrp.WarnMissingInterfaces(o.HasInterface)
+	}
 	b.Config.LeftOut = b.LeftOut
 	b.Config.newEffects = b.NewEffects
 	files := map[string]int{}
@@ -99,7 +102,7 @@ type Builder struct {
 	bfds        map[string]*BFD
 	marks       map[uint32]bool  // firewall marks that check_via has allocated
 	secured     map[string]error // the result of enable_script_security's check, by user and program
-	vrrp        vrrpBuild
+	vrrp        *vrrpconf.Builder
 	ssl         sslBuild
 	sslAt       syntax.Position     // of the SSL block
 	sslReported bool                // an error in the SSL block was reported
@@ -113,7 +116,7 @@ type Builder struct {
 type readFunc = func(*Builder, *syntax.Statement)
 
 // rootKeywords are the keywords of the file's top level.
-var rootKeywords = slices.Concat(rootRows, processRootRows, fullNATRootRows, vrrpRootRows, droverRootRows)
+var rootKeywords = slices.Concat(rootRows, processRootRows, fullNATRootRows, vrrpRootRows, bfdRootRows, droverRootRows)
 
 var rootRows = keyword.Table[Builder]{
 	parse.Row("global_defs", "", func(b *Builder, s *syntax.Statement) { parse.Block(b, "global_defs", globalKeywords, s) }),

@@ -47,12 +47,8 @@ func (l *corrections) in(release string) func(applies bool, at syntax.Position, 
 }
 
 func (c *Config) corrections() corrections {
-	l := slices.Clone(c.corrected)
-	l.trackers(&c.VRRP)
-	l.routing(c.VRRP.StaticRoutes, c.VRRP.StaticRules)
-	for i := range c.VRRP.Instances {
-		l.instance(&c.VRRP, &c.VRRP.Instances[i])
-	}
+	l := corrections(slices.Clone(c.corrected))
+	l = append(l, c.VRRP.Corrections()...)
 	for i := range c.VirtualServers {
 		l.pool(&c.VirtualServers[i])
 	}
@@ -64,63 +60,6 @@ func (c *Config) corrections() corrections {
 		add(true, w.At, "webhook", "problems are sent too, and a redirect other than 307 or 308 is a failure")
 	}
 	return l
-}
-
-func (l *corrections) trackers(v *VRRP) {
-	add, tracks, used := l.in("0.3.0"), v.Tracks(), map[string]bool{}
-	for i := range v.Instances {
-		track := tracks[v.Instances[i].Name]
-		for _, list := range track.lists() {
-			for _, t := range list.lines {
-				add(t.Reverse && t.Weight != 0, t.At, list.kind.keyword, "reverse changes the sign of the weight, not when it is added")
-			}
-		}
-		for _, t := range track.Scripts {
-			used[t.Name] = true
-			add(t.Weight == 0, t.At, "track_script", "the instance waits for the first result of a script with weight 0")
-		}
-		for _, t := range track.Files {
-			add(true, t.At, "track_file", `a file counts by the number at its start, so "1 new kernel" is 1`)
-		}
-	}
-	for _, s := range v.Scripts {
-		add(!used[s.Name], s.At, "vrrp_script", "a script that no instance tracks does not run")
-	}
-	for _, p := range v.Processes {
-		add(p.Match == "any" && !p.FullCommand, p.At, "vrrp_track_process", "process matches the name that ps -e shows")
-		add(p.Match == "exact", p.At, "vrrp_track_process", "parameters must match exactly, unless you set param_match")
-		add(p.Match == "initial" || p.Match == "partial", p.At, "vrrp_track_process", "param_match initial and partial have swapped their meanings")
-	}
-	for _, g := range v.TrackGroups {
-		add(true, g.At, "track_group", "its instances go to FAULT when the interface of a static address, route or rule fails")
-	}
-}
-
-func (l *corrections) instance(v *VRRP, in *Instance) {
-	add := l.in("0.3.0")
-	for _, t := range in.usedInterfaces(v.vmacBases()) {
-		add(t.Name != in.Interface, t.At, "", "the instance goes to FAULT when the interface of a VIP, route or rule fails, unless the line has no_track")
-	}
-	add(len(in.Peers) > 0 && in.Source.IsValid(), in.At, "unicast_src_ip", "the instance stays in FAULT until the host has this address")
-	for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
-		subnet, is4 := !vip.Prefix.IsSingleIP(), vip.Prefix.Addr().Is4()
-		add(in.HasVMAC() && vip.Device == in.Interface, vip.At, "use_vmac", "a VIP whose dev is the instance's interface moves to the VMAC")
-		add(subnet && is4 && !vip.Broadcast.IsValid() && !vip.BroadcastAuto, vip.At, "virtual_ipaddress", "a VIP has a broadcast address only with brd")
-		add(subnet && !is4 && vip.Preferred == nil, vip.At, "virtual_ipaddress", "an IPv6 VIP is deprecated if the host has an address in its subnet")
-	}
-	l.routing(in.Routes, in.Rules)
-}
-
-func (l *corrections) routing(routes []Route, rules []Rule) {
-	const protocol = "routes and rules have protocol 68"
-	add := l.in("0.3.0")
-	for _, r := range routes {
-		add(r.Protocol == "", r.At, "", protocol)
-	}
-	for _, r := range rules {
-		add(r.Protocol == "", r.At, "", protocol)
-		add(r.Assigned, r.At, "", "rules without a priority get 16384, 16383 and so on")
-	}
 }
 
 func (l *corrections) pool(v *VirtualServer) {

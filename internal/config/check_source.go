@@ -32,17 +32,6 @@ func (c *Config) CheckVIPs() map[netip.Addr]bool {
 	return onServers
 }
 
-// Owners returns the name of the vrrp_instance of each VIP, the excluded ones too.
-func (v *VRRP) Owners() map[netip.Addr]string {
-	owners := map[netip.Addr]string{}
-	for i := range v.Instances {
-		for _, vip := range slices.Concat(v.Instances[i].VIPs, v.Instances[i].Excluded) {
-			owners[vip.Prefix.Addr()] = v.Instances[i].Name
-		}
-	}
-	return owners
-}
-
 // MovesByVRRP reports whether a vrrp_instance has the address.
 func (c *Config) MovesByVRRP(a netip.Addr) bool {
 	for i := range c.VRRP.Instances {

@@ -5,11 +5,12 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 func TestCheckVIPs(t *testing.T) {
-	vips := func(cidr string) []VIP { return []VIP{{Prefix: netip.MustParsePrefix(cidr)}} }
+	vips := func(cidr string) []vrrpconf.VIP { return []vrrpconf.VIP{{Prefix: netip.MustParsePrefix(cidr)}} }
 	pool := func(service string, forwarding lvs.Forwarding) VirtualServer {
 		return VirtualServer{
 			Services:    []lvs.ServiceKey{{Addr: netip.MustParseAddrPort(service)}},
@@ -17,8 +18,8 @@ func TestCheckVIPs(t *testing.T) {
 		}
 	}
 	got := (*Config).CheckVIPs(&Config{
-		VRRP: VRRP{
-			Instances:       []Instance{{VIPs: vips("198.51.100.254/24"), Excluded: vips("2001:db8::100/64")}},
+		VRRP: vrrpconf.VRRP{
+			Instances:       []vrrpconf.Instance{{VIPs: vips("198.51.100.254/24"), Excluded: vips("2001:db8::100/64")}},
 			StaticAddresses: vips("192.0.2.1/24"),
 		},
 		VirtualServers: []VirtualServer{

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // connectTitle is the title of the keywords that all checks with a network connection share.
@@ -42,22 +43,9 @@ func pageSections(keywords, tables []*Part) []keyword.Section {
 	for _, p := range tables {
 		sections = append(sections, p.Sections()...)
 	}
-	sections = append(sections, vrrpSections()...)
+	sections = append(sections, vrrpconf.Sections()...)
 
 	return append(sections, bfdKeywords.Section("bfd_instance"))
-}
-
-// vrrpSections returns the documentation of the blocks of VRRP.
-func vrrpSections() []keyword.Section {
-	return []keyword.Section{
-		instanceKeywords.Section("vrrp_instance"),
-		authenticationKeywords.Section("authentication"),
-		syncGroupKeywords.Section("vrrp_sync_group"),
-		vrrpScriptKeywords.Section("vrrp_script"),
-		trackProcessKeywords.Section("vrrp_track_process"),
-		trackGroupKeywords.Section("track_group"),
-		garpKeywords.Section("garp_group"),
-	}
 }
 
 // WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block. Keywords that are listed

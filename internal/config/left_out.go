@@ -3,9 +3,11 @@ package config
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -76,5 +78,21 @@ func (b *Builder) thresholds(r *realBuild) {
 		r.Destination.Lower = 0
 	default: // it stays in the model, as in keepalived's; package pool leaves it out
 		b.Findings = append(b.Findings, syntax.Finding{At: r.At, Severity: syntax.Note, Keyword: "lthreshold", Reason: "it has no effect without uthreshold"})
+	}
+}
+
+func (b *Builder) ignoreCheck(at syntax.Position, keyword string) {
+	b.Ignore(at, keyword, `is ignored: "drover config check" says why`)
+}
+
+// vitalKeywords are the blocks that failover, VIPs or servers depend on.
+var vitalKeywords = []string{"vrrp_instance", "virtual_ipaddress", "virtual_server", "real_server"}
+
+// ignoreUnknown records an unknown keyword as left out if it is a vital block or a track block, misspelt or in the wrong
+// place.
+func (b *Builder) ignoreUnknown(s *syntax.Statement, where, suggestion string) {
+	meant := cmp.Or(suggestion, s.Keyword())
+	if slices.Contains(vitalKeywords, meant) || vrrpconf.IsTrackKeyword(meant) || vrrpconf.IsTrackKeyword(s.Keyword()) {
+		b.Ignore(s.At, s.Keyword(), "is an unknown keyword%s", where)
 	}
 }

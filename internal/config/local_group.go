@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -198,7 +199,7 @@ func (b *Builder) warnLocalApart(v *VirtualServer, instances []string, owners ma
 	}
 	for _, a := range v.Template.Local.All() {
 		for _, name := range instances {
-			together := func(g SyncGroup) bool {
+			together := func(g vrrpconf.SyncGroup) bool {
 				return slices.Contains(g.Members, name) && slices.Contains(g.Members, owners[a])
 			}
 			if owners[a] != "" && owners[a] != name && !slices.ContainsFunc(b.Config.VRRP.Groups, together) {

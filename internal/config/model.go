@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -18,7 +19,7 @@ type Config struct {
 	VirtualServers []VirtualServer
 	Groups         []Group        // all groups in the file, including unused ones
 	Local          []LocalAddress // those in use that no VRRP instance and no static_ipaddress lists
-	VRRP           VRRP
+	VRRP           vrrpconf.VRRP
 	BFD            []BFD
 	Files          []InitFile      // track files to create when the director starts
 	Drover         Drover          // Drover's own settings
@@ -28,7 +29,7 @@ type Config struct {
 	settings       map[reflect.Type]any // see Get
 	written        map[string]string    // see Written
 	pitfalls       []Pitfall
-	corrected      corrections // those that the model no longer shows
+	corrected      parse.NewEffects // see vrrpconf.Result.Corrected
 	newEffects     []parse.NewEffect
 	lacksInterface bool // Load has warned of a missing interface
 

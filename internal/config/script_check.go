@@ -1,15 +1,11 @@
 package config
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	who "github.com/drover-lvs/drover/internal/sys/script"
-	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
 // warnFlawedScripts warns once about each program that is unlikely to run, such as a script with CRLF line ends. It skips the
@@ -45,11 +41,4 @@ func (b *Builder) warnFlawedScripts() {
 			}
 		}
 	}
-}
-
-// leaveOutScript records that a tracked vrrp_script is ignored, so that the status says so: its instances would keep their
-// VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
-func (b *Builder) leaveOutScript(s *TrackScript, insecure error) {
-	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
-	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 )
 
@@ -69,7 +70,7 @@ func (c *Config) notifyScripts() (all []*syntax.Script) {
 			add(v.RealServers[j].NotifyUp, v.RealServers[j].NotifyDown)
 		}
 	}
-	addNotify := func(n *Notify) { add(n.Any, n.Master, n.Backup, n.Fault, n.Stop, n.Deleted, n.LowerPriority) }
+	addNotify := func(n *vrrpconf.Notify) { add(n.Any, n.Master, n.Backup, n.Fault, n.Stop, n.Deleted, n.LowerPriority) }
 	for i := range c.VRRP.Instances {
 		addNotify(&c.VRRP.Instances[i].Notify)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // The exit statuses of keepalived -t.
@@ -45,7 +46,7 @@ func (c *Config) runsScripts() bool {
 		}
 	}
 	return slices.ContainsFunc(c.notifyScripts(), scriptExists) ||
-		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s TrackScript) bool { return scriptExists(s.Script) })
+		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s vrrpconf.TrackScript) bool { return scriptExists(s.Script) })
 }
 
 func scriptExists(s *syntax.Script) bool {

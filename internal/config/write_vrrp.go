@@ -6,10 +6,11 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // static adds the static addresses, routes and rules to the output. The host has these whatever its VRRP state.
-func (p *Writer) static(v *VRRP) {
+func (p *Writer) static(v *vrrpconf.VRRP) {
 	p.addresses("static address", v.StaticAddresses)
 	for _, r := range v.StaticRoutes {
 		p.Each("static route", joined(r.Words))
@@ -20,7 +21,7 @@ func (p *Writer) static(v *VRRP) {
 }
 
 // vrrp adds the sections for trackers, sync groups and instances.
-func (p *Writer) vrrp(v *VRRP) {
+func (p *Writer) vrrp(v *vrrpconf.VRRP) {
 	for i := range v.Scripts {
 		p.vrrpScript(&v.Scripts[i])
 	}
@@ -48,7 +49,7 @@ func (p *Writer) vrrp(v *VRRP) {
 	}
 }
 
-func (p *Writer) vrrpScript(s *TrackScript) {
+func (p *Writer) vrrpScript(s *vrrpconf.TrackScript) {
 	p.Block("VRRP script", s.Name, func() {
 		p.Value("program", s.Script)
 		p.Value("interval", s.Interval)
@@ -61,7 +62,7 @@ func (p *Writer) vrrpScript(s *TrackScript) {
 	})
 }
 
-func (p *Writer) process(t *TrackProcess) {
+func (p *Writer) process(t *vrrpconf.TrackProcess) {
 	p.Block("track process", t.Name, func() {
 		p.Value("process", &syntax.Script{Command: t.Command})
 		p.Value("parameters", t.Match)
@@ -77,7 +78,7 @@ func (p *Writer) process(t *TrackProcess) {
 	})
 }
 
-func (p *Writer) instance(i *Instance) {
+func (p *Writer) instance(i *vrrpconf.Instance) {
 	p.Block("VRRP instance", i.Name, func() {
 		p.Value("interface", i.Interface)
 		p.Value("virtual router ID", i.VRID)
@@ -120,14 +121,14 @@ func (p *Writer) instance(i *Instance) {
 	})
 }
 
-func (p *Writer) garp(g *GARP) {
+func (p *Writer) garp(g *vrrpconf.GARP) {
 	p.Value("ARPs of a set", g.Repeat)
 	p.Value("second set after", g.Delay)
 	p.Value("refreshed every", g.Refresh)
 	p.Value("other interfaces every", g.ExtraInterface)
 }
 
-func (p *Writer) addresses(name string, list []VIP) {
+func (p *Writer) addresses(name string, list []vrrpconf.VIP) {
 	for _, v := range list {
 		text := v.Prefix.String()
 		if v.Peer.IsValid() {
@@ -143,10 +144,10 @@ func (p *Writer) addresses(name string, list []VIP) {
 	}
 }
 
-func (p *Writer) track(t *Track) {
+func (p *Writer) track(t *vrrpconf.Track) {
 	for _, list := range []struct {
 		name string
-		of   []Tracked
+		of   []vrrpconf.Tracked
 	}{{"tracks interface", t.Interfaces}, {"tracks script", t.Scripts}, {"tracks file", t.Files}, {"tracks process", t.Processes}, {"tracks BFD", t.BFD}} {
 		for _, k := range list.of {
 			text := fmt.Sprintf("%s weight %d", k.Name, k.Weight)
@@ -158,7 +159,7 @@ func (p *Writer) track(t *Track) {
 	}
 }
 
-func (p *Writer) notify(n *Notify) {
+func (p *Writer) notify(n *vrrpconf.Notify) {
 	p.Value("notify", n.Any)
 	p.Value("notify master", n.Master)
 	p.Value("notify backup", n.Backup)

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -46,7 +46,7 @@ func (s *server) serving() bool { return s.service != nil && s.dest.Weight > 0 }
 // A vipState says what part this director has in a VIP.
 type vipState struct {
 	router     *status.RouterStatus // its VRRP instance, if the state is known
-	instance   *config.Instance
+	instance   *vrrpconf.Instance
 	standby    bool // it belongs to another director, or to none
 	configured bool // a VRRP instance, static_ipaddress or BGP has it
 	served     bool // a service has it

@@ -3,7 +3,7 @@ package twin
 import (
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // This file has the allowances about links, addresses, routes and rules that go away.
@@ -157,7 +157,7 @@ func staticSource(m *moment, d difference) bool {
 // does not look for the address.
 func missingSource(m *moment, d difference) bool {
 	lacks := func(name string) bool {
-		return slices.ContainsFunc(m.config.VRRP.Instances, func(in config.Instance) bool {
+		return slices.ContainsFunc(m.config.VRRP.Instances, func(in vrrpconf.Instance) bool {
 			return in.Name == name && m.lacksSourceOf(&in)
 		})
 	}

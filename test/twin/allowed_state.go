@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // This file has the allowances about the calls and FIFO lines for states and priorities.
 
-type tracked = config.Tracked
+type tracked = vrrpconf.Tracked
 
 // isEvent reports whether the difference is in what has happened during the step, not in its result.
 func (d difference) isEvent() bool {

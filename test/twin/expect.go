@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // This file is a model of what Drover must show after a step, whatever keepalived does. No allowance covers a departure
@@ -120,7 +120,7 @@ func lower(a, b []string) []string {
 }
 
 // possibleStates returns the states that an instance can be in, apart from its sync group.
-func (m *moment) possibleStates(in *config.Instance, priority int, failed bool) []string {
+func (m *moment) possibleStates(in *vrrpconf.Instance, priority int, failed bool) []string {
 	link := m.drover["link "+in.Interface]
 	peer := m.peerPriority()
 	bridged := m.history.last("far ip link set "+in.Interface+" nomaster") <= m.history.last("far ip link set "+in.Interface+" master", "plug "+in.Interface)
@@ -139,7 +139,7 @@ func (m *moment) possibleStates(in *config.Instance, priority int, failed bool) 
 }
 
 // lacksSourceOf reports whether the host lacks an instance's unicast_src_ip.
-func (m *moment) lacksSourceOf(in *config.Instance) bool {
+func (m *moment) lacksSourceOf(in *vrrpconf.Instance) bool {
 	network := networks4[in.Interface]
 	if in.Source.Is6() {
 		network = networks6[in.Interface]
@@ -148,7 +148,7 @@ func (m *moment) lacksSourceOf(in *config.Instance) bool {
 }
 
 // hasSource reports whether an instance has an address to send adverts from.
-func (m *moment) hasSource(in *config.Instance) bool {
+func (m *moment) hasSource(in *vrrpconf.Instance) bool {
 	switch {
 	case in.Source.IsValid():
 		return m.hadSource[in.Source] || !m.lacksSourceOf(in)
@@ -166,14 +166,14 @@ func (m *moment) peerPriority() int {
 }
 
 // weigh returns an instance's effective priority, and reports whether a tracker puts it into FAULT.
-func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (priority int, failed bool) {
-	written := func(t config.Tracked) int {
+func (m *moment) weigh(in *vrrpconf.Instance, track *vrrpconf.Track, bfdUp bool) (priority int, failed bool) {
+	written := func(t vrrpconf.Tracked) int {
 		value, _ := strconv.Atoi(m.history.argument("write " + t.Name + " ")) // it is 0 at first
 		return value
 	}
 
 	priority = in.Priority
-	count := func(t config.Tracked, healthy bool, times int) {
+	count := func(t vrrpconf.Tracked, healthy bool, times int) {
 		if t.Reverse {
 			times = -times
 		}
@@ -187,7 +187,7 @@ func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (pr
 		}
 	}
 
-	binary := func(list []config.Tracked, isHealthy func(config.Tracked) bool) {
+	binary := func(list []vrrpconf.Tracked, isHealthy func(vrrpconf.Tracked) bool) {
 		for _, t := range list {
 			if healthy := isHealthy(t); healthy == (t.Weight > 0) {
 				count(t, healthy, 1)
@@ -197,9 +197,9 @@ func (m *moment) weigh(in *config.Instance, track *config.Track, bfdUp bool) (pr
 		}
 	}
 
-	binary(track.Interfaces, func(t config.Tracked) bool { return m.drover["link "+t.Name] == "up" })
-	binary(track.Scripts, func(t config.Tracked) bool { return written(t) == 0 })
-	binary(track.BFD, func(config.Tracked) bool { return bfdUp })
+	binary(track.Interfaces, func(t vrrpconf.Tracked) bool { return m.drover["link "+t.Name] == "up" })
+	binary(track.Scripts, func(t vrrpconf.Tracked) bool { return written(t) == 0 })
+	binary(track.BFD, func(vrrpconf.Tracked) bool { return bfdUp })
 
 	for _, t := range track.Files {
 		count(t, written(t) == 0, written(t))

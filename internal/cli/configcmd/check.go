@@ -69,7 +69,7 @@ func Check(ctx context.Context, env *ui.Env, o *CheckOptions) error {
 	}
 	status := config.ExitStatus(c, findings, o.strict)
 	// These never change the exit status.
-	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c),
+	findings = slices.Concat(findings, c.VRRP.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c),
 		doctor.AdviseUpgrade(ctx, new(doctor.DataPath), c), doctor.AdviseHooks(c, datapath.GainingXDP))
 	restart := foretell(ctx, env, c, o)
 	if restart == nil {

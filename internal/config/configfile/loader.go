@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/parts/zoneconf"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // A Loader reads the director's configuration file at startup and on each reload. At startup it is as tolerant as
@@ -161,7 +162,7 @@ func Restrict(c *config.Config, vrrpOnly, checkOnly bool) {
 		config.Set[*zoneconf.Zone](c, nil)
 	}
 	if checkOnly {
-		c.VRRP = config.VRRP{Defaults: c.VRRP.Defaults, Files: c.VRRP.Files} // which FILE_CHECKs have too
+		c.VRRP = vrrpconf.VRRP{Defaults: c.VRRP.Defaults, Files: c.VRRP.Files} // which FILE_CHECKs have too
 	}
 }
 

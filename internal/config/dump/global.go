@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // global writes the settings of global_defs that apply to Drover.
@@ -116,7 +117,7 @@ func (d *dumper) fifo(name string, f *config.FIFO, g *config.Global) {
 	d.script(" "+name+" notify fifo script", f.Script, g)
 }
 
-func (d *dumper) vrrpDefaults(v *config.VRRPDefaults) {
+func (d *dumper) vrrpDefaults(v *vrrpconf.VRRPDefaults) {
 	d.line(" VRRP notify priority changes = %v", v.NotifyPriority)
 	d.line(" VRRP IPv4 mcast group = %s", v.Multicast4)
 	d.line(" VRRP IPv6 mcast group = %s", v.Multicast6)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -49,7 +50,7 @@ func weightText(f *checker.File) string {
 
 // fileName returns the name of the track_file with the given path.
 func fileName(c *config.Config, path string) string {
-	if i := slices.IndexFunc(c.VRRP.Files, func(f config.TrackFile) bool { return f.Path == path }); i >= 0 {
+	if i := slices.IndexFunc(c.VRRP.Files, func(f vrrpconf.TrackFile) bool { return f.Path == path }); i >= 0 {
 		return c.VRRP.Files[i].Name
 	}
 	return path

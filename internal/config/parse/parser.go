@@ -12,7 +12,7 @@ import (
 type Parser struct {
 	syntax.Report
 	LeftOut    []LeftOut
-	NewEffects []NewEffect // see Since
+	NewEffects NewEffects // see Since
 
 	// OnUnknown, if it is set, is called after an unknown keyword is reported. where is " in BLOCK", or empty at the top level.
 	OnUnknown func(s *syntax.Statement, where, suggestion string)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // Kind is what an event is about.
@@ -82,8 +83,8 @@ type Origin struct {
 	Virtual  *config.VirtualServer
 	Real     *config.RealServer
 	Alive    int // how many real servers of Virtual are up after the event
-	Instance *config.Instance
-	Group    *config.SyncGroup
+	Instance *vrrpconf.Instance
+	Group    *vrrpconf.SyncGroup
 }
 
 // A Cause says who asked for a change, from where, and why. It is zero if a signal caused the change.

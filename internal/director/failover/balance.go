@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -22,7 +23,7 @@ type VIP struct {
 
 // leaseOf returns how long a MASTER's VIPs stay valid without a renewal. That is an upper bound on
 // how long backups wait for the virtual router's adverts before they take over.
-func leaseOf(in *config.Instance) time.Duration {
+func leaseOf(in *vrrpconf.Instance) time.Duration {
 	return time.Duration(in.DownTimerAdverts+1) * in.Advert
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -44,7 +44,7 @@ func TestBalance(t *testing.T) {
 	}
 
 	for name, vip := range map[string]netip.Addr{"VI_1": one, "VI_2": two} {
-		r.instances = append(r.instances, config.Instance{Name: name, VIPs: []config.VIP{{Prefix: netip.PrefixFrom(vip, 32)}}})
+		r.instances = append(r.instances, vrrpconf.Instance{Name: name, VIPs: []vrrpconf.VIP{{Prefix: netip.PrefixFrom(vip, 32)}}})
 	}
 
 	resources := []announce.Ownership{

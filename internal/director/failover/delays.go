@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // delays implements interface_up_down_delays: an interface must stay down or up for a while before
 // the change takes effect.
 type delays struct {
-	all   []config.InterfaceDelay
+	all   []vrrpconf.InterfaceDelay
 	links map[string]linkState
 }
 
@@ -27,7 +27,7 @@ type linkState struct {
 // that the virtual routers should see. While a change is being delayed, it also returns when the
 // delay ends.
 func (d *delays) debounce(name string, link vrrp.Link, now time.Time) (effective vrrp.Link, until time.Time) {
-	i := slices.IndexFunc(d.all, func(x config.InterfaceDelay) bool { return x.Name == name })
+	i := slices.IndexFunc(d.all, func(x vrrpconf.InterfaceDelay) bool { return x.Name == name })
 	was, known := d.links[name]
 	if i >= 0 && known && was.link.Up != link.Up && was.link.Index == link.Index && link.Reason != vrrp.LinkGone {
 		delay := d.all[i].Down

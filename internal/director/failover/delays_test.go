@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
@@ -15,7 +15,7 @@ func TestDelays(t *testing.T) {
 	up := vrrp.Link{Up: true}
 	down := vrrp.Link{Reason: "is down"}
 	gone := vrrp.Link{Reason: vrrp.LinkGone}
-	d := delays{all: []config.InterfaceDelay{{Name: "eth0", Down: 2 * time.Second, Up: time.Second}}}
+	d := delays{all: []vrrpconf.InterfaceDelay{{Name: "eth0", Down: 2 * time.Second, Up: time.Second}}}
 	begin := time.Now()
 	for _, c := range []struct {
 		at    time.Duration
@@ -45,7 +45,7 @@ func TestProcessDelays(t *testing.T) {
 	t.Parallel()
 
 	tr := &trackers{processes: map[string]trackState{}}
-	p := &config.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: 2 * time.Second}
+	p := &vrrpconf.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: 2 * time.Second}
 	begin := time.Now()
 	for _, c := range []struct {
 		at     time.Duration
@@ -63,7 +63,7 @@ func TestNewQuorumNeedsNoDelay(t *testing.T) {
 	t.Parallel()
 
 	tr := &trackers{processes: map[string]trackState{}}
-	p := &config.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: time.Second}
+	p := &vrrpconf.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: time.Second}
 	now := time.Now()
 
 	for _, healthy := range []bool{false, true, false} {

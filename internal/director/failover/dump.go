@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/dump"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -88,28 +89,28 @@ type dumpedStats struct {
 // WriteJSON writes keepalived's JSON dump (SIGRTMIN+2), for the exporters that read it.
 func (r *Manager) WriteJSON(w io.Writer) error {
 	all := []dumped{}
-	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
+	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
 		all = append(all, dumped{dataOf(c, in, s, scripts), statsOf(&s.Stats)})
 	})
 	return json.NewEncoder(w).Encode(all)
 }
 
 // forEachInstance calls f with each virtual router's configuration, status and tracked script commands.
-func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *config.Instance, *vrrp.Status, []string)) {
+func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *vrrpconf.Instance, *vrrp.Status, []string)) {
 	r.mu.Lock()
 	c := r.config
 	instances := r.instances
 	r.mu.Unlock()
 
 	for i := range states {
-		at := slices.IndexFunc(instances, func(in config.Instance) bool { return in.Name == states[i].Name })
+		at := slices.IndexFunc(instances, func(in vrrpconf.Instance) bool { return in.Name == states[i].Name })
 		if at >= 0 {
 			f(c, &instances[at], &states[i], r.trackers.programs(&instances[at]))
 		}
 	}
 }
 
-func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) dumpedData {
+func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) dumpedData {
 	d := dumpedData{
 		Name:              in.Name,
 		DontTrackPrimary:  number(in.DontTrackDevice),
@@ -233,7 +234,7 @@ func (r *Manager) WriteAndClearStats(w io.Writer) error {
 
 func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 	var out strings.Builder
-	r.forEachInstance(states, func(_ *config.Config, in *config.Instance, s *vrrp.Status, _ []string) {
+	r.forEachInstance(states, func(_ *config.Config, in *vrrpconf.Instance, s *vrrp.Status, _ []string) {
 		n := statsOf(&s.Stats)
 		fmt.Fprintf(&out, "VRRP Instance: %s\n  Advertisements:\n    Received: %d\n    Sent: %d\n  Became master: %d\n  Released master: %d\n",
 			in.Name, n.Received, n.Sent, n.BecameMaster, n.ReleasedMaster)
@@ -265,7 +266,7 @@ func (r *Manager) WriteData(w io.Writer) error {
 	out.WriteString("------< VRRP Topology >------\n")
 
 	states := map[string]vrrp.State{}
-	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
+	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
 		d := dataOf(c, in, s, scripts)
 		writeTopology(&out, in, s, &d, s.SyncGroup)
 		states[in.Name] = s.State
@@ -325,7 +326,7 @@ func (t *trackers) write(out *strings.Builder) {
 }
 
 // programs returns the commands of the scripts that an instance tracks, quoted as in keepalived's dumps.
-func (t *trackers) programs(in *config.Instance) []string {
+func (t *trackers) programs(in *vrrpconf.Instance) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 

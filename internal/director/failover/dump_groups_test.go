@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
@@ -19,7 +19,7 @@ func TestLinesForPlugins(t *testing.T) {
 		t.Errorf("without groups: %q", &out)
 	}
 
-	writeGroups(&out, []config.SyncGroup{{Name: "G", Members: []string{"a", "b"}}}, map[string]vrrp.State{"a": vrrp.Master, "b": vrrp.Master})
+	writeGroups(&out, []vrrpconf.SyncGroup{{Name: "G", Members: []string{"a", "b"}}}, map[string]vrrp.State{"a": vrrp.Master, "b": vrrp.Master})
 	if want := "------< VRRP Sync groups >------\n VRRP Sync Group = G, MASTER\n   VRRP member instances :\n     a\n     b\n"; out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
 	}
@@ -32,7 +32,7 @@ func TestLinesForPlugins(t *testing.T) {
 		{}:                                     "Interface = vrrp.1, vmac on eth0, xmit base i/f\n",
 	} {
 		out.Reset()
-		writeTopology(&out, &config.Instance{Interface: "eth0", VMAC: &config.VMAC{Base: true}}, s, &dumpedData{VMACInterface: "vrrp.1"}, "")
+		writeTopology(&out, &vrrpconf.Instance{Interface: "eth0", VMAC: &vrrpconf.VMAC{Base: true}}, s, &dumpedData{VMACInterface: "vrrp.1"}, "")
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s lacks %q", &out, want)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -21,7 +21,7 @@ func onInterface(h *announce.Resources, a *announce.Address) string {
 }
 
 // vipText formats a VIP as in keepalived's dumps.
-func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool) string {
+func vipText(h *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bool) string {
 	text := v.Prefix.String()
 	if v.Prefix.IsSingleIP() {
 		text = v.Prefix.Addr().String()
@@ -57,7 +57,7 @@ func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool
 }
 
 // routeText formats a route as in keepalived's dumps. It covers only the common options.
-func routeText(r *config.Route) string {
+func routeText(r *vrrpconf.Route) string {
 	how := "prepend "
 	family := word(r.To.Addr().Is6(), "inet6", "inet")
 
@@ -96,7 +96,7 @@ func routeText(r *config.Route) string {
 }
 
 // ruleText formats a rule as in keepalived's dumps.
-func ruleText(r *config.Rule) string {
+func ruleText(r *vrrpconf.Rule) string {
 	from := wordAfter(r.Words, "from")
 	if from == "" {
 		from = "all"
@@ -128,7 +128,7 @@ func wordAfter(words []string, names ...string) string {
 }
 
 // writeTopology writes one virtual router as in keepalived's data dump (SIGUSR1).
-func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d *dumpedData, group string) {
+func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, d *dumpedData, group string) {
 	line := func(format string, args ...any) { fmt.Fprintf(out, "   "+format+"\n", args...) }
 	fmt.Fprintf(out, " VRRP Instance = %s\n", in.Name)
 	line("VRRP Version = %d", in.Version)
@@ -215,7 +215,7 @@ func writeTopology(out *strings.Builder, in *config.Instance, s *vrrp.Status, d 
 }
 
 // writeGroups writes the sync groups as in keepalived's data dump. states has those of the instances.
-func writeGroups(out *strings.Builder, groups []config.SyncGroup, states map[string]vrrp.State) {
+func writeGroups(out *strings.Builder, groups []vrrpconf.SyncGroup, states map[string]vrrp.State) {
 	if len(groups) > 0 {
 		out.WriteString("------< VRRP Sync groups >------\n")
 	}

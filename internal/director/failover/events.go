@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -78,7 +78,7 @@ func (r *Manager) emit(c vrrp.Change) {
 	}
 }
 
-func findInstance(instances []config.Instance, name string) *config.Instance {
+func findInstance(instances []vrrpconf.Instance, name string) *vrrpconf.Instance {
 	for i := range instances {
 		if instances[i].Name == name {
 			return &instances[i]
@@ -87,7 +87,7 @@ func findInstance(instances []config.Instance, name string) *config.Instance {
 	return nil
 }
 
-func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) status.Event {
+func stateEvent(c vrrp.Change, now *vrrpconf.VRRP, before []vrrpconf.Instance) status.Event {
 	e := status.Event{
 		Kind:     status.KindVRRP,
 		State:    c.To.String(),
@@ -100,7 +100,7 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 		e.Kind = status.KindVRRPGroup
 		e.Priority = 0
 		e.Message = fmt.Sprintf("VRRP_Group(%s) Syncing instances to %s state", c.Name, e.State)
-		if i := slices.IndexFunc(now.Groups, func(g config.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
+		if i := slices.IndexFunc(now.Groups, func(g vrrpconf.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
 			e.Origin.Group = &now.Groups[i]
 		}
 	} else {
@@ -133,7 +133,7 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 
 // noticeEvent returns the event for VRRP news that leaves a virtual router's state unchanged: its
 // effective priority has changed, or it has received an advert of lower priority.
-func noticeEvent(c vrrp.Change, in *config.Instance) status.Event {
+func noticeEvent(c vrrp.Change, in *vrrpconf.Instance) status.Event {
 	state := vrrp.Backup // keepalived's word for every state but MASTER
 	if c.To == vrrp.Master {
 		state = c.To
@@ -156,7 +156,7 @@ func noticeEvent(c vrrp.Change, in *config.Instance) status.Event {
 }
 
 // alarmEvent returns the event for an alarm that has begun or ended.
-func alarmEvent(c vrrp.Change, in *config.Instance) status.Event {
+func alarmEvent(c vrrp.Change, in *vrrpconf.Instance) status.Event {
 	a := c.Alarm
 	e := status.Event{
 		Kind:     status.KindVRRPAlarm,

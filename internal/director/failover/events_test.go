@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -30,8 +31,8 @@ func TestEvents(t *testing.T) {
 	var got []string
 	connSync := &notedSync{}
 	r := &Manager{sync: connSync, config: &config.Config{}}
-	r.config.VRRP = config.VRRP{Instances: []config.Instance{{Name: "VI_1"}}, Groups: []config.SyncGroup{{Name: "VG"}}}
-	r.oldInstances = []config.Instance{{Name: "VI_1"}, {Name: "VI_2"}, {Name: "VI_3", Notify: config.Notify{ReportDeleted: true}}}
+	r.config.VRRP = vrrpconf.VRRP{Instances: []vrrpconf.Instance{{Name: "VI_1"}}, Groups: []vrrpconf.SyncGroup{{Name: "VG"}}}
+	r.oldInstances = []vrrpconf.Instance{{Name: "VI_1"}, {Name: "VI_2"}, {Name: "VI_3", Notify: vrrpconf.Notify{ReportDeleted: true}}}
 
 	r.host.Emit = func(e status.Event) {
 		got = append(got, fmt.Sprintf("%v %s %s", e.Level, e.State, e.Message))
@@ -83,9 +84,9 @@ func TestScriptsOfDeleted(t *testing.T) {
 	t.Parallel()
 
 	script := &syntax.Script{Command: []string{"/bin/true"}}
-	before := []config.Instance{{Name: "VI_1", Notify: config.Notify{Any: script, Fault: script}}}
-	e := stateEvent(vrrp.Change{Name: "VI_1", To: vrrp.Init, Deleted: true}, &config.VRRP{}, before)
-	if diff := cmp.Diff(config.Notify{Any: script}, e.Origin.Instance.Notify); diff != "" {
+	before := []vrrpconf.Instance{{Name: "VI_1", Notify: vrrpconf.Notify{Any: script, Fault: script}}}
+	e := stateEvent(vrrp.Change{Name: "VI_1", To: vrrp.Init, Deleted: true}, &vrrpconf.VRRP{}, before)
+	if diff := cmp.Diff(vrrpconf.Notify{Any: script}, e.Origin.Instance.Notify); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -128,7 +129,7 @@ var untriedReasons = map[string]string{
 }
 
 // forecast finds the line that causes each of an instance's faults, and lists its trackers that have no result.
-func (t *trackers) forecast(in *config.Instance, faults []string, ran bool) (f status.RouterForecast) {
+func (t *trackers) forecast(in *vrrpconf.Instance, faults []string, ran bool) (f status.RouterForecast) {
 	for _, reason := range faults {
 		f.Faults = append(f.Faults, status.LineNote{At: in.At, Keyword: "vrrp_instance", Text: reason})
 	}

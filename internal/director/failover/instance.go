@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -29,7 +30,7 @@ func routersOf(c *config.Config, local map[string][]announce.Address) (instances
 // it makes a MASTER send one more advert before it yields to a higher priority. After a network
 // partition, that advert tells the winner that there were two MASTERs, so the winner announces the
 // VIPs again.
-func instanceOf(in *config.Instance, c *config.Config) vrrp.Instance {
+func instanceOf(in *vrrpconf.Instance, c *config.Config) vrrp.Instance {
 	out := vrrp.Instance{
 		Name:          in.Name,
 		Interface:     in.Interface,
@@ -108,7 +109,7 @@ func servicesAt(c *config.Config, vip netip.Addr) []announce.Service {
 }
 
 // resourcesOf returns the addresses, routes, rules and VMACs that a virtual router has while it is MASTER.
-func resourcesOf(in *config.Instance, c *config.Config) announce.Resources {
+func resourcesOf(in *vrrpconf.Instance, c *config.Config) announce.Resources {
 	h := announce.Resources{Name: in.Name, Timing: announce.Timing{
 		Repeat:        in.GARP.Repeat,
 		Delay:         in.GARP.Delay,

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
@@ -17,7 +17,7 @@ func hasVMACOn(h *announce.Resources, base string) bool {
 }
 
 // ipvlanOf returns the interface of an instance with use_ipvlan.
-func ipvlanOf(in *config.Instance) announce.VMAC {
+func ipvlanOf(in *vrrpconf.Instance) announce.VMAC {
 	return announce.VMAC{
 		Name:   in.VMAC.On[in.Interface],
 		Base:   in.Interface,
@@ -33,7 +33,7 @@ func ipvlanOf(in *config.Instance) announce.VMAC {
 //
 // Adverts use the parent in any case. So the parent gets the address if unicast adverts are sent to
 // it, or track_src_ip watches it.
-func addIPVLANs(instances []config.Instance, held []announce.Resources, static *announce.Resources, try func(*announce.VMAC) error, log *slog.Logger) {
+func addIPVLANs(instances []vrrpconf.Instance, held []announce.Resources, static *announce.Resources, try func(*announce.VMAC) error, log *slog.Logger) {
 	for i := range instances {
 		in := &instances[i]
 		if !in.HasIPVLAN() {

@@ -10,7 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 	"github.com/drover-lvs/drover/internal/sys/loop"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
@@ -121,7 +121,7 @@ func (t *trackers) setLinks() {
 // debounceLinks updates the effective state of each interface in use, applying interface_up_down_delays. It returns the
 // time at which the next delay ends, or zero.
 func (t *trackers) debounceLinks() (next time.Time) {
-	names := t.used(func(track *config.Track) []config.Tracked { return track.Interfaces })
+	names := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Interfaces })
 	for i := range t.config.VRRP.Instances {
 		names[t.config.VRRP.Instances[i].Interface] = true
 	}

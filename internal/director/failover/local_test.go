@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
 
@@ -44,10 +45,10 @@ func TestPlaceLocal(t *testing.T) {
 // TestPlaceLocalOnNetworksOfTheFile: an interface may have no address but a static one or a VIP.
 func TestPlaceLocalOnNetworksOfTheFile(t *testing.T) {
 	c := &config.Config{Local: []config.LocalAddress{{Addr: netip.MustParseAddr("192.0.2.200")}, {Addr: netip.MustParseAddr("2001:db8::200")}}}
-	c.VRRP.StaticAddresses = []config.VIP{{Prefix: netip.MustParsePrefix("192.0.2.1/24"), Device: "eth0"}}
-	c.VRRP.Instances = make([]config.Instance, 1)
+	c.VRRP.StaticAddresses = []vrrpconf.VIP{{Prefix: netip.MustParsePrefix("192.0.2.1/24"), Device: "eth0"}}
+	c.VRRP.Instances = make([]vrrpconf.Instance, 1)
 	c.VRRP.Instances[0].Interface = "eth1"
-	c.VRRP.Instances[0].VIPs = []config.VIP{{Prefix: netip.MustParsePrefix("2001:db8::1/64")}}
+	c.VRRP.Instances[0].VIPs = []vrrpconf.VIP{{Prefix: netip.MustParsePrefix("2001:db8::1/64")}}
 
 	var got []string
 	for _, a := range placeLocal(c, nil)[staticName] {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -35,8 +36,8 @@ type Manager struct {
 
 	mu           sync.Mutex // protects what follows
 	config       *config.Config
-	instances    []config.Instance
-	oldInstances []config.Instance        // the instances before the last reload
+	instances    []vrrpconf.Instance
+	oldInstances []vrrpconf.Instance      // the instances before the last reload
 	vips         map[netip.Addr]bool      // of all current instances
 	vipsByName   map[string][]netip.Addr  // by instance
 	leaving      map[netip.Addr]time.Time // see noteLeaving

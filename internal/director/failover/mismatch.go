@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
@@ -75,10 +75,10 @@ func (b *vipState) withAlarms(all []vrrp.Status) []vrrp.Status {
 
 // describeMismatch returns a sentence on which of a virtual router's VIPs have the wrong state in
 // the data path, or "" if none has.
-func describeMismatch(in *config.Instance, vips []VIP, mismatched []netip.Addr) string {
+func describeMismatch(in *vrrpconf.Instance, vips []VIP, mismatched []netip.Addr) string {
 	var here, away []netip.Addr
 	for _, v := range vips {
-		is := func(x config.VIP) bool { return x.Prefix.Addr() == v.Addr }
+		is := func(x vrrpconf.VIP) bool { return x.Prefix.Addr() == v.Addr }
 		switch {
 		case !slices.Contains(mismatched, v.Addr) || !slices.ContainsFunc(slices.Concat(in.VIPs, in.Excluded), is):
 		case v.Standby:

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
 
 // routesOf converts configured routes and rules for package announce. As with keepalived, a route is inserted before
 // the host's own route to the same destination, and does not replace it.
-func routesOf(routes []config.Route, rules []config.Rule) (all []announce.Route) {
+func routesOf(routes []vrrpconf.Route, rules []vrrpconf.Rule) (all []announce.Route) {
 	for i := range routes {
 		r := &routes[i]
 		all = append(all, announce.Route{

@@ -3,7 +3,7 @@ package failover
 import (
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
@@ -12,7 +12,7 @@ import (
 // static_rules. If someone removes them, they are restored.
 const staticName = "static configuration"
 
-func staticOf(v *config.VRRP) announce.Resources {
+func staticOf(v *vrrpconf.VRRP) announce.Resources {
 	h := announce.Resources{Name: staticName, Static: true, Routes: routesOf(v.StaticRoutes, v.StaticRules)}
 	for i := range v.StaticAddresses {
 		a := addressOf(&v.StaticAddresses[i])
@@ -38,7 +38,7 @@ func setupErrors(problems []announce.Problem) (all []status.SetupError) {
 }
 
 // addressOf converts a configured VIP to the address to add to the kernel.
-func addressOf(v *config.VIP) announce.Address {
+func addressOf(v *vrrpconf.VIP) announce.Address {
 	a := announce.Address{
 		Prefix:    v.Prefix,
 		Device:    v.Device,
@@ -67,7 +67,7 @@ func addressOf(v *config.VIP) announce.Address {
 }
 
 // rateLimitsOf returns the rate limits set by vrrp_garp_interval, vrrp_gna_interval and each garp_group.
-func rateLimitsOf(v *config.VRRP) []announce.RateLimit {
+func rateLimitsOf(v *vrrpconf.VRRP) []announce.RateLimit {
 	all := []announce.RateLimit{{ARP: v.Defaults.GARPInterval, NA: v.Defaults.GNAInterval}}
 	for _, g := range v.GARPGroups {
 		if len(g.Interfaces) > 0 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
@@ -32,7 +33,7 @@ type trackers struct {
 	mu        sync.Mutex // protects what follows, and keeps the calls of runner in order
 	stop      func()     // ends the goroutines that follow started
 	config    *config.Config
-	tracks    map[string]*config.Track // by instance
+	tracks    map[string]*vrrpconf.Track // by instance
 	vips      map[netip.Addr]bool
 	host      hostLinks
 	delays    delays
@@ -164,7 +165,7 @@ func (t *trackers) follow(ctx context.Context, running *sync.WaitGroup) {
 
 // used returns the names of the objects of one kind, such as scripts, that any VRRP instance tracks. The given function
 // picks that kind from an instance's track blocks. Only those objects are run or read.
-func (t *trackers) used(list func(*config.Track) []config.Tracked) map[string]bool {
+func (t *trackers) used(list func(*vrrpconf.Track) []vrrpconf.Tracked) map[string]bool {
 	names := map[string]bool{}
 	for _, track := range t.tracks {
 		for _, tracked := range list(track) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/trackfile"
 )
@@ -17,7 +17,7 @@ import (
 func (t *trackers) setFiles() {
 	before := t.files
 	t.files = map[string]trackState{}
-	used := t.used(func(track *config.Track) []config.Tracked { return track.Files })
+	used := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Files })
 	for _, f := range t.config.VRRP.Files {
 		if !used[f.Name] {
 			continue

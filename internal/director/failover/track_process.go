@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/sys/loop"
 )
 
@@ -17,7 +17,7 @@ import (
 func (t *trackers) setProcesses() {
 	before := t.processes
 	t.processes = map[string]trackState{}
-	for name := range t.used(func(track *config.Track) []config.Tracked { return track.Processes }) {
+	for name := range t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Processes }) {
 		s, known := before[name]
 		s.unknown = s.unknown || !known
 		t.processes[name] = s
@@ -30,7 +30,7 @@ func (t *trackers) setProcesses() {
 }
 
 func (t *trackers) needsArguments() bool {
-	return slices.ContainsFunc(t.config.VRRP.Processes, func(p config.TrackProcess) bool { return !byName(&p) })
+	return slices.ContainsFunc(t.config.VRRP.Processes, func(p vrrpconf.TrackProcess) bool { return !byName(&p) })
 }
 
 // followProcesses counts the tracked processes every pollInterval, and immediately when a process that a quorum depends
@@ -102,7 +102,7 @@ func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 // updateProcess records the state of a tracked process. A change takes effect once it has lasted
 // for fork_delay if the number of processes rose, and for terminate_delay if it fell. If only a
 // reload has changed the quorum, there is no delay, as in keepalived.
-func (t *trackers) updateProcess(p *config.TrackProcess, s trackState, now time.Time) {
+func (t *trackers) updateProcess(p *vrrpconf.TrackProcess, s trackState, now time.Time) {
 	was, known := t.processes[p.Name]
 	if known && !was.unknown && was.healthy != s.healthy && was.number != s.number {
 		delay := p.TerminateDelay
@@ -127,7 +127,7 @@ const maxProcessName = 15
 // same when a process such as nginx rewrites its command line. A configured name that is a path, or
 // longer than maxProcessName, can't be a kernel name. keepalived never finds such a process; we
 // match it by its command line.
-func byName(p *config.TrackProcess) bool {
+func byName(p *vrrpconf.TrackProcess) bool {
 	return !p.FullCommand &&
 		p.Match == "any" &&
 		len(p.Command[0]) <= maxProcessName &&
@@ -135,7 +135,7 @@ func byName(p *config.TrackProcess) bool {
 }
 
 // matches reports whether the running process is one that p tracks.
-func matches(p *config.TrackProcess, running process) bool {
+func matches(p *vrrpconf.TrackProcess, running process) bool {
 	program := p.Command[0]
 	if byName(p) {
 		return running.name == program

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/script"
 )
@@ -26,7 +27,7 @@ type scriptState struct {
 func (t *trackers) setScripts() {
 	before := t.scripts
 	t.scripts = map[string]*scriptState{}
-	used := t.used(func(track *config.Track) []config.Tracked { return track.Scripts })
+	used := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Scripts })
 	for _, s := range t.config.VRRP.Scripts {
 		if used[s.Name] {
 			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{
@@ -47,7 +48,7 @@ func (t *trackers) runScripts(ctx context.Context, running *sync.WaitGroup) {
 	}
 }
 
-func (t *trackers) runScript(ctx context.Context, s *config.TrackScript, state *scriptState, g *config.Global) {
+func (t *trackers) runScript(ctx context.Context, s *vrrpconf.TrackScript, state *scriptState, g *config.Global) {
 	ticker := time.NewTicker(s.Interval)
 	defer ticker.Stop()
 
@@ -70,7 +71,7 @@ func (t *trackers) countRun(state *scriptState, change int) {
 	state.running += change
 }
 
-func (t *trackers) runScriptOnce(ctx context.Context, s *config.TrackScript, g *config.Global) {
+func (t *trackers) runScriptOnce(ctx context.Context, s *vrrpconf.TrackScript, g *config.Global) {
 	if s.Script == nil || ctx.Err() != nil {
 		return
 	}
@@ -96,7 +97,7 @@ func (t *trackers) runScriptOnce(ctx context.Context, s *config.TrackScript, g *
 }
 
 // tryScript runs a script once, and says how it has ended.
-func tryScript(ctx context.Context, s *config.TrackScript, g *config.Global) (healthy bool, why string) {
+func tryScript(ctx context.Context, s *vrrpconf.TrackScript, g *config.Global) (healthy bool, why string) {
 	c := script.Command{Args: s.Script.Command, User: s.Script.User, Group: s.Script.Group, Timeout: s.Timeout}
 	if c.User == "" {
 		c.User = g.ScriptUser

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 func TestScriptTimeout(t *testing.T) {
@@ -16,7 +17,7 @@ func TestScriptTimeout(t *testing.T) {
 		timeout time.Duration
 		healthy bool
 	}{{"30", 0, false}, {"0.1", time.Minute, true}} { // without a timeout, the interval is one
-		s := config.TrackScript{Script: &syntax.Script{Command: []string{"/bin/sleep", row.seconds}}, Interval: time.Millisecond, Timeout: row.timeout}
+		s := vrrpconf.TrackScript{Script: &syntax.Script{Command: []string{"/bin/sleep", row.seconds}}, Interval: time.Millisecond, Timeout: row.timeout}
 		if healthy, why := tryScript(t.Context(), &s, &config.Global{}); healthy != row.healthy {
 			t.Errorf("%+v: %s", row, why)
 		}

@@ -3,7 +3,7 @@ package failover
 import (
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
 // awaitsSource reports whether a unicast instance's source address has yet to appear on this host,
@@ -11,7 +11,7 @@ import (
 // that address, so the instance would hear none and become a second MASTER. As in keepalived, an
 // address that disappears later counts only with track_src_ip. The director itself adds the address
 // of use_ipvlan.
-func (t *trackers) awaitsSource(in *config.Instance) bool {
+func (t *trackers) awaitsSource(in *vrrpconf.Instance) bool {
 	if len(in.Peers) == 0 ||
 		!in.Source.IsValid() ||
 		t.vips[in.Source] ||

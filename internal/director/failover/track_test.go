@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -43,7 +43,7 @@ func TestWeigh(t *testing.T) {
 		{"file", 1, true, trackState{number: 300}, 0, true},
 		{"file", 1, false, trackState{number: 300}, 253, false},
 	} {
-		change, failed := weigh(c.kind, &config.Tracked{Weight: c.weight, Reverse: c.reverse}, c.trackState)
+		change, failed := weigh(c.kind, &vrrpconf.Tracked{Weight: c.weight, Reverse: c.reverse}, c.trackState)
 		if change != c.change || failed != c.failed {
 			t.Errorf("%+v: %d, %v", c, change, failed)
 		}

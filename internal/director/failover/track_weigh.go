@@ -3,12 +3,12 @@ package failover
 import (
 	"fmt"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // evaluate returns an instance's effective priority, and the reason for each failed tracker that puts it into FAULT.
-func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
+func (t *trackers) evaluate(in *vrrpconf.Instance) vrrp.Tracked {
 	result := vrrp.Tracked{Priority: in.Priority}
 	if in.FaultNoPeer && len(in.Peers) == 0 {
 		result.Faults = append(result.Faults, "it has no unicast_peer")
@@ -50,10 +50,10 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 // A trackList is the trackers of one kind.
 type trackList struct {
 	kind string
-	of   []config.Tracked
+	of   []vrrpconf.Tracked
 }
 
-func listsOf(t *config.Track) [5]trackList {
+func listsOf(t *vrrpconf.Track) [5]trackList {
 	return [5]trackList{{"interface", t.Interfaces}, {"script", t.Scripts}, {"file", t.Files}, {"process", t.Processes}, {"bfd", t.BFD}}
 }
 
@@ -87,7 +87,7 @@ const maxFileChange = 253
 // weigh returns what a tracker adds to the priority, or whether it causes a fault. A positive weight applies while the
 // tracker is healthy, and a negative one while it is not; reverse changes the sign of what is added. With weight 0 an
 // unhealthy tracker causes a fault, or with reverse a healthy one.
-func weigh(kind string, tracked *config.Tracked, s trackState) (change int, failed bool) {
+func weigh(kind string, tracked *vrrpconf.Tracked, s trackState) (change int, failed bool) {
 	change = tracked.Weight
 	if tracked.Reverse {
 		change = -change

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -24,7 +25,7 @@ func site() *config.Config {
 	c := &config.Config{}
 	for i, name := range []string{"dr", "nat", "gateway", "partner"} {
 		vip := netip.AddrFrom4([4]byte{192, 0, 2, byte(100 + i)})
-		c.VRRP.Instances = append(c.VRRP.Instances, config.Instance{Name: name, Interface: fmt.Sprint("eth", i), VIPs: []config.VIP{{Prefix: netip.PrefixFrom(vip, 32)}}})
+		c.VRRP.Instances = append(c.VRRP.Instances, vrrpconf.Instance{Name: name, Interface: fmt.Sprint("eth", i), VIPs: []vrrpconf.VIP{{Prefix: netip.PrefixFrom(vip, 32)}}})
 		if method, ok := map[string]lvs.Forwarding{"dr": lvs.DirectRoute, "nat": lvs.Masquerade}[name]; ok {
 			c.VirtualServers = append(c.VirtualServers, config.VirtualServer{
 				Services:    []lvs.ServiceKey{{Family: lvs.IPv4, Addr: netip.AddrPortFrom(vip, 80)}},

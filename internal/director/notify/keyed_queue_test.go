@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -27,8 +28,8 @@ func TestLongRunningScript(t *testing.T) {
 	defer n.Close(time.Minute)
 
 	n.Emit(event("DOWN", &config.RealServer{NotifyDown: slow}, nil))
-	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &config.Instance{
-		Notify: config.Notify{Master: &syntax.Script{Command: []string{"touch", master}, User: "root"}},
+	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &vrrpconf.Instance{
+		Notify: vrrpconf.Notify{Master: &syntax.Script{Command: []string{"touch", master}, User: "root"}},
 	}}})
 
 	must.Eventually(t, "notify_master", func() bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -97,7 +98,7 @@ func TestRestate(t *testing.T) {
 	defer reader.Close()
 
 	n.Restate(event("UP", &config.RealServer{NotifyUp: asRoot("echo up >>" + out)}, nil))
-	in := &config.Instance{Notify: config.Notify{Backup: asRoot("echo backup >>" + out)}}
+	in := &vrrpconf.Instance{Notify: vrrpconf.Notify{Backup: asRoot("echo backup >>" + out)}}
 	n.Restate(status.Event{Kind: status.KindVRRP, State: "BACKUP", Instance: "V", Priority: 100, Origin: status.Origin{Instance: in}})
 	n.Close(time.Minute)
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -50,7 +51,7 @@ func wantsProblem(c *config.Config, p *status.Problem) bool {
 		}
 	}
 
-	if i := slices.IndexFunc(c.VRRP.Instances, func(in config.Instance) bool { return in.Name == p.Values["instance"] }); i >= 0 {
+	if i := slices.IndexFunc(c.VRRP.Instances, func(in vrrpconf.Instance) bool { return in.Name == p.Values["instance"] }); i >= 0 {
 		if p.Code == "vrrp_fault" && g.NoEmailFaults {
 			return false
 		}

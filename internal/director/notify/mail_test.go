@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -36,7 +37,7 @@ func TestWhatIsMailed(t *testing.T) {
 	t.Parallel()
 
 	rs := &config.RealServer{SMTPAlert: true}
-	in := &config.Instance{SMTPAlert: true}
+	in := &vrrpconf.Instance{SMTPAlert: true}
 	no := false
 	down, up := event("DOWN", rs, nil), event("UP", rs, nil)
 	raised := problem("RAISED", "server_down")
@@ -70,7 +71,7 @@ func TestWhatIsMailed(t *testing.T) {
 		address, messages := mailServer(t, "")
 		settings := mailConfig(address)
 		settings.Global.RouterID = "lvs1"
-		settings.VRRP.Instances = []config.Instance{{Name: "VI_1"}}
+		settings.VRRP.Instances = []vrrpconf.Instance{{Name: "VI_1"}}
 		settings.VirtualServers = []config.VirtualServer{{Name: down.VirtualServer, RealServers: []config.RealServer{
 			{SMTPAlert: true, Destination: lvs.Destination{Addr: netip.MustParseAddrPort("198.51.100.11:80")}},
 		}}}

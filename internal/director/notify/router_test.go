@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -35,8 +36,8 @@ func TestVirtualRouter(t *testing.T) {
 	c.Global.LVSNotifyFIFO = fifo("lvs")
 
 	n, _ := newNotifier(c)
-	in := &config.Instance{Name: "VI_1", Notify: config.Notify{Any: shell("any"), Master: shell("master"), Fault: shell("fault"), LowerPriority: shell("lower"), Deleted: shell("deleted")}, SMTPAlert: true}
-	group := &config.SyncGroup{Name: "VG", Notify: config.Notify{Any: shell("group")}}
+	in := &vrrpconf.Instance{Name: "VI_1", Notify: vrrpconf.Notify{Any: shell("any"), Master: shell("master"), Fault: shell("fault"), LowerPriority: shell("lower"), Deleted: shell("deleted")}, SMTPAlert: true}
+	group := &vrrpconf.SyncGroup{Name: "VG", Notify: vrrpconf.Notify{Any: shell("group")}}
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Priority: 150, Time: at, Message: "(VI_1) Entering MASTER STATE", Origin: status.Origin{Instance: in}})
 	n.Emit(status.Event{Kind: status.KindVRRPGroup, State: "MASTER", Instance: "VG", Time: at, Origin: status.Origin{Group: group}})

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -44,7 +44,7 @@ func (n *Notifier) runScripts(e status.Event) {
 // generic notify script. That gets four more arguments: INSTANCE or GROUP, the name, the state and
 // the priority.
 func (n *Notifier) runRouterScripts(e status.Event) {
-	var notify *config.Notify
+	var notify *vrrpconf.Notify
 	kind := "INSTANCE"
 	switch {
 	case e.Origin.Instance != nil:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts/syncconf"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
@@ -31,7 +32,7 @@ func TestRoles(t *testing.T) {
 	t.Parallel()
 
 	c := &config.Config{}
-	c.VRRP.Instances = []config.Instance{{Name: "VI_1", VRID: 51}}
+	c.VRRP.Instances = []vrrpconf.Instance{{Name: "VI_1", VRID: 51}}
 	k := New(quiet, nil, noPools{})
 	k.config = c
 

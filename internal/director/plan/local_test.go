@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -21,7 +22,7 @@ func TestLocalAddressesLeave(t *testing.T) {
 		Local:          []config.LocalAddress{{Addr: kept}},
 		VirtualServers: []config.VirtualServer{{Name: "web", Services: []lvs.ServiceKey{{Protocol: lvs.TCP, Addr: vip}}}},
 	}
-	next.VRRP.StaticAddresses = []config.VIP{{Prefix: netip.PrefixFrom(static, 32)}}
+	next.VRRP.StaticAddresses = []vrrpconf.VIP{{Prefix: netip.PrefixFrom(static, 32)}}
 	now := []lvs.ServiceState{{Service: lvs.Service{Local: lvs.NewLocalAddresses(own, kept, static, gone)}}}
 	if got := leavingLocal(now, next, []netip.Addr{own}); len(got) != 1 || !got[gone] {
 		t.Errorf("leaving: got %v, want only %s", got, gone)

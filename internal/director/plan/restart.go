@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
@@ -79,12 +80,12 @@ func (r *Restart) Add(h Harm, at syntax.Position, keyword, format string, args .
 
 // predecessor returns the running virtual router that has an instance's name, or else one of its
 // VIPs. It is zero if none has.
-func (r *Restart) predecessor(in *config.Instance) (found status.RouterStatus) {
+func (r *Restart) predecessor(in *vrrpconf.Instance) (found status.RouterStatus) {
 	for _, s := range r.now.VRRP {
 		if s.Name == in.Name {
 			return s
 		}
-		if slices.ContainsFunc(in.VIPs, func(v config.VIP) bool { return slices.Contains(s.Addresses, v.Prefix.Addr()) }) {
+		if slices.ContainsFunc(in.VIPs, func(v vrrpconf.VIP) bool { return slices.Contains(s.Addresses, v.Prefix.Addr()) }) {
 			found = s
 		}
 	}
@@ -92,7 +93,7 @@ func (r *Restart) predecessor(in *config.Instance) (found status.RouterStatus) {
 	return found
 }
 
-func (r *Restart) router(in *config.Instance, f *status.RouterForecast) {
+func (r *Restart) router(in *vrrpconf.Instance, f *status.RouterForecast) {
 	now := r.predecessor(in)
 	harm := Loses
 	result := ""

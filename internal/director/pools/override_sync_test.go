@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/test/must"
@@ -142,7 +143,7 @@ func TestWarnNoSync(t *testing.T) {
 		var log bytes.Buffer
 		s := newScene(t, virtual(1, 11, 12))
 		s.log = slog.NewTextHandler(&log, nil)
-		s.config.VRRP.Instances = []config.Instance{{Name: "VI_1"}}
+		s.config.VRRP.Instances = []vrrpconf.Instance{{Name: "VI_1"}}
 		s.run()
 		s.say(status.Override{Disabled: true})
 		s.say(status.Override{})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -63,7 +64,7 @@ func uses(v *config.VirtualServer, method lvs.Forwarding) bool {
 
 // A site is a configuration, indexed by VRRP instance.
 type site struct {
-	*config.VRRP
+	*vrrpconf.VRRP
 	owners map[netip.Addr]string
 	served map[string][]*config.VirtualServer // by the instance that has the VIP
 }

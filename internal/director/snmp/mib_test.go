@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -295,7 +296,7 @@ func TestTraps(t *testing.T) {
 }
 
 func TestOwnerStartsAsMaster(t *testing.T) {
-	if got := initialState(&config.Instance{Priority: 255}); got != agentx.Integer(vrrp.Master) {
+	if got := initialState(&vrrpconf.Instance{Priority: 255}); got != agentx.Integer(vrrp.Master) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/agentx"
@@ -243,7 +244,7 @@ func TestTablesGoStale(t *testing.T) {
 
 		tables := s.mib(t.Context(), &config.SNMP{RFCv2: true})[0].Tables
 		set := func(instances int) func() {
-			return func() { s.Set(&config.Config{VRRP: config.VRRP{Instances: make([]config.Instance, instances)}}) }
+			return func() { s.Set(&config.Config{VRRP: vrrpconf.VRRP{Instances: make([]vrrpconf.Instance, instances)}}) }
 		}
 
 		var got []int

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -14,23 +14,23 @@ import (
 var active = agentx.Integer(1) // RowStatus
 
 // inRFC2787 reports whether that MIB can show the instance. RFC 6527's shows those of both versions.
-func inRFC2787(in *config.Instance) bool {
+func inRFC2787(in *vrrpconf.Instance) bool {
 	return in.Version == 2 && in.Family == lvs.IPv4 && len(in.VIPs) > 0
 }
 
 // index2787 returns ifIndex and VRID.
-func (r *routers) index2787(in *config.Instance) agentx.OID {
+func (r *routers) index2787(in *vrrpconf.Instance) agentx.OID {
 	return agentx.OID{uint32(r.host.Links[in.Interface].Index), uint32(in.VRID)}
 }
 
 // index6527 adds the address type.
-func (r *routers) index6527(in *config.Instance) agentx.OID {
+func (r *routers) index6527(in *vrrpconf.Instance) agentx.OID {
 	return r.index2787(in).Child(uint32(addressType(in.VIPs[0].Prefix.Addr()).Number))
 }
 
 // addVIPs adds the rows of a table of associated addresses. As in keepalived, no length precedes an
 // address in the index.
-func addVIPs(t *agentx.Table, index agentx.OID, in *config.Instance) {
+func addVIPs(t *agentx.Table, index agentx.OID, in *vrrpconf.Instance) {
 	for i := range in.VIPs {
 		vip := index.Child()
 		for _, b := range in.VIPs[i].Prefix.Addr().AsSlice() {
@@ -44,7 +44,7 @@ func addVIPs(t *agentx.Table, index agentx.OID, in *config.Instance) {
 func rfcState(s vrrp.State) agentx.Value { return agentx.Integer(s%vrrp.Failed + 1) }
 
 // mac returns the address of an instance's VMAC, or else of its interface.
-func (r *routers) mac(in *config.Instance) agentx.Value {
+func (r *routers) mac(in *vrrpconf.Instance) agentx.Value {
 	mac := in.VirtualMAC()
 	if in.HasVMAC() {
 		return agentx.String(string(mac[:]))
@@ -164,7 +164,7 @@ func (r *routers) rfc6527() []*agentx.Table {
 }
 
 // operationsRow returns a vrrpv3OperationsEntry.
-func (r *routers) operationsRow(in *config.Instance, s *vrrp.Status) agentx.Row {
+func (r *routers) operationsRow(in *vrrpconf.Instance, s *vrrp.Status) agentx.Row {
 	none := netip.IPv4Unspecified()
 	master := s.LastAdvert.Addr
 	uptime := time.Duration(0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
@@ -19,13 +20,13 @@ func newTrackTables(numbers ...uint32) (t trackTables) {
 	return t
 }
 
-func (r *routers) addTracked(tables trackTables, index agentx.OID, t *config.Track) {
-	row := func(t *config.Tracked) agentx.Row {
+func (r *routers) addTracked(tables trackTables, index agentx.OID, t *vrrpconf.Track) {
+	row := func(t *vrrpconf.Tracked) agentx.Row {
 		return agentx.Row{2: r.name(t.Name), 3: agentx.Integer(t.Weight), 4: agentx.Truth(t.Reverse)}
 	}
-	addEach(tables[0], index, t.Interfaces, func(t *config.Tracked) agentx.Row { return row(t)[1:] }) // it has no index column
+	addEach(tables[0], index, t.Interfaces, func(t *vrrpconf.Tracked) agentx.Row { return row(t)[1:] }) // it has no index column
 
-	for i, list := range [][]config.Tracked{t.Scripts, t.Files, t.BFD, t.Processes} {
+	for i, list := range [][]vrrpconf.Tracked{t.Scripts, t.Files, t.BFD, t.Processes} {
 		addEach(tables[i+1], index, list, row)
 	}
 }
@@ -34,19 +35,19 @@ func (r *routers) addTracked(tables trackTables, index agentx.OID, t *config.Tra
 // keepalived, a script or file that no instance tracks has no row.
 func (r *routers) trackerTables() []*agentx.Table {
 	sessions := slices.DeleteFunc(slices.Clone(r.BFD), func(b config.BFD) bool { return !b.ForVRRP })
-	scripts := slices.DeleteFunc(slices.Clone(r.VRRP.Scripts), func(s config.TrackScript) bool {
+	scripts := slices.DeleteFunc(slices.Clone(r.VRRP.Scripts), func(s vrrpconf.TrackScript) bool {
 		_, runs := r.running.Scripts[s.Name]
 		return !runs
 	})
 
-	files := slices.DeleteFunc(slices.Clone(r.VRRP.Files), func(f config.TrackFile) bool {
+	files := slices.DeleteFunc(slices.Clone(r.VRRP.Files), func(f vrrpconf.TrackFile) bool {
 		_, read := r.running.Files[f.Name]
 		return !read
 	})
 
 	return []*agentx.Table{
 		addEach(entry(vrrpOID, 9), nil, scripts, r.scriptRow),
-		addEach(entry(vrrpOID, 13), nil, files, func(f *config.TrackFile) agentx.Row {
+		addEach(entry(vrrpOID, 13), nil, files, func(f *vrrpconf.TrackFile) agentx.Row {
 			return agentx.Row{
 				2: r.name(f.Name),
 				3: agentx.String(f.Path),
@@ -79,7 +80,7 @@ const (
 	scriptGood = 3
 )
 
-func (r *routers) scriptRow(s *config.TrackScript) agentx.Row {
+func (r *routers) scriptRow(s *vrrpconf.TrackScript) agentx.Row {
 	result := scriptInit
 	if state := r.running.Scripts[s.Name]; state.Healthy {
 		result = scriptGood
@@ -104,7 +105,7 @@ func (r *routers) scriptRow(s *config.TrackScript) agentx.Row {
 
 var matches = map[string]int{"any": 0, "exact": 1, "initial": 2, "partial": 3}
 
-func (r *routers) processRow(p *config.TrackProcess) agentx.Row {
+func (r *routers) processRow(p *vrrpconf.TrackProcess) agentx.Row {
 	state := r.running.Processes[p.Name]
 	return agentx.Row{
 		2:  r.name(p.Name),

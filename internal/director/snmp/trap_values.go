@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/agentx"
@@ -66,7 +67,7 @@ func (t *trapMaker) traps(e *pending) (all []agentx.Trap) {
 }
 
 // masterTraps returns vrrpTrapNewMaster and vrrpv3NewMaster.
-func (t *trapMaker) masterTraps(in *config.Instance) (all []agentx.Trap) {
+func (t *trapMaker) masterTraps(in *vrrpconf.Instance) (all []agentx.Trap) {
 	if t.settings.RFCv2 && inRFC2787(in) {
 		r := t.routers()
 		all = append(all, agentx.Trap{OID: rfc2787OID.Child(0, 1), Variables: []agentx.Variable{
@@ -89,7 +90,7 @@ func (t *trapMaker) masterTraps(in *config.Instance) (all []agentx.Trap) {
 
 // faultTraps returns vrrpTrapAuthFailure or vrrpv3ProtoError, if the fault has one.
 func (t *trapMaker) faultTraps(e *pending) []agentx.Trap {
-	i := slices.IndexFunc(t.VRRP.Instances, func(in config.Instance) bool { return in.Name == e.Instance })
+	i := slices.IndexFunc(t.VRRP.Instances, func(in vrrpconf.Instance) bool { return in.Name == e.Instance })
 	if i < 0 {
 		return nil
 	}

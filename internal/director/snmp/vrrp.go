@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -61,7 +62,7 @@ func (r *routers) tables() []*agentx.Table {
 		r.addTracked(ofGroups, index, &v.Groups[i].Track)
 	}
 
-	addEach(addresses, agentx.OID{0}, v.StaticAddresses, func(a *config.VIP) agentx.Row {
+	addEach(addresses, agentx.OID{0}, v.StaticAddresses, func(a *vrrpconf.VIP) agentx.Row {
 		return r.addressRow(a, v.StaticDevice(a), false)
 	})
 
@@ -87,11 +88,11 @@ func (r *routers) tables() []*agentx.Table {
 	}, ofInstances[:], ofGroups[:], r.trackerTables())
 }
 
-func notifies(n *config.Notify) agentx.Value {
+func notifies(n *vrrpconf.Notify) agentx.Value {
 	return agentx.Truth(cmp.Or(n.Any, n.Master, n.Backup, n.Fault, n.Stop, n.Deleted, n.LowerPriority) != nil)
 }
 
-func (r *routers) groupRow(g *config.SyncGroup) agentx.Row {
+func (r *routers) groupRow(g *vrrpconf.SyncGroup) agentx.Row {
 	n := &g.Notify
 	return agentx.Row{
 		2:  r.name(g.Name),
@@ -107,7 +108,7 @@ func (r *routers) groupRow(g *config.SyncGroup) agentx.Row {
 	}
 }
 
-func initialState(in *config.Instance) agentx.Value {
+func initialState(in *vrrpconf.Instance) agentx.Value {
 	if in.Master || in.Priority == vrrp.OwnerPriority {
 		return agentx.Integer(vrrp.Master)
 	}
@@ -115,7 +116,7 @@ func initialState(in *config.Instance) agentx.Value {
 }
 
 // primaryInterface returns the interface that keepalived names for an instance: its VMAC, if it has one.
-func primaryInterface(in *config.Instance) string {
+func primaryInterface(in *vrrpconf.Instance) string {
 	if in.VMAC != nil {
 		return cmp.Or(in.VMAC.On[in.Interface], in.Interface)
 	}
@@ -123,7 +124,7 @@ func primaryInterface(in *config.Instance) string {
 }
 
 // instanceRow returns a vrrpInstanceEntry.
-func (r *routers) instanceRow(in *config.Instance) agentx.Row {
+func (r *routers) instanceRow(in *vrrpconf.Instance) agentx.Row {
 	s := r.status(in.Name)
 	n := &in.Notify
 	multicast := len(in.Peers) == 0
@@ -183,7 +184,7 @@ func (r *routers) instanceRow(in *config.Instance) agentx.Row {
 var scopes = map[int]int{0: 14, 200: 5, 253: 2, 254: 1}
 
 // addressRow returns a vrrpAddressEntry.
-func (r *routers) addressRow(a *config.VIP, device string, advertised bool) agentx.Row {
+func (r *routers) addressRow(a *vrrpconf.VIP, device string, advertised bool) agentx.Row {
 	addr := a.Prefix.Addr()
 	return agentx.Row{
 		2:  addressType(addr),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
@@ -48,7 +49,7 @@ func ignored(f syntax.Finding, underKeepalived bool) bool {
 		f.Severity == syntax.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
 }
 
-func interfaceMissing(r *Report, h *host, in *config.Instance) {
+func interfaceMissing(r *Report, h *host, in *vrrpconf.Instance) {
 	var names []string
 	for _, l := range h.links {
 		if l.ethernet {
@@ -72,7 +73,7 @@ func interfaceMissing(r *Report, h *host, in *config.Instance) {
 
 // examineStrict reports the effect of vrrp_strict. Drover's no_accept spares the services. keepalived's does not, but
 // it may have been told to add no rules, so a MASTER is judged by its firewall.
-func examineStrict(r *Report, h *host, d *doctor.Director, in *config.Instance, rules *firewall.Ruleset) {
+func examineStrict(r *Report, h *host, d *doctor.Director, in *vrrpconf.Instance, rules *firewall.Ruleset) {
 	vip := in.VIPs[len(in.VIPs)-1].Prefix.Addr()
 	values := status.Values{"instance": in.Name, "vip": vip.String(), "at": position(in.At)}
 	if !r.Has(Keepalived) || rules == nil || !h.holds(vip) {
@@ -105,8 +106,8 @@ func keepalivedsRule(f firewall.Finding, c *config.Config) bool {
 		return true
 	}
 
-	return c != nil && slices.ContainsFunc(c.VRRP.Instances, func(in config.Instance) bool {
-		return in.NoAccept && slices.ContainsFunc(in.VIPs, func(v config.VIP) bool {
+	return c != nil && slices.ContainsFunc(c.VRRP.Instances, func(in vrrpconf.Instance) bool {
+		return in.NoAccept && slices.ContainsFunc(in.VIPs, func(v vrrpconf.VIP) bool {
 			vip := v.Prefix.Addr()
 			return strings.Contains(f.Text, "-d "+netip.PrefixFrom(vip, vip.BitLen()).String()+" -j DROP")
 		})

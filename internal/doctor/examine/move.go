@@ -89,7 +89,7 @@ func moveFile(r *Report, c *config.Config, findings []syntax.Finding) {
 		}
 	}
 
-	for _, f := range slices.Concat(syntax.Shown(findings), c.Departures()) {
+	for _, f := range slices.Concat(syntax.Shown(findings), c.VRRP.Departures()) {
 		if !ignored(f, true) && (f.Severity != syntax.Warning || f.Advice) {
 			r.move(problem.MoveKeyword, status.Values{
 				"keyword": cmp.Or(f.Keyword, "#"),

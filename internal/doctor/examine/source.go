@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -160,7 +161,7 @@ func (s *source) readFile(r *Report, o *Options) error {
 	if s.daemon != nil && s.daemon.vrrpOnly {
 		c.VirtualServers = nil
 	} else if s.daemon != nil && s.daemon.checkOnly {
-		c.VRRP = config.VRRP{}
+		c.VRRP = vrrpconf.VRRP{}
 	}
 
 	if o.Snapshot != nil {

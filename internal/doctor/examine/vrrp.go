@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -18,7 +18,7 @@ import (
 
 // watchRouters starts to listen to keepalived's VRRP. The function that it returns waits for the end of that, and adds
 // the findings.
-func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()) {
+func watchRouters(ctx context.Context, r *Report, c *vrrpconf.VRRP) (finish func()) {
 	if len(c.Instances) == 0 {
 		return func() {}
 	}
@@ -44,7 +44,7 @@ func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()
 	}
 }
 
-func examineRouters(r *Report, c *config.VRRP, h *host, adverts []heard) {
+func examineRouters(r *Report, c *vrrpconf.VRRP, h *host, adverts []heard) {
 	tracks := c.Tracks()
 	for i := range c.Instances {
 		in := &c.Instances[i]
@@ -68,14 +68,14 @@ func examineRouters(r *Report, c *config.VRRP, h *host, adverts []heard) {
 
 // A router is one of keepalived's VRRP instances, with the adverts that concern it.
 type router struct {
-	*config.Instance
+	*vrrpconf.Instance
 	expected vrrp.Expected
 	holds    bool    // the host has its first VIP
 	ours     []heard // in the order of time
 	theirs   map[netip.Addr][]heard
 }
 
-func newRouter(in *config.Instance, h *host, adverts []heard) *router {
+func newRouter(in *vrrpconf.Instance, h *host, adverts []heard) *router {
 	r := &router{Instance: in, expected: expectedOf(in), theirs: map[netip.Addr][]heard{}}
 	r.holds = len(in.VIPs) > 0 && h.holds(in.VIPs[0].Prefix.Addr())
 
@@ -99,7 +99,7 @@ func newRouter(in *config.Instance, h *host, adverts []heard) *router {
 	return r
 }
 
-func expectedOf(in *config.Instance) vrrp.Expected {
+func expectedOf(in *vrrpconf.Instance) vrrp.Expected {
 	e := vrrp.Expected{VRID: uint8(in.VRID), Version: in.Version, Interval: in.Advert}
 	for _, vip := range in.VIPs {
 		e.Addresses = append(e.Addresses, vip.Prefix.Addr())
@@ -130,7 +130,7 @@ func (r *router) values(more status.Values) status.Values {
 }
 
 // examine adds what the adverts show to be wrong. track has the trackers of the instance and its sync group.
-func (r *router) examine(report *Report, track *config.Track) {
+func (r *router) examine(report *Report, track *vrrpconf.Track) {
 	for _, sender := range slices.SortedFunc(maps.Keys(r.theirs), netip.Addr.Compare) {
 		r.examinePeer(report, r.theirs[sender])
 	}
@@ -202,7 +202,7 @@ func (r *router) twoMasters(report *Report, theirs heard) {
 }
 
 // examineTrackers infers a failing tracker from the priority that a MASTER advertises, without running a script.
-func (r *router) examineTrackers(report *Report, track *config.Track) {
+func (r *router) examineTrackers(report *Report, track *vrrpconf.Track) {
 	healthy := r.Priority
 	names := []string(nil)
 	for _, t := range slices.Concat(track.Scripts, track.Processes, track.Interfaces, track.BFD) {
@@ -218,7 +218,7 @@ func (r *router) examineTrackers(report *Report, track *config.Track) {
 
 	if len(names) == 0 ||
 		r.Priority == vrrp.OwnerPriority ||
-		slices.ContainsFunc(track.Files, func(t config.Tracked) bool { return t.Weight != 0 }) {
+		slices.ContainsFunc(track.Files, func(t vrrpconf.Tracked) bool { return t.Weight != 0 }) {
 		return
 	}
 

@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"math"
@@ -45,8 +45,6 @@ type TrackProcess struct {
 	FullCommand    bool
 }
 
-func script(b *Builder) *TrackScript { return b.vrrp.script }
-
 // maxScriptTime bounds a vrrp_script's interval and timeout.
 const maxScriptTime = 4294 * time.Second
 
@@ -54,21 +52,21 @@ var vrrpScriptKeywords = keyword.Table[Builder]{
 	parse.Row("script", "the program", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // a missing program is reported at the end of the block
 			if p := b.Script(s); p != nil {
-				script(b).Script = &syntax.Script{At: s.At, Command: p.Command}
+				b.script.Script = &syntax.Script{At: s.At, Command: p.Command}
 			}
 		}
 	}),
-	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Interval })),
-	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Timeout })),
+	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Interval })),
+	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Timeout })),
 	parse.Row("weight", "N [reverse]", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
-			script(b).Weight, script(b).Reverse = n, reverse
+			b.script.Weight, b.script.Reverse = n, reverse
 		}
 	}),
-	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Rise })),
-	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Fall })),
+	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Rise })),
+	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Fall })),
 	parse.Row("user", "USER [GROUP]", (*Builder).readTrackUser),
-	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool { return &script(b).InitFail })),
+	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool { return &b.script.InitFail })),
 }
 
 func (b *Builder) readTrackUser(s *syntax.Statement) {
@@ -78,9 +76,9 @@ func (b *Builder) readTrackUser(s *syntax.Statement) {
 	}
 	switch {
 	case !b.UserExists(s, name, group):
-		b.vrrp.badUser = true
-	case script(b).Script != nil:
-		script(b).Script.User, script(b).Script.Group = name, group
+		b.badUser = true
+	case b.script.Script != nil:
+		b.script.Script.User, b.script.Script.Group = name, group
 	}
 }
 
@@ -89,33 +87,31 @@ func (b *Builder) readVRRPScript(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
-	b.vrrp.script = &TrackScript{At: s.At, Name: name, Interval: time.Second, Rise: 1, Fall: 1}
-	b.vrrp.badUser = false
+	b.script = &TrackScript{At: s.At, Name: name, Interval: time.Second, Rise: 1, Fall: 1}
+	b.badUser = false
 	parse.BlockOrEmpty(b, "vrrp_script", vrrpScriptKeywords, s)
-	t := *b.vrrp.script
-	b.vrrp.script = nil
+	t := *b.script
+	b.script = nil
 	switch {
 	case t.Script == nil:
 		b.Errorf(s, "%s: no script: it is ignored", name)
-	case b.vrrp.badUser:
-	case slices.ContainsFunc(b.Config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
+	case b.badUser:
+	case slices.ContainsFunc(b.result.Scripts, func(o TrackScript) bool { return o.Name == name }):
 		b.Note(s, name+" is already defined: this one is ignored")
 	default:
-		b.Config.VRRP.Scripts = append(b.Config.VRRP.Scripts, t)
+		b.result.Scripts = append(b.result.Scripts, t)
 	}
 }
 
-func process(b *Builder) *TrackProcess { return b.vrrp.process }
-
 var trackProcessKeywords = keyword.Table[Builder]{
 	parse.Row("process", "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *Builder, s *syntax.Statement) {
-		if process(b).Command != nil {
+		if b.process.Command != nil {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
-		process(b).Command = s.Values()
-		if len(s.Words) > 2 && process(b).Match == "any" {
-			process(b).Match = "exact"
+		b.process.Command = s.Values()
+		if len(s.Words) > 2 && b.process.Match == "any" {
+			b.process.Match = "exact"
 		}
 	}),
 	parse.Row("param_match", "partial: more parameters may follow; initial: the last one may also be longer", func(b *Builder, s *syntax.Statement) {
@@ -123,14 +119,14 @@ var trackProcessKeywords = keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
 			return
 		}
-		process(b).Match = "exact"
+		b.process.Match = "exact"
 		if len(s.Words) > 1 {
-			process(b).Match = s.Words[1]
+			b.process.Match = s.Words[1]
 		}
 	}),
 	parse.Row("weight", "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
-			process(b).Weight, process(b).Reverse = n, reverse
+			b.process.Weight, b.process.Reverse = n, reverse
 		}
 	}),
 	parse.Row("quorum", "lowest number of processes", (*Builder).readProcessQuorum),
@@ -138,18 +134,18 @@ var trackProcessKeywords = keyword.Table[Builder]{
 	parse.Row("fork_delay", "delay in seconds before a process that has started counts", processDelay(true, false)),
 	parse.Row("terminate_delay", "delay in seconds before a process that has ended counts", processDelay(false, true)),
 	parse.Row("delay", "both", processDelay(true, true)),
-	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool { return &process(b).FullCommand })),
+	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool { return &b.process.FullCommand })),
 }
 
 func (b *Builder) readQuorumMax(s *syntax.Statement) {
 	n, ok := b.Number(s, 0, 65535)
 	switch {
 	case !ok:
-	case n < process(b).Quorum && (n > 0 || process(b).Quorum > 1):
-		b.Errorf(s, "%d is less than quorum %d: it is ignored", n, process(b).Quorum)
+	case n < b.process.Quorum && (n > 0 || b.process.Quorum > 1):
+		b.Errorf(s, "%d is less than quorum %d: it is ignored", n, b.process.Quorum)
 	default:
-		process(b).QuorumMax = n
-		process(b).Quorum = min(max(process(b).Quorum, 1), n)
+		b.process.QuorumMax = n
+		b.process.Quorum = min(max(b.process.Quorum, 1), n)
 	}
 }
 
@@ -157,10 +153,10 @@ func processDelay(fork, terminate bool) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		d, ok := b.Timer(s, time.Microsecond, time.Hour)
 		if ok && fork {
-			process(b).ForkDelay = d
+			b.process.ForkDelay = d
 		}
 		if ok && terminate {
-			process(b).TerminateDelay = d
+			b.process.TerminateDelay = d
 		}
 	}
 }
@@ -170,29 +166,31 @@ func (b *Builder) readTrackProcess(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
-	b.vrrp.process = &TrackProcess{At: s.At, Name: name, Match: "any", Quorum: 1, QuorumMax: -1}
+	b.process = &TrackProcess{At: s.At, Name: name, Match: "any", Quorum: 1, QuorumMax: -1}
 	parse.BlockOrEmpty(b, "vrrp_track_process", trackProcessKeywords, s)
-	p := *b.vrrp.process
-	b.vrrp.process = nil
+	p := *b.process
+	b.process = nil
 	switch {
 	case len(p.Command) == 0:
 		b.Errorf(s, "%s: no process: it is ignored", name)
-	case slices.ContainsFunc(b.Config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
+	case slices.ContainsFunc(b.result.Processes, func(o TrackProcess) bool { return o.Name == name }):
 		b.Note(s, name+" is already defined: this one is ignored")
 	default:
-		b.Config.VRRP.Processes = append(b.Config.VRRP.Processes, p)
+		b.result.Processes = append(b.result.Processes, p)
 		weighted := slices.ContainsFunc(s.Block, func(line syntax.Statement) bool { return line.Keyword() == "weight" })
-		b.Config.corrected.in("0.3.0")(!weighted, s.At, s.Keyword(), "a missing process means FAULT: for the old default, write weight 1")
+		if !weighted {
+			b.result.Corrected.Add("0.3.0", s.At, s.Keyword(), "a missing process means FAULT: for the old default, write weight 1")
+		}
 	}
 }
 
 func (b *Builder) readProcessQuorum(s *syntax.Statement) {
 	n, ok := b.Number(s, 1, 65535)
-	switch most := process(b).QuorumMax; {
+	switch most := b.process.QuorumMax; {
 	case !ok:
 	case most >= 0 && n > most:
 		b.Errorf(s, "%d is more than quorum_max %d: it is ignored", n, most)
 	default:
-		process(b).Quorum = n
+		b.process.Quorum = n
 	}
 }

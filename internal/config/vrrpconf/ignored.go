@@ -1,16 +1,15 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	who "github.com/drover-lvs/drover/internal/sys/script"
+	"github.com/drover-lvs/drover/internal/text/charset"
 )
-
-func (b *Builder) ignoreCheck(at syntax.Position, keyword string) {
-	b.Ignore(at, keyword, `is ignored: "drover config check" says why`)
-}
 
 func (b *Builder) ignoreFaulty(at syntax.Position, keyword, name string) {
 	b.Ignore(at, keyword, `%s is ignored: "drover config check" says why`, name)
@@ -21,16 +20,6 @@ func (b *Builder) refuseTracked(t *tracker, s *syntax.Statement, format string, 
 	reason := fmt.Sprintf(format, args...)
 	b.Errorf(s, "%s: it is ignored", reason)
 	b.Ignore(s.At, t.keyword, "%s: %s", s.Keyword(), reason)
-}
-
-// ignoreUnknown records an unknown keyword if it is a track block, or one that VIPs or servers depend on, misspelt or in the wrong place.
-func (b *Builder) ignoreUnknown(s *syntax.Statement, where, suggestion string) {
-	meant := cmp.Or(suggestion, s.Keyword())
-	is := func(t *tracker) bool { return t.keyword == meant || t.keyword == s.Keyword() }
-	if slices.ContainsFunc([]*tracker{trackedInterface, trackedScript, trackedFile, trackedProcess, trackedBFD}, is) ||
-		slices.Contains([]string{"vrrp_instance", "virtual_ipaddress", "virtual_server", "real_server"}, meant) {
-		b.Ignore(s.At, s.Keyword(), "is an unknown keyword%s", where)
-	}
 }
 
 // A trackList is the lines of one kind of track block.
@@ -64,8 +53,8 @@ type droppedTracker struct {
 // ignoreDropped records the dropped trackers that their instances don't track in another way, such as through a sync group.
 // It also records the weighted processes of an address owner, whose priority never changes.
 func (b *Builder) ignoreDropped() {
-	tracks := b.Config.VRRP.Tracks()
-	for _, d := range b.vrrp.dropped {
+	tracks := b.result.Tracks()
+	for _, d := range b.dropped {
 		lists := tracks[d.instance].lists()
 		if !slices.ContainsFunc(lists[:], func(l trackList) bool {
 			return l.kind == d.kind && slices.ContainsFunc(l.lines, func(t Tracked) bool { return t.Name == d.Name })
@@ -73,11 +62,18 @@ func (b *Builder) ignoreDropped() {
 			b.Ignore(d.At, d.kind.keyword, "%s of %s: %s", d.Name, d.instance, d.why)
 		}
 	}
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		for _, t := range tracks[i.Name].Processes {
 			if i.Priority == 255 && t.Weight != 0 {
 				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
 			}
 		}
 	}
+}
+
+// leaveOutScript records that a tracked vrrp_script is ignored, so that the status says so: its instances would keep their
+// VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
+func (b *Builder) leaveOutScript(s *TrackScript, insecure error) {
+	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
 }

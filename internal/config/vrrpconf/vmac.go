@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"net"
@@ -15,16 +15,16 @@ import (
 // VRF.
 var vmacRows = keyword.Table[Builder]{
 	parse.Row("use_vmac", "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC),
-	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool { return &instance(b).VMACAddresses })),
-	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool { return &instance(b).xmitBase })),
+	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool { return &b.instance.VMACAddresses })),
+	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool { return &b.instance.xmitBase })),
 	parse.Row("use_ipvlan", "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that adverts come from; if the kernel refuses it, the parent gets the address", parse.Since("0.4.0",
 		"the director creates an ipvlan interface, and adds this address", (*Builder).readIPVLAN)),
 	parse.Noted("vrf", "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
-		if instance(b).Interface != "" {
+		if b.instance.Interface != "" {
 			b.Errorf(s, "interface is already set: it is ignored")
 			return
 		}
-		instance(b).VRF = b.Text(s)
+		b.instance.VRF = b.Text(s)
 	}),
 }
 
@@ -66,7 +66,7 @@ func (b *Builder) readVMAC(s *syntax.Statement) {
 			v.Name = word
 		}
 	}
-	instance(b).VMAC = v
+	b.instance.VMAC = v
 }
 
 // isMAC reports whether word is a MAC address. It may have only five bytes, and then the VRID is the sixth.
@@ -82,9 +82,14 @@ func (b *Builder) readIPVLAN(s *syntax.Statement) {
 	v := &VMAC{At: s.At, IPVLAN: true, Mode: "bridge"}
 	for _, word := range b.linkOptions(s, v) {
 		text := word
-		if !strings.Contains(text, "/") && strings.ContainsAny(text, ".:") {
-			text += choose(strings.Contains(text, ":"), "/128", "/32")
+		switch {
+		case strings.Contains(word, "/"): // It has a length already.
+		case strings.Contains(word, ":"):
+			text += "/128"
+		case strings.Contains(word, "."):
+			text += "/32"
 		}
+
 		prefix, err := netip.ParsePrefix(text)
 		switch {
 		case err == nil:
@@ -97,5 +102,5 @@ func (b *Builder) readIPVLAN(s *syntax.Statement) {
 			v.Name = word
 		}
 	}
-	instance(b).VMAC = v
+	b.instance.VMAC = v
 }

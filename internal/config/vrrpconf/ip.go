@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"slices"
@@ -56,10 +56,10 @@ func splitIPOptions(words []string) (o IPOptions) {
 func (b *Builder) trackGroup(s *syntax.Statement, name string) string {
 	switch {
 	case name == "":
-	case b.vrrp.instance != nil:
+	case b.instance != nil:
 		b.Errorf(s, "track_group is for static addresses, routes and rules: it is ignored")
 		b.Ignore(s.At, "track_group", "%s: it is for static addresses, routes and rules", name)
-	case !slices.ContainsFunc(b.Config.VRRP.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
+	case !slices.ContainsFunc(b.result.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
 		b.Errorf(s, "no track_group %s is defined before this line: it is ignored", name)
 		b.Ignore(s.At, "track_group", "%s: it is not defined before this line", name)
 	default:

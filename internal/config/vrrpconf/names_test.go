@@ -1,4 +1,4 @@
-package config
+package vrrpconf_test
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config"
 )
 
 // TestVMACNames: VMACs have the names that the file gives, or keepalived's, and no two have the same.
@@ -51,7 +53,7 @@ func TestVMACNames(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			conf, findings, err := Load(writeFile(t, c.text), Options{})
+			conf, findings, err := config.Load(writeFile(t, c.text), config.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

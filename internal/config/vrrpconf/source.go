@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -11,33 +11,33 @@ import (
 var sourceRows = keyword.Table[Builder]{
 	parse.Row("mcast_src_ip", "source of adverts", (*Builder).readSource),
 	parse.Row("unicast_src_ip", "source of adverts to peers", func(b *Builder, s *syntax.Statement) {
-		instance(b).unicastSet = true
+		b.instance.unicastSet = true
 		b.readSource(s)
 	}),
-	parse.Row("track_src_ip", "go to FAULT while the source address is missing", parse.Flag(func(b *Builder) *bool { return &instance(b).TrackSource })),
+	parse.Row("track_src_ip", "go to FAULT while the source address is missing", parse.Flag(func(b *Builder) *bool { return &b.instance.TrackSource })),
 	parse.Row("mcast_dst_ip", "another group than 224.0.0.18 or ff02::12", (*Builder).readMulticast),
 	parse.Row("unicast_peer", "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *Builder, s *syntax.Statement) {
-		instance(b).unicastSet = true
+		b.instance.unicastSet = true
 		b.WarnValues(s)
 		parse.List(b, s, (*Builder).readPeer)
 	}),
-	parse.Row("unicast_ttl", "TTL of adverts to peers; 255 by default", parse.Int(0, 255, func(b *Builder) *int { return &instance(b).UnicastTTL })),
-	parse.Row("unicast_fault_no_peer", "without peers, go to FAULT instead of using multicast", parse.Flag(func(b *Builder) *bool { return &instance(b).FaultNoPeer })),
-	parse.Row("check_unicast_src", "drop adverts that don't come from a peer", unicast(parse.Flag(func(b *Builder) *bool { return &instance(b).CheckSource }))),
+	parse.Row("unicast_ttl", "TTL of adverts to peers; 255 by default", parse.Int(0, 255, func(b *Builder) *int { return &b.instance.UnicastTTL })),
+	parse.Row("unicast_fault_no_peer", "without peers, go to FAULT instead of using multicast", parse.Flag(func(b *Builder) *bool { return &b.instance.FaultNoPeer })),
+	parse.Row("check_unicast_src", "drop adverts that don't come from a peer", unicast(parse.Flag(func(b *Builder) *bool { return &b.instance.CheckSource }))),
 	parse.Noted("old_unicast_checksum", "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*Builder).readOldChecksum)),
 }
 
 // unicast wraps the parser of a keyword, so that the keyword also marks its VRRP instance as having a unicast setting.
 func unicast(read readFunc) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		instance(b).unicastSet = true
+		b.instance.unicastSet = true
 		read(b, s)
 	}
 }
 
 func (b *Builder) readSource(s *syntax.Statement) {
 	if a, ok := b.Address(s, b.Text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
-		instance(b).Source = a
+		b.instance.Source = a
 	}
 }
 
@@ -48,16 +48,16 @@ func (b *Builder) readMulticast(s *syntax.Statement) {
 	case !a.IsMulticast():
 		b.Errorf(s, "%s: expected a multicast address: it is ignored", a)
 	default:
-		instance(b).Multicast, instance(b).multicastStatement = a, s
+		b.instance.Multicast, b.instance.multicastStatement = a, s
 	}
 }
 
 func (b *Builder) readOldChecksum(s *syntax.Statement) {
 	switch {
 	case len(s.Words) < 2:
-		instance(b).OldChecksum = "always"
+		b.instance.OldChecksum = "always"
 	case s.Words[1] == "never":
-		instance(b).OldChecksum = "never"
+		b.instance.OldChecksum = "never"
 	default:
 		b.Errorf(s, "%q: expected never, or nothing", s.Words[1])
 	}
@@ -79,10 +79,10 @@ func (b *Builder) readPeer(s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, rest[1], 0, 255); ok {
 			*at = n
 		}
-		instance(b).CheckSource = true
+		b.instance.CheckSource = true
 	}
 	if p.MinTTL > p.MaxTTL {
 		b.Errorf(s, "min_ttl %d is more than max_ttl %d: all adverts of this peer are dropped", p.MinTTL, p.MaxTTL)
 	}
-	instance(b).Peers = append(instance(b).Peers, p)
+	b.instance.Peers = append(b.instance.Peers, p)
 }

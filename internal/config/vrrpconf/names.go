@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
@@ -14,10 +14,10 @@ import (
 // network.
 func (b *Builder) nameVMACs() {
 	taken := map[string]string{} // maps each name to its user
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		taken[i.Interface] = "an interface"
 	}
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		if !i.HasVMAC() || i.VMAC.Name == "" {
 			continue
 		}
@@ -28,7 +28,7 @@ func (b *Builder) nameVMACs() {
 		}
 		taken[i.VMAC.Name] = i.Name + "'s VMAC"
 	}
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		if !i.HasVMAC() {
 			continue
 		}
@@ -42,7 +42,7 @@ func (b *Builder) nameVMACs() {
 			i.VMAC.On[base] = name
 		}
 	}
-	for _, i := range b.vrrp.instances { // last, so that no VMAC loses its name to an IPVLAN
+	for _, i := range b.instances { // last, so that no VMAC loses its name to an IPVLAN
 		if i.HasIPVLAN() {
 			name := i.VMAC.Name
 			if name == "" || taken[name] != "" {
@@ -101,7 +101,10 @@ func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]strin
 	prefix = cmp.Or(prefix, "vrrp")
 	name := fmt.Sprintf("%s.%d", prefix, i.VRID)
 	if b.sharesNumber(i, base) {
-		family := choose(i.Family == lvs.IPv6, "6", "4")
+		family := "4"
+		if i.Family == lvs.IPv6 {
+			family = "6"
+		}
 		name = fmt.Sprintf("%s%s.%d.%s", prefix, family, i.VRID, base)
 	}
 	name = name[:min(len(name), parse.MaxInterfaceName)]
@@ -115,7 +118,7 @@ func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]strin
 // sharesNumber reports whether instance i's VMAC on the interface base has the same virtual_router_id as a VMAC that comes
 // before it. The instances' own VMACs come first, in the file's order, and then those made for single addresses.
 func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
-	for _, other := range b.vrrp.instances {
+	for _, other := range b.instances {
 		if other == i && base == i.Interface {
 			return false
 		}

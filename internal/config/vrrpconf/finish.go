@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
@@ -10,23 +10,19 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// finishVRRP runs after the whole file is read. It applies the VRRP defaults and resolves the references between
-// blocks.
-func (b *Builder) finishVRRP() {
+// Finish runs after the whole file is read. It applies the VRRP defaults and resolves the references between
+// blocks. smtpAlert is the default of smtp_alert in instances and sync groups.
+func (b *Builder) Finish(smtpAlert bool) Result {
+	b.smtpAlert = smtpAlert
+
 	d := defaults(b)
-	if b.vrrp.minGARP {
+	if b.minGARP {
 		d.GARP = GARP{Repeat: 1, LowerRepeat: 1, RefreshRepeat: 1}
 	}
-	d.GARP = b.vrrp.garp.or(d.GARP)
-	for name, f := range b.files {
-		b.Config.VRRP.Files = append(b.Config.VRRP.Files, TrackFile{name, f.path, f.weight, f.reverse})
-	}
-	slices.SortFunc(b.Config.VRRP.Files, func(x, y TrackFile) int {
-		return cmp.Or(b.files[x.Name].order-b.files[y.Name].order, cmp.Compare(x.Name, y.Name))
-	})
+	d.GARP = b.garp.or(d.GARP)
 	seen := map[vrid]string{}
 	names := map[string]bool{}
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		if names[i.Name] {
 			b.Warn(i.At, "vrrp_instance", "%s is already defined", i.Name)
 		}
@@ -38,10 +34,12 @@ func (b *Builder) finishVRRP() {
 	b.finishGroups()
 	b.finishTrackGroups()
 	b.finishTracked()
-	for _, i := range b.vrrp.instances {
-		b.Config.VRRP.Instances = append(b.Config.VRRP.Instances, i.Instance)
+	for _, i := range b.instances {
+		b.result.Instances = append(b.result.Instances, i.Instance)
 	}
 	b.ignoreDropped()
+
+	return b.result
 }
 
 // A vrid identifies a virtual router. It must be unique on a network.
@@ -62,7 +60,7 @@ func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	i.CheckSource = i.CheckSource || d.CheckUnicastSource
 	i.DownTimerAdverts = *cmp.Or(i.down, &d.DownTimerAdverts)
 	i.GARP = i.garp.or(d.GARP)
-	i.SMTPAlert = *cmp.Or(i.alerts, b.Config.Global.SMTPAlertVRRP, b.Config.Global.SMTPAlert, new(false))
+	i.SMTPAlert = *cmp.Or(i.alerts, &b.smtpAlert)
 	i.Notify.Priority = i.Notify.Priority || d.NotifyPriority
 	if i.Interface == "" {
 		b.resolveNoInterface(i)
@@ -136,7 +134,7 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 	}
 	if i.NoPreempt && i.Master {
 		b.Warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
-		b.Config.pitfalls = append(b.Config.pitfalls, Pitfall{At: i.At, Instance: i.Name})
+		b.result.IgnoredNoPreempt = append(b.result.IgnoredNoPreempt, &i.Instance)
 		i.NoPreempt = false
 	}
 	if i.NoPreempt && i.Priority == 255 {

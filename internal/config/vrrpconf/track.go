@@ -1,7 +1,8 @@
-package config
+package vrrpconf
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/parse"
@@ -34,36 +35,34 @@ var (
 		return 0, false, len(name) <= parse.MaxInterfaceName
 	}}
 	trackedScript = &tracker{"track_script", "vrrp_script", 253, func(b *Builder, name string) (int, bool, bool) {
-		i := slices.IndexFunc(b.Config.VRRP.Scripts, func(s TrackScript) bool { return s.Name == name })
+		i := slices.IndexFunc(b.result.Scripts, func(s TrackScript) bool { return s.Name == name })
 		if i < 0 {
 			return 0, false, false
 		}
-		s := b.Config.VRRP.Scripts[i]
+		s := b.result.Scripts[i]
 		return s.Weight, s.Reverse, true
 	}}
 	trackedFile = &tracker{"track_file", "track_file", 254, func(b *Builder, name string) (int, bool, bool) {
-		f := b.files[name]
-		if f == nil {
-			return 0, false, false
-		}
-		return f.weight, f.reverse, true
+		return b.options.FileWeight(name)
 	}}
 	trackedProcess = &tracker{"track_process", "vrrp_track_process", 254, func(b *Builder, name string) (int, bool, bool) {
-		i := slices.IndexFunc(b.Config.VRRP.Processes, func(p TrackProcess) bool { return p.Name == name })
+		i := slices.IndexFunc(b.result.Processes, func(p TrackProcess) bool { return p.Name == name })
 		if i < 0 {
 			return 0, false, false
 		}
-		p := b.Config.VRRP.Processes[i]
+		p := b.result.Processes[i]
 		return p.Weight, p.Reverse, true
 	}}
 	trackedBFD = &tracker{"track_bfd", "bfd_instance for VRRP", 253, func(b *Builder, name string) (int, bool, bool) {
-		x := b.bfds[name]
-		if x == nil || !x.ForVRRP {
-			return 0, false, false
-		}
-		return x.Weight, x.Reverse, true
+		return b.options.BFDWeight(name)
 	}}
 )
+
+// IsTrackKeyword reports whether a word opens a track block, as track_script does.
+func IsTrackKeyword(word string) bool {
+	all := []*tracker{trackedInterface, trackedScript, trackedFile, trackedProcess, trackedBFD}
+	return slices.ContainsFunc(all, func(t *tracker) bool { return t.keyword == word })
+}
 
 func trackRows(at func(*Builder) *Track) keyword.Table[Builder] {
 	track := func(t *tracker, remark string, list func(*Track) *[]Tracked) keyword.Row[Builder] {
@@ -71,7 +70,7 @@ func trackRows(at func(*Builder) *Track) keyword.Table[Builder] {
 		return parse.Row(t.keyword, remark, func(b *Builder, s *syntax.Statement) {
 			b.WarnValues(s)
 			if len(s.Words) > 1 && len(s.Block) == 0 {
-				b.Ignore(s.At, t.keyword, "%s: expected the names in a block { ... }", joined(s.Values()))
+				b.Ignore(s.At, t.keyword, "%s: expected the names in a block { ... }", strings.Join(s.Values(), " "))
 			}
 			parse.List(b, s, readLine)
 		})

@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"net/netip"
@@ -92,9 +92,9 @@ func (b *Builder) readRule(s *syntax.Statement) (Rule, bool) {
 		b.Errorf(s, "goto %d leads backwards from preference %d: the rule is not used", target, r.Preference)
 		return r, false
 	case r.Assigned:
-		assigned := &b.vrrp.assigned4
+		assigned := &b.assigned4
 		if r.IPv6 {
-			assigned = &b.vrrp.assigned6
+			assigned = &b.assigned6
 		}
 		r.Preference = firstPreference - *assigned
 		*assigned++

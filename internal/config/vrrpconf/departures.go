@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"slices"
@@ -8,11 +8,10 @@ import (
 )
 
 // Departures returns a note for each deliberate difference from keepalived that only some configurations run into, if this
-// one does. The note points to the first line affected. docs/features.md lists all differences. Load does not report these
+// one does. The note points to the first line affected. docs/features.md lists all differences. config.Load does not report these
 // notes, because nothing is wrong with the file: they never change an exit status.
-func (c *Config) Departures() []syntax.Finding {
+func (v *VRRP) Departures() []syntax.Finding {
 	var d departures
-	v := &c.VRRP
 	d.routing(v.StaticRoutes, v.StaticRules, "static_routes", "static_rules")
 	tracks := v.Tracks()
 	for n := range v.Instances {

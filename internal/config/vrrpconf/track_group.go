@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
@@ -18,18 +18,18 @@ type TrackGroup struct {
 }
 
 var trackGroupKeywords = keyword.Table[Builder]{parse.Row("group", "the names of its instances", func(b *Builder, s *syntax.Statement) {
-	g := &b.Config.VRRP.TrackGroups[len(b.Config.VRRP.TrackGroups)-1]
+	g := &b.result.TrackGroups[len(b.result.TrackGroups)-1]
 	g.Members = append(g.Members, b.ListedWords(s)...)
 })}
 
 func (b *Builder) readTrackGroup(s *syntax.Statement) {
 	name := b.Text(s)
-	switch groups := b.Config.VRRP.TrackGroups; {
+	switch groups := b.result.TrackGroups; {
 	case name == "":
 	case slices.ContainsFunc(groups, func(g TrackGroup) bool { return g.Name == name }):
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 	default:
-		b.Config.VRRP.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
+		b.result.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
 		parse.BlockOrEmpty(b, "track_group", trackGroupKeywords, s)
 	}
 }
@@ -37,9 +37,9 @@ func (b *Builder) readTrackGroup(s *syntax.Statement) {
 // finishTrackGroups reports each member of a track_group that is not a vrrp_instance. It reports a note, not an error,
 // because keepalived -t accepts such a file.
 func (b *Builder) finishTrackGroups() {
-	for _, g := range b.Config.VRRP.TrackGroups {
+	for _, g := range b.result.TrackGroups {
 		for _, name := range g.Members {
-			if !slices.ContainsFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name }) {
+			if !slices.ContainsFunc(b.instances, func(i *instanceBuild) bool { return i.Name == name }) {
 				b.Findings = append(b.Findings, syntax.Finding{
 					At: g.At, Severity: syntax.Note, Keyword: "track_group", Reason: g.Name + ": vrrp_instance " + name + " does not exist",
 				})

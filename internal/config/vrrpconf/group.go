@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"slices"
@@ -8,25 +8,6 @@ import (
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
-
-// vrrpBuild holds the parser's state for the VRRP blocks.
-type vrrpBuild struct {
-	dropped    []droppedTracker
-	instance   *instanceBuild
-	instances  []*instanceBuild
-	group      *groupBuild
-	groups     []*groupBuild
-	script     *TrackScript
-	badUser    bool // that script's user does not exist
-	process    *TrackProcess
-	garpGroup  *GARPGroup
-	garpSet    bool      // that group has an interval
-	garp       garpBuild // of global_defs
-	minGARP    bool
-	interfaces []interfaceUse
-
-	assigned4, assigned6 int // how many rules have had no preference
-}
 
 // A groupBuild is a sync group that is still being parsed.
 type groupBuild struct {
@@ -58,33 +39,33 @@ func notifyRows(at func(*Builder) *Notify) keyword.Table[Builder] {
 
 var syncGroupKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("group", "names of instances", func(b *Builder, s *syntax.Statement) {
-		b.vrrp.group.Members = append(b.vrrp.group.Members, b.ListedWords(s)...)
+		b.group.Members = append(b.group.Members, b.ListedWords(s)...)
 		if len(s.Block) == 0 {
 			b.Warn(s.At, s.Keyword(), "it has no instances")
 		}
 	}),
-	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.vrrp.group.alerts })),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.group.alerts })),
 	parse.Noted("global_tracking", "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
 	}),
-	parse.Row("sync_group_tracking_weight", "members may have weighted trackers", parse.Flag(func(b *Builder) *bool { return &b.vrrp.group.TrackingWeights })),
-}, notifyRows(func(b *Builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *Builder) *Track { return &b.vrrp.group.Track }))
+	parse.Row("sync_group_tracking_weight", "members may have weighted trackers", parse.Flag(func(b *Builder) *bool { return &b.group.TrackingWeights })),
+}, notifyRows(func(b *Builder) *Notify { return &b.group.Notify }), trackRows(func(b *Builder) *Track { return &b.group.Track }))
 
 func (b *Builder) readSyncGroup(s *syntax.Statement) {
 	name := b.Text(s)
 	if name == "" {
 		return
 	}
-	if slices.ContainsFunc(b.vrrp.groups, func(g *groupBuild) bool { return g.Name == name }) {
+	if slices.ContainsFunc(b.groups, func(g *groupBuild) bool { return g.Name == name }) {
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 		return
 	}
 	g := &groupBuild{}
 	g.At, g.Name = s.At, name
-	b.vrrp.group = g
+	b.group = g
 	parse.BlockOrEmpty(b, "vrrp_sync_group", syncGroupKeywords, s)
-	b.vrrp.group = nil
-	b.vrrp.groups = append(b.vrrp.groups, g)
+	b.group = nil
+	b.groups = append(b.groups, g)
 }
 
 // An InterfaceDelay is a line of interface_up_down_delays: how long a link's new state must last to count.
@@ -111,5 +92,5 @@ func (b *Builder) readDelay(s *syntax.Statement) {
 			return
 		}
 	}
-	b.Config.VRRP.Delays = append(b.Config.VRRP.Delays, d)
+	b.result.Delays = append(b.result.Delays, d)
 }

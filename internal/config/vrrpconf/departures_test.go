@@ -1,4 +1,4 @@
-package config
+package vrrpconf_test
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config"
 )
 
 func TestDepartures(t *testing.T) {
@@ -36,12 +38,12 @@ func TestDepartures(t *testing.T) {
 		{"rule", vip + "virtual_rules {;table 7 priority 7;}", []string{"5 18"}},
 		{"trackers", vip + "track_script {;s weight 5 reverse;};track_process {;p;}", []string{"5 reload", "8 second"}},
 	} {
-		conf, _, err := Load(writeFile(t, strings.ReplaceAll(trackers+instance+c.lines+";};", ";", "\n")), Options{})
+		conf, _, err := config.Load(writeFile(t, strings.ReplaceAll(trackers+instance+c.lines+";};", ";", "\n")), config.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range conf.Departures() {
+		for _, f := range conf.VRRP.Departures() {
 			got = append(got, fmt.Sprint(f.At.Line-strings.Count(trackers+instance, ";"), f.Reason[strings.LastIndex(f.Reason, " "):]))
 		}
 		if diff := cmp.Diff(c.want, got); diff != "" {

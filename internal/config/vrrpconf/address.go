@@ -1,8 +1,9 @@
-package config
+package vrrpconf
 
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -230,4 +231,23 @@ func (b *Builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) 
 		}
 	}
 	return netip.PrefixFrom(a, bits), true
+}
+
+// Owners returns the name of the vrrp_instance of each VIP, the excluded ones too.
+func (v *VRRP) Owners() map[netip.Addr]string {
+	owners := map[netip.Addr]string{}
+	for i := range v.Instances {
+		for _, vip := range slices.Concat(v.Instances[i].VIPs, v.Instances[i].Excluded) {
+			owners[vip.Prefix.Addr()] = v.Instances[i].Name
+		}
+	}
+	return owners
+}
+
+// Filters reports whether no_accept is in effect for a VIP while this host has it.
+func (v *VRRP) Filters(vip netip.Addr) bool {
+	return slices.ContainsFunc(v.Instances, func(in Instance) bool {
+		return in.NoAccept && in.Priority != 255 &&
+			slices.ContainsFunc(slices.Concat(in.VIPs, in.Excluded), func(a VIP) bool { return a.Prefix.Addr() == vip })
+	})
 }

@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
@@ -108,30 +108,30 @@ var garpKeywords = keyword.Table[Builder]{
 func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.Timer(s, 0, parse.MaxTimer); ok {
-			*at(b.vrrp.garpGroup), b.vrrp.garpSet = d, true
+			*at(b.garpGroup), b.garpSet = d, true
 		}
 	}
 }
 
 func (b *Builder) garpInterfaces(s *syntax.Statement, names []string) {
 	for _, name := range names {
-		if slices.Contains(b.vrrp.garpGroup.Interfaces, name) {
+		if slices.Contains(b.garpGroup.Interfaces, name) {
 			b.Errorf(s, "%s is already defined", name)
 			continue
 		}
 		b.usesInterface(s, name)
-		b.vrrp.garpGroup.Interfaces = append(b.vrrp.garpGroup.Interfaces, name)
+		b.garpGroup.Interfaces = append(b.garpGroup.Interfaces, name)
 	}
 }
 
 func (b *Builder) readGARPGroup(s *syntax.Statement) {
-	b.vrrp.garpGroup, b.vrrp.garpSet = &GARPGroup{At: s.At}, false
+	b.garpGroup, b.garpSet = &GARPGroup{At: s.At}, false
 	parse.Block(b, "garp_group", garpKeywords, s)
-	g := *b.vrrp.garpGroup
-	b.vrrp.garpGroup = nil
-	if !b.vrrp.garpSet {
+	g := *b.garpGroup
+	b.garpGroup = nil
+	if !b.garpSet {
 		b.Warn(s.At, s.Keyword(), "neither garp_interval nor gna_interval is set: it is ignored")
 		return
 	}
-	b.Config.VRRP.GARPGroups = append(b.Config.VRRP.GARPGroups, g)
+	b.result.GARPGroups = append(b.result.GARPGroups, g)
 }

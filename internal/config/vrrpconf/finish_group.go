@@ -1,4 +1,4 @@
-package config
+package vrrpconf
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 // finishGroups resolves the members of each sync group, and drops empty groups.
 func (b *Builder) finishGroups() {
 	taken := map[string]bool{}
-	for _, g := range b.vrrp.groups {
+	for _, g := range b.groups {
 		members := b.members(g, taken)
 		switch len(members) {
 		case 0:
@@ -44,14 +44,14 @@ func (b *Builder) finishGroups() {
 				b.Warn(g.At, "vrrp_sync_group", "%s: %s can't have a weight, because a member has priority 255", g.Name, t.Name)
 			})
 		}
-		g.SMTPAlert = *cmp.Or(g.alerts, b.Config.Global.SMTPAlertVRRP, b.Config.Global.SMTPAlert, new(false))
-		b.Config.VRRP.Groups = append(b.Config.VRRP.Groups, g.SyncGroup)
+		g.SMTPAlert = *cmp.Or(g.alerts, &b.smtpAlert)
+		b.result.Groups = append(b.result.Groups, g.SyncGroup)
 	}
 }
 
 func (b *Builder) members(g *groupBuild, taken map[string]bool) (members []*instanceBuild) {
 	for _, name := range g.Members {
-		i := slices.IndexFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name })
+		i := slices.IndexFunc(b.instances, func(i *instanceBuild) bool { return i.Name == name })
 		switch {
 		case i < 0:
 			b.Warn(g.At, "vrrp_sync_group", "%s: vrrp_instance %s does not exist", g.Name, name)
@@ -59,7 +59,7 @@ func (b *Builder) members(g *groupBuild, taken map[string]bool) (members []*inst
 			b.Warn(g.At, "vrrp_sync_group", "%s: %s is already in another group", g.Name, name)
 		default:
 			taken[name] = true
-			members = append(members, b.vrrp.instances[i])
+			members = append(members, b.instances[i])
 		}
 	}
 	return members
@@ -68,7 +68,7 @@ func (b *Builder) members(g *groupBuild, taken map[string]bool) (members []*inst
 // finishTracked drops the tracker weights of instances with priority 255, and any track_interface that names an
 // instance's own interface.
 func (b *Builder) finishTracked() {
-	for _, i := range b.vrrp.instances {
+	for _, i := range b.instances {
 		if i.Priority == 255 {
 			b.dropWeights(i, false)
 		}
@@ -76,7 +76,7 @@ func (b *Builder) finishTracked() {
 			if t.Name == i.Interface {
 				b.Warn(i.At, "track_interface", "%s: %s is its own interface, which is always tracked", i.Name, t.Name)
 				if i.DontTrackDevice {
-					b.vrrp.dropped = append(b.vrrp.dropped, droppedTracker{t, trackedInterface, i.Name, "it has dont_track_primary"})
+					b.dropped = append(b.dropped, droppedTracker{t, trackedInterface, i.Name, "it has dont_track_primary"})
 				}
 			}
 			return t.Name == i.Interface
@@ -86,14 +86,14 @@ func (b *Builder) finishTracked() {
 
 // dropScripts removes missing or insecure vrrp_scripts from everything that tracks them.
 func (b *Builder) dropScripts() {
-	for _, s := range b.Config.VRRP.Scripts {
+	for _, s := range b.result.Scripts {
 		if strings.HasPrefix(s.Script.Command[0], "<") {
 			continue // shell syntax: keepalived does not look the program up
 		}
 		_, missing := exec.LookPath(s.Script.Command[0])
-		insecure := b.insecure(s.Script.Command[0], s.Script.User)
+		insecure := b.options.Insecure(s.Script.Command[0], s.Script.User)
 		switch {
-		case len(b.vrrp.instances) == 0:
+		case len(b.instances) == 0:
 			continue
 		case missing != nil:
 			b.Warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, s.Script.Command[0])
@@ -103,14 +103,14 @@ func (b *Builder) dropScripts() {
 			continue
 		}
 		gone := func(t Tracked) bool { return t.Name == s.Name }
-		if slices.ContainsFunc(b.vrrp.instances, func(i *instanceBuild) bool { return slices.ContainsFunc(i.Track.Scripts, gone) }) ||
-			slices.ContainsFunc(b.vrrp.groups, func(g *groupBuild) bool { return slices.ContainsFunc(g.Track.Scripts, gone) }) {
+		if slices.ContainsFunc(b.instances, func(i *instanceBuild) bool { return slices.ContainsFunc(i.Track.Scripts, gone) }) ||
+			slices.ContainsFunc(b.groups, func(g *groupBuild) bool { return slices.ContainsFunc(g.Track.Scripts, gone) }) {
 			b.leaveOutScript(&s, insecure)
 		}
-		for _, i := range b.vrrp.instances {
+		for _, i := range b.instances {
 			i.Track.Scripts = slices.DeleteFunc(i.Track.Scripts, gone)
 		}
-		for _, g := range b.vrrp.groups {
+		for _, g := range b.groups {
 			g.Track.Scripts = slices.DeleteFunc(g.Track.Scripts, gone)
 		}
 	}
@@ -135,8 +135,8 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 				t.Weight = 0
 			default:
 				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so it is ignored %s: %s", i.Name, t.Name, why, advice)
-				b.vrrp.dropped = append(b.vrrp.dropped, droppedTracker{t, kind, i.Name, "a weight has no effect " + why + ": " + advice})
-				b.Config.corrected.in("0.3.0")(true, t.At, kind.keyword, "a weighted tracker is ignored "+why+"; it counted as weight 0")
+				b.dropped = append(b.dropped, droppedTracker{t, kind, i.Name, "a weight has no effect " + why + ": " + advice})
+				b.result.Corrected.Add("0.3.0", t.At, kind.keyword, "a weighted tracker is ignored "+why+"; it counted as weight 0")
 				continue
 			}
 			kept = append(kept, t)
@@ -150,7 +150,7 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 	for _, t := range i.Track.Interfaces {
 		if t.Weight != 0 {
 			b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so its failure may not move the sync group: %s", i.Name, t.Name, advice)
-			b.Config.corrected.in("0.3.0")(true, t.At, "track_interface", "a member of a sync group applies the weight; it went to FAULT")
+			b.result.Corrected.Add("0.3.0", t.At, "track_interface", "a member of a sync group applies the weight; it went to FAULT")
 		}
 	}
 	drop(trackedScript, &i.Track.Scripts, never)
