@@ -17,6 +17,11 @@ type event struct {
 	Action, Package, Test, Output, OutputType string
 }
 
+// name returns "folder test", or the folder alone for an event of a whole package.
+func (e event) name() string {
+	return strings.TrimSpace(strings.TrimPrefix(e.Package, module) + " " + e.Test)
+}
+
 // A failure has the output of a test or command that failed.
 type failure struct {
 	name  string
@@ -40,8 +45,8 @@ var (
 )
 
 // count reads a command's output to its end. It writes all of it to log as plain text, and each package's result and
-// whatever is not from a test to progress.
-func count(output io.Reader, log, progress io.Writer) *tally {
+// whatever is not from a test to screen.
+func count(output io.Reader, log, screen io.Writer, p *progress) *tally {
 	t := &tally{ended: map[string]bool{}, running: map[string]*failure{}}
 	var current string // the test whose output the log got last
 	for lines := bufio.NewReader(output); ; {
@@ -61,10 +66,12 @@ func count(output io.Reader, log, progress io.Writer) *tally {
 		fmt.Fprint(log, e.Output)
 		if e.Package == "" || strings.HasPrefix(e.Output, "FAIL\t") ||
 			strings.HasPrefix(e.Output, "ok  \t") && !strings.Contains(e.Output, "[no tests to run]") {
-			fmt.Fprint(progress, strings.Replace(e.Output, module, "", 1))
+			fmt.Fprint(screen, strings.Replace(e.Output, module, "", 1))
 		}
 
 		t.add(e)
+		p.add(e)
+
 		if err != nil {
 			return t
 		}
@@ -72,7 +79,7 @@ func count(output io.Reader, log, progress io.Writer) *tally {
 }
 
 func (t *tally) add(e event) {
-	name := strings.TrimSpace(strings.TrimPrefix(e.Package, module) + " " + e.Test)
+	name := e.name()
 	f := t.running[name]
 	if f == nil {
 		f = &failure{name: name, cause: -1}

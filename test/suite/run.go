@@ -94,11 +94,18 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 		return err
 	}
 	defer log.Close()
+
+	p := newProgress(s, r.tests)
+	if s.tier == everyday {
+		stop := p.show(r.out)
+		defer stop()
+	}
+
 	if s.needs != "" {
 		s.prepare = append(run(command("make -s "+s.needs)), s.prepare...)
 	}
 	for _, c := range s.prepare {
-		res.add(r.execute(ctx, c, deadline, log))
+		res.add(r.execute(ctx, c, deadline, log, p))
 		if len(res.failures) > 0 {
 			return nil
 		}
@@ -108,7 +115,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 	group.SetLimit(max(s.atOnce, 1))
 	for _, c := range s.commands {
 		group.Go(func() error {
-			t := r.execute(ctx, c, deadline, log)
+			t := r.execute(ctx, c, deadline, log, p)
 			mu.Lock()
 			defer mu.Unlock()
 			res.add(t)
@@ -119,7 +126,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 }
 
 // execute runs a command. A test that it selects and that never ends counts as skipped.
-func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log io.Writer) *tally {
+func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log io.Writer, p *progress) *tally {
 	timeout := max(time.Until(deadline), time.Millisecond)          // go test takes 0 as no timeout
 	limited, cancel := context.WithTimeout(ctx, timeout+timeout/10) // go test's own timeout says more
 	defer cancel()
@@ -131,7 +138,7 @@ func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log
 		err = runGroup(limited, c.argv(r.seed, timeout), untilDone{ctx, input})
 	}()
 
-	t := count(output, log, r.out)
+	t := count(output, log, r.out, p)
 	switch {
 	case ctx.Err() != nil: // stopped, which is no failure
 	case limited.Err() != nil:
