@@ -8,13 +8,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestConfigFormatKeepsOwner(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give a file to another user")
-	}
+	need.Root(t)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, errors.Join(os.WriteFile(file, []byte(goodConfig), 0o600), os.Chown(file, 1234, 5678), os.Chmod(file, 0o664)))
 	if _, stderr, status := typed(t, "config", "format", "--write", file); status != 0 {

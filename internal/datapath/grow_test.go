@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -190,7 +191,7 @@ func TestSlowGrowOnFirstUse(t *testing.T) {
 
 // TestMemory: beside the connection table a new data path takes 41 MiB at most, and 52 with 64 CPUs.
 func TestMemory(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	for cpus, limit := range map[int]int{2: 41, 8: 41, 64: 52} {
 		spec, err := loadLayouts()
 		must.NoError(t, err)
@@ -230,7 +231,7 @@ func memoryOf(t *testing.T, spec *ebpf.CollectionSpec, cpus int) (bytes int) {
 
 // TestNewMapJoinsGrownGroup covers an upgrade from a version that has access rules, but not all of today's maps for them.
 func TestNewMapJoinsGrownGroup(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	for entries, want := range map[uint32]uint32{1: 1, 2 * maxAccessRules: hitRows} {
 		rules, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: entries})
 		must.NoError(t, err)

@@ -6,13 +6,13 @@ import (
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestLazyArray: elements match the kernel's whichever is accessed first, and only the accessed parts are mapped.
 func TestLazyArray(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	type value [3]uint64 // neither a page nor a part is a multiple of it
 	const entries = 20000
 	m, err := ebpf.NewMap(&ebpf.MapSpec{

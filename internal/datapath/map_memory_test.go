@@ -8,8 +8,8 @@ import (
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 const mebibyte = 1 << 20
@@ -49,7 +49,7 @@ func specFor(t *testing.T, cpus int) *ebpf.CollectionSpec {
 
 // TestMapBytes compares the formula with the kernel's own figures.
 func TestMapBytes(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	const bookkeeping = 32 << 10
 	cpus := ebpf.MustPossibleCPU()
 
@@ -119,7 +119,7 @@ func TestLRUMapsOutlastBatches(t *testing.T) {
 
 // TestUpgradeEnlargesLRUMaps: an older version's map is replaced by a larger copy, unless it is large enough or unused.
 func TestUpgradeEnlargesLRUMaps(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	const cpus, declared, enlarged = 32, 1024, 512 + 32*128
 
 	for _, row := range []struct {

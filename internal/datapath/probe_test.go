@@ -16,13 +16,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/loader"
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // This kernel has all required features, and probing them takes no noticeable time.
 func TestProbeKernel(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	start := time.Now()
 	must.NoError(t, probeKernel())
 	t.Logf("%v", time.Since(start))
@@ -67,7 +67,7 @@ func TestProbeFeatures(t *testing.T) {
 
 // What a kernel does not know must come out as not supported, whatever this one knows.
 func TestProbeProgramOfUnknownFlag(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	if err := probeFlag(1 << 30); !errors.Is(err, ebpf.ErrNotSupported) {
 		t.Errorf("an unknown flag: %v", err)
 	}

@@ -1,11 +1,12 @@
 package deploy
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // removal runs the script $0 on a machine of its own, whose drover only records where it unloads the data path.
@@ -26,9 +27,7 @@ cat /run/unloaded`
 // TestRemovalUnloadsNamedNamespaces: with net_namespace, the data path is not where the package's script runs.
 func TestRemovalUnloadsNamedNamespaces(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("needs root, to make namespaces")
-	}
+	need.Root(t)
 
 	cmd := exec.Command("unshare", "--mount", "--net", "sh", "-ec", removal, "../../deploy/scripts/preremove.sh")
 	out, err := cmd.CombinedOutput()

@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -31,7 +32,7 @@ var testHelper = NewHelper(func(file string) (*model.Config, []string, error) {
 
 // rootOnly returns a fixture without a proxy, in a folder that only root can enter.
 func rootOnly(t *testing.T) *fixture {
-	links.NeedRoot(t)
+	need.Root(t)
 	f := &fixture{t: t, folder: must.Get(os.MkdirTemp("", "proxy"))}
 	t.Cleanup(func() { _ = os.RemoveAll(f.folder) })
 	f.api = NewClient("test", f.folder+"/sock")

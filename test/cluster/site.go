@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -29,6 +30,8 @@ var Program string
 
 // Main builds drover, runs a package's tests, and ends the process.
 func Main(m *testing.M) {
+	need.Root(need.All(m))
+
 	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line is parsed later, and wins
 	os.Exit(leftover.Tests(building{m}))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/sshd"
 	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // limit bounds each command.
@@ -31,6 +32,8 @@ var (
 
 // Main builds drover, runs a package's tests, and ends the process.
 func Main(m *testing.M) {
+	need.Root(need.All(m))
+
 	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line is parsed later, and wins
 	os.Exit(leftover.Tests(building{m}))
 }

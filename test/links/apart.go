@@ -10,16 +10,20 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // Apart is for TestMain: it runs all tests of a package in a network namespace of their own, with
 // one address on lo. Within would not do for code that opens its sockets in other goroutines. It
-// gives the exit status.
+// returns the exit status. Without root, it skips the package.
 func Apart(m *testing.M, address string) int {
 	const inside = "DROVER_TEST_APART"
 	if os.Getenv(inside) != "" {
 		return leftover.Tests(m)
 	}
+
+	need.Root(need.All(m))
+	need.Programs(need.All(m), "ip")
 
 	runtime.LockOSThread() // Pdeathsig goes by the thread
 	const setUp = `ip link set lo up && ip address add "$0" dev lo && exec "$@"`
@@ -35,7 +39,7 @@ func Apart(m *testing.M, address string) int {
 	}
 
 	if _, ran := errors.AsType[*exec.ExitError](err); !ran {
-		fmt.Fprintln(os.Stderr, "make a network namespace (needs root):", err)
+		fmt.Fprintln(os.Stderr, "make a network namespace:", err)
 	}
 
 	return 1

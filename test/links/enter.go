@@ -12,22 +12,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
-
-// NeedRoot fails a test that makes namespaces, and says why.
-func NeedRoot(t *testing.T) {
-	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Fatal("needs root, to make network namespaces")
-	}
-}
 
 // Enter moves the test, on a thread of its own, into a new network namespace with lo up, until
 // it ends.
 func Enter(t *testing.T) {
 	t.Helper()
 
-	NeedRoot(t)
+	need.Root(t)
 	runtime.LockOSThread()
 	before, err := netns.Get()
 	must.NoError(t, err)
@@ -141,7 +134,7 @@ func AddRoute(t *testing.T, destination, gateway string) {
 func PrivateRun(t *testing.T) {
 	t.Helper()
 
-	NeedRoot(t)
+	need.Root(t)
 	run := t.TempDir()
 	t.Setenv("DROVER_RUN", run)
 	t.Cleanup(func() {

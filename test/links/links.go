@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // An Interface is one end of a pair of veth devices; the other is named "far-" and its name.
@@ -25,6 +26,7 @@ type Interface struct {
 // by then, and have only the addresses that they are given.
 func Within(t *testing.T, f func(), interfaces ...Interface) {
 	t.Helper()
+	need.Root(t)
 
 	err := namespace.OnOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
@@ -41,7 +43,7 @@ func Within(t *testing.T, f func(), interfaces ...Interface) {
 		return nil
 	})
 	if err != nil {
-		t.Fatalf("in a network namespace (needs root): %v", err)
+		t.Fatalf("in a network namespace: %v", err)
 	}
 }
 

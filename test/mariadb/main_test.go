@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var (
@@ -24,6 +25,8 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	need.Root(need.All(m))
+
 	flag.Parse()
 	status, err := runTests(m)
 	if err != nil {

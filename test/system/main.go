@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var (
@@ -22,6 +23,8 @@ var (
 
 // Main runs the tests of a package that uses this harness, and exits.
 func Main(m *testing.M) {
+	need.Root(need.All(m))
+
 	flag.Parse()
 
 	status, err := runTests(m)
@@ -40,10 +43,6 @@ var soak = flag.Int("soak", 1, "how many times as long the storms and floods las
 func longer(d time.Duration) time.Duration { return d * time.Duration(*soak) }
 
 func runTests(m *testing.M) (status int, err error) {
-	if os.Geteuid() != 0 {
-		return 1, errors.New("needs root: it makes network namespaces and loads BPF programs")
-	}
-
 	run, err := leftover.Begin()
 	if err != nil {
 		return 1, err

@@ -13,8 +13,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/binary"
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -35,7 +35,7 @@ var program string // drover
 // begin installs the program, in a run that ends with the test.
 func begin(t *testing.T) {
 	t.Helper()
-	links.NeedRoot(t)
+	need.Root(t)
 	run := must.Get(leftover.Begin())
 	t.Cleanup(func() { must.NoError(t, run.End()) })
 	program = filepath.Join(run.Folder(), "drover")

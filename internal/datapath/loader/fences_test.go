@@ -7,12 +7,12 @@ import (
 	"github.com/cilium/ebpf/asm"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestFences(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	defer func(was bool) { KeepFences = was }(KeepFences)
 
 	store := asm.StoreMem(asm.RFP, -8, asm.R0, asm.DWord)

@@ -9,8 +9,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var cellSpec = &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 4, MaxEntries: 1}
@@ -31,7 +31,7 @@ func adders(n int) *ebpf.CollectionSpec {
 }
 
 func TestProgramsShareReusedMaps(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	cell, err := ebpf.NewMap(cellSpec)
 	must.NoError(t, err)
 	defer cell.Close()
@@ -52,7 +52,7 @@ func TestProgramsShareReusedMaps(t *testing.T) {
 }
 
 func TestRejectedProgramIsNamed(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	spec := adders(4)
 	spec.Programs["p2"].Instructions = asm.Instructions{asm.Return()} // R0 is not set
 

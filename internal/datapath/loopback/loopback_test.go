@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func settings(t *testing.T) string {
@@ -27,7 +28,7 @@ func settings(t *testing.T) string {
 }
 
 func TestForwarding(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	for _, before := range []string{"0 0 0 0", "1 0 0 0", "0 1 1 0", "1 1 1 1", "0 2 0 1"} {
 		// A thread of its own: the settings are those of a namespace.
 		t.Run("before "+before, func(t *testing.T) {
@@ -63,7 +64,7 @@ func TestForwarding(t *testing.T) {
 // The kernel forgets advertised default routes when IPv6 forwarding is set on any interface. A router
 // that answers has to get it back, a silent one a warning.
 func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	for _, answers := range []bool{true, false} {
 		name := map[bool]string{true: "router answers", false: "router is silent"}[answers]
 		t.Run(name, func(t *testing.T) {

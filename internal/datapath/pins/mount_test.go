@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMountPins(t *testing.T) {
@@ -82,7 +83,7 @@ func TestMountsFromPrivateNamespace(t *testing.T) {
 }
 
 func TestMountsInPlace(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	ran := false
 	own := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
 	must.NoError(t, inMounts(own, func() error {

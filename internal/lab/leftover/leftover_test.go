@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/process"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // litter is the environment variable that has the test program play a run of tests, which makes a
@@ -157,9 +158,7 @@ func (l littered) has(t *testing.T) string {
 
 // TestKilledRun: what a killed run left is gone when the next begins, and nothing of one that is running.
 func TestKilledRun(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Fatal("needs root: it makes a network namespace")
-	}
+	need.Root(t)
 
 	t.Setenv("TMPDIR", t.TempDir())
 	const all = "folder namespace mount process process"

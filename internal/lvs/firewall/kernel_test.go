@@ -20,6 +20,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A kernel is a network namespace with the VIPs, whose netfilter judges probes. The probes come in through TUN devices,
@@ -38,9 +39,7 @@ var probedInterfaces = []string{"in0", "in1", "dmz0"}
 func inNamespace(t *testing.T, f func(*kernel)) {
 	t.Helper()
 
-	if os.Getuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root")
-	}
+	need.Root(t)
 
 	runtime.LockOSThread()
 	home, err := netns.Get()

@@ -6,8 +6,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // readBelow returns a file's content, or the error.
@@ -67,7 +67,7 @@ func TestHelperFollowsLinksAsFarAsTheirOwners(t *testing.T) {
 }
 
 func TestDialUnix(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	folder := t.TempDir()
 	for _, name := range []string{"/php", "/roots"} {
 		l := must.Get(net.Listen("unix", folder+name))

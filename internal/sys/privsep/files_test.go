@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/text/input"
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(rights map[string]Rights, h Handlers) {
@@ -25,7 +25,7 @@ var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(righ
 
 // withHelper runs a script in a folder of root's. From then on, the test opens files as nobody.
 func withHelper(t *testing.T, script string, rights map[string]Rights) {
-	links.NeedRoot(t)
+	need.Root(t)
 	t.Chdir(t.TempDir())
 	must.Get(exec.Command("sh", "-ec", "chmod 700 .; umask 077; "+script).Output())
 	UseFilesOf(must.Get(testHelper.Start(rights)))

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 const (
@@ -70,7 +70,7 @@ func threadsHave(t *testing.T, p *Process, lines ...string) {
 const noCapabilities = "CapInh: 0000000000000000 CapPrm: 0000000000000000 CapEff: 0000000000000000"
 
 func TestWorkerHasNoPrivileges(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	t.Setenv("SECRET", "secret")
 	t.Setenv("GOGC", "99")
 
@@ -88,7 +88,7 @@ func TestWorkerHasNoPrivileges(t *testing.T) {
 }
 
 func TestWorkerInNamespaceWithOneUser(t *testing.T) {
-	links.NeedRoot(t)
+	need.Root(t)
 	var log strings.Builder
 	p := must.Get(start(t.Context(), testWorker.Name, &workerSettings[string]{"hello", time.Minute}, func(cmd *exec.Cmd) {
 		root := []syscall.SysProcIDMap{{Size: 1}}

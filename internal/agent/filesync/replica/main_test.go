@@ -12,14 +12,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
-// TestMain runs the tests in a mount namespace of their own.
+// TestMain runs the tests in a mount namespace of their own. Without root, the tests that mount skip.
 func TestMain(m *testing.M) {
 	var err error
 	flag.Parse()
 
 	switch {
+	case os.Geteuid() != 0:
+		m.Run()
 	case os.Getenv(apart) == "":
 		err = restartApart()
 	case testing.Short():
@@ -29,7 +32,7 @@ func TestMain(m *testing.M) {
 	}
 
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "set up mounts (needs root):", err)
+		fmt.Fprintln(os.Stderr, "set up mounts:", err)
 		os.Exit(1)
 	}
 }
@@ -66,6 +69,8 @@ func runInMemory(m *testing.M) error {
 
 // mount mounts an empty file system of 1 MiB at a folder, until the test ends.
 func mount(t *testing.T, folder string) (unmount func()) {
+	need.Root(t)
+
 	must.NoError(t, os.MkdirAll(folder, 0o755))
 	must.NoError(t, unix.Mount("tmpfs", folder, "tmpfs", 0, "size=1m"))
 	unmount = sync.OnceFunc(func() { must.NoError(t, unix.Unmount(folder, unix.MNT_DETACH)) })
