@@ -19,9 +19,11 @@ func withAdvice(cmd *cobra.Command, err error, isRoot bool) error {
 	dial, _ := errors.AsType[*net.OpError](err)
 	if errors.Is(err, api.ErrNotRunning) && isRoot {
 		if names := director.MovedTo(); len(names) > 0 {
-			return fmt.Errorf("%w, or reach the one in %s with: ip netns exec %s %s", err, strings.Join(names, " or "), names[0], cmd.CommandPath())
+			return fmt.Errorf("%w, or reach the one in %s with: ip netns exec %s %s",
+				err, strings.Join(names, " or "), names[0], cmd.CommandPath())
 		}
 	}
+
 	switch {
 	case denied && dial != nil && dial.Net == "unix":
 		return fmt.Errorf("permission denied: %q needs root; try sudo", cmd.CommandPath())
@@ -34,5 +36,6 @@ func withAdvice(cmd *cobra.Command, err error, isRoot bool) error {
 		}
 		return fmt.Errorf("%w; to see services made by hand, run drover %s, and to examine them, drover doctor", err, list)
 	}
+
 	return err
 }

@@ -10,10 +10,12 @@ import (
 // TestAgentKeywords checks that docs/reference/agent-keywords.md matches the keyword tables.
 func TestAgentKeywords(t *testing.T) {
 	t.Parallel()
+
 	got, err := os.ReadFile("../../docs/reference/agent-keywords.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want, complaint, status := typed(t, "agent", "keywords")
 	if status != 0 || complaint != "" {
 		t.Fatalf("exit status %d: %s", status, complaint)

@@ -11,6 +11,7 @@ import (
 
 func TestSplitPasted(t *testing.T) {
 	t.Parallel()
+
 	root := newRootCommandCommand(ui.SystemEnv())
 	for _, row := range []struct{ name, typed, want string }{ // _ is a non-breaking blank, | separates arguments
 		{"a whole line", "config_check_-f_a.conf_--json", "config|check|-f|a.conf|--json"},
@@ -31,6 +32,7 @@ func TestSplitPasted(t *testing.T) {
 
 func TestPastedArguments(t *testing.T) {
 	t.Parallel()
+
 	for line, want := range map[string]string{
 		"config check –f x":               "drover: warning: argument 3: U+2013 (–) is a long dash: type - instead\n",
 		"config check -f “x”":             "drover: warning: argument 4: U+201C (“) is a curly quote: type \" instead\n",
@@ -39,7 +41,8 @@ func TestPastedArguments(t *testing.T) {
 		"acl add --reason it’s --no-such": "drover: unknown flag",
 		"config check -f /no/such/网站（旧）":  "drover: /no/such/",
 	} {
-		if _, stderr, status := typed(t, strings.Split(line, " ")...); status == 0 || !strings.HasPrefix(strings.Replace(stderr, "acl add: ", "", 1), want) {
+		_, stderr, status := typed(t, strings.Split(line, " ")...)
+		if status == 0 || !strings.HasPrefix(strings.Replace(stderr, "acl add: ", "", 1), want) {
 			t.Errorf("%s: status %d, %q; want %q", line, status, stderr, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 // The last word is cobra's directive: with :0 the shell offers files, with :4 it does not.
 func TestCompletion(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
+
 	for line, want := range map[string]string{
 		"lab up --mode ":              "dr fnat nat tun :4",
 		"lab up --mode nat --layout ": "gateway one-arm :4",

@@ -25,6 +25,7 @@ const goodConfig = `virtual_server 192.0.2.1 80 {
 
 func TestConfigCheck(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		name, text     string
 		args           []string
@@ -68,13 +69,16 @@ func TestConfigCheck(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			file := filepath.Join(t.TempDir(), "k.conf")
 			must.NoError(t, os.WriteFile(file, []byte(c.text), 0o644))
+
 			stdout, stderr, status := typed(t, append([]string{"config", "check", "-f", file}, c.args...)...)
 			got := []any{strings.ReplaceAll(stdout, file, "FILE"), strings.ReplaceAll(stderr, file, "FILE"), status}
 			if diff := cmp.Diff([]any{c.stdout, c.stderr, c.status}, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
+
 			again, _, status := typed(t, append([]string{"director", "-t", "-n", "-D", "-S", "0", "-x", "-f", file}, c.args...)...)
 			if len(c.args) == 0 && (again != stdout || status != c.status) {
 				t.Errorf("director -t says otherwise, with %d:\n%s", status, again)
@@ -86,10 +90,12 @@ func TestConfigCheck(t *testing.T) {
 // TestConfigCheckHost: only --host runs scripts, and changes the exit status.
 func TestConfigCheckHost(t *testing.T) {
 	t.Parallel()
+
 	const instance = "vrrp_script s {\nscript /bin/false\ntimeout 60\nuser root\n}\nvrrp_instance A {\ninterface lo\nvirtual_router_id 1\n" +
 		"virtual_ipaddress {\n192.0.2.100\n}\ntrack_script {\ns\n}\n}\n"
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, []byte(instance), 0o644))
+
 	for command, want := range map[string]struct {
 		text   string
 		status int
@@ -109,6 +115,7 @@ func TestConfigCheckHost(t *testing.T) {
 
 func TestConfigUnreadable(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		args   []string
 		status int
@@ -128,9 +135,11 @@ func TestConfigUnreadable(t *testing.T) {
 
 func TestConfigShow(t *testing.T) {
 	t.Parallel()
+
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, []byte("global_defs {\n router_id lvs1\n}\n"+goodConfig), 0o644))
 	stdout, _, status := typed(t, "config", "show", "-f", file)
+
 	want := `configuration FILE
   router ID                lvs1
 
@@ -149,6 +158,7 @@ virtual server [192.0.2.1]:tcp:80
       retry                1
       delay before retry   1 s
 `
+
 	if diff := cmp.Diff(want, strings.ReplaceAll(stdout, file, "FILE")); diff != "" || status != 0 {
 		t.Errorf("%d (-want +got):\n%s", status, diff)
 	}
@@ -156,6 +166,7 @@ virtual server [192.0.2.1]:tcp:80
 
 func TestConfigFormat(t *testing.T) {
 	t.Parallel()
+
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, []byte("a {  b\n}"), 0o600))
 	if stdout, _, _ := typed(t, "config", "format", "-f", file); stdout != "a {\n    b\n}\n" {
@@ -164,6 +175,7 @@ func TestConfigFormat(t *testing.T) {
 	if _, _, status := typed(t, "config", "format", "-w", "-f", file); status != 0 {
 		t.Errorf("exit status %d", status)
 	}
+
 	text, err := os.ReadFile(file)
 	if err != nil || string(text) != "a {\n    b\n}\n" {
 		t.Errorf("the file holds %q, %v", text, err)
@@ -173,14 +185,17 @@ func TestConfigFormat(t *testing.T) {
 // TestWithoutDirector checks that commands print one clear line if no director runs.
 func TestWithoutDirector(t *testing.T) {
 	t.Parallel()
+
 	for _, line := range []string{"status", "checks", "logs", "reload", "server disable 198.51.100.11"} {
 		stdout, stderr, status := typed(t, strings.Fields(line)...)
 		if stdout != "" || !strings.Contains(stderr, "no director is running in this network namespace: start one with drover director") || strings.Count(stderr, "\n") != 1 || status != 1 {
 			t.Errorf("%s: %q, %q, %d", line, stdout, stderr, status)
 		}
 	}
+
 	for _, line := range []string{"server weight 198.51.100.11 x", "server disable", "server nonsense", "config nonsense", "director -P", "genhash", "genhash -s x -p 80 -u /"} {
-		if _, stderr, status := typed(t, strings.Fields(line)...); strings.Count(stderr, "\n") != 1 || status != 2 {
+		_, stderr, status := typed(t, strings.Fields(line)...)
+		if strings.Count(stderr, "\n") != 1 || status != 2 {
 			t.Errorf("%s: %q, %d; want one line, and 2", line, stderr, status)
 		}
 	}

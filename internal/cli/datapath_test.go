@@ -27,6 +27,7 @@ func TestDatapathUsage(t *testing.T) {
 		{"unknown option", []string{"status", "--yaml"}, "unknown flag: --yaml"},
 		{"no number", []string{"load", "--connections", "many"}, `invalid argument "many" for "--connections" flag`},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var stdout, stderr bytes.Buffer

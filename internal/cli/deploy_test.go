@@ -13,6 +13,7 @@ func TestDeployRefuses(t *testing.T) {
 	if err := os.WriteFile("mine.conf", []byte("vip 192.0.2.300\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	for args, want := range map[string]struct {
 		status int
 		text   string

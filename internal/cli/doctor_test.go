@@ -19,7 +19,8 @@ func TestDoctorRefusesWrongUsage(t *testing.T) {
 		"--fix --json":          "add --yes",
 		"--vip 192.0.2.1:99999": "expected VIP or VIP:PORT",
 	} {
-		if stdout, stderr, status := typed(t, strings.Fields("doctor "+line)...); status != 2 || stdout != "" || !strings.Contains(stderr, want) {
+		stdout, stderr, status := typed(t, strings.Fields("doctor "+line)...)
+		if status != 2 || stdout != "" || !strings.Contains(stderr, want) {
 			t.Errorf("%s: status %d, %q, %q; want 2 and %q", line, status, stdout, stderr, want)
 		}
 	}
@@ -27,7 +28,8 @@ func TestDoctorRefusesWrongUsage(t *testing.T) {
 
 func TestDoctorRefusesBadURL(t *testing.T) {
 	for url, want := range map[string]string{"": "expected a URL", "http://a/100%": "write %25"} {
-		if code, _, stderr := runDrover("doctor", "--request", url); code != 2 || !strings.Contains(stderr, want) {
+		code, _, stderr := runDrover("doctor", "--request", url)
+		if code != 2 || !strings.Contains(stderr, want) {
 			t.Errorf("%q: status %d and %q", url, code, stderr)
 		}
 	}

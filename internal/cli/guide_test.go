@@ -13,19 +13,21 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/ui"
 )
 
-// TestGuideNamesRealCommands looks up each command and flag that the guide mentions, also in its prose and in blocks that no
-// lab can run.
+// TestGuideNamesRealCommands looks up each command and flag that the guide mentions, also in its
+// prose and in blocks that no lab can run.
 func TestGuideNamesRealCommands(t *testing.T) {
 	english, _ := filepath.Glob("../../docs/guide/*.md")
 	chinese, _ := filepath.Glob("../../docs/guide/zh/*.md")
 	mention := regexp.MustCompile("(?m)(?:^|`|# |-- )(?:bin/)?drover ([a-z][^`|&;#<>\"'\n]*)")
 	root := newRootCommandCommand(ui.SystemEnv())
 	root.InitDefaultCompletionCmd()
+
 	for _, page := range append(english, chinese...) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, m := range mention.FindAllStringSubmatch(string(text), -1) {
 			cmd, rest, err := root.Find(strings.Fields(strings.TrimSuffix(m[1], "...")))
 			cmd.InitDefaultHelpFlag()

@@ -24,15 +24,19 @@ func TestHelpFitsTerminal(t *testing.T) {
 		if !strings.Contains(out.String(), "Usage:\n  drover") && cmd.HasParent() {
 			t.Errorf("%s: no usage in the help:\n%s", cmd.CommandPath(), out.String())
 		}
+
 		for line := range strings.Lines(out.String()) {
 			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > ui.ScreenWidth {
-				t.Errorf("%s: a line of the help has %d columns, want at most %d: %s", cmd.CommandPath(), n, ui.ScreenWidth, line)
+				t.Errorf("%s: a line of the help has %d columns, want at most %d: %s",
+					cmd.CommandPath(), n, ui.ScreenWidth, line)
 			}
 		}
+
 		for _, c := range cmd.Commands() {
 			check(c)
 		}
 	}
+
 	check(newRootCommandCommand(&ui.Env{Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{}}))
 }
 
@@ -41,7 +45,8 @@ func TestFirstScreen(t *testing.T) {
 		status, help, stderr := runDrover(strings.Fields(line)...)
 		if status != 0 || stderr != "" || strings.Count(help, "\n") >= 24 || strings.Count(help, "\n  ") != 12 ||
 			!strings.Contains(help, "Get started:\n  demo      Watch") || !strings.Contains(help, "drover help all") {
-			t.Errorf("drover %s: want twelve commands and the prompt in 24 lines; got status %d and\n%s%s", line, status, help, stderr)
+			t.Errorf("drover %s: want twelve commands and the prompt in 24 lines; got status %d and\n%s%s",
+				line, status, help, stderr)
 		}
 	}
 }
@@ -52,6 +57,7 @@ func TestHelpAll(t *testing.T) {
 	for _, cmd := range cmdtree.Visible(newRootCommandCommand(ui.SystemEnv())) {
 		wanted = append(wanted, "\n  "+cmd.Name()+" ")
 	}
+
 	for _, text := range wanted {
 		if !strings.Contains(help, text) {
 			t.Errorf("the help lacks %q:\n%s", text, help)

@@ -43,40 +43,51 @@ func utf16(text string, order unicode.Endianness) string {
 
 func TestEveryFormThroughEveryReader(t *testing.T) {
 	t.Parallel()
+
 	for _, reader := range typedReaders(t) {
 		t.Run(reader.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "typed")
 			fill := func(blank, mark string) string {
 				return strings.NewReplacer("‿", blank, "^", mark).Replace(reader.sample)
 			}
+
 			read := func(text string) (string, error) {
 				must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 				result, err := reader.read(t, file)
 				return fmt.Sprint(result), err
 			}
+
 			want, err := read(fill(" ", ""))
 			must.NoError(t, err)
+
 			texts := map[string]string{}
 			for name, form := range savedForms {
 				texts[name] = form(fill(" ", ""))
 			}
+
 			for _, blank := range pastedBlanks {
 				texts[fmt.Sprintf("blank %+q", blank)] = fill(blank, "")
 			}
+
 			for name, text := range texts {
 				if got, err := read(text); err != nil || got != want {
 					t.Errorf("%s: %v (-want +got):\n%s", name, err, cmp.Diff(want, got))
 				}
 			}
+
 			before, _, marked := strings.Cut(reader.sample, "^")
 			for _, c := range pastedLookalikes {
 				if !marked {
 					break
 				}
+
 				line := strings.Count(before, "\n") + 1
 				_, err := read(fill(" ", string(c)))
+
 				said := fmt.Sprint(err)
-				hasLine := line == 1 || strings.Contains(said, fmt.Sprintf(":%d:", line)) || strings.Contains(said, fmt.Sprintf("line %d", line))
+				hasLine := line == 1 ||
+					strings.Contains(said, fmt.Sprintf(":%d:", line)) ||
+					strings.Contains(said, fmt.Sprintf("line %d", line))
 				if !strings.Contains(said, fmt.Sprintf("%U", c)) || !hasLine {
 					t.Errorf("%U in line %d: got %s", c, line, said)
 				}

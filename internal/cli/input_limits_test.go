@@ -75,9 +75,11 @@ var oversizedInputs = []oversized{
 // TestSlowOversizedInput reads each input in a process of its own, whose memory is capped.
 func TestSlowOversizedInput(t *testing.T) {
 	tier.Slow(t)
+
 	if command := os.Getenv("DROVER_TEST_CAPPED"); command != "" {
 		runCapped(t, strings.Fields(command))
 	}
+
 	program, err := os.Executable()
 	must.NoError(t, err)
 	folder := t.TempDir()
@@ -86,23 +88,29 @@ func TestSlowOversizedInput(t *testing.T) {
 	}
 	write("k.conf", goodConfig)
 	write("40", "")
+
 	for i := range 40 {
 		write(strconv.Itoa(i), strings.Repeat(fmt.Sprintf("include %d\n", i+1), 2))
 	}
+
 	for _, row := range oversizedInputs {
 		t.Run(row.name, func(t *testing.T) {
 			write("F", row.text())
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestSlowOversizedInput$", "-test.timeout=1m")
-			cmd.Dir, cmd.Env = folder, append(os.Environ(), "DROVER_TEST_CAPPED="+row.command, "DROVER_RUN="+folder)
+			cmd.Dir = folder
+			cmd.Env = append(os.Environ(), "DROVER_TEST_CAPPED="+row.command, "DROVER_RUN="+folder)
+
 			output, err := cmd.CombinedOutput()
 			peak := regexp.MustCompile(`(?s)VmHWM:\s*(\d+) kB.*RssFile:\s*(\d+) kB`).FindSubmatch(output)
 			if err == nil || peak == nil || !strings.Contains(string(output), row.want) {
 				t.Fatalf("want a refusal with %q, got %v:\n%.500s", row.want, err, output)
 			}
+
 			kB, _ := strconv.Atoi(string(peak[1])) // digits only
 			code, _ := strconv.Atoi(string(peak[2]))
 			kB -= code // the pages of the test program itself
-			t.Logf("%d MB, %d bytes of output, %v of CPU", kB/1000, len(output), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+			t.Logf("%d MB, %d bytes of output, %v of CPU",
+				kB/1000, len(output), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 			if kB > 200_000 || len(output) > 100_000 {
 				t.Error("want at most 200 MB and 100,000 bytes")
 			}
@@ -114,11 +122,13 @@ func TestSlowOversizedInput(t *testing.T) {
 // /v1/config/check does.
 func runCapped(t *testing.T, args []string) {
 	must.NoError(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30}))
-	env, status := ui.SystemEnv(), 1
+	env := ui.SystemEnv()
+	status := 1
 	env.Stdin = endless(strings.Repeat("\n", 4096))
 	if args[0] == "draft" {
 		text, err := os.ReadFile(args[1])
 		must.NoError(t, err)
+
 		editor := &configfile.Editor{Loader: &configfile.Loader{File: "k.conf"}, Folder: "history", Record: func(control.Change) {}}
 		if c, err := editor.Check(string(text), control.Administrator); err != nil {
 			fmt.Println(err)
@@ -128,6 +138,7 @@ func runCapped(t *testing.T, args []string) {
 	} else {
 		status = Run(env, append([]string{"drover"}, args...))
 	}
+
 	state, err := os.ReadFile("/proc/self/status")
 	must.NoError(t, err)
 	fmt.Printf("%s", state)

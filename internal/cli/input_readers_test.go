@@ -35,15 +35,18 @@ func typedReaders(t *testing.T) []typedReader {
 	key, certificate := samplePEM(t)
 	identity, err := age.GenerateX25519Identity()
 	must.NoError(t, err)
+
 	folder := t.TempDir()
 	if _, err := trust.MakeKeys(folder); err != nil {
 		t.Fatal(err)
 	}
+
 	machineKey, err := os.ReadFile(filepath.Join(folder, "director.key"))
 	must.NoError(t, err)
 	const keepalived = "# don't edit\n$PORT=80\n@one‿$CHECK=‿\\\nHTTP_GET‿{‿\\\nurl‿{‿path‿\"/a b\"‿}‿}\n" +
 		"virtual_server‿192.0.2.1‿$PORT‿{\n‿lb_algo‿rr\n‿lb_kind‿DR\n‿protocol‿TCP\n@one‿virtualhost‿^www\n" +
 		"~SEQ(N,‿11,‿12)‿real_server‿198.51.100.${N}‿80{‿$CHECK‿}\n}\n"
+
 	return []typedReader{
 		{"keepalived.conf", keepalived, func(_ *testing.T, file string) (any, error) { return loadedText(file) }},
 		{"included file", keepalived, func(t *testing.T, file string) (any, error) {
@@ -123,11 +126,13 @@ func loadedText(file string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range findings {
 		if f.Severity > syntax.Note {
 			return nil, fmt.Errorf("%v", f)
 		}
 	}
+
 	var text strings.Builder
 	err = c.WriteText(&text)
 	return text.String(), err
@@ -154,14 +159,19 @@ func (m *addedTable) AddService(s lvs.Service) error {
 func restoredBy(program string) func(*testing.T, string) (any, error) {
 	return func(t *testing.T, file string) (any, error) {
 		var said strings.Builder
-		table, changed := &addedTable{}, false
-		open := func(ipvsadm.Mode) (ipvsadm.Table, error) { changed = true; return table, nil }
+		table := &addedTable{}
+		changed := false
+		open := func(ipvsadm.Mode) (ipvsadm.Table, error) {
+			changed = true
+			return table, nil
+		}
 		if ipvsadm.Run(ipvsadm.Env{Stdin: opened(t, file), Stdout: &said, Stderr: &said, Open: open}, program, []string{"-R"}) == 0 {
 			return table.added, nil
 		}
 		if changed {
 			t.Errorf("the table was changed before the refusal: %s", &said)
 		}
+
 		return nil, fmt.Errorf("%s", &said)
 	}
 }
@@ -172,13 +182,16 @@ func samplePEM(t *testing.T) (key, certificate string) {
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
 	signed, err := x509.CreateCertificate(nil, template, template, private.Public(), private)
 	must.NoError(t, err)
+
 	encoded, err := x509.MarshalPKCS8PrivateKey(private)
 	must.NoError(t, err)
+
 	indented := func(kind string, data []byte) (text string) {
 		for line := range strings.Lines(string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: data}))) {
 			text += "‿" + strings.ReplaceAll(line, " ", "\u00a0")
 		}
 		return text
 	}
+
 	return indented("PRIVATE KEY", encoded), indented("CERTIFICATE", signed)
 }

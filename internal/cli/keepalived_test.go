@@ -16,6 +16,7 @@ import (
 func TestKeepalivedName(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte("global_defs {\n router_id lvs1\n}\n"), 0o644))
+
 	const banner, refusal = "Keepalived v2.2.7 compatible: this is Drover " + version.Release, "this is Drover, which answers only"
 	for _, row := range []struct {
 		args           string
@@ -41,13 +42,16 @@ func TestKeepalivedName(t *testing.T) {
 	} {
 		var stdout, stderr bytes.Buffer
 		env := ui.SystemEnv()
-		env.Stdout, env.Stderr = &stdout, &stderr
+		env.Stdout = &stdout
+		env.Stderr = &stderr
+
 		status := Run(env, strings.Fields("/usr/sbin/keepalived "+row.args))
 		has := func(got *bytes.Buffer, part string) bool {
 			return strings.Contains(got.String(), part) && (part != "" || got.Len() == 0)
 		}
 		if status != row.status || !has(&stdout, row.stdout) || !has(&stderr, row.stderr) {
-			t.Errorf("keepalived %s: status %d, %q, %q; want %d, %q, %q", row.args, status, &stdout, &stderr, row.status, row.stdout, row.stderr)
+			t.Errorf("keepalived %s: status %d, %q, %q; want %d, %q, %q",
+				row.args, status, &stdout, &stderr, row.status, row.stdout, row.stderr)
 		}
 	}
 }

@@ -62,6 +62,7 @@ func TestLabNotUp(t *testing.T) {
 			if args[1] != "exec" {
 				args = append(args, "--name", "nolab")
 			}
+
 			status, stdout, stderr := runDrover(args...)
 			if diff := cmp.Diff(test.want, fmt.Sprintf("%d %s%s", status, stdout, stderr)); diff != "" {
 				t.Errorf("status and output (-want +got):\n%s", diff)
@@ -118,9 +119,11 @@ func TestLabOutlivesUp(t *testing.T) {
 			t.Errorf("down: %s", stderr)
 		}
 	})
+
 	if out, err := exec.CommandContext(t.Context(), own, "lab", "up", "--name", name).CombinedOutput(); err != nil {
 		t.Fatalf("lab up: %v: %s", err, out)
 	}
+
 	status, stdout, stderr := runDrover("lab", "exec", "--name", name, "client", "--",
 		"curl", "-sS", "--max-time", "60", "http://192.0.2.12/")
 	if status != 0 || !strings.HasPrefix(stdout, "rs2: client 203.0.113.10:") {

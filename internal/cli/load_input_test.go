@@ -16,6 +16,7 @@ func TestLoadTakesInputAsItComes(t *testing.T) {
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("Got", fmt.Sprintf("%s%+q", r.URL.RawQuery, body))
+
 		switch r.URL.Path {
 		case "/gbk":
 			w.Header().Set("Got", "\xb7\xfe")
@@ -23,15 +24,19 @@ func TestLoadTakesInputAsItComes(t *testing.T) {
 			http.Error(w, `{"error": "\u001b[2Jno"}`, http.StatusForbidden)
 		}
 	})
-	site, console := httptest.NewServer(handler), httptest.NewTLSServer(handler)
+
+	site := httptest.NewServer(handler)
+	console := httptest.NewTLSServer(handler)
 	defer site.Close()
 	defer console.Close()
+
 	t.Chdir(t.TempDir())
 	for name, text := range map[string][]byte{"form": []byte("\uFEFFa=1\r\n"), "ca": certificateOf(console), "token": []byte("t")} {
 		if err := os.WriteFile(name, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for _, row := range []struct{ url, options, want string }{
 		{site.URL + "/?q=a b中%20", "", "q=a%20b%E4%B8%AD%20"},
 		{site.URL, "--data @form --data b=2", `"a=1&b=2"`},

@@ -15,6 +15,7 @@ import (
 func TestLoadWrongInput(t *testing.T) {
 	site := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a request was sent") }))
 	defer site.Close()
+
 	for line, want := range map[string]string{
 		"example":                            "URL: expected http://",
 		"U -R 0":                             "rate 0: expected 1 to",
@@ -52,7 +53,8 @@ func TestLoadThroughConsole(t *testing.T) {
 		case strings.HasPrefix(r.URL.Path, "/v1/") && !token:
 			http.Error(w, `{"error": "unknown token"}`, http.StatusUnauthorized)
 		case r.URL.Path == "/v1/services":
-			fmt.Fprintf(w, `[{"service": "tcp/%s", "servers": [{"server": "192.0.2.11:80", "total": {"connections": %d}}]}]`, r.Host, served.Load())
+			fmt.Fprintf(w, `[{"service": "tcp/%s", "servers": [{"server": "192.0.2.11:80", "total": {"connections": %d}}]}]`,
+				r.Host, served.Load())
 		case r.URL.Path == "/v1/status":
 			fmt.Fprint(w, "{}")
 		case served.Add(1) > 0 && (token || r.Method != "POST" || r.TLS.ServerName != "example.com" || r.Host != "example.com" || string(body) != "a=1" || r.Header.Get("Accept") != "*/*"):
@@ -60,7 +62,9 @@ func TestLoadThroughConsole(t *testing.T) {
 		}
 	}))
 	defer server.Close()
+
 	t.Chdir(t.TempDir())
+
 	for name, text := range map[string][]byte{
 		"ca": certificateOf(server), "good": []byte("good\n"), "bad": []byte("bad\n"),
 		"narrow": []byte("narrow\n"),
@@ -69,6 +73,7 @@ func TestLoadThroughConsole(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	common := fmt.Sprintf("load %s -R 1000 -d 2ms --timeout 1min --cacert ca --director %[1]s --director-cacert ca --host example.com ", server.URL)
 	for _, row := range []struct {
 		line   string
@@ -88,6 +93,7 @@ func TestLoadThroughConsole(t *testing.T) {
 			t.Errorf("%s: want status %d and %q, got %d:\n%s%s", row.line, row.status, row.want, status, stdout, stderr)
 		}
 	}
+
 	if page, err := os.ReadFile("page"); !strings.Contains(string(page), "<svg") {
 		t.Errorf("the page has no plot: %v", err)
 	}
@@ -100,6 +106,7 @@ func TestLoadShowsFaultsOfReusedConnections(t *testing.T) {
 		if r.URL.Path == "/long" {
 			conn, _, _ := http.NewResponseController(w).Hijack()
 			defer conn.Close()
+
 			fmt.Fprint(conn, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok, and more")
 			_, _ = io.Copy(io.Discard, conn)
 		} else if _, again := answered.LoadOrStore(r.RemoteAddr, true); again {
@@ -107,6 +114,7 @@ func TestLoadShowsFaultsOfReusedConnections(t *testing.T) {
 		}
 	}))
 	defer server.Close()
+
 	for path, want := range map[string]string{"/drop": "only when they were sent again", "/long": "longer than their Content-Length"} {
 		_, stdout, stderr := runDrover(strings.Fields("load --keep-alive -c 1 -R 1000 -d 40ms --timeout 1min " + server.URL + path)...)
 		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {

@@ -6,12 +6,13 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/ui"
 )
 
-// runByName runs ipvsadm, ipvsadm-save, ipvsadm-restore, genhash or keepalived when the program was called by that name.
-// ok is false for any other name.
+// runByName runs ipvsadm, ipvsadm-save, ipvsadm-restore, genhash or keepalived when the program was
+// called by that name. ok is false for any other name.
 func runByName(env *ui.Env, args []string) (status int, ok bool) {
 	if len(args) == 0 {
 		return 0, false
 	}
+
 	switch path.Base(args[0]) {
 	case "ipvsadm", "ipvsadm-save", "ipvsadm-restore":
 		return runIpvsadm(env, args[0], args[1:]), true
@@ -20,5 +21,6 @@ func runByName(env *ui.Env, args []string) (status int, ok bool) {
 	case "keepalived":
 		return runKeepalived(env, args[1:]), true
 	}
+
 	return 0, false
 }

@@ -22,6 +22,7 @@ func TestChecksNameOwnerRule(t *testing.T) {
 		zone    = "drover {\ndns_zone example.com {\nlisten 192.0.2.1\nnameserver ns.example.net\n" +
 			"site east {\naddress 192.0.2.11\nTCP_CHECK {\nconnect_port 80\n}\n}\nname www {\nsite east\n}\n}\n}\n"
 	)
+
 	for _, row := range []struct {
 		name, command, text string
 		warnings, status    int
@@ -37,16 +38,20 @@ func TestChecksNameOwnerRule(t *testing.T) {
 			if err := os.WriteFile(file, []byte(row.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			if err := namespace.OnOwnThread(func() error {
 				if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 					return fmt.Errorf("make a network namespace, which needs root: %w", err)
 				} else if out, err := exec.Command("nft", rules).CombinedOutput(); err != nil {
 					return fmt.Errorf("nft: %w: %s", err, out)
 				}
+
 				out, _, status := typed(t, append(strings.Fields(row.command), file)...)
 				if strings.Count(out, warning) != row.warnings || status != row.status {
-					return fmt.Errorf("want %d warnings and status %d, got %d:\n%s", row.warnings, row.status, status, out)
+					return fmt.Errorf("want %d warnings and status %d, got %d:\n%s",
+						row.warnings, row.status, status, out)
 				}
+
 				return nil
 			}); err != nil {
 				t.Error(err)

@@ -26,6 +26,7 @@ const explainedSites = `drover {
 
 func TestProxyExplainAndCheck(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	for name, text := range map[string]string{
 		"good": explainedSites, "bad": strings.Replace(explainedSites, "allow", "alow", 1),
@@ -35,6 +36,7 @@ func TestProxyExplainAndCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, row := range []struct {
 		command string
 		status  int

@@ -11,6 +11,7 @@ import (
 
 func TestProxyImportAndExport(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	for name, text := range map[string]string{
 		"whole":   "listen web :8080\nmode http\nlog global\nserver s 192.0.2.1:80\n",
@@ -25,6 +26,7 @@ func TestProxyImportAndExport(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, row := range []struct {
 		command        string
 		status         int
@@ -44,6 +46,7 @@ func TestProxyImportAndExport(t *testing.T) {
 		t.Run(row.command, func(t *testing.T) {
 			var stdout, stderr strings.Builder
 			env := &ui.Env{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }}
+
 			status := Run(env, strings.Fields("drover proxy "+strings.ReplaceAll(row.command, "./", folder+"/")))
 			report := strings.ReplaceAll(stderr.String(), folder+"/", "./")
 			if status != row.status || !strings.Contains(stdout.String(), row.stdout) || row.stdout == "" && stdout.Len() > 0 || !strings.Contains(report, row.stderr) {

@@ -7,6 +7,7 @@ import (
 
 func TestProxyWrongUsage(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
+
 	for _, test := range []struct{ line, want string }{
 		{"--listen 8080", "expected both --listen"},
 		{"--listen 8080 --to a:1 -f x", "expected either -f FILE"},
@@ -17,7 +18,8 @@ func TestProxyWrongUsage(t *testing.T) {
 		{"--listen 8080 --to a:1 --name ../x", `--name "../x": expected`},
 		{"-f /nonexistent", "/nonexistent: no such file"},
 	} {
-		if status, _, stderr := runDrover(strings.Fields("proxy " + test.line)...); status != 2 || !strings.Contains(stderr, test.want) {
+		status, _, stderr := runDrover(strings.Fields("proxy " + test.line)...)
+		if status != 2 || !strings.Contains(stderr, test.want) {
 			t.Errorf("%s: status %d, %q; want 2, %q", test.line, status, stderr, test.want)
 		}
 	}

@@ -18,10 +18,12 @@ func TestResults(t *testing.T) {
 	t.Setenv("DROVER_RUN", ".") // short, for the socket
 	socket, err := director.RunFile(".sock")
 	clitest.Equal(t, "socket", nil, err)
+
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/marks") {
 			fmt.Fprint(w, "[]")
@@ -29,8 +31,10 @@ func TestResults(t *testing.T) {
 			fmt.Fprint(w, "{}")
 		}
 	})}
+
 	go server.Serve(listener) //nolint:errcheck // it ends with Close
 	defer server.Close()
+
 	for line, want := range map[string]string{
 		"bfd":              "0 The configuration has no bfd_instance\n",
 		"bfd --json":       "0 null\n",
@@ -42,6 +46,7 @@ func TestResults(t *testing.T) {
 		status, stdout, stderr := runDrover(strings.Fields(line)...)
 		clitest.Equal(t, line, want, fmt.Sprint(status, " ", stdout, stderr))
 	}
+
 	clitest.Equal(t, "remove the socket", nil, os.Remove(socket))
 	for _, line := range []string{"bfd --json", "bgp drain", "config history"} {
 		status, stdout, _ := runDrover(strings.Fields(line)...)

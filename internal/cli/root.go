@@ -17,6 +17,7 @@ func newRootCommandCommand(env *ui.Env) *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+
 	root.SetVersionTemplate("drover {{.Version}}\n")
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
@@ -24,6 +25,7 @@ func newRootCommandCommand(env *ui.Env) *cobra.Command {
 	addCommands(root, env)
 	help.Install(root)
 	completion.Install(root)
+
 	return root
 }
 

@@ -40,22 +40,28 @@ func Run(env *ui.Env, args []string) int {
 	if status, ok := runByName(env, args); ok {
 		return status
 	}
+
 	if errTimeZone != nil {
 		fmt.Fprintf(env.Stderr, "warning: %v\n", errTimeZone)
 	}
+
 	root := newRootCommandCommand(env)
 	args = splitPasted(root, args[1:])
 	if len(args) > 0 && args[0] != "ipvsadm" && args[0] != "lock" && !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // ipvsadm warns itself; lock passes its arguments on
 		input.WarnOfArguments(env.Stderr, "drover", args)
 	}
+
 	root.SetArgs(args)
+
 	cmd, err := root.ExecuteC()
 	if err == nil {
 		return 0
 	}
+
 	status := 1
 	if e, ok := errors.AsType[*exit.Error](err); ok {
-		status, err = e.Status, e.Err
+		status = e.Status
+		err = e.Err
 	}
 	if err != nil && cmd.CommandPath() == "drover status" && statuscmd.WantsNagios(args) {
 		return statuscmd.PrintNagiosUnknown(env.Stdout, withAdvice(cmd, err, os.Geteuid() == 0))
@@ -63,5 +69,6 @@ func Run(env *ui.Env, args []string) int {
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "drover: %s\n", input.ClipLines(withAdvice(cmd, err, os.Geteuid() == 0).Error()))
 	}
+
 	return status
 }

@@ -19,15 +19,20 @@ import (
 // fakeDirector makes a new run folder, and has a director there answer with a verdict. With nil, no director runs.
 func fakeDirector(t *testing.T, v *status.Verdict) {
 	t.Helper()
+
 	folder, err := os.MkdirTemp("", "run") // short, for the socket
 	must.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
-	if t.Setenv("DROVER_RUN", folder); v == nil {
+
+	t.Setenv("DROVER_RUN", folder)
+	if v == nil {
 		return
 	}
+
 	socket, err := director.RunFile(".sock")
 	must.NoError(t, err)
 	must.NoError(t, os.MkdirAll(filepath.Dir(socket), 0o700))
+
 	l, err := net.Listen("unix", socket)
 	must.NoError(t, err)
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -55,11 +60,14 @@ func TestStatusForMonitors(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			fakeDirector(t, test.verdict)
+
 			for line, want := range map[string]int{"": test.plain, "--nagios=false": test.plain, "--check": test.check, "--check --json": test.check} {
-				if got, stdout, stderr := runDrover(strings.Fields("status " + line)...); got != want || stdout+stderr == "" {
+				got, stdout, stderr := runDrover(strings.Fields("status " + line)...)
+				if got != want || stdout+stderr == "" {
 					t.Errorf("%q: status %d, want %d:\n%s%s", line, got, want, stdout, stderr)
 				}
 			}
+
 			got, stdout, stderr := runDrover("status", "--nagios")
 			if test.verdict == nil {
 				stdout = strings.Split(stdout, ";")[0] + "\n" // without the advice
@@ -73,12 +81,14 @@ func TestStatusForMonitors(t *testing.T) {
 
 func TestWrongUsageIsUnknownToNagios(t *testing.T) {
 	fakeDirector(t, &status.Verdict{Level: status.OK})
+
 	for _, line := range []string{"--wrong --nagios", "--nagios extra", "--nagios=maybe", "--nagios --json", "--nagios --check"} {
 		got, stdout, stderr := runDrover(strings.Fields("status " + line)...)
 		if got != 3 || !strings.HasPrefix(stdout, "DROVER UNKNOWN: ") || strings.Count(stdout, "\n") != 1 || stderr != "" {
 			t.Errorf("%s: status %d, %q, %q", line, got, stdout, stderr)
 		}
 	}
+
 	if got, stdout, _ := runDrover("version", "--nagios"); got != 2 || stdout != "" {
 		t.Errorf("another command: status %d, %q", got, stdout)
 	}

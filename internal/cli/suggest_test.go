@@ -45,6 +45,7 @@ func TestFileAsArgument(t *testing.T) {
 	if err := os.WriteFile(file, []byte("nonsense\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, verb := range []string{"check", "show", "format"} {
 		clitest.Equal(t, verb, fmt.Sprint(runDrover("config", verb, "-f", file)), fmt.Sprint(runDrover("config", verb, file)))
 		status, _, _ := runDrover("config", verb, "-f", file, file)

@@ -18,15 +18,20 @@ func TestDurationOptions(t *testing.T) {
 			if f.Value.Type() != "duration" {
 				return
 			}
-			if seen++; f.Value.Set("1w1d") != nil || f.Value.String() != "192h0m0s" {
+
+			seen++
+			if f.Value.Set("1w1d") != nil || f.Value.String() != "192h0m0s" {
 				t.Errorf("%s --%s does not take 1w1d: define it with units.Duration", cmd.CommandPath(), f.Name)
 			}
 		})
+
 		for _, sub := range cmd.Commands() {
 			visit(sub)
 		}
 	}
-	if visit(newRootCommandCommand(ui.SystemEnv())); seen < 10 {
+
+	visit(newRootCommandCommand(ui.SystemEnv()))
+	if seen < 10 {
 		t.Errorf("found only %d options with a duration", seen)
 	}
 }

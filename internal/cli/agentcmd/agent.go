@@ -74,6 +74,7 @@ configuration that can't be read.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runAgent(cmd.Context(), env, &f) },
 	}
+
 	flags := cmd.Flags()
 	flags.StringVarP(&f.file, "use-file", "f", conffile.Agent, "configuration file")
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
@@ -82,6 +83,7 @@ configuration that can't be read.`,
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
 	flags.BoolVar(&f.clear, "clear", false, "remove the VIPs and settings that a stopped agent has left, and exit")
 	cmd.AddCommand(newStatusCommand(env), newLogsCommand(env), newReloadCommand(env), newDrainCommand(env), newCheckCommand(env), newKeywordsCommand(env))
+
 	return cmd
 }
 
@@ -92,36 +94,50 @@ func runAgent(ctx context.Context, env *ui.Env, f *agentFlags) error {
 	if f.state == "" {
 		f.state = local.AgentStateFolder
 	}
+
 	logger, closeLog := daemonlog.Open(env, daemonlog.Options{Console: f.console, Detail: f.detail})
 	defer closeLog()
+
 	supervisor := daemon.NewSupervisor(env.Getenv)
 	if _, err := os.Stat(f.file); err != nil && !f.clear {
 		return &exit.Error{Status: 2, Err: fmt.Errorf("%w: expected the configuration of this real server", err)}
 	}
+
 	d, err := daemon.New(daemon.Options{
-		Kinds: Kinds(), File: f.file, Config: syntax.Options{ID: f.id}, State: f.state, Log: logger, Supervisor: supervisor,
+		Kinds:      Kinds(),
+		File:       f.file,
+		Config:     syntax.Options{ID: f.id},
+		State:      f.state,
+		Log:        logger,
+		Supervisor: supervisor,
 	})
 	if err != nil {
 		return err
 	}
+
 	l, err := listenAgent()
 	if err != nil {
 		return err
 	}
 	defer l.Close()
+
 	if f.clear { // we hold the socket, so no agent is running
 		return d.Clear()
 	}
+
 	ctx, stop := untilStopped(ctx)
 	defer stop()
+
 	go func() {
 		if err := control.Serve(ctx, l, d.Handler()); err != nil && ctx.Err() == nil {
 			logger.Error("the API has stopped: drover commands can't reach the agent until it is restarted", "error", err)
 		}
 	}()
+
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, unix.SIGHUP)
 	defer signal.Stop(hangups)
+
 	go func() {
 		for {
 			select {
@@ -134,9 +150,11 @@ func runAgent(ctx context.Context, env *ui.Env, f *agentFlags) error {
 			}
 		}
 	}()
+
 	if err := d.Run(ctx); err != nil {
 		return &exit.Error{Status: 2, Err: err}
 	}
+
 	return nil
 }
 
@@ -146,9 +164,11 @@ func listenAgent() (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(socket), 0o755); err != nil {
 		return nil, err
 	}
+
 	l, err := control.Listen(socket)
 	if errors.Is(err, control.ErrRunning) {
 		return nil, errors.New("an agent is already running in this network namespace")
@@ -156,6 +176,7 @@ func listenAgent() (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return l, os.Chmod(socket, 0o660)
 }
 

@@ -16,23 +16,27 @@ import (
 // awayTimeout bounds the wait for the cluster, so that a lost quorum does not hold up a shutdown.
 const awayTimeout = 3 * time.Second
 
-// markAway reports to the directors' discover blocks that this server is away (PUT) or back (DELETE). Without an offer, nothing
-// happens.
+// markAway reports to the directors' discover blocks that this server is away (PUT) or back
+// (DELETE). Without an offer, nothing happens.
 func markAway(ctx context.Context, method string) error {
 	client, err := local.Agent()
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, awayTimeout)
 	defer cancel()
+
 	var s daemon.Snapshot
 	err = client.Do(ctx, "GET", "/v1/status", nil, &s)
 	if !slices.ContainsFunc(s.Parts, func(p daemon.PartStatus) bool { return p.Name == "offer" && p.State != "off" }) {
 		return err
 	}
+
 	if err := client.Call(ctx, method+" /v1/offer/away", control.None{}, &offer.Status{}); err != nil {
 		return fmt.Errorf("the directors' lists don't show it yet: %w", err)
 	}
+
 	return nil
 }
 

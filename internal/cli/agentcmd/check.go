@@ -31,6 +31,7 @@ read; 5 for any error.`,
 			if err != nil {
 				return &exit.Error{Status: config.StatusUnreadable, Err: err}
 			}
+
 			findings = append(findings, setuidFindings(file, id)...)
 			p := ui.NewPrinter(env)
 			for _, f := range findings {
@@ -38,20 +39,25 @@ read; 5 for any error.`,
 					return err
 				}
 			}
+
 			wrong := len(keyword.Errors(findings))
 			summary := human.Count(len(parts), "part") + ", " + human.Count(wrong, "error")
 			if wrong < len(findings) {
 				summary += ", " + human.Count(len(findings)-wrong, "warning")
 			}
+
 			if err := p.Printf("%s: %s\n", file, summary); err != nil {
 				return err
 			}
+
 			if wrong > 0 {
 				return &exit.Error{Status: config.StatusFindings}
 			}
+
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", conffile.Agent, "configuration file")
 	cmd.Flags().StringVarP(&id, "config-id", "i", "", "also read the lines that begin with @ID")
 	return cmd
@@ -61,8 +67,15 @@ read; 5 for any error.`,
 func setuidFindings(file, id string) (findings []syntax.Finding) {
 	c, _ := daemon.Settings[filesync.Config](filesync.Kind(), file, syntax.Options{ID: id}) // after an error it has no trees
 	for _, warning := range c.SetuidWarnings() {
-		findings = append(findings, syntax.Finding{At: syntax.Position{File: file, Line: 1}, Severity: syntax.Warning, Keyword: "files", Reason: warning, Advice: true})
+		findings = append(findings, syntax.Finding{
+			At:       syntax.Position{File: file, Line: 1},
+			Severity: syntax.Warning,
+			Keyword:  "files",
+			Reason:   warning,
+			Advice:   true,
+		})
 	}
+
 	return findings
 }
 

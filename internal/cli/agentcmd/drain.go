@@ -42,29 +42,37 @@ Exit status: 0 if the server is drained, 1 if it is not.`,
 				warnIfFailed(env, markAway(cmd.Context(), "DELETE"))
 				return ui.NewPrinter(env).Printf("This server no longer asks to be drained.\n")
 			}
+
 			if keepRoles {
 				return drainInPlace(cmd.Context(), env)
 			}
+
 			move, stays := stepDown(cmd.Context())
 			if move.Changed {
 				_ = ui.NewPrinter(env).Printf("%s is the database's primary now.\n", move.To) // the drain matters more
 			}
+
 			reportHandOver(cmd.Context(), env)
+
 			s, err := local.CallDrain(cmd.Context(), "POST")
 			if s.Leaving {
 				warnIfFailed(env, markAway(cmd.Context(), "PUT"))
 			}
+
 			if err := cmp.Or(stays, err); err != nil {
 				return err
 			}
+
 			if err := s.Err(); err != nil && s.Leaving {
 				return fmt.Errorf("%w; the request stands until drover agent drain --cancel", err)
 			} else if err != nil {
 				return err
 			}
+
 			return ui.NewPrinter(env).Printf("This server is drained. To serve again: drover agent drain --cancel\n")
 		},
 	}
+
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "take new connections again")
 	cmd.Flags().BoolVar(&keepRoles, "keep-roles", false, "stay the database's primary and the trees' origin")
 	return cmd
@@ -75,10 +83,12 @@ func drainInPlace(ctx context.Context, env *ui.Env) error {
 	if err != nil {
 		return err
 	}
+
 	var s report.DrainStatus
 	if err := client.Call(ctx, "POST /v1/drain", report.DrainRequest{KeepRoles: true}, &s); err != nil {
 		return err
 	}
+
 	p := ui.NewPrinter(env)
 	for _, d := range s.Directors {
 		if d.Drain != nil && len(d.Drain.Kept) > 0 {
@@ -86,19 +96,22 @@ func drainInPlace(ctx context.Context, env *ui.Env) error {
 			d.Drain.Kept = nil
 		}
 	}
+
 	if err := s.Err(); err != nil {
 		return fmt.Errorf("%w; to serve again: drover agent drain --cancel", err)
 	}
+
 	return p.Printf("The drain is in force. To serve again: drover agent drain --cancel\n")
 }
 
-// untilStopped returns a context that ends at SIGINT. At SIGTERM it first asks the directors to drain this server, and ends
-// after the drain. The agent's parts keep running meanwhile.
+// untilStopped returns a context that ends at SIGINT. At SIGTERM it first asks the directors to
+// drain this server, and ends after the drain. The agent's parts keep running meanwhile.
 func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT)
 	ctx, end := context.WithCancel(ctx)
 	terms := make(chan os.Signal, 1)
 	signal.Notify(terms, unix.SIGTERM)
+
 	go func() {
 		select {
 		case <-terms:
@@ -110,6 +123,7 @@ func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 		case <-ctx.Done():
 		}
 	}()
+
 	return ctx, func() {
 		signal.Stop(terms)
 		end()

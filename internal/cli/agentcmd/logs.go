@@ -30,6 +30,7 @@ func newLogsCommand(env *ui.Env) *cobra.Command {
 			return agentLogs(ctx, env, follow, asJSON)
 		},
 	}
+
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print each event as a line of JSON")
 	return cmd
@@ -40,17 +41,20 @@ func agentLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+
 	p := ui.NewPrinter(env)
 	var seq uint64
 	for first := true; first || follow; first = false {
 		var events []daemon.Event
 		err := client.Do(ctx, "GET", fmt.Sprintf("/v1/events?after=%d&wait=%t", seq, !first), nil, &events)
+
 		if ctx.Err() != nil {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
+
 		for _, e := range events {
 			seq = e.Seq
 			if asJSON {
@@ -63,5 +67,6 @@ func agentLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
 			}
 		}
 	}
+
 	return nil
 }

@@ -24,15 +24,19 @@ exit status is 1.`,
 			if err != nil {
 				return err
 			}
+
 			if err := client.Do(cmd.Context(), "POST", "/v1/reload", nil, nil); err != nil {
 				return err
 			}
+
 			p := ui.NewPrinter(env)
 			var s daemon.Snapshot
 			_ = client.Do(cmd.Context(), "GET", "/v1/status", nil, &s) // the reload has succeeded, and the log has the warnings too
+
 			if err := drawAgentWarnings(p, &s); err != nil {
 				return err
 			}
+
 			return p.Printf("The configuration is in force.\n")
 		},
 	}

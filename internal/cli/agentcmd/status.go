@@ -25,6 +25,7 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				var raw json.RawMessage
 				if err := client.Do(cmd.Context(), "GET", "/v1/status", nil, &raw); err != nil {
@@ -32,13 +33,16 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 				}
 				return ui.WriteJSON(env.Stdout, raw)
 			}
+
 			var s daemon.Snapshot
 			if err := client.Do(cmd.Context(), "GET", "/v1/status", nil, &s); err != nil {
 				return err
 			}
+
 			return drawAgent(ui.NewPrinter(env), &s)
 		},
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -48,14 +52,17 @@ func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
 	if err := p.Printf("Agent: %s, up %s\n", s.Config, human.Duration(time.Since(s.Started))); err != nil {
 		return err
 	}
+
 	for _, f := range s.Findings {
 		if err := p.Printf("%s\n", p.Styled(ui.Red, f)); err != nil {
 			return err
 		}
 	}
+
 	if err := drawAgentWarnings(p, s); err != nil {
 		return err
 	}
+
 	rows := [][]ui.Cell{ui.Header("part", "state", "since")}
 	for _, part := range s.Parts {
 		since := ""
@@ -64,12 +71,15 @@ func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
 		}
 		rows = append(rows, []ui.Cell{{Text: part.Name}, {Text: part.State, Style: partStyles[part.State]}, {Text: since}})
 	}
+
 	if err := p.Printf("\n"); err != nil {
 		return err
 	}
+
 	if err := p.Table(rows); err != nil {
 		return err
 	}
+
 	for _, part := range s.Parts {
 		if part.Error != "" {
 			if err := p.Printf("\n%s: %s\n", part.Name, p.Styled(ui.Red, part.Error)); err != nil {
@@ -77,6 +87,7 @@ func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
 			}
 		}
 	}
+
 	return nil
 }
 

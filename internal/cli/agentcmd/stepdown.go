@@ -20,11 +20,13 @@ func handOverTrees(ctx context.Context) (outcomes []filesync.Outcome, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	var s filesync.Status
 	err = client.Do(ctx, "GET", "/v1/files", nil, &s)
 	if slices.ContainsFunc(s.Trees, func(t filesync.TreeStatus) bool { return t.Failover && t.Origin == s.Name }) {
 		err = client.Call(ctx, "POST /v1/files/step-down", control.None{}, &outcomes)
 	}
+
 	return outcomes, err
 }
 
@@ -40,14 +42,17 @@ func reportHandOver(ctx context.Context, env *ui.Env) {
 	}
 }
 
-// stepDown asks this machine's agent to move the database's primary away. An agent without a mariadb block does nothing.
+// stepDown asks this machine's agent to move the database's primary away. An agent without a
+// mariadb block does nothing.
 func stepDown(ctx context.Context) (move mariadb.Move, err error) {
 	client, err := local.Agent()
 	if err == nil {
 		err = client.Call(ctx, "POST /v1/mariadb/step-down", control.None{}, &move)
 	}
+
 	if e, ok := errors.AsType[*control.Error](err); ok && e.Status == http.StatusNotFound {
 		return move, nil
 	}
+
 	return move, err
 }

@@ -50,13 +50,16 @@ usage or a wrong configuration.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.PersistentFlags().StringVarP(&f.file, "file", "f", "", "configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
 	cmd.PersistentFlags().StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @`ID`")
+
 	for _, sub := range []*cobra.Command{newRunCommand(f), newListCommand(f), newStatusCommand(f), newVerifyCommand(f), newRestoreCommand(f), newPruneCommand(f)} {
 		sub.Flags().StringVar(&f.state, "state", "", "the agent's state `FOLDER` (default: the running agent's, or "+local.AgentStateFolder+")")
 		ui.WithJSONFlag(sub, &f.json)
 		cmd.AddCommand(sub)
 	}
+
 	cmd.AddCommand(newScriptCommand(f), newServeCommand(env), newAppendOnlyCommand(env), newRewindCommand(env))
 	return cmd
 }
@@ -68,10 +71,12 @@ func (f *backupFlags) addIdentity(cmd *cobra.Command) {
 // settings returns the backup block of drover.conf.
 func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
 	f.loadAgentState(ctx)
+
 	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, conffile.Agent), syntax.Options{ID: f.id}, conffile.WarnTo(f.env))
 	if err != nil {
 		return c, &exit.Error{Status: 2, Err: err}
 	}
+
 	c.Identity = cmp.Or(f.identity, c.Identity)
 	return c, nil
 }
@@ -82,6 +87,7 @@ func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
 func (f *backupFlags) loadAgentState(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+
 	var s struct {
 		Config string
 		Parts  []struct {
@@ -89,25 +95,31 @@ func (f *backupFlags) loadAgentState(ctx context.Context) {
 			Status json.RawMessage
 		}
 	}
+
 	client, err := local.Agent()
 	if err != nil || client.Do(ctx, "GET", "/v1/status", nil, &s) != nil {
 		return
 	}
+
 	for _, part := range s.Parts {
 		if part.Name == "files" && json.Unmarshal(part.Status, &f.files) != nil {
 			f.files = nil
 		}
+
 		var state backup.PartState
 		if part.Name != "backup" || json.Unmarshal(part.Status, &state) != nil {
 			continue
 		}
+
 		for _, path := range []*string{&s.Config, &state.State} {
 			if !filepath.IsAbs(*path) {
 				*path = filepath.Join(state.Folder, *path)
 			}
 		}
+
 		if f.file == "" || absolutePath(f.file) == absolutePath(s.Config) {
-			f.file, f.agent = s.Config, &state
+			f.file = s.Config
+			f.agent = &state
 		}
 	}
 }
@@ -132,27 +144,37 @@ func (f *backupFlags) stateFolder() string {
 func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Context, *backup.Site) (R, error), draw func(*backupReport, R)) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
+
 	context.AfterFunc(ctx, stop) // a second Ctrl-C does not wait for the clean-up
+
 	c, err := f.settings(ctx)
 	if err != nil {
 		return err
 	}
+
 	site, err := backup.Open(ctx, c, f.stateFolder())
 	if err != nil {
 		return err
 	}
 	defer site.Close()
-	site.Trees, site.AdminPort = f.trees, f.adminPort
+
+	site.Trees = f.trees
+	site.AdminPort = f.adminPort
 	line := ui.NewProgressLine(f.env)
 	site.Meter = progress.NewMeter(line.Show)
+
 	result, err := job(ctx, site)
-	if line.Clear(); err != nil && ctx.Err() != nil {
+	line.Clear()
+	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted")
 	} else if err != nil {
 		return errors.New(backupText(err.Error()))
 	}
+
 	report := newBackupReport(f.env)
-	if draw(report, result); f.json {
+	draw(report, result)
+
+	if f.json {
 		err = ui.WriteJSON(f.env.Stdout, result)
 	} else {
 		_, err = report.text.WriteTo(f.env.Stdout)
@@ -160,6 +182,7 @@ func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Conte
 	if err == nil && report.failed {
 		return &exit.Error{Status: 1}
 	}
+
 	return err
 }
 
@@ -173,6 +196,7 @@ func backupArgument(what string, into *string) cobra.PositionalArgs {
 		if len(args) == 1 {
 			*into = args[0]
 		}
+
 		return nil
 	}
 }

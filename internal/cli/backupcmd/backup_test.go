@@ -12,6 +12,7 @@ import (
 
 func TestBackupStatus(t *testing.T) {
 	t.Parallel()
+
 	at := func(day, hour int) time.Time { return time.Date(2026, 12, day, hour, 0, 0, 0, time.Local) }
 	r := newBackupReport(&ui.Env{})
 	drawBackupStatus(r, backup.PartState{
@@ -22,6 +23,7 @@ func TestBackupStatus(t *testing.T) {
 		},
 		Problems: map[string]string{"binlog": "one\ntwo\x1b[2J"},
 	}, at(24, 14))
+
 	want := `repository:          /backups
 backups:             5, 3 GiB
 last backup:         today 03:00, incremental, 41 s
@@ -30,6 +32,7 @@ restore --to:        2026-12-20 03:00:00 to 2026-12-24 14:00:00
 next backup:         Friday 03:00, incremental, on web2 (fresh replica)
 binlog failed:       one; two?[2J
 `
+
 	if diff := cmp.Diff(want, r.text.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

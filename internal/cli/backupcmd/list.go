@@ -45,23 +45,30 @@ func drawBackupList(r *backupReport, all []*catalog.Backup) {
 		r.line(ui.Plain, "There are no backups yet. Take one with drover backup run.")
 		return
 	}
+
 	rows := [][]ui.Cell{ui.Header("id", "taken", "size", "state", "server")}
 	rows[0][2].Right = true
+
 	var problems []string
 	for _, b := range all {
 		server, _, _ := strings.Cut(backupText(b.Server), ".")
 		row := []ui.Cell{{Text: b.ID}, {Text: backupTime(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, backupState(b), {Text: server}}
 		if b.Unreadable != nil {
-			row[1], row[2] = ui.Cell{}, ui.Cell{}
+			row[1] = ui.Cell{}
+			row[2] = ui.Cell{}
 		}
-		if rows = append(rows, row); !b.Valid() {
+
+		rows = append(rows, row)
+		if !b.Valid() {
 			problems = append(problems, b.Problem)
 		}
 	}
+
 	r.table(rows)
 	for _, problem := range slices.Compact(problems) {
 		r.line(ui.Red, "%s", problem)
 	}
+
 	r.lacks(all[len(all)-1].Missing().Lines())
 }
 
@@ -78,5 +85,6 @@ func backupState(b *catalog.Backup) ui.Cell {
 	case !b.Check.Hashed.IsZero():
 		return ui.Cell{Text: "hashed"}
 	}
+
 	return ui.Cell{Text: "new"}
 }

@@ -20,30 +20,39 @@ func newPruneCommand(f *backupFlags) *cobra.Command {
 backup stands on it. Every backup run ends with this.`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Pruned, error) { return s.Prune(ctx, dry) },
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Pruned, error) {
+				return s.Prune(ctx, dry)
+			},
 				func(r *backupReport, p *backup.Pruned) { drawBackupPruned(r, p, dry) })
 		},
 	}
+
 	cmd.Flags().BoolVarP(&dry, "dry-run", "n", false, "only show what would be removed")
 	return cmd
 }
 
 func drawBackupPruned(r *backupReport, p *backup.Pruned, dry bool) {
-	verb, gone := "removed", len(p.Unfinished)
+	verb := "removed"
+	gone := len(p.Unfinished)
+
 	if dry {
 		verb = "would remove"
 	}
+
 	var rows [][]ui.Cell
 	for _, v := range p.Backups {
 		verdict := ui.Cell{Text: "kept: " + v.Keep}
 		if v.Keep == "" {
-			verdict, gone = ui.Cell{Text: verb, Style: ui.Yellow}, gone+1
+			verdict = ui.Cell{Text: verb, Style: ui.Yellow}
+			gone = gone + 1
 		}
 		rows = append(rows, []ui.Cell{{Text: v.ID}, {Text: human.Bytes(uint64(v.Size)), Right: true}, verdict})
 	}
+
 	for _, id := range p.Unfinished {
 		rows = append(rows, []ui.Cell{{Text: id}, {}, {Text: verb + " (unfinished)", Style: ui.Yellow}})
 	}
+
 	r.table(rows)
 	r.line(ui.Plain, "%s %s and %s", verb, human.Count(gone, "backup"), human.Count(len(p.Logs), "binary log"))
 }

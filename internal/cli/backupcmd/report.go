@@ -42,6 +42,7 @@ func (r *backupReport) remarks(notes, problems []string) {
 	for _, note := range notes {
 		r.line(ui.Yellow, "note: %s", note)
 	}
+
 	for _, problem := range problems {
 		r.failed = true
 		r.line(ui.Red, "error: %s", problem)
@@ -71,11 +72,13 @@ func backupTime(t time.Time) string { return walltime.Format(t) }
 
 // backupDay returns "today", the weekday if that is unambiguous, or the date.
 func backupDay(t, now time.Time) string {
-	switch t = t.In(now.Location()); {
+	t = t.In(now.Location())
+	switch {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
 		return "today"
 	case now.Sub(t).Abs() < 7*24*time.Hour && t.Weekday() != now.Weekday():
 		return t.Weekday().String()
 	}
+
 	return t.Format(time.DateOnly)
 }

@@ -45,15 +45,18 @@ what the backup lacks.`,
 			if err := completeBackupRequest(&q, to, all); err != nil {
 				return err
 			}
+
 			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (backup.Restored, error) {
 				result, err := s.Restore(ctx, q)
 				if err != nil && len(result.Items) > 0 {
-					result.Problems, err = append(result.Problems, "the rest was not restored: "+err.Error()), nil
+					result.Problems = append(result.Problems, "the rest was not restored: "+err.Error())
+					err = nil
 				}
 				return result, err
 			}, func(r *backupReport, result backup.Restored) { drawBackupRestored(r, result, q.DryRun) })
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.BoolVar(&all, "all", false, "restore all folders and databases")
 	flags.BoolVar(&q.Databases, "mariadb", false, "restore all databases, and no files")
@@ -66,6 +69,7 @@ what the backup lacks.`,
 	flags.BoolVar(&q.Beside, "beside", false, "leave a copy in a new database or folder, and replace nothing")
 	flags.BoolVarP(&q.DryRun, "dry-run", "n", false, "only show what would be restored")
 	f.addIdentity(cmd)
+
 	return cmd
 }
 
@@ -91,21 +95,25 @@ func splitTableName(name string) (database, table string) {
 	if parts == nil {
 		return name, ""
 	}
+
 	unquote := func(part string) string {
 		if len(part) < 2 || part[0] != '`' || part[len(part)-1] != '`' {
 			return part
 		}
 		return strings.ReplaceAll(part[1:len(part)-1], "``", "`")
 	}
+
 	return unquote(parts[1]), unquote(parts[2])
 }
 
 func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
 	if name := q.Table; name != "" && q.Database == "" {
-		if q.Database, q.Table = splitTableName(name); q.Database == "" || q.Table == "" {
+		q.Database, q.Table = splitTableName(name)
+		if q.Database == "" || q.Table == "" {
 			return usage.Errorf("--table %q: expected DB.TABLE, such as shop.orders", name)
 		}
 	}
+
 	switch some := q.Folder != "" || q.Database != "" || q.Databases; {
 	case q.Databases && q.Database != "":
 		return usage.Errorf("--mariadb does not go with --database or --table")
@@ -116,14 +124,19 @@ func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
 	case !all && !some && q.Into == "":
 		return usage.Errorf("say what to restore: --all, --folder, --mariadb, --database or --table")
 	}
-	q.Folder, q.Into, q.End = absolutePath(q.Folder), absolutePath(q.Into), to == "end"
+
+	q.Folder = absolutePath(q.Folder)
+	q.Into = absolutePath(q.Into)
+	q.End = to == "end"
 	if to != "" && !q.End {
-		if q.To, err = walltime.ParsePast(to, time.Now()); errors.Is(err, walltime.ErrForm) {
+		q.To, err = walltime.ParsePast(to, time.Now())
+		if errors.Is(err, walltime.ErrForm) {
 			return usage.Errorf("--to %v, or end", err)
 		} else if err != nil {
 			return usage.Errorf("--to %v", err)
 		}
 	}
+
 	return nil
 }
 
@@ -133,20 +146,28 @@ func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
 	} else {
 		r.line(ui.Bold, "Restored from %s in %s", result.ID, backupTook(result.Seconds))
 	}
-	if r.compared(result.Compared); result.Transactions > 0 {
+
+	r.compared(result.Compared)
+	if result.Transactions > 0 {
 		r.line(ui.Plain, "  replayed: %s", human.Count(result.Transactions, "transaction"))
 	}
+
 	for _, item := range result.Items {
-		if r.line(ui.Green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time)); item.Aside != "" {
+		r.line(ui.Green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time))
+		if item.Aside != "" {
 			r.line(ui.Plain, "  the old one is kept in %s", item.Aside)
 		}
+
 		if rows := item.Rows; rows != nil {
-			r.line(ui.Plain, "  this copy has %s, the live %s has %d", human.Count(int(rows.Copy), "row"), item.Kind, rows.Live)
+			r.line(ui.Plain, "  this copy has %s, the live %s has %d",
+				human.Count(int(rows.Copy), "row"), item.Kind, rows.Live)
 		}
 	}
+
 	for _, t := range result.Nested {
 		r.line(ui.Yellow, "note: this also rolls back the synced tree %s in %s", t.Name, t.Path)
 	}
+
 	r.lacks(result.Lacks)
 	r.remarks(result.Notes, result.Problems)
 }

@@ -4,6 +4,7 @@ import "testing"
 
 func TestSplitTableName(t *testing.T) {
 	t.Parallel()
+
 	for name, want := range map[string][2]string{
 		"orders":              {"orders", ""},
 		"shop.a.b":            {"shop", "a.b"},

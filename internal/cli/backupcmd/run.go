@@ -36,6 +36,7 @@ incomplete backup never expires a complete one.`,
 			if !slices.Contains(catalog.Kinds, catalog.Kind(kind)) {
 				return usage.Errorf("%q: expected full, differential or incremental", kind)
 			}
+
 			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Made, error) {
 				if accept {
 					return s.Accept(ctx, catalog.Kind(kind))
@@ -44,6 +45,7 @@ incomplete backup never expires a complete one.`,
 			}, drawBackupMade)
 		},
 	}
+
 	cmd.Flags().BoolVar(&accept, "accept", false, "the site has shrunk, or lost a mount, on purpose")
 	return cmd
 }
@@ -68,5 +70,6 @@ func drawBackupMade(r *backupReport, m *backup.Made) {
 	if m.WhyFull != "" {
 		r.line(ui.Yellow, "note: this is a full backup, because %s", m.WhyFull)
 	}
+
 	r.remarks(slices.Concat(m.Notes, m.Warnings), m.Problems)
 }

@@ -27,8 +27,10 @@ without Drover. Keep a copy beside your backups: it holds no secret.`,
 				return err
 			}
 			if c.Repository.Scheme != "" {
-				fmt.Fprintf(f.env.Stderr, "drover: the script needs a folder: mount or copy %s to %s\n", c.Repository, shell.Folder)
+				fmt.Fprintf(f.env.Stderr, "drover: the script needs a folder: mount or copy %s to %s\n",
+					c.Repository, shell.Folder)
 			}
+
 			_, err = io.WriteString(f.env.Stdout, shell.Script(c))
 			return err
 		},

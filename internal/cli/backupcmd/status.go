@@ -22,7 +22,8 @@ func newStatusCommand(f *backupFlags) *cobra.Command {
 		Args:  usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (state backup.PartState, err error) {
-				if state.State = f.stateFolder(); f.agent != nil {
+				state.State = f.stateFolder()
+				if f.agent != nil {
 					state = *f.agent
 				}
 				state.BackupStatus, err = s.Status(ctx)
@@ -37,25 +38,31 @@ func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
 	at := func(t time.Time) string { return backupDay(t, now) + t.In(now.Location()).Format(" 15:04") }
 	field(ui.Plain, "repository", s.Repository)
 	field(ui.Plain, "backups", human.Number(uint64(s.Backups))+", "+human.Bytes(uint64(s.Bytes)))
+
 	if s.Broken > 0 {
 		field(ui.Red, "broken", human.Number(uint64(s.Broken))+": see drover backup list")
 	}
+
 	if s.Last == nil {
 		field(ui.Yellow, "last backup", "never")
 	} else {
 		field(ui.Plain, "last backup", at(s.Last.Time)+", "+string(s.Last.Kind)+", "+backupTook(s.Last.Seconds))
 	}
+
 	if b := s.Incomplete; b != nil {
 		field(ui.Red, "incomplete backup", at(b.Time)+": "+strings.Join(b.Lacks, "; "))
 	}
+
 	if s.Proven == nil {
 		field(ui.Yellow, "last proven restore", "never: run drover backup verify")
 	} else {
 		field(ui.Plain, "last proven restore", backupDay(s.Proven.Time, now)+", "+backupTook(s.Proven.Seconds))
 	}
+
 	if !s.From.IsZero() {
 		field(ui.Plain, "restore --to", backupTime(s.From)+" to "+backupTime(s.Until))
 	}
+
 	switch {
 	case s.Next == nil:
 		field(ui.Yellow, "next backup", "none is scheduled")
@@ -64,9 +71,11 @@ func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
 	default:
 		field(ui.Plain, "next backup", at(s.Next.Time)+", "+string(s.Next.Kind)+", on "+s.Servers[0].Name+" ("+string(s.Servers[0].Role)+")")
 	}
+
 	if s.Progress != nil {
 		field(ui.Plain, s.Running+" running", ui.ProgressText(*s.Progress))
 	}
+
 	for _, task := range slices.Sorted(maps.Keys(s.Problems)) {
 		field(ui.Red, task+" failed", s.Problems[task])
 	}

@@ -31,6 +31,7 @@ key's line in authorized_keys begins with:
 			if len(args) != 1 || args[0] == "" {
 				return usage.Errorf("expected the repository's folder")
 			}
+
 			return backup.Serve(cmd.Context(), absolutePath(args[0]), struct {
 				io.ReadCloser
 				io.Writer
@@ -50,16 +51,19 @@ prunes instead, and keeps all that it takes to go back DAYS, such as 30d.`,
 			if len(args) < 1 || len(args) > 2 || args[0] == "" {
 				return usage.Errorf("expected the repository's folder, and maybe days such as 30d, or off")
 			}
+
 			f, err := served.Open(args[0])
 			if err != nil {
 				return err
 			}
 			defer f.Close()
+
 			if len(args) == 2 {
 				if err := setAppendOnly(f, args[1]); err != nil {
 					return err
 				}
 			}
+
 			return showAppendOnly(env, f, args[0])
 		},
 	}
@@ -82,6 +86,7 @@ func showAppendOnly(env *ui.Env, f *served.Folder, folder string) error {
 	default:
 		fmt.Fprintf(env.Stdout, "%s is append-only, and keeps %s.\n", folder, human.Count(p.Days, "day"))
 	}
+
 	return nil
 }
 
@@ -100,13 +105,16 @@ hard links, so NEW must be on the same file system. FOLDER stays as it is.`,
 			if strings.HasPrefix(absolutePath(into), absolutePath(args[0])+"/") {
 				return usage.Errorf("--into: expected a folder outside the repository")
 			}
+
 			at, err := walltime.ParsePast(to, time.Now())
 			if err != nil {
 				return usage.Errorf("--to %v", err)
 			}
+
 			return rewindRepository(env, args[0], at.Truncate(served.Interval), into)
 		},
 	}
+
 	cmd.Flags().StringVar(&to, "to", "", "a `TIME` before the break-in")
 	cmd.Flags().StringVar(&into, "into", "", "the `NEW` folder")
 	return cmd
@@ -118,6 +126,7 @@ func rewindRepository(env *ui.Env, folder string, at time.Time, into string) err
 		return err
 	}
 	defer f.Close()
+
 	p, err := f.Policy()
 	if err != nil {
 		return err
@@ -125,12 +134,15 @@ func rewindRepository(env *ui.Env, folder string, at time.Time, into string) err
 	if p.Days == 0 {
 		return errors.New(folder + " is not append-only, so it has no history")
 	}
+
 	if err := f.Rewind(at, into); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(env.Stdout, "%s has the files from before %s.\n", into, walltime.Format(at))
 	if at.Before(p.Reach()) {
 		fmt.Fprintf(env.Stdout, "Some may be missing: the history begins at %s.\n", walltime.Format(p.Reach()))
 	}
+
 	return nil
 }

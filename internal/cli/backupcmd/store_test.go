@@ -11,10 +11,12 @@ import (
 
 func TestStoreCommands(t *testing.T) {
 	t.Parallel()
+
 	repository := t.TempDir() + "/site"
 	if err := os.Mkdir(repository, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	const rewind = "rewind @ --to 2020-01-01T12:04:00Z --into "
 	for _, row := range [][2]string{
 		{"serve", "expected the repository's folder"},
@@ -37,9 +39,11 @@ func TestStoreCommands(t *testing.T) {
 	} {
 		var out strings.Builder
 		cmd := Command(&ui.Env{Stdin: strings.NewReader(""), Stdout: &out})
-		cmd.SilenceErrors, cmd.SilenceUsage = true, true
+		cmd.SilenceErrors = true
+		cmd.SilenceUsage = true
 		cmd.SetArgs(strings.Fields(strings.ReplaceAll(row[0], "@", repository)))
-		if fmt.Fprint(&out, cmd.Execute()); !strings.Contains(out.String(), row[1]) {
+		fmt.Fprint(&out, cmd.Execute())
+		if !strings.Contains(out.String(), row[1]) {
 			t.Errorf("%s: got %q, want %q", row[0], &out, row[1])
 		}
 	}

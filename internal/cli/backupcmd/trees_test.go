@@ -13,7 +13,10 @@ import (
 // TestTreesWhileSyncStarts checks that a receiver does not count as fresh before file sync reports its trees.
 func TestTreesWhileSyncStarts(t *testing.T) {
 	tree := filesync.Tree{}
-	tree.Name, tree.Path, tree.Origin = "site", "/srv/www", "web1"
+	tree.Name = "site"
+	tree.Path = "/srv/www"
+	tree.Origin = "web1"
+
 	settings := filesync.Config{Name: "web2", Servers: []filesync.Server{{Name: "web1"}, {Name: "web2"}}, Trees: []filesync.Tree{tree}}
 	got := agentTrees(daemon.Host{
 		Snapshot: func() daemon.Snapshot {
@@ -21,6 +24,7 @@ func TestTreesWhileSyncStarts(t *testing.T) {
 		},
 		Settings: func(string) any { return settings },
 	})
+
 	want := []backup.SyncedTree{{Name: "site", Path: "/srv/www", Origin: "web1", Writers: 1, Unheard: map[string]string{"web1": "file sync is not running"}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("trees (-want +got):\n%s", diff)

@@ -11,7 +11,11 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/usage"
 )
 
-var backupDepths = map[backup.Depth]string{backup.Hashes: "hashes checked", backup.Unpack: "unpacked and prepared", backup.Restore: "restore proven"}
+var backupDepths = map[backup.Depth]string{
+	backup.Hashes:  "hashes checked",
+	backup.Unpack:  "unpacked and prepared",
+	backup.Restore: "restore proven",
+}
 
 func newVerifyCommand(f *backupFlags) *cobra.Command {
 	var id, depth string
@@ -37,6 +41,7 @@ It exits with 1 if a backup fails, or if the newest of them is incomplete.`,
 			}, drawBackupVerified)
 		},
 	}
+
 	cmd.Flags().StringVar(&depth, "depth", string(backup.Restore), "the `DEPTH`: hashes, unpack or restore")
 	f.addIdentity(cmd)
 	return cmd
@@ -49,14 +54,18 @@ func drawBackupVerified(r *backupReport, all []backup.Verified) {
 			r.remarks(v.Notes, []string{v.Problem})
 			continue
 		}
-		if r.failed = r.failed || len(v.Lacks) > 0 && i == len(all)-1; len(v.Lacks) > 0 {
+
+		r.failed = r.failed || len(v.Lacks) > 0 && i == len(all)-1
+		if len(v.Lacks) > 0 {
 			r.line(ui.Yellow, "%s: INCOMPLETE; what it holds passed in %s", v.ID, backupTook(v.Seconds))
 		} else {
 			r.line(ui.Green, "%s: %s in %s", v.ID, backupDepths[v.Depth], backupTook(v.Seconds))
 		}
+
 		if v.Bases+v.Logs > 0 && len(all) == 1 {
 			r.line(ui.Plain, "  read too: %s, %s", human.Count(v.Bases, "base"), human.Count(v.Logs, "binary log"))
 		}
+
 		r.compared(v.Compared)
 		r.lacks(v.Lacks.Reasons())
 		r.remarks(v.Notes, nil)

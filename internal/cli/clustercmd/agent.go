@@ -56,32 +56,42 @@ func (a *clusterAgent) inspect(ctx context.Context) (settings member.Settings, e
 	if a.client, err = local.Agent(); err != nil {
 		return settings, err
 	}
+
 	var s daemon.Snapshot
-	if err = a.client.Do(ctx, "GET", "/v1/status", nil, &s); err != nil && !errors.Is(err, local.ErrNoAgent) {
+	err = a.client.Do(ctx, "GET", "/v1/status", nil, &s)
+	if err != nil && !errors.Is(err, local.ErrNoAgent) {
 		return settings, err
 	}
-	a.running, a.file = err == nil, cmp.Or(a.file, s.Config, conffile.Agent)
+
+	a.running = err == nil
+	a.file = cmp.Or(a.file, s.Config, conffile.Agent)
 	if !a.running && !a.hasUnit() {
 		return settings, fmt.Errorf("no agent is running, and systemd can't start it here: put cluster { } into %s, and start drover agent", a.file)
 	}
 	if a.running && !slices.ContainsFunc(s.Parts, func(p daemon.PartStatus) bool { return p.Name == member.Name }) {
 		return settings, errors.New("the running agent is too old for a cluster: restart it first")
 	}
+
 	if _, err := os.Stat(a.file); errors.Is(err, fs.ErrNotExist) && !a.running {
 		return member.Defaults(), nil
 	} else if err != nil {
 		return settings, fmt.Errorf("%w: name the agent's configuration with --file", err)
 	}
+
 	parts, findings, err := daemon.Check(agentcmd.Kinds(), a.file, syntax.Options{ID: a.id})
 	if err != nil {
 		return settings, err
 	}
+
 	if wrong := keyword.Errors(findings); len(wrong) > 0 {
 		return settings, fmt.Errorf("%v; correct that first", wrong[0])
 	}
-	if a.hasBlock = slices.Contains(parts, member.Name); !a.hasBlock {
+
+	a.hasBlock = slices.Contains(parts, member.Name)
+	if !a.hasBlock {
 		return member.Defaults(), nil
 	}
+
 	return daemon.Settings[member.Settings](member.Kind("", nil), a.file, syntax.Options{ID: a.id})
 }
 
@@ -102,15 +112,18 @@ func (a *clusterAgent) start(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if a.hasUnit() && systemctl("is-enabled", agentUnit) != nil {
 		if err := systemctl("enable", agentUnit); err != nil {
 			return err
 		}
 		a.undo = append(a.undo, func() error { return systemctl("disable", agentUnit) })
 	}
+
 	if a.running {
 		return reload()
 	}
+
 	a.undo = append(a.undo, func() error { return systemctl("stop", agentUnit) })
 	return systemctl("start", agentUnit)
 }
@@ -126,9 +139,11 @@ func (a *clusterAgent) addBlock() error {
 	} else if err != nil {
 		return err
 	}
+
 	if err := atomicfile.Update(a.file, []byte(withClusterBlock(string(old)))); err != nil {
 		return fmt.Errorf("%w; add the line cluster { } to %s yourself", err, a.file)
 	}
+
 	a.undo = append(a.undo, func() error { return atomicfile.Update(a.file, old) })
 	return nil
 }
@@ -136,10 +151,12 @@ func (a *clusterAgent) addBlock() error {
 // withClusterBlock returns a file's content with the block at its end, in UTF-8 if it was in UTF-16. It keeps CRLF.
 func withClusterBlock(file string) string {
 	text, _ := charset.Decode(file)
-	text, end := input.LineEnds(text), "\n"
+	text = input.LineEnds(text)
+	end := "\n"
 	if strings.Contains(text, "\r\n") {
 		end = "\r\n"
 	}
+
 	return strings.TrimRight(text, "\r\n") + end + end + clusterBlock + end
 }
 
@@ -164,9 +181,11 @@ func (a *clusterAgent) rollBack() (err error) {
 func systemctl(args ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
+
 	if out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, control.OneLine(string(out)))
 	}
+
 	return nil
 }
 
@@ -174,10 +193,12 @@ func systemctl(args ...string) error {
 func (a *clusterAgent) awaitMember(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
+
 	type part struct {
 		daemon.PartStatus
 		Status status.Cluster `json:"status"`
 	}
+
 	for sleep.For(ctx, 100*time.Millisecond) == nil {
 		var s struct{ Parts []part }
 		_ = a.client.Do(ctx, "GET", "/v1/status", nil, &s) // the status of other parts need not fit the type
@@ -185,5 +206,6 @@ func (a *clusterAgent) awaitMember(ctx context.Context) error {
 			return nil
 		}
 	}
+
 	return errors.New("the agent has not taken up the cluster: see drover agent logs")
 }

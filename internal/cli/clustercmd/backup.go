@@ -42,6 +42,7 @@ run it with --export on one of them, and keep the file and its password elsewher
 				}
 				return p.Printf("Saved %s\n", b.File)
 			}
+
 			password, err := readExportPassword(passwordFile)
 			if err == nil {
 				err = member.Export(cmd.Context(), s, export, password)
@@ -49,12 +50,16 @@ run it with --export on one of them, and keep the file and its password elsewher
 			if err != nil {
 				return err
 			}
-			return p.Printf("Saved %s\nIt has the keys of %s. Keep it and its password on another machine.\n", export, s.Self().Name)
+
+			return p.Printf("Saved %s\nIt has the keys of %s. Keep it and its password on another machine.\n",
+				export, s.Self().Name)
 		}),
 	}
+
 	cmd.Flags().BoolVar(&list, "list", false, "list this machine's backups")
 	cmd.Flags().StringVar(&export, "export", "", "write a `FILE` that also has this director's keys")
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "`FILE` with the password that encrypts the keys")
+
 	return cmd
 }
 
@@ -71,12 +76,15 @@ func drawClusterBackups(p *ui.Printer, folder string) error {
 	if len(backups) == 0 {
 		return p.Printf("This machine has no backups. Voters and directors have them.\n")
 	}
+
 	rows := [][]ui.Cell{ui.Header("file", "#age")}
 	for _, b := range backups {
 		rows = append(rows, []ui.Cell{{Text: filepath.Base(b.File)}, {Text: human.Duration(time.Since(b.At)), Right: true}})
 	}
+
 	if err := p.Printf("In %s:\n", filepath.Dir(backups[0].File)); err != nil {
 		return err
 	}
+
 	return p.Table(rows)
 }

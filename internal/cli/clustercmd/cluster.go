@@ -27,11 +27,13 @@ happens to the cluster.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(
 		newInitCommand(env), newTokenCommand(env), newJoinCommand(env), newStatusCommand(env), newLeaveCommand(env), newRemoveCommand(env),
 		newPauseCommand(env), newResumeCommand(env), newBackupCommand(env), newRestoreCommand(env), newRecoverCommand(env),
 		newSecretsCommand(env), newMoveCommand(env), newRotateCommand(env), newRotateCACommand(env),
 	)
+
 	return cmd
 }
 
@@ -45,6 +47,7 @@ func withSession(env *ui.Env, run func(*cobra.Command, *cluster.Session, []strin
 			return err
 		}
 		defer s.Close()
+
 		return run(cmd, s, args)
 	}
 }

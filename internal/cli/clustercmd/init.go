@@ -30,32 +30,40 @@ reloads the agent. Traffic is not disturbed.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			roles, err := cluster.ParseRoles(roleList)
 			if err != nil {
 				return usage.Errorf("--role: %v", err)
 			}
+
 			n, err := f.newcomer(ctx, env, onlyAddress)
 			if err != nil {
 				return err
 			}
+
 			undo, err := n.Found(roles)
 			if err != nil {
 				return err
 			}
+
 			s, err := settleIn(ctx, &f.agent, n.Folder, undo)
 			if err != nil {
 				return err
 			}
 			defer s.Close()
+
 			if err := ui.NewPrinter(env).Printf("%s has founded a cluster, as %s.\n\n", n.Name, s.Self().ID); err != nil {
 				return err
 			}
+
 			if err := printToken(ctx, env, s, []cluster.Role{cluster.Server}, time.Hour, false); err != nil {
 				return err
 			}
+
 			return ui.NewPrinter(env).Printf("\nFor more machines: drover cluster token --role director|server|database|witness\n")
 		},
 	}
+
 	f.add(cmd, "its only one")
 	cmd.Flags().StringVar(&roleList, "role", "director", "this machine's `ROLES`, such as director,server")
 	return cmd
@@ -67,14 +75,18 @@ func onlyAddress() (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, err
 	}
+
 	var found []string
 	for _, a := range all {
 		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().IsGlobalUnicast() {
 			found = append(found, p.Addr().String())
 		}
 	}
+
 	if len(found) != 1 {
-		return netip.Addr{}, usage.Errorf("expected --address with this machine's own address, not a VIP; it has: %s", cmp.Or(strings.Join(found, " "), "none"))
+		return netip.Addr{}, usage.Errorf("expected --address with this machine's own address, not a VIP; it has: %s",
+			cmp.Or(strings.Join(found, " "), "none"))
 	}
+
 	return netip.ParseAddr(found[0])
 }

@@ -41,18 +41,24 @@ func (f *newcomerFlags) add(cmd *cobra.Command, defaultAddress string) {
 // newcomer describes this machine. Without --address, it calls guess.
 func (f *newcomerFlags) newcomer(ctx context.Context, env *ui.Env, guess func() (netip.Addr, error)) (n member.Newcomer, err error) {
 	host, _, _ := strings.Cut(namespace.Machine(), ".")
-	n.Folder, n.Name = cluster.Folder(env.Getenv), cmp.Or(f.name, host)
+	n.Folder = cluster.Folder(env.Getenv)
+	n.Name = cmp.Or(f.name, host)
+
 	if err := member.CheckOutside(n.Folder); err != nil {
 		return n, err
 	}
+
 	if f.address == "" {
 		n.Address, err = guess()
 	} else if n.Address, err = netip.ParseAddr(f.address); err != nil {
 		err = usage.Errorf("--address %q: expected an IP address of this machine", f.address)
 	}
-	if n.Address = n.Address.Unmap(); err == nil {
+
+	n.Address = n.Address.Unmap()
+	if err == nil {
 		n.Settings, err = f.agent.inspect(ctx)
 	}
+
 	return n, err
 }
 
@@ -63,13 +69,16 @@ func settleIn(ctx context.Context, agent *clusterAgent, folder string, undo func
 	if err != nil {
 		return nil, errors.Join(err, undo())
 	}
-	if err = agent.start(ctx); err == nil {
+
+	err = agent.start(ctx)
+	if err == nil {
 		err = awaitPresence(ctx, s)
 	}
 	if err != nil {
 		s.Close()
 		return nil, errors.Join(err, agent.rollBack(), undo())
 	}
+
 	return s, nil
 }
 
@@ -79,6 +88,7 @@ func awaitPresence(ctx context.Context, s *cluster.Session) error {
 		if _, present := c.Seen.Present[s.Self().ID]; present {
 			return nil
 		}
+
 		switch endpoints := s.Roster().Endpoints; {
 		case time.Now().Before(end):
 		case err == nil:
@@ -86,8 +96,10 @@ func awaitPresence(ctx context.Context, s *cluster.Session) error {
 		case len(endpoints) > 0:
 			return fmt.Errorf("etcd at %s: %w", strings.Join(endpoints, ", "), err)
 		default:
-			return fmt.Errorf("%w; open the port after the cluster port, by default %d, on the voters", err, member.DefaultPort+1)
+			return fmt.Errorf("%w; open the port after the cluster port, by default %d, on the voters",
+				err, member.DefaultPort+1)
 		}
+
 		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
@@ -119,25 +131,31 @@ and starts or reloads the agent. If it fails, the machine is as it was.`,
 			if err != nil {
 				return err
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			n, err := f.newcomer(ctx, env, func() (netip.Addr, error) { return addressTowards(director) })
 			if err != nil {
 				return err
 			}
+
 			undo, err := n.Join(ctx, director, token, replace)
 			if err != nil {
 				return err
 			}
+
 			s, err := settleIn(ctx, &f.agent, n.Folder, undo)
 			if err != nil {
 				return fmt.Errorf("%w\nthe token is used up: run drover cluster token for the next try", err)
 			}
 			defer s.Close()
+
 			return ui.NewPrinter(env).Paragraph(ui.Plain, fmt.Sprintf("%s has joined as %s, with the ID %s and the address %v.",
 				n.Name, rolesText(s.Self().Roles), s.Self().ID, n.Address), "")
 		},
 	}
+
 	f.add(cmd, "the one that leads to the director")
 	cmd.Flags().StringVar(&replace, "replace", "", "take the place of the machine with this `ID`, as after a reinstall")
 	return cmd

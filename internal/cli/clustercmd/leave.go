@@ -34,6 +34,7 @@ of the cluster's state. If a step fails, it stays a member and serves again.`,
 			return leaveCluster(ctx, env, s, force)
 		}),
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "leave even if a step fails, or the cluster can't be reached")
 	return cmd
 }
@@ -45,18 +46,22 @@ func leaveCluster(ctx context.Context, env *ui.Env, s *cluster.Session, force bo
 	} else if err != nil {
 		return err
 	}
+
 	if !force && len(s.Roster().Machines) > 1 { // don't drain for a leave that can't succeed
-		if err = member.CheckLeave(s); err == nil {
+		err = member.CheckLeave(s)
+		if err == nil {
 			_, err = census.Read(ctx, s)
 		}
 		if err != nil {
 			return fmt.Errorf(anyway, err)
 		}
 	}
+
 	client, err := local.Agent()
 	if err != nil {
 		return err
 	}
+
 	self := s.Self()
 	drained, err := drainToLeave(ctx, len(s.Roster().Machines) == 1)
 	var result member.LeaveResult
@@ -72,9 +77,11 @@ func leaveCluster(ctx context.Context, env *ui.Env, s *cluster.Session, force bo
 		}
 		return fmt.Errorf(anyway, err)
 	}
+
 	for _, skipped := range result.Skipped {
 		fmt.Fprintf(env.Stderr, "warning: %s\n", skipped)
 	}
+
 	text := self.Name + " has left the cluster.\n"
 	if drained {
 		text += "It stays drained. To serve again: drover agent drain --cancel\n"
@@ -82,6 +89,7 @@ func leaveCluster(ctx context.Context, env *ui.Env, s *cluster.Session, force bo
 	if result.Listed {
 		text += "The others still list it. On a director: drover cluster remove " + self.ID + "\n"
 	}
+
 	return ui.NewPrinter(env).Printf("%s", text)
 }
 
@@ -91,7 +99,8 @@ func forgetCluster(env *ui.Env, s *cluster.Session) error {
 	if err := cluster.Wipe(s.Folder()); err != nil {
 		return err
 	}
-	return ui.NewPrinter(env).Printf("This machine has forgotten the cluster, which still lists %s.\nTo take its place, join with --replace %s.\n", self.Name, self.ID)
+	return ui.NewPrinter(env).Printf("This machine has forgotten the cluster, which still lists %s.\nTo take its place, join with --replace %s.\n",
+		self.Name, self.ID)
 }
 
 // drainToLeave drains this server, and reports whether it has asked for that. The last machine of a cluster keeps
@@ -100,14 +109,17 @@ func drainToLeave(ctx context.Context, last bool) (asked bool, err error) {
 	if last {
 		return false, nil
 	}
+
 	s, err := local.CallDrain(ctx, "POST")
 	if refusal, ok := errors.AsType[*control.Error](err); ok && refusal.Status == http.StatusConflict { // no director polls this agent
 		return false, nil
 	}
+
 	for _, director := range s.Directors {
 		if director.Drain != nil && len(director.Drain.Kept) > 0 {
 			return true, s.Err()
 		}
 	}
+
 	return !errors.Is(err, local.ErrNoAgent), err
 }

@@ -29,10 +29,13 @@ the cluster there. Then run it on the others with --director.`,
 			if err != nil {
 				return err
 			}
-			old, now := s.Self().Address.Addr(), netip.Addr{}
+
+			old := s.Self().Address.Addr()
+			now := netip.Addr{}
 			if err := client.Call(cmd.Context(), member.MoveRoute, request, &now); err != nil {
 				return err
 			}
+
 			text := s.Self().Name + " is at " + now.String() + " in the cluster."
 			if now != old {
 				text += " Replace " + old.String() + " in each drover.conf and keepalived.conf too, or in site.conf."
@@ -40,12 +43,15 @@ the cluster there. Then run it on the others with --director.`,
 			if s.Roster().Paused {
 				text += " The cluster is paused until: drover cluster resume"
 			}
+
 			return ui.NewPrinter(env).Paragraph(ui.Plain, text, "")
 		}),
 	}
+
 	cmd.Flags().Func("address", "the new `ADDRESS` (default: that towards the others)", addressInto(&request.Address))
 	cmd.Flags().Func("director", "the new `ADDRESS` of a director that has moved too", addressInto(&request.Director))
 	cmd.Flags().BoolVar(&request.Force, "force", false, "without a quorum, recover the cluster here")
+
 	return cmd
 }
 

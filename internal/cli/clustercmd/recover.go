@@ -38,6 +38,7 @@ func recoverCluster(ctx context.Context, env *ui.Env, request member.RecoverRequ
 	if err != nil {
 		return err
 	}
+
 	var done member.Recovery
 	switch err := client.Call(ctx, member.RecoverRoute, request, &done); {
 	case err != nil:
@@ -47,6 +48,7 @@ func recoverCluster(ctx context.Context, env *ui.Env, request member.RecoverRequ
 	case done == member.Overruled:
 		return ui.NewPrinter(env).Printf("This director's versions have replaced the conflicting ones.\n")
 	}
+
 	return ui.NewPrinter(env).Printf(`The cluster has a quorum again, and is paused. Next:
 
   drover cluster status       the machines that run come back in a few seconds

@@ -38,6 +38,7 @@ with the ID to ask them again. Then run drover cluster rotate.`,
 			return r.draw(ui.NewPrinter(env))
 		}),
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "remove it although it runs, or etcd fails or needs its vote")
 	return cmd
 }
@@ -54,9 +55,11 @@ func removeMember(ctx context.Context, s *cluster.Session, name string, force bo
 	if !s.Self().Has(cluster.Director) {
 		return r, cluster.ErrNotDirector
 	}
+
 	c, err := census.Read(ctx, s)
 	m, found := s.Roster().Find(name)
 	_, present := c.Seen.Present[m.ID]
+
 	r = memberRemoval{id: m.ID, label: fmt.Sprintf("%s (%s)", m.Name, m.ID), secrets: secrets.Exposed(s, m)}
 	switch {
 	case !found && slices.Contains(s.Roster().Revoked, name):
@@ -73,9 +76,11 @@ func removeMember(ctx context.Context, s *cluster.Session, name string, force bo
 	case err == nil:
 		err = member.Remove(ctx, s, m)
 	}
+
 	if err != nil {
 		err = fmt.Errorf("%w\nsee drover cluster status; --force revokes it without etcd", err)
 	}
+
 	return r, err
 }
 
@@ -92,10 +97,12 @@ func (r memberRemoval) draw(p *ui.Printer) error {
 		text = append(text, "warning: no confirmation from "+strings.Join(r.unconfirmed, ", ")+
 			". A member trusts the removed machine until its agent reaches a director.", "To ask again, run: drover cluster remove "+r.id)
 	}
+
 	for _, paragraph := range append(text, "To replace all shared secrets, run: drover cluster rotate") {
 		if err := p.Paragraph(ui.Plain, paragraph, ""); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -15,9 +15,12 @@ import (
 func TestRemoveMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d, id := c.Add("lvs1", cluster.Director), c.Add("rs1", cluster.Server).Self().ID
+		d := c.Add("lvs1", cluster.Director)
+		id := c.Add("rs1", cluster.Server).Self().ID
+
 		c.Add("rs2", cluster.Server)
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // the store in memory has no voters
+
 		for _, step := range []struct {
 			name        string
 			down, force bool
@@ -33,7 +36,10 @@ func TestRemoveMember(t *testing.T) {
 		} {
 			c.Server.Down(step.down)
 			r, err := removeMember(t.Context(), d, step.name, step.force)
-			if got, left := fmt.Sprint(err, r.skipped), len(d.Roster().Machines); !strings.Contains(got, step.want) || left != step.left {
+
+			got := fmt.Sprint(err, r.skipped)
+			left := len(d.Roster().Machines)
+			if !strings.Contains(got, step.want) || left != step.left {
 				t.Errorf("%+v: got %q, and %d machines", step, got, left)
 			}
 		}
@@ -49,6 +55,7 @@ func TestRemovalSaysWhatIsLeftToDo(t *testing.T) {
 		if err := r.draw(&ui.Printer{Out: &out}); err != nil {
 			t.Fatal(err)
 		}
+
 		for text, want := range map[string]bool{
 			"drover cluster rotate": true, "still knows": troubled, "without etcd: no quorum": troubled, "warning": troubled, "from rs2": troubled,
 		} {

@@ -28,11 +28,13 @@ every machine has their newest signed versions.
 On a new machine with a lost director's address, FILE is that director's export.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, folder := cmd.Context(), cluster.Folder(env.Getenv)
+			ctx := cmd.Context()
+			folder := cluster.Folder(env.Getenv)
 			file, err := backupToRestore(folder, args)
 			if err != nil {
 				return err
 			}
+
 			notNeeded := errors.New("the cluster has a quorum: add --force to replace its state with the backup's")
 			if member.IsExport(file) {
 				if member.CheckOutside(folder) == nil {
@@ -41,7 +43,9 @@ On a new machine with a lost director's address, FILE is that director's export.
 					}
 					notNeeded = nil // the other voters have the state
 				}
-				if file, err = member.Unpack(file, folder); errors.Is(err, member.ErrOutsideEtcd) && notNeeded == nil {
+
+				file, err = member.Unpack(file, folder)
+				if errors.Is(err, member.ErrOutsideEtcd) && notNeeded == nil {
 					return nil
 				} else if err != nil {
 					return err
@@ -52,12 +56,15 @@ On a new machine with a lost director's address, FILE is that director's export.
 			} else if errors.Is(err, cluster.ErrNotMember) {
 				return errors.New("a new machine needs a director's export: restore this file on a director")
 			}
+
 			return recoverCluster(ctx, env, member.RecoverRequest{Snapshot: file, Force: force}, notNeeded)
 		},
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "restore although the cluster has a quorum")
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "`FILE` with the password of an export")
 	agent.addFlags(cmd.Flags())
+
 	return cmd
 }
 
@@ -68,12 +75,15 @@ func backupToRestore(folder string, args []string) (string, error) {
 			return filepath.Abs(b.File)
 		}
 	}
+
 	if len(args) == 0 {
 		return "", errors.New("this machine has no backups: copy one from a voter, and name it")
 	}
+
 	if err := member.CheckBackup(args[0]); err != nil {
 		return "", err
 	}
+
 	return filepath.Abs(args[0])
 }
 
@@ -82,23 +92,29 @@ func importDirector(ctx context.Context, env *ui.Env, agent *clusterAgent, file,
 	if passwordFile == "" {
 		return usage.Errorf("%s is an export: expected --password-file", file)
 	}
+
 	password, err := readExportPassword(passwordFile)
 	if err != nil {
 		return err
 	}
+
 	n := member.Newcomer{Folder: cluster.Folder(env.Getenv)}
 	if n.Settings, err = agent.inspect(ctx); err != nil {
 		return err
 	}
+
 	undo, err := n.Import(file, password)
 	if err != nil {
 		return err
 	}
-	if err = agent.start(ctx); err == nil {
+
+	err = agent.start(ctx)
+	if err == nil {
 		err = agent.awaitMember(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, agent.rollBack(), undo())
 	}
+
 	return ui.NewPrinter(env).Printf("This machine has taken the place of the exported director.\n")
 }

@@ -38,11 +38,13 @@ type rotateFlags struct {
 func newRotateCommand(env *ui.Env) *cobra.Command {
 	var f rotateFlags
 	cmd := f.command(env, keptBySecrets, secrets.Rotatable)
-	cmd.Use, cmd.Short = "rotate", "Replace all shared secrets, while the site serves"
+	cmd.Use = "rotate"
+	cmd.Short = "Replace all shared secrets, while the site serves"
 	cmd.Long = `Replace sync.key, director.key, agent.key, proxy.key, the passwords of Drover's
 database accounts, and the SSH key for backups. Run it on a director, after you
 have removed a machine. If it is cut short, the site works: run it again.`
 	cmd.Flags().BoolVar(&f.force, "force", false, "go on although a director that is no member uses the secrets")
+
 	return cmd
 }
 
@@ -50,10 +52,12 @@ func newRotateCACommand(env *ui.Env) *cobra.Command {
 	cmd := new(rotateFlags).command(env, keptByAuthority, func(context.Context, *cluster.Session) ([]string, error) {
 		return []string{member.Authority}, nil
 	})
-	cmd.Use, cmd.Short = "rotate-ca", "Replace the cluster's CA and all its certificates"
+	cmd.Use = "rotate-ca"
+	cmd.Short = "Replace the cluster's CA and all its certificates"
 	cmd.Long = `Replace the cluster's CA, and give each member a new certificate. The voters
 restart their etcd one at a time. Run it on a director. If it is cut short, the
 cluster works: run it again.`
+
 	return cmd
 }
 
@@ -62,17 +66,23 @@ func (f *rotateFlags) command(env *ui.Env, kept string, list func(context.Contex
 		if !s.Self().Has(cluster.Director) {
 			return cluster.ErrNotDirector
 		}
+
 		names, err := list(cmd.Context(), s)
 		if err != nil {
 			return err
 		}
-		p, r := ui.NewPrinter(env), member.NewRotator(s)
-		r.Without, r.Force = f.without, f.force
+
+		p := ui.NewPrinter(env)
+		r := member.NewRotator(s)
+		r.Without = f.without
+		r.Force = f.force
 		r.Reached = func(name string, step cluster.Step) {
 			_ = p.Printf("%s: %s\n", name, stepTexts[step]) // the summary fails too
 		}
+
 		return f.run(cmd.Context(), p, r, names, kept)
 	})}
+
 	cmd.Flags().StringSliceVar(&f.without, "without", nil, "go on without the member `NAME`, which is down")
 	return cmd
 }
@@ -87,25 +97,33 @@ func (f *rotateFlags) run(ctx context.Context, p *ui.Printer, r rotator, names [
 	if len(names) == 0 {
 		return errors.New("the cluster has no secrets yet: see drover agent status")
 	}
+
 	if err := r.Check(ctx, names...); err != nil {
 		return errors.Join(paragraphs(p, strings.Split(err.Error(), "\n")...), errors.New("the rotation has not begun"))
 	}
+
 	var done, open []string
 	for _, name := range names {
 		err := r.Rotate(ctx, name)
 		if err == nil {
 			done = slices.Concat(done, secrets.Files(name))
-		} else if open = append(open, name); ctx.Err() == nil {
-			_ = paragraphs(p, name+": "+err.Error()) // the command fails anyway
+		} else {
+			open = append(open, name)
+			if ctx.Err() == nil {
+				_ = paragraphs(p, name+": "+err.Error()) // the command fails anyway
+			}
 		}
 	}
+
 	if len(open) > 0 {
 		return fmt.Errorf("not finished with %s: run this command again", strings.Join(open, ", "))
 	}
+
 	summary := []string{"Replaced " + strings.Join(done, ", ") + ".", kept}
 	for _, name := range f.without {
 		summary = append(summary, name+" accepts the old values until its agent is back, with Drover 0.4.0 or later.")
 	}
+
 	summary = append(summary, "Export a director again: drover cluster backup --export FILE")
 	return errors.Join(p.Printf("\n"), paragraphs(p, summary...))
 }

@@ -23,8 +23,10 @@ func TestRotateSaysWhatItDid(t *testing.T) {
 	} {
 		var out strings.Builder
 		f := rotateFlags{without: []string{"rs1"}}
+
 		err := f.run(t.Context(), &ui.Printer{Out: &out}, failingRotator{fails: io.EOF}, []string{"sync.key", "director.key"}, "Kept.")
-		if got := out.String() + fmt.Sprint(err); !strings.HasPrefix(got, want) || (err == nil) != (fails == "") {
+		got := out.String() + fmt.Sprint(err)
+		if !strings.HasPrefix(got, want) || (err == nil) != (fails == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

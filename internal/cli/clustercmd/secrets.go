@@ -42,6 +42,7 @@ drover cluster rotate. The exit status is 1 if a file differs or can't be used.`
 			return drawSecrets(ui.NewPrinter(env), secrets.List(s, filepath.Dir(file)))
 		}),
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
 	cmd.AddCommand(newSecretsRotate(env), newSecretsSet(env))
 	return cmd
@@ -51,13 +52,16 @@ func drawSecrets(p *ui.Printer, states []secrets.State) error {
 	if len(states) == 0 {
 		return p.Printf("The cluster has no secrets for this machine.\n")
 	}
+
 	rows := [][]ui.Cell{ui.Header("file", "state")}
 	for _, s := range states {
 		rows = append(rows, []ui.Cell{{Text: s.Path}, {Text: string(s.Status)}})
 	}
+
 	if err := p.Table(rows); err != nil {
 		return err
 	}
+
 	var result error
 	for _, s := range states {
 		if s.Err != nil {
@@ -67,6 +71,7 @@ func drawSecrets(p *ui.Printer, states []secrets.State) error {
 			result = &exit.Error{Status: 1}
 		}
 	}
+
 	return result
 }
 
@@ -110,10 +115,12 @@ server accepts.`,
 			if err != nil {
 				return err
 			}
+
 			advice, err := secrets.Set(cmd.Context(), s, args[0], text)
 			if err != nil {
 				return err
 			}
+
 			return sayPublished(env, args[0], advice)
 		}),
 	}

@@ -16,9 +16,11 @@ func TestDrawSecretsFailsIfOneDiffers(t *testing.T) {
 	if err := drawSecrets(&ui.Printer{Out: &out}, states); err != nil {
 		t.Fatal(err)
 	}
+
 	states = append(states, secrets.State{Path: "/etc/drover/director.key", Status: secrets.Differs, Err: errors.New("move it away")})
 	err := drawSecrets(&ui.Printer{Out: &out}, states)
-	if failure, ok := errors.AsType[*exit.Error](err); !ok || failure.Status != 1 || !strings.Contains(out.String(), "move it away") {
+	failure, ok := errors.AsType[*exit.Error](err)
+	if !ok || failure.Status != 1 || !strings.Contains(out.String(), "move it away") {
 		t.Errorf("got %v and:\n%s", err, &out)
 	}
 }

@@ -37,24 +37,33 @@ the last known state with its age, and which voters answer.`,
 			if err == nil && check && report.Level != status.OK && report.Level != status.Notice {
 				return &exit.Error{Status: 1}
 			}
+
 			return err
 		}),
 	}
+
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning")
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
-var clusterStyles = map[status.Level]ui.Style{status.OK: ui.Green, status.Notice: ui.Plain, status.Warning: ui.Yellow, status.Critical: ui.Red}
+var clusterStyles = map[status.Level]ui.Style{
+	status.OK:       ui.Green,
+	status.Notice:   ui.Plain,
+	status.Warning:  ui.Yellow,
+	status.Critical: ui.Red,
+}
 
 func drawCluster(p *ui.Printer, c *status.Cluster, now time.Time) error {
 	var page strings.Builder
 	aside := &ui.Printer{Out: &page, Color: p.Color} // its writes can't fail
 	_ = aside.Paragraph(clusterStyles[c.Level], clusterHeadline(c, now), "")
 	page.WriteString("\n")
+
 	rows := [][]ui.Cell{ui.Header("machine", "id", "address", "roles", "vote", "state")}
 	for _, m := range c.Members {
 		rows = append(rows, clusterRow(c, m))
 	}
+
 	for _, column := range []int{2, 1} { // long names take the place of the address, and then of the ID
 		if ui.TableWidth(rows) > ui.ScreenWidth {
 			for i := range rows {
@@ -62,16 +71,20 @@ func drawCluster(p *ui.Printer, c *status.Cluster, now time.Time) error {
 			}
 		}
 	}
+
 	_ = aside.Table(rows)
+
 	for _, problem := range c.Problems {
 		text := problem.What
 		if problem.Why != "" {
 			text += ": " + problem.Why
 		}
+
 		page.WriteString("\n")
 		_ = aside.Paragraph(clusterStyles[problem.Level], text+".", "")
 		_ = aside.Paragraph(ui.Plain, "  "+strings.ToUpper(problem.Advice[:1])+problem.Advice[1:]+".", "")
 	}
+
 	return p.Printf("%s", page.String())
 }
 
@@ -84,12 +97,14 @@ func clusterHeadline(c *status.Cluster, now time.Time) string {
 	case len(c.Endpoints) > 0:
 		return "The cluster has " + human.Count(len(c.Members), "machine") + ". Its etcd is at " + strings.Join(c.Endpoints, ", ") + "."
 	}
+
 	voters := 0
 	for _, m := range c.Members {
 		if m.Vote != "" && m.Vote != status.VoteLearner {
 			voters++
 		}
 	}
+
 	return "The cluster has " + human.Count(len(c.Members), "machine") + " and " + human.Count(voters, "voter") + "."
 }
 
@@ -103,14 +118,17 @@ func clusterRow(c *status.Cluster, m status.ClusterMember) []ui.Cell {
 	case m.Present:
 		state = ui.Cell{Text: "up", Style: ui.Green}
 	}
+
 	vote := ui.Cell{Text: cmp.Or(string(m.Vote), "-")}
 	if m.Vote == status.VoteSilent {
 		vote.Style = ui.Red
 	}
+
 	name := ui.Cell{Text: m.Name}
 	if m.ID == c.Self {
 		name.Style = ui.Bold
 	}
+
 	address := m.Address[:strings.LastIndex(m.Address, ":")]
 	return []ui.Cell{name, {Text: m.ID}, {Text: strings.Trim(address, "[]")}, {Text: strings.Join(m.Roles, ",")}, vote, state}
 }

@@ -20,10 +20,12 @@ func TestClusterStatusWithoutQuorum(t *testing.T) {
 		},
 		Problems: []status.Problem{{What: "The cluster has no quorum", Why: "no voter answers", Advice: "start them"}},
 	}
+
 	var out strings.Builder
 	if err := drawCluster(&ui.Printer{Out: &out}, c, now); err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Equal(t, "the page, without the column that does not fit", `The cluster's state can't be read. This is how it was 3m ago.
 
   machine  id   roles            vote    state

@@ -41,6 +41,7 @@ director. The token decides the machine's roles:
 			return printToken(cmd.Context(), env, s, roles, ttl, asJSON)
 		}),
 	}
+
 	cmd.Flags().StringVar(&roleList, "role", "server", "the machine's `ROLES`, with commas")
 	cmd.Flags().Var(units.Duration(&ttl, time.Hour), "ttl", "how long the token is valid")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -51,11 +52,13 @@ func printToken(ctx context.Context, env *ui.Env, s *cluster.Session, roles []cl
 	if err != nil {
 		return err
 	}
+
 	address := s.Self().Address
 	director := address.String()
 	if address.Port() == member.DefaultPort {
 		director = address.Addr().String()
 	}
+
 	if asJSON {
 		return ui.WriteJSON(env.Stdout, struct {
 			Token    string         `json:"token"`
@@ -64,9 +67,11 @@ func printToken(ctx context.Context, env *ui.Env, s *cluster.Session, roles []cl
 			Expires  time.Time      `json:"expires"`
 		}{token.String(), director, roles, time.Now().Add(ttl).Truncate(time.Second)})
 	}
+
 	p := ui.NewPrinter(env)
 	if err := p.Paragraph(ui.Plain, fmt.Sprintf("To join one machine as %s, run this on it within %s:", rolesText(roles), human.Duration(ttl)), ""); err != nil {
 		return err
 	}
+
 	return p.Printf("\n  drover cluster join %s \\\n%s\n", shell.Quote(director), token)
 }

@@ -29,5 +29,6 @@ func Visible(c *cobra.Command) []*cobra.Command {
 			shown = append(shown, sub)
 		}
 	}
+
 	return shown
 }

@@ -15,8 +15,8 @@ import (
 // A valueSource returns the completions that can follow args. It changes nothing, and returns none if it fails.
 type valueSource func(cmd *cobra.Command, args []string) []string
 
-// valueSources maps a flag, or a placeholder in a command's Use line, to its completions. A key may begin with a top-level
-// command, as in "lab --name". For that command, it wins over the plain key.
+// valueSources maps a flag, or a placeholder in a command's Use line, to its completions. A key may
+// begin with a top-level command, as in "lab --name". For that command, it wins over the plain key.
 var valueSources = map[string]valueSource{
 	"INSTANCE":         instanceNames,
 	"SERVICE":          serviceNames,
@@ -42,6 +42,7 @@ func Install(root *cobra.Command) {
 			if cmd.ValidArgsFunction == nil && cmd.ValidArgs == nil {
 				cmd.ValidArgsFunction = completeArguments(top.Name())
 			}
+
 			register := func(f *pflag.Flag) {
 				_ = cmd.RegisterFlagCompletionFunc(f.Name, completeFlag(top.Name(), f)) // fails if it has its own
 			}
@@ -63,13 +64,16 @@ func completeArguments(top string) cobra.CompletionFunc {
 		if top == "ipvsadm" {
 			return completions(ipvsadmValues(args), typed)
 		}
+
 		word := useWord(cmd.Use, len(args))
 		if source := findValueSource(top, word); source != nil {
 			return completions(source(cmd, args), typed)
 		}
+
 		if slices.Contains([]string{"FILE", "FOLDER", "PATH", "COMMAND", "ARGUMENT"}, word) {
 			return nil, cobra.ShellCompDirectiveDefault
 		}
+
 		isPlaceholder := func(choice string) bool { return choice == strings.ToUpper(choice) }
 		return completions(slices.DeleteFunc(strings.Split(word, "|"), isPlaceholder), typed)
 	}
@@ -85,6 +89,7 @@ func useWord(use string, n int) string {
 	if n >= len(words) {
 		return ""
 	}
+
 	return strings.Trim(words[n], "[].")
 }
 
@@ -93,9 +98,11 @@ func completeFlag(top string, f *pflag.Flag) cobra.CompletionFunc {
 		if source := findValueSource(top, "--"+f.Name); source != nil {
 			return completions(source(cmd, args), typed)
 		}
+
 		if choices := flagChoices(f.Usage); choices != nil {
 			return completions(choices, typed)
 		}
+
 		return nil, cobra.ShellCompDirectiveDefault
 	}
 }
@@ -109,8 +116,9 @@ func flagChoices(usage string) []string {
 	return append(strings.Split(list[1], ", "), list[2])
 }
 
-// completions returns the shell completions for a partly typed word: the sorted values that begin with it. It leaves out values
-// that a shell could expand, because the values come from users' files.
+// completions returns the shell completions for a partly typed word: the sorted values that begin
+// with it. It leaves out values that a shell could expand, because the values come from users'
+// files.
 func completions(values []string, typed string) ([]string, cobra.ShellCompDirective) {
 	harmless := regexp.MustCompile(`^[\pL\pN_.:/@+\[\]-]+$`)
 	values = slices.DeleteFunc(slices.Clone(values), func(v string) bool {

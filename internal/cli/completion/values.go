@@ -24,10 +24,12 @@ const completionWait = 2 * time.Second
 func snapshotOrEmpty(cmd *cobra.Command) *status.Snapshot {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionWait)
 	defer cancel()
+
 	s, err := local.DirectorStatus(ctx)
 	if err != nil {
 		return &status.Snapshot{}
 	}
+
 	return s
 }
 
@@ -83,19 +85,27 @@ func serversOfService(_ *cobra.Command, args []string) (names []string) {
 			names = append(names, d.Addr.String())
 		}
 	}
+
 	return names
 }
 
 // ipvsadmServiceOptions maps the options that name a service to the prefix that other commands use.
 var ipvsadmServiceOptions = map[string]string{
-	"-t": "tcp/", "--tcp-service": "tcp/", "-u": "udp/", "--udp-service": "udp/", "--sctp-service": "sctp/",
-	"-f": "mark/", "--fwmark-service": "mark/",
+	"-t":               "tcp/",
+	"--tcp-service":    "tcp/",
+	"-u":               "udp/",
+	"--udp-service":    "udp/",
+	"--sctp-service":   "sctp/",
+	"-f":               "mark/",
+	"--fwmark-service": "mark/",
 }
 
 // ipvsadmValues lists services after -t, -u and -f, and that service's servers after -r.
 func ipvsadmValues(args []string) (names []string) {
 	for i, option := range args {
-		switch prefix, last := ipvsadmServiceOptions[option], args[len(args)-1]; {
+		prefix := ipvsadmServiceOptions[option]
+		last := args[len(args)-1]
+		switch {
 		case prefix == "":
 		case i == len(args)-1:
 			for _, name := range serviceNames(nil, nil) {
@@ -107,6 +117,7 @@ func ipvsadmValues(args []string) (names []string) {
 			return serversOfService(nil, []string{prefix + args[i+1]})
 		}
 	}
+
 	return names
 }
 
@@ -133,9 +144,11 @@ func labNodes(cmd *cobra.Command, _ []string) []string {
 	if err != nil {
 		return nil
 	}
+
 	if cmd.Name() == "exec" {
 		return l.Topology.Nodes
 	}
+
 	return l.Stoppable()
 }
 

@@ -27,5 +27,6 @@ func OptionalArg(cmd *cobra.Command, args []string) error {
 	case len(args) > 1 || cmd.Flags().Changed("file"):
 		return usage.Errorf("%s: expected one file, as an argument or with -f", cmd.CommandPath())
 	}
+
 	return cmd.Flags().Set("file", args[0])
 }

@@ -9,7 +9,11 @@ import (
 
 var severityWords = map[syntax.Severity]string{syntax.Note: "note", syntax.Warning: "warning", syntax.Error: "error"}
 
-var severityStyles = map[syntax.Severity]ui.Style{syntax.Note: ui.Faint, syntax.Warning: ui.Yellow, syntax.Error: ui.Red}
+var severityStyles = map[syntax.Severity]ui.Style{
+	syntax.Note:    ui.Faint,
+	syntax.Warning: ui.Yellow,
+	syntax.Error:   ui.Red,
+}
 
 // PrintFinding prints a finding on one line, after its severity.
 func PrintFinding(p *ui.Printer, f syntax.Finding) error {

@@ -28,6 +28,7 @@ Exit status: 0 if each server has accepted its message, and 1 otherwise.`,
 			if err != nil {
 				return err
 			}
+
 			all, err := notify.Try(cmd.Context(), c)
 			if err != nil {
 				return err
@@ -38,12 +39,15 @@ Exit status: 0 if each server has accepted its message, and 1 otherwise.`,
 			if asJSON {
 				return cmp.Or(ui.WriteJSON(env.Stdout, all), err)
 			}
+
 			for _, d := range all {
 				_ = ui.NewPrinter(env).Paragraph(ui.Plain, d.Receiver+": "+cmp.Or(d.Error, "accepted"), "  ")
 			}
+
 			return err
 		},
 	}
+
 	conffile.AddFlags(cmd, &file, &id)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }

@@ -56,18 +56,22 @@ connections would end and --accept is missing; 4 if FILE can't be read.`,
 			if cmd.Flags().Changed("confirm") && (a.within < time.Second || a.within > api.MaxConfirmTimeout) {
 				return usage.Errorf("--confirm %v: expected a time from 1s to 24h", a.within)
 			}
+
 			a.request.ConfirmSeconds = int(a.within.Seconds())
 			if a.request.Text, err = readDraft(args[0]); err != nil {
 				return &exit.Error{Status: config.StatusUnreadable, Err: err}
 			}
+
 			return a.run(cmd.Context(), args[0])
 		},
 	}
+
 	cmd.Flags().Var(units.Duration(&a.within, 0), "confirm", "roll back unless confirmed within this time, such as 2m")
 	cmd.Flags().IntVar(&a.request.Version, "if-version", 0, "refuse unless the director's file is still at this version")
 	cmd.Flags().StringVar(&a.request.Reason, "reason", "", "reason, shown by drover config history")
 	cmd.Flags().BoolVar(&a.request.Local, "local", false, "change only this director, like an edit by hand")
 	cmd.Flags().BoolVar(&a.accept, "accept", false, "apply it even if connections would be lost")
+
 	return ui.WithJSONFlag(cmd, &a.asJSON)
 }
 
@@ -82,6 +86,7 @@ func readDraft(file string) (string, error) {
 	if !utf8.ValidString(text) {
 		return "", fmt.Errorf("%s: expected text in UTF-8", file)
 	}
+
 	return text, nil
 }
 
@@ -90,16 +95,20 @@ func (a *applier) run(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
+
 	history, err := client.ConfigHistory(ctx)
 	if err != nil {
 		return err
 	}
+
 	if a.request.Version == 0 {
 		a.request.Version = history.Version
 	}
+
 	if err := a.check(ctx, client, strings.NewReplacer(history.File+":", file+":")); err != nil {
 		return err
 	}
+
 	planned, err := client.PlanConfig(ctx, a.request.Draft)
 	if err == nil && !a.asJSON {
 		err = drawPlan(ui.NewPrinter(a.env), planned)
@@ -110,10 +119,12 @@ func (a *applier) run(ctx context.Context, file string) error {
 	if planned.Connections+planned.Persistent > 0 && !a.accept {
 		return &exit.Error{Status: 2, Err: errors.New("nothing was changed: drain the servers first, or add --accept")}
 	}
+
 	state, err := client.ApplyConfig(ctx, a.request)
 	if err != nil {
 		return err
 	}
+
 	return reportConfig(ctx, a.env, client, state, a.asJSON)
 }
 
@@ -124,14 +135,17 @@ func (a *applier) check(ctx context.Context, client *api.Client, rename *strings
 	if err != nil {
 		return err
 	}
+
 	for _, f := range checked.Findings {
 		if f.Severity != "note" && (checked.Refusal == nil || f.String() != checked.Refusal.Message) {
 			fmt.Fprintf(a.env.Stderr, "%s: %s\n", f.Severity, rename.Replace(f.String()))
 		}
 	}
+
 	if checked.Refusal != nil {
 		return errors.New(rename.Replace(checked.Refusal.Message))
 	}
+
 	return nil
 }
 
@@ -142,13 +156,17 @@ func reportConfig(ctx context.Context, env *ui.Env, client *api.Client, state *c
 		return err
 	}
 	if s.Frozen() {
-		return fmt.Errorf("version %d is read, but the data path can't be changed; the director keeps trying: %s", state.InForce, s.DataPathError)
+		return fmt.Errorf("version %d is read, but the data path can't be changed; the director keeps trying: %s",
+			state.InForce, s.DataPathError)
 	}
+
 	for _, line := range view.LeftOut(s) {
 		fmt.Fprintln(env.Stderr, line)
 	}
+
 	if asJSON {
 		return ui.WriteJSON(env.Stdout, state)
 	}
+
 	return drawConfigState(ui.NewPrinter(env), state)
 }

@@ -56,31 +56,43 @@ in FAULT.`,
 			return Check(cmd.Context(), env, &o)
 		},
 	}
+
 	conffile.AddFlags(cmd, &o.File, &o.ID)
 	cmd.Flags().BoolVar(&o.strict, "strict", false, "notes also change the exit status")
 	cmd.Flags().BoolVar(&o.Host, "host", false, HostUsage)
+
 	return ui.WithJSONFlag(cmd, &o.asJSON)
 }
 
 func Check(ctx context.Context, env *ui.Env, o *CheckOptions) error {
-	c, findings, err := parts.Load(o.File, config.Options{ID: o.ID, Namespace: o.Namespace, HasInterface: config.HostInterfaces(), CheckProxy: proxyconf.Check})
+	c, findings, err := parts.Load(o.File, config.Options{
+		ID:           o.ID,
+		Namespace:    o.Namespace,
+		HasInterface: config.HostInterfaces(),
+		CheckProxy:   proxyconf.Check,
+	})
 	if err != nil {
 		return &exit.Error{Status: config.StatusUnreadable, Err: err}
 	}
+
 	status := config.ExitStatus(c, findings, o.strict)
+
 	// These never change the exit status.
 	findings = slices.Concat(findings, c.VRRP.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c),
 		doctor.AdviseUpgrade(ctx, new(doctor.DataPath), c), doctor.AdviseHooks(c, datapath.GainingXDP))
+
 	restart := foretell(ctx, env, c, o)
 	if restart == nil {
 		return errors.New("the check was interrupted")
 	}
+
 	findings = append(findings, restart.Findings...)
 	if o.asJSON {
 		err = ui.WriteJSON(env.Stdout, api.Findings(findings))
 	} else {
 		err = drawFindings(ui.NewPrinter(env), c, findings)
 	}
+
 	if status == config.StatusInsecure {
 		fmt.Fprintln(env.Stderr, "drover: the configuration runs scripts without enable_script_security: users other than root may be able to change them")
 	}
@@ -90,6 +102,7 @@ func Check(ctx context.Context, env *ui.Env, o *CheckOptions) error {
 	if err == nil && status != config.StatusFine {
 		return &exit.Error{Status: status}
 	}
+
 	return err
 }
 
@@ -98,11 +111,13 @@ func drawFindings(p *ui.Printer, c *config.Config, findings []syntax.Finding) er
 	for _, f := range findings {
 		counts[f.Severity]++
 	}
+
 	for _, f := range syntax.Shown(findings) {
 		if err := conffile.PrintFinding(p, f); err != nil {
 			return err
 		}
 	}
+
 	servers, checks := 0, 0
 	for i := range c.VirtualServers {
 		servers += len(c.VirtualServers[i].RealServers)
@@ -110,6 +125,7 @@ func drawFindings(p *ui.Printer, c *config.Config, findings []syntax.Finding) er
 			checks += len(c.VirtualServers[i].RealServers[j].Checks)
 		}
 	}
+
 	return p.Printf("%s: %s, %s, %s; %s, %s, %s\n", c.File,
 		human.Count(len(c.VirtualServers), "virtual server"), human.Count(servers, "real server"), human.Count(checks, "check"),
 		human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"), human.Count(counts[syntax.Note], "note"))

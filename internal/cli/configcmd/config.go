@@ -16,9 +16,11 @@ func newConfigCommand(env *ui.Env) *cobra.Command {
 		Args:  usage.NoSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newCheckCommand(env), newShowCommand(env), newFormatCommand(env), newKeywordsCommand(env), newTestAlertsCommand(env))
 	cmd.AddCommand(configEditCommands(env)...)
 	cmd.AddCommand(sharedConfigCommands(env)...)
+
 	return cmd
 }
 

@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
-// showEffective prints a file with the servers that the running director has found. Without a file, it takes the director's.
+// showEffective prints a file with the servers that the running director has found. Without a file,
+// it takes the director's.
 func showEffective(ctx context.Context, env *ui.Env, file, id string, asJSON bool) error {
 	now, askErr := local.DirectorStatus(ctx)
 	if file == "" && askErr == nil {
@@ -21,22 +22,27 @@ func showEffective(ctx context.Context, env *ui.Env, file, id string, asJSON boo
 	} else if file == "" {
 		file = conffile.Director
 	}
+
 	c, err := loadToShow(env, file, id)
 	if err != nil {
 		return err
 	}
+
 	if len(discoverconf.Of(c)) > 0 {
 		if askErr != nil {
 			return askErr
 		}
 		c = discovery.Merge(c, now.Discoveries)
 	}
+
 	if asJSON {
 		return c.WriteJSON(env.Stdout)
 	}
+
 	statements, _, err := syntax.Read(file, syntax.Options{ID: id})
 	if err != nil {
 		return &exit.Error{Status: config.StatusUnreadable, Err: err}
 	}
+
 	return c.WriteEffective(env.Stdout, statements)
 }

@@ -29,17 +29,21 @@ not changed.`,
 			if err != nil {
 				return &exit.Error{Status: config.StatusUnreadable, Err: err}
 			}
+
 			formatted, err := syntax.Format(text)
 			if err != nil {
 				return &exit.Error{Status: config.StatusUnreadable, Err: fmt.Errorf("%s: %w", file, err)}
 			}
+
 			if !write {
 				_, err := env.Stdout.Write(formatted)
 				return err
 			}
+
 			return atomicfile.Update(file, formatted)
 		},
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", conffile.Director, "configuration file")
 	cmd.Flags().BoolVarP(&write, "write", "w", false, "write the result back to the file")
 	return cmd

@@ -36,18 +36,22 @@ same director puts the secrets back.`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			version := 0
 			if len(args) > 0 {
-				if version, err = strconv.Atoi(args[0]); err != nil || version < 1 || len(args) > 1 {
+				version, err = strconv.Atoi(args[0])
+				if err != nil || version < 1 || len(args) > 1 {
 					return usage.Errorf(`expected one number from "drover config history"`)
 				}
 			}
+
 			client, err := local.Director()
 			if err != nil {
 				return err
 			}
+
 			t, err := client.ConfigText(cmd.Context(), version)
 			if err == nil {
 				_, err = fmt.Fprint(env.Stdout, t.Text)
 			}
+
 			return err
 		},
 	}
@@ -59,12 +63,15 @@ func newDecisionCommand(env *ui.Env, name, short string, decide configDecider) *
 	var d api.Decision
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: name, Short: short, Args: usage.NoArgs,
+		Use:   name,
+		Short: short,
+		Args:  usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			client, err := local.Director()
 			if err != nil {
 				return err
 			}
+
 			history, err := client.ConfigHistory(cmd.Context())
 			if err != nil {
 				return err
@@ -72,13 +79,16 @@ func newDecisionCommand(env *ui.Env, name, short string, decide configDecider) *
 			if history.Trial != nil {
 				d.Version = history.Trial.Version
 			}
+
 			state, err := decide(client, cmd.Context(), d)
 			if err != nil {
 				return err
 			}
+
 			return reportConfig(cmd.Context(), env, client, state, asJSON)
 		},
 	}
+
 	cmd.Flags().StringVar(&d.Reason, "reason", "", "reason, shown by drover changes")
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -89,6 +99,7 @@ func newHistoryCommand(env *ui.Env) *cobra.Command {
 		Short: "List the last versions of the director's keepalived.conf",
 		Args:  usage.NoArgs,
 	}
+
 	return ui.WithResult(env, cmd, func([]string) (*configfile.ConfigHistory, error) {
 		client, err := local.Director()
 		if err != nil {
@@ -108,9 +119,11 @@ func drawConfigHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
 			{Text: strconv.Itoa(v.Number), Right: true}, {Text: walltime.Format(v.Time)}, {Text: v.How}, {Text: v.By}, {Text: v.Reason},
 		})
 	}
+
 	if err := p.Table(rows); err != nil {
 		return err
 	}
+
 	return drawConfigState(p, &h.ConfigState)
 }
 
@@ -119,11 +132,14 @@ func drawConfigState(p *ui.Printer, s *configfile.ConfigState) error {
 	if s.Version != s.InForce {
 		text += fmt.Sprintf("the file has version %d: \"drover reload\" puts it in force\n", s.Version)
 	}
+
 	if t := s.Trial; t != nil {
 		text += p.Styled(ui.Yellow, fmt.Sprintf(`run "drover config confirm" by %s, or version %d comes back`, t.Until.Local().Format(time.TimeOnly), t.Back)) + "\n"
 	}
+
 	if err := p.Printf("%s", text); err != nil {
 		return err
 	}
+
 	return drawDirectors(p, s.Directors)
 }

@@ -28,24 +28,30 @@ const HostUsage = "run the scripts and health checks too, and fail"
 // harmStatuses are the exit statuses of --host. The packages' script depends on them.
 var harmStatuses = map[plan.Harm]int{plan.Loses: 7, plan.Flawed: 8}
 
-// foretell holds a configuration against this machine, and against its running director. It returns nil if a signal interrupts it.
+// foretell holds a configuration against this machine, and against its running director. It returns
+// nil if a signal interrupts it.
 func foretell(ctx context.Context, env *ui.Env, whole *config.Config, o *CheckOptions) *plan.Restart {
 	c := *whole
 	configfile.Restrict(&c, o.VRRPOnly, o.CheckOnly)
+
 	running := director.AskRunning(ctx)
 	if r := checkInNamespace(env, &c, &running); r != nil {
 		return r
 	}
+
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM, unix.SIGHUP) // or the scripts would outlive the check
 	defer stop()
+
 	r := director.Foretell(ctx, &c, running, o.Host)
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	if o.Host {
 		if err := director.CanServe(&c, o.DataPath, env.Getenv); err != nil {
 			r.Add(plan.Loses, syntax.Position{File: c.File, Line: 1}, "", "the director would not start: %v", err)
 		}
 	}
+
 	return r
 }

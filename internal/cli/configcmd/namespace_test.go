@@ -18,19 +18,23 @@ import (
 // TestCheckInNamespace: an upgrade must not move a working director, or leave one that can't start.
 func TestCheckInNamespace(t *testing.T) {
 	t.Parallel()
+
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, []byte("instance a\nnet_namespace drover-test-absent\n"), 0o644))
 	c, _, err := config.Load(file, config.Options{})
 	must.NoError(t, err)
+
 	env := &ui.Env{MayDropRoot: true}
 	for want, running := range map[string]director.Running{
 		":2: net_namespace: the director would move":      {Snapshot: &status.Snapshot{Config: file}, Version: "0.3.0"},
 		":2: net_namespace: the director would not start": {},
 	} {
-		if r := checkInNamespace(env, c, &running); r.Harm != plan.Loses || !strings.Contains(fmt.Sprint(r.Findings), want) {
+		r := checkInNamespace(env, c, &running)
+		if r.Harm != plan.Loses || !strings.Contains(fmt.Sprint(r.Findings), want) {
 			t.Errorf("got %+v, want %q", r, want)
 		}
 	}
+
 	if r := checkInNamespace(env, &config.Config{}, &director.Running{}); r != nil {
 		t.Errorf("without the keyword: %+v", r)
 	}

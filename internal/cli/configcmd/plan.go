@@ -39,6 +39,7 @@ if the file can't be read.`,
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				err = ui.WriteJSON(env.Stdout, planned)
 			} else {
@@ -47,9 +48,11 @@ if the file can't be read.`,
 			if err == nil && planned.Connections+planned.Persistent > 0 && !accept {
 				return &exit.Error{Status: 2}
 			}
+
 			return err
 		},
 	}
+
 	conffile.AddFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&accept, "accept", false, "exit with 0 even if connections would be lost")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -60,60 +63,78 @@ func makePlan(ctx context.Context, env *ui.Env, file, id string) (*plan.Plan, er
 	if err != nil {
 		return nil, err
 	}
+
 	client, err := local.Director()
 	if err != nil {
 		return nil, err
 	}
+
 	var model config.Block
 	now, err := client.Status(ctx)
 	if err == nil {
 		model, err = client.Config(ctx)
 	}
 	if errors.Is(err, api.ErrNotRunning) {
-		now, err = &status.Snapshot{}, nil
+		now = &status.Snapshot{}
+		err = nil
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	return plan.MakeLive(now, model, next)
 }
 
 func drawPlan(p *ui.Printer, planned *plan.Plan) error {
-	signs := map[string]string{"new": p.Styled(ui.Green, "+"), "gone": p.Styled(ui.Red, "-"), "changed": p.Styled(ui.Yellow, "~")}
+	signs := map[string]string{
+		"new":     p.Styled(ui.Green, "+"),
+		"gone":    p.Styled(ui.Red, "-"),
+		"changed": p.Styled(ui.Yellow, "~"),
+	}
+
 	for _, c := range planned.Changes {
 		if err := p.Printf("%s %s\n", signs[c.Change], p.Styled(ui.Bold, c.Name)); err != nil {
 			return err
 		}
+
 		for _, detail := range c.Details {
 			if err := p.Printf("    %s\n", detail); err != nil {
 				return err
 			}
 		}
 	}
+
 	if len(planned.Others) > 0 {
 		if err := p.Printf("%s global settings and VRRP\n", signs["changed"]); err != nil {
 			return err
 		}
 	}
+
 	for _, detail := range planned.Others {
 		if err := p.Printf("    %s\n", detail); err != nil {
 			return err
 		}
 	}
+
 	for _, vip := range planned.VIPsNew {
 		if err := p.Printf("%s VIP %s: add this address to the director\n", signs["new"], vip); err != nil {
 			return err
 		}
 	}
+
 	for _, vip := range planned.VIPsGone {
 		if err := p.Printf("%s VIP %s is no longer served\n", signs["gone"], vip); err != nil {
 			return err
 		}
 	}
-	summary := fmt.Sprintf("%s would change, %s would not", human.Count(len(planned.Changes), "virtual server"), human.Number(uint64(planned.Unchanged)))
+
+	summary := fmt.Sprintf("%s would change, %s would not",
+		human.Count(len(planned.Changes), "virtual server"), human.Number(uint64(planned.Unchanged)))
 	loss := p.Styled(ui.Green, "no connection would be lost")
 	if planned.Connections+planned.Persistent > 0 {
-		loss = p.Styled(ui.Red, fmt.Sprintf("%s would end, %s would move", human.Count(planned.Connections, "connection"), human.Count(planned.Persistent, "persistent client")))
+		loss = p.Styled(ui.Red, fmt.Sprintf("%s would end, %s would move",
+			human.Count(planned.Connections, "connection"), human.Count(planned.Persistent, "persistent client")))
 	}
+
 	return p.Printf("%s: %s\n", summary, loss)
 }

@@ -22,7 +22,8 @@ func sharedConfigCommands(env *ui.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newShareCommand(env),
 		newSharedConfigCommand(env, "GET /v1/config/shared", &cobra.Command{
-			Use: "status", Short: "Show whether all directors run the shared keepalived.conf",
+			Use:   "status",
+			Short: "Show whether all directors run the shared keepalived.conf",
 			Long: `Show whether the directors of the cluster share one keepalived.conf, and the
 state of each.
 
@@ -30,13 +31,15 @@ Exit status: 0 if nothing is shared, or if all that share it run it; 1 on an
 error; 2 if one of them does not, or if there is no quorum.`,
 		}),
 		newSharedConfigCommand(env, "POST /v1/config/take", &cobra.Command{
-			Use: "take", Short: "Replace this director's keepalived.conf with the shared one",
+			Use:   "take",
+			Short: "Replace this director's keepalived.conf with the shared one",
 			Long: `Drop an edit by hand, and put the shared configuration in force on this
 director. The edit stays in "drover config history".`,
 		}),
 		newSharedConfigCommand(env, "POST /v1/config/unshare", &cobra.Command{
-			Use: "unshare", Short: "Let each director keep its own keepalived.conf",
-			Long: "Stop sharing the configuration. Each director keeps the file that it has.",
+			Use:   "unshare",
+			Short: "Let each director keep its own keepalived.conf",
+			Long:  "Stop sharing the configuration. Each director keeps the file that it has.",
 		}),
 	}
 }
@@ -45,30 +48,39 @@ func newSharedConfigCommand(env *ui.Env, route string, cmd *cobra.Command) *cobr
 	var request sharedconfig.ShareReason
 	var asJSON bool
 	reads := strings.HasPrefix(route, "GET")
+
 	cmd.Args = usage.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		client, err := local.Director()
 		if err != nil {
 			return err
 		}
+
 		var s sharedconfig.SharedConfig
 		if err := client.Call(cmd.Context(), route, request, &s); err != nil {
 			return err
 		}
+
 		if asJSON {
 			err = ui.WriteJSON(env.Stdout, s)
 		} else {
 			err = drawSharedConfig(ui.NewPrinter(env), &s)
 		}
+
 		differs := func(d configfile.DirectorState) bool { return d.State != "in_force" && d.State != "own" }
-		if err == nil && reads && (s.Shared && s.NoQuorum || s.Error != "" || slices.ContainsFunc(s.Directors, differs)) {
+		if err == nil &&
+			reads &&
+			(s.Shared && s.NoQuorum || s.Error != "" || slices.ContainsFunc(s.Directors, differs)) {
 			return &exit.Error{Status: 2}
 		}
+
 		return err
 	}
+
 	if !reads {
 		cmd.Flags().StringVar(&request.Reason, "reason", "", "reason, shown by drover changes")
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -76,7 +88,9 @@ func newShareCommand(env *ui.Env) *cobra.Command {
 	var request sharedconfig.ShareRequest
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "share", Short: "Make all directors of the cluster use one keepalived.conf", Args: usage.NoArgs,
+		Use:   "share",
+		Short: "Make all directors of the cluster use one keepalived.conf",
+		Args:  usage.NoArgs,
 		Long: `Merge the directors' files into one text, in which the lines that differ begin
 with @ID. Each director checks that it reads the same settings as before, or
 nothing changes. Included files are not shared. From then on, "drover config
@@ -90,13 +104,16 @@ was edited by hand, it gives that file to all directors.`,
 			if err != nil {
 				return err
 			}
+
 			var result sharedconfig.ShareResult
 			if err := client.Call(cmd.Context(), "POST /v1/config/share", request, &result); err != nil {
 				return err
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, result)
 			}
+
 			p := ui.NewPrinter(env)
 			switch {
 			case request.DryRun:
@@ -105,16 +122,20 @@ was edited by hand, it gives that file to all directors.`,
 			case result.Edit:
 				err = p.Printf("shared this director's edit\n")
 			case len(result.Merged) > 0:
-				err = p.Printf("merged the files of %s; their settings are unchanged\n", strings.Join(result.Merged, ", "))
+				err = p.Printf("merged the files of %s; their settings are unchanged\n",
+					strings.Join(result.Merged, ", "))
 			default:
 				err = p.Printf("there is nothing new to share\n")
 			}
+
 			if err != nil {
 				return err
 			}
+
 			return drawDirectors(p, result.Directors)
 		},
 	}
+
 	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "print the text, and change nothing")
 	cmd.Flags().StringVar(&request.Reason, "reason", "", "reason, shown by drover config history")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -130,6 +151,7 @@ func drawSharedConfig(p *ui.Printer, s *sharedconfig.SharedConfig) error {
 	default:
 		text = fmt.Sprintf("last changed %s by %s on %s\n", walltime.Format(s.Changed), s.By, s.On)
 	}
+
 	if s.Unconfirmed {
 		text += p.Styled(ui.Yellow, `it waits for "drover config confirm"`) + "\n"
 	}
@@ -140,9 +162,11 @@ func drawSharedConfig(p *ui.Printer, s *sharedconfig.SharedConfig) error {
 		text += p.Styled(ui.Yellow, fmt.Sprintf("no quorum: this state is %v old, and shared changes are refused", time.Since(s.AsOf).Round(time.Second))) + "\n" +
 			"in an emergency, \"drover config apply --local\" changes this director alone\n"
 	}
+
 	if err := p.Printf("%s", text); err != nil || s.On == "" {
 		return err
 	}
+
 	return drawDirectors(p, s.Directors)
 }
 
@@ -160,15 +184,19 @@ func drawDirectors(p *ui.Printer, directors []configfile.DirectorState) error {
 	if len(directors) == 0 {
 		return nil
 	}
-	rows, reasons := [][]ui.Cell{ui.Header("DIRECTOR", "SHARED CONFIGURATION")}, ""
+
+	rows := [][]ui.Cell{ui.Header("DIRECTOR", "SHARED CONFIGURATION")}
+	reasons := ""
 	for _, d := range directors {
 		rows = append(rows, []ui.Cell{{Text: d.Name}, {Text: directorStateWords[d.State]}})
 		if d.Reason != "" {
 			reasons += d.Name + ": " + d.Reason + "\n"
 		}
 	}
+
 	if err := p.Table(rows); err != nil {
 		return err
 	}
+
 	return p.Printf("%s", reasons)
 }

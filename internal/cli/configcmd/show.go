@@ -25,16 +25,20 @@ func newShowCommand(env *ui.Env) *cobra.Command {
 				}
 				return showEffective(cmd.Context(), env, file, id, asJSON)
 			}
+
 			c, err := loadToShow(env, file, id)
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				return c.WriteJSON(env.Stdout)
 			}
+
 			return c.WriteText(env.Stdout)
 		},
 	}
+
 	conffile.AddFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&effective, "effective", false, "print one keepalived.conf, with the found servers")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -46,10 +50,12 @@ func loadToShow(env *ui.Env, file, id string) (*config.Config, error) {
 	if err != nil {
 		return nil, &exit.Error{Status: config.StatusUnreadable, Err: err}
 	}
+
 	for _, f := range syntax.Shown(findings) {
 		if f.Severity > syntax.Note {
 			_ = conffile.PrintFinding(&ui.Printer{Out: env.Stderr}, f) // a warning must not stop the command
 		}
 	}
+
 	return c, nil
 }

@@ -40,28 +40,34 @@ starts. The exit status is 1 if a step fails.`,
 					return fmt.Errorf("%s is empty: expected a password", passwordFile)
 				}
 			}
+
 			var steps []directory.Step
 			if file != "" {
 				steps = append(steps, directory.CheckFile(file))
 			} else if steps, err = console.NewShell(state).CheckLogin(cmd.Context(), check); err != nil {
 				return consoleError(err)
 			}
+
 			if asJSON {
 				err = ui.WriteJSON(env.Stdout, steps)
 			} else {
 				err = printLoginSteps(ui.NewPrinter(env), steps)
 			}
+
 			for _, s := range steps {
 				if err == nil && s.Error != "" {
 					err = errors.New("the step " + s.Name + " has failed")
 				}
 			}
+
 			return err
 		},
 	}
+
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "also try the user's password in this `FILE`")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "only read this `FILE`, without a console")
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -69,20 +75,26 @@ func printLoginSteps(p *ui.Printer, steps []directory.Step) error {
 	const width = 58 // what the first two columns leave of 80
 	var rows [][]ui.Cell
 	for _, s := range steps {
-		result, name := ui.Cell{Text: "ok", Style: ui.Green}, ui.Cell{Text: s.Name}
+		result := ui.Cell{Text: "ok", Style: ui.Green}
+		name := ui.Cell{Text: s.Name}
+
 		if s.Error != "" {
 			result = ui.Cell{Text: "FAILED", Style: ui.Red}
 		}
+
 		text := s.Detail + s.Error
 		if s.Detail != "" && s.Error != "" {
 			text = s.Detail + ": " + s.Error
 		} else if s.Warning != "" {
-			result, text = ui.Cell{Text: "WARN", Style: ui.Yellow}, s.Warning
+			result = ui.Cell{Text: "WARN", Style: ui.Yellow}
+			text = s.Warning
 		}
+
 		for _, line := range ui.WrapWords(text, width) {
 			rows = append(rows, []ui.Cell{result, name, {Text: line}})
 			result, name = ui.Cell{}, ui.Cell{}
 		}
 	}
+
 	return p.Table(rows)
 }

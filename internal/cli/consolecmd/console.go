@@ -43,10 +43,12 @@ and picks up new files without a restart.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			logger, closeLog := daemonlog.Open(env, logging)
 			defer closeLog()
+
 			o.Log = logger
 			return runConsole(cmd.Context(), env, o, listen)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVar(&listen, "listen", ":8443", "`ADDRESS:PORT` for browsers")
 	flags.BoolVar(&o.OnVIPs, "on-vips", false, "also answer on the VIPs of VRRP and BGP")
@@ -59,6 +61,7 @@ and picks up new files without a restart.`,
 	flags.BoolVarP(&logging.Detail, "log-detail", "D", false, "log details for debugging")
 	consoleStateFlag(cmd, &o.State)
 	cmd.AddCommand(newSetupCommand(env), newPasswordCommand(env), newShareCommand(env), newUnshareCommand(env), newCheckLoginCommand(env))
+
 	return cmd
 }
 
@@ -70,17 +73,21 @@ func runConsole(ctx context.Context, env *ui.Env, o console.Options, listen stri
 	if _, _, err := net.SplitHostPort(listen); err != nil {
 		return usage.Errorf("--listen %q: expected ADDRESS:PORT or :PORT", listen)
 	}
+
 	if o.Name == "" {
 		o.Name, _ = os.Hostname() // it is only shown
 	}
+
 	o.Proxies = local.ProxyPlaces().FindAll
 	if o.Director == "" {
 		if o.Director, err = director.RunFile(".sock"); err != nil {
 			return err
 		}
 	}
+
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
 	defer stop()
+
 	l, err := net.Listen("tcp", listen)
 	if errors.Is(err, unix.EADDRINUSE) { // the console has no use without its port, so it fails, and systemd tries again
 		return fmt.Errorf("another program listens on %s: stop it, or choose another port with --listen", listen)
@@ -89,14 +96,18 @@ func runConsole(ctx context.Context, env *ui.Env, o console.Options, listen stri
 		return fmt.Errorf("%w: choose another address with --listen", err)
 	}
 	defer l.Close()
+
 	o.OnVIPs = o.OnVIPs || !l.Addr().(*net.TCPAddr).IP.IsUnspecified() // the user has chosen the address
+
 	c, err := console.Open(o)
 	if err != nil {
 		return err
 	}
+
 	if os.Geteuid() == 0 {
 		o.Log.Warn("The console runs as root, but needs no privileges: use drover-console.service")
 	}
+
 	daemon.NewSupervisor(env.Getenv).Ready()
 	return c.Serve(ctx, l)
 }

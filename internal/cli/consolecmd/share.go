@@ -27,9 +27,11 @@ console's becomes NAME@DIRECTOR, with its own password and role.`,
 			if err != nil {
 				return consoleError(err)
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, list)
 			}
+
 			rows := [][]ui.Cell{ui.Header("KIND", "NAME", "ROLE", "FROM")}
 			for _, a := range list {
 				if a.Was != "" {
@@ -37,17 +39,21 @@ console's becomes NAME@DIRECTOR, with its own password and role.`,
 				}
 				rows = append(rows, []ui.Cell{{Text: a.Kind}, {Text: a.Name}, {Text: a.Role.String()}, {Text: a.From}})
 			}
+
 			last := "these work on every console that shares its accounts"
 			if request.DryRun {
 				last = "nothing was changed: these would work on every console that shares"
 			}
+
 			p := ui.NewPrinter(env)
 			if err := p.Table(rows); err != nil {
 				return err
 			}
+
 			return p.Printf("%s\n", last)
 		},
 	}
+
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "list the result, and change nothing")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -69,6 +75,7 @@ removal there, or "drover console share" brings the user or token back.`,
 			return ui.NewPrinter(env).Printf("this console keeps its own users and tokens\n")
 		},
 	}
+
 	consoleStateFlag(cmd, &state)
 	return cmd
 }

@@ -28,12 +28,15 @@ once. After an hour, this command prints a new one.`,
 			if err != nil {
 				return consoleError(err)
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, info)
 			}
+
 			return PrintSetup(env.Stdout, info.Token, info.Fingerprint)
 		},
 	}
+
 	consoleStateFlag(cmd, &state)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -42,8 +45,10 @@ func PrintSetup(w io.Writer, token, fingerprint string) error {
 	if token == "" {
 		token = "already used: log in with your password"
 	}
+
 	half := (len(fingerprint) + 1) / 2
-	_, err := fmt.Fprintf(w, "Set-up token  %s\nFingerprint   %s\n              %s\n", token, fingerprint[:half], fingerprint[half:])
+	_, err := fmt.Fprintf(w, "Set-up token  %s\nFingerprint   %s\n              %s\n",
+		token, fingerprint[:half], fingerprint[half:])
 	return err
 }
 
@@ -58,14 +63,17 @@ sessions. The first login with it works even while login limits apply.`,
 		Args: usage.ExactArgs("USER", 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reset.User = args[0]
+
 			password, err := console.NewShell(state).Reset(cmd.Context(), reset)
 			if err != nil {
 				return consoleError(err)
 			}
+
 			_, err = fmt.Fprintln(env.Stdout, password)
 			return err
 		},
 	}
+
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().BoolVar(&reset.TOTP, "reset-totp", false, "also turn two-factor login off, for a lost phone")
 	return cmd

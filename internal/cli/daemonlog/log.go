@@ -26,8 +26,8 @@ type Options struct {
 // Open returns a daemon's logger: text on a terminal or with -l, and JSON otherwise. A reader that stalls or goes away
 // neither blocks nor ends the daemon. Until closeLog is called, env.stderr goes through the same queue.
 func Open(env *ui.Env, f Options) (logger *slog.Logger, closeLog func()) {
-	// Go exits on SIGPIPE from stdout or stderr, and on the SIGHUP of a closed terminal. We catch these signals rather than
-	// ignore them, because scripts would inherit an ignored signal.
+	// Go exits on SIGPIPE from stdout or stderr, and on the SIGHUP of a closed terminal. We catch
+	// these signals rather than ignore them, because scripts would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), unix.SIGPIPE, unix.SIGHUP)
 
 	stderr := env.Stderr
@@ -36,13 +36,15 @@ func Open(env *ui.Env, f Options) (logger *slog.Logger, closeLog func()) {
 	queue := logging.NewQueue(stderr, func(lines int) {
 		logger.Warn("some log lines were lost: the log's reader was gone or too slow", "lines", lines)
 	})
-	logger, env.Stderr = slog.New(format(queue)), queue
+	logger = slog.New(format(queue))
+	env.Stderr = queue
 	if isFile && logging.IsJournal(file, env.Getenv("JOURNAL_STREAM")) {
 		logger = slog.New(logging.NewJournalHandler(queue, format))
 		stderr = &logging.JournalWriter{Out: stderr, Level: slog.LevelError} // for the error that main prints
 	}
 	return logger, func() {
-		if env.Stderr = stderr; !queue.Close(logFlushTimeout) {
+		env.Stderr = stderr
+		if !queue.Close(logFlushTimeout) {
 			env.Stderr = io.Discard // main must still exit
 		}
 	}
@@ -53,6 +55,7 @@ func logFormat(env *ui.Env, f Options, terminal bool) func(io.Writer) slog.Handl
 	if f.Detail {
 		level = slog.LevelDebug
 	}
+
 	color := ui.NewPrinterFor(env, env.Stderr).Color
 	return func(w io.Writer) slog.Handler {
 		if f.Console || terminal {

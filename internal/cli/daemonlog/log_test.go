@@ -25,6 +25,7 @@ var logLine = regexp.MustCompile(`^<(\d)>(\d{4}-\S+ \S+ )?(.*?)((?: \S+=\S+)*)\n
 // TestTextLog runs slog's own tests for handlers on the lines that the journal gets.
 func TestTextLog(t *testing.T) {
 	t.Parallel()
+
 	var out strings.Builder
 	slogtest.Run(t, func(*testing.T) slog.Handler {
 		out.Reset()
@@ -34,21 +35,26 @@ func TestTextLog(t *testing.T) {
 		if match == nil {
 			t.Fatalf("not a log line: %q", out.String())
 		}
+
 		record := map[string]any{slog.LevelKey: match[1], slog.MessageKey: match[3]}
 		if match[2] != "" {
 			record[slog.TimeKey] = match[2]
 		}
+
 		for pair := range strings.FieldsSeq(match[4]) {
 			key, value, _ := strings.Cut(pair, "=")
-			group, path := record, strings.Split(key, ".")
+			group := record
+			path := strings.Split(key, ".")
 			for _, name := range path[:len(path)-1] {
 				if group[name] == nil {
 					group[name] = map[string]any{}
 				}
 				group = group[name].(map[string]any)
 			}
+
 			group[path[len(path)-1]] = value
 		}
+
 		return record
 	})
 }
@@ -56,17 +62,23 @@ func TestTextLog(t *testing.T) {
 // TestJournalLevels: every line carries its level, but only if stderr really is the journal.
 func TestJournalLevels(t *testing.T) {
 	t.Parallel()
+
 	const marked = "<7>a\n<6>b\n<4>c part=files\n<3>d: one\n<3>two\n<3>drover: the end\n"
 	for _, journal := range []bool{true, false} {
 		file, err := os.Create(filepath.Join(t.TempDir(), "log"))
 		must.NoError(t, err)
 		defer file.Close()
+
 		var stat syscall.Stat_t
 		must.NoError(t, syscall.Stat(file.Name(), &stat))
-		want, variables := marked, map[string]string{"JOURNAL_STREAM": fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)}
+
+		want := marked
+		variables := map[string]string{"JOURNAL_STREAM": fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)}
 		if !journal {
-			want, variables["JOURNAL_STREAM"] = regexp.MustCompile(`<\d>`).ReplaceAllString(marked, ""), "8:1"
+			want = regexp.MustCompile(`<\d>`).ReplaceAllString(marked, "")
+			variables["JOURNAL_STREAM"] = "8:1"
 		}
+
 		env := &ui.Env{Stderr: file, Getenv: func(name string) string { return variables[name] }}
 		logger, closeLog := Open(env, Options{Console: true, Detail: true})
 		logger.Debug("a")
@@ -75,6 +87,7 @@ func TestJournalLevels(t *testing.T) {
 		logger.Error("d", "error", "one\ntwo")
 		closeLog()
 		fmt.Fprintln(env.Stderr, "drover: the end")
+
 		text, err := os.ReadFile(file.Name())
 		got := regexp.MustCompile(`\d{4}-\S+ \S+ `).ReplaceAllString(string(text), "")
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -86,22 +99,28 @@ func TestJournalLevels(t *testing.T) {
 // TestLogReaderGone: a daemon outlives the reader of its stderr and a hangup, and its scripts still get both signals.
 func TestLogReaderGone(t *testing.T) {
 	t.Parallel()
+
 	if os.Getenv("DROVER_TEST_DAEMON") != "" {
 		logger, closeLog := Open(ui.SystemEnv(), Options{})
 		logger.Info("nobody reads this")
 		_ = syscall.Kill(os.Getpid(), syscall.SIGHUP)
 		closeLog()
+
 		for _, name := range []string{"PIPE", "HUP"} {
 			fmt.Println(exec.Command("/bin/sh", "-c", "kill -"+name+" $$").Run())
 		}
+
 		return
 	}
+
 	r, w, err := os.Pipe()
 	must.NoError(t, err)
 	defer w.Close()
+
 	r.Close()
 	daemon := exec.Command("/bin/sh", "-c", `trap "" PIPE HUP; exec "$0" -test.run '^TestLogReaderGone$'`, os.Args[0])
-	daemon.Env, daemon.Stderr = append(os.Environ(), "DROVER_TEST_DAEMON=1"), w
+	daemon.Env = append(os.Environ(), "DROVER_TEST_DAEMON=1")
+	daemon.Stderr = w
 	if out, err := daemon.Output(); err != nil || !strings.HasPrefix(string(out), "signal: broken pipe\nsignal: hangup\n") {
 		t.Errorf("the daemon printed %q and ended with %v", out, err)
 	}

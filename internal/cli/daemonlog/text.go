@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/ui"
 )
 
-// A consoleHandler is a slog.Handler for human readers. It writes one line for each log record: the time, the message, and
-// the attribute values that the message does not already contain.
+// A consoleHandler is a slog.Handler for human readers. It writes one line for each log record: the
+// time, the message, and the attribute values that the message does not already contain.
 type consoleHandler struct {
 	printer *ui.Printer
 	level   slog.Level
@@ -52,6 +52,7 @@ func appendFlat(flat []slog.Attr, prefix string, attrs ...slog.Attr) []slog.Attr
 			flat = append(flat, slog.Attr{Key: prefix + a.Key, Value: value})
 		}
 	}
+
 	return flat
 }
 
@@ -63,8 +64,10 @@ func (h *consoleHandler) Handle(_ context.Context, r slog.Record) error {
 	for a := range r.Attrs {
 		attrs = appendFlat(attrs, h.prefix, a)
 	}
+
 	var rest strings.Builder
-	message, reasons := r.Message, ""
+	message := r.Message
+	reasons := ""
 	for _, a := range attrs {
 		switch text := a.Value.String(); {
 		case slices.Contains(hiddenKeys, a.Key) || strings.Contains(r.Message, text):
@@ -78,10 +81,12 @@ func (h *consoleHandler) Handle(_ context.Context, r slog.Record) error {
 			fmt.Fprintf(&rest, " %s=%s", a.Key, text)
 		}
 	}
+
 	var stamp string
 	if !r.Time.IsZero() {
 		stamp = h.printer.Styled(ui.Faint, r.Time.Format(time.DateTime)) + " "
 	}
+
 	return h.printer.Printf("%s%s%s%s\n", stamp, h.printer.Styled(LevelStyle(r.Level), message), rest.String(), reasons)
 }
 
@@ -92,6 +97,7 @@ func LevelStyle(l slog.Level) ui.Style {
 	case l >= slog.LevelWarn:
 		return ui.Yellow
 	}
+
 	return ui.Plain
 }
 

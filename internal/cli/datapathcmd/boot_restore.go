@@ -13,8 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 )
 
-// restoreMachine restores the real server setup, data path and VIPs that `drover save --boot` has saved. The VIPs come last,
-// so that no client arrives before its service exists.
+// restoreMachine restores the real server setup, data path and VIPs that `drover save --boot` has
+// saved. The VIPs come last, so that no client arrives before its service exists.
 func restoreMachine(cmd *cobra.Command, env *ui.Env, runLine Runner, boot bool, saved *rules.Saved) error {
 	if boot {
 		err := runLine(env, realservercmd.LineAtBoot(saved.Boot.RealServer))

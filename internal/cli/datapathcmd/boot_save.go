@@ -32,13 +32,15 @@ const (
 const bootHeading = `# What was typed by hand, as "drover save --boot" has kept it for the next boot.
 `
 
-// saveForBoot saves the setup that was made by commands, not by configuration files, so that the next boot restores it. It
-// writes one file if this machine has a data path, and one if it is set up as a real server.
+// saveForBoot saves the setup that was made by commands, not by configuration files, so that the
+// next boot restores it. It writes one file if this machine has a data path, and one if it is set
+// up as a real server.
 func saveForBoot(ctx context.Context, env *ui.Env) error {
 	typed, err := directorForBoot(ctx, env)
 	if err != nil {
 		return err
 	}
+
 	server, err := realserverForBoot()
 	if err != nil {
 		return err
@@ -46,6 +48,7 @@ func saveForBoot(ctx context.Context, env *ui.Env) error {
 	if typed == nil && server == nil {
 		fmt.Fprintln(env.Stderr, "drover: there is no data path here, and no real server: nothing is restored at boot")
 	}
+
 	return errors.Join(writeBootFile(env, directorSaved, typed), writeBootFile(env, realserverSaved, server))
 }
 
@@ -55,6 +58,7 @@ func writeBootFile(env *ui.Env, name string, text []byte) error {
 	if set := env.Getenv("CONFIGURATION_DIRECTORY"); set != "" {
 		folder = set
 	}
+
 	path := filepath.Join(folder, name)
 	if text == nil {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -62,12 +66,15 @@ func writeBootFile(env *ui.Env, name string, text []byte) error {
 		}
 		return nil
 	}
+
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
+
 	if err := atomicfile.Write(path, text, 0o600); err != nil {
 		return fmt.Errorf("keep %s: %w", path, err)
 	}
+
 	return ui.NewPrinter(env).Printf("Kept for the next boot: %s\n", path)
 }
 

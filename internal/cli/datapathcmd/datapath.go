@@ -24,6 +24,7 @@ func newDatapathCommand(env *ui.Env) *cobra.Command {
 		Args:  usage.NoSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newLoadCommand(env), newUpgradeCommand(env), newUnloadCommand(env), newStatusCommand(env),
 		newVIPCommand(env))
 	return cmd
@@ -70,6 +71,7 @@ after an unload and a reboot, until you choose again.`,
 			return reportLoaded(cmd.Context(), env, loaded)
 		},
 	}
+
 	flags.addTo(cmd.Flags())
 	return cmd
 }

@@ -86,11 +86,13 @@ func TestPrintStatusOfAnotherVersion(t *testing.T) {
 func TestPrintStatusColoured(t *testing.T) {
 	var text bytes.Buffer
 	must.NoError(t, printStatus(&ui.Printer{Out: &text, Color: true}, fullStatus))
+
 	for _, want := range []string{"\x1b[1mPackets\x1b[0m", "\x1b[31m2\x1b[0m"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is not in the output", want)
 		}
 	}
+
 	codes := strings.NewReplacer("\x1b[0m", "", "\x1b[1m", "", "\x1b[2m", "", "\x1b[31m", "", "\x1b[32m", "", "\x1b[33m", "")
 	if diff := cmp.Diff(fullStatusText, codes.Replace(text.String())); diff != "" {
 		t.Errorf("without colours (-want +got):\n%s", diff)
@@ -109,6 +111,7 @@ func TestFillStyle(t *testing.T) {
 			t.Errorf("%d of 100: %q, want %q", used, got, want)
 		}
 	}
+
 	if got := fillText(0, 0); got != "0 of 0" {
 		t.Errorf("no capacity: %q", got)
 	}
@@ -116,13 +119,17 @@ func TestFillStyle(t *testing.T) {
 
 func TestPrintShortStatus(t *testing.T) {
 	s := *fullStatus
-	s.Interfaces, s.Missing, s.Connections = s.Interfaces[:1], nil, 1_000_000
+	s.Interfaces = s.Interfaces[:1]
+	s.Missing = nil
+	s.Connections = 1_000_000
 	s.Shared = []datapath.SharedHook{{Interface: "eth0", After: []string{"cil_from_netdev", "\x1b[2J"}}}
 	s.OtherVLANs = []string{"eth0.7"}
 	s.Refusals = []datapath.Refusal{{Interface: "eth1", Reason: "it was down", Packets: 2}}
 	s.Counters = append([]datapath.Counter{{Name: "fragment", Verdict: "hold", Help: strings.Repeat("it waits ", 6), Value: 1}}, s.Counters...)
+
 	var text bytes.Buffer
 	must.NoError(t, printShortStatus(&ui.Printer{Out: &text}, &s))
+
 	clitest.Equal(t, "status", `Data path: 1 problem
   ! the connection table is almost full: shorten the timeouts with ipvsadm
     --set, or load a larger table
@@ -183,6 +190,7 @@ func TestStatusOfCards(t *testing.T) {
 			},
 		},
 	}
+
 	const want = `Data path: 1 problem
   ! eth1 has LRO on, which makes packets too big to forward: run drover datapath
     load, which may reset its link
@@ -199,6 +207,7 @@ To give eth1 XDP, which may reset its link
 
 --all also shows programs, maps, and counters at zero.
 `
+
 	var text strings.Builder
 	must.NoError(t, printShortStatus(&ui.Printer{Out: &text}, &s))
 	if diff := cmp.Diff(want, text.String()); diff != "" {

@@ -43,6 +43,7 @@ func (h *hookFlags) chosen() (pins.Hook, error) {
 	case !slices.Contains([]pins.Hook{"", pins.XDP, pins.TC, pins.Auto}, hook):
 		return "", usage.Errorf("--hook %q: expected xdp, tc or auto", h.hook)
 	}
+
 	return hook, nil
 }
 
@@ -78,9 +79,11 @@ func hookRows(interfaces []datapath.Interface) [][]ui.Cell {
 			texts = append(texts, view.HookText(i))
 		}
 	}
+
 	if len(texts) == 0 {
 		texts = []string{"none"}
 	}
+
 	return labelledRows("interfaces", texts)
 }
 
@@ -89,15 +92,20 @@ func noteRows(s *datapath.Status) [][]ui.Cell {
 	var notes []string
 	for _, shared := range s.Shared {
 		if len(shared.Before) > 0 {
-			notes = append(notes, fmt.Sprintf("%s: Drover gets only packets passed on by %s", shared.Interface, quotedNames(shared.Before)))
+			notes = append(notes, fmt.Sprintf("%s: Drover gets only packets passed on by %s",
+				shared.Interface, quotedNames(shared.Before)))
 		}
 		if len(shared.After) > 0 {
-			notes = append(notes, fmt.Sprintf("%s: packets that Drover forwards skip %s", shared.Interface, quotedNames(shared.After)))
+			notes = append(notes, fmt.Sprintf("%s: packets that Drover forwards skip %s",
+				shared.Interface, quotedNames(shared.After)))
 		}
 	}
+
 	for _, name := range s.OtherVLANs {
-		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: run drover datapath load -i %s", name, shell.Quote(name)))
+		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: run drover datapath load -i %s",
+			name, shell.Quote(name)))
 	}
+
 	return labelledRows("notes", notes)
 }
 
@@ -112,7 +120,8 @@ func quotedNames(names []string) string {
 // labelledRows returns one row for each text. Only the first has the label.
 func labelledRows(label string, texts []string) (rows [][]ui.Cell) {
 	for _, text := range texts {
-		rows, label = append(rows, []ui.Cell{{Text: label}, {Text: text}}), ""
+		rows = append(rows, []ui.Cell{{Text: label}, {Text: text}})
+		label = ""
 	}
 	return rows
 }

@@ -32,7 +32,8 @@ func (f *KindFlag) Set(text string) (err error) {
 func (f *KindFlag) choose() (active.Choice, error) {
 	c, err := active.Choose(active.Preference{Kind: f.Kind})
 	if err == nil && f.Kind != active.Auto && f.Kind != c.Kind {
-		err = fmt.Errorf(`--data-path %s: %s is running; "drover datapath unload" ends it, with its connections`, f.Kind, c.Kind.Name())
+		err = fmt.Errorf(`--data-path %s: %s is running; "drover datapath unload" ends it, with its connections`,
+			f.Kind, c.Kind.Name())
 	}
 	return c, err
 }

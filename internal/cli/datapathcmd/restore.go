@@ -33,15 +33,19 @@ this command loads it. It refuses a text that is cut off or has no rule.
 With --boot, as in the units, a data path that is already loaded stays as it is.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, text := "", env.Stdin
+			name := ""
+			text := env.Stdin
 			if len(args) == 1 && args[0] != "-" {
 				file, err := os.Open(args[0])
 				if err != nil {
 					return &exit.Error{Status: 2, Err: err}
 				}
 				defer file.Close()
-				name, text = args[0], file
+
+				name = args[0]
+				text = file
 			}
+
 			saved, err := rules.ReadSaved(name, text)
 			if err != nil {
 				return operation.WithExitStatus(err)
@@ -55,9 +59,11 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 			if boot && loadedAlready(env) {
 				return nil
 			}
+
 			return restoreRules(cmd, env, saved.Text())
 		},
 	}
+
 	cmd.Flags().BoolVar(&boot, "boot", false, "leave a data path that is loaded already as it is")
 	return operation.WithReasonFlag(cmd)
 }
@@ -67,16 +73,21 @@ func restoreRules(cmd *cobra.Command, env *ui.Env, text rules.SavedText) error {
 	if strings.TrimSpace(text.Text) == "" { // only with --boot, where there is no table to lose
 		text.Text = rules.Defaults
 	}
+
 	err := operation.Change(cmd, env, api.Restore, text)
 	if operation.RefusalOf(err).Code != api.CodeNotLoaded {
 		return err
 	}
+
 	loaded, err := admin.Load(env.Stderr, datapath.Options{})
 	if err != nil {
 		return err
 	}
-	if err = operation.Change(cmd, env, api.Restore, text); err != nil && !loaded.Already {
+
+	err = operation.Change(cmd, env, api.Restore, text)
+	if err != nil && !loaded.Already {
 		return errors.Join(err, active.Unload())
 	}
+
 	return err
 }

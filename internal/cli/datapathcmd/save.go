@@ -34,14 +34,17 @@ restore them. Run it again after each change that is to last.`,
 			if boot {
 				return saveForBoot(cmd.Context(), env)
 			}
+
 			saved, err := operation.Call(cmd, env, api.Save, control.None{})
 			if err != nil {
 				return err
 			}
+
 			_, err = io.WriteString(env.Stdout, saved.Text)
 			return err
 		},
 	}
+
 	cmd.Flags().BoolVar(&boot, "boot", false, "keep what was typed by hand for the next boot")
 	return cmd
 }

@@ -23,9 +23,11 @@ func printStatus(p *ui.Printer, s *datapath.Status) error {
 		{"Maps", mapRows(s.Maps)},
 		{"Packets", foldOnTerminal(p, counterRows(s.Counters))},
 	}
+
 	if err := errors.Join(printDatapathVerdict(p, s), p.Table(ui.FoldLastCells(append(summaryRows(s), noteRows(s)...)))); err != nil {
 		return err
 	}
+
 	for _, section := range sections {
 		if err := p.Printf("\n%s\n", p.Styled(ui.Bold, section.title)); err != nil {
 			return err
@@ -34,6 +36,7 @@ func printStatus(p *ui.Printer, s *datapath.Status) error {
 			return err
 		}
 	}
+
 	return errors.Join(printRefusals(p, s.Refusals), view.PrintRemedies(p, s.Interfaces))
 }
 
@@ -49,10 +52,12 @@ func printRefusals(p *ui.Printer, refusals []datapath.Refusal) error {
 	if len(refusals) == 0 {
 		return nil
 	}
+
 	rows := [][]ui.Cell{ui.Header("interface", "#packets", "reason")}
 	for _, r := range refusals {
 		rows = append(rows, []ui.Cell{{Text: r.Interface}, {Text: human.Number(r.Packets), Style: ui.Red, Right: true}, {Text: r.Reason}})
 	}
+
 	return errors.Join(p.Printf("\n%s\n", p.Styled(ui.Bold, "Dropped by devices")), p.Table(rows))
 }
 
@@ -61,10 +66,12 @@ func summaryRows(s *datapath.Status) [][]ui.Cell {
 	if !s.ThisVersion {
 		version = ui.Cell{Text: "another version: run drover datapath upgrade", Style: ui.Yellow}
 	}
+
 	local := ui.Cell{Text: "balanced; fragments out of order are held", Style: ui.Green}
 	if s.ThisVersion && !s.HasPair {
 		local = ui.Cell{Text: "not balanced", Style: ui.Yellow}
 	}
+
 	return [][]ui.Cell{
 		{{Text: "network namespace"}, {Text: "cookie " + strconv.FormatUint(s.Namespace, 10)}},
 		{{Text: "programs"}, version},
@@ -99,6 +106,7 @@ func fillStyle(used, capacity uint32) ui.Style {
 	case full >= 0.75:
 		return ui.Yellow
 	}
+
 	return ui.Plain
 }
 
@@ -119,6 +127,7 @@ func programRows(programs []datapath.ProgramStatus) [][]ui.Cell {
 		if program.RunCount == 0 {
 			runs = ui.Cell{Text: "-", Style: ui.Faint, Right: true} // not counted: kernel.bpf_stats_enabled is 0
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: program.Name},
 			{Text: strconv.FormatUint(uint64(program.ID), 10), Right: true},
@@ -126,6 +135,7 @@ func programRows(programs []datapath.ProgramStatus) [][]ui.Cell {
 			ui.NumberCell(uint64(program.VerifiedInstructions)), runs,
 		})
 	}
+
 	return rows
 }
 
@@ -139,6 +149,7 @@ func mapRows(maps []datapath.MapStatus) [][]ui.Cell {
 			{Text: human.Bytes(m.Bytes), Right: true},
 		})
 	}
+
 	return rows
 }
 
@@ -150,6 +161,7 @@ func counterRows(counters []datapath.Counter) [][]ui.Cell {
 			if c.Verdict != verdict {
 				continue
 			}
+
 			value := ui.NumberCell(c.Value)
 			switch {
 			case c.Value == 0:
@@ -157,8 +169,10 @@ func counterRows(counters []datapath.Counter) [][]ui.Cell {
 			case verdict == "drop":
 				value.Style = ui.Red
 			}
+
 			rows = append(rows, []ui.Cell{{Text: verdict}, {Text: c.Name}, value, {Text: c.Help, Style: ui.Faint}})
 		}
 	}
+
 	return rows
 }

@@ -40,6 +40,7 @@ Maps
   stages  made    it holds this version's programs
 `},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var text bytes.Buffer

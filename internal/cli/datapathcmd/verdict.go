@@ -49,20 +49,24 @@ counter even at zero. Use --all=false for the short form there.`,
 			return printShortStatus(ui.NewPrinter(env), status)
 		},
 	}
+
 	cmd.Flags().BoolVar(&all, "all", false, "also show programs, maps, and counters at zero")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print everything as JSON")
 	return cmd
 }
 
 func printDatapathVerdict(p *ui.Printer, s *datapath.Status) error {
-	problems, verdict := s.Problems(), p.Styled(ui.Green, "OK")
+	problems := s.Problems()
+	verdict := p.Styled(ui.Green, "OK")
 	if len(problems) > 0 {
 		verdict = p.Styled(ui.Red, human.Count(len(problems), "problem"))
 	}
+
 	err := p.Printf("%s: %s\n", p.Styled(ui.Bold, "Data path"), verdict)
 	for _, problem := range problems {
 		err = errors.Join(err, p.Paragraph(ui.Red, "  ! "+problem, "  "))
 	}
+
 	return err
 }
 
@@ -72,14 +76,17 @@ func printShortStatus(p *ui.Printer, s *datapath.Status) error {
 	for _, c := range s.Counters {
 		sums[c.Verdict] += c.Value
 	}
+
 	err := errors.Join(printDatapathVerdict(p, s), p.Table(ui.FoldLastCells(slices.Concat(hookRows(s.Interfaces), [][]ui.Cell{
 		connectionsRow(s),
 		{{Text: "packets"}, {Text: human.Number(datapath.Forwarded(s.Counters)) + " forwarded, " + human.Number(sums["drop"]) + " dropped"}},
 	}, noteRows(s)))))
+
 	counted := slices.DeleteFunc(slices.Clone(s.Counters), func(c datapath.Counter) bool { return c.Value == 0 })
 	if len(counted) > 0 {
 		err = errors.Join(err, p.Printf("\n%s\n", p.Styled(ui.Bold, "Packets")), p.Table(ui.FoldLastCells(counterRows(counted))))
 	}
+
 	err = errors.Join(err, printRefusals(p, s.Refusals), view.PrintRemedies(p, s.Interfaces))
 	return errors.Join(err, p.Printf("\n%s\n", p.Styled(ui.Faint, "--all also shows programs, maps, and counters at zero.")))
 }

@@ -40,6 +40,7 @@ time. A VIP is active unless you, or VRRP, set it to standby.`,
 			return showVIPs(cmd, env, asJSON)
 		},
 	}
+
 	return operation.WithReasonFlag(ui.WithJSONFlag(cmd, &asJSON))
 }
 
@@ -48,9 +49,11 @@ func setVIP(cmd *cobra.Command, env *ui.Env, vip, state string) error {
 	if err != nil || addr.Zone() != "" {
 		return usage.Errorf("datapath vip %s: expected an IPv4 or IPv6 address", vip)
 	}
+
 	if state != rules.VIPActive && state != rules.VIPStandby {
 		return usage.Errorf("datapath vip %s %s: expected active or standby", vip, state)
 	}
+
 	return operation.Change(cmd, env, api.SetVIP, rules.VIPState{VIP: addr, State: state})
 }
 
@@ -59,9 +62,11 @@ func showVIPs(cmd *cobra.Command, env *ui.Env, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+
 	if asJSON {
 		return ui.WriteJSON(env.Stdout, states)
 	}
+
 	out := ui.NewPrinter(env)
 	rows := [][]ui.Cell{{{Text: "VIP", Style: ui.Bold}, {Text: "state", Style: ui.Bold}}}
 	for _, s := range states {
@@ -71,5 +76,6 @@ func showVIPs(cmd *cobra.Command, env *ui.Env, asJSON bool) error {
 		}
 		rows = append(rows, []ui.Cell{{Text: s.VIP.String()}, {Text: s.State, Style: color}})
 	}
+
 	return out.Table(rows)
 }

@@ -35,16 +35,20 @@ a server does not serve afterwards, it takes the changed settings back.`,
 			return f.execute(cmd, env, deploy.Prepare)
 		},
 	}
+
 	f.addFlags(cmd)
 	cmd.Flags().BoolVar(&f.check, "check", false, "a dry run that exits with 1 if the machines differ from the file")
 	cmd.Flags().BoolVar(&f.print, "print", false, "print the commands instead of running them")
 	cmd.Flags().BoolVar(&f.untested, "untested", false, "go on with a system that has apt, but is not Debian 12 or 13")
+
 	return cmd
 }
 
 func runningProgram() deploy.Program {
 	return deploy.Program{
-		Path: "/proc/self/exe", Version: version.String(), Arch: runtime.GOARCH,
+		Path:    "/proc/self/exe",
+		Version: version.String(),
+		Arch:    runtime.GOARCH,
 		Sources: map[string]fs.FS{"deploy": packaging.Files, "internal/lab/lamp/shop": lamp.ShopFiles()},
 	}
 }

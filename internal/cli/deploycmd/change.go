@@ -58,24 +58,37 @@ func (f *deployChange) addFlags(cmd *cobra.Command) {
 }
 
 func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPreparer) error {
-	report := deployReport{Outcome: "stopped", Machines: []deployMachine{}, Findings: []survey.Finding{}, Plan: []deployTask{}, Tasks: []deployTask{}}
+	report := deployReport{
+		Outcome:  "stopped",
+		Machines: []deployMachine{},
+		Findings: []survey.Finding{},
+		Plan:     []deployTask{},
+		Tasks:    []deployTask{},
+	}
+
 	s, err := f.readSite()
-	if ask := newDialogue(env); err == nil {
+	ask := newDialogue(env)
+	if err == nil {
 		err = f.connect(cmd, ask, func(ctx context.Context, d *host.Dialer) error {
-			return f.run(ctx, ask, s, &report, func(o deploy.Options) (*deploy.Run, error) { return prepare(ctx, d, s, o) })
+			return f.run(ctx, ask, s, &report, func(o deploy.Options) (*deploy.Run, error) {
+				return prepare(ctx, d, s, o)
+			})
 		})
 	}
+
 	if !f.json {
 		return err
 	}
 	if err != nil {
 		report.Error = err.Error()
 	}
+
 	return cmp.Or(ui.WriteJSON(env.Stdout, report), err)
 }
 
 func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, report *deployReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
-	env, began := *ask.env, time.Now()
+	env := *ask.env
+	began := time.Now()
 	if f.json || f.print { // stdout is for the result
 		env.Stdout = env.Stderr
 	}
@@ -83,17 +96,22 @@ func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, repo
 	progress := newDeployProgress(p)
 	_ = p.Printf("Checking %s.\n", human.Count(len(s.Machines), "machine"))
 	r, err := prepare(deploy.Options{
-		Program: runningProgram(), Untested: f.untested, ReadOnly: f.dryRun || f.print,
-		Waiting: func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
+		Program:  runningProgram(),
+		Untested: f.untested,
+		ReadOnly: f.dryRun || f.print,
+		Waiting:  func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
 		Report: func(e plan.Event) {
-			if progress.show(e); e.Outcome != plan.Started {
+			progress.show(e)
+			if e.Outcome != plan.Started {
 				report.Tasks = append(report.Tasks, deployTask{e.Phase, e.Machine, e.Title, e.Outcome, e.Took.Round(time.Millisecond).Seconds(), e.Output})
 			}
 		},
 	})
 	defer r.Close() //nolint:staticcheck // there is a Run even with an error
-	report.Machines, report.Findings = deployMachines(r.Site, r.Facts), append(report.Findings, r.Findings...)
-	if printDeployFindings(p, r.Findings); err != nil {
+	report.Machines = deployMachines(r.Site, r.Facts)
+	report.Findings = append(report.Findings, r.Findings...)
+	printDeployFindings(p, r.Findings)
+	if err != nil {
 		return err
 	}
 	if err := f.showPlan(p, ask.env, r, report); err != nil || f.dryRun || f.print {
@@ -112,11 +130,14 @@ func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, repo
 	if err != nil {
 		return report.fail(r, err)
 	}
-	report.Outcome, report.Summary, report.Addresses = "changed", r.Summary, r.Closing
+	report.Outcome = "changed"
+	report.Summary = r.Summary
+	report.Addresses = r.Closing
 	done := cmp.Or(r.Summary, "The site is up")
 	summary := fmt.Sprintf("%s, after %s.", done, human.Elapsed(time.Since(began)))
 	if progress.changed == 0 {
-		report.Outcome, summary = "unchanged", done+". Nothing was changed."
+		report.Outcome = "unchanged"
+		summary = done + ". Nothing was changed."
 	}
 	return p.Printf("\n%s\n", strings.Join(append([]string{p.Styled(ui.Bold, summary)}, r.Closing...), "\n"))
 }
@@ -128,17 +149,25 @@ func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, repor
 			report.Plan = append(report.Plan, deployTask{Phase: phase.Title, Machine: t.Machine, Title: t.Title})
 		}
 	}
-	if report.Outcome = "planned"; len(changes) == 0 && r.Summary != "" {
+
+	report.Outcome = "planned"
+	if len(changes) == 0 && r.Summary != "" {
 		return nil
 	}
+
 	if !f.print || len(changes) == 0 {
 		printDeployPlan(p, changes)
-	} else if report.Commands = r.Needed.Commands(r.Destination); !f.json {
-		err = ui.NewPrinter(env).Printf("%s", report.Commands)
+	} else {
+		report.Commands = r.Needed.Commands(r.Destination)
+		if !f.json {
+			err = ui.NewPrinter(env).Printf("%s", report.Commands)
+		}
 	}
+
 	if f.check && r.Drifts() {
 		return errors.New("the machines differ from " + f.file)
 	}
+
 	return err
 }
 
@@ -146,32 +175,41 @@ func (f *deployChange) confirm(ctx context.Context, ask *dialogue, s site.Site) 
 	if ask.terminal == nil {
 		return errors.New("nothing was changed: without a terminal, pass --yes")
 	}
-	prompt, answers := "\nGo ahead? [y/N] ", []string{"y", "yes"}
+
+	prompt := "\nGo ahead? [y/N] "
+	answers := []string{"y", "yes"}
 	if f.destroys {
-		prompt, answers = fmt.Sprintf("\nThis takes the site down. To go ahead, type %v: ", s.VIP), []string{s.VIP.String()}
+		prompt = fmt.Sprintf("\nThis takes the site down. To go ahead, type %v: ", s.VIP)
+		answers = []string{s.VIP.String()}
 	}
+
 	answer, err := ask.line(ctx, prompt)
 	if !slices.Contains(answers, strings.ToLower(answer)) {
 		return cmp.Or(err, fmt.Errorf("nothing was changed: answer %s, or pass --yes", answers[0]))
 	}
+
 	return nil
 }
 
 // fail notes a failed run, and returns its error with what to do next.
 func (report *deployReport) fail(r *deploy.Run, err error) error {
 	undo, tried := errors.AsType[*plan.UndoError](err)
-	report.Outcome, report.Undone = "failed", tried && undo.Undone > 0 && undo.Failed == nil
+	report.Outcome = "failed"
+	report.Undone = tried && undo.Undone > 0 && undo.Failed == nil
 	if report.Undone {
 		err = fmt.Errorf("%w\nDeploy has taken back the changes under \"Undo\".", err) //nolint:staticcheck // a line for people
 	}
+
 	if r.Migrated {
 		err = fmt.Errorf("%w\nThe migration is not undone. To restore the backup above, see\ndocs/guide/backups.md#restore", err)
 	}
+
 	switch {
 	case r.Summary != "":
 		return fmt.Errorf("%w\nWhen that is solved, run the command again", err)
 	case report.Undone:
 		return fmt.Errorf("%w\nWhen that is solved, apply again", err)
 	}
+
 	return fmt.Errorf("%w\nWhen that is solved, apply again: it goes on from here", err)
 }

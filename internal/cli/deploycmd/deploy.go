@@ -40,6 +40,7 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	flags := cmd.PersistentFlags()
 	flags.StringVarP(&f.file, "file", "f", "site.conf", "the site's `FILE`")
 	flags.StringVarP(&f.sshConfig, "ssh-config", "F", "", "a configuration `FILE` for ssh, in place of your own")
@@ -47,6 +48,7 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 	flags.BoolVar(&f.json, "json", false, "print JSON")
 	cmd.AddCommand(newInitCommand(env, &f), newApplyCommand(env, &f), newReleaseCommand(env, &f), newRollbackCommand(env, &f), newStatusCommand(env, &f),
 		newLogsCommand(env, &f), newRunCommand(env, &f), newTestAlertsCommand(env, &f), newRebootCommand(env, &f), newRotateCommand(env, &f), newRemoveCommand(env, &f))
+
 	return cmd
 }
 
@@ -64,6 +66,7 @@ func (f *deployFlags) visit(cmd *cobra.Command, env *ui.Env, use func(context.Co
 	if err != nil {
 		return err
 	}
+
 	return f.connect(cmd, newDialogue(env), func(ctx context.Context, d *host.Dialer) error {
 		v, err := deploy.Visit(ctx, d, s)
 		if err != nil {
@@ -77,6 +80,7 @@ func (f *deployFlags) visit(cmd *cobra.Command, env *ui.Env, use func(context.Co
 func (f *deployFlags) connect(cmd *cobra.Command, ask *dialogue, use func(context.Context, *host.Dialer) error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
+
 	d := &host.Dialer{ConfigFile: f.sshConfig, Interactive: ask.terminal != nil}
 	if f.passwordFile != "" {
 		password, err := input.ReadPassword(f.passwordFile)
@@ -90,10 +94,12 @@ func (f *deployFlags) connect(cmd *cobra.Command, ask *dialogue, use func(contex
 		}
 	}
 	defer d.Close()
+
 	err := use(ctx, d)
 	if _, final := errors.AsType[*exit.Error](err); err != nil && !final && ctx.Err() != nil {
 		return fmt.Errorf("interrupted: run %s again to continue", cmd.CommandPath())
 	}
+
 	return err
 }
 
@@ -103,6 +109,7 @@ func printDeployFindings(p *ui.Printer, findings []survey.Finding) {
 		if i == 0 {
 			_ = p.Printf("\n")
 		}
+
 		if f.Stops {
 			_ = p.Paragraph(ui.Red, "problem: "+f.String(), "  ")
 		} else {

@@ -20,6 +20,7 @@ func TestDeployAsksAgain(t *testing.T) {
 		}
 		return nil
 	}}, false)
+
 	if want := "Where [here]: not there\nWhere [here]: "; err != nil || said.String() != want {
 		t.Errorf("got %q, %v; want %q", &said, err, want)
 	}

@@ -36,6 +36,7 @@ func newDialogue(env *ui.Env) *dialogue {
 // read prints a prompt, and returns what get has read, unless ctx ends first.
 func (d *dialogue) read(ctx context.Context, prompt string, get func() (string, error)) (string, error) {
 	fmt.Fprint(d.env.Stderr, prompt)
+
 	var text string
 	done := make(chan error, 1)
 	go func() {
@@ -43,6 +44,7 @@ func (d *dialogue) read(ctx context.Context, prompt string, get func() (string, 
 		text, err = get()
 		done <- err
 	}()
+
 	select {
 	case <-ctx.Done():
 		fmt.Fprintln(d.env.Stderr)
@@ -69,6 +71,7 @@ func (d *dialogue) password(ctx context.Context, prompt string) (string, error) 
 	}
 	defer func() { _ = term.Restore(fd, state) }() // an interrupted read leaves the echo off
 	defer fmt.Fprintln(d.env.Stderr)
+
 	return d.read(ctx, prompt, func() (string, error) {
 		password, err := term.ReadPassword(fd)
 		return string(password), err
@@ -84,18 +87,23 @@ func (d *dialogue) answer(ctx context.Context, q deploy.Question, yes bool) erro
 		fmt.Fprintf(d.env.Stderr, "%s: %s (%s)\n", q.Text, q.Default, q.Flag)
 		return q.Accept(q.Default)
 	}
+
 	prompt := q.Text + ": "
 	if q.Default != "" {
 		prompt = fmt.Sprintf("%s [%s]: ", q.Text, q.Default)
 	}
+
 	for {
 		answer, err := d.line(ctx, prompt)
 		if err != nil {
 			return err
 		}
-		if err = q.Accept(cmp.Or(answer, q.Default)); err == nil {
+
+		err = q.Accept(cmp.Or(answer, q.Default))
+		if err == nil {
 			return nil
 		}
+
 		fmt.Fprintln(d.env.Stderr, err)
 	}
 }

@@ -59,12 +59,15 @@ or with --yes, it takes the answers that it would suggest.`,
 					return usage.Errorf("%w", err)
 				}
 			}
+
 			if len(r.Servers)+len(r.Directors) == 0 {
 				return usage.Errorf("%s: expected the machines, as ssh reaches them", cmd.CommandPath())
 			}
+
 			if _, err := os.Lstat(f.file); !errors.Is(err, fs.ErrNotExist) {
 				return cmp.Or(err, fmt.Errorf("%s exists: edit it, or choose another with --file", f.file))
 			}
+
 			ask := newDialogue(env)
 			return f.connect(cmd, ask, func(ctx context.Context, d *host.Dialer) error {
 				r.Ask = func(q deploy.Question) error { return ask.answer(ctx, q, yes) }
@@ -72,9 +75,13 @@ or with --yes, it takes the answers that it would suggest.`,
 			})
 		},
 	}
-	s, flags := &r.Site, cmd.Flags()
+
+	s := &r.Site
+	flags := cmd.Flags()
 	flags.Func("vip", "an unused `ADDRESS` for visitors", parsedInto(&s.VIP, site.ParseAddress))
-	flags.Func("app", "the `APP`: wordpress, shop, a folder such as ./site, existing for a LAMP server that runs, or none", func(v string) error { return deploy.SetApp(s, v) })
+	flags.Func("app", "the `APP`: wordpress, shop, a folder such as ./site, existing for a LAMP server that runs, or none", func(v string) error {
+		return deploy.SetApp(s, v)
+	})
 	flags.Func("writer-vip", "an unused `ADDRESS` for database writes", parsedInto(&s.WriterVIP, site.ParseAddress))
 	flags.Func("reader-vip", "an unused `ADDRESS` for database reads", parsedInto(&s.ReaderVIP, site.ParseAddress))
 	flags.StringVar(&s.Backups, "backups", "", "the `PLACE` for backups: one of the machines, or a repository")
@@ -90,6 +97,7 @@ or with --yes, it takes the answers that it would suggest.`,
 	flags.Func("package", "a .deb `FILE` to install in place of this program (one for each architecture)", parsedOnto(&s.Packages, site.ParsePath))
 	flags.Func("router-id", "VRRP's virtual router `ID` (default: the VIP's last byte)", parsedInto(&s.RouterID, parseRouterID))
 	flags.BoolVarP(&yes, "yes", "y", false, "take the suggested answers")
+
 	return cmd
 }
 
@@ -118,6 +126,7 @@ func deployMachines(s site.Site, facts survey.Machines) []deployMachine {
 			machines = append(machines, deployMachine{m.Name, m.Address, m.Roles, f.System + " " + f.Release, f.Kernel, f.Arch})
 		}
 	}
+
 	return machines
 }
 
@@ -126,13 +135,16 @@ func initSite(ctx context.Context, env *ui.Env, f *deployFlags, d *host.Dialer, 
 	if r.Folder, err = os.Getwd(); err != nil {
 		return err
 	}
+
 	s, facts, err := deploy.Init(ctx, d, r)
 	if err != nil {
 		return err
 	}
+
 	if err := s.Create(f.file); err != nil {
 		return err
 	}
+
 	findings := append([]survey.Finding{}, survey.Check(s, facts)...)
 	next := "drover deploy apply"
 	if f.file != "site.conf" {
@@ -144,18 +156,27 @@ func initSite(ctx context.Context, env *ui.Env, f *deployFlags, d *host.Dialer, 
 	if slices.ContainsFunc(findings, func(f survey.Finding) bool { return f.Stops }) {
 		err = fmt.Errorf("wrote %s; solve the problems, and then: %s", f.file, next)
 	}
+
 	if f.json {
-		return cmp.Or(ui.WriteJSON(env.Stdout, map[string]any{"file": f.file, "machines": deployMachines(s, facts), "findings": findings}), err)
+		return cmp.Or(ui.WriteJSON(env.Stdout, map[string]any{
+			"file":     f.file,
+			"machines": deployMachines(s, facts),
+			"findings": findings,
+		}), err)
 	}
-	p, rows := ui.NewPrinter(env), [][]ui.Cell{ui.Header("machine", "address", "system", "roles")}
+
+	p := ui.NewPrinter(env)
+	rows := [][]ui.Cell{ui.Header("machine", "address", "system", "roles")}
 	for i, m := range deployMachines(s, facts) {
 		rows = append(rows, []ui.Cell{{Text: m.Name}, {Text: m.Address.String()}, {Text: m.System}, {Text: s.Machines[i].RolesText()}})
 	}
+
 	_ = p.Printf("\n")
 	_ = p.Table(rows)
 	printDeployFindings(p, findings)
 	if err != nil {
 		return err
 	}
+
 	return p.Printf("\nWrote %s. Read it, and then: %s\n", f.file, next)
 }

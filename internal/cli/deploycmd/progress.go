@@ -18,12 +18,16 @@ func printDeployPlan(p *ui.Printer, changes plan.Plan) {
 		_ = p.Printf("\nNothing to change.\n")
 		return
 	}
+
 	_ = p.Printf("\nThe plan:\n")
+
 	for _, phase := range changes {
 		if phase.Rolling && len(plan.Machines(phase.Tasks)) > 1 {
 			phase.Title += ", one machine at a time"
 		}
+
 		_ = p.Printf("  %s\n", p.Styled(ui.Bold, phase.Title))
+
 		var titles []string
 		machines := map[string][]string{}
 		for _, t := range phase.Tasks {
@@ -32,6 +36,7 @@ func printDeployPlan(p *ui.Printer, changes plan.Plan) {
 			}
 			machines[t.Title] = append(machines[t.Title], t.Machine)
 		}
+
 		for _, title := range titles {
 			_ = p.Paragraph(ui.Plain, "    "+strings.Join(machines[title], ", ")+": "+title, "  ")
 		}
@@ -73,6 +78,7 @@ func (d *deployProgress) start() (stop func()) {
 			}
 		}
 	})
+
 	return func() {
 		close(done)
 		ticking.Wait()
@@ -90,23 +96,28 @@ func (d *deployProgress) show(e plan.Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer d.showRunning()
+
 	d.erase()
 	if e.Phase != d.phase {
 		d.phase = e.Phase
 		_ = d.p.Printf("\n%s\n", d.p.Styled(ui.Bold, e.Phase))
 	}
+
 	d.running = slices.DeleteFunc(d.running, func(t runningTask) bool { return t.Machine == e.Machine })
-	word, colour := "ok     ", ui.Plain
+	word := "ok     "
+	colour := ui.Plain
 	switch e.Outcome {
 	case plan.Started:
 		d.running = append(d.running, runningTask{Event: e, began: time.Now()})
 		return
 	case plan.Failed:
-		word, colour = "failed ", ui.Red
+		word = "failed "
+		colour = ui.Red
 	case plan.Changed:
 		word = "done   "
 		d.changed++
 	}
+
 	d.line(colour, word, e, " ("+human.Elapsed(e.Took)+")")
 	for line := range strings.Lines(e.Output) {
 		_ = d.p.Paragraph(ui.Plain, "           "+strings.TrimRight(line, "\n"), "")
@@ -126,11 +137,13 @@ func (d *deployProgress) showRunning() {
 		if t.Title == d.running[0].Title {
 			machines = append(machines, t.Machine)
 		}
+
 		if !d.p.Color && !t.mentioned && time.Since(t.began) >= ui.ProgressInterval {
 			d.running[i].mentioned = true
 			d.line(ui.Plain, "running", t.Event, "")
 		}
 	}
+
 	if d.p.Color && len(machines) > 0 {
 		first := d.running[0]
 		text := fmt.Sprintf("  %-7s %s: %s", fmt.Sprintf("%d s", int(time.Since(first.began).Seconds())), strings.Join(machines, ", "), first.Title)

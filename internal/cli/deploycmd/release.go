@@ -17,7 +17,9 @@ const siteUsage = "the `NAME` of a site block (default: the main app)"
 func newReleaseCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 	var want deploy.Release
 	cmd := releaseCommand(env, shared, &want)
-	cmd.Use, cmd.Short = "release FOLDER", "Put new code live on all servers"
+	cmd.Use = "release FOLDER"
+	cmd.Short = "Put new code live on all servers"
+
 	cmd.Long = `Upload FOLDER without .git, and run "build". If there is a line "migrate", take
 a backup and run it. Each server then tries the first page of the new code. If
 that works, they all switch. If the proof fails, the old code comes back. Five
@@ -26,21 +28,27 @@ releases are kept.
 PHP can't change a release. The paths in "writable" lines stay shared between
 releases and servers. The command refuses if other shared files would be lost;
 logs and WordPress's caches don't count.`
+
 	cmd.Args = cobra.MatchAll(usage.ExactArgs("FOLDER", 1), func(_ *cobra.Command, args []string) error {
-		if want.Folder = args[0]; want.Folder == "" {
+		want.Folder = args[0]
+		if want.Folder == "" {
 			return usage.Errorf("expected the name of a folder, got an empty one")
 		}
 		return nil
 	})
+
 	cmd.Flags().BoolVar(&want.DropFiles, "drop-files", false, "go on although shared files are missing from FOLDER")
 	return cmd
 }
 
 func newRollbackCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 	cmd := releaseCommand(env, shared, new(deploy.Release))
-	cmd.Use, cmd.Short, cmd.Args = "rollback", "Go back to the code of the release before", usage.NoArgs
+	cmd.Use = "rollback"
+	cmd.Short = "Go back to the code of the release before"
+	cmd.Args = usage.NoArgs
 	cmd.Long = `Try the release before the current one, and switch all servers to it. Only the
 code goes back: the database and the writable files stay as they are.`
+
 	return cmd
 }
 
@@ -51,6 +59,7 @@ func releaseCommand(env *ui.Env, shared *deployFlags, want *deploy.Release) *cob
 			return deploy.PrepareRelease(ctx, d, s, *want, o)
 		})
 	}}
+
 	f.addFlags(cmd)
 	cmd.Flags().StringVar(&want.Site, "site", "", siteUsage)
 	return cmd

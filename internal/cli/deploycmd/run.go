@@ -30,9 +30,11 @@ Exit status: the command's, or the highest; 255 if the connection is lost.`,
 		Example: `  drover deploy run -- php artisan about
   drover deploy run --all --root -- df -h /`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if c.Words = args; len(args) == 0 || f.json {
+			c.Words = args
+			if len(args) == 0 || f.json {
 				return usage.Errorf("%s: expected a command after --, and no --json", cmd.CommandPath())
 			}
+
 			return f.visit(cmd, env, func(ctx context.Context, v *deploy.Session) error {
 				status, err := v.Run(ctx, c, env.Stdin, env.Stdout, env.Stderr)
 				if ctx.Err() != nil {
@@ -40,16 +42,19 @@ Exit status: the command's, or the highest; 255 if the connection is lost.`,
 				} else if status != 0 {
 					return &exit.Error{Status: status, Err: err}
 				}
+
 				return err
 			})
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
 	flags.StringVar(&c.Site, "site", "", siteUsage)
 	flags.StringArrayVar(&c.On, "on", nil, "run on this `MACHINE` (may be repeated)")
 	flags.BoolVar(&c.All, "all", false, "run on each web server; with --root, on each machine")
 	flags.BoolVar(&c.Root, "root", false, "run as root, in /root")
+
 	return cmd
 }
 
@@ -66,13 +71,16 @@ func newLogsCommand(env *ui.Env, f *deployFlags) *cobra.Command {
 			if err != nil || f.json {
 				return usage.Errorf("%w", cmp.Or(err, errors.New("logs are plain text: leave --json out")))
 			}
+
 			return f.visit(cmd, env, func(ctx context.Context, v *deploy.Session) error {
 				return v.Logs(ctx, kind, on, lines, follow, env.Stdout, env.Stderr)
 			})
 		},
 	}
+
 	cmd.Flags().StringArrayVar(&on, "on", nil, "only this `MACHINE` (may be repeated)")
 	cmd.Flags().UintVarP(&lines, "lines", "n", 20, "the `NUMBER` of lines from each log")
 	cmd.Flags().BoolVar(&follow, "follow", false, "go on with new lines")
+
 	return cmd
 }

@@ -32,9 +32,11 @@ Exit status: 0 if all is well, and 1 otherwise.`,
 				if len(s.Problems) > 0 {
 					err = &exit.Error{Status: 1}
 				}
+
 				if f.json {
 					return cmp.Or(ui.WriteJSON(env.Stdout, s), err)
 				}
+
 				printDeployStatus(ui.NewPrinter(env), s, time.Now())
 				return err
 			})
@@ -46,12 +48,15 @@ func printDeployStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 	if len(s.Problems) == 0 {
 		_ = p.Paragraph(ui.Green, "All is well.", "")
 	}
+
 	for _, text := range s.Problems {
 		_ = p.Paragraph(ui.Red, text, "  ")
 	}
+
 	for _, text := range s.Notices {
 		_ = p.Paragraph(ui.Plain, text, "  ")
 	}
+
 	ago := func(t time.Time) string { return human.Duration(max(now.Sub(t), 0)) + " ago" }
 	row := func(texts ...string) (cells []ui.Cell) {
 		for _, text := range texts {
@@ -59,17 +64,22 @@ func printDeployStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 		}
 		return cells
 	}
+
 	machines := [][]ui.Cell{ui.Header("machine", "address", "director", "database", "drover")}
-	releases, jobs := [][]ui.Cell{ui.Header("site", "release", "kept")}, [][]ui.Cell{ui.Header("job", "last run", "on", "status")}
+	releases := [][]ui.Cell{ui.Header("site", "release", "kept")}
+	jobs := [][]ui.Cell{ui.Header("job", "last run", "on", "status")}
+
 	for _, m := range s.Machines {
 		if !m.Answers {
 			m.Version = "no answer"
 		}
 		machines = append(machines, row(m.Name, m.Address.String(), m.Director, m.Database, m.Version))
 	}
+
 	for _, r := range s.Releases {
 		releases = append(releases, row(r.Host, fmt.Sprint(r.Current), strings.Trim(fmt.Sprint(r.Kept), "[]")))
 	}
+
 	for _, j := range s.Jobs {
 		if j.Ended.IsZero() {
 			jobs = append(jobs, row(j.Name, "none yet", "", ""))
@@ -77,12 +87,14 @@ func printDeployStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 			jobs = append(jobs, row(j.Name, ago(j.Ended), j.Machine, fmt.Sprint(j.Status)))
 		}
 	}
+
 	for _, rows := range [][][]ui.Cell{machines, releases, jobs} {
 		if len(rows) > 1 {
 			_ = p.Printf("\n")
 			_ = p.Table(rows)
 		}
 	}
+
 	if !s.Backup.IsZero() {
 		_ = p.Printf("\nThe newest backup was taken %s.\n", ago(s.Backup))
 	}

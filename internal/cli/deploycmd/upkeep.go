@@ -27,12 +27,14 @@ your configuration files, remove no package, and are not undone.`,
 			})
 		},
 	}
+
 	f.addFlags(cmd)
 	return cmd
 }
 
 func newRotateCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f, keep := deployChange{deployFlags: shared}, false
+	f := deployChange{deployFlags: shared}
+	keep := false
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the site's passwords and keys",
@@ -50,6 +52,7 @@ that password stays.`,
 			})
 		},
 	}
+
 	f.addFlags(cmd)
 	cmd.Flags().BoolVar(&keep, "keep-app-passwords", false, "leave the apps' passwords for the database alone")
 	return cmd
@@ -78,6 +81,7 @@ Reinstall a machine before you deploy to it again.`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.execute(cmd, env, deploy.PrepareRemove) },
 	}
+
 	f.addFlags(cmd)
 	return cmd
 }

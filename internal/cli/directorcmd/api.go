@@ -34,6 +34,7 @@ description of its API in OpenAPI 3.1.`,
 				}
 				return err
 			}
+
 			return usage.Errorf("%q: expected socket or description", args[0])
 		},
 	}

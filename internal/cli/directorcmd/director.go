@@ -59,9 +59,11 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 			if !config.IsFileName(f.namespace) {
 				return usage.Errorf("--namespace %s: expected a name that ip netns lists", f.namespace)
 			}
+
 			if err := conffile.EnterNamespace(env, f.namespace); err != nil && !f.test { // the check reports it
 				return err
 			}
+
 			warnOfKeepalivedOptions(env, cmd.Flags())
 			if f.vrrpOnly && f.checkOnly {
 				return usage.Errorf("--vrrp and --check: expected only one of them")
@@ -72,9 +74,11 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 			if f.clear {
 				return clearDirector(env)
 			}
+
 			return runDirector(cmd.Context(), env, &f)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVarP(&f.file, "use-file", "f", conffile.Director, "configuration file")
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
@@ -88,9 +92,11 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 	flags.BoolVarP(&f.dump, "dump-conf", "d", false, "first print the configuration in the format of keepalived's dump")
 	flags.BoolVarP(&f.test, "config-test", "t", false, "check the configuration and exit")
 	flags.BoolVar(&f.host, "host", false, "with -t: "+configcmd.HostUsage)
+
 	for _, other := range []struct{ name, short string }{{"log-facility", "S"}, {"vrrp_pid", "r"}, {"checkers_pid", "c"}} {
 		flags.StringP(other.name, other.short, "", "accepted for keepalived's sake, without effect")
 	}
+
 	flags.BoolP("no-syslog", "G", false, "accepted for keepalived's sake, without effect")
 	flags.BoolVarP(&f.snmp.All, "snmp", "x", false, "serve all of keepalived's MIBs through snmpd")
 	flags.StringVarP(&f.snmp.Socket, "snmp-agent-socket", "A", "", "snmpd's AgentX socket, in place of snmp_socket")
@@ -100,17 +106,38 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 	flags.StringSliceVar(&f.interfaces, "interface", nil, "interfaces for the data path, if it is not loaded yet (default: as datapath load)")
 	f.dataPath.AddTo(flags)
 	flags.BoolVar(&f.clear, "clear", false, "remove the services that an ended director has left, and exit")
+
 	return cmd
 }
 
 func runDirector(ctx context.Context, env *ui.Env, f *directorFlags) error {
 	if f.test {
-		return configcmd.Check(ctx, env, &configcmd.CheckOptions{File: f.file, ID: f.id, Namespace: f.namespace, Host: f.host, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, DataPath: f.dataPath.Kind})
+		return configcmd.Check(ctx, env, &configcmd.CheckOptions{
+			File:      f.file,
+			ID:        f.id,
+			Namespace: f.namespace,
+			Host:      f.host,
+			VRRPOnly:  f.vrrpOnly,
+			CheckOnly: f.checkOnly,
+			DataPath:  f.dataPath.Kind,
+		})
 	}
+
 	logger, closeLog := daemonlog.Open(env, daemonlog.Options{Console: f.console, Detail: f.detail})
 	defer closeLog()
-	loader := &configfile.Loader{File: f.file, ID: f.id, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, Notes: f.detail, Log: logger}
-	loader.CheckProxy, loader.Namespace = proxyconf.Check, f.namespace
+
+	loader := &configfile.Loader{
+		File:      f.file,
+		ID:        f.id,
+		VRRPOnly:  f.vrrpOnly,
+		CheckOnly: f.checkOnly,
+		Notes:     f.detail,
+		Log:       logger,
+	}
+
+	loader.CheckProxy = proxyconf.Check
+	loader.Namespace = f.namespace
+
 	loader.Prepare = func(c *config.Config) error {
 		if name := c.Global.Process.Name(); name != "" {
 			logger = logger.With("ident", name)
@@ -118,10 +145,12 @@ func runDirector(ctx context.Context, env *ui.Env, f *directorFlags) error {
 		}
 		return conffile.EnterNamespace(env, c.Global.Process.Namespace)
 	}
+
 	editor, err := director.NewEditor(loader, env.Getenv)
 	if err != nil {
 		return err
 	}
+
 	first, err := loader.Begin()
 	if errors.Is(err, conffile.ErrNamespace) { // not status 2: systemd tries again, and the namespace may be there by then
 		return err
@@ -129,29 +158,46 @@ func runDirector(ctx context.Context, env *ui.Env, f *directorFlags) error {
 	if err != nil {
 		return &exit.Error{Status: 2, Err: err}
 	}
+
 	if err := director.CanServe(first, f.dataPath.Kind, env.Getenv); err != nil {
 		return &exit.Error{Status: 2, Err: err}
 	}
+
 	if f.dump {
 		if err := director.DumpConfig(env.Stdout, first); err != nil { // a full disk must not stop the health checks
 			logger.Error("can't print the configuration", "error", err)
 		}
 	}
+
 	if len(f.interfaces) == 0 {
 		f.interfaces = first.Drover.Interfaces
 	}
+
 	err = director.Run(ctx, &director.Options{
-		Loader: loader, Editor: editor, Metrics: cmp.Or(f.metrics, first.Drover.MetricsAddress), PIDFile: f.pid, Process: first.Global.Process,
-		Version: version.String(), Getenv: env.Getenv, Log: logger,
-		DataPath: f.dataPath.Kind, SNMP: f.snmp, Umask: umaskOption(env, f.umask),
+		Loader:   loader,
+		Editor:   editor,
+		Metrics:  cmp.Or(f.metrics, first.Drover.MetricsAddress),
+		PIDFile:  f.pid,
+		Process:  first.Global.Process,
+		Version:  version.String(),
+		Getenv:   env.Getenv,
+		Log:      logger,
+		DataPath: f.dataPath.Kind,
+		SNMP:     f.snmp,
+		Umask:    umaskOption(env, f.umask),
 		LoadDataPath: func(c active.Choice, keepLinks bool) error {
-			_, err := admin.LoadChosen(env.Stderr, c, datapath.Options{Interfaces: f.interfaces, Await: true, KeepLinks: keepLinks})
+			_, err := admin.LoadChosen(env.Stderr, c, datapath.Options{
+				Interfaces: f.interfaces,
+				Await:      true,
+				KeepLinks:  keepLinks,
+			})
 			return err
 		},
 	})
 	if errors.Is(err, director.ErrMetricsAddress) {
 		return usage.Errorf("--metrics %v", err)
 	}
+
 	return err
 }
 

@@ -41,26 +41,37 @@ wrong usage.`,
 			if timeout < 0 {
 				return usage.Errorf("-t %v: expected a positive time", timeout)
 			}
+
 			addr, err := netip.ParseAddr(server)
 			if err != nil {
 				return usage.Errorf("-s %q: expected an IP address", server)
 			}
+
 			c := checker.Check{
-				Kind: checker.KindHTTP, Endpoint: checker.Endpoint{Addr: netip.AddrPortFrom(addr, port), Mark: mark},
-				Timing: checker.Timing{Timeout: timeout},
-				HTTP:   &checker.HTTP{Version: checker.Version(strings.ToUpper(version)), VirtualHost: host, SNI: sni},
+				Kind:     checker.KindHTTP,
+				Endpoint: checker.Endpoint{Addr: netip.AddrPortFrom(addr, port), Mark: mark},
+				Timing:   checker.Timing{Timeout: timeout},
+				HTTP: &checker.HTTP{
+					Version:     checker.Version(strings.ToUpper(version)),
+					VirtualHost: host,
+					SNI:         sni,
+				},
 			}
+
 			switch c.HTTP.Version {
 			case checker.HTTP10, checker.HTTP10C, checker.HTTP11:
 			default:
 				return usage.Errorf("-P %q: expected 1.0, 1.0C or 1.1", version)
 			}
+
 			if secure {
 				c.Kind = checker.KindSSL
 			}
+
 			return genhash(cmd.Context(), env, &c, url, verbose)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVarP(&server, "server", "s", "", "address of the server")
 	flags.Uint16VarP(&port, "port", "p", 0, "port of the server")
@@ -72,6 +83,7 @@ wrong usage.`,
 	flags.Uint32VarP(&mark, "fwmark", "m", 0, "firewall mark of the packets")
 	flags.VarP(units.Duration(&timeout, 5*time.Second), "timeout", "t", "time limit for each step")
 	flags.BoolVarP(&verbose, "verbose", "v", false, "also print the HTTP status and the time taken")
+
 	return cmd
 }
 
@@ -81,9 +93,12 @@ func genhash(ctx context.Context, env *ui.Env, c *checker.Check, url string, ver
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.Addr, err)
 	}
+
 	if verbose {
-		fmt.Fprintf(env.Stdout, "HTTP status %d of %s after %v\n", status, url, time.Since(begin).Round(time.Microsecond))
+		fmt.Fprintf(env.Stdout, "HTTP status %d of %s after %v\n",
+			status, url, time.Since(begin).Round(time.Microsecond))
 	}
+
 	fmt.Fprintln(env.Stdout, digest)
 	return nil
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
-// A keepalivedOption is a flag of keepalived that the director accepts and ignores, so that it starts with a site's existing
-// DAEMON_ARGS. If ignoring the flag changes behaviour, the field why holds the text of a warning.
+// A keepalivedOption is a flag of keepalived that the director accepts and ignores, so that it
+// starts with a site's existing DAEMON_ARGS. If ignoring the flag changes behaviour, the field why
+// holds the text of a warning.
 type keepalivedOption struct {
 	name, short string
 	value       bool // it takes a value
@@ -43,6 +44,7 @@ func addKeepalivedOptions(flags *pflag.FlagSet) {
 		}
 		flags.Lookup(o.name).Hidden = true
 	}
+
 	flags.Lookup("log-file").NoOptDefVal = "/tmp/keepalived.log"
 }
 
@@ -53,6 +55,7 @@ func warnOfKeepalivedOptions(env *ui.Env, flags *pflag.FlagSet) {
 			fmt.Fprintf(env.Stderr, "drover: warning: --%s %v\n", socket.Name, err)
 		}
 	}
+
 	for _, o := range keepalivedOptions {
 		if o.why != "" && flags.Changed(o.name) {
 			fmt.Fprintf(env.Stderr, "drover: warning: --%s of keepalived has no effect here: %s\n", o.name, o.why)

@@ -40,6 +40,7 @@ nor a proxy runs.`,
 			return proxycmd.ReloadAll(ctx, env, reloadDirector(ctx, env))
 		},
 	}
+
 	cmd.Flags().StringVar(&reason, "reason", "", "reason, shown by drover changes")
 	return cmd
 }
@@ -49,25 +50,31 @@ func reloadDirector(ctx context.Context, env *ui.Env) error {
 	if err != nil {
 		return err
 	}
+
 	if err := client.Reload(ctx); err != nil {
 		return err
 	}
+
 	s, err := client.Status(ctx)
 	if err != nil {
 		return err
 	}
 	if s.Frozen() {
-		return fmt.Errorf("%s is read, but not in force: the data path can't be changed; the director keeps trying: %s", s.Config, s.DataPathError)
+		return fmt.Errorf("%s is read, but not in force: the data path can't be changed; the director keeps trying: %s",
+			s.Config, s.DataPathError)
 	}
+
 	but := ""
 	if n := len(s.LeftOut); n > 0 {
 		but = ", except for " + human.Count(n, "item")
 	}
+
 	_, err = fmt.Fprintf(env.Stdout, "%s is in force%s: %s, %d new, %d gone, after %v\n", s.Config, but,
 		human.Count(len(s.VirtualServers), "virtual server"), s.Reload.Added, s.Reload.Removed, s.Reload.Took.Round(1000000))
 	for _, line := range view.LeftOut(s) {
 		fmt.Fprintln(env.Stdout, line)
 	}
+
 	return err
 }
 

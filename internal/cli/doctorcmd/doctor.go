@@ -61,12 +61,15 @@ if there was nothing that it could examine.`,
 			if cmd.Flags().Changed("request") && f.request == "" {
 				return usage.Errorf("--request: expected a URL such as http://www.example.com/")
 			}
+
 			if err := f.parse(env); err != nil {
 				return err
 			}
+
 			return runDoctor(env, &f, func() (*examine.Report, error) { return examineMachine(cmd.Context(), &f) })
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVarP(&f.file, "file", "f", "", "keepalived.conf (default: the running daemon's)")
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
@@ -77,6 +80,7 @@ if there was nothing that it could examine.`,
 	flags.StringVar(&f.lang, "lang", "", "en or zh (default: by LC_ALL, LC_MESSAGES or LANG)")
 	flags.BoolVar(&f.fix, "fix", false, "show the safe repairs, ask, and apply them")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "with --fix, don't ask")
+
 	return ui.WithJSONFlag(cmd, &f.asJSON)
 }
 
@@ -99,21 +103,31 @@ func (f *doctorFlags) parse(env *ui.Env) error {
 	case f.fix && f.asJSON && !f.yes:
 		return usage.Errorf("--fix with --json can't ask: add --yes")
 	}
+
 	if _, err := examine.VisitByHand(f.request); err != nil && f.request != "" {
 		return usage.Errorf("--request: %v", err)
 	}
+
 	f.chinese = strings.HasPrefix(cmp.Or(f.lang, env.Getenv("LC_ALL"), env.Getenv("LC_MESSAGES"), env.Getenv("LANG")), "zh")
+
 	for _, text := range f.vips {
 		text = strings.TrimSpace(text)
 		vip, err := netip.ParseAddrPort(text)
 		if addr, errAddr := netip.ParseAddr(text); errAddr == nil {
-			vip, err = netip.AddrPortFrom(addr, 0), nil
+			vip = netip.AddrPortFrom(addr, 0)
+			err = nil
 		}
+
 		if a := vip.Addr(); err != nil || !a.IsGlobalUnicast() || a.Is4In6() || a.Zone() != "" {
-			return &exit.Error{Status: 2, Err: input.Explain(fmt.Errorf("--vip %q: expected VIP or VIP:PORT, with a unicast address", text), text)}
+			return &exit.Error{
+				Status: 2,
+				Err:    input.Explain(fmt.Errorf("--vip %q: expected VIP or VIP:PORT, with a unicast address", text), text),
+			}
 		}
+
 		f.server.VIPs = append(f.server.VIPs, vip)
 	}
+
 	if f.gateway != "" {
 		var err error
 		f.server.Gateway, err = netip.ParseAddr(f.gateway)
@@ -125,6 +139,7 @@ func (f *doctorFlags) parse(env *ui.Env) error {
 			return usage.Errorf("--gateway %q: expected the IP version of a --vip", f.gateway)
 		}
 	}
+
 	return nil
 }
 
@@ -134,12 +149,14 @@ func runDoctor(env *ui.Env, f *doctorFlags, look func() (*examine.Report, error)
 	if err != nil {
 		return err
 	}
+
 	page := &doctorPage{p: ui.NewPrinter(env), chinese: f.chinese}
 	if f.asJSON { // the repairs go to stderr, and one report to stdout
 		page.p = &ui.Printer{Out: env.Stderr}
 	} else {
 		page.report(r, f.fix)
 	}
+
 	if f.fix && r.Wrong() {
 		repaired, err := repair(env, f, page, r.Repairs)
 		if err == nil && repaired {
@@ -148,42 +165,53 @@ func runDoctor(env *ui.Env, f *doctorFlags, look func() (*examine.Report, error)
 		if err != nil {
 			return err
 		}
+
 		if repaired && !f.asJSON {
 			page.blank()
 			page.report(r, true)
 		}
 	}
+
 	if f.asJSON {
 		page.err = ui.WriteJSON(env.Stdout, r)
 	}
 	if page.err == nil && r.Wrong() {
 		return &exit.Error{Status: doctorFound}
 	}
+
 	return page.err
 }
 
 // repair shows the repairs, asks, and applies them in order. It stops at a failure, because a VIP must not be added
 // unless ARP is silenced.
 func repair(env *ui.Env, f *doctorFlags, page *doctorPage, repairs []examine.Repair) (applied bool, err error) {
-	if page.repairs(repairs); len(repairs) == 0 || page.err != nil {
+	page.repairs(repairs)
+	if len(repairs) == 0 || page.err != nil {
 		return false, page.err
 	}
+
 	if !f.yes {
 		_ = page.p.Printf("%s ", page.say("Apply them? [y/N]", "是否执行？[y/N]"))
+
 		answer, err := bufio.NewReader(io.LimitReader(env.Stdin, 100)).ReadString('\n')
 		if errors.Is(err, io.EOF) {
 			page.blank()
 		}
-		if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" && answer != "是" {
+
+		answer = strings.ToLower(strings.TrimSpace(answer))
+		if answer != "y" && answer != "yes" && answer != "是" {
 			page.text(ui.Plain, page.say("Nothing was changed.", "没有做任何修改。"))
 			return false, nil
 		}
 	}
+
 	for i, r := range repairs {
 		if err := r.Apply(); err != nil {
-			return false, fmt.Errorf("%s: %w; %d of the repairs before it were applied, and none after it", r.Command, err, i)
+			return false, fmt.Errorf("%s: %w; %d of the repairs before it were applied, and none after it",
+				r.Command, err, i)
 		}
 	}
+
 	page.text(ui.Green, page.say("Applied. They last until the next boot: make them permanent.", "已执行。这些修改重启后失效，请同时写入本机的配置。"))
 	return true, nil
 }

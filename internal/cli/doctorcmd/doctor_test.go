@@ -34,20 +34,25 @@ func TestDoctorFix(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			env := &ui.Env{Stdin: strings.NewReader(row.answer), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }}
+
 			applied, looks := 0, 0
 			apply := func() error {
-				if applied++; !strings.Contains(stdout.String()+stderr.String(), "second repair") {
+				applied++
+				if !strings.Contains(stdout.String()+stderr.String(), "second repair") {
 					t.Error("a repair ran before all were shown")
 				}
 				return row.failure
 			}
+
 			err := runDoctor(env, &row.flags, func() (*examine.Report, error) {
 				r := examine.NewReport()
-				if looks++; applied < 2 {
+				looks++
+				if applied < 2 {
 					r.Add(problem.VIPMissing, nil)
 					r.Offer("first repair", apply)
 					r.Offer("second repair", apply)
 				}
+
 				r.Finish()
 				return r, nil
 			})
@@ -67,10 +72,13 @@ func TestDoctorPageFits(t *testing.T) {
 	for _, k := range problem.All() {
 		r.Findings = append(r.Findings, problem.Describe(k.Code, r.At, status.Values{"command": long, "vip": "2001:db8::100", "reason": "中文" + long + strings.Repeat("x", 90)}))
 	}
+
 	r.Moving = r.Findings
+
 	for _, chinese := range []bool{false, true} {
 		var out bytes.Buffer
 		(&doctorPage{p: &ui.Printer{Out: &out}, chinese: chinese}).report(r, false)
+
 		for line := range strings.Lines(out.String()) {
 			if ui.Width(strings.TrimSuffix(line, "\n")) > 80 {
 				t.Errorf("too wide: %s", line)

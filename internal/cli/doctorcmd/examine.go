@@ -22,10 +22,12 @@ const (
 	snapshotTimeout = 3 * time.Second
 )
 
-// examineMachine examines this machine in each role that it has. If it has none, the error exits with doctorNotExamined.
+// examineMachine examines this machine in each role that it has. If it has none, the error exits
+// with doctorNotExamined.
 func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
+
 	r, err := examineDirector(ctx, f)
 	if err != nil {
 		return nil, &exit.Error{Status: doctorNotExamined, Err: err}
@@ -33,22 +35,28 @@ func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error
 	if len(r.Roles) == 0 && len(f.server.VIPs) > 0 {
 		r = stoppedDirector(ctx, f, r)
 	}
+
 	server := f.server
 	server.Guess = len(r.Roles) == 0
+
 	if AdministersNetwork() {
 		err = checkup.Examine(ctx, r, server)
 	} else if len(server.VIPs) > 0 {
 		err = f.needsRoot()
 	}
+
 	if file := examine.DefaultFile(); err == nil && len(r.Roles) == 0 && file != "" {
 		err = examine.Director(ctx, r, examine.Options{File: file, ID: f.id})
 	}
-	if r.Finish(); err == nil && len(r.Roles) == 0 && !r.Wrong() {
+
+	r.Finish()
+	if err == nil && len(r.Roles) == 0 && !r.Wrong() {
 		err = f.nothingFound(ipvs.Loaded(), r.NotExamined)
 	}
 	if err != nil {
 		return nil, &exit.Error{Status: doctorNotExamined, Err: err}
 	}
+
 	return r, nil
 }
 
@@ -56,13 +64,15 @@ func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error
 // that a director whose daemon is stopped is not taken for a real server. Otherwise it returns r.
 func stoppedDirector(ctx context.Context, f *doctorFlags, r *examine.Report) *examine.Report {
 	own := examine.NewReport()
-	if file := examine.DefaultFile(); file != "" && examine.Director(ctx, own, examine.Options{File: file, ID: f.id}) == nil {
+	file := examine.DefaultFile()
+	if file != "" && examine.Director(ctx, own, examine.Options{File: file, ID: f.id}) == nil {
 		for _, vip := range f.server.VIPs {
 			if serves, directs := own.Directs[vip.Addr().String()]; directs && !serves {
 				return own
 			}
 		}
 	}
+
 	return r
 }
 
@@ -72,34 +82,45 @@ func examineDirector(ctx context.Context, f *doctorFlags) (*examine.Report, erro
 	if f.request != "" {
 		return examineWithRequest(ctx, f.request)
 	}
-	r, o := examine.NewReport(), examine.Options{File: f.file, ID: f.id}
+
+	r := examine.NewReport()
+	o := examine.Options{File: f.file, ID: f.id}
 	var unreachable error
 	if client, err := local.Director(); err == nil { // it fails on kernels that are too old for a director
 		soon, cancel := context.WithTimeout(ctx, snapshotTimeout)
 		defer cancel()
+
 		if snapshot, err := client.Status(soon); err == nil {
 			o.Snapshot = snapshot
 		} else if !errors.Is(err, api.ErrNotRunning) {
 			unreachable = err
 		}
+
 		if o.Snapshot != nil && f.file == "" {
 			if own, err := client.Doctor(ctx); err == nil {
 				return own, nil
 			} else if ctx.Err() != nil { // no time is left to do the work here
 				r.Roles = append(r.Roles, examine.DroverDirector)
-				r.Add(problem.Incomplete, status.Values{"reason": "the director has not answered in time", "reason" + problem.InChinese: "调度器没有及时响应"})
+				r.Add(problem.Incomplete, status.Values{
+					"reason":                     "the director has not answered in time",
+					"reason" + problem.InChinese: "调度器没有及时响应",
+				})
 				return r, nil
 			}
 		}
 	}
+
 	if !AdministersNetwork() {
 		return nil, f.needsRoot()
 	}
+
 	if unreachable != nil {
 		r.Add(problem.Incomplete, status.Values{
-			"reason": "the director does not answer: " + unreachable.Error(), "reason" + problem.InChinese: "调度器没有响应：" + unreachable.Error(),
+			"reason":                     "the director does not answer: " + unreachable.Error(),
+			"reason" + problem.InChinese: "调度器没有响应：" + unreachable.Error(),
 		})
 	}
+
 	return r, examine.Director(ctx, r, o)
 }
 
@@ -131,13 +152,17 @@ func (f *doctorFlags) nothingFound(loaded bool, skipped []examine.Note) error {
 		chinese = `/proc/net/ip_vs 是空的：模块已加载，但当前网络命名空间里没有服务。
   请启动 keepalived，或用 ipvsadm 添加服务。`
 	}
+
 	if len(skipped) > 0 {
-		english, chinese = "Left out: "+skipped[0].Text+".", "已跳过："+skipped[0].Chinese+"。"
+		english = "Left out: " + skipped[0].Text + "."
+		chinese = "已跳过：" + skipped[0].Chinese + "。"
 	}
+
 	if f.chinese {
 		return errors.New("未做任何检查：本机没有服务，没有调度器进程，也没有 VIP。\n  " + chinese +
 			"\n  如果本机是真实服务器，请运行 \"drover doctor --vip VIP:PORT\"。")
 	}
+
 	return errors.New("nothing was examined: this machine has no service, director or VIP.\n  " + english +
 		"\n  On a real server, run \"drover doctor --vip VIP:PORT\".")
 }

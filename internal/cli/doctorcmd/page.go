@@ -48,8 +48,10 @@ func (d *doctorPage) report(r *examine.Report, fixing bool) {
 	if scope := d.scope(r); scope != "" {
 		d.text(ui.Faint, scope)
 	}
+
 	d.requests(r.Requests)
 	d.each(r.Findings, d.finding)
+
 	if len(r.Moving) > 0 {
 		d.blank()
 		d.text(ui.Bold, d.say("On a move to Drover (none of this is a fault today):", "迁移到 Drover 时需要注意（这些目前都不是故障）："))
@@ -58,13 +60,16 @@ func (d *doctorPage) report(r *examine.Report, fixing bool) {
 		d.blank()
 		d.text(ui.Plain, d.say("Nothing was found that would stop working on a move to Drover.", "没有发现迁移到 Drover 后会失效的配置。"))
 	}
+
 	if len(r.NotExamined) > 0 {
 		d.blank()
 		d.text(ui.Bold, d.say("Not examined:", "未检查："))
 	}
+
 	for _, note := range r.NotExamined {
 		d.labelled(ui.Cell{Text: "  -"}, 4, ui.Cell{Text: d.say(note.Text, note.Chinese)})
 	}
+
 	d.blank()
 	d.summary(r, fixing)
 }
@@ -96,12 +101,15 @@ func (d *doctorPage) scope(r *examine.Report) string {
 			parts = append(parts, d.say(human.Count(c.n, c.english), fmt.Sprintf("%d %s", c.n, c.chinese)))
 		}
 	}
+
 	for _, vip := range r.VIPs {
 		parts = append(parts, "VIP "+vip.String())
 	}
+
 	if r.Config != "" {
 		parts = append(parts, r.Config)
 	}
+
 	return strings.Join(parts, d.say(", ", "，"))
 }
 
@@ -110,18 +118,27 @@ func (d *doctorPage) each(problems []status.Problem, show func(*status.Problem, 
 	run := 0
 	for i := range problems {
 		p := &problems[i]
-		if run++; run <= mostOfAKind {
+		run++
+		if run <= mostOfAKind {
 			show(p, status.Words{
-				What: d.say(p.What, p.Chinese.What), Why: d.say(p.Why, p.Chinese.Why),
-				Advice: d.say(p.Advice, p.Chinese.Advice), Evidence: d.say(p.Evidence, p.Chinese.Evidence),
+				What:     d.say(p.What, p.Chinese.What),
+				Why:      d.say(p.Why, p.Chinese.Why),
+				Advice:   d.say(p.Advice, p.Chinese.Advice),
+				Evidence: d.say(p.Evidence, p.Chinese.Evidence),
 			})
 		}
+
 		if i+1 < len(problems) && problems[i+1].Code == p.Code {
 			continue
 		}
+
 		if more := run - mostOfAKind; more > 0 {
-			d.labelled(ui.Cell{}, 2, ui.Cell{Text: fmt.Sprintf(d.say("and %d more like this; --json lists all", "还有 %d 条同类内容，可用 --json 查看全部"), more), Style: ui.Faint})
+			d.labelled(ui.Cell{}, 2, ui.Cell{
+				Text:  fmt.Sprintf(d.say("and %d more like this; --json lists all", "还有 %d 条同类内容，可用 --json 查看全部"), more),
+				Style: ui.Faint,
+			})
 		}
+
 		run = 0
 	}
 }
@@ -133,15 +150,21 @@ func (d *doctorPage) finding(p *status.Problem, w status.Words) {
 		status.Warning:  {Text: d.say("WARNING", "警告"), Style: ui.Yellow},
 		status.Notice:   {Text: d.say("NOTICE", "提示"), Style: ui.Faint},
 	}[p.Level]
+
 	if p.Director != "" {
 		w.What = d.say("On "+p.Director+": ", p.Director+" 上：") + w.What
 	}
+
 	d.blank()
 	d.labelled(level, indent, ui.Cell{Text: w.What, Style: ui.Bold})
-	why, advice := d.say("Cause", "原因"), d.say("Cure", "处理")
+
+	why := d.say("Cause", "原因")
+	advice := d.say("Cure", "处理")
 	if len(p.Causes) > 0 {
-		why, advice = d.say("Causes", "可能原因"), d.say("Check", "排查")
+		why = d.say("Causes", "可能原因")
+		advice = d.say("Check", "排查")
 	}
+
 	for _, row := range [][2]string{{d.say("Evidence", "证据"), w.Evidence}, {why, w.Why}, {advice, w.Advice}} {
 		d.labelled(ui.Cell{Text: "  " + row[0], Style: ui.Faint}, indent, ui.Cell{Text: row[1]})
 	}
@@ -155,6 +178,7 @@ func (d *doctorPage) moveNote(_ *status.Problem, w status.Words) {
 	if w.Why != "" {
 		text += d.say(": ", "：") + w.Why
 	}
+
 	d.labelled(ui.Cell{Text: "  -"}, 4, ui.Cell{Text: text + d.say("; ", "；") + w.Advice})
 }
 
@@ -165,21 +189,26 @@ func (d *doctorPage) summary(r *examine.Report, fixing bool) {
 		} else {
 			d.text(ui.Green, d.say("Nothing is wrong.", "未发现问题。"))
 		}
+
 		if note := r.Clients.Note(d.chinese); note != "" {
 			d.text(ui.Plain, note)
 		}
+
 		return
 	}
+
 	n := 0
 	for i := range r.Findings {
 		if r.Findings[i].Level != status.Notice {
 			n++
 		}
 	}
+
 	text := d.say("Found "+human.Count(n, "problem")+".", fmt.Sprintf("发现 %d 个问题。", n))
 	if len(r.Repairs) > 0 && !fixing {
 		text += d.say(" Add --fix to see and apply the safe repairs.", "加上 --fix 可以查看并执行安全的修复。")
 	}
+
 	d.text(ui.Red, text)
 }
 
@@ -189,6 +218,7 @@ func (d *doctorPage) repairs(repairs []examine.Repair) {
 		d.text(ui.Plain, d.say("None of this has a repair that is safe without you. Nothing was changed.", "这些问题都没有可以自动执行的安全修复。没有做任何修改。"))
 		return
 	}
+
 	d.text(ui.Bold, d.say("These repairs are safe:", "以下修复是安全的："))
 	for _, r := range repairs {
 		for _, line := range wrapMixed(`"`+r.Command+`"`, ui.ScreenWidth-2) { // the quotes make it wrap as a command

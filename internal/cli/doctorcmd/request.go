@@ -16,10 +16,12 @@ func examineWithRequest(ctx context.Context, url string) (*examine.Report, error
 	client, err := local.Director()
 	if err == nil {
 		var r *examine.Report
-		if r, err = client.DoctorWithRequest(ctx, url); err == nil {
+		r, err = client.DoctorWithRequest(ctx, url)
+		if err == nil {
 			return r, nil
 		}
 	}
+
 	return nil, fmt.Errorf("--request needs a running director that has the service: %w", err)
 }
 
@@ -31,8 +33,10 @@ func (d *doctorPage) requests(checks []status.ClientCheck) {
 		if len(passed) == 0 || c.Rounds == 0 || len(c.Failures)+len(c.Unreached) > 0 {
 			continue
 		}
+
 		d.blank()
 		d.text(ui.Plain, d.say(c.URL+" was served through "+c.Service.String()+":", "经 "+c.Service.String()+" 访问 "+c.URL+" 成功："))
+
 		for _, w := range passed {
 			text := d.say("to "+w.From, "来自 "+w.From)
 			if w.ByRouter {

@@ -25,7 +25,8 @@ func TestDoctorShowsPassedRequests(t *testing.T) {
 		"unreached":  {status.ClientCheck{Rounds: 1, Ways: ways, Unreached: make([]netip.Addr, 1)}, ""},
 	} {
 		var out bytes.Buffer
-		row.URL, row.Service = "http://a/", netip.MustParseAddrPort("192.0.2.100:80")
+		row.URL = "http://a/"
+		row.Service = netip.MustParseAddrPort("192.0.2.100:80")
 		(&doctorPage{p: &ui.Printer{Out: &out}}).requests([]status.ClientCheck{row.ClientCheck})
 		if got := strings.Join(strings.Fields(out.String()), " "); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)

@@ -30,27 +30,38 @@ const (
 // a command's word is never split, even if it is too wide.
 func wrapMixed(text string, width int) (lines []string) {
 	text = strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
-	rules, line, at := wrapRules(text, width), "", 0
+	rules := wrapRules(text, width)
+	line := ""
+	at := 0
 	for _, word := range unbreakables(text, rules) {
 		begin, room := at, width
-		if at += len(word); rules[at] == inCommand { // for the backslash
+		at += len(word)
+		if rules[at] == inCommand { // for the backslash
 			room -= 2
 		}
+
 		if line != "" && ui.Width(line+strings.TrimRight(word, " ")) > room {
-			if line = strings.TrimRight(line, " "); rules[begin] == inCommand {
+			line = strings.TrimRight(line, " ")
+			if rules[begin] == inCommand {
 				line += ` \`
 			}
-			lines, line = append(lines, line), ""
+			lines = append(lines, line)
+			line = ""
 		}
+
 		splittable := rules[begin] == inProse && !strings.Contains(word, `"`)
 		for line += word; splittable && ui.Width(strings.TrimRight(line, " ")) > width; {
 			head := firstColumns(line, width)
-			lines, line = append(lines, head), line[len(head):]
+			lines = append(lines, head)
+			line = line[len(head):]
 		}
 	}
-	if line = strings.TrimRight(line, " "); line != "" {
+
+	line = strings.TrimRight(line, " ")
+	if line != "" {
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 
@@ -62,16 +73,20 @@ func wrapRules(text string, width int) []wrapRule {
 			rules[i] = rule
 		}
 	}
+
 	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
-		begin, command := at[0], text[at[0]:at[1]]
+		begin := at[0]
+		command := text[at[0]:at[1]]
 		if ui.Width(command)+2 <= width {
 			mark(begin, at[1], unbroken)
 			continue
 		}
+
 		mark(begin, at[1], inCommand)
 		for _, word := range literalWord.FindAllStringIndex(command, -1) {
 			mark(begin+word[0]+1, begin+word[1], unbroken)
 		}
+
 		for part := range strings.SplitAfterSeq(command, "&& ") { // the commands of a list
 			if ui.Width(part)+1 <= width {
 				mark(begin, begin+len(part), unbroken)
@@ -79,20 +94,30 @@ func wrapRules(text string, width int) []wrapRule {
 			begin += len(part)
 		}
 	}
+
 	return rules
 }
 
 // unbreakables splits a text where a line may end: after a blank, and around a Chinese character, but not before a
 // closing mark or after an opening one.
 func unbreakables(text string, rules []wrapRule) (words []string) {
-	begin, previous := 0, ' '
+	begin := 0
+	previous := ' '
 	for i, c := range text {
 		wide := rules[i] == inProse && (ui.Width(string(c)) > 1 || ui.Width(string(previous)) > 1)
-		if i > begin && rules[i] != unbroken && c != ' ' && (previous == ' ' || wide) && !strings.ContainsRune("，。；：、）？！,.;:)", c) && previous != '（' {
-			words, begin = append(words, text[begin:i]), i
+		if i > begin &&
+			rules[i] != unbroken &&
+			c != ' ' &&
+			(previous == ' ' || wide) &&
+			!strings.ContainsRune("，。；：、）？！,.;:)", c) &&
+			previous != '（' {
+			words = append(words, text[begin:i])
+			begin = i
 		}
+
 		previous = c
 	}
+
 	return append(words, text[begin:])
 }
 
@@ -100,10 +125,12 @@ func unbreakables(text string, rules []wrapRule) (words []string) {
 func firstColumns(text string, width int) string {
 	end := 0
 	for _, c := range text {
-		if width -= ui.Width(string(c)); width < 0 {
+		width -= ui.Width(string(c))
+		if width < 0 {
 			break
 		}
 		end += utf8.RuneLen(c)
 	}
+
 	return text[:end]
 }

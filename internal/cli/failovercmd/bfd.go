@@ -37,14 +37,17 @@ func NeighbourRows(now time.Time, neighbours []status.NeighbourStatus) [][]ui.Ce
 		if n.Reached {
 			state.Style = ui.Green
 		}
+
 		fall := ui.Cell{}
 		if !n.LastDown.IsZero() {
 			fall.Text = fmt.Sprintf("%s ago: %s", human.Duration(now.Sub(n.LastDown)), n.DownReason)
 		}
+
 		detects := "" // no packet has arrived from the neighbour
 		if n.Detection > 0 {
 			detects = secondsText(n.Detection)
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: n.Name, Style: ui.Bold},
 			{Text: n.Neighbour.String()},
@@ -56,6 +59,7 @@ func NeighbourRows(now time.Time, neighbours []status.NeighbourStatus) [][]ui.Ce
 			{Text: n.Fault, Style: ui.Red},
 		})
 	}
+
 	return rows
 }
 

@@ -26,6 +26,7 @@ func newBGPCommand(env *ui.Env) *cobra.Command {
 		Args:  usage.NoSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newBGPStatus(env), newBGPDrain(env), newBGPResume(env))
 	return cmd
 }
@@ -47,6 +48,7 @@ func readBGP(ctx context.Context, c *api.Client) (*status.BGP, error) {
 	if s.BGP == nil {
 		return nil, errors.New("the configuration has no bgp block")
 	}
+
 	return s.BGP, nil
 }
 
@@ -60,7 +62,10 @@ func newBGPDrain(env *ui.Env) *cobra.Command {
 		}
 		return awaitDrained(ctx, env.Stderr, b, func() (*status.BGP, error) { return readBGP(ctx, c) })
 	})
-	cmd.Use, cmd.Short = "drain", "Withdraw this director's routes, so that the others take over"
+
+	cmd.Use = "drain"
+	cmd.Short = "Withdraw this director's routes, so that the others take over"
+
 	cmd.Long = `Withdraw this director's routes. The routers move its clients to the other
 directors, and no connection breaks. The drain lasts until "drover bgp resume",
 also through a restart.
@@ -71,16 +76,25 @@ connections.
 With FULLNAT, the servers go on replying to this director. So it announces its
 local addresses until their last connection ends, and the command waits for
 that. If you interrupt it, the drain goes on.`
+
 	cmd.Example = `  drover bgp drain --reason "new kernel"`
 	cmd.Flags().BoolVar(&force, "force", false, "drain even if connections would break")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "don't wait for the last FULLNAT connection")
 	cmd.Flags().StringVar(&reason, "reason", "", "reason, shown by drover status and drover changes")
+
 	return cmd
 }
 
 func newBGPResume(env *ui.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "resume", Short: "Announce this director's routes again after a drain", Args: usage.NoArgs}
-	return withBGP(env, cmd, func(ctx context.Context, c *api.Client) (*status.BGP, error) { return c.ResumeDirector(ctx) })
+	cmd := &cobra.Command{
+		Use:   "resume",
+		Short: "Announce this director's routes again after a drain",
+		Args:  usage.NoArgs,
+	}
+
+	return withBGP(env, cmd, func(ctx context.Context, c *api.Client) (*status.BGP, error) {
+		return c.ResumeDirector(ctx)
+	})
 }
 
 // withBGP makes cmd send a request to the director, and print the resulting state.
@@ -106,12 +120,15 @@ func printBGP(out *ui.Screen, b *status.BGP) error {
 		if d.Reason != "" {
 			text += ": " + d.Reason
 		}
+
 		out.Line(ui.Cell{Text: problem.OneLine(text), Style: ui.Yellow})
 		if b.Draining {
 			out.Line(ui.Cell{Text: drainProgress(b), Style: ui.Yellow})
 		}
+
 		out.Gap()
 	}
+
 	ShowBGP(out, time.Now(), b, len(b.Routes))
 	return out.Err
 }
@@ -124,6 +141,7 @@ func ShowBGP(out *ui.Screen, now time.Time, b *status.BGP, most int) {
 		}
 		return ui.Cell{Text: no, Style: ui.Red}
 	}
+
 	rows := [][]ui.Cell{ui.Header("BGP NEIGHBOR", "AS", "STATE", "FOR", "ROUTES", "")}
 	for _, n := range b.Neighbors {
 		rows = append(rows, []ui.Cell{
@@ -135,20 +153,24 @@ func ShowBGP(out *ui.Screen, now time.Time, b *status.BGP, most int) {
 			{Text: problem.OneLine(n.Reason)},
 		})
 	}
+
 	out.Table(rows, 2)
 	if len(b.Local) > 0 {
 		out.Gap()
 		out.Table(localRows(b.Local), 2)
 	}
+
 	if len(b.Routes) == 0 || len(b.Routes) > most {
 		return
 	}
+
 	rows = [][]ui.Cell{ui.Header("VIP", "ROUTE", "FOR", "")}
 	for _, r := range b.Routes {
 		route := state(r.Announced, "announced", "withdrawn")
 		if r.LastResort {
 			route = state(false, "", "last resort")
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: r.VIP.String(), Style: ui.Bold},
 			route,
@@ -156,6 +178,7 @@ func ShowBGP(out *ui.Screen, now time.Time, b *status.BGP, most int) {
 			{Text: problem.OneLine(r.Reason)},
 		})
 	}
+
 	out.Gap()
 	out.Table(rows, 2)
 }

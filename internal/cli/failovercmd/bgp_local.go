@@ -13,13 +13,15 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// awaitDrained reads the state, beginning with b, until no FULLNAT connection needs the director. It prints each new count.
+// awaitDrained reads the state, beginning with b, until no FULLNAT connection needs the director.
+// It prints each new count.
 func awaitDrained(ctx context.Context, progress io.Writer, b *status.BGP, read func() (*status.BGP, error)) (*status.BGP, error) {
 	for said := ""; b.Draining; {
 		if text := drainProgress(b); text != said {
 			said = text
 			fmt.Fprintln(progress, text)
 		}
+
 		err := sleep.For(ctx, time.Second)
 		if err == nil {
 			b, err = read()
@@ -28,9 +30,11 @@ func awaitDrained(ctx context.Context, progress io.Writer, b *status.BGP, read f
 			return nil, fmt.Errorf("the drain is not complete: %w", err)
 		}
 	}
+
 	if b.Drain == nil {
 		return nil, errors.New("the director was resumed")
 	}
+
 	return b, nil
 }
 
@@ -45,18 +49,25 @@ func drainProgress(b *status.BGP) string {
 func localRows(all []status.BGPLocal) [][]ui.Cell {
 	rows := [][]ui.Cell{ui.Header("LOCAL ADDRESS", "ROUTE", "")}
 	for len(all) > 0 {
-		first, n := all[0], 1
+		first := all[0]
+		n := 1
 		for n < len(all) && all[n].Address == all[n-1].Address.Next() && all[n].Announced == first.Announced && all[n].Reason == first.Reason {
 			n++
 		}
-		name, route := first.Address.String(), ui.Cell{Text: "withdrawn", Style: ui.Red}
+
+		name := first.Address.String()
+		route := ui.Cell{Text: "withdrawn", Style: ui.Red}
+
 		if n > 1 {
 			name += fmt.Sprintf(" and %d more", n-1)
 		}
 		if first.Announced {
 			route = ui.Cell{Text: "announced", Style: ui.Green}
 		}
-		rows, all = append(rows, []ui.Cell{{Text: name, Style: ui.Bold}, route, {Text: problem.OneLine(first.Reason)}}), all[n:]
+
+		rows = append(rows, []ui.Cell{{Text: name, Style: ui.Bold}, route, {Text: problem.OneLine(first.Reason)}})
+		all = all[n:]
 	}
+
 	return rows
 }

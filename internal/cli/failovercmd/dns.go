@@ -20,6 +20,7 @@ func newDNSCommand(env *ui.Env) *cobra.Command {
 		Short: "Show the DNS zone: which sites each name leads to, and why",
 		Args:  usage.NoArgs,
 	}
+
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	return withSnapshot(env, cmd, func(s *status.Snapshot) any { return s.Zone }, func(_ *ui.Printer, s *status.Snapshot) error {
 		out := ui.NewScreen(env, cmd, wide)
@@ -27,6 +28,7 @@ func newDNSCommand(env *ui.Env) *cobra.Command {
 			out.Line(ui.Cell{Text: "The configuration has no dns_zone that can be used"})
 			return out.Err
 		}
+
 		ShowZone(out, s)
 		showZoneNames(out, s.Zone)
 		return out.Err
@@ -34,7 +36,11 @@ func newDNSCommand(env *ui.Env) *cobra.Command {
 }
 
 var (
-	siteStyles    = map[string]ui.Style{status.SiteUp: ui.Green, status.SiteDown: ui.Red, status.SiteDisabled: ui.Yellow}
+	siteStyles = map[string]ui.Style{
+		status.SiteUp:       ui.Green,
+		status.SiteDown:     ui.Red,
+		status.SiteDisabled: ui.Yellow,
+	}
 	listenerNotes = map[string]ui.Cell{
 		status.ListenerStandby: {Text: "stands by: this director does not hold the VIP", Style: ui.Faint},
 		status.ListenerAbsent:  {Text: "this host lacks the address", Style: ui.Yellow},
@@ -47,22 +53,27 @@ func ShowZone(out *ui.Screen, s *status.Snapshot) {
 	if z == nil {
 		return
 	}
+
 	out.Gap()
 	out.Line(ui.Cell{Text: "Zone " + z.Name, Style: ui.Bold}, ui.Cell{Text: fmt.Sprintf("TTL %ds", z.TTL)})
+
 	if len(z.Listeners) == 0 {
 		out.Line(ui.Cell{Text: "Nothing is answered until each check has a result.", Style: ui.Yellow})
 	} else if !z.Waiting.IsZero() {
 		out.Line(ui.Cell{Text: "The reloaded zone takes effect when each new check has a result.", Style: ui.Yellow})
 	}
+
 	for _, l := range z.Listeners {
 		note := listenerNotes[l.State]
 		if l.Error != "" {
 			note = ui.Cell{Text: "failed: " + l.Error, Style: ui.Red}
 		}
+
 		out.Put(ui.Cell{Text: "listen " + l.Address.String()}, 2, 4)
 		out.PutNext(note, 4)
 		out.EndLine()
 	}
+
 	rows := [][]ui.Cell{ui.Header("SITE", "STATE", "SINCE", "ADDRESSES", "")}
 	for i := range z.Sites {
 		site := &z.Sites[i]
@@ -74,6 +85,7 @@ func ShowZone(out *ui.Screen, s *status.Snapshot) {
 			{Text: site.Reason, Style: siteStyles[site.State]},
 		})
 	}
+
 	out.Table(rows, 2)
 }
 
@@ -81,6 +93,7 @@ func showZoneNames(out *ui.Screen, z *status.Zone) {
 	if len(z.Names) == 0 {
 		return
 	}
+
 	rows := [][]ui.Cell{ui.Header("NAME", "POLICY", "SITES", "ANSWERS", "")}
 	for _, n := range z.Names {
 		note := ui.Cell{Style: ui.Red}
@@ -89,6 +102,7 @@ func showZoneNames(out *ui.Screen, z *status.Zone) {
 		}
 		rows = append(rows, []ui.Cell{{Text: n.Name}, {Text: n.Policy}, {Text: strings.Join(n.Sites, " ")}, {Text: strings.Join(n.Answers, " ")}, note})
 	}
+
 	out.Gap()
 	out.Table(rows, 1)
 }

@@ -36,33 +36,42 @@ virtual router anyway.`,
 			if lasts < 0 || r.Back && lasts > 0 {
 				return usage.Errorf("--for %v: expected a positive time, such as 2h, and no --back", lasts)
 			}
+
 			r.Instance = args[0]
 			if lasts > 0 {
 				r.Until = time.Now().Add(lasts)
 			}
+
 			client, err := local.Director()
 			if err != nil {
 				return err
 			}
+
 			moved, err := client.Failover(cmd.Context(), r)
 			if err != nil {
 				return err
 			}
+
 			who := moved.Master.String()
 			if r.Back {
 				who = "this director"
 			}
-			_, err = fmt.Fprintf(env.Stdout, "%s: %s is MASTER, after %v\n", r.Instance, who, moved.Took.Round(time.Millisecond))
+
+			_, err = fmt.Fprintf(env.Stdout, "%s: %s is MASTER, after %v\n",
+				r.Instance, who, moved.Took.Round(time.Millisecond))
 			if err == nil && !r.Back {
 				_, err = fmt.Fprintf(env.Stdout, "this director %s\n", handoverText(time.Now(), r.Until))
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().Var(units.Duration(&lasts, 0), "for", "how long this director stays BACKUP, such as 2h (default: until --back)")
 	cmd.Flags().BoolVar(&r.Back, "back", false, "take the virtual router back")
 	cmd.Flags().BoolVar(&r.Force, "force", false, "move it despite known obstacles")
 	cmd.Flags().StringVar(&r.Reason, "reason", "", "reason, shown by drover changes")
+
 	return cmd
 }
 

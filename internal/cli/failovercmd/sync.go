@@ -34,27 +34,33 @@ or by that of IPVS (lvs_sync_daemon, or ipvsadm --start-daemon).`,
 			if err != nil {
 				return err
 			}
+
 			daemons, err := host.Daemons()
 			if err != nil {
 				return err
 			}
+
 			s, err := local.DirectorStatus(cmd.Context())
 			if err != nil && len(daemons) == 0 {
 				return err
 			}
+
 			var sync *status.SyncStatus
 			if err == nil {
 				sync = s.Sync
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, struct {
 					Director *status.SyncStatus `json:"director"`
 					Daemons  []lvs.SyncDaemon   `json:"daemons"`
 				}{sync, daemons})
 			}
+
 			return drawSync(ui.NewPrinter(env), time.Now(), sync, daemons)
 		},
 	}
+
 	cmd.AddCommand(newSyncDaemonCommand())
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -65,22 +71,27 @@ func drawSync(p *ui.Printer, now time.Time, s *status.SyncStatus, daemons []lvs.
 			return err
 		}
 	}
+
 	if s == nil {
 		if len(daemons) > 0 {
 			return nil
 		}
-		return p.Printf("%s: a failover ends all connections; to keep them, set connection_sync in drover { } of the configuration\n", p.Styled(ui.Yellow, "No connection sync"))
+		return p.Printf("%s: a failover ends all connections; to keep them, set connection_sync in drover { } of the configuration\n",
+			p.Styled(ui.Yellow, "No connection sync"))
 	}
+
 	if len(s.Daemons) == 0 || len(s.Peers) > 0 {
 		if err := drawPeers(p, now, s); err != nil {
 			return err
 		}
 	}
+
 	for _, d := range s.Daemons {
 		if err := p.Printf("%s of IPVS's protocol: %s\n", d.Role, countersText(d.Counters)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -89,17 +100,21 @@ func drawPeers(p *ui.Printer, now time.Time, s *status.SyncStatus) error {
 	if !s.Synced {
 		state = p.Styled(ui.Yellow, "not in step yet")
 	}
+
 	if err := p.Printf("This director is %s, with %s\n", state, human.Count(s.Connections, "connection")); err != nil {
 		return err
 	}
+
 	if s.Stranded > 0 {
 		if err := p.Printf("It lacks the real server of %s\n", p.Styled(ui.Yellow, human.Count(s.Stranded, "connection"))); err != nil {
 			return err
 		}
 	}
+
 	if len(s.Peers) == 0 {
 		return p.Printf("No messages arrive from another director\n")
 	}
+
 	rows := [][]ui.Cell{ui.Header("DIRECTOR", "FOR", "CONNECTIONS", "WE HAVE ITS", "IT HAS OURS", "WE LAG", "IT LAGS")}
 	for _, o := range s.Peers {
 		rows = append(rows, []ui.Cell{
@@ -111,6 +126,7 @@ func drawPeers(p *ui.Printer, now time.Time, s *status.SyncStatus) error {
 			{Text: lagText(o.Lag)},
 		})
 	}
+
 	return p.Table(rows)
 }
 
@@ -136,5 +152,6 @@ func countersText(counters map[string]uint64) string {
 			all = append(all, fmt.Sprintf("%s %d", strings.ReplaceAll(name, "_", " "), n))
 		}
 	}
+
 	return strings.Join(all, ", ")
 }

@@ -29,8 +29,10 @@ func newSyncDaemonCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGTERM)
 			defer stop()
+
 			return host.Serve(args[0], func(d lvs.SyncDaemon, ready func()) error {
 				return syncByIPVS(ctx, d, ready, slog.New(slog.NewTextHandler(systemLog(), nil)))
 			})
@@ -52,7 +54,9 @@ func syncByIPVS(ctx context.Context, d lvs.SyncDaemon, ready func(), logger *slo
 	if err != nil {
 		return err
 	}
+
 	table := datapath.NewMirror()
 	defer table.Close() //nolint:errcheck // the process ends
+
 	return connsync.Run(ctx, d, connsync.Options{Table: table, Log: logger, Ready: ready, Version0: version == 0})
 }

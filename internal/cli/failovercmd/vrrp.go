@@ -28,23 +28,30 @@ func newVRRPCommand(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			routers := s.VRRP
 			if len(args) == 1 {
-				routers = slices.DeleteFunc(slices.Clone(routers), func(r status.RouterStatus) bool { return r.Name != args[0] })
+				routers = slices.DeleteFunc(slices.Clone(routers), func(r status.RouterStatus) bool {
+					return r.Name != args[0]
+				})
 				if len(routers) == 0 {
 					return fmt.Errorf("no virtual router %s: \"drover vrrp\" lists them", args[0])
 				}
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, routers)
 			}
+
 			p := ui.NewPrinter(env)
 			if len(args) == 1 {
 				return drawRouter(p, s.At, &routers[0])
 			}
+
 			return drawRouters(p, s)
 		},
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -54,9 +61,11 @@ func drawRouters(p *ui.Printer, s *status.Snapshot) error {
 	if len(s.VRRP) == 0 {
 		return p.Printf("the configuration has no vrrp_instance\n")
 	}
+
 	if err := p.Table(RouterRows(s)); err != nil || !s.Unsynced {
 		return err
 	}
+
 	return p.Printf("  %s\n", p.Styled(ui.Yellow, "no connection sync: open connections break when another director takes over"))
 }
 
@@ -75,6 +84,7 @@ func RouterRows(s *status.Snapshot) [][]ui.Cell {
 			routerNote(s.At, r),
 		})
 	}
+
 	return rows
 }
 
@@ -120,29 +130,37 @@ func drawRouter(p *ui.Printer, now time.Time, r *status.RouterStatus) error {
 		{{Text: "from", Style: ui.Faint}, {Text: r.Source}},
 		{{Text: "addresses", Style: ui.Faint}, {Text: addressesOf(r)}},
 	}
+
 	if r.SyncGroup != "" {
 		rows = append(rows, []ui.Cell{{Text: "sync group", Style: ui.Faint}, {Text: r.SyncGroup}})
 	}
+
 	for _, a := range r.Alarms {
 		rows = append(rows, []ui.Cell{{Text: "alarm", Style: ui.Faint}, {Text: fmt.Sprintf("%s, for %s", a.What, human.Duration(now.Sub(a.Since))), Style: ui.Red}})
 		rows = append(rows, []ui.Cell{{}, {Text: a.Advice}})
 	}
+
 	if r.Handover != nil {
 		rows = append(rows, []ui.Cell{{Text: "by hand", Style: ui.Faint}, {Text: handoverText(now, r.Handover.Until), Style: ui.Yellow}})
 	}
+
 	for _, fault := range r.Faults {
 		rows = append(rows, []ui.Cell{{Text: "fault", Style: ui.Faint}, {Text: fault, Style: ui.Red}})
 	}
+
 	if r.LastAdvert != nil {
 		rows = append(rows, []ui.Cell{{Text: "last advert", Style: ui.Faint}, {Text: fmt.Sprintf("from %s, priority %d, %s ago", r.LastAdvert.From, r.LastAdvert.Priority, human.Duration(now.Sub(r.LastAdvert.At)))}})
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
 		if n := r.Counters[name]; n > 0 {
 			rows = append(rows, []ui.Cell{{Text: strings.ReplaceAll(name, "_", " "), Style: ui.Faint}, {Text: fmt.Sprint(n)}})
 		}
 	}
+
 	if err := p.Printf("%s\n", p.Styled(ui.Bold, r.Name)); err != nil {
 		return err
 	}
+
 	return p.Table(rows)
 }

@@ -34,6 +34,7 @@ and run drover files setup on one of them.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.PersistentFlags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	cmd.AddCommand(f.setup(), f.key(), f.trust(), f.serve(), f.status(), f.sync(), f.diff(), f.heal(), f.confirm(), f.trash(),
 		f.moveOrigin(), f.release(), f.switchTo(), f.rollback())
@@ -54,8 +55,10 @@ func (f *filesCommand) order(ctx context.Context, what string, o filesync.Order,
 	if err != nil {
 		return err
 	}
+
 	line := ui.NewProgressLine(f.env)
 	defer line.Clear()
+
 	return client.Follow(ctx, "POST", "/v1/files/"+what, o, result, line.Show)
 }
 
@@ -64,23 +67,30 @@ func (f *filesCommand) trees(ctx context.Context, names []string) (s filesync.St
 	if err := f.call(ctx, "GET", "", nil, &s); err != nil {
 		return s, err
 	}
+
 	var known []string
 	for _, t := range s.Trees {
 		known = append(known, t.Name)
 	}
+
 	if known == nil {
 		return s, fmt.Errorf("%s is neither origin nor receiver of any tree", s.Name)
 	}
+
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return s, fmt.Errorf("%s has no tree %q: expected %s", s.Name, name, strings.Join(known, " or "))
 		}
 	}
-	s.Trees = slices.DeleteFunc(s.Trees, func(t filesync.TreeStatus) bool { return len(names) > 0 && !slices.Contains(names, t.Name) })
+
+	s.Trees = slices.DeleteFunc(s.Trees, func(t filesync.TreeStatus) bool {
+		return len(names) > 0 && !slices.Contains(names, t.Name)
+	})
 	return s, nil
 }
 
-// show prints a result: as JSON with --json, and otherwise by calling draw. If ok is false, the command then exits with 1.
+// show prints a result: as JSON with --json, and otherwise by calling draw. If ok is false, the
+// command then exits with 1.
 func (f *filesCommand) show(result any, ok bool, draw func(filesPage)) (err error) {
 	if f.asJSON {
 		err = ui.WriteJSON(f.env.Stdout, result)
@@ -90,9 +100,11 @@ func (f *filesCommand) show(result any, ok bool, draw func(filesPage)) (err erro
 		draw(filesPage{&ui.Printer{Out: &text, Color: out.Color}})
 		err = out.Printf("%s", text.String())
 	}
+
 	if err == nil && !ok {
 		return &exit.Error{Status: 1}
 	}
+
 	return err
 }
 

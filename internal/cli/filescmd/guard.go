@@ -24,13 +24,17 @@ deleted files back from the others.`,
 			if err := f.order(cmd.Context(), "heal", filesync.Order{Tree: args[0]}, &h); err != nil {
 				return err
 			}
+
 			return f.show(h, h.Left == 0, func(p filesPage) {
 				if h == (filesync.Healed{}) {
 					p.line("%s: this server has no local changes", args[0])
 					return
 				}
-				if p.line("%s: healed %s", args[0], human.Count(h.Healed, "local change")); h.Left > 0 {
-					p.paragraphf(ui.Red, "", "Still waiting for %s. The agent keeps asking: see drover files status.", human.Count(h.Left, "file"))
+
+				p.line("%s: healed %s", args[0], human.Count(h.Healed, "local change"))
+				if h.Left > 0 {
+					p.paragraphf(ui.Red, "", "Still waiting for %s. The agent keeps asking: see drover files status.",
+						human.Count(h.Left, "file"))
 				}
 			})
 		},
@@ -49,12 +53,15 @@ If the tree has stopped because a mount is missing, go on without that mount.`,
 			if err := f.order(cmd.Context(), "confirm", filesync.Order{Tree: args[0]}, &c); err != nil {
 				return err
 			}
+
 			return f.show(c, true, func(p filesPage) {
 				for _, mount := range c.Mounts {
 					p.paragraphf(ui.Plain, "", "%s: going on without the mount %s", args[0], mount)
 				}
+
 				if c.Deleted > 0 {
-					p.paragraphf(ui.Plain, "", "%s: the other servers move %s to their trash", args[0], human.Count(c.Deleted, "file"))
+					p.paragraphf(ui.Plain, "", "%s: the other servers move %s to their trash",
+						args[0], human.Count(c.Deleted, "file"))
 				} else if len(c.Mounts) == 0 {
 					p.line("%s: no deletions are paused", args[0])
 				}
@@ -80,10 +87,12 @@ versions, and in -conflict if it holds the losers of conflicts.`,
 			if len(args) > 1 {
 				o.Path = disk.Text(args[1])
 			}
+
 			var all []replica.Trashed
 			if err := f.order(cmd.Context(), "trash", o, &all); err != nil {
 				return err
 			}
+
 			return f.show(all, true, func(p filesPage) {
 				for i, t := range all {
 					if i == 0 || t.Folder != all[i-1].Folder {
@@ -91,6 +100,7 @@ versions, and in -conflict if it holds the losers of conflicts.`,
 					}
 					p.line("  %10s  %s", human.Bytes(uint64(t.Size)), t.Path)
 				}
+
 				if len(all) == 0 {
 					p.line("%s: nothing found in this server's trash", args[0])
 				}

@@ -29,19 +29,23 @@ one returns it becomes a receiver, and what only it had goes to its trash.`,
 			if err := f.order(cmd.Context(), "move-origin", filesync.Order{Tree: args[0], Server: args[1], Force: force}, &m); err != nil {
 				return err
 			}
+
 			return f.show(m, true, func(p filesPage) {
 				if m.Claim == m.Was {
 					p.line("%s: %s is the origin already", args[0], m.Origin)
 					return
 				}
+
 				if !force {
 					p.line("%s: %s and %s have the same files", args[0], m.Was.Origin, m.Origin)
 				}
+
 				p.line("%s: the origin is now %s, in epoch %d", args[0], m.Origin, m.Epoch)
 				p.lateServers(m.Servers)
 			})
 		},
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "don't compare: this server's files count as they are")
 	return cmd
 }
@@ -70,13 +74,21 @@ are newer than the current one go to the trash.`,
 			if args[1] == "" {
 				return usage.Errorf("expected the name of a folder, got an empty one")
 			}
+
 			folder, err := filepath.Abs(args[1])
 			if err != nil {
 				return err
 			}
-			return f.switchRelease(cmd.Context(), "release", filesync.Order{Tree: args[0], Path: disk.Text(folder), Force: force, Stage: stage})
+
+			return f.switchRelease(cmd.Context(), "release", filesync.Order{
+				Tree:  args[0],
+				Path:  disk.Text(folder),
+				Force: force,
+				Stage: stage,
+			})
 		},
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead if a server is away; it switches when it has caught up")
 	cmd.Flags().BoolVar(&stage, "stage", false, "bring it to all servers, but don't switch")
 	return cmd
@@ -113,15 +125,18 @@ func (f *filesCommand) switchRelease(ctx context.Context, what string, o filesyn
 	if err := f.order(ctx, what, o, &r); err != nil {
 		return err
 	}
+
 	return f.show(r, true, func(p filesPage) {
 		state := "live"
 		if o.Stage {
 			state = "staged"
 		}
+
 		p.line("%s: release %d is %s", o.Tree, r.Release, state)
 		for _, n := range r.Removed {
 			p.line("%s: moved release %d to the trash", o.Tree, n)
 		}
+
 		p.lateServers(r.Servers)
 	})
 }

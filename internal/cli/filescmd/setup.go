@@ -29,12 +29,15 @@ later. Run it again after you add or reinstall a server.`,
 			if err != nil {
 				return err
 			}
+
 			if setup.Agent, err = local.Agent(); err != nil {
 				return err
 			}
+
 			servers := setup.Run(cmd.Context(), status)
 			checks, ok := f.eachTree(cmd.Context(), "check", status)
 			ok = ok && !slices.ContainsFunc(servers, func(s filesync.SetUp) bool { return s.Error != "" })
+
 			return f.show(map[string]any{"servers": servers, "checks": checks}, ok, func(p filesPage) {
 				for _, s := range servers {
 					p.setUp(s)
@@ -44,6 +47,7 @@ later. Run it again after you add or reinstall a server.`,
 			})
 		},
 	}
+
 	cmd.Flags().StringVar(&setup.SSH, "ssh", "ssh", "`COMMAND` that logs you in to the other servers")
 	cmd.Flags().StringVar(&setup.Drover, "drover", "drover", "`COMMAND` that runs drover there as root")
 	return cmd
@@ -54,6 +58,7 @@ func (p filesPage) setUp(s filesync.SetUp) {
 	if s.Made != "" {
 		p.paragraphf(ui.Plain, "  ", "made the key %s", s.Made)
 	}
+
 	p.trusted("  ", s.Trusted)
 	if s.Error != "" {
 		p.paragraphf(ui.Red, "  ", "%s", s.Error)
@@ -103,12 +108,15 @@ of setup if you can't log in from one server to the others.`,
 			if err != nil {
 				return usage.Errorf("standard input: %v: expected the output of drover files key", err)
 			}
+
 			var trusted []filesync.Trusted
 			if err := f.call(cmd.Context(), "POST", "/trust", cards, &trusted); err != nil {
 				return err
 			}
+
 			return f.show(trusted, true, func(p filesPage) {
-				if p.trusted("", trusted); len(trusted) == 0 {
+				p.trusted("", trusted)
+				if len(trusted) == 0 {
 					p.line("That is this server's own key: give it to the others.")
 				}
 			})

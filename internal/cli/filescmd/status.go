@@ -25,6 +25,7 @@ long it is overdue. A receiver shows itself, as the origin last saw it.`,
 			if err != nil {
 				return err
 			}
+
 			return f.show(s, true, func(p filesPage) {
 				for i, t := range s.Trees {
 					if i > 0 {
@@ -38,27 +39,36 @@ long it is overdue. A receiver shows itself, as the origin last saw it.`,
 }
 
 var filesStyles = map[filesync.State]ui.Style{
-	filesync.Synced: ui.Green, filesync.Changed: ui.Yellow, filesync.Unchecked: ui.Yellow, filesync.Failing: ui.Red, filesync.Away: ui.Red,
+	filesync.Synced:    ui.Green,
+	filesync.Changed:   ui.Yellow,
+	filesync.Unchecked: ui.Yellow,
+	filesync.Failing:   ui.Red,
+	filesync.Away:      ui.Red,
 }
 
 func (p filesPage) tree(self string, t filesync.TreeStatus) {
 	p.line("%s: %s", p.Styled(ui.Bold, t.Name), t.Path)
-	facts := fmt.Sprintf("origin %s, epoch %d, %s, %s", t.Origin, t.Epoch, human.Count(t.Files, "file"), human.Bytes(uint64(t.Bytes)))
+
+	facts := fmt.Sprintf("origin %s, epoch %d, %s, %s",
+		t.Origin, t.Epoch, human.Count(t.Files, "file"), human.Bytes(uint64(t.Bytes)))
 	if t.Shared {
 		facts += ", shared"
 	} else if t.Merge {
 		facts += ", merging"
 	}
+
 	if t.Failover {
 		facts += ", failover auto"
 	}
 	if t.Release != "" {
 		facts += ", release " + t.Release.String()
 	}
+
 	rows := [][]ui.Cell{ui.Header("server", "state", "behind", "queue", "sent")}
 	for i := range rows[0][2:] {
 		rows[0][2+i].Right = true
 	}
+
 	for _, s := range t.Servers {
 		rows = append(rows, []ui.Cell{
 			{Text: s.Name},
@@ -68,14 +78,19 @@ func (p filesPage) tree(self string, t filesync.TreeStatus) {
 			{Text: human.Bytes(uint64(s.Sent)), Right: true},
 		})
 	}
+
 	if len(t.Servers) > 0 {
 		p.paragraphf(ui.Plain, "  ", "%s", facts)
 		p.rows(rows)
 	}
+
 	if t.Stays != "" {
-		p.paragraphf(ui.Yellow, "  ", "The origin can't move here by itself: %s. If %s is dead and you accept the risk: drover files move-origin %s %s --force", t.Stays, t.Origin, t.Name, self)
+		p.paragraphf(ui.Yellow, "  ", "The origin can't move here by itself: %s. If %s is dead and you accept the risk: drover files move-origin %s %s --force",
+			t.Stays, t.Origin, t.Name, self)
 	}
+
 	p.copyNotes(self, t.ReplicaStatus)
+
 	for _, s := range t.Servers {
 		if s.LastError == t.Problem || s.LastError == s.Copy.Problem { // say it once
 			s.LastError = ""
@@ -88,13 +103,16 @@ func (p filesPage) serverNotes(s filesync.ServerStatus) {
 	if s.Progress.Step != "" {
 		p.paragraphf(ui.Plain, "  ", "%s: %s", s.Name, ui.ProgressText(s.Progress))
 	}
+
 	switch {
 	case s.LastError == "":
 	case s.State == filesync.Away || s.State == filesync.Failing:
 		p.paragraphf(ui.Red, "  ", "%s: %s", s.Name, s.LastError)
 	default:
-		p.paragraphf(ui.Faint, "  ", "%s: last error, %s ago: %s", s.Name, human.Duration(time.Since(s.LastErrorAt)), s.LastError)
+		p.paragraphf(ui.Faint, "  ", "%s: last error, %s ago: %s",
+			s.Name, human.Duration(time.Since(s.LastErrorAt)), s.LastError)
 	}
+
 	if s.State != filesync.Away {
 		p.copyNotes(s.Name, s.Copy)
 	}
@@ -104,18 +122,25 @@ func (p filesPage) copyNotes(server string, s replica.Status) {
 	if s.Scan.Step != "" {
 		p.paragraphf(ui.Plain, "  ", "%s: %s", server, ui.ProgressText(s.Scan))
 	}
+
 	for _, w := range s.Warnings {
 		p.paragraphf(ui.Yellow, "  ", "%s: %s", server, w)
 	}
+
 	if s.Healed > 0 {
 		p.paragraphf(ui.Faint, "  ", "%s: healed %s", server, human.Count(s.Healed, "local change"))
 	}
+
 	p.undoneChanges(server, s)
-	if age := time.Since(s.Checked); s.Unchecked != "" && !slices.Contains(s.Warnings, s.Unchecked) {
+
+	age := time.Since(s.Checked)
+	if s.Unchecked != "" && !slices.Contains(s.Warnings, s.Unchecked) {
 		p.paragraphf(ui.Yellow, "  ", "%s: %s", server, s.Unchecked)
 	} else if !s.Checked.IsZero() && age > 5*time.Minute {
-		p.paragraphf(ui.Faint, "  ", "%s: last scan for changes that inotify misses: %s ago", server, human.Duration(age))
+		p.paragraphf(ui.Faint, "  ", "%s: last scan for changes that inotify misses: %s ago",
+			server, human.Duration(age))
 	}
+
 	switch {
 	case s.Problem != "":
 		p.paragraphf(ui.Red, "  ", "Stopped: %s", s.Problem)
@@ -127,6 +152,7 @@ func (p filesPage) copyNotes(server string, s replica.Status) {
 	default:
 		return
 	}
+
 	p.differences("    ", s.Examples)
 	if more := s.Drift - len(s.Examples); more > 0 {
 		p.line("    and %s more: see drover files diff", human.Number(uint64(more)))
@@ -138,10 +164,12 @@ func (p filesPage) undoneChanges(server string, s replica.Status) {
 		p.paragraphf(ui.Yellow, "  ", "%s: undid %s, the last %s ago: %s. If the application writes here, make the tree shared.",
 			server, human.Count(n.Count, "local change"), human.Duration(time.Since(n.Time)), n.Path)
 	}
+
 	if n := s.Rescued; n.Count > 0 {
 		p.paragraphf(ui.Yellow, "  ", "%s: rescued %s that the other servers lack, such as %s. See drover files trash there.",
 			server, human.Count(n.Count, "file"), n.Path)
 	}
+
 	if n := s.Conflicts; n.Count > 0 {
 		p.paragraphf(ui.Yellow, "  ", "%s: %s lost a conflict, the last %s ago: %s. See drover files trash there.",
 			server, human.Count(n.Count, "file"), human.Duration(time.Since(n.Time)), n.Path)

@@ -25,10 +25,12 @@ Exit status: 0 if all has arrived, 1 if not.`,
 			if err != nil {
 				return err
 			}
+
 			received := func(t filesync.TreeStatus) bool { return !t.Merge && t.Origin != s.Name && t.Problem == "" }
 			if sent := slices.DeleteFunc(slices.Clone(s.Trees), received); len(args) == 0 && len(sent) > 0 {
 				s.Trees = sent
 			}
+
 			all, ok := f.eachTree(cmd.Context(), "sync", s)
 			return f.show(all, ok, func(p filesPage) { p.outcomes(all, "has every change") })
 		},
@@ -63,7 +65,10 @@ func (f *filesCommand) eachTree(ctx context.Context, what string, s filesync.Sta
 		}
 		all = append(all, some...)
 	}
-	return all, !slices.ContainsFunc(all, func(o filesync.Outcome) bool { return o.Error != "" || len(o.Differences) > 0 })
+
+	return all, !slices.ContainsFunc(all, func(o filesync.Outcome) bool {
+		return o.Error != "" || len(o.Differences) > 0
+	})
 }
 
 func (p filesPage) outcomes(all []filesync.Outcome, good string) {
@@ -77,7 +82,8 @@ func (p filesPage) outcomes(all []filesync.Outcome, good string) {
 			p.paragraphf(ui.Yellow, "", "%s: %s has %s:", o.Tree, o.Server, human.Count(len(o.Differences), "difference"))
 			p.differences("  ", o.Differences)
 		case o.Drift > 0:
-			p.paragraphf(ui.Yellow, "", "%s: %s %s, and has %s", o.Tree, o.Server, good, human.Count(o.Drift, "local change"))
+			p.paragraphf(ui.Yellow, "", "%s: %s %s, and has %s",
+				o.Tree, o.Server, good, human.Count(o.Drift, "local change"))
 		default:
 			p.paragraphf(ui.Plain, "", "%s: %s %s", o.Tree, o.Server, good)
 		}

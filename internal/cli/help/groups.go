@@ -54,5 +54,6 @@ func everydayHelp(root *cobra.Command) string {
 			text += fmt.Sprintf("  %-9s %s\n", name, cmdtree.Child(root, name).Short)
 		}
 	}
+
 	return text + "\n" + `"drover help all" lists every command. "drover help COMMAND" explains one.` + "\n"
 }

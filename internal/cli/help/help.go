@@ -33,18 +33,25 @@ func shortenHelp(root *cobra.Command) {
 			whole(cmd, args)
 		}
 	})
+
 	help := cmdtree.Child(root, "help")
-	help.Use, help.Long = "help [command | all]", `Explain a command, or list every command with "drover help all".`
-	show, complete := help.Run, help.ValidArgsFunction
+	help.Use = "help [command | all]"
+	help.Long = `Explain a command, or list every command with "drover help all".`
+
+	show := help.Run
+	complete := help.ValidArgsFunction
+
 	help.Run = func(cmd *cobra.Command, args []string) {
 		if !slices.Equal(args, []string{"all"}) {
 			show(cmd, args)
 			return
 		}
+
 		root.InitDefaultHelpFlag()
 		root.InitDefaultVersionFlag()
 		whole(root, nil)
 	}
+
 	help.ValidArgsFunction = func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		topics, directive := complete(cmd, args, typed)
 		if len(args) == 0 && strings.HasPrefix("all", typed) {
@@ -54,8 +61,8 @@ func shortenHelp(root *cobra.Command) {
 	}
 }
 
-// wrapHelp makes the help of root and all its commands fit ui.ScreenWidth. It avoids a custom cobra template, because using
-// text/template stops the linker from dropping unused methods.
+// wrapHelp makes the help of root and all its commands fit ui.ScreenWidth. It avoids a custom cobra
+// template, because using text/template stops the linker from dropping unused methods.
 func wrapHelp(root *cobra.Command) {
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
@@ -64,26 +71,31 @@ func wrapHelp(root *cobra.Command) {
 		cmd.SetOut(&text)
 		help(cmd, args)
 		cmd.SetOut(out)
+
 		wrapped := text.String()
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
-			long, short := flags.FlagUsages(), flags.FlagUsagesWrapped(ui.ScreenWidth)
+			long := flags.FlagUsages()
+			short := flags.FlagUsagesWrapped(ui.ScreenWidth)
 			wrapped = strings.Replace(wrapped, strings.TrimRight(long, "\n"), strings.TrimRight(short, "\n"), 1)
 		}
+
 		for line := range strings.Lines(wrapped) {
 			fmt.Fprintln(out, wrapHelpLine(strings.TrimSuffix(line, "\n")))
 		}
 	})
 }
 
-// wrapHelpLine wraps a line of help to ui.ScreenWidth. A row of a two-column list continues in its second column. A drover
-// command continues after a backslash, so that a shell still accepts it.
+// wrapHelpLine wraps a line of help to ui.ScreenWidth. A row of a two-column list continues in its
+// second column. A drover command continues after a backslash, so that a shell still accepts it.
 func wrapHelpLine(line string) string {
 	if utf8.RuneCountInString(line) <= ui.ScreenWidth {
 		return line
 	}
+
 	if rest, ok := strings.CutPrefix(line, "  drover "); ok {
 		return "  drover " + strings.Join(ui.WrapWords(rest, ui.ScreenWidth-len(`  drover  \`)), " \\\n    ")
 	}
+
 	head := regexp.MustCompile(`^ +\S+  +|^\s*`).FindString(line)
 	return head + strings.Join(ui.WrapWords(line[len(head):], ui.ScreenWidth-len(head)), "\n"+strings.Repeat(" ", len(head)))
 }

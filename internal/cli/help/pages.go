@@ -33,6 +33,7 @@ func writePages(root *cobra.Command, folder string) error {
 	if err := os.MkdirAll(man, 0o755); err != nil {
 		return err
 	}
+
 	root.InitDefaultHelpCmd()
 	failed := []error{
 		root.GenBashCompletionFileV2(filepath.Join(folder, "drover.bash"), true),
@@ -40,9 +41,11 @@ func writePages(root *cobra.Command, folder string) error {
 		root.GenFishCompletionFile(filepath.Join(folder, "drover.fish"), true),
 		os.WriteFile(filepath.Join(man, "drover.8"), []byte(rootPage(root)), 0o644),
 	}
+
 	for _, c := range cmdtree.Visible(root) {
 		failed = append(failed, os.WriteFile(filepath.Join(man, "drover-"+c.Name()+".8"), []byte(commandPage(c)), 0o644))
 	}
+
 	return errors.Join(failed...)
 }
 
@@ -51,12 +54,15 @@ func rootPage(root *cobra.Command) string {
 	var b strings.Builder
 	manHeading(&b, "drover", root.Short)
 	b.WriteString(".SH SYNOPSIS\n.B drover\n\\fICOMMAND\\fR [\\fIARGUMENT\\fR...]\n.SH COMMANDS\nEach has a page of its own, and \\fB\\-\\-help\\fR.\n")
+
 	for _, c := range cmdtree.Visible(root) {
 		fmt.Fprintf(&b, ".TP\n.BR drover\\-%s (8)\n%s\n", roff(c.Name()), roff(c.Short))
 	}
+
 	b.WriteString(manFiles)
 	b.WriteString(".SH EXIT STATUS\n0, 1 for an error, 2 for wrong usage; where a command has others, its page says so.\n")
 	b.WriteString(".SH SEE ALSO\n.BR ipvsadm (8),\n.BR keepalived.conf (5)\n")
+
 	return b.String()
 }
 
@@ -88,27 +94,33 @@ func commandPage(c *cobra.Command) string {
 	var b strings.Builder
 	manHeading(&b, "drover-"+c.Name(), c.Short)
 	b.WriteString(".SH SYNOPSIS\n")
+
 	commands := []*cobra.Command{c}
 	if below := cmdtree.Visible(c); len(below) > 0 {
 		commands = below
 	}
+
 	for _, each := range commands {
 		fmt.Fprintf(&b, ".B %s\n.br\n", roff(each.UseLine()))
 	}
+
 	b.WriteString(".SH DESCRIPTION\n")
 	manDescription(&b, c)
 	manFlags(&b, c)
+
 	for _, sub := range cmdtree.Visible(c) {
 		fmt.Fprintf(&b, ".SH %s\n", strings.ToUpper(roff(strings.TrimPrefix(sub.CommandPath(), "drover "))))
 		manDescription(&b, sub)
 		manFlags(&b, sub)
 	}
+
 	b.WriteString(".SH SEE ALSO\n.BR drover (8)\n")
 	return b.String()
 }
 
 func manHeading(b *strings.Builder, name, short string) {
-	fmt.Fprintf(b, ".TH %s 8 \"\" Drover \"System administration\"\n.SH NAME\n%s \\- %s\n", strings.ToUpper(roff(name)), roff(name), roff(short))
+	fmt.Fprintf(b, ".TH %s 8 \"\" Drover \"System administration\"\n.SH NAME\n%s \\- %s\n",
+		strings.ToUpper(roff(name)), roff(name), roff(short))
 }
 
 // manDescription writes a command's help and examples. It keeps their line breaks, because they may hold tables.
@@ -117,6 +129,7 @@ func manDescription(b *strings.Builder, c *cobra.Command) {
 	if text == "" {
 		text = c.Short + "."
 	}
+
 	b.WriteString(".nf\n" + roff(text) + "\n.fi\n")
 	if c.Example != "" {
 		b.WriteString(".PP\nExample:\n.PP\n.nf\n" + roff(c.Example) + "\n.fi\n")
@@ -128,11 +141,13 @@ func manFlags(b *strings.Builder, c *cobra.Command) {
 		if f.Hidden {
 			return
 		}
+
 		value, usage := pflag.UnquoteUsage(f)
 		name := "--" + f.Name
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
+
 		fmt.Fprintf(b, ".TP\n\\fB%s\\fR \\fI%s\\fR\n%s\n", roff(name), roff(value), roff(usage))
 	})
 }
@@ -140,11 +155,13 @@ func manFlags(b *strings.Builder, c *cobra.Command) {
 // roff escapes a text for troff(1).
 func roff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
+
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		if strings.HasPrefix(line, ".") || strings.HasPrefix(line, "'") {
 			lines[i] = `\&` + line
 		}
 	}
+
 	return strings.Join(lines, "\n")
 }

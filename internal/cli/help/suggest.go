@@ -17,19 +17,23 @@ import (
 func suggestCommands(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
 	suggestHelpTopics(root)
+
 	for _, cmd := range cmdtree.All(root) {
 		check := cmd.Args
 		if check == nil || !cmd.HasAvailableSubCommands() {
 			continue
 		}
+
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			err := check(cmd, args)
 			if err == nil || len(args) == 0 {
 				return err
 			}
+
 			if near := nearestCommand(cmd, args[0]); near != "" {
 				return usage.Errorf("unknown command %q for %s (did you mean %s?)", args[0], cmd.Name(), near)
 			}
+
 			return err
 		}
 	}
@@ -38,6 +42,7 @@ func suggestCommands(root *cobra.Command) {
 // suggestHelpTopics answers a typo after "drover help". The exit status is 0, as with cobra's own answer.
 func suggestHelpTopics(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
+
 	help, _, _ := root.Find([]string{"help"})
 	show := help.Run
 	help.Run = func(cmd *cobra.Command, args []string) {
@@ -47,32 +52,37 @@ func suggestHelpTopics(root *cobra.Command) {
 				return
 			}
 		}
+
 		show(cmd, args)
 	}
 }
 
-// flagError wraps a flag parsing error so that the program exits with status 2. For an unknown flag, it suggests the one
-// with the most similar name.
+// flagError wraps a flag parsing error so that the program exits with status 2. For an unknown
+// flag, it suggests the one with the most similar name.
 func flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return &exit.Error{Status: 2, Err: err}
 	}
+
 	// In "lab stauts --json" the flag is right, and the command is wrong.
 	if words := cmd.Flags().Args(); len(words) > 0 && cmd.HasAvailableSubCommands() {
 		if err := cmd.ValidateArgs(words); err != nil {
 			return &exit.Error{Status: 2, Err: err}
 		}
 	}
+
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
 			names = append(names, f.Name)
 		}
 	})
+
 	if near := usage.Nearest(unknown.GetSpecifiedName(), names); near != "" {
 		return usage.Errorf("%w (did you mean --%s?)", err, near)
 	}
+
 	return &exit.Error{Status: 2, Err: err}
 }
 
@@ -92,6 +102,7 @@ func nearestCommand(cmd *cobra.Command, word string) string {
 	for _, sub := range cmdtree.Visible(cmd) {
 		names = append(names, sub.Name())
 	}
+
 	for _, same := range synonyms {
 		for _, name := range same {
 			if slices.Contains(same, word) && slices.Contains(names, name) {
@@ -99,5 +110,6 @@ func nearestCommand(cmd *cobra.Command, word string) string {
 			}
 		}
 	}
+
 	return usage.Nearest(word, names)
 }

@@ -17,6 +17,7 @@ func Duration(d time.Duration) string {
 	case d < 48*time.Hour:
 		return fmt.Sprintf("%dh", int(d.Hours()))
 	}
+
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 

@@ -13,10 +13,14 @@ func Bytes(n uint64) string {
 	if n < 1024 {
 		return strconv.FormatUint(n, 10) + " B"
 	}
-	value, unit := float64(n)/1024, 0
+
+	value := float64(n) / 1024
+	unit := 0
 	for value >= 1023.95 && unit < len("KMGTPE")-1 {
-		value, unit = value/1024, unit+1
+		value = value / 1024
+		unit = unit + 1
 	}
+
 	text := strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0")
 	return text + " " + "KMGTPE"[unit:unit+1] + "iB"
 }

@@ -41,15 +41,19 @@ mend" undoes it. Without an argument, list the mistakes and the labs they need.`
 			if len(args) == 0 {
 				return listMistakes(env, name, asJSON)
 			}
+
 			m, ok := mistake.Find(args[0])
 			if !ok {
 				return unknownMistake(args[0])
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
+
 			return breakLab(ctx, env, name, m, asJSON)
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -91,9 +95,11 @@ func newMistakeEntry(labName string, m mistake.Mistake) mistakeEntry {
 	if m.Lab == mistake.Pair {
 		doctor = "exec " + lab.Directors[0] + " -- drover doctor"
 	}
+
 	for _, arguments := range append(m.Try, doctor) {
 		e.Try = append(e.Try, labCommand(labName, arguments))
 	}
+
 	return e
 }
 
@@ -103,9 +109,11 @@ func listMistakes(env *ui.Env, labName string, asJSON bool) error {
 	for _, m := range mistake.All() {
 		entries = append(entries, newMistakeEntry(labName, m))
 	}
+
 	if asJSON {
 		return ui.WriteJSON(env.Stdout, entries)
 	}
+
 	var text strings.Builder
 	for _, kind := range []mistake.Kind{mistake.DR, mistake.NAT, mistake.TUN, mistake.Pair} {
 		fmt.Fprintf(&text, "After %s:\n", labCommand(labName, "up "+kind.Flags()))
@@ -114,8 +122,10 @@ func listMistakes(env *ui.Env, labName string, asJSON bool) error {
 				fmt.Fprintf(&text, "  %-19s %s\n", e.Name, e.Symptom)
 			}
 		}
+
 		text.WriteString("\n")
 	}
+
 	return ui.NewPrinter(env).Printf("%sMake one with: %s\n", &text, labCommand(labName, "break MISTAKE"))
 }
 
@@ -125,6 +135,7 @@ func breakLab(ctx context.Context, env *ui.Env, name string, m mistake.Mistake, 
 	if err == nil {
 		e.Changes, err = mistake.Break(ctx, l, m)
 	}
+
 	switch {
 	case errors.Is(err, lab.ErrNotUp):
 		return fmt.Errorf("%w; build it with:\n  %s", err, e.LabUp)
@@ -137,6 +148,7 @@ func breakLab(ctx context.Context, env *ui.Env, name string, m mistake.Mistake, 
 	case asJSON:
 		return ui.WriteJSON(env.Stdout, e)
 	}
+
 	return printMistake(ui.NewPrinter(env), l, e)
 }
 
@@ -148,9 +160,11 @@ func printMistake(p *ui.Printer, l *lab.Lab, e mistakeEntry) error {
 		}
 		fmt.Fprintf(&text, "  %s\n", strings.Join(c.Lines, "\n  "))
 	}
+
 	if l.DirectorFile(lab.Director) == "" {
 		text.WriteString("\nThis lab has only the services that you add with ipvsadm.\n")
 	}
+
 	fmt.Fprintf(&text, "\nTry:\n  %s\n", strings.Join(e.Try, "\n  "))
 	return errors.Join(
 		p.Paragraph(ui.Bold, e.Name+": "+e.Symptom, ""),

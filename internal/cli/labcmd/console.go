@@ -31,9 +31,11 @@ func newConsoleCommand(env *ui.Env) *cobra.Command {
 			case asJSON:
 				return ui.WriteJSON(env.Stdout, l.Consoles(cmd.Context()))
 			}
+
 			return printConsoles(cmd.Context(), env, l, "")
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -43,27 +45,33 @@ func printConsoles(ctx context.Context, env *ui.Env, l *lab.Lab, gap string) err
 	for _, c := range l.Consoles(ctx) {
 		fmt.Fprintf(env.Stdout, "%sConsole       %s (%s)\n", gap, c.URL, c.Node)
 		gap = "\n"
+
 		if c.Error != "" {
 			fmt.Fprintf(env.Stdout, "Problem       %s\n", c.Error)
 		} else if err := consolecmd.PrintSetup(env.Stdout, c.Token, c.Fingerprint); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
 // newRelayCommand returns the hidden command that lets a browser on the host reach a lab's console or site.
 func newRelayCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "relay NAMESPACE [ADDRESS]", Hidden: true, Args: cobra.RangeArgs(1, 2),
-		RunE: func(_ *cobra.Command, args []string) error { return lab.Relay(args[0], append(args, "")[1]) },
+		Use:    "relay NAMESPACE [ADDRESS]",
+		Hidden: true,
+		Args:   cobra.RangeArgs(1, 2),
+		RunE:   func(_ *cobra.Command, args []string) error { return lab.Relay(args[0], append(args, "")[1]) },
 	}
 }
 
 // newVisitCommand returns the hidden command that generates traffic on the client of `lab up --console`.
 func newVisitCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "visit NAME", Hidden: true, Args: usage.ExactArgs("NAME", 1),
+		Use:    "visit NAME",
+		Hidden: true,
+		Args:   usage.ExactArgs("NAME", 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := lab.Open(args[0])
 			if err != nil {

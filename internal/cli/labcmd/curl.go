@@ -36,6 +36,7 @@ Paths of the servers: / names the server that answers, /bytes/N sends N bytes.`,
 			if count < 1 {
 				return usage.Errorf("--count %d: expected 1 or more", count)
 			}
+
 			return nil
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -43,18 +44,23 @@ Paths of the servers: / names the server that answers, /bytes/N sends N bytes.`,
 			if err != nil {
 				return labError(err)
 			}
+
 			url, err := l.URL(lab.Family(family), strings.Join(args, ""))
 			if err != nil {
 				return labError(err)
 			}
+
 			ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
+
 			return labCurl(ctx, env, l, url, count, asJSON)
 		},
 	}
+
 	nameFlag(cmd, &name)
 	cmd.Flags().StringVar(&family, "family", "", "v4 or v6 (default v4, if the lab has it)")
 	cmd.Flags().IntVar(&count, "count", 1, "number of requests")
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -73,11 +79,13 @@ func labCurl(ctx context.Context, env *ui.Env, l *lab.Lab, url string, count int
 		if answer.Failed() {
 			failed++
 		}
+
 		answers = append(answers, answer)
 		if !asJSON {
 			printAnswer(env.Stdout, url, answer)
 		}
 	}
+
 	if asJSON {
 		if err := ui.WriteJSON(env.Stdout, map[string]any{
 			"url": url, "requests": answers, "servers": lab.Count(answers), "failed": failed,
@@ -87,9 +95,11 @@ func labCurl(ctx context.Context, env *ui.Env, l *lab.Lab, url string, count int
 	} else if err := printTally(env.Stdout, lab.Count(answers), failed); err != nil {
 		return err
 	}
+
 	if failed > 0 || ctx.Err() != nil {
 		return &exit.Error{Status: 1}
 	}
+
 	return nil
 }
 
@@ -106,11 +116,14 @@ func printTally(w io.Writer, tallies []lab.Tally, failed int) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "server\tanswers\t")
+
 	for _, t := range tallies {
 		fmt.Fprintf(table, "%s\t%d\t\n", t.Server, t.Answers)
 	}
+
 	if failed > 0 {
 		fmt.Fprintf(table, "failed\t%d\t\n", failed)
 	}
+
 	return table.Flush()
 }

@@ -17,6 +17,7 @@ func TestPrintTally(t *testing.T) {
 		{Code: "000", Error: "(7) refused"},
 		{Server: "rs1", Code: "404"},
 	}
+
 	var out bytes.Buffer
 	must.NoError(t, printTally(&out, lab.Count(answers), 2))
 	clitest.Equal(t, "table", "\n  server  answers\n     rs1        1\n     rs2        2\n  failed        2\n", out.String())

@@ -39,6 +39,7 @@ removes the lab at the end.`,
 		Args: usage.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return runDemo(env, options) },
 	}
+
 	flags := cmd.Flags()
 	flags.StringVar(&options.name, "name", "demo", "prefix for the names of the labs")
 	flags.StringVar(&options.mode, "mode", "all", "forwarding: dr, nat, tun, fnat or all")
@@ -46,6 +47,7 @@ removes the lab at the end.`,
 	flags.BoolVar(&options.keep, "keep", false, "keep the labs at the end")
 	flags.BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
 	cmd.AddCommand(newDemoHA(env), newDemoData(env), newDemoProxy(env), newDemoFleet(env), newDemoLAMP(env))
+
 	return cmd
 }
 
@@ -65,9 +67,11 @@ func (o demoOptions) configs() ([]demo.Config, error) {
 	default:
 		return nil, usage.Errorf("--mode %s: expected dr, nat, tun, fnat or all", o.mode)
 	}
+
 	if o.family != "v4" && o.family != "v6" {
 		return nil, usage.Errorf("--family %s: expected v4 or v6", o.family)
 	}
+
 	var configs []demo.Config
 	for _, mode := range modes {
 		name := o.name + "-" + string(mode)
@@ -76,6 +80,7 @@ func (o demoOptions) configs() ([]demo.Config, error) {
 		}
 		configs = append(configs, demo.Config{Name: name, Mode: mode, Family: lab.Family(o.family), Keep: o.keep})
 	}
+
 	return configs, nil
 }
 
@@ -85,13 +90,17 @@ func runDemo(env *ui.Env, options demoOptions) error {
 	if err != nil {
 		return err
 	}
+
 	// Catch SIGPIPE too, so that a closed pipe doesn't leave a lab behind.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	show, screen := func(demo.Event) {}, newDemoScreen(env)
+
+	show := func(demo.Event) {}
+	screen := newDemoScreen(env)
 	if !options.json {
 		show = screen.show
 	}
+
 	began := time.Now()
 	results := []demo.Result{}
 	for _, cfg := range configs {
@@ -102,6 +111,7 @@ func runDemo(env *ui.Env, options demoOptions) error {
 		}
 		results = append(results, result)
 	}
+
 	failed := failedChecks(results)
 	if options.json {
 		err = ui.WriteJSON(env.Stdout, demoReport{len(failed) == 0, results})
@@ -114,6 +124,7 @@ func runDemo(env *ui.Env, options demoOptions) error {
 	if len(failed) > 0 {
 		return fmt.Errorf("demo failed: %s", strings.Join(failed, "; "))
 	}
+
 	return nil
 }
 
@@ -125,6 +136,7 @@ func failedChecks(results []demo.Result) []string {
 			failed = append(failed, fmt.Sprintf("%s: %s", result.Mode, c.Name))
 		}
 	}
+
 	return failed
 }
 
@@ -135,5 +147,6 @@ func demoError(cfg demo.Config, err error) error {
 	case errors.Is(err, lab.ErrUp):
 		return fmt.Errorf(`%w: remove it with "drover lab down --name %s", or give this demo another --name`, err, cfg.Name)
 	}
+
 	return labError(fmt.Errorf("demo of %s: %w", cfg.Mode, err))
 }

@@ -22,6 +22,7 @@ It builds a lab with nginx, sshd, rsync and MariaDB, and removes it at the end.`
 		Args: usage.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return runSingleDemo(env, options, demo.RunData) },
 	}
+
 	cmd.Flags().StringVar(&options.name, "name", "demo-data", "name of the lab")
 	cmd.Flags().BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
 	return cmd

@@ -22,6 +22,7 @@ It builds a lab, and removes it at the end.`,
 		Args: usage.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return runSingleDemo(env, options, demo.RunFleet) },
 	}
+
 	cmd.Flags().StringVar(&options.name, "name", "demo-fleet", "name of the lab")
 	cmd.Flags().BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
 	return cmd

@@ -34,9 +34,11 @@ while downloads and uploads are open. The lab is removed at the end.`,
 		Args: usage.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return runSingleDemo(env, options, demo.RunHA) },
 	}
+
 	cmd.Flags().StringVar(&options.name, "name", "demo-ha", "name of the lab")
 	cmd.Flags().BoolVar(&options.keep, "keep", false, "keep the lab at the end")
 	cmd.Flags().BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
+
 	return cmd
 }
 
@@ -45,19 +47,25 @@ func runSingleDemo(env *ui.Env, options demoOptions, play func(context.Context, 
 	if err := lab.CheckName(options.name); err != nil {
 		return labError(err)
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	show, screen := func(demo.Event) {}, newDemoScreen(env)
+
+	show := func(demo.Event) {}
+	screen := newDemoScreen(env)
 	if !options.json {
 		show = screen.show
 	}
+
 	began := time.Now()
 	cfg := demo.Config{Name: options.name, Mode: lab.DR, Family: lab.V4, Keep: options.keep}
 	result, err := play(ctx, cfg, show)
+
 	screen.clear()
 	if err != nil {
 		return demoError(cfg, err)
 	}
+
 	results := []demo.Result{result}
 	failed := failedChecks(results)
 	if options.json {
@@ -68,5 +76,6 @@ func runSingleDemo(env *ui.Env, options demoOptions, play func(context.Context, 
 	if err == nil && len(failed) > 0 {
 		err = fmt.Errorf("demo failed: %s", strings.Join(failed, "; "))
 	}
+
 	return err
 }

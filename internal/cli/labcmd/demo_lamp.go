@@ -38,38 +38,46 @@ into ~/.cache/drover/roots, which takes about two more.`,
 		Args: usage.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return runDemoLAMP(env, options, site) },
 	}
+
 	cmd.Flags().StringVar(&options.name, "name", "demo-lamp", "name of the lab")
 	cmd.Flags().StringVar((*string)(&site.Web), "server", string(lab.Apache), "web server: apache or nginx")
 	cmd.Flags().IntVar((*int)(&site.Debian), "debian", int(site.Release()), "release of Debian: 12 or 13")
 	cmd.Flags().BoolVar(&options.keep, "keep", false, "keep the lab at the end")
 	cmd.Flags().BoolVar(&options.json, "json", false, "print only the requests and the checks, as JSON")
+
 	return cmd
 }
 
 func runDemoLAMP(env *ui.Env, options demoOptions, config lamp.Config) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
+
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}
 	if options.json {
 		screen.Out = io.Discard
 	}
+
 	began := time.Now()
 	var report lamp.Report
 	config.Name = options.name
+
 	site, err := screen.build(ctx, config)
 	if err == nil {
 		screen.legend()
 		report, err = site.Play(ctx, screen)
 		screen.clear()
+
 		if options.keep {
 			defer screen.hints(site)
 		} else {
 			err = errors.Join(err, site.Down())
 		}
 	}
+
 	if err != nil {
 		return demoError(demo.Config{Name: options.name, Mode: "lamp"}, err)
 	}
+
 	if options.json {
 		err = ui.WriteJSON(env.Stdout, report)
 	} else {
@@ -78,5 +86,6 @@ func runDemoLAMP(env *ui.Env, options demoOptions, config lamp.Config) error {
 	if err == nil && !report.OK {
 		err = errors.New("demo failed: run it with --keep to look at the machines")
 	}
+
 	return err
 }

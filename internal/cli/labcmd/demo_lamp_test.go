@@ -24,6 +24,7 @@ func TestLAMPTimeline(t *testing.T) {
 		{At: 700 * ms, Took: 1100 * ms, Server: "rs1"},
 		{At: 1100 * ms, Took: 150 * ms, Server: "rs1"},
 	}})
+
 	want := `
                        ▼ kill
   rs1    ····························■■■■■■■■■■■■■■■■■■■■■■■■■■■■  2
@@ -33,6 +34,7 @@ func TestLAMPTimeline(t *testing.T) {
   wait   ▁▁▁▁▁▁▁▁▁▁▁▁▁▁··············▇▇▇▇▇▇▇▇▇▇▇▇▇▇▃▃▃▃▃▃▃▃▃▃▃▃▃▃  max 1.1 s
          0                                                  1.2 s
 `
+
 	if diff := cmp.Diff(want, "\n"+out.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -49,10 +51,13 @@ func TestLAMPWrongFlags(t *testing.T) {
 		"--lamp --name ../x":     "expected up to 32 lower-case letters",
 	} {
 		cmd := newUpCommand(&ui.Env{Stdout: io.Discard})
-		cmd.SilenceErrors, cmd.SilenceUsage = true, true
+		cmd.SilenceErrors = true
+		cmd.SilenceUsage = true
 		cmd.SetArgs(strings.Fields(args))
+
 		var failure *exit.Error
-		if err := cmd.Execute(); !errors.As(err, &failure) || failure.Status != 2 || !strings.Contains(err.Error(), want) {
+		err := cmd.Execute()
+		if !errors.As(err, &failure) || failure.Status != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("lab up %s: got %v, want status 2 and %q", args, err, want)
 		}
 	}

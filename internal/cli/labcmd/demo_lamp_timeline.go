@@ -15,15 +15,19 @@ const timelineWidth = 56
 
 func (s *lampScreen) legend() {
 	s.write("\nTen times a second, a visitor who is logged in loads the products and orders\none. The pictures show each request at the time when it was sent:\n")
-	s.write("  %s this server answered     %s an error, or no answer in %.0f s\n", s.Styled(ui.Green, "■"), s.Styled(ui.Red, "×"), lamp.GiveUp.Seconds())
-	s.write("  the longest wait:  ▁ under 0.1 s   ▃ under 0.3 s   %s under 1 s   %s more\n", s.Styled(ui.Yellow, "▅"), s.Styled(ui.Yellow, "▇"))
+	s.write("  %s this server answered     %s an error, or no answer in %.0f s\n",
+		s.Styled(ui.Green, "■"), s.Styled(ui.Red, "×"), lamp.GiveUp.Seconds())
+	s.write("  the longest wait:  ▁ under 0.1 s   ▃ under 0.3 s   %s under 1 s   %s more\n",
+		s.Styled(ui.Yellow, "▅"), s.Styled(ui.Yellow, "▇"))
 }
 
-// timeline draws a chart over time of one event in the LAMP demo, such as a failure. It shows which server answered, how
-// long visitors waited, and which requests failed.
+// timeline draws a chart over time of one event in the LAMP demo, such as a failure. It shows which
+// server answered, how long visitors waited, and which requests failed.
 func (s *lampScreen) timeline(scene lamp.Scene) {
 	slots, each := scene.Timeline(timelineWidth)
-	length, all := each*time.Duration(len(slots)), lamp.Count(scene.Requests)
+	length := each * time.Duration(len(slots))
+	all := lamp.Count(scene.Requests)
+
 	row := func(name, total string, mark func(lamp.Tally) ui.Cell) {
 		s.write("  %-7s", name)
 		for column := range timelineWidth {
@@ -32,11 +36,16 @@ func (s *lampScreen) timeline(scene lamp.Scene) {
 		}
 		s.write("  %s\n", total)
 	}
+
 	before := strings.Repeat(" ", int(scene.At*timelineWidth/length))
 	s.write("%.80s\n", fmt.Sprintf("  %7s%s▼ %s", "", before, strings.ToLower(scene.Title)))
+
 	for _, rs := range lab.Servers {
-		row(rs, fmt.Sprint(all.Answers[rs]), func(t lamp.Tally) ui.Cell { return markIf(t.Answers[rs] > 0, "■", ui.Green) })
+		row(rs, fmt.Sprint(all.Answers[rs]), func(t lamp.Tally) ui.Cell {
+			return markIf(t.Answers[rs] > 0, "■", ui.Green)
+		})
 	}
+
 	row("failed", fmt.Sprint(all.Failed), func(t lamp.Tally) ui.Cell { return markIf(t.Failed > 0, "×", ui.Red) })
 	row("wait", "max "+lampTime(all.Slowest), waitMark)
 	s.write("  %7s%s\n", "", s.Styled(ui.Faint, fmt.Sprintf("0%*s", timelineWidth-1, lampTime(length))))
@@ -58,5 +67,6 @@ func waitMark(t lamp.Tally) ui.Cell {
 	case t.Slowest >= 100*time.Millisecond:
 		return ui.Cell{Text: "▃"}
 	}
+
 	return markIf(t.Requests > t.Failed, "▁", ui.Plain)
 }

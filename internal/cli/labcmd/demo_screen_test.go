@@ -35,8 +35,10 @@ func TestDemoScreen(t *testing.T) {
 	} {
 		screen.show(event)
 	}
+
 	results := []demo.Result{{Checks: []demo.Check{{Name: "one", OK: true}, {Name: "two"}}}}
 	must.NoError(t, screen.close(results, 1500*time.Millisecond))
+
 	clitest.Equal(t, "text", `
 director# ipvsadm -Ln
 IP Virtual
@@ -65,6 +67,7 @@ Checks
 
 1 of 2 checks failed. It took 1.5 s.
 `, out.String())
+
 	broken := newDemoScreen(&ui.Env{Stdout: clitest.BrokenPipe{}, Getenv: func(string) string { return "" }})
 	clitest.Equal(t, "error of a closed pipe", true, errors.Is(broken.close(results, 0), io.ErrClosedPipe))
 }

@@ -41,6 +41,7 @@ func newExecCommand(env *ui.Env) *cobra.Command {
 			return labExec(env, l, args[0], args[1:])
 		},
 	}
+
 	nameFlag(cmd, &name)
 	cmd.Flags().SetInterspersed(false) // flags after the node are the command's
 	return cmd
@@ -60,12 +61,17 @@ func labExec(env *ui.Env, l *lab.Lab, node string, args []string) error {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt, syscall.SIGQUIT)
 	defer signal.Stop(interrupts)
+
 	cmd := l.CommandOn(context.Background(), node, args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = env.Stdin, env.Stdout, env.Stderr
+	cmd.Stdin = env.Stdin
+	cmd.Stdout = env.Stdout
+	cmd.Stderr = env.Stderr
+
 	err := l.Start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()
 	}
+
 	ended := (*exec.ExitError)(nil)
 	switch {
 	case errors.As(err, &ended):
@@ -77,5 +83,6 @@ func labExec(env *ui.Env, l *lab.Lab, node string, args []string) error {
 	case errors.Is(err, exec.ErrNotFound):
 		return &exit.Error{Status: 127, Err: fmt.Errorf("%s: command not found", args[0])}
 	}
+
 	return labError(err)
 }

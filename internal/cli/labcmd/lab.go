@@ -28,6 +28,7 @@ func newLabCommand(env *ui.Env) *cobra.Command {
 		Args:  usage.NoSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newUpCommand(env), newDownCommand(env), newStatusCommand(env), newExecCommand(env), newCurlCommand(env), newStopCommand(), newStartCommand(), newServeCommand())
 	cmd.AddCommand(newConsoleCommand(env), newRelayCommand(), newRebootCommand(), newVisitCommand(), newBreakCommand(env), newMendCommand(env))
 	return cmd
@@ -102,21 +103,28 @@ installs from a repository on their own disks.`,
 			if err := site.check(cmd); err != nil {
 				return err
 			}
+
 			if site.wanted || site.Bare {
 				return site.up(env, cmd, cfg, server)
 			}
 			if cfg.Console && !cmd.Flags().Changed("directors") {
 				cfg.Directors = len(lab.Directors)
 			}
+
 			if file != "" {
 				if err := labFromConfig(&cfg, file, &mode, cmd.Flags().Changed("mode")); err != nil {
 					return err
 				}
 			}
-			cfg.Mode, cfg.Layout = lab.Mode(mode), lab.Layout(layout)
-			cfg.Family, cfg.Server = lab.Family(family), lab.Server(server)
+
+			cfg.Mode = lab.Mode(mode)
+			cfg.Layout = lab.Layout(layout)
+			cfg.Family = lab.Family(family)
+			cfg.Server = lab.Server(server)
+
 			ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
+
 			l, err := lab.Up(ctx, cfg)
 			if errors.Is(err, context.Canceled) {
 				return fmt.Errorf("interrupted, the lab is removed again: %w", err)
@@ -124,9 +132,11 @@ installs from a repository on their own disks.`,
 			if err != nil {
 				return labError(err)
 			}
+
 			return errors.Join(l.Status().Draw(env.Stdout), printConsoles(ctx, env, l, "\n"))
 		},
 	}
+
 	nameFlag(cmd, &cfg.Name)
 	cmd.Flags().StringVar(&mode, "mode", "dr", "forwarding: dr, nat, tun or fnat")
 	cmd.Flags().StringVar(&layout, "layout", "", "how the nodes are connected (default router for dr, gateway for nat, remote for tun)")
@@ -138,6 +148,7 @@ installs from a repository on their own disks.`,
 	cmd.Flags().IntVar(&cfg.Directors, "directors", 1, "number of directors: 1, or 2 that share the VIPs")
 	cmd.Flags().BoolVar(&cfg.Console, "console", false, "add the monitor for your browser, agents and some traffic")
 	site.add(cmd)
+
 	return cmd
 }
 
@@ -148,27 +159,36 @@ func labFromConfig(cfg *lab.Config, file string, mode *string, asked bool) error
 	if err != nil {
 		return err
 	}
+
 	var options config.Options
 	if cfg.Directors > 1 {
 		options.ID = lab.Directors[0]
 	}
+
 	c, _, err := parts.Load(path, options)
 	if err != nil {
 		return &exit.Error{Status: 2, Err: err}
 	}
-	cfg.Keepalived, cfg.OwnVRRP = path, cfg.Directors > 1 && len(c.VRRP.Instances) > 0
+
+	cfg.Keepalived = path
+	cfg.OwnVRRP = cfg.Directors > 1 && len(c.VRRP.Instances) > 0
+
 	for i := range c.VirtualServers {
 		if servers := c.VirtualServers[i].RealServers; len(servers) > 0 && !asked {
 			*mode = labModes[servers[0].Destination.Forwarding]
 			break
 		}
 	}
+
 	return nil
 }
 
 // labModes maps a forwarding method to the lab's mode.
 var labModes = map[lvs.Forwarding]string{
-	lvs.DirectRoute: string(lab.DR), lvs.Masquerade: string(lab.NAT), lvs.Tunnel: string(lab.TUN), lvs.FullNAT: string(lab.FNAT),
+	lvs.DirectRoute: string(lab.DR),
+	lvs.Masquerade:  string(lab.NAT),
+	lvs.Tunnel:      string(lab.TUN),
+	lvs.FullNAT:     string(lab.FNAT),
 }
 
 func newDownCommand(env *ui.Env) *cobra.Command {
@@ -186,9 +206,11 @@ func newDownCommand(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return labError(err)
 			}
+
 			return l.Down()
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return cmd
 }
@@ -205,12 +227,15 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return labError(err)
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, l.Status())
 			}
+
 			return l.Status().Draw(env.Stdout)
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }

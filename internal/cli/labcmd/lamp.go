@@ -38,20 +38,25 @@ func (f *lampFlags) check(cmd *cobra.Command) error {
 	if f.preinstalled && !f.Bare {
 		return usage.Errorf("--preinstalled needs --bare")
 	}
-	others, reason := []string{"servers", "combined", "app", "debian"}, "needs --lamp"
+
+	others := []string{"servers", "combined", "app", "debian"}
+	reason := "needs --lamp"
 	if f.wanted {
 		others = []string{"mode", "layout", "family", "mtu", "config", "services", "directors"}
 		reason = "does not go with --lamp, which takes --server, --servers and --combined"
 	}
+
 	if f.Bare {
 		others = []string{"mode", "layout", "family", "mtu", "config", "services", "directors", "lamp", "server", "combined", "app", "console"}
 		reason = "does not go with --bare, which takes --servers, --debian and --preinstalled"
 	}
+
 	for _, name := range others {
 		if cmd.Flags().Changed(name) {
 			return usage.Errorf("--%s %s", name, reason)
 		}
 	}
+
 	return nil
 }
 
@@ -59,20 +64,30 @@ func (f *lampFlags) up(env *ui.Env, cmd *cobra.Command, cfg lab.Config, server s
 	if !cmd.Flags().Changed("server") {
 		server = string(lab.Apache)
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
+
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}
-	site, err := screen.build(ctx, lamp.Config{LAMP: f.LAMP, Name: cfg.Name, Console: cfg.Console, Web: lab.Server(server), Preinstalled: f.preinstalled})
+	site, err := screen.build(ctx, lamp.Config{
+		LAMP:         f.LAMP,
+		Name:         cfg.Name,
+		Console:      cfg.Console,
+		Web:          lab.Server(server),
+		Preinstalled: f.preinstalled,
+	})
 	if errors.Is(err, context.Canceled) {
 		return fmt.Errorf("interrupted, the lab is removed again: %w", err)
 	}
 	if err != nil {
 		return labError(err)
 	}
+
 	if f.Bare {
 		screen.bareHints(site)
 		return screen.failed
 	}
+
 	screen.hints(site)
 	return errors.Join(screen.failed, printConsoles(ctx, env, site.Lab, "\n"))
 }
@@ -83,12 +98,15 @@ func (s *lampScreen) bareHints(site lamp.Site) {
 	if site.Config.Name == "lab" {
 		name = ""
 	}
+
 	s.title(fmt.Sprintf("Lab %q is up. Open a shell on the administrator's machine:", site.Config.Name))
 	s.write("  %s lab exec%s client -- bash\n", os.Args[0], name)
 	s.title("and type there:")
 	s.write("  drover deploy init --vip %v --app wordpress \\\n   ", site.Topology.VIP(lab.V4))
+
 	for _, node := range site.Config.LAMP.ServerNodes() {
 		s.write(" %v", site.Topology.Addr(node, lab.V4))
 	}
+
 	s.write("\n  drover deploy apply\n  curl %v\n", site.Topology.VIP(lab.V4))
 }

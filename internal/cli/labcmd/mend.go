@@ -24,6 +24,7 @@ to its text from before the mistake.`,
 			if err != nil {
 				return labError(err)
 			}
+
 			mended, err := mistake.Mend(cmd.Context(), l)
 			switch {
 			case err != nil:
@@ -31,9 +32,11 @@ to its text from before the mistake.`,
 			case mended == "":
 				return ui.NewPrinter(env).Printf("Lab %q has no mistake to undo.\n", name)
 			}
+
 			return ui.NewPrinter(env).Printf("Undid %s. Checks and VRRP may need a few seconds to notice.\n", mended)
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return cmd
 }

@@ -31,16 +31,20 @@ func startNode(l *lab.Lab, ctx context.Context, node string) error {
 // newRebootCommand returns the hidden command that a lab's Debian machine runs when it has shut down for a reboot.
 func newRebootCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "reboot NAME NODE PID", Hidden: true, Args: usage.ExactArgs("NAME NODE PID", 3),
+		Use:    "reboot NAME NODE PID",
+		Hidden: true,
+		Args:   usage.ExactArgs("NAME NODE PID", 3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			pid, err := strconv.Atoi(args[2])
 			if err != nil {
 				return usage.Errorf("PID %q: expected a number", args[2])
 			}
+
 			l, err := lab.Open(args[0])
 			if err != nil {
 				return labError(err)
 			}
+
 			return labError(l.Reboot(cmd.Context(), args[1], pid))
 		},
 	}
@@ -60,6 +64,7 @@ func labServerCommand(use, short string, change func(*lab.Lab, context.Context, 
 			return labError(change(l, cmd.Context(), args[0]))
 		},
 	}
+
 	nameFlag(cmd, &name)
 	return cmd
 }

@@ -10,8 +10,8 @@ import (
 
 const formType = "application/x-www-form-urlencoded"
 
-// body joins the values of --data with &, as curl does. A form's file loses the byte-order mark and the line end that an
-// editor adds, or they would be part of a field. Other files keep every byte.
+// body joins the values of --data with &, as curl does. A form's file loses the byte-order mark and
+// the line end that an editor adds, or they would be part of a field. Other files keep every byte.
 func (f *loadRequestFlags) body(stdin io.Reader, isForm bool) (body []byte, err error) {
 	for i, part := range f.data {
 		file, isFile := strings.CutPrefix(part, "@")
@@ -21,6 +21,7 @@ func (f *loadRequestFlags) body(stdin io.Reader, isForm bool) (body []byte, err 
 		case isFile:
 			part, err = input.ReadFile(file, load.MaxBody)
 		}
+
 		if err != nil {
 			return nil, err
 		}
@@ -30,10 +31,13 @@ func (f *loadRequestFlags) body(stdin io.Reader, isForm bool) (body []byte, err 
 		if i > 0 {
 			body = append(body, '&')
 		}
-		if body = append(body, part...); len(body) > load.MaxBody {
+
+		body = append(body, part...)
+		if len(body) > load.MaxBody {
 			return nil, &input.TooLargeError{Limit: load.MaxBody}
 		}
 	}
+
 	return body, nil
 }
 

@@ -41,6 +41,7 @@ func (f *loadDirectorFlags) finish() error {
 			return fmt.Errorf("--service: %w", err)
 		}
 	}
+
 	u, err := url.Parse(f.where)
 	switch console := err == nil && u.Scheme == "https" && u.Host != "" && u.User == nil; {
 	case console && f.tokenFile == "":
@@ -57,6 +58,7 @@ func (f *loadDirectorFlags) finish() error {
 	default:
 		f.director = localDirector{}
 	}
+
 	return nil
 }
 
@@ -68,22 +70,25 @@ func (f *loadDirectorFlags) useConsole(base string) error {
 	if token == "" {
 		return fmt.Errorf("--token-file: %s is empty: expected a token from the console", f.tokenFile)
 	}
+
 	config, err := trusting(f.caFile)
 	if err != nil {
 		return fmt.Errorf("--director-cacert: %w", err)
 	}
+
 	f.director = site.AtConsole(base, strings.TrimPrefix(token, "Authorization: Bearer "), config) // a file for curl -H @FILE works too
 	return nil
 }
 
-// watch returns a watcher for tests of the address. It fails if the user has named a director or a service that can't be
-// read. Most machines are no director, so the local one may be missing.
+// watch returns a watcher for tests of the address. It fails if the user has named a director or a
+// service that can't be read. Most machines are no director, so the local one may be missing.
 func (f *loadDirectorFlags) watch(ctx context.Context, address netip.AddrPort) (*site.Watcher, error) {
 	var meter usage.Meter
 	w := &site.Watcher{Director: f.director, Service: f.service, Generator: func() *status.Usage {
 		u, _ := meter.Read(nil) // the report says that the load is unknown
 		return u
 	}}
+
 	err := w.Start(ctx, address)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
@@ -95,6 +100,7 @@ func (f *loadDirectorFlags) watch(ctx context.Context, address netip.AddrPort) (
 	default:
 		w.Director = nil
 	}
+
 	return w, nil
 }
 

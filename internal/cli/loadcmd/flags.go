@@ -41,7 +41,8 @@ type loadFlags struct {
 }
 
 func (f *loadFlags) addTo(cmd *cobra.Command) {
-	flags, o := cmd.Flags(), &f.options
+	flags := cmd.Flags()
+	o := &f.options
 	flags.SortFlags = false
 	flags.IntVarP(&o.Rate, "rate", "R", 50, "requests a second; with --find-limit, those of the first step")
 	flags.VarP(units.Duration(&o.Duration, 0), "duration", "d", "how long to send (default 10s; with --find-limit, 5s for each step)")
@@ -61,22 +62,28 @@ func (f *loadFlags) addTo(cmd *cobra.Command) {
 
 // finish checks the options, reads the files that they name, and fills in the defaults.
 func (f *loadFlags) finish(cmd *cobra.Command, url string) error {
-	o, given := &f.options, cmd.Flags().Changed
+	o := &f.options
+	given := cmd.Flags().Changed
 	o.URL = url
+
 	if !given("duration") {
-		if o.Duration = 10 * time.Second; f.findLimit {
+		o.Duration = 10 * time.Second
+		if f.findLimit {
 			o.Duration = searchStep
 		}
 	}
+
 	if f.findLimit {
 		f.maxErrors = cmp.Or(f.maxErrors, searchErrors)
 		if !given("max-latency") {
 			f.target.Latency = searchLatency
 		}
 	}
+
 	number, isPercent := strings.CutSuffix(cmp.Or(f.maxErrors, "0"), "%")
 	percent, err := strconv.ParseFloat(number, 64)
 	f.target.Errors = percent / 100
+
 	switch {
 	case err != nil || !(percent >= 0 && percent < 100) || !isPercent && percent != 0: // 0.01 could mean 1%
 		return fmt.Errorf("--max-errors %q: expected a percentage below 100%%, such as 0.5%%", f.maxErrors)
@@ -85,42 +92,53 @@ func (f *loadFlags) finish(cmd *cobra.Command, url string) error {
 	case o.Timeout == 0 || o.Connections == 0: // load.Options would take that for the default
 		return errors.New("--timeout and --connections: expected more than 0")
 	case given("max-latency") && o.Timeout > 0 && f.target.Latency > o.Timeout: // 200 means seconds, so every test would pass
-		return fmt.Errorf("--max-latency %v: expected at most the --timeout of %v, such as 200ms", f.target.Latency, o.Timeout)
+		return fmt.Errorf("--max-latency %v: expected at most the --timeout of %v, such as 200ms",
+			f.target.Latency, o.Timeout)
 	case given("max-rate") && !f.findLimit:
 		return errors.New("--max-rate needs --find-limit")
 	}
+
 	if err := f.loadRequestFlags.apply(o, cmd.InOrStdin()); err != nil {
 		return err
 	}
+
 	if err := o.Check(); err != nil {
 		return err
 	}
+
 	if f.findLimit && (f.maxRate < o.Rate || f.maxRate > load.MaxRate) {
 		return fmt.Errorf("--max-rate %d: expected %d (the --rate) to %d", f.maxRate, o.Rate, load.MaxRate)
 	}
+
 	if given("html") {
 		if err := checkPagePath(f.html, append(f.dataFiles(), f.caFile, f.director.caFile, f.director.tokenFile)); err != nil {
 			return fmt.Errorf("--html %q: %w", f.html, err)
 		}
 	}
+
 	return f.director.finish()
 }
 
-// checkPagePath returns an error if a file can't be written, so that a long test does not run in vain, or if it is one of
-// the test's inputs.
+// checkPagePath returns an error if a file can't be written, so that a long test does not run in
+// vain, or if it is one of the test's inputs.
 func checkPagePath(path string, inputs []string) error {
 	switch info, err := os.Stat(path); {
 	case path == "" || err == nil && info.IsDir():
 		return errors.New("expected a file")
+
 	case strings.HasPrefix(path, "-"): // the name was left out, as in --html --json
 		return errors.New("expected a file, such as load.html")
+
 	case err == nil:
 		for _, name := range inputs {
-			if other, err := os.Stat(name); err == nil && info.Mode().IsRegular() && os.SameFile(info, other) {
+			other, err := os.Stat(name)
+			if err == nil && info.Mode().IsRegular() && os.SameFile(info, other) {
 				return errors.New("the test reads this file: expected another")
 			}
 		}
+
 		return unix.Access(path, unix.W_OK)
 	}
+
 	return unix.Access(filepath.Dir(path)+"/.", unix.W_OK)
 }

@@ -55,15 +55,20 @@ func Command(env *ui.Env) *cobra.Command {
 			if err := flags.finish(cmd, args[0]); err != nil {
 				return usage.Errorf("%v", err)
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			r, err := runLoad(ctx, env, &flags)
-			if stop(); err != nil {
+			stop()
+			if err != nil {
 				return err
 			}
+
 			return writeLoadReport(env, &flags, r)
 		},
 	}
+
 	flags.addTo(cmd)
 	return cmd
 }
@@ -73,19 +78,30 @@ func runLoad(ctx context.Context, env *ui.Env, f *loadFlags) (*report.Report, er
 	if err != nil {
 		return nil, err
 	}
+
 	watcher, err := f.director.watch(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	o, progress := f.options, ui.NewProgressLine(env)
+
+	o := f.options
+	progress := ui.NewProgressLine(env)
 	o.Address = address.String()
-	request := report.Request{Method: o.Method, URL: load.RedactURL(o.URL), Address: o.Address, KeepAlive: o.KeepAlive, Target: f.target}
+	request := report.Request{
+		Method:    o.Method,
+		URL:       load.RedactURL(o.URL),
+		Address:   o.Address,
+		KeepAlive: o.KeepAlive,
+		Target:    f.target,
+	}
+
 	measure := func(ctx context.Context, rate int) (*site.Measurement, error) {
 		defer progress.Clear()
 		o.Rate = rate
 		o.Progress = func(p load.Progress) { showLoadProgress(progress, &o, p) }
 		return measureQuietly(ctx, watcher, o)
 	}
+
 	if !f.findLimit {
 		m, err := measure(ctx, o.Rate)
 		if err != nil {
@@ -93,13 +109,18 @@ func runLoad(ctx context.Context, env *ui.Env, f *loadFlags) (*report.Report, er
 		}
 		return report.OfTest(request, m), nil
 	}
+
 	search, err := limit.Find(ctx, limit.Plan{
-		Target: f.target, From: o.Rate, To: f.maxRate, Measure: measure,
-		Done: func(s limit.Step) { showLoadStep(progress, s) },
+		Target:  f.target,
+		From:    o.Rate,
+		To:      f.maxRate,
+		Measure: measure,
+		Done:    func(s limit.Step) { showLoadStep(progress, s) },
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	return report.OfSearch(request, search), nil
 }
 
@@ -115,13 +136,17 @@ func writeLoadReport(env *ui.Env, f *loadFlags, r *report.Report) (err error) {
 			errPage = fmt.Errorf("--html: %w", err)
 		}
 	}
+
 	if f.json {
 		err = ui.WriteJSON(env.Stdout, r)
 	} else {
 		err = printLoadReport(ui.NewPrinter(env), r)
 	}
-	if err = errors.Join(err, errPage); err == nil && r.Outcome != report.Passed {
+
+	err = errors.Join(err, errPage)
+	if err == nil && r.Outcome != report.Passed {
 		return &exit.Error{Status: loadStatus[r.Outcome]}
 	}
+
 	return err
 }

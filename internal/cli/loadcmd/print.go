@@ -19,17 +19,20 @@ func showLoadProgress(line *ui.ProgressLine, o *load.Options, p load.Progress) {
 	if p.P99 > 0 {
 		p99 = load.LatencyText(p.P99)
 	}
+
 	when := fmt.Sprintf("%.0f of %.0f s", p.Elapsed.Seconds(), o.Duration.Seconds())
 	if p.Elapsed.Truncate(time.Second) > o.Duration {
 		when = "finishing"
 	}
+
 	line.ShowText(fmt.Sprintf("%s at %s/s: %s good/s, p99 %s, %s failed, %s waiting",
 		when, human.Number(uint64(o.Rate)), human.Number(p.Succeeded), p99, human.Number(p.Failed), human.Number(p.Waiting)))
 }
 
 // showLoadStep prints a line for a finished step of a search.
 func showLoadStep(line *ui.ProgressLine, s limit.Step) {
-	line.Printf("%s a second: %s\n", human.Number(uint64(s.Rate)), cmp.Or(s.Missed, "held, p99 "+load.LatencyText(s.Latency.P99)))
+	line.Printf("%s a second: %s\n",
+		human.Number(uint64(s.Rate)), cmp.Or(s.Missed, "held, p99 "+load.LatencyText(s.Latency.P99)))
 }
 
 // printLoadReport prints the verdict last, where the eye is when the test ends.
@@ -38,6 +41,7 @@ func printLoadReport(p *ui.Printer, r *report.Report) error {
 	out.Gap()
 	out.Line(ui.Cell{Text: r.Method + " " + r.URL, Style: ui.Bold})
 	out.Line(ui.Cell{Text: r.Summary()})
+
 	for i, line := range r.Curve() {
 		if i == 0 {
 			out.Gap()
@@ -46,21 +50,29 @@ func printLoadReport(p *ui.Printer, r *report.Report) error {
 		}
 		out.Raw(line)
 	}
+
 	for _, t := range r.Tables() {
 		out.Gap()
 		out.Line(ui.Cell{Text: t.Title, Style: ui.Bold})
 		out.Table(loadCells(t))
 	}
+
 	for _, remark := range r.Remarks() {
 		out.Gap()
 		out.Line(ui.Cell{Text: remark, Style: ui.Faint})
 	}
+
 	out.Gap()
-	out.Line(ui.Cell{Text: r.Verdict, Style: cmp.Or(map[report.Outcome]ui.Style{report.Passed: ui.Green, report.Failed: ui.Red}[r.Outcome], ui.Yellow)})
+	out.Line(ui.Cell{
+		Text:  r.Verdict,
+		Style: cmp.Or(map[report.Outcome]ui.Style{report.Passed: ui.Green, report.Failed: ui.Red}[r.Outcome], ui.Yellow),
+	})
+
 	if b := r.Bottleneck; b != nil {
 		out.Line(ui.Cell{Text: b.Text, Style: ui.Bold})
 		out.Line(ui.Cell{Text: b.Advice})
 	}
+
 	return out.Err
 }
 
@@ -74,8 +86,10 @@ func loadCells(t report.Table) (rows [][]ui.Cell, remarks int) {
 		}
 		rows = append(rows, row)
 	}
+
 	if t.Heading[len(t.Heading)-1] == "" {
 		remarks = 1
 	}
+
 	return rows, remarks
 }

@@ -45,9 +45,11 @@ func (f *loadRequestFlags) apply(o *load.Options, stdin io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	if f.connectTo, err = f.hostToReach(u); err != nil {
 		return err
 	}
+
 	f.port = load.Port(u)
 	o.Header = http.Header{}
 	for i, header := range f.headers {
@@ -57,16 +59,20 @@ func (f *loadRequestFlags) apply(o *load.Options, stdin io.Reader) error {
 		}
 		o.Header.Add(name, strings.TrimSpace(value))
 	}
+
 	if f.host != "" {
 		o.Header.Set("Host", f.host)
 	}
+
 	byDefault := func(name, value string) {
 		if o.Header.Values(name) == nil {
 			o.Header.Set(name, value)
 		}
 	}
+
 	byDefault("Accept", "*/*") // some firewalls reject a request without it
 	byDefault("User-Agent", "drover-load/"+version.Release)
+
 	if len(f.data) > 0 {
 		byDefault("Content-Type", formType)
 		if o.Body, err = f.body(stdin, strings.HasPrefix(o.Header.Get("Content-Type"), formType)); err != nil {
@@ -74,16 +80,20 @@ func (f *loadRequestFlags) apply(o *load.Options, stdin io.Reader) error {
 		}
 		o.Method = cmp.Or(o.Method, http.MethodPost)
 	}
+
 	o.Method = cmp.Or(o.Method, http.MethodGet)
 	if o.TLS, err = trusting(f.caFile); err != nil {
 		return fmt.Errorf("--cacert: %w", err)
 	}
-	o.TLS.InsecureSkipVerify, o.TLS.ServerName = f.insecure, (&url.URL{Host: o.Header.Get("Host")}).Hostname()
+
+	o.TLS.InsecureSkipVerify = f.insecure
+	o.TLS.ServerName = (&url.URL{Host: o.Header.Get("Host")}).Hostname()
 	return nil
 }
 
-// hostToReach returns the address of --resolve, or else the URL's host. curl ignores a --resolve for another host or port.
-// Here that is an error, because the load would hit a site that the user did not mean.
+// hostToReach returns the address of --resolve, or else the URL's host. curl ignores a --resolve
+// for another host or port. Here that is an error, because the load would hit a site that the user
+// did not mean.
 func (f *loadRequestFlags) hostToReach(u *url.URL) (string, error) {
 	if f.resolve == "" {
 		if _, err := netip.ParseAddr(u.Hostname()); err == nil {
@@ -91,11 +101,13 @@ func (f *loadRequestFlags) hostToReach(u *url.URL) (string, error) {
 		}
 		return route.ASCIIHost(u.Hostname()), nil
 	}
+
 	prefix := net.JoinHostPort(strings.ToLower(u.Hostname()), load.Port(u)) + ":"
 	address, err := netip.ParseAddr(strings.Trim(strings.TrimPrefix(strings.ToLower(f.resolve), prefix), "[]"))
 	if err != nil {
 		return "", fmt.Errorf("--resolve %q: expected ADDRESS or %sADDRESS", f.resolve, prefix)
 	}
+
 	return address.String(), nil
 }
 
@@ -104,13 +116,16 @@ func trusting(file string) (*tls.Config, error) {
 	if file == "" {
 		return &tls.Config{}, nil
 	}
+
 	text, err := input.ReadKeys(file)
 	if err != nil {
 		return nil, err
 	}
+
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("%s: expected certificates in PEM form", file)
 	}
+
 	return &tls.Config{RootCAs: pool}, nil
 }

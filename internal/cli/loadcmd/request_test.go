@@ -8,7 +8,8 @@ import (
 
 func TestLoadLooksUpPunycode(t *testing.T) {
 	var f loadRequestFlags
-	if err := f.apply(&load.Options{URL: "http://例子.example/"}, nil); err != nil || f.connectTo != "xn--fsqu00a.example" {
+	err := f.apply(&load.Options{URL: "http://例子.example/"}, nil)
+	if err != nil || f.connectTo != "xn--fsqu00a.example" {
 		t.Errorf("it looks up %q: %v", f.connectTo, err)
 	}
 }

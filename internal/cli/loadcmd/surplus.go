@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/load/site"
 )
 
-// A surplusLog replaces the standard log during a test. net/http has no other way to say that bytes followed an answer on
-// a reused connection, and would print them for each request.
+// A surplusLog replaces the standard log during a test. net/http has no other way to say that bytes
+// followed an answer on a reused connection, and would print them for each request.
 type surplusLog struct{ seen atomic.Bool }
 
 func (l *surplusLog) Write(line []byte) (int, error) {
@@ -25,9 +25,11 @@ func (l *surplusLog) Write(line []byte) (int, error) {
 func measureQuietly(ctx context.Context, w *site.Watcher, o load.Options) (*site.Measurement, error) {
 	var surplus surplusLog
 	slog.SetDefault(slog.New(slog.NewTextHandler(&surplus, nil))) // package log writes there too
+
 	m, err := w.Measure(ctx, o)
 	if err == nil && surplus.seen.Load() {
 		m.Notes = append(m.Notes, "Some answers were longer than their Content-Length, so their connections could not be reused.")
 	}
+
 	return m, err
 }

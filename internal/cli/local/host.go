@@ -14,17 +14,21 @@ func FirewallHost() (host firewall.Host, err error) {
 	if err != nil {
 		return host, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	for _, i := range interfaces {
 		host.Interfaces = append(host.Interfaces, i.Name)
 	}
+
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
 		return host, fmt.Errorf("list addresses: %w", err)
 	}
+
 	for _, a := range addresses {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
 			host.Addresses = append(host.Addresses, p.Addr())
 		}
 	}
+
 	return host, nil
 }

@@ -35,11 +35,23 @@ func Proxies(ctx context.Context) (running []Proxy) {
 		}
 		if err != nil {
 			machine, _ := os.Hostname()
-			p := problem.Describe(problem.ProxyUnreachable, time.Time{}, status.Values{"name": c.Name, "reason": err.Error(), "machine": machine})
-			s = &proxy.Status{Name: c.Name, At: time.Now(), Verdict: status.Verdict{Level: p.Level, Sentence: p.What + ".", Problems: []status.Problem{p}}}
+			p := problem.Describe(problem.ProxyUnreachable, time.Time{}, status.Values{
+				"name":    c.Name,
+				"reason":  err.Error(),
+				"machine": machine,
+			})
+
+			s = &proxy.Status{
+				Name:    c.Name,
+				At:      time.Now(),
+				Verdict: status.Verdict{Level: p.Level, Sentence: p.What + ".", Problems: []status.Problem{p}},
+			}
+
 			err = fmt.Errorf("proxy %s: %w", c.Name, err)
 		}
+
 		running = append(running, Proxy{c, s, err})
 	}
+
 	return running
 }

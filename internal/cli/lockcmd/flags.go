@@ -24,7 +24,10 @@ type lockFlags struct {
 
 func (f *lockFlags) define(flags *pflag.FlagSet) {
 	mode := func(shared bool) func(string) error { // the last one wins
-		return func(string) error { f.shared = shared; return nil }
+		return func(string) error {
+			f.shared = shared
+			return nil
+		}
 	}
 	flags.BoolFuncP("shared", "s", "hold it together with other shared holders", mode(true))
 	flags.BoolFuncP("exclusive", "x", "hold it alone (the default)", mode(false))
@@ -58,9 +61,11 @@ func completeFlockFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 			matches = append(matches, long)
 		}
 	}
+
 	if len(matches) == 1 {
 		name = matches[0]
 	}
+
 	return pflag.NormalizedName(name)
 }
 
@@ -69,9 +74,11 @@ func (f *lockFlags) parse(flags *pflag.FlagSet, args []string, getenv func(strin
 	if err := flags.Parse(args); err != nil {
 		return r, nil, err
 	}
+
 	conflict, errConflict := strconv.ParseUint(f.busy, 10, 8) // pflag would take 010 for octal
 	f.conflict = int(conflict)
-	switch args = flags.Args(); {
+	args = flags.Args()
+	switch {
 	case flags.Changed("no-fork"):
 		return r, nil, errors.New("--no-fork is not possible: this process must stay to renew the lock")
 	case flags.Changed("unlock"):
@@ -83,20 +90,24 @@ func (f *lockFlags) parse(flags *pflag.FlagSet, args []string, getenv func(strin
 	case len(args) == 0:
 		return r, nil, errors.New("expected a lock's name and a command")
 	}
+
 	r = lock.Request{Name: args[0], Shared: f.shared, Wait: lock.Forever}
 	if flags.Changed("timeout") || flags.Changed("wait") {
 		if r.Wait, err = lock.ParseSeconds(f.wait); err != nil {
 			return r, nil, fmt.Errorf("--timeout %w", err)
 		}
 	}
+
 	if f.nonblock {
 		r.Wait = 0
 	}
+
 	if flags.Changed("min-hold") {
 		if f.minHold, err = units.ParseDuration(f.hold); err != nil {
 			return r, nil, fmt.Errorf("--min-hold: %w", err)
 		}
 	}
+
 	command, err = lockedCommand(args[1:], cmp.Or(getenv("SHELL"), "/bin/sh"))
 	return r, command, cmp.Or(lock.CheckName(r.Name), err)
 }
@@ -116,5 +127,6 @@ func lockedCommand(args []string, shell string) ([]string, error) {
 	case len(args[0]) > 1 && args[0][0] == '-':
 		return nil, fmt.Errorf("%q: expected flags before the lock's name", args[0])
 	}
+
 	return args, nil
 }

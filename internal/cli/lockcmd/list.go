@@ -28,16 +28,20 @@ func newLocksCommand(env *ui.Env) *cobra.Command {
 				return err
 			}
 			defer done()
+
 			holders, err := locker.List(cmd.Context())
 			if err != nil {
 				return withLockAdvice(err)
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, holders)
 			}
+
 			return drawLocks(ui.NewPrinter(env), time.Now(), holders)
 		},
 	}
+
 	cmd.Flags().StringVar(&socket, "socket", "", "ask the agent at this `PATH`")
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -49,19 +53,24 @@ func drawLocks(p *ui.Printer, now time.Time, holders []lock.Holder) error {
 	if len(holders) == 0 {
 		return p.Printf("No lock is held\n")
 	}
+
 	rows := [][]ui.Cell{ui.Header("LOCK", "STATE", "MODE", "#ASKED", "MACHINE", "USER", "#PID", "PROGRAM")}
 	for _, h := range holders {
-		state, mode := ui.Cell{Text: "holds", Style: ui.Green}, "exclusive"
+		state := ui.Cell{Text: "holds", Style: ui.Green}
+		mode := "exclusive"
+
 		if h.Waiting {
 			state = ui.Cell{Text: "waits", Style: ui.Yellow}
 		}
 		if h.Shared {
 			mode = "shared"
 		}
+
 		name := ui.Cell{Text: h.Name, Style: ui.Bold}
 		if len(h.Name) > widestLockName {
 			name = ui.Cell{}
 		}
+
 		rows = append(rows, []ui.Cell{
 			name, state,
 			{Text: mode},
@@ -72,13 +81,16 @@ func drawLocks(p *ui.Printer, now time.Time, holders []lock.Holder) error {
 			{Text: h.Program},
 		})
 	}
+
 	var table strings.Builder
 	_ = (&ui.Printer{Out: &table, Color: p.Color}).Table(rows) // its writes can't fail
+
 	lines := slices.Collect(strings.Lines(table.String()))
 	for i, h := range holders {
 		if len(h.Name) > widestLockName && (i == 0 || holders[i-1].Name != h.Name) {
 			lines[i+1] = "  " + p.Styled(ui.Bold, h.Name) + "\n" + lines[i+1]
 		}
 	}
+
 	return p.Printf("%s", strings.Join(lines, ""))
 }

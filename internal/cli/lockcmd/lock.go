@@ -63,24 +63,33 @@ func newLockCommand(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return &exit.Error{Status: exitUsage, Err: fmt.Errorf("%w; see drover lock --help", err)}
 			}
+
 			return runLocked(cmd.Context(), env, &f, request, command)
 		},
 	}
+
 	f.define(cmd.Flags())
 	return cmd
 }
 
-// openLocker returns the store's locks for root, so that they outlast a restart of the agent, and the agent's for others.
+// openLocker returns the store's locks for root, so that they outlast a restart of the agent, and
+// the agent's for others.
 func openLocker(env *ui.Env, socket string) (_ lock.Locker, done func(), _ error) {
-	if socket = cmp.Or(socket, env.Getenv("DROVER_LOCK_SOCKET")); socket != "" || os.Geteuid() != 0 {
+	socket = cmp.Or(socket, env.Getenv("DROVER_LOCK_SOCKET"))
+	if socket != "" || os.Geteuid() != 0 {
 		return lock.NewClient(cmp.Or(socket, lock.DefaultSocket)), func() {}, nil
 	}
+
 	session, err := cluster.Open(cluster.Folder(env.Getenv))
 	if err != nil {
 		return nil, nil, err
 	}
+
 	manager := lock.NewManager(session.Store(), session.Self().Name)
-	return manager, func() { manager.Close(); session.Close() }, nil
+	return manager, func() {
+		manager.Close()
+		session.Close()
+	}, nil
 }
 
 // withLockAdvice adds the next step to the errors of the agent's socket.
@@ -91,6 +100,7 @@ func withLockAdvice(err error) error {
 	case errors.Is(err, fs.ErrPermission):
 		return errors.New("permission denied: locks are for root, and for the group in drover.conf's locks block")
 	}
+
 	return err
 }
 
@@ -100,38 +110,50 @@ func runLocked(ctx context.Context, env *ui.Env, f *lockFlags, r lock.Request, c
 		return &exit.Error{Status: exitNoInput, Err: err}
 	}
 	defer done()
+
 	r.Owner = lock.Owner{User: lock.UserName(os.Geteuid()), PID: os.Getpid(), Program: filepath.Base(command[0])}
+
 	signals := make(chan os.Signal, 4)
 	for _, s := range []os.Signal{unix.SIGTERM, unix.SIGINT, unix.SIGHUP, unix.SIGQUIT} {
 		if !signal.Ignored(s) { // as under nohup
 			signal.Notify(signals, s)
 		}
 	}
+
 	defer signal.Stop(signals)
+
 	asked := time.Now()
 	l, err := acquire(ctx, locker, r, signals)
 	if err != nil {
 		return f.refused(err, r.Name)
 	}
+
 	taken := time.Now()
 	defer func() {
 		if err := l.Release(ctx); err != nil && f.verbose {
 			fmt.Fprintf(env.Stderr, "drover: the lock is left to expire: %v\n", err)
 		}
 	}()
+
 	if f.verbose {
-		fmt.Fprintf(env.Stdout, "drover: getting lock took %.6f seconds\ndrover: executing %s\n", taken.Sub(asked).Seconds(), command[0])
+		fmt.Fprintf(env.Stdout, "drover: getting lock took %.6f seconds\ndrover: executing %s\n",
+			taken.Sub(asked).Seconds(), command[0])
 	}
+
 	status, err := runUnder(l, command, signals)
 	switch {
 	case errors.Is(err, lock.ErrLost):
-		return &exit.Error{Status: exitTempFail, Err: fmt.Errorf("lock %q was lost, so %s was ended: see drover cluster status", r.Name, command[0])}
+		return &exit.Error{
+			Status: exitTempFail,
+			Err:    fmt.Errorf("lock %q was lost, so %s was ended: see drover cluster status", r.Name, command[0]),
+		}
 	case err != nil:
 		err = fmt.Errorf("failed to execute %s: %v", command[0], cmp.Or(errors.Unwrap(err), err))
 		return &exit.Error{Status: exitUnavailable, Err: input.Explain(err, r.Name+" "+command[0])} // a pasted dash turns a flag into the name
 	case status.Signaled():
 		return &exit.Error{Status: 128 + int(status.Signal())}
 	}
+
 	if rest := f.minHold - time.Since(taken); rest > 0 {
 		select {
 		case <-time.After(rest):
@@ -139,9 +161,11 @@ func runLocked(ctx context.Context, env *ui.Env, f *lockFlags, r lock.Request, c
 		case <-l.Lost():
 		}
 	}
+
 	if status.ExitStatus() != 0 {
 		return &exit.Error{Status: status.ExitStatus()}
 	}
+
 	return nil
 }
 
@@ -152,15 +176,21 @@ func runUnder(l lock.Lock, command []string, signals <-chan os.Signal) (syscall.
 		if errors.Is(cmd.Err, exec.ErrDot) { // $PATH is the user's choice, as with flock
 			cmd.Err = nil
 		}
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+
+		cmd.Stdin = os.Stdin
+		cmd.Stdout = os.Stdout
+		cmd.Stderr = os.Stderr
 		cmd.Env = append(os.Environ(), "DROVER_LOCK_TOKEN="+strconv.FormatInt(l.Token(), 10))
+
 		return cmd
 	}
+
 	cmd := prepare(command[0], command[1:])
 	status, err := lock.Run(l, cmd, signals)
 	if errors.Is(err, unix.ENOEXEC) {
 		return lock.Run(l, prepare("/bin/sh", append([]string{"--", cmd.Path}, command[1:]...)), signals)
 	}
+
 	return status, err
 }
 
@@ -168,17 +198,20 @@ func runUnder(l lock.Lock, command []string, signals <-chan os.Signal) (syscall.
 func acquire(ctx context.Context, locker lock.Locker, r lock.Request, signals <-chan os.Signal) (l lock.Lock, err error) {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		l, err = locker.Acquire(waiting, r)
 	}()
+
 	select {
 	case <-done:
 		return l, err
 	case s := <-signals:
 		cancel()
-		if <-done; err == nil {
+		<-done
+		if err == nil {
 			_ = l.Release(ctx) // it expires otherwise
 		}
 		return nil, &exit.Error{Status: 128 + int(s.(unix.Signal))}
@@ -190,14 +223,17 @@ func (f *lockFlags) refused(err error, name string) error {
 	if _, isExit := errors.AsType[*exit.Error](err); isExit {
 		return err
 	}
+
 	exit := &exit.Error{Status: exitTempFail, Err: fmt.Errorf("lock %q: %w", name, withLockAdvice(err))}
 	switch {
 	case errors.Is(err, lock.ErrBusy):
-		if exit.Status = f.conflict; !f.verbose {
+		exit.Status = f.conflict
+		if !f.verbose {
 			exit.Err = nil
 		}
 	case errors.Is(err, lock.ErrNoAgent), errors.Is(err, fs.ErrPermission):
 		exit.Status = exitNoInput
 	}
+
 	return exit
 }

@@ -33,6 +33,7 @@ func TestLockArguments(t *testing.T) {
 		var f lockFlags
 		flags := pflag.NewFlagSet("lock", pflag.ContinueOnError)
 		f.define(flags)
+
 		r, command, err := f.parse(flags, strings.Fields(line), func(string) string { return "" })
 		got := fmt.Sprintf("%s %v %v %v", r.Name, r.Shared, r.Wait, command)
 		if err != nil {
@@ -61,6 +62,7 @@ func TestDrawLocks(t *testing.T) {
 		{Name: "invoices", Shared: true, Waiting: true, Owner: lock.Owner{Machine: "web2", User: "root", PID: 815, Program: "tar", Since: now.Add(-3 * time.Second)}},
 		{Name: "/var/lock/shop/nightly-import.lock", Owner: lock.Owner{Machine: "web1", User: "root", PID: 9, Program: "sh", Since: now.Add(-time.Second)}},
 	})
+
 	want := `  LOCK      STATE  MODE         ASKED  MACHINE  USER       PID  PROGRAM
   invoices  holds  exclusive  12s ago  web1     www-data  4711  php
   invoices  waits  shared      3s ago  web2     root       815  tar

@@ -34,7 +34,9 @@ If init fails, it restores the old settings.`,
 			if accounts {
 				return m.initAccounts(ctx)
 			}
+
 			o.Notify = m.notify
+
 			plan, err := mariadb.Init(ctx, m.config, o, meter)
 			m.flavor = cmp.Or(plan.Flavor, m.flavor)
 			if err != nil && plan.Rescued != "" {
@@ -43,20 +45,25 @@ If init fails, it restores the old settings.`,
 			if err != nil {
 				return err
 			}
+
 			if err := m.print(plan, func(g *mariadbPage) { g.plan(&plan, &m.config) }); err != nil || plan.Done || o.DryRun {
 				return err
 			}
+
 			return errors.New("this server has data, so nothing was changed: add --yes to go ahead")
 		}),
 	}
+
 	cmd.Flags().BoolVar(&o.Primary, "primary", false, "make this server the first primary")
 	cmd.Flags().BoolVar(&o.Clone, "clone", false, "dump this server's data to a file, then copy the primary's")
 	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "go ahead on a server that has data")
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only show what would change")
 	cmd.Flags().BoolVar(&accounts, "accounts", false, "only let the servers log in, after an address has changed")
+
 	for _, other := range []string{"primary", "clone", "dry-run"} {
 		cmd.MarkFlagsMutuallyExclusive("accounts", other)
 	}
+
 	return cmd
 }
 
@@ -66,10 +73,14 @@ func (m *mariadbCommands) initAccounts(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
+
 	if err := c.CreateAccounts(ctx); err != nil {
 		return err
 	}
-	return m.print(m.config.Members, func(g *mariadbPage) { g.paragraphf(ui.Plain, "All servers of drover.conf may log in here.") })
+
+	return m.print(m.config.Members, func(g *mariadbPage) {
+		g.paragraphf(ui.Plain, "All servers of drover.conf may log in here.")
+	})
 }
 
 func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
@@ -77,17 +88,21 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 	if plan.Primary == plan.Server {
 		role = "the primary"
 	}
+
 	for _, w := range plan.Warnings {
 		g.paragraphf(ui.Yellow, "%s", w)
 	}
+
 	if !plan.Done {
 		g.paragraphf(ui.Plain, "init would create Drover's accounts and make %s %s.", plan.Server, role)
 		if plan.Clone {
 			g.paragraphf(ui.Plain, "It would replace all data and accounts with those of %s.", plan.Primary)
 		}
+
 		for _, note := range plan.Notes {
 			g.paragraphf(ui.Yellow, "%s", note)
 		}
+
 		if len(plan.Changes) > 0 {
 			g.paragraphf(ui.Plain, "It would write %s and restart %s:", c.SettingsFile, plan.Flavor)
 			rows := [][]ui.Cell{ui.Header("setting", "now", "then")}
@@ -96,15 +111,19 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 			}
 			g.table(rows)
 		}
+
 		return
 	}
+
 	if len(plan.Changes) > 0 {
 		g.paragraphf(ui.Plain, "Wrote %s and restarted %s.", c.SettingsFile, plan.Flavor)
 	}
 	if plan.Rescued != "" {
 		g.paragraphf(ui.Yellow, "Saved the old data of %s in %s", plan.Server, plan.Rescued)
 	}
+
 	g.paragraphf(ui.Green, "%s is %s.", plan.Server, role)
+
 	if plan.Primary == plan.Server && c.SharesSecret() {
 		g.paragraphf(ui.Plain, "Run init on each new server. The cluster brings the secrets.")
 	} else if plan.Primary == plan.Server {
@@ -144,19 +163,24 @@ so that no client is told that they succeeded.`,
 			if err != nil {
 				return err
 			}
+
 			return m.print(j, func(g *mariadbPage) {
 				if j.Transactions > 0 {
-					g.paragraphf(ui.Yellow, "Saved %s that only %s had in %s", human.Count(j.Transactions, "transaction"), j.Server, j.Rescued)
+					g.paragraphf(ui.Yellow, "Saved %s that only %s had in %s",
+						human.Count(j.Transactions, "transaction"), j.Server, j.Rescued)
 				} else if j.Rescued != "" {
 					g.paragraphf(ui.Yellow, "Saved the old data of %s in %s", j.Server, j.Rescued)
 				}
+
 				if j.Cloned {
 					g.paragraphf(ui.Plain, "Copied all data from %s.", j.Primary)
 				}
+
 				g.paragraphf(ui.Green, "%s is a replica of %s.", j.Server, j.Primary)
 			})
 		}),
 	}
+
 	cmd.Flags().BoolVar(&clone, "clone", false, "dump this server's data to a file, then copy the primary's")
 	return cmd
 }

@@ -46,12 +46,14 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	flags := cmd.PersistentFlags()
 	flags.StringVarP(&m.file, "file", "f", conffile.Agent, "configuration file")
 	flags.StringVarP(&m.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.BoolVar(&m.asJSON, "json", false, "print JSON")
 	cmd.AddCommand(m.initCommand(), m.statusCommand(), m.switchoverCommand(), m.failoverCommand(), m.rejoinCommand(), m.aloneCommand())
 	cmd.AddCommand(m.stepDownCommand(), m.verifyCommand())
+
 	return cmd
 }
 
@@ -61,23 +63,29 @@ func (m *mariadbCommands) run(job func(context.Context, *progress.Meter) error) 
 		if m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id}, conffile.WarnTo(m.env)); err != nil {
 			return &exit.Error{Status: 2, Err: err}
 		}
+
 		ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 		defer stop()
+
 		context.AfterFunc(ctx, stop) // undoing a clone takes long, so a second Ctrl-C kills
-		m.line, m.flavor = ui.NewProgressLine(m.env), m.config.Flavor()
+		m.line = ui.NewProgressLine(m.env)
+		m.flavor = m.config.Flavor()
 		defer m.line.Clear()
-		if err = job(ctx, progress.NewMeter(m.line.Show)); err != nil && ctx.Err() != nil {
+
+		err = job(ctx, progress.NewMeter(m.line.Show))
+		if err != nil && ctx.Err() != nil {
 			return fmt.Errorf("interrupted: run %s again to finish", cmd.CommandPath())
 		}
 		if err != nil && m.reword(err.Error()) != err.Error() {
 			return errors.New(m.reword(err.Error()))
 		}
+
 		return err
 	}
 }
 
-// onCluster returns a cobra RunE that reads the configuration, opens the MariaDB cluster and runs job on it. The cluster
-// must have been set up. Ctrl-C cancels the job.
+// onCluster returns a cobra RunE that reads the configuration, opens the MariaDB cluster and runs
+// job on it. The cluster must have been set up. Ctrl-C cancels the job.
 func (m *mariadbCommands) onCluster(job func(context.Context, *mariadb.Cluster) error) func(*cobra.Command, []string) error {
 	return m.run(func(ctx context.Context, meter *progress.Meter) error {
 		c, err := mariadb.Open(m.config, meter)
@@ -85,6 +93,7 @@ func (m *mariadbCommands) onCluster(job func(context.Context, *mariadb.Cluster) 
 			return err
 		}
 		defer c.Close()
+
 		c.Notify = m.notify
 		m.cluster = c
 		return job(ctx, c)
@@ -111,6 +120,7 @@ func (m *mariadbCommands) print(result any, draw func(*mariadbPage)) error {
 	if m.asJSON {
 		return ui.WriteJSON(m.env.Stdout, result)
 	}
+
 	page := &mariadbPage{p: ui.NewPrinter(m.env), reword: m.reword}
 	draw(page)
 	return page.err
@@ -130,7 +140,8 @@ func (g *mariadbPage) paragraphf(s ui.Style, format string, args ...any) {
 }
 
 func (g *mariadbPage) table(rows [][]ui.Cell) {
-	if g.paragraphf(ui.Plain, ""); g.err == nil {
+	g.paragraphf(ui.Plain, "")
+	if g.err == nil {
 		g.err = g.p.Table(rows)
 	}
 }

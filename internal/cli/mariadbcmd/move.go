@@ -36,16 +36,20 @@ won't use: one that is disabled, drained, or not in the writer's pool.`,
 					return err
 				}
 			}
+
 			move, err := c.Switchover(ctx, to, wait)
 			if err != nil {
 				return err
 			}
+
 			return m.print(move, func(g *mariadbPage) { g.move(&move) })
 		}),
 	}
+
 	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
 	cmd.Flags().Var(units.Duration(&wait, mariadb.DefaultCatchUpTimeout), "wait", "how long the replica may take to catch up")
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead even if the directors won't use the new primary")
+
 	return cmd
 }
 
@@ -62,6 +66,7 @@ Before you add --accept-loss, make sure that the old primary is really down.`,
 		Args: usage.NoArgs,
 		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
 			c.Unused = m.unused(ctx)
+
 			move, err := c.Failover(ctx, o)
 			if err != nil {
 				return err
@@ -69,9 +74,11 @@ Before you add --accept-loss, make sure that the old primary is really down.`,
 			if o.To != "" && o.To != move.To {
 				return fmt.Errorf("the primary %s works: move it with drover mariadb switchover", move.To)
 			}
+
 			return m.print(move, func(g *mariadbPage) { g.move(&move) })
 		}),
 	}
+
 	cmd.Flags().StringVar(&o.To, "to", "", "`NAME` of the new primary (default: the farthest server)")
 	cmd.Flags().BoolVar(&o.AcceptLoss, "accept-loss", false, "go ahead even if acknowledged commits could be lost")
 	return cmd
@@ -79,25 +86,32 @@ Before you add --accept-loss, make sure that the old primary is really down.`,
 
 func (g *mariadbPage) move(move *mariadb.Move) {
 	if !move.Changed && len(move.Replicas) > 0 {
-		g.paragraphf(ui.Plain, "%s is the primary already. New replicas: %s.", move.To, strings.Join(move.Replicas, ", "))
+		g.paragraphf(ui.Plain, "%s is the primary already. New replicas: %s.",
+			move.To, strings.Join(move.Replicas, ", "))
 		return
 	}
+
 	if !move.Changed {
 		g.paragraphf(ui.Plain, "%s is the primary and takes writes. Nothing was changed.", move.To)
 		return
 	}
-	g.paragraphf(ui.Green, "%s is the primary now, after %s.", move.To, human.Elapsed(time.Duration(move.Seconds*float64(time.Second))))
+
+	g.paragraphf(ui.Green, "%s is the primary now, after %s.",
+		move.To, human.Elapsed(time.Duration(move.Seconds*float64(time.Second))))
 	if move.Warning != "" {
 		g.paragraphf(ui.Red, "But %s.", move.Warning)
 	}
+
 	for _, risk := range move.Risks {
 		g.paragraphf(ui.Red, "Commits may be lost: %s.", risk)
 	}
+
 	if len(move.Replicas) > 0 {
 		g.paragraphf(ui.Plain, "Replicas: %s.", strings.Join(move.Replicas, ", "))
 	} else {
 		g.paragraphf(ui.Yellow, "It commits alone until a replica has caught up.")
 	}
+
 	for _, name := range move.Left {
 		g.paragraphf(ui.Plain, "When %s is back, run there: drover mariadb rejoin", name)
 	}
@@ -113,19 +127,25 @@ replica, or after it has died. It ends when a replica is back and has caught up.
 Until then, failover refuses because commits could be lost.`,
 		Args: usage.NoArgs,
 		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) (err error) {
-			name, text := "", "commits alone until a replica is back and has caught up"
+			name := ""
+			text := "commits alone until a replica is back and has caught up"
 			if end {
 				text = "waits for a replica at each commit"
 				name, err = c.EndAlone(ctx)
 			} else {
 				name, err = c.Alone(ctx, force)
 			}
+
 			if err != nil {
 				return err
 			}
-			return m.print(map[string]any{"primary": name, "alone": !end}, func(g *mariadbPage) { g.paragraphf(ui.Plain, "%s %s.", name, text) })
+
+			return m.print(map[string]any{"primary": name, "alone": !end}, func(g *mariadbPage) {
+				g.paragraphf(ui.Plain, "%s %s.", name, text)
+			})
 		}),
 	}
+
 	cmd.Flags().BoolVar(&force, "force", false, "promise that silent servers are down and were not promoted")
 	cmd.Flags().BoolVar(&end, "end", false, "wait for a replica again")
 	return cmd

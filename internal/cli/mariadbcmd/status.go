@@ -30,6 +30,7 @@ func (m *mariadbCommands) statusCommand() *cobra.Command {
 			return err
 		}),
 	}
+
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
 	return cmd
 }
@@ -49,30 +50,40 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 	case mariadb.WritesUnknown:
 		g.paragraphf(ui.Yellow, "Drover can't log in to %s, so it doesn't know who takes writes.", unseenServers(s))
 	}
+
 	if s.Failover != nil && s.Failover.Ready {
 		g.paragraphf(ui.Green, "If %s dies, a replica takes over by itself.", s.Primary)
 	}
+
 	rows := [][]ui.Cell{ui.Header("server", "address", "role", "semi-sync", "behind", "lag", "position")}
 	for _, server := range s.Servers {
-		role, semiSync, behind, lag := ui.Cell{Text: string(server.Role)}, "off", "-", "-"
+		role := ui.Cell{Text: string(server.Role)}
+		semiSync := "off"
+		behind := "-"
+		lag := "-"
+
 		if server.Role != mariadb.RolePrimary && !server.Replicating {
 			role.Style = ui.Red
 		}
+
 		if server.SemiSync {
 			semiSync = "on"
 		} else if server.Role == mariadb.RoleDown || server.Role == mariadb.RoleUnknown {
 			semiSync = "-"
 		}
+
 		if server.Behind != nil {
 			behind = human.Number(*server.Behind)
 		}
 		if server.Lag != nil {
 			lag = fmt.Sprintf("%.1f s", *server.Lag)
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: server.Name}, {Text: server.Address.String()}, role, {Text: semiSync}, {Text: behind}, {Text: lag}, {Text: positionText(server.Position)},
 		})
 	}
+
 	g.table(rows)
 	for _, p := range s.Problems {
 		g.paragraphf(ui.Plain, "")
@@ -97,6 +108,7 @@ func unseenServers(s *mariadb.Status) string {
 			names = append(names, s.Servers[i].Name)
 		}
 	}
+
 	return strings.Join(names, ", ")
 }
 

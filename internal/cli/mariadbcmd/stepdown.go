@@ -31,11 +31,15 @@ func (m *mariadbCommands) stepDownCommand() *cobra.Command {
 		if move.Changed {
 			r.Move = &move
 		}
-		if r.Alone, err = c.StandAside(ctx); err != nil || quiet && r == (stepDownResult{}) {
+
+		r.Alone, err = c.StandAside(ctx)
+		if err != nil || quiet && r == (stepDownResult{}) {
 			return err
 		}
+
 		return m.print(r, func(g *mariadbPage) { g.steppedDown(r, m.config.AutoFailover) })
 	})
+
 	cmd := &cobra.Command{
 		Use:   "step-down",
 		Short: "Prepare for this server's stop (systemd runs it)",
@@ -51,15 +55,18 @@ keep waiting, it is killed. This does not depend on "failover auto".`,
 			if stopping {
 				defer func() { err = errors.Join(err, m.seal(cmd.Context())) }()
 			}
+
 			if quiet {
 				c, err := daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id})
 				if auto := err == nil && c.AutoFailover; !auto {
 					return nil
 				}
 			}
+
 			return run(cmd, args)
 		},
 	}
+
 	cmd.Flags().BoolVar(&quiet, "quiet", false, "print nothing if there is nothing to do, as without a mariadb block")
 	cmd.Flags().BoolVar(&stopping, "stopping", false, "the server gets SIGTERM next")
 	return cmd
@@ -71,15 +78,18 @@ func (m *mariadbCommands) seal(ctx context.Context) error {
 	if err != nil {
 		return nil
 	}
+
 	c, err := mariadb.Open(settings, nil)
 	if err != nil {
 		return nil
 	}
 	defer c.Close()
+
 	killed, err := c.Seal(ctx)
 	if killed && err == nil {
 		fmt.Fprintln(m.env.Stderr, "Killed MySQL, so that no waiting commit is reported as done.")
 	}
+
 	return err
 }
 
@@ -87,6 +97,7 @@ func (g *mariadbPage) steppedDown(r stepDownResult, auto bool) {
 	if r.Move != nil {
 		g.move(r.Move)
 	}
+
 	switch {
 	case r.Alone != "":
 		g.paragraphf(ui.Yellow, "%s commits alone until a replica is back and has caught up.", r.Alone)

@@ -19,10 +19,12 @@ func (m *mariadbCommands) switchoverTarget(ctx context.Context, c *mariadb.Clust
 	if len(unused) == 0 || to != "" && unused.Check(to) == nil {
 		return to, ctx.Err()
 	}
+
 	to, err := unused.Target(new(c.Status(ctx)), to)
 	if err != nil {
 		return "", fmt.Errorf("%w; --force switches over anyway", err)
 	}
+
 	return to, nil
 }
 
@@ -30,6 +32,7 @@ func (m *mariadbCommands) switchoverTarget(ctx context.Context, c *mariadb.Clust
 func (m *mariadbCommands) unused(ctx context.Context) wire.Unused {
 	asking, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+
 	var unused wire.Unused
 	client, err := local.Agent()
 	if err == nil {
@@ -38,5 +41,6 @@ func (m *mariadbCommands) unused(ctx context.Context) wire.Unused {
 	if err != nil && !errors.Is(err, local.ErrNoAgent) && ctx.Err() == nil {
 		fmt.Fprintln(m.env.Stderr, "warning: the agent did not say which servers the directors will use")
 	}
+
 	return unused
 }

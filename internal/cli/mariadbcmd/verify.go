@@ -41,6 +41,7 @@ The exit status is 0 only if all was compared and nothing differs.`,
 				}
 				o.Tables = append(o.Tables, pattern)
 			}
+
 			return nil
 		},
 		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
@@ -51,9 +52,11 @@ The exit status is 0 only if all was compared and nothing differs.`,
 			if err == nil && !result.Equal() {
 				return &exit.Error{Status: 1}
 			}
+
 			return err
 		}),
 	}
+
 	cmd.Flags().Var(units.Duration(&o.Wait, mariadb.DefaultVerifyWait), "wait", "how long to wait for a replica that lags")
 	return cmd
 }
@@ -64,6 +67,7 @@ const shownFindings = 20
 func (g *mariadbPage) comparison(c *mariadb.Comparison) {
 	g.paragraphf(ui.Plain, "Read %s %s of %s on %s, in %s.", human.Number(uint64(c.Rows)), english.Plural(int(c.Rows), "row"),
 		english.Count(int(c.Tables), "table"), c.Primary, human.Elapsed(time.Duration(c.Seconds*float64(time.Second))))
+
 	for _, pattern := range slices.Sorted(maps.Keys(c.Skipped)) {
 		if c.Skipped[pattern] {
 			g.paragraphf(ui.Yellow, "verify_skip leaves out %q.", pattern)
@@ -71,8 +75,10 @@ func (g *mariadbPage) comparison(c *mariadb.Comparison) {
 			g.paragraphf(ui.Yellow, "verify_skip %q matches nothing.", pattern)
 		}
 	}
+
 	for _, r := range c.Replicas {
 		g.paragraphf(ui.Plain, "")
+
 		switch {
 		case r.Equal:
 			g.paragraphf(ui.Green, "%s is equal to %s.", r.Name, c.Primary)
@@ -83,6 +89,7 @@ func (g *mariadbPage) comparison(c *mariadb.Comparison) {
 		default:
 			g.paragraphf(ui.Yellow, "%s was not fully compared.", r.Name)
 		}
+
 		g.findings(&r)
 	}
 }
@@ -92,18 +99,23 @@ func (g *mariadbPage) findings(r *mariadb.ComparedReplica) {
 	for _, f := range slices.Concat(r.Differences, r.Unchecked) {
 		lines = append(lines, f.String())
 	}
+
 	for _, view := range r.Reworded {
 		lines = append(lines, view.String()+" has another text, which may mean the same: compare SHOW CREATE VIEW")
 	}
+
 	if more := len(lines) - shownFindings; more > 0 {
 		lines = append(lines[:shownFindings], fmt.Sprintf("and %d more; --json lists all", more))
 	}
+
 	if r.Error != "" {
 		lines = append(lines, r.Error+"; see drover mariadb status")
 	}
+
 	for _, line := range lines {
 		g.paragraphf(ui.Plain, "  %s", line)
 	}
+
 	if r.Cure != "" {
 		g.cure(r.Cure)
 	}

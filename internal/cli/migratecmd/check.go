@@ -31,7 +31,8 @@ func (p *migratePlan) object(format string, args ...any) {
 
 // askDoctor adds what the doctor finds, and what the operator must change so that the move lasts.
 func (p *migratePlan) askDoctor(ctx context.Context) {
-	r, o := examine.NewReport(), examine.Options{Moving: true}
+	r := examine.NewReport()
+	o := examine.Options{Moving: true}
 	client, err := local.Director()
 	if err == nil {
 		soon, cancel := context.WithTimeout(ctx, doctorcmd.Timeout)
@@ -41,17 +42,21 @@ func (p *migratePlan) askDoctor(ctx context.Context) {
 	if err != nil && !errors.Is(err, api.ErrNotRunning) {
 		p.object("the director does not answer: %v", err)
 	}
+
 	if err := examine.Director(ctx, r, o); err != nil {
 		p.object("the doctor could not examine this director: %v", err)
 	}
+
 	p.heed(r)
 	if o.Snapshot != nil {
 		p.readFile(o.Snapshot.Config)
 		return
 	}
+
 	if daemons, _ := (ipvs.SyncDaemons{}).Daemons(); len(daemons) > 0 && p.To == active.BPF { // none after an error
 		p.object(`the kernel's sync daemons would stop: start them again with "drover ipvsadm --start-daemon"`)
 	}
+
 	if p.To == active.BPF {
 		p.Afterwards = append(p.Afterwards, `Use "drover ipvsadm" in place of ipvsadm, also in scripts and at boot: the kernel's own ipvsadm does not see BPF. "drover save --boot" keeps the services over a reboot.`)
 	}
@@ -60,10 +65,13 @@ func (p *migratePlan) askDoctor(ctx context.Context) {
 // readFile takes the director's interfaces from its file, and says what would undo the move.
 func (p *migratePlan) readFile(file string) {
 	if c, _, err := parts.Load(file, config.Options{}); err == nil { // the doctor has reported an error
-		if p.interfaces = c.Drover.Interfaces; c.Drover.DataPath != "" && active.Kind(c.Drover.DataPath) != p.To {
-			p.Afterwards = append(p.Afterwards, fmt.Sprintf(`%s has "data_path %s". Remove that line, or the next boot undoes the move.`, file, c.Drover.DataPath))
+		p.interfaces = c.Drover.Interfaces
+		if c.Drover.DataPath != "" && active.Kind(c.Drover.DataPath) != p.To {
+			p.Afterwards = append(p.Afterwards, fmt.Sprintf(`%s has "data_path %s". Remove that line, or the next boot undoes the move.`,
+				file, c.Drover.DataPath))
 		}
 	}
+
 	p.Notes = append(p.Notes, "If the director is started with --data-path, remove that flag, or the next boot undoes the move.")
 }
 
@@ -75,6 +83,7 @@ func (p *migratePlan) heed(r *examine.Report) {
 		}
 		return f.What + ": " + f.Advice
 	}
+
 	for _, f := range r.Findings {
 		if f.Level == status.Critical || f.Code == problem.Incomplete {
 			p.Objections = append(p.Objections, text(f))
@@ -82,6 +91,7 @@ func (p *migratePlan) heed(r *examine.Report) {
 			p.Notes = append(p.Notes, text(f))
 		}
 	}
+
 	for _, f := range r.Moving {
 		switch {
 		case f.Code == problem.MoveFeature:
@@ -106,19 +116,24 @@ func readNetfilter(ctx context.Context, services []lvs.ServiceState) (n netfilte
 	if err != nil {
 		return n, err
 	}
+
 	host, err := local.FirewallHost()
 	if err != nil {
 		return n, err
 	}
+
 	for _, s := range services {
 		host.Services = append(host.Services, s.ServiceKey)
 	}
+
 	if n.access, n.reports[0], err = ruleset.Access(host); err != nil {
 		return n, err
 	}
+
 	if slices.ContainsFunc(services, func(s lvs.ServiceState) bool { return s.Mark != 0 }) {
 		n.marks, n.reports[1], err = ruleset.Marks(host.Interfaces)
 	}
+
 	return n, err
 }
 
@@ -126,9 +141,11 @@ func (n *netfilter) commands() (lines []string) {
 	for _, r := range n.access {
 		lines = append(lines, "acl add "+rules.FormatAccess(r))
 	}
+
 	for _, r := range n.marks {
 		lines = append(lines, "mark add "+rules.FormatMark(r))
 	}
+
 	return lines
 }
 
@@ -143,7 +160,10 @@ func (p *migratePlan) importRules(ctx context.Context) {
 }
 
 func (p *migratePlan) take(n *netfilter) {
-	p.access, p.marks, p.Imports = n.access, n.marks, append(p.Imports, n.commands()...)
+	p.access = n.access
+	p.marks = n.marks
+	p.Imports = append(p.Imports, n.commands()...)
+
 	for _, report := range n.reports {
 		for _, f := range report.Skipped.List {
 			p.object("can't be imported, and will not apply to balanced packets: %s", f.String())
@@ -152,11 +172,13 @@ func (p *migratePlan) take(n *netfilter) {
 			p.Notes = append(p.Notes, "Will not apply to balanced packets: "+f.String())
 		}
 	}
+
 	for _, s := range p.services {
 		if s.Mark != 0 && !slices.ContainsFunc(n.marks, func(r lvs.MarkRule) bool { return r.Value&s.Mark != 0 }) {
 			p.object("%s would get no packets: no rule that can be imported sets its mark", s.ServiceKey)
 		}
 	}
+
 	if len(p.Imports) > 0 {
 		p.Afterwards = append(p.Afterwards, `Run "drover save --boot", or the imported rules end with the next reboot. Later changes of the firewall don't reach BPF: use "drover acl" and "drover mark".`)
 	}
@@ -169,31 +191,40 @@ func (p *migratePlan) checkBack(ctx context.Context, table active.Table) error {
 	own.access, errAccess = table.AccessRules()
 	own.access = slices.DeleteFunc(own.access, lvs.AccessRule.Configured) // the rules of no_accept have them too
 	own.marks, errMarks = table.Marks()
+
 	limit, errLimit := table.AccessLimit()
 	standby, errStandby := table.Standby()
 	host, errHost := local.FirewallHost()
 	if err := errors.Join(errAccess, errMarks, errLimit, errStandby, errHost); err != nil {
 		return err
 	}
+
 	theirs, _ := readNetfilter(ctx, p.services) // after an error, no rule counts as being there
 	p.compareRules(&own, &theirs)
+
 	if limit.Rate > 0 {
 		p.object(`the rate limit needs BPF: write it for nftables, and remove it with "drover acl limit"`)
 	}
+
 	for _, s := range p.services {
 		if err := active.CheckForKernel(s.Service, s.Destinations...); err != nil {
 			p.Obstacles = append(p.Obstacles, s.ServiceKey.String()+": "+err.Error())
 		}
-		if timeouts, err := table.ServiceTimeouts(s.ServiceKey); err == nil && timeouts != (lvs.ServiceTimeouts{}) {
+
+		timeouts, err := table.ServiceTimeouts(s.ServiceKey)
+		if err == nil && timeouts != (lvs.ServiceTimeouts{}) {
 			p.object(`the own timeouts of %s need BPF: ip_vs has only those of "ipvsadm --set"`, s.ServiceKey)
 		}
 	}
+
 	p.checkAddresses(host.Addresses, standby, doctor.ForwardingOff)
 	helped, _ := ipvs.FTPPorts() // after an error, the helper counts as missing
 	p.checkFTP(host.Addresses, helped)
+
 	if tracked, _ := sysctl.Get("net/ipv4/vs/conntrack"); tracked != "" && tracked != "0" {
 		p.object("net.ipv4.vs.conntrack is on, but conntrack has not seen the open connections: a firewall may drop their packets as invalid")
 	}
+
 	return nil
 }
 
@@ -203,6 +234,7 @@ func (p *migratePlan) checkFTP(held []netip.Addr, helped []uint16) {
 	for _, a := range held {
 		facts.Host.Addresses = append(facts.Host.Addresses, doctor.Address{Prefix: netip.PrefixFrom(a, a.BitLen())})
 	}
+
 	for _, at := range facts.NeedFTPHelper(lvs.Masquerade) {
 		if !slices.Contains(helped, at.Port()) {
 			p.object(`passive FTP through %s would fail: run "modprobe ip_vs_ftp", and add the module to /etc/modules-load.d`, at)
@@ -216,14 +248,17 @@ func (p *migratePlan) compareRules(own, theirs *netfilter) {
 	for _, line := range theirs.commands() {
 		missing[line] = true
 	}
+
 	kept := len(missing)
 	for _, line := range own.commands() {
 		if _, found := missing[line]; !found {
 			p.object("needs BPF, and netfilter has no such rule: %s", line)
 		} else if missing[line] {
-			missing[line], kept = false, kept-1
+			missing[line] = false
+			kept = kept - 1
 		}
 	}
+
 	if kept > 0 {
 		p.Notes = append(p.Notes, "The firewall will apply to balanced packets, with "+human.Count(kept, "rule")+` that BPF lacks: see "drover acl import --dry-run".`)
 	}
@@ -239,13 +274,16 @@ func (p *migratePlan) checkAddresses(held, standby []netip.Addr, forwardingOff f
 			*list = append(*list, text)
 		}
 	}
+
 	remoteNAT := func(d lvs.Destination) bool {
 		return d.Forwarding == lvs.Masquerade && !slices.Contains(held, d.Addr.Addr())
 	}
 	for _, s := range p.services {
-		if setting := forwardingOff(s.Family); setting != "" && slices.ContainsFunc(s.Destinations, remoteNAT) {
+		setting := forwardingOff(s.Family)
+		if setting != "" && slices.ContainsFunc(s.Destinations, remoteNAT) {
 			once(&p.Obstacles, `NAT replies would be dropped: run "sysctl -w `+setting+`=1"`)
 		}
+
 		switch vip := s.Addr.Addr(); {
 		case s.Mark != 0:
 		case slices.Contains(held, vip) && slices.Contains(standby, vip):

@@ -71,9 +71,11 @@ it went back; 4 if the move is unfinished.`,
 			case f.asJSON && !f.yes && !f.dryRun:
 				return usage.Errorf("--json: expected --yes or --dry-run too")
 			}
+
 			return runMigrate(cmd.Context(), env, &f)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.BoolVar(&f.back, "back", false, "move from BPF to ip_vs")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only show the plan")
@@ -83,6 +85,7 @@ it went back; 4 if the move is unfinished.`,
 	flags.Var(units.Duration(&f.watch, f.watch), "watch", "how long to watch the traffic, before and after")
 	flags.StringArrayVar(&f.load.Interfaces, "interface", nil, "attach BPF only to this interface; repeatable")
 	flags.Uint32Var(&f.load.Connections, "connections", 0, "the size of BPF's connection table")
+
 	return cmd
 }
 
@@ -98,19 +101,24 @@ func runMigrate(ctx context.Context, env *ui.Env, f *migrateFlags) (err error) {
 	if !doctorcmd.AdministersNetwork() {
 		return errors.New("moving a director needs root: try sudo")
 	}
+
 	if lacks := datapath.Lacks(); lacks != "" && !f.back {
 		return fmt.Errorf("this kernel lacks %s: boot Linux 6.1 or later to move to BPF", lacks)
 	}
+
 	host, err := migrate.Here()
 	if err != nil {
 		return err
 	}
 	defer host.Close()
+
 	plan, err := planMigration(ctx, host, f)
 	if err != nil {
 		return err
 	}
-	p, report := ui.NewPrinter(env), &migrateReport{Plan: plan, Outcome: "refused"}
+
+	p := ui.NewPrinter(env)
+	report := &migrateReport{Plan: plan, Outcome: "refused"}
 	if f.asJSON {
 		p = &ui.Printer{Out: io.Discard}
 		defer func() {
@@ -120,20 +128,25 @@ func runMigrate(ctx context.Context, env *ui.Env, f *migrateFlags) (err error) {
 			err = errors.Join(err, ui.WriteJSON(env.Stdout, report))
 		}()
 	}
+
 	if plan.already {
 		report.Outcome = "already"
 		return p.Printf("This director is already on %s.\n", plan.To.Name())
 	}
+
 	if err := errors.Join(plan.print(p), plan.refusal(f.force)); err != nil {
 		return err
 	}
+
 	if f.dryRun {
 		report.Outcome = "planned"
 		return nil
 	}
+
 	if !f.yes && !agrees(env, p) {
 		return errors.New("nothing was changed: answer y, or pass --yes")
 	}
+
 	return moveDirector(ctx, p, host, f, report)
 }
 
@@ -148,34 +161,48 @@ func agrees(env *ui.Env, p *ui.Printer) bool {
 func moveDirector(ctx context.Context, p *ui.Printer, host *migrate.Machine, f *migrateFlags, report *migrateReport) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	plan, began := report.Plan, false
-	if host.Options = f.load; host.Options.Connections == 0 && 2*plan.Connections > datapath.DefaultConnections {
+
+	plan := report.Plan
+	began := false
+	host.Options = f.load
+	if host.Options.Connections == 0 && 2*plan.Connections > datapath.DefaultConnections {
 		host.Options.Connections = uint32(2 * plan.Connections)
 	}
+
 	if len(f.load.Interfaces) == 0 {
 		host.Options.Interfaces = plan.interfaces
 	}
+
 	move := migrate.Move{Host: host, To: plan.To, Access: plan.access, Marks: plan.marks, Watch: f.watch, Say: func(step string) {
 		journal, _ := host.Journal() // Run reports its errors
 		began = began || journal != nil
 		_ = p.Printf("%s\n", p.Styled(ui.Faint, step))
 	}}
+
 	result, err := move.Run(ctx)
-	report.Result, plan.Notes = &result, append(plan.Notes, host.Warnings...)
+	report.Result = &result
+	plan.Notes = append(plan.Notes, host.Warnings...)
+
 	for _, warning := range host.Warnings {
 		_ = p.Paragraph(ui.Yellow, "Warning: "+warning, "  ")
 	}
+
 	printMigrateFindings(p, result.Services)
+
 	switch {
 	case errors.Is(err, migrate.ErrUnfinished):
 		report.Outcome = "unfinished"
-		return &exit.Error{Status: migrateUnfinished, Err: fmt.Errorf("%w\n"+`run "drover migrate" to end on BPF, or "drover migrate --back" on ip_vs`, err)}
+		return &exit.Error{
+			Status: migrateUnfinished,
+			Err:    fmt.Errorf("%w\n"+`run "drover migrate" to end on BPF, or "drover migrate --back" on ip_vs`, err),
+		}
 	case err != nil && began:
 		report.Outcome = "went_back"
 		return &exit.Error{Status: migrateWentBack, Err: fmt.Errorf("went back to %s: %w", result.On.Name(), err)}
 	case err != nil:
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
+
 	report.Outcome = "moved"
 	printMigrated(p, plan, &result)
 	return nil
@@ -184,10 +211,16 @@ func moveDirector(ctx context.Context, p *ui.Printer, host *migrate.Machine, f *
 // printMigrateFindings lists the services, at most ten of each verdict.
 func printMigrateFindings(p *ui.Printer, all []migrate.Finding) {
 	const most = 10
-	styles := map[migrate.Verdict]ui.Style{migrate.Works: ui.Green, migrate.Unproven: ui.Yellow, migrate.Stopped: ui.Red}
+	styles := map[migrate.Verdict]ui.Style{
+		migrate.Works:    ui.Green,
+		migrate.Unproven: ui.Yellow,
+		migrate.Stopped:  ui.Red,
+	}
+
 	shown := map[migrate.Verdict]int{}
 	for _, f := range all {
-		if shown[f.Verdict]++; shown[f.Verdict] <= most {
+		shown[f.Verdict]++
+		if shown[f.Verdict] <= most {
 			_ = p.Paragraph(styles[f.Verdict], fmt.Sprintf("  %s %s (%s)", f.Service, f.Verdict, f.Evidence), "  ")
 		}
 	}
@@ -200,8 +233,10 @@ func printMigrated(p *ui.Printer, plan *migratePlan, r *migrate.Result) {
 			works++
 		}
 	}
+
 	_ = p.Paragraph(ui.Bold, fmt.Sprintf("This director is on %s. It took along %s and %s.",
 		r.On.Name(), human.Count(r.Connections, "connection"), human.Count(r.Templates, "persistent client")), "")
+
 	undo := map[active.Kind]string{active.BPF: "drover migrate --back", active.IPVS: "drover migrate"}[r.On]
 	switch {
 	case works == 0:
@@ -209,6 +244,7 @@ func printMigrated(p *ui.Printer, plan *migratePlan, r *migrate.Result) {
 	case works < len(r.Services):
 		_ = p.Paragraph(ui.Yellow, fmt.Sprintf("Traffic has proven %d of %d services. Try the others with a client.", works, len(r.Services)), "")
 	}
+
 	for _, text := range plan.Afterwards {
 		_ = p.Paragraph(ui.Yellow, "To do: "+text, "  ")
 	}

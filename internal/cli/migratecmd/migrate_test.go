@@ -17,11 +17,14 @@ func TestMigratePlanLosesNothingSilently(t *testing.T) {
 		Service:      lvs.Service{ServiceKey: lvs.ServiceKey{Protocol: lvs.TCP, Addr: vip, Family: lvs.IPv4}},
 		Destinations: []lvs.Destination{{Addr: netip.MustParseAddrPort("198.51.100.13:80")}},
 	}
+
 	ftp := nat
 	ftp.Addr = netip.AddrPortFrom(vip.Addr(), 21)
 	marked := lvs.ServiceState{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}}}
+
 	deny := &netfilter{access: []lvs.AccessRule{{Deny: true, Source: netip.MustParsePrefix("203.0.113.0/24")}}}
-	held, forwards := []netip.Addr{vip.Addr()}, func(lvs.Family) string { return "" }
+	held := []netip.Addr{vip.Addr()}
+	forwards := func(lvs.Family) string { return "" }
 	moving := func(f status.Problem) func(*migratePlan) {
 		return func(p *migratePlan) { p.heed(&examine.Report{Moving: []status.Problem{f}}) }
 	}
@@ -46,7 +49,9 @@ func TestMigratePlanLosesNothingSilently(t *testing.T) {
 	} {
 		p := &migratePlan{services: []lvs.ServiceState{nat, ftp, marked}}
 		c.check(p)
-		if err := p.refusal(false); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+
+		err := p.refusal(false)
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 		if err := p.refusal(true); (err != nil) != (c.want == "obstacles") {

@@ -51,7 +51,14 @@ Then run "drover migrate" again`
 
 // planMigration examines the director. It changes nothing, except that it loads the module ip_vs for --back.
 func planMigration(ctx context.Context, host *migrate.Machine, f *migrateFlags) (*migratePlan, error) {
-	p := &migratePlan{To: active.BPF, Imports: []string{}, Obstacles: []string{}, Objections: []string{}, Notes: []string{}, Afterwards: []string{}}
+	p := &migratePlan{
+		To:         active.BPF,
+		Imports:    []string{},
+		Obstacles:  []string{},
+		Objections: []string{},
+		Notes:      []string{},
+		Afterwards: []string{},
+	}
 	if f.back {
 		p.To = active.IPVS
 	}
@@ -61,7 +68,8 @@ func planMigration(ctx context.Context, host *migrate.Machine, f *migrateFlags) 
 	}
 	p.Resumes = journal != nil
 	on, err := forwardingPath(journal)
-	if p.already = on == p.To && !p.Resumes; err != nil || p.already {
+	p.already = on == p.To && !p.Resumes
+	if err != nil || p.already {
 		return p, err
 	}
 	if !p.Resumes && !f.back && examine.KeepalivedBalances() {
@@ -121,17 +129,20 @@ func forwardingPath(journal *migrate.Journal) (active.Kind, error) {
 	case ipvs.HasServices():
 		return active.IPVS, nil
 	}
+
 	return active.Auto, errors.New(`there is nothing to move: neither ip_vs nor BPF has services; "drover datapath load --data-path" chooses one`)
 }
 
 func (p *migratePlan) count(table active.Table) (err error) {
 	p.services, err = table.Services()
 	for _, s := range p.services {
-		p.Services, p.Servers = p.Services+1, p.Servers+len(s.Destinations)
+		p.Services = p.Services + 1
+		p.Servers = p.Servers + len(s.Destinations)
 		for _, d := range s.Destinations {
 			p.Connections += int(d.ActiveConns + d.InactConns + d.PersistConns)
 		}
 	}
+
 	return err
 }
 
@@ -142,9 +153,11 @@ func (p *migratePlan) checkOwners() {
 	} else if p.To == active.IPVS && ipvs.HasServices() {
 		p.Obstacles = append(p.Obstacles, `ip_vs already has services, which the move would replace: delete them with the kernel's own "ipvsadm -C"`)
 	}
+
 	if p.To == active.BPF && pins.HasDirector() {
 		p.Obstacles = append(p.Obstacles, "BPF is already loaded beside ip_vs, and the move would replace its services")
 	}
+
 	if p.To == active.IPVS {
 		if err := ipvs.LoadModule(); err != nil {
 			p.Obstacles = append(p.Obstacles, err.Error())
@@ -159,6 +172,7 @@ func (p *migratePlan) print(out *ui.Printer) error {
 	if p.Resumes {
 		title = "An earlier move was interrupted. End it on " + p.To.Name()
 	}
+
 	err := out.Paragraph(ui.Bold, fmt.Sprintf("%s: %s, %s, %s.", title,
 		human.Count(p.Services, "service"), human.Count(p.Servers, "real server"), human.Count(p.Connections, "connection")), "")
 	steps := []string{
@@ -166,6 +180,7 @@ func (p *migratePlan) print(out *ui.Printer) error {
 		"Switch, and watch the traffic. Go back if it stops.",
 		"Clear " + migrate.Other(p.To).Name() + ".",
 	}
+
 	for _, part := range []struct {
 		title string
 		style ui.Style
@@ -181,13 +196,16 @@ func (p *migratePlan) print(out *ui.Printer) error {
 		if len(part.lines) > 0 {
 			err = errors.Join(err, out.Printf("%s:\n", part.title))
 		}
+
 		for _, line := range part.lines[:min(len(part.lines), admin.WarnedRules)] {
 			err = errors.Join(err, out.Paragraph(part.style, "  - "+line, "  "))
 		}
+
 		if more := len(part.lines) - admin.WarnedRules; more > 0 {
 			err = errors.Join(err, out.Printf("  - and %d more: see --json\n", more))
 		}
 	}
+
 	return err
 }
 
@@ -199,5 +217,6 @@ func (p *migratePlan) refusal(force bool) error {
 	case len(p.Objections) > 0 && !force:
 		return errors.New("nothing was changed: resolve the objections, or accept them with --force")
 	}
+
 	return nil
 }

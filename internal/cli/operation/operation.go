@@ -51,14 +51,17 @@ func Change[In, Out any](cmd *cobra.Command, env *ui.Env, op api.Operation[In, O
 	return err
 }
 
-// ChangeOrLoad runs an API operation that changes the data path. If the data path isn't loaded, it loads it and tries again.
+// ChangeOrLoad runs an API operation that changes the data path. If the data path isn't loaded, it
+// loads it and tries again.
 func ChangeOrLoad[In, Out any](cmd *cobra.Command, env *ui.Env, op api.Operation[In, Out], in In) error {
 	if err := Change(cmd, env, op, in); RefusalOf(err).Code != api.CodeNotLoaded {
 		return err
 	}
+
 	if _, err := admin.Load(env.Stderr, datapath.Options{}); err != nil {
 		return err
 	}
+
 	return Change(cmd, env, op, in)
 }
 

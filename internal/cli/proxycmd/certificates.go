@@ -27,6 +27,7 @@ failed, the names that no certificate covers, and the contact with its peers.`,
 			if asJSON && len(proxies) > 1 {
 				return usage.Errorf("several proxies run: expected --name %s", proxyNames(proxies))
 			}
+
 			out := ui.NewScreen(env, cmd, wide)
 			for _, p := range proxies {
 				switch {
@@ -42,9 +43,11 @@ failed, the names that no certificate covers, and the contact with its peers.`,
 					showCertificates(out, p.Snapshot.At, p.Snapshot.Report)
 				}
 			}
+
 			return cmp.Or(out.Err, err)
 		},
 	}
+
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	return withNameFlag(ui.WithJSONFlag(cmd, &asJSON))
 }
@@ -54,17 +57,21 @@ func showCertificates(out *ui.Screen, now time.Time, r certs.Report) {
 	for i := range r.Certificates {
 		rows = append(rows, certificateRows(now, &r.Certificates[i])...)
 	}
+
 	for _, u := range r.Uncovered {
 		rows = append(rows, []ui.Cell{{Text: u.Name}, {Text: "uncovered", Style: ui.Yellow}, {}, {}, {Text: "no certificate has this name"}, {}})
 	}
+
 	if len(rows) == 1 {
 		out.Line(ui.Cell{Text: "No site has a certificate."})
 	} else {
 		out.Table(rows, 2)
 	}
+
 	if len(r.Peers) == 0 {
 		return
 	}
+
 	rows = [][]ui.Cell{ui.Header("PEER", "STATE", "")}
 	for _, p := range r.Peers {
 		state := ui.Cell{Text: "in sync", Style: ui.Green}
@@ -73,8 +80,10 @@ func showCertificates(out *ui.Screen, now time.Time, r certs.Report) {
 		} else if p.Synced.IsZero() {
 			state = ui.Cell{Text: "not asked yet", Style: ui.Yellow}
 		}
+
 		rows = append(rows, []ui.Cell{{Text: p.Address}, state, {Text: p.Error}})
 	}
+
 	out.Gap()
 	out.Table(rows, 1)
 }
@@ -84,7 +93,8 @@ func certificateRows(now time.Time, c *certs.Status) [][]ui.Cell {
 	state := ui.Cell{Text: strings.ReplaceAll(string(c.State), "_", " "), Style: ui.Red}
 	switch c.State {
 	case certs.Valid:
-		if state.Style = ui.Green; c.ChainError != "" {
+		state.Style = ui.Green
+		if c.ChainError != "" {
 			state = ui.Cell{Text: "bad chain", Style: ui.Yellow}
 		} else if c.Overdue {
 			state = ui.Cell{Text: "overdue", Style: ui.Red}
@@ -92,10 +102,14 @@ func certificateRows(now time.Time, c *certs.Status) [][]ui.Cell {
 	case certs.Expiring:
 		state.Style = ui.Yellow
 	}
-	left, from := ui.Cell{Right: true}, c.File
+
+	left := ui.Cell{Right: true}
+	from := c.File
+
 	if c.NotAfter.After(now) {
 		left.Text = human.Duration(c.NotAfter.Sub(now))
 	}
+
 	switch {
 	case from != "":
 	case !c.NextOrder.After(now):
@@ -105,6 +119,7 @@ func certificateRows(now time.Time, c *certs.Status) [][]ui.Cell {
 	default:
 		from = "auto, renews in " + human.Duration(c.NextOrder.Sub(now))
 	}
+
 	rows := [][]ui.Cell{{{Text: "(no name)"}, state, left, {Text: c.Key}, {Text: from}, {Text: cmp.Or(c.Error, c.StoreError), Style: ui.Yellow}}}
 	for i, name := range c.Names {
 		if i == 0 {
@@ -113,5 +128,6 @@ func certificateRows(now time.Time, c *certs.Status) [][]ui.Cell {
 			rows = append(rows, []ui.Cell{{Text: "+ " + name}, {}, {}, {}, {}, {}})
 		}
 	}
+
 	return rows
 }

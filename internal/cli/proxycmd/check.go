@@ -43,6 +43,7 @@ if it can't be read, 5 for any error, and with --strict for any warning.`,
 			return checkProxy(cmd.Context(), env, file, id, strict, asJSON)
 		},
 	}
+
 	conffile.AddFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&strict, "strict", false, "warnings also change the exit status")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -55,27 +56,34 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 	if invalid != nil && !errors.Is(invalid, proxyconf.ErrInvalid) {
 		return &exit.Error{Status: config.StatusUnreadable, Err: invalid}
 	}
+
 	if c != nil {
 		for _, f := range proxy.CheckFiles(file, c) {
-			if findings = append(findings, f); !f.Advice {
+			findings = append(findings, f)
+			if !f.Advice {
 				invalid = proxyconf.ErrInvalid
 			}
 		}
+
 		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
 			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
 		}
+
 		findings = append(findings, doctor.AdviseOwner(ctx, syntax.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
 	}
+
 	var err error
 	if asJSON {
 		err = ui.WriteJSON(env.Stdout, api.Findings(findings))
 	} else {
 		err = drawProxyFindings(ui.NewPrinter(env), file, c, findings)
 	}
+
 	warned := slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity != syntax.Note })
 	if err == nil && (invalid != nil || strict && warned) {
 		return &exit.Error{Status: config.StatusFindings}
 	}
+
 	return err
 }
 
@@ -85,15 +93,18 @@ func drawProxyFindings(p *ui.Printer, file string, c *model.Config, findings []s
 	for _, f := range findings {
 		counts[f.Severity]++
 	}
+
 	for _, f := range syntax.Shown(findings) {
 		if err := conffile.PrintFinding(p, f); err != nil {
 			return err
 		}
 	}
+
 	content := ""
 	if c != nil {
 		content = human.Count(len(c.Sites), "site") + ", " + human.Count(len(c.Pools), "pool") + "; "
 	}
+
 	return p.Printf("%s: %s%s, %s\n", file, content, human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"))
 }
 

@@ -30,9 +30,11 @@ func chosenProxies(cmd *cobra.Command) ([]local.Proxy, error) {
 	} else if name == "" {
 		return all, nil
 	}
+
 	if i := slices.IndexFunc(all, func(p local.Proxy) bool { return p.Name == name }); i >= 0 {
 		return all[i : i+1], nil
 	}
+
 	return nil, fmt.Errorf("no proxy is named %q: expected %s", name, proxyNames(all))
 }
 
@@ -57,6 +59,7 @@ func forEachProxy(change func(context.Context, local.Proxy) error) *cobra.Comman
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&reason, "reason", "", "reason, for the proxy's events and audit log")
 	return withNameFlag(cmd)
 }

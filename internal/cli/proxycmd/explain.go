@@ -48,28 +48,35 @@ the file can't be read, 5 if it has errors.`,
 			if err != nil {
 				return usage.Errorf("%v", err)
 			}
+
 			c, warnings, err := proxyconf.Load(file, syntax.Options{ID: id})
 			if errors.Is(err, proxyconf.ErrInvalid) {
 				return &exit.Error{Status: config.StatusFindings, Err: err}
 			} else if err != nil {
 				return &exit.Error{Status: config.StatusUnreadable, Err: err}
 			}
+
 			printProxyWarnings(env, warningLines(warnings))
+
 			report, err := explain.Request(c, request)
 			if err != nil {
 				return usage.Errorf("%v", err)
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, report)
 			}
+
 			return report.WriteText(env.Stdout)
 		},
 	}
+
 	conffile.AddFlags(cmd, &file, &id)
 	cmd.Flags().StringVarP(&flags.method, "method", "X", http.MethodGet, "the request's method")
 	cmd.Flags().StringArrayVarP(&flags.headers, "header", "H", nil, "a header, as `'NAME: VALUE'`; may be repeated")
 	cmd.Flags().StringVar(&flags.client, "client", "", "the client's `ADDRESS`")
 	cmd.Flags().StringVar(&flags.listen, "listen", "", "the `[HOST:]PORT` that it arrives at (default: by the URL)")
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -78,19 +85,27 @@ func (f *explainedRequest) request(url string) (route.Request, error) {
 	if err != nil {
 		return r, err
 	}
-	r.Method, r.Listener = strings.ToUpper(f.method), f.listen
+
+	r.Method = strings.ToUpper(f.method)
+	r.Listener = f.listen
+
 	if !httpguts.ValidHeaderFieldName(f.method) {
 		return r, fmt.Errorf("--method %q: expected a method, such as POST", f.method)
 	}
+
 	for _, line := range f.headers {
 		name, value, found := strings.Cut(line, ":")
-		if value = strings.TrimSpace(value); !found || !httpguts.ValidHeaderFieldName(name) {
+		value = strings.TrimSpace(value)
+
+		if !found || !httpguts.ValidHeaderFieldName(name) {
 			return r, fmt.Errorf("--header %q: expected NAME: VALUE", line)
 		} else if strings.EqualFold(name, "Host") {
 			return r, errors.New("--header: write the host in the URL, and choose the address with --listen")
 		}
+
 		r.Header.Add(http.CanonicalHeaderKey(name), value)
 	}
+
 	if f.client != "" {
 		a, err := netip.ParseAddr(f.client)
 		if err != nil {
@@ -98,5 +113,6 @@ func (f *explainedRequest) request(url string) (route.Request, error) {
 		}
 		r.Client = netip.AddrPortFrom(a, 0)
 	}
+
 	return r, nil
 }

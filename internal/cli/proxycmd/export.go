@@ -39,16 +39,21 @@ configuration that can't be used.`,
 			if len(c.Sites) == 0 {
 				return usage.Errorf("%s has no site block", file)
 			}
+
 			printProxyWarnings(env, warningLines(warnings))
+
 			text, report := haproxy.Export(c)
 			if err := printConversion(env, text, report, asJSON, false); err != nil {
 				return err
 			}
+
 			return refusedStatus(report)
 		},
 	}
+
 	cmd.Flags().StringVarP(&file, "use-file", "f", conffile.Director, "configuration file")
 	cmd.Flags().StringVarP(&id, "config-id", "i", "", "also read the lines that begin with @ID")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result and the report as JSON")
+
 	return cmd
 }

@@ -44,16 +44,20 @@ that can't be read, such as one whose syntax HAProxy or nginx refuses.`,
 			if err != nil {
 				return &exit.Error{Status: 2, Err: err}
 			}
+
 			text, failed := result.Text()
 			if failed == nil {
 				refuseUnusable(args[1], result)
 			}
+
 			if err := printConversion(env, text, &result.Report, asJSON, all); err != nil || failed != nil {
 				return cmp.Or(err, failed)
 			}
+
 			return refusedStatus(&result.Report)
 		},
 	}
+
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result and the report as JSON")
 	cmd.Flags().BoolVar(&all, "all", false, "also list the lines that were translated exactly")
 	return cmd
@@ -64,9 +68,11 @@ func importFile(env *ui.Env, kind, file string) (*convert.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if kind == "nginx" {
 		return nginx.Import(file, text)
 	}
+
 	return haproxy.Import(file, text, env.LookupEnv)
 }
 
@@ -95,23 +101,30 @@ func printConversion(env *ui.Env, text string, report *convert.Report, asJSON, a
 			Lines  []*convert.Line `json:"lines"`
 		}{report.Whole() && text != "", text, append([]*convert.Line{}, report.Lines...)})
 	}
+
 	if _, err := io.WriteString(env.Stdout, text); err != nil {
 		return err
 	}
+
 	counts := map[convert.Outcome]int{}
 	for _, outcome := range []convert.Outcome{convert.Ignored, convert.Translated, convert.Refused} {
 		for _, l := range report.Lines {
 			if l.Outcome != outcome {
 				continue
 			}
-			if counts[outcome]++; all || l.Reason != "" {
+
+			counts[outcome]++
+			if all || l.Reason != "" {
 				printConvertedLine(env.Stderr, l)
 			}
 		}
 	}
+
 	if counts[convert.Translated] > 0 {
-		fmt.Fprintf(env.Stderr, "%d translated, %d ignored, %d refused\n", counts[convert.Translated], counts[convert.Ignored], counts[convert.Refused])
+		fmt.Fprintf(env.Stderr, "%d translated, %d ignored, %d refused\n",
+			counts[convert.Translated], counts[convert.Ignored], counts[convert.Refused])
 	}
+
 	return nil
 }
 
@@ -121,6 +134,7 @@ func printConvertedLine(w io.Writer, l *convert.Line) {
 	if l.File != "" {
 		line = fmt.Sprintf("%s:%d: %s", l.File, l.Line, line)
 	}
+
 	reason := l.Reason
 	if l.Closed {
 		reason += "; its requests get 403"
@@ -128,6 +142,7 @@ func printConvertedLine(w io.Writer, l *convert.Line) {
 	if reason != "" {
 		line += ":"
 	}
+
 	for word := range strings.FieldsSeq(reason) {
 		if len(line)+1+len(word) > 80 {
 			fmt.Fprintln(w, line)
@@ -135,5 +150,6 @@ func printConvertedLine(w io.Writer, l *convert.Line) {
 		}
 		line += " " + word
 	}
+
 	fmt.Fprintln(w, line)
 }

@@ -36,16 +36,20 @@ The key gives no access to directors or agents.`,
 			if len(args) == 1 {
 				path = args[0]
 			}
+
 			fresh, err := trust.MakeProxyKey(path)
 			if err != nil {
 				return err
 			}
+
 			if err := shareWithProxy(path); err != nil {
 				return fmt.Errorf("let the group %s read the key: %w", proxyGroup, err)
 			}
+
 			if !fresh {
 				return ui.NewPrinter(env).Printf("%s has a key already, which stays.\n", path)
 			}
+
 			return ui.NewPrinter(env).Printf("Made %s.\nCopy it to the other nodes with scp -p, and run this command there too.\n", path)
 		},
 	}
@@ -57,6 +61,7 @@ func shareWithProxy(path string) error {
 	if err != nil || os.Geteuid() != 0 {
 		return nil
 	}
+
 	id, err := strconv.Atoi(group.Gid)
 	if err == nil {
 		err = os.Chown(path, -1, id)
@@ -64,5 +69,6 @@ func shareWithProxy(path string) error {
 	if err != nil {
 		return err
 	}
+
 	return os.Chmod(path, 0o640)
 }

@@ -68,6 +68,7 @@ a configuration that can't be used.`,
 			return runProxy(cmd.Context(), env, &f)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVarP(&f.file, "use-file", "f", conffile.Director, "configuration file")
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
@@ -82,5 +83,6 @@ a configuration that can't be used.`,
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
 	cmd.AddCommand(proxyCommands(env)...)
+
 	return cmd
 }

@@ -15,13 +15,16 @@ import (
 
 func newReloadCommand(env *ui.Env) *cobra.Command {
 	cmd := forEachProxy(func(ctx context.Context, p local.Proxy) error { return reloadProxy(ctx, env, p) })
-	cmd.Use, cmd.Short = "reload", "Tell the proxy to read its configuration again"
+	cmd.Use = "reload"
+	cmd.Short = "Tell the proxy to read its configuration again"
+
 	cmd.Long = `Tell the proxy to read its configuration and its certificates again, and wait
 until they are in force. Connections stay open. If the file has a mistake, or a
 port can't be opened, nothing changes.
 
 Exit status: 0 if the new configuration is in force, 1 if it was refused or no
 proxy runs.`
+
 	return cmd
 }
 
@@ -30,16 +33,20 @@ func reloadProxy(ctx context.Context, env *ui.Env, p local.Proxy) error {
 	if p.Err != nil {
 		return p.Err
 	}
+
 	if p.Snapshot.Config == "" {
 		_, err := fmt.Fprintf(env.Stdout, "Proxy %s has no file to read.\n", p.Name)
 		return err
 	}
+
 	s, err := p.Reload(ctx)
 	if err != nil {
 		return fmt.Errorf("proxy %s keeps its old configuration: %w", p.Name, err)
 	}
+
 	printProxyWarnings(env, s.Warnings)
-	_, err = fmt.Fprintf(env.Stdout, "%s is in force in proxy %s: %s, %s\n", s.Config, s.Name, human.Count(s.Sites, "site"), human.Count(len(s.Pools), "pool"))
+	_, err = fmt.Fprintf(env.Stdout, "%s is in force in proxy %s: %s, %s\n",
+		s.Config, s.Name, human.Count(s.Sites, "site"), human.Count(len(s.Pools), "pool"))
 	return err
 }
 
@@ -52,5 +59,6 @@ func ReloadAll(ctx context.Context, env *ui.Env, err error) error {
 		}
 		err = errors.Join(err, reloadProxy(ctx, env, p))
 	}
+
 	return err
 }

@@ -48,7 +48,8 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 		predecessor.Refuse(err)
 		return err
 	}
-	o.Predecessor, o.Supervisor = predecessor, daemon.NewSupervisor(env.Getenv)
+	o.Predecessor = predecessor
+	o.Supervisor = daemon.NewSupervisor(env.Getenv)
 	if env.Getenv("GOMEMLIMIT") == "" {
 		o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
@@ -82,6 +83,7 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 				default:
 					_, _ = p.Upgrade(status.Cause{})
 				}
+
 			case <-ctx.Done():
 				return
 			}
@@ -97,20 +99,25 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 	if f.drain < 0 || f.stop < 0 {
 		return o, usage.Errorf("--drain-timeout and --stop-timeout: expected 0 or more")
 	}
+
 	if _, err := proxyUser(f.user, os.Geteuid()); err != nil {
 		return o, err
 	}
+
 	if f.listen != "" || f.to != nil {
 		c, err := quickProxy(f.listen, f.to)
 		if err != nil {
 			return o, err
 		}
+
 		address := c.Sites[0].Listen[0].Address
-		o.Name, o.Load = proxy.NameFor(address, fmt.Sprint(address, f.to)), func() (*model.Config, error) { return c, nil }
+		o.Name = proxy.NameFor(address, fmt.Sprint(address, f.to))
+		o.Load = func() (*model.Config, error) { return c, nil }
 	} else {
 		if o.File, err = filepath.Abs(f.file); err != nil {
 			return o, err
 		}
+
 		o.Name = proxy.NameFor(strings.TrimSuffix(filepath.Base(o.File), ".conf"), o.File+" "+f.id)
 		o.Load = func() (*model.Config, error) {
 			c, warnings, err := loadProxy(proxySource{file: o.File, id: f.id, checksOnly: f.checksOnly})
@@ -120,19 +127,24 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 			return c, err
 		}
 	}
+
 	o.Name = cmp.Or(f.name, o.Name)
 	if err := proxy.CheckName(o.Name); err != nil {
 		return o, usage.Errorf("--name %v", err)
 	}
+
 	if o.Command, err = ownCommand(); err != nil {
 		return o, err
 	}
+
 	if o.Socket, err = local.ProxyPlaces().Socket(o.Name); err != nil {
 		return o, err
 	}
+
 	if o.State != "" {
 		return o, os.MkdirAll(o.State, 0o700)
 	}
+
 	o.State, err = local.ProxyPlaces().State(o.Name)
 	return o, err
 }
@@ -150,16 +162,20 @@ func loadProxy(s proxySource) (c *model.Config, warnings []string, err error) {
 		c, err = quickProxy(s.listen, s.to)
 		return c, nil, err
 	}
+
 	c, findings, err := proxyconf.Load(s.file, syntax.Options{ID: s.id})
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if s.checksOnly {
-		c.Sites, c.Peers = nil, model.Peers{}
+		c.Sites = nil
+		c.Peers = model.Peers{}
 		if c.AgentCheck == "" {
 			return nil, nil, fmt.Errorf("%s: --checks-only expects agent_check HOST:PORT in the block proxy", s.file)
 		}
 	}
+
 	c.Warnings = warningLines(findings)
 	return c, c.Warnings, nil
 }
@@ -171,12 +187,15 @@ func ownCommand() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if typed, err := exec.LookPath(os.Args[0]); err == nil {
-		if typed, err = filepath.Abs(typed); err == nil {
+		typed, err = filepath.Abs(typed)
+		if err == nil {
 			if target, _ := filepath.EvalSymlinks(typed); target == program {
 				program = typed
 			}
 		}
 	}
+
 	return append([]string{program}, os.Args[1:]...), nil
 }

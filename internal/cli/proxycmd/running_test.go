@@ -17,11 +17,13 @@ func TestCommandsActOnProxies(t *testing.T) {
 	folder, err := os.MkdirTemp("", "run") // short, for the sockets
 	must.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
+
 	t.Setenv("DROVER_RUN", folder)
 	file := filepath.Join(folder, "two.conf")
 	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\nmethod NOT GET { deny all }\n}\n}\n"
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	proxycmd.StartTwoProxies(t, file)
+
 	for _, test := range []struct {
 		line   string
 		status int

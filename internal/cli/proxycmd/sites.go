@@ -37,6 +37,7 @@ starts the figures anew.`,
 			if len(args) > 0 {
 				q.Site = args[0]
 			}
+
 			proxies, err := chosenProxies(cmd)
 			if err != nil {
 				return err
@@ -44,7 +45,9 @@ starts the figures anew.`,
 			if asJSON && len(proxies) > 1 {
 				return usage.Errorf("several proxies run: expected --name %s", proxyNames(proxies))
 			}
-			out, shown := ui.NewScreen(env, cmd, wide), false
+
+			out := ui.NewScreen(env, cmd, wide)
+			shown := false
 			var failed, unknown error
 			for _, p := range proxies {
 				switch r, err := p.Sites(cmd.Context(), q); {
@@ -62,12 +65,15 @@ starts the figures anew.`,
 					shown = true
 				}
 			}
+
 			if shown {
 				unknown = nil
 			}
+
 			return cmp.Or(out.Err, failed, unknown)
 		},
 	}
+
 	cmd.Flags().StringVar(&q.Filter, "filter", "", "list only the sites whose name contains this `TEXT`")
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	return withNameFlag(ui.WithJSONFlag(cmd, &asJSON))
@@ -81,8 +87,10 @@ func figureCells(texts ...string) (cells []ui.Cell) {
 }
 
 func showSites(out *ui.Screen, name string, r *traffic.Report) {
-	out.Line(ui.Cell{Text: fmt.Sprintf("Proxy %s: %s since %s", name, human.Count(int(r.Requests), "request"), r.Since.Local().Format("2 Jan 15:04"))})
+	out.Line(ui.Cell{Text: fmt.Sprintf("Proxy %s: %s since %s",
+		name, human.Count(int(r.Requests), "request"), r.Since.Local().Format("2 Jan 15:04"))})
 	out.Line(ui.Cell{Text: view.RatesText(r.Recent)})
+
 	rows := [][]ui.Cell{ui.Header("SITE", "#REQ/S", "#2XX", "#3XX", "#4XX", "#5XX", "#P50", "#P90", "#P99")}
 	for _, s := range r.Sites {
 		site := ui.Cell{Text: s.Name}
@@ -92,11 +100,17 @@ func showSites(out *ui.Screen, name string, r *traffic.Report) {
 		rows = append(rows, append([]ui.Cell{site}, figureCells(fmt.Sprintf("%.1f", s.PerSecond), human.Number(s.Successful), human.Number(s.Redirected),
 			human.Number(s.ClientErrors), human.Number(s.ServerErrors), view.LatencyText(s.P50), view.LatencyText(s.P90), view.LatencyText(s.P99))...))
 	}
+
 	out.Gap()
 	out.Table(rows, 0)
+
 	if r.More > 0 {
-		out.Line(ui.Cell{Text: fmt.Sprintf("and %s: use --filter TEXT", human.Count(r.More, "more site")), Style: ui.Faint})
+		out.Line(ui.Cell{
+			Text:  fmt.Sprintf("and %s: use --filter TEXT", human.Count(r.More, "more site")),
+			Style: ui.Faint,
+		})
 	}
+
 	showPaths(out, "BUSIEST PATHS", r.Busiest, r.Site == "")
 	showPaths(out, "SLOWEST PATHS", r.Slowest, r.Site == "")
 }
@@ -105,6 +119,7 @@ func showPaths(out *ui.Screen, title string, paths []traffic.PathTraffic, withSi
 	if len(paths) == 0 {
 		return
 	}
+
 	rows := [][]ui.Cell{ui.Header("#REQUESTS", "#5XX", "#MEAN", "#LONGEST", title)}
 	for _, p := range paths {
 		if withSite {
@@ -112,6 +127,7 @@ func showPaths(out *ui.Screen, title string, paths []traffic.PathTraffic, withSi
 		}
 		rows = append(rows, append(figureCells(human.Number(p.Requests), human.Number(p.Errors), view.LatencyText(p.Mean), view.LatencyText(p.Longest)), ui.Cell{Text: p.Path}))
 	}
+
 	out.Gap()
 	out.Table(rows, 0)
 }

@@ -23,7 +23,8 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 				return err
 			}
 			if asJSON && len(proxies) > 1 {
-				return usage.Errorf(`several proxies run: expected --name %s, or use "drover status --json"`, proxyNames(proxies))
+				return usage.Errorf(`several proxies run: expected --name %s, or use "drover status --json"`,
+					proxyNames(proxies))
 			}
 			if len(proxies) == 1 && proxies[0].Err != nil {
 				return proxies[0].Err
@@ -31,12 +32,15 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, proxies[0].Snapshot)
 			}
+
 			out := ui.NewScreen(env, cmd, wide)
 			view.Verdict(out, view.WithProxies(&status.Snapshot{At: time.Now()}, proxies))
 			view.Proxies(out, proxies)
+
 			return out.Err
 		},
 	}
+
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	return withNameFlag(ui.WithJSONFlag(cmd, &asJSON))
 }

@@ -16,6 +16,7 @@ func proxyUser(name string, uid int) (privsep.User, error) {
 	if name == "" {
 		return privsep.Nobody, nil
 	}
+
 	user, err := privsep.LookupUser(name)
 	if err != nil {
 		return user, usage.Errorf("--user %v", err)
@@ -23,6 +24,7 @@ func proxyUser(name string, uid int) (privsep.User, error) {
 	if uid != 0 && uid != user.UID {
 		return user, usage.Errorf("--user: only root can change the user: start the proxy as root")
 	}
+
 	return user, nil
 }
 
@@ -36,5 +38,6 @@ func separateProxy(env *ui.Env, f *proxyFlags, o *proxy.Options) (stop func(), e
 	default:
 		return proxy.Separate(o, Helper, proxySource{o.File, f.id, f.checksOnly, f.listen, f.to}, user)
 	}
+
 	return func() {}, err
 }

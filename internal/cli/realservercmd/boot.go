@@ -20,16 +20,20 @@ import (
 // `drover save --boot`, and needs no network.
 func newBootCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "boot FILE", Hidden: true, Args: usage.ExactArgs("FILE", 1),
+		Use:    "boot FILE",
+		Hidden: true,
+		Args:   usage.ExactArgs("FILE", 1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			vips, err := bootVIPs(args[0])
 			if err != nil || len(vips) == 0 {
 				return err
 			}
+
 			record, err := realserver.DefaultRecord()
 			if err != nil {
 				return err
 			}
+
 			return realserver.UpEarly(realserver.Config{VIPs: vips, Record: record})
 		},
 	}
@@ -44,22 +48,27 @@ func bootVIPs(path string) ([]netip.Addr, error) {
 		}
 		return c.VIPs, err
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
+
 	saved, err := rules.ReadSaved(path, file)
 	if err != nil {
 		return nil, err
 	}
+
 	flags := newUpCommand(nil).Flags()
 	if err := flags.Parse(saved.Boot.RealServer); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	vips, err := flags.GetStringSlice("vip")
 	if err != nil {
 		return nil, err
 	}
+
 	return addresses("--vip", vips)
 }

@@ -21,6 +21,7 @@ func Command(env *ui.Env) *cobra.Command {
 		Args:  usage.NoSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newUpCommand(env), newDownCommand(env), newStatusCommand(env), newBootCommand())
 	return cmd
 }
@@ -44,9 +45,11 @@ func newDownCommand(env *ui.Env) *cobra.Command {
 				return err
 			}
 			defer realserver.ForgetFolder()
+
 			if err := realserver.Down(realserver.Config{Record: record}); err != nil {
 				return err
 			}
+
 			return ui.NewPrinter(env).Printf("This machine is no longer a real server.\n")
 		},
 	}

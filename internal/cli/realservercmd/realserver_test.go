@@ -76,6 +76,7 @@ func TestPrintRealserver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := `Real server
   VIPs on lo      192.0.2.100, 2001:db8:2::100
   tunnel          xdp
@@ -94,6 +95,7 @@ Packets
   decap    gue            7  taken out of GUE
   drop     ecn            0  congestion
 `
+
 	if diff := cmp.Diff(want, text.String()); diff != "" {
 		t.Errorf("status (-want +got):\n%s", diff)
 	}

@@ -20,9 +20,11 @@ func SavedLine() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if _, err := os.Stat(record); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
+
 	cfg, err := realserver.SavedConfig(record)
 	if errors.Is(err, realserver.ErrNoSavedConfig) {
 		return "", fmt.Errorf(`%w, as an older version has set it up: type its "drover realserver up" again, and then this`, err)
@@ -30,6 +32,7 @@ func SavedLine() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	return realserverLine(cfg), nil
 }
 
@@ -41,6 +44,7 @@ func realserverLine(cfg realserver.Config) string {
 			words[at] = shell.Quote(words[at])
 		}
 	}
+
 	return "realserver up " + strings.Join(words, " ")
 }
 
@@ -50,30 +54,37 @@ func realserverWords(cfg realserver.Config) []string {
 	for _, vip := range cfg.VIPs {
 		words = append(words, "--vip", vip.String())
 	}
+
 	if cfg.Tunnel != "" && cfg.Tunnel != realserver.None {
 		words = append(words, "--tunnel", string(cfg.Tunnel))
 	}
 	if cfg.Hook != "" {
 		words = append(words, "--hook="+string(cfg.Hook))
 	}
+
 	for _, port := range cfg.Ports {
 		words = append(words, "--tunnel-port", fmt.Sprint(port))
 	}
+
 	for _, port := range cfg.QuietPorts {
 		words = append(words, "--quiet-port", fmt.Sprint(port))
 	}
+
 	for _, source := range cfg.Sources {
 		words = append(words, "--source", source.String())
 	}
+
 	for _, name := range cfg.Interfaces {
 		words = append(words, "--interface", rules.InterfaceValue(name))
 	}
+
 	switch {
 	case cfg.ClampMSS && cfg.MSS > 0:
 		words = append(words, fmt.Sprintf("--clamp-mss=%d", cfg.MSS))
 	case cfg.ClampMSS:
 		words = append(words, "--clamp-mss")
 	}
+
 	return words
 }
 

@@ -22,22 +22,26 @@ func TestRealserverWords(t *testing.T) {
 		Ports: []uint16{6080}, Sources: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Interfaces: []string{"eth0"}, ClampMSS: true, MSS: 1400,
 		QuietPorts: []uint16{80, 443}, Hook: "tc",
 	}
+
 	up := newUpCommand(&ui.Env{})
 	var got realserver.Config
 	up.RunE = func(cmd *cobra.Command, _ []string) error {
 		flags := cmd.Flags()
 		options := realserverOptions{tunnel: flags.Lookup("tunnel").Value.String(), clamp: flags.Lookup("clamp-mss").Value.String()}
 		options.hook = flags.Lookup("hook").Value.String()
+
 		for name, to := range map[string]*[]string{
 			"vip": &options.vips, "source": &options.sources, "tunnel-port": &options.ports, "interface": &options.interfaces,
 			"quiet-port": &options.quiet,
 		} {
 			*to, _ = flags.GetStringSlice(name)
 		}
+
 		var err error
 		got, err = options.config()
 		return err
 	}
+
 	up.SetArgs(realserverWords(want))
 	must.NoError(t, up.Execute())
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {

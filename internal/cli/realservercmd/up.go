@@ -26,32 +26,40 @@ type realserverOptions struct {
 func (o realserverOptions) config() (realserver.Config, error) {
 	cfg := realserver.Config{Tunnel: realserver.Tunnel(o.tunnel), Interfaces: o.interfaces}
 	cfg.Hook = pins.Hook(strings.ToLower(o.hook))
+
 	var err error
 	if cfg.VIPs, err = addresses("--vip", o.vips); err != nil {
 		return cfg, err
 	}
+
 	if len(cfg.VIPs) == 0 {
 		return cfg, usage.Errorf("realserver up: expected at least one --vip ADDRESS")
 	}
+
 	if cfg.Sources, err = addresses("--source", o.sources); err != nil {
 		return cfg, err
 	}
+
 	if cfg.Ports, err = portsOfFlag("--tunnel-port", o.ports); err != nil {
 		return cfg, err
 	}
+
 	if cfg.QuietPorts, err = portsOfFlag("--quiet-port", o.quiet); err != nil {
 		return cfg, err
 	}
+
 	switch o.clamp {
 	case "":
 	case "auto":
 		cfg.ClampMSS = true
 	default:
 		cfg.ClampMSS = true
-		if cfg.MSS, err = strconv.Atoi(o.clamp); err != nil || cfg.MSS == 0 {
+		cfg.MSS, err = strconv.Atoi(o.clamp)
+		if err != nil || cfg.MSS == 0 {
 			return cfg, usage.Errorf("--clamp-mss %s: expected a number of bytes", o.clamp)
 		}
 	}
+
 	return cfg, nil
 }
 
@@ -64,6 +72,7 @@ func portsOfFlag(flag string, texts []string) ([]uint16, error) {
 		}
 		all = append(all, uint16(port))
 	}
+
 	return all, nil
 }
 
@@ -76,6 +85,7 @@ func addresses(flag string, texts []string) ([]netip.Addr, error) {
 		}
 		all = append(all, a)
 	}
+
 	return all, nil
 }
 
@@ -132,6 +142,7 @@ quick_probe sends them to another server.`,
 			return ui.NewPrinter(env).Printf("This machine is now a real server for %s.\n", joined(cfg.VIPs))
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringSliceVar(&options.vips, "vip", nil, "`ADDRESS` of a virtual service; may be repeated")
 	flags.StringVar(&options.tunnel, "tunnel", "none", "how packets are taken out of tunnels: none, xdp or kernel")
@@ -143,6 +154,7 @@ quick_probe sends them to another server.`,
 	flags.StringSliceVar(&options.quiet, "quiet-port", nil, "TCP `PORT` on which the VIPs refuse no client; may be repeated")
 	flags.BoolVar(&keep, "keep", false, "add to the present VIPs and settings, and remove none")
 	flags.Lookup("clamp-mss").NoOptDefVal = "auto"
+
 	return cmd
 }
 
@@ -152,11 +164,13 @@ func completeRealserver(cfg realserver.Config, keep bool) (_ realserver.Config, 
 	if cfg.Record, err = realserver.DefaultRecord(); err != nil {
 		return cfg, err
 	}
+
 	if keep {
 		if cfg, err = cfg.Keeping(); err != nil {
 			return cfg, err
 		}
 	}
+
 	return cfg, realserverError(cfg.Check())
 }
 

@@ -36,6 +36,7 @@ then an interface. A client without a rule is allowed.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newACLAdd(env), newACLDel(env), newACLFlush(env), newACLList(env), newACLLimit(env), newACLImport(env))
 	return cmd
 }
@@ -71,9 +72,11 @@ input.`,
 			if err != nil {
 				return operation.WithExitStatus(err)
 			}
+
 			return operation.ChangeOrLoad(cmd, env, api.AddAccess, rules.NewAccessOf(added))
 		},
 	}
+
 	f.AddTo(cmd.Flags())
 	cmd.Flags().StringVar(&file, "file", "", "read rules from this file")
 	return cmd
@@ -89,6 +92,7 @@ func readAccessFile(env *ui.Env, name string) ([]lvs.AccessRule, error) {
 		defer file.Close()
 		text = file
 	}
+
 	return rules.ReadAccess(name, text)
 }
 
@@ -102,6 +106,7 @@ func newACLDel(env *ui.Env) *cobra.Command {
 			if n, err := strconv.Atoi(args[0]); err == nil {
 				choice = rules.AccessChoice{Number: &n}
 			}
+
 			err := operation.Change(cmd, env, api.DeleteAccess, choice)
 			switch operation.RefusalOf(err).Status {
 			case http.StatusBadRequest:
@@ -109,6 +114,7 @@ func newACLDel(env *ui.Env) *cobra.Command {
 			case http.StatusNotFound:
 				return fmt.Errorf("acl del %s: %w: see drover acl list", args[0], err)
 			}
+
 			return err
 		},
 	})

@@ -21,6 +21,7 @@ func newACLList(env *ui.Env) *cobra.Command {
 		Short: "Show the rules, how many packets matched each, and the limit",
 		Args:  usage.NoArgs,
 	}
+
 	return ui.WithResult(env, cmd, func([]string) (rules.AccessList, error) {
 		list, err := operation.Call(cmd, env, api.ListAccess, control.None{})
 		for i, r := range list.Rules {
@@ -33,13 +34,16 @@ func newACLList(env *ui.Env) *cobra.Command {
 func printAccess(out *ui.Printer, list rules.AccessList, now time.Time) error {
 	rows := [][]ui.Cell{ui.Header("#", "action", "source", "service", "interface", "#packets", "expires in", "reason")}
 	for _, r := range list.Rules {
-		color, expires := ui.Green, "never"
+		color := ui.Green
+		expires := "never"
+
 		if r.Action == "deny" {
 			color = ui.Red
 		}
 		if !r.Expires.IsZero() {
 			expires = r.Expires.Sub(now).Round(time.Second).String()
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: strconv.Itoa(r.Number), Right: true},
 			{Text: r.Action, Style: color},
@@ -51,16 +55,19 @@ func printAccess(out *ui.Printer, list rules.AccessList, now time.Time) error {
 			{Text: ui.WithoutControls(r.Reason)},
 		})
 	}
+
 	if err := out.Table(rows); err != nil || list.Limit == nil {
 		return err
 	}
+
 	return out.Printf("\n  Each source may open %s connections per second, %s at once.\n",
 		human.Number(uint64(list.Limit.Rate)), human.Number(uint64(list.Limit.Burst)))
 }
 
 // newACLLimit returns `drover acl limit`, which limits how many connections each source may open per second.
 func newACLLimit(env *ui.Env) *cobra.Command {
-	rate, burst := "", uint32(0)
+	rate := ""
+	burst := uint32(0)
 	cmd := &cobra.Command{
 		Use:   "limit --rate N/s [--burst B]",
 		Short: "Limit how many connections each source may open per second",
@@ -78,6 +85,7 @@ sources that it saw last. Connections over the limit are dropped, and counted as
 			return operation.ChangeOrLoad(cmd, env, api.SetLimit, limit)
 		},
 	}
+
 	cmd.Flags().StringVar(&rate, "rate", "", "N/s, or off")
 	cmd.Flags().Uint32Var(&burst, "burst", 0, "connections allowed at once (default: those of one second)")
 	return operation.WithReasonFlag(cmd)

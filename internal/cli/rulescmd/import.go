@@ -43,28 +43,34 @@ func newMarkImport(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			host, err := local.FirewallHost()
 			if err != nil {
 				return err
 			}
+
 			found, report, err := ruleset.Marks(host.Interfaces)
 			if err != nil {
 				return err
 			}
+
 			for _, r := range found {
 				if _, err := fmt.Fprintln(env.Stdout, "mark add", rules.FormatMark(r)); err != nil {
 					return err
 				}
 			}
+
 			if !f.dryRun && len(found) > 0 {
 				err = operation.ChangeOrLoad(cmd, env, api.AddMarks, rules.NewMarksOf(0, found...))
 			}
 			if err != nil {
 				return err
 			}
+
 			return printImportReport(env.Stderr, report)
 		},
 	}
+
 	f.addTo(cmd)
 	return operation.WithReasonFlag(cmd)
 }
@@ -90,31 +96,38 @@ limit, Drover changes nothing for that service, and names the rule.
 			if err != nil {
 				return err
 			}
+
 			host, err := local.FirewallHost()
 			if err != nil {
 				return err
 			}
+
 			if err := addServices(&host); err != nil {
 				return err
 			}
+
 			found, report, err := ruleset.Access(host)
 			if err != nil {
 				return err
 			}
+
 			for i := range found {
 				if _, err := fmt.Fprintln(env.Stdout, "acl add", rules.FormatAccess(found[i])); err != nil {
 					return err
 				}
 			}
+
 			if !f.dryRun && len(found) > 0 {
 				err = operation.ChangeOrLoad(cmd, env, api.AddAccess, rules.NewAccessOf(found))
 			}
 			if err != nil {
 				return err
 			}
+
 			return printImportReport(env.Stderr, report)
 		},
 	}
+
 	f.addTo(cmd)
 	return operation.WithReasonFlag(cmd)
 }
@@ -126,9 +139,11 @@ func addServices(host *firewall.Host) error {
 		if err != nil {
 			return err
 		}
+
 		for _, s := range states {
 			host.Services = append(host.Services, s.ServiceKey)
 		}
+
 		host.Present, err = table.AccessRules()
 		return err
 	})
@@ -138,12 +153,18 @@ func addServices(host *firewall.Host) error {
 func printImportReport(out io.Writer, report firewall.Report) error {
 	printFindings(out, "drover: warning: ", report.Notes)
 	printFindings(out, "", report.Skipped)
+
 	if report.Skipped.Count == 0 {
 		return nil
 	}
+
 	if report.Unchanged > 0 {
-		return &exit.Error{Status: 1, Err: fmt.Errorf("not imported: the rules for %s", english.Count(report.Unchanged, "service"))}
+		return &exit.Error{
+			Status: 1,
+			Err:    fmt.Errorf("not imported: the rules for %s", english.Count(report.Unchanged, "service")),
+		}
 	}
+
 	return &exit.Error{Status: 1, Err: fmt.Errorf("not imported: %d of the rules", report.Skipped.Count)}
 }
 

@@ -31,6 +31,7 @@ rules can change it.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newMarkAdd(env), newMarkDel(env), newMarkFlush(env), newMarkList(env), newMarkImport(env))
 	return cmd
 }
@@ -51,6 +52,7 @@ func newMarkAdd(env *ui.Env) *cobra.Command {
 			return operation.AsFlag("at", operation.ChangeOrLoad(cmd, env, api.AddMarks, rules.NewMarksOf(at, r)))
 		},
 	}
+
 	f.AddTo(cmd.Flags())
 	cmd.Flags().IntVar(&at, "at", 0, "number of the new rule (default: after the last)")
 	return operation.WithReasonFlag(cmd)
@@ -66,10 +68,12 @@ func newMarkDel(env *ui.Env) *cobra.Command {
 			if err != nil || n < 1 {
 				return usage.Errorf("mark del %s: expected the number of a rule, from 1", args[0])
 			}
+
 			err = operation.Change(cmd, env, api.DeleteMark, rules.MarkNumber{Number: n})
 			if operation.RefusalOf(err).Status == http.StatusNotFound {
 				return fmt.Errorf("mark del %d: %w: see drover mark list", n, err)
 			}
+
 			return err
 		},
 	})
@@ -110,6 +114,7 @@ func printMarks(out *ui.Printer, list []rules.MarkRule) error {
 			{Text: human.Number(r.Packets), Right: true},
 		})
 	}
+
 	return out.Table(rows)
 }
 

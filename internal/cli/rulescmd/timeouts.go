@@ -26,6 +26,7 @@ timeouts of SCTP are fixed, also in a service of a mark.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newTimeoutsList(env), newTimeoutsSet(env), newTimeoutsUnset(env))
 	return cmd
 }
@@ -41,17 +42,21 @@ func newTimeoutsSet(env *ui.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			request, err := given.Request(key)
 			if err != nil {
 				return operation.WithExitStatus(err)
 			}
+
 			own, err := operation.Call(cmd, env, api.SetTimeouts, request)
 			if err != nil {
 				return err
 			}
+
 			return printOwnTimeouts(ui.NewPrinter(env), key, own)
 		},
 	}
+
 	given.AddTo(cmd.Flags())
 	return operation.WithReasonFlag(cmd)
 }
@@ -64,14 +69,20 @@ func newTimeoutsUnset(env *ui.Env) *cobra.Command {
 			if len(args) == 0 || slices.Contains(args, "") {
 				return usage.Errorf("drover timeouts unset: expected SERVICE [STATE ...]")
 			}
+
 			key, err := operation.ParseService(args[0])
 			if err != nil {
 				return err
 			}
-			own, err := operation.Call(cmd, env, api.UnsetTimeouts, rules.TimeoutChoice{ServiceName: rules.ServiceName{Service: key.Text()}, Names: args[1:]})
+
+			own, err := operation.Call(cmd, env, api.UnsetTimeouts, rules.TimeoutChoice{
+				ServiceName: rules.ServiceName{Service: key.Text()},
+				Names:       args[1:],
+			})
 			if err != nil {
 				return err
 			}
+
 			return printOwnTimeouts(ui.NewPrinter(env), key, own)
 		},
 	})

@@ -32,5 +32,6 @@ func printTimeouts(p *ui.Printer, rows []rules.Timeout) error {
 		last = row.Service
 		cells = append(cells, []ui.Cell{{Text: service}, {Text: row.Name}, {Text: strconv.Itoa(row.Seconds), Right: true}})
 	}
+
 	return p.Table(cells)
 }

@@ -34,6 +34,7 @@ Then the data path sets them to 2, and later back to 1.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newTuneList(env), newTuneGet(env), newTuneSet(env))
 	return cmd
 }
@@ -59,16 +60,22 @@ func printTunes(p *ui.Printer, list rules.TuneList) error {
 		rows = append(rows, []ui.Cell{{Text: tune.Name}, value, {Text: strconv.Itoa(int(tune.Default)), Right: true}, {Text: tune.Range()}})
 		notes = append(notes, tune.Meaning)
 	}
+
 	if err := p.TableWithNotes(rows, notes); err != nil {
 		return err
 	}
+
 	if err := p.Printf("\n%s\n", p.Styled(ui.Bold, "Parameters of ip_vs that cannot be set")); err != nil {
 		return err
 	}
-	rows, notes = nil, nil
+
+	rows = nil
+	notes = nil
 	for _, none := range list.Refused {
-		rows, notes = append(rows, []ui.Cell{{Text: none.Name}}), append(notes, none.Reason)
+		rows = append(rows, []ui.Cell{{Text: none.Name}})
+		notes = append(notes, none.Reason)
 	}
+
 	return p.TableWithNotes(rows, notes)
 }
 
@@ -83,21 +90,26 @@ func newTuneGet(env *ui.Env) *cobra.Command {
 			if err := cmp.Or(active.CheckTune(args[0]), err); err != nil {
 				return badTune(err)
 			}
+
 			list, err := operation.Call(cmd, env, api.ListTunes, control.None{})
 			if err != nil {
 				return err
 			}
+
 			i := slices.IndexFunc(list.Tunes, func(each datapath.Tune) bool { return each.Name == tune.Name })
 			if i < 0 {
 				return fmt.Errorf("%s: this kernel's ip_vs has no such setting", tune.Name)
 			}
+
 			tune = list.Tunes[i]
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, tune)
 			}
+
 			return ui.NewPrinter(env).Printf("%d\n", tune.Value)
 		},
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -112,15 +124,19 @@ func newTuneSet(env *ui.Env) *cobra.Command {
 			if err := cmp.Or(active.CheckTune(args[0]), err); err != nil {
 				return badTune(err)
 			}
+
 			if err := operation.Change(cmd, env, api.SetTune, rules.TuneValue{Name: tune.Name, Value: tune.Value}); err != nil {
 				return err
 			}
+
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, tune)
 			}
+
 			return ui.NewPrinter(env).Printf("%s is %d\n", tune.Name, tune.Value)
 		},
 	}
+
 	cmd.Flags().SetInterspersed(false) // a value may be below 0
 	return operation.WithReasonFlag(ui.WithJSONFlag(cmd, &asJSON))
 }

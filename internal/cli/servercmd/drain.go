@@ -45,21 +45,27 @@ wrong usage.`,
 		Args:    usage.ExactArgs("SERVICE SERVER", 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			pooled := inPools(cmd, args[0], args[1])
-			if c.Service, c.Server, err = operation.ParseServer(args[0], args[1]); err != nil && pooled == nil {
+			c.Service, c.Server, err = operation.ParseServer(args[0], args[1])
+			if err != nil && pooled == nil {
 				return err
 			}
+
 			if c.Deadline < 0 {
 				return usage.Errorf("--deadline %v: expected a positive time, such as 60s", c.Deadline)
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			if pooled != nil {
 				return pooled.drain(ctx, ui.NewPrinter(env), c.Deadline, c.Last)
 			}
+
 			c.Steps = operation.DataPath(cmd, env)
 			return runDrain(ctx, ui.NewPrinter(env), c)
 		},
 	}
+
 	cmd.Flags().Var(units.Duration(&c.Deadline, 0), "deadline", "reset the connections still open after this time (default: wait for them)")
 	cmd.Flags().BoolVar(&c.Last, "last", false, "drain it even if it is the last server; the service then refuses new connections")
 	return operation.WithReasonFlag(cmd)
@@ -69,23 +75,32 @@ func runDrain(ctx context.Context, out *ui.Printer, c drain.Config) error {
 	c.Progress = func(left int) {
 		_ = out.Printf("%d left\n", left) // the drain goes on even if stdout fails
 	}
+
 	result, err := drain.Run(ctx, c)
 	if errors.Is(err, context.Canceled) {
-		return &exit.Error{Status: 1, Err: fmt.Errorf("interrupted, %d connections left: %s still gets no new connections of %s", result.Left, c.Server, c.Service)}
+		return &exit.Error{
+			Status: 1,
+			Err: fmt.Errorf("interrupted, %d connections left: %s still gets no new connections of %s",
+				result.Left, c.Server, c.Service),
+		}
 	}
+
 	if operation.RefusalOf(err).Code == api.CodeLastServer {
 		return fmt.Errorf(`%w; use --last to drain it anyway`, err)
 	}
 	if err != nil {
 		return err
 	}
+
 	if result.Reset > 0 {
 		if err := out.Printf("%d reset at the deadline\n", result.Reset); err != nil {
 			return err
 		}
 	}
+
 	if result.Left > 0 {
 		return fmt.Errorf("%d are still there: their clients do not answer; they are reset when they do", result.Left)
 	}
+
 	return out.Printf("%s is drained of %s\n", c.Server, c.Service)
 }

@@ -37,11 +37,15 @@ block or the proxy's pool, for all that it holds.`,
 				}
 				return err
 			}
+
 			client, err := local.Director()
 			if err == nil {
 				err = show(client.Forget(cmd.Context(), args[0]))
 			}
-			return alsoInProxies(cmd.Context(), err, func(p local.Proxy) error { return show(p.Forget(cmd.Context(), args[0])) })
+
+			return alsoInProxies(cmd.Context(), err, func(p local.Proxy) error {
+				return show(p.Forget(cmd.Context(), args[0]))
+			})
 		},
 	}
 }

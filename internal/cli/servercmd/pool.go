@@ -31,17 +31,21 @@ type pooledServer struct {
 func inPools(cmd *cobra.Command, pool, server string) *pooledServer {
 	s := &pooledServer{pool: pool, server: server}
 	s.reason, _ = cmd.Flags().GetString("reason")
+
 	if _, err := operation.ParseService(pool); err == nil {
 		return nil
 	}
+
 	for _, p := range local.Proxies(cmd.Context()) {
 		if slices.ContainsFunc(p.Snapshot.Pools, func(ps upstream.PoolStatus) bool { return ps.Name == pool }) {
 			s.proxies = append(s.proxies, p)
 		}
 	}
+
 	if s.proxies == nil {
 		return nil
 	}
+
 	return s
 }
 
@@ -60,34 +64,47 @@ func (s *pooledServer) load(ctx context.Context) (l serverLoad, err error) {
 		if err != nil {
 			return l, err
 		}
+
 		found, others := false, false
 		for _, pool := range current.Pools {
 			for _, server := range pool.Servers {
-				if host, _, _ := net.SplitHostPort(server.Host); pool.Name != s.pool {
+				host, _, _ := net.SplitHostPort(server.Host)
+				if pool.Name != s.pool {
 					break
 				} else if !slices.Contains([]string{server.Name, server.Host, host, server.Address.Addr().String()}, s.server) {
 					others = others || server.Serves()
 					continue
 				}
-				found, l.weight, l.cookie = true, server.Configured, l.cookie || pool.Cookie != ""
-				l.active, l.requests = l.active+server.Active, l.requests+server.Requests
+
+				found = true
+				l.weight = server.Configured
+				l.cookie = l.cookie || pool.Cookie != ""
+				l.active = l.active + server.Active
+				l.requests = l.requests + server.Requests
 			}
 		}
+
 		if !found {
 			return l, fmt.Errorf("%s: %w", s.server, status.ErrNoServer)
 		}
+
 		l.last = l.last || !others
 	}
+
 	return l, nil
 }
 
 func (s *pooledServer) override(ctx context.Context, r proxy.OverrideRequest) error {
-	r.VirtualServer, r.RealServer, r.Reason = s.pool, s.server, s.reason
+	r.VirtualServer = s.pool
+	r.RealServer = s.server
+	r.Reason = s.reason
+
 	for _, p := range s.proxies {
 		if _, err := p.Override(ctx, r); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -100,23 +117,30 @@ func (s *pooledServer) drain(ctx context.Context, out *ui.Printer, deadline time
 	if l.last && !last {
 		return fmt.Errorf("%s is the last server of pool %s; use --last to drain it anyway", s.server, s.pool)
 	}
+
 	if err := s.override(ctx, proxy.OverrideRequest{Disabled: new(true)}); err != nil {
 		return err
 	}
+
 	if l.cookie {
 		_ = out.Printf("waiting for a minute without a request that has its cookie\n") // the drain goes on even if stdout fails
 	}
-	if l, err = s.waitUntilIdle(ctx, out, deadline); ctx.Err() != nil {
+
+	l, err = s.waitUntilIdle(ctx, out, deadline)
+	if ctx.Err() != nil {
 		return fmt.Errorf("interrupted: %s still gets no new clients of pool %s", s.server, s.pool)
 	} else if err != nil {
 		return err
 	}
+
 	if err := s.override(ctx, proxy.OverrideRequest{Disabled: new(true), Weight: new(int32)}); err != nil {
 		return err
 	}
+
 	if l.active > 0 {
 		return fmt.Errorf("%s gets no more requests, but still has %d at the deadline", s.server, l.active)
 	}
+
 	return out.Printf("%s is drained of pool %s\n", s.server, s.pool)
 }
 
@@ -133,9 +157,11 @@ func (s *pooledServer) waitUntilIdle(ctx context.Context, out *ui.Printer, deadl
 		if l.requests != was.requests {
 			busy = time.Now()
 		}
-		if l.active == 0 && (!l.cookie || time.Since(busy) >= cookieQuiet) || deadline > 0 && time.Since(began) >= deadline {
+		if l.active == 0 && (!l.cookie || time.Since(busy) >= cookieQuiet) ||
+			deadline > 0 && time.Since(began) >= deadline {
 			return l, nil
 		}
+
 		was = l
 		_ = sleep.For(ctx, 250*time.Millisecond) // the next load fails if ctx has ended
 	}
@@ -147,27 +173,35 @@ func (s *pooledServer) slowstart(ctx context.Context, out *ui.Printer, weight in
 	if err != nil {
 		return err
 	}
+
 	if weight == 0 {
 		weight = l.weight
 	}
+
 	for began, was := time.Now(), int32(-1); was != weight; {
 		at := weight
 		if passed := time.Since(began); passed < over && weight > 1 {
 			at = 1 + int32(float64(weight-1)*float64(passed)/float64(over))
 		}
+
 		if at != was {
 			r := proxy.OverrideRequest{Clear: true}
 			if at != l.weight {
 				r.Weight = &at
 			}
+
 			if err := s.override(ctx, r); err != nil {
 				return err
 			}
+
 			_ = out.Printf("weight %d of %d\n", at, weight)
 		}
-		if was = at; at != weight && sleep.For(ctx, time.Second) != nil {
+
+		was = at
+		if at != weight && sleep.For(ctx, time.Second) != nil {
 			return fmt.Errorf("interrupted: %s stays at weight %d", s.server, at)
 		}
 	}
+
 	return nil
 }

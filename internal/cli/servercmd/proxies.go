@@ -32,6 +32,7 @@ func alsoInProxies(ctx context.Context, fromDirector error, change func(local.Pr
 	if len(proxies) == 0 {
 		return fromDirector
 	}
+
 	var failed, unknown error
 	found := false
 	note := func(err error) {
@@ -44,7 +45,9 @@ func alsoInProxies(ctx context.Context, fromDirector error, change func(local.Pr
 			failed = errors.Join(failed, err)
 		}
 	}
+
 	note(fromDirector)
+
 	for _, p := range proxies {
 		if p.Err != nil {
 			note(p.Err)
@@ -52,8 +55,10 @@ func alsoInProxies(ctx context.Context, fromDirector error, change func(local.Pr
 		}
 		note(change(p))
 	}
+
 	if found || failed != nil {
 		return failed
 	}
+
 	return unknown
 }

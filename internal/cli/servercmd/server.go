@@ -38,6 +38,7 @@ have its cookie; "drover drain POOL SERVER" moves them too.`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	cmd.AddCommand(newDisableCommand(env), newEnableCommand(env), newWeightCommand(env), newForgetCommand(env))
 	return cmd
 }
@@ -57,13 +58,18 @@ func (f *overrideFlags) add(cmd *cobra.Command, lasting bool) {
 }
 
 func (f *overrideFlags) request(server string) (api.OverrideRequest, error) {
-	r := api.OverrideRequest{ServerQuery: status.ServerQuery{VirtualServer: f.service, RealServer: server}, Reason: f.reason}
+	r := api.OverrideRequest{
+		ServerQuery: status.ServerQuery{VirtualServer: f.service, RealServer: server},
+		Reason:      f.reason,
+	}
+
 	if f.lasts < 0 {
 		return r, usage.Errorf("--for %v: expected a positive time, such as 2h", f.lasts)
 	}
 	if f.lasts > 0 {
 		r.Until = time.Now().Add(f.lasts)
 	}
+
 	return r, nil
 }
 
@@ -73,8 +79,11 @@ func newDisableCommand(env *ui.Env) *cobra.Command {
 		r.Disabled = &yes
 		return "disabled", nil
 	})
-	cmd.Use, cmd.Short = "disable SERVER", "Send a real server no new connections; open ones go on"
+
+	cmd.Use = "disable SERVER"
+	cmd.Short = "Send a real server no new connections; open ones go on"
 	cmd.Example = `  drover server disable 198.51.100.11 --reason "new kernel" --for 2h`
+
 	return cmd
 }
 
@@ -83,7 +92,9 @@ func newEnableCommand(env *ui.Env) *cobra.Command {
 		r.Clear = true
 		return "as configured", nil
 	})
-	cmd.Use, cmd.Short = "enable SERVER", "Clear the overrides of a real server"
+
+	cmd.Use = "enable SERVER"
+	cmd.Short = "Clear the overrides of a real server"
 	return cmd
 }
 
@@ -93,16 +104,20 @@ func newWeightCommand(env *ui.Env) *cobra.Command {
 		if err != nil || weight < 0 || weight > 65535 {
 			return "", usage.Errorf("weight %q: expected 0 to 65535", args[1])
 		}
+
 		w := int32(weight)
 		r.Weight = &w
 		return fmt.Sprintf("weight %d", w), nil
 	})
-	cmd.Use, cmd.Short = "weight SERVER WEIGHT", "Give a real server another weight"
+
+	cmd.Use = "weight SERVER WEIGHT"
+	cmd.Short = "Give a real server another weight"
 	return cmd
 }
 
-// overrideCommand returns a subcommand of `drover server` that overrides the real server named by its first argument. The
-// callback fill completes the API request from the arguments, and returns the server's new state as text for the user.
+// overrideCommand returns a subcommand of `drover server` that overrides the real server named by
+// its first argument. The callback fill completes the API request from the arguments, and returns
+// the server's new state as text for the user.
 func overrideCommand(env *ui.Env, lasting bool, arguments string, fill func(*api.OverrideRequest, []string) (string, error)) *cobra.Command {
 	var f overrideFlags
 	cmd := &cobra.Command{
@@ -112,13 +127,16 @@ func overrideCommand(env *ui.Env, lasting bool, arguments string, fill func(*api
 			if err != nil {
 				return err
 			}
+
 			what, err := fill(&r, args)
 			if err != nil {
 				return err
 			}
+
 			return override(cmd.Context(), env, r, what)
 		},
 	}
+
 	f.add(cmd, lasting)
 	return cmd
 }
@@ -128,9 +146,11 @@ func override(ctx context.Context, env *ui.Env, r api.OverrideRequest, what stri
 	if err != nil {
 		return err
 	}
+
 	servers, err := client.Override(ctx, r)
 	for _, s := range servers {
 		fmt.Fprintf(env.Stdout, "%s of %s: %s\n", s.RealServer, s.VirtualServer, what)
 	}
+
 	return overrideInProxies(ctx, env, r, what, err)
 }

@@ -34,21 +34,27 @@ SERVICE and SERVER are as for "drover drain".`,
 		Args:    usage.ExactArgs("SERVICE SERVER", 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			pooled := inPools(cmd, args[0], args[1])
-			if s.Service, s.Server, err = operation.ParseServer(args[0], args[1]); err != nil && pooled == nil {
+			s.Service, s.Server, err = operation.ParseServer(args[0], args[1])
+			if err != nil && pooled == nil {
 				return err
 			}
+
 			if s.Weight < 0 || s.Over < 0 {
 				return usage.Errorf("--weight and --over: expected 0 or more")
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			if pooled != nil {
 				return pooled.slowstart(ctx, ui.NewPrinter(env), s.Weight, s.Over)
 			}
+
 			s.Steps = operation.DataPath(cmd, env)
 			return runSlowstart(ctx, ui.NewPrinter(env), s)
 		},
 	}
+
 	cmd.Flags().Int32Var(&s.Weight, "weight", 0, "final weight (default: its last weight)")
 	cmd.Flags().Var(units.Duration(&s.Over, 30*time.Second), "over", "time until the final weight; 0s sets it at once")
 	return operation.WithReasonFlag(cmd)
@@ -60,9 +66,11 @@ func runSlowstart(ctx context.Context, out *ui.Printer, s drain.Start) error {
 		at = weight
 		_ = out.Printf("weight %d of %d\n", weight, to)
 	}
+
 	err := s.Run(ctx)
 	if errors.Is(err, context.Canceled) {
 		return &exit.Error{Status: 1, Err: fmt.Errorf("interrupted: %s stays at weight %d", s.Server, at)}
 	}
+
 	return err
 }

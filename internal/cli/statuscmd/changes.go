@@ -33,10 +33,12 @@ Exit status: 0 if the chain is whole; 1 if it is broken, or on an error.`,
 			if err != nil {
 				return err
 			}
+
 			trail, err := client.Changes(cmd.Context(), q)
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				err = ui.WriteJSON(env.Stdout, trail)
 			} else {
@@ -45,12 +47,15 @@ Exit status: 0 if the chain is whole; 1 if it is broken, or on an error.`,
 			if err == nil && trail.Broken != "" {
 				return fmt.Errorf("the audit file was edited or damaged: %s", trail.Broken)
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&q.User, "user", "", "only those of this user")
 	cmd.Flags().BoolVar(&q.Refused, "refused", false, "show the requests that were refused or failed instead")
 	cmd.Flags().IntVarP(&q.Limit, "limit", "n", 20, "how many to show")
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -58,17 +63,20 @@ func drawChanges(p *ui.Printer, entries []audit.Entry) error {
 	if len(entries) == 0 {
 		return p.Printf("nothing is recorded\n")
 	}
+
 	var out strings.Builder
 	for _, e := range entries {
 		fmt.Fprintf(&out, "%s  %s %s\n", p.Styled(ui.Faint, walltime.Format(e.Time)), p.Styled(ui.Bold, e.Name), e.What)
 		if e.Via != "" {
 			e.From += ", through " + e.Via
 		}
+
 		for _, detail := range [][2]string{{"from", e.From}, {"reason", e.Reason}, {"error", e.Error}} {
 			if detail[1] != "" {
 				fmt.Fprintf(&out, "%*s  %s\n", len(time.DateTime), detail[0], detail[1])
 			}
 		}
 	}
+
 	return p.Printf("%s", out.String())
 }

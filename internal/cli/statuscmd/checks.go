@@ -37,13 +37,18 @@ func newChecksCommand(env *ui.Env) *cobra.Command {
 			if asJSON {
 				return ui.WriteJSON(env.Stdout, s.VirtualServers)
 			}
+
 			out := ui.NewScreen(env, cmd, wide)
-			if showChecks(out, s); out.Err != nil || why == "" {
+			showChecks(out, s)
+
+			if out.Err != nil || why == "" {
 				return out.Err
 			}
+
 			return showServerEvents(cmd.Context(), out, s)
 		},
 	}
+
 	cmd.Flags().StringVar(&why, "why", "", "only this real server (RIP or RIP:PORT), with its events")
 	cmd.Flags().BoolVar(&wide, "wide", false, "one line for each check (default in a pipe)")
 	return ui.WithJSONFlag(cmd, &asJSON)
@@ -59,34 +64,41 @@ func filterByServer(s *status.Snapshot, server string) (found int) {
 				servers = append(servers, rs)
 			}
 		}
+
 		if len(servers) > 0 {
 			v.Servers = servers
 			kept = append(kept, v)
 			found += len(servers)
 		}
 	}
+
 	s.VirtualServers = kept
 	return found
 }
 
-// showChecks prints the health checks under their virtual server. A wide screen has the virtual server as a column instead.
+// showChecks prints the health checks under their virtual server. A wide screen has the virtual
+// server as a column instead.
 func showChecks(out *ui.Screen, s *status.Snapshot) {
 	heading := ui.Header("VIRTUAL SERVER", "SERVER", "CHECK", "STATE", "#TOOK", "LAST", "")
 	all := [][]ui.Cell{heading}
 	for i := range s.VirtualServers {
-		v, rows := &s.VirtualServers[i], [][]ui.Cell{heading[1:]}
+		v := &s.VirtualServers[i]
+		rows := [][]ui.Cell{heading[1:]}
 		for j := range v.Servers {
 			for k := range v.Servers[j].Checks {
 				row := checkRow(s.At, v.Name, &v.Servers[j], &v.Servers[j].Checks[k])
-				all, rows = append(all, row), append(rows, row[1:])
+				all = append(all, row)
+				rows = append(rows, row[1:])
 			}
 		}
+
 		if !out.Wide && len(rows) > 1 {
 			out.Gap()
 			out.Line(ui.Cell{Text: v.Name, Style: ui.Bold})
 			out.Table(rows, 1)
 		}
 	}
+
 	if out.Wide {
 		out.Table(all, 1)
 	} else if len(all) == 1 {
@@ -96,16 +108,19 @@ func showChecks(out *ui.Screen, s *status.Snapshot) {
 
 func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *status.CheckStatus) []ui.Cell {
 	state := ui.Cell{Text: "ok", Style: ui.Green}
-	took, last := fmt.Sprintf("%.1f ms", float64(c.Took.Microseconds())/1000), human.Duration(now.Sub(c.At))+" ago"
+	took := fmt.Sprintf("%.1f ms", float64(c.Took.Microseconds())/1000)
+	last := human.Duration(now.Sub(c.At)) + " ago"
 	if c.At.IsZero() {
 		took, last = "", "not yet"
 	} else if c.Took == 0 {
 		took = "" // BFD_CHECK sends no probe
 	}
+
 	reason := ui.Cell{Text: c.Reason, Style: ui.Red}
 	switch {
 	case !c.Up && server.Standby:
-		state, reason.Style = ui.Cell{Text: "stands by", Style: ui.Faint}, ui.Faint
+		state = ui.Cell{Text: "stands by", Style: ui.Faint}
+		reason.Style = ui.Faint
 	case !c.Up:
 		state = ui.Cell{Text: "failed", Style: ui.Red}
 	case c.Failures > 0:
@@ -113,12 +128,14 @@ func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *sta
 	case !c.HasRun:
 		state = ui.Cell{Text: "taken as ok", Style: ui.Yellow}
 	}
+
 	name := strings.TrimSpace(string(c.Kind) + " " + path.Base(c.What))
 	if strings.HasPrefix(c.What, "/") && (c.Kind == "HTTP_GET" || c.Kind == "SSL_GET") {
 		name = string(c.Kind) + " " + c.What
 	} else if c.What == "" || c.Kind == "DIALOG_CHECK" && c.Keyword != "" {
 		name = cmp.Or(c.Keyword, string(c.Kind))
 	}
+
 	return []ui.Cell{{Text: virtual}, {Text: server.Name}, {Text: name}, state, {Text: took, Right: true}, {Text: last}, reason}
 }
 
@@ -128,27 +145,34 @@ func showServerEvents(ctx context.Context, out *ui.Screen, s *status.Snapshot) e
 	if err != nil {
 		return err
 	}
+
 	names := map[string]bool{}
 	for i := range s.VirtualServers {
 		for j := range s.VirtualServers[i].Servers {
 			names[s.VirtualServers[i].Servers[j].Name] = true
 		}
 	}
+
 	var of []status.Event
 	for _, e := range events {
 		if names[e.RealServer] {
 			of = append(of, e)
 		}
 	}
+
 	daemon := "director"
 	if s.Started.IsZero() {
 		daemon = "proxy"
 	}
-	if out.Gap(); len(of) == 0 {
+
+	out.Gap()
+	if len(of) == 0 {
 		out.Line(ui.Cell{Text: "Nothing has happened to it since the " + daemon + " began."})
 		return out.Err
 	}
+
 	out.Line(ui.Cell{Text: "Since the " + daemon + " began:"})
+
 	for _, e := range of[max(0, len(of)-20):] {
 		const clock = "15:04:05.000"
 		message, reason := daemonlog.WithReason(e.Message, e.Reason)
@@ -156,5 +180,6 @@ func showServerEvents(ctx context.Context, out *ui.Screen, s *status.Snapshot) e
 		out.Put(ui.Cell{Text: message + reason, Style: eventStyle(&e)}, len(clock)+2, len(clock)+2)
 		out.EndLine()
 	}
+
 	return out.Err
 }

@@ -33,35 +33,43 @@ func directorEvents(client *api.Client) eventSource {
 func proxyEvents(p local.Proxy) eventSource {
 	var seq uint64
 	pid := p.Snapshot.PID
+
 	return func(ctx context.Context, wait bool) ([]status.Event, error) {
 		s, err := p.Status(ctx)
 		if err != nil {
 			return nil, err
 		}
+
 		if s.PID != pid {
-			pid, seq = s.PID, 0
+			pid = s.PID
+			seq = 0
 		}
+
 		events, err := p.Events(ctx, seq, wait)
 		for i := range events {
-			seq, events[i].Part = events[i].Seq, "proxy "+p.Name
+			seq = events[i].Seq
+			events[i].Part = "proxy " + p.Name
 		}
+
 		return events, err
 	}
 }
 
-// pastEvents returns the events of the director and the proxies by time, and the sources of their next ones. With a proxy,
-// the director is optional.
+// pastEvents returns the events of the director and the proxies by time, and the sources of their
+// next ones. With a proxy, the director is optional.
 func pastEvents(ctx context.Context, proxies []local.Proxy) (all []status.Event, sources []eventSource, err error) {
 	client, err := local.Director()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	candidates := []eventSource{directorEvents(client)}
 	for _, p := range proxies {
 		if p.Err == nil {
 			candidates = append(candidates, proxyEvents(p))
 		}
 	}
+
 	for _, source := range candidates {
 		events, err := source(ctx, false)
 		if errors.Is(err, api.ErrNotRunning) && len(candidates) > 1 {
@@ -69,11 +77,15 @@ func pastEvents(ctx context.Context, proxies []local.Proxy) (all []status.Event,
 		} else if err != nil {
 			return nil, nil, err
 		}
-		all, sources = append(all, events...), append(sources, source)
+
+		all = append(all, events...)
+		sources = append(sources, source)
 	}
+
 	if len(sources) > 1 {
 		slices.SortStableFunc(all, func(a, b status.Event) int { return a.Time.Compare(b.Time) })
 	}
+
 	return all, sources, nil
 }
 
@@ -89,22 +101,30 @@ func logsWithProxies(ctx context.Context, env *ui.Env, proxies []local.Proxy, si
 	if err != nil {
 		return err
 	}
+
 	if since > 0 {
 		events = eventsAfter(events, time.Now().Add(-since))
 	}
+
 	var mu sync.Mutex // protects the output and filter
 	var filter status.RepeatFilter
 	show := func(events []status.Event) error {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if asJSON {
 			return jsonLines(env, events)
 		}
-		return drawEvents(ui.NewPrinter(env), slices.DeleteFunc(events, func(e status.Event) bool { return filter.Repeats(&e) && e.Problem.Director == "" }))
+
+		return drawEvents(ui.NewPrinter(env), slices.DeleteFunc(events, func(e status.Event) bool {
+			return filter.Repeats(&e) && e.Problem.Director == ""
+		}))
 	}
+
 	if err := show(events); err != nil || !follow {
 		return err
 	}
+
 	followers, following := errgroup.WithContext(ctx)
 	for _, source := range sources {
 		followers.Go(func() error {
@@ -119,8 +139,10 @@ func logsWithProxies(ctx context.Context, env *ui.Env, proxies []local.Proxy, si
 			}
 		})
 	}
+
 	if err := followers.Wait(); ctx.Err() == nil {
 		return err
 	}
+
 	return nil
 }

@@ -34,16 +34,20 @@ The events of the machine's proxies are shown too.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+
 			if proxies := local.Proxies(ctx); len(proxies) > 0 && !earlier {
 				return logsWithProxies(ctx, env, proxies, since, follow, asJSON)
 			}
+
 			return runLogs(ctx, env, since, follow, asJSON, earlier)
 		},
 	}
+
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events")
 	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m")
 	cmd.Flags().BoolVar(&earlier, "earlier", false, "also show events from before the director started")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print each event as a line of JSON")
+
 	return cmd
 }
 
@@ -52,6 +56,7 @@ func runLogs(ctx context.Context, env *ui.Env, since time.Duration, follow, asJS
 	if err != nil {
 		return err
 	}
+
 	out := ui.NewPrinter(env)
 	var seq uint64
 	var filter status.RepeatFilter
@@ -66,6 +71,7 @@ func runLogs(ctx context.Context, env *ui.Env, since time.Duration, follow, asJS
 		if len(events) > 0 {
 			seq = events[len(events)-1].Seq
 		}
+
 		if first && earlier {
 			old, err := client.EarlierEvents(ctx)
 			if err != nil {
@@ -73,9 +79,11 @@ func runLogs(ctx context.Context, env *ui.Env, since time.Duration, follow, asJS
 			}
 			events = append(old, events...)
 		}
+
 		if first && since > 0 {
 			events = eventsAfter(events, time.Now().Add(-since))
 		}
+
 		if asJSON {
 			err = jsonLines(env, events)
 		} else {
@@ -83,10 +91,12 @@ func runLogs(ctx context.Context, env *ui.Env, since time.Duration, follow, asJS
 				return filter.Repeats(&e) && e.Problem.Director == "" // show each cause once
 			}))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -106,6 +116,7 @@ func jsonLines(env *ui.Env, events []status.Event) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -117,6 +128,7 @@ func drawEvents(p *ui.Printer, events []status.Event) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -124,6 +136,7 @@ func eventStyle(e *status.Event) ui.Style {
 	if e.Standby {
 		return ui.Plain
 	}
+
 	switch e.State {
 	case "DOWN":
 		return ui.Red
@@ -132,5 +145,6 @@ func eventStyle(e *status.Event) ui.Style {
 	case "FAILED", "REFUSED", "HOLDING":
 		return ui.Yellow
 	}
+
 	return ui.Plain
 }

@@ -32,22 +32,32 @@ this director. To set that up, begin with "drover machines key".`,
 			if err != nil {
 				return err
 			}
+
 			for _, part := range s.Parts {
 				if part.Name == "machines" && part.Error != "" {
 					return errors.New(part.Error)
 				}
 			}
+
 			if asJSON {
-				return ui.WriteJSON(env.Stdout, map[string]any{"machines": append([]status.Machine{}, s.Machines...), "directors": append([]status.Peer{}, s.Peers...)})
+				return ui.WriteJSON(env.Stdout, map[string]any{
+					"machines":  append([]status.Machine{}, s.Machines...),
+					"directors": append([]status.Peer{}, s.Peers...),
+				})
 			}
+
 			out := &ui.Screen{Printer: ui.NewPrinter(env)}
 			showPeers(out, s)
-			if showMachines(out, s); !out.Begun {
+			showMachines(out, s)
+
+			if !out.Begun {
 				out.Line(ui.Cell{Text: `This director asks no other machine. To set that up, run "drover machines key".`})
 			}
+
 			return out.Err
 		},
 	}
+
 	cmd.AddCommand(newMachinesKey(env))
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -77,30 +87,37 @@ It never replaces a key, and it can make a lost agent.key again.`,
 			return nil
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			folder, result := trust.Folder, "The key exists already, and stays."
+			folder := trust.Folder
+			result := "The key exists already, and stays."
+
 			if len(args) == 1 {
 				folder = args[0]
 			}
+
 			if fresh, err := trust.MakeKeys(folder); err != nil {
 				return err
 			} else if fresh {
 				result = "Made a new key."
 			}
+
 			return ui.NewPrinter(env).Printf(keyAdvice, result, filepath.Join(folder, trust.Director.FileName()), filepath.Join(folder, trust.Agent.FileName()))
 		},
 	}
 }
 
-// contactCells returns the table cells that say whether another machine answers this director: its state and, if it does not
-// answer, a note with the error and the age of its last report. figures is the style for that report's numbers.
+// contactCells returns the table cells that say whether another machine answers this director: its
+// state and, if it does not answer, a note with the error and the age of its last report. figures
+// is the style for that report's numbers.
 func contactCells(now time.Time, c status.Contact) (state ui.Cell, figures ui.Style, note ui.Cell) {
 	if c.State == status.Answers {
 		return ui.Cell{Text: string(c.State), Style: ui.Green}, ui.Plain, ui.Cell{}
 	}
+
 	note = ui.Cell{Text: c.Error, Style: ui.Yellow}
 	if !c.LastSeen.IsZero() {
 		note.Text = "as of " + human.Ago(now, c.LastSeen) + "; " + c.Error
 	}
+
 	return ui.Cell{Text: string(c.State), Style: ui.Yellow}, ui.Faint, note
 }
 
@@ -108,6 +125,7 @@ func showPeers(out *ui.Screen, s *status.Snapshot) {
 	if len(s.Peers) == 0 {
 		return
 	}
+
 	rows := [][]ui.Cell{ui.Header("DIRECTOR", "ADDRESS", "STATE", "VRRP", "")}
 	for _, p := range s.Peers {
 		var routers []string
@@ -117,6 +135,7 @@ func showPeers(out *ui.Screen, s *status.Snapshot) {
 		state, figures, note := contactCells(s.At, p.Contact)
 		rows = append(rows, []ui.Cell{{Text: p.Name, Style: ui.Bold}, {Text: p.Address.String()}, state, {Text: strings.Join(routers, ", "), Style: figures}, note})
 	}
+
 	out.Gap()
 	out.Table(rows, 2)
 }
@@ -125,22 +144,29 @@ func showMachines(out *ui.Screen, s *status.Snapshot) {
 	if len(s.Machines) == 0 {
 		return
 	}
+
 	rows := [][]ui.Cell{ui.Header("MACHINE", "ADDRESS", "AGENT", "#CPU", "#MEMORY", "#IN/S", "#OUT/S", "")}
 	for i := range s.Machines {
 		m := &s.Machines[i]
 		state, figures, note := contactCells(s.At, m.Contact)
-		row, load := []ui.Cell{{Text: m.Name, Style: ui.Bold}, {Text: m.Addresses[0].String()}, state}, [4]string{"-", "-", "-", "-"}
+		row := []ui.Cell{{Text: m.Name, Style: ui.Bold}, {Text: m.Addresses[0].String()}, state}
+		load := [4]string{"-", "-", "-", "-"}
+
 		if m.Name == row[1].Text {
 			row[0] = ui.Cell{Text: "-"}
 		}
+
 		if u := m.Usage; u != nil {
 			load = [4]string{fmt.Sprintf("%.0f%%", 100*u.Busy()), fmt.Sprintf("%.0f%%", 100*u.Memory()), human.Bytes(u.Received), human.Bytes(u.Sent)}
 		}
+
 		for _, text := range load {
 			row = append(row, ui.Cell{Text: text, Style: figures, Right: true})
 		}
+
 		rows = append(rows, append(row, note))
 	}
+
 	out.Gap()
 	out.Table(rows, 1)
 }

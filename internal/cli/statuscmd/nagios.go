@@ -44,9 +44,12 @@ type machineStatus struct {
 func askMachine(ctx context.Context) (m machineStatus) {
 	proxies := make(chan []local.Proxy)
 	go func() { proxies <- local.Proxies(ctx) }()
-	if m.snapshot, m.err = local.DirectorStatus(ctx); errors.Is(m.err, context.DeadlineExceeded) {
+
+	m.snapshot, m.err = local.DirectorStatus(ctx)
+	if errors.Is(m.err, context.DeadlineExceeded) {
 		m.err = fmt.Errorf("the director has not answered within %v", checkTimeout)
 	}
+
 	m.proxies = <-proxies
 	return m
 }
@@ -59,11 +62,13 @@ func (m machineStatus) verdict() (status.Verdict, error) {
 	} else if len(m.proxies) == 0 || !errors.Is(m.err, api.ErrNotRunning) {
 		return status.Verdict{}, m.err
 	}
+
 	for _, p := range m.proxies {
 		if p.Err != nil {
 			return status.Verdict{}, p.Err
 		}
 	}
+
 	return view.WithProxies(&s, m.proxies).Verdict, nil
 }
 
@@ -81,15 +86,19 @@ func (m machineStatus) nagios(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	state, text := nagiosState(v.Level), []string{v.Sentence}
+
+	state := nagiosState(v.Level)
+	text := []string{v.Sentence}
 	if state == nagiosOK {
 		text = append(text, v.Clients.Note(false))
 	} else if others := len(slices.DeleteFunc(slices.Clone(v.Problems), isMinor)) - 1; others > 0 {
 		text = append(text, `"drover status" shows `+human.Count(others, "more problem")+".")
 	}
+
 	if m.err != nil {
 		text = append(text, "No director is running.")
 	}
+
 	return &exit.Error{Status: printNagios(w, state, strings.Join(text, " "))}
 }
 
@@ -105,6 +114,7 @@ func nagiosState(level status.Level) int {
 	case status.Critical:
 		return nagiosCritical
 	}
+
 	return nagiosUnknown
 }
 
@@ -112,13 +122,18 @@ func nagiosState(level status.Level) int {
 // would begin performance data.
 func printNagios(w io.Writer, state int, text string) int {
 	const longest = 1000 // bytes; NRPE 2 passes 1,024
-	words := strings.FieldsFunc(strings.ReplaceAll(text, "|", "/"), func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) })
-	if text = strings.Join(words, " "); len(text) > longest {
+	words := strings.FieldsFunc(strings.ReplaceAll(text, "|", "/"), func(c rune) bool {
+		return c == ' ' || !unicode.IsPrint(c)
+	})
+	text = strings.Join(words, " ")
+	if len(text) > longest {
 		text = strings.ToValidUTF8(text[:longest], "") + "..."
 	}
+
 	if _, err := fmt.Fprintf(w, "DROVER %s: %s\n", nagiosStates[state], text); err != nil {
 		return nagiosUnknown
 	}
+
 	return state
 }
 

@@ -34,7 +34,8 @@ func TestProxiesCountForMonitors(t *testing.T) {
 	one := func(level status.Level, err error) []local.Proxy {
 		return []local.Proxy{{Snapshot: &proxy.Status{Verdict: status.Verdict{Level: level, Sentence: "Proxy."}}, Err: err}}
 	}
-	well, silent := &status.Snapshot{Verdict: status.Verdict{Level: status.OK, Sentence: "Well."}}, errors.New("silent")
+	well := &status.Snapshot{Verdict: status.Verdict{Level: status.OK, Sentence: "Well."}}
+	silent := errors.New("silent")
 	for name, test := range map[string]struct {
 		m    machineStatus
 		line string // "": it has failed to ask
@@ -46,7 +47,8 @@ func TestProxiesCountForMonitors(t *testing.T) {
 		"a silent proxy":    {machineStatus{well, nil, one(status.Warning, silent)}, ""},
 	} {
 		var out strings.Builder
-		if err := test.m.nagios(&out); out.String() != test.line || errors.Is(err, silent) != (test.line == "") {
+		err := test.m.nagios(&out)
+		if out.String() != test.line || errors.Is(err, silent) != (test.line == "") {
 			t.Errorf("%s: got %q, %v; want %q", name, &out, err, test.line)
 		}
 		if err := test.m.check(); (err == nil) != strings.HasPrefix(test.line, "DROVER OK") {

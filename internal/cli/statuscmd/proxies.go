@@ -25,12 +25,18 @@ func statusWithProxies(env *ui.Env, out *ui.Screen, asJSON bool, s *status.Snaps
 		Proxies       []*proxy.Status `json:"proxies"`
 	}{Snapshot: s}
 	if err != nil {
-		all.Snapshot, all.DirectorError, s = nil, err.Error(), &status.Snapshot{At: time.Now()}
+		all.Snapshot = nil
+		all.DirectorError = err.Error()
+		s = &status.Snapshot{At: time.Now()}
 	}
-	all.At, all.Verdict = s.At, view.WithProxies(s, proxies).Verdict
+
+	all.At = s.At
+	all.Verdict = view.WithProxies(s, proxies).Verdict
+
 	for _, p := range proxies {
 		all.Proxies = append(all.Proxies, p.Snapshot)
 	}
+
 	switch {
 	case asJSON:
 		out.Err = ui.WriteJSON(env.Stdout, all)
@@ -39,42 +45,59 @@ func statusWithProxies(env *ui.Env, out *ui.Screen, asJSON bool, s *status.Snaps
 	default:
 		view.Verdict(out, s)
 	}
+
 	if errors.Is(err, api.ErrNotRunning) {
-		if err = nil; !asJSON {
+		err = nil
+		if !asJSON {
 			out.Line(ui.Cell{Text: "No director is running in this network namespace.", Style: ui.Faint})
 		}
 	}
+
 	if !asJSON {
 		view.Proxies(out, proxies)
 	}
+
 	return cmp.Or(out.Err, err)
 }
 
-// snapshotWithPools returns the director's snapshot with the proxies' pools as further virtual servers. Without a director,
-// it has only those.
+// snapshotWithPools returns the director's snapshot with the proxies' pools as further virtual
+// servers. Without a director, it has only those.
 func snapshotWithPools(ctx context.Context, env *ui.Env) (*status.Snapshot, error) {
 	s, err := local.DirectorStatus(ctx)
 	proxies := local.Proxies(ctx)
 	if len(proxies) > 0 && errors.Is(err, api.ErrNotRunning) {
-		s, err = &status.Snapshot{At: time.Now(), VirtualServers: []status.VirtualStatus{}}, nil
+		s = &status.Snapshot{At: time.Now(), VirtualServers: []status.VirtualStatus{}}
+		err = nil
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range proxies {
 		if p.Err != nil {
 			fmt.Fprintf(env.Stderr, "drover: warning: %v\n", p.Err)
 		}
+
 		for _, pool := range p.Snapshot.Pools {
 			v := status.VirtualStatus{
-				Name: "pool " + pool.Name, Service: []string{}, Scheduler: pool.Scheduler, Forwarding: "Proxy",
-				Quorum: pool.Quorum, Sum: pool.Sum, Needed: pool.Needed, Sorry: pool.Sorry, Servers: []status.ServerStatus{},
+				Name:       "pool " + pool.Name,
+				Service:    []string{},
+				Scheduler:  pool.Scheduler,
+				Forwarding: "Proxy",
+				Quorum:     pool.Quorum,
+				Sum:        pool.Sum,
+				Needed:     pool.Needed,
+				Sorry:      pool.Sorry,
+				Servers:    []status.ServerStatus{},
 			}
+
 			for i := range pool.Servers {
 				v.Servers = append(v.Servers, pool.Servers[i].ServerStatus)
 			}
+
 			s.VirtualServers = append(s.VirtualServers, v)
 		}
 	}
+
 	return s, nil
 }

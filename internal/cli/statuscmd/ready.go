@@ -37,17 +37,21 @@ shows those.`,
 			} else {
 				r.Reasons = s.Unready()
 			}
+
 			r.Ready = len(r.Reasons) == 0
 			if asJSON {
 				if err := ui.WriteJSON(env.Stdout, r); err != nil || r.Ready {
 					return err
 				}
 			}
+
 			if !r.Ready {
 				return errors.New("not ready: " + strings.Join(r.Reasons, "; "))
 			}
+
 			return ui.NewPrinter(env).Printf("The director is ready.\n")
 		},
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }

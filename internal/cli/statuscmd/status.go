@@ -34,25 +34,31 @@ servers are in use.
 			if nagios && (asJSON || check) {
 				return usage.Errorf("--nagios: expected neither --json nor --check")
 			}
+
 			ctx := cmd.Context()
 			if check || nagios {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, checkTimeout)
 				defer cancel()
 			}
+
 			m := askMachine(ctx)
 			if nagios {
 				return m.nagios(env.Stdout)
 			}
+
 			if err := m.show(env, ui.NewScreen(env, cmd, wide), asJSON); err != nil || !check {
 				return err
 			}
+
 			return m.check()
 		},
 	}
+
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning or worse")
 	cmd.Flags().BoolVar(&nagios, "nagios", false, "print one line and exit as a Nagios plugin does")
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -65,6 +71,7 @@ func (m machineStatus) show(env *ui.Env, out *ui.Screen, asJSON bool) error {
 	case asJSON:
 		return ui.WriteJSON(env.Stdout, m.snapshot)
 	}
+
 	showStatus(out, m.snapshot)
 	return out.Err
 }
@@ -72,35 +79,44 @@ func (m machineStatus) show(env *ui.Env, out *ui.Screen, asJSON bool) error {
 func showStatus(out *ui.Screen, s *status.Snapshot) {
 	view.Verdict(out, s)
 	out.Gap()
+
 	name := "Director"
 	if s.Router != "" {
 		name += " " + s.Router
 	}
-	title := fmt.Sprintf("%s: %s, up %s, %s", name, s.Config, human.Duration(s.At.Sub(s.Started)), human.Count(s.ChecksRun, "check"))
+
+	title := fmt.Sprintf("%s: %s, up %s, %s",
+		name, s.Config, human.Duration(s.At.Sub(s.Started)), human.Count(s.ChecksRun, "check"))
 	if here, err := os.Getwd(); err == nil && !out.Fits(0, title) {
 		title = strings.Replace(title, ": "+here+"/", ": ", 1)
 	}
+
 	out.Line(ui.Cell{Text: title})
 	if path := (active.Choice{Kind: active.Kind(s.DataPath.Kind), Why: s.DataPath.Why}); path.Kind == active.IPVS {
 		out.Line(ui.Cell{Text: "Data path: " + path.String()})
 	}
+
 	if len(s.VRRP) > 0 {
 		out.Gap()
 		out.Table(failovercmd.RouterRows(s), 2)
 	}
+
 	if s.BGP != nil {
 		const mostRoutes = 10
 		out.Gap()
 		failovercmd.ShowBGP(out, s.At, s.BGP, mostRoutes)
 	}
+
 	if len(s.BFD) > 0 {
 		out.Gap()
 		out.Table(failovercmd.NeighbourRows(s.At, s.BFD), 2)
 	}
+
 	showPeers(out, s)
 	for i := range s.VirtualServers {
 		view.Pool(out, s, &s.VirtualServers[i])
 	}
+
 	view.Registries(out, s.Discoveries)
 	failovercmd.ShowZone(out, s)
 	showMachines(out, s)

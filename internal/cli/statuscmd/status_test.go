@@ -21,22 +21,30 @@ import (
 
 // crowdedSite has three VIPs, IPv6, long reasons, a replica, and a director that is silent.
 func crowdedSite() *status.Snapshot {
-	now, address := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC), netip.MustParseAddr
-	then, long := now.Add(-5*time.Minute), address("2001:db8:aaaa:bbbb:cccc:dddd:eeee:1111")
+	now := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
+	address := netip.MustParseAddr
+	then := now.Add(-5 * time.Minute)
+	long := address("2001:db8:aaaa:bbbb:cccc:dddd:eeee:1111")
+
 	server := func(a netip.Addr, reason string) status.ServerStatus {
 		rs := status.ServerStatus{Name: "[" + a.String() + "]:tcp:443", Address: netip.AddrPortFrom(a, 443), Configured: 1, Since: then, Reason: reason}
 		if reason == "" {
-			rs.Alive, rs.Weight = true, 1
+			rs.Alive = true
+			rs.Weight = 1
 		}
+
 		rs.Checks = []status.CheckStatus{{Kind: "SSL_GET", What: "/health/ready", Up: rs.Alive, HasRun: true, At: then, Took: time.Millisecond, Reason: reason}}
 		return rs
 	}
+
 	pool := func(vip string, servers ...status.ServerStatus) status.VirtualStatus {
 		return status.VirtualStatus{Name: "[" + vip + "]:tcp:443", Scheduler: "wlc", Forwarding: "Route", Quorum: true, Sum: 1, Needed: 1, Servers: servers}
 	}
 	replica := server(address("192.0.2.12"), "it is a replica")
 	replica.Standby = true
-	replica.Checks[0].Kind, replica.Checks[0].What = "MYSQL_CHECK", ""
+	replica.Checks[0].Kind = "MYSQL_CHECK"
+	replica.Checks[0].What = ""
+
 	return &status.Snapshot{
 		At: now, Started: then, Router: "lvs1", Config: "/etc/keepalived/keepalived.conf", ChecksRun: 4,
 		VRRP: []status.RouterStatus{{
@@ -61,10 +69,12 @@ func crowdedSite() *status.Snapshot {
 
 func TestStatusAndChecksScreens(t *testing.T) {
 	t.Parallel()
+
 	var got strings.Builder
 	out := &ui.Screen{Printer: &ui.Printer{Out: &got}}
 	showStatus(out, crowdedSite())
 	showChecks(out, crowdedSite())
+
 	want, err := os.ReadFile("testdata/status.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -37,17 +37,23 @@ Exit status: 0 if all counters are right, 1 if one is wrong, or on an error.`,
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				err = ui.WriteJSON(env.Stdout, auditJSON(audited))
 			} else {
 				err = printAudit(ui.NewPrinter(env), audited)
 			}
 			if err == nil && len(audited.Drifts) > 0 {
-				return &exit.Error{Status: 1, Err: fmt.Errorf("%d servers' counters are wrong: please report it", len(audited.Drifts))}
+				return &exit.Error{
+					Status: 1,
+					Err:    fmt.Errorf("%d servers' counters are wrong: please report it", len(audited.Drifts)),
+				}
 			}
+
 			return err
 		},
 	}
+
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
@@ -57,10 +63,12 @@ func printAudit(out *ui.Printer, a *datapath.AuditResult) error {
 	if err != nil || len(a.Drifts) == 0 {
 		return err
 	}
+
 	rows := [][]ui.Cell{ui.Header("service", "server", "counters: active, inactive, persistent", "in the table")}
 	for _, d := range a.Drifts {
 		rows = append(rows, []ui.Cell{{Text: d.Service.Text()}, {Text: d.Server.String()}, {Text: connCountsText(d.Counted)}, {Text: connCountsText(d.Found)}})
 	}
+
 	return out.Table(rows)
 }
 

@@ -42,13 +42,16 @@ overwritten; - is the standard output.
 			if len(args) == 0 {
 				return usage.Errorf("capture: expected FILE, and optionally a filter")
 			}
+
 			filter, err := parseFilter(args[1:])
 			if err != nil {
 				return err
 			}
+
 			if snap < 14 || snap > maxSnap {
 				return usage.Errorf("--snaplen %d: expected 14 to %d bytes", snap, maxSnap)
 			}
+
 			file := env.Stdout
 			if args[0] != "-" {
 				made, err := os.OpenFile(args[0], os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600) // the packets hold users' data
@@ -58,9 +61,11 @@ overwritten; - is the standard output.
 				defer made.Close()
 				file = made
 			}
+
 			return capture(cmd, env, file, filter, uint32(snap), w)
 		},
 	}
+
 	w.addTo(cmd)
 	cmd.Flags().Var(&snap, "snaplen", "bytes of each packet to keep")
 	return cmd
@@ -71,18 +76,22 @@ func capture(cmd *cobra.Command, env *ui.Env, file io.Writer, filter datapath.Fi
 	if err != nil {
 		return err
 	}
+
 	packets := 0
 	hidden, err := w.watch(cmd.Context(), filter, snap, func(e *datapath.Event) error {
 		packets++
 		return writer.write(e)
 	})
+
 	err = errors.Join(err, writer.Flush())
 	if err == nil {
 		_, err = fmt.Fprintf(env.Stderr, "drover: %s packets, before and after\n", human.Number(uint64(packets)))
 	}
+
 	if hidden > 0 {
 		fmt.Fprintf(env.Stderr, "drover: %s more packets came too fast and were not written\n", human.Number(hidden))
 	}
+
 	return err
 }
 
@@ -99,6 +108,7 @@ func newCaptureFile(file io.Writer) (*captureFile, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	after, err := writer.AddInterface(pcapgo.NgInterface{Name: "after", LinkType: layers.LinkTypeEthernet})
 	return &captureFile{writer, after}, err
 }

@@ -29,8 +29,10 @@ R for ABORT.`,
 		Example: "  drover explain tcp 203.0.113.7:40000 192.0.2.10:80\n  drover explain tcp 203.0.113.7:40000 192.0.2.10:80 --flags A",
 		Args:    usage.ExactArgs("tcp|udp|sctp SOURCE:PORT DESTINATION:PORT", 3),
 	}
+
 	cmd.Flags().StringVar(&q.Interface, "in", "", "interface on which the packet arrives (default: by the route to SOURCE)")
 	cmd.Flags().StringVar(&q.Flags, "flags", "", "TCP flags: any of S, F, R and A (default: S)")
+
 	return ui.WithResult(env, cmd, func(args []string) (*rules.Explanation, error) {
 		if err := readPacket(&q, args); err != nil {
 			return nil, err
@@ -41,14 +43,17 @@ R for ABORT.`,
 }
 
 func readPacket(q *rules.Packet, args []string) (err error) {
-	if q.Protocol = args[0]; q.Protocol != "tcp" && q.Protocol != "udp" && q.Protocol != "sctp" {
+	q.Protocol = args[0]
+	if q.Protocol != "tcp" && q.Protocol != "udp" && q.Protocol != "sctp" {
 		return usage.Errorf("explain %s: expected tcp, udp or sctp", args[0])
 	}
+
 	for i, to := range []*netip.AddrPort{&q.Source, &q.Destination} {
 		if *to, err = netip.ParseAddrPort(args[1+i]); err != nil {
 			return usage.Errorf("explain: %q: expected ADDRESS:PORT, or [ADDRESS]:PORT for IPv6", args[1+i])
 		}
 	}
+
 	return nil
 }
 
@@ -56,33 +61,41 @@ func printExplanation(out *ui.Printer, e *rules.Explanation) error {
 	rows := [][]ui.Cell{{{Text: "packet"}, {Text: e.Packet + ", by " + e.Interface}}}
 	row := func(name, text string) { rows = append(rows, []ui.Cell{{Text: name}, {Text: text}}) }
 	row("connection", e.Connection)
+
 	for _, r := range e.MarkRules {
 		row("mark rule", r)
 	}
+
 	if e.Mark != 0 {
 		row("mark", strconv.FormatUint(uint64(e.Mark), 10))
 	}
 	if e.Access != "" {
 		row("access rule", ui.WithoutControls(e.Access))
 	}
+
 	if e.Service != "" {
 		row("service", e.Service+", "+e.Scheduler)
 	} else {
 		row("service", "none")
 	}
+
 	color := map[string]ui.Style{"drop": ui.Red, "answer": ui.Yellow, "forward": ui.Green}[e.Verdict]
 	rows = append(rows, []ui.Cell{{Text: "outcome"}, {Text: e.Verdict + " " + e.Outcome, Style: color}})
 	row("", e.Help)
+
 	if e.Advice != "" {
 		row("", e.Advice)
 	}
+
 	if len(e.Frame) > 0 {
 		row("leaves by", e.Device)
 		row("as", e.Headers)
 	}
+
 	if err := out.Table(rows); err != nil || len(e.Choices) == 0 {
 		return err
 	}
+
 	return printChoices(out, e)
 }
 
@@ -90,12 +103,14 @@ func printChoices(out *ui.Printer, e *rules.Explanation) error {
 	if err := out.Printf("\n"); err != nil {
 		return err
 	}
+
 	rows := [][]ui.Cell{ui.Header("server", "forward", "#weight", "#active", "#inactive", "")}
 	for _, c := range e.Choices {
 		color := ui.Plain
 		if c.Server == e.Server {
 			color = ui.Green
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: c.Server, Style: color},
 			{Text: c.Forwarding},
@@ -105,5 +120,6 @@ func printChoices(out *ui.Printer, e *rules.Explanation) error {
 			{Text: c.Why},
 		})
 	}
+
 	return out.Table(rows)
 }

@@ -23,7 +23,8 @@ type incident struct {
 // newIncidentCommand returns `drover incident`, which shows the last drops and refused connections from the data path's
 // flight recorder.
 func newIncidentCommand(env *ui.Env) *cobra.Command {
-	since, asJSON := time.Duration(0), false
+	since := time.Duration(0)
+	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "incident",
 		Short: "Show the last drops and refused connections, as a timeline",
@@ -44,6 +45,7 @@ the last 8,192. They stay until "drover datapath unload" or the next boot.`,
 			if err != nil {
 				return err
 			}
+
 			found := groupIncidents(all, since, time.Now())
 			if asJSON {
 				rows := []eventRow{}
@@ -52,11 +54,14 @@ the last 8,192. They stay until "drover datapath unload" or the next boot.`,
 					row.Times = i.times
 					rows = append(rows, row)
 				}
+
 				return ui.WriteJSON(env.Stdout, rows)
 			}
+
 			return printIncidents(ui.NewPrinter(env), found, skipped)
 		},
 	}
+
 	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m (default: all)")
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -69,13 +74,16 @@ func groupIncidents(all []*datapath.Event, since time.Duration, now time.Time) [
 		if since > 0 && now.Sub(e.At) > since {
 			continue
 		}
+
 		if n := len(found); n > 0 && sameIncident(found[n-1].first, e) {
 			found[n-1].last = e
 			found[n-1].times++
 			continue
 		}
+
 		found = append(found, incident{e, e, 1})
 	}
+
 	return found
 }
 
@@ -88,27 +96,34 @@ func printIncidents(out *ui.Printer, found []incident, skipped uint64) error {
 	day := ""
 	for _, i := range found {
 		if today := i.first.At.Format(time.DateOnly); today != day {
-			if day = today; out.Printf("%s\n", out.Styled(ui.Bold, day)) != nil {
+			day = today
+			if out.Printf("%s\n", out.Styled(ui.Bold, day)) != nil {
 				return nil
 			}
 		}
+
 		if err := out.Printf("%s", eventLine(out, i.first)); err != nil {
 			return err
 		}
+
 		if i.times > 1 {
 			if err := out.Printf("  x %s in %v", human.Number(uint64(i.times)), i.last.At.Sub(i.first.At).Round(time.Millisecond)); err != nil {
 				return err
 			}
 		}
+
 		if err := out.Printf("\n"); err != nil {
 			return err
 		}
 	}
+
 	if len(found) == 0 {
 		return out.Printf("Nothing was dropped or refused.\n")
 	}
 	if skipped > 0 {
-		return out.Printf("%s more came too fast to be recorded; \"drover datapath status\" counts all.\n", human.Number(skipped))
+		return out.Printf("%s more came too fast to be recorded; \"drover datapath status\" counts all.\n",
+			human.Number(skipped))
 	}
+
 	return nil
 }

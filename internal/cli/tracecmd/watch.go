@@ -41,32 +41,48 @@ func parseFilter(words []string) (datapath.Filter, error) {
 			return f, err
 		}
 	}
+
 	return f, nil
 }
 
 func addToFilter(f *datapath.Filter, word, value string) (err error) {
 	switch word {
 	case "proto":
-		protocol, ok := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "sctp": lvs.SCTP, "icmp": unix.IPPROTO_ICMP, "icmp6": unix.IPPROTO_ICMPV6}[value]
-		if f.Protocol = protocol; !ok {
+		protocol, ok := map[string]lvs.Protocol{
+			"tcp":   lvs.TCP,
+			"udp":   lvs.UDP,
+			"sctp":  lvs.SCTP,
+			"icmp":  unix.IPPROTO_ICMP,
+			"icmp6": unix.IPPROTO_ICMPV6,
+		}[value]
+
+		f.Protocol = protocol
+		if !ok {
 			return usage.Errorf("filter: proto %q: expected tcp, udp, sctp, icmp or icmp6", value)
 		}
+
 	case "host":
 		if f.Host, err = rules.ParsePrefix(value); err != nil {
 			return usage.Errorf("filter: host %q: expected ADDRESS or ADDRESS/BITS", value)
 		}
+
 	case "port":
 		n, err := strconv.ParseUint(value, 10, 16)
-		if f.Port = uint16(n); err != nil || n == 0 {
+		f.Port = uint16(n)
+		if err != nil || n == 0 {
 			return usage.Errorf("filter: port %q: expected 1 to 65535", value)
 		}
+
 	case "in":
 		f.Interface = value
+
 	case "verdict", "outcome":
 		f.Outcomes = append(f.Outcomes, value)
+
 	default:
 		return usage.Errorf("filter: %q: expected proto, host, port, in, verdict or outcome", word)
 	}
+
 	return nil
 }
 
@@ -85,26 +101,34 @@ func (w *watchFlags) addTo(cmd *cobra.Command) {
 func (w watchFlags) watch(parent context.Context, filter datapath.Filter, snap uint32, f func(*datapath.Event) error) (hidden uint64, err error) {
 	ctx, stop := signal.NotifyContext(parent, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
+
 	if w.seconds > 0 {
 		var end context.CancelFunc
 		ctx, end = context.WithTimeout(ctx, w.seconds)
 		defer end()
 	}
+
 	ctx, end := context.WithCancel(ctx)
 	defer end()
+
 	left := w.count
 	err = operation.WithTable(false, func(table active.Table) error {
 		hidden, err = table.Watch(ctx, filter, snap, func(e *datapath.Event) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			if left--; left == 0 {
+
+			left--
+			if left == 0 {
 				end()
 			}
+
 			return f(e)
 		})
+
 		return err
 	})
+
 	return hidden, err
 }
 
@@ -127,6 +151,7 @@ tracing within seconds.
 			if err != nil {
 				return err
 			}
+
 			out := ui.NewPrinter(env)
 			hidden, err := w.watch(cmd.Context(), filter, 0, func(e *datapath.Event) error {
 				if asJSON {
@@ -137,9 +162,11 @@ tracing within seconds.
 			if err == nil && hidden > 0 {
 				fmt.Fprintf(env.Stderr, "drover: %s more packets were not shown\n", human.Number(hidden))
 			}
+
 			return err
 		},
 	}
+
 	w.addTo(cmd)
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
@@ -162,6 +189,7 @@ func protocolName(p lvs.Protocol) string {
 	case lvs.ProtocolNone:
 		return "-"
 	}
+
 	return strconv.Itoa(int(p))
 }
 
@@ -187,6 +215,7 @@ func connectionText(e *datapath.Event) string {
 	if e.Server.IsValid() {
 		fmt.Fprintf(&text, "  %s, server %s", lvs.StateName(e.Protocol, e.State), e.Server)
 	}
+
 	return text.String()
 }
 
@@ -208,11 +237,21 @@ type eventRow struct {
 
 func eventJSON(e *datapath.Event) eventRow {
 	row := eventRow{
-		Time: e.At, Interface: e.Interface, Protocol: protocolName(e.Protocol), From: e.From.String(), To: e.To.String(),
-		Verdict: e.Outcome.Verdict, Outcome: e.Outcome.Name, Mark: e.Mark, Reply: e.Reply,
+		Time:      e.At,
+		Interface: e.Interface,
+		Protocol:  protocolName(e.Protocol),
+		From:      e.From.String(),
+		To:        e.To.String(),
+		Verdict:   e.Outcome.Verdict,
+		Outcome:   e.Outcome.Name,
+		Mark:      e.Mark,
+		Reply:     e.Reply,
 	}
+
 	if e.Server.IsValid() {
-		row.Server, row.State = e.Server.String(), lvs.StateName(e.Protocol, e.State)
+		row.Server = e.Server.String()
+		row.State = lvs.StateName(e.Protocol, e.State)
 	}
+
 	return row
 }

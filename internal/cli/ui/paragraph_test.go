@@ -7,7 +7,9 @@ import (
 
 func TestParagraph(t *testing.T) {
 	t.Parallel()
-	long, wide := strings.Repeat("é", 76), strings.Repeat("中", 38)
+
+	long := strings.Repeat("é", 76)
+	wide := strings.Repeat("中", 38)
 	for text, want := range map[string]string{
 		wide + " 中文":         wide + "\n  中文\n",
 		"":                   "\n",

@@ -13,6 +13,7 @@ func TestPrinterOfPipe(t *testing.T) {
 	must.NoError(t, err)
 	defer r.Close()
 	defer w.Close()
+
 	env := &Env{Stdout: w, Getenv: func(string) string { return "" }}
 	if NewPrinter(env).Color {
 		t.Error("colours in a pipe")

@@ -23,7 +23,11 @@ type ProgressLine struct {
 
 func NewProgressLine(env *Env) *ProgressLine {
 	file, ok := env.Stderr.(*os.File)
-	return &ProgressLine{w: env.Stderr, terminal: ok && env.Getenv("TERM") != "dumb" && IsTerminal(int(file.Fd())), written: time.Now()}
+	return &ProgressLine{
+		w:        env.Stderr,
+		terminal: ok && env.Getenv("TERM") != "dumb" && IsTerminal(int(file.Fd())),
+		written:  time.Now(),
+	}
 }
 
 // Show prints a progress report. It is the callback for progress.NewMeter and control.Client.Follow.
@@ -54,19 +58,25 @@ func (l *ProgressLine) Clear() {
 
 // ProgressText formats a report as "unpacking: 1.5 GiB of 6 GiB (25%), 3 min 12 s left".
 func ProgressText(r progress.Report) string {
-	amount, unit := human.Number, " "+r.Unit
+	amount := human.Number
+	unit := " " + r.Unit
 	if r.Unit == progress.Bytes {
-		amount, unit = human.Bytes, ""
+		amount = human.Bytes
+		unit = ""
 	}
+
 	text := r.Step
 	switch {
 	case r.Total > 0 && r.Done <= r.Total:
-		text += fmt.Sprintf(": %s of %s%s (%d%%)", amount(uint64(r.Done)), amount(uint64(r.Total)), unit, 100*r.Done/r.Total)
+		text += fmt.Sprintf(": %s of %s%s (%d%%)",
+			amount(uint64(r.Done)), amount(uint64(r.Total)), unit, 100*r.Done/r.Total)
 	case r.Done > 0:
 		text += ": " + amount(uint64(r.Done)) + unit
 	}
+
 	if r.Left >= 1 {
 		text += ", " + human.Elapsed(time.Duration(r.Left)*time.Second) + " left"
 	}
+
 	return text
 }

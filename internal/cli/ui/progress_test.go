@@ -8,6 +8,7 @@ import (
 
 func TestProgressText(t *testing.T) {
 	t.Parallel()
+
 	for want, r := range map[string]progress.Report{
 		"starting":                               {Step: "starting"},
 		"reading: 1,200 files":                   {Step: "reading", Done: 1200, Unit: "files"},

@@ -21,11 +21,14 @@ func WithResult[T any](env *Env, cmd *cobra.Command, fetch func(args []string) (
 		if err != nil {
 			return err
 		}
+
 		if asJSON {
 			return WriteJSON(env.Stdout, result)
 		}
+
 		return draw(NewPrinter(env), result)
 	}
+
 	return WithJSONFlag(cmd, &asJSON)
 }
 

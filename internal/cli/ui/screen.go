@@ -23,8 +23,9 @@ type Screen struct {
 	column  int    // and its width
 }
 
-// NewScreen returns the screen for a command that has the flag --wide, which turns line wrapping off. If the flag is not
-// given, only a terminal gets wrapped lines, because scripts grep the output.
+// NewScreen returns the screen for a command that has the flag --wide, which turns line wrapping
+// off. If the flag is not given, only a terminal gets wrapped lines, because scripts grep the
+// output.
 func NewScreen(env *Env, cmd *cobra.Command, wide bool) *Screen {
 	if !cmd.Flags().Changed("wide") {
 		file, ok := env.Stdout.(*os.File)
@@ -41,7 +42,9 @@ func (out *Screen) EndLine() {
 	if out.Err == nil {
 		out.Err = out.Printer.Printf("%s\n", out.current)
 	}
-	out.Begun, out.current, out.column = true, "", 0
+	out.Begun = true
+	out.current = ""
+	out.column = 0
 }
 
 // Gap prints an empty line between two sections.
@@ -59,6 +62,7 @@ func (out *Screen) Put(c Cell, column, indent int) {
 		}
 		return r
 	}, c.Text)
+
 	for text = strings.TrimSpace(text); text != ""; column = indent {
 		if !out.Fits(column, text) {
 			column = min(column, indent)
@@ -66,12 +70,15 @@ func (out *Screen) Put(c Cell, column, indent int) {
 		if out.column > 0 && out.column+2 > column {
 			out.EndLine()
 		}
+
 		head := text
 		if !out.Fits(column, text) {
 			head = firstLineOf(text, ScreenWidth-column)
 		}
+
 		out.current += strings.Repeat(" ", column-out.column) + out.Printer.Styled(c.Style, head)
-		out.column, text = column+Width(head), strings.TrimSpace(text[len(head):])
+		out.column = column + Width(head)
+		text = strings.TrimSpace(text[len(head):])
 	}
 }
 

@@ -39,26 +39,32 @@ func (p *Printer) Table(rows [][]Cell) error {
 			widths[i] = max(widths[i], utf8.RuneCountInString(c.Text))
 		}
 	}
+
 	for _, row := range rows {
 		for len(row) > 0 && row[len(row)-1].Text == "" { // or the line would end with blanks
 			row = row[:len(row)-1]
 		}
+
 		var line strings.Builder
 		for i, c := range row {
 			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c.Text))
 			line.WriteString("  ")
+
 			if c.Right {
 				line.WriteString(pad)
 			}
+
 			line.WriteString(p.Styled(c.Style, c.Text))
 			if !c.Right && i < len(row)-1 {
 				line.WriteString(pad)
 			}
 		}
+
 		if err := p.Printf("%s\n", strings.TrimRight(line.String(), " ")); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -67,6 +73,7 @@ func (p *Printer) TableWithNotes(rows [][]Cell, notes []string) error {
 	var table strings.Builder
 	aside := *p
 	aside.Out = &table
+
 	err := aside.Table(rows)
 	for i, line := range slices.Collect(strings.Lines(table.String())) {
 		if err == nil {
@@ -76,11 +83,12 @@ func (p *Printer) TableWithNotes(rows [][]Cell, notes []string) error {
 			err = p.Paragraph(Faint, "      "+notes[i], "")
 		}
 	}
+
 	return err
 }
 
-// Table prints rows, of which the first is the heading. notes is the number of trailing columns that hold remarks. A remark
-// that does not fit on its row's line goes below the row.
+// Table prints rows, of which the first is the heading. notes is the number of trailing columns
+// that hold remarks. A remark that does not fit on its row's line goes below the row.
 func (out *Screen) Table(rows [][]Cell, notes int) {
 	widths := out.widths(rows, len(rows[0])-notes)
 	for n, row := range rows {
@@ -93,28 +101,33 @@ func (out *Screen) Table(rows [][]Cell, notes int) {
 			out.Put(row[i], column+pad, 4)
 			column += w + 2
 		}
+
 		for _, note := range row[len(widths):] {
 			if at := max(column, out.column+2); n > 0 || out.Fits(at, note.Text) {
 				out.Put(note, at, 4)
 			}
 		}
+
 		out.EndLine()
 	}
 }
 
-// widths returns the width of each column, narrowing the widest until all fit the screen. A cell may then be wider than its
-// column; as in df, the rest of its row continues on the next line.
+// widths returns the width of each column, narrowing the widest until all fit the screen. A cell
+// may then be wider than its column; as in df, the rest of its row continues on the next line.
 func (out *Screen) widths(rows [][]Cell, columns int) []int {
-	widths, total := make([]int, columns), 0
+	widths := make([]int, columns)
+	total := 0
 	for i := range widths {
 		for _, row := range rows {
 			widths[i] = max(widths[i], Width(row[i].Text))
 		}
 		total += 2 + widths[i]
 	}
+
 	for ; !out.Fits(total, ""); total-- {
 		widths[slices.Index(widths, slices.Max(widths))]--
 	}
+
 	return widths
 }
 
@@ -129,6 +142,7 @@ func FoldLastCells(rows [][]Cell) (folded [][]Cell) {
 		}
 		room -= width + 2
 	}
+
 	for _, row := range rows {
 		front := slices.Clone(row[:last])
 		for _, line := range WrapWords(row[last].Text, room) {
@@ -136,6 +150,7 @@ func FoldLastCells(rows [][]Cell) (folded [][]Cell) {
 			front = make([]Cell, last)
 		}
 	}
+
 	return folded
 }
 
@@ -148,5 +163,6 @@ func TableWidth(rows [][]Cell) (width int) {
 		}
 		width += 2 + widest
 	}
+
 	return width
 }

@@ -13,11 +13,13 @@ import (
 // Width returns the width of a text on a terminal, where Chinese characters take two columns.
 func Width(text string) (n int) {
 	for _, c := range text {
-		if kind := width.LookupRune(c).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
+		kind := width.LookupRune(c).Kind()
+		if kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
 			n++
 		}
 		n++
 	}
+
 	return n
 }
 
@@ -34,6 +36,7 @@ func WrapWords(text string, width int) []string {
 			lines = append(lines, word)
 		}
 	}
+
 	return lines
 }
 
@@ -43,15 +46,21 @@ func firstLineOf(text string, room int) string {
 	var end, blank, unquoted int
 	quoted := false
 	for i, c := range text {
-		if end, quoted = i, quoted != (c == '"'); c == ' ' {
-			if blank = i; !quoted {
+		end = i
+		quoted = quoted != (c == '"')
+		if c == ' ' {
+			blank = i
+			if !quoted {
 				unquoted = i
 			}
 		}
-		if room -= Width(string(c)); room < 0 {
+
+		room -= Width(string(c))
+		if room < 0 {
 			break
 		}
 	}
+
 	return strings.TrimSpace(text[:cmp.Or(unquoted, blank, end)])
 }
 

@@ -15,5 +15,6 @@ func Nearest(word string, names []string) string {
 			return name
 		}
 	}
+
 	return syntax.Nearest(word, names)
 }

@@ -42,9 +42,11 @@ func versionOf(info *debug.BuildInfo) string {
 			commit = s.Value
 		}
 	}
+
 	commit, _, _ = strings.Cut(commit, "+")
 	if len(commit) < 12 || strings.Trim(commit, "0123456789abcdef") != "" {
 		return Release
 	}
+
 	return Release + "+" + commit[:12]
 }

@@ -7,6 +7,7 @@ import (
 
 func TestVersionOf(t *testing.T) {
 	t.Parallel()
+
 	const commit = "0123456789abcdef0123456789abcdef01234567"
 	for _, row := range []struct {
 		name, module string

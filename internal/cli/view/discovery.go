@@ -14,6 +14,7 @@ func withSource(rows [][]ui.Cell, now time.Time, v *status.VirtualStatus) [][]ui
 	if len(v.Discover) == 0 {
 		return rows
 	}
+
 	for i, row := range rows {
 		source := ui.Cell{Text: "file"}
 		if i == 0 {
@@ -21,9 +22,11 @@ func withSource(rows [][]ui.Cell, now time.Time, v *status.VirtualStatus) [][]ui
 		} else if i <= len(v.Servers) && v.Servers[i-1].Found != nil {
 			source = foundCell(now, v.Servers[i-1].Found)
 		}
+
 		last := len(row) - 1
 		rows[i] = append(row[:last:last], source, row[last])
 	}
+
 	return rows
 }
 
@@ -32,6 +35,7 @@ func foundCell(now time.Time, f *status.FoundServer) ui.Cell {
 	if f.By != f.Where() {
 		text += " by " + f.By
 	}
+
 	switch {
 	case !f.Held.IsZero():
 		return ui.Cell{Text: text + ", held", Style: ui.Yellow}
@@ -46,6 +50,7 @@ func foundCell(now time.Time, f *status.FoundServer) ui.Cell {
 	case f.Backup:
 		return ui.Cell{Text: text + ", backup"}
 	}
+
 	return ui.Cell{Text: text}
 }
 
@@ -59,6 +64,7 @@ func Registries(out *ui.Screen, lists []status.Discovery) {
 		if d.Source == "" {
 			continue
 		}
+
 		listed, held, refused := d.Counts()
 		summary := ui.Cell{Text: fmt.Sprintf("%d listed", listed), Style: ui.Green}
 		note := func(is bool, format string, args ...any) {
@@ -66,6 +72,7 @@ func Registries(out *ui.Screen, lists []status.Discovery) {
 				summary = ui.Cell{Text: summary.Text + ", " + fmt.Sprintf(format, args...), Style: ui.Yellow}
 			}
 		}
+
 		refused += len(d.Skipped) + d.MoreSkipped
 		note(held > 0, "%d held", held)
 		note(d.Leaving() > 0, "%d leaving", d.Leaving())
@@ -75,15 +82,19 @@ func Registries(out *ui.Screen, lists []status.Discovery) {
 		note(d.Error != "", "out of date")
 		out.Gap()
 		out.Line(ui.Cell{Text: "discover " + d.Name, Style: ui.Bold}, ui.Cell{Text: d.Source}, summary)
+
 		var lines []string
 		for j := range d.Servers {
 			if s := &d.Servers[j]; s.Refused != "" && len(lines) < mostRefused {
 				lines = append(lines, s.Title()+": "+s.Refused)
 			}
 		}
-		if lines = append(lines, d.Skipped...); refused > len(lines) {
+
+		lines = append(lines, d.Skipped...)
+		if refused > len(lines) {
 			lines = append(lines, fmt.Sprintf("and %d more", refused-len(lines)))
 		}
+
 		for _, line := range lines {
 			out.Put(ui.Cell{Text: line, Style: ui.Yellow}, 2, 4)
 			out.EndLine()

@@ -41,5 +41,6 @@ func PrintRemedies(p *ui.Printer, interfaces []datapath.Interface) (err error) {
 			err = errors.Join(err, p.Printf("  %s\n", command))
 		}
 	}
+
 	return err
 }

@@ -20,24 +20,30 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 			standby++
 		}
 	}
+
 	quorum := fmt.Sprintf("%d of %d up, weight %d, quorum %d", up, len(v.Servers)-standby, v.Sum, v.Needed)
 	shade := ui.Green
 	switch {
 	case !v.Quorum:
-		quorum, shade = quorum+": lost", ui.Red
+		quorum = quorum + ": lost"
+		shade = ui.Red
 	case up+standby < len(v.Servers):
 		shade = ui.Yellow
 	}
+
 	title := v.Name
 	if v.Group != "" {
 		title += " (" + strings.Join(v.Service, ", ") + ")"
 	}
+
 	out.Gap()
 	out.Line(ui.Cell{Text: title, Style: ui.Bold}, ui.Cell{Text: v.Scheduler + " " + v.Forwarding}, ui.Cell{Text: quorum, Style: shade})
+
 	rows := [][]ui.Cell{{{Text: "SERVER", Style: ui.Faint}, {Text: "STATE", Style: ui.Faint}, {Text: "WEIGHT", Style: ui.Faint, Right: true}, {Text: "SINCE", Style: ui.Faint}, {Text: "", Style: ui.Faint}}}
 	for i := range v.Servers {
 		rows = append(rows, markDrained(serverRow(s, &v.Servers[i]), s, v, &v.Servers[i]))
 	}
+
 	if v.Sorry != nil {
 		state := ui.Cell{Text: "stands by", Style: ui.Faint}
 		if v.Sorry.Serves {
@@ -45,6 +51,7 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 		}
 		rows = append(rows, []ui.Cell{{Text: v.Sorry.Name}, state, {Text: ""}, {Text: ""}, {Text: "sorry server", Style: ui.Faint}})
 	}
+
 	out.Table(withSource(rows, s.At, v), 1)
 }
 
@@ -53,31 +60,38 @@ func serverRow(s *status.Snapshot, rs *status.ServerStatus) []ui.Cell {
 	note := ui.Cell{Text: rs.Reason, Style: ui.Red}
 	switch {
 	case rs.Standby:
-		state, note.Style = ui.Cell{Text: "stands by", Style: ui.Faint}, ui.Faint
+		state = ui.Cell{Text: "stands by", Style: ui.Faint}
+		note.Style = ui.Faint
 	case !rs.Alive:
 		state = ui.Cell{Text: "down", Style: ui.Red}
 	case rs.Override != nil && rs.Override.Disabled:
 		state = ui.Cell{Text: "disabled", Style: ui.Yellow}
 	case rs.Leaving:
-		state, note = ui.Cell{Text: "draining", Style: ui.Yellow}, ui.Cell{Text: "its agent asked", Style: ui.Yellow}
+		state = ui.Cell{Text: "draining", Style: ui.Yellow}
+		note = ui.Cell{Text: "its agent asked", Style: ui.Yellow}
 	case neverChecked(rs):
 		state = ui.Cell{Text: "not asked yet", Style: ui.Yellow}
 	case rs.Weight == 0:
 		state = ui.Cell{Text: "up, idle", Style: ui.Yellow}
 	}
+
 	if rs.Override != nil {
 		note = ui.Cell{Text: strings.TrimSpace(note.Text + " " + overrideText(s.At, rs.Override)), Style: ui.Yellow}
 	}
+
 	weight := fmt.Sprint(rs.Weight)
 	full := rs.Configured
 	if w := rs.ByLoad; w != nil && rs.Weight > 0 {
-		if full = max(full, w.Full); note.Text == "" {
+		full = max(full, w.Full)
+		if note.Text == "" {
 			note = loadNote(s.At, w)
 		}
 	}
+
 	if rs.Weight < full {
 		weight = fmt.Sprintf("%d of %d", rs.Weight, full)
 	}
+
 	return []ui.Cell{{Text: rs.Name}, state, {Text: weight, Right: true}, {Text: human.Ago(s.At, rs.Since)}, note}
 }
 
@@ -86,28 +100,38 @@ func loadNote(now time.Time, w *status.LoadWeight) ui.Cell {
 	if !w.Reporting {
 		return ui.Cell{Text: "no load reports", Style: ui.Yellow}
 	}
+
 	text := fmt.Sprintf("load %.0f%%", 100*w.Load)
 	if w.Cause == nil {
 		return ui.Cell{Text: text, Style: ui.Faint}
 	}
+
 	return ui.Cell{Text: fmt.Sprintf("%s; lowered %s: %s", text, human.Ago(now, w.Cause.At), w.Cause), Style: ui.Yellow}
 }
 
-// markDrained corrects a server's row if the verdict says that it is drained in the data path, which its pool can't know.
+// markDrained corrects a server's row if the verdict says that it is drained in the data path,
+// which its pool can't know.
 func markDrained(row []ui.Cell, s *status.Snapshot, v *status.VirtualStatus, rs *status.ServerStatus) []ui.Cell {
 	services := 0
 	for i := range s.Verdict.Problems {
-		if p := &s.Verdict.Problems[i]; p.Code == problem.ServerDrained && p.Director == "" && p.Values["service"] == v.Name && p.Values["name"] == rs.Name {
+		p := &s.Verdict.Problems[i]
+		if p.Code == problem.ServerDrained &&
+			p.Director == "" &&
+			p.Values["service"] == v.Name &&
+			p.Values["name"] == rs.Name {
 			services++
 		}
 	}
+
 	switch {
 	case services == 0 || rs.Weight == 0:
 	case services < len(v.Service):
 		row[1] = ui.Cell{Text: "partly drained", Style: ui.Yellow}
 	default:
-		row[1], row[2].Text = ui.Cell{Text: "drained", Style: ui.Yellow}, fmt.Sprintf("0 of %d", rs.Configured)
+		row[1] = ui.Cell{Text: "drained", Style: ui.Yellow}
+		row[2].Text = fmt.Sprintf("0 of %d", rs.Configured)
 	}
+
 	return row
 }
 
@@ -129,6 +153,7 @@ func overrideText(now time.Time, o *status.Override) string {
 	if o.Weight != nil {
 		words = append(words, fmt.Sprintf("weight set to %d", *o.Weight))
 	}
+
 	text := "override: " + strings.Join(words, ", ") + " by " + o.By
 	if o.Director != "" {
 		text += " on " + o.Director
@@ -139,5 +164,6 @@ func overrideText(now time.Time, o *status.Override) string {
 	if !o.Until.IsZero() {
 		text += ", for " + human.Duration(o.Until.Sub(now).Round(time.Minute)) + " more"
 	}
+
 	return text
 }

@@ -18,30 +18,38 @@ func Proxies(out *ui.Screen, proxies []local.Proxy) {
 		if p.Err != nil {
 			continue // the verdict names it
 		}
+
 		s := p.Snapshot
 		out.Gap()
 		out.Line(ui.Cell{Text: fmt.Sprintf("Proxy %s: %s, up %s, %s, %s", s.Name, cmp.Or(s.Config, "no file"),
 			human.Duration(s.At.Sub(s.Started)), human.Count(s.Sites, "site"), human.Count(s.Connections.Open, "connection"))})
+
 		var listeners []string
 		for _, l := range s.Listeners {
 			listeners = append(listeners, l.Address+" ("+l.Protocol+")")
 		}
+
 		out.Line(ui.Cell{Text: "Listens on " + strings.Join(listeners, ", ")})
 		out.Line(ui.Cell{Text: RatesText(s.Recent)})
+
 		for i := range s.Pools {
 			showProxyPool(out, s.At, &s.Pools[i])
 		}
+
 		Registries(out, s.Discoveries)
 	}
 }
 
 func showProxyPool(out *ui.Screen, now time.Time, pool *upstream.PoolStatus) {
-	rows, up := [][]ui.Cell{ui.Header("SERVER", "STATE", "#WEIGHT", "#ACTIVE", "#REQUESTS", "SINCE", "", "")}, 0
+	rows := [][]ui.Cell{ui.Header("SERVER", "STATE", "#WEIGHT", "#ACTIVE", "#REQUESTS", "SINCE", "", "")}
+	up := 0
 	for i := range pool.Servers {
-		if rows = append(rows, proxyServerRow(now, &pool.Servers[i])); pool.Servers[i].Alive {
+		rows = append(rows, proxyServerRow(now, &pool.Servers[i]))
+		if pool.Servers[i].Alive {
 			up++
 		}
 	}
+
 	if pool.Sorry != nil {
 		state := ui.Cell{Text: "stands by", Style: ui.Faint}
 		if pool.SorryRefuses {
@@ -49,20 +57,27 @@ func showProxyPool(out *ui.Screen, now time.Time, pool *upstream.PoolStatus) {
 		} else if pool.Sorry.Serves {
 			state = ui.Cell{Text: "serves", Style: ui.Yellow}
 		}
+
 		rows = append(rows, []ui.Cell{{Text: pool.Sorry.Name}, state, {}, {}, {}, {}, {Text: "sorry server", Style: ui.Faint}, {}})
 	}
+
 	summary := ui.Cell{Text: fmt.Sprintf("%d of %d up", up, len(pool.Servers)), Style: ui.Green}
 	switch {
 	case !pool.Quorum:
-		summary = ui.Cell{Text: fmt.Sprintf("%s, weight %d, quorum %d: lost", summary.Text, pool.Sum, pool.Needed), Style: ui.Red}
+		summary = ui.Cell{
+			Text:  fmt.Sprintf("%s, weight %d, quorum %d: lost", summary.Text, pool.Sum, pool.Needed),
+			Style: ui.Red,
+		}
 	case up == 0:
 		summary.Style = ui.Red
 	case up < len(pool.Servers):
 		summary.Style = ui.Yellow
 	}
+
 	if pool.Queued > 0 {
 		summary.Text += fmt.Sprintf(", %d queued", pool.Queued)
 	}
+
 	out.Gap()
 	out.Line(ui.Cell{Text: "pool " + pool.Name, Style: ui.Bold}, ui.Cell{Text: pool.Scheduler}, summary)
 	out.Table(rows, 2)
@@ -77,6 +92,7 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
 	} else if s.Serves() && s.Unanswered > 0 {
 		row[1] = ui.Cell{Text: fmt.Sprintf("%d unanswered", s.Unanswered), Style: ui.Yellow}
 	}
+
 	var remarks []string
 	if s.Host != s.Name {
 		remarks = append(remarks, s.Host)
@@ -93,7 +109,9 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
 	if s.SlowStart {
 		remarks = append(remarks, "slow start")
 	}
-	active, requests := ui.Cell{Text: fmt.Sprint(s.Active), Right: true}, ui.Cell{Text: human.Number(s.Requests), Right: true}
+
+	active := ui.Cell{Text: fmt.Sprint(s.Active), Right: true}
+	requests := ui.Cell{Text: human.Number(s.Requests), Right: true}
 	return []ui.Cell{row[0], row[1], row[2], active, requests, row[3], row[4], {Text: strings.Join(remarks, ", "), Style: ui.Faint}}
 }
 
@@ -124,5 +142,6 @@ func LatencyText(seconds float64) string {
 	case seconds < 1:
 		return fmt.Sprintf("%.0fms", seconds*1000)
 	}
+
 	return fmt.Sprintf("%.1fs", seconds)
 }

@@ -22,24 +22,30 @@ func Verdict(out *ui.Screen, s *status.Snapshot) {
 	if v.Level == "" { // the director is of an earlier version
 		v = verdict.Of(s)
 	}
+
 	if v.Level == status.OK || v.Level == status.Notice {
 		out.Line(ui.Cell{Text: v.Sentence, Style: ui.Green})
 		if note := v.Clients.Note(false); note != "" {
 			out.Line(ui.Cell{Text: note})
 		}
 	}
+
 	effects := map[string][]string{}
 	v.Problems = slices.DeleteFunc(slices.Clone(v.Problems), func(p status.Problem) bool {
 		effects[p.Cause] = append(effects[p.Cause], p.What)
 		return p.Cause != ""
 	})
+
 	if more := len(v.Problems) - mostShown; more > 0 && !out.Wide {
-		v.Problems, v.More = v.Problems[:mostShown], v.More+more
+		v.Problems = v.Problems[:mostShown]
+		v.More = v.More + more
 	}
+
 	for _, p := range v.Problems {
 		out.Line(ui.Cell{Text: verdict.Sentence(s.At, &p), Style: verdictStyles[p.Level]})
 		showEffects(out, effects[p.What])
 	}
+
 	if v.More > 0 {
 		out.Line(ui.Cell{Text: fmt.Sprintf("And %d more; --wide shows up to 100.", v.More)})
 	}
@@ -52,6 +58,7 @@ func showEffects(out *ui.Screen, list []string) {
 	if more := len(list) - mostShown; more > 1 && !out.Wide {
 		list = append(list[:mostShown], fmt.Sprintf("and %d more", more))
 	}
+
 	if len(list) > 0 {
 		out.Put(ui.Cell{Text: "Effects: " + strings.Join(list, "; ") + ".", Style: ui.Faint}, 2, 4)
 		out.EndLine()
@@ -68,6 +75,7 @@ func LeftOut(s *status.Snapshot) []string {
 		}
 		list = append(list, "Left out: "+l.String())
 	}
+
 	return list
 }
 
@@ -78,16 +86,21 @@ func WithProxies(s *status.Snapshot, proxies []local.Proxy) *status.Snapshot {
 	if v.Level == "" && !s.Started.IsZero() { // the director is of an earlier version
 		*v = verdict.Of(s)
 	}
+
 	v.Problems = append([]status.Problem{}, v.Problems...)
 	for _, p := range proxies {
 		theirs := p.Snapshot.Verdict
 		if slices.Index(levels, theirs.Level) > slices.Index(levels, v.Level) {
-			if v.Level = theirs.Level; v.Sentence == "" || v.Level == status.Warning || v.Level == status.Critical {
+			v.Level = theirs.Level
+			if v.Sentence == "" || v.Level == status.Warning || v.Level == status.Critical {
 				v.Sentence = theirs.Sentence
 			}
 		}
-		v.Problems, v.More = append(v.Problems, theirs.Problems...), v.More+theirs.More
+
+		v.Problems = append(v.Problems, theirs.Problems...)
+		v.More = v.More + theirs.More
 	}
+
 	slices.SortStableFunc(v.Problems, problem.Compare)
 	return s
 }
