@@ -6,9 +6,9 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -113,17 +113,19 @@ func printAnswer(w io.Writer, url string, a lab.Answer) {
 }
 
 func printTally(w io.Writer, tallies []lab.Tally, failed int) error {
-	fmt.Fprintln(w)
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "server\tanswers\t")
+	row := func(server string, answers int) []ui.Cell {
+		return []ui.Cell{{Text: server, Right: true}, {Text: strconv.Itoa(answers), Right: true}}
+	}
 
+	rows := [][]ui.Cell{ui.Header("#server", "#answers")}
 	for _, t := range tallies {
-		fmt.Fprintf(table, "%s\t%d\t\n", t.Server, t.Answers)
+		rows = append(rows, row(t.Server, t.Answers))
 	}
-
 	if failed > 0 {
-		fmt.Fprintf(table, "failed\t%d\t\n", failed)
+		rows = append(rows, row("failed", failed))
 	}
 
-	return table.Flush()
+	fmt.Fprintln(w)
+	plain := &ui.Printer{Out: w}
+	return plain.Table(rows)
 }

@@ -1,7 +1,6 @@
 package lockcmd
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -82,15 +81,13 @@ func drawLocks(p *ui.Printer, now time.Time, holders []lock.Holder) error {
 		})
 	}
 
-	var table strings.Builder
-	_ = (&ui.Printer{Out: &table, Color: p.Color}).Table(rows) // its writes can't fail
-
-	lines := slices.Collect(strings.Lines(table.String()))
+	lines := p.FormatTable(rows)
 	for i, h := range holders {
-		if len(h.Name) > widestLockName && (i == 0 || holders[i-1].Name != h.Name) {
+		firstOfLock := i == 0 || holders[i-1].Name != h.Name
+		if firstOfLock && len(h.Name) > widestLockName {
 			lines[i+1] = "  " + p.Styled(ui.Bold, h.Name) + "\n" + lines[i+1]
 		}
 	}
 
-	return p.Printf("%s", strings.Join(lines, ""))
+	return p.Printf("%s\n", strings.Join(lines, "\n"))
 }

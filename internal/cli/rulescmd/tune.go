@@ -61,7 +61,7 @@ func printTunes(p *ui.Printer, list rules.TuneList) error {
 		notes = append(notes, tune.Meaning)
 	}
 
-	if err := p.TableWithNotes(rows, notes); err != nil {
+	if err := printWithNotes(p, rows, notes); err != nil {
 		return err
 	}
 
@@ -76,7 +76,7 @@ func printTunes(p *ui.Printer, list rules.TuneList) error {
 		notes = append(notes, none.Reason)
 	}
 
-	return p.TableWithNotes(rows, notes)
+	return printWithNotes(p, rows, notes)
 }
 
 func newTuneGet(env *ui.Env) *cobra.Command {
@@ -143,3 +143,21 @@ func newTuneSet(env *ui.Env) *cobra.Command {
 
 // badTune makes an error about a parameter's name or value exit with status 2.
 func badTune(err error) error { return &exit.Error{Status: 2, Err: err} }
+
+// printWithNotes prints a table, and notes[i] as a paragraph below row i.
+func printWithNotes(p *ui.Printer, rows [][]ui.Cell, notes []string) error {
+	for i, line := range p.FormatTable(rows) {
+		if err := p.Printf("%s\n", line); err != nil {
+			return err
+		}
+
+		if notes[i] == "" {
+			continue
+		}
+		if err := p.Paragraph(ui.Faint, "      "+notes[i], ""); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
