@@ -12,7 +12,7 @@ import (
 func TestSplitPasted(t *testing.T) {
 	t.Parallel()
 
-	root := newRootCommandCommand(ui.SystemEnv())
+	root := newRootCommand(ui.SystemEnv())
 	for _, row := range []struct{ name, typed, want string }{ // _ is a non-breaking blank, | separates arguments
 		{"a whole line", "config_check_-f_a.conf_--json", "config|check|-f|a.conf|--json"},
 		{"a flag and its value", "config|check|--file_a.conf", "config|check|--file|a.conf"},

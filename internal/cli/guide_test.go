@@ -19,7 +19,7 @@ func TestGuideNamesRealCommands(t *testing.T) {
 	english, _ := filepath.Glob("../../docs/guide/*.md")
 	chinese, _ := filepath.Glob("../../docs/guide/zh/*.md")
 	mention := regexp.MustCompile("(?m)(?:^|`|# |-- )(?:bin/)?drover ([a-z][^`|&;#<>\"'\n]*)")
-	root := newRootCommandCommand(ui.SystemEnv())
+	root := newRootCommand(ui.SystemEnv())
 	root.InitDefaultCompletionCmd()
 
 	for _, page := range append(english, chinese...) {

@@ -37,7 +37,7 @@ func TestHelpFitsTerminal(t *testing.T) {
 		}
 	}
 
-	check(newRootCommandCommand(&ui.Env{Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{}}))
+	check(newRootCommand(&ui.Env{Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{}}))
 }
 
 func TestFirstScreen(t *testing.T) {
@@ -54,7 +54,7 @@ func TestFirstScreen(t *testing.T) {
 func TestHelpAll(t *testing.T) {
 	_, help, _ := runDrover("help", "all")
 	wanted := []string{"Try it on this machine:\n  demo ", "-h, --help", "-v, --version"}
-	for _, cmd := range cmdtree.Visible(newRootCommandCommand(ui.SystemEnv())) {
+	for _, cmd := range cmdtree.Visible(newRootCommand(ui.SystemEnv())) {
 		wanted = append(wanted, "\n  "+cmd.Name()+" ")
 	}
 

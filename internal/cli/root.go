@@ -9,7 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/version"
 )
 
-func newRootCommandCommand(env *ui.Env) *cobra.Command {
+// newRootCommand returns the whole tree of commands.
+func newRootCommand(env *ui.Env) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "drover",
 		Short:         "A Linux Virtual Server cluster in one program",
@@ -22,6 +23,7 @@ func newRootCommandCommand(env *ui.Env) *cobra.Command {
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
+
 	addCommands(root, env)
 	help.Install(root)
 	completion.Install(root)
@@ -34,7 +36,7 @@ func runLine(env *ui.Env, words []string) error {
 	if words == nil {
 		return nil
 	}
-	root := newRootCommandCommand(env)
+	root := newRootCommand(env)
 	root.SetArgs(words)
 	return root.Execute()
 }

@@ -34,8 +34,8 @@ func Main() int {
 	return Run(env, os.Args)
 }
 
-// Run runs a command line in env. It returns the exit status: 0 for success, 1 for an error, 2 for wrong usage, and
-// their own for ipvsadm and `status --nagios`.
+// Run runs a command line in env. args[0] is the program's name. Run returns the exit status: 0 for success, 1 for an
+// error, and 2 for wrong usage. Some commands, such as ipvsadm and `status --nagios`, have statuses of their own.
 func Run(env *ui.Env, args []string) int {
 	if status, ok := runByName(env, args); ok {
 		return status
@@ -45,30 +45,48 @@ func Run(env *ui.Env, args []string) int {
 		fmt.Fprintf(env.Stderr, "warning: %v\n", errTimeZone)
 	}
 
-	root := newRootCommandCommand(env)
+	root := newRootCommand(env)
 	args = splitPasted(root, args[1:])
-	if len(args) > 0 && args[0] != "ipvsadm" && args[0] != "lock" && !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // ipvsadm warns itself; lock passes its arguments on
+	if len(args) > 0 && warnsOfArguments(args[0]) {
 		input.WarnOfArguments(env.Stderr, "drover", args)
 	}
 
 	root.SetArgs(args)
-
 	cmd, err := root.ExecuteC()
-	if err == nil {
-		return 0
+	if err != nil {
+		return reportError(env, cmd, args, err)
 	}
 
+	return 0
+}
+
+// warnsOfArguments reports whether Run warns of pasted characters, such as curly quotes, in a command's arguments.
+func warnsOfArguments(command string) bool {
+	// ipvsadm prints its own warnings, and lock passes its arguments on to another program.
+	if command == "ipvsadm" || command == "lock" {
+		return false
+	}
+	return !strings.HasPrefix(command, cobra.ShellCompRequestCmd)
+}
+
+// reportError prints the error of a command, and returns the exit status.
+func reportError(env *ui.Env, cmd *cobra.Command, args []string, err error) int {
 	status := 1
 	if e, ok := errors.AsType[*exit.Error](err); ok {
 		status = e.Status
 		err = e.Err
 	}
-	if err != nil && cmd.CommandPath() == "drover status" && statuscmd.WantsNagios(args) {
-		return statuscmd.PrintNagiosUnknown(env.Stdout, withAdvice(cmd, err, os.Geteuid() == 0))
-	}
-	if err != nil {
-		fmt.Fprintf(env.Stderr, "drover: %s\n", input.ClipLines(withAdvice(cmd, err, os.Geteuid() == 0).Error()))
+	if err == nil {
+		return status
 	}
 
+	err = withAdvice(cmd, err, os.Geteuid() == 0)
+
+	// Nagios would take the statuses 1 and 2 for WARNING and CRITICAL.
+	if cmd.CommandPath() == "drover status" && statuscmd.WantsNagios(args) {
+		return statuscmd.PrintNagiosUnknown(env.Stdout, err)
+	}
+
+	fmt.Fprintf(env.Stderr, "drover: %s\n", input.ClipLines(err.Error()))
 	return status
 }

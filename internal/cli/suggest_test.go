@@ -30,7 +30,7 @@ func TestSuggestions(t *testing.T) {
 }
 
 func TestEverySubcommandIsSuggested(t *testing.T) {
-	for _, parent := range cmdtree.All(newRootCommandCommand(ui.SystemEnv()))[1:] {
+	for _, parent := range cmdtree.All(newRootCommand(ui.SystemEnv()))[1:] {
 		for _, cmd := range cmdtree.Visible(parent) {
 			err := parent.ValidateArgs([]string{cmd.Name() + "q"})
 			if err == nil || !strings.Contains(err.Error(), "did you mean "+cmd.Name()+"?") {

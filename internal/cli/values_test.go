@@ -30,7 +30,7 @@ func TestDurationOptions(t *testing.T) {
 		}
 	}
 
-	visit(newRootCommandCommand(ui.SystemEnv()))
+	visit(newRootCommand(ui.SystemEnv()))
 	if seen < 10 {
 		t.Errorf("found only %d options with a duration", seen)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+// Equal fails the test with a diff if got differs from want. what names the value in the message.
 func Equal(t *testing.T, what string, want, got any) {
 	t.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -16,6 +17,7 @@ func Equal(t *testing.T, what string, want, got any) {
 	}
 }
 
+// Contains fails the test for each of wants that text lacks.
 func Contains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
@@ -25,6 +27,7 @@ func Contains(t *testing.T, text string, wants ...string) {
 	}
 }
 
+// A BrokenPipe is a writer that always fails with io.ErrClosedPipe.
 type BrokenPipe struct{}
 
 func (BrokenPipe) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }

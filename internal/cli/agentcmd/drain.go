@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"os/signal"
 	"strings"
@@ -35,41 +36,14 @@ Exit status: 0 if the server is drained, 1 if it is not.`,
 		Example: "  drover agent drain && systemctl restart nginx; drover agent drain --cancel",
 		Args:    usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cancel {
-				if _, err := local.CallDrain(cmd.Context(), "DELETE"); err != nil {
-					return err
-				}
-				warnIfFailed(env, markAway(cmd.Context(), "DELETE"))
-				return ui.NewPrinter(env).Printf("This server no longer asks to be drained.\n")
-			}
-
-			if keepRoles {
+			switch {
+			case cancel:
+				return cancelDrain(cmd.Context(), env)
+			case keepRoles:
 				return drainInPlace(cmd.Context(), env)
+			default:
+				return handOverAndDrain(cmd.Context(), env)
 			}
-
-			move, stays := stepDown(cmd.Context())
-			if move.Changed {
-				_ = ui.NewPrinter(env).Printf("%s is the database's primary now.\n", move.To) // the drain matters more
-			}
-
-			reportHandOver(cmd.Context(), env)
-
-			s, err := local.CallDrain(cmd.Context(), "POST")
-			if s.Leaving {
-				warnIfFailed(env, markAway(cmd.Context(), "PUT"))
-			}
-
-			if err := cmp.Or(stays, err); err != nil {
-				return err
-			}
-
-			if err := s.Err(); err != nil && s.Leaving {
-				return fmt.Errorf("%w; the request stands until drover agent drain --cancel", err)
-			} else if err != nil {
-				return err
-			}
-
-			return ui.NewPrinter(env).Printf("This server is drained. To serve again: drover agent drain --cancel\n")
 		},
 	}
 
@@ -78,6 +52,45 @@ Exit status: 0 if the server is drained, 1 if it is not.`,
 	return cmd
 }
 
+func cancelDrain(ctx context.Context, env *ui.Env) error {
+	if _, err := local.CallDrain(ctx, http.MethodDelete); err != nil {
+		return err
+	}
+	warnIfFailed(env, markAway(ctx, http.MethodDelete))
+
+	return ui.NewPrinter(env).Printf("This server no longer asks to be drained.\n")
+}
+
+// handOverAndDrain moves the database's primary and the trees' origin to other servers, and then drains this server.
+func handOverAndDrain(ctx context.Context, env *ui.Env) error {
+	p := ui.NewPrinter(env)
+
+	// The server is drained even if the primary can't move, so stepDownErr is returned only after the drain.
+	move, stepDownErr := stepDown(ctx)
+	if move.Changed {
+		_ = p.Printf("%s is the database's primary now.\n", move.To) // the drain matters more
+	}
+	reportHandOver(ctx, env)
+
+	s, drainErr := local.CallDrain(ctx, http.MethodPost)
+	if s.Leaving {
+		warnIfFailed(env, markAway(ctx, http.MethodPut))
+	}
+	if err := cmp.Or(stepDownErr, drainErr); err != nil {
+		return err
+	}
+
+	if err := s.Err(); err != nil {
+		if s.Leaving {
+			return fmt.Errorf("%w; the request stands until drover agent drain --cancel", err)
+		}
+		return err
+	}
+
+	return p.Printf("This server is drained. To serve again: drover agent drain --cancel\n")
+}
+
+// drainInPlace drains this server, which stays the database's primary and the trees' origin.
 func drainInPlace(ctx context.Context, env *ui.Env) error {
 	client, err := local.Agent()
 	if err != nil {
@@ -117,8 +130,8 @@ func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 		case <-terms:
 			_, _ = stepDown(ctx) // the part logs the result
 			_, _ = handOverTrees(ctx)
-			_, _ = local.CallDrain(ctx, "POST") // the part logs the result; without a directors block it fails at once
-			_ = markAway(ctx, "PUT")
+			_, _ = local.CallDrain(ctx, http.MethodPost) // the part logs the result; without a directors block it fails at once
+			_ = markAway(ctx, http.MethodPut)
 			end()
 		case <-ctx.Done():
 		}

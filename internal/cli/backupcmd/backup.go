@@ -35,6 +35,7 @@ type backupFlags struct {
 	files *filesync.Status  // of the running agent
 }
 
+// Command returns `drover backup`.
 func Command(env *ui.Env) *cobra.Command {
 	f := &backupFlags{env: env}
 	cmd := &cobra.Command{

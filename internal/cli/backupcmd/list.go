@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/human"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/cli/usage"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 func newListCommand(f *backupFlags) *cobra.Command {
@@ -46,13 +47,12 @@ func drawBackupList(r *backupReport, all []*catalog.Backup) {
 		return
 	}
 
-	rows := [][]ui.Cell{ui.Header("id", "taken", "size", "state", "server")}
-	rows[0][2].Right = true
+	rows := [][]ui.Cell{ui.Header("id", "taken", "#size", "state", "server")}
 
 	var problems []string
 	for _, b := range all {
 		server, _, _ := strings.Cut(backupText(b.Server), ".")
-		row := []ui.Cell{{Text: b.ID}, {Text: backupTime(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, backupState(b), {Text: server}}
+		row := []ui.Cell{{Text: b.ID}, {Text: walltime.Format(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, backupState(b), {Text: server}}
 		if b.Unreadable != nil {
 			row[1] = ui.Cell{}
 			row[2] = ui.Cell{}

@@ -10,7 +10,6 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/human"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // A backupReport collects the output of a backup command.
@@ -67,8 +66,6 @@ func (r *backupReport) compared(c backup.Compared) {
 func backupTook(seconds float64) string {
 	return human.Elapsed(time.Duration(seconds * float64(time.Second)))
 }
-
-func backupTime(t time.Time) string { return walltime.Format(t) }
 
 // backupDay returns "today", the weekday if that is unambiguous, or the date.
 func backupDay(t, now time.Time) string {

@@ -106,7 +106,8 @@ func splitTableName(name string) (database, table string) {
 	return unquote(parts[1]), unquote(parts[2])
 }
 
-func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
+// completeBackupRequest checks the flags of a restore, and parses them into q. Its errors exit with status 2.
+func completeBackupRequest(q *backup.Request, to string, all bool) error {
 	if name := q.Table; name != "" && q.Database == "" {
 		q.Database, q.Table = splitTableName(name)
 		if q.Database == "" || q.Table == "" {
@@ -114,27 +115,46 @@ func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
 		}
 	}
 
-	switch some := q.Folder != "" || q.Database != "" || q.Databases; {
-	case q.Databases && q.Database != "":
-		return usage.Errorf("--mariadb does not go with --database or --table")
-	case q.Beside && ((q.Folder == "") == (q.Database == "") || q.Databases || q.Into != ""):
-		return usage.Errorf("--beside needs one of --folder, --database and --table, and no --into")
-	case all && some:
-		return usage.Errorf("--all does not go with --folder, --mariadb, --database or --table")
-	case !all && !some && q.Into == "":
-		return usage.Errorf("say what to restore: --all, --folder, --mariadb, --database or --table")
+	if err := checkSelection(q, all); err != nil {
+		return err
 	}
 
 	q.Folder = absolutePath(q.Folder)
 	q.Into = absolutePath(q.Into)
+
 	q.End = to == "end"
-	if to != "" && !q.End {
-		q.To, err = walltime.ParsePast(to, time.Now())
-		if errors.Is(err, walltime.ErrForm) {
-			return usage.Errorf("--to %v, or end", err)
-		} else if err != nil {
-			return usage.Errorf("--to %v", err)
-		}
+	if to == "" || q.End {
+		return nil
+	}
+
+	var err error
+	q.To, err = walltime.ParsePast(to, time.Now())
+	if errors.Is(err, walltime.ErrForm) {
+		return usage.Errorf("--to %v, or end", err)
+	}
+	if err != nil {
+		return usage.Errorf("--to %v", err)
+	}
+
+	return nil
+}
+
+// checkSelection refuses flags that contradict each other, or that don't say what to restore.
+func checkSelection(q *backup.Request, all bool) error {
+	hasFolder := q.Folder != ""
+	hasDatabase := q.Database != ""
+	selectsSome := hasFolder || hasDatabase || q.Databases
+	selectsOne := hasFolder != hasDatabase && !q.Databases
+
+	switch {
+	case q.Databases && hasDatabase:
+		return usage.Errorf("--mariadb does not go with --database or --table")
+	case q.Beside && (!selectsOne || q.Into != ""):
+		return usage.Errorf("--beside needs one of --folder, --database and --table, and no --into")
+	case all && selectsSome:
+		return usage.Errorf("--all does not go with --folder, --mariadb, --database or --table")
+	case !all && !selectsSome && q.Into == "":
+		return usage.Errorf("say what to restore: --all, --folder, --mariadb, --database or --table")
 	}
 
 	return nil
@@ -153,7 +173,7 @@ func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
 	}
 
 	for _, item := range result.Items {
-		r.line(ui.Green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time))
+		r.line(ui.Green, "%s %s, as of %s", item.Kind, item.Name, walltime.Format(item.Time))
 		if item.Aside != "" {
 			r.line(ui.Plain, "  the old one is kept in %s", item.Aside)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/human"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/cli/usage"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 func newStatusCommand(f *backupFlags) *cobra.Command {
@@ -60,7 +61,7 @@ func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
 	}
 
 	if !s.From.IsZero() {
-		field(ui.Plain, "restore --to", backupTime(s.From)+" to "+backupTime(s.Until))
+		field(ui.Plain, "restore --to", walltime.Format(s.From)+" to "+walltime.Format(s.Until))
 	}
 
 	switch {

@@ -55,7 +55,11 @@ func drawBackupVerified(r *backupReport, all []backup.Verified) {
 			continue
 		}
 
-		r.failed = r.failed || len(v.Lacks) > 0 && i == len(all)-1
+		isLast := i == len(all)-1
+		if isLast && len(v.Lacks) > 0 {
+			r.failed = true
+		}
+
 		if len(v.Lacks) > 0 {
 			r.line(ui.Yellow, "%s: INCOMPLETE; what it holds passed in %s", v.ID, backupTook(v.Seconds))
 		} else {

@@ -69,11 +69,12 @@ func leaveCluster(ctx context.Context, env *ui.Env, s *cluster.Session, force bo
 		err = client.Call(ctx, member.LeaveRoute, member.LeaveRequest{Force: force}, &result)
 	}
 	if force && errors.Is(err, local.ErrNoAgent) {
-		result.Listed, err = len(s.Roster().Machines) > 1, cluster.Wipe(s.Folder())
+		result.Listed = len(s.Roster().Machines) > 1
+		err = cluster.Wipe(s.Folder())
 	}
 	if err != nil {
 		if drained {
-			_, _ = local.CallDrain(context.WithoutCancel(ctx), "DELETE") // a restart of the agent ends the drain too
+			_, _ = local.CallDrain(context.WithoutCancel(ctx), http.MethodDelete) // a restart of the agent ends the drain too
 		}
 		return fmt.Errorf(anyway, err)
 	}
@@ -110,7 +111,7 @@ func drainToLeave(ctx context.Context, last bool) (asked bool, err error) {
 		return false, nil
 	}
 
-	s, err := local.CallDrain(ctx, "POST")
+	s, err := local.CallDrain(ctx, http.MethodPost)
 	if refusal, ok := errors.AsType[*control.Error](err); ok && refusal.Status == http.StatusConflict { // no director polls this agent
 		return false, nil
 	}

@@ -14,10 +14,17 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 )
 
+// restoreFlags holds the flags of `drover cluster restore`.
+type restoreFlags struct {
+	agent        clusterAgent
+	force        bool
+	passwordFile string
+}
+
+var errHasQuorum = errors.New("the cluster has a quorum: add --force to replace its state with the backup's")
+
 func newRestoreCommand(env *ui.Env) *cobra.Command {
-	var agent clusterAgent
-	var force bool
-	var passwordFile string
+	var f restoreFlags
 	cmd := &cobra.Command{
 		Use:   "restore [FILE]",
 		Short: "Rebuild the cluster from a backup",
@@ -28,44 +35,62 @@ every machine has their newest signed versions.
 On a new machine with a lost director's address, FILE is that director's export.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			folder := cluster.Folder(env.Getenv)
-			file, err := backupToRestore(folder, args)
-			if err != nil {
-				return err
-			}
-
-			notNeeded := errors.New("the cluster has a quorum: add --force to replace its state with the backup's")
-			if member.IsExport(file) {
-				if member.CheckOutside(folder) == nil {
-					if err := importDirector(ctx, env, &agent, file, passwordFile); err != nil {
-						return err
-					}
-					notNeeded = nil // the other voters have the state
-				}
-
-				file, err = member.Unpack(file, folder)
-				if errors.Is(err, member.ErrOutsideEtcd) && notNeeded == nil {
-					return nil
-				} else if err != nil {
-					return err
-				}
-				defer os.Remove(file) //nolint:errcheck // a leftover is replaced next time
-			} else if s, err := cluster.Open(folder); err == nil {
-				s.Close()
-			} else if errors.Is(err, cluster.ErrNotMember) {
-				return errors.New("a new machine needs a director's export: restore this file on a director")
-			}
-
-			return recoverCluster(ctx, env, member.RecoverRequest{Snapshot: file, Force: force}, notNeeded)
+			return f.restore(cmd.Context(), env, args)
 		},
 	}
 
-	cmd.Flags().BoolVar(&force, "force", false, "restore although the cluster has a quorum")
-	cmd.Flags().StringVar(&passwordFile, "password-file", "", "`FILE` with the password of an export")
-	agent.addFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&f.force, "force", false, "restore although the cluster has a quorum")
+	cmd.Flags().StringVar(&f.passwordFile, "password-file", "", "`FILE` with the password of an export")
+	f.agent.addFlags(cmd.Flags())
 
 	return cmd
+}
+
+func (f *restoreFlags) restore(ctx context.Context, env *ui.Env, args []string) error {
+	folder := cluster.Folder(env.Getenv)
+	file, err := backupToRestore(folder, args)
+	if err != nil {
+		return err
+	}
+
+	if member.IsExport(file) {
+		return f.restoreExport(ctx, env, folder, file)
+	}
+
+	s, err := cluster.Open(folder)
+	if errors.Is(err, cluster.ErrNotMember) {
+		return errors.New("a new machine needs a director's export: restore this file on a director")
+	}
+	if err == nil {
+		s.Close()
+	}
+
+	return recoverCluster(ctx, env, member.RecoverRequest{Snapshot: file, Force: f.force}, errHasQuorum)
+}
+
+// restoreExport restores a director's export. A machine that is in no cluster first takes that director's place.
+func (f *restoreFlags) restoreExport(ctx context.Context, env *ui.Env, folder, export string) error {
+	notNeeded := errHasQuorum
+	isNewMachine := member.CheckOutside(folder) == nil
+	if isNewMachine {
+		if err := importDirector(ctx, env, &f.agent, export, f.passwordFile); err != nil {
+			return err
+		}
+
+		// If the cluster has a quorum, the other voters have the state, and the import was all that was needed.
+		notNeeded = nil
+	}
+
+	snapshot, err := member.Unpack(export, folder)
+	if isNewMachine && errors.Is(err, member.ErrOutsideEtcd) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer os.Remove(snapshot) //nolint:errcheck // a leftover is replaced next time
+
+	return recoverCluster(ctx, env, member.RecoverRequest{Snapshot: snapshot, Force: f.force}, notNeeded)
 }
 
 // backupToRestore returns the absolute path of the backup that the arguments name, or of the newest.

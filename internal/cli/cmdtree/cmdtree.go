@@ -3,6 +3,7 @@ package cmdtree
 
 import "github.com/spf13/cobra"
 
+// Child returns the subcommand of cmd that has this name or alias, or nil.
 func Child(cmd *cobra.Command, name string) *cobra.Command {
 	for _, sub := range cmd.Commands() {
 		if sub.Name() == name || sub.HasAlias(name) {

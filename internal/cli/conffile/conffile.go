@@ -8,12 +8,14 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/usage"
 )
 
-// Director is keepalived's default path.
+// Director is the default path of a director's configuration, as in keepalived.
+// Director is the default path of a director's configuration, as in keepalived.
 const Director = "/etc/keepalived/keepalived.conf"
 
 // Agent is the path of a real server's configuration.
 const Agent = "/etc/drover/drover.conf"
 
+// AddFlags adds --file and --config-id, for a command that reads a keepalived.conf.
 func AddFlags(cmd *cobra.Command, file, id *string) {
 	cmd.Flags().StringVarP(file, "file", "f", Director, "configuration file")
 	cmd.Flags().StringVarP(id, "config-id", "i", "", "also read the lines that begin with @ID")

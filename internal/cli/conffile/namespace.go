@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
+// ErrNamespace is wrapped by each error of EnterNamespace.
 var ErrNamespace = errors.New("can't enter the network namespace")
 
 // EnterNamespace implements net_namespace: it starts this command again in the named network

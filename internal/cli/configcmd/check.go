@@ -64,6 +64,8 @@ in FAULT.`,
 	return ui.WithJSONFlag(cmd, &o.asJSON)
 }
 
+// Check checks a keepalived.conf and prints the findings, for `drover config check` and `drover director -t`. Its
+// error carries the exit status.
 func Check(ctx context.Context, env *ui.Env, o *CheckOptions) error {
 	c, findings, err := parts.Load(o.File, config.Options{
 		ID:           o.ID,

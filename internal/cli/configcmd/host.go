@@ -23,13 +23,16 @@ type CheckOptions struct {
 	DataPath             active.Kind
 }
 
+// HostUsage is the help of the flag --host.
 const HostUsage = "run the scripts and health checks too, and fail"
 
 // harmStatuses are the exit statuses of --host. The packages' script depends on them.
 var harmStatuses = map[plan.Harm]int{plan.Loses: 7, plan.Flawed: 8}
 
-// foretell holds a configuration against this machine, and against its running director. It returns
-// nil if a signal interrupts it.
+// foretell predicts what a director would do with a configuration on this machine. It returns nil if a signal
+// interrupts it.
+// foretell predicts what a director would do with a configuration on this machine. It returns nil if a signal
+// interrupts it.
 func foretell(ctx context.Context, env *ui.Env, whole *config.Config, o *CheckOptions) *plan.Restart {
 	c := *whole
 	configfile.Restrict(&c, o.VRRPOnly, o.CheckOnly)

@@ -67,10 +67,7 @@ func newSharedConfigCommand(env *ui.Env, route string, cmd *cobra.Command) *cobr
 			err = drawSharedConfig(ui.NewPrinter(env), &s)
 		}
 
-		differs := func(d configfile.DirectorState) bool { return d.State != "in_force" && d.State != "own" }
-		if err == nil &&
-			reads &&
-			(s.Shared && s.NoQuorum || s.Error != "" || slices.ContainsFunc(s.Directors, differs)) {
+		if err == nil && reads && !allInForce(&s) {
 			return &exit.Error{Status: 2}
 		}
 
@@ -82,6 +79,17 @@ func newSharedConfigCommand(env *ui.Env, route string, cmd *cobra.Command) *cobr
 	}
 
 	return ui.WithJSONFlag(cmd, &asJSON)
+}
+
+// allInForce reports whether each director is known to run the shared configuration, or to keep its own file.
+func allInForce(s *sharedconfig.SharedConfig) bool {
+	isStale := s.Shared && s.NoQuorum
+	if isStale || s.Error != "" {
+		return false
+	}
+
+	differs := func(d configfile.DirectorState) bool { return d.State != "in_force" && d.State != "own" }
+	return !slices.ContainsFunc(s.Directors, differs)
 }
 
 func newShareCommand(env *ui.Env) *cobra.Command {

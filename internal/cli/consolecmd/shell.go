@@ -41,6 +41,7 @@ once. After an hour, this command prints a new one.`,
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
+// PrintSetup prints a console's set-up token, and the fingerprint of its certificate.
 func PrintSetup(w io.Writer, token, fingerprint string) error {
 	if token == "" {
 		token = "already used: log in with your password"

@@ -31,16 +31,16 @@ func Open(env *ui.Env, f Options) (logger *slog.Logger, closeLog func()) {
 	signal.Notify(make(chan os.Signal, 1), unix.SIGPIPE, unix.SIGHUP)
 
 	stderr := env.Stderr
-	file, isFile := stderr.(*os.File)
-	format := logFormat(env, f, isFile && ui.IsTerminal(int(file.Fd())))
+	format := logFormat(env, f, ui.IsTerminal(stderr))
 	queue := logging.NewQueue(stderr, func(lines int) {
 		logger.Warn("some log lines were lost: the log's reader was gone or too slow", "lines", lines)
 	})
 	logger = slog.New(format(queue))
 	env.Stderr = queue
+	file, isFile := stderr.(*os.File)
 	if isFile && logging.IsJournal(file, env.Getenv("JOURNAL_STREAM")) {
 		logger = slog.New(logging.NewJournalHandler(queue, format))
-		stderr = &logging.JournalWriter{Out: stderr, Level: slog.LevelError} // for the error that main prints
+		stderr = &logging.JournalWriter{Out: stderr, Level: slog.LevelError} // for the error that cli.Run prints
 	}
 	return logger, func() {
 		env.Stderr = stderr

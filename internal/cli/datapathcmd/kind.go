@@ -16,6 +16,7 @@ import (
 // A KindFlag is --data-path. It implements pflag.Value.
 type KindFlag struct{ active.Kind }
 
+// AddTo adds --data-path to flags.
 func (f *KindFlag) AddTo(flags *pflag.FlagSet) {
 	flags.Var(f, "data-path", "what forwards the packets: auto, bpf or ip_vs")
 }

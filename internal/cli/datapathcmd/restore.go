@@ -50,7 +50,8 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 			if err != nil {
 				return operation.WithExitStatus(err)
 			}
-			if saved.Empty() && !boot && (saved.Boot.RealServer == nil || saved.Boot.ForDirector()) {
+			onlyRealServer := saved.Boot.RealServer != nil && !saved.Boot.ForDirector()
+			if saved.Empty() && !boot && !onlyRealServer {
 				return operation.WithExitStatus(rules.ErrNoRules)
 			}
 			if saved.Boot.Any() {

@@ -24,7 +24,8 @@ func printStatus(p *ui.Printer, s *datapath.Status) error {
 		{"Packets", foldOnTerminal(p, counterRows(s.Counters))},
 	}
 
-	if err := errors.Join(printDatapathVerdict(p, s), p.Table(ui.FoldLastCells(append(summaryRows(s), noteRows(s)...)))); err != nil {
+	summary := ui.FoldLastCells(append(summaryRows(s), noteRows(s)...))
+	if err := errors.Join(printDatapathVerdict(p, s), p.Table(summary)); err != nil {
 		return err
 	}
 

@@ -2,7 +2,6 @@ package datapathcmd
 
 import (
 	"errors"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -35,8 +34,7 @@ counter even at zero. Use --all=false for the short form there.`,
 			warnOfCardNotes(env)
 
 			if !cmd.Flags().Changed("all") {
-				file, ok := env.Stdout.(*os.File)
-				all = !ok || !ui.IsTerminal(int(file.Fd()))
+				all = !ui.IsTerminal(env.Stdout)
 			}
 			switch {
 			case asJSON:
@@ -72,21 +70,32 @@ func printDatapathVerdict(p *ui.Printer, s *datapath.Status) error {
 
 // printShortStatus prints the data path's health, its interfaces and totals, and the packet counters that are not zero.
 func printShortStatus(p *ui.Printer, s *datapath.Status) error {
-	sums := map[string]uint64{}
+	var dropped uint64
+	var nonzero []datapath.Counter
 	for _, c := range s.Counters {
-		sums[c.Verdict] += c.Value
+		if c.Verdict == "drop" {
+			dropped += c.Value
+		}
+		if c.Value != 0 {
+			nonzero = append(nonzero, c)
+		}
 	}
 
-	err := errors.Join(printDatapathVerdict(p, s), p.Table(ui.FoldLastCells(slices.Concat(hookRows(s.Interfaces), [][]ui.Cell{
-		connectionsRow(s),
-		{{Text: "packets"}, {Text: human.Number(datapath.Forwarded(s.Counters)) + " forwarded, " + human.Number(sums["drop"]) + " dropped"}},
-	}, noteRows(s)))))
+	packets := human.Number(datapath.Forwarded(s.Counters)) + " forwarded, " + human.Number(dropped) + " dropped"
+	totals := [][]ui.Cell{connectionsRow(s), {{Text: "packets"}, {Text: packets}}}
+	summary := slices.Concat(hookRows(s.Interfaces), totals, noteRows(s))
 
-	counted := slices.DeleteFunc(slices.Clone(s.Counters), func(c datapath.Counter) bool { return c.Value == 0 })
-	if len(counted) > 0 {
-		err = errors.Join(err, p.Printf("\n%s\n", p.Styled(ui.Bold, "Packets")), p.Table(ui.FoldLastCells(counterRows(counted))))
+	err := printDatapathVerdict(p, s)
+	err = errors.Join(err, p.Table(ui.FoldLastCells(summary)))
+
+	if len(nonzero) > 0 {
+		err = errors.Join(err, p.Printf("\n%s\n", p.Styled(ui.Bold, "Packets")))
+		err = errors.Join(err, p.Table(ui.FoldLastCells(counterRows(nonzero))))
 	}
 
-	err = errors.Join(err, printRefusals(p, s.Refusals), view.PrintRemedies(p, s.Interfaces))
-	return errors.Join(err, p.Printf("\n%s\n", p.Styled(ui.Faint, "--all also shows programs, maps, and counters at zero.")))
+	err = errors.Join(err, printRefusals(p, s.Refusals))
+	err = errors.Join(err, view.PrintRemedies(p, s.Interfaces))
+
+	hint := p.Styled(ui.Faint, "--all also shows programs, maps, and counters at zero.")
+	return errors.Join(err, p.Printf("\n%s\n", hint))
 }

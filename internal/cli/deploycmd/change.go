@@ -57,6 +57,7 @@ func (f *deployChange) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only check, and show the plan")
 }
 
+// execute logs in to the machines and runs the change. With --json it prints a report, also after an error.
 func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPreparer) error {
 	report := deployReport{
 		Outcome:  "stopped",
@@ -67,10 +68,10 @@ func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPr
 	}
 
 	s, err := f.readSite()
-	ask := newDialogue(env)
+	user := newDialogue(env)
 	if err == nil {
-		err = f.connect(cmd, ask, func(ctx context.Context, d *host.Dialer) error {
-			return f.run(ctx, ask, s, &report, func(o deploy.Options) (*deploy.Run, error) {
+		err = f.connect(cmd, user, func(ctx context.Context, d *host.Dialer) error {
+			return f.run(ctx, user, s, &report, func(o deploy.Options) (*deploy.Run, error) {
 				return prepare(ctx, d, s, o)
 			})
 		})
@@ -86,42 +87,54 @@ func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPr
 	return cmp.Or(ui.WriteJSON(env.Stdout, report), err)
 }
 
-func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, report *deployReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
-	env := *ask.env
+// run checks the machines, shows the plan, and applies it if the user agrees. It records each step in report.
+func (f *deployChange) run(ctx context.Context, user *dialogue, s site.Site, report *deployReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
+	env := *user.env
 	began := time.Now()
-	if f.json || f.print { // stdout is for the result
+	planOnly := f.dryRun || f.print
+
+	// With these flags, stdout is for the result alone.
+	if f.json || f.print {
 		env.Stdout = env.Stderr
 	}
 	p := ui.NewPrinter(&env)
 	progress := newDeployProgress(p)
+
 	_ = p.Printf("Checking %s.\n", human.Count(len(s.Machines), "machine"))
 	r, err := prepare(deploy.Options{
 		Program:  runningProgram(),
 		Untested: f.untested,
-		ReadOnly: f.dryRun || f.print,
+		ReadOnly: planOnly,
 		Waiting:  func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
 		Report: func(e plan.Event) {
 			progress.show(e)
 			if e.Outcome != plan.Started {
-				report.Tasks = append(report.Tasks, deployTask{e.Phase, e.Machine, e.Title, e.Outcome, e.Took.Round(time.Millisecond).Seconds(), e.Output})
+				report.addTask(e)
 			}
 		},
 	})
 	defer r.Close() //nolint:staticcheck // there is a Run even with an error
+
 	report.Machines = deployMachines(r.Site, r.Facts)
 	report.Findings = append(report.Findings, r.Findings...)
 	printDeployFindings(p, r.Findings)
 	if err != nil {
 		return err
 	}
-	if err := f.showPlan(p, ask.env, r, report); err != nil || f.dryRun || f.print {
+
+	if err := f.showPlan(p, user.env, r, report); err != nil {
 		return err
 	}
-	if len(report.Plan) > 0 && !f.yes && (ask.terminal != nil || f.destroys) {
-		if err := f.confirm(ctx, ask, s); err != nil {
+	if planOnly {
+		return nil
+	}
+
+	needsAnswer := !f.yes && (user.terminal != nil || f.destroys)
+	if len(report.Plan) > 0 && needsAnswer {
+		if err := f.confirm(ctx, user, s); err != nil {
 			return err
 		}
-		began = time.Now()
+		began = time.Now() // the wait for the answer does not count
 	}
 
 	stop := progress.start()
@@ -130,16 +143,20 @@ func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, repo
 	if err != nil {
 		return report.fail(r, err)
 	}
+
 	report.Outcome = "changed"
 	report.Summary = r.Summary
 	report.Addresses = r.Closing
+
 	done := cmp.Or(r.Summary, "The site is up")
 	summary := fmt.Sprintf("%s, after %s.", done, human.Elapsed(time.Since(began)))
 	if progress.changed == 0 {
 		report.Outcome = "unchanged"
 		summary = done + ". Nothing was changed."
 	}
-	return p.Printf("\n%s\n", strings.Join(append([]string{p.Styled(ui.Bold, summary)}, r.Closing...), "\n"))
+
+	lines := append([]string{p.Styled(ui.Bold, summary)}, r.Closing...)
+	return p.Printf("\n%s\n", strings.Join(lines, "\n"))
 }
 
 func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, report *deployReport) (err error) {
@@ -171,8 +188,8 @@ func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, repor
 	return err
 }
 
-func (f *deployChange) confirm(ctx context.Context, ask *dialogue, s site.Site) error {
-	if ask.terminal == nil {
+func (f *deployChange) confirm(ctx context.Context, user *dialogue, s site.Site) error {
+	if user.terminal == nil {
 		return errors.New("nothing was changed: without a terminal, pass --yes")
 	}
 
@@ -183,7 +200,7 @@ func (f *deployChange) confirm(ctx context.Context, ask *dialogue, s site.Site) 
 		answers = []string{s.VIP.String()}
 	}
 
-	answer, err := ask.line(ctx, prompt)
+	answer, err := user.line(ctx, prompt)
 	if !slices.Contains(answers, strings.ToLower(answer)) {
 		return cmp.Or(err, fmt.Errorf("nothing was changed: answer %s, or pass --yes", answers[0]))
 	}
@@ -191,7 +208,19 @@ func (f *deployChange) confirm(ctx context.Context, ask *dialogue, s site.Site) 
 	return nil
 }
 
-// fail notes a failed run, and returns its error with what to do next.
+// addTask records a task that has ended.
+func (report *deployReport) addTask(e plan.Event) {
+	report.Tasks = append(report.Tasks, deployTask{
+		Phase:   e.Phase,
+		Machine: e.Machine,
+		Title:   e.Title,
+		Outcome: e.Outcome,
+		Seconds: e.Took.Round(time.Millisecond).Seconds(),
+		Output:  e.Output,
+	})
+}
+
+// fail records a failed run, and returns its error with what to do next.
 func (report *deployReport) fail(r *deploy.Run, err error) error {
 	undo, tried := errors.AsType[*plan.UndoError](err)
 	report.Outcome = "failed"

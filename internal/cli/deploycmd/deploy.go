@@ -27,6 +27,7 @@ type deployFlags struct {
 	json                          bool
 }
 
+// Command returns `drover deploy`.
 func Command(env *ui.Env) *cobra.Command {
 	var f deployFlags
 	cmd := &cobra.Command{
@@ -77,11 +78,11 @@ func (f *deployFlags) visit(cmd *cobra.Command, env *ui.Env, use func(context.Co
 }
 
 // connect calls use with a dialer, and a context that a signal ends.
-func (f *deployFlags) connect(cmd *cobra.Command, ask *dialogue, use func(context.Context, *host.Dialer) error) error {
+func (f *deployFlags) connect(cmd *cobra.Command, user *dialogue, use func(context.Context, *host.Dialer) error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 
-	d := &host.Dialer{ConfigFile: f.sshConfig, Interactive: ask.terminal != nil}
+	d := &host.Dialer{ConfigFile: f.sshConfig, Interactive: user.terminal != nil}
 	if f.passwordFile != "" {
 		password, err := input.ReadPassword(f.passwordFile)
 		if err != nil {
@@ -90,7 +91,7 @@ func (f *deployFlags) connect(cmd *cobra.Command, ask *dialogue, use func(contex
 		d.Password = func(string) (string, error) { return password, nil }
 	} else if d.Interactive {
 		d.Password = func(destination string) (string, error) {
-			return ask.password(ctx, "Password for sudo on "+destination+": ")
+			return user.password(ctx, "Password for sudo on "+destination+": ")
 		}
 	}
 	defer d.Close()

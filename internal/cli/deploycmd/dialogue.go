@@ -27,7 +27,7 @@ type dialogue struct {
 
 func newDialogue(env *ui.Env) *dialogue {
 	d := &dialogue{env: env, lines: bufio.NewReader(io.LimitReader(env.Stdin, input.MaxLine))}
-	if file, ok := env.Stdin.(*os.File); ok && ui.IsTerminal(int(file.Fd())) {
+	if file, ok := env.Stdin.(*os.File); ok && ui.IsTerminal(file) {
 		d.terminal = file
 	}
 	return d

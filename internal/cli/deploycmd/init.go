@@ -68,9 +68,9 @@ or with --yes, it takes the answers that it would suggest.`,
 				return cmp.Or(err, fmt.Errorf("%s exists: edit it, or choose another with --file", f.file))
 			}
 
-			ask := newDialogue(env)
-			return f.connect(cmd, ask, func(ctx context.Context, d *host.Dialer) error {
-				r.Ask = func(q deploy.Question) error { return ask.answer(ctx, q, yes) }
+			user := newDialogue(env)
+			return f.connect(cmd, user, func(ctx context.Context, d *host.Dialer) error {
+				r.Ask = func(q deploy.Question) error { return user.answer(ctx, q, yes) }
 				return initSite(ctx, env, f, d, r)
 			})
 		},

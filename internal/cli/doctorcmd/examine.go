@@ -18,7 +18,9 @@ import (
 )
 
 const (
-	Timeout         = examine.Timeout + 500*time.Millisecond
+	// Timeout bounds the examination of a machine.
+	Timeout = examine.Timeout + 500*time.Millisecond
+
 	snapshotTimeout = 3 * time.Second
 )
 

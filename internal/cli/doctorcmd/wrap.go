@@ -50,7 +50,8 @@ func wrapMixed(text string, width int) (lines []string) {
 		}
 
 		splittable := rules[begin] == inProse && !strings.Contains(word, `"`)
-		for line += word; splittable && ui.Width(strings.TrimRight(line, " ")) > width; {
+		line += word
+		for splittable && ui.Width(strings.TrimRight(line, " ")) > width {
 			head := firstColumns(line, width)
 			lines = append(lines, head)
 			line = line[len(head):]
@@ -98,27 +99,35 @@ func wrapRules(text string, width int) []wrapRule {
 	return rules
 }
 
-// unbreakables splits a text where a line may end: after a blank, and around a Chinese character, but not before a
-// closing mark or after an opening one.
+// unbreakables splits a text at each place where a line may end.
 func unbreakables(text string, rules []wrapRule) (words []string) {
 	begin := 0
 	previous := ' '
 	for i, c := range text {
-		wide := rules[i] == inProse && (ui.Width(string(c)) > 1 || ui.Width(string(previous)) > 1)
-		if i > begin &&
-			rules[i] != unbroken &&
-			c != ' ' &&
-			(previous == ' ' || wide) &&
-			!strings.ContainsRune("，。；：、）？！,.;:)", c) &&
-			previous != '（' {
+		if i > begin && mayBreak(previous, c, rules[i]) {
 			words = append(words, text[begin:i])
 			begin = i
 		}
-
 		previous = c
 	}
 
 	return append(words, text[begin:])
+}
+
+// mayBreak reports whether a line may end between two characters: after a blank, and around a Chinese character, but not
+// before a closing mark or after an opening mark.
+func mayBreak(previous, next rune, rule wrapRule) bool {
+	const closingMarks = "，。；：、）？！,.;:)"
+
+	if rule == unbroken || next == ' ' {
+		return false
+	}
+	if previous == '（' || strings.ContainsRune(closingMarks, next) {
+		return false
+	}
+
+	besideChinese := ui.Width(string(previous)) > 1 || ui.Width(string(next)) > 1
+	return previous == ' ' || (rule == inProse && besideChinese)
 }
 
 // firstColumns returns the longest start of a text that fits in width columns.

@@ -3,7 +3,8 @@ package exit
 
 import "fmt"
 
-// An Error makes the program exit with the given status. err, if not nil, has not been printed yet.
+// An Error makes the program exit with Status. The program first prints Err, unless Err is nil.
+// An Error makes the program exit with Status. The program first prints Err, unless Err is nil.
 type Error struct {
 	Status int
 	Err    error

@@ -29,6 +29,7 @@ func drawNeighbours(p *ui.Printer, s *status.Snapshot) error {
 	return p.Table(NeighbourRows(s.At, s.BFD))
 }
 
+// NeighbourRows returns the table of BFD sessions.
 func NeighbourRows(now time.Time, neighbours []status.NeighbourStatus) [][]ui.Cell {
 	rows := [][]ui.Cell{ui.Header("BFD", "NEIGHBOUR", "STATE", "FOR", "SENDS EACH", "DETECTS IN", "LAST FALL", "")}
 	for i := range neighbours {

@@ -51,7 +51,7 @@ func localRows(all []status.BGPLocal) [][]ui.Cell {
 	for len(all) > 0 {
 		first := all[0]
 		n := 1
-		for n < len(all) && all[n].Address == all[n-1].Address.Next() && all[n].Announced == first.Announced && all[n].Reason == first.Reason {
+		for n < len(all) && sharesRow(all[n-1], all[n]) {
 			n++
 		}
 
@@ -70,4 +70,9 @@ func localRows(all []status.BGPLocal) [][]ui.Cell {
 	}
 
 	return rows
+}
+
+// sharesRow reports whether b has the address after a's, and the same state.
+func sharesRow(a, b status.BGPLocal) bool {
+	return b.Address == a.Address.Next() && b.Announced == a.Announced && b.Reason == a.Reason
 }

@@ -10,11 +10,18 @@ import (
 
 // withSnapshot is ui.WithResult for the director's status. --json prints only what part returns.
 func withSnapshot(env *ui.Env, cmd *cobra.Command, part func(*status.Snapshot) any, draw func(*ui.Printer, *status.Snapshot) error) *cobra.Command {
-	var s *status.Snapshot
-	return ui.WithResult(env, cmd, func([]string) (_ any, err error) {
-		if s, err = local.DirectorStatus(cmd.Context()); err != nil {
-			return nil, err
+	var asJSON bool
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		s, err := local.DirectorStatus(cmd.Context())
+		if err != nil {
+			return err
 		}
-		return part(s), nil
-	}, func(p *ui.Printer, _ any) error { return draw(p, s) })
+
+		if asJSON {
+			return ui.WriteJSON(env.Stdout, part(s))
+		}
+		return draw(ui.NewPrinter(env), s)
+	}
+
+	return ui.WithJSONFlag(cmd, &asJSON)
 }

@@ -69,6 +69,7 @@ func drawRouters(p *ui.Printer, s *status.Snapshot) error {
 	return p.Printf("  %s\n", p.Styled(ui.Yellow, "no connection sync: open connections break when another director takes over"))
 }
 
+// RouterRows returns the table of virtual routers.
 func RouterRows(s *status.Snapshot) [][]ui.Cell {
 	rows := [][]ui.Cell{ui.Header("INSTANCE", "STATE", "FOR", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "")}
 	for i := range s.VRRP {

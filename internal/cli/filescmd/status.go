@@ -64,11 +64,7 @@ func (p filesPage) tree(self string, t filesync.TreeStatus) {
 		facts += ", release " + t.Release.String()
 	}
 
-	rows := [][]ui.Cell{ui.Header("server", "state", "behind", "queue", "sent")}
-	for i := range rows[0][2:] {
-		rows[0][2+i].Right = true
-	}
-
+	rows := [][]ui.Cell{ui.Header("server", "state", "#behind", "#queue", "#sent")}
 	for _, s := range t.Servers {
 		rows = append(rows, []ui.Cell{
 			{Text: s.Name},

@@ -21,6 +21,7 @@ func Duration(d time.Duration) string {
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 
+// Ago formats the age of an event, as in "3m ago". The zero time stands for the daemon's start, and becomes "start".
 func Ago(now, t time.Time) string {
 	if t.IsZero() {
 		return "start"

@@ -14,15 +14,17 @@ func Bytes(n uint64) string {
 		return strconv.FormatUint(n, 10) + " B"
 	}
 
+	units := []string{"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
 	value := float64(n) / 1024
-	unit := 0
-	for value >= 1023.95 && unit < len("KMGTPE")-1 {
-		value = value / 1024
-		unit = unit + 1
+
+	// From 1023.95 on, a value would be rounded to 1024.0.
+	for value >= 1023.95 && len(units) > 1 {
+		value /= 1024
+		units = units[1:]
 	}
 
-	text := strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0")
-	return text + " " + "KMGTPE"[unit:unit+1] + "iB"
+	digits := strconv.FormatFloat(value, 'f', 1, 64)
+	return strings.TrimSuffix(digits, ".0") + " " + units[0]
 }
 
 // Number formats a number with thousands separators: "1,048,576".

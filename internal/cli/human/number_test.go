@@ -10,14 +10,14 @@ func TestNumbersForPeople(t *testing.T) {
 
 	for n, want := range sizes {
 		if got := Bytes(n); got != want {
-			t.Errorf("bytesText(%d) = %q, want %q", n, got, want)
+			t.Errorf("Bytes(%d) = %q, want %q", n, got, want)
 		}
 	}
 
 	counts := map[uint64]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", 1<<64 - 1: "18,446,744,073,709,551,615"}
 	for n, want := range counts {
 		if got := Number(n); got != want {
-			t.Errorf("countText(%d) = %q, want %q", n, got, want)
+			t.Errorf("Number(%d) = %q, want %q", n, got, want)
 		}
 	}
 }

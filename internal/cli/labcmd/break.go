@@ -58,6 +58,7 @@ mend" undoes it. Without an argument, list the mistakes and the labs they need.`
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
+// MistakeNames returns the mistakes that `drover lab break` can make.
 func MistakeNames() (names []string) {
 	for _, m := range mistake.All() {
 		names = append(names, m.Name)

@@ -18,18 +18,16 @@ import (
 // event replaces it.
 type demoScreen struct {
 	*ui.Printer
-	terminal bool
-	waiting  bool  // the last line is a waiting line
-	failed   error // the first write that failed
-	scenes   int
-	checks   int    // in this scene
-	node     string // of the last command
+	canRedraw bool
+	waiting   bool  // the last line is a waiting line
+	failed    error // the first write that failed
+	scenes    int
+	checks    int    // in this scene
+	node      string // of the last command
 }
 
 func newDemoScreen(env *ui.Env) *demoScreen {
-	file, ok := env.Stdout.(*os.File)
-	terminal := ok && env.Getenv("TERM") != "dumb" && ui.IsTerminal(int(file.Fd()))
-	return &demoScreen{Printer: ui.NewPrinter(env), terminal: terminal}
+	return &demoScreen{Printer: ui.NewPrinter(env), canRedraw: env.CanRedraw(env.Stdout)}
 }
 
 func (s *demoScreen) show(event demo.Event) {
@@ -72,7 +70,7 @@ func (s *demoScreen) write(format string, args ...any) {
 func (s *demoScreen) rows(rows [][]ui.Cell) { s.failed = cmp.Or(s.failed, s.Table(rows)) }
 
 func (s *demoScreen) wait(w demo.Waiting) {
-	if !s.terminal {
+	if !s.canRedraw {
 		return
 	}
 

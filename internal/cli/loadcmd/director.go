@@ -47,7 +47,10 @@ func (f *loadDirectorFlags) finish() error {
 	case console && f.tokenFile == "":
 		return errors.New("--director needs --token-file: create a token in the console")
 	case console:
-		u.RawQuery, u.ForceQuery, u.Fragment = "", false, "" // as copied from a browser
+		// The URL may have been copied from a browser.
+		u.RawQuery = ""
+		u.ForceQuery = false
+		u.Fragment = ""
 		return f.useConsole(u.String())
 	case f.where != "" && (!strings.Contains(f.where, "/") || strings.Contains(f.where, "://")):
 		return errors.New(`--director: expected https://HOST:PORT, or the path from "drover api socket"`)

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
+// ErrNoAgent is the error of Agent's client if no agent is running.
 var ErrNoAgent = errors.New("no agent is running in this network namespace: start one with drover agent")
 
 // AgentStateFolder is the StateDirectory of drover-agent.service.
@@ -35,10 +36,14 @@ func Agent() (*control.Client, error) {
 	return control.NewClient(socket, ErrNoAgent), nil
 }
 
-func CallDrain(ctx context.Context, method string) (s report.DrainStatus, err error) {
+// CallDrain makes the agent drain this server (POST), or end the drain (DELETE).
+func CallDrain(ctx context.Context, method string) (report.DrainStatus, error) {
 	client, err := Agent()
-	if err == nil {
-		err = client.Call(ctx, method+" /v1/drain", control.None{}, &s)
+	if err != nil {
+		return report.DrainStatus{}, err
 	}
+
+	var s report.DrainStatus
+	err = client.Call(ctx, method+" /v1/drain", control.None{}, &s)
 	return s, err
 }

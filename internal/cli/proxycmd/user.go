@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
+// Helper is the process that keeps root for a proxy that has given it up. The program must pass it to privsep.Main.
 var Helper = proxy.NewHelper(loadProxy)
 
 // proxyUser reads --user for a proxy that the user with this ID starts.

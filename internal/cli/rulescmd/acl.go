@@ -56,7 +56,12 @@ input.`,
 		Example: "  drover acl add deny 203.0.113.0/24 --reason scanner --expires 24h\n" +
 			"  drover acl add allow 203.0.113.7 --service tcp/192.0.2.10:80",
 		Args: func(_ *cobra.Command, args []string) error {
-			if want := map[bool]int{false: 2, true: 0}[file != ""]; len(args) != want {
+			want := 2
+			if file != "" {
+				want = 0
+			}
+
+			if len(args) != want {
 				return usage.Errorf("acl add: expected allow or deny and a source, or only --file")
 			}
 			return nil

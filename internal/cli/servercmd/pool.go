@@ -67,11 +67,12 @@ func (s *pooledServer) load(ctx context.Context) (l serverLoad, err error) {
 
 		found, others := false, false
 		for _, pool := range current.Pools {
+			if pool.Name != s.pool {
+				continue
+			}
+
 			for _, server := range pool.Servers {
-				host, _, _ := net.SplitHostPort(server.Host)
-				if pool.Name != s.pool {
-					break
-				} else if !slices.Contains([]string{server.Name, server.Host, host, server.Address.Addr().String()}, s.server) {
+				if !s.matches(&server) {
 					others = others || server.Serves()
 					continue
 				}
@@ -92,6 +93,13 @@ func (s *pooledServer) load(ctx context.Context) (l serverLoad, err error) {
 	}
 
 	return l, nil
+}
+
+// matches reports whether the user has named this server of the pool, by name, host or address.
+func (s *pooledServer) matches(server *upstream.ServerStatus) bool {
+	host, _, _ := net.SplitHostPort(server.Host)
+	names := []string{server.Name, server.Host, host, server.Address.Addr().String()}
+	return slices.Contains(names, s.server)
 }
 
 func (s *pooledServer) override(ctx context.Context, r proxy.OverrideRequest) error {
@@ -144,25 +152,32 @@ func (s *pooledServer) drain(ctx context.Context, out *ui.Printer, deadline time
 	return out.Printf("%s is drained of pool %s\n", s.server, s.pool)
 }
 
+// waitUntilIdle returns the server's load when the server is idle, or at the deadline. Zero means no deadline.
 func (s *pooledServer) waitUntilIdle(ctx context.Context, out *ui.Printer, deadline time.Duration) (serverLoad, error) {
 	began := time.Now()
-	for busy, was := began, (serverLoad{active: -1}); ; {
+	lastRequest := began
+	previous := serverLoad{active: -1}
+
+	for {
 		l, err := s.load(ctx)
 		if err != nil {
 			return l, err
 		}
-		if l.active != was.active {
+
+		if l.active != previous.active {
 			_ = out.Printf("%d left\n", l.active)
 		}
-		if l.requests != was.requests {
-			busy = time.Now()
+		if l.requests != previous.requests {
+			lastRequest = time.Now()
 		}
-		if l.active == 0 && (!l.cookie || time.Since(busy) >= cookieQuiet) ||
-			deadline > 0 && time.Since(began) >= deadline {
+
+		idle := l.active == 0 && (!l.cookie || time.Since(lastRequest) >= cookieQuiet)
+		expired := deadline > 0 && time.Since(began) >= deadline
+		if idle || expired {
 			return l, nil
 		}
 
-		was = l
+		previous = l
 		_ = sleep.For(ctx, 250*time.Millisecond) // the next load fails if ctx has ended
 	}
 }
@@ -178,7 +193,9 @@ func (s *pooledServer) slowstart(ctx context.Context, out *ui.Printer, weight in
 		weight = l.weight
 	}
 
-	for began, was := time.Now(), int32(-1); was != weight; {
+	began := time.Now()
+	was := int32(-1)
+	for was != weight {
 		at := weight
 		if passed := time.Since(began); passed < over && weight > 1 {
 			at = 1 + int32(float64(weight-1)*float64(passed)/float64(over))

@@ -116,9 +116,7 @@ func logsWithProxies(ctx context.Context, env *ui.Env, proxies []local.Proxy, si
 			return jsonLines(env, events)
 		}
 
-		return drawEvents(ui.NewPrinter(env), slices.DeleteFunc(events, func(e status.Event) bool {
-			return filter.Repeats(&e) && e.Problem.Director == ""
-		}))
+		return drawEvents(ui.NewPrinter(env), withoutRepeats(&filter, events))
 	}
 
 	if err := show(events); err != nil || !follow {
@@ -140,7 +138,8 @@ func logsWithProxies(ctx context.Context, env *ui.Env, proxies []local.Proxy, si
 		})
 	}
 
-	if err := followers.Wait(); ctx.Err() == nil {
+	err = followers.Wait()
+	if ctx.Err() == nil {
 		return err
 	}
 

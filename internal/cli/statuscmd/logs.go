@@ -87,9 +87,7 @@ func runLogs(ctx context.Context, env *ui.Env, since time.Duration, follow, asJS
 		if asJSON {
 			err = jsonLines(env, events)
 		} else {
-			err = drawEvents(out, slices.DeleteFunc(events, func(e status.Event) bool {
-				return filter.Repeats(&e) && e.Problem.Director == "" // show each cause once
-			}))
+			err = drawEvents(out, withoutRepeats(&filter, events))
 		}
 
 		if err != nil {
@@ -147,4 +145,11 @@ func eventStyle(e *status.Event) ui.Style {
 	}
 
 	return ui.Plain
+}
+
+// withoutRepeats removes the events that repeat a cause, but keeps the events about other directors.
+func withoutRepeats(filter *status.RepeatFilter, events []status.Event) []status.Event {
+	return slices.DeleteFunc(events, func(e status.Event) bool {
+		return filter.Repeats(&e) && e.Problem.Director == ""
+	})
 }

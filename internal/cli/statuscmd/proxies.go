@@ -15,49 +15,63 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy"
 )
 
-// statusWithProxies is `drover status` on a machine with proxies. s and err are the director's answer.
-func statusWithProxies(env *ui.Env, out *ui.Screen, asJSON bool, s *status.Snapshot, err error, proxies []local.Proxy) error {
-	all := struct {
-		*status.Snapshot
-		At            time.Time       `json:"at"`
-		Verdict       status.Verdict  `json:"verdict"`
-		DirectorError string          `json:"director_error,omitempty"`
-		Proxies       []*proxy.Status `json:"proxies"`
-	}{Snapshot: s}
-	if err != nil {
-		all.Snapshot = nil
-		all.DirectorError = err.Error()
+// A jointStatus is the JSON of `drover status` on a machine with proxies.
+type jointStatus struct {
+	*status.Snapshot // nil if the director has not answered
+
+	At            time.Time       `json:"at"`
+	Verdict       status.Verdict  `json:"verdict"`
+	DirectorError string          `json:"director_error,omitempty"`
+	Proxies       []*proxy.Status `json:"proxies"`
+}
+
+// showWithProxies is `drover status` on a machine with proxies.
+func (m machineStatus) showWithProxies(env *ui.Env, out *ui.Screen, asJSON bool) error {
+	s := m.snapshot
+	if m.err != nil {
 		s = &status.Snapshot{At: time.Now()}
 	}
+	s = view.WithProxies(s, m.proxies)
 
-	all.At = s.At
-	all.Verdict = view.WithProxies(s, proxies).Verdict
-
-	for _, p := range proxies {
-		all.Proxies = append(all.Proxies, p.Snapshot)
+	// A proxy needs no director.
+	directorErr := m.err
+	noDirector := errors.Is(m.err, api.ErrNotRunning)
+	if noDirector {
+		directorErr = nil
 	}
 
-	switch {
-	case asJSON:
-		out.Err = ui.WriteJSON(env.Stdout, all)
-	case err == nil:
+	if asJSON {
+		err := ui.WriteJSON(env.Stdout, m.joint(s))
+		return cmp.Or(err, directorErr)
+	}
+
+	if m.err == nil {
 		showStatus(out, s)
-	default:
+	} else {
 		view.Verdict(out, s)
 	}
+	if noDirector {
+		out.Line(ui.Cell{Text: "No director is running in this network namespace.", Style: ui.Faint})
+	}
+	view.Proxies(out, m.proxies)
 
-	if errors.Is(err, api.ErrNotRunning) {
-		err = nil
-		if !asJSON {
-			out.Line(ui.Cell{Text: "No director is running in this network namespace.", Style: ui.Faint})
-		}
+	return cmp.Or(out.Err, directorErr)
+}
+
+// joint returns the JSON for a snapshot whose verdict includes the proxies.
+func (m machineStatus) joint(s *status.Snapshot) jointStatus {
+	joint := jointStatus{At: s.At, Verdict: s.Verdict}
+	if m.err != nil {
+		joint.DirectorError = m.err.Error()
+	} else {
+		joint.Snapshot = s
 	}
 
-	if !asJSON {
-		view.Proxies(out, proxies)
+	for _, p := range m.proxies {
+		joint.Proxies = append(joint.Proxies, p.Snapshot)
 	}
 
-	return cmp.Or(out.Err, err)
+	return joint
 }
 
 // snapshotWithPools returns the director's snapshot with the proxies' pools as further virtual

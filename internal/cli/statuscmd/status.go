@@ -65,7 +65,7 @@ servers are in use.
 func (m machineStatus) show(env *ui.Env, out *ui.Screen, asJSON bool) error {
 	switch {
 	case len(m.proxies) > 0:
-		return statusWithProxies(env, out, asJSON, m.snapshot, m.err, m.proxies)
+		return m.showWithProxies(env, out, asJSON)
 	case m.err != nil:
 		return m.err
 	case asJSON:

@@ -2,7 +2,6 @@ package statuscmd
 
 import (
 	"encoding/json"
-	"errors"
 	"net/netip"
 	"os"
 	"strings"
@@ -91,7 +90,9 @@ func TestProxyProblemReachesDirectorsVerdict(t *testing.T) {
 	env := &ui.Env{Stdout: &out, Getenv: func(string) string { return "" }}
 	director := &status.Snapshot{Config: "file", Verdict: status.Verdict{Level: status.OK, Sentence: "All is well"}}
 	var got status.Snapshot
-	must.NoError(t, errors.Join(statusWithProxies(env, &ui.Screen{}, true, director, nil, proxies), json.Unmarshal([]byte(out.String()), &got)))
+	m := machineStatus{snapshot: director, proxies: proxies}
+	must.NoError(t, m.showWithProxies(env, &ui.Screen{}, true))
+	must.NoError(t, json.Unmarshal([]byte(out.String()), &got))
 	if got.Config != "file" || got.Verdict.Level != status.Critical || got.Verdict.Sentence != "down" || len(got.Verdict.Problems) != 1 {
 		t.Errorf("the status is %s", &out)
 	}

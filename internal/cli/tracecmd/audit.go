@@ -58,8 +58,13 @@ Exit status: 0 if all counters are right, 1 if one is wrong, or on an error.`,
 }
 
 func printAudit(out *ui.Printer, a *datapath.AuditResult) error {
-	err := out.Printf("%s connections of %s servers counted: %s\n", human.Number(uint64(a.Connections)), human.Number(uint64(a.Servers)),
-		map[bool]string{true: out.Styled(ui.Green, "no drift"), false: out.Styled(ui.Red, "drift")}[len(a.Drifts) == 0])
+	verdict := out.Styled(ui.Green, "no drift")
+	if len(a.Drifts) > 0 {
+		verdict = out.Styled(ui.Red, "drift")
+	}
+
+	err := out.Printf("%s connections of %s servers counted: %s\n",
+		human.Number(uint64(a.Connections)), human.Number(uint64(a.Servers)), verdict)
 	if err != nil || len(a.Drifts) == 0 {
 		return err
 	}

@@ -3,14 +3,12 @@ package ui
 import (
 	"fmt"
 	"io"
-	"os"
-
-	"golang.org/x/sys/unix"
 )
 
 // A Style is an ANSI "Select Graphic Rendition" code (ECMA-48, Section 8.3.117).
 type Style string
 
+// The styles that commands use.
 const (
 	Plain  Style = ""
 	Bold   Style = "1"
@@ -20,26 +18,28 @@ const (
 	Yellow Style = "33"
 )
 
-// Printer writes output for people: in colour on a terminal, and plain into a pipe.
+// A Printer writes output for people: in colour on a terminal, and plain into a pipe.
 type Printer struct {
 	Out      io.Writer
 	Color    bool
 	Terminal bool // lines that a script would read whole may be folded
 }
 
-// NewPrinter returns a printer for stdout. It uses colours on a terminal, unless NO_COLOR is set (no-color.org).
+// NewPrinter returns a printer for stdout.
 func NewPrinter(env *Env) *Printer {
-	file, ok := env.Stdout.(*os.File)
-	terminal := ok && IsTerminal(int(file.Fd()))
-	color := terminal && env.Getenv("NO_COLOR") == "" && env.Getenv("TERM") != "dumb"
-	return &Printer{Out: env.Stdout, Color: color, Terminal: terminal}
+	return NewPrinterFor(env, env.Stdout)
 }
 
-func IsTerminal(fd int) bool {
-	_, err := unix.IoctlGetTermios(fd, unix.TCGETS)
-	return err == nil
+// NewPrinterFor returns a printer for w. It uses colours on a terminal, unless NO_COLOR is set (no-color.org).
+func NewPrinterFor(env *Env, w io.Writer) *Printer {
+	return &Printer{
+		Out:      w,
+		Color:    env.CanRedraw(w) && env.Getenv("NO_COLOR") == "",
+		Terminal: IsTerminal(w),
+	}
 }
 
+// Printf prints a formatted text, and never wraps it.
 func (p *Printer) Printf(format string, args ...any) error {
 	_, err := fmt.Fprintf(p.Out, format, args...)
 	return err
@@ -51,8 +51,4 @@ func (p *Printer) Styled(s Style, text string) string {
 		return text
 	}
 	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
-}
-
-func NewPrinterFor(env *Env, w io.Writer) *Printer {
-	return NewPrinter(&Env{Stdout: w, Getenv: env.Getenv})
 }

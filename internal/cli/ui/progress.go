@@ -3,7 +3,6 @@ package ui
 import (
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cli/human"
@@ -21,18 +20,15 @@ type ProgressLine struct {
 	written  time.Time
 }
 
+// NewProgressLine returns the progress line for a job that begins now.
 func NewProgressLine(env *Env) *ProgressLine {
-	file, ok := env.Stderr.(*os.File)
-	return &ProgressLine{
-		w:        env.Stderr,
-		terminal: ok && env.Getenv("TERM") != "dumb" && IsTerminal(int(file.Fd())),
-		written:  time.Now(),
-	}
+	return &ProgressLine{w: env.Stderr, terminal: env.CanRedraw(env.Stderr), written: time.Now()}
 }
 
 // Show prints a progress report. It is the callback for progress.NewMeter and control.Client.Follow.
 func (l *ProgressLine) Show(r progress.Report) { l.ShowText(ProgressText(r)) }
 
+// ShowText is like Show, for a job that formats its own progress.
 func (l *ProgressLine) ShowText(text string) {
 	switch {
 	case l.terminal:

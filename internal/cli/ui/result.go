@@ -32,6 +32,7 @@ func WithResult[T any](env *Env, cmd *cobra.Command, fetch func(args []string) (
 	return WithJSONFlag(cmd, &asJSON)
 }
 
+// WriteJSON writes a value as indented JSON, the form that --json prints.
 func WriteJSON(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")

@@ -1,9 +1,7 @@
 package ui
 
 import (
-	"os"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 )
@@ -15,12 +13,14 @@ const ScreenWidth = 80
 // because its texts may come from other machines.
 type Screen struct {
 	Printer *Printer
-	Wide    bool  // never wrap
-	Err     error // the first write error
+	Wide    bool // lines are never wrapped
+	Begun   bool // a line has been printed, so the next section needs a gap
 
-	Begun   bool
+	// Err is the first write error. The screen prints nothing after an error.
+	Err error
+
 	current string // the line so far
-	column  int    // and its width
+	column  int    // the width of current, without its colour codes
 }
 
 // NewScreen returns the screen for a command that has the flag --wide, which turns line wrapping
@@ -28,16 +28,17 @@ type Screen struct {
 // output.
 func NewScreen(env *Env, cmd *cobra.Command, wide bool) *Screen {
 	if !cmd.Flags().Changed("wide") {
-		file, ok := env.Stdout.(*os.File)
-		wide = !ok || !IsTerminal(int(file.Fd()))
+		wide = !IsTerminal(env.Stdout)
 	}
 	return &Screen{Printer: NewPrinter(env), Wide: wide}
 }
 
+// Fits reports whether a text that begins at a column needs no wrapping.
 func (out *Screen) Fits(column int, text string) bool {
 	return out.Wide || column+Width(text) <= ScreenWidth
 }
 
+// EndLine prints the line that Put has built, and begins the next line.
 func (out *Screen) EndLine() {
 	if out.Err == nil {
 		out.Err = out.Printer.Printf("%s\n", out.current)
@@ -56,18 +57,14 @@ func (out *Screen) Gap() {
 
 // Put writes a cell at a column. If it does not fit there, it goes on lines of its own, at indent.
 func (out *Screen) Put(c Cell, column, indent int) {
-	text := strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, c.Text)
-
-	for text = strings.TrimSpace(text); text != ""; column = indent {
+	text := strings.TrimSpace(printable(c.Text))
+	for text != "" {
 		if !out.Fits(column, text) {
 			column = min(column, indent)
 		}
-		if out.column > 0 && out.column+2 > column {
+
+		overlaps := out.column > 0 && out.column+cellGap > column
+		if overlaps {
 			out.EndLine()
 		}
 
@@ -78,13 +75,15 @@ func (out *Screen) Put(c Cell, column, indent int) {
 
 		out.current += strings.Repeat(" ", column-out.column) + out.Printer.Styled(c.Style, head)
 		out.column = column + Width(head)
+
 		text = strings.TrimSpace(text[len(head):])
+		column = indent
 	}
 }
 
-// PutNext is like put, but writes the cell two spaces after the end of the current line.
+// PutNext is like Put, but writes the cell two spaces after the end of the current line.
 func (out *Screen) PutNext(c Cell, indent int) {
-	out.Put(c, out.column+2, indent)
+	out.Put(c, out.column+cellGap, indent)
 }
 
 // Raw prints a line as it is, with its indent and its colour codes.

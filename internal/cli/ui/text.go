@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/width"
@@ -11,13 +12,15 @@ import (
 )
 
 // Width returns the width of a text on a terminal, where Chinese characters take two columns.
-func Width(text string) (n int) {
+func Width(text string) int {
+	n := 0
 	for _, c := range text {
-		kind := width.LookupRune(c).Kind()
-		if kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
+		switch width.LookupRune(c).Kind() {
+		case width.EastAsianWide, width.EastAsianFullwidth:
+			n += 2
+		default:
 			n++
 		}
-		n++
 	}
 
 	return n
@@ -43,15 +46,18 @@ func WrapWords(text string, width int) []string {
 // firstLineOf returns the longest start of text that fits in room columns. It breaks at a space, and keeps a quoted
 // command whole if it can.
 func firstLineOf(text string, room int) string {
-	var end, blank, unquoted int
+	var end, lastSpace, lastUnquotedSpace int
 	quoted := false
 	for i, c := range text {
 		end = i
-		quoted = quoted != (c == '"')
-		if c == ' ' {
-			blank = i
+
+		switch c {
+		case '"':
+			quoted = !quoted
+		case ' ':
+			lastSpace = i
 			if !quoted {
-				unquoted = i
+				lastUnquotedSpace = i
 			}
 		}
 
@@ -61,7 +67,17 @@ func firstLineOf(text string, room int) string {
 		}
 	}
 
-	return strings.TrimSpace(text[:cmp.Or(unquoted, blank, end)])
+	return strings.TrimSpace(text[:cmp.Or(lastUnquotedSpace, lastSpace, end)])
+}
+
+// printable replaces each character that is not printable with a space.
+func printable(text string) string {
+	return strings.Map(func(c rune) rune {
+		if !unicode.IsPrint(c) {
+			return ' '
+		}
+		return c
+	}, text)
 }
 
 var controlCharacters = lazy.Compile(`\p{Cc}`)

@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/exit"
 )
 
+// Errorf is like fmt.Errorf, but the error makes the program exit with status 2.
 func Errorf(format string, args ...any) error {
 	return &exit.Error{Status: 2, Err: fmt.Errorf(format, args...)}
 }

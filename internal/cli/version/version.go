@@ -14,6 +14,7 @@ import (
 // Release is Drover's version number. The distribution packages take their version from this constant.
 const Release = "0.5.0"
 
+// Command returns `drover version`.
 func Command(env *ui.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",

@@ -15,7 +15,8 @@ func HookName(i datapath.Interface) string {
 	return strings.ToUpper(string(cmp.Or(i.EffectiveHook, i.Hook)))
 }
 
-// HookReason says why that hook carries it. It is empty if the data path is of an older version that stores no reason.
+// HookReason says why an interface uses its hook. It is empty for an older data path, which stores no reason.
+// HookReason says why an interface uses its hook. It is empty for an older data path, which stores no reason.
 func HookReason(i datapath.Interface) string {
 	why := cmp.Or(i.EffectiveWhy, i.Why)
 	if i.Detail == "" {

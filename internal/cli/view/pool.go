@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
+// Pool prints a virtual server, and a table of its real servers.
 func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 	up, standby := 0, 0
 	for i := range v.Servers {
@@ -39,7 +40,7 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 	out.Gap()
 	out.Line(ui.Cell{Text: title, Style: ui.Bold}, ui.Cell{Text: v.Scheduler + " " + v.Forwarding}, ui.Cell{Text: quorum, Style: shade})
 
-	rows := [][]ui.Cell{{{Text: "SERVER", Style: ui.Faint}, {Text: "STATE", Style: ui.Faint}, {Text: "WEIGHT", Style: ui.Faint, Right: true}, {Text: "SINCE", Style: ui.Faint}, {Text: "", Style: ui.Faint}}}
+	rows := [][]ui.Cell{ui.Header("SERVER", "STATE", "#WEIGHT", "SINCE", "")}
 	for i := range v.Servers {
 		rows = append(rows, markDrained(serverRow(s, &v.Servers[i]), s, v, &v.Servers[i]))
 	}
@@ -54,6 +55,15 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 
 	out.Table(withSource(rows, s.At, v), 1)
 }
+
+// The cells of a row from serverRow.
+const (
+	nameCell = iota
+	stateCell
+	weightCell
+	sinceCell
+	noteCell
+)
 
 func serverRow(s *status.Snapshot, rs *status.ServerStatus) []ui.Cell {
 	state := ui.Cell{Text: "up", Style: ui.Green}
@@ -126,10 +136,10 @@ func markDrained(row []ui.Cell, s *status.Snapshot, v *status.VirtualStatus, rs 
 	switch {
 	case services == 0 || rs.Weight == 0:
 	case services < len(v.Service):
-		row[1] = ui.Cell{Text: "partly drained", Style: ui.Yellow}
+		row[stateCell] = ui.Cell{Text: "partly drained", Style: ui.Yellow}
 	default:
-		row[1] = ui.Cell{Text: "drained", Style: ui.Yellow}
-		row[2].Text = fmt.Sprintf("0 of %d", rs.Configured)
+		row[stateCell] = ui.Cell{Text: "drained", Style: ui.Yellow}
+		row[weightCell].Text = fmt.Sprintf("0 of %d", rs.Configured)
 	}
 
 	return row

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
+// Proxies prints each proxy that has answered, with its listeners, rates and pools.
 func Proxies(out *ui.Screen, proxies []local.Proxy) {
 	for _, p := range proxies {
 		if p.Err != nil {
@@ -84,13 +85,13 @@ func showProxyPool(out *ui.Screen, now time.Time, pool *upstream.PoolStatus) {
 }
 
 func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
-	row := serverRow(&status.Snapshot{At: now}, &s.ServerStatus) // name, state, weight, since, note
+	row := serverRow(&status.Snapshot{At: now}, &s.ServerStatus)
 	if s.LeftOut != nil {
-		row[1] = ui.Cell{Text: "left out", Style: ui.Red}
+		row[stateCell] = ui.Cell{Text: "left out", Style: ui.Red}
 	} else if s.Serves() && s.Untried() {
-		row[1] = ui.Cell{Text: "not asked yet", Style: ui.Yellow}
+		row[stateCell] = ui.Cell{Text: "not asked yet", Style: ui.Yellow}
 	} else if s.Serves() && s.Unanswered > 0 {
-		row[1] = ui.Cell{Text: fmt.Sprintf("%d unanswered", s.Unanswered), Style: ui.Yellow}
+		row[stateCell] = ui.Cell{Text: fmt.Sprintf("%d unanswered", s.Unanswered), Style: ui.Yellow}
 	}
 
 	var remarks []string
@@ -112,7 +113,7 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
 
 	active := ui.Cell{Text: fmt.Sprint(s.Active), Right: true}
 	requests := ui.Cell{Text: human.Number(s.Requests), Right: true}
-	return []ui.Cell{row[0], row[1], row[2], active, requests, row[3], row[4], {Text: strings.Join(remarks, ", "), Style: ui.Faint}}
+	return []ui.Cell{row[nameCell], row[stateCell], row[weightCell], active, requests, row[sinceCell], row[noteCell], {Text: strings.Join(remarks, ", "), Style: ui.Faint}}
 }
 
 func trialText(wait time.Duration) string {
@@ -131,6 +132,7 @@ func RatesText(r status.RequestRates) string {
 		r.PerSecond, human.Number(r.ServerErrors), LatencyText(r.P50), LatencyText(r.P99))
 }
 
+// LatencyText formats a latency, as in "2.5ms". Zero becomes a dash.
 func LatencyText(seconds float64) string {
 	switch {
 	case seconds == 0:

@@ -16,6 +16,7 @@ import (
 
 var verdictStyles = map[status.Level]ui.Style{status.Critical: ui.Red, status.Warning: ui.Yellow}
 
+// Verdict prints a snapshot's verdict: each problem with its effects, or that all is well.
 func Verdict(out *ui.Screen, s *status.Snapshot) {
 	const mostShown = 10
 	v := s.Verdict
@@ -30,18 +31,22 @@ func Verdict(out *ui.Screen, s *status.Snapshot) {
 		}
 	}
 
+	// A problem that has a cause is shown below its cause.
+	var causes []status.Problem
 	effects := map[string][]string{}
-	v.Problems = slices.DeleteFunc(slices.Clone(v.Problems), func(p status.Problem) bool {
+	for _, p := range v.Problems {
 		effects[p.Cause] = append(effects[p.Cause], p.What)
-		return p.Cause != ""
-	})
+		if p.Cause == "" {
+			causes = append(causes, p)
+		}
+	}
 
-	if more := len(v.Problems) - mostShown; more > 0 && !out.Wide {
-		v.Problems = v.Problems[:mostShown]
+	if more := len(causes) - mostShown; more > 0 && !out.Wide {
+		causes = causes[:mostShown]
 		v.More = v.More + more
 	}
 
-	for _, p := range v.Problems {
+	for _, p := range causes {
 		out.Line(ui.Cell{Text: verdict.Sentence(s.At, &p), Style: verdictStyles[p.Level]})
 		showEffects(out, effects[p.What])
 	}
