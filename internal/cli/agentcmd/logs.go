@@ -27,7 +27,7 @@ func newLogsCommand(env *ui.Env) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
-			return agentLogs(ctx, env, follow, asJSON)
+			return printLogs(ctx, env, follow, asJSON)
 		},
 	}
 
@@ -36,7 +36,7 @@ func newLogsCommand(env *ui.Env) *cobra.Command {
 	return cmd
 }
 
-func agentLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
+func printLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
 	client, err := local.Agent()
 	if err != nil {
 		return err

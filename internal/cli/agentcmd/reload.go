@@ -33,7 +33,7 @@ exit status is 1.`,
 			var s daemon.Snapshot
 			_ = client.Do(cmd.Context(), "GET", "/v1/status", nil, &s) // the reload has succeeded, and the log has the warnings too
 
-			if err := drawAgentWarnings(p, &s); err != nil {
+			if err := drawWarnings(p, &s); err != nil {
 				return err
 			}
 

@@ -39,7 +39,7 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 				return err
 			}
 
-			return drawAgent(ui.NewPrinter(env), &s)
+			return drawStatus(ui.NewPrinter(env), &s)
 		},
 	}
 
@@ -48,7 +48,7 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 
 var partStyles = map[string]ui.Style{"running": ui.Green, "failed": ui.Red, "stuck": ui.Red, "off": ui.Faint}
 
-func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
+func drawStatus(p *ui.Printer, s *daemon.Snapshot) error {
 	if err := p.Printf("Agent: %s, up %s\n", s.Config, human.Duration(time.Since(s.Started))); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
 		}
 	}
 
-	if err := drawAgentWarnings(p, s); err != nil {
+	if err := drawWarnings(p, s); err != nil {
 		return err
 	}
 
@@ -91,7 +91,7 @@ func drawAgent(p *ui.Printer, s *daemon.Snapshot) error {
 	return nil
 }
 
-func drawAgentWarnings(p *ui.Printer, s *daemon.Snapshot) error {
+func drawWarnings(p *ui.Printer, s *daemon.Snapshot) error {
 	for _, w := range s.Warnings {
 		if err := p.Printf("%s: %s\n", p.Styled(ui.Yellow, "warning"), w); err != nil {
 			return err

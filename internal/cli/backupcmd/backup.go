@@ -140,9 +140,9 @@ func (f *backupFlags) stateFolder() string {
 	return filepath.Join(cmp.Or(f.state, f.env.Getenv("STATE_DIRECTORY"), local.AgentStateFolder), "backup")
 }
 
-// backupJob opens the site's backups, runs job with a progress line, and prints the result with draw or as JSON. A
+// runJob opens the site's backups, runs job with a progress line, and prints the result with draw or as JSON. A
 // signal cancels the job.
-func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Context, *backup.Site) (R, error), draw func(*backupReport, R)) error {
+func runJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Context, *backup.Site) (R, error), draw func(*backupReport, R)) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 
@@ -169,7 +169,7 @@ func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Conte
 	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted")
 	} else if err != nil {
-		return errors.New(backupText(err.Error()))
+		return errors.New(oneLine(err.Error()))
 	}
 
 	report := newBackupReport(f.env)
@@ -187,9 +187,9 @@ func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Conte
 	return err
 }
 
-// backupArgument returns a cobra validator that accepts at most one argument, and stores it in into. what names the
+// optionalArg returns a cobra validator that accepts at most one argument, and stores it in into. what names the
 // argument in errors.
-func backupArgument(what string, into *string) cobra.PositionalArgs {
+func optionalArg(what string, into *string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > 1 || len(args) == 1 && args[0] == "" {
 			return usage.Errorf("%q: expected at most one %s", args, what)

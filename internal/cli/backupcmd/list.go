@@ -30,18 +30,18 @@ has local time. The states are:
   broken   it, or one of its bases, is damaged or missing`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) ([]*catalog.Backup, error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) ([]*catalog.Backup, error) {
 				c, err := s.Catalog(ctx)
 				if err != nil {
 					return nil, err
 				}
 				return c.Backups, nil
-			}, drawBackupList)
+			}, drawList)
 		},
 	}
 }
 
-func drawBackupList(r *backupReport, all []*catalog.Backup) {
+func drawList(r *backupReport, all []*catalog.Backup) {
 	if len(all) == 0 {
 		r.line(ui.Plain, "There are no backups yet. Take one with drover backup run.")
 		return
@@ -51,8 +51,8 @@ func drawBackupList(r *backupReport, all []*catalog.Backup) {
 
 	var problems []string
 	for _, b := range all {
-		server, _, _ := strings.Cut(backupText(b.Server), ".")
-		row := []ui.Cell{{Text: b.ID}, {Text: walltime.Format(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, backupState(b), {Text: server}}
+		server, _, _ := strings.Cut(oneLine(b.Server), ".")
+		row := []ui.Cell{{Text: b.ID}, {Text: walltime.Format(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, stateCell(b), {Text: server}}
 		if b.Unreadable != nil {
 			row[1] = ui.Cell{}
 			row[2] = ui.Cell{}
@@ -72,7 +72,7 @@ func drawBackupList(r *backupReport, all []*catalog.Backup) {
 	r.lacks(all[len(all)-1].Missing().Lines())
 }
 
-func backupState(b *catalog.Backup) ui.Cell {
+func stateCell(b *catalog.Backup) ui.Cell {
 	switch {
 	case !b.Valid():
 		return ui.Cell{Text: "broken", Style: ui.Red}

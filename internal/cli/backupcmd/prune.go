@@ -20,10 +20,10 @@ func newPruneCommand(f *backupFlags) *cobra.Command {
 backup stands on it. Every backup run ends with this.`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Pruned, error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Pruned, error) {
 				return s.Prune(ctx, dry)
 			},
-				func(r *backupReport, p *backup.Pruned) { drawBackupPruned(r, p, dry) })
+				func(r *backupReport, p *backup.Pruned) { drawPruned(r, p, dry) })
 		},
 	}
 
@@ -31,7 +31,7 @@ backup stands on it. Every backup run ends with this.`,
 	return cmd
 }
 
-func drawBackupPruned(r *backupReport, p *backup.Pruned, dry bool) {
+func drawPruned(r *backupReport, p *backup.Pruned, dry bool) {
 	verb := "removed"
 	gone := len(p.Unfinished)
 

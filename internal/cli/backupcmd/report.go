@@ -25,14 +25,14 @@ func newBackupReport(env *ui.Env) *backupReport {
 	return r
 }
 
-// backupText makes a text safe to print on one line: line breaks become "; ", and other control characters become "?".
-func backupText(text string) string {
+// oneLine makes a text safe to print on one line: line breaks become "; ", and other control characters become "?".
+func oneLine(text string) string {
 	return daemon.Event{Message: strings.ReplaceAll(text, "\n", "; ")}.Text()
 }
 
 // line writes a line, and wraps it between words.
 func (r *backupReport) line(s ui.Style, format string, values ...any) {
-	_ = r.printer.Paragraph(s, backupText(fmt.Sprintf(format, values...)), "    ") // writing to a buffer can't fail
+	_ = r.printer.Paragraph(s, oneLine(fmt.Sprintf(format, values...)), "    ") // writing to a buffer can't fail
 }
 
 func (r *backupReport) table(rows [][]ui.Cell) { _ = r.printer.Table(rows) } // writing to a buffer can't fail
@@ -63,12 +63,12 @@ func (r *backupReport) compared(c backup.Compared) {
 	}
 }
 
-func backupTook(seconds float64) string {
+func elapsed(seconds float64) string {
 	return human.Elapsed(time.Duration(seconds * float64(time.Second)))
 }
 
-// backupDay returns "today", the weekday if that is unambiguous, or the date.
-func backupDay(t, now time.Time) string {
+// dayName returns "today", the weekday if that is unambiguous, or the date.
+func dayName(t, now time.Time) string {
 	t = t.In(now.Location())
 	switch {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):

@@ -40,20 +40,20 @@ what the backup lacks.`,
   drover backup restore --folder /var/www/uploads
   drover backup restore --all --to end
   drover backup restore 20261220 --into /srv/look`,
-		Args: backupArgument("ID", &q.ID),
+		Args: optionalArg("ID", &q.ID),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := completeBackupRequest(&q, to, all); err != nil {
+			if err := completeRequest(&q, to, all); err != nil {
 				return err
 			}
 
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (backup.Restored, error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) (backup.Restored, error) {
 				result, err := s.Restore(ctx, q)
 				if err != nil && len(result.Items) > 0 {
 					result.Problems = append(result.Problems, "the rest was not restored: "+err.Error())
 					err = nil
 				}
 				return result, err
-			}, func(r *backupReport, result backup.Restored) { drawBackupRestored(r, result, q.DryRun) })
+			}, func(r *backupReport, result backup.Restored) { drawRestored(r, result, q.DryRun) })
 		},
 	}
 
@@ -106,8 +106,8 @@ func splitTableName(name string) (database, table string) {
 	return unquote(parts[1]), unquote(parts[2])
 }
 
-// completeBackupRequest checks the flags of a restore, and parses them into q. Its errors exit with status 2.
-func completeBackupRequest(q *backup.Request, to string, all bool) error {
+// completeRequest checks the flags of a restore, and parses them into q. Its errors exit with status 2.
+func completeRequest(q *backup.Request, to string, all bool) error {
 	if name := q.Table; name != "" && q.Database == "" {
 		q.Database, q.Table = splitTableName(name)
 		if q.Database == "" || q.Table == "" {
@@ -160,11 +160,11 @@ func checkSelection(q *backup.Request, all bool) error {
 	return nil
 }
 
-func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
+func drawRestored(r *backupReport, result backup.Restored, dry bool) {
 	if dry {
 		r.line(ui.Bold, "Would restore from %s", result.ID)
 	} else {
-		r.line(ui.Bold, "Restored from %s in %s", result.ID, backupTook(result.Seconds))
+		r.line(ui.Bold, "Restored from %s in %s", result.ID, elapsed(result.Seconds))
 	}
 
 	r.compared(result.Compared)

@@ -30,19 +30,19 @@ If the base is missing or broken, Drover takes a full backup and says why.
 If a part of the site is missing, stale or has suddenly shrunk, Drover keeps the
 rest as an incomplete backup, says what it lacks, and exits with 1. An
 incomplete backup never expires a complete one.`,
-		Args:      backupArgument("kind", &kind),
+		Args:      optionalArg("kind", &kind),
 		ValidArgs: []string{"full", "differential", "incremental"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !slices.Contains(catalog.Kinds, catalog.Kind(kind)) {
 				return usage.Errorf("%q: expected full, differential or incremental", kind)
 			}
 
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Made, error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Made, error) {
 				if accept {
 					return s.Accept(ctx, catalog.Kind(kind))
 				}
 				return s.Run(ctx, catalog.Kind(kind))
-			}, drawBackupMade)
+			}, drawMade)
 		},
 	}
 
@@ -50,8 +50,8 @@ incomplete backup never expires a complete one.`,
 	return cmd
 }
 
-func drawBackupMade(r *backupReport, m *backup.Made) {
-	r.line(ui.Bold, "%s: %s backup, %s in %s", m.ID, m.Kind, human.Bytes(uint64(m.Size())), backupTook(m.Seconds))
+func drawMade(r *backupReport, m *backup.Made) {
+	r.line(ui.Bold, "%s: %s backup, %s in %s", m.ID, m.Kind, human.Bytes(uint64(m.Size())), elapsed(m.Seconds))
 	if m.Parent != "" {
 		r.line(ui.Plain, "  base:    %s", m.Parent)
 	}

@@ -22,21 +22,21 @@ func newStatusCommand(f *backupFlags) *cobra.Command {
 		Short: "Show the last backup, the last proven restore, and problems",
 		Args:  usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (state backup.PartState, err error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) (state backup.PartState, err error) {
 				state.State = f.stateFolder()
 				if f.agent != nil {
 					state = *f.agent
 				}
 				state.BackupStatus, err = s.Status(ctx)
 				return state, err
-			}, func(r *backupReport, s backup.PartState) { drawBackupStatus(r, s, time.Now()) })
+			}, func(r *backupReport, s backup.PartState) { drawStatus(r, s, time.Now()) })
 		},
 	}
 }
 
-func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
+func drawStatus(r *backupReport, s backup.PartState, now time.Time) {
 	field := func(st ui.Style, name, text string) { r.line(st, "%-20s %s", name+":", text) }
-	at := func(t time.Time) string { return backupDay(t, now) + t.In(now.Location()).Format(" 15:04") }
+	at := func(t time.Time) string { return dayName(t, now) + t.In(now.Location()).Format(" 15:04") }
 	field(ui.Plain, "repository", s.Repository)
 	field(ui.Plain, "backups", human.Number(uint64(s.Backups))+", "+human.Bytes(uint64(s.Bytes)))
 
@@ -47,7 +47,7 @@ func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
 	if s.Last == nil {
 		field(ui.Yellow, "last backup", "never")
 	} else {
-		field(ui.Plain, "last backup", at(s.Last.Time)+", "+string(s.Last.Kind)+", "+backupTook(s.Last.Seconds))
+		field(ui.Plain, "last backup", at(s.Last.Time)+", "+string(s.Last.Kind)+", "+elapsed(s.Last.Seconds))
 	}
 
 	if b := s.Incomplete; b != nil {
@@ -57,7 +57,7 @@ func drawBackupStatus(r *backupReport, s backup.PartState, now time.Time) {
 	if s.Proven == nil {
 		field(ui.Yellow, "last proven restore", "never: run drover backup verify")
 	} else {
-		field(ui.Plain, "last proven restore", backupDay(s.Proven.Time, now)+", "+backupTook(s.Proven.Seconds))
+		field(ui.Plain, "last proven restore", dayName(s.Proven.Time, now)+", "+elapsed(s.Proven.Seconds))
 	}
 
 	if !s.From.IsZero() {

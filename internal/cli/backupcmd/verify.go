@@ -11,7 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/usage"
 )
 
-var backupDepths = map[backup.Depth]string{
+var depthTexts = map[backup.Depth]string{
 	backup.Hashes:  "hashes checked",
 	backup.Unpack:  "unpacked and prepared",
 	backup.Restore: "restore proven",
@@ -31,14 +31,14 @@ the newest. The site is not touched. There are three depths:
            with what was noted during the backup
 
 It exits with 1 if a backup fails, or if the newest of them is incomplete.`,
-		Args: backupArgument("ID", &id),
+		Args: optionalArg("ID", &id),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if backupDepths[backup.Depth(depth)] == "" {
+			if depthTexts[backup.Depth(depth)] == "" {
 				return usage.Errorf("--depth %q: expected hashes, unpack or restore", depth)
 			}
-			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) ([]backup.Verified, error) {
+			return runJob(cmd, f, func(ctx context.Context, s *backup.Site) ([]backup.Verified, error) {
 				return s.Verify(ctx, id, backup.Depth(depth))
-			}, drawBackupVerified)
+			}, drawVerified)
 		},
 	}
 
@@ -47,7 +47,7 @@ It exits with 1 if a backup fails, or if the newest of them is incomplete.`,
 	return cmd
 }
 
-func drawBackupVerified(r *backupReport, all []backup.Verified) {
+func drawVerified(r *backupReport, all []backup.Verified) {
 	for i, v := range all {
 		if v.Problem != "" {
 			r.line(ui.Red, "%s: FAILED", v.ID)
@@ -61,9 +61,9 @@ func drawBackupVerified(r *backupReport, all []backup.Verified) {
 		}
 
 		if len(v.Lacks) > 0 {
-			r.line(ui.Yellow, "%s: INCOMPLETE; what it holds passed in %s", v.ID, backupTook(v.Seconds))
+			r.line(ui.Yellow, "%s: INCOMPLETE; what it holds passed in %s", v.ID, elapsed(v.Seconds))
 		} else {
-			r.line(ui.Green, "%s: %s in %s", v.ID, backupDepths[v.Depth], backupTook(v.Seconds))
+			r.line(ui.Green, "%s: %s in %s", v.ID, depthTexts[v.Depth], elapsed(v.Seconds))
 		}
 
 		if v.Bases+v.Logs > 0 && len(all) == 1 {

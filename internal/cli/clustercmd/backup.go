@@ -34,7 +34,7 @@ run it with --export on one of them, and keep the file and its password elsewher
 			case (export == "") != (passwordFile == ""), list && export != "":
 				return usage.Errorf("expected --export together with --password-file, or --list alone")
 			case list:
-				return drawClusterBackups(p, s.Folder())
+				return drawBackups(p, s.Folder())
 			case export == "":
 				b, err := member.BackUp(cmd.Context(), s, member.Asked)
 				if err != nil {
@@ -71,7 +71,7 @@ func readExportPassword(file string) (string, error) {
 	return password, err
 }
 
-func drawClusterBackups(p *ui.Printer, folder string) error {
+func drawBackups(p *ui.Printer, folder string) error {
 	backups := member.Backups(folder)
 	if len(backups) == 0 {
 		return p.Printf("This machine has no backups. Voters and directors have them.\n")

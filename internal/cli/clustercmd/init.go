@@ -46,7 +46,7 @@ reloads the agent. Traffic is not disturbed.`,
 				return err
 			}
 
-			s, err := settleIn(ctx, &f.agent, n.Folder, undo)
+			s, err := startMember(ctx, &f.agent, n.Folder, undo)
 			if err != nil {
 				return err
 			}

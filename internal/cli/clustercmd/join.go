@@ -62,9 +62,9 @@ func (f *newcomerFlags) newcomer(ctx context.Context, env *ui.Env, guess func() 
 	return n, err
 }
 
-// settleIn gets the agent running, and returns a session once the cluster sees this machine. If that fails, it calls
+// startMember gets the agent running, and returns a session once the cluster sees this machine. If that fails, it calls
 // undo and puts the agent back as it was.
-func settleIn(ctx context.Context, agent *clusterAgent, folder string, undo func() error) (*cluster.Session, error) {
+func startMember(ctx context.Context, agent *clusterAgent, folder string, undo func() error) (*cluster.Session, error) {
 	s, err := cluster.Open(folder)
 	if err != nil {
 		return nil, errors.Join(err, undo())
@@ -145,7 +145,7 @@ and starts or reloads the agent. If it fails, the machine is as it was.`,
 				return err
 			}
 
-			s, err := settleIn(ctx, &f.agent, n.Folder, undo)
+			s, err := startMember(ctx, &f.agent, n.Folder, undo)
 			if err != nil {
 				return fmt.Errorf("%w\nthe token is used up: run drover cluster token for the next try", err)
 			}

@@ -106,7 +106,7 @@ func forgetCluster(env *ui.Env, s *cluster.Session) error {
 
 // drainToLeave drains this server, and reports whether it has asked for that. The last machine of a cluster keeps
 // serving. Connections that outlast drain_timeout don't hold the leave up, but a pool that can't spare the server does.
-func drainToLeave(ctx context.Context, last bool) (asked bool, err error) {
+func drainToLeave(ctx context.Context, last bool) (requested bool, err error) {
 	if last {
 		return false, nil
 	}

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	keptBySecrets = "Not replaced: the application's and root's database passwords, the backups' encryption key, S3 credentials, " +
+	secretsNote = "Not replaced: the application's and root's database passwords, the backups' encryption key, S3 credentials, " +
 		"file sync's SSH keys, HTTPS keys, console accounts, passwords in the configuration, and the CA (drover cluster rotate-ca). " +
 		"Copy the new files to machines that are not members."
-	keptByAuthority = "Not replaced: the machines' own keys, certificates for an etcd of your own, and the shared secrets " +
+	authorityNote = "Not replaced: the machines' own keys, certificates for an etcd of your own, and the shared secrets " +
 		"(drover cluster rotate). Join tokens have ended."
 )
 
@@ -37,7 +37,7 @@ type rotateFlags struct {
 
 func newRotateCommand(env *ui.Env) *cobra.Command {
 	var f rotateFlags
-	cmd := f.command(env, keptBySecrets, secrets.Rotatable)
+	cmd := f.command(env, secretsNote, secrets.Rotatable)
 	cmd.Use = "rotate"
 	cmd.Short = "Replace all shared secrets, while the site serves"
 	cmd.Long = `Replace sync.key, director.key, agent.key, proxy.key, the passwords of Drover's
@@ -49,7 +49,7 @@ have removed a machine. If it is cut short, the site works: run it again.`
 }
 
 func newRotateCACommand(env *ui.Env) *cobra.Command {
-	cmd := new(rotateFlags).command(env, keptByAuthority, func(context.Context, *cluster.Session) ([]string, error) {
+	cmd := new(rotateFlags).command(env, authorityNote, func(context.Context, *cluster.Session) ([]string, error) {
 		return []string{member.Authority}, nil
 	})
 	cmd.Use = "rotate-ca"
@@ -61,7 +61,7 @@ cluster works: run it again.`
 	return cmd
 }
 
-func (f *rotateFlags) command(env *ui.Env, kept string, list func(context.Context, *cluster.Session) ([]string, error)) *cobra.Command {
+func (f *rotateFlags) command(env *ui.Env, note string, list func(context.Context, *cluster.Session) ([]string, error)) *cobra.Command {
 	cmd := &cobra.Command{Args: usage.NoArgs, RunE: withSession(env, func(cmd *cobra.Command, s *cluster.Session, _ []string) error {
 		if !s.Self().Has(cluster.Director) {
 			return cluster.ErrNotDirector
@@ -80,7 +80,7 @@ func (f *rotateFlags) command(env *ui.Env, kept string, list func(context.Contex
 			_ = p.Printf("%s: %s\n", name, stepTexts[step]) // the summary fails too
 		}
 
-		return f.run(cmd.Context(), p, r, names, kept)
+		return f.run(cmd.Context(), p, r, names, note)
 	})}
 
 	cmd.Flags().StringSliceVar(&f.without, "without", nil, "go on without the member `NAME`, which is down")
@@ -93,7 +93,7 @@ type rotator interface {
 }
 
 // run goes on after a secret that fails, because the others don't depend on it.
-func (f *rotateFlags) run(ctx context.Context, p *ui.Printer, r rotator, names []string, kept string) error {
+func (f *rotateFlags) run(ctx context.Context, p *ui.Printer, r rotator, names []string, note string) error {
 	if len(names) == 0 {
 		return errors.New("the cluster has no secrets yet: see drover agent status")
 	}
@@ -102,24 +102,24 @@ func (f *rotateFlags) run(ctx context.Context, p *ui.Printer, r rotator, names [
 		return errors.Join(paragraphs(p, strings.Split(err.Error(), "\n")...), errors.New("the rotation has not begun"))
 	}
 
-	var done, open []string
+	var done, unfinished []string
 	for _, name := range names {
 		err := r.Rotate(ctx, name)
 		if err == nil {
 			done = slices.Concat(done, secrets.Files(name))
 		} else {
-			open = append(open, name)
+			unfinished = append(unfinished, name)
 			if ctx.Err() == nil {
 				_ = paragraphs(p, name+": "+err.Error()) // the command fails anyway
 			}
 		}
 	}
 
-	if len(open) > 0 {
-		return fmt.Errorf("not finished with %s: run this command again", strings.Join(open, ", "))
+	if len(unfinished) > 0 {
+		return fmt.Errorf("not finished with %s: run this command again", strings.Join(unfinished, ", "))
 	}
 
-	summary := []string{"Replaced " + strings.Join(done, ", ") + ".", kept}
+	summary := []string{"Replaced " + strings.Join(done, ", ") + ".", note}
 	for _, name := range f.without {
 		summary = append(summary, name+" accepts the old values until its agent is back, with Drover 0.4.0 or later.")
 	}

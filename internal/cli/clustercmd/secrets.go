@@ -92,7 +92,7 @@ changes with director.key. Run it on a director.`,
 			if err != nil {
 				return err
 			}
-			return sayPublished(env, args[0], advice)
+			return printPublished(env, args[0], advice)
 		}),
 	}
 }
@@ -121,11 +121,11 @@ server accepts.`,
 				return err
 			}
 
-			return sayPublished(env, args[0], advice)
+			return printPublished(env, args[0], advice)
 		}),
 	}
 }
 
-func sayPublished(env *ui.Env, name, advice string) error {
+func printPublished(env *ui.Env, name, advice string) error {
 	return ui.NewPrinter(env).Paragraph(ui.Plain, strings.TrimSpace(fmt.Sprintf("Members get the new %s in a few seconds. %s", name, advice)), "")
 }

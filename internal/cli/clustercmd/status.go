@@ -32,7 +32,7 @@ the last known state with its age, and which voters answer.`,
 			if asJSON {
 				err = ui.WriteJSON(env.Stdout, report)
 			} else {
-				err = drawCluster(ui.NewPrinter(env), &report, time.Now())
+				err = drawStatus(ui.NewPrinter(env), &report, time.Now())
 			}
 			if err == nil && check && report.Level != status.OK && report.Level != status.Notice {
 				return &exit.Error{Status: 1}
@@ -46,22 +46,22 @@ the last known state with its age, and which voters answer.`,
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
-var clusterStyles = map[status.Level]ui.Style{
+var levelStyles = map[status.Level]ui.Style{
 	status.OK:       ui.Green,
 	status.Notice:   ui.Plain,
 	status.Warning:  ui.Yellow,
 	status.Critical: ui.Red,
 }
 
-func drawCluster(p *ui.Printer, c *status.Cluster, now time.Time) error {
+func drawStatus(p *ui.Printer, c *status.Cluster, now time.Time) error {
 	var page strings.Builder
 	aside := &ui.Printer{Out: &page, Color: p.Color} // its writes can't fail
-	_ = aside.Paragraph(clusterStyles[c.Level], clusterHeadline(c, now), "")
+	_ = aside.Paragraph(levelStyles[c.Level], headline(c, now), "")
 	page.WriteString("\n")
 
 	rows := [][]ui.Cell{ui.Header("machine", "id", "address", "roles", "vote", "state")}
 	for _, m := range c.Members {
-		rows = append(rows, clusterRow(c, m))
+		rows = append(rows, memberRow(c, m))
 	}
 
 	for _, column := range []int{2, 1} { // long names take the place of the address, and then of the ID
@@ -81,14 +81,14 @@ func drawCluster(p *ui.Printer, c *status.Cluster, now time.Time) error {
 		}
 
 		page.WriteString("\n")
-		_ = aside.Paragraph(clusterStyles[problem.Level], text+".", "")
+		_ = aside.Paragraph(levelStyles[problem.Level], text+".", "")
 		_ = aside.Paragraph(ui.Plain, "  "+strings.ToUpper(problem.Advice[:1])+problem.Advice[1:]+".", "")
 	}
 
 	return p.Printf("%s", page.String())
 }
 
-func clusterHeadline(c *status.Cluster, now time.Time) string {
+func headline(c *status.Cluster, now time.Time) string {
 	switch {
 	case !c.Quorum && c.AsOf.IsZero():
 		return "This machine has never read the cluster's state."
@@ -108,7 +108,7 @@ func clusterHeadline(c *status.Cluster, now time.Time) string {
 	return "The cluster has " + human.Count(len(c.Members), "machine") + " and " + human.Count(voters, "voter") + "."
 }
 
-func clusterRow(c *status.Cluster, m status.ClusterMember) []ui.Cell {
+func memberRow(c *status.Cluster, m status.ClusterMember) []ui.Cell {
 	state := ui.Cell{Text: "away", Style: ui.Red}
 	switch {
 	case !c.Quorum && c.AsOf.IsZero():

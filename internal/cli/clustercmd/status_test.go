@@ -22,7 +22,7 @@ func TestClusterStatusWithoutQuorum(t *testing.T) {
 	}
 
 	var out strings.Builder
-	if err := drawCluster(&ui.Printer{Out: &out}, c, now); err != nil {
+	if err := drawStatus(&ui.Printer{Out: &out}, c, now); err != nil {
 		t.Fatal(err)
 	}
 

@@ -168,5 +168,5 @@ func reportConfig(ctx context.Context, env *ui.Env, client *api.Client, state *c
 		return ui.WriteJSON(env.Stdout, state)
 	}
 
-	return drawConfigState(ui.NewPrinter(env), state)
+	return drawState(ui.NewPrinter(env), state)
 }

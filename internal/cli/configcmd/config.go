@@ -18,8 +18,8 @@ func newConfigCommand(env *ui.Env) *cobra.Command {
 	}
 
 	cmd.AddCommand(newCheckCommand(env), newShowCommand(env), newFormatCommand(env), newKeywordsCommand(env), newTestAlertsCommand(env))
-	cmd.AddCommand(configEditCommands(env)...)
-	cmd.AddCommand(sharedConfigCommands(env)...)
+	cmd.AddCommand(editCommands(env)...)
+	cmd.AddCommand(sharingCommands(env)...)
 
 	return cmd
 }

@@ -16,8 +16,8 @@ import (
 // showEffective prints a file with the servers that the running director has found. Without a file,
 // it takes the director's.
 func showEffective(ctx context.Context, env *ui.Env, file, id string, asJSON bool) error {
-	now, askErr := local.DirectorStatus(ctx)
-	if file == "" && askErr == nil {
+	now, directorErr := local.DirectorStatus(ctx)
+	if file == "" && directorErr == nil {
 		file = now.Config
 	} else if file == "" {
 		file = conffile.Director
@@ -29,8 +29,8 @@ func showEffective(ctx context.Context, env *ui.Env, file, id string, asJSON boo
 	}
 
 	if len(discoverconf.Of(c)) > 0 {
-		if askErr != nil {
-			return askErr
+		if directorErr != nil {
+			return directorErr
 		}
 		c = discovery.Merge(c, now.Discoveries)
 	}

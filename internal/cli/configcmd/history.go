@@ -16,8 +16,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
-// configEditCommands returns the subcommands of `drover config` that need the running director.
-func configEditCommands(env *ui.Env) []*cobra.Command {
+// editCommands returns the subcommands of `drover config` that need the running director.
+func editCommands(env *ui.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newGetCommand(env), newApplyCommand(env), newHistoryCommand(env),
 		newDecisionCommand(env, "confirm", "Keep a configuration that was applied with --confirm", (*api.Client).ConfirmConfig),
@@ -106,10 +106,10 @@ func newHistoryCommand(env *ui.Env) *cobra.Command {
 			return nil, err
 		}
 		return client.ConfigHistory(cmd.Context())
-	}, drawConfigHistory)
+	}, drawHistory)
 }
 
-func drawConfigHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
+func drawHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
 	rows := [][]ui.Cell{ui.Header("VERSION", "TIME", "HOW", "BY", "REASON")}
 	for _, v := range h.Versions {
 		if v.Director != "" {
@@ -124,10 +124,10 @@ func drawConfigHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
 		return err
 	}
 
-	return drawConfigState(p, &h.ConfigState)
+	return drawState(p, &h.ConfigState)
 }
 
-func drawConfigState(p *ui.Printer, s *configfile.ConfigState) error {
+func drawState(p *ui.Printer, s *configfile.ConfigState) error {
 	text := fmt.Sprintf("version %d is in force\n", s.InForce)
 	if s.Version != s.InForce {
 		text += fmt.Sprintf("the file has version %d: \"drover reload\" puts it in force\n", s.Version)

@@ -17,11 +17,11 @@ import (
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
-// sharedConfigCommands returns the subcommands of `drover config` for the directors of a cluster.
-func sharedConfigCommands(env *ui.Env) []*cobra.Command {
+// sharingCommands returns the subcommands of `drover config` for the directors of a cluster.
+func sharingCommands(env *ui.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newShareCommand(env),
-		newSharedConfigCommand(env, "GET /v1/config/shared", &cobra.Command{
+		newSharingCommand(env, "GET /v1/config/shared", &cobra.Command{
 			Use:   "status",
 			Short: "Show whether all directors run the shared keepalived.conf",
 			Long: `Show whether the directors of the cluster share one keepalived.conf, and the
@@ -30,13 +30,13 @@ state of each.
 Exit status: 0 if nothing is shared, or if all that share it run it; 1 on an
 error; 2 if one of them does not, or if there is no quorum.`,
 		}),
-		newSharedConfigCommand(env, "POST /v1/config/take", &cobra.Command{
+		newSharingCommand(env, "POST /v1/config/take", &cobra.Command{
 			Use:   "take",
 			Short: "Replace this director's keepalived.conf with the shared one",
 			Long: `Drop an edit by hand, and put the shared configuration in force on this
 director. The edit stays in "drover config history".`,
 		}),
-		newSharedConfigCommand(env, "POST /v1/config/unshare", &cobra.Command{
+		newSharingCommand(env, "POST /v1/config/unshare", &cobra.Command{
 			Use:   "unshare",
 			Short: "Let each director keep its own keepalived.conf",
 			Long:  "Stop sharing the configuration. Each director keeps the file that it has.",
@@ -44,7 +44,7 @@ director. The edit stays in "drover config history".`,
 	}
 }
 
-func newSharedConfigCommand(env *ui.Env, route string, cmd *cobra.Command) *cobra.Command {
+func newSharingCommand(env *ui.Env, route string, cmd *cobra.Command) *cobra.Command {
 	var request sharedconfig.ShareReason
 	var asJSON bool
 	reads := strings.HasPrefix(route, "GET")

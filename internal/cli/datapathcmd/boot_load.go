@@ -49,7 +49,7 @@ func loadAtBoot(ctx context.Context, env *ui.Env, saved *rules.Saved) error {
 }
 
 func (b *bootLoader) runLine(words []string) error {
-	var flags datapathFlags
+	var flags loadFlags
 	set := pflag.NewFlagSet("load", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
 	flags.addTo(set)

@@ -31,7 +31,7 @@ func newDatapathCommand(env *ui.Env) *cobra.Command {
 }
 
 func newLoadCommand(env *ui.Env) *cobra.Command {
-	var flags datapathFlags
+	var flags loadFlags
 	cmd := &cobra.Command{
 		Use:   "load",
 		Short: "Attach the data path to network interfaces",

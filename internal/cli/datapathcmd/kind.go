@@ -41,7 +41,7 @@ func (f *KindFlag) choose() (active.Choice, error) {
 
 // printHooklessStatus prints the status of ip_vs, which has no hooks, programs or packet counters.
 func printHooklessStatus(p *ui.Printer, s *datapath.Status) error {
-	return errors.Join(printDatapathVerdict(p, s), p.Table(ui.FoldLastCells([][]ui.Cell{
+	return errors.Join(printVerdict(p, s), p.Table(ui.FoldLastCells([][]ui.Cell{
 		{{Text: "forwards"}, {Text: active.Choice{Kind: active.Kind(s.Kind), Why: s.Why}.String()}},
 		{{Text: "connections"}, {Text: human.Number(uint64(s.Connections))}},
 		{{Text: "needs BPF"}, {Text: "access and mark rules, timeouts of one service, explain, trace, capture, incidents, audit, and counters of drops"}},

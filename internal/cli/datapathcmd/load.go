@@ -17,22 +17,22 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/admin"
 )
 
-// datapathFlags holds the flags of `drover datapath load`.
-type datapathFlags struct {
+// loadFlags holds the flags of `drover datapath load`.
+type loadFlags struct {
 	interfaces  []string
 	connections uint32
 	hook        hookFlags
 	kind        KindFlag
 }
 
-func (f *datapathFlags) addTo(flags *pflag.FlagSet) {
+func (f *loadFlags) addTo(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
 	flags.Uint32Var(&f.connections, "connections", 0, "capacity of the connection table (default 1,048,576)")
 	f.hook.addTo(flags)
 	f.kind.AddTo(flags)
 }
 
-func (f *datapathFlags) options() (datapath.Options, error) {
+func (f *loadFlags) options() (datapath.Options, error) {
 	hook, err := f.hook.chosen()
 	if err != nil {
 		return datapath.Options{}, err

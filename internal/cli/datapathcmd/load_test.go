@@ -15,7 +15,7 @@ func TestInterfaceFlag(t *testing.T) {
 		`"a,b",c`:   {"a,b", "c"},
 		`a"b`:       {`a"b`},
 	} {
-		flags := datapathFlags{interfaces: []string{value}}
+		flags := loadFlags{interfaces: []string{value}}
 		options, err := flags.options()
 		must.NoError(t, err)
 		clitest.Equal(t, value, want, options.Interfaces)
@@ -23,7 +23,7 @@ func TestInterfaceFlag(t *testing.T) {
 }
 
 func TestEmptyInterfaceMovesNoHook(t *testing.T) {
-	flags := datapathFlags{interfaces: []string{""}, hook: hookFlags{hook: "xdp"}}
+	flags := loadFlags{interfaces: []string{""}, hook: hookFlags{hook: "xdp"}}
 	if options, err := flags.options(); err == nil {
 		t.Errorf("it would load with %+v", options)
 	}

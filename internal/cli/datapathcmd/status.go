@@ -25,7 +25,7 @@ func printStatus(p *ui.Printer, s *datapath.Status) error {
 	}
 
 	summary := ui.FoldLastCells(append(summaryRows(s), noteRows(s)...))
-	if err := errors.Join(printDatapathVerdict(p, s), p.Table(summary)); err != nil {
+	if err := errors.Join(printVerdict(p, s), p.Table(summary)); err != nil {
 		return err
 	}
 

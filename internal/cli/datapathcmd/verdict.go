@@ -53,7 +53,7 @@ counter even at zero. Use --all=false for the short form there.`,
 	return cmd
 }
 
-func printDatapathVerdict(p *ui.Printer, s *datapath.Status) error {
+func printVerdict(p *ui.Printer, s *datapath.Status) error {
 	problems := s.Problems()
 	verdict := p.Styled(ui.Green, "OK")
 	if len(problems) > 0 {
@@ -85,7 +85,7 @@ func printShortStatus(p *ui.Printer, s *datapath.Status) error {
 	totals := [][]ui.Cell{connectionsRow(s), {{Text: "packets"}, {Text: packets}}}
 	summary := slices.Concat(hookRows(s.Interfaces), totals, noteRows(s))
 
-	err := printDatapathVerdict(p, s)
+	err := printVerdict(p, s)
 	err = errors.Join(err, p.Table(ui.FoldLastCells(summary)))
 
 	if len(nonzero) > 0 {

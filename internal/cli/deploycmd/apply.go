@@ -15,7 +15,7 @@ import (
 )
 
 func newApplyCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f := deployChange{deployFlags: shared}
+	f := change{deployFlags: shared}
 	cmd := &cobra.Command{
 		Use:   "apply",
 		Short: "Make the machines what the site's file says",

@@ -20,30 +20,30 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
-// A deployChange is a command that shows a plan, asks, and carries it out.
-type deployChange struct {
+// A change is a command that shows a plan, asks, and carries it out.
+type change struct {
 	*deployFlags
 	yes, dryRun, check, print, untested bool
 	destroys                            bool // it needs an answer or --yes even without a terminal
 }
 
-type deployPreparer func(context.Context, *host.Dialer, site.Site, deploy.Options) (*deploy.Run, error)
+type preparer func(context.Context, *host.Dialer, site.Site, deploy.Options) (*deploy.Run, error)
 
-// A deployReport is the JSON of a deployChange.
-type deployReport struct {
+// A changeReport is the JSON of a change.
+type changeReport struct {
 	Outcome   string           `json:"outcome"` // stopped, planned, failed, changed or unchanged
 	Error     string           `json:"error,omitempty"`
-	Machines  []deployMachine  `json:"machines"`
+	Machines  []machineReport  `json:"machines"`
 	Findings  []survey.Finding `json:"findings"`
-	Plan      []deployTask     `json:"plan"`  // the changes that were needed
-	Tasks     []deployTask     `json:"tasks"` // what has run, in the order of its end
+	Plan      []taskReport     `json:"plan"`  // the changes that were needed
+	Tasks     []taskReport     `json:"tasks"` // what has run, in the order of its end
 	Addresses []string         `json:"addresses,omitempty"`
 	Summary   string           `json:"summary,omitempty"`  // of the commands other than apply
 	Undone    bool             `json:"undone,omitempty"`   // it has failed, and has taken its changes back
 	Commands  string           `json:"commands,omitempty"` // with --print
 }
 
-type deployTask struct {
+type taskReport struct {
 	Phase   string       `json:"phase"`
 	Machine string       `json:"machine"`
 	Title   string       `json:"title"`
@@ -52,19 +52,19 @@ type deployTask struct {
 	Output  string       `json:"output,omitempty"`
 }
 
-func (f *deployChange) addFlags(cmd *cobra.Command) {
+func (f *change) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "don't ask")
 	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only check, and show the plan")
 }
 
 // execute logs in to the machines and runs the change. With --json it prints a report, also after an error.
-func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPreparer) error {
-	report := deployReport{
+func (f *change) execute(cmd *cobra.Command, env *ui.Env, prepare preparer) error {
+	report := changeReport{
 		Outcome:  "stopped",
-		Machines: []deployMachine{},
+		Machines: []machineReport{},
 		Findings: []survey.Finding{},
-		Plan:     []deployTask{},
-		Tasks:    []deployTask{},
+		Plan:     []taskReport{},
+		Tasks:    []taskReport{},
 	}
 
 	s, err := f.readSite()
@@ -88,7 +88,7 @@ func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPr
 }
 
 // run checks the machines, shows the plan, and applies it if the user agrees. It records each step in report.
-func (f *deployChange) run(ctx context.Context, user *dialogue, s site.Site, report *deployReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
+func (f *change) run(ctx context.Context, user *dialogue, s site.Site, report *changeReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
 	env := *user.env
 	began := time.Now()
 	planOnly := f.dryRun || f.print
@@ -115,9 +115,9 @@ func (f *deployChange) run(ctx context.Context, user *dialogue, s site.Site, rep
 	})
 	defer r.Close() //nolint:staticcheck // there is a Run even with an error
 
-	report.Machines = deployMachines(r.Site, r.Facts)
+	report.Machines = machineReports(r.Site, r.Facts)
 	report.Findings = append(report.Findings, r.Findings...)
-	printDeployFindings(p, r.Findings)
+	printFindings(p, r.Findings)
 	if err != nil {
 		return err
 	}
@@ -159,11 +159,11 @@ func (f *deployChange) run(ctx context.Context, user *dialogue, s site.Site, rep
 	return p.Printf("\n%s\n", strings.Join(lines, "\n"))
 }
 
-func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, report *deployReport) (err error) {
+func (f *change) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, report *changeReport) (err error) {
 	changes := r.Needed.Changes()
 	for _, phase := range changes {
 		for _, t := range phase.Tasks {
-			report.Plan = append(report.Plan, deployTask{Phase: phase.Title, Machine: t.Machine, Title: t.Title})
+			report.Plan = append(report.Plan, taskReport{Phase: phase.Title, Machine: t.Machine, Title: t.Title})
 		}
 	}
 
@@ -173,7 +173,7 @@ func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, repor
 	}
 
 	if !f.print || len(changes) == 0 {
-		printDeployPlan(p, changes)
+		printPlan(p, changes)
 	} else {
 		report.Commands = r.Needed.Commands(r.Destination)
 		if !f.json {
@@ -188,7 +188,7 @@ func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, repor
 	return err
 }
 
-func (f *deployChange) confirm(ctx context.Context, user *dialogue, s site.Site) error {
+func (f *change) confirm(ctx context.Context, user *dialogue, s site.Site) error {
 	if user.terminal == nil {
 		return errors.New("nothing was changed: without a terminal, pass --yes")
 	}
@@ -209,8 +209,8 @@ func (f *deployChange) confirm(ctx context.Context, user *dialogue, s site.Site)
 }
 
 // addTask records a task that has ended.
-func (report *deployReport) addTask(e plan.Event) {
-	report.Tasks = append(report.Tasks, deployTask{
+func (report *changeReport) addTask(e plan.Event) {
+	report.Tasks = append(report.Tasks, taskReport{
 		Phase:   e.Phase,
 		Machine: e.Machine,
 		Title:   e.Title,
@@ -221,7 +221,7 @@ func (report *deployReport) addTask(e plan.Event) {
 }
 
 // fail records a failed run, and returns its error with what to do next.
-func (report *deployReport) fail(r *deploy.Run, err error) error {
+func (report *changeReport) fail(r *deploy.Run, err error) error {
 	undo, tried := errors.AsType[*plan.UndoError](err)
 	report.Outcome = "failed"
 	report.Undone = tried && undo.Undone > 0 && undo.Failed == nil

@@ -104,8 +104,8 @@ func (f *deployFlags) connect(cmd *cobra.Command, user *dialogue, use func(conte
 	return err
 }
 
-// printDeployFindings prints the findings with an empty line before them, or nothing.
-func printDeployFindings(p *ui.Printer, findings []survey.Finding) {
+// printFindings prints the findings with an empty line before them, or nothing.
+func printFindings(p *ui.Printer, findings []survey.Finding) {
 	for i, f := range findings {
 		if i == 0 {
 			_ = p.Printf("\n")

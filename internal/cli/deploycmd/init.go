@@ -109,8 +109,8 @@ func parseRouterID(text string) (int, error) {
 	return int(n), nil
 }
 
-// A deployMachine is a machine in the JSON of init and apply.
-type deployMachine struct {
+// A machineReport is a machine in the JSON of init and apply.
+type machineReport struct {
 	Name    string      `json:"name"`
 	Address netip.Addr  `json:"address"`
 	Roles   []site.Role `json:"roles"`
@@ -119,11 +119,11 @@ type deployMachine struct {
 	Arch    string      `json:"arch"`
 }
 
-func deployMachines(s site.Site, facts survey.Machines) []deployMachine {
-	machines := []deployMachine{}
+func machineReports(s site.Site, facts survey.Machines) []machineReport {
+	machines := []machineReport{}
 	for _, m := range s.Machines {
 		if f, ok := facts[m.Name]; ok {
-			machines = append(machines, deployMachine{m.Name, m.Address, m.Roles, f.System + " " + f.Release, f.Kernel, f.Arch})
+			machines = append(machines, machineReport{m.Name, m.Address, m.Roles, f.System + " " + f.Release, f.Kernel, f.Arch})
 		}
 	}
 
@@ -160,20 +160,20 @@ func initSite(ctx context.Context, env *ui.Env, f *deployFlags, d *host.Dialer, 
 	if f.json {
 		return cmp.Or(ui.WriteJSON(env.Stdout, map[string]any{
 			"file":     f.file,
-			"machines": deployMachines(s, facts),
+			"machines": machineReports(s, facts),
 			"findings": findings,
 		}), err)
 	}
 
 	p := ui.NewPrinter(env)
 	rows := [][]ui.Cell{ui.Header("machine", "address", "system", "roles")}
-	for i, m := range deployMachines(s, facts) {
+	for i, m := range machineReports(s, facts) {
 		rows = append(rows, []ui.Cell{{Text: m.Name}, {Text: m.Address.String()}, {Text: m.System}, {Text: s.Machines[i].RolesText()}})
 	}
 
 	_ = p.Printf("\n")
 	_ = p.Table(rows)
-	printDeployFindings(p, findings)
+	printFindings(p, findings)
 	if err != nil {
 		return err
 	}

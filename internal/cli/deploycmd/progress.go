@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
 
-// printDeployPlan prints each phase with its tasks. A task that several machines get has one line.
-func printDeployPlan(p *ui.Printer, changes plan.Plan) {
+// printPlan prints each phase with its tasks. A task that several machines get has one line.
+func printPlan(p *ui.Printer, changes plan.Plan) {
 	if len(changes) == 0 {
 		_ = p.Printf("\nNothing to change.\n")
 		return

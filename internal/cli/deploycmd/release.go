@@ -53,7 +53,7 @@ code goes back: the database and the writable files stay as they are.`
 }
 
 func releaseCommand(env *ui.Env, shared *deployFlags, want *deploy.Release) *cobra.Command {
-	f := deployChange{deployFlags: shared}
+	f := change{deployFlags: shared}
 	cmd := &cobra.Command{RunE: func(cmd *cobra.Command, _ []string) error {
 		return f.execute(cmd, env, func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 			return deploy.PrepareRelease(ctx, d, s, *want, o)

@@ -37,14 +37,14 @@ Exit status: 0 if all is well, and 1 otherwise.`,
 					return cmp.Or(ui.WriteJSON(env.Stdout, s), err)
 				}
 
-				printDeployStatus(ui.NewPrinter(env), s, time.Now())
+				printStatus(ui.NewPrinter(env), s, time.Now())
 				return err
 			})
 		},
 	}
 }
 
-func printDeployStatus(p *ui.Printer, s deploy.Status, now time.Time) {
+func printStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 	if len(s.Problems) == 0 {
 		_ = p.Paragraph(ui.Green, "All is well.", "")
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func newRebootCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f := deployChange{deployFlags: shared}
+	f := change{deployFlags: shared}
 	cmd := &cobra.Command{
 		Use:   "reboot [MACHINE...]",
 		Short: "Update and reboot the machines in turn",
@@ -33,7 +33,7 @@ your configuration files, remove no package, and are not undone.`,
 }
 
 func newRotateCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f := deployChange{deployFlags: shared}
+	f := change{deployFlags: shared}
 	keep := false
 	cmd := &cobra.Command{
 		Use:   "rotate",
@@ -59,7 +59,7 @@ that password stays.`,
 }
 
 func newTestAlertsCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f := deployChange{deployFlags: shared}
+	f := change{deployFlags: shared}
 	return &cobra.Command{
 		Use:   "test-alerts",
 		Short: "Have each director send a test alert",
@@ -69,7 +69,7 @@ func newTestAlertsCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 }
 
 func newRemoveCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	f := deployChange{deployFlags: shared, destroys: true}
+	f := change{deployFlags: shared, destroys: true}
 	cmd := &cobra.Command{
 		Use:   "remove",
 		Short: "Take the site down, and keep its data",

@@ -12,7 +12,7 @@ const formType = "application/x-www-form-urlencoded"
 
 // body joins the values of --data with &, as curl does. A form's file loses the byte-order mark and
 // the line end that an editor adds, or they would be part of a field. Other files keep every byte.
-func (f *loadRequestFlags) body(stdin io.Reader, isForm bool) (body []byte, err error) {
+func (f *requestFlags) body(stdin io.Reader, isForm bool) (body []byte, err error) {
 	for i, part := range f.data {
 		file, isFile := strings.CutPrefix(part, "@")
 		switch {
@@ -42,7 +42,7 @@ func (f *loadRequestFlags) body(stdin io.Reader, isForm bool) (body []byte, err 
 }
 
 // dataFiles returns the files that --data names.
-func (f *loadRequestFlags) dataFiles() (files []string) {
+func (f *requestFlags) dataFiles() (files []string) {
 	for _, part := range f.data {
 		if file, isFile := strings.CutPrefix(part, "@"); isFile {
 			files = append(files, file)

@@ -21,21 +21,21 @@ import (
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// loadDirectorFlags holds the options that tell `drover load` which director to read.
-type loadDirectorFlags struct {
+// directorFlags holds the options that tell `drover load` which director to read.
+type directorFlags struct {
 	where, tokenFile, caFile, service string
 
 	director site.Director // set by finish
 }
 
-func (f *loadDirectorFlags) addTo(flags *pflag.FlagSet) {
+func (f *directorFlags) addTo(flags *pflag.FlagSet) {
 	flags.StringVar(&f.where, "director", "", "read this director: its console's `URL`, or the path of its socket")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with a token of that console")
 	flags.StringVar(&f.caFile, "director-cacert", "", "`file` with that console's ca.pem")
 	flags.StringVar(&f.service, "service", "", "the director's `service`, such as mark/1 (default: the one at the URL's address)")
 }
 
-func (f *loadDirectorFlags) finish() error {
+func (f *directorFlags) finish() error {
 	if f.service != "" {
 		if _, err := lvs.ParseServiceKey(f.service); err != nil {
 			return fmt.Errorf("--service: %w", err)
@@ -65,7 +65,7 @@ func (f *loadDirectorFlags) finish() error {
 	return nil
 }
 
-func (f *loadDirectorFlags) useConsole(base string) error {
+func (f *directorFlags) useConsole(base string) error {
 	token, err := input.ReadToken(f.tokenFile)
 	if err != nil {
 		return fmt.Errorf("--token-file: %w", err)
@@ -85,7 +85,7 @@ func (f *loadDirectorFlags) useConsole(base string) error {
 
 // watch returns a watcher for tests of the address. It fails if the user has named a director or a
 // service that can't be read. Most machines are no director, so the local one may be missing.
-func (f *loadDirectorFlags) watch(ctx context.Context, address netip.AddrPort) (*site.Watcher, error) {
+func (f *directorFlags) watch(ctx context.Context, address netip.AddrPort) (*site.Watcher, error) {
 	var meter usage.Meter
 	w := &site.Watcher{Director: f.director, Service: f.service, Generator: func() *status.Usage {
 		u, _ := meter.Read(nil) // the report says that the load is unknown

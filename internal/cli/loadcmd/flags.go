@@ -29,8 +29,8 @@ const (
 // loadFlags holds the options of `drover load`.
 type loadFlags struct {
 	options load.Options
-	loadRequestFlags
-	director loadDirectorFlags
+	requestFlags
+	director directorFlags
 
 	target    limit.Target
 	maxErrors string
@@ -53,7 +53,7 @@ func (f *loadFlags) addTo(cmd *cobra.Command) {
 	flags.IntVar(&f.maxRate, "max-rate", 20_000, "highest rate that --find-limit tries")
 	flags.Var(units.Duration(&f.target.Latency, 0), "max-latency", "fail if p99 is longer (default none; with --find-limit, 500ms)")
 	flags.StringVar(&f.maxErrors, "max-errors", "", "fail if a larger `percentage` of the requests fails (default 0%; with --find-limit, 1%)")
-	f.loadRequestFlags.addTo(flags, o)
+	f.requestFlags.addTo(flags, o)
 	flags.StringVar(&o.ServerHeader, "server-header", "", "count shares by the response header with this `name`")
 	f.director.addTo(flags)
 	ui.WithJSONFlag(cmd, &f.json)
@@ -98,7 +98,7 @@ func (f *loadFlags) finish(cmd *cobra.Command, url string) error {
 		return errors.New("--max-rate needs --find-limit")
 	}
 
-	if err := f.loadRequestFlags.apply(o, cmd.InOrStdin()); err != nil {
+	if err := f.requestFlags.apply(o, cmd.InOrStdin()); err != nil {
 		return err
 	}
 

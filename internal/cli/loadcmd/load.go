@@ -38,8 +38,8 @@ The exit status is 0 if the test passed or the site's limit was found, 1 if it
 failed, 2 for wrong usage, 3 if the search ended before the site's limit, and
 130 after an interrupt.`
 
-// loadStatus is the exit status for each outcome.
-var loadStatus = map[report.Outcome]int{report.Failed: 1, report.AtLeast: 3, report.Interrupted: 130}
+// exitStatuses is the exit status for each outcome.
+var exitStatuses = map[report.Outcome]int{report.Failed: 1, report.AtLeast: 3, report.Interrupted: 130}
 
 // Command returns `drover load`, which runs a load test or searches for a site's limit.
 func Command(env *ui.Env) *cobra.Command {
@@ -65,7 +65,7 @@ func Command(env *ui.Env) *cobra.Command {
 				return err
 			}
 
-			return writeLoadReport(env, &flags, r)
+			return writeReport(env, &flags, r)
 		},
 	}
 
@@ -98,7 +98,7 @@ func runLoad(ctx context.Context, env *ui.Env, f *loadFlags) (*report.Report, er
 	measure := func(ctx context.Context, rate int) (*site.Measurement, error) {
 		defer progress.Clear()
 		o.Rate = rate
-		o.Progress = func(p load.Progress) { showLoadProgress(progress, &o, p) }
+		o.Progress = func(p load.Progress) { showProgress(progress, &o, p) }
 		return measureQuietly(ctx, watcher, o)
 	}
 
@@ -115,7 +115,7 @@ func runLoad(ctx context.Context, env *ui.Env, f *loadFlags) (*report.Report, er
 		From:    o.Rate,
 		To:      f.maxRate,
 		Measure: measure,
-		Done:    func(s limit.Step) { showLoadStep(progress, s) },
+		Done:    func(s limit.Step) { showStep(progress, s) },
 	})
 	if err != nil {
 		return nil, err
@@ -124,8 +124,8 @@ func runLoad(ctx context.Context, env *ui.Env, f *loadFlags) (*report.Report, er
 	return report.OfSearch(request, search), nil
 }
 
-// writeLoadReport prints the report even if the page can't be written, and the other way round.
-func writeLoadReport(env *ui.Env, f *loadFlags, r *report.Report) (err error) {
+// writeReport prints the report even if the page can't be written, and the other way round.
+func writeReport(env *ui.Env, f *loadFlags, r *report.Report) (err error) {
 	var errPage error
 	if f.html != "" {
 		page, err := r.HTML()
@@ -140,12 +140,12 @@ func writeLoadReport(env *ui.Env, f *loadFlags, r *report.Report) (err error) {
 	if f.json {
 		err = ui.WriteJSON(env.Stdout, r)
 	} else {
-		err = printLoadReport(ui.NewPrinter(env), r)
+		err = printReport(ui.NewPrinter(env), r)
 	}
 
 	err = errors.Join(err, errPage)
 	if err == nil && r.Outcome != report.Passed {
-		return &exit.Error{Status: loadStatus[r.Outcome]}
+		return &exit.Error{Status: exitStatuses[r.Outcome]}
 	}
 
 	return err

@@ -13,8 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/load/report"
 )
 
-// showLoadProgress shows the last second of a test.
-func showLoadProgress(line *ui.ProgressLine, o *load.Options, p load.Progress) {
+// showProgress shows the last second of a test.
+func showProgress(line *ui.ProgressLine, o *load.Options, p load.Progress) {
 	p99 := "-"
 	if p.P99 > 0 {
 		p99 = load.LatencyText(p.P99)
@@ -29,14 +29,14 @@ func showLoadProgress(line *ui.ProgressLine, o *load.Options, p load.Progress) {
 		when, human.Number(uint64(o.Rate)), human.Number(p.Succeeded), p99, human.Number(p.Failed), human.Number(p.Waiting)))
 }
 
-// showLoadStep prints a line for a finished step of a search.
-func showLoadStep(line *ui.ProgressLine, s limit.Step) {
+// showStep prints a line for a finished step of a search.
+func showStep(line *ui.ProgressLine, s limit.Step) {
 	line.Printf("%s a second: %s\n",
 		human.Number(uint64(s.Rate)), cmp.Or(s.Missed, "held, p99 "+load.LatencyText(s.Latency.P99)))
 }
 
-// printLoadReport prints the verdict last, where the eye is when the test ends.
-func printLoadReport(p *ui.Printer, r *report.Report) error {
+// printReport prints the verdict last, where the eye is when the test ends.
+func printReport(p *ui.Printer, r *report.Report) error {
 	out := &ui.Screen{Printer: p, Begun: r.Search != nil} // a search has printed its steps
 	out.Gap()
 	out.Line(ui.Cell{Text: r.Method + " " + r.URL, Style: ui.Bold})
@@ -54,7 +54,7 @@ func printLoadReport(p *ui.Printer, r *report.Report) error {
 	for _, t := range r.Tables() {
 		out.Gap()
 		out.Line(ui.Cell{Text: t.Title, Style: ui.Bold})
-		out.Table(loadCells(t))
+		out.Table(tableCells(t))
 	}
 
 	for _, remark := range r.Remarks() {
@@ -76,8 +76,8 @@ func printLoadReport(p *ui.Printer, r *report.Report) error {
 	return out.Err
 }
 
-// loadCells returns a table's cells, and the number of its columns that hold remarks.
-func loadCells(t report.Table) (rows [][]ui.Cell, remarks int) {
+// tableCells returns a table's cells, and the number of its columns that hold remarks.
+func tableCells(t report.Table) (rows [][]ui.Cell, remarks int) {
 	rows = [][]ui.Cell{ui.Header(t.Heading...)}
 	for _, texts := range t.Rows {
 		var row []ui.Cell

@@ -20,8 +20,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// loadRequestFlags holds the options of `drover load` that shape the request. They follow curl's.
-type loadRequestFlags struct {
+// requestFlags holds the options of `drover load` that shape the request. They follow curl's.
+type requestFlags struct {
 	headers, data         []string
 	host, resolve, caFile string
 	insecure              bool
@@ -29,7 +29,7 @@ type loadRequestFlags struct {
 	connectTo, port string // set by apply
 }
 
-func (f *loadRequestFlags) addTo(flags *pflag.FlagSet, o *load.Options) {
+func (f *requestFlags) addTo(flags *pflag.FlagSet, o *load.Options) {
 	flags.StringVarP(&o.Method, "method", "X", "", "HTTP `method` (default GET; with --data, POST)")
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "add a `header`, as in 'Cookie: a=1'; may be repeated")
 	flags.StringArrayVar(&f.data, "data", nil, "send this `body`, or with @FILE that file; may be repeated")
@@ -40,7 +40,7 @@ func (f *loadRequestFlags) addTo(flags *pflag.FlagSet, o *load.Options) {
 }
 
 // apply completes the request in o.
-func (f *loadRequestFlags) apply(o *load.Options, stdin io.Reader) error {
+func (f *requestFlags) apply(o *load.Options, stdin io.Reader) error {
 	u, err := load.ParseURL(o.URL)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (f *loadRequestFlags) apply(o *load.Options, stdin io.Reader) error {
 // hostToReach returns the address of --resolve, or else the URL's host. curl ignores a --resolve
 // for another host or port. Here that is an error, because the load would hit a site that the user
 // did not mean.
-func (f *loadRequestFlags) hostToReach(u *url.URL) (string, error) {
+func (f *requestFlags) hostToReach(u *url.URL) (string, error) {
 	if f.resolve == "" {
 		if _, err := netip.ParseAddr(u.Hostname()); err == nil {
 			return u.Hostname(), nil

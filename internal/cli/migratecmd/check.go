@@ -29,8 +29,8 @@ func (p *migratePlan) object(format string, args ...any) {
 	p.Objections = append(p.Objections, fmt.Sprintf(format, args...))
 }
 
-// askDoctor adds what the doctor finds, and what the operator must change so that the move lasts.
-func (p *migratePlan) askDoctor(ctx context.Context) {
+// runDoctor adds what the doctor finds, and what the operator must change so that the move lasts.
+func (p *migratePlan) runDoctor(ctx context.Context) {
 	r := examine.NewReport()
 	o := examine.Options{Moving: true}
 	client, err := local.Director()
@@ -47,7 +47,7 @@ func (p *migratePlan) askDoctor(ctx context.Context) {
 		p.object("the doctor could not examine this director: %v", err)
 	}
 
-	p.heed(r)
+	p.addFindings(r)
 	if o.Snapshot != nil {
 		p.readFile(o.Snapshot.Config)
 		return
@@ -75,8 +75,8 @@ func (p *migratePlan) readFile(file string) {
 	p.Notes = append(p.Notes, "If the director is started with --data-path, remove that flag, or the next boot undoes the move.")
 }
 
-// heed sorts the doctor's findings into the plan.
-func (p *migratePlan) heed(r *examine.Report) {
+// addFindings sorts the doctor's findings into the plan.
+func (p *migratePlan) addFindings(r *examine.Report) {
 	text := func(f status.Problem) string {
 		if f.Why != "" {
 			f.What += " (" + f.Why + ")"
@@ -156,10 +156,10 @@ func (p *migratePlan) importRules(ctx context.Context) {
 		p.object("netfilter's rules will not apply to balanced packets, and can't be imported: %v", err)
 		return
 	}
-	p.take(&n)
+	p.addRules(&n)
 }
 
-func (p *migratePlan) take(n *netfilter) {
+func (p *migratePlan) addRules(n *netfilter) {
 	p.access = n.access
 	p.marks = n.marks
 	p.Imports = append(p.Imports, n.commands()...)
@@ -229,9 +229,9 @@ func (p *migratePlan) checkBack(ctx context.Context, table active.Table) error {
 }
 
 // checkFTP objects to FTP by NAT on a port for which ip_vs has no helper. BPF has its own.
-func (p *migratePlan) checkFTP(held []netip.Addr, helped []uint16) {
+func (p *migratePlan) checkFTP(assigned []netip.Addr, helped []uint16) {
 	facts := doctor.Facts{Director: doctor.Director{Services: p.services}}
-	for _, a := range held {
+	for _, a := range assigned {
 		facts.Host.Addresses = append(facts.Host.Addresses, doctor.Address{Prefix: netip.PrefixFrom(a, a.BitLen())})
 	}
 
@@ -249,18 +249,18 @@ func (p *migratePlan) compareRules(own, theirs *netfilter) {
 		missing[line] = true
 	}
 
-	kept := len(missing)
+	onlyInFirewall := len(missing)
 	for _, line := range own.commands() {
 		if _, found := missing[line]; !found {
 			p.object("needs BPF, and netfilter has no such rule: %s", line)
 		} else if missing[line] {
 			missing[line] = false
-			kept = kept - 1
+			onlyInFirewall = onlyInFirewall - 1
 		}
 	}
 
-	if kept > 0 {
-		p.Notes = append(p.Notes, "The firewall will apply to balanced packets, with "+human.Count(kept, "rule")+` that BPF lacks: see "drover acl import --dry-run".`)
+	if onlyInFirewall > 0 {
+		p.Notes = append(p.Notes, "The firewall will apply to balanced packets, with "+human.Count(onlyInFirewall, "rule")+` that BPF lacks: see "drover acl import --dry-run".`)
 	}
 	if len(own.access)+len(own.marks) > 0 {
 		p.Afterwards = append(p.Afterwards, `If you have run "drover save --boot", run it again: ip_vs refuses a saved file that has access or mark rules.`)
@@ -268,7 +268,7 @@ func (p *migratePlan) compareRules(own, theirs *netfilter) {
 }
 
 // checkAddresses objects to services that ip_vs would treat differently because of the host's addresses and sysctls.
-func (p *migratePlan) checkAddresses(held, standby []netip.Addr, forwardingOff func(lvs.Family) string) {
+func (p *migratePlan) checkAddresses(assigned, standby []netip.Addr, forwardingOff func(lvs.Family) string) {
 	once := func(list *[]string, text string) {
 		if !slices.Contains(*list, text) {
 			*list = append(*list, text)
@@ -276,7 +276,7 @@ func (p *migratePlan) checkAddresses(held, standby []netip.Addr, forwardingOff f
 	}
 
 	remoteNAT := func(d lvs.Destination) bool {
-		return d.Forwarding == lvs.Masquerade && !slices.Contains(held, d.Addr.Addr())
+		return d.Forwarding == lvs.Masquerade && !slices.Contains(assigned, d.Addr.Addr())
 	}
 	for _, s := range p.services {
 		setting := forwardingOff(s.Family)
@@ -286,9 +286,9 @@ func (p *migratePlan) checkAddresses(held, standby []netip.Addr, forwardingOff f
 
 		switch vip := s.Addr.Addr(); {
 		case s.Mark != 0:
-		case slices.Contains(held, vip) && slices.Contains(standby, vip):
+		case slices.Contains(assigned, vip) && slices.Contains(standby, vip):
 			once(&p.Objections, vip.String()+" is on standby, but ip_vs would balance it: remove the address")
-		case !slices.Contains(held, vip) && !slices.Contains(standby, vip):
+		case !slices.Contains(assigned, vip) && !slices.Contains(standby, vip):
 			once(&p.Objections, "this host lacks the address "+vip.String()+", so ip_vs would not balance it: add it to an interface")
 		}
 	}

@@ -187,7 +187,7 @@ func moveDirector(ctx context.Context, p *ui.Printer, host *migrate.Machine, f *
 		_ = p.Paragraph(ui.Yellow, "Warning: "+warning, "  ")
 	}
 
-	printMigrateFindings(p, result.Services)
+	printFindings(p, result.Services)
 
 	switch {
 	case errors.Is(err, migrate.ErrUnfinished):
@@ -208,8 +208,8 @@ func moveDirector(ctx context.Context, p *ui.Printer, host *migrate.Machine, f *
 	return nil
 }
 
-// printMigrateFindings lists the services, at most ten of each verdict.
-func printMigrateFindings(p *ui.Printer, all []migrate.Finding) {
+// printFindings lists the services, at most ten of each verdict.
+func printFindings(p *ui.Printer, all []migrate.Finding) {
 	const most = 10
 	styles := map[migrate.Verdict]ui.Style{
 		migrate.Works:    ui.Green,

@@ -26,18 +26,20 @@ func TestMigratePlanLosesNothingSilently(t *testing.T) {
 	held := []netip.Addr{vip.Addr()}
 	forwards := func(lvs.Family) string { return "" }
 	moving := func(f status.Problem) func(*migratePlan) {
-		return func(p *migratePlan) { p.heed(&examine.Report{Moving: []status.Problem{f}}) }
+		return func(p *migratePlan) { p.addFindings(&examine.Report{Moving: []status.Problem{f}}) }
 	}
 	for name, c := range map[string]struct {
 		check func(*migratePlan)
 		want  string // in the refusal
 	}{
-		"SCTP":                  {moving(status.Problem{Code: problem.MoveFeature}), "obstacles"},
-		"source NAT":            {moving(status.Problem{Code: problem.MoveFirewall}), "objections"},
-		"a tune":                {moving(status.Problem{Code: problem.MoveTune}), ""},
-		"an unfinished doctor":  {func(p *migratePlan) { p.heed(&examine.Report{Findings: []status.Problem{{Code: problem.Incomplete}}}) }, "objections"},
-		"a mark without a rule": {func(p *migratePlan) { p.take(deny) }, "objections"},
-		"an imported mark":      {func(p *migratePlan) { p.take(&netfilter{marks: []lvs.MarkRule{{Value: 7}}}) }, ""},
+		"SCTP":       {moving(status.Problem{Code: problem.MoveFeature}), "obstacles"},
+		"source NAT": {moving(status.Problem{Code: problem.MoveFirewall}), "objections"},
+		"a tune":     {moving(status.Problem{Code: problem.MoveTune}), ""},
+		"an unfinished doctor": {func(p *migratePlan) {
+			p.addFindings(&examine.Report{Findings: []status.Problem{{Code: problem.Incomplete}}})
+		}, "objections"},
+		"a mark without a rule": {func(p *migratePlan) { p.addRules(deny) }, "objections"},
+		"an imported mark":      {func(p *migratePlan) { p.addRules(&netfilter{marks: []lvs.MarkRule{{Value: 7}}}) }, ""},
 		"a rule only in BPF":    {func(p *migratePlan) { p.compareRules(deny, &netfilter{}) }, "objections"},
 		"a rule in both":        {func(p *migratePlan) { p.compareRules(deny, deny) }, ""},
 		"no ip_forward":         {func(p *migratePlan) { p.checkAddresses(held, nil, func(lvs.Family) string { return "x" }) }, "obstacles"},

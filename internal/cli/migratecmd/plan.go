@@ -85,7 +85,7 @@ func planMigration(ctx context.Context, host *migrate.Machine, f *migrateFlags) 
 	}
 	if !p.Resumes {
 		p.checkOwners()
-		p.askDoctor(ctx)
+		p.runDoctor(ctx)
 	}
 	switch {
 	case p.To == active.IPVS && on == active.BPF:

@@ -76,7 +76,7 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 	if asJSON {
 		err = ui.WriteJSON(env.Stdout, api.Findings(findings))
 	} else {
-		err = drawProxyFindings(ui.NewPrinter(env), file, c, findings)
+		err = drawFindings(ui.NewPrinter(env), file, c, findings)
 	}
 
 	warned := slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity != syntax.Note })
@@ -87,8 +87,8 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 	return err
 }
 
-// drawProxyFindings prints the findings and a summary. c is nil if the file has errors.
-func drawProxyFindings(p *ui.Printer, file string, c *model.Config, findings []syntax.Finding) error {
+// drawFindings prints the findings and a summary. c is nil if the file has errors.
+func drawFindings(p *ui.Printer, file string, c *model.Config, findings []syntax.Finding) error {
 	counts := map[syntax.Severity]int{}
 	for _, f := range findings {
 		counts[f.Severity]++
@@ -115,7 +115,7 @@ func warningLines(warnings []syntax.Finding) (lines []string) {
 	return lines
 }
 
-func printProxyWarnings(env *ui.Env, lines []string) {
+func printWarnings(env *ui.Env, lines []string) {
 	for _, line := range lines {
 		fmt.Fprintln(env.Stderr, "warning:", line)
 	}

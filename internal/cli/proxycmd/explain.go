@@ -56,7 +56,7 @@ the file can't be read, 5 if it has errors.`,
 				return &exit.Error{Status: config.StatusUnreadable, Err: err}
 			}
 
-			printProxyWarnings(env, warningLines(warnings))
+			printWarnings(env, warningLines(warnings))
 
 			report, err := explain.Request(c, request)
 			if err != nil {

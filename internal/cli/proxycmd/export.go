@@ -40,7 +40,7 @@ configuration that can't be used.`,
 				return usage.Errorf("%s has no site block", file)
 			}
 
-			printProxyWarnings(env, warningLines(warnings))
+			printWarnings(env, warningLines(warnings))
 
 			text, report := haproxy.Export(c)
 			if err := printConversion(env, text, report, asJSON, false); err != nil {

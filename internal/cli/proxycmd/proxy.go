@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
-// proxyCommands lists the subcommands of `drover proxy`.
-func proxyCommands(env *ui.Env) []*cobra.Command {
+// subcommands lists the subcommands of `drover proxy`.
+func subcommands(env *ui.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newCertificatesCommand(env),
 		newCheckCommand(env),
@@ -82,7 +82,7 @@ a configuration that can't be used.`,
 	flags.Var(units.Duration(&f.stop, 10*time.Second), "stop-timeout", "how long requests may go on after SIGTERM")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
-	cmd.AddCommand(proxyCommands(env)...)
+	cmd.AddCommand(subcommands(env)...)
 
 	return cmd
 }

@@ -44,7 +44,7 @@ func reloadProxy(ctx context.Context, env *ui.Env, p local.Proxy) error {
 		return fmt.Errorf("proxy %s keeps its old configuration: %w", p.Name, err)
 	}
 
-	printProxyWarnings(env, s.Warnings)
+	printWarnings(env, s.Warnings)
 	_, err = fmt.Fprintf(env.Stdout, "%s is in force in proxy %s: %s, %s\n",
 		s.Config, s.Name, human.Count(s.Sites, "site"), human.Count(len(s.Pools), "pool"))
 	return err

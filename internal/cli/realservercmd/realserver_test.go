@@ -24,16 +24,16 @@ func TestKeptTunnelAllowsItsFlags(t *testing.T) {
 	must.NoError(t, os.MkdirAll(filepath.Dir(record), 0o755))
 	must.NoError(t, os.WriteFile(record, []byte(`{"asked": {"Tunnel": "xdp"}}`), 0o644))
 
-	cfg, err := realserverOptions{
+	cfg, err := upFlags{
 		vips: []string{"192.0.2.100"}, tunnel: "none",
 		interfaces: []string{"wan0"}, ports: []string{"6080"}, sources: []string{"192.0.2.1"},
 	}.config()
 	must.NoError(t, err)
 
-	if _, err := completeRealserver(cfg, true); err != nil {
+	if _, err := completeConfig(cfg, true); err != nil {
 		t.Errorf("with --keep: %v", err)
 	}
-	if _, err := completeRealserver(cfg, false); err == nil {
+	if _, err := completeConfig(cfg, false); err == nil {
 		t.Error("without --keep, a tunnel's flags are accepted without a tunnel")
 	}
 }
@@ -50,7 +50,7 @@ func TestRealserverStatusFits(t *testing.T) {
 	}
 
 	var text bytes.Buffer
-	must.NoError(t, printRealserver(&ui.Printer{Out: &text}, s))
+	must.NoError(t, printStatus(&ui.Printer{Out: &text}, s))
 	for line := range strings.SplitSeq(text.String(), "\n") {
 		if len(line) > 80 {
 			t.Fatalf("a line has %d columns: %.100s", len(line), line)
@@ -60,7 +60,7 @@ func TestRealserverStatusFits(t *testing.T) {
 
 func TestPrintRealserver(t *testing.T) {
 	var text bytes.Buffer
-	err := printRealserver(&ui.Printer{Out: &text}, &realserver.Status{
+	err := printStatus(&ui.Printer{Out: &text}, &realserver.Status{
 		VIPs: []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8:2::100")}, Tunnel: realserver.XDP,
 		Ports: []uint16{6080, 6081}, LeftToTC: 5,
 		Interfaces: []datapath.Interface{

@@ -27,7 +27,7 @@ func TestRealserverWords(t *testing.T) {
 	var got realserver.Config
 	up.RunE = func(cmd *cobra.Command, _ []string) error {
 		flags := cmd.Flags()
-		options := realserverOptions{tunnel: flags.Lookup("tunnel").Value.String(), clamp: flags.Lookup("clamp-mss").Value.String()}
+		options := upFlags{tunnel: flags.Lookup("tunnel").Value.String(), clamp: flags.Lookup("clamp-mss").Value.String()}
 		options.hook = flags.Lookup("hook").Value.String()
 
 		for name, to := range map[string]*[]string{

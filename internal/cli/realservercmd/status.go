@@ -37,15 +37,15 @@ func newStatusCommand(env *ui.Env) *cobra.Command {
 				return ui.WriteJSON(env.Stdout, status)
 			}
 
-			return printRealserver(ui.NewPrinter(env), status)
+			return printStatus(ui.NewPrinter(env), status)
 		},
 	}
 
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
-// printRealserver prints a real server's status: its problems, its setup, and its packet counters.
-func printRealserver(p *ui.Printer, s *realserver.Status) error {
+// printStatus prints a real server's status: its problems, its setup, and its packet counters.
+func printStatus(p *ui.Printer, s *realserver.Status) error {
 	for _, problem := range s.Problems {
 		what, fix, _ := strings.Cut(problem, "; run: ")
 		if err := errors.Join(p.Paragraph(ui.Red, "Problem: "+what+". Run:", ""), p.Printf("  %s\n\n", fix)); err != nil {

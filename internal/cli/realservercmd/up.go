@@ -16,14 +16,14 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// realserverOptions holds the flags of `drover realserver up`, unparsed.
-type realserverOptions struct {
+// upFlags holds the flags of `drover realserver up`, unparsed.
+type upFlags struct {
 	vips, sources, ports, quiet, interfaces []string
 	tunnel, clamp, hook                     string
 }
 
 // config parses the flags. Its errors exit with status 2.
-func (o realserverOptions) config() (realserver.Config, error) {
+func (o upFlags) config() (realserver.Config, error) {
 	cfg := realserver.Config{Tunnel: realserver.Tunnel(o.tunnel), Interfaces: o.interfaces}
 	cfg.Hook = pins.Hook(strings.ToLower(o.hook))
 
@@ -90,7 +90,7 @@ func addresses(flag string, texts []string) ([]netip.Addr, error) {
 }
 
 func newUpCommand(env *ui.Env) *cobra.Command {
-	var options realserverOptions
+	var options upFlags
 	var keep bool
 	cmd := &cobra.Command{
 		Use:   "up --vip ADDRESS ...",
@@ -118,13 +118,13 @@ or is the one given by --clamp-mss=BYTES.
 --quiet-port keeps the VIPs from refusing clients on a TCP port while nothing
 listens on it. The clients try again after a second, and a director with
 quick_probe sends them to another server.`,
-		Args: realserverUpArgs,
+		Args: upArgs,
 		RunE: func(*cobra.Command, []string) error {
 			cfg, err := options.config()
 			if err != nil {
 				return err
 			}
-			if cfg, err = completeRealserver(cfg, keep); err != nil {
+			if cfg, err = completeConfig(cfg, keep); err != nil {
 				return err
 			}
 
@@ -158,9 +158,9 @@ quick_probe sends them to another server.`,
 	return cmd
 }
 
-// completeRealserver adds the record's path and, with keep, the present settings. It checks the Config only then,
+// completeConfig adds the record's path and, with keep, the present settings. It checks the Config only then,
 // because a flag may rely on the kept tunnel.
-func completeRealserver(cfg realserver.Config, keep bool) (_ realserver.Config, err error) {
+func completeConfig(cfg realserver.Config, keep bool) (_ realserver.Config, err error) {
 	if cfg.Record, err = realserver.DefaultRecord(); err != nil {
 		return cfg, err
 	}
@@ -174,9 +174,9 @@ func completeRealserver(cfg realserver.Config, keep bool) (_ realserver.Config, 
 	return cfg, realserverError(cfg.Check())
 }
 
-// realserverUpArgs refuses any argument. It explains "--clamp-mss 1400", where a missing equals sign turns the size
+// upArgs refuses any argument. It explains "--clamp-mss 1400", where a missing equals sign turns the size
 // into an argument.
-func realserverUpArgs(cmd *cobra.Command, args []string) error {
+func upArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 && cmd.Flags().Changed("clamp-mss") {
 		if _, err := strconv.Atoi(args[0]); err == nil {
 			return usage.Errorf("--clamp-mss %s: expected an equals sign: --clamp-mss=%s", args[0], args[0])

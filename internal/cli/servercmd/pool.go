@@ -194,29 +194,29 @@ func (s *pooledServer) slowstart(ctx context.Context, out *ui.Printer, weight in
 	}
 
 	began := time.Now()
-	was := int32(-1)
-	for was != weight {
-		at := weight
+	previous := int32(-1)
+	for previous != weight {
+		current := weight
 		if passed := time.Since(began); passed < over && weight > 1 {
-			at = 1 + int32(float64(weight-1)*float64(passed)/float64(over))
+			current = 1 + int32(float64(weight-1)*float64(passed)/float64(over))
 		}
 
-		if at != was {
+		if current != previous {
 			r := proxy.OverrideRequest{Clear: true}
-			if at != l.weight {
-				r.Weight = &at
+			if current != l.weight {
+				r.Weight = &current
 			}
 
 			if err := s.override(ctx, r); err != nil {
 				return err
 			}
 
-			_ = out.Printf("weight %d of %d\n", at, weight)
+			_ = out.Printf("weight %d of %d\n", current, weight)
 		}
 
-		was = at
-		if at != weight && sleep.For(ctx, time.Second) != nil {
-			return fmt.Errorf("interrupted: %s stays at weight %d", s.server, at)
+		previous = current
+		if current != weight && sleep.For(ctx, time.Second) != nil {
+			return fmt.Errorf("interrupted: %s stays at weight %d", s.server, current)
 		}
 	}
 

@@ -56,7 +56,7 @@ func newChecksCommand(env *ui.Env) *cobra.Command {
 
 // filterByServer removes all other real servers from a snapshot, and returns how many virtual servers have this one.
 func filterByServer(s *status.Snapshot, server string) (found int) {
-	var kept []status.VirtualStatus
+	var matching []status.VirtualStatus
 	for _, v := range s.VirtualServers {
 		var servers []status.ServerStatus
 		for _, rs := range v.Servers {
@@ -67,12 +67,12 @@ func filterByServer(s *status.Snapshot, server string) (found int) {
 
 		if len(servers) > 0 {
 			v.Servers = servers
-			kept = append(kept, v)
+			matching = append(matching, v)
 			found += len(servers)
 		}
 	}
 
-	s.VirtualServers = kept
+	s.VirtualServers = matching
 	return found
 }
 
@@ -153,10 +153,10 @@ func showServerEvents(ctx context.Context, out *ui.Screen, s *status.Snapshot) e
 		}
 	}
 
-	var of []status.Event
+	var matching []status.Event
 	for _, e := range events {
 		if names[e.RealServer] {
-			of = append(of, e)
+			matching = append(matching, e)
 		}
 	}
 
@@ -166,14 +166,14 @@ func showServerEvents(ctx context.Context, out *ui.Screen, s *status.Snapshot) e
 	}
 
 	out.Gap()
-	if len(of) == 0 {
+	if len(matching) == 0 {
 		out.Line(ui.Cell{Text: "Nothing has happened to it since the " + daemon + " began."})
 		return out.Err
 	}
 
 	out.Line(ui.Cell{Text: "Since the " + daemon + " began:"})
 
-	for _, e := range of[max(0, len(of)-20):] {
+	for _, e := range matching[max(0, len(matching)-20):] {
 		const clock = "15:04:05.000"
 		message, reason := daemonlog.WithReason(e.Message, e.Reason)
 		out.Put(ui.Cell{Text: e.Time.Local().Format(clock), Style: ui.Faint}, 0, 0)

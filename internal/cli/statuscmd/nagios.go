@@ -40,8 +40,8 @@ type machineStatus struct {
 	proxies  []local.Proxy
 }
 
-// askMachine asks the director and the proxies in parallel, so that one that hangs leaves time for the others.
-func askMachine(ctx context.Context) (m machineStatus) {
+// fetchMachineStatus asks the director and the proxies in parallel, so that one that hangs leaves time for the others.
+func fetchMachineStatus(ctx context.Context) (m machineStatus) {
 	proxies := make(chan []local.Proxy)
 	go func() { proxies <- local.Proxies(ctx) }()
 

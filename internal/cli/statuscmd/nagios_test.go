@@ -25,7 +25,7 @@ func TestSilentDirectorFailsTheCheck(t *testing.T) {
 
 	ctx, cancel := context.WithDeadline(t.Context(), time.Time{})
 	defer cancel()
-	if m := askMachine(ctx); m.check() == nil || !strings.Contains(m.err.Error(), "not answered within 9s") {
+	if m := fetchMachineStatus(ctx); m.check() == nil || !strings.Contains(m.err.Error(), "not answered within 9s") {
 		t.Errorf("the error is %v", m.err)
 	}
 }

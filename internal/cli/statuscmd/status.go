@@ -42,7 +42,7 @@ servers are in use.
 				defer cancel()
 			}
 
-			m := askMachine(ctx)
+			m := fetchMachineStatus(ctx)
 			if nagios {
 				return m.nagios(env.Stdout)
 			}

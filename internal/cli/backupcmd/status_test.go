@@ -15,7 +15,7 @@ func TestBackupStatus(t *testing.T) {
 
 	at := func(day, hour int) time.Time { return time.Date(2026, 12, day, hour, 0, 0, 0, time.Local) }
 	r := newBackupReport(&ui.Env{})
-	drawBackupStatus(r, backup.PartState{
+	drawStatus(r, backup.PartState{
 		BackupStatus: backup.Status{
 			Repository: "/backups", Backups: 5, Bytes: 3 << 30, From: at(20, 3), Until: at(24, 14),
 			Last: &backup.Job{Kind: "incremental", Time: at(24, 3), Seconds: 41}, Proven: &backup.Job{Time: at(20, 5), Seconds: 192},
