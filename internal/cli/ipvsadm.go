@@ -26,5 +26,6 @@ func newIpvsadmCommand(env *ui.Env) *cobra.Command {
 }
 
 func runIpvsadm(env *ui.Env, name string, args []string) int {
-	return admin.Ipvsadm{Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, FindDrover: os.Executable}.Run(name, args)
+	ipvsadm := admin.Ipvsadm{Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, FindDrover: os.Executable}
+	return ipvsadm.Run(name, args)
 }

@@ -45,7 +45,8 @@ func runKeepalived(env *ui.Env, args []string) int {
 	case flags.Changed("signum"):
 		number, ok := director.Signals[*function]
 		if !ok {
-			fmt.Fprintf(env.Stderr, "keepalived: --signum %q: expected STOP, RELOAD, DATA, STATS, STATS_CLEAR or JSON\n", *function)
+			fmt.Fprintf(env.Stderr,
+				"keepalived: --signum %q: expected STOP, RELOAD, DATA, STATS, STATS_CLEAR or JSON\n", *function)
 			return 1
 		}
 

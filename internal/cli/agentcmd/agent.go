@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -78,11 +79,19 @@ configuration that can't be read.`,
 	flags := cmd.Flags()
 	flags.StringVarP(&f.file, "use-file", "f", conffile.Agent, "configuration file")
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
-	flags.StringVar(&f.state, "state", "", "`FOLDER` for what outlives the agent (default $STATE_DIRECTORY, or "+local.AgentStateFolder+")")
+	flags.StringVar(&f.state, "state", "",
+		"`FOLDER` for what outlives the agent (default $STATE_DIRECTORY, or "+local.AgentStateFolder+")")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
 	flags.BoolVar(&f.clear, "clear", false, "remove the VIPs and settings that a stopped agent has left, and exit")
-	cmd.AddCommand(newStatusCommand(env), newLogsCommand(env), newReloadCommand(env), newDrainCommand(env), newCheckCommand(env), newKeywordsCommand(env))
+	cmd.AddCommand(
+		newStatusCommand(env),
+		newLogsCommand(env),
+		newReloadCommand(env),
+		newDrainCommand(env),
+		newCheckCommand(env),
+		newKeywordsCommand(env),
+	)
 
 	return cmd
 }
@@ -138,24 +147,27 @@ func runAgent(ctx context.Context, env *ui.Env, f *agentFlags) error {
 	signal.Notify(hangups, unix.SIGHUP)
 	defer signal.Stop(hangups)
 
-	go func() {
-		for {
-			select {
-			case <-hangups:
-				if err := d.Reload(); err != nil {
-					logger.Error("can't reload", "error", err)
-				}
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
+	go reloadOnHangup(ctx, d, hangups, logger)
 
 	if err := d.Run(ctx); err != nil {
 		return &exit.Error{Status: 2, Err: err}
 	}
 
 	return nil
+}
+
+// reloadOnHangup reloads the configuration at each signal, until ctx ends.
+func reloadOnHangup(ctx context.Context, d *daemon.Daemon, hangups <-chan os.Signal, logger *slog.Logger) {
+	for {
+		select {
+		case <-hangups:
+			if err := d.Reload(); err != nil {
+				logger.Error("can't reload", "error", err)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // listenAgent opens the agent's control socket. Root's group may read, and only root may make changes.

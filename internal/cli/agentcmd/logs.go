@@ -60,7 +60,8 @@ func printLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
 			if asJSON {
 				err = json.NewEncoder(env.Stdout).Encode(e)
 			} else {
-				err = p.Printf("%s  %s: %s\n", p.Styled(ui.Faint, walltime.Format(e.Time)), e.Part, p.Styled(daemonlog.LevelStyle(e.Level), e.Text()))
+				err = p.Printf("%s  %s: %s\n", p.Styled(ui.Faint, walltime.Format(e.Time)), e.Part,
+					p.Styled(daemonlog.LevelStyle(e.Level), e.Text()))
 			}
 			if err != nil {
 				return err

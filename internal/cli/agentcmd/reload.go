@@ -31,7 +31,9 @@ exit status is 1.`,
 
 			p := ui.NewPrinter(env)
 			var s daemon.Snapshot
-			_ = client.Do(cmd.Context(), "GET", "/v1/status", nil, &s) // the reload has succeeded, and the log has the warnings too
+
+			// The reload has succeeded even if this call fails, and the log has the warnings too.
+			_ = client.Do(cmd.Context(), "GET", "/v1/status", nil, &s)
 
 			if err := drawWarnings(p, &s); err != nil {
 				return err

@@ -69,7 +69,11 @@ func drawStatus(p *ui.Printer, s *daemon.Snapshot) error {
 		if !part.Since.IsZero() {
 			since = human.Duration(time.Since(part.Since))
 		}
-		rows = append(rows, []ui.Cell{{Text: part.Name}, {Text: part.State, Style: partStyles[part.State]}, {Text: since}})
+		rows = append(rows, []ui.Cell{
+			{Text: part.Name},
+			{Text: part.State, Style: partStyles[part.State]},
+			{Text: since},
+		})
 	}
 
 	if err := p.Printf("\n"); err != nil {

@@ -52,11 +52,21 @@ usage or a wrong configuration.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	cmd.PersistentFlags().StringVarP(&f.file, "file", "f", "", "configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
+	cmd.PersistentFlags().StringVarP(&f.file, "file", "f", "",
+		"configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
 	cmd.PersistentFlags().StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @`ID`")
 
-	for _, sub := range []*cobra.Command{newRunCommand(f), newListCommand(f), newStatusCommand(f), newVerifyCommand(f), newRestoreCommand(f), newPruneCommand(f)} {
-		sub.Flags().StringVar(&f.state, "state", "", "the agent's state `FOLDER` (default: the running agent's, or "+local.AgentStateFolder+")")
+	jobs := []*cobra.Command{
+		newRunCommand(f),
+		newListCommand(f),
+		newStatusCommand(f),
+		newVerifyCommand(f),
+		newRestoreCommand(f),
+		newPruneCommand(f),
+	}
+	for _, sub := range jobs {
+		sub.Flags().StringVar(&f.state, "state", "",
+			"the agent's state `FOLDER` (default: the running agent's, or "+local.AgentStateFolder+")")
 		ui.WithJSONFlag(sub, &f.json)
 		cmd.AddCommand(sub)
 	}
@@ -73,7 +83,12 @@ func (f *backupFlags) addIdentity(cmd *cobra.Command) {
 func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
 	f.loadAgentState(ctx)
 
-	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, conffile.Agent), syntax.Options{ID: f.id}, conffile.WarnTo(f.env))
+	c, err := daemon.Settings[backup.Config](
+		backup.Kind(),
+		cmp.Or(f.file, conffile.Agent),
+		syntax.Options{ID: f.id},
+		conffile.WarnTo(f.env),
+	)
 	if err != nil {
 		return c, &exit.Error{Status: 2, Err: err}
 	}
@@ -142,7 +157,12 @@ func (f *backupFlags) stateFolder() string {
 
 // runJob opens the site's backups, runs job with a progress line, and prints the result with draw or as JSON. A
 // signal cancels the job.
-func runJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Context, *backup.Site) (R, error), draw func(*backupReport, R)) error {
+func runJob[R any](
+	cmd *cobra.Command,
+	f *backupFlags,
+	job func(context.Context, *backup.Site) (R, error),
+	draw func(*backupReport, R),
+) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 

@@ -52,7 +52,13 @@ func drawList(r *backupReport, all []*catalog.Backup) {
 	var problems []string
 	for _, b := range all {
 		server, _, _ := strings.Cut(oneLine(b.Server), ".")
-		row := []ui.Cell{{Text: b.ID}, {Text: walltime.Format(b.Time)}, {Text: human.Bytes(uint64(b.Size())), Right: true}, stateCell(b), {Text: server}}
+		row := []ui.Cell{
+			{Text: b.ID},
+			{Text: walltime.Format(b.Time)},
+			{Text: human.Bytes(uint64(b.Size())), Right: true},
+			stateCell(b),
+			{Text: server},
+		}
 		if b.Unreadable != nil {
 			row[1] = ui.Cell{}
 			row[2] = ui.Cell{}

@@ -64,7 +64,8 @@ what the backup lacks.`,
 	flags.Var((*onceFlag)(&q.Folder), "folder", "restore the folder or file at this `PATH`")
 	flags.Var((*onceFlag)(&q.Database), "database", "restore the database with this `NAME`")
 	flags.Var((*onceFlag)(&q.Table), "table", "restore one table, named as `DB.TABLE`")
-	flags.Var((*onceFlag)(&to), "to", "the local `TIME` to go back to: 14:03, 14:03:59, \"2026-12-24 14:03\", or end for all binary logs")
+	flags.Var((*onceFlag)(&to), "to",
+		"the local `TIME` to go back to: 14:03, 14:03:59, \"2026-12-24 14:03\", or end for all binary logs")
 	flags.Var((*onceFlag)(&q.Into), "into", "leave the result in this empty `FOLDER`, and replace nothing")
 	flags.BoolVar(&q.Beside, "beside", false, "leave a copy in a new database or folder, and replace nothing")
 	flags.BoolVarP(&q.DryRun, "dry-run", "n", false, "only show what would be restored")

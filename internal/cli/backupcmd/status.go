@@ -70,7 +70,8 @@ func drawStatus(r *backupReport, s backup.PartState, now time.Time) {
 	case len(s.Servers) == 0:
 		field(ui.Yellow, "next backup", "none, because no agent is running")
 	default:
-		field(ui.Plain, "next backup", at(s.Next.Time)+", "+string(s.Next.Kind)+", on "+s.Servers[0].Name+" ("+string(s.Servers[0].Role)+")")
+		field(ui.Plain, "next backup",
+			at(s.Next.Time)+", "+string(s.Next.Kind)+", on "+s.Servers[0].Name+" ("+string(s.Servers[0].Role)+")")
 	}
 
 	if s.Progress != nil {

@@ -47,7 +47,8 @@ type clusterAgent struct {
 }
 
 func (a *clusterAgent) addFlags(flags *pflag.FlagSet) {
-	flags.StringVarP(&a.file, "file", "f", "", "the agent's configuration (default: the running agent's, or "+conffile.Agent+")")
+	flags.StringVarP(&a.file, "file", "f", "",
+		"the agent's configuration (default: the running agent's, or "+conffile.Agent+")")
 	flags.StringVarP(&a.id, "config-id", "i", "", "also read the lines that begin with @ID")
 }
 

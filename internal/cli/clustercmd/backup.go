@@ -79,7 +79,10 @@ func drawBackups(p *ui.Printer, folder string) error {
 
 	rows := [][]ui.Cell{ui.Header("file", "#age")}
 	for _, b := range backups {
-		rows = append(rows, []ui.Cell{{Text: filepath.Base(b.File)}, {Text: human.Duration(time.Since(b.At)), Right: true}})
+		rows = append(rows, []ui.Cell{
+			{Text: filepath.Base(b.File)},
+			{Text: human.Duration(time.Since(b.At)), Right: true},
+		})
 	}
 
 	if err := p.Printf("In %s:\n", filepath.Dir(backups[0].File)); err != nil {

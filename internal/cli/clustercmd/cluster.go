@@ -29,9 +29,21 @@ happens to the cluster.`,
 	}
 
 	cmd.AddCommand(
-		newInitCommand(env), newTokenCommand(env), newJoinCommand(env), newStatusCommand(env), newLeaveCommand(env), newRemoveCommand(env),
-		newPauseCommand(env), newResumeCommand(env), newBackupCommand(env), newRestoreCommand(env), newRecoverCommand(env),
-		newSecretsCommand(env), newMoveCommand(env), newRotateCommand(env), newRotateCACommand(env),
+		newInitCommand(env),
+		newTokenCommand(env),
+		newJoinCommand(env),
+		newStatusCommand(env),
+		newLeaveCommand(env),
+		newRemoveCommand(env),
+		newPauseCommand(env),
+		newResumeCommand(env),
+		newBackupCommand(env),
+		newRestoreCommand(env),
+		newRecoverCommand(env),
+		newSecretsCommand(env),
+		newMoveCommand(env),
+		newRotateCommand(env),
+		newRotateCACommand(env),
 	)
 
 	return cmd
@@ -74,7 +86,11 @@ func newResumeCommand(env *ui.Env) *cobra.Command {
 
 func setPaused(env *ui.Env, paused bool, done string) func(*cobra.Command, []string) error {
 	return withSession(env, func(cmd *cobra.Command, s *cluster.Session, _ []string) error {
-		if _, err := s.ChangeRoster(cmd.Context(), func(r *cluster.Roster) error { r.Paused = paused; return nil }); err != nil {
+		change := func(r *cluster.Roster) error {
+			r.Paused = paused
+			return nil
+		}
+		if _, err := s.ChangeRoster(cmd.Context(), change); err != nil {
 			return err
 		}
 		return ui.NewPrinter(env).Printf("%s\n", done)

@@ -34,12 +34,17 @@ type newcomerFlags struct {
 
 func (f *newcomerFlags) add(cmd *cobra.Command, defaultAddress string) {
 	cmd.Flags().StringVar(&f.name, "name", "", "this machine's `NAME` in the cluster (default: the host name)")
-	cmd.Flags().StringVar(&f.address, "address", "", "the `ADDRESS` at which the others reach this machine, not a VIP (default: "+defaultAddress+")")
+	cmd.Flags().StringVar(&f.address, "address", "",
+		"the `ADDRESS` at which the others reach this machine, not a VIP (default: "+defaultAddress+")")
 	f.agent.addFlags(cmd.Flags())
 }
 
 // newcomer describes this machine. Without --address, it calls guess.
-func (f *newcomerFlags) newcomer(ctx context.Context, env *ui.Env, guess func() (netip.Addr, error)) (n member.Newcomer, err error) {
+func (f *newcomerFlags) newcomer(
+	ctx context.Context,
+	env *ui.Env,
+	guess func() (netip.Addr, error),
+) (n member.Newcomer, err error) {
 	host, _, _ := strings.Cut(namespace.Machine(), ".")
 	n.Folder = cluster.Folder(env.Getenv)
 	n.Name = cmp.Or(f.name, host)

@@ -100,7 +100,8 @@ func forgetCluster(env *ui.Env, s *cluster.Session) error {
 	if err := cluster.Wipe(s.Folder()); err != nil {
 		return err
 	}
-	return ui.NewPrinter(env).Printf("This machine has forgotten the cluster, which still lists %s.\nTo take its place, join with --replace %s.\n",
+	return ui.NewPrinter(env).Printf("This machine has forgotten the cluster, which still lists %s.\n"+
+		"To take its place, join with --replace %s.\n",
 		self.Name, self.ID)
 }
 
@@ -112,7 +113,9 @@ func drainToLeave(ctx context.Context, last bool) (requested bool, err error) {
 	}
 
 	s, err := local.CallDrain(ctx, http.MethodPost)
-	if refusal, ok := errors.AsType[*control.Error](err); ok && refusal.Status == http.StatusConflict { // no director polls this agent
+
+	// A conflict means that no director polls this agent.
+	if refusal, ok := errors.AsType[*control.Error](err); ok && refusal.Status == http.StatusConflict {
 		return false, nil
 	}
 

@@ -27,7 +27,12 @@ they are merely cut off and have a director, there will be two clusters.
 With a quorum, it only settles conflicting versions in this director's favour.`,
 		Args: usage.NoArgs,
 		RunE: withSession(env, func(cmd *cobra.Command, _ *cluster.Session, _ []string) error {
-			return recoverCluster(cmd.Context(), env, member.RecoverRequest{}, errors.New("the cluster has a quorum: there is nothing to recover"))
+			return recoverCluster(
+				cmd.Context(),
+				env,
+				member.RecoverRequest{},
+				errors.New("the cluster has a quorum: there is nothing to recover"),
+			)
 		}),
 	}
 }

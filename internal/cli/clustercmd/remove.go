@@ -95,7 +95,8 @@ func (r memberRemoval) draw(p *ui.Printer) error {
 	}
 	if len(r.unconfirmed) > 0 {
 		text = append(text, "warning: no confirmation from "+strings.Join(r.unconfirmed, ", ")+
-			". A member trusts the removed machine until its agent reaches a director.", "To ask again, run: drover cluster remove "+r.id)
+			". A member trusts the removed machine until its agent reaches a director.",
+			"To ask again, run: drover cluster remove "+r.id)
 	}
 
 	for _, paragraph := range append(text, "To replace all shared secrets, run: drover cluster rotate") {

@@ -61,7 +61,11 @@ cluster works: run it again.`
 	return cmd
 }
 
-func (f *rotateFlags) command(env *ui.Env, note string, list func(context.Context, *cluster.Session) ([]string, error)) *cobra.Command {
+func (f *rotateFlags) command(
+	env *ui.Env,
+	note string,
+	list func(context.Context, *cluster.Session) ([]string, error),
+) *cobra.Command {
 	cmd := &cobra.Command{Args: usage.NoArgs, RunE: withSession(env, func(cmd *cobra.Command, s *cluster.Session, _ []string) error {
 		if !s.Self().Has(cluster.Director) {
 			return cluster.ErrNotDirector

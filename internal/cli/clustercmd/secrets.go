@@ -43,7 +43,8 @@ drover cluster rotate. The exit status is 1 if a file differs or can't be used.`
 		}),
 	}
 
-	cmd.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
+	cmd.Flags().StringVarP(&file, "file", "f", "",
+		"the agent's configuration `FILE` (default: the running agent's, or "+conffile.Agent+")")
 	cmd.AddCommand(newSecretsRotate(env), newSecretsSet(env))
 	return cmd
 }
@@ -127,5 +128,6 @@ server accepts.`,
 }
 
 func printPublished(env *ui.Env, name, advice string) error {
-	return ui.NewPrinter(env).Paragraph(ui.Plain, strings.TrimSpace(fmt.Sprintf("Members get the new %s in a few seconds. %s", name, advice)), "")
+	text := fmt.Sprintf("Members get the new %s in a few seconds. %s", name, advice)
+	return ui.NewPrinter(env).Paragraph(ui.Plain, strings.TrimSpace(text), "")
 }

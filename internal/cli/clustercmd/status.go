@@ -130,5 +130,12 @@ func memberRow(c *status.Cluster, m status.ClusterMember) []ui.Cell {
 	}
 
 	address := m.Address[:strings.LastIndex(m.Address, ":")]
-	return []ui.Cell{name, {Text: m.ID}, {Text: strings.Trim(address, "[]")}, {Text: strings.Join(m.Roles, ",")}, vote, state}
+	return []ui.Cell{
+		name,
+		{Text: m.ID},
+		{Text: strings.Trim(address, "[]")},
+		{Text: strings.Join(m.Roles, ",")},
+		vote,
+		state,
+	}
 }

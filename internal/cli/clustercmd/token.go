@@ -47,7 +47,14 @@ director. The token decides the machine's roles:
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
-func printToken(ctx context.Context, env *ui.Env, s *cluster.Session, roles []cluster.Role, ttl time.Duration, asJSON bool) error {
+func printToken(
+	ctx context.Context,
+	env *ui.Env,
+	s *cluster.Session,
+	roles []cluster.Role,
+	ttl time.Duration,
+	asJSON bool,
+) error {
 	token, err := s.Invite(ctx, roles, ttl)
 	if err != nil {
 		return err
@@ -69,7 +76,8 @@ func printToken(ctx context.Context, env *ui.Env, s *cluster.Session, roles []cl
 	}
 
 	p := ui.NewPrinter(env)
-	if err := p.Paragraph(ui.Plain, fmt.Sprintf("To join one machine as %s, run this on it within %s:", rolesText(roles), human.Duration(ttl)), ""); err != nil {
+	advice := fmt.Sprintf("To join one machine as %s, run this on it within %s:", rolesText(roles), human.Duration(ttl))
+	if err := p.Paragraph(ui.Plain, advice, ""); err != nil {
 		return err
 	}
 

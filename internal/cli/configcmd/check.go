@@ -128,7 +128,13 @@ func drawFindings(p *ui.Printer, c *config.Config, findings []syntax.Finding) er
 		}
 	}
 
-	return p.Printf("%s: %s, %s, %s; %s, %s, %s\n", c.File,
-		human.Count(len(c.VirtualServers), "virtual server"), human.Count(servers, "real server"), human.Count(checks, "check"),
-		human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"), human.Count(counts[syntax.Note], "note"))
+	return p.Printf("%s: %s, %s, %s; %s, %s, %s\n",
+		c.File,
+		human.Count(len(c.VirtualServers), "virtual server"),
+		human.Count(servers, "real server"),
+		human.Count(checks, "check"),
+		human.Count(counts[syntax.Error], "error"),
+		human.Count(counts[syntax.Warning], "warning"),
+		human.Count(counts[syntax.Note], "note"),
+	)
 }

@@ -17,7 +17,13 @@ func newConfigCommand(env *ui.Env) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	cmd.AddCommand(newCheckCommand(env), newShowCommand(env), newFormatCommand(env), newKeywordsCommand(env), newTestAlertsCommand(env))
+	cmd.AddCommand(
+		newCheckCommand(env),
+		newShowCommand(env),
+		newFormatCommand(env),
+		newKeywordsCommand(env),
+		newTestAlertsCommand(env),
+	)
 	cmd.AddCommand(editCommands(env)...)
 	cmd.AddCommand(sharingCommands(env)...)
 

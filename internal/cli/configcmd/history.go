@@ -20,8 +20,10 @@ import (
 func editCommands(env *ui.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newGetCommand(env), newApplyCommand(env), newHistoryCommand(env),
-		newDecisionCommand(env, "confirm", "Keep a configuration that was applied with --confirm", (*api.Client).ConfirmConfig),
-		newDecisionCommand(env, "rollback", "Undo a configuration that is not confirmed yet", (*api.Client).RollbackConfig),
+		newDecisionCommand(env, "confirm", "Keep a configuration that was applied with --confirm",
+			(*api.Client).ConfirmConfig),
+		newDecisionCommand(env, "rollback", "Undo a configuration that is not confirmed yet",
+			(*api.Client).RollbackConfig),
 	}
 }
 
@@ -116,7 +118,11 @@ func drawHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
 			v.By += " on " + v.Director
 		}
 		rows = append(rows, []ui.Cell{
-			{Text: strconv.Itoa(v.Number), Right: true}, {Text: walltime.Format(v.Time)}, {Text: v.How}, {Text: v.By}, {Text: v.Reason},
+			{Text: strconv.Itoa(v.Number), Right: true},
+			{Text: walltime.Format(v.Time)},
+			{Text: v.How},
+			{Text: v.By},
+			{Text: v.Reason},
 		})
 	}
 
@@ -134,7 +140,8 @@ func drawState(p *ui.Printer, s *configfile.ConfigState) error {
 	}
 
 	if t := s.Trial; t != nil {
-		text += p.Styled(ui.Yellow, fmt.Sprintf(`run "drover config confirm" by %s, or version %d comes back`, t.Until.Local().Format(time.TimeOnly), t.Back)) + "\n"
+		text += p.Styled(ui.Yellow, fmt.Sprintf(`run "drover config confirm" by %s, or version %d comes back`,
+			t.Until.Local().Format(time.TimeOnly), t.Back)) + "\n"
 	}
 
 	if err := p.Printf("%s", text); err != nil {

@@ -33,7 +33,8 @@ func checkInNamespace(env *ui.Env, c *config.Config, running *director.Running) 
 	}
 
 	if running.Reads(c.File) {
-		r.Add(plan.Loses, at, "net_namespace", "the director would move to the network namespace %s, and give up its VIPs here", name)
+		r.Add(plan.Loses, at, "net_namespace",
+			"the director would move to the network namespace %s, and give up its VIPs here", name)
 		r.Findings = append(r.Findings, c.Changes(running.Version)...)
 		return r
 	}

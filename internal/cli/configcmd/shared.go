@@ -167,7 +167,8 @@ func drawSharedConfig(p *ui.Printer, s *sharedconfig.SharedConfig) error {
 		text += p.Styled(ui.Red, s.Error) + "\n"
 	}
 	if s.NoQuorum && s.Shared {
-		text += p.Styled(ui.Yellow, fmt.Sprintf("no quorum: this state is %v old, and shared changes are refused", time.Since(s.AsOf).Round(time.Second))) + "\n" +
+		text += p.Styled(ui.Yellow, fmt.Sprintf("no quorum: this state is %v old, and shared changes are refused",
+			time.Since(s.AsOf).Round(time.Second))) + "\n" +
 			"in an emergency, \"drover config apply --local\" changes this director alone\n"
 	}
 

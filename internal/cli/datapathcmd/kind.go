@@ -44,6 +44,9 @@ func printHooklessStatus(p *ui.Printer, s *datapath.Status) error {
 	return errors.Join(printVerdict(p, s), p.Table(ui.FoldLastCells([][]ui.Cell{
 		{{Text: "forwards"}, {Text: active.Choice{Kind: active.Kind(s.Kind), Why: s.Why}.String()}},
 		{{Text: "connections"}, {Text: human.Number(uint64(s.Connections))}},
-		{{Text: "needs BPF"}, {Text: "access and mark rules, timeouts of one service, explain, trace, capture, incidents, audit, and counters of drops"}},
+		{
+			{Text: "needs BPF"},
+			{Text: "access and mark rules, timeouts of one service, explain, trace, capture, incidents, audit, and counters of drops"},
+		},
 	})))
 }

@@ -56,7 +56,11 @@ func printRefusals(p *ui.Printer, refusals []datapath.Refusal) error {
 
 	rows := [][]ui.Cell{ui.Header("interface", "#packets", "reason")}
 	for _, r := range refusals {
-		rows = append(rows, []ui.Cell{{Text: r.Interface}, {Text: human.Number(r.Packets), Style: ui.Red, Right: true}, {Text: r.Reason}})
+		rows = append(rows, []ui.Cell{
+			{Text: r.Interface},
+			{Text: human.Number(r.Packets), Style: ui.Red, Right: true},
+			{Text: r.Reason},
+		})
 	}
 
 	return errors.Join(p.Printf("\n%s\n", p.Styled(ui.Bold, "Dropped by devices")), p.Table(rows))
@@ -116,7 +120,13 @@ func interfaceRows(interfaces []datapath.Interface) [][]ui.Cell {
 	rows := [][]ui.Cell{ui.Header("name", "#index", "mode", "hook", "why")}
 	for _, i := range interfaces {
 		mode := ui.Cell{Text: i.Mode, Style: ui.Faint}
-		rows = append(rows, []ui.Cell{{Text: i.Name}, ui.NumberCell(uint64(i.Index)), mode, tagCell(view.HookName(i)), tagCell(view.HookReason(i))})
+		rows = append(rows, []ui.Cell{
+			{Text: i.Name},
+			ui.NumberCell(uint64(i.Index)),
+			mode,
+			tagCell(view.HookName(i)),
+			tagCell(view.HookReason(i)),
+		})
 	}
 	return rows
 }

@@ -88,7 +88,13 @@ func (f *change) execute(cmd *cobra.Command, env *ui.Env, prepare preparer) erro
 }
 
 // run checks the machines, shows the plan, and applies it if the user agrees. It records each step in report.
-func (f *change) run(ctx context.Context, user *dialogue, s site.Site, report *changeReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
+func (f *change) run(
+	ctx context.Context,
+	user *dialogue,
+	s site.Site,
+	report *changeReport,
+	prepare func(deploy.Options) (*deploy.Run, error),
+) error {
 	env := *user.env
 	began := time.Now()
 	planOnly := f.dryRun || f.print

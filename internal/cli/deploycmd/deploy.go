@@ -45,10 +45,22 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 	flags := cmd.PersistentFlags()
 	flags.StringVarP(&f.file, "file", "f", "site.conf", "the site's `FILE`")
 	flags.StringVarP(&f.sshConfig, "ssh-config", "F", "", "a configuration `FILE` for ssh, in place of your own")
-	flags.StringVar(&f.passwordFile, "sudo-password-file", "", "a `FILE` with the password for sudo (default: ask, if needed)")
+	flags.StringVar(&f.passwordFile, "sudo-password-file", "",
+		"a `FILE` with the password for sudo (default: ask, if needed)")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
-	cmd.AddCommand(newInitCommand(env, &f), newApplyCommand(env, &f), newReleaseCommand(env, &f), newRollbackCommand(env, &f), newStatusCommand(env, &f),
-		newLogsCommand(env, &f), newRunCommand(env, &f), newTestAlertsCommand(env, &f), newRebootCommand(env, &f), newRotateCommand(env, &f), newRemoveCommand(env, &f))
+	cmd.AddCommand(
+		newInitCommand(env, &f),
+		newApplyCommand(env, &f),
+		newReleaseCommand(env, &f),
+		newRollbackCommand(env, &f),
+		newStatusCommand(env, &f),
+		newLogsCommand(env, &f),
+		newRunCommand(env, &f),
+		newTestAlertsCommand(env, &f),
+		newRebootCommand(env, &f),
+		newRotateCommand(env, &f),
+		newRemoveCommand(env, &f),
+	)
 
 	return cmd
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/cli/usage"
@@ -76,8 +77,16 @@ or with --yes, it takes the answers that it would suggest.`,
 		},
 	}
 
+	addSiteFlags(cmd.Flags(), &r)
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "take the suggested answers")
+
+	return cmd
+}
+
+// addSiteFlags adds the flags that describe the new site.
+func addSiteFlags(flags *pflag.FlagSet, r *deploy.Request) {
 	s := &r.Site
-	flags := cmd.Flags()
+
 	flags.Func("vip", "an unused `ADDRESS` for visitors", parsedInto(&s.VIP, site.ParseAddress))
 	flags.Func("app", "the `APP`: wordpress, shop, a folder such as ./site, existing for a LAMP server that runs, or none", func(v string) error {
 		return deploy.SetApp(s, v)
@@ -85,20 +94,29 @@ or with --yes, it takes the answers that it would suggest.`,
 	flags.Func("writer-vip", "an unused `ADDRESS` for database writes", parsedInto(&s.WriterVIP, site.ParseAddress))
 	flags.Func("reader-vip", "an unused `ADDRESS` for database reads", parsedInto(&s.ReaderVIP, site.ParseAddress))
 	flags.StringVar(&s.Backups, "backups", "", "the `PLACE` for backups: one of the machines, or a repository")
-	flags.Func("director", "a `MACHINE` that is only a director (may be repeated)", parsedOnto(&r.Directors, site.ParseDestination))
-	flags.Func("domain", "the site's `NAME` in DNS", parsedInto(&s.Domain, site.ParseDomain))
-	flags.Func("https", "serve HTTPS, with certificates of this `KIND`: acme or self-signed", parsedInto(&s.HTTPS, site.ParseHTTPS))
-	flags.Func("email", "the contact `ADDRESS` for the ACME authority", parsedInto(&s.Email, site.ParseEmail))
-	flags.Func("web-server", "the web server's `NAME`: apache, nginx or drover (default: the one that runs, or apache)", parsedInto(&s.WebServer, site.ParseWebServer))
-	flags.Func("from", "with --app existing: the `ADDRESS` of the server that runs the site", parsedInto(&s.From, site.ParseAddress))
-	flags.Func("folder", "with --app existing: the `PATH` of its files there", parsedInto(&s.Folder, site.ParsePath))
-	flags.Func("server", "with --app none: the `ADDRESS` of a real server to leave alone (may be repeated)", parsedOnto(&s.Servers, site.ParseAddress))
-	flags.Func("port", "with --app none: a TCP `PORT` to balance (default 80; may be repeated)", parsedOnto(&s.Ports, site.ParsePort))
-	flags.Func("package", "a .deb `FILE` to install in place of this program (one for each architecture)", parsedOnto(&s.Packages, site.ParsePath))
-	flags.Func("router-id", "VRRP's virtual router `ID` (default: the VIP's last byte)", parsedInto(&s.RouterID, parseRouterID))
-	flags.BoolVarP(&yes, "yes", "y", false, "take the suggested answers")
+	flags.Func("director", "a `MACHINE` that is only a director (may be repeated)",
+		parsedOnto(&r.Directors, site.ParseDestination))
 
-	return cmd
+	flags.Func("domain", "the site's `NAME` in DNS", parsedInto(&s.Domain, site.ParseDomain))
+	flags.Func("https", "serve HTTPS, with certificates of this `KIND`: acme or self-signed",
+		parsedInto(&s.HTTPS, site.ParseHTTPS))
+	flags.Func("email", "the contact `ADDRESS` for the ACME authority", parsedInto(&s.Email, site.ParseEmail))
+	flags.Func("web-server", "the web server's `NAME`: apache, nginx or drover (default: the one that runs, or apache)",
+		parsedInto(&s.WebServer, site.ParseWebServer))
+
+	flags.Func("from", "with --app existing: the `ADDRESS` of the server that runs the site",
+		parsedInto(&s.From, site.ParseAddress))
+	flags.Func("folder", "with --app existing: the `PATH` of its files there", parsedInto(&s.Folder, site.ParsePath))
+
+	flags.Func("server", "with --app none: the `ADDRESS` of a real server to leave alone (may be repeated)",
+		parsedOnto(&s.Servers, site.ParseAddress))
+	flags.Func("port", "with --app none: a TCP `PORT` to balance (default 80; may be repeated)",
+		parsedOnto(&s.Ports, site.ParsePort))
+
+	flags.Func("package", "a .deb `FILE` to install in place of this program (one for each architecture)",
+		parsedOnto(&s.Packages, site.ParsePath))
+	flags.Func("router-id", "VRRP's virtual router `ID` (default: the VIP's last byte)",
+		parsedInto(&s.RouterID, parseRouterID))
 }
 
 func parseRouterID(text string) (int, error) {
@@ -123,7 +141,14 @@ func machineReports(s site.Site, facts survey.Machines) []machineReport {
 	machines := []machineReport{}
 	for _, m := range s.Machines {
 		if f, ok := facts[m.Name]; ok {
-			machines = append(machines, machineReport{m.Name, m.Address, m.Roles, f.System + " " + f.Release, f.Kernel, f.Arch})
+			machines = append(machines, machineReport{
+				Name:    m.Name,
+				Address: m.Address,
+				Roles:   m.Roles,
+				System:  f.System + " " + f.Release,
+				Kernel:  f.Kernel,
+				Arch:    f.Arch,
+			})
 		}
 	}
 
@@ -168,7 +193,12 @@ func initSite(ctx context.Context, env *ui.Env, f *deployFlags, d *host.Dialer, 
 	p := ui.NewPrinter(env)
 	rows := [][]ui.Cell{ui.Header("machine", "address", "system", "roles")}
 	for i, m := range machineReports(s, facts) {
-		rows = append(rows, []ui.Cell{{Text: m.Name}, {Text: m.Address.String()}, {Text: m.System}, {Text: s.Machines[i].RolesText()}})
+		rows = append(rows, []ui.Cell{
+			{Text: m.Name},
+			{Text: m.Address.String()},
+			{Text: m.System},
+			{Text: s.Machines[i].RolesText()},
+		})
 	}
 
 	_ = p.Printf("\n")

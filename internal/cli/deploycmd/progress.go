@@ -146,7 +146,8 @@ func (d *deployProgress) showRunning() {
 
 	if d.p.Color && len(machines) > 0 {
 		first := d.running[0]
-		text := fmt.Sprintf("  %-7s %s: %s", fmt.Sprintf("%d s", int(time.Since(first.began).Seconds())), strings.Join(machines, ", "), first.Title)
+		text := fmt.Sprintf("  %-7s %s: %s",
+			fmt.Sprintf("%d s", int(time.Since(first.began).Seconds())), strings.Join(machines, ", "), first.Title)
 		_ = d.p.Printf("\r%s\x1b[K", d.p.Styled(ui.Faint, fmt.Sprintf("%.79s", text)))
 	}
 }

@@ -55,9 +55,10 @@ code goes back: the database and the writable files stay as they are.`
 func releaseCommand(env *ui.Env, shared *deployFlags, want *deploy.Release) *cobra.Command {
 	f := change{deployFlags: shared}
 	cmd := &cobra.Command{RunE: func(cmd *cobra.Command, _ []string) error {
-		return f.execute(cmd, env, func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
+		prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 			return deploy.PrepareRelease(ctx, d, s, *want, o)
-		})
+		}
+		return f.execute(cmd, env, prepare)
 	}}
 
 	f.addFlags(cmd)

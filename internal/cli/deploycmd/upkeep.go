@@ -22,9 +22,10 @@ over the database and the VIPs, and gives its connections 30 seconds to end.
 The next follows only when all machines are in service again. Updates keep
 your configuration files, remove no package, and are not undone.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.execute(cmd, env, func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
+			prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 				return deploy.PrepareReboot(ctx, d, s, args, o)
-			})
+			}
+			return f.execute(cmd, env, prepare)
 		},
 	}
 
@@ -47,9 +48,10 @@ and others up to 256 KiB. Give it to other programs yourself. With app existing,
 that password stays.`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.execute(cmd, env, func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
+			prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 				return deploy.PrepareRotate(ctx, d, s, keep, o)
-			})
+			}
+			return f.execute(cmd, env, prepare)
 		},
 	}
 

@@ -88,7 +88,8 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 	flags.BoolVarP(&f.checkOnly, "check", "C", false, "run only the health checks")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
-	flags.BoolVarP(&f.stay, "dont-fork", "n", false, "accepted for keepalived's sake: the director always stays in the foreground")
+	flags.BoolVarP(&f.stay, "dont-fork", "n", false,
+		"accepted for keepalived's sake: the director always stays in the foreground")
 	flags.BoolVarP(&f.dump, "dump-conf", "d", false, "first print the configuration in the format of keepalived's dump")
 	flags.BoolVarP(&f.test, "config-test", "t", false, "check the configuration and exit")
 	flags.BoolVar(&f.host, "host", false, "with -t: "+configcmd.HostUsage)
@@ -103,7 +104,8 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 	flags.StringVarP(&f.umask, "umask", "u", "", "umask of the dumps, in place of the keyword umask")
 	addKeepalivedOptions(flags)
 	flags.StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics at HOST:PORT, a loopback address")
-	flags.StringSliceVar(&f.interfaces, "interface", nil, "interfaces for the data path, if it is not loaded yet (default: as datapath load)")
+	flags.StringSliceVar(&f.interfaces, "interface", nil,
+		"interfaces for the data path, if it is not loaded yet (default: as datapath load)")
 	f.dataPath.AddTo(flags)
 	flags.BoolVar(&f.clear, "clear", false, "remove the services that an ended director has left, and exit")
 

@@ -71,7 +71,8 @@ func reloadDirector(ctx context.Context, env *ui.Env) error {
 	}
 
 	_, err = fmt.Fprintf(env.Stdout, "%s is in force%s: %s, %d new, %d gone, after %v\n", s.Config, but,
-		human.Count(len(s.VirtualServers), "virtual server"), s.Reload.Added, s.Reload.Removed, s.Reload.Took.Round(time.Millisecond))
+		human.Count(len(s.VirtualServers), "virtual server"), s.Reload.Added, s.Reload.Removed,
+		s.Reload.Took.Round(time.Millisecond))
 	for _, line := range view.LeftOut(s) {
 		fmt.Fprintln(env.Stdout, line)
 	}

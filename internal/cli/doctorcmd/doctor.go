@@ -108,8 +108,16 @@ func (f *doctorFlags) parse(env *ui.Env) error {
 		return usage.Errorf("--request: %v", err)
 	}
 
-	f.chinese = strings.HasPrefix(cmp.Or(f.lang, env.Getenv("LC_ALL"), env.Getenv("LC_MESSAGES"), env.Getenv("LANG")), "zh")
+	language := cmp.Or(f.lang, env.Getenv("LC_ALL"), env.Getenv("LC_MESSAGES"), env.Getenv("LANG"))
+	f.chinese = strings.HasPrefix(language, "zh")
 
+	if err := f.parseVIPs(); err != nil {
+		return err
+	}
+	return f.parseGateway()
+}
+
+func (f *doctorFlags) parseVIPs() error {
 	for _, text := range f.vips {
 		text = strings.TrimSpace(text)
 		vip, err := netip.ParseAddrPort(text)
@@ -128,18 +136,27 @@ func (f *doctorFlags) parse(env *ui.Env) error {
 		f.server.VIPs = append(f.server.VIPs, vip)
 	}
 
-	if f.gateway != "" {
-		var err error
-		f.server.Gateway, err = netip.ParseAddr(f.gateway)
-		a := f.server.Gateway
-		if err != nil || a.Zone() != "" || !a.IsGlobalUnicast() && !a.IsLinkLocalUnicast() {
-			return usage.Errorf("--gateway %q: expected a unicast IP address, without a zone", f.gateway)
-		}
-		if !slices.ContainsFunc(f.server.VIPs, func(vip netip.AddrPort) bool { return vip.Addr().Is4() == a.Is4() }) {
-			return usage.Errorf("--gateway %q: expected the IP version of a --vip", f.gateway)
-		}
+	return nil
+}
+
+// parseGateway must run after parseVIPs, because the gateway needs a VIP of its IP version.
+func (f *doctorFlags) parseGateway() error {
+	if f.gateway == "" {
+		return nil
 	}
 
+	gateway, err := netip.ParseAddr(f.gateway)
+	isUnicast := gateway.IsGlobalUnicast() || gateway.IsLinkLocalUnicast()
+	if err != nil || gateway.Zone() != "" || !isUnicast {
+		return usage.Errorf("--gateway %q: expected a unicast IP address, without a zone", f.gateway)
+	}
+
+	sameVersion := func(vip netip.AddrPort) bool { return vip.Addr().Is4() == gateway.Is4() }
+	if !slices.ContainsFunc(f.server.VIPs, sameVersion) {
+		return usage.Errorf("--gateway %q: expected the IP version of a --vip", f.gateway)
+	}
+
+	f.server.Gateway = gateway
 	return nil
 }
 
@@ -212,6 +229,7 @@ func repair(env *ui.Env, f *doctorFlags, page *doctorPage, repairs []examine.Rep
 		}
 	}
 
-	page.text(ui.Green, page.say("Applied. They last until the next boot: make them permanent.", "已执行。这些修改重启后失效，请同时写入本机的配置。"))
+	page.text(ui.Green, page.say("Applied. They last until the next boot: make them permanent.",
+		"已执行。这些修改重启后失效，请同时写入本机的配置。"))
 	return true, nil
 }

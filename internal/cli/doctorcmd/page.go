@@ -58,7 +58,8 @@ func (d *doctorPage) report(r *examine.Report, fixing bool) {
 		d.each(r.Moving, d.moveNote)
 	} else if r.Has(examine.IPVS) || r.Has(examine.Keepalived) {
 		d.blank()
-		d.text(ui.Plain, d.say("Nothing was found that would stop working on a move to Drover.", "没有发现迁移到 Drover 后会失效的配置。"))
+		d.text(ui.Plain, d.say("Nothing was found that would stop working on a move to Drover.",
+			"没有发现迁移到 Drover 后会失效的配置。"))
 	}
 
 	if len(r.NotExamined) > 0 {
@@ -215,7 +216,8 @@ func (d *doctorPage) summary(r *examine.Report, fixing bool) {
 func (d *doctorPage) repairs(repairs []examine.Repair) {
 	d.blank()
 	if len(repairs) == 0 {
-		d.text(ui.Plain, d.say("None of this has a repair that is safe without you. Nothing was changed.", "这些问题都没有可以自动执行的安全修复。没有做任何修改。"))
+		d.text(ui.Plain, d.say("None of this has a repair that is safe without you. Nothing was changed.",
+			"这些问题都没有可以自动执行的安全修复。没有做任何修改。"))
 		return
 	}
 

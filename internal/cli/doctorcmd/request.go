@@ -35,7 +35,8 @@ func (d *doctorPage) requests(checks []status.ClientCheck) {
 		}
 
 		d.blank()
-		d.text(ui.Plain, d.say(c.URL+" was served through "+c.Service.String()+":", "经 "+c.Service.String()+" 访问 "+c.URL+" 成功："))
+		d.text(ui.Plain, d.say(c.URL+" was served through "+c.Service.String()+":",
+			"经 "+c.Service.String()+" 访问 "+c.URL+" 成功："))
 
 		for _, w := range passed {
 			text := d.say("to "+w.From, "来自 "+w.From)

@@ -15,7 +15,12 @@ import (
 
 // awaitDrained reads the state, beginning with b, until no FULLNAT connection needs the director.
 // It prints each new count.
-func awaitDrained(ctx context.Context, progress io.Writer, b *status.BGP, read func() (*status.BGP, error)) (*status.BGP, error) {
+func awaitDrained(
+	ctx context.Context,
+	progress io.Writer,
+	b *status.BGP,
+	read func() (*status.BGP, error),
+) (*status.BGP, error) {
 	for said := ""; b.Draining; {
 		if text := drainProgress(b); text != said {
 			said = text

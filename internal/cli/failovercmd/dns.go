@@ -22,7 +22,8 @@ func newDNSCommand(env *ui.Env) *cobra.Command {
 	}
 
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	return withSnapshot(env, cmd, func(s *status.Snapshot) any { return s.Zone }, func(_ *ui.Printer, s *status.Snapshot) error {
+	zoneOf := func(s *status.Snapshot) any { return s.Zone }
+	return withSnapshot(env, cmd, zoneOf, func(_ *ui.Printer, s *status.Snapshot) error {
 		out := ui.NewScreen(env, cmd, wide)
 		if s.Zone == nil {
 			out.Line(ui.Cell{Text: "The configuration has no dns_zone that can be used"})
@@ -100,7 +101,13 @@ func showZoneNames(out *ui.Screen, z *status.Zone) {
 		if n.AllDown {
 			note.Text = "no site is up"
 		}
-		rows = append(rows, []ui.Cell{{Text: n.Name}, {Text: n.Policy}, {Text: strings.Join(n.Sites, " ")}, {Text: strings.Join(n.Answers, " ")}, note})
+		rows = append(rows, []ui.Cell{
+			{Text: n.Name},
+			{Text: n.Policy},
+			{Text: strings.Join(n.Sites, " ")},
+			{Text: strings.Join(n.Answers, " ")},
+			note,
+		})
 	}
 
 	out.Gap()

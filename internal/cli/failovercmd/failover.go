@@ -67,7 +67,8 @@ virtual router anyway.`,
 		},
 	}
 
-	cmd.Flags().Var(units.Duration(&lasts, 0), "for", "how long this director stays BACKUP, such as 2h (default: until --back)")
+	cmd.Flags().Var(units.Duration(&lasts, 0), "for",
+		"how long this director stays BACKUP, such as 2h (default: until --back)")
 	cmd.Flags().BoolVar(&r.Back, "back", false, "take the virtual router back")
 	cmd.Flags().BoolVar(&r.Force, "force", false, "move it despite known obstacles")
 	cmd.Flags().StringVar(&r.Reason, "reason", "", "reason, shown by drover changes")

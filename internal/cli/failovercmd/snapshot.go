@@ -9,7 +9,12 @@ import (
 )
 
 // withSnapshot is ui.WithResult for the director's status. --json prints only what part returns.
-func withSnapshot(env *ui.Env, cmd *cobra.Command, part func(*status.Snapshot) any, draw func(*ui.Printer, *status.Snapshot) error) *cobra.Command {
+func withSnapshot(
+	env *ui.Env,
+	cmd *cobra.Command,
+	part func(*status.Snapshot) any,
+	draw func(*ui.Printer, *status.Snapshot) error,
+) *cobra.Command {
 	var asJSON bool
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		s, err := local.DirectorStatus(cmd.Context())

@@ -106,7 +106,8 @@ func drawPeers(p *ui.Printer, now time.Time, s *status.SyncStatus) error {
 	}
 
 	if s.Stranded > 0 {
-		if err := p.Printf("It lacks the real server of %s\n", p.Styled(ui.Yellow, human.Count(s.Stranded, "connection"))); err != nil {
+		stranded := human.Count(s.Stranded, "connection")
+		if err := p.Printf("It lacks the real server of %s\n", p.Styled(ui.Yellow, stranded)); err != nil {
 			return err
 		}
 	}

@@ -66,7 +66,8 @@ func drawRouters(p *ui.Printer, s *status.Snapshot) error {
 		return err
 	}
 
-	return p.Printf("  %s\n", p.Styled(ui.Yellow, "no connection sync: open connections break when another director takes over"))
+	return p.Printf("  %s\n", p.Styled(ui.Yellow,
+		"no connection sync: open connections break when another director takes over"))
 }
 
 // RouterRows returns the table of virtual routers.
@@ -125,9 +126,16 @@ func alarmsOf(r *status.RouterStatus) []string {
 // drawRouter prints the details of one virtual router.
 func drawRouter(p *ui.Printer, now time.Time, r *status.RouterStatus) error {
 	rows := [][]ui.Cell{
-		{{Text: "state", Style: ui.Faint}, {Text: fmt.Sprintf("%s for %s", r.State, human.Duration(now.Sub(r.Since))), Style: stateStyles[r.State]}},
+		{
+			{Text: "state", Style: ui.Faint},
+			{Text: fmt.Sprintf("%s for %s", r.State, human.Duration(now.Sub(r.Since))), Style: stateStyles[r.State]},
+		},
 		{{Text: "priority", Style: ui.Faint}, {Text: priorityOf(r)}},
-		{{Text: "on", Style: ui.Faint}, {Text: fmt.Sprintf("%s, virtual router ID %d, version %d, an advert each %v", r.Interface, r.VRID, r.Version, time.Duration(r.Advert*float64(time.Second)))}},
+		{
+			{Text: "on", Style: ui.Faint},
+			{Text: fmt.Sprintf("%s, virtual router ID %d, version %d, an advert each %v",
+				r.Interface, r.VRID, r.Version, time.Duration(r.Advert*float64(time.Second)))},
+		},
 		{{Text: "from", Style: ui.Faint}, {Text: r.Source}},
 		{{Text: "addresses", Style: ui.Faint}, {Text: addressesOf(r)}},
 	}
@@ -137,12 +145,18 @@ func drawRouter(p *ui.Printer, now time.Time, r *status.RouterStatus) error {
 	}
 
 	for _, a := range r.Alarms {
-		rows = append(rows, []ui.Cell{{Text: "alarm", Style: ui.Faint}, {Text: fmt.Sprintf("%s, for %s", a.What, human.Duration(now.Sub(a.Since))), Style: ui.Red}})
+		rows = append(rows, []ui.Cell{
+			{Text: "alarm", Style: ui.Faint},
+			{Text: fmt.Sprintf("%s, for %s", a.What, human.Duration(now.Sub(a.Since))), Style: ui.Red},
+		})
 		rows = append(rows, []ui.Cell{{}, {Text: a.Advice}})
 	}
 
 	if r.Handover != nil {
-		rows = append(rows, []ui.Cell{{Text: "by hand", Style: ui.Faint}, {Text: handoverText(now, r.Handover.Until), Style: ui.Yellow}})
+		rows = append(rows, []ui.Cell{
+			{Text: "by hand", Style: ui.Faint},
+			{Text: handoverText(now, r.Handover.Until), Style: ui.Yellow},
+		})
 	}
 
 	for _, fault := range r.Faults {
@@ -150,12 +164,19 @@ func drawRouter(p *ui.Printer, now time.Time, r *status.RouterStatus) error {
 	}
 
 	if r.LastAdvert != nil {
-		rows = append(rows, []ui.Cell{{Text: "last advert", Style: ui.Faint}, {Text: fmt.Sprintf("from %s, priority %d, %s ago", r.LastAdvert.From, r.LastAdvert.Priority, human.Duration(now.Sub(r.LastAdvert.At)))}})
+		rows = append(rows, []ui.Cell{
+			{Text: "last advert", Style: ui.Faint},
+			{Text: fmt.Sprintf("from %s, priority %d, %s ago",
+				r.LastAdvert.From, r.LastAdvert.Priority, human.Duration(now.Sub(r.LastAdvert.At)))},
+		})
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
 		if n := r.Counters[name]; n > 0 {
-			rows = append(rows, []ui.Cell{{Text: strings.ReplaceAll(name, "_", " "), Style: ui.Faint}, {Text: fmt.Sprint(n)}})
+			rows = append(rows, []ui.Cell{
+				{Text: strings.ReplaceAll(name, "_", " "), Style: ui.Faint},
+				{Text: fmt.Sprint(n)},
+			})
 		}
 	}
 

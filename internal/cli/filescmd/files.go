@@ -36,8 +36,22 @@ and run drover files setup on one of them.`,
 	}
 
 	cmd.PersistentFlags().BoolVar(&f.asJSON, "json", false, "print JSON")
-	cmd.AddCommand(f.setup(), f.key(), f.trust(), f.serve(), f.status(), f.sync(), f.diff(), f.heal(), f.confirm(), f.trash(),
-		f.moveOrigin(), f.release(), f.switchTo(), f.rollback())
+	cmd.AddCommand(
+		f.setup(),
+		f.key(),
+		f.trust(),
+		f.serve(),
+		f.status(),
+		f.sync(),
+		f.diff(),
+		f.heal(),
+		f.confirm(),
+		f.trash(),
+		f.moveOrigin(),
+		f.release(),
+		f.switchTo(),
+		f.rollback(),
+	)
 	return cmd
 }
 

@@ -26,7 +26,8 @@ one returns it becomes a receiver, and what only it had goes to its trash.`,
 		Args: usage.ExactArgs("TREE SERVER", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var m filesync.Moved
-			if err := f.order(cmd.Context(), "move-origin", filesync.Order{Tree: args[0], Server: args[1], Force: force}, &m); err != nil {
+			order := filesync.Order{Tree: args[0], Server: args[1], Force: force}
+			if err := f.order(cmd.Context(), "move-origin", order, &m); err != nil {
 				return err
 			}
 

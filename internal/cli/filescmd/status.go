@@ -157,12 +157,14 @@ func (p filesPage) copyNotes(server string, s replica.Status) {
 
 func (p filesPage) undoneChanges(server string, s replica.Status) {
 	if n := s.Undone; n.Count > 0 {
-		p.paragraphf(ui.Yellow, "  ", "%s: undid %s, the last %s ago: %s. If the application writes here, make the tree shared.",
+		p.paragraphf(ui.Yellow, "  ",
+			"%s: undid %s, the last %s ago: %s. If the application writes here, make the tree shared.",
 			server, human.Count(n.Count, "local change"), human.Duration(time.Since(n.Time)), n.Path)
 	}
 
 	if n := s.Rescued; n.Count > 0 {
-		p.paragraphf(ui.Yellow, "  ", "%s: rescued %s that the other servers lack, such as %s. See drover files trash there.",
+		p.paragraphf(ui.Yellow, "  ",
+			"%s: rescued %s that the other servers lack, such as %s. See drover files trash there.",
 			server, human.Count(n.Count, "file"), n.Path)
 	}
 

@@ -97,5 +97,6 @@ func wrapHelpLine(line string) string {
 	}
 
 	head := regexp.MustCompile(`^ +\S+  +|^\s*`).FindString(line)
-	return head + strings.Join(ui.WrapWords(line[len(head):], ui.ScreenWidth-len(head)), "\n"+strings.Repeat(" ", len(head)))
+	lines := ui.WrapWords(line[len(head):], ui.ScreenWidth-len(head))
+	return head + strings.Join(lines, "\n"+strings.Repeat(" ", len(head)))
 }

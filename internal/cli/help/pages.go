@@ -53,7 +53,8 @@ func writePages(root *cobra.Command, folder string) error {
 func rootPage(root *cobra.Command) string {
 	var b strings.Builder
 	manHeading(&b, "drover", root.Short)
-	b.WriteString(".SH SYNOPSIS\n.B drover\n\\fICOMMAND\\fR [\\fIARGUMENT\\fR...]\n.SH COMMANDS\nEach has a page of its own, and \\fB\\-\\-help\\fR.\n")
+	b.WriteString(".SH SYNOPSIS\n.B drover\n\\fICOMMAND\\fR [\\fIARGUMENT\\fR...]\n.SH COMMANDS\n" +
+		"Each has a page of its own, and \\fB\\-\\-help\\fR.\n")
 
 	for _, c := range cmdtree.Visible(root) {
 		fmt.Fprintf(&b, ".TP\n.BR drover\\-%s (8)\n%s\n", roff(c.Name()), roff(c.Short))

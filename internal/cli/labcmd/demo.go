@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -91,8 +88,7 @@ func runDemo(env *ui.Env, options demoOptions) error {
 		return err
 	}
 
-	// Catch SIGPIPE too, so that a closed pipe doesn't leave a lab behind.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := untilInterrupted()
 	defer stop()
 
 	show := func(demo.Event) {}

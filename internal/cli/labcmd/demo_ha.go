@@ -3,10 +3,7 @@ package labcmd
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,12 +40,16 @@ while downloads and uploads are open. The lab is removed at the end.`,
 }
 
 // runSingleDemo runs a demo that needs only one lab, and prints its result.
-func runSingleDemo(env *ui.Env, options demoOptions, play func(context.Context, demo.Config, func(demo.Event)) (demo.Result, error)) error {
+func runSingleDemo(
+	env *ui.Env,
+	options demoOptions,
+	play func(context.Context, demo.Config, func(demo.Event)) (demo.Result, error),
+) error {
 	if err := lab.CheckName(options.name); err != nil {
 		return labError(err)
 	}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := untilInterrupted()
 	defer stop()
 
 	show := func(demo.Event) {}

@@ -1,12 +1,8 @@
 package labcmd
 
 import (
-	"context"
 	"errors"
 	"io"
-	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,7 +45,7 @@ into ~/.cache/drover/roots, which takes about two more.`,
 }
 
 func runDemoLAMP(env *ui.Env, options demoOptions, config lamp.Config) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := untilInterrupted()
 	defer stop()
 
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}

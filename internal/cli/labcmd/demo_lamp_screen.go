@@ -138,7 +138,14 @@ func (s *lampScreen) summary(r lamp.Report, took time.Duration) error {
 			failed.Style = ui.Red
 		}
 
-		rows = append(rows, []ui.Cell{{Text: scene.Title}, timed(scene.Took), ui.NumberCell(uint64(t.Requests)), failed, timed(t.Median), timed(t.Slowest)})
+		rows = append(rows, []ui.Cell{
+			{Text: scene.Title},
+			timed(scene.Took),
+			ui.NumberCell(uint64(t.Requests)),
+			failed,
+			timed(t.Median),
+			timed(t.Slowest),
+		})
 	}
 
 	s.rows(rows)

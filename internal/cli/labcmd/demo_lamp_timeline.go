@@ -14,7 +14,8 @@ import (
 const timelineWidth = 56
 
 func (s *lampScreen) legend() {
-	s.write("\nTen times a second, a visitor who is logged in loads the products and orders\none. The pictures show each request at the time when it was sent:\n")
+	s.write("\nTen times a second, a visitor who is logged in loads the products and orders\n" +
+		"one. The pictures show each request at the time when it was sent:\n")
 	s.write("  %s this server answered     %s an error, or no answer in %.0f s\n",
 		s.Styled(ui.Green, "■"), s.Styled(ui.Red, "×"), lamp.GiveUp.Seconds())
 	s.write("  the longest wait:  ▁ under 0.1 s   ▃ under 0.3 s   %s under 1 s   %s more\n",

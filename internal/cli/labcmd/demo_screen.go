@@ -274,7 +274,11 @@ func (s *demoScreen) crossing(c demo.Crossing) {
 
 func crossingRow(r demo.CrossingRow) []ui.Cell {
 	if !r.Changed {
-		return []ui.Cell{{Text: r.Field, Style: ui.Faint}, {Text: r.Before, Style: ui.Faint}, {Text: r.After, Style: ui.Faint}}
+		return []ui.Cell{
+			{Text: r.Field, Style: ui.Faint},
+			{Text: r.Before, Style: ui.Faint},
+			{Text: r.After, Style: ui.Faint},
+		}
 	}
 
 	what := "changed"
@@ -312,8 +316,18 @@ func (s *demoScreen) outage(o demo.Outage) {
 
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
 	s.rows([][]ui.Cell{
-		{{Text: "new connections", Style: ui.Faint}, {Text: strconv.Itoa(o.Requests)}, {Text: fmt.Sprintf("%d failed", o.Failed), Style: in(o.Failed)}, {Text: "longest without an answer " + seconds(o.Silence), Style: ui.Faint}},
-		{{Text: "open transfers", Style: ui.Faint}, {Text: strconv.Itoa(o.Open)}, {Text: fmt.Sprintf("%d broken", o.Broken), Style: in(o.Broken)}, {Text: "longest standstill " + seconds(o.Longest), Style: ui.Faint}},
+		{
+			{Text: "new connections", Style: ui.Faint},
+			{Text: strconv.Itoa(o.Requests)},
+			{Text: fmt.Sprintf("%d failed", o.Failed), Style: in(o.Failed)},
+			{Text: "longest without an answer " + seconds(o.Silence), Style: ui.Faint},
+		},
+		{
+			{Text: "open transfers", Style: ui.Faint},
+			{Text: strconv.Itoa(o.Open)},
+			{Text: fmt.Sprintf("%d broken", o.Broken), Style: in(o.Broken)},
+			{Text: "longest standstill " + seconds(o.Longest), Style: ui.Faint},
+		},
 	})
 }
 

@@ -29,8 +29,24 @@ func newLabCommand(env *ui.Env) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	cmd.AddCommand(newUpCommand(env), newDownCommand(env), newStatusCommand(env), newExecCommand(env), newCurlCommand(env), newStopCommand(), newStartCommand(), newServeCommand())
-	cmd.AddCommand(newConsoleCommand(env), newRelayCommand(), newRebootCommand(), newVisitCommand(), newBreakCommand(env), newMendCommand(env))
+	cmd.AddCommand(
+		newUpCommand(env),
+		newDownCommand(env),
+		newStatusCommand(env),
+		newExecCommand(env),
+		newCurlCommand(env),
+		newStopCommand(),
+		newStartCommand(),
+		newServeCommand(),
+	)
+	cmd.AddCommand(
+		newConsoleCommand(env),
+		newRelayCommand(),
+		newRebootCommand(),
+		newVisitCommand(),
+		newBreakCommand(env),
+		newMendCommand(env),
+	)
 	return cmd
 }
 
@@ -139,10 +155,12 @@ installs from a repository on their own disks.`,
 
 	nameFlag(cmd, &cfg.Name)
 	cmd.Flags().StringVar(&mode, "mode", "dr", "forwarding: dr, nat, tun or fnat")
-	cmd.Flags().StringVar(&layout, "layout", "", "how the nodes are connected (default router for dr, gateway for nat, remote for tun)")
+	cmd.Flags().StringVar(&layout, "layout", "",
+		"how the nodes are connected (default router for dr, gateway for nat, remote for tun)")
 	cmd.Flags().StringVar(&family, "family", "both", "addresses: v4, v6 or both")
 	cmd.Flags().IntVar(&cfg.MTU, "mtu", 1500, "MTU of the links, up to 9000 bytes")
-	cmd.Flags().StringVar(&server, "server", "drover", "program on the real servers: drover or nginx; with --lamp, apache or nginx")
+	cmd.Flags().StringVar(&server, "server", "drover",
+		"program on the real servers: drover or nginx; with --lamp, apache or nginx")
 	cmd.Flags().StringVar(&file, "config", "", "keepalived.conf for the director")
 	cmd.Flags().BoolVar(&cfg.Services, "services", false, "run the director with a service on port 80 and health checks")
 	cmd.Flags().IntVar(&cfg.Directors, "directors", 1, "number of directors: 1, or 2 that share the VIPs")
@@ -247,4 +265,10 @@ func newServeCommand() *cobra.Command {
 		Hidden: true,
 		RunE:   func(_ *cobra.Command, args []string) error { return labError(lab.ServeCommand(args)) },
 	}
+}
+
+// untilInterrupted returns a context that a signal ends. It catches SIGPIPE too, so that a closed pipe doesn't leave a
+// lab behind.
+func untilInterrupted() (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 }

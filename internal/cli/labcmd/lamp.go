@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -28,9 +26,11 @@ func (f *lampFlags) add(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.Servers, "servers", 3, "with --lamp: number of servers, 2 or 3; with --bare: 2 to 6")
 	cmd.Flags().BoolVar(&f.Combined, "combined", false, "with --lamp: rs1 and rs2 are the directors too")
 	cmd.Flags().StringVar((*string)(&f.App), "app", string(lab.Shop), "with --lamp: shop, or wordpress beside it")
-	cmd.Flags().IntVar((*int)(&f.Debian), "debian", int(f.Release()), "with --lamp or --bare: release of Debian, 12 or 13")
+	cmd.Flags().IntVar((*int)(&f.Debian), "debian", int(f.Release()),
+		"with --lamp or --bare: release of Debian, 12 or 13")
 	cmd.Flags().BoolVar(&f.Bare, "bare", false, "boot Debian machines that have only SSH, to try drover deploy")
-	cmd.Flags().BoolVar(&f.preinstalled, "preinstalled", false, "with --bare: the machines have Debian's packages for WordPress")
+	cmd.Flags().BoolVar(&f.preinstalled, "preinstalled", false,
+		"with --bare: the machines have Debian's packages for WordPress")
 }
 
 // check refuses the flags that need --lamp or --bare without them, and with them the flags that conflict.
@@ -47,7 +47,10 @@ func (f *lampFlags) check(cmd *cobra.Command) error {
 	}
 
 	if f.Bare {
-		others = []string{"mode", "layout", "family", "mtu", "config", "services", "directors", "lamp", "server", "combined", "app", "console"}
+		others = []string{
+			"mode", "layout", "family", "mtu", "config", "services", "directors",
+			"lamp", "server", "combined", "app", "console",
+		}
 		reason = "does not go with --bare, which takes --servers, --debian and --preinstalled"
 	}
 
@@ -65,7 +68,7 @@ func (f *lampFlags) up(env *ui.Env, cmd *cobra.Command, cfg lab.Config, server s
 		server = string(lab.Apache)
 	}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := untilInterrupted()
 	defer stop()
 
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}

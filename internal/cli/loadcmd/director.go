@@ -32,7 +32,8 @@ func (f *directorFlags) addTo(flags *pflag.FlagSet) {
 	flags.StringVar(&f.where, "director", "", "read this director: its console's `URL`, or the path of its socket")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with a token of that console")
 	flags.StringVar(&f.caFile, "director-cacert", "", "`file` with that console's ca.pem")
-	flags.StringVar(&f.service, "service", "", "the director's `service`, such as mark/1 (default: the one at the URL's address)")
+	flags.StringVar(&f.service, "service", "",
+		"the director's `service`, such as mark/1 (default: the one at the URL's address)")
 }
 
 func (f *directorFlags) finish() error {
@@ -79,7 +80,8 @@ func (f *directorFlags) useConsole(base string) error {
 		return fmt.Errorf("--director-cacert: %w", err)
 	}
 
-	f.director = site.AtConsole(base, strings.TrimPrefix(token, "Authorization: Bearer "), config) // a file for curl -H @FILE works too
+	// A file that was written for curl -H @FILE works too.
+	f.director = site.AtConsole(base, strings.TrimPrefix(token, "Authorization: Bearer "), config)
 	return nil
 }
 

@@ -45,14 +45,17 @@ func (f *loadFlags) addTo(cmd *cobra.Command) {
 	o := &f.options
 	flags.SortFlags = false
 	flags.IntVarP(&o.Rate, "rate", "R", 50, "requests a second; with --find-limit, those of the first step")
-	flags.VarP(units.Duration(&o.Duration, 0), "duration", "d", "how long to send (default 10s; with --find-limit, 5s for each step)")
+	flags.VarP(units.Duration(&o.Duration, 0), "duration", "d",
+		"how long to send (default 10s; with --find-limit, 5s for each step)")
 	flags.IntVarP(&o.Connections, "connections", "c", load.DefaultConnections, "most requests in flight")
 	flags.Var(units.Duration(&o.Timeout, load.DefaultTimeout), "timeout", "time limit of a request")
 	flags.BoolVar(&o.KeepAlive, "keep-alive", false, "reuse connections")
 	flags.BoolVar(&f.findLimit, "find-limit", false, "raise the rate until the site breaks")
 	flags.IntVar(&f.maxRate, "max-rate", 20_000, "highest rate that --find-limit tries")
-	flags.Var(units.Duration(&f.target.Latency, 0), "max-latency", "fail if p99 is longer (default none; with --find-limit, 500ms)")
-	flags.StringVar(&f.maxErrors, "max-errors", "", "fail if a larger `percentage` of the requests fails (default 0%; with --find-limit, 1%)")
+	flags.Var(units.Duration(&f.target.Latency, 0), "max-latency",
+		"fail if p99 is longer (default none; with --find-limit, 500ms)")
+	flags.StringVar(&f.maxErrors, "max-errors", "",
+		"fail if a larger `percentage` of the requests fails (default 0%; with --find-limit, 1%)")
 	f.requestFlags.addTo(flags, o)
 	flags.StringVar(&o.ServerHeader, "server-header", "", "count shares by the response header with this `name`")
 	f.director.addTo(flags)

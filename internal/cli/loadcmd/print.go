@@ -26,7 +26,8 @@ func showProgress(line *ui.ProgressLine, o *load.Options, p load.Progress) {
 	}
 
 	line.ShowText(fmt.Sprintf("%s at %s/s: %s good/s, p99 %s, %s failed, %s waiting",
-		when, human.Number(uint64(o.Rate)), human.Number(p.Succeeded), p99, human.Number(p.Failed), human.Number(p.Waiting)))
+		when, human.Number(uint64(o.Rate)), human.Number(p.Succeeded), p99, human.Number(p.Failed),
+		human.Number(p.Waiting)))
 }
 
 // showStep prints a line for a finished step of a search.

@@ -28,7 +28,8 @@ func measureQuietly(ctx context.Context, w *site.Watcher, o load.Options) (*site
 
 	m, err := w.Measure(ctx, o)
 	if err == nil && surplus.seen.Load() {
-		m.Notes = append(m.Notes, "Some answers were longer than their Content-Length, so their connections could not be reused.")
+		m.Notes = append(m.Notes,
+			"Some answers were longer than their Content-Length, so their connections could not be reused.")
 	}
 
 	return m, err

@@ -37,7 +37,8 @@ func (f *lockFlags) define(flags *pflag.FlagSet) {
 	flags.StringP("command", "c", "", "after NAME: run this `TEXT` with $SHELL")
 	flags.BoolVar(&f.verbose, "verbose", false, "say how long it took to get the lock, or who has it")
 	flags.StringVar(&f.hold, "min-hold", "", "hold it for at least this `DURATION`, so that a short cron job runs once")
-	flags.StringVar(&f.socket, "socket", "", "ask the agent at this `PATH` (default $DROVER_LOCK_SOCKET, or "+lock.DefaultSocket+")")
+	flags.StringVar(&f.socket, "socket", "",
+		"ask the agent at this `PATH` (default $DROVER_LOCK_SOCKET, or "+lock.DefaultSocket+")")
 
 	flags.BoolFuncP("write", "e", "", mode(false))
 	flags.BoolVar(&f.nonblock, "nb", false, "")
@@ -56,7 +57,11 @@ func (f *lockFlags) define(flags *pflag.FlagSet) {
 // completeFlockFlag expands the start of one of flock(1)'s long flags, as getopt_long(3) does, unless it is ambiguous.
 func completeFlockFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	var matches []string
-	for _, long := range []string{"shared", "exclusive", "unlock", "nonblock", "timeout", "wait", "conflict-exit-code", "close", "no-fork", "verbose"} {
+	longFlags := []string{
+		"shared", "exclusive", "unlock", "nonblock", "timeout", "wait",
+		"conflict-exit-code", "close", "no-fork", "verbose",
+	}
+	for _, long := range longFlags {
 		if strings.HasPrefix(long, name) {
 			matches = append(matches, long)
 		}
@@ -70,7 +75,11 @@ func completeFlockFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 }
 
 // parse reads [flags] NAME [--] COMMAND..., or [flags] NAME -c TEXT.
-func (f *lockFlags) parse(flags *pflag.FlagSet, args []string, getenv func(string) string) (r lock.Request, command []string, err error) {
+func (f *lockFlags) parse(
+	flags *pflag.FlagSet,
+	args []string,
+	getenv func(string) string,
+) (r lock.Request, command []string, err error) {
 	if err := flags.Parse(args); err != nil {
 		return r, nil, err
 	}

@@ -50,10 +50,11 @@ wrong usage; 66 without a cluster or an agent; 69 if the command can't be run;
 func newLockCommand(env *ui.Env) *cobra.Command {
 	var f lockFlags
 	cmd := &cobra.Command{
-		Use:                "lock [flags] NAME -- COMMAND [ARGUMENT...]",
-		Short:              "Run a command while holding a lock of the whole cluster",
-		Long:               lockHelp,
-		Example:            "  drover lock deploy -- ./migrate.sh\n  drover lock -n --min-hold 30s invoices -c 'php invoices.php'",
+		Use:   "lock [flags] NAME -- COMMAND [ARGUMENT...]",
+		Short: "Run a command while holding a lock of the whole cluster",
+		Long:  lockHelp,
+		Example: "  drover lock deploy -- ./migrate.sh\n" +
+			"  drover lock -n --min-hold 30s invoices -c 'php invoices.php'",
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request, command, err := f.parse(cmd.Flags(), args, env.Getenv)
@@ -119,10 +120,9 @@ func runLocked(ctx context.Context, env *ui.Env, f *lockFlags, r lock.Request, c
 			signal.Notify(signals, s)
 		}
 	}
-
 	defer signal.Stop(signals)
 
-	asked := time.Now()
+	requested := time.Now()
 	l, err := acquire(ctx, locker, r, signals)
 	if err != nil {
 		return f.refused(err, r.Name)
@@ -137,7 +137,7 @@ func runLocked(ctx context.Context, env *ui.Env, f *lockFlags, r lock.Request, c
 
 	if f.verbose {
 		fmt.Fprintf(env.Stdout, "drover: getting lock took %.6f seconds\ndrover: executing %s\n",
-			taken.Sub(asked).Seconds(), command[0])
+			taken.Sub(requested).Seconds(), command[0])
 	}
 
 	status, err := runUnder(l, command, signals)
@@ -149,7 +149,9 @@ func runLocked(ctx context.Context, env *ui.Env, f *lockFlags, r lock.Request, c
 		}
 	case err != nil:
 		err = fmt.Errorf("failed to execute %s: %v", command[0], cmp.Or(errors.Unwrap(err), err))
-		return &exit.Error{Status: exitUnavailable, Err: input.Explain(err, r.Name+" "+command[0])} // a pasted dash turns a flag into the name
+
+		// A pasted dash turns a flag into the lock's name.
+		return &exit.Error{Status: exitUnavailable, Err: input.Explain(err, r.Name+" "+command[0])}
 	case status.Signaled():
 		return &exit.Error{Status: 128 + int(status.Signal())}
 	}
@@ -224,16 +226,16 @@ func (f *lockFlags) refused(err error, name string) error {
 		return err
 	}
 
-	exit := &exit.Error{Status: exitTempFail, Err: fmt.Errorf("lock %q: %w", name, withLockAdvice(err))}
+	refusal := &exit.Error{Status: exitTempFail, Err: fmt.Errorf("lock %q: %w", name, withLockAdvice(err))}
 	switch {
 	case errors.Is(err, lock.ErrBusy):
-		exit.Status = f.conflict
+		refusal.Status = f.conflict
 		if !f.verbose {
-			exit.Err = nil
+			refusal.Err = nil
 		}
 	case errors.Is(err, lock.ErrNoAgent), errors.Is(err, fs.ErrPermission):
-		exit.Status = exitNoInput
+		refusal.Status = exitNoInput
 	}
 
-	return exit
+	return refusal
 }

@@ -107,7 +107,11 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 			g.paragraphf(ui.Plain, "It would write %s and restart %s:", c.SettingsFile, plan.Flavor)
 			rows := [][]ui.Cell{ui.Header("setting", "now", "then")}
 			for _, change := range plan.Changes {
-				rows = append(rows, []ui.Cell{{Text: optionName(change.Name)}, {Text: cmp.Or(change.From, "-")}, {Text: change.To}})
+				rows = append(rows, []ui.Cell{
+					{Text: optionName(change.Name)},
+					{Text: cmp.Or(change.From, "-")},
+					{Text: change.To},
+				})
 			}
 			g.table(rows)
 		}

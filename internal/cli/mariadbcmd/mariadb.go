@@ -51,7 +51,14 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 	flags.StringVarP(&m.file, "file", "f", conffile.Agent, "configuration file")
 	flags.StringVarP(&m.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.BoolVar(&m.asJSON, "json", false, "print JSON")
-	cmd.AddCommand(m.initCommand(), m.statusCommand(), m.switchoverCommand(), m.failoverCommand(), m.rejoinCommand(), m.aloneCommand())
+	cmd.AddCommand(
+		m.initCommand(),
+		m.statusCommand(),
+		m.switchoverCommand(),
+		m.failoverCommand(),
+		m.rejoinCommand(),
+		m.aloneCommand(),
+	)
 	cmd.AddCommand(m.stepDownCommand(), m.verifyCommand())
 
 	return cmd
@@ -60,7 +67,9 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 // run returns a cobra RunE that reads the configuration and runs job. Ctrl-C cancels the job.
 func (m *mariadbCommands) run(job func(context.Context, *progress.Meter) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, _ []string) (err error) {
-		if m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id}, conffile.WarnTo(m.env)); err != nil {
+		options := syntax.Options{ID: m.id}
+		m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, options, conffile.WarnTo(m.env))
+		if err != nil {
 			return &exit.Error{Status: 2, Err: err}
 		}
 

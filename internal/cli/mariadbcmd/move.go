@@ -47,7 +47,8 @@ won't use: one that is disabled, drained, or not in the writer's pool.`,
 	}
 
 	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
-	cmd.Flags().Var(units.Duration(&wait, mariadb.DefaultCatchUpTimeout), "wait", "how long the replica may take to catch up")
+	cmd.Flags().Var(units.Duration(&wait, mariadb.DefaultCatchUpTimeout), "wait",
+		"how long the replica may take to catch up")
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead even if the directors won't use the new primary")
 
 	return cmd

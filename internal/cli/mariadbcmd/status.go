@@ -80,7 +80,13 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 		}
 
 		rows = append(rows, []ui.Cell{
-			{Text: server.Name}, {Text: server.Address.String()}, role, {Text: semiSync}, {Text: behind}, {Text: lag}, {Text: positionText(server.Position)},
+			{Text: server.Name},
+			{Text: server.Address.String()},
+			role,
+			{Text: semiSync},
+			{Text: behind},
+			{Text: lag},
+			{Text: positionText(server.Position)},
 		})
 	}
 

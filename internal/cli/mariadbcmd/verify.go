@@ -57,7 +57,8 @@ The exit status is 0 only if all was compared and nothing differs.`,
 		}),
 	}
 
-	cmd.Flags().Var(units.Duration(&o.Wait, mariadb.DefaultVerifyWait), "wait", "how long to wait for a replica that lags")
+	cmd.Flags().Var(units.Duration(&o.Wait, mariadb.DefaultVerifyWait), "wait",
+		"how long to wait for a replica that lags")
 	return cmd
 }
 
@@ -65,7 +66,8 @@ The exit status is 0 only if all was compared and nothing differs.`,
 const shownFindings = 20
 
 func (g *mariadbPage) comparison(c *mariadb.Comparison) {
-	g.paragraphf(ui.Plain, "Read %s %s of %s on %s, in %s.", human.Number(uint64(c.Rows)), english.Plural(int(c.Rows), "row"),
+	g.paragraphf(ui.Plain, "Read %s %s of %s on %s, in %s.",
+		human.Number(uint64(c.Rows)), english.Plural(int(c.Rows), "row"),
 		english.Count(int(c.Tables), "table"), c.Primary, human.Elapsed(time.Duration(c.Seconds*float64(time.Second))))
 
 	for _, pattern := range slices.Sorted(maps.Keys(c.Skipped)) {

@@ -58,7 +58,8 @@ func (p *migratePlan) runDoctor(ctx context.Context) {
 	}
 
 	if p.To == active.BPF {
-		p.Afterwards = append(p.Afterwards, `Use "drover ipvsadm" in place of ipvsadm, also in scripts and at boot: the kernel's own ipvsadm does not see BPF. "drover save --boot" keeps the services over a reboot.`)
+		p.Afterwards = append(p.Afterwards, `Use "drover ipvsadm" in place of ipvsadm, also in scripts and at boot: `+
+			`the kernel's own ipvsadm does not see BPF. "drover save --boot" keeps the services over a reboot.`)
 	}
 }
 
@@ -289,7 +290,8 @@ func (p *migratePlan) checkAddresses(assigned, standby []netip.Addr, forwardingO
 		case slices.Contains(assigned, vip) && slices.Contains(standby, vip):
 			once(&p.Objections, vip.String()+" is on standby, but ip_vs would balance it: remove the address")
 		case !slices.Contains(assigned, vip) && !slices.Contains(standby, vip):
-			once(&p.Objections, "this host lacks the address "+vip.String()+", so ip_vs would not balance it: add it to an interface")
+			once(&p.Objections,
+				"this host lacks the address "+vip.String()+", so ip_vs would not balance it: add it to an interface")
 		}
 	}
 }

@@ -240,9 +240,11 @@ func printMigrated(p *ui.Printer, plan *migratePlan, r *migrate.Result) {
 	undo := map[active.Kind]string{active.BPF: "drover migrate --back", active.IPVS: "drover migrate"}[r.On]
 	switch {
 	case works == 0:
-		_ = p.Paragraph(ui.Yellow, `Nothing was proven: no traffic has shown that it works. Try it with a client; "`+undo+`" returns.`, "")
+		_ = p.Paragraph(ui.Yellow,
+			`Nothing was proven: no traffic has shown that it works. Try it with a client; "`+undo+`" returns.`, "")
 	case works < len(r.Services):
-		_ = p.Paragraph(ui.Yellow, fmt.Sprintf("Traffic has proven %d of %d services. Try the others with a client.", works, len(r.Services)), "")
+		_ = p.Paragraph(ui.Yellow, fmt.Sprintf("Traffic has proven %d of %d services. Try the others with a client.",
+			works, len(r.Services)), "")
 	}
 
 	for _, text := range plan.Afterwards {

@@ -62,31 +62,38 @@ func planMigration(ctx context.Context, host *migrate.Machine, f *migrateFlags) 
 	if f.back {
 		p.To = active.IPVS
 	}
+
 	journal, err := host.Journal()
 	if err != nil {
 		return nil, err
 	}
 	p.Resumes = journal != nil
+
 	on, err := forwardingPath(journal)
 	p.already = on == p.To && !p.Resumes
 	if err != nil || p.already {
 		return p, err
 	}
+
 	if !p.Resumes && !f.back && examine.KeepalivedBalances() {
 		return nil, errors.New(takeOver)
 	}
+
 	table, err := active.OpenKind(on, false)
 	if err != nil {
 		return nil, err
 	}
 	defer table.Close()
+
 	if err := p.count(table); err != nil {
 		return nil, err
 	}
+
 	if !p.Resumes {
 		p.checkOwners()
 		p.runDoctor(ctx)
 	}
+
 	switch {
 	case p.To == active.IPVS && on == active.BPF:
 		err = p.checkBack(ctx, table)
@@ -148,10 +155,16 @@ func (p *migratePlan) count(table active.Table) (err error) {
 
 // checkOwners looks for what other programs have in the two data paths.
 func (p *migratePlan) checkOwners() {
-	if slices.ContainsFunc(examine.KubernetesDevices, func(name string) bool { _, err := net.InterfaceByName(name); return err == nil }) {
-		p.Obstacles = append(p.Obstacles, "Kubernetes manages services in this host's ip_vs: move the VIPs to a director on another host")
+	exists := func(name string) bool {
+		_, err := net.InterfaceByName(name)
+		return err == nil
+	}
+	if slices.ContainsFunc(examine.KubernetesDevices, exists) {
+		p.Obstacles = append(p.Obstacles,
+			"Kubernetes manages services in this host's ip_vs: move the VIPs to a director on another host")
 	} else if p.To == active.IPVS && ipvs.HasServices() {
-		p.Obstacles = append(p.Obstacles, `ip_vs already has services, which the move would replace: delete them with the kernel's own "ipvsadm -C"`)
+		p.Obstacles = append(p.Obstacles,
+			`ip_vs already has services, which the move would replace: delete them with the kernel's own "ipvsadm -C"`)
 	}
 
 	if p.To == active.BPF && pins.HasDirector() {
@@ -173,8 +186,12 @@ func (p *migratePlan) print(out *ui.Printer) error {
 		title = "An earlier move was interrupted. End it on " + p.To.Name()
 	}
 
-	err := out.Paragraph(ui.Bold, fmt.Sprintf("%s: %s, %s, %s.", title,
-		human.Count(p.Services, "service"), human.Count(p.Servers, "real server"), human.Count(p.Connections, "connection")), "")
+	err := out.Paragraph(ui.Bold, fmt.Sprintf("%s: %s, %s, %s.",
+		title,
+		human.Count(p.Services, "service"),
+		human.Count(p.Servers, "real server"),
+		human.Count(p.Connections, "connection"),
+	), "")
 	steps := []string{
 		"Copy the services, timeouts, tunes, connections and persistent clients. The counters start at 0.",
 		"Switch, and watch the traffic. Go back if it stops.",

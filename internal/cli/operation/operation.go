@@ -98,6 +98,11 @@ func ExplainNotLoaded(err error) error {
 }
 
 // WithListing is ui.WithResult for a list that the data path has.
-func WithListing[T any](env *ui.Env, cmd *cobra.Command, op api.Operation[control.None, T], draw func(*ui.Printer, T) error) *cobra.Command {
+func WithListing[T any](
+	env *ui.Env,
+	cmd *cobra.Command,
+	op api.Operation[control.None, T],
+	draw func(*ui.Printer, T) error,
+) *cobra.Command {
 	return ui.WithResult(env, cmd, func([]string) (T, error) { return Call(cmd, env, op, control.None{}) }, draw)
 }

@@ -59,7 +59,14 @@ func showCertificates(out *ui.Screen, now time.Time, r certs.Report) {
 	}
 
 	for _, u := range r.Uncovered {
-		rows = append(rows, []ui.Cell{{Text: u.Name}, {Text: "uncovered", Style: ui.Yellow}, {}, {}, {Text: "no certificate has this name"}, {}})
+		rows = append(rows, []ui.Cell{
+			{Text: u.Name},
+			{Text: "uncovered", Style: ui.Yellow},
+			{},
+			{},
+			{Text: "no certificate has this name"},
+			{},
+		})
 	}
 
 	if len(rows) == 1 {
@@ -120,7 +127,14 @@ func certificateRows(now time.Time, c *certs.Status) [][]ui.Cell {
 		from = "auto, renews in " + human.Duration(c.NextOrder.Sub(now))
 	}
 
-	rows := [][]ui.Cell{{{Text: "(no name)"}, state, left, {Text: c.Key}, {Text: from}, {Text: cmp.Or(c.Error, c.StoreError), Style: ui.Yellow}}}
+	rows := [][]ui.Cell{{
+		{Text: "(no name)"},
+		state,
+		left,
+		{Text: c.Key},
+		{Text: from},
+		{Text: cmp.Or(c.Error, c.StoreError), Style: ui.Yellow},
+	}}
 	for i, name := range c.Names {
 		if i == 0 {
 			rows[0][0].Text = name

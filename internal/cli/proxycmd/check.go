@@ -69,7 +69,8 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
 		}
 
-		findings = append(findings, doctor.AdviseOwner(ctx, syntax.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
+		findings = append(findings,
+			doctor.AdviseOwner(ctx, syntax.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
 	}
 
 	var err error
@@ -105,7 +106,8 @@ func drawFindings(p *ui.Printer, file string, c *model.Config, findings []syntax
 		content = human.Count(len(c.Sites), "site") + ", " + human.Count(len(c.Pools), "pool") + "; "
 	}
 
-	return p.Printf("%s: %s%s, %s\n", file, content, human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"))
+	return p.Printf("%s: %s%s, %s\n",
+		file, content, human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"))
 }
 
 func warningLines(warnings []syntax.Finding) (lines []string) {

@@ -79,7 +79,8 @@ func importFile(env *ui.Env, kind, file string) (*convert.Result, error) {
 // refuseUnusable refuses each block that names a page or certificate with which `drover proxy check` would fail.
 func refuseUnusable(file string, result *convert.Result) {
 	for _, f := range proxy.CheckFiles(file, result.Config) {
-		if !f.Advice || strings.Contains(f.Reason, htpasswd.ErrUnsupported.Error()) { // the other program may know a hash that Drover does not
+		// The other program may know a hash that Drover does not.
+		if !f.Advice || strings.Contains(f.Reason, htpasswd.ErrUnsupported.Error()) {
 			result.At(f.At).Refuse("%s", f.Reason)
 		}
 	}

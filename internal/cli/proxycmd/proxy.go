@@ -74,11 +74,13 @@ a configuration that can't be used.`,
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.StringVar(&f.listen, "listen", "", "serve at `[HOST:]PORT`, without a file")
 	flags.StringSliceVar(&f.to, "to", nil, "the servers for --listen: `HOST:PORT,...`")
-	flags.BoolVar(&f.checksOnly, "checks-only", false, "serve no site: only check the servers, and answer HAProxy at agent_check")
+	flags.BoolVar(&f.checksOnly, "checks-only", false,
+		"serve no site: only check the servers, and answer HAProxy at agent_check")
 	flags.StringVar(&f.name, "name", "", "name by which commands find this proxy (default: from its file or address)")
 	flags.StringVar(&f.state, "state", "", "`FOLDER` for overrides, certificates and the audit (default: below $STATE_DIRECTORY, /var/lib/drover or ~/.local/state)")
 	flags.StringVar(&f.user, "user", "", "the `USER` that reads requests if root starts the proxy (default: nobody)")
-	flags.Var(units.Duration(&f.drain, time.Hour), "drain-timeout", "how long requests and WebSockets may go on after an upgrade")
+	flags.Var(units.Duration(&f.drain, time.Hour), "drain-timeout",
+		"how long requests and WebSockets may go on after an upgrade")
 	flags.Var(units.Duration(&f.stop, 10*time.Second), "stop-timeout", "how long requests may go on after SIGTERM")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")

@@ -50,7 +50,11 @@ func quickProxy(listen string, to []string) (*model.Config, error) {
 
 	c := proxyconf.NewConfig()
 	c.Pools = []model.Pool{pool}
-	c.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: address}}, Default: model.Actions{Pool: quickPool}}}
+	c.Sites = []model.Site{{
+		Hosts:   []string{"*"},
+		Listen:  []model.Listener{{Address: address}},
+		Default: model.Actions{Pool: quickPool},
+	}}
 
 	return c, nil
 }

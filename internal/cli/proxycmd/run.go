@@ -35,11 +35,15 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 	if err != nil {
 		return err
 	}
-	signals := make(chan os.Signal, 3) // before the start, because their default action ends the process
+
+	// Catch these signals before the start, because their default action ends the process.
+	signals := make(chan os.Signal, 3)
 	signal.Notify(signals, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2)
 	defer signal.Stop(signals)
+
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
 	defer stop()
+
 	logger, closeLog := daemonlog.Open(env, daemonlog.Options{Console: f.console, Detail: f.detail})
 	defer closeLog()
 
@@ -48,6 +52,7 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 		predecessor.Refuse(err)
 		return err
 	}
+
 	o.Predecessor = predecessor
 	o.Supervisor = daemon.NewSupervisor(env.Getenv)
 	if env.Getenv("GOMEMLIMIT") == "" {
@@ -56,12 +61,14 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 	if env.Getenv("GOGC") == "" {
 		o.Pacer = proxy.StartPacer()
 	}
+
 	stopHelper, err := separateProxy(env, f, &o)
 	if err != nil {
 		predecessor.Refuse(err)
 		return err
 	}
 	defer stopHelper()
+
 	p, err := proxy.Start(o)
 	if err != nil && f.state == "" {
 		_ = privsep.Remove(o.State) // only if it is empty
@@ -71,26 +78,31 @@ func runProxy(ctx context.Context, env *ui.Env, f *proxyFlags) error {
 	} else if err != nil {
 		return err
 	}
-	go func() {
-		for {
-			select { // all log their errors, and show them in the verdict
-			case s := <-signals:
-				switch s {
-				case unix.SIGHUP:
-					_ = p.Reload(status.Cause{})
-				case unix.SIGUSR1:
-					p.ReopenLog()
-				default:
-					_, _ = p.Upgrade(status.Cause{})
-				}
 
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
+	go handleSignals(ctx, p, signals)
 	p.Run(ctx)
 	return nil
+}
+
+// handleSignals reloads the proxy, reopens its log or upgrades it, until ctx ends. The proxy logs the errors of these
+// steps, and shows them in its verdict.
+func handleSignals(ctx context.Context, p *proxy.Proxy, signals <-chan os.Signal) {
+	for {
+		select {
+		case s := <-signals:
+			switch s {
+			case unix.SIGHUP:
+				_ = p.Reload(status.Cause{})
+			case unix.SIGUSR1:
+				p.ReopenLog()
+			default:
+				_, _ = p.Upgrade(status.Cause{})
+			}
+
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // proxyOptions checks the flags, and creates the proxy's folders.

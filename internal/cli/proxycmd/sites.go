@@ -97,8 +97,17 @@ func showSites(out *ui.Screen, name string, r *traffic.Report) {
 		if s.Failing {
 			site.Style = ui.Red
 		}
-		rows = append(rows, append([]ui.Cell{site}, figureCells(fmt.Sprintf("%.1f", s.PerSecond), human.Number(s.Successful), human.Number(s.Redirected),
-			human.Number(s.ClientErrors), human.Number(s.ServerErrors), view.LatencyText(s.P50), view.LatencyText(s.P90), view.LatencyText(s.P99))...))
+		figures := figureCells(
+			fmt.Sprintf("%.1f", s.PerSecond),
+			human.Number(s.Successful),
+			human.Number(s.Redirected),
+			human.Number(s.ClientErrors),
+			human.Number(s.ServerErrors),
+			view.LatencyText(s.P50),
+			view.LatencyText(s.P90),
+			view.LatencyText(s.P99),
+		)
+		rows = append(rows, append([]ui.Cell{site}, figures...))
 	}
 
 	out.Gap()
@@ -125,7 +134,13 @@ func showPaths(out *ui.Screen, title string, paths []traffic.PathTraffic, withSi
 		if withSite {
 			p.Path = p.Site + p.Path
 		}
-		rows = append(rows, append(figureCells(human.Number(p.Requests), human.Number(p.Errors), view.LatencyText(p.Mean), view.LatencyText(p.Longest)), ui.Cell{Text: p.Path}))
+		figures := figureCells(
+			human.Number(p.Requests),
+			human.Number(p.Errors),
+			view.LatencyText(p.Mean),
+			view.LatencyText(p.Longest),
+		)
+		rows = append(rows, append(figures, ui.Cell{Text: p.Path}))
 	}
 
 	out.Gap()

@@ -147,11 +147,14 @@ quick_probe sends them to another server.`,
 	flags.StringSliceVar(&options.vips, "vip", nil, "`ADDRESS` of a virtual service; may be repeated")
 	flags.StringVar(&options.tunnel, "tunnel", "none", "how packets are taken out of tunnels: none, xdp or kernel")
 	flags.StringSliceVar(&options.ports, "tunnel-port", nil, "UDP `PORT` of GUE tunnels; may be repeated")
-	flags.StringSliceVar(&options.sources, "source", nil, "accept tunnels only from the director at `ADDRESS` (default any; xdp only); may be repeated")
-	flags.StringSliceVarP(&options.interfaces, "interface", "i", nil, "`INTERFACE` for tunnels and clients (default as for datapath load); may be repeated")
+	flags.StringSliceVar(&options.sources, "source", nil,
+		"accept tunnels only from the director at `ADDRESS` (default any; xdp only); may be repeated")
+	flags.StringSliceVarP(&options.interfaces, "interface", "i", nil,
+		"`INTERFACE` for tunnels and clients (default as for datapath load); may be repeated")
 	flags.StringVar(&options.hook, "hook", "", "move the tunnel xdp to a hook, which may reset the link: xdp, tc or auto")
 	flags.StringVar(&options.clamp, "clamp-mss", "", "lower the MSS in SYN-ACKs to what fits, or to =`BYTES`")
-	flags.StringSliceVar(&options.quiet, "quiet-port", nil, "TCP `PORT` on which the VIPs refuse no client; may be repeated")
+	flags.StringSliceVar(&options.quiet, "quiet-port", nil,
+		"TCP `PORT` on which the VIPs refuse no client; may be repeated")
 	flags.BoolVar(&keep, "keep", false, "add to the present VIPs and settings, and remove none")
 	flags.Lookup("clamp-mss").NoOptDefVal = "auto"
 

@@ -36,8 +36,9 @@ func newMarkImport(env *ui.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import",
 		Short: "Import the rules that mark packets in netfilter",
-		Long:  "Import the rules that mark packets in netfilter: MARK in the mangle table of\niptables, and \"meta mark set\" of nft.\n\n" + importHelp,
-		Args:  usage.NoArgs,
+		Long: "Import the rules that mark packets in netfilter: MARK in the mangle table of\n" +
+			"iptables, and \"meta mark set\" of nft.\n\n" + importHelp,
+		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ruleset, err := firewall.Read(cmd.Context())
 			if err != nil {

@@ -40,10 +40,11 @@ func newMarkAdd(env *ui.Env) *cobra.Command {
 	var f rules.MarkFlags
 	at := 0
 	cmd := &cobra.Command{
-		Use:     "add --mark N[/MASK]",
-		Short:   "Add a rule after the others, or with --at among them",
-		Example: "  drover mark add --mark 1 --proto tcp --dst 192.0.2.10 --dport 80\n  drover mark add --mark 1 --proto tcp --dst 192.0.2.10 --dport 443",
-		Args:    usage.NoArgs,
+		Use:   "add --mark N[/MASK]",
+		Short: "Add a rule after the others, or with --at among them",
+		Example: "  drover mark add --mark 1 --proto tcp --dst 192.0.2.10 --dport 80\n" +
+			"  drover mark add --mark 1 --proto tcp --dst 192.0.2.10 --dport 443",
+		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := f.Rule()
 			if err != nil {
@@ -100,7 +101,8 @@ func newMarkList(env *ui.Env) *cobra.Command {
 }
 
 func printMarks(out *ui.Printer, list []rules.MarkRule) error {
-	rows := [][]ui.Cell{ui.Header("#", "mark", "protocol", "destination", "ports", "source", "ports", "interface", "#packets")}
+	rows := [][]ui.Cell{ui.Header("#", "mark", "protocol", "destination", "ports", "source", "ports",
+		"interface", "#packets")}
 	for _, r := range list {
 		rows = append(rows, []ui.Cell{
 			{Text: strconv.Itoa(r.Number), Right: true},

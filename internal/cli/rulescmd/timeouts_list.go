@@ -30,7 +30,11 @@ func printTimeouts(p *ui.Printer, rows []rules.Timeout) error {
 			service = ""
 		}
 		last = row.Service
-		cells = append(cells, []ui.Cell{{Text: service}, {Text: row.Name}, {Text: strconv.Itoa(row.Seconds), Right: true}})
+		cells = append(cells, []ui.Cell{
+			{Text: service},
+			{Text: row.Name},
+			{Text: strconv.Itoa(row.Seconds), Right: true},
+		})
 	}
 
 	return p.Table(cells)

@@ -66,8 +66,10 @@ wrong usage.`,
 		},
 	}
 
-	cmd.Flags().Var(units.Duration(&c.Deadline, 0), "deadline", "reset the connections still open after this time (default: wait for them)")
-	cmd.Flags().BoolVar(&c.Last, "last", false, "drain it even if it is the last server; the service then refuses new connections")
+	cmd.Flags().Var(units.Duration(&c.Deadline, 0), "deadline",
+		"reset the connections still open after this time (default: wait for them)")
+	cmd.Flags().BoolVar(&c.Last, "last", false,
+		"drain it even if it is the last server; the service then refuses new connections")
 	return operation.WithReasonFlag(cmd)
 }
 

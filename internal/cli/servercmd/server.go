@@ -53,7 +53,8 @@ func (f *overrideFlags) add(cmd *cobra.Command, lasting bool) {
 	cmd.Flags().StringVar(&f.service, "service", "", "only in this virtual server or pool (default: in all)")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "reason, shown by drover status")
 	if lasting {
-		cmd.Flags().Var(units.Duration(&f.lasts, 0), "for", "how long it stays in force, such as 2h (default: until cleared)")
+		cmd.Flags().Var(units.Duration(&f.lasts, 0), "for",
+			"how long it stays in force, such as 2h (default: until cleared)")
 	}
 }
 
@@ -118,7 +119,12 @@ func newWeightCommand(env *ui.Env) *cobra.Command {
 // overrideCommand returns a subcommand of `drover server` that overrides the real server named by
 // its first argument. The callback fill completes the API request from the arguments, and returns
 // the server's new state as text for the user.
-func overrideCommand(env *ui.Env, lasting bool, arguments string, fill func(*api.OverrideRequest, []string) (string, error)) *cobra.Command {
+func overrideCommand(
+	env *ui.Env,
+	lasting bool,
+	arguments string,
+	fill func(*api.OverrideRequest, []string) (string, error),
+) *cobra.Command {
 	var f overrideFlags
 	cmd := &cobra.Command{
 		Args: usage.ExactArgs(arguments, len(strings.Fields(arguments))),

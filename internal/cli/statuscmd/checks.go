@@ -136,7 +136,15 @@ func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *sta
 		name = cmp.Or(c.Keyword, string(c.Kind))
 	}
 
-	return []ui.Cell{{Text: virtual}, {Text: server.Name}, {Text: name}, state, {Text: took, Right: true}, {Text: last}, reason}
+	return []ui.Cell{
+		{Text: virtual},
+		{Text: server.Name},
+		{Text: name},
+		state,
+		{Text: took, Right: true},
+		{Text: last},
+		reason,
+	}
 }
 
 // showServerEvents prints the last 20 events of the real servers in the snapshot.

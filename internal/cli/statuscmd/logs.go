@@ -122,7 +122,8 @@ func drawEvents(p *ui.Printer, events []status.Event) error {
 	for _, e := range events {
 		message, reason := daemonlog.WithReason(e.Message, e.Reason)
 		text := p.Styled(eventStyle(&e), message) + reason
-		if _, err := fmt.Fprintf(p.Out, "%s  %s\n", p.Styled(ui.Faint, e.Time.Local().Format("15:04:05.000")), text); err != nil {
+		stamp := p.Styled(ui.Faint, e.Time.Local().Format("15:04:05.000"))
+		if _, err := fmt.Fprintf(p.Out, "%s  %s\n", stamp, text); err != nil {
 			return err
 		}
 	}

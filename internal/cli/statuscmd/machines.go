@@ -100,7 +100,8 @@ It never replaces a key, and it can make a lost agent.key again.`,
 				result = "Made a new key."
 			}
 
-			return ui.NewPrinter(env).Printf(keyAdvice, result, filepath.Join(folder, trust.Director.FileName()), filepath.Join(folder, trust.Agent.FileName()))
+			return ui.NewPrinter(env).Printf(keyAdvice, result, filepath.Join(folder, trust.Director.FileName()),
+				filepath.Join(folder, trust.Agent.FileName()))
 		},
 	}
 }
@@ -133,7 +134,13 @@ func showPeers(out *ui.Screen, s *status.Snapshot) {
 			routers = append(routers, r.Name+" "+r.State)
 		}
 		state, figures, note := contactCells(s.At, p.Contact)
-		rows = append(rows, []ui.Cell{{Text: p.Name, Style: ui.Bold}, {Text: p.Address.String()}, state, {Text: strings.Join(routers, ", "), Style: figures}, note})
+		rows = append(rows, []ui.Cell{
+			{Text: p.Name, Style: ui.Bold},
+			{Text: p.Address.String()},
+			state,
+			{Text: strings.Join(routers, ", "), Style: figures},
+			note,
+		})
 	}
 
 	out.Gap()
@@ -157,7 +164,12 @@ func showMachines(out *ui.Screen, s *status.Snapshot) {
 		}
 
 		if u := m.Usage; u != nil {
-			load = [4]string{fmt.Sprintf("%.0f%%", 100*u.Busy()), fmt.Sprintf("%.0f%%", 100*u.Memory()), human.Bytes(u.Received), human.Bytes(u.Sent)}
+			load = [4]string{
+				fmt.Sprintf("%.0f%%", 100*u.Busy()),
+				fmt.Sprintf("%.0f%%", 100*u.Memory()),
+				human.Bytes(u.Received),
+				human.Bytes(u.Sent),
+			}
 		}
 
 		for _, text := range load {

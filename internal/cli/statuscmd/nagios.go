@@ -80,7 +80,8 @@ func (m machineStatus) check() error {
 	return nil
 }
 
-// nagios prints the verdict as a monitoring plugin does. It returns the error of a silent daemon, which cli.Run prints as UNKNOWN.
+// nagios prints the verdict as a monitoring plugin does. It returns the error of a silent daemon, which
+// cli.Run prints as UNKNOWN.
 func (m machineStatus) nagios(w io.Writer) error {
 	v, err := m.verdict()
 	if err != nil {

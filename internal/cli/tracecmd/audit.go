@@ -71,7 +71,12 @@ func printAudit(out *ui.Printer, a *datapath.AuditResult) error {
 
 	rows := [][]ui.Cell{ui.Header("service", "server", "counters: active, inactive, persistent", "in the table")}
 	for _, d := range a.Drifts {
-		rows = append(rows, []ui.Cell{{Text: d.Service.Text()}, {Text: d.Server.String()}, {Text: connCountsText(d.Counted)}, {Text: connCountsText(d.Found)}})
+		rows = append(rows, []ui.Cell{
+			{Text: d.Service.Text()},
+			{Text: d.Server.String()},
+			{Text: connCountsText(d.Counted)},
+			{Text: connCountsText(d.Found)},
+		})
 	}
 
 	return out.Table(rows)

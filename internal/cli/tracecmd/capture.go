@@ -104,7 +104,8 @@ type captureFile struct {
 
 func newCaptureFile(file io.Writer) (*captureFile, error) {
 	options := pcapgo.NgWriterOptions{SectionInfo: pcapgo.NgSectionInfo{Application: "drover capture"}}
-	writer, err := pcapgo.NewNgWriterInterface(file, pcapgo.NgInterface{Name: "before", LinkType: layers.LinkTypeEthernet}, options)
+	writer, err := pcapgo.NewNgWriterInterface(file,
+		pcapgo.NgInterface{Name: "before", LinkType: layers.LinkTypeEthernet}, options)
 	if err != nil {
 		return nil, err
 	}

@@ -26,11 +26,13 @@ opened, and no counter moves.
 
 For SCTP, --flags takes one letter: S for INIT, A for SACK, F for SHUTDOWN, and
 R for ABORT.`,
-		Example: "  drover explain tcp 203.0.113.7:40000 192.0.2.10:80\n  drover explain tcp 203.0.113.7:40000 192.0.2.10:80 --flags A",
-		Args:    usage.ExactArgs("tcp|udp|sctp SOURCE:PORT DESTINATION:PORT", 3),
+		Example: "  drover explain tcp 203.0.113.7:40000 192.0.2.10:80\n" +
+			"  drover explain tcp 203.0.113.7:40000 192.0.2.10:80 --flags A",
+		Args: usage.ExactArgs("tcp|udp|sctp SOURCE:PORT DESTINATION:PORT", 3),
 	}
 
-	cmd.Flags().StringVar(&q.Interface, "in", "", "interface on which the packet arrives (default: by the route to SOURCE)")
+	cmd.Flags().StringVar(&q.Interface, "in", "",
+		"interface on which the packet arrives (default: by the route to SOURCE)")
 	cmd.Flags().StringVar(&q.Flags, "flags", "", "TCP flags: any of S, F, R and A (default: S)")
 
 	return ui.WithResult(env, cmd, func(args []string) (*rules.Explanation, error) {

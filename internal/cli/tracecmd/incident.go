@@ -107,7 +107,8 @@ func printIncidents(out *ui.Printer, found []incident, skipped uint64) error {
 		}
 
 		if i.times > 1 {
-			if err := out.Printf("  x %s in %v", human.Number(uint64(i.times)), i.last.At.Sub(i.first.At).Round(time.Millisecond)); err != nil {
+			lasted := i.last.At.Sub(i.first.At).Round(time.Millisecond)
+			if err := out.Printf("  x %s in %v", human.Number(uint64(i.times)), lasted); err != nil {
 				return err
 			}
 		}

@@ -98,7 +98,12 @@ func (w *watchFlags) addTo(cmd *cobra.Command) {
 }
 
 // watch calls f with each packet until a signal, the time or the count ends it.
-func (w watchFlags) watch(parent context.Context, filter datapath.Filter, snap uint32, f func(*datapath.Event) error) (hidden uint64, err error) {
+func (w watchFlags) watch(
+	parent context.Context,
+	filter datapath.Filter,
+	snap uint32,
+	f func(*datapath.Event) error,
+) (hidden uint64, err error) {
 	ctx, stop := signal.NotifyContext(parent, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 
@@ -176,8 +181,15 @@ const clockForm = "15:04:05.000"
 // eventLine formats a packet as "12:01:03.120  eth0  TCP 203.0.113.7:40112 > 192.0.2.10:80  forward route  ESTABLISHED,
 // server ...".
 func eventLine(out *ui.Printer, e *datapath.Event) string {
-	return fmt.Sprintf("%s  %-6s %-4s %s > %s  %s%s", e.At.Format(clockForm), e.Interface, protocolName(e.Protocol),
-		endpointText(e.Protocol, e.From.String()), endpointText(e.Protocol, e.To.String()), outcomeText(out, e.Outcome), connectionText(e))
+	return fmt.Sprintf("%s  %-6s %-4s %s > %s  %s%s",
+		e.At.Format(clockForm),
+		e.Interface,
+		protocolName(e.Protocol),
+		endpointText(e.Protocol, e.From.String()),
+		endpointText(e.Protocol, e.To.String()),
+		outcomeText(out, e.Outcome),
+		connectionText(e),
+	)
 }
 
 func protocolName(p lvs.Protocol) string {

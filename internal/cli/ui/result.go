@@ -14,7 +14,12 @@ func WithJSONFlag(cmd *cobra.Command, asJSON *bool) *cobra.Command {
 }
 
 // WithResult makes cmd print what fetch returns: as JSON with --json, and by draw otherwise.
-func WithResult[T any](env *Env, cmd *cobra.Command, fetch func(args []string) (T, error), draw func(*Printer, T) error) *cobra.Command {
+func WithResult[T any](
+	env *Env,
+	cmd *cobra.Command,
+	fetch func(args []string) (T, error),
+	draw func(*Printer, T) error,
+) *cobra.Command {
 	var asJSON bool
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		result, err := fetch(args)

@@ -38,7 +38,11 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 	}
 
 	out.Gap()
-	out.Line(ui.Cell{Text: title, Style: ui.Bold}, ui.Cell{Text: v.Scheduler + " " + v.Forwarding}, ui.Cell{Text: quorum, Style: shade})
+	out.Line(
+		ui.Cell{Text: title, Style: ui.Bold},
+		ui.Cell{Text: v.Scheduler + " " + v.Forwarding},
+		ui.Cell{Text: quorum, Style: shade},
+	)
 
 	rows := [][]ui.Cell{ui.Header("SERVER", "STATE", "#WEIGHT", "SINCE", "")}
 	for i := range v.Servers {
@@ -50,7 +54,13 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 		if v.Sorry.Serves {
 			state = ui.Cell{Text: "serves", Style: ui.Yellow}
 		}
-		rows = append(rows, []ui.Cell{{Text: v.Sorry.Name}, state, {Text: ""}, {Text: ""}, {Text: "sorry server", Style: ui.Faint}})
+		rows = append(rows, []ui.Cell{
+			{Text: v.Sorry.Name},
+			state,
+			{Text: ""},
+			{Text: ""},
+			{Text: "sorry server", Style: ui.Faint},
+		})
 	}
 
 	out.Table(withSource(rows, s.At, v), 1)

@@ -22,8 +22,13 @@ func Proxies(out *ui.Screen, proxies []local.Proxy) {
 
 		s := p.Snapshot
 		out.Gap()
-		out.Line(ui.Cell{Text: fmt.Sprintf("Proxy %s: %s, up %s, %s, %s", s.Name, cmp.Or(s.Config, "no file"),
-			human.Duration(s.At.Sub(s.Started)), human.Count(s.Sites, "site"), human.Count(s.Connections.Open, "connection"))})
+		out.Line(ui.Cell{Text: fmt.Sprintf("Proxy %s: %s, up %s, %s, %s",
+			s.Name,
+			cmp.Or(s.Config, "no file"),
+			human.Duration(s.At.Sub(s.Started)),
+			human.Count(s.Sites, "site"),
+			human.Count(s.Connections.Open, "connection"),
+		)})
 
 		var listeners []string
 		for _, l := range s.Listeners {
@@ -59,7 +64,16 @@ func showProxyPool(out *ui.Screen, now time.Time, pool *upstream.PoolStatus) {
 			state = ui.Cell{Text: "serves", Style: ui.Yellow}
 		}
 
-		rows = append(rows, []ui.Cell{{Text: pool.Sorry.Name}, state, {}, {}, {}, {}, {Text: "sorry server", Style: ui.Faint}, {}})
+		rows = append(rows, []ui.Cell{
+			{Text: pool.Sorry.Name},
+			state,
+			{},
+			{},
+			{},
+			{},
+			{Text: "sorry server", Style: ui.Faint},
+			{},
+		})
 	}
 
 	summary := ui.Cell{Text: fmt.Sprintf("%d of %d up", up, len(pool.Servers)), Style: ui.Green}
@@ -113,7 +127,16 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
 
 	active := ui.Cell{Text: fmt.Sprint(s.Active), Right: true}
 	requests := ui.Cell{Text: human.Number(s.Requests), Right: true}
-	return []ui.Cell{row[nameCell], row[stateCell], row[weightCell], active, requests, row[sinceCell], row[noteCell], {Text: strings.Join(remarks, ", "), Style: ui.Faint}}
+	return []ui.Cell{
+		row[nameCell],
+		row[stateCell],
+		row[weightCell],
+		active,
+		requests,
+		row[sinceCell],
+		row[noteCell],
+		{Text: strings.Join(remarks, ", "), Style: ui.Faint},
+	}
 }
 
 func trialText(wait time.Duration) string {
