@@ -195,7 +195,8 @@ func TestLayersAreInOrder(t *testing.T) {
 	}
 }
 
-// TestPartsStandAlone: only package director imports a part of the director. Who else needs one declares an interface.
+// TestPartsStandAlone: only package director and the commands import a part of the director. Any other package that
+// needs a part declares an interface.
 func TestPartsStandAlone(t *testing.T) {
 	const in = module + "/internal/"
 	list, err := os.ReadFile("director/parts.go")
@@ -210,7 +211,8 @@ func TestPartsStandAlone(t *testing.T) {
 		t.Fatalf("found the parts %q: this test misreads director/parts.go", parts)
 	}
 	for _, p := range listPackages(t) {
-		if !strings.HasPrefix(p.ImportPath, in) || p.ImportPath == in+"director" {
+		isCommand := strings.HasPrefix(p.ImportPath+"/", in+"cli/")
+		if !strings.HasPrefix(p.ImportPath, in) || p.ImportPath == in+"director" || isCommand {
 			continue
 		}
 		for _, imported := range p.Imports {
