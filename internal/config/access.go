@@ -24,24 +24,32 @@ func (a Access) String() string {
 	case a.Delegate:
 		return "user " + a.Name + " " + a.Role + " delegate"
 	}
+
 	return "user " + a.Name + " " + a.Role
 }
 
 func (b *Builder) readAccess(s *syntax.Statement) {
-	a, values := Access{Group: s.Keyword() == "api_group"}, s.Values()
+	a := Access{Group: s.Keyword() == "api_group"}
+	values := s.Values()
 	if !a.Group && len(values) == 3 && values[2] == "delegate" {
-		a.Delegate, values = true, values[:2]
+		a.Delegate = true
+		values = values[:2]
 	}
+
 	if len(values) != 2 || !slices.Contains([]string{"read", "operate", "administer"}, values[1]) {
 		b.Errorf(s, "expected a name, and read, operate or administer")
 		return
 	}
-	a.Name, a.Role = values[0], values[1]
+
+	a.Name = values[0]
+	a.Role = values[1]
+
 	id, err := strconv.ParseUint(a.number(), 10, 32)
 	if err != nil {
 		b.Errorf(s, "%q does not exist: create it, or give its number", a.Name)
 		return
 	}
+
 	a.ID = uint32(id)
 	drover(b).Access = append(drover(b).Access, a)
 }
@@ -56,5 +64,6 @@ func (a Access) number() string {
 	} else if u, err := user.Lookup(a.Name); err == nil {
 		return u.Uid
 	}
+
 	return a.Name
 }

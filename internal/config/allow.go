@@ -18,8 +18,9 @@ var allowRows = keyword.Table[Builder]{
 	parse.Row("allow", "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showErrors((*Builder).readAllow)),
 }
 
-// findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its line, or has slipped into an
-// inner block. Such words are otherwise ignored, and the service would be open to all.
+// findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its
+// line, or has slipped into an inner block. Such words are otherwise ignored, and the service would
+// be open to all.
 func (b *Builder) findLostAllow(block []syntax.Statement, inner bool) {
 	for i := range block {
 		s := &block[i]
@@ -28,15 +29,19 @@ func (b *Builder) findLostAllow(block []syntax.Statement, inner bool) {
 		if inner { // the other words may be a script's arguments
 			last = min(last, 1)
 		}
+
 		for n, word := range words[:last] {
 			if n == 0 && s.Words[0] == "allow" && !inner || !resemblesAllow(strings.ToLower(word)) {
 				continue
 			}
+
 			if _, err := syntax.ParseNetwork(words[n+1]); err == nil {
-				virtual(b).Restricted, b.inStatus = true, append(b.inStatus, s)
+				virtual(b).Restricted = true
+				b.inStatus = append(b.inStatus, s)
 				b.Errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
 			}
 		}
+
 		b.findLostAllow(s.Block, true)
 	}
 }
@@ -48,10 +53,12 @@ func resemblesAllow(word string) bool {
 func (b *Builder) readAllow(s *syntax.Statement) {
 	v := virtual(b)
 	v.Restricted = true // also if the line is wrong
+
 	networks, err := s.Networks()
 	if err != nil {
 		b.Errorf(s, "%v", err)
 	}
+
 	for _, p := range networks {
 		if !slices.Contains(v.Allow, p) && b.HasRoom(s, len(v.Allow), maxAllowed, "networks") {
 			v.Allow = append(v.Allow, p)
@@ -64,22 +71,37 @@ func (v *VirtualServer) AllowedAt(vip netip.Addr) []netip.Prefix {
 	return slices.DeleteFunc(slices.Clone(v.Allow), func(p netip.Prefix) bool { return p.Addr().Is4() != vip.Is4() })
 }
 
-// finishAllow leaves out each virtual server whose allow lines could not be enforced. On ip_vs, the rules of no_accept do that.
+// finishAllow leaves out each virtual server whose allow lines could not be enforced. On ip_vs, the
+// rules of no_accept do that.
 func (b *Builder) finishAllow() {
 	b.Config.VirtualServers = slices.DeleteFunc(b.Config.VirtualServers, func(v VirtualServer) bool {
 		for _, k := range v.Services {
 			if v.Restricted && (k.Addr.Port() == 0 || !b.Config.VRRP.Filters(k.Addr.Addr())) {
 				b.ErrorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
 				b.LeftOut = append(b.LeftOut, parse.LeftOut{
-					Finding:       syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"},
+					Finding: syntax.Finding{
+						At:       v.At,
+						Severity: syntax.Error,
+						Keyword:  "allow",
+						Reason:   "its allow lines need a port and no_accept",
+					},
 					VirtualServer: v.Name,
 				})
+
 				return true
 			}
+
 			if len(v.Allow) > 0 && len(v.AllowedAt(k.Addr.Addr())) == 0 {
-				b.Add(syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "allow", Advice: true, Reason: k.Addr.String() + " serves nobody: no network has its family"})
+				b.Add(syntax.Finding{
+					At:       v.At,
+					Severity: syntax.Warning,
+					Keyword:  "allow",
+					Advice:   true,
+					Reason:   k.Addr.String() + " serves nobody: no network has its family",
+				})
 			}
 		}
+
 		return false
 	})
 }

@@ -50,8 +50,10 @@ func TestAllow(t *testing.T) {
 		text := "vrrp_instance a {\ninterface eth0\nvirtual_router_id 1\n" + row.instance + "\nvirtual_ipaddress {\n192.0.2.1\n}\n}\n" +
 			"virtual_server " + row.service + " {\nprotocol TCP\nlb_algo rr\nlb_kind DR\n" + row.lines + "\nreal_server 192.0.2.11 {\n}\n}\n"
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
 		c, findings, err := Load(file, Options{})
 		must.NoError(t, err)
+
 		var got, mistake string
 		for _, v := range c.VirtualServers {
 			got = fmt.Sprint(v.Restricted, v.AllowedAt(v.Services[0].Addr.Addr()))
@@ -59,6 +61,7 @@ func TestAllow(t *testing.T) {
 				t.Errorf("%s: the model is %v", name, model)
 			}
 		}
+
 		for _, f := range findings {
 			if f.Severity == syntax.Error {
 				mistake += f.Reason
@@ -66,6 +69,7 @@ func TestAllow(t *testing.T) {
 				got += " serves nobody"
 			}
 		}
+
 		if got != row.want || !strings.Contains(mistake, row.mistake) || row.mistake == "" && mistake != "" || (mistake != "") != (len(c.LeftOut) > 0) {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, got, mistake, row.want, row.mistake)
 		}

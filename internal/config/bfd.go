@@ -53,20 +53,38 @@ var bfdKeywords = keyword.Table[Builder]{
 			bfd(b).Source = a
 		}
 	}),
-	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinRx })),
-	parse.Row("min_tx", "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinTx })),
-	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration { return &bfd(b).IdleTx })),
-	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default", parse.Int(1, 255, func(b *Builder) *int { return &bfd(b).Multiplier })),
-	parse.Row("passive", "send nothing before the neighbour does", parse.Flag(func(b *Builder) *bool { return &bfd(b).Passive })),
-	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", parse.Int(1, 255, func(b *Builder) *int { return &bfd(b).TTL })),
-	parse.Row("max_hops", "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", parse.Int(-1, 255, func(b *Builder) *int { return &bfd(b).MaxHops })),
-	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", parse.Bool(func(b *Builder) *bool { return &bfd(b).Multihop })),
+	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
+		return &bfd(b).MinRx
+	})),
+	parse.Row("min_tx", "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
+		return &bfd(b).MinTx
+	})),
+	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration {
+		return &bfd(b).IdleTx
+	})),
+	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default", parse.Int(1, 255, func(b *Builder) *int {
+		return &bfd(b).Multiplier
+	})),
+	parse.Row("passive", "send nothing before the neighbour does", parse.Flag(func(b *Builder) *bool {
+		return &bfd(b).Passive
+	})),
+	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", parse.Int(1, 255, func(b *Builder) *int {
+		return &bfd(b).TTL
+	})),
+	parse.Row("max_hops", "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", parse.Int(-1, 255, func(b *Builder) *int {
+		return &bfd(b).MaxHops
+	})),
+	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", parse.Bool(func(b *Builder) *bool {
+		return &bfd(b).Multihop
+	})),
 	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			bfd(b).Weight, bfd(b).Reverse = n, reverse
 		}
 	}),
-	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both", parse.Flag(func(b *Builder) *bool { return &bfd(b).ForVRRP })),
+	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both", parse.Flag(func(b *Builder) *bool {
+		return &bfd(b).ForVRRP
+	})),
 	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &bfd(b).ForServers })),
 }
 
@@ -77,11 +95,13 @@ func milliseconds(least float64, at func(*Builder) *time.Duration) readFunc {
 		if text == "" {
 			return
 		}
+
 		ms, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(ms >= least && ms <= maxBFDInterval) {
 			b.Errorf(s, "%q: expected %v to %v milliseconds", text, least, maxBFDInterval)
 			return
 		}
+
 		*at(b) = time.Duration(math.Round(ms*1000)) * time.Microsecond
 	}
 }
@@ -102,14 +122,24 @@ func (b *Builder) readBFD(s *syntax.Statement) {
 	case b.bfds[name] != nil:
 		b.Errorf(s, "%s is already defined, but can't be used: this one replaces it", name)
 	}
-	b.bfd, b.badBFD = &BFD{
-		At: s.At, Name: name, MinRx: 10 * time.Millisecond, MinTx: 10 * time.Millisecond, IdleTx: time.Second, Multiplier: 5,
-	}, false
+
+	b.bfd = &BFD{
+		At:         s.At,
+		Name:       name,
+		MinRx:      10 * time.Millisecond,
+		MinTx:      10 * time.Millisecond,
+		IdleTx:     time.Second,
+		Multiplier: 5,
+	}
+
+	b.badBFD = false
 	parse.BlockOrEmpty(b, "bfd_instance", bfdKeywords, s)
 	b.bfds[name] = b.bfd // even if it is unusable: its trackers then see it as down, as in keepalived
+
 	if b.finishBFD(s) {
 		b.Config.BFD = append(b.Config.BFD, *b.bfd)
 	}
+
 	b.bfd = nil
 }
 
@@ -117,8 +147,10 @@ func (b *Builder) readBFD(s *syntax.Statement) {
 func (b *Builder) finishBFD(s *syntax.Statement) bool {
 	x := b.bfd
 	if !x.ForVRRP && !x.ForServers {
-		x.ForVRRP, x.ForServers = true, true
+		x.ForVRRP = true
+		x.ForServers = true
 	}
+
 	defaultTTL := x.TTL == 0
 	if defaultTTL {
 		x.TTL = 255
@@ -126,30 +158,40 @@ func (b *Builder) finishBFD(s *syntax.Statement) bool {
 			x.TTL = 64
 		}
 	}
+
 	if x.MaxHops < 0 {
 		x.MaxHops = 255
 	}
+
 	switch {
 	case b.badBFD:
+
 	case !x.Neighbour.IsValid():
 		b.Errorf(s, "%s has no neighbor_ip: it is ignored", x.Name)
+
 	case x.Source.IsValid() && x.Source.Is4() != x.Neighbour.Is4():
-		b.Errorf(s, "%s: source_ip %s and neighbor_ip %s have different address families: it is ignored", x.Name, x.Source, x.Neighbour)
+		b.Errorf(s, "%s: source_ip %s and neighbor_ip %s have different address families: it is ignored",
+			x.Name, x.Source, x.Neighbour)
+
 	case slices.ContainsFunc(b.Config.BFD, x.clashes):
 		b.Errorf(s, "%s: another bfd_instance has the same addresses: this one is ignored", x.Name)
+
 	default:
 		if x.MaxHops > x.TTL {
 			b.Errorf(s, "%s: max_hops %d is more than the TTL %d: it is set to the TTL", x.Name, x.MaxHops, x.TTL)
 			x.MaxHops = x.TTL
 		}
+
 		if defaultTTL && x.Neighbour.Is6() && !x.Multihop { // RFC 5881, Section 5
 			b.Note(s, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour")
 		}
 		if x.Multihop && x.MaxHops == 0 {
 			b.Note(s, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops")
 		}
+
 		return true
 	}
+
 	return false
 }
 
@@ -158,16 +200,20 @@ func (b *Builder) AddBFD(x BFD) string {
 	if i := slices.IndexFunc(b.Config.BFD, x.clashes); i >= 0 {
 		return b.Config.BFD[i].Name
 	}
+
 	for b.bfds[x.Name] != nil {
 		x.Name += "+"
 	}
+
 	b.Config.BFD = append(b.Config.BFD, x)
 	return x.Name
 }
 
 // clashes reports whether two sessions have addresses so alike that a neighbour's first packet could belong to either.
 func (x *BFD) clashes(other BFD) bool {
-	return x.Neighbour == other.Neighbour && x.Multihop == other.Multihop && (!x.Source.IsValid() || !other.Source.IsValid() || x.Source == other.Source)
+	return x.Neighbour == other.Neighbour &&
+		x.Multihop == other.Multihop &&
+		(!x.Source.IsValid() || !other.Source.IsValid() || x.Source == other.Source)
 }
 
 func (p *Writer) bfd(x *BFD) {
@@ -176,6 +222,7 @@ func (p *Writer) bfd(x *BFD) {
 		if x.Source.IsValid() {
 			p.Value("source", x.Source.String())
 		}
+
 		p.Value("least interval heard", x.MinRx)
 		p.Value("interval", x.MinTx)
 		p.Value("interval while down", x.IdleTx)

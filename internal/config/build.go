@@ -35,7 +35,16 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &Builder{Config: &Config{File: file, parts: o.Parts}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}}
+
+	b := &Builder{
+		Config:  &Config{File: file, parts: o.Parts},
+		groups:  map[string]*group{},
+		files:   map[string]*trackFile{},
+		bfds:    map[string]*BFD{},
+		marks:   map[uint32]bool{},
+		secured: map[string]error{},
+	}
+
 	b.Findings = findings
 	b.OnUnknown = b.ignoreUnknown
 	b.Config.Global = defaultGlobal()
@@ -43,31 +52,40 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	b.beginVRRP()
 	b.beginParts(o.Parts)
 	parse.Lines(b, "", rootKeywords, statements)
+
 	if err := b.Err(); err != nil {
 		return nil, nil, err
 	}
+
 	b.finish()
 	b.finishProcess(o.Namespace)
+
 	if o.CheckProxy != nil && len(b.proxy) > 0 {
 		for _, f := range o.CheckProxy(b.proxy) {
 			b.Add(f)
 		}
 	}
+
 	b.warnInsecure()
 	b.warnFlawedScripts()
+
 	if o.HasInterface != nil {
 		b.Config.lacksInterface = b.vrrp.WarnMissingInterfaces(o.HasInterface)
 	}
+
 	b.Config.LeftOut = b.LeftOut
 	b.Config.newEffects = b.NewEffects
+
 	files := map[string]int{}
 	for i := range b.Findings {
 		f := &b.Findings[i]
-		f.Keyword, f.Reason = charset.Readable(f.Keyword), charset.Readable(f.Reason)
+		f.Keyword = charset.Readable(f.Keyword)
+		f.Reason = charset.Readable(f.Reason)
 		if _, ok := files[f.At.File]; !ok {
 			files[f.At.File] = len(files)
 		}
 	}
+
 	slices.SortStableFunc(b.Findings, func(x, y syntax.Finding) int {
 		return cmp.Or(cmp.Compare(files[x.At.File], files[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
 	})
@@ -119,7 +137,9 @@ type readFunc = func(*Builder, *syntax.Statement)
 var rootKeywords = slices.Concat(rootRows, processRootRows, fullNATRootRows, vrrpRootRows, bfdRootRows, droverRootRows)
 
 var rootRows = keyword.Table[Builder]{
-	parse.Row("global_defs", "", func(b *Builder, s *syntax.Statement) { parse.Block(b, "global_defs", globalKeywords, s) }),
+	parse.Row("global_defs", "", func(b *Builder, s *syntax.Statement) {
+		parse.Block(b, "global_defs", globalKeywords, s)
+	}),
 	parse.Row("virtual_server_group", "", (*Builder).readGroup),
 	parse.Row("virtual_server", "", (*Builder).readVirtual),
 	parse.Row("SSL", "certificates for SSL_GET", (*Builder).readSSL),

@@ -9,18 +9,26 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// Changes returns a finding for each way in which this file acts differently than in an older release, such as "0.2.0". It
-// points to the first line affected. A keyword that did nothing there gets a warning, and all else a note. The upgrade steps
-// in CHANGELOG.md have the whole list.
+// Changes returns a finding for each way in which this file acts differently than in an older
+// release, such as "0.2.0". It points to the first line affected. A keyword that did nothing there
+// gets a warning, and all else a note. The upgrade steps in CHANGELOG.md have the whole list.
 func (c *Config) Changes(older string) (all []syntax.Finding) {
 	add := func(severity syntax.Severity, effects []parse.NewEffect) {
 		for _, e := range effects {
 			reason := "unlike in " + older + ", " + e.Effect
-			if isBefore(older, e.Release) && !slices.ContainsFunc(all, func(f syntax.Finding) bool { return f.Reason == reason }) {
-				all = append(all, syntax.Finding{At: e.At, Severity: severity, Keyword: e.Keyword, Reason: reason, Advice: true})
+			if isBefore(older, e.Release) &&
+				!slices.ContainsFunc(all, func(f syntax.Finding) bool { return f.Reason == reason }) {
+				all = append(all, syntax.Finding{
+					At:       e.At,
+					Severity: severity,
+					Keyword:  e.Keyword,
+					Reason:   reason,
+					Advice:   true,
+				})
 			}
 		}
 	}
+
 	add(syntax.Warning, c.newEffects)
 	add(syntax.Note, c.corrections())
 	return all
@@ -52,26 +60,32 @@ func (c *Config) corrections() corrections {
 	for i := range c.VirtualServers {
 		l.pool(&c.VirtualServers[i])
 	}
+
 	add := l.in("0.3.0")
 	for _, s := range c.notifyScripts() {
 		add(true, s.At, "", "a notify script is not killed after a minute")
 	}
+
 	for _, w := range c.Drover.Webhooks {
 		add(true, w.At, "webhook", "problems are sent too, and a redirect other than 307 or 308 is a failure")
 	}
+
 	return l
 }
 
 func (l *corrections) pool(v *VirtualServer) {
 	const notifies = "quorum_down, notify_down and notify_up run in more cases at a reload or stop"
 	l.in("0.4.0")(v.QuorumDown != nil, v.At, "virtual_server", notifies)
+
 	for _, t := range v.Discover {
 		l.in("0.4.0")(true, t.At, "discover", "a server that leaves the list keeps its open connections, and a dubbo-go provider with weight=0 serves")
 	}
+
 	add := l.in("0.3.0")
 	for i := range v.RealServers {
 		r := &v.RealServers[i]
 		l.in("0.4.0")(r.NotifyDown != nil || r.NotifyUp != nil, r.At, "real_server", notifies)
+
 		for j := range r.Checks {
 			c := &r.Checks[j]
 			add(c.Dialog != nil && c.Dialog.Receive != "", r.At, c.Keyword(), "receive sees the whole answer, so anchor a pattern for the first value")
@@ -80,5 +94,6 @@ func (l *corrections) pool(v *VirtualServer) {
 	}
 }
 
-// NewEffects returns the lines whose keywords began to act after the first release, in the order in which they were read.
+// NewEffects returns the lines whose keywords began to act after the first release, in the order in
+// which they were read.
 func (c *Config) NewEffects() []parse.NewEffect { return slices.Clone(c.newEffects) }

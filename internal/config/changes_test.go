@@ -14,6 +14,7 @@ import (
 // TestChanges: each row has the words that tell its changes since 0.2.0 apart.
 func TestChanges(t *testing.T) {
 	t.Parallel()
+
 	const script = "vrrp_script s { script /bin/true ; } ; "
 	process := func(lines string) string { return "vrrp_track_process p { " + lines + " ; }" }
 	vip := func(line string) string { return routerWith("A", "virtual_ipaddress_excluded { "+line+" ; }") }
@@ -66,6 +67,7 @@ func TestChanges(t *testing.T) {
 				break
 			}
 		}
+
 		if got := c.Changes("0.3.0"); (len(got) == 1) != strings.Contains(fmt.Sprint(want), "more cases") {
 			t.Errorf("%s: since 0.3.0: %v", text, got)
 		}
@@ -82,6 +84,7 @@ func TestChangesOfRegistries(t *testing.T) {
 
 func TestChangesByVersion(t *testing.T) {
 	t.Parallel()
+
 	c := &Config{newEffects: []parse.NewEffect{{Keyword: "k", Release: "0.4.0", Effect: "it acts"}}}
 	for version, changes := range map[string]bool{"0.3.0": true, "0.3.12+abc": true, "0.4.0": false, "0.10.0": false, "1.0.0": false, "": false} {
 		var want []syntax.Finding

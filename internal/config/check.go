@@ -56,6 +56,7 @@ var connectRows = slices.Concat(keyword.Table[Builder]{
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
 		}
+
 		if ok && to.IsValid() && to.Is4() != a.Is4() {
 			b.Errorf(s, "%s: it is of another family than the address to connect to: it is ignored", a)
 		} else if ok {
@@ -70,7 +71,9 @@ var connectRows = slices.Concat(keyword.Table[Builder]{
 		}
 	}),
 	parse.Row("bind_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).from })),
-	parse.Row("fwmark", "the mark of the check's own packets", parse.Int(0, math.MaxUint32, func(b *Builder) *int { return &check(b).mark })),
+	parse.Row("fwmark", "the mark of the check's own packets", parse.Int(0, math.MaxUint32, func(b *Builder) *int {
+		return &check(b).mark
+	})),
 }, timingRows)
 
 var timingRows = settingRows(0, func(b *Builder) *settings { return &check(b).settings })
@@ -117,6 +120,7 @@ func checkReader(kind checker.Kind, block string, table keyword.Table[Builder]) 
 		case checker.KindBFD:
 			c.BFD = &checker.BFD{}
 		}
+
 		b.readCheck(s, c, block, table)
 	}
 }
@@ -125,13 +129,16 @@ func (b *Builder) readCheck(s *syntax.Statement, c *checkBuild, block string, ta
 	b.check = c
 	parse.BlockOrEmpty(b, block, table, s)
 	b.check = nil
+
 	if !b.complete(s, c) {
 		b.ignoreCheck(s.At, s.Keyword())
 		return
 	}
+
 	if c.Dialog != nil {
 		b.warnDialog(s, c.Dialog)
 	}
+
 	b.real.checks = append(b.real.checks, c)
 	for _, h := range c.hosts {
 		h.settings = h.settings.or(c.settings)
@@ -158,7 +165,8 @@ func (b *Builder) complete(s *syntax.Statement, c *checkBuild) bool {
 		b.Errorf(s, "no misc_path: the check is ignored")
 	case c.Misc != nil && !b.UserExists(s, c.Misc.User, c.Misc.Group):
 	case c.UDP != nil && c.UDP.Require && c.UDP.MinReply > c.UDP.MaxReply:
-		b.Errorf(s, "min_reply_length %d is more than max_reply_length %d: no reply can match", c.UDP.MinReply, c.UDP.MaxReply)
+		b.Errorf(s, "min_reply_length %d is more than max_reply_length %d: no reply can match",
+			c.UDP.MinReply, c.UDP.MaxReply)
 		return true
 	case c.invalid: // already reported
 	case c.BFD != nil && c.BFD.Name == "":
@@ -168,6 +176,7 @@ func (b *Builder) complete(s *syntax.Statement, c *checkBuild) bool {
 	default:
 		return true
 	}
+
 	return false
 }
 
@@ -180,11 +189,13 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 		check.StartDown = *cmp.Or(s.alpha, new(false))
 		return check, true
 	}
+
 	check.Delay = *cmp.Or(s.delay, new(defaultDelay))
 	retry, retryDelay := DefaultRetry(check.Kind, check.Delay)
 	check.Timing.Timeout = *cmp.Or(s.timeout, new(defaultTimeout))
 	check.Warmup = *cmp.Or(s.warmup, new(check.Delay))
-	check.Retry, check.RetryDelay = *cmp.Or(s.retry, &retry), *cmp.Or(s.retryDelay, &retryDelay)
+	check.Retry = *cmp.Or(s.retry, &retry)
+	check.RetryDelay = *cmp.Or(s.retryDelay, &retryDelay)
 	check.StartDown = *cmp.Or(s.alpha, new(false))
 	check.LogAll = *cmp.Or(s.logAll, &b.Config.Global.LogAllFailures)
 	check.Addr = addr
@@ -194,6 +205,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	if c.port > 0 {
 		check.Addr = netip.AddrPortFrom(check.Addr.Addr(), uint16(c.port))
 	}
+
 	if c.bind.IsValid() || c.from > 0 {
 		bind := c.bind
 		if !bind.IsValid() {
@@ -202,8 +214,10 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 				bind = netip.IPv6Unspecified()
 			}
 		}
+
 		check.Bind = netip.AddrPortFrom(bind, uint16(c.from))
 	}
+
 	check.Mark = uint32(c.mark)
 	if check.Role() != nil {
 		finishRole(c, &check, r, v)
@@ -211,6 +225,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	if *cmp.Or(s.via, new(false)) {
 		b.viaVIP(c, &check, r, v)
 	}
+
 	check.ProxyHeader = v.wantsProxyHeader(r, &check)
 	return check, b.finishKind(c, &check, s)
 }
@@ -242,10 +257,14 @@ func (b *Builder) viaVIP(c *checkBuild, check *checker.Check, r *realBuild, v *v
 	case check.Mark != 0 || c.ip.IsValid() || c.port > 0:
 		b.Warn(c.at, "check_via", "fwmark, connect_ip and connect_port have no effect with it: they are ignored")
 	}
+
 	if r.ViaMark == 0 {
 		r.ViaMark = b.viaMark(v.Name + " " + r.Name)
 	}
-	check.Addr, check.Mark = key.Addr, r.ViaMark
+
+	check.Addr = key.Addr
+	check.Mark = r.ViaMark
+
 	if r.Destination.Forwarding != lvs.Masquerade {
 		check.Via = r.Destination.Addr.Addr() // with NAT, the reply to the VIP comes through the server's gateway
 	}
@@ -257,11 +276,13 @@ const (
 	viaMarkBits = 0x0fff_ffff
 )
 
-// viaMark allocates the firewall mark that steers "check_via vip" health checks to the named real server. The mark is a hash
-// of the name, so it stays the same across reloads and restarts unless two names collide.
+// viaMark allocates the firewall mark that steers "check_via vip" health checks to the named real
+// server. The mark is a hash of the name, so it stays the same across reloads and restarts unless
+// two names collide.
 func (b *Builder) viaMark(name string) uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(name)) //nolint:errcheck // it never fails
+
 	for n := h.Sum32(); ; n++ {
 		mark := viaMarks | n&viaMarkBits
 		if !b.marks[mark] {
@@ -280,32 +301,43 @@ func (b *Builder) finishKind(c *checkBuild, check *checker.Check, s settings) bo
 			h.TLS = b.tls()
 		}
 		check.HTTP = &h
+
 	case check.Misc != nil:
 		m := *check.Misc
 		if m.Timeout == 0 {
 			m.Timeout = check.Delay
 		}
+
 		if m.User == "" {
-			m.User, m.Group = b.Config.Global.ScriptUser, b.Config.Global.ScriptGroup
+			m.User = b.Config.Global.ScriptUser
+			m.Group = b.Config.Global.ScriptGroup
 		}
+
 		check.Misc = &m
 		return b.validateProgram(c.at, check)
+
 	case check.File != nil:
 		file, ok := b.files[c.file]
 		if !ok {
 			b.Warn(c.at, "FILE_CHECK", "track_file %q does not exist: the check is ignored", c.file)
 			return false
 		}
+
 		reverse := check.File.Reverse
 		check.File = &checker.File{Path: file.path, Weight: file.weight, Reverse: file.reverse}
 		if file.reverse {
 			check.File.Weight = -file.weight
 		}
+
 		if c.weight != nil {
-			check.File.Weight, check.File.Reverse = *c.weight, reverse
+			check.File.Weight = *c.weight
+			check.File.Reverse = reverse
 		}
-		check.Delay, check.Warmup = time.Second, 0
+
+		check.Delay = time.Second
+		check.Warmup = 0
 	}
+
 	return true
 }
 
@@ -324,6 +356,7 @@ func DefaultRetry(kind checker.Kind, delay time.Duration) (times int, after time
 	case checker.KindMisc:
 		return 0, time.Second
 	}
+
 	return 1, time.Second
 }
 
@@ -336,6 +369,7 @@ func (b *Builder) validateProgram(at syntax.Position, check *checker.Check) bool
 	} else if err := b.insecure(m.Command[0], m.User); err != nil {
 		m.Refused = fmt.Sprintf("%s will not be run: %v", m.Command[0], err)
 	}
+
 	switch {
 	case m.Refused == "":
 	case check.StartDown:
@@ -344,5 +378,6 @@ func (b *Builder) validateProgram(at syntax.Position, check *checker.Check) bool
 		b.Warn(at, "MISC_CHECK", "%s: the check is ignored, as if it always succeeded", m.Refused)
 		return false
 	}
+
 	return true
 }

@@ -25,14 +25,21 @@ func (b *Builder) warnDialog(s *syntax.Statement, d *checker.Dialog) {
 // unusedInDialog names the keywords that are set but have no effect, or returns "".
 func unusedInDialog(d *checker.Dialog) string {
 	set := map[string]bool{
-		"login": d.User != "", "passwd": d.Password != "", "passwd_file": d.PasswordFile != "",
-		"database": d.Database != "", "request": d.Request != "", "receive": d.Receive != "", "tls": d.TLS,
+		"login":       d.User != "",
+		"passwd":      d.Password != "",
+		"passwd_file": d.PasswordFile != "",
+		"database":    d.Database != "",
+		"request":     d.Request != "",
+		"receive":     d.Receive != "",
+		"tls":         d.TLS,
 	}
+
 	keywords, when := unusedKeywords(d)
 	unused := slices.DeleteFunc(strings.Fields(keywords), func(k string) bool { return !set[k] })
 	if len(unused) == 0 {
 		return ""
 	}
+
 	return fmt.Sprintf("%s, it ignores %s", when, strings.Join(unused, ", "))
 }
 
@@ -53,6 +60,7 @@ func unusedKeywords(d *checker.Dialog) (keywords, when string) {
 	case d.Protocol == "simple":
 		return "login passwd database", "in this protocol"
 	}
+
 	return "database request", "in this protocol"
 }
 
@@ -68,10 +76,13 @@ func unmatchableReceive(d *checker.Dialog) string {
 	if d.Role != nil {
 		return ""
 	}
+
 	wanted, err := regexp.Compile(d.Receive)
 	if bad := (*resyntax.Error)(nil); errors.As(err, &bad) {
-		return fmt.Sprintf("receive %q: expected a regular expression (%s): every server will fail", d.Receive, bad.Code)
+		return fmt.Sprintf("receive %q: expected a regular expression (%s): every server will fail",
+			d.Receive, bad.Code)
 	}
+
 	switch {
 	case err != nil || wanted.MatchString(""):
 	case d.Protocol == "ldap":
@@ -81,5 +92,6 @@ func unmatchableReceive(d *checker.Dialog) string {
 	case (d.Protocol == "mysql" || d.Protocol == "pgsql") && d.Request == "":
 		return "receive needs a request: every server will fail"
 	}
+
 	return ""
 }

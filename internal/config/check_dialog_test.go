@@ -11,6 +11,7 @@ import (
 
 func TestDialogWarnings(t *testing.T) {
 	t.Parallel()
+
 	const fails = ": every server will fail"
 	path := filepath.Join(t.TempDir(), "conf")
 	for check, want := range map[string]string{
@@ -34,13 +35,17 @@ func TestDialogWarnings(t *testing.T) {
 		must.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 		c, findings, err := Load(path, Options{})
 		must.NoError(t, err)
+
 		var got []string
 		for _, f := range findings {
-			if got = append(got, f.Reason); !f.Advice {
+			got = append(got, f.Reason)
+			if !f.Advice {
 				t.Errorf("%s: %q fails the file", check, f.Reason)
 			}
 		}
-		if kept := len(c.VirtualServers[0].RealServers[0].Checks); strings.Join(got, "\n") != want || kept != 1 {
+
+		kept := len(c.VirtualServers[0].RealServers[0].Checks)
+		if strings.Join(got, "\n") != want || kept != 1 {
 			t.Errorf("%s: got %q and %d checks, want %q and 1", check, got, kept, want)
 		}
 	}

@@ -26,7 +26,9 @@ var httpKeywords = slices.Concat(keyword.Table[Builder]{
 		}
 		check(b).HTTP.Version = version
 	}),
-	parse.Noted("fast_recovery", "Drover requests all URLs in each round", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.FastRecovery })),
+	parse.Noted("fast_recovery", "Drover requests all URLs in each round", parse.Bool(func(b *Builder) *bool {
+		return &check(b).HTTP.FastRecovery
+	})),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &check(b).settings.virtualHost })),
 	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.SNI })),
 	parse.Row("sni_name", "", func(b *Builder, s *syntax.Statement) {
@@ -43,10 +45,12 @@ var urlKeywords = keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected 32 hexadecimal digits, as genhash prints", digest)
 			return
 		}
+
 		if b.url.Digest != "" {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
+
 		b.url.Digest = digest
 	}),
 	parse.Row("status_code", "", (*Builder).readStatus),
@@ -97,16 +101,19 @@ func (b *Builder) readURL(s *syntax.Statement) {
 	parse.BlockOrEmpty(b, "url", urlKeywords, s)
 	u := b.url.URL
 	b.url = nil
+
 	if u.Path == "" {
 		b.Errorf(s, "no path: the url is ignored")
 		return
 	}
+
 	if u.Regex != nil {
 		if err := u.Regex.Compile(); err != nil {
 			b.Errorf(s, "regex: %v", err)
 			u.Regex = nil
 		}
 	}
+
 	check(b).HTTP.URLs = append(check(b).HTTP.URLs, u)
 }
 
@@ -117,12 +124,14 @@ func (b *Builder) readStatus(s *syntax.Statement) {
 		if !isRange {
 			to = from
 		}
+
 		low, err1 := strconv.Atoi(from)
 		high, err2 := strconv.Atoi(to)
 		if err1 != nil || err2 != nil || low < 100 || high > 599 || low > high {
 			b.Errorf(s, "%q: expected a status from 100 to 599, or a range", text)
 			continue
 		}
+
 		b.url.Status = append(b.url.Status, checker.StatusRange{From: low, To: high})
 	}
 }
@@ -158,7 +167,8 @@ func (b *Builder) readSSL(s *syntax.Statement) {
 	if b.sslAt != (syntax.Position{}) {
 		b.Warn(s.At, s.Keyword(), "it is also defined at %s:%d: this one counts", b.sslAt.File, b.sslAt.Line)
 	}
-	b.ssl, b.sslAt = sslBuild{}, s.At
+	b.ssl = sslBuild{}
+	b.sslAt = s.At
 	parse.Block(b, "SSL", sslKeywords, s)
 }
 
@@ -168,13 +178,21 @@ func (b *Builder) tls() *checker.TLS {
 	if b.ssl == (sslBuild{}) {
 		return nil
 	}
+
 	t, err := checker.LoadTLS(b.ssl.key, b.ssl.certificate, b.ssl.ca, b.ssl.password)
 	if err != nil {
 		if !b.sslReported {
 			b.sslReported = true
-			b.Findings = append(b.Findings, syntax.Finding{Severity: syntax.Error, Keyword: "SSL", At: syntax.Position{File: b.Config.File, Line: 1}, Reason: fmt.Sprint(err)})
+			b.Findings = append(b.Findings, syntax.Finding{
+				Severity: syntax.Error,
+				Keyword:  "SSL",
+				At:       syntax.Position{File: b.Config.File, Line: 1},
+				Reason:   fmt.Sprint(err),
+			})
 		}
+
 		return nil
 	}
+
 	return t
 }

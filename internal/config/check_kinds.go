@@ -47,6 +47,7 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Errorf(s, "%v", err)
 			return
 		}
+
 		check(b).UDP.Payload = data
 	}),
 	parse.Row("require_reply", "", func(b *Builder, s *syntax.Statement) {
@@ -57,8 +58,12 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 		}
 		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
 	}),
-	parse.Row("min_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int { return &check(b).UDP.MinReply })),
-	parse.Row("max_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int { return &check(b).UDP.MaxReply })),
+	parse.Row("min_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
+		return &check(b).UDP.MinReply
+	})),
+	parse.Row("max_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
+		return &check(b).UDP.MaxReply
+	})),
 }, connectRows)
 
 var miscKeywords = slices.Concat(keyword.Table[Builder]{
@@ -67,7 +72,9 @@ var miscKeywords = slices.Concat(keyword.Table[Builder]{
 			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}),
-	parse.Row("misc_timeout", "", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &check(b).Misc.Timeout })),
+	parse.Row("misc_timeout", "", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration {
+		return &check(b).Misc.Timeout
+	})),
 	parse.Row("misc_dynamic", "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })),
 	parse.Row("user", "", func(b *Builder, s *syntax.Statement) {
 		check(b).Misc.User = b.Text(s)
@@ -106,6 +113,7 @@ func (b *Builder) readBFDName(s *syntax.Statement) {
 	if c.invalid {
 		return
 	}
+
 	c.invalid = true
 	name := b.Text(s)
 	x := b.bfds[name]
@@ -121,7 +129,8 @@ func (b *Builder) readBFDName(s *syntax.Statement) {
 		b.Errorf(s, "the server already has a BFD_CHECK of %s: the check is ignored", name)
 	default:
 		c.invalid = false
-		c.BFD.Name, c.Addr = name, netip.AddrPortFrom(x.Neighbour, 0)
+		c.BFD.Name = name
+		c.Addr = netip.AddrPortFrom(x.Neighbour, 0)
 	}
 }
 
@@ -130,6 +139,7 @@ func (b *Builder) readFileWeight(s *syntax.Statement) {
 	if !ok {
 		return
 	}
+
 	if len(s.Words) > 2 {
 		if s.Words[2] != "reverse" {
 			b.Errorf(s, "%q: expected reverse, or nothing", s.Words[2])
@@ -138,6 +148,7 @@ func (b *Builder) readFileWeight(s *syntax.Statement) {
 		n = -n
 		check(b).File.Reverse = true
 	}
+
 	check(b).weight = &n
 }
 
@@ -170,7 +181,11 @@ var dialogKeywords = allOnce(slices.Concat(keyword.Table[Builder]{
 
 func dialogReader(protocol string) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
+		c := &checkBuild{
+			Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}},
+			at:    s.At,
+		}
+
 		if protocol == "mysql" {
 			b.readCheck(s, c, "MYSQL_CHECK", mysqlKeywords)
 		} else {
@@ -186,6 +201,7 @@ func hexString(text string, wild bool) (data, mask []byte, err error) {
 		for len(group) > 0 {
 			part := group[:min(2, len(group))]
 			group = group[len(part):]
+
 			var value, bits byte
 			for _, c := range part {
 				value, bits = value<<4, bits<<4
@@ -199,11 +215,15 @@ func hexString(text string, wild bool) (data, mask []byte, err error) {
 					value, bits = value|byte(digit), bits|0xf
 				}
 			}
+
 			if len(part) == 1 {
 				bits |= 0xf0
 			}
-			data, mask = append(data, value), append(mask, bits)
+
+			data = append(data, value)
+			mask = append(mask, bits)
 		}
 	}
+
 	return data, mask, nil
 }

@@ -23,10 +23,18 @@ var mysqlKeywords = allOnce(slices.Concat(roleRows, dialogKeywords))
 
 var roleRows = keyword.Table[Builder]{
 	parse.Row("role", "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole),
-	parse.Row("max_lag", "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration { return &check(b).maxLag })),
-	parse.Row("max_wait", "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration { return &check(b).maxWait })),
-	parse.Row("admin_port", "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).adminPort })),
-	parse.Row("passwd_file", "Drover's own: a file with the password; with a role, "+rolePasswordFile+" by default", parse.Text(func(b *Builder) *string { return &check(b).Dialog.PasswordFile })),
+	parse.Row("max_lag", "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration {
+		return &check(b).maxLag
+	})),
+	parse.Row("max_wait", "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration {
+		return &check(b).maxWait
+	})),
+	parse.Row("admin_port", "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", parse.Int(1, 65535, func(b *Builder) *int {
+		return &check(b).adminPort
+	})),
+	parse.Row("passwd_file", "Drover's own: a file with the password; with a role, "+rolePasswordFile+" by default", parse.Text(func(b *Builder) *string {
+		return &check(b).Dialog.PasswordFile
+	})),
 }
 
 func readRole(b *Builder, s *syntax.Statement) {
@@ -41,14 +49,19 @@ func readRole(b *Builder, s *syntax.Statement) {
 // has passed. After a failure it stays in the pool with weight 0, so that its connections can finish or be reset.
 func finishRole(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
 	d := check.Dialog
-	d.Role.Group, d.Role.MaxLag = v.Name, *cmp.Or(c.maxLag, new(roleMaxLag))
-	d.Role.AdminPort, d.Role.MaxWait = uint16(cmp.Or(c.adminPort, roleAdminPort)), c.maxWait
+	d.Role.Group = v.Name
+	d.Role.MaxLag = *cmp.Or(c.maxLag, new(roleMaxLag))
+	d.Role.AdminPort = uint16(cmp.Or(c.adminPort, roleAdminPort))
+	d.Role.MaxWait = c.maxWait
 	d.User = cmp.Or(d.User, roleLogin)
+
 	if d.Password == "" {
 		d.PasswordFile = cmp.Or(d.PasswordFile, rolePasswordFile)
 	}
+
 	check.RetryDelay = min(check.RetryDelay, check.Delay) // a dead primary must not stay in the pool beside its successor
-	check.StartDown, r.Inhibit = true, true
+	check.StartDown = true
+	r.Inhibit = true
 }
 
 // HasRole reports whether a check picks this server by its role in a database cluster.

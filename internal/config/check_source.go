@@ -5,19 +5,21 @@ import (
 	"slices"
 )
 
-// CheckVIPs returns the addresses that health checks must not send from: those that move between directors, and those
-// that DR or TUN real servers have too. The map's value is true for the second kind. A NAT service may be on the director's
-// own address, which is neither.
+// CheckVIPs returns the addresses that health checks must not send from: those that move between
+// directors, and those that DR or TUN real servers have too. The map's value is true for the second
+// kind. A NAT service may be on the director's own address, which is neither.
 func (c *Config) CheckVIPs() map[netip.Addr]bool {
 	onServers := map[netip.Addr]bool{}
 	for vip := range c.VRRP.Owners() {
 		onServers[vip] = false
 	}
+
 	for _, l := range c.Local {
 		if l.Instance != "" {
 			onServers[l.Addr] = false
 		}
 	}
+
 	for i := range c.VirtualServers {
 		vs := &c.VirtualServers[i]
 		shared := slices.ContainsFunc(vs.RealServers, func(rs RealServer) bool {
@@ -29,6 +31,7 @@ func (c *Config) CheckVIPs() map[netip.Addr]bool {
 			}
 		}
 	}
+
 	return onServers
 }
 
@@ -41,5 +44,6 @@ func (c *Config) MovesByVRRP(a netip.Addr) bool {
 			}
 		}
 	}
+
 	return false
 }

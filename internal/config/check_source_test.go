@@ -17,6 +17,7 @@ func TestCheckVIPs(t *testing.T) {
 			RealServers: []RealServer{{Destination: lvs.Destination{Forwarding: forwarding}}},
 		}
 	}
+
 	got := (*Config).CheckVIPs(&Config{
 		VRRP: vrrpconf.VRRP{
 			Instances:       []vrrpconf.Instance{{VIPs: vips("198.51.100.254/24"), Excluded: vips("2001:db8::100/64")}},
@@ -27,6 +28,7 @@ func TestCheckVIPs(t *testing.T) {
 			pool("192.0.2.100:80", lvs.Masquerade),
 		},
 	})
+
 	addr := netip.MustParseAddr
 	want := map[netip.Addr]bool{addr("198.51.100.254"): false, addr("2001:db8::100"): true}
 	if !maps.Equal(got, want) {

@@ -56,36 +56,56 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 		b.Errorf(s, "expected one URL, such as http://www.example.com/")
 		return
 	}
+
 	c := &ClientCheck{Visit: checker.Visit{URL: s.Values()[0], Timeout: checker.VisitTimeout}, Delay: clientCheckDelay}
-	virtual(b).ClientCheck, b.url = c, &urlBuild{}
+	virtual(b).ClientCheck = c
+	b.url = &urlBuild{}
+
 	if s.HasBlock {
 		parse.BlockOrEmpty(b, "client_check", clientCheckKeywords, s)
 	}
-	c.Status, c.Regex, b.url = b.url.Status, b.url.Regex, nil
+
+	c.Status = b.url.Status
+	c.Regex = b.url.Regex
+	b.url = nil
+
 	if c.Regex != nil && c.Regex.Pattern == "" {
 		b.Errorf(s, "regex_no_match needs a regex line with a pattern: it is ignored")
 		c.Regex = nil
 	}
+
 	if err := c.Compile(); err != nil {
 		b.Errorf(s, "%v: it is ignored", err)
 		virtual(b).ClientCheck = nil
 	}
 }
 
-// resolveClientCheck chooses the services that get the request. Of a group with several ports, those with the URL's port do.
+// resolveClientCheck chooses the services that get the request. Of a group with several ports,
+// those with the URL's port do.
 func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	c := v.ClientCheck
 	if c == nil {
 		return
 	}
-	c.Services = slices.DeleteFunc(slices.Clone(v.Services), func(k lvs.ServiceKey) bool { return k.Protocol != lvs.TCP })
+
+	c.Services = slices.DeleteFunc(slices.Clone(v.Services), func(k lvs.ServiceKey) bool {
+		return k.Protocol != lvs.TCP
+	})
 	if slices.ContainsFunc(c.Services, func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Services[0].Addr.Port() }) {
 		c.Services = slices.DeleteFunc(c.Services, func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Port() })
 	}
+
 	if len(c.Services) == 0 {
 		reason := v.title() + ": it needs a TCP service with an address; in a group, one with the URL's port: it is ignored"
 		b.Warn(v.At, "client_check", "%s", reason)
-		b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "client_check", Reason: "client_check of " + reason}})
+
+		b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{
+			At:       v.At,
+			Severity: syntax.Warning,
+			Keyword:  "client_check",
+			Reason:   "client_check of " + reason,
+		}})
+
 		v.ClientCheck = nil
 	}
 }
@@ -94,14 +114,17 @@ func (p *Writer) clientCheck(c *ClientCheck) {
 	if c == nil {
 		return
 	}
+
 	p.Block("client check", redact.URL(c.URL), func() {
 		for _, r := range c.Status {
 			p.Each("status", r.String())
 		}
+
 		if c.Regex != nil {
 			p.Value("regex", c.Regex.Pattern)
 			p.Value("must not match", c.Regex.Not)
 		}
+
 		p.Always("timeout", c.Timeout)
 		p.Always("delay", c.Delay)
 	})

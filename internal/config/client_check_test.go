@@ -27,32 +27,40 @@ func TestClientCheck(t *testing.T) {
 		"a password":      {lines: "client_check http://u:secret@a/", finding: "without a user name"},
 		"the last counts": {lines: "client_check http://a/\nclient_check http://b/", want: "http://b/ [] 3s 10s 192.0.2.1:81", finding: "line"},
 	} {
-		file, text := filepath.Join(t.TempDir(), "keepalived.conf"), ""
+		file := filepath.Join(t.TempDir(), "keepalived.conf")
+		text := ""
 		switch row.head {
 		case "":
 			row.head = "192.0.2.1 81"
 		case "group web":
 			text = groups
 		}
+
 		text += "virtual_server " + row.head + " {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n" + row.lines + "\nreal_server 198.51.100.11 {\n}\n}\n"
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		c, findings, err := Load(file, Options{})
 		must.NoError(t, err)
+
 		got, said := "", ""
 		if k := c.VirtualServers[0].ClientCheck; k != nil {
-			if got = fmt.Sprint(k.URL, " ", k.Status, k.Timeout, k.Delay); k.Regex != nil {
+			got = fmt.Sprint(k.URL, " ", k.Status, k.Timeout, k.Delay)
+			if k.Regex != nil {
 				got += fmt.Sprint(" ", k.Regex.Pattern, " ", k.Regex.Not)
 			}
+
 			for _, service := range k.Services {
 				got += " " + k.Target(service).String()
 			}
 		}
+
 		for _, f := range findings {
 			if f.Keyword == "client_check" || f.Keyword == "delay_loop" {
 				said += f.Reason
 			}
 		}
-		if shown := fmt.Sprint(c.LeftOut); strings.Contains(shown, "secret") || (len(c.LeftOut) == 1) != (row.finding != "" && name != "the last counts") {
+
+		shown := fmt.Sprint(c.LeftOut)
+		if strings.Contains(shown, "secret") || (len(c.LeftOut) == 1) != (row.finding != "" && name != "the last counts") {
 			t.Errorf("%s: the status shows %s", name, shown)
 		}
 		if got != row.want || !strings.Contains(said, row.finding) || row.finding == "" && said != "" {

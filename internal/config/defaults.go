@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// CheckDefaults are the settings that a virtual or real server passes on to its checks. Retry, RetryDelay and Warmup are 0 unless
-// the file sets them.
+// CheckDefaults are the settings that a virtual or real server passes on to its checks. Retry,
+// RetryDelay and Warmup are 0 unless the file sets them.
 type CheckDefaults struct {
 	Alpha                              bool
 	Retry                              int

@@ -21,8 +21,9 @@ func (b Block) Blocks(kind string) map[string]Block {
 	return blocks
 }
 
-// Differences describes what changed between two versions of a configuration block, one line per value: "quorum 2 becomes
-// 1". It skips the settings whose JSON names are given as further arguments (without).
+// Differences describes what changed between two versions of a configuration block, one line per
+// value: "quorum 2 becomes 1". It skips the settings whose JSON names are given as further
+// arguments (without).
 func Differences(was, state Block, without ...string) []string {
 	var lines []string
 	keys := slices.Sorted(maps.Keys(was))
@@ -31,7 +32,9 @@ func Differences(was, state Block, without ...string) []string {
 			keys = append(keys, key)
 		}
 	}
+
 	slices.Sort(keys)
+
 	for _, key := range keys {
 		a, b := was[key], state[key]
 		switch {
@@ -42,6 +45,7 @@ func Differences(was, state Block, without ...string) []string {
 			lines = append(lines, fmt.Sprintf("%s %s becomes %s", spelled(key), valueText(a, b), valueText(b, a)))
 		}
 	}
+
 	return lines
 }
 
@@ -51,12 +55,14 @@ type member struct {
 	Block
 }
 
-// members returns the items of a list in a configuration decoded from JSON, so that two lists can be compared by name. Items
-// with the same name, such as two TCP_CHECKs, get a number to tell them apart.
+// members returns the items of a list in a configuration decoded from JSON, so that two lists can
+// be compared by name. Items with the same name, such as two TCP_CHECKs, get a number to tell them
+// apart.
 func members(value any) []member {
 	if one, ok := value.(map[string]any); ok {
 		value = []any{one}
 	}
+
 	list, _ := value.([]any)
 	var all []member
 	times := map[string]int{}
@@ -65,11 +71,15 @@ func members(value any) []member {
 		if b, ok := v.(map[string]any); ok {
 			m = member{fmt.Sprint(b["name"]), b}
 		}
-		if times[m.name]++; times[m.name] > 1 {
+
+		times[m.name]++
+		if times[m.name] > 1 {
 			m.name += fmt.Sprintf(" (%d)", times[m.name])
 		}
+
 		all = append(all, m)
 	}
+
 	return all
 }
 
@@ -81,15 +91,18 @@ func differentMembers(kind string, was, state []member) []string {
 			lines = append(lines, fmt.Sprintf("%s %s is removed", kind, m.name))
 			continue
 		}
+
 		for _, line := range Differences(m.Block, state[i].Block) {
 			lines = append(lines, fmt.Sprintf("%s %s: %s", kind, m.name, line))
 		}
 	}
+
 	for _, m := range state {
 		if !slices.ContainsFunc(was, func(o member) bool { return o.name == m.name }) {
 			lines = append(lines, fmt.Sprintf("new %s %s", kind, m.name))
 		}
 	}
+
 	return lines
 }
 
@@ -116,8 +129,10 @@ func valueText(value, other any) string {
 			return "none"
 		}
 	}
+
 	if yes, ok := value.(bool); ok {
 		return choose(yes, "yes", "no")
 	}
+
 	return fmt.Sprint(value)
 }

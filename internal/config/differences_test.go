@@ -14,6 +14,7 @@ import (
 // TestDifferences edits a file, and checks the reported changes of its model.
 func TestDifferences(t *testing.T) {
 	t.Parallel()
+
 	const text = `global_defs {
  router_id lvs1
 }
@@ -39,15 +40,18 @@ virtual_server 192.0.2.1 80 {
  }
 }
 `
+
 	model := func(text string) Block {
 		file := filepath.Join(t.TempDir(), "k.conf")
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		c, _, err := Load(file, Options{})
 		must.NoError(t, err)
+
 		b, err := c.Model()
 		must.NoError(t, err)
 		return b
 	}
+
 	const server = "virtual server [192.0.2.1]:tcp:80: real server [198.51.100.11]:tcp:80: "
 	for _, c := range []struct {
 		name, old, edited string

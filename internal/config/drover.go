@@ -14,7 +14,9 @@ import (
 
 // droverRootRows holds the top-level keywords that keepalived does not have.
 var droverRootRows = keyword.Table[Builder]{
-	parse.Row("drover", "Drover's own", func(b *Builder, s *syntax.Statement) { parse.MergedBlock(b, "drover", b.drover, s) }),
+	parse.Row("drover", "Drover's own", func(b *Builder, s *syntax.Statement) {
+		parse.MergedBlock(b, "drover", b.drover, s)
+	}),
 }
 
 func drover(b *Builder) *Drover { return &b.Config.Drover }
@@ -49,6 +51,7 @@ var droverRows = keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected HOST:PORT with a loopback address", address)
 			return
 		}
+
 		drover(b).MetricsAddress = address
 	}),
 	parse.Row("api_user", "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*Builder).readAccess),
@@ -91,14 +94,17 @@ func (b *Builder) readWebhook(s *syntax.Statement) {
 		b.Errorf(s, "expected %s, and a URL", joined(webhookKinds))
 		return
 	}
+
 	u, err := url.Parse(values[1])
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		b.Errorf(s, "%q: expected a URL that begins with http:// or https://", MaskURL(values[1]))
 		return
 	}
+
 	w := Webhook{At: s.At, Kind: values[0], URL: values[1]}
 	if len(values) == 3 {
 		w.Secret = values[2]
 	}
+
 	drover(b).Webhooks = append(drover(b).Webhooks, w)
 }

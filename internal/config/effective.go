@@ -19,13 +19,17 @@ func (c *Config) WriteEffective(w io.Writer, statements []syntax.Statement) erro
 		if i > 0 && (s.HasBlock || statements[i-1].HasBlock) {
 			fmt.Fprintln(out)
 		}
-		at := slices.IndexFunc(c.VirtualServers, func(v VirtualServer) bool { return v.At == s.At && v.raw.head == s.Text })
+
+		at := slices.IndexFunc(c.VirtualServers, func(v VirtualServer) bool {
+			return v.At == s.At && v.raw.head == s.Text
+		})
 		s.Write(out, 0, "", func() {
 			if at >= 0 {
 				c.VirtualServers[at].writeFound(out)
 			}
 		})
 	}
+
 	return out.Flush()
 }
 
@@ -36,12 +40,18 @@ func (v *VirtualServer) writeFound(out *bufio.Writer) {
 		if at < 0 {
 			continue
 		}
+
 		d := v.Discover[at]
-		s, port := d.Server.statement, cmp.Or(d.Server.real.addr.Port(), rs.Destination.Addr.Port())
+		s := d.Server.statement
+		port := cmp.Or(d.Server.real.addr.Port(), rs.Destination.Addr.Port())
+
 		if rs.Destination.Weight != v.Patterns(d)[0].Weight {
-			s.Block = slices.DeleteFunc(slices.Clone(s.Block), func(s syntax.Statement) bool { return s.Keyword() == "weight" })
+			s.Block = slices.DeleteFunc(slices.Clone(s.Block), func(s syntax.Statement) bool {
+				return s.Keyword() == "weight"
+			})
 			s.Block = append(s.Block, syntax.Statement{Text: fmt.Sprintf("weight %d", rs.Destination.Weight)})
 		}
+
 		s.Text = fmt.Sprintf("real_server %s %d", rs.Destination.Addr.Addr(), port)
 		s.Block = append(slices.Clip(s.Block), syntax.Statement{Text: "alpha"})
 		s.Write(out, 1, " # found by discover "+d.Name, nil)

@@ -15,6 +15,7 @@ import (
 func (b *Builder) finish() {
 	seen := map[lvs.ServiceKey]syntax.Position{}
 	b.finishParts(BeforeServers)
+
 	for _, v := range b.servers {
 		if !v.broken && b.finishVirtual(v, seen) {
 			b.Config.VirtualServers = append(b.Config.VirtualServers, v.VirtualServer)
@@ -22,6 +23,7 @@ func (b *Builder) finish() {
 			b.Warn(v.At, "virtual_server", "%s is not loaded", v.title())
 		}
 	}
+
 	b.finishParts(AfterServers)
 	b.finishVRRP()
 	b.finishAllow()
@@ -40,6 +42,7 @@ func (v *virtualBuild) title() string {
 	case v.key.Mark != 0:
 		return fmt.Sprintf("fwmark %d", v.key.Mark)
 	}
+
 	return v.key.Addr.String()
 }
 
@@ -48,35 +51,54 @@ func (b *Builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 		b.Warn(v.At, "virtual_server", "virtual_server_group %s does not exist: the virtual_server is ignored", v.Group)
 		return false
 	}
+
 	if len(v.reals) == 0 && len(v.Discover) == 0 {
 		b.Warn(v.At, "virtual_server", "%s has no real servers: it is ignored", v.title())
 		return false
 	}
+
 	b.resolveProtocol(v)
+
 	if v.Template.Scheduler == "" {
 		v.Template.Scheduler = "wlc"
-		if v.SchedulerOpen = b.ChoosesScheduler; !v.SchedulerOpen {
+		v.SchedulerOpen = b.ChoosesScheduler
+		if !v.SchedulerOpen {
 			b.Warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.title())
 		}
 	}
+
 	if v.method == nil {
 		b.Warn(v.At, "virtual_server", "%s: no lvs_method: using NAT", v.title())
 		v.method = &method{}
 	}
+
 	if !b.resolveServices(v, seen) {
 		return false
 	}
+
 	v.Name = v.name()
 	if group, ok := b.Config.written[v.Group]; ok {
 		b.Config.written[v.Name] = strings.Replace(v.Name, v.Group, group, 1)
 	}
+
 	v.Alpha = *cmp.Or(v.settings.alpha, new(false))
 	v.SMTPAlert = *cmp.Or(v.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(false))
-	v.raw = virtualRaw{settings: v.settings, method: *v.method, protocol: v.protocol, family: v.dumpedFamily(), inhibit: v.inhibit, weight: v.weight, head: v.raw.head}
+
+	v.raw = virtualRaw{
+		settings: v.settings,
+		method:   *v.method,
+		protocol: v.protocol,
+		family:   v.dumpedFamily(),
+		inhibit:  v.inhibit,
+		weight:   v.weight,
+		head:     v.raw.head,
+	}
+
 	if v.protocol == lvs.SCTP && slices.Contains(v.methods(), lvs.FullNAT) {
 		b.ErrorAt(v.At, "virtual_server", "%s: FNAT does not work with SCTP: use NAT, DR or TUN", v.title())
 		return false
 	}
+
 	b.resolveProxies(v)
 	b.warnOnePacket(v)
 	b.resolveQuickProbe(v)
@@ -86,9 +108,11 @@ func (b *Builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 	b.finishSorry(v)
 	b.resolveLocal(v)
 	b.resolveWeightByLoad(v)
+
 	if !b.validatePool(v) {
 		return false
 	}
+
 	b.clampQuorum(v)
 	return true
 }
@@ -103,18 +127,22 @@ func (b *Builder) resolveProtocol(v *virtualBuild) {
 			mark, some = mark && k.Mark != 0, some || k.Mark != 0
 		}
 	}
+
 	if mark && v.protocol != 0 {
 		b.Warn(v.At, "protocol", "%s: a firewall mark has no protocol: it is ignored", v.title())
 		v.protocol = 0
 	}
+
 	if some && v.HASuspend {
 		b.Warn(v.At, "ha_suspend", "%s: a firewall mark has no address to look for: it is ignored", v.title())
 		v.HASuspend = false
 	}
+
 	if !mark && v.protocol == 0 {
 		b.Warn(v.At, "virtual_server", "%s: no protocol: using UDP, as keepalived does", v.title())
 		v.protocol = lvs.UDP
 	}
+
 	if !mark && v.protocol != lvs.UDP && v.Template.Flags&lvs.OnePacket != 0 {
 		b.Warn(v.At, "ops", "%s: one-packet scheduling is for UDP: it is ignored", v.title())
 		v.Template.Flags &^= lvs.OnePacket
@@ -128,6 +156,7 @@ func (b *Builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]synta
 	if v.Group != "" {
 		keys = slices.Clone(b.groups[v.Group].keys)
 	}
+
 	for i := range keys {
 		k := &keys[i]
 		if k.Mark == 0 {
@@ -139,14 +168,17 @@ func (b *Builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]synta
 		} else if k.Family == 0 {
 			k.Family = v.markFamily()
 		}
+
 		if at, ok := seen[*k]; ok {
 			b.Warn(v.At, "virtual_server", "%s is already defined at %s:%d: this one is ignored", *k, at.File, at.Line)
 			return false
 		}
 	}
+
 	for _, k := range keys {
 		seen[k] = v.At
 	}
+
 	v.Services = keys
 	return len(keys) > 0
 }
@@ -162,6 +194,7 @@ func (v *virtualBuild) markFamily() lvs.Family {
 	case len(v.reals) == 0:
 		return lvs.FamilyOf(v.Discover[0].Networks[0].Addr())
 	}
+
 	return lvs.FamilyOf(v.reals[0].addr.Addr())
 }
 
@@ -173,6 +206,7 @@ func (v *virtualBuild) dumpedFamily() lvs.Family {
 			return 0
 		}
 	}
+
 	return family
 }
 
@@ -184,6 +218,7 @@ func (v *virtualBuild) name() string {
 	case v.key.Mark != 0:
 		return fmt.Sprintf("FWM %d", v.key.Mark)
 	}
+
 	return serverName(v.key.Addr, v.protocol)
 }
 
@@ -206,25 +241,32 @@ func (b *Builder) finishReals(v *virtualBuild) {
 	for _, r := range v.reals {
 		by := cmp.Or(r.method, v.method)
 		r.Destination = by.destination(b.port(v, by, r.addr, r.At, "real_server"), *cmp.Or(r.weight, &v.weight))
-		r.Destination.Upper, r.Destination.Lower = uint32(r.upper), uint32(r.lower)
+		r.Destination.Upper = uint32(r.upper)
+		r.Destination.Lower = uint32(r.lower)
 		b.thresholds(r)
 		r.Name = serverName(r.Destination.Addr, v.protocol)
 		r.raw.settings = r.settings
+
 		if !b.familyFits(v, by, r.addr.Addr()) {
-			b.Warn(r.At, "real_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", r.Name, v.title())
+			b.Warn(r.At, "real_server", "%s: %s has another address family, and only tunnels allow that: it is ignored",
+				r.Name, v.title())
 			continue
 		}
+
 		if !b.usableServer(r.At, "real_server", v, r.Destination.Addr) {
 			continue
 		}
+
 		if names[r.Name] {
 			b.Warn(r.At, "real_server", "%s is already defined: this one is ignored", r.Name)
 			continue
 		}
+
 		names[r.Name] = true
 		r.Inhibit = *cmp.Or(r.inhibit, &v.inhibit)
 		r.SlowStart = *cmp.Or(r.slowStart, &v.slowStart)
 		r.SMTPAlert = *cmp.Or(r.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(true)) // not inherited from the virtual server
+
 		for _, c := range r.checks {
 			if check, ok := b.finishCheck(c, r, v, checkAddr(r.addr, r.Destination.Addr)); ok {
 				r.Checks = append(r.Checks, check)
@@ -233,12 +275,14 @@ func (b *Builder) finishReals(v *virtualBuild) {
 				b.ignoreCheck(c.at, c.Keyword())
 			}
 		}
+
 		v.RealServers = append(v.RealServers, r.RealServer)
 	}
 }
 
-// checkAddr returns the address and port at which a real server is checked. It uses the port written in the file, even if
-// DR or TUN delivers clients' packets to another one. If the file has no port, it uses the one that serves clients.
+// checkAddr returns the address and port at which a real server is checked. It uses the port
+// written in the file, even if DR or TUN delivers clients' packets to another one. If the file has
+// no port, it uses the one that serves clients.
 func checkAddr(written, served netip.AddrPort) netip.AddrPort {
 	if written.Port() == 0 {
 		return served
@@ -252,15 +296,18 @@ func (b *Builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at synt
 	if v.Group != "" || v.key.Mark != 0 {
 		return b.manyPorts(v, by, addr, at, keyword)
 	}
+
 	port := v.key.Addr.Port()
 	if addr.Port() == 0 {
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
+
 	if !by.forwarding.Translates() && addr.Port() != port {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
 		b.Config.pitfalls = append(b.Config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
+
 	return addr
 }
 
@@ -270,25 +317,31 @@ func (b *Builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at
 	if by.forwarding.Translates() || addr.Port() == 0 {
 		return addr
 	}
+
 	if v.key.Mark != 0 {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets of a firewall mark keep their port: the server's port is ignored", addr)
 		return netip.AddrPortFrom(addr.Addr(), 0)
 	}
+
 	marks, others := false, false
 	for _, k := range v.Services {
 		marks = marks || k.Mark != 0
 		others = others || k.Mark == 0 && k.Addr.Port() != addr.Port()
 	}
+
 	if marks || others {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s", addr, v.Group)
 	}
+
 	return addr
 }
 
 // familyFits reports whether a server may have this address. It must have the family of one of the services, unless it
 // is reached by a tunnel or by NAT64.
 func (b *Builder) familyFits(v *virtualBuild, by *method, a netip.Addr) bool {
-	return slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool { return by.forwarding.Reaches(k.Family, lvs.FamilyOf(a)) })
+	return slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool {
+		return by.forwarding.Reaches(k.Family, lvs.FamilyOf(a))
+	})
 }
 
 // finishSorry builds the sorry server, or drops it with a warning if it is invalid.
@@ -296,14 +349,18 @@ func (b *Builder) finishSorry(v *virtualBuild) {
 	if v.sorryAddr == nil {
 		return
 	}
+
 	by := cmp.Or(v.sorryBy, v.method)
 	if !b.familyFits(v, by, v.sorryAddr.Addr()) {
-		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", v.sorryAddr, v.title())
+		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored",
+			v.sorryAddr, v.title())
 		return
 	}
+
 	if !b.usableServer(v.sorryAt, "sorry_server", v, *v.sorryAddr) {
 		return
 	}
+
 	d := by.destination(b.port(v, by, *v.sorryAddr, v.sorryAt, "sorry_server"), 1)
 	v.Sorry = &RealServer{At: v.sorryAt, Destination: d, Inhibit: v.sorryInhibit, Name: serverName(d.Addr, v.protocol)}
 }
@@ -314,11 +371,13 @@ func (b *Builder) clampQuorum(v *virtualBuild) {
 	for i := range v.RealServers {
 		total += int(v.RealServers[i].Destination.Weight)
 	}
+
 	if v.QuorumPercent == 0 && v.Quorum > total && len(v.patterns) == 0 {
 		most := max(total, 1)
 		b.Warn(v.At, "quorum", "%d is more than the sum of all weights, %d: it is set to %d", v.Quorum, total, most)
 		v.Quorum = most
 	}
+
 	if v.HysteresisPercent == 0 && v.QuorumPercent == 0 && v.Hysteresis >= v.Quorum && v.Hysteresis > 0 {
 		b.Warn(v.At, "hysteresis", "%d is not less than quorum %d: it is set to 0", v.Hysteresis, v.Quorum)
 		v.Hysteresis = 0

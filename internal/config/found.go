@@ -21,17 +21,20 @@ type Template struct {
 	Server   *Server        // from ReadServer
 }
 
-// AddTemplate adds t to the virtual servers that a line names, and reports whether there is one. The line has two values:
-// ADDRESS PORT, fwmark N or group NAME.
+// AddTemplate adds t to the virtual servers that a line names, and reports whether there is one.
+// The line has two values: ADDRESS PORT, fwmark N or group NAME.
 func (b *Builder) AddTemplate(t *Template, service *syntax.Statement) (named bool) {
 	for _, v := range b.servers {
 		if !v.isNamedBy(service) {
 			continue
 		}
-		if named = true; !slices.Contains(v.Discover, t) {
+
+		named = true
+		if !slices.Contains(v.Discover, t) {
 			v.Discover = append(v.Discover, t)
 		}
 	}
+
 	return named
 }
 
@@ -44,6 +47,7 @@ func (v *virtualBuild) isNamedBy(service *syntax.Statement) bool {
 		mark, err := strconv.ParseUint(second, 0, 32)
 		return err == nil && mark != 0 && uint32(mark) == v.key.Mark
 	}
+
 	a, ok := parse.Addr(first)
 	port, err := strconv.ParseUint(second, 10, 16)
 	return ok && err == nil && v.key.Addr == netip.AddrPortFrom(a, uint16(port))
@@ -65,25 +69,33 @@ type pattern struct {
 	block *Template
 }
 
-// finishPatterns builds the real_server block of each of v's discover blocks, with an address that stands in for those of
-// the found servers.
+// finishPatterns builds the real_server block of each of v's discover blocks, with an address that
+// stands in for those of the found servers.
 func (b *Builder) finishPatterns(v *virtualBuild) {
 	for _, d := range v.Discover {
 		before := len(v.patterns)
+
 		for _, standIn := range d.standIns() {
-			r, alone := d.Server.real, *v
+			r := d.Server.real
+			alone := *v
+
 			if !b.familyFits(v, cmp.Or(r.method, v.method), standIn) {
 				continue
 			}
+
 			r.addr = netip.AddrPortFrom(standIn, r.addr.Port())
-			alone.reals, alone.RealServers = []*realBuild{&r}, nil
+			alone.reals = []*realBuild{&r}
+			alone.RealServers = nil
 			b.finishReals(&alone)
+
 			for _, rs := range alone.RealServers {
 				v.patterns = append(v.patterns, pattern{rs, d})
 			}
 		}
+
 		if len(v.patterns) == before {
-			b.Warn(d.At, "discover", "%s: no network has the address family of %s, so it gets no servers", d.Name, v.title())
+			b.Warn(d.At, "discover", "%s: no network has the address family of %s, so it gets no servers",
+				d.Name, v.title())
 		}
 	}
 }
@@ -99,6 +111,7 @@ func (d *Template) standIns() (list []netip.Addr) {
 			list = append(list, a)
 		}
 	}
+
 	return list
 }
 
@@ -110,24 +123,29 @@ type Found struct {
 	Leaving   bool // it stays only for its open connections
 }
 
-// WithFound returns a configuration that also has the given real servers, by the name of their discover block. They follow
-// the servers of the file in the given order, and start down. A server that a virtual server has already is skipped, so
-// the file wins. c must have no found servers, and is not modified.
+// WithFound returns a configuration that also has the given real servers, by the name of their
+// discover block. They follow the servers of the file in the given order, and start down. A server
+// that a virtual server has already is skipped, so the file wins. c must have no found servers, and
+// is not modified.
 func (c *Config) WithFound(found map[string][]Found) *Config {
 	if !slices.ContainsFunc(c.VirtualServers, func(v VirtualServer) bool { return len(v.Discover) > 0 }) {
 		return c
 	}
+
 	all := *c
 	all.VirtualServers = slices.Clone(c.VirtualServers)
+
 	b := &Builder{marks: map[uint32]bool{}}
 	for i := range c.VirtualServers {
 		for j := range c.VirtualServers[i].RealServers {
 			b.marks[c.VirtualServers[i].RealServers[j].ViaMark] = true
 		}
 	}
+
 	for i := range all.VirtualServers {
 		b.addFound(&all.VirtualServers[i], found)
 	}
+
 	return &all
 }
 
@@ -135,25 +153,31 @@ func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 	if len(v.patterns) == 0 {
 		return
 	}
+
 	v.RealServers = slices.Clone(v.RealServers)
 	taken := map[netip.AddrPort]bool{} // also each address with port 0
 	take := func(at netip.AddrPort) { taken[at], taken[netip.AddrPortFrom(at.Addr(), 0)] = true, true }
 	for i := range v.RealServers {
 		take(v.RealServers[i].Destination.Addr)
 	}
+
 	add := func(p *pattern, leaving bool) {
 		for _, f := range found[p.block.Name] {
 			at := f.Addr
 			if !p.Destination.Forwarding.Translates() {
 				at = netip.AddrPortFrom(at.Addr(), 0)
 			}
-			if f.Leaving == leaving && !taken[at] && lvs.FamilyOf(at.Addr()) == lvs.FamilyOf(p.Destination.Addr.Addr()) {
+
+			if f.Leaving == leaving &&
+				!taken[at] &&
+				lvs.FamilyOf(at.Addr()) == lvs.FamilyOf(p.Destination.Addr.Addr()) {
 				rs := b.serverAt(v, p, f, cmp.Or(at.Port(), p.Destination.Addr.Port()))
 				take(rs.Destination.Addr)
 				v.RealServers = append(v.RealServers, rs)
 			}
 		}
 	}
+
 	for _, leaving := range []bool{false, true} { // a leaving server must not hide its address in another record or block
 		for i := range v.patterns {
 			add(&v.patterns[i], leaving)
@@ -163,34 +187,50 @@ func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 
 // serverAt returns the pattern's real server for f. Clients are sent to the given port.
 func (b *Builder) serverAt(v *VirtualServer, p *pattern, f Found, port uint16) RealServer {
-	rs, standIn, a := p.RealServer, p.Destination.Addr.Addr(), f.Addr.Addr()
-	rs.Found, rs.Listed, rs.Destination.Addr = p.block.Name, f.Addr, netip.AddrPortFrom(a, port)
-	if rs.Leaving = f.Leaving; f.HasWeight {
+	rs := p.RealServer
+	standIn := p.Destination.Addr.Addr()
+	a := f.Addr.Addr()
+
+	rs.Found = p.block.Name
+	rs.Listed = f.Addr
+	rs.Destination.Addr = netip.AddrPortFrom(a, port)
+	rs.Leaving = f.Leaving
+
+	if f.HasWeight {
 		rs.Destination.Weight = f.Weight
 	}
+
 	rs.Name = serverName(rs.Destination.Addr, v.raw.protocol)
 	if p.ViaMark != 0 {
 		rs.ViaMark = b.viaMark(v.Name + " " + rs.Name)
 	}
+
 	rs.Checks = slices.Clone(p.Checks)
 	for i := range rs.Checks {
 		check := &rs.Checks[i]
-		check.StartDown, check.Warmup = true, min(check.Warmup, p.block.Warmup)
+		check.StartDown = true
+		check.Warmup = min(check.Warmup, p.block.Warmup)
+
 		if p.ViaMark != 0 && check.Mark == p.ViaMark {
 			check.Mark = rs.ViaMark
 		} else {
-			at, port := check.Addr.Addr(), check.Addr.Port()
+			at := check.Addr.Addr()
+			port := check.Addr.Port()
+
 			if at == standIn {
 				at = a
 			}
 			if at.IsValid() && !p.raw.checks[i].HasPort {
 				port = cmp.Or(f.Addr.Port(), port)
 			}
+
 			check.Addr = netip.AddrPortFrom(at, port)
 		}
+
 		if check.Via == standIn {
 			check.Via = a
 		}
 	}
+
 	return rs
 }

@@ -45,6 +45,7 @@ func describeServers(c *config.Config) (lines []string) {
 		}
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 
@@ -56,11 +57,13 @@ func TestWithFound(t *testing.T) {
 	if findings != nil {
 		t.Fatal(findings)
 	}
+
 	want := []string{
 		`[198.51.100.1]:tcp:80 weight 9 slow 20s found ""`,
 		`[198.51.100.2]:tcp:8080 weight 3 slow 20s found "web" check 198.51.100.2:81 down true warmup 1s`,
 		`[198.51.100.3]:tcp:8080 weight 3 slow 20s found "web" check 198.51.100.3:81 down true warmup 1s`,
 	}
+
 	all := c.WithFound(webAt("198.51.100.1", "198.51.100.2", "198.51.100.3", "2001:db8::4"))
 	if diff := cmp.Diff(want, describeServers(all)); diff != "" {
 		t.Errorf("servers (-want +got):\n%s", diff)
@@ -87,14 +90,17 @@ func TestEffectiveFileLoadsAlike(t *testing.T) {
 	if findings != nil || c.VirtualServers[0].Quorum != 2 {
 		t.Fatalf("an empty pool with a discover block: findings %q, virtual servers %+v", findings, c.VirtualServers)
 	}
+
 	all := c.WithFound(webAt("198.51.100.2", "198.51.100.3"))
 	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
 	must.NoError(t, all.WriteEffective(&text, statements))
+
 	again, findings := configtest.Load(t, text.String(), parts.All()...)
 	if findings != nil || len(again.VirtualServers[0].RealServers) != 2 || !strings.Contains(text.String(), "real_server 198.51.100.3 80 { # found by discover web\n") {
 		t.Fatalf("findings %q in\n%s", findings, &text)
 	}
+
 	for i, want := range again.VirtualServers[0].RealServers {
 		got := all.VirtualServers[0].RealServers[i]
 		if got.Destination != want.Destination || got.ViaMark != want.ViaMark || got.Checks[0].Key() != want.Checks[0].Key() {
@@ -109,18 +115,22 @@ func TestFoundPortsAndWeights(t *testing.T) {
 	if findings != nil {
 		t.Fatal(findings)
 	}
+
 	at := netip.MustParseAddrPort
 	all := c.WithFound(map[string][]config.Found{"web": {
 		{Addr: at("198.51.100.1:80")}, {Addr: at("198.51.100.1:81"), HasWeight: true}, {Addr: at("198.51.100.2:0")}, {Addr: at("198.51.100.2:80")},
 	}})
+
 	want := []string{
 		`[198.51.100.1]:tcp:80 weight 9 slow 20s found ""`,
 		`[198.51.100.1]:tcp:81 weight 0 slow 20s found "web" check 198.51.100.1:81 down true warmup 250ms check 198.51.100.1:80 down true warmup 250ms`,
 		`[198.51.100.2]:tcp:80 weight 3 slow 20s found "web" check 198.51.100.2:80 down true warmup 250ms check 198.51.100.2:80 down true warmup 250ms`,
 	}
+
 	if diff := cmp.Diff(want, describeServers(all)); diff != "" {
 		t.Errorf("servers (-want +got):\n%s", diff)
 	}
+
 	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
 	must.NoError(t, all.WriteEffective(&text, statements))
@@ -132,11 +142,14 @@ func TestFoundPortsAndWeights(t *testing.T) {
 func TestLeavingServerHidesNoOther(t *testing.T) {
 	c, _ := configtest.Load(t, discoverFile("DR", "", webBlock+"real_server { TCP_CHECK { } }"), parts.All()...)
 	found := webAt("198.51.100.2", "198.51.100.3", "198.51.100.3")
-	found["web"][0].Leaving, found["web"][1].Leaving = true, true
+	found["web"][0].Leaving = true
+	found["web"][1].Leaving = true
+
 	got := ""
 	for _, rs := range c.WithFound(found).VirtualServers[0].RealServers {
 		got += fmt.Sprintf("%v %t, ", rs.Listed.Addr(), rs.Leaving)
 	}
+
 	if want := "198.51.100.3 false, 198.51.100.2 true, "; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

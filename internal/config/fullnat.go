@@ -74,9 +74,11 @@ func (v *VirtualServer) Destinations() (all []lvs.Destination) {
 	for i := range v.RealServers {
 		all = append(all, v.RealServers[i].Destination)
 	}
+
 	if v.Sorry != nil {
 		all = append(all, v.Sorry.Destination)
 	}
+
 	return all
 }
 
@@ -91,20 +93,25 @@ func (v *VirtualServer) Uses(method lvs.Forwarding) bool {
 
 // AnnouncesFullNAT reports whether a virtual server that BGP announces uses FULLNAT.
 func (c *Config) AnnouncesFullNAT() bool {
-	return slices.ContainsFunc(c.VirtualServers, func(v VirtualServer) bool { return v.Announced && v.Uses(lvs.FullNAT) })
+	return slices.ContainsFunc(c.VirtualServers, func(v VirtualServer) bool {
+		return v.Announced && v.Uses(lvs.FullNAT)
+	})
 }
 
-// methods returns the forwarding method of each server. It includes the virtual server's own if servers can be discovered.
+// methods returns the forwarding method of each server. It includes the virtual server's own if
+// servers can be discovered.
 func (v *virtualBuild) methods() (all []lvs.Forwarding) {
 	for _, r := range v.reals {
 		all = append(all, cmp.Or(r.method, v.method).forwarding)
 	}
+
 	if v.sorryAddr != nil {
 		all = append(all, cmp.Or(v.sorryBy, v.method).forwarding)
 	}
 	if len(v.Discover) > 0 {
 		all = append(all, v.method.forwarding)
 	}
+
 	return all
 }
 
@@ -118,6 +125,7 @@ func (b *Builder) resolveProxies(v *virtualBuild) {
 	default:
 		v.Template.Flags |= lvs.SynProxy
 	}
+
 	switch {
 	case !v.proxyProtocol:
 	case !tcp || !slices.Contains(v.methods(), lvs.FullNAT):
@@ -140,6 +148,7 @@ func (v *virtualBuild) wantsProxyHeader(r *realBuild, c *checker.Check) bool {
 	if v.Template.Flags&lvs.ProxyProtocol == 0 || !d.Forwarding.Translates() || c.Addr.Addr() != d.Addr.Addr() {
 		return false
 	}
+
 	return c.Addr.Port() == d.Addr.Port() || d.Addr.Port() == 0 && slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool {
 		return k.Addr.Port() == c.Addr.Port()
 	})
@@ -147,7 +156,9 @@ func (v *virtualBuild) wantsProxyHeader(r *realBuild, c *checker.Check) bool {
 
 // warnUnsynced reports a virtual server whose connections lvs_sync_daemon can't carry, unless connection_sync does.
 func (b *Builder) warnUnsynced(v *VirtualServer) {
-	if b.Config.Global.Sync != nil && !b.SyncsConnections && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
+	if b.Config.Global.Sync != nil &&
+		!b.SyncsConnections &&
+		(v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
 		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
 	}
 }

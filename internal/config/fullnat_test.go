@@ -15,16 +15,20 @@ import (
 // fullNATFacts loads a file, and returns its findings and what it says about FULLNAT, a line each.
 func fullNATFacts(t *testing.T, text string) (facts []string) {
 	t.Helper()
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	c, findings, err := Load(file, Options{})
 	must.NoError(t, err)
+
 	for _, f := range findings {
 		facts = append(facts, f.Keyword+": "+f.Reason)
 	}
+
 	for _, v := range c.VirtualServers {
 		flags := v.Template.Flags
-		facts = append(facts, fmt.Sprintf("from [%s] syn=%t proxy=%t", v.Template.Local, flags&lvs.SynProxy != 0, flags&lvs.ProxyProtocol != 0))
+		facts = append(facts, fmt.Sprintf("from [%s] syn=%t proxy=%t",
+			v.Template.Local, flags&lvs.SynProxy != 0, flags&lvs.ProxyProtocol != 0))
 		for _, r := range v.RealServers {
 			facts = append(facts, fmt.Sprint(r.Destination.Forwarding, " ", r.Destination.Addr))
 			for _, check := range r.Checks {
@@ -32,9 +36,11 @@ func fullNATFacts(t *testing.T, text string) (facts []string) {
 			}
 		}
 	}
+
 	for _, l := range c.Local {
 		facts = append(facts, fmt.Sprintf("%s dev=%s with=%s", l.Addr, l.Device, l.Instance))
 	}
+
 	return facts
 }
 
@@ -43,8 +49,10 @@ func TestFullNAT(t *testing.T) {
 		return "virtual_server " + vip + " 80 {\nlb_algo rr\nprotocol TCP\nlb_kind FNAT\n" + lines + "\n}\n"
 	}
 	instance := func(name string, id int, vips string) string {
-		return fmt.Sprintf("vrrp_instance %s {\ninterface lo\nvirtual_router_id %d\nvirtual_ipaddress {\n%s\n}\n}\n", name, id, vips)
+		return fmt.Sprintf("vrrp_instance %s {\ninterface lo\nvirtual_router_id %d\nvirtual_ipaddress {\n%s\n}\n}\n",
+			name, id, vips)
 	}
+
 	const (
 		group   = "local_address_group g {\n198.51.100.200\n}\n"
 		server  = "real_server 198.51.100.11 8080 {\n}"
@@ -52,6 +60,7 @@ func TestFullNAT(t *testing.T) {
 		grouped = "from [198.51.100.200] syn=false proxy=false"
 		plain   = "from [] syn=false proxy=false"
 	)
+
 	for _, row := range []struct {
 		name, text string
 		want       []string

@@ -38,15 +38,19 @@ func (b *Builder) readGroup(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
+
 	if _, ok := b.groups[name]; ok {
 		b.Errorf(s, "%s: a group with this name already exists", name)
 		return
 	}
+
 	g := &group{Group: Group{Name: name}, at: s.At}
 	b.groups[name] = g
+
 	for i := range s.Block {
 		b.groupEntry(g, &s.Block[i])
 	}
+
 	switch {
 	case len(g.keys) == 0:
 		b.Errorf(s, "%s has no entries: it is ignored", name)
@@ -69,30 +73,37 @@ func (g *group) ambiguous() bool {
 	return families[lvs.IPv4] && families[lvs.IPv6] && families[0]
 }
 
-// groupEntry reads "ADDRESS [PORT]", "A.B.C.D-E [PORT]", "ADDRESS-ADDRESS [PORT]", "PREFIX [PORT]" or "fwmark N [inet|inet6]".
+// groupEntry reads "ADDRESS [PORT]", "A.B.C.D-E [PORT]", "ADDRESS-ADDRESS [PORT]", "PREFIX [PORT]"
+// or "fwmark N [inet|inet6]".
 func (b *Builder) groupEntry(g *group, s *syntax.Statement) {
 	if s.Keyword() == "fwmark" {
 		b.groupMark(g, s)
 		return
 	}
+
 	port := 0
 	if len(s.Words) > 1 {
 		var ok bool
-		if port, ok = b.NumberIn(s, s.Words[1], 0, 65535); !ok {
+		port, ok = b.NumberIn(s, s.Words[1], 0, 65535)
+		if !ok {
 			return
 		}
 	}
+
 	first, last, ok := addressRange(s.Words[0])
 	if !ok {
 		b.Errorf(s, "%q: expected an address, a range of addresses, a prefix, or fwmark N", s.Words[0])
 		return
 	}
+
 	g.Lines = append(g.Lines, GroupLine{First: first, Last: last, Port: uint16(port), Family: lvs.FamilyOf(first)})
+
 	for a := first; ; a = a.Next() {
 		if len(g.keys) == maxGroup {
 			b.Errorf(s, "expected at most %d services in one group", maxGroup)
 			return
 		}
+
 		g.keys = append(g.keys, lvs.ServiceKey{Addr: netip.AddrPortFrom(a, uint16(port)), Family: lvs.FamilyOf(a)})
 		if a == last {
 			return
@@ -106,6 +117,7 @@ func (b *Builder) groupMark(g *group, s *syntax.Statement) {
 		b.Errorf(s, "expected a firewall mark from 1 to 4294967295")
 		return
 	}
+
 	key := lvs.ServiceKey{Mark: uint32(mark)}
 	if len(s.Words) > 2 {
 		switch s.Words[2] {
@@ -118,6 +130,7 @@ func (b *Builder) groupMark(g *group, s *syntax.Statement) {
 			return
 		}
 	}
+
 	g.keys = append(g.keys, key)
 	g.Lines = append(g.Lines, GroupLine{Mark: key.Mark, Family: key.Family})
 }
@@ -129,16 +142,21 @@ func addressRange(text string) (first, last netip.Addr, ok bool) {
 		if err != nil {
 			return first, last, false
 		}
+
 		if last, err = netip.ParseAddr(to); err != nil {
-			if last, ok = withLastPart(first, to); !ok {
+			last, ok = withLastPart(first, to)
+			if !ok {
 				return first, last, false
 			}
 		}
+
 		return first, last, first.Is4() == last.Is4() && first.Less(last)
 	}
+
 	if prefix, err := netip.ParsePrefix(text); err == nil { // the host's bits must be clear
 		return prefix.Addr(), lastOf(prefix), prefix == prefix.Masked()
 	}
+
 	first, err := netip.ParseAddr(text)
 	return first, first, err == nil
 }
@@ -152,8 +170,11 @@ func withLastPart(a netip.Addr, text string) (netip.Addr, bool) {
 		last, _ := netip.AddrFromSlice(bytes)
 		return last, err == nil
 	}
+
 	n, err := strconv.ParseUint(text, 16, 16)
-	bytes[14], bytes[15] = byte(n>>8), byte(n)
+	bytes[14] = byte(n >> 8)
+	bytes[15] = byte(n)
+
 	last, _ := netip.AddrFromSlice(bytes)
 	return last, err == nil
 }

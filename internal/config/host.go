@@ -16,6 +16,7 @@ func HostInterfaces() func(name string) bool {
 		}
 		return names, err
 	})
+
 	return func(name string) bool {
 		names, err := list()
 		return err != nil || names[name]

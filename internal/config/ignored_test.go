@@ -20,7 +20,8 @@ func loadLines(t *testing.T, text string) *Config {
 }
 
 func routerWith(name, lines string) string {
-	return fmt.Sprintf("vrrp_instance %s { interface eth0 ; virtual_router_id %d ; virtual_ipaddress { 192.0.2.100 ; } ; %s ; } ; ", name, name[0], lines)
+	return fmt.Sprintf("vrrp_instance %s { interface eth0 ; virtual_router_id %d ; virtual_ipaddress { 192.0.2.100 ; } ; %s ; } ; ",
+		name, name[0], lines)
 }
 
 func groupWith(lines string) string {
@@ -29,12 +30,14 @@ func groupWith(lines string) string {
 
 func TestIgnoredTrackers(t *testing.T) {
 	t.Parallel()
+
 	const (
 		all     = "track_script { s ; } ; track_file { f ; one ; } ; track_process { p ; } ; track_bfd { b ; } ; track_interface { eth1 weight 5 ; }"
 		inGroup = " of A: a weight has no effect in a sync group: set weight 0, or sync_group_tracking_weight"
 		owner   = " of A: a weight has no effect with priority 255: set weight 0"
 		server  = "virtual_server 192.0.2.100 80 { protocol TCP ; real_server 192.0.2.11 80 { %s ; } ; }"
 	)
+
 	for name, row := range map[string]struct {
 		text string
 		want []string
@@ -89,6 +92,7 @@ func TestIgnoredTrackers(t *testing.T) {
 		for _, l := range loadLines(t, definedTrackers+row.text).LeftOut {
 			got = append(got, l.Reason)
 		}
+
 		if diff := cmp.Diff(row.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

@@ -15,6 +15,7 @@ import (
 // TestImpossible: servers that the data path would refuse are skipped with a warning, and the others are loaded.
 func TestImpossible(t *testing.T) {
 	t.Parallel()
+
 	pool := func(vip, rest string, servers ...string) string {
 		text := "virtual_server " + vip + " 80 {\n lvs_sched rr\n lvs_method DR\n protocol TCP\n" + rest
 		for _, s := range servers {
@@ -22,10 +23,12 @@ func TestImpossible(t *testing.T) {
 		}
 		return text + "}\n"
 	}
+
 	many := make([]string, 8193)
 	for i := range many {
 		many[i] = fmt.Sprintf("2001:db8::%x", i+1)
 	}
+
 	for _, row := range []struct {
 		name, text string
 		loaded     string // virtual servers with their numbers of real servers
@@ -62,25 +65,32 @@ func TestImpossible(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			file := filepath.Join(t.TempDir(), "test.conf")
 			must.NoError(t, os.WriteFile(file, []byte(row.text), 0o600))
 			c, findings, err := Load(file, Options{})
 			must.NoError(t, err)
+
 			var got, loaded []string
 			for _, f := range findings {
 				got = append(got, strings.TrimPrefix(f.String(), file+":"))
 			}
+
 			for i := range c.VirtualServers {
 				v := &c.VirtualServers[i]
 				loaded = append(loaded, fmt.Sprintf("%s:%d", v.Services[0].Addr.Addr(), len(v.RealServers)))
+
 				for _, r := range v.RealServers {
 					if d := r.Destination; d.Upper > 0 && d.Lower > d.Upper {
 						t.Errorf("%s has an lthreshold of %d and an uthreshold of %d", r.Name, d.Lower, d.Upper)
 					}
 				}
 			}
-			if diff := cmp.Diff(row.findings, got); diff != "" || strings.Join(loaded, " ") != row.loaded || len(c.LeftOut) != row.leftOut {
-				t.Errorf("loaded %q, want %q; left out %v; findings (-want +got):\n%s", loaded, row.loaded, c.LeftOut, diff)
+
+			diff := cmp.Diff(row.findings, got)
+			if diff != "" || strings.Join(loaded, " ") != row.loaded || len(c.LeftOut) != row.leftOut {
+				t.Errorf("loaded %q, want %q; left out %v; findings (-want +got):\n%s",
+					loaded, row.loaded, c.LeftOut, diff)
 			}
 		})
 	}

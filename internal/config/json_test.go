@@ -13,6 +13,7 @@ import (
 // TestWriteJSON: names and shapes stay, so that programs can rely on them: times in seconds, lists also of one.
 func TestWriteJSON(t *testing.T) {
 	t.Parallel()
+
 	c, _, err := Load(writeFile(t, `global_defs {
  router_id lvs1
 }
@@ -43,8 +44,10 @@ virtual_server 192.0.2.100 80 {
 `), Options{})
 	must.NoError(t, err)
 	c.File = "FILE"
+
 	var got bytes.Buffer
 	must.NoError(t, c.WriteJSON(&got))
+
 	const want = `{
   "name": "FILE",
   "router_id": "lvs1",
@@ -105,6 +108,7 @@ virtual_server 192.0.2.100 80 {
   ]
 }
 `
+
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -113,6 +117,7 @@ virtual_server 192.0.2.100 80 {
 // TestLoadAtOnce: a reload and a plan may read files at the same time.
 func TestLoadAtOnce(t *testing.T) {
 	t.Parallel()
+
 	file := writeFile(t, "virtual_server 192.0.2.1 80 {\n real_server 192.0.2.2 80 {\n HTTP_GET {\n url {\n path /\n }\n }\n }\n}\nvrrp_instance V {\n virtual_ipaddress {\n 192.0.2.1\n }\n}\n")
 	var all sync.WaitGroup
 	for range 8 {
@@ -122,5 +127,6 @@ func TestLoadAtOnce(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 }

@@ -36,8 +36,8 @@ var differences = []difference{
 	{nil, regexp.MustCompile(`virtual_server_group \S+ does not exist`), "keepalived drops it without a word"},
 }
 
-// inNamespace runs keepalived where there are eth0 and eth1, in a network namespace that ends with it: of interfaces that
-// are not there it says so, and looks at little else of VRRP.
+// inNamespace runs keepalived where there are eth0 and eth1, in a network namespace that ends with
+// it: of interfaces that are not there it says so, and looks at little else of VRRP.
 const inNamespace = `ip link add eth0 type veth peer name eth1 && ip link set lo up && ip link set eth0 up && ip link set eth1 up &&
 	ip address add 198.51.100.1/24 dev eth0 && exec keepalived -t -n -l -f "$1"`
 
@@ -61,18 +61,23 @@ var (
 // repeat the same messages.
 func runKeepalived(t *testing.T, file string) (said, int) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
+
 	text, err := os.ReadFile(file)
 	must.NoError(t, err)
+
 	cmd := exec.CommandContext(ctx, "keepalived", "-t", "-n", "-l", "-f", file)
 	if strings.Contains(string(text), "interface") || strings.Contains(string(text), "eth") {
 		cmd = exec.CommandContext(ctx, "unshare", "--net", "sh", "-c", inNamespace, "sh", file)
 	}
+
 	out, err := cmd.CombinedOutput()
 	if err != nil && !strings.Contains(err.Error(), "exit status") {
 		t.Fatalf("keepalived -t: %v: %s", err, out)
 	}
+
 	lines := strings.Split(string(text), "\n")
 	all := said{}
 	for message := range strings.Lines(string(out)) {
@@ -85,21 +90,26 @@ func runKeepalived(t *testing.T, file string) (said, int) {
 			all[at] = append(all[at], m[3])
 			continue
 		}
+
 		if m := ofInstance.FindStringSubmatch(message); m != nil {
 			name := m[1] + m[2] + m[3] + m[4]
 			at := slices.IndexFunc(lines, func(l string) bool {
 				words := strings.Fields(l)
 				return len(words) > 1 && strings.HasPrefix(words[0], "vrrp_") && words[1] == name
 			}) + 1
+
 			all[at] = append(all[at], message)
 			continue
 		}
+
 		if aboutNobody.MatchString(message) {
 			continue
 		}
+
 		at := placeOf(lines, message)
 		all[at] = append(all[at], message)
 	}
+
 	return all, cmd.ProcessState.ExitCode()
 }
 
@@ -110,6 +120,7 @@ func beginOf(lines []string, end int) int {
 		if strings.HasPrefix(lines[i], "!") {
 			continue
 		}
+
 		depth += strings.Count(lines[i], "}") - strings.Count(lines[i], "{")
 		if depth <= 0 && strings.Contains(lines[i], "{") {
 			if strings.TrimSpace(lines[i]) == "{" {
@@ -118,9 +129,11 @@ func beginOf(lines []string, end int) int {
 				}
 				return i
 			}
+
 			return i + 1
 		}
 	}
+
 	return 0
 }
 
@@ -130,6 +143,7 @@ func placeOf(lines []string, message string) int {
 	if m == nil {
 		return 0
 	}
+
 	name := strings.TrimSuffix(m[1]+m[2]+m[3], ":")
 	head := "virtual_server fwmark " + strings.TrimPrefix(name, "FWM ")
 	if strings.HasPrefix(name, "[") {
@@ -140,37 +154,45 @@ func placeOf(lines []string, message string) int {
 			head = "virtual_server group " + host
 		}
 	}
+
 	for i, line := range lines {
 		if !strings.HasPrefix(strings.Join(strings.Fields(strings.ReplaceAll(line, "{", " {")), " ")+" ", head+" ") {
 			continue
 		}
+
 		r := ofReal.FindStringSubmatch(message)
 		if r == nil && !strings.Contains(message, "sorry server") {
 			return i + 1
 		}
+
 		want := "sorry_server "
 		if r != nil {
 			want = "real_server " + strings.Trim(r[1], "[]") + " "
 		}
+
 		for j := i + 1; j < len(lines); j++ {
 			if strings.HasPrefix(strings.TrimSpace(lines[j]), want) {
 				return j + 1
 			}
 		}
 	}
+
 	return 0
 }
 
 func runDrover(t *testing.T, file string) (said, int) {
 	t.Helper()
+
 	c, findings, err := Load(file, Options{HasInterface: hasTestInterface})
 	must.NoError(t, err)
+
 	all := said{}
 	for _, f := range findings {
 		if f.Severity > syntax.Note && !f.Advice { // advice is Drover's own, and leaves the exit status alone
 			all[f.At.Line] = append(all[f.At.Line], f.Keyword+": "+f.Reason)
 		}
 	}
+
 	return all, ExitStatus(c, findings, false)
 }
 
@@ -188,16 +210,19 @@ func compare(keepalived, drover said, used map[int]int) []string {
 			used[i]++
 		}
 	}
+
 	for line, messages := range keepalived {
 		if len(drover[line]) == 0 {
 			differ(line, messages, "keepalived", func(d difference) *regexp.Regexp { return d.keepalived })
 		}
 	}
+
 	for line, messages := range drover {
 		if len(keepalived[line]) == 0 {
 			differ(line, messages, "drover", func(d difference) *regexp.Regexp { return d.drover })
 		}
 	}
+
 	slices.Sort(failures)
 	return failures
 }
@@ -209,23 +234,27 @@ var generatedFiles = flags.Uint64("made-up", 250, "number of made-up files to co
 func TestSlowAgainstKeepalived(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	used := map[int]int{}
 	files, err := filepath.Glob(filepath.Join(samples, "keepalived.conf*"))
 	if err != nil || len(files) < 20 {
 		t.Fatalf("%d samples in %s: want Debian's keepalived installed (%v)", len(files), samples, err)
 	}
+
 	folder := t.TempDir()
 	for seed := range *generatedFiles {
 		made := map[string]string{fmt.Sprintf("made-%d.conf", seed): madeup.File(seed)}
 		if seed%4 == 0 {
 			made[fmt.Sprintf("made-bfd-%d.conf", seed)] = madeup.BFDFile(seed)
 		}
+
 		for name, text := range made {
 			file := filepath.Join(folder, name)
 			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 			files = append(files, file)
 		}
 	}
+
 	for _, file := range files {
 		theirs, theirStatus := runKeepalived(t, file)
 		ours, ourStatus := runDrover(t, file)
@@ -233,11 +262,13 @@ func TestSlowAgainstKeepalived(t *testing.T) {
 		for _, failure := range failures {
 			t.Errorf("%s: %s", filepath.Base(file), failure)
 		}
+
 		// If the findings agree without a listed difference, the exit statuses must agree too.
 		if len(theirs) == len(ours) && theirStatus != ourStatus {
 			t.Errorf("%s: exit status %d, keepalived's is %d", filepath.Base(file), ourStatus, theirStatus)
 		}
 	}
+
 	for i, d := range differences {
 		if used[i] == 0 {
 			t.Errorf("a difference that is none any more: %s", d.reason)

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// KeyFiles returns the files from which a director reads the key for connection sync and the password of its own database
-// account. For a password in the configuration, that is the configuration's file. The result is never nil.
+// KeyFiles returns the files from which a director reads the key for connection sync and the
+// password of its own database account. For a password in the configuration, that is the
+// configuration's file. The result is never nil.
 func (c *Config) KeyFiles() []string {
 	files := []string{}
 	add := func(file string) {
@@ -14,9 +15,11 @@ func (c *Config) KeyFiles() []string {
 			files = append(files, file)
 		}
 	}
+
 	for _, file := range c.Drover.KeyFiles {
 		add(file)
 	}
+
 	for i := range c.VirtualServers {
 		for _, r := range c.VirtualServers[i].RealServers {
 			for _, check := range r.Checks {
@@ -26,5 +29,6 @@ func (c *Config) KeyFiles() []string {
 			}
 		}
 	}
+
 	return files
 }

@@ -14,11 +14,14 @@ func TestKeyFiles(t *testing.T) {
 	if c.KeyFiles() == nil {
 		t.Error("nil stands for an older director")
 	}
+
 	r := RealServer{At: syntax.Position{File: "conf"}}
 	for _, d := range []*checker.Dialog{nil, {User: "shop", PasswordFile: "shop"}, {User: roleLogin, PasswordFile: "check"}, {User: roleLogin}} {
 		r.Checks = append(r.Checks, checker.Check{Dialog: d})
 	}
-	c.Drover.KeyFiles, c.VirtualServers = []string{"sync"}, []VirtualServer{{RealServers: []RealServer{r, r}}}
+
+	c.Drover.KeyFiles = []string{"sync"}
+	c.VirtualServers = []VirtualServer{{RealServers: []RealServer{r, r}}}
 	if diff := cmp.Diff([]string{"sync", "check", "conf"}, c.KeyFiles()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

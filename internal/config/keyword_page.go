@@ -48,9 +48,9 @@ func pageSections(keywords, tables []*Part) []keyword.Section {
 	return append(sections, bfdKeywords.Section("bfd_instance"))
 }
 
-// WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block. Keywords that are listed
-// under "each check that connects" are not repeated. The page lists the parts twice, each time in the given order: their
-// keywords under drover, and then their tables.
+// WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block.
+// Keywords that are listed under "each check that connects" are not repeated. The page lists the
+// parts twice, each time in the given order: their keywords under drover, and then their tables.
 func WriteKeywords(w io.Writer, keywords, tables []*Part) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `# The keywords of keepalived.conf

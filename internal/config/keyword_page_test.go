@@ -8,9 +8,11 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
-// TestKeywords: every keyword that keepalived knows has a row with a status, and what does nothing or is refused says why.
+// TestKeywords: every keyword that keepalived knows has a row with a status, and what does nothing
+// or is refused says why.
 func TestKeywords(t *testing.T) {
 	t.Parallel()
+
 	known := map[string]bool{}
 	for _, section := range pageSections(nil, nil) {
 		for _, e := range section.Entries {
@@ -22,10 +24,12 @@ func TestKeywords(t *testing.T) {
 			}
 		}
 	}
+
 	list, err := os.ReadFile("testdata/keywords.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n := 0
 	for name := range strings.FieldsSeq(string(list)) {
 		n++
@@ -33,6 +37,7 @@ func TestKeywords(t *testing.T) {
 			t.Errorf("%s has no row", name)
 		}
 	}
+
 	if n < 364 {
 		t.Errorf("%d keywords in the list: want 364 or more", n)
 	}

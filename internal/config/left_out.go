@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty name (server) means that the
-// whole virtual server v is skipped.
+// leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty
+// name (server) means that the whole virtual server v is skipped.
 func (b *Builder) leaveOut(at syntax.Position, keyword string, v *virtualBuild, server, reason string) {
 	b.Warn(at, keyword, "%s: %s: it is left out", cmp.Or(server, v.title()), reason)
 	b.LeftOut = append(b.LeftOut, parse.LeftOut{
@@ -36,6 +36,7 @@ func InvalidAddress(a netip.Addr) string {
 	case a.Is6() && a.IsLinkLocalUnicast():
 		return "the data path can't send to a link-local address"
 	}
+
 	return ""
 }
 
@@ -52,18 +53,23 @@ func (b *Builder) usableServer(at syntax.Position, keyword string, v *virtualBui
 // validatePool warns about problems of a virtual server as a whole, and reports whether it should be loaded.
 func (b *Builder) validatePool(v *virtualBuild) bool {
 	for _, k := range v.Services {
-		if a := k.Addr.Addr(); k.Mark == 0 && (a.IsUnspecified() || a.IsMulticast() || a == netip.AddrFrom4([4]byte{255, 255, 255, 255})) {
+		a := k.Addr.Addr()
+		if k.Mark == 0 && (a.IsUnspecified() || a.IsMulticast() || a == netip.AddrFrom4([4]byte{255, 255, 255, 255})) {
 			b.Warn(v.At, "virtual_server", "%s: expected the address of one host: clients can't reach this service", k)
 			break // one warning is enough for a whole range
 		}
 	}
+
 	if n := len(v.RealServers); n > lvs.MaxServers {
-		b.Warn(v.At, "virtual_server", "%s has %d real servers, but a service can have only %d: the others wait until there is room", v.title(), n, lvs.MaxServers)
+		b.Warn(v.At, "virtual_server", "%s has %d real servers, but a service can have only %d: the others wait until there is room",
+			v.title(), n, lvs.MaxServers)
 	}
+
 	if len(v.RealServers) == 0 && v.Sorry == nil && len(v.patterns) == 0 {
 		b.leaveOut(v.At, "virtual_server", v, "", "none of its real servers can be used")
 		return false
 	}
+
 	return true
 }
 
@@ -77,7 +83,12 @@ func (b *Builder) thresholds(r *realBuild) {
 		b.Warn(r.At, "lthreshold", "%d is more than uthreshold %d: it is ignored", r.lower, r.upper)
 		r.Destination.Lower = 0
 	default: // it stays in the model, as in keepalived's; package pool leaves it out
-		b.Findings = append(b.Findings, syntax.Finding{At: r.At, Severity: syntax.Note, Keyword: "lthreshold", Reason: "it has no effect without uthreshold"})
+		b.Findings = append(b.Findings, syntax.Finding{
+			At:       r.At,
+			Severity: syntax.Note,
+			Keyword:  "lthreshold",
+			Reason:   "it has no effect without uthreshold",
+		})
 	}
 }
 
@@ -88,8 +99,8 @@ func (b *Builder) ignoreCheck(at syntax.Position, keyword string) {
 // vitalKeywords are the blocks that failover, VIPs or servers depend on.
 var vitalKeywords = []string{"vrrp_instance", "virtual_ipaddress", "virtual_server", "real_server"}
 
-// ignoreUnknown records an unknown keyword as left out if it is a vital block or a track block, misspelt or in the wrong
-// place.
+// ignoreUnknown records an unknown keyword as left out if it is a vital block or a track block,
+// misspelt or in the wrong place.
 func (b *Builder) ignoreUnknown(s *syntax.Statement, where, suggestion string) {
 	meant := cmp.Or(suggestion, s.Keyword())
 	if slices.Contains(vitalKeywords, meant) || vrrpconf.IsTrackKeyword(meant) || vrrpconf.IsTrackKeyword(s.Keyword()) {

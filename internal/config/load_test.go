@@ -28,6 +28,7 @@ func writeFile(t *testing.T, text string) string {
 // TestFindings: Load passes on the findings of the syntax, and adds its own.
 func TestFindings(t *testing.T) {
 	t.Parallel()
+
 	for text, want := range map[string]string{
 		"}":                "} closes no block",
 		"globel_defs { }":  "did you mean global_defs?",
@@ -54,6 +55,7 @@ func TestManyErrorsStillLoad(t *testing.T) {
 
 func TestPastedExitStatus(t *testing.T) {
 	t.Parallel()
+
 	for text, want := range map[string]int{
 		"path “/health”":           StatusFindings,
 		"path /health\u200b":       StatusFindings,

@@ -12,6 +12,7 @@ import (
 // TestMistakesShow: a director starts despite a mistake, so its status must name that, and its services must stay.
 func TestMistakesShow(t *testing.T) {
 	t.Parallel()
+
 	const file = "drover {\nbgp {\nlocal_as 64512\nneighbor 198.51.100.1 {\nremote_as 64511\nbfd\n}\n}\n" +
 		"discover web {\nservice 192.0.2.1 80\nnetwork 198.51.100.0/24\nzookeeper {\nhosts a.test\napplication shop\n}\nreal_server {\nTCP_CHECK {\n}\n}\n}\n}\n" +
 		"virtual_server 192.0.2.1 80 {\nlvs_method DR\nprotocol TCP\n}\n"

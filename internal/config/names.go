@@ -18,9 +18,9 @@ import (
 // and FIFOs get the original, as they do from keepalived.
 func (c *Config) Written(name string) string { return cmp.Or(c.written[name], name) }
 
-// makeNamesReadable replaces user-defined names, such as a VRRP instance's, that are not UTF-8 or have control characters
-// with readable ones, wherever they are defined or used. Different names stay different.
-// It returns a map from the new names to the old.
+// makeNamesReadable replaces user-defined names, such as a VRRP instance's, that are not UTF-8 or
+// have control characters with readable ones, wherever they are defined or used. Different names
+// stay different. It returns a map from the new names to the old.
 func makeNamesReadable(statements []syntax.Statement) (written map[string]string) {
 	taken := map[string]bool{}
 	places := map[string][]*string{}
@@ -31,20 +31,26 @@ func makeNamesReadable(statements []syntax.Statement) (written map[string]string
 			places[*name] = append(places[*name], name)
 		}
 	})
+
 	written = map[string]string{}
 	for _, old := range slices.Sorted(maps.Keys(places)) {
 		name := escapeControls(charset.Readable(old))
 		if taken[name] {
 			name = escapeControls(charset.Escape(old))
 		}
+
 		for taken[name] {
 			name += "~"
 		}
-		taken[name], written[name] = true, old
+
+		taken[name] = true
+		written[name] = old
+
 		for _, place := range places[old] {
 			*place = name
 		}
 	}
+
 	return written
 }
 
@@ -60,6 +66,7 @@ func escapeControls(name string) string {
 			out.WriteRune(c)
 		}
 	}
+
 	return out.String()
 }
 
@@ -70,10 +77,12 @@ func eachName(block string, statements []syntax.Statement, visit func(name *stri
 		for j := range names {
 			visit(&names[j])
 		}
+
 		inner := s.Keyword()
 		if block == "" && inner == "track_file" { // the definition, not a list of names
 			inner = "vrrp_track_file"
 		}
+
 		eachName(inner, s.Block, visit)
 	}
 }
@@ -85,6 +94,7 @@ func namesIn(block string, s *syntax.Statement) []string {
 	case "group", "track_script", "track_file", "track_process", "track_bfd", "BFD_CHECK":
 		return s.Words
 	}
+
 	switch s.Keyword() {
 	case "router_id", "vrrp_instance", "vrrp_sync_group", "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file",
 		"track_group", "bfd_instance", "virtual_server_group", "virtual_server", "group":
@@ -92,9 +102,11 @@ func namesIn(block string, s *syntax.Statement) []string {
 	case "lvs_sync_daemon":
 		return s.Words[min(2, len(s.Words)):]
 	}
+
 	if i := slices.Index(s.Words, "track_group"); i > 0 {
 		return s.Words[i:min(i+2, len(s.Words))]
 	}
+
 	return nil
 }
 

@@ -27,7 +27,8 @@ func NewServer(delay time.Duration) *Server {
 func (b *Builder) ReadServer(s *syntax.Statement, port uint16) *Server {
 	server := &Server{statement: *s}
 	b.real = &server.real
-	b.real.At, b.real.addr = s.At, netip.AddrPortFrom(netip.Addr{}, port)
+	b.real.At = s.At
+	b.real.addr = netip.AddrPortFrom(netip.Addr{}, port)
 	parse.BlockOrEmpty(b, "real_server", realKeywords, s)
 	return server
 }
@@ -73,20 +74,27 @@ func (s *Server) Drafts() (all []Draft) {
 	return all
 }
 
-// FinishCheck builds the check of one address. It inherits from its Server, and then from around. The draft must have no
-// role and no check_via. The result is false if the check must be dropped.
+// FinishCheck builds the check of one address. It inherits from its Server, and then from around.
+// The draft must have no role and no check_via. The result is false if the check must be dropped.
 func (b *Builder) FinishCheck(d Draft, around *Server, addr netip.AddrPort) (checker.Check, bool) {
 	return b.finishCheck(d.check, d.real, &virtualBuild{settings: around.real.settings}, addr)
 }
 
-// DirectService returns the name of the virtual server at target, if its servers have the VIP too. Otherwise it returns "".
+// DirectService returns the name of the virtual server at target, if its servers have the VIP too.
+// Otherwise it returns "".
 func (b *Builder) DirectService(target netip.AddrPort) string {
-	isTarget := func(k lvs.ServiceKey) bool { return k.Addr == target || k.Addr == netip.AddrPortFrom(target.Addr(), 0) }
+	isTarget := func(k lvs.ServiceKey) bool {
+		return k.Addr == target || k.Addr == netip.AddrPortFrom(target.Addr(), 0)
+	}
 	isDirect := func(f lvs.Forwarding) bool { return !f.Translates() }
 	for _, v := range b.servers {
-		if v.Name != "" && target.Port() != 0 && slices.ContainsFunc(v.Services, isTarget) && slices.ContainsFunc(v.methods(), isDirect) {
+		if v.Name != "" &&
+			target.Port() != 0 &&
+			slices.ContainsFunc(v.Services, isTarget) &&
+			slices.ContainsFunc(v.methods(), isDirect) {
 			return v.Name
 		}
 	}
+
 	return ""
 }

@@ -45,7 +45,8 @@ func (b *toy) Read(s *syntax.Statement) {
 
 func (b *toy) Finish(stage config.Stage) {
 	for _, d := range b.server.Drafts() {
-		if check, ok := b.FinishCheck(d, config.NewServer(7*time.Second), netip.MustParseAddrPort("192.0.2.100:80")); ok && !d.HasVia && stage == config.AfterServers {
+		check, ok := b.FinishCheck(d, config.NewServer(7*time.Second), netip.MustParseAddrPort("192.0.2.100:80"))
+		if ok && !d.HasVia && stage == config.AfterServers {
 			b.checks, b.pool = append(b.checks, check), b.DirectService(check.Addr)
 		}
 	}
@@ -63,7 +64,11 @@ var toyPart = &config.Part{
 	Begin:      func(b *config.Builder) config.PartBuilder { return &toy{Builder: b} },
 	Write: func(p *config.Writer, c *config.Config) {
 		if b := config.Get[*toy](c); b != nil {
-			p.Block("toy", b.path, func() { p.Value("size", b.size); p.Value("pool", b.pool); p.Check(&b.checks[0]) })
+			p.Block("toy", b.path, func() {
+				p.Value("size", b.size)
+				p.Value("pool", b.pool)
+				p.Check(&b.checks[0])
+			})
 		}
 	},
 }
@@ -71,20 +76,25 @@ var toyPart = &config.Part{
 // TestNewPart: a part needs nothing but its own code and a place in the list.
 func TestNewPart(t *testing.T) {
 	t.Parallel()
+
 	all := append(parts.All(), toyPart)
 	text := discoverFile("DR", "", webBlock+"real_server { TCP_CHECK { } }") +
 		"drover { toy { size 2 } }\ndrover { toy {\nsize 3\nsise 4\npath p\npath /p\nretry 4\nTCP_CHECK { }\n} }"
+
 	c, reasons := configtest.Load(t, text, all...)
 	want := []string{"size: it is given twice, so line 16 is ignored: remove one of them", "sise: unknown keyword in toy", "path: expected one absolute path"}
 	if diff := cmp.Diff(want, reasons); diff != "" || len(c.LeftOut) != 1 {
 		t.Errorf("left out %v; findings (-want +got):\n%s", c.LeftOut, diff)
 	}
+
 	configtest.Shows(t, c, "toy /p size 3 pool [192.0.2.100]:tcp:80 TCP_CHECK connect to 192.0.2.100:80 connect timeout 5 s delay loop 7 s warmup 7 s retry 4")
 	if copied := *c; config.Get[*toy](config.Set[*toy](&copied, nil)) != nil || config.Get[*toy](c) == nil {
 		t.Error("Set must change the copy, and only that")
 	}
+
 	var page strings.Builder
-	if err := config.WriteKeywords(&page, all, all); err != nil || !strings.Contains(page.String(), "| toy | acted on | for tests |") || !strings.Contains(page.String(), "| size | acted on | 1 to 9 |") {
+	err := config.WriteKeywords(&page, all, all)
+	if err != nil || !strings.Contains(page.String(), "| toy | acted on | for tests |") || !strings.Contains(page.String(), "| size | acted on | 1 to 9 |") {
 		t.Errorf("the page of keywords lacks the part: %v", err)
 	}
 	if _, findings, err := config.ReadProxy(c.File, syntax.Options{}, all); len(findings) > 0 || err != nil {
@@ -95,6 +105,7 @@ func TestNewPart(t *testing.T) {
 // TestKeywordPage: the documentation has the table as it is.
 func TestKeywordPage(t *testing.T) {
 	t.Parallel()
+
 	var want bytes.Buffer
 	must.NoError(t, parts.WriteKeywords(&want))
 	got, err := os.ReadFile("../../docs/reference/keywords.md")

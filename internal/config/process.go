@@ -40,7 +40,9 @@ func (t TimedScript) Timeout() time.Duration { return cmp.Or(t.timeout, 10*time.
 
 // Name returns "NAMESPACE_INSTANCE", or the one of the two that is set.
 func (p *Process) Name() string {
-	return strings.Join(slices.DeleteFunc([]string{p.Namespace, p.Instance}, func(name string) bool { return name == "" }), "_")
+	return strings.Join(slices.DeleteFunc([]string{p.Namespace, p.Instance}, func(name string) bool {
+		return name == ""
+	}), "_")
 }
 
 // PIDFolder has the PID files of named directors, with a subfolder for each net_namespace.
@@ -54,7 +56,8 @@ func (p *Process) PIDFile() string {
 	return filepath.Join(PIDFolder, p.Namespace, choose(p.Instance == "", "keepalived", "keepalived_"+p.Instance)+".pid")
 }
 
-// DumpPath returns the path of a dump, given its usual one. As in keepalived, data_use_instance renames only the .data files.
+// DumpPath returns the path of a dump, given its usual one. As in keepalived, data_use_instance
+// renames only the .data files.
 func (p *Process) DumpPath(usual string) string {
 	if stem, ok := strings.CutSuffix(usual, ".data"); ok && p.DumpsByNames && p.Name() != "" {
 		return stem + "." + p.Name() + ".data"
@@ -66,23 +69,41 @@ func ownProcess(b *Builder) *Process { return &b.Config.Global.Process }
 
 var processRootRows = keyword.Table[Builder]{
 	parse.Row("net_namespace", "NAME of ip netns, which must exist; give commands there: ip netns exec NAME drover status", parse.Since("0.4.0",
-		"the director moves to this network namespace, and does not start if it is missing", storeName(func(b *Builder) *string { return &ownProcess(b).Namespace }))),
-	parse.Row("net_namespace_ipvs", "only the director's own namespace; another is reported as an error, and ignored", func(b *Builder, s *syntax.Statement) { b.ipvsNamespace = s }),
+		"the director moves to this network namespace, and does not start if it is missing", storeName(func(b *Builder) *string {
+			return &ownProcess(b).Namespace
+		}))),
+	parse.Row("net_namespace_ipvs", "only the director's own namespace; another is reported as an error, and ignored", func(b *Builder, s *syntax.Statement) {
+		b.ipvsNamespace = s
+	}),
 	parse.Row("instance", "NAME for the PID file and the log; a network namespace can still have only one director", parse.Since("0.4.0",
-		"the PID file and the log get this name", storeName(func(b *Builder) *string { return &ownProcess(b).Instance }))),
+		"the PID file and the log get this name", storeName(func(b *Builder) *string {
+			return &ownProcess(b).Instance
+		}))),
 	parse.Row("use_pid_dir", "the PID file is in /run/keepalived", parse.Since("0.4.0",
-		"the director writes a PID file in /run/keepalived", parse.Flag(func(b *Builder) *bool { return &ownProcess(b).UsePIDFolder }))),
+		"the director writes a PID file in /run/keepalived", parse.Flag(func(b *Builder) *bool {
+			return &ownProcess(b).UsePIDFolder
+		}))),
 }
 
 var processGlobals = keyword.Table[Builder]{
 	parse.Row("startup_script", "runs before anything else; the director waits for it", parse.Since("0.4.0",
-		"each start of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script { return &ownProcess(b).Startup.Script }))),
+		"each start of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script {
+			return &ownProcess(b).Startup.Script
+		}))),
 	parse.Row("shutdown_script", "runs last, when the VIPs are gone", parse.Since("0.4.0",
-		"each stop of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script { return &ownProcess(b).Shutdown.Script }))),
-	parse.Row("startup_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript { return &ownProcess(b).Startup })),
-	parse.Row("shutdown_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript { return &ownProcess(b).Shutdown })),
+		"each stop of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script {
+			return &ownProcess(b).Shutdown.Script
+		}))),
+	parse.Row("startup_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript {
+		return &ownProcess(b).Startup
+	})),
+	parse.Row("shutdown_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript {
+		return &ownProcess(b).Shutdown
+	})),
 	parse.Row("data_use_instance", "the .data dumps are named after net_namespace and instance", parse.Since("0.4.0",
-		"the .data dumps are named after net_namespace and instance", parse.Bool(func(b *Builder) *bool { return &ownProcess(b).DumpsByNames }))),
+		"the .data dumps are named after net_namespace and instance", parse.Bool(func(b *Builder) *bool {
+			return &ownProcess(b).DumpsByNames
+		}))),
 	parse.Row("umask", "of the dumps, which otherwise only root can read; scripts get the director's umask", parse.Since("0.5.0",
 		"the dumps, which hold VRRP's passwords, get this umask", (*Builder).readUmask)),
 	parse.Row("vrrp_priority bfd_priority checker_priority", "-20 to 19: the whole director gets the lowest of these nice values, if it is below 0", parse.Since("0.4.0",
@@ -129,8 +150,8 @@ func scriptTimeout(at func(*Builder) *TimedScript) readFunc {
 	}
 }
 
-// finishProcess applies Options.Namespace, and reports a net_namespace_ipvs that names another namespace. Without a name, that
-// keyword means the namespace in which the director is started.
+// finishProcess applies Options.Namespace, and reports a net_namespace_ipvs that names another
+// namespace. Without a name, that keyword means the namespace in which the director is started.
 func (b *Builder) finishProcess(namespace string) {
 	p := ownProcess(b)
 	p.Namespace = cmp.Or(namespace, p.Namespace)

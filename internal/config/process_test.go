@@ -8,6 +8,7 @@ import (
 
 func TestProcess(t *testing.T) {
 	t.Parallel()
+
 	const usual = " /tmp/k.data /tmp/k.stats 0 0 false"
 	for _, c := range []struct{ text, flag, want, finding string }{
 		{"", "", usual, ""},
@@ -32,8 +33,10 @@ func TestProcess(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		p := &conf.Global.Process
-		got := fmt.Sprintf("%s %s %s %d %d %v", p.PIDFile(), p.DumpPath("/tmp/k.data"), p.DumpPath("/tmp/k.stats"), p.Nice, p.RealTime, p.NoSwap)
+		got := fmt.Sprintf("%s %s %s %d %d %v",
+			p.PIDFile(), p.DumpPath("/tmp/k.data"), p.DumpPath("/tmp/k.stats"), p.Nice, p.RealTime, p.NoSwap)
 		if got != c.want || (len(findings) == 0) != (c.finding == "") || !strings.Contains(fmt.Sprint(findings), c.finding) {
 			t.Errorf("%q: got %q and %v, want %q and %q", c.text, got, findings, c.want, c.finding)
 		}

@@ -106,13 +106,20 @@ func ReadChecks(pool, server []syntax.Statement, addr netip.AddrPort) ([]checker
 	around := &virtualBuild{settings: b.real.settings}
 	b.real = &realBuild{addr: addr}
 	parse.Lines(b, "real_server", poolServerKeywords, server)
+
 	var checks []checker.Check
 	for _, c := range b.real.checks {
 		if c.via != nil && *c.via {
-			b.Findings = append(b.Findings, syntax.Finding{At: c.at, Severity: syntax.Error, Keyword: "check_via", Reason: "a pool has no VIP: remove it"})
+			b.Findings = append(b.Findings, syntax.Finding{
+				At:       c.at,
+				Severity: syntax.Error,
+				Keyword:  "check_via",
+				Reason:   "a pool has no VIP: remove it",
+			})
 		} else if check, ok := b.finishCheck(c, b.real, around, addr); ok {
 			checks = append(checks, check)
 		}
 	}
+
 	return checks, b.Findings
 }

@@ -41,7 +41,9 @@ var realKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.real.smtpAlert })),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.real.settings.virtualHost })),
 	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &b.real.SNMPName })),
-	parse.Once("slow_start", "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration { return &b.real.slowStart })),
+	parse.Once("slow_start", "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration {
+		return &b.real.slowStart
+	})),
 }, checkRows, serverSettingRows(func(b *Builder) *settings { return &b.real.settings }))
 
 // readReal reads a real_server block.
@@ -50,10 +52,13 @@ func (b *Builder) readReal(s *syntax.Statement) {
 	if !ok {
 		return
 	}
-	if v := virtual(b); v.key.Addr.IsValid() && lvs.FamilyOf(addr.Addr()) != v.key.Family && !v.reaches(addr.Addr()) {
+
+	v := virtual(b)
+	if v.key.Addr.IsValid() && lvs.FamilyOf(addr.Addr()) != v.key.Family && !v.reaches(addr.Addr()) {
 		b.Errorf(s, "%s: its address family is not that of %s, and it is no tunnel: it is skipped", addr, v.title())
 		return
 	}
+
 	r := &realBuild{addr: addr}
 	r.At = s.At
 	b.real = r
@@ -70,8 +75,12 @@ func (v *virtualBuild) reaches(server netip.Addr) bool {
 // destination returns the lvs.Destination for a server that is reached by this method.
 func (m *method) destination(addr netip.AddrPort, weight int) lvs.Destination {
 	return lvs.Destination{
-		Addr: addr, Weight: int32(weight), Forwarding: m.forwarding,
-		TunnelType: m.tunnel, TunnelPort: m.port, TunnelFlags: m.flags,
+		Addr:        addr,
+		Weight:      int32(weight),
+		Forwarding:  m.forwarding,
+		TunnelType:  m.tunnel,
+		TunnelPort:  m.port,
+		TunnelFlags: m.flags,
 	}
 }
 
@@ -81,15 +90,19 @@ func (b *Builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
 		b.Errorf(s, "expected an address, and a port")
 		return netip.AddrPort{}, false
 	}
+
 	a, ok := b.Address(s, s.Words[i])
 	if !ok {
 		return netip.AddrPort{}, false
 	}
+
 	port := 0
 	if len(s.Words) > i+1 {
-		if port, ok = b.NumberIn(s, s.Words[i+1], 0, 65535); !ok {
+		port, ok = b.NumberIn(s, s.Words[i+1], 0, 65535)
+		if !ok {
 			return netip.AddrPort{}, false
 		}
 	}
+
 	return netip.AddrPortFrom(a, uint16(port)), true
 }

@@ -15,6 +15,7 @@ import (
 // TestWhatWouldFailLater: Load warns of scripts, labels and names that would otherwise fail only in a running director.
 func TestWhatWouldFailLater(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	text := `vrrp_script windows {
 script FOLDER/crlf
@@ -38,18 +39,23 @@ notify_backup FOLDER/none
 vrrp_instance "" {
 }
 `
+
 	for name, content := range map[string]string{"crlf": "#!/bin/sh\r\n", "conf": strings.ReplaceAll(text, "FOLDER", folder)} {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o700))
 	}
+
 	c, findings, err := Load(filepath.Join(folder, "conf"), Options{})
 	must.NoError(t, err)
+
 	for _, l := range c.LeftOut {
 		findings = append(findings, l.Finding)
 	}
+
 	var got []string
 	for _, f := range findings {
 		got = append(got, fmt.Sprintf("%d: %s", f.At.Line, strings.ReplaceAll(f.Reason, folder, "")))
 	}
+
 	want := []string{
 		"2: /crlf has CRLF or CR line ends: save it with LF",
 		"4: lost: /none can't be run: it is ignored",
@@ -58,6 +64,7 @@ vrrp_instance "" {
 		"20: its name is empty: it is ignored",
 		"4: vrrp_script lost: /none does not exist",
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

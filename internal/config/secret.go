@@ -14,10 +14,12 @@ func MaskURL(address string) string {
 	if err != nil || u.Host == "" {
 		return hidden
 	}
+
 	masked := u.Scheme + "://" + u.Host
 	if *u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
 		masked += "/" + hidden
 	}
+
 	return masked
 }
 
@@ -29,7 +31,9 @@ func (c *Config) Masked() *Config {
 	masked.Drover.Webhooks = slices.Clone(c.Drover.Webhooks)
 	for i := range masked.Drover.Webhooks {
 		w := &masked.Drover.Webhooks[i]
-		w.URL, w.Secret = MaskURL(w.URL), ""
+		w.URL = MaskURL(w.URL)
+		w.Secret = ""
 	}
+
 	return &masked
 }

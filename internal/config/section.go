@@ -29,6 +29,7 @@ func (s *section) writeText(w *bufio.Writer, depth int) {
 	} else {
 		fmt.Fprintf(w, "%s%s %s\n", indent, s.kind, s.name)
 	}
+
 	for _, f := range s.fields {
 		switch v := f.value.(type) {
 		case *section:
@@ -55,6 +56,7 @@ func writeValue(w *bufio.Writer, depth int, name string, value any) {
 	case time.Duration:
 		value = strings.TrimRight(strings.TrimRight(fmt.Sprintf("%.6f", v.Seconds()), "0"), ".") + " s"
 	}
+
 	fmt.Fprintf(w, "%*s%-*s %v\n", 2*depth, "", 26-2*depth, name, value)
 }
 
@@ -63,39 +65,50 @@ func writeValue(w *bufio.Writer, depth int, name string, value any) {
 func (s *section) MarshalJSON() ([]byte, error) {
 	var out bytes.Buffer
 	out.WriteByte('{')
+
 	member := func(key string, value any) error {
 		text, err := json.Marshal(value)
 		if err != nil {
 			return err
 		}
+
 		if out.Len() > 1 {
 			out.WriteByte(',')
 		}
+
 		fmt.Fprintf(&out, "%q:%s", key, text)
 		return nil
 	}
+
 	if err := member("name", s.name); err != nil {
 		return nil, err
 	}
+
 	done := map[string]bool{}
 	for i, f := range s.fields {
-		key, value := strings.ReplaceAll(strings.ToLower(f.name), " ", "_"), f.value
+		key := strings.ReplaceAll(strings.ToLower(f.name), " ", "_")
+		value := f.value
 		switch v := value.(type) {
 		case time.Duration:
 			value = v.Seconds()
+
 		case *section, []string:
 			if done[f.name] {
 				continue
 			}
+
 			done[f.name] = true
 			if f.name != "sorry server" {
-				key, value = plural(key), together(s.fields[i:], f.name)
+				key = plural(key)
+				value = together(s.fields[i:], f.name)
 			}
 		}
+
 		if err := member(key, value); err != nil {
 			return nil, err
 		}
 	}
+
 	out.WriteByte('}')
 	return out.Bytes(), nil
 }
@@ -107,6 +120,7 @@ func together(fields []field, name string) []any {
 		if f.name != name {
 			continue
 		}
+
 		if texts, ok := f.value.([]string); ok {
 			for _, text := range texts {
 				all = append(all, text)
@@ -115,6 +129,7 @@ func together(fields []field, name string) []any {
 			all = append(all, f.value)
 		}
 	}
+
 	return all
 }
 

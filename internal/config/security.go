@@ -16,9 +16,11 @@ func (b *Builder) insecure(program, user string) error {
 	if !g.ScriptSecurity || strings.HasPrefix(program, "<") {
 		return nil
 	}
+
 	if user == "" {
 		user = g.ScriptUser
 	}
+
 	key := user + " " + program // many servers use the same program
 	known, ok := b.secured[key]
 	if !ok {
@@ -27,6 +29,7 @@ func (b *Builder) insecure(program, user string) error {
 		}
 		b.secured[key] = known
 	}
+
 	return known
 }
 
@@ -51,7 +54,9 @@ func (g *Global) fifoScripts() (all []*syntax.Script) {
 }
 
 func (p *Process) scripts() []*syntax.Script {
-	return slices.DeleteFunc([]*syntax.Script{p.Startup.Script, p.Shutdown.Script}, func(s *syntax.Script) bool { return s == nil })
+	return slices.DeleteFunc([]*syntax.Script{p.Startup.Script, p.Shutdown.Script}, func(s *syntax.Script) bool {
+		return s == nil
+	})
 }
 
 // notifyScripts returns the notify scripts of all virtual servers, real servers, VRRP instances and sync groups.
@@ -63,6 +68,7 @@ func (c *Config) notifyScripts() (all []*syntax.Script) {
 			}
 		}
 	}
+
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
 		add(v.QuorumUp, v.QuorumDown)
@@ -70,12 +76,17 @@ func (c *Config) notifyScripts() (all []*syntax.Script) {
 			add(v.RealServers[j].NotifyUp, v.RealServers[j].NotifyDown)
 		}
 	}
-	addNotify := func(n *vrrpconf.Notify) { add(n.Any, n.Master, n.Backup, n.Fault, n.Stop, n.Deleted, n.LowerPriority) }
+
+	addNotify := func(n *vrrpconf.Notify) {
+		add(n.Any, n.Master, n.Backup, n.Fault, n.Stop, n.Deleted, n.LowerPriority)
+	}
 	for i := range c.VRRP.Instances {
 		addNotify(&c.VRRP.Instances[i].Notify)
 	}
+
 	for i := range c.VRRP.Groups {
 		addNotify(&c.VRRP.Groups[i].Notify)
 	}
+
 	return all
 }

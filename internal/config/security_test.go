@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestScriptSecurity: with enable_script_security a program that root would run and others could change is named, and not used; who
-// is not root may run it.
+// TestScriptSecurity: with enable_script_security a program that root would run and others could
+// change is named, and not used; who is not root may run it.
 func TestScriptSecurity(t *testing.T) {
 	folder := t.TempDir()
 	program := filepath.Join(folder, "open", "program")
@@ -21,6 +21,7 @@ func TestScriptSecurity(t *testing.T) {
 	} {
 		must.NoError(t, err)
 	}
+
 	text := `global_defs {
 script_user USER
 SECURITY
@@ -50,6 +51,7 @@ misc_path "PROGRAM 1"
 }
 }
 `
+
 	notUsed := "PROGRAM will not be run: FOLDER: users other than root could change it"
 	for _, c := range []struct {
 		name, user, security string
@@ -68,8 +70,10 @@ misc_path "PROGRAM 1"
 			file := filepath.Join(folder, "keepalived.conf")
 			written := strings.NewReplacer("USER", c.user, "SECURITY", c.security, "PROGRAM", program).Replace(text)
 			must.NoError(t, os.WriteFile(file, []byte(written), 0o600))
+
 			loaded, findings, err := Load(file, Options{})
 			must.NoError(t, err)
+
 			var got []string
 			for _, f := range findings {
 				if strings.Contains(f.Reason, program) {
@@ -77,9 +81,11 @@ misc_path "PROGRAM 1"
 					got = append(got, strings.NewReplacer(program, "PROGRAM", filepath.Dir(program), "FOLDER").Replace(line))
 				}
 			}
+
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("findings (-want +got):\n%s", diff)
 			}
+
 			used := len(loaded.VirtualServers[0].RealServers[0].Checks) + len(loaded.VRRP.Instances[0].Track.Scripts)
 			if used != c.used {
 				t.Errorf("%d programs look at something, want %d", used, c.used)

@@ -23,16 +23,27 @@ type SNMP struct {
 func (s *SNMP) On() bool { return s.VRRP || s.Checker || s.RFCv2 || s.RFCv3 }
 
 func enableSNMP(enable func(*SNMP)) readFunc {
-	return parse.Since("0.4.0", "the director connects to snmpd, and serves this MIB", func(b *Builder, _ *syntax.Statement) { enable(&global(b).SNMP) })
+	return parse.Since("0.4.0", "the director connects to snmpd, and serves this MIB", func(b *Builder, _ *syntax.Statement) {
+		enable(&global(b).SNMP)
+	})
 }
 
 var snmpGlobals = keyword.Table[Builder]{
-	parse.Row("enable_snmp_vrrp enable_snmp_keepalived", "serves the VRRP tables of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) { s.VRRP = true })),
-	parse.Row("enable_snmp_checker", "serves its virtual and real servers", enableSNMP(func(s *SNMP) { s.Checker = true })),
+	parse.Row("enable_snmp_vrrp enable_snmp_keepalived", "serves the VRRP tables of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) {
+		s.VRRP = true
+	})),
+	parse.Row("enable_snmp_checker", "serves its virtual and real servers", enableSNMP(func(s *SNMP) {
+		s.Checker = true
+	})),
 	parse.Row("enable_snmp_rfcv2", "serves the MIB of RFC 2787", enableSNMP(func(s *SNMP) { s.RFCv2 = true })),
 	parse.Row("enable_snmp_rfcv3", "serves the MIB of RFC 6527", enableSNMP(func(s *SNMP) { s.RFCv3 = true })),
-	parse.Row("enable_snmp_rfc", "serves both", enableSNMP(func(s *SNMP) { s.RFCv2, s.RFCv3 = true, true })),
-	parse.Row("enable_traps", "", parse.Since("0.4.0", "snmpd sends traps for the MIBs that the director serves", func(b *Builder, _ *syntax.Statement) { global(b).SNMP.Traps = true })),
+	parse.Row("enable_snmp_rfc", "serves both", enableSNMP(func(s *SNMP) {
+		s.RFCv2 = true
+		s.RFCv3 = true
+	})),
+	parse.Row("enable_traps", "", parse.Since("0.4.0", "snmpd sends traps for the MIBs that the director serves", func(b *Builder, _ *syntax.Statement) {
+		global(b).SNMP.Traps = true
+	})),
 	parse.Row("snmp_socket", "snmpd's agentXSocket: a path, tcp:HOST:PORT or udp:HOST:PORT", (*Builder).readSNMPSocket),
 	parse.Row("snmp_vs_stats_update_interval snmp_rs_stats_update_interval", "how old the counters may be; the shorter one applies to both", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.Timer(s, time.Millisecond, 30*time.Second); ok {

@@ -47,7 +47,10 @@ func TestDefaults(t *testing.T) {
 	if got := v.Defaults(); got != (config.ServerDefaults{CheckDefaults: want, Destination: lvs.Destination{Forwarding: lvs.DirectRoute, Weight: 4}, Protocol: lvs.TCP, Family: lvs.IPv4}) {
 		t.Errorf("the virtual server: %+v", got)
 	}
-	want.Alpha, want.Warmup, want.VirtualHost = true, 3*time.Second, ""
+
+	want.Alpha = true
+	want.Warmup = 3 * time.Second
+	want.VirtualHost = ""
 	want.HasWarmup = true
 	if got := v.DefaultsOf(&v.RealServers[0]); got != want {
 		t.Errorf("the real server: %+v, want %+v", got, want)

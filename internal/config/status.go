@@ -26,11 +26,13 @@ func ExitStatus(c *Config, findings []syntax.Finding, strict bool) int {
 	if !c.Global.ScriptSecurity && c.runsScripts() {
 		return StatusInsecure
 	}
+
 	for _, f := range findings {
 		if f.Severity > syntax.Note && !f.Missing && !f.Advice || f.Misread || strict {
 			return StatusFindings
 		}
 	}
+
 	return StatusFine
 }
 
@@ -45,8 +47,11 @@ func (c *Config) runsScripts() bool {
 			}
 		}
 	}
+
 	return slices.ContainsFunc(c.notifyScripts(), scriptExists) ||
-		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s vrrpconf.TrackScript) bool { return scriptExists(s.Script) })
+		len(c.VRRP.Instances) > 0 && slices.ContainsFunc(c.VRRP.Scripts, func(s vrrpconf.TrackScript) bool {
+			return scriptExists(s.Script)
+		})
 }
 
 func scriptExists(s *syntax.Script) bool {

@@ -27,13 +27,17 @@ func (b *Builder) readSyncDaemon(s *syntax.Statement) {
 		b.Errorf(s, "it is already set: this one is ignored")
 		return
 	}
+
 	d := &SyncDaemon{At: s.At}
 	d.Daemon.Interface = name
 	global(b).Sync = d
+
 	rest := s.Words[2:]
 	if len(rest) > 0 && !isSyncOption(rest[0]) {
-		d.Instance, rest = rest[0], rest[1:]
+		d.Instance = rest[0]
+		rest = rest[1:]
 	}
+
 	for ; len(rest) > 0; rest = rest[min(2, len(rest)):] {
 		if !isSyncOption(rest[0]) {
 			b.Errorf(s, "%q: expected inst, id, maxlen, port, ttl or group", rest[0])
@@ -58,12 +62,14 @@ func (b *Builder) syncOption(s *syntax.Statement, d *SyncDaemon, name, value str
 		n, _ := b.NumberIn(s, value, low, high)
 		return n
 	}
+
 	switch name {
 	case "inst":
 		d.Instance = value
 	case "id":
 		if n, ok := b.NumberIn(s, value, 0, 255); ok {
-			d.Daemon.SyncID, d.HasID = uint8(n), true
+			d.Daemon.SyncID = uint8(n)
+			d.HasID = true
 		}
 	case "maxlen":
 		d.Daemon.MaxLen = uint16(number(1, 65507))

@@ -33,8 +33,11 @@ var trackFileKeywords = keyword.Table[Builder]{
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
+
 		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
-			b.file.weight, b.file.reverse, b.file.weightSet = n, reverse, true
+			b.file.weight = n
+			b.file.reverse = reverse
+			b.file.weightSet = true
 		}
 	}),
 	parse.Row("init_file", "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *Builder, s *syntax.Statement) {
@@ -44,11 +47,14 @@ var trackFileKeywords = keyword.Table[Builder]{
 				b.file.overwrite = true
 				continue
 			}
+
 			var ok bool
-			if n, ok = b.NumberIn(s, word, -math.MaxInt32, math.MaxInt32); !ok {
+			n, ok = b.NumberIn(s, word, -math.MaxInt32, math.MaxInt32)
+			if !ok {
 				return
 			}
 		}
+
 		b.file.initial = &n
 	}),
 }
@@ -59,10 +65,13 @@ func (c *Config) InitialNumber(path string) (number int, written bool) {
 		if f.Path != path {
 			continue
 		}
+
 		if _, err := os.Lstat(path); f.Overwrite || err != nil && !written {
-			number, written = f.Number, true
+			number = f.Number
+			written = true
 		}
 	}
+
 	return number, written
 }
 
@@ -71,8 +80,10 @@ func (b *Builder) readTrackFile(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
+
 	b.file = &trackFile{weight: 1, order: len(b.files)}
 	parse.BlockOrEmpty(b, "track_file", trackFileKeywords, s)
+
 	if b.file.path == "" {
 		b.Errorf(s, "%s: no file", name)
 	} else {
@@ -81,5 +92,6 @@ func (b *Builder) readTrackFile(s *syntax.Statement) {
 			b.Config.Files = append(b.Config.Files, InitFile{b.file.path, *b.file.initial, b.file.overwrite})
 		}
 	}
+
 	b.file = nil
 }

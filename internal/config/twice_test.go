@@ -8,6 +8,7 @@ import (
 
 func TestOwnKeywords(t *testing.T) {
 	t.Parallel()
+
 	const twice = "it is given twice, so line 2 is ignored: remove one of them"
 	service := func(lines string) string {
 		return "virtual_server 192.0.2.1 80 {;" + lines + ";lb_algo rr;lb_kind DR;protocol TCP;real_server 192.0.2.2 80 {;};}"
@@ -28,11 +29,13 @@ func TestOwnKeywords(t *testing.T) {
 		for _, f := range findings {
 			got += f.Reason
 		}
+
 		if status := ExitStatus(c, findings, false); got != row.want || status != StatusFine {
 			t.Errorf("%s: got %q and status %d, want %q and 0", row.name, got, status, row.want)
 		}
 		if row.slowStart > 0 && c.VirtualServers[0].RealServers[0].SlowStart != row.slowStart {
-			t.Errorf("%s: got a slow start of %v, want %v", row.name, c.VirtualServers[0].RealServers[0].SlowStart, row.slowStart)
+			t.Errorf("%s: got a slow start of %v, want %v",
+				row.name, c.VirtualServers[0].RealServers[0].SlowStart, row.slowStart)
 		}
 	}
 }

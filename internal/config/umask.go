@@ -10,9 +10,15 @@ import (
 )
 
 var umaskBits = map[string]fs.FileMode{
-	"IRUSR": 0o400, "IWUSR": 0o200, "IXUSR": 0o100,
-	"IRGRP": 0o040, "IWGRP": 0o020, "IXGRP": 0o010,
-	"IROTH": 0o004, "IWOTH": 0o002, "IXOTH": 0o001,
+	"IRUSR": 0o400,
+	"IWUSR": 0o200,
+	"IXUSR": 0o100,
+	"IRGRP": 0o040,
+	"IWGRP": 0o020,
+	"IXGRP": 0o010,
+	"IROTH": 0o004,
+	"IWOTH": 0o002,
+	"IXOTH": 0o001,
 }
 
 // ParseUmask parses a number as C writes it, such as 022, or names of bits, such as "IWGRP | IWOTH".

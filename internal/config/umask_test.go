@@ -8,6 +8,7 @@ import (
 // TestUmask wants the values that keepalived 2.2.7 takes.
 func TestUmask(t *testing.T) {
 	t.Parallel()
+
 	for text, want := range map[string]string{
 		"022": "022", "18": "022", "0x12": "022", "0": "0", "0777": "0777",
 		"IWGRP | IWOTH": "022", "IWGRP|IROTH|IWOTH": "026", "IRUSR|IWUSR|IXUSR|IRGRP|IXGRP|IXOTH": "0751",

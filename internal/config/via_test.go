@@ -20,20 +20,25 @@ func TestCheckVia(t *testing.T) {
 	}
 	server := func(t *testing.T, text string, warnings ...string) RealServer {
 		t.Helper()
+
 		c, findings, err := Load(writeFile(t, text), Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var got []string
 		for _, f := range findings {
 			got = append(got, f.Reason)
 		}
+
 		if diff := cmp.Diff(warnings, got); diff != "" {
 			t.Errorf("findings (-want +got):\n%s", diff)
 		}
+
 		return c.VirtualServers[len(c.VirtualServers)-1].RealServers[0]
 	}
-	vip, rip := netip.MustParseAddrPort("192.0.2.100:80"), netip.MustParseAddr("192.0.2.11")
+	vip := netip.MustParseAddrPort("192.0.2.100:80")
+	rip := netip.MustParseAddr("192.0.2.11")
 
 	dr := server(t, text("DR", "TCP_CHECK {\n}"))
 	want := checker.Endpoint{Addr: vip, Mark: dr.ViaMark, Via: rip}
@@ -43,7 +48,8 @@ func TestCheckVia(t *testing.T) {
 	if again := server(t, first+text("DR", "TCP_CHECK {\n}")); again.ViaMark != dr.ViaMark {
 		t.Errorf("mark %#x behind another virtual server, %#x alone", again.ViaMark, dr.ViaMark)
 	}
-	if nat := server(t, text("NAT", "TCP_CHECK {\n}")); nat.Checks[0].Via.IsValid() || nat.Checks[0].Addr != vip {
+	nat := server(t, text("NAT", "TCP_CHECK {\n}"))
+	if nat.Checks[0].Via.IsValid() || nat.Checks[0].Addr != vip {
 		t.Errorf("by NAT: %+v", nat.Checks[0].Endpoint)
 	}
 	server(t, text("DR", "TCP_CHECK {\n connect_port 81\n}"), "fwmark, connect_ip and connect_port have no effect with it: they are ignored")

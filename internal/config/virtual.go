@@ -25,12 +25,19 @@ type settings struct {
 
 // or returns s with its unset options taken from the enclosing block's.
 func (s settings) or(around settings) settings {
-	s.alpha, s.logAll, s.via = cmp.Or(s.alpha, around.alpha), cmp.Or(s.logAll, around.logAll), cmp.Or(s.via, around.via)
-	s.timeout, s.retryDelay = cmp.Or(s.timeout, around.timeout), cmp.Or(s.retryDelay, around.retryDelay)
-	s.warmup, s.delay, s.retry = cmp.Or(s.warmup, around.warmup), cmp.Or(s.delay, around.delay), cmp.Or(s.retry, around.retry)
+	s.alpha = cmp.Or(s.alpha, around.alpha)
+	s.logAll = cmp.Or(s.logAll, around.logAll)
+	s.via = cmp.Or(s.via, around.via)
+	s.timeout = cmp.Or(s.timeout, around.timeout)
+	s.retryDelay = cmp.Or(s.retryDelay, around.retryDelay)
+	s.warmup = cmp.Or(s.warmup, around.warmup)
+	s.delay = cmp.Or(s.delay, around.delay)
+	s.retry = cmp.Or(s.retry, around.retry)
+
 	if s.virtualHost == "" {
 		s.virtualHost = around.virtualHost
 	}
+
 	return s
 }
 
@@ -72,12 +79,17 @@ type method struct {
 
 func virtual(b *Builder) *virtualBuild { return b.virtual }
 
-// settingRows returns the keywords that a check inherits from its real or virtual server, such as delay_loop. retries is
-// the lowest value allowed for the keyword retry: keepalived accepts 0 only inside a check.
+// settingRows returns the keywords that a check inherits from its real or virtual server, such as
+// delay_loop. retries is the lowest value allowed for the keyword retry: keepalived accepts 0 only
+// inside a check.
 func settingRows(retries int, at func(*Builder) *settings) keyword.Table[Builder] {
 	return keyword.Table[Builder]{
-		parse.Row("delay_loop", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).delay })),
-		parse.Row("connect_timeout", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).timeout })),
+		parse.Row("delay_loop", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
+			return &at(b).delay
+		})),
+		parse.Row("connect_timeout", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
+			return &at(b).timeout
+		})),
 		parse.Row("retry", "", func(b *Builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, retries, math.MaxInt32); ok {
 				at(b).retry = &n
@@ -89,8 +101,12 @@ func settingRows(retries int, at func(*Builder) *settings) keyword.Table[Builder
 				at(b).retry = &n
 			}
 		}),
-		parse.Row("delay_before_retry", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).retryDelay })),
-		parse.Row("warmup", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).warmup })),
+		parse.Row("delay_before_retry", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration {
+			return &at(b).retryDelay
+		})),
+		parse.Row("warmup", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration {
+			return &at(b).warmup
+		})),
 		parse.Row("alpha", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).alpha })),
 		parse.Row("log_all_failures", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).logAll })),
 		parse.Row("check_via", "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *Builder, s *syntax.Statement) {
@@ -130,12 +146,16 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("mh-port", "", flagOf("mh", lvs.SchedFlag2)),
 	parse.Noted("hashed", "it does nothing in keepalived either", flagOf("sh", 0)),
 	parse.Row("ip_family", "", (*Builder).readFamily),
-	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool { return &virtual(b).HASuspend })),
+	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool {
+		return &virtual(b).HASuspend
+	})),
 	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &virtual(b).smtpAlert })),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &virtual(b).settings.virtualHost })),
 	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &virtual(b).SNMPName })),
 	parse.Row("omega", "", looseBool(func(b *Builder) *bool { return &virtual(b).Omega })),
-	parse.Row("weight", "for real servers that don't set their own", parse.Int(0, math.MaxInt32, func(b *Builder) *int { return &virtual(b).weight })),
+	parse.Row("weight", "for real servers that don't set their own", parse.Int(0, math.MaxInt32, func(b *Builder) *int {
+		return &virtual(b).weight
+	})),
 	parse.Row("quorum", "also in percent of the configured weights, as 60%", (*Builder).readQuorum),
 	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
 		virtual(b).settings.alpha = new(bool)
@@ -166,19 +186,26 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 			virtual(b).slowStart = d
 		}
 	}),
-}, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, serverSettingRows(func(b *Builder) *settings { return &virtual(b).settings }))
+}, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, serverSettingRows(func(b *Builder) *settings {
+	return &virtual(b).settings
+}))
 
 // readVirtual reads a virtual_server block.
 func (b *Builder) readVirtual(s *syntax.Statement) {
 	v := &virtualBuild{weight: 1}
-	v.At, v.Quorum, v.raw.head = s.At, 1, s.Text
+	v.At = s.At
+	v.Quorum = 1
+	v.raw.head = s.Text
+
 	values := s.Values()
 	switch {
 	case len(values) == 0:
 		b.Errorf(s, "expected an address and a port, fwmark N, or group NAME")
 		return
+
 	case values[0] == "group" && len(values) > 1:
 		v.Group = values[1]
+
 	case values[0] == "fwmark" && len(values) > 1:
 		mark, err := strconv.ParseUint(values[1], 0, 32)
 		if err != nil || mark == 0 {
@@ -186,20 +213,26 @@ func (b *Builder) readVirtual(s *syntax.Statement) {
 			return
 		}
 		v.key.Mark = uint32(mark)
+
 	default:
 		addr, ok := b.endpoint(s, 1)
 		if !ok {
 			return
 		}
-		v.key.Addr, v.key.Family = addr, lvs.FamilyOf(addr.Addr())
+
+		v.key.Addr = addr
+		v.key.Family = lvs.FamilyOf(addr.Addr())
+
 		if len(values) > 2 {
 			b.Warn(s.At, s.Keyword(), "%s: expected nothing after the port", joined(values[2:]))
 		}
 	}
+
 	if !s.HasBlock {
 		b.Errorf(s, "expected a block { ... }")
 		return
 	}
+
 	b.virtual = v
 	parse.BlockOrEmpty(b, "virtual_server", virtualKeywords, s)
 	b.findLostAllow(s.Block, false)

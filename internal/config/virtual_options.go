@@ -21,10 +21,12 @@ func (b *Builder) readScheduler(s *syntax.Statement) {
 		b.Errorf(s, "conhash is DPVS's: write mh, which is a consistent hash too")
 		return
 	}
+
 	if name != "" && !slices.Contains(schedulers, name) {
 		b.ErrorNear(s, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), name, schedulers)
 		return
 	}
+
 	if name != "" {
 		virtual(b).Template.Scheduler = name
 	}
@@ -57,6 +59,7 @@ func (b *Builder) readPersistence(s *syntax.Statement) {
 		}
 		timeout = time.Duration(n) * time.Second
 	}
+
 	t.Flags |= lvs.Persistent
 	t.Timeout = timeout
 }
@@ -67,6 +70,7 @@ func (b *Builder) readGranularity(s *syntax.Statement) {
 	if text == "" {
 		return
 	}
+
 	v := virtual(b)
 	t := &v.Template
 	if a, err := netip.ParseAddr(text); err == nil && a.Is4() && v.key.Family != lvs.IPv6 {
@@ -77,6 +81,7 @@ func (b *Builder) readGranularity(s *syntax.Statement) {
 		b.Errorf(s, "%q: expected an IPv4 mask, or a prefix length for IPv6", text)
 		return
 	}
+
 	t.Flags |= lvs.Persistent
 	if t.Timeout == 0 {
 		t.Timeout = defaultPersistence
@@ -131,6 +136,7 @@ func (b *Builder) weightOrPercent(s *syntax.Statement, least int, number, percen
 		}
 		return
 	}
+
 	if n, ok := b.Number(s, least, math.MaxInt32); ok {
 		*number = n
 	}
@@ -162,6 +168,7 @@ func looseBool(at func(*Builder) *bool) readFunc {
 				value = false
 			}
 		}
+
 		*at(b) = value
 	}
 }

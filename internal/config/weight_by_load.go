@@ -17,8 +17,8 @@ var weightByLoadRows = keyword.Table[Builder]{
 	}),
 }
 
-// proportional lists the schedulers that share connections in proportion to the weights. The others ignore weights, read
-// them as a rank or a limit, or move clients when a weight changes.
+// proportional lists the schedulers that share connections in proportion to the weights. The others
+// ignore weights, read them as a rank or a limit, or move clients when a weight changes.
 var proportional = []string{"wrr", "wlc", "sed", "nq", "twos"}
 
 // resolveWeightByLoad switches weight_by_load off, with a warning, where it can't work.
@@ -27,11 +27,13 @@ func (b *Builder) resolveWeightByLoad(v *virtualBuild) {
 	case !v.WeightByLoad:
 		return
 	case !slices.Contains(proportional, v.Template.Scheduler):
-		b.Warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored", v.Template.Scheduler, strings.Join(proportional, " "))
+		b.Warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored",
+			v.Template.Scheduler, strings.Join(proportional, " "))
 	case !b.HasLoadReports:
 		b.Warn(v.weightByLoadAt, "weight_by_load", "it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
 	default:
 		return
 	}
+
 	v.WeightByLoad = false
 }

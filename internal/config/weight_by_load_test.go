@@ -26,6 +26,7 @@ func TestWeightByLoad(t *testing.T) {
 				got += "; " + reason
 			}
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}

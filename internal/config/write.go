@@ -39,6 +39,7 @@ func (c *Config) Model() (Block, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var b Block
 	err = json.Unmarshal(text, &b)
 	return b, err
@@ -49,16 +50,20 @@ func (c *Config) sections() *section {
 	p := &Writer{at: &section{kind: "configuration", name: c.File}, redacted: c.Redacted}
 	p.global(&c.Global)
 	p.drover(&c.Drover)
+
 	for _, part := range c.parts {
 		part.Write(p, c)
 	}
+
 	p.static(&c.VRRP)
 	for i := range c.VirtualServers {
 		p.virtual(&c.VirtualServers[i])
 	}
+
 	for i := range c.BFD {
 		p.bfd(&c.BFD[i])
 	}
+
 	p.vrrp(&c.VRRP)
 	return p.at
 }
@@ -86,6 +91,7 @@ func (p *Writer) Value(name string, value any) {
 			value = scriptText(script, p.redacted)
 		}
 	}
+
 	if value != reflect.Zero(reflect.TypeOf(value)).Interface() {
 		p.Always(name, value)
 	}
@@ -117,6 +123,7 @@ func scriptText(s *syntax.Script, redacted bool) string {
 	if s.Group != "" {
 		text += ":" + s.Group
 	}
+
 	return text
 }
 
@@ -125,12 +132,15 @@ func (p *Writer) global(g *Global) {
 	p.Value("mail to", strings.Join(g.NotificationEmail, " "))
 	p.Value("mail from", g.EmailFrom)
 	p.Value("mail server", g.SMTPHost)
+
 	if g.SMTPHost != "" {
 		p.Value("mail timeout", g.SMTPTimeout)
 	}
+
 	p.Value("script user", g.ScriptUser)
 	p.Value("script group", g.ScriptGroup)
 	p.Value("script security", g.ScriptSecurity)
+
 	for _, f := range []struct {
 		name string
 		fifo *FIFO
@@ -140,6 +150,7 @@ func (p *Writer) global(g *Global) {
 			p.Value(f.name+" script", f.fifo.Script)
 		}
 	}
+
 	p.Value("notify at start", g.NotifyAtStart)
 	p.Value("states at a reload", g.RestateOnReload)
 	p.ownProcess(&g.Process)
@@ -155,6 +166,7 @@ func (p *Writer) drover(d *Drover) {
 	if d.MassFailureGuard > 0 {
 		p.Value("mass failure guard", fmt.Sprintf("%d %%", d.MassFailureGuard))
 	}
+
 	p.Value("metrics", d.MetricsAddress)
 	if d.MetricsCompatible {
 		p.Value("metrics compatible", "yes")
@@ -162,11 +174,14 @@ func (p *Writer) drover(d *Drover) {
 	if d.NoProbes {
 		p.Value("probes", "no")
 	}
+
 	p.Value("data path", d.DataPath)
 	p.Value("interfaces", strings.Join(d.Interfaces, " "))
+
 	for _, a := range d.Access {
 		p.Each("api role", a.String())
 	}
+
 	for _, w := range d.Webhooks {
 		p.Each("web hook", w.Kind+" "+w.URL)
 	}
@@ -179,7 +194,9 @@ func (p *Writer) virtual(v *VirtualServer) {
 				p.Each("service", k.String())
 			}
 		}
+
 		p.Value("scheduler", v.Template.Scheduler+schedulerFlags(v.Template.Flags))
+
 		if v.Template.Flags&lvs.Persistent != 0 {
 			p.Always("persistence", v.Template.Timeout)
 			if v.Template.Netmask.IsValid() {
@@ -187,17 +204,21 @@ func (p *Writer) virtual(v *VirtualServer) {
 			}
 			p.Value("granularity", v.Template.PrefixLen)
 		}
+
 		p.Value("local addresses", v.Template.Local.String())
 		p.Value("SYN proxy", v.Template.Flags&lvs.SynProxy != 0)
 		p.Value("PROXY protocol", v.Template.Flags&lvs.ProxyProtocol != 0)
 		p.Value("quick probe", v.Template.Flags&lvs.QuickProbe != 0)
+
 		if v.Restricted {
 			p.Always("allow", cmp.Or(strings.Trim(fmt.Sprint(v.Allow), "[]"), "nobody"))
 		}
+
 		p.Always("quorum", amount(v.Quorum, v.QuorumPercent))
 		if v.Hysteresis+v.HysteresisPercent > 0 {
 			p.Always("hysteresis", amount(v.Hysteresis, v.HysteresisPercent))
 		}
+
 		p.Value("alpha", v.Alpha)
 		p.Value("omega", v.Omega)
 		p.Value("quorum up", v.QuorumUp)
@@ -207,9 +228,11 @@ func (p *Writer) virtual(v *VirtualServer) {
 		p.Value("announced", v.Announced)
 		p.Value("weight by load", v.WeightByLoad)
 		p.clientCheck(v.ClientCheck)
+
 		if v.Sorry != nil {
 			p.server("sorry server", v.Sorry)
 		}
+
 		for i := range v.RealServers {
 			p.server("real server", &v.RealServers[i])
 		}
@@ -233,6 +256,7 @@ func schedulerFlags(flags lvs.ServiceFlags) string {
 			text += " " + f.name
 		}
 	}
+
 	return text
 }
 
@@ -248,6 +272,7 @@ func (p *Writer) server(kind string, r *RealServer) {
 		p.Value("notify up", r.NotifyUp)
 		p.Value("notify down", r.NotifyDown)
 		p.Value("mail", r.SMTPAlert && kind == "real server")
+
 		for i := range r.Checks {
 			p.Check(&r.Checks[i])
 		}
@@ -262,13 +287,16 @@ func (p *Writer) Check(c *checker.Check) {
 			p.Value("alpha", c.StartDown)
 			return
 		}
+
 		if c.Misc == nil && c.File == nil {
 			p.Value("connect to", c.Addr.String())
 			p.Always("connect timeout", c.Timing.Timeout)
 		}
+
 		if c.Bind.IsValid() {
 			p.Value("bind to", c.Bind.String())
 		}
+
 		p.Value("bind interface", c.Interface)
 		p.Value("mark", int(c.Mark))
 		p.Always("delay loop", c.Delay)
@@ -287,26 +315,34 @@ func (p *Writer) kind(c *checker.Check) {
 		p.Value("virtual host", c.HTTP.VirtualHost)
 		p.Value("fast recovery", c.HTTP.FastRecovery)
 		p.Value("SNI", c.HTTP.SNI)
+
 		for i := range c.HTTP.URLs {
 			p.url(&c.HTTP.URLs[i])
 		}
+
 	case c.Misc != nil:
 		p.Value("program", &syntax.Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
 		p.Always("timeout", c.Misc.Timeout)
 		p.Value("dynamic", c.Misc.Dynamic)
+
 	case c.DNS != nil:
 		p.Value("question", c.DNS.Type+" "+c.DNS.Name)
+
 	case c.SMTP != nil:
 		p.Value("HELO", c.SMTP.HELO)
+
 	case c.UDP != nil:
 		p.Value("payload", fmt.Sprintf("%x", c.UDP.Payload))
 		p.Value("reply required", c.UDP.Require)
+
 	case c.File != nil:
 		p.Value("file", c.File.Path)
 		p.Always("weight", c.File.Weight)
+
 	case c.Dialog != nil:
 		p.Value("login", c.Dialog.User)
 		p.Value("password file", c.Dialog.PasswordFile)
+
 		if role := c.Role(); role != nil && role.Writer {
 			p.Value("role", "writer")
 			if role.MaxWait != nil {
@@ -316,6 +352,7 @@ func (p *Writer) kind(c *checker.Check) {
 			p.Value("role", "reader")
 			p.Value("max lag", role.MaxLag)
 		}
+
 		p.Value("database", c.Dialog.Database)
 		p.Value("request", choose(p.redacted, redact.Request(c.Dialog.Request), c.Dialog.Request))
 		p.Value("receive", c.Dialog.Receive)
@@ -327,8 +364,10 @@ func (p *Writer) url(u *checker.URL) {
 	if p.redacted {
 		path = redact.URL(path)
 	}
+
 	p.Block("url", path, func() {
 		p.Value("virtual host", u.VirtualHost)
+
 		var ranges []string
 		for _, r := range u.Status {
 			if r.From == r.To {
@@ -337,8 +376,10 @@ func (p *Writer) url(u *checker.URL) {
 				ranges = append(ranges, fmt.Sprintf("%d-%d", r.From, r.To))
 			}
 		}
+
 		p.Value("status", strings.Join(ranges, " "))
 		p.Value("digest", u.Digest)
+
 		if u.Regex != nil {
 			p.Value("regex", u.Regex.Pattern)
 			p.Value("must not match", u.Regex.Not)

@@ -15,6 +15,7 @@ func (p *Writer) static(v *vrrpconf.VRRP) {
 	for _, r := range v.StaticRoutes {
 		p.Each("static route", joined(r.Words))
 	}
+
 	for _, r := range v.StaticRules {
 		p.Each("static rule", joined(r.Words))
 	}
@@ -25,6 +26,7 @@ func (p *Writer) vrrp(v *vrrpconf.VRRP) {
 	for i := range v.Scripts {
 		p.vrrpScript(&v.Scripts[i])
 	}
+
 	for _, f := range v.Files {
 		p.Block("track file", f.Name, func() {
 			p.Value("file", f.Path)
@@ -32,9 +34,11 @@ func (p *Writer) vrrp(v *vrrpconf.VRRP) {
 			p.Value("reverse", f.Reverse)
 		})
 	}
+
 	for i := range v.Processes {
 		p.process(&v.Processes[i])
 	}
+
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		p.Block("sync group", g.Name, func() {
@@ -44,6 +48,7 @@ func (p *Writer) vrrp(v *vrrpconf.VRRP) {
 			p.Value("mails", g.SMTPAlert)
 		})
 	}
+
 	for i := range v.Instances {
 		p.instance(&v.Instances[i])
 	}
@@ -70,9 +75,11 @@ func (p *Writer) process(t *vrrpconf.TrackProcess) {
 		p.Always("weight", t.Weight)
 		p.Value("reverse", t.Reverse)
 		p.Always("quorum", t.Quorum)
+
 		if t.QuorumMax >= 0 {
 			p.Always("quorum max", t.QuorumMax)
 		}
+
 		p.Value("fork delay", t.ForkDelay)
 		p.Value("terminate delay", t.TerminateDelay)
 	})
@@ -87,21 +94,26 @@ func (p *Writer) instance(i *vrrpconf.Instance) {
 		p.Value("state", choose(i.Master, "MASTER", "BACKUP"))
 		p.Value("advert interval", i.Advert)
 		p.Value("down after adverts", i.DownTimerAdverts)
+
 		if i.Auth != nil {
 			p.Value("authentication", choose(i.Auth.AH, "AH", "PASS"))
 		}
 		if i.Source.IsValid() {
 			p.Value("source", i.Source.String())
 		}
+
 		for _, peer := range i.Peers {
 			p.Each("peer", fmt.Sprintf("%s ttl %d-%d", peer.Addr, peer.MinTTL, peer.MaxTTL))
 		}
+
 		if len(i.Peers) == 0 {
 			p.Value("adverts to", i.Multicast.String())
 		}
+
 		if v := i.VMAC; v != nil {
 			p.Value(choose(v.IPVLAN, "IPVLAN", "VMAC"), strings.TrimSpace(cmp.Or(v.Name, "named by VRRP")+" "+v.MAC))
 		}
+
 		p.Value("strict", i.Strict)
 		p.Value("no accept", i.NoAccept)
 		p.Value("no preempt", i.NoPreempt)
@@ -109,12 +121,15 @@ func (p *Writer) instance(i *vrrpconf.Instance) {
 		p.garp(&i.GARP)
 		p.addresses("address", i.VIPs)
 		p.addresses("excluded address", i.Excluded)
+
 		for _, r := range i.Routes {
 			p.Each("route", joined(r.Words))
 		}
+
 		for _, r := range i.Rules {
 			p.Each("rule", joined(r.Words))
 		}
+
 		p.track(&i.Track)
 		p.notify(&i.Notify)
 		p.Value("mails", i.SMTPAlert)
@@ -140,6 +155,7 @@ func (p *Writer) addresses(name string, list []vrrpconf.VIP) {
 		if v.Label != "" {
 			text += " label " + v.Label
 		}
+
 		p.Each(name, text)
 	}
 }

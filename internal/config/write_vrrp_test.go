@@ -8,6 +8,7 @@ import (
 // TestShown: lines that "config show" prints for a file, and the findings that the file has.
 func TestShown(t *testing.T) {
 	t.Parallel()
+
 	const unicast = "vrrp_instance V {\nvirtual_router_id 1\nunicast_peer {\n192.0.2.2\n}\nvirtual_ipaddress {\n192.0.2.100\n}\n"
 	for _, c := range []struct{ name, text, shown, finding string }{
 		{"static address", "static_ipaddress {\n192.0.2.7/24 dev eth0\n}", "static address 192.0.2.7/24 dev eth0", ""},
@@ -24,14 +25,17 @@ func TestShown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var out strings.Builder
 		if err := conf.WriteText(&out); err != nil || !strings.Contains(joined(strings.Fields(out.String())), c.shown) {
 			t.Errorf("%s: %q is not shown (%v):\n%s", c.name, c.shown, err, &out)
 		}
+
 		said := ""
 		for _, f := range findings {
 			said += f.Reason + "\n"
 		}
+
 		if (said == "") != (c.finding == "") || !strings.Contains(said, c.finding) {
 			t.Errorf("%s: findings %q, want %q", c.name, said, c.finding)
 		}

@@ -28,6 +28,7 @@ func (e *Editor) Check(text string, role control.Role) (*Candidate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return e.check(h, old, text, role)
 }
 
@@ -39,16 +40,20 @@ func (e *Editor) check(h *history, old, sent string, role control.Role) (*Candid
 	if err != nil {
 		return nil, err
 	}
+
 	c := e.judge(old, &d, role)
 	if c.Refusal == nil {
 		return c, nil
 	}
+
 	// A missing brace moves every later line into another block, so all other findings would mislead.
 	id := syntax.HostID(e.Loader.ID)
-	if f := syntax.Unbalanced(e.Loader.File, sent, id); f != nil && syntax.Unbalanced(e.Loader.File, old, id) == nil {
+	f := syntax.Unbalanced(e.Loader.File, sent, id)
+	if f != nil && syntax.Unbalanced(e.Loader.File, old, id) == nil {
 		c.Findings = []syntax.Finding{*f}
 		c.refuse(errors.New(f.String()))
 	}
+
 	return c, nil
 }
 
@@ -60,24 +65,31 @@ func (e *Editor) judge(old string, d *draft, role control.Role) *Candidate {
 			return c.refuse(err)
 		}
 	}
+
 	r := &reading{text: d.text}
 	if err := r.read(e.Loader.File, e.Loader.ID); err != nil {
 		return c.refuse(err)
 	}
+
 	c.secret = r.variables()
 	if line := d.exposed(c.secret); line > 0 {
 		c.Findings = []syntax.Finding{{
-			At: syntax.Position{File: e.Loader.File, Line: line}, Severity: syntax.Error,
-			Reason: "the secret would be readable here: put its placeholder back where it was, or remove it",
+			At:       syntax.Position{File: e.Loader.File, Line: line},
+			Severity: syntax.Error,
+			Reason:   "the secret would be readable here: put its placeholder back where it was, or remove it",
 		}}
 		return c.refuse(errors.New(c.Findings[0].String()))
 	}
+
 	var err error
 	c.Config, c.Findings, err = e.Loader.try(d.text)
 	r.included[e.Loader.File] = d.text
-	if hide := c.secret.maskFindings(c.Findings, r.included); err != nil {
+
+	hide := c.secret.maskFindings(c.Findings, r.included)
+	if err != nil {
 		return c.refuse(errors.New(hide.Replace(err.Error())))
 	}
+
 	return c
 }
 
@@ -90,5 +102,6 @@ func (c *Candidate) refuse(err error) *Candidate {
 			c.Findings = append(c.Findings, e.Finding)
 		}
 	}
+
 	return c
 }

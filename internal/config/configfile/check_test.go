@@ -28,6 +28,7 @@ virtual_server 192.0.2.101 3306 {
 
 func TestEditsOfASiteWithADatabase(t *testing.T) {
 	t.Parallel()
+
 	e := newEditor(t, withDatabase)
 	server := func(check string) string { return "real_server 192.0.2.13 3306 { MYSQL_CHECK {\n" + check + "\n} }" }
 	for _, row := range []struct{ name, from, to, want string }{
@@ -48,8 +49,10 @@ func TestEditsOfASiteWithADatabase(t *testing.T) {
 
 func TestReadsAlike(t *testing.T) {
 	t.Parallel()
+
 	e := newEditor(t, goodConfig)
 	must.NoError(t, e.ReadsAlike(goodConfig, "# a note\n@lb2 nonsense\n"+goodConfig))
+
 	for _, text := range []string{changed, goodConfig + "@lb1 nonsense\n", ""} {
 		if e.ReadsAlike(goodConfig, text) == nil {
 			t.Errorf("no difference found in %q", text)

@@ -31,8 +31,8 @@ type Editor struct {
 	noTrial   bool            // the history is known to have none, so Run need not read it
 }
 
-// look opens the stored history of the configuration file, and adds the file's current text as the newest version unless it
-// already is. It returns the history and that text.
+// look opens the stored history of the configuration file, and adds the file's current text as the
+// newest version unless it already is. It returns the history and that text.
 func (e *Editor) look() (h *history, text string, err error) {
 	if h, err = openHistory(e.Folder); err != nil {
 		return nil, "", err
@@ -48,6 +48,7 @@ func (e *Editor) update(h *history) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	known := h.newest()
 	if running := e.Loader.inForce(); h.find(running) == 0 {
 		err = h.add(running, "found", control.Caller{}, e.variables(running))
@@ -58,6 +59,7 @@ func (e *Editor) update(h *history) (string, error) {
 	if err == nil && h.newest() != known {
 		err = h.save()
 	}
+
 	return text, err
 }
 
@@ -82,9 +84,11 @@ func (e *Editor) masked(h *history, version int) (string, []string, error) {
 	if err != nil {
 		return "", nil, err
 	}
+
 	hide := e.variables(text)
 	maps.Copy(hide, v.Secret)
 	text, secrets := hide.mask(text, version)
+
 	return text, secrets, nil
 }
 
@@ -99,20 +103,23 @@ type ConfigText struct {
 func (e *Editor) Text(version int) (*ConfigText, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h, _, err := e.look()
 	if err != nil {
 		return nil, err
 	}
+
 	t := &ConfigText{File: e.Loader.File, Version: cmp.Or(version, h.newest())}
 	t.Text, _, err = e.masked(h, t.Version)
 	if !utf8.ValidString(t.Text) || strings.Contains(t.Text, "\x00") { // JSON would damage it, and UTF-16 would show its secrets
 		return nil, fmt.Errorf("version %d is not in UTF-8: convert %s with iconv", t.Version, t.File)
 	}
+
 	return t, err
 }
 
-// A ConfigState says which version of the configuration is in the file, which one the director runs, and whether a change
-// awaits confirmation.
+// A ConfigState says which version of the configuration is in the file, which one the director
+// runs, and whether a change awaits confirmation.
 type ConfigState struct {
 	Version int    `json:"version"`  // in the file
 	InForce int    `json:"in_force"` // an older one, if the file was edited and not reloaded
@@ -136,13 +143,16 @@ type ConfigHistory struct {
 func (e *Editor) History() (*ConfigHistory, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h, _, err := e.look()
 	if err != nil {
 		return nil, err
 	}
+
 	all := &ConfigHistory{File: e.Loader.File, ConfigState: *e.state(h)}
 	for _, v := range h.Versions {
 		all.Versions = append(all.Versions, v.Version)
 	}
+
 	return all, nil
 }

@@ -41,28 +41,34 @@ func newEditor(t *testing.T, text string, more ...string) *Editor {
 // start does what a starting director does.
 func start(t *testing.T, file string) *Editor {
 	t.Helper()
+
 	e := &Editor{Loader: &Loader{File: file, ID: "lb1", Log: slog.New(slog.DiscardHandler)}, Folder: file + ".changes", Record: func(control.Change) {}}
 	e.Reload = func(context.Context, control.Caller) error {
 		_, err := e.Loader.Load()
 		return err
 	}
+
 	e.Recover()
 	_, err := e.Loader.Begin()
 	must.NoError(t, errors.Join(err, e.Reload(t.Context(), alice)))
+
 	return e
 }
 
 // holds checks the file, the text in force and the history.
 func holds(t *testing.T, e *Editor, text, history string) {
 	t.Helper()
+
 	file, err := e.fileText()
 	must.NoError(t, err)
 	h, err := e.History()
 	must.NoError(t, err)
+
 	var hows []string
 	for _, v := range h.Versions {
 		hows = append(hows, v.How)
 	}
+
 	if h.Trial != nil {
 		hows = append(hows, "waiting")
 	}
@@ -82,7 +88,8 @@ func refusedWith(t *testing.T, status int, err error) {
 
 func TestApply(t *testing.T) {
 	t.Parallel()
-	e, ctx := newEditor(t, goodConfig), t.Context()
+	e := newEditor(t, goodConfig)
+	ctx := t.Context()
 	target := e.Loader.File + ".real"
 	must.NoError(t, errors.Join(os.Rename(e.Loader.File, target), os.Symlink(target, e.Loader.File)))
 	refusedWith(t, 409, second(e.Apply(ctx, alice, changed, 2, 0)))
@@ -98,7 +105,8 @@ func TestApply(t *testing.T) {
 	must.NoError(t, second(e.Apply(ctx, alice, changed, 1, 0)))
 	must.NoError(t, second(e.Apply(ctx, alice, changed, 2, 0)))
 	holds(t, e, changed, "found, applied")
-	if info, err := os.Stat(target); err != nil || info.Mode() != 0o640 || info.Size() != int64(len(changed)) {
+	info, err := os.Stat(target)
+	if err != nil || info.Mode() != 0o640 || info.Size() != int64(len(changed)) {
 		t.Errorf("the file behind the link: %v, %v", info, err)
 	}
 	put(t, target, goodConfig+"# by hand\n")
@@ -107,6 +115,7 @@ func TestApply(t *testing.T) {
 
 func TestTrial(t *testing.T) {
 	t.Parallel()
+
 	old, byHand := "an_old_mistake\n"+goodConfig, goodConfig+"# by hand\n" // a reload would refuse to bring the mistake back
 	for _, row := range []struct {
 		name          string
@@ -146,6 +155,7 @@ func TestTrial(t *testing.T) {
 
 func TestRecover(t *testing.T) {
 	t.Parallel()
+
 	for _, left := range []string{changed, goodConfig} { // killed after it wrote the file, and before
 		e := newEditor(t, goodConfig)
 		must.NoError(t, second(e.Apply(t.Context(), alice, changed, 1, time.Hour)))
@@ -156,13 +166,16 @@ func TestRecover(t *testing.T) {
 
 func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
+
 	e := newEditor(t, goodConfig)
 	for version := 1; version <= keptVersions+1; version++ {
 		must.NoError(t, second(e.Apply(t.Context(), alice, fmt.Sprintln(goodConfig, "#", version), version, 0)))
 	}
+
 	if files, _ := os.ReadDir(e.Folder); len(files) != keptVersions+1 {
 		t.Errorf("%d files, want %d and the index", len(files), keptVersions)
 	}
+
 	refusedWith(t, 404, second(e.Text(2)))
 	put(t, filepath.Join(e.Folder, "history.json"), `{"format": 2}`)
 	if _, err := e.History(); err == nil || !strings.Contains(err.Error(), "newer Drover") {

@@ -17,7 +17,8 @@ func TestSecretsInOtherEncodings(t *testing.T) {
 		"UTF-16":       "\xff\xfe" + strings.ReplaceAll(line, "", "\x00")[1:],
 	} {
 		r := &reading{hide: variables{}, included: map[string]string{}}
-		if got := r.Text("included.conf", text); !strings.Contains(got, "***0.1***") || strings.Contains(got, "secret") {
+		got := r.Text("included.conf", text)
+		if !strings.Contains(got, "***0.1***") || strings.Contains(got, "secret") {
 			t.Errorf("%s: %q is not masked", name, got)
 		}
 	}
@@ -27,11 +28,13 @@ func TestPastedSecretLeavesFileEditable(t *testing.T) {
 	e := newEditor(t, "vrrp_instance V {\nauthentication {\nauth_pass\u00a0“hidden”\n}\n}\n"+goodConfig)
 	h, _, err := e.look()
 	must.NoError(t, err)
+
 	masked, _, err := e.masked(h, 1)
 	must.NoError(t, err)
 	if strings.Contains(masked, "hidden") {
 		t.Errorf("the secret is shown: %s", masked)
 	}
+
 	c, err := e.Check(strings.Replace(masked, " rr", " wlc", 1), alice.Role)
 	must.NoError(t, err)
 	if c.Refusal != nil && c.Refusal.Status == 403 {

@@ -48,6 +48,7 @@ func TestGuard(t *testing.T) {
 	e := newEditor(t, guarded, "more.conf", "$MAIL=SECRET3\n", "other.conf", "SECRET5\n")
 	shown, err := e.Text(0)
 	must.NoError(t, err)
+
 	const rr, id, program, secret = "lvs_sched rr", "router_id one", "names a program", "stored secret"
 	for _, row := range []struct{ name, from, to, want string }{
 		{"nothing", "", "", ""},
@@ -99,20 +100,25 @@ func TestGuard(t *testing.T) {
 			if !strings.Contains(shown.Text, row.from) {
 				t.Fatalf("%q is not in:\n%s", row.from, shown.Text)
 			}
+
 			text := strings.Replace(shown.Text, row.from, row.to, 1)
 			c, err := e.Check(text, control.Administrator)
 			must.NoError(t, err)
+
 			said := fmt.Sprint(c.Refusal, c.Findings)
 			if (c.Refusal == nil) != (row.want == "") || !strings.Contains(said, row.want) || strings.Contains(said, "SECRET") {
 				t.Errorf("got %s, want %q", said, row.want)
 			}
+
 			if row.want == program {
-				if c, err = e.Check(text, control.Root); err != nil || c.Refusal != nil && c.Refusal.Status == 403 {
+				c, err = e.Check(text, control.Root)
+				if err != nil || c.Refusal != nil && c.Refusal.Status == 403 {
 					t.Errorf("root is refused: %v, %v", c, err)
 				}
 			}
 		})
 	}
+
 	must.NoError(t, second(e.Apply(t.Context(), alice, shown.Text+"# more\n", 1, 0)))
 	holds(t, e, guarded+"# more\n", "found, applied")
 }
@@ -135,6 +141,7 @@ var maskRows = [][2]string{
 
 func TestMask(t *testing.T) {
 	t.Parallel()
+
 	for _, row := range maskRows {
 		masked, _ := secretVariables(row[0]).mask(row[0], 1)
 		if got := placeholder.ReplaceAllString(masked, "*"); got != row[1] {
@@ -148,10 +155,12 @@ func FuzzMask(f *testing.F) {
 	for _, row := range maskRows {
 		f.Add(row[0])
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "***") {
 			t.Skip()
 		}
+
 		v := secretVariables(text)
 		masked, secrets := v.mask(text, 1)
 		d, err := unmask(masked, func(int) []string { return secrets })

@@ -39,8 +39,8 @@ type Trial struct {
 	Until   time.Time `json:"until"`
 }
 
-// A history lists the recent versions of the configuration file. It is stored in a folder, beside one plain file for the
-// text of each version.
+// A history lists the recent versions of the configuration file. It is stored in a folder, beside
+// one plain file for the text of each version.
 type history struct {
 	Format   int      `json:"format"`
 	Versions []stored `json:"versions"` // oldest first
@@ -68,6 +68,7 @@ func openHistory(folder string) (*history, error) {
 	if err != nil {
 		return nil, fmt.Errorf("can't read %s: %w; move it away to start a new history", h.index(), err)
 	}
+
 	return h, nil
 }
 
@@ -104,8 +105,8 @@ func (h *history) find(text string) int {
 	return 0
 }
 
-// add writes text to the history's folder as the next version of the configuration file. The version is not permanent until
-// the caller writes the list of versions to disk.
+// add writes text to the history's folder as the next version of the configuration file. The
+// version is not permanent until the caller writes the list of versions to disk.
 func (h *history) add(text, how string, by control.Caller, secret variables) error {
 	v := Version{Number: h.newest() + 1, Time: time.Now(), How: how, By: by.Name, From: by.From, Reason: by.Reason}
 	if err := os.MkdirAll(h.folder, 0o700); err != nil {
@@ -123,18 +124,22 @@ func (h *history) writeIndex() error {
 	return atomicfile.Update(h.index(), append(text, '\n'))
 }
 
-// save writes the list of configuration versions to disk, and deletes all but the newest keptVersions. While a change is
-// unconfirmed it deletes none, because the rollback may need them.
+// save writes the list of configuration versions to disk, and deletes all but the newest
+// keptVersions. While a change is unconfirmed it deletes none, because the rollback may need them.
 func (h *history) save() error {
 	var dropped []stored
 	if n := len(h.Versions) - keptVersions; n > 0 && h.Trial == nil {
-		dropped, h.Versions = h.Versions[:n], h.Versions[n:]
+		dropped = h.Versions[:n]
+		h.Versions = h.Versions[n:]
 	}
+
 	if err := h.writeIndex(); err != nil {
 		return err
 	}
+
 	for _, v := range dropped {
 		_ = os.Remove(h.path(v.Number)) // a file that stays does no harm
 	}
+
 	return nil
 }

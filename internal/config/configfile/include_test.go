@@ -11,27 +11,33 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestLoaderIncludes: a reload that loses an included file is refused, as its servers would go with it. What was missing before, and
-// the last file of a folder, which was deleted on purpose, are no reason.
+// TestLoaderIncludes: a reload that loses an included file is refused, as its servers would go with
+// it. What was missing before, and the last file of a folder, which was deleted on purpose, are no
+// reason.
 func TestLoaderIncludes(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644))
 	}
+
 	move := func(from, to string) {
 		t.Helper()
 		must.NoError(t, os.Rename(filepath.Join(folder, from), filepath.Join(folder, to)))
 	}
+
 	must.NoError(t, os.Mkdir(filepath.Join(folder, "conf.d"), 0o755))
 	write("k.conf", "include local.conf\ninclude web.conf\ninclude conf.d/*.conf\n"+goodConfig)
 	write("web.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.2 "))
 	write("conf.d/a.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.3 "))
+
 	l := &Loader{File: filepath.Join(folder, "k.conf"), Log: slog.New(slog.NewTextHandler(io.Discard, nil))}
 	if _, err := l.Begin(); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		name    string
 		change  func()

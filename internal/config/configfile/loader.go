@@ -43,6 +43,7 @@ type Loader struct {
 func (l *Loader) Begin() (*config.Config, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var main mainFile
 	c, findings, err := l.read(&main)
 	if err == nil && l.Prepare != nil {
@@ -51,9 +52,14 @@ func (l *Loader) Begin() (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l.logFindings(findings)
 	l.process = c.Global.Process
-	l.first, l.accepted, l.pools, l.text = c, errorsOf(findings), len(c.VirtualServers), *main.text
+	l.first = c
+	l.accepted = errorsOf(findings)
+	l.pools = len(c.VirtualServers)
+	l.text = *main.text
+
 	return c, nil
 }
 
@@ -62,10 +68,12 @@ func (l *Loader) Begin() (*config.Config, error) {
 func (l *Loader) Load() (*config.Config, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if c := l.first; c != nil {
 		l.first = nil
 		return c, nil
 	}
+
 	var main mainFile
 	c, findings, err := l.read(&main)
 	if err == nil && (l.trusted == nil || *l.trusted != *main.text) {
@@ -74,8 +82,12 @@ func (l *Loader) Load() (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l.logFindings(findings)
-	l.accepted, l.pools, l.text = errorsOf(findings), len(c.VirtualServers), *main.text
+	l.accepted = errorsOf(findings)
+	l.pools = len(c.VirtualServers)
+	l.text = *main.text
+
 	return c, nil
 }
 
@@ -85,21 +97,26 @@ func (l *Loader) try(text string) (*config.Config, []syntax.Finding, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	return c, findings, l.judge(c, findings)
 }
 
-// trusting runs the given reload function. Meanwhile, Load accepts the configuration file despite any errors if its content
-// equals text. A rollback needs that: the earlier text may have errors that were fixed since.
+// trusting runs the given reload function. Meanwhile, Load accepts the configuration file despite
+// any errors if its content equals text. A rollback needs that: the earlier text may have errors
+// that were fixed since.
 func (l *Loader) trusting(text string, reload func() error) error {
 	trust := func(text *string) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.trusted = text
 	}
+
 	trust(&text)
 	defer trust(nil)
+
 	return reload()
 }
 
@@ -115,12 +132,15 @@ func (l *Loader) judge(c *config.Config, findings []syntax.Finding) error {
 	if err := l.refuse(findings); err != nil {
 		return err
 	}
+
 	if p := &c.Global.Process; p.Namespace != l.process.Namespace || p.Instance != l.process.Instance {
 		return fmt.Errorf("%s: a reload can't change net_namespace or instance; restart the director", l.File)
 	}
+
 	if len(c.VirtualServers) == 0 && l.pools > 0 {
 		return fmt.Errorf("%s: the new configuration has no virtual servers; to remove them all, stop the director", l.File)
 	}
+
 	return nil
 }
 
@@ -137,30 +157,38 @@ func (m *mainFile) Text(_, text string) string {
 	if m.seen {
 		return text
 	}
-	if m.seen = true; m.text == nil {
+
+	m.seen = true
+	if m.text == nil {
 		m.text = &text
 	}
+
 	return *m.text
 }
 
 func (l *Loader) read(main *mainFile) (*config.Config, []syntax.Finding, error) {
 	o := config.Options{ID: l.ID, Namespace: l.Namespace, Watch: main}
 	if main.text != nil { // a draft gets the warnings of "drover config check"
-		o.HasInterface, o.CheckProxy = config.HostInterfaces(), l.CheckProxy
+		o.HasInterface = config.HostInterfaces()
+		o.CheckProxy = l.CheckProxy
 	}
+
 	c, findings, err := parts.Load(l.File, o)
 	if err == nil {
 		Restrict(c, l.VRRPOnly, l.CheckOnly)
 	}
+
 	return c, findings, err
 }
 
 // Restrict removes from c what a director does not run with -P (vrrpOnly) or -C (checkOnly).
 func Restrict(c *config.Config, vrrpOnly, checkOnly bool) {
 	if vrrpOnly {
-		c.VirtualServers, c.Files = nil, nil
+		c.VirtualServers = nil
+		c.Files = nil
 		config.Set[*zoneconf.Zone](c, nil)
 	}
+
 	if checkOnly {
 		c.VRRP = vrrpconf.VRRP{Defaults: c.VRRP.Defaults, Files: c.VRRP.Files} // which FILE_CHECKs have too
 	}
@@ -184,15 +212,19 @@ func (l *Loader) refuse(findings []syntax.Finding) error {
 		if !refused(&f) {
 			continue
 		}
+
 		text := errorText(&f)
-		if seen[text]++; seen[text] > l.accepted[text] {
+		seen[text]++
+		if seen[text] > l.accepted[text] {
 			fresh = append(fresh, errors.New(f.String()))
 		}
 	}
+
 	const shown = 5
 	if n := len(fresh) - shown; n > 0 {
 		fresh = append(fresh[:shown], fmt.Errorf("and %d more; \"drover config check\" shows all", n))
 	}
+
 	return errors.Join(fresh...)
 }
 
@@ -207,6 +239,7 @@ func errorsOf(findings []syntax.Finding) map[string]int {
 			counts[errorText(&f)]++
 		}
 	}
+
 	return counts
 }
 

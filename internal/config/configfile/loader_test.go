@@ -24,18 +24,21 @@ const goodConfig = `virtual_server 192.0.2.1 80 {
 // TestLoader: tolerant at the start; at a reload, an error that is new is refused, and one that was there is not.
 func TestLoader(t *testing.T) {
 	t.Parallel()
+
 	file := filepath.Join(t.TempDir(), "k.conf")
 	write := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	l := &Loader{File: file, Log: slog.New(slog.NewTextHandler(io.Discard, nil))}
 	old := "nat_mask 255.255.255.0\n" + goodConfig
 	write(old)
 	if _, err := l.Begin(); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct{ name, text, want string }{
 		{"what was read at the start", "not looked at", ""},
 		{"the same error, some lines further down", "! a comment\n\n" + old, ""},

@@ -27,8 +27,10 @@ func (v variables) mask(text string, version int) (masked string, secrets []stri
 	at := 0
 	for i, s := range v.secrets(text) {
 		fmt.Fprintf(&out, "%s***%d.%d***", text[at:s.from], version, i+1)
-		secrets, at = append(secrets, text[s.from:s.to]), s.to
+		secrets = append(secrets, text[s.from:s.to])
+		at = s.to
 	}
+
 	return out.String() + text[at:], secrets
 }
 
@@ -42,38 +44,50 @@ type draft struct {
 // unmask builds a draft from a submitted text (sent), by replacing each placeholder with the secret that it stands for.
 // secretsOf returns the secrets of a stored version of the configuration file.
 func unmask(sent string, secretsOf func(version int) []string) (draft, error) {
-	d, at := draft{sent: sent}, 0
+	d := draft{sent: sent}
+	at := 0
 	known := map[int][]string{}
 	var out strings.Builder
+
 	found := placeholder.FindAllStringSubmatchIndex(sent, mostSecrets+1)
 	if len(found) > mostSecrets {
 		return d, control.Invalid("text", "the text is too large: expected at most %d placeholders for secrets", mostSecrets)
 	}
+
 	for _, m := range found {
 		version, _ := strconv.Atoi(sent[m[2]:m[3]]) // nine digits at most
 		n, _ := strconv.Atoi(sent[m[4]:m[5]])
+
 		if known[version] == nil {
 			known[version] = secretsOf(version)
 		}
 		if n < 1 || n > len(known[version]) {
-			return d, control.Invalid("text", "line %d: this director has no secret %s: write the secret itself", lineAt(sent, m[0]), sent[m[0]:m[1]])
+			return d, control.Invalid("text", "line %d: this director has no secret %s: write the secret itself",
+				lineAt(sent, m[0]), sent[m[0]:m[1]])
 		}
+
 		out.WriteString(sent[at:m[0]])
 		from := out.Len()
 		out.WriteString(known[version][n-1])
-		d.restored, at = append(d.restored, span{from, out.Len()}), m[1]
+		d.restored = append(d.restored, span{from, out.Len()})
+		at = m[1]
+
 		if out.Len() > LargestText {
 			break
 		}
 	}
-	if d.text = out.String() + sent[at:]; len(d.text) > LargestText {
+
+	d.text = out.String() + sent[at:]
+	if len(d.text) > LargestText {
 		return d, control.Invalid("text", "the text is too large: expected at most %d MiB", LargestText>>20)
 	}
+
 	return d, nil
 }
 
-// exposed finds a secret whose placeholder was moved to where masking would not hide it, so that a later reader would see
-// it. It returns the line number of the first such secret in the draft, or 0.
+// exposed finds a secret whose placeholder was moved to where masking would not hide it, so that a
+// later reader would see it. It returns the line number of the first such secret in the draft, or
+// 0.
 func (d *draft) exposed(v variables) int {
 	masked := v.secrets(d.text)
 	for _, s := range d.restored {
@@ -84,6 +98,7 @@ func (d *draft) exposed(v variables) int {
 			return lineAt(d.text, s.from)
 		}
 	}
+
 	return 0
 }
 

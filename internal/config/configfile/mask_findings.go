@@ -11,8 +11,9 @@ import (
 // quotedValue matches the value with which the reason of a finding begins.
 var quotedValue = lazy.Compile(`^"(?:\\.|[^"\\])*"`)
 
-// maskFindings hides the value in each finding about a line with a secret. It compares no values, as that would confirm a guess.
-// texts has the files by their paths. The result makes the same changes in a message.
+// maskFindings hides the value in each finding about a line with a secret. It compares no values,
+// as that would confirm a guess. texts has the files by their paths. The result makes the same
+// changes in a message.
 func (v variables) maskFindings(findings []syntax.Finding, texts map[string]string) *strings.Replacer {
 	var changes []string
 	lines := map[string][]string{}
@@ -20,10 +21,13 @@ func (v variables) maskFindings(findings []syntax.Finding, texts map[string]stri
 		if lines[f.At.File] == nil {
 			lines[f.At.File] = strings.Split("\n"+input.LineEnds(texts[f.At.File]), "\n")
 		}
-		if all := lines[f.At.File]; f.At.Line < len(all) && quotedValue.MatchString(f.Reason) && len(v.secrets(all[f.At.Line])) > 0 {
+
+		all := lines[f.At.File]
+		if f.At.Line < len(all) && quotedValue.MatchString(f.Reason) && len(v.secrets(all[f.At.Line])) > 0 {
 			findings[i].Reason = quotedValue.ReplaceAllString(f.Reason, "***")
 			changes = append(changes, f.String(), findings[i].String())
 		}
 	}
+
 	return strings.NewReplacer(changes...)
 }

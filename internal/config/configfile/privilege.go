@@ -29,17 +29,21 @@ func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 	switch n := len(parents); {
 	case slices.Contains(harmless, s.Keyword()), n == 2 && slices.Contains(nameLists, parents[1].Keyword()):
 		return false
+
 	case inSites(append(parents[:n:n], s)):
 		if n > 1 && parents[1].Keyword() == "site" {
 			return privilegedInSite(parents[n-1], s)
 		}
+
 		// A source's server gets the token, and decides where clients are sent.
 		if s.Keyword() == "sorry_page" || n > 2 && parents[2].Keyword() == "discover" || reachesInside(s) {
 			return true
 		}
+
 	case n > 0 && (parents[0].Keyword() == "drover" || parents[0].Keyword() == "SSL"):
 		return true
 	}
+
 	return rootKeyword.MatchString(s.Keyword()) || slices.ContainsFunc(s.Words, func(word string) bool {
 		return strings.HasPrefix(word, "/") || word == "encap" // "ip route ... encap bpf" loads a program
 	})
@@ -47,7 +51,9 @@ func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 
 // inSites reports whether nested statements, the outermost first, lead into a site or pool of the proxy.
 func inSites(nested []*syntax.Statement) bool {
-	return len(nested) > 1 && nested[0].Keyword() == "drover" && (nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
+	return len(nested) > 1 &&
+		nested[0].Keyword() == "drover" &&
+		(nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
 }
 
 // privilegedInSite reports whether a line of a site names a file, or peers to trust. Its other words that begin with a
@@ -58,25 +64,34 @@ func privilegedInSite(parent, s *syntax.Statement) bool {
 	case "certificate":
 		return !slices.Equal(values, []string{"auto"})
 	case "listen": // an escape can spell any word
-		return slices.Contains(values, "accept_proxy") || strings.Contains(s.Text, `\`) || len(values) > 0 && strings.HasPrefix(values[0], "unix:")
+		return slices.Contains(values, "accept_proxy") ||
+			strings.Contains(s.Text, `\`) ||
+			len(values) > 0 && strings.HasPrefix(values[0], "unix:")
 	case "try_files":
 		return slices.Contains(values, "in") || strings.Contains(s.Text, `\`)
 	case "basic_auth": // an escape can end the realm early
 		return len(values) > 1 || strings.Contains(s.Text, `\`)
 	case "status":
-		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" || len(values) > 1 && values[1] != "text" && values[1] != "template"
+		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" ||
+			len(values) > 1 && values[1] != "text" && values[1] != "template"
 	}
+
 	return s.Keyword() == "error_page" || slices.ContainsFunc([]string{s.Keyword(), parent.Keyword()}, func(word string) bool {
 		return word == "files" || strings.HasPrefix(word, "fastcgi") // a parameter can make PHP run any code
 	})
 }
 
-// reachesInside reports whether a line of a pool names a Unix socket, which may be any local program's, or runs scripts.
+// reachesInside reports whether a line of a pool names a Unix socket, which may be any local
+// program's, or runs scripts.
 func reachesInside(s *syntax.Statement) bool {
 	switch s.Keyword() {
 	case "real_server", "sorry_server", "protocol":
-		return strings.Contains(s.Text, `\`) || slices.ContainsFunc(s.Values(), func(v string) bool { return strings.HasPrefix(v, "unix:") || v == "fastcgi" })
+		return strings.Contains(s.Text, `\`) ||
+			slices.ContainsFunc(s.Values(), func(v string) bool {
+				return strings.HasPrefix(v, "unix:") || v == "fastcgi"
+			})
 	}
+
 	return false
 }
 
@@ -89,6 +104,7 @@ func isStockRole(parents []*syntax.Statement, block []syntax.Statement, s *synta
 	if s.Keyword() != "role" || len(parents) == 0 || parents[len(parents)-1].Keyword() != "MYSQL_CHECK" {
 		return false
 	}
+
 	return !slices.ContainsFunc(block, func(other syntax.Statement) bool {
 		word := other.Keyword()
 		return word == "passwd" || word == "password" || word == "tls" || word != "role" && privileged(parents, &other)
@@ -120,13 +136,16 @@ func (c *claims) collect(parents []*syntax.Statement, place, sentTo string, bloc
 	if len(block) != len(masked) || len(parents) > deepest {
 		return errOpaque
 	}
+
 	var own, target strings.Builder
 	var first *syntax.Statement
+
 	for i := range block {
 		if slices.Contains(destination, block[i].Keyword()) {
 			fmt.Fprintf(&target, "%q", block[i].Words)
 		}
 	}
+
 	sentTo = digest(sentTo + target.String()) // a url is a block in its check
 	for i := range block {
 		s := &block[i]
@@ -134,6 +153,7 @@ func (c *claims) collect(parents []*syntax.Statement, place, sentTo string, bloc
 		if !slices.Equal(s.Words, masked[i].Words) {
 			c.secrets = append(c.secrets, claim{key + sentTo, &masked[i]})
 		}
+
 		if isStockRole(parents, block, s) {
 			c.lines = append(c.lines, claim{stockRole, &masked[i]})
 		} else if privileged(parents, s) {
@@ -143,10 +163,12 @@ func (c *claims) collect(parents []*syntax.Statement, place, sentTo string, bloc
 				first = &masked[i]
 			}
 		}
+
 		if err := c.collect(append(parents, s), key, sentTo, s.Block, masked[i].Block); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case first == nil:
 	case len(parents) == 0 || slices.Contains([]string{"global_defs", "drover", "SSL"}, parents[0].Keyword()) && !inSites(parents):
@@ -156,6 +178,7 @@ func (c *claims) collect(parents []*syntax.Statement, place, sentTo string, bloc
 	default:
 		c.blocks = append(c.blocks, claim{own.String(), first})
 	}
+
 	return nil
 }
 
@@ -165,10 +188,12 @@ func added(was, is []claim) *syntax.Statement {
 	for _, c := range was {
 		known[c.key] = true
 	}
+
 	for _, c := range is {
 		if !known[c.key] {
 			return c.statement
 		}
 	}
+
 	return nil
 }

@@ -27,6 +27,7 @@ const withSites = `drover {
 func TestGuardOfSites(t *testing.T) {
 	e := newEditor(t, withSites)
 	e.Loader.CheckProxy = proxyconf.Check
+
 	const server, rule, forRoot = "real_server 198.51.100.21 80", "path /soon", "only root"
 	for _, row := range []struct{ name, from, to, want string }{
 		{"a server with a check", server, server + "\nreal_server app 80 { HTTP_GET { url { path /x } } }", ""},
@@ -59,7 +60,8 @@ func TestGuardOfSites(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			c, err := e.Check(strings.Replace(withSites, row.from, row.to, 1), control.Administrator)
 			must.NoError(t, err)
-			if said := fmt.Sprint(c.Refusal); (c.Refusal == nil) != (row.want == "") || !strings.Contains(said, row.want) {
+			said := fmt.Sprint(c.Refusal)
+			if (c.Refusal == nil) != (row.want == "") || !strings.Contains(said, row.want) {
 				t.Errorf("got %s, want %q", said, row.want)
 			}
 		})

@@ -12,7 +12,8 @@ import (
 
 func TestOtherReadersFollowTheFile(t *testing.T) {
 	t.Parallel()
-	e, ctx := newEditor(t, goodConfig), t.Context()
+	e := newEditor(t, goodConfig)
+	ctx := t.Context()
 	var running, refuses string
 	e.ReloadOthers = func(context.Context, control.Caller) error {
 		text, err := os.ReadFile(e.Loader.File)
@@ -33,7 +34,8 @@ func TestOtherReadersFollowTheFile(t *testing.T) {
 	both("the other reader refuses", goodConfig)
 
 	reload := e.Reload
-	refuses, e.Reload = "", func(context.Context, control.Caller) error { return control.Conflict("no") }
+	refuses = ""
+	e.Reload = func(context.Context, control.Caller) error { return control.Conflict("no") }
 	refusedWith(t, 409, second(e.Apply(ctx, alice, changed, 1, 0)))
 	both("the director refuses", goodConfig)
 

@@ -34,11 +34,14 @@ type reading struct {
 type include struct{ file, pattern string }
 
 func (r *reading) read(file, id string) (err error) {
-	r.includes, r.ids = map[include]bool{}, map[string]bool{}
+	r.includes = map[include]bool{}
+	r.ids = map[string]bool{}
+
 	o := syntax.Options{ID: id, Watch: r}
 	if r.hide != nil {
 		o.Getenv = func(string) string { return "***" }
 	}
+
 	r.statements, r.findings, err = syntax.Read(file, o)
 	r.findings = slices.DeleteFunc(r.findings, func(f syntax.Finding) bool { return f.Advice }) // it may be about a secret, which masking removes
 	return err
@@ -50,11 +53,14 @@ func (r *reading) Text(path, text string) string {
 		r.included = map[string]string{}
 		return r.text
 	}
+
 	text, _ = charset.Decode(text) // secrets in UTF-16 would not be found
 	r.included[path] = text
+
 	if r.hide != nil {
 		text, _ = r.hide.mask(text, 0)
 	}
+
 	return text
 }
 
@@ -66,7 +72,9 @@ func (r *reading) Line(at syntax.Position, line string) error {
 		}
 		r.ids[strings.TrimPrefix(word[1:], "^")] = true
 	}
-	r.lines, r.bytes = r.lines+1, r.bytes+len(line)
+
+	r.lines = r.lines + 1
+	r.bytes = r.bytes + len(line)
 	switch {
 	case r.trusted == nil:
 	case r.lines > mostLines || r.bytes > mostBytes:
@@ -74,6 +82,7 @@ func (r *reading) Line(at syntax.Position, line string) error {
 	case strings.Contains(line, "_RANDOM"): // the next reading could differ from the one that was judged
 		return forRoot(at, "", "change a configuration that uses ${_RANDOM}")
 	}
+
 	return nil
 }
 

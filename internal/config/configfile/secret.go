@@ -43,6 +43,7 @@ func secretVariables(texts ...string) variables {
 	found := variables{}
 	for known, depth := -1, 0; known < len(found) && depth < deepestVariable; depth++ {
 		known = len(found)
+
 		for _, text := range texts {
 			for _, s := range found.secrets(text) {
 				for _, m := range reference.FindAllStringSubmatch(text[s.from:s.to], -1) {
@@ -51,6 +52,7 @@ func secretVariables(texts ...string) variables {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -61,15 +63,20 @@ const deepestVariable = 64
 func (v variables) secrets(text string) []span {
 	var all []span
 	var maps mapScanner
-	at, continued := 0, false
+	at := 0
+	continued := false
 	for line := range strings.Lines(input.LineEnds(text)) {
 		found, continues := v.inLine(line, continued)
 		if plain := withSpaces(line); plain != line { // such a blank may separate words, or be part of a secret
 			more, goesOn := v.inLine(plain, continued)
-			found, continues = append(found, more...), continues || goesOn
+			found = append(found, more...)
+			continues = continues || goesOn
 		}
-		found, continued = append(found, maps.inLine(withSpaces(line))...), continues
+
+		found = append(found, maps.inLine(withSpaces(line))...)
+		continued = continues
 		slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
+
 		for _, s := range found {
 			if n := len(all); n > 0 && at+s.from <= all[n-1].to {
 				all[n-1].to = max(all[n-1].to, at+s.to)
@@ -77,8 +84,10 @@ func (v variables) secrets(text string) []span {
 				all = append(all, span{at + s.from, at + s.to})
 			}
 		}
+
 		at += len(line)
 	}
+
 	return all
 }
 
@@ -103,9 +112,11 @@ func withSpaces(line string) string {
 			copy(plain[i:i+utf8.RuneLen(c)], "   ")
 		}
 	}
+
 	if plain == nil {
 		return line
 	}
+
 	return string(plain)
 }
 
@@ -114,18 +125,23 @@ func afterKeywords(line string) (found []span) {
 	if !strings.Contains(line, "pass") && !strings.Contains(line, "key") && !strings.Contains(line, "webhook") {
 		return nil
 	}
+
 	end := 0
 	for _, m := range secretKeyword.FindAllStringSubmatchIndex(line, -1) {
-		keyword, from := line[m[2]:m[3]], m[1]
+		keyword := line[m[2]:m[3]]
+		from := m[1]
 		if from <= end || keyword == "key" && strings.HasPrefix(line[from:], "/") { // in SSL, key names a file
 			continue
 		}
+
 		end = from + len(values.FindString(line[from:]))
 		if keyword == "webhook" {
 			from += len(hookPlace.FindString(line[from:]))
 		}
+
 		found = append(found, span{from, end})
 	}
+
 	return found
 }
 
@@ -135,19 +151,23 @@ func (v variables) defined(line string, continued bool) (found []span, continues
 	if len(v) == 0 {
 		return nil, false
 	}
+
 	line, continues = strings.TrimSuffix(strings.TrimRight(line, " \t\r\n"), `\`), syntax.Continues(line)
 	if continued {
 		return []span{{0, len(line)}}, continues
 	}
+
 	for _, m := range list.FindAllStringSubmatchIndex(line, -1) {
 		if slices.ContainsFunc(name.FindAllString(line[m[2]:m[3]], -1), func(n string) bool { return v[n] }) {
 			found = append(found, span{m[4], m[5]})
 		}
 	}
+
 	for _, m := range definition.FindAllStringSubmatchIndex(line, -1) {
 		if v[line[m[2]:m[3]]] {
 			return append(found, span{m[1], len(line)}), continues
 		}
 	}
+
 	return found, false
 }

@@ -28,20 +28,24 @@ func inHeaders(line string) (found []span) {
 	if !strings.Contains(line, "header") && !strings.Contains(line, "cookie") {
 		return nil
 	}
+
 	for _, m := range headerLine.FindAllStringSubmatchIndex(line, -1) {
 		group := func(n int) string { return line[max(m[2*n], 0):max(m[2*n+1], 0)] }
-		name, secret := group(2)+group(3)+strings.Trim(group(5), `"'`), true
+		name := group(2) + group(3) + strings.Trim(group(5), `"'`)
+		secret := true
 		if keyword := group(1); keyword == "header" || keyword == "add_header" {
 			secret = secretInResponse.MatchString(name)
 		} else if keyword != "cookie" {
 			secret = redact.SecretHeader(name)
 		}
+
 		for _, n := range []int{4, 6} {
 			if secret && group(n) != "" && !onlyField.MatchString(group(n)) {
 				found = append(found, span{m[2*n], m[2*n+1]})
 			}
 		}
 	}
+
 	return found
 }
 
@@ -50,15 +54,19 @@ func inRequests(line string) (found []span) {
 	if !strings.Contains(line, "request") {
 		return nil
 	}
+
 	end := 0
 	for _, m := range requestKeyword.FindAllStringIndex(line, -1) {
 		if m[1] <= end {
 			continue
 		}
+
 		text := values.FindString(line[m[1]:])
-		if end = m[1] + len(text); redact.Request(text) != text {
+		end = m[1] + len(text)
+		if redact.Request(text) != text {
 			found = append(found, span{m[1], end})
 		}
 	}
+
 	return found
 }

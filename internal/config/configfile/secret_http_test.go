@@ -51,10 +51,12 @@ func TestSecretsInHeadersAndRequests(t *testing.T) {
 		if got != marked {
 			t.Errorf("got\n%s\nwant\n%s", got, marked)
 		}
+
 		e := newEditor(t, text)
 		e.Loader.CheckProxy = proxyconf.Check
 		c, err := e.Check(masked+"# edited\n", control.Administrator)
-		if must.NoError(t, err); c.Refusal != nil {
+		must.NoError(t, err)
+		if c.Refusal != nil {
 			t.Errorf("an administrator can't edit\n%s%v", masked, c.Refusal)
 		}
 	}
@@ -68,9 +70,12 @@ func TestFindingsQuoteNoSecret(t *testing.T) {
 		masked, _ := secretVariables(text).mask(text, 1)
 		e := newEditor(t, text)
 		e.Loader.CheckProxy = proxyconf.Check
+
 		c, err := e.Check(masked, control.Administrator)
 		must.NoError(t, err)
-		if said := fmt.Sprint(c.Findings, c.Refusal); len(c.Findings) < 2 || strings.Contains(said, "s3cret") || !strings.Contains(said, `"plain"`) {
+
+		said := fmt.Sprint(c.Findings, c.Refusal)
+		if len(c.Findings) < 2 || strings.Contains(said, "s3cret") || !strings.Contains(said, `"plain"`) {
 			t.Errorf("%s: got %s", line, said)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 // TestSecretAfterComment: a secret variable goes on after a line whose backslash stands before a comment.
 func TestSecretAfterComment(t *testing.T) {
 	t.Parallel()
+
 	const text = "$P= \\ # the password\nsesame\nauth_pass $P\n"
 	at := strings.Index(text, "sesame")
 	for _, s := range (variables{"P": true}).secrets(text) {
@@ -15,5 +16,6 @@ func TestSecretAfterComment(t *testing.T) {
 			return
 		}
 	}
+
 	t.Error("the second line is not masked")
 }

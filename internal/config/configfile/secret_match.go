@@ -11,7 +11,8 @@ var (
 	// whenLine matches a condition of the proxy on a template, and its patterns.
 	whenLine = lazy.Compile(keywordStart + `when(?:_regex)?["']?[ \t]+` + modifiers + `(` + headerWord + `)[ \t]+` + modifiers +
 		`(` + headerWord + `(?:[ \t]+` + headerWord + `)*)`)
-	// mapPart matches the beginning of a map with its template, a case with its pattern, another word, or the end of a block.
+	// mapPart matches the beginning of a map with its template, a case with its pattern, another
+	// word, or the end of a block.
 	mapPart = lazy.Compile(`["']?map["']?[ \t]+[^\s{}]+[ \t]+(` + headerWord + `)|["']?(?:match|regex)["']?[ \t]+(` + headerWord + `)|` +
 		`[#!]+[ \t]*|` + headerWord + `|(\})`)
 	namedField = lazy.Compile(`\{(header|cookie|query)\.([^{}]+)\}`)
@@ -20,10 +21,13 @@ var (
 // testsSecret reports whether what is compared with a template may be a secret.
 func testsSecret(template string) bool {
 	for _, m := range namedField.FindAllStringSubmatch(template, -1) {
-		if m[1] == "cookie" || m[1] == "header" && redact.SecretHeader(m[2]) || m[1] == "query" && redact.Find("?"+m[2]+"=x") != nil {
+		if m[1] == "cookie" ||
+			m[1] == "header" && redact.SecretHeader(m[2]) ||
+			m[1] == "query" && redact.Find("?"+m[2]+"=x") != nil {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -32,11 +36,13 @@ func inWhen(line string) (found []span) {
 	if !strings.Contains(line, "when") {
 		return nil
 	}
+
 	for _, m := range whenLine.FindAllStringSubmatchIndex(line, -1) {
 		if testsSecret(line[m[2]:m[3]]) {
 			found = append(found, span{m[4], m[5]})
 		}
 	}
+
 	return found
 }
 
@@ -47,6 +53,7 @@ func (s *mapScanner) inLine(line string) (found []span) {
 	if !s.inside && !strings.Contains(line, "map") {
 		return nil
 	}
+
 	comment := false // its braces close nothing, but it may have an old case
 	for _, m := range mapPart.FindAllStringSubmatchIndex(line, -1) {
 		switch {
@@ -60,5 +67,6 @@ func (s *mapScanner) inLine(line string) (found []span) {
 			comment = true
 		}
 	}
+
 	return found
 }

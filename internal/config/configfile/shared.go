@@ -29,10 +29,12 @@ type File struct {
 func (e *Editor) File() (File, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h, err := openHistory(e.Folder)
 	if err != nil {
 		return File{}, err
 	}
+
 	text, err := e.fileText()
 	return File{text, text == e.Loader.inForce(), h.Trial}, err
 }
@@ -41,14 +43,17 @@ func (e *Editor) File() (File, error) {
 func (e *Editor) Prepare(role control.Role, sent string, base int) (text, old string, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h, old, err := e.look()
 	if err != nil {
 		return "", "", err
 	}
+
 	c, err := e.admit(h, old, sent, role, base)
 	if err != nil {
 		return "", "", err
 	}
+
 	return c.text, old, nil
 }
 
@@ -81,25 +86,34 @@ func (e *Editor) ReadsAlike(old, text string) error {
 			return err
 		}
 	}
+
 	if s := firstDifference(was.statements, is.statements); s != nil {
-		return fmt.Errorf("%s:%d would be read differently: write it without ${_RANDOM} or braces in variables", s.At.File, s.At.Line)
+		return fmt.Errorf("%s:%d would be read differently: write it without ${_RANDOM} or braces in variables",
+			s.At.File, s.At.Line)
 	}
+
 	return nil
 }
 
 func firstDifference(was, is []syntax.Statement) *syntax.Statement {
 	for i := range was {
 		a := &was[i]
-		if i == len(is) || a.HasBlock != is[i].HasBlock || !slices.Equal(a.Words, is[i].Words) || !slices.Equal(a.Escaped(), is[i].Escaped()) {
+		if i == len(is) ||
+			a.HasBlock != is[i].HasBlock ||
+			!slices.Equal(a.Words, is[i].Words) ||
+			!slices.Equal(a.Escaped(), is[i].Escaped()) {
 			return a
 		}
+
 		if s := firstDifference(a.Block, is[i].Block); s != nil {
 			return s
 		}
 	}
+
 	if len(is) > len(was) {
 		return &is[len(was)]
 	}
+
 	return nil
 }
 
@@ -117,6 +131,7 @@ type Adoption struct {
 func (e *Editor) Adopt(ctx context.Context, a *Adoption) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h, old, err := e.look()
 	switch {
 	case err != nil:
@@ -126,12 +141,15 @@ func (e *Editor) Adopt(ctx context.Context, a *Adoption) error {
 	case old == a.Text && old == e.Loader.inForce() && a.Within == 0 && h.Trial == nil:
 		return nil
 	}
+
 	install := func() error {
 		_, err := e.install(ctx, h, a, e.variables(a.Text))
 		return err
 	}
+
 	if a.Back {
 		return e.Loader.trusting(a.Text, install)
 	}
+
 	return install()
 }

@@ -16,6 +16,7 @@ import (
 func (e *Editor) Recover() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if h, err := openHistory(e.Folder); err == nil && h.Trial != nil { // Run reports a broken history
 		e.recovered = e.expire(h, "the director restarted before it was confirmed", func() error { return nil })
 	}
@@ -30,35 +31,42 @@ func (e *Editor) Run(ctx context.Context) {
 			e.Record(*c)
 			reported = *c
 		}
+
 		if running := e.Loader.inForce(); running != noted {
 			noted = running
 			if _, err := e.History(); err != nil {
 				e.Loader.Log.Warn("can't add the configuration to its history", "error", err)
 			}
 		}
+
 		if sleep.ToTick(ctx, time.Second) != nil {
 			return
 		}
 	}
 }
 
-// due rolls back the unconfirmed change if its deadline has passed; the next call retries a failed rollback. It returns a
-// description of the rollback, for the caller to pass to Editor.Record, or nil. If Recover rolled a change back at
-// startup, the first call only returns that rollback.
+// due rolls back the unconfirmed change if its deadline has passed; the next call retries a failed
+// rollback. It returns a description of the rollback, for the caller to pass to Editor.Record, or
+// nil. If Recover rolled a change back at startup, the first call only returns that rollback.
 func (e *Editor) due(ctx context.Context) *control.Change {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if c := e.recovered; c != nil {
 		e.recovered = nil
 		return c
 	}
+
 	if e.noTrial {
 		return nil
 	}
+
 	h, err := openHistory(e.Folder)
-	if e.noTrial = err == nil && h.Trial == nil; err != nil || h.Trial == nil || time.Now().Before(h.Trial.Until) {
+	e.noTrial = err == nil && h.Trial == nil
+	if err != nil || h.Trial == nil || time.Now().Before(h.Trial.Until) {
 		return nil
 	}
+
 	const why = "not confirmed in time"
 	return e.expire(h, why, func() error { return e.Reload(ctx, itself(why)) })
 }
@@ -68,10 +76,16 @@ func itself(why string) control.Caller {
 }
 
 func (e *Editor) expire(h *history, why string, reload func() error) *control.Change {
-	c := &control.Change{Caller: itself(why), Operation: "rollbackConfig", What: fmt.Sprintf("rolled back version %d of the configuration", h.Trial.Version)}
+	c := &control.Change{
+		Caller:    itself(why),
+		Operation: "rollbackConfig",
+		What:      fmt.Sprintf("rolled back version %d of the configuration", h.Trial.Version),
+	}
+
 	if err := e.goBack(h, c.Caller, reload); err != nil {
 		c.Error = err.Error()
 	}
+
 	return c
 }
 
@@ -82,19 +96,23 @@ func (e *Editor) goBack(h *history, by control.Caller, reload func() error) erro
 	if err != nil {
 		return err
 	}
+
 	text, err := e.fileText()
 	if err != nil {
 		return err
 	}
+
 	if tried, _, _ := h.read(h.Trial.Version); text != tried && text != good { // root has edited the file meanwhile
 		if e.Loader.inForce() != tried {
 			h.Trial = nil
 			return errors.Join(fmt.Errorf("%s was edited and loaded since, so it stays as it is", e.Loader.File), h.save())
 		}
+
 		if _, err := e.update(h); err != nil { // the edit is not in force, and survives in the history
 			return err
 		}
 	}
+
 	if text != good || e.Loader.inForce() != good {
 		if err := atomicfile.Update(e.Loader.File, []byte(good)); err != nil {
 			return err
@@ -103,10 +121,13 @@ func (e *Editor) goBack(h *history, by control.Caller, reload func() error) erro
 			return err
 		}
 	}
+
 	e.restoreOthers(by)
 	h.Trial = nil
+
 	if err := h.add(good, "rolled back", by, version.Secret); err != nil {
 		return err
 	}
+
 	return h.save()
 }

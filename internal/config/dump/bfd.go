@@ -16,6 +16,7 @@ func Neighbours(w io.Writer, c *config.Config, sessions map[string]Session) erro
 	if len(c.BFD) > 0 {
 		d.line("------< BFD Topology >------")
 	}
+
 	for i := range c.BFD {
 		d.neighbour(&c.BFD[i])
 		if s, ok := sessions[c.BFD[i].Name]; ok {
@@ -23,6 +24,7 @@ func Neighbours(w io.Writer, c *config.Config, sessions map[string]Session) erro
 			d.line("   remote state = %s", s.Remote)
 		}
 	}
+
 	_, err := io.WriteString(w, d.String())
 	return err
 }
@@ -31,9 +33,11 @@ func (d *dumper) neighbour(x *config.BFD) {
 	yes := func(b bool) string { return choose(b, "Yes", "No") }
 	d.line(" BFD Instance = %s", x.Name)
 	d.line("   Neighbor IP = %s", x.Neighbour)
+
 	if x.Source.IsValid() {
 		d.line("   Source IP = %s", x.Source)
 	}
+
 	d.line("   Required min RX interval = %s", micro(x.MinRx))
 	d.line("   Desired min TX interval = %s", micro(x.MinTx))
 	d.line("   Desired idle TX interval = %s", micro(x.IdleTx))

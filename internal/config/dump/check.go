@@ -23,6 +23,7 @@ func (d *dumper) checks(c *config.Config, states []config.Running) {
 					if m := r.Checks[k].Misc; m != nil && m.Refused != "" {
 						continue // keepalived only counts it as failed
 					}
+
 					if (r.Checks[k].File != nil) == files {
 						d.line("%s %s -> %s", title, virtualName(v), r.Name)
 						title = ""
@@ -41,16 +42,19 @@ func (d *dumper) check(k *checker.Check, state *checker.State, c *config.Config,
 	d.line("   Up = %s", yes(state.Up))
 	d.line("   Has run = %s", yes(state.HasRun))
 	d.line("   Current weight = %d", state.Weight)
+
 	if k.File == nil {
 		d.line("   Alpha = %s", yes(k.StartDown))
 	}
 	if k.File == nil && k.BFD == nil {
 		d.times(k, state)
 	}
+
 	d.line("   Log all failures = %s", yes(block.LogAll))
 	if k.File == nil && k.BFD == nil && k.Misc == nil {
 		d.endpoint(k)
 	}
+
 	switch {
 	case k.HTTP != nil:
 		d.http(k, block.VirtualHost)
@@ -66,6 +70,7 @@ func (d *dumper) times(k *checker.Check, state *checker.State) {
 	d.line("   Delay loop = %s", micro(k.Delay))
 	d.line("   Warmup = %s", micro(k.Warmup))
 	d.line("   Retries = %d", k.Retry)
+
 	if k.Retry > 0 {
 		failures := state.Failures
 		if !state.HasRun {
@@ -74,6 +79,7 @@ func (d *dumper) times(k *checker.Check, state *checker.State) {
 		d.line("   Delay before retry = %s", micro(k.RetryDelay))
 		d.line("   Retries iterations = %d", failures)
 	}
+
 	_, again := config.DefaultRetry(k.Kind, 0)
 	d.line("   Default delay before retry = %s", micro(again))
 }
@@ -81,6 +87,7 @@ func (d *dumper) times(k *checker.Check, state *checker.State) {
 func (d *dumper) endpoint(c *checker.Check) {
 	d.line("   Connection")
 	d.line("     Dest = %s", pair(c.Addr))
+
 	if c.Bind.IsValid() {
 		d.line("     Bind to = %s", pair(c.Bind))
 	}
@@ -90,6 +97,7 @@ func (d *dumper) endpoint(c *checker.Check) {
 	if c.Mark != 0 {
 		d.line("     Mark = %d", c.Mark)
 	}
+
 	d.line("     Timeout = %s", seconds(c.Timeout))
 }
 
@@ -124,13 +132,17 @@ func (d *dumper) udp(u *checker.UDP) {
 	} else {
 		d.line("   Payload specified = no")
 	}
+
 	d.line("   Require reply = %s", choose(u.Require, "yes", "no"))
+
 	if u.Require {
 		d.line("     Min reply length = %d", u.MinReply)
 		d.line("     Max reply length = %d", u.MaxReply)
 		d.line("     Reply data len = %d", len(u.Reply))
+
 		if len(u.Reply) > 0 {
-			d.line("     Reply data mask = %s", choose(slices.ContainsFunc(u.ReplyMask, func(b byte) bool { return b != 0xff }), "yes", "no"))
+			d.line("     Reply data mask = %s",
+				choose(slices.ContainsFunc(u.ReplyMask, func(b byte) bool { return b != 0xff }), "yes", "no"))
 		}
 	}
 }
@@ -138,11 +150,14 @@ func (d *dumper) udp(u *checker.UDP) {
 func (d *dumper) http(c *checker.Check, host string) {
 	h := c.HTTP
 	d.line("   Keepalive method = %s, http protocol %s", c.Kind, h.Version)
+
 	if host != "" {
 		d.line("   Virtualhost = %s", host)
 	}
+
 	d.line("   Enable SNI %s", choose(h.SNI, "set", "unset"))
 	d.line("   Fast recovery %s", choose(h.FastRecovery, "set", "unset"))
+
 	for i := range h.URLs {
 		d.url(&h.URLs[i])
 	}
@@ -153,22 +168,28 @@ func (d *dumper) url(u *checker.URL) {
 	if u.Digest != "" {
 		d.line("     digest = %s", u.Digest)
 	}
+
 	d.line("     HTTP Status Code(s)")
+
 	status := u.Status
 	if len(status) == 0 {
 		status = []checker.StatusRange{{From: 200, To: 299}}
 	}
+
 	for _, s := range status {
 		d.line("       %s", choose(s.From == s.To, fmt.Sprint(s.From), fmt.Sprintf("%d-%d", s.From, s.To)))
 	}
+
 	if u.VirtualHost != "" {
 		d.line("     Virtual host = %s", u.VirtualHost)
 	}
+
 	if r := u.Regex; r != nil {
 		d.line("     Regex = \"%s\"", r.Pattern)
 		if r.Not {
 			d.line("     Regex no match")
 		}
+
 		if r.MaxOffset > 0 {
 			d.line("     Regex min offset = %d, max_offset = %d", r.MinOffset, r.MaxOffset)
 		} else if r.MinOffset > 0 {

@@ -31,14 +31,17 @@ func Pools(w io.Writer, c *config.Config, running map[string]config.Running) err
 		states := make([]config.Running, len(c.VirtualServers))
 		for i := range states {
 			var ok bool
-			if states[i], ok = running[c.VirtualServers[i].Name]; !ok {
+			states[i], ok = running[c.VirtualServers[i].Name]
+			if !ok {
 				states[i] = initialState(c, &c.VirtualServers[i])
 			}
 		}
+
 		d.topology(c, states)
 		d.checks(c, states)
 		d.tracked(c)
 	}
+
 	_, err := io.WriteString(w, d.String())
 	return err
 }
@@ -50,7 +53,12 @@ func initialState(c *config.Config, v *config.VirtualServer) config.Running {
 	for i := range r.Servers {
 		rs := &v.RealServers[i]
 		s := &r.Servers[i]
-		*s = config.RunningServer{Alive: true, Weight: rs.Destination.Weight, Checks: make([]checker.State, len(rs.Checks))}
+		*s = config.RunningServer{
+			Alive:  true,
+			Weight: rs.Destination.Weight,
+			Checks: make([]checker.State, len(rs.Checks)),
+		}
+
 		for j := range s.Checks {
 			s.Checks[j].Up = !rs.Checks[j].StartDown
 			if f := rs.Checks[j].File; f != nil {
@@ -59,14 +67,17 @@ func initialState(c *config.Config, v *config.VirtualServer) config.Running {
 			}
 			s.Alive = s.Alive && s.Checks[j].Up
 		}
+
 		if s.Alive {
 			sum += int(s.Weight)
 		}
 	}
+
 	r.Quorum = sum >= v.Quorum+v.Hysteresis
 	for i := range r.Servers {
 		r.Servers[i].Set = r.Servers[i].Alive && (r.Quorum || v.Sorry == nil) || v.RealServers[i].Inhibit
 	}
+
 	return r
 }
 
@@ -78,6 +89,7 @@ func initialFileState(c *config.Config, f *checker.File) checker.State {
 			number = file.Number
 		}
 	}
+
 	return checker.State{HasRun: true, Up: f.Weight != 0 || number == 0, Weight: number * f.Weight}
 }
 

@@ -13,25 +13,34 @@ import (
 func (d *dumper) global(c *config.Config) {
 	g := &c.Global
 	d.line("------< Global definitions >------")
+
 	if name := g.Process.Instance; name != "" {
 		d.line(" Instance name = %s", name)
 	}
+
 	d.line(" Router ID = %s", g.RouterID)
 	d.mail(g)
 	d.line(" Checkers log all failures = %v", g.LogAllFailures)
+
 	if g.Process.DumpsByNames {
 		d.line(" Use instance name in data dumps")
 	}
+
 	if t := g.Process.Startup; t.Script != nil {
-		d.line(" Startup script = %s, uid:gid %s, timeout %.0f", t.Script.Quoted(), ids(t.Script.User, t.Script.Group, g), t.Timeout().Seconds())
+		d.line(" Startup script = %s, uid:gid %s, timeout %.0f",
+			t.Script.Quoted(), ids(t.Script.User, t.Script.Group, g), t.Timeout().Seconds())
 	}
+
 	if t := g.Process.Shutdown; t.Script != nil {
-		d.line(" Shutdown script = %s, uid:gid %s timeout %.0f", t.Script.Quoted(), ids(t.Script.User, t.Script.Group, g), t.Timeout().Seconds())
+		d.line(" Shutdown script = %s, uid:gid %s timeout %.0f",
+			t.Script.Quoted(), ids(t.Script.User, t.Script.Group, g), t.Timeout().Seconds())
 	}
+
 	d.line(" Dynamic interfaces = %v", c.VRRP.Defaults.DynamicInterfaces)
 	if g.NoEmailFaults {
 		d.line(" Send emails for fault transitions = off")
 	}
+
 	for _, t := range []struct {
 		name string
 		time.Duration
@@ -40,15 +49,18 @@ func (d *dumper) global(c *config.Config) {
 			d.line(" LVS %s timeout = %.0f", t.name, t.Seconds())
 		}
 	}
+
 	d.syncDaemon(g.Sync)
 	d.line(" LVS flush = %v", g.Flush)
-	d.line(" LVS flush on stop = %s", map[config.FlushOnStop]string{config.FlushNothing: "disabled", config.FlushServers: "full", config.FlushServices: "VS"}[g.FlushOnStop])
+	d.line(" LVS flush on stop = %s",
+		map[config.FlushOnStop]string{config.FlushNothing: "disabled", config.FlushServers: "full", config.FlushServices: "VS"}[g.FlushOnStop])
 	d.fifo("Global", g.NotifyFIFO, g)
 	d.fifo("VRRP", g.VRRPNotifyFIFO, g)
 	d.fifo("LVS", g.LVSNotifyFIFO, g)
 	d.vrrpDefaults(&c.VRRP.Defaults)
 	d.line(" Script security %s", choose(g.ScriptSecurity, "enabled", "disabled"))
 	d.line(" Default script uid:gid %s", ids("", "", g))
+
 	if g.StartupDelay > 0 {
 		d.line(" vrrp_startup_delay = %g", g.StartupDelay.Seconds())
 	}
@@ -62,12 +74,14 @@ func (d *dumper) mail(g *config.Global) {
 		d.line(" Smtp server = %s", host)
 		d.line(" Smtp server port = %s", port)
 	}
+
 	if g.SMTPHelo != "" {
 		d.line(" Smtp HELO name = %s", g.SMTPHelo)
 	}
 	if g.SMTPHost != "" || g.SMTPTimeout != config.DefaultSMTPTimeout {
 		d.line(" Smtp server connection timeout = %.0f", g.SMTPTimeout.Seconds())
 	}
+
 	if g.EmailFrom != "" {
 		d.line(" Email notification from = %s", g.EmailFrom)
 		d.line(" Email notification to:")
@@ -75,6 +89,7 @@ func (d *dumper) mail(g *config.Global) {
 			d.line("   %s", to)
 		}
 	}
+
 	for _, alert := range []struct {
 		name string
 		on   *bool
@@ -92,9 +107,11 @@ func (d *dumper) syncDaemon(s *config.SyncDaemon) {
 	if s == nil || s.Instance == "" {
 		return // keepalived has none without an instance
 	}
+
 	d.line(" LVS syncd vrrp instance = %s", s.Instance)
 	d.line(" LVS syncd interface = %s", s.Daemon.Interface)
 	d.line(" LVS syncd syncid = %d", s.Daemon.SyncID)
+
 	if s.Daemon.MaxLen > 0 {
 		d.line(" LVS syncd maxlen = %d", s.Daemon.MaxLen)
 	}
@@ -128,7 +145,8 @@ func (d *dumper) vrrpDefaults(v *vrrpconf.VRRPDefaults) {
 	d.line(" Gratuitous ARP lower priority delay = %.0f", v.GARP.LowerDelay.Seconds())
 	d.line(" Gratuitous ARP lower priority repeat = %d", v.GARP.LowerRepeat)
 	d.line(" Num adverts before down = %d", v.DownTimerAdverts)
-	d.line(" Gratuitous ARP for each secondary %s = %.0fs", choose(v.GARP.ExtraAll, "i/f", "VMAC"), v.GARP.ExtraInterface.Seconds())
+	d.line(" Gratuitous ARP for each secondary %s = %.0fs",
+		choose(v.GARP.ExtraAll, "i/f", "VMAC"), v.GARP.ExtraInterface.Seconds())
 	d.line(" Send advert after receive lower priority advert = %v", !v.LowerPrioNoAdvert)
 	d.line(" Send advert after receive higher priority advert = %v", v.HigherPrioSend)
 	d.line(" Gratuitous ARP interval = %s", seconds(v.GARPInterval))

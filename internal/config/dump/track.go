@@ -61,24 +61,29 @@ func (d *dumper) tracked(c *config.Config) {
 	if len(c.VRRP.Files) > 0 {
 		d.line("------< Checker track files >------")
 	}
+
 	for _, f := range c.VRRP.Files {
 		d.line(" Track file = %s", f.Name)
 		d.line("   File = %s", f.Path)
 		d.line("   Weight = %d%s", f.Weight, choose(f.Reverse, " reverse", ""))
 		d.line("   Tracking instances :")
+
 		eachCheck(c, func(v *config.VirtualServer, r *config.RealServer, k *checker.Check) {
 			if k.File != nil && k.File.Path == f.Path {
 				d.line("     %s -> %s, %s", virtualName(v), r.Name, weightText(k.File))
 			}
 		})
 	}
+
 	watched := slices.DeleteFunc(slices.Clone(c.BFD), func(x config.BFD) bool { return !x.ForServers })
 	if len(watched) > 0 {
 		d.line("------< Checker track BFDs >------")
 	}
+
 	for _, x := range watched {
 		d.line(" Checker Track BFD = %s", x.Name)
 		d.line("   Tracking RS :")
+
 		eachCheck(c, func(_ *config.VirtualServer, r *config.RealServer, k *checker.Check) {
 			if k.BFD != nil && k.BFD.Name == x.Name {
 				d.line("   %s", r.Name)

@@ -95,25 +95,30 @@ func (t Table[T]) Entries() []Entry {
 		}
 		all = append(all, e)
 	}
+
 	return all
 }
 
-// Read parses the statements of a block and stores their values in into. It returns an error for each invalid statement,
-// and still reads the others, until it has more errors than are shown. Its warnings are marked as Advice.
+// Read parses the statements of a block and stores their values in into. It returns an error for
+// each invalid statement, and still reads the others, until it has more errors than are shown. Its
+// warnings are marked as Advice.
 func (t Table[T]) Read(into *T, statements []syntax.Statement) []syntax.Finding {
 	var lines []*Line
 	given := syntax.Given{}
 	for i, wrong := 0, 0; i < len(statements) && wrong <= syntax.MaxShown; i++ {
 		l := &Line{statement: &statements[i]}
-		if t.readLine(into, l, given); l.err != nil {
+		t.readLine(into, l, given)
+		if l.err != nil {
 			wrong++
 		}
 		lines = append(lines, l)
 	}
+
 	var findings []syntax.Finding
 	for i := range lines {
 		findings = append(findings, lines[i].finish()...)
 	}
+
 	return findings
 }
 
@@ -123,25 +128,37 @@ func (t Table[T]) readLine(into *T, l *Line, given syntax.Given) {
 		l.err, l.near = errors.New("unknown keyword"), syntax.Nearest(l.Keyword(), t.Names())
 		return
 	}
+
 	if twice := given.Add(l.statement); twice != "" && !row.Repeats {
 		l.Warn("%s", twice)
 	}
+
 	l.err = row.Read(into, l)
 }
 
 // finish returns the line's error, or else its warnings, followed by the findings of its block.
 func (l *Line) finish() (findings []syntax.Finding) {
 	if l.err != nil {
-		wrong := syntax.Finding{At: l.statement.At, Severity: syntax.Error, Keyword: l.Keyword(), Reason: l.err.Error(), Suggestion: l.near}
+		wrong := syntax.Finding{
+			At:         l.statement.At,
+			Severity:   syntax.Error,
+			Keyword:    l.Keyword(),
+			Reason:     l.err.Error(),
+			Suggestion: l.near,
+		}
+
 		return append([]syntax.Finding{wrong}, l.findings...)
 	}
+
 	for _, check := range l.later {
 		check()
 	}
+
 	for _, reason := range l.warnings {
 		advice := l.statement.Advise(reason)
 		advice.KeepsAll = l.keepsAll
 		findings = append(findings, advice)
 	}
+
 	return append(findings, l.findings...)
 }

@@ -28,6 +28,7 @@ func TestValues(t *testing.T) {
 			return d, err
 		}, func(v *values) *time.Duration { return &v.Time }),
 	}
+
 	for text, want := range map[string]string{
 		"time 1.5\nsize 2k\npath \"/my site/\"": "{1.5s 2048 /my site} []",
 		"time 10min\nsize 1GB":                  "{10m0s 1073741824 } []",
@@ -45,6 +46,7 @@ func TestValues(t *testing.T) {
 		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		statements, _, err := syntax.Read(file, syntax.Options{})
 		must.NoError(t, err)
+
 		var v values
 		findings := table.Read(&v, statements)
 		if got := strings.ReplaceAll(fmt.Sprint(v, findings), file, "f"); !strings.Contains(got, want) {

@@ -42,6 +42,7 @@ func (l *Line) Text() (string, error) {
 	if len(values) > 1 {
 		return "", fmt.Errorf("%q: expected one value; put \" around one that has blanks", strings.Join(values, " "))
 	}
+
 	return values[0], nil
 }
 
@@ -51,9 +52,11 @@ func (l *Line) Texts() ([]string, error) {
 	for i := range l.statement.Block {
 		all = append(all, l.statement.Block[i].Words...)
 	}
+
 	if len(all) == 0 {
 		return nil, errors.New("expected at least one value")
 	}
+
 	return all, nil
 }
 
@@ -66,6 +69,7 @@ func (l *Line) Path() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	return filepath.Clean(text), nil
 }
 
@@ -83,16 +87,19 @@ func (l *Line) Switch() (bool, error) {
 	if len(l.statement.Values()) == 0 {
 		return true, nil
 	}
+
 	text, err := l.Text()
 	if err != nil {
 		return false, err
 	}
+
 	switch text {
 	case "on", "true", "yes":
 		return true, nil
 	case "off", "false", "no":
 		return false, nil
 	}
+
 	return false, fmt.Errorf("%q: expected on or off", text)
 }
 
@@ -102,10 +109,12 @@ func (l *Line) Address() (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, err
 	}
+
 	a, err := netip.ParseAddr(text)
 	if err != nil {
 		return netip.Addr{}, fmt.Errorf("%q: expected an IPv4 or IPv6 address", text)
 	}
+
 	return a, nil
 }
 
@@ -120,8 +129,10 @@ func parseValue[V any](l *Line, parse func(string) (V, error)) (v V, err error) 
 	if err != nil {
 		return v, err
 	}
+
 	if v, err = parse(text); err != nil {
 		return v, fmt.Errorf("%q: %w", text, err)
 	}
+
 	return v, nil
 }

@@ -19,8 +19,10 @@ func (t Table[T]) Section(title string) Section { return Section{Title: title, E
 func WriteEntries(out io.Writer, block string, entries []Entry) {
 	fmt.Fprint(out, "\n| keyword | what it says |\n|---|---|\n")
 	for _, e := range entries {
-		fmt.Fprintf(out, "| `%s` | %s |\n", strings.ReplaceAll(strings.TrimSpace(e.Name+" "+e.Values), "|", "\\|"), e.Help)
+		fmt.Fprintf(out, "| `%s` | %s |\n",
+			strings.ReplaceAll(strings.TrimSpace(e.Name+" "+e.Values), "|", "\\|"), e.Help)
 	}
+
 	for _, e := range entries {
 		if e.Inner != nil {
 			fmt.Fprintf(out, "\n### %s in %s\n", e.Name, block)

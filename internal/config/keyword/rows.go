@@ -80,23 +80,28 @@ func Block[T, U any](name, values, help string, table Table[U], begin func(*T, *
 // accepts the keyword without braces. The callbacks begin and end work as they do for Block.
 func OptionalBlock[T, U any](name, values, help string, table Table[U], begin func(*T, *Line) (*U, error), end func(*T, *U) error) Row[T] {
 	return Row[T]{
-		Name: name, Values: values, Help: help, Inner: table.Entries,
+		Name:   name,
+		Values: values,
+		Help:   help,
+		Inner:  table.Entries,
 		Read: func(t *T, l *Line) error {
 			u, err := begin(t, l)
 			if err != nil {
 				return err
 			}
+
 			l.findings = table.Read(u, l.statement.Block)
 			if end == nil || len(Errors(l.findings)) > 0 {
 				return nil
 			}
+
 			return end(t, u)
 		},
 	}
 }
 
-// ReadBlock reads the line's block into a value, and reports whether it has no errors. It serves a Row whose table can't be
-// passed to Block, such as one that contains itself.
+// ReadBlock reads the line's block into a value, and reports whether it has no errors. It serves a
+// Row whose table can't be passed to Block, such as one that contains itself.
 func ReadBlock[U any](l *Line, table Table[U], into *U) bool {
 	l.findings = append(l.findings, table.Read(into, l.statement.Block)...)
 	return len(Errors(l.findings)) == 0

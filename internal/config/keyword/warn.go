@@ -28,16 +28,19 @@ func (l *Line) Doubtful(fallback string) bool {
 	return true
 }
 
-// Retention parses how long data is kept. It reports a value as doubtful if the keyword is given twice, or if the time is
-// so short that its unit is probably a slip: 6m for months, 30 or 30s for days. The caller must then delete nothing, and
-// fallback says so in the warning. A short time with an unmistakable unit, such as 30min, gets only a warning.
+// Retention parses how long data is kept. It reports a value as doubtful if the keyword is given
+// twice, or if the time is so short that its unit is probably a slip: 6m for months, 30 or 30s for
+// days. The caller must then delete nothing, and fallback says so in the warning. A short time with
+// an unmistakable unit, such as 30min, gets only a warning.
 func (l *Line) Retention(fallback string) (d time.Duration, doubtful bool, err error) {
 	if d, err = l.Duration(); err != nil {
 		return 0, false, err
 	}
+
 	text := l.statement.Values()[0]
 	unit := strings.TrimLeft(text, "+.0123456789")
 	short := d > 0 && d < time.Hour
+
 	// 1s is the shortest time that a trash takes, and so the way to do without one.
 	slip := d > 0 && d < 24*time.Hour && (unit == "" || unit == "m") || short && unit == "s" && text != "1s"
 	if slip {
@@ -47,9 +50,12 @@ func (l *Line) Retention(fallback string) (d time.Duration, doubtful bool, err e
 		}
 		l.Warn("%q is in %s: write hours, days or weeks, as in 30d", text, meaning)
 	}
-	if doubtful = l.Doubtful(fallback); short && !slip {
+
+	doubtful = l.Doubtful(fallback)
+	if short && !slip {
 		l.Warn("%q is less than an hour: a mistake is seldom noticed that soon", text)
 	}
+
 	return d, doubtful, nil
 }
 

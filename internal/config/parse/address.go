@@ -20,13 +20,16 @@ func Addr(text string) (netip.Addr, bool) {
 func (p *Parser) Address(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, ok := Addr(text)
 	if first, _, isRange := strings.Cut(text, "-"); !ok && isRange {
-		if a, ok = Addr(first); ok {
+		a, ok = Addr(first)
+		if ok {
 			p.Warn(s.At, s.Keyword(), "%q: expected one IP address: of the range only %s is used", text, a)
 		}
 	}
+
 	if !ok {
 		p.Errorf(s, "%q: expected an IP address", text)
 	}
+
 	return a, ok
 }
 

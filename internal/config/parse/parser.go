@@ -14,7 +14,8 @@ type Parser struct {
 	LeftOut    []LeftOut
 	NewEffects NewEffects // see Since
 
-	// OnUnknown, if it is set, is called after an unknown keyword is reported. where is " in BLOCK", or empty at the top level.
+	// OnUnknown, if it is set, is called after an unknown keyword is reported. where is
+	// " in BLOCK", or empty at the top level.
 	OnUnknown func(s *syntax.Statement, where, suggestion string)
 
 	merged map[string]syntax.Given // by the block's name: see MergedBlock
@@ -30,10 +31,12 @@ func (p *Parser) Note(s *syntax.Statement, reason string) { p.report(s, syntax.N
 
 // ErrorNear reports an invalid value, and suggests the first of the choices that is closest to it, within two typos.
 func (p *Parser) ErrorNear(s *syntax.Statement, reason, value string, choices []string) {
-	suggestion, distance := "", 3
+	suggestion := ""
+	distance := 3
 	for _, choice := range choices {
 		if d := english.TypoDistance(value, choice); d < distance {
-			suggestion, distance = choice, d
+			suggestion = choice
+			distance = d
 		}
 	}
 

@@ -16,12 +16,14 @@ func (p *Parser) UserExists(s *syntax.Statement, name, group string) bool {
 			return false
 		}
 	}
+
 	if group != "" && !isNumber(group) {
 		if _, err := user.LookupGroup(group); err != nil {
 			p.Errorf(s, "group %s does not exist: it is ignored", group)
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -38,11 +40,13 @@ func (p *Parser) Script(s *syntax.Statement) *syntax.Script {
 		p.Errorf(s, "expected a program")
 		return nil
 	}
+
 	command := syntax.Split(words[1])
 	if len(command) == 0 {
 		p.Errorf(s, "expected a program")
 		return nil
 	}
+
 	script := &syntax.Script{At: s.At, Command: command}
 	if len(words) > 2 {
 		script.User = words[2]
@@ -50,5 +54,6 @@ func (p *Parser) Script(s *syntax.Statement) *syntax.Script {
 	if len(words) > 3 {
 		script.Group = words[3]
 	}
+
 	return script
 }

@@ -16,7 +16,8 @@ func TestSince(t *testing.T) {
 	read := Since("0.4.0", "it flushes", func(*Parser, *syntax.Statement) { flush = true })
 	read(&p, &syntax.Statement{At: at, Words: []string{"flush"}})
 
-	if diff := cmp.Diff(NewEffects{{at, "flush", "0.4.0", "it flushes"}}, p.NewEffects); diff != "" || !flush {
+	diff := cmp.Diff(NewEffects{{at, "flush", "0.4.0", "it flushes"}}, p.NewEffects)
+	if diff != "" || !flush {
 		t.Errorf("read %v, effects (-want +got):\n%s", flush, diff)
 	}
 }

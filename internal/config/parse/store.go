@@ -16,8 +16,8 @@ func Int[B Builder](low, high int, at func(B) *int) func(B, *syntax.Statement) {
 	}
 }
 
-// OptionalInt returns a read function that stores an integer from low to high. It stores a pointer, so that unset differs
-// from zero.
+// OptionalInt returns a read function that stores an integer from low to high. It stores a pointer,
+// so that unset differs from zero.
 func OptionalInt[B Builder](low, high int, at func(B) **int) func(B, *syntax.Statement) {
 	return func(b B, s *syntax.Statement) {
 		if n, ok := b.parser().Number(s, low, high); ok {

@@ -43,12 +43,14 @@ func (p *Parser) Boolean(s *syntax.Statement) (value, ok bool) {
 	if len(s.Words) < 2 {
 		return true, true
 	}
+
 	switch s.Words[1] {
 	case "on", "true", "yes":
 		return true, true
 	case "off", "false", "no":
 		return false, true
 	}
+
 	p.Errorf(s, "%q: expected on, off, true, false, yes or no", s.Words[1])
 	return false, false
 }
@@ -59,20 +61,24 @@ func (p *Parser) Timer(s *syntax.Statement, least, most time.Duration) (time.Dur
 	if text == "" {
 		return 0, false
 	}
+
 	seconds, err := strconv.ParseFloat(text, 64)
 	if err != nil || strings.Trim(text, "+-.0123456789") != "" || seconds < 0 || seconds > math.MaxInt32 {
 		p.Errorf(s, "%q: expected seconds", text)
 		return 0, false
 	}
+
 	d := time.Duration(math.Round(seconds*1e6)) * time.Microsecond
 	if d < least || d > most {
 		p.Errorf(s, "%q: expected %v to %v seconds", text, least.Seconds(), most.Seconds())
 		return 0, false
 	}
+
 	return d, true
 }
 
-// OwnTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf, besides all that Timer takes.
+// OwnTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf,
+// besides all that Timer takes.
 func (p *Parser) OwnTimer(s *syntax.Statement, least time.Duration) (time.Duration, bool) {
 	if len(s.Words) < 2 || strings.Trim(s.Words[1], "+-.0123456789") == "" {
 		if len(s.Words) > 2 {
@@ -80,15 +86,18 @@ func (p *Parser) OwnTimer(s *syntax.Statement, least time.Duration) (time.Durati
 		}
 		return p.Timer(s, least, MaxTimer)
 	}
+
 	d, err := units.ParseDuration(s.Words[1])
 	if err != nil {
 		p.Errorf(s, "%q: %v", s.Words[1], err)
 		return 0, false
 	}
+
 	if d < least || d > MaxTimer {
 		p.Errorf(s, "%q: expected %v to %v seconds", s.Words[1], least.Seconds(), MaxTimer.Seconds())
 		return 0, false
 	}
+
 	return d, true
 }
 
@@ -109,15 +118,19 @@ func (p *Parser) Weight(s *syntax.Statement, words []string, most int) (n int, r
 		p.Errorf(s, "expected a number from %d to %d", -most, most)
 		return 0, false, false
 	}
-	if n, ok = p.NumberIn(s, words[0], -most, most); !ok || len(words) == 1 {
+
+	n, ok = p.NumberIn(s, words[0], -most, most)
+	if !ok || len(words) == 1 {
 		return n, false, ok
 	}
+
 	switch words[1] {
 	case "reverse":
 		return n, true, true
 	case "noreverse", "no_reverse":
 		return n, false, true
 	}
+
 	p.Errorf(s, "%q: expected reverse, noreverse or nothing: it is ignored", words[1])
 	return n, false, false
 }

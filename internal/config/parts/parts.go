@@ -14,7 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-// All returns the parts in the order in which they are finished and shown. A new part needs its package, and a line here.
+// All returns the parts in the order in which they are finished and shown. A new part needs its
+// package, and a line here.
 func All() []*config.Part {
 	return []*config.Part{
 		zoneconf.Part,

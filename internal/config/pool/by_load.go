@@ -7,14 +7,16 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 )
 
-// resolution is the least weight that can be lowered in steps of 5 percent. It is no higher because wrr sends bursts that
-// grow with the weights.
+// resolution is the least weight that can be lowered in steps of 5 percent. It is no higher because
+// wrr sends bursts that grow with the weights.
 const resolution = 20
 
-// LoadScale returns the factor for all weights of a pool whose servers keep the given percentages of them. It is 1 unless a
-// serving server is lowered and the file's weights are too small for that.
+// LoadScale returns the factor for all weights of a pool whose servers keep the given percentages
+// of them. It is 1 unless a serving server is lowered and the file's weights are too small for
+// that.
 func LoadScale(vs *config.VirtualServer, is State, percents []int) int32 {
-	lowered, least := false, int32(resolution)
+	lowered := false
+	least := int32(resolution)
 	for i, s := range is.Servers {
 		lowered = lowered || s.Alive && s.Weight > 0 && percents[i] < 100
 		if w := vs.RealServers[i].Destination.Weight; w > 0 {
@@ -23,9 +25,11 @@ func LoadScale(vs *config.VirtualServer, is State, percents []int) int32 {
 			least = min(least, s.Weight)
 		}
 	}
+
 	if !lowered {
 		return 1
 	}
+
 	return (resolution + least - 1) / least
 }
 
@@ -39,5 +43,6 @@ func ByLoad(vs *config.VirtualServer, is State, percents []int) State {
 			s.Weight = max(1, int32(math.Round(float64(s.Weight*scale)*float64(percents[i])/100)))
 		}
 	}
+
 	return is
 }

@@ -22,15 +22,18 @@ func TestByLoad(t *testing.T) {
 		{"0 stays 0", []int32{1, 1, 0}, []int{100, 50, 50}, []int32{20, 10, 0}},
 		{"only an idle server is lowered", []int32{1, 0}, []int{100, 50}, []int32{1, 0}},
 	} {
-		vs, is := &config.VirtualServer{}, State{}
+		vs := &config.VirtualServer{}
+		is := State{}
 		for _, w := range row.weights {
 			vs.RealServers = append(vs.RealServers, config.RealServer{Destination: lvs.Destination{Weight: w}})
 			is.Servers = append(is.Servers, ServerState{Alive: true, Weight: w})
 		}
+
 		var got []int32
 		for _, s := range ByLoad(vs, is, row.percents).Servers {
 			got = append(got, s.Weight)
 		}
+
 		if !slices.Equal(got, row.want) {
 			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
 		}

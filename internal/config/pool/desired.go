@@ -15,6 +15,7 @@ func Services(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.Serv
 	for i, key := range vs.Services {
 		services[i] = lvs.ServiceState{Service: template(vs)}
 		services[i].ServiceKey = key
+
 		for _, d := range destinations {
 			if !d.Forwarding.Reaches(key.Family, lvs.FamilyOf(d.Addr.Addr())) {
 				continue // a group may mix address families, and only a tunnel or NAT64 can cross them
@@ -22,11 +23,12 @@ func Services(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.Serv
 			services[i].Destinations = append(services[i].Destinations, withServicePort(d, key))
 		}
 	}
+
 	return services
 }
 
-// template returns the settings of a pool's services. While a found server leaves, sh and mh fall back to other servers.
-// Otherwise they would refuse its share of the new clients.
+// template returns the settings of a pool's services. While a found server leaves, sh and mh fall
+// back to other servers. Otherwise they would refuse its share of the new clients.
 func template(vs *config.VirtualServer) lvs.Service {
 	s := vs.Template
 	if s.Scheduler == "sh" || s.Scheduler == "mh" {
@@ -36,6 +38,7 @@ func template(vs *config.VirtualServer) lvs.Service {
 			}
 		}
 	}
+
 	return s
 }
 
@@ -48,16 +51,24 @@ func CheckServices(vs *config.VirtualServer) []lvs.ServiceState {
 		if rs.ViaMark == 0 {
 			continue
 		}
+
 		key := lvs.ServiceKey{Mark: rs.ViaMark, Family: vs.Services[0].Family}
 		d := dropLoneLowerThreshold(rs.Destination)
-		d.Weight, d.Upper, d.Lower = 1, 0, 0
-		services = append(services, lvs.ServiceState{Service: lvs.Service{ServiceKey: key, Scheduler: "rr"}, Destinations: []lvs.Destination{d}})
+		d.Weight = 1
+		d.Upper = 0
+		d.Lower = 0
+
+		services = append(services, lvs.ServiceState{
+			Service:      lvs.Service{ServiceKey: key, Scheduler: "rr"},
+			Destinations: []lvs.Destination{d},
+		})
 	}
+
 	return services
 }
 
-// dropLoneLowerThreshold clears lthreshold if uthreshold is not set. Alone it has no effect, and the data path would refuse
-// the server.
+// dropLoneLowerThreshold clears lthreshold if uthreshold is not set. Alone it has no effect, and
+// the data path would refuse the server.
 func dropLoneLowerThreshold(d lvs.Destination) lvs.Destination {
 	if d.Upper == 0 {
 		d.Lower = 0
@@ -70,8 +81,8 @@ func Address(rs *config.RealServer, key lvs.ServiceKey) netip.AddrPort {
 	return withServicePort(rs.Destination, key).Addr
 }
 
-// withServicePort gives a DR or TUN server the port of the service, because those methods don't rewrite packets. It leaves
-// NAT servers and firewall mark services alone.
+// withServicePort gives a DR or TUN server the port of the service, because those methods don't
+// rewrite packets. It leaves NAT servers and firewall mark services alone.
 func withServicePort(d lvs.Destination, key lvs.ServiceKey) lvs.Destination {
 	if key.Mark == 0 && !d.Forwarding.Translates() {
 		d.Addr = netip.AddrPortFrom(d.Addr.Addr(), key.Addr.Port())
@@ -91,24 +102,30 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 		case server.Alive && serving:
 			d.Weight = server.Weight
 		case rs.Inhibit:
-			d.Weight, d.Failed = 0, !server.Alive && vs.Template.Flags&lvs.QuickProbe != 0
+			d.Weight = 0
+			d.Failed = !server.Alive && vs.Template.Flags&lvs.QuickProbe != 0
 		case carriesForPeers(vs), server.Probed, server.Alive && is.Probed:
 			d.Weight, d.Failed = 0, true // its persistent clients leave, as if it were removed
 		default:
 			continue
 		}
+
 		d.Drain = verdicts[i].Override.Disabled || verdicts[i].Leaving
 		list = append(list, d)
 	}
+
 	if vs.Sorry == nil {
 		return list
 	}
+
 	sorry := vs.Sorry.Destination
 	if !is.Sorry {
 		if !vs.Sorry.Inhibit && !carriesForPeers(vs) && !is.SorryDrains {
 			return list
 		}
-		sorry.Weight, sorry.Failed = 0, !vs.Sorry.Inhibit
+		sorry.Weight = 0
+		sorry.Failed = !vs.Sorry.Inhibit
 	}
+
 	return append(list, sorry)
 }

@@ -15,8 +15,8 @@ type GuardState struct {
 	RecoveredAt time.Time // when the failures fell below the threshold; zero if they have not
 }
 
-// releaseDelay is how long the guard stays active once servers begin to recover. Servers are probed at different times, and
-// those probed last must not drop out of the pool because of that.
+// releaseDelay is how long the guard stays active once servers begin to recover. Servers are probed
+// at different times, and those probed last must not drop out of the pool because of that.
 const releaseDelay = 10 * time.Second
 
 // Active reports whether the mass-failure guard is keeping servers in their pools despite failed health checks.
@@ -28,16 +28,19 @@ type Observation struct {
 	Since time.Time // when Alive last changed; zero if it never has
 }
 
-// Evaluate returns the next state of the mass-failure guard, which is active when too many servers fail at once. While it is
-// active, Evaluate sets Alive on the servers that failed in that outage, so that they stay in their pools.
+// Evaluate returns the next state of the mass-failure guard, which is active when too many servers
+// fail at once. While it is active, Evaluate sets Alive on the servers that failed in that outage,
+// so that they stay in their pools.
 func (g Guard) Evaluate(now time.Time, was GuardState, servers []Observation) GuardState {
 	if g.Percent <= 0 || len(servers) < 2 {
 		return GuardState{}
 	}
+
 	is := was
 	if !is.Active() {
 		is.From = now.Add(-g.Window)
 	}
+
 	failed, before := 0, 0 // before counts the servers that were alive at is.From, or are now
 	for _, s := range servers {
 		recent := !s.Alive && !s.Since.IsZero() && !s.Since.Before(is.From)
@@ -48,6 +51,7 @@ func (g Guard) Evaluate(now time.Time, was GuardState, servers []Observation) Gu
 			failed++
 		}
 	}
+
 	switch {
 	case failed >= 2 && failed*100 >= g.Percent*before:
 		is.RecoveredAt = time.Time{}
@@ -58,10 +62,12 @@ func (g Guard) Evaluate(now time.Time, was GuardState, servers []Observation) Gu
 	case now.Sub(is.RecoveredAt) >= releaseDelay:
 		return GuardState{}
 	}
+
 	for i, s := range servers {
 		if !s.Alive && !s.Since.IsZero() && !s.Since.Before(is.From) {
 			servers[i].Alive = true
 		}
 	}
+
 	return is
 }

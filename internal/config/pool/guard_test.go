@@ -9,6 +9,7 @@ import (
 
 func TestGuard(t *testing.T) {
 	t.Parallel()
+
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	guard := Guard{Percent: 60, Window: 30 * time.Second}
@@ -43,11 +44,13 @@ func TestGuard(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			holding := c.guard.Evaluate(now, c.was, c.servers)
 			var got []bool
 			for _, s := range c.servers {
 				got = append(got, s.Alive)
 			}
+
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("alive (-want +got):\n%s", diff)
 			}

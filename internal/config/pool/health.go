@@ -22,5 +22,6 @@ func HealthOf(keys []checker.Key, states map[checker.Key]checker.State) Health {
 			return Down
 		}
 	}
+
 	return health
 }

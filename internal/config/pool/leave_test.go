@@ -25,10 +25,12 @@ func TestLeave(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			vs := web(server(11, 1), server(12, 1), server(13, 1))
 			vs.Quorum = row.quorum
+
 			var machines []netip.Addr
 			for _, n := range row.asking {
 				machines = append(machines, server(n, 1).Destination.Addr.Addr())
 			}
+
 			MarkLeaving(vs, row.verdicts, machines)
 			state, _ := Next(vs, NewState(vs), row.verdicts)
 			if got := text(Services(vs, state, row.verdicts)); got != row.want || !state.Quorum {
@@ -53,9 +55,12 @@ func TestFoundServerLeaves(t *testing.T) {
 		{"dh", false, 0, "11=1 12=1"},
 		{"rr", true, 0, "11=1 12=0"},
 	} {
-		vs, verdicts := web(server(11, 1), server(12, 1)), alive("++")
-		vs.Template.Scheduler, vs.RealServers[1].Leaving = row.scheduler, row.leaves
+		vs := web(server(11, 1), server(12, 1))
+		verdicts := alive("++")
+		vs.Template.Scheduler = row.scheduler
+		vs.RealServers[1].Leaving = row.leaves
 		MarkLeaving(vs, verdicts, nil)
+
 		state, _ := Next(vs, NewState(vs), verdicts)
 		if got := Services(vs, state, verdicts); text(got) != row.want || got[0].Flags != row.flags {
 			t.Errorf("%+v: got %q, flags %v", row, text(got), got[0].Flags)

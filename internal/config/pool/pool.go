@@ -64,8 +64,8 @@ func NewState(vs *config.VirtualServer) State {
 	return State{Servers: make([]ServerState, len(vs.RealServers))}
 }
 
-// Next computes a pool's next state from one verdict per real server, in configuration order. It also returns the changes,
-// in the order in which to report them.
+// Next computes a pool's next state from one verdict per real server, in configuration order. It
+// also returns the changes, in the order in which to report them.
 func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Change) {
 	is := State{Quorum: was.Quorum, Servers: make([]ServerState, len(verdicts))}
 	var changes []Change
@@ -74,17 +74,39 @@ func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Cha
 		is.Sum += is.Servers[i].quorumWeight(v.Override)
 		changes = append(changes, compare(i, was.Servers[i], is.Servers[i])...)
 	}
+
 	quorum, hysteresis := thresholds(vs)
 	switch {
 	case !is.Quorum && is.Sum >= quorum+hysteresis:
 		is.Quorum = true
-		changes = append(changes, Change{Kind: QuorumUp, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
+		changes = append(changes, Change{
+			Kind:       QuorumUp,
+			Server:     -1,
+			Sum:        is.Sum,
+			Quorum:     quorum,
+			Hysteresis: hysteresis,
+		})
+
 	case is.Quorum && (is.Sum == 0 || is.Sum < quorum-hysteresis):
 		is.Quorum = false
-		changes = append(changes, Change{Kind: QuorumDown, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
+		changes = append(changes, Change{
+			Kind:       QuorumDown,
+			Server:     -1,
+			Sum:        is.Sum,
+			Quorum:     quorum,
+			Hysteresis: hysteresis,
+		})
+
 	case !is.Quorum && vs.Sorry != nil && !was.Sorry: // as keepalived, only if there is a sorry server
-		changes = append(changes, Change{Kind: QuorumMissing, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
+		changes = append(changes, Change{
+			Kind:       QuorumMissing,
+			Server:     -1,
+			Sum:        is.Sum,
+			Quorum:     quorum,
+			Hysteresis: hysteresis,
+		})
 	}
+
 	is.Probed = !is.Quorum && checksKeepQuorum(vs, was, verdicts)
 	is.Sorry = vs.Sorry != nil && !is.Quorum
 	if is.Sorry != was.Sorry {
@@ -94,6 +116,7 @@ func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Cha
 		}
 		changes = append(changes, Change{Kind: kind, Server: -1})
 	}
+
 	return is, changes
 }
 
@@ -102,17 +125,21 @@ func serverState(rs *config.RealServer, v Verdict) ServerState {
 	if v.Absolute != nil {
 		weight = *v.Absolute
 	}
+
 	weight += v.Delta
 	if v.Override.Weight != nil {
 		weight = int(*v.Override.Weight)
 	}
+
 	weight = min(max(weight, 0), maxWeight)
 	if v.Ramp > 0 && weight > 0 {
 		weight = max(1, weight*min(v.Ramp, 1000)/1000)
 	}
+
 	if v.Override.Disabled || v.Leaving {
 		weight = 0
 	}
+
 	return ServerState{Alive: v.Alive, Known: true, Weight: int32(weight), Probed: v.Probed}
 }
 
@@ -137,23 +164,27 @@ func compare(server int, was, is ServerState) []Change {
 	case was.Weight != is.Weight:
 		return []Change{{Kind: WeightChanged, Server: server, From: was.Weight, To: is.Weight}}
 	}
+
 	return nil
 }
 
-// thresholds returns the quorum and hysteresis as weights. Percentages refer to the total configured weight of all servers,
-// and are rounded up.
+// thresholds returns the quorum and hysteresis as weights. Percentages refer to the total
+// configured weight of all servers, and are rounded up.
 func thresholds(vs *config.VirtualServer) (quorum, hysteresis int) {
 	quorum, hysteresis = vs.Quorum, vs.Hysteresis
+
 	total := 0
 	for i := range vs.RealServers {
 		total += int(vs.RealServers[i].Destination.Weight)
 	}
+
 	if vs.QuorumPercent > 0 {
 		quorum = (total*vs.QuorumPercent + 99) / 100
 	}
 	if vs.HysteresisPercent > 0 {
 		hysteresis = (total*vs.HysteresisPercent + 99) / 100
 	}
+
 	quorum = max(quorum, 1)
 	return quorum, min(hysteresis, quorum-1)
 }

@@ -43,9 +43,11 @@ func (c Change) text() string {
 		ServerUp: "up", ServerDown: "down", WeightChanged: "weight", QuorumUp: "QUORUM", QuorumDown: "no quorum",
 		SorryIn: "sorry", SorryOut: "not sorry", QuorumMissing: "never a quorum",
 	}[c.Kind]
+
 	if c.Server >= 0 {
 		name += fmt.Sprint(c.Server)
 	}
+
 	return name
 }
 
@@ -60,12 +62,15 @@ func alive(states string) []Verdict {
 // TestPool steps pools through verdicts, where "+" is a live server and "-" a failed one.
 func TestPool(t *testing.T) {
 	t.Parallel()
+
 	sorry := server(99, 1)
 	inhibited := sorry
 	inhibited.Inhibit = true
+
 	type step struct {
 		states, serves, changes string
 	}
+
 	for _, c := range []struct {
 		name  string
 		make  func() *config.VirtualServer
@@ -93,7 +98,9 @@ func TestPool(t *testing.T) {
 		}},
 		{"quorum of weights with hysteresis, and a sorry server", func() *config.VirtualServer {
 			vs := web(server(11, 5), server(12, 3), server(13, 2))
-			vs.Quorum, vs.Hysteresis, vs.Sorry = 6, 2, &sorry
+			vs.Quorum = 6
+			vs.Hysteresis = 2
+			vs.Sorry = &sorry
 			return vs
 		}, []step{
 			{"+++", "11=5 12=3 13=2", "QUORUM"},
@@ -127,7 +134,8 @@ func TestPool(t *testing.T) {
 		{"inhibited servers stay beside the sorry server", func() *config.VirtualServer {
 			vs := web(server(11, 1), server(12, 1))
 			vs.RealServers[1].Inhibit = true
-			vs.Quorum, vs.Sorry = 2, &sorry
+			vs.Quorum = 2
+			vs.Sorry = &sorry
 			return vs
 		}, []step{
 			{"++", "11=1 12=1", "QUORUM"},
@@ -146,6 +154,7 @@ func TestPool(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			vs := c.make()
 			state := NewState(vs)
 			for i, step := range c.steps {
@@ -155,10 +164,12 @@ func TestPool(t *testing.T) {
 				for _, change := range changes {
 					words = append(words, change.text())
 				}
+
 				got := []string{step.states, text(Services(vs, next, verdicts)), strings.Join(words, " ")}
 				if diff := cmp.Diff([]string{step.states, step.serves, step.changes}, got); diff != "" {
 					t.Errorf("step %d (-want +got):\n%s", i, diff)
 				}
+
 				state = next
 			}
 		})
@@ -168,6 +179,7 @@ func TestPool(t *testing.T) {
 // TestWeight applies each kind of verdict to a server of weight 10.
 func TestWeight(t *testing.T) {
 	t.Parallel()
+
 	number := func(n int) *int { return &n }
 	number32 := func(n int32) *int32 { return &n }
 	for _, c := range []struct {
@@ -201,12 +213,15 @@ func TestWeight(t *testing.T) {
 // TestGroup: each service of a pool gets the servers of its own address family, with its own port.
 func TestGroup(t *testing.T) {
 	t.Parallel()
+
 	vs := web(server(11, 1))
 	vs.RealServers[0].Destination.Forwarding = lvs.DirectRoute
+
 	vs.Services = append(vs.Services,
 		lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.2:443"), Family: lvs.IPv4},
 		lvs.ServiceKey{Mark: 7, Family: lvs.IPv4},
 		lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Family: lvs.IPv6})
+
 	verdicts := alive("+")
 	state, _ := Next(vs, NewState(vs), verdicts)
 	var got []string
@@ -217,12 +232,14 @@ func TestGroup(t *testing.T) {
 		}
 		got = append(got, line)
 	}
+
 	want := []string{
 		"TCP 192.0.2.1:80: 198.51.100.11:80",
 		"TCP 192.0.2.2:443: 198.51.100.11:443",
 		"FWM 7: 198.51.100.11:80",
 		"TCP [2001:db8::1]:80:",
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
@@ -231,6 +248,7 @@ func TestGroup(t *testing.T) {
 // TestLoneThreshold: the data path refuses a server with an lthreshold and no uthreshold, so it gets neither.
 func TestLoneThreshold(t *testing.T) {
 	t.Parallel()
+
 	rs := config.RealServer{Destination: lvs.Destination{Weight: 1, Lower: 10}}
 	vs := config.VirtualServer{RealServers: []config.RealServer{rs}}
 	got := destinations(&vs, State{Quorum: true, Servers: []ServerState{{Alive: true, Weight: 1}}}, make([]Verdict, 1))

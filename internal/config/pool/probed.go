@@ -23,8 +23,9 @@ type Suspect struct {
 	Doubt  Doubt
 }
 
-// TakeOut clears Verdict.Alive for the suspects that the pool can do without. List them in the order in which they
-// failed: among equal doubts, earlier ones go first. They get no new connections, and keep their open ones until a check fails.
+// TakeOut clears Verdict.Alive for the suspects that the pool can do without. List them in the
+// order in which they failed: among equal doubts, earlier ones go first. They get no new
+// connections, and keep their open ones until a check fails.
 //
 // A server that refuses goes unless it is the last and there is no sorry server. Any other stays if the pool would lose
 // its quorum or its last server, and at most half of the servers that pass their checks go for silence.
@@ -38,6 +39,7 @@ func TakeOut(vs *config.VirtualServer, verdicts []Verdict, suspects []Suspect) {
 			sum, serving = sum+w, serving+1
 		}
 	}
+
 	quorum, hysteresis := thresholds(vs)
 	for _, s := range slices.SortedStableFunc(slices.Values(suspects), func(a, b Suspect) int { return int(a.Doubt - b.Doubt) }) {
 		w := weight(s.Server)
@@ -52,21 +54,26 @@ func TakeOut(vs *config.VirtualServer, verdicts []Verdict, suspects []Suspect) {
 			silent++
 			stays = sum-w < quorum-hysteresis || 2*silent > serving
 		}
+
 		if !stays {
 			v := &verdicts[s.Server]
-			v.Probed, v.Alive, sum = v.Alive, false, sum-w
+			v.Probed = v.Alive
+			v.Alive = false
+			sum = sum - w
 		}
 	}
 }
 
 // checksKeepQuorum reports whether a pool without quorum would still have it if quick_probe had taken no server out.
 func checksKeepQuorum(vs *config.VirtualServer, was State, verdicts []Verdict) bool {
-	sum, probed := 0, false
+	sum := 0
+	probed := false
 	for i, v := range verdicts {
 		probed = probed || v.Probed
 		v.Alive, v.Ramp = v.Alive || v.Probed, 0 // the slow start may follow a probe too
 		sum += serverState(&vs.RealServers[i], v).quorumWeight(v.Override)
 	}
+
 	quorum, hysteresis := thresholds(vs)
 	return (was.Probed || was.Quorum && probed) && sum >= quorum-hysteresis
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// TestTakeOut has a letter for each server: "+" serves, "-" is out, and R, S and W are suspects that refuse, are silent,
-// or wait for their checks.
+// TestTakeOut has a letter for each server: "+" serves, "-" is out, and R, S and W are suspects
+// that refuse, are silent, or wait for their checks.
 func TestTakeOut(t *testing.T) {
 	for _, row := range []struct {
 		name, servers, want string
@@ -37,6 +37,7 @@ func TestTakeOut(t *testing.T) {
 			if row.sorry {
 				vs.Sorry = &config.RealServer{}
 			}
+
 			var verdicts []Verdict
 			var suspects []Suspect
 			for i, letter := range row.servers {
@@ -46,11 +47,13 @@ func TestTakeOut(t *testing.T) {
 					suspects = append(suspects, Suspect{i, doubt})
 				}
 			}
+
 			TakeOut(vs, verdicts, suspects)
 			got := ""
 			for _, v := range verdicts {
 				got += map[bool]string{true: "+", false: "-"}[v.Alive]
 			}
+
 			if got != row.want {
 				t.Errorf("%s becomes %s, want %s", row.servers, got, row.want)
 			}
@@ -58,8 +61,9 @@ func TestTakeOut(t *testing.T) {
 	}
 }
 
-// TestQuorumLostByProbes has a word for each step, and in it a letter for each server: "+" serves, "-" fails a check, "p"
-// fails a probe, and "s" starts slowly. The quorum is 25 with a hysteresis of 5, and each server has weight 10.
+// TestQuorumLostByProbes has a word for each step, and in it a letter for each server: "+" serves,
+// "-" fails a check, "p" fails a probe, and "s" starts slowly. The quorum is 25 with a hysteresis
+// of 5, and each server has weight 10.
 func TestQuorumLostByProbes(t *testing.T) {
 	for steps, want := range map[string]bool{
 		"+++ ++p":         false, // it has its quorum
@@ -83,6 +87,7 @@ func TestQuorumLostByProbes(t *testing.T) {
 			}
 			state, _ = Next(vs, state, verdicts)
 		}
+
 		if state.Probed != want {
 			t.Errorf("%s: the servers keep their connections: %t, want %t", steps, state.Probed, want)
 		}

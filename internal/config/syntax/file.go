@@ -20,6 +20,7 @@ func readFile(path string) (string, error) {
 	if err != nil {
 		return "", fileError(path, err)
 	}
+
 	return text, nil
 }
 
@@ -39,9 +40,11 @@ func readIncluded(path string) *source {
 	if err != nil {
 		return &source{err: fileError(path, err)}
 	}
+
 	if kind := kindOf(info.Mode()); kind != "" {
 		return &source{err: fmt.Errorf("%s is %s: expected a file", path, kind)}
 	}
+
 	text, err := readFile(path)
 	return &source{text, info, err}
 }
@@ -65,6 +68,7 @@ func kindOf(mode fs.FileMode) string {
 	case mode&fs.ModeSocket != 0:
 		return "a socket"
 	}
+
 	return "a device"
 }
 

@@ -11,27 +11,32 @@ import (
 
 const indent = "    "
 
-// Format reformats a configuration: one statement per line, blocks indented by four spaces, and at most one empty line
-// in a row. Comments, variables, conditions and sequences are kept, and Read gives the same result as before. UTF-16
-// becomes UTF-8, line ends become LF, and a byte-order mark is removed. It returns an error if source is not text, or if
-// the result would be too large to read.
+// Format reformats a configuration: one statement per line, blocks indented by four spaces, and at
+// most one empty line in a row. Comments, variables, conditions and sequences are kept, and Read
+// gives the same result as before. UTF-16 becomes UTF-8, line ends become LF, and a byte-order mark
+// is removed. It returns an error if source is not text, or if the result would be too large to
+// read.
 func Format(source string) ([]byte, error) {
 	if err := checkText(source); err != nil {
 		return nil, err
 	}
+
 	text := input.Text(source)
 	if strings.Count(text, "\n") > maxLines {
 		return nil, fmt.Errorf("too large: expected at most %d lines", maxLines)
 	}
+
 	f := &formatter{}
 	if len(text) > maxLine/16 { // growing step by step would take twice the memory
 		f.out.Grow(MaxText + 2*maxLine)
 	}
+
 	continues := false
 	for line := range strings.Lines(text) {
 		if len(line) > maxLine {
 			return nil, fmt.Errorf("a line is too long: expected at most %d MiB", maxLine>>20)
 		}
+
 		line = strings.TrimRight(line, " \t\r\n")
 		_, begins := beginsDefinition(line)
 		switch {
@@ -41,13 +46,17 @@ func Format(source string) ([]byte, error) {
 		default:
 			f.line(line)
 		}
+
 		if f.full() {
 			break
 		}
 	}
-	if f.end(); f.full() {
+
+	f.end()
+	if f.full() {
 		return nil, &input.TooLargeError{Limit: MaxText}
 	}
+
 	return f.out.Bytes(), nil
 }
 
@@ -74,14 +83,17 @@ func (f *formatter) line(line string) {
 		f.empty = true
 		return
 	}
+
 	if code == "" {
 		f.put(comment, "", false)
 		return
 	}
+
 	if strings.HasPrefix(code, "~") {
 		f.put(code, comment, false)
 		return
 	}
+
 	parts := cutAtBraces(code)
 	for i, part := range parts {
 		note := ""
@@ -127,8 +139,12 @@ func (f *formatter) write(text, note string) {
 	} else {
 		f.end()
 	}
-	f.empty, f.open = false, false
-	f.last, f.note, f.some = text, note, true
+
+	f.empty = false
+	f.open = false
+	f.last = text
+	f.note = note
+	f.some = true
 }
 
 // end flushes the last line, which is buffered because a "{" may still be appended to it.
@@ -136,10 +152,12 @@ func (f *formatter) end() {
 	if !f.some || f.full() {
 		return
 	}
+
 	f.out.WriteString(f.last)
 	if f.note != "" {
 		f.out.WriteString(" " + f.note)
 	}
+
 	f.out.WriteByte('\n')
 }
 
@@ -147,16 +165,19 @@ func (f *formatter) end() {
 func cutAtBraces(code string) []string {
 	var parts []string
 	add := func(text string) {
-		if text = strings.TrimSpace(text); text != "" {
+		text = strings.TrimSpace(text)
+		if text != "" {
 			parts = append(parts, text)
 		}
 	}
+
 	begin := 0
 	scanBraces(code, func(i int) {
 		add(code[begin:i])
 		add(code[i : i+1])
 		begin = i + 1
 	})
+
 	add(code[begin:])
 	return parts
 }
@@ -183,29 +204,36 @@ func squeeze(text string) string {
 			blank = true
 			continue
 		}
+
 		if blank {
 			out.WriteByte(' ')
 			blank = false
 		}
+
 		out.WriteByte(c)
 	}
+
 	return out.String()
 }
 
-// Write writes the statement and its block as Format would. The comment follows the opening brace, and more, unless it is
-// nil, adds lines at the block's end.
+// Write writes the statement and its block as Format would. The comment follows the opening brace,
+// and more, unless it is nil, adds lines at the block's end.
 func (s *Statement) Write(out *bufio.Writer, depth int, comment string, more func()) {
-	margin, text := strings.Repeat(indent, depth), squeeze(strings.TrimSpace(s.Text))
+	margin := strings.Repeat(indent, depth)
+	text := squeeze(strings.TrimSpace(s.Text))
 	if !s.HasBlock {
 		fmt.Fprintln(out, margin+text)
 		return
 	}
+
 	fmt.Fprintln(out, margin+text+" {"+comment)
 	for i := range s.Block {
 		s.Block[i].Write(out, depth+1, "", nil)
 	}
+
 	if more != nil {
 		more()
 	}
+
 	fmt.Fprintln(out, margin+"}")
 }

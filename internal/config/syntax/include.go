@@ -13,7 +13,14 @@ import (
 )
 
 // includes maps each include keyword to whether its pattern must match a file.
-var includes = map[string]bool{"include": false, "includer": false, "includem": true, "includew": true, "includeb": true, "includea": true}
+var includes = map[string]bool{
+	"include":  false,
+	"includer": false,
+	"includem": true,
+	"includew": true,
+	"includeb": true,
+	"includea": true,
+}
 
 // include processes an include directive. done is false if the line is not one.
 func (r *reader) include(line string) (done bool, err error) {
@@ -22,28 +29,35 @@ func (r *reader) include(line string) (done bool, err error) {
 	if !ok {
 		return false, nil
 	}
+
 	words := splitWords(pattern)
 	if len(words) != 1 {
 		r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "expected the name of a file, or a pattern"})
 		return true, nil
 	}
+
 	if len(r.included) > maxDepth {
 		return true, r.endless()
 	}
+
 	if err := r.options.Watch.Include(r.at, words[0]); err != nil {
 		return true, err
 	}
+
 	r.warnOfPasted(keyword, pattern)
+
 	names, ok := braces(words[0])
 	if !ok {
 		return true, r.tooMany(maxBraceNames, fmt.Sprintf("names and %d bytes in the pattern of an include", maxPattern))
 	}
+
 	found := false
 	var missing []error
 	for _, name := range names {
 		if err := r.spend(name); err != nil {
 			return true, err
 		}
+
 		files, err := r.matching(name)
 		switch {
 		case errors.As(err, new(missingError)):
@@ -51,6 +65,7 @@ func (r *reader) include(line string) (done bool, err error) {
 		case err != nil:
 			r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: err.Error()})
 		}
+
 		for _, file := range files {
 			found = true
 			if err := r.includeFile(file, keyword); err != nil {
@@ -58,13 +73,16 @@ func (r *reader) include(line string) (done bool, err error) {
 			}
 		}
 	}
+
 	if !found && some {
 		r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "no file is named " + words[0]})
 		return true, nil
 	}
+
 	for _, err := range missing {
 		r.Add(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: err.Error(), Missing: true})
 	}
+
 	return true, nil
 }
 
@@ -83,11 +101,13 @@ func (r *reader) matching(name string) ([]string, error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(r.folder(), path)
 	}
+
 	m, known := r.matches[path]
 	if !known {
 		m.files, m.err = findFiles(name, path)
 		r.matches[path] = m
 	}
+
 	return m.files, m.err
 }
 
@@ -104,10 +124,12 @@ func findFiles(name, path string) ([]string, error) {
 		}
 		return []string{path}, nil // reading it reports any other problem
 	}
+
 	pattern, err := glob.Parse(path)
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %s is wrong: %w", name, err)
 	}
+
 	files, err := filepath.Glob(string(pattern))
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %s is wrong: %w", name, err)
@@ -115,13 +137,16 @@ func findFiles(name, path string) ([]string, error) {
 	if len(files) > 0 {
 		return slices.DeleteFunc(files, isFolder), nil
 	}
+
 	folder := filepath.Dir(path)
 	for isPattern(folder) {
 		folder = filepath.Dir(folder)
 	}
+
 	if _, err := os.ReadDir(folder); err != nil {
 		return nil, missingError(fileError(folder, err).Error() + ": create the folder of " + name)
 	}
+
 	return nil, nil
 }
 
@@ -140,21 +165,28 @@ func (r *reader) includeFile(file, keyword string) error {
 	if err := r.spend(file); err != nil {
 		return err
 	}
+
 	s := r.sources[file]
 	if s == nil {
 		s = readIncluded(file)
 		r.sources[file] = s
 	}
+
 	if s.err != nil {
 		wrong(s.err.Error())
 		return nil
 	}
+
 	if slices.ContainsFunc(r.included, func(other fs.FileInfo) bool { return os.SameFile(s.info, other) }) {
-		if r.loops++; r.loops > maxLoops {
-			return fmt.Errorf("%s:%d: %s: files include each other endlessly: include each of them once", r.at.File, r.at.Line, keyword)
+		r.loops++
+		if r.loops > maxLoops {
+			return fmt.Errorf("%s:%d: %s: files include each other endlessly: include each of them once",
+				r.at.File, r.at.Line, keyword)
 		}
+
 		wrong(file + " includes itself: this line is ignored")
 		return nil
 	}
+
 	return r.file(file, s)
 }

@@ -11,18 +11,22 @@ import (
 // Given holds the latest statement of each keyword in a block, for keywords that take effect only once.
 type Given map[string]*Statement
 
-// Add records a statement. It returns a warning if the statement overrides an earlier one, and otherwise "". A repetition
-// of the same words loses nothing, and an "@ID" line after a line for all machines is meant to override it.
+// Add records a statement. It returns a warning if the statement overrides an earlier one, and
+// otherwise "". A repetition of the same words loses nothing, and an "@ID" line after a line for
+// all machines is meant to override it.
 func (g Given) Add(s *Statement) string {
 	earlier := g[s.Keyword()]
 	g[s.Keyword()] = s
+
 	if earlier == nil || s.Conditional && !earlier.Conditional || sameWords(*earlier, *s) {
 		return ""
 	}
+
 	place := fmt.Sprintf("line %d", earlier.At.Line)
 	if earlier.At.File != s.At.File {
 		place = fmt.Sprintf("%s:%d", earlier.At.File, earlier.At.Line)
 	}
+
 	return "it is given twice, so " + place + " is ignored: remove one of them"
 }
 
@@ -32,15 +36,19 @@ func sameWords(a, b Statement) bool {
 
 // Nearest returns the first of the names that is most similar to word, or "" if none is close.
 func Nearest(word string, names []string) string {
-	best, distance := "", len(word)/3+1
+	best := ""
+	distance := len(word)/3 + 1
 	for _, name := range names {
 		if len(word)-len(name) >= distance { // spares a long word the comparison
 			continue
 		}
+
 		if d := english.TypoDistance(word, name); d < distance {
-			best, distance = name, d
+			best = name
+			distance = d
 		}
 	}
+
 	return best
 }
 

@@ -2,8 +2,9 @@ package syntax
 
 import "fmt"
 
-// Limits for a configuration with all of its includes. They admit the largest table that the data path can hold, and keep
-// a file that is no configuration from filling the memory. docs/limits.md lists them.
+// Limits for a configuration with all of its includes. They admit the largest table that the data
+// path can hold, and keep a file that is no configuration from filling the memory. docs/limits.md
+// lists them.
 const (
 	MaxText       = 32 << 20 // bytes in all files
 	maxExpanded   = 64 << 20 // bytes, counted again after each step of expansion
@@ -26,12 +27,14 @@ const (
 
 // tooMany returns the error for exceeding a limit at the current line.
 func (r *reader) tooMany(limit int, what string) error {
-	return fmt.Errorf("%s:%d: the configuration becomes too large here: expected at most %d %s", r.at.File, r.at.Line, limit, what)
+	return fmt.Errorf("%s:%d: the configuration becomes too large here: expected at most %d %s",
+		r.at.File, r.at.Line, limit, what)
 }
 
 // spend counts a line, or a step in its expansion, and returns an error once a limit is exceeded.
 func (r *reader) spend(line string) error {
-	r.steps, r.expanded = r.steps+1, r.expanded+len(line)
+	r.steps = r.steps + 1
+	r.expanded = r.expanded + len(line)
 	switch {
 	case len(line) > maxLine:
 		return r.tooMany(maxLine>>20, "MiB in a line")
@@ -44,5 +47,6 @@ func (r *reader) spend(line string) error {
 	case len(r.variables) > maxVariables:
 		return r.tooMany(maxVariables, "variables")
 	}
+
 	return r.Err()
 }

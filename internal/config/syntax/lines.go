@@ -22,11 +22,13 @@ func scanOutside(line string, visit func(i int) (next int)) (closed bool) {
 		case c == '"' || c == '\'':
 			quote = c
 		default:
-			if i = visit(i); i < 0 {
+			i = visit(i)
+			if i < 0 {
 				return true
 			}
 		}
 	}
+
 	return quote == 0
 }
 
@@ -35,6 +37,7 @@ func decomment(line string) string {
 	if !strings.ContainsAny(line, "#!") {
 		return line
 	}
+
 	end := len(line)
 	scanOutside(line, func(i int) int {
 		if line[i] == '#' || line[i] == '!' {
@@ -43,6 +46,7 @@ func decomment(line string) string {
 		}
 		return i
 	})
+
 	return line[:end]
 }
 
@@ -57,14 +61,17 @@ func (r *reader) emit(line string) error {
 		if failed == nil && line[i] == '}' {
 			r.close(r.at)
 		}
+
 		begin = i + 1
 	})
+
 	if failed != nil {
 		return failed
 	}
 	if !closed {
 		r.warn("a quotation mark is missing: the quote ends with the line")
 	}
+
 	return r.statement(line[begin:], false)
 }
 
@@ -79,6 +86,7 @@ func scanBraces(line string, brace func(i int)) (closed bool) {
 		case (c == '{' || c == '}') && isBrace(line, i):
 			brace(i)
 		}
+
 		return i
 	})
 }
@@ -93,33 +101,44 @@ func isBrace(line string, i int) bool {
 // statement adds a statement to the current block. If opens is true, the statement opens a block of its own.
 func (r *reader) statement(text string, opens bool) error {
 	if opens && len(r.blocks) > maxDepth {
-		return fmt.Errorf("%s:%d: more than %d blocks are open: expected } to close them", r.at.File, r.at.Line, maxDepth)
+		return fmt.Errorf("%s:%d: more than %d blocks are open: expected } to close them",
+			r.at.File, r.at.Line, maxDepth)
 	}
+
 	words := splitWords(text)
 	block := r.blocks[len(r.blocks)-1]
 	if len(words) == 0 {
 		if !opens {
 			return nil
 		}
+
 		n := len(block.statements)
 		if n == 0 || block.statements[n-1].HasBlock {
 			r.Add(Finding{At: r.at, Severity: Error, Reason: "expected a keyword before {: the block is skipped"})
 			r.blocks = append(r.blocks, &openBlock{statement: Statement{At: r.at, Words: []string{""}, HasBlock: true}})
 			return nil
 		}
+
 		last := *block.statements[n-1]
 		block.statements = block.statements[:n-1]
 		last.HasBlock = true
 		r.blocks = append(r.blocks, &openBlock{statement: last})
+
 		return nil
 	}
-	if r.statements++; r.statements > r.options.MaxStatements {
+
+	r.statements++
+	if r.statements > r.options.MaxStatements {
 		return r.tooMany(r.options.MaxStatements, "statements")
 	}
-	if r.words += len(words); r.words > maxWords {
+
+	r.words += len(words)
+	if r.words > maxWords {
 		return r.tooMany(maxWords, "words")
 	}
+
 	r.warnOfPasted(words[0], text)
+
 	comment := r.comment
 	if strings.HasPrefix(comment, "!") && strings.Contains(comment, "$") { // "!$NAME" may be meant as an exception
 		comment, _ = r.substitute(comment)
@@ -127,11 +146,13 @@ func (r *reader) statement(text string, opens bool) error {
 			return err
 		}
 	}
+
 	s := Statement{At: r.at, Words: words, Text: text, Comment: comment, HasBlock: opens, Conditional: r.conditional}
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil
 	}
+
 	block.statements = append(block.statements, new(s))
 	return nil
 }
@@ -143,11 +164,14 @@ func (r *reader) close(at Position) {
 		r.Add(Finding{At: at, Severity: Error, Reason: "} closes no block: it is ignored"})
 		return
 	}
+
 	closed := r.blocks[n-1]
 	r.blocks = r.blocks[:n-1]
+
 	if closed.statement.Words[0] == "" {
 		return // a block without a keyword is dropped
 	}
+
 	closed.statement.Block = closed.content()
 	around := r.blocks[n-2]
 	around.statements = append(around.statements, new(closed.statement))

@@ -15,10 +15,12 @@ func Merge(base string, ids []string, other, id string) string {
 	if base == other {
 		return base
 	}
+
 	m := &merger{id: id, forBase: "@^" + id + " "}
 	if len(ids) == 1 {
 		m.forBase = "@" + ids[0] + " "
 	}
+
 	m.merge(sourceLines(base), sourceLines(other), 0)
 	return m.out.String()
 }
@@ -43,18 +45,25 @@ func items(lines []sourceLine) (all []item) {
 		if len(lines) > 1 && lines[0].code != "" && lines[0].braces == "" && lines[1].code == "{" {
 			n = 2
 		}
-		head, depth := n, lines[n-1].depth()
+
+		head := n
+		depth := lines[n-1].depth()
 		for ; depth > 0 && n < len(lines); n++ {
 			depth += lines[n].depth()
 		}
+
 		it := item{lines: lines[:n], key: keyOf(lines[:n])}
 		if n > head {
-			it.head, it.key = head, keyOf(lines[:head])+keyOf(lines[n-1:n])
+			it.head = head
+			it.key = keyOf(lines[:head]) + keyOf(lines[n-1:n])
 		}
+
 		seen[it.key]++
 		it.key += strconv.Itoa(seen[it.key])
-		all, lines = append(all, it), lines[n:]
+		all = append(all, it)
+		lines = lines[n:]
 	}
+
 	return all
 }
 
@@ -66,6 +75,7 @@ func keyOf(lines []sourceLine) string {
 		}
 		key.WriteString(squeeze(l.code) + "\n")
 	}
+
 	return key.String()
 }
 
@@ -74,6 +84,7 @@ func (m *merger) merge(base, other []sourceLine, depth int) {
 	i, j := 0, 0
 	for _, pair := range common(a, b) {
 		m.apart(a[i:pair[0]], b[j:pair[1]])
+
 		x, y := a[pair[0]], b[pair[1]]
 		switch {
 		case x.head == 0:
@@ -86,8 +97,10 @@ func (m *merger) merge(base, other []sourceLine, depth int) {
 			m.merge(x.lines[x.head:endX], y.lines[y.head:endY], depth+1)
 			m.shared(x.lines[endX:], y.lines[endY:])
 		}
+
 		i, j = pair[0]+1, pair[1]+1
 	}
+
 	m.apart(a[i:], b[j:])
 }
 
@@ -100,29 +113,36 @@ func common(a, b []item) (pairs [][2]int) {
 			index[it.key] = i
 		}
 	}
+
 	type link struct {
 		pair     [2]int
 		previous *link
 	}
+
 	var tails []*link // the best last pair of a run, by its length
 	for j, it := range b {
 		i, ok := index[it.key]
 		if !ok {
 			continue
 		}
+
 		n, _ := slices.BinarySearchFunc(tails, i, func(l *link, i int) int { return l.pair[0] - i })
 		if n == len(tails) {
 			tails = append(tails, nil)
 		}
-		if tails[n] = (&link{pair: [2]int{i, j}}); n > 0 {
+
+		tails[n] = (&link{pair: [2]int{i, j}})
+		if n > 0 {
 			tails[n].previous = tails[n-1]
 		}
 	}
+
 	if len(tails) > 0 {
 		for l := tails[len(tails)-1]; l != nil; l = l.previous {
 			pairs = append(pairs, l.pair)
 		}
 	}
+
 	slices.Reverse(pairs)
 	return pairs
 }
@@ -142,17 +162,23 @@ func (m *merger) shared(base, other []sourceLine) {
 // a setting stand together.
 func (m *merger) apart(base, other []item) {
 	blank := func(it item) bool { return strings.TrimSpace(it.lines[0].text) == "" }
-	keyword := func(it item) string { word, _ := cutWord(it.lines[0].unconditional()); return word }
+	keyword := func(it item) string {
+		word, _ := cutWord(it.lines[0].unconditional())
+		return word
+	}
+
 	other = slices.DeleteFunc(slices.Clone(other), blank)
 	for _, it := range base {
 		for _, l := range it.lines {
 			m.conditional(l, m.forBase, l.isFor(m.id) && !strings.HasPrefix(l.code, m.forBase))
 		}
+
 		if len(other) > 0 && !blank(it) && keyword(it) == keyword(other[0]) {
 			m.others(other[:1])
 			other = other[1:]
 		}
 	}
+
 	m.others(other)
 }
 

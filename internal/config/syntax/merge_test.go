@@ -31,6 +31,7 @@ virtual_server 192.0.2.100 80
     }
 }
 `
+
 	const second = `vrrp_instance site {
 	state BACKUP
 	priority 100
@@ -49,6 +50,7 @@ virtual_server 192.0.2.100 80
         weight 1
     }
 }`
+
 	const want = `# the shop
 vrrp_instance site {
     @lb1 state MASTER
@@ -74,6 +76,7 @@ virtual_server 192.0.2.100 80
     }
 }
 `
+
 	if diff := cmp.Diff(want, Merge(first, []string{"lb1"}, second, "lb2")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -84,23 +87,31 @@ func TestEachHostReadsItsOwnTextAfterAMerge(t *testing.T) {
 		"a 1", "a 2", "b {", "b\n{", "c { d 1 }", "}", "}", "} e {", "", "# note", "a 1 # why", "@h0 f", "@^h1 g", "@h2 h", `i "x  { y"`, `i "x { y"`,
 		"$V=1", "$V=2", "j $V", "$M= \\\n k 1 \\\n k 2", "$M= \\\n k 3", "$M", "~SEQ(n, 1, 2) l ${n}",
 	}
+
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, nil, 0o600))
+
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var texts, ids []string
 		merged := ""
 		for host := range 3 {
-			text, id := "", fmt.Sprint("h", host)
+			text := ""
+			id := fmt.Sprint("h", host)
+
 			for range random.IntN(14) {
 				text += pieces[random.IntN(len(pieces))] + "\n"
 			}
+
 			if host == 0 {
 				merged = text
 			}
+
 			merged = Merge(merged, ids, text, id)
-			texts, ids = append(texts, text), append(ids, id)
+			texts = append(texts, text)
+			ids = append(ids, id)
 		}
+
 		for host, id := range ids {
 			if want, got := wordsRead(t, file, texts[host], id), wordsRead(t, file, merged, id); got != want {
 				t.Fatalf("seed %d: %s reads %s instead of %s in\n%s", seed, id, got, want, merged)
@@ -118,8 +129,10 @@ func (f fixedText) Text(string, string) string { return f.text }
 
 func wordsRead(t *testing.T, file, text, id string) string {
 	t.Helper()
+
 	statements, _, err := Read(file, Options{ID: id, Watch: fixedText{text: text}})
 	must.NoError(t, err)
+
 	var flat func([]Statement) string
 	flat = func(block []Statement) (words string) {
 		for _, s := range block {
@@ -127,6 +140,7 @@ func wordsRead(t *testing.T, file, text, id string) string {
 		}
 		return words
 	}
+
 	return flat(statements)
 }
 
@@ -151,6 +165,7 @@ virtual_server 192.0.2.1 80 {
 virtual_server 192.0.2.2 80 {
 } #5
 `
+
 	const open = ": its block is not closed: add the missing }"
 	for _, row := range []struct{ from, to, want string }{
 		{"", "", "<nil>"},

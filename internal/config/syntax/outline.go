@@ -15,22 +15,29 @@ type sourceLine struct {
 }
 
 func sourceLines(text string) (all []sourceLine) {
-	continues, number := false, 0
+	continues := false
+	number := 0
 	for line := range strings.Lines(input.LineEnds(text)) {
 		number++
+
 		if continues {
 			last := &all[len(all)-1]
-			last.text, last.code = last.text+line, last.code+"\n"+strings.TrimSpace(line)
+			last.text = last.text + line
+			last.code = last.code + "\n" + strings.TrimSpace(line)
 			continues = Continues(line)
 			continue
 		}
+
 		l := sourceLine{number: number, text: line, code: strings.TrimSpace(decomment(line))}
 		_, continues = beginsDefinition(line)
+
 		if _, _, defines := cutDefinition(l.unconditional()); !defines {
 			scanBraces(l.code, func(i int) { l.braces += l.code[i : i+1] })
 		}
+
 		all = append(all, l)
 	}
+
 	return all
 }
 
@@ -52,6 +59,7 @@ func (l *sourceLine) isFor(id string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -81,6 +89,7 @@ func Unbalanced(file, text, id string) *Finding {
 	if strings.Count(input.LineEnds(text), "\n") > maxBalancedLines {
 		return nil
 	}
+
 	var open []sourceLine
 	var suspect *sourceLine
 	var previous sourceLine
@@ -88,9 +97,11 @@ func Unbalanced(file, text, id string) *Finding {
 		if l.code == "" || !l.isFor(id) {
 			continue
 		}
+
 		if n := len(open); n > 0 && suspect == nil && l.leaves(&open[n-1]) {
 			suspect = new(open[n-1])
 		}
+
 		for _, brace := range l.braces {
 			switch {
 			case len(open) > maxDepth: // the parser names this limit
@@ -100,24 +111,37 @@ func Unbalanced(file, text, id string) *Finding {
 			case brace == '{':
 				open = append(open, l)
 			case len(open) == 0:
-				return &Finding{At: Position{file, l.number}, Severity: Error, Reason: "} closes no block: remove it, or add the missing { above"}
+				return &Finding{
+					At:       Position{file, l.number},
+					Severity: Error,
+					Reason:   "} closes no block: remove it, or add the missing { above",
+				}
 			default:
-				if n := len(open) - 1; suspect != nil && open[n].number == suspect.number && open[n].column() == l.column() {
+				n := len(open) - 1
+				if suspect != nil && open[n].number == suspect.number && open[n].column() == l.column() {
 					suspect = nil // only its content is badly indented
 				}
 				open = open[:len(open)-1]
 			}
 		}
+
 		previous = l
 	}
+
 	if len(open) == 0 {
 		return nil
 	}
 	if suspect == nil {
 		suspect = &open[len(open)-1]
 	}
+
 	keyword, _ := cutWord(strings.ReplaceAll(suspect.unconditional(), "{", " "))
-	return &Finding{At: Position{file, suspect.number}, Severity: Error, Keyword: keyword, Reason: "its block is not closed: add the missing }"}
+	return &Finding{
+		At:       Position{file, suspect.number},
+		Severity: Error,
+		Keyword:  keyword,
+		Reason:   "its block is not closed: add the missing }",
+	}
 }
 
 // leaves reports whether the line is indented as if the block that opener begins had ended before it.
@@ -128,5 +152,6 @@ func (l *sourceLine) leaves(opener *sourceLine) bool {
 	case '}':
 		return l.column() < opener.column()
 	}
+
 	return l.column() <= opener.column()
 }

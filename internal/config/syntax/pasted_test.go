@@ -12,6 +12,7 @@ import (
 
 func TestValuesKeepTheirBytes(t *testing.T) {
 	t.Parallel()
+
 	for text, want := range map[string]string{
 		"a\u00a0\"b\u00a0c\"":           "b\u00a0c",
 		"$V=b\u3000c\na \"${V}\"":       "b\u3000c",
@@ -32,6 +33,7 @@ func TestValuesKeepTheirBytes(t *testing.T) {
 
 func TestPastedWarnings(t *testing.T) {
 	t.Parallel()
+
 	for text, want := range map[string]string{
 		"a b # it’s – fine":    "",
 		"@other a “b”":         "",
@@ -54,12 +56,14 @@ func TestPastedWarnings(t *testing.T) {
 
 func TestShownKeepsTheWorst(t *testing.T) {
 	t.Parallel()
+
 	findings := make([]Finding, MaxShown+10, MaxShown+11)
 	findings = append(findings, Finding{Severity: Error, Reason: "last"})
 	want := []Finding{{Severity: Error, Reason: "last"}, {Severity: Note, Reason: "at least 11 more findings are not shown: fix the others first"}}
 	if diff := cmp.Diff(want, Shown(findings)[MaxShown-1:]); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	findings = append(slices.Repeat([]Finding{{Severity: Warning, Advice: true}}, MaxShown), Finding{Severity: Warning})
 	if Shown(findings)[MaxShown-1].Advice {
 		t.Error("advice has displaced a warning")
@@ -85,11 +89,13 @@ func FuzzFormat(f *testing.F) {
 
 func TestNoText(t *testing.T) {
 	t.Parallel()
+
 	for file, want := range map[string]string{
 		"a\x00 \x00\n\x00":              "UTF-16 without",
 		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
 	} {
-		if _, _, err := Read(writeFile(t, file), Options{}); err == nil || !strings.Contains(err.Error(), want) {
+		_, _, err := Read(writeFile(t, file), Options{})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", file, err, want)
 		}
 		if got, err := Format(file); err == nil {

@@ -24,22 +24,40 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 	if o.Watch == nil {
 		o.Watch = Unwatched{}
 	}
+
 	o.MaxStatements = cmp.Or(o.MaxStatements, maxStatements)
-	r := &reader{options: o, variables: map[string]*variable{}, sources: map[string]*source{}, matches: map[string]match{}}
+	r := &reader{
+		options:   o,
+		variables: map[string]*variable{},
+		sources:   map[string]*source{},
+		matches:   map[string]match{},
+	}
+
 	r.blocks = []*openBlock{{}}
+
 	main := &source{}
-	if main.text, main.err = readFile(file); main.err != nil {
+	main.text, main.err = readFile(file)
+	if main.err != nil {
 		return nil, nil, main.err
 	}
+
 	main.info, _ = os.Stat(file) // without it, an include cycle is found one round later
 	if err := cmp.Or(r.file(file, main), r.Err()); err != nil {
 		return nil, nil, err
 	}
+
 	for len(r.blocks) > 1 {
 		at := r.blocks[len(r.blocks)-1].statement.At
-		r.Add(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
+		r.Add(Finding{
+			At:       at,
+			Severity: Error,
+			Keyword:  r.blocks[len(r.blocks)-1].statement.Keyword(),
+			Reason:   "its block is not closed: expected } before the end of the file",
+		})
+
 		r.close(Position{})
 	}
+
 	return r.blocks[0].content(), r.Findings, nil
 }
 
@@ -85,16 +103,22 @@ func (r *reader) warn(format string, args ...any) {
 
 // file parses the text of one file. Its variables and open blocks stay in effect after it ends.
 func (r *reader) file(path string, file *source) error {
-	was, comment := r.at, r.comment
-	r.included, r.comment = append(r.included, file.info), ""
+	was := r.at
+	comment := r.comment
+	r.included = append(r.included, file.info)
+	r.comment = ""
 	defer func() {
-		r.at, r.comment = was, comment
+		r.at = was
+		r.comment = comment
 		r.included = r.included[:len(r.included)-1]
 	}()
+
 	text := r.options.Watch.Text(path, file.text)
-	if r.size += len(text); r.size > MaxText {
+	r.size += len(text)
+	if r.size > MaxText {
 		return r.tooMany(MaxText>>20, "MiB in all files")
 	}
+
 	rest := r.decode(path, text)
 	for number := 1; rest != ""; number++ {
 		var line string
@@ -105,17 +129,22 @@ func (r *reader) file(path string, file *source) error {
 			if err := r.options.Watch.Line(r.at, line); err != nil {
 				return err
 			}
+
 			left, lines, err := r.definition(name, line, rest)
 			if err != nil {
 				return err
 			}
-			rest, number = left, number+lines-1
+
+			rest = left
+			number = number + lines - 1
 			continue
 		}
+
 		if err := r.line(line); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -128,63 +157,77 @@ func (r *reader) decode(path, file string) string {
 	if form != "" {
 		note("the file is " + form + ": Drover reads that, keepalived needs plain UTF-8")
 	}
+
 	text := input.LineEnds(decoded)
 	if text != decoded {
 		note("its lines end with CR alone: Drover reads that, keepalived needs LF or CRLF")
 	}
+
 	return text
 }
 
 func (r *reader) endless() error {
-	return fmt.Errorf("%s:%d: the configuration becomes too large here: look for includes or variables that contain each other", r.at.File, r.at.Line)
+	return fmt.Errorf("%s:%d: the configuration becomes too large here: look for includes or variables that contain each other",
+		r.at.File, r.at.Line)
 }
 
 // line expands one line (conditions, definitions, sequences, variables, includes) and adds its statements.
 func (r *reader) line(line string) error {
-	if r.depth++; r.depth > maxDepth {
+	r.depth++
+	if r.depth > maxDepth {
 		return r.endless()
 	}
 	defer func() { r.depth-- }()
+
 	if err := r.spend(line); err != nil {
 		return err
 	}
 	defer func(outer string) { r.comment = outer }(r.comment)
+
 	code := decomment(line)
 	if code != line {
 		r.comment = line[len(code):]
 	}
+
 	line = strings.TrimSpace(code)
 	if err := r.options.Watch.Line(r.at, line); err != nil {
 		return err
 	}
+
 	if strings.HasPrefix(line, "@") && !r.conditional {
 		r.conditional = true
 		defer func() { r.conditional = false }()
 	}
+
 	line, applies := r.condition(line)
 	if line == "" || !applies {
 		return nil
 	}
+
 	if name, value, ok := cutDefinition(line); ok {
 		r.variables[name] = &variable{value, r.comment}
 		return nil
 	}
+
 	if line[0] == '~' {
 		if done, err := r.repeat(line); done {
 			return err
 		}
 	}
+
 	if strings.IndexByte(line, '$') >= 0 {
 		expanded, changed := r.substitute(line)
 		if changed {
 			return r.lines(expanded)
 		}
 	}
+
 	if line[0] == 'i' {
 		if done, err := r.include(line); done {
 			return err
 		}
 	}
+
 	return r.emit(line)
 }
 
@@ -197,6 +240,7 @@ func (r *reader) lines(text string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -205,12 +249,15 @@ func (r *reader) condition(line string) (rest string, applies bool) {
 	for strings.HasPrefix(line, "@") {
 		id, rest := cutWord(line[1:])
 		r.warnOfPasted("@"+id, id)
+
 		id, not := strings.CutPrefix(id, "^")
 		if (id == r.configID()) == not {
 			return "", false
 		}
+
 		line = rest
 	}
+
 	return line, true
 }
 

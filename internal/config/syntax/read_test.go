@@ -25,12 +25,15 @@ func dump(statements []Statement, depth int) string {
 			}
 			words = append(words, w)
 		}
+
 		fmt.Fprintf(&out, "%s%d: %s", strings.Repeat("  ", depth), s.At.Line, strings.Join(words, " "))
 		if s.HasBlock {
 			out.WriteString(" {")
 		}
+
 		out.WriteString("\n" + dump(s.Block, depth+1))
 	}
+
 	return out.String()
 }
 
@@ -44,6 +47,7 @@ func writeFile(t *testing.T, text string) string {
 // TestRead has the language of keepalived.conf(5): each input becomes a tree.
 func TestRead(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct{ name, input, want, findings string }{
 		{"comments, and signs of them in quotes", "a 1 # x\nb \"# 2\" ! y\n!c\nd '!' 3\n", "1: a 1\n2: b \"# 2\"\n4: d ! 3\n", ""},
 		{"a block", "v 1 {\n  a 1\n  b {\n c\n }\n}\nw\n", "1: v 1 {\n  2: a 1\n  3: b {\n    4: c\n7: w\n", ""},
@@ -84,18 +88,22 @@ func TestRead(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			file := writeFile(t, c.input)
 			statements, findings, err := Read(file, Options{ID: "one", Getenv: strings.ToLower})
 			must.NoError(t, err)
+
 			want := strings.ReplaceAll(c.want, "DIR", filepath.Dir(file))
 			want = strings.ReplaceAll(want, "2: 2.5\n2: 2.6", "1: 2.5\n1: 2.6")
 			if diff := cmp.Diff(want, dump(statements, 0)); diff != "" {
 				t.Errorf("statements (-want +got):\n%s", diff)
 			}
+
 			var said []string
 			for _, f := range findings {
 				said = append(said, strings.TrimPrefix(f.String(), file+":"))
 			}
+
 			if diff := cmp.Diff(c.findings, strings.Join(said, "\n")); diff != "" {
 				t.Errorf("findings (-want +got):\n%s", diff)
 			}
@@ -105,6 +113,7 @@ func TestRead(t *testing.T) {
 
 func TestInclude(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	for name, text := range map[string]string{
 		"main.conf":    "$V=7\n~LST(D, conf.d) include ${D}/*.conf\nincluder {one,two}.inc\nincludea none.conf\ninclude none*\nend\ninclude none.conf\n",
@@ -115,20 +124,24 @@ func TestInclude(t *testing.T) {
 		must.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
+
 	statements, findings, err := Read(filepath.Join(folder, "main.conf"), Options{})
 	must.NoError(t, err)
 	if diff := cmp.Diff("1: b 7\n1: c\n1: one\n1: v {\n  2: two\n6: end\n", dump(statements, 0)); diff != "" {
 		t.Errorf("statements (-want +got):\n%s", diff)
 	}
+
 	var said []string
 	for _, f := range findings {
 		said = append(said, strings.ReplaceAll(f.String(), folder+"/", ""))
 	}
+
 	want := []string{
 		"conf.d/sub/c.conf:2: include: conf.d/sub/c.conf includes itself: this line is ignored",
 		"main.conf:4: includea: no file is named none.conf",
 		"main.conf:7: include: no file is named none.conf: create it, or remove the line that includes it",
 	}
+
 	if diff := cmp.Diff(want, said); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
 	}
@@ -137,24 +150,32 @@ func TestInclude(t *testing.T) {
 // TestBounds: what would grow without end is refused.
 func TestBounds(t *testing.T) {
 	t.Parallel()
+
 	var laughs strings.Builder
 	laughs.WriteString("$A0=ha ha ha ha ha ha ha ha\n")
+
 	for i := range 12 {
 		fmt.Fprintf(&laughs, "$A%d=%s\n", i+1, strings.Repeat(fmt.Sprintf("${A%d} ", i), 10))
 	}
+
 	laughs.WriteString("x ${A12}\n")
+
 	for name, text := range map[string]string{"a variable of itself": "$A=${A} ${A}\nx ${A}\n", "many of many": laughs.String()} {
-		if _, _, err := Read(writeFile(t, text), Options{}); err == nil || !strings.Contains(err.Error(), "becomes too large") {
+		_, _, err := Read(writeFile(t, text), Options{})
+		if err == nil || !strings.Contains(err.Error(), "becomes too large") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, _, err := Read("/not/there.conf", Options{}); err == nil || err.Error() != "/not/there.conf: no such file or directory" {
+
+	_, _, err := Read("/not/there.conf", Options{})
+	if err == nil || err.Error() != "/not/there.conf: no such file or directory" {
 		t.Errorf("a file that is not there: %v", err)
 	}
 }
 
 func TestEscaped(t *testing.T) {
 	t.Parallel()
+
 	for input, want := range map[string]string{
 		`p "a\tb"`: "a\tb", `p "\x41\102"`: "AB", `p "a\\.b"`: `a\.b`, `p "\q"`: "q", `p "say \"x\""`: `say "x"`, `p "\cA"`: "\x01",
 	} {
@@ -174,6 +195,7 @@ func layout(statements []Statement) string {
 			out.WriteString("{" + layout(statements[i].Block) + "}")
 		}
 	}
+
 	return out.String()
 }
 
@@ -186,6 +208,7 @@ func formatted(t *testing.T, text string) string {
 
 func TestFormat(t *testing.T) {
 	t.Parallel()
+
 	const ugly = "! first\n\n\nvirtual_server   192.0.2.1 80\n{ # of the web\ndelay_loop\t6\n\n quorum_up \"a  b\"   # up\n real_server 198.51.100.11 80 { weight 1 }\n" +
 		"}\n$A= \\\n   x { \\\n }\n~SEQ(N,1,2)   a ${N}\n@one b {\n c}\n"
 	const want = "! first\n\nvirtual_server 192.0.2.1 80 { # of the web\n    delay_loop 6\n\n    quorum_up \"a  b\" # up\n    real_server 198.51.100.11 80 {\n        weight 1\n    }\n" +
@@ -193,21 +216,25 @@ func TestFormat(t *testing.T) {
 	if diff := cmp.Diff(want, formatted(t, ugly)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	texts := map[string]string{"ugly": ugly}
 	for seed := range uint64(100) {
 		texts[fmt.Sprintf("made %d", seed)] = madeup.File(seed)
 	}
+
 	files, _ := filepath.Glob("/usr/share/doc/keepalived/samples/keepalived.conf*")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must.NoError(t, err)
 		texts[file] = string(text)
 	}
+
 	for name, text := range texts {
 		once := formatted(t, text)
 		if again := formatted(t, once); again != once {
 			t.Errorf("%s: formatted twice it is another (-once +twice):\n%s", name, cmp.Diff(once, again))
 		}
+
 		before, _, err := Read(writeFile(t, text), Options{ID: "one"})
 		must.NoError(t, err)
 		after, _, err := Read(writeFile(t, once), Options{ID: "one"})

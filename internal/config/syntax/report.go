@@ -16,13 +16,19 @@ type Report struct {
 // Add appends f with its texts clipped, unless the report is full.
 func (r *Report) Add(f Finding) {
 	if f.Severity == Error || f.Missing {
-		if r.errors++; r.errors > maxErrors {
+		r.errors++
+		if r.errors > maxErrors {
 			return
 		}
-	} else if r.remarks++; r.remarks > maxRemarks {
-		return
+	} else {
+		r.remarks++
+		if r.remarks > maxRemarks {
+			return
+		}
 	}
-	f.Keyword, f.Reason = input.Clip(f.Keyword), input.Clip(f.Reason)
+
+	f.Keyword = input.Clip(f.Keyword)
+	f.Reason = input.Clip(f.Reason)
 	r.Findings = append(r.Findings, f)
 }
 
@@ -44,13 +50,14 @@ func (r *Report) Warn(at Position, keyword, format string, args ...any) {
 // Errors returns how many errors were added.
 func (r *Report) Errors() int { return r.errors }
 
-// Err returns an error if there are more errors than any configuration has. It quotes the last one, which names the file
-// that is to blame.
+// Err returns an error if there are more errors than any configuration has. It quotes the last one,
+// which names the file that is to blame.
 func (r *Report) Err() error {
 	if r.errors <= maxErrors {
 		return nil
 	}
-	return fmt.Errorf("%v; that makes more than %d errors: expected a configuration", r.Findings[len(r.Findings)-1], maxErrors)
+	return fmt.Errorf("%v; that makes more than %d errors: expected a configuration",
+		r.Findings[len(r.Findings)-1], maxErrors)
 }
 
 // Shown returns the findings to show, in their order and with long texts clipped. If there are more than MaxShown, it
@@ -60,24 +67,31 @@ func Shown(findings []Finding) []Finding {
 	for _, f := range findings {
 		room[f.rank()]++
 	}
+
 	for rank, left := len(room)-1, MaxShown; rank >= 0; rank-- {
 		room[rank] = min(room[rank], left)
 		left -= room[rank]
 	}
+
 	var shown []Finding
 	var rest Finding
 	for _, f := range findings {
-		if room[f.rank()]--; room[f.rank()] >= 0 {
-			f.Keyword, f.Reason = input.Clip(f.Keyword), input.Clip(f.Reason)
+		room[f.rank()]--
+		if room[f.rank()] >= 0 {
+			f.Keyword = input.Clip(f.Keyword)
+			f.Reason = input.Clip(f.Reason)
 			shown = append(shown, f)
 		} else if rest.Reason == "" || f.rank() > rest.rank() {
-			reason := fmt.Sprintf("at least %d more findings are not shown: fix the others first", len(findings)-MaxShown)
+			reason := fmt.Sprintf("at least %d more findings are not shown: fix the others first",
+				len(findings)-MaxShown)
 			rest = Finding{At: f.At, Severity: f.Severity, Advice: f.Advice, Reason: reason}
 		}
 	}
+
 	if rest.Reason != "" {
 		shown = append(shown, rest)
 	}
+
 	return shown
 }
 

@@ -67,10 +67,12 @@ func (f Finding) String() string {
 	if f.Keyword != "" {
 		text += f.Keyword + ": "
 	}
+
 	text += f.Reason
 	if f.Suggestion != "" {
 		text += fmt.Sprintf(" (did you mean %s?)", f.Suggestion)
 	}
+
 	return strings.Map(func(c rune) rune {
 		if unicode.IsControl(c) || c == unicode.ReplacementChar {
 			return '?'

@@ -18,11 +18,13 @@ func readText(t *testing.T, text string) []Statement {
 
 func TestGiven(t *testing.T) {
 	t.Parallel()
+
 	const twice = "it is given twice, so line 1 is ignored: remove one of them"
 	for text, want := range map[string]string{
 		"a 1\na 2": twice, "a 1\nb 2": "", "a 1\na 1": "", "a { b }\na { c }": twice, "a 1\n@one a 2": "", "@one a 1\n@one a 2": twice,
 	} {
-		s, given := readText(t, text), Given{}
+		s := readText(t, text)
+		given := Given{}
 		if got := given.Add(&s[0]) + given.Add(&s[1]); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
@@ -49,6 +51,7 @@ func TestParseNumber(t *testing.T) {
 
 func TestNetworks(t *testing.T) {
 	t.Parallel()
+
 	for values, want := range map[string]string{
 		"192.0.2.0/24 2001:db8::1 ! the office": "[192.0.2.0/24 2001:db8::1/128] <nil>",
 		"192.0.2.0/24 ! 192.0.2.0/24":           "[192.0.2.0/24] <nil>",
@@ -68,26 +71,35 @@ func TestNetworks(t *testing.T) {
 
 func TestReportIsBounded(t *testing.T) {
 	t.Parallel()
+
 	var r Report
 	s := &Statement{At: Position{"f", 2}, Words: []string{"a"}}
 	r.Warn(s.At, "b", "%d", 1)
+
 	for range maxErrors {
 		r.Errorf(s, "bad")
 	}
+
 	if r.Err() != nil || r.Errors() != maxErrors || r.Findings[0] != (Finding{At: s.At, Severity: Warning, Keyword: "b", Reason: "1"}) {
 		t.Errorf("at the limit: %d errors, %v; the first finding is %+v", r.Errors(), r.Err(), r.Findings[0])
 	}
-	if r.Errorf(s, "dropped"); !strings.HasPrefix(fmt.Sprint(r.Err()), "f:2: a: bad; that makes more than") {
+
+	r.Errorf(s, "dropped")
+	if !strings.HasPrefix(fmt.Sprint(r.Err()), "f:2: a: bad; that makes more than") {
 		t.Errorf("beyond the limit: %v", r.Err())
 	}
 }
 
 func TestWrite(t *testing.T) {
 	t.Parallel()
+
 	var text strings.Builder
 	out := bufio.NewWriter(&text)
 	readText(t, "a   1 { b { c } }")[0].Write(out, 0, " # d", func() { fmt.Fprintln(out, "e") })
-	if err, want := out.Flush(), "a 1 { # d\n    b {\n        c\n    }\ne\n}\n"; err != nil || text.String() != want {
+
+	err := out.Flush()
+	want := "a 1 { # d\n    b {\n        c\n    }\ne\n}\n"
+	if err != nil || text.String() != want {
 		t.Errorf("got %q, %v; want %q", &text, err, want)
 	}
 }

@@ -32,15 +32,17 @@ func cutDefinition(line string) (name, value string, ok bool) {
 	if !strings.HasPrefix(line, "$") {
 		return "", "", false
 	}
+
 	n := nameLength(line[1:])
 	if n == 0 || n+1 >= len(line) || line[n+1] != '=' {
 		return "", "", false
 	}
+
 	return line[1 : n+1], strings.TrimSpace(line[n+2:]), true
 }
 
-// Continues reports whether a line of a definition is followed by another. As in keepalived, the backslash may stand before
-// the line's comment or at its end.
+// Continues reports whether a line of a definition is followed by another. As in keepalived, the
+// backslash may stand before the line's comment or at its end.
 func Continues(line string) bool {
 	ends := func(text string) bool { return strings.HasSuffix(strings.TrimSpace(text), "\\") }
 	return strings.IndexByte(line, '\\') >= 0 && (ends(line) || ends(decomment(line)))
@@ -55,6 +57,7 @@ func valueLine(line string) string {
 	if text != "" && strings.HasPrefix(comment, "!") {
 		return text + " " + comment
 	}
+
 	return text
 }
 
@@ -63,10 +66,12 @@ func beginsDefinition(line string) (name string, ok bool) {
 	if !Continues(line) {
 		return "", false
 	}
+
 	body := strings.TrimSpace(line)
 	for strings.HasPrefix(body, "@") { // a condition may stand before it
 		_, body = cutWord(body)
 	}
+
 	name, _, ok = cutDefinition(body)
 	return name, ok
 }
@@ -77,6 +82,7 @@ func (r *reader) definition(name, line, rest string) (left string, lines int, er
 	if err := r.spend(line); err != nil {
 		return "", 0, err
 	}
+
 	var value strings.Builder
 	applies := true
 	if body, ok := r.condition(strings.TrimSpace(line)); ok {
@@ -85,24 +91,29 @@ func (r *reader) definition(name, line, rest string) (left string, lines int, er
 	} else {
 		applies = false
 	}
+
 	lines = 1
 	for more := true; more && rest != ""; lines++ {
 		line, rest, _ = strings.Cut(rest, "\n")
 		if err := r.spend(line); err != nil {
 			return "", 0, err
 		}
+
 		more = Continues(line)
 		if value.Len() > 0 {
 			value.WriteByte('\n')
 		}
+
 		value.WriteString(valueLine(line))
 		if value.Len() > maxLine {
 			return "", 0, r.tooMany(maxLine>>20, "MiB in a variable")
 		}
 	}
+
 	if applies {
 		r.variables[name] = &variable{text: value.String()}
 	}
+
 	return rest, lines, nil
 }
 
@@ -115,48 +126,58 @@ func (r *reader) substitute(line string) (expanded string, changed bool) {
 		if i < 0 {
 			break
 		}
+
 		value, length, ok := r.parameter(line[i:])
 		if !ok {
 			out.WriteString(line[:i+1])
 			line = line[i+1:]
 			continue
 		}
+
 		out.WriteString(line[:i])
 		out.WriteString(value)
-		line, changed = line[i+length:], true
+		line = line[i+length:]
+		changed = true
+
 		if out.Len() > maxLine {
 			break
 		}
 	}
+
 	out.WriteString(line)
 	return out.String(), changed
 }
 
-// parameter returns the value of the parameter that a text begins with: ${NAME}, or $NAME before a blank, a comma, a closing
-// parenthesis or the end.
+// parameter returns the value of the parameter that a text begins with: ${NAME}, or $NAME before a
+// blank, a comma, a closing parenthesis or the end.
 func (r *reader) parameter(text string) (value string, length int, ok bool) {
 	if strings.HasPrefix(text, "${") {
 		end := 2 + strings.IndexAny(text[2:], "}$")
 		if end < 2 || text[end] == '$' {
 			return "", 0, false
 		}
+
 		inside := text[2:end]
 		if v, ok := r.variables[inside]; ok {
 			return r.use(v), end + 1, true
 		}
+
 		value, ok = r.predefined(inside)
 		return value, end + 1, ok
 	}
+
 	n := nameLength(text[1:])
 	next, size := utf8.DecodeRuneInString(text[n+1:])
 	if n == 0 || size > 0 && next != ',' && next != ')' && !unicode.IsSpace(next) {
 		return "", 0, false
 	}
+
 	v, ok := r.variables[text[1:n+1]]
 	if !ok {
 		value, ok = r.predefined(text[1 : n+1])
 		return value, n + 1, ok
 	}
+
 	return r.use(v), n + 1, true
 }
 
@@ -172,6 +193,7 @@ func (r *reader) predefined(name string) (string, bool) {
 	if !strings.HasPrefix(strings.TrimSpace(name), "_") {
 		return "", false
 	}
+
 	words := strings.Fields(name)
 	switch words[0] {
 	case "_PWD":
@@ -189,6 +211,7 @@ func (r *reader) predefined(name string) (string, bool) {
 	case "_RANDOM":
 		return random(words[1:])
 	}
+
 	return "", false
 }
 
@@ -199,14 +222,17 @@ func random(bounds []string) (string, bool) {
 		if err != nil || n < 0 || i > 1 {
 			return "", false
 		}
+
 		if i == 0 {
 			low = n
 		} else {
 			high = n
 		}
 	}
+
 	if high < low {
 		return "", false
 	}
+
 	return strconv.Itoa(low + int(rand.UintN(uint(high-low)+1))), true
 }

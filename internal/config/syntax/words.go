@@ -31,6 +31,7 @@ func plainBlanks(text string) string {
 	if !strings.ContainsFunc(text, input.IsWideBlank) || !utf8.ValidString(text) { // GBK can look like such a blank
 		return text
 	}
+
 	var out strings.Builder
 	from := 0
 	scanOutside(text, func(i int) int {
@@ -41,6 +42,7 @@ func plainBlanks(text string) string {
 		}
 		return i + size - 1
 	})
+
 	return out.String() + text[from:]
 }
 
@@ -65,30 +67,38 @@ func scanWords(text string, escapes bool) []string {
 		switch {
 		case c == '\\' && i+1 < len(text) && (escapes || text[i+1] == quote && quote != 0):
 			begun = true
+
 			if escapes {
 				i += resolveEscape(&word, text[i+1:])
 			} else {
 				i++
 				word.WriteByte(text[i])
 			}
+
 		case quote == 0 && (c == '"' || c == '\''):
-			quote, begun = c, true
+			quote = c
+			begun = true
+
 		case c == quote && quote != 0:
 			quote = 0
+
 		case quote == 0 && strings.IndexByte(" \t\r", c) >= 0:
 			if begun {
 				words = append(words, word.String())
 				word.Reset()
 				begun = false
 			}
+
 		default:
 			word.WriteByte(c)
 			begun = true
 		}
 	}
+
 	if begun {
 		words = append(words, word.String())
 	}
+
 	return words
 }
 
@@ -102,6 +112,7 @@ func resolveEscape(word *strings.Builder, text string) int {
 		word.WriteByte(letter)
 		return 1
 	}
+
 	n := 0
 	switch {
 	case c >= '0' && c <= '7':
@@ -111,19 +122,23 @@ func resolveEscape(word *strings.Builder, text string) int {
 		value, _ := strconv.ParseUint(text[:n], 8, 16)
 		word.WriteByte(byte(value))
 		return n
+
 	case c == 'x': // two digits at most, as since keepalived 2.3
 		for n < min(2, len(text)-1) && strings.IndexByte("0123456789abcdefABCDEF", text[n+1]) >= 0 {
 			n++
 		}
+
 		if n > 0 {
 			value, _ := strconv.ParseUint(text[1:n+1], 16, 8)
 			word.WriteByte(byte(value))
 			return n + 1
 		}
+
 	case c == 'c' && len(text) > 1:
 		word.WriteByte(text[1] & 0x1f)
 		return 2
 	}
+
 	word.WriteByte(c)
 	return 1
 }

@@ -42,12 +42,14 @@ var scopes = map[string]int{"global": 0, "site": 200, "link": 253, "host": 254, 
 // instance's address family.
 func vips(at func(*Builder) *[]VIP, oneFamily bool) readFunc {
 	readLine := func(b *Builder, s *syntax.Statement) {
-		if v, ok := b.readVIP(s); ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
+		v, ok := b.readVIP(s)
+		if ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
 			*at(b) = append(*at(b), v)
 		} else {
 			b.ignoreFaulty(s.At, "address", s.Keyword())
 		}
 	}
+
 	return func(b *Builder, s *syntax.Statement) {
 		b.WarnValues(s)
 		parse.List(b, s, readLine)
@@ -57,42 +59,55 @@ func vips(at func(*Builder) *[]VIP, oneFamily bool) readFunc {
 // readVIP reads "ADDRESS[/LENGTH] [option [value]] ...".
 func (b *Builder) readVIP(s *syntax.Statement) (v VIP, ok bool) {
 	v.At = s.At
-	if v.Prefix, ok = b.prefix(s, s.Keyword()); !ok {
+	v.Prefix, ok = b.prefix(s, s.Keyword())
+	if !ok {
 		return v, false
 	}
+
 	for rest := s.Values(); len(rest) > 0; {
 		if set := v.flag(rest[0]); set != nil {
 			*set = true
 			rest = rest[1:]
 			continue
 		}
+
 		if !isVIPOption(rest[0]) {
 			b.Errorf(s, "%q: not an option of an address: it is ignored", rest[0])
 			rest = rest[1:]
 			continue
 		}
+
 		if len(rest) < 2 {
 			b.Errorf(s, "%s: expected a value", rest[0])
 			break
 		}
+
 		if !b.vipOption(s, &v, rest[0], rest[1]) {
 			return v, false
 		}
+
 		rest = rest[2:]
 	}
+
 	if v.Peer.IsValid() {
 		b.resolveAddressPeer(s, &v)
 	}
 	if v.Prefix.Addr().Is6() {
 		b.dropIPv4Options(s, &v)
 	}
+
 	return v, true
 }
 
 func (v *VIP) flag(word string) *bool {
 	return map[string]*bool{
-		"home": &v.Home, "-nodad": &v.NoDAD, "mngtmpaddr": &v.ManageTemp, "noprefixroute": &v.NoPrefixRoute,
-		"autojoin": &v.AutoJoin, "no_track": &v.NoTrack, "use_vmac": &v.UseVMAC,
+		"home":          &v.Home,
+		"-nodad":        &v.NoDAD,
+		"mngtmpaddr":    &v.ManageTemp,
+		"noprefixroute": &v.NoPrefixRoute,
+		"autojoin":      &v.AutoJoin,
+		"no_track":      &v.NoTrack,
+		"use_vmac":      &v.UseVMAC,
 	}[word]
 }
 
@@ -114,21 +129,27 @@ func (b *Builder) vipOption(s *syntax.Statement, v *VIP, name, value string) boo
 		}
 		v.Device = value
 		b.usesInterface(s, value)
+
 	case "brd", "broadcast":
 		return b.broadcast(s, v, value)
+
 	case "scope":
 		if scope, ok := parseScope(value); ok {
 			v.Scope = scope
 		} else {
 			b.Errorf(s, "scope %q: expected global, site, link, host, nowhere or a number to 255", value)
 		}
+
 	case "label":
 		if len(value) > parse.MaxInterfaceName { // the kernel would refuse the address
-			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label", value, parse.MaxInterfaceName)
+			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label",
+				value, parse.MaxInterfaceName)
 			b.Findings = append(b.Findings, s.Advise(reason))
 			break
 		}
+
 		v.Label = value
+
 	case "peer":
 		peer, ok := b.prefix(s, value)
 		if ok && peer.Addr().Is4() != v.Prefix.Addr().Is4() {
@@ -136,6 +157,7 @@ func (b *Builder) vipOption(s *syntax.Statement, v *VIP, name, value string) boo
 		} else if ok {
 			v.Peer = peer
 		}
+
 	case "preferred_lft":
 		forever := time.Duration(-1)
 		if value == "forever" {
@@ -144,9 +166,11 @@ func (b *Builder) vipOption(s *syntax.Statement, v *VIP, name, value string) boo
 			d := time.Duration(n) * time.Second
 			v.Preferred = &d
 		}
+
 	case "track_group":
 		v.TrackGroup = b.trackGroup(s, value)
 	}
+
 	return true
 }
 
@@ -177,6 +201,7 @@ func (b *Builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
 	default:
 		v.Broadcast = a
 	}
+
 	return true
 }
 
@@ -185,8 +210,10 @@ func (b *Builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
 func (b *Builder) resolveAddressPeer(s *syntax.Statement, v *VIP) {
 	if v.Broadcast.IsValid() || v.BroadcastAuto {
 		b.Errorf(s, "an address with a peer has no broadcast: it is ignored")
-		v.Broadcast, v.BroadcastAuto = netip.Addr{}, false
+		v.Broadcast = netip.Addr{}
+		v.BroadcastAuto = false
 	}
+
 	if !v.Prefix.IsSingleIP() {
 		b.Warn(s.At, s.Keyword(), "an address with a peer has no length of its own: it is ignored")
 		v.Prefix = netip.PrefixFrom(v.Prefix.Addr(), v.Prefix.Addr().BitLen())
@@ -198,21 +225,25 @@ func (b *Builder) dropIPv4Options(s *syntax.Statement, v *VIP) {
 		b.Errorf(s, "an IPv6 address has no scope of its own: it is ignored")
 		v.Scope = 0
 	}
+
 	if v.Label != "" {
 		b.Errorf(s, "an IPv6 address has no label: it is ignored")
 		v.Label = ""
 	}
 }
 
-// BroadcastAddr returns the VIP's broadcast address, if it has one. For "brd +", that is the last address of its network.
+// BroadcastAddr returns the VIP's broadcast address, if it has one. For "brd +", that is the last
+// address of its network.
 func (v *VIP) BroadcastAddr() netip.Addr {
 	if !v.BroadcastAuto {
 		return v.Broadcast
 	}
+
 	b := v.Prefix.Masked().Addr().As4()
 	for i := v.Prefix.Bits(); i < 32; i++ {
 		b[i/8] |= 0x80 >> (i % 8)
 	}
+
 	return netip.AddrFrom4(b)
 }
 
@@ -224,12 +255,14 @@ func (b *Builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) 
 		b.Errorf(s, "%q: expected an IP address", host)
 		return netip.Prefix{}, false
 	}
+
 	bits := a.BitLen()
 	if cut {
 		if n, ok := b.NumberIn(s, length, 0, a.BitLen()); ok {
 			bits = n
 		}
 	}
+
 	return netip.PrefixFrom(a, bits), true
 }
 
@@ -241,6 +274,7 @@ func (v *VRRP) Owners() map[netip.Addr]string {
 			owners[vip.Prefix.Addr()] = v.Instances[i].Name
 		}
 	}
+
 	return owners
 }
 

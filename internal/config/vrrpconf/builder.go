@@ -12,8 +12,8 @@ import (
 
 // Options connects a Builder to the rest of the file. All fields are required.
 type Options struct {
-	// FileWeight and BFDWeight return the default weight of a track_file, and of a bfd_instance that VRRP may use. The last
-	// result is false if the file has not defined the name so far.
+	// FileWeight and BFDWeight return the default weight of a track_file, and of a bfd_instance
+	// that VRRP may use. The last result is false if the file has not defined the name so far.
 	FileWeight, BFDWeight func(name string) (weight int, reverse, ok bool)
 	// Insecure returns why enable_script_security forbids running a program as a user, or nil.
 	Insecure func(program, user string) error

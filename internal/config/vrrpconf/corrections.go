@@ -30,21 +30,25 @@ func addTrackerCorrections(list *parse.NewEffects, v *VRRP) {
 				}
 			}
 		}
+
 		for _, t := range track.Scripts {
 			used[t.Name] = true
 			if t.Weight == 0 {
 				list.Add("0.3.0", t.At, "track_script", "the instance waits for the first result of a script with weight 0")
 			}
 		}
+
 		for _, t := range track.Files {
 			list.Add("0.3.0", t.At, "track_file", `a file counts by the number at its start, so "1 new kernel" is 1`)
 		}
 	}
+
 	for _, s := range v.Scripts {
 		if !used[s.Name] {
 			list.Add("0.3.0", s.At, "vrrp_script", "a script that no instance tracks does not run")
 		}
 	}
+
 	for _, p := range v.Processes {
 		if p.Match == "any" && !p.FullCommand {
 			list.Add("0.3.0", p.At, "vrrp_track_process", "process matches the name that ps -e shows")
@@ -56,6 +60,7 @@ func addTrackerCorrections(list *parse.NewEffects, v *VRRP) {
 			list.Add("0.3.0", p.At, "vrrp_track_process", "param_match initial and partial have swapped their meanings")
 		}
 	}
+
 	for _, g := range v.TrackGroups {
 		list.Add("0.3.0", g.At, "track_group", "its instances go to FAULT when the interface of a static address, route or rule fails")
 	}
@@ -67,11 +72,15 @@ func addInstanceCorrections(list *parse.NewEffects, v *VRRP, in *Instance) {
 			list.Add("0.3.0", t.At, "", "the instance goes to FAULT when the interface of a VIP, route or rule fails, unless the line has no_track")
 		}
 	}
+
 	if len(in.Peers) > 0 && in.Source.IsValid() {
 		list.Add("0.3.0", in.At, "unicast_src_ip", "the instance stays in FAULT until the host has this address")
 	}
+
 	for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
-		subnet, is4 := !vip.Prefix.IsSingleIP(), vip.Prefix.Addr().Is4()
+		subnet := !vip.Prefix.IsSingleIP()
+		is4 := vip.Prefix.Addr().Is4()
+
 		if in.HasVMAC() && vip.Device == in.Interface {
 			list.Add("0.3.0", vip.At, "use_vmac", "a VIP whose dev is the instance's interface moves to the VMAC")
 		}
@@ -82,6 +91,7 @@ func addInstanceCorrections(list *parse.NewEffects, v *VRRP, in *Instance) {
 			list.Add("0.3.0", vip.At, "virtual_ipaddress", "an IPv6 VIP is deprecated if the host has an address in its subnet")
 		}
 	}
+
 	addRoutingCorrections(list, in.Routes, in.Rules)
 }
 
@@ -92,6 +102,7 @@ func addRoutingCorrections(list *parse.NewEffects, routes []Route, rules []Rule)
 			list.Add("0.3.0", r.At, "", protocol)
 		}
 	}
+
 	for _, r := range rules {
 		if r.Protocol == "" {
 			list.Add("0.3.0", r.At, "", protocol)

@@ -7,17 +7,20 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Departures returns a note for each deliberate difference from keepalived that only some configurations run into, if this
-// one does. The note points to the first line affected. docs/features.md lists all differences. config.Load does not report these
-// notes, because nothing is wrong with the file: they never change an exit status.
+// Departures returns a note for each deliberate difference from keepalived that only some
+// configurations run into, if this one does. The note points to the first line affected.
+// docs/features.md lists all differences. config.Load does not report these notes, because nothing
+// is wrong with the file: they never change an exit status.
 func (v *VRRP) Departures() []syntax.Finding {
 	var d departures
 	d.routing(v.StaticRoutes, v.StaticRules, "static_routes", "static_rules")
+
 	tracks := v.Tracks()
 	for n := range v.Instances {
 		in := &v.Instances[n]
 		d.addresses(in)
 		d.routing(in.Routes, in.Rules, "virtual_routes", "virtual_rules")
+
 		for _, t := range tracks[in.Name].Scripts {
 			if t.Reverse {
 				d.add(t.At, "track_script", "reverse still applies after a reload")
@@ -26,6 +29,7 @@ func (v *VRRP) Departures() []syntax.Finding {
 				d.add(t.At, "track_script", "init_fail counts until the first result")
 			}
 		}
+
 		if in.DontTrackDevice {
 			d.add(in.At, "dont_track_primary", "a missing interface, or for IPv6 one that is down, is still a fault")
 		}
@@ -38,10 +42,12 @@ func (v *VRRP) Departures() []syntax.Finding {
 		if in.Priority == 255 {
 			d.add(in.At, "vrrp_instance", "priority 255 goes from FAULT straight to MASTER")
 		}
+
 		for _, t := range tracks[in.Name].Processes {
 			d.add(t.At, "track_process", "a new process may go unnoticed for a second")
 		}
 	}
+
 	return d
 }
 
@@ -61,12 +67,14 @@ func (d *departures) addresses(in *Instance) {
 			d.add(in.VMAC.At, "use_vmac", "the parent gets arp_announce, not arp_filter")
 		}
 	}
+
 	if in.HasIPVLAN() && len(in.Peers) > 0 && in.VMAC.Addr.IsValid() {
 		d.add(in.VMAC.At, "use_ipvlan", "with unicast_peer its address is on the parent interface")
 	}
 	if in.NoAccept && in.Priority != 255 {
 		d.add(in.At, "no_accept", "packets for virtual servers still pass")
 	}
+
 	for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
 		switch p := vip.Prefix; {
 		case p.IsSingleIP():
@@ -84,11 +92,15 @@ func (d *departures) routing(routes []Route, rules []Rule, routesKeyword, rulesK
 		if r.Protocol == "" {
 			d.add(r.At, routesKeyword, protocol)
 		}
-		setsScope := slices.ContainsFunc(r.Args, func(w string) bool { return w == "via" || w == "nexthop" || w == "scope" })
+
+		setsScope := slices.ContainsFunc(r.Args, func(w string) bool {
+			return w == "via" || w == "nexthop" || w == "scope"
+		})
 		if r.Type == "unicast" && r.To.Addr().Is4() && !setsScope {
 			d.add(r.At, routesKeyword, "a route without a gateway has scope link")
 		}
 	}
+
 	for _, r := range rules {
 		if r.Protocol == "" {
 			d.add(r.At, rulesKeyword, protocol)

@@ -12,11 +12,13 @@ import (
 
 func TestDepartures(t *testing.T) {
 	t.Parallel()
+
 	const (
 		trackers = "vrrp_script s {;script /bin/true;};vrrp_script f {;script /bin/true;init_fail;};vrrp_track_process p {;process nginx;};"
 		instance = "vrrp_instance V {;interface eth0;virtual_router_id 1;"
 		vip      = "virtual_ipaddress {;192.0.2.100;};"
 	)
+
 	for _, c := range []struct {
 		name, lines string
 		want        []string // the line's number, counted from the first of lines, and the note's last word
@@ -42,10 +44,12 @@ func TestDepartures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var got []string
 		for _, f := range conf.VRRP.Departures() {
 			got = append(got, fmt.Sprint(f.At.Line-strings.Count(trackers+instance, ";"), f.Reason[strings.LastIndex(f.Reason, " "):]))
 		}
+
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}

@@ -62,6 +62,7 @@ func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	i.GARP = i.garp.or(d.GARP)
 	i.SMTPAlert = *cmp.Or(i.alerts, &b.smtpAlert)
 	i.Notify.Priority = i.Notify.Priority || d.NotifyPriority
+
 	if i.Interface == "" {
 		b.resolveNoInterface(i)
 	}
@@ -74,20 +75,24 @@ func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	if i.Family == 0 {
 		i.Family = lvs.IPv4
 	}
+
 	b.resolvePriority(i)
 	b.resolveVersion(i)
 	b.resolvePeers(i)
 	b.resolveVMAC(i)
 	b.applyStrict(i)
+
 	key := vrid{i.Interface, i.VRID, i.Family, i.Multicast.String() + peersText(i.Peers)}
 	if other, ok := seen[key]; ok && i.VRID != 0 {
 		b.Warn(i.At, "virtual_router_id", "%d on %s is already used by %s", i.VRID, i.Interface, other)
 	}
+
 	seen[key] = i.Name
 }
 
-// resolveNoInterface checks an instance that names no interface. With unicast it needs none: its adverts follow the routing
-// table, and its addresses go on default_interface unless they name a device.
+// resolveNoInterface checks an instance that names no interface. With unicast it needs none: its
+// adverts follow the routing table, and its addresses go on default_interface unless they name a
+// device.
 func (b *Builder) resolveNoInterface(i *instanceBuild) {
 	if !i.Routed() {
 		if len(i.Peers) == 0 {
@@ -97,6 +102,7 @@ func (b *Builder) resolveNoInterface(i *instanceBuild) {
 		}
 		return
 	}
+
 	for _, list := range [][]VIP{i.VIPs, i.Excluded} {
 		for n := range list {
 			if v := &list[n]; v.Device == "" {
@@ -107,11 +113,15 @@ func (b *Builder) resolveNoInterface(i *instanceBuild) {
 	}
 }
 
-// Routed reports whether the instance works without an interface: its adverts go by unicast, where the routing table sends
-// them, and may arrive on any interface.
+// Routed reports whether the instance works without an interface: its adverts go by unicast, where
+// the routing table sends them, and may arrive on any interface.
 func (i *Instance) Routed() bool {
 	linkLocal := func(p Peer) bool { return p.Addr.Is6() && p.Addr.IsLinkLocalUnicast() }
-	return i.Interface == "" && len(i.Peers) > 0 && i.Source.IsValid() && i.VMAC == nil && !slices.ContainsFunc(i.Peers, linkLocal)
+	return i.Interface == "" &&
+		len(i.Peers) > 0 &&
+		i.Source.IsValid() &&
+		i.VMAC == nil &&
+		!slices.ContainsFunc(i.Peers, linkLocal)
 }
 
 func peersText(peers []Peer) (text string) {
@@ -127,20 +137,24 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 	if i.Master {
 		i.Priority = 255
 	}
+
 	i.Priority = *cmp.Or(i.priority, &i.Priority)
 	if i.Master && i.auth.AH {
 		b.Warn(i.At, "state", "%s: it can't start as MASTER with auth_type AH: it starts as BACKUP", i.Name)
 		i.Master = false
 	}
+
 	if i.NoPreempt && i.Master {
 		b.Warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
 		b.result.IgnoredNoPreempt = append(b.result.IgnoredNoPreempt, &i.Instance)
 		i.NoPreempt = false
 	}
+
 	if i.NoPreempt && i.Priority == 255 {
 		b.Warn(i.At, "nopreempt", "%s: it has no effect with priority 255: it is ignored", i.Name)
 		i.NoPreempt = false
 	}
+
 	if i.PreemptDelay > 0 && (i.Master || i.Priority == 255 || i.NoPreempt || i.Strict) {
 		b.Warn(i.At, "preempt_delay", "%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
 		i.PreemptDelay = 0
@@ -157,16 +171,23 @@ func (b *Builder) resolveVersion(i *instanceBuild) {
 		}
 		i.Version = 3
 	}
+
 	i.Advert = *cmp.Or(i.advert, new(time.Second))
-	unit, most := time.Second, 255*time.Second
+
+	unit := time.Second
+	most := 255 * time.Second
 	if i.Version == 3 {
 		unit, most = 10*time.Millisecond, 40950*time.Millisecond
 	}
+
 	rounded := time.Duration(math.Round(float64(i.Advert)/float64(unit))) * unit
-	if rounded = min(max(rounded, unit), most); rounded != i.Advert {
-		b.Warn(i.At, "advert_int", "%s: version %d allows %v to %v seconds in steps of %v: it is set to %v", i.Name, i.Version, unit.Seconds(), most.Seconds(), unit.Seconds(), rounded.Seconds())
+	rounded = min(max(rounded, unit), most)
+	if rounded != i.Advert {
+		b.Warn(i.At, "advert_int", "%s: version %d allows %v to %v seconds in steps of %v: it is set to %v",
+			i.Name, i.Version, unit.Seconds(), most.Seconds(), unit.Seconds(), rounded.Seconds())
 		i.Advert = rounded
 	}
+
 	switch {
 	case !i.authSet:
 	case i.auth.Password == "":
@@ -187,6 +208,7 @@ func (b *Builder) resolvePeers(i *instanceBuild) {
 	if !i.Multicast.IsValid() {
 		i.Multicast = group
 	}
+
 	switch {
 	case len(i.Peers) > 0 && i.multicastStatement != nil:
 		b.Warn(i.At, "mcast_dst_ip", "%s: it has no effect with unicast_peer: it is ignored", i.Name)
@@ -211,12 +233,16 @@ func (b *Builder) resolveVMAC(i *instanceBuild) {
 		b.Warn(i.At, "use_vmac", "%s: unicast needs vmac_xmit_base: it is set", i.Name)
 		i.xmitBase = true
 	}
-	if a := i.VMAC.Addr.Addr(); i.VMAC.IPVLAN && !i.Source.IsValid() && a.IsValid() && lvs.FamilyOf(a) == i.Family {
+
+	a := i.VMAC.Addr.Addr()
+	if i.VMAC.IPVLAN && !i.Source.IsValid() && a.IsValid() && lvs.FamilyOf(a) == i.Family {
 		i.Source = a
 	}
+
 	if i.Promote {
 		b.Warn(i.At, "promote_secondaries", "%s: an interface of its own does this in any case", i.Name)
 	}
+
 	i.VMAC.Base = i.xmitBase
 }
 
@@ -224,37 +250,48 @@ func (b *Builder) resolveVMAC(i *instanceBuild) {
 func (b *Builder) applyStrict(i *instanceBuild) {
 	owner := i.Priority == 255
 	i.NoAccept = !*cmp.Or(i.accept, new(!i.Strict || owner))
+
 	if !i.Strict {
 		return
 	}
+
 	reset := func(keyword, reason string) { b.Warn(i.At, keyword, "%s: %s", i.Name, reason) }
 	if i.Master != owner && i.Master {
 		reset("state", "in strict mode only priority 255 starts as MASTER: it starts as BACKUP")
 		i.Master = false
 	}
+
 	if i.accept != nil && *i.accept && i.Version == 2 {
 		reset("accept", "strict mode of version 2 does not allow it: it is ignored")
 		i.NoAccept = !owner
 	}
+
 	if len(i.VIPs) > 0 && i.Family == lvs.IPv6 && !i.VIPs[0].Prefix.Addr().IsLinkLocalUnicast() {
 		reset("virtual_ipaddress", "in strict mode the first IPv6 address must be link-local")
 	}
+
 	if i.lower != nil && !*i.lower {
 		reset("lower_prio_no_advert", "strict mode turns it on")
 		i.LowerNoAdvert = true
 	}
+
 	if i.DownTimerAdverts != 3 {
 		reset("down_timer_adverts", "strict mode sets it to 3")
 		i.DownTimerAdverts = 3
 	}
+
 	if i.HigherSend {
 		reset("higher_prio_send_advert", "strict mode turns it off")
 		i.HigherSend = false
 	}
+
 	if i.garp.lowerRepeat != nil && *i.garp.lowerRepeat > 0 {
 		reset("garp_lower_prio_repeat", "strict mode does not allow it")
 	}
-	i.GARP.LowerRepeat, i.GARP.LowerDelay = 0, 0
+
+	i.GARP.LowerRepeat = 0
+	i.GARP.LowerDelay = 0
+
 	if i.VMAC != nil && i.VMAC.Base {
 		reset("vmac_xmit_base", "strict mode turns it off")
 		i.VMAC.Base = false

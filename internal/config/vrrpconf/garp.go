@@ -28,6 +28,7 @@ func garpRows(prefix string, at func(*Builder) *garpBuild) keyword.Table[Builder
 			}
 		}
 	}
+
 	count := func(field func(*garpBuild) **int, least int) readFunc {
 		return func(b *Builder, s *syntax.Statement) {
 			n, ok := b.Number(s, 0, math.MaxInt32)
@@ -35,19 +36,35 @@ func garpRows(prefix string, at func(*Builder) *garpBuild) keyword.Table[Builder
 				b.Warn(s.At, s.Keyword(), "expected at least %d", least)
 				n = least
 			}
+
 			if ok {
 				*field(at(b)) = &n
 			}
 		}
 	}
+
 	return keyword.Table[Builder]{
-		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default", seconds(func(g *garpBuild) **time.Duration { return &g.delay })),
-		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default", count(func(g *garpBuild) **int { return &g.repeat }, 1)),
-		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none", seconds(func(g *garpBuild) **time.Duration { return &g.refresh })),
-		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)),
-		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })),
-		parse.Row(prefix+"garp_lower_prio_repeat", "by default as garp_master_repeat", count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)),
-		parse.Row(prefix+"garp_extra_if", "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) { b.readExtra(s, at(b)) }),
+		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default", seconds(func(g *garpBuild) **time.Duration {
+			return &g.delay
+		})),
+		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default", count(func(g *garpBuild) **int {
+			return &g.repeat
+		}, 1)),
+		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none", seconds(func(g *garpBuild) **time.Duration {
+			return &g.refresh
+		})),
+		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int {
+			return &g.refreshRepeat
+		}, 1)),
+		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration {
+			return &g.lowerDelay
+		})),
+		parse.Row(prefix+"garp_lower_prio_repeat", "by default as garp_master_repeat", count(func(g *garpBuild) **int {
+			return &g.lowerRepeat
+		}, 0)),
+		parse.Row(prefix+"garp_extra_if", "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) {
+			b.readExtra(s, at(b))
+		}),
 		parse.Row(prefix+"vmac_garp_intvl", "the old name of garp_extra_if, with a warning", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
 			b.readExtra(s, at(b))
@@ -62,13 +79,16 @@ func (b *Builder) readExtra(s *syntax.Statement, g *garpBuild) {
 	if all {
 		rest = rest[1:]
 	}
+
 	if len(rest) == 0 {
 		b.Errorf(s, "expected [all] and seconds")
 		return
 	}
+
 	if n, ok := b.NumberIn(s, rest[0], 0, 86400); ok {
 		d := time.Duration(n) * time.Second
-		g.extra, g.extraAll = &d, all
+		g.extra = &d
+		g.extraAll = all
 	}
 }
 
@@ -76,18 +96,26 @@ func (b *Builder) readExtra(s *syntax.Statement, g *garpBuild) {
 // inherited settings (around).
 func (g *garpBuild) or(around GARP) GARP {
 	got := GARP{
-		Delay: *cmp.Or(g.delay, &around.Delay), Repeat: *cmp.Or(g.repeat, &around.Repeat),
-		Refresh: *cmp.Or(g.refresh, &around.Refresh), RefreshRepeat: *cmp.Or(g.refreshRepeat, &around.RefreshRepeat),
-		ExtraInterface: *cmp.Or(g.extra, &around.ExtraInterface), ExtraAll: g.extraAll || g.extra == nil && around.ExtraAll,
+		Delay:          *cmp.Or(g.delay, &around.Delay),
+		Repeat:         *cmp.Or(g.repeat, &around.Repeat),
+		Refresh:        *cmp.Or(g.refresh, &around.Refresh),
+		RefreshRepeat:  *cmp.Or(g.refreshRepeat, &around.RefreshRepeat),
+		ExtraInterface: *cmp.Or(g.extra, &around.ExtraInterface),
+		ExtraAll:       g.extraAll || g.extra == nil && around.ExtraAll,
 	}
-	got.LowerDelay, got.LowerRepeat = around.LowerDelay, around.LowerRepeat
+
+	got.LowerDelay = around.LowerDelay
+	got.LowerRepeat = around.LowerRepeat
+
 	if g.delay != nil {
 		got.LowerDelay = got.Delay
 	}
 	if g.repeat != nil {
 		got.LowerRepeat = got.Repeat
 	}
-	got.LowerDelay, got.LowerRepeat = *cmp.Or(g.lowerDelay, &got.LowerDelay), *cmp.Or(g.lowerRepeat, &got.LowerRepeat)
+
+	got.LowerDelay = *cmp.Or(g.lowerDelay, &got.LowerDelay)
+	got.LowerRepeat = *cmp.Or(g.lowerRepeat, &got.LowerRepeat)
 	return got
 }
 
@@ -99,8 +127,12 @@ type GARPGroup struct {
 }
 
 var garpKeywords = keyword.Table[Builder]{
-	parse.Row("garp_interval", "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })),
-	parse.Row("gna_interval", "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })),
+	parse.Row("garp_interval", "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration {
+		return &g.GARP
+	})),
+	parse.Row("gna_interval", "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration {
+		return &g.GNA
+	})),
 	parse.Row("interface", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }),
 	parse.Row("interfaces", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, parse.BlockWords(s)) }),
 }
@@ -125,13 +157,17 @@ func (b *Builder) garpInterfaces(s *syntax.Statement, names []string) {
 }
 
 func (b *Builder) readGARPGroup(s *syntax.Statement) {
-	b.garpGroup, b.garpSet = &GARPGroup{At: s.At}, false
+	b.garpGroup = &GARPGroup{At: s.At}
+	b.garpSet = false
 	parse.Block(b, "garp_group", garpKeywords, s)
+
 	g := *b.garpGroup
 	b.garpGroup = nil
+
 	if !b.garpSet {
 		b.Warn(s.At, s.Keyword(), "neither garp_interval nor gna_interval is set: it is ignored")
 		return
 	}
+
 	b.result.GARPGroups = append(b.result.GARPGroups, g)
 }

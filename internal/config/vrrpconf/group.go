@@ -21,7 +21,9 @@ func notifyRows(at func(*Builder) *Notify) keyword.Table[Builder] {
 		return parse.Program(func(b *Builder) **syntax.Script { return field(at(b)) })
 	}
 	return keyword.Table[Builder]{
-		parse.Row("notify", "run at each change, with the arguments INSTANCE or GROUP, name, state and priority", one(func(n *Notify) **syntax.Script { return &n.Any })),
+		parse.Row("notify", "run at each change, with the arguments INSTANCE or GROUP, name, state and priority", one(func(n *Notify) **syntax.Script {
+			return &n.Any
+		})),
 		parse.Row("notify_master", "run on becoming MASTER", one(func(n *Notify) **syntax.Script { return &n.Master })),
 		parse.Row("notify_backup", "run on becoming BACKUP", one(func(n *Notify) **syntax.Script { return &n.Backup })),
 		parse.Row("notify_fault", "run on FAULT", one(func(n *Notify) **syntax.Script { return &n.Fault })),
@@ -32,8 +34,12 @@ func notifyRows(at func(*Builder) *Notify) keyword.Table[Builder] {
 				one(func(n *Notify) **syntax.Script { return &n.Deleted })(b, s)
 			}
 		}),
-		parse.Row("notify_master_rx_lower_pri", "run by a MASTER that receives an advert of lower priority", one(func(n *Notify) **syntax.Script { return &n.LowerPriority })),
-		parse.Row("notify_priority_changes", "write changes of priority to the FIFO", parse.Bool(func(b *Builder) *bool { return &at(b).Priority })),
+		parse.Row("notify_master_rx_lower_pri", "run by a MASTER that receives an advert of lower priority", one(func(n *Notify) **syntax.Script {
+			return &n.LowerPriority
+		})),
+		parse.Row("notify_priority_changes", "write changes of priority to the FIFO", parse.Bool(func(b *Builder) *bool {
+			return &at(b).Priority
+		})),
 	}
 }
 
@@ -48,20 +54,27 @@ var syncGroupKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Noted("global_tracking", "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
 	}),
-	parse.Row("sync_group_tracking_weight", "members may have weighted trackers", parse.Flag(func(b *Builder) *bool { return &b.group.TrackingWeights })),
-}, notifyRows(func(b *Builder) *Notify { return &b.group.Notify }), trackRows(func(b *Builder) *Track { return &b.group.Track }))
+	parse.Row("sync_group_tracking_weight", "members may have weighted trackers", parse.Flag(func(b *Builder) *bool {
+		return &b.group.TrackingWeights
+	})),
+}, notifyRows(func(b *Builder) *Notify { return &b.group.Notify }), trackRows(func(b *Builder) *Track {
+	return &b.group.Track
+}))
 
 func (b *Builder) readSyncGroup(s *syntax.Statement) {
 	name := b.Text(s)
 	if name == "" {
 		return
 	}
+
 	if slices.ContainsFunc(b.groups, func(g *groupBuild) bool { return g.Name == name }) {
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 		return
 	}
+
 	g := &groupBuild{}
-	g.At, g.Name = s.At, name
+	g.At = s.At
+	g.Name = name
 	b.group = g
 	parse.BlockOrEmpty(b, "vrrp_sync_group", syncGroupKeywords, s)
 	b.group = nil
@@ -80,17 +93,22 @@ func (b *Builder) readDelay(s *syntax.Statement) {
 	if len(s.Words) < 2 {
 		return // keepalived says nothing of it
 	}
+
 	d := InterfaceDelay{At: s.At, Name: s.Keyword()}
 	var ok bool
-	if d.Down, ok = b.Timer(s, 0, 255*time.Second); !ok {
+	d.Down, ok = b.Timer(s, 0, 255*time.Second)
+	if !ok {
 		return
 	}
+
 	d.Up = d.Down
 	if len(s.Words) > 2 {
 		up := syntax.Statement{At: s.At, Words: s.Words[1:]}
-		if d.Up, ok = b.Timer(&up, 0, 255*time.Second); !ok {
+		d.Up, ok = b.Timer(&up, 0, 255*time.Second)
+		if !ok {
 			return
 		}
 	}
+
 	b.result.Delays = append(b.result.Delays, d)
 }

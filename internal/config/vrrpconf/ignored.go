@@ -50,8 +50,9 @@ type droppedTracker struct {
 	instance, why string
 }
 
-// ignoreDropped records the dropped trackers that their instances don't track in another way, such as through a sync group.
-// It also records the weighted processes of an address owner, whose priority never changes.
+// ignoreDropped records the dropped trackers that their instances don't track in another way, such
+// as through a sync group. It also records the weighted processes of an address owner, whose
+// priority never changes.
 func (b *Builder) ignoreDropped() {
 	tracks := b.result.Tracks()
 	for _, d := range b.dropped {
@@ -62,18 +63,26 @@ func (b *Builder) ignoreDropped() {
 			b.Ignore(d.At, d.kind.keyword, "%s of %s: %s", d.Name, d.instance, d.why)
 		}
 	}
+
 	for _, i := range b.instances {
 		for _, t := range tracks[i.Name].Processes {
 			if i.Priority == 255 && t.Weight != 0 {
-				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
+				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0",
+					t.Name, i.Name)
 			}
 		}
 	}
 }
 
-// leaveOutScript records that a tracked vrrp_script is ignored, so that the status says so: its instances would keep their
-// VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
+// leaveOutScript records that a tracked vrrp_script is ignored, so that the status says so: its
+// instances would keep their VIPs whatever happens to the service that it checks. insecure is the
+// reason, or nil if the program can't be run.
 func (b *Builder) leaveOutScript(s *TrackScript, insecure error) {
 	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
-	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{
+		At:       s.At,
+		Severity: syntax.Warning,
+		Keyword:  "vrrp_script",
+		Reason:   charset.Readable(reason),
+	}})
 }

@@ -29,18 +29,27 @@ func (b *Builder) WarnMissingInterfaces(has func(name string) bool) (warned bool
 			}
 		}
 	}
-	severity, format := syntax.Warning, "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
+	severity := syntax.Warning
+	format := "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
 	if defaults(b).DynamicInterfaces {
-		severity, format = syntax.Note, "this machine has no interface %s yet"
+		severity = syntax.Note
+		format = "this machine has no interface %s yet"
 	}
 	for _, use := range b.interfaces {
 		if _, known := there[use.name]; !known {
 			there[use.name] = has(use.name)
 		}
+
 		if !there[use.name] {
 			warned = severity == syntax.Warning
+
 			s := use.statement
-			b.Add(syntax.Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: fmt.Sprintf(format, use.name)})
+			b.Add(syntax.Finding{
+				At:       s.At,
+				Severity: severity,
+				Keyword:  s.Keyword(),
+				Reason:   fmt.Sprintf(format, use.name),
+			})
 		}
 	}
 

@@ -26,7 +26,8 @@ var namingOptions = strings.Fields("dev iif oif table lookup vrf realms")
 
 func splitIPOptions(words []string) (o IPOptions) {
 	for rest := words; len(rest) > 0; rest = rest[1:] {
-		word, hasValue := rest[0], len(rest) > 1
+		word := rest[0]
+		hasValue := len(rest) > 1
 		switch {
 		case word == "no_track":
 			o.NoTrack = true
@@ -35,11 +36,14 @@ func splitIPOptions(words []string) (o IPOptions) {
 		case word == "inet" || word == "inet6":
 			o.IPv6 = word == "inet6"
 		case word == "track_group" && hasValue:
-			o.TrackGroup, rest = rest[1], rest[1:]
+			o.TrackGroup = rest[1]
+			rest = rest[1:]
 		case (word == "protocol" || word == "proto") && hasValue:
-			o.Protocol, rest = rest[1], rest[1:]
+			o.Protocol = rest[1]
+			rest = rest[1:]
 		case slices.Contains(namingOptions, word) && hasValue:
-			o.Args, rest = append(o.Args, word, rest[1]), rest[1:]
+			o.Args = append(o.Args, word, rest[1])
+			rest = rest[1:]
 		case ipSpellings[word] != "":
 			o.Args = append(o.Args, ipSpellings[word])
 		default:
@@ -48,11 +52,13 @@ func splitIPOptions(words []string) (o IPOptions) {
 			o.IPv6 = o.IPv6 || isAddress && prefix.Addr().Is6()
 		}
 	}
+
 	return o
 }
 
-// trackGroup validates the name given as the track_group option of an address, route or rule, and returns it. If the line is
-// inside a vrrp_instance, or the group is not defined yet, it reports an error and returns "".
+// trackGroup validates the name given as the track_group option of an address, route or rule, and
+// returns it. If the line is inside a vrrp_instance, or the group is not defined yet, it reports an
+// error and returns "".
 func (b *Builder) trackGroup(s *syntax.Statement, name string) string {
 	switch {
 	case name == "":
@@ -65,5 +71,6 @@ func (b *Builder) trackGroup(s *syntax.Statement, name string) string {
 	default:
 		return name
 	}
+
 	return ""
 }

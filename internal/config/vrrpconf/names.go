@@ -17,21 +17,27 @@ func (b *Builder) nameVMACs() {
 	for _, i := range b.instances {
 		taken[i.Interface] = "an interface"
 	}
+
 	for _, i := range b.instances {
 		if !i.HasVMAC() || i.VMAC.Name == "" {
 			continue
 		}
+
 		if by := taken[i.VMAC.Name]; by != "" {
-			b.Warn(i.VMAC.At, "use_vmac", "%s: %s is already the name of %s: it gets another name", i.Name, i.VMAC.Name, by)
+			b.Warn(i.VMAC.At, "use_vmac", "%s: %s is already the name of %s: it gets another name",
+				i.Name, i.VMAC.Name, by)
 			i.VMAC.Name = ""
 			continue
 		}
+
 		taken[i.VMAC.Name] = i.Name + "'s VMAC"
 	}
+
 	for _, i := range b.instances {
 		if !i.HasVMAC() {
 			continue
 		}
+
 		i.VMAC.On = map[string]string{}
 		for _, base := range i.basesOfVMACs() {
 			name := i.VMAC.Name
@@ -42,13 +48,15 @@ func (b *Builder) nameVMACs() {
 			i.VMAC.On[base] = name
 		}
 	}
+
 	for _, i := range b.instances { // last, so that no VMAC loses its name to an IPVLAN
 		if i.HasIPVLAN() {
 			name := i.VMAC.Name
 			if name == "" || taken[name] != "" {
 				name = b.freeName(i, i.Interface, taken)
 			}
-			i.VMAC.On, taken[name] = map[string]string{i.Interface: name}, i.Name+"'s IPVLAN"
+			i.VMAC.On = map[string]string{i.Interface: name}
+			taken[name] = i.Name + "'s IPVLAN"
 		}
 	}
 }
@@ -59,7 +67,8 @@ func (i *Instance) HasIPVLAN() bool { return i.VMAC != nil && i.VMAC.IPVLAN && i
 // HasVMAC reports whether the instance has macvlan interfaces of its own.
 func (i *Instance) HasVMAC() bool { return i.VMAC != nil && !i.VMAC.IPVLAN }
 
-// VirtualMAC returns the MAC address of the instance's VMACs (RFC 9568, Section 7.3), by which the data path recognizes its frames.
+// VirtualMAC returns the MAC address of the instance's VMACs (RFC 9568, Section 7.3), by which the
+// data path recognizes its frames.
 func (i *Instance) VirtualMAC() [6]byte {
 	family := byte(1)
 	if i.Family == lvs.IPv6 {
@@ -68,9 +77,10 @@ func (i *Instance) VirtualMAC() [6]byte {
 	return [6]byte{0, 0, 0x5e, 0, family, byte(i.VRID)}
 }
 
-// OnVMAC reports whether a VIP of the instance goes on a VMAC. As in keepalived, it does if it has the instance's address
-// family, and names either no device or the instance's interface. Any other VIP needs use_vmac on its line, or
-// use_vmac_addr in the instance. An IPv4 instance never puts an IPv6 VIP on a VMAC.
+// OnVMAC reports whether a VIP of the instance goes on a VMAC. As in keepalived, it does if it has
+// the instance's address family, and names either no device or the instance's interface. Any other
+// VIP needs use_vmac on its line, or use_vmac_addr in the instance. An IPv4 instance never puts an
+// IPv6 VIP on a VMAC.
 func (i *Instance) OnVMAC(v *VIP) bool {
 	ownFamily := lvs.FamilyOf(v.Prefix.Addr()) == i.Family
 	if !i.HasVMAC() || !ownFamily && i.Family == lvs.IPv4 { // IPv6 is turned off on an IPv4 VMAC
@@ -87,6 +97,7 @@ func (i *Instance) basesOfVMACs() []string {
 			all = append(all, base)
 		}
 	}
+
 	return all
 }
 
@@ -98,6 +109,7 @@ func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]strin
 	if base != i.Interface {
 		prefix = defaults(b).VMACAddrPrefix
 	}
+
 	prefix = cmp.Or(prefix, "vrrp")
 	name := fmt.Sprintf("%s.%d", prefix, i.VRID)
 	if b.sharesNumber(i, base) {
@@ -107,16 +119,19 @@ func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]strin
 		}
 		name = fmt.Sprintf("%s%s.%d.%s", prefix, family, i.VRID, base)
 	}
+
 	name = name[:min(len(name), parse.MaxInterfaceName)]
 	for n := 1; taken[name] != ""; n++ {
 		number := fmt.Sprintf("%d.%d", n, i.VRID)
 		name = prefix[:min(len(prefix), parse.MaxInterfaceName-len(number))] + number
 	}
+
 	return name
 }
 
-// sharesNumber reports whether instance i's VMAC on the interface base has the same virtual_router_id as a VMAC that comes
-// before it. The instances' own VMACs come first, in the file's order, and then those made for single addresses.
+// sharesNumber reports whether instance i's VMAC on the interface base has the same
+// virtual_router_id as a VMAC that comes before it. The instances' own VMACs come first, in the
+// file's order, and then those made for single addresses.
 func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
 	for _, other := range b.instances {
 		if other == i && base == i.Interface {
@@ -126,5 +141,6 @@ func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
 			return true
 		}
 	}
+
 	return false
 }

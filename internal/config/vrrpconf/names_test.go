@@ -15,9 +15,12 @@ import (
 // TestVMACNames: VMACs have the names that the file gives, or keepalived's, and no two have the same.
 func TestVMACNames(t *testing.T) {
 	t.Parallel()
+
 	instance := func(name, device string, vrid int, vmac, vips string) string {
-		return fmt.Sprintf("vrrp_instance %s {\n interface %s\n virtual_router_id %d\n %s\n virtual_ipaddress {\n %s\n }\n}\n", name, device, vrid, vmac, vips)
+		return fmt.Sprintf("vrrp_instance %s {\n interface %s\n virtual_router_id %d\n %s\n virtual_ipaddress {\n %s\n }\n}\n",
+			name, device, vrid, vmac, vips)
 	}
+
 	for _, c := range []struct{ name, text, want, said string }{
 		{
 			"one name on two networks",
@@ -53,10 +56,12 @@ func TestVMACNames(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			conf, findings, err := config.Load(writeFile(t, c.text), config.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			var names, said []string
 			for _, i := range conf.VRRP.Instances {
 				if !i.HasVMAC() {
@@ -66,11 +71,13 @@ func TestVMACNames(t *testing.T) {
 					names = append(names, i.Name+" "+i.VMAC.On[base]+"@"+base)
 				}
 			}
+
 			for _, f := range findings {
 				if f.Keyword == "use_vmac" {
 					said = append(said, fmt.Sprintf("%d: %s: %s", f.At.Line, f.Keyword, f.Reason))
 				}
 			}
+
 			if diff := cmp.Diff(c.want, strings.Join(names, ", ")); diff != "" {
 				t.Errorf("names (-want +got):\n%s", diff)
 			}

@@ -14,6 +14,7 @@ import (
 // TestKeepalived23: lines that keepalived 2.3.3 accepts have their effect, and are no errors.
 func TestKeepalived23(t *testing.T) {
 	t.Parallel()
+
 	checksum := func(v *vrrpconf.VRRP) any { return v.Instances[0].ChecksumAsV2 }
 	vmac := func(v *vrrpconf.VRRP) any { return v.Instances[0].VMAC.Name }
 	route := func(v *vrrpconf.VRRP) any { return strings.Join(v.Instances[0].Routes[0].Args[3:], " ") }
@@ -53,6 +54,7 @@ func TestKeepalived23(t *testing.T) {
 // TestBFDHopLimit: a note says that keepalived's default for IPv6 does not work with routers.
 func TestBFDHopLimit(t *testing.T) {
 	t.Parallel()
+
 	for lines, want := range map[string]bool{
 		"2001:db8::1": true, "2001:db8::1\nhoplimit 255": false, "2001:db8::1\nhoplimit 64": false, "2001:db8::1\nmultihop": false, "192.0.2.1": false,
 	} {

@@ -65,6 +65,7 @@ func (b *Builder) readRoute(s *syntax.Statement) (Route, bool) {
 		}
 		rest = rest[min(used, len(rest)):]
 	}
+
 	if r.all > 0 {
 		r.To = netip.PrefixFrom(netip.IPv4Unspecified(), 0)
 		if r.bits == 128 {
@@ -72,68 +73,93 @@ func (b *Builder) readRoute(s *syntax.Statement) (Route, bool) {
 			r.Words[r.all-1] = r.To.String()
 		}
 	}
+
 	if !r.To.IsValid() {
 		b.Errorf(s, "expected a destination: the route is not used")
 		return r.Route, false
 	}
+
 	r.IPOptions = splitIPOptions(r.Words)
 	r.TrackGroup = b.trackGroup(s, r.TrackGroup)
+
 	if r.Device == "" && !r.NoTrack {
 		b.Warn(s.At, s.Keyword(), "without dev it can't be tracked: if it is removed, the state does not change")
 	}
+
 	return r.Route, true
 }
 
 // routeWord parses the first option in rest with its values, and returns how many words it consumed.
 func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (used int, ok bool) {
-	word, value := rest[0], ""
+	word := rest[0]
+	value := ""
 	if len(rest) > 1 {
 		value = rest[1]
 	}
+
 	if now, old := oldRouteWords[word]; old {
 		b.Errorf(s, "%s is outdated: use %s", word, now)
 		word = now
 	}
+
 	if word == "nexthop" && rest[0] == "or" || word == "via" && slices.Contains(s.Words, "or") {
-		r.Words, word = append(r.Words, "nexthop"), "via"
+		r.Words = append(r.Words, "nexthop")
+		word = "via"
 	}
+
 	used = 2
 	switch {
 	case word == "src" || word == "via" || word == "from":
 		return b.routeAddress(s, r, word, rest[1:])
+
 	case word == "inet" || word == "inet6":
 		return 1, b.routeFamily(s, r, word, map[string]int{"inet": 32, "inet6": 128}[word])
+
 	case slices.Contains(routeTypes, word):
-		r.Type, used = word, 1
+		r.Type = word
+		used = 1
+
 	case slices.Contains(routeFlags, word):
 		used = 1
+
 	case word == "dev" || word == "oif":
 		b.usesInterface(s, value)
 		if !slices.Contains(s.Words, "nexthop") { // with several next hops, the route has no single device
 			r.Device = value
 		}
+
 	case slices.Contains(routeNumbers, word):
 		if value == "lock" && len(rest) > 2 {
-			value, used = rest[2], 3
+			value = rest[2]
+			used = 3
 		}
+
 		n, ok := b.NumberIn(s, value, 0, 1<<32-1)
 		if !ok {
 			return 0, false
 		}
+
 		rest = append(slices.Clone(rest[:used-1]), strconv.Itoa(n)) // ip would read 010 as octal
+
 	case slices.Contains(routeLockable, word) && value == "lock" && len(rest) > 2:
-		if used = 3; word == "rto_min" { // ip always locks it, and refuses the word
+		used = 3
+		if word == "rto_min" { // ip always locks it, and refuses the word
 			rest = []string{word, rest[2]}
 		}
+
 	case slices.Contains(routeWords, word):
+
 	case word == "encap":
 		used = len(rest)
+
 	case r.To.IsValid() || r.all > 0:
 		b.Errorf(s, "%q: not a word of ip route: the route is not used", word)
 		return 0, false
+
 	default:
 		return 1, b.routeTo(s, r, word)
 	}
+
 	r.Words = append(r.Words, rest[:min(used, len(rest))]...)
 	return used, true
 }
@@ -145,38 +171,49 @@ func (b *Builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool 
 		r.all = len(r.Words)
 		return true
 	}
+
 	prefix, ok := routePrefix(word)
 	if !ok {
 		b.Errorf(s, "%q: expected a prefix, or a word of ip route: the route is not used", word)
 		return false
 	}
+
 	r.To = prefix
 	if word == "default6" { // only keepalived knows this word
 		r.Words[len(r.Words)-1] = prefix.String()
 	}
+
 	return b.routeFamily(s, r, word, prefix.Addr().BitLen())
 }
 
 // routeAddress parses a route option's value: "[inet|inet6] ADDRESS", or a prefix if the option is "from".
 func (b *Builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, rest []string) (used int, ok bool) {
-	r.Words, used = append(r.Words, word), 2
+	r.Words = append(r.Words, word)
+	used = 2
 	if len(rest) > 0 && (rest[0] == "inet" || rest[0] == "inet6") {
-		rest, used = rest[1:], 3
+		rest = rest[1:]
+		used = 3
 	}
+
 	text := ""
 	if len(rest) > 0 {
 		text = rest[0]
 	}
+
 	prefix, ok := routePrefix(text)
 	if word != "from" {
 		var a netip.Addr
 		a, ok = parse.Addr(text)
-		prefix, text = netip.PrefixFrom(a, a.BitLen()), a.String()
+		prefix = netip.PrefixFrom(a, a.BitLen())
+		text = a.String()
 	}
+
 	if !ok {
-		b.Errorf(s, "%s %q: expected an IP address: the route is not used", word, strings.Join(rest[:min(1, len(rest))], ""))
+		b.Errorf(s, "%s %q: expected an IP address: the route is not used",
+			word, strings.Join(rest[:min(1, len(rest))], ""))
 		return 0, false
 	}
+
 	r.Words = append(r.Words, text)
 	return used, b.routeFamily(s, r, word+" "+text, prefix.Addr().BitLen())
 }
@@ -199,9 +236,11 @@ func routePrefix(word string) (netip.Prefix, bool) {
 	case "default6":
 		return netip.PrefixFrom(netip.IPv6Unspecified(), 0), true
 	}
+
 	if prefix, err := netip.ParsePrefix(word); err == nil {
 		return prefix, true
 	}
+
 	a, err := netip.ParseAddr(word)
 	return netip.PrefixFrom(a, max(0, a.BitLen())), err == nil
 }

@@ -56,29 +56,43 @@ var vrrpScriptKeywords = keyword.Table[Builder]{
 			}
 		}
 	}),
-	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Interval })),
-	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Timeout })),
+	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration {
+		return &b.script.Interval
+	})),
+	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration {
+		return &b.script.Timeout
+	})),
 	parse.Row("weight", "N [reverse]", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
-			b.script.Weight, b.script.Reverse = n, reverse
+			b.script.Weight = n
+			b.script.Reverse = reverse
 		}
 	}),
-	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Rise })),
-	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Fall })),
+	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int {
+		return &b.script.Rise
+	})),
+	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int {
+		return &b.script.Fall
+	})),
 	parse.Row("user", "USER [GROUP]", (*Builder).readTrackUser),
-	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool { return &b.script.InitFail })),
+	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool {
+		return &b.script.InitFail
+	})),
 }
 
 func (b *Builder) readTrackUser(s *syntax.Statement) {
-	name, group := b.Text(s), ""
+	name := b.Text(s)
+	group := ""
 	if len(s.Words) > 2 {
 		group = s.Words[2]
 	}
+
 	switch {
 	case !b.UserExists(s, name, group):
 		b.badUser = true
 	case b.script.Script != nil:
-		b.script.Script.User, b.script.Script.Group = name, group
+		b.script.Script.User = name
+		b.script.Script.Group = group
 	}
 }
 
@@ -87,11 +101,14 @@ func (b *Builder) readVRRPScript(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
+
 	b.script = &TrackScript{At: s.At, Name: name, Interval: time.Second, Rise: 1, Fall: 1}
 	b.badUser = false
 	parse.BlockOrEmpty(b, "vrrp_script", vrrpScriptKeywords, s)
+
 	t := *b.script
 	b.script = nil
+
 	switch {
 	case t.Script == nil:
 		b.Errorf(s, "%s: no script: it is ignored", name)
@@ -109,6 +126,7 @@ var trackProcessKeywords = keyword.Table[Builder]{
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
+
 		b.process.Command = s.Values()
 		if len(s.Words) > 2 && b.process.Match == "any" {
 			b.process.Match = "exact"
@@ -119,6 +137,7 @@ var trackProcessKeywords = keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
 			return
 		}
+
 		b.process.Match = "exact"
 		if len(s.Words) > 1 {
 			b.process.Match = s.Words[1]
@@ -126,7 +145,8 @@ var trackProcessKeywords = keyword.Table[Builder]{
 	}),
 	parse.Row("weight", "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
-			b.process.Weight, b.process.Reverse = n, reverse
+			b.process.Weight = n
+			b.process.Reverse = reverse
 		}
 	}),
 	parse.Row("quorum", "lowest number of processes", (*Builder).readProcessQuorum),
@@ -134,7 +154,9 @@ var trackProcessKeywords = keyword.Table[Builder]{
 	parse.Row("fork_delay", "delay in seconds before a process that has started counts", processDelay(true, false)),
 	parse.Row("terminate_delay", "delay in seconds before a process that has ended counts", processDelay(false, true)),
 	parse.Row("delay", "both", processDelay(true, true)),
-	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool { return &b.process.FullCommand })),
+	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool {
+		return &b.process.FullCommand
+	})),
 }
 
 func (b *Builder) readQuorumMax(s *syntax.Statement) {
@@ -166,10 +188,12 @@ func (b *Builder) readTrackProcess(s *syntax.Statement) {
 	if name == "" {
 		return
 	}
+
 	b.process = &TrackProcess{At: s.At, Name: name, Match: "any", Quorum: 1, QuorumMax: -1}
 	parse.BlockOrEmpty(b, "vrrp_track_process", trackProcessKeywords, s)
 	p := *b.process
 	b.process = nil
+
 	switch {
 	case len(p.Command) == 0:
 		b.Errorf(s, "%s: no process: it is ignored", name)

@@ -75,11 +75,16 @@ func trackRows(at func(*Builder) *Track) keyword.Table[Builder] {
 			parse.List(b, s, readLine)
 		})
 	}
+
 	return keyword.Table[Builder]{
 		track(trackedInterface, "NAME [weight N [reverse]]", func(t *Track) *[]Tracked { return &t.Interfaces }),
-		track(trackedScript, "NAME [weight N [reverse|noreverse]] of a vrrp_script before", func(t *Track) *[]Tracked { return &t.Scripts }),
+		track(trackedScript, "NAME [weight N [reverse|noreverse]] of a vrrp_script before", func(t *Track) *[]Tracked {
+			return &t.Scripts
+		}),
 		track(trackedFile, "the same of a track_file before", func(t *Track) *[]Tracked { return &t.Files }),
-		track(trackedProcess, "the same of a vrrp_track_process before", func(t *Track) *[]Tracked { return &t.Processes }),
+		track(trackedProcess, "the same of a vrrp_track_process before", func(t *Track) *[]Tracked {
+			return &t.Processes
+		}),
 		track(trackedBFD, "the same of a bfd_instance before", func(t *Track) *[]Tracked { return &t.BFD }),
 	}
 }
@@ -92,14 +97,18 @@ func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 		b.refuseTracked(t, s, "no such %s is defined before this line", t.what)
 		return
 	}
+
 	if slices.ContainsFunc(*list, func(other Tracked) bool { return other.Name == k.Name }) {
 		b.Errorf(s, "it is already tracked: this one is ignored")
 		return
 	}
+
 	if t == trackedInterface {
 		b.usesInterface(s, k.Name)
 	}
-	k.Weight, k.Reverse = weight, reverse
+
+	k.Weight = weight
+	k.Reverse = reverse
 	rest := s.Values()
 	switch {
 	case len(rest) == 0:
@@ -117,9 +126,11 @@ func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 			}
 		}
 	}
+
 	if t == trackedInterface && (k.Weight == 254 || k.Weight == -254) {
 		k.Weight -= k.Weight / 254
 		b.Warn(s.At, s.Keyword(), "expected at most 253 as the weight of an interface: it is set to %d", k.Weight)
 	}
+
 	*list = append(*list, k)
 }

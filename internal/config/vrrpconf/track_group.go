@@ -41,8 +41,12 @@ func (b *Builder) finishTrackGroups() {
 		for _, name := range g.Members {
 			if !slices.ContainsFunc(b.instances, func(i *instanceBuild) bool { return i.Name == name }) {
 				b.Findings = append(b.Findings, syntax.Finding{
-					At: g.At, Severity: syntax.Note, Keyword: "track_group", Reason: g.Name + ": vrrp_instance " + name + " does not exist",
+					At:       g.At,
+					Severity: syntax.Note,
+					Keyword:  "track_group",
+					Reason:   g.Name + ": vrrp_instance " + name + " does not exist",
 				})
+
 				b.Ignore(g.At, "track_group", "%s: vrrp_instance %s does not exist", g.Name, name)
 			}
 		}
@@ -59,6 +63,7 @@ func (v *VRRP) staticInterfaces() map[string][]Tracked {
 	for _, g := range v.TrackGroups {
 		members[g.Name] = g.Members
 	}
+
 	all := map[string][]Tracked{}
 	add := func(at syntax.Position, group, device string, noTrack bool) {
 		if device == "" || noTrack {
@@ -68,12 +73,15 @@ func (v *VRRP) staticInterfaces() map[string][]Tracked {
 			all[name] = append(all[name], Tracked{At: at, Name: device})
 		}
 	}
+
 	for _, a := range v.StaticAddresses {
 		add(a.At, a.TrackGroup, v.StaticDevice(&a), a.NoTrack)
 	}
+
 	for _, r := range v.StaticRoutes {
 		add(r.At, r.TrackGroup, r.Device, r.NoTrack)
 	}
+
 	for _, r := range v.StaticRules {
 		for n := 1; n < len(r.Args); n++ {
 			if option := r.Args[n-1]; option == "iif" || option == "dev" {
@@ -81,5 +89,6 @@ func (v *VRRP) staticInterfaces() map[string][]Tracked {
 			}
 		}
 	}
+
 	return all
 }

@@ -7,9 +7,10 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-// Tracks returns everything that each instance tracks, by the instance's name: its own track blocks, the interfaces of its
-// addresses, routes and rules and of its track_groups, and the track blocks of its sync group. The instance's own
-// interface is left out, unless the instance has dont_track_primary and one of these sources names that interface.
+// Tracks returns everything that each instance tracks, by the instance's name: its own track
+// blocks, the interfaces of its addresses, routes and rules and of its track_groups, and the track
+// blocks of its sync group. The instance's own interface is left out, unless the instance has
+// dont_track_primary and one of these sources names that interface.
 //
 // As in keepalived, a tracker that is named twice counts once. Weight 0 wins; otherwise the group's weight does.
 func (v *VRRP) Tracks() map[string]*Track {
@@ -19,7 +20,9 @@ func (v *VRRP) Tracks() map[string]*Track {
 			groups[name] = &v.Groups[i].Track
 		}
 	}
-	bases, static := v.vmacBases(), v.staticInterfaces()
+
+	bases := v.vmacBases()
+	static := v.staticInterfaces()
 	all := make(map[string]*Track, len(v.Instances))
 	for n := range v.Instances {
 		in := &v.Instances[n]
@@ -28,14 +31,18 @@ func (v *VRRP) Tracks() map[string]*Track {
 		for i := range interfaces { // the director creates a VMAC, so only the interface below it can fail
 			interfaces[i].Name = cmp.Or(bases[interfaces[i].Name], interfaces[i].Name)
 		}
+
 		all[in.Name] = &Track{
-			Interfaces: slices.DeleteFunc(merged(interfaces), func(t Tracked) bool { return t.Name == in.Interface && !in.DontTrackDevice }),
-			Scripts:    merged(in.Track.Scripts, group.Scripts),
-			Files:      merged(in.Track.Files, group.Files),
-			Processes:  merged(in.Track.Processes, group.Processes),
-			BFD:        merged(in.Track.BFD, group.BFD),
+			Interfaces: slices.DeleteFunc(merged(interfaces), func(t Tracked) bool {
+				return t.Name == in.Interface && !in.DontTrackDevice
+			}),
+			Scripts:   merged(in.Track.Scripts, group.Scripts),
+			Files:     merged(in.Track.Files, group.Files),
+			Processes: merged(in.Track.Processes, group.Processes),
+			BFD:       merged(in.Track.BFD, group.BFD),
 		}
 	}
+
 	return all
 }
 
@@ -45,11 +52,13 @@ func merged(lists ...[]Tracked) (all []Tracked) {
 	at := map[string]int{}
 	for _, t := range slices.Concat(lists...) {
 		if i, ok := at[t.Name]; !ok {
-			at[t.Name], all = len(all), append(all, t)
+			at[t.Name] = len(all)
+			all = append(all, t)
 		} else if all[i].Weight != 0 {
 			all[i] = t
 		}
 	}
+
 	return all
 }
 
@@ -64,10 +73,12 @@ func (v *VRRP) vmacBases() map[string]string {
 		if in.VMAC.Name != "" {
 			bases[in.VMAC.Name] = in.Interface
 		}
+
 		for base, name := range in.VMAC.On {
 			bases[name] = base
 		}
 	}
+
 	return bases
 }
 
@@ -79,17 +90,20 @@ func (i *Instance) usedInterfaces(bases map[string]string) (all []Tracked) {
 			all = append(all, Tracked{At: at, Name: name})
 		}
 	}
+
 	for _, v := range slices.Concat(i.VIPs, i.Excluded) {
 		if !v.NoTrack && cmp.Or(bases[v.Device], v.Device) != i.Interface {
 			add(v.At, v.Device)
 		}
 	}
+
 	for _, r := range i.Routes {
 		// A route with several next hops still works when one of their interfaces fails.
 		if !slices.Contains(r.Words, "no_track") && !slices.Contains(r.Words, "nexthop") {
 			add(r.At, r.Device)
 		}
 	}
+
 	for _, r := range i.Rules {
 		for n := 1; n < len(r.Words) && !slices.Contains(r.Words, "no_track"); n++ {
 			if option := r.Words[n-1]; option == "iif" || option == "oif" || option == "dev" {
@@ -97,5 +111,6 @@ func (i *Instance) usedInterfaces(bases map[string]string) (all []Tracked) {
 			}
 		}
 	}
+
 	return all
 }

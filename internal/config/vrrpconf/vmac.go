@@ -15,8 +15,12 @@ import (
 // VRF.
 var vmacRows = keyword.Table[Builder]{
 	parse.Row("use_vmac", "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC),
-	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool { return &b.instance.VMACAddresses })),
-	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool { return &b.instance.xmitBase })),
+	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool {
+		return &b.instance.VMACAddresses
+	})),
+	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool {
+		return &b.instance.xmitBase
+	})),
 	parse.Row("use_ipvlan", "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that adverts come from; if the kernel refuses it, the parent gets the address", parse.Since("0.4.0",
 		"the director creates an ipvlan interface, and adds this address", (*Builder).readIPVLAN)),
 	parse.Noted("vrf", "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
@@ -28,22 +32,26 @@ var vmacRows = keyword.Table[Builder]{
 	}),
 }
 
-// linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and returns the other words. An
-// option without its value is the interface's name, as it was before.
+// linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and
+// returns the other words. An option without its value is the interface's name, as it was before.
 func (b *Builder) linkOptions(s *syntax.Statement, v *VMAC) (others []string) {
 	for rest := s.Values(); len(rest) > 0; rest = rest[1:] {
-		switch word, hasValue := rest[0], len(rest) > 1 && !isMAC(rest[1]); {
+		word := rest[0]
+		hasValue := len(rest) > 1 && !isMAC(rest[1])
+		switch {
 		case word == "netlink_notify_msg":
 			b.Note(s, word+" does nothing")
 		case word == "group" && hasValue:
 			b.Note(s, "group "+rest[1]+" does nothing: the interface is in the default group")
 			rest = rest[1:]
 		case word == "name" && hasValue && parse.IsInterfaceName(rest[1]):
-			v.Name, rest = rest[1], rest[1:]
+			v.Name = rest[1]
+			rest = rest[1:]
 		default:
 			others = append(others, word)
 		}
 	}
+
 	return others
 }
 
@@ -66,6 +74,7 @@ func (b *Builder) readVMAC(s *syntax.Statement) {
 			v.Name = word
 		}
 	}
+
 	b.instance.VMAC = v
 }
 
@@ -102,5 +111,6 @@ func (b *Builder) readIPVLAN(s *syntax.Statement) {
 			v.Name = word
 		}
 	}
+
 	b.instance.VMAC = v
 }

@@ -77,7 +77,9 @@ const (
 )
 
 var bgpKeywords = keyword.Table[builder]{
-	parse.Once("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
+	parse.Once("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 {
+		return &b.bgp.AS
+	})),
 	parse.Once("router_id", "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
 			b.Errorf(s, "%s: expected an IPv4 address", a)
@@ -93,9 +95,15 @@ var bgpKeywords = keyword.Table[builder]{
 			b.bgp.MED = new(uint32(n))
 		}
 	}),
-	parse.Once("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
-	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
-	parse.Row("withdraw_without_quorum", "withdraws a VIP without a quorum even if no peer is known to announce it: for routes that also lead to another site", parse.Bool(func(b *builder) *bool { return &b.bgp.WithdrawWithoutQuorum })),
+	parse.Once("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration {
+		return &b.bgp.GracefulRestart
+	})),
+	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration {
+		return &b.bgp.WithdrawDelay
+	})),
+	parse.Row("withdraw_without_quorum", "withdraws a VIP without a quorum even if no peer is known to announce it: for routes that also lead to another site", parse.Bool(func(b *builder) *bool {
+		return &b.bgp.WithdrawWithoutQuorum
+	})),
 }
 
 // Read implements config.PartBuilder.
@@ -104,9 +112,12 @@ func (b *builder) Read(s *syntax.Statement) {
 		b.Errorf(s, "it is already set: this one is ignored")
 		return
 	}
+
 	c := &BGP{At: s.At, WithdrawDelay: time.Second}
-	b.bgp, b.ChoosesScheduler = c, true
+	b.bgp = c
+	b.ChoosesScheduler = true
 	parse.Block(b, "bgp", bgpKeywords, s)
+
 	switch { // the block stays: the director must not count as ready, and its services must keep their form
 	case c.AS == 0:
 		b.Errorf(s, "expected local_as in it: nothing is announced")
@@ -138,11 +149,13 @@ func secondsIn(low, high time.Duration, at func(*builder) *time.Duration) func(*
 // hostAddress parses the address of one host. An empty text is an error that was reported.
 func (b *builder) hostAddress(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, ok := parse.Addr(text)
-	if ok = ok && config.InvalidAddress(a) == ""; !ok && text != "" {
+	ok = ok && config.InvalidAddress(a) == ""
+	if !ok && text != "" {
 		b.Errorf(s, "%q: expected the address of one host, and no link-local one", text)
 	} else if p, err := netip.ParsePrefix(text); err == nil && !p.IsSingleIP() {
 		b.Add(s.Advise(text + ": expected one host, not a network: only " + a.String() + " is used"))
 	}
+
 	return a, ok
 }
 
@@ -156,9 +169,11 @@ func (b *builder) readBGPVIP(s *syntax.Statement) {
 		b.Errorf(s, "expected ADDRESS [fwmark N]")
 		ok = false
 	}
+
 	if ok {
 		vip.addr, _ = b.hostAddress(s, values[0])
 	}
+
 	b.bgp.listed = append(b.bgp.listed, vip) // even a bad one: it must not turn the list into "all VIPs"
 }
 
@@ -166,14 +181,20 @@ const noExport = 0xFFFFFF01 // RFC 1997
 
 func (b *builder) readCommunities(s *syntax.Statement) {
 	b.Text(s)
+
 	for _, text := range s.Values() {
 		first, second, _ := strings.Cut(text, ":")
 		as, badAS := strconv.ParseUint(first, 10, 16)
 		value, badValue := strconv.ParseUint(second, 10, 16)
-		c, community := b.bgp, uint32(as<<16|value)
+		c := b.bgp
+
+		community := uint32(as<<16 | value)
 		if text == "no-export" {
-			community, badAS, badValue = noExport, nil, nil
+			community = noExport
+			badAS = nil
+			badValue = nil
 		}
+
 		switch {
 		case badAS != nil || badValue != nil:
 			b.Errorf(s, "%q: expected no-export, or two numbers up to 65535, as in 64512:100", text)

@@ -28,11 +28,13 @@ func serviceBy(head, method, server string) string {
 	if strings.HasPrefix(head, "fwmark") {
 		protocol = ""
 	}
-	return fmt.Sprintf("virtual_server %s {\nlvs_sched mh\nlvs_method %s\n%sreal_server %s {\n}\n}\n", head, method, protocol, server)
+	return fmt.Sprintf("virtual_server %s {\nlvs_sched mh\nlvs_method %s\n%sreal_server %s {\n}\n}\n",
+		head, method, protocol, server)
 }
 
 func TestBGPSettings(t *testing.T) {
 	t.Parallel()
+
 	c, reasons := loadBGP(t, "router_id 198.51.100.2\ncommunity 64512:7 no-export\nmed 0\nwithdraw_without_quorum\nwithdraw_delay 500ms\n"+
 		"neighbor 2001:db8::1 {\nremote_as 4200000000\nport 1179\nsource_ip 2001:db8::2\npassword_file /p\nhold_time 3\nnext_hop 198.51.100.2 2001:db8::3\nbfd\n}",
 		serviceBy("192.0.2.1 80", "DR", "198.51.100.11"))
@@ -46,9 +48,12 @@ func TestBGPSettings(t *testing.T) {
 			HoldTime: 3 * time.Second, NextHop4: addr("198.51.100.2"), NextHop6: addr("2001:db8::3"), BFD: "bgp-2001:db8::1", wantsBFD: true,
 		}},
 	}
-	if diff := cmp.Diff(want, Of(c), cmpopts.IgnoreFields(BGP{}, "At", "listed"), cmpopts.EquateComparable(netip.Addr{}, BGPNeighbor{})); diff != "" || reasons != "" {
+
+	diff := cmp.Diff(want, Of(c), cmpopts.IgnoreFields(BGP{}, "At", "listed"), cmpopts.EquateComparable(netip.Addr{}, BGPNeighbor{}))
+	if diff != "" || reasons != "" {
 		t.Errorf("findings %q; (-want +got):\n%s", reasons, diff)
 	}
+
 	configtest.Shows(t, c, "BGP block local AS 64512 router ID 198.51.100.2 vip 192.0.2.1 community value 64512:7 community value 65535:65281 MED 0 withdraw delay 0.5 s")
 	configtest.Shows(t, c, "remote AS 4200000000 port 1179 source 2001:db8::2 password file /p hold time 3 s IPv4 next hop 198.51.100.2 IPv6 next hop 2001:db8::3 BFD bgp-2001:db8::1")
 	if len(c.BFD) != 1 || c.BFD[0].Name != "bgp-2001:db8::1" || c.BFD[0].TTL != 255 || c.BFD[0].Multihop {
@@ -65,10 +70,12 @@ func TestNoNeighborWithoutLocalAS(t *testing.T) {
 
 func TestBGPVIPs(t *testing.T) {
 	t.Parallel()
+
 	const (
 		one, two = "192.0.2.1=[192.0.2.1]:tcp:80 ", "192.0.2.2=[192.0.2.2]:tcp:80 "
 		instance = "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 1\npriority 100\nvirtual_ipaddress {\n192.0.2.2\n}\n}\n"
 	)
+
 	second := func(method string) string { return serviceBy("192.0.2.2 80", method, "198.51.100.11") }
 	from := func(local string, vips ...string) string {
 		text := "local_address_group g {\n" + local + "\n}\n"
@@ -77,6 +84,7 @@ func TestBGPVIPs(t *testing.T) {
 		}
 		return text
 	}
+
 	for _, row := range []struct {
 		name, lines, rest string
 		vips              string
@@ -114,6 +122,7 @@ func TestBGPVIPs(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			c, reasons := loadBGP(t, row.lines, serviceBy("192.0.2.1 80", "DR", "198.51.100.11")+row.rest)
 			vips := ""
 			if Of(c) != nil {
@@ -121,12 +130,15 @@ func TestBGPVIPs(t *testing.T) {
 					vips += fmt.Sprintf("%s=%s ", vip.Addr, strings.Join(vip.VirtualServers, " "))
 				}
 			}
+
 			if vips != row.vips || len(c.VirtualServers) != row.loaded || !strings.Contains(reasons, row.reason) || row.reason == "" && reasons != "" {
-				t.Errorf("VIPs %q, %d virtual servers, findings %q; want %q, %d, %q", vips, len(c.VirtualServers), reasons, row.vips, row.loaded, row.reason)
+				t.Errorf("VIPs %q, %d virtual servers, findings %q; want %q, %d, %q",
+					vips, len(c.VirtualServers), reasons, row.vips, row.loaded, row.reason)
 			}
 			if got, want := c.AnnouncesFullNAT(), strings.Contains(row.rest, "FNAT") && vips != one; got != want {
 				t.Errorf("AnnouncesFullNAT is %v", got)
 			}
+
 			for _, v := range c.VirtualServers {
 				if v.Announced != strings.Contains(vips, v.Name) {
 					t.Errorf("%s: Announced is %v", v.Name, v.Announced)

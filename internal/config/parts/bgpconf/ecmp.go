@@ -30,15 +30,26 @@ func (b *builder) resolveECMPScheduler(v *config.VirtualServer) {
 	persistent := t.Flags&lvs.Persistent != 0
 	if v.SchedulerOpen || persistent && !slices.Contains(agreeing, t.Scheduler) {
 		if !v.SchedulerOpen {
-			reason := fmt.Sprintf("%s: with bgp, all directors must pick the same server for a persistent client: using mh instead of %s", v.Name, t.Scheduler)
-			b.Add(syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "lvs_sched", Reason: reason, Advice: true})
+			reason := fmt.Sprintf("%s: with bgp, all directors must pick the same server for a persistent client: using mh instead of %s",
+				v.Name, t.Scheduler)
+			b.Add(syntax.Finding{
+				At:       v.At,
+				Severity: syntax.Warning,
+				Keyword:  "lvs_sched",
+				Reason:   reason,
+				Advice:   true,
+			})
 		}
+
 		if v.WeightByLoad {
 			b.Warn(v.At, "weight_by_load", "%s uses mh: it is ignored", v.Name)
 		}
-		t.Scheduler, v.WeightByLoad = "mh", false
+
+		t.Scheduler = "mh"
+		v.WeightByLoad = false
 		t.Flags |= lvs.SchedFlag1 | lvs.SchedFlag2 // mh-fallback, mh-port
 	}
+
 	if persistent {
 		t.Flags &^= lvs.SchedFlag2 // a client's connections must hash alike
 	}

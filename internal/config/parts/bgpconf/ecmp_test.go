@@ -9,6 +9,7 @@ import (
 
 func TestECMPScheduler(t *testing.T) {
 	t.Parallel()
+
 	const fallback, port = lvs.SchedFlag1, lvs.SchedFlag2
 	for _, c := range []struct {
 		name, bgp, lines, scheduler string
@@ -26,7 +27,8 @@ func TestECMPScheduler(t *testing.T) {
 			serviceBy("192.0.2.2 80", "DR", "198.51.100.11"))
 		got := file.VirtualServers[0].Template
 		if got.Scheduler != c.scheduler || got.Flags != c.flags || !strings.Contains(reasons, c.says) || c.says == "" && reasons != "" {
-			t.Errorf("%s: got %s with flags %#x and %q, want %s, %#x and %q", c.name, got.Scheduler, got.Flags, reasons, c.scheduler, c.flags, c.says)
+			t.Errorf("%s: got %s with flags %#x and %q, want %s, %#x and %q",
+				c.name, got.Scheduler, got.Flags, reasons, c.scheduler, c.flags, c.says)
 		}
 	}
 }

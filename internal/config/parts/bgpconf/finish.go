@@ -24,14 +24,18 @@ func (b *builder) finishBGP(c *BGP) {
 		b.ErrorAt(c.At, "bgp", "data_path ip_vs resets connections that move between directors: BGP is off")
 		return
 	}
+
 	config.Set(b.Config, c)
 	for i := range c.Neighbors {
 		if c.Neighbors[i].wantsBFD {
 			b.linkBFD(&c.Neighbors[i])
 		}
 	}
+
 	held := b.Config.VRRP.Owners()
-	servers, all := map[netip.Addr][]string{}, b.Config.VirtualServers
+	servers := map[netip.Addr][]string{}
+	all := b.Config.VirtualServers
+
 	b.Config.VirtualServers = nil
 	for i := range all {
 		v := &all[i]
@@ -39,15 +43,20 @@ func (b *builder) finishBGP(c *BGP) {
 		if len(vips) > 0 && !b.announce(v) {
 			continue
 		}
+
 		for _, a := range vips {
 			servers[a] = append(servers[a], v.Name)
 		}
+
 		b.Config.VirtualServers = append(b.Config.VirtualServers, *v)
 	}
+
 	for a, names := range servers {
 		c.VIPs = append(c.VIPs, AnnouncedVIP{Addr: a, VirtualServers: names})
 	}
+
 	slices.SortFunc(c.VIPs, func(x, y AnnouncedVIP) int { return x.Addr.Compare(y.Addr) })
+
 	for _, l := range c.listed {
 		if name := held[l.addr]; name != "" {
 			b.ErrorAt(l.at, "vip", "%s belongs to vrrp_instance %s: it is not announced", l.addr, name)
@@ -55,6 +64,7 @@ func (b *builder) finishBGP(c *BGP) {
 			b.ErrorAt(l.at, "vip", "%s: no virtual_server serves it: it is not announced", l.addr)
 		}
 	}
+
 	b.adviseBGP(c)
 	b.checkLocal(c)
 }
@@ -65,12 +75,16 @@ func (c *BGP) vipsOf(v *config.VirtualServer) (vips []netip.Addr) {
 		if a := k.Addr.Addr(); len(c.listed) == 0 && k.Mark == 0 && config.InvalidAddress(a) == "" {
 			vips = append(vips, a)
 		}
+
 		for _, l := range c.listed {
-			if l.addr.IsValid() && lvs.FamilyOf(l.addr) == k.Family && (k.Mark == 0 && l.addr == k.Addr.Addr() || k.Mark != 0 && k.Mark == l.mark) {
+			if l.addr.IsValid() &&
+				lvs.FamilyOf(l.addr) == k.Family &&
+				(k.Mark == 0 && l.addr == k.Addr.Addr() || k.Mark != 0 && k.Mark == l.mark) {
 				vips = append(vips, l.addr)
 			}
 		}
 	}
+
 	slices.SortFunc(vips, netip.Addr.Compare)
 	return slices.Compact(vips)
 }
@@ -82,10 +96,13 @@ func (b *builder) announce(v *config.VirtualServer) bool {
 			"both directions to pass the same one: use DR, TUN or FNAT, or give the VIP to a vrrp_instance", v.Name)
 		return false
 	}
+
 	if v.HASuspend {
 		b.Warn(v.At, "ha_suspend", "%s: with bgp its VIP needs no interface: it is ignored", v.Name)
 	}
-	v.Announced, v.HASuspend = true, false
+
+	v.Announced = true
+	v.HASuspend = false
 	return true
 }
 
@@ -93,9 +110,11 @@ func (b *builder) adviseBGP(c *BGP) {
 	advise := func(reason string) {
 		b.Add(syntax.Finding{At: c.At, Severity: syntax.Warning, Keyword: "bgp", Reason: reason, Advice: true})
 	}
-	if i := slices.IndexFunc(c.VIPs, func(vip AnnouncedVIP) bool { return !c.Carries(vip.Addr) }); i >= 0 && len(c.Neighbors) > 0 {
+	i := slices.IndexFunc(c.VIPs, func(vip AnnouncedVIP) bool { return !c.Carries(vip.Addr) })
+	if i >= 0 && len(c.Neighbors) > 0 {
 		b.Warn(c.At, "bgp", "no neighbor gets %s: add a neighbor or a next_hop of its address family", c.VIPs[i].Addr)
 	}
+
 	switch synced := b.SyncsConnections; {
 	case len(c.VIPs) == 0:
 		advise("there is nothing to announce: expected a virtual_server whose VIP no vrrp_instance holds")
@@ -118,20 +137,26 @@ func (c *BGP) write(p *config.Writer) {
 			p.Value(name, a.String())
 		}
 	}
+
 	p.Value("local AS", int(c.AS))
 	address("router ID", c.RouterID)
+
 	for _, vip := range c.VIPs {
 		p.Each("vip", vip.Addr.String())
 	}
+
 	for _, community := range c.Communities {
 		p.Each("community value", fmt.Sprintf("%d:%d", community>>16, community&0xffff))
 	}
+
 	if c.MED != nil {
 		p.Always("MED", int(*c.MED))
 	}
+
 	p.Value("graceful restart", c.GracefulRestart)
 	p.Always("withdraw delay", c.WithdrawDelay)
 	p.Value("withdraw without quorum", c.WithdrawWithoutQuorum)
+
 	for i := range c.Neighbors {
 		n := &c.Neighbors[i]
 		p.Block("neighbor", n.Addr.Addr().String(), func() {

@@ -75,7 +75,9 @@ func (d *Discover) Warmup() time.Duration {
 var discoverKeywords = append(keyword.Table[builder]{
 	parse.Row("service", "ADDRESS PORT, fwmark N or group NAME of a virtual_server that gets the servers; may be repeated", (*builder).readDiscoverService),
 	parse.Row("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required", (*builder).readDiscoverNetwork),
-	parse.Once("max", "further servers are refused; 50", parse.Int(1, lvs.MaxServers, func(b *builder) *int { return &b.discover.Max })),
+	parse.Once("max", "further servers are refused; 50", parse.Int(1, lvs.MaxServers, func(b *builder) *int {
+		return &b.discover.Max
+	})),
 	parse.Once("real_server", "[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required", (*builder).readDiscoverServer),
 }, discoverSourceRows...)
 
@@ -85,21 +87,32 @@ func (b *builder) Read(s *syntax.Statement) {
 		b.Errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
 		return
 	}
-	d := &Discover{At: s.At, Name: s.Words[1], Max: defaultMaxFound, template: &config.Template{At: s.At, Name: s.Words[1]}}
+
+	d := &Discover{
+		At:       s.At,
+		Name:     s.Words[1],
+		Max:      defaultMaxFound,
+		template: &config.Template{At: s.At, Name: s.Words[1]},
+	}
 	if slices.ContainsFunc(Of(b.Config), func(o *Discover) bool { return o.Name == d.Name }) {
 		b.Errorf(s, "there is a block for %s already: this one is ignored", d.Name)
 		return
 	}
+
 	b.discover = d
 	parse.BlockOrEmpty(b, "discover", discoverKeywords, s)
 	d.Source.finish(d.Networks)
+
 	if kind := misspeltSource(s.Block); d.Source.Kind == "" && kind != "" {
-		d.Source.Kind, d.broken = kind, true
+		d.Source.Kind = kind
+		d.broken = true
 	}
+
 	if d.broken {
 		b.Warn(d.At, "discover", "%s: its source has a mistake, so the block keeps its last list", d.Name)
 		d.Source = Source{Kind: d.Source.Kind, Settings: d.Source.Settings, Broken: true}
 	}
+
 	switch server := d.template.Server; {
 	case len(d.services) == 0:
 		b.Errorf(s, "expected a service in it: the block is ignored")
@@ -117,7 +130,10 @@ func (b *builder) Read(s *syntax.Statement) {
 
 // reachesServer reports whether a check says anything about the address of its real server.
 func reachesServer(c config.Draft) bool {
-	return !c.ConnectIP.IsValid() && c.Kind != checker.KindMisc && c.Kind != checker.KindFile && c.Kind != checker.KindBFD
+	return !c.ConnectIP.IsValid() &&
+		c.Kind != checker.KindMisc &&
+		c.Kind != checker.KindFile &&
+		c.Kind != checker.KindBFD
 }
 
 func (b *builder) readDiscoverService(s *syntax.Statement) {
@@ -132,6 +148,7 @@ func (b *builder) readDiscoverNetwork(s *syntax.Statement) {
 	if len(s.Values()) == 0 {
 		b.Errorf(s, "expected a network, such as 192.0.2.0/24")
 	}
+
 	for _, text := range s.Values() {
 		if p, err := netip.ParsePrefix(text); err != nil || p.Addr().Is4In6() {
 			b.leaveOut(s, "%q: expected a network, such as 192.0.2.0/24", text)
@@ -141,6 +158,7 @@ func (b *builder) readDiscoverNetwork(s *syntax.Statement) {
 			b.discover.Networks = append(b.discover.Networks, p.Masked())
 		}
 	}
+
 	for _, p := range s.Exceptions(b.discover.Networks) {
 		b.Add(s.Advise("! begins a comment, but looks like an exception, so " + p.String() + " is refused: begin a comment with #"))
 		b.discover.excepted = append(b.discover.excepted, p)
@@ -148,7 +166,8 @@ func (b *builder) readDiscoverNetwork(s *syntax.Statement) {
 }
 
 func (b *builder) readDiscoverServer(s *syntax.Statement) {
-	port, ok := 0, true
+	port := 0
+	ok := true
 	switch len(s.Values()) {
 	case 0:
 	case 1:
@@ -157,8 +176,10 @@ func (b *builder) readDiscoverServer(s *syntax.Statement) {
 		b.Errorf(s, "expected only a port, or nothing: the address is that of each found server")
 		return
 	}
+
 	if ok {
-		b.discover.template.Server, b.discover.Port = b.ReadServer(s, uint16(port)), uint16(port)
+		b.discover.template.Server = b.ReadServer(s, uint16(port))
+		b.discover.Port = uint16(port)
 	}
 }
 
@@ -174,6 +195,7 @@ func (b *builder) Finish(stage config.Stage) {
 				}
 			}
 		}
+
 	case config.AfterParts:
 		limit(b.Config)
 	}
@@ -189,9 +211,11 @@ func (d *Discover) write(p *config.Writer) {
 	for i := range d.services {
 		p.Each("service", strings.Join(d.services[i].Values(), " "))
 	}
+
 	for _, network := range d.Networks {
 		p.Each("network", network.String())
 	}
+
 	p.Value("max", d.Max)
 	for _, line := range d.Source.Settings {
 		p.Each("source", line)

@@ -81,7 +81,9 @@ func TestBadSource(t *testing.T) {
 		if diff := cmp.Diff([]string{"discover: web: its source has a mistake, so the block keeps its last list", want}, findings); diff != "" {
 			t.Errorf("%q: findings (-want +got):\n%s", source, diff)
 		}
-		if d := Of(c); len(d) != 1 || !cmp.Equal(d[0].Source, Source{Kind: d[0].Source.Kind, Settings: d[0].Source.Settings, Broken: true}) {
+
+		d := Of(c)
+		if len(d) != 1 || !cmp.Equal(d[0].Source, Source{Kind: d[0].Source.Kind, Settings: d[0].Source.Settings, Broken: true}) {
 			t.Errorf("%q: the block must stay, and ask no source: %+v", source, d)
 		}
 	}
@@ -130,8 +132,10 @@ func TestReadInPool(t *testing.T) {
 		for line := range strings.SplitSeq(strings.TrimSuffix(block, ";"), ";") {
 			s.Block = append(s.Block, syntax.Statement{Words: strings.Fields(line)})
 		}
+
 		d, findings := ReadInPool("web", s, 0, []checker.Check{{}})
-		if why := d.Refuses(netip.MustParseAddrPort("198.51.100.1:0")); want == "" && !strings.HasPrefix(why, "it has no port") {
+		why := d.Refuses(netip.MustParseAddrPort("198.51.100.1:0"))
+		if want == "" && !strings.HasPrefix(why, "it has no port") {
 			t.Errorf("%s: got %q for a server without a port", block, why)
 		}
 		if len(findings) != min(len(want), 1) || !strings.Contains(fmt.Sprint(findings), want) {

@@ -15,7 +15,9 @@ import (
 var dnsSourceKeywords = keyword.Table[builder]{
 	parse.Once("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes),
 	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer),
-	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
+	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration {
+		return &sourceOf(b).DNS.Interval
+	})),
 }
 
 func (b *builder) readDNSSource(s *syntax.Statement) {
@@ -23,9 +25,11 @@ func (b *builder) readDNSSource(s *syntax.Statement) {
 	if valid, _ := regexp.MatchString(`^([\w-]{1,63}\.)+$`, name); !valid || len(name) > 254 {
 		b.Errorf(s, "expected one DNS name, such as web.example.com or _http._tcp.example.com")
 	}
+
 	sourceOf(b).DNS = &DNSSource{Name: name, Interval: defaultDNSInterval}
 	before := b.leftOut
 	parse.Lines(b, "dns of discover", dnsSourceKeywords, s.Block)
+
 	if len(sourceOf(b).DNS.Servers) == 0 && b.leftOut > before { // those of resolv.conf may know other servers by this name
 		b.discover.broken = true
 	}
@@ -34,10 +38,12 @@ func (b *builder) readDNSSource(s *syntax.Statement) {
 func (b *builder) readRecordTypes(s *syntax.Statement) {
 	types := strings.Fields(strings.ToUpper(strings.Join(s.Values(), " ")))
 	slices.Sort(types)
+
 	if !slices.Contains([]string{"A", "AAAA", "A AAAA", "SRV"}, strings.Join(types, " ")) {
 		b.Errorf(s, "expected A, AAAA, both, or SRV")
 		return
 	}
+
 	sourceOf(b).DNS.Types = types
 }
 
@@ -49,6 +55,7 @@ func (b *builder) readNameServer(s *syntax.Statement) {
 		b.leaveOut(s, "expected an IP address, and perhaps a port")
 		return
 	}
+
 	port := 53
 	if len(s.Values()) == 2 {
 		var err error
@@ -57,6 +64,7 @@ func (b *builder) readNameServer(s *syntax.Statement) {
 			return
 		}
 	}
+
 	sourceOf(b).DNS.Servers = append(sourceOf(b).DNS.Servers, netip.AddrPortFrom(a, uint16(port)))
 }
 
@@ -68,6 +76,7 @@ func (d *DNSSource) finish(ipv4, ipv6 bool) {
 	if ipv6 {
 		d.Families = append(d.Families, "AAAA")
 	}
+
 	switch {
 	case d.Types != nil:
 	case strings.HasPrefix(d.Name, "_"):

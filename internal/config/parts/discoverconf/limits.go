@@ -14,16 +14,20 @@ func limit(c *config.Config) {
 	if !slices.ContainsFunc(Of(c), func(d *Discover) bool { return d.Source.Kind != "" }) {
 		return
 	}
+
 	vips := map[netip.Addr]bool{}
 	for vip := range c.VRRP.Owners() {
 		vips[vip] = true
 	}
+
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
 		var ports []uint16
 		for _, k := range v.Services {
-			vips[k.Addr.Addr()], ports = true, append(ports, k.Addr.Port())
+			vips[k.Addr.Addr()] = true
+			ports = append(ports, k.Addr.Port())
 		}
+
 		for _, d := range Of(c) {
 			for _, p := range v.Patterns(d.template) {
 				if !p.Forwarding.Translates() && !slices.Contains(ports, 0) {
@@ -32,6 +36,7 @@ func limit(c *config.Config) {
 			}
 		}
 	}
+
 	for _, d := range Of(c) {
 		if d.Source.Kind != "" {
 			d.vips = vips
@@ -45,9 +50,11 @@ type directService struct {
 	ports  []uint16
 }
 
-// Refuses returns why a found server can't have this address and port, or "" if it can. Port 0 means that none is listed.
+// Refuses returns why a found server can't have this address and port, or "" if it can. Port 0
+// means that none is listed.
 func (d *Discover) Refuses(server netip.AddrPort) string {
-	a, port := server.Addr(), server.Port()
+	a := server.Addr()
+	port := server.Port()
 	contains := func(p netip.Prefix) bool { return p.Contains(a) }
 	switch {
 	case d.vips[a] && d.Source.ZooKeeper != nil:
@@ -59,10 +66,13 @@ func (d *Discover) Refuses(server netip.AddrPort) string {
 	case port == 0 && d.needsPort:
 		return "it has no port: write one after real_server in the discover block"
 	}
+
 	for _, s := range d.direct {
 		if port != 0 && d.Port == 0 && s.family == lvs.FamilyOf(a) && !slices.Contains(s.ports, port) {
-			return fmt.Sprintf("DR and TUN can't change port %d to %d: use NAT, or write real_server %[1]d in the discover block", s.ports[0], port)
+			return fmt.Sprintf("DR and TUN can't change port %d to %d: use NAT, or write real_server %[1]d in the discover block",
+				s.ports[0], port)
 		}
 	}
+
 	return config.InvalidAddress(a)
 }

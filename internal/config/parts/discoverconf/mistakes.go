@@ -11,7 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
-// leaveOut reports a wrong entry of a list, and names it in the director's status. The list's other entries stay in force.
+// leaveOut reports a wrong entry of a list, and names it in the director's status. The list's other
+// entries stay in force.
 func (b *builder) leaveOut(s *syntax.Statement, format string, args ...any) {
 	b.Errorf(s, format, args...)
 	b.leftOut++
@@ -24,7 +25,8 @@ func (b *builder) leaveOut(s *syntax.Statement, format string, args ...any) {
 // mistakes returns the number of errors so far, without the entries that are left out.
 func (b *builder) mistakes() int { return b.Errors() - b.leftOut }
 
-// lostDigit reports whether a network's length looks cut short, as in 192.0.2.0/2. It would admit a large part of the Internet.
+// lostDigit reports whether a network's length looks cut short, as in 192.0.2.0/2. It would admit a
+// large part of the Internet.
 func lostDigit(p netip.Prefix) bool {
 	shortest := 16
 	if p.Addr().Is4() {
@@ -35,7 +37,8 @@ func lostDigit(p netip.Prefix) bool {
 
 var sourceKeywords = []string{"file", "url", "dns", "zookeeper", "kubernetes", "consul"}
 
-// misspeltSource returns the source that a line of the block seems to mean, or "". Such a block must not follow the agents.
+// misspeltSource returns the source that a line of the block seems to mean, or "". Such a block
+// must not follow the agents.
 func misspeltSource(block []syntax.Statement) string {
 	for i := range block {
 		resembles := func(kind string) bool { return english.TypoDistance(block[i].Keyword(), kind) <= 2 }
@@ -43,5 +46,6 @@ func misspeltSource(block []syntax.Statement) string {
 			return sourceKeywords[j]
 		}
 	}
+
 	return ""
 }

@@ -29,9 +29,11 @@ func TestMistakeTakesNoOtherEntry(t *testing.T) {
 		} else if d.Source.ZooKeeper != nil {
 			kept = fmt.Sprint(d.Source.ZooKeeper.Hosts)
 		}
+
 		if kept != row.kept || len(c.LeftOut) != len(row.leftOut) {
 			t.Fatalf("%q: kept %s and left out %v, want %s and %q", row.lines, kept, c.LeftOut, row.kept, row.leftOut)
 		}
+
 		for i, want := range row.leftOut {
 			if !strings.Contains(c.LeftOut[i].Reason, want) {
 				t.Errorf("%q: the status has %q, want %q", row.lines, c.LeftOut[i].Reason, want)
@@ -43,7 +45,8 @@ func TestMistakeTakesNoOtherEntry(t *testing.T) {
 func TestMisspeltSourceIsNotTheAgents(t *testing.T) {
 	for line, want := range map[string]string{"fiel /etc/web.json": "file", "konsull {\n}": "consul", "max 4": "", "colour red": "", "dsn web\n" + fileSource: "file"} {
 		c, _ := configtest.Load(t, discoverFile("NAT", "", webBlock+line+"\n"+tcpChecked), Part)
-		if s := Of(c)[0].Source; s.Kind != want || s.Broken != (want != "" && !strings.Contains(line, fileSource)) {
+		s := Of(c)[0].Source
+		if s.Kind != want || s.Broken != (want != "" && !strings.Contains(line, fileSource)) {
 			t.Errorf("%q: got %+v, want the kind %q", line, s, want)
 		}
 	}

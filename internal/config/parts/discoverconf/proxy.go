@@ -19,13 +19,15 @@ var poolKeywords = append(keyword.Table[builder]{
 	parse.Once("real_server", "", func(*builder, *syntax.Statement) {}),
 }, discoverSourceRows...)
 
-// ReadInPool reads a discover block in the proxy's pool of that name. The caller reads the block's real_server, and passes
-// its port and checks. The result can be used only if no finding is an error.
+// ReadInPool reads a discover block in the proxy's pool of that name. The caller reads the block's
+// real_server, and passes its port and checks. The result can be used only if no finding is an
+// error.
 func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.Check) (*Discover, []syntax.Finding) {
 	d := &Discover{At: s.At, Name: pool, Max: defaultMaxFound, Port: port, needsPort: port == 0}
 	b := &builder{Builder: &config.Builder{}, discover: d}
 	parse.Lines(b, "discover", poolKeywords, s.Block)
 	d.Source.finish(d.Networks)
+
 	switch {
 	case b.Errors() > 0:
 	case d.Source.Kind == "":
@@ -37,5 +39,6 @@ func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.
 	case port == 0 && d.Source.DNS != nil && d.Source.DNS.Types[0] != "SRV":
 		b.Errorf(s, "expected a port after real_server, because A and AAAA records have none")
 	}
+
 	return d, b.Findings
 }

@@ -60,19 +60,32 @@ func zooKeeper(b *builder) *ZooKeeperSource { return sourceOf(b).ZooKeeper }
 
 var zooKeeperKeywords = keyword.Table[builder]{
 	parse.Row("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
-	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", parse.Path(func(b *builder) *string { return &zooKeeper(b).Root })),
-	parse.Once("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
-	parse.Once("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
-	parse.Once("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
+	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", parse.Path(func(b *builder) *string {
+		return &zooKeeper(b).Root
+	})),
+	parse.Once("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string {
+		return &zooKeeper(b).Interface
+	})),
+	parse.Once("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string {
+		return &zooKeeper(b).Application
+	})),
+	parse.Once("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string {
+		return &zooKeeper(b).Protocol
+	})),
 	parse.Once("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
-	parse.Once("version", "the providers' version", storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
+	parse.Once("version", "the providers' version", storeWord(func(b *builder) *string {
+		return &zooKeeper(b).Version
+	})),
 	parse.Once("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
-	parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
+	parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string {
+		return &zooKeeper(b).PasswordFile
+	})),
 }
 
 func (b *builder) readZooKeeper(s *syntax.Statement) {
 	z := &ZooKeeperSource{Root: DubboRoot, Protocol: "dubbo"}
 	sourceOf(b).ZooKeeper = z
+
 	switch before := b.leftOut; {
 	case !b.enterSource(zooKeeperKeywords, s):
 	case len(z.Hosts) == 0 && b.leftOut > before:
@@ -94,6 +107,7 @@ func (b *builder) enterSource(table keyword.Table[builder], s *syntax.Statement)
 	} else {
 		parse.Block(b, s.Keyword(), table, s)
 	}
+
 	return b.mistakes() == before
 }
 
@@ -101,12 +115,15 @@ func (b *builder) readZooKeeperHosts(s *syntax.Statement) {
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(s.Values(), " "), ",", " ")) {
 		host, port, err := net.SplitHostPort(word)
 		if err != nil {
-			host, port = strings.Trim(word, "[]"), "2181"
+			host = strings.Trim(word, "[]")
+			port = "2181"
 		}
+
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || !isHost(host) {
 			b.leaveOut(s, "%q: %v", word, input.Explain(errors.New("expected HOST or HOST:PORT"), word))
 			continue
 		}
+
 		zooKeeper(b).Hosts = append(zooKeeper(b).Hosts, net.JoinHostPort(host, port))
 	}
 }
@@ -122,15 +139,24 @@ func isHost(text string) bool {
 func kubernetes(b *builder) *KubernetesSource { return sourceOf(b).Kubernetes }
 
 var kubernetesKeywords = append(keyword.Table[builder]{
-	parse.Once("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
-	parse.Once("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
-	parse.Once("service", "the Service's name; required", storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
-	parse.Once("port_name", "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
+	parse.Once("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string {
+		return &kubernetes(b).Server
+	})),
+	parse.Once("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string {
+		return &kubernetes(b).Namespace
+	})),
+	parse.Once("service", "the Service's name; required", storeWord(func(b *builder) *string {
+		return &kubernetes(b).Service
+	})),
+	parse.Once("port_name", "which of the Service's ports", storeWord(func(b *builder) *string {
+		return &kubernetes(b).PortName
+	})),
 }, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)
 
 func (b *builder) readKubernetes(s *syntax.Statement) {
 	k := &KubernetesSource{}
 	sourceOf(b).Kubernetes = k
+
 	switch {
 	case !b.enterSource(kubernetesKeywords, s):
 	case k.Service == "":
@@ -143,18 +169,25 @@ func (b *builder) readKubernetes(s *syntax.Statement) {
 func consul(b *builder) *ConsulSource { return sourceOf(b).Consul }
 
 var consulKeywords = append(keyword.Table[builder]{
-	parse.Once("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })),
-	parse.Once("service", "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })),
+	parse.Once("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string {
+		return &consul(b).Server
+	})),
+	parse.Once("service", "the service's name; required", storeWord(func(b *builder) *string {
+		return &consul(b).Service
+	})),
 	parse.Row("tag", "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
 	}),
-	parse.Once("datacenter", "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
+	parse.Once("datacenter", "that of the server", storeWord(func(b *builder) *string {
+		return &consul(b).Datacenter
+	})),
 }, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)
 
 func (b *builder) readConsul(s *syntax.Statement) {
 	c := &ConsulSource{}
 	sourceOf(b).Consul = c
+
 	switch {
 	case !b.enterSource(consulKeywords, s):
 	case c.Server == "" || c.Service == "":

@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-// A Source is the registry that a discover block follows. At most one of its kinds is set. None means the cluster's agents.
+// A Source is the registry that a discover block follows. At most one of its kinds is set. None
+// means the cluster's agents.
 type Source struct {
 	Kind     string   // its keyword; empty for the agents
 	Settings []string // its lines, for display: they have no secrets
@@ -83,17 +84,19 @@ var discoverSourceRows = slices.Concat(keyword.Table[builder]{
 	parse.Row("dns", "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)),
 }, registryRows)
 
-// readSource returns the read function of a source's keyword. After a mistake the source is not asked: without one of its
-// settings, it may list the wrong servers.
+// readSource returns the read function of a source's keyword. After a mistake the source is not
+// asked: without one of its settings, it may list the wrong servers.
 func readSource(read func(*builder, *syntax.Statement)) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
 		before := b.mistakes()
+
 		if kind := sourceOf(b).Kind; kind != "" {
 			b.Errorf(s, "the discover block has the source %s already: expected only one", kind)
 		} else {
 			sourceOf(b).Kind, sourceOf(b).Settings = s.Keyword(), maskedLines(s)
 			read(b, s)
 		}
+
 		b.discover.broken = b.discover.broken || b.mistakes() > before
 	}
 }
@@ -106,10 +109,12 @@ func maskedLines(s *syntax.Statement) []string {
 			words[i] = config.MaskURL(word)
 		}
 	}
+
 	lines := []string{strings.Join(words, " ")}
 	for i := range s.Block {
 		lines = append(lines, maskedLines(&s.Block[i])...)
 	}
+
 	return lines
 }
 
@@ -149,13 +154,23 @@ func storeInterval(at func(*builder) *time.Duration) func(*builder, *syntax.Stat
 // httpClientRows returns the keywords of every source that speaks HTTP.
 func httpClientRows(at func(*builder) *HTTPClient) keyword.Table[builder] {
 	return keyword.Table[builder]{
-		parse.Once("ca_file", "PATH: the roots that verify the server; the system's", parse.Path(func(b *builder) *string { return &at(b).CAFile })),
-		parse.Once("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string { return &at(b).ServerName })),
-		parse.Once("cert_file", "PATH: a client certificate", parse.Path(func(b *builder) *string { return &at(b).CertFile })),
+		parse.Once("ca_file", "PATH: the roots that verify the server; the system's", parse.Path(func(b *builder) *string {
+			return &at(b).CAFile
+		})),
+		parse.Once("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string {
+			return &at(b).ServerName
+		})),
+		parse.Once("cert_file", "PATH: a client certificate", parse.Path(func(b *builder) *string {
+			return &at(b).CertFile
+		})),
 		parse.Once("key_file", "PATH: its key", parse.Path(func(b *builder) *string { return &at(b).KeyFile })),
-		parse.Once("token_file", "PATH: a bearer token", parse.Path(func(b *builder) *string { return &at(b).TokenFile })),
+		parse.Once("token_file", "PATH: a bearer token", parse.Path(func(b *builder) *string {
+			return &at(b).TokenFile
+		})),
 		parse.Once("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
-		parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string { return &at(b).PasswordFile })),
+		parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string {
+			return &at(b).PasswordFile
+		})),
 	}
 }
 
@@ -174,7 +189,9 @@ func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server str
 }
 
 var urlSourceKeywords = append(keyword.Table[builder]{
-	parse.Once("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
+	parse.Once("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration {
+		return &sourceOf(b).URL.Interval
+	})),
 }, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)
 
 func (b *builder) readURLSource(s *syntax.Statement) {

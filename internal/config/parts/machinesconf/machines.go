@@ -80,7 +80,9 @@ func (b *builder) readDirector(s *syntax.Statement) {
 		b.Errorf(s, "expected one address")
 		return
 	}
-	m, text := b.machines, s.Values()[0]
+
+	m := b.machines
+	text := s.Values()[0]
 	if a, ok := parse.Addr(text); !ok || a.IsMulticast() || a.IsUnspecified() {
 		b.Errorf(s, "%q: expected the IP address of a director", text)
 	} else if !slices.Contains(m.Directors, a) {

@@ -75,14 +75,17 @@ func (b *builder) Read(s *syntax.Statement) {
 		b.Errorf(s, "it is already set: this one is ignored")
 		return
 	}
+
 	c := &ConnectionSync{At: s.At, Group: connectionSyncGroup, Port: connectionSyncPort}
 	b.sync = c
 	parse.Block(b, "connection_sync", connectionSyncKeywords, s)
+
 	for i, p := range c.Peers {
 		if p.Port() == 0 {
 			c.Peers[i] = netip.AddrPortFrom(p.Addr(), c.Port)
 		}
 	}
+
 	reason := ""
 	switch {
 	case c.Interface == "" && len(c.Peers) == 0:
@@ -92,12 +95,15 @@ func (b *builder) Read(s *syntax.Statement) {
 	case c.KeyFile == "" && !c.NoKey:
 		reason = "expected a key_file, or no_key if only the directors use the interface's link"
 	}
+
 	if reason != "" {
 		b.Errorf(s, "%s: connection sync is off", reason)
 		return
 	}
+
 	config.Set(b.Config, c)
-	b.SyncsConnections, b.Config.Drover.KeyFiles = true, append(b.Config.Drover.KeyFiles, c.KeyFile)
+	b.SyncsConnections = true
+	b.Config.Drover.KeyFiles = append(b.Config.Drover.KeyFiles, c.KeyFile)
 }
 
 // Finish does nothing: Read has checked the block.
@@ -109,14 +115,19 @@ func (b *builder) readSyncPeer(s *syntax.Statement) {
 		b.Errorf(s, "expected ADDRESS [PORT]")
 		return
 	}
+
 	a, ok := parse.Addr(values[0])
-	c, port := b.sync, 0
+	c := b.sync
+
+	port := 0
 	if len(values) == 2 {
 		var fits bool
-		if port, fits = b.NumberIn(s, values[1], 1, 65535); !fits {
+		port, fits = b.NumberIn(s, values[1], 1, 65535)
+		if !fits {
 			return
 		}
 	}
+
 	switch {
 	case !ok || a.IsMulticast() || a.IsUnspecified():
 		b.Errorf(s, "%q: expected the address of a director", values[0])
@@ -138,9 +149,11 @@ func (c *ConnectionSync) write(p *config.Writer) {
 	if len(c.Peers) == 0 {
 		p.Value("group", c.Group.String())
 	}
+
 	for _, peer := range c.Peers {
 		p.Each("peer", peer.String())
 	}
+
 	p.Value("port", int(c.Port))
 	p.Value("key file", c.KeyFile)
 	p.Value("no key", c.NoKey)

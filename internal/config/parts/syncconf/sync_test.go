@@ -13,6 +13,7 @@ import (
 
 func TestConnectionSync(t *testing.T) {
 	t.Parallel()
+
 	peer := func(text string) netip.AddrPort { return netip.MustParseAddrPort(text) }
 	for _, row := range []struct {
 		name, block string
@@ -35,6 +36,7 @@ func TestConnectionSync(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			c, reasons := configtest.Load(t, "drover {\nconnection_sync {\n"+row.block+"\n}\n}\n", Part)
 			_, reason, _ := strings.Cut(strings.Join(reasons, ""), ": ")
 			if row.name == "peers" {
@@ -43,7 +45,9 @@ func TestConnectionSync(t *testing.T) {
 			if row.want != nil && strings.Join(c.KeyFiles(), " ") != row.want.KeyFile {
 				t.Errorf("key files %q, want %q", c.KeyFiles(), row.want.KeyFile)
 			}
-			if diff := cmp.Diff(row.want, Of(c), cmpopts.IgnoreFields(ConnectionSync{}, "At"), cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{})); diff != "" || reason != row.reason {
+
+			diff := cmp.Diff(row.want, Of(c), cmpopts.IgnoreFields(ConnectionSync{}, "At"), cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{}))
+			if diff != "" || reason != row.reason {
 				t.Errorf("findings %q, want %q; (-want +got):\n%s", reason, row.reason, diff)
 			}
 		})

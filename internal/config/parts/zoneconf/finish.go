@@ -16,6 +16,7 @@ func (b *builder) Finish(stage config.Stage) {
 	if z == nil || stage != config.AfterServers {
 		return
 	}
+
 	for _, s := range z.sites {
 		if reason := b.finishSite(s); reason != "" {
 			b.leaveOutOfZone(s.statement, reason)
@@ -23,6 +24,7 @@ func (b *builder) Finish(stage config.Stage) {
 			z.Sites = append(z.Sites, &s.Site)
 		}
 	}
+
 	for _, n := range z.names {
 		if reason := b.finishName(n); reason != "" {
 			b.leaveOutOfZone(n.statement, reason)
@@ -30,6 +32,7 @@ func (b *builder) Finish(stage config.Stage) {
 			z.Names = append(z.Names, &n.ZoneName)
 		}
 	}
+
 	block := &syntax.Statement{At: z.At, Words: []string{"dns_zone", z.Name}}
 	switch {
 	case len(z.Listen) == 0:
@@ -43,12 +46,17 @@ func (b *builder) Finish(stage config.Stage) {
 	}
 }
 
-// leaveOutOfZone reports an error in the block of a zone, site or name, and records that the block is ignored, so that the
-// status says so.
+// leaveOutOfZone reports an error in the block of a zone, site or name, and records that the block
+// is ignored, so that the status says so.
 func (b *builder) leaveOutOfZone(s *syntax.Statement, reason string) {
 	b.Errorf(s, "%s: the block is ignored", reason)
 	reason = charset.Readable(strings.Join(s.Words, " ") + ": " + reason)
-	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
+	b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{
+		At:       s.At,
+		Severity: syntax.Error,
+		Keyword:  s.Keyword(),
+		Reason:   reason,
+	}})
 }
 
 func write(p *config.Writer, file *config.Config) {
@@ -61,11 +69,14 @@ func (z *Zone) write(p *config.Writer) {
 	for _, at := range z.Listen {
 		p.Each("listener", at.String())
 	}
+
 	for _, server := range z.NameServers {
 		p.Each("name server", strings.Join(append([]string{server.Name}, stringsOf(server.Addresses)...), " "))
 	}
+
 	p.Always("TTL", z.TTL)
 	p.Always("rate limit", z.RateLimit)
+
 	for _, s := range z.Sites {
 		p.Block("site", s.Name, func() {
 			p.Each("address", stringsOf(s.Addresses)...)
@@ -75,6 +86,7 @@ func (z *Zone) write(p *config.Writer) {
 			}
 		})
 	}
+
 	for _, n := range z.Names {
 		p.Block("name", n.Name, func() {
 			var sites []string
@@ -85,6 +97,7 @@ func (z *Zone) write(p *config.Writer) {
 				}
 				sites = append(sites, site)
 			}
+
 			p.Always("policy", n.Policy())
 			p.Always("sites", strings.Join(sites, " ")) // one value, so that a plan shows a new order
 		})

@@ -33,6 +33,7 @@ func (n *ZoneName) Policy() string {
 	case n.Failover:
 		return "failover"
 	}
+
 	return "weight"
 }
 
@@ -58,7 +59,10 @@ func (b *builder) readZoneName(s *syntax.Statement) {
 		b.Errorf(s, "expected one name, such as www, or @ for the zone itself")
 		return
 	}
-	z, name, ok := b.zone, b.zone.Name, true
+
+	z := b.zone
+	name := b.zone.Name
+	ok := true
 	if text := strings.ToLower(s.Words[1]); strings.HasSuffix(text, ".") || z.Contains(text) {
 		name, ok = b.domainName(s, text)
 	} else if text != "@" {
@@ -67,15 +71,20 @@ func (b *builder) readZoneName(s *syntax.Statement) {
 			b.Add(s.Advise("the zone is appended, which gives " + name + ": write the full name that you mean"))
 		}
 	}
+
 	switch {
 	case !ok:
+
 	case !z.Contains(name):
 		b.Errorf(s, "%s is outside the zone %s", name, z.Name)
+
 	case slices.ContainsFunc(z.names, func(o *nameBuild) bool { return o.Name == name }):
 		b.Errorf(s, "there is a block for %s already: this one is ignored", name)
+
 	case b.HasRoom(s, len(z.names), maxZoneNames, "names"):
 		z.names = append(z.names, &nameBuild{ZoneName: ZoneName{Name: name}, statement: s})
 		parse.BlockOrEmpty(b, "name of dns_zone", nameKeywords, s)
+
 		if slices.ContainsFunc(s.Block, func(l syntax.Statement) bool {
 			return l.Keyword() != "policy" && syntax.Nearest(l.Keyword(), []string{"policy", "site"}) == "policy"
 		}) {
@@ -84,7 +93,8 @@ func (b *builder) readZoneName(s *syntax.Statement) {
 	}
 }
 
-// cutShortIn reports whether name ends in the first labels of the zone's name, as shop.sites does for sites.example.com.
+// cutShortIn reports whether name ends in the first labels of the zone's name, as shop.sites does
+// for sites.example.com.
 func (z *Zone) cutShortIn(name string) bool {
 	for i, c := range z.Name {
 		if c == '.' && strings.HasSuffix("."+name, "."+z.Name[:i]) {
@@ -103,7 +113,8 @@ func (b *builder) readPolicy(s *syntax.Statement) {
 	n := lastName(b)
 	switch policy := strings.Join(s.Values(), " "); policy {
 	case "weight", "failover", "network", "network weight", "network failover":
-		n.ByNetwork, n.Failover = strings.HasPrefix(policy, "network"), strings.HasSuffix(policy, "failover")
+		n.ByNetwork = strings.HasPrefix(policy, "network")
+		n.Failover = strings.HasSuffix(policy, "failover")
 	default:
 		n.badPolicy = true
 		b.Errorf(s, "%q: expected weight, failover, network, or network failover", policy)
@@ -118,6 +129,7 @@ func (b *builder) finishName(n *nameBuild) string {
 			n.Sites = append(n.Sites, share)
 		}
 	}
+
 	switch {
 	case n.badPolicy: // by weight, a standby site would get clients
 		return "its policy is unknown"
@@ -128,6 +140,7 @@ func (b *builder) finishName(n *nameBuild) string {
 	case n.ByNetwork && !slices.ContainsFunc(n.Sites, func(s SiteShare) bool { return len(z.Sites[s.Site].Networks) > 0 }):
 		b.Add(n.statement.Advise("its policy is network, but none of its sites has a network"))
 	}
+
 	return ""
 }
 
@@ -138,7 +151,12 @@ func (b *builder) siteShare(n *nameBuild, s *syntax.Statement) (SiteShare, bool)
 		b.Errorf(s, "expected the name of a site, and perhaps weight N")
 		return SiteShare{}, false
 	}
-	share := SiteShare{Site: slices.IndexFunc(b.zone.Sites, func(o *Site) bool { return o.Name == values[0] }), Weight: 1}
+
+	share := SiteShare{
+		Site:   slices.IndexFunc(b.zone.Sites, func(o *Site) bool { return o.Name == values[0] }),
+		Weight: 1,
+	}
+
 	ok := false
 	switch {
 	case share.Site < 0:
@@ -146,11 +164,13 @@ func (b *builder) siteShare(n *nameBuild, s *syntax.Statement) (SiteShare, bool)
 	case slices.ContainsFunc(n.Sites, func(o SiteShare) bool { return o.Site == share.Site }):
 		b.Errorf(s, "%s is listed already: this line is ignored", values[0])
 	case len(values) == 3:
-		if share.Weight, ok = b.NumberIn(s, values[2], 1, 1000); ok && n.Failover {
+		share.Weight, ok = b.NumberIn(s, values[2], 1, 1000)
+		if ok && n.Failover {
 			b.Add(s.Advise("a weight has no effect under failover: the order of the lines decides"))
 		}
 	default:
 		ok = true
 	}
+
 	return share, ok
 }

@@ -40,7 +40,9 @@ var siteKeywords = slices.Concat(keyword.Table[builder]{
 		}
 	}),
 	parse.Row("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork),
-	parse.Once("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", parse.Path(func(b *builder) *string { return &lastSite(b).disableFile })),
+	parse.Once("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", parse.Path(func(b *builder) *string {
+		return &lastSite(b).disableFile
+	})),
 }, config.CheckRows(siteChecks), config.SettingRows(siteChecks))
 
 func (b *builder) readSite(s *syntax.Statement) {
@@ -60,10 +62,13 @@ func (b *builder) readSiteNetwork(s *syntax.Statement) {
 	if b.Text(s) == "" {
 		return
 	}
-	site, taken := lastSite(b), b.zone.networks
+
+	site := lastSite(b)
+	taken := b.zone.networks
 	for _, text := range s.Values() {
 		p, err := netip.ParsePrefix(text)
-		switch p = p.Masked(); {
+		p = p.Masked()
+		switch {
 		case err != nil || p.Addr().Is4In6():
 			b.Errorf(s, "%q: expected a network, such as 192.0.2.0/24", text)
 		case taken[p] == site.Name:
@@ -72,7 +77,8 @@ func (b *builder) readSiteNetwork(s *syntax.Statement) {
 		case !b.HasRoom(s, len(taken), maxZoneNetworks, "networks"):
 			return
 		default:
-			taken[p], site.Networks = site.Name, append(site.Networks, p)
+			taken[p] = site.Name
+			site.Networks = append(site.Networks, p)
 		}
 	}
 }
@@ -82,6 +88,7 @@ func (b *builder) finishSite(s *siteBuild) string {
 	if len(s.Addresses) == 0 {
 		return "expected an address in it"
 	}
+
 	for _, c := range s.server.Drafts() {
 		switch {
 		case c.Role() != nil || c.HasVia:
@@ -89,28 +96,39 @@ func (b *builder) finishSite(s *siteBuild) string {
 		case c.ConnectPort == 0 && c.Kind != checker.KindMisc && c.Kind != checker.KindPing:
 			return "expected connect_port in its " + c.Keyword()
 		}
+
 		for _, a := range s.Addresses {
 			if c.BindTo.IsValid() && !c.ConnectIP.IsValid() && c.BindTo.Is4() != a.Is4() {
 				continue
 			}
+
 			check, ok := b.FinishCheck(c, b.zone.settings, netip.AddrPortFrom(a, 0))
 			if ok {
-				check.Warmup, check.StartDown = 0, false
+				check.Warmup = 0
+				check.StartDown = false
 				if pool := b.DirectService(check.Addr); pool != "" {
 					b.zone.OwnPools[check.Addr] = pool
 				}
 				s.Checks = append(s.Checks, check)
 			}
+
 			if c.ConnectIP.IsValid() || c.Kind == checker.KindMisc { // the same for every address
 				break
 			}
 		}
 	}
+
 	if len(s.Checks) == 0 {
 		return "expected a check in it, such as HTTP_GET"
 	}
+
 	if s.disableFile != "" {
-		s.Checks = append(s.Checks, checker.Check{Kind: checker.KindFile, Timing: checker.Timing{Delay: time.Second}, File: &checker.File{Path: s.disableFile}})
+		s.Checks = append(s.Checks, checker.Check{
+			Kind:   checker.KindFile,
+			Timing: checker.Timing{Delay: time.Second},
+			File:   &checker.File{Path: s.disableFile},
+		})
 	}
+
 	return ""
 }

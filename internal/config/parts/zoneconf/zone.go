@@ -38,8 +38,8 @@ type builder struct {
 	zone *zoneBuild // nil until its block begins
 }
 
-// A Zone is the dns_zone block: a delegated zone whose names lead to the healthy ones among several sites. All its domain
-// names are in full, in lower case, and without the last dot.
+// A Zone is the dns_zone block: a delegated zone whose names lead to the healthy ones among several
+// sites. All its domain names are in full, in lower case, and without the last dot.
 type Zone struct {
 	At          syntax.Position
 	Name        string
@@ -49,8 +49,9 @@ type Zone struct {
 	RateLimit   int           // UDP responses a second to one client network; 0 means no limit
 	Sites       []*Site
 	Names       []*ZoneName
-	// OwnPools names the virtual server behind each checked address and port that is one of this file's DR or TUN services.
-	// The director that holds such a VIP can't connect to it, so the pool's state stands in for those checks.
+	// OwnPools names the virtual server behind each checked address and port that is one of this
+	// file's DR or TUN services. The director that holds such a VIP can't connect to it, so the
+	// pool's state stands in for those checks.
 	OwnPools map[netip.AddrPort]string
 }
 
@@ -94,7 +95,9 @@ var zoneKeywords = slices.Concat(keyword.Table[builder]{
 	parse.Row("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen),
 	parse.Row("nameserver", "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer),
 	parse.Once("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
-	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", parse.Int(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
+	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", parse.Int(0, 1_000_000, func(b *builder) *int {
+		return &b.zone.RateLimit
+	})),
 	parse.Row("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
 	parse.Row("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName),
 }, config.SettingRows(func(b *builder) (*config.Builder, *config.Server) { return b.Builder, b.zone.settings }))
@@ -105,10 +108,12 @@ var validLabel = lazy.Compile(`^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$`)
 func (b *builder) domainName(s *syntax.Statement, text string) (string, bool) {
 	const longest = 242 // 253, less the "hostmaster." of the SOA record
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
-	if len(name) > longest || slices.ContainsFunc(strings.Split(name, "."), func(l string) bool { return !validLabel.MatchString(l) }) {
+	if len(name) > longest ||
+		slices.ContainsFunc(strings.Split(name, "."), func(l string) bool { return !validLabel.MatchString(l) }) {
 		b.Errorf(s, "%q: expected a domain name of letters, digits and dashes, at most %d long", text, longest)
 		return "", false
 	}
+
 	return name, true
 }
 
@@ -128,17 +133,25 @@ func (b *builder) Read(s *syntax.Statement) {
 		b.Errorf(s, "a director serves one zone, and has %s already: this block is ignored", b.zone.Name)
 		return
 	}
+
 	if len(s.Values()) != 1 {
 		b.leaveOutOfZone(s, "expected one name, such as sites.example.com")
 		return
 	}
+
 	name, ok := b.domainName(s, s.Words[1])
 	if !ok {
 		b.leaveOutOfZone(s, "its name is invalid")
 		return
 	}
-	b.zone = &zoneBuild{Zone: Zone{At: s.At, Name: name, TTL: defaultTTL, RateLimit: defaultRateLimit}, networks: map[netip.Prefix]string{}}
-	b.zone.OwnPools, b.zone.settings = map[netip.AddrPort]string{}, config.NewServer(defaultSiteDelay)
+
+	b.zone = &zoneBuild{
+		Zone:     Zone{At: s.At, Name: name, TTL: defaultTTL, RateLimit: defaultRateLimit},
+		networks: map[netip.Prefix]string{},
+	}
+
+	b.zone.OwnPools = map[netip.AddrPort]string{}
+	b.zone.settings = config.NewServer(defaultSiteDelay)
 	parse.BlockOrEmpty(b, "dns_zone", zoneKeywords, s)
 }
 
@@ -147,12 +160,15 @@ func (b *builder) readListen(s *syntax.Statement) {
 		b.Errorf(s, "expected an address, and perhaps a port")
 		return
 	}
+
 	a, ok := b.zoneAddress(s, s.Words[1])
 	port := 53
 	if ok && len(s.Values()) == 2 {
 		port, ok = b.NumberIn(s, s.Words[2], 1, 65535)
 	}
-	at, z := netip.AddrPortFrom(a, uint16(port)), b.zone
+
+	at := netip.AddrPortFrom(a, uint16(port))
+	z := b.zone
 	if ok && !slices.Contains(z.Listen, at) && b.HasRoom(s, len(z.Listen), maxListen, "addresses to listen on") {
 		z.Listen = append(z.Listen, at)
 	}
@@ -162,6 +178,7 @@ func (b *builder) readZoneServer(s *syntax.Statement) {
 	if b.Text(s) == "" {
 		return
 	}
+
 	z := b.zone
 	name, ok := b.domainName(s, s.Words[1])
 	server := NameServer{Name: name, Addresses: b.addAddresses(s, nil, s.Words[2:])}
@@ -186,10 +203,12 @@ func (b *builder) readZoneServer(s *syntax.Statement) {
 // addAddresses parses the addresses of a site or a name server, and appends those that are valid and new.
 func (b *builder) addAddresses(s *syntax.Statement, list []netip.Addr, texts []string) []netip.Addr {
 	for _, text := range texts {
-		if a, ok := b.zoneAddress(s, text); ok && !slices.Contains(list, a) && b.HasRoom(s, len(list), maxSiteAddresses, "addresses") {
+		a, ok := b.zoneAddress(s, text)
+		if ok && !slices.Contains(list, a) && b.HasRoom(s, len(list), maxSiteAddresses, "addresses") {
 			list = append(list, a)
 		}
 	}
+
 	return list
 }
 
