@@ -17,6 +17,3 @@ type Pitfall struct {
 
 // Pitfalls returns the ignored settings that clients may notice.
 func (c *Config) Pitfalls() []Pitfall { return c.pitfalls }
-
-// IsCheckMark reports whether a firewall mark is in the range that check_via uses.
-func IsCheckMark(mark uint32) bool { return mark&^viaMarkBits == viaMarks }

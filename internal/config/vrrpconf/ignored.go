@@ -22,18 +22,6 @@ func (b *Builder) refuseTracked(t *tracker, s *syntax.Statement, format string, 
 	b.Ignore(s.At, t.keyword, "%s: %s", s.Keyword(), reason)
 }
 
-// A trackList is the lines of one kind of track block.
-type trackList struct {
-	kind  *tracker
-	lines []Tracked
-}
-
-func (t *Track) lists() [5]trackList {
-	return [5]trackList{
-		{trackedInterface, t.Interfaces}, {trackedScript, t.Scripts}, {trackedFile, t.Files}, {trackedProcess, t.Processes}, {trackedBFD, t.BFD},
-	}
-}
-
 // ignoreAll records each line of a sync group's track blocks.
 func (b *Builder) ignoreAll(t *Track, why string) {
 	for _, list := range t.lists() {

@@ -134,3 +134,22 @@ func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 
 	*list = append(*list, k)
 }
+
+// A TrackFile is a track_file block.
+type TrackFile struct {
+	Name, Path string
+	Weight     int
+	Reverse    bool
+}
+
+// A trackList is the lines of one kind of track block.
+type trackList struct {
+	kind  *tracker
+	lines []Tracked
+}
+
+func (t *Track) lists() [5]trackList {
+	return [5]trackList{
+		{trackedInterface, t.Interfaces}, {trackedScript, t.Scripts}, {trackedFile, t.Files}, {trackedProcess, t.Processes}, {trackedBFD, t.BFD},
+	}
+}

@@ -1,9 +1,6 @@
-// Package config parses keepalived.conf into a model of the director's configuration. The language is that of
-// keepalived.conf(5), version 2.2.7.
 package config
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -11,86 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/config/vrrpconf"
-	"github.com/drover-lvs/drover/internal/text/charset"
 )
-
-// Options configures Load.
-type Options struct {
-	ID    string         // -i: the lines that begin with @ID are read
-	Watch syntax.Watcher // may be nil
-	// Namespace is -s, which replaces net_namespace.
-	Namespace string
-	// Parts are Drover's own blocks. Any other is an unknown keyword, so the program calls parts.Load, which sets them.
-	Parts []*Part
-	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
-	HasInterface func(name string) bool
-	// CheckProxy returns the findings of the blocks of "drover proxy". If it is nil, Load accepts them unread.
-	CheckProxy func(blocks []syntax.Statement) []syntax.Finding
-}
-
-// Load reads a keepalived.conf and builds its Config. It also returns the errors, warnings and notes (findings) in file
-// order; the Config can be used despite them. The error is non-nil only if the file can't be read at all.
-func Load(file string, o Options) (*Config, []syntax.Finding, error) {
-	statements, findings, err := syntax.Read(file, syntax.Options{ID: o.ID, Watch: o.Watch})
-	if err != nil {
-		return nil, findings, err
-	}
-
-	b := &Builder{
-		Config:  &Config{File: file, parts: o.Parts},
-		groups:  map[string]*group{},
-		files:   map[string]*trackFile{},
-		bfds:    map[string]*BFD{},
-		marks:   map[uint32]bool{},
-		secured: map[string]error{},
-	}
-
-	b.Findings = findings
-	b.OnUnknown = b.ignoreUnknown
-	b.Config.Global = defaultGlobal()
-	b.Config.written = makeNamesReadable(statements)
-	b.beginVRRP()
-	b.beginParts(o.Parts)
-	parse.Lines(b, "", rootKeywords, statements)
-
-	if err := b.Err(); err != nil {
-		return nil, nil, err
-	}
-
-	b.finish()
-	b.finishProcess(o.Namespace)
-
-	if o.CheckProxy != nil && len(b.proxy) > 0 {
-		for _, f := range o.CheckProxy(b.proxy) {
-			b.Add(f)
-		}
-	}
-
-	b.warnInsecure()
-	b.warnFlawedScripts()
-
-	if o.HasInterface != nil {
-		b.Config.lacksInterface = b.vrrp.WarnMissingInterfaces(o.HasInterface)
-	}
-
-	b.Config.LeftOut = b.LeftOut
-	b.Config.newEffects = b.NewEffects
-
-	files := map[string]int{}
-	for i := range b.Findings {
-		f := &b.Findings[i]
-		f.Keyword = charset.Readable(f.Keyword)
-		f.Reason = charset.Readable(f.Reason)
-		if _, ok := files[f.At.File]; !ok {
-			files[f.At.File] = len(files)
-		}
-	}
-
-	slices.SortStableFunc(b.Findings, func(x, y syntax.Finding) int {
-		return cmp.Or(cmp.Compare(files[x.At.File], files[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
-	})
-	return b.Config, b.Findings, nil
-}
 
 // A Builder turns statements into a Config. It tracks the currently open blocks, and what can be resolved only at the
 // end of the file. Its exported members serve the parts.

@@ -1,0 +1,130 @@
+package vrrpconf
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// finishTracked drops the tracker weights of instances with priority 255, and any track_interface that names an
+// instance's own interface.
+func (b *Builder) finishTracked() {
+	for _, i := range b.instances {
+		if i.Priority == 255 {
+			b.dropWeights(i, false)
+		}
+
+		i.Track.Interfaces = slices.DeleteFunc(i.Track.Interfaces, func(t Tracked) bool {
+			if t.Name == i.Interface {
+				b.Warn(i.At, "track_interface", "%s: %s is its own interface, which is always tracked", i.Name, t.Name)
+				if i.DontTrackDevice {
+					b.dropped = append(b.dropped, droppedTracker{t, trackedInterface, i.Name, "it has dont_track_primary"})
+				}
+			}
+
+			return t.Name == i.Interface
+		})
+	}
+}
+
+// dropScripts removes missing or insecure vrrp_scripts from everything that tracks them.
+func (b *Builder) dropScripts() {
+	for _, s := range b.result.Scripts {
+		if strings.HasPrefix(s.Script.Command[0], "<") {
+			continue // shell syntax: keepalived does not look the program up
+		}
+
+		_, missing := exec.LookPath(s.Script.Command[0])
+		insecure := b.options.Insecure(s.Script.Command[0], s.Script.User)
+		switch {
+		case len(b.instances) == 0:
+			continue
+		case missing != nil:
+			b.Warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, s.Script.Command[0])
+		case insecure != nil:
+			b.Warn(s.At, "vrrp_script", "%s: %s will not be run: %v: it is ignored",
+				s.Name, s.Script.Command[0], insecure)
+		default:
+			continue
+		}
+
+		gone := func(t Tracked) bool { return t.Name == s.Name }
+		if slices.ContainsFunc(b.instances, func(i *instanceBuild) bool { return slices.ContainsFunc(i.Track.Scripts, gone) }) ||
+			slices.ContainsFunc(b.groups, func(g *groupBuild) bool {
+				return slices.ContainsFunc(g.Track.Scripts, gone)
+			}) {
+			b.leaveOutScript(&s, insecure)
+		}
+
+		for _, i := range b.instances {
+			i.Track.Scripts = slices.DeleteFunc(i.Track.Scripts, gone)
+		}
+
+		for _, g := range b.groups {
+			g.Track.Scripts = slices.DeleteFunc(g.Track.Scripts, gone)
+		}
+	}
+}
+
+// dropWeights removes the weighted trackers of an instance whose priority must not change, because
+// it is in a sync group or has priority 255. The exceptions follow keepalived. A track_file with
+// the default weight stays, with weight 0. Tracked processes keep their weights. So do tracked
+// interfaces if the instance is in a sync group: keepalived warns that it ignores their weights,
+// but applies them.
+func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
+	why, advice := "with priority 255", "set weight 0"
+	if inGroup {
+		why = "in a sync group"
+		advice = "set weight 0, or sync_group_tracking_weight"
+	}
+
+	drop := func(kind *tracker, list *[]Tracked, stays func(Tracked) bool) {
+		var kept []Tracked
+		for _, t := range *list {
+			switch {
+			case t.Weight == 0:
+			case stays(t):
+				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, which has no effect %s", i.Name, t.Name, why)
+				t.Weight = 0
+			default:
+				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so it is ignored %s: %s",
+					i.Name, t.Name, why, advice)
+				b.dropped = append(b.dropped, droppedTracker{t, kind, i.Name, "a weight has no effect " + why + ": " + advice})
+				b.result.Corrected.Add("0.3.0", t.At, kind.keyword, "a weighted tracker is ignored "+why+"; it counted as weight 0")
+				continue
+			}
+
+			kept = append(kept, t)
+		}
+
+		*list = kept
+	}
+
+	never := func(Tracked) bool { return false }
+	if !inGroup {
+		drop(trackedInterface, &i.Track.Interfaces, never)
+	}
+
+	for _, t := range i.Track.Interfaces {
+		if t.Weight != 0 {
+			b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so its failure may not move the sync group: %s",
+				i.Name, t.Name, advice)
+			b.result.Corrected.Add("0.3.0", t.At, "track_interface", "a member of a sync group applies the weight; it went to FAULT")
+		}
+	}
+
+	drop(trackedScript, &i.Track.Scripts, never)
+	drop(trackedFile, &i.Track.Files, func(t Tracked) bool { return t.Weight == 1 })
+	drop(trackedBFD, &i.Track.BFD, never)
+}
+
+func clearWeights(t *Track, say func(Tracked)) {
+	for _, list := range []*[]Tracked{&t.Interfaces, &t.Scripts, &t.Files, &t.Processes, &t.BFD} {
+		for n := range *list {
+			if k := &(*list)[n]; k.Weight != 0 {
+				say(*k)
+				k.Weight = 0
+			}
+		}
+	}
+}
