@@ -8,6 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
@@ -25,21 +26,25 @@ func (b *Builder) findLostAllow(block []syntax.Statement, inner bool) {
 	for i := range block {
 		s := &block[i]
 		words := slices.Concat(strings.SplitN(s.Words[0], "=", 2), s.Words[1:])
-		last := len(words) - 1
-		if inner { // the other words may be a script's arguments
-			last = min(last, 1)
+
+		// A network must follow the word. In an inner block, all but the first word may be a script's arguments.
+		candidates := words[:len(words)-1]
+		if inner && len(candidates) > 1 {
+			candidates = candidates[:1]
 		}
 
-		for n, word := range words[:last] {
-			if n == 0 && s.Words[0] == "allow" && !inner || !resemblesAllow(strings.ToLower(word)) {
+		for n, word := range candidates {
+			wellPlaced := n == 0 && s.Keyword() == "allow" && !inner
+			if wellPlaced || !resemblesAllow(strings.ToLower(word)) {
+				continue
+			}
+			if _, err := syntax.ParseNetwork(words[n+1]); err != nil {
 				continue
 			}
 
-			if _, err := syntax.ParseNetwork(words[n+1]); err == nil {
-				virtual(b).Restricted = true
-				b.inStatus = append(b.inStatus, s)
-				b.Errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
-			}
+			b.virtual.Restricted = true
+			b.inStatus = append(b.inStatus, s)
+			b.Errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
 		}
 
 		b.findLostAllow(s.Block, true)
@@ -51,7 +56,7 @@ func resemblesAllow(word string) bool {
 }
 
 func (b *Builder) readAllow(s *syntax.Statement) {
-	v := virtual(b)
+	v := b.virtual
 	v.Restricted = true // also if the line is wrong
 
 	networks, err := s.Networks()
@@ -76,7 +81,7 @@ func (v *VirtualServer) AllowedAt(vip netip.Addr) []netip.Prefix {
 func (b *Builder) finishAllow() {
 	b.Config.VirtualServers = slices.DeleteFunc(b.Config.VirtualServers, func(v VirtualServer) bool {
 		for _, k := range v.Services {
-			if v.Restricted && (k.Addr.Port() == 0 || !b.Config.VRRP.Filters(k.Addr.Addr())) {
+			if v.Restricted && !b.canRestrict(k) {
 				b.ErrorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
 				b.LeftOut = append(b.LeftOut, parse.LeftOut{
 					Finding: syntax.Finding{
@@ -104,4 +109,9 @@ func (b *Builder) finishAllow() {
 
 		return false
 	})
+}
+
+// canRestrict reports whether allow lines can be enforced for a service.
+func (b *Builder) canRestrict(k lvs.ServiceKey) bool {
+	return k.Addr.Port() != 0 && b.Config.VRRP.Filters(k.Addr.Addr())
 }

@@ -34,8 +34,6 @@ const (
 	maxBFDInterval = math.MaxUint32 / 1000 // ms
 )
 
-func bfd(b *Builder) *BFD { return b.bfd }
-
 var bfdRootRows = keyword.Table[Builder]{
 	parse.Row("bfd_instance", "a neighbour to which the path is watched", (*Builder).readBFD),
 }
@@ -43,49 +41,49 @@ var bfdRootRows = keyword.Table[Builder]{
 var bfdKeywords = keyword.Table[Builder]{
 	parse.Row("neighbor_ip neighbour_ip", "", func(b *Builder, s *syntax.Statement) {
 		if a, ok := b.Address(s, b.Text(s)); ok {
-			bfd(b).Neighbour = a
+			b.bfd.Neighbour = a
 		} else {
 			b.badBFD = true
 		}
 	}),
 	parse.Row("source_ip", "source address of our packets; by default that of the route", func(b *Builder, s *syntax.Statement) {
 		if a, ok := b.Address(s, b.Text(s)); ok {
-			bfd(b).Source = a
+			b.bfd.Source = a
 		}
 	}),
 	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
-		return &bfd(b).MinRx
+		return &b.bfd.MinRx
 	})),
 	parse.Row("min_tx", "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
-		return &bfd(b).MinTx
+		return &b.bfd.MinTx
 	})),
 	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration {
-		return &bfd(b).IdleTx
+		return &b.bfd.IdleTx
 	})),
 	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default", parse.Int(1, 255, func(b *Builder) *int {
-		return &bfd(b).Multiplier
+		return &b.bfd.Multiplier
 	})),
 	parse.Row("passive", "send nothing before the neighbour does", parse.Flag(func(b *Builder) *bool {
-		return &bfd(b).Passive
+		return &b.bfd.Passive
 	})),
 	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", parse.Int(1, 255, func(b *Builder) *int {
-		return &bfd(b).TTL
+		return &b.bfd.TTL
 	})),
 	parse.Row("max_hops", "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", parse.Int(-1, 255, func(b *Builder) *int {
-		return &bfd(b).MaxHops
+		return &b.bfd.MaxHops
 	})),
 	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", parse.Bool(func(b *Builder) *bool {
-		return &bfd(b).Multihop
+		return &b.bfd.Multihop
 	})),
 	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
-			bfd(b).Weight, bfd(b).Reverse = n, reverse
+			b.bfd.Weight, b.bfd.Reverse = n, reverse
 		}
 	}),
 	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both", parse.Flag(func(b *Builder) *bool {
-		return &bfd(b).ForVRRP
+		return &b.bfd.ForVRRP
 	})),
-	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &bfd(b).ForServers })),
+	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &b.bfd.ForServers })),
 }
 
 // milliseconds returns a readFunc for a time in milliseconds, with up to three decimals.
@@ -211,9 +209,8 @@ func (b *Builder) AddBFD(x BFD) string {
 
 // clashes reports whether two sessions have addresses so alike that a neighbour's first packet could belong to either.
 func (x *BFD) clashes(other BFD) bool {
-	return x.Neighbour == other.Neighbour &&
-		x.Multihop == other.Multihop &&
-		(!x.Source.IsValid() || !other.Source.IsValid() || x.Source == other.Source)
+	sourcesDiffer := x.Source.IsValid() && other.Source.IsValid() && x.Source != other.Source
+	return x.Neighbour == other.Neighbour && x.Multihop == other.Multihop && !sourcesDiffer
 }
 
 func (p *Writer) bfd(x *BFD) {

@@ -23,29 +23,35 @@ type Builder struct {
 
 	drover keyword.Table[Builder] // with the keywords of the parts
 	parts  []PartBuilder
+	vrrp   *vrrpconf.Builder
 
-	virtual     *virtualBuild
-	real        *realBuild
-	check       *checkBuild
-	url         *urlBuild
-	file        *trackFile
-	servers     []*virtualBuild
+	// The blocks that are being read.
+	virtual *virtualBuild
+	real    *realBuild
+	check   *checkBuild
+	url     *urlBuild
+	file    *trackFile
+	bfd     *BFD
+	badBFD  bool // its neighbor_ip is invalid, which was reported
+
+	// The blocks that others refer to by name.
 	groups      map[string]*group
 	localGroups map[string][]LocalAddress
 	files       map[string]*trackFile
-	bfd         *BFD
-	badBFD      bool // its neighbor_ip is invalid, which was reported
 	bfds        map[string]*BFD
-	marks       map[uint32]bool  // firewall marks that check_via has allocated
-	secured     map[string]error // the result of enable_script_security's check, by user and program
-	vrrp        *vrrpconf.Builder
-	ssl         sslBuild
-	sslAt       syntax.Position     // of the SSL block
-	sslReported bool                // an error in the SSL block was reported
-	proxy       []syntax.Statement  // the blocks of "drover proxy"
-	inStatus    []*syntax.Statement // see showErrors
 
-	ipvsNamespace *syntax.Statement // net_namespace_ipvs
+	ssl         sslBuild
+	sslAt       syntax.Position // of the SSL block
+	sslReported bool            // an error in the SSL block was reported
+
+	marks   map[uint32]bool  // firewall marks that check_via has allocated
+	secured map[string]error // the result of enable_script_security's check, by user and program
+
+	// What is resolved at the end of the file.
+	servers       []*virtualBuild
+	proxy         []syntax.Statement  // the blocks of "drover proxy"
+	inStatus      []*syntax.Statement // see showErrors
+	ipvsNamespace *syntax.Statement   // net_namespace_ipvs
 }
 
 // A readFunc reads one statement into the Builder.

@@ -6,94 +6,58 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/net/checker"
 )
-
-// Changes returns a finding for each way in which this file acts differently than in an older
-// release, such as "0.2.0". It points to the first line affected. A keyword that did nothing there
-// gets a warning, and all else a note. The upgrade steps in CHANGELOG.md have the whole list.
-func (c *Config) Changes(older string) (all []syntax.Finding) {
-	add := func(severity syntax.Severity, effects []parse.NewEffect) {
-		for _, e := range effects {
-			reason := "unlike in " + older + ", " + e.Effect
-			if isBefore(older, e.Release) &&
-				!slices.ContainsFunc(all, func(f syntax.Finding) bool { return f.Reason == reason }) {
-				all = append(all, syntax.Finding{
-					At:       e.At,
-					Severity: severity,
-					Keyword:  e.Keyword,
-					Reason:   reason,
-					Advice:   true,
-				})
-			}
-		}
-	}
-
-	add(syntax.Warning, c.newEffects)
-	add(syntax.Note, c.corrections())
-	return all
-}
-
-// isBefore compares two versions by their three numbers. A version without them is before none.
-func isBefore(version, other string) bool {
-	var a, b [3]int
-	_, err := fmt.Sscanf(version, "%d.%d.%d", &a[0], &a[1], &a[2])
-	_, _ = fmt.Sscanf(other, "%d.%d.%d", &b[0], &b[1], &b[2]) // ours are well-formed
-	return err == nil && slices.Compare(a[:], b[:]) < 0
-}
-
-// corrections lists the lines that have always acted, but whose meaning a release has changed.
-type corrections []parse.NewEffect
-
-// in returns a function that adds a change of the release, if it applies.
-func (l *corrections) in(release string) func(applies bool, at syntax.Position, keyword, effect string) {
-	return func(applies bool, at syntax.Position, keyword, effect string) {
-		if applies {
-			*l = append(*l, parse.NewEffect{At: at, Keyword: keyword, Release: release, Effect: effect})
-		}
-	}
-}
-
-func (c *Config) corrections() corrections {
-	l := corrections(slices.Clone(c.corrected))
-	l = append(l, c.VRRP.Corrections()...)
-	for i := range c.VirtualServers {
-		l.pool(&c.VirtualServers[i])
-	}
-
-	add := l.in("0.3.0")
-	for _, s := range c.notifyScripts() {
-		add(true, s.At, "", "a notify script is not killed after a minute")
-	}
-
-	for _, w := range c.Drover.Webhooks {
-		add(true, w.At, "webhook", "problems are sent too, and a redirect other than 307 or 308 is a failure")
-	}
-
-	return l
-}
-
-func (l *corrections) pool(v *VirtualServer) {
-	const notifies = "quorum_down, notify_down and notify_up run in more cases at a reload or stop"
-	l.in("0.4.0")(v.QuorumDown != nil, v.At, "virtual_server", notifies)
-
-	for _, t := range v.Discover {
-		l.in("0.4.0")(true, t.At, "discover", "a server that leaves the list keeps its open connections, and a dubbo-go provider with weight=0 serves")
-	}
-
-	add := l.in("0.3.0")
-	for i := range v.RealServers {
-		r := &v.RealServers[i]
-		l.in("0.4.0")(r.NotifyDown != nil || r.NotifyUp != nil, r.At, "real_server", notifies)
-
-		for j := range r.Checks {
-			c := &r.Checks[j]
-			add(c.Dialog != nil && c.Dialog.Receive != "", r.At, c.Keyword(), "receive sees the whole answer, so anchor a pattern for the first value")
-			add(c.Kind == checker.KindFile, r.At, c.Keyword(), "a FILE_CHECK counts from the start")
-		}
-	}
-}
 
 // NewEffects returns the lines whose keywords began to act after the first release, in the order in
 // which they were read.
 func (c *Config) NewEffects() []parse.NewEffect { return slices.Clone(c.newEffects) }
+
+// Changes returns a finding for each way in which this file acts differently than in an older release, such as
+// "0.2.0". Each finding points to the first line affected. The upgrade steps in CHANGELOG.md have the whole list.
+func (c *Config) Changes(older string) []syntax.Finding {
+	// A keyword that did nothing in the older release gets a warning, and a changed meaning gets a note.
+	findings := appendChanges(nil, c.newEffects, older, syntax.Warning)
+	return appendChanges(findings, c.corrections(), older, syntax.Note)
+}
+
+// appendChanges appends a finding for each effect that came after the older release, and is not yet among the findings.
+func appendChanges(findings []syntax.Finding, effects parse.NewEffects, older string, severity syntax.Severity) []syntax.Finding {
+	for _, e := range effects {
+		if !isOlder(older, e.Release) {
+			continue
+		}
+
+		reason := "unlike in " + older + ", " + e.Effect
+		if slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Reason == reason }) {
+			continue
+		}
+
+		findings = append(findings, syntax.Finding{
+			At:       e.At,
+			Severity: severity,
+			Keyword:  e.Keyword,
+			Reason:   reason,
+			Advice:   true,
+		})
+	}
+
+	return findings
+}
+
+// isOlder reports whether a version came before a release. It returns false if the version can't be parsed.
+func isOlder(version, release string) bool {
+	versionNumbers, err := parseVersion(version)
+	if err != nil {
+		return false
+	}
+
+	releaseNumbers, _ := parseVersion(release) // The release is a constant in our code.
+	return slices.Compare(versionNumbers, releaseNumbers) < 0
+}
+
+// parseVersion returns the three numbers at the start of a version, such as "0.3.12+abc".
+func parseVersion(version string) ([]int, error) {
+	var major, minor, patch int
+	_, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch)
+	return []int{major, minor, patch}, err
+}

@@ -31,22 +31,20 @@ type checkBuild struct {
 	invalid bool          // it is unusable
 }
 
-func check(b *Builder) *checkBuild { return b.check }
-
 // connectRows are the keywords that all checks with a network connection share.
 var connectRows = slices.Concat(keyword.Table[Builder]{
 	parse.Row("connect_ip", "", func(b *Builder, s *syntax.Statement) {
 		a, ok := b.Address(s, b.Text(s))
-		if from := check(b).bind; ok && from.IsValid() && from.Is4() != a.Is4() {
+		if from := b.check.bind; ok && from.IsValid() && from.Is4() != a.Is4() {
 			b.Errorf(s, "%s: it is of another family than bindto: it is ignored", a)
 		} else if ok {
-			check(b).ip = a
+			b.check.ip = a
 		}
 	}),
-	parse.Row("connect_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).port })),
+	parse.Row("connect_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &b.check.port })),
 	parse.Row("bindto", "", func(b *Builder, s *syntax.Statement) {
 		a, ok := b.Address(s, b.Text(s))
-		to := check(b).ip
+		to := b.check.ip
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
 		}
@@ -54,23 +52,23 @@ var connectRows = slices.Concat(keyword.Table[Builder]{
 		if ok && to.IsValid() && to.Is4() != a.Is4() {
 			b.Errorf(s, "%s: it is of another family than the address to connect to: it is ignored", a)
 		} else if ok {
-			check(b).bind = a
+			b.check.bind = a
 		}
 	}),
 	parse.Row("bind_if", "", func(b *Builder, s *syntax.Statement) {
 		if name := b.Text(s); len(name) > parse.MaxInterfaceName {
 			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, parse.MaxInterfaceName)
 		} else if name != "" {
-			check(b).Interface = name
+			b.check.Interface = name
 		}
 	}),
-	parse.Row("bind_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &check(b).from })),
+	parse.Row("bind_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &b.check.from })),
 	parse.Row("fwmark", "the mark of the check's own packets", parse.Int(0, math.MaxUint32, func(b *Builder) *int {
-		return &check(b).mark
+		return &b.check.mark
 	})),
 }, timingRows)
 
-var timingRows = settingRows(0, func(b *Builder) *settings { return &check(b).settings })
+var timingRows = settingRows(0, func(b *Builder) *settings { return &b.check.settings })
 
 // checkRows are the keywords that add a health check to a real server.
 var checkRows = keyword.Table[Builder]{

@@ -23,17 +23,17 @@ var httpKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
 			return
 		}
-		check(b).HTTP.Version = version
+		b.check.HTTP.Version = version
 	}),
 	parse.Noted("fast_recovery", "Drover requests all URLs in each round", parse.Bool(func(b *Builder) *bool {
-		return &check(b).HTTP.FastRecovery
+		return &b.check.HTTP.FastRecovery
 	})),
-	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &check(b).settings.virtualHost })),
-	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.SNI })),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.check.settings.virtualHost })),
+	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.SNI })),
 	parse.Row("sni_name", "", func(b *Builder, s *syntax.Statement) {
-		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.Text(s)
+		b.check.HTTP.SNI, b.check.HTTP.SNIName = true, b.Text(s)
 	}),
-	parse.Row("tls_compliant", "", parse.Bool(func(b *Builder) *bool { return &check(b).HTTP.TLSCompliant })),
+	parse.Row("tls_compliant", "", parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.TLSCompliant })),
 }, connectRows)
 
 var urlKeywords = keyword.Table[Builder]{
@@ -113,7 +113,7 @@ func (b *Builder) readURL(s *syntax.Statement) {
 		}
 	}
 
-	check(b).HTTP.URLs = append(check(b).HTTP.URLs, u)
+	b.check.HTTP.URLs = append(b.check.HTTP.URLs, u)
 }
 
 // readStatus reads status_code: HTTP status codes, and ranges of them.

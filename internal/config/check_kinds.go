@@ -19,7 +19,7 @@ import (
 func smtpKeywords() keyword.Table[Builder] {
 	return slices.Concat(keyword.Table[Builder]{
 		parse.Row("host", "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*Builder).readHost),
-		parse.Row("helo_name", "", parse.Text(func(b *Builder) *string { return &check(b).SMTP.HELO })),
+		parse.Row("helo_name", "", parse.Text(func(b *Builder) *string { return &b.check.SMTP.HELO })),
 	}, connectRows)
 }
 
@@ -32,9 +32,9 @@ var dnsKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
 			return
 		}
-		check(b).DNS.Type = name
+		b.check.DNS.Type = name
 	}),
-	parse.Row("name", "", parse.Text(func(b *Builder) *string { return &check(b).DNS.Name })),
+	parse.Row("name", "", parse.Text(func(b *Builder) *string { return &b.check.DNS.Name })),
 }, connectRows)
 
 var udpKeywords = slices.Concat(keyword.Table[Builder]{
@@ -48,7 +48,7 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 			return
 		}
 
-		check(b).UDP.Payload = data
+		b.check.UDP.Payload = data
 	}),
 	parse.Row("require_reply", "", func(b *Builder, s *syntax.Statement) {
 		data, mask, err := hexString(joined(s.Values()), true)
@@ -56,30 +56,32 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Errorf(s, "%v", err)
 			return
 		}
-		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
+		b.check.UDP.Require = true
+		b.check.UDP.Reply = data
+		b.check.UDP.ReplyMask = mask
 	}),
 	parse.Row("min_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
-		return &check(b).UDP.MinReply
+		return &b.check.UDP.MinReply
 	})),
 	parse.Row("max_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
-		return &check(b).UDP.MaxReply
+		return &b.check.UDP.MaxReply
 	})),
 }, connectRows)
 
 var miscKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("misc_path", "", func(b *Builder, s *syntax.Statement) {
 		if script := b.Script(s); script != nil {
-			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
+			b.check.Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}),
 	parse.Row("misc_timeout", "", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration {
-		return &check(b).Misc.Timeout
+		return &b.check.Misc.Timeout
 	})),
-	parse.Row("misc_dynamic", "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })),
+	parse.Row("misc_dynamic", "", looseBool(func(b *Builder) *bool { return &b.check.Misc.Dynamic })),
 	parse.Row("user", "", func(b *Builder, s *syntax.Statement) {
-		check(b).Misc.User = b.Text(s)
+		b.check.Misc.User = b.Text(s)
 		if len(s.Words) > 2 {
-			check(b).Misc.Group = s.Words[2]
+			b.check.Misc.Group = s.Words[2]
 		}
 	}),
 }, timingRows)
@@ -91,7 +93,7 @@ var fileKeywords = keyword.Table[Builder]{
 		case b.files[name] == nil:
 			b.Errorf(s, "no track_file %q is defined before this line: it is ignored", name)
 		default:
-			check(b).file = name
+			b.check.file = name
 		}
 	}),
 	parse.Row("weight", "", (*Builder).readFileWeight),
@@ -102,14 +104,14 @@ var fileKeywords = keyword.Table[Builder]{
 var bfdCheckKeywords = keyword.Table[Builder]{
 	parse.Row("name", "of a bfd_instance before", (*Builder).readBFDName),
 	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
-		if !check(b).invalid { // keepalived skips the rest of a check with a bad name
-			parse.OptionalBool(func(b *Builder) **bool { return &check(b).alpha })(b, s)
+		if !b.check.invalid { // keepalived skips the rest of a check with a bad name
+			parse.OptionalBool(func(b *Builder) **bool { return &b.check.alpha })(b, s)
 		}
 	}),
 }
 
 func (b *Builder) readBFDName(s *syntax.Statement) {
-	c := check(b)
+	c := b.check
 	if c.invalid {
 		return
 	}
@@ -146,10 +148,10 @@ func (b *Builder) readFileWeight(s *syntax.Statement) {
 			return
 		}
 		n = -n
-		check(b).File.Reverse = true
+		b.check.File.Reverse = true
 	}
 
-	check(b).weight = &n
+	b.check.weight = &n
 }
 
 // allOnce returns the keywords of a check that keepalived does not have. Each gets a warning when it is given twice.
@@ -163,20 +165,20 @@ func allOnce(table keyword.Table[Builder]) keyword.Table[Builder] {
 }
 
 var dialogKeywords = allOnce(slices.Concat(keyword.Table[Builder]{
-	parse.Row("login", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.User })),
-	parse.Row("passwd password", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.Password })),
-	parse.Row("database", "", parse.Text(func(b *Builder) *string { return &check(b).Dialog.Database })),
+	parse.Row("login", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.User })),
+	parse.Row("passwd password", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.Password })),
+	parse.Row("database", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.Database })),
 	parse.Row("request", "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
-			check(b).Dialog.Request = words[1]
+			b.check.Dialog.Request = words[1]
 		}
 	}),
 	parse.Row("receive", "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
-			check(b).Dialog.Receive = words[1]
+			b.check.Dialog.Receive = words[1]
 		}
 	}),
-	parse.Row("tls", "", parse.Bool(func(b *Builder) *bool { return &check(b).Dialog.TLS })),
+	parse.Row("tls", "", parse.Bool(func(b *Builder) *bool { return &b.check.Dialog.TLS })),
 }, connectRows))
 
 func dialogReader(protocol string) readFunc {

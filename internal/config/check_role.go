@@ -24,16 +24,16 @@ var mysqlKeywords = allOnce(slices.Concat(roleRows, dialogKeywords))
 var roleRows = keyword.Table[Builder]{
 	parse.Row("role", "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole),
 	parse.Row("max_lag", "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration {
-		return &check(b).maxLag
+		return &b.check.maxLag
 	})),
 	parse.Row("max_wait", "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration {
-		return &check(b).maxWait
+		return &b.check.maxWait
 	})),
 	parse.Row("admin_port", "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", parse.Int(1, 65535, func(b *Builder) *int {
-		return &check(b).adminPort
+		return &b.check.adminPort
 	})),
 	parse.Row("passwd_file", "Drover's own: a file with the password; with a role, "+rolePasswordFile+" by default", parse.Text(func(b *Builder) *string {
-		return &check(b).Dialog.PasswordFile
+		return &b.check.Dialog.PasswordFile
 	})),
 }
 
@@ -42,7 +42,7 @@ func readRole(b *Builder, s *syntax.Statement) {
 	if role != "writer" && role != "reader" {
 		b.Errorf(s, "%q: expected writer or reader; using writer", role)
 	}
-	check(b).Dialog.Role = &checker.Role{Writer: role != "reader"}
+	b.check.Dialog.Role = &checker.Role{Writer: role != "reader"}
 }
 
 // finishRole applies the defaults to a check with a database role. Its server gets no clients before the first check

@@ -41,12 +41,12 @@ var clientCheckKeywords = keyword.Table[Builder]{
 	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
 	parse.Row("connect_timeout", "for each step, up to 30 s; default: 3 s", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Millisecond); ok {
-			virtual(b).ClientCheck.Timeout = d
+			b.virtual.ClientCheck.Timeout = d
 		}
 	}),
 	parse.Row("delay_loop", "between rounds of requests; default: 10 s", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Second); ok {
-			virtual(b).ClientCheck.Delay = d
+			b.virtual.ClientCheck.Delay = d
 		}
 	}),
 }
@@ -58,7 +58,7 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 	}
 
 	c := &ClientCheck{Visit: checker.Visit{URL: s.Values()[0], Timeout: checker.VisitTimeout}, Delay: clientCheckDelay}
-	virtual(b).ClientCheck = c
+	b.virtual.ClientCheck = c
 	b.url = &urlBuild{}
 
 	if s.HasBlock {
@@ -76,7 +76,7 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 
 	if err := c.Compile(); err != nil {
 		b.Errorf(s, "%v: it is ignored", err)
-		virtual(b).ClientCheck = nil
+		b.virtual.ClientCheck = nil
 	}
 }
 

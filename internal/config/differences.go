@@ -24,11 +24,11 @@ func (b Block) Blocks(kind string) map[string]Block {
 // Differences describes what changed between two versions of a configuration block, one line per
 // value: "quorum 2 becomes 1". It skips the settings whose JSON names are given as further
 // arguments (without).
-func Differences(was, state Block, without ...string) []string {
+func Differences(before, after Block, without ...string) []string {
 	var lines []string
-	keys := slices.Sorted(maps.Keys(was))
-	for key := range state {
-		if _, ok := was[key]; !ok {
+	keys := slices.Sorted(maps.Keys(before))
+	for key := range after {
+		if _, ok := before[key]; !ok {
 			keys = append(keys, key)
 		}
 	}
@@ -36,7 +36,7 @@ func Differences(was, state Block, without ...string) []string {
 	slices.Sort(keys)
 
 	for _, key := range keys {
-		a, b := was[key], state[key]
+		a, b := before[key], after[key]
 		switch {
 		case reflect.DeepEqual(a, b) || key == "name" || slices.Contains(without, key):
 		case members(a) != nil || members(b) != nil:
@@ -83,22 +83,22 @@ func members(value any) []member {
 	return all
 }
 
-func differentMembers(kind string, was, state []member) []string {
+func differentMembers(kind string, before, after []member) []string {
 	var lines []string
-	for _, m := range was {
-		i := slices.IndexFunc(state, func(o member) bool { return o.name == m.name })
+	for _, m := range before {
+		i := slices.IndexFunc(after, func(o member) bool { return o.name == m.name })
 		if i < 0 {
 			lines = append(lines, fmt.Sprintf("%s %s is removed", kind, m.name))
 			continue
 		}
 
-		for _, line := range Differences(m.Block, state[i].Block) {
+		for _, line := range Differences(m.Block, after[i].Block) {
 			lines = append(lines, fmt.Sprintf("%s %s: %s", kind, m.name, line))
 		}
 	}
 
-	for _, m := range state {
-		if !slices.ContainsFunc(was, func(o member) bool { return o.name == m.name }) {
+	for _, m := range after {
+		if !slices.ContainsFunc(before, func(o member) bool { return o.name == m.name }) {
 			lines = append(lines, fmt.Sprintf("new %s %s", kind, m.name))
 		}
 	}

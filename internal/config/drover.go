@@ -37,17 +37,18 @@ func droverKeywords(parts []*Part) keyword.Table[Builder] {
 
 var droverRows = keyword.Table[Builder]{
 	parse.Once("mass_failure_guard", "if this percentage of all real servers fails at once, the pools stay unchanged", func(b *Builder, s *syntax.Statement) {
-		var unused int
-		b.weightOrPercent(s, 1, &unused, &drover(b).MassFailureGuard)
-		if unused > 0 {
-			drover(b).MassFailureGuard = min(unused, 100)
+		var withoutSign int // A number without % is a percentage too.
+		b.weightOrPercent(s, 1, &withoutSign, &drover(b).MassFailureGuard)
+		if withoutSign > 0 {
+			drover(b).MassFailureGuard = min(withoutSign, 100)
 		}
 	}),
 	parse.Once("metrics", "HOST:PORT with a loopback address, for Prometheus", func(b *Builder, s *syntax.Statement) {
 		address := b.Text(s)
 		host, _, err := net.SplitHostPort(address)
 		ip, bad := netip.ParseAddr(host)
-		if err != nil || host != "localhost" && (bad != nil || !ip.IsLoopback()) {
+		isLoopback := host == "localhost" || bad == nil && ip.IsLoopback()
+		if err != nil || !isLoopback {
 			b.Errorf(s, "%q: expected HOST:PORT with a loopback address", address)
 			return
 		}

@@ -77,13 +77,14 @@ func (b *Builder) finishPatterns(v *virtualBuild) {
 
 		for _, standIn := range d.standIns() {
 			r := d.Server.real
-			alone := *v
-
 			if !b.familyFits(v, cmp.Or(r.method, v.method), standIn) {
 				continue
 			}
 
 			r.addr = netip.AddrPortFrom(standIn, r.addr.Port())
+
+			// A copy of the virtual server takes the stand-in, which must not appear among the real servers.
+			alone := *v
 			alone.reals = []*realBuild{&r}
 			alone.RealServers = nil
 			b.finishReals(&alone)
@@ -135,6 +136,7 @@ func (c *Config) WithFound(found map[string][]Found) *Config {
 	all := *c
 	all.VirtualServers = slices.Clone(c.VirtualServers)
 
+	// The found servers must not get the check_via marks of the servers in the file.
 	b := &Builder{marks: map[uint32]bool{}}
 	for i := range c.VirtualServers {
 		for j := range c.VirtualServers[i].RealServers {
@@ -156,7 +158,10 @@ func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 
 	v.RealServers = slices.Clone(v.RealServers)
 	taken := map[netip.AddrPort]bool{} // also each address with port 0
-	take := func(at netip.AddrPort) { taken[at], taken[netip.AddrPortFrom(at.Addr(), 0)] = true, true }
+	take := func(at netip.AddrPort) {
+		taken[at] = true
+		taken[netip.AddrPortFrom(at.Addr(), 0)] = true
+	}
 	for i := range v.RealServers {
 		take(v.RealServers[i].Destination.Addr)
 	}
@@ -168,9 +173,8 @@ func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 				at = netip.AddrPortFrom(at.Addr(), 0)
 			}
 
-			if f.Leaving == leaving &&
-				!taken[at] &&
-				lvs.FamilyOf(at.Addr()) == lvs.FamilyOf(p.Destination.Addr.Addr()) {
+			sameFamily := lvs.FamilyOf(at.Addr()) == lvs.FamilyOf(p.Destination.Addr.Addr())
+			if f.Leaving == leaving && sameFamily && !taken[at] {
 				rs := b.serverAt(v, p, f, cmp.Or(at.Port(), p.Destination.Addr.Port()))
 				take(rs.Destination.Addr)
 				v.RealServers = append(v.RealServers, rs)
@@ -178,7 +182,8 @@ func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 		}
 	}
 
-	for _, leaving := range []bool{false, true} { // a leaving server must not hide its address in another record or block
+	// Leaving servers come last, so that they don't hide the same address in another record or block.
+	for _, leaving := range []bool{false, true} {
 		for i := range v.patterns {
 			add(&v.patterns[i], leaving)
 		}

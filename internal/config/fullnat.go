@@ -15,7 +15,7 @@ import (
 // The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
 var fullNATRows = keyword.Table[Builder]{
 	parse.Row("laddr_group_name", "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *Builder, s *syntax.Statement) {
-		virtual(b).LocalGroup, virtual(b).localAt = b.Text(s), s.At
+		b.virtual.LocalGroup, b.virtual.localAt = b.Text(s), s.At
 	}),
 	parse.Row("syn_proxy", "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*Builder).readSynProxy),
 	parse.Row("proxy_protocol", "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*Builder).readProxyProtocol),
@@ -43,16 +43,16 @@ func (b *Builder) readAccessGroup(s *syntax.Statement) {
 // readSynProxy reads a boolean, or the words of "ipvsadm --synproxy".
 func (b *Builder) readSynProxy(s *syntax.Statement) {
 	if word := joined(s.Values()); word == "enable" || word == "disable" {
-		virtual(b).synProxy = word == "enable"
+		b.virtual.synProxy = word == "enable"
 	} else if value, ok := b.Boolean(s); ok {
-		virtual(b).synProxy = value
+		b.virtual.synProxy = value
 	}
 }
 
 func (b *Builder) readProxyProtocol(s *syntax.Statement) {
 	switch text := b.Text(s); text {
 	case "v2", "disable":
-		virtual(b).proxyProtocol = text == "v2"
+		b.virtual.proxyProtocol = text == "v2"
 	case "":
 	default:
 		b.Errorf(s, "%q: expected v2 or disable", text)
@@ -106,7 +106,7 @@ func (v *virtualBuild) methods() (all []lvs.Forwarding) {
 	}
 
 	if v.sorryAddr != nil {
-		all = append(all, cmp.Or(v.sorryBy, v.method).forwarding)
+		all = append(all, cmp.Or(v.sorryMethod, v.method).forwarding)
 	}
 	if len(v.Discover) > 0 {
 		all = append(all, v.method.forwarding)
@@ -144,28 +144,37 @@ func (b *Builder) warnOnePacket(v *virtualBuild) {
 
 // wantsProxyHeader reports whether a check connects to a port on which its server expects a PROXY header.
 func (v *virtualBuild) wantsProxyHeader(r *realBuild, c *checker.Check) bool {
-	d := r.Destination
-	if v.Template.Flags&lvs.ProxyProtocol == 0 || !d.Forwarding.Translates() || c.Addr.Addr() != d.Addr.Addr() {
+	server := r.Destination.Addr
+	getsHeaders := v.Template.Flags&lvs.ProxyProtocol != 0 && r.Destination.Forwarding.Translates()
+	if !getsHeaders || c.Addr.Addr() != server.Addr() {
 		return false
 	}
 
-	return c.Addr.Port() == d.Addr.Port() || d.Addr.Port() == 0 && slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool {
-		return k.Addr.Port() == c.Addr.Port()
-	})
+	if c.Addr.Port() == server.Port() {
+		return true
+	}
+
+	// A server without a port gets its clients on the ports of the services.
+	hasCheckedPort := func(k lvs.ServiceKey) bool { return k.Addr.Port() == c.Addr.Port() }
+	return server.Port() == 0 && slices.ContainsFunc(v.Services, hasCheckedPort)
 }
 
 // warnUnsynced reports a virtual server whose connections lvs_sync_daemon can't carry, unless connection_sync does.
 func (b *Builder) warnUnsynced(v *VirtualServer) {
 	if b.Config.Global.Sync != nil &&
 		!b.SyncsConnections &&
-		(v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
+		v.hasSynProxyOrFullNAT() {
 		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
 	}
 }
 
 // warnNeedsBPF reports a virtual server that ip_vs would refuse, in a file that chooses ip_vs.
 func (b *Builder) warnNeedsBPF(v *VirtualServer) {
-	if b.Config.Drover.DataPath == "ip_vs" && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
+	if b.Config.Drover.DataPath == "ip_vs" && v.hasSynProxyOrFullNAT() {
 		b.Warn(v.At, "virtual_server", "%s: data_path ip_vs has neither FNAT nor syn_proxy: use data_path bpf", v.Name)
 	}
+}
+
+func (v *VirtualServer) hasSynProxyOrFullNAT() bool {
+	return v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0
 }

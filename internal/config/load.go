@@ -51,8 +51,8 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	b.Config.written = makeNamesReadable(statements)
 	b.beginVRRP()
 	b.beginParts(o.Parts)
-	parse.Lines(b, "", rootKeywords, statements)
 
+	parse.Lines(b, "", rootKeywords, statements)
 	if err := b.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -76,42 +76,42 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	b.Config.LeftOut = b.LeftOut
 	b.Config.newEffects = b.NewEffects
 
-	files := map[string]int{}
 	for i := range b.Findings {
 		f := &b.Findings[i]
 		f.Keyword = charset.Readable(f.Keyword)
 		f.Reason = charset.Readable(f.Reason)
-		if _, ok := files[f.At.File]; !ok {
-			files[f.At.File] = len(files)
-		}
 	}
+	sortFindings(b.Findings)
 
-	slices.SortStableFunc(b.Findings, func(x, y syntax.Finding) int {
-		return cmp.Or(cmp.Compare(files[x.At.File], files[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
-	})
 	return b.Config, b.Findings, nil
 }
 
 // finish runs after the whole file is read. It applies inherited settings and checks the blocks against each other.
 func (b *Builder) finish() {
-	seen := map[lvs.ServiceKey]syntax.Position{}
 	b.finishParts(BeforeServers)
 
+	seen := map[lvs.ServiceKey]syntax.Position{}
 	for _, v := range b.servers {
-		if !v.broken && b.finishVirtual(v, seen) {
-			b.Config.VirtualServers = append(b.Config.VirtualServers, v.VirtualServer)
-		} else if v.broken {
+		if v.broken {
 			b.Warn(v.At, "virtual_server", "%s is not loaded", v.title())
+			continue
+		}
+		if b.finishVirtual(v, seen) {
+			b.Config.VirtualServers = append(b.Config.VirtualServers, v.VirtualServer)
 		}
 	}
-
 	b.finishParts(AfterServers)
+
+	// An allow line needs a VIP with no_accept, so VRRP comes first.
 	b.finishVRRP()
 	b.finishAllow()
 	b.finishParts(AfterVRRP)
 	b.finishParts(AfterParts)
+
+	// The local addresses depend on the final virtual servers, and on which of them BGP announces.
 	b.dropServersFromLocal()
 	b.placeLocal()
+
 	b.leaveOutMistakes()
 }
 
@@ -131,4 +131,18 @@ func HostInterfaces() func(name string) bool {
 		names, err := list()
 		return err != nil || names[name]
 	}
+}
+
+// sortFindings sorts by file and line. The files stay in the order of their first findings.
+func sortFindings(findings []syntax.Finding) {
+	rank := map[string]int{}
+	for _, f := range findings {
+		if _, ok := rank[f.At.File]; !ok {
+			rank[f.At.File] = len(rank)
+		}
+	}
+
+	slices.SortStableFunc(findings, func(x, y syntax.Finding) int {
+		return cmp.Or(cmp.Compare(rank[x.At.File], rank[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
+	})
 }

@@ -47,7 +47,8 @@ func (b *toy) Finish(stage config.Stage) {
 	for _, d := range b.server.Drafts() {
 		check, ok := b.FinishCheck(d, config.NewServer(7*time.Second), netip.MustParseAddrPort("192.0.2.100:80"))
 		if ok && !d.HasVia && stage == config.AfterServers {
-			b.checks, b.pool = append(b.checks, check), b.DirectService(check.Addr)
+			b.checks = append(b.checks, check)
+			b.pool = b.DirectService(check.Addr)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 var quickProbeRows = keyword.Table[Builder]{
 	parse.Once("quick_probe", "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", parse.Bool(func(b *Builder) *bool {
-		return &virtual(b).quickProbe
+		return &b.virtual.quickProbe
 	})),
 }
 

@@ -53,7 +53,7 @@ func (b *Builder) readReal(s *syntax.Statement) {
 		return
 	}
 
-	v := virtual(b)
+	v := b.virtual
 	if v.key.Addr.IsValid() && lvs.FamilyOf(addr.Addr()) != v.key.Family && !v.reaches(addr.Addr()) {
 		b.Errorf(s, "%s: its address family is not that of %s, and it is no tunnel: it is skipped", addr, v.title())
 		return
@@ -64,7 +64,7 @@ func (b *Builder) readReal(s *syntax.Statement) {
 	b.real = r
 	parse.BlockOrEmpty(b, "real_server", realKeywords, s)
 	b.real = nil
-	virtual(b).reals = append(virtual(b).reals, r)
+	b.virtual.reals = append(b.virtual.reals, r)
 }
 
 // reaches reports whether the lines read so far set a forwarding method that leads from the VIP to a server's family.

@@ -14,15 +14,15 @@ import (
 func (b *Builder) finishReals(v *virtualBuild) {
 	names := map[string]bool{}
 	for _, r := range v.reals {
-		by := cmp.Or(r.method, v.method)
-		r.Destination = by.destination(b.port(v, by, r.addr, r.At, "real_server"), *cmp.Or(r.weight, &v.weight))
+		method := cmp.Or(r.method, v.method)
+		r.Destination = method.destination(b.port(v, method, r.addr, r.At, "real_server"), *cmp.Or(r.weight, &v.weight))
 		r.Destination.Upper = uint32(r.upper)
 		r.Destination.Lower = uint32(r.lower)
 		b.thresholds(r)
 		r.Name = serverName(r.Destination.Addr, v.protocol)
 		r.raw.settings = r.settings
 
-		if !b.familyFits(v, by, r.addr.Addr()) {
+		if !b.familyFits(v, method, r.addr.Addr()) {
 			b.Warn(r.At, "real_server", "%s: %s has another address family, and only tunnels allow that: it is ignored",
 				r.Name, v.title())
 			continue
@@ -67,9 +67,9 @@ func checkAddr(written, served netip.AddrPort) netip.AddrPort {
 
 // port returns a server's effective address and port. It uses the service's port if the server has none, and for DR and
 // TUN, which can't change it.
-func (b *Builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
+func (b *Builder) port(v *virtualBuild, method *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
 	if v.Group != "" || v.key.Mark != 0 {
-		return b.manyPorts(v, by, addr, at, keyword)
+		return b.manyPorts(v, method, addr, at, keyword)
 	}
 
 	port := v.key.Addr.Port()
@@ -77,7 +77,7 @@ func (b *Builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at synt
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
 
-	if !by.forwarding.Translates() && addr.Port() != port {
+	if !method.forwarding.Translates() && addr.Port() != port {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
 		b.Config.pitfalls = append(b.Config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
 		return netip.AddrPortFrom(addr.Addr(), port)
@@ -88,8 +88,8 @@ func (b *Builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at synt
 
 // manyPorts returns a server's effective address and port for a virtual server that is a group or a firewall mark. It
 // warns if the server's port has no effect, because DR and TUN don't rewrite ports.
-func (b *Builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
-	if by.forwarding.Translates() || addr.Port() == 0 {
+func (b *Builder) manyPorts(v *virtualBuild, method *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
+	if method.forwarding.Translates() || addr.Port() == 0 {
 		return addr
 	}
 
@@ -98,13 +98,13 @@ func (b *Builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at
 		return netip.AddrPortFrom(addr.Addr(), 0)
 	}
 
-	marks, others := false, false
+	hasMark, hasOtherPort := false, false
 	for _, k := range v.Services {
-		marks = marks || k.Mark != 0
-		others = others || k.Mark == 0 && k.Addr.Port() != addr.Port()
+		hasMark = hasMark || k.Mark != 0
+		hasOtherPort = hasOtherPort || k.Mark == 0 && k.Addr.Port() != addr.Port()
 	}
 
-	if marks || others {
+	if hasMark || hasOtherPort {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s", addr, v.Group)
 	}
 
@@ -113,9 +113,9 @@ func (b *Builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at
 
 // familyFits reports whether a server may have this address. It must have the family of one of the services, unless it
 // is reached by a tunnel or by NAT64.
-func (b *Builder) familyFits(v *virtualBuild, by *method, a netip.Addr) bool {
+func (b *Builder) familyFits(v *virtualBuild, method *method, a netip.Addr) bool {
 	return slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool {
-		return by.forwarding.Reaches(k.Family, lvs.FamilyOf(a))
+		return method.forwarding.Reaches(k.Family, lvs.FamilyOf(a))
 	})
 }
 
@@ -125,8 +125,8 @@ func (b *Builder) finishSorry(v *virtualBuild) {
 		return
 	}
 
-	by := cmp.Or(v.sorryBy, v.method)
-	if !b.familyFits(v, by, v.sorryAddr.Addr()) {
+	method := cmp.Or(v.sorryMethod, v.method)
+	if !b.familyFits(v, method, v.sorryAddr.Addr()) {
 		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored",
 			v.sorryAddr, v.title())
 		return
@@ -136,6 +136,6 @@ func (b *Builder) finishSorry(v *virtualBuild) {
 		return
 	}
 
-	d := by.destination(b.port(v, by, *v.sorryAddr, v.sorryAt, "sorry_server"), 1)
+	d := method.destination(b.port(v, method, *v.sorryAddr, v.sorryAt, "sorry_server"), 1)
 	v.Sorry = &RealServer{At: v.sorryAt, Destination: d, Inhibit: v.sorryInhibit, Name: serverName(d.Addr, v.protocol)}
 }

@@ -28,7 +28,8 @@ func ExitStatus(c *Config, findings []syntax.Finding, strict bool) int {
 	}
 
 	for _, f := range findings {
-		if f.Severity > syntax.Note && !f.Missing && !f.Advice || f.Misread || strict {
+		failsInKeepalived := f.Severity > syntax.Note && !f.Missing && !f.Advice
+		if failsInKeepalived || f.Misread || strict {
 			return StatusFindings
 		}
 	}

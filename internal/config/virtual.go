@@ -18,17 +18,17 @@ import (
 type virtualBuild struct {
 	VirtualServer
 	settings
-	key       lvs.ServiceKey // without the protocol; zero for a group
-	family    lvs.Family     // ip_family; 0: not set
-	protocol  lvs.Protocol
-	method    *method
-	sorryAddr *netip.AddrPort
-	sorryBy   *method
-	sorryAt   syntax.Position
-	inhibit   bool // inhibit_on_failure
-	smtpAlert *bool
-	slowStart time.Duration
-	weight    int // for real servers that don't set their own
+	key         lvs.ServiceKey // without the protocol; zero for a group
+	family      lvs.Family     // ip_family; 0: not set
+	protocol    lvs.Protocol
+	method      *method
+	sorryAddr   *netip.AddrPort
+	sorryMethod *method
+	sorryAt     syntax.Position
+	inhibit     bool // inhibit_on_failure
+	smtpAlert   *bool
+	slowStart   time.Duration
+	weight      int // for real servers that don't set their own
 
 	localAt                 syntax.Position // of laddr_group_name
 	synProxy, proxyProtocol bool
@@ -49,11 +49,9 @@ type method struct {
 	flags      lvs.TunnelFlags
 }
 
-func virtual(b *Builder) *virtualBuild { return b.virtual }
-
 var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("lb_algo lvs_sched", "", (*Builder).readScheduler),
-	parse.Row("lb_kind lvs_method", "", readMethod(func(b *Builder) **method { return &virtual(b).method })),
+	parse.Row("lb_kind lvs_method", "", readMethod(func(b *Builder) **method { return &b.virtual.method })),
 	parse.Row("protocol", "", (*Builder).readProtocol),
 	parse.Row("persistence_timeout", "", (*Builder).readPersistence),
 	parse.Row("persistence_granularity", "", (*Builder).readGranularity),
@@ -69,47 +67,47 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Noted("hashed", "it does nothing in keepalived either", flagOf("sh", 0)),
 	parse.Row("ip_family", "", (*Builder).readFamily),
 	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool {
-		return &virtual(b).HASuspend
+		return &b.virtual.HASuspend
 	})),
-	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &virtual(b).smtpAlert })),
-	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &virtual(b).settings.virtualHost })),
-	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &virtual(b).SNMPName })),
-	parse.Row("omega", "", looseBool(func(b *Builder) *bool { return &virtual(b).Omega })),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.virtual.smtpAlert })),
+	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.virtual.settings.virtualHost })),
+	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &b.virtual.SNMPName })),
+	parse.Row("omega", "", looseBool(func(b *Builder) *bool { return &b.virtual.Omega })),
 	parse.Row("weight", "for real servers that don't set their own", parse.Int(0, math.MaxInt32, func(b *Builder) *int {
-		return &virtual(b).weight
+		return &b.virtual.weight
 	})),
 	parse.Row("quorum", "also in percent of the configured weights, as 60%", (*Builder).readQuorum),
 	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
-		virtual(b).settings.alpha = new(bool)
-		looseBool(func(b *Builder) *bool { return virtual(b).settings.alpha })(b, s)
+		b.virtual.settings.alpha = new(bool)
+		looseBool(func(b *Builder) *bool { return b.virtual.settings.alpha })(b, s)
 	}),
 	parse.Row("hysteresis", "also in percent", (*Builder).readHysteresis),
-	parse.Row("quorum_up", "", parse.Program(func(b *Builder) **syntax.Script { return &virtual(b).QuorumUp })),
-	parse.Row("quorum_down", "", parse.Program(func(b *Builder) **syntax.Script { return &virtual(b).QuorumDown })),
+	parse.Row("quorum_up", "", parse.Program(func(b *Builder) **syntax.Script { return &b.virtual.QuorumUp })),
+	parse.Row("quorum_down", "", parse.Program(func(b *Builder) **syntax.Script { return &b.virtual.QuorumDown })),
 	parse.Row("sorry_server", "", (*Builder).readSorry),
 	parse.Row("sorry_server_inhibit", "", func(b *Builder, s *syntax.Statement) {
-		if virtual(b).sorryAddr == nil {
+		if b.virtual.sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
-		looseBool(func(b *Builder) *bool { return &virtual(b).sorryInhibit })(b, s)
+		looseBool(func(b *Builder) *bool { return &b.virtual.sorryInhibit })(b, s)
 	}),
 	parse.Row("sorry_server_lvs_method", "", func(b *Builder, s *syntax.Statement) {
-		if virtual(b).sorryAddr == nil {
+		if b.virtual.sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
-		readMethod(func(b *Builder) **method { return &virtual(b).sorryBy })(b, s)
+		readMethod(func(b *Builder) **method { return &b.virtual.sorryMethod })(b, s)
 	}),
-	parse.Row("inhibit_on_failure", "", looseBool(func(b *Builder) *bool { return &virtual(b).inhibit })),
+	parse.Row("inhibit_on_failure", "", looseBool(func(b *Builder) *bool { return &b.virtual.inhibit })),
 	parse.Row("real_server", "", (*Builder).readReal),
 	parse.Once("slow_start", "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, 0); ok {
-			virtual(b).slowStart = d
+			b.virtual.slowStart = d
 		}
 	}),
 }, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, serverSettingRows(func(b *Builder) *settings {
-	return &virtual(b).settings
+	return &b.virtual.settings
 }))
 
 // readVirtual reads a virtual_server block.

@@ -97,30 +97,30 @@ func (b *Builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 // resolveProtocol makes sure that a virtual server with an address has a protocol, and that one with a firewall mark
 // has none. It drops options that don't apply.
 func (b *Builder) resolveProtocol(v *virtualBuild) {
-	mark, some := v.key.Mark != 0, v.key.Mark != 0
+	onlyMarks, hasMark := v.key.Mark != 0, v.key.Mark != 0
 	if v.Group != "" {
-		mark = true
+		onlyMarks = true
 		for _, k := range b.groups[v.Group].keys {
-			mark, some = mark && k.Mark != 0, some || k.Mark != 0
+			onlyMarks, hasMark = onlyMarks && k.Mark != 0, hasMark || k.Mark != 0
 		}
 	}
 
-	if mark && v.protocol != 0 {
+	if onlyMarks && v.protocol != 0 {
 		b.Warn(v.At, "protocol", "%s: a firewall mark has no protocol: it is ignored", v.title())
 		v.protocol = 0
 	}
 
-	if some && v.HASuspend {
+	if hasMark && v.HASuspend {
 		b.Warn(v.At, "ha_suspend", "%s: a firewall mark has no address to look for: it is ignored", v.title())
 		v.HASuspend = false
 	}
 
-	if !mark && v.protocol == 0 {
+	if !onlyMarks && v.protocol == 0 {
 		b.Warn(v.At, "virtual_server", "%s: no protocol: using UDP, as keepalived does", v.title())
 		v.protocol = lvs.UDP
 	}
 
-	if !mark && v.protocol != lvs.UDP && v.Template.Flags&lvs.OnePacket != 0 {
+	if !onlyMarks && v.protocol != lvs.UDP && v.Template.Flags&lvs.OnePacket != 0 {
 		b.Warn(v.At, "ops", "%s: one-packet scheduling is for UDP: it is ignored", v.title())
 		v.Template.Flags &^= lvs.OnePacket
 	}

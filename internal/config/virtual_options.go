@@ -28,18 +28,18 @@ func (b *Builder) readScheduler(s *syntax.Statement) {
 	}
 
 	if name != "" {
-		virtual(b).Template.Scheduler = name
+		b.virtual.Template.Scheduler = name
 	}
 }
 
 func (b *Builder) readProtocol(s *syntax.Statement) {
 	switch name := strings.ToUpper(b.Text(s)); name {
 	case "TCP":
-		virtual(b).protocol = lvs.TCP
+		b.virtual.protocol = lvs.TCP
 	case "UDP":
-		virtual(b).protocol = lvs.UDP
+		b.virtual.protocol = lvs.UDP
 	case "SCTP":
-		virtual(b).protocol = lvs.SCTP
+		b.virtual.protocol = lvs.SCTP
 	case "":
 	default:
 		b.Errorf(s, "%q: expected TCP, UDP or SCTP", name)
@@ -50,7 +50,7 @@ func (b *Builder) readProtocol(s *syntax.Statement) {
 const defaultPersistence = 360 * time.Second
 
 func (b *Builder) readPersistence(s *syntax.Statement) {
-	t := &virtual(b).Template
+	t := &b.virtual.Template
 	timeout := defaultPersistence
 	if len(s.Words) > 1 {
 		n, ok := b.Number(s, 1, 31*24*3600)
@@ -71,7 +71,7 @@ func (b *Builder) readGranularity(s *syntax.Statement) {
 		return
 	}
 
-	v := virtual(b)
+	v := b.virtual
 	t := &v.Template
 	if a, err := netip.ParseAddr(text); err == nil && a.Is4() && v.key.Family != lvs.IPv6 {
 		t.Netmask = a
@@ -89,16 +89,16 @@ func (b *Builder) readGranularity(s *syntax.Statement) {
 }
 
 func flag(bit lvs.ServiceFlags) readFunc {
-	return func(b *Builder, _ *syntax.Statement) { virtual(b).Template.Flags |= bit }
+	return func(b *Builder, _ *syntax.Statement) { b.virtual.Template.Flags |= bit }
 }
 
 // flagOf returns a readFunc for a flag of the sh or mh scheduler, which must be set on an earlier line. With the other
 // of those two schedulers, the flag is accepted and does nothing.
 func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
-		switch name := virtual(b).Template.Scheduler; name {
+		switch name := b.virtual.Template.Scheduler; name {
 		case scheduler:
-			virtual(b).Template.Flags |= bit
+			b.virtual.Template.Flags |= bit
 		case "sh", "mh":
 			b.Note(s, "it has no effect for "+name)
 		default:
@@ -120,11 +120,11 @@ func (b *Builder) readFamily(s *syntax.Statement) {
 }
 
 func (b *Builder) setFamily(s *syntax.Statement, family lvs.Family) {
-	if v := virtual(b); v.key.Addr.IsValid() && v.key.Family != family {
+	if v := b.virtual; v.key.Addr.IsValid() && v.key.Family != family {
 		b.Errorf(s, "the address is of the other address family: it is ignored")
 		return
 	}
-	virtual(b).family = family
+	b.virtual.family = family
 }
 
 // weightOrPercent reads "3" or "60%".
@@ -143,17 +143,17 @@ func (b *Builder) weightOrPercent(s *syntax.Statement, least int, number, percen
 }
 
 func (b *Builder) readQuorum(s *syntax.Statement) {
-	b.weightOrPercent(s, 1, &virtual(b).Quorum, &virtual(b).QuorumPercent)
+	b.weightOrPercent(s, 1, &b.virtual.Quorum, &b.virtual.QuorumPercent)
 }
 
 func (b *Builder) readHysteresis(s *syntax.Statement) {
-	b.weightOrPercent(s, 0, &virtual(b).Hysteresis, &virtual(b).HysteresisPercent)
+	b.weightOrPercent(s, 0, &b.virtual.Hysteresis, &b.virtual.HysteresisPercent)
 }
 
 func (b *Builder) readSorry(s *syntax.Statement) {
 	if addr, ok := b.endpoint(s, 1); ok {
-		virtual(b).sorryAddr = &addr
-		virtual(b).sorryAt = s.At
+		b.virtual.sorryAddr = &addr
+		b.virtual.sorryAt = s.At
 	}
 }
 

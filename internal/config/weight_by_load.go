@@ -12,7 +12,7 @@ import (
 var weightByLoadRows = keyword.Table[Builder]{
 	parse.Once("weight_by_load", "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *Builder, s *syntax.Statement) {
 		if on, ok := b.Boolean(s); ok {
-			virtual(b).WeightByLoad, virtual(b).weightByLoadAt = on, s.At
+			b.virtual.WeightByLoad, b.virtual.weightByLoadAt = on, s.At
 		}
 	}),
 }

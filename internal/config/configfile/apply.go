@@ -17,7 +17,7 @@ func (e *Editor) Apply(ctx context.Context, by control.Caller, text string, base
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, old, err := e.look()
+	h, old, err := e.currentHistory()
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (e *Editor) Confirm(version int) (*ConfigState, error) {
 // Rollback undoes the unconfirmed version at once, without waiting for its deadline.
 func (e *Editor) Rollback(ctx context.Context, by control.Caller, version int) (*ConfigState, error) {
 	return e.decide(version, func(h *history) error {
-		return e.goBack(h, by, func() error { return e.Reload(context.WithoutCancel(ctx), by) })
+		return e.rollBack(h, by, func() error { return e.Reload(context.WithoutCancel(ctx), by) })
 	})
 }
 
@@ -137,7 +137,7 @@ func (e *Editor) decide(version int, do func(*history) error) (*ConfigState, err
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, _, err := e.look()
+	h, _, err := e.currentHistory()
 	switch {
 	case err != nil:
 		return nil, err

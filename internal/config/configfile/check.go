@@ -23,7 +23,7 @@ type Candidate struct {
 // Check validates a proposed text as Apply would for a caller with the given role, without applying it.
 func (e *Editor) Check(text string, role control.Role) (*Candidate, error) {
 	e.mu.Lock()
-	h, old, err := e.look()
+	h, old, err := e.currentHistory()
 	e.mu.Unlock() // a slow check must not delay a rollback
 	if err != nil {
 		return nil, err

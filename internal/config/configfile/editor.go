@@ -31,9 +31,9 @@ type Editor struct {
 	noTrial   bool            // the history is known to have none, so Run need not read it
 }
 
-// look opens the stored history of the configuration file, and adds the file's current text as the
+// currentHistory opens the stored history of the configuration file, and adds the file's current text as the
 // newest version unless it already is. It returns the history and that text.
-func (e *Editor) look() (h *history, text string, err error) {
+func (e *Editor) currentHistory() (h *history, text string, err error) {
 	if h, err = openHistory(e.Folder); err != nil {
 		return nil, "", err
 	}
@@ -104,7 +104,7 @@ func (e *Editor) Text(version int) (*ConfigText, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, _, err := e.look()
+	h, _, err := e.currentHistory()
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (e *Editor) History() (*ConfigHistory, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, _, err := e.look()
+	h, _, err := e.currentHistory()
 	if err != nil {
 		return nil, err
 	}

@@ -116,7 +116,8 @@ func TestApply(t *testing.T) {
 func TestTrial(t *testing.T) {
 	t.Parallel()
 
-	old, byHand := "an_old_mistake\n"+goodConfig, goodConfig+"# by hand\n" // a reload would refuse to bring the mistake back
+	old := "an_old_mistake\n" + goodConfig
+	byHand := goodConfig + "# by hand\n" // a reload would refuse to bring the mistake back
 	for _, row := range []struct {
 		name          string
 		meanwhile     func(*testing.T, *Editor)
@@ -168,12 +169,12 @@ func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 
 	e := newEditor(t, goodConfig)
-	for version := 1; version <= keptVersions+1; version++ {
+	for version := 1; version <= maxVersions+1; version++ {
 		must.NoError(t, second(e.Apply(t.Context(), alice, fmt.Sprintln(goodConfig, "#", version), version, 0)))
 	}
 
-	if files, _ := os.ReadDir(e.Folder); len(files) != keptVersions+1 {
-		t.Errorf("%d files, want %d and the index", len(files), keptVersions)
+	if files, _ := os.ReadDir(e.Folder); len(files) != maxVersions+1 {
+		t.Errorf("%d files, want %d and the index", len(files), maxVersions)
 	}
 
 	refusedWith(t, 404, second(e.Text(2)))

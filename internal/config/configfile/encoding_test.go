@@ -26,7 +26,7 @@ func TestSecretsInOtherEncodings(t *testing.T) {
 
 func TestPastedSecretLeavesFileEditable(t *testing.T) {
 	e := newEditor(t, "vrrp_instance V {\nauthentication {\nauth_pass\u00a0“hidden”\n}\n}\n"+goodConfig)
-	h, _, err := e.look()
+	h, _, err := e.currentHistory()
 	must.NoError(t, err)
 
 	masked, _, err := e.masked(h, 1)

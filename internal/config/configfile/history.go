@@ -17,7 +17,7 @@ import (
 
 const (
 	historyFormat = 1
-	keptVersions  = 50
+	maxVersions   = 50
 )
 
 // A Version is one text that the configuration file has had.
@@ -98,7 +98,7 @@ func (h *history) read(version int) (string, stored, error) {
 // find returns the number of the newest version whose content equals text, or 0.
 func (h *history) find(text string) int {
 	for _, v := range slices.Backward(h.Versions) {
-		if kept, _, err := h.read(v.Number); err == nil && kept == text {
+		if content, _, err := h.read(v.Number); err == nil && content == text {
 			return v.Number
 		}
 	}
@@ -125,10 +125,10 @@ func (h *history) writeIndex() error {
 }
 
 // save writes the list of configuration versions to disk, and deletes all but the newest
-// keptVersions. While a change is unconfirmed it deletes none, because the rollback may need them.
+// maxVersions. While a change is unconfirmed it deletes none, because the rollback may need them.
 func (h *history) save() error {
 	var dropped []stored
-	if n := len(h.Versions) - keptVersions; n > 0 && h.Trial == nil {
+	if n := len(h.Versions) - maxVersions; n > 0 && h.Trial == nil {
 		dropped = h.Versions[:n]
 		h.Versions = h.Versions[n:]
 	}

@@ -72,8 +72,9 @@ func privilegedInSite(parent, s *syntax.Statement) bool {
 	case "basic_auth": // an escape can end the realm early
 		return len(values) > 1 || strings.Contains(s.Text, `\`)
 	case "status":
-		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" ||
-			len(values) > 1 && values[1] != "text" && values[1] != "template"
+		plainCode := len(values) < 1 || strings.Trim(values[0], "0123456789") == ""
+		inlineBody := len(values) < 2 || values[1] == "text" || values[1] == "template"
+		return !plainCode || !inlineBody
 	}
 
 	return s.Keyword() == "error_page" || slices.ContainsFunc([]string{s.Keyword(), parent.Keyword()}, func(word string) bool {

@@ -152,7 +152,8 @@ func (v variables) defined(line string, continued bool) (found []span, continues
 		return nil, false
 	}
 
-	line, continues = strings.TrimSuffix(strings.TrimRight(line, " \t\r\n"), `\`), syntax.Continues(line)
+	continues = syntax.Continues(line)
+	line = strings.TrimSuffix(strings.TrimRight(line, " \t\r\n"), `\`)
 	if continued {
 		return []span{{0, len(line)}}, continues
 	}

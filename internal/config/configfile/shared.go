@@ -44,7 +44,7 @@ func (e *Editor) Prepare(role control.Role, sent string, base int) (text, old st
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, old, err := e.look()
+	h, old, err := e.currentHistory()
 	if err != nil {
 		return "", "", err
 	}
@@ -80,14 +80,14 @@ func (e *Editor) Mask(text string) string {
 
 // ReadsAlike returns an error unless this director reads the same statements from both texts, with their includes.
 func (e *Editor) ReadsAlike(old, text string) error {
-	was, is := &reading{text: old}, &reading{text: text}
-	for _, r := range []*reading{was, is} {
+	before, after := &reading{text: old}, &reading{text: text}
+	for _, r := range []*reading{before, after} {
 		if err := r.read(e.Loader.File, e.Loader.ID); err != nil {
 			return err
 		}
 	}
 
-	if s := firstDifference(was.statements, is.statements); s != nil {
+	if s := firstDifference(before.statements, after.statements); s != nil {
 		return fmt.Errorf("%s:%d would be read differently: write it without ${_RANDOM} or braces in variables",
 			s.At.File, s.At.Line)
 	}
@@ -95,26 +95,29 @@ func (e *Editor) ReadsAlike(old, text string) error {
 	return nil
 }
 
-func firstDifference(was, is []syntax.Statement) *syntax.Statement {
-	for i := range was {
-		a := &was[i]
-		if i == len(is) ||
-			a.HasBlock != is[i].HasBlock ||
-			!slices.Equal(a.Words, is[i].Words) ||
-			!slices.Equal(a.Escaped(), is[i].Escaped()) {
+func firstDifference(before, after []syntax.Statement) *syntax.Statement {
+	for i := range before {
+		a := &before[i]
+		if i == len(after) ||
+			!sameLine(a, &after[i]) {
 			return a
 		}
 
-		if s := firstDifference(a.Block, is[i].Block); s != nil {
+		if s := firstDifference(a.Block, after[i].Block); s != nil {
 			return s
 		}
 	}
 
-	if len(is) > len(was) {
-		return &is[len(was)]
+	if len(after) > len(before) {
+		return &after[len(before)]
 	}
 
 	return nil
+}
+
+// sameLine compares two statements without the content of their blocks.
+func sameLine(a, b *syntax.Statement) bool {
+	return a.HasBlock == b.HasBlock && slices.Equal(a.Words, b.Words) && slices.Equal(a.Escaped(), b.Escaped())
 }
 
 // An Adoption is a text to put in force, with its secrets.
@@ -132,7 +135,7 @@ func (e *Editor) Adopt(ctx context.Context, a *Adoption) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	h, old, err := e.look()
+	h, old, err := e.currentHistory()
 	switch {
 	case err != nil:
 		return err

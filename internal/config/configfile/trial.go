@@ -27,7 +27,7 @@ func (e *Editor) Run(ctx context.Context) {
 	var noted string
 	var reported control.Change
 	for {
-		if c := e.due(ctx); c != nil && (c.What != reported.What || c.Error != reported.Error) {
+		if c := e.rollBackIfDue(ctx); c != nil && (c.What != reported.What || c.Error != reported.Error) {
 			e.Record(*c)
 			reported = *c
 		}
@@ -45,10 +45,10 @@ func (e *Editor) Run(ctx context.Context) {
 	}
 }
 
-// due rolls back the unconfirmed change if its deadline has passed; the next call retries a failed
+// rollBackIfDue rolls back the unconfirmed change if its deadline has passed; the next call retries a failed
 // rollback. It returns a description of the rollback, for the caller to pass to Editor.Record, or
 // nil. If Recover rolled a change back at startup, the first call only returns that rollback.
-func (e *Editor) due(ctx context.Context) *control.Change {
+func (e *Editor) rollBackIfDue(ctx context.Context) *control.Change {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
@@ -82,16 +82,16 @@ func (e *Editor) expire(h *history, why string, reload func() error) *control.Ch
 		What:      fmt.Sprintf("rolled back version %d of the configuration", h.Trial.Version),
 	}
 
-	if err := e.goBack(h, c.Caller, reload); err != nil {
+	if err := e.rollBack(h, c.Caller, reload); err != nil {
 		c.Error = err.Error()
 	}
 
 	return c
 }
 
-// goBack restores the version that was running before the unconfirmed change. It is safe to repeat after a failure at
+// rollBack restores the version that was running before the unconfirmed change. It is safe to repeat after a failure at
 // any step.
-func (e *Editor) goBack(h *history, by control.Caller, reload func() error) error {
+func (e *Editor) rollBack(h *history, by control.Caller, reload func() error) error {
 	good, version, err := h.read(h.Trial.Back)
 	if err != nil {
 		return err

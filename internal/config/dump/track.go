@@ -11,33 +11,27 @@ import (
 
 // serverTrackers writes the track files and BFD sessions that a server's checks use.
 func (d *dumper) serverTrackers(r *config.RealServer, c *config.Config) {
-	for _, of := range []struct {
-		title string
-		text  func(*checker.Check) string
-	}{
-		{"Files", func(k *checker.Check) string {
-			if k.File == nil {
-				return ""
-			}
-			return fileName(c, k.File.Path) + ", " + weightText(k.File)
-		}},
-		{"BFDs", func(k *checker.Check) string {
-			if k.BFD == nil {
-				return ""
-			}
-			return k.BFD.Name
-		}},
-	} {
-		title := "   Tracked " + of.title
-		for i := range r.Checks {
-			if text := of.text(&r.Checks[i]); text != "" {
-				if title != "" {
-					d.line("%s", title)
-				}
-				title = ""
-				d.line("     %s", text)
-			}
+	var files, sessions []string
+	for i := range r.Checks {
+		check := &r.Checks[i]
+		if check.File != nil {
+			files = append(files, fileName(c, check.File.Path)+", "+weightText(check.File))
 		}
+		if check.BFD != nil {
+			sessions = append(sessions, check.BFD.Name)
+		}
+	}
+
+	d.trackerList("Files", files)
+	d.trackerList("BFDs", sessions)
+}
+
+func (d *dumper) trackerList(title string, trackers []string) {
+	if len(trackers) > 0 {
+		d.line("   Tracked %s", title)
+	}
+	for _, text := range trackers {
+		d.line("     %s", text)
 	}
 }
 

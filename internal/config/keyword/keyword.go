@@ -125,7 +125,8 @@ func (t Table[T]) Read(into *T, statements []syntax.Statement) []syntax.Finding 
 func (t Table[T]) readLine(into *T, l *Line, given syntax.Given) {
 	row := t.Find(l.Keyword())
 	if row == nil {
-		l.err, l.near = errors.New("unknown keyword"), syntax.Nearest(l.Keyword(), t.Names())
+		l.err = errors.New("unknown keyword")
+		l.near = syntax.Nearest(l.Keyword(), t.Names())
 		return
 	}
 

@@ -42,7 +42,10 @@ func (l *Line) Retention(fallback string) (d time.Duration, doubtful bool, err e
 	short := d > 0 && d < time.Hour
 
 	// 1s is the shortest time that a trash takes, and so the way to do without one.
-	slip := d > 0 && d < 24*time.Hour && (unit == "" || unit == "m") || short && unit == "s" && text != "1s"
+	fewSeconds := short && unit == "s" && text != "1s"
+	ambiguous := d > 0 && d < 24*time.Hour && (unit == "" || unit == "m")
+
+	slip := ambiguous || fewSeconds
 	if slip {
 		meaning := "seconds"
 		if unit == "m" {

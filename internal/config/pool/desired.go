@@ -9,8 +9,8 @@ import (
 
 // Services returns the services that the data path should hold for a pool, each with its real servers in configuration
 // order. verdicts holds each real server's check results and override, and must be what Next computed the state from.
-func Services(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.ServiceState {
-	destinations := destinations(vs, is, verdicts)
+func Services(vs *config.VirtualServer, state State, verdicts []Verdict) []lvs.ServiceState {
+	destinations := destinations(vs, state, verdicts)
 	services := make([]lvs.ServiceState, len(vs.Services))
 	for i, key := range vs.Services {
 		services[i] = lvs.ServiceState{Service: template(vs)}
@@ -90,13 +90,13 @@ func withServicePort(d lvs.Destination, key lvs.ServiceKey) lvs.Destination {
 	return d
 }
 
-func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.Destination {
+func destinations(vs *config.VirtualServer, state State, verdicts []Verdict) []lvs.Destination {
 	var list []lvs.Destination
-	serving := is.Quorum || vs.Sorry == nil
+	serving := state.Quorum || vs.Sorry == nil
 	for i := range vs.RealServers {
 		rs := &vs.RealServers[i]
 		d := dropLoneLowerThreshold(rs.Destination)
-		switch server := is.Servers[i]; {
+		switch server := state.Servers[i]; {
 		case rs.Leaving && vs.Template.Scheduler == "dh":
 			continue // dh has no fallback
 		case server.Alive && serving:
@@ -104,8 +104,9 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 		case rs.Inhibit:
 			d.Weight = 0
 			d.Failed = !server.Alive && vs.Template.Flags&lvs.QuickProbe != 0
-		case carriesForPeers(vs), server.Probed, server.Alive && is.Probed:
-			d.Weight, d.Failed = 0, true // its persistent clients leave, as if it were removed
+		case carriesForPeers(vs), server.Probed, server.Alive && state.Probed:
+			d.Weight = 0
+			d.Failed = true // its persistent clients leave, as if it were removed
 		default:
 			continue
 		}
@@ -119,8 +120,8 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 	}
 
 	sorry := vs.Sorry.Destination
-	if !is.Sorry {
-		if !vs.Sorry.Inhibit && !carriesForPeers(vs) && !is.SorryDrains {
+	if !state.Sorry {
+		if !vs.Sorry.Inhibit && !carriesForPeers(vs) && !state.SorryDrains {
 			return list
 		}
 		sorry.Weight = 0

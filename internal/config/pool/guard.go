@@ -28,22 +28,27 @@ type Observation struct {
 	Since time.Time // when Alive last changed; zero if it never has
 }
 
+// failedSince reports whether the server is down, and went down at or after the given time.
+func (o Observation) failedSince(t time.Time) bool {
+	return !o.Alive && !o.Since.IsZero() && !o.Since.Before(t)
+}
+
 // Evaluate returns the next state of the mass-failure guard, which is active when too many servers
 // fail at once. While it is active, Evaluate sets Alive on the servers that failed in that outage,
 // so that they stay in their pools.
-func (g Guard) Evaluate(now time.Time, was GuardState, servers []Observation) GuardState {
+func (g Guard) Evaluate(now time.Time, previous GuardState, servers []Observation) GuardState {
 	if g.Percent <= 0 || len(servers) < 2 {
 		return GuardState{}
 	}
 
-	is := was
-	if !is.Active() {
-		is.From = now.Add(-g.Window)
+	next := previous
+	if !next.Active() {
+		next.From = now.Add(-g.Window)
 	}
 
 	failed, before := 0, 0 // before counts the servers that were alive at is.From, or are now
 	for _, s := range servers {
-		recent := !s.Alive && !s.Since.IsZero() && !s.Since.Before(is.From)
+		recent := s.failedSince(next.From)
 		if s.Alive || recent {
 			before++
 		}
@@ -54,20 +59,20 @@ func (g Guard) Evaluate(now time.Time, was GuardState, servers []Observation) Gu
 
 	switch {
 	case failed >= 2 && failed*100 >= g.Percent*before:
-		is.RecoveredAt = time.Time{}
-	case !was.Active() || failed == 0:
+		next.RecoveredAt = time.Time{}
+	case !previous.Active() || failed == 0:
 		return GuardState{}
-	case is.RecoveredAt.IsZero():
-		is.RecoveredAt = now
-	case now.Sub(is.RecoveredAt) >= releaseDelay:
+	case next.RecoveredAt.IsZero():
+		next.RecoveredAt = now
+	case now.Sub(next.RecoveredAt) >= releaseDelay:
 		return GuardState{}
 	}
 
 	for i, s := range servers {
-		if !s.Alive && !s.Since.IsZero() && !s.Since.Before(is.From) {
+		if s.failedSince(next.From) {
 			servers[i].Alive = true
 		}
 	}
 
-	return is
+	return next
 }

@@ -66,58 +66,58 @@ func NewState(vs *config.VirtualServer) State {
 
 // Next computes a pool's next state from one verdict per real server, in configuration order. It
 // also returns the changes, in the order in which to report them.
-func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Change) {
-	is := State{Quorum: was.Quorum, Servers: make([]ServerState, len(verdicts))}
+func Next(vs *config.VirtualServer, previous State, verdicts []Verdict) (State, []Change) {
+	next := State{Quorum: previous.Quorum, Servers: make([]ServerState, len(verdicts))}
 	var changes []Change
 	for i, v := range verdicts {
-		is.Servers[i] = serverState(&vs.RealServers[i], v)
-		is.Sum += is.Servers[i].quorumWeight(v.Override)
-		changes = append(changes, compare(i, was.Servers[i], is.Servers[i])...)
+		next.Servers[i] = serverState(&vs.RealServers[i], v)
+		next.Sum += next.Servers[i].quorumWeight(v.Override)
+		changes = append(changes, compare(i, previous.Servers[i], next.Servers[i])...)
 	}
 
 	quorum, hysteresis := thresholds(vs)
 	switch {
-	case !is.Quorum && is.Sum >= quorum+hysteresis:
-		is.Quorum = true
+	case !next.Quorum && next.Sum >= quorum+hysteresis:
+		next.Quorum = true
 		changes = append(changes, Change{
 			Kind:       QuorumUp,
 			Server:     -1,
-			Sum:        is.Sum,
+			Sum:        next.Sum,
 			Quorum:     quorum,
 			Hysteresis: hysteresis,
 		})
 
-	case is.Quorum && (is.Sum == 0 || is.Sum < quorum-hysteresis):
-		is.Quorum = false
+	case next.Quorum && (next.Sum == 0 || next.Sum < quorum-hysteresis):
+		next.Quorum = false
 		changes = append(changes, Change{
 			Kind:       QuorumDown,
 			Server:     -1,
-			Sum:        is.Sum,
+			Sum:        next.Sum,
 			Quorum:     quorum,
 			Hysteresis: hysteresis,
 		})
 
-	case !is.Quorum && vs.Sorry != nil && !was.Sorry: // as keepalived, only if there is a sorry server
+	case !next.Quorum && vs.Sorry != nil && !previous.Sorry: // as keepalived, only if there is a sorry server
 		changes = append(changes, Change{
 			Kind:       QuorumMissing,
 			Server:     -1,
-			Sum:        is.Sum,
+			Sum:        next.Sum,
 			Quorum:     quorum,
 			Hysteresis: hysteresis,
 		})
 	}
 
-	is.Probed = !is.Quorum && checksKeepQuorum(vs, was, verdicts)
-	is.Sorry = vs.Sorry != nil && !is.Quorum
-	if is.Sorry != was.Sorry {
+	next.Probed = !next.Quorum && checksKeepQuorum(vs, previous, verdicts)
+	next.Sorry = vs.Sorry != nil && !next.Quorum
+	if next.Sorry != previous.Sorry {
 		kind := SorryOut
-		if is.Sorry {
+		if next.Sorry {
 			kind = SorryIn
 		}
 		changes = append(changes, Change{Kind: kind, Server: -1})
 	}
 
-	return is, changes
+	return next, changes
 }
 
 func serverState(rs *config.RealServer, v Verdict) ServerState {
@@ -151,18 +151,18 @@ func (s ServerState) quorumWeight(o Override) int {
 	return int(s.Weight)
 }
 
-func compare(server int, was, is ServerState) []Change {
+func compare(server int, previous, next ServerState) []Change {
 	switch {
-	case !was.Known:
+	case !previous.Known:
 		return nil // the initial state is not a change
-	case was.Alive != is.Alive:
+	case previous.Alive != next.Alive:
 		kind := ServerDown
-		if is.Alive {
+		if next.Alive {
 			kind = ServerUp
 		}
 		return []Change{{Kind: kind, Server: server}}
-	case was.Weight != is.Weight:
-		return []Change{{Kind: WeightChanged, Server: server, From: was.Weight, To: is.Weight}}
+	case previous.Weight != next.Weight:
+		return []Change{{Kind: WeightChanged, Server: server, From: previous.Weight, To: next.Weight}}
 	}
 
 	return nil

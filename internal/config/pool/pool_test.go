@@ -143,7 +143,8 @@ func TestPool(t *testing.T) {
 		}},
 		{"quorum and hysteresis in percent", func() *config.VirtualServer {
 			vs := web(server(11, 1), server(12, 1), server(13, 1))
-			vs.QuorumPercent, vs.HysteresisPercent, vs.Sorry = 60, 30, &sorry // 2 and 1
+			vs.Sorry = &sorry
+			vs.QuorumPercent, vs.HysteresisPercent = 60, 30 // 2 and 1
 			return vs
 		}, []step{
 			{"++-", "99=1", "never a quorum sorry"},

@@ -70,10 +70,12 @@ func checksKeepQuorum(vs *config.VirtualServer, was State, verdicts []Verdict) b
 	probed := false
 	for i, v := range verdicts {
 		probed = probed || v.Probed
-		v.Alive, v.Ramp = v.Alive || v.Probed, 0 // the slow start may follow a probe too
+		v.Alive = v.Alive || v.Probed
+		v.Ramp = 0 // the slow start may follow a probe too
 		sum += serverState(&vs.RealServers[i], v).quorumWeight(v.Override)
 	}
 
 	quorum, hysteresis := thresholds(vs)
-	return (was.Probed || was.Quorum && probed) && sum >= quorum-hysteresis
+	lostDuringProbe := was.Probed || was.Quorum && probed
+	return lostDuringProbe && sum >= quorum-hysteresis
 }

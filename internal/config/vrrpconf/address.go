@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // A VIP is a line of virtual_ipaddress, virtual_ipaddress_excluded or static_ipaddress: an address as ip address add
@@ -281,7 +282,7 @@ func (v *VRRP) Owners() map[netip.Addr]string {
 // Filters reports whether no_accept is in effect for a VIP while this host has it.
 func (v *VRRP) Filters(vip netip.Addr) bool {
 	return slices.ContainsFunc(v.Instances, func(in Instance) bool {
-		return in.NoAccept && in.Priority != 255 &&
+		return in.NoAccept && in.Priority != vrrp.OwnerPriority &&
 			slices.ContainsFunc(slices.Concat(in.VIPs, in.Excluded), func(a VIP) bool { return a.Prefix.Addr() == vip })
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // Departures returns a note for each deliberate difference from keepalived that only some
@@ -39,7 +40,7 @@ func (v *VRRP) Departures() []syntax.Finding {
 		if in.Notify.Priority {
 			d.add(in.At, "notify_priority_changes", "a reload does not repeat the priority")
 		}
-		if in.Priority == 255 {
+		if in.Priority == vrrp.OwnerPriority {
 			d.add(in.At, "vrrp_instance", "priority 255 goes from FAULT straight to MASTER")
 		}
 
@@ -71,7 +72,7 @@ func (d *departures) addresses(in *Instance) {
 	if in.HasIPVLAN() && len(in.Peers) > 0 && in.VMAC.Addr.IsValid() {
 		d.add(in.VMAC.At, "use_ipvlan", "with unicast_peer its address is on the parent interface")
 	}
-	if in.NoAccept && in.Priority != 255 {
+	if in.NoAccept && in.Priority != vrrp.OwnerPriority {
 		d.add(in.At, "no_accept", "packets for virtual servers still pass")
 	}
 

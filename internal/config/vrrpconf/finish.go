@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // Finish runs after the whole file is read. It applies the VRRP defaults and resolves the references between
@@ -53,14 +54,14 @@ type vrid struct {
 func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	d := defaults(b)
 	i.Strict = *cmp.Or(i.strict, &d.Strict)
-	i.LowerNoAdvert = *cmp.Or(i.lower, new(d.LowerPrioNoAdvert || i.Strict))
-	i.HigherSend = *cmp.Or(i.higher, &d.HigherPrioSend)
-	i.SkipCheckAddr = *cmp.Or(i.skip, &d.SkipCheckAddr)
+	i.LowerNoAdvert = *cmp.Or(i.lowerNoAdvert, new(d.LowerPrioNoAdvert || i.Strict))
+	i.HigherSend = *cmp.Or(i.higherSend, &d.HigherPrioSend)
+	i.SkipCheckAddr = *cmp.Or(i.skipCheckAddr, &d.SkipCheckAddr)
 	i.ChecksumAsV2 = *cmp.Or(i.checksumAsV2, &d.ChecksumAsV2)
 	i.CheckSource = i.CheckSource || d.CheckUnicastSource
-	i.DownTimerAdverts = *cmp.Or(i.down, &d.DownTimerAdverts)
+	i.DownTimerAdverts = *cmp.Or(i.downTimerAdverts, &d.DownTimerAdverts)
 	i.GARP = i.garp.or(d.GARP)
-	i.SMTPAlert = *cmp.Or(i.alerts, &b.smtpAlert)
+	i.SMTPAlert = *cmp.Or(i.smtpAlert, &b.smtpAlert)
 	i.Notify.Priority = i.Notify.Priority || d.NotifyPriority
 
 	if i.Interface == "" {
@@ -135,7 +136,7 @@ func peersText(peers []Peer) (text string) {
 func (b *Builder) resolvePriority(i *instanceBuild) {
 	i.Priority = 100
 	if i.Master {
-		i.Priority = 255
+		i.Priority = vrrp.OwnerPriority
 	}
 
 	i.Priority = *cmp.Or(i.priority, &i.Priority)
@@ -150,12 +151,13 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 		i.NoPreempt = false
 	}
 
-	if i.NoPreempt && i.Priority == 255 {
+	if i.NoPreempt && i.Priority == vrrp.OwnerPriority {
 		b.Warn(i.At, "nopreempt", "%s: it has no effect with priority 255: it is ignored", i.Name)
 		i.NoPreempt = false
 	}
 
-	if i.PreemptDelay > 0 && (i.Master || i.Priority == 255 || i.NoPreempt || i.Strict) {
+	ignoresDelay := i.Master || i.Priority == vrrp.OwnerPriority || i.NoPreempt || i.Strict
+	if i.PreemptDelay > 0 && ignoresDelay {
 		b.Warn(i.At, "preempt_delay", "%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
 		i.PreemptDelay = 0
 	}
@@ -248,52 +250,52 @@ func (b *Builder) resolveVMAC(i *instanceBuild) {
 
 // applyStrict resets, with a warning, the settings that strict mode does not allow.
 func (b *Builder) applyStrict(i *instanceBuild) {
-	owner := i.Priority == 255
+	owner := i.Priority == vrrp.OwnerPriority
 	i.NoAccept = !*cmp.Or(i.accept, new(!i.Strict || owner))
 
 	if !i.Strict {
 		return
 	}
 
-	reset := func(keyword, reason string) { b.Warn(i.At, keyword, "%s: %s", i.Name, reason) }
-	if i.Master != owner && i.Master {
-		reset("state", "in strict mode only priority 255 starts as MASTER: it starts as BACKUP")
+	warn := func(keyword, reason string) { b.Warn(i.At, keyword, "%s: %s", i.Name, reason) }
+	if i.Master && !owner {
+		warn("state", "in strict mode only priority 255 starts as MASTER: it starts as BACKUP")
 		i.Master = false
 	}
 
 	if i.accept != nil && *i.accept && i.Version == 2 {
-		reset("accept", "strict mode of version 2 does not allow it: it is ignored")
+		warn("accept", "strict mode of version 2 does not allow it: it is ignored")
 		i.NoAccept = !owner
 	}
 
 	if len(i.VIPs) > 0 && i.Family == lvs.IPv6 && !i.VIPs[0].Prefix.Addr().IsLinkLocalUnicast() {
-		reset("virtual_ipaddress", "in strict mode the first IPv6 address must be link-local")
+		warn("virtual_ipaddress", "in strict mode the first IPv6 address must be link-local")
 	}
 
-	if i.lower != nil && !*i.lower {
-		reset("lower_prio_no_advert", "strict mode turns it on")
+	if i.lowerNoAdvert != nil && !*i.lowerNoAdvert {
+		warn("lower_prio_no_advert", "strict mode turns it on")
 		i.LowerNoAdvert = true
 	}
 
 	if i.DownTimerAdverts != 3 {
-		reset("down_timer_adverts", "strict mode sets it to 3")
+		warn("down_timer_adverts", "strict mode sets it to 3")
 		i.DownTimerAdverts = 3
 	}
 
 	if i.HigherSend {
-		reset("higher_prio_send_advert", "strict mode turns it off")
+		warn("higher_prio_send_advert", "strict mode turns it off")
 		i.HigherSend = false
 	}
 
 	if i.garp.lowerRepeat != nil && *i.garp.lowerRepeat > 0 {
-		reset("garp_lower_prio_repeat", "strict mode does not allow it")
+		warn("garp_lower_prio_repeat", "strict mode does not allow it")
 	}
 
 	i.GARP.LowerRepeat = 0
 	i.GARP.LowerDelay = 0
 
 	if i.VMAC != nil && i.VMAC.Base {
-		reset("vmac_xmit_base", "strict mode turns it off")
+		warn("vmac_xmit_base", "strict mode turns it off")
 		i.VMAC.Base = false
 	}
 }

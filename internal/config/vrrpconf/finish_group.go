@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // finishGroups resolves the members of each sync group, and drops empty groups.
@@ -25,7 +26,7 @@ func (b *Builder) finishGroups() {
 		g.Members = nil
 		for _, i := range members {
 			g.Members = append(g.Members, i.Name)
-			if i.Priority == 255 {
+			if i.Priority == vrrp.OwnerPriority {
 				owners++
 			}
 			if !g.TrackingWeights {
@@ -49,7 +50,7 @@ func (b *Builder) finishGroups() {
 			})
 		}
 
-		g.SMTPAlert = *cmp.Or(g.alerts, &b.smtpAlert)
+		g.SMTPAlert = *cmp.Or(g.smtpAlert, &b.smtpAlert)
 		b.result.Groups = append(b.result.Groups, g.SyncGroup)
 	}
 }

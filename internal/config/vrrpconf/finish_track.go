@@ -4,13 +4,15 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
 // finishTracked drops the tracker weights of instances with priority 255, and any track_interface that names an
 // instance's own interface.
 func (b *Builder) finishTracked() {
 	for _, i := range b.instances {
-		if i.Priority == 255 {
+		if i.Priority == vrrp.OwnerPriority {
 			b.dropWeights(i, false)
 		}
 
@@ -29,41 +31,49 @@ func (b *Builder) finishTracked() {
 
 // dropScripts removes missing or insecure vrrp_scripts from everything that tracks them.
 func (b *Builder) dropScripts() {
+	if len(b.instances) == 0 {
+		return
+	}
+
 	for _, s := range b.result.Scripts {
-		if strings.HasPrefix(s.Script.Command[0], "<") {
-			continue // shell syntax: keepalived does not look the program up
+		program := s.Script.Command[0]
+		if strings.HasPrefix(program, "<") {
+			continue // This is shell syntax, so keepalived does not look the program up.
 		}
 
-		_, missing := exec.LookPath(s.Script.Command[0])
-		insecure := b.options.Insecure(s.Script.Command[0], s.Script.User)
+		_, missing := exec.LookPath(program)
+		insecure := b.options.Insecure(program, s.Script.User)
 		switch {
-		case len(b.instances) == 0:
-			continue
 		case missing != nil:
-			b.Warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, s.Script.Command[0])
+			b.Warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, program)
 		case insecure != nil:
-			b.Warn(s.At, "vrrp_script", "%s: %s will not be run: %v: it is ignored",
-				s.Name, s.Script.Command[0], insecure)
+			b.Warn(s.At, "vrrp_script", "%s: %s will not be run: %v: it is ignored", s.Name, program, insecure)
 		default:
 			continue
 		}
 
-		gone := func(t Tracked) bool { return t.Name == s.Name }
-		if slices.ContainsFunc(b.instances, func(i *instanceBuild) bool { return slices.ContainsFunc(i.Track.Scripts, gone) }) ||
-			slices.ContainsFunc(b.groups, func(g *groupBuild) bool {
-				return slices.ContainsFunc(g.Track.Scripts, gone)
-			}) {
+		if wasTracked := b.untrackScript(s.Name); wasTracked {
 			b.leaveOutScript(&s, insecure)
 		}
-
-		for _, i := range b.instances {
-			i.Track.Scripts = slices.DeleteFunc(i.Track.Scripts, gone)
-		}
-
-		for _, g := range b.groups {
-			g.Track.Scripts = slices.DeleteFunc(g.Track.Scripts, gone)
-		}
 	}
+}
+
+// untrackScript removes a script from all instances and sync groups, and reports whether any of them tracked it.
+func (b *Builder) untrackScript(name string) (wasTracked bool) {
+	isScript := func(t Tracked) bool { return t.Name == name }
+	untrack := func(track *Track) {
+		wasTracked = wasTracked || slices.ContainsFunc(track.Scripts, isScript)
+		track.Scripts = slices.DeleteFunc(track.Scripts, isScript)
+	}
+
+	for _, i := range b.instances {
+		untrack(&i.Track)
+	}
+	for _, g := range b.groups {
+		untrack(&g.Track)
+	}
+
+	return wasTracked
 }
 
 // dropWeights removes the weighted trackers of an instance whose priority must not change, because
@@ -79,7 +89,7 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 	}
 
 	drop := func(kind *tracker, list *[]Tracked, stays func(Tracked) bool) {
-		var kept []Tracked
+		var remaining []Tracked
 		for _, t := range *list {
 			switch {
 			case t.Weight == 0:
@@ -94,10 +104,10 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 				continue
 			}
 
-			kept = append(kept, t)
+			remaining = append(remaining, t)
 		}
 
-		*list = kept
+		*list = remaining
 	}
 
 	never := func(Tracked) bool { return false }
@@ -118,11 +128,11 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 	drop(trackedBFD, &i.Track.BFD, never)
 }
 
-func clearWeights(t *Track, say func(Tracked)) {
+func clearWeights(t *Track, warn func(Tracked)) {
 	for _, list := range []*[]Tracked{&t.Interfaces, &t.Scripts, &t.Files, &t.Processes, &t.BFD} {
 		for n := range *list {
 			if k := &(*list)[n]; k.Weight != 0 {
-				say(*k)
+				warn(*k)
 				k.Weight = 0
 			}
 		}

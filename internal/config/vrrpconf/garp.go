@@ -140,7 +140,8 @@ var garpKeywords = keyword.Table[Builder]{
 func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.Timer(s, 0, parse.MaxTimer); ok {
-			*at(b.garpGroup), b.garpSet = d, true
+			*at(b.garpGroup) = d
+			b.garpSet = true
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // A groupBuild is a sync group that is still being parsed.
 type groupBuild struct {
 	SyncGroup
-	alerts *bool
+	smtpAlert *bool
 }
 
 // notifyRows returns the notify keywords, which instances and sync groups share.
@@ -49,7 +49,7 @@ var syncGroupKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Warn(s.At, s.Keyword(), "it has no instances")
 		}
 	}),
-	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.group.alerts })),
+	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.group.smtpAlert })),
 	parse.Noted("global_tracking", "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
 	}),

@@ -3,10 +3,10 @@ package vrrpconf
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
@@ -44,19 +44,15 @@ type droppedTracker struct {
 func (b *Builder) ignoreDropped() {
 	tracks := b.result.Tracks()
 	for _, d := range b.dropped {
-		lists := tracks[d.instance].lists()
-		if !slices.ContainsFunc(lists[:], func(l trackList) bool {
-			return l.kind == d.kind && slices.ContainsFunc(l.lines, func(t Tracked) bool { return t.Name == d.Name })
-		}) {
+		if !tracks[d.instance].has(d.kind, d.Name) {
 			b.Ignore(d.At, d.kind.keyword, "%s of %s: %s", d.Name, d.instance, d.why)
 		}
 	}
 
 	for _, i := range b.instances {
 		for _, t := range tracks[i.Name].Processes {
-			if i.Priority == 255 && t.Weight != 0 {
-				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0",
-					t.Name, i.Name)
+			if i.Priority == vrrp.OwnerPriority && t.Weight != 0 {
+				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
 			}
 		}
 	}

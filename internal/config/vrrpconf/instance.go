@@ -14,17 +14,26 @@ import (
 // An instanceBuild is a VRRP instance that is still being parsed. A nil pointer means the default.
 type instanceBuild struct {
 	Instance
-	checksumAsV2                                *bool
-	version                                     *int
-	priority                                    *int
-	advert                                      *time.Duration
-	auth                                        Authentication
-	authSet, unicastSet                         bool
-	strict, accept, lower, higher, skip, alerts *bool
-	down                                        *int
-	xmitBase                                    bool
-	garp                                        garpBuild
-	multicastStatement                          *syntax.Statement
+
+	version          *int
+	priority         *int
+	advert           *time.Duration
+	downTimerAdverts *int
+	garp             garpBuild
+
+	strict        *bool
+	accept        *bool
+	lowerNoAdvert *bool
+	higherSend    *bool
+	skipCheckAddr *bool
+	checksumAsV2  *bool
+	smtpAlert     *bool
+
+	auth               Authentication
+	authSet            bool              // the block has auth_type
+	unicastSet         bool              // the block has a keyword for unicast
+	xmitBase           bool              // vmac_xmit_base
+	multicastStatement *syntax.Statement // mcast_dst_ip
 }
 
 var instanceKeywords = slices.Concat(
@@ -66,7 +75,7 @@ var instanceKeywords = slices.Concat(
 			return &b.instance.PreemptDelay
 		})),
 		parse.Row("down_timer_adverts", "advert intervals until a backup takes over; 3 by default", parse.OptionalInt(1, 100, func(b *Builder) **int {
-			return &b.instance.down
+			return &b.instance.downTimerAdverts
 		})),
 		parse.Row("strict_mode", "as vrrp_strict, of this instance", parse.OptionalBool(func(b *Builder) **bool {
 			return &b.instance.strict
@@ -74,13 +83,13 @@ var instanceKeywords = slices.Concat(
 		parse.Row("accept", "the host accepts packets to the addresses; the default, except in strict mode", accepts(true)),
 		parse.Row("no_accept", "the host drops packets to the addresses, unless the priority is 255", accepts(false)),
 		parse.Row("lower_prio_no_advert", "send no advert in answer to one of lower priority; gratuitous ARP and notify_master_rx_lower_pri go on", parse.OptionalBool(func(b *Builder) **bool {
-			return &b.instance.lower
+			return &b.instance.lowerNoAdvert
 		})),
 		parse.Row("higher_prio_send_advert", "send one more advert before stepping down; always done without vrrp_strict", parse.OptionalBool(func(b *Builder) **bool {
-			return &b.instance.higher
+			return &b.instance.higherSend
 		})),
 		parse.Row("skip_check_adv_addr", "compare the addresses in adverts only once for each master", parse.OptionalBool(func(b *Builder) **bool {
-			return &b.instance.skip
+			return &b.instance.skipCheckAddr
 		})),
 		parse.Row("dont_track_primary", "ignore the interface's state", parse.Flag(func(b *Builder) *bool {
 			return &b.instance.DontTrackDevice
@@ -98,7 +107,7 @@ var instanceKeywords = slices.Concat(
 			return &b.instance.checksumAsV2
 		})),
 		parse.Ignored[Builder]("timer_expired_backup thread_timer_expired", "of version 2.3: a MASTER that has stalled always yields if another director has taken over"),
-		parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.instance.alerts })),
+		parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.instance.smtpAlert })),
 		parse.Ignored[Builder]("kernel_rx_buf_size", "Drover sizes its buffers itself"),
 		parse.Noted("linkbeat_use_polling", "links are watched by netlink", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "outdated: use linkbeat_interfaces outside of vrrp_instance")

@@ -86,7 +86,8 @@ func (i *Instance) OnVMAC(v *VIP) bool {
 	if !i.HasVMAC() || !ownFamily && i.Family == lvs.IPv4 { // IPv6 is turned off on an IPv4 VMAC
 		return false
 	}
-	return ownFamily && cmp.Or(v.Device, i.Interface) == i.Interface || v.UseVMAC || i.VMACAddresses
+	byDefault := ownFamily && cmp.Or(v.Device, i.Interface) == i.Interface
+	return byDefault || v.UseVMAC || i.VMACAddresses
 }
 
 // basesOfVMACs returns the underlying interfaces on which the instance has a VMAC.

@@ -51,8 +51,8 @@ var oldRouteWords = map[string]string{"gw": "via", "or": "nexthop"}
 // A routeBuild is a route that is still being parsed. Its Words are rewritten into the syntax of ip route.
 type routeBuild struct {
 	Route
-	bits int // the length of its addresses, 32 or 128; 0: not known
-	all  int // 1 + the index of "default" in Words, whose family follows the other addresses; 0: none
+	bits      int // the length of its addresses, 32 or 128; 0: not known
+	defaultAt int // 1 + the index of "default" in Words, whose family follows the other addresses; 0: none
 }
 
 // readRoute reads "[TYPE] [to] PREFIX [via ADDRESS] [dev NAME] [OPTION VALUE] ... [nexthop ...] ...".
@@ -66,11 +66,11 @@ func (b *Builder) readRoute(s *syntax.Statement) (Route, bool) {
 		rest = rest[min(used, len(rest)):]
 	}
 
-	if r.all > 0 {
+	if r.defaultAt > 0 {
 		r.To = netip.PrefixFrom(netip.IPv4Unspecified(), 0)
 		if r.bits == 128 {
 			r.To = netip.PrefixFrom(netip.IPv6Unspecified(), 0)
-			r.Words[r.all-1] = r.To.String()
+			r.Words[r.defaultAt-1] = r.To.String()
 		}
 	}
 
@@ -102,6 +102,7 @@ func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 		word = now
 	}
 
+	// ip route wants "via A or B" as "nexthop via A nexthop via B".
 	if word == "nexthop" && rest[0] == "or" || word == "via" && slices.Contains(s.Words, "or") {
 		r.Words = append(r.Words, "nexthop")
 		word = "via"
@@ -112,8 +113,10 @@ func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 	case word == "src" || word == "via" || word == "from":
 		return b.routeAddress(s, r, word, rest[1:])
 
-	case word == "inet" || word == "inet6":
-		return 1, b.routeFamily(s, r, word, map[string]int{"inet": 32, "inet6": 128}[word])
+	case word == "inet":
+		return 1, b.routeFamily(s, r, word, 32)
+	case word == "inet6":
+		return 1, b.routeFamily(s, r, word, 128)
 
 	case slices.Contains(routeTypes, word):
 		r.Type = word
@@ -152,7 +155,7 @@ func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 	case word == "encap":
 		used = len(rest)
 
-	case r.To.IsValid() || r.all > 0:
+	case r.To.IsValid() || r.defaultAt > 0:
 		b.Errorf(s, "%q: not a word of ip route: the route is not used", word)
 		return 0, false
 
@@ -168,7 +171,7 @@ func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 func (b *Builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool {
 	r.Words = append(r.Words, word)
 	if word == "default" || word == "any" || word == "all" {
-		r.all = len(r.Words)
+		r.defaultAt = len(r.Words)
 		return true
 	}
 

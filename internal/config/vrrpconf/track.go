@@ -153,3 +153,14 @@ func (t *Track) lists() [5]trackList {
 		{trackedInterface, t.Interfaces}, {trackedScript, t.Scripts}, {trackedFile, t.Files}, {trackedProcess, t.Processes}, {trackedBFD, t.BFD},
 	}
 }
+
+// has reports whether the track block of the given kind has a line with this name.
+func (t *Track) has(kind *tracker, name string) bool {
+	for _, list := range t.lists() {
+		if list.kind == kind {
+			return slices.ContainsFunc(list.lines, func(line Tracked) bool { return line.Name == name })
+		}
+	}
+
+	return false
+}

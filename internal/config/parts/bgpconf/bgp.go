@@ -160,7 +160,10 @@ func (b *builder) hostAddress(s *syntax.Statement, text string) (netip.Addr, boo
 }
 
 func (b *builder) readBGPVIP(s *syntax.Statement) {
-	vip, values, ok := listedVIP{at: s.At}, s.Values(), true
+	vip := listedVIP{at: s.At}
+	values := s.Values()
+
+	ok := true
 	if len(values) == 3 && values[1] == "fwmark" {
 		var mark int
 		mark, ok = b.NumberIn(s, values[2], 1, math.MaxUint32)
@@ -180,29 +183,30 @@ func (b *builder) readBGPVIP(s *syntax.Statement) {
 const noExport = 0xFFFFFF01 // RFC 1997
 
 func (b *builder) readCommunities(s *syntax.Statement) {
-	b.Text(s)
+	b.Text(s) // This reports a line without a value.
 
 	for _, text := range s.Values() {
-		first, second, _ := strings.Cut(text, ":")
-		as, badAS := strconv.ParseUint(first, 10, 16)
-		value, badValue := strconv.ParseUint(second, 10, 16)
-		c := b.bgp
-
-		community := uint32(as<<16 | value)
-		if text == "no-export" {
-			community = noExport
-			badAS = nil
-			badValue = nil
-		}
-
+		community, ok := parseCommunity(text)
 		switch {
-		case badAS != nil || badValue != nil:
+		case !ok:
 			b.Errorf(s, "%q: expected no-export, or two numbers up to 65535, as in 64512:100", text)
-		case len(c.Communities) == maxCommunities:
+		case len(b.bgp.Communities) == maxCommunities:
 			b.Errorf(s, "%s: expected at most %d communities", text, maxCommunities)
 			return
-		case !slices.Contains(c.Communities, community):
-			c.Communities = append(c.Communities, community)
+		case !slices.Contains(b.bgp.Communities, community):
+			b.bgp.Communities = append(b.bgp.Communities, community)
 		}
 	}
+}
+
+// parseCommunity parses "AS:VALUE" or "no-export".
+func parseCommunity(text string) (uint32, bool) {
+	if text == "no-export" {
+		return noExport, true
+	}
+
+	first, second, _ := strings.Cut(text, ":")
+	as, asErr := strconv.ParseUint(first, 10, 16)
+	value, valueErr := strconv.ParseUint(second, 10, 16)
+	return uint32(as<<16 | value), asErr == nil && valueErr == nil
 }

@@ -32,14 +32,14 @@ func (b *builder) finishBGP(c *BGP) {
 		}
 	}
 
-	held := b.Config.VRRP.Owners()
+	vrrpOwners := b.Config.VRRP.Owners()
 	servers := map[netip.Addr][]string{}
 	all := b.Config.VirtualServers
 
 	b.Config.VirtualServers = nil
 	for i := range all {
 		v := &all[i]
-		vips := slices.DeleteFunc(c.vipsOf(v), func(a netip.Addr) bool { return held[a] != "" })
+		vips := slices.DeleteFunc(c.vipsOf(v), func(a netip.Addr) bool { return vrrpOwners[a] != "" })
 		if len(vips) > 0 && !b.announce(v) {
 			continue
 		}
@@ -58,7 +58,7 @@ func (b *builder) finishBGP(c *BGP) {
 	slices.SortFunc(c.VIPs, func(x, y AnnouncedVIP) int { return x.Addr.Compare(y.Addr) })
 
 	for _, l := range c.listed {
-		if name := held[l.addr]; name != "" {
+		if name := vrrpOwners[l.addr]; name != "" {
 			b.ErrorAt(l.at, "vip", "%s belongs to vrrp_instance %s: it is not announced", l.addr, name)
 		} else if l.addr.IsValid() && servers[l.addr] == nil {
 			b.ErrorAt(l.at, "vip", "%s: no virtual_server serves it: it is not announced", l.addr)
@@ -77,9 +77,7 @@ func (c *BGP) vipsOf(v *config.VirtualServer) (vips []netip.Addr) {
 		}
 
 		for _, l := range c.listed {
-			if l.addr.IsValid() &&
-				lvs.FamilyOf(l.addr) == k.Family &&
-				(k.Mark == 0 && l.addr == k.Addr.Addr() || k.Mark != 0 && k.Mark == l.mark) {
+			if l.selects(k) {
 				vips = append(vips, l.addr)
 			}
 		}
@@ -87,6 +85,18 @@ func (c *BGP) vipsOf(v *config.VirtualServer) (vips []netip.Addr) {
 
 	slices.SortFunc(vips, netip.Addr.Compare)
 	return slices.Compact(vips)
+}
+
+// selects reports whether a vip line names the service, by its address or by its firewall mark.
+func (l listedVIP) selects(k lvs.ServiceKey) bool {
+	if !l.addr.IsValid() || lvs.FamilyOf(l.addr) != k.Family {
+		return false
+	}
+	if k.Mark != 0 {
+		return k.Mark == l.mark
+	}
+
+	return l.addr == k.Addr.Addr()
 }
 
 // announce marks a virtual server as announced, or reports why it can't be and returns false.

@@ -39,8 +39,8 @@ func Of(c *config.Config) []*Discover { return config.Get[[]*Discover](c) }
 
 type builder struct {
 	*config.Builder
-	discover *Discover // the current block
-	leftOut  int       // errors that cost only one entry of a list
+	discover   *Discover // the current block
+	badEntries int       // errors that cost only one entry of a list
 }
 
 // A Discover is a discover block: it adds the servers that a source lists to virtual servers of the file.
@@ -123,7 +123,8 @@ func (b *builder) Read(s *syntax.Statement) {
 	case slices.ContainsFunc(server.Drafts(), func(c config.Draft) bool { return c.Role() != nil }):
 		b.Errorf(s, "a check with a role needs its database servers in the file: the block is ignored")
 	default:
-		d.template.Networks, d.template.Warmup = d.Networks, d.Warmup()
+		d.template.Networks = d.Networks
+		d.template.Warmup = d.Warmup()
 		config.Set(b.Config, append(Of(b.Config), d))
 	}
 }

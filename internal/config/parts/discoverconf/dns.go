@@ -27,10 +27,10 @@ func (b *builder) readDNSSource(s *syntax.Statement) {
 	}
 
 	sourceOf(b).DNS = &DNSSource{Name: name, Interval: defaultDNSInterval}
-	before := b.leftOut
+	before := b.badEntries
 	parse.Lines(b, "dns of discover", dnsSourceKeywords, s.Block)
 
-	if len(sourceOf(b).DNS.Servers) == 0 && b.leftOut > before { // those of resolv.conf may know other servers by this name
+	if len(sourceOf(b).DNS.Servers) == 0 && b.badEntries > before { // those of resolv.conf may know other servers by this name
 		b.discover.broken = true
 	}
 }

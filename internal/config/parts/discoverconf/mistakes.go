@@ -15,7 +15,7 @@ import (
 // entries stay in force.
 func (b *builder) leaveOut(s *syntax.Statement, format string, args ...any) {
 	b.Errorf(s, format, args...)
-	b.leftOut++
+	b.badEntries++
 
 	reason := fmt.Sprintf("discover %s: %s: %s", b.discover.Name, s.Keyword(), fmt.Sprintf(format, args...))
 	finding := syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: charset.Readable(reason)}
@@ -23,7 +23,7 @@ func (b *builder) leaveOut(s *syntax.Statement, format string, args ...any) {
 }
 
 // mistakes returns the number of errors so far, without the entries that are left out.
-func (b *builder) mistakes() int { return b.Errors() - b.leftOut }
+func (b *builder) mistakes() int { return b.Errors() - b.badEntries }
 
 // lostDigit reports whether a network's length looks cut short, as in 192.0.2.0/2. It would admit a
 // large part of the Internet.

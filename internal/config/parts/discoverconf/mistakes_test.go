@@ -12,7 +12,7 @@ import (
 func TestMistakeTakesNoOtherEntry(t *testing.T) {
 	for _, row := range []struct {
 		lines, kept string
-		leftOut     []string
+		badEntries  []string
 	}{
 		{"network 203.0.113/24 192.0.2.0/24 192.0.2.0/33", "[198.51.100.0/24 192.0.2.0/24]", []string{`network: "203.0.113/24"`, `"192.0.2.0/33"`}},
 		{"network 192.0.2.0/7 2001:db8::/12", "[198.51.100.0/24]", []string{"would admit all of 192.0.0.0/7", "would admit all of 2000::/12"}},
@@ -30,11 +30,11 @@ func TestMistakeTakesNoOtherEntry(t *testing.T) {
 			kept = fmt.Sprint(d.Source.ZooKeeper.Hosts)
 		}
 
-		if kept != row.kept || len(c.LeftOut) != len(row.leftOut) {
-			t.Fatalf("%q: kept %s and left out %v, want %s and %q", row.lines, kept, c.LeftOut, row.kept, row.leftOut)
+		if kept != row.kept || len(c.LeftOut) != len(row.badEntries) {
+			t.Fatalf("%q: kept %s and left out %v, want %s and %q", row.lines, kept, c.LeftOut, row.kept, row.badEntries)
 		}
 
-		for i, want := range row.leftOut {
+		for i, want := range row.badEntries {
 			if !strings.Contains(c.LeftOut[i].Reason, want) {
 				t.Errorf("%q: the status has %q, want %q", row.lines, c.LeftOut[i].Reason, want)
 			}

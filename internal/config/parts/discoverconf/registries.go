@@ -86,9 +86,9 @@ func (b *builder) readZooKeeper(s *syntax.Statement) {
 	z := &ZooKeeperSource{Root: DubboRoot, Protocol: "dubbo"}
 	sourceOf(b).ZooKeeper = z
 
-	switch before := b.leftOut; {
+	switch before := b.badEntries; {
 	case !b.enterSource(zooKeeperKeywords, s):
-	case len(z.Hosts) == 0 && b.leftOut > before:
+	case len(z.Hosts) == 0 && b.badEntries > before:
 		b.discover.broken = true
 	case len(z.Hosts) == 0:
 		b.Errorf(s, "expected hosts in it")

@@ -35,7 +35,7 @@ type URLSource struct {
 	HTTPClient
 }
 
-// finish tells the source which address families the block's networks allow.
+// finish records which address families the block's networks allow.
 func (s *Source) finish(networks []netip.Prefix) {
 	ipv4 := slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Addr().Is4() })
 	ipv6 := slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Addr().Is6() })
@@ -53,7 +53,7 @@ func (s *Source) finish(networks []netip.Prefix) {
 type DNSSource struct {
 	Name     string           // with a final dot
 	Types    []string         // A, AAAA or both; or SRV
-	Families []string         // A, AAAA or both: the records to ask of the targets of SRV
+	Families []string         // A, AAAA or both: the records to query for the targets of SRV
 	Servers  []netip.AddrPort // none means those of /etc/resolv.conf
 	Interval time.Duration    // the longest time between two queries; a lower TTL wins
 }
