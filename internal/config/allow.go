@@ -16,7 +16,9 @@ import (
 const maxAllowed = 4096
 
 var allowRows = keyword.Table[Builder]{
-	parse.Row("allow", "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showErrors((*Builder).readAllow)),
+	parse.Row("allow",
+		"Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept",
+		showErrors((*Builder).readAllow)),
 }
 
 // findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its
@@ -82,7 +84,8 @@ func (b *Builder) finishAllow() {
 	b.Config.VirtualServers = slices.DeleteFunc(b.Config.VirtualServers, func(v VirtualServer) bool {
 		for _, k := range v.Services {
 			if v.Restricted && !b.canRestrict(k) {
-				b.ErrorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
+				b.ErrorAt(v.At, "allow",
+					"%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
 				b.LeftOut = append(b.LeftOut, parse.LeftOut{
 					Finding: syntax.Finding{
 						At:       v.At,

@@ -46,43 +46,36 @@ var bfdKeywords = keyword.Table[Builder]{
 			b.badBFD = true
 		}
 	}),
-	parse.Row("source_ip", "source address of our packets; by default that of the route", func(b *Builder, s *syntax.Statement) {
-		if a, ok := b.Address(s, b.Text(s)); ok {
-			b.bfd.Source = a
-		}
-	}),
-	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
-		return &b.bfd.MinRx
-	})),
-	parse.Row("min_tx", "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration {
-		return &b.bfd.MinTx
-	})),
-	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration {
-		return &b.bfd.IdleTx
-	})),
-	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default", parse.Int(1, 255, func(b *Builder) *int {
-		return &b.bfd.Multiplier
-	})),
-	parse.Row("passive", "send nothing before the neighbour does", parse.Flag(func(b *Builder) *bool {
-		return &b.bfd.Passive
-	})),
-	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", parse.Int(1, 255, func(b *Builder) *int {
-		return &b.bfd.TTL
-	})),
-	parse.Row("max_hops", "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", parse.Int(-1, 255, func(b *Builder) *int {
-		return &b.bfd.MaxHops
-	})),
-	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", parse.Bool(func(b *Builder) *bool {
-		return &b.bfd.Multihop
-	})),
+	parse.Row("source_ip", "source address of our packets; by default that of the route",
+		func(b *Builder, s *syntax.Statement) {
+			if a, ok := b.Address(s, b.Text(s)); ok {
+				b.bfd.Source = a
+			}
+		}),
+	parse.Row("min_rx", "shortest interval in ms at which the neighbour may send; 10 by default",
+		milliseconds(1, func(b *Builder) *time.Duration { return &b.bfd.MinRx })),
+	parse.Row("min_tx", "interval of our packets in ms; 10 by default",
+		milliseconds(1, func(b *Builder) *time.Duration { return &b.bfd.MinTx })),
+	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least",
+		milliseconds(1000, func(b *Builder) *time.Duration { return &b.bfd.IdleTx })),
+	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default",
+		parse.Int(1, 255, func(b *Builder) *int { return &b.bfd.Multiplier })),
+	parse.Row("passive", "send nothing before the neighbour does",
+		parse.Flag(func(b *Builder) *bool { return &b.bfd.Passive })),
+	parse.Row("ttl hoplimit", "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255",
+		parse.Int(1, 255, func(b *Builder) *int { return &b.bfd.TTL })),
+	parse.Row("max_hops",
+		"how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number",
+		parse.Int(-1, 255, func(b *Builder) *int { return &b.bfd.MaxHops })),
+	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too",
+		parse.Bool(func(b *Builder) *bool { return &b.bfd.Multihop })),
 	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			b.bfd.Weight, b.bfd.Reverse = n, reverse
 		}
 	}),
-	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both", parse.Flag(func(b *Builder) *bool {
-		return &b.bfd.ForVRRP
-	})),
+	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both",
+		parse.Flag(func(b *Builder) *bool { return &b.bfd.ForVRRP })),
 	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &b.bfd.ForServers })),
 }
 
@@ -112,7 +105,8 @@ func (b *Builder) readBFD(s *syntax.Statement) {
 	case len(name) > maxBFDName:
 		b.Errorf(s, "%s: expected a name of %d letters at most: it is ignored", name, maxBFDName)
 		isKnown := func(s syntax.Statement) bool { return bfdKeywords.Find(s.Keyword()) != nil }
-		parse.Lines(b, "bfd_instance", bfdKeywords, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
+		// keepalived still reports unknown keywords.
+		parse.Lines(b, "bfd_instance", bfdKeywords, slices.DeleteFunc(slices.Clone(s.Block), isKnown))
 		return
 	case slices.ContainsFunc(b.Config.BFD, func(x BFD) bool { return x.Name == name }):
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
@@ -181,7 +175,8 @@ func (b *Builder) finishBFD(s *syntax.Statement) bool {
 		}
 
 		if defaultTTL && x.Neighbour.Is6() && !x.Multihop { // RFC 5881, Section 5
-			b.Note(s, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour")
+			b.Note(s,
+				x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour")
 		}
 		if x.Multihop && x.MaxHops == 0 {
 			b.Note(s, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops")

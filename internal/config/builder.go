@@ -75,8 +75,12 @@ var rootRows = keyword.Table[Builder]{
 	parse.Ignored[Builder]("vrrp", "there is one process"),
 	parse.Row("track_file vrrp_track_file", "for FILE_CHECK and VRRP", (*Builder).readTrackFile),
 	parse.Ignored[Builder]("random_seed", "random numbers need no seed"),
-	parse.Ignored[Builder]("include_check", "use includer, includem, includew, includeb and includea to say which files must exist"),
-	parse.Ignored[Builder]("data_use_instance json_version state_dump_file stats_dump_file json_dump_file debug umask fork_delay timer_expired_backup thread_timer_expired reload_file reload_repeat reload_time_file reload_check_config config_save_dir", "it applies only to keepalived's own processes"),
+	parse.Ignored[Builder]("include_check",
+		"use includer, includem, includew, includeb and includea to say which files must exist"),
+	parse.Ignored[Builder]("data_use_instance json_version state_dump_file stats_dump_file json_dump_file debug "+
+		"umask fork_delay timer_expired_backup thread_timer_expired reload_file reload_repeat "+
+		"reload_time_file reload_check_config config_save_dir",
+		"it applies only to keepalived's own processes"),
 }
 
 func joined(words []string) string { return strings.Join(words, " ") }

@@ -63,9 +63,8 @@ var connectRows = slices.Concat(keyword.Table[Builder]{
 		}
 	}),
 	parse.Row("bind_port", "", parse.Int(1, 65535, func(b *Builder) *int { return &b.check.from })),
-	parse.Row("fwmark", "the mark of the check's own packets", parse.Int(0, math.MaxUint32, func(b *Builder) *int {
-		return &b.check.mark
-	})),
+	parse.Row("fwmark", "the mark of the check's own packets",
+		parse.Int(0, math.MaxUint32, func(b *Builder) *int { return &b.check.mark })),
 }, timingRows)
 
 var timingRows = settingRows(0, func(b *Builder) *settings { return &b.check.settings })

@@ -12,6 +12,14 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
+var httpVersions = []checker.Version{
+	checker.HTTP10,
+	checker.HTTP11,
+	checker.HTTP10C,
+	checker.HTTP10K,
+	checker.HTTP11K,
+}
+
 // A urlBuild is a url block that is still being parsed.
 type urlBuild struct{ checker.URL }
 
@@ -19,15 +27,14 @@ var httpKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("url", "", (*Builder).readURL),
 	parse.Row("http_protocol", "", func(b *Builder, s *syntax.Statement) {
 		version := checker.Version(strings.ToUpper(b.Text(s)))
-		if !slices.Contains([]checker.Version{checker.HTTP10, checker.HTTP11, checker.HTTP10C, checker.HTTP10K, checker.HTTP11K}, version) {
+		if !slices.Contains(httpVersions, version) {
 			b.Errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
 			return
 		}
 		b.check.HTTP.Version = version
 	}),
-	parse.Noted("fast_recovery", "Drover requests all URLs in each round", parse.Bool(func(b *Builder) *bool {
-		return &b.check.HTTP.FastRecovery
-	})),
+	parse.Noted("fast_recovery", "Drover requests all URLs in each round",
+		parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.FastRecovery })),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.check.settings.virtualHost })),
 	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.SNI })),
 	parse.Row("sni_name", "", func(b *Builder, s *syntax.Statement) {
@@ -66,7 +73,8 @@ var urlKeywords = keyword.Table[Builder]{
 			regex(b).MaxOffset = n
 		}
 	}),
-	parse.Row("regex_options", "caseless, multiline, dotall and ungreedy; the others do nothing", (*Builder).readRegexOptions),
+	parse.Row("regex_options", "caseless, multiline, dotall and ungreedy; the others do nothing",
+		(*Builder).readRegexOptions),
 	parse.Ignored[Builder]("regex_stack", "the expressions need no stack"),
 }
 

@@ -18,7 +18,9 @@ import (
 // smtpKeywords returns the keywords of SMTP_CHECK. They can't be a variable, because a host block has them again.
 func smtpKeywords() keyword.Table[Builder] {
 	return slices.Concat(keyword.Table[Builder]{
-		parse.Row("host", "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*Builder).readHost),
+		parse.Row("host",
+			"another address that must answer: a separate check, with connect_ip, connect_port and bindto",
+			(*Builder).readHost),
 		parse.Row("helo_name", "", parse.Text(func(b *Builder) *string { return &b.check.SMTP.HELO })),
 	}, connectRows)
 }
@@ -60,12 +62,10 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 		b.check.UDP.Reply = data
 		b.check.UDP.ReplyMask = mask
 	}),
-	parse.Row("min_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
-		return &b.check.UDP.MinReply
-	})),
-	parse.Row("max_reply_length", "only if require_reply has data", parse.Int(0, 65507, func(b *Builder) *int {
-		return &b.check.UDP.MaxReply
-	})),
+	parse.Row("min_reply_length", "only if require_reply has data",
+		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MinReply })),
+	parse.Row("max_reply_length", "only if require_reply has data",
+		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MaxReply })),
 }, connectRows)
 
 var miscKeywords = slices.Concat(keyword.Table[Builder]{
@@ -74,9 +74,8 @@ var miscKeywords = slices.Concat(keyword.Table[Builder]{
 			b.check.Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}),
-	parse.Row("misc_timeout", "", parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration {
-		return &b.check.Misc.Timeout
-	})),
+	parse.Row("misc_timeout", "",
+		parse.Duration(0, parse.MaxTimer, func(b *Builder) *time.Duration { return &b.check.Misc.Timeout })),
 	parse.Row("misc_dynamic", "", looseBool(func(b *Builder) *bool { return &b.check.Misc.Dynamic })),
 	parse.Row("user", "", func(b *Builder, s *syntax.Statement) {
 		b.check.Misc.User = b.Text(s)

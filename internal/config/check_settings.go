@@ -42,41 +42,45 @@ func (s settings) or(around settings) settings {
 // inside a check.
 func settingRows(retries int, at func(*Builder) *settings) keyword.Table[Builder] {
 	return keyword.Table[Builder]{
-		parse.Row("delay_loop", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
-			return &at(b).delay
-		})),
-		parse.Row("connect_timeout", "", parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
-			return &at(b).timeout
-		})),
+		parse.Row("delay_loop", "",
+			parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
+				return &at(b).delay
+			})),
+		parse.Row("connect_timeout", "",
+			parse.OptionalDuration(time.Millisecond, parse.MaxTimer, func(b *Builder) **time.Duration {
+				return &at(b).timeout
+			})),
 		parse.Row("retry", "", func(b *Builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, retries, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
 		}),
-		parse.Row("nb_get_retry nb_sock_retry", "the old names of retry, with a warning", func(b *Builder, s *syntax.Statement) {
-			b.Warn(s.At, s.Keyword(), "its name is retry now")
-			if n, ok := b.Number(s, 0, math.MaxInt32); ok {
-				at(b).retry = &n
-			}
-		}),
-		parse.Row("delay_before_retry", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration {
-			return &at(b).retryDelay
-		})),
-		parse.Row("warmup", "", parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration {
-			return &at(b).warmup
-		})),
+		parse.Row("nb_get_retry nb_sock_retry", "the old names of retry, with a warning",
+			func(b *Builder, s *syntax.Statement) {
+				b.Warn(s.At, s.Keyword(), "its name is retry now")
+				if n, ok := b.Number(s, 0, math.MaxInt32); ok {
+					at(b).retry = &n
+				}
+			}),
+		parse.Row("delay_before_retry", "",
+			parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).retryDelay })),
+		parse.Row("warmup", "",
+			parse.OptionalDuration(0, parse.MaxTimer, func(b *Builder) **time.Duration { return &at(b).warmup })),
 		parse.Row("alpha", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).alpha })),
 		parse.Row("log_all_failures", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).logAll })),
-		parse.Row("check_via", "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *Builder, s *syntax.Statement) {
-			switch text := b.Text(s); text {
-			case "vip", "server":
-				via := text == "vip"
-				at(b).via = &via
-			case "":
-			default:
-				b.Errorf(s, "%q: expected vip or server", text)
-			}
-		}),
+		parse.Row("check_via",
+			"Drover's own: vip sends the check's packets to the VIP and on to this server, like those "+
+				"of clients; server (the default) sends them to the server's address",
+			func(b *Builder, s *syntax.Statement) {
+				switch text := b.Text(s); text {
+				case "vip", "server":
+					via := text == "vip"
+					at(b).via = &via
+				case "":
+				default:
+					b.Errorf(s, "%q: expected vip or server", text)
+				}
+			}),
 	}
 }
 

@@ -16,10 +16,13 @@ type sslBuild struct {
 
 var sslKeywords = keyword.Table[Builder]{
 	parse.Row("password", "of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })),
-	parse.Row("ca", "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *Builder, s *syntax.Statement) {
-		sslWord(func(b *Builder) *string { return &b.ssl.ca })(b, s)
-		b.Note(s, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line")
-	}),
+	parse.Row("ca", "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing",
+		func(b *Builder, s *syntax.Statement) {
+			sslWord(func(b *Builder) *string { return &b.ssl.ca })(b, s)
+			b.Note(s,
+				"each SSL_GET verifies the server's certificate with this CA, which keepalived does "+
+					"not: to accept any certificate, remove this line")
+		}),
 	parse.Row("certificate", "", sslWord(func(b *Builder) *string { return &b.ssl.certificate })),
 	parse.Row("key", "", sslWord(func(b *Builder) *string { return &b.ssl.key })),
 }

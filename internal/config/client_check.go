@@ -32,7 +32,10 @@ func (c *ClientCheck) Target(service lvs.ServiceKey) netip.AddrPort {
 const clientCheckDelay = 10 * time.Second
 
 var clientCheckRows = keyword.Table[Builder]{
-	parse.Once("client_check", "Drover's own: a URL that other directors or agents request through the VIP; a failure changes the verdict, but no pool", showErrors((*Builder).readClientCheck)),
+	parse.Once("client_check",
+		"Drover's own: a URL that other directors or agents request through the VIP; a failure "+
+			"changes the verdict, but no pool",
+		showErrors((*Builder).readClientCheck)),
 }
 
 var clientCheckKeywords = keyword.Table[Builder]{

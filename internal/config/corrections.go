@@ -20,7 +20,8 @@ func (c *Config) corrections() parse.NewEffects {
 	}
 
 	for _, hook := range c.Drover.Webhooks {
-		list.Add("0.3.0", hook.At, "webhook", "problems are sent too, and a redirect other than 307 or 308 is a failure")
+		list.Add("0.3.0", hook.At, "webhook",
+			"problems are sent too, and a redirect other than 307 or 308 is a failure")
 	}
 
 	return list
@@ -35,7 +36,8 @@ func addVirtualCorrections(list *parse.NewEffects, v *VirtualServer) {
 	}
 
 	for _, block := range v.Discover {
-		list.Add("0.4.0", block.At, "discover", "a server that leaves the list keeps its open connections, and a dubbo-go provider with weight=0 serves")
+		list.Add("0.4.0", block.At, "discover",
+			"a server that leaves the list keeps its open connections, and a dubbo-go provider with weight=0 serves")
 	}
 
 	for i := range v.RealServers {
@@ -51,7 +53,8 @@ func addRealCorrections(list *parse.NewEffects, r *RealServer) {
 	for i := range r.Checks {
 		check := &r.Checks[i]
 		if check.Dialog != nil && check.Dialog.Receive != "" {
-			list.Add("0.3.0", r.At, check.Keyword(), "receive sees the whole answer, so anchor a pattern for the first value")
+			list.Add("0.3.0", r.At, check.Keyword(),
+				"receive sees the whole answer, so anchor a pattern for the first value")
 		}
 		if check.Kind == checker.KindFile {
 			list.Add("0.3.0", r.At, check.Keyword(), "a FILE_CHECK counts from the start")

@@ -36,13 +36,14 @@ func droverKeywords(parts []*Part) keyword.Table[Builder] {
 }
 
 var droverRows = keyword.Table[Builder]{
-	parse.Once("mass_failure_guard", "if this percentage of all real servers fails at once, the pools stay unchanged", func(b *Builder, s *syntax.Statement) {
-		var withoutSign int // A number without % is a percentage too.
-		b.weightOrPercent(s, 1, &withoutSign, &drover(b).MassFailureGuard)
-		if withoutSign > 0 {
-			drover(b).MassFailureGuard = min(withoutSign, 100)
-		}
-	}),
+	parse.Once("mass_failure_guard", "if this percentage of all real servers fails at once, the pools stay unchanged",
+		func(b *Builder, s *syntax.Statement) {
+			var withoutSign int // A number without % is a percentage too.
+			b.weightOrPercent(s, 1, &withoutSign, &drover(b).MassFailureGuard)
+			if withoutSign > 0 {
+				drover(b).MassFailureGuard = min(withoutSign, 100)
+			}
+		}),
 	parse.Once("metrics", "HOST:PORT with a loopback address, for Prometheus", func(b *Builder, s *syntax.Statement) {
 		address := b.Text(s)
 		host, _, err := net.SplitHostPort(address)
@@ -55,36 +56,42 @@ var droverRows = keyword.Table[Builder]{
 
 		drover(b).MetricsAddress = address
 	}),
-	parse.Row("api_user", "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*Builder).readAccess),
+	parse.Row("api_user", "USER ROLE [delegate]: lets a local user read, operate or administer through the API",
+		(*Builder).readAccess),
 	parse.Row("api_group", "GROUP ROLE: the same for the members of a group", (*Builder).readAccess),
-	parse.Row("metrics_compatible", "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter", func(b *Builder, s *syntax.Statement) {
-		if len(s.Values()) > 0 {
-			b.Errorf(s, "expected no value")
-			return
-		}
-		drover(b).MetricsCompatible = true
-	}),
-	parse.Row("no_probes", "the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes", func(b *Builder, s *syntax.Statement) {
-		if len(s.Values()) > 0 {
-			b.Errorf(s, "expected no value")
-			return
-		}
-		drover(b).NoProbes = true
-	}),
+	parse.Row("metrics_compatible", "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter",
+		func(b *Builder, s *syntax.Statement) {
+			if len(s.Values()) > 0 {
+				b.Errorf(s, "expected no value")
+				return
+			}
+			drover(b).MetricsCompatible = true
+		}),
+	parse.Row("no_probes",
+		"the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes",
+		func(b *Builder, s *syntax.Statement) {
+			if len(s.Values()) > 0 {
+				b.Errorf(s, "expected no value")
+				return
+			}
+			drover(b).NoProbes = true
+		}),
 	parse.Row("webhook", "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
-	parse.Row("data_path", "auto, bpf or ip_vs; a data path that is running stays until the next boot", func(b *Builder, s *syntax.Statement) {
-		switch kind := strings.Join(s.Values(), " "); kind {
-		case "auto":
-			drover(b).DataPath = ""
-		case "bpf", "ip_vs":
-			drover(b).DataPath = kind
-		default:
-			b.Errorf(s, "%q: expected auto, bpf or ip_vs", kind)
-		}
-	}),
-	parse.Row("interface", "interfaces for the data path; without it Drover chooses them", func(b *Builder, s *syntax.Statement) {
-		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
-	}),
+	parse.Row("data_path", "auto, bpf or ip_vs; a data path that is running stays until the next boot",
+		func(b *Builder, s *syntax.Statement) {
+			switch kind := strings.Join(s.Values(), " "); kind {
+			case "auto":
+				drover(b).DataPath = ""
+			case "bpf", "ip_vs":
+				drover(b).DataPath = kind
+			default:
+				b.Errorf(s, "%q: expected auto, bpf or ip_vs", kind)
+			}
+		}),
+	parse.Row("interface", "interfaces for the data path; without it Drover chooses them",
+		func(b *Builder, s *syntax.Statement) {
+			drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
+		}),
 }
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}

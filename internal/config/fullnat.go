@@ -14,11 +14,17 @@ import (
 
 // The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
 var fullNATRows = keyword.Table[Builder]{
-	parse.Row("laddr_group_name", "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *Builder, s *syntax.Statement) {
-		b.virtual.LocalGroup, b.virtual.localAt = b.Text(s), s.At
-	}),
-	parse.Row("syn_proxy", "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*Builder).readSynProxy),
-	parse.Row("proxy_protocol", "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*Builder).readProxyProtocol),
+	parse.Row("laddr_group_name",
+		"the local_address_group for lb_kind FNAT; without it, the source is the director's own address",
+		func(b *Builder, s *syntax.Statement) {
+			b.virtual.LocalGroup, b.virtual.localAt = b.Text(s), s.At
+		}),
+	parse.Row("syn_proxy",
+		"for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server",
+		(*Builder).readSynProxy),
+	parse.Row("proxy_protocol",
+		"v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server",
+		(*Builder).readProxyProtocol),
 	parse.Ignored[Builder]("establish_timeout", "DPVS's; use drover timeouts set, or lvs_timeouts for all services"),
 	parse.Ignored[Builder]("vip_bind_dev", "Alibaba's; list the VIP in virtual_ipaddress or static_ipaddress"),
 	parse.Ignored[Builder]("hash_target", "DPVS's, for conhash; lvs_sched mh hashes the client's address"),
@@ -27,8 +33,12 @@ var fullNATRows = keyword.Table[Builder]{
 }
 
 var fullNATRootRows = keyword.Table[Builder]{
-	parse.Row("local_address_group", "source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface", (*Builder).readLocalGroup),
-	parse.Noted("deny_address_group allow_address_group", "DPVS's; a list that has addresses is an error: use drover acl", (*Builder).readAccessGroup),
+	parse.Row("local_address_group",
+		"source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface",
+		(*Builder).readLocalGroup),
+	parse.Noted("deny_address_group allow_address_group",
+		"DPVS's; a list that has addresses is an error: use drover acl",
+		(*Builder).readAccessGroup),
 }
 
 const dpvsAccess = "DPVS's access lists are not applied: use drover acl"
@@ -164,7 +174,8 @@ func (b *Builder) warnUnsynced(v *VirtualServer) {
 	if b.Config.Global.Sync != nil &&
 		!b.SyncsConnections &&
 		v.hasSynProxyOrFullNAT() {
-		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
+		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync",
+			v.Name)
 	}
 }
 

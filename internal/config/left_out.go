@@ -61,8 +61,9 @@ func (b *Builder) validatePool(v *virtualBuild) bool {
 	}
 
 	if n := len(v.RealServers); n > lvs.MaxServers {
-		b.Warn(v.At, "virtual_server", "%s has %d real servers, but a service can have only %d: the others wait until there is room",
-			v.title(), n, lvs.MaxServers)
+		b.Warn(v.At, "virtual_server",
+			"%s has %d real servers, but a service can have only %d: the others wait until there is room", v.title(),
+			n, lvs.MaxServers)
 	}
 
 	if len(v.RealServers) == 0 && v.Sorry == nil && len(v.patterns) == 0 {

@@ -60,7 +60,8 @@ func (b *Builder) appendLocal(group []LocalAddress, s *syntax.Statement) []Local
 	before := len(group)
 
 	if device != "" && !looksLikeInterface(device) {
-		b.Errorf(s, "%q: expected an interface; write each address or range on a line of its own, without spaces", device)
+		b.Errorf(s, "%q: expected an interface; write each address or range on a line of its own, without spaces",
+			device)
 		return group
 	}
 
@@ -102,7 +103,8 @@ func (b *Builder) resolveLocal(v *virtualBuild) {
 		v.LocalGroup = ""
 		return
 	case group == nil:
-		b.Warn(v.localAt, "laddr_group_name", "local_address_group %s does not exist: the source is the director's own address", v.LocalGroup)
+		b.Warn(v.localAt, "laddr_group_name",
+			"local_address_group %s does not exist: the source is the director's own address", v.LocalGroup)
 		v.LocalGroup = ""
 		return
 	}
@@ -115,8 +117,9 @@ func (b *Builder) resolveLocal(v *virtualBuild) {
 	v.Template.Local = lvs.NewLocalAddresses(addrs...)
 	for _, server := range v.FullNATServers() {
 		if family := lvs.FamilyOf(server); len(v.Template.Local.Of(family)) == 0 {
-			b.Warn(v.localAt, "laddr_group_name", "%s has no IPv%d address for %s: the source is the director's own address",
-				v.LocalGroup, family, server)
+			b.Warn(v.localAt, "laddr_group_name",
+				"%s has no IPv%d address for %s: the source is the director's own address", v.LocalGroup, family,
+				server)
 			return
 		}
 	}
@@ -200,8 +203,9 @@ func (b *Builder) placeLocal() {
 func (b *Builder) refuseMovingLocal(v *VirtualServer, owners map[netip.Addr]string) {
 	for _, a := range v.Template.Local.All() {
 		if v.Announced && owners[a] != "" {
-			b.ErrorAt(v.At, "laddr_group_name", "%s moves with %s, but with bgp each director needs its own: give %s another group",
-				a, owners[a], v.Name)
+			b.ErrorAt(v.At, "laddr_group_name",
+				"%s moves with %s, but with bgp each director needs its own: give %s another group", a, owners[a],
+				v.Name)
 			return
 		}
 	}
@@ -241,8 +245,9 @@ func (b *Builder) warnLocalApart(v *VirtualServer, instances []string, owners ma
 				return slices.Contains(g.Members, name) && slices.Contains(g.Members, owners[a])
 			}
 			if owners[a] != "" && owners[a] != name && !slices.ContainsFunc(b.Config.VRRP.Groups, together) {
-				b.Warn(v.At, "laddr_group_name", "%s moves with %s, but the VIP with %s: use a group for each, or a vrrp_sync_group",
-					a, owners[a], name)
+				b.Warn(v.At, "laddr_group_name",
+					"%s moves with %s, but the VIP with %s: use a group for each, or a vrrp_sync_group", a, owners[a],
+					name)
 				return
 			}
 		}

@@ -68,60 +68,63 @@ func (p *Process) DumpPath(usual string) string {
 func ownProcess(b *Builder) *Process { return &b.Config.Global.Process }
 
 var processRootRows = keyword.Table[Builder]{
-	parse.Row("net_namespace", "NAME of ip netns, which must exist; give commands there: ip netns exec NAME drover status", parse.Since("0.4.0",
-		"the director moves to this network namespace, and does not start if it is missing", storeName(func(b *Builder) *string {
-			return &ownProcess(b).Namespace
-		}))),
-	parse.Row("net_namespace_ipvs", "only the director's own namespace; another is reported as an error, and ignored", func(b *Builder, s *syntax.Statement) {
-		b.ipvsNamespace = s
-	}),
-	parse.Row("instance", "NAME for the PID file and the log; a network namespace can still have only one director", parse.Since("0.4.0",
-		"the PID file and the log get this name", storeName(func(b *Builder) *string {
-			return &ownProcess(b).Instance
-		}))),
-	parse.Row("use_pid_dir", "the PID file is in /run/keepalived", parse.Since("0.4.0",
-		"the director writes a PID file in /run/keepalived", parse.Flag(func(b *Builder) *bool {
-			return &ownProcess(b).UsePIDFolder
-		}))),
+	parse.Row("net_namespace",
+		"NAME of ip netns, which must exist; give commands there: ip netns exec NAME drover status",
+		parse.Since("0.4.0", "the director moves to this network namespace, and does not start if it is missing",
+			storeName(func(b *Builder) *string { return &ownProcess(b).Namespace }))),
+	parse.Row("net_namespace_ipvs", "only the director's own namespace; another is reported as an error, and ignored",
+		func(b *Builder, s *syntax.Statement) {
+			b.ipvsNamespace = s
+		}),
+	parse.Row("instance", "NAME for the PID file and the log; a network namespace can still have only one director",
+		parse.Since("0.4.0", "the PID file and the log get this name",
+			storeName(func(b *Builder) *string { return &ownProcess(b).Instance }))),
+	parse.Row("use_pid_dir", "the PID file is in /run/keepalived",
+		parse.Since("0.4.0", "the director writes a PID file in /run/keepalived",
+			parse.Flag(func(b *Builder) *bool { return &ownProcess(b).UsePIDFolder }))),
 }
 
 var processGlobals = keyword.Table[Builder]{
-	parse.Row("startup_script", "runs before anything else; the director waits for it", parse.Since("0.4.0",
-		"each start of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script {
-			return &ownProcess(b).Startup.Script
-		}))),
-	parse.Row("shutdown_script", "runs last, when the VIPs are gone", parse.Since("0.4.0",
-		"each stop of the director runs the script, also in an upgrade", parse.Program(func(b *Builder) **syntax.Script {
-			return &ownProcess(b).Shutdown.Script
-		}))),
-	parse.Row("startup_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript {
-		return &ownProcess(b).Startup
-	})),
-	parse.Row("shutdown_script_timeout", "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript {
-		return &ownProcess(b).Shutdown
-	})),
-	parse.Row("data_use_instance", "the .data dumps are named after net_namespace and instance", parse.Since("0.4.0",
-		"the .data dumps are named after net_namespace and instance", parse.Bool(func(b *Builder) *bool {
-			return &ownProcess(b).DumpsByNames
-		}))),
-	parse.Row("umask", "of the dumps, which otherwise only root can read; scripts get the director's umask", parse.Since("0.5.0",
-		"the dumps, which hold VRRP's passwords, get this umask", (*Builder).readUmask)),
-	parse.Row("vrrp_priority bfd_priority checker_priority", "-20 to 19: the whole director gets the lowest of these nice values, if it is below 0", parse.Since("0.4.0",
-		"the director runs with this nice value, if it is below 0", func(b *Builder, s *syntax.Statement) {
-			if n, ok := b.Number(s, -20, 19); ok {
-				ownProcess(b).Nice = min(ownProcess(b).Nice, n)
-			}
-		})),
-	parse.Row("vrrp_rt_priority bfd_rt_priority checker_rt_priority", "1 to 99: the whole director gets the highest of these, except while it needs over half a CPU", parse.Since("0.4.0",
-		"the director runs with a real-time priority", func(b *Builder, s *syntax.Statement) {
-			if n, ok := b.Number(s, 1, 99); ok {
-				ownProcess(b).RealTime = max(ownProcess(b).RealTime, n)
-			}
-		})),
-	parse.Row("vrrp_no_swap bfd_no_swap checker_no_swap", "the memory that the director uses stays in RAM", parse.Since("0.4.0",
-		"the director locks its memory in RAM", parse.Flag(func(b *Builder) *bool { return &ownProcess(b).NoSwap }))),
-	parse.Ignored[Builder]("vrrp_rlimit_rtime vrrp_rlimit_rttime bfd_rlimit_rtime bfd_rlimit_rttime checker_rlimit_rtime checker_rlimit_rttime", "the kernel would kill the director at this limit; a busy director gives up its real-time priority instead"),
-	parse.Ignored[Builder]("vrrp_cpu_affinity bfd_cpu_affinity checker_cpu_affinity", "it would confine the whole director; systemd's CPUAffinity does that"),
+	parse.Row("startup_script", "runs before anything else; the director waits for it",
+		parse.Since("0.4.0", "each start of the director runs the script, also in an upgrade",
+			parse.Program(func(b *Builder) **syntax.Script { return &ownProcess(b).Startup.Script }))),
+	parse.Row("shutdown_script", "runs last, when the VIPs are gone",
+		parse.Since("0.4.0", "each stop of the director runs the script, also in an upgrade",
+			parse.Program(func(b *Builder) **syntax.Script { return &ownProcess(b).Shutdown.Script }))),
+	parse.Row("startup_script_timeout", "1 to 1000 seconds; 10 by default",
+		scriptTimeout(func(b *Builder) *TimedScript { return &ownProcess(b).Startup })),
+	parse.Row("shutdown_script_timeout", "1 to 1000 seconds; 10 by default",
+		scriptTimeout(func(b *Builder) *TimedScript { return &ownProcess(b).Shutdown })),
+	parse.Row("data_use_instance", "the .data dumps are named after net_namespace and instance",
+		parse.Since("0.4.0", "the .data dumps are named after net_namespace and instance",
+			parse.Bool(func(b *Builder) *bool { return &ownProcess(b).DumpsByNames }))),
+	parse.Row("umask", "of the dumps, which otherwise only root can read; scripts get the director's umask",
+		parse.Since("0.5.0", "the dumps, which hold VRRP's passwords, get this umask",
+			(*Builder).readUmask)),
+	parse.Row("vrrp_priority bfd_priority checker_priority",
+		"-20 to 19: the whole director gets the lowest of these nice values, if it is below 0",
+		parse.Since("0.4.0", "the director runs with this nice value, if it is below 0",
+			func(b *Builder, s *syntax.Statement) {
+				if n, ok := b.Number(s, -20, 19); ok {
+					ownProcess(b).Nice = min(ownProcess(b).Nice, n)
+				}
+			})),
+	parse.Row("vrrp_rt_priority bfd_rt_priority checker_rt_priority",
+		"1 to 99: the whole director gets the highest of these, except while it needs over half a CPU",
+		parse.Since("0.4.0", "the director runs with a real-time priority",
+			func(b *Builder, s *syntax.Statement) {
+				if n, ok := b.Number(s, 1, 99); ok {
+					ownProcess(b).RealTime = max(ownProcess(b).RealTime, n)
+				}
+			})),
+	parse.Row("vrrp_no_swap bfd_no_swap checker_no_swap", "the memory that the director uses stays in RAM",
+		parse.Since("0.4.0", "the director locks its memory in RAM",
+			parse.Flag(func(b *Builder) *bool { return &ownProcess(b).NoSwap }))),
+	parse.Ignored[Builder]("vrrp_rlimit_rtime vrrp_rlimit_rttime bfd_rlimit_rtime bfd_rlimit_rttime "+
+		"checker_rlimit_rtime checker_rlimit_rttime",
+		"the kernel would kill the director at this limit; a busy director gives up its real-time priority instead"),
+	parse.Ignored[Builder]("vrrp_cpu_affinity bfd_cpu_affinity checker_cpu_affinity",
+		"it would confine the whole director; systemd's CPUAffinity does that"),
 }
 
 // storeName returns a readFunc for a name that becomes part of a path. The first one counts.
@@ -156,7 +159,9 @@ func (b *Builder) finishProcess(namespace string) {
 	p := ownProcess(b)
 	p.Namespace = cmp.Or(namespace, p.Namespace)
 	if s := b.ipvsNamespace; s != nil && joined(s.Values()) != p.Namespace {
-		b.Errorf(s, "Drover can't keep the services in another network namespace than VRRP and the checks: it is ignored; run a director in each, with --vrrp and --check")
+		b.Errorf(s,
+			"Drover can't keep the services in another network namespace than VRRP and the "+
+				"checks: it is ignored; run a director in each, with --vrrp and --check")
 	}
 }
 

@@ -7,9 +7,10 @@ import (
 )
 
 var quickProbeRows = keyword.Table[Builder]{
-	parse.Once("quick_probe", "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", parse.Bool(func(b *Builder) *bool {
-		return &b.virtual.quickProbe
-	})),
+	parse.Once("quick_probe",
+		"Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the "+
+			"repeated SYN goes to another if that fails",
+		parse.Bool(func(b *Builder) *bool { return &b.virtual.quickProbe })),
 }
 
 // resolveQuickProbe sets the flag of quick_probe, or warns why it can't apply.

@@ -41,9 +41,8 @@ var realKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.real.smtpAlert })),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.real.settings.virtualHost })),
 	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &b.real.SNMPName })),
-	parse.Once("slow_start", "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration {
-		return &b.real.slowStart
-	})),
+	parse.Once("slow_start", "Drover's own: as in virtual_server",
+		ownDuration(0, func(b *Builder) **time.Duration { return &b.real.slowStart })),
 }, checkRows, serverSettingRows(func(b *Builder) *settings { return &b.real.settings }))
 
 // readReal reads a real_server block.

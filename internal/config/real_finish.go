@@ -40,7 +40,8 @@ func (b *Builder) finishReals(v *virtualBuild) {
 		names[r.Name] = true
 		r.Inhibit = *cmp.Or(r.inhibit, &v.inhibit)
 		r.SlowStart = *cmp.Or(r.slowStart, &v.slowStart)
-		r.SMTPAlert = *cmp.Or(r.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(true)) // not inherited from the virtual server
+		// A real server does not inherit smtp_alert from the virtual server.
+		r.SMTPAlert = *cmp.Or(r.smtpAlert, b.Config.Global.SMTPAlertChecker, b.Config.Global.SMTPAlert, new(true))
 
 		for _, c := range r.checks {
 			if check, ok := b.finishCheck(c, r, v, checkAddr(r.addr, r.Destination.Addr)); ok {
@@ -94,7 +95,8 @@ func (b *Builder) manyPorts(v *virtualBuild, method *method, addr netip.AddrPort
 	}
 
 	if v.key.Mark != 0 {
-		b.Warn(at, keyword, "%s: with DR and TUN, packets of a firewall mark keep their port: the server's port is ignored", addr)
+		b.Warn(at, keyword,
+			"%s: with DR and TUN, packets of a firewall mark keep their port: the server's port is ignored", addr)
 		return netip.AddrPortFrom(addr.Addr(), 0)
 	}
 
@@ -105,7 +107,9 @@ func (b *Builder) manyPorts(v *virtualBuild, method *method, addr netip.AddrPort
 	}
 
 	if hasMark || hasOtherPort {
-		b.Warn(at, keyword, "%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s", addr, v.Group)
+		b.Warn(at, keyword,
+			"%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s",
+			addr, v.Group)
 	}
 
 	return addr
@@ -127,8 +131,8 @@ func (b *Builder) finishSorry(v *virtualBuild) {
 
 	method := cmp.Or(v.sorryMethod, v.method)
 	if !b.familyFits(v, method, v.sorryAddr.Addr()) {
-		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored",
-			v.sorryAddr, v.title())
+		b.Warn(v.sorryAt, "sorry_server",
+			"%s: %s has another address family, and only tunnels allow that: it is ignored", v.sorryAddr, v.title())
 		return
 	}
 

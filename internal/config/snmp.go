@@ -29,9 +29,10 @@ func enableSNMP(enable func(*SNMP)) readFunc {
 }
 
 var snmpGlobals = keyword.Table[Builder]{
-	parse.Row("enable_snmp_vrrp enable_snmp_keepalived", "serves the VRRP tables of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) {
-		s.VRRP = true
-	})),
+	parse.Row("enable_snmp_vrrp enable_snmp_keepalived", "serves the VRRP tables of KEEPALIVED-MIB",
+		enableSNMP(func(s *SNMP) {
+			s.VRRP = true
+		})),
 	parse.Row("enable_snmp_checker", "serves its virtual and real servers", enableSNMP(func(s *SNMP) {
 		s.Checker = true
 	})),
@@ -41,16 +42,20 @@ var snmpGlobals = keyword.Table[Builder]{
 		s.RFCv2 = true
 		s.RFCv3 = true
 	})),
-	parse.Row("enable_traps", "", parse.Since("0.4.0", "snmpd sends traps for the MIBs that the director serves", func(b *Builder, _ *syntax.Statement) {
-		global(b).SNMP.Traps = true
-	})),
+	parse.Row("enable_traps", "",
+		parse.Since("0.4.0", "snmpd sends traps for the MIBs that the director serves",
+			func(b *Builder, _ *syntax.Statement) {
+				global(b).SNMP.Traps = true
+			})),
 	parse.Row("snmp_socket", "snmpd's agentXSocket: a path, tcp:HOST:PORT or udp:HOST:PORT", (*Builder).readSNMPSocket),
-	parse.Row("snmp_vs_stats_update_interval snmp_rs_stats_update_interval", "how old the counters may be; the shorter one applies to both", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.Timer(s, time.Millisecond, 30*time.Second); ok {
-			snmp := &global(b).SNMP
-			snmp.Refresh = min(d, cmp.Or(snmp.Refresh, d))
-		}
-	}),
+	parse.Row("snmp_vs_stats_update_interval snmp_rs_stats_update_interval",
+		"how old the counters may be; the shorter one applies to both",
+		func(b *Builder, s *syntax.Statement) {
+			if d, ok := b.Timer(s, time.Millisecond, 30*time.Second); ok {
+				snmp := &global(b).SNMP
+				snmp.Refresh = min(d, cmp.Or(snmp.Refresh, d))
+			}
+		}),
 }
 
 func (b *Builder) readSNMPSocket(s *syntax.Statement) {

@@ -40,23 +40,25 @@ var trackFileKeywords = keyword.Table[Builder]{
 			b.file.weightSet = true
 		}
 	}),
-	parse.Row("init_file", "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *Builder, s *syntax.Statement) {
-		n := 0
-		for _, word := range s.Values() {
-			if word == "overwrite" {
-				b.file.overwrite = true
-				continue
+	parse.Row("init_file",
+		"writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one",
+		func(b *Builder, s *syntax.Statement) {
+			n := 0
+			for _, word := range s.Values() {
+				if word == "overwrite" {
+					b.file.overwrite = true
+					continue
+				}
+
+				var ok bool
+				n, ok = b.NumberIn(s, word, -math.MaxInt32, math.MaxInt32)
+				if !ok {
+					return
+				}
 			}
 
-			var ok bool
-			n, ok = b.NumberIn(s, word, -math.MaxInt32, math.MaxInt32)
-			if !ok {
-				return
-			}
-		}
-
-		b.file.initial = &n
-	}),
+			b.file.initial = &n
+		}),
 }
 
 // InitialNumber returns the number that init_file would write to the file at path, if the director started now.

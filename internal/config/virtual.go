@@ -55,7 +55,8 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("protocol", "", (*Builder).readProtocol),
 	parse.Row("persistence_timeout", "", (*Builder).readPersistence),
 	parse.Row("persistence_granularity", "", (*Builder).readGranularity),
-	parse.Refused[Builder]("persistence_engine", "persistence engines are not supported: persistence goes by client address"),
+	parse.Refused[Builder]("persistence_engine",
+		"persistence engines are not supported: persistence goes by client address"),
 	parse.Row("ops", "", flag(lvs.OnePacket)),
 	parse.Row("flag-1", "", flag(lvs.SchedFlag1)),
 	parse.Row("flag-2", "", flag(lvs.SchedFlag2)),
@@ -66,16 +67,14 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("mh-port", "", flagOf("mh", lvs.SchedFlag2)),
 	parse.Noted("hashed", "it does nothing in keepalived either", flagOf("sh", 0)),
 	parse.Row("ip_family", "", (*Builder).readFamily),
-	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool {
-		return &b.virtual.HASuspend
-	})),
+	parse.Row("ha_suspend", "its servers are checked only while this host has one of its addresses",
+		looseBool(func(b *Builder) *bool { return &b.virtual.HASuspend })),
 	parse.Row("smtp_alert", "", parse.OptionalBool(func(b *Builder) **bool { return &b.virtual.smtpAlert })),
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.virtual.settings.virtualHost })),
 	parse.Row("snmp_name", "", parse.Text(func(b *Builder) *string { return &b.virtual.SNMPName })),
 	parse.Row("omega", "", looseBool(func(b *Builder) *bool { return &b.virtual.Omega })),
-	parse.Row("weight", "for real servers that don't set their own", parse.Int(0, math.MaxInt32, func(b *Builder) *int {
-		return &b.virtual.weight
-	})),
+	parse.Row("weight", "for real servers that don't set their own",
+		parse.Int(0, math.MaxInt32, func(b *Builder) *int { return &b.virtual.weight })),
 	parse.Row("quorum", "also in percent of the configured weights, as 60%", (*Builder).readQuorum),
 	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
 		b.virtual.settings.alpha = new(bool)
@@ -101,11 +100,12 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 	}),
 	parse.Row("inhibit_on_failure", "", looseBool(func(b *Builder) *bool { return &b.virtual.inhibit })),
 	parse.Row("real_server", "", (*Builder).readReal),
-	parse.Once("slow_start", "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.OwnTimer(s, 0); ok {
-			b.virtual.slowStart = d
-		}
-	}),
+	parse.Once("slow_start", "Drover's own: seconds in which the weight of a returning server rises to its full value",
+		func(b *Builder, s *syntax.Statement) {
+			if d, ok := b.OwnTimer(s, 0); ok {
+				b.virtual.slowStart = d
+			}
+		}),
 }, quickProbeRows, clientCheckRows, allowRows, fullNATRows, weightByLoadRows, serverSettingRows(func(b *Builder) *settings {
 	return &b.virtual.settings
 }))

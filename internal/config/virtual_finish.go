@@ -139,7 +139,8 @@ func (b *Builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]synta
 		if k.Mark == 0 {
 			k.Protocol = v.protocol
 			if k.Addr.Port() == 0 && v.Template.Flags&lvs.Persistent == 0 {
-				b.Warn(v.At, "virtual_server", "%s: a service for all ports needs persistence_timeout: it is ignored", v.title())
+				b.Warn(v.At, "virtual_server", "%s: a service for all ports needs persistence_timeout: it is ignored",
+					v.title())
 				return false
 			}
 		} else if k.Family == 0 {

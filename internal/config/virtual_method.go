@@ -41,7 +41,8 @@ func (b *Builder) method(s *syntax.Statement) *method {
 
 	forwarding, ok := forwardings[name]
 	if !ok {
-		b.ErrorNear(s, fmt.Sprintf("%q: expected NAT, FNAT, DR or TUN", name), strings.Replace(strings.ToUpper(name), "FULL", "F", 1), []string{"NAT", "DR", "TUN", "FNAT"})
+		b.ErrorNear(s, fmt.Sprintf("%q: expected NAT, FNAT, DR or TUN", name),
+			strings.Replace(strings.ToUpper(name), "FULL", "F", 1), []string{"NAT", "DR", "TUN", "FNAT"})
 		return nil
 	}
 

@@ -10,11 +10,14 @@ import (
 )
 
 var weightByLoadRows = keyword.Table[Builder]{
-	parse.Once("weight_by_load", "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *Builder, s *syntax.Statement) {
-		if on, ok := b.Boolean(s); ok {
-			b.virtual.WeightByLoad, b.virtual.weightByLoadAt = on, s.At
-		}
-	}),
+	parse.Once("weight_by_load",
+		"Drover's own: a server that its agent reports as much busier than the others gets less "+
+			"weight; for wrr, wlc, sed, nq and twos",
+		func(b *Builder, s *syntax.Statement) {
+			if on, ok := b.Boolean(s); ok {
+				b.virtual.WeightByLoad, b.virtual.weightByLoadAt = on, s.At
+			}
+		}),
 }
 
 // proportional lists the schedulers that share connections in proportion to the weights. The others
@@ -30,7 +33,8 @@ func (b *Builder) resolveWeightByLoad(v *virtualBuild) {
 		b.Warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored",
 			v.Template.Scheduler, strings.Join(proportional, " "))
 	case !b.HasLoadReports:
-		b.Warn(v.weightByLoadAt, "weight_by_load", "it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
+		b.Warn(v.weightByLoadAt, "weight_by_load",
+			"it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
 	default:
 		return
 	}

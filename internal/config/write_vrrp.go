@@ -164,7 +164,13 @@ func (p *Writer) track(t *vrrpconf.Track) {
 	for _, list := range []struct {
 		name string
 		of   []vrrpconf.Tracked
-	}{{"tracks interface", t.Interfaces}, {"tracks script", t.Scripts}, {"tracks file", t.Files}, {"tracks process", t.Processes}, {"tracks BFD", t.BFD}} {
+	}{
+		{"tracks interface", t.Interfaces},
+		{"tracks script", t.Scripts},
+		{"tracks file", t.Files},
+		{"tracks process", t.Processes},
+		{"tracks BFD", t.BFD},
+	} {
 		for _, k := range list.of {
 			text := fmt.Sprintf("%s weight %d", k.Name, k.Weight)
 			if k.Reverse {

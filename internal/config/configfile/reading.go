@@ -43,7 +43,8 @@ func (r *reading) read(file, id string) (err error) {
 	}
 
 	r.statements, r.findings, err = syntax.Read(file, o)
-	r.findings = slices.DeleteFunc(r.findings, func(f syntax.Finding) bool { return f.Advice }) // it may be about a secret, which masking removes
+	// Advice may be about a secret, which masking removes.
+	r.findings = slices.DeleteFunc(r.findings, func(f syntax.Finding) bool { return f.Advice })
 	return err
 }
 

@@ -9,6 +9,12 @@ import (
 	"github.com/drover-lvs/drover/internal/config/vrrpconf"
 )
 
+var flushNames = map[config.FlushOnStop]string{
+	config.FlushNothing:  "disabled",
+	config.FlushServers:  "full",
+	config.FlushServices: "VS",
+}
+
 // global writes the settings of global_defs that apply to Drover.
 func (d *dumper) global(c *config.Config) {
 	g := &c.Global
@@ -53,7 +59,7 @@ func (d *dumper) global(c *config.Config) {
 	d.syncDaemon(g.Sync)
 	d.line(" LVS flush = %v", g.Flush)
 	d.line(" LVS flush on stop = %s",
-		map[config.FlushOnStop]string{config.FlushNothing: "disabled", config.FlushServers: "full", config.FlushServices: "VS"}[g.FlushOnStop])
+		flushNames[g.FlushOnStop])
 	d.fifo("Global", g.NotifyFIFO, g)
 	d.fifo("VRRP", g.VRRPNotifyFIFO, g)
 	d.fifo("LVS", g.LVSNotifyFIFO, g)

@@ -8,6 +8,13 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
+var forwardingNames = map[lvs.Forwarding]string{
+	lvs.Masquerade:  "NAT",
+	lvs.FullNAT:     "FNAT",
+	lvs.DirectRoute: "DR",
+	lvs.Tunnel:      "TUN, type = ",
+}
+
 func (d *dumper) topology(c *config.Config, states []config.Running) {
 	if hasSSL(c) {
 		d.line("------< SSL definitions >------")
@@ -184,7 +191,7 @@ func (d *dumper) forwarding(of string, to *lvs.Destination) {
 		of = "" // as keepalived prints it
 	}
 
-	text := map[lvs.Forwarding]string{lvs.Masquerade: "NAT", lvs.FullNAT: "FNAT", lvs.DirectRoute: "DR", lvs.Tunnel: "TUN, type = "}[to.Forwarding]
+	text := forwardingNames[to.Forwarding]
 	if to.Forwarding == lvs.Tunnel {
 		switch to.TunnelType {
 		case lvs.GUE:

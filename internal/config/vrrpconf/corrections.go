@@ -26,7 +26,8 @@ func addTrackerCorrections(list *parse.NewEffects, v *VRRP) {
 		for _, block := range track.lists() {
 			for _, t := range block.lines {
 				if t.Reverse && t.Weight != 0 {
-					list.Add("0.3.0", t.At, block.kind.keyword, "reverse changes the sign of the weight, not when it is added")
+					list.Add("0.3.0", t.At, block.kind.keyword,
+						"reverse changes the sign of the weight, not when it is added")
 				}
 			}
 		}
@@ -34,7 +35,8 @@ func addTrackerCorrections(list *parse.NewEffects, v *VRRP) {
 		for _, t := range track.Scripts {
 			used[t.Name] = true
 			if t.Weight == 0 {
-				list.Add("0.3.0", t.At, "track_script", "the instance waits for the first result of a script with weight 0")
+				list.Add("0.3.0", t.At, "track_script",
+					"the instance waits for the first result of a script with weight 0")
 			}
 		}
 
@@ -62,14 +64,16 @@ func addTrackerCorrections(list *parse.NewEffects, v *VRRP) {
 	}
 
 	for _, g := range v.TrackGroups {
-		list.Add("0.3.0", g.At, "track_group", "its instances go to FAULT when the interface of a static address, route or rule fails")
+		list.Add("0.3.0", g.At, "track_group",
+			"its instances go to FAULT when the interface of a static address, route or rule fails")
 	}
 }
 
 func addInstanceCorrections(list *parse.NewEffects, v *VRRP, in *Instance) {
 	for _, t := range in.usedInterfaces(v.vmacBases()) {
 		if t.Name != in.Interface {
-			list.Add("0.3.0", t.At, "", "the instance goes to FAULT when the interface of a VIP, route or rule fails, unless the line has no_track")
+			list.Add("0.3.0", t.At, "",
+				"the instance goes to FAULT when the interface of a VIP, route or rule fails, unless the line has no_track")
 		}
 	}
 
@@ -88,7 +92,8 @@ func addInstanceCorrections(list *parse.NewEffects, v *VRRP, in *Instance) {
 			list.Add("0.3.0", vip.At, "virtual_ipaddress", "a VIP has a broadcast address only with brd")
 		}
 		if subnet && !is4 && vip.Preferred == nil {
-			list.Add("0.3.0", vip.At, "virtual_ipaddress", "an IPv6 VIP is deprecated if the host has an address in its subnet")
+			list.Add("0.3.0", vip.At, "virtual_ipaddress",
+				"an IPv6 VIP is deprecated if the host has an address in its subnet")
 		}
 	}
 

@@ -99,7 +99,8 @@ func (b *Builder) resolveNoInterface(i *instanceBuild) {
 		if len(i.Peers) == 0 {
 			b.Warn(i.At, "interface", "%s has no interface: VRRP can't use it", i.Name)
 		} else {
-			b.Warn(i.At, "interface", "%s has no interface: without one it needs unicast_src_ip, no link-local peer and no VMAC", i.Name)
+			b.Warn(i.At, "interface",
+				"%s has no interface: without one it needs unicast_src_ip, no link-local peer and no VMAC", i.Name)
 		}
 		return
 	}
@@ -146,7 +147,10 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 	}
 
 	if i.NoPreempt && i.Master {
-		b.Warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
+		b.Warn(i.At, "nopreempt",
+			"%s: it has no effect with state MASTER: this director takes over again when it "+
+				"returns; to prevent that, set state BACKUP on all directors",
+			i.Name)
 		b.result.IgnoredNoPreempt = append(b.result.IgnoredNoPreempt, &i.Instance)
 		i.NoPreempt = false
 	}
@@ -158,7 +162,8 @@ func (b *Builder) resolvePriority(i *instanceBuild) {
 
 	ignoresDelay := i.Master || i.Priority == vrrp.OwnerPriority || i.NoPreempt || i.Strict
 	if i.PreemptDelay > 0 && ignoresDelay {
-		b.Warn(i.At, "preempt_delay", "%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
+		b.Warn(i.At, "preempt_delay",
+			"%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
 		i.PreemptDelay = 0
 	}
 }
@@ -230,7 +235,8 @@ func (b *Builder) resolveVMAC(i *instanceBuild) {
 	case v == nil:
 		return
 	case v.IPVLAN && i.Family == lvs.IPv4 && !v.Addr.IsValid() && !i.Source.IsValid():
-		b.Warn(i.At, "use_ipvlan", "%s: for IPv4 it expects an address: adverts come from that of the parent interface", i.Name)
+		b.Warn(i.At, "use_ipvlan",
+			"%s: for IPv4 it expects an address: adverts come from that of the parent interface", i.Name)
 	case !v.IPVLAN && len(i.Peers) > 0 && !i.xmitBase:
 		b.Warn(i.At, "use_vmac", "%s: unicast needs vmac_xmit_base: it is set", i.Name)
 		i.xmitBase = true

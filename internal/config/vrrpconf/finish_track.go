@@ -100,7 +100,8 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so it is ignored %s: %s",
 					i.Name, t.Name, why, advice)
 				b.dropped = append(b.dropped, droppedTracker{t, kind, i.Name, "a weight has no effect " + why + ": " + advice})
-				b.result.Corrected.Add("0.3.0", t.At, kind.keyword, "a weighted tracker is ignored "+why+"; it counted as weight 0")
+				b.result.Corrected.Add("0.3.0", t.At, kind.keyword,
+					"a weighted tracker is ignored "+why+"; it counted as weight 0")
 				continue
 			}
 
@@ -119,7 +120,8 @@ func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 		if t.Weight != 0 {
 			b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so its failure may not move the sync group: %s",
 				i.Name, t.Name, advice)
-			b.result.Corrected.Add("0.3.0", t.At, "track_interface", "a member of a sync group applies the weight; it went to FAULT")
+			b.result.Corrected.Add("0.3.0", t.At, "track_interface",
+				"a member of a sync group applies the weight; it went to FAULT")
 		}
 	}
 

@@ -44,31 +44,28 @@ func garpRows(prefix string, at func(*Builder) *garpBuild) keyword.Table[Builder
 	}
 
 	return keyword.Table[Builder]{
-		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default", seconds(func(g *garpBuild) **time.Duration {
-			return &g.delay
-		})),
-		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default", count(func(g *garpBuild) **int {
-			return &g.repeat
-		}, 1)),
-		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none", seconds(func(g *garpBuild) **time.Duration {
-			return &g.refresh
-		})),
-		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int {
-			return &g.refreshRepeat
-		}, 1)),
-		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration {
-			return &g.lowerDelay
-		})),
-		parse.Row(prefix+"garp_lower_prio_repeat", "by default as garp_master_repeat", count(func(g *garpBuild) **int {
-			return &g.lowerRepeat
-		}, 0)),
-		parse.Row(prefix+"garp_extra_if", "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) {
-			b.readExtra(s, at(b))
-		}),
-		parse.Row(prefix+"vmac_garp_intvl", "the old name of garp_extra_if, with a warning", func(b *Builder, s *syntax.Statement) {
-			b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
-			b.readExtra(s, at(b))
-		}),
+		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default",
+			seconds(func(g *garpBuild) **time.Duration { return &g.delay })),
+		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default",
+			count(func(g *garpBuild) **int { return &g.repeat }, 1)),
+		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none",
+			seconds(func(g *garpBuild) **time.Duration { return &g.refresh })),
+		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default",
+			count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)),
+		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay",
+			seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })),
+		parse.Row(prefix+"garp_lower_prio_repeat", "by default as garp_master_repeat",
+			count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)),
+		parse.Row(prefix+"garp_extra_if",
+			"[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs",
+			func(b *Builder, s *syntax.Statement) {
+				b.readExtra(s, at(b))
+			}),
+		parse.Row(prefix+"vmac_garp_intvl", "the old name of garp_extra_if, with a warning",
+			func(b *Builder, s *syntax.Statement) {
+				b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
+				b.readExtra(s, at(b))
+			}),
 	}
 }
 
@@ -127,12 +124,10 @@ type GARPGroup struct {
 }
 
 var garpKeywords = keyword.Table[Builder]{
-	parse.Row("garp_interval", "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration {
-		return &g.GARP
-	})),
-	parse.Row("gna_interval", "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration {
-		return &g.GNA
-	})),
+	parse.Row("garp_interval", "seconds between gratuitous ARPs",
+		garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })),
+	parse.Row("gna_interval", "seconds between neighbour advertisements",
+		garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })),
 	parse.Row("interface", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }),
 	parse.Row("interfaces", "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, parse.BlockWords(s)) }),
 }

@@ -52,7 +52,8 @@ func (b *Builder) ignoreDropped() {
 	for _, i := range b.instances {
 		for _, t := range tracks[i.Name].Processes {
 			if i.Priority == vrrp.OwnerPriority && t.Weight != 0 {
-				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0", t.Name, i.Name)
+				b.Ignore(t.At, "track_process", "%s of %s: a weight has no effect with priority 255: set weight 0",
+					t.Name, i.Name)
 			}
 		}
 	}

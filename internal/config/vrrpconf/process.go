@@ -25,28 +25,30 @@ type TrackProcess struct {
 }
 
 var trackProcessKeywords = keyword.Table[Builder]{
-	parse.Row("process", "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *Builder, s *syntax.Statement) {
-		if b.process.Command != nil {
-			b.Errorf(s, "it is already set: this one is ignored")
-			return
-		}
+	parse.Row("process", "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line",
+		func(b *Builder, s *syntax.Statement) {
+			if b.process.Command != nil {
+				b.Errorf(s, "it is already set: this one is ignored")
+				return
+			}
 
-		b.process.Command = s.Values()
-		if len(s.Words) > 2 && b.process.Match == "any" {
+			b.process.Command = s.Values()
+			if len(s.Words) > 2 && b.process.Match == "any" {
+				b.process.Match = "exact"
+			}
+		}),
+	parse.Row("param_match", "partial: more parameters may follow; initial: the last one may also be longer",
+		func(b *Builder, s *syntax.Statement) {
+			if len(s.Words) > 1 && s.Words[1] != "initial" && s.Words[1] != "partial" {
+				b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
+				return
+			}
+
 			b.process.Match = "exact"
-		}
-	}),
-	parse.Row("param_match", "partial: more parameters may follow; initial: the last one may also be longer", func(b *Builder, s *syntax.Statement) {
-		if len(s.Words) > 1 && s.Words[1] != "initial" && s.Words[1] != "partial" {
-			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
-			return
-		}
-
-		b.process.Match = "exact"
-		if len(s.Words) > 1 {
-			b.process.Match = s.Words[1]
-		}
-	}),
+			if len(s.Words) > 1 {
+				b.process.Match = s.Words[1]
+			}
+		}),
 	parse.Row("weight", "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 254); ok {
 			b.process.Weight = n
@@ -58,9 +60,8 @@ var trackProcessKeywords = keyword.Table[Builder]{
 	parse.Row("fork_delay", "delay in seconds before a process that has started counts", processDelay(true, false)),
 	parse.Row("terminate_delay", "delay in seconds before a process that has ended counts", processDelay(false, true)),
 	parse.Row("delay", "both", processDelay(true, true)),
-	parse.Row("full_command", "compare NAME with the first word of the command line", parse.Flag(func(b *Builder) *bool {
-		return &b.process.FullCommand
-	})),
+	parse.Row("full_command", "compare NAME with the first word of the command line",
+		parse.Flag(func(b *Builder) *bool { return &b.process.FullCommand })),
 }
 
 func (b *Builder) readTrackProcess(s *syntax.Statement) {
@@ -83,7 +84,8 @@ func (b *Builder) readTrackProcess(s *syntax.Statement) {
 		b.result.Processes = append(b.result.Processes, p)
 		weighted := slices.ContainsFunc(s.Block, func(line syntax.Statement) bool { return line.Keyword() == "weight" })
 		if !weighted {
-			b.result.Corrected.Add("0.3.0", s.At, s.Keyword(), "a missing process means FAULT: for the old default, write weight 1")
+			b.result.Corrected.Add("0.3.0", s.At, s.Keyword(),
+				"a missing process means FAULT: for the old default, write weight 1")
 		}
 	}
 }

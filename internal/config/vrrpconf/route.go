@@ -35,11 +35,13 @@ var routeTypes = strings.Fields("unicast local broadcast multicast throw unreach
 var routeFlags = strings.Fields("to nexthop onlink no_track add append prepend")
 
 // routeNumbers lists the route options that take a number, optionally preceded by "lock".
-var routeNumbers = strings.Fields("priority metric preference mtu advmss hoplimit reordering window cwnd ssthresh initcwnd initrwnd quickack fastopen_no_cookie weight")
+var routeNumbers = strings.Fields("priority metric preference mtu advmss hoplimit reordering window cwnd ssthresh " +
+	"initcwnd initrwnd quickack fastopen_no_cookie weight")
 
 // routeWords are the options of a route that take one non-numeric value. encap is handled separately: it takes the rest
 // of the line.
-var routeWords = strings.Fields("table tos dsfield protocol proto realms rtt rttvar rto_min expires features congctl pref scope vrf ttl-propagate track_group")
+var routeWords = strings.Fields("table tos dsfield protocol proto realms rtt rttvar rto_min expires features congctl " +
+	"pref scope vrf ttl-propagate track_group")
 
 // routeLockable are the routeWords whose value may be preceded by "lock".
 var routeLockable = strings.Fields("rtt rttvar rto_min congctl")

@@ -43,8 +43,9 @@ var ruleActions = strings.Fields("blackhole prohibit unreachable nop l3mdev tabl
 
 var ruleFlags = strings.Fields("not inet inet6 no_track blackhole prohibit unreachable nop l3mdev")
 
-var ruleWords = strings.Fields("from to table lookup tos dsfield fwmark iif dev oif uidrange ip_proto ipproto sport dport " +
-	"realms goto suppress_prefixlength suppress_ifgroup suppress_group tun_id tunnel-id protocol preference priority order track_group")
+var ruleWords = strings.Fields("from to table lookup tos dsfield fwmark iif dev oif uidrange ip_proto ipproto sport " +
+	"dport realms goto suppress_prefixlength suppress_ifgroup suppress_group tun_id " +
+	"tunnel-id protocol preference priority order track_group")
 
 // readRule reads "[not] [from PREFIX] [to PREFIX] ... ACTION [preference N]".
 func (b *Builder) readRule(s *syntax.Statement) (Rule, bool) {

@@ -34,28 +34,23 @@ var vrrpScriptKeywords = keyword.Table[Builder]{
 			}
 		}
 	}),
-	parse.Row("interval", "seconds, such as 0.5; 1 by default", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration {
-		return &b.script.Interval
-	})),
-	parse.Row("timeout", "seconds, by default the interval", parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration {
-		return &b.script.Timeout
-	})),
+	parse.Row("interval", "seconds, such as 0.5; 1 by default",
+		parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Interval })),
+	parse.Row("timeout", "seconds, by default the interval",
+		parse.Duration(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &b.script.Timeout })),
 	parse.Row("weight", "N [reverse]", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			b.script.Weight = n
 			b.script.Reverse = reverse
 		}
 	}),
-	parse.Row("rise", "successes until it counts as up", parse.Int(1, math.MaxInt32, func(b *Builder) *int {
-		return &b.script.Rise
-	})),
-	parse.Row("fall", "failures until it counts as down", parse.Int(1, math.MaxInt32, func(b *Builder) *int {
-		return &b.script.Fall
-	})),
+	parse.Row("rise", "successes until it counts as up",
+		parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Rise })),
+	parse.Row("fall", "failures until it counts as down",
+		parse.Int(1, math.MaxInt32, func(b *Builder) *int { return &b.script.Fall })),
 	parse.Row("user", "USER [GROUP]", (*Builder).readTrackUser),
-	parse.Row("init_fail", "down until its first run", parse.Flag(func(b *Builder) *bool {
-		return &b.script.InitFail
-	})),
+	parse.Row("init_fail", "down until its first run",
+		parse.Flag(func(b *Builder) *bool { return &b.script.InitFail })),
 }
 
 func (b *Builder) readTrackUser(s *syntax.Statement) {

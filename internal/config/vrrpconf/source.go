@@ -14,25 +14,24 @@ var sourceRows = keyword.Table[Builder]{
 		b.instance.unicastSet = true
 		b.readSource(s)
 	}),
-	parse.Row("track_src_ip", "go to FAULT while the source address is missing", parse.Flag(func(b *Builder) *bool {
-		return &b.instance.TrackSource
-	})),
+	parse.Row("track_src_ip", "go to FAULT while the source address is missing",
+		parse.Flag(func(b *Builder) *bool { return &b.instance.TrackSource })),
 	parse.Row("mcast_dst_ip", "another group than 224.0.0.18 or ff02::12", (*Builder).readMulticast),
-	parse.Row("unicast_peer", "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *Builder, s *syntax.Statement) {
-		b.instance.unicastSet = true
-		b.WarnValues(s)
-		parse.List(b, s, (*Builder).readPeer)
-	}),
-	parse.Row("unicast_ttl", "TTL of adverts to peers; 255 by default", parse.Int(0, 255, func(b *Builder) *int {
-		return &b.instance.UnicastTTL
-	})),
-	parse.Row("unicast_fault_no_peer", "without peers, go to FAULT instead of using multicast", parse.Flag(func(b *Builder) *bool {
-		return &b.instance.FaultNoPeer
-	})),
-	parse.Row("check_unicast_src", "drop adverts that don't come from a peer", unicast(parse.Flag(func(b *Builder) *bool {
-		return &b.instance.CheckSource
-	}))),
-	parse.Noted("old_unicast_checksum", "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*Builder).readOldChecksum)),
+	parse.Row("unicast_peer", "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers",
+		func(b *Builder, s *syntax.Statement) {
+			b.instance.unicastSet = true
+			b.WarnValues(s)
+			parse.List(b, s, (*Builder).readPeer)
+		}),
+	parse.Row("unicast_ttl", "TTL of adverts to peers; 255 by default",
+		parse.Int(0, 255, func(b *Builder) *int { return &b.instance.UnicastTTL })),
+	parse.Row("unicast_fault_no_peer", "without peers, go to FAULT instead of using multicast",
+		parse.Flag(func(b *Builder) *bool { return &b.instance.FaultNoPeer })),
+	parse.Row("check_unicast_src", "drop adverts that don't come from a peer",
+		unicast(parse.Flag(func(b *Builder) *bool { return &b.instance.CheckSource }))),
+	parse.Noted("old_unicast_checksum",
+		"for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it",
+		unicast((*Builder).readOldChecksum)),
 }
 
 // unicast wraps the parser of a keyword, so that the keyword also marks its VRRP instance as having a unicast setting.

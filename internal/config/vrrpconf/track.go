@@ -150,7 +150,11 @@ type trackList struct {
 
 func (t *Track) lists() [5]trackList {
 	return [5]trackList{
-		{trackedInterface, t.Interfaces}, {trackedScript, t.Scripts}, {trackedFile, t.Files}, {trackedProcess, t.Processes}, {trackedBFD, t.BFD},
+		{trackedInterface, t.Interfaces},
+		{trackedScript, t.Scripts},
+		{trackedFile, t.Files},
+		{trackedProcess, t.Processes},
+		{trackedBFD, t.BFD},
 	}
 }
 

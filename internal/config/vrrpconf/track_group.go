@@ -17,10 +17,12 @@ type TrackGroup struct {
 	Members []string
 }
 
-var trackGroupKeywords = keyword.Table[Builder]{parse.Row("group", "the names of its instances", func(b *Builder, s *syntax.Statement) {
-	g := &b.result.TrackGroups[len(b.result.TrackGroups)-1]
-	g.Members = append(g.Members, b.ListedWords(s)...)
-})}
+var trackGroupKeywords = keyword.Table[Builder]{
+	parse.Row("group", "the names of its instances", func(b *Builder, s *syntax.Statement) {
+		g := &b.result.TrackGroups[len(b.result.TrackGroups)-1]
+		g.Members = append(g.Members, b.ListedWords(s)...)
+	}),
+}
 
 func (b *Builder) readTrackGroup(s *syntax.Statement) {
 	name := b.Text(s)

@@ -14,22 +14,24 @@ import (
 // vmacRows are the keywords that give a VRRP instance a virtual interface, such as use_vmac and use_ipvlan, or name its
 // VRF.
 var vmacRows = keyword.Table[Builder]{
-	parse.Row("use_vmac", "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC),
-	parse.Row("use_vmac_addr", "also for addresses on other interfaces", parse.Flag(func(b *Builder) *bool {
-		return &b.instance.VMACAddresses
-	})),
-	parse.Row("vmac_xmit_base", "adverts use the underlying interface", parse.Flag(func(b *Builder) *bool {
-		return &b.instance.xmitBase
-	})),
-	parse.Row("use_ipvlan", "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that adverts come from; if the kernel refuses it, the parent gets the address", parse.Since("0.4.0",
-		"the director creates an ipvlan interface, and adds this address", (*Builder).readIPVLAN)),
-	parse.Noted("vrf", "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
-		if b.instance.Interface != "" {
-			b.Errorf(s, "interface is already set: it is ignored")
-			return
-		}
-		b.instance.VRF = b.Text(s)
-	}),
+	parse.Row("use_vmac", "[[name] NAME] [MAC]: an interface with the virtual router's MAC address",
+		(*Builder).readVMAC),
+	parse.Row("use_vmac_addr", "also for addresses on other interfaces",
+		parse.Flag(func(b *Builder) *bool { return &b.instance.VMACAddresses })),
+	parse.Row("vmac_xmit_base", "adverts use the underlying interface",
+		parse.Flag(func(b *Builder) *bool { return &b.instance.xmitBase })),
+	parse.Row("use_ipvlan", "[NAME] [ADDRESS] [bridge|private|vepa]: an ipvlan interface with the address that "+
+		"adverts come from; if the kernel refuses it, the parent gets the address",
+		parse.Since("0.4.0", "the director creates an ipvlan interface, and adds this address",
+			(*Builder).readIPVLAN)),
+	parse.Noted("vrf", "name an interface that is in the VRF: adverts and addresses are there then",
+		func(b *Builder, s *syntax.Statement) {
+			if b.instance.Interface != "" {
+				b.Errorf(s, "interface is already set: it is ignored")
+				return
+			}
+			b.instance.VRF = b.Text(s)
+		}),
 }
 
 // linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and

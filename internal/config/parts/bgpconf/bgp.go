@@ -77,33 +77,37 @@ const (
 )
 
 var bgpKeywords = keyword.Table[builder]{
-	parse.Once("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 {
-		return &b.bgp.AS
-	})),
-	parse.Once("router_id", "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
-			b.Errorf(s, "%s: expected an IPv4 address", a)
-		} else if ok {
-			b.bgp.RouterID = a
-		}
-	}),
+	parse.Once("local_as", "the directors' AS number; required",
+		asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
+	parse.Once("router_id",
+		"an IPv4 address that differs on each director; by default derived from our address in each session",
+		func(b *builder, s *syntax.Statement) {
+			if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
+				b.Errorf(s, "%s: expected an IPv4 address", a)
+			} else if ok {
+				b.bgp.RouterID = a
+			}
+		}),
 	parse.Row("neighbor", "ADDRESS { ... }: a router; may be repeated", (*builder).readBGPNeighbor),
-	parse.Row("vip", "ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds", (*builder).readBGPVIP),
+	parse.Row("vip",
+		"ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds",
+		(*builder).readBGPVIP),
 	parse.Row("community", "AS:VALUE... or no-export, for all routes", (*builder).readCommunities),
-	parse.Once("med", "multi-exit discriminator: routers use the directors with the lowest", func(b *builder, s *syntax.Statement) {
-		if n, ok := b.Number(s, 0, math.MaxUint32); ok {
-			b.bgp.MED = new(uint32(n))
-		}
-	}),
-	parse.Once("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration {
-		return &b.bgp.GracefulRestart
-	})),
-	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration {
-		return &b.bgp.WithdrawDelay
-	})),
-	parse.Row("withdraw_without_quorum", "withdraws a VIP without a quorum even if no peer is known to announce it: for routes that also lead to another site", parse.Bool(func(b *builder) *bool {
-		return &b.bgp.WithdrawWithoutQuorum
-	})),
+	parse.Once("med", "multi-exit discriminator: routers use the directors with the lowest",
+		func(b *builder, s *syntax.Statement) {
+			if n, ok := b.Number(s, 0, math.MaxUint32); ok {
+				b.bgp.MED = new(uint32(n))
+			}
+		}),
+	parse.Once("graceful_restart",
+		"seconds for which routers keep the routes of a director that restarts or has died; only for a single director",
+		secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
+	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1",
+		secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
+	parse.Row("withdraw_without_quorum",
+		"withdraws a VIP without a quorum even if no peer is known to announce it: for routes "+
+			"that also lead to another site",
+		parse.Bool(func(b *builder) *bool { return &b.bgp.WithdrawWithoutQuorum })),
 }
 
 // Read implements config.PartBuilder.

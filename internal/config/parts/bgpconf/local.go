@@ -53,7 +53,8 @@ func (b *builder) checkLocal(c *BGP) {
 			}
 
 			if len(c.Neighbors) > 0 && !c.Carries(a) {
-				b.Warn(c.At, "bgp", "no neighbor gets the local address %s: add a neighbor or a next_hop of its address family", a)
+				b.Warn(c.At, "bgp",
+					"no neighbor gets the local address %s: add a neighbor or a next_hop of its address family", a)
 				return
 			}
 		}

@@ -34,44 +34,42 @@ func (n *BGPNeighbor) Carries(vip netip.Addr) bool {
 func neighbor(b *builder) *BGPNeighbor { return &b.bgp.Neighbors[len(b.bgp.Neighbors)-1] }
 
 var bgpNeighborKeywords = keyword.Table[builder]{
-	parse.Once("remote_as", "the router's AS number; required", asNumber(func(b *builder) *uint32 {
-		return &neighbor(b).AS
-	})),
+	parse.Once("remote_as", "the router's AS number; required",
+		asNumber(func(b *builder) *uint32 { return &neighbor(b).AS })),
 	parse.Once("port", "the router's TCP port; 179", func(b *builder, s *syntax.Statement) {
 		if port, ok := b.Number(s, 1, 65535); ok {
 			neighbor(b).Addr = netip.AddrPortFrom(neighbor(b).Addr.Addr(), uint16(port))
 		}
 	}),
-	parse.Once("source_ip", "our address in the session; by default that of the route", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
-			b.Errorf(s, "%s: expected the neighbor's address family", a)
-		} else if ok {
-			neighbor(b).Source = a
-		}
-	}),
-	parse.Once("password_file", "file with the session's TCP MD5 password", parse.Path(func(b *builder) *string {
-		return &neighbor(b).PasswordFile
-	})),
-	parse.Once("hold_time", "seconds of silence that end the session; 9", secondsIn(3, 65535, func(b *builder) *time.Duration {
-		return &neighbor(b).HoldTime
-	})),
-	parse.Once("multihop", "TTL, for a router that is not on the director's link", parse.Int(2, 255, func(b *builder) *int {
-		return &neighbor(b).Multihop
-	})),
-	parse.Row("next_hop", "ADDRESS..., one of each family; by default the session carries its own family, with our address", func(b *builder, s *syntax.Statement) {
-		b.Text(s)
-
-		for _, text := range s.Values() {
-			if a, ok := b.hostAddress(s, text); ok && a.Is4() {
-				neighbor(b).NextHop4 = a
+	parse.Once("source_ip", "our address in the session; by default that of the route",
+		func(b *builder, s *syntax.Statement) {
+			if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
+				b.Errorf(s, "%s: expected the neighbor's address family", a)
 			} else if ok {
-				neighbor(b).NextHop6 = a
+				neighbor(b).Source = a
 			}
-		}
-	}),
-	parse.Row("bfd", "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says", parse.Bool(func(b *builder) *bool {
-		return &neighbor(b).wantsBFD
-	})),
+		}),
+	parse.Once("password_file", "file with the session's TCP MD5 password",
+		parse.Path(func(b *builder) *string { return &neighbor(b).PasswordFile })),
+	parse.Once("hold_time", "seconds of silence that end the session; 9",
+		secondsIn(3, 65535, func(b *builder) *time.Duration { return &neighbor(b).HoldTime })),
+	parse.Once("multihop", "TTL, for a router that is not on the director's link",
+		parse.Int(2, 255, func(b *builder) *int { return &neighbor(b).Multihop })),
+	parse.Row("next_hop",
+		"ADDRESS..., one of each family; by default the session carries its own family, with our address",
+		func(b *builder, s *syntax.Statement) {
+			b.Text(s)
+
+			for _, text := range s.Values() {
+				if a, ok := b.hostAddress(s, text); ok && a.Is4() {
+					neighbor(b).NextHop4 = a
+				} else if ok {
+					neighbor(b).NextHop6 = a
+				}
+			}
+		}),
+	parse.Row("bfd", "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says",
+		parse.Bool(func(b *builder) *bool { return &neighbor(b).wantsBFD })),
 }
 
 func (b *builder) readBGPNeighbor(s *syntax.Statement) {

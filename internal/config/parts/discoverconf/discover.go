@@ -73,12 +73,16 @@ func (d *Discover) Warmup() time.Duration {
 }
 
 var discoverKeywords = append(keyword.Table[builder]{
-	parse.Row("service", "ADDRESS PORT, fwmark N or group NAME of a virtual_server that gets the servers; may be repeated", (*builder).readDiscoverService),
-	parse.Row("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required", (*builder).readDiscoverNetwork),
-	parse.Once("max", "further servers are refused; 50", parse.Int(1, lvs.MaxServers, func(b *builder) *int {
-		return &b.discover.Max
-	})),
-	parse.Once("real_server", "[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required", (*builder).readDiscoverServer),
+	parse.Row("service",
+		"ADDRESS PORT, fwmark N or group NAME of a virtual_server that gets the servers; may be repeated",
+		(*builder).readDiscoverService),
+	parse.Row("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required",
+		(*builder).readDiscoverNetwork),
+	parse.Once("max", "further servers are refused; 50",
+		parse.Int(1, lvs.MaxServers, func(b *builder) *int { return &b.discover.Max })),
+	parse.Once("real_server",
+		"[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required",
+		(*builder).readDiscoverServer),
 }, discoverSourceRows...)
 
 // Read implements config.PartBuilder.

@@ -13,11 +13,12 @@ import (
 )
 
 var dnsSourceKeywords = keyword.Table[builder]{
-	parse.Once("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes),
-	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer),
-	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration {
-		return &sourceOf(b).DNS.Interval
-	})),
+	parse.Once("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks",
+		(*builder).readRecordTypes),
+	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf",
+		(*builder).readNameServer),
+	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s",
+		storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
 }
 
 func (b *builder) readDNSSource(s *syntax.Statement) {

@@ -52,7 +52,8 @@ type ConsulSource struct {
 
 var registryRows = keyword.Table[builder]{
 	parse.Row("zookeeper", "{ ... }: the source is Dubbo's registry in ZooKeeper", readSource((*builder).readZooKeeper)),
-	parse.Row("kubernetes", "{ ... }: the source is the EndpointSlices of a Service", readSource((*builder).readKubernetes)),
+	parse.Row("kubernetes", "{ ... }: the source is the EndpointSlices of a Service",
+		readSource((*builder).readKubernetes)),
 	parse.Row("consul", "{ ... }: the source is a service in Consul", readSource((*builder).readConsul)),
 }
 
@@ -60,26 +61,20 @@ func zooKeeper(b *builder) *ZooKeeperSource { return sourceOf(b).ZooKeeper }
 
 var zooKeeperKeywords = keyword.Table[builder]{
 	parse.Row("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
-	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", parse.Path(func(b *builder) *string {
-		return &zooKeeper(b).Root
-	})),
-	parse.Once("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string {
-		return &zooKeeper(b).Interface
-	})),
-	parse.Once("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string {
-		return &zooKeeper(b).Application
-	})),
-	parse.Once("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string {
-		return &zooKeeper(b).Protocol
-	})),
+	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services",
+		parse.Path(func(b *builder) *string { return &zooKeeper(b).Root })),
+	parse.Once("interface", "the service in Dubbo 2's layout",
+		storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
+	parse.Once("application", "the application in Dubbo 3's layout",
+		storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
+	parse.Once("protocol", "the providers' protocol; dubbo",
+		storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
 	parse.Once("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
-	parse.Once("version", "the providers' version", storeWord(func(b *builder) *string {
-		return &zooKeeper(b).Version
-	})),
+	parse.Once("version", "the providers' version",
+		storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
 	parse.Once("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
-	parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string {
-		return &zooKeeper(b).PasswordFile
-	})),
+	parse.Once("password_file", "PATH: the user's password",
+		parse.Path(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
 }
 
 func (b *builder) readZooKeeper(s *syntax.Statement) {
@@ -139,18 +134,14 @@ func isHost(text string) bool {
 func kubernetes(b *builder) *KubernetesSource { return sourceOf(b).Kubernetes }
 
 var kubernetesKeywords = append(keyword.Table[builder]{
-	parse.Once("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string {
-		return &kubernetes(b).Server
-	})),
-	parse.Once("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string {
-		return &kubernetes(b).Namespace
-	})),
-	parse.Once("service", "the Service's name; required", storeWord(func(b *builder) *string {
-		return &kubernetes(b).Service
-	})),
-	parse.Once("port_name", "which of the Service's ports", storeWord(func(b *builder) *string {
-		return &kubernetes(b).PortName
-	})),
+	parse.Once("server", "URL of the API server; in a pod, the cluster's",
+		storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
+	parse.Once("namespace", "of the Service; in a pod, the pod's",
+		storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
+	parse.Once("service", "the Service's name; required",
+		storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
+	parse.Once("port_name", "which of the Service's ports",
+		storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)
 
 func (b *builder) readKubernetes(s *syntax.Statement) {
@@ -169,19 +160,16 @@ func (b *builder) readKubernetes(s *syntax.Statement) {
 func consul(b *builder) *ConsulSource { return sourceOf(b).Consul }
 
 var consulKeywords = append(keyword.Table[builder]{
-	parse.Once("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string {
-		return &consul(b).Server
-	})),
-	parse.Once("service", "the service's name; required", storeWord(func(b *builder) *string {
-		return &consul(b).Service
-	})),
+	parse.Once("server", "URL of a Consul agent; required",
+		storeURL(func(b *builder) *string { return &consul(b).Server })),
+	parse.Once("service", "the service's name; required",
+		storeWord(func(b *builder) *string { return &consul(b).Service })),
 	parse.Row("tag", "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
 	}),
-	parse.Once("datacenter", "that of the server", storeWord(func(b *builder) *string {
-		return &consul(b).Datacenter
-	})),
+	parse.Once("datacenter", "that of the server",
+		storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)
 
 func (b *builder) readConsul(s *syntax.Statement) {

@@ -77,10 +77,12 @@ const (
 func sourceOf(b *builder) *Source { return &b.discover.Source }
 
 var discoverSourceRows = slices.Concat(keyword.Table[builder]{
-	parse.Row("file", "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
-		parse.Path(func(b *builder) *string { return &sourceOf(b).File })(b, s)
-	})),
-	parse.Row("url", "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)),
+	parse.Row("file", "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML",
+		readSource(func(b *builder, s *syntax.Statement) {
+			parse.Path(func(b *builder) *string { return &sourceOf(b).File })(b, s)
+		})),
+	parse.Row("url", "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd",
+		readSource((*builder).readURLSource)),
 	parse.Row("dns", "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)),
 }, registryRows)
 
@@ -154,23 +156,18 @@ func storeInterval(at func(*builder) *time.Duration) func(*builder, *syntax.Stat
 // httpClientRows returns the keywords of every source that speaks HTTP.
 func httpClientRows(at func(*builder) *HTTPClient) keyword.Table[builder] {
 	return keyword.Table[builder]{
-		parse.Once("ca_file", "PATH: the roots that verify the server; the system's", parse.Path(func(b *builder) *string {
-			return &at(b).CAFile
-		})),
-		parse.Once("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string {
-			return &at(b).ServerName
-		})),
-		parse.Once("cert_file", "PATH: a client certificate", parse.Path(func(b *builder) *string {
-			return &at(b).CertFile
-		})),
+		parse.Once("ca_file", "PATH: the roots that verify the server; the system's",
+			parse.Path(func(b *builder) *string { return &at(b).CAFile })),
+		parse.Once("server_name", "the name in the server's certificate; the URL's host",
+			storeWord(func(b *builder) *string { return &at(b).ServerName })),
+		parse.Once("cert_file", "PATH: a client certificate",
+			parse.Path(func(b *builder) *string { return &at(b).CertFile })),
 		parse.Once("key_file", "PATH: its key", parse.Path(func(b *builder) *string { return &at(b).KeyFile })),
-		parse.Once("token_file", "PATH: a bearer token", parse.Path(func(b *builder) *string {
-			return &at(b).TokenFile
-		})),
+		parse.Once("token_file", "PATH: a bearer token",
+			parse.Path(func(b *builder) *string { return &at(b).TokenFile })),
 		parse.Once("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
-		parse.Once("password_file", "PATH: the user's password", parse.Path(func(b *builder) *string {
-			return &at(b).PasswordFile
-		})),
+		parse.Once("password_file", "PATH: the user's password",
+			parse.Path(func(b *builder) *string { return &at(b).PasswordFile })),
 	}
 }
 
@@ -189,9 +186,8 @@ func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server str
 }
 
 var urlSourceKeywords = append(keyword.Table[builder]{
-	parse.Once("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration {
-		return &sourceOf(b).URL.Interval
-	})),
+	parse.Once("interval", "the time between two requests; 5 s",
+		storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)
 
 func (b *builder) readURLSource(s *syntax.Statement) {

@@ -42,14 +42,16 @@ type Machines struct {
 }
 
 var machinesKeywords = keyword.Table[builder]{
-	parse.Row("director", "ADDRESS of a director, one line for each; they show each other's status", (*builder).readDirector),
-	parse.Once("key_file", "made by drover machines key; /etc/drover/director.key", func(b *builder, s *syntax.Statement) {
-		if path := b.Text(s); filepath.IsAbs(path) {
-			b.machines.KeyFile = path
-		} else if path != "" {
-			b.Errorf(s, "%q: expected a path that begins with /", path)
-		}
-	}),
+	parse.Row("director", "ADDRESS of a director, one line for each; they show each other's status",
+		(*builder).readDirector),
+	parse.Once("key_file", "made by drover machines key; /etc/drover/director.key",
+		func(b *builder, s *syntax.Statement) {
+			if path := b.Text(s); filepath.IsAbs(path) {
+				b.machines.KeyFile = path
+			} else if path != "" {
+				b.Errorf(s, "%q: expected a path that begins with /", path)
+			}
+		}),
 	parse.Once("agent_port", "TCP; 8850", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.machines.AgentPort = uint16(n)

@@ -47,26 +47,30 @@ const connectionSyncPort = 8849
 var connectionSyncGroup = netip.AddrFrom4([4]byte{224, 0, 0, 81})
 
 var connectionSyncKeywords = keyword.Table[builder]{
-	parse.Once("interface", "interface towards the other directors; without peers, messages go by multicast", func(b *builder, s *syntax.Statement) {
-		b.sync.Interface = b.Text(s)
-	}),
+	parse.Once("interface", "interface towards the other directors; without peers, messages go by multicast",
+		func(b *builder, s *syntax.Statement) {
+			b.sync.Interface = b.Text(s)
+		}),
 	parse.Once("group", "multicast address; 224.0.0.81 by default", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.Multicast(s, b.Text(s)); ok {
 			b.sync.Group = a
 		}
 	}),
-	parse.Row("peer", "ADDRESS [PORT] of another director, one line for each; replaces multicast", (*builder).readSyncPeer),
+	parse.Row("peer", "ADDRESS [PORT] of another director, one line for each; replaces multicast",
+		(*builder).readSyncPeer),
 	parse.Once("port", "UDP; 8849", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.sync.Port = uint16(n)
 		}
 	}),
-	parse.Once("key_file", "file with the key that all directors share; messages not signed with it are ignored", func(b *builder, s *syntax.Statement) {
-		b.sync.KeyFile = b.Text(s)
-	}),
-	parse.Row("no_key", "no key is needed, because only the directors use the interface's link", func(b *builder, _ *syntax.Statement) {
-		b.sync.NoKey = true
-	}),
+	parse.Once("key_file", "file with the key that all directors share; messages not signed with it are ignored",
+		func(b *builder, s *syntax.Statement) {
+			b.sync.KeyFile = b.Text(s)
+		}),
+	parse.Row("no_key", "no key is needed, because only the directors use the interface's link",
+		func(b *builder, _ *syntax.Statement) {
+			b.sync.NoKey = true
+		}),
 }
 
 // Read implements config.PartBuilder.

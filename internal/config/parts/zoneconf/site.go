@@ -34,15 +34,16 @@ func lastSite(b *builder) *siteBuild { return b.zone.sites[len(b.zone.sites)-1] 
 func siteChecks(b *builder) (*config.Builder, *config.Server) { return b.Builder, &lastSite(b).server }
 
 var siteKeywords = slices.Concat(keyword.Table[builder]{
-	parse.Row("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
-		if b.Text(s) != "" {
-			lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())
-		}
-	}),
-	parse.Row("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork),
-	parse.Once("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", parse.Path(func(b *builder) *string {
-		return &lastSite(b).disableFile
-	})),
+	parse.Row("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required",
+		func(b *builder, s *syntax.Statement) {
+			if b.Text(s) != "" {
+				lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())
+			}
+		}),
+	parse.Row("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated",
+		(*builder).readSiteNetwork),
+	parse.Once("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0",
+		parse.Path(func(b *builder) *string { return &lastSite(b).disableFile })),
 }, config.CheckRows(siteChecks), config.SettingRows(siteChecks))
 
 func (b *builder) readSite(s *syntax.Statement) {

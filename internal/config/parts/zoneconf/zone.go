@@ -92,14 +92,19 @@ type zoneBuild struct {
 }
 
 var zoneKeywords = slices.Concat(keyword.Table[builder]{
-	parse.Row("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen),
-	parse.Row("nameserver", "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer),
+	parse.Row("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at "+
+		"present; required, may be repeated",
+		(*builder).readListen),
+	parse.Row("nameserver",
+		"NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its "+
+			"addresses; required, may be repeated",
+		(*builder).readZoneServer),
 	parse.Once("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
-	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", parse.Int(0, 1_000_000, func(b *builder) *int {
-		return &b.zone.RateLimit
-	})),
+	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off",
+		parse.Int(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
 	parse.Row("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
-	parse.Row("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName),
+	parse.Row("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites",
+		(*builder).readZoneName),
 }, config.SettingRows(func(b *builder) (*config.Builder, *config.Server) { return b.Builder, b.zone.settings }))
 
 var validLabel = lazy.Compile(`^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$`)
