@@ -118,7 +118,8 @@ func (l *link) put(ctx context.Context, s *sharedAccounts, next *accounts) error
 	return l.client.Call(ctx, "PUT /v1/accounts", status.SharedAccounts{Version: s.version, Data: string(data)}, new(status.SharedAccounts))
 }
 
-// retrying repeats an exchange that another console has overtaken.
+// retrying calls exchange, which reads the shared accounts and writes them back. If another console has written them
+// in between, that is a write conflict, and retrying calls exchange again, up to five times in all.
 func retrying(exchange func() error) (err error) {
 	for range 5 {
 		err = exchange()
