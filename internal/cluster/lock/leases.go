@@ -11,21 +11,22 @@ import (
 
 const (
 	maxIdleLeases = 32
+	minLeaseLeft  = TTL * 2 / 3 // a lease with less time left is not reused
 	leaseIdleTime = time.Minute
 )
 
-// A leasePool keeps the leases of released locks for the next ones. That saves one of a lock's three writes.
+// A leasePool keeps the leases of released locks for later locks, which saves one of a lock's three writes.
 type leasePool struct {
 	store store.Store
 
-	mu     sync.Mutex
+	mu     sync.Mutex // protects idle and closed
 	idle   []idleLease
 	closed bool
 }
 
 type idleLease struct {
 	lease *store.Lease
-	drop  *time.Timer
+	timer *time.Timer // detaches the lease after leaseIdleTime
 }
 
 func isLost(l *store.Lease) bool {
@@ -39,26 +40,38 @@ func isLost(l *store.Lease) bool {
 
 // take returns a lease that no lock uses, with most of its time left.
 func (p *leasePool) take(ctx context.Context) (*store.Lease, error) {
+	if l := p.takeIdle(); l != nil {
+		return l, nil
+	}
+
+	l, err := p.store.Grant(ctx, TTL)
+	if err != nil {
+		return nil, err
+	}
+
+	// A lock's holder relies on Until, so a quorum must confirm each renewal.
+	l.Strict()
+	return l, nil
+}
+
+// takeIdle returns the newest usable lease in the pool, or nil. It discards the unusable leases that it finds first.
+func (p *leasePool) takeIdle() *store.Lease {
 	p.mu.Lock()
+	defer p.mu.Unlock()
+
 	for len(p.idle) > 0 {
 		last := p.idle[len(p.idle)-1]
 		p.idle = p.idle[:len(p.idle)-1]
 
-		if last.drop.Stop() && !isLost(last.lease) && time.Until(last.lease.Until()) > TTL*2/3 {
-			p.mu.Unlock()
-			return last.lease, nil
+		stoppedInTime := last.timer.Stop()
+		if stoppedInTime && !isLost(last.lease) && time.Until(last.lease.Until()) > minLeaseLeft {
+			return last.lease
 		}
 
 		last.lease.Detach()
 	}
-	p.mu.Unlock()
 
-	l, err := p.store.Grant(ctx, TTL)
-	if err == nil {
-		l.Strict()
-	}
-
-	return l, err
+	return nil
 }
 
 // put takes back a lease that has no keys.
@@ -72,7 +85,8 @@ func (p *leasePool) put(l *store.Lease) {
 		return
 	}
 
-	p.idle = append(p.idle, idleLease{l, time.AfterFunc(leaseIdleTime, l.Detach)})
+	timer := time.AfterFunc(leaseIdleTime, l.Detach)
+	p.idle = append(p.idle, idleLease{lease: l, timer: timer})
 }
 
 func (p *leasePool) close() {
@@ -80,7 +94,7 @@ func (p *leasePool) close() {
 	defer p.mu.Unlock()
 
 	for _, i := range p.idle {
-		i.drop.Stop()
+		i.timer.Stop()
 		i.lease.Detach()
 	}
 

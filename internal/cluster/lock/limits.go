@@ -24,7 +24,7 @@ const (
 	maxUnread = 32 << 10
 )
 
-// Limits apply to each user of the socket, so that none can fill the store or starve another.
+// Limits apply to each user of the socket, so that no user can fill the store or starve another.
 type Limits struct {
 	Locks int // held and waited for, together
 	Rate  int // requests a second
@@ -35,7 +35,7 @@ type limiter struct {
 	net.Listener
 	limits func() Limits
 
-	mu    sync.Mutex
+	mu    sync.Mutex // protects users, and the counts in each account
 	users map[uint32]*account
 }
 
@@ -66,11 +66,12 @@ func (l *limiter) Accept() (net.Conn, error) {
 	}
 }
 
+// admit counts a connection for its user. It returns nil if the user is unknown, or has too many connections.
 func (l *limiter) admit(conn net.Conn) *caller {
 	c := &caller{Conn: conn, limiter: l}
+
 	var peer *unix.Ucred
 	c.control(func(fd int) { peer, _ = unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED) })
-
 	if peer == nil {
 		return nil
 	}
@@ -138,15 +139,21 @@ func (c *caller) Close() error {
 
 // control calls f with the socket, if it is an open Unix socket.
 func (c *caller) control(f func(fd int)) {
-	if conn, ok := c.Conn.(*net.UnixConn); ok {
-		if raw, err := conn.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { f(int(fd)) })
-		}
+	conn, ok := c.Conn.(*net.UnixConn)
+	if !ok {
+		return
 	}
+
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return
+	}
+
+	_ = raw.Control(func(fd uintptr) { f(int(fd)) })
 }
 
-// behind reports whether the caller has left much unread.
-func (c *caller) behind() bool {
+// hasBacklog reports whether the lines that the caller has not read take up more than maxUnread bytes.
+func (c *caller) hasBacklog() bool {
 	var unread int
 	c.control(func(fd int) { unread, _ = unix.IoctlGetInt(fd, unix.SIOCOUTQ) })
 	return unread > maxUnread
@@ -165,11 +172,14 @@ func (c *caller) owner(program string) Owner {
 func limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := callerOf(r.Context())
-		limits := c.limiter.limits()
 		a := c.account
+
+		// The limits may have changed since the account was created.
+		limits := c.limiter.limits()
 		a.rate.SetLimit(rate.Limit(limits.Rate))
 		a.rate.SetBurst(limits.Rate)
 
+		// A POST lasts for as long as the caller waits for the lock or holds it.
 		locks := 0
 		if r.Method == http.MethodPost {
 			locks = c.count(&a.locks, 1)
@@ -178,11 +188,13 @@ func limited(next http.Handler) http.Handler {
 
 		switch {
 		case locks > limits.Locks:
-			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s already holds or waits for %d locks: raise max_locks in drover.conf",
-				a.name(), limits.Locks))
+			message := fmt.Sprintf("%s already holds or waits for %d locks: raise max_locks in drover.conf",
+				a.name(), limits.Locks)
+			refuse(w, http.StatusTooManyRequests, message)
 		case !a.rate.Allow():
-			refuse(w, http.StatusTooManyRequests, fmt.Sprintf("%s sends more than %d requests a second: raise max_rate in drover.conf",
-				a.name(), limits.Rate))
+			message := fmt.Sprintf("%s sends more than %d requests a second: raise max_rate in drover.conf",
+				a.name(), limits.Rate)
+			refuse(w, http.StatusTooManyRequests, message)
 		default:
 			next.ServeHTTP(w, r)
 		}

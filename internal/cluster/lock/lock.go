@@ -22,22 +22,22 @@ const (
 	TTL = 15 * time.Second
 )
 
-// ErrBusy means that others had the lock for as long as the request could wait.
+// ErrBusy means that other processes held the lock for as long as the request could wait.
 var ErrBusy = errors.New("the lock is held by another process")
 
 // A Locker takes and lists locks. Its errors may wrap store.ErrUnavailable.
 type Locker interface {
 	// Acquire returns a lock, or an error that may wrap ErrBusy.
 	Acquire(ctx context.Context, r Request) (Lock, error)
-	// List returns who holds a lock or waits for one, by name and then in the order of the queue.
+	// List returns the processes that hold or wait for a lock, by name and then in the order of the queue.
 	List(ctx context.Context) ([]Holder, error)
 }
 
 // A Lock is held until it is released or lost.
 type Lock interface {
-	// Token returns a number that is greater than that of every earlier holder with which this one conflicts.
+	// Token returns the fencing token, which is greater than the token of every earlier, conflicting holder.
 	Token() int64
-	// Until returns the time before which the lock can't expire. It moves on while the cluster can be reached.
+	// Until returns the time before which the lock can't expire. The time advances while the cluster can be reached.
 	Until() time.Time
 	// Lost returns a channel that is closed when the lock is gone, or can't be renewed any more.
 	Lost() <-chan struct{}
@@ -45,7 +45,7 @@ type Lock interface {
 	Release(ctx context.Context) error
 }
 
-// A Request asks for a lock.
+// A Request describes the lock to acquire.
 type Request struct {
 	Name   string
 	Shared bool
@@ -59,7 +59,7 @@ type Owner struct {
 	User    string    `json:"user"`
 	PID     int       `json:"pid"`
 	Program string    `json:"program"` // without arguments, which may hold secrets
-	Since   time.Time `json:"since"`   // when it asked for the lock, by its machine's clock
+	Since   time.Time `json:"since"`   // when the process requested the lock, by its machine's clock
 }
 
 // A Holder is a process that holds a lock, or waits for it.
@@ -78,9 +78,13 @@ func CheckName(name string) error {
 		return errors.New("the lock's name is empty: expected one such as cron/invoices")
 	case len(name) > MaxName:
 		return fmt.Errorf("the lock's name has %d bytes: expected at most %d", len(name), MaxName)
-	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
+	case !isPrintable(name):
 		return fmt.Errorf("the lock's name %q: expected printable text in UTF-8", name)
 	}
 
 	return nil
+}
+
+func isPrintable(text string) bool {
+	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }

@@ -37,7 +37,7 @@ func TestTimeoutSaysWhy(t *testing.T) {
 		server := memory.New()
 		m := newManager(t, server.Client(), "web1")
 		l := acquire(t, m, Request{Name: "job", Owner: Owner{User: "root", PID: 7, Program: "tar\x1b[2J"}})
-		defer l.(*held).Abandon()
+		defer l.(*managerLock).Abandon()
 
 		for _, wait := range []time.Duration{0, time.Second} {
 			_, err := m.Acquire(t.Context(), Request{Name: "job", Wait: wait})

@@ -46,18 +46,19 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 
 	if r.Wait != 0 {
 		l, err := m.await(ctx, r)
-		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+		waitExpired := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+		if !waitExpired {
 			return l, err
 		}
-		// A last try shows whether the lock was busy, or the store away.
 	}
 
+	// Try once without waiting. After an expired wait, this shows whether the lock was busy or the store unavailable.
 	lease, err := m.leases.take(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	l, err := m.hold(ctx, lease, r, true)
+	l, err := m.contend(ctx, lease, r, true)
 	if busy, ok := errors.AsType[*store.BusyError](err); ok {
 		return nil, busyError(holderOf(busy.Ahead[0]).Owner)
 	}
@@ -68,7 +69,7 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 	return l, err
 }
 
-// await waits for the lock, also through a lost quorum.
+// await waits for the lock, and keeps trying while the store has no quorum.
 func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 	if r.Wait > 0 {
 		var cancel context.CancelFunc
@@ -76,24 +77,31 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 		defer cancel()
 	}
 
-	var lost *store.Lease
-	for {
-		var err error
-		if lost != nil { // it starts again with the quorum, and its key would block the queue
-			err = lost.Revoke(ctx)
-		}
-		if err == nil {
-			lost, err = m.leases.take(ctx)
-			if err == nil {
-				var l Lock
-				l, err = m.hold(ctx, lost, r, false)
-				if err == nil {
-					return l, nil
-				}
+	var lease *store.Lease // the last attempt's lease
+	attempt := func() (_ Lock, err error) {
+		// The store revives a lost lease when the quorum returns, and the lease's key would then block the queue.
+		if lease != nil {
+			if err := lease.Revoke(ctx); err != nil {
+				return nil, err
 			}
 		}
 
-		if !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrLeaseLost) {
+		lease, err = m.leases.take(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		return m.contend(ctx, lease, r, false)
+	}
+
+	for {
+		l, err := attempt()
+		if err == nil {
+			return l, nil
+		}
+
+		temporary := errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLeaseLost)
+		if !temporary {
 			return nil, err
 		}
 
@@ -101,21 +109,24 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 			return nil, err
 		}
 
-		if lost != nil && !isLost(lost) { // it is back in the pool
-			lost = nil
+		// A lease that is still alive is back in the pool, where another lock may take it. It must not be revoked.
+		if lease != nil && !isLost(lease) {
+			lease = nil
 		}
 	}
 }
 
-// hold contends for the lock. The lease goes back to the pool when the lock is refused or released.
-func (m *Manager) hold(ctx context.Context, lease *store.Lease, r Request, noWait bool) (Lock, error) {
-	data, _ := json.Marshal(r.Owner) // it has only text, a number and this moment
+// contend joins the lock's queue. The lease goes back to the pool when the lock is refused or released.
+func (m *Manager) contend(ctx context.Context, lease *store.Lease, r Request, noWait bool) (Lock, error) {
+	data, _ := json.Marshal(r.Owner) // Text, a number and the current time always encode.
+
 	h, err := store.Hold(ctx, m.store, lease, prefix+url.PathEscape(r.Name), store.HoldOptions{
 		Data:   data,
 		Shared: r.Shared,
 		NoWait: noWait,
 	})
 	if errors.Is(err, store.ErrLeaseLost) {
+		// Detach marks the lease as lost, so that the pool does not reuse it.
 		lease.Detach()
 	}
 	if err != nil {
@@ -123,7 +134,7 @@ func (m *Manager) hold(ctx context.Context, lease *store.Lease, r Request, noWai
 		return nil, err
 	}
 
-	return &held{h, lease, m}, nil
+	return &managerLock{entry: h, lease: lease, manager: m}, nil
 }
 
 func busyError(by Owner) error {
@@ -133,7 +144,7 @@ func busyError(by Owner) error {
 // List implements Locker.
 func (m *Manager) List(ctx context.Context) ([]Holder, error) { return List(ctx, m.store) }
 
-// List returns who holds a lock or waits for one, by name and then in the order of the queue.
+// List returns the processes that hold or wait for a lock, by name and then in the order of the queue.
 func List(ctx context.Context, s store.Store) ([]Holder, error) {
 	state, err := s.List(ctx, prefix)
 	if err != nil {
@@ -148,14 +159,16 @@ func List(ctx context.Context, s store.Store) ([]Holder, error) {
 	return holders, nil
 }
 
-// holderOf decodes a contender. Any member can have written it, so its text is made safe to print.
+// holderOf decodes an entry of a lock's queue. Any member can have written it, so its text is made safe to print.
 func holderOf(h store.Holder) Holder {
 	holder := Holder{Name: strings.TrimPrefix(h.Name, prefix), Shared: h.Shared, Waiting: h.Waiting, Token: h.Token}
 	if name, err := url.PathUnescape(holder.Name); err == nil {
 		holder.Name = name
 	}
 
-	_ = json.Unmarshal(h.Data, &holder.Owner) // a holder without a description still blocks others, so it is listed
+	// A holder without a valid description still blocks other processes, so it is listed anyway.
+	_ = json.Unmarshal(h.Data, &holder.Owner)
+
 	for _, text := range []*string{&holder.Name, &holder.Machine, &holder.User, &holder.Program} {
 		*text = control.OneLine(*text)
 	}
@@ -163,21 +176,21 @@ func holderOf(h store.Holder) Holder {
 	return holder
 }
 
-// held is a Manager's Lock.
-type held struct {
-	name    *store.Held
+// managerLock is a Manager's Lock.
+type managerLock struct {
+	entry   *store.Held
 	lease   *store.Lease
 	manager *Manager
 }
 
-func (h *held) Token() int64          { return h.name.Token }
-func (h *held) Until() time.Time      { return h.lease.Until() }
-func (h *held) Lost() <-chan struct{} { return h.name.Lost() }
+func (h *managerLock) Token() int64          { return h.entry.Token }
+func (h *managerLock) Until() time.Time      { return h.lease.Until() }
+func (h *managerLock) Lost() <-chan struct{} { return h.entry.Lost() }
 
-func (h *held) Release(ctx context.Context) error {
+func (h *managerLock) Release(ctx context.Context) error {
 	defer h.manager.leases.put(h.lease)
-	return h.name.Release(ctx)
+	return h.entry.Release(ctx)
 }
 
 // Abandon lets the lock expire instead of freeing it, which leaves its holder the time to stop.
-func (h *held) Abandon() { h.lease.Detach() }
+func (h *managerLock) Abandon() { h.lease.Detach() }

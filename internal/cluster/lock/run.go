@@ -14,9 +14,9 @@ import (
 const (
 	// stopGrace is how long before its lock may expire a command gets SIGTERM.
 	stopGrace = 4 * time.Second
-	// killMargin is how long before then it gets SIGKILL.
+	// killMargin is how long before its lock may expire a command gets SIGKILL.
 	killMargin = 500 * time.Millisecond
-	// pollInterval is how often the processes of a command that must end are looked for.
+	// pollInterval is how often terminate checks whether a command's processes are gone.
 	pollInterval = 20 * time.Millisecond
 )
 
@@ -33,50 +33,66 @@ func Run(l Lock, cmd *exec.Cmd, signals <-chan os.Signal) (syscall.WaitStatus, e
 		return 0, ErrLost
 	}
 
-	runtime.LockOSThread() // Pdeathsig is sent when the thread ends
+	// The kernel sends Pdeathsig when the thread that started the command ends, so the thread must stay.
+	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
 	t, err := startTree(cmd)
 	if err != nil {
 		return 0, err
 	}
-	defer t.letGo()
+	defer t.closeKillPipe()
 
+	status, ok := t.waitWhileLocked(l, signals)
+	if !ok {
+		grace := min(time.Until(l.Until())-killMargin, stopGrace)
+		t.terminate(grace)
+		return 0, ErrLost
+	}
+
+	return status, nil
+}
+
+// waitWhileLocked forwards signals to the command until the command exits, or the lock is lost or about to expire. It
+// reports whether the command has exited while the lock was valid.
+func (t *processTree) waitWhileLocked(l Lock, signals <-chan os.Signal) (syscall.WaitStatus, bool) {
 	for {
 		select {
 		case status := <-t.exited:
-			if time.Until(l.Until()) > 0 {
-				return status, nil
-			}
-			// This process was stopped meanwhile, so the command may have run without the lock.
+			// If this process was stopped for a while, the command may have run without the lock.
+			return status, time.Until(l.Until()) > 0
+
 		case s := <-signals:
 			t.forward(s)
-			continue
-		case <-time.After(time.Until(l.Until()) - stopGrace):
-			if time.Until(l.Until()) > stopGrace {
-				continue
-			}
-		case <-l.Lost():
-		}
 
-		t.end(min(time.Until(l.Until())-killMargin, stopGrace))
-		return 0, ErrLost
+		case <-time.After(time.Until(l.Until()) - stopGrace):
+			renewed := time.Until(l.Until()) > stopGrace
+			if !renewed {
+				return 0, false
+			}
+
+		case <-l.Lost():
+			return 0, false
+		}
 	}
 }
 
-// end sends all processes SIGTERM, and SIGKILL after grace. It returns when they are gone.
-func (t *tree) end(grace time.Duration) {
+// terminate sends all processes SIGTERM, and SIGKILL after grace. It returns when they are gone.
+func (t *processTree) terminate(grace time.Duration) {
 	deadline := time.Now().Add(grace)
 	signalDescendants(unix.SIGTERM)
 
 	for {
+		// Until the deadline, signal 0 only counts the processes.
 		var s syscall.Signal
 		if !time.Now().Before(deadline) {
 			s = unix.SIGKILL
 		}
 
-		// A process that can't be signalled, or hangs in the kernel, must not keep this one for ever.
-		if signalDescendants(s) == 0 || time.Since(deadline) > TTL {
+		remaining := signalDescendants(s)
+
+		// A process that can't be signalled, or hangs in the kernel, must not block Run for ever.
+		if remaining == 0 || time.Since(deadline) > TTL {
 			return
 		}
 

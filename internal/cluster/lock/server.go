@@ -24,14 +24,14 @@ const (
 	DefaultSocket = "/run/drover-locks.sock"
 	// route takes a lock with POST, and lists them with GET.
 	route = "/v1/locks"
-	// beatInterval is how often a holder is sent its lock's new expiry.
-	beatInterval = time.Second
+	// heartbeatInterval is how often a holder is sent its lock's new expiry.
+	heartbeatInterval = time.Second
 	// releaseTimeout bounds the release of a lock whose holder has gone.
 	releaseTimeout = 10 * time.Second
 )
 
-// A beat is one line of the response to a holder. The first grants the lock.
-type beat struct {
+// A heartbeat is one line of the response to a holder. The first heartbeat grants the lock.
+type heartbeat struct {
 	Token int64 `json:"token"`
 	// Until is in milliseconds of CLOCK_MONOTONIC, so a line that has waited in a buffer promises nothing.
 	Until int64 `json:"until_monotonic_ms"`
@@ -44,10 +44,11 @@ func monotonic() time.Duration {
 	return time.Duration(now.Nano())
 }
 
-// Serve offers the manager's locks on a Unix socket until ctx ends. A lock belongs to the connection that asked for it.
+// Serve offers the manager's locks on a Unix socket until ctx ends. A lock belongs to the connection that requested it.
 // The locks that are held at the end are left to expire, so that their holders have time to stop.
 func Serve(ctx context.Context, l net.Listener, m *Manager, limits func() Limits) error {
-	s := &server{manager: m, serving: ctx.Done()}
+	s := &server{manager: m, shutdown: ctx.Done()}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+route, s.acquire)
 	mux.HandleFunc("GET "+route, s.list)
@@ -63,7 +64,8 @@ func Serve(ctx context.Context, l net.Listener, m *Manager, limits func() Limits
 		ConnContext:       withCaller,
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
-	defer context.AfterFunc(ctx, func() { h.Close() })()
+	stop := context.AfterFunc(ctx, func() { h.Close() })
+	defer stop()
 
 	if err := h.Serve(newLimiter(l, limits)); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -73,15 +75,17 @@ func Serve(ctx context.Context, l net.Listener, m *Manager, limits func() Limits
 }
 
 type server struct {
-	manager *Manager
-	serving <-chan struct{}
+	manager  *Manager
+	shutdown <-chan struct{} // closed when Serve's context ends
 }
 
+// refuse sends an error response, and closes the connection.
 func refuse(w http.ResponseWriter, status int, message string) {
 	w.Header().Set("Connection", "close")
 	control.Answer(w, status, control.Refuse(status, message))
 }
 
+// fail sends an error of the Manager, with the status that a Client turns back into the error.
 func fail(w http.ResponseWriter, err error) {
 	status := http.StatusInternalServerError
 	switch {
@@ -100,6 +104,7 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
+
 	control.Answer(w, http.StatusOK, holders)
 }
 
@@ -145,13 +150,15 @@ func ParseSeconds(text string) (time.Duration, error) {
 	return time.Duration(seconds * float64(time.Second)), nil
 }
 
+// acquire takes a lock for the caller, and holds the lock until the caller closes the connection.
 func (s *server) acquire(w http.ResponseWriter, r *http.Request) {
-	request, err := parseRequest(r.URL.RawQuery)
-
 	// net/http notices a closed connection only after the body has been read.
 	if n, _ := io.CopyN(io.Discard, r.Body, 1); n > 0 {
-		err = errors.New("the request has a body: expected name, shared and wait in the query")
+		refuse(w, http.StatusBadRequest, "the request has a body: expected name, shared and wait in the query")
+		return
 	}
+
+	request, err := parseRequest(r.URL.RawQuery)
 	if err != nil {
 		refuse(w, http.StatusBadRequest, err.Error())
 		return
@@ -165,30 +172,35 @@ func (s *server) acquire(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if !s.keep(w, r, l) {
-		l.(*held).Abandon()
+	released := s.sendHeartbeats(w, r, l)
+	if !released {
+		// The holder may still be working, so no other process may get the lock before it expires.
+		l.(*managerLock).Abandon()
 		return
 	}
 
+	// The request's context has ended with the connection.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), releaseTimeout)
 	defer cancel()
 
-	_ = l.Release(ctx) // it expires otherwise
+	_ = l.Release(ctx) // After an error, the lock expires.
 }
 
-// keep sends the holder a line each second. It reports whether the holder has let go of the lock.
-func (s *server) keep(w http.ResponseWriter, r *http.Request, l Lock) (released bool) {
+// sendHeartbeats sends the holder a line each second. It returns true when the holder closes the connection, and false
+// when the lock is lost or the server shuts down.
+func (s *server) sendHeartbeats(w http.ResponseWriter, r *http.Request, l Lock) (released bool) {
 	w.Header().Set("Content-Type", control.JobMedia)
 	w.Header().Set("Connection", "close")
-	ticker := time.NewTicker(beatInterval)
+
+	ticker := time.NewTicker(heartbeatInterval)
 	defer ticker.Stop()
 
-	var lost <-chan struct{} // watching costs requests, which a short lock does without
+	// Watching for a loss costs requests to the store. It begins at the first tick, so a short lock does without it.
+	var lost <-chan struct{}
 	for {
-		if !callerOf(r.Context()).behind() { // a holder need not read, and a blocked write would hide a loss
-			now := monotonic()
-			_ = json.NewEncoder(w).Encode(beat{l.Token(), (now + time.Until(l.Until())).Milliseconds()}) // an error ends the context
-			_ = http.NewResponseController(w).Flush()
+		// A holder need not read the heartbeats, and a blocked write would hide the loss of the lock.
+		if !callerOf(r.Context()).hasBacklog() {
+			writeHeartbeat(w, l)
 		}
 
 		select {
@@ -197,12 +209,27 @@ func (s *server) keep(w http.ResponseWriter, r *http.Request, l Lock) (released 
 		case <-lost:
 			return false
 		case <-r.Context().Done():
-			select {
-			case <-s.serving:
-				return false
-			default:
-				return true
-			}
+			// A shutdown ends the request's context too.
+			return !s.isShuttingDown()
 		}
+	}
+}
+
+// writeHeartbeat sends the lock's token and expiry. It ignores errors, because they end the request's context.
+func writeHeartbeat(w http.ResponseWriter, l Lock) {
+	// The clocks are read in this order so that a pause between the two reads makes the expiry earlier, never later.
+	now := monotonic()
+	until := now + time.Until(l.Until())
+
+	_ = json.NewEncoder(w).Encode(heartbeat{Token: l.Token(), Until: until.Milliseconds()})
+	_ = http.NewResponseController(w).Flush()
+}
+
+func (s *server) isShuttingDown() bool {
+	select {
+	case <-s.shutdown:
+		return true
+	default:
+		return false
 	}
 }

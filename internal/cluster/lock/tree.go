@@ -10,40 +10,43 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A tree is a running command with its descendants.
-type tree struct {
-	process *os.Process
-	group   bool // the command has a process group of its own
-	exited  chan syscall.WaitStatus
-	// The command inherits the read end of this pipe. When the write end closes, the kernel kills the command's group.
-	fuse [2]*os.File
+// A processTree is a running command with its descendants.
+type processTree struct {
+	process  *os.Process
+	ownGroup bool // the command has a process group of its own
+	exited   chan syscall.WaitStatus
+
+	// The ends of the kill pipe, if the command has its own group. The command inherits the read end, and only this
+	// process has the write end. When the write end closes, the kernel kills the command's group.
+	killReader, killWriter *os.File
 }
 
 // startTree starts cmd, whose streams must be files. At a terminal it stays in this process's
 // group, so that job control works; if this process is killed there, the kernel kills the command
 // but not its children.
-func startTree(cmd *exec.Cmd) (*tree, error) {
+func startTree(cmd *exec.Cmd) (*processTree, error) {
 	// Orphans become children of this process, so none escapes by forking twice.
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, os.NewSyscallError("prctl", err)
 	}
 
-	t := &tree{group: !hasTerminal(), exited: make(chan syscall.WaitStatus, 1)}
-	if t.group {
-		if err := t.makeFuse(); err != nil {
+	t := &processTree{ownGroup: !hasTerminal(), exited: make(chan syscall.WaitStatus, 1)}
+	if t.ownGroup {
+		if err := t.openKillPipe(); err != nil {
 			return nil, err
 		}
 	}
 
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: t.group, Pdeathsig: unix.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: t.ownGroup, Pdeathsig: unix.SIGKILL}
 	if err := cmd.Start(); err != nil {
-		t.letGo()
+		t.closeKillPipe()
 		return nil, err
 	}
 
 	t.process = cmd.Process
-	if t.group {
-		_, _ = unix.FcntlInt(t.fuse[0].Fd(), unix.F_SETOWN, -t.process.Pid) // it fails if the group is already gone
+	if t.ownGroup {
+		// Aim the kill pipe's signal at the command's group. This fails if the group is already gone.
+		_, _ = unix.FcntlInt(t.killReader.Fd(), unix.F_SETOWN, -t.process.Pid)
 	}
 
 	go t.reap(t.process.Pid)
@@ -52,41 +55,54 @@ func startTree(cmd *exec.Cmd) (*tree, error) {
 
 func hasTerminal() bool {
 	terminal, err := os.OpenFile("/dev/tty", os.O_RDONLY|unix.O_NONBLOCK, 0)
-	if err == nil {
-		terminal.Close()
+	if err != nil {
+		return false
 	}
-	return err == nil
+
+	terminal.Close()
+	return true
 }
 
 // firstFreeFD is above the descriptors that shell scripts redirect.
 const firstFreeFD = 100
 
-func (t *tree) makeFuse() error {
+// openKillPipe creates the pipe that kills the command's group if this process dies.
+func (t *processTree) openKillPipe() error {
 	var ends [2]int
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return os.NewSyscallError("pipe2", err)
 	}
 	defer unix.Close(ends[0])
 
-	t.fuse[1] = os.NewFile(uintptr(ends[1]), "fuse")
-	inherited, err := unix.FcntlInt(uintptr(ends[0]), unix.F_DUPFD, firstFreeFD)
-	if err == nil {
-		t.fuse[0] = os.NewFile(uintptr(inherited), "fuse")
-		_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETSIG, int(unix.SIGKILL))
-		if err == nil {
-			_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETFL, unix.O_ASYNC)
-		}
+	t.killWriter = os.NewFile(uintptr(ends[1]), "fuse")
+	if err := t.armKillPipe(ends[0]); err != nil {
+		t.closeKillPipe()
+		return os.NewSyscallError("fcntl", err)
 	}
 
+	return nil
+}
+
+// armKillPipe sets killReader to a duplicate of readEnd that raises SIGKILL when the write end closes.
+func (t *processTree) armKillPipe(readEnd int) error {
+	// The duplicate lacks the flag close-on-exec, so the command inherits it.
+	inherited, err := unix.FcntlInt(uintptr(readEnd), unix.F_DUPFD, firstFreeFD)
 	if err != nil {
-		t.letGo()
+		return err
+	}
+	t.killReader = os.NewFile(uintptr(inherited), "fuse")
+
+	// O_ASYNC raises SIGIO, unless F_SETSIG has chosen another signal.
+	if _, err := unix.FcntlInt(uintptr(inherited), unix.F_SETSIG, int(unix.SIGKILL)); err != nil {
+		return err
 	}
 
-	return os.NewSyscallError("fcntl", err)
+	_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETFL, unix.O_ASYNC)
+	return err
 }
 
 // reap waits for all children, including orphans, and reports the command's end.
-func (t *tree) reap(command int) {
+func (t *processTree) reap(command int) {
 	for {
 		var status syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &status, 0, nil)
@@ -101,23 +117,25 @@ func (t *tree) reap(command int) {
 }
 
 // forward passes a signal on. A terminal has already sent its own signals to the whole group.
-func (t *tree) forward(s os.Signal) {
+func (t *processTree) forward(s os.Signal) {
 	number, _ := s.(syscall.Signal)
 	switch {
-	case t.group:
-		_ = unix.Kill(-t.process.Pid, number) // it may have ended
+	case t.ownGroup:
+		_ = unix.Kill(-t.process.Pid, number) // The group may have ended.
 	case number != unix.SIGINT && number != unix.SIGQUIT:
 		_ = t.process.Signal(s)
 	}
 }
 
-// letGo leaves running what the command has started in the background.
-func (t *tree) letGo() {
-	if t.fuse[0] != nil {
-		_, _ = unix.FcntlInt(t.fuse[0].Fd(), unix.F_SETFL, 0)
+// closeKillPipe closes the kill pipe without a signal, so the command's background processes go on running.
+func (t *processTree) closeKillPipe() {
+	// O_ASYNC must be off before the write end closes.
+	if t.killReader != nil {
+		_, _ = unix.FcntlInt(t.killReader.Fd(), unix.F_SETFL, 0)
 	}
-	t.fuse[0].Close()
-	t.fuse[1].Close()
+
+	t.killReader.Close()
+	t.killWriter.Close()
 }
 
 // signalDescendants sends s to every living descendant of this process, and returns their number. Signal 0 only counts.
@@ -135,8 +153,10 @@ func signalDescendants(s syscall.Signal) (count int) {
 		queue = append(queue, children[p.PID]...)
 		delete(children, p.PID)
 
-		if p.State != "Z" || p.NumThreads > 1 {
-			_ = unix.Kill(p.PID, s) // it may have ended
+		// A process whose main thread has exited shows as a zombie, although its other threads still run.
+		alive := p.State != "Z" || p.NumThreads > 1
+		if alive {
+			_ = unix.Kill(p.PID, s) // The process may have ended.
 			count++
 		}
 	}
