@@ -86,7 +86,7 @@ func (c *Cluster) requestVote(ctx context.Context, r *topology.Record, outcome a
 	defer cancel()
 
 	term, arbiters, _ := r.Term()
-	return q.Ask(ctx, arbiter.Motion{Term: term, Outcome: outcome}, arbiters)
+	return q.RequestVotes(ctx, arbiter.Motion{Term: term, Outcome: outcome}, arbiters)
 }
 
 // announce sends the arbiters the term of the primary p, and its outcome so far.

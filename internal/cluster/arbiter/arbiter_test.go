@@ -60,7 +60,7 @@ func (s *site) start(i int) {
 func (s *site) ask(g *Group, m Motion) error {
 	ctx, cancel := context.WithTimeout(s.Context(), time.Second)
 	defer cancel()
-	return g.Ask(ctx, m, s.ids)
+	return g.RequestVotes(ctx, m, s.ids)
 }
 
 func (s *site) want(err, want error) {
@@ -136,13 +136,13 @@ func TestAWebServerCanForgeNothing(t *testing.T) {
 			t.Errorf("forged values count: %+v", tally)
 		}
 
-		for i := range mostGroups + 1 {
+		for i := range maxGroups + 1 {
 			s.want(NewGroup(s.web, fmt.Sprint(i)).Announce(t.Context(), Motion{Term: first}), nil)
 			synctest.Wait()
 		}
 		cast, err := readVotes(filepath.Join(s.arbiters[0].Folder(), votesFile))
-		if err != nil || len(cast.Groups) != mostGroups+1 {
-			t.Errorf("%d groups on disk (%v), want %d", len(cast.Groups), err, mostGroups+1)
+		if err != nil || len(cast.Groups) != maxGroups+1 {
+			t.Errorf("%d groups on disk (%v), want %d", len(cast.Groups), err, maxGroups+1)
 		}
 	})
 }
@@ -157,7 +157,7 @@ func TestNoOrderOfMotionsCarriesBothOutcomes(t *testing.T) {
 		ever := map[Motion]map[string]Motion{}
 		for range 20 {
 			id := ids[random.IntN(len(ids))]
-			m := last[id].after(Motion{Term{1 + random.Uint64N(2), random.Uint64N(2)}, []Outcome{Open, Alone, Replace}[random.IntN(3)]})
+			m := last[id].nextVote(Motion{Term{1 + random.Uint64N(2), random.Uint64N(2)}, []Outcome{Open, Alone, Replace}[random.IntN(3)]})
 			if ever[m] == nil {
 				ever[m] = map[string]Motion{}
 			}

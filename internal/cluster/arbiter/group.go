@@ -20,10 +20,10 @@ const (
 	motionKey = "motion"
 	voteKey   = "vote/"
 
-	longestValue = 8 << 10 // bytes
+	maxValueSize = 8 << 10 // bytes
 )
 
-// Errors of Group.Ask. Each completes a sentence such as "db2 can't take over: ...".
+// Errors returned by Group.RequestVotes. Each completes a sentence such as "db2 can't take over: ...".
 var (
 	ErrAlone    = errors.New("the cluster has let the primary go on alone")
 	ErrReplaced = errors.New("the cluster has agreed to replace the primary")
@@ -43,13 +43,16 @@ type Group struct {
 func NewGroup(session *cluster.Session, secret string) *Group {
 	seed := sha256.Sum256([]byte("drover arbiter\x00" + secret))
 	key := ed25519.NewKeyFromSeed(seed[:])
-	return &Group{session, key, root + hex.EncodeToString(key.Public().(ed25519.PublicKey)) + "/"}
+	public := key.Public().(ed25519.PublicKey)
+
+	return &Group{session: session, key: key, prefix: root + hex.EncodeToString(public) + "/"}
 }
 
 // Prefix returns the prefix of the group's keys in the store. The caller may keep keys of its own there.
 func (g *Group) Prefix() string { return g.prefix }
 
-// Tally returns the motion and the votes among the keys of s.
+// Tally reads the group's current proposal and each machine's vote from s, a snapshot of the store. It ignores values
+// whose signatures are wrong.
 func (g *Group) Tally(s store.State) Tally {
 	t := Tally{Votes: map[string]Motion{}}
 	t.Motion, _, _ = readMotion(g.session, s.Find(g.prefix+motionKey))
@@ -63,7 +66,7 @@ func (g *Group) Tally(s store.State) Tally {
 	return t
 }
 
-// Allows returns nil if Ask may propose m, and otherwise its error.
+// Allows returns nil if RequestVotes may propose m, and otherwise the error that RequestVotes would return.
 func (t Tally) Allows(m Motion) error {
 	switch order := t.Motion.Compare(m.Term); {
 	case order < 0:
@@ -85,9 +88,9 @@ func (g *Group) Announce(ctx context.Context, m Motion) error {
 	return g.propose(ctx, m, func(Tally) error { return nil })
 }
 
-// Ask proposes an outcome for a term that the primary has announced. It returns nil once a majority of the arbiters has
-// voted for it, and ErrNoVotes if ctx ends before that.
-func (g *Group) Ask(ctx context.Context, m Motion, arbiters []string) error {
+// RequestVotes proposes an outcome for a term that the primary has announced. It returns nil once a majority of the
+// arbiters has voted for the outcome, and ErrNoVotes if ctx ends first.
+func (g *Group) RequestVotes(ctx context.Context, m Motion, arbiters []string) error {
 	if err := g.propose(ctx, m, func(t Tally) error { return t.Allows(m) }); err != nil {
 		return err
 	}
@@ -104,7 +107,7 @@ func (g *Group) Ask(ctx context.Context, m Motion, arbiters []string) error {
 	return ErrNoVotes
 }
 
-// propose writes m by compare-and-swap, so that with an honest store all arbiters hear the same outcome first.
+// propose writes m by compare-and-swap, so that with an honest store all arbiters receive the same outcome first.
 func (g *Group) propose(ctx context.Context, m Motion, allowed func(Tally) error) error {
 	key := g.prefix + motionKey
 	for ctx.Err() == nil {
@@ -114,8 +117,12 @@ func (g *Group) propose(ctx context.Context, m Motion, allowed func(Tally) error
 		}
 
 		last, _, _ := readMotion(g.session, v)
-		if err := allowed(Tally{Motion: last}); err != nil || last.after(m) == last {
+		if err := allowed(Tally{Motion: last}); err != nil {
 			return err
+		}
+		if last.nextVote(m) == last {
+			// The store already has m, or a motion that m can't replace.
+			return nil
 		}
 
 		_, err = store.Put(ctx, g.session.Store(), key, g.sign(m), v.Version)
@@ -127,6 +134,7 @@ func (g *Group) propose(ctx context.Context, m Motion, allowed func(Tally) error
 	return store.ErrUnavailable
 }
 
+// unavailable turns a timeout into store.ErrUnavailable, and returns any other error as it is.
 func unavailable(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return store.ErrUnavailable
@@ -134,16 +142,20 @@ func unavailable(err error) error {
 	return err
 }
 
-// sign returns m with the group's signature before it, as a statement of this machine.
+// sign encodes m and signs it twice. The group's signature, which precedes the text, proves that the proposer knows the
+// database's secret. This machine's signature around both proves that the proposer is a member of the cluster.
 func (g *Group) sign(m Motion) []byte {
 	text := encode(m)
-	return g.session.Sign(g.prefix+motionKey, append(ed25519.Sign(g.key, text), text...))
+	signature := ed25519.Sign(g.key, text)
+	return g.session.Sign(g.prefix+motionKey, append(signature, text...))
 }
 
 // readMotion returns the motion in v, and the ID of the machine that has proposed it.
-func readMotion(session *cluster.Session, v store.Value) (m Motion, by string, err error) {
-	public, err := hex.DecodeString(strings.TrimSuffix(strings.TrimPrefix(v.Key, root), "/"+motionKey))
-	if err != nil || len(public) != ed25519.PublicKeySize || len(v.Data) > longestValue {
+func readMotion(session *cluster.Session, v store.Value) (m Motion, proposer string, err error) {
+	// The group's name is its public key, so an arbiter can check the motion without the database's secret.
+	group := strings.TrimSuffix(strings.TrimPrefix(v.Key, root), "/"+motionKey)
+	public, err := hex.DecodeString(group)
+	if err != nil || len(public) != ed25519.PublicKeySize || len(v.Data) > maxValueSize {
 		return Motion{}, "", fmt.Errorf("%.100q is no motion", v.Key)
 	}
 
@@ -152,25 +164,48 @@ func readMotion(session *cluster.Session, v store.Value) (m Motion, by string, e
 		return Motion{}, "", err
 	}
 
-	const n = ed25519.SignatureSize
-	if len(data) < n || !ed25519.Verify(public, data[n:], data[:n]) || json.Unmarshal(data[n:], &m) != nil ||
-		m.Outcome != Open && m.Outcome != Alone && m.Outcome != Replace {
+	m, ok := verifyMotion(public, data)
+	if !ok {
 		return Motion{}, "", fmt.Errorf("%s does not have the database's secret", machine.Name)
 	}
 
 	return m, machine.ID, nil
 }
 
+// verifyMotion decodes a motion that follows its group's signature. It reports whether both are valid.
+func verifyMotion(public ed25519.PublicKey, data []byte) (m Motion, ok bool) {
+	if len(data) < ed25519.SignatureSize {
+		return Motion{}, false
+	}
+
+	signature, text := data[:ed25519.SignatureSize], data[ed25519.SignatureSize:]
+	if !ed25519.Verify(public, text, signature) {
+		return Motion{}, false
+	}
+
+	if err := json.Unmarshal(text, &m); err != nil {
+		return Motion{}, false
+	}
+
+	return m, m.Outcome == Open || m.Outcome == Alone || m.Outcome == Replace
+}
+
 // readVote returns the vote in v, and reports whether the machine with this ID has signed it.
 func readVote(session *cluster.Session, v store.Value, id string) (m Motion, ok bool) {
-	if len(v.Data) == 0 || len(v.Data) > longestValue {
-		return m, false
+	if len(v.Data) == 0 || len(v.Data) > maxValueSize {
+		return Motion{}, false
 	}
+
 	machine, data, err := session.Verify(v.Key, v.Data)
-	return m, err == nil && machine.ID == id && json.Unmarshal(data, &m) == nil
+	if err != nil || machine.ID != id {
+		return Motion{}, false
+	}
+
+	err = json.Unmarshal(data, &m)
+	return m, err == nil
 }
 
 func encode(value any) []byte {
-	text, _ := json.Marshal(value) // only numbers and strings
+	text, _ := json.Marshal(value) // Numbers and strings always encode.
 	return text
 }

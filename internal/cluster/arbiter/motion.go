@@ -1,15 +1,14 @@
-// Package arbiter makes two things exclusive: that a database's primary goes on without its replicas, and that the
-// replicas replace it. Each side needs signed votes from a majority of the arbiters, and an arbiter remembers its vote
-// on disk. The store only carries the messages, so a voter that lies can delay a decision, but not make both sides win.
+// Package arbiter decides between a database's primary, which wants to go on without its replicas, and the replicas,
+// which want to replace the primary. At most one side wins: each needs signed votes from a majority of the arbiters,
+// and an arbiter saves its vote on disk. The store only carries the messages, so a voter of the store that lies can
+// delay a decision, but can't make both sides win.
+//
 // See docs/design/database.md#automatic-failover.
 package arbiter
 
-import (
-	"cmp"
-	"slices"
-)
+import "cmp"
 
-// A Term is a time in which one primary waits for a replica at each commit. It has at most one outcome.
+// A Term is a period in which one primary waits for a replica at each commit. It has at most one outcome.
 type Term struct {
 	Epoch uint64 `json:"epoch"` // grows with each promotion
 	Round uint64 `json:"round"` // grows each time that the primary has a replica again
@@ -25,29 +24,34 @@ type Outcome string
 
 // The outcomes of a term.
 const (
-	Open    Outcome = ""        // it has not ended
+	Open    Outcome = ""        // the term has not ended
 	Alone   Outcome = "alone"   // the primary may commit without a replica
 	Replace Outcome = "replace" // a replica may take over
 )
 
-// A Motion is a term with its outcome. A database server proposes it, and an arbiter votes by repeating it.
+// A Motion is a proposal for the outcome of a term. A database server writes the motion to the store, and an arbiter
+// votes for the motion by signing a copy.
 type Motion struct {
 	Term
 	Outcome Outcome `json:"outcome,omitempty"`
 }
 
-// after returns the vote of an arbiter that has voted for m, and hears next. It never returns to an older term, and
-// never changes a term's outcome.
-func (m Motion) after(next Motion) Motion {
-	if order := next.Compare(m.Term); order > 0 || order == 0 && m.Outcome == Open {
+// nextVote returns how an arbiter whose last vote was m votes when it receives the motion next. An arbiter never
+// returns to an older term, and never changes a term's outcome.
+func (m Motion) nextVote(next Motion) Motion {
+	order := next.Compare(m.Term)
+	newerTerm := order > 0
+	sameOpenTerm := order == 0 && m.Outcome == Open
+	if newerTerm || sameOpenTerm {
 		return next
 	}
+
 	return m
 }
 
-// A Tally is what the store says about one database, without the values whose signatures are wrong.
+// A Tally is the current proposal about one database, and each arbiter's last vote.
 type Tally struct {
-	Motion Motion            // the last one proposed; zero if there is none
+	Motion Motion            // the latest proposal; zero if there is none
 	Votes  map[string]Motion // by machine ID
 }
 
@@ -58,12 +62,23 @@ func (t Tally) Carried(m Motion, arbiters []string) bool {
 
 // defeated reports whether m can't get a majority any more.
 func (t Tally) defeated(m Motion, arbiters []string) bool {
-	return !Majority(arbiters, func(id string) bool { return t.Votes[id].after(m) == m })
+	return !Majority(arbiters, func(id string) bool { return t.Votes[id].nextVote(m) == m })
 }
 
-// Majority reports whether more than half of the arbiters agree, or half of them including the first. Any two
-// majorities share an arbiter.
+// Majority reports whether more than half of the arbiters agree. In a tie, the first arbiter decides. Any two
+// majorities therefore share an arbiter.
 func Majority(arbiters []string, agrees func(id string) bool) bool {
-	n := len(slices.DeleteFunc(slices.Clone(arbiters), func(id string) bool { return !agrees(id) }))
-	return 2*n > len(arbiters) || n > 0 && 2*n == len(arbiters) && agrees(arbiters[0])
+	agreeing := 0
+	for _, id := range arbiters {
+		if agrees(id) {
+			agreeing++
+		}
+	}
+
+	tie := agreeing > 0 && 2*agreeing == len(arbiters)
+	if tie {
+		return agrees(arbiters[0])
+	}
+
+	return 2*agreeing > len(arbiters)
 }

@@ -51,7 +51,7 @@ func TestMalformedValuesDoNotCount(t *testing.T) {
 	m := Motion{first, Alone}
 
 	signed := func(text []byte) []byte { return append(ed25519.Sign(g.key, text), text...) }
-	long := append(encode(m), bytes.Repeat([]byte(" "), longestValue)...)
+	long := append(encode(m), bytes.Repeat([]byte(" "), maxValueSize)...)
 	motion := g.prefix + motionKey
 	ballot := g.prefix + voteKey + session.Self().ID
 	for _, row := range []struct {
@@ -71,7 +71,7 @@ func TestMalformedValuesDoNotCount(t *testing.T) {
 		{"a long vote", ballot, long, false},
 	} {
 		state := store.State{Values: []store.Value{{Key: row.key, Data: session.Sign(row.key, row.data)}}}
-		cast := votes{Groups: map[string]vote{}}.hear(session, state)
+		cast := votes{Groups: map[string]vote{}}.voteOn(session, state)
 		if counts := len(cast.Groups)+len(g.Tally(state).Votes) > 0; counts != row.counts {
 			t.Errorf("%s: counts = %t", row.name, counts)
 		}

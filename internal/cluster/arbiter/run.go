@@ -23,7 +23,7 @@ import (
 const (
 	votesFile    = "votes.json"
 	votesVersion = 1
-	mostGroups   = 8 // that one machine may add to the file
+	maxGroups    = 8 // how many groups one machine may add to the file
 	retryPause   = 500 * time.Millisecond
 )
 
@@ -38,22 +38,27 @@ type vote struct {
 	AddedBy string `json:"added_by"` // the ID of the machine that proposed the group's first motion
 }
 
-// Run votes on the motions of all databases until ctx ends. It keeps its votes in folder, which
-// must last as long as the machine's identity. While it can't read or write them, it logs that and
-// does not vote.
+// Run votes on the motions of all databases until ctx ends. It saves its votes in folder, which must last as long as
+// the machine's identity. While Run can't read or write the votes, it logs the error and does not vote.
 func Run(ctx context.Context, session *cluster.Session, folder string, log *slog.Logger) {
-	var logged string
-	for ok := true; ok; ok = sleep.For(ctx, retryPause) == nil {
+	var lastLogged string
+	for {
 		err := serve(ctx, session, filepath.Join(folder, votesFile))
-		if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) && err.Error() != logged {
-			logged = err.Error()
+		unexpected := err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable)
+		if unexpected && err.Error() != lastLogged {
+			lastLogged = err.Error()
 			log.Error("can't vote on database failovers", "error", err)
+		}
+
+		if err := sleep.For(ctx, retryPause); err != nil {
+			return
 		}
 	}
 }
 
+// serve watches the store and votes on each motion, until ctx ends or an error occurs. path is the file of votes.
 func serve(ctx context.Context, session *cluster.Session, path string) error {
-	cast, err := readVotes(path)
+	saved, err := readVotes(path)
 	if err != nil {
 		return err
 	}
@@ -64,33 +69,48 @@ func serve(ctx context.Context, session *cluster.Session, path string) error {
 			continue
 		}
 
-		if next := cast.hear(session, s); !maps.Equal(next.Groups, cast.Groups) {
+		// A vote is on disk before it is published. Otherwise this machine could crash, forget the vote, and then vote
+		// for the other side.
+		next := saved.voteOn(session, s)
+		if !maps.Equal(next.Groups, saved.Groups) {
 			if err := atomicfile.Write(path, encode(next), 0o600); err != nil {
 				// Leave out the random name of the temporary file, or Run would log each attempt.
 				return fmt.Errorf("write %s: %w", path, cmp.Or(errors.Unwrap(err), err))
 			}
-			cast = next
+			saved = next
 		}
 
-		for prefix, v := range cast.Groups {
-			key := prefix + voteKey + id
-			if shown, ok := readVote(session, s.Find(key), id); ok && shown == v.Motion {
-				continue
-			}
-
-			if _, err := session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: session.Sign(key, encode(v.Motion))}}); err != nil {
-				return err
-			}
+		if err := saved.publish(ctx, session, s, id); err != nil {
+			return err
 		}
 	}
 
 	return nil
 }
 
-// hear returns the votes after the motions in s.
-func (v votes) hear(session *cluster.Session, s store.State) votes {
-	next := votes{votesVersion, maps.Clone(v.Groups)}
-	added := map[string]int{}
+// publish writes each vote to the store, unless the snapshot s already has the vote. id is this machine's ID.
+func (v votes) publish(ctx context.Context, session *cluster.Session, s store.State, id string) error {
+	for prefix, saved := range v.Groups {
+		key := prefix + voteKey + id
+		published, ok := readVote(session, s.Find(key), id)
+		if ok && published == saved.Motion {
+			continue
+		}
+
+		signed := session.Sign(key, encode(saved.Motion))
+		if _, err := session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: signed}}); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// voteOn returns a copy of v in which this machine has voted on each valid motion in the snapshot s.
+func (v votes) voteOn(session *cluster.Session, s store.State) votes {
+	next := votes{Version: votesVersion, Groups: maps.Clone(v.Groups)}
+
+	added := map[string]int{} // the number of groups, by the machine that added them
 	for _, last := range v.Groups {
 		added[last.AddedBy]++
 	}
@@ -101,32 +121,40 @@ func (v votes) hear(session *cluster.Session, s store.State) votes {
 			continue
 		}
 
-		m, by, err := readMotion(session, value)
-		last, known := next.Groups[prefix]
-		if err != nil || !known && added[by] >= mostGroups {
+		m, proposer, err := readMotion(session, value)
+		if err != nil {
 			continue
 		}
 
+		last, known := next.Groups[prefix]
 		if !known {
-			last.AddedBy = by
-			added[by]++
+			// Any secret makes a valid group, so without a limit one machine could grow the file for ever.
+			if added[proposer] >= maxGroups {
+				continue
+			}
+
+			last.AddedBy = proposer
+			added[proposer]++
 		}
 
-		next.Groups[prefix] = vote{last.after(m), last.AddedBy}
+		next.Groups[prefix] = vote{Motion: last.nextVote(m), AddedBy: last.AddedBy}
 	}
 
 	return next
 }
 
+// readVotes reads the file of votes. A missing file means that this machine has never voted.
 func readVotes(path string) (v votes, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return votes{votesVersion, map[string]vote{}}, nil
+		return votes{Version: votesVersion, Groups: map[string]vote{}}, nil
 	}
 	if err != nil {
 		return v, err
 	}
-	if json.Unmarshal(text, &v) != nil || v.Version != votesVersion || v.Groups == nil {
+
+	err = json.Unmarshal(text, &v)
+	if err != nil || v.Version != votesVersion || v.Groups == nil {
 		return v, fmt.Errorf("%s is damaged or from a newer Drover: upgrade, or leave the cluster and join it again", path)
 	}
 
