@@ -1,6 +1,8 @@
 package datapath
 
 import (
+	"errors"
+	"io/fs"
 	"net"
 
 	"github.com/drover-lvs/drover/internal/datapath/attach"
@@ -28,4 +30,35 @@ func InterfaceByName(name string) (*net.Interface, error) {
 		return net.InterfaceByIndex(loopbackIndex)
 	}
 	return net.InterfaceByName(name)
+}
+
+// withFolder calls f with the pin folder of the calling thread's network namespace, in a mount namespace where the pins
+// are visible. It returns ErrNotLoaded if there is no data path.
+func withFolder(f func(folder) error) error {
+	return pins.InInitialMounts(func() error {
+		own, err := ownFolder()
+		if err != nil {
+			return err
+		}
+		if !pins.Mounted() {
+			return ErrNotLoaded
+		}
+		if err := pins.RefuseShared(own.Path()); err != nil {
+			return err
+		}
+		if !own.Ready() {
+			return ErrNotLoaded
+		}
+		return f(own)
+	})
+}
+
+// lockLoaded takes the writers' lock on the folder of BPF pins. It returns ErrNotLoaded if the data path was unloaded
+// meanwhile.
+func (f folder) lockLoaded() (unlock func(), err error) {
+	unlock, err = f.Lock()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, ErrNotLoaded
+	}
+	return unlock, err
 }

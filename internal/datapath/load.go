@@ -3,16 +3,13 @@ package datapath
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/loopback"
-	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -219,79 +216,6 @@ func (f folder) loadXDP() error {
 	}
 	_, err = upgrader{folder: f, addXDP: true}.upgrade(spec, true)
 	return err
-}
-
-// Unload detaches the data path and discards its services and connections. It returns ErrNotLoaded if there
-// is none.
-func Unload() error {
-	if err := pins.CheckPrivileges(); err != nil {
-		return err
-	}
-	return pins.InInitialMounts(func() error {
-		f, err := ownFolder()
-		if err != nil {
-			return err
-		}
-		if !pins.Mounted() {
-			return ErrNotLoaded
-		}
-		if err := pins.CollectDead(pins.Director); err != nil {
-			return err
-		}
-		unlock, err := f.lockLoaded()
-		if err != nil {
-			return err
-		}
-		defer unlock()
-		return f.unload()
-	})
-}
-
-// unload implements Unload, and also removes what a killed load left. The caller holds the lock.
-func (f folder) unload() error {
-	var servers map[netip.Addr]bool
-	if f.Ready() && f.checkVersion() == nil {
-		if maps, err := f.openMaps(); err == nil {
-			if t, err := newTable(maps); err == nil {
-				servers = t.addresses()
-				_ = t.Close() // it was only read
-			}
-		}
-	}
-	err := errors.Join(attach.DetachAll(f.Folder), loopback.Restore(f.Folder), attach.RestoreCards(f.Folder))
-	new(nexthop.Resolver).ServersChanged(nil, servers, func() map[netip.Addr]bool { return nil })
-	return errors.Join(err, f.Remove())
-}
-
-// withFolder calls f with the pin folder of the calling thread's network namespace, in a mount namespace where the pins
-// are visible. It returns ErrNotLoaded if there is no data path.
-func withFolder(f func(folder) error) error {
-	return pins.InInitialMounts(func() error {
-		own, err := ownFolder()
-		if err != nil {
-			return err
-		}
-		if !pins.Mounted() {
-			return ErrNotLoaded
-		}
-		if err := pins.RefuseShared(own.Path()); err != nil {
-			return err
-		}
-		if !own.Ready() {
-			return ErrNotLoaded
-		}
-		return f(own)
-	})
-}
-
-// lockLoaded takes the writers' lock on the folder of BPF pins. It returns ErrNotLoaded if the data path was unloaded
-// meanwhile.
-func (f folder) lockLoaded() (unlock func(), err error) {
-	unlock, err = f.Lock()
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, ErrNotLoaded
-	}
-	return unlock, err
 }
 
 // capacity returns the maximum number of entries in the connection table.
