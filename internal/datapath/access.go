@@ -34,15 +34,19 @@ func (t *Table) mapAccess() (m accessMaps, err error) {
 	if m.nodes, err = mapArray[directorAccessNode](t.maps.AccessNodes); err != nil {
 		return m, err
 	}
+
 	if m.index, err = mapArray[uint64](t.maps.AccessIndex); err != nil {
 		return m, err
 	}
+
 	if m.trees, err = mapArray[directorAccessTree](t.maps.AccessTrees); err != nil {
 		return m, err
 	}
+
 	if m.rules, err = mapArray[directorAccessRule](t.maps.AccessRules); err != nil {
 		return m, err
 	}
+
 	m.reasons, err = mapArray[directorAccessReason](t.maps.AccessReasons)
 	return m, err
 }
@@ -65,15 +69,18 @@ func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
 	if err := t.followGrowth(); err != nil || n == 0 {
 		return nil, err
 	}
+
 	m, err := t.mapAccess()
 	if err != nil {
 		return nil, err
 	}
 	defer m.close()
+
 	hits, err := quickHits(t.maps.RuleHits, half, n)
 	if err != nil {
 		return nil, err
 	}
+
 	boot := bootTime()
 	names := map[uint32]string{0: ""}
 	var rules []lvs.AccessRule
@@ -92,6 +99,7 @@ func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
 			rules = append(rules, r)
 		}
 	}
+
 	return rules, nil
 }
 
@@ -103,16 +111,20 @@ const MaxAccessRules = maxAccessRules - 1
 func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, err error) {
 	rules = slices.Clone(rules)
 	slices.SortFunc(rules, lvs.CompareAccess)
+
 	if len(rules) >= maxAccessRules {
 		return nil, fmt.Errorf("%d access rules: expected at most %d", len(rules), maxAccessRules-1)
 	}
+
 	half, _ := t.accessList()
 	half ^= 1
+
 	next, heads := chainRules(rules)
 	image, err := newAccessImage(heads, half)
 	if err != nil {
 		return nil, err
 	}
+
 	rows, reasons, err := t.accessRows(rules, next)
 	if err != nil {
 		return nil, err
@@ -120,9 +132,11 @@ func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, er
 	if len(rows) == 0 && t.grown&groupAccessMaps == 0 {
 		return func() error { return nil }, nil // no rule was ever installed
 	}
+
 	if err := t.grow(groupAccessMaps); err != nil {
 		return nil, err
 	}
+
 	return func() error { return t.writeAccess(half, image, rows, reasons) }, nil
 }
 
@@ -133,51 +147,70 @@ func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAcce
 		return err
 	}
 	defer m.close()
+
 	if err := clearQuickHits(t.maps.RuleHits, half, uint32(len(rows))); err != nil {
 		return err
 	}
+
 	for i, node := range image.nodes {
 		m.nodes.at(half*accessNodes + uint32(i)).Key = node
 	}
+
 	copy(m.index.elements[half*accessIndex:], image.index[:])
 	copy(m.trees.elements[half*accessTrees:], image.trees)
 	copy(m.rules.elements[half*maxAccessRules+1:], rows)
 	copy(m.reasons.elements[half*maxAccessReasons:], reasons)
+
 	if len(rows) > 0 {
 		t.setUses(usesAccess, usesAccess)
 	}
+
 	t.invalidateLanes() // the word below can repeat, so it alone does not invalidate cached decisions (bpf/quick/quick_access.h)
 	atomic.StoreUint32(&t.control.at(0).Access, uint32(len(rows))<<1|half)
+
 	if len(rows) == 0 {
 		t.setUses(usesAccess, 0)
 	}
+
 	return nil
 }
 
 // accessRows converts access rules to BPF map rows. It also returns the distinct texts that users gave as the rules'
 // reasons. A row refers to its reason by index, and index 0 means none.
 func (t *Table) accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []directorAccessReason, error) {
-	rows, reasons := make([]directorAccessRule, len(rules)), make([]directorAccessReason, 1)
-	known, interfaces := map[string]uint16{"": 0}, map[string]uint32{"": 0}
+	rows := make([]directorAccessRule, len(rules))
+	reasons := make([]directorAccessReason, 1)
+	known := map[string]uint16{"": 0}
+	interfaces := map[string]uint32{"": 0}
 	boot := bootTime()
 	for i, r := range rules {
 		if i > 0 && r.Same(rules[i-1]) {
 			return nil, nil, fmt.Errorf("access rule for %s: two rules are for the same packets", r.Source)
 		}
+
 		row := directorAccessRule{
-			Hits: r.Hits, Next: next[i], Port: bigEndian(r.Port), Protocol: uint8(r.Protocol),
-			Prefix: mapped(r.Source.Addr()), Family: uint8(lvs.FamilyOf(r.Source.Addr())), Bits: uint8(r.Source.Bits()),
+			Hits:     r.Hits,
+			Next:     next[i],
+			Port:     bigEndian(r.Port),
+			Protocol: uint8(r.Protocol),
+			Prefix:   mapped(r.Source.Addr()),
+			Family:   uint8(lvs.FamilyOf(r.Source.Addr())),
+			Bits:     uint8(r.Source.Bits()),
 		}
+
 		if r.Deny {
 			row.Flags |= accessDeny
 		}
+
 		if r.VIP.IsValid() {
 			row.Flags |= accessVIP
 			row.Vip = mapped(r.VIP)
 		}
+
 		if !r.Expires.IsZero() {
 			row.Expires = expirySecond(r.Expires, boot)
 		}
+
 		index, ok := interfaces[r.Interface]
 		if !ok {
 			var err error
@@ -186,20 +219,25 @@ func (t *Table) accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAcc
 			}
 			interfaces[r.Interface] = index
 		}
+
 		row.Ifindex = index
-		if row.Reason, ok = known[r.Reason]; !ok {
+		row.Reason, ok = known[r.Reason]
+		if !ok {
 			if len(r.Reason) > lvs.MaxReason || len(reasons) == maxAccessReasons {
 				return nil, nil, fmt.Errorf("access rule for %s: expected a reason of at most %d bytes, and at most %d different reasons",
 					r.Source, lvs.MaxReason, maxAccessReasons-1)
 			}
+
 			row.Reason = uint16(len(reasons))
 			known[r.Reason] = row.Reason
 			var text directorAccessReason
 			copy(text.Text[:], r.Reason)
 			reasons = append(reasons, text)
 		}
+
 		rows[i] = row
 	}
+
 	return rows, reasons, nil
 }
 
@@ -207,21 +245,26 @@ func accessRuleFrom(row *directorAccessRule, reason *directorAccessReason, boot 
 	r := lvs.AccessRule{
 		Deny:     row.Flags&accessDeny != 0,
 		Source:   netip.PrefixFrom(unmapped(row.Prefix, row.Family), int(row.Bits)),
-		Protocol: lvs.Protocol(row.Protocol), Port: bigEndian(row.Port),
-		Reason: string(bytes.TrimRight(reason.Text[:], "\x00")), Hits: atomic.LoadUint64(&row.Hits),
+		Protocol: lvs.Protocol(row.Protocol),
+		Port:     bigEndian(row.Port),
+		Reason:   string(bytes.TrimRight(reason.Text[:], "\x00")),
+		Hits:     atomic.LoadUint64(&row.Hits),
 	}
+
 	if row.Flags&accessVIP != 0 {
 		r.VIP = netip.AddrFrom16(row.Vip.Byte).Unmap()
 	}
 	if row.Expires != 0 {
 		r.Expires = expiryTime(row.Expires, boot)
 	}
+
 	return r
 }
 
-// expirySecond converts the end of a rule to the data path's clock. expiryTime is its inverse: both round the time of the
-// boot in the same way, so rewriting a rule does not move its end. The data path compares seconds as signed numbers,
-// and would take a rule that ends over 68 years after the boot for expired. Such a rule ends then instead.
+// expirySecond converts the end of a rule to the data path's clock. expiryTime is its inverse: both
+// round the time of the boot in the same way, so rewriting a rule does not move its end. The data
+// path compares seconds as signed numbers, and would take a rule that ends over 68 years after the
+// boot for expired. Such a rule ends then instead.
 func expirySecond(t, boot time.Time) uint32 {
 	return uint32(min(max(1, t.Unix()-boot.Round(time.Second).Unix()), math.MaxInt32))
 }
@@ -254,8 +297,10 @@ func (t *Table) SetAccessLimit(l lvs.AccessLimit) error {
 	if l.Rate > maxLimit || l.Burst > maxLimit || l.Rate > 0 && l.Burst == 0 {
 		return lvs.ErrRange
 	}
+
 	c := t.control.at(0)
 	atomic.StoreUint32(&c.LimitBurst, l.Burst)
 	atomic.StoreUint32(&c.LimitRate, l.Rate)
+
 	return nil
 }

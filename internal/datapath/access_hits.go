@@ -6,7 +6,8 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// The short path counts a rule's hits per CPU, in the map rule_hits (bpf/quick/quick_access.h). They add to the rule's own count.
+// The short path counts a rule's hits per CPU, in the map rule_hits (bpf/quick/quick_access.h).
+// They add to the rule's own count.
 const (
 	hitsPerRow    = uint32(len(directorRuleHits{}.Of))
 	hitRows       = 1 + 2*maxAccessRules/hitsPerRow // row 0 is not used
@@ -24,12 +25,14 @@ func quickHits(m *ebpf.Map, half, n uint32) ([]uint64, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the hits of the access rules: %w", err)
 		}
+
 		for cpu := range each {
 			for i, count := range each[cpu].Of {
 				hits[row*hitsPerRow+uint32(i)] += uint64(count)
 			}
 		}
 	}
+
 	return hits, nil
 }
 
@@ -39,11 +42,13 @@ func clearQuickHits(m *ebpf.Map, half, n uint32) error {
 	if err != nil {
 		return fmt.Errorf("count the CPUs: %w", err)
 	}
+
 	zeros := make([]directorRuleHits, cpus)
 	for row := range n/hitsPerRow + 1 {
 		if err := m.Put(firstHitRow(half)+row, zeros); err != nil {
 			return fmt.Errorf("clear the hits of the access rules: %w", err)
 		}
 	}
+
 	return nil
 }

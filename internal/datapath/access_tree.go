@@ -40,7 +40,10 @@ type boundary struct {
 // flatten turns nested or disjoint intervals into a sorted list of boundaries. Addresses that no interval covers map to
 // base.
 func flatten(all []interval, base uint32) []boundary {
-	slices.SortFunc(all, func(a, b interval) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.last, a.last)) })
+	slices.SortFunc(all, func(a, b interval) int {
+		return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.last, a.last))
+	})
+
 	flat := []boundary{{0, base}}
 	begin := func(at uint64, to uint32) {
 		if last := &flat[len(flat)-1]; last.at == at {
@@ -49,6 +52,7 @@ func flatten(all []interval, base uint32) []boundary {
 			flat = append(flat, boundary{at, to})
 		}
 	}
+
 	var around []interval // the enclosing intervals, innermost last
 	end := func() {
 		ended := around[len(around)-1]
@@ -61,6 +65,7 @@ func flatten(all []interval, base uint32) []boundary {
 			begin(ended.last+1, outer)
 		}
 	}
+
 	for _, i := range all {
 		for len(around) > 0 && around[len(around)-1].last < i.first {
 			end()
@@ -68,9 +73,11 @@ func flatten(all []interval, base uint32) []boundary {
 		begin(i.first, i.target)
 		around = append(around, i)
 	}
+
 	for len(around) > 0 {
 		end()
 	}
+
 	return flat
 }
 
@@ -86,10 +93,13 @@ type accessImage struct {
 // the index at which the half being written starts.
 func (m *accessImage) addTree(flat []boundary, half uint32) (directorAccessTree, error) {
 	var tree directorAccessTree
-	keys, leaves := make([]uint64, len(flat)), make([]uint64, len(flat))
+	keys := make([]uint64, len(flat))
+	leaves := make([]uint64, len(flat))
 	for i, b := range flat {
-		keys[i], leaves[i] = b.at, uint64(b.target)
+		keys[i] = b.at
+		leaves[i] = uint64(b.target)
 	}
+
 	layers := [][]uint64{keys}
 	for len(layers[0]) > accessKeys {
 		var above []uint64
@@ -98,33 +108,41 @@ func (m *accessImage) addTree(flat []boundary, half uint32) (directorAccessTree,
 		}
 		layers = slices.Insert(layers, 0, above)
 	}
+
 	if len(layers) > len(tree.First) {
 		return tree, errTooManyPrefixes
 	}
+
 	tree.Layers = uint32(len(layers))
 	for i, layer := range layers {
 		tree.First[i] = half + m.addNodes(layer, ^uint64(0))
 	}
+
 	tree.Leaves = half + m.addNodes(leaves, 0)
 	if len(m.nodes) > accessNodes {
 		return tree, errTooManyPrefixes
 	}
+
 	return tree, nil
 }
 
 // addIndex builds the table that speeds up the search for an IPv4 client's access rule. It has one entry for each /16.
 func (m *accessImage) addIndex(flat []boundary, half uint32) {
-	to, next := uint32(0), 0
+	to := uint32(0)
+	next := 0
 	for i := range m.index {
 		line := []uint64{uint64(to)}
 		for ; next < len(flat) && flat[next].at>>16 == uint64(i); next++ {
 			to = flat[next].target
-			if word := flat[next].at&0xffff<<32 | uint64(to); flat[next].at&0xffff == 0 {
+
+			word := flat[next].at&0xffff<<32 | uint64(to)
+			if flat[next].at&0xffff == 0 {
 				line[0] = word
 			} else {
 				line = append(line, word)
 			}
 		}
+
 		switch {
 		case len(line) == 1:
 			m.index[i] = line[0]
@@ -138,21 +156,26 @@ func (m *accessImage) addIndex(flat []boundary, half uint32) {
 
 func (m *accessImage) addNodes(values []uint64, rest uint64) (first uint32) {
 	first = uint32(len(m.nodes))
+
 	for i := 0; i < len(values); i += accessKeys {
 		var node [accessKeys]uint64
 		for k := range node {
-			if node[k] = rest; i+k < len(values) {
+			node[k] = rest
+			if i+k < len(values) {
 				node[k] = values[i+k]
 			}
 		}
+
 		m.nodes = append(m.nodes, node)
 	}
+
 	return first
 }
 
-// newAccessImage builds the search trees that find the access rule for a client's address. heads lists each source prefix
-// with the 1-based number of its first rule, in the order of lvs.CompareAccess. half, 0 or 1, says which half of the
-// double-buffered access maps the trees are for.
+// newAccessImage builds the search trees that find the access rule for a client's address. heads
+// lists each source prefix with the 1-based number of its first rule, in the order of
+// lvs.CompareAccess. half, 0 or 1, says which half of the double-buffered access maps the trees are
+// for.
 func newAccessImage(heads []accessHead, half uint32) (*accessImage, error) {
 	m := &accessImage{trees: make([]directorAccessTree, 2)}
 	var v4, v6 []interval
@@ -168,6 +191,7 @@ func newAccessImage(heads []accessHead, half uint32) (*accessImage, error) {
 			long[network] = append(long[network], interval{first, last, h.rule})
 		}
 	}
+
 	for network, intervals := range long {
 		base := uint32(0) // the rule that covers the whole /64, if any
 		for _, b := range flatten(slices.Clone(v6), 0) {
@@ -176,22 +200,29 @@ func newAccessImage(heads []accessHead, half uint32) (*accessImage, error) {
 			}
 			base = b.target
 		}
+
 		tree, err := m.addTree(flatten(intervals, base), half*accessNodes)
 		if err != nil || len(m.trees) == accessTrees {
 			return nil, errTooManyPrefixes
 		}
+
 		long[network] = []interval{{network, network, accessSubtree | half*accessTrees + uint32(len(m.trees))}}
 		m.trees = append(m.trees, tree)
 	}
+
 	for _, one := range long {
 		v6 = appendInnermost(v6, one[0])
 	}
+
 	flat := flatten(v4, 0)
 	m.addIndex(flat, half*accessNodes)
+
 	var err error
-	if m.trees[0], err = m.addTree(flat, half*accessNodes); err == nil {
+	m.trees[0], err = m.addTree(flat, half*accessNodes)
+	if err == nil {
 		m.trees[1], err = m.addTree(flatten(v6, 0), half*accessNodes)
 	}
+
 	return m, err
 }
 
@@ -204,6 +235,7 @@ func appendInnermost(all []interval, one interval) []interval {
 			return all
 		}
 	}
+
 	return append(all, one)
 }
 
@@ -221,10 +253,12 @@ func rangeOf(p netip.Prefix) (first, last uint64) {
 		first = uint64(binary.BigEndian.Uint32(v4[:]))
 		return first, first | (1<<(32-p.Bits()) - 1)
 	}
+
 	if p.Bits() <= 64 {
 		first = upperHalf(p.Addr())
 		return first, first | lowBits(64-p.Bits())
 	}
+
 	v6 := p.Addr().As16()
 	first = binary.BigEndian.Uint64(v6[8:])
 	return first, first | lowBits(128-p.Bits())
@@ -251,21 +285,27 @@ func chainRules(rules []lvs.AccessRule) (next []uint32, heads []accessHead) {
 		prefix netip.Prefix
 		head   uint32
 	}
+
 	var around []open
 	for i := 0; i < len(rules); {
 		prefix := rules[i].Source
 		for len(around) > 0 && !around[len(around)-1].prefix.Contains(prefix.Addr()) {
 			around = around[:len(around)-1]
 		}
+
 		outer := uint32(0)
 		if len(around) > 0 {
 			outer = around[len(around)-1].head
 		}
+
 		for ; i < len(rules) && rules[i].Source == prefix; i++ {
-			next[i], outer = outer, uint32(i+1)
+			next[i] = outer
+			outer = uint32(i + 1)
 		}
+
 		heads = append(heads, accessHead{prefix, outer})
 		around = append(around, open{prefix, outer})
 	}
+
 	return next, heads
 }

@@ -32,6 +32,7 @@ func keyOf(k lvs.ServiceKey) directorServiceKey {
 	if k.Mark != 0 {
 		return directorServiceKey{Addr: markAddr(k.Mark, k.Family), Family: uint8(k.Family)}
 	}
+
 	return directorServiceKey{
 		Addr:     mapped(k.Addr.Addr()),
 		Port:     bigEndian(k.Addr.Port()),
@@ -68,6 +69,7 @@ func keyFrom(k directorServiceKey) lvs.ServiceKey {
 		family := lvs.Family(k.Family)
 		return lvs.ServiceKey{Mark: markOf(k.Addr, family), Family: family}
 	}
+
 	return lvs.ServiceKey{
 		Protocol: lvs.Protocol(k.Protocol),
 		Addr:     addrPort(k.Addr, k.Port, k.Family),

@@ -38,11 +38,13 @@ func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	if err := m.open(); err != nil {
 		return 0, err
 	}
+
 	var retried int
 	var first error
 	if m.servers.refresh(m.table) {
 		retried, first = m.retryPending()
 	}
+
 	adopted, err := m.insert(connections, func(c *lvs.SyncedConnection, waits bool) {
 		key := syncedKey(c)
 		if !waits {
@@ -54,11 +56,13 @@ func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 			}
 		}
 	})
+
 	m.guardStranded()
 	return retried + adopted, cmp.Or(first, err)
 }
 
-// retryPending inserts the pending connections whose server has come, forgets the expired ones, and counts the stranded anew.
+// retryPending inserts the pending connections whose server has come, forgets the expired ones, and
+// counts the stranded anew.
 func (m *Mirror) retryPending() (int, error) {
 	all := make([]lvs.SyncedConnection, 0, len(m.pending))
 	for key, w := range m.pending {
@@ -68,6 +72,7 @@ func (m *Mirror) retryPending() (int, error) {
 			all = append(all, w.SyncedConnection)
 		}
 	}
+
 	stranded := int64(0)
 	adopted, err := m.insert(all, func(c *lvs.SyncedConnection, waits bool) {
 		if !waits {
@@ -76,6 +81,7 @@ func (m *Mirror) retryPending() (int, error) {
 			stranded++
 		}
 	})
+
 	m.stranded.Store(stranded)
 	return adopted, err
 }
@@ -83,44 +89,60 @@ func (m *Mirror) retryPending() (int, error) {
 // Waiting returns how many synced connections are waiting for their real server to be added.
 func (m *Mirror) Waiting() int { return len(m.pending) }
 
-// encode fills in a for the adopting program and returns ADOPTION_DONE, or returns why the connection can't be inserted.
+// encode fills in a for the adopting program and returns ADOPTION_DONE, or returns why the
+// connection can't be inserted.
 func (m *Mirror) encode(c *lvs.SyncedConnection, a *directorAdopted) directorAdoption {
 	family := uint8(lvs.FamilyOf(c.Client.Addr()))
 	slot := m.servers.slotOf(m.table, c)
 	if slot == 0 {
 		return directorAdoptionADOPTION_NO_SERVER
 	}
+
 	d := m.table.dests.at(slot)
 	*a = directorAdopted{
-		Client: mapped(c.Client.Addr()), Cport: bigEndian(c.Client.Port()),
-		Vaddr: mapped(c.Virtual.Addr()), Vport: bigEndian(c.Virtual.Port()),
-		Server: d.Addr, Slot: slot, Protocol: uint8(c.Protocol), Family: family,
-		Timeout: uint32(min(c.Timeout/time.Second, stateTimeoutMask)), State: uint64(c.State) & stateMask,
+		Client:   mapped(c.Client.Addr()),
+		Cport:    bigEndian(c.Client.Port()),
+		Vaddr:    mapped(c.Virtual.Addr()),
+		Vport:    bigEndian(c.Virtual.Port()),
+		Server:   d.Addr,
+		Slot:     slot,
+		Protocol: uint8(c.Protocol),
+		Family:   family,
+		Timeout:  uint32(min(c.Timeout/time.Second, stateTimeoutMask)),
+		State:    uint64(c.State) & stateMask,
 	}
+
 	if c.Copy {
 		a.Copy = 1
 	}
+
 	if c.Template {
 		a.Family |= familyTemplate
 		if a.Protocol == 0 { // a firewall-mark template: encode the mark as the service's key does
 			a.Vaddr = d.Vaddr
 		}
 	}
+
 	if c.Local.IsValid() && !c.Template {
 		if !m.servers.connectsFrom(d, c.Local.Addr()) {
 			return directorAdoptionADOPTION_OURS // its replies would go to the peer; a reset is better than a hang
 		}
-		a.Local, a.Lport = mapped(c.Local.Addr()), bigEndian(c.Local.Port())
+		a.Local = mapped(c.Local.Addr())
+		a.Lport = bigEndian(c.Local.Port())
 	}
+
 	if c.Splice != (lvs.Splice{}) && !c.Template {
-		a.Adjust, a.State = adjustmentOf(c.Splice), a.State|stateSpliced
+		a.Adjust = adjustmentOf(c.Splice)
+		a.State = a.State | stateSpliced
 	}
+
 	if c.Inactive && !c.Template {
 		a.State |= stateInactive
 	}
 	if d.Port != bigEndian(c.Destination.Port()) {
 		a.State |= stateOwnPort
 	}
+
 	return directorAdoptionADOPTION_DONE
 }
 
@@ -157,7 +179,10 @@ func (x *serverIndex) refresh(t *Table) bool {
 	if time.Since(x.built) < indexTTL {
 		return false
 	}
-	x.built, x.slots, x.local = time.Now(), map[serverKey][]uint32{}, t.localByService()
+
+	x.built = time.Now()
+	x.slots = map[serverKey][]uint32{}
+	x.local = t.localByService()
 	x.ecmp = map[serverKey]bool{}
 	for slot := range uint32(len(t.servers())) {
 		if d := t.dests.at(slot); d.Flags&destUsed != 0 {
@@ -168,13 +193,15 @@ func (x *serverIndex) refresh(t *Table) bool {
 			}
 		}
 	}
+
 	return true
 }
 
 // connectsFrom reports whether this director may send to the server from that address by FULLNAT. With ECMP that is any
 // director's, because its owner goes on taking the replies.
 func (x *serverIndex) connectsFrom(d *directorDest, local netip.Addr) bool {
-	return uint8(lvs.FamilyOf(local)) == d.RipFamily && (d.Ecmp != 0 || x.local[d.Service][local] || mapped(local) == d.Source)
+	return uint8(lvs.FamilyOf(local)) == d.RipFamily &&
+		(d.Ecmp != 0 || x.local[d.Service][local] || mapped(local) == d.Source)
 }
 
 // slotOf returns the row of a synced connection's real server in the dests map, or 0. Among the service's servers with
@@ -183,10 +210,14 @@ func (x *serverIndex) connectsFrom(d *directorDest, local netip.Addr) bool {
 func (x *serverIndex) slotOf(t *Table, c *lvs.SyncedConnection) uint32 {
 	name := serviceKeyOf(c)
 	name.addr = mapped(c.Destination.Addr())
-	best, rank := uint32(0), 0
+
+	best := uint32(0)
+	rank := 0
 	for _, slot := range x.slots[name] {
-		d, r := t.dests.at(slot), 1
-		vport, port := bigEndian(c.Virtual.Port()), bigEndian(c.Destination.Port())
+		d := t.dests.at(slot)
+		r := 1
+		vport := bigEndian(c.Virtual.Port())
+		port := bigEndian(c.Destination.Port())
 		switch {
 		case d.Port == port && d.Vport == vport:
 			r = 5
@@ -199,12 +230,16 @@ func (x *serverIndex) slotOf(t *Table, c *lvs.SyncedConnection) uint32 {
 		case d.Vport == bigEndian(ftpPort):
 			r = 2 // FTP data
 		}
+
 		if d.Flags&destAvailable != 0 {
 			r += 10
 		}
+
 		if r > rank {
-			best, rank = slot, r
+			best = slot
+			rank = r
 		}
 	}
+
 	return best
 }

@@ -27,7 +27,9 @@ func newAllocator(limit uint32) *allocator {
 func (r *allocator) extend(limit uint32) {
 	taken := newBitset(limit)
 	copy(taken, r.taken)
-	r.taken, r.available, r.limit = taken, r.available+limit-r.limit, limit
+	r.taken = taken
+	r.available = r.available + limit - r.limit
+	r.limit = limit
 }
 
 // mark records that the n numbers from first on are in use.
@@ -45,13 +47,17 @@ func (r *allocator) take(n uint32) (first uint32, ok bool) {
 	if n > r.available {
 		return 0, false
 	}
-	if first, ok = r.search(r.next, r.limit, n); !ok {
+
+	first, ok = r.search(r.next, r.limit, n)
+	if !ok {
 		first, ok = r.search(0, r.limit, n)
 	}
+
 	if ok {
 		r.mark(first, n)
 		r.next = first + n
 	}
+
 	return first, ok
 }
 
@@ -62,10 +68,13 @@ func (r *allocator) search(from, to, n uint32) (first uint32, ok bool) {
 			length = 0
 			continue
 		}
-		if length++; length == n {
+
+		length++
+		if length == n {
 			return i + 1 - n, true
 		}
 	}
+
 	return 0, false
 }
 

@@ -21,12 +21,14 @@ func mapArray[T any](m *ebpf.Map) (*array[T], error) {
 	if err != nil {
 		return nil, err
 	}
+
 	page := unix.Getpagesize()
 	length := (size*int(m.MaxEntries()) + page - 1) / page * page
 	memory, err := unix.Mmap(m.FD(), 0, length, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
 		return nil, fmt.Errorf("map %s into memory: %w", m.String(), err)
 	}
+
 	first := (*T)(unsafe.Pointer(unsafe.SliceData(memory)))
 	return &array[T]{memory: memory, elements: unsafe.Slice(first, m.MaxEntries())}, nil
 }

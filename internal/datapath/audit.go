@@ -29,8 +29,9 @@ type AuditResult struct {
 	Drifts      []Drift
 }
 
-// auditTries is how many times Audit must find that a server's connection counters disagree with the connection table. A
-// packet updates the two one after the other, so a single mismatch proves nothing.
+// auditTries is how many times Audit must find that a server's connection counters disagree with
+// the connection table. A packet updates the two one after the other, so a single mismatch proves
+// nothing.
 const auditTries = 5
 
 // Audit recounts each server's connections and compares the result with its counters. It reports a server only if all
@@ -44,39 +45,54 @@ func (t *Table) Audit() (*AuditResult, error) {
 		if err := cmp.Or(err, t.followGrowth()); err != nil {
 			return nil, err
 		}
+
 		differ := map[uint32]Drift{}
 		servers := 0
 		for slot := uint32(1); slot < uint32(len(counted)); slot++ {
 			if counted[slot] == (ConnCounts{}) && found[slot] == (ConnCounts{}) {
 				continue
 			}
+
 			servers++
 			if counted[slot] == found[slot] {
 				continue
 			}
+
 			d := Drift{Counted: counted[slot], Found: found[slot]}
 			if before, ok := suspects[slot]; try == 0 || ok && before.delta() == d.delta() {
 				row := t.dests.at(slot)
-				d.Service = keyFrom(directorServiceKey{Addr: row.Vaddr, Port: row.Vport, Protocol: row.Protocol, Family: row.Family})
+				d.Service = keyFrom(directorServiceKey{
+					Addr:     row.Vaddr,
+					Port:     row.Vport,
+					Protocol: row.Protocol,
+					Family:   row.Family,
+				})
+
 				d.Server = addrPort(row.Addr, row.Port, row.RipFamily)
 				differ[slot] = d
 			}
 		}
-		suspects, result.Connections, result.Servers = differ, n, servers
+
+		suspects = differ
+		result.Connections = n
+		result.Servers = servers
+
 		if len(suspects) == 0 {
 			break
 		}
 	}
+
 	for slot := uint32(1); slot <= t.control.at(0).LastDest; slot++ {
 		if d, ok := suspects[slot]; ok {
 			result.Drifts = append(result.Drifts, d)
 		}
 	}
+
 	return &result, nil
 }
 
-// delta returns a server's connection counters minus the numbers found in the connection table, for active, inactive and
-// persistent connections.
+// delta returns a server's connection counters minus the numbers found in the connection table, for
+// active, inactive and persistent connections.
 func (d Drift) delta() [3]int64 {
 	return [3]int64{
 		int64(d.Counted.Active) - int64(d.Found.Active), int64(d.Counted.Inactive) - int64(d.Found.Inactive),
@@ -100,7 +116,9 @@ func (t *Table) recount() (found []ConnCounts, n int, err error) {
 		if entry.Dest >= uint32(len(found)) {
 			return
 		}
+
 		n++
+
 		switch counts := &found[entry.Dest]; {
 		case entry.Family&familyTemplate != 0:
 			counts.Persistent++
@@ -110,5 +128,6 @@ func (t *Table) recount() (found []ConnCounts, n int, err error) {
 			counts.Active++
 		}
 	})
+
 	return found, n, err
 }

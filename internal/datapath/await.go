@@ -19,8 +19,9 @@ func Await(duration time.Duration) error {
 	})
 }
 
-// NoteSyncBehind records in the data path that sync lacks some of the peers' connections. For the next three seconds, the
-// clients of announced VIPs wait longer for theirs before they are reset (bpf/conn/unknown.h). Cost and errors are as for Await.
+// NoteSyncBehind records in the data path that sync lacks some of the peers' connections. For the
+// next three seconds, the clients of announced VIPs wait longer for theirs before they are reset
+// (bpf/conn/unknown.h). Cost and errors are as for Await.
 func NoteSyncBehind() error {
 	return withPinnedValue(directorMapControls, func(c *directorControl) error {
 		return withPinnedValue(directorMapSyncNews, func(news *directorSyncNews) error {
@@ -36,15 +37,18 @@ func withPinnedValue[T any](name string, f func(*T) error) error {
 	if err != nil {
 		return err
 	}
+
 	m, err := ebpf.LoadPinnedMap(own.Pin(name), nil)
 	if err != nil {
 		return fmt.Errorf("await connections: %w", err)
 	}
 	defer m.Close()
+
 	values, err := mapArray[T](m)
 	if err != nil {
 		return err
 	}
 	defer values.close() //nolint:errcheck // it is written
+
 	return f(values.at(0))
 }

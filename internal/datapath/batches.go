@@ -17,7 +17,8 @@ func isOverloaded(conns uint64) bool { return (conns^conns<<1)&connsOverload != 
 // setOverloaded sets or clears it while the programs count.
 func setOverloaded(conns *uint64, to bool) {
 	for {
-		if old := atomic.LoadUint64(conns); isOverloaded(old) == to || atomic.CompareAndSwapUint64(conns, old, old^connsOverload) {
+		old := atomic.LoadUint64(conns)
+		if isOverloaded(old) == to || atomic.CompareAndSwapUint64(conns, old, old^connsOverload) {
 			return
 		}
 	}
@@ -31,8 +32,8 @@ func (t tally) slot() uint32 { return uint32(t >> 44) }
 // difference returns the one that is stored from the given bit on.
 func (t tally) difference(bit int) int64 { return int64(t>>bit&0xff) - 128 }
 
-// countsOf returns a server's counts from its two shared words and its open tallies. A CPU that is just settling a tally
-// can make them wrong by that tally.
+// countsOf returns a server's counts from its two shared words and its open tallies. A CPU that is
+// just settling a tally can make them wrong by that tally.
 func countsOf(conns, templates uint64, tallies []tally) ConnCounts {
 	active := int64(int32(conns))
 	inactive := (int64(conns) - active) << 1 >> 33
@@ -42,6 +43,7 @@ func countsOf(conns, templates uint64, tallies []tally) ConnCounts {
 		persistent += t.difference(16)
 		inactive += t.difference(32)
 	}
+
 	return ConnCounts{uint32(max(active, 0)), uint32(max(inactive, 0)), uint32(max(persistent, 0))}
 }
 
@@ -57,6 +59,7 @@ func (v *view) connCounts(slot uint32) ConnCounts {
 			open = append(open, t)
 		}
 	}
+
 	return countsOf(atomic.LoadUint64(&v.destConns.at(slot).Word), atomic.LoadUint64(v.destPersistent.at(slot)), open)
 }
 

@@ -18,8 +18,9 @@ const chunkWords = 8
 // maxServers is the maximum number of real servers in one service.
 const maxServers = lvs.MaxServers
 
-// spareChunks is how many chunks (allocation units) of the map of server lists must be free to add a service. Changing an
-// existing service needs that reserve, because its old and new lists briefly exist side by side.
+// spareChunks is how many chunks (allocation units) of the map of server lists must be free to add
+// a service. Changing an existing service needs that reserve, because its old and new lists briefly
+// exist side by side.
 const spareChunks = 4096
 
 // Schedulers that pick the least loaded server split a service's servers into groups, and cache the best
@@ -43,8 +44,8 @@ const (
 // hashBuckets is the size of the hash table that follows the server list in a block of sh or dh.
 const hashBuckets = len(schedule.Table{})
 
-// element is one real server in a service's encoded server list. Its 64 bits hold the server's row in the dests map, and
-// its weight as the scheduler sees it.
+// element is one real server in a service's encoded server list. Its 64 bits hold the server's row
+// in the dests map, and its weight as the scheduler sees it.
 type element uint64
 
 func newElement(slot uint32, weight int32) element { return element(weight)<<32 | element(slot) }
@@ -102,15 +103,21 @@ type serverList struct {
 	unhashed  map[uint32]bool       // the slots that get no buckets: see isUnhashed
 }
 
-// words encodes a service's server list as the BPF programs read it: a header, the servers, and then the scheduler's own
-// tables.
+// words encodes a service's server list as the BPF programs read it: a header, the servers, and
+// then the scheduler's own tables.
 func (v serverList) words() []uint64 {
 	s := schedulers[v.scheduler]
 	words := make([]uint64, chunkWords+roundUp(len(v.slots), chunkWords))
 	head := directorBlockHead{
-		Servers: uint32(len(v.slots)), Table: uint32(len(words) / chunkWords), NoneCost: 1,
-		ActiveCost: s.costs[0], InactiveCost: s.costs[1], BaseCost: s.costs[2], Rule: s.rule,
+		Servers:      uint32(len(v.slots)),
+		Table:        uint32(len(words) / chunkWords),
+		NoneCost:     1,
+		ActiveCost:   s.costs[0],
+		InactiveCost: s.costs[1],
+		BaseCost:     s.costs[2],
+		Rule:         s.rule,
 	}
+
 	if v.limits {
 		head.Rule |= ruleLimits
 	}
@@ -120,22 +127,29 @@ func (v serverList) words() []uint64 {
 	if v.binds {
 		head.Rule |= ruleBinds
 	}
+
 	for i, slot := range v.slots {
 		weight := v.weights[i]
 		if weight > 0 {
 			head.MaxWeight = 1
 		}
+
 		if s.unweighted {
 			weight = min(weight, 1)
 		}
+
 		words[chunkWords+i] = uint64(newElement(slot, weight))
 	}
+
 	switch v.scheduler {
 	case "rr": // wrr with every weight, the step and the maximum 1
-		head.Step, head.Cursor = 1, v.cursor
+		head.Step = 1
+		head.Cursor = v.cursor
 	case "wrr":
 		step, maximum := schedule.WRRParameters(v.weights)
-		head.Step, head.MaxWeight, head.Cursor = uint32(step), uint32(maximum), v.cursor
+		head.Step = uint32(step)
+		head.MaxWeight = uint32(maximum)
+		head.Cursor = v.cursor
 	case "sh", "dh":
 		words = append(words, v.buckets()...)
 	case "mh":
@@ -148,6 +162,7 @@ func (v serverList) words() []uint64 {
 	default:
 		words = append(words, v.minima(&head)...)
 	}
+
 	head.Chunks = uint32(len(words) / chunkWords)
 	*(*directorBlockHead)(unsafe.Pointer(&words[0])) = head
 	return words
@@ -163,25 +178,30 @@ func (v serverList) buckets() []uint64 {
 	if v.scheduler == "sh" {
 		table = schedule.SourceHashTable(v.weights)
 	}
+
 	words := make([]uint64, hashBuckets)
 	for b, i := range table {
 		if i != schedule.NoServer {
 			words[b] = uint64(newElement(v.slots[i], v.weights[i]))
 		}
 	}
+
 	return words
 }
 
-// minima returns zeroed space for the tournament tree that finds the least loaded server (bpf/schedule/least.h). Each leaf of the
-// tree stands for a group of servers. minima also sets head.Step to the group size: the smallest that needs at most
-// maxGroups groups.
+// minima returns zeroed space for the tournament tree that finds the least loaded server
+// (bpf/schedule/least.h). Each leaf of the tree stands for a group of servers. minima also sets
+// head.Step to the group size: the smallest that needs at most maxGroups groups.
 func (v serverList) minima(head *directorBlockHead) []uint64 {
 	size := max(1, roundUp(len(v.slots), maxGroups)/maxGroups)
 	head.Step = uint32(size)
-	places, chunks := roundUp(len(v.slots), size)/size, 0
+
+	places := roundUp(len(v.slots), size) / size
+	chunks := 0
 	for {
 		places = roundUp(places, chunkMinima) / chunkMinima
-		if chunks += places; places <= 1 {
+		chunks += places
+		if places <= 1 {
 			return make([]uint64, chunks*chunkWords)
 		}
 	}
@@ -212,6 +232,7 @@ func (v serverList) sums() []uint64 {
 		sum += uint64(weight)
 		words[i] = sum
 	}
+
 	return words
 }
 
@@ -230,7 +251,8 @@ func (t *Table) head(block uint32) *directorBlockHead {
 	return (*directorBlockHead)(unsafe.Pointer(t.blocks.at(block)))
 }
 
-// list reads the real servers of a service's encoded server list, in order. block is the list's index in the blocks map.
+// list reads the real servers of a service's encoded server list, in order. block is the list's
+// index in the blocks map.
 func (t *Table) list(block uint32) []element {
 	n := min(t.head(block).Servers, maxServers)
 	list := make([]element, 0, n)
@@ -243,8 +265,8 @@ func (t *Table) list(block uint32) []element {
 // cursor reads the round-robin position in a service's server list (block). The BPF programs advance it concurrently.
 func (t *Table) cursor(block uint32) uint64 { return atomic.LoadUint64(&t.head(block).Cursor) }
 
-// writeBlock copies an encoded server list (words) into newly allocated rows of the blocks map, and returns the index of the
-// first row. No BPF program sees the list until a service points to it.
+// writeBlock copies an encoded server list (words) into newly allocated rows of the blocks map, and
+// returns the index of the first row. No BPF program sees the list until a service points to it.
 func (t *Table) writeBlock(words []uint64) (uint32, error) {
 	n := uint32(len(words) / chunkWords)
 	block, ok := t.chunks.take(n)
@@ -252,13 +274,17 @@ func (t *Table) writeBlock(words []uint64) (uint32, error) {
 		if err := t.grow(groupListMaps); err != nil {
 			return 0, err
 		}
-		if block, ok = t.chunks.take(n); !ok {
+
+		block, ok = t.chunks.take(n)
+		if !ok {
 			return 0, lvs.ErrMemory
 		}
 	}
+
 	t.control.at(0).NextChunk = t.chunks.next
 	for i := range n {
 		copy(t.blocks.at(block + i).Word[:], words[i*chunkWords:])
 	}
+
 	return block, nil
 }

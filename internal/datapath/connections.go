@@ -57,10 +57,12 @@ func (t *Table) Connections() ([]lvs.Connection, error) {
 	slices.SortFunc(all, func(a, b lvs.Connection) int {
 		return cmp.Or(a.Virtual.Compare(b.Virtual), a.Client.Compare(b.Client), cmp.Compare(a.Protocol, b.Protocol))
 	})
+
 	return all, err
 }
 
-// CountLocal counts FULLNAT's connections by service and local address. It includes closed ones, which still hold a port.
+// CountLocal counts FULLNAT's connections by service and local address. It includes closed ones,
+// which still hold a port.
 func (t *Table) CountLocal() (map[lvs.LocalUse]int, error) {
 	counts := map[lvs.LocalUse]int{}
 	err := t.eachConnection(func(_ *directorConn, entry connCopy, now uint32) {
@@ -70,6 +72,7 @@ func (t *Table) CountLocal() (map[lvs.LocalUse]int, error) {
 			counts[lvs.LocalUse{Service: service, Addr: local.Addr()}]++
 		}
 	})
+
 	return counts, err
 }
 
@@ -88,17 +91,21 @@ func (v *view) readConn(c *directorConn, index uint32) (entry connCopy, live boo
 		if lifeOf(before) != directorLifeLIFE_LIVE {
 			return entry, false
 		}
+
 		entry = connCopy{directorConn: *c}
 		if forwardingOf(before) == lvs.FullNAT && entry.Family&familyTemplate == 0 && index < uint32(v.bindings.len()) {
 			entry.binding = *v.bindings.at(index)
 		}
+
 		entry.splice = v.spliceOf(index, before)
 		finishReads()
+
 		if atomic.LoadUint64(&c.State) == before {
 			entry.State = before
 			return entry, true
 		}
 	}
+
 	return entry, lifeOf(entry.State) == directorLifeLIFE_LIVE
 }
 
@@ -107,18 +114,22 @@ func (t *Table) connection(c *connCopy, now uint32) lvs.Connection {
 	if c.Dest < uint32(t.dests.len()) {
 		server = *t.dests.at(c.Dest)
 	}
+
 	template := c.Family&familyTemplate != 0
 	c.Family &^= familyTemplate
 	timeout := time.Duration(c.State>>stateTimeoutShift&stateTimeoutMask) * time.Second
 	idle := time.Duration(max(int32(now-c.Seen), 0)) * time.Millisecond
+
 	port := server.Port
 	if c.State&stateOwnPort != 0 {
 		port = c.Vport
 	}
+
 	var local netip.AddrPort
 	if c.binding.Port != 0 {
 		local = addrPort(c.binding.Addr, c.binding.Port, server.RipFamily)
 	}
+
 	return lvs.Connection{
 		Protocol:    lvs.Protocol(c.Protocol),
 		Client:      addrPort(c.Client, c.Cport, c.Family),

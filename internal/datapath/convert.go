@@ -11,9 +11,11 @@ func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec 
 	if made.Type() == ebpf.LRUHash {
 		return copyCache(made, running[name])
 	}
+
 	if _, grows := growingMaps[name]; grows {
 		return copyMap(made, running[name])
 	}
+
 	var err error
 	switch name {
 	case directorMapOrigins:
@@ -23,9 +25,11 @@ func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec 
 	default:
 		err = convertRows(made, running[name], spec.Maps[name])
 	}
+
 	if err != nil {
 		return fmt.Errorf("convert map %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -38,20 +42,24 @@ func convertRows(made, running *ebpf.Map, ours *ebpf.MapSpec) error {
 	if value == nil {
 		return fmt.Errorf("the running map has no types")
 	}
+
 	copies := commonFields(fieldsOf(value), fieldsOf(ours.Value))
 	for row := range min(made.MaxEntries(), running.MaxEntries()) {
 		was, err := running.LookupBytes(row)
 		if err != nil {
 			return err
 		}
+
 		is := make([]byte, made.ValueSize())
 		for _, c := range copies {
 			copy(is[c.to:c.to+c.size], was[c.from:c.from+c.size])
 		}
+
 		if err := made.Put(row, is); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -64,31 +72,36 @@ func commonFields(running, ours []field) []fieldCopy {
 	for _, f := range running {
 		was[f.name] = f
 	}
+
 	var copies []fieldCopy
 	for _, f := range ours {
 		if w, ok := was[f.name]; ok && w.kind == f.kind && !isPadding(f) {
 			copies = append(copies, fieldCopy{w.offset, f.offset, f.size})
 		}
 	}
+
 	return copies
 }
 
-// convertOutcomes copies the packet counters to the new map during an upgrade. It matches them by name, because versions
-// may number them differently. Packets that the old programs count in the milliseconds until the switch are lost from the
-// count.
+// convertOutcomes copies the packet counters to the new map during an upgrade. It matches them by
+// name, because versions may number them differently. Packets that the old programs count in the
+// milliseconds until the switch are lost from the count.
 func convertOutcomes(made *ebpf.Map, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
 	was, is, err := outcomeNumbers(running, spec)
 	if err != nil {
 		return err
 	}
+
 	for _, c := range commonFields(was, is) {
 		var each []uint64
 		if err := running[directorMapOutcomes].Lookup(c.from, &each); err != nil {
 			return err
 		}
+
 		if err := made.Put(c.to, each); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

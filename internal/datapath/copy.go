@@ -15,20 +15,25 @@ func (t *Table) copyMaps() (*directorObjects, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
+
 	withoutXDP(spec)
+
 	running := map[string]*ebpf.Map{}
 	if err := eachTagged(t.maps, func(name string, m **ebpf.Map) error { running[name] = *m; return nil }); err != nil {
 		return nil, err
 	}
+
 	for name, m := range running {
 		if spec.Maps[name] != nil && m.Type() != ebpf.ProgramArray {
 			spec.Maps[name].MaxEntries = m.MaxEntries()
 		}
 	}
+
 	origin, err := readOrigin(t.maps.Origins)
 	if err != nil {
 		return nil, err
 	}
+
 	return makeObjects(spec, origin.HashSeed, func(maps *directorMaps) error {
 		return eachTagged(maps, func(name string, m **ebpf.Map) error {
 			if err := copyMap(*m, running[name]); err != nil {
@@ -45,12 +50,14 @@ func copyMap(to, from *ebpf.Map) error {
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case from.Type() == ebpf.Array && info.Flags&unix.BPF_F_MMAPABLE != 0:
 		return copyMemory(to, from)
 	case from.Type() == ebpf.Array && !holdsTimer(from), from.Type() == ebpf.Hash, from.Type() == ebpf.LRUHash:
 		return copyEntries(to, from)
 	}
+
 	return nil
 }
 
@@ -68,6 +75,7 @@ func copyEntries(to, from *ebpf.Map) error {
 			return err
 		}
 	}
+
 	return all.Err()
 }
 
@@ -81,15 +89,18 @@ func copyMemory(to, from *ebpf.Map) error {
 		return err
 	}
 	defer unix.Munmap(source) //nolint:errcheck // only read
+
 	target, err := unix.Mmap(to.FD(), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
 		return err
 	}
+
 	zeros := make([]byte, page)
 	for at := 0; at < size; at += page {
 		if part := source[at:min(at+page, size)]; !bytes.Equal(part, zeros[:len(part)]) {
 			copy(target[at:], part)
 		}
 	}
+
 	return unix.Munmap(target)
 }

@@ -35,28 +35,32 @@ func (t *Table) updateOverload(slot, upper, lower uint32) {
 	}
 }
 
-// destination reads the real server in the given row (slot) of the dests map. block is the index of the server list that the
-// caller is reading: if a commit has staged new settings of the server for that list, the result has them. counted holds the
-// server's traffic counters, freshly summed.
+// destination reads the real server in the given row (slot) of the dests map. block is the index of
+// the server list that the caller is reading: if a commit has staged new settings of the server for
+// that list, the result has them. counted holds the server's traffic counters, freshly summed.
 func (t *Table) destination(slot, block uint32, counted directorStats) lvs.Destination {
 	d, zeroed := rowIn(t.dests.at(slot), block)
 	conns := t.connCounts(slot)
+
 	stats := counted.minus(*t.destZero.at(slot)).public()
 	if zeroed {
 		stats = lvs.Stats{}
 	}
+
 	stats.Rate = t.destRates.at(slot).Average.rate()
 	kind, flags, port := tunnelOf(d.Tunnel)
+
 	return lvs.Destination{
-		Addr:        addrPort(d.Addr, d.Port, d.RipFamily),
-		Forwarding:  lvs.Forwarding(d.Forwarding),
-		Weight:      int32(d.Weight),
-		Drain:       d.Flags&destDrain != 0,
-		Failed:      d.Flags&destFailed != 0,
-		TunnelType:  kind,
-		TunnelPort:  port,
-		TunnelFlags: flags,
-		Upper:       d.Upper, Lower: d.Lower,
+		Addr:         addrPort(d.Addr, d.Port, d.RipFamily),
+		Forwarding:   lvs.Forwarding(d.Forwarding),
+		Weight:       int32(d.Weight),
+		Drain:        d.Flags&destDrain != 0,
+		Failed:       d.Flags&destFailed != 0,
+		TunnelType:   kind,
+		TunnelPort:   port,
+		TunnelFlags:  flags,
+		Upper:        d.Upper,
+		Lower:        d.Lower,
 		ActiveConns:  conns.Active,
 		InactConns:   conns.Inactive,
 		PersistConns: conns.Persistent,
@@ -76,6 +80,7 @@ func checkDestination(key directorServiceKey, d lvs.Destination) error {
 	if d.Weight < 0 || d.Lower > d.Upper {
 		return lvs.ErrRange
 	}
+
 	return nil
 }
 
@@ -91,11 +96,17 @@ func checkAddress(a netip.Addr) error {
 // newDest builds the map row for a real server of a service.
 func newDest(key directorServiceKey, s directorService, d lvs.Destination) directorDest {
 	row := directorDest{
-		Addr: mapped(d.Addr.Addr()), Port: bigEndian(d.Addr.Port()),
-		Vaddr: key.Addr, Vport: key.Port, Protocol: key.Protocol, Family: key.Family,
+		Addr:      mapped(d.Addr.Addr()),
+		Port:      bigEndian(d.Addr.Port()),
+		Vaddr:     key.Addr,
+		Vport:     key.Port,
+		Protocol:  key.Protocol,
+		Family:    key.Family,
 		RipFamily: uint8(lvs.FamilyOf(d.Addr.Addr())),
-		Flags:     destUsed | destAvailable, Service: s.Id,
+		Flags:     destUsed | destAvailable,
+		Service:   s.Id,
 	}
+
 	configure(&row, d)
 	row.LastWeight = row.Weight // even if it is 0
 	return row
@@ -104,8 +115,11 @@ func newDest(key directorServiceKey, s directorService, d lvs.Destination) direc
 // configure sets the editable fields of a server's row. Existing connections keep their forwarding method, but
 // tunnelled ones use the new tunnel options.
 func configure(row *directorDest, d lvs.Destination) {
-	row.Forwarding, row.Weight, row.Tunnel = uint8(d.Forwarding), uint32(d.Weight), tunnelWord(d)
-	row.Upper, row.Lower = d.Upper, d.Lower
+	row.Forwarding = uint8(d.Forwarding)
+	row.Weight = uint32(d.Weight)
+	row.Tunnel = tunnelWord(d)
+	row.Upper = d.Upper
+	row.Lower = d.Lower
 	row.Flags &^= destDrain | destFailed
 	if d.Failed && d.Weight == 0 {
 		row.Flags |= destFailed
@@ -118,9 +132,10 @@ func configure(row *directorDest, d lvs.Destination) {
 	}
 }
 
-// rowIn returns a copy of a real server's row d, for a caller that is reading the server list whose index is block. A commit
-// stages a server's new settings in d.Next, together with the index of the service's new list. If the two indexes match, the
-// copy has the staged settings, and zeroed reports whether the commit resets the server's counters.
+// rowIn returns a copy of a real server's row d, for a caller that is reading the server list whose
+// index is block. A commit stages a server's new settings in d.Next, together with the index of the
+// service's new list. If the two indexes match, the copy has the staged settings, and zeroed
+// reports whether the commit resets the server's counters.
 func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
 	if atomic.LoadUint32(&d.Next.Block) == block {
 		// If the commit ends during the copy, d has its settings, and d.Next may have those of the next commit.
@@ -131,29 +146,38 @@ func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
 			return row, row.Next.Zero != 0
 		}
 	}
+
 	return *d, false
 }
 
 // applyNext overwrites a real server's settings with those that a commit has staged in d.Next.
 func applyNext(d *directorDest) {
-	d.Forwarding, d.Weight, d.Service = d.Next.Forwarding, d.Next.Weight, d.Next.Service
+	d.Forwarding = d.Next.Forwarding
+	d.Weight = d.Next.Weight
+	d.Service = d.Next.Service
 	d.LastWeight = d.Next.LastWeight
 	d.Flags = d.Flags&destAlways | d.Next.Flags
-	d.Upper, d.Lower = d.Next.Upper, d.Next.Lower
+	d.Upper = d.Next.Upper
+	d.Lower = d.Next.Lower
 	atomic.StoreUint32(&d.Tunnel, d.Next.Tunnel)
 }
 
 // setNext stages a real server's new settings in d.Next. They take effect when the commit activates the service's new
 // server list, whose index is block.
 func setNext(d *directorDest, to *directorDest, block uint32, zero bool) {
-	d.Next.Forwarding, d.Next.Weight, d.Next.Service = to.Forwarding, to.Weight, to.Service
+	d.Next.Forwarding = to.Forwarding
+	d.Next.Weight = to.Weight
+	d.Next.Service = to.Service
 	d.Next.LastWeight = to.LastWeight
 	d.Next.Flags = to.Flags &^ destAlways
-	d.Next.Upper, d.Next.Lower, d.Next.Tunnel = to.Upper, to.Lower, to.Tunnel
+	d.Next.Upper = to.Upper
+	d.Next.Lower = to.Lower
+	d.Next.Tunnel = to.Tunnel
 	d.Next.Zero = 0
 	if zero {
 		d.Next.Zero = 1
 	}
+
 	atomic.StoreUint32(&d.Next.Block, block)
 }
 
@@ -169,6 +193,7 @@ func (t *Table) addresses() map[netip.Addr]bool {
 			all[d.address()] = true
 		}
 	}
+
 	return all
 }
 

@@ -86,26 +86,32 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 	ports := map[uint32]uint32{}
 	virtual := virtualMACFlags(devices.All)
 	for index := range attached {
-		device, seenAs := devices.ByIndex[index], []int{index}
+		device := devices.ByIndex[index]
+		seenAs := []int{index}
+
 		if device == nil {
 			continue
 		}
+
 		if attached.At(index, pins.XDP) {
 			seenAs = append(seenAs, devices.XDPPorts(index)...)
 			for _, port := range seenAs {
 				ports[uint32(port)] = uint32(index)
 			}
 		}
+
 		for _, port := range seenAs {
 			if err := c.setMAC(m, uint32(port), macWord(device.Attrs().HardwareAddr)|virtual[index]); err != nil {
 				return err
 			}
 		}
 	}
+
 	is, err := pins.ReadUint32Map(m.XdpPorts)
 	if !maps.Equal(is, ports) {
 		c.ports = ports
 	}
+
 	return err
 }
 
@@ -113,13 +119,16 @@ func (c *deviceChanges) setMAC(maps *directorMaps, index uint32, mac uint64) err
 	if index >= maxIngress {
 		return nil
 	}
+
 	var is uint64
 	if err := maps.IngressMacs.Lookup(index, &is); err != nil {
 		return fmt.Errorf("read the MAC of interface %d: %w", index, err)
 	}
+
 	if is != mac {
 		c.macs[index] = mac
 	}
+
 	return nil
 }
 
@@ -169,12 +178,14 @@ func (c *deviceChanges) writePorts(maps *directorMaps) error {
 	if err != nil {
 		return err
 	}
+
 	uses := atomic.LoadUint32(&control.at(0).Uses) &^ usesBonds
 	for port, index := range c.ports {
 		if port != index {
 			uses |= usesBonds
 		}
 	}
+
 	atomic.StoreUint32(&control.at(0).Uses, uses) // the lock is held
 	return errors.Join(pins.WriteUint32Map(maps.XdpPorts, c.ports), control.close())
 }

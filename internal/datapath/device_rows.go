@@ -36,7 +36,12 @@ func readDevices(devices *ebpf.Map) (deviceRows, error) {
 	rows := deviceRows{}
 	for row := range all.elements {
 		if d := &all.elements[row]; d.Ifindex != 0 {
-			rows[uint32(row)] = directorDevice{Ifindex: d.Ifindex, Flags: d.Flags &^ devicePaused, Mac: d.Mac, Mtu: d.Mtu}
+			rows[uint32(row)] = directorDevice{
+				Ifindex: d.Ifindex,
+				Flags:   d.Flags &^ devicePaused,
+				Mac:     d.Mac,
+				Mtu:     d.Mtu,
+			}
 		}
 	}
 	return rows, all.close()

@@ -20,10 +20,12 @@ func describeDevices(maps *directorMaps, attached attach.Hooks) error {
 	if err != nil {
 		return err
 	}
+
 	changes, err := compareDevices(maps, devices, attached)
 	if err != nil {
 		return err
 	}
+
 	return changes.write(maps)
 }
 
@@ -67,18 +69,23 @@ func acceptsRedirects(devices *pins.Devices, attached attach.Hooks, index int) b
 	if devices.Distrusts(index, attached[index]) {
 		return false
 	}
+
 	return (devices.IsPhysical(index) || attached[index] == pins.AskedForXDP) && devices.AcceptsRedirects(index)
 }
 
 func newDevice(device netlink.Link) directorDevice {
 	attrs := device.Attrs()
 	d := directorDevice{
-		Ifindex: uint32(attrs.Index), Mac: macWord(attrs.HardwareAddr), Mtu: uint32(attrs.MTU),
+		Ifindex: uint32(attrs.Index),
+		Mac:     macWord(attrs.HardwareAddr),
+		Mtu:     uint32(attrs.MTU),
 	}
+
 	// On veth XDP_TX arrives only where the peer has an XDP program too; a redirect always does.
 	if device.Type() != "veth" {
 		d.Flags |= deviceTX
 	}
+
 	return d
 }
 
@@ -90,5 +97,6 @@ func macWord(mac net.HardwareAddr) uint64 {
 			word |= uint64(b) << (8 * i)
 		}
 	}
+
 	return word
 }

@@ -30,12 +30,16 @@ func (s *stagedService) sortServers() {
 // withoutIdle returns the list without the servers that stay only to carry connections, and get no buckets. In an ECMP
 // service, those are all of weight 0.
 func (v serverList) withoutIdle() serverList {
-	slots, weights := v.slots, v.weights
-	v.slots, v.weights = nil, nil
+	slots := v.slots
+	weights := v.weights
+	v.slots = nil
+	v.weights = nil
 	for i, weight := range weights {
 		if (weight > 0 || !v.ecmp) && !v.unhashed[slots[i]] {
-			v.slots, v.weights = append(v.slots, slots[i]), append(v.weights, weight)
+			v.slots = append(v.slots, slots[i])
+			v.weights = append(v.weights, weight)
 		}
 	}
+
 	return v
 }

@@ -9,8 +9,9 @@ import (
 // lingerTime is how long after its last packet a connection in TIME_WAIT may still need a retransmission, in ms.
 const lingerTime = 2000
 
-// CountOwned counts, by local address, the FULLNAT connections of ECMP services whose replies must pass this director. Those
-// are the open ones from an address for which ours is true, or from the director's own.
+// CountOwned counts, by local address, the FULLNAT connections of ECMP services whose replies must
+// pass this director. Those are the open ones from an address for which ours is true, or from the
+// director's own.
 func (t *Table) CountOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, error) {
 	counts := map[netip.Addr]int{}
 	err := t.eachBound(func(_, entry *directorConn, local netip.Addr, now uint32) {
@@ -19,11 +20,12 @@ func (t *Table) CountOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, erro
 			counts[local]++
 		}
 	})
+
 	return counts, err
 }
 
-// EndOrphans has the UDP flows of ECMP services scheduled again if no director takes the replies to their local address.
-// Their clients would otherwise keep them alive for good.
+// EndOrphans has the UDP flows of ECMP services scheduled again if no director takes the replies to
+// their local address. Their clients would otherwise keep them alive for good.
 func (t *Table) EndOrphans(orphaned func(netip.Addr) bool) error {
 	return t.eachBound(func(c, entry *directorConn, local netip.Addr, _ uint32) {
 		if lvs.Protocol(entry.Protocol) == lvs.UDP && orphaned(local) {

@@ -42,6 +42,7 @@ func mapEntries(maps *directorMaps) (entries, error) {
 	if err := errors.Join(connsErr, setsErr, rowsErr); err != nil {
 		return entries{}, errors.Join(err, e.close())
 	}
+
 	return e, nil
 }
 
@@ -51,8 +52,9 @@ func (e entries) close() error {
 
 func (e entries) capacity() uint32 { return uint32(len(e.elements) - 1) }
 
-// used yields the indexes of the connection table's occupied entries in ascending order, starting above the given index.
-// It reads only the 7-bit tags that say which entries are occupied (bpf/table/set.h), not the entries themselves.
+// used yields the indexes of the connection table's occupied entries in ascending order, starting
+// above the given index. It reads only the 7-bit tags that say which entries are occupied
+// (bpf/table/set.h), not the entries themselves.
 func (e entries) used(after uint32) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for row := after / rowEntries; row*rowEntries < e.capacity(); row++ {
@@ -74,10 +76,12 @@ func (e entries) usedIn(row uint32) (used uint64) {
 	if !e.isUsed(row) {
 		return 0
 	}
+
 	sets := e.sets.elements[row*rowSets:]
 	for n := range min(rowSets, len(sets)) {
 		used |= usedTags(atomic.LoadUint64(&sets[n])) << (n * setEntries)
 	}
+
 	return used
 }
 
@@ -91,18 +95,20 @@ func usedTags(word uint64) uint64 {
 	return (x | x>>24) & 0xff
 }
 
-// inheritEntries initializes the map "sets", which has a tag for each entry of the connection table, in an upgrade from a
-// version without that map. It tags every entry as inherited. The BPF timer later retags each as free or in use
-// (bpf/table/inherit.h).
+// inheritEntries initializes the map "sets", which has a tag for each entry of the connection
+// table, in an upgrade from a version without that map. It tags every entry as inherited. The BPF
+// timer later retags each as free or in use (bpf/table/inherit.h).
 func inheritEntries(maps *directorMaps) error {
 	e, err := mapEntries(maps)
 	if err != nil {
 		return err
 	}
+
 	for i := range e.capacity() {
 		*e.sets.at(i / setEntries) |= oneSpill | uint64(directorTagTAG_INHERITED)<<(i%setEntries*tagBits)
 		*e.usedRows.at(i / rowEntries / 64) |= 1 << (i / rowEntries % 64)
 	}
+
 	room := directorRoom{Inherited: e.capacity(), Unsettled: maps.Sets.MaxEntries()}
 	return errors.Join(maps.Rooms.Put(uint32(0), room), e.close())
 }

@@ -44,8 +44,10 @@ func (t *Table) eachService(f func(key directorServiceKey, s *directorService)) 
 		if err != nil {
 			return fmt.Errorf("read the services: %w", err)
 		}
+
 		if len(keys) < serviceBatch {
-			keys, values = make([]directorServiceKey, serviceBatch), make([]directorService, serviceBatch)
+			keys = make([]directorServiceKey, serviceBatch)
+			values = make([]directorService, serviceBatch)
 		}
 	}
 }
@@ -61,6 +63,7 @@ func (t *Table) lookUp(key directorServiceKey) (s directorService, found bool, e
 		if !errors.Is(err, ebpf.ErrKeyNotExist) {
 			return s, false, fmt.Errorf("look up service %s: %w", keyFrom(key), err)
 		}
+
 		finishReads()
 		if t.epoch() == epoch {
 			return s, false, nil
@@ -77,21 +80,29 @@ func (t *Table) putServices(services map[directorServiceKey]directorService, epo
 		if _, err := t.maps.Services.BatchUpdate(keys, values, nil); err != nil {
 			return serviceError(err)
 		}
-		keys, values = keys[:0], values[:0]
+
+		keys = keys[:0]
+		values = values[:0]
 		t.reached("services written")
+
 		return nil
 	}
+
 	for key, s := range services {
-		keys, values = append(keys, storedKey(key, epoch)), append(values, s)
+		keys = append(keys, storedKey(key, epoch))
+		values = append(values, s)
+
 		if len(keys) == serviceBatch {
 			if err := put(); err != nil {
 				return err
 			}
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil
 	}
+
 	return put()
 }
 
@@ -117,5 +128,6 @@ func (t *Table) deleteServices(keys []directorServiceKey) error {
 			return fmt.Errorf("delete services: %w", err)
 		}
 	}
+
 	return nil
 }

@@ -44,7 +44,8 @@ type Explanation struct {
 	Frame      []byte            // the frame as it would be sent
 }
 
-// A Choice is one real server in the explanation of a packet, with the reason why it was or was not chosen for that packet.
+// A Choice is one real server in the explanation of a packet, with the reason why it was or was not
+// chosen for that packet.
 type Choice struct {
 	lvs.Destination
 	Overloaded bool
@@ -57,46 +58,56 @@ func (t *Table) Explain(q Query) (*Explanation, error) {
 	if lvs.FamilyOf(q.From.Addr()) != lvs.FamilyOf(q.To.Addr()) {
 		return nil, errors.New("source and destination are of different families")
 	}
+
 	in, err := q.ingress(t)
 	if err != nil {
 		return nil, err
 	}
+
 	objects, err := t.copyMaps()
 	if err != nil {
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // a copy
-	if t.outgrown() {     // the maps grew while they were copied
+
+	if t.outgrown() { // the maps grew while they were copied
 		if err := t.followGrowth(); err != nil {
 			return nil, err
 		}
 		return t.Explain(q)
 	}
+
 	copied, err := newTable(&objects.directorMaps)
 	if err != nil {
 		return nil, err
 	}
 	defer copied.unmap() //nolint:errcheck // a copy
+
 	e := &Explanation{Interface: in.Name}
 	if e.Existing, err = copied.connectionOf(q); err != nil {
 		return nil, err
 	}
+
 	before, err := copied.hits()
 	if err != nil {
 		return nil, err
 	}
+
 	note, frame, err := copied.runPacket(objects, q, in)
 	if err != nil {
 		return nil, err
 	}
+
 	after, err := copied.hits()
 	if err != nil {
 		return nil, err
 	}
+
 	e.Marks, e.Access = after.since(before)
 	if err := copied.fillExplanation(e, q, note, frame); err != nil {
 		return nil, err
 	}
+
 	return e, t.explainService(e, q)
 }
 
@@ -122,11 +133,13 @@ func (h ruleHits) since(before ruleHits) (marks []lvs.MarkRule, access *lvs.Acce
 			marks = append(marks, r)
 		}
 	}
+
 	for i, r := range h.access {
 		if r.Hits != before.access[i].Hits {
 			access = &h.access[i]
 		}
 	}
+
 	return marks, access
 }
 
@@ -139,18 +152,22 @@ func (q Query) ingress(t *Table) (*net.Interface, error) {
 		}
 		return in, nil
 	}
+
 	routes, err := netlink.RouteGet(q.From.Addr().AsSlice())
 	if err == nil && len(routes) > 0 && routes[0].LinkIndex > loopbackIndex {
 		return net.InterfaceByIndex(routes[0].LinkIndex)
 	}
+
 	rows, err := readDevices(t.maps.Devices)
 	if err != nil {
 		return nil, err
 	}
+
 	if len(rows) > 0 {
 		first := slices.Min(slices.Collect(maps.Keys(rows)))
 		return net.InterfaceByIndex(int(rows[first].Ifindex))
 	}
+
 	return nil, errors.New("the data path has no interface")
 }
 
@@ -161,31 +178,45 @@ func (t *Table) runPacket(objects *directorObjects, q Query, in *net.Interface) 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	c := t.control.at(0)
-	c.WatchUntil, c.Watch = c.Now+watchLease, watchTrace
+	c.WatchUntil = c.Now + watchLease
+	c.Watch = watchTrace
+
 	programs, err := addTC(objects, objects.Origins)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer closePrograms(programs)
+
 	if err := objects.Watches.Put(uint32(0), directorWatch{Outcomes: ^uint64(0)}); err != nil {
 		return nil, nil, err
 	}
+
 	reader, err := ringbuf.NewReader(objects.Events)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer reader.Close()
+
 	out := make([]byte, len(frame)+512)
-	run := ebpf.RunOptions{Data: frame, DataOut: out, Context: skbInput{IngressIfindex: uint32(in.Index), Ifindex: uint32(in.Index)}}
+	run := ebpf.RunOptions{
+		Data:    frame,
+		DataOut: out,
+		Context: skbInput{IngressIfindex: uint32(in.Index), Ifindex: uint32(in.Index)},
+	}
+
 	if _, err := programs[tcProgDroverTc].Run(&run); err != nil {
 		return nil, nil, fmt.Errorf("run the program: %w", err)
 	}
+
 	reader.SetDeadline(time.Now().Add(time.Second))
+
 	record, err := reader.Read()
 	if err != nil || len(record.RawSample) < int(unsafe.Sizeof(directorEvent{})) {
 		return nil, nil, fmt.Errorf("the program reported nothing about the packet: %w", err)
 	}
+
 	note := (*directorEvent)(unsafe.Pointer(&record.RawSample[0])).Note
 	return &note, run.DataOut, nil
 }
@@ -198,28 +229,45 @@ type skbInput struct {
 
 // frame builds the Ethernet frame of the query's packet, as it would arrive on the given interface.
 func (q Query) frame(in *net.Interface) ([]byte, error) {
-	ethernet := &layers.Ethernet{SrcMAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, DstMAC: in.HardwareAddr, EthernetType: layers.EthernetTypeIPv4}
+	ethernet := &layers.Ethernet{
+		SrcMAC:       net.HardwareAddr{2, 0, 0, 0, 0, 1},
+		DstMAC:       in.HardwareAddr,
+		EthernetType: layers.EthernetTypeIPv4,
+	}
+
 	if len(in.HardwareAddr) != 6 {
 		ethernet.DstMAC = make(net.HardwareAddr, 6)
 	}
+
 	var ip gopacket.SerializableLayer = &layers.IPv4{
-		Version: 4, TTL: 64, Flags: layers.IPv4DontFragment, Protocol: layers.IPProtocol(q.Protocol),
-		SrcIP: q.From.Addr().AsSlice(), DstIP: q.To.Addr().AsSlice(),
+		Version:  4,
+		TTL:      64,
+		Flags:    layers.IPv4DontFragment,
+		Protocol: layers.IPProtocol(q.Protocol),
+		SrcIP:    q.From.Addr().AsSlice(),
+		DstIP:    q.To.Addr().AsSlice(),
 	}
+
 	if q.From.Addr().Is6() {
 		ethernet.EthernetType = layers.EthernetTypeIPv6
 		ip = &layers.IPv6{
-			Version: 6, HopLimit: 64, NextHeader: layers.IPProtocol(q.Protocol),
-			SrcIP: q.From.Addr().AsSlice(), DstIP: q.To.Addr().AsSlice(),
+			Version:    6,
+			HopLimit:   64,
+			NextHeader: layers.IPProtocol(q.Protocol),
+			SrcIP:      q.From.Addr().AsSlice(),
+			DstIP:      q.To.Addr().AsSlice(),
 		}
 	}
+
 	transport, err := q.transport(ip.(gopacket.NetworkLayer))
 	if err != nil {
 		return nil, err
 	}
+
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
 	err = gopacket.SerializeLayers(buffer, options, ethernet, ip, transport)
+
 	return buffer.Bytes(), err
 }
 
@@ -228,14 +276,17 @@ func (q Query) transport(ip gopacket.NetworkLayer) (gopacket.SerializableLayer, 
 		udp := &layers.UDP{SrcPort: layers.UDPPort(q.From.Port()), DstPort: layers.UDPPort(q.To.Port())}
 		return udp, udp.SetNetworkLayerForChecksum(ip)
 	}
+
 	if q.Protocol == lvs.SCTP {
 		return q.sctp()
 	}
+
 	tcp := &layers.TCP{SrcPort: layers.TCPPort(q.From.Port()), DstPort: layers.TCPPort(q.To.Port()), Window: 65535}
 	flags := q.Flags
 	if flags == "" {
 		flags = "S"
 	}
+
 	for _, letter := range flags {
 		bit := map[rune]*bool{'S': &tcp.SYN, 'F': &tcp.FIN, 'R': &tcp.RST, 'A': &tcp.ACK}[letter]
 		if bit == nil {
@@ -243,21 +294,27 @@ func (q Query) transport(ip gopacket.NetworkLayer) (gopacket.SerializableLayer, 
 		}
 		*bit = true
 	}
+
 	return tcp, tcp.SetNetworkLayerForChecksum(ip)
 }
 
 // sctp builds an SCTP packet with one empty chunk, which is all that the data path reads (RFC 9260, Section 3).
 func (q Query) sctp() (gopacket.SerializableLayer, error) {
 	chunk, known := map[string]layers.SCTPChunkType{
-		"": layers.SCTPChunkTypeInit, "S": layers.SCTPChunkTypeInit, "A": layers.SCTPChunkTypeSack,
-		"F": layers.SCTPChunkTypeShutdown, "R": layers.SCTPChunkTypeAbort,
+		"":  layers.SCTPChunkTypeInit,
+		"S": layers.SCTPChunkTypeInit,
+		"A": layers.SCTPChunkTypeSack,
+		"F": layers.SCTPChunkTypeShutdown,
+		"R": layers.SCTPChunkTypeAbort,
 	}[q.Flags]
 	if !known {
 		return nil, fmt.Errorf("flags %q: for SCTP, expected one of S, F, R and A", q.Flags)
 	}
+
 	header := &layers.SCTP{SrcPort: layers.SCTPPort(q.From.Port()), DstPort: layers.SCTPPort(q.To.Port())}
 	buffer := gopacket.NewSerializeBuffer()
 	err := gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{ComputeChecksums: true}, header, gopacket.Payload{byte(chunk), 0, 0, 4})
+
 	return gopacket.Payload(buffer.Bytes()), err
 }
 
@@ -273,11 +330,14 @@ func (t *Table) connectionOf(q Query) (*lvs.Connection, error) {
 // fillExplanation fills in e from the trace record and the frame that runPacket returned.
 func (t *Table) fillExplanation(e *Explanation, q Query, note *directorNote, frame []byte) error {
 	names := newEventDecoder(t)
-	e.Outcome, e.Mark = names.outcomes[note.Outcome], note.Mark
+	e.Outcome = names.outcomes[note.Outcome]
+	e.Mark = note.Mark
+
 	if note.Server != 0 {
 		d := t.dests.at(note.Server)
 		e.Chosen = addrPort(d.Addr, d.Port, d.RipFamily)
 	}
+
 	if e.Existing == nil {
 		begun, err := t.connectionOf(q)
 		if err != nil {
@@ -285,8 +345,10 @@ func (t *Table) fillExplanation(e *Explanation, q Query, note *directorNote, fra
 		}
 		e.Created = begun
 	}
+
 	if v := e.Outcome.Verdict; v == verdictForward || v == verdictAnswer {
-		e.Frame, e.Device = frame, e.Interface
+		e.Frame = frame
+		e.Device = e.Interface
 		if note.Server != 0 && v == verdictForward {
 			to := e.Chosen
 			if note.State>>16 != 0 { // a reply
@@ -295,9 +357,11 @@ func (t *Table) fillExplanation(e *Explanation, q Query, note *directorNote, fra
 					to = e.Existing.Client // FULLNAT's replies are for a local address
 				}
 			}
+
 			e.Device = deviceTowards(to.Addr(), names)
 		}
 	}
+
 	return nil
 }
 

@@ -17,17 +17,21 @@ func (t *Table) explainService(e *Explanation, q Query) error {
 	if err != nil || s == nil {
 		return err
 	}
+
 	e.Service = s
 	if e.Existing != nil || e.Created == nil && !e.Chosen.IsValid() && e.Outcome.Name != "unreachable" {
 		return nil
 	}
+
 	if e.Persistent, err = t.hasTemplate(s, q, e.Chosen); err != nil {
 		return err
 	}
+
 	_, row, err := t.find(s.ServiceKey)
 	if err != nil {
 		return nil // it was deleted meanwhile
 	}
+
 	for i, el := range t.list(row.Block) {
 		if i >= len(s.Destinations) {
 			break
@@ -36,6 +40,7 @@ func (t *Table) explainService(e *Explanation, q Query) error {
 		overloaded := isOverloaded(atomic.LoadUint64(&t.destConns.at(el.slot()).Word))
 		e.Choices = append(e.Choices, Choice{d, overloaded, choiceReason(e, s, d, overloaded)})
 	}
+
 	return nil
 }
 
@@ -46,6 +51,7 @@ func (t *Table) serviceOf(q Query, mark uint32) (*lvs.ServiceState, error) {
 	at := func(port uint16) lvs.ServiceKey {
 		return lvs.ServiceKey{Protocol: q.Protocol, Addr: netip.AddrPortFrom(q.To.Addr(), port), Family: family}
 	}
+
 	keys := []lvs.ServiceKey{at(q.To.Port())}
 	if mark != 0 {
 		keys = slices.Insert(keys, 0, lvs.ServiceKey{Mark: mark, Family: family})
@@ -53,6 +59,7 @@ func (t *Table) serviceOf(q Query, mark uint32) (*lvs.ServiceState, error) {
 	if q.Protocol == lvs.TCP && (q.To.Port() == 20 || q.To.Port() >= 1024) {
 		keys = append(keys, at(ftpPort))
 	}
+
 	for _, k := range append(keys, at(0)) {
 		s, err := t.Service(k)
 		if err == nil {
@@ -62,6 +69,7 @@ func (t *Table) serviceOf(q Query, mark uint32) (*lvs.ServiceState, error) {
 			return nil, err
 		}
 	}
+
 	return nil, nil
 }
 
@@ -70,6 +78,7 @@ func (t *Table) hasTemplate(s *lvs.ServiceState, q Query, server netip.AddrPort)
 	if s.Flags&lvs.Persistent == 0 || !server.IsValid() {
 		return false, nil
 	}
+
 	masked := netip.PrefixFrom(q.From.Addr(), q.From.Addr().BitLen()).Addr()
 	if s.Family == lvs.IPv4 && s.Netmask.Is4() {
 		a, m := q.From.Addr().As4(), s.Netmask.As4()
@@ -80,6 +89,7 @@ func (t *Table) hasTemplate(s *lvs.ServiceState, q Query, server netip.AddrPort)
 	} else if s.Family == lvs.IPv6 && s.PrefixLen > 0 {
 		masked = netip.PrefixFrom(q.From.Addr(), s.PrefixLen).Masked().Addr()
 	}
+
 	template, err := t.firstConnection(func(c lvs.Connection) bool {
 		return c.Template && c.Client.Addr() == masked && c.Destination.Addr() == server.Addr()
 	})
@@ -102,6 +112,7 @@ func choiceReason(e *Explanation, s *lvs.ServiceState, d lvs.Destination, overlo
 	case e.Persistent:
 		return "persistence keeps the client elsewhere"
 	}
+
 	load := func(n uint64) string {
 		return fmt.Sprintf("its load per weight, %d/%d, is not lower than the chosen server's", n, d.Weight)
 	}
@@ -109,7 +120,8 @@ func choiceReason(e *Explanation, s *lvs.ServiceState, d lvs.Destination, overlo
 	case "rr", "wrr":
 		return "it is another server's turn"
 	case "lc":
-		return fmt.Sprintf("its load, %d, is not lower than the chosen server's", uint64(d.ActiveConns)*256+uint64(d.InactConns))
+		return fmt.Sprintf("its load, %d, is not lower than the chosen server's",
+			uint64(d.ActiveConns)*256+uint64(d.InactConns))
 	case "wlc":
 		return load(uint64(d.ActiveConns)*256 + uint64(d.InactConns))
 	case "sed", "nq":
@@ -125,5 +137,6 @@ func choiceReason(e *Explanation, s *lvs.ServiceState, d lvs.Destination, overlo
 	case "lblc", "lblcr":
 		return "the destination stays with its earlier server, or gets the least loaded one"
 	}
+
 	return "it was not drawn, or has a higher load"
 }

@@ -11,9 +11,11 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// TC does the work of a driver that fails at XDP: see bpf/hook/receipt.h and bpf/forward/pause.h. This file reports that.
+// TC does the work of a driver that fails at XDP: see bpf/hook/receipt.h and bpf/forward/pause.h.
+// This file reports that.
 
-// missedMemory is for how long TC counts as carrying an interface's traffic after it took a frame that XDP had missed, in ms.
+// missedMemory is for how long TC counts as carrying an interface's traffic after it took a frame
+// that XDP had missed, in ms.
 const missedMemory = 10_000
 
 // clockSkew is CLOCK_SKEW of bpf/maps/maps.h, in ms.
@@ -43,8 +45,8 @@ func readCardFaults(cards *ebpf.Map) (cardFaults, error) {
 	return all, nil
 }
 
-// forgetMissedFrames clears the record of frames that XDP has missed. While hooks change, TC runs without XDP for a moment,
-// and that is no fault of the driver.
+// forgetMissedFrames clears the record of frames that XDP has missed. While hooks change, TC runs
+// without XDP for a moment, and that is no fault of the driver.
 func forgetMissedFrames(cards *ebpf.Map) error {
 	faults, err := readCardFaults(cards)
 	for index, card := range faults {
@@ -53,6 +55,7 @@ func forgetMissedFrames(cards *ebpf.Map) error {
 			err = errors.Join(err, cards.Put(index, card))
 		}
 	}
+
 	return err
 }
 
@@ -118,7 +121,8 @@ func addFallbacks(interfaces []Interface, maps *directorMaps) error {
 			continue
 		}
 
-		i.EffectiveHook, i.EffectiveWhy = pins.TC, f.why
+		i.EffectiveHook = pins.TC
+		i.EffectiveWhy = f.why
 		i.Detail = "XDP stays attached"
 		if f.retry > 0 {
 			i.Detail += fmt.Sprintf(", and is tried again in %d s", (f.retry+time.Second-1)/time.Second)

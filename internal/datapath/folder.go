@@ -40,15 +40,19 @@ func withFolder(f func(folder) error) error {
 		if err != nil {
 			return err
 		}
+
 		if !pins.Mounted() {
 			return ErrNotLoaded
 		}
+
 		if err := pins.RefuseShared(own.Path()); err != nil {
 			return err
 		}
+
 		if !own.Ready() {
 			return ErrNotLoaded
 		}
+
 		return f(own)
 	})
 }

@@ -8,45 +8,53 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// grow enlarges a group of BPF maps to full size, by upgrading the data path onto larger maps. An open transaction continues
-// afterwards. The caller must hold the lock on the folder of pins. After an error, t refuses further commits, because the
-// programs may already use other maps than those that t has open.
+// grow enlarges a group of BPF maps to full size, by upgrading the data path onto larger maps. An
+// open transaction continues afterwards. The caller must hold the lock on the folder of pins. After
+// an error, t refuses further commits, because the programs may already use other maps than those
+// that t has open.
 func (t *Table) grow(r mapGroup) error {
 	if t.grown&r != 0 || t.growErr != nil {
 		return t.growErr
 	}
+
 	err := pins.InInitialMounts(func() error {
 		spec, err := loadDirector()
 		if err != nil {
 			return err
 		}
+
 		if _, err := (upgrader{folder: t.folder, grow: r, step: t.stop}).upgrade(spec, true); err != nil {
 			return err
 		}
+
 		return t.reopen()
 	})
 	if err != nil {
 		t.growErr = fmt.Errorf("make room for %v: %w", r, err)
 		return t.growErr
 	}
+
 	t.announceGrowth()
 	if t.chunks != nil {
 		t.chunks.extend(t.maps.Blocks.MaxEntries())
 		t.slots.extend(t.maps.Dests.MaxEntries())
 	}
+
 	return nil
 }
 
-// growFor enlarges the BPF maps that a changed service needs. With the scheduler lblcr, those are lblcr's own maps, and
-// the SYN proxy and the PROXY protocol have theirs. A new service enlarges the map of server lists once
-// less than half of the lists' initial space is free. That half is a reserve: a restore needs as much space again, and a
-// list that was just freed can't be overwritten at once, because a reader may still be using it.
+// growFor enlarges the BPF maps that a changed service needs. With the scheduler lblcr, those are
+// lblcr's own maps, and the SYN proxy and the PROXY protocol have theirs. A new service enlarges
+// the map of server lists once less than half of the lists' initial space is free. That half is a
+// reserve: a restore needs as much space again, and a list that was just freed can't be overwritten
+// at once, because a reader may still be using it.
 func (t *Table) growFor(s *stagedService) error {
 	if directorScheduler(s.desired.Scheduler) == directorSchedulerSCHED_LBLCR {
 		if err := t.grow(groupReplicaMaps); err != nil {
 			return err
 		}
 	}
+
 	if lvs.ServiceFlags(s.desired.Flags)&spliceFlags != 0 && t.grown&groupSpliceMaps == 0 {
 		if err := requireSynCookies(); err != nil {
 			return err
@@ -55,15 +63,17 @@ func (t *Table) growFor(s *stagedService) error {
 			return err
 		}
 	}
+
 	if s.stored == nil && t.chunks.available < initialChunks/2 {
 		return t.grow(groupListMaps)
 	}
+
 	return nil
 }
 
-// announceGrowth records in the control map which maps have been replaced by larger ones, so that readers reopen them.
-// Every writer calls it before its first change, because the command that grew the maps may have been killed before this
-// step.
+// announceGrowth records in the control map which maps have been replaced by larger ones, so that
+// readers reopen them. Every writer calls it before its first change, because the command that grew
+// the maps may have been killed before this step.
 func (v *view) announceGrowth() {
 	word := &v.control.at(0).Grown
 	if v.grown&^mapGroup(atomic.LoadUint32(word))&groupListMaps != 0 {
@@ -73,6 +83,7 @@ func (v *view) announceGrowth() {
 			atomic.StoreUint64(&dirty[i], ^uint64(0))
 		}
 	}
+
 	atomic.StoreUint32(word, uint32(v.grown))
 }
 
@@ -81,8 +92,9 @@ func (v *view) outgrown() bool {
 	return mapGroup(atomic.LoadUint32(&v.control.at(0).Grown))&^v.grown != 0
 }
 
-// followGrowth reopens the BPF maps if another command has replaced them with larger ones. A reader calls it after reading
-// the index of a server list, server or rule, and before using that index, which may lie beyond the old map's end.
+// followGrowth reopens the BPF maps if another command has replaced them with larger ones. A reader
+// calls it after reading the index of a server list, server or rule, and before using that index,
+// which may lie beyond the old map's end.
 func (t *Table) followGrowth() error {
 	if !t.outgrown() {
 		return nil

@@ -53,13 +53,16 @@ func readInfo[T any](fd int, info *T) error {
 		fd, length uint32
 		info       uint64
 	}{uint32(fd), uint32(unsafe.Sizeof(*info)), uint64(uintptr(unsafe.Pointer(info)))}
+
 	var pinner runtime.Pinner // the kernel is given the address as a number
 	pinner.Pin(info)
 	defer pinner.Unpin()
+
 	_, _, errno := unix.Syscall(unix.SYS_BPF, unix.BPF_OBJ_GET_INFO_BY_FD,
 		uintptr(unsafe.Pointer(&attr)), unsafe.Sizeof(attr))
 	if errno != 0 {
 		return errno
 	}
+
 	return nil
 }

@@ -23,14 +23,17 @@ func Inspect() (unhooked []string, sysctlsSet bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
+
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, false, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	for _, i := range all {
 		if s.LacksHook(i.Index) {
 			unhooked = append(unhooked, i.Name)
 		}
 	}
+
 	return unhooked, !s.staleSysctl, nil
 }

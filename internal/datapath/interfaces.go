@@ -19,8 +19,9 @@ func Expect(hooks map[string]pins.Hook) error {
 	})
 }
 
-// GainingXDP names the interfaces that are at TC for lack of XDP, although their drivers have it. They move when they are
-// next attached. Versions 0.2.0 and 0.3.0 left every card like that on Linux 6.3 and later.
+// GainingXDP names the interfaces that are at TC for lack of XDP, although their drivers have it.
+// They move when they are next attached. Versions 0.2.0 and 0.3.0 left every card like that on
+// Linux 6.3 and later.
 func GainingXDP() (names []string, err error) {
 	err = withFolder(func(f folder) error {
 		devices, attached, err := attach.ReadHooks(f.Folder)
@@ -38,6 +39,7 @@ func DamagedCardNotes() (path string) {
 		}
 		return nil
 	})
+
 	return path
 }
 

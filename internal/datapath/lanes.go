@@ -9,8 +9,9 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// laneOutcomes lists the packet outcomes that a lane counts, in the order of enum lane_way in bpf/quick/lanes.h. A lane is
-// one CPU's forwarding cache for one server. Packets that use it take the "short path" through the programs.
+// laneOutcomes lists the packet outcomes that a lane counts, in the order of enum lane_way in
+// bpf/quick/lanes.h. A lane is one CPU's forwarding cache for one server. Packets that use it take
+// the "short path" through the programs.
 var laneOutcomes = [len(directorLane{}.Packets)]directorOutcome{
 	directorOutcomeOUTCOME_FORWARD_ROUTE, directorOutcomeOUTCOME_FORWARD_MASQ_IN, directorOutcomeOUTCOME_FORWARD_TUNNEL,
 }
@@ -33,6 +34,7 @@ func laneStats(lanes *ebpf.Map, slot uint32) (total directorStats, err error) {
 	if slot >= lanes.MaxEntries() {
 		return total, nil
 	}
+
 	each, err := perCPU[directorLane](lanes, slot)
 	for _, l := range each {
 		total.InBytes += l.Bytes
@@ -40,6 +42,7 @@ func laneStats(lanes *ebpf.Map, slot uint32) (total directorStats, err error) {
 			total.InPackets += n
 		}
 	}
+
 	return total, err
 }
 
@@ -50,15 +53,18 @@ func laneCounters(lanes *ebpf.Map) (map[directorOutcome]uint64, error) {
 	if lanes == nil {
 		return counted, nil
 	}
+
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
 		return nil, err
 	}
+
 	keys := make([]uint32, lanes.MaxEntries())
 	all := make([]directorLane, len(keys)*cpus)
 	if _, err := lanes.BatchLookup(new(ebpf.MapBatchCursor), keys, all, nil); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return nil, fmt.Errorf("read the counters of the lanes: %w", err)
 	}
+
 	for way, outcome := range laneOutcomes {
 		var total uint64
 		for i := range all {
@@ -66,5 +72,6 @@ func laneCounters(lanes *ebpf.Map) (map[directorOutcome]uint64, error) {
 		}
 		counted[outcome] = total
 	}
+
 	return counted, nil
 }

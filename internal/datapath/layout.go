@@ -91,6 +91,7 @@ func kindOf(t btf.Type) string {
 	case *btf.Array:
 		return fmt.Sprintf("[%d]%s", t.Nelems, kindOf(btf.UnderlyingType(t.Type)))
 	}
+
 	return fmt.Sprintf("%T", t)
 }
 
@@ -101,9 +102,11 @@ func compareFields(running, ours []field) string {
 	for _, f := range running {
 		was[f.name] = f
 	}
+
 	is := map[string]bool{}
 	for _, f := range ours {
 		is[f.name] = true
+
 		w, known := was[f.name]
 		switch {
 		case isPadding(f), known && w == f, !known && (f.kind == enumerator || inPadding(f, running)):
@@ -113,11 +116,13 @@ func compareFields(running, ours []field) string {
 			return fmt.Sprintf("%s, %s at %d in this version, is not there", f.name, f.kind, f.offset)
 		}
 	}
+
 	for _, f := range running {
 		if !is[f.name] && !isPadding(f) {
 			return fmt.Sprintf("%s, %s at %d, is not in this version", f.name, f.kind, f.offset)
 		}
 	}
+
 	return ""
 }
 
@@ -152,13 +157,16 @@ func compareMap(running *ebpf.Map, ours *ebpf.MapSpec) (string, error) {
 			return fmt.Sprintf("%s is %v, in this version %v", number.name, number.was, number.is), nil
 		}
 	}
+
 	key, value, err := typesOf(running)
 	if err != nil || key == nil || ours.Key == nil {
 		return "", err
 	}
+
 	if difference := compareFields(fieldsOf(key), fieldsOf(ours.Key)); difference != "" {
 		return "key: " + difference, nil
 	}
+
 	return compareFields(withoutOutcomes(fieldsOf(value)), withoutOutcomes(fieldsOf(ours.Value))), nil
 }
 
@@ -171,6 +179,7 @@ func withoutOutcomes(fields []field) []field {
 			others = append(others, f)
 		}
 	}
+
 	return others
 }
 
@@ -180,19 +189,23 @@ func typesOf(m *ebpf.Map) (key, value btf.Type, err error) {
 	if err != nil || info.btf == 0 {
 		return nil, nil, err
 	}
+
 	handle, err := m.Handle()
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the types of map %s: %w", m, err)
 	}
 	defer handle.Close()
+
 	spec, err := handle.Spec(nil)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the types of map %s: %w", m, err)
 	}
+
 	key, keyErr := spec.TypeByID(btf.TypeID(info.keyType))
 	value, valueErr := spec.TypeByID(btf.TypeID(info.valueType))
 	if err := errors.Join(keyErr, valueErr); err != nil {
 		return nil, nil, fmt.Errorf("look up the types of map %s: %w", m, err)
 	}
+
 	return key, value, nil
 }

@@ -27,32 +27,38 @@ type lazyArray[T any] struct {
 	parts   []atomic.Bool
 }
 
-// mapLazily memory-maps a BPF array piece by piece, as its elements are first used. That suits a map of which only a few
-// elements are needed. The map must stay open.
+// mapLazily memory-maps a BPF array piece by piece, as its elements are first used. That suits a
+// map of which only a few elements are needed. The map must stay open.
 func mapLazily[T any](m *ebpf.Map) (*lazyArray[T], error) {
 	size, err := elementSize[T](m)
 	if err != nil {
 		return nil, err
 	}
+
 	page := unix.Getpagesize()
 	part := size
 	for part%page != 0 { // a part must end on both an element and a page boundary
 		part += size
 	}
+
 	a := &lazyArray[T]{
 		source:  m,
 		length:  uintptr(roundUp(size*int(m.MaxEntries()), page)),
 		perPart: roundUp(minPart, part) / size,
 	}
+
 	a.memory, err = unix.MmapPtr(-1, 0, nil, a.length, unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE)
 	if err != nil {
 		return nil, fmt.Errorf("make room for map %s: %w", m.String(), err)
 	}
+
 	a.values = unsafe.Slice((*T)(a.memory), m.MaxEntries())
 	a.parts = make([]atomic.Bool, roundUp(len(a.values), a.perPart)/a.perPart)
+
 	if err := a.mapParts(0, 1); err != nil { // if the kernel refuses to map it, fail here and not later
 		return nil, errors.Join(err, a.close())
 	}
+
 	return a, nil
 }
 
@@ -60,35 +66,43 @@ func mapLazily[T any](m *ebpf.Map) (*lazyArray[T], error) {
 func (a *lazyArray[T]) mapParts(from, to int) error {
 	size := unsafe.Sizeof(a.values[0])
 	begin := uintptr(from*a.perPart) * size
+
 	end := min(uintptr(to*a.perPart)*size, a.length)
 	_, err := unix.MmapPtr(a.source.FD(), int64(begin), unsafe.Add(a.memory, begin), end-begin,
 		unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_FIXED)
 	if err != nil {
 		return fmt.Errorf("map %s into memory: %w", a.source.String(), err)
 	}
+
 	for i := from; i < to; i++ {
 		a.parts[i].Store(true)
 	}
+
 	return nil
 }
 
-// need memory-maps the array's parts (equal-sized runs of elements) numbered [from, to), unless they are mapped already. It
-// panics if the kernel is out of memory, like any other failed allocation.
+// need memory-maps the array's parts (equal-sized runs of elements) numbered [from, to), unless
+// they are mapped already. It panics if the kernel is out of memory, like any other failed
+// allocation.
 func (a *lazyArray[T]) need(from, to int) {
 	a.mapping.Lock()
 	defer a.mapping.Unlock()
+
 	for from < to {
 		if a.parts[from].Load() {
 			from++
 			continue
 		}
+
 		end := from + 1
 		for end < to && !a.parts[end].Load() {
 			end++
 		}
+
 		if err := a.mapParts(from, end); err != nil {
 			panic(err)
 		}
+
 		from = end
 	}
 }
@@ -114,7 +128,11 @@ func (a *lazyArray[T]) close() error {
 	if a == nil || a.memory == nil {
 		return nil
 	}
+
 	memory := a.memory
-	a.memory, a.values, a.parts = nil, nil, nil
+	a.memory = nil
+	a.values = nil
+	a.parts = nil
+
 	return unix.MunmapPtr(memory, a.length)
 }

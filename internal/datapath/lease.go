@@ -20,9 +20,11 @@ func (t *Table) putLease(vip netip.Addr, duration time.Duration) error {
 		}
 		return nil
 	}
+
 	if err := t.maps.Leases.Delete(mapped(vip)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("end the lease of %s: %w", vip, err)
 	}
+
 	return nil
 }
 
@@ -32,15 +34,18 @@ func RenewLeases(vips []netip.Addr, duration time.Duration) error {
 	if v := sharedView(); v != nil {
 		return errors.Join(renewLeases(v.maps.Leases, vips, duration), v.close())
 	}
+
 	own, err := ownFolder()
 	if err != nil {
 		return err
 	}
+
 	leases, err := ebpf.LoadPinnedMap(own.Pin(directorMapLeases), nil)
 	if err != nil {
 		return fmt.Errorf("renew leases: %w", err)
 	}
 	defer leases.Close()
+
 	return renewLeases(leases, vips, duration)
 }
 
@@ -52,6 +57,7 @@ func renewLeases(leases *ebpf.Map, vips []netip.Addr, duration time.Duration) er
 			return fmt.Errorf("renew the lease of %s: %w", vip, err)
 		}
 	}
+
 	return nil
 }
 
@@ -73,15 +79,19 @@ func EndLeases() error {
 			return fmt.Errorf("end the leases: %w", err)
 		}
 		defer leases.Close()
+
 		var vip directorAddr
 		for err == nil {
-			if err = leases.NextKey(nil, &vip); err == nil {
+			err = leases.NextKey(nil, &vip)
+			if err == nil {
 				err = leases.Delete(vip)
 			}
 		}
+
 		if !errors.Is(err, ebpf.ErrKeyNotExist) {
 			return fmt.Errorf("end the leases: %w", err)
 		}
+
 		return nil
 	})
 }

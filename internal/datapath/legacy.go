@@ -18,20 +18,25 @@ func moveHostRules(maps *directorMaps) error {
 	if err := maps.Controls.Lookup(uint32(0), &control); err != nil || control.Inner == 0 {
 		return err
 	}
+
 	rules, err := mapArray[directorAccessRule](maps.AccessRules)
 	if err != nil {
 		return err
 	}
+
 	for i := range rules.elements {
 		atomic.CompareAndSwapUint32(&rules.elements[i].Ifindex, control.Inner, loopbackIndex)
 	}
+
 	marks, err := mapArray[directorMarkRule](maps.MarkRules)
 	if err != nil {
 		return errors.Join(err, rules.close())
 	}
+
 	for i := range marks.elements {
 		atomic.CompareAndSwapUint32(&marks.elements[i].Ifindex, control.Inner, loopbackIndex)
 	}
+
 	return errors.Join(rules.close(), marks.close())
 }
 
@@ -40,10 +45,12 @@ func forgetPair(maps *directorMaps) error {
 	if err != nil {
 		return err
 	}
+
 	if c := control.at(0); atomic.LoadUint32(&c.Inner) != 0 {
 		atomic.AndUint32(&c.Uses, ^uint32(pairUses))
 		atomic.StoreUint32(&c.Outer, 0)
 		atomic.StoreUint32(&c.Inner, 0)
 	}
+
 	return control.close()
 }

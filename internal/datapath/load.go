@@ -45,27 +45,32 @@ func Load(o Options) (*Loaded, error) {
 	if err := probeKernel(); err != nil {
 		return nil, err
 	}
+
 	interfaces, warnings, err := o.request().Resolve()
 	if err != nil {
 		return nil, err
 	}
+
 	var loaded *Loaded
 	err = pins.InInitialMounts(func() (err error) {
 		f, err := ownFolder()
 		if err != nil {
 			return err
 		}
+
 		unlock, err := f.Prepare()
 		if err != nil {
 			return err
 		}
 		defer unlock()
+
 		loaded, err = f.load(o, interfaces)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	loaded.Warnings = append(warnings, loaded.Warnings...)
 	return loaded, nil
 }
@@ -78,17 +83,21 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 		}
 		return f.loadMore(o, interfaces)
 	}
+
 	// Clean up after a killed load. Nothing that it left is in use.
 	if err := attach.DetachAll(f.Folder); err != nil {
 		return nil, err
 	}
+
 	if err := f.Clear(); err != nil {
 		return nil, err
 	}
+
 	warnings, err := f.loadAll(o, interfaces)
 	if err != nil {
 		return nil, errors.Join(err, loopback.Restore(f.Folder), attach.DetachAll(f.Folder), attach.RestoreCards(f.Folder), f.Remove())
 	}
+
 	return f.loaded(warnings, false)
 }
 
@@ -153,10 +162,12 @@ func (f folder) sameCapacity(connections uint32) error {
 		return fmt.Errorf("open the pinned map %s: %w", directorMapConns, err)
 	}
 	defer conns.Close()
+
 	if is := capacity(conns); connections != 0 && connections != is {
 		return fmt.Errorf("the data path is already loaded with a table of %d connections: "+
 			"to change the size, unload it first (this ends all connections)", is)
 	}
+
 	return nil
 }
 
@@ -207,8 +218,8 @@ func (f folder) changeHooks(devices *pins.Devices, from, to attach.Hooks) (warni
 	return upgrader{folder: f}.rewire(devices, from, to)
 }
 
-// loadXDP adds the XDP programs to a loaded data path. It uses the data path's upgrade procedure, so the process can safely
-// be killed at any point.
+// loadXDP adds the XDP programs to a loaded data path. It uses the data path's upgrade procedure,
+// so the process can safely be killed at any point.
 func (f folder) loadXDP() error {
 	spec, err := loadDirector()
 	if err != nil {

@@ -15,6 +15,7 @@ func (t *Table) localFlags(d *directorDest) uint8 {
 	case addr.IsLoopback():
 		return destLocal | destLoopback
 	}
+
 	return destLocal
 }
 
@@ -28,16 +29,19 @@ func (t *Table) refreshLocal() {
 		if d.Flags&destAvailable == 0 {
 			continue
 		}
+
 		addr := d.address()
 		flags, looked := known[addr]
 		if !looked {
 			flags = t.localFlags(d)
 			known[addr] = flags
 		}
+
 		if d.Flags&(destLocal|destLoopback) != flags {
 			d.Flags = d.Flags&^(destLocal|destLoopback) | flags
 		}
 	}
+
 	t.reconcileLocal()
 }
 
@@ -53,5 +57,6 @@ func (t *Table) reconcileLocal() {
 			break
 		}
 	}
+
 	t.setUses(usesLocal, on)
 }

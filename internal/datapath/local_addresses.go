@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// maxLocalSets is the number of rows in the map local_sets. Services with the same local addresses share a row, and row 0
-// is the empty set.
+// maxLocalSets is the number of rows in the map local_sets. Services with the same local addresses
+// share a row, and row 0 is the empty set.
 const maxLocalSets = lvs.MaxLocalSets + 1
 
 // localAddresses returns the addresses in a row of the map local_sets.
@@ -16,33 +16,41 @@ func (v *view) localAddresses(row uint32) lvs.LocalAddresses {
 	if row == 0 || row >= uint32(v.localSets.len()) {
 		return lvs.LocalAddresses{}
 	}
+
 	set := v.localSets.at(row)
 	var addrs []netip.Addr
 	for _, a := range set.Addr[:min(set.Ipv4+set.Ipv6, lvs.MaxLocalAddresses)] {
 		addrs = append(addrs, netip.AddrFrom16(a.Byte))
 	}
+
 	return lvs.NewLocalAddresses(addrs...)
 }
 
-// localByService returns the local addresses of the services that have some, by service ID. After an error in reading the
-// services it returns only a part; its caller asks again a second later.
+// localByService returns the local addresses of the services that have some, by service ID. After
+// an error in reading the services it returns only a part; its caller asks again a second later.
 func (t *Table) localByService() map[uint32]map[netip.Addr]bool {
 	if t.grown&groupFullNATMaps == 0 {
 		return nil
 	}
-	byService, byRow, epoch := map[uint32]map[netip.Addr]bool{}, map[uint32]map[netip.Addr]bool{}, t.epoch()
+
+	byService := map[uint32]map[netip.Addr]bool{}
+	byRow := map[uint32]map[netip.Addr]bool{}
+	epoch := t.epoch()
 	_ = t.eachService(func(key directorServiceKey, s *directorService) {
 		if s.Locals == 0 || key.Epoch < epoch {
 			return
 		}
+
 		if byRow[s.Locals] == nil {
 			byRow[s.Locals] = map[netip.Addr]bool{}
 			for _, a := range t.localAddresses(s.Locals).All() {
 				byRow[s.Locals][a] = true
 			}
 		}
+
 		byService[s.Id] = byRow[s.Locals]
 	})
+
 	return byService
 }
 
@@ -56,7 +64,8 @@ func localSetOf(addrs lvs.LocalAddresses) directorLocalSet {
 
 // stageLocal records the local addresses that the service gets with the commit.
 func (s *stagedService) stageLocal(addrs lvs.LocalAddresses) {
-	s.desired.Locals, s.local = 0, addrs
+	s.desired.Locals = 0
+	s.local = addrs
 }
 
 // usesFullNAT reports whether the service's changes need the maps of FULLNAT.
@@ -72,22 +81,27 @@ func (t *Table) prepareFullNAT(changed []*stagedService) error {
 	if !slices.ContainsFunc(changed, (*stagedService).usesFullNAT) {
 		return nil
 	}
+
 	if err := t.grow(groupFullNATMaps); err != nil {
 		return err
 	}
+
 	if err := t.writeLocalPorts(); err != nil {
 		return err
 	}
+
 	rows := t.localRows()
 	for _, s := range changed {
 		if !s.exists || s.local.Len() == 0 {
 			continue
 		}
+
 		var err error
 		if s.desired.Locals, err = rows.rowFor(s.local); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -103,10 +117,12 @@ func (t *Table) localRows() *localRows {
 	r := &localRows{sets: t.localSets, rows: map[lvs.LocalAddresses]uint32{}, taken: map[uint32]bool{0: true}}
 	for _, s := range t.stored {
 		if !r.taken[s.Locals] {
-			r.rows[t.localAddresses(s.Locals)], r.taken[s.Locals] = s.Locals, true
+			r.rows[t.localAddresses(s.Locals)] = s.Locals
+			r.taken[s.Locals] = true
 			r.last = max(r.last, s.Locals)
 		}
 	}
+
 	return r
 }
 
@@ -115,12 +131,16 @@ func (r *localRows) rowFor(addrs lvs.LocalAddresses) (uint32, error) {
 	if row, found := r.rows[addrs]; found {
 		return row, nil
 	}
+
 	for range maxLocalSets {
-		if r.last = (r.last + 1) % maxLocalSets; !r.taken[r.last] {
+		r.last = (r.last + 1) % maxLocalSets
+		if !r.taken[r.last] {
 			*r.sets.at(r.last) = localSetOf(addrs)
-			r.rows[addrs], r.taken[r.last] = r.last, true
+			r.rows[addrs] = r.last
+			r.taken[r.last] = true
 			return r.last, nil
 		}
 	}
+
 	return 0, lvs.ErrMemory
 }

@@ -19,15 +19,16 @@ type PortPlan struct {
 	Shared bool // they overlap ip_local_port_range, so one of the host's own connections may get a port that is in use
 }
 
-// LocalPorts returns the ports that FULLNAT uses with the ip_local_port_range of the calling thread's network namespace.
-// The data path follows a new range when a FULLNAT service is next changed.
+// LocalPorts returns the ports that FULLNAT uses with the ip_local_port_range of the calling
+// thread's network namespace. The data path follows a new range when a FULLNAT service is next
+// changed.
 func LocalPorts() (PortPlan, error) {
 	ports, err := readLocalPorts()
 	return PortPlan{Count: int(ports.Count), Shared: ports.Step > 1}, err
 }
 
-// SharesPorts reports whether FULLNAT's ports overlap ip_local_port_range: with today's range, or with the one that the data
-// path last followed.
+// SharesPorts reports whether FULLNAT's ports overlap ip_local_port_range: with today's range, or
+// with the one that the data path last followed.
 func (t *Table) SharesPorts() bool {
 	var stored directorLocalPorts
 	plan, _ := LocalPorts() // a range that can't be read has failed the commit
@@ -39,21 +40,29 @@ func readLocalPorts() (directorLocalPorts, error) {
 	if err != nil {
 		return directorLocalPorts{}, fmt.Errorf("choose the ports for FULLNAT: %w", err)
 	}
+
 	var low, high int
 	if _, err := fmt.Sscan(text, &low, &high); err != nil {
 		return directorLocalPorts{}, fmt.Errorf("read %s: %w", ephemeralPorts, err)
 	}
+
 	return portsBeside(low, high), nil
 }
 
 // portsBeside returns the unprivileged ports outside the ephemeral range. If those are too few, it returns every second
 // port: Linux gives TCP's connect the ports with the parity of low, until they run out.
 func portsBeside(low, high int) directorLocalPorts {
-	below, next := max(low-firstLocalPort, 0), max(high+1, firstLocalPort)
+	below := max(low-firstLocalPort, 0)
+	next := max(high+1, firstLocalPort)
 	if count := below + lastLocalPort + 1 - next; count >= fewestPorts {
 		return directorLocalPorts{Count: uint16(count), Low: uint16(below), High: uint16(next), Step: 1}
 	}
-	return directorLocalPorts{Count: (lastLocalPort + 1 - firstLocalPort) / 2, High: uint16(firstLocalPort + 1 - low%2), Step: 2}
+
+	return directorLocalPorts{
+		Count: (lastLocalPort + 1 - firstLocalPort) / 2,
+		High:  uint16(firstLocalPort + 1 - low%2),
+		Step:  2,
+	}
 }
 
 func (t *Table) writeLocalPorts() error {
@@ -61,8 +70,10 @@ func (t *Table) writeLocalPorts() error {
 	if err != nil {
 		return err
 	}
+
 	if err := t.maps.PortRanges.Put(uint32(0), ports); err != nil {
 		return fmt.Errorf("store the ports for FULLNAT: %w", err)
 	}
+
 	return nil
 }

@@ -23,9 +23,12 @@ const (
 
 func (r mapGroup) String() string {
 	return map[mapGroup]string{
-		groupServerMaps: "more servers", groupAccessMaps: "access rules", groupReplicaMaps: "lblcr",
-		groupFullNATMaps: "FULLNAT", groupSpliceMaps: "the SYN proxy and the PROXY protocol",
-		groupListMaps: "more services and lists of servers",
+		groupServerMaps:  "more servers",
+		groupAccessMaps:  "access rules",
+		groupReplicaMaps: "lblcr",
+		groupFullNATMaps: "FULLNAT",
+		groupSpliceMaps:  "the SYN proxy and the PROXY protocol",
+		groupListMaps:    "more services and lists of servers",
 	}[r]
 }
 
@@ -79,33 +82,40 @@ func startSmall(spec *ebpf.CollectionSpec, cpus int) {
 		budget              = 7 << 20 // bytes for the servers
 		leastRows, mostRows = 4096, 16384
 	)
+
 	for name := range growingMaps {
 		spec.Maps[name].MaxEntries = 1
 	}
+
 	spec.Maps[directorMapBlocks].MaxEntries = initialChunks
+
 	perServer := []string{directorMapDests, directorMapDestZero, directorMapDestRates, directorMapDestStats}
 	bytes := uint32(cpus-1) * spec.Maps[directorMapDestStats].ValueSize
 	for _, name := range perServer {
 		bytes += spec.Maps[name].ValueSize
 	}
+
 	for _, name := range perServer {
 		spec.Maps[name].MaxEntries = max(leastRows, min(budget/bytes, mostRows))
 	}
 }
 
-// grownGroups returns a bit mask of the map groups whose maps all have their full size. A map group is a set of BPF maps
-// that start small and grow together.
+// grownGroups returns a bit mask of the map groups whose maps all have their full size. A map group
+// is a set of BPF maps that start small and grow together.
 func grownGroups(maps *directorMaps) mapGroup {
 	grown := allMapGroups
 	_ = eachTagged(maps, func(name string, m **ebpf.Map) error {
 		if name == directorMapMoreStats && maps.DestStats.MaxEntries() >= maxSlots {
 			return nil // an older version loaded it, with counters for all
 		}
+
 		if g, grows := growingMaps[name]; grows && (*m).MaxEntries() < g.entries(maps.Conns) {
 			grown &^= g.group
 		}
+
 		return nil
 	})
+
 	return grown
 }
 
@@ -128,10 +138,12 @@ func (r mapGroup) enlarge(running map[string]*ebpf.Map, spec *ebpf.CollectionSpe
 		if g.group&r == 0 || c.Action != mapReused {
 			continue
 		}
+
 		full := g.entries(running[directorMapConns])
 		if running[c.Name].MaxEntries() >= full {
 			continue
 		}
+
 		spec.Maps[c.Name].MaxEntries = full
 		changes[i] = MapChange{c.Name, mapConverted, fmt.Sprintf("it grows to %d entries", full)}
 	}

@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	// lruBatch is how many free entries of an LRU map each CPU may hold for itself (LOCAL_FREE_TARGET in
-	// kernel/bpf/bpf_lru_list.c). When a CPU finds fewer, the kernel evicts, however empty the map is. Kernels with commit
-	// d4adf1c9ee77 take smaller batches from a small map, but no probe shows that.
+	// lruBatch is how many free entries of an LRU map each CPU may hold for itself
+	// (LOCAL_FREE_TARGET in kernel/bpf/bpf_lru_list.c). When a CPU finds fewer, the kernel evicts,
+	// however empty the map is. Kernels with commit d4adf1c9ee77 take smaller batches from a small
+	// map, but no probe shows that.
 	lruBatch = 128
 
 	// maxLRUBytes bounds the values of a map that is enlarged for those batches. Only lblcr's, of 4 KiB each, reach it.
@@ -23,8 +24,8 @@ func lruEntries(declared *ebpf.MapSpec, cpus int) uint32 {
 	return max(declared.MaxEntries, min(wanted, maxLRUBytes/declared.ValueSize))
 }
 
-// isSizedByCPUs reports whether a map gets lruEntries. A map of one entry waits for its group to grow, and few CPUs ever
-// add to refusals.
+// isSizedByCPUs reports whether a map gets lruEntries. A map of one entry waits for its group to
+// grow, and few CPUs ever add to refusals.
 func isSizedByCPUs(name string, m *ebpf.MapSpec) bool {
 	return m != nil && m.Type == ebpf.LRUHash && m.MaxEntries > 1 && name != directorMapRefusals
 }
@@ -38,8 +39,8 @@ func sizeLRUMaps(spec *ebpf.CollectionSpec, cpus int) {
 	}
 }
 
-// enlargeLRUMaps is sizeLRUMaps for an upgrade. It changes the plan, so that each running map that is too small is replaced
-// by a larger copy.
+// enlargeLRUMaps is sizeLRUMaps for an upgrade. It changes the plan, so that each running map that
+// is too small is replaced by a larger copy.
 func enlargeLRUMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange, cpus int) {
 	sizeLRUMaps(spec, cpus)
 
@@ -48,7 +49,8 @@ func enlargeLRUMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, cha
 			continue
 		}
 
-		has, wanted := running[c.Name].MaxEntries(), spec.Maps[c.Name].MaxEntries
+		has := running[c.Name].MaxEntries()
+		wanted := spec.Maps[c.Name].MaxEntries
 		if has > 1 && has < wanted {
 			changes[i] = MapChange{c.Name, mapConverted, fmt.Sprintf("it grows to %d entries for %d CPUs", wanted, cpus)}
 		}

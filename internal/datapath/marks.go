@@ -32,16 +32,19 @@ func (t *Table) Marks() ([]lvs.MarkRule, error) {
 	if _, n := t.markList(); n == 0 {
 		return nil, nil
 	}
+
 	rows, err := mapArray[directorMarkRule](t.maps.MarkRules)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.close() //nolint:errcheck // only read
+
 	first, n := t.markList()
 	var rules []lvs.MarkRule
 	for i := range n {
 		rules = append(rules, markRuleFrom(rows.at(first+i)))
 	}
+
 	return rules, nil
 }
 
@@ -52,26 +55,32 @@ func (t *Table) SetMarks(rules []lvs.MarkRule) error {
 	if err != nil {
 		return err
 	}
+
 	rows, err := mapArray[directorMarkRule](t.maps.MarkRules)
 	if err != nil {
 		return err
 	}
 	defer rows.close() //nolint:errcheck // the rules are written
+
 	old, _ := t.markList()
 	first, half := uint32(maxMarkRules), uint32(markHalf)
 	if old != 0 {
 		first, half = 0, 0
 	}
+
 	for i := range made {
 		*rows.at(first + uint32(i)) = made[i]
 	}
+
 	if len(made) > 0 {
 		t.setUses(usesMarks, usesMarks)
 	}
+
 	atomic.StoreUint32(&t.control.at(0).Marks, half|uint32(len(made)))
 	if len(made) == 0 {
 		t.setUses(usesMarks, 0)
 	}
+
 	return nil
 }
 
@@ -85,6 +94,7 @@ func (t *Table) newMarkRules(rules []lvs.MarkRule) ([]directorMarkRule, error) {
 	if len(rules) > maxMarkRules {
 		return nil, fmt.Errorf("%d mark rules: expected at most %d", len(rules), maxMarkRules)
 	}
+
 	made := make([]directorMarkRule, len(rules))
 	for i, r := range rules {
 		var err error
@@ -92,6 +102,7 @@ func (t *Table) newMarkRules(rules []lvs.MarkRule) ([]directorMarkRule, error) {
 			return nil, fmt.Errorf("mark rule %d: %w", i+1, err)
 		}
 	}
+
 	return made, nil
 }
 
@@ -99,12 +110,20 @@ func (t *Table) newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
 	if err := r.Check(); err != nil {
 		return directorMarkRule{}, err
 	}
+
 	row := directorMarkRule{
-		Protocol: uint8(r.Protocol), Family: uint8(r.Family()), Value: r.Value, Mask: r.Mask, Hits: r.Hits,
-		Sports: portRange(r.SourcePorts), Dports: portRange(r.Ports),
+		Protocol: uint8(r.Protocol),
+		Family:   uint8(r.Family()),
+		Value:    r.Value,
+		Mask:     r.Mask,
+		Hits:     r.Hits,
+		Sports:   portRange(r.SourcePorts),
+		Dports:   portRange(r.Ports),
 	}
+
 	row.Source, row.SourceMask = maskedPrefix(r.Source)
 	row.Destination, row.DestinationMask = maskedPrefix(r.Destination)
+
 	if r.Interface != "" {
 		index, err := t.folder.ruleIndex(r.Interface)
 		if err != nil || len(r.Interface) >= len(row.Interface) {
@@ -113,6 +132,7 @@ func (t *Table) newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
 		row.Ifindex = index
 		copy(row.Interface[:], r.Interface)
 	}
+
 	return row, nil
 }
 
@@ -121,13 +141,16 @@ func maskedPrefix(p netip.Prefix) (addr, mask directorAddr) {
 	if !p.IsValid() {
 		return addr, mask
 	}
+
 	bits := p.Bits()
 	if p.Addr().Is4() {
 		bits += 96
 	}
+
 	for i := range mask.Byte {
 		mask.Byte[i] = 0xff << (8 - min(max(bits-8*i, 0), 8))
 	}
+
 	return mapped(p.Masked().Addr()), mask
 }
 
@@ -138,10 +161,13 @@ func prefixFrom(addr, mask directorAddr) netip.Prefix {
 			return netip.Prefix{}
 		}
 	}
-	a, bits := netip.AddrFrom16(addr.Byte), prefixLength(mask)
+
+	a := netip.AddrFrom16(addr.Byte)
+	bits := prefixLength(mask)
 	if a.Is4In6() && bits >= 96 {
 		return netip.PrefixFrom(a.Unmap(), bits-96)
 	}
+
 	return netip.PrefixFrom(a, bits)
 }
 
@@ -164,10 +190,17 @@ func markRuleFrom(row *directorMarkRule) lvs.MarkRule {
 	if end := slices.Index(name, 0); end >= 0 {
 		name = name[:end]
 	}
+
 	return lvs.MarkRule{
-		Value: row.Value, Mask: row.Mask, Protocol: lvs.Protocol(row.Protocol), Only: lvs.Family(row.Family),
-		Source: prefixFrom(row.Source, row.SourceMask), Destination: prefixFrom(row.Destination, row.DestinationMask),
-		SourcePorts: portRangeFrom(row.Sports), Ports: portRangeFrom(row.Dports), Interface: string(name),
-		Hits: atomic.LoadUint64(&row.Hits),
+		Value:       row.Value,
+		Mask:        row.Mask,
+		Protocol:    lvs.Protocol(row.Protocol),
+		Only:        lvs.Family(row.Family),
+		Source:      prefixFrom(row.Source, row.SourceMask),
+		Destination: prefixFrom(row.Destination, row.DestinationMask),
+		SourcePorts: portRangeFrom(row.Sports),
+		Ports:       portRangeFrom(row.Dports),
+		Interface:   string(name),
+		Hits:        atomic.LoadUint64(&row.Hits),
 	}
 }

@@ -50,7 +50,11 @@ func (m *Mirror) Close() error {
 	if m.pin == 0 {
 		return nil
 	}
-	m.pin, m.scanner, m.servers = 0, scanner{}, serverIndex{}
+
+	m.pin = 0
+	m.scanner = scanner{}
+	m.servers = serverIndex{}
+
 	return errors.Join(m.conns.close(), m.adopt.Close(), m.table.Close())
 }
 
@@ -62,6 +66,7 @@ func (m *Mirror) open() error {
 	if m.pin != 0 && time.Since(m.checked) < checkInterval && !m.table.outgrown() {
 		return nil
 	}
+
 	m.checked = time.Now()
 	return withFolder(func(f folder) error {
 		pin, err := inode(f.Pin(programPrefix + directorProgAdoptBatch))
@@ -73,9 +78,11 @@ func (m *Mirror) open() error {
 		case pin == m.pin:
 			return m.table.followGrowth()
 		}
+
 		if err := m.Close(); err != nil {
 			return err
 		}
+
 		return m.openAt(f, pin)
 	})
 }
@@ -85,15 +92,18 @@ func (m *Mirror) openAt(f folder, pin uint64) (err error) {
 	if err != nil {
 		return err
 	}
+
 	m.table = newTableOf(v, nil)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, m.adopt.Close(), m.table.Close())
 		}
 	}()
+
 	if m.adopt, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+directorProgAdoptBatch), nil); err != nil {
 		return fmt.Errorf("open the adopting program: %w", err)
 	}
+
 	return m.attach(pin)
 }
 
@@ -102,7 +112,8 @@ func (m *Mirror) attach(pin uint64) (err error) {
 	if m.conns, err = mapEntries(m.table.maps); err != nil {
 		return err
 	}
-	m.pin, m.scanner = pin, newScanner(m.conns)
+	m.pin = pin
+	m.scanner = newScanner(m.conns)
 	return nil
 }
 
@@ -151,8 +162,8 @@ func (t *sentState) sameConnection(word uint64) bool {
 	return t.word != 0 && generationOf(t.word) == generationOf(word)
 }
 
-// needsSync reports whether the peer directors' copy of a live connection is out of date, given the connection's current
-// state word and the time of its last packet (seen).
+// needsSync reports whether the peer directors' copy of a live connection is out of date, given the
+// connection's current state word and the time of its last packet (seen).
 func (t *sentState) needsSync(word uint64, seen uint32) bool {
 	switch {
 	case word&stateAdopted != 0:
@@ -160,6 +171,7 @@ func (t *sentState) needsSync(word uint64, seen uint32) bool {
 	case !t.sameConnection(word), (t.word^word)&stateSynced != 0:
 		return true
 	}
+
 	// The peers' copy expires after the timeout that we sent. Refresh it after a quarter of that.
 	quarter := uint32(t.word >> stateTimeoutShift & stateTimeoutMask * 1000 / 4)
 	return seen-t.seen > quarter && int32(seen-t.seen) > 0
@@ -174,10 +186,12 @@ func isSyncable(c *directorConn) bool {
 	if lvs.Protocol(c.Protocol) == lvs.SCTP {
 		return lvs.SCTPSynced(lvs.State(c.State & stateMask))
 	}
+
 	switch lvs.State(c.State & stateMask) {
 	case lvs.StateEstablished, lvs.StateFinWait, lvs.StateCloseWait, lvs.StateTimeWait, lvs.StateClose:
 		return true
 	}
+
 	return false
 }
 
@@ -185,16 +199,27 @@ func isSyncable(c *directorConn) bool {
 func (m *Mirror) synced(c *connCopy, now uint32) lvs.SyncedConnection {
 	t := m.table.connection(c, now)
 	s := lvs.SyncedConnection{
-		Protocol: t.Protocol, Client: t.Client, Virtual: t.Virtual, Destination: t.Destination, Local: t.Local,
-		Forwarding: t.Forwarding, State: t.State, Template: t.Template, Inactive: !t.Active,
-		NoOutput: c.State&stateNoOutput != 0, Splice: c.splice,
-		Timeout: max(t.Expires.Round(time.Second), time.Second),
+		Protocol:    t.Protocol,
+		Client:      t.Client,
+		Virtual:     t.Virtual,
+		Destination: t.Destination,
+		Local:       t.Local,
+		Forwarding:  t.Forwarding,
+		State:       t.State,
+		Template:    t.Template,
+		Inactive:    !t.Active,
+		NoOutput:    c.State&stateNoOutput != 0,
+		Splice:      c.splice,
+		Timeout:     max(t.Expires.Round(time.Second), time.Second),
 	}
+
 	if t.Template { // a template carries its full timeout, however long it has been idle
 		s.Timeout = time.Duration(c.State>>stateTimeoutShift&stateTimeoutMask) * time.Second
 	}
+
 	if d := m.table.dests.at(c.Dest); d.Protocol == 0 {
 		s.Mark = markOf(d.Vaddr, lvs.Family(d.Family))
 	}
+
 	return s
 }

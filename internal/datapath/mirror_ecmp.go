@@ -7,8 +7,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A handshake of an ECMP service that is stuck may have moved to a peer, which drops its packets until it has the entry.
-// Forged SYNs are stuck too, so a scan sends few of them, and the peers keep them briefly.
+// A handshake of an ECMP service that is stuck may have moved to a peer, which drops its packets
+// until it has the entry. Forged SYNs are stuck too, so a scan sends few of them, and the peers
+// keep them briefly.
 const (
 	stuckTime     = 300 // ms since its last packet
 	stuckPerScan  = 128
@@ -40,6 +41,7 @@ func (m *Mirror) needsSync(c *directorConn, t *sentState, word uint64) bool {
 		*t = sentState{word, seen}
 		return false
 	}
+
 	// It has gone idle after packets that we have not reported, so the peers' copies would expire before ours.
 	half := uint32(t.word >> stateTimeoutShift & stateTimeoutMask * 1000 / 2)
 	return seen != t.seen && m.now()-t.seen > half
@@ -49,15 +51,21 @@ func (m *Mirror) now() uint32 { return atomic.LoadUint32(&m.table.control.at(0).
 
 func isHandshake(c *directorConn) bool {
 	state := lvs.State(c.State & stateMask)
-	return c.Family&familyTemplate == 0 && lvs.Protocol(c.Protocol) == lvs.TCP && (state == lvs.StateSynRecv || state == lvs.StateSynAck)
+	return c.Family&familyTemplate == 0 &&
+		lvs.Protocol(c.Protocol) == lvs.TCP &&
+		(state == lvs.StateSynRecv || state == lvs.StateSynAck)
 }
 
 // takesStuck reports whether an entry of an ECMP service is a stuck handshake that this scan has room for. No peer
 // could finish that of a splice.
 func (m *Mirror) takesStuck(c *directorConn) bool {
-	if !isHandshake(c) || c.State&(stateAdopted|stateSpliced) != 0 || int32(m.now()-c.Seen) < stuckTime || m.stuck >= stuckPerScan {
+	if !isHandshake(c) ||
+		c.State&(stateAdopted|stateSpliced) != 0 ||
+		int32(m.now()-c.Seen) < stuckTime ||
+		m.stuck >= stuckPerScan {
 		return false
 	}
+
 	m.stuck++
 	return true
 }
@@ -72,8 +80,8 @@ func asECMP(s lvs.SyncedConnection, c *directorConn, repeated bool) lvs.SyncedCo
 	return s
 }
 
-// isStranded reports whether a connection that has no server here is an open one of an ECMP service, and so may come here
-// at any time.
+// isStranded reports whether a connection that has no server here is an open one of an ECMP
+// service, and so may come here at any time.
 func (x *serverIndex) isStranded(c *lvs.SyncedConnection) bool {
 	return !c.Template && !c.Inactive && x.ecmp[serviceKeyOf(c)]
 }

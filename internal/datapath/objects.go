@@ -25,14 +25,17 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
+
 	tc, err := loadTc()
 	if err != nil {
 		return nil, fmt.Errorf("read the object for TC: %w", err)
 	}
+
 	refusals, err := loadRefusals()
 	if err != nil {
 		return nil, fmt.Errorf("read the object for XDP's tracepoints: %w", err)
 	}
+
 	return map[string]*ebpf.CollectionSpec{"director": spec, "tc": tc, "refusals": refusals}, nil
 }
 
@@ -48,7 +51,8 @@ func bucketsFor(connections uint32) uint32 {
 
 func checkCapacity(connections uint32) error {
 	if connections < minConnections || connections > maxConnections {
-		return fmt.Errorf("a connection table of %d entries: expected %d to %d", connections, minConnections, maxConnections)
+		return fmt.Errorf("a connection table of %d entries: expected %d to %d",
+			connections, minConnections, maxConnections)
 	}
 	return nil
 }
@@ -58,23 +62,28 @@ func sizedSpec(connections uint32) (*ebpf.CollectionSpec, error) {
 	if err := checkCapacity(connections); err != nil {
 		return nil, err
 	}
+
 	spec, err := loadDirector()
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
+
 	spec.Maps[directorMapConns].MaxEntries = connections + 1
 	spec.Maps[directorMapControllers].MaxEntries = connections + 1
 	spec.Maps[directorMapBuckets].MaxEntries = bucketsFor(connections)
+
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
 		return nil, fmt.Errorf("count the CPUs: %w", err)
 	}
+
 	spec.Maps[directorMapLanes].MaxEntries = lanesFor(connections, cpus)
 	sizeLRUMaps(spec, cpus)
 	spec.Maps[directorMapAdmissions].MaxEntries = admissionRows
 	spec.Maps[directorMapRuleHits].MaxEntries = hitRows
 	spec.Maps[directorMapBindings].MaxEntries = connections + 1
 	spec.Maps[directorMapLocalSets].MaxEntries = maxLocalSets
+
 	return spec, nil
 }
 
@@ -83,24 +92,30 @@ func sizedSpec(connections uint32) (*ebpf.CollectionSpec, error) {
 func newOrigin() directorOrigin {
 	var seed [8]byte
 	rand.Read(seed[:])
+
 	return directorOrigin{
-		HashSeed: binary.LittleEndian.Uint64(seed[:]), Object: objectSum(), Format: stateFormat,
+		HashSeed: binary.LittleEndian.Uint64(seed[:]),
+		Object:   objectSum(),
+		Format:   stateFormat,
 	}
 }
 
 // setConstants sets the programs' load-time constants: the sizes of the maps and the hash seed.
 func setConstants(spec *ebpf.CollectionSpec, hashSeed uint64) error {
 	sizeSets(spec)
+
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
 		return fmt.Errorf("count the CPUs: %w", err)
 	}
+
 	spec.Maps[directorMapCpuBatches].MaxEntries = uint32(cpus)
 	for name, value := range constantValues(spec, hashSeed, cpus) {
 		if err := spec.Variables[name].Set(value); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -136,9 +151,11 @@ func loadObjects(connections uint32, edits ...func(*ebpf.CollectionSpec)) (*dire
 	if err != nil {
 		return nil, err
 	}
+
 	for _, edit := range edits {
 		edit(spec)
 	}
+
 	origin := newOrigin()
 	return makeObjects(spec, origin.HashSeed, func(m *directorMaps) error {
 		return errors.Join(setDefaults(m.Controls), writeOrigin(m.Origins, origin))
@@ -150,13 +167,16 @@ func makeObjects(spec *ebpf.CollectionSpec, hashSeed uint64, fill func(*director
 	if err := setConstants(spec, hashSeed); err != nil {
 		return nil, err
 	}
+
 	objects, err := assignObjects(spec, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := errors.Join(linkStages(objects), fill(&objects.directorMaps)); err != nil {
 		return nil, errors.Join(err, objects.Close())
 	}
+
 	return objects, nil
 }
 
@@ -165,11 +185,13 @@ func linkStages(objects *directorObjects) error {
 	if objects.DroverXdp == nil {
 		return nil
 	}
+
 	for stage, program := range stagePrograms(&objects.directorPrograms) {
 		if err := objects.Stages.Put(uint32(stage), program); err != nil {
 			return fmt.Errorf("link stage %d: %w", stage, err)
 		}
 	}
+
 	return nil
 }
 
@@ -177,9 +199,11 @@ func setDefaults(controls *ebpf.Map) error {
 	var defaults directorControl
 	setDefaultTimeouts(&defaults)
 	setDefaultTunes(&defaults)
+
 	if err := controls.Put(uint32(0), defaults); err != nil {
 		return fmt.Errorf("set the defaults: %w", err)
 	}
+
 	return nil
 }
 
@@ -192,5 +216,6 @@ func startTimer(start *ebpf.Program) error {
 	if code != 0 {
 		return fmt.Errorf("start the timer: error %d", -int32(code))
 	}
+
 	return nil
 }

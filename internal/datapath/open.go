@@ -16,11 +16,14 @@ func Open(change bool) (*Table, error) {
 			return newTableOf(v, nil), nil
 		}
 	}
+
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
+
 	var v *view
 	var unlock func()
+
 	var host hostState
 	err := withFolder(func(f folder) (err error) {
 		if change {
@@ -33,13 +36,15 @@ func Open(change bool) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := newTableOf(v, unlock)
 	t.host = host
 	return t, nil
 }
 
-// With opens the data path of the calling thread's network namespace, calls f, and closes it. If change is true, it holds
-// the writers' lock meanwhile. It returns ErrNotLoaded if there is no data path.
+// With opens the data path of the calling thread's network namespace, calls f, and closes it. If
+// change is true, it holds the writers' lock meanwhile. It returns ErrNotLoaded if there is no data
+// path.
 func With(change bool, f func(*Table) error) (err error) {
 	t, err := Open(change)
 	if err != nil {
@@ -55,18 +60,23 @@ func (f folder) openToRead() (*view, error) {
 	if f.hasNext() {
 		generation = nil // the view may mix old and new maps
 	}
+
 	if err := f.checkVersion(); err != nil {
 		return nil, err
 	}
+
 	maps, err := f.openMaps()
 	if err != nil {
 		return nil, err
 	}
+
 	v, err := newView(maps)
 	if err != nil {
 		return nil, errors.Join(err, maps.Close())
 	}
-	v.generation, v.folder = generation, f
+
+	v.generation = generation
+	v.folder = f
 	return v, nil
 }
 
@@ -77,9 +87,11 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 	synced := false
 	if earlyErr == nil {
 		if s, err := f.survey(v, attach.Needs{}); err == nil && s.inSync() {
-			synced, host.unlisted = true, s.Unlisted
+			synced = true
+			host.unlisted = s.Unlisted
 		}
 	}
+
 	if unlock, err = f.lockLoaded(); err != nil {
 		return nil, nil, errors.Join(err, v.close())
 	}
@@ -89,19 +101,26 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 			unlock()
 		}
 	}()
+
 	if !synced || !f.isCurrent(v) {
 		_ = v.close()
-		if v, err = nil, f.resumeUpgrade(); err != nil {
+		v = nil
+
+		err = f.resumeUpgrade()
+		if err != nil {
 			return nil, unlock, err
 		}
+
 		if host.health, err = f.reconcile(attach.Needs{}); err != nil {
 			return nil, unlock, err
 		}
+
 		host.unlisted = true
 		if v, err = f.openToRead(); err != nil {
 			return nil, unlock, err
 		}
 	}
+
 	v.announceGrowth()
 	return v, unlock, nil
 }
@@ -117,17 +136,19 @@ type hostState struct {
 // something to repair. Close calls f too, if it checks whether a changed service or server needs a hook on another
 // interface.
 func (t *Table) ReportRepairs(f func(*Health)) {
-	if t.host.report = f; t.host.health != nil {
+	t.host.report = f
+	if t.host.health != nil {
 		f(t.host.health)
 	}
 }
 
-// attachNeeded attaches the data path to any further interfaces that the changed services and servers need. A failure is
-// reported as a warning, and does not undo those changes.
+// attachNeeded attaches the data path to any further interfaces that the changed services and
+// servers need. A failure is reported as a warning, and does not undo those changes.
 func (t *Table) attachNeeded() {
 	if !t.host.unlisted || t.chunks == nil {
 		return
 	}
+
 	var h *Health
 	err := pins.InInitialMounts(func() (err error) {
 		h, err = t.folder.reconcile(attach.Needs{})
@@ -136,6 +157,7 @@ func (t *Table) attachNeeded() {
 	if err != nil {
 		h = &Health{Warnings: []string{err.Error()}}
 	}
+
 	if t.host.report != nil {
 		t.host.report(h)
 	}
@@ -151,8 +173,8 @@ func (f folder) generation() os.FileInfo {
 	return info
 }
 
-// isCurrent reports whether the maps that v has open are still the pinned ones, and no upgrade is in progress. The answer
-// stays valid while the caller holds the folder's lock.
+// isCurrent reports whether the maps that v has open are still the pinned ones, and no upgrade is
+// in progress. The answer stays valid while the caller holds the folder's lock.
 func (f folder) isCurrent(v *view) bool {
 	return !f.hasNext() && v.generation != nil && os.SameFile(v.generation, f.generation())
 }

@@ -44,8 +44,9 @@ func writeOrigin(m *ebpf.Map, o directorOrigin) error {
 	return nil
 }
 
-// copyOrigin copies the record of how the data path was loaded (hash seed, state format and checksum of the BPF objects)
-// from one map to another. In the copy, it replaces the checksum with the argument "object".
+// copyOrigin copies the record of how the data path was loaded (hash seed, state format and
+// checksum of the BPF objects) from one map to another. In the copy, it replaces the checksum with
+// the argument "object".
 func copyOrigin(to, from *ebpf.Map, object uint64) error {
 	o, err := readOrigin(from)
 	if err != nil {
@@ -72,9 +73,11 @@ func (f folder) isThisObject() (bool, error) {
 		return false, nil // another version's, or none
 	}
 	defer origins.Close()
+
 	if int(origins.ValueSize()) != binary.Size(directorOrigin{}) {
 		return false, nil
 	}
+
 	o, err := readOrigin(origins)
 	return err == nil && o.Object == objectSum(), err
 }
@@ -85,24 +88,29 @@ func (f folder) checkVersion() error {
 	if same, err := f.isThisObject(); err != nil || same {
 		return err
 	}
+
 	running, err := f.pinnedMaps()
 	if err != nil {
 		return err
 	}
 	defer closeMaps(running)
+
 	spec, err := loadLayouts()
 	if err != nil {
 		return err
 	}
+
 	changes, err := compareMaps(running, spec)
 	if err != nil {
 		return err
 	}
+
 	for _, c := range changes {
 		if c.isDifferent() {
 			return &OtherVersionError{fmt.Sprintf("map %s: %s", c.Name, c.Why)}
 		}
 	}
+
 	return nil
 }
 
@@ -113,19 +121,23 @@ func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 		return false, err
 	}
 	defer closePrograms(running)
+
 	ours, err := programSpecs(spec, f.hasXDP())
 	if err != nil {
 		return false, err
 	}
+
 	for name, wanted := range ours {
 		program, ok := running[name]
 		if !ok {
 			return false, nil
 		}
+
 		info, err := program.Info()
 		if err != nil {
 			return false, fmt.Errorf("look at program %s: %w", name, err)
 		}
+
 		same, err := hasTag(wanted.Instructions, info.Tag)
 		if err != nil {
 			return false, fmt.Errorf("compare program %s: %w", name, err)
@@ -134,6 +146,7 @@ func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 			return false, nil
 		}
 	}
+
 	return true, nil
 }
 
@@ -141,9 +154,11 @@ func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 func hasTag(instructions asm.Instructions, tag string) (bool, error) {
 	resolved := slices.Clone(instructions)
 	loader.AdaptFences(resolved)
+
 	// Marshalling resolves the offsets of function calls, as loading does.
 	if err := resolved.Marshal(io.Discard, binary.LittleEndian); err != nil {
 		return false, err
 	}
+
 	return resolved.HasTag(tag, binary.LittleEndian)
 }

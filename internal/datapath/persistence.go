@@ -10,10 +10,13 @@ import (
 
 // configureService sets the editable fields of a service's row.
 func configureService(row *directorService, s lvs.Service) {
-	row.Flags, row.Scheduler = uint32(s.Flags), schedulerNumber(s.Scheduler)
-	row.Persistence, row.Mask = 0, directorAddr{}
+	row.Flags = uint32(s.Flags)
+	row.Scheduler = schedulerNumber(s.Scheduler)
+	row.Persistence = 0
+	row.Mask = directorAddr{}
 	if s.Flags&lvs.Persistent != 0 {
-		row.Persistence, row.Mask = uint32(s.Timeout/time.Second), clientMask(s)
+		row.Persistence = uint32(s.Timeout / time.Second)
+		row.Mask = clientMask(s)
 	}
 }
 
@@ -27,12 +30,14 @@ func serviceFrom(key directorServiceKey, row directorService) lvs.Service {
 	if s.Flags&lvs.Persistent == 0 {
 		return s
 	}
+
 	s.Timeout = time.Duration(row.Persistence) * time.Second
 	if s.Family == lvs.IPv4 {
 		s.Netmask = netip.AddrFrom4([4]byte(row.Mask.Byte[12:]))
 	} else {
 		s.PrefixLen = prefixLength(row.Mask)
 	}
+
 	return s
 }
 
@@ -43,6 +48,7 @@ func clientMask(s lvs.Service) directorAddr {
 	for i := range mask.Byte {
 		mask.Byte[i] = 0xff
 	}
+
 	switch {
 	case s.Family == lvs.IPv4 && s.Netmask.Is4():
 		own := s.Netmask.As4()
@@ -52,6 +58,7 @@ func clientMask(s lvs.Service) directorAddr {
 			mask.Byte[i] = 0xff << (8 - min(max(s.PrefixLen-8*i, 0), 8))
 		}
 	}
+
 	return mask
 }
 

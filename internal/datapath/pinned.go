@@ -46,6 +46,7 @@ func (f folder) pinAll(objects *directorObjects, programs programSet) error {
 	if err != nil {
 		return fmt.Errorf("pin the maps: %w", err)
 	}
+
 	return upgrader{folder: f}.pinPrograms("", programs)
 }
 
@@ -56,7 +57,8 @@ func (f folder) openMaps() (*directorMaps, error) { return f.openMapsOf("") }
 func (f folder) openMapsOf(prefix string) (*directorMaps, error) {
 	var maps directorMaps
 	err := eachTagged(&maps, func(name string, m **ebpf.Map) (err error) {
-		if *m, err = ebpf.LoadPinnedMap(f.Pin(prefix+name), nil); errors.Is(err, fs.ErrNotExist) {
+		*m, err = ebpf.LoadPinnedMap(f.Pin(prefix+name), nil)
+		if errors.Is(err, fs.ErrNotExist) {
 			*m, err = ebpf.LoadPinnedMap(f.Pin(name), nil)
 		}
 		return err
@@ -64,6 +66,7 @@ func (f folder) openMapsOf(prefix string) (*directorMaps, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the pinned maps: %w", err), maps.Close())
 	}
+
 	return &maps, nil
 }
 
@@ -73,10 +76,12 @@ func (f folder) pinNames() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the pins: %w", err)
 	}
+
 	var names []string
 	for _, entry := range entries {
 		names = append(names, entry.Name())
 	}
+
 	return names, nil
 }
 
@@ -91,16 +96,19 @@ func (f folder) pinnedMaps() (map[string]*ebpf.Map, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	opened := map[string]*ebpf.Map{}
 	for _, name := range names {
 		if !isMapPin(name) {
 			continue
 		}
+
 		if opened[name], err = ebpf.LoadPinnedMap(f.Pin(name), nil); err != nil {
 			closeMaps(opened)
 			return nil, fmt.Errorf("open the pinned map %s: %w", name, err)
 		}
 	}
+
 	return opened, nil
 }
 

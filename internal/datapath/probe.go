@@ -59,17 +59,20 @@ func Probe() error {
 	return nil
 }
 
-// Lacks returns the name of the first required feature that the kernel does not have, or "" if it has all, or if the probes
-// can't tell.
+// Lacks returns the name of the first required feature that the kernel does not have, or "" if it
+// has all, or if the probes can't tell.
 func Lacks() string {
 	if pins.CheckPrivileges() != nil {
 		return ""
 	}
+
 	// Before Linux 5.11 the probes count as locked memory, and would fail with EPERM under systemd's limit.
 	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil && unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}) == nil {
+	if unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil &&
+		unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}) == nil {
 		defer unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) //nolint:errcheck // lowering it is always allowed
 	}
+
 	return firstLacking(kernelFeatures)
 }
 
@@ -82,6 +85,7 @@ func firstLacking(list []feature) string {
 			return "BPF"
 		}
 	}
+
 	return ""
 }
 
@@ -92,7 +96,8 @@ func probeFeatures(list []feature) error {
 		switch {
 		case err == nil:
 		case errors.Is(err, ebpf.ErrNotSupported):
-			missing = append(missing, fmt.Errorf("the kernel lacks %s (needed for %s); Linux 6.1 has it", f.name, f.purpose))
+			missing = append(missing, fmt.Errorf("the kernel lacks %s (needed for %s); Linux 6.1 has it",
+				f.name, f.purpose))
 		case errors.Is(err, unix.ENOSYS):
 			return errors.New("the kernel lacks BPF (needed for everything); Linux 6.1 has it if it is built with CONFIG_BPF_SYSCALL")
 		case errors.Is(err, unix.EPERM):
@@ -101,6 +106,7 @@ func probeFeatures(list []feature) error {
 			missing = append(missing, fmt.Errorf("probe the kernel for %s (needed for %s): %w", f.name, f.purpose, err))
 		}
 	}
+
 	return errors.Join(missing...)
 }
 
@@ -110,10 +116,12 @@ func probeBTF() error {
 	if err != nil {
 		return err
 	}
+
 	handle, err := btf.NewHandle(builder)
 	if err != nil {
 		return err
 	}
+
 	return handle.Close()
 }
 
@@ -160,7 +168,8 @@ func probeFlag(flag uint32) error {
 	return probeProgram(flag, asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()})
 }
 
-// errJITRefuses is the kernel's internal ENOTSUPP, with which it refuses a program that its JIT compiler can't translate.
+// errJITRefuses is the kernel's internal ENOTSUPP, with which it refuses a program that its JIT
+// compiler can't translate.
 const errJITRefuses = unix.Errno(524)
 
 // probeProgram tries to load an XDP program. The kernel returns EINVAL for unknown flags and instructions. That and
@@ -174,5 +183,6 @@ func probeProgram(flags uint32, instructions asm.Instructions) error {
 	if err != nil {
 		return err
 	}
+
 	return program.Close()
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/cilium/ebpf/features"
 )
 
-// requiredHelpers lists the kernel's helper functions that each type of program calls. Reading them from the objects would
-// take longer than probing, so TestProbesCoverObjects compares the two.
+// requiredHelpers lists the kernel's helper functions that each type of program calls. Reading them
+// from the objects would take longer than probing, so TestProbesCoverObjects compares the two.
 //
 // The helpers for SYN cookies are missing on purpose: the verifier sees them only after requireSynCookies.
 var requiredHelpers = map[ebpf.ProgramType][]asm.BuiltinFunc{
@@ -44,7 +44,9 @@ var requiredMapTypes = []ebpf.MapType{
 }
 
 var programPurposes = map[ebpf.ProgramType]string{
-	ebpf.Syscall: "the timer and connection sync", ebpf.XDP: "forwarding at XDP", ebpf.SchedCLS: "forwarding at TC",
+	ebpf.Syscall:  "the timer and connection sync",
+	ebpf.XDP:      "forwarding at XDP",
+	ebpf.SchedCLS: "forwarding at TC",
 }
 
 // helperFeatures returns a feature for each required helper in each type of program. probe is
@@ -59,6 +61,7 @@ func helperFeatures(probe func(ebpf.ProgramType, asm.BuiltinFunc) error) (all []
 			})
 		}
 	}
+
 	return all
 }
 
@@ -71,6 +74,7 @@ func helperName(helper asm.BuiltinFunc) string {
 		}
 		name += string(unicode.ToLower(letter))
 	}
+
 	return name
 }
 
@@ -83,5 +87,6 @@ func mapFeatures() (all []feature) {
 			probe:   func() error { return features.HaveMapType(mapType) },
 		})
 	}
+
 	return all
 }

@@ -14,24 +14,31 @@ func (s *Status) Problems() []string {
 	if len(s.Interfaces) == 0 && !s.Hookless {
 		found = append(found, "it is attached to no interface: run drover datapath load")
 	}
+
 	for _, name := range s.Missing {
 		found = append(found, name+" is missing: bring it back, or run drover datapath load if it is gone for good")
 	}
+
 	for _, name := range s.Down {
 		found = append(found, name+" is down: check its cable, or run "+sh.Quote("ip", "link", "set", name, "up"))
 	}
+
 	for _, name := range s.Detached {
 		found = append(found, name+" has lost its hook: run drover datapath load")
 	}
+
 	for _, name := range s.Excess {
 		found = append(found, name+" has no hook: "+attach.ErrTooManyInterfaces.Error())
 	}
+
 	for _, name := range s.LRO {
 		found = append(found, lroProblem(name))
 	}
+
 	for _, i := range s.NeedTC {
 		found = append(found, i.Name+" needs TC, because "+i.Why+": run drover datapath load")
 	}
+
 	if !s.ThisVersion {
 		found = append(found, "another version loaded it: run drover datapath upgrade")
 	}
@@ -41,6 +48,7 @@ func (s *Status) Problems() []string {
 	if s.ThisVersion && !s.HasPair { // another version's maps may be unread
 		found = append(found, "lo is down or has lost its hook, which local clients and tunnels need: run drover datapath load")
 	}
+
 	return found
 }
 

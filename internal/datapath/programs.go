@@ -27,27 +27,31 @@ func tcName(name string) string {
 	return "tc_" + name
 }
 
-// withoutXDP removes the XDP programs from the director's spec. Only the programs of type syscall remain, which Go code runs
-// directly. That halves the verifier's time.
+// withoutXDP removes the XDP programs from the director's spec. Only the programs of type syscall
+// remain, which Go code runs directly. That halves the verifier's time.
 func withoutXDP(spec *ebpf.CollectionSpec) {
 	maps.DeleteFunc(spec.Programs, func(_ string, p *ebpf.ProgramSpec) bool { return p.Type != ebpf.Syscall })
 }
 
-// assignObjects loads the director's BPF programs and maps into the kernel, using the existing maps in reused instead of
-// creating them. The fields of programs that were taken out of the spec stay nil.
+// assignObjects loads the director's BPF programs and maps into the kernel, using the existing maps
+// in reused instead of creating them. The fields of programs that were taken out of the spec stay
+// nil.
 func assignObjects(spec *ebpf.CollectionSpec, reused map[string]*ebpf.Map) (*directorObjects, error) {
 	loaded, err := loader.Load(spec, reused)
 	if err != nil {
 		return nil, fmt.Errorf("load the programs: %w", err)
 	}
 	defer loaded.Close()
+
 	var objects directorObjects
 	for name, m := range taggedFields[*ebpf.Map](&objects.directorMaps) {
 		*m = loaded.DetachMap(name)
 	}
+
 	for name, p := range taggedFields[*ebpf.Program](&objects.directorPrograms) {
 		*p = loaded.DetachProgram(name)
 	}
+
 	return &objects, nil
 }
 
@@ -58,56 +62,67 @@ func addTC(objects *directorObjects, origins *ebpf.Map) (programSet, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	tc, err := loadTC(&objects.directorMaps, origin.HashSeed)
 	if err != nil {
 		return nil, err
 	}
+
 	set := programSet{}
 	for name, p := range taggedFields[*ebpf.Program](tc) {
 		set[tcName(name)] = *p
 	}
+
 	for name, p := range taggedFields[*ebpf.Program](&objects.directorPrograms) {
 		if *p != nil {
 			set[name] = *p
 		}
 	}
+
 	return set, nil
 }
 
-// programSpecs returns the specs of this version's BPF programs by name, with the TC programs' names prefixed by tcName. It
-// includes the XDP programs only if xdp is true.
+// programSpecs returns the specs of this version's BPF programs by name, with the TC programs'
+// names prefixed by tcName. It includes the XDP programs only if xdp is true.
 func programSpecs(director *ebpf.CollectionSpec, xdp bool) (map[string]*ebpf.ProgramSpec, error) {
 	tc, err := loadTc()
 	if err != nil {
 		return nil, fmt.Errorf("read the TC object: %w", err)
 	}
+
 	all := &ebpf.CollectionSpec{Programs: maps.Clone(director.Programs)}
 	if !xdp {
 		withoutXDP(all)
 	}
+
 	for name, p := range tc.Programs {
 		all.Programs[tcName(name)] = p
 	}
+
 	return all.Programs, nil
 }
 
-// pinPrograms pins the programs. It creates pins.ReadyPin last, because every version takes that pin to mean that the
-// load is complete. That pin holds the XDP entry program, and is named after it. Without XDP, it holds a second reference
-// to the TC entry program.
+// pinPrograms pins the programs. It creates pins.ReadyPin last, because every version takes that
+// pin to mean that the load is complete. That pin holds the XDP entry program, and is named after
+// it. Without XDP, it holds a second reference to the TC entry program.
 func (s upgrader) pinPrograms(prefix string, programs programSet) error {
 	for _, name := range slices.Sorted(maps.Keys(programs)) {
 		if name == directorProgDroverXdp {
 			continue
 		}
+
 		if err := programs[name].Pin(s.Pin(prefix + programPrefix + name)); err != nil {
 			return fmt.Errorf("pin the program %s: %w", name, err)
 		}
+
 		s.reached("pin " + programPrefix + name)
 	}
+
 	entry := programs[directorProgDroverXdp]
 	if entry == nil {
 		entry = programs[tcProgDroverTc]
 	}
+
 	ready, err := entry.Clone() // Pin would move the first pin
 	if err == nil {
 		defer ready.Close()
@@ -116,6 +131,7 @@ func (s upgrader) pinPrograms(prefix string, programs programSet) error {
 	if err != nil {
 		return fmt.Errorf("pin the entry: %w", err)
 	}
+
 	s.reached("pin all")
 	return nil
 }
@@ -123,13 +139,15 @@ func (s upgrader) pinPrograms(prefix string, programs programSet) error {
 // pinnedPrograms opens all programs that are pinned, whatever version made them.
 func (f folder) pinnedPrograms() (programSet, error) { return f.openPrograms(programPrefix) }
 
-// openPrograms opens the pinned BPF programs whose pin names begin with one of the prefixes, and returns them by the rest of
-// the name. If a program is pinned under several prefixes, the earliest in the list wins.
+// openPrograms opens the pinned BPF programs whose pin names begin with one of the prefixes, and
+// returns them by the rest of the name. If a program is pinned under several prefixes, the earliest
+// in the list wins.
 func (f folder) openPrograms(prefixes ...string) (programSet, error) {
 	names, err := f.pinNames()
 	if err != nil {
 		return nil, err
 	}
+
 	opened := programSet{}
 	for _, prefix := range prefixes {
 		for _, pin := range names {
@@ -137,16 +155,19 @@ func (f folder) openPrograms(prefixes ...string) (programSet, error) {
 			if !ok || opened[name] != nil {
 				continue
 			}
+
 			if opened[name], err = ebpf.LoadPinnedProgram(f.Pin(pin), nil); err != nil {
 				closePrograms(opened)
 				return nil, fmt.Errorf("open the pinned program %s: %w", name, err)
 			}
 		}
 	}
+
 	if ready := opened[directorProgDroverXdp]; ready != nil && ready.Type() != ebpf.XDP {
 		ready.Close()
 		delete(opened, directorProgDroverXdp)
 	}
+
 	return opened, nil
 }
 

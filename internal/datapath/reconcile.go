@@ -38,12 +38,15 @@ func (h *Health) Problems() []string {
 	for _, name := range slices.Sorted(maps.Keys(h.Unhooked)) {
 		lines = append(lines, name+" has no hook: "+h.Unhooked[name].Error())
 	}
+
 	for _, name := range h.LRO {
 		lines = append(lines, lroProblem(name))
 	}
+
 	if h.Sysctls != nil {
 		lines = append(lines, h.Sysctls.Error())
 	}
+
 	return lines
 }
 
@@ -62,33 +65,41 @@ func reconcileHost(n attach.Needs) (h *Health, err error) {
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
+
 	err = withFolder(func(f folder) error {
 		v := sharedView()
 		if v == nil {
 			v, _ = f.openShared() // the locked attempt below reports an error
 		}
+
 		if v != nil {
 			s, err := f.survey(v, n)
 			if errors.Join(err, v.close()) == nil && s.inSync() {
 				h = s.health()
-				h.folder, h.links = f, s.Links
+				h.folder = f
+				h.links = s.Links
 				return nil
 			}
 		}
+
 		unlock, err := f.lockLoaded()
 		if err != nil {
 			return err
 		}
 		defer unlock()
+
 		if !f.Ready() {
 			return ErrNotLoaded
 		}
+
 		if err := f.resumeUpgrade(); err != nil {
 			return err
 		}
+
 		h, err = f.reconcile(n)
 		return err
 	})
+
 	return h, err
 }
 
@@ -102,11 +113,13 @@ func (h *Health) Holds() bool {
 	if h.links != nil && h.links.Attached() && h.folder.Ready() {
 		return forwardingIsSet()
 	}
+
 	var lost []int
 	err := withFolder(func(f folder) (err error) { // the pins may be in another mount namespace
 		lost, _, err = attach.FindLost(f.Folder, h.hooks)
 		return err
 	})
+
 	return err == nil && len(lost)+len(h.Unhooked) == 0 && forwardingIsSet()
 }
 
@@ -121,8 +134,9 @@ func (s *survey) health() *Health {
 	}
 }
 
-// reconcile attaches missing hooks, sets the sysctls and updates the maps that describe the interfaces. If an interface
-// needs XDP and those programs are not loaded, it upgrades the data path to add them. The caller holds the writers' lock.
+// reconcile attaches missing hooks, sets the sysctls and updates the maps that describe the
+// interfaces. If an interface needs XDP and those programs are not loaded, it upgrades the data
+// path to add them. The caller holds the writers' lock.
 func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	v, err := f.openToRead()
 	if err != nil {
@@ -139,7 +153,8 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	}
 
 	warnings := s.TurnOffLRO()
-	h, postponed := s.health(), attach.Hooks{}
+	h := s.health()
+	postponed := attach.Hooks{}
 	h.Warnings = warnings
 
 	if s.NeedsWiring() {
@@ -154,7 +169,8 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	h.warn(s.SaveRoster())
 	if s.staleSysctl {
 		warnings, h.Sysctls = loopback.Configure(f.Folder)
-		h.Warnings, h.SetSysctls = append(h.Warnings, warnings...), h.Sysctls == nil
+		h.Warnings = append(h.Warnings, warnings...)
+		h.SetSysctls = h.Sysctls == nil
 		h.NoNextHops = h.Sysctls != nil && !loopback.FindsNextHops()
 	}
 	h.warn(f.moveToXDP(postponed, n, h))
@@ -170,37 +186,45 @@ func (h *Health) warn(err error) {
 	}
 }
 
-// attachEach attaches the desired hook to each interface on which the survey found it missing or wrong. A failure on one
-// interface is recorded in the health report h, and does not hold up the others.
+// attachEach attaches the desired hook to each interface on which the survey found it missing or
+// wrong. A failure on one interface is recorded in the health report h, and does not hold up the
+// others.
 func (f folder) attachEach(s *survey, m *directorMaps, h *Health) error {
 	programs, err := f.pinnedPrograms()
 	if err != nil {
 		return err
 	}
 	defer closePrograms(programs)
+
 	if err := describeDevices(m, s.Desired); err != nil {
 		return err
 	}
+
 	w := upgrader{folder: f}.newWiring(programs, s.Devices, nil)
 	h.Attached = w.Repair(s.Survey)
 	h.NoNAT = s.NoNAT
 	h.warn(w.finish(m)) // the new hooks work, and the next survey finds what is left to do
 	h.Warnings = append(h.Warnings, w.Warnings...)
+
 	return nil
 }
 
-// postponeXDP edits the map of desired hooks so that interfaces get TC instead of XDP, if the XDP programs are not loaded
-// yet. It returns the original entries that it changed. Loading those programs takes seconds, and TC forwards meanwhile.
+// postponeXDP edits the map of desired hooks so that interfaces get TC instead of XDP, if the XDP
+// programs are not loaded yet. It returns the original entries that it changed. Loading those
+// programs takes seconds, and TC forwards meanwhile.
 func (f folder) postponeXDP(hooks attach.Hooks) attach.Hooks {
 	postponed := attach.Hooks{}
 	if !hooks.UseXDP() || f.hasXDP() {
 		return postponed
 	}
+
 	for index, why := range hooks {
 		if why.Hook() == pins.XDP {
-			postponed[index], hooks[index] = why, pins.XDPNotLoaded
+			postponed[index] = why
+			hooks[index] = pins.XDPNotLoaded
 		}
 	}
+
 	return postponed
 }
 
@@ -226,7 +250,8 @@ func (f folder) moveToXDP(postponed attach.Hooks, n attach.Needs, h *Health) err
 	maps.Copy(to, postponed)
 	warnings, err := upgrader{folder: f}.rewire(devices, h.hooks, to)
 	if err == nil {
-		h.hooks, h.Warnings = to, append(h.Warnings, warnings...)
+		h.hooks = to
+		h.Warnings = append(h.Warnings, warnings...)
 	}
 	return err
 }

@@ -55,14 +55,16 @@ func watchRefusals(f pins.Folder, maps *directorMaps) error {
 	})
 }
 
-// traceRefusals attaches the tracepoint programs (bpf/refusals.bpf.c) that count the frames which XDP redirected but a
-// driver did not send, in the thread's network namespace. It passes each BPF link to the function keep, which then owns it.
+// traceRefusals attaches the tracepoint programs (bpf/refusals.bpf.c) that count the frames which
+// XDP redirected but a driver did not send, in the thread's network namespace. It passes each BPF
+// link to the function keep, which then owns it.
 func traceRefusals(maps *directorMaps, keep func(name string, l link.Link) error) error {
 	programs, err := loadTracers(maps)
 	if err != nil {
 		return fmt.Errorf("load the programs for XDP's tracepoints: %w", err)
 	}
 	defer programs.Close() //nolint:errcheck // the links keep them
+
 	return eachTagged(programs, func(name string, program **ebpf.Program) error {
 		l, err := link.AttachTracing(link.TracingOptions{Program: *program})
 		if err == nil {
@@ -71,6 +73,7 @@ func traceRefusals(maps *directorMaps, keep func(name string, l link.Link) error
 		if err != nil {
 			return fmt.Errorf("attach %s to its tracepoint: %w", name, err)
 		}
+
 		return nil
 	})
 }
@@ -80,19 +83,22 @@ func loadTracers(maps *directorMaps) (*refusalsPrograms, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cookie, err := namespace.Cookie()
 	if err != nil {
 		return nil, err
 	}
+
 	if err := spec.Variables[refusalsVarOwnNetwork].Set(cookie); err != nil {
 		return nil, err
 	}
+
 	var programs refusalsPrograms
 	return &programs, spec.LoadAndAssign(&programs, shareMaps(spec, maps))
 }
 
-// readRefusals returns how many frames XDP has redirected to a device whose driver did not send them, since the data path
-// was loaded. The counts are sorted by interface and reason.
+// readRefusals returns how many frames XDP has redirected to a device whose driver did not send
+// them, since the data path was loaded. The counts are sorted by interface and reason.
 func readRefusals(maps *directorMaps) ([]Refusal, error) {
 	var key directorRefusal
 	var packets uint64
@@ -101,14 +107,17 @@ func readRefusals(maps *directorMaps) ([]Refusal, error) {
 	for entries.Next(&key, &packets) {
 		sums[describeRefusal(key)] += packets
 	}
+
 	if err := entries.Err(); err != nil {
 		return nil, fmt.Errorf("read what drivers have refused: %w", err)
 	}
+
 	var all []Refusal
 	for r, sum := range sums {
 		r.Packets = sum
 		all = append(all, r)
 	}
+
 	slices.SortFunc(all, func(a, b Refusal) int {
 		return cmp.Or(cmp.Compare(a.Interface, b.Interface), cmp.Compare(a.Reason, b.Reason))
 	})
@@ -134,5 +143,6 @@ func Forwarded(counters []Counter) uint64 {
 			refused = c.Value
 		}
 	}
+
 	return given - min(given, refused)
 }

@@ -17,9 +17,11 @@ func (f folder) ruleIndex(name string) (uint32, error) {
 	if link, err := InterfaceByName(name); err == nil {
 		return uint32(link.Index), nil
 	}
+
 	if index := attach.RosterIndexes(f.Folder)[name]; index != 0 {
 		return uint32(index), nil
 	}
+
 	return 0, fmt.Errorf("interface %q does not exist here", name)
 }
 
@@ -28,11 +30,13 @@ func (f folder) ruleInterface(index uint32) string {
 	if link, err := net.InterfaceByIndex(int(index)); err == nil {
 		return link.Name
 	}
+
 	for name, known := range attach.RosterIndexes(f.Folder) {
 		if known == int(index) {
 			return name
 		}
 	}
+
 	return fmt.Sprint(index)
 }
 

@@ -16,6 +16,7 @@ func (t *Table) Samples() ([]lvs.Sample, error) {
 		return nil, err
 	}
 	defer rows.close() //nolint:errcheck // only read
+
 	var found []lvs.Sample
 	clock := &eventDecoder{boot: bootTime()}
 	for i := range rows.elements {
@@ -23,12 +24,15 @@ func (t *Table) Samples() ([]lvs.Sample, error) {
 		if index == 0 {
 			continue
 		}
+
 		row := rows.elements[i]
 		finishReads()
+
 		if atomic.LoadUint32(&rows.elements[i].Index) == index { // or else another connection has got the row
 			found = append(found, clock.sample(&row))
 		}
 	}
+
 	slices.SortFunc(found, func(a, b lvs.Sample) int { return a.Began.Compare(b.Began) })
 	return found, nil
 }
@@ -38,20 +42,35 @@ func (n *eventDecoder) sample(row *directorSample) lvs.Sample {
 		fin, rst, ack = 0x01, 0x04, 0x10
 		usualSYN      = 32 // bytes of TCP header with Windows' options; other systems send more
 	)
+
 	var sides [len(row.Sides)]lvs.Side
 	for i := range sides {
 		s := &row.Sides[i]
 		if s.Packets == 0 {
 			continue
 		}
+
 		sides[i] = lvs.Side{
-			Packets: int(s.Packets), SYNs: int(s.Syns), BareSYN: s.Syns > 0 && s.SynHeader < usualSYN,
-			ACK: s.Flags&ack != 0, FIN: s.Flags&fin != 0, RST: s.Flags&rst != 0,
-			Bytes: s.Bytes, Opening: strings.TrimRight(string(s.Opening[:]), "\x00"), Status: strings.TrimRight(string(s.Status[1:]), "\x00"),
-			Repeats: int(s.Repeats), RepeatSize: int(s.RepeatSize), Resent: int(s.Resent),
-			Acked: s.Acked, Gap: s.Gap != 0, Gaps: int(s.Gaps), Greeted: s.Greeted != 0,
-			Waited: time.Duration(s.Waited) * time.Millisecond, LastAt: n.time(s.LastAt),
+			Packets:    int(s.Packets),
+			SYNs:       int(s.Syns),
+			BareSYN:    s.Syns > 0 && s.SynHeader < usualSYN,
+			ACK:        s.Flags&ack != 0,
+			FIN:        s.Flags&fin != 0,
+			RST:        s.Flags&rst != 0,
+			Bytes:      s.Bytes,
+			Opening:    strings.TrimRight(string(s.Opening[:]), "\x00"),
+			Status:     strings.TrimRight(string(s.Status[1:]), "\x00"),
+			Repeats:    int(s.Repeats),
+			RepeatSize: int(s.RepeatSize),
+			Resent:     int(s.Resent),
+			Acked:      s.Acked,
+			Gap:        s.Gap != 0,
+			Gaps:       int(s.Gaps),
+			Greeted:    s.Greeted != 0,
+			Waited:     time.Duration(s.Waited) * time.Millisecond,
+			LastAt:     n.time(s.LastAt),
 		}
+
 		if s.Bytes > 0 {
 			sides[i].SentAt = n.time(s.SentAt)
 		}
@@ -59,9 +78,15 @@ func (n *eventDecoder) sample(row *directorSample) lvs.Sample {
 			sides[i].AckedAt = n.time(s.AckedAt)
 		}
 	}
+
 	return lvs.Sample{
-		Client: addrPort(row.Client, row.Cport, row.Family), Virtual: addrPort(row.Vaddr, row.Vport, row.Family),
-		Destination: addrPort(row.Server, row.Sport, row.RipFamily), Forwarding: forwardingOf(uint64(row.Forwarding) << stateForwardShift),
-		Began: n.time(row.Began), Left: row.Left != 0, FromClient: sides[0], FromServer: sides[1],
+		Client:      addrPort(row.Client, row.Cport, row.Family),
+		Virtual:     addrPort(row.Vaddr, row.Vport, row.Family),
+		Destination: addrPort(row.Server, row.Sport, row.RipFamily),
+		Forwarding:  forwardingOf(uint64(row.Forwarding) << stateForwardShift),
+		Began:       n.time(row.Began),
+		Left:        row.Left != 0,
+		FromClient:  sides[0],
+		FromServer:  sides[1],
 	}
 }

@@ -16,9 +16,10 @@ type Scan struct {
 	Service *lvs.ServiceKey // only connections to the servers that this service has; nil: all
 }
 
-// ScanConnections calls yield for each connection and persistence template that s selects, until yield returns false. It
-// does not collect them in memory. To continue, pass the result "next" as Scan.After; it is 0 at the end of the connection
-// table. It returns lvs.ErrNoService for an unknown service.
+// ScanConnections calls yield for each connection and persistence template that s selects, until
+// yield returns false. It does not collect them in memory. To continue, pass the result "next" as
+// Scan.After; it is 0 at the end of the connection table. It returns lvs.ErrNoService for an
+// unknown service.
 func (t *Table) ScanConnections(s Scan, yield func(lvs.Connection) bool) (next uint32, err error) {
 	servers := map[uint32]bool{}
 	if s.Service != nil {
@@ -26,10 +27,12 @@ func (t *Table) ScanConnections(s Scan, yield func(lvs.Connection) bool) (next u
 		if err != nil {
 			return 0, err
 		}
+
 		for _, e := range t.list(service.Block) {
 			servers[e.slot()] = true
 		}
 	}
+
 	return t.scan(s.After, s.Slots, func(_ *directorConn, entry connCopy, now uint32) bool {
 		if s.Service != nil && !servers[entry.Dest] {
 			return true
@@ -47,8 +50,9 @@ func (t *Table) EachIdle(yield func(c lvs.Connection, idle time.Duration) bool) 
 	return err
 }
 
-// eachConnection calls f for each live entry of the connection table. f gets a pointer to the entry, which the BPF programs
-// may be changing, a consistent copy of it, and the data path's clock.
+// eachConnection calls f for each live entry of the connection table. f gets a pointer to the
+// entry, which the BPF programs may be changing, a consistent copy of it, and the data path's
+// clock.
 func (t *Table) eachConnection(f func(c *directorConn, entry connCopy, now uint32)) error {
 	_, err := t.scan(0, math.MaxUint32, func(c *directorConn, entry connCopy, now uint32) bool {
 		f(c, entry, now)
@@ -65,20 +69,26 @@ func (t *Table) scan(after, slots uint32, f func(c *directorConn, entry connCopy
 		return 0, err
 	}
 	defer conns.close() //nolint:errcheck // nothing to lose
+
 	now := atomic.LoadUint32(&t.control.at(0).Now)
 	for i := range conns.used(after) {
 		if slots == 0 {
 			return after, nil
 		}
-		after, slots = i, slots-1
+
+		after = i
+		slots = slots - 1
 		entry, live := t.readConn(conns.at(i), i)
+
 		if err := t.followGrowth(); err != nil {
 			return 0, err
 		}
+
 		if live && !f(conns.at(i), entry, now) {
 			slots = 0
 		}
 	}
+
 	return 0, nil
 }
 
@@ -90,5 +100,6 @@ func (t *Table) firstConnection(matches func(lvs.Connection) bool) (found *lvs.C
 		}
 		return found == nil
 	})
+
 	return found, err
 }

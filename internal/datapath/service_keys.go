@@ -32,9 +32,11 @@ const (
 // serviceRows returns the services of an epoch, in any order.
 func (t *Table) serviceRows(epoch uint32) (rows []serviceRow, err error) {
 	found := &serviceKeys{epoch: epoch, changes: atomic.LoadUint32(&t.control.at(0).Changes), at: time.Now()}
-	if k := t.keys.Load(); k != nil && k.epoch == epoch && k.changes == found.changes && found.at.Sub(k.at) < keysLast {
+	k := t.keys.Load()
+	if k != nil && k.epoch == epoch && k.changes == found.changes && found.at.Sub(k.at) < keysLast {
 		return t.lookUpAll(k.keys, epoch)
 	}
+
 	err = t.eachService(func(key directorServiceKey, s *directorService) {
 		if key.Epoch == epoch {
 			rows = append(rows, serviceRow{storedKey(key, 0), *s})
@@ -46,6 +48,7 @@ func (t *Table) serviceRows(epoch uint32) (rows []serviceRow, err error) {
 		}
 		t.keys.Store(found)
 	}
+
 	return rows, err
 }
 
@@ -59,5 +62,6 @@ func (t *Table) lookUpAll(keys []directorServiceKey, epoch uint32) (rows []servi
 			return nil, fmt.Errorf("look up service %s: %w", keyFrom(key), err)
 		}
 	}
+
 	return rows, nil
 }

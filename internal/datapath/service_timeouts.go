@@ -24,43 +24,56 @@ func (t *Table) SetServiceTimeouts(k lvs.ServiceKey, to lvs.ServiceTimeouts) err
 			return lvs.ErrRange
 		}
 	}
+
 	return t.change(func(tx *transaction) error {
 		s, err := tx.find(k)
 		if err != nil {
 			return err
 		}
+
 		if _, err := tx.servers(s); err != nil {
 			return err
 		}
+
 		row, err := tx.timeoutRow(to)
 		if err != nil {
 			return err
 		}
-		s.desired.Timeouts, s.changed = row, true
+
+		s.desired.Timeouts = row
+		s.changed = true
 		return nil
 	})
 }
 
-// timeoutRow returns the row of the map timeout_sets that holds these per-service timeouts. If none does, it writes them to
-// a free row. Services with equal timeouts share a row; row 0 means that a service has no timeouts of its own.
+// timeoutRow returns the row of the map timeout_sets that holds these per-service timeouts. If none
+// does, it writes them to a free row. Services with equal timeouts share a row; row 0 means that a
+// service has no timeouts of its own.
 func (tx *transaction) timeoutRow(to lvs.ServiceTimeouts) (uint32, error) {
 	if to == (lvs.ServiceTimeouts{}) {
 		return 0, nil
 	}
+
 	if err := tx.findTimeoutRows(); err != nil {
 		return 0, err
 	}
-	values, sets := timeoutsOf(to), tx.table.timeoutSets
+
+	values := timeoutsOf(to)
+	sets := tx.table.timeoutSets
+
 	if row, found := tx.timeoutRows[values]; found {
 		return row, nil
 	}
+
 	for row := uint32(1); row < uint32(sets.len()); row++ {
 		if !tx.timeoutsTaken[row] {
 			*sets.at(row) = values
-			tx.timeoutRows[values], tx.timeoutsTaken[row] = row, true
+			tx.timeoutRows[values] = row
+			tx.timeoutsTaken[row] = true
 			return row, nil
 		}
 	}
+
 	return 0, lvs.ErrMemory
 }
 
@@ -70,15 +83,20 @@ func (tx *transaction) findTimeoutRows() error {
 	if tx.timeoutRows != nil {
 		return nil
 	}
+
 	if err := tx.table.loadState(); err != nil {
 		return err
 	}
-	tx.timeoutRows, tx.timeoutsTaken = map[directorTimeouts]uint32{}, map[uint32]bool{}
+
+	tx.timeoutRows = map[directorTimeouts]uint32{}
+	tx.timeoutsTaken = map[uint32]bool{}
 	for _, s := range tx.table.stored {
 		if s.Timeouts != 0 {
-			tx.timeoutRows[*tx.table.timeoutSets.at(s.Timeouts)], tx.timeoutsTaken[s.Timeouts] = s.Timeouts, true
+			tx.timeoutRows[*tx.table.timeoutSets.at(s.Timeouts)] = s.Timeouts
+			tx.timeoutsTaken[s.Timeouts] = true
 		}
 	}
+
 	return nil
 }
 

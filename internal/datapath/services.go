@@ -27,12 +27,15 @@ func (t *Table) servicesOf(epoch uint32) ([]lvs.ServiceState, error) {
 	if err := cmp.Or(err, t.followGrowth()); err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(rows, func(a, b serviceRow) int { return cmp.Compare(a.value.Created, b.value.Created) })
+
 	states := make([]lvs.ServiceState, 0, len(rows))
 	for i, r := range rows {
 		if i%serviceBatch == 0 && t.epoch() != epoch {
 			return nil, nil
 		}
+
 		state, err := t.state(r.key, r.value)
 		if errors.Is(err, lvs.ErrNoService) {
 			continue // deleted meanwhile
@@ -40,8 +43,10 @@ func (t *Table) servicesOf(epoch uint32) ([]lvs.ServiceState, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		states = append(states, state)
 	}
+
 	return states, nil
 }
 
@@ -54,8 +59,8 @@ func (t *Table) Service(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	return t.state(key, s)
 }
 
-// find looks up an active service, and returns lvs.ErrNoService if there is none. It also returns the service's map key,
-// with 0 as the epoch (the version of the service table).
+// find looks up an active service, and returns lvs.ErrNoService if there is none. It also returns
+// the service's map key, with 0 as the epoch (the version of the service table).
 func (t *Table) find(k lvs.ServiceKey) (directorServiceKey, directorService, error) {
 	key := keyOf(k)
 	s, found, err := t.lookUp(key)
@@ -73,10 +78,12 @@ func (t *Table) state(key directorServiceKey, s directorService) (lvs.ServiceSta
 		if err != nil {
 			return state, err
 		}
+
 		_, now, err := t.find(keyFrom(key))
 		if err != nil || now.Block == s.Block && now.Id == s.Id && now.Locals == s.Locals {
 			return state, err
 		}
+
 		s = now
 	}
 }
@@ -84,6 +91,7 @@ func (t *Table) state(key directorServiceKey, s directorService) (lvs.ServiceSta
 func (t *Table) stateOf(key directorServiceKey, s directorService) (lvs.ServiceState, error) {
 	state := lvs.ServiceState{Service: serviceFrom(key, s)}
 	state.Local = t.localAddresses(s.Locals)
+
 	counted := s.Carried
 	var rates directorStats
 	for _, e := range t.list(s.Block) {
@@ -91,10 +99,12 @@ func (t *Table) stateOf(key directorServiceKey, s directorService) (lvs.ServiceS
 		if err != nil {
 			return lvs.ServiceState{}, err
 		}
+
 		counted = counted.plus(own)
 		rates = rates.plus(t.destRates.at(e.slot()).Average)
 		state.Destinations = append(state.Destinations, t.destination(e.slot(), s.Block, own))
 	}
+
 	state.Stats = counted.public()
 	state.Stats.Rate = rates.rate()
 	return state, nil
@@ -111,5 +121,6 @@ func checkService(s lvs.Service) error {
 	if s.PE != "" {
 		return &lvs.UnsupportedError{What: "persistence engines (--pe)"}
 	}
+
 	return nil
 }

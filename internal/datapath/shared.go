@@ -19,18 +19,21 @@ var shared struct {
 	settings *sysctl.Files // nil without KeepOpen
 }
 
-// KeepOpen makes this process's readers share one set of open maps, because opening them takes 300 system calls. Until it
-// calls stop, the process must use only the data path of the calling thread's network namespace. Maps that are no longer
-// pinned are closed at the next read, or within five seconds.
+// KeepOpen makes this process's readers share one set of open maps, because opening them takes 300
+// system calls. Until it calls stop, the process must use only the data path of the calling
+// thread's network namespace. Maps that are no longer pinned are closed at the next read, or within
+// five seconds.
 func KeepOpen() (stop func()) {
 	settings := sysctl.Open(loopback.Sysctls)
 	share(settings)
+
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		for sleep.ToTick(ctx, 5*time.Second) == nil {
 			_ = sharedView().close() // it was only read
 		}
 	}()
+
 	return func() {
 		cancel()
 		share(nil)
@@ -49,9 +52,11 @@ func share(settings *sysctl.Files) {
 func SharedNamespace() uint64 {
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
+
 	if shared.view == nil {
 		return 0
 	}
+
 	return shared.view.folder.Namespace()
 }
 
@@ -78,12 +83,15 @@ func (f folder) openShared() (*view, error) {
 	if err != nil || before == (stamp{}) || v.generation == nil {
 		return v, err
 	}
+
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
+
 	if shared.settings != nil && shared.view == nil {
 		v.stamp, shared.view = before, v
 		v.sharers.Add(1)
 	}
+
 	return v, nil
 }
 
@@ -95,9 +103,11 @@ func sharedView() *view {
 		v.sharers.Add(1)
 	}
 	shared.mu.Unlock()
+
 	if v == nil || v.folder.stamp() == v.stamp {
 		return v
 	}
+
 	unshare(func(current *view) bool { return current == v })
 	_ = v.close() // it was only read
 	return nil
@@ -106,11 +116,14 @@ func sharedView() *view {
 // unshare releases the shared view if it matches. Its last reader closes the maps.
 func unshare(matches func(*view) bool) {
 	var old *view
+
 	shared.mu.Lock()
 	if matches(shared.view) {
-		old, shared.view = shared.view, nil
+		old = shared.view
+		shared.view = nil
 	}
 	shared.mu.Unlock()
+
 	_ = old.close() // it was only read
 }
 

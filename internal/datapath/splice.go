@@ -22,18 +22,21 @@ const (
 	synAckRows    = 16384 // SYN_ACKS
 )
 
-// Lend passes the data path a packet in which to repeat the SYN proxy's overdue SYNs and SYN-ACKs (bpf/splice/overdue.h). Nothing
-// is sent if none is overdue. Lend takes no lock, and returns fs.ErrNotExist if no data path is loaded.
+// Lend passes the data path a packet in which to repeat the SYN proxy's overdue SYNs and SYN-ACKs
+// (bpf/splice/overdue.h). Nothing is sent if none is overdue. Lend takes no lock, and returns
+// fs.ErrNotExist if no data path is loaded.
 func Lend() error {
 	own, err := ownFolder()
 	if err != nil {
 		return err
 	}
+
 	egress, err := ebpf.LoadPinnedProgram(own.Pin(programPrefix+tcName(tcProgLeaveByInterface)), nil)
 	if err != nil {
 		return fmt.Errorf("lend a packet: %w", err)
 	}
 	defer egress.Close()
+
 	return lend(egress)
 }
 
@@ -47,8 +50,8 @@ func lend(egress *ebpf.Program) error {
 	return nil
 }
 
-// requireSynCookies returns an error if the kernel lacks the cookie helpers, without which the code for splices does not
-// load. It leaves other errors to that load.
+// requireSynCookies returns an error if the kernel lacks the cookie helpers, without which the code
+// for splices does not load. It leaves other errors to that load.
 func requireSynCookies() error {
 	if errors.Is(features.HaveProgramHelper(ebpf.XDP, asm.FnTcpRawGenSyncookieIpv4), ebpf.ErrNotSupported) {
 		return errors.New("syn_proxy and proxy_protocol need a kernel with CONFIG_SYN_COOKIES")
@@ -68,17 +71,30 @@ func (v *view) spliceOf(index uint32, state uint64) lvs.Splice {
 	if state&stateSpliced == 0 || index >= uint32(v.splices.len()) {
 		return lvs.Splice{}
 	}
+
 	x := v.splices.at(index)
 	if uint64(x.Generation) != generationOf(state) || x.Step < stepHeader || x.Adjust.Flags&adjustProxied == 0 {
 		return lvs.Splice{}
 	}
+
 	a := x.Adjust
-	return lvs.Splice{Seq: a.Seq, Timestamp: a.Stamp, ClientShift: a.ClientShift, ServerShift: a.ServerShift, MSS: max(a.Mss, 1)}
+	return lvs.Splice{
+		Seq:         a.Seq,
+		Timestamp:   a.Stamp,
+		ClientShift: a.ClientShift,
+		ServerShift: a.ServerShift,
+		MSS:         max(a.Mss, 1),
+	}
 }
 
 // adjustmentOf returns the adjustment of a peer's connection. Its handshake is over, so it needs no other fields.
 func adjustmentOf(s lvs.Splice) directorAdjustment {
 	return directorAdjustment{
-		Seq: s.Seq, Stamp: s.Timestamp, ClientShift: s.ClientShift, ServerShift: s.ServerShift, Mss: s.MSS, Flags: adjustProxied,
+		Seq:         s.Seq,
+		Stamp:       s.Timestamp,
+		ClientShift: s.ClientShift,
+		ServerShift: s.ServerShift,
+		Mss:         s.MSS,
+		Flags:       adjustProxied,
 	}
 }

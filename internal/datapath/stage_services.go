@@ -19,27 +19,36 @@ func (tx *transaction) addService(added lvs.Service) error {
 	if !errors.Is(err, lvs.ErrNoService) {
 		return err
 	}
+
 	if err := checkService(added); err != nil {
 		return err
 	}
+
 	t := tx.table
 	if err := t.loadState(); err != nil {
 		return err
 	}
+
 	if len(t.stored)+tx.serviceDelta >= t.maxServices() {
 		return lvs.ErrMemory
 	}
+
 	id, ok := t.ids.take(1)
 	if !ok {
 		return lvs.ErrMemory
 	}
+
 	tx.serviceDelta++
 	t.created++
 	s.desired = directorService{Id: id, Created: t.created}
 	configureService(&s.desired, added)
 	s.stageLocal(added.Local)
-	s.exists, s.listed, s.list, s.cursor = true, true, nil, cursorTracker{fresh: true}
+	s.exists = true
+	s.listed = true
+	s.list = nil
+	s.cursor = cursorTracker{fresh: true}
 	s.relisted()
+
 	return nil
 }
 
@@ -59,14 +68,18 @@ func (t *Table) StagedService(k lvs.ServiceKey) (lvs.Service, error) {
 		state, err := t.Service(k)
 		return state.Service, err
 	}
+
 	s, err := t.tx.find(k)
 	if err != nil {
 		return lvs.Service{}, err
 	}
+
 	service := serviceFrom(s.key, s.desired)
-	if service.Local = s.local; s.desired.Locals != 0 {
+	service.Local = s.local
+	if s.desired.Locals != 0 {
 		service.Local = t.localAddresses(s.desired.Locals)
 	}
+
 	return service, nil
 }
 
@@ -75,23 +88,30 @@ func (tx *transaction) editService(to lvs.Service) error {
 	if err != nil {
 		return err
 	}
+
 	if err := checkService(to); err != nil {
 		return err
 	}
+
 	if _, err := tx.servers(s); err != nil {
 		return err
 	}
-	before, flags := s.desired.Scheduler, s.desired.Flags
+
+	before := s.desired.Scheduler
+	flags := s.desired.Flags
 	configureService(&s.desired, to)
 	s.stageLocal(to.Local)
 	s.changed = true
+
 	if lvs.ServiceFlags(flags^s.desired.Flags)&(spliceFlags|lvs.ECMP) != 0 || hashesOtherwise(flags, s.desired.Flags) {
 		s.relisted()
 	}
+
 	if s.desired.Scheduler != before {
 		s.cursor = cursorTracker{fresh: true}
 		s.relisted()
 	}
+
 	return nil
 }
 
@@ -111,12 +131,18 @@ func (tx *transaction) deleteService(s *stagedService) error {
 	if err != nil {
 		return err
 	}
+
 	for _, server := range list {
 		tx.deleted[trashKeyOf(&server.dest)] = server
 	}
+
 	tx.ids = append(tx.ids, s.desired.Id)
 	tx.serviceDelta--
-	s.exists, s.changed, s.relist, s.list = false, true, false, nil
+	s.exists = false
+	s.changed = true
+	s.relist = false
+	s.list = nil
+
 	return nil
 }
 
@@ -126,6 +152,7 @@ func (t *Table) Flush() error {
 		if err := tx.addAll(); err != nil {
 			return err
 		}
+
 		for _, s := range tx.touched {
 			if !s.exists {
 				continue
@@ -134,6 +161,7 @@ func (t *Table) Flush() error {
 				return err
 			}
 		}
+
 		return nil
 	})
 }

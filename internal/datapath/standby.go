@@ -16,6 +16,7 @@ func (t *Table) Standby() ([]netip.Addr, error) {
 	if t.sharers.Load() > 0 && atomic.LoadUint32(&t.control.at(0).Uses)&usesStandby == 0 {
 		return nil, nil // a poll need not visit each bucket of an empty map
 	}
+
 	var vips []netip.Addr
 	var key directorAddr
 	var value uint32
@@ -23,9 +24,11 @@ func (t *Table) Standby() ([]netip.Addr, error) {
 	for all.Next(&key, &value) {
 		vips = append(vips, netip.AddrFrom16(key.Byte).Unmap())
 	}
+
 	if err := all.Err(); err != nil {
 		return nil, fmt.Errorf("read the VIPs on standby: %w", err)
 	}
+
 	slices.SortFunc(vips, netip.Addr.Compare)
 	return vips, nil
 }
@@ -47,13 +50,17 @@ func (t *Table) putStandby(v VIP) error {
 		if v.Leaving > 0 {
 			until = uint32(leaseDeadline(v.Leaving)/uint64(leavingUnit)) + 1
 		}
+
 		if err := t.maps.Standby.Put(mapped(vip), until); err != nil {
 			return fmt.Errorf("set %s on standby: %w", vip, serviceError(err))
 		}
+
 		return nil
 	}
+
 	if err := t.maps.Standby.Delete(mapped(vip)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("set %s active: %w", vip, err)
 	}
+
 	return nil
 }

@@ -30,8 +30,8 @@ func sum(m *ebpf.Map, row uint32) (total directorStats, err error) {
 	return total, err
 }
 
-// sumDest returns a server's counters: the sum of the packets that took the programs' full path, and those that took the
-// short path through the per-CPU forwarding caches.
+// sumDest returns a server's counters: the sum of the packets that took the programs' full path,
+// and those that took the short path through the per-CPU forwarding caches.
 func (t *Table) sumDest(slot uint32) (directorStats, error) {
 	full, err := t.sumFullPath(slot)
 	if err != nil {
@@ -77,14 +77,21 @@ const rateShift = 10
 func (s directorStats) rate() lvs.Rate {
 	round := func(v uint64) uint64 { return (v + 1<<(rateShift-1)) >> rateShift }
 	return lvs.Rate{
-		CPS: round(s.Conns), InPPS: round(s.InPackets), OutPPS: round(s.OutPackets),
-		InBPS: round(s.InBytes), OutBPS: round(s.OutBytes),
+		CPS:    round(s.Conns),
+		InPPS:  round(s.InPackets),
+		OutPPS: round(s.OutPackets),
+		InBPS:  round(s.InBytes),
+		OutBPS: round(s.OutBytes),
 	}
 }
 
 func (s directorStats) public() lvs.Stats {
 	return lvs.Stats{
-		Conns: s.Conns, InPkts: s.InPackets, OutPkts: s.OutPackets, InBytes: s.InBytes, OutBytes: s.OutBytes,
+		Conns:    s.Conns,
+		InPkts:   s.InPackets,
+		OutPkts:  s.OutPackets,
+		InBytes:  s.InBytes,
+		OutBytes: s.OutBytes,
 	}
 }
 

@@ -63,11 +63,13 @@ func ReadStatus() (*Status, error) {
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
+
 	var s *Status
 	err := withFolder(func(f folder) (err error) {
 		s, err = f.status()
 		return err
 	})
+
 	return s, err
 }
 
@@ -78,7 +80,8 @@ func (f folder) status() (*Status, error) {
 	}
 	for at := range s.Interfaces {
 		i := &s.Interfaces[at]
-		i.EffectiveHook, i.EffectiveWhy = i.Hook, i.Why
+		i.EffectiveHook = i.Hook
+		i.EffectiveWhy = i.Why
 	}
 
 	s.Down = downAmong(s.Interfaces)
@@ -112,7 +115,11 @@ func (f folder) status() (*Status, error) {
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {
 		return nil, err
 	}
-	faults := &directorMaps{Cards: running[directorMapCards], Devices: running[directorMapDevices], Controls: running[directorMapControls]}
+	faults := &directorMaps{
+		Cards:    running[directorMapCards],
+		Devices:  running[directorMapDevices],
+		Controls: running[directorMapControls],
+	}
 	if err := addFallbacks(s.Interfaces, faults); err != nil {
 		return nil, err
 	}
@@ -125,11 +132,13 @@ func (f folder) addPrograms(s *Status) error {
 	if s.ThisVersion, err = f.isThisVersion(); err != nil {
 		return err
 	}
+
 	programs, err := f.pinnedPrograms()
 	if err != nil {
 		return err
 	}
 	defer closePrograms(programs)
+
 	s.Programs, err = programStatuses(programs)
 	return err
 }
@@ -140,10 +149,12 @@ func (f folder) isThisVersion() (bool, error) {
 	if same, err := f.isThisObject(); err != nil || same {
 		return same, err
 	}
+
 	spec, err := loadDirector()
 	if err != nil {
 		return false, fmt.Errorf("read the director's object: %w", err)
 	}
+
 	return f.runsThisVersion(spec)
 }
 
@@ -154,11 +165,16 @@ func programStatuses(programs map[string]*ebpf.Program) ([]ProgramStatus, error)
 		if err != nil {
 			return nil, err
 		}
+
 		all = append(all, ProgramStatus{
-			Name: name, ID: info.id, Tag: hex.EncodeToString(info.tag[:]),
-			VerifiedInstructions: info.verified, RunCount: info.runCount,
+			Name:                 name,
+			ID:                   info.id,
+			Tag:                  hex.EncodeToString(info.tag[:]),
+			VerifiedInstructions: info.verified,
+			RunCount:             info.runCount,
 		})
 	}
+
 	return all, nil
 }
 
@@ -169,15 +185,22 @@ func mapStatuses(running map[string]*ebpf.Map) ([]MapStatus, error) {
 		if err != nil {
 			return nil, fmt.Errorf("look at map %s: %w", name, err)
 		}
+
 		memory, _ := info.Memlock()
 		entries, err := entriesOf(running[name])
 		if err != nil {
 			return nil, err
 		}
+
 		all = append(all, MapStatus{
-			Name: name, Type: info.Type.String(), Entries: entries, MaxEntries: info.MaxEntries, Bytes: memory,
+			Name:       name,
+			Type:       info.Type.String(),
+			Entries:    entries,
+			MaxEntries: info.MaxEntries,
+			Bytes:      memory,
 		})
 	}
+
 	return all, nil
 }
 
@@ -186,6 +209,7 @@ func entriesOf(m *ebpf.Map) (uint32, error) {
 	if m.Type() != ebpf.Hash && m.Type() != ebpf.LRUHash {
 		return m.MaxEntries(), nil
 	}
+
 	var n uint32
 	var key []byte
 	for {
@@ -196,6 +220,7 @@ func entriesOf(m *ebpf.Map) (uint32, error) {
 		if next == nil || n >= m.MaxEntries() {
 			return n, nil
 		}
+
 		key = next
 		n++
 	}

@@ -23,9 +23,11 @@ func ReadSuspects(ctx context.Context, f func(lvs.Suspect)) error {
 		path string
 		pin  uint64
 	)
+
 	err := withFolder(func(in folder) (err error) {
 		path = in.Pin(directorMapSuspects)
-		if pin, err = inode(path); err == nil {
+		pin, err = inode(path)
+		if err == nil {
 			ring, err = ebpf.LoadPinnedMap(path, nil)
 		}
 		return err
@@ -34,6 +36,7 @@ func ReadSuspects(ctx context.Context, f func(lvs.Suspect)) error {
 		return fmt.Errorf("open the reports of suspect servers: %w", err)
 	}
 	defer ring.Close()
+
 	return readSuspects(ctx, ring, f, func() bool {
 		return withFolder(func(folder) error {
 			if now, err := inode(path); err != nil || now != pin {
@@ -53,9 +56,11 @@ func readSuspects(ctx context.Context, ring *ebpf.Map, f func(lvs.Suspect), isCu
 	}
 	defer reader.Close()
 	defer context.AfterFunc(ctx, func() { _ = reader.Flush() })() // it fails only if the reader is closed
+
 	var record ringbuf.Record
 	for ctx.Err() == nil {
 		reader.SetDeadline(time.Now().Add(checkInterval))
+
 		switch err := reader.ReadInto(&record); {
 		case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, ringbuf.ErrFlushed):
 			if !isCurrent() {
@@ -67,6 +72,7 @@ func readSuspects(ctx context.Context, ring *ebpf.Map, f func(lvs.Suspect), isCu
 			f(suspectFrom((*directorSuspect)(unsafe.Pointer(&record.RawSample[0]))))
 		}
 	}
+
 	return nil
 }
 
@@ -103,6 +109,7 @@ func (s *stagedService) unhashed() map[uint32]bool {
 			slots[server.slot] = true
 		}
 	}
+
 	return slots
 }
 

@@ -51,6 +51,7 @@ func newTable(maps *directorMaps) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := newTableOf(v, nil)
 	t.network = noNetwork{}
 	return t, nil
@@ -66,10 +67,12 @@ func (t *Table) Close() error {
 		t.attachNeeded()
 		t.unlock() // first: others wait
 	}
+
 	t.network.Close()
 	if t.closed {
 		return nil // a second close would take a shared view from its other readers
 	}
+
 	t.closed = true
 	return t.view.close()
 }
@@ -77,7 +80,8 @@ func (t *Table) Close() error {
 // Size is the number of buckets of the connection table.
 func (t *Table) Size() (int, error) { return int(t.maps.Buckets.MaxEntries()), nil }
 
-// noNetwork is a hostNetwork that ignores the host's routes and neighbours. It treats no real server's address as local.
+// noNetwork is a hostNetwork that ignores the host's routes and neighbours. It treats no real
+// server's address as local.
 type noNetwork struct{}
 
 func (noNetwork) Prefetch([]netip.Addr) {}

@@ -9,30 +9,36 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/loader"
 )
 
-// loadTC loads the TC programs so that they share the director's maps, and fills the program array for their tail calls.
+// loadTC loads the TC programs so that they share the director's maps, and fills the program array
+// for their tail calls.
 func loadTC(maps *directorMaps, hashSeed uint64) (*tcPrograms, error) {
 	spec, err := loadTc()
 	if err != nil {
 		return nil, fmt.Errorf("read the object for TC: %w", err)
 	}
+
 	options := shareMaps(spec, maps)
 	if err := setConstants(spec, hashSeed); err != nil {
 		return nil, err
 	}
+
 	loaded, err := loader.Load(spec, options.MapReplacements)
 	if err != nil {
 		return nil, fmt.Errorf("load the programs for TC: %w", err)
 	}
 	defer loaded.Close()
+
 	var programs tcPrograms
 	for name, p := range taggedFields[*ebpf.Program](&programs) {
 		*p = loaded.DetachProgram(name)
 	}
+
 	for stage, program := range tcStages(&programs) {
 		if err := maps.StagesTc.Put(uint32(stage), program); err != nil {
 			return nil, errors.Join(fmt.Errorf("link stage %d for TC: %w", stage, err), programs.Close())
 		}
 	}
+
 	return &programs, nil
 }
 
@@ -46,6 +52,7 @@ func shareMaps(spec *ebpf.CollectionSpec, maps *directorMaps) *ebpf.CollectionOp
 		}
 		return nil
 	})
+
 	return &ebpf.CollectionOptions{MapReplacements: shared}
 }
 

@@ -48,14 +48,15 @@ func (c timeoutChange) apply() {
 	}
 }
 
-// SetTimeouts sets the global timeouts. A zero value leaves that timeout unchanged. As in ip_vs, a connection picks up the
-// change with its next packet.
+// SetTimeouts sets the global timeouts. A zero value leaves that timeout unchanged. As in ip_vs, a
+// connection picks up the change with its next packet.
 func (t *Table) SetTimeouts(to lvs.Timeouts) error {
 	for _, change := range timeoutChanges(t.control.at(0), to) {
 		if change.to/time.Second > maxTimeout {
 			return lvs.ErrInvalidDestination
 		}
 	}
+
 	return t.change(func(tx *transaction) error {
 		for _, both := range [][2]*time.Duration{
 			{&tx.timeouts.TCP, &to.TCP}, {&tx.timeouts.TCPFin, &to.TCPFin}, {&tx.timeouts.UDP, &to.UDP},
@@ -64,6 +65,7 @@ func (t *Table) SetTimeouts(to lvs.Timeouts) error {
 				*both[0] = *both[1]
 			}
 		}
+
 		return nil
 	})
 }

@@ -70,8 +70,8 @@ func (t *Table) Commit() error {
 	return t.commit(tx)
 }
 
-// Writable reports whether services can be added. It is always true for a Table, unlike for EmptyTable, which stands in when
-// no data path is loaded.
+// Writable reports whether services can be added. It is always true for a Table, unlike for
+// EmptyTable, which stands in when no data path is loaded.
 func (t *Table) Writable() bool { return true }
 
 func (t *Table) newTransaction() *transaction {
@@ -89,19 +89,22 @@ func (t *Table) change(f func(tx *transaction) error) error {
 	if t.tx != nil {
 		return f(t.tx)
 	}
+
 	tx := t.newTransaction()
 	if err := f(tx); err != nil {
 		return err
 	}
+
 	return t.commit(tx)
 }
 
-// service returns the transaction's working copy of a service, and creates the copy on first use. For a service that does
-// not exist, it returns a copy that is marked as absent.
+// service returns the transaction's working copy of a service, and creates the copy on first use.
+// For a service that does not exist, it returns a copy that is marked as absent.
 func (tx *transaction) service(key directorServiceKey) (*stagedService, error) {
 	if s := tx.services[key]; s != nil {
 		return s, nil
 	}
+
 	stored, found, err := tx.table.storedService(key)
 	if err != nil {
 		return nil, err
@@ -109,6 +112,7 @@ func (tx *transaction) service(key directorServiceKey) (*stagedService, error) {
 	if !found {
 		return tx.add(key, nil), nil
 	}
+
 	return tx.add(key, &stored), nil
 }
 
@@ -117,6 +121,7 @@ func (tx *transaction) add(key directorServiceKey, stored *directorService) *sta
 	if stored != nil {
 		s.desired = *stored
 	}
+
 	tx.services[key] = s
 	tx.touched = append(tx.touched, s)
 	return s
@@ -127,17 +132,19 @@ func (tx *transaction) addAll() error {
 	if err := tx.table.loadState(); err != nil || tx.all {
 		return err
 	}
+
 	for key, stored := range tx.table.stored {
 		if tx.services[key] == nil {
 			tx.add(key, &stored)
 		}
 	}
+
 	tx.all = true
 	return nil
 }
 
-// find returns the transaction's working copy of a service, with its uncommitted changes. It returns lvs.ErrNoService if the
-// service does not exist, or if the transaction has deleted it.
+// find returns the transaction's working copy of a service, with its uncommitted changes. It
+// returns lvs.ErrNoService if the service does not exist, or if the transaction has deleted it.
 func (tx *transaction) find(k lvs.ServiceKey) (*stagedService, error) {
 	s, err := tx.service(keyOf(k))
 	if err == nil && !s.exists {
@@ -151,23 +158,28 @@ func (tx *transaction) servers(s *stagedService) ([]*stagedServer, error) {
 	if s.listed || !s.exists {
 		return s.list, nil
 	}
+
 	t := tx.table
 	if err := t.loadState(); err != nil {
 		return nil, err
 	}
+
 	elements := t.list(s.stored.Block)
 	servers := make([]stagedServer, len(elements))
 	for i, e := range elements {
 		servers[i] = stagedServer{slot: e.slot(), dest: *t.dests.at(e.slot()), stored: true}
 		s.list = append(s.list, &servers[i])
 	}
-	s.listed, s.cursor = true, newCursorTracker(len(elements))
+
+	s.listed = true
+	s.cursor = newCursorTracker(len(elements))
 	return s.list, nil
 }
 
 // relisted records that a service's server list, or a weight in it, has changed.
 func (s *stagedService) relisted() {
-	s.changed, s.relist = true, true
+	s.changed = true
+	s.relist = true
 	if schedulerName(s.desired.Scheduler) == "wrr" {
 		s.cursor.reweighted(s.weights())
 	}

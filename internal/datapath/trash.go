@@ -51,13 +51,17 @@ func (t *trash) queue(slot uint32) {
 	t.queued[slot]++
 }
 
-// dequeue removes the oldest entry from the queue of deleted servers, and returns its slot. The result "last" is false if
-// the slot has a newer entry too, because its server was restored and deleted again.
+// dequeue removes the oldest entry from the queue of deleted servers, and returns its slot. The
+// result "last" is false if the slot has a newer entry too, because its server was restored and
+// deleted again.
 func (t *trash) dequeue() (slot uint32, last bool) {
-	slot, t.order = t.order[0], t.order[1:]
-	if t.queued[slot]--; t.queued[slot] > 0 {
+	slot = t.order[0]
+	t.order = t.order[1:]
+	t.queued[slot]--
+	if t.queued[slot] > 0 {
 		return slot, false
 	}
+
 	delete(t.queued, slot)
 	return slot, true
 }
@@ -90,21 +94,25 @@ const maxBusyChecks = 64
 // emptyTrash frees the slots of servers that were deleted at least trashTime ago and have no connections
 // left.
 func (t *Table) emptyTrash() {
-	now, busy := monotonicSeconds(), 0
+	now := monotonicSeconds()
+	busy := 0
 	for len(t.trash.order) > 0 && busy < maxBusyChecks {
 		slot := t.trash.order[0]
 		d := t.dests.at(slot)
 		if t.trash.queued[slot] == 1 && inTrash(d) && now-d.Removed < trashTime {
 			return // all later ones were deleted more recently
 		}
+
 		if _, last := t.trash.dequeue(); !last {
 			continue
 		}
+
 		if inTrash(d) && t.isBusy(slot) {
 			t.trash.queue(slot)
 			busy++
 			continue
 		}
+
 		t.freeTrashSlot(slot)
 	}
 }
@@ -117,10 +125,12 @@ func (t *Table) purgeTrash() {
 		if !last {
 			continue
 		}
+
 		if inTrash(t.dests.at(slot)) && t.isBusy(slot) {
 			t.trash.queue(slot)
 			continue
 		}
+
 		t.freeTrashSlot(slot)
 	}
 }

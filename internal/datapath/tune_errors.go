@@ -61,17 +61,22 @@ func (e *TuneRangeError) Error() string {
 
 // nearestTune returns the known setting whose name is closest to a misspelt one, or "" if none is close.
 func nearestTune(name string) string {
-	best, least := "", len(name)/2+1
+	best := ""
+	least := len(name)/2 + 1
 	try := func(known string) {
 		if d := english.EditDistance(name, known); d < least {
-			best, least = known, d
+			best = known
+			least = d
 		}
 	}
+
 	for _, tune := range tunes {
 		try(tune.Name)
 	}
+
 	for _, none := range UnsupportedTunes {
 		try(none.Name)
 	}
+
 	return best
 }

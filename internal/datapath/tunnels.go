@@ -48,11 +48,13 @@ func (t *Table) refreshSources() {
 		if d.Flags&destAvailable == 0 {
 			continue
 		}
+
 		source, looked := known[d.Addr]
 		if !looked {
 			source = t.sourceFor(d)
 			known[d.Addr] = source
 		}
+
 		d.setSource(source)
 	}
 }

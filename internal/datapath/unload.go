@@ -16,22 +16,27 @@ func Unload() error {
 	if err := pins.CheckPrivileges(); err != nil {
 		return err
 	}
+
 	return pins.InInitialMounts(func() error {
 		f, err := ownFolder()
 		if err != nil {
 			return err
 		}
+
 		if !pins.Mounted() {
 			return ErrNotLoaded
 		}
+
 		if err := pins.CollectDead(pins.Director); err != nil {
 			return err
 		}
+
 		unlock, err := f.lockLoaded()
 		if err != nil {
 			return err
 		}
 		defer unlock()
+
 		return f.unload()
 	})
 }
@@ -47,6 +52,7 @@ func (f folder) unload() error {
 			}
 		}
 	}
+
 	err := errors.Join(attach.DetachAll(f.Folder), loopback.Restore(f.Folder), attach.RestoreCards(f.Folder))
 	new(nexthop.Resolver).ServersChanged(nil, servers, func() map[netip.Addr]bool { return nil })
 	return errors.Join(err, f.Remove())

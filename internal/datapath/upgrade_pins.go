@@ -42,12 +42,14 @@ func (f folder) dropNext() error {
 	if err != nil {
 		return err
 	}
+
 	slices.Reverse(names) // nextReady first
 	for _, name := range names {
 		if err := os.Remove(f.Pin(name)); err != nil {
 			return fmt.Errorf("unpin %s: %w", name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -57,6 +59,7 @@ func (f folder) nextPins() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, last := range []bool{false, true} {
 		for _, name := range all {
@@ -65,9 +68,11 @@ func (f folder) nextPins() ([]string, error) {
 			}
 		}
 	}
+
 	if i := slices.Index(names, nextReady); i >= 0 {
 		names = append(slices.Delete(names, i, i+1), nextReady)
 	}
+
 	return names, nil
 }
 
@@ -92,6 +97,7 @@ func (s upgrader) resumeUpgrade() error {
 	if !s.hasNext() {
 		return nil
 	}
+
 	err := s.activate()
 	if err == nil {
 		err = s.promotePins()
@@ -102,6 +108,7 @@ func (s upgrader) resumeUpgrade() error {
 	if err != nil {
 		return fmt.Errorf("carry on an upgrade that was interrupted: %w", err)
 	}
+
 	return nil
 }
 
@@ -111,16 +118,20 @@ func (s upgrader) prepare(objects *directorObjects, programs programSet, changes
 	for _, c := range changes {
 		made[c.Name] = c.Action == mapCreated || c.Action == mapConverted
 	}
+
 	err := eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
 		if !made[name] {
 			return nil
 		}
+
 		defer s.reached("pin " + name)
+
 		return (*m).Pin(s.Pin(nextPrefix + name))
 	})
 	if err != nil {
 		return fmt.Errorf("pin the new maps: %w", err)
 	}
+
 	return s.pinPrograms(nextPrefix, programs)
 }
 
@@ -138,6 +149,7 @@ func (s upgrader) activate() error {
 		return err
 	}
 	defer closePrograms(programs)
+
 	if programs[tcProgDroverTc] == nil {
 		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
 	} else {
@@ -146,10 +158,12 @@ func (s upgrader) activate() error {
 	if err != nil {
 		return err
 	}
+
 	pins.WaitForPrograms() // the new timer may change the table in ways that the old programs don't know
 	if err := startTimer(programs[directorProgStartTimer]); err != nil {
 		return err
 	}
+
 	s.reached("timer")
 	return nil
 }
@@ -182,15 +196,21 @@ func (s upgrader) revert() error {
 		return err
 	}
 	defer closePrograms(programs)
+
 	w := s.newWiring(programs, nil, nil)
 	if programs[tcProgDroverTc] == nil {
 		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
-	} else if w.Devices, w.Hooks, err = attach.ReadHooks(s.Folder); err == nil {
-		err = w.Connect()
+	} else {
+		w.Devices, w.Hooks, err = attach.ReadHooks(s.Folder)
+		if err == nil {
+			err = w.Connect()
+		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	pins.WaitForPrograms()
 	return s.dropNext()
 }
@@ -198,15 +218,18 @@ func (s upgrader) revert() error {
 // promotePins renames the new pins over the old ones, which releases the old maps and programs.
 func (s upgrader) promotePins() error {
 	pins.WaitForPrograms()
+
 	names, err := s.nextPins()
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if err := os.Rename(s.Pin(name), s.Pin(strings.TrimPrefix(name, nextPrefix))); err != nil {
 			return fmt.Errorf("rename the pin %s: %w", name, err)
 		}
 		s.reached("rename " + name)
 	}
+
 	return nil
 }

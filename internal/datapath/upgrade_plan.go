@@ -73,7 +73,8 @@ var perVersionMaps = map[string]string{
 
 // isDifferent reports whether the running map differs from the one that this version would create.
 func (c MapChange) isDifferent() bool {
-	return c.Action != mapReused && (c.Action == mapRefused || perVersionMaps[c.Name] == "" || c.Why != perVersionMaps[c.Name])
+	return c.Action != mapReused &&
+		(c.Action == mapRefused || perVersionMaps[c.Name] == "" || c.Why != perVersionMaps[c.Name])
 }
 
 // A LayoutError reports that an upgrade can't take over a running map. Nothing was changed.
@@ -85,14 +86,16 @@ func (e *LayoutError) Error() string {
 		`or "drover datapath unload" and "drover datapath load", which ends all connections`, e.Map, e.Difference)
 }
 
-// compareMaps compares the running BPF maps with those of the new version (spec), and returns what an upgrade would do with
-// each. The new version's maps come first, sorted by name, and then the maps that it no longer has.
+// compareMaps compares the running BPF maps with those of the new version (spec), and returns what
+// an upgrade would do with each. The new version's maps come first, sorted by name, and then the
+// maps that it no longer has.
 func compareMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]MapChange, error) {
 	var changes []MapChange
 	for _, name := range slices.Sorted(maps.Keys(spec.Maps)) {
 		if strings.HasPrefix(name, ".") { // .rodata: constants, not pinned
 			continue
 		}
+
 		c, err := compareNamed(name, running, spec)
 		if errors.Is(err, fs.ErrPermission) {
 			c, err = compareWithoutTypes(name, running, err)
@@ -100,18 +103,22 @@ func compareMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]Map
 		if err != nil {
 			return nil, err
 		}
+
 		changes = append(changes, c)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(running)) {
 		if spec.Maps[name] == nil {
 			changes = append(changes, MapChange{name, mapRemoved, "it is not in this version"})
 		}
 	}
+
 	return changes, nil
 }
 
 func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (MapChange, error) {
-	m, ours := running[name], spec.Maps[name]
+	m := running[name]
+	ours := spec.Maps[name]
 	switch {
 	case m == nil && name == directorMapOrigins:
 		return MapChange{name, mapRefused, "it is not there"}, nil
@@ -120,6 +127,7 @@ func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.Collecti
 	case ours.Type == ebpf.ProgramArray:
 		return MapChange{name, mapCreated, perVersionMaps[name]}, nil
 	}
+
 	difference, err := compareMap(m, ours)
 	if err == nil && difference == "" {
 		switch name {
@@ -129,6 +137,7 @@ func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.Collecti
 			difference, err = compareFormat(m)
 		}
 	}
+
 	switch {
 	case err != nil:
 		return MapChange{}, err
@@ -139,11 +148,13 @@ func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.Collecti
 	case onLayoutChange[name] != "":
 		return MapChange{name, onLayoutChange[name], difference}, nil
 	}
+
 	return MapChange{name, mapRefused, difference}, nil
 }
 
-// compareWithoutTypes decides what an upgrade does with a running map whose BTF we lack the privilege to read. The map's
-// layout is then known only if the same BPF object as ours created it; otherwise it returns an error.
+// compareWithoutTypes decides what an upgrade does with a running map whose BTF we lack the
+// privilege to read. The map's layout is then known only if the same BPF object as ours created it;
+// otherwise it returns an error.
 func compareWithoutTypes(name string, running map[string]*ebpf.Map, refusal error) (MapChange, error) {
 	if origins := running[directorMapOrigins]; origins != nil {
 		if o, err := readOrigin(origins); err == nil && o.Object == objectSum() {
@@ -153,6 +164,7 @@ func compareWithoutTypes(name string, running map[string]*ebpf.Map, refusal erro
 			return MapChange{Name: name, Action: mapReused}, nil
 		}
 	}
+
 	return MapChange{}, fmt.Errorf("reading another version's maps needs CAP_SYS_ADMIN: %w", refusal)
 }
 
@@ -171,27 +183,33 @@ func compareOutcomes(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (s
 	if err != nil || was == nil {
 		return "", err
 	}
+
 	var highest uint32
 	for _, f := range is {
 		highest = max(highest, f.offset)
 	}
+
 	if rows := running[directorMapOutcomes].MaxEntries(); highest >= rows {
 		return fmt.Sprintf("%d rows, in this version %d", rows, spec.Maps[directorMapOutcomes].MaxEntries), nil
 	}
+
 	return compareFields(was, is), nil
 }
 
-// outcomeNumbers returns how the running version and this one number the packet outcomes (the C enum outcome), which index
-// the packet counters. It returns nil if the running version's maps don't record their numbering.
+// outcomeNumbers returns how the running version and this one number the packet outcomes (the C
+// enum outcome), which index the packet counters. It returns nil if the running version's maps
+// don't record their numbering.
 func outcomeNumbers(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (was, is []field, err error) {
 	origins := running[directorMapOrigins]
 	if origins == nil {
 		return nil, nil, nil
 	}
+
 	_, value, err := typesOf(origins)
 	if err != nil || value == nil {
 		return nil, nil, err
 	}
+
 	only := func(fields []field) (outcomes []field) {
 		for _, f := range fields {
 			if strings.HasPrefix(f.name, outcomeEnum) {
@@ -200,19 +218,23 @@ func outcomeNumbers(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (wa
 		}
 		return outcomes
 	}
+
 	return only(fieldsOf(value)), only(fieldsOf(spec.Maps[directorMapOrigins].Value)), nil
 }
 
-// planUpgrade returns what an upgrade to spec would do with each pinned map, or a LayoutError if it can't take one over.
+// planUpgrade returns what an upgrade to spec would do with each pinned map, or a LayoutError if it
+// can't take one over.
 func planUpgrade(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]MapChange, error) {
 	changes, err := compareMaps(running, spec)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, c := range changes {
 		if c.Action == mapRefused {
 			return nil, &LayoutError{c.Name, c.Why}
 		}
 	}
+
 	return changes, nil
 }

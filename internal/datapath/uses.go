@@ -17,8 +17,8 @@ const (
 
 const ftpPort = 21
 
-// setUses updates the bits that tell the BPF programs which features are in use. It clears the bits of the first argument,
-// and then sets those of the second.
+// setUses updates the bits that tell the BPF programs which features are in use. It clears the bits
+// of the first argument, and then sets those of the second.
 func (t *Table) setUses(mask, on uint32) {
 	uses := &t.control.at(0).Uses
 	atomic.StoreUint32(uses, atomic.LoadUint32(uses)&^mask|on) // the lock is held
@@ -35,11 +35,13 @@ func usesOf(key directorServiceKey) uint32 {
 	case key.Port == bigEndian(ftpPort):
 		return usesFTP
 	}
+
 	return 0
 }
 
-// addUses turns on the extra lookups that the BPF programs need to find services by firewall mark, on port 0 or on the FTP
-// port, if the changed services include such a one. It runs before those services are activated.
+// addUses turns on the extra lookups that the BPF programs need to find services by firewall mark,
+// on port 0 or on the FTP port, if the changed services include such a one. It runs before those
+// services are activated.
 func (t *Table) addUses(changed []*stagedService) {
 	var on uint32
 	for _, s := range changed {
@@ -47,18 +49,21 @@ func (t *Table) addUses(changed []*stagedService) {
 			on |= usesOf(s.key)
 		}
 	}
+
 	t.setUses(on, on)
 }
 
-// reconcileUses makes the BPF programs look for services by firewall mark, on port 0 and on the FTP port only if a service
-// of that kind exists. It sets or clears one feature bit for each kind.
+// reconcileUses makes the BPF programs look for services by firewall mark, on port 0 and on the FTP
+// port only if a service of that kind exists. It sets or clears one feature bit for each kind.
 func (t *Table) reconcileUses() {
 	const ofServices = usesFTP | usesAnyPort | usesHostMarks
 	var on uint32
 	for key := range t.stored {
-		if on |= usesOf(key); on == ofServices {
+		on |= usesOf(key)
+		if on == ofServices {
 			break
 		}
 	}
+
 	t.setUses(ofServices, on)
 }

@@ -34,8 +34,8 @@ type view struct {
 	control        *lazyArray[directorControl]
 }
 
-// newView returns a view of the given BPF maps, and memory-maps the array maps that hold servers, counters and settings. On
-// an error the maps stay open.
+// newView returns a view of the given BPF maps, and memory-maps the array maps that hold servers,
+// counters and settings. On an error the maps stay open.
 func newView(maps *directorMaps) (_ *view, err error) {
 	v := &view{maps: maps, grown: grownGroups(maps)}
 	defer func() {
@@ -43,48 +43,61 @@ func newView(maps *directorMaps) (_ *view, err error) {
 			err = errors.Join(err, v.unmap())
 		}
 	}()
+
 	if v.blocks, err = mapLazily[directorChunk](maps.Blocks); err != nil {
 		return nil, err
 	}
+
 	if v.dests, err = mapLazily[directorDest](maps.Dests); err != nil {
 		return nil, err
 	}
+
 	if v.destConns, err = mapLazily[directorDestConns](maps.DestConns); err != nil {
 		return nil, err
 	}
+
 	if v.destPersistent, err = mapLazily[uint64](maps.DestPersistent); err != nil {
 		return nil, err
 	}
+
 	if v.destZero, err = mapLazily[directorStats](maps.DestZero); err != nil {
 		return nil, err
 	}
+
 	if v.destRates, err = mapLazily[directorRates](maps.DestRates); err != nil {
 		return nil, err
 	}
+
 	if v.dirty, err = mapLazily[uint64](maps.DirtyGroups); err != nil {
 		return nil, err
 	}
+
 	if v.timeoutSets, err = mapLazily[directorTimeouts](maps.TimeoutSets); err != nil {
 		return nil, err
 	}
+
 	if v.localSets, err = mapLazily[directorLocalSet](maps.LocalSets); err != nil {
 		return nil, err
 	}
+
 	if v.bindings, err = mapLazily[directorBinding](maps.Bindings); err != nil {
 		return nil, err
 	}
+
 	if v.splices, err = mapLazily[directorSplice](maps.Splices); err != nil {
 		return nil, err
 	}
+
 	if v.batches, err = mapLazily[directorBatches](maps.CpuBatches); err != nil {
 		return nil, err
 	}
+
 	v.control, err = mapLazily[directorControl](maps.Controls)
 	return v, err
 }
 
-// servers returns the rows of the BPF map of real servers ("dests"), up to the highest one in use. Some rows may be free, or
-// belong to deleted servers.
+// servers returns the rows of the BPF map of real servers ("dests"), up to the highest one in use.
+// Some rows may be free, or belong to deleted servers.
 func (v *view) servers() []directorDest { return v.dests.first(int(v.control.at(0).LastDest) + 1) }
 
 func (v *view) unmap() error {

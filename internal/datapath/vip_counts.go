@@ -21,6 +21,7 @@ func virtualChanges(changed []*stagedService) map[directorAddr]int {
 			changes[s.key.Addr]--
 		}
 	}
+
 	return changes
 }
 
@@ -40,16 +41,20 @@ func (t *Table) countVirtuals(changed []*stagedService, which func(change int) b
 		if !which(change) {
 			continue
 		}
+
 		n := uint32(int(t.vips[vip]) + change)
 		if err := t.setVirtual(vip, n); err != nil {
 			return err
 		}
+
 		t.vips[vip] = n
 		if n == 0 {
 			delete(t.vips, vip)
 		}
+
 		t.reached("VIP counted")
 	}
+
 	return nil
 }
 
@@ -62,6 +67,7 @@ func (t *Table) setVirtual(vip directorAddr, n uint32) (err error) {
 	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("count VIP: %w", serviceError(err))
 	}
+
 	return nil
 }
 
@@ -72,15 +78,18 @@ func (t *Table) repairVirtuals() error {
 	for vip := range t.vips {
 		wrong[vip] = true // unless it is found with this very number
 	}
+
 	var vip directorAddr
 	var n uint32
 	all := t.maps.Virtuals.Iterate()
 	for all.Next(&vip, &n) {
 		wrong[vip] = n != t.vips[vip]
 	}
+
 	if err := all.Err(); err != nil {
 		return fmt.Errorf("read the VIPs: %w", err)
 	}
+
 	for vip, is := range wrong {
 		if !is {
 			continue
@@ -89,5 +98,6 @@ func (t *Table) repairVirtuals() error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -22,5 +22,6 @@ func virtualMACFlags(all []netlink.Link) map[int]uint64 {
 			flags[a.ParentIndex] = ingressVirtual
 		}
 	}
+
 	return flags
 }

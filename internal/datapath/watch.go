@@ -57,47 +57,57 @@ type Filter struct {
 // ErrWatched is returned by Watch if another process is already watching.
 var ErrWatched = errors.New("another drover trace or capture is running: only one can run at a time")
 
-// Watch calls f with an Event for each packet that matches the filter, until ctx ends. If the snapshot length (snap) is not
-// 0, it also reports packets on arrival, and captures up to that many bytes of each frame. It returns how many events were
-// lost to the rate limit or a full buffer.
+// Watch calls f with an Event for each packet that matches the filter, until ctx ends. If the
+// snapshot length (snap) is not 0, it also reports packets on arrival, and captures up to that many
+// bytes of each frame. It returns how many events were lost to the rate limit or a full buffer.
 func (t *Table) Watch(ctx context.Context, filter Filter, snap uint32, f func(*Event) error) (hidden uint64, err error) {
 	watches, err := mapArray[directorWatch](t.maps.Watches)
 	if err != nil {
 		return 0, err
 	}
 	defer watches.close() //nolint:errcheck // it is set
+
 	row, err := filter.row(snap)
 	if err != nil {
 		return 0, err
 	}
+
 	// Map the buffer before taking the lease, so that tracing is on by the time another watcher is refused.
 	reader, err := ringbuf.NewReader(t.maps.Events)
 	if err != nil {
 		return 0, fmt.Errorf("read events: %w", err)
 	}
 	defer reader.Close()
+
 	c := t.control.at(0)
-	now, until := atomic.LoadUint32(&c.Now), atomic.LoadUint32(&c.WatchUntil)
+	now := atomic.LoadUint32(&c.Now)
+	until := atomic.LoadUint32(&c.WatchUntil)
 	if until != 0 && int32(until-now) > 0 || !atomic.CompareAndSwapUint32(&c.WatchUntil, until, now+watchLease) {
 		return 0, ErrWatched
 	}
 	defer atomic.StoreUint32(&c.WatchUntil, 0)
+
 	stale := reader.AvailableBytes() // events that the previous watcher left unread
 	*watches.at(0) = row
 	lease := func() { atomic.StoreUint32(&c.WatchUntil, atomic.LoadUint32(&c.Now)+watchLease) }
+
 	what := uint32(watchTrace)
 	if snap > 0 {
 		what = watchCapture
 	}
+
 	atomic.StoreUint32(&c.Watch, what)
 	defer atomic.StoreUint32(&c.Watch, 0)
+
 	names := newEventDecoder(t)
 	for {
 		if ctx.Err() != nil {
 			return atomic.LoadUint64(&watches.at(0).Hidden), nil
 		}
+
 		lease()
 		reader.SetDeadline(time.Now().Add(200 * time.Millisecond))
+
 		record, err := reader.Read()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			continue
@@ -105,33 +115,40 @@ func (t *Table) Watch(ctx context.Context, filter Filter, snap uint32, f func(*E
 		if err != nil {
 			return 0, fmt.Errorf("read events: %w", err)
 		}
+
 		if stale > 0 {
 			stale -= unix.BPF_RINGBUF_HDR_SZ + (len(record.RawSample)+7)&^7 // records are padded to 8 bytes
 			continue
 		}
+
 		if len(record.RawSample) < int(unsafe.Sizeof(directorEvent{})) {
 			continue
 		}
+
 		if err := t.followGrowth(); err != nil {
 			return 0, err
 		}
+
 		raw := (*directorEvent)(unsafe.Pointer(&record.RawSample[0]))
 		e := names.event(&raw.Note)
 		e.At = names.boot.Add(time.Duration(raw.At))
-		e.Length, e.Frame = int(raw.Length), raw.Frame[:min(raw.Kept, uint32(len(raw.Frame)))]
+		e.Length = int(raw.Length)
+		e.Frame = raw.Frame[:min(raw.Kept, uint32(len(raw.Frame)))]
+
 		if err := f(e); err != nil {
 			return atomic.LoadUint64(&watches.at(0).Hidden), err
 		}
 	}
 }
 
-// row converts the filter to the form in which the BPF programs read it from the map "watches". snap is the number of bytes
-// to capture of each frame.
+// row converts the filter to the form in which the BPF programs read it from the map "watches".
+// snap is the number of bytes to capture of each frame.
 func (f Filter) row(snap uint32) (directorWatch, error) {
 	row := directorWatch{Snap: snap, Port: bigEndian(f.Port), Protocol: uint8(f.Protocol), Outcomes: ^uint64(0)}
 	if f.Host.IsValid() {
 		row.Addr, row.Mask = maskedPrefix(f.Host)
 	}
+
 	if f.Interface != "" {
 		link, err := InterfaceByName(f.Interface)
 		if err != nil {
@@ -139,9 +156,11 @@ func (f Filter) row(snap uint32) (directorWatch, error) {
 		}
 		row.Ifindex = uint32(link.Index)
 	}
+
 	if len(f.Outcomes) == 0 {
 		return row, nil
 	}
+
 	row.Outcomes = 0
 	for _, name := range f.Outcomes {
 		found := false
@@ -151,10 +170,12 @@ func (f Filter) row(snap uint32) (directorWatch, error) {
 				found = true
 			}
 		}
+
 		if !found {
 			return row, fmt.Errorf("outcome %q: expected pass, forward, hold, answer, drop, or a counter of drover datapath status", name)
 		}
 	}
+
 	return row, nil
 }
 
@@ -176,15 +197,23 @@ func newEventDecoder(t *Table) *eventDecoder {
 
 func (n *eventDecoder) event(note *directorNote) *Event {
 	e := &Event{
-		At: n.time(note.At), Interface: n.interfaceName(note.Ifindex), Protocol: lvs.Protocol(note.Protocol),
-		From: addrPort(note.Source, note.Sport, note.Family), To: addrPort(note.Destination, note.Dport, note.Family),
-		Outcome: n.outcomes[note.Outcome], Mark: note.Mark, Reply: note.State>>16 != 0,
-		Closes: lvs.Protocol(note.Protocol) == lvs.TCP && (note.Event == eventFIN || note.Event == eventRST),
+		At:        n.time(note.At),
+		Interface: n.interfaceName(note.Ifindex),
+		Protocol:  lvs.Protocol(note.Protocol),
+		From:      addrPort(note.Source, note.Sport, note.Family),
+		To:        addrPort(note.Destination, note.Dport, note.Family),
+		Outcome:   n.outcomes[note.Outcome],
+		Mark:      note.Mark,
+		Reply:     note.State>>16 != 0,
+		Closes:    lvs.Protocol(note.Protocol) == lvs.TCP && (note.Event == eventFIN || note.Event == eventRST),
 	}
+
 	if note.Server != 0 && note.Server < uint32(n.t.dests.len()) {
 		d := n.t.dests.at(note.Server)
-		e.Server, e.State = addrPort(d.Addr, d.Port, d.RipFamily), lvs.State(note.State&stateMask)
+		e.Server = addrPort(d.Addr, d.Port, d.RipFamily)
+		e.State = lvs.State(note.State & stateMask)
 	}
+
 	return e
 }
 
@@ -203,6 +232,7 @@ func (n *eventDecoder) interfaceName(index uint32) string {
 		}
 		n.interfaces[index] = name
 	}
+
 	return name
 }
 
@@ -213,19 +243,22 @@ func (t *Table) IncidentCount() (uint64, error) {
 	return r.Written, err
 }
 
-// Incidents returns the flight recorder's events, oldest first. That ring holds recent packets that were dropped, refused,
-// or handled without a connection entry. The count is of packets left out because of the ring's per-second limit.
+// Incidents returns the flight recorder's events, oldest first. That ring holds recent packets that
+// were dropped, refused, or handled without a connection entry. The count is of packets left out
+// because of the ring's per-second limit.
 func (t *Table) Incidents() (events []*Event, skipped uint64, err error) {
 	recorders, err := mapArray[directorRecorder](t.maps.Recorders)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer recorders.close() //nolint:errcheck // only read
+
 	notes, err := mapArray[directorNote](t.maps.Notes)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer notes.close() //nolint:errcheck // only read
+
 	written := atomic.LoadUint64(&recorders.at(0).Written)
 	size := uint64(len(notes.elements))
 	names := newEventDecoder(t)
@@ -233,5 +266,6 @@ func (t *Table) Incidents() (events []*Event, skipped uint64, err error) {
 		note := *notes.at(uint32(i % size))
 		events = append(events, names.event(&note))
 	}
+
 	return events, atomic.LoadUint64(&recorders.at(0).Skipped), nil
 }

@@ -33,24 +33,29 @@ func (w *wiring) apply(maps *directorMaps) error {
 	if err := describeDevices(maps, w.Hooks); err != nil {
 		return err
 	}
+
 	if err := w.Connect(); err != nil {
 		return err
 	}
+
 	return w.finish(maps)
 }
 
-// finish is the last step of changing hooks: it stores each interface's hook in the map "doors", and detaches the programs
-// that are no longer needed.
+// finish is the last step of changing hooks: it stores each interface's hook in the map "doors",
+// and detaches the programs that are no longer needed.
 func (w *wiring) finish(maps *directorMaps) error {
 	if err := errors.Join(moveHostRules(maps), w.Hooks.Write(maps.Doors)); err != nil {
 		return err
 	}
+
 	if err := w.DetachUnused(); err != nil {
 		return err
 	}
+
 	if err := errors.Join(attach.DetachLegacy(w.Folder), forgetPair(maps), w.trace(maps), forgetMissedFrames(maps.Cards)); err != nil {
 		return err
 	}
+
 	return describeDevices(maps, w.Hooks) // what a driver takes depends on whether it runs XDP
 }
 
@@ -60,9 +65,11 @@ func (w *wiring) trace(maps *directorMaps) error {
 	if !w.Hooks.UseXDP() {
 		return attach.DetachTraces(w.Folder)
 	}
+
 	if err := watchRefusals(w.Folder, maps); err != nil {
 		w.Warnings = append(w.Warnings, "packets that a driver drops are not counted, and TC can't take over: "+err.Error())
 	}
+
 	return nil
 }
 
@@ -73,15 +80,18 @@ func (s upgrader) rewire(devices *pins.Devices, from, to attach.Hooks) (warnings
 		return nil, err
 	}
 	defer closePrograms(programs)
+
 	maps, err := s.openMaps()
 	if err != nil {
 		return nil, err
 	}
 	defer maps.Close() //nolint:errcheck // pinned
+
 	w := s.newWiring(programs, devices, to)
 	if err := w.apply(maps); err != nil {
 		w.Hooks = from
 		return nil, errors.Join(err, w.apply(maps))
 	}
+
 	return w.Warnings, nil
 }

@@ -88,11 +88,12 @@ func turnOffLRO(f pins.Folder, devices lroSwitch, interfaces []int) (changed []i
 		}
 		changed = append(changed, card.Index)
 	}
+
 	return changed, warnings
 }
 
-// restoreLRO turns LRO on again for these cards, unless the kernel has begun to forward their packets. Call it when XDP is
-// detached, because some drivers can't have both.
+// restoreLRO turns LRO on again for these cards, unless the kernel has begun to forward their
+// packets. Call it when XDP is detached, because some drivers can't have both.
 func restoreLRO(devices lroSwitch, cards []int) (err error) {
 	for _, card := range cards {
 		if devices.Exists(card) && !devices.KernelForwards(card) {

@@ -33,6 +33,7 @@ func existingHooks(stored map[uint32]uint32, devices *pins.Devices) Hooks {
 			found[int(index)] = pins.Reason(why)
 		}
 	}
+
 	return found
 }
 
@@ -51,6 +52,7 @@ func ReadHooks(f pins.Folder) (devices *pins.Devices, attached Hooks, err error)
 	if devices, err = pins.ReadDevices(); err != nil {
 		return nil, nil, err
 	}
+
 	m, err := ebpf.LoadPinnedMap(f.Pin(hooksPin), nil)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -61,6 +63,7 @@ func ReadHooks(f pins.Folder) (devices *pins.Devices, attached Hooks, err error)
 		defer m.Close()
 		attached, err = HooksIn(m, devices)
 	}
+
 	return devices, attached, err
 }
 
@@ -111,6 +114,7 @@ func (h Hooks) corrected(devices *pins.Devices) Hooks {
 			next[index] = chosen
 		}
 	}
+
 	return next
 }
 
@@ -122,6 +126,7 @@ func (h Hooks) WithoutResets(devices *pins.Devices) Hooks {
 			next[index] = pins.AvoidsReset
 		}
 	}
+
 	return next
 }
 
@@ -131,8 +136,8 @@ const MaxInterfaces = 4096
 // ErrTooManyInterfaces is the reason why an interface beyond MaxInterfaces has no hook.
 var ErrTooManyInterfaces = errors.New("the data path takes at most 4,096 interfaces")
 
-// limited leaves out the interfaces beyond MaxInterfaces, and returns their indexes. Those that are attached stay, and then
-// the oldest.
+// limited leaves out the interfaces beyond MaxInterfaces, and returns their indexes. Those that are
+// attached stay, and then the oldest.
 func (h Hooks) limited(attached Hooks) (next Hooks, excess []int) {
 	added := h.addedTo(attached)
 	over := min(len(h)-MaxInterfaces, len(added))
@@ -140,7 +145,8 @@ func (h Hooks) limited(attached Hooks) (next Hooks, excess []int) {
 		return h, nil
 	}
 
-	next, excess = maps.Clone(h), added[len(added)-over:]
+	next = maps.Clone(h)
+	excess = added[len(added)-over:]
 	for _, index := range excess {
 		delete(next, index)
 	}
@@ -157,8 +163,9 @@ func (h Hooks) GainingXDP(devices *pins.Devices) (names []string) {
 	return names
 }
 
-// with returns a copy of h, the table of each attached interface's hook (XDP or TC), with the given interfaces added. An
-// interface that is already attached keeps its hook, unless the argument hook is set or XDP no longer suits the interface.
+// with returns a copy of h, the table of each attached interface's hook (XDP or TC), with the given
+// interfaces added. An interface that is already attached keeps its hook, unless the argument hook
+// is set or XDP no longer suits the interface.
 func (h Hooks) with(interfaces []pins.Interface, hook pins.Hook, devices *pins.Devices) (next Hooks, warnings []string) {
 	next = h.corrected(devices)
 	for _, i := range interfaces {
@@ -174,5 +181,6 @@ func (h Hooks) with(interfaces []pins.Interface, hook pins.Hook, devices *pins.D
 			next[i.Index] = devices.Choose(i.Index)
 		}
 	}
+
 	return next, warnings
 }

@@ -63,15 +63,18 @@ func (k hookKind) pin(index int) string { return pins.HookPrefix + k.name + "_" 
 
 func (k hookKind) filter() string { return "drover_" + k.name }
 
-// on returns the pins.TCHook that attaches this kind of program to interface i. The hook asks to run first: our programs
-// hand the packets that they don't handle to the next TC program, but many others, such as Cilium's, don't.
+// on returns the pins.TCHook that attaches this kind of program to interface i. The hook asks to
+// run first: our programs hand the packets that they don't handle to the next TC program, but many
+// others, such as Cilium's, don't.
 func (k hookKind) on(i pins.Interface) pins.TCHook {
 	return pins.TCHook{Name: k.filter(), To: i, Ingress: k.ingress, First: true}
 }
 
 // among returns the interfaces that need this kind of TC program. It considers lo and the attached interfaces.
 func (k hookKind) among(h Hooks, devices *pins.Devices) []pins.Interface {
-	return slices.DeleteFunc(append(h.interfaces(devices), pins.Loopback), func(i pins.Interface) bool { return !k.wanted(h, i.Index) })
+	return slices.DeleteFunc(append(h.interfaces(devices), pins.Loopback), func(i pins.Interface) bool {
+		return !k.wanted(h, i.Index)
+	})
 }
 
 // keepHooks detaches the TC programs that are no longer wanted. For each kind of program, the callback keep returns the
@@ -79,7 +82,8 @@ func (k hookKind) among(h Hooks, devices *pins.Devices) []pins.Interface {
 func keepHooks(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 	for _, kind := range hookKinds {
 		links, err := f.Pins(pins.HookPrefix + kind.name + "_")
-		kept, keptPins := map[int]bool{}, map[string]bool{}
+		kept := map[int]bool{}
+		keptPins := map[string]bool{}
 		for _, i := range keep(kind) {
 			kept[i.Index] = true
 			keptPins[f.Pin(kind.pin(i.Index))] = true
@@ -94,6 +98,7 @@ func keepHooks(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

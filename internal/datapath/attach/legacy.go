@@ -57,6 +57,7 @@ func legacyHooks(f pins.Folder, devices *pins.Devices) (Hooks, error) {
 			chosen[i.Index] = why
 		}
 	}
+
 	return chosen, err
 }
 
@@ -69,6 +70,7 @@ func RunLegacy(f pins.Folder, entry *ebpf.Program) error {
 			err = errors.Join(err, pins.UpdateLink(pin, entry))
 		}
 	}
+
 	return errors.Join(err, dropHooks(f))
 }
 
@@ -82,13 +84,16 @@ func DetachLegacy(f pins.Folder) error {
 	for _, pin := range slices.DeleteFunc(slices.Clone(links), onPair) {
 		err = errors.Join(err, pins.DetachProgram(pin))
 	}
+
 	for _, name := range []string{"replay_fragments", "leave_by_interface", "leave_by_lo"} {
 		err = errors.Join(err, pins.RemoveTCFilters(name, nil))
 	}
+
 	err = errors.Join(err, removePair())
 	for _, pin := range links {
 		err = errors.Join(err, pins.DetachProgram(pin))
 	}
+
 	return err
 }
 
@@ -103,8 +108,10 @@ func removePair() error {
 		}
 		err = netlink.LinkDel(device)
 	}
+
 	if err != nil {
 		return fmt.Errorf("remove %s: %w", pairOuter, err)
 	}
+
 	return nil
 }

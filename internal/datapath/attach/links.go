@@ -8,21 +8,26 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// FindLost returns the interfaces that lack one of the BPF programs that their hook requires. It checks the interfaces in
-// the given map, and lo. It also returns the links that attach the programs.
+// FindLost returns the interfaces that lack one of the BPF programs that their hook requires. It
+// checks the interfaces in the given map, and lo. It also returns the links that attach the
+// programs.
 func FindLost(f pins.Folder, hooks Hooks) (lost []int, links Links, err error) {
-	runsXDP, links := map[int]bool{}, Links{}
+	runsXDP := map[int]bool{}
+	links = Links{}
 	if hooks.UseXDP() {
 		attached, err := pins.Attached(f.Path())
 		if err != nil {
 			return nil, nil, err
 		}
+
 		for pin, i := range attached {
-			if runsXDP[i.Index] = true; i.Index != 0 {
+			runsXDP[i.Index] = true
+			if i.Index != 0 {
 				links[pin] = i.Index
 			}
 		}
 	}
+
 	for _, index := range append(slices.Collect(maps.Keys(hooks)), pins.Loopback.Index) {
 		whole := runsXDP[index] || !hooks.At(index, pins.XDP)
 		for _, kind := range hookKinds {
@@ -32,15 +37,18 @@ func FindLost(f pins.Folder, hooks Hooks) (lost []int, links Links, err error) {
 					links[pin] = index
 					continue
 				}
+
 				var readErr error
 				whole, readErr = pins.HasTC(kind.on(pins.Interface{Index: index}), pin)
 				err = errors.Join(err, readErr)
 			}
 		}
+
 		if !whole {
 			lost = append(lost, index)
 		}
 	}
+
 	return lost, links, err
 }
 

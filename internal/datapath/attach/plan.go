@@ -87,6 +87,7 @@ func (p *Plan) SaveRoster() error {
 			p.roster.expect(name, p.request.Hook)
 		}
 	}
+
 	return writeRoster(p.folder, p.roster)
 }
 

@@ -15,6 +15,7 @@ func (w *Wiring) Repair(s *Survey) (attached []pins.Interface) {
 		if s.Actual[i.Index] == s.Desired[i.Index] && !slices.Contains(s.lost, i.Index) {
 			continue
 		}
+
 		why, err := w.attachOne(i, s.Desired[i.Index])
 		if err == nil {
 			attached = append(attached, i)
@@ -22,10 +23,13 @@ func (w *Wiring) Repair(s *Survey) (attached []pins.Interface) {
 			why = s.Actual[i.Index]
 			s.addUnhooked(i, err)
 		}
-		if s.Desired[i.Index] = why; why == 0 {
+
+		s.Desired[i.Index] = why
+		if why == 0 {
 			delete(s.Desired, i.Index)
 		}
 	}
+
 	w.Hooks = s.Desired
 	return attached
 }
@@ -36,10 +40,12 @@ func (w *Wiring) attachOne(i pins.Interface, why pins.Reason) (pins.Reason, erro
 	if _, _, err := w.Devices.Receivers([]pins.Interface{i}); err != nil {
 		return 0, err
 	}
+
 	w.Hooks = Hooks{}
 	if i.Index != pins.Loopback.Index {
 		w.Hooks[i.Index] = why
 	}
+
 	err := w.Connect()
 	if _, taken := errors.AsType[*pins.ForeignProgramError](err); taken {
 		w.Hooks[i.Index] = pins.XDPTaken
@@ -48,9 +54,11 @@ func (w *Wiring) attachOne(i pins.Interface, why pins.Reason) (pins.Reason, erro
 	if err != nil {
 		return 0, err
 	}
+
 	lost, _, err := FindLost(w.Folder, w.Hooks)
 	if slices.Contains(lost, i.Index) && err == nil {
 		err = errors.New("its program is not pinned, or was removed again at once")
 	}
+
 	return w.Hooks[i.Index], err
 }

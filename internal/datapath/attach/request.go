@@ -22,6 +22,7 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var names []string
 	for _, name := range pins.NamesOrDefault(req.Interfaces) {
 		if req.Await && devices.IndexOf(name) == 0 {
@@ -30,9 +31,11 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 			names = append(names, name)
 		}
 	}
+
 	if len(names) == 0 && len(warnings) > 0 {
 		return nil, warnings, nil
 	}
+
 	interfaces, err = pins.DirectorInterfaces(names)
 	switch {
 	case errors.Is(err, pins.ErrNoEthernet) && len(interfaces) > 0:
@@ -42,12 +45,13 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 	case err != nil:
 		return nil, nil, err
 	}
+
 	interfaces, ports, err := devices.Receivers(interfaces)
 	return interfaces, append(warnings, ports...), err
 }
 
-// chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too many, it fails for an
-// interface that the user has named, and leaves any other out with a warning.
+// chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too
+// many, it fails for an interface that the user has named, and leaves any other out with a warning.
 func (req Request) chooseHooks(attached Hooks, interfaces []pins.Interface, devices *pins.Devices) (Hooks, []string, error) {
 	hooks, warnings := attached.with(interfaces, req.Hook, devices)
 	if req.KeepLinks {

@@ -34,6 +34,7 @@ func readRoster(f pins.Folder, devices *pins.Devices, attached Hooks) (r roster,
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return r, false, err
 	}
+
 	text, err := os.ReadFile(f.RosterPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, false, fmt.Errorf("read the names of the interfaces: %w", err)
@@ -41,6 +42,7 @@ func readRoster(f pins.Folder, devices *pins.Devices, attached Hooks) (r roster,
 	if json.Unmarshal(text, &r) == nil && r.Interfaces != nil {
 		return r, true, nil
 	}
+
 	r = roster{Interfaces: map[string]member{}}
 	r.add(attached.interfaces(devices)...)
 	return r, false, nil
@@ -106,6 +108,7 @@ func (r roster) followed(devices *pins.Devices, attached Hooks) roster {
 			next.add(devices.Interface(m.Index, attached[m.Index]))
 		}
 	}
+
 	return next
 }
 
@@ -117,12 +120,14 @@ func (r roster) missing(devices *pins.Devices) (names []string) {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
 
-// covered returns the indexes of the roster's interfaces, and of the bridges and bonds that those are ports of. Such a bridge
-// gets its hook through its port. It needs no entry of its own, which would make it count as missing once it is deleted.
+// covered returns the indexes of the roster's interfaces, and of the bridges and bonds that those
+// are ports of. Such a bridge gets its hook through its port. It needs no entry of its own, which
+// would make it count as missing once it is deleted.
 func (r roster) covered(devices *pins.Devices) map[int]bool {
 	indexes := map[int]bool{}
 	for name := range r.Interfaces {
@@ -130,36 +135,43 @@ func (r roster) covered(devices *pins.Devices) map[int]bool {
 			indexes[index], indexes[devices.Receiver(index)] = true, true
 		}
 	}
+
 	return indexes
 }
 
-// hooks returns the hook that each interface should have. It starts from the current hooks (attached), and adds the
-// interfaces that the roster lists by name and those that the services use (needed). If the user named no interface, it also
-// adds those with a global address (addressed).
+// hooks returns the hook that each interface should have. It starts from the current hooks
+// (attached), and adds the interfaces that the roster lists by name and those that the services use
+// (needed). If the user named no interface, it also adds those with a global address (addressed).
 func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed []int) Hooks {
 	next := attached.corrected(devices)
+
 	// XDP forbids some settings, such as a large MTU, so an interface gets its hook only once it is up.
 	add := func(index int, why pins.Reason) {
 		if next[index] == 0 && devices.CanAttach(index) {
 			next[index] = why
 		}
 	}
+
 	addReceiver := func(index int, hook pins.Hook) {
-		if index = devices.Receiver(index); next[index] == 0 {
+		index = devices.Receiver(index)
+		if next[index] == 0 {
 			add(index, devices.ChooseOr(index, hook))
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(r.Interfaces)) {
 		if index := devices.IndexOf(name); index != 0 {
 			addReceiver(index, r.Interfaces[name].Hook)
 		}
 	}
+
 	for index := range attached {
 		if devices.Receiver(index) != index || !devices.HasEthernet(index) { // it has become a port, or its index was reused
 			delete(next, index)
 			addReceiver(index, pins.Auto)
 		}
 	}
+
 	if r.Auto {
 		for _, index := range slices.Concat(addressed, needed) {
 			if next[index] == 0 && pins.XDPProgram(devices.ByIndex[index]) != pins.ServerProgram {
@@ -167,9 +179,11 @@ func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed [
 			}
 		}
 	}
+
 	for _, index := range needed {
 		add(index, pins.NotNamed)
 	}
+
 	return next
 }
 
@@ -195,5 +209,6 @@ func (r roster) newIndexes(devices *pins.Devices) map[uint32]uint32 {
 			moves[uint32(m.Index)] = uint32(index)
 		}
 	}
+
 	return moves
 }

@@ -38,7 +38,8 @@ func addInterfaces(f pins.Folder, s *Status) error {
 	if err != nil {
 		return err
 	}
-	s.Interfaces, s.OtherVLANs = attached.interfaces(devices), otherVLANs(attached, devices)
+	s.Interfaces = attached.interfaces(devices)
+	s.OtherVLANs = otherVLANs(attached, devices)
 	r, _, err := readRoster(f, devices, attached)
 	if err != nil {
 		return err
@@ -102,25 +103,31 @@ func addAdvice(f pins.Folder, interfaces []pins.Interface, attached Hooks, devic
 }
 
 func addPlace(f pins.Folder, s *Status, i pins.Interface, devices *pins.Devices) error {
-	kind, device := entryHook, devices.ByIndex[i.Index]
+	kind := entryHook
+	device := devices.ByIndex[i.Index]
+
 	if i.Hook == pins.XDP {
 		kind = handOverHook
 	}
+
 	place, err := pins.FindTC(kind.on(i), f.Pin(kind.pin(i.Index)))
 	if err != nil {
 		return err
 	}
+
 	runsXDP := pins.XDPMode(device) != ""
 	if !place.Attached || i.Hook == pins.XDP && !runsXDP {
 		s.Detached = append(s.Detached, i.Name)
 		return nil
 	}
+
 	if i.Hook == pins.TC && runsXDP {
 		place.Before = append([]string{pins.XDPProgram(device) + " (XDP)"}, place.Before...)
 	}
 	if len(place.Before)+len(place.After) > 0 {
 		s.Shared[i.Index] = place
 	}
+
 	return nil
 }
 
@@ -129,9 +136,13 @@ func addPlace(f pins.Folder, s *Status, i pins.Interface, devices *pins.Devices)
 func otherVLANs(attached Hooks, devices *pins.Devices) (names []string) {
 	for _, device := range devices.All {
 		a := device.Attrs()
-		if device.Type() == "vlan" && attached[a.ParentIndex] != 0 && attached[a.Index] == 0 && attached[a.MasterIndex] == 0 {
+		if device.Type() == "vlan" &&
+			attached[a.ParentIndex] != 0 &&
+			attached[a.Index] == 0 &&
+			attached[a.MasterIndex] == 0 {
 			names = append(names, a.Name)
 		}
 	}
+
 	return names
 }

@@ -43,8 +43,8 @@ type Needs struct {
 	MayReset   bool     // a card may get XDP although it has a carrier
 }
 
-// TakeSurvey reads the host's interfaces, and compares them with the map "doors". It calls services only if an interface
-// may lack its hook.
+// TakeSurvey reads the host's interfaces, and compares them with the map "doors". It calls services
+// only if an interface may lack its hook.
 func TakeSurvey(f pins.Folder, doors *ebpf.Map, n Needs, services ServicesFunc) (s *Survey, err error) {
 	s = &Survey{folder: f, Unhooked: map[string]error{}}
 	if s.Devices, err = pins.ReadDevices(); err != nil {
@@ -65,7 +65,8 @@ func TakeSurvey(f pins.Folder, doors *ebpf.Map, n Needs, services ServicesFunc) 
 	if s.Devices.ByIndex[pins.Loopback.Index].Attrs().Flags&net.FlagUp == 0 {
 		s.lost = append(s.lost, pins.Loopback.Index)
 	}
-	s.roster, s.NewIndexes = before.followed(s.Devices, s.Actual), before.newIndexes(s.Devices)
+	s.roster = before.followed(s.Devices, s.Actual)
+	s.NewIndexes = before.newIndexes(s.Devices)
 	if err := s.chooseHooks(services, n.Interfaces); err != nil {
 		return nil, err
 	}
@@ -126,53 +127,64 @@ func (s *Survey) addUnhooked(i pins.Interface, why error) {
 	s.NoNAT = s.NoNAT || slices.Contains(s.natSides, i.Index)
 }
 
-// chooseHooks decides which hook each interface should have, and stores that in s.Desired. It adds the interfaces that the
-// services need to the roster, the list of interfaces that should have a hook.
+// chooseHooks decides which hook each interface should have, and stores that in s.Desired. It adds
+// the interfaces that the services need to the roster, the list of interfaces that should have a
+// hook.
 func (s *Survey) chooseHooks(services ServicesFunc, also []string) error {
 	s.Desired = s.roster.hooks(s.Devices, s.Actual, nil, nil)
+
 	listed := s.roster.covered(s.Devices)
 	s.Unlisted = slices.ContainsFunc(s.Devices.Receiving(), func(index int) bool { return !listed[index] })
 	if !s.Unlisted && !s.NeedsWiring() { // the usual case, which need not read the services
 		return nil
 	}
+
 	addresses, err := s.Devices.Addresses()
 	if err != nil {
 		return err
 	}
+
 	needed, err := s.neededBy(services, addresses)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range also {
 		needed = append(needed, s.Devices.Entrances(s.Devices.IndexOf(name))...)
 	}
+
 	s.Desired = s.roster.hooks(s.Devices, s.Actual, needed, s.Devices.Addressed(addresses))
 	for _, index := range needed {
 		if why := s.Desired[index]; why != 0 && !listed[index] {
 			s.roster.add(s.Devices.Interface(index, why))
 		}
 	}
+
 	return nil
 }
 
-// neededBy returns the interfaces that the services need a hook on: those that receive packets for a service's address, and
-// those on which the replies of NAT servers arrive.
+// neededBy returns the interfaces that the services need a hook on: those that receive packets for
+// a service's address, and those on which the replies of NAT servers arrive.
 func (s *Survey) neededBy(services ServicesFunc, addresses []pins.Address) (needed []int, err error) {
 	vips, servers, err := services()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, a := range addresses {
 		if vips[a.Addr] {
 			needed = append(needed, s.Devices.NeededEntrances(a.Index)...)
 		}
 	}
+
 	if s.natSides, err = nexthop.Interfaces(servers); err != nil {
 		return nil, err
 	}
+
 	for _, index := range s.natSides {
 		needed = append(needed, s.Devices.NeededEntrances(index)...)
 	}
+
 	slices.Sort(needed)
 	return slices.Compact(needed), nil
 }

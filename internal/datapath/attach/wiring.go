@@ -43,12 +43,14 @@ func (w *Wiring) Connect() error {
 	if err := netlink.LinkSetUp(w.Devices.ByIndex[pins.Loopback.Index]); err != nil {
 		return fmt.Errorf("set lo up: %w", err)
 	}
+
 	for _, kind := range hookKinds {
 		if kind.name == entryHook.name { // an interface that refuses XDP needs this hook instead
 			if err := w.connectXDP(); err != nil {
 				return err
 			}
 		}
+
 		for _, i := range kind.among(w.Hooks, w.Devices) {
 			if err := w.connectTC(kind, i); err != nil {
 				return fmt.Errorf("attach to %s at TC: %w", i.Name, err)
@@ -56,17 +58,21 @@ func (w *Wiring) Connect() error {
 			w.reached("hook " + kind.name + " " + i.Name)
 		}
 	}
+
 	return nil
 }
 
 func (w *Wiring) connectTC(kind hookKind, i pins.Interface) error {
 	hook := kind.on(i)
-	if hook.Program = kind.program(w.Programs); hook.Program == nil {
+	hook.Program = kind.program(w.Programs)
+	if hook.Program == nil {
 		return nil // an older version, which lacks this program
 	}
+
 	if kind.name == entryHook.name {
 		hook.After = w.partnerOfXDP(i)
 	}
+
 	filtered, err := pins.AttachTC(hook, w.Folder.Pin(kind.pin(i.Index)))
 	switch {
 	case errors.Is(err, pins.ErrIngressQdisc):
@@ -75,6 +81,7 @@ func (w *Wiring) connectTC(kind hookKind, i pins.Interface) error {
 	case filtered && err == nil:
 		return pins.KeepWitness(w.Folder.Path())
 	}
+
 	return err
 }
 
@@ -106,8 +113,10 @@ func (w *Wiring) connectXDP() error {
 		case err != nil:
 			return fmt.Errorf("attach to %s at XDP: %w", i.Name, err)
 		}
+
 		w.reached("link " + i.Name)
 	}
+
 	return nil
 }
 
@@ -116,9 +125,11 @@ func (w *Wiring) DetachUnused() error {
 	if err := w.dropXDP(); err != nil {
 		return err
 	}
+
 	if err := keepHooks(w.Folder, func(k hookKind) []pins.Interface { return k.among(w.Hooks, w.Devices) }); err != nil {
 		return err
 	}
+
 	w.reached("unhook")
 	return nil
 }
@@ -129,19 +140,24 @@ func (w *Wiring) dropXDP() error {
 	if err != nil {
 		return err
 	}
+
 	dropped := false
 	for pin, i := range links {
 		if w.Hooks.At(i.Index, pins.XDP) {
 			continue
 		}
+
 		if err := pins.DetachProgram(pin); err != nil {
 			return err
 		}
+
 		dropped = true
 		w.reached("unlink " + i.Name)
 	}
+
 	if dropped {
 		pins.WaitForPrograms()
 	}
+
 	return nil
 }

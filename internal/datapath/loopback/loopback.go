@@ -23,14 +23,16 @@ var Sysctls = []string{
 	"net/ipv4/conf/lo/route_localnet",
 }
 
-// Configure sets the Sysctls to 1, and saves the earlier values of those that it changes. It
-// acts on the calling thread's network namespace; the caller must hold the data path's lock. The change drops IPv6 default
-// routes learned from routers, so it solicits them again. The warnings name the interfaces where none answered.
+// Configure sets the Sysctls to 1, and saves the earlier values of those that it changes. It acts
+// on the calling thread's network namespace; the caller must hold the data path's lock. The change
+// drops IPv6 default routes learned from routers, so it solicits them again. The warnings name the
+// interfaces where none answered.
 func Configure(f pins.Folder) (warnings []string, err error) {
 	saved, err := savedSettings(f)
 	if err != nil {
 		return nil, err
 	}
+
 	change := map[string]string{}
 	for _, name := range Sysctls {
 		value, err := sysctl.Get(name)
@@ -43,17 +45,23 @@ func Configure(f pins.Folder) (warnings []string, err error) {
 		if value == "1" {
 			continue
 		}
-		change[name], saved[name] = "1", value
+
+		change[name] = "1"
+		saved[name] = value
 	}
+
 	if len(change) == 0 {
 		return nil, nil
 	}
+
 	if err := refuseReadOnly(change); err != nil {
 		return nil, err
 	}
+
 	if err := saveSettings(f, saved); err != nil {
 		return nil, err
 	}
+
 	return keepDefaultRoutes(func() error { return writeSettings(change) })
 }
 
@@ -66,9 +74,11 @@ func refuseReadOnly(change map[string]string) error {
 			missing = append(missing, strings.ReplaceAll(name, "/", ".")+"="+change[name])
 		}
 	}
+
 	if len(missing) == 0 {
 		return nil
 	}
+
 	return fmt.Errorf("/proc/sys is read-only: start the container with the sysctls %s", strings.Join(missing, ", "))
 }
 
@@ -86,6 +96,7 @@ func areSet(names []string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -95,12 +106,15 @@ func Restore(f pins.Folder) error {
 	if err != nil {
 		return err
 	}
+
 	if err := writeSettings(saved); err != nil {
 		return err
 	}
+
 	if err := os.Remove(f.StatePath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the saved settings: %w", err)
 	}
+
 	return nil
 }
 
@@ -111,6 +125,7 @@ func savedSettings(f pins.Folder) (map[string]string, error) {
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return nil, err
 	}
+
 	text, err := os.ReadFile(f.StatePath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return saved, nil
@@ -118,9 +133,11 @@ func savedSettings(f pins.Folder) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the saved settings: %w", err)
 	}
+
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, fmt.Errorf("read the saved settings %s: %w", f.StatePath(), err)
 	}
+
 	return saved, nil
 }
 

@@ -27,13 +27,16 @@ func keepDefaultRoutes(change func() error) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := change(); err != nil {
 		return nil, err
 	}
+
 	lost, err := recoverDefaultRoutes(before)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, index := range lost {
 		name := fmt.Sprintf("interface %d", index)
 		if device, err := netlink.LinkByIndex(index); err == nil {
@@ -42,6 +45,7 @@ func keepDefaultRoutes(change func() error) (warnings []string, err error) {
 		warnings = append(warnings, fmt.Sprintf("%s: the kernel dropped the IPv6 default route that a router had "+
 			"advertised, and the router has not answered yet; the route comes back with its next advertisement", name))
 	}
+
 	return warnings, nil
 }
 
@@ -52,6 +56,7 @@ func advertisedDefaults() ([]int, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the advertised IPv6 routes: %w", err)
 	}
+
 	var indexes []int
 	for _, route := range routes {
 		isDefault := route.Dst == nil || route.Dst.IP.IsUnspecified()
@@ -59,6 +64,7 @@ func advertisedDefaults() ([]int, error) {
 			indexes = append(indexes, route.LinkIndex)
 		}
 	}
+
 	return indexes, nil
 }
 
@@ -66,21 +72,26 @@ func advertisedDefaults() ([]int, error) {
 // the routes to return. It returns the interfaces that still have none.
 func recoverDefaultRoutes(interfaces []int) (lost []int, err error) {
 	for range solicitations {
-		if lost, err = withoutDefault(interfaces); err != nil || len(lost) == 0 {
+		lost, err = withoutDefault(interfaces)
+		if err != nil || len(lost) == 0 {
 			return nil, err
 		}
+
 		for _, index := range lost {
 			if err := solicitRouters(index); err != nil {
 				return nil, err
 			}
 		}
+
 		for deadline := time.Now().Add(solicitationWait); time.Now().Before(deadline); {
-			if lost, err = withoutDefault(interfaces); err != nil || len(lost) == 0 {
+			lost, err = withoutDefault(interfaces)
+			if err != nil || len(lost) == 0 {
 				return nil, err
 			}
 			time.Sleep(solicitationPoll)
 		}
 	}
+
 	return lost, nil
 }
 
@@ -89,10 +100,12 @@ func withoutDefault(interfaces []int) ([]int, error) {
 	if len(interfaces) == 0 {
 		return nil, nil
 	}
+
 	have, err := advertisedDefaults()
 	if err != nil {
 		return nil, err
 	}
+
 	return slices.DeleteFunc(slices.Clone(interfaces), func(index int) bool {
 		return slices.Contains(have, index)
 	}), nil
@@ -106,13 +119,16 @@ func solicitRouters(index int) error {
 		return fmt.Errorf("solicit routers: %w", err)
 	}
 	defer unix.Close(fd)
+
 	// Receivers drop neighbour discovery messages that have crossed a router.
 	if err := unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, 255); err != nil {
 		return fmt.Errorf("solicit routers: %w", err)
 	}
+
 	routers := &unix.SockaddrInet6{Addr: [16]byte{0: 0xff, 1: 2, 15: 2}, ZoneId: uint32(index)} // ff02::2
 	if err := unix.Sendto(fd, []byte{routerSolicitation, 7: 0}, 0, routers); err != nil {
 		return fmt.Errorf("solicit routers on interface %d: %w", index, err)
 	}
+
 	return nil
 }

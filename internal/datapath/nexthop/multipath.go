@@ -48,5 +48,6 @@ func nextHopDevices(list []byte) (devices []int) {
 		length := int(binary.NativeEndian.Uint16(list))
 		list = list[min(max(length, unix.SizeofRtNexthop), len(list)):]
 	}
+
 	return devices
 }

@@ -46,18 +46,23 @@ func (r *routes) keepNeighbor(rip netip.Addr) error {
 	if err != nil || hop == nil {
 		return err
 	}
+
 	entry, err := r.readNeighbor(*hop)
 	if err != nil {
 		return err
 	}
+
 	const fixed = unix.NUD_PERMANENT | unix.NUD_NOARP
-	if entry != nil && (entry.state&fixed != 0 || entry.managed() && (entry.exemptFromGC() || entry.protocol != neighborProtocol)) {
+	if entry != nil &&
+		(entry.state&fixed != 0 || entry.managed() && (entry.exemptFromGC() || entry.protocol != neighborProtocol)) {
 		return nil
 	}
+
 	// For an existing entry, the kernel changes only the flags and keeps the state and address.
 	if err := r.writeNeighbor(*hop, neighbor{flags: unix.NTF_EXT_LEARNED, flagsExt: netlink.NTF_EXT_MANAGED}, unix.NLM_F_CREATE); err != nil {
 		return fmt.Errorf("keep the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
+
 	return nil
 }
 
@@ -68,26 +73,31 @@ func (r *routes) forgetNeighbor(rip netip.Addr, needed map[nextHop]bool) error {
 	if err != nil || hop == nil || needed[*hop] {
 		return err
 	}
+
 	entry, err := r.readNeighbor(*hop)
 	if err != nil || entry == nil || !entry.managed() || entry.protocol != neighborProtocol {
 		return err
 	}
+
 	err = r.writeNeighbor(*hop, neighbor{}, 0)
 	if err != nil && !errors.Is(err, unix.ENOENT) { // collected meanwhile
 		return fmt.Errorf("forget the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
+
 	return nil
 }
 
 // nextHops returns the neighbours through which the servers are reached.
 func (r *routes) nextHops(servers ...netip.Addr) map[nextHop]bool {
 	_ = r.fetch(servers) // a server without a route needs no neighbour
+
 	hops := map[nextHop]bool{}
 	for _, server := range servers {
 		if hop, _ := r.nextHopTo(server); hop != nil {
 			hops[*hop] = true
 		}
 	}
+
 	return hops
 }
 
@@ -96,8 +106,10 @@ func (r *routes) readNeighbor(hop nextHop) (*neighbor, error) {
 	if err := r.open(); err != nil {
 		return nil, err
 	}
+
 	request := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, 0)
 	addNeighborKey(request, hop, 0)
+
 	message, err := r.kernel.queryOne(request)
 	if errors.Is(err, unix.ENOENT) {
 		return nil, nil
@@ -105,6 +117,7 @@ func (r *routes) readNeighbor(hop nextHop) (*neighbor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the neighbour %s: %w", hop.addr, err)
 	}
+
 	return parseNeighbor(message)
 }
 
@@ -114,10 +127,12 @@ func parseNeighbor(message []byte) (*neighbor, error) {
 	if len(message) < unix.SizeofNdMsg {
 		return nil, fmt.Errorf("neighbour message of %d bytes", len(message))
 	}
+
 	attributes, err := nl.ParseRouteAttr(message[unix.SizeofNdMsg:])
 	if err != nil {
 		return nil, fmt.Errorf("parse a neighbour message: %w", err)
 	}
+
 	entry := &neighbor{state: binary.NativeEndian.Uint16(message[8:]), flags: message[10]}
 	for _, attribute := range attributes {
 		switch value := attribute.Value; {
@@ -127,6 +142,7 @@ func parseNeighbor(message []byte) (*neighbor, error) {
 			entry.protocol = value[0]
 		}
 	}
+
 	return entry, nil
 }
 

@@ -27,12 +27,15 @@ func (r *Resolver) Source(server netip.Addr) netip.Addr { return r.routes.source
 // It releases the next hops that no server needs any more. The BPF programs resolve servers that have no route yet.
 func (r *Resolver) ServersChanged(added, gone map[netip.Addr]bool, remaining func() map[netip.Addr]bool) {
 	defer r.Close() // what was looked up holds for one transaction
+
 	for server := range added {
 		_ = r.routes.keepNeighbor(server)
 	}
+
 	if len(gone) == 0 {
 		return
 	}
+
 	needed := r.routes.nextHops(slices.Collect(maps.Keys(remaining()))...)
 	for server := range gone {
 		_ = r.routes.forgetNeighbor(server, needed)

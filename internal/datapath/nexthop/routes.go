@@ -40,20 +40,25 @@ func (r *routes) fetch(addresses []netip.Addr) error {
 	if err := r.open(); err != nil {
 		return err
 	}
+
 	if len(r.found) == 0 {
 		r.found = make(map[netip.Addr]route, len(addresses))
 	}
+
 	unknown := make([]netip.Addr, 0, len(addresses))
 	requests := make([]*nl.NetlinkRequest, 0, len(addresses))
 	for _, addr := range addresses {
 		if _, ok := r.found[addr]; !ok {
-			unknown, requests = append(unknown, addr), append(requests, routeRequest(addr, 0))
+			unknown = append(unknown, addr)
+			requests = append(requests, routeRequest(addr, 0))
 		}
 	}
+
 	replies, err := r.kernel.query(requests)
 	if err != nil {
 		return fmt.Errorf("look up routes: %w", err)
 	}
+
 	for i, addr := range unknown {
 		known := parseRoute(replies[i].message)
 		if err := replies[i].err; err != nil {
@@ -61,6 +66,7 @@ func (r *routes) fetch(addresses []netip.Addr) error {
 		}
 		r.found[addr] = known
 	}
+
 	return nil
 }
 
@@ -69,9 +75,11 @@ func routeRequest(addr netip.Addr, flags uint32) *nl.NetlinkRequest {
 	if addr.Is4() {
 		family = unix.AF_INET
 	}
+
 	request := nl.NewNetlinkRequest(unix.RTM_GETROUTE, 0)
 	request.AddData(&nl.RtMsg{RtMsg: unix.RtMsg{Family: family, Dst_len: uint8(addr.BitLen()), Flags: flags}})
 	request.AddData(nl.NewRtAttr(unix.RTA_DST, addr.AsSlice()))
+
 	return request
 }
 
@@ -80,6 +88,7 @@ func parseRoute(message []byte) route {
 	if len(message) < unix.SizeofRtMsg {
 		return route{}
 	}
+
 	r := route{kind: message[7]}
 	attributes, _ := nl.ParseRouteAttr(message[unix.SizeofRtMsg:]) // truncated attributes count as absent
 	for _, attribute := range attributes {
@@ -99,6 +108,7 @@ func parseRoute(message []byte) route {
 			r.source, _ = netip.AddrFromSlice(value)
 		}
 	}
+
 	return r
 }
 
@@ -106,10 +116,13 @@ func (r *routes) open() (err error) {
 	if r.kernel != nil {
 		return nil
 	}
+
 	if r.kernel, err = openRtnetlink(); err != nil {
 		return fmt.Errorf("ask the kernel for routes: %w", err)
 	}
-	r.found, r.devices = map[netip.Addr]route{}, map[int]uint32{}
+
+	r.found = map[netip.Addr]route{}
+	r.devices = map[int]uint32{}
 	return nil
 }
 
@@ -126,10 +139,12 @@ func (r *routes) flags(index int) (uint32, error) {
 	if flags, ok := r.devices[index]; ok {
 		return flags, nil
 	}
+
 	request := nl.NewNetlinkRequest(unix.RTM_GETLINK, 0)
 	info := nl.NewIfInfomsg(unix.AF_UNSPEC)
 	info.Index = int32(index)
 	request.AddData(info)
+
 	message, err := r.kernel.queryOne(request)
 	if err != nil {
 		return 0, err
@@ -137,6 +152,7 @@ func (r *routes) flags(index int) (uint32, error) {
 	if len(message) < unix.SizeofIfInfomsg {
 		return 0, fmt.Errorf("interface message of %d bytes", len(message))
 	}
+
 	r.devices[index] = binary.NativeEndian.Uint32(message[8:])
 	return r.devices[index], nil
 }
@@ -147,6 +163,7 @@ func (r *routes) nextHopTo(addr netip.Addr) (*nextHop, error) {
 	if route.err != nil || route.kind != unix.RTN_UNICAST {
 		return nil, route.err
 	}
+
 	flags, err := r.flags(route.device)
 	if err != nil {
 		return nil, fmt.Errorf("look up the route to %s: %w", addr, err)
@@ -154,10 +171,12 @@ func (r *routes) nextHopTo(addr netip.Addr) (*nextHop, error) {
 	if flags&(unix.IFF_NOARP|unix.IFF_LOOPBACK) != 0 {
 		return nil, nil
 	}
+
 	hop := &nextHop{addr: addr, link: route.device}
 	if route.gateway.IsValid() {
 		hop.addr = route.gateway
 	}
+
 	return hop, nil
 }
 

@@ -25,11 +25,13 @@ func openRtnetlink() (*rtnetlink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a netlink socket: %w", err)
 	}
+
 	// The kernel answers at once or never, and the caller may hold the lock.
 	if err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Sec: 5}); err != nil {
 		unix.Close(fd)
 		return nil, fmt.Errorf("open a netlink socket: %w", err)
 	}
+
 	return &rtnetlink{fd: fd, buffer: make([]byte, 32768)}, nil
 }
 
@@ -52,6 +54,7 @@ func (r *rtnetlink) query(requests []*nl.NetlinkRequest) ([]reply, error) {
 		}
 		replies = append(replies, some...)
 	}
+
 	return replies, nil
 }
 
@@ -66,14 +69,17 @@ func (r *rtnetlink) queryOne(request *nl.NetlinkRequest) ([]byte, error) {
 func (r *rtnetlink) exchange(requests []*nl.NetlinkRequest) ([]reply, error) {
 	var text []byte
 	first := r.seq
+
 	for _, q := range requests {
 		q.Seq = r.seq
 		r.seq++
 		text = append(text, q.Serialize()...)
 	}
+
 	if err := unix.Sendto(r.fd, text, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return nil, fmt.Errorf("ask the kernel: %w", err)
 	}
+
 	replies := make([]reply, len(requests))
 	for left := len(requests); left > 0; {
 		n, _, err := unix.Recvfrom(r.fd, r.buffer, 0)
@@ -83,6 +89,7 @@ func (r *rtnetlink) exchange(requests []*nl.NetlinkRequest) ([]reply, error) {
 		if err != nil {
 			return nil, fmt.Errorf("hear the kernel's answer: %w", err)
 		}
+
 		eachMessage(r.buffer[:n], func(number uint32, answer reply) {
 			if i := number - first; i < uint32(len(replies)) { // otherwise it answers an earlier batch
 				replies[i] = answer
@@ -90,6 +97,7 @@ func (r *rtnetlink) exchange(requests []*nl.NetlinkRequest) ([]reply, error) {
 			}
 		})
 	}
+
 	return replies, nil
 }
 
@@ -100,6 +108,7 @@ func eachMessage(text []byte, f func(number uint32, answer reply)) {
 		if length < unix.SizeofNlMsghdr {
 			return
 		}
+
 		body := text[unix.SizeofNlMsghdr:length]
 		answer := reply{message: append([]byte{}, body...)}
 		if binary.NativeEndian.Uint16(text[4:]) == unix.NLMSG_ERROR && len(body) >= 4 {
@@ -108,6 +117,7 @@ func eachMessage(text []byte, f func(number uint32, answer reply)) {
 				answer.err = unix.Errno(-code)
 			}
 		}
+
 		f(binary.NativeEndian.Uint32(text[8:]), answer)
 		text = text[min((length+3)&^3, len(text)):]
 	}
