@@ -24,47 +24,48 @@ func newAllocator(limit uint32) *allocator {
 }
 
 // extend raises the upper bound of the numbers that can be allocated.
-func (r *allocator) extend(limit uint32) {
+func (a *allocator) extend(limit uint32) {
 	taken := newBitset(limit)
-	copy(taken, r.taken)
-	r.taken = taken
-	r.available = r.available + limit - r.limit
-	r.limit = limit
+	copy(taken, a.taken)
+
+	a.taken = taken
+	a.available += limit - a.limit
+	a.limit = limit
 }
 
 // mark records that the n numbers from first on are in use.
-func (r *allocator) mark(first, n uint32) {
-	for i := first; i < first+n && i < r.limit; i++ {
-		if !r.taken.has(i) {
-			r.taken.add(i)
-			r.available--
+func (a *allocator) mark(first, n uint32) {
+	for i := first; i < first+n && i < a.limit; i++ {
+		if !a.taken.has(i) {
+			a.taken.add(i)
+			a.available--
 		}
 	}
 }
 
 // take allocates n consecutive numbers and returns the first. ok is false if no such range is free.
-func (r *allocator) take(n uint32) (first uint32, ok bool) {
-	if n > r.available {
+func (a *allocator) take(n uint32) (first uint32, ok bool) {
+	if n > a.available {
 		return 0, false
 	}
 
-	first, ok = r.search(r.next, r.limit, n)
+	first, ok = a.search(a.next, a.limit, n)
 	if !ok {
-		first, ok = r.search(0, r.limit, n)
+		first, ok = a.search(0, a.limit, n)
+	}
+	if !ok {
+		return 0, false
 	}
 
-	if ok {
-		r.mark(first, n)
-		r.next = first + n
-	}
-
-	return first, ok
+	a.mark(first, n)
+	a.next = first + n
+	return first, true
 }
 
-func (r *allocator) search(from, to, n uint32) (first uint32, ok bool) {
+func (a *allocator) search(from, to, n uint32) (first uint32, ok bool) {
 	length := uint32(0)
 	for i := from; i < to; i++ {
-		if r.taken.has(i) {
+		if a.taken.has(i) {
 			length = 0
 			continue
 		}
@@ -79,11 +80,11 @@ func (r *allocator) search(from, to, n uint32) (first uint32, ok bool) {
 }
 
 // free releases n consecutive numbers, starting at first.
-func (r *allocator) free(first, n uint32) {
-	for i := first; i < first+n && i < r.limit; i++ {
-		if r.taken.has(i) {
-			r.taken.remove(i)
-			r.available++
+func (a *allocator) free(first, n uint32) {
+	for i := first; i < first+n && i < a.limit; i++ {
+		if a.taken.has(i) {
+			a.taken.remove(i)
+			a.available++
 		}
 	}
 }

@@ -1,38 +1,19 @@
 package datapath
 
-// commit applies a transaction. It writes the new data where no program sees it, activates it with a single write, and
-// then cleans up the old data. If it fails before that write, nothing has changed.
+import "maps"
+
+// commit applies a transaction. See docs/design/maps.md#transactions.
 func (t *Table) commit(tx *transaction) error {
 	if t.growErr != nil {
 		return t.growErr
 	}
-
 	defer t.invalidateLanes()
 
-	var changed []*stagedService
-	for _, s := range tx.touched {
-		if s.changed && (s.exists || s.stored != nil) {
-			changed = append(changed, s)
-		}
-	}
-
+	changed := tx.changedServices()
 	if len(changed) > 0 {
-		old := t.epoch()
-		if err := t.prepare(changed); err != nil {
-			t.chunks = nil // the next change calls loadState again
-			return err
-		}
-
-		if err := t.publish(changed); err != nil {
-			t.chunks = nil
-			return err
-		}
-
-		t.invalidateLanes() // before a server goes that a cached service still lists
-		t.reached("in force")
-
-		if err := t.finishCommit(tx, changed, old); err != nil {
-			t.chunks = nil
+		if err := t.commitServices(tx, changed); err != nil {
+			// The next change repairs what is half done, as it does after a kill.
+			t.invalidateState()
 			return err
 		}
 	}
@@ -41,51 +22,78 @@ func (t *Table) commit(tx *transaction) error {
 	t.setTimeouts(tx.timeouts)
 	t.setTunes(tx.tunes)
 	t.updateNeighbors(tx, changed)
-
 	return nil
 }
 
-// reached calls a test's callback, if there is one, when a commit has reached the named step. The
-// test can stop it there.
+// commitServices writes the new data where no program sees it, activates it with a single write, and then cleans up
+// the old data. If it fails before that write, nothing has changed.
+func (t *Table) commitServices(tx *transaction, changed []*stagedService) error {
+	oldEpoch := t.epoch()
+
+	if err := t.prepareCommit(changed); err != nil {
+		return err
+	}
+	if err := t.publish(changed); err != nil {
+		return err
+	}
+
+	// The short path caches services, and must forget them before a server that they list goes to the trash.
+	t.invalidateLanes()
+	t.reached("in force")
+
+	return t.finishCommit(tx, changed, oldEpoch)
+}
+
+// reached lets a test stop a commit after the named step.
 func (t *Table) reached(step string) {
 	if t.stop != nil {
 		t.stop(step)
 	}
 }
 
-// publish activates the changes with one atomic write. A single service is updated in place. For several, it writes all
-// services again under the next epoch, a version number in their map keys, and then makes that epoch the current one.
+// publish activates the changes with one atomic write.
 func (t *Table) publish(changed []*stagedService) error {
-	epoch := t.epoch()
 	if len(changed) == 1 {
-		s := changed[0]
-		if !s.exists {
-			return t.deleteServices([]directorServiceKey{storedKey(s.key, epoch)})
-		}
+		return t.publishInPlace(changed[0])
+	}
+	return t.publishNextEpoch(changed)
+}
 
-		if err := t.maps.Services.Put(storedKey(s.key, epoch), s.desired); err != nil {
-			return serviceError(err)
-		}
-
-		return nil
+// publishInPlace replaces or deletes one service's entry in the current epoch.
+func (t *Table) publishInPlace(s *stagedService) error {
+	key := storedKey(s.key, t.epoch())
+	if !s.exists {
+		return t.deleteServices([]directorServiceKey{key})
 	}
 
-	next := make(map[directorServiceKey]directorService, len(t.stored)+len(changed))
-	for key, s := range t.stored {
-		next[key] = s
+	if err := t.maps.Services.Put(key, s.desired); err != nil {
+		return serviceError(err)
 	}
+	return nil
+}
 
-	for _, s := range changed {
-		delete(next, s.key)
-		if s.exists {
-			next[s.key] = s.desired
-		}
-	}
+// publishNextEpoch writes all services, changed or not, under the next epoch, and then makes that epoch current.
+func (t *Table) publishNextEpoch(changed []*stagedService) error {
+	services := make(map[directorServiceKey]directorService, len(t.stored)+len(changed))
+	maps.Copy(services, t.stored)
+	applyChanges(services, changed)
 
-	if err := t.putServices(next, epoch+1); err != nil {
+	next := t.epoch() + 1
+	if err := t.putServices(services, next); err != nil {
 		return err
 	}
 
-	t.storeEpoch(epoch + 1)
+	t.storeEpoch(next)
 	return nil
+}
+
+// applyChanges updates a set of services in memory.
+func applyChanges(services map[directorServiceKey]directorService, changed []*stagedService) {
+	for _, s := range changed {
+		if s.exists {
+			services[s.key] = s.desired
+		} else {
+			delete(services, s.key)
+		}
+	}
 }

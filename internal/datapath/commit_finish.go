@@ -6,47 +6,23 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// finishCommit is the last step of a commit, after the services' new server lists have become
-// active. It updates the real servers' rows in the dests map to match those lists, and frees the
-// old data.
-func (t *Table) finishCommit(tx *transaction, changed []*stagedService, old uint32) error {
+// finishCommit runs when the new server lists are active. It updates the servers' rows to match those lists, and frees
+// the old data. If the command is killed meanwhile, loadState does the rest for the next command.
+func (t *Table) finishCommit(tx *transaction, changed []*stagedService, oldEpoch uint32) error {
 	for _, s := range changed {
 		if s.exists {
 			t.updateServerRows(s)
 		}
 	}
+	t.reached("rows updated")
 
-	t.reached("rows settled")
-
-	for _, server := range tx.deleted {
-		if !server.stored && !server.trashed {
-			continue
-		}
-
-		t.dests.at(server.slot).Service = server.dest.Service
-		if server.zero {
-			t.zeroDest(server)
-		}
-
-		t.discard(server.slot)
-	}
-
-	for _, id := range tx.ids {
-		t.detachTrash(id)
-	}
-
+	t.trashDeletedServers(tx)
 	t.reached("servers discarded")
 
-	if t.epoch() != old {
-		keys := make([]directorServiceKey, 0, len(t.stored))
-		for key := range t.stored {
-			keys = append(keys, storedKey(key, old))
-		}
-
-		if err := t.deleteServices(keys); err != nil {
+	if t.epoch() != oldEpoch {
+		if err := t.deleteEpoch(oldEpoch); err != nil {
 			return err
 		}
-
 		t.reached("old services deleted")
 	}
 
@@ -55,34 +31,61 @@ func (t *Table) finishCommit(tx *transaction, changed []*stagedService, old uint
 	}
 
 	for _, s := range changed {
-		if s.stored != nil && (!s.exists || s.relist) {
+		leavesBlock := s.stored != nil && (!s.exists || s.listChanged)
+		if leavesBlock {
 			t.chunks.free(s.stored.Block, t.head(s.stored.Block).Chunks)
-		}
-
-		delete(t.stored, s.key)
-		if s.exists {
-			t.stored[s.key] = s.desired
 		}
 	}
 
+	applyChanges(t.stored, changed)
 	t.reconcileUses()
 	t.reconcileLocal()
 	return nil
 }
 
+// trashDeletedServers moves the servers that a transaction has deleted to the trash.
+func (t *Table) trashDeletedServers(tx *transaction) {
+	for _, server := range tx.deleted {
+		if !server.hadRow() {
+			continue
+		}
+
+		t.dests.at(server.slot).Service = server.dest.Service
+		if server.zero {
+			t.zeroDest(server)
+		}
+		t.moveToTrash(server.slot)
+	}
+
+	// A later service may get a deleted service's ID, so no row may keep that ID.
+	for _, id := range tx.deletedIDs {
+		t.detachTrash(id)
+	}
+}
+
+// deleteEpoch deletes the services of the epoch that a commit has left. t.stored must still list those services.
+func (t *Table) deleteEpoch(epoch uint32) error {
+	keys := make([]directorServiceKey, 0, len(t.stored))
+	for key := range t.stored {
+		keys = append(keys, storedKey(key, epoch))
+	}
+
+	return t.deleteServices(keys)
+}
+
+// updateServerRows applies the staged settings to the rows of a service's servers that were in use before the commit.
 func (t *Table) updateServerRows(s *stagedService) {
 	for i, server := range s.list {
 		if !server.stored {
-			continue
+			continue // prepareServer has written the whole row
 		}
 
 		row := t.dests.at(server.slot)
 		row.inheritTimeouts(s.desired)
-
 		if server.zero {
 			t.zeroDest(server)
 		}
-		if s.relist {
+		if s.listChanged {
 			row.Group = t.group(s.desired.Block, i)
 		}
 
@@ -96,34 +99,36 @@ func (t *Table) updateServerRows(s *stagedService) {
 		row.inheritECMP(s.desired)
 	}
 
-	if s.relist {
-		t.markDirty(s.desired.Id) // a program may have scanned the old list meanwhile
+	// A program may have scanned the old list since prepareList marked the service.
+	if s.listChanged {
+		t.markDirty(s.desired.Id)
 	}
 }
 
-// release frees the service IDs and server slots that the transaction no longer needs. If the transaction took a server
-// out of the trash (the recently deleted servers) and then deleted it again, the server goes back there.
+// release frees the service IDs and server slots that the transaction no longer needs.
 func (t *Table) release(tx *transaction) {
-	for _, id := range tx.ids {
+	for _, id := range tx.deletedIDs {
 		t.ids.free(id, 1)
 	}
 
 	for key, server := range tx.deleted {
-		_, found := t.trash.slots[key]
+		_, indexed := t.trash.slots[key]
+
 		switch {
-		case server.trashed && !found: // no service changed: it never left the trash
+		case server.trashed && !indexed:
+			// The server was added and deleted again, and no service changed. So its row never left the trash, but
+			// takeSlot has removed it from the index.
 			t.trash.add(server.slot, t.dests.at(server.slot))
-		case !server.stored && !server.trashed:
+
+		case !server.hadRow():
 			t.slots.free(server.slot, 1)
 		}
 	}
 }
 
-// updateNeighbors tells the kernel to keep the next hops of new servers resolved, and to stop for deleted servers.
+// updateNeighbors makes the kernel keep the next hops of new servers resolved, and stop for deleted servers.
 func (t *Table) updateNeighbors(tx *transaction, changed []*stagedService) {
 	added := map[netip.Addr]bool{}
-	gone := map[netip.Addr]bool{}
-
 	for _, s := range changed {
 		for _, server := range s.list {
 			if server.added {
@@ -132,14 +137,15 @@ func (t *Table) updateNeighbors(tx *transaction, changed []*stagedService) {
 		}
 	}
 
+	deleted := map[netip.Addr]bool{}
 	for _, server := range tx.deleted {
 		if server.stored {
-			gone[server.dest.address()] = true
+			deleted[server.dest.address()] = true
 		}
 	}
 
-	if len(added)+len(gone) > 0 {
-		t.network.ServersChanged(added, gone, t.addresses)
+	if len(added) > 0 || len(deleted) > 0 {
+		t.network.ServersChanged(added, deleted, t.addresses)
 	}
 }
 

@@ -5,74 +5,93 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs/schedule"
 )
 
-// prepare writes the changed services' new server lists and server rows to the maps, without activating them.
-func (t *Table) prepare(changed []*stagedService) error {
+// prepareCommit writes the changed services' new server lists and server rows to the maps, without activating them.
+func (t *Table) prepareCommit(changed []*stagedService) error {
 	if err := t.prepareFullNAT(changed); err != nil {
 		return err
 	}
 
 	for _, s := range changed {
-		if !s.exists || !s.relist {
+		if !s.exists || !s.listChanged {
 			continue
 		}
-
-		if err := t.growFor(s); err != nil {
+		if err := t.prepareList(s); err != nil {
 			return err
 		}
-
-		if s.stored == nil && t.chunks.available < spareChunks {
-			return lvs.ErrMemory
-		}
-		if isECMP(s.desired) {
-			s.sortServers()
-		}
-
-		var err error
-		if s.desired.Block, err = t.writeBlock(t.serverListOf(s).words()); err != nil {
-			return err
-		}
-
-		t.reached("block written")
-		for i, server := range s.list {
-			t.prepareServer(s, server, i)
-		}
-
-		t.reached("rows written")
-		t.markDirty(s.desired.Id)
 	}
 
+	// The programs must look for a new kind of service, and know a new VIP, from the moment that it is active.
 	t.addUses(changed)
 	return t.addVirtuals(changed)
 }
 
+// prepareList writes a service's server list to a new block, and prepares the rows of its servers.
+func (t *Table) prepareList(s *stagedService) error {
+	if err := t.growFor(s); err != nil {
+		return err
+	}
+
+	// A new service must not use up the room that changes to the existing services need.
+	if s.stored == nil && t.chunks.available < spareChunks {
+		return lvs.ErrMemory
+	}
+
+	if isECMP(s.desired) {
+		s.sortServers()
+	}
+
+	block, err := t.writeBlock(t.serverListOf(s).words())
+	if err != nil {
+		return err
+	}
+	s.desired.Block = block
+	t.reached("block written")
+
+	for i, server := range s.list {
+		t.prepareServer(s, server, i)
+	}
+	t.reached("rows written")
+
+	t.markDirty(s.desired.Id)
+	return nil
+}
+
+// serverListOf collects what a service's new block holds.
 func (t *Table) serverListOf(s *stagedService) serverList {
-	v := serverList{
+	list := serverList{
 		scheduler: schedulerName(s.desired.Scheduler),
 		weights:   s.weights(),
 		fresh:     s.cursor.fresh,
 		ecmp:      isECMP(s.desired),
+		unhashed:  s.unhashed(),
 	}
 
 	for _, server := range s.list {
-		v.slots = append(v.slots, server.slot)
-		v.limits = v.limits || server.dest.Upper != 0
-		v.bypassed = v.bypassed || s.bypassesSynProxy(&server.dest)
-		v.binds = v.binds || v.ecmp && lvs.Forwarding(server.dest.Forwarding) == lvs.FullNAT
+		list.slots = append(list.slots, server.slot)
+
+		if server.dest.Upper != 0 {
+			list.limits = true
+		}
+		if s.bypassesSynProxy(&server.dest) {
+			list.bypassed = true
+		}
+		if list.ecmp && lvs.Forwarding(server.dest.Forwarding) == lvs.FullNAT {
+			list.binds = true
+		}
 	}
 
-	v.unhashed = s.unhashed()
-
-	var stored uint64
+	// rr and wrr go on from where the programs have got to in the old list.
+	var oldCursor uint64
 	if s.stored != nil {
-		stored = t.cursor(s.stored.Block)
+		oldCursor = t.cursor(s.stored.Block)
+	}
+	list.cursor = s.cursor.cursor(list.scheduler, oldCursor)
+
+	if list.scheduler == "mh" {
+		list.maglev = s.maglev()
 	}
 
-	v.cursor = s.cursor.cursor(v.scheduler, stored)
-	if v.scheduler == "mh" {
-		v.maglev = s.maglev()
-	}
-
-	return v
+	return list
 }
 
 // maglev builds the service's lookup table for the mh scheduler.
@@ -97,39 +116,43 @@ func (s *stagedService) maglev() *schedule.MaglevTable {
 // Next field.
 func (t *Table) prepareServer(s *stagedService, server *stagedServer, position int) {
 	row := t.dests.at(server.slot)
+
 	switch {
 	case !server.stored:
 		server.dest.Group = t.group(s.desired.Block, position)
 		server.dest.inheritTimeouts(s.desired)
 		server.dest.inheritQuickProbe(s.desired)
 		server.dest.inheritECMP(s.desired)
-		t.writeRow(server)
 
+		t.writeRow(server)
 		if server.zero {
 			t.zeroDest(server)
 		}
 
 	case server.changed:
-		row.setSource(server.dest.Source) // before the tunnel itself
+		// The source address is not staged, so that a tunnel has it before its first packet.
+		row.setSource(server.dest.Source)
 		setNext(row, &server.dest, s.desired.Block, server.zero)
 	}
 }
 
-// writeRow writes a real server's row in the dests map. A deleted server that is added again while its old row still
-// exists (in the trash) keeps its cached next hop, because the BPF programs own that field.
+// writeRow writes a real server's row in the dests map.
 func (t *Table) writeRow(server *stagedServer) {
 	row := t.dests.at(server.slot)
-	to := server.dest
+
+	desired := server.dest
+	desired.Next.Block = 0
 	if server.trashed {
-		to.Hop = row.Hop
+		desired.Hop = row.Hop // the programs own the cached next hop
 	}
 
-	t.updateOverload(server.slot, to.Upper, to.Lower)
-	to.Next.Block = 0
+	t.updateOverload(server.slot, desired.Upper, desired.Lower)
 
-	if c := t.control.at(0); server.slot > c.LastDest {
-		c.LastDest = server.slot // before the row: nothing looks for servers past LastDest
+	// Nothing looks for servers past LastDest, so it must cover the row before the row is written.
+	control := t.control.at(0)
+	if server.slot > control.LastDest {
+		control.LastDest = server.slot
 	}
 
-	*row = to
+	*row = desired
 }

@@ -142,7 +142,7 @@ func TestTrashIsEmptied(t *testing.T) {
 	r.held(ruleKey)
 	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.10:80")))
 	inTrash := func() int {
-		r.table.emptyTrash()
+		r.table.expireTrash()
 		return len(r.table.trash.slots)
 	}
 	pass := func(seconds uint32) {

@@ -27,13 +27,16 @@ func storedKey(key directorServiceKey, epoch uint32) directorServiceKey {
 	return key
 }
 
-// eachService calls f for every entry of the services map, including those of an inactive epoch (version of the set of
-// services). It takes no snapshot, so f may see concurrent changes.
+// eachService calls f for every entry of the services map, including the entries of inactive epochs. It takes no
+// snapshot, so f may see concurrent changes.
 func (t *Table) eachService(f func(key directorServiceKey, s *directorService)) error {
-	keys := make([]directorServiceKey, serviceBatch/32) // enough for most tables, and for any bucket of the hash
+	// A small first batch is enough for most tables, and for any bucket of the hash.
+	keys := make([]directorServiceKey, serviceBatch/32)
 	values := make([]directorService, len(keys))
+
 	var cursor ebpf.MapBatchCursor
 	for {
+		// The last batch comes together with ErrKeyNotExist.
 		n, err := t.maps.Services.BatchLookup(&cursor, keys, values, nil)
 		for i := range n {
 			f(keys[i], &values[i])
@@ -56,6 +59,7 @@ func (t *Table) eachService(f func(key directorServiceKey, s *directorService)) 
 func (t *Table) lookUp(key directorServiceKey) (s directorService, found bool, err error) {
 	for {
 		epoch := t.epoch()
+
 		err := t.maps.Services.Lookup(storedKey(key, epoch), &s)
 		if err == nil {
 			return s, true, nil
@@ -64,6 +68,7 @@ func (t *Table) lookUp(key directorServiceKey) (s directorService, found bool, e
 			return s, false, fmt.Errorf("look up service %s: %w", keyFrom(key), err)
 		}
 
+		// A commit may have moved the service to the next epoch meanwhile. The miss counts only if none has.
 		finishReads()
 		if t.epoch() == epoch {
 			return s, false, nil
@@ -71,12 +76,12 @@ func (t *Table) lookUp(key directorServiceKey) (s directorService, found bool, e
 	}
 }
 
-// putServices writes services to the services map in batches. Each key includes epoch, the version number of the set of
-// services.
+// putServices writes services to the services map under an epoch, in batches.
 func (t *Table) putServices(services map[directorServiceKey]directorService, epoch uint32) error {
 	keys := make([]directorServiceKey, 0, serviceBatch)
 	values := make([]directorService, 0, serviceBatch)
-	put := func() error {
+
+	flush := func() error {
 		if _, err := t.maps.Services.BatchUpdate(keys, values, nil); err != nil {
 			return serviceError(err)
 		}
@@ -84,7 +89,6 @@ func (t *Table) putServices(services map[directorServiceKey]directorService, epo
 		keys = keys[:0]
 		values = values[:0]
 		t.reached("services written")
-
 		return nil
 	}
 
@@ -93,7 +97,7 @@ func (t *Table) putServices(services map[directorServiceKey]directorService, epo
 		values = append(values, s)
 
 		if len(keys) == serviceBatch {
-			if err := put(); err != nil {
+			if err := flush(); err != nil {
 				return err
 			}
 		}
@@ -102,8 +106,7 @@ func (t *Table) putServices(services map[directorServiceKey]directorService, epo
 	if len(keys) == 0 {
 		return nil
 	}
-
-	return put()
+	return flush()
 }
 
 // serviceError turns "map is full" into lvs.ErrMemory, the error of an ip_vs that has no room. It wraps other errors.
@@ -123,7 +126,7 @@ func (t *Table) deleteServices(keys []directorServiceKey) error {
 		case err == nil:
 			keys = keys[n:]
 		case errors.Is(err, ebpf.ErrKeyNotExist):
-			keys = keys[done+1:]
+			keys = keys[done+1:] // the kernel has stopped at the missing key
 		default:
 			return fmt.Errorf("delete services: %w", err)
 		}

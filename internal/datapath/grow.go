@@ -35,7 +35,7 @@ func (t *Table) grow(r mapGroup) error {
 	}
 
 	t.announceGrowth()
-	if t.chunks != nil {
+	if t.stateLoaded() {
 		t.chunks.extend(t.maps.Blocks.MaxEntries())
 		t.slots.extend(t.maps.Dests.MaxEntries())
 	}

@@ -82,42 +82,29 @@ func (f folder) openToRead() (*view, error) {
 
 // openToChange opens the pinned maps and takes the lock. Other commands wait for that lock, so it does as much as
 // possible beforehand. Usually it then only has to check that the pins are unchanged.
-func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error) {
-	v, earlyErr := f.openToRead()
+func (f folder) openToChange(host *hostState) (*view, func(), error) {
+	// Errors are ignored before the lock is held: reconcileAndOpen meets them again if they last.
+	v, err := f.openToRead()
 	synced := false
-	if earlyErr == nil {
+	if err == nil {
 		if s, err := f.survey(v, attach.Needs{}); err == nil && s.inSync() {
 			synced = true
 			host.unlisted = s.Unlisted
 		}
 	}
 
-	if unlock, err = f.lockLoaded(); err != nil {
+	unlock, err := f.lockLoaded()
+	if err != nil {
 		return nil, nil, errors.Join(err, v.close())
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, v.close())
-			unlock()
-		}
-	}()
 
 	if !synced || !f.isCurrent(v) {
-		_ = v.close()
-		v = nil
+		_ = v.close() // it was only read
 
-		err = f.resumeUpgrade()
+		v, err = f.reconcileAndOpen(host)
 		if err != nil {
-			return nil, unlock, err
-		}
-
-		if host.health, err = f.reconcile(attach.Needs{}); err != nil {
-			return nil, unlock, err
-		}
-
-		host.unlisted = true
-		if v, err = f.openToRead(); err != nil {
-			return nil, unlock, err
+			unlock()
+			return nil, nil, err
 		}
 	}
 
@@ -125,10 +112,27 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 	return v, unlock, nil
 }
 
+// reconcileAndOpen completes an interrupted upgrade and repairs the hooks. It opens the maps last, because either step
+// may replace them. The caller holds the lock.
+func (f folder) reconcileAndOpen(host *hostState) (*view, error) {
+	if err := f.resumeUpgrade(); err != nil {
+		return nil, err
+	}
+
+	health, err := f.reconcile(attach.Needs{})
+	if err != nil {
+		return nil, err
+	}
+	host.health = health
+	host.unlisted = true
+
+	return f.openToRead()
+}
+
 // hostState is what a Table that was opened for a change knows about the host.
 type hostState struct {
 	health   *Health // nil: Open had nothing to repair
-	unlisted bool    // see survey
+	unlisted bool    // see attach.Survey.Unlisted
 	report   func(*Health)
 }
 
@@ -145,7 +149,7 @@ func (t *Table) ReportRepairs(f func(*Health)) {
 // attachNeeded attaches the data path to any further interfaces that the changed services and
 // servers need. A failure is reported as a warning, and does not undo those changes.
 func (t *Table) attachNeeded() {
-	if !t.host.unlisted || t.chunks == nil {
+	if !t.host.unlisted || !t.stateLoaded() {
 		return
 	}
 

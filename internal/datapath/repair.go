@@ -7,19 +7,19 @@ import (
 	"sync/atomic"
 )
 
-// loadState reads the BPF maps, once per Table, to learn which services exist and which IDs, server
-// rows and list memory are free. It also completes or rolls back what a killed command left half
-// done. The active services and their server lists are the source of truth.
+// loadState reads the maps, once per Table, to learn which services exist and which IDs, slots and chunks are free. It
+// also completes or rolls back what a killed command left half done. The active services and their server lists are
+// the source of truth.
 func (t *Table) loadState() error {
-	if t.chunks != nil {
+	if t.stateLoaded() {
 		return nil
 	}
 
 	chunks := newAllocator(t.maps.Blocks.MaxEntries())
 	slots := newAllocator(t.maps.Dests.MaxEntries())
 	ids := newAllocator(t.maps.DirtyGroups.MaxEntries())
-	for _, r := range []*allocator{chunks, slots, ids} {
-		r.mark(0, 1) // 0 is reserved
+	for _, a := range []*allocator{chunks, slots, ids} {
+		a.mark(0, 1) // 0 is reserved
 	}
 
 	if err := t.readStored(); err != nil {
@@ -31,6 +31,7 @@ func (t *Table) loadState() error {
 		ids.mark(s.Id, 1)
 		chunks.mark(s.Block, t.head(s.Block).Chunks)
 		t.created = max(t.created, s.Created)
+
 		if err := t.repairServers(s, listed); err != nil {
 			return err
 		}
@@ -41,27 +42,36 @@ func (t *Table) loadState() error {
 		return err
 	}
 
+	// The host's addresses and routes may have changed since the last command.
 	t.network.Prefetch(slices.Collect(maps.Keys(t.addresses())))
 	t.refreshSources()
 	t.refreshLocal()
+
 	t.reconcileUses()
+
+	// Allocation goes on where the last command stopped, because a program may still read a block that it freed.
 	chunks.next = t.control.at(0).NextChunk
+
 	t.chunks = chunks
 	t.slots = slots
 	t.ids = ids
-
 	return nil
 }
 
-// readStored reads the active services into the Table's cache. Each service's map key holds an
-// epoch, the version of the service table. It deletes entries of any epoch but the current one,
-// which a killed command left behind.
+// stateLoaded reports whether the Table's allocators and indexes are valid.
+func (t *Table) stateLoaded() bool { return t.chunks != nil }
+
+// invalidateState makes the next change call loadState again.
+func (t *Table) invalidateState() { t.chunks = nil }
+
+// readStored reads the active services into the Table's cache. It deletes the entries of all other epochs, which a
+// killed command left behind.
 func (t *Table) readStored() error {
 	epoch := t.epoch()
-	var stale []directorServiceKey
 	t.stored = map[directorServiceKey]directorService{}
 	t.vips = map[directorAddr]uint32{}
 
+	var stale []directorServiceKey
 	err := t.eachService(func(key directorServiceKey, s *directorService) {
 		if key.Epoch != epoch {
 			stale = append(stale, key)
@@ -83,35 +93,29 @@ func (t *Table) readStored() error {
 // storedService returns a service as last committed. It uses the Table's cache once loadState has filled
 // that, and the BPF map before.
 func (t *Table) storedService(key directorServiceKey) (s directorService, found bool, err error) {
-	if t.chunks == nil {
+	if !t.stateLoaded() {
 		return t.lookUp(key)
 	}
 	s, found = t.stored[key]
 	return s, found, nil
 }
 
-// repairServers finishes a commit for one service: it applies the pending settings in the map row
-// of each of its real servers. A killed command may have activated the service's new server list
-// without doing so. It also adds each row's index to the set "listed".
+// repairServers makes the rows of a service's servers match its active list, as the end of a commit does. It adds the
+// servers' slots to listed.
 func (t *Table) repairServers(s directorService, listed bitset) error {
 	for i, e := range t.list(s.Block) {
-		row := t.dests.at(e.slot())
-		listed.add(e.slot())
+		slot := e.slot()
+		listed.add(slot)
 
+		// Settings that were staged for the active list are committed. Any other list never became active.
+		row := t.dests.at(slot)
 		if row.Next.Block == s.Block {
-			if row.Next.Zero != 0 {
-				base, err := t.sumDest(e.slot())
-				if err != nil {
-					return err
-				}
-				t.zeroDest(&stagedServer{slot: e.slot(), base: base})
+			if err := t.applyCommitted(slot); err != nil {
+				return err
 			}
-
-			t.updateOverload(e.slot(), row.Next.Upper, row.Next.Lower)
-			applyNext(row)
 		}
-
 		clearNext(row)
+
 		row.inheritTimeouts(s)
 		row.inheritQuickProbe(s)
 		row.inheritECMP(s)
@@ -122,19 +126,36 @@ func (t *Table) repairServers(s directorService, listed bitset) error {
 	return nil
 }
 
-// repairTrash rebuilds the index of deleted servers. It also discards servers that are in no list, because a killed
-// command deleted their service or never activated their list.
+// applyCommitted applies the settings that a killed command has staged and committed for a server.
+func (t *Table) applyCommitted(slot uint32) error {
+	row := t.dests.at(slot)
+
+	if row.Next.Zero != 0 {
+		base, err := t.sumDest(slot)
+		if err != nil {
+			return err
+		}
+		t.zeroDest(&stagedServer{slot: slot, base: base})
+	}
+
+	t.updateOverload(slot, row.Next.Upper, row.Next.Lower)
+	applyNext(row)
+	return nil
+}
+
+// repairTrash marks the slots in use, and rebuilds the trash from the servers that are in no list.
 func (t *Table) repairTrash(listed bitset, slots, ids *allocator) {
 	t.trash = newTrash()
+
 	rows := t.servers()
-	for i := range rows {
-		d := &rows[i]
+	for slot := range uint32(len(rows)) {
+		d := &rows[slot]
 		if d.Flags&destUsed == 0 {
 			continue
 		}
 
-		slots.mark(uint32(i), 1)
-		if listed.has(uint32(i)) {
+		slots.mark(slot, 1)
+		if listed.has(slot) {
 			continue
 		}
 
@@ -143,10 +164,11 @@ func (t *Table) repairTrash(listed bitset, slots, ids *allocator) {
 			d.Service = 0
 		}
 
-		if d.Flags&destAvailable == 0 {
-			t.trash.add(uint32(i), d)
+		if inTrash(d) {
+			t.trash.add(slot, d)
 		} else {
-			t.discard(uint32(i))
+			// A killed command has deleted the server, or never activated the list that it added the server to.
+			t.moveToTrash(slot)
 		}
 	}
 

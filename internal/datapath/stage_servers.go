@@ -19,20 +19,17 @@ func (tx *transaction) addServer(k lvs.ServiceKey, d lvs.Destination) error {
 	if err != nil {
 		return err
 	}
-
 	if err := checkDestination(s.key, d); err != nil {
 		return err
 	}
 
 	row := newDest(s.key, s.desired, d)
-	if _, there := position(list, row.Addr, row.Port); there {
+	if _, found := findServer(list, row.Addr, row.Port); found {
 		return lvs.ErrDestinationExists
 	}
-
 	if err := checkAddress(d.Addr.Addr()); err != nil {
 		return err
 	}
-
 	if len(list) >= maxServers {
 		return lvs.ErrMemory
 	}
@@ -45,11 +42,12 @@ func (tx *transaction) addServer(k lvs.ServiceKey, d lvs.Destination) error {
 		return err
 	}
 
+	// A service's counters are the sum of its servers' and Carried. What the slot has counted so far must not add to them.
 	s.desired.Carried = s.desired.Carried.minus(server.base)
+
 	s.list = slices.Insert(list, 0, server)
 	s.cursor.inserted()
-	s.relisted()
-
+	s.markListChanged()
 	return nil
 }
 
@@ -67,73 +65,81 @@ func (tx *transaction) findList(k lvs.ServiceKey) (*stagedService, []*stagedServ
 	return s, list, err
 }
 
-// assignSlot picks a new server's slot in the dests map: the slot that it had before it was
-// deleted, or else a free one. It saves the slot's current counters, so that the service does not
-// count earlier traffic. The server's own statistics restart at zero, unless it returns to the
-// service that it left.
+// assignSlot stages a new server in the slot that it had before it was deleted, or else in a free slot.
 func (tx *transaction) assignSlot(row directorDest) (*stagedServer, error) {
-	t := tx.table
 	key := trashKeyOf(&row)
-	server, again := tx.deleted[key]
-	if !again {
+
+	server, justDeleted := tx.deleted[key]
+	if !justDeleted {
 		var err error
-		if server, err = tx.takeSlot(key); err != nil {
+		server, err = tx.takeSlot(key)
+		if err != nil {
 			return nil, err
 		}
 	}
 
-	base, err := t.sumDest(server.slot)
+	base, err := tx.table.sumDest(server.slot)
 	if err != nil {
 		return nil, err
 	}
+	server.base = base
 
+	// A server keeps its counters only if it returns to the service that it left.
 	if server.dest.Service != row.Service {
 		server.zero = true
 	}
 
-	server.base = base
+	server.dest = row
 	server.changed = true
 	server.added = true
-	server.dest = row
 	delete(tx.deleted, key)
-
 	return server, nil
 }
 
-// takeSlot finds a row of the BPF map of real servers for a server that is being added. A recently
-// deleted server gets its old row back; any other gets a free one. It returns lvs.ErrMemory if none
-// is left.
+// takeSlot finds a slot for a server that is being added. A server in the trash gets its old slot back. It returns
+// lvs.ErrMemory if no slot is left.
 func (tx *transaction) takeSlot(key trashKey) (*stagedServer, error) {
 	t := tx.table
-	if len(tx.allocated) == 0 {
-		t.emptyTrash()
+	if len(tx.allocated) == 0 { // once for each transaction
+		t.expireTrash()
 	}
 
 	if slot, found := t.trash.slots[key]; found {
+		// Without its entry in the index, the slot is safe from freeTrashSlot.
 		delete(t.trash.slots, key)
+
 		server := &stagedServer{slot: slot, dest: *t.dests.at(slot), trashed: true}
 		tx.allocated = append(tx.allocated, server)
 		return server, nil
 	}
 
-	if t.slots.available == 0 {
-		if err := t.grow(groupServerMaps); err != nil {
-			return nil, err
-		}
-	}
-
-	slot, ok := t.slots.take(1)
-	if !ok {
-		t.purgeTrash()
-		slot, ok = t.slots.take(1)
-		if !ok {
-			return nil, lvs.ErrMemory
-		}
+	slot, err := t.takeFreeSlot()
+	if err != nil {
+		return nil, err
 	}
 
 	server := &stagedServer{slot: slot, zero: true}
 	tx.allocated = append(tx.allocated, server)
 	return server, nil
+}
+
+// takeFreeSlot allocates a slot in the dests map. If none is free, it grows the map, or else purges the trash.
+func (t *Table) takeFreeSlot() (uint32, error) {
+	if t.slots.available == 0 {
+		if err := t.grow(groupServerMaps); err != nil {
+			return 0, err
+		}
+	}
+	if slot, ok := t.slots.take(1); ok {
+		return slot, nil
+	}
+
+	t.purgeTrash()
+	if slot, ok := t.slots.take(1); ok {
+		return slot, nil
+	}
+
+	return 0, lvs.ErrMemory
 }
 
 // EditDestination changes a server's forwarding method, weight and thresholds. Existing connections keep their
@@ -147,21 +153,21 @@ func (tx *transaction) editServer(k lvs.ServiceKey, to lvs.Destination) error {
 	if err != nil {
 		return err
 	}
-
 	if err := checkDestination(s.key, to); err != nil {
 		return err
 	}
 
-	i, ok := position(list, mapped(to.Addr.Addr()), bigEndian(to.Addr.Port()))
-	if !ok {
+	i, found := findServer(list, mapped(to.Addr.Addr()), bigEndian(to.Addr.Port()))
+	if !found {
 		return lvs.ErrNoDestination
 	}
 
-	configure(&list[i].dest, to)
-	list[i].dest.setSource(tx.table.sourceFor(&list[i].dest))
-	list[i].changed = true
-	s.relisted()
+	server := list[i]
+	configure(&server.dest, to)
+	server.dest.setSource(tx.table.sourceFor(&server.dest))
+	server.changed = true
 
+	s.markListChanged()
 	return nil
 }
 
@@ -176,54 +182,63 @@ func (tx *transaction) deleteServer(k lvs.ServiceKey, addr netip.AddrPort) error
 		return err
 	}
 
-	i, ok := position(list, mapped(addr.Addr()), bigEndian(addr.Port()))
-	if !ok {
+	i, found := findServer(list, mapped(addr.Addr()), bigEndian(addr.Port()))
+	if !found {
 		return lvs.ErrNoDestination
 	}
-
 	server := list[i]
+
+	// The service's counters keep the server's traffic.
 	counted, err := tx.table.sumDest(server.slot)
 	if err != nil {
 		return err
 	}
-
 	s.desired.Carried = s.desired.Carried.plus(counted)
+
 	tx.deleted[trashKeyOf(&server.dest)] = server
 	s.list = slices.Delete(list, i, i+1)
 	s.cursor.deleted(i)
-	s.relisted()
+	s.markListChanged()
+	return nil
+}
+
+// Zero resets the counters of a service and its servers. If k is nil, it resets the counters of all services.
+func (t *Table) Zero(k *lvs.ServiceKey) error {
+	if k == nil {
+		return t.change((*transaction).zeroAll)
+	}
+
+	return t.change(func(tx *transaction) error {
+		s, err := tx.find(*k)
+		if err != nil {
+			return err
+		}
+		return tx.zero(s)
+	})
+}
+
+func (tx *transaction) zeroAll() error {
+	if err := tx.stageAll(); err != nil {
+		return err
+	}
+
+	for _, s := range tx.touched {
+		if err := tx.zero(s); err != nil {
+			return err
+		}
+	}
 
 	return nil
 }
 
-// Zero resets the counters of a service and its servers. If k is nil, it resets those of all services.
-func (t *Table) Zero(k *lvs.ServiceKey) error {
-	return t.change(func(tx *transaction) error {
-		if k != nil {
-			s, err := tx.find(*k)
-			if err != nil {
-				return err
-			}
-			return tx.zero(s)
-		}
-
-		if err := tx.addAll(); err != nil {
-			return err
-		}
-
-		for _, s := range tx.touched {
-			if err := tx.zero(s); err != nil {
-				return err
-			}
-		}
-
-		return nil
-	})
-}
-
+// zero stages a reset of a service's counters. The programs' raw counters run on: readers subtract their present values.
 func (tx *transaction) zero(s *stagedService) error {
+	if !s.exists {
+		return nil
+	}
+
 	list, err := tx.servers(s)
-	if err != nil || !s.exists {
+	if err != nil {
 		return err
 	}
 

@@ -1,10 +1,6 @@
 package datapath
 
-import (
-	"errors"
-
-	"github.com/drover-lvs/drover/internal/lvs"
-)
+import "github.com/drover-lvs/drover/internal/lvs"
 
 // AddService adds a service without servers.
 func (t *Table) AddService(s lvs.Service) error {
@@ -12,14 +8,13 @@ func (t *Table) AddService(s lvs.Service) error {
 }
 
 func (tx *transaction) addService(added lvs.Service) error {
-	s, err := tx.find(added.ServiceKey)
-	if err == nil {
-		return lvs.ErrServiceExists
-	}
-	if !errors.Is(err, lvs.ErrNoService) {
+	s, err := tx.service(keyOf(added.ServiceKey))
+	if err != nil {
 		return err
 	}
-
+	if s.exists {
+		return lvs.ErrServiceExists
+	}
 	if err := checkService(added); err != nil {
 		return err
 	}
@@ -28,7 +23,6 @@ func (tx *transaction) addService(added lvs.Service) error {
 	if err := t.loadState(); err != nil {
 		return err
 	}
-
 	if len(t.stored)+tx.serviceDelta >= t.maxServices() {
 		return lvs.ErrMemory
 	}
@@ -37,18 +31,19 @@ func (tx *transaction) addService(added lvs.Service) error {
 	if !ok {
 		return lvs.ErrMemory
 	}
-
 	tx.serviceDelta++
 	t.created++
+
+	s.exists = true
 	s.desired = directorService{Id: id, Created: t.created}
 	configureService(&s.desired, added)
 	s.stageLocal(added.Local)
-	s.exists = true
-	s.listed = true
-	s.list = nil
-	s.cursor = cursorTracker{fresh: true}
-	s.relisted()
 
+	// The list starts empty, even if the maps still have a deleted service with this key.
+	s.list = nil
+	s.listLoaded = true
+	s.cursor = cursorTracker{fresh: true}
+	s.markListChanged()
 	return nil
 }
 
@@ -88,28 +83,28 @@ func (tx *transaction) editService(to lvs.Service) error {
 	if err != nil {
 		return err
 	}
-
 	if err := checkService(to); err != nil {
 		return err
 	}
 
+	// The commit copies some of the service's settings to its servers' rows, so it needs the list.
 	if _, err := tx.servers(s); err != nil {
 		return err
 	}
 
-	before := s.desired.Scheduler
-	flags := s.desired.Flags
+	old := s.desired
 	configureService(&s.desired, to)
 	s.stageLocal(to.Local)
 	s.changed = true
 
-	if lvs.ServiceFlags(flags^s.desired.Flags)&(spliceFlags|lvs.ECMP) != 0 || hashesOtherwise(flags, s.desired.Flags) {
-		s.relisted()
+	// The list's block depends on the scheduler and on some flags.
+	toggled := lvs.ServiceFlags(old.Flags ^ s.desired.Flags)
+	if toggled&(spliceFlags|lvs.ECMP) != 0 || changesHashing(old.Flags, s.desired.Flags) {
+		s.markListChanged()
 	}
-
-	if s.desired.Scheduler != before {
+	if s.desired.Scheduler != old.Scheduler {
 		s.cursor = cursorTracker{fresh: true}
-		s.relisted()
+		s.markListChanged()
 	}
 
 	return nil
@@ -136,20 +131,21 @@ func (tx *transaction) deleteService(s *stagedService) error {
 		tx.deleted[trashKeyOf(&server.dest)] = server
 	}
 
-	tx.ids = append(tx.ids, s.desired.Id)
+	// The programs use the ID until the commit, so only the commit frees it.
+	tx.deletedIDs = append(tx.deletedIDs, s.desired.Id)
 	tx.serviceDelta--
+
 	s.exists = false
 	s.changed = true
-	s.relist = false
 	s.list = nil
-
+	s.listChanged = false
 	return nil
 }
 
 // Flush deletes every service.
 func (t *Table) Flush() error {
 	return t.change(func(tx *transaction) error {
-		if err := tx.addAll(); err != nil {
+		if err := tx.stageAll(); err != nil {
 			return err
 		}
 

@@ -113,7 +113,7 @@ func (s *stagedService) unhashed() map[uint32]bool {
 	return slots
 }
 
-// hashesOtherwise reports whether a change of a service's flags may change isUnhashed.
-func hashesOtherwise(was, is uint32) bool {
+// changesHashing reports whether a change of a service's flags may change isUnhashed.
+func changesHashing(was, is uint32) bool {
 	return lvs.ServiceFlags(was|is)&lvs.QuickProbe != 0 && lvs.ServiceFlags(was^is)&(lvs.QuickProbe|lvs.SchedFlag1) != 0
 }

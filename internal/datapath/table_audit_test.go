@@ -39,7 +39,7 @@ func (r *rig) emptyTrash() {
 	for _, slot := range r.table.trash.slots {
 		r.table.dests.at(slot).Removed -= trashTime
 	}
-	r.table.emptyTrash()
+	r.table.expireTrash()
 }
 
 // pool returns the table's counts, without the CPUs' credits.

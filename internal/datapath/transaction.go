@@ -6,51 +6,58 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A transaction holds uncommitted changes to services and servers. Nothing takes effect before commit activates all of
-// it, so readers, packets and the command after a crash see all changes or none. Its methods behave as if each change
-// applied at once. See docs/design/maps.md#transactions.
+// A transaction holds uncommitted changes to services and servers. Nothing takes effect before the commit activates
+// all of it, so readers, packets and the command after a crash see all changes or none. Its methods behave as if each
+// change applied at once. See docs/design/maps.md#transactions.
 type transaction struct {
-	table     *Table
-	services  map[directorServiceKey]*stagedService
-	touched   []*stagedService           // in the order in which they were first looked at
-	deleted   map[trashKey]*stagedServer // servers that it deleted
-	allocated []*stagedServer            // servers that it gave a slot
-	ids       []uint32                   // IDs of the services that it deleted
-	timeouts  lvs.Timeouts
-	tunes     map[directorTune]int32
+	table *Table
 
+	services     map[directorServiceKey]*stagedService
+	touched      []*stagedService // the same services, in the order of their first use
+	hasAll       bool             // every stored service is staged
+	serviceDelta int              // services added minus services deleted
+	deletedIDs   []uint32         // of the deleted services
+
+	deleted   map[trashKey]*stagedServer // the servers that were deleted and not added again
+	allocated []*stagedServer            // the servers that were given a slot
+
+	timeouts      lvs.Timeouts
+	tunes         map[directorTune]int32
 	timeoutRows   map[directorTimeouts]uint32 // the rows of timeout_sets in use; nil: not read yet
 	timeoutsTaken map[uint32]bool
-
-	serviceDelta int  // services added minus services deleted
-	all          bool // touched holds every service
 }
 
 // A stagedService is a service with a transaction's uncommitted changes.
 type stagedService struct {
 	key     directorServiceKey // without an epoch
-	stored  *directorService   // nil: it is not in the maps
+	stored  *directorService   // nil: the service is not in the maps
 	desired directorService
-	exists  bool // false: it is deleted, or never was
+	local   lvs.LocalAddresses // if not empty, the commit sets desired.Locals to a row with these addresses
+	exists  bool               // false: the service is deleted, or never existed
 	changed bool
-	relist  bool            // it gets a new block
-	listed  bool            // list has been loaded
-	list    []*stagedServer // the newest first
-	cursor  cursorTracker
-	local   lvs.LocalAddresses // if not empty, the commit sets desired.Locals to a row with these
+
+	list        []*stagedServer // the newest first
+	listLoaded  bool
+	listChanged bool // the commit writes the list to a new block
+	cursor      cursorTracker
 }
 
 // A stagedServer is a real server with a transaction's uncommitted changes.
 type stagedServer struct {
-	slot    uint32
-	dest    directorDest // the desired row
-	stored  bool         // in a stored list: programs and readers use its row
-	trashed bool         // it was in the trash
+	slot uint32       // the index of its row in the dests map
+	dest directorDest // the desired row
+
+	stored  bool // the server is in a stored list, so programs and readers use its row
+	trashed bool // the transaction took the server out of the trash
 	changed bool
 	added   bool
-	zero    bool          // reset its counters
-	base    directorStats // the raw counters that then count as zero
+
+	zero bool          // the commit resets the counters
+	base directorStats // the raw counters that then count as zero
 }
+
+// hadRow reports whether the server had a row before the transaction, in a list or in the trash.
+func (s *stagedServer) hadRow() bool { return s.stored || s.trashed }
 
 // Begin starts a transaction that collects all changes until Commit.
 func (t *Table) Begin() error {
@@ -70,8 +77,8 @@ func (t *Table) Commit() error {
 	return t.commit(tx)
 }
 
-// Writable reports whether services can be added. It is always true for a Table, unlike for
-// EmptyTable, which stands in when no data path is loaded.
+// Writable reports whether services can be added. It is always true for a Table, unlike for EmptyTable, which stands
+// in when no data path is loaded.
 func (t *Table) Writable() bool { return true }
 
 func (t *Table) newTransaction() *transaction {
@@ -98,8 +105,8 @@ func (t *Table) change(f func(tx *transaction) error) error {
 	return t.commit(tx)
 }
 
-// service returns the transaction's working copy of a service, and creates the copy on first use.
-// For a service that does not exist, it returns a copy that is marked as absent.
+// service returns the transaction's working copy of a service, and creates the copy on first use. A service that does
+// not exist gets a copy too, in which exists is false.
 func (tx *transaction) service(key directorServiceKey) (*stagedService, error) {
 	if s := tx.services[key]; s != nil {
 		return s, nil
@@ -110,13 +117,14 @@ func (tx *transaction) service(key directorServiceKey) (*stagedService, error) {
 		return nil, err
 	}
 	if !found {
-		return tx.add(key, nil), nil
+		return tx.stage(key, nil), nil
 	}
 
-	return tx.add(key, &stored), nil
+	return tx.stage(key, &stored), nil
 }
 
-func (tx *transaction) add(key directorServiceKey, stored *directorService) *stagedService {
+// stage creates the working copy of a service. stored is nil if the service is not in the maps.
+func (tx *transaction) stage(key directorServiceKey, stored *directorService) *stagedService {
 	s := &stagedService{key: key, stored: stored, exists: stored != nil}
 	if stored != nil {
 		s.desired = *stored
@@ -127,38 +135,46 @@ func (tx *transaction) add(key directorServiceKey, stored *directorService) *sta
 	return s
 }
 
-// addAll loads every active service into the transaction, except those that it already holds with their changes.
-func (tx *transaction) addAll() error {
-	if err := tx.table.loadState(); err != nil || tx.all {
+// stageAll creates a working copy of each active service that has none yet.
+func (tx *transaction) stageAll() error {
+	if err := tx.table.loadState(); err != nil {
 		return err
+	}
+	if tx.hasAll {
+		return nil
 	}
 
 	for key, stored := range tx.table.stored {
 		if tx.services[key] == nil {
-			tx.add(key, &stored)
+			tx.stage(key, &stored)
 		}
 	}
 
-	tx.all = true
+	tx.hasAll = true
 	return nil
 }
 
-// find returns the transaction's working copy of a service, with its uncommitted changes. It
-// returns lvs.ErrNoService if the service does not exist, or if the transaction has deleted it.
+// find returns the working copy of a service. It returns lvs.ErrNoService if the service does not exist, or if the
+// transaction has deleted it.
 func (tx *transaction) find(k lvs.ServiceKey) (*stagedService, error) {
 	s, err := tx.service(keyOf(k))
-	if err == nil && !s.exists {
-		err = lvs.ErrNoService
+	if err != nil {
+		return nil, err
 	}
-	return s, err
+	if !s.exists {
+		return nil, lvs.ErrNoService
+	}
+
+	return s, nil
 }
 
 // servers returns a service's staged server list, loading it on first use.
 func (tx *transaction) servers(s *stagedService) ([]*stagedServer, error) {
-	if s.listed || !s.exists {
+	if s.listLoaded || !s.exists {
 		return s.list, nil
 	}
 
+	// The rows must be repaired before they are copied: a killed command may have left settings pending in them.
 	t := tx.table
 	if err := t.loadState(); err != nil {
 		return nil, err
@@ -171,15 +187,28 @@ func (tx *transaction) servers(s *stagedService) ([]*stagedServer, error) {
 		s.list = append(s.list, &servers[i])
 	}
 
-	s.listed = true
+	s.listLoaded = true
 	s.cursor = newCursorTracker(len(elements))
 	return s.list, nil
 }
 
-// relisted records that a service's server list, or a weight in it, has changed.
-func (s *stagedService) relisted() {
+// changedServices returns the services that a commit has to write or delete. A service that the transaction has both
+// added and deleted needs neither.
+func (tx *transaction) changedServices() []*stagedService {
+	var changed []*stagedService
+	for _, s := range tx.touched {
+		if s.changed && (s.exists || s.stored != nil) {
+			changed = append(changed, s)
+		}
+	}
+
+	return changed
+}
+
+// markListChanged records that a service's server list, or a weight in it, has changed.
+func (s *stagedService) markListChanged() {
 	s.changed = true
-	s.relist = true
+	s.listChanged = true
 	if schedulerName(s.desired.Scheduler) == "wrr" {
 		s.cursor.reweighted(s.weights())
 	}
@@ -193,8 +222,8 @@ func (s *stagedService) weights() []int32 {
 	return weights
 }
 
-// position returns the index of the server with this address and port in list, and whether it was found.
-func position(list []*stagedServer, addr directorAddr, port uint16) (int, bool) {
+// findServer returns the index of the server with this address and port in list, and whether it was found.
+func findServer(list []*stagedServer, addr directorAddr, port uint16) (int, bool) {
 	i := slices.IndexFunc(list, func(s *stagedServer) bool { return s.dest.Addr == addr && s.dest.Port == port })
 	return i, i >= 0
 }

@@ -26,13 +26,15 @@ func trashKeyOf(d *directorDest) trashKey {
 	}
 }
 
-// trash indexes deleted servers that still hold their slots, so that adding one again restores it. The flags in the
-// dests map are the source of truth.
+// trash indexes the deleted servers that still hold their slots, so that adding a server again restores it. The flags
+// in the dests map are the source of truth.
 type trash struct {
 	slots    map[trashKey]uint32
-	services map[uint32][]uint32 // slots by the service that they were deleted from
-	order    []uint32            // slots, the longest deleted first
-	queued   map[uint32]int      // how often a slot is in order: a server that is restored and deleted again is queued twice
+	services map[uint32][]uint32 // slots, by the ID of the service that they were deleted from
+	order    []uint32            // the queue of slots, the earliest deletion first
+
+	// queued counts each slot's entries in the queue. A server that is restored and deleted again has two.
+	queued map[uint32]int
 }
 
 func newTrash() trash {
@@ -57,6 +59,7 @@ func (t *trash) queue(slot uint32) {
 func (t *trash) dequeue() (slot uint32, last bool) {
 	slot = t.order[0]
 	t.order = t.order[1:]
+
 	t.queued[slot]--
 	if t.queued[slot] > 0 {
 		return slot, false
@@ -66,11 +69,12 @@ func (t *trash) dequeue() (slot uint32, last bool) {
 	return slot, true
 }
 
+// inTrash reports whether a row belongs to a deleted server.
 func inTrash(d *directorDest) bool { return d.Flags&(destUsed|destAvailable) == destUsed }
 
-// discard marks a real server as deleted and puts it into the trash, where it keeps its map row for its remaining
+// moveToTrash marks a real server as deleted and puts it into the trash, where it keeps its map row for its remaining
 // connections and in case it is added again.
-func (t *Table) discard(slot uint32) {
+func (t *Table) moveToTrash(slot uint32) {
 	d := t.dests.at(slot)
 	d.Removed = monotonicSeconds()
 	d.Flags = destUsed | d.Flags&destProbed
@@ -88,32 +92,26 @@ func (t *Table) detachTrash(service uint32) {
 	delete(t.trash.services, service)
 }
 
-// maxBusyChecks limits how many deleted servers that still have connections one call of emptyTrash examines.
-const maxBusyChecks = 64
+// maxRequeued limits how many deleted servers that still have connections one call of expireTrash examines.
+const maxRequeued = 64
 
-// emptyTrash frees the slots of servers that were deleted at least trashTime ago and have no connections
-// left.
-func (t *Table) emptyTrash() {
+// expireTrash frees the slots of servers that were deleted at least trashTime ago and have no connections left.
+func (t *Table) expireTrash() {
 	now := monotonicSeconds()
-	busy := 0
-	for len(t.trash.order) > 0 && busy < maxBusyChecks {
+
+	for requeued := 0; len(t.trash.order) > 0 && requeued < maxRequeued; {
 		slot := t.trash.order[0]
 		d := t.dests.at(slot)
-		if t.trash.queued[slot] == 1 && inTrash(d) && now-d.Removed < trashTime {
-			return // all later ones were deleted more recently
+
+		// The row's time of deletion belongs to this entry of the queue only if the slot has no newer entry.
+		isCurrent := t.trash.queued[slot] == 1 && inTrash(d)
+		if isCurrent && now-d.Removed < trashTime {
+			return // the servers behind it were deleted later
 		}
 
-		if _, last := t.trash.dequeue(); !last {
-			continue
+		if stays := t.freeOldestTrash(); stays {
+			requeued++
 		}
-
-		if inTrash(d) && t.isBusy(slot) {
-			t.trash.queue(slot)
-			busy++
-			continue
-		}
-
-		t.freeTrashSlot(slot)
 	}
 }
 
@@ -121,33 +119,43 @@ func (t *Table) emptyTrash() {
 // free.
 func (t *Table) purgeTrash() {
 	for range len(t.trash.order) {
-		slot, last := t.trash.dequeue()
-		if !last {
-			continue
-		}
-
-		if inTrash(t.dests.at(slot)) && t.isBusy(slot) {
-			t.trash.queue(slot)
-			continue
-		}
-
-		t.freeTrashSlot(slot)
+		t.freeOldestTrash()
 	}
+}
+
+// freeOldestTrash takes the first server off the trash's queue, and frees its slot. A server that still has
+// connections goes to the end of the queue instead.
+func (t *Table) freeOldestTrash() (requeued bool) {
+	slot, last := t.trash.dequeue()
+	if !last {
+		return false
+	}
+
+	if inTrash(t.dests.at(slot)) && t.hasConnections(slot) {
+		t.trash.queue(slot)
+		return true
+	}
+
+	t.freeTrashSlot(slot)
+	return false
 }
 
 // freeTrashSlot frees the slot of a deleted server, unless the server was added again or a transaction is about to add
 // it.
 func (t *Table) freeTrashSlot(slot uint32) {
 	d := t.dests.at(slot)
-	if key := trashKeyOf(d); inTrash(d) && t.trash.slots[key] == slot {
-		delete(t.trash.slots, key)
-		*d = directorDest{}
-		t.slots.free(slot, 1)
+	key := trashKeyOf(d)
+	if !inTrash(d) || t.trash.slots[key] != slot {
+		return
 	}
+
+	delete(t.trash.slots, key)
+	*d = directorDest{}
+	t.slots.free(slot, 1)
 }
 
-// isBusy reports whether a server has connections or templates.
-func (t *Table) isBusy(slot uint32) bool { return t.connCounts(slot) != ConnCounts{} }
+// hasConnections reports whether a server has connections or templates.
+func (t *Table) hasConnections(slot uint32) bool { return t.connCounts(slot) != ConnCounts{} }
 
 // monotonicSeconds returns CLOCK_MONOTONIC in seconds, for the timestamps of deleted servers.
 func monotonicSeconds() uint32 {

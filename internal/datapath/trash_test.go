@@ -49,7 +49,7 @@ func TestTrashBehindRestless(t *testing.T) {
 			d.Removed -= trashTime
 		}
 	}
-	r.table.emptyTrash()
+	r.table.expireTrash()
 	if slots, order := len(r.table.trash.slots), len(r.table.trash.order); slots != 1 || order != 1 {
 		t.Errorf("%d servers in the trash, %d in its order, want 1 and 1", slots, order)
 	}
