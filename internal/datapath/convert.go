@@ -7,23 +7,23 @@ import (
 )
 
 // convertMap fills a newly created map with the contents of the running map that it replaces.
-func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
-	if made.Type() == ebpf.LRUHash {
-		return copyCache(made, running[name])
+func convertMap(name string, to *ebpf.Map, running mapSet, spec *ebpf.CollectionSpec) error {
+	if to.Type() == ebpf.LRUHash {
+		return copyCache(to, running[name])
 	}
 
 	if _, grows := growingMaps[name]; grows {
-		return copyMap(made, running[name])
+		return copyMap(to, running[name])
 	}
 
 	var err error
 	switch name {
 	case directorMapOrigins:
-		err = copyOrigin(made, running[name], 0) // finishUpgrade records the object's checksum
+		err = copyOrigin(to, running[name], 0) // finishUpgrade records the object's checksum
 	case directorMapOutcomes:
-		err = convertOutcomes(made, running, spec)
+		err = convertOutcomes(to, running, spec)
 	default:
-		err = convertRows(made, running[name], spec.Maps[name])
+		err = convertRows(to, running[name], spec.Maps[name])
 	}
 
 	if err != nil {
@@ -34,7 +34,7 @@ func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec 
 }
 
 // convertRows copies an array map row by row, keeping the fields that both layouts have.
-func convertRows(made, running *ebpf.Map, ours *ebpf.MapSpec) error {
+func convertRows(to, running *ebpf.Map, ours *ebpf.MapSpec) error {
 	_, value, err := typesOf(running)
 	if err != nil {
 		return err
@@ -44,18 +44,18 @@ func convertRows(made, running *ebpf.Map, ours *ebpf.MapSpec) error {
 	}
 
 	copies := commonFields(fieldsOf(value), fieldsOf(ours.Value))
-	for row := range min(made.MaxEntries(), running.MaxEntries()) {
-		was, err := running.LookupBytes(row)
+	for row := range min(to.MaxEntries(), running.MaxEntries()) {
+		oldValue, err := running.LookupBytes(row)
 		if err != nil {
 			return err
 		}
 
-		is := make([]byte, made.ValueSize())
+		newValue := make([]byte, to.ValueSize())
 		for _, c := range copies {
-			copy(is[c.to:c.to+c.size], was[c.from:c.from+c.size])
+			copy(newValue[c.to:c.to+c.size], oldValue[c.from:c.from+c.size])
 		}
 
-		if err := made.Put(row, is); err != nil {
+		if err := to.Put(row, newValue); err != nil {
 			return err
 		}
 	}
@@ -67,16 +67,15 @@ func convertRows(made, running *ebpf.Map, ours *ebpf.MapSpec) error {
 // bytes.
 type fieldCopy struct{ from, to, size uint32 }
 
+// commonFields returns a fieldCopy for each field that has the same name and type in both layouts.
 func commonFields(running, ours []field) []fieldCopy {
-	was := map[string]field{}
-	for _, f := range running {
-		was[f.name] = f
-	}
+	runningByName := fieldsByName(running)
 
 	var copies []fieldCopy
 	for _, f := range ours {
-		if w, ok := was[f.name]; ok && w.kind == f.kind && !isPadding(f) {
-			copies = append(copies, fieldCopy{w.offset, f.offset, f.size})
+		old, known := runningByName[f.name]
+		if known && old.kind == f.kind && !isPadding(f) {
+			copies = append(copies, fieldCopy{from: old.offset, to: f.offset, size: f.size})
 		}
 	}
 
@@ -86,19 +85,19 @@ func commonFields(running, ours []field) []fieldCopy {
 // convertOutcomes copies the packet counters to the new map during an upgrade. It matches them by
 // name, because versions may number them differently. Packets that the old programs count in the
 // milliseconds until the switch are lost from the count.
-func convertOutcomes(made *ebpf.Map, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
-	was, is, err := outcomeNumbers(running, spec)
+func convertOutcomes(to *ebpf.Map, running mapSet, spec *ebpf.CollectionSpec) error {
+	old, ours, err := outcomeNumbers(running, spec)
 	if err != nil {
 		return err
 	}
 
-	for _, c := range commonFields(was, is) {
-		var each []uint64
-		if err := running[directorMapOutcomes].Lookup(c.from, &each); err != nil {
+	for _, c := range commonFields(old, ours) {
+		var perCPU []uint64
+		if err := running[directorMapOutcomes].Lookup(c.from, &perCPU); err != nil {
 			return err
 		}
 
-		if err := made.Put(c.to, each); err != nil {
+		if err := to.Put(c.to, perCPU); err != nil {
 			return err
 		}
 	}

@@ -15,14 +15,13 @@ func (t *Table) copyMaps() (*directorObjects, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
-
 	withoutXDP(spec)
 
-	running := map[string]*ebpf.Map{}
-	if err := eachTagged(t.maps, func(name string, m **ebpf.Map) error { running[name] = *m; return nil }); err != nil {
-		return nil, err
+	// The copy needs the same sizes and hash seed to find the same connections.
+	running := mapSet{}
+	for name, m := range taggedFields[*ebpf.Map](t.maps) {
+		running[name] = *m
 	}
-
 	for name, m := range running {
 		if spec.Maps[name] != nil && m.Type() != ebpf.ProgramArray {
 			spec.Maps[name].MaxEntries = m.MaxEntries()
@@ -34,13 +33,13 @@ func (t *Table) copyMaps() (*directorObjects, error) {
 		return nil, err
 	}
 
-	return makeObjects(spec, origin.HashSeed, func(maps *directorMaps) error {
-		return eachTagged(maps, func(name string, m **ebpf.Map) error {
+	return makeObjects(spec, origin.HashSeed, func(copies *directorMaps) error {
+		for name, m := range taggedFields[*ebpf.Map](copies) {
 			if err := copyMap(*m, running[name]); err != nil {
 				return fmt.Errorf("copy map %s: %w", name, err)
 			}
-			return nil
-		})
+		}
+		return nil
 	})
 }
 
@@ -51,11 +50,17 @@ func copyMap(to, from *ebpf.Map) error {
 		return err
 	}
 
-	switch {
-	case from.Type() == ebpf.Array && info.Flags&unix.BPF_F_MMAPABLE != 0:
-		return copyMemory(to, from)
-	case from.Type() == ebpf.Array && !holdsTimer(from), from.Type() == ebpf.Hash, from.Type() == ebpf.LRUHash:
+	switch from.Type() {
+	case ebpf.Hash, ebpf.LRUHash:
 		return copyEntries(to, from)
+
+	case ebpf.Array:
+		if info.Flags&unix.BPF_F_MMAPABLE != 0 {
+			return copyMemory(to, from)
+		}
+		if !holdsTimer(from) {
+			return copyEntries(to, from)
+		}
 	}
 
 	return nil
@@ -83,7 +88,8 @@ func copyEntries(to, from *ebpf.Map) error {
 // keep the copy in the kernel until its next garbage collection.
 func copyMemory(to, from *ebpf.Map) error {
 	const page = 4096
-	size := int((from.ValueSize()+7)&^7) * int(from.MaxEntries())
+	stride := (from.ValueSize() + 7) &^ 7 // the kernel aligns values to 8 bytes
+	size := int(stride) * int(from.MaxEntries())
 	source, err := unix.Mmap(from.FD(), 0, size, unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {
 		return err

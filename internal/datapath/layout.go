@@ -3,6 +3,7 @@ package datapath
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cilium/ebpf"
@@ -60,21 +61,26 @@ func appendArray(all *[]field, name string, t *btf.Array, offset uint32) {
 	size, _ := btf.Sizeof(element)
 	enum, isEnum := element.(*btf.Enum)
 	_, isStruct := element.(*btf.Struct)
+
 	switch {
 	case t.Nelems == 0 && isEnum:
 		for _, v := range enum.Values {
-			if strings.Contains(v.Name, "_") { // a name without "_" is the count of values, which may grow
-				*all = append(*all, field{name + "." + v.Name, uint32(v.Value), 0, enumerator})
+			// A name without "_" is the count of values, which may grow.
+			if strings.Contains(v.Name, "_") {
+				*all = append(*all, field{name: name + "." + v.Name, offset: uint32(v.Value), kind: enumerator})
 			}
 		}
+
 	case t.Nelems == 0:
 		appendFields(all, name, element, 0)
+
 	case isStruct:
 		for i := range t.Nelems {
 			appendFields(all, fmt.Sprintf("%s[%d]", name, i), element, offset+i*uint32(size))
 		}
+
 	default:
-		*all = append(*all, field{name, offset, t.Nelems * uint32(size), fmt.Sprintf("[%d]%s", t.Nelems, kindOf(element))})
+		*all = append(*all, field{name: name, offset: offset, size: t.Nelems * uint32(size), kind: kindOf(t)})
 	}
 }
 
@@ -98,32 +104,51 @@ func kindOf(t btf.Type) string {
 // compareFields describes the first incompatibility between a running type and this version's, or returns "". A new
 // field may replace padding, which is zero, and an enum may gain values.
 func compareFields(running, ours []field) string {
-	was := map[string]field{}
-	for _, f := range running {
-		was[f.name] = f
-	}
-
-	is := map[string]bool{}
+	runningByName := fieldsByName(running)
 	for _, f := range ours {
-		is[f.name] = true
+		if isPadding(f) {
+			continue
+		}
 
-		w, known := was[f.name]
-		switch {
-		case isPadding(f), known && w == f, !known && (f.kind == enumerator || inPadding(f, running)):
-		case known:
-			return fmt.Sprintf("%s is %s at %d, in this version %s at %d", f.name, w.kind, w.offset, f.kind, f.offset)
-		default:
+		old, known := runningByName[f.name]
+		if known && old != f {
+			return fmt.Sprintf("%s is %s at %d, in this version %s at %d",
+				f.name, old.kind, old.offset, f.kind, f.offset)
+		}
+		if !known && !canAdd(f, running) {
 			return fmt.Sprintf("%s, %s at %d in this version, is not there", f.name, f.kind, f.offset)
 		}
 	}
 
+	oursByName := fieldsByName(ours)
 	for _, f := range running {
-		if !is[f.name] && !isPadding(f) {
+		if _, stays := oursByName[f.name]; !stays && !isPadding(f) {
 			return fmt.Sprintf("%s, %s at %d, is not in this version", f.name, f.kind, f.offset)
 		}
 	}
 
 	return ""
+}
+
+func fieldsByName(fields []field) map[string]field {
+	byName := make(map[string]field, len(fields))
+	for _, f := range fields {
+		byName[f.name] = f
+	}
+
+	return byName
+}
+
+// canAdd reports whether a running map can gain a field: it must be a new value of an enum, or lie within padding.
+func canAdd(f field, running []field) bool {
+	if f.kind == enumerator {
+		return true
+	}
+
+	return slices.ContainsFunc(running, func(old field) bool {
+		covers := old.offset <= f.offset && f.offset+f.size <= old.offset+old.size
+		return covers && isPadding(old)
+	})
 }
 
 // isPadding reports whether the field is named pad, pad2 and so on.
@@ -132,55 +157,55 @@ func isPadding(f field) bool {
 	return name == padding || strings.HasSuffix(name, "."+padding)
 }
 
-func inPadding(f field, running []field) bool {
-	for _, p := range running {
-		if isPadding(p) && p.offset <= f.offset && f.offset+f.size <= p.offset+p.size {
-			return true
-		}
-	}
-	return false
-}
-
 // compareMap describes the first incompatibility between a running map and this version's, or returns "". The number of
 // entries may differ: the running map keeps its size.
 func compareMap(running *ebpf.Map, ours *ebpf.MapSpec) (string, error) {
-	for _, number := range []struct {
-		name    string
-		was, is any
+	attributes := []struct {
+		name          string
+		running, ours any
 	}{
 		{"type", running.Type(), ours.Type},
 		{"flags", running.Flags(), ours.Flags},
 		{"key size", running.KeySize(), ours.KeySize},
 		{"value size", running.ValueSize(), ours.ValueSize},
-	} {
-		if number.was != number.is {
-			return fmt.Sprintf("%s is %v, in this version %v", number.name, number.was, number.is), nil
+	}
+	for _, a := range attributes {
+		if a.running != a.ours {
+			return fmt.Sprintf("%s is %v, in this version %v", a.name, a.running, a.ours), nil
 		}
 	}
 
 	key, value, err := typesOf(running)
-	if err != nil || key == nil || ours.Key == nil {
+	if err != nil {
 		return "", err
+	}
+	if key == nil || ours.Key == nil {
+		return "", nil // without BTF, there is no more to compare
 	}
 
 	if difference := compareFields(fieldsOf(key), fieldsOf(ours.Key)); difference != "" {
 		return "key: " + difference, nil
 	}
 
-	return compareFields(withoutOutcomes(fieldsOf(value)), withoutOutcomes(fieldsOf(ours.Value))), nil
+	// The outcomes' numbers matter only to the map of counters, for which compareOutcomes checks them.
+	runningFields := slices.DeleteFunc(fieldsOf(value), isOutcome)
+	ourFields := slices.DeleteFunc(fieldsOf(ours.Value), isOutcome)
+	return compareFields(runningFields, ourFields), nil
 }
 
-// withoutOutcomes returns a map's fields without the values of the C enum outcome, which numbers the packet counters.
-// compareOutcomes checks those values separately, for the map of counters.
-func withoutOutcomes(fields []field) []field {
-	var others []field
+// isOutcome reports whether a field is a value of the C enum outcome, which numbers the packet counters.
+func isOutcome(f field) bool { return strings.HasPrefix(f.name, outcomeEnum) }
+
+// onlyOutcomes returns the fields that are values of enum outcome, or nil.
+func onlyOutcomes(fields []field) []field {
+	var outcomes []field
 	for _, f := range fields {
-		if !strings.HasPrefix(f.name, outcomeEnum) {
-			others = append(others, f)
+		if isOutcome(f) {
+			outcomes = append(outcomes, f)
 		}
 	}
 
-	return others
+	return outcomes
 }
 
 // typesOf reads a map's key and value types from the kernel. They are nil for a map without BTF.

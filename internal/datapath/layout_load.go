@@ -29,32 +29,34 @@ func loadLayouts() (*ebpf.CollectionSpec, error) {
 
 // dropPrograms blanks the ELF section headers for code, relocations and .BTF.ext, in place.
 func dropPrograms(object []byte) error {
-	var header elf.Header64
-	if _, err := binary.Decode(object, binary.LittleEndian, &header); err != nil {
+	var file elf.Header64
+	if _, err := binary.Decode(object, binary.LittleEndian, &file); err != nil {
 		return err
 	}
 
 	size := uint64(binary.Size(elf.Section64{}))
-	section := func(i uint64) (place []byte, s elf.Section64, err error) {
-		place = object[header.Shoff+i*size:][:size]
-		_, err = binary.Decode(place, binary.LittleEndian, &s)
-		return place, s, err
+	sectionHeader := func(i uint64) (raw []byte, section elf.Section64, err error) {
+		raw = object[file.Shoff+i*size:][:size]
+		_, err = binary.Decode(raw, binary.LittleEndian, &section)
+		return raw, section, err
 	}
 
-	_, names, err := section(uint64(header.Shstrndx))
+	_, names, err := sectionHeader(uint64(file.Shstrndx))
 	if err != nil {
 		return err
 	}
 
-	for i := range uint64(header.Shnum) {
-		place, s, err := section(i)
+	for i := range uint64(file.Shnum) {
+		raw, section, err := sectionHeader(i)
 		if err != nil {
 			return err
 		}
 
-		lines := bytes.HasPrefix(object[names.Off+uint64(s.Name):], []byte(".BTF.ext\x00"))
-		if lines || elf.SectionFlag(s.Flags)&elf.SHF_EXECINSTR != 0 || elf.SectionType(s.Type) == elf.SHT_REL {
-			clear(place)
+		isCode := elf.SectionFlag(section.Flags)&elf.SHF_EXECINSTR != 0
+		isRelocations := elf.SectionType(section.Type) == elf.SHT_REL
+		isLineInfo := bytes.HasPrefix(object[names.Off+uint64(section.Name):], []byte(".BTF.ext\x00"))
+		if isCode || isRelocations || isLineInfo {
+			clear(raw)
 		}
 	}
 

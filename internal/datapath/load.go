@@ -88,84 +88,111 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 	if err := attach.DetachAll(f.Folder); err != nil {
 		return nil, err
 	}
-
 	if err := f.Clear(); err != nil {
 		return nil, err
 	}
 
-	warnings, err := f.loadAll(o, interfaces)
+	warnings, err := f.loadFirst(o, interfaces)
 	if err != nil {
-		return nil, errors.Join(err, loopback.Restore(f.Folder), attach.DetachAll(f.Folder), attach.RestoreCards(f.Folder), f.Remove())
+		// Remove comes last, because it deletes the saved sysctls and the notes about cards.
+		return nil, errors.Join(
+			err,
+			loopback.Restore(f.Folder),
+			attach.DetachAll(f.Folder),
+			attach.RestoreCards(f.Folder),
+			f.Remove(),
+		)
 	}
 
-	return f.loaded(warnings, false)
+	return f.withInterfaces(&Loaded{Warnings: warnings})
 }
 
-func (f folder) loaded(warnings []string, already bool) (*Loaded, error) {
+// withInterfaces adds the attached interfaces to the result of a load.
+func (f folder) withInterfaces(loaded *Loaded) (*Loaded, error) {
 	attached, err := f.attachedInterfaces()
-	return &Loaded{Interfaces: attached, Warnings: warnings, Already: already}, err
+	loaded.Interfaces = attached
+	return loaded, err
 }
 
-func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, err error) {
+// loadFirst loads, attaches and pins a new data path. After an error, the caller must undo what it has done.
+func (f folder) loadFirst(o Options, interfaces []Interface) (warnings []string, err error) {
 	if o.Connections == 0 {
 		o.Connections = DefaultConnections
 	}
 	if err := checkCapacity(o.Connections); err != nil {
 		return nil, err
 	}
-	if warnings, err = loopback.Configure(f.Folder); err != nil {
+
+	warnings, err = loopback.Configure(f.Folder)
+	if err != nil {
 		return nil, err
 	}
 
+	// The hooks are chosen first, because they decide whether the XDP programs are needed.
 	plan, err := attach.PlanFirst(f.Folder, o.request(), interfaces)
 	if err != nil {
 		return nil, err
 	}
 
-	cpus, err := ebpf.PossibleCPU()
-	if err != nil {
-		return nil, fmt.Errorf("count the CPUs: %w", err)
-	}
-	objects, err := loadObjects(o.Connections, func(spec *ebpf.CollectionSpec) {
-		startSmall(spec, cpus)
-		if !plan.Desired.UseXDP() {
-			withoutXDP(spec)
-		}
-	})
+	objects, err := loadSmall(o.Connections, plan.Desired)
 	if err != nil {
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
+
 	programs, err := addTC(objects, objects.Origins)
 	if err != nil {
 		return nil, err
 	}
 	defer closePrograms(programs)
+
+	// The timer keeps the programs' clock, so it must run before the first packet.
 	if err := startTimer(objects.StartTimer); err != nil {
 		return nil, err
 	}
+
 	w := upgrader{folder: f}.newWiring(programs, plan.Devices, plan.Desired)
-	w.Warnings = plan.Warnings
 	if err := w.apply(&objects.directorMaps); err != nil {
 		return nil, err
 	}
 	if err := plan.SaveRoster(); err != nil {
 		return nil, err
 	}
-	return append(warnings, w.Warnings...), f.pinAll(objects, programs)
+
+	// Only these pins make the data path count as loaded.
+	if err := f.pinAll(objects, programs); err != nil {
+		return nil, err
+	}
+
+	return slices.Concat(warnings, plan.Warnings, w.Warnings), nil
 }
 
-// sameCapacity returns an error if connections differs from the capacity of the loaded table. 0 accepts any capacity.
-func (f folder) sameCapacity(connections uint32) error {
+// loadSmall is loadObjects with the growing maps at their initial sizes, and with XDP only if the hooks use it.
+func loadSmall(connections uint32, hooks attach.Hooks) (*directorObjects, error) {
+	cpus, err := ebpf.PossibleCPU()
+	if err != nil {
+		return nil, fmt.Errorf("count the CPUs: %w", err)
+	}
+
+	return loadObjects(connections, func(spec *ebpf.CollectionSpec) {
+		startSmall(spec, cpus)
+		if !hooks.UseXDP() {
+			withoutXDP(spec)
+		}
+	})
+}
+
+// checkSameCapacity returns an error if connections differs from the capacity of the loaded table. 0 accepts any capacity.
+func (f folder) checkSameCapacity(connections uint32) error {
 	conns, err := ebpf.LoadPinnedMap(f.Pin(directorMapConns), nil)
 	if err != nil {
 		return fmt.Errorf("open the pinned map %s: %w", directorMapConns, err)
 	}
 	defer conns.Close()
 
-	if is := capacity(conns); connections != 0 && connections != is {
+	if actual := capacity(conns); connections != 0 && connections != actual {
 		return fmt.Errorf("the data path is already loaded with a table of %d connections: "+
-			"to change the size, unload it first (this ends all connections)", is)
+			"to change the size, unload it first (this ends all connections)", actual)
 	}
 
 	return nil
@@ -173,39 +200,48 @@ func (f folder) sameCapacity(connections uint32) error {
 
 // loadMore attaches an already loaded data path to more interfaces.
 func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
-	if err := f.sameCapacity(o.Connections); err != nil {
+	if err := f.checkSameCapacity(o.Connections); err != nil {
 		return nil, err
 	}
-	// Writing 0 to ip_forward may have switched it off since the load.
+
+	// Writing 0 to ip_forward may have switched forwarding off for lo since the first load.
 	warnings, err := loopback.Configure(f.Folder)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := f.checkVersion(); err != nil {
-		if len(o.Interfaces) == 0 && o.Hook == "" { // no change was requested
-			return f.loaded(warnings, true)
+		requestsChange := len(o.Interfaces) > 0 || o.Hook != ""
+		if requestsChange {
+			return nil, err
 		}
-		return nil, err
+		return f.withInterfaces(&Loaded{Warnings: warnings, Already: true})
 	}
+
 	plan, err := attach.PlanMore(f.Folder, o.request(), interfaces, f.moveRules)
 	if err != nil {
 		return nil, err
 	}
 
-	more, err := f.changeHooks(plan.Devices, plan.Actual, plan.Desired)
+	hookWarnings, err := f.changeHooks(plan.Devices, plan.Actual, plan.Desired)
 	if err != nil {
 		return nil, errors.Join(err, plan.RestoreLRO())
 	}
 	if err := plan.SaveRoster(); err != nil {
 		return nil, err
 	}
-	h, err := f.reconcile(attach.Needs{MayReset: !o.KeepLinks}) // for new interfaces that the user did not name
+
+	// New interfaces that the user did not name may need a hook too.
+	health, err := f.reconcile(attach.Needs{MayReset: !o.KeepLinks})
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := f.loaded(slices.Concat(warnings, plan.Warnings, more, h.Problems()), true)
-	loaded.Changed = !maps.Equal(plan.Actual, h.hooks) || plan.Reattaches
-	return loaded, err
+
+	return f.withInterfaces(&Loaded{
+		Warnings: slices.Concat(warnings, plan.Warnings, hookWarnings, health.Problems()),
+		Already:  true,
+		Changed:  !maps.Equal(plan.Actual, health.hooks) || plan.Reattaches,
+	})
 }
 
 // changeHooks is rewire, but first loads the XDP programs if the new hooks need them.

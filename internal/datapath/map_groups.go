@@ -123,13 +123,13 @@ func grownGroups(maps *directorMaps) mapGroup {
 var oldestMaps = map[mapGroup]string{groupAccessMaps: directorMapAccessRules, groupSpliceMaps: directorMapSplices}
 
 // hasGrown reports whether the group has its full size in the running maps, which may be an older version's.
-func (r mapGroup) hasGrown(running map[string]*ebpf.Map) bool {
+func (r mapGroup) hasGrown(running mapSet) bool {
 	oldest := running[oldestMaps[r]]
 	return oldest != nil && oldest.MaxEntries() >= growingMaps[oldestMaps[r]].entries(running[directorMapConns])
 }
 
 // enlarge changes a data path upgrade's plan, so that it replaces each small BPF map of group r with a full-size one.
-func (r mapGroup) enlarge(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) {
+func (r mapGroup) enlarge(running mapSet, spec *ebpf.CollectionSpec, changes []MapChange) {
 	for i, c := range changes {
 		g := growingMaps[c.Name]
 		if c.Action == mapCreated && g.group.hasGrown(running) {

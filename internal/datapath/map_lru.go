@@ -41,7 +41,7 @@ func sizeLRUMaps(spec *ebpf.CollectionSpec, cpus int) {
 
 // enlargeLRUMaps is sizeLRUMaps for an upgrade. It changes the plan, so that each running map that
 // is too small is replaced by a larger copy.
-func enlargeLRUMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange, cpus int) {
+func enlargeLRUMaps(running mapSet, spec *ebpf.CollectionSpec, changes []MapChange, cpus int) {
 	sizeLRUMaps(spec, cpus)
 
 	for i, c := range changes {

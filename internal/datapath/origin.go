@@ -44,17 +44,20 @@ func writeOrigin(m *ebpf.Map, o directorOrigin) error {
 	return nil
 }
 
-// copyOrigin copies the record of how the data path was loaded (hash seed, state format and
-// checksum of the BPF objects) from one map to another. In the copy, it replaces the checksum with
-// the argument "object".
-func copyOrigin(to, from *ebpf.Map, object uint64) error {
+// copyOrigin copies the record of how the data path was loaded from one map to another. The copy has the same hash
+// seed and format, and sum as the checksum of the objects.
+func copyOrigin(to, from *ebpf.Map, sum uint64) error {
 	o, err := readOrigin(from)
 	if err != nil {
 		return err
 	}
-	o.Object = object
+
+	o.Object = sum
 	return writeOrigin(to, o)
 }
+
+// setObjectSum records which build's objects are running. With 0, every command compares the maps' types.
+func setObjectSum(origins *ebpf.Map, sum uint64) error { return copyOrigin(origins, origins, sum) }
 
 // An OtherVersionError says that the data path was loaded by another version of Drover, whose maps this
 // one would misread.

@@ -90,14 +90,17 @@ func isMapPin(name string) bool {
 	return !slices.ContainsFunc(others, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
+// A mapSet holds open maps by name. Unlike directorMaps, it can hold the maps of any version.
+type mapSet map[string]*ebpf.Map
+
 // pinnedMaps opens all maps that are pinned, whatever version made them, by name.
-func (f folder) pinnedMaps() (map[string]*ebpf.Map, error) {
+func (f folder) pinnedMaps() (mapSet, error) {
 	names, err := f.pinNames()
 	if err != nil {
 		return nil, err
 	}
 
-	opened := map[string]*ebpf.Map{}
+	opened := mapSet{}
 	for _, name := range names {
 		if !isMapPin(name) {
 			continue
@@ -112,7 +115,7 @@ func (f folder) pinnedMaps() (map[string]*ebpf.Map, error) {
 	return opened, nil
 }
 
-func closeMaps(opened map[string]*ebpf.Map) {
+func closeMaps(opened mapSet) {
 	for _, m := range opened {
 		_ = m.Close() // the pin keeps it alive; closing nil is safe
 	}

@@ -18,6 +18,9 @@ const programPrefix = "program_"
 // them.
 type programSet map[string]*ebpf.Program
 
+// isLegacy reports whether the programs belong to a version that predates the TC hook.
+func (p programSet) isLegacy() bool { return p[tcProgDroverTc] == nil }
+
 // tcName returns the key of a TC program in a programSet. It adds a prefix, because the stages have the same names in
 // the XDP and TC objects.
 func tcName(name string) string {
@@ -36,7 +39,7 @@ func withoutXDP(spec *ebpf.CollectionSpec) {
 // assignObjects loads the director's BPF programs and maps into the kernel, using the existing maps
 // in reused instead of creating them. The fields of programs that were taken out of the spec stay
 // nil.
-func assignObjects(spec *ebpf.CollectionSpec, reused map[string]*ebpf.Map) (*directorObjects, error) {
+func assignObjects(spec *ebpf.CollectionSpec, reused mapSet) (*directorObjects, error) {
 	loaded, err := loader.Load(spec, reused)
 	if err != nil {
 		return nil, fmt.Errorf("load the programs: %w", err)
@@ -102,38 +105,43 @@ func programSpecs(director *ebpf.CollectionSpec, xdp bool) (map[string]*ebpf.Pro
 	return all.Programs, nil
 }
 
-// pinPrograms pins the programs. It creates pins.ReadyPin last, because every version takes that
-// pin to mean that the load is complete. That pin holds the XDP entry program, and is named after
-// it. Without XDP, it holds a second reference to the TC entry program.
-func (s upgrader) pinPrograms(prefix string, programs programSet) error {
+// pinPrograms pins the programs, with a prefix before each pin's name. It creates pins.ReadyPin last, because every
+// version takes that pin to mean that the load is complete.
+func (u upgrader) pinPrograms(prefix string, programs programSet) error {
 	for _, name := range slices.Sorted(maps.Keys(programs)) {
 		if name == directorProgDroverXdp {
-			continue
+			continue // its pin is ReadyPin
 		}
 
-		if err := programs[name].Pin(s.Pin(prefix + programPrefix + name)); err != nil {
+		if err := programs[name].Pin(u.Pin(prefix + programPrefix + name)); err != nil {
 			return fmt.Errorf("pin the program %s: %w", name, err)
 		}
-
-		s.reached("pin " + programPrefix + name)
+		u.reached("pin " + programPrefix + name)
 	}
 
-	entry := programs[directorProgDroverXdp]
-	if entry == nil {
-		entry = programs[tcProgDroverTc]
-	}
-
-	ready, err := entry.Clone() // Pin would move the first pin
-	if err == nil {
-		defer ready.Close()
-		err = ready.Pin(s.Pin(prefix + pins.ReadyPin))
-	}
-	if err != nil {
+	if err := programs.pinEntry(u.Pin(prefix + pins.ReadyPin)); err != nil {
 		return fmt.Errorf("pin the entry: %w", err)
 	}
+	u.reached("pin all")
 
-	s.reached("pin all")
 	return nil
+}
+
+// pinEntry pins the XDP entry program. Without XDP, it pins the TC entry program a second time.
+func (p programSet) pinEntry(path string) error {
+	entry := p[directorProgDroverXdp]
+	if entry == nil {
+		entry = p[tcProgDroverTc]
+	}
+
+	// Pinning the program itself would move its first pin.
+	clone, err := entry.Clone()
+	if err != nil {
+		return err
+	}
+	defer clone.Close()
+
+	return clone.Pin(path)
 }
 
 // pinnedPrograms opens all programs that are pinned, whatever version made them.
@@ -163,6 +171,7 @@ func (f folder) openPrograms(prefixes ...string) (programSet, error) {
 		}
 	}
 
+	// Without XDP, ReadyPin holds the TC entry program under the name of the XDP entry program.
 	if ready := opened[directorProgDroverXdp]; ready != nil && ready.Type() != ebpf.XDP {
 		ready.Close()
 		delete(opened, directorProgDroverXdp)

@@ -228,6 +228,7 @@ func (f folder) postponeXDP(hooks attach.Hooks) attach.Hooks {
 	return postponed
 }
 
+// moveToXDP loads the XDP programs, and moves the interfaces that postponeXDP has left at TC to them.
 func (f folder) moveToXDP(postponed attach.Hooks, n attach.Needs, h *Health) error {
 	maps.DeleteFunc(postponed, func(index int, _ pins.Reason) bool { return h.hooks[index] != pins.XDPNotLoaded })
 	if len(postponed) == 0 {

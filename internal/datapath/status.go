@@ -178,7 +178,7 @@ func programStatuses(programs map[string]*ebpf.Program) ([]ProgramStatus, error)
 	return all, nil
 }
 
-func mapStatuses(running map[string]*ebpf.Map) ([]MapStatus, error) {
+func mapStatuses(running mapSet) ([]MapStatus, error) {
 	var all []MapStatus
 	for _, name := range slices.Sorted(maps.Keys(running)) {
 		info, err := running[name].Info()

@@ -43,17 +43,39 @@ func Unload() error {
 
 // unload implements Unload, and also removes what a killed load left. The caller holds the lock.
 func (f folder) unload() error {
-	var servers map[netip.Addr]bool
-	if f.Ready() && f.checkVersion() == nil {
-		if maps, err := f.openMaps(); err == nil {
-			if t, err := newTable(maps); err == nil {
-				servers = t.addresses()
-				_ = t.Close() // it was only read
-			}
-		}
+	servers := f.serverAddresses()
+
+	// The cards get their LRO back after XDP is detached, because some drivers can't have both.
+	err := errors.Join(
+		attach.DetachAll(f.Folder),
+		loopback.Restore(f.Folder),
+		attach.RestoreCards(f.Folder),
+	)
+
+	// Otherwise the kernel would go on probing the servers' next hops.
+	var nextHops nexthop.Resolver
+	noneRemain := func() map[netip.Addr]bool { return nil }
+	nextHops.ServersChanged(nil, servers, noneRemain)
+
+	return errors.Join(err, f.Remove())
+}
+
+// serverAddresses returns the addresses of all real servers, or nil if this version can't read them.
+func (f folder) serverAddresses() map[netip.Addr]bool {
+	if !f.Ready() || f.checkVersion() != nil {
+		return nil
 	}
 
-	err := errors.Join(attach.DetachAll(f.Folder), loopback.Restore(f.Folder), attach.RestoreCards(f.Folder))
-	new(nexthop.Resolver).ServersChanged(nil, servers, func() map[netip.Addr]bool { return nil })
-	return errors.Join(err, f.Remove())
+	maps, err := f.openMaps()
+	if err != nil {
+		return nil
+	}
+
+	t, err := newTable(maps)
+	if err != nil {
+		return nil
+	}
+	defer t.Close() //nolint:errcheck // only read
+
+	return t.addresses()
 }

@@ -36,7 +36,7 @@ func Upgrade(force bool) (*Upgraded, error) {
 		return nil, err
 	}
 
-	var done *Upgraded
+	var result *Upgraded
 	err := withFolder(func(f folder) error {
 		unlock, err := f.lockLoaded()
 		if err != nil {
@@ -44,6 +44,7 @@ func Upgrade(force bool) (*Upgraded, error) {
 		}
 		defer unlock()
 
+		// Another command may have unloaded the data path while this one waited for the lock.
 		if !f.Ready() {
 			return ErrNotLoaded
 		}
@@ -53,29 +54,29 @@ func Upgrade(force bool) (*Upgraded, error) {
 			return fmt.Errorf("read the director's object: %w", err)
 		}
 
-		done, err = upgrader{folder: f}.upgrade(spec, force)
+		result, err = upgrader{folder: f}.upgrade(spec, force)
 		return err
 	})
-	if err != nil || done.Already {
-		return done, err
+	if err != nil || result.Already {
+		return result, err
 	}
 
-	return done, With(true, (*Table).loadState) // older versions leave the source address of DR and NAT servers unset
+	// Older versions leave the source address of DR and NAT servers unset, and loadState sets it.
+	return result, With(true, (*Table).loadState)
 }
 
-// upgrade replaces the running BPF programs with those of spec, after it completes or discards an
-// interrupted upgrade. If the same programs and maps already run, it replaces them only if force is
-// set. The caller holds the writers' lock.
-func (s upgrader) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, error) {
-	if err := s.resumeUpgrade(); err != nil {
+// upgrade replaces the running programs with the programs of spec. If the same programs and maps already run, it
+// replaces them only if force is set. The caller holds the writers' lock.
+func (u upgrader) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, error) {
+	// An interrupted upgrade is completed if it had pinned everything, and discarded otherwise.
+	if err := u.resumeUpgrade(); err != nil {
+		return nil, err
+	}
+	if err := u.dropNext(); err != nil {
 		return nil, err
 	}
 
-	if err := s.dropNext(); err != nil {
-		return nil, err
-	}
-
-	running, err := s.pinnedMaps()
+	running, err := u.pinnedMaps()
 	if err != nil {
 		return nil, err
 	}
@@ -90,32 +91,34 @@ func (s upgrader) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, err
 	if err != nil {
 		return nil, fmt.Errorf("count the CPUs: %w", err)
 	}
-
-	s.grow.enlarge(running, spec, changes)
+	u.grow.enlarge(running, spec, changes)
 	enlargeLRUMaps(running, spec, changes, cpus)
 
-	same, err := s.runsThisVersion(spec)
+	samePrograms, err := u.runsThisVersion(spec)
 	if err != nil {
 		return nil, err
 	}
+	sameMaps := !slices.ContainsFunc(changes, MapChange.isDifferent)
 
-	done := &Upgraded{Already: same && !force && !slices.ContainsFunc(changes, MapChange.isDifferent), Maps: changes}
-	if !done.Already {
-		if done.Programs, err = s.replace(running, spec, changes); err != nil {
+	result := &Upgraded{Already: samePrograms && sameMaps && !force, Maps: changes}
+	if !result.Already {
+		result.Programs, err = u.replace(running, spec, changes)
+		if err != nil {
 			return nil, err
 		}
 	}
 
-	return done, s.finishUpgrade(spec)
+	// Even if nothing was replaced, the stored checksum may be another build's, or 0 after a kill.
+	return result, u.finishUpgrade(spec)
 }
 
 // replace loads the new programs so that they use the running maps, and switches traffic to them.
-func (s upgrader) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) ([]ProgramChange, error) {
-	_, attached, err := attach.ReadHooks(s.Folder)
+func (u upgrader) replace(running mapSet, spec *ebpf.CollectionSpec, changes []MapChange) ([]ProgramChange, error) {
+	_, attached, err := attach.ReadHooks(u.Folder)
 	if err != nil {
 		return nil, err
 	}
-	if !attached.UseXDP() && !s.addXDP {
+	if !attached.UseXDP() && !u.addXDP {
 		withoutXDP(spec)
 	}
 
@@ -125,57 +128,62 @@ func (s upgrader) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSpe
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
 
-	programs, err := addTC(objects, running[directorMapOrigins])
+	origins := running[directorMapOrigins]
+	programs, err := addTC(objects, origins)
 	if err != nil {
 		return nil, err
 	}
 	defer closePrograms(programs)
 
-	tags, err := s.comparePrograms(programs)
+	tags, err := u.comparePrograms(programs)
 	if err != nil {
 		return nil, err
 	}
 
 	// Copy the maps after all slow steps: whatever the old programs count after the copy is lost.
-	if err := s.fill(objects, running, spec, changes); err != nil {
+	if err := fillNewMaps(objects, running, spec, changes); err != nil {
 		return nil, err
 	}
 
-	if err := errors.Join(attached.Write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
+	// The switch reads the hooks from their map, which an older version may not have had.
+	err = errors.Join(
+		attached.Write(objects.Doors),
+		describeDevices(&objects.directorMaps, attached),
+	)
+	if err != nil {
 		return nil, err
 	}
 
 	// Clear the old object's checksum, so that no command trusts it from here on.
-	if err := copyOrigin(running[directorMapOrigins], running[directorMapOrigins], 0); err != nil {
+	if err := setObjectSum(origins, 0); err != nil {
 		return nil, err
 	}
 
-	if err := s.prepare(objects, programs, changes); err != nil {
-		return nil, errors.Join(err, s.dropNext())
+	if err := u.pinNext(objects, programs, changes); err != nil {
+		return nil, errors.Join(err, u.dropNext())
 	}
 
-	return tags, s.switchOver()
+	return tags, u.switchOver()
 }
 
-// switchOver switches traffic to the new programs, and renames their pins over the old ones. It
-// reverts to the old programs if an interface refuses the new ones. After any other error, the next
-// command resumes the upgrade.
-func (s upgrader) switchOver() error {
-	err := s.activate()
+// switchOver switches traffic to the new programs, and renames their pins over the old pins. It reverts to the old
+// programs if an interface refuses. After any other error, the next command resumes the upgrade.
+func (u upgrader) switchOver() error {
+	err := u.activate()
 	if errors.As(err, &connectError{}) {
-		return errors.Join(err, s.revert())
+		return errors.Join(err, u.revert())
 	}
 	if err != nil {
 		return err
 	}
 
-	return s.promotePins()
+	return u.promotePins()
 }
 
-// loadOver loads the new version's programs so that they use each running map that is marked as
-// reused in changes. Those maps keep their sizes; all others are created anew.
-func loadOver(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) (*directorObjects, error) {
-	reused := map[string]*ebpf.Map{}
+// loadOver loads the new programs so that they use the running maps that changes marks as reused. Those maps keep
+// their sizes. All other maps are created anew.
+func loadOver(running mapSet, spec *ebpf.CollectionSpec, changes []MapChange) (*directorObjects, error) {
+	reused := mapSet{}
 	for _, c := range changes {
 		if c.Action == mapReused {
 			reused[c.Name] = running[c.Name]
@@ -183,11 +191,11 @@ func loadOver(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes [
 		}
 	}
 
+	// With another seed, the new programs would not find the existing connections.
 	origin, err := readOrigin(running[directorMapOrigins])
 	if err != nil {
 		return nil, err
 	}
-
 	if err := setConstants(spec, origin.HashSeed); err != nil {
 		return nil, err
 	}
@@ -195,34 +203,34 @@ func loadOver(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes [
 	return assignObjects(spec, reused)
 }
 
-// fill initializes the maps that the upgrade created.
-func (s upgrader) fill(objects *directorObjects, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) error {
+// fillNewMaps initializes the maps that an upgrade has created.
+func fillNewMaps(objects *directorObjects, running mapSet, spec *ebpf.CollectionSpec, changes []MapChange) error {
 	if err := linkStages(objects); err != nil {
 		return err
 	}
 
-	made := map[string]string{}
+	actions := map[string]string{}
 	for _, c := range changes {
-		made[c.Name] = c.Action
+		actions[c.Name] = c.Action
 	}
 
-	err := eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
-		if made[name] == mapConverted {
-			return convertMap(name, *m, running, spec)
+	for name, m := range taggedFields[*ebpf.Map](&objects.directorMaps) {
+		if actions[name] != mapConverted {
+			continue
 		}
-		return nil
-	})
-	if err != nil {
-		return err
+		if err := convertMap(name, *m, running, spec); err != nil {
+			return err
+		}
 	}
 
-	if made[directorMapSets] == mapCreated {
+	// The connections of a version without sets stay where they are: see bpf/table/inherit.h.
+	if actions[directorMapSets] == mapCreated {
 		if err := inheritEntries(&objects.directorMaps); err != nil {
 			return err
 		}
 	}
 
-	if made[directorMapControls] == mapCreated {
+	if actions[directorMapControls] == mapCreated {
 		if err := setDefaults(objects.Controls); err != nil {
 			return err
 		}
@@ -232,8 +240,8 @@ func (s upgrader) fill(objects *directorObjects, running map[string]*ebpf.Map, s
 }
 
 // comparePrograms returns the tags of the pinned programs and of the new ones, in the order of their names.
-func (s upgrader) comparePrograms(programs programSet) ([]ProgramChange, error) {
-	old, err := s.pinnedPrograms()
+func (u upgrader) comparePrograms(programs programSet) ([]ProgramChange, error) {
+	old, err := u.pinnedPrograms()
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +261,7 @@ func (s upgrader) comparePrograms(programs programSet) ([]ProgramChange, error) 
 		if err != nil {
 			return nil, fmt.Errorf("look at program %s: %w", name, err)
 		}
-		changes[name] = ProgramChange{name, changes[name].Old, info.Tag}
+		changes[name] = ProgramChange{Name: name, Old: changes[name].Old, New: info.Tag}
 	}
 
 	var sorted []ProgramChange
@@ -265,52 +273,62 @@ func (s upgrader) comparePrograms(programs programSet) ([]ProgramChange, error) 
 }
 
 // finishIfOurs finishes an upgrade that another process began, unless that was an upgrade to another version.
-func (s upgrader) finishIfOurs() error {
+func (u upgrader) finishIfOurs() error {
 	spec, err := loadDirector()
 	if err != nil {
 		return fmt.Errorf("read the director's object: %w", err)
 	}
 
-	if same, err := s.runsThisVersion(spec); err != nil || !same {
+	ours, err := u.runsThisVersion(spec)
+	if err != nil || !ours {
 		return err
 	}
 
-	return s.finishUpgrade(spec)
+	return u.finishUpgrade(spec)
 }
 
-// finishUpgrade unpins the maps and programs that this version no longer has. It then stores the
-// checksum of this build's BPF objects in the map "origins", by which later commands recognize the
-// running version.
-func (s upgrader) finishUpgrade(spec *ebpf.CollectionSpec) error {
-	ours, err := programSpecs(spec, s.hasXDP())
-	if err != nil {
+// finishUpgrade unpins what this version no longer has. It then stores the checksum of this build's objects, by which
+// later commands recognize the running version.
+func (u upgrader) finishUpgrade(spec *ebpf.CollectionSpec) error {
+	if err := u.unpinObsolete(spec); err != nil {
 		return err
 	}
 
-	names, err := s.pinNames()
-	if err != nil {
-		return err
-	}
-
-	for _, name := range names {
-		program, isProgram := strings.CutPrefix(name, programPrefix)
-		gone := isProgram && ours[program] == nil && name != pins.ReadyPin || isMapPin(name) && spec.Maps[name] == nil
-		if !gone {
-			continue
-		}
-
-		if err := os.Remove(s.Pin(name)); err != nil {
-			return fmt.Errorf("unpin %s: %w", name, err)
-		}
-
-		s.reached("unpin " + name)
-	}
-
-	origins, err := ebpf.LoadPinnedMap(s.Pin(directorMapOrigins), nil)
+	origins, err := ebpf.LoadPinnedMap(u.Pin(directorMapOrigins), nil)
 	if err != nil {
 		return fmt.Errorf("open the pinned map %s: %w", directorMapOrigins, err)
 	}
 	defer origins.Close()
 
-	return copyOrigin(origins, origins, objectSum())
+	return setObjectSum(origins, objectSum())
+}
+
+// unpinObsolete unpins the maps and programs that this version no longer has.
+func (u upgrader) unpinObsolete(spec *ebpf.CollectionSpec) error {
+	ours, err := programSpecs(spec, u.hasXDP())
+	if err != nil {
+		return err
+	}
+
+	names, err := u.pinNames()
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		// ReadyPin is named after the XDP entry program, but must stay without XDP too.
+		program, isProgram := strings.CutPrefix(name, programPrefix)
+		obsoleteProgram := isProgram && ours[program] == nil && name != pins.ReadyPin
+		obsoleteMap := isMapPin(name) && spec.Maps[name] == nil
+		if !obsoleteProgram && !obsoleteMap {
+			continue
+		}
+
+		if err := os.Remove(u.Pin(name)); err != nil {
+			return fmt.Errorf("unpin %s: %w", name, err)
+		}
+		u.reached("unpin " + name)
+	}
+
+	return nil
 }

@@ -43,8 +43,8 @@ func (f folder) dropNext() error {
 		return err
 	}
 
-	slices.Reverse(names) // nextReady first
-	for _, name := range names {
+	// nextReady goes first, so that no command resumes an upgrade that has lost some of its pins.
+	for _, name := range slices.Backward(names) {
 		if err := os.Remove(f.Pin(name)); err != nil {
 			return fmt.Errorf("unpin %s: %w", name, err)
 		}
@@ -60,17 +60,18 @@ func (f folder) nextPins() ([]string, error) {
 		return nil, err
 	}
 
+	last := []string{nextStages, nextReady}
+
 	var names []string
-	for _, last := range []bool{false, true} {
-		for _, name := range all {
-			if strings.HasPrefix(name, nextPrefix) && (name == nextStages || name == nextReady) == last {
-				names = append(names, name)
-			}
+	for _, name := range all {
+		if strings.HasPrefix(name, nextPrefix) && !slices.Contains(last, name) {
+			names = append(names, name)
 		}
 	}
-
-	if i := slices.Index(names, nextReady); i >= 0 {
-		names = append(slices.Delete(names, i, i+1), nextReady)
+	for _, name := range last {
+		if slices.Contains(all, name) {
+			names = append(names, name)
+		}
 	}
 
 	return names, nil
@@ -84,55 +85,58 @@ type upgrader struct {
 	grow   mapGroup          // the map groups to enlarge to full size
 }
 
-func (s upgrader) reached(what string) {
-	if s.step != nil {
-		s.step(what)
+func (u upgrader) reached(what string) {
+	if u.step != nil {
+		u.step(what)
 	}
 }
 
 // resumeUpgrade completes an upgrade that was killed. The caller must hold the lock.
 func (f folder) resumeUpgrade() error { return upgrader{folder: f}.resumeUpgrade() }
 
-func (s upgrader) resumeUpgrade() error {
-	if !s.hasNext() {
+func (u upgrader) resumeUpgrade() error {
+	if !u.hasNext() {
 		return nil
 	}
 
-	err := s.activate()
-	if err == nil {
-		err = s.promotePins()
-	}
-	if err == nil {
-		err = s.finishIfOurs()
-	}
-	if err != nil {
+	if err := u.completeNext(); err != nil {
 		return fmt.Errorf("carry on an upgrade that was interrupted: %w", err)
 	}
-
 	return nil
 }
 
-// prepare pins the new version's maps and programs next to the old ones.
-func (s upgrader) prepare(objects *directorObjects, programs programSet, changes []MapChange) error {
-	made := map[string]bool{}
-	for _, c := range changes {
-		made[c.Name] = c.Action == mapCreated || c.Action == mapConverted
+// completeNext repeats the steps that follow pinNext. Unlike switchOver, it can't revert: the killed command may have
+// begun to rename the new pins over the old pins.
+func (u upgrader) completeNext() error {
+	if err := u.activate(); err != nil {
+		return err
+	}
+	if err := u.promotePins(); err != nil {
+		return err
 	}
 
-	err := eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
-		if !made[name] {
-			return nil
+	return u.finishIfOurs()
+}
+
+// pinNext pins the new version's maps and programs beside the old version's.
+func (u upgrader) pinNext(objects *directorObjects, programs programSet, changes []MapChange) error {
+	isNew := map[string]bool{}
+	for _, c := range changes {
+		isNew[c.Name] = c.Action == mapCreated || c.Action == mapConverted
+	}
+
+	for name, m := range taggedFields[*ebpf.Map](&objects.directorMaps) {
+		if !isNew[name] {
+			continue
 		}
 
-		defer s.reached("pin " + name)
-
-		return (*m).Pin(s.Pin(nextPrefix + name))
-	})
-	if err != nil {
-		return fmt.Errorf("pin the new maps: %w", err)
+		if err := (*m).Pin(u.Pin(nextPrefix + name)); err != nil {
+			return fmt.Errorf("pin the new maps: %w", err)
+		}
+		u.reached("pin " + name)
 	}
 
-	return s.pinPrograms(nextPrefix, programs)
+	return u.pinPrograms(nextPrefix, programs)
 }
 
 // A connectError is an upgrade failure that can still be rolled back: the old programs are still attached, or
@@ -143,92 +147,108 @@ func (e connectError) Unwrap() error { return e.error }
 
 // activate switches the interfaces' hooks, and the BPF timer that expires connections, to an upgrade's new
 // programs. It is idempotent.
-func (s upgrader) activate() error {
-	programs, err := s.openPrograms(nextPrefix+programPrefix, programPrefix)
+func (u upgrader) activate() error {
+	// After a kill in promotePins, some of the new programs have their final names already.
+	programs, err := u.openPrograms(nextPrefix+programPrefix, programPrefix)
 	if err != nil {
 		return err
 	}
 	defer closePrograms(programs)
 
-	if programs[tcProgDroverTc] == nil {
-		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
-	} else {
-		err = s.wire(programs)
-	}
-	if err != nil {
+	if err := u.attachNew(programs); err != nil {
 		return err
 	}
 
-	pins.WaitForPrograms() // the new timer may change the table in ways that the old programs don't know
+	// The new timer may change the table in ways that the old programs don't know.
+	pins.WaitForPrograms()
+
 	if err := startTimer(programs[directorProgStartTimer]); err != nil {
 		return err
 	}
+	u.reached("timer")
 
-	s.reached("timer")
 	return nil
 }
 
-func (s upgrader) wire(programs programSet) error {
-	maps, err := s.openMapsOf(nextPrefix)
+// attachNew attaches an upgrade's programs in place of the old programs. It returns a connectError if an interface
+// refuses.
+func (u upgrader) attachNew(programs programSet) error {
+	if programs.isLegacy() {
+		return attach.RunLegacy(u.Folder, programs[directorProgDroverXdp])
+	}
+
+	maps, err := u.openMapsOf(nextPrefix)
 	if err != nil {
 		return err
 	}
 	defer maps.Close() //nolint:errcheck // pinned
-	w := s.newWiring(programs, nil, nil)
-	if w.Devices, err = pins.ReadDevices(); err != nil {
-		return err
-	}
-	if w.Hooks, err = attach.HooksIn(maps.Doors, w.Devices); err != nil {
-		return err
-	}
-	w.Hooks = w.Hooks.WithoutResets(w.Devices) // XDP may have been detached behind our back
 
+	devices, err := pins.ReadDevices()
+	if err != nil {
+		return err
+	}
+
+	hooks, err := attach.HooksIn(maps.Doors, devices)
+	if err != nil {
+		return err
+	}
+
+	// Another program may have detached XDP, and an upgrade must not reset a link by attaching it again.
+	w := u.newWiring(programs, devices, hooks.WithoutResets(devices))
 	if err := w.Connect(); err != nil {
 		return connectError{err}
 	}
+
 	return w.finish(maps)
 }
 
 // revert switches the interfaces back to the old programs, which stay pinned until promotePins begins.
-func (s upgrader) revert() error {
-	programs, err := s.pinnedPrograms()
+func (u upgrader) revert() error {
+	programs, err := u.pinnedPrograms()
 	if err != nil {
 		return err
 	}
 	defer closePrograms(programs)
 
-	w := s.newWiring(programs, nil, nil)
-	if programs[tcProgDroverTc] == nil {
-		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
-	} else {
-		w.Devices, w.Hooks, err = attach.ReadHooks(s.Folder)
-		if err == nil {
-			err = w.Connect()
-		}
+	if err := u.attachOld(programs); err != nil {
+		return err
 	}
 
+	// Unpinning empties the new array of stages, so no packet may still be in the new programs.
+	pins.WaitForPrograms()
+	return u.dropNext()
+}
+
+// attachOld attaches the programs from before an upgrade again.
+func (u upgrader) attachOld(programs programSet) error {
+	if programs.isLegacy() {
+		return attach.RunLegacy(u.Folder, programs[directorProgDroverXdp])
+	}
+
+	devices, hooks, err := attach.ReadHooks(u.Folder)
 	if err != nil {
 		return err
 	}
 
-	pins.WaitForPrograms()
-	return s.dropNext()
+	return u.newWiring(programs, devices, hooks).Connect()
 }
 
-// promotePins renames the new pins over the old ones, which releases the old maps and programs.
-func (s upgrader) promotePins() error {
+// promotePins renames the new pins over the old pins, which releases the old maps and programs.
+func (u upgrader) promotePins() error {
+	// Renaming empties the old array of stages, so no packet may still be in the old programs.
 	pins.WaitForPrograms()
 
-	names, err := s.nextPins()
+	names, err := u.nextPins()
 	if err != nil {
 		return err
 	}
 
 	for _, name := range names {
-		if err := os.Rename(s.Pin(name), s.Pin(strings.TrimPrefix(name, nextPrefix))); err != nil {
+		final := strings.TrimPrefix(name, nextPrefix)
+		if err := os.Rename(u.Pin(name), u.Pin(final)); err != nil {
 			return fmt.Errorf("rename the pin %s: %w", name, err)
 		}
-		s.reached("rename " + name)
+		u.reached("rename " + name)
 	}
 
 	return nil

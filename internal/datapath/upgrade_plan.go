@@ -71,10 +71,18 @@ var perVersionMaps = map[string]string{
 	directorMapOrigins:  "it describes this version",
 }
 
-// isDifferent reports whether the running map differs from the one that this version would create.
+// isDifferent reports whether the running map differs from the map that this version would create.
 func (c MapChange) isDifferent() bool {
-	return c.Action != mapReused &&
-		(c.Action == mapRefused || perVersionMaps[c.Name] == "" || c.Why != perVersionMaps[c.Name])
+	switch c.Action {
+	case mapReused:
+		return false
+	case mapRefused:
+		return true
+	}
+
+	// Every upgrade replaces the perVersionMaps, so only another reason shows a difference.
+	usualReason, perVersion := perVersionMaps[c.Name]
+	return !perVersion || c.Why != usualReason
 }
 
 // A LayoutError reports that an upgrade can't take over a running map. Nothing was changed.
@@ -89,16 +97,16 @@ func (e *LayoutError) Error() string {
 // compareMaps compares the running BPF maps with those of the new version (spec), and returns what
 // an upgrade would do with each. The new version's maps come first, sorted by name, and then the
 // maps that it no longer has.
-func compareMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]MapChange, error) {
+func compareMaps(running mapSet, spec *ebpf.CollectionSpec) ([]MapChange, error) {
 	var changes []MapChange
 	for _, name := range slices.Sorted(maps.Keys(spec.Maps)) {
 		if strings.HasPrefix(name, ".") { // .rodata: constants, not pinned
 			continue
 		}
 
-		c, err := compareNamed(name, running, spec)
+		c, err := planMap(name, running, spec)
 		if errors.Is(err, fs.ErrPermission) {
-			c, err = compareWithoutTypes(name, running, err)
+			c, err = planMapWithoutTypes(name, running, err)
 		}
 		if err != nil {
 			return nil, err
@@ -116,90 +124,107 @@ func compareMaps(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]Map
 	return changes, nil
 }
 
-func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (MapChange, error) {
-	m := running[name]
-	ours := spec.Maps[name]
+// planMap decides what an upgrade does with one of the new version's maps.
+func planMap(name string, running mapSet, spec *ebpf.CollectionSpec) (MapChange, error) {
 	switch {
-	case m == nil && name == directorMapOrigins:
+	case running[name] == nil && name == directorMapOrigins: // the hash seed would be unknown
 		return MapChange{name, mapRefused, "it is not there"}, nil
-	case m == nil:
+	case running[name] == nil:
 		return MapChange{name, mapCreated, "it is new in this version"}, nil
-	case ours.Type == ebpf.ProgramArray:
+	case spec.Maps[name].Type == ebpf.ProgramArray:
 		return MapChange{name, mapCreated, perVersionMaps[name]}, nil
 	}
 
-	difference, err := compareMap(m, ours)
-	if err == nil && difference == "" {
-		switch name {
-		case directorMapOutcomes:
-			difference, err = compareOutcomes(running, spec)
-		case directorMapOrigins:
-			difference, err = compareFormat(m)
-		}
-	}
-
-	switch {
-	case err != nil:
+	difference, err := mapDifference(name, running, spec)
+	if err != nil {
 		return MapChange{}, err
-	case difference == "" && name == directorMapOrigins:
-		return MapChange{name, mapConverted, perVersionMaps[name]}, nil
-	case difference == "":
-		return MapChange{Name: name, Action: mapReused}, nil
-	case onLayoutChange[name] != "":
-		return MapChange{name, onLayoutChange[name], difference}, nil
+	}
+	if difference == "" {
+		return planCompatibleMap(name), nil
 	}
 
+	if action, ok := onLayoutChange[name]; ok {
+		return MapChange{name, action, difference}, nil
+	}
 	return MapChange{name, mapRefused, difference}, nil
 }
 
-// compareWithoutTypes decides what an upgrade does with a running map whose BTF we lack the
-// privilege to read. The map's layout is then known only if the same BPF object as ours created it;
-// otherwise it returns an error.
-func compareWithoutTypes(name string, running map[string]*ebpf.Map, refusal error) (MapChange, error) {
+// planCompatibleMap returns what an upgrade does with a map whose layout has not changed.
+func planCompatibleMap(name string) MapChange {
+	if name == directorMapOrigins {
+		return MapChange{name, mapConverted, perVersionMaps[name]}
+	}
+	return MapChange{Name: name, Action: mapReused}
+}
+
+// mapDifference describes why this version can't use a running map as it is, or returns "".
+func mapDifference(name string, running mapSet, spec *ebpf.CollectionSpec) (string, error) {
+	difference, err := compareMap(running[name], spec.Maps[name])
+	if err != nil || difference != "" {
+		return difference, err
+	}
+
+	// Two maps can differ in ways that their own types don't show.
+	switch name {
+	case directorMapOutcomes:
+		return compareOutcomes(running, spec)
+	case directorMapOrigins:
+		return compareFormat(running[name])
+	}
+
+	return "", nil
+}
+
+// planMapWithoutTypes is planMap for a process that may not read the running map's BTF. The map's layout is then
+// known only if this build's objects created it. Otherwise the result is an error that wraps denied.
+func planMapWithoutTypes(name string, running mapSet, denied error) (MapChange, error) {
 	if origins := running[directorMapOrigins]; origins != nil {
-		if o, err := readOrigin(origins); err == nil && o.Object == objectSum() {
-			if name == directorMapOrigins {
-				return MapChange{name, mapConverted, perVersionMaps[name]}, nil
-			}
-			return MapChange{Name: name, Action: mapReused}, nil
+		o, err := readOrigin(origins)
+		if err == nil && o.Object == objectSum() {
+			return planCompatibleMap(name), nil
 		}
 	}
 
-	return MapChange{}, fmt.Errorf("reading another version's maps needs CAP_SYS_ADMIN: %w", refusal)
+	return MapChange{}, fmt.Errorf("reading another version's maps needs CAP_SYS_ADMIN: %w", denied)
 }
 
+// compareFormat describes how the running version's stateFormat differs from this version's, or returns "".
 func compareFormat(origins *ebpf.Map) (string, error) {
 	o, err := readOrigin(origins)
-	if err == nil && o.Format != stateFormat {
+	if err != nil {
+		return "", err
+	}
+
+	if o.Format != stateFormat {
 		return fmt.Sprintf("format %d, in this version %d", o.Format, stateFormat), nil
 	}
-	return "", err
+	return "", nil
 }
 
 // compareOutcomes checks that the running version and this one number the packet counters (enum outcome) compatibly. It
 // describes the first conflict, or returns "". The running version's numbering comes from the BTF of the origins map.
-func compareOutcomes(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (string, error) {
-	was, is, err := outcomeNumbers(running, spec)
-	if err != nil || was == nil {
+func compareOutcomes(running mapSet, spec *ebpf.CollectionSpec) (string, error) {
+	old, ours, err := outcomeNumbers(running, spec)
+	if err != nil || old == nil {
 		return "", err
 	}
 
+	// An outcome's number is its row, and a reused map keeps its size.
 	var highest uint32
-	for _, f := range is {
+	for _, f := range ours {
 		highest = max(highest, f.offset)
 	}
-
 	if rows := running[directorMapOutcomes].MaxEntries(); highest >= rows {
 		return fmt.Sprintf("%d rows, in this version %d", rows, spec.Maps[directorMapOutcomes].MaxEntries), nil
 	}
 
-	return compareFields(was, is), nil
+	return compareFields(old, ours), nil
 }
 
 // outcomeNumbers returns how the running version and this one number the packet outcomes (the C
 // enum outcome), which index the packet counters. It returns nil if the running version's maps
 // don't record their numbering.
-func outcomeNumbers(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (was, is []field, err error) {
+func outcomeNumbers(running mapSet, spec *ebpf.CollectionSpec) (old, ours []field, err error) {
 	origins := running[directorMapOrigins]
 	if origins == nil {
 		return nil, nil, nil
@@ -210,21 +235,14 @@ func outcomeNumbers(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) (wa
 		return nil, nil, err
 	}
 
-	only := func(fields []field) (outcomes []field) {
-		for _, f := range fields {
-			if strings.HasPrefix(f.name, outcomeEnum) {
-				outcomes = append(outcomes, f)
-			}
-		}
-		return outcomes
-	}
-
-	return only(fieldsOf(value)), only(fieldsOf(spec.Maps[directorMapOrigins].Value)), nil
+	old = onlyOutcomes(fieldsOf(value))
+	ours = onlyOutcomes(fieldsOf(spec.Maps[directorMapOrigins].Value))
+	return old, ours, nil
 }
 
 // planUpgrade returns what an upgrade to spec would do with each pinned map, or a LayoutError if it
 // can't take one over.
-func planUpgrade(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) ([]MapChange, error) {
+func planUpgrade(running mapSet, spec *ebpf.CollectionSpec) ([]MapChange, error) {
 	changes, err := compareMaps(running, spec)
 	if err != nil {
 		return nil, err

@@ -10,12 +10,12 @@ import (
 // A wiring is an attach.Wiring that also keeps the maps in line with the hooks.
 type wiring struct{ attach.Wiring }
 
-func (s upgrader) newWiring(programs programSet, devices *pins.Devices, hooks attach.Hooks) *wiring {
+func (u upgrader) newWiring(programs programSet, devices *pins.Devices, hooks attach.Hooks) *wiring {
 	return &wiring{attach.Wiring{
-		Folder:  s.Folder,
+		Folder:  u.Folder,
 		Devices: devices,
 		Hooks:   hooks,
-		Step:    s.step,
+		Step:    u.step,
 		Programs: attach.Programs{
 			XDP:      programs[directorProgDroverXdp],
 			TC:       programs[tcName(tcProgDroverTc)],
@@ -52,11 +52,18 @@ func (w *wiring) finish(maps *directorMaps) error {
 		return err
 	}
 
-	if err := errors.Join(attach.DetachLegacy(w.Folder), forgetPair(maps), w.trace(maps), forgetMissedFrames(maps.Cards)); err != nil {
+	err := errors.Join(
+		attach.DetachLegacy(w.Folder),
+		forgetPair(maps),
+		w.trace(maps),
+		forgetMissedFrames(maps.Cards),
+	)
+	if err != nil {
 		return err
 	}
 
-	return describeDevices(maps, w.Hooks) // what a driver takes depends on whether it runs XDP
+	// Whether a driver accepts redirects depends on whether it runs XDP, which may just have changed.
+	return describeDevices(maps, w.Hooks)
 }
 
 // trace starts watching for XDP frames that drivers refuse. A failure is only a warning, because forwarding by a sound
@@ -74,20 +81,20 @@ func (w *wiring) trace(maps *directorMaps) error {
 }
 
 // rewire switches the loaded data path from one set of hooks to another. On an error it restores the old set.
-func (s upgrader) rewire(devices *pins.Devices, from, to attach.Hooks) (warnings []string, err error) {
-	programs, err := s.pinnedPrograms()
+func (u upgrader) rewire(devices *pins.Devices, from, to attach.Hooks) (warnings []string, err error) {
+	programs, err := u.pinnedPrograms()
 	if err != nil {
 		return nil, err
 	}
 	defer closePrograms(programs)
 
-	maps, err := s.openMaps()
+	maps, err := u.openMaps()
 	if err != nil {
 		return nil, err
 	}
 	defer maps.Close() //nolint:errcheck // pinned
 
-	w := s.newWiring(programs, devices, to)
+	w := u.newWiring(programs, devices, to)
 	if err := w.apply(maps); err != nil {
 		w.Hooks = from
 		return nil, errors.Join(err, w.apply(maps))

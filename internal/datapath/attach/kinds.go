@@ -77,24 +77,24 @@ func (k hookKind) among(h Hooks, devices *pins.Devices) []pins.Interface {
 	})
 }
 
-// keepHooks detaches the TC programs that are no longer wanted. For each kind of program, the callback keep returns the
+// detachTCExcept detaches the TC programs that are no longer wanted. For each kind of program, the callback keep returns the
 // interfaces on which it stays attached.
-func keepHooks(f pins.Folder, keep func(hookKind) []pins.Interface) error {
+func detachTCExcept(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 	for _, kind := range hookKinds {
 		links, err := f.Pins(pins.HookPrefix + kind.name + "_")
-		kept := map[int]bool{}
-		keptPins := map[string]bool{}
+		wantedIndexes := map[int]bool{}
+		wantedPins := map[string]bool{}
 		for _, i := range keep(kind) {
-			kept[i.Index] = true
-			keptPins[f.Pin(kind.pin(i.Index))] = true
+			wantedIndexes[i.Index] = true
+			wantedPins[f.Pin(kind.pin(i.Index))] = true
 		}
 
 		for _, pin := range links {
-			if !keptPins[pin] {
+			if !wantedPins[pin] {
 				err = errors.Join(err, pins.DetachProgram(pin))
 			}
 		}
-		if err := errors.Join(err, pins.RemoveTCFilters(kind.filter(), kept)); err != nil {
+		if err := errors.Join(err, pins.RemoveTCFilters(kind.filter(), wantedIndexes)); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func keepHooks(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 
 // dropHooks detaches all of this version's programs from TC and from tracepoints.
 func dropHooks(f pins.Folder) error {
-	return errors.Join(keepHooks(f, func(hookKind) []pins.Interface { return nil }), DetachTraces(f), pins.DropWitness(f.Path()))
+	return errors.Join(detachTCExcept(f, func(hookKind) []pins.Interface { return nil }), DetachTraces(f), pins.DropWitness(f.Path()))
 }
 
 // DetachTraces unpins the links to tracepoints. Such links can't be detached explicitly.

@@ -8,12 +8,12 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// FindLost returns the interfaces that lack one of the BPF programs that their hook requires. It
-// checks the interfaces in the given map, and lo. It also returns the links that attach the
-// programs.
+// FindLost returns the interfaces, lo included, that lack one of the programs that their hook requires. It also
+// returns the links that attach the programs.
 func FindLost(f pins.Folder, hooks Hooks) (lost []int, links Links, err error) {
-	runsXDP := map[int]bool{}
 	links = Links{}
+
+	runsXDP := map[int]bool{}
 	if hooks.UseXDP() {
 		attached, err := pins.Attached(f.Path())
 		if err != nil {
@@ -22,29 +22,33 @@ func FindLost(f pins.Folder, hooks Hooks) (lost []int, links Links, err error) {
 
 		for pin, i := range attached {
 			runsXDP[i.Index] = true
-			if i.Index != 0 {
+			if i.Index != 0 { // 0: the interface is gone
 				links[pin] = i.Index
 			}
 		}
 	}
 
 	for _, index := range append(slices.Collect(maps.Keys(hooks)), pins.Loopback.Index) {
-		whole := runsXDP[index] || !hooks.At(index, pins.XDP)
-		for _, kind := range hookKinds {
-			if whole && kind.wanted(hooks, index) {
-				pin := f.Pin(kind.pin(index))
-				if target, _, _ := pins.LinkTarget(pin); target == index { // HasTC reports an error
-					links[pin] = index
-					continue
-				}
+		complete := runsXDP[index] || !hooks.At(index, pins.XDP)
 
-				var readErr error
-				whole, readErr = pins.HasTC(kind.on(pins.Interface{Index: index}), pin)
-				err = errors.Join(err, readErr)
+		for _, kind := range hookKinds {
+			if !complete || !kind.wanted(hooks, index) {
+				continue
 			}
+
+			pin := f.Pin(kind.pin(index))
+			if target, _, _ := pins.LinkTarget(pin); target == index { // HasTC reports an error
+				links[pin] = index
+				continue
+			}
+
+			// Before Linux 6.6 the program is attached by a filter, which has no link.
+			var readErr error
+			complete, readErr = pins.HasTC(kind.on(pins.Interface{Index: index}), pin)
+			err = errors.Join(err, readErr)
 		}
 
-		if !whole {
+		if !complete {
 			lost = append(lost, index)
 		}
 	}

@@ -110,12 +110,12 @@ func planHooks(f pins.Folder, req Request, wanted func(*pins.Devices) (Hooks, []
 		return plan, err
 	}
 
-	var stubborn []string
-	plan.hadLRO, stubborn = turnOffLRO(f, plan.Devices, plan.Desired.Indexes())
+	var lroWarnings []string
+	plan.hadLRO, lroWarnings = turnOffLRO(f, plan.Devices, plan.Desired.Indexes())
 	if len(plan.hadLRO) > 0 {
 		err = choose() // mlx5, for one, says that it has no XDP while LRO is on
 	}
 
-	plan.Warnings = slices.Concat(plan.Warnings, stubborn)
+	plan.Warnings = slices.Concat(plan.Warnings, lroWarnings)
 	return plan, err
 }

@@ -126,7 +126,7 @@ func (w *Wiring) DetachUnused() error {
 		return err
 	}
 
-	if err := keepHooks(w.Folder, func(k hookKind) []pins.Interface { return k.among(w.Hooks, w.Devices) }); err != nil {
+	if err := detachTCExcept(w.Folder, func(k hookKind) []pins.Interface { return k.among(w.Hooks, w.Devices) }); err != nil {
 		return err
 	}
 

@@ -59,7 +59,8 @@ func (r *routes) keepNeighbor(rip netip.Addr) error {
 	}
 
 	// For an existing entry, the kernel changes only the flags and keeps the state and address.
-	if err := r.writeNeighbor(*hop, neighbor{flags: unix.NTF_EXT_LEARNED, flagsExt: netlink.NTF_EXT_MANAGED}, unix.NLM_F_CREATE); err != nil {
+	managed := neighbor{flags: unix.NTF_EXT_LEARNED, flagsExt: netlink.NTF_EXT_MANAGED}
+	if err := r.writeNeighbor(*hop, managed, unix.NLM_F_CREATE); err != nil {
 		return fmt.Errorf("keep the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
 
