@@ -141,7 +141,9 @@ func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, er
 }
 
 // writeAccess fills the inactive half of the access maps and makes it the active one.
-func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAccessRule, reasons []directorAccessReason) error {
+func (t *Table) writeAccess(
+	half uint32, image *accessImage, rows []directorAccessRule, reasons []directorAccessReason,
+) error {
 	m, err := t.mapAccess()
 	if err != nil {
 		return err
@@ -165,7 +167,8 @@ func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAcce
 		t.setUses(usesAccess, usesAccess)
 	}
 
-	t.invalidateLanes() // the word below can repeat, so it alone does not invalidate cached decisions (bpf/quick/quick_access.h)
+	// The word below can repeat, so it alone does not invalidate cached decisions (bpf/quick/quick_access.h).
+	t.invalidateLanes()
 	atomic.StoreUint32(&t.control.at(0).Access, uint32(len(rows))<<1|half)
 
 	if len(rows) == 0 {

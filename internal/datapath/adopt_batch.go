@@ -15,7 +15,9 @@ const adoptBatch = len(directorAdoptions{}.Conns)
 // insert passes connections to the adopting program, and returns how many that inserted. It calls
 // done for each, in their order, and says whether the connection must wait for its server. It goes
 // on if the table is full.
-func (m *Mirror) insert(connections []lvs.SyncedConnection, done func(c *lvs.SyncedConnection, waits bool)) (adopted int, full error) {
+func (m *Mirror) insert(
+	connections []lvs.SyncedConnection, done func(c *lvs.SyncedConnection, waits bool),
+) (adopted int, full error) {
 	b := &m.batch
 	for some := range slices.Chunk(connections, adoptBatch) {
 		var codes [adoptBatch]directorAdoption
@@ -61,7 +63,8 @@ func (m *Mirror) runBatch() error {
 		context *directorAdoptions
 	}{program: uint32(m.adopt.FD()), size: uint32(unsafe.Sizeof(m.batch)), context: &m.batch}
 
-	if _, _, errno := unix.Syscall(unix.SYS_BPF, unix.BPF_PROG_TEST_RUN, uintptr(unsafe.Pointer(&run)), unsafe.Sizeof(run)); errno != 0 {
+	_, _, errno := unix.Syscall(unix.SYS_BPF, unix.BPF_PROG_TEST_RUN, uintptr(unsafe.Pointer(&run)), unsafe.Sizeof(run))
+	if errno != 0 {
 		return errno
 	}
 

@@ -14,7 +14,8 @@ import (
 // Await takes no lock and costs tens of microseconds. It returns fs.ErrNotExist if no data path is loaded.
 func Await(duration time.Duration) error {
 	return withPinnedValue(directorMapControls, func(c *directorControl) error {
-		atomic.StoreUint32(&c.Await, max(atomic.LoadUint32(&c.Now)+uint32(duration.Milliseconds()), 1)) // 0 would mean "off"
+		until := atomic.LoadUint32(&c.Now) + uint32(duration.Milliseconds())
+		atomic.StoreUint32(&c.Await, max(until, 1)) // 0 would mean "off"
 		return nil
 	})
 }

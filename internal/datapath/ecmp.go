@@ -23,7 +23,10 @@ func (d *directorDest) inheritECMP(s directorService) {
 // which the servers came must not show in it.
 func (s *stagedService) sortServers() {
 	slices.SortFunc(s.list, func(a, b *stagedServer) int {
-		return cmp.Or(bytes.Compare(a.dest.Addr.Byte[:], b.dest.Addr.Byte[:]), cmp.Compare(bigEndian(a.dest.Port), bigEndian(b.dest.Port)))
+		return cmp.Or(
+			bytes.Compare(a.dest.Addr.Byte[:], b.dest.Addr.Byte[:]),
+			cmp.Compare(bigEndian(a.dest.Port), bigEndian(b.dest.Port)),
+		)
 	})
 }
 

@@ -313,7 +313,8 @@ func (q Query) sctp() (gopacket.SerializableLayer, error) {
 
 	header := &layers.SCTP{SrcPort: layers.SCTPPort(q.From.Port()), DstPort: layers.SCTPPort(q.To.Port())}
 	buffer := gopacket.NewSerializeBuffer()
-	err := gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{ComputeChecksums: true}, header, gopacket.Payload{byte(chunk), 0, 0, 4})
+	options := gopacket.SerializeOptions{ComputeChecksums: true}
+	err := gopacket.SerializeLayers(buffer, options, header, gopacket.Payload{byte(chunk), 0, 0, 4})
 
 	return gopacket.Payload(buffer.Bytes()), err
 }
@@ -321,9 +322,14 @@ func (q Query) sctp() (gopacket.SerializableLayer, error) {
 // connectionOf finds the connection that a packet of a client belongs to.
 func (t *Table) connectionOf(q Query) (*lvs.Connection, error) {
 	return t.firstConnection(func(c lvs.Connection) bool {
-		return !c.Template && c.Protocol == q.Protocol &&
-			(c.Client == q.From && c.Virtual == q.To || c.Destination == q.From && c.Client == q.To && c.Forwarding == lvs.Masquerade ||
-				c.Destination == q.From && c.Local == q.To)
+		if c.Template || c.Protocol != q.Protocol {
+			return false
+		}
+
+		isRequest := c.Client == q.From && c.Virtual == q.To
+		isNATReply := c.Destination == q.From && c.Client == q.To && c.Forwarding == lvs.Masquerade
+		isFullNATReply := c.Destination == q.From && c.Local == q.To
+		return isRequest || isNATReply || isFullNATReply
 	})
 }
 

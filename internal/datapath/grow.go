@@ -12,8 +12,8 @@ import (
 // open transaction continues afterwards. The caller must hold the lock on the folder of pins. After
 // an error, t refuses further commits, because the programs may already use other maps than those
 // that t has open.
-func (t *Table) grow(r mapGroup) error {
-	if t.grown&r != 0 || t.growErr != nil {
+func (t *Table) grow(group mapGroup) error {
+	if t.grown&group != 0 || t.growErr != nil {
 		return t.growErr
 	}
 
@@ -23,14 +23,15 @@ func (t *Table) grow(r mapGroup) error {
 			return err
 		}
 
-		if _, err := (upgrader{folder: t.folder, grow: r, step: t.stop}).upgrade(spec, true); err != nil {
+		u := upgrader{folder: t.folder, grow: group, step: t.stop}
+		if _, err := u.upgrade(spec, true); err != nil {
 			return err
 		}
 
 		return t.reopen()
 	})
 	if err != nil {
-		t.growErr = fmt.Errorf("make room for %v: %w", r, err)
+		t.growErr = fmt.Errorf("make room for %v: %w", group, err)
 		return t.growErr
 	}
 
@@ -43,11 +44,7 @@ func (t *Table) grow(r mapGroup) error {
 	return nil
 }
 
-// growFor enlarges the BPF maps that a changed service needs. With the scheduler lblcr, those are
-// lblcr's own maps, and the SYN proxy and the PROXY protocol have theirs. A new service enlarges
-// the map of server lists once less than half of the lists' initial space is free. That half is a
-// reserve: a restore needs as much space again, and a list that was just freed can't be overwritten
-// at once, because a reader may still be using it.
+// growFor enlarges the BPF maps that a changed service needs.
 func (t *Table) growFor(s *stagedService) error {
 	if directorScheduler(s.desired.Scheduler) == directorSchedulerSCHED_LBLCR {
 		if err := t.grow(groupReplicaMaps); err != nil {
@@ -55,7 +52,9 @@ func (t *Table) growFor(s *stagedService) error {
 		}
 	}
 
-	if lvs.ServiceFlags(s.desired.Flags)&spliceFlags != 0 && t.grown&groupSpliceMaps == 0 {
+	// The SYN proxy and the PROXY protocol make splices.
+	splices := lvs.ServiceFlags(s.desired.Flags)&spliceFlags != 0
+	if splices && t.grown&groupSpliceMaps == 0 {
 		if err := requireSynCookies(); err != nil {
 			return err
 		}
@@ -64,6 +63,8 @@ func (t *Table) growFor(s *stagedService) error {
 		}
 	}
 
+	// A new service leaves half of the lists' initial space free. A restore needs as much space again, and a list
+	// that was just freed can't be overwritten at once, because a reader may still be using it.
 	if s.stored == nil && t.chunks.available < initialChunks/2 {
 		return t.grow(groupListMaps)
 	}
@@ -76,7 +77,9 @@ func (t *Table) growFor(s *stagedService) error {
 // the maps may have been killed before this step.
 func (v *view) announceGrowth() {
 	word := &v.control.at(0).Grown
-	if v.grown&^mapGroup(atomic.LoadUint32(word))&groupListMaps != 0 {
+
+	unannounced := v.grown &^ mapGroup(atomic.LoadUint32(word))
+	if unannounced&groupListMaps != 0 {
 		// The old programs have kept the least loaded servers up to date in the old blocks only.
 		dirty := v.dirty.first(v.dirty.len())
 		for i := range dirty {
@@ -109,6 +112,8 @@ func (t *Table) reopen() error {
 	if err != nil {
 		return err
 	}
-	v.before, t.view = t.view, v
+
+	v.before = t.view
+	t.view = v
 	return nil
 }

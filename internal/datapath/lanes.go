@@ -61,7 +61,8 @@ func laneCounters(lanes *ebpf.Map) (map[directorOutcome]uint64, error) {
 
 	keys := make([]uint32, lanes.MaxEntries())
 	all := make([]directorLane, len(keys)*cpus)
-	if _, err := lanes.BatchLookup(new(ebpf.MapBatchCursor), keys, all, nil); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+	_, err = lanes.BatchLookup(new(ebpf.MapBatchCursor), keys, all, nil)
+	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return nil, fmt.Errorf("read the counters of the lanes: %w", err)
 	}
 

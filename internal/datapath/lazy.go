@@ -47,7 +47,8 @@ func mapLazily[T any](m *ebpf.Map) (*lazyArray[T], error) {
 		perPart: roundUp(minPart, part) / size,
 	}
 
-	a.memory, err = unix.MmapPtr(-1, 0, nil, a.length, unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE)
+	const flags = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
+	a.memory, err = unix.MmapPtr(-1, 0, nil, a.length, unix.PROT_NONE, flags)
 	if err != nil {
 		return nil, fmt.Errorf("make room for map %s: %w", m.String(), err)
 	}

@@ -182,7 +182,7 @@ func loadSmall(connections uint32, hooks attach.Hooks) (*directorObjects, error)
 	})
 }
 
-// checkSameCapacity returns an error if connections differs from the capacity of the loaded table. 0 accepts any capacity.
+// checkSameCapacity returns an error if connections differs from the capacity of the loaded table. 0 accepts any.
 func (f folder) checkSameCapacity(connections uint32) error {
 	conns, err := ebpf.LoadPinnedMap(f.Pin(directorMapConns), nil)
 	if err != nil {

@@ -66,7 +66,9 @@ func (t *Table) Retire(k lvs.ServiceKey, server netip.AddrPort) error {
 	})
 }
 
-func (t *Table) eachOpen(k lvs.ServiceKey, server netip.AddrPort, take func(c *directorConn, state uint64) bool) ([]lvs.Connection, error) {
+func (t *Table) eachOpen(
+	k lvs.ServiceKey, server netip.AddrPort, take func(c *directorConn, state uint64) bool,
+) ([]lvs.Connection, error) {
 	slot, err := t.slotOf(k, server)
 	if err != nil {
 		return nil, err

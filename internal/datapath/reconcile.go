@@ -202,6 +202,7 @@ func (f folder) attachEach(s *survey, m *directorMaps, h *Health) error {
 
 	w := upgrader{folder: f}.newWiring(programs, s.Devices, nil)
 	h.Attached = w.Repair(s.Survey)
+	h.Unhooked = s.Unhooked
 	h.NoNAT = s.NoNAT
 	h.warn(w.finish(m)) // the new hooks work, and the next survey finds what is left to do
 	h.Warnings = append(h.Warnings, w.Warnings...)

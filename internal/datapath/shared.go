@@ -88,7 +88,8 @@ func (f folder) openShared() (*view, error) {
 	defer shared.mu.Unlock()
 
 	if shared.settings != nil && shared.view == nil {
-		v.stamp, shared.view = before, v
+		v.stamp = before
+		shared.view = v
 		v.sharers.Add(1)
 	}
 

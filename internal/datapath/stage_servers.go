@@ -42,7 +42,8 @@ func (tx *transaction) addServer(k lvs.ServiceKey, d lvs.Destination) error {
 		return err
 	}
 
-	// A service's counters are the sum of its servers' and Carried. What the slot has counted so far must not add to them.
+	// A service's counters are Carried plus the raw counters of its servers. The slot's earlier traffic must not
+	// count for the service.
 	s.desired.Carried = s.desired.Carried.minus(server.base)
 
 	s.list = slices.Insert(list, 0, server)

@@ -74,7 +74,8 @@ func (w *wiring) trace(maps *directorMaps) error {
 	}
 
 	if err := watchRefusals(w.Folder, maps); err != nil {
-		w.Warnings = append(w.Warnings, "packets that a driver drops are not counted, and TC can't take over: "+err.Error())
+		w.Warnings = append(w.Warnings,
+			"packets that a driver drops are not counted, and TC can't take over: "+err.Error())
 	}
 
 	return nil

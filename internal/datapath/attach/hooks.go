@@ -175,7 +175,8 @@ func (h Hooks) with(interfaces []pins.Interface, hook pins.Hook, devices *pins.D
 		case hook == pins.XDP:
 			next[i.Index] = pins.AskedForXDP
 			if devices.CarriesVLANs(i.Index) {
-				warnings = append(warnings, fmt.Sprintf(`%s carries VLANs, and XDP must see their tags: run "ethtool -K %[1]s rxvlan off"`, i.Name))
+				warnings = append(warnings,
+					fmt.Sprintf(`%s carries VLANs, and XDP must see their tags: run "ethtool -K %[1]s rxvlan off"`, i.Name))
 			}
 		case hook == pins.Auto || h[i.Index] == 0:
 			next[i.Index] = devices.Choose(i.Index)

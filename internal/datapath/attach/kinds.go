@@ -77,7 +77,7 @@ func (k hookKind) among(h Hooks, devices *pins.Devices) []pins.Interface {
 	})
 }
 
-// detachTCExcept detaches the TC programs that are no longer wanted. For each kind of program, the callback keep returns the
+// detachTCExcept detaches the TC programs that are no longer wanted. For each kind of program, keep returns the
 // interfaces on which it stays attached.
 func detachTCExcept(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 	for _, kind := range hookKinds {
@@ -104,7 +104,8 @@ func detachTCExcept(f pins.Folder, keep func(hookKind) []pins.Interface) error {
 
 // dropHooks detaches all of this version's programs from TC and from tracepoints.
 func dropHooks(f pins.Folder) error {
-	return errors.Join(detachTCExcept(f, func(hookKind) []pins.Interface { return nil }), DetachTraces(f), pins.DropWitness(f.Path()))
+	nowhere := func(hookKind) []pins.Interface { return nil }
+	return errors.Join(detachTCExcept(f, nowhere), DetachTraces(f), pins.DropWitness(f.Path()))
 }
 
 // DetachTraces unpins the links to tracepoints. Such links can't be detached explicitly.

@@ -33,7 +33,9 @@ func PlanFirst(f pins.Folder, req Request, interfaces []pins.Interface) (*Plan, 
 
 // PlanMore is PlanFirst for a data path that is loaded already. Before it changes anything, it calls moveRules with the
 // new index of each interface that is back, by its old index.
-func PlanMore(f pins.Folder, req Request, interfaces []pins.Interface, moveRules func(map[uint32]uint32) error) (*Plan, error) {
+func PlanMore(
+	f pins.Folder, req Request, interfaces []pins.Interface, moveRules func(map[uint32]uint32) error,
+) (*Plan, error) {
 	devices, from, err := ReadHooks(f)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,8 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 	var names []string
 	for _, name := range pins.NamesOrDefault(req.Interfaces) {
 		if req.Await && devices.IndexOf(name) == 0 {
-			warnings = append(warnings, fmt.Sprintf("interface %q does not exist: it gets its hook when it appears", name))
+			warnings = append(warnings,
+				fmt.Sprintf("interface %q does not exist: it gets its hook when it appears", name))
 		} else {
 			names = append(names, name)
 		}
@@ -52,7 +53,9 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 
 // chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too
 // many, it fails for an interface that the user has named, and leaves any other out with a warning.
-func (req Request) chooseHooks(attached Hooks, interfaces []pins.Interface, devices *pins.Devices) (Hooks, []string, error) {
+func (req Request) chooseHooks(
+	attached Hooks, interfaces []pins.Interface, devices *pins.Devices,
+) (Hooks, []string, error) {
 	hooks, warnings := attached.with(interfaces, req.Hook, devices)
 	if req.KeepLinks {
 		hooks = hooks.WithoutResets(devices)

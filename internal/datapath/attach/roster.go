@@ -166,7 +166,8 @@ func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed [
 	}
 
 	for index := range attached {
-		if devices.Receiver(index) != index || !devices.HasEthernet(index) { // it has become a port, or its index was reused
+		// The interface may have become a port, or its index may have been reused.
+		if devices.Receiver(index) != index || !devices.HasEthernet(index) {
 			delete(next, index)
 			addReceiver(index, pins.Auto)
 		}

@@ -76,7 +76,8 @@ func (w *Wiring) connectTC(kind hookKind, i pins.Interface) error {
 	filtered, err := pins.AttachTC(hook, w.Folder.Pin(kind.pin(i.Index)))
 	switch {
 	case errors.Is(err, pins.ErrIngressQdisc):
-		w.Warnings = append(w.Warnings, fmt.Sprintf("%s does not work for servers and clients on this host: %v", i.Name, err))
+		w.Warnings = append(w.Warnings,
+			fmt.Sprintf("%s does not work for servers and clients on this host: %v", i.Name, err))
 		return nil
 	case filtered && err == nil:
 		return pins.KeepWitness(w.Folder.Path())
@@ -107,7 +108,9 @@ func (w *Wiring) connectXDP() error {
 		case refused:
 			w.Hooks[i.Index] = pins.DriverRefused
 			w.Warnings = append(w.Warnings, err.Error()+"; it uses TC")
-			if err := editCardNotes(w.Folder, func(n cardNotes) { n.Refusals[i.Index] = refusal.Said.Error() }); err != nil {
+
+			note := func(n cardNotes) { n.Refusals[i.Index] = refusal.Said.Error() }
+			if err := editCardNotes(w.Folder, note); err != nil {
 				w.Warnings = append(w.Warnings, err.Error())
 			}
 		case err != nil:
@@ -126,7 +129,8 @@ func (w *Wiring) DetachUnused() error {
 		return err
 	}
 
-	if err := detachTCExcept(w.Folder, func(k hookKind) []pins.Interface { return k.among(w.Hooks, w.Devices) }); err != nil {
+	wanted := func(k hookKind) []pins.Interface { return k.among(w.Hooks, w.Devices) }
+	if err := detachTCExcept(w.Folder, wanted); err != nil {
 		return err
 	}
 

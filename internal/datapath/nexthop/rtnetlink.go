@@ -104,7 +104,8 @@ func (r *rtnetlink) exchange(requests []*nl.NetlinkRequest) ([]reply, error) {
 // eachMessage calls f with each netlink message (struct nlmsghdr: length, type, flags, sequence number, port).
 func eachMessage(text []byte, f func(number uint32, answer reply)) {
 	for len(text) >= unix.SizeofNlMsghdr {
-		length := min(int(binary.NativeEndian.Uint32(text)), len(text)) // if it is truncated, the part we need comes first
+		// A truncated message still begins with the part that we need.
+		length := min(int(binary.NativeEndian.Uint32(text)), len(text))
 		if length < unix.SizeofNlMsghdr {
 			return
 		}
