@@ -69,7 +69,8 @@ func (c *Credentials) ClientTLS(peer trust.Role, address netip.Addr) (*tls.Confi
 	}
 
 	own := &config.Certificates[0]
-	config.ServerName, config.InsecureSkipVerify = s.self.Cluster, true // VerifyConnection checks the server
+	config.ServerName = s.self.Cluster
+	config.InsecureSkipVerify = true // VerifyConnection checks the server
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
 
 	config.VerifyConnection = func(state tls.ConnectionState) error {

@@ -113,7 +113,8 @@ func TestStatus(t *testing.T) {
 
 func TestStatusWithoutBackup(t *testing.T) {
 	for _, answer := range []string{"", "backup 0001-01-01T00:00:00Z"} { // the second can't be read
-		v, s := session(), Status{Backup: time.Now()} // another machine has listed one
+		v := session()
+		s := Status{Backup: time.Now()} // another machine has listed one
 		c := v.contacts[2]
 		s.add(v.Site, c, answer)
 		if len(s.Problems) != 1 || !strings.HasPrefix(s.Problems[0], "rs13 can't list any backup") {

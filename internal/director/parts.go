@@ -87,7 +87,8 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.routers = daemon.AddVital(d, failover.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	daemon.Add(d, "discover", newDiscover(d, o, state, p.pools))
 	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices, readStandby))
-	others.Connections, p.machines = scanConnections, others
+	others.Connections = scanConnections
+	p.machines = others
 	daemon.Add(d, "weights", weights.New(host, p.pools, others.Summaries))
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))

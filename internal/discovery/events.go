@@ -22,7 +22,9 @@ func changes(name string, was, is []Server) (events []status.Event) {
 		e := status.Event{Kind: status.KindFound, State: state, Level: level}
 		counts[state]++
 		if counts[state] <= maxEvents {
-			e.By, e.Reason, e.Message = s.By, s.Refused, fmt.Sprintf("Server %s %s in discover %s",
+			e.By = s.By
+			e.Reason = s.Refused
+			e.Message = fmt.Sprintf("Server %s %s in discover %s",
 				s.Title(), what, name)
 			events = append(events, e)
 			return

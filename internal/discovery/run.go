@@ -138,7 +138,8 @@ func (f *Follower) judge(b *block) {
 	if counted {
 		var err error
 		inUse, err = f.options.InUse(d.Name)
-		b.counted, counted = time.Now(), err == nil // else they stay; the data path reports its own errors
+		b.counted = time.Now()
+		counted = err == nil // else they stay; the data path reports its own errors
 	}
 
 	f.mu.Lock()

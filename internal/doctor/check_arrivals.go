@@ -136,7 +136,8 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 		values := status.Values{"service": s.vip.String(), "vip": s.vip.Addr().String()}
 		f.routerValues(s.vip.Addr(), values)
 
-		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
+		values["machine"] = values["router"]
+		values["machine"+problem.InChinese] = values["router"+problem.InChinese]
 		if !a.stopped(f.At) {
 			values["rate"] = fmt.Sprintf("%.1f", a.volume.rate)
 			values["usual"] = fmt.Sprintf("%.1f", a.volume.usual())

@@ -84,7 +84,10 @@ func (f *Facts) setUps(before map[placement]setUp) map[placement]setUp {
 
 		if s.service != nil {
 			now := f.settingsOf(s)
-			now.toServer, now.toClients = cmp.Or(now.toServer, u.toServer), cmp.Or(now.toClients, u.toClients) // a route may be gone
+
+			// A route may be gone.
+			now.toServer = cmp.Or(now.toServer, u.toServer)
+			now.toClients = cmp.Or(now.toClients, u.toClients)
 
 			if known && now != u.settings {
 				u.old = u.settings

@@ -192,7 +192,8 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 
 	switch {
 	case code == problem.RepliesLost:
-		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
+		values["machine"] = values["router"]
+		values["machine"+problem.InChinese] = values["router"+problem.InChinese]
 	case len(servers) > 1 && (code == problem.LargePacketsLost || code == problem.PacketsLost): // they share the director's links
 		delete(values, "machine")
 	}

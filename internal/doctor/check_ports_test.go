@@ -12,7 +12,8 @@ func fullNATFacts(services int, local ...netip.Addr) *Facts {
 	f := &Facts{Director: Director{LocalPorts: 600}}
 	for range services {
 		s := &server{path: path{lvs.TCP, vip, netip.MustParseAddrPort("198.51.100.11:80"), lvs.FullNAT}, service: &lvs.ServiceState{}, history: &history{}}
-		s.service.Local, f.servers = lvs.NewLocalAddresses(local...), append(f.servers, s)
+		s.service.Local = lvs.NewLocalAddresses(local...)
+		f.servers = append(f.servers, s)
 	}
 	return f
 }

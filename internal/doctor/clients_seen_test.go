@@ -38,7 +38,8 @@ func TestClientsSeen(t *testing.T) {
 				s := lvs.ServiceState{Destinations: []lvs.Destination{{ActiveConns: p.active, InactConns: p.inactive}}}
 				s.Addr = netip.MustParseAddrPort(text)
 				s.Stats.InPkts = p.packets
-				f.Services, f.vips[s.Addr.Addr()] = append(f.Services, s), vipState{standby: i < p.standby}
+				f.Services = append(f.Services, s)
+				f.vips[s.Addr.Addr()] = vipState{standby: i < p.standby}
 			}
 
 			if got := w.update(f); got != p.want {

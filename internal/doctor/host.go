@@ -128,7 +128,8 @@ func readHost() (Host, error) {
 		if a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 { // an answer to a probe would make DAD fail
 			bits, _ := a.Mask.Size()
 			h.Addresses = append(h.Addresses, Address{netip.PrefixFrom(addrOf(a.IP), bits), names[a.LinkIndex]})
-			h.held[addrOf(a.IP)], h.onLink[linkAddress{a.LinkIndex, addrOf(a.IP)}] = true, true
+			h.held[addrOf(a.IP)] = true
+			h.onLink[linkAddress{a.LinkIndex, addrOf(a.IP)}] = true
 		}
 	}
 

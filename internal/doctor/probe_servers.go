@@ -244,7 +244,8 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 
 	for s, p := range sent {
 		r := results[s]
-		r.direct, r.forwarded = got[p.direct].Outcome, f.outcome(s, p.forwarded, got[p.forwarded], n.Port())
+		r.direct = got[p.direct].Outcome
+		r.forwarded = f.outcome(s, p.forwarded, got[p.forwarded], n.Port())
 		r.cutOff = got[p.ping].Outcome == probe.Silent && r.direct == probe.Silent && r.forwarded == probe.Silent
 	}
 

@@ -125,7 +125,8 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 	for _, s := range f.servers {
 		s.traffic = traffic{}
 		if s.protocol == lvs.TCP && f.remote(s) {
-			byPath[s.path], networks[s.to.Addr()] = s, f.Host.networkOf(s.to.Addr()).Prefix
+			byPath[s.path] = s
+			networks[s.to.Addr()] = f.Host.networkOf(s.to.Addr()).Prefix
 		}
 	}
 

@@ -89,7 +89,8 @@ func (l *Lab) spawn(node, logFile string, cmd *exec.Cmd) (Process, error) {
 
 	cmd.Stdout = log
 	cmd.Stderr = log
-	cmd.Dir, cmd.Env = "/", append(cmd.Environ(), namespace.NodeVariable+"="+node)
+	cmd.Env = append(cmd.Environ(), namespace.NodeVariable+"="+node)
+	cmd.Dir = "/"
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setsid = true
 

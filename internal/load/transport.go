@@ -125,7 +125,8 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		response.Body.Close()
 		response.Body = http.NoBody
 	}
-	e.body, response.Body = response.Body, e
+	e.body = response.Body
+	response.Body = e
 	return response, nil
 }
 

@@ -58,7 +58,9 @@ func readDescription(t *testing.T, text string) *description {
 
 	for at, methods := range d.Paths {
 		for method, o := range methods {
-			o.method, o.path, d.operations[o.Name] = method, at, o
+			o.method = method
+			o.path = at
+			d.operations[o.Name] = o
 		}
 	}
 

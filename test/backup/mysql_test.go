@@ -74,7 +74,8 @@ func TestSlowMySQLDamagedTables(t *testing.T) {
 
 	s := newShop(t, "--innodb-buffer-pool-load-at-startup=0")
 	s.sql("USE shop; CREATE TABLE `no-file` SELECT 1 n; CREATE TABLE packed (n INT) ROW_FORMAT=COMPRESSED; INSERT packed VALUES (1)")
-	whole, want := s.run("full").ID, s.dump()
+	whole := s.run("full").ID
+	want := s.dump()
 	s.db.Stop()
 	s.sh("cd db/data/shop; echo a bad sector | dd of=orders.ibd bs=1k seek=114 conv=notrunc status=none; rm no@002dfile.ibd")
 	must.NoError(t, s.db.Restart(t.Context()))

@@ -47,7 +47,8 @@ func TestStaleServerLeavesBackups(t *testing.T) {
 	origin.repository = receiver.repository
 
 	const lines = "verify never\nincremental never\nserver_name "
-	receiver.lines, origin.lines = lines+"a", lines+"b" // the name alone would choose the receiver
+	receiver.lines = lines + "a"
+	origin.lines = lines + "b" // the name alone would choose the receiver
 	receiver.agent()
 	receiver.waitForStatus("the receiver knows that it is stale", func(st backup.PartState) bool { return len(st.Servers) == 1 && st.Servers[0].StaleFiles })
 	origin.agent()

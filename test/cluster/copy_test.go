@@ -7,7 +7,9 @@ func TestSlowCopyIsNoMember(t *testing.T) {
 	t.Parallel()
 
 	s := Up(t, "lvs1:director", "rs1:server")
-	lvs, original, copied := s.Machines[0], s.Machines[1], s.Add("rs2")
+	lvs := s.Machines[0]
+	original := s.Machines[1]
+	copied := s.Add("rs2")
 	const elsewhere = "lacks its address in the cluster, 192.0.2.2"
 
 	copied.Run("cp -a " + original.Folder + " " + original.Config + " . ; drover agent reload")

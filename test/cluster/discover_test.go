@@ -54,7 +54,8 @@ func (m *Machine) startFindingDirector() (stop func()) {
 func TestSlowServersAddThemselves(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director")
-	lvs, client := s.Machines[0], s.Add("client")
+	lvs := s.Machines[0]
+	client := s.Add("client")
 	s.Must(os.WriteFile(lvs.Home+"/keepalived.conf", []byte(discoverConf), 0o644))
 	lvs.Run("ip address add 192.0.2.100/32 dev eth0")
 	t.Cleanup(func() {

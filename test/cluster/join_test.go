@@ -17,7 +17,10 @@ func (m *Machine) files() string {
 func TestSlowRefusedJoinChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director")
-	lvs1, rs1, rs2, other := s.Machines[0], s.Add("rs1"), s.Add("rs2"), s.Add("other")
+	lvs1 := s.Machines[0]
+	rs1 := s.Add("rs1")
+	rs2 := s.Add("rs2")
+	other := s.Add("other")
 	other.Run("drover cluster init --name other", "drover cluster join "+other.Addr.String())
 	other.Fails("drover cluster init", "in a cluster already")
 	expired := lvs1.Token("server", "--ttl 1s")

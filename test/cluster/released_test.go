@@ -12,7 +12,8 @@ func TestSlowReleasedMember(t *testing.T) {
 	t.Parallel()
 
 	s := Up(t, "lvs1:director")
-	lvs1, old := s.Machines[0], s.Add("rs1")
+	lvs1 := s.Machines[0]
+	old := s.Add("rs1")
 	old.Run("echo v1:made-up-made-up-made-up-made-up > mariadb.secret; chmod 600 mariadb.secret")
 	old.restartAs(release.Program(t, release.V030))
 	old.Join(lvs1, "database")

@@ -151,7 +151,8 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	for _, r := range requests {
 		o, err := sendTo(beside, r)
 		if errors.Is(err, io.ErrUnexpectedEOF) && o.Status == 0 {
-			o.Status, err = 444, nil // nginx's name for a close without a response
+			o.Status = 444 // nginx's name for a close without a response
+			err = nil
 		}
 		must.NoError(t, err)
 		outcomes = append(outcomes, o)

@@ -148,7 +148,8 @@ func (p *pair) compare(s step) error {
 	}
 
 	o := orderingOf(text)
-	kernel.Stdout, drover.Stdout = ordered(kernel.Stdout, o), ordered(drover.Stdout, o)
+	kernel.Stdout = ordered(kernel.Stdout, o)
+	drover.Stdout = ordered(drover.Stdout, o)
 	p.last = drover
 	if kernel != drover {
 		return differ("%s (-ip_vs +drover):\n%s", text, cmp.Diff(kernel, drover))
@@ -195,7 +196,8 @@ func (p *pair) compareListing() error {
 		}
 
 		o := orderingOf(form)
-		kernel.Stdout, drover.Stdout = ordered(kernel.Stdout, o), ordered(drover.Stdout, o)
+		kernel.Stdout = ordered(kernel.Stdout, o)
+		drover.Stdout = ordered(drover.Stdout, o)
 		drover.Status = kernel.Status
 		if diff := cmp.Diff(kernel, drover); diff != "" {
 			return differ("then %s (-ip_vs +drover):\n%s", form, diff)

@@ -46,7 +46,8 @@ func traffic(seed uint64) []string {
 	t.set()
 
 	for t.begin(); len(t.added) == 0; t.begin() { // all may be left out
-		t.lines, t.forward = t.lines[:t.settings], []string{t.one("-m", "-g")}
+		t.lines = t.lines[:t.settings]
+		t.forward = []string{t.one("-m", "-g")}
 	}
 
 	for range 20 + c.IntN(50) {

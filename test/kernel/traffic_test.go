@@ -332,7 +332,8 @@ func withoutDirect(services []string, form string, port int) []string {
 		for line := range strings.Lines(service) {
 			fields := strings.Fields(line)
 			if isService(line) || direct.MatchString(line) {
-				fields[4], fields[6] = "-", "-" // OutPkts, OutBytes
+				fields[4] = "-" // OutPkts
+				fields[6] = "-" // OutBytes
 			}
 			text.WriteString(strings.Join(fields, " ") + "\n")
 		}

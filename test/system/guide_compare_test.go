@@ -109,7 +109,8 @@ func differs(page, run []string, timeouts bool) string {
 	want, wantEvents := comparable(page)
 	got, gotEvents := comparable(run)
 	if slices.Contains(want, "...") && fitsWithGaps(want, got) {
-		got, timeouts = want, true // events may be left out too
+		got = want
+		timeouts = true // events may be left out too
 	}
 
 	if timeouts {

@@ -19,9 +19,12 @@ func TestDrawCoversAll(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(3000) {
 		s := Draw(seed, seed%2 == 1)
-		seen[fmt.Sprint(s.Site.Mode, " ", s.Site.Family)], seen[fmt.Sprint(len(s.Changes), " changes")] = true, true
+		seen[fmt.Sprint(s.Site.Mode, " ", s.Site.Family)] = true
+		seen[fmt.Sprint(len(s.Changes), " changes")] = true
 		for _, c := range s.Changes {
-			seen[c.Block], seen[string(c.Fact)], seen[c.Block+" "+strings.Join(c.Machines, ",")] = true, true, true
+			seen[c.Block] = true
+			seen[string(c.Fact)] = true
+			seen[c.Block+" "+strings.Join(c.Machines, ",")] = true
 			if c.Script == "" && c.Text == "" || strings.Contains(c.String(), "%!") || strings.Contains(c.Script, "eth-1") {
 				t.Errorf("seed %d: malformed: %v", seed, c)
 			}

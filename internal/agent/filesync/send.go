@@ -36,7 +36,9 @@ func (s *sender) run(ctx context.Context) (err error) {
 
 	s.update(func() {
 		if errors.Is(s.err, errNoKeys) || errors.Is(s.err, remote.ErrDenied) {
-			s.lastErr, s.lastErrAt = "", time.Time{} // setup has run since
+			// Setup has run since the error.
+			s.lastErr = ""
+			s.lastErrAt = time.Time{}
 		}
 		s.connected = true
 		s.err = nil
@@ -48,7 +50,8 @@ func (s *sender) run(ctx context.Context) (err error) {
 			return err
 		case err != nil: // this server or the peer can't use its tree at the moment
 			s.report(s.ticket, err)
-			s.claim, pause = replica.Claim{}, min(2*pause, longestPause) // so the next round compares
+			s.claim = replica.Claim{} // so the next round compares
+			pause = min(2*pause, longestPause)
 			wait(ctx, s.redial, pause)
 		default:
 			pause = shortestPause

@@ -56,7 +56,8 @@ func (t *tree) status() TreeStatus {
 		s.Problem = "the origin " + s.Origin + " is no longer in drover.conf: run drover files move-origin --force on the new one"
 	}
 
-	s.Failover, s.Stays = t.Failover, t.failoverStatus()
+	s.Failover = t.Failover
+	s.Stays = t.failoverStatus()
 	s.Incoming = t.incoming(s.Claim)
 
 	for _, l := range t.links {

@@ -88,7 +88,8 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 			return err
 		}
 
-		m.keys, r.members[name] = t.TempDir(), m
+		m.keys = t.TempDir()
+		r.members[name] = m
 		must.NoError(t, m.installSecrets(t.Context()))
 	}
 

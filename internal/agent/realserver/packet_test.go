@@ -277,7 +277,8 @@ func remoteChecksum(gue []byte, f family, packet []byte) (header, changed []byte
 	sum := sumOf(pseudo)
 	changed[start+tcpChecksum] = byte(sum >> 8)
 	changed[start+tcpChecksum+1] = byte(sum)
-	gue[0], gue[3] = 2, 1 // two words, private flags
+	gue[0] = 2 // two words
+	gue[3] = 1 // private flags
 
 	return append(gue, 0x80, 0, 0, 0, 0, byte(start), 0, byte(start+tcpChecksum)), changed
 }

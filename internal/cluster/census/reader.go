@@ -65,7 +65,8 @@ func (r *Reader) Read(ctx context.Context) (c Census, err error) {
 		}
 
 		if slices.Equal(c.Members, *last) {
-			c.Self, c.Seen = s.Self().ID, Seen{At: time.Now(), Present: Present(s, r.Presences())}
+			c.Self = s.Self().ID
+			c.Seen = Seen{At: time.Now(), Present: Present(s, r.Presences())}
 			return c, nil
 		}
 	}

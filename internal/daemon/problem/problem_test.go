@@ -44,7 +44,8 @@ func TestEveryKindHasBothLanguages(t *testing.T) {
 			t.Errorf("%s lacks a text: %q, %q", k.Code, en, zh)
 		}
 
-		en.Why, zh.Why = en.Why+" "+evidence[k.Code].English, zh.Why+" "+evidence[k.Code].Chinese
+		en.Why = en.Why + " " + evidence[k.Code].English
+		zh.Why = zh.Why + " " + evidence[k.Code].Chinese
 		if diff := cmp.Diff(marks(en), marks(zh)); diff != "" {
 			t.Errorf("%s: placeholders and commands (-English +Chinese):\n%s", k.Code, diff)
 		}

@@ -129,7 +129,10 @@ func TestGoesBack(t *testing.T) {
 
 func TestForeignTableStaysForeign(t *testing.T) {
 	s := newSite(t, active.IPVS)
-	s.current, s.broken = active.BPF, active.BPF // nothing is recorded, and BPF is not loaded
+
+	// Nothing is recorded, and BPF is not loaded.
+	s.current = active.BPF
+	s.broken = active.BPF
 	if _, err := s.run(t.Context(), active.BPF); !errors.Is(err, ErrStopped) || s.current != active.BPF {
 		t.Fatalf("%v; recorded: %s", err, s.current)
 	}

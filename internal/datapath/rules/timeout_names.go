@@ -80,7 +80,8 @@ func unsetTimeouts(t *lvs.ServiceTimeouts, names []string) error {
 		known := false
 		for _, n := range timeoutNames {
 			if n.name == strings.TrimPrefix(name, "--") {
-				*n.of(t), known = 0, true
+				*n.of(t) = 0
+				known = true
 			}
 		}
 

@@ -93,7 +93,10 @@ func (r *recipe) findApps() []app {
 	}
 
 	writable := slices.Concat(first.Writable, r.Writable)
-	first.Kind, first.Host, first.source, first.Hosting = r.App, r.Host(), r.Folder, r.Hosting
+	first.Kind = r.App
+	first.Host = r.Host()
+	first.source = r.Folder
+	first.Hosting = r.Hosting
 	first.Writable = writable
 
 	all := []app{first}

@@ -91,7 +91,10 @@ func (p *Part) setNeighbors() {
 			Since:   time.Now(),
 		}})
 
-		n.config, n.AS, n.BFD, p.neighbors[n.Address] = c, c.AS, c.BFD, n
+		n.config = c
+		n.AS = c.AS
+		n.BFD = c.BFD
+		p.neighbors[n.Address] = n
 		delete(old, n.Address)
 
 		if n.session == nil {

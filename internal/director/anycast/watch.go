@@ -156,7 +156,8 @@ func (w *Watch) Status() any {
 	return status.Section(func(s *status.Snapshot) {
 		if s.BGP != nil && unused != nil {
 			with := *s.BGP // other snapshots share it
-			with.Unused, s.BGP = *unused, &with
+			with.Unused = *unused
+			s.BGP = &with
 		}
 	})
 }

@@ -86,7 +86,8 @@ func (f *feed) publish(view *View, recent, news []status.Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.seq++
-	next.seq, f.newest = f.seq, next
+	next.seq = f.seq
+	f.newest = next
 	close(f.grown)
 	f.grown = make(chan struct{})
 }

@@ -150,7 +150,8 @@ func (f *follower) replace(ctx context.Context, r *record, old string, role cont
 	p.Now = mark{v.ID, v.Number, digest(a.Text)}
 	p.Stage = writing
 	if r.unconfirmed() {
-		a.Within, p.Stage = v.Within, trial // saved first: a text that crashes the director is tried only once
+		a.Within = v.Within
+		p.Stage = trial // saved first: a text that crashes the director is tried only once
 	}
 
 	if err := f.save(p); err != nil {

@@ -17,7 +17,8 @@ func (j *judge) alarm(r *status.RouterStatus, a *status.AlarmStatus) {
 		if m.Foreign {
 			code = problem.RouterIDTaken
 		} else {
-			values["reason"], values["reason"+problem.InChinese] = values["difference"], values["difference"+problem.InChinese]
+			values["reason"] = values["difference"]
+			values["reason"+problem.InChinese] = values["difference"+problem.InChinese]
 		}
 	}
 

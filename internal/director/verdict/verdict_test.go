@@ -97,10 +97,14 @@ var cases = []struct {
 	{"maintenance", func(s site) { s.down(0).Override = disabled }, "notice server_disabled", "All is well: the virtual server is up."},
 	{"all disabled", func(s site) { s.out(0).Override, s.out(1).Override = disabled, disabled }, "critical service_empty server_disabled server_disabled", ""},
 	{"both want to leave", func(s site) {
-		s.Machines[0].LeavingSince, s.Machines[1].LeavingSince, s.out(0).Leaving = lately, lately, true
+		s.Machines[0].LeavingSince = lately
+		s.Machines[1].LeavingSince = lately
+		s.out(0).Leaving = true
 	}, "warning server_needed server_leaving", ""},
 	{"the primary keeps its roles", func(s site) {
-		s.Machines[1].LeavingSince, s.Machines[1].KeepsRoles, s.out(0).Standby = lately, true, true
+		s.Machines[1].LeavingSince = lately
+		s.Machines[1].KeepsRoles = true
+		s.out(0).Standby = true
 	}, "ok", ""},
 	{"the last web server keeps its roles", func(s site) {
 		s.Machines[1].LeavingSince = lately

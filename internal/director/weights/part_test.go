@@ -41,7 +41,8 @@ func (s *scene) LoadTargets(context.Context) ([][]status.LoadTarget, error) {
 
 func (s *scene) SetLoadWeights(_ context.Context, weights map[status.ServerID]status.LoadWeight) error {
 	if is := weights[b.ID].Percent; is != s.percent {
-		s.percent, s.log = is, append(s.log, fmt.Sprintf("%ds %d%%", s.second(), is))
+		s.percent = is
+		s.log = append(s.log, fmt.Sprintf("%ds %d%%", s.second(), is))
 	}
 	return nil
 }

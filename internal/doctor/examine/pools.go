@@ -37,7 +37,9 @@ func examineURLs(r *Report, c *config.Config, pools []status.VirtualStatus) {
 			continue
 		}
 
-		rs, check, where := &v.Servers[at], failedCheck(&v.Servers[at]), r.Config
+		rs := &v.Servers[at]
+		check := failedCheck(&v.Servers[at])
+		where := r.Config
 		if c != nil {
 			if k := slices.IndexFunc(c.VirtualServers, func(o config.VirtualServer) bool { return o.Name == v.Name }); k >= 0 {
 				where = position(c.VirtualServers[k].At)

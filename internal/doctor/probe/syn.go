@@ -78,7 +78,8 @@ func (s *Session) Knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 }
 
 func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
-	answers, open := map[SYN]Answer{}, map[uint32]SYN{} // open is by sequence number
+	answers := map[SYN]Answer{}
+	open := map[uint32]SYN{} // by sequence number
 	first := rand.Uint32()
 	for i, p := range syns {
 		if _, repeated := answers[p]; !repeated {

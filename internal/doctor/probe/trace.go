@@ -32,7 +32,8 @@ var traceWaits = []time.Duration{3500 * time.Millisecond, 500 * time.Millisecond
 
 // Trace sends each trace up to twice, and returns their fates. One that could not be sent is missing.
 func (s *Session) Trace(ctx context.Context, traces []Trace) map[Trace]Fate {
-	fates, open := map[Trace]Fate{}, map[uint32]Trace{} // open is by the echo's identifier and sequence number
+	fates := map[Trace]Fate{}
+	open := map[uint32]Trace{} // by the echo's identifier and sequence number
 	handle := func(f frame) {
 		if number, fate := fateIn(f.data, open); fate != (Fate{}) {
 			fates[open[number]] = fate

@@ -79,7 +79,8 @@ func (d *dump) ownerChains() (chains [][]string) {
 	}
 
 	active, _ := outlineTables(d.outline)
-	inForce, last := true, "" // the chain of the last rule that was added
+	inForce := true
+	last := "" // the chain of the last rule that was added
 	for line := range strings.Lines(text + d.outline) {
 		line, _, _ = strings.Cut(line, " # handle ")
 		if table, ok := tableOf(line); ok {

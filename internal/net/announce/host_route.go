@@ -148,7 +148,8 @@ func ip(input string, args ...string) (output string, err error) {
 	defer cancel()
 
 	cmd := exec.CommandContext(ctx, "ip", args...)
-	cmd.Stdin, cmd.Env = strings.NewReader(input), append(cmd.Environ(), "LC_ALL=C")
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Env = append(cmd.Environ(), "LC_ALL=C")
 	out, err := cmd.CombinedOutput()
 
 	return strings.TrimSpace(string(out)), err

@@ -87,7 +87,9 @@ func (k *Manager) announceDue(h *router, now time.Time) (next time.Time) {
 			if !t.extra {
 				continue
 			}
-			t.at, t.done, t.waits = now.Add(h.Timing.Extra), 0, 0 // repeats for as long as we hold the addresses
+			t.at = now.Add(h.Timing.Extra) // repeats for as long as we hold the addresses
+			t.done = 0
+			t.waits = 0
 		}
 
 		left = append(left, t)

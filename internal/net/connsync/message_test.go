@@ -106,7 +106,9 @@ func TestCutMessages(t *testing.T) {
 				continue
 			}
 
-			cut[2], cut[3] = byte(n>>8), byte(n) // make the length field match
+			// Make the length field match.
+			cut[2] = byte(n >> 8)
+			cut[3] = byte(n)
 			if m, err := Parse(cut); err == nil {
 				t.Fatalf("version %d, cut to %d bytes and says so: %+v", version, n, m)
 			}

@@ -66,7 +66,10 @@ func (f *fill) WriteHeader(status int) {
 	if !e.describe(f.Request, f.sent) || !f.cache.grow(f.body, max(length, 0), 0) {
 		f.pass(status)
 	} else {
-		e.body, f.entry, f.length, f.collects = f.body, e, length, length >= 0
+		e.body = f.body
+		f.entry = e
+		f.length = length
+		f.collects = length >= 0
 	}
 
 	if !f.collects {

@@ -218,7 +218,8 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 		p.answer(http.StatusNotFound, "no pool, redirect, status or files applies")
 
 	default:
-		p.Pool, p.ServerPath = a.Pool, a.ServerPath(r)
+		p.Pool = a.Pool
+		p.ServerPath = a.ServerPath(r)
 		p.Result = "pool " + p.Pool + " gets " + p.ServerPath
 
 		for i := range c.Pools {

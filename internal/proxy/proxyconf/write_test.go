@@ -75,8 +75,14 @@ func TestEveryField(t *testing.T) {
 		markSet(reflect.ValueOf(c), set)
 	}
 
-	set["Pool.Retries"], set["Pool.Queue"] = true, true                                 // 0 is not their default
-	set["Pool.Discover"], set["Server.Found"], set["Server.Leaving"] = true, true, true // no import makes them, and Write refuses them
+	// The default of these fields is not 0.
+	set["Pool.Retries"] = true
+	set["Pool.Queue"] = true
+
+	// No import sets these fields, and Write refuses them.
+	set["Pool.Discover"] = true
+	set["Server.Found"] = true
+	set["Server.Leaving"] = true
 	set["Config.Warnings"] = true
 	for name, ok := range set {
 		if !ok {

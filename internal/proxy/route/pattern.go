@@ -115,7 +115,9 @@ func (p *pattern) match(text string) bool {
 		return p.networks.Contains(address.Unmap())
 	}
 
-	next, afterStar, retry := 0, -1, "" // retry is the text after what the last star has taken
+	next := 0
+	afterStar := -1
+	retry := "" // the text after what the last star has taken
 	for {
 		switch left := p.tokens[next:]; {
 		case len(left) == 0 && text == "":

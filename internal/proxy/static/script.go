@@ -67,7 +67,8 @@ func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 	s := &r.Script
 	local := localName(m, r)
 	name, info := m.Actions.Script.Split(local)
-	s.Name, s.PathInfo = name, cmp.Or(info, s.PathInfo) // try_files may have cut it off
+	s.Name = name
+	s.PathInfo = cmp.Or(info, s.PathInfo) // try_files may have cut it off
 
 	if strings.Contains("/"+name+"/", "/../") { // a split within a segment
 		return nil, fs.ErrNotExist

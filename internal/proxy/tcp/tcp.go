@@ -43,7 +43,9 @@ type transfer struct {
 func New(conn *net.TCPConn) *Conn {
 	c := &Conn{TCPConn: conn}
 	c.raw, _ = conn.SyscallConn() // fails only for nil
-	c.in.step, c.out.step, c.ask = c.receive, c.send, c.sendThenWait
+	c.in.step = c.receive
+	c.out.step = c.send
+	c.ask = c.sendThenWait
 	return c
 }
 

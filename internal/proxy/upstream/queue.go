@@ -26,7 +26,10 @@ func (p *Pool) wait(ctx context.Context, r Request) (*Server, error) {
 		request: Request{Tried: slices.Clone(r.Tried), OnlyAccepting: r.OnlyAccepting, Repeatable: r.Repeatable},
 		done:    make(chan struct{}),
 	}
-	w.request.Key, w.request.Cookie = string([]byte(r.Key)), string([]byte(r.Cookie)) // copies, so that r stays on the caller's stack
+
+	// Copy the strings, so that r stays on the caller's stack.
+	w.request.Key = string([]byte(r.Key))
+	w.request.Cookie = string([]byte(r.Cookie))
 	element := p.queue.PushBack(w)
 	p.mu.Unlock()
 

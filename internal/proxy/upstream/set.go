@@ -124,7 +124,8 @@ func (s *Set) Set(pools []model.Pool) {
 	}
 	s.keepNames(hosts, found)
 	s.rebuild()
-	s.started, s.options.Memory = true, Memory{} // it describes only the first servers
+	s.started = true
+	s.options.Memory = Memory{} // it describes only the first servers
 	s.previous.Store(s.byName.Load())
 	s.byName.Store(&byName)
 	for _, p := range old {

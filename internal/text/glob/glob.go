@@ -63,7 +63,9 @@ func (p Pattern) Match(name string) bool {
 // matchCharacters is a slower Match in which * takes only whole characters. In path.Match it can
 // take a part of one, and leave the other bytes to ? or a set.
 func (p Pattern) matchCharacters(name string) bool {
-	pattern, afterStar, retry := string(p), "", "" // retry is where the last * ends in name
+	pattern := string(p)
+	afterStar := ""
+	retry := "" // where the last * ends in name
 	for pattern != "" || name != "" {
 		if rest, ok := strings.CutPrefix(pattern, "*"); ok {
 			pattern, afterStar, retry = rest, rest, name

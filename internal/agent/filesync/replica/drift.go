@@ -26,7 +26,8 @@ func (v *visit) decideDrift() {
 			extra += counts(n.have)
 		}
 		if !n.reported {
-			n.reported, news[n.path] = true, n
+			n.reported = true
+			news[n.path] = n
 		}
 	}
 
@@ -76,7 +77,9 @@ func (r *Replica) Heal() (names int, err error) {
 			n.ordered = true
 		}
 
-		names, v.pausedAt = len(v.drift), time.Time{} // a pause must last until all are back
+		// A pause must last until all names are back.
+		names = len(v.drift)
+		v.pausedAt = time.Time{}
 		return nil
 	})
 

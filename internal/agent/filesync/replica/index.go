@@ -68,7 +68,8 @@ func (x *index) setRecord(n *node, r Record) {
 	x.bytes += r.Size - n.Size
 
 	if n.counted && r.Kind != disk.Gone {
-		n.counted, r.Born = false, 0 // it is as old as the file that it replaces
+		n.counted = false
+		r.Born = 0 // it is as old as the file that it replaces
 		x.returned++
 	}
 

@@ -44,7 +44,9 @@ func (v *visit) read(n *node, change watch.Change) error {
 	}
 
 	if e.Kind == disk.Folder && e != n.Entry && onlyTime(e, n.Entry) && !v.sends() {
-		e, v.touched[n.path] = n.Entry, n // a side effect of other drift, and not worth a report
+		// This is a side effect of other drift, and not worth a report.
+		e = n.Entry
+		v.touched[n.path] = n
 	}
 
 	news := e != n.have || e.Kind == disk.File && stamp.Inode != n.stamp.Inode

@@ -74,7 +74,8 @@ func (p *peer) start(rules Rules) {
 		Emit:    func(e daemon.Event) { p.events = append(p.events, e.State+" "+e.Message) },
 	})
 	must.NoError(p.t, err)
-	r.db.NoSync, r.lostAt = true, time.Now().Add(-swapTime) // don't wait for a missing folder
+	r.db.NoSync = true
+	r.lostAt = time.Now().Add(-swapTime) // don't wait for a missing folder
 	p.Replica = r
 
 	p.stop = sync.OnceFunc(func() {

@@ -67,7 +67,8 @@ func NewServer(t testing.TB) *Server {
 		hooks:   map[string]func() uint16{},
 	}
 
-	s.LDAPS, s.StartTLS = s.listen("ldaps"), s.listen("ldap")
+	s.LDAPS = s.listen("ldaps")
+	s.StartTLS = s.listen("ldap")
 	return s
 }
 

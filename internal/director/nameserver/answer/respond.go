@@ -153,7 +153,8 @@ func (z *Zone) addAddresses(out *response, q *query, r *Request, found *node, fa
 		return
 	}
 
-	client, hasSubnet := q.subnet, q.subnet.Bits() > 0 // a length of 0 asks us not to use the client's address
+	client := q.subnet
+	hasSubnet := q.subnet.Bits() > 0 // a length of 0 asks us not to use the client's address
 	if !hasSubnet {
 		client = netip.PrefixFrom(r.From, r.From.BitLen())
 	}

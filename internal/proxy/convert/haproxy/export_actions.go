@@ -73,7 +73,8 @@ func (e *exporter) keepVariables(blocks []*block) {
 }
 
 func (e *exporter) actions(b *block) {
-	a, when := &b.Actions, b.chosen()
+	a := &b.Actions
+	when := b.chosen()
 	for _, edit := range a.ResponseHeaders {
 		if edit.OnSuccess {
 			e.edit("http-after-response", edit, when+" { status lt 400 }")
@@ -146,7 +147,8 @@ func escaped(prefix string) string {
 
 // forward adds the changes to a request for a pool, and to its Location header.
 func (e *exporter) forward(b *block) {
-	a, when := &b.Actions, b.chosen()
+	a := &b.Actions
+	when := b.chosen()
 	for _, edit := range a.RequestHeaders {
 		e.edit("http-request", edit, when)
 	}

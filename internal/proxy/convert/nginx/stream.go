@@ -36,7 +36,8 @@ func (im *importer) stream(block *directive) {
 		}
 
 		sv.settings = im.streamSettings(outer, rest)
-		sv.rest.settings, all = sv.settings, append(all, sv)
+		sv.rest.settings = sv.settings
+		all = append(all, sv)
 	}
 
 	im.joinListeners(all)
