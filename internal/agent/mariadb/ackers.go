@@ -102,7 +102,7 @@ func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ack
 		connected = append(connected, r.host)
 		if s == nil || s.Err != nil {
 			atMost++
-		} else if s.Acking && s.Source.IO == "Yes" {
+		} else if s.Acking && s.Source.Connected() {
 			atLeast, atMost = atLeast+1, atMost+1
 		}
 	}
@@ -151,7 +151,7 @@ func (c *Cluster) observeAckers(ctx context.Context, p *server) (topology.Ackers
 	}
 
 	// One of our replicas may have turned semi-sync on since its facts were read.
-	c.servers.usable().without(p).inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
+	c.servers.usable().without(p).refresh(ctx)
 	return c.servers.nextAckers(last, a), nil
 }
 

@@ -98,9 +98,7 @@ func (c *Cluster) localReplication() clone.Replication {
 	s := c.self
 
 	// Until init has taken a replica over, the replica's own binary log does not show its position.
-	unmanaged := s.Source.Host != "" && s.Source.Port != c.config.AdminPort
-
-	r := clone.Replication{History: s.History, Resumable: !unmanaged}
+	r := clone.Replication{History: s.History, Resumable: !c.unmanagedReplica(s)}
 	if s.Source.Running() {
 		r.SourceID = s.Source.ID
 	}

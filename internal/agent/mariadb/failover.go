@@ -74,7 +74,7 @@ func (c *Cluster) probeForFailover(ctx context.Context) {
 // replacePrimary fences the old primary and promotes the election's winner. If no server wins, the
 // replicas reconnect to the old primary.
 func (c *Cluster) replacePrimary(ctx context.Context, e Election, begin time.Time) (Move, error) {
-	listening := c.servers.usable().where(func(s *server) bool { return s.Source.Host != "" && s.Source.IO != "No" })
+	listening := c.servers.usable().where(func(s *server) bool { return s.Source.Exists() && !s.Source.IOStopped() })
 	if err := c.trialElection(ctx, e, listening); err != nil {
 		return Move{}, err
 	}

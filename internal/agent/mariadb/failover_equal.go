@@ -15,7 +15,7 @@ func (c *Cluster) standIn(s *server) *server {
 	}
 
 	for _, other := range c.servers.usable() {
-		sound := other.Source.Host != "" &&
+		sound := other.Source.Exists() &&
 			!other.Writable &&
 			!other.Broken() &&
 			other.Source.Filter == "" &&

@@ -30,7 +30,7 @@ func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin
 		return move, nil
 	}
 
-	c.servers.usable().inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
+	c.servers.usable().refresh(ctx)
 
 	p := c.servers.writer()
 	if o, _ := e.(Operator); o.To != "" || p == nil {

@@ -15,7 +15,7 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx = context.WithoutCancel(ctx)
 
 	// With both threads stopped, START SLAVE would delete the relay log.
-	resume := s.Source.IO != "No" && (s.Source.Applying || s.Source.SQLError != "")
+	resume := !s.Source.IOStopped() && (s.Source.Applying || s.Source.SQLError != "")
 	if err := s.Do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ type upkeepWatch struct {
 }
 
 func (w *upkeepWatch) update(ctx context.Context, s *server) {
-	if !s.Usable() || s.Source.Host == "" {
+	if !s.Usable() || !s.Source.Exists() {
 		*w = upkeepWatch{}
 		return
 	}

@@ -191,7 +191,7 @@ func (c *Cluster) lead(ctx context.Context) error {
 // found makes the local server the primary of a new cluster.
 func (c *Cluster) found(ctx context.Context) error {
 	s := c.self
-	twoWay := s.Source.Host != ""
+	twoWay := s.Source.Exists()
 	if twoWay {
 		if err := s.drainSource(ctx); err != nil {
 			return err

@@ -44,7 +44,7 @@ func (c *Cluster) inspect(ctx context.Context) {
 
 	c.seen.complete = err == nil
 	c.seen.problems = slices.Concat(c.servers.ackerProblems(p, c.seen.ackers), c.seen.events.problems(p), c.seen.problems)
-	c.servers.where(func(s *server) bool { return s.skipped(p) }).inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
+	c.servers.where(func(s *server) bool { return s.skipped(p) }).refresh(ctx)
 
 	if slices.ContainsFunc(c.servers, func(s *server) bool { return s.aheadOf(p) || len(s.foreign(p)) > 0 }) &&
 		p.refresh(ctx) != nil {

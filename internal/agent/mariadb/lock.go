@@ -35,7 +35,7 @@ func (l servers) lock(ctx context.Context, wait time.Duration) error {
 		}
 	}
 
-	l.inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
+	l.refresh(ctx)
 	return ctx.Err()
 }
 

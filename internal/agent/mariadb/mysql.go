@@ -84,7 +84,7 @@ var ownerPattern = lazy.Compile(`#\d+`)
 // lists it only as owned. A replica's own transactions are legitimate only if its primary had them
 // when it was promoted.
 func setPosition(f *topology.Facts, executed gtid.List, owned string) error {
-	if f.Anonymous || f.Source.Host != "" {
+	if f.Anonymous || f.Source.Exists() {
 		owned = ""
 	}
 

@@ -148,7 +148,7 @@ func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 		own = s.extraGTIDs(s.sharedHistory(p))
 	}
 
-	harmless := len(own) > 0 && s.Source.Host != ""
+	harmless := len(own) > 0 && s.Source.Exists()
 	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
 		harmless = harmless &&
 			(!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))

@@ -150,7 +150,7 @@ func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 
 // awaitsGTIDs reports whether s is a MySQL replica without GTIDs. It has stopped receiving since
 // init turned them on at its source.
-func (s *server) awaitsGTIDs() bool { return s.Anonymous && s.Source.Host != "" && !s.Usable() }
+func (s *server) awaitsGTIDs() bool { return s.Anonymous && s.Source.Exists() && !s.Usable() }
 
 // acceptGTIDs lets the local replica, which has no GTIDs, go on by file and position until it has
 // the record of the primary p. It has then applied all transactions without a GTID, and can restart
@@ -170,9 +170,9 @@ func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 			return true, err
 		case !s.Source.Applying:
 			return false, s.applyError()
-		case s.Source.IO == "Yes":
+		case s.Source.Connected():
 			connected = time.Now()
-		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
+		case s.Source.IOStopped() || time.Since(connected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
 

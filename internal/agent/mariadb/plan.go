@@ -57,7 +57,7 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 
 	// A member of a cluster has its secret, and a replica also has a source. A restored data
 	// directory has only the record.
-	p.restored = founding && s.Record.Epoch > 0 && s.Source.Host == ""
+	p.restored = founding && s.Record.Epoch > 0 && !s.Source.Exists()
 	if o.Primary || c.servers.primary() == s {
 		err = c.checkFirst(ctx, p.restored)
 	} else {
@@ -97,7 +97,7 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 		return Plan{}, err
 	}
 
-	twoWay := p.Primary == p.Server && s.Source.Host != ""
+	twoWay := p.Primary == p.Server && s.Source.Exists()
 	if twoWay {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.",
 			s.Source.Host, s.Name))
@@ -171,7 +171,7 @@ func (c *Cluster) checkFirst(ctx context.Context, restored bool) error {
 		return fmt.Errorf("%s is the primary already: run init without --primary", last.Name)
 	}
 
-	if c.self.Source.Host != "" {
+	if c.self.Source.Exists() {
 		if err := c.self.checkTwoWay(ctx); err != nil {
 			return err
 		}

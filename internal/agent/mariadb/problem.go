@@ -113,7 +113,7 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 	case s.Source.IOErrno == sqlconn.CodeBinlogGone:
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s",
 			p.Name, s.Source.IOError)
-	case s.Source.IO != "Yes" && s.Source.IOError != "":
+	case !s.Source.Connected() && s.Source.IOError != "":
 		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s",
 			p.Name, s.Source.IOError)
 	case !line.Replicating:

@@ -33,7 +33,7 @@ func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) 
 
 	others := c.servers.usable().without(next)
 	followers := others.where(func(s *server) bool {
-		return !s.Writable && !s.Stranded() && len(s.extraGTIDs(s.sharedHistory(next))) == 0
+		return !s.Writable && !s.Stranded() && !s.divergedFrom(next)
 	})
 	if err := c.endReplication(ctx, next, followers); err != nil {
 		return Move{}, unclaimedError{err}
@@ -126,7 +126,7 @@ func (c *Cluster) finishPromotion(ctx context.Context, p *server) (Move, error) 
 			s.Writable ||
 			s.Follows(p.Address) ||
 			s.Stranded() ||
-			len(s.extraGTIDs(s.sharedHistory(p))) > 0 {
+			s.divergedFrom(p) {
 			continue
 		}
 
@@ -174,7 +174,7 @@ func (c *Cluster) attachFollowers(ctx context.Context, followers servers, next *
 }
 
 func (c *Cluster) attachFollower(ctx context.Context, s, next *server) error {
-	if !s.Witness && s.Source.Host == "" && s.Applied.Behind(next.Applied) == 0 { // the old primary need not connect twice
+	if !s.Witness && !s.Source.Exists() && s.Applied.Behind(next.Applied) == 0 { // the old primary need not connect twice
 		if err := s.setWitness(ctx, true); err != nil {
 			return err
 		}

@@ -140,7 +140,7 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 		}
 	}
 
-	if !s.Cloning && (j.Cloned || len(s.extraGTIDs(s.sharedHistory(p))) > 0) {
+	if !s.Cloning && (j.Cloned || s.divergedFrom(p)) {
 		if err := c.rescue(ctx, p, &j); err != nil {
 			return j, err
 		}

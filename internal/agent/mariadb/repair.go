@@ -66,7 +66,7 @@ func (c *Cluster) nextRepair() repair {
 	switch {
 	case due.do != nil || !s.Usable():
 		return due
-	case s.SuperWritable && (s.Source.Host == "" || s.Source.Port == c.config.AdminPort):
+	case s.SuperWritable && !c.unmanagedReplica(s):
 		return repair{message: "is read-only for root again", do: s.makeReadOnly}
 	case c.seen.runsEvents && !s.Writable && s != c.servers.primary():
 		return repair{state: "PARKED", message: "is not the primary, and no longer runs events", do: s.parkEvents}
@@ -89,7 +89,7 @@ func (c *Cluster) replicationRepair() repair {
 	case s == c.servers.primary():
 		return c.primaryRepair()
 
-	case s.Source.Host != "" && s.Source.Port != c.config.AdminPort: // init has yet to take it over
+	case c.unmanagedReplica(s): // init has yet to take it over
 
 	case s.Writable && !s.SemiSync: // with semi-sync it can't commit, and rejoin deals with it
 		return repair{state: "CLOSED", message: "is not the primary, and is read-only again", do: s.makeReadOnly}
@@ -140,7 +140,7 @@ func (c *Cluster) replicationRepair() repair {
 			return errNotNeeded
 		}}
 
-	case s.Source.Applying && !s.Follows(p.Address) && len(s.extraGTIDs(s.sharedHistory(p))) == 0: // it was away during a switchover
+	case s.Source.Applying && !s.Follows(p.Address) && !s.divergedFrom(p): // it was away during a switchover
 		return repair{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
 			if _, err := c.needWriter(ctx); err != nil {
 				return err

@@ -68,7 +68,7 @@ func (s *server) halfAttached(p *server) bool {
 	return s.UUID != "" &&
 		s.Follows(p.Address) &&
 		s.Record.Epoch < p.Record.Epoch &&
-		s.Source.IO != "No" &&
+		!s.Source.IOStopped() &&
 		!s.Source.Applying &&
 		!s.Broken()
 }
@@ -96,12 +96,12 @@ func (s *server) awaitReceived(ctx context.Context, position gtid.List, limit ti
 		switch err := s.refresh(ctx); {
 		case err != nil:
 			return false, err
-		case s.Source.IO == "Yes":
+		case s.Source.Connected():
 			connected = time.Now()
 			return s.Received().Behind(position) == 0, nil
 		case s.Source.IOErrno == sqlconn.CodeBinlogGone:
 			return false, fmt.Errorf("%s: %w", s.Name, errNeedsClone)
-		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
+		case s.Source.IOStopped() || time.Since(connected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
 
@@ -181,4 +181,9 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
 	return s.Do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
 		s.Source.RelayFile, s.Source.RelayPos)
+}
+
+// unmanagedReplica reports whether s is a replica that init has yet to take over. Drover's replicas use the admin port.
+func (c *Cluster) unmanagedReplica(s *server) bool {
+	return s.Source.Exists() && s.Source.Port != c.config.AdminPort
 }

@@ -85,7 +85,7 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	if p == nil ||
 		!s.Follows(p.Address) ||
 		!s.Source.Applying ||
-		s.Source.IO == "No" && (!p.Writable || len(c.servers.silent()) > 0) {
+		s.Source.IOStopped() && (!p.Writable || len(c.servers.silent()) > 0) {
 		return errNoSource
 	}
 

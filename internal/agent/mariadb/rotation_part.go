@@ -46,7 +46,7 @@ func (p *part) CheckSecret(ctx context.Context, path string) error {
 	defer c.Close()
 
 	c.probe(ctx, c.self)
-	if s := c.self; s.Source.Host != "" && !s.Source.Applying {
+	if s := c.self; s.Source.Exists() && !s.Source.Applying {
 		return errNoSource
 	}
 

@@ -162,3 +162,8 @@ func (s *server) extraGTIDs(history gtid.List) gtid.List {
 		return g.Server != s.ID && !slices.Contains(s.Applied, g)
 	})
 }
+
+// divergedFrom reports whether s has transactions that it does not share with the primary.
+func (s *server) divergedFrom(primary *server) bool {
+	return len(s.extraGTIDs(s.sharedHistory(primary))) > 0
+}

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -45,6 +46,11 @@ func (l servers) inParallel(f func(*server)) {
 		all.Go(func() { f(s) })
 	}
 	all.Wait()
+}
+
+// refresh rereads the facts of the servers in parallel. A server that fails counts as down, and has the error in Err.
+func (l servers) refresh(ctx context.Context) {
+	l.inParallel(func(s *server) { _ = s.refresh(ctx) })
 }
 
 // states returns the servers without their sessions. The states are no copies: they change when a server is read again.

@@ -75,7 +75,7 @@ func (mariaDB) safety() []setting {
 // ID and log names of a server that replicates already.
 func (c *Cluster) settings(now sqlconn.Row, skipNames bool) []setting {
 	id := now["server_id"]
-	if id == "1" && c.self.Source.Host == "" && len(c.self.History) == 0 {
+	if id == "1" && !c.self.Source.Exists() && len(c.self.History) == 0 {
 		id = fmt.Sprint(c.freeID())
 	}
 

@@ -59,7 +59,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 		}) == nil
 
 		_ = sleep.For(ctx, beatEvery/10) // or the beat that was just written would count as lag
-		c.servers.usable().inParallel(func(s *server) { _ = s.refresh(ctx) })
+		c.servers.usable().refresh(ctx)
 	}
 
 	c.awaitStalls(ctx)
@@ -88,7 +88,7 @@ func (c *Cluster) describe(beating bool) Status {
 			Role:        c.servers.role(s),
 			Writable:    s.Writable,
 			Replicating: s.Source.Running(),
-			SemiSync:    s.SemiSync || s.Witness && s.Acking && s.Source.IO == "Yes",
+			SemiSync:    s.SemiSync || s.Witness && s.Acking && s.Source.Connected(),
 			Position:    s.Applied.String(),
 		}
 		if line.Role == RoleReplica && p != nil {
@@ -118,7 +118,7 @@ func (c *Cluster) writes() Writes {
 	}
 
 	acking := c.servers.where(func(s *server) bool {
-		return s.Follows(p.Address) && s.Acking && s.Source.IO == "Yes" && !s.aheadOf(p) && !c.standsStill(s)
+		return s.Follows(p.Address) && s.Acking && s.Source.Connected() && !s.aheadOf(p) && !c.standsStill(s)
 	})
 	outsiders := len(decide.OutsiderRisks(c.servers.states(), c.seen.ackers)) > 0
 	switch {
@@ -147,7 +147,7 @@ func (l servers) role(s *server) Role {
 		return RoleNew
 	case s == l.primary():
 		return RolePrimary
-	case s.Source.Host == "":
+	case !s.Source.Exists():
 		return RoleDetached
 	}
 

@@ -27,7 +27,7 @@ func (s *server) aheadOf(p *server) bool {
 // adds to gtid_purged, and MySQL compares that set only when a replica connects. The caller must
 // have read the state of s after that of p.
 func (s *server) skipped(p *server) bool {
-	return s.Follows(p.Address) && s.Source.IO == "Yes" && s.Source.ByGTID && s.FullHistory().Behind(p.Purged) > 0
+	return s.Follows(p.Address) && s.Source.Connected() && s.Source.ByGTID && s.FullHistory().Behind(p.Purged) > 0
 }
 
 // foreign returns the transactions of the MySQL replica s that its primary p lacks, and that
@@ -103,7 +103,7 @@ func (s *server) reading(p *server) reading {
 // standsAt reports whether the replica s is stalled: it is connected but has received nothing since the snapshot r was
 // taken, although the primary had more transactions then.
 func (s *server) standsAt(r reading) bool {
-	return s.Source.IO == "Yes" &&
+	return s.Source.Connected() &&
 		s.Source.LogFile == r.file &&
 		s.Source.LogPos == r.offset &&
 		s.Received().Behind(r.primary) > 0

@@ -19,7 +19,7 @@ func (s *server) holdsUp(p *server) bool {
 		s.Follows(p.Address) &&
 		s.Witness &&
 		s.Acking &&
-		s.Source.IO == "Yes" &&
+		s.Source.Connected() &&
 		s.Received().Behind(p.Applied) == 0
 }
 

@@ -80,7 +80,7 @@ func (c *Cluster) undoInit(ctx context.Context, o *original, cause error) error 
 	c.probe(ctx, s)
 
 	joined := s.Err == nil &&
-		(s.Source.Port != o.Source.Port && s.Source.Host != "" || s.ClaimsPrimary() && o.Record.Epoch == 0)
+		(s.Source.Port != o.Source.Port && s.Source.Exists() || s.ClaimsPrimary() && o.Record.Epoch == 0)
 	if o.replaced || joined {
 		return cause
 	}
@@ -138,7 +138,7 @@ func (c *Cluster) restoreWrites(ctx context.Context, o *original) error {
 		return nil
 	case s.ClaimsPrimary() && o.Writable:
 		return c.lead(ctx)
-	case !s.Usable() || !o.Writable || s.Source.Host != "" && s.Source.Port != c.config.AdminPort:
+	case !s.Usable() || !o.Writable || c.unmanagedReplica(s):
 		return s.Do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.Writable)
 	}
 

@@ -65,7 +65,7 @@ func (s search) last() gtid.List {
 // ANALYZE, and the replica's binary logs still hold them all. Otherwise it returns nil.
 func (s search) upkeep(ctx context.Context) *upkeep {
 	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
-	if err != nil || s.Source.Host == "" || len(s.last()) == 0 {
+	if err != nil || !s.Source.Exists() || len(s.last()) == 0 {
 		return nil
 	}
 

@@ -3,15 +3,11 @@
 package decide
 
 import (
-	"cmp"
-	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
-	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -19,8 +15,8 @@ const (
 	// AloneAfter is how long commits wait for a replica that is gone, before the primary asks to go
 	// on alone. It outlasts a replica's reconnect.
 	AloneAfter = 3 * time.Second
-	// closedLimit is how long the replicas leave a read-only primary to its own agent, or to a command.
-	closedLimit = 3 * time.Second
+	// readOnlyLimit is how long the replicas leave a read-only primary to its own agent, or to a command.
+	readOnlyLimit = 3 * time.Second
 	// hungLimit is how long a server that answers may finish no commit. A backup's lock or a large
 	// transaction is shorter.
 	hungLimit = 20 * time.Second
@@ -29,6 +25,7 @@ const (
 // An Action is a step that failover auto takes.
 type Action string
 
+// The actions. Each value completes the message "can't ...".
 const (
 	Nothing       Action = ""
 	BeginTerm     Action = "begin a term"
@@ -42,23 +39,28 @@ const (
 // A View is all that an agent knows when it decides. What comes from the store only chooses who
 // acts: each action checks the servers again under their locks.
 type View struct {
+	// From drover.conf.
 	Limit      Limit
 	NeverAlone bool // writes wait for a replica, however long
 
+	// From the database servers.
 	Servers       topology.Servers
-	Self          *topology.State
-	SinceCommit   time.Duration // for which the primary has finished no commit
-	SinceWritable time.Duration // for which no server has taken writes
+	Self          *topology.State // the local server; an element of Servers
+	SinceCommit   time.Duration   // see Stopwatch
+	SinceWritable time.Duration
 
-	StoreDown       bool   // the store does not answer
-	LeaseHolder     string // the server that has the lease; empty: it is free
+	// From the store.
+	StoreDown       bool
+	LeaseHolder     string // a server's name; empty: the lease is free
 	Tally           arbiter.Tally
-	RecentFailovers int      // automatic failovers within the limit's period
-	Arbiters        []string // by the roster
-	TooFewMachines  bool     // the cluster can't decide without one of its machines
-	LacksRole       string   // a server that may not write the database's keys in the store
-	QuorumRisk      string   // see the function quorumRisk; only a status sets it
-	Paused          bool
+	RecentFailovers int // the automatic failovers within the limit's period
+
+	// From the cluster's roster.
+	Arbiters       []string
+	Paused         bool
+	TooFewMachines bool   // the cluster can't decide without one of its machines
+	LacksRole      string // a server that may not write the database's keys in the store
+	QuorumRisk     string // see the function QuorumRisk; only Readiness needs it
 }
 
 // DeservesLease reports whether the local server is a primary that works, or that only waits for a replica.
@@ -68,60 +70,104 @@ func (v *View) DeservesLease() bool {
 
 // Decide returns the local agent's next action. If writes have stopped and no action is allowed, it returns the reason.
 func (v *View) Decide() (Action, string) {
-	p := v.Servers.Writer()
+	writer := v.Servers.Writer()
+	primary := v.Servers.Primary()
+	writerWorks := writer != nil && v.SinceCommit < hungLimit
+
 	switch {
-	case v.Self == p:
+	case v.Self == writer:
 		return v.asPrimary()
-	case p != nil && MustRejoin(v.Self, p):
-		return v.unlessPaused(Rejoin)
-	case !v.Self.Usable(), p != nil && v.SinceCommit < hungLimit:
+
+	case writer != nil && MustRejoin(v.Self, writer):
+		if v.Paused {
+			return Nothing, whyPaused
+		}
+		return Rejoin, ""
+
+	case !v.Self.Usable(), writerWorks:
 		return Nothing, ""
-	case v.Self == v.Servers.Primary() && v.mayResumeAlone():
-		return v.byVote(Reopen, v.refusesAlone())
-	case p == nil && v.Servers.Primary() != nil && v.SinceWritable < closedLimit:
+
+	case v.Self == primary && v.mayResumeAlone():
+		if why := v.voteObstacle(v.refusesAlone()); why != "" {
+			return Nothing, why
+		}
+		return Reopen, ""
+
+	case writer == nil && primary != nil && v.SinceWritable < readOnlyLimit:
+		// The primary's own agent, or a command, may be about to make the primary writable.
 		return Nothing, ""
 	}
 
-	if why := v.FailoverObstacle(); why != "" || v.LeaseHolder != "" {
+	if why := v.FailoverObstacle(); why != "" {
 		return Nothing, why
+	}
+
+	// Either the primary's lease has yet to run out, or another agent is failing over.
+	if v.LeaseHolder != "" {
+		return Nothing, ""
 	}
 
 	return FailOver, ""
 }
 
+// asPrimary is Decide for the agent of the writable primary.
 func (v *View) asPrimary() (Action, string) {
 	s := v.Self
-	term, arbiters, ok := s.Record.Term()
-	switch last := v.Tally.Motion; {
-	case s.LacksAcks() && v.SinceCommit >= AloneAfter:
-		if len(v.Servers.Witnesses(s)) > 0 && v.SinceCommit < hungLimit { // a replica is connected, and only slow
-			return Nothing, ""
-		}
+	if s.LacksAcks() && v.SinceCommit >= AloneAfter {
+		return v.asWaitingPrimary()
+	}
 
-		if why := v.AloneObstacle(); why != "" || v.LeaseHolder != s.Name {
-			return Nothing, why
-		}
+	term, arbiters, hasTerm := s.Record.Term()
+	last := v.Tally.Motion
+	if v.StoreDown || last.Epoch > term.Epoch {
+		return Nothing, ""
+	}
 
-		return GoAlone, ""
-
-	case v.StoreDown || last.Epoch > term.Epoch:
-
-	case s.Record.Alone != topology.NotAlone:
-		if order := last.Compare(term); order < 0 || order == 0 && last.Outcome == arbiter.Open {
+	if s.Record.Alone != topology.NotAlone {
+		unannounced := last.Compare(term) < 0
+		undecided := last.Compare(term) == 0 && last.Outcome == arbiter.Open
+		if unannounced || undecided {
 			return AnnounceAlone, ""
 		}
+		return Nothing, ""
+	}
 
-	case s.Protected() && len(v.Servers.Witnesses(s)) > 0 && (!ok || last != arbiter.Motion{Term: term} || !slices.Equal(arbiters, v.Arbiters)):
+	// A term has at most one outcome, and fixed arbiters. So a vote or a change of the arbiters calls for a new term.
+	termIsOpen := hasTerm && last == arbiter.Motion{Term: term} && slices.Equal(arbiters, v.Arbiters)
+	hasWitness := len(v.Servers.Witnesses(s)) > 0
+	if s.Protected() && hasWitness && !termIsOpen {
 		return BeginTerm, ""
 	}
 
 	return Nothing, ""
 }
 
-// MustRejoin reports whether s has missed the promotion of p, and can't catch up as it is.
-func MustRejoin(s, p *topology.State) bool {
-	return s.Cloning ||
-		s.Usable() && s.Record.Epoch < p.Record.Epoch && (!s.Follows(p.Address) || s.Source.IOErrno == sqlconn.CodeBinlogGone)
+// asWaitingPrimary is Decide for the agent of a primary whose commits wait for a replica.
+func (v *View) asWaitingPrimary() (Action, string) {
+	replicaIsOnlySlow := len(v.Servers.Witnesses(v.Self)) > 0 && v.SinceCommit < hungLimit
+	if replicaIsOnlySlow {
+		return Nothing, ""
+	}
+
+	if why := v.AloneObstacle(); why != "" {
+		return Nothing, why
+	}
+	if v.LeaseHolder != v.Self.Name {
+		return Nothing, ""
+	}
+
+	return GoAlone, ""
+}
+
+// MustRejoin reports whether s has an unfinished clone, or has missed the primary's promotion and can't catch up.
+func MustRejoin(s, primary *topology.State) bool {
+	if s.Cloning {
+		return true
+	}
+
+	missedPromotion := s.Usable() && s.Record.Epoch < primary.Record.Epoch
+	canCatchUp := s.Follows(primary.Address) && s.Source.IOErrno != sqlconn.CodeBinlogGone
+	return missedPromotion && !canCatchUp
 }
 
 // mayResumeAlone reports whether the local server is a restarted primary that was alone, and still has no replica.
@@ -130,97 +176,3 @@ func (v *View) mayResumeAlone() bool {
 		len(v.Servers.Silent()) > 0 &&
 		Superseded(v.Servers, v.Self) == nil
 }
-
-// refusesAlone returns an error if the store already shows that the primary can't go on alone.
-func (v *View) refusesAlone() error {
-	p := v.Servers.Primary()
-	term, _, _ := p.Record.Term()
-	if p.Record.Alone != topology.NotAlone && v.Tally.Motion.Compare(term) < 0 { // it announces the term first
-		return nil
-	}
-	return v.Tally.Allows(arbiter.Motion{Term: term, Outcome: arbiter.Alone})
-}
-
-const whyPaused = "the cluster is paused"
-
-func (v *View) unlessPaused(a Action) (Action, string) {
-	if v.Paused {
-		return Nothing, whyPaused
-	}
-	return a, ""
-}
-
-func (v *View) byVote(a Action, refusal error) (Action, string) {
-	switch {
-	case v.StoreDown && !v.Paused:
-		return Nothing, store.ErrUnavailable.Error()
-	case refusal != nil && !v.Paused:
-		return Nothing, refusal.Error()
-	}
-
-	return v.unlessPaused(a)
-}
-
-// AloneObstacle returns why the writable primary may not go on alone, or "".
-func (v *View) AloneObstacle() string {
-	if v.NeverAlone {
-		return "drover.conf says without_replica wait"
-	}
-	_, why := v.byVote(GoAlone, cmp.Or(Superseded(v.Servers, v.Servers.Writer()), v.refusesAlone()))
-	return why
-}
-
-// FailoverObstacle returns why no server may take over, or "". A primary that is still writable counts as down.
-func (v *View) FailoverObstacle() string {
-	if _, why := v.byVote(FailOver, nil); why != "" {
-		return why
-	}
-
-	if p := RefusingPrimary(v.Servers); p != nil {
-		return p.Name + " refuses the login"
-	}
-
-	l := withoutWriter(v.Servers)
-	candidates := Candidates(l)
-	last := l.Latest()
-
-	if len(candidates) == 0 {
-		return "no replica can take over"
-	}
-
-	next := l[slices.IndexFunc(l, func(s *topology.State) bool { return s.Name == candidates[0].Name })]
-	risks := candidates[0].Risks
-	if r := FinalRecord(l); r != nil && len(risks) == 0 && NeedsVote(l, next, r) {
-		term, _, _ := r.Term()
-		if err := v.Tally.Allows(arbiter.Motion{Term: term, Outcome: arbiter.Replace}); err != nil {
-			risks = append(risks, AloneRisk(last.Name, err))
-		}
-	}
-
-	switch {
-	case len(risks) > 0:
-		return "commits could be lost: " + strings.Join(risks, "; ")
-	case next.Name != last.Name:
-		return v.limitReached()
-	}
-
-	return ""
-}
-
-func (v *View) limitReached() string {
-	if err := v.Limit.Check(v.RecentFailovers); err != nil {
-		return err.Error()
-	}
-	return ""
-}
-
-// withoutWriter returns l with a silent server in place of the writable primary.
-func withoutWriter(l topology.Servers) topology.Servers {
-	all := slices.Clone(l)
-	if i := slices.Index(l, l.Writer()); i >= 0 {
-		all[i] = &topology.State{Member: l[i].Member, Err: ErrCantCommit}
-	}
-	return all
-}
-
-var ErrCantCommit = errors.New("it can't commit")

@@ -85,7 +85,7 @@ func TestDecide(t *testing.T) {
 		{"only its agent dies", 2, 1, changes{leaseEnds}, Nothing, ""},
 		{"it answers and hangs", 2, 1, changes{leaseEnds, hangs}, FailOver, ""},
 		{"it has restarted", 2, 1, changes{restarts}, Nothing, ""},
-		{"it stays read-only", 2, 1, changes{restarts, func(v *View) { v.SinceWritable = closedLimit }}, FailOver, ""},
+		{"it stays read-only", 2, 1, changes{restarts, func(v *View) { v.SinceWritable = readOnlyLimit }}, FailOver, ""},
 		{"paused", 2, 1, changes{primaryDies, pauses}, Nothing, "paused"},
 		{"no quorum", 2, 1, changes{primaryDies, losesQuorum}, Nothing, "no quorum"},
 		{"too often", 2, 1, changes{primaryDies, func(v *View) { v.RecentFailovers = 3 }}, Nothing, "failover_limit 3 30m is reached"},
@@ -121,7 +121,7 @@ func TestDecide(t *testing.T) {
 		{"it is alone, and has said so", 2, 0, changes{wasAlone, votedAlone, replicaDies}, Nothing, ""},
 		{"it restarts while alone, beside its replica", 2, 0, changes{wasAlone, votedAlone, restarts}, Nothing, ""},
 		{"it waits in a term that it has not announced", 2, 0, changes{replicaDies, func(v *View) { v.Tally.Motion.Round = 0 }}, Nothing, "has not told"},
-		{"a primary that answers needs no vote", 2, 1, changes{restarts, votedAlone, func(v *View) { v.SinceWritable = closedLimit }}, FailOver, ""},
+		{"a primary that answers needs no vote", 2, 1, changes{restarts, votedAlone, func(v *View) { v.SinceWritable = readOnlyLimit }}, FailOver, ""},
 		{"a replica has yet to apply the promotion", 3, 2, changes{replaced, func(v *View) { v.Self.Source.Host = "192.0.2.2" }}, Nothing, ""},
 		{"the old primary returns", 2, 0, changes{replaced}, Rejoin, ""},
 		{"it returns while paused", 2, 0, changes{replaced, pauses}, Nothing, "paused"},
@@ -142,7 +142,7 @@ func TestDecide(t *testing.T) {
 func TestDecideAfterRandomFaults(t *testing.T) {
 	changes := []func(*View){
 		primaryDies, replicaDies, restarts, pauses, losesQuorum, votedAlone, votedOut, leaseEnds, hangs,
-		func(v *View) { v.Servers[1].Witness = false }, func(v *View) { v.SinceWritable = closedLimit },
+		func(v *View) { v.Servers[1].Witness = false }, func(v *View) { v.SinceWritable = readOnlyLimit },
 	}
 
 	seen := map[Action]int{}

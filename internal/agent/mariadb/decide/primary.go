@@ -2,7 +2,6 @@ package decide
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
@@ -12,12 +11,18 @@ import (
 // replaced, or may lack commits. It ignores unreachable servers.
 func Superseded(l topology.Servers, primary *topology.State) error {
 	for _, s := range l.Usable() {
-		switch {
-		case s == primary:
-		case s.Record.Epoch < primary.Record.Epoch && !s.Follows(primary.Address): // it has yet to rejoin
-		case !s.Follows(primary.Address):
+		follows := s.Follows(primary.Address)
+		awaitsRejoin := !follows && s.Record.Epoch < primary.Record.Epoch
+		if s == primary || awaitsRejoin {
+			continue
+		}
+
+		if !follows {
 			return fmt.Errorf("%s no longer replicates from it", s.Name)
-		case !primary.Writable && len(primary.History.Lacks(s.Received())) > 0:
+		}
+
+		// A writable primary goes on committing, so a replica that was read later would seem to have more.
+		if !primary.Writable && len(primary.History.Lacks(s.Received())) > 0 {
 			return fmt.Errorf("%s has transactions that it lacks, up to %s", s.Name, s.Received())
 		}
 	}
@@ -42,10 +47,9 @@ func RefusingPrimary(l topology.Servers) *topology.State {
 	}
 
 	name := l.Latest().Name
-	for _, s := range l.Where(func(s *topology.State) bool { return session.IsRefusal(s.Err) }) {
-		if name == "" ||
-			name == s.Name ||
-			slices.ContainsFunc(l, func(r *topology.State) bool { return r.Follows(s.Address) }) {
+	for _, s := range l {
+		mayBePrimary := name == "" || name == s.Name || hasFollower(l, s)
+		if mayBePrimary && session.IsRefusal(s.Err) {
 			return s
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
+// SeeCluster is the advice for a fault of the cluster of machines.
 const SeeCluster = "see drover cluster status"
 
 // Readiness returns why no replica would take over by itself if the primary died, and what to do about it. The cure is

@@ -15,11 +15,24 @@ type Candidate struct {
 	Risks []string // why acknowledged commits could be lost if it wins
 }
 
-// Candidates returns the servers that could be promoted, best first. It prefers fewer risks, then more transactions
-// received, then no SQL error, then more transactions applied.
+// Candidates returns the servers that could be promoted, best first.
 func Candidates(l topology.Servers) []Candidate {
-	fit := l.Usable().Where(func(s *topology.State) bool { return !s.Writable })
-	slices.SortStableFunc(fit, func(a, b *topology.State) int {
+	ranked := rank(l)
+
+	candidates := make([]Candidate, len(ranked))
+	for i, s := range ranked {
+		candidates[i] = Candidate{Name: s.Name, Risks: promotionRisks(l, s)}
+	}
+
+	return candidates
+}
+
+// rank returns the usable servers that are read-only, best first. It prefers fewer risks, then more transactions
+// received, then no SQL error, then more transactions applied.
+func rank(l topology.Servers) topology.Servers {
+	ranked := l.Usable().Where(func(s *topology.State) bool { return !s.Writable })
+
+	slices.SortStableFunc(ranked, func(a, b *topology.State) int {
 		return cmp.Or(
 			cmp.Compare(len(promotionRisks(l, a)), len(promotionRisks(l, b))),
 			cmp.Compare(b.Received().Count(), a.Received().Count()),
@@ -28,132 +41,158 @@ func Candidates(l topology.Servers) []Candidate {
 		)
 	})
 
-	list := make([]Candidate, len(fit))
-	for i, s := range fit {
-		list[i] = Candidate{s.Name, promotionRisks(l, s)}
-	}
-
-	return list
+	return ranked
 }
 
-// promotionRisks returns the reasons why promoting the server next could lose acknowledged commits.
-// Either of two cases rules out a loss: the last primary answers and the candidate has all its
-// transactions, or all other servers are semi-sync replicas and the candidate has all their
-// transactions.
-func promotionRisks(l topology.Servers, next *topology.State) (risks []string) {
+// promotionRisks returns the reasons why promoting next could lose acknowledged commits. Either of two proofs rules out
+// a loss:
+//
+//   - By the old primary: it answers and is read-only, and next has all its transactions.
+//   - By the witnesses: all servers but one are witnesses, and next has all their transactions.
+func promotionRisks(l topology.Servers, next *topology.State) []string {
+	risks := dataRisks(next)
+
 	last := l.Latest()
-
-	if next.Errant() {
-		risks = append(risks, fmt.Sprintf("%s has transactions of its own, up to %s", next.Name, next.ErrantGTIDs()))
-		if n := next.SlavePos.Behind(next.Source.Received); n > 0 {
-			risks = append(risks, fmt.Sprintf("%s can't apply %s that it has received",
-				next.Name, topology.Transactions(n)))
-		}
-	}
-
-	if extra := next.Injected(); len(extra) > 0 {
-		risks = append(risks, fmt.Sprintf("%s has transactions that did not come from %s: %s",
-			next.Name, next.Record.Name, extra))
-	}
-
-	if next.Stranded() {
-		risks = append(risks, next.Name+" has missed transactions since its primary's binary log was reset or bypassed")
-	}
-	if next.Source.Filter != "" {
-		risks = append(risks, fmt.Sprintf("%s has %s, and may have dropped commits", next.Name, next.Source.Filter))
-	}
-
 	var old *topology.State
 	for _, s := range l.Usable() {
 		switch {
 		case s.ID == last.ServerID && s.Record.Epoch == last.Epoch:
 			old = s
-		case s.Record.Epoch < last.Epoch && !s.Witness: // an earlier failover has dealt with what it has
+		case s.Record.Epoch < last.Epoch && !s.Witness:
+			// An earlier failover has dealt with this server's transactions.
 		default:
 			risks = append(risks, lacking(next, s)...)
 		}
 	}
 
-	switch {
-	case old != nil && !old.Writable && lacking(next, old) == nil && l.HasMajority() && !anyFollowsSilent(l):
-		return risks
-	case old == nil || witnessRisks(l) == nil && !old.Witness:
-		return append(risks, witnessRisks(l)...)
+	unproven := witnessRisks(l)
+	if old == nil {
+		return append(risks, unproven...)
 	}
 
-	return slices.Concat(risks, lacking(next, old), witnessRisks(l))
+	// Every safe promotion involves a majority, so a newer primary would show in a record or as a replica's source.
+	noNewerPrimary := l.HasMajority() && !anyFollowsSilent(l)
+	missing := lacking(next, old)
+
+	provenByPrimary := !old.Writable && missing == nil && noNewerPrimary
+	provenByWitnesses := unproven == nil && !old.Witness
+	if provenByPrimary || provenByWitnesses {
+		return risks
+	}
+
+	return slices.Concat(risks, missing, unproven)
 }
 
-// lacking returns a sentence about the transactions that other has and s lacks, or nil if there are none.
-func lacking(s, other *topology.State) []string {
-	missing := slices.Concat(s.FullHistory(), other.Injected()).Lacks(other.Received())
-	if len(missing) == 0 && s.Record.Epoch == other.Record.Epoch && other.Applied.Behind(s.Applied) > 0 && !s.Errant() &&
-		other.Record.Heartbeat-s.Record.Heartbeat > topology.HeartbeatLimit { // sequence numbers were used twice
-		return []string{fmt.Sprintf("%s has older data than %s, although its position is higher", s.Name, other.Name)}
-	}
-	if len(missing) == 0 {
-		return nil
+// dataRisks returns the reasons why the data of s may differ from its primary's, whatever its position says.
+func dataRisks(s *topology.State) (risks []string) {
+	add := func(format string, args ...any) {
+		risks = append(risks, fmt.Sprintf(format, args...))
 	}
 
-	return []string{fmt.Sprintf("%s lacks %s that %s has, up to %s",
-		s.Name, topology.Transactions(max(1, s.Received().Behind(missing))), other.Name, missing)}
+	if s.Errant() {
+		add("%s has transactions of its own, up to %s", s.Name, s.ErrantGTIDs())
+		if n := s.SlavePos.Behind(s.Source.Received); n > 0 {
+			add("%s can't apply %s that it has received", s.Name, topology.Transactions(n))
+		}
+	}
+	if extra := s.Injected(); len(extra) > 0 {
+		add("%s has transactions that did not come from %s: %s", s.Name, s.Record.Name, extra)
+	}
+	if s.Stranded() {
+		add("%s has missed transactions since its primary's binary log was reset or bypassed", s.Name)
+	}
+	if s.Source.Filter != "" {
+		add("%s has %s, and may have dropped commits", s.Name, s.Source.Filter)
+	}
+
+	return risks
+}
+
+// lacking returns a sentence about the transactions that peer has and s lacks, or nil if there are none.
+func lacking(s, peer *topology.State) []string {
+	// The peer's injected transactions did not come from the primary, so s does not need them.
+	missing := slices.Concat(s.FullHistory(), peer.Injected()).Lacks(peer.Received())
+	if len(missing) > 0 {
+		count := topology.Transactions(max(1, s.Received().Behind(missing)))
+		return []string{fmt.Sprintf("%s lacks %s that %s has, up to %s", s.Name, count, peer.Name, missing)}
+	}
+
+	// After RESET MASTER, a primary uses sequence numbers again. Only the heartbeat then shows whose data is newer.
+	seemsAhead := s.Record.Epoch == peer.Record.Epoch && peer.Applied.Behind(s.Applied) > 0 && !s.Errant()
+	hasOlderData := peer.Record.Heartbeat-s.Record.Heartbeat > topology.HeartbeatLimit
+	if seemsAhead && hasOlderData {
+		return []string{fmt.Sprintf("%s has older data than %s, although its position is higher", s.Name, peer.Name)}
+	}
+
+	return nil
 }
 
 // anyFollowsSilent reports whether any server replicates from an unreachable server, which may therefore be a newer
 // primary.
 func anyFollowsSilent(l topology.Servers) bool {
-	return slices.ContainsFunc(l, func(s *topology.State) bool {
-		return slices.ContainsFunc(l.Silent(), func(source *topology.State) bool { return s.Follows(source.Address) })
-	})
+	return slices.ContainsFunc(l.Silent(), func(s *topology.State) bool { return hasFollower(l, s) })
 }
 
-// witnessRisks returns the reasons why the reachable semi-sync replicas may not hold every acknowledged commit.
+// hasFollower reports whether any server is set to replicate from source.
+func hasFollower(l topology.Servers, source *topology.State) bool {
+	return slices.ContainsFunc(l, func(s *topology.State) bool { return s.Follows(source.Address) })
+}
+
+// witnessRisks returns the reasons why the witnesses that answer may not have every acknowledged commit.
 func witnessRisks(l topology.Servers) (risks []string) {
-	last := l.Latest()
-	if p := l.Primary(); primaryWasAlone(l) && (p == nil || !p.Witness) { // a primary that is still a witness has never opened
-		risks = append(risks, last.Name+" was committing alone, without waiting for a replica")
-	}
+	oldName := l.Latest().Name
 
 	if r := FinalRecord(l); r != nil {
+		// A new primary stops being a witness when it becomes writable.
+		p := l.Primary()
+		neverWritable := p != nil && p.Witness
+		if r.Alone != topology.NotAlone && !neverWritable {
+			risks = append(risks, oldName+" was committing alone, without waiting for a replica")
+		}
+
 		risks = append(risks, OutsiderRisks(l, r.Ackers)...)
 	}
 
-	others := l.Where(func(s *topology.State) bool { return !s.Usable() || !s.Witness })
-	if len(others) <= 1 { // a primary that takes writes is no witness, so it is this one
+	// A primary that takes writes is no witness. So if only one server is no witness, that server is the primary.
+	nonWitnesses := l.Where(func(s *topology.State) bool { return !s.Usable() || !s.Witness })
+	if len(nonWitnesses) <= 1 {
 		return risks
 	}
 
-	for _, s := range others {
-		switch {
-		case s.Name == last.Name:
-		case s.Err != nil:
-			risks = append(risks, fmt.Sprintf("%s may have commits that no other server has (%s)",
-				s.Name, session.Brief(s.Err)))
-		case s.Broken():
-			risks = append(risks, fmt.Sprintf("%s has stopped applying, and may have lost commits that it acknowledged", s.Name))
-		default:
-			risks = append(risks, fmt.Sprintf("%s has restarted or left semi-sync, and may lack commits after %s",
-				s.Name, cmp.Or(s.Received().String(), "the start")))
+	for _, s := range nonWitnesses {
+		if s.Name != oldName {
+			risks = append(risks, nonWitnessRisk(s))
 		}
 	}
 
 	return risks
 }
 
-func primaryWasAlone(l topology.Servers) bool {
-	r := FinalRecord(l)
-	return r != nil && r.Alone != topology.NotAlone
+// nonWitnessRisk says why a failover can't rely on a replica that is not known to be a witness.
+func nonWitnessRisk(s *topology.State) string {
+	switch {
+	case s.Err != nil:
+		return fmt.Sprintf("%s may have commits that no other server has (%s)", s.Name, session.Brief(s.Err))
+	case s.Broken():
+		return fmt.Sprintf("%s has stopped applying, and may have lost commits that it acknowledged", s.Name)
+	default:
+		position := cmp.Or(s.Received().String(), "the start")
+		return fmt.Sprintf("%s has restarted or left semi-sync, and may lack commits after %s", s.Name, position)
+	}
 }
 
 // FinalRecord returns Drover's replicated state (drover.state and drover.notes) from the server
 // that has applied the most. It returns nil while that server's relay log holds more, because the
 // state may still change. A failover checks again when the elected server has applied everything.
 func FinalRecord(l topology.Servers) *topology.Record {
+	epoch := l.Latest().Epoch
+
 	var best *topology.State
-	odd := func(s *topology.State) bool { return s.Broken() || len(s.Injected()) > 0 }
 	for _, s := range l.Usable() {
-		if s.Record.Epoch == l.Latest().Epoch && (best == nil || odd(best) && !odd(s) ||
-			odd(best) == odd(s) && best.Applied.Behind(s.Applied) > 0) {
+		if s.Record.Epoch != epoch {
+			continue
+		}
+		if best == nil || hasBetterRecord(s, best) {
 			best = s
 		}
 	}
@@ -161,8 +200,18 @@ func FinalRecord(l topology.Servers) *topology.Record {
 	if best == nil || best.Applied.Behind(best.Received()) > 0 {
 		return nil
 	}
-
 	return &best.Record
+}
+
+// hasBetterRecord reports whether the record of a is to be preferred to the record of b. A sound server wins even if it
+// has applied less, because the position of an unsound server may count transactions that are not the primary's.
+func hasBetterRecord(a, b *topology.State) bool {
+	sound := func(s *topology.State) bool { return !s.Broken() && len(s.Injected()) == 0 }
+
+	if sound(a) != sound(b) {
+		return sound(a)
+	}
+	return b.Applied.Behind(a.Applied) > 0
 }
 
 // OutsiderRisks returns a warning for each host that is not in drover.conf but may have

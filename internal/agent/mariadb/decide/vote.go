@@ -31,14 +31,24 @@ func Arbiters(l topology.Servers, machines []cluster.Machine) []string {
 // can't see. The record r is the newest that next has. No vote is needed if that primary answers,
 // is read-only, and has nothing that next lacks.
 func NeedsVote(l topology.Servers, next *topology.State, r *topology.Record) bool {
-	if _, _, auto := r.Term(); !auto {
+	if _, _, automatic := r.Term(); !automatic {
 		return false
 	}
-	return anyFollowsSilent(l) || !slices.ContainsFunc(l, func(old *topology.State) bool {
-		return old.ClaimsPrimary() && old.Record.Epoch == l.Latest().Epoch && !old.Writable && lacking(next, old) == nil
-	})
+	if anyFollowsSilent(l) {
+		return true
+	}
+
+	for _, s := range l {
+		isLastPrimary := s.ClaimsPrimary() && s.Record.Epoch == l.Latest().Epoch
+		if isLastPrimary && !s.Writable && lacking(next, s) == nil {
+			return false
+		}
+	}
+
+	return true
 }
 
+// AloneRisk returns the risk of replacing a primary without the arbiters' votes, which have failed with the error why.
 func AloneRisk(primary string, why error) string {
 	return fmt.Sprintf("%s may have committed alone: %v", primary, why)
 }
@@ -51,18 +61,24 @@ func QuorumRisk(c *census.Census, p *topology.State, arbiters []string) string {
 		return present && m.Address.Addr() != p.Address
 	}
 
-	seats, left := 0, 0
+	var voters, survivors int
 	for _, m := range c.Roster.Machines {
-		if seat, ok := c.Seat(m); ok && !seat.Learner {
-			seats++
-			if survives(m.ID) {
-				left++
-			}
+		seat, ok := c.Seat(m)
+		if !ok || seat.Learner {
+			continue
+		}
+
+		voters++
+		if survives(m.ID) {
+			survivors++
 		}
 	}
 
+	embedsEtcd := len(c.Roster.Endpoints) == 0
+	etcdSurvives := voters >= 3 && 2*survivors > voters
+
 	switch {
-	case len(c.Roster.Endpoints) == 0 && (2*left <= seats || seats < 3):
+	case embedsEtcd && !etcdSurvives:
 		return "too few of etcd's voters are there"
 	case !arbiter.Majority(arbiters, survives):
 		return "too few of the directors, witnesses and database servers are there"

@@ -33,6 +33,7 @@ func (n Notes) Has(name string, value any) bool {
 	return n[name] == EncodeNote(value)
 }
 
+// EncodeNote returns a value as drover.notes stores it.
 func EncodeNote(value any) string {
 	text, _ := json.Marshal(value) // notes have only strings, numbers and booleans
 	return string(text)
@@ -77,9 +78,13 @@ type PastFailover struct {
 
 // RecentFailovers returns the automatic failovers within the period. Either of two clocks ends it: the heartbeat stands
 // still without a primary, and the time of day may have been wrong.
-func (r *Record) RecentFailovers(period time.Duration) (recent []PastFailover) {
-	r.Notes.Get(FailoversNote, &recent)
-	return slices.DeleteFunc(recent, func(f PastFailover) bool {
-		return max(time.Now().UnixMilli()-f.At, r.Heartbeat.Milliseconds()-f.Heartbeat) >= period.Milliseconds()
+func (r *Record) RecentFailovers(period time.Duration) []PastFailover {
+	var past []PastFailover
+	r.Notes.Get(FailoversNote, &past)
+
+	return slices.DeleteFunc(past, func(f PastFailover) bool {
+		ageByClock := time.Now().UnixMilli() - f.At
+		ageByHeartbeat := r.Heartbeat.Milliseconds() - f.Heartbeat
+		return max(ageByClock, ageByHeartbeat) >= period.Milliseconds()
 	})
 }

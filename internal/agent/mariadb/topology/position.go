@@ -34,9 +34,10 @@ func (f *Facts) Written(l gtid.List) gtid.List {
 
 // Errant reports whether s is a replica with transactions that were written on it directly.
 func (s *State) Errant() bool {
-	return s.Source.Host != "" &&
-		!s.ClaimsPrimary() &&
-		slices.ContainsFunc(s.Applied, func(g gtid.ID) bool { return s.Wrote(g) && !s.SlavePos.Has(g) })
+	if !s.Source.Exists() || s.ClaimsPrimary() {
+		return false
+	}
+	return slices.ContainsFunc(s.Applied, func(g gtid.ID) bool { return s.Wrote(g) && !s.SlavePos.Has(g) })
 }
 
 // ErrantGTIDs identifies the transactions of an errant replica: on MariaDB by its position, and on MySQL by their set.
@@ -47,17 +48,24 @@ func (s *State) ErrantGTIDs() gtid.List {
 	return s.Applied
 }
 
-// Injected returns the transactions of the MySQL replica s under a third UUID that did not come
-// from its primary. Unlike foreign, it needs no answer from the primary.
+// Injected returns the transactions of the MySQL replica s under a third UUID that did not come from its primary. It
+// needs no answer from the primary.
 func (s *State) Injected() gtid.List {
-	var o Origins
-	if s.ClaimsPrimary() || !s.Record.Notes.Get(OriginsNote, &o) || o.Epoch != s.Record.Epoch {
+	if s.ClaimsPrimary() {
 		return nil
 	}
 
-	others, _ := gtid.Parse(o.Others) // a damaged note vouches for nothing
-	primary := Facts{UUID: o.UUID}
-	return gtid.Farthest(others, s.Source.Received, primary.Written(s.Applied), s.Written(s.Applied)).Lacks(s.Applied)
+	var origins Origins
+	if !s.Record.Notes.Get(OriginsNote, &origins) || origins.Epoch != s.Record.Epoch {
+		return nil
+	}
+
+	// A damaged note accounts for no transaction.
+	others, _ := gtid.Parse(origins.Others)
+	primary := Facts{UUID: origins.UUID}
+	accounted := gtid.Farthest(others, s.Source.Received, primary.Written(s.Applied), s.Written(s.Applied))
+
+	return accounted.Lacks(s.Applied)
 }
 
 // Transactions returns text such as "2 transactions", for the distance between two positions.

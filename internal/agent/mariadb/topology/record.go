@@ -19,15 +19,15 @@ type Record struct {
 	Ackers    Ackers // from the ackers note; without that note, every host with a replication account on this server
 }
 
-// HeartbeatLimit is how long the heartbeat, a counter that the primary's agent advances in the
-// database, may stay unchanged before Status reports it as stopped.
+// HeartbeatLimit is how long Record.Heartbeat may stay unchanged before it counts as stopped.
 const HeartbeatLimit = 3 * time.Second
 
 // An AloneMode says whether the primary commits without a replica.
 type AloneMode int
 
+// The values of AloneMode, as drover.state stores them.
 const (
 	NotAlone     AloneMode = iota
 	Alone                  // until a replica has caught up
-	AlonePlanned           // as alone, but the replicas have yet to leave
+	AlonePlanned           // as Alone, but the replicas have yet to leave
 )

@@ -30,6 +30,7 @@ func (l Servers) String() string {
 	return strings.Join(names, ", ")
 }
 
+// At returns the server with the IP address, or nil.
 func (l Servers) At(address string) *State {
 	if i := slices.IndexFunc(l, func(s *State) bool { return s.Address.String() == address }); i >= 0 {
 		return l[i]
@@ -37,25 +38,29 @@ func (l Servers) At(address string) *State {
 	return nil
 }
 
+// HasMajority reports whether more than half of the servers are usable.
 func (l Servers) HasMajority() bool { return 2*len(l.Usable()) > len(l) }
 
-// Latest returns the newest record of which server is the primary: the one with the highest epoch,
-// which grows with each promotion. It considers only the servers that answer and have the cluster's
-// data.
-func (l Servers) Latest() (r Record) {
+// Latest returns the record with the highest epoch among the usable servers. Within an epoch, it prefers the primary's
+// own copy.
+func (l Servers) Latest() Record {
+	var latest Record
 	for _, s := range l.Usable() {
-		if s.Record.Epoch > r.Epoch || s.Record.Epoch == r.Epoch && s.ClaimsPrimary() {
-			r = s.Record
+		newer := s.Record.Epoch > latest.Epoch
+		original := s.Record.Epoch == latest.Epoch && s.ClaimsPrimary()
+		if newer || original {
+			latest = s.Record
 		}
 	}
-	return r
+
+	return latest
 }
 
 // Primary returns the server that the newest row of drover.state names as the primary, writable or
 // not. It returns nil if that server is down, or has become a replica.
 func (l Servers) Primary() *State {
 	for _, s := range l {
-		if s.ClaimsPrimary() && s.Record.Epoch == l.Latest().Epoch && s.Source.Host == "" {
+		if s.ClaimsPrimary() && s.Record.Epoch == l.Latest().Epoch && !s.Source.Exists() {
 			return s
 		}
 	}
@@ -73,7 +78,7 @@ func (l Servers) Writer() *State {
 // Witnesses returns the replicas that acknowledge the commits of primary.
 func (l Servers) Witnesses(primary *State) Servers {
 	return l.Where(func(s *State) bool {
-		return s.Follows(primary.Address) && s.Witness && s.Acking && s.Source.IO == "Yes" && !s.Stranded()
+		return s.Follows(primary.Address) && s.Witness && s.Acking && s.Source.Connected() && !s.Stranded()
 	})
 }
 

@@ -20,33 +20,40 @@ type State struct {
 	LoginErr error // why a new session fails although the current session works
 }
 
+// Facts are a server's own answers about its replication.
 type Facts struct {
-	ID         uint32
-	Writable   bool
+	ID       uint32 // server_id
+	Writable bool
+	Cloning  bool // its data is incomplete
+
+	// Semi-sync as a primary.
 	SemiSync   bool // its commits wait for a replica
 	Waiting    bool // a commit is waiting for a replica
-	AckerCount int  // replicas that are connected to acknowledge them
-	// Witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up,
-	// and a restart clears it. So a witness still has every commit that it ever acknowledged.
-	Witness       bool
-	Acking        bool // semi-sync is active: the IO thread has started since witness was set
-	Cloning       bool // its data is incomplete
+	AckerCount int  // the replicas that are connected to acknowledge commits
+
+	// Witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up, and a restart clears
+	// it. So a witness still has every commit that it ever acknowledged.
+	Witness bool
+	Acking  bool // semi-sync is active: the IO thread has started since Witness was set
+
+	History  gtid.List // all its transactions, by the server that wrote them
+	Applied  gtid.List // the position of its data
+	SlavePos gtid.List // the position that it has reached by replication
+
+	Record Record
+	Source Source
+
 	VerifiableTLS bool // it has TLS, and is new enough to prove its certificate by the client's password
-	History       gtid.List
-	Applied       gtid.List
-	SlavePos      gtid.List
-	Record        Record
-	Source        Source
 
 	// Only MySQL has these.
 	UUID          string
 	Purged        gtid.List // the part of its history that is in no binary log
 	SuperWritable bool      // read_only is on, but super_read_only is off
 	Anonymous     bool      // gtid_mode is not ON
-	HasTLS        bool      // it has TLS
+	HasTLS        bool
 }
 
-// A Source is the server that a replica reads from. Without one, host is empty.
+// A Source is a replica's link to the server that it reads from, as SHOW SLAVE STATUS describes the link.
 type Source struct {
 	Host      string
 	Port      int
@@ -65,7 +72,17 @@ type Source struct {
 	LogPos    uint64
 }
 
-func (s *Source) Running() bool { return s.IO == "Yes" && s.Applying }
+// Running reports whether the replica both receives and applies.
+func (s *Source) Running() bool { return s.Connected() && s.Applying }
+
+// Exists reports whether the server is set up as a replica.
+func (s *Source) Exists() bool { return s.Host != "" }
+
+// Connected reports whether the IO thread is logged in to the source.
+func (s *Source) Connected() bool { return s.IO == "Yes" }
+
+// IOStopped reports whether the IO thread is stopped. A thread that keeps trying to connect is not stopped.
+func (s *Source) IOStopped() bool { return s.IO == "No" }
 
 // Usable reports whether the server answers and has the cluster's data.
 func (s *State) Usable() bool { return s.Err == nil && s.Record.Epoch > 0 }
@@ -73,6 +90,7 @@ func (s *State) Usable() bool { return s.Err == nil && s.Record.Epoch > 0 }
 // ClaimsPrimary reports whether the server's own copy of the table drover.state names it as the primary.
 func (s *State) ClaimsPrimary() bool { return s.Usable() && s.Record.ServerID == s.ID }
 
+// Follows reports whether s is set to replicate from the address, even if replication is stopped.
 func (s *State) Follows(source netip.Addr) bool {
 	a, err := netip.ParseAddr(s.Source.Host)
 	return err == nil && a == source
@@ -83,14 +101,16 @@ func (s *State) Protected() bool {
 	return s.ClaimsPrimary() && s.Writable && s.SemiSync && s.Record.Alone == NotAlone
 }
 
+// LacksAcks reports whether a commit on the primary s is waiting for a replica, or would have to wait.
 func (s *State) LacksAcks() bool { return s.SemiSync && (s.Waiting || s.AckerCount == 0) }
 
-// Stranded reports whether the replica is marked as having been mismatched, as after RESET MASTER on the primary.
-// Its GTID position then means nothing until its data is replaced by a clone.
+// Stranded reports whether the replica is marked as having missed transactions for good, as after RESET MASTER on the
+// primary. Its position then means nothing until a clone replaces its data.
 func (s *State) Stranded() bool { return s.Record.Notes[StrandedNote] != "" }
 
-// Broken reports whether the replica s can't apply the transactions that it receives. It may still send semi-sync
-// acknowledgements, but they are not safe to rely on: a repair is likely to discard its relay log.
+// Broken reports whether the replica s can't apply the transactions that it receives. It may still acknowledge commits,
+// but a failover can't rely on it: a repair is likely to discard its relay log.
 func (s *State) Broken() bool {
-	return s.Errant() || s.Stranded() || s.Source.SQLError != "" && !s.Source.Applying
+	failed := s.Source.SQLError != "" && !s.Source.Applying
+	return s.Errant() || s.Stranded() || failed
 }
