@@ -88,7 +88,7 @@ func (c *Cluster) aloneByVote(ctx context.Context) error {
 		return err
 	}
 
-	return c.goAlone(ctx, p, false)
+	return c.goAlone(ctx, p, topology.Alone)
 }
 
 // voteAlone returns nil once the arbiters have voted that the primary p may commit alone.

@@ -163,6 +163,7 @@ func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error
 	return unchanged()
 }
 
+// forgetHistory ends replication on s, marks its data as incomplete, and empties its binary log.
 func (s *server) forgetHistory(ctx context.Context) error {
 	if err := s.detach(ctx); err != nil {
 		return err

@@ -29,11 +29,19 @@ func (o Operator) Elect(_ context.Context, candidates []decide.Candidate) (strin
 	if i < 0 {
 		return "", fmt.Errorf("%q is not a server that can take over: the best one is %s", o.To, candidates[0].Name)
 	}
-	if len(candidates[i].Risks) > 0 && !o.AcceptLoss {
-		return "", &LossError{candidates[i]}
+
+	winner := candidates[i]
+	if len(winner.Risks) > 0 && !o.AcceptLoss {
+		return "", &LossError{winner}
 	}
 
-	return candidates[i].Name, nil
+	return winner.Name, nil
+}
+
+// operatorOf returns the operator's options in e. Another kind of election has none.
+func operatorOf(e Election) Operator {
+	o, _ := e.(Operator)
+	return o
 }
 
 // A LossError refuses a promotion that could lose acknowledged commits.

@@ -21,25 +21,28 @@ const (
 // whose Changed is false.
 func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	begin := time.Now()
-	c.probeForFailover(ctx)
 
+	c.probeForFailover(ctx)
 	if err := c.lockAll(ctx); err != nil {
 		return Move{}, err
 	}
 
+	// A stray FLUSH or ANALYZE must not cost a replica the election.
 	c.servers.forgive(ctx)
 
 	if p := c.servers.writer(); p != nil {
-		probe, cancel := context.WithTimeout(ctx, commitLimit)
-		defer cancel()
-
-		switch err := c.withSession(probe, p, func(p *server) error { return p.writeLogged(probe, "commit", advanceHeartbeat, 1) }); {
-		case err == nil:
+		err := c.tryCommit(ctx, p)
+		if err == nil {
 			return c.finishPromotion(ctx, p)
-		case session.IsRefusal(err):
+		}
+
+		// A refused login says nothing about the applications' commits.
+		if session.IsRefusal(err) {
 			return Move{}, c.refusalError(p, err)
 		}
 
+		// This is the last chance to compare the replicas with the primary. If the primary dies meanwhile, the
+		// failover goes on.
 		if err := c.servers.strandAhead(ctx, p); err != nil && p.Err == nil {
 			return Move{}, err
 		}
@@ -55,9 +58,18 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	return c.switchToUsed(ctx, e, move, begin)
 }
 
-// probeForFailover rereads the state of all servers. Once all but one have answered as semi-sync
-// replicas (witnesses), it waits only a short time (primaryTimeout) for the remaining server, the
-// primary. Safety does not depend on a dead primary's answer.
+// tryCommit returns nil if the primary p finishes a commit within commitLimit.
+func (c *Cluster) tryCommit(ctx context.Context, p *server) error {
+	ctx, cancel := context.WithTimeout(ctx, commitLimit)
+	defer cancel()
+
+	return c.withSession(ctx, p, func(p *server) error {
+		return p.writeLogged(ctx, "commit", advanceHeartbeat, 1)
+	})
+}
+
+// probeForFailover rereads the state of all servers. Once all but one have answered as witnesses, it waits only
+// primaryTimeout for the remaining server, the primary. Safety does not depend on a dead primary's answer.
 func (c *Cluster) probeForFailover(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -65,7 +77,12 @@ func (c *Cluster) probeForFailover(ctx context.Context) {
 	var witnesses atomic.Int32
 	c.servers.inParallel(func(s *server) {
 		c.probe(ctx, s)
-		if s.Witness && int(witnesses.Add(1)) == len(c.servers)-1 {
+		if !s.Witness {
+			return
+		}
+
+		answered := int(witnesses.Add(1))
+		if answered == len(c.servers)-1 {
 			time.AfterFunc(primaryTimeout, cancel)
 		}
 	})
@@ -74,24 +91,17 @@ func (c *Cluster) probeForFailover(ctx context.Context) {
 // replacePrimary fences the old primary and promotes the election's winner. If no server wins, the
 // replicas reconnect to the old primary.
 func (c *Cluster) replacePrimary(ctx context.Context, e Election, begin time.Time) (Move, error) {
-	listening := c.servers.usable().where(func(s *server) bool { return s.Source.Exists() && !s.Source.IOStopped() })
-	if err := c.trialElection(ctx, e, listening); err != nil {
+	receivers := c.servers.usable().where(func(s *server) bool { return s.Source.Exists() && !s.Source.IOStopped() })
+	if err := c.trialElection(ctx, e, receivers); err != nil {
 		return Move{}, err
 	}
 
-	listening.inParallel(func(s *server) { s.fence(ctx) })
+	// After the fence, no replica acknowledges anything more, so the election sees every acknowledged commit.
+	receivers.inParallel(func(s *server) { s.fence(ctx) })
 
-	next, risks, err := c.electAndApply(ctx, e)
-	if err == nil {
-		err = c.checkLimit(next)
-	}
-	if err == nil {
-		risks, err = c.voteToReplace(ctx, e, next, &next.Record, risks)
-	}
+	next, risks, err := c.finalElection(ctx, e)
 	if err != nil {
-		listening.where(func(s *server) bool { return s.Source.Applying }).inParallel(func(s *server) {
-			_ = s.Exec(context.WithoutCancel(ctx), s.Spell("START SLAVE IO_THREAD")) // status shows one that stays stopped
-		})
+		receivers.inParallel(func(s *server) { s.unfence(ctx) })
 		return Move{}, err
 	}
 
@@ -104,32 +114,39 @@ func (c *Cluster) replacePrimary(ctx context.Context, e Election, begin time.Tim
 
 	move.Risks = risks
 	move.Seconds = time.Since(begin).Seconds()
+
+	// The count comes before the term, so that each replica that may replace the new primary has the count.
 	c.uncounted = c.countFailover(ctx, next, move)
 	c.beginFirstTerm(ctx, next)
 
 	return move, nil
 }
 
-// trialElection is a trial election, to find out whether the failover will be refused before any
-// replica is disconnected from the old primary. A disconnected replica that is not applying can't
-// reconnect, because that would delete its relay log. If one of the connected replicas (listening)
-// is not applying, the winner first applies its relay log, and the election runs again.
-func (c *Cluster) trialElection(ctx context.Context, e Election, listening servers) error {
+// trialElection finds out whether the failover will be refused, before the receivers are fenced. The fence can't always
+// be undone: see unfence.
+func (c *Cluster) trialElection(ctx context.Context, e Election, receivers servers) error {
 	next, risks, err := c.elect(ctx, e)
-	if err == nil && len(risks) == 0 {
-		_, err = c.voteToReplace(ctx, e, next, decide.FinalRecord(c.servers.states()), nil)
-	}
-	if err != nil ||
-		next.Errant() ||
-		!slices.Contains(listening, next) ||
-		!slices.ContainsFunc(listening, (*server).Broken) {
+	if err != nil {
 		return err
 	}
 
+	if len(risks) == 0 {
+		record := decide.FinalRecord(c.servers.states())
+		if _, err := c.voteToReplace(ctx, e, next, record, nil); err != nil {
+			return err
+		}
+	}
+
+	fenceIsReversible := !slices.ContainsFunc(receivers, (*server).Broken)
+	winnerCanApply := !next.Errant() && slices.Contains(receivers, next)
+	if fenceIsReversible || !winnerCanApply {
+		return nil
+	}
+
+	// The winner's relay log may still hold a reason to refuse, so the winner applies the log before the fence.
 	if err := next.control(ctx, "apply its relay log", "START SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
-
 	if err := c.awaitApplied(ctx, next, next.Received(), session.Forever); err != nil {
 		return fmt.Errorf("%w; %s", err, c.applyCure())
 	}
@@ -138,6 +155,23 @@ func (c *Cluster) trialElection(ctx context.Context, e Election, listening serve
 	return err
 }
 
+// finalElection chooses the new primary after the fence. It returns the winner, and the risks that e has accepted.
+func (c *Cluster) finalElection(ctx context.Context, e Election) (*server, []string, error) {
+	next, risks, err := c.electAndApply(ctx, e)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	// The limit and the vote depend on notes that may have been in the winner's relay log.
+	if err := c.checkLimit(next); err != nil {
+		return nil, nil, err
+	}
+
+	risks, err = c.voteToReplace(ctx, e, next, &next.Record, risks)
+	return next, risks, err
+}
+
+// applyCure returns the advice for a winner that can't apply its relay log. A restart would discard that log.
 func (c *Cluster) applyCure() string {
 	return fmt.Sprintf("fix that without restarting %s and try again, or choose another server with --to", c.Flavor())
 }
@@ -145,8 +179,10 @@ func (c *Cluster) applyCure() string {
 // fence stops the IO thread of the replica s, so that s acknowledges no more semi-sync commits. Once all replicas are
 // fenced, the old primary can't finish a commit. A server that can't be fenced counts as down.
 func (s *server) fence(ctx context.Context) {
+	// Once both threads are stopped, START SLAVE deletes the relay log. So the SQL thread starts first. If it fails to
+	// start and this server wins, applyRelayLog reports the error.
 	if !s.Source.Applying && !s.Errant() {
-		_ = s.Exec(ctx, s.Spell("START SLAVE SQL_THREAD")) // applyRelayLog reports it, if this server wins
+		_ = s.Exec(ctx, s.Spell("START SLAVE SQL_THREAD"))
 	}
 
 	if err := s.Exec(ctx, s.Spell("STOP SLAVE IO_THREAD")); err != nil {
@@ -156,14 +192,28 @@ func (s *server) fence(ctx context.Context) {
 	_ = s.refresh(ctx) // the error is in s.Err
 }
 
+// unfence lets the replica s receive again, even if ctx has ended. A replica that is not applying stays fenced, because
+// the start would delete its relay log. The status shows a replica that stays stopped.
+func (s *server) unfence(ctx context.Context) {
+	if s.Source.Applying {
+		_ = s.Exec(context.WithoutCancel(ctx), s.Spell("START SLAVE IO_THREAD"))
+	}
+}
+
 // electAndApply elects the new primary and has it apply its relay log. It then elects again,
 // because that log may reveal that the old primary committed without semi-sync. It returns the
 // winner, and the risks of promoting it.
 func (c *Cluster) electAndApply(ctx context.Context, e Election) (*server, []string, error) {
 	for {
 		next, risks, err := c.elect(ctx, e)
-		if err != nil || next.Errant() || next.Applied.Behind(next.Received()) == 0 {
-			return next, risks, err
+		if err != nil {
+			return nil, nil, err
+		}
+
+		// An errant winner can't apply its relay log, and the election has accepted that risk.
+		appliedAll := next.Applied.Behind(next.Received()) == 0
+		if appliedAll || next.Errant() {
+			return next, risks, nil
 		}
 
 		if err := c.applyRelayLog(ctx, next); err != nil {
@@ -172,6 +222,7 @@ func (c *Cluster) electAndApply(ctx context.Context, e Election) (*server, []str
 	}
 }
 
+// elect runs the election on the current facts. It returns the winner, and the risks that e has accepted.
 func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, error) {
 	candidates := c.preferUsed(decide.Candidates(c.servers.states()))
 	if len(candidates) == 0 {

@@ -14,14 +14,14 @@ func (c *Cluster) standIn(s *server) *server {
 		return nil
 	}
 
-	for _, other := range c.servers.usable() {
-		sound := other.Source.Exists() &&
-			!other.Writable &&
-			!other.Broken() &&
-			other.Source.Filter == "" &&
-			len(other.extraGTIDs(s.FullHistory())) == 0
-		if sound && c.servers.equal(other) && c.Unused.Check(other.Name) == nil {
-			return other
+	for _, peer := range c.servers.usable() {
+		isReplica := peer.Source.Exists() && !peer.Writable
+		appliesAll := !peer.Broken() && peer.Source.Filter == ""
+		canFollow := len(peer.extraGTIDs(s.FullHistory())) == 0
+		getsWrites := c.Unused.Check(peer.Name) == nil
+
+		if isReplica && appliesAll && canFollow && getsWrites && c.servers.equal(peer) {
+			return peer
 		}
 	}
 
@@ -33,17 +33,23 @@ func errDiffers(s, equal *server) error {
 		s.Name, equal.Name)
 }
 
-// checkChoice refuses an operator's choice of a server that differs. If the operator names the
-// stand-in of the best candidate, it returns an election for that candidate, from which passToEqual
-// gets the last commits.
+// checkChoice returns the election to run in place of e. It refuses an operator's choice of a server whose data differs.
 func (c *Cluster) checkChoice(e Election, best decide.Candidate) (Election, error) {
-	o, _ := e.(Operator)
+	o := operatorOf(e)
+
 	for _, s := range c.servers {
-		switch equal := c.standIn(s); {
-		case equal == nil:
-		case s.Name == o.To && !o.AcceptLoss:
-			return nil, errDiffers(s, equal)
-		case s.Name == best.Name && equal.Name == o.To && len(best.Risks) == 0:
+		standIn := c.standIn(s)
+		if standIn == nil {
+			continue
+		}
+
+		if s.Name == o.To && !o.AcceptLoss {
+			return nil, errDiffers(s, standIn)
+		}
+
+		// The stand-in may lack the last commits. So the best candidate wins, and passToEqual passes the commits on.
+		choseStandInOfBest := s.Name == best.Name && standIn.Name == o.To
+		if choseStandInOfBest && len(best.Risks) == 0 {
 			return Operator{}, nil
 		}
 	}
@@ -51,30 +57,39 @@ func (c *Cluster) checkChoice(e Election, best decide.Candidate) (Election, erro
 	return e, nil
 }
 
-// passToEqual returns the server to promote. If the winner's data differs, an equal replica first
-// gets the winner's last commits, which no other server may have. If that fails, a primary that
-// differs is better than none.
+// passToEqual returns the server to promote. If the winner's data differs, that server is an equal replica, which first
+// gets the winner's last commits.
 func (c *Cluster) passToEqual(ctx context.Context, e Election, winner *server) *server {
-	equal := c.standIn(winner)
-	if o, _ := e.(Operator); equal == nil || o.To == winner.Name {
+	standIn := c.standIn(winner)
+	if standIn == nil || operatorOf(e).To == winner.Name {
 		return winner
 	}
 
-	err := c.applyRelayLog(ctx, equal)
-	if err == nil && equal.Applied.Behind(winner.Applied) > 0 {
-		err = c.replicateFrom(ctx, equal, winner)
-		if err == nil {
-			err = equal.awaitReceived(ctx, winner.Applied, session.Forever)
+	// A primary whose data differs is better than no primary.
+	if err := c.catchUpWith(ctx, standIn, winner); err != nil {
+		c.notify("%s takes over although its data differs, because %s can't catch up: %v",
+			winner.Name, standIn.Name, err)
+		return winner
+	}
+
+	return standIn
+}
+
+// catchUpWith makes the fenced replica s apply all that the winner has.
+func (c *Cluster) catchUpWith(ctx context.Context, s, winner *server) error {
+	// The relay log comes first, because a change of the source discards it.
+	if err := c.applyRelayLog(ctx, s); err != nil {
+		return err
+	}
+
+	if s.Applied.Behind(winner.Applied) > 0 {
+		if err := c.replicateFrom(ctx, s, winner); err != nil {
+			return err
+		}
+		if err := s.awaitReceived(ctx, winner.Applied, session.Forever); err != nil {
+			return err
 		}
 	}
 
-	if err == nil {
-		err = c.awaitApplied(ctx, equal, winner.Applied, session.Forever)
-	}
-	if err != nil {
-		c.notify("%s takes over although its data differs, because %s can't catch up: %v", winner.Name, equal.Name, err)
-		return winner
-	}
-
-	return equal
+	return c.awaitApplied(ctx, s, winner.Applied, session.Forever)
 }

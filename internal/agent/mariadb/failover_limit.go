@@ -18,8 +18,7 @@ func (c *Cluster) checkLimit(next *server) error {
 	return limit.Check(len(next.Record.RecentFailovers(limit.Period)))
 }
 
-// countFailover adds an automatic move to the note on the new primary p. It comes before p's first
-// term, so each replica that may replace p has the note.
+// countFailover adds an automatic failover to the note on the new primary p.
 func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) error {
 	if !c.automatic || move.From == move.To {
 		return nil
@@ -28,11 +27,12 @@ func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) error
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-
 	if !p.canCommit() {
 		return errors.New("no replica acknowledges its commits")
 	}
 
-	this := topology.PastFailover{At: time.Now().UnixMilli(), Heartbeat: p.Record.Heartbeat.Milliseconds()}
-	return c.writeNote(ctx, p, topology.FailoversNote, append(p.Record.RecentFailovers(c.config.FailoverLimit.Period), this))
+	entry := topology.PastFailover{At: time.Now().UnixMilli(), Heartbeat: p.Record.Heartbeat.Milliseconds()}
+	recent := p.Record.RecentFailovers(c.config.FailoverLimit.Period)
+
+	return c.writeNote(ctx, p, topology.FailoversNote, append(recent, entry))
 }

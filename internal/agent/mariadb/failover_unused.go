@@ -21,9 +21,8 @@ func (c *Cluster) preferUsed(list []decide.Candidate) []decide.Candidate {
 	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
 }
 
-// switchToUsed follows a failover whose winner would get no writes from a director, as when only
-// that server had all commits. It switches over to a replica that would. If there is none, or the
-// operator has named the winner, it adds a warning.
+// switchToUsed moves the primary once more if a director would send no writes to the winner of a failover. Such a server
+// wins if only it has all commits. If no replica is better, or the operator has named the winner, the move gets a warning.
 func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin time.Time) (Move, error) {
 	move.Warning = c.Unused.Explain(move.To)
 	if move.Warning == "" {
@@ -31,13 +30,13 @@ func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin
 	}
 
 	c.servers.usable().refresh(ctx)
-
 	p := c.servers.writer()
-	if o, _ := e.(Operator); o.To != "" || p == nil {
+	if p == nil || operatorOf(e).To != "" {
 		return move, nil
 	}
 
-	_ = p.refresh(ctx) // last, or a replica could seem to be ahead of it
+	// The primary is read last, or a replica could seem to be ahead of it.
+	_ = p.refresh(ctx)
 
 	next, _ := c.servers.bestSuccessor(p, c.Unused)
 	if next == nil {
@@ -45,17 +44,19 @@ func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin
 	}
 
 	second, err := c.Switchover(ctx, next.Name, stepDownCatchUp)
-	if err == nil {
-		second.From = move.From
-		second.Risks = move.Risks
-		second.Seconds = time.Since(begin).Seconds()
-		return second, nil
-	}
-
-	c.probe(ctx, p)
-	if !p.Writable {
+	if err != nil {
+		// The failover still stands if the switchover has left the winner writable.
+		c.probe(ctx, p)
+		if p.Writable {
+			return move, nil
+		}
 		return Move{}, fmt.Errorf("switch over from %s to %s: %w", p.Name, next.Name, err)
 	}
 
-	return move, nil
+	// The caller sees both steps as one move.
+	second.From = move.From
+	second.Risks = move.Risks
+	second.Seconds = time.Since(begin).Seconds()
+
+	return second, nil
 }

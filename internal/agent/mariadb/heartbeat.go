@@ -76,3 +76,14 @@ func (h *heart) beat(ctx context.Context, db *sql.DB, passed time.Duration) (err
 	_, err = db.ExecContext(ctx, session.Spell(h.version, "SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')"), passed.Milliseconds())
 	return err
 }
+
+// awaitHeartbeat reports whether the heartbeat on s advances within limit.
+func (s *server) awaitHeartbeat(ctx context.Context, limit time.Duration) bool {
+	before := s.Record.Heartbeat
+
+	err := session.Poll(ctx, limit, func() (bool, error) {
+		err := s.refresh(ctx)
+		return s.Record.Heartbeat != before, err
+	})
+	return err == nil
+}

@@ -23,18 +23,24 @@ const lockWait = session.IdleTimeout + 5*time.Second
 // lock takes the advisory lock (GET_LOCK) of each server in address order, waiting up to wait for each, and then
 // refreshes their facts. Code that changes a server must hold its lock.
 func (l servers) lock(ctx context.Context, wait time.Duration) error {
+	// With one order for all commands, no two commands can wait for each other.
 	byAddress := func(a, b *server) int { return a.Address.Compare(b.Address) }
+
 	for _, s := range slices.SortedFunc(slices.Values(l), byAddress) {
 		ctx, cancel := context.WithTimeout(ctx, wait+session.AnswerTimeout)
 		r, err := s.One(ctx, "SELECT GET_LOCK('drover', ?) locked", wait.Seconds())
 		cancel()
 		if err != nil {
 			s.markDown(err)
-		} else if r["locked"] != "1" {
+			continue
+		}
+
+		if r["locked"] != "1" {
 			return fmt.Errorf("%s: %w", s.Name, errBusy)
 		}
 	}
 
+	// The previous holder of the locks may have changed the servers.
 	l.refresh(ctx)
 	return ctx.Err()
 }
@@ -68,6 +74,7 @@ func (c *Cluster) lockAll(ctx context.Context) error {
 	return c.checkPrimaryLogin()
 }
 
+// lockSelf takes the local server's advisory lock, and refreshes its facts. It fails if the server is down.
 func (c *Cluster) lockSelf(ctx context.Context) error {
 	if err := c.needSelf(); err != nil {
 		return err

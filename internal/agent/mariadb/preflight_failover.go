@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
@@ -15,8 +14,10 @@ import (
 // PreflightFailover checks a failover to the server named to, or to the best one. It returns a *LossError if a commit
 // could be lost. It takes no lock, asks for no vote, and changes nothing.
 func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.FailoverPreflight, error) {
-	if _, err := c.servers.named(to); to != "" && err != nil {
-		return nil, err
+	if to != "" {
+		if _, err := c.servers.named(to); err != nil {
+			return nil, err
+		}
 	}
 
 	c.probeForFailover(ctx)
@@ -24,36 +25,37 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 		return nil, err
 	}
 
+	// A preflight must not write, so the heartbeat stands in for Failover's own commit.
 	if p := c.servers.writer(); p != nil {
-		before := p.Record.Heartbeat
-		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.refresh(ctx); return p.Record.Heartbeat != before, err }) == nil {
+		if p.awaitHeartbeat(ctx, commitLimit) {
 			return nil, fmt.Errorf("the primary %s works: move it with a switchover", p.Name)
 		}
 		p.markDown(decide.ErrCantCommit)
 	}
 
-	next, _, err := c.elect(ctx, Operator{To: to})
+	winner, _, err := c.elect(ctx, Operator{To: to})
 	if err != nil {
 		return nil, err
 	}
 
-	r := decide.FinalRecord(c.servers.states())
-	if r != nil && decide.NeedsVote(c.servers.states(), &next.State, r) {
+	states := c.servers.states()
+	if r := decide.FinalRecord(states); r != nil && decide.NeedsVote(states, &winner.State, r) {
 		if err := c.predictVote(ctx, r); err != nil {
-			return nil, &LossError{decide.Candidate{Name: next.Name, Risks: []string{decide.AloneRisk(r.Name, err)}}}
+			risks := []string{decide.AloneRisk(r.Name, err)}
+			return nil, &LossError{decide.Candidate{Name: winner.Name, Risks: risks}}
 		}
 	}
 
-	newest := next
-	next = cmp.Or(c.standIn(next), next)
+	// A stand-in would first get all that the winner has.
+	next := cmp.Or(c.standIn(winner), winner)
 	replicas := c.servers.usable().without(next).where(func(s *server) bool {
-		return !s.Broken() && len(s.extraGTIDs(newest.FullHistory())) == 0
+		return !s.Broken() && len(s.extraGTIDs(winner.FullHistory())) == 0
 	})
 
 	return &wire.FailoverPreflight{
 		From:     c.servers.latest().Name,
 		To:       next.Name,
-		Behind:   next.Applied.Behind(newest.Received()),
+		Behind:   next.Applied.Behind(winner.Received()),
 		Replicas: replicas.names(),
 		Left:     c.servers.without(next).without(replicas...).names(),
 	}, nil

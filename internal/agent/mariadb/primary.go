@@ -76,28 +76,18 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 		return "", errNoWriter
 	}
 
-	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
-		return "", fmt.Errorf("%s can't go on alone: %w; see drover mariadb status", p.Name, err)
+	if err := c.checkAlone(ctx, p, force); err != nil {
+		return "", err
 	}
 
-	if len(c.servers.silent()) > 0 && c.outdated(ctx, p) { // the operator may not know of an automatic failover
-		return "", fmt.Errorf("%s can't go on alone: %s", p.Name, outdatedCure)
-	}
-
-	if l := c.servers.refusing(); len(l) > 0 && !force {
-		return "", c.refusalError(l[0], l[0].Err)
-	}
-
-	if silent := c.servers.silent(); len(silent) > 0 && !force {
-		return "", fmt.Errorf("can't reach %s: make sure that %s is down there and was not promoted, then add --force",
-			silent, c.Flavor())
-	}
-
+	// Once the primary commits again, positions may no longer show which replicas have missed transactions.
 	if err := c.servers.strandAhead(ctx, p); err != nil {
 		return "", err
 	}
 
-	if _, _, auto := p.Record.Term(); auto && len(c.servers.silent()) > 0 { // or a replica that is only cut off could take over
+	// Without the vote, a replica that is only cut off could take over. The operator has forced this step, so a failed
+	// vote is only a warning.
+	if _, _, automatic := p.Record.Term(); automatic && len(c.servers.silent()) > 0 {
 		if err := c.voteAlone(ctx, p); err != nil {
 			c.notify("The cluster has not agreed (%v). If a replica is only cut off, it may take over and lose commits.", err)
 		}
@@ -105,7 +95,14 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 
 	before := p.Facts
 	witnesses := c.servers.witnesses(p)
-	if err := c.goAlone(ctx, p, len(witnesses) > 0); err != nil {
+
+	// The mode Alone ends when a replica has caught up. With replicas that have yet to leave, it would end at once.
+	mode := topology.Alone
+	if len(witnesses) > 0 {
+		mode = topology.AlonePlanned
+	}
+
+	if err := c.goAlone(ctx, p, mode); err != nil {
 		undoAlone(ctx, p, before, witnesses)
 		return "", err
 	}
@@ -113,18 +110,42 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 	return p.Name, nil
 }
 
-func (c *Cluster) goAlone(ctx context.Context, p *server, planned bool) error {
-	mode := topology.Alone
-	if planned {
-		mode = topology.AlonePlanned
+// checkAlone returns an error if another server may have replaced the primary p.
+func (c *Cluster) checkAlone(ctx context.Context, p *server, force bool) error {
+	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
+		return fmt.Errorf("%s can't go on alone: %w; see drover mariadb status", p.Name, err)
 	}
 
-	for _, s := range c.servers.usable().without(p) { // they must not count as witnesses until they have the new record
+	silent := c.servers.silent()
+	if len(silent) == 0 {
+		return nil
+	}
+
+	// Force does not override this check, because the operator may not know of an automatic failover.
+	if c.outdated(ctx, p) {
+		return fmt.Errorf("%s can't go on alone: %s", p.Name, outdatedCure)
+	}
+	if force {
+		return nil
+	}
+
+	if refusing := silent.refusing(); len(refusing) > 0 {
+		return c.refusalError(refusing[0], refusing[0].Err)
+	}
+	return fmt.Errorf("can't reach %s: make sure that %s is down there and was not promoted, then add --force",
+		silent, c.Flavor())
+}
+
+// goAlone makes the primary p writable without semi-sync, and records the mode. All usable servers must be locked.
+func (c *Cluster) goAlone(ctx context.Context, p *server, mode topology.AloneMode) error {
+	// The replicas must not count as witnesses until they have the new record.
+	for _, s := range c.servers.usable().without(p) {
 		if err := s.setWitness(ctx, false); err != nil {
 			return err
 		}
 	}
 
+	// Semi-sync goes off first, or the record's own commit would wait for a replica.
 	if err := p.openAsPrimary(ctx, mode); err != nil {
 		return err
 	}
@@ -144,8 +165,12 @@ func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
 		return "", errNoWriter
 	}
 
+	// One witness is enough for commits to finish. The agents of the other replicas follow by themselves.
 	for _, s := range c.servers.usable() {
-		if s.Follows(p.Address) && s.Source.Running() && s.becomeWitness(ctx, p.Applied, connectLimit) == nil {
+		if !s.Follows(p.Address) || !s.Source.Running() {
+			continue
+		}
+		if err := s.becomeWitness(ctx, p.Applied, connectLimit); err == nil {
 			return p.Name, c.protect(ctx, p)
 		}
 	}

@@ -80,6 +80,7 @@ func (s *server) claim(ctx context.Context, after uint64, mode topology.AloneMod
 		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.ID, mode, s.History.String())
 }
 
+// markAlone stores the mode in the record of the primary s.
 func (s *server) markAlone(ctx context.Context, mode topology.AloneMode) error {
 	return s.writeLogged(ctx, "record whether it is alone", "UPDATE drover.state SET alone=?", mode)
 }

@@ -65,14 +65,14 @@ func (mariaDB) startApplier(context.Context, *server) error { return nil }
 
 // halfAttached reports whether a promotion of p has ended between receiveFrom and startApplier on the MySQL replica s.
 func (s *server) halfAttached(p *server) bool {
-	return s.UUID != "" &&
-		s.Follows(p.Address) &&
-		s.Record.Epoch < p.Record.Epoch &&
-		!s.Source.IOStopped() &&
-		!s.Source.Applying &&
-		!s.Broken()
+	isMySQL := s.UUID != ""
+	lacksNewRecord := s.Follows(p.Address) && s.Record.Epoch < p.Record.Epoch
+	onlyReceives := !s.Source.IOStopped() && !s.Source.Applying
+
+	return isMySQL && lacksNewRecord && onlyReceives && !s.Broken()
 }
 
+// setWitness makes the replica s count as a witness, or ends that. Only becomeWitness checks that s has caught up.
 func (s *server) setWitness(ctx context.Context, on bool) error {
 	return s.Do(ctx, "switch semi-sync", s.dialect.witnessStatement(on))
 }
@@ -91,17 +91,20 @@ func (s *server) detach(ctx context.Context) error {
 
 // awaitReceived waits up to limit until s is connected to its source and has received position, applied or not.
 func (s *server) awaitReceived(ctx context.Context, position gtid.List, limit time.Duration) error {
-	connected := time.Now()
+	lastConnected := time.Now()
+
 	return session.Poll(ctx, limit, func() (bool, error) {
-		switch err := s.refresh(ctx); {
-		case err != nil:
+		if err := s.refresh(ctx); err != nil {
 			return false, err
+		}
+
+		switch {
 		case s.Source.Connected():
-			connected = time.Now()
+			lastConnected = time.Now()
 			return s.Received().Behind(position) == 0, nil
 		case s.Source.IOErrno == sqlconn.CodeBinlogGone:
 			return false, fmt.Errorf("%s: %w", s.Name, errNeedsClone)
-		case s.Source.IOStopped() || time.Since(connected) > connectLimit:
+		case s.Source.IOStopped() || time.Since(lastConnected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
 
@@ -116,21 +119,27 @@ func (s *server) becomeWitness(ctx context.Context, position gtid.List, limit ti
 		return fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 	}
 
-	if err := s.awaitReceived(ctx, position, limit); err != nil || s.Witness && s.Acking {
+	// A failover trusts that a witness has all it ever acknowledged, and the replica may have lost its relay log.
+	if err := s.awaitReceived(ctx, position, limit); err != nil {
 		return err
 	}
 
 	if s.Acking {
+		if s.Witness {
+			return nil
+		}
+
 		s.Witness = true
 		return s.setWitness(ctx, true)
 	}
 
-	if !s.Source.Applying { // restarting the other thread would discard the relay log
+	// Semi-sync takes effect when the IO thread starts. With the SQL thread stopped, that would discard the relay log.
+	if !s.Source.Applying {
 		return s.applyError()
 	}
 
-	err := s.control(context.WithoutCancel(ctx), "turn semi-sync on", "STOP SLAVE IO_THREAD; "+s.dialect.witnessStatement(true)+"; START SLAVE IO_THREAD")
-	if err != nil {
+	restart := "STOP SLAVE IO_THREAD; " + s.dialect.witnessStatement(true) + "; START SLAVE IO_THREAD"
+	if err := s.control(context.WithoutCancel(ctx), "turn semi-sync on", restart); err != nil {
 		return err
 	}
 

@@ -32,7 +32,7 @@ func newServer(m Member) *server {
 // and 10.11 has no TLS by default.
 func (s *server) verifies(other *server) bool { return s.VerifiableTLS && other.VerifiableTLS }
 
-// refresh refreshes s.Facts. If that fails, it sets s.Err, and the server counts as down until it is reconnected.
+// refresh rereads s.Facts. If that fails, it sets s.Err, and the server counts as down until it is reconnected.
 func (s *server) refresh(ctx context.Context) error {
 	if s.Err == nil {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)

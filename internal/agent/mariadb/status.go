@@ -52,11 +52,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 
 	beating := false
 	if p := c.servers.writer(); p != nil {
-		before := p.Record.Heartbeat
-		beating = session.Poll(ctx, topology.HeartbeatLimit, func() (bool, error) {
-			err := p.refresh(ctx)
-			return p.Record.Heartbeat != before, err
-		}) == nil
+		beating = p.awaitHeartbeat(ctx, topology.HeartbeatLimit)
 
 		_ = sleep.For(ctx, beatEvery/10) // or the beat that was just written would count as lag
 		c.servers.usable().refresh(ctx)

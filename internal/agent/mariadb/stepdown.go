@@ -32,10 +32,11 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 		return Move{}, nil
 	}
 
-	for begin := time.Now(); ; {
+	begin := time.Now()
+	for {
 		avoid := unused(ctx)
-		c.probeAll(ctx)
 
+		c.probeAll(ctx)
 		if c.servers.writer() != c.self {
 			return Move{}, ctx.Err()
 		}
@@ -44,36 +45,42 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 		if err == nil {
 			return c.Switchover(ctx, next.Name, stepDownCatchUp)
 		}
+		err = fmt.Errorf("%s stays the primary: %w", c.self.Name, err)
 
-		if len(c.servers.usable()) == 1 || time.Since(begin) > successorTimeout || sleep.For(ctx, watchEvery/4) != nil {
-			return Move{}, fmt.Errorf("%s stays the primary: %w", c.self.Name, err)
+		// A replica that has just started needs a moment to become fit. Without any replica, waiting is useless.
+		noReplicaAnswers := len(c.servers.usable()) == 1
+		if noReplicaAnswers || time.Since(begin) > successorTimeout {
+			return Move{}, err
+		}
+		if sleep.For(ctx, watchEvery/4) != nil {
+			return Move{}, err
 		}
 	}
 }
 
 // bestSuccessor returns the most advanced replica that can take over from the primary (old), and that is not in avoid.
-func (l servers) bestSuccessor(old *server, avoid wire.Unused) (best *server, err error) {
+func (l servers) bestSuccessor(old *server, avoid wire.Unused) (*server, error) {
 	if _, err := l.successor(old, ""); err != nil {
 		return nil, err
 	}
 
+	var fit servers
+	var lastRefusal error
 	for _, s := range l.without(old) {
-		if _, unfit := l.successor(old, s.Name); unfit != nil {
+		if _, err := l.successor(old, s.Name); err != nil {
 			continue
 		}
-
-		if refusal := avoid.Check(s.Name); refusal != nil {
-			err = refusal
-		} else if best == nil || best.Applied.Behind(s.Applied) > 0 {
-			best = s
+		if err := avoid.Check(s.Name); err != nil {
+			lastRefusal = err
+			continue
 		}
+		fit = append(fit, s)
 	}
 
-	if best == nil {
-		return nil, err
+	if len(fit) == 0 {
+		return nil, lastRefusal
 	}
-
-	return best, nil
+	return fit.mostAdvanced(), nil
 }
 
 // StandAside lets the primary commit alone if the local server, which is about to stop, is the last
@@ -99,6 +106,7 @@ func (c *Cluster) StandAside(ctx context.Context) (string, error) {
 	return c.Alone(ctx, false)
 }
 
+// mayStepDown reports whether a stop of the local server should move its duties to other servers.
 func (c *Cluster) mayStepDown() bool {
 	if !c.config.AutoFailover || c.config.restarting() {
 		return false

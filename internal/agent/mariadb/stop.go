@@ -9,7 +9,13 @@ import "context"
 func (c *Cluster) Seal(ctx context.Context) (killed bool, err error) {
 	s := c.self
 	c.probe(ctx, s)
-	if s.Err != nil || !s.SemiSync || !s.dialect.confirmsAtShutdown() || s.makeReadOnly(ctx) == nil {
+
+	mayConfirmTooMuch := s.Err == nil && s.SemiSync && s.dialect.confirmsAtShutdown()
+	if !mayConfirmTooMuch {
+		return false, nil
+	}
+
+	if err := s.makeReadOnly(ctx); err == nil {
 		return false, nil
 	}
 	return true, c.kill(ctx)

@@ -61,31 +61,33 @@ func (s *server) strand(ctx context.Context) error {
 // caller must hold the servers' advisory locks (GET_LOCK). Afterwards, no healthy replica seems to be ahead of p.
 func (l servers) strandAhead(ctx context.Context, p *server) error {
 	suspects := l.usable().where(func(s *server) bool {
-		return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.Stranded()
+		return !s.Stranded() && (s.mismatched(p) || len(s.foreign(p)) > 0)
 	})
 	if len(suspects) == 0 {
 		return nil
 	}
 
+	// The order of two readings can cause a false suspicion. So each check gets the order that it needs.
 	for _, s := range suspects {
 		if err := p.refresh(ctx); err != nil {
 			return err
 		}
-
-		if !s.aheadOf(p) && (s.refresh(ctx) != nil || !s.skipped(p)) {
-			continue
+		if !s.aheadOf(p) {
+			if err := s.refresh(ctx); err != nil || !s.skipped(p) {
+				continue
+			}
 		}
 
 		if err := s.strand(ctx); err != nil {
 			return err
 		}
-
 		if err := s.refresh(ctx); err != nil {
 			return err
 		}
 	}
 
-	return p.refresh(ctx) // last, because a replica that is read later than a busy primary is ahead of it
+	// The primary is read last, because a replica that is read later than a busy primary seems to be ahead of it.
+	return p.refresh(ctx)
 }
 
 // A reading is a snapshot of how far a replica had read its source's binary log, and of the primary's position at that

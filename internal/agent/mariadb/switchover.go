@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
@@ -20,12 +21,13 @@ const (
 	pauseLimit  = 5 * time.Second        // for the replica to apply the last transactions, while writes are stopped
 )
 
-// Switchover moves the primary to the named replica, or to the most advanced one. Before writes stop, the replica
-// has up to timeout to catch up.
-// If an earlier move was interrupted, Switchover finishes it.
+// Switchover moves the primary to the named replica, or to the most advanced replica. Before writes stop, the replica
+// has up to timeout to catch up. If an earlier move was interrupted, Switchover finishes it.
 func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Duration) (Move, error) {
-	if _, err := c.servers.named(to); to != "" && err != nil {
-		return Move{}, err
+	if to != "" {
+		if _, err := c.servers.named(to); err != nil {
+			return Move{}, err
+		}
 	}
 
 	c.probeAll(ctx)
@@ -33,21 +35,23 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 		return Move{}, err
 	}
 
+	// A stray FLUSH or ANALYZE must not keep a replica from taking over.
 	c.servers.forgive(ctx)
-	old := c.servers.primary()
 
 	name := c.servers.latest().Name
-	if _, err := c.servers.silent().named(name); err == nil {
+	if slices.Contains(c.servers.silent().names(), name) {
 		return Move{}, fmt.Errorf("the primary %s does not answer: if it is dead, run drover mariadb failover", name)
 	}
 
-	if old == nil || !old.Writable && (old.Name == to || decide.Superseded(c.servers.states(), &old.State) != nil) {
+	old := c.servers.primary()
+	if c.needsElection(old, to) {
 		return c.replacePrimary(ctx, Operator{To: to}, time.Now())
 	}
 	if old.Name == to {
 		return c.finishPromotion(ctx, old)
 	}
 
+	// After the move, positions would no longer show which replicas have missed transactions.
 	if err := c.servers.strandAhead(ctx, old); err != nil {
 		return Move{}, err
 	}
@@ -57,23 +61,43 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 		return Move{}, err
 	}
 
-	if old.Writable {
-		err = c.noteEvents(ctx, old)
-		_ = old.awaitEvents(ctx, min(timeout, pauseLimit)) // handOver deals with an event that is still running
-	}
-	if err == nil {
-		err = c.awaitSmallLag(ctx, old, next, timeout)
-	}
-	if err != nil {
+	if err := c.prepareSwap(ctx, old, next, timeout); err != nil {
 		return Move{}, fmt.Errorf("%w; %s stays the primary", err, old.Name)
 	}
 
 	return c.swap(ctx, old, next)
 }
 
+// needsElection reports whether a switchover must take the steps of a failover, as after an interrupted move. The
+// primary old may be nil.
+func (c *Cluster) needsElection(old *server, to string) bool {
+	if old == nil {
+		return true
+	}
+	if old.Writable {
+		return false
+	}
+
+	return old.Name == to || decide.Superseded(c.servers.states(), &old.State) != nil
+}
+
+// prepareSwap does the slow work of a switchover while the old primary still takes writes.
+func (c *Cluster) prepareSwap(ctx context.Context, old, next *server, timeout time.Duration) error {
+	if old.Writable {
+		err := c.noteEvents(ctx, old)
+		_ = old.awaitEvents(ctx, min(timeout, pauseLimit)) // handOver deals with an event that is still running
+		if err != nil {
+			return err
+		}
+	}
+
+	return c.awaitSmallLag(ctx, old, next, timeout)
+}
+
 // swap moves the primary role from the old primary to a replica (next) that has nearly caught up.
 // If that replica does not take over, the old primary takes writes again.
 func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
+	// New connections wait at the directors until the move has ended, so that no request is cut off.
 	if old.Writable {
 		release, err := old.holdClients(ctx, c.config.DrainTimeout)
 		defer release()
@@ -83,20 +107,21 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 	}
 
 	begin := time.Now()
-	wasOpen := old.Writable
+
+	// The next steps change the facts that undoSwitchover needs.
+	wasWritable := old.Writable
 	mode := old.Record.Alone
-	replicas := c.servers.usable().where(func(s *server) bool {
-		return s.Follows(old.Address) && s.Source.Running() && !s.Broken()
-	})
+	replicas := c.servers.usable().where(func(s *server) bool { return s.replicates(old) })
 
 	if err := c.handOver(ctx, old, next); err != nil {
 		return Move{}, err
 	}
 
+	// Open transactions would block replication on the old primary.
 	old.dropClients(ctx)
 
 	move, err := c.promote(ctx, next, old)
-	if _, unclaimed := errors.AsType[unclaimedError](err); unclaimed && wasOpen {
+	if _, unclaimed := errors.AsType[unclaimedError](err); unclaimed && wasWritable {
 		return Move{}, c.undoSwitchover(ctx, old, replicas, mode, err)
 	}
 	if err != nil {
@@ -105,50 +130,72 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 
 	move.Seconds = time.Since(begin).Seconds()
 	c.beginFirstTerm(ctx, next)
+
 	return move, nil
 }
 
-func (l servers) successor(old *server, to string) (best *server, err error) {
-	fit := l.usable().where(func(s *server) bool {
-		return s.Follows(old.Address) &&
-			s.Source.Running() &&
-			!s.Broken() &&
-			!s.mismatched(old) &&
-			len(s.foreign(old)) == 0 &&
-			s.Source.Filter == "" &&
-			!s.Writable
-	})
+// successor returns the replica that takes over from the primary old in a switchover: the replica named to, or the most
+// advanced replica if to is empty.
+func (l servers) successor(old *server, to string) (*server, error) {
+	fit := l.usable().where(func(s *server) bool { return s.canSucceed(old) })
 
+	// A replica whose data differs may take over only if no equal replica can.
 	if equal := fit.where(l.equal); len(equal) > 0 {
-		if s, err := fit.named(to); err == nil && l.differs(s) {
-			return nil, errDiffers(s, equal[0])
+		differing := fit.where(l.differs)
+		if chosen, err := differing.named(to); err == nil {
+			return nil, errDiffers(chosen, equal[0])
 		}
-		fit = fit.without(fit.where(l.differs)...)
+		fit = fit.without(differing...)
 	}
 
-	for _, s := range fit {
-		if s.Name == to || to == "" && (best == nil || best.Applied.Behind(s.Applied) > 0) {
-			best = s
-		}
+	if to != "" {
+		fit = fit.where(func(s *server) bool { return s.Name == to })
 	}
 
 	switch {
-	case best == nil && to != "":
+	case len(fit) == 0 && to != "":
 		return nil, fmt.Errorf("%s is not a working replica of %s: see drover mariadb status", to, old.Name)
-	case best == nil:
+	case len(fit) == 0:
 		return nil, fmt.Errorf("%s has no working replica: see drover mariadb status", old.Name)
 	case !l.states().HasMajority():
 		return nil, fmt.Errorf("a switchover needs more than half of the servers, and only %s are there", l.usable())
 	}
 
-	return best, nil
+	return fit.mostAdvanced(), nil
+}
+
+// mostAdvanced returns the server that has applied the most. In a tie, the first server wins.
+func (l servers) mostAdvanced() (best *server) {
+	for _, s := range l {
+		if best == nil || best.Applied.Behind(s.Applied) > 0 {
+			best = s
+		}
+	}
+	return best
+}
+
+// replicates reports whether s receives and applies the transactions of the primary p.
+func (s *server) replicates(p *server) bool {
+	return s.Follows(p.Address) && s.Source.Running() && !s.Broken()
+}
+
+// canSucceed reports whether s is a read-only replica that will have exactly the transactions of the primary p.
+func (s *server) canSucceed(p *server) bool {
+	if !s.replicates(p) || s.Writable {
+		return false
+	}
+
+	missesNothing := !s.mismatched(p) && s.Source.Filter == ""
+	return missesNothing && len(s.foreign(p)) == 0
 }
 
 // awaitSmallLag waits until the replica to be promoted (next) has nearly caught up with the old
 // primary, which still takes writes.
 func (c *Cluster) awaitSmallLag(ctx context.Context, old, next *server, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
-	for enough := closeEnough; ; enough += closeEnough / 2 { // a slow replica never gets that close
+
+	// The acceptable lag grows with each round, because a slow replica never gets within closeEnough.
+	for acceptable := closeEnough; ; acceptable += closeEnough / 2 {
 		if err := old.refresh(ctx); err != nil {
 			return err
 		}
@@ -156,11 +203,15 @@ func (c *Cluster) awaitSmallLag(ctx context.Context, old, next *server, timeout 
 		begin := time.Now()
 		err := c.awaitApplied(ctx, next, old.Applied, time.Until(deadline))
 		if errors.Is(err, session.ErrTooSlow) {
-			return fmt.Errorf("%s is still %s behind after %s",
-				next.Name, topology.Transactions(next.Applied.Behind(old.Applied)), timeout)
+			lag := topology.Transactions(next.Applied.Behind(old.Applied))
+			return fmt.Errorf("%s is still %s behind after %s", next.Name, lag, timeout)
 		}
-		if err != nil || time.Since(begin) < enough {
+		if err != nil {
 			return err
+		}
+
+		if time.Since(begin) < acceptable {
+			return nil
 		}
 	}
 }
@@ -168,38 +219,57 @@ func (c *Cluster) awaitSmallLag(ctx context.Context, old, next *server, timeout 
 // handOver stops writes on the old primary, and waits until its successor (next) has applied the last of them. If that
 // fails, the old primary takes writes again.
 func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
+	// A cancelled request would end the session, and leave the old primary read-only.
 	ctx = context.WithoutCancel(ctx)
-	wasOpen := old.Writable
-	err := old.makeReadOnly(ctx)
-	if err == nil {
-		err = c.stopEvents(ctx, old, wasOpen)
-	}
-	if err == nil {
-		err = old.refresh(ctx)
-	}
+	wasWritable := old.Writable
 
-	position := old.Applied
-	if err == nil {
-		err = c.awaitApplied(ctx, next, position, pauseLimit)
-	}
-	if err == nil {
-		err = old.refresh(ctx)
-	}
-
+	err := c.drainWrites(ctx, old, next)
 	switch {
+	case err == nil:
+		return nil
 	case sqlconn.IsError(err, sqlconn.CodeLockWait):
 		err = errors.New("a long write or LOCK TABLES is in the way (see SHOW PROCESSLIST)")
 	case errors.Is(err, session.ErrTooSlow):
 		err = fmt.Errorf("%s did not apply the last transactions within %s", next.Name, pauseLimit)
-	case err == nil && position.Behind(old.Applied) > 0:
-		err = errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")
-	case err == nil:
-		return nil
 	}
 
-	if !wasOpen || old.allowWrites(ctx, "SET GLOBAL read_only=0") != nil {
-		return fmt.Errorf("%w; see drover mariadb status", err)
+	if wasWritable {
+		if undoErr := old.allowWrites(ctx, "SET GLOBAL read_only=0"); undoErr == nil {
+			return fmt.Errorf("%w; %s stays the primary", err, old.Name)
+		}
 	}
 
-	return fmt.Errorf("%w; %s stays the primary", err, old.Name)
+	return fmt.Errorf("%w; see drover mariadb status", err)
+}
+
+// drainWrites makes the old primary read-only, and returns nil once next has applied all its transactions.
+func (c *Cluster) drainWrites(ctx context.Context, old, next *server) error {
+	wasWritable := old.Writable
+	if err := old.makeReadOnly(ctx); err != nil {
+		return err
+	}
+
+	// read_only does not stop the events that root has defined.
+	if err := c.stopEvents(ctx, old, wasWritable); err != nil {
+		return err
+	}
+
+	if err := old.refresh(ctx); err != nil {
+		return err
+	}
+
+	final := old.Applied
+	if err := c.awaitApplied(ctx, next, final, pauseLimit); err != nil {
+		return err
+	}
+
+	// read_only does not stop root's sessions either, so the position must be confirmed.
+	if err := old.refresh(ctx); err != nil {
+		return err
+	}
+	if final.Behind(old.Applied) > 0 {
+		return errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")
+	}
+
+	return nil
 }
