@@ -14,48 +14,63 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
-// act runs an action that v has shown to be due. The view may be out of date, so each action looks again.
-func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error {
+// act runs an action that v has shown to be due. The view may be out of date, so each action reads the servers again.
+func (p *pilot) act(ctx context.Context, action decide.Action, v *decide.View) error {
 	c, err := p.open()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 
-	switch a {
+	switch action {
 	case decide.FailOver:
 		return p.failover(ctx, c, v)
 	case decide.Rejoin:
 		return p.rejoin(ctx, c, v)
+	default:
+		return p.actAsPrimary(ctx, c, action, v)
 	}
+}
 
-	// A silent server would delay the survey, and the arbiters' votes stand in for its answer.
+// actAsPrimary runs an action of the primary's agent. It returns errNotNeeded if the action is no longer due.
+func (p *pilot) actAsPrimary(ctx context.Context, c *Cluster, action decide.Action, v *decide.View) error {
+	// A silent server would delay the action, and the arbiters' votes stand in for its answer.
 	c.servers.inParallel(func(s *server) {
-		if seen := v.Servers.At(s.Address.String()); seen.Err == nil {
+		if sample := v.Servers.At(s.Address.String()); sample.Err == nil {
 			c.probe(ctx, s)
 		}
 	})
 
-	locked := servers{c.self}.usable()
-	if a == decide.GoAlone || a == decide.Reopen {
-		locked = c.servers.usable()
+	// Going on alone changes the replicas too.
+	affected := servers{c.self}
+	if action == decide.GoAlone || action == decide.Reopen {
+		affected = c.servers
 	}
-
-	if err := locked.lock(ctx, c.lockWait); err != nil {
+	if err := affected.usable().lock(ctx, c.lockWait); err != nil {
 		return err
 	}
 
-	switch s := c.self; {
-	case s != c.servers.primary():
-	case a == decide.BeginTerm:
+	s := c.self
+	if s != c.servers.primary() {
+		return errNotNeeded
+	}
+
+	recordedAlone := s.Record.Alone != topology.NotAlone
+	stillWaiting := s.Writable && s.LacksAcks() && s.Record.Heartbeat == v.Self.Record.Heartbeat
+	restartedAlone := !s.Writable && recordedAlone
+
+	switch {
+	case action == decide.BeginTerm:
 		return c.beginTerm(ctx, s)
-	case a == decide.AnnounceAlone && s.Record.Alone != topology.NotAlone:
+
+	case action == decide.AnnounceAlone && recordedAlone:
 		return c.announce(ctx, s, arbiter.Alone)
-	case a == decide.GoAlone && s.Writable && s.LacksAcks() && s.Record.Heartbeat == v.Self.Record.Heartbeat,
-		a == decide.Reopen && !s.Writable && s.Record.Alone != topology.NotAlone:
+
+	case action == decide.GoAlone && stillWaiting, action == decide.Reopen && restartedAlone:
 		if err := c.aloneByVote(ctx); err != nil {
 			return err
 		}
+
 		p.report("ALONE", "%s has no replica, and commits alone with the cluster's consent", s.Name)
 		return nil
 	}
@@ -63,13 +78,10 @@ func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error 
 	return errNotNeeded
 }
 
+// report emits a warning about a server. The server's name is the first argument of the format.
 func (p *pilot) report(state, format, server string, args ...any) {
-	p.emit(daemon.Event{
-		State:   state,
-		Subject: server,
-		Level:   slog.LevelWarn,
-		Message: fmt.Sprintf(format, append([]any{server}, args...)...),
-	})
+	message := fmt.Sprintf(format, append([]any{server}, args...)...)
+	p.emit(daemon.Event{State: state, Subject: server, Level: slog.LevelWarn, Message: message})
 }
 
 // aloneByVote lets the local primary commit without a replica, once the arbiters have agreed. All servers that answer
@@ -101,8 +113,9 @@ func (c *Cluster) voteAlone(ctx context.Context, p *server) error {
 	return c.requestVote(ctx, &p.Record, arbiter.Alone)
 }
 
-// failover replaces the primary while it holds the lease, and counts that against the limit.
+// failover replaces the primary, and counts the move against failover_limit.
 func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error {
+	// The lease only keeps the other agents from trying too. Safety comes from the fence, the proof and the vote.
 	if err := p.lease.acquire(ctx); err != nil {
 		return err
 	}
@@ -113,6 +126,7 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error 
 	move, err := c.Failover(ctx, Operator{})
 	p.lease.release(ctx, store.State{})
 	if err != nil || !move.Changed {
+		// A primary that seemed to hang gets its whole time again before the next attempt.
 		p.stopwatch.SinceCommit = 0
 		return err
 	}
@@ -131,52 +145,63 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error 
 			move.To, c.uncounted)
 	}
 
+	p.countInStore(ctx, v.Servers.Latest().Epoch, move.To)
+	return nil
+}
+
+// countInStore records a failover as a key that expires after the limit's period. This count holds whatever the
+// machines' clocks say, and Drover 0.3.0 reads no other. Errors are ignored, because a note counts the failover too.
+func (p *pilot) countInStore(ctx context.Context, oldEpoch uint64, newPrimary string) {
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 
-	// This count holds whatever the machines' clocks say, and Drover 0.3.0 reads no other.
 	period, err := p.lease.store.Grant(ctx, p.config.FailoverLimit.Period)
-	if err == nil {
-		period.Detach()
-		key := fmt.Sprint(p.quorum.Prefix(), recentKey, v.Servers.Latest().Epoch)
-		_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(move.To)}, Lease: period.ID()}) // the note counts it too
+	if err != nil {
+		return
 	}
+	period.Detach()
 
-	return nil
+	key := fmt.Sprint(p.quorum.Prefix(), recentKey, oldEpoch)
+	_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(newPrimary)}, Lease: period.ID()})
 }
 
 // rejoin makes the local server a replica, as the command does. It clones if the primary's logs
 // don't reach back far enough.
 func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *decide.View) error {
-	done, err := c.config.lockRejoin(ctx, 0)
+	unlock, err := c.config.lockRejoin(ctx, 0)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer unlock()
 
 	c.probeAll(ctx)
-	if w := c.servers.writer(); w == nil || !decide.MustRejoin(&c.self.State, &w.State) {
+	writer := c.servers.writer()
+	if writer == nil || !decide.MustRejoin(&c.self.State, &writer.State) {
 		return errNotNeeded
 	}
 
 	j, err := c.rejoin(ctx, false)
-	if (errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying)) && !j.Cloned {
+	if cloneWouldHelp(err) && !j.Cloned {
 		j, err = c.rejoin(ctx, true)
 	}
 
-	if ctx.Err() == nil { // an agent that stops must not wait for that
+	// An agent that is stopping must not wait for the old data to load. It finds the journal at its next start.
+	if ctx.Err() == nil {
 		err = c.undoAfter(ctx, err)
 	}
+
 	if j.Rescued != "" {
 		p.report("RESCUED", "%s has saved what only it had in %s", v.Self.Name, j.Rescued)
+		if err != nil {
+			return rescuedError{err}
+		}
 	}
-	if err == nil {
-		p.report("REJOINED", "%s is a replica of %s", j.Server, j.Primary)
-	} else if j.Rescued != "" {
-		return rescuedError{err}
+	if err != nil {
+		return err
 	}
 
-	return err
+	p.report("REJOINED", "%s is a replica of %s", j.Server, j.Primary)
+	return nil
 }
 
 // oneLine returns the text of an error for an event or a status.

@@ -111,29 +111,17 @@ func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 	return s.Do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
 }
 
-// whileUnlocked runs a long job without holding the local server's advisory lock, so that the job
-// does not block a failover. The server keeps replicating, and beside locks it again afterwards. If
-// beside succeeds, p is still the primary, and its commits don't wait for the local server's
-// acknowledgement.
+// whileUnlocked runs a long job without the local server's advisory lock, so that the job does not block a failover. The
+// server keeps replicating, and is locked again afterwards. If whileUnlocked succeeds, p is still the primary, and the
+// local server can stop acknowledging without stopping writes that worked before.
 func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error) error {
 	s := c.self
 	epoch := p.Record.Epoch
-	saved := s.extraGTIDs(s.sharedHistory(p))
-	unchanged := func() error {
-		now, err := c.needWriter(ctx)
-		switch {
-		case err != nil:
-			return err
-		case now != p || p.Record.Epoch != epoch:
-			return errors.New("the primary has moved during the copy")
-		case len(saved.Lacks(s.extraGTIDs(s.sharedHistory(p)))) > 0:
-			return fmt.Errorf("somebody has written on %s during the copy", s.Name)
-		}
+	rescued := s.extraGTIDs(s.sharedHistory(p))
 
-		return nil
-	}
-
-	if c.lastReplica(p) && !c.soleWitness(p) { // writes are waiting already, and may hold table locks
+	// Writes that are waiting for a replica may hold table locks, which would block the job.
+	writesWait := c.lastReplica(p) && !c.soleWitness(p)
+	if writesWait {
 		if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 			return err
 		}
@@ -142,7 +130,6 @@ func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error
 	if err := s.unlock(ctx); err != nil {
 		return err
 	}
-
 	if err := job(); err != nil {
 		return err
 	}
@@ -151,16 +138,39 @@ func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error
 	if err := c.lockSelf(ctx); err != nil {
 		return err
 	}
-
-	if err := unchanged(); err != nil || !c.lastReplica(p) {
+	if err := c.checkUnchanged(ctx, p, epoch, rescued); err != nil {
 		return err
 	}
 
+	if !c.lastReplica(p) {
+		return nil
+	}
+
+	// The local server can't acknowledge while it loads. This step gives the lock up once more, so the check repeats.
 	if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 		return err
 	}
+	return c.checkUnchanged(ctx, p, epoch, rescued)
+}
 
-	return unchanged()
+// checkUnchanged returns an error if p is no longer the primary of the epoch, or if the local server has transactions
+// of its own that were not rescued.
+func (c *Cluster) checkUnchanged(ctx context.Context, p *server, epoch uint64, rescued gtid.List) error {
+	writer, err := c.needWriter(ctx)
+	if err != nil {
+		return err
+	}
+	if writer != p || p.Record.Epoch != epoch {
+		return errors.New("the primary has moved during the copy")
+	}
+
+	s := c.self
+	own := s.extraGTIDs(s.sharedHistory(p))
+	if len(rescued.Lacks(own)) > 0 {
+		return fmt.Errorf("somebody has written on %s during the copy", s.Name)
+	}
+
+	return nil
 }
 
 // forgetHistory ends replication on s, marks its data as incomplete, and empties its binary log.
@@ -242,24 +252,34 @@ const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM inf
 // transactions without an error.
 func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
 	s := c.self
+
 	lost := s.Written(position.Lacks(s.History))
-	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
-		return other.Err != nil || other.FullHistory().Behind(lost) < lost.Count()
-	}) {
-		r, err := s.One(ctx, "SELECT @@datadir folder")
-		if err != nil {
-			return err
-		}
+	mayHaveSome := func(peer *server) bool {
+		return peer.Err != nil || peer.FullHistory().Behind(lost) < lost.Count()
+	}
 
-		if err := os.Remove(filepath.Join(r["folder"], "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("give %s a new server_uuid: %w", s.Name, err)
-		}
-
-		if err := c.restart(ctx); err != nil {
+	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), mayHaveSome) {
+		if err := c.renewUUID(ctx); err != nil {
 			return err
 		}
 	}
 
 	// A dump creates its events enabled.
-	return s.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
+	return s.Do(ctx, "stop the event scheduler",
+		"SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
+}
+
+// renewUUID restarts the local MySQL without the file that has its server_uuid.
+func (c *Cluster) renewUUID(ctx context.Context) error {
+	r, err := c.self.One(ctx, "SELECT @@datadir folder")
+	if err != nil {
+		return err
+	}
+
+	err = os.Remove(filepath.Join(r["folder"], "auto.cnf"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("give %s a new server_uuid: %w", c.self.Name, err)
+	}
+
+	return c.restart(ctx)
 }

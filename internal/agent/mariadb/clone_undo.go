@@ -65,15 +65,18 @@ func (c *Cluster) undoAfter(ctx context.Context, cause error) error {
 		return nil
 	}
 
-	switch outcome, err := c.undoClone(context.WithoutCancel(ctx)); {
-	case err != nil:
+	outcome, err := c.undoClone(context.WithoutCancel(ctx))
+	if err != nil {
 		return fmt.Errorf("%w; loading the old data failed too: %w", cause, err)
-	case outcome == "":
-		return cause
-	case ctx.Err() != nil: // the command then prints no error
-		c.notify("%s.", outcome)
-		fallthrough
-	default:
-		return fmt.Errorf("%w; %s", cause, outcome)
 	}
+	if outcome == "" {
+		return cause
+	}
+
+	// An interrupted command prints no error, so the outcome needs a message of its own.
+	if ctx.Err() != nil {
+		c.notify("%s.", outcome)
+	}
+
+	return fmt.Errorf("%w; %s", cause, outcome)
 }

@@ -30,33 +30,35 @@ func errSoleWitness(s *server, why error) error {
 	return fmt.Errorf("a clone would stop all writes, because only %s acknowledges them and %w: fix that, or see drover mariadb alone --help", s.Name, why)
 }
 
-// commitAloneMeanwhile lets the primary p commit without a replica until the local server has
-// caught up. It calls Cluster.Alone without force. If that refuses, commitAloneMeanwhile returns an
-// error, unless p's commits are already waiting for a replica. It releases the advisory locks of
-// all servers, and then locks the local server again.
+// commitAloneMeanwhile lets the primary p commit without a replica until the local server has caught up. If Cluster.Alone
+// refuses, that is an error, unless p's commits are waiting already. It gives up the local server's advisory lock, and
+// takes it again.
 func (c *Cluster) commitAloneMeanwhile(ctx context.Context, p *server) error {
 	s := c.self
-	flowing := c.soleWitness(p)
+	writesWork := c.soleWitness(p)
 
-	if err := s.unlock(ctx); err != nil { // locks are taken in order
+	// Alone locks all servers, and must take the locks in their order.
+	if err := s.unlock(ctx); err != nil {
 		return err
 	}
 
 	_, err := c.Alone(ctx, false)
 	if err == nil && c.servers.writer() == p {
-		err = p.markAlone(ctx, topology.Alone) // AlonePlanned would not end by itself
+		// The mode AlonePlanned would not end by itself.
+		err = p.markAlone(ctx, topology.Alone)
 	}
 
-	c.servers.usable().without(s).inParallel(func(other *server) {
-		if err := other.unlock(ctx); err != nil {
-			other.markDown(err)
+	// If unlocking fails, the end of the session frees the lock.
+	c.servers.usable().without(s).inParallel(func(peer *server) {
+		if err := peer.unlock(ctx); err != nil {
+			peer.markDown(err)
 		}
 	})
 
 	switch {
 	case err == nil:
 		c.notify("%s has no other replica, so it commits alone until %s has caught up.", p.Name, s.Name)
-	case flowing:
+	case writesWork:
 		return errSoleWitness(s, err)
 	default:
 		c.notify("Writes wait until %s has caught up, unless you run drover mariadb alone.", s.Name)

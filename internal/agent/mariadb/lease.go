@@ -21,8 +21,8 @@ type lease struct {
 	version   store.Version // of the key, while it is held
 }
 
-// valid reports whether the lease runs, and the store's keys (s) don't show that it has ended.
-func (l *lease) valid(s store.State) bool {
+// valid reports whether this agent has the lease, and the store's keys don't show that the lease has ended.
+func (l *lease) valid(keys store.State) bool {
 	if l.granted == nil {
 		return false
 	}
@@ -31,27 +31,37 @@ func (l *lease) valid(s store.State) bool {
 	case <-l.granted.Lost():
 		return false
 	default:
-		return s.Version < l.version || s.Find(l.key).Lease == l.granted.ID()
 	}
+
+	// Keys from before the lease say nothing about it.
+	if keys.Version < l.version {
+		return true
+	}
+	return keys.Find(l.key).Lease == l.granted.ID()
 }
 
 // acquire gets the lease if it is free, or resumes it if it has this server's name. It returns
 // store.ErrChanged if another agent has it.
 func (l *lease) acquire(ctx context.Context) error {
 	l.detach()
+
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 
-	v, err := l.store.Get(ctx, l.key)
-	switch {
-	case err != nil:
+	current, err := l.store.Get(ctx, l.key)
+	if err != nil {
 		return err
-	case v.Version != 0 && string(v.Data) != l.name:
-		return store.ErrChanged
-	case v.Version != 0:
-		l.granted, err = l.store.Resume(ctx, v.Lease)
+	}
+
+	if current.Version != 0 {
+		if string(current.Data) != l.name {
+			return store.ErrChanged
+		}
+
+		// A restarted agent resumes its lease, so that the replicas never see the lease free.
+		l.granted, err = l.store.Resume(ctx, current.Lease)
 		if !errors.Is(err, store.ErrLeaseLost) {
-			l.version = v.Version
+			l.version = current.Version
 			return err
 		}
 	}
@@ -61,8 +71,9 @@ func (l *lease) acquire(ctx context.Context) error {
 		return err
 	}
 
-	s, err := l.store.Commit(ctx, store.Txn{
-		If:    map[string]store.Version{l.key: v.Version},
+	// If several agents have seen the lease free, only the first commit succeeds.
+	committed, err := l.store.Commit(ctx, store.Txn{
+		If:    map[string]store.Version{l.key: current.Version},
 		Put:   map[string][]byte{l.key: []byte(l.name)},
 		Lease: granted.ID(),
 	})
@@ -72,25 +83,30 @@ func (l *lease) acquire(ctx context.Context) error {
 	}
 
 	l.granted = granted
-	l.version = s.Version
+	l.version = committed.Version
 	return nil
 }
 
-// release frees the lease, also one that the store's keys (s) show from before a restart. If the store does not answer,
-// the lease expires.
-func (l *lease) release(ctx context.Context, s store.State) {
+// release frees this server's lease. If the store does not answer, the lease expires by itself.
+func (l *lease) release(ctx context.Context, keys store.State) {
+	defer l.detach()
+
+	if keys.Err != nil {
+		return
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, leaseTime)
 	defer cancel()
 
-	if v := s.Find(l.key); l.granted == nil && s.Err == nil && string(v.Data) == l.name {
-		_ = store.Delete(ctx, l.store, l.key, v.Version)
-	}
-
-	if l.granted != nil && s.Err == nil {
+	if l.granted != nil {
 		_ = l.granted.Revoke(ctx)
+		return
 	}
 
-	l.detach()
+	// The keys may show a lease from before this agent's restart.
+	if current := keys.Find(l.key); string(current.Data) == l.name {
+		_ = store.Delete(ctx, l.store, l.key, current.Version)
+	}
 }
 
 // detach stops renewing the lease, and leaves it for a restarted agent.

@@ -17,15 +17,15 @@ const (
 
 // A monitor reads the state of one server again and again, so that a server that hangs does not delay a decision.
 type monitor struct {
-	wake chan struct{}
+	wake chan struct{} // requests a sample at once
 
-	mu           sync.Mutex
-	last         server    // without a session
-	pendingSince time.Time // when the oldest unanswered question was sent; zero if there is none
+	mu           sync.Mutex // guards the fields below
+	last         topology.State
+	pendingSince time.Time // when the unanswered request was sent; zero if there is none
 }
 
 func newMonitor(m Member) *monitor {
-	return &monitor{wake: make(chan struct{}, 1), last: server{State: topology.State{Member: m, Err: errNotConnected}}}
+	return &monitor{wake: make(chan struct{}, 1), last: topology.State{Member: m, Err: errNotConnected}}
 }
 
 // run samples the server until ctx ends. It calls changed after each sample.
@@ -34,59 +34,71 @@ func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
 	defer s.markDown(errNotConnected)
 
 	for ctx.Err() == nil {
-		m.set(func() { m.pendingSince = time.Now() })
+		m.setPending(time.Now())
 		c.probe(ctx, s)
-
-		m.set(func() {
-			m.last = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}
-			m.pendingSince = time.Time{}
-		})
-
+		m.publish(s.State)
 		changed()
-		m.waitForNextSample(ctx, s, s.Err == nil && s.Member == c.self.Member)
+
+		ping := s.Err == nil && s.Member == c.self.Member
+		m.waitForNextSample(ctx, s, ping)
 	}
 }
 
 // waitForNextSample waits until the next sample is due. With ping, it returns as soon as the server's session fails.
 func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
-	for due := time.After(sampleEvery); ; {
-		var pings <-chan time.Time
+	due := time.After(sampleEvery)
+
+	for {
+		var pingDue <-chan time.Time
 		if ping {
-			pings = sleep.Tick(pingEvery)
+			pingDue = sleep.Tick(pingEvery)
 		}
 
 		select {
-		case <-pings:
-			m.set(func() { m.pendingSince = time.Now() })
-			if s.Ping(ctx) == nil {
-				m.set(func() { m.pendingSince = time.Time{} })
-				continue
-			}
 		case <-due:
+			return
 		case <-m.wake:
+			return
 		case <-ctx.Done():
+			return
+		case <-pingDue:
 		}
 
-		return
+		m.setPending(time.Now())
+		if err := s.Ping(ctx); err != nil {
+			return
+		}
+		m.setPending(time.Time{})
 	}
 }
 
-func (m *monitor) set(change func()) {
+func (m *monitor) setPending(since time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	change()
+
+	m.pendingSince = since
 }
 
-// sample returns the server's last known state.
+// publish stores the answer to the pending request.
+func (m *monitor) publish(state topology.State) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.last = state
+	m.pendingSince = time.Time{}
+}
+
+// sample returns the server's last known state, without a session.
 func (m *monitor) sample() *server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if !m.pendingSince.IsZero() && time.Since(m.pendingSince) > silentAfter {
-		m.last = server{State: topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}}
+	overdue := !m.pendingSince.IsZero() && time.Since(m.pendingSince) > silentAfter
+	if overdue {
+		m.last = topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}
 	}
 
-	return new(m.last)
+	return &server{State: m.last}
 }
 
 // signal signals a channel with a buffer of one, without blocking.

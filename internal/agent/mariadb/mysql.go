@@ -90,7 +90,10 @@ func setPosition(f *topology.Facts, executed gtid.List, owned string) error {
 
 	pending, err := gtid.Parse(ownerPattern.ReplaceAllString(owned, ""))
 	f.History = gtid.Farthest(executed, f.Written(pending))
-	f.Applied, f.SlavePos = f.History, f.Record.Fork.Lacks(f.Written(f.History)).Lacks(f.History)
+	f.Applied = f.History
+
+	writtenSinceFork := f.Record.Fork.Lacks(f.Written(f.History))
+	f.SlavePos = writtenSinceFork.Lacks(f.History)
 
 	return err
 }

@@ -147,16 +147,28 @@ func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 	if p != nil {
 		own = s.extraGTIDs(s.sharedHistory(p))
 	}
+	if len(own) == 0 || !s.Source.Exists() {
+		return nil
+	}
 
-	harmless := len(own) > 0 && s.Source.Exists()
-	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
-		harmless = harmless &&
-			(!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))
-	}) == nil || !harmless {
+	harmless := true
+	files := m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
+		harmless = harmless && isUpkeepEvent(event)
+	})
+	if files == nil || !harmless {
 		return nil
 	}
 
 	return &upkeep{last: own}
+}
+
+// isUpkeepEvent reports whether an event of SHOW BINLOG EVENTS changes no row, not even the heartbeat's.
+func isUpkeepEvent(event sqlconn.Row) bool {
+	kind := event["Event_type"]
+	if kind == "Query" && upkeepPattern.MatchString(event["Info"]) {
+		return true
+	}
+	return kind != "Table_map" && !changesData(event)
 }
 
 func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -52,16 +51,19 @@ func newPilot(c *Cluster, emit func(daemon.Event)) *pilot {
 // run waits until the machine is in a cluster, and then acts until ctx ends.
 func (p *pilot) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		session, err := cluster.Await(ctx, clusterFolder())
+		// After an error, the status shows why the cluster's folder can't be read.
+		membership, err := cluster.Await(ctx, clusterFolder())
 		if err == nil {
-			if session.CheckAddress() == nil { // a copy of the machine must not take its lease
-				p.steer(ctx, session)
+			// A copy of this machine at another address must not take the machine's lease.
+			if membership.CheckAddress() == nil {
+				p.steer(ctx, membership)
 			}
-			session.Close()
+			membership.Close()
 		}
 
 		p.state.Store(&store.State{Err: store.ErrUnavailable})
-		select { // the status shows why the folder can't be read
+
+		select {
 		case <-ctx.Done():
 		case <-time.After(watchEvery):
 		}
@@ -69,53 +71,51 @@ func (p *pilot) run(ctx context.Context) {
 }
 
 // steer acts until ctx ends, or the machine leaves the cluster or its address.
-func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
+func (p *pilot) steer(ctx context.Context, membership *cluster.Session) {
 	c, err := p.open()
 	if err != nil {
 		return
 	}
 
-	p.session.Store(session)
+	p.session.Store(membership)
 	defer p.session.Store(nil)
 
-	p.quorum = c.quorumOver(session)
-	p.lease = lease{store: session.Store(), key: p.quorum.Prefix() + leaseKey, name: c.self.Name}
+	p.quorum = c.quorumOver(membership)
+
+	// The lease is not released at the end, so that a restarted agent can resume it.
+	p.lease = lease{store: membership.Store(), key: p.quorum.Prefix() + leaseKey, name: c.self.Name}
 	defer p.lease.detach()
 
-	var all sync.WaitGroup
-	defer all.Wait()
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
 
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 
 	wake := make(chan struct{}, 1)
+	changed := func() { signal(wake) }
+
+	// The list of monitors must be complete before watchStore reads it.
 	p.monitors = nil
 	for _, s := range c.servers {
 		m := newMonitor(s.Member)
 		p.monitors = append(p.monitors, m)
-		all.Go(func() { m.run(ctx, c, func() { signal(wake) }) })
+		watchers.Go(func() { m.run(ctx, c, changed) })
 	}
-
-	all.Go(func() {
-		for s := range session.Store().Watch(ctx, p.quorum.Prefix()) {
-			if last := p.state.Swap(&s); last.Find(p.lease.key).Version != s.Find(p.lease.key).Version {
-				p.resample()
-			}
-			signal(wake)
-		}
-	})
+	watchers.Go(func() { p.watchStore(ctx, membership.Store(), changed) })
 
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-session.Done():
+		case <-membership.Done():
 			return
 		case <-sleep.Tick(decideEvery):
 		case <-wake:
 		}
 
-		if p.stopwatch.SinceCommit >= decide.AloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
+		// A primary whose address has changed must let its lease run out.
+		if p.stopwatch.SinceCommit >= decide.AloneAfter && membership.CheckAddress() != nil {
 			return
 		}
 
@@ -123,6 +123,21 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 	}
 }
 
+// watchStore keeps p.state up to date until ctx ends. It calls changed after each update.
+func (p *pilot) watchStore(ctx context.Context, from store.Store, changed func()) {
+	for keys := range from.Watch(ctx, p.quorum.Prefix()) {
+		previous := p.state.Swap(&keys)
+
+		// A change of the lease hints at a change of the primary.
+		if previous.Find(p.lease.key).Version != keys.Find(p.lease.key).Version {
+			p.resample()
+		}
+
+		changed()
+	}
+}
+
+// resample makes all monitors read their servers at once.
 func (p *pilot) resample() {
 	for _, m := range p.monitors {
 		signal(m.wake)
@@ -145,59 +160,73 @@ func (p *pilot) open() (*Cluster, error) {
 
 // step takes or frees the lease, and runs the action that is due. self is the index of the local server.
 func (p *pilot) step(ctx context.Context, self int) {
-	var l servers
+	var samples servers
 	for _, m := range p.monitors {
-		l = append(l, m.sample())
+		samples = append(samples, m.sample())
 	}
 
-	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.Err, errNotConnected) }) {
+	// A server without a first sample would look dead.
+	if slices.ContainsFunc(samples, func(s *server) bool { return errors.Is(s.Err, errNotConnected) }) {
 		return
 	}
 
-	state := *p.state.Load()
-	v := p.quorum.view(&p.config, l, l[self], state)
+	keys := *p.state.Load()
+	v := p.quorum.view(&p.config, samples, samples[self], keys)
+
 	p.stopwatch.Update(time.Now(), v.Servers)
 	v.SinceCommit = p.stopwatch.SinceCommit
 	v.SinceWritable = p.stopwatch.SinceWritable
 
-	switch {
-	case !v.DeservesLease():
-		p.lease.release(ctx, state)
-	case !v.StoreDown && !p.lease.valid(state) && (v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name):
-		_ = p.lease.acquire(ctx) // the next step tries again
-	}
+	p.reconcileLease(ctx, v, keys)
 
-	due, _ := v.Decide()
-	if due == decide.Nothing {
-		if v.Servers.Writer() != nil && v.SinceCommit < decide.AloneAfter {
+	action, _ := v.Decide()
+	if action == decide.Nothing {
+		// The status shows the last failure until writes work again.
+		writesWork := v.Servers.Writer() != nil && v.SinceCommit < decide.AloneAfter
+		if writesWork {
 			p.failure.Store(new(string))
 		}
 		return
 	}
 
-	if !p.retry.allows(time.Now(), due, l.latest().Epoch) {
+	if p.retry.allows(time.Now(), action, v.Servers.Latest().Epoch) {
+		p.attempt(ctx, action, v)
+	}
+}
+
+// reconcileLease acquires the lease while the local server is a working primary, and releases it otherwise.
+func (p *pilot) reconcileLease(ctx context.Context, v *decide.View, keys store.State) {
+	if !v.DeservesLease() {
+		p.lease.release(ctx, keys)
 		return
 	}
 
-	err := p.act(ctx, due, v)
+	available := v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name
+	if available && !v.StoreDown && !p.lease.valid(keys) {
+		_ = p.lease.acquire(ctx) // the next step tries again
+	}
+}
+
+// attempt runs an action, and records its result. A failure that repeats raises only one event.
+func (p *pilot) attempt(ctx context.Context, action decide.Action, v *decide.View) {
+	err := p.act(ctx, action, v)
 	p.resample()
-	if errors.Is(err, errBusy) || errors.Is(err, errNotNeeded) || errors.Is(err, store.ErrChanged) || ctx.Err() != nil {
+
+	// It is no failure if a command or another agent came first, or if this agent is stopping.
+	preempted := errors.Is(err, errBusy) || errors.Is(err, errNotNeeded) || errors.Is(err, store.ErrChanged)
+	if preempted || ctx.Err() != nil {
 		err = nil
 	}
 
 	p.retry.record(time.Now(), err)
-
-	var failure string
-	if err != nil {
-		failure = fmt.Sprintf("can't %s: %s", due, oneLine(err))
+	if err == nil {
+		p.failure.Store(new(string))
+		return
 	}
 
-	if last := p.failure.Swap(&failure); *last != failure && err != nil {
-		p.emit(daemon.Event{
-			State:   "FAILED",
-			Subject: v.Self.Name,
-			Level:   slog.LevelWarn,
-			Message: v.Self.Name + " " + failure,
-		})
+	failure := fmt.Sprintf("can't %s: %s", action, oneLine(err))
+	previous := p.failure.Swap(&failure)
+	if *previous != failure {
+		p.report("FAILED", "%s %s", v.Self.Name, failure)
 	}
 }

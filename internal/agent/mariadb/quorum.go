@@ -59,7 +59,8 @@ func (c *Cluster) needQuorum() (*quorum, error) {
 	return c.quorum, nil
 }
 
-// borrowQuorum makes c use another's session, unless that is nil. Each session polls the store.
+// borrowQuorum makes c use the pilot's session with the cluster, unless that session is nil. A second session would
+// poll the store too.
 func (c *Cluster) borrowQuorum(session *cluster.Session) {
 	if session != nil && (c.quorum == nil || c.quorum.session != session) {
 		c.closeQuorum()
@@ -103,8 +104,7 @@ func (c *Cluster) announce(ctx context.Context, p *server, outcome arbiter.Outco
 	return q.Announce(ctx, arbiter.Motion{Term: term, Outcome: outcome})
 }
 
-// beginTerm starts a term on the primary p, which must be locked. It announces the term only after a replica has
-// acknowledged it. So any failover that the proof allows finds the term, and p never again uses an older one.
+// beginTerm starts a term on the primary p, which must be locked.
 func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	q, err := c.needQuorum()
 	if err != nil {
@@ -114,8 +114,9 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	listCtx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 
-	state, err := q.session.Store().List(listCtx, q.Prefix())
-	if err := errors.Join(err, p.refresh(ctx)); err != nil {
+	keys, listErr := q.session.Store().List(listCtx, q.Prefix())
+	refreshErr := p.refresh(ctx)
+	if err := errors.Join(listErr, refreshErr); err != nil {
 		return err
 	}
 
@@ -123,34 +124,48 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 		return errNotNeeded
 	}
 
+	// An arbiter never returns to an older term, so the new round must be later than the store's round too.
 	term, _, _ := p.Record.Term()
-	if last := q.Tally(state).Motion; last.Epoch > term.Epoch {
+	last := q.Tally(keys).Motion
+	if last.Epoch > term.Epoch {
 		return arbiter.ErrOutdated
-	} else if last.Epoch == term.Epoch {
+	}
+	if last.Epoch == term.Epoch {
 		term.Round = max(term.Round, last.Round)
 	}
 
-	if err := c.writeNote(ctx, p, topology.TermsNote, topology.Terms{Round: term.Round + 1, Arbiters: decide.Arbiters(c.servers.states(), q.session.Roster().Machines)}); err != nil {
+	note := topology.Terms{
+		Round:    term.Round + 1,
+		Arbiters: decide.Arbiters(c.servers.states(), q.session.Roster().Machines),
+	}
+	if err := c.writeNote(ctx, p, topology.TermsNote, note); err != nil {
 		return err
 	}
 
+	// The announcement comes after a replica has acknowledged the note. So any failover that the proof allows finds
+	// this term, and p never again uses an older term.
 	return c.announce(ctx, p, arbiter.Open)
 }
 
 // beginFirstTerm starts the first term of a server that has just become the primary, or announces that it is alone. Its
 // agent would do so too, but perhaps only after the old primary has shut down.
 func (c *Cluster) beginFirstTerm(ctx context.Context, p *server) {
-	if !c.config.AutoFailover || p.refresh(ctx) != nil {
+	if !c.config.AutoFailover {
+		return
+	}
+	if err := p.refresh(ctx); err != nil {
 		return
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 
-	if p.Protected() {
-		_ = c.beginTerm(ctx, p) // its agent tries again
-	} else if p.ClaimsPrimary() && p.Record.Alone != topology.NotAlone {
-		_ = c.announce(ctx, p, arbiter.Alone) // its agent tries again
+	// After an error, the primary's agent tries again.
+	switch {
+	case p.Protected():
+		_ = c.beginTerm(ctx, p)
+	case p.ClaimsPrimary() && p.Record.Alone != topology.NotAlone:
+		_ = c.announce(ctx, p, arbiter.Alone)
 	}
 }
 
@@ -163,9 +178,8 @@ func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	})
 }
 
-// voteToReplace asks the arbiters whether next may replace the primary of the record r, if that
-// needs a vote. Without their consent the election decides again. consent returns the risks that it
-// has accepted.
+// voteToReplace asks the arbiters whether next may replace the primary of the record r, if that needs a vote. A failed
+// vote is one more risk, so the election decides again. It returns all risks that e has accepted.
 func (c *Cluster) voteToReplace(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
 	if r == nil || !decide.NeedsVote(c.servers.states(), &next.State, r) {
 		return risks, nil

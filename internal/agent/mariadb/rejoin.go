@@ -23,9 +23,8 @@ type Joined struct {
 	replaced bool        // the old data is gone
 }
 
-// Rejoin makes the local server a replica of the primary. If it has transactions of its own, Rejoin
-// saves them in a file and clones the primary. With clone, it saves all data and clones in any
-// case.
+// Rejoin makes the local server a replica of the primary. If the server has transactions of its own, Rejoin saves them
+// in a file and clones the primary. With forceClone, it saves all data and clones in any case.
 func (c *Cluster) Rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	done, err := c.config.lockRejoin(ctx, 0)
 	if errors.Is(err, errBusy) {
@@ -41,6 +40,7 @@ func (c *Cluster) Rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	return j, c.undoAfter(ctx, err)
 }
 
+// rejoin is Rejoin for a caller that holds lockRejoin, and that undoes a failed clone itself.
 func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	c.probeAll(ctx)
 	if err := c.lockSelf(ctx); err != nil {
@@ -67,30 +67,20 @@ func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 // not follow it.
 func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	s := c.self
+
 	p := c.servers.writer()
 	if p == nil {
-		for _, other := range c.servers {
-			if session.IsRefusal(other.Err) {
-				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.refusalCure(other, other.Err))
-			}
-		}
-
-		if silent := c.servers.silent(); len(silent) > 0 {
-			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)",
-				silent, c.config.AdminPort, session.Brief(silent[0].Err))
-		}
-
-		return nil, errNoWriter
+		return nil, c.noWriterError()
 	}
-
 	if p == s {
 		return nil, fmt.Errorf("%s is the primary, according to all servers that answer: see drover mariadb status", s.Name)
 	}
 
-	if slices.ContainsFunc(c.servers.silent(), func(source *server) bool { return s.Follows(source.Address) }) &&
-		p.Record.Epoch <= s.Record.Epoch &&
-		len(c.servers.witnesses(p)) == 0 &&
-		p.SemiSync {
+	// A replaced primary is still writable, and only the lack of acknowledgements fences it. A new replica would lift
+	// that fence.
+	followsSilent := slices.ContainsFunc(c.servers.silent(), func(peer *server) bool { return s.Follows(peer.Address) })
+	fenced := p.SemiSync && len(c.servers.witnesses(p)) == 0
+	if followsSilent && fenced && p.Record.Epoch <= s.Record.Epoch {
 		return nil, fmt.Errorf("%s replicates from %s, which does not answer and may have replaced %s: see drover mariadb status",
 			s.Name, s.Source.Host, p.Name)
 	}
@@ -98,7 +88,6 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	if err := p.refresh(ctx); err != nil {
 		return nil, err
 	}
-
 	if !p.Writable || !p.ClaimsPrimary() {
 		return nil, errNoWriter
 	}
@@ -106,70 +95,124 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	return p, nil
 }
 
+// noWriterError returns the most likely reason why no writable primary was found.
+func (c *Cluster) noWriterError() error {
+	if refusing := c.servers.refusing(); len(refusing) > 0 {
+		s := refusing[0]
+		return fmt.Errorf("%s refuses the login: %s", s.Name, c.refusalCure(s, s.Err))
+	}
+
+	if silent := c.servers.silent(); len(silent) > 0 {
+		return fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)",
+			silent, c.config.AdminPort, session.Brief(silent[0].Err))
+	}
+
+	return errNoWriter
+}
+
 // join makes the local server a replica of the primary, and clones the primary first if that is needed or requested. It
 // holds only the local server's advisory lock, so a long clone does not hold up a failover.
 func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 	s := c.self
+
+	// The local history must stand still before it is compared with the primary's.
 	if err := c.demoteSelf(ctx); err != nil {
 		return Joined{}, err
 	}
 
 	p, err := c.needWriter(ctx)
-	if err == nil && !forceClone {
-		err = s.forgiveFor(ctx, p)
-	}
 	if err != nil {
 		return Joined{}, err
 	}
 
-	lost, err := s.lostMemoryRows(ctx)
+	// A stray FLUSH or ANALYZE is no reason for a clone.
+	if !forceClone {
+		if err := s.forgiveFor(ctx, p); err != nil {
+			return Joined{}, err
+		}
+	}
+
+	lostRows, err := s.lostMemoryRows(ctx)
 	if err != nil {
 		return Joined{}, err
 	}
-	if lost && !forceClone {
+	if lostRows && !forceClone {
 		c.notify("%s has MEMORY tables and has stopped replicating, so it needs a clone.", s.Name)
 	}
 
-	j := Joined{Server: s.Name, Primary: p.Name, Cloned: forceClone || lost || s.Cloning}
-	if j.Cloned { // before the dump, which takes long
+	j := Joined{Server: s.Name, Primary: p.Name, Cloned: forceClone || lostRows || s.Cloning}
+	if err := c.reconcileData(ctx, p, &j); err != nil {
+		return j, err
+	}
+
+	err = c.follow(ctx, p)
+	switch {
+	case !j.Cloned && c.failedOnMemoryRows(ctx, err):
+		// The loss shows only once replication has failed. The second attempt sees the failure, and clones.
+		return c.join(ctx, false)
+	case cloneWouldHelp(err):
+		return j, fmt.Errorf("%w; drover mariadb rejoin --clone starts from a new copy", err)
+	case err != nil:
+		return j, err
+	case j.Cloned:
+		return j, c.clearDifference(ctx, p)
+	}
+
+	return j, nil
+}
+
+// reconcileData makes the local server's data fit to replicate from p. It clones if j.Cloned is set, or if the server
+// has transactions of its own.
+func (c *Cluster) reconcileData(ctx context.Context, p *server, j *Joined) error {
+	s := c.self
+
+	// A clone that can't work is refused before the rescue's dump, which takes long.
+	if j.Cloned {
 		if _, err := c.checkClone(ctx, p); err != nil {
-			return j, err
+			return err
 		}
 		if err := c.openMemoryTables(ctx); err != nil {
-			return j, err
+			return err
 		}
 	}
 
-	if !s.Cloning && (j.Cloned || s.divergedFrom(p)) {
-		if err := c.rescue(ctx, p, &j); err != nil {
-			return j, err
+	// An unfinished clone has nothing to save. A rescue that saves anything sets j.Cloned.
+	wouldLoseData := j.Cloned || s.divergedFrom(p)
+	if wouldLoseData && !s.Cloning {
+		if err := c.rescue(ctx, p, j); err != nil {
+			return err
 		}
 	}
 
 	if j.Cloned {
-		if err := c.clone(ctx, p, &j); err != nil {
-			return j, fmt.Errorf("clone %s: %w", p.Name, err)
+		if err := c.clone(ctx, p, j); err != nil {
+			return fmt.Errorf("clone %s: %w", p.Name, err)
 		}
 	}
 
-	err = c.follow(ctx, p)
-	if errors.Is(err, errNotApplying) && !j.Cloned && c.lockSelf(ctx) == nil {
-		if lost, _ := s.lostMemoryRows(ctx); lost { // if that is unknown, err says what to do
-			return c.join(ctx, false)
-		}
-	}
-	if errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying) {
-		err = fmt.Errorf("%w; drover mariadb rejoin --clone starts from a new copy", err)
-	}
-	if err == nil && j.Cloned {
-		err = c.clearDifference(ctx, p)
-	}
-
-	return j, err
+	return nil
 }
 
-// demoteSelf makes the local server read-only. An old primary whose commits wait for a replica has
-// to be killed for that.
+// failedOnMemoryRows reports whether follow has failed with cause because a restart has emptied MEMORY tables. If so,
+// the local server is locked again. In doubt it reports false, and cause tells the operator what to do.
+func (c *Cluster) failedOnMemoryRows(ctx context.Context, cause error) bool {
+	if !errors.Is(cause, errNotApplying) {
+		return false
+	}
+	if err := c.lockSelf(ctx); err != nil {
+		return false
+	}
+
+	lost, _ := c.self.lostMemoryRows(ctx)
+	return lost
+}
+
+// cloneWouldHelp reports whether err means that replication can't continue from the local server's data.
+func cloneWouldHelp(err error) bool {
+	return errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying)
+}
+
+// demoteSelf makes the local server read-only, if need be by killing and restarting it.
 func (c *Cluster) demoteSelf(ctx context.Context) error {
 	s := c.self
 	if !s.Writable && !s.SemiSync {
@@ -187,15 +230,16 @@ func (c *Cluster) demoteSelf(ctx context.Context) error {
 			return s.refresh(ctx)
 		}
 
+		// With semi-sync, a commit may have begun to wait in the meantime. Nothing else justifies a kill.
 		if !s.SemiSync || ctx.Err() != nil {
 			return err
 		}
 	}
 
+	// read_only hangs behind a commit that waits for a replica, and KILL would complete that commit.
 	if err := c.kill(ctx); err != nil {
 		return err
 	}
-
 	return c.restart(ctx)
 }
 
@@ -207,7 +251,9 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 		return err
 	}
 
-	if !s.Follows(p.Address) || !s.Source.Running() || !s.Source.ByGTID || s.Source.Port != c.config.AdminPort {
+	// A replica that works keeps its relay log.
+	configured := s.Follows(p.Address) && s.Source.ByGTID && s.Source.Port == c.config.AdminPort
+	if !configured || !s.Source.Running() {
 		if err := c.repoint(ctx, s, p); err != nil {
 			return err
 		}
@@ -223,20 +269,30 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 	}
 
 	if p.Record.Alone == topology.Alone {
-		if err := (servers{p}).lock(ctx, lockWait); err != nil {
+		if err := c.protectIfAlone(ctx, p); err != nil {
 			return err
 		}
-
-		if p.Writable && p.ClaimsPrimary() && p.Record.Alone == topology.Alone {
-			if err := c.protect(ctx, p); err != nil {
-				return err
-			}
-		}
-
-		p.Close()
 	}
 
 	return c.awaitApplied(ctx, s, p.Applied, session.Forever)
+}
+
+// protectIfAlone makes the primary p wait for its new witness. It locks p, and closes the session to free the lock.
+func (c *Cluster) protectIfAlone(ctx context.Context, p *server) error {
+	if err := (servers{p}).lock(ctx, lockWait); err != nil {
+		return err
+	}
+
+	// The primary's agent or a command may have had the lock first.
+	stillAlone := p.Writable && p.ClaimsPrimary() && p.Record.Alone == topology.Alone
+	if stillAlone {
+		if err := c.protect(ctx, p); err != nil {
+			return err
+		}
+	}
+
+	p.Close()
+	return nil
 }
 
 // repoint makes s replicate from p. That discards the relay log, which may hold acknowledged

@@ -25,49 +25,56 @@ type tail struct {
 
 // rescue saves the transactions that only the local server has, or a full dump, in the rescue folder, and sets
 // j.Cloned. If those transactions are only heartbeats, it discards them, and no clone is needed.
-func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) {
+func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) error {
 	s := c.self
-	if databases, err := s.Databases(ctx); err != nil || len(databases) == 0 {
+
+	databases, err := s.Databases(ctx)
+	if err != nil || len(databases) == 0 {
 		return err
 	}
 
 	c.meter.Begin("saving what only "+s.Name+" has", 0, "")
 
+	// If a clone is due anyway, the tail stays empty, and all data is saved.
 	var t tail
 	if !j.Cloned {
-		if t, err = s.dialect.findTail(ctx, s, s.sharedHistory(p)); err != nil {
+		t, err = s.dialect.findTail(ctx, s, s.sharedHistory(p))
+		if err != nil {
 			return fmt.Errorf("%s: read the binary log: %w", s.Name, err)
 		}
 	}
 
-	if len(t.files) > 0 && t.transactions == 0 {
+	onlyHeartbeats := len(t.files) > 0 && t.transactions == 0
+	if onlyHeartbeats {
 		return s.dialect.rewind(ctx, s, t, p.History)
 	}
 
 	path := filepath.Join(c.config.RescueFolder, s.Name+time.Now().UTC().Format("-20060102-150405.000")+".sql")
-	err = os.MkdirAll(c.config.RescueFolder, 0o700)
-	if err == nil {
-		err = writeFile(path, 0o600, func(w io.Writer) error { return c.save(ctx, t, j, w) })
-	}
-	if err != nil {
+	if err := c.save(ctx, t, j, path); err != nil {
 		return fmt.Errorf("save the rows of %s: %w; its data is unchanged", s.Name, err)
 	}
 
 	j.Cloned = true
 	j.Rescued = path
 	j.Transactions = t.transactions
-
 	return nil
 }
 
-// save writes the transactions of t to w as SQL. If t has no files, it writes a dump of all data.
-func (c *Cluster) save(ctx context.Context, t tail, j *Joined, w io.Writer) error {
-	if len(t.files) == 0 {
-		var err error
-		j.saved, err = c.cloner().Dump(ctx, w)
+// save writes the transactions of t as SQL to a file in the rescue folder. If t has no files, it writes a dump of all
+// data, and describes the dump in j.
+func (c *Cluster) save(ctx context.Context, t tail, j *Joined, path string) error {
+	if err := os.MkdirAll(c.config.RescueFolder, 0o700); err != nil {
 		return err
 	}
-	return c.self.dialect.saveTail(ctx, c, t, w)
+
+	return writeFile(path, 0o600, func(w io.Writer) (err error) {
+		if len(t.files) > 0 {
+			return c.self.dialect.saveTail(ctx, c, t, w)
+		}
+
+		j.saved, err = c.cloner().Dump(ctx, w)
+		return err
+	})
 }
 
 func (mariaDB) saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) error {
@@ -114,22 +121,31 @@ func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail,
 // empty tail if a file is damaged, as after a full disk.
 func (s *server) readTail(ctx context.Context, files []string, shared gtid.List) (t tail) {
 	for i, file := range files {
-		counted := true
-		err := s.Each(ctx, func(event sqlconn.Row) {
-			switch kind := event["Event_type"]; {
-			case kind == "Gtid":
+		uncounted := false // the current transaction is in the tail, and has changed no data so far
+
+		visit := func(event sqlconn.Row) {
+			kind := event["Event_type"]
+			if kind == "Gtid" {
 				if t.files == nil && len(shared.Lacks(eventGTIDs(event))) > 0 {
 					t.files = files[i:]
 					t.offset = event.Uint("Pos")
 				}
-				counted = t.files == nil
-			case counted:
-			case strings.Contains(strings.ToLower(kind), "query"), kind == "Table_map" && !strings.HasSuffix(event["Info"], " (drover.heartbeat)"):
-				t.transactions++
-				counted = true
+				uncounted = t.files != nil
+				return
 			}
-		}, "SHOW BINLOG EVENTS IN ?", file)
-		if err != nil {
+			if !uncounted {
+				return
+			}
+
+			isStatement := strings.Contains(strings.ToLower(kind), "query")
+			changesRows := kind == "Table_map" && !strings.HasSuffix(event["Info"], " (drover.heartbeat)")
+			if isStatement || changesRows {
+				t.transactions++
+				uncounted = false
+			}
+		}
+
+		if err := s.Each(ctx, visit, "SHOW BINLOG EVENTS IN ?", file); err != nil {
 			return tail{}
 		}
 	}

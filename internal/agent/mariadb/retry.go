@@ -33,21 +33,23 @@ func (r *retry) allows(now time.Time, a decide.Action, epoch uint64) bool {
 	return r.rescues < maxRescues && !now.Before(r.notBefore)
 }
 
-// record records the result of an attempt. Even a success needs a pause, until the samples show it.
-// A failed rejoin may have copied all data, so its pause doubles, up to about an hour.
+// record takes the result of an attempt, and sets the pause before the next attempt.
 func (r *retry) record(now time.Time, err error) {
-	pause := decideEvery
-	if err != nil {
-		pause = time.Second
-		if r.action == decide.Rejoin {
-			pause <<= min(r.failures, 12)
-		}
-
-		r.failures++
-		if _, ok := errors.AsType[rescuedError](err); ok {
-			r.rescues++
-		}
+	// Even a success needs a pause, until the samples show its effect.
+	if err == nil {
+		r.notBefore = now.Add(decideEvery)
+		return
 	}
 
+	// A failed rejoin may have copied all data, so its pause doubles, up to about an hour.
+	pause := time.Second
+	if r.action == decide.Rejoin {
+		pause <<= min(r.failures, 12)
+	}
 	r.notBefore = now.Add(pause)
+
+	r.failures++
+	if _, ok := errors.AsType[rescuedError](err); ok {
+		r.rescues++
+	}
 }

@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/cluster"
@@ -24,48 +25,68 @@ type countedTally struct {
 }
 
 // view combines the state of the servers l, of which self is the local one, with the roster and the store's keys.
-func (q *quorum) view(config *Config, l servers, self *server, s store.State) *decide.View {
+func (q *quorum) view(config *Config, l servers, self *server, keys store.State) *decide.View {
 	roster := q.session.Roster()
-	if q.counted.store != s.Version || q.counted.roster != roster.Serial {
-		q.counted = countedTally{q.Tally(s), s.Version, roster.Serial}
+	if q.counted.store != keys.Version || q.counted.roster != roster.Serial {
+		q.counted = countedTally{Tally: q.Tally(keys), store: keys.Version, roster: roster.Serial}
 	}
 
 	v := &decide.View{
-		Limit:      config.FailoverLimit,
-		NeverAlone: config.NeverAlone,
-		Servers:    l.states(),
-		Self:       &self.State,
-		StoreDown:  s.Err != nil,
-		Tally:      q.counted.Tally,
-		Arbiters:   decide.Arbiters(l.states(), roster.Machines),
-		Paused:     roster.Paused,
+		Limit:           config.FailoverLimit,
+		NeverAlone:      config.NeverAlone,
+		Servers:         l.states(),
+		Self:            &self.State,
+		StoreDown:       keys.Err != nil,
+		LeaseHolder:     q.leaseHolder(l, keys),
+		Tally:           q.counted.Tally,
+		RecentFailovers: q.recentFailovers(l, keys, config.FailoverLimit.Period),
+		Arbiters:        decide.Arbiters(l.states(), roster.Machines),
+		Paused:          roster.Paused,
 	}
 
-	v.TooFewMachines = len(v.Arbiters) < 3 || len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
+	// The voters of an external etcd are not in the roster.
+	tooFewVoters := len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
+	v.TooFewMachines = len(v.Arbiters) < 3 || tooFewVoters
+
 	for _, m := range roster.Machines {
-		if !access.MayFailOver(roster, m) && l.at(m.Address.Addr().String()) != nil {
+		runsDatabase := l.at(m.Address.Addr().String()) != nil
+		if runsDatabase && !access.MayFailOver(roster, m) {
 			v.LacksRole = m.Name
 		}
 	}
 
-	if lease := s.Find(q.Prefix() + leaseKey); lease.Version != 0 {
-		v.LeaseHolder = "another machine"
-		if holder, err := l.named(string(lease.Data)); err == nil {
-			v.LeaseHolder = holder.Name
-		}
-	}
-
-	for _, value := range s.Values {
-		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
-			v.RecentFailovers++
-		}
-	}
-
-	for _, each := range l.usable() {
-		v.RecentFailovers = max(v.RecentFailovers, len(each.Record.RecentFailovers(config.FailoverLimit.Period)))
-	}
-
 	return v
+}
+
+// leaseHolder returns the name of the server that has the lease, or "" if the lease is free.
+func (q *quorum) leaseHolder(l servers, keys store.State) string {
+	value := keys.Find(q.Prefix() + leaseKey)
+	if value.Version == 0 {
+		return ""
+	}
+
+	holder, err := l.named(string(value.Data))
+	if err != nil {
+		return "another machine"
+	}
+	return holder.Name
+}
+
+// recentFailovers returns the number of automatic failovers within the period. It takes the highest count of the store
+// and the servers' notes, so that neither a voter nor a clock can lift the limit.
+func (q *quorum) recentFailovers(l servers, keys store.State, period time.Duration) int {
+	count := 0
+	for _, value := range keys.Values {
+		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
+			count++
+		}
+	}
+
+	for _, s := range l.usable() {
+		count = max(count, len(s.Record.RecentFailovers(period)))
+	}
+
+	return count
 }
 
 func voters(machines []cluster.Machine) (n int) {
