@@ -77,8 +77,8 @@ func (s *Server) checkEngines(ctx context.Context, p *Server) error {
 	return nil
 }
 
-// checkSelectLimit returns an error if the server's default would cut a list of the dump program
-// short. That can't override it.
+// checkSelectLimit returns an error if the server's sql_select_limit would cut short a list that the dump program
+// reads. The program can't override that setting.
 func (s *Server) checkSelectLimit(ctx context.Context) error {
 	r, err := s.One(ctx, "SELECT @@global.sql_select_limit most")
 	if r == nil || r.Uint("most") > math.MaxInt32 {

@@ -30,53 +30,60 @@ func (c *Cloner) Dump(ctx context.Context, w io.Writer) (Image, error) {
 	return image, err
 }
 
-// dump writes all data of s to w as SQL, and describes it in i.
-func (c *Cloner) dump(ctx context.Context, s *Server, i *Image, w io.Writer) (err error) {
+// dump writes all data of s to w as SQL, and describes it in the image.
+func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, w io.Writer) (err error) {
 	c.Meter.Begin("copying "+s.ServerName, 0, progress.Bytes)
+
 	if err := s.checkSelectLimit(ctx); err != nil {
 		return err
 	}
 
-	if i.manifest.Scope, err = s.Scope(ctx); err != nil {
-		return err
-	}
-
-	if i.lockedRows, err = newSpool(c.Folder); err != nil {
-		return err
-	}
-	defer i.lockedRows.close()
-
-	buffer := bufio.NewWriter(w)
-	defer func() { err = cmp.Or(buffer.Flush(), err) }() // a dump program reports a full disk only as a broken pipe
-
-	w = io.MultiWriter(buffer, c.Meter)
-	err = s.dialect().dump(ctx, c, s, i, w)
-	if !errors.Is(err, session.ErrNoPosition) {
-		return err
-	}
-
-	if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
-		return err
-	}
-
-	return s.dialect().dump(ctx, c, s, i, w)
-}
-
-// dump writes accounts, definitions, rows, and last the triggers.
-func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Writer) error {
-	strays, err := s.Column(ctx, "flag", "SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+	image.manifest.Scope, err = s.Scope(ctx)
 	if err != nil {
 		return err
 	}
 
-	all := append(strays, "--all-databases", "--ignore-database=mysql", "--no-data")
-	part := func(w io.Writer, options ...string) error {
+	image.lockedRows, err = newSpool(c.Folder)
+	if err != nil {
+		return err
+	}
+	defer image.lockedRows.close()
+
+	// The writer's error wins, because a dump program reports a full disk only as a broken pipe.
+	buffer := bufio.NewWriter(w)
+	defer func() { err = cmp.Or(buffer.Flush(), err) }()
+
+	out := io.MultiWriter(buffer, c.Meter)
+	err = s.dialect().dump(ctx, c, s, image, out)
+	if !errors.Is(err, session.ErrNoPosition) {
+		return err
+	}
+
+	// A large event hides the position, and a new binary log leaves that event behind. The first attempt has written
+	// nothing.
+	if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
+		return err
+	}
+	return s.dialect().dump(ctx, c, s, image, out)
+}
+
+// dump writes accounts, definitions, rows, and last the triggers.
+func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error {
+	// MariaDB lists a stray folder of its data directory, such as lost+found, as a database.
+	ignoreStrays, err := s.Column(ctx, "flag",
+		"SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+	if err != nil {
+		return err
+	}
+
+	definitions := append(ignoreStrays, "--all-databases", "--ignore-database=mysql", "--no-data")
+	runDump := func(w io.Writer, options ...string) error {
 		return s.RunClient(ctx, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
 	}
 
 	err = s.withSession(ctx, func(reader *Server) error {
-		tables, err := c.snapshot(ctx, s, reader, i, func() (err error) {
-			i.Position, err = reader.snapshotPosition(ctx)
+		tables, err := c.snapshot(ctx, s, reader, image, func() (err error) {
+			image.Position, err = reader.snapshotPosition(ctx)
 			return err
 		})
 		if err != nil {
@@ -87,73 +94,78 @@ func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Wr
 			return err
 		}
 
-		if err := part(w, "--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
+		// The tables of the database mysql hold the accounts, and the routines and events too.
+		if err := runDump(w, "--databases", "mysql", "--events"); err != nil {
 			return err
 		}
 
-		err = c.dumpTables(ctx, s, w, func(w io.Writer) error {
-			return part(w, append(all, "--skip-triggers")...)
+		err = s.dumpTables(ctx, w, func(w io.Writer) error {
+			return runDump(w, append(definitions, "--skip-triggers")...)
 		})
 		if err != nil {
 			return err
 		}
 
-		if err := i.lockedRows.copyTo(w); err != nil {
+		if err := image.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-
-		return reader.writeRows(ctx, w, tables, i)
+		return reader.writeRows(ctx, w, tables, image)
 	})
 	if err != nil {
 		return err
 	}
 
-	return part(w, append(all, "--no-create-info", "--no-create-db")...)
+	// The triggers come last, or loading the rows would fire them.
+	return runDump(w, append(definitions, "--no-create-info", "--no-create-db")...)
 }
 
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
-// Engines such as MyISAM, Aria and MEMORY have no snapshots, so their tables are locked first, until their rows are
-// copied to i.lockedRows. snapshot calls begun before it copies them.
-func (c *Cloner) snapshot(ctx context.Context, s, reader *Server, i *Image, begun func() error) (covered []sqlconn.Row, err error) {
+// It copies the rows of all other tables to image.lockedRows. It calls begun between these two steps.
+func (c *Cloner) snapshot(
+	ctx context.Context, s, reader *Server, image *Image, begun func() error,
+) (covered []sqlconn.Row, err error) {
 	err = s.withSession(ctx, func(locker *Server) error {
+		// Engines such as MyISAM, Aria and MEMORY have no snapshots. Their tables are locked before the snapshot
+		// begins, so that their rows match its position.
 		_, locked, err := reader.tables(ctx)
 		if err != nil {
 			return err
 		}
-
 		if err := locker.lockTables(ctx, locked, s.Writable); err != nil {
 			return err
 		}
 
-		if i.lacksXA, err = reader.watchXA(ctx, func() error { return reader.beginSnapshot(ctx) }); err != nil {
+		image.lacksXA, err = reader.watchXA(ctx, func() error { return reader.beginSnapshot(ctx) })
+		if err != nil {
 			return err
 		}
-
-		if i.lacksXA && i.exact {
+		if image.lacksXA && image.exact {
 			return fmt.Errorf("%s %w", s.ServerName, errPrepared)
 		}
+
 		if len(locked) > 0 && s.Writable {
 			c.Notify("Writes to the tables that are not InnoDB wait while they are copied.")
 		}
 
-		var now []sqlconn.Row
-		if covered, now, err = reader.tables(ctx); err != nil {
+		// A table that was created after the first listing could be neither locked nor covered.
+		var uncovered []sqlconn.Row
+		covered, uncovered, err = reader.tables(ctx)
+		if err != nil {
 			return err
 		}
-
-		if !slices.EqualFunc(locked, now, maps.Equal) {
+		if !slices.EqualFunc(locked, uncovered, maps.Equal) {
 			return errors.New("a table was created or dropped as the copy began")
 		}
 
 		if err := begun(); err != nil {
 			return err
 		}
-
-		if err := i.manifest.ReadDefinitions(ctx, reader.Session); err != nil {
+		if err := image.manifest.ReadDefinitions(ctx, reader.Session); err != nil {
 			return err
 		}
 
-		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i) })
+		// The rows belong after the definitions in the dump. They wait in a spool, so that the locks can end here.
+		return image.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, image) })
 	})
 
 	return covered, err

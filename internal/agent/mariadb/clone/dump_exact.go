@@ -16,7 +16,7 @@ import (
 
 // dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a
 // default such as 31 February.
-func (c *Cloner) dumpTables(ctx context.Context, s *Server, w io.Writer, dump func(io.Writer) error) error {
+func (s *Server) dumpTables(ctx context.Context, w io.Writer, dump func(io.Writer) error) error {
 	var text strings.Builder
 	if err := dump(&text); err != nil {
 		return err
@@ -27,11 +27,11 @@ func (c *Cloner) dumpTables(ctx context.Context, s *Server, w io.Writer, dump fu
 		return err
 	}
 
-	return c.redefine(ctx, s, w)
+	return s.redefine(ctx, w)
 }
 
 // redefine writes SQL that replaces the empty tables whose definitions a dump program gets wrong.
-func (c *Cloner) redefine(ctx context.Context, s *Server, w io.Writer) error {
+func (s *Server) redefine(ctx context.Context, w io.Writer) error {
 	return s.withSession(ctx, func(s *Server) error {
 		columns := map[string][]sqlconn.Row{}
 		err := s.Exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
@@ -55,6 +55,7 @@ func (c *Cloner) redefine(ctx context.Context, s *Server, w io.Writer) error {
 	})
 }
 
+// redefineTable writes SQL that creates a table again, with the exact definitions of the given columns.
 func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
 	shown, err := s.One(ctx, "SHOW CREATE TABLE "+name)
 	create := tabledef.Fillable(shown["Create Table"])
@@ -76,22 +77,30 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 	return err
 }
 
-// writeDefiners lets a view be built on another before the dump's accounts are in force: the
-// other's definer must exist, and be able to read the databases that it names. The dump's accounts
-// then replace these.
+// writeDefiners writes SQL that creates the definers of nested views, as locked accounts. A view can be built on an inner
+// view only if the inner view's definer exists, and may read the databases that it names. The dump's own accounts come
+// into force too late for that, and then replace these accounts.
 func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
+	databases, databasesErr := s.Databases(ctx)
+
 	var views []sqlconn.Row
-	databases, err1 := s.Databases(ctx)
-	err2 := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },
+	viewsErr := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },
 		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+session.UserSchemas)
 
 	var text strings.Builder
-	for _, v := range views {
-		at := strings.LastIndexByte(v["definer"], '@')
-		user, host := v["definer"][:max(at, 0)], v["definer"][at+1:] // a role has no host
-		if host == "" ||
-			v["definer"] == "root@localhost" ||
-			!slices.ContainsFunc(views, func(o sqlconn.Row) bool { return strings.Contains(o["body"], tableName(v)) }) {
+	for _, view := range views {
+		definer := view["definer"]
+		at := strings.LastIndexByte(definer, '@')
+		user := definer[:max(at, 0)]
+		host := definer[at+1:]
+
+		isRole := host == ""
+		if isRole || definer == "root@localhost" {
+			continue
+		}
+
+		usesView := func(outer sqlconn.Row) bool { return strings.Contains(outer["body"], tableName(view)) }
+		if !slices.ContainsFunc(views, usesView) {
 			continue
 		}
 
@@ -99,13 +108,13 @@ func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) e
 		fmt.Fprintf(&text, "CREATE USER IF NOT EXISTS %s %s ACCOUNT LOCK;\n", account, login)
 
 		for _, name := range databases {
-			if name == v["db"] || strings.Contains(v["body"], sqlconn.QuoteName(name)+".") {
-				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n",
-					sqlconn.QuoteName(name), account)
+			quoted := sqlconn.QuoteName(name)
+			if name == view["db"] || strings.Contains(view["body"], quoted+".") {
+				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n", quoted, account)
 			}
 		}
 	}
 
 	_, err := io.WriteString(w, text.String())
-	return errors.Join(err1, err2, err)
+	return errors.Join(databasesErr, viewsErr, err)
 }

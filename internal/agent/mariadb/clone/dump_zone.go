@@ -34,10 +34,16 @@ func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 		return errors.Join(err, s.Exec(ctx, "SET time_zone=?", zone))
 	}
 
-	return cmp.Or(enter(zone), s.writeTable(ctx, w, table, exact), enter(utc))
+	// Both the dump and this session return to UTC, also after an error.
+	enterErr := enter(zone)
+	writeErr := s.writeTable(ctx, w, table, exact)
+	leaveErr := enter(utc)
+
+	return cmp.Or(enterErr, writeErr, leaveErr)
 }
 
-// findZone tries UTC, the server's zone, and then each offset. It returns "" if none fits.
+// findZone returns the time zone in which a table's stored columns match their formulas, or "" if no zone fits. It
+// tries UTC, the server's zone, and then each offset.
 func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
 	var columns []sqlconn.Row
 	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
@@ -75,20 +81,26 @@ func zoneTests(columns []sqlconn.Row, escaped bool) string {
 			formula = strings.NewReplacer(`\'`, `'`, `\\`, `\`).Replace(formula)
 		}
 
-		zoned := strings.Contains(formula, "from_unixtime(") || slices.ContainsFunc(columns, func(other sqlconn.Row) bool {
-			return other["type"] == "timestamp" && strings.Contains(formula, sqlconn.QuoteName(other["name"]))
-		})
+		// A rounded fraction would fit in no zone.
+		isFraction := slices.Contains([]string{"float", "double", "decimal"}, c["type"])
+		isStored := strings.Contains(c["extra"], "STORED")
+		if !isStored || isFraction || !dependsOnZone(formula, columns) {
+			continue
+		}
+
 		if c["type"] == "date" {
 			formula = "DATE(" + formula + ")"
 		}
-
-		// A rounded fraction would fit in no zone.
-		if zoned &&
-			strings.Contains(c["extra"], "STORED") &&
-			!slices.Contains([]string{"float", "double", "decimal"}, c["type"]) {
-			tests = append(tests, sqlconn.QuoteName(c["name"])+" <=> ("+formula+")")
-		}
+		tests = append(tests, sqlconn.QuoteName(c["name"])+" <=> ("+formula+")")
 	}
 
 	return strings.Join(tests, " AND ")
+}
+
+// dependsOnZone reports whether a formula over the columns may give another result in another time zone.
+func dependsOnZone(formula string, columns []sqlconn.Row) bool {
+	readsTimestamp := slices.ContainsFunc(columns, func(c sqlconn.Row) bool {
+		return c["type"] == "timestamp" && strings.Contains(formula, sqlconn.QuoteName(c["name"]))
+	})
+	return readsTimestamp || strings.Contains(formula, "from_unixtime(")
 }

@@ -60,11 +60,11 @@ func (c *Cloner) Install(ctx context.Context, copied *Copy, upgrade bool) error 
 		}
 	}
 
-	return c.checkCopy(ctx, &copied.manifest)
+	return c.verify(ctx, &copied.manifest)
 }
 
-// checkCopy returns an error unless the local server has exactly the data of the manifest.
-func (c *Cloner) checkCopy(ctx context.Context, m *compare.Manifest) error {
+// verify returns an error unless the local server has exactly the data of the manifest.
+func (c *Cloner) verify(ctx context.Context, m *compare.Manifest) error {
 	c.Meter.Begin("comparing the copy", 0, "tables")
 	return c.Local.withSession(ctx, func(s *Server) error {
 		var found []compare.Finding

@@ -22,18 +22,21 @@ func (mariaDB) loader() []string {
 }
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
-// session.CloningMark in place, for setHistory to drop.
+// session.CloningMark in place, for the caller to drop.
 func (c *Cloner) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	return c.AllowWrites(ctx, func() error { return c.dropAndLoad(ctx, dump, options...) })
 }
 
 func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	s := c.Local
+
+	// The dump replaces the accounts, so the passwords of this machine are read first.
 	loadAccounts, err := s.dialect().readLogins(ctx, c)
 	if err != nil {
 		return fmt.Errorf("%s: read its account: %w", s.ServerName, err)
 	}
 
+	// From here on, the server is marked as cloning, so no failover counts on its data.
 	if err := c.Reset(ctx); err != nil {
 		return err
 	}
@@ -60,8 +63,8 @@ func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, op
 	return loadAccounts(context.WithoutCancel(ctx))
 }
 
-// dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO
-// OUTFILE. A dump replaces its tables.
+// dropDatabase drops a database. The database stays if its folder has other files, as from SELECT INTO OUTFILE. A dump
+// then replaces its tables.
 func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	const errNotEmpty = 1010
 	was, err := s.One(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
@@ -77,7 +80,8 @@ func (s *Server) dropDatabase(ctx context.Context, name string) error {
 
 func (mariaDB) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
 	account, err := c.Local.One(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
-	if sqlconn.IsError(err, sqlconn.CodeNoTable) { // a load was killed
+	if sqlconn.IsError(err, sqlconn.CodeNoTable) {
+		// A load was killed while it replaced this table.
 		err = nil
 	}
 	return func(ctx context.Context) error { return c.loadAccounts(ctx, account) }, err
@@ -118,23 +122,13 @@ const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_b
 func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	c.Meter.Begin("loading "+c.Local.ServerName, 0, progress.Bytes)
 
-	limit, err := c.Local.One(ctx, readLoadLimits)
+	restoreLimits, err := c.raiseLimits(ctx)
 	if err != nil {
 		return err
 	}
+	defer restoreLimits()
 
-	if old, err := c.journal().read(); err == nil && old.Limits != nil { // a killed load has not set them back
-		limit = old.Limits
-	}
-
-	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
-	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
-	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
-	if err := c.Local.Do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
-		return err
-	}
-	defer c.Local.Exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
-
+	// When one end of the pipe fails, the other fails too. The context keeps the first error, which is the cause.
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
@@ -142,6 +136,7 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 	dumped := make(chan struct{})
 	go func() {
 		defer close(dumped)
+
 		if err := dump(io.MultiWriter(w, c.Meter)); err != nil {
 			fail(err)
 		}
@@ -149,11 +144,39 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 	}()
 
 	loader := c.Local.dialect().loader()
-	if err := c.Local.RunClient(ctx, r, nil, loader[0], slices.Concat(loader[1:], loadOptions, options)...); err != nil {
+	args := slices.Concat(loader[1:], loadOptions, options)
+	if err := c.Local.RunClient(ctx, r, nil, loader[0], args...); err != nil {
 		fail(err)
 	}
 
+	// If the loader has ended early, the dump is blocked in a write.
 	r.Close()
 	<-dumped
+
 	return context.Cause(ctx)
+}
+
+// raiseLimits changes the global variables that could stop a load, and returns the function that sets them back.
+func (c *Cloner) raiseLimits(ctx context.Context) (restore func(), err error) {
+	limits, err := c.Local.One(ctx, readLoadLimits)
+	if err != nil {
+		return nil, err
+	}
+
+	// After a killed load, the limits are still raised, and only the journal has the site's values.
+	if old, err := c.journal().read(); err == nil && old.Limits != nil {
+		limits = old.Limits
+	}
+
+	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
+	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
+	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
+	if err := c.Local.Do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
+		return nil, err
+	}
+
+	return func() {
+		// If this fails, the next restart sets the limits back.
+		_ = c.Local.Exec(context.WithoutCancel(ctx), set, limits.Uint("bytes"), limits.Uint("trust"), limits["format"])
+	}, nil
 }

@@ -42,67 +42,36 @@ var systemTables = []string{
 }
 
 // dump writes definitions, rows, accounts, and last the triggers and events.
-func (m mySQL) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Writer) error {
+func (mySQL) dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error {
 	if err := s.checkKeysShown(ctx); err != nil {
 		return err
 	}
 
 	var databases []string
-	definitions := func(w io.Writer, databases []string, options ...string) error {
-		if len(databases) == 0 {
-			return nil
-		}
-
-		return s.RunClient(ctx, nil, w, "mysqldump", slices.Concat(options, []string{
-			"--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0",
-			"--default-character-set=utf8mb4", "--databases", "--",
-		}, databases)...)
-	}
-
-	err := s.withSession(ctx, func(reader *Server) error {
+	err := s.withSession(ctx, func(reader *Server) (err error) {
 		var tables []sqlconn.Row
-		err := s.withSession(ctx, func(freezer *Server) (err error) {
-			if err := freezer.freeze(ctx); err != nil {
-				return err
-			}
-
-			tables, err = c.snapshot(ctx, s, reader, i, func() (err error) {
-				i.Position, err = freezer.ExecutedGTIDs(ctx)
-				if err == nil {
-					databases, err = freezer.Databases(ctx)
-				}
-				return errors.Join(err, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES"))
-			})
-
-			return err
-		})
+		tables, databases, err = c.frozenSnapshot(ctx, s, reader, image)
 		if err != nil {
 			return err
 		}
 
+		// The definers and the routines come first, because views may need both.
 		if err := reader.writeDefiners(ctx, w, "IDENTIFIED BY RANDOM PASSWORD"); err != nil {
 			return err
 		}
+		if err := reader.writeRoutines(ctx, w); err != nil {
+			return err
+		}
 
-		// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even if it has none.
-		withRoutines, err := reader.Column(ctx, "name", "SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+session.UserSchemas)
+		err = s.dumpTables(ctx, w, func(w io.Writer) error { return s.mysqldump(ctx, w, databases, "--skip-triggers") })
 		if err != nil {
 			return err
 		}
 
-		if err := definitions(w, withRoutines, "--skip-triggers", "--no-create-info", "--routines"); err != nil { // views may call them
+		if err := image.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-
-		if err := c.dumpTables(ctx, s, w, func(w io.Writer) error { return definitions(w, databases, "--skip-triggers") }); err != nil {
-			return err
-		}
-
-		if err := i.lockedRows.copyTo(w); err != nil {
-			return err
-		}
-
-		if err := reader.writeRows(ctx, w, tables, i); err != nil {
+		if err := reader.writeRows(ctx, w, tables, image); err != nil {
 			return err
 		}
 
@@ -112,13 +81,63 @@ func (m mySQL) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Wr
 		return err
 	}
 
-	var last bytes.Buffer
-	if err := definitions(&last, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
+	// The triggers come last, or loading the rows would fire them.
+	var triggers bytes.Buffer
+	if err := s.mysqldump(ctx, &triggers, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
 		return err
 	}
 
-	_, err = w.Write(endOfBody.ReplaceAll(last.Bytes(), []byte("\n$1")))
+	_, err = w.Write(endOfBody.ReplaceAll(triggers.Bytes(), []byte("\n$1")))
 	return err
+}
+
+// frozenSnapshot is snapshot for MySQL. It blocks all commits until it has read the position and the databases.
+func (c *Cloner) frozenSnapshot(
+	ctx context.Context, s, reader *Server, image *Image,
+) (tables []sqlconn.Row, databases []string, err error) {
+	err = s.withSession(ctx, func(freezer *Server) (err error) {
+		if err := freezer.freeze(ctx); err != nil {
+			return err
+		}
+
+		tables, err = c.snapshot(ctx, s, reader, image, func() (err error) {
+			image.Position, err = freezer.ExecutedGTIDs(ctx)
+			if err == nil {
+				databases, err = freezer.Databases(ctx)
+			}
+
+			unlockErr := freezer.Do(ctx, "let commits go on", "UNLOCK TABLES")
+			return errors.Join(err, unlockErr)
+		})
+		return err
+	})
+
+	return tables, databases, err
+}
+
+// writeRoutines writes the stored procedures and functions of a MySQL server.
+func (s *Server) writeRoutines(ctx context.Context, w io.Writer) error {
+	// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even without any routine.
+	databases, err := s.Column(ctx, "name",
+		"SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+session.UserSchemas)
+	if err != nil {
+		return err
+	}
+
+	return s.mysqldump(ctx, w, databases, "--skip-triggers", "--no-create-info", "--routines")
+}
+
+// mysqldump writes the definitions that the options select from the databases.
+func (s *Server) mysqldump(ctx context.Context, w io.Writer, databases []string, options ...string) error {
+	if len(databases) == 0 {
+		return nil
+	}
+
+	common := []string{
+		"--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0",
+		"--default-character-set=utf8mb4", "--databases", "--",
+	}
+	return s.RunClient(ctx, nil, w, "mysqldump", slices.Concat(options, common, databases)...)
 }
 
 // checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would

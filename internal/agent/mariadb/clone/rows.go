@@ -85,14 +85,14 @@ func (s *Server) tables(ctx context.Context) (covered, others []sqlconn.Row, err
 func tableName(table sqlconn.Row) string { return sqlconn.QuoteName(table["db"], table["name"]) }
 
 // writeRows writes the rows of tables as SQL, and adds their checksums to the image.
-func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *Image) error {
+func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, image *Image) error {
 	if _, err := io.WriteString(w, s.dialect().rowsPreamble()); err != nil {
 		return err
 	}
 
 	for _, t := range tables {
-		exact := i.exact && !i.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
-		if err := i.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
+		exact := image.exact && !image.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
+		if err := image.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}
@@ -106,7 +106,7 @@ type column struct {
 	quote      string // around a value that is plain text
 	null       string // the SQL for a value that is read as NULL
 	raw        bool   // its bytes go as a hexadecimal literal
-	shape      bool   // ALTER TABLE can leave an empty value, which no INSERT accepts
+	geometry   bool   // ALTER TABLE can leave an empty value, which no INSERT accepts
 	json       bool   // MySQL's type, which takes no binary string
 }
 
@@ -125,7 +125,7 @@ func newColumn(name, dataType string) column {
 		c.json = true
 	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection":
 		c.raw = true
-		c.shape = true
+		c.geometry = true
 	default:
 		c.raw = true
 	}
@@ -189,6 +189,7 @@ func (s *Server) columns(ctx context.Context, table sqlconn.Row, exact bool) (li
 	return list, err
 }
 
+// writeTable writes the rows of a table as INSERT statements. With exact, it refuses rows that no server could load.
 func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
@@ -197,46 +198,71 @@ func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row,
 
 	var names, reads, aliases []string
 	for i, c := range columns {
-		aliases = append(aliases, fmt.Sprint("c", i))
+		alias := fmt.Sprint("c", i)
+		aliases = append(aliases, alias)
 		names = append(names, c.name)
-		reads = append(reads, c.read+" "+aliases[i])
+		reads = append(reads, c.read+" "+alias)
 	}
 
-	name := tableName(table)
-	query := "SELECT " + strings.Join(reads, ",") + " FROM " + name
+	query := "SELECT " + strings.Join(reads, ",") + " FROM " + tableName(table)
 	if table["type"] == "SYSTEM VERSIONED" {
 		query += " FOR SYSTEM_TIME ALL"
 	}
 
-	var values []byte // of the rows so far, each followed by a comma
-	var failed error
-	flush := func() {
-		if len(values) > 0 && failed == nil {
-			_, failed = fmt.Fprintf(w, "INSERT INTO %s (%s) VALUES %s;\n",
-				name, strings.Join(names, ","), values[:len(values)-1])
-		}
-		values = values[:0]
-	}
-
-	err = s.Each(ctx, func(r sqlconn.Row) {
-		values = append(values, '(')
+	out := inserter{w: w, table: tableName(table), columns: strings.Join(names, ",")}
+	addRow := func(r sqlconn.Row) {
+		out.beginRow()
 		for i, c := range columns {
 			value, present := r[aliases[i]]
-			if exact && c.shape && present && value == "" {
-				failed = fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
-			}
-			values = append(c.appendValue(values, value, present), ',')
-		}
 
-		values = append(values[:len(values)-1], "),"...)
-		if len(values) > insertSize {
-			flush()
+			emptyGeometry := c.geometry && present && value == ""
+			if exact && emptyGeometry {
+				out.err = fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
+			}
+
+			out.addValue(c, value, present)
 		}
-	}, query)
-	if err != nil {
+		out.endRow()
+	}
+
+	if err := s.Each(ctx, addRow, query); err != nil {
 		return err
 	}
 
-	flush()
-	return failed
+	out.flush()
+	return out.err
+}
+
+// An inserter collects rows into INSERT statements of about insertSize bytes. After an error, it writes nothing more.
+type inserter struct {
+	w              io.Writer
+	table, columns string // quoted
+	values         []byte // each value and each row is followed by a comma
+	err            error
+}
+
+func (in *inserter) beginRow() {
+	in.values = append(in.values, '(')
+}
+
+func (in *inserter) addValue(c column, value string, present bool) {
+	in.values = append(c.appendValue(in.values, value, present), ',')
+}
+
+func (in *inserter) endRow() {
+	in.values = append(in.withoutLastComma(), "),"...)
+	if len(in.values) > insertSize {
+		in.flush()
+	}
+}
+
+func (in *inserter) flush() {
+	if len(in.values) > 0 && in.err == nil {
+		_, in.err = fmt.Fprintf(in.w, "INSERT INTO %s (%s) VALUES %s;\n", in.table, in.columns, in.withoutLastComma())
+	}
+	in.values = in.values[:0]
+}
+
+func (in *inserter) withoutLastComma() []byte {
+	return in.values[:len(in.values)-1]
 }

@@ -93,8 +93,7 @@ func (c *Cloner) Undo(ctx context.Context) (Restored, error) {
 	}, nil
 }
 
-// reload loads the old data, and returns the objects that are not as they were. It goes on after an
-// error, because the object that has stopped the clone is likely to be there too.
+// reload loads the old data, and returns the objects that are not as they were.
 func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, err error) {
 	f, err := os.Open(cmp.Or(old.Rescued, c.journal().oldDataFile()))
 	if err != nil {
@@ -102,29 +101,43 @@ func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, er
 	}
 	defer f.Close()
 
-	c.Notify("The clone is unfinished, so %s loads its old data again.", c.Local.ServerName)
-	err = c.replaceData(ctx, func(w io.Writer) error {
+	dump := func(w io.Writer) error {
 		if old.Rescued == "" {
 			return spool{f}.copyTo(w)
 		}
+
 		_, err := io.Copy(w, f)
 		return err
-	}, "--force")
+	}
+
+	c.Notify("The clone is unfinished, so %s loads its old data again.", c.Local.ServerName)
+
+	// The load goes on after an error, because the object that has stopped the clone is likely in the old data too.
+	if err := c.replaceData(ctx, dump, "--force"); err != nil {
+		return nil, err
+	}
+
+	return c.findLost(ctx, old.Digest)
+}
+
+// findLost returns the objects of the digest that the local server lacks, or has in another form.
+func (c *Cloner) findLost(ctx context.Context, digest compare.Digest) (lost []string, err error) {
+	scope, err := c.Local.Scope(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	scope, err := c.Local.Scope(ctx)
-	if err == nil {
-		scope.Skip = func(compare.Object) bool { return false } // verify_skip may have changed
-		err = c.Local.withSession(ctx, func(s *Server) error {
-			err = s.Exec(ctx, compare.Settings)
-			if err == nil {
-				lost, err = old.Digest.Check(ctx, s.Session, scope)
-			}
+	// verify_skip may have changed since the digest was taken, and a skipped object would count as lost.
+	scope.Skip = func(compare.Object) bool { return false }
+
+	err = c.Local.withSession(ctx, func(s *Server) (err error) {
+		if err := s.Exec(ctx, compare.Settings); err != nil {
 			return err
-		})
-	}
+		}
+
+		lost, err = digest.Check(ctx, s.Session, scope)
+		return err
+	})
 
 	return lost, err
 }

@@ -52,15 +52,21 @@ func (s *Server) CheckXA(ctx context.Context) error {
 // watchXA runs job, and reports whether a transaction may have been in the prepared state meanwhile.
 func (s *Server) watchXA(ctx context.Context, job func() error) (bool, error) {
 	const counters = "SHOW GLOBAL STATUS WHERE variable_name IN ('Com_xa_commit', 'Com_xa_rollback')"
-	before, err1 := s.Variables(ctx, counters)
-	first, err2 := s.prepared(ctx)
-	if err := errors.Join(err1, err2, job()); err != nil {
+
+	endedBefore, countErr := s.Variables(ctx, counters)
+	preparedBefore, listErr := s.prepared(ctx)
+	jobErr := job()
+	if err := errors.Join(countErr, listErr, jobErr); err != nil {
 		return false, err
 	}
 
-	last, err1 := s.prepared(ctx)
-	after, err2 := s.Variables(ctx, counters)
-	return len(first)+len(last) > 0 || !maps.Equal(before, after), errors.Join(err1, err2)
+	// The counters are read first and last. So they show a transaction that came and went between the two lists.
+	preparedAfter, listErr := s.prepared(ctx)
+	endedAfter, countErr := s.Variables(ctx, counters)
+
+	anyPrepared := len(preparedBefore)+len(preparedAfter) > 0
+	anyEnded := !maps.Equal(endedBefore, endedAfter)
+	return anyPrepared || anyEnded, errors.Join(listErr, countErr)
 }
 
 // rollBackPrepared frees the tables of a server whose data is about to be replaced. Such a
