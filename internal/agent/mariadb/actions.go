@@ -84,35 +84,6 @@ func (p *pilot) report(state, format, server string, args ...any) {
 	p.emit(daemon.Event{State: state, Subject: server, Level: slog.LevelWarn, Message: message})
 }
 
-// aloneByVote lets the local primary commit without a replica, once the arbiters have agreed. All servers that answer
-// must be locked.
-func (c *Cluster) aloneByVote(ctx context.Context) error {
-	p := c.self
-	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
-		return err
-	}
-
-	if err := c.voteAlone(ctx, p); err != nil {
-		return err
-	}
-
-	if err := c.servers.strandAhead(ctx, p); err != nil {
-		return err
-	}
-
-	return c.goAlone(ctx, p, topology.Alone)
-}
-
-// voteAlone returns nil once the arbiters have voted that the primary p may commit alone.
-func (c *Cluster) voteAlone(ctx context.Context, p *server) error {
-	if p.Record.Alone != topology.NotAlone {
-		if err := c.announce(ctx, p, arbiter.Alone); err != nil {
-			return err
-		}
-	}
-	return c.requestVote(ctx, &p.Record, arbiter.Alone)
-}
-
 // failover replaces the primary, and counts the move against failover_limit.
 func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error {
 	// The lease only keeps the other agents from trying too. Safety comes from the fence, the proof and the vote.

@@ -193,3 +193,10 @@ func (c *Cluster) needSelf() error {
 
 	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, session.Brief(err))
 }
+
+// notify sends a sentence to the operator.
+func (c *Cluster) notify(format string, args ...any) {
+	if c.Notify != nil {
+		c.Notify(fmt.Sprintf(format, args...))
+	}
+}

@@ -8,13 +8,6 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// notify sends a sentence to the operator.
-func (c *Cluster) notify(format string, args ...any) {
-	if c.Notify != nil {
-		c.Notify(fmt.Sprintf(format, args...))
-	}
-}
-
 // lastReplica reports whether p uses semi-sync and no server but the local one acknowledges, so that p's commits wait
 // while the local server is away.
 func (c *Cluster) lastReplica(p *server) bool {

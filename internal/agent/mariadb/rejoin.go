@@ -193,20 +193,6 @@ func (c *Cluster) reconcileData(ctx context.Context, p *server, j *Joined) error
 	return nil
 }
 
-// failedOnMemoryRows reports whether follow has failed with cause because a restart has emptied MEMORY tables. If so,
-// the local server is locked again. In doubt it reports false, and cause tells the operator what to do.
-func (c *Cluster) failedOnMemoryRows(ctx context.Context, cause error) bool {
-	if !errors.Is(cause, errNotApplying) {
-		return false
-	}
-	if err := c.lockSelf(ctx); err != nil {
-		return false
-	}
-
-	lost, _ := c.self.lostMemoryRows(ctx)
-	return lost
-}
-
 // cloneWouldHelp reports whether err means that replication can't continue from the local server's data.
 func cloneWouldHelp(err error) bool {
 	return errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying)
@@ -275,32 +261,4 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 	}
 
 	return c.awaitApplied(ctx, s, p.Applied, session.Forever)
-}
-
-// protectIfAlone makes the primary p wait for its new witness. It locks p, and closes the session to free the lock.
-func (c *Cluster) protectIfAlone(ctx context.Context, p *server) error {
-	if err := (servers{p}).lock(ctx, lockWait); err != nil {
-		return err
-	}
-
-	// The primary's agent or a command may have had the lock first.
-	stillAlone := p.Writable && p.ClaimsPrimary() && p.Record.Alone == topology.Alone
-	if stillAlone {
-		if err := c.protect(ctx, p); err != nil {
-			return err
-		}
-	}
-
-	p.Close()
-	return nil
-}
-
-// repoint makes s replicate from p. That discards the relay log, which may hold acknowledged
-// commits. So it turns semi-sync off: s must not count as a semi-sync replica until it has caught
-// up.
-func (c *Cluster) repoint(ctx context.Context, s, p *server) error {
-	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
-		return err
-	}
-	return c.replicateFrom(ctx, s, p)
 }

@@ -196,3 +196,13 @@ func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
 func (c *Cluster) unmanagedReplica(s *server) bool {
 	return s.Source.Exists() && s.Source.Port != c.config.AdminPort
 }
+
+// repoint makes s replicate from p. That discards the relay log, which may hold acknowledged
+// commits. So it turns semi-sync off: s must not count as a semi-sync replica until it has caught
+// up.
+func (c *Cluster) repoint(ctx context.Context, s, p *server) error {
+	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
+		return err
+	}
+	return c.replicateFrom(ctx, s, p)
+}

@@ -58,31 +58,6 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 	}
 }
 
-// bestSuccessor returns the most advanced replica that can take over from the primary (old), and that is not in avoid.
-func (l servers) bestSuccessor(old *server, avoid wire.Unused) (*server, error) {
-	if _, err := l.successor(old, ""); err != nil {
-		return nil, err
-	}
-
-	var fit servers
-	var lastRefusal error
-	for _, s := range l.without(old) {
-		if _, err := l.successor(old, s.Name); err != nil {
-			continue
-		}
-		if err := avoid.Check(s.Name); err != nil {
-			lastRefusal = err
-			continue
-		}
-		fit = append(fit, s)
-	}
-
-	if len(fit) == 0 {
-		return nil, lastRefusal
-	}
-	return fit.mostAdvanced(), nil
-}
-
 // StandAside lets the primary commit alone if the local server, which is about to stop, is the last
 // replica that acknowledges. Otherwise writes would wait until the cluster has noticed the stop. It
 // returns the primary's name, or "" if it did nothing.

@@ -29,22 +29,6 @@ func (c *Cloner) Check(ctx context.Context, primary *Server) (upgrade bool, err 
 	return upgrade, nil
 }
 
-func (mariaDB) checkCopy(s, p *Server) (upgrade bool, err error) {
-	ours, theirs := s.Version, p.Version
-	if !ours.AtLeast(theirs.Major, theirs.Minor, 0) {
-		return false, fmt.Errorf("MariaDB %s can't load a copy of %s, which runs %s: upgrade %s first",
-			ours.Series(), p.ServerName, theirs.Series(), s.ServerName)
-	}
-
-	programs := []string{"mariadb", "mariadb-dump"}
-	upgrade = ours.Series() != theirs.Series()
-	if upgrade {
-		programs = append(programs, "mariadb-upgrade")
-	}
-
-	return upgrade, needPrograms("install mariadb-client and mariadb-server", programs...)
-}
-
 func needPrograms(cure string, programs ...string) error {
 	for _, program := range programs {
 		if _, err := exec.LookPath(program); err != nil {

@@ -17,12 +17,6 @@ import (
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
-// dumpOptions keep mariadb-dump from blocking writers.
-var dumpOptions = []string{
-	"--single-transaction", "--hex-blob", "--max-allowed-packet=1G",
-	"--default-character-set=utf8mb4", "--ignore-table=mysql.gtid_slave_pos",
-}
-
 // Dump writes all data of the local server to w as SQL. Unlike Fetch, it accepts data that a load would change.
 func (c *Cloner) Dump(ctx context.Context, w io.Writer) (Image, error) {
 	var image Image
@@ -65,58 +59,6 @@ func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, w io.Writer)
 		return err
 	}
 	return s.dialect().dump(ctx, c, s, image, out)
-}
-
-// dump writes accounts, definitions, rows, and last the triggers.
-func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error {
-	// MariaDB lists a stray folder of its data directory, such as lost+found, as a database.
-	ignoreStrays, err := s.Column(ctx, "flag",
-		"SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
-	if err != nil {
-		return err
-	}
-
-	definitions := append(ignoreStrays, "--all-databases", "--ignore-database=mysql", "--no-data")
-	runDump := func(w io.Writer, options ...string) error {
-		return s.RunClient(ctx, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
-	}
-
-	err = s.withSession(ctx, func(reader *Server) error {
-		tables, err := c.snapshot(ctx, s, reader, image, func() (err error) {
-			image.Position, err = reader.snapshotPosition(ctx)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-
-		if err := reader.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {
-			return err
-		}
-
-		// The tables of the database mysql hold the accounts, and the routines and events too.
-		if err := runDump(w, "--databases", "mysql", "--events"); err != nil {
-			return err
-		}
-
-		err = s.dumpTables(ctx, w, func(w io.Writer) error {
-			return runDump(w, append(definitions, "--skip-triggers")...)
-		})
-		if err != nil {
-			return err
-		}
-
-		if err := image.lockedRows.copyTo(w); err != nil {
-			return err
-		}
-		return reader.writeRows(ctx, w, tables, image)
-	})
-	if err != nil {
-		return err
-	}
-
-	// The triggers come last, or loading the rows would fire them.
-	return runDump(w, append(definitions, "--no-create-info", "--no-create-db")...)
 }
 
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
@@ -188,4 +130,9 @@ func (s *Server) lockTables(ctx context.Context, tables []sqlconn.Row, primary b
 	return s.Do(ctx, "lock the tables that are not InnoDB",
 		fmt.Sprintf("%s; SET net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s",
 			compare.Settings, primary, strings.Join(locks, ", ")))
+}
+
+// beginSnapshot starts a transaction with a consistent snapshot.
+func (s *Server) beginSnapshot(ctx context.Context) error {
+	return s.Exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
 }

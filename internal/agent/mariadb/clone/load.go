@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -16,10 +15,6 @@ var loadOptions = []string{"--default-character-set=utf8mb4", "--binary-mode", "
 // loadSettings let a dump create all that its server had, whatever the site's defaults are by now.
 const loadSettings = "--init-command=SET sql_log_bin=0, autocommit=1, completion_type=0, sql_safe_updates=0, sql_quote_show_create=1, " +
 	"explicit_defaults_for_timestamp=1, innodb_strict_mode=0"
-
-func (mariaDB) loader() []string {
-	return []string{"mariadb", loadSettings + ", enforce_storage_engine=NULL"}
-}
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
 // session.CloningMark in place, for the caller to drop.
@@ -76,43 +71,6 @@ func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	}
 
 	return err
-}
-
-func (mariaDB) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
-	account, err := c.Local.One(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
-	if sqlconn.IsError(err, sqlconn.CodeNoTable) {
-		// A load was killed while it replaced this table.
-		err = nil
-	}
-	return func(ctx context.Context) error { return c.loadAccounts(ctx, account) }, err
-}
-
-// lockedOut reports whether Drover can't log in with the loaded accounts. If so, it tells the operator that its account
-// keeps the old password.
-func (c *Cloner) lockedOut(ctx context.Context, account sqlconn.Row) bool {
-	err := c.TryLogin(ctx)
-	if !session.IsLoginError(err) || account == nil {
-		return false
-	}
-	c.Notify("%s@%s keeps the password that it had on %s.", account["User"], account["Host"], c.Local.ServerName)
-	return true
-}
-
-// loadAccounts runs FLUSH PRIVILEGES, so that the accounts loaded from a dump take effect. If
-// Drover then can't log in, it restores its login's old row of mysql.global_priv (account), and
-// with it the old password.
-func (c *Cloner) loadAccounts(ctx context.Context, account sqlconn.Row) error {
-	s := c.Local
-	if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
-		return err
-	}
-
-	if !c.lockedOut(ctx, account) {
-		return nil
-	}
-
-	return s.Do(ctx, "keep the password of "+account["User"], "REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
-		account["Host"], account["User"], account["Priv"])
 }
 
 const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust, " +

@@ -204,31 +204,3 @@ func (s *Server) writeSystemTables(ctx context.Context, w io.Writer) error {
 	_, err := io.WriteString(w, "COMMIT;\n")
 	return err
 }
-
-// readLogins always keeps the password of debian-sys-maint, which Ubuntu's package has in a file on each machine.
-func (mySQL) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
-	s := c.Local
-	var accounts []sqlconn.Row
-	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
-		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)
-
-	return func(ctx context.Context) error {
-		if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
-			return err
-		}
-
-		for _, a := range accounts {
-			if a["User"] != "debian-sys-maint" && !c.lockedOut(ctx, a) {
-				continue
-			}
-
-			err := s.Do(ctx, "keep the password of "+a["User"], `UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
-				WHERE Host=? AND User=?; FLUSH LOCAL PRIVILEGES`, a["plugin"], a["hash"], a["Host"], a["User"])
-			if err != nil {
-				return err
-			}
-		}
-
-		return nil
-	}, err
-}

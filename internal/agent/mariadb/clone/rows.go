@@ -2,17 +2,12 @@ package clone
 
 import (
 	"context"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
-	"github.com/drover-lvs/drover/internal/agent/tabledef"
-	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -21,49 +16,6 @@ import (
 // insertSize limits the multi-row INSERT statements of an SQL dump: a statement ends once its
 // values exceed this many bytes.
 const insertSize = 512 << 10
-
-func (mariaDB) rowsPreamble() string {
-	return `SET NAMES utf8mb4, time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', autocommit=1, foreign_key_checks=0,
-	check_constraint_checks=0, system_versioning_insert_history=1, max_statement_time=0;
-SET @current_end=` + currentEnd + ";\n"
-}
-
-// currentEnd is where the current rows of a versioned table end on this server: in 2038 or, from
-// MariaDB 11.5 on, in 2106.
-const currentEnd = "COALESCE(FROM_UNIXTIME(4294967295.999999), FROM_UNIXTIME(2147483647.999999))"
-
-// beginSnapshot starts a transaction with a consistent snapshot.
-func (s *Server) beginSnapshot(ctx context.Context) error {
-	return s.Exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
-}
-
-// snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through
-// variables that all sessions share, so another session that reads any status, as a role check
-// does, can replace it with a later one. A clone would then lack the transactions in between. So an
-// answer counts only after it has come several times in a row.
-func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
-	const repeats, attempts = 8, 1000
-	var last sqlconn.Row
-	same := 0
-	for range attempts {
-		at, err := s.Variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
-		if err != nil {
-			return nil, err
-		}
-
-		if !maps.Equal(at, last) {
-			last = at
-			same = 0
-		}
-
-		same++
-		if same == repeats {
-			return s.PositionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
-		}
-	}
-
-	return nil, errors.New("the position of the snapshot keeps changing: try again")
-}
 
 // tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB
 // tables and sequences), and all others. It skips engines that keep their rows in other tables,
@@ -98,95 +50,6 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Ro
 	}
 
 	return nil
-}
-
-// A column describes how to select a column's values and write them as SQL literals without loss.
-type column struct {
-	name, read string
-	quote      string // around a value that is plain text
-	null       string // the SQL for a value that is read as NULL
-	raw        bool   // its bytes go as a hexadecimal literal
-	geometry   bool   // ALTER TABLE can leave an empty value, which no INSERT accepts
-	json       bool   // MySQL's type, which takes no binary string
-}
-
-func newColumn(name, dataType string) column {
-	c := column{name: sqlconn.QuoteName(name), read: sqlconn.QuoteName(name), null: "NULL"}
-	switch dataType {
-	case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year":
-	case "float", "double":
-		c.read = "CAST(" + c.name + " AS DOUBLE)"
-		c.quote = "'"
-	case "enum", "set", "bit":
-		c.read = "CAST(" + c.name + " AS UNSIGNED)"
-	case "date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid":
-		c.quote = "'"
-	case "json":
-		c.json = true
-	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection":
-		c.raw = true
-		c.geometry = true
-	default:
-		c.raw = true
-	}
-
-	return c
-}
-
-// rowEnd returns the column that ends a row's period. A current row stays current on a server of another series.
-func rowEnd(start, name string) column {
-	c := newColumn(name, "timestamp")
-	c.read = "NULLIF(" + compare.RowEnd(start, name) + ", " + currentEnd + ")"
-	c.null = "@current_end"
-	return c
-}
-
-func (c column) appendValue(b []byte, value string, present bool) []byte {
-	switch {
-	case !present:
-		return append(b, c.null...)
-	case c.json:
-		if built := tabledef.JSON(value); built != "" {
-			return append(b, built...)
-		}
-		return fmt.Appendf(b, "_utf8mb4 x'%x'", value)
-	case c.raw:
-		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
-	}
-
-	return append(b, c.quote+value+c.quote...)
-}
-
-// columns returns the columns of table that an INSERT can set.
-func (s *Server) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
-	start := "row_start"
-	end := "row_end"
-	timed := true
-	err = s.Each(ctx, func(r sqlconn.Row) {
-		switch r["formula"] {
-		case "":
-			list = append(list, newColumn(r["name"], r["type"]))
-		case "ROW START":
-			start = r["name"]
-		case "ROW END":
-			end = r["name"]
-			timed = r["type"] == "timestamp"
-		}
-	}, `SELECT column_name name, data_type type, generation_expression formula FROM information_schema.columns
-		WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, table["db"], table["name"])
-
-	if table["type"] == "SYSTEM VERSIONED" && timed {
-		list = append(list, newColumn(start, "timestamp"), rowEnd(start, end))
-	}
-	if err == nil && exact && !timed {
-		var old sqlconn.Row
-		old, err = s.One(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1")
-		if old != nil {
-			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
-		}
-	}
-
-	return list, err
 }
 
 // writeTable writes the rows of a table as INSERT statements. With exact, it refuses rows that no server could load.

@@ -54,21 +54,3 @@ func (c *Cluster) reinstate(ctx context.Context, old *server, replicas servers, 
 	// not lack commits.
 	return old.openAsPrimary(ctx, mode)
 }
-
-// undoAlone returns the primary p to its state before goAlone has failed. It ignores errors: the agents restore
-// semi-sync too, and the status shows what is left.
-func undoAlone(ctx context.Context, p *server, before topology.Facts, witnesses servers) {
-	ctx = context.WithoutCancel(ctx)
-
-	if !before.Writable {
-		_ = p.makeReadOnly(ctx)
-		_ = p.Exec(ctx, "SET GLOBAL event_scheduler=OFF")
-	}
-	_ = p.Exec(ctx, p.Spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.SemiSync)
-
-	// The former witnesses must first receive what the primary has committed in the meantime.
-	if err := p.refresh(ctx); err != nil {
-		return
-	}
-	witnesses.inParallel(func(s *server) { _ = s.becomeWitness(ctx, p.Applied, connectLimit) })
-}
