@@ -2,6 +2,9 @@
 // primary without losing a commit. All state is in the servers themselves, so commands need no
 // agent. docs/design/database.md explains why it is safe.
 //
+// This package takes the locks and the steps. Below it, session talks to one server, topology describes the servers,
+// decide judges what is safe, clone copies data, and compare checks a copy.
+//
 // Terms used in this package:
 //   - A witness is a replica that has caught up and has semi-sync on, so it holds every commit that it has acknowledged.
 //   - A primary is alone while it commits without waiting for a replica.

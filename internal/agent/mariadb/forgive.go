@@ -11,34 +11,50 @@ import (
 // forgetUpkeep removes errant maintenance statements (u), such as ANALYZE, from the GTID history of
 // the replica s, which takes a RESET MASTER. It then resumes applying. The relay log stays, and
 // with it the commits that s has acknowledged. s must be locked.
-func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
+func (m mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx = context.WithoutCancel(ctx)
 
 	// With both threads stopped, START SLAVE would delete the relay log.
-	resume := !s.Source.IOStopped() && (s.Source.Applying || s.Source.SQLError != "")
+	shouldApply := s.Source.Applying || s.Source.SQLError != ""
+	resume := shouldApply && !s.Source.IOStopped()
+
 	if err := s.Do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
 
-	r, err := s.One(ctx, "SELECT @@gtid_binlog_state state")
-	if err == nil {
-		err = s.refresh(ctx)
-	}
-	if err == nil && s.Written(s.History).String() == u.written.String() {
-		remaining := append(slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
-		// The server finishes a compound statement even if we die.
-		err = s.Do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
-			r["state"], remaining.UpTo(gtid.Farthest(s.SlavePos, remaining)).String())
-	}
-
+	err := m.resetWithout(ctx, s, u)
 	if resume {
-		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
+		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // the status shows a thread that stays stopped
 	}
 	if err != nil {
 		return err
 	}
 
 	return s.refresh(ctx)
+}
+
+// resetWithout empties the binary log of s, and sets its history again without u. It does nothing if s has logged more
+// transactions of its own since u was found.
+func (mariaDB) resetWithout(ctx context.Context, s *server, u *upkeep) error {
+	before, err := s.One(ctx, "SELECT @@gtid_binlog_state state")
+	if err != nil {
+		return err
+	}
+
+	if err := s.refresh(ctx); err != nil {
+		return err
+	}
+	if s.Written(s.History).String() != u.written.String() {
+		return nil
+	}
+
+	history := slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return slices.Contains(u.last, g) })
+	history = append(history, u.earlier...)
+	position := gtid.Farthest(s.SlavePos, history)
+
+	// The server finishes a compound statement even if we die.
+	const reset = "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF"
+	return s.Do(ctx, "reset the binary log", reset, before["state"], history.UpTo(position).String())
 }
 
 // forgive repairs each replica whose only errant transactions are maintenance statements (see upkeep). The other
@@ -55,13 +71,18 @@ func (l servers) forgive(ctx context.Context) {
 // awaitReplicas waits up to pauseLimit for the other replicas to apply as much as s has, because s is about to reset
 // its binary logs.
 func (l servers) awaitReplicas(ctx context.Context, s *server) {
-	behind := l.usable().without(s).where(func(other *server) bool {
-		return other.Source.Applying && !other.Broken() && other.Received().Behind(s.SlavePos) == 0
+	canCatchUp := l.usable().without(s).where(func(peer *server) bool {
+		return peer.Source.Applying && !peer.Broken() && peer.Received().Behind(s.SlavePos) == 0
 	})
-	_ = session.Poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
-		return !slices.ContainsFunc(behind, func(other *server) bool {
-			return other.refresh(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0
-		}), nil
+
+	// A timeout is no error. A replica that stays behind needs a clone if s is promoted.
+	_ = session.Poll(ctx, pauseLimit, func() (bool, error) {
+		for _, peer := range canCatchUp {
+			if err := peer.refresh(ctx); err == nil && peer.Applied.Behind(s.SlavePos) > 0 {
+				return false, nil
+			}
+		}
+		return true, nil
 	})
 }
 
@@ -87,7 +108,8 @@ func (s *server) forgiveFor(ctx context.Context, p *server) error {
 		return err
 	}
 
-	return p.refresh(ctx) // s applies again, and what it got since the last look at p would seem to be its own
+	// The replica applies again. With stale facts of the primary, the newest transactions would seem errant.
+	return p.refresh(ctx)
 }
 
 // needLogsOf reports whether a working replica is behind a position that s has. If s reset its

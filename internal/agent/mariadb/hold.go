@@ -39,14 +39,14 @@ func readDrainTimeout(l *keyword.Line) (time.Duration, error) {
 // end for up to timeout. The primary takes writes meanwhile. The hold lasts until release is
 // called, also after an error, or until the session ends.
 func (s *server) holdClients(ctx context.Context, timeout time.Duration) (release func(), err error) {
-	release = func() { _ = s.Exec(context.WithoutCancel(ctx), "DO RELEASE_LOCK("+holdLock+")") } // or the session has ended
-	open := func() ([]string, error) {
-		return s.Column(ctx, "id", fmt.Sprintf("SELECT id FROM information_schema.processlist WHERE time <= %d AND IS_USED_LOCK(%s) = id",
-			int(confirmTimeout.Seconds()), openLock))
+	release = func() {
+		// If the session has ended, so has the lock.
+		_ = s.Exec(context.WithoutCancel(ctx), "DO RELEASE_LOCK("+holdLock+")")
 	}
 
-	checks, err := open()
-	if err != nil || len(checks) == 0 { // without a director that holds them, new clients would keep coming
+	// Without a director that holds new clients back, waiting for the clients to end is useless.
+	checks, err := s.openChecks(ctx)
+	if err != nil || len(checks) == 0 {
 		return release, err
 	}
 
@@ -54,24 +54,35 @@ func (s *server) holdClients(ctx context.Context, timeout time.Duration) (releas
 		return release, err
 	}
 
+	// A director that does not confirm the hold in time must not prevent the switchover.
 	err = session.Poll(ctx, confirmTimeout, func() (bool, error) {
-		left, err := open()
-		return len(left) == 0, err
+		unconfirmed, err := s.openChecks(ctx)
+		return len(unconfirmed) == 0, err
 	})
-	if err == nil || errors.Is(err, session.ErrTooSlow) {
-		err = s.awaitClients(ctx, timeout, checks)
+	if err != nil && !errors.Is(err, session.ErrTooSlow) {
+		return release, err
 	}
 
-	return release, err
+	return release, s.awaitClients(ctx, timeout, checks)
+}
+
+// openChecks returns the session IDs of the writer checks whose directors still send new connections to s.
+func (s *server) openChecks(ctx context.Context) ([]string, error) {
+	const query = "SELECT id FROM information_schema.processlist WHERE time <= %d AND IS_USED_LOCK(%s) = id"
+	return s.Column(ctx, "id", fmt.Sprintf(query, int(confirmTimeout.Seconds()), openLock))
 }
 
 // awaitClients waits up to timeout for the applications' sessions to end. It ignores the sessions
 // with the given IDs, and any that has been idle for longer than timeout, such as the spare
 // connections of a pool.
 func (s *server) awaitClients(ctx context.Context, timeout time.Duration, except []string) error {
+	format := s.Spell("SELECT id FROM %s AND (command <> 'Sleep' OR time_ms <= %d)")
+	query := fmt.Sprintf(format, clients, timeout.Milliseconds())
+
 	err := session.Poll(ctx, timeout, func() (bool, error) {
-		ids, err := s.Column(ctx, "id", fmt.Sprintf(s.Spell("SELECT id FROM %s AND (command <> 'Sleep' OR time_ms <= %d)"), clients, timeout.Milliseconds()))
-		return !slices.ContainsFunc(ids, func(id string) bool { return !slices.Contains(except, id) }), err
+		ids, err := s.Column(ctx, "id", query)
+		ids = slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(except, id) })
+		return len(ids) == 0, err
 	})
 	if errors.Is(err, session.ErrTooSlow) {
 		return nil

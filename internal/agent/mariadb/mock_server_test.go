@@ -119,7 +119,11 @@ func (m *mock) replicate() {
 		m.Source.Applying = false
 		m.Source.SQLError = "out-of-order sequence number"
 	default:
-		m.History, m.Applied, m.SlavePos, m.Record, m.Source.SQLError = m.relay.History, m.relay.Applied, m.relay.Applied, m.relay.Record, ""
+		m.History = m.relay.History
+		m.Applied = m.relay.Applied
+		m.SlavePos = m.relay.Applied
+		m.Record = m.relay.Record
+		m.Source.SQLError = ""
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// A repair is an automatic repair step that the agent can safely take on its own database server. A
-// repair never promotes a server, and never drops data.
+// A repair is a step that the agent can safely take by itself on its own database server. A repair never promotes a
+// server, and never drops data.
 type repair struct {
 	state, message string // of the event to emit; an empty state emits none
 	needsAll       bool   // it locks all servers, not only this one
@@ -21,14 +21,24 @@ type repair struct {
 
 var errNotNeeded = errors.New("the chore was not needed")
 
-// runRepair runs the agent's automatic repair that is due, under the locks of the servers that the step needs. It
-// returns that repair, or the zero repair if it did nothing, as when a command holds a lock.
+// runRepair runs the repair that is due, and returns it. It returns the zero repair if it did nothing, as when a command
+// holds a lock.
 func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 	due := c.nextRepair()
 	if due.do == nil {
 		return repair{}, nil
 	}
 
+	err := c.runLocked(ctx, due)
+	if errors.Is(err, errBusy) || errors.Is(err, session.ErrTooSlow) || errors.Is(err, errNotNeeded) {
+		return repair{}, nil
+	}
+
+	return due, err
+}
+
+// runLocked runs a repair under the advisory locks that it needs. It does not wait for a lock.
+func (c *Cluster) runLocked(ctx context.Context, due repair) error {
 	locked := servers{c.self}
 	if due.needsAll {
 		locked = c.servers.usable()
@@ -36,24 +46,24 @@ func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, session.IdleTimeout)
 	defer cancel()
+
+	// If unlocking fails, the end of the session frees the lock.
 	defer locked.inParallel(func(s *server) {
 		if err := s.Exec(ctx, "DO RELEASE_ALL_LOCKS()"); err != nil {
 			s.markDown(err)
 		}
 	})
 
-	err := locked.lock(ctx, 0)
-	if err == nil && c.nextRepair().message != due.message {
-		return repair{}, nil
-	}
-	if err == nil {
-		err = due.do(ctx)
-	}
-	if errors.Is(err, errBusy) || errors.Is(err, session.ErrTooSlow) || errors.Is(err, errNotNeeded) {
-		return repair{}, nil
+	if err := locked.lock(ctx, 0); err != nil {
+		return err
 	}
 
-	return due, err
+	// Locking has refreshed the facts, which may call for another repair or for none.
+	if c.nextRepair().message != due.message {
+		return errNotNeeded
+	}
+
+	return due.do(ctx)
 }
 
 // nextRepair returns the agent's next automatic repair step for its own server, or the zero repair
@@ -80,28 +90,52 @@ func (c *Cluster) nextRepair() repair {
 	return repair{}
 }
 
+// replicationRepair returns the repair that the local server's role calls for.
 func (c *Cluster) replicationRepair() repair {
 	s := c.self
 	p := c.servers.writer()
+
 	switch {
-	case !s.Usable():
+	case !s.Usable(), c.unmanagedReplica(s):
+		return repair{}
 
 	case s == c.servers.primary():
 		return c.primaryRepair()
 
-	case c.unmanagedReplica(s): // init has yet to take it over
+	case s.Writable && s.SemiSync:
+		// A replaced primary with semi-sync can't commit, and a rejoin deals with it.
+		return repair{}
 
-	case s.Writable && !s.SemiSync: // with semi-sync it can't commit, and rejoin deals with it
+	case s.Writable:
 		return repair{state: "CLOSED", message: "is not the primary, and is read-only again", do: s.makeReadOnly}
 
-	case p == nil || s.Writable:
+	case p == nil:
+		return repair{}
 
-	case s.Errant() && c.upkeep.found != nil && !c.servers.needLogsOf(s, c.upkeep.reached):
-		return repair{state: "REPAIRED", message: "has dropped its own FLUSH, ANALYZE or OPTIMIZE from its history", do: func(ctx context.Context) error {
-			found := c.upkeep.found
-			c.upkeep.found = nil // if this fails, the operator runs rejoin
-			return s.dialect.forgetUpkeep(ctx, s, found)
-		}}
+	case s.Broken(), c.seen.mismatched:
+		return c.brokenReplicaRepair(p)
+	}
+
+	return c.replicaRepair(p)
+}
+
+// brokenReplicaRepair returns the repair for a local replica that can't apply all transactions of the primary p.
+func (c *Cluster) brokenReplicaRepair(p *server) repair {
+	s := c.self
+	onlyUpkeep := s.Errant() && c.upkeep.found != nil
+
+	switch {
+	case onlyUpkeep && !c.servers.needLogsOf(s, c.upkeep.reached):
+		return repair{
+			state:   "REPAIRED",
+			message: "has dropped its own FLUSH, ANALYZE or OPTIMIZE from its history",
+			do: func(ctx context.Context) error {
+				// The agent tries only once. After a failure, the operator runs rejoin.
+				found := c.upkeep.found
+				c.upkeep.found = nil
+				return s.dialect.forgetUpkeep(ctx, s, found)
+			},
+		}
 
 	case c.seen.mismatched && !s.Stranded():
 		return repair{
@@ -109,78 +143,116 @@ func (c *Cluster) replicationRepair() repair {
 			do:      func(ctx context.Context) error { return servers{s}.strandAhead(ctx, p) },
 		}
 
-	case s.Broken() && s.Witness:
+	case s.Witness:
 		fault := "has stopped applying"
 		if s.UUID != "" && s.Errant() {
 			fault = "has transactions of its own"
 		}
 
-		return repair{state: "UNPROVEN", message: fault + ", so a failover can't rely on it", do: func(ctx context.Context) error {
-			return s.setWitness(ctx, false)
-		}}
+		return repair{
+			state:   "UNPROVEN",
+			message: fault + ", so a failover can't rely on it",
+			do:      func(ctx context.Context) error { return s.setWitness(ctx, false) },
+		}
+	}
 
-	case s.Broken():
+	return repair{}
+}
 
+// replicaRepair returns the repair that brings a sound local replica closer to being a witness of the primary p.
+func (c *Cluster) replicaRepair(p *server) repair {
+	s := c.self
+	acknowledges := s.Witness && s.Acking
+	missedSwitchover := s.Source.Applying && !s.Follows(p.Address)
+
+	switch {
 	case s.halfAttached(p):
 		return repair{
 			message: "starts to apply",
 			do:      func(ctx context.Context) error { return s.dialect.startApplier(ctx, s) },
 		}
 
-	case s.Follows(p.Address) && s.Source.Running() && (!s.Witness || !s.Acking):
-		return repair{state: "JOINED", message: "has caught up, and acknowledges the commits of " + p.Name, do: func(ctx context.Context) error {
-			return c.makeSelfWitness(ctx, p, time.Second)
-		}}
+	case s.replicates(p) && !acknowledges:
+		return repair{
+			state:   "JOINED",
+			message: "has caught up, and acknowledges the commits of " + p.Name,
+			do:      func(ctx context.Context) error { return c.makeSelfWitness(ctx, p, time.Second) },
+		}
 
 	case s.holdsUp(p):
-		return repair{state: "FREED", message: "has freed commits whose acknowledgement was lost", do: func(ctx context.Context) error {
-			if stuck, err := s.unstick(ctx, p); stuck {
-				return err
-			}
-			return errNotNeeded
-		}}
+		return repair{
+			state:   "FREED",
+			message: "has freed commits whose acknowledgement was lost",
+			do: func(ctx context.Context) error {
+				if stuck, err := s.unstick(ctx, p); stuck {
+					return err
+				}
+				return errNotNeeded
+			},
+		}
 
-	case s.Source.Applying && !s.Follows(p.Address) && !s.divergedFrom(p): // it was away during a switchover
-		return repair{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
-			if _, err := c.needWriter(ctx); err != nil {
-				return err
-			}
-			return c.repoint(ctx, s, p)
-		}}
+	case missedSwitchover && !s.divergedFrom(p):
+		return repair{
+			state:   "MOVED",
+			message: "now replicates from " + p.Name,
+			do: func(ctx context.Context) error {
+				if _, err := c.needWriter(ctx); err != nil {
+					return err
+				}
+				return c.repoint(ctx, s, p)
+			},
+		}
 	}
 
 	return repair{}
 }
 
+// primaryRepair returns the repair for a local server that is the primary.
 func (c *Cluster) primaryRepair() repair {
 	s := c.self
-	connected := c.servers.where(func(r *server) bool { return r.Follows(s.Address) && r.Source.Applying })
-	switch mode := s.Record.Alone; {
-	case !s.Writable && decide.MayReopen(c.servers.states(), &s.State) == nil:
+
+	if !s.Writable {
+		if decide.MayReopen(c.servers.states(), &s.State) != nil {
+			return repair{}
+		}
+
 		return repair{
 			state:    "OPENED",
 			message:  "is still the primary, and takes writes again",
 			needsAll: true,
 			do:       c.reopen,
 		}
-	case !s.Writable:
-	case mode == topology.AlonePlanned && len(connected) == 0:
+	}
+
+	mode := s.Record.Alone
+	replicas := c.servers.where(func(r *server) bool { return r.Follows(s.Address) && r.Source.Applying })
+
+	replicasHaveLeft := mode == topology.AlonePlanned && len(replicas) == 0
+	replicaIsBack := mode == topology.Alone && s.AckerCount > 0 && len(c.servers.witnesses(s)) > 0
+	lostSemiSync := mode == topology.NotAlone && !s.SemiSync
+	hasStaleTerms := !c.config.AutoFailover && s.Record.Notes[topology.TermsNote] != ""
+
+	switch {
+	case replicasHaveLeft:
 		return repair{
 			state:   "ALONE",
 			message: "commits alone until a replica is back",
 			do:      func(ctx context.Context) error { return s.markAlone(ctx, topology.Alone) },
 		}
-	case mode == topology.Alone && s.AckerCount > 0 && len(c.servers.witnesses(s)) > 0, mode == topology.NotAlone && !s.SemiSync:
+
+	case replicaIsBack, lostSemiSync:
 		return repair{
 			state:   "PROTECTED",
 			message: "waits for a replica at each commit again",
 			do:      func(ctx context.Context) error { return c.protect(ctx, s) },
 		}
-	case !c.config.AutoFailover && s.Record.Notes[topology.TermsNote] != "" && s.Protected() && s.canCommit():
+
+	case hasStaleTerms && s.Protected() && s.canCommit():
 		return repair{
 			message: "records that failover is manual",
 			do:      func(ctx context.Context) error { return c.endTerms(ctx, s) },
 		}
+
 	case c.notesDue(s):
 		return repair{
 			message: "records its replicas and events",

@@ -96,7 +96,8 @@ func (s *site) automate() {
 	s.t.Cleanup(voter.Wait)
 
 	voter.Go(func() { arbiter.Run(s.t.Context(), session, folder, slog.New(slog.DiscardHandler)) })
-	s.config.AutoFailover, s.quorum = true, s.quorumOver(session)
+	s.config.AutoFailover = true
+	s.quorum = s.quorumOver(session)
 
 	for _, m := range s.mocks {
 		m.note(topology.TermsNote, topology.EncodeNote(topology.Terms{Round: 1, Arbiters: []string{session.Self().ID}}))

@@ -15,12 +15,10 @@ const stuckAfter = time.Second
 // holdsUp reports whether a commit on the primary p waits for a semi-sync acknowledgement from the
 // replica s, although s has already received it.
 func (s *server) holdsUp(p *server) bool {
-	return p.Waiting &&
-		s.Follows(p.Address) &&
-		s.Witness &&
-		s.Acking &&
-		s.Source.Connected() &&
-		s.Received().Behind(p.Applied) == 0
+	acknowledges := s.Follows(p.Address) && s.Witness && s.Acking && s.Source.Connected()
+	receivedAll := s.Received().Behind(p.Applied) == 0
+
+	return p.Waiting && acknowledges && receivedAll
 }
 
 // unstick frees commits on the primary p that the replica s received before it reconnected. The

@@ -26,7 +26,8 @@ func Parse(text string) (Version, error) {
 	v := Version{Flavor: MySQL}
 	numbers := text
 	if strings.Contains(text, "MariaDB") {
-		v.Flavor, numbers = MariaDB, strings.TrimPrefix(text, "5.5.5-") // the prefix is in the greeting of MariaDB 10
+		v.Flavor = MariaDB
+		numbers = strings.TrimPrefix(text, "5.5.5-") // the prefix is in the greeting of MariaDB 10
 	}
 
 	if _, err := fmt.Sscanf(numbers, "%d.%d.%d", &v.Major, &v.Minor, &v.Patch); err != nil {

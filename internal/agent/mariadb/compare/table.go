@@ -94,7 +94,8 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 		case r["formula"] == "ROW START":
 			current.period = slices.Insert(current.period, 0, r["name"])
 		case r["formula"] == "ROW END":
-			current.period, timed = append(current.period, r["name"]), r["type"] == "timestamp" // transaction IDs are each server's own
+			current.period = append(current.period, r["name"])
+			timed = r["type"] == "timestamp" // transaction IDs are each server's own
 		case !strings.Contains(r["extra"], "VIRTUAL"):
 			current.columns = append(current.columns, column{r["name"], r["type"], r["charset"]})
 		}

@@ -7,20 +7,20 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A batch is one run of a poll whose queries go to the server together.
+// A batch has the prefetched results for one call of Session.Batch.
 type batch struct {
-	expected []sqlconn.Query // those of the poll's last run
-	actual   []sqlconn.Query
-	results  []sqlconn.Result // of the expected queries that the poll has yet to ask
+	expected []sqlconn.Query  // the queries of the previous call
+	actual   []sqlconn.Query  // the queries of this call so far
+	results  []sqlconn.Result // of the expected queries that are still to come
 }
 
 // A batchKey finds a session's batch in a context.
 type batchKey struct{ of *Session }
 
-// Batch runs poll, whose queries on s must change nothing. It sends the queries of the last run in
-// one round trip, and answers poll from the results for as long as it asks the same. So the server
-// runs the queries in poll's order. together leaves this run's queries in last. Inside another
-// call, poll joins that call's batch.
+// Batch saves round trips for a function, poll, that tends to repeat the same read-only queries on s. It sends the
+// queries of the previous call, last, in one request, and serves poll from the results until a query differs. So the
+// server still runs the queries in poll's order. Batch stores the queries of this call in last. A nested call joins
+// the outer batch.
 func (s *Session) Batch(ctx context.Context, last *[]sqlconn.Query, poll func(context.Context)) {
 	if ctx.Value(batchKey{s}) != nil {
 		poll(ctx)
@@ -33,22 +33,25 @@ func (s *Session) Batch(ctx context.Context, last *[]sqlconn.Query, poll func(co
 }
 
 // answer returns the result of q, and reports whether the batch has it. The first query sends the batch.
-func (b *batch) answer(ctx context.Context, s *Session, q sqlconn.Query) (r sqlconn.Result, ok bool) {
-	at := len(b.actual)
+func (b *batch) answer(ctx context.Context, s *Session, q sqlconn.Query) (sqlconn.Result, bool) {
+	i := len(b.actual)
 	b.actual = append(b.actual, q)
 
-	switch {
-	case at >= len(b.expected) || q.Text != b.expected[at].Text || !slices.Equal(q.Args, b.expected[at].Args):
+	// An unexpected query runs by itself. The remaining results would then be older than its result, so they go.
+	expected := i < len(b.expected) && q.Text == b.expected[i].Text && slices.Equal(q.Args, b.expected[i].Args)
+	if !expected {
 		b.results = nil
-	case at == 0:
+		return sqlconn.Result{}, false
+	}
+
+	if i == 0 {
 		b.results = s.conn.QueryAll(ctx, b.expected)
 	}
-
 	if len(b.results) == 0 {
-		return r, false
+		return sqlconn.Result{}, false
 	}
 
-	r = b.results[0]
+	result := b.results[0]
 	b.results = b.results[1:]
-	return r, true
+	return result, true
 }

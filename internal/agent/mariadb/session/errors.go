@@ -25,6 +25,7 @@ func (e LoginError) Error() string { return e.Err.Error() }
 
 func (e LoginError) Unwrap() error { return e.Err }
 
+// IsLoginError reports whether err is a LoginError.
 func IsLoginError(err error) bool {
 	_, is := errors.AsType[LoginError](err)
 	return is
@@ -35,27 +36,29 @@ type refusedError struct{ error }
 
 func (e refusedError) Unwrap() error { return e.error }
 
-// MarkRefusal wraps the error of a login in a refusedError if it comes from a server that runs and
-// is not shutting down.
+// MarkRefusal marks the error of a login for IsRefusal, if it comes from a server that runs and is not shutting down.
 func MarkRefusal(err error) error {
-	answered := sqlconn.IsServerError(err)
-	plugin := errors.Is(err, mysql.ErrUnknownPlugin) ||
+	shuttingDown := sqlconn.IsError(err, sqlconn.CodeShutdown, sqlconn.CodeConnectionKilled)
+	rejected := sqlconn.IsServerError(err) && !shuttingDown
+
+	wrongPlugin := errors.Is(err, mysql.ErrUnknownPlugin) ||
 		errors.Is(err, mysql.ErrCleartextPassword) ||
 		errors.Is(err, mysql.ErrOldPassword)
-	if plugin || answered && !sqlconn.IsError(err, sqlconn.CodeShutdown, sqlconn.CodeConnectionKilled) {
+
+	if rejected || wrongPlugin {
 		return refusedError{err}
 	}
-
 	return err
 }
 
 // IsRefusal reports whether err is about Drover's login or its privileges, and so says nothing
 // about the server's health.
 func IsRefusal(err error) bool {
-	_, refused := errors.AsType[refusedError](err)
-	return refused ||
-		IsLoginError(err) ||
-		sqlconn.IsError(err, sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
+	_, marked := errors.AsType[refusedError](err)
+	notAllowed := sqlconn.IsError(err,
+		sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
+
+	return marked || notAllowed || IsLoginError(err)
 }
 
 // Brief returns a short form of a connection error, for messages.

@@ -8,9 +8,10 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
+// ErrTooSlow is returned by Poll when its time is up.
 var ErrTooSlow = errors.New("it takes too long")
 
-// Forever is a timeout for poll that never expires: the wait goes on until it succeeds, fails or is cancelled.
+// Forever is a limit for Poll that never expires.
 const Forever = time.Duration(1<<63 - 1)
 
 // Poll calls done until it returns true or an error: every millisecond at first, slowing to every 100 ms. After limit

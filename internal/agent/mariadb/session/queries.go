@@ -14,9 +14,11 @@ import (
 // position.
 const CloningMark = "drover_cloning"
 
-// MariaDB lists a stray folder of its data directory, such as lost+found, with the prefix #mysql50#.
+// UserSchemas is an SQL condition, without its left side, that selects the names of the site's databases. MariaDB
+// lists a stray folder of its data directory, such as lost+found, with the prefix #mysql50#.
 const UserSchemas = "NOT RLIKE '^(mysql|information_schema|performance_schema|sys|#mysql50#.*|" + CloningMark + ")$'"
 
+// Databases returns the names of the site's databases.
 func (s *Session) Databases(ctx context.Context) ([]string, error) {
 	return s.Column(ctx, "name", "SELECT schema_name name FROM information_schema.schemata WHERE schema_name "+UserSchemas)
 }
@@ -33,6 +35,7 @@ func (s *Session) ReplicaStatus(ctx context.Context) (sqlconn.Row, error) {
 	return renamed, err
 }
 
+// ExecutedGTIDs returns MySQL's gtid_executed.
 func (s *Session) ExecutedGTIDs(ctx context.Context) (gtid.List, error) {
 	r, err := s.One(ctx, "SELECT @@global.gtid_executed executed")
 	if err != nil {
@@ -41,9 +44,11 @@ func (s *Session) ExecutedGTIDs(ctx context.Context) (gtid.List, error) {
 	return gtid.Parse(r["executed"])
 }
 
-// MariaDB finds no position behind an event that is larger than max_allowed_packet.
+// ErrNoPosition is returned by PositionAt. MariaDB finds no position behind an event that is larger than
+// max_allowed_packet.
 var ErrNoPosition = errors.New("no GTID position")
 
+// PositionAt returns the GTID position at an offset in a binary log of MariaDB.
 func (s *Session) PositionAt(ctx context.Context, file string, offset uint64) (gtid.List, error) {
 	r, err := s.One(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", file, offset)
 	if err != nil {

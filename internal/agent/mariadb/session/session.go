@@ -15,9 +15,12 @@ import (
 )
 
 const (
-	AnswerTimeout    = 3 * time.Second  // a server that takes longer to describe itself counts as down
-	StatementTimeout = 60 * time.Second // STOP SLAVE waits for the transaction that it is applying
-	IdleTimeout      = 15 * time.Second // the server drops a silent session, and with it the lock of a machine that vanished
+	// AnswerTimeout is how long a server may take to describe itself before it counts as down.
+	AnswerTimeout = 3 * time.Second
+	// StatementTimeout limits a request. It is long, because STOP SLAVE waits for the transaction that is being applied.
+	StatementTimeout = 60 * time.Second
+	// IdleTimeout is when the server drops a silent session, and with it the locks of a machine that has vanished.
+	IdleTimeout = 15 * time.Second
 )
 
 // A Session is one connection. It never reconnects: a lock ends with its connection, and so must
@@ -32,8 +35,10 @@ type Session struct {
 	conn *sqlconn.Conn
 }
 
+// OpenPool returns connections for work that needs no lock. Unlike a Session, they reconnect, and write to the binary log.
 func OpenPool(network, address, user, password string) (*sql.DB, error) {
-	return sqlconn.OpenPool(sqlconn.Login{Network: network, Address: address, User: user, Password: password}, driverOptions)
+	login := sqlconn.Login{Network: network, Address: address, User: user, Password: password}
+	return sqlconn.OpenPool(login, driverOptions)
 }
 
 var driverOptions = sqlconn.Options{MultiStatements: true}
@@ -42,37 +47,50 @@ var driverOptions = sqlconn.Options{MultiStatements: true}
 const sessionSettings = `SET sql_log_bin=0, autocommit=1, sql_mode='', lock_wait_timeout=30,
 	sql_select_limit=18446744073709551615, max_join_size=18446744073709551615, sql_safe_updates=0`
 
+// Dial logs in. The session outlives ctx, and lasts until Close. The error may be an UnsupportedError.
 func Dial(ctx context.Context, network, address, user, password string) (*Session, error) {
-	conn, err := sqlconn.Dial(ctx, sqlconn.Login{Network: network, Address: address, User: user, Password: password}, driverOptions)
+	login := sqlconn.Login{Network: network, Address: address, User: user, Password: password}
+	conn, err := sqlconn.Dial(ctx, login, driverOptions)
 	if err != nil {
 		return nil, err
 	}
 
-	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	lifetime, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s := &Session{conn: conn, stop: stop}
-	r, err := s.One(ctx, "SELECT @@version version")
-	if err == nil {
-		s.Version, err = ParseVersion(r["version"])
-	}
-	if err != nil {
+	if err := s.setUp(ctx); err != nil {
 		s.Close()
 		return nil, err
 	}
 
-	if err := s.Exec(ctx, sessionSettings+", wait_timeout=?", int(IdleTimeout.Seconds())); err != nil {
-		s.Close()
-		return nil, err
-	}
-
-	go func() {
-		for sleep.ToTick(life, IdleTimeout/5) == nil && s.Ping(life) == nil {
-			continue
-		}
-	}()
-
+	go s.keepAlive(lifetime)
 	return s, nil
 }
 
+// setUp reads the server's version, and sets the session's variables.
+func (s *Session) setUp(ctx context.Context) error {
+	r, err := s.One(ctx, "SELECT @@version version")
+	if err != nil {
+		return err
+	}
+
+	s.Version, err = ParseVersion(r["version"])
+	if err != nil {
+		return err
+	}
+
+	return s.Exec(ctx, sessionSettings+", wait_timeout=?", int(IdleTimeout.Seconds()))
+}
+
+// keepAlive pings the server well within IdleTimeout, until ctx ends or the connection fails.
+func (s *Session) keepAlive(ctx context.Context) {
+	for sleep.ToTick(ctx, IdleTimeout/5) == nil {
+		if err := s.Ping(ctx); err != nil {
+			return
+		}
+	}
+}
+
+// Ping returns an error unless the server answers within AnswerTimeout.
 func (s *Session) Ping(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,11 +101,13 @@ func (s *Session) Ping(ctx context.Context) error {
 	return s.conn.Ping(ctx)
 }
 
+// Close ends the session, and so releases its locks. It may be called more than once.
 func (s *Session) Close() {
 	s.stop()
 	s.conn.Close()
 }
 
+// Exec runs statements, and waits up to StatementTimeout for them.
 func (s *Session) Exec(ctx context.Context, statements string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -98,7 +118,7 @@ func (s *Session) Exec(ctx context.Context, statements string, args ...any) erro
 	return s.conn.Exec(ctx, statements, args...)
 }
 
-// Each runs a query and calls visit with each row.
+// Each runs a query and calls visit with each row. It has no timeout of its own, and visit must not use s.
 func (s *Session) Each(ctx context.Context, visit func(sqlconn.Row), text string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,6 +173,7 @@ func (s *Session) Do(ctx context.Context, step, statements string, args ...any) 
 // scanLimit ends a query to a server that has frozen. A checksum of a large table takes long.
 const scanLimit = 12 * time.Hour
 
+// Query runs a query that may take hours, and returns all its rows.
 func (s *Session) Query(ctx context.Context, query string, args ...any) (rows []sqlconn.Row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scanLimit)
 	defer cancel()

@@ -28,7 +28,8 @@ const Null = "\xfb"
 func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlconn.Row, error)) {
 	defer conn.Close()
 
-	packets, head := []string{greeting}, []byte{0, 0, 0, 255} // the last byte numbers the packets
+	packets := []string{greeting}
+	head := []byte{0, 0, 0, 255} // the last byte numbers the packets
 	for {
 		var out []byte
 		for _, p := range packets {
