@@ -73,13 +73,16 @@ func (s *server) allowHashes(ctx context.Context, job func(context.Context) erro
 func (c *Cluster) grantAll(ctx context.Context) error {
 	for _, a := range c.config.accounts("SLAVE MONITOR") {
 		for _, grant := range a.grants {
-			if err := c.self.Do(ctx, "create the account "+a.user, "GRANT "+grant+" TO ?@? IDENTIFIED BY PASSWORD ?", a.user, a.host, c.secret.hash(a.user)); err != nil {
+			err := c.self.Do(ctx, "create the account "+a.user, "GRANT "+grant+" TO ?@? IDENTIFIED BY PASSWORD ?",
+				a.user, a.host, c.secret.hash(a.user))
+			if err != nil {
 				return err
 			}
 		}
 
 		// default_password_lifetime would end replication one day.
-		if err := c.self.Do(ctx, "create the account "+a.user, "ALTER USER ?@? PASSWORD EXPIRE NEVER", a.user, a.host); err != nil {
+		err := c.self.Do(ctx, "create the account "+a.user, "ALTER USER ?@? PASSWORD EXPIRE NEVER", a.user, a.host)
+		if err != nil {
 			return err
 		}
 	}

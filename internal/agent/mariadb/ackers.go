@@ -159,7 +159,8 @@ func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 	init := "on " + p.Name + ", run: drover mariadb init"
 	if hosts := l.states().Unlisted(a); len(hosts) > 0 {
 		list = problem(p.Name, "UNLISTED", "list it and reload the agents, or shut it out: "+init,
-			"accepts acknowledgements from %s, which drover.conf does not list, so a failover could lose commits", strings.Join(hosts, ", "))
+			"accepts acknowledgements from %s, which drover.conf does not list, so a failover could lose commits",
+			strings.Join(hosts, ", "))
 	}
 
 	if len(a.Strangers) > 0 {
@@ -167,8 +168,10 @@ func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 		if p.Session != nil {
 			variable = p.Spell(variable)
 		}
-		list = append(list, problem(p.Name, "STRANGER", "turn "+variable+" off there and restart its replication; if it is gone for good, "+init,
-			"has had acknowledgements from another replica (%s), so a failover could lose commits", strings.Join(a.Strangers, " or "))...)
+		list = append(list, problem(p.Name, "STRANGER",
+			"turn "+variable+" off there and restart its replication; if it is gone for good, "+init,
+			"has had acknowledgements from another replica (%s), so a failover could lose commits",
+			strings.Join(a.Strangers, " or "))...)
 	}
 
 	return list

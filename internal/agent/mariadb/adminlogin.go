@@ -9,5 +9,7 @@ func (c *Config) AdminLogin() (address netip.AddrPort, user, password string, er
 	if err != nil {
 		return netip.AddrPort{}, "", "", err
 	}
-	return netip.AddrPortFrom(cluster.self.Address, uint16(c.AdminPort)), adminAccount, cluster.secret.password(adminAccount), nil
+
+	address = netip.AddrPortFrom(cluster.self.Address, uint16(c.AdminPort))
+	return address, adminAccount, cluster.secret.password(adminAccount), nil
 }

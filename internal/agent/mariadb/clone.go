@@ -108,9 +108,9 @@ func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 	return s.Do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
 }
 
-// whileUnlocked runs a long job without the local server's advisory lock, so that the job does not block a failover. The
-// server keeps replicating, and is locked again afterwards. If whileUnlocked succeeds, p is still the primary, and the
-// local server can stop acknowledging without stopping writes that worked before.
+// whileUnlocked runs a long job without the local server's advisory lock, so that the job does not block a
+// failover. The server keeps replicating, and is locked again afterwards. If whileUnlocked succeeds, p is
+// still the primary, and the local server can stop acknowledging without stopping writes that worked before.
 func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error) error {
 	s := c.self
 	epoch := p.Record.Epoch
@@ -186,11 +186,13 @@ func (s *server) forgetHistory(ctx context.Context) error {
 		_ = s.Exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}
 
-	return s.writeLocal(ctx, "reset the binary log", s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
+	return s.writeLocal(ctx, "reset the binary log",
+		s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
 }
 
 func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid.List) error {
-	return s.Do(ctx, "set its position", "RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+session.CloningMark,
+	return s.Do(ctx, "set its position",
+		"RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+session.CloningMark,
 		history.UpTo(position).String(), position.String())
 }
 

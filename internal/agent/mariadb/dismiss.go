@@ -26,7 +26,8 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 	}
 
 	for _, host := range c.servers.states().Unlisted(topology.Ackers{Servers: a.accounts}) {
-		if err := s.writeLocal(ctx, "shut out "+host, "DROP USER IF EXISTS ?@?, ?@?", replicaAccount, host, adminAccount, host); err != nil {
+		err := s.writeLocal(ctx, "shut out "+host, "DROP USER IF EXISTS ?@?, ?@?", replicaAccount, host, adminAccount, host)
+		if err != nil {
 			return err
 		}
 

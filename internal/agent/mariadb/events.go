@@ -115,7 +115,8 @@ func (s *server) setEvent(ctx context.Context, e sqlconn.Row, status string) err
 		definer += "@" + sqlconn.QuoteName(host)
 	}
 
-	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e, "ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.Spell(clause))
+	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e,
+		"ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.Spell(clause))
 }
 
 func (mariaDB) alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error {
@@ -212,7 +213,8 @@ func (s *server) awaitEvents(ctx context.Context, limit time.Duration) error {
 func (e events) problems(p *server) []Problem {
 	switch parked := e.named(eventParked); {
 	case e.scheduler == "DISABLED" && p.schedule().On:
-		return problem(p.Name, "EVENTS", "remove event_scheduler=DISABLED from its settings, and restart it", "can't run events, as the last primary did")
+		return problem(p.Name, "EVENTS", "remove event_scheduler=DISABLED from its settings, and restart it",
+			"can't run events, as the last primary did")
 	case e.scheduler == "ON" && len(parked) > 0:
 		return problem(p.Name, "EVENTS", "for each, run there: ALTER DEFINER=... EVENT ... ENABLE (or DISABLE)",
 			"does not run events that it got as a replica: %s", strings.Join(parked[:min(len(parked), 5)], ", "))

@@ -33,7 +33,8 @@ func errDiffers(s, equal *server) error {
 		s.Name, equal.Name)
 }
 
-// checkChoice returns the election to run in place of e. It refuses an operator's choice of a server whose data differs.
+// checkChoice returns the election to run in place of e. It refuses an operator's choice of a server whose
+// data differs.
 func (c *Cluster) checkChoice(e Election, best decide.Candidate) (Election, error) {
 	o := operatorOf(e)
 

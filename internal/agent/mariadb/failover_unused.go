@@ -21,8 +21,9 @@ func (c *Cluster) preferUsed(list []decide.Candidate) []decide.Candidate {
 	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
 }
 
-// switchToUsed moves the primary once more if a director would send no writes to the winner of a failover. Such a server
-// wins if only it has all commits. If no replica is better, or the operator has named the winner, the move gets a warning.
+// switchToUsed moves the primary once more if a director would send no writes to the winner of a failover.
+// Such a server wins if only it has all commits. If no replica is better, or the operator has named the
+// winner, the move gets a warning.
 func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin time.Time) (Move, error) {
 	move.Warning = c.Unused.Explain(move.To)
 	if move.Warning == "" {

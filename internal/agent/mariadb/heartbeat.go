@@ -31,7 +31,8 @@ func (c *Cluster) beat(ctx context.Context) {
 	defer db.Close()
 
 	// The heartbeat's account can't log in while clients use up max_connections.
-	spare, err := session.OpenPool("tcp", netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String(), adminAccount, c.secret.password(adminAccount))
+	spare, err := session.OpenPool("tcp", netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String(),
+		adminAccount, c.secret.password(adminAccount))
 	if err != nil {
 		return
 	}
@@ -73,7 +74,8 @@ func (h *heart) beat(ctx context.Context, db *sql.DB, passed time.Duration) (err
 		return err
 	}
 
-	_, err = db.ExecContext(ctx, session.Spell(h.version, "SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')"), passed.Milliseconds())
+	advance := session.Spell(h.version, "SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')")
+	_, err = db.ExecContext(ctx, advance, passed.Milliseconds())
 	return err
 }
 

@@ -53,7 +53,9 @@ func (c *Cluster) inspect(ctx context.Context) {
 
 	c.seen.mismatched = c.self.mismatched(p)
 	if err != nil {
-		c.seen.problems = append(c.seen.problems, problem(p.Name, "FAILED", "see its error log", "does not list its replicas and events: %s", session.Brief(err))...)
+		c.seen.problems = append(c.seen.problems,
+			problem(p.Name, "FAILED", "see its error log", "does not list its replicas and events: %s",
+				session.Brief(err))...)
 	}
 
 	c.trackStalls(time.Now(), p)

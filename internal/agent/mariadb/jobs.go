@@ -29,7 +29,7 @@ type jobs struct {
 	running sync.WaitGroup
 
 	undo, verify, memory job
-	replicas             map[string]*session.Session // our sessions with those that were replicating at the last look
+	replicas             map[string]*session.Session // our sessions with the servers that replicated at the last poll
 	memoryDue            atomic.Bool
 }
 

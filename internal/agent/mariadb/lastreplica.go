@@ -23,9 +23,9 @@ func errSoleWitness(s *server, why error) error {
 	return fmt.Errorf("a clone would stop all writes, because only %s acknowledges them and %w: fix that, or see drover mariadb alone --help", s.Name, why)
 }
 
-// commitAloneMeanwhile lets the primary p commit without a replica until the local server has caught up. If Cluster.Alone
-// refuses, that is an error, unless p's commits are waiting already. It gives up the local server's advisory lock, and
-// takes it again.
+// commitAloneMeanwhile lets the primary p commit without a replica until the local server has caught up. If
+// Cluster.Alone refuses, that is an error, unless p's commits are waiting already. It gives up the local
+// server's advisory lock, and takes it again.
 func (c *Cluster) commitAloneMeanwhile(ctx context.Context, p *server) error {
 	s := c.self
 	writesWork := c.soleWitness(p)

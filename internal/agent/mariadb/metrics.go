@@ -7,7 +7,8 @@ func metric(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	writesMetric      = metric("writes", "1 for what happens to commits: protected, unproven, alone, waiting, stopped or unknown.", "state")
+	writesMetric = metric("writes",
+		"1 for what happens to commits: protected, unproven, alone, waiting, stopped or unknown.", "state")
 	problemsMetric    = metric("problems", "How many problems the agent sees.")
 	upMetric          = metric("up", "Whether the server answers.", "server")
 	primaryMetric     = metric("primary", "Whether the server is the primary.", "server")

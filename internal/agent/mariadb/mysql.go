@@ -120,7 +120,8 @@ func (mySQL) override(ctx context.Context, s *server, job func() error) error {
 
 func (mySQL) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
 	// A retry count of 0 means no limit. MySQL 8.4 gives up after ten attempts by default.
-	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE REPLICATION SOURCE TO source_host=?, source_port=?, source_user=?, source_password=?,
+	return s.Do(ctx, "replicate from "+primary.Name,
+		`CHANGE REPLICATION SOURCE TO source_host=?, source_port=?, source_user=?, source_password=?,
 		source_auto_position=1, source_connect_retry=1, source_retry_count=0, source_heartbeat_period=1, source_ssl=?;
 		START REPLICA IO_THREAD`,
 		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), primary.HasTLS)

@@ -17,7 +17,9 @@ import (
 // scan calls visit with each event of the wanted transactions, apart from their GTID events. n
 // counts those transactions from 1. scan returns the files that it has read, or nil unless the
 // binary logs of s have all the transactions, undamaged.
-func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark, visit func(n int, event sqlconn.Row)) []string {
+func (mySQL) scan(
+	ctx context.Context, s *server, wanted gtid.List, mark logMark, visit func(n int, event sqlconn.Row),
+) []string {
 	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return nil
@@ -112,7 +114,8 @@ func changesData(event sqlconn.Row) bool {
 // saveTail leaves the GTIDs out, so that the file can be run on the primary as new transactions.
 func (mySQL) saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) error {
 	return c.runClient(ctx, c.self, nil, w, "mysqlbinlog",
-		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtids", "--include-gtids="+t.own.String(), t.files[0])
+		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtids", "--include-gtids="+t.own.String(),
+		t.files[0])
 }
 
 func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtid.List) error {
@@ -139,7 +142,8 @@ func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
 }
 
 func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtid.List) error {
-	return s.writeLocal(ctx, "set its position", s.Spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+session.CloningMark), position.String())
+	return s.writeLocal(ctx, "set its position",
+		s.Spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+session.CloningMark), position.String())
 }
 
 func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
@@ -185,7 +189,7 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 		err = m.forget(ctx, s, u.last)
 	}
 	if resume && err == nil {
-		_ = s.Exec(ctx, "START REPLICA SQL_THREAD") // status shows one that stays stopped
+		_ = s.Exec(ctx, "START REPLICA SQL_THREAD") // the status shows a thread that stays stopped
 	}
 	if err != nil {
 		return err

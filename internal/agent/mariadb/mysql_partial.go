@@ -39,9 +39,17 @@ const relayLogRead = "has read all relay log"
 func (s *server) awaitPartial(ctx context.Context) (partial bool, err error) {
 	err = session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
 		r, err := s.ReplicaStatus(ctx)
-		switch {
-		case err != nil, r["Slave_SQL_Running"] != "Yes", r["Slave_IO_Running"] == "Yes", r["Exec_Master_Log_Pos"] == r["Read_Master_Log_Pos"]:
+		if err != nil {
 			return true, err
+		}
+
+		applying := r["Slave_SQL_Running"] == "Yes"
+		connected := r["Slave_IO_Running"] == "Yes"
+		appliedAll := r["Exec_Master_Log_Pos"] == r["Read_Master_Log_Pos"]
+
+		switch {
+		case !applying, connected, appliedAll:
+			return true, nil
 		case r["Slave_IO_Running"] != "No":
 			return false, s.Exec(ctx, "STOP REPLICA IO_THREAD")
 		}

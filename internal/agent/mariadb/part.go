@@ -79,8 +79,9 @@ func (p *part) Run(ctx context.Context) error {
 		switch c, err := Open(*config, nil); {
 		case errors.Is(err, errNoSecret):
 			p.publish(Status{
-				Writes:   WritesStopped,
-				Problems: problem("this server", "NEW", Reword(config.Flavor(), "run: drover mariadb init"), "is not set up"),
+				Writes: WritesStopped,
+				Problems: problem("this server", "NEW", Reword(config.Flavor(), "run: drover mariadb init"),
+					"is not set up"),
 			})
 		case err != nil:
 			return err
@@ -162,13 +163,15 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 
 		name := c.self.Name
 		if done, err := c.runRepair(ctx); err != nil {
-			status.Problems = append(status.Problems, problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)
+			status.Problems = append(status.Problems,
+				problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)
 		} else if done.state != "" {
 			p.host.Emit(daemon.Event{State: done.state, Subject: name, Message: name + " " + done.message})
 		}
 
 		if err := *p.vipErr.Load(); err != nil {
-			status.Problems = append(status.Problems, problem(name, "NO_VIP", "check the vip lines of drover.conf", "can't hold a VIP: %v", err)...)
+			status.Problems = append(status.Problems,
+				problem(name, "NO_VIP", "check the vip lines of drover.conf", "can't hold a VIP: %v", err)...)
 		}
 
 		if ctx.Err() == nil {

@@ -73,7 +73,8 @@ func (mariaDB) setSourcePassword(ctx context.Context, c *Cluster, s *server, pas
 		err = c.awaitApplied(ctx, s, s.Received(), relayLimit)
 	}
 	if err == nil {
-		err = s.Do(ctx, "change replication's password", "STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)
+		err = s.Do(ctx, "change replication's password",
+			"STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)
 	}
 	if errors.Is(err, session.ErrTooSlow) {
 		return fmt.Errorf("%w: %w", errLagging, err)
@@ -107,5 +108,6 @@ func (mySQL) setPasswords(ctx context.Context, s *server, user, host string, hav
 
 // setSourcePassword keeps the relay log, because the applier runs.
 func (mySQL) setSourcePassword(ctx context.Context, _ *Cluster, s *server, password string) error {
-	return s.Do(ctx, "change replication's password", "CHANGE REPLICATION SOURCE TO source_password=?; START REPLICA IO_THREAD", password)
+	return s.Do(ctx, "change replication's password",
+		"CHANGE REPLICATION SOURCE TO source_password=?; START REPLICA IO_THREAD", password)
 }

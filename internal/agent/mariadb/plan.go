@@ -99,24 +99,29 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 
 	twoWay := p.Primary == p.Server && s.Source.Exists()
 	if twoWay {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.",
-			s.Source.Host, s.Name))
+		p.Warnings = append(p.Warnings,
+			fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.",
+				s.Source.Host, s.Name))
 	}
 
 	if skipped := now[s.Spell("slave_skip_errors")]; skipped != "OFF" && p.Primary != p.Server && !p.Clone {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("With %s=%s, the data of %s may differ from the primary's; --clone replaces it.",
-			strings.ReplaceAll(s.Spell("slave_skip_errors"), "_", "-"), skipped, s.Name))
+		p.Warnings = append(p.Warnings,
+			fmt.Sprintf("With %s=%s, the data of %s may differ from the primary's; --clone replaces it.",
+				strings.ReplaceAll(s.Spell("slave_skip_errors"), "_", "-"), skipped, s.Name))
 	}
 
 	if s.Anonymous && p.Primary == p.Server && !empty {
-		p.Warnings = append(p.Warnings, "Init turns GTIDs on. Replicas without them stop receiving until you run init there.")
+		p.Warnings = append(p.Warnings,
+			"Init turns GTIDs on. Replicas without them stop receiving until you run init there.")
 	}
 	if s.awaitsGTIDs() && p.Primary != p.Server && !p.Clone {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("Without GTIDs, init can't tell whether anything was written on %s itself; --clone replaces its data.", s.Name))
+		p.Warnings = append(p.Warnings,
+			fmt.Sprintf("Without GTIDs, init can't tell whether anything was written on %s itself; --clone replaces its data.", s.Name))
 	}
 	if p.restored {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("This data is from a cluster whose primary was %s. Init begins a new cluster with it, "+
-			"so make sure that the old one is gone.", s.Record.Name))
+		p.Warnings = append(p.Warnings,
+			fmt.Sprintf("This data is from a cluster whose primary was %s. Init begins a new cluster with it, "+
+				"so make sure that the old one is gone.", s.Record.Name))
 	}
 
 	p.needsConsent = !empty && (len(p.Changes) > 0 || p.Clone || twoWay) || p.restored
@@ -188,7 +193,7 @@ func (c *Cluster) checkFirst(ctx context.Context, restored bool) error {
 }
 
 // checkReplica returns an error if the local server can't become a replica of the primary without
-// losing data. If clone is true, it checks instead that a clone can work. It also returns the
+// losing data. With willClone, it checks instead that a clone can work. It also returns the
 // primary's value of skip_name_resolve.
 func (c *Cluster) checkReplica(ctx context.Context, willClone bool) (skipNames bool, err error) {
 	s := c.self

@@ -32,13 +32,15 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 	case name == "", writes == WritesUnknown:
 
 	case p == nil:
-		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover", "was the primary, and no server takes writes now")
+		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover",
+			"was the primary, and no server takes writes now")
 
 	case writes == WritesStopped:
 		err := decide.MayReopen(c.servers.states(), &p.State)
 		cure := "run: drover mariadb failover"
 		if err == nil {
-			return problem(name, "READ_ONLY", "start its agent, or run: drover mariadb failover --to "+name, "is the primary, but still read-only")
+			return problem(name, "READ_ONLY", "start its agent, or run: drover mariadb failover --to "+name,
+				"is the primary, but still read-only")
 		}
 
 		if !c.servers.states().HasMajority() {
@@ -48,7 +50,8 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 		return problem(name, "READ_ONLY", cure, "stays read-only: %v", err)
 
 	case writes == WritesWaiting:
-		return problem(name, "WAITING", "bring a replica back, or run: drover mariadb alone", "has no replica that acknowledges, so writes wait")
+		return problem(name, "WAITING", "bring a replica back, or run: drover mariadb alone",
+			"has no replica that acknowledges, so writes wait")
 
 	case writes == WritesAlone:
 		cure := "bring a replica back; this ends when it has caught up"
@@ -58,7 +61,8 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 		return problem(name, "ALONE", cure, "commits without a replica, so a failover could lose commits")
 
 	case !beating:
-		return problem(name, "NO_HEARTBEAT", "start its agent; if that runs, look for a full disk", "writes no heartbeat, so the lag is unknown")
+		return problem(name, "NO_HEARTBEAT", "start its agent; if that runs, look for a full disk",
+			"writes no heartbeat, so the lag is unknown")
 	}
 
 	return nil
@@ -79,7 +83,8 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	case line.Role == RoleNew:
 		return problem(s.Name, "NEW", "on "+s.Name+", run: drover mariadb init", "is not set up")
 	case line.Role == RoleCloning:
-		return problem(s.Name, "CLONING", "wait; if the copy was interrupted, then "+rejoin, "has an incomplete copy of the data")
+		return problem(s.Name, "CLONING", "wait; if the copy was interrupted, then "+rejoin,
+			"has an incomplete copy of the data")
 	case line.Role == RolePrimary || c.servers.primary() == nil:
 		return nil
 	case line.Role == RoleDetached:
@@ -94,21 +99,25 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 	case s.Errant():
 		return problem(s.Name, "DIVERGED", rejoin, "has transactions of its own, up to %s", s.ErrantGTIDs())
 	case s.skipped(p):
-		return problem(s.Name, "BROKEN", rejoin+" --clone", "misses transactions that %s has not logged, as after loading a dump that sets GTID_PURGED", p.Name)
+		return problem(s.Name, "BROKEN", rejoin+" --clone",
+			"misses transactions that %s has not logged, as after loading a dump that sets GTID_PURGED", p.Name)
 	case s.Stranded() || s.aheadOf(p):
-		return problem(s.Name, "BROKEN", rejoin+" --clone", "misses transactions: the binary log of %s has gone back, as after RESET MASTER", p.Name)
+		return problem(s.Name, "BROKEN", rejoin+" --clone",
+			"misses transactions: the binary log of %s has gone back, as after RESET MASTER", p.Name)
 	case len(s.foreign(p)) > 0:
 		return problem(s.Name, "DIVERGED", rejoin+" --clone", "has transactions that %s lacks: %s",
 			p.Name, s.foreign(p))
 	case s.Writable:
 		return problem(s.Name, "WRITABLE", rejoin, "is a replica, but not read-only")
 	case s.Source.Filter != "":
-		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone", "has %s, so it acknowledges commits that it drops",
+		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone",
+			"has %s, so it acknowledges commits that it drops",
 			s.Source.Filter)
 	case !s.Follows(p.Address):
 		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.Source.Host, p.Name)
 	case s.Source.SQLError != "" && !s.Source.Applying:
-		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s",
+		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)",
+			"can't apply a transaction: %s",
 			s.Source.SQLError)
 	case s.Source.IOErrno == sqlconn.CodeBinlogGone:
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s",
@@ -119,11 +128,15 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 	case !line.Replicating:
 		return problem(s.Name, "STOPPED", rejoin, "is not replicating")
 	case c.standsStill(s):
-		return problem(s.Name, "STALLED", "check its network and disk; after RESET MASTER on "+p.Name+", "+rejoin+" --clone", "is connected to %s, but receives nothing", p.Name)
+		return problem(s.Name, "STALLED",
+			"check its network and disk; after RESET MASTER on "+p.Name+", "+rejoin+" --clone",
+			"is connected to %s, but receives nothing", p.Name)
 	case line.Lag != nil && *line.Lag > c.config.MaxLag.Seconds():
-		return problem(s.Name, "LAGGING", "look for a long transaction, a lock or a slow disk there: SHOW PROCESSLIST", "is %.0f s behind", *line.Lag)
+		return problem(s.Name, "LAGGING",
+			"look for a long transaction, a lock or a slow disk there: SHOW PROCESSLIST", "is %.0f s behind", *line.Lag)
 	case !line.SemiSync && p.Writable:
-		return problem(s.Name, "ASYNC", "its agent fixes this once it has caught up; or "+rejoin, "does not acknowledge commits")
+		return problem(s.Name, "ASYNC", "its agent fixes this once it has caught up; or "+rejoin,
+			"does not acknowledge commits")
 	}
 
 	return nil
@@ -144,12 +157,14 @@ func (c *Cluster) unsafeSettings(ctx context.Context) (list []Problem) {
 
 		cancel()
 		for _, name := range persisted {
-			list = append(list, problem(s.Name, "UNSAFE", "there, run: RESET PERSIST "+name, "has SET PERSIST %s, which overrides its role at the next start", name)...)
+			list = append(list, problem(s.Name, "UNSAFE", "there, run: RESET PERSIST "+name,
+				"has SET PERSIST %s, which overrides its role at the next start", name)...)
 		}
 
 		if wrong := changes(now, safety); err == nil && len(wrong) > 0 {
 			w := wrong[0]
-			list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To), "has %s=%s, which can lose commits", w.Name, w.From)...)
+			list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To),
+				"has %s=%s, which can lose commits", w.Name, w.From)...)
 		}
 	}
 

@@ -20,7 +20,8 @@ type Move = wire.Move
 // to commit, and next must have applied all that it will receive. If promote is interrupted, no server is writable, and
 // a switchover or a failover can start over.
 //
-// The argument old is the previous primary in a switchover, or nil. An unclaimedError means that next is not the primary.
+// The argument old is the previous primary in a switchover, or nil. An unclaimedError means that next is not
+// the primary.
 func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) {
 	c.meter.Begin("promoting "+next.Name, 0, "")
 
@@ -96,8 +97,8 @@ func (c *Cluster) endReplication(ctx context.Context, next *server, followers se
 	return next.refresh(ctx)
 }
 
-// claimPrimary records next as the primary in drover.state. It returns an unclaimedError only if the write has certainly
-// failed.
+// claimPrimary records next as the primary in drover.state. It returns an unclaimedError only if the write has
+// certainly failed.
 func (c *Cluster) claimPrimary(ctx context.Context, next *server, lastEpoch uint64, mode topology.AloneMode) error {
 	err := next.claim(ctx, lastEpoch, mode)
 	if !sqlconn.IsServerError(err) {

@@ -71,12 +71,14 @@ func (s *server) writeLogged(ctx context.Context, step, statements string, args 
 // forced promotions that know nothing of each other.
 func (s *server) claim(ctx context.Context, after uint64, mode topology.AloneMode) error {
 	if s.Stranded() { // its position is the one that counts from now on
-		if err := s.writeLocal(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote); err != nil {
+		err := s.writeLocal(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote)
+		if err != nil {
 			return err
 		}
 	}
 
-	return s.writeLogged(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
+	return s.writeLogged(ctx, "record the new primary",
+		"REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
 		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.ID, mode, s.History.String())
 }
 

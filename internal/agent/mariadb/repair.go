@@ -21,8 +21,8 @@ type repair struct {
 
 var errNotNeeded = errors.New("the chore was not needed")
 
-// runRepair runs the repair that is due, and returns it. It returns the zero repair if it did nothing, as when a command
-// holds a lock.
+// runRepair runs the repair that is due, and returns it. It returns the zero repair if it did nothing, as when
+// a command holds a lock.
 func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 	due := c.nextRepair()
 	if due.do == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// tend runs one round of the agent, and returns the event or the message of its repair.
+// runRepairs runs one round of the agent, and returns the event or the message of its repair.
 func runRepairs(ctx context.Context, s *site) (any, error) {
 	s.probeAll(ctx)
 	s.inspect(ctx)

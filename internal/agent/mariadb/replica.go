@@ -56,9 +56,11 @@ func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server)
 		}
 	}
 
-	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
+	return s.Do(ctx, "replicate from "+primary.Name,
+		`CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
 		master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=1, master_ssl_verify_server_cert=?; START SLAVE`,
-		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), s.verifies(primary))
+		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount),
+		s.verifies(primary))
 }
 
 func (mariaDB) startApplier(context.Context, *server) error { return nil }
@@ -188,7 +190,8 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 // resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the
 // only copy of its commits.
 func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
-	return s.Do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
+	return s.Do(ctx, "apply its relay log",
+		"CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
 		s.Source.RelayFile, s.Source.RelayPos)
 }
 

@@ -79,7 +79,8 @@ func (c *Cluster) save(ctx context.Context, t tail, j *Joined, path string) erro
 
 func (mariaDB) saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) error {
 	return c.runClient(ctx, c.self, nil, w, "mariadb-binlog",
-		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtid-strict-mode", fmt.Sprint("--start-position=", t.offset), t.files[0])
+		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtid-strict-mode",
+		fmt.Sprint("--start-position=", t.offset), t.files[0])
 }
 
 var gtidPattern = lazy.Compile(`\d+-\d+-\d+`)

@@ -42,7 +42,8 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), session.IdleTimeout) // a stop must not leave replication stopped
+	// An agent that stops must not leave replication stopped.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), session.IdleTimeout)
 	defer cancel()
 
 	id := keyring.ID(string(c.secret))

@@ -79,7 +79,8 @@ func (p *part) VerifySecret(ctx context.Context, _ string, c secrets.Change) err
 			ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
 
-			s, err := session.Dial(ctx, "tcp", netip.AddrPortFrom(m.Address, uint16(config.AdminPort)).String(), adminAccount, secret(value).password(adminAccount))
+			s, err := session.Dial(ctx, "tcp", netip.AddrPortFrom(m.Address, uint16(config.AdminPort)).String(),
+				adminAccount, secret(value).password(adminAccount))
 			if err == nil {
 				s.Close()
 			}

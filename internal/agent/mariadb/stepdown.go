@@ -98,7 +98,8 @@ func (c *Config) markRestart() (end func()) {
 	if err != nil {
 		return func() {} // without the secret, nothing steps down
 	}
-	_ = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) // without it, the restart moves the primary, which is safe
+	// If the mark fails, the restart moves the primary, which is safe.
+	_ = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK})
 	return func() { f.Close() }
 }
 

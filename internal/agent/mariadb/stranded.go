@@ -53,7 +53,8 @@ func (s *server) keepsAll(p *server) bool {
 // It also turns semi-sync off on s. The note is needed because positions no longer show the fault once the primary has
 // passed s.
 func (s *server) strand(ctx context.Context) error {
-	return s.writeLocal(ctx, "mark its position as void", s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
+	return s.writeLocal(ctx, "mark its position as void",
+		s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
 		topology.StrandedNote, topology.EncodeNote(s.Received().String()))
 }
 

@@ -81,7 +81,8 @@ func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	return c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		return p.writeLogged(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", topology.TermsNote)
+		return p.writeLogged(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?",
+			topology.TermsNote)
 	})
 }
 
@@ -125,7 +126,9 @@ func (c *Cluster) voteAlone(ctx context.Context, p *server) error {
 
 // voteToReplace asks the arbiters whether next may replace the primary of the record r, if that needs a vote. A failed
 // vote is one more risk, so the election decides again. It returns all risks that e has accepted.
-func (c *Cluster) voteToReplace(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
+func (c *Cluster) voteToReplace(
+	ctx context.Context, e Election, next *server, r *topology.Record, risks []string,
+) ([]string, error) {
 	if r == nil || !decide.NeedsVote(c.servers.states(), &next.State, r) {
 		return risks, nil
 	}

@@ -199,7 +199,8 @@ func (c *Cluster) verifyProblems() (list []Problem) {
 	primary := c.servers.latest().Name
 	for _, s := range c.servers.usable() {
 		if d, marked := v.Differing[s.Name]; marked {
-			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, compare.Summarize(d.Findings, d.Total))...)
+			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From,
+				compare.Summarize(d.Findings, d.Total))...)
 		}
 	}
 

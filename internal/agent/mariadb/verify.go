@@ -150,7 +150,9 @@ func compared(s *server, r *compare.Replica) ComparedReplica {
 }
 
 // compareLive runs the comparison in sessions of its own. The result has a replica for each server but p.
-func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, skipped map[glob.Pattern]bool) (*compare.Live, error) {
+func (c *Cluster) compareLive(
+	ctx context.Context, p *server, o VerifyOptions, skipped map[glob.Pattern]bool,
+) (*compare.Live, error) {
 	scope, err := c.scope(ctx, c.servers.usable())
 	scope.Skip = func(object compare.Object) bool {
 		chosen := !o.partial() || matches(o.Tables, object.Path()) || slices.Contains(o.memory, object.Path())

@@ -55,7 +55,8 @@ func holdVIPs(state string, c *Config) (device string, _ error) {
 	}
 
 	var errs []error
-	routes, err := rtnl.Routes(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
+	routes, err := rtnl.Routes(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL},
+		netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
 	if err != nil {
 		return "", fmt.Errorf("list routes: %w", err)
 	}
@@ -108,7 +109,8 @@ func setFront(host *net.IPNet, front *netlink.Route) error {
 		}
 	}
 
-	routes, err := rtnl.Routes(netlink.FAMILY_V4, &netlink.Route{Table: unix.RT_TABLE_LOCAL, Dst: host}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_DST)
+	routes, err := rtnl.Routes(netlink.FAMILY_V4, &netlink.Route{Table: unix.RT_TABLE_LOCAL, Dst: host},
+		netlink.RT_FILTER_TABLE|netlink.RT_FILTER_DST)
 	for _, r := range routes {
 		ours := r.Type == unix.RTN_THROW || r.LinkIndex == loopback && !r.Src.Equal(host.IP)
 		if ours && (front == nil || r.Type != front.Type) {

@@ -41,12 +41,14 @@ func needPrograms(cure string, programs ...string) error {
 // checkEngines returns an error unless s has every storage engine that p's tables use. MariaDB may silently substitute
 // a missing engine.
 func (s *Server) checkEngines(ctx context.Context, p *Server) error {
-	ours, err := s.Column(ctx, "name", "SELECT engine name FROM information_schema.engines WHERE support IN ('YES', 'DEFAULT')")
+	ours, err := s.Column(ctx, "name",
+		"SELECT engine name FROM information_schema.engines WHERE support IN ('YES', 'DEFAULT')")
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", s.ServerName, err)
 	}
 
-	used, err := p.Column(ctx, "name", "SELECT DISTINCT engine name FROM information_schema.tables WHERE engine IS NOT NULL AND table_schema "+session.UserSchemas)
+	used, err := p.Column(ctx, "name",
+		"SELECT DISTINCT engine name FROM information_schema.tables WHERE engine IS NOT NULL AND table_schema "+session.UserSchemas)
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", p.ServerName, err)
 	}

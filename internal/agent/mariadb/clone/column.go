@@ -34,7 +34,8 @@ func newColumn(name, dataType string) column {
 		c.quote = "'"
 	case "json":
 		c.json = true
-	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection":
+	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon",
+		"geometrycollection", "geomcollection":
 		c.raw = true
 		c.geometry = true
 	default:

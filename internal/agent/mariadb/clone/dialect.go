@@ -12,7 +12,7 @@ type dialect interface {
 	// checkCopy returns an error unless s can load a copy of p. upgrade reports whether the copy needs mariadb-upgrade.
 	checkCopy(s, p *Server) (upgrade bool, err error)
 	// dump writes all data of s to w as SQL, and describes it in the image.
-	dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Writer) error
+	dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error
 	// rowsPreamble returns the statement that prepares a session for the rows of a dump.
 	rowsPreamble() string
 	// loader returns the client program that loads a dump, with its arguments.

@@ -23,7 +23,8 @@ func (s *Server) dumpTables(ctx context.Context, w io.Writer, dump func(io.Write
 	}
 
 	const mode = "SQL_MODE='NO_AUTO_VALUE_ON_ZERO"
-	if _, err := io.WriteString(w, strings.Replace(tabledef.Fillable(text.String()), mode, mode+",ALLOW_INVALID_DATES", 1)); err != nil {
+	repaired := strings.Replace(tabledef.Fillable(text.String()), mode, mode+",ALLOW_INVALID_DATES", 1)
+	if _, err := io.WriteString(w, repaired); err != nil {
 		return err
 	}
 
@@ -40,7 +41,7 @@ func (s *Server) redefine(ctx context.Context, w io.Writer) error {
 		}
 
 		err = s.Each(ctx, func(r sqlconn.Row) {
-			name := tableName(sqlconn.Row{"db": r["db"], "name": r["tbl"]})
+			name := sqlconn.QuoteName(r["db"], r["tbl"])
 			columns[name] = append(columns[name], r)
 		}, tabledef.Columns+` WHERE (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, '?') OR INSTR(column_default, '?'))
 			AND table_schema `+session.UserSchemas)
@@ -63,9 +64,11 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 		return err
 	}
 
-	t := tabledef.Table{Database: columns[0]["db"], Name: columns[0]["tbl"], Query: func(ctx context.Context, query string) ([]sqlconn.Row, error) {
-		return s.Session.Query(ctx, query)
-	}}
+	t := tabledef.Table{
+		Database: columns[0]["db"],
+		Name:     columns[0]["tbl"],
+		Query:    func(ctx context.Context, query string) ([]sqlconn.Row, error) { return s.Query(ctx, query) },
+	}
 	for _, column := range columns {
 		if create, err = t.Correct(ctx, column, create); err != nil {
 			return err
@@ -77,9 +80,9 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 	return err
 }
 
-// writeDefiners writes SQL that creates the definers of nested views, as locked accounts. A view can be built on an inner
-// view only if the inner view's definer exists, and may read the databases that it names. The dump's own accounts come
-// into force too late for that, and then replace these accounts.
+// writeDefiners writes SQL that creates the definers of nested views, as locked accounts. A view can be built
+// on an inner view only if the inner view's definer exists, and may read the databases that it names. The
+// dump's own accounts come into force too late for that, and then replace these accounts.
 func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
 	databases, databasesErr := s.Databases(ctx)
 

@@ -46,7 +46,8 @@ func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 // tries UTC, the server's zone, and then each offset.
 func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
 	var columns []sqlconn.Row
-	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
+	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) },
+		`SELECT column_name name, data_type type, extra extra, generation_expression formula,
 		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
 
 	tests := zoneTests(columns, s.Version.Flavor == flavor.MySQL)
@@ -63,7 +64,8 @@ func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string,
 	for _, zone := range zones {
 		fits := true
 		err := errors.Join(s.Exec(ctx, "SET time_zone=?", zone),
-			s.Each(ctx, func(sqlconn.Row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
+			s.Each(ctx, func(sqlconn.Row) { fits = false },
+				"SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
 		if fits || err != nil {
 			return zone, err
 		}

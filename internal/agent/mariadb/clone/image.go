@@ -54,7 +54,8 @@ func (c *Cloner) Install(ctx context.Context, copied *Copy, upgrade bool) error 
 	}
 
 	if upgrade {
-		err := c.Local.RunClient(ctx, nil, nil, "mariadb-upgrade", "--force", "--upgrade-system-tables", "--skip-write-binlog")
+		err := c.Local.RunClient(ctx, nil, nil, "mariadb-upgrade", "--force", "--upgrade-system-tables",
+			"--skip-write-binlog")
 		if err != nil {
 			return err
 		}

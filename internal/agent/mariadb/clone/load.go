@@ -67,7 +67,8 @@ func (s *Server) dropDatabase(ctx context.Context, name string) error {
 		err = s.Do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+sqlconn.QuoteName(name))
 	}
 	if sqlconn.IsError(err, errNotEmpty) {
-		return s.Do(ctx, "keep the database", "ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
+		return s.Do(ctx, "keep the database",
+			"ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
 	}
 
 	return err

@@ -29,7 +29,8 @@ func (c *Cloner) loadAccounts(ctx context.Context, account sqlconn.Row) error {
 		return nil
 	}
 
-	return s.Do(ctx, "keep the password of "+account["User"], "REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
+	return s.Do(ctx, "keep the password of "+account["User"],
+		"REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
 		account["Host"], account["User"], account["Priv"])
 }
 
@@ -37,7 +38,8 @@ func (c *Cloner) loadAccounts(ctx context.Context, account sqlconn.Row) error {
 func (mySQL) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
 	s := c.Local
 	var accounts []sqlconn.Row
-	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
+	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) },
+		`SELECT Host, User, plugin, HEX(authentication_string) hash,
 		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)
 
 	return func(ctx context.Context) error {
@@ -50,7 +52,8 @@ func (mySQL) readLogins(ctx context.Context, c *Cloner) (func(context.Context) e
 				continue
 			}
 
-			err := s.Do(ctx, "keep the password of "+a["User"], `UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
+			err := s.Do(ctx, "keep the password of "+a["User"],
+				`UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
 				WHERE Host=? AND User=?; FLUSH LOCAL PRIVILEGES`, a["plugin"], a["hash"], a["Host"], a["User"])
 			if err != nil {
 				return err

@@ -37,7 +37,8 @@ func (mySQL) loader() []string {
 
 // systemTables are the tables of the database mysql that replicate: accounts and time zones.
 var systemTables = []string{
-	"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "global_grants", "role_edges", "default_roles", "password_history",
+	"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "global_grants", "role_edges",
+	"default_roles", "password_history",
 	"time_zone", "time_zone_name", "time_zone_transition", "time_zone_transition_type", "time_zone_leap_second",
 }
 

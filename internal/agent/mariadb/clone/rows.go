@@ -44,7 +44,8 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Ro
 
 	for _, t := range tables {
 		exact := image.exact && !image.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
-		if err := image.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
+		err := image.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) })
+		if err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}

@@ -15,7 +15,7 @@ var ErrTooSlow = errors.New("it takes too long")
 const Forever = time.Duration(1<<63 - 1)
 
 // Poll calls done until it returns true or an error: every millisecond at first, slowing to every 100 ms. After limit
-// it returns session.ErrTooSlow.
+// it returns ErrTooSlow.
 func Poll(ctx context.Context, limit time.Duration, done func() (bool, error)) error {
 	for begin := time.Now(); ; {
 		if ok, err := done(); ok || err != nil {

@@ -17,7 +17,8 @@ import (
 const (
 	// AnswerTimeout is how long a server may take to describe itself before it counts as down.
 	AnswerTimeout = 3 * time.Second
-	// StatementTimeout limits a request. It is long, because STOP SLAVE waits for the transaction that is being applied.
+	// StatementTimeout limits a request. It is long, because STOP SLAVE waits for the transaction that is
+	// being applied.
 	StatementTimeout = 60 * time.Second
 	// IdleTimeout is when the server drops a silent session, and with it the locks of a machine that has vanished.
 	IdleTimeout = 15 * time.Second
@@ -35,7 +36,8 @@ type Session struct {
 	conn *sqlconn.Conn
 }
 
-// OpenPool returns connections for work that needs no lock. Unlike a Session, they reconnect, and write to the binary log.
+// OpenPool returns connections for work that needs no lock. Unlike a Session, they reconnect, and write to the
+// binary log.
 func OpenPool(network, address, user, password string) (*sql.DB, error) {
 	login := sqlconn.Login{Network: network, Address: address, User: user, Password: password}
 	return sqlconn.OpenPool(login, driverOptions)

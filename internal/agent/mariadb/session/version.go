@@ -21,7 +21,9 @@ var mysqlWords = []string{
 var (
 	mysql80 = strings.NewReplacer(mysqlWords...)
 	mysql84 = strings.NewReplacer(slices.Concat(mysqlWords, []string{
-		"RESET MASTER", "RESET BINARY LOGS AND GTIDS", "SHOW MASTER STATUS", "SHOW BINARY LOG STATUS", "DISABLE ON SLAVE", "DISABLE ON REPLICA",
+		"RESET MASTER", "RESET BINARY LOGS AND GTIDS",
+		"SHOW MASTER STATUS", "SHOW BINARY LOG STATUS",
+		"DISABLE ON SLAVE", "DISABLE ON REPLICA",
 	})...)
 )
 

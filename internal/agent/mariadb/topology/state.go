@@ -68,7 +68,7 @@ type Source struct {
 	SQLError  string
 	RelayFile string
 	RelayPos  uint64
-	LogFile   string // the source's binary log, which it has read up to logPos
+	LogFile   string // the source's binary log, which it has read up to LogPos
 	LogPos    uint64
 }
 
