@@ -12,6 +12,7 @@ import (
 
 // TestCloseGivesTheLockBack: a writer blocks other writers until Close, and a reader blocks none.
 func TestCloseGivesTheLockBack(t *testing.T) {
+	stubPrograms(t)
 	f := mountedFolder(t)
 	links.AddVeth(t, frontName, "peer")
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})

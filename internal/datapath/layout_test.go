@@ -84,6 +84,7 @@ func TestCompareFields(t *testing.T) {
 
 // TestLayoutOfThisVersion: the kernel gives the types back as they were, so nothing differs.
 func TestLayoutOfThisVersion(t *testing.T) {
+	stubPrograms(t)
 	d := install(t)
 	running, err := d.pinnedMaps()
 	must.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 
 // TestOpenSettles: opening for a change repairs outside changes, and finds nothing to do the next time.
 func TestOpenSettles(t *testing.T) {
+	stubPrograms(t)
 	d := install(t)
 	reopen := func() {
 		t.Helper()

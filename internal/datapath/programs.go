@@ -14,6 +14,10 @@ import (
 
 const programPrefix = "program_"
 
+// loadCollection loads a BPF object into the kernel. Tests that send no packets replace it, to save
+// the verifier's time.
+var loadCollection = loader.Load
+
 // A programSet holds the XDP and TC programs by name. The XDP programs are present only if an interface needs
 // them.
 type programSet map[string]*ebpf.Program
@@ -40,7 +44,7 @@ func withoutXDP(spec *ebpf.CollectionSpec) {
 // in reused instead of creating them. The fields of programs that were taken out of the spec stay
 // nil.
 func assignObjects(spec *ebpf.CollectionSpec, reused mapSet) (*directorObjects, error) {
-	loaded, err := loader.Load(spec, reused)
+	loaded, err := loadCollection(spec, reused)
 	if err != nil {
 		return nil, fmt.Errorf("load the programs: %w", err)
 	}

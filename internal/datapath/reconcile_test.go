@@ -53,8 +53,9 @@ func removeHook(t *testing.T, f folder, kind hookKind, name string) {
 	must.NoError(t, errors.Join(pins.DetachProgram(pin), pins.RemoveTCFilters(kind.filter(), nil)))
 }
 
-// TestReconcile takes one data path with named interfaces through many changes, as loading is slow.
+// TestReconcile takes one data path with named interfaces through many changes.
 func TestReconcile(t *testing.T) {
+	stubPrograms(t)
 	f := mountedFolder(t)
 	_, err := Load(Options{Interfaces: []string{"a"}, Connections: minConnections, Await: true})
 	must.NoError(t, err)
@@ -132,6 +133,7 @@ func TestReconcile(t *testing.T) {
 
 // TestWaysToNATServers: replies may come by every next hop of a route, and out of a tunnel.
 func TestWaysToNATServers(t *testing.T) {
+	stubPrograms(t)
 	mountedFolder(t)
 	for _, name := range []string{"a", "b", "c", "idle"} {
 		links.AddVeth(t, name, name+"_peer")

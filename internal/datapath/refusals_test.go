@@ -30,7 +30,8 @@ func TestRefusals(t *testing.T) {
 	in := f.request(lvs.UDP, routePort)
 
 	t.Run("another namespace with the same indexes", func(t *testing.T) {
-		other, ends := refusingScene(t, minConnections)
+		// Any size would do, and other tests load the programs for TC with this size too.
+		other, ends := refusingScene(t, spliceConnections)
 		other.sendCounted(t, ends[frontName], in.frame(t), "forward route")
 	})
 	must.NoError(t, r.objects.XdpPorts.Delete(uint32(r.back))) // as if it ran another program

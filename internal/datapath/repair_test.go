@@ -35,6 +35,7 @@ func TestTrashIsForgotten(t *testing.T) {
 // TestSwitchesAreSetAgain: a changing command switches forwarding on lo back on after ip_forward was set to 0.
 // Unloading restores the earlier values.
 func TestSwitchesAreSetAgain(t *testing.T) {
+	stubPrograms(t)
 	mountedFolder(t)
 	links.AddVeth(t, frontName, "peer")
 	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "1"}))
@@ -57,6 +58,7 @@ func TestSwitchesAreSetAgain(t *testing.T) {
 // TestInterfaceMovedAway: an interface that moved to another network namespace counts as deleted, and blocks neither
 // reading nor changing the data path.
 func TestInterfaceMovedAway(t *testing.T) {
+	stubPrograms(t)
 	mountedFolder(t)
 	links.AddVeth(t, frontName, "front_peer")
 	links.AddVeth(t, backName, "back_peer")

@@ -15,6 +15,7 @@ import (
 
 // TestRulesFollowInterface: an interface that is late, or created again, must not get its hook without its rules.
 func TestRulesFollowInterface(t *testing.T) {
+	stubPrograms(t)
 	mountedFolder(t)
 	links.AddVeth(t, "lan", "lan_peer")
 	must.Get(Load(Options{Interfaces: []string{"lan", "wan"}, Connections: minConnections, Await: true}))

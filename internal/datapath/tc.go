@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/cilium/ebpf"
-
-	"github.com/drover-lvs/drover/internal/datapath/loader"
 )
 
 // loadTC loads the TC programs so that they share the director's maps, and fills the program array
@@ -22,7 +20,7 @@ func loadTC(maps *directorMaps, hashSeed uint64) (*tcPrograms, error) {
 		return nil, err
 	}
 
-	loaded, err := loader.Load(spec, options.MapReplacements)
+	loaded, err := loadCollection(spec, options.MapReplacements)
 	if err != nil {
 		return nil, fmt.Errorf("load the programs for TC: %w", err)
 	}
