@@ -3,6 +3,7 @@ package datapath
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
@@ -29,6 +31,16 @@ func TestSlowBorrowedAsNew(t *testing.T) {
 				}
 			}
 		}
+
+		// Two lists of access rules take both halves of their maps, and several pages of each half.
+		var rules []lvs.AccessRule
+		for source := families[1].client; len(rules) < 2000; source = source.Next().Next() {
+			rules = append(rules, lvs.AccessRule{Deny: true, Source: netip.PrefixFrom(source, source.BitLen())})
+		}
+		for range 2 {
+			must.NoError(t, r.table.setAccessRules(rules))
+		}
+
 		if left := contents(t, used); len(left["services"]) == 0 || len(left["conns"]) == 0 || len(left["dest_stats"]) == 0 {
 			t.Error("the scene left nothing to remove: nothing is tested")
 		}

@@ -1,10 +1,12 @@
 package datapath
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -12,6 +14,82 @@ import (
 	"github.com/cilium/ebpf/ringbuf"
 	"golang.org/x/sys/unix"
 )
+
+// reset restores the maps to their state after a load. It runs for every rig, so in the largest
+// maps it visits only the rows that can have been written.
+func (o *rigObjects) reset() error {
+	origin, err := readOrigin(o.Origins)
+	if err != nil {
+		return err
+	}
+
+	// LastDest rises before a server's row is written, and never falls.
+	var control directorControl
+	if err := o.Controls.Lookup(uint32(0), &control); err != nil {
+		return err
+	}
+	servers := control.LastDest + 1
+
+	for name, m := range taggedFields[*ebpf.Map](&o.directorMaps) {
+		if err := o.resetMap(name, *m, servers); err != nil {
+			return err
+		}
+	}
+
+	return errors.Join(setDefaults(o.Controls), writeOrigin(o.Origins, origin))
+}
+
+// resetMap empties one map. In a map with a row for each server, only the given number of rows
+// has been used.
+func (o *rigObjects) resetMap(name string, m *ebpf.Map, servers uint32) error {
+	mapped := o.mapped[name]
+
+	switch name {
+	case directorMapDestStats:
+		return zeroRows(m, min(servers, m.MaxEntries()))
+
+	case directorMapDests, directorMapDestZero, directorMapDestRates:
+		clear(mapped.memory[:servers*m.ValueSize()])
+
+	case directorMapAccessNodes, directorMapAccessRules:
+		// writeAccess fills either half from its beginning, and leaves no gaps.
+		clearLeadingPages(mapped.memory)
+		clearLeadingPages(mapped.memory[len(mapped.memory)/2:])
+
+	default:
+		if mapped == nil {
+			return emptyMap(m)
+		}
+
+		clearPages(mapped.memory)
+	}
+
+	return nil
+}
+
+var zeroPage [4096]byte
+
+func isZeroPage(page []byte) bool { return bytes.Equal(page, zeroPage[:len(page)]) }
+
+// clearPages zeroes memory. It writes only to the pages that are not zero yet.
+func clearPages(memory []byte) {
+	for page := range slices.Chunk(memory, len(zeroPage)) {
+		if !isZeroPage(page) {
+			clear(page)
+		}
+	}
+}
+
+// clearLeadingPages zeroes memory up to the first page that is zero already.
+func clearLeadingPages(memory []byte) {
+	for page := range slices.Chunk(memory, len(zeroPage)) {
+		if isZeroPage(page) {
+			return
+		}
+
+		clear(page)
+	}
+}
 
 // mapWords maps an array into memory as words, whatever its values are.
 func mapWords(m *ebpf.Map) (*array[uint64], error) {
@@ -35,7 +113,7 @@ func emptyMap(m *ebpf.Map) error {
 	case ebpf.ProgramArray: // its stages are the programs' own, and stay
 		return nil
 	case ebpf.Array, ebpf.PerCPUArray:
-		return zeroAll(m)
+		return zeroRows(m, m.MaxEntries())
 	}
 	return fmt.Errorf("empty %s: a map of a type that no rig had so far", m)
 }
@@ -83,22 +161,30 @@ type updateBatch struct {
 
 const bpfMapUpdateBatch = 26
 
-func zeroAll(m *ebpf.Map) error {
+// zeroValues is the source of all calls of zeroRows, which would otherwise allocate megabytes for each rig.
+var zeroValues []byte
+
+// zeroRows zeroes the first rows of an array.
+func zeroRows(m *ebpf.Map, rows uint32) error {
 	size := int(m.ValueSize()+7) / 8 * 8
 	if m.Type() == ebpf.PerCPUArray {
 		size *= ebpf.MustPossibleCPU()
 	}
-	keys, values := make([]uint32, m.MaxEntries()), make([]byte, size*int(m.MaxEntries()))
+
+	if length := size * int(rows); len(zeroValues) < length {
+		zeroValues = make([]byte, length)
+	}
+
+	keys := make([]uint32, rows)
 	for i := range keys {
 		keys[i] = uint32(i)
 	}
 	batch := updateBatch{
-		keys: uint64(uintptr(unsafe.Pointer(&keys[0]))), values: uint64(uintptr(unsafe.Pointer(&values[0]))),
+		keys: uint64(uintptr(unsafe.Pointer(&keys[0]))), values: uint64(uintptr(unsafe.Pointer(&zeroValues[0]))),
 		count: uint32(len(keys)), fd: uint32(m.FD()),
 	}
 	_, _, errno := unix.Syscall(unix.SYS_BPF, bpfMapUpdateBatch, uintptr(unsafe.Pointer(&batch)), unsafe.Sizeof(batch))
 	runtime.KeepAlive(keys)
-	runtime.KeepAlive(values)
 	if errno != 0 {
 		return fmt.Errorf("write zeros to %s: %w", m, errno)
 	}

@@ -17,8 +17,7 @@ type rigObjects struct {
 	*directorObjects
 	tc          *tcPrograms // nil until a test needs them
 	connections uint32
-	mapped      []*array[uint64] // the maps that can be mapped into memory, as words
-	others      []*ebpf.Map
+	mapped      map[string]*array[uint64] // the maps that can be mapped into memory, as words
 }
 
 // idleObjects holds the objects that no rig is using, most recently used last. Each takes over a hundred megabytes, so
@@ -67,14 +66,17 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 		return errors.Join(setDefaults(m.Controls), writeOrigin(m.Origins, origin))
 	})
 	must.NoError(t, err)
-	o := &rigObjects{directorObjects: objects, connections: connections}
-	must.NoError(t, eachTagged(&objects.directorMaps, func(_ string, m **ebpf.Map) error {
+	o := &rigObjects{
+		directorObjects: objects,
+		connections:     connections,
+		mapped:          map[string]*array[uint64]{},
+	}
+	must.NoError(t, eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
 		if (*m).Flags()&unix.BPF_F_MMAPABLE == 0 {
-			o.others = append(o.others, *m)
 			return nil
 		}
 		words, err := mapWords(*m)
-		o.mapped = append(o.mapped, words)
+		o.mapped[name] = words
 		return err
 	}))
 	return o
@@ -100,31 +102,4 @@ func (o *rigObjects) close() error {
 		err = errors.Join(err, m.close())
 	}
 	return errors.Join(err, o.directorObjects.Close())
-}
-
-// reset restores the maps to their state after a load.
-func (o *rigObjects) reset() error {
-	origin, err := readOrigin(o.Origins)
-	if err != nil {
-		return err
-	}
-	for _, m := range o.mapped {
-		clearWords(m.elements)
-	}
-	for _, m := range o.others {
-		if err := emptyMap(m); err != nil {
-			return err
-		}
-	}
-	return errors.Join(setDefaults(o.Controls), writeOrigin(o.Origins, origin))
-}
-
-// clearWords zeroes only the non-zero chunks, so that untouched pages stay untouched.
-func clearWords(words []uint64) {
-	var zero [512]uint64 // whole arrays are compared with vector instructions
-	for chunk := range slices.Chunk(words, len(zero)) {
-		if *(*[len(zero)]uint64)(chunk) != zero {
-			clear(chunk)
-		}
-	}
 }
