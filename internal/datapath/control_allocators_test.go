@@ -2,6 +2,8 @@ package datapath
 
 import (
 	"fmt"
+	"maps"
+	"math/bits"
 	"math/rand/v2"
 	"net/netip"
 	"reflect"
@@ -45,23 +47,44 @@ func (r *rig) auditControl() (wrong audit) {
 	}{
 		{"chunk", chunks, r.table.chunks}, {"slot", slots, r.table.slots}, {"row", ids, r.table.ids},
 	} {
-		for i := range c.given.limit {
-			given := c.given.taken.has(i)
-			if n := c.held[i]; n > 1 || given != (n == 1) {
+		for i, n := range c.held {
+			if given := c.given.taken.has(i); n > 1 || !given {
 				wrong.addf("%s %d is held %d times, given out: %t", c.name, i, n, given)
+			}
+		}
+
+		for _, i := range c.given.taken.members() {
+			if c.held[i] == 0 {
+				wrong.addf("%s %d is given out, but not held", c.name, i)
 			}
 		}
 	}
 	return append(wrong, r.auditStored(slots, vips)...)
 }
 
+// members returns the numbers in the set.
+func (n bitset) members() (all []uint32) {
+	for i, word := range n {
+		for ; word != 0; word &= word - 1 {
+			all = append(all, uint32(64*i+bits.TrailingZeros64(word)))
+		}
+	}
+
+	return all
+}
+
 // auditStored compares the maps that every later command reads.
 func (r *rig) auditStored(slots map[uint32]int, vips map[directorAddr]uint32) (wrong audit) {
-	for i, d := range r.table.dests.first(r.table.dests.len()) {
+	lastSlot := int(slices.Max(slices.Collect(maps.Keys(slots))))
+	for i := range r.borrowed.dests.elements {
+		d := &r.borrowed.dests.elements[i]
 		if d.Next.Block != 0 {
 			wrong.addf("slot %d is still to change, with block %d", i, d.Next.Block)
 		}
-		if used := d.Flags&destUsed != 0; i > 0 && used != (slots[uint32(i)] == 1) {
+
+		used := d.Flags&destUsed != 0
+		listed := i <= lastSlot && slots[uint32(i)] == 1
+		if i > 0 && used != listed {
 			wrong.addf("slot %d, flags %d, is held %d times", i, d.Flags, slots[uint32(i)])
 		}
 	}

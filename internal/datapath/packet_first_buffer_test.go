@@ -78,14 +78,15 @@ func TestFirstBuffer(t *testing.T) {
 			{"pass not_ours", r.front, ssh.frame(t), ssh.frame(t), xdpPass},
 			{"drop access", r.front, denied.frame(t), nil, xdpDrop},
 		} {
+			outcomes := r.outcomes()
 			for first := ethernetHeader; first <= len(row.in) && !t.Failed(); first++ {
-				r.counted(map[string]uint64{row.outcome: 1}, func() {
-					what := fmt.Sprintf("%s, %d bytes first", row.outcome, first)
-					verdict, out := r.receiveSplit(t, row.by, row.in, first)
-					if verdict != row.verdict || row.out != nil && !bytes.Equal(out, row.out) {
-						t.Errorf("%s: verdict %d, want %d; frame (-want +got):\n%s", what, verdict, row.verdict, cmp.Diff(row.out, out))
-					}
-				})
+				what := fmt.Sprintf("%s, %d bytes first", row.outcome, first)
+				verdict, out := r.receiveSplit(t, row.by, row.in, first)
+				if verdict != row.verdict || row.out != nil && !bytes.Equal(out, row.out) {
+					t.Errorf("%s: verdict %d, want %d; frame (-want +got):\n%s", what, verdict, row.verdict, cmp.Diff(row.out, out))
+				}
+
+				outcomes = r.countedSince(outcomes, map[string]uint64{row.outcome: 1})
 			}
 			r.turn(receiptTime) // also renews the allowance of ICMP answers
 		}

@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"bytes"
 	"net/netip"
 	"runtime"
 	"testing"
@@ -155,8 +156,8 @@ func (r *rig) wants(what string, port int, in []byte, verdict uint32, out []byte
 		r.t.Errorf("%s: verdict %d, want %d (outcomes %v)", what, gotVerdict, verdict, r.outcomes())
 		return
 	}
-	if diff := cmp.Diff(out, got); diff != "" {
-		r.t.Errorf("%s: frame (-want +got):\n%.1500s", what, diff)
+	if !bytes.Equal(out, got) {
+		r.t.Errorf("%s: frame (-want +got):\n%.1500s", what, cmp.Diff(out, got))
 	}
 }
 
@@ -179,13 +180,25 @@ func (r *rig) counted(want map[string]uint64, f func()) {
 	r.t.Helper()
 	before := r.outcomes()
 	f()
+	r.countedSince(before, want)
+}
+
+// countedSince compares the counters that grew since an earlier reading with want. It returns the
+// new reading.
+func (r *rig) countedSince(before, want map[string]uint64) map[string]uint64 {
+	r.t.Helper()
+
+	after := r.outcomes()
 	got := map[string]uint64{}
-	for name, n := range r.outcomes() {
+	for name, n := range after {
 		if n != before[name] {
 			got[name] = n - before[name]
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		r.t.Errorf("outcomes (-want +got):\n%s", diff)
 	}
+
+	return after
 }

@@ -18,6 +18,7 @@ type rigObjects struct {
 	tc          *tcPrograms // nil until a test needs them
 	connections uint32
 	mapped      map[string]*array[uint64] // the maps that can be mapped into memory, as words
+	dests       *array[directorDest]      // for audits, which would fault in every page of a new Table
 }
 
 // idleObjects holds the objects that no rig is using, most recently used last. Each takes over a hundred megabytes, so
@@ -79,6 +80,10 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 		o.mapped[name] = words
 		return err
 	}))
+
+	o.dests, err = mapArray[directorDest](objects.Dests)
+	must.NoError(t, err)
+
 	return o
 }
 
@@ -101,5 +106,5 @@ func (o *rigObjects) close() error {
 	for _, m := range o.mapped {
 		err = errors.Join(err, m.close())
 	}
-	return errors.Join(err, o.directorObjects.Close())
+	return errors.Join(err, o.dests.close(), o.directorObjects.Close())
 }

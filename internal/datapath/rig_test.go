@@ -1,11 +1,13 @@
 package datapath
 
 import (
+	"errors"
 	"net"
 	"testing"
 
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/loopback"
@@ -101,19 +103,39 @@ func silencePeer(t *testing.T, name string) {
 	must.NoError(t, writeSettings(map[string]string{"net/ipv6/conf/" + name + "_peer/disable_ipv6": "1"}))
 }
 
-// addServerNeighbours uses one socket: opening one for each entry takes longer than most tests.
+// addServerNeighbours sends all its requests in one message. Waiting for an answer to each request
+// would take longer than most tests.
 func addServerNeighbours(t *testing.T, index int) {
 	t.Helper()
-	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
-	must.NoError(t, err)
-	defer handle.Close()
+
+	var requests []byte
 	for host := byte(2); host <= 250; host++ {
 		for _, f := range families {
-			must.NoError(t, handle.NeighSet(&netlink.Neigh{
-				LinkIndex: index, IP: f.host(host).AsSlice(), HardwareAddr: serverMAC(host), State: unix.NUD_PERMANENT,
-			}))
+			requests = append(requests, neighbourRequest(index, f.host(host).AsSlice(), serverMAC(host))...)
 		}
 	}
+
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
+	must.NoError(t, err)
+	defer unix.Close(fd)
+
+	// The kernel handles the requests before Send returns, and answers only the requests that fail.
+	must.NoError(t, unix.Send(fd, requests, 0))
+
+	answer := make([]byte, unix.SizeofNlMsghdr+unix.SizeofNlMsgerr)
+	if _, _, err := unix.Recvfrom(fd, answer, unix.MSG_DONTWAIT); !errors.Is(err, unix.EAGAIN) {
+		t.Fatalf("add the servers' neighbour entries: answer %x, error %v", answer, err)
+	}
+}
+
+// neighbourRequest returns the netlink request for a permanent neighbour entry.
+func neighbourRequest(index int, ip net.IP, mac net.HardwareAddr) []byte {
+	request := nl.NewNetlinkRequest(unix.RTM_NEWNEIGH, unix.NLM_F_CREATE|unix.NLM_F_REPLACE)
+	request.AddData(&netlink.Ndmsg{Family: uint8(nl.GetIPFamily(ip)), Index: uint32(index), State: unix.NUD_PERMANENT})
+	request.AddData(nl.NewRtAttr(unix.NDA_DST, ip))
+	request.AddData(nl.NewRtAttr(unix.NDA_LLADDR, mac))
+
+	return request.Serialize()
 }
 
 func permanent(t *testing.T, index int, addr string, mac net.HardwareAddr) {

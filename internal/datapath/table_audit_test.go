@@ -66,6 +66,7 @@ func (r *rig) auditCounts() (wrong audit) {
 	conns, err := mapArray[directorConn](r.objects.Conns)
 	must.NoError(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
+	var lastSlot uint32 // the highest with a connection
 	recount := map[uint32]uint64{}
 	seen := map[flow]bool{}
 	for i := range conns.elements {
@@ -78,6 +79,7 @@ func (r *rig) auditCounts() (wrong audit) {
 			change = 1 << 32
 		}
 		recount[c.Dest] += change
+		lastSlot = max(lastSlot, c.Dest)
 		key := flow{
 			lvs.Protocol(c.Protocol),
 			addrPort(c.Client, c.Cport, c.Family), addrPort(c.Vaddr, c.Vport, c.Family),
@@ -87,8 +89,13 @@ func (r *rig) auditCounts() (wrong audit) {
 		}
 		seen[key] = true
 	}
-	for slot := range r.table.destConns.len() {
-		counted := atomic.LoadUint64(&r.table.destConns.at(uint32(slot)).Word)
+	counts := r.table.destConns.first(r.table.destConns.len())
+	for slot := range counts {
+		counted := atomic.LoadUint64(&counts[slot].Word)
+		if counted == 0 && uint32(slot) > lastSlot {
+			continue
+		}
+
 		if (counted != 0 || recount[uint32(slot)] != 0) && r.table.dests.at(uint32(slot)).Busy != 0 { // CPUs may have tallies, even all of it
 			n := r.table.connCounts(uint32(slot))
 			counted = uint64(n.Inactive)<<32 | uint64(n.Active)
