@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/loader"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // keepFences sets whether programs are loaded with their fences, until the test ends. Rigs get objects of their own.
@@ -97,6 +98,8 @@ func TestFencesAreInPlace(t *testing.T) {
 // TestWithFences runs the programs as arm64 has them. It also compares what the kernel makes of them with and without
 // fences: they must differ by the fences' own two instructions, and by nothing else.
 func TestWithFences(t *testing.T) {
+	need.Root(t)
+
 	opcodes := func(program asm.Instructions) (all []asm.OpCode) {
 		for i, instruction := range program {
 			if countFences(program[i:min(i+2, len(program))]) == 0 {

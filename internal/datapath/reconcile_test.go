@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -133,6 +134,7 @@ func TestReconcile(t *testing.T) {
 
 // TestWaysToNATServers: replies may come by every next hop of a route, and out of a tunnel.
 func TestWaysToNATServers(t *testing.T) {
+	need.Programs(t, "ip")
 	stubPrograms(t)
 	mountedFolder(t)
 	for _, name := range []string{"a", "b", "c", "idle"} {

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A cable is the far end of one of the rig's interfaces. It sends what a test run can't: GSO packets, and packets
@@ -26,6 +27,7 @@ const bigTCP = 100_000
 // plugIn attaches the programs at TC, and returns the cables of front and back.
 func (r *rig) plugIn(t *testing.T) (front, back cable) {
 	t.Helper()
+	need.Programs(t, "ethtool")
 	tc := r.borrowed.programsAtTC(t)
 	attachAtIngress(t, tc.SendSegment, "lo")
 	var cables []cable

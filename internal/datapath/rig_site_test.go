@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A site is a rig whose programs are attached, with the kernel's TCP on either side. At TC its links have all
@@ -38,6 +39,7 @@ func eachHook(t *testing.T, test func(t *testing.T, s *site)) {
 
 func newSite(t *testing.T, hook pins.Hook) *site {
 	t.Helper()
+	need.Programs(t, "ip", "ethtool", "nft")
 	s := &site{rig: newRig(t, spliceConnections), port: masqPort}
 	s.client = s.machine(t, frontName, routerMAC, hook, func(f family) []netip.Addr { return []netip.Addr{f.router, f.client} })
 	s.server = s.machine(t, backName, serverMAC(2), hook, func(f family) []netip.Addr { return []netip.Addr{f.server} })

@@ -13,12 +13,15 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // startNginx runs nginx on the server. On those ports it expects the PROXY protocol, and answers with the header's addresses.
 func (s *site) startNginx(t *testing.T, ports []uint16) {
 	t.Helper()
+	need.Programs(t, "nginx")
+
 	var listen strings.Builder
 	for _, port := range ports {
 		fmt.Fprintf(&listen, "listen [::]:%d ipv6only=off deferred proxy_protocol;\n", port)
