@@ -3,6 +3,7 @@ package datapath
 import (
 	"fmt"
 	"os"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -17,6 +18,13 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+
+	// The heap is small, and each parsed BPF object leaves megabytes of garbage. The benchmarks run
+	// without -short, and keep the default.
+	if testing.Short() {
+		debug.SetGCPercent(400)
+	}
+
 	os.Exit(leftover.Tests(m))
 }
 
