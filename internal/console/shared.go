@@ -228,7 +228,8 @@ func (c *Console) syncShared(ctx context.Context) error {
 		return err
 	}
 
-	if s.version != c.link.known && s.ID != "" && (s.ID == own.Shared.ID || len(own.Users) == 0) {
+	isNewVersion := s.version != c.link.known && s.ID != ""
+	if isNewVersion && (s.ID == own.Shared.ID || len(own.Users) == 0) {
 		if s.logged() < own.Shared.Logged { // the director's copy may lag behind this console's own change
 			s, err = c.link.fetch(ctx, status.AccountsQuery{Fresh: true})
 			if err != nil || s.ID != own.Shared.ID {

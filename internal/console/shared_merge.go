@@ -87,7 +87,11 @@ func describeChanges(s *sharedAccounts, next *accounts) (all []string) {
 			say("changed the password of %s", name)
 		}
 		if old.TOTP.Key != u.TOTP.Key {
-			say("turned two-factor login %s for %s", map[bool]string{true: "off", false: "on"}[u.TOTP.Key == ""], name)
+			state := "on"
+			if u.TOTP.Key == "" {
+				state = "off"
+			}
+			say("turned two-factor login %s for %s", state, name)
 		}
 	}
 

@@ -86,7 +86,8 @@ func parseConnection(protocol lvs.Protocol, fields []string) (lvs.Connection, er
 	}
 
 	// Linux 4.18 lists a UDP template with the state of a UDP flow.
-	c.Template = c.Client.Port() == 0 && (fields[6] == "NONE" || fields[6] == "ASSURED" || protocol == lvs.UDP)
+	hasTemplateState := fields[6] == "NONE" || fields[6] == "ASSURED"
+	c.Template = c.Client.Port() == 0 && (hasTemplateState || protocol == lvs.UDP)
 	for state := range lvs.SCTPRejected + 1 { // the highest of all protocols
 		if protocol != lvs.UDP && lvs.StateName(protocol, state) == fields[6] {
 			c.State = state

@@ -101,9 +101,8 @@ func isWorthSharing(c *lvs.Connection) bool {
 	if c.Protocol == lvs.SCTP && !c.Template {
 		return lvs.SCTPSynced(c.State)
 	}
-	return c.Template ||
-		c.Protocol != lvs.TCP ||
-		c.State != lvs.StateSynRecv && c.State != lvs.StateSynSent && c.State != lvs.StateNone
+	halfOpen := c.State == lvs.StateSynRecv || c.State == lvs.StateSynSent || c.State == lvs.StateNone
+	return c.Template || c.Protocol != lvs.TCP || !halfOpen
 }
 
 // see records a connection, and reports whether the peers need an update on it.
@@ -115,8 +114,8 @@ func (m *Mirror) see(c *lvs.Connection, now time.Time) bool {
 
 	e.ownEnd = now.Add(c.Expires)
 	e.pass = m.pass
-	changed := e.shared.Destination != c.Destination ||
-		c.Protocol != lvs.UDP && !c.Template && e.shared.State != c.State
+	stateChanged := c.Protocol != lvs.UDP && !c.Template && e.shared.State != c.State
+	changed := e.shared.Destination != c.Destination || stateChanged
 
 	return changed || e.ownEnd.Sub(e.peerEnd) > max(c.Expires/4, slack)
 }

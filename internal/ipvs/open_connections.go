@@ -84,10 +84,10 @@ func takeForwarding(c *lvs.Connection, s *lvs.ServiceState) bool {
 // may have port 0. Persistence and FTP keep every port but the service's own, whatever the server's port is.
 func goesTo(c *lvs.Connection, s *lvs.Service, server netip.AddrPort) bool {
 	port := c.Destination.Port()
-	kept := (s.Flags&lvs.Persistent != 0 || s.Addr.Port() == ftpPort) &&
-		port == c.Virtual.Port() &&
-		port != s.Addr.Port()
-	return c.Destination.Addr() == server.Addr() && (port == server.Port() || server.Port() == 0 || port == 0 || kept)
+	preservesPorts := s.Flags&lvs.Persistent != 0 || s.Addr.Port() == ftpPort
+	preserved := preservesPorts && port == c.Virtual.Port() && port != s.Addr.Port()
+	portMatches := port == server.Port() || server.Port() == 0 || port == 0 || preserved
+	return c.Destination.Addr() == server.Addr() && portMatches
 }
 
 // EachConnection calls visit for each connection and persistence template, until it returns false. If k is not nil, it
@@ -114,7 +114,8 @@ func (t *Table) candidates(k *lvs.ServiceKey) ([]lvs.ServiceState, error) {
 	}
 
 	own, err := t.kernel.service(*k)
-	if err != nil || k.Mark == 0 && k.Addr.Port() != 0 && k.Addr.Port() != ftpPort {
+	hasOnePort := k.Mark == 0 && k.Addr.Port() != 0 && k.Addr.Port() != ftpPort
+	if err != nil || hasOnePort {
 		return []lvs.ServiceState{own}, err
 	}
 

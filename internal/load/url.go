@@ -15,7 +15,8 @@ import (
 // ParseURL parses the URL of a test. Its errors don't quote the URL, which may hold a password.
 func ParseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Hostname() == "" {
 		return nil, errors.New("URL: expected http://HOST[:PORT]/PATH or https://HOST[:PORT]/PATH")
 	}
 

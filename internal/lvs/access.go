@@ -61,11 +61,15 @@ func (r AccessRule) Same(other AccessRule) bool { return CompareAccess(r, other)
 // Matches reports whether the rule applies to a packet at the given time. It is the slow reference model of the data
 // path's check.
 func (r AccessRule) Matches(p MarkedPacket, now time.Time) bool {
-	return r.Source.Contains(p.From.Addr()) &&
-		(!r.VIP.IsValid() || r.VIP == p.To.Addr()) &&
-		(r.Protocol == ProtocolNone || r.Protocol == p.Protocol && r.Port == p.To.Port()) &&
-		(r.Interface == "" || r.Interface == p.Interface) &&
-		(r.Expires.IsZero() || now.Before(r.Expires))
+	if !r.Source.Contains(p.From.Addr()) {
+		return false
+	}
+
+	vipMatches := !r.VIP.IsValid() || r.VIP == p.To.Addr()
+	portMatches := r.Protocol == ProtocolNone || r.Protocol == p.Protocol && r.Port == p.To.Port()
+	interfaceMatches := r.Interface == "" || r.Interface == p.Interface
+	inForce := r.Expires.IsZero() || now.Before(r.Expires)
+	return vipMatches && portMatches && interfaceMatches && inForce
 }
 
 // Denied reports whether rules deny a packet.
@@ -75,13 +79,20 @@ func Denied(rules []AccessRule, p MarkedPacket, now time.Time) bool {
 		if !r.Matches(p, now) {
 			continue
 		}
-		if best == nil || r.Source.Bits() > best.Source.Bits() ||
-			r.Source.Bits() == best.Source.Bits() && r.Scope() > best.Scope() {
+		if best == nil || r.outranks(*best) {
 			best = &rules[i]
 		}
 	}
 
 	return best != nil && best.Deny
+}
+
+// outranks reports whether r wins over other: by a longer source prefix, or else by a more specific scope.
+func (r AccessRule) outranks(other AccessRule) bool {
+	if r.Source.Bits() != other.Source.Bits() {
+		return r.Source.Bits() > other.Source.Bits()
+	}
+	return r.Scope() > other.Scope()
 }
 
 // An AccessLimit limits the new connections of each source to Rate per second, with bursts of Burst. A source is an

@@ -44,7 +44,8 @@ func isPast(value string, now time.Time) bool {
 // endedBy returns the attribute which says that an account has ended, or "".
 func endedBy(e *ldap.Entry, now time.Time) string {
 	for _, end := range accountEnds {
-		if slices.ContainsFunc(e.GetEqualFoldAttributeValues(end.attribute), func(v string) bool { return end.ended(v, now) }) {
+		hasEnded := func(value string) bool { return end.ended(value, now) }
+		if slices.ContainsFunc(e.GetEqualFoldAttributeValues(end.attribute), hasEnded) {
 			return end.attribute
 		}
 	}

@@ -123,8 +123,9 @@ func (s *settings) review(ofCharacters, ofKeywords []syntax.Finding) error {
 	var warnings []string
 	for i, f := range all {
 		// A wrong character makes a value match nobody, and so its negation everybody.
-		if f.Keyword == "user_filter" && strings.Contains(s.filter, "(!") ||
-			i >= len(ofCharacters) && slices.Contains(admission, f.Keyword) {
+		inNegatedFilter := f.Keyword == "user_filter" && strings.Contains(s.filter, "(!")
+		aboutAdmission := i >= len(ofCharacters) && slices.Contains(admission, f.Keyword)
+		if inNegatedFilter || aboutAdmission {
 			return fmt.Errorf("%s; that might let more people in, so the file is not used", f)
 		}
 		warnings = append(warnings, f.String())
@@ -173,12 +174,7 @@ func readServer(s *settings, l *keyword.Line) error {
 	}
 
 	u, err := url.Parse(text)
-	if err != nil ||
-		u.Scheme != "ldap" && u.Scheme != "ldaps" ||
-		u.Hostname() == "" ||
-		u.User != nil ||
-		len(u.Path) > 1 ||
-		u.RawQuery != "" {
+	if err != nil || !isServerURL(u) {
 		return errors.New("expected ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS") // the text may hold a password
 	}
 
@@ -187,6 +183,13 @@ func readServer(s *settings, l *keyword.Line) error {
 	}
 
 	return nil
+}
+
+// isServerURL reports whether a URL names an LDAP server, without a user, a path or a query.
+func isServerURL(u *url.URL) bool {
+	isLDAP := u.Scheme == "ldap" || u.Scheme == "ldaps"
+	hasExtras := u.User != nil || len(u.Path) > 1 || u.RawQuery != ""
+	return isLDAP && u.Hostname() != "" && !hasExtras
 }
 
 func readGroup(s *settings, l *keyword.Line) error {

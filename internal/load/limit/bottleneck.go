@@ -88,7 +88,8 @@ func hasQuota(m site.Machine) bool { return m.Saturated.Resource == string(statu
 // makes web servers pile up requests, and a machine that was busy anyway says little.
 func suspectsOf(machines []site.Machine) []site.Machine {
 	suspects := slices.DeleteFunc(slices.Clone(machines), func(m site.Machine) bool {
-		return m.Saturated == nil || m.Role == site.RoleGenerator || m.Role == site.RoleOther && m.BusyBefore
+		unrelated := m.Role == site.RoleOther && m.BusyBefore
+		return m.Saturated == nil || m.Role == site.RoleGenerator || unrelated
 	})
 	rank := func(m site.Machine) int {
 		n := slices.Index([]site.Role{site.RoleDatabase, site.RoleBoth, site.RoleWeb, site.RoleDirector, site.RoleOther}, m.Role)
@@ -131,10 +132,9 @@ func blame(suspects, all []site.Machine) *Bottleneck {
 	}
 
 	spare := slices.ContainsFunc(all, func(m site.Machine) bool {
-		return (m.Role == site.RoleWeb || m.Role == site.RoleBoth) &&
-			m.Usage != nil &&
-			!slices.Contains(b.Machines, m.Name) &&
-			m.Saturated == nil
+		servesWeb := m.Role == site.RoleWeb || m.Role == site.RoleBoth
+		hasRoom := m.Usage != nil && m.Saturated == nil
+		return servesWeb && hasRoom && !slices.Contains(b.Machines, m.Name)
 	})
 
 	b.Advice = advice(first, spare)

@@ -27,7 +27,10 @@ func rateLimit(m *site.Measurement, t Target) *Bottleneck {
 // allowForPinning corrects a bottleneck that may lie in the one web server that got all the load.
 // Neither a lower weight nor another server would change that.
 func allowForPinning(b *Bottleneck, m *site.Measurement) {
-	if m.PinnedBy == "" || b.Known() && b.Role != site.RoleWeb && b.Role != site.RoleBoth {
+	if m.PinnedBy == "" {
+		return
+	}
+	if b.Known() && b.Role != site.RoleWeb && b.Role != site.RoleBoth {
 		return
 	}
 	b.OneClient = true

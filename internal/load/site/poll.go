@@ -35,7 +35,12 @@ func (w *watch) poll(ctx context.Context, sending time.Duration) {
 }
 
 func (w *watch) readCounters(ctx context.Context) {
-	if w.Director == nil || w.Service == "" || w.counter.last == nil && w.errCounters != nil { // the first reading has failed
+	if w.Director == nil || w.Service == "" {
+		return
+	}
+
+	firstReadFailed := w.counter.last == nil && w.errCounters != nil
+	if firstReadFailed {
 		return
 	}
 

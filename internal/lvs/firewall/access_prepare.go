@@ -33,10 +33,16 @@ func (im *importer) prepare() error {
 		u := use{slices.ContainsFunc(rules, func(r *rule) bool { return r.mark != nil }), testsMark(rules...)}
 		uses[c] = u
 		for _, o := range im.base[:i] {
-			tie := o.hook == c.hook &&
-				o.order() == c.order() &&
-				(o.family == c.family || o.family == 0 || c.family == 0)
-			if tie && (u.sets && (uses[o].sets || uses[o].tests) || u.tests && uses[o].sets) {
+			shareFamily := o.family == c.family || o.family == 0 || c.family == 0
+			tie := o.hook == c.hook && o.order() == c.order() && shareFamily
+			if !tie {
+				continue
+			}
+
+			other := uses[o]
+			bothSet := u.sets && other.sets
+			oneTestsOther := u.sets && other.tests || u.tests && other.sets
+			if bothSet || oneTestsOther {
 				im.tied[c] = true
 				im.tied[o] = true
 			}

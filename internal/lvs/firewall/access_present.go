@@ -80,14 +80,16 @@ func (present presentRules) outranked(r lvs.AccessRule) (o lvs.AccessRule, found
 
 // covers reports whether o, which shares packets with r, applies to all of r's destinations and interfaces for good.
 func covers(o, r lvs.AccessRule) bool {
-	return o.Expires.IsZero() &&
-		(o.Interface == "" || o.Interface == r.Interface) &&
-		(o.Protocol == lvs.ProtocolNone || r.Port != 0)
+	coversInterfaces := o.Interface == "" || o.Interface == r.Interface
+	coversPorts := o.Protocol == lvs.ProtocolNone || r.Port != 0
+	return o.Expires.IsZero() && coversInterfaces && coversPorts
 }
 
 // sharesPackets reports whether two rules have a destination and an interface in common.
 func sharesPackets(r, o lvs.AccessRule) bool {
-	return (!o.VIP.IsValid() || o.VIP == r.VIP) &&
-		(o.Protocol == lvs.ProtocolNone || r.Protocol == lvs.ProtocolNone || o.Protocol == r.Protocol && o.Port == r.Port) &&
-		(o.Interface == "" || r.Interface == "" || o.Interface == r.Interface)
+	sharesVIP := !o.VIP.IsValid() || o.VIP == r.VIP
+	anyPort := o.Protocol == lvs.ProtocolNone || r.Protocol == lvs.ProtocolNone
+	samePort := o.Protocol == r.Protocol && o.Port == r.Port
+	sharesInterface := o.Interface == "" || r.Interface == "" || o.Interface == r.Interface
+	return sharesVIP && (anyPort || samePort) && sharesInterface
 }

@@ -137,8 +137,13 @@ func (c condition) negated(not bool) condition {
 
 // tests reports whether the condition reads the field. All alternatives of nft's concatenations read the same fields.
 func (c condition) tests(f field) bool {
-	return c.field == f || c.field == anyOf && len(c.alternatives) > 0 &&
-		slices.ContainsFunc(c.alternatives[0], func(part condition) bool { return part.field == f })
+	if c.field == f {
+		return true
+	}
+	if c.field != anyOf || len(c.alternatives) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(c.alternatives[0], func(part condition) bool { return part.field == f })
 }
 
 // number parses a number or a name for one.

@@ -43,7 +43,7 @@ func (c condition) match() (m match, problem string) {
 		return m, "it matches the connection's state"
 	case c.field == mark:
 		return m, "it matches the mark"
-	case c.field < source || c.field > family || c.field >= sourcePort && c.mask != allBits:
+	case !c.fitsMarkRule():
 		return m, "it matches more than addresses, ports, protocol and interface"
 	case c.not:
 		return m, "it has a negated condition"
@@ -82,4 +82,13 @@ func (c condition) match() (m match, problem string) {
 	m.SourcePorts = merged(m.SourcePorts)
 	m.Ports = merged(m.Ports)
 	return m, ""
+}
+
+// fitsMarkRule reports whether a mark rule has the condition's field. It has the fields from source to family. The
+// fields from sourcePort on are numbers, which a mark rule can't mask.
+func (c condition) fitsMarkRule() bool {
+	if c.field < source || c.field > family {
+		return false
+	}
+	return c.field < sourcePort || c.mask == allBits
 }

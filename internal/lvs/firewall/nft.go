@@ -168,8 +168,9 @@ func (p *nftParser) add(o nftObject) error {
 			nat:      c.Type == "nat",
 			drops:    c.Policy == "drop",
 		}
+		leavesBridge := c.Family == "bridge" && made.hook == postrouting
 		switch {
-		case c.Table == ownTable || c.Family == "arp" || c.Family == "bridge" && made.hook == postrouting:
+		case c.Table == ownTable || c.Family == "arp" || leavesBridge:
 			made.hook = noHook
 		case c.Family == "bridge" && made.hook != noHook:
 			made.hook = ingress

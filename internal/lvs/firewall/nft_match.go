@@ -136,7 +136,8 @@ func (b *nftBuilder) match(op string, left, right any) (all []condition) {
 		}
 	}
 
-	if len(keys) == 0 || len(keys) > maxKeys || op != "==" && op != "!=" && op != "in" {
+	isLookup := op == "==" || op == "!=" || op == "in"
+	if len(keys) == 0 || len(keys) > maxKeys || !isLookup {
 		return append(all, unknown("it compares in a way that Drover can't (%s)", op))
 	}
 

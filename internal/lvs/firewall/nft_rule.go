@@ -134,7 +134,9 @@ func (b *nftBuilder) split() {
 	b.left.spend(len(b.rule.conditions))
 
 	for i, c := range b.rule.conditions {
-		if first.mark != nil && c.tests(mark) || first.notrack && c.tests(ctState) {
+		testsOldMark := first.mark != nil && c.tests(mark)
+		testsOldState := first.notrack && c.tests(ctState)
+		if testsOldMark || testsOldState {
 			b.rule.conditions[i] = unknown("it changes what it has tested")
 		}
 	}

@@ -52,7 +52,9 @@ func firstEnd(chains []*chain, p Packet) *rule {
 	service := lvs.ServiceKey{Protocol: p.Protocol, Addr: p.To, Family: lvs.FamilyOf(p.From)}
 	t := &trace{packet: packet{service: service, in: p.In}, Packet: p, left: maxServiceSteps}
 	for _, c := range chains {
-		if c.hook == ingress || c.family != 0 && c.family != service.Family || c.nat && t.untracked {
+		otherFamily := c.family != 0 && c.family != service.Family
+		skipsNAT := c.nat && t.untracked
+		if c.hook == ingress || otherFamily || skipsNAT {
 			continue
 		}
 

@@ -104,7 +104,7 @@ func (s *session) finish(last outcome) outcome {
 
 // open opens the virtual server table with the given access mode, unless it is already open with enough access.
 func (s *session) open(mode Mode) error {
-	if s.table != nil && (s.mode >= mode || s.mode == Change && s.table.Writable()) {
+	if s.isOpenFor(mode) {
 		return nil
 	}
 
@@ -128,6 +128,14 @@ func (s *session) open(mode Mode) error {
 	}
 
 	return nil
+}
+
+// isOpenFor reports whether the table is open with enough access for mode.
+func (s *session) isOpenFor(mode Mode) bool {
+	if s.table == nil {
+		return false
+	}
+	return s.mode >= mode || s.mode == Change && s.table.Writable()
 }
 
 func (s *session) close() error {

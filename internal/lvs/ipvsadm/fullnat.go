@@ -37,7 +37,8 @@ var (
 // findFullNAT returns the switch of FULLNAT with this long name or letter, or nil. With a word after it, -b is
 // --sched-flags.
 func (s *scanner) findFullNAT(long string, short byte) *switchSpec {
-	if short == 'b' && (len(s.bundle) > 1 || s.next < len(s.words) && !strings.HasPrefix(s.words[s.next], "-")) {
+	wordFollows := s.next < len(s.words) && !strings.HasPrefix(s.words[s.next], "-")
+	if short == 'b' && (len(s.bundle) > 1 || wordFollows) {
 		return nil
 	}
 	if (short == 'P' || short == 'Q') && s.next == len(s.words) { // alone, it is more likely a typo

@@ -19,7 +19,9 @@ const (
 // services or servers. After the first such line, "service not defined" counts too, because that
 // service may have been skipped.
 func (s *session) overflows(err error) bool {
-	return s.line > 0 && (errors.Is(err, lvs.ErrMemory) || s.overflow > 0 && errors.Is(err, lvs.ErrServiceNotDefined))
+	restoring := s.line > 0
+	serviceSkipped := s.overflow > 0 && errors.Is(err, lvs.ErrServiceNotDefined)
+	return restoring && (errors.Is(err, lvs.ErrMemory) || serviceSkipped)
 }
 
 // skip counts a line of a restore that did not fit into the data path, and prints err for the first
@@ -46,7 +48,9 @@ func (s *session) reportOverflow() {
 
 // explainLimit names the limits after a single command has found no room for its service or server.
 func (s *session) explainLimit(c command, err error) {
-	if s.line == 0 && (c == addService || c == addServer) && errors.Is(err, lvs.ErrMemory) {
+	singleCommand := s.line == 0
+	adds := c == addService || c == addServer
+	if singleCommand && adds && errors.Is(err, lvs.ErrMemory) {
 		s.printError("No room: " + limits())
 	}
 }

@@ -83,7 +83,10 @@ func (f *fetch) run(w message.ResponseWriter) string {
 // serverRequest returns the request with the cache's conditions in place of the client's.
 func (f *fetch) serverRequest() *message.Request {
 	r := f.Request.Request
-	if !f.whole || f.stale == nil && !r.Header.Has("If-None-Match") && !r.Header.Has("If-Modified-Since") {
+	if !f.whole {
+		return r
+	}
+	if f.stale == nil && !r.Header.Has("If-None-Match") && !r.Header.Has("If-Modified-Since") {
 		return r
 	}
 
@@ -136,8 +139,13 @@ func (f *fetch) pass(status int) {
 
 	if status < 500 && status != http.StatusPartialContent && status != http.StatusNotModified && !isPartial(f.Header) {
 		c.removeWhere(f.address, func(e *entry) bool {
-			return f.matches(e) &&
-				(e.body == nil && e.audience == f.visitor || e.body != nil && (f.visitor == anonymous || e == f.stale))
+			if !f.matches(e) {
+				return false
+			}
+			if e.body == nil { // The entry is an earlier marker.
+				return e.audience == f.visitor
+			}
+			return f.visitor == anonymous || e == f.stale
 		})
 		c.add(marker)
 	}

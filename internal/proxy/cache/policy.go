@@ -110,8 +110,14 @@ func storable(status int, h message.Header, d directives) bool {
 		return false
 	}
 
-	return !d.noStore && !d.private && (!d.mustUnderstand || http.StatusText(status) != "") &&
-		!h.Has("Set-Cookie") && !h.Has("Trailer") && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
+	if d.noStore || d.private {
+		return false
+	}
+	if d.mustUnderstand && http.StatusText(status) == "" {
+		return false
+	}
+
+	return !h.Has("Set-Cookie") && !h.Has("Trailer") && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
 }
 
 // intercepts reports whether an error page replaces the response, whose body is then not read.

@@ -131,7 +131,8 @@ func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 	}
 
 	// A part of a large file must not wait for the whole, and a response that always needs validation serves no waiter.
-	shared := !pass && !isPartial(l.Header) && (stored == nil || stored.lifetime > 0)
+	alwaysValidated := stored != nil && stored.lifetime <= 0
+	shared := !pass && !isPartial(l.Header) && !alwaysValidated
 	other = r.awaitable(l, visitor)
 	switch {
 	case other == nil || !shared || !l.mayWait:

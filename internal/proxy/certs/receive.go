@@ -109,11 +109,13 @@ func (a *auto) adoptFailure(directory string, f failure, now time.Time) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	if !f.Refused ||
-		f.Directory != directory ||
-		!a.due(directory, now) ||
-		!f.Last.After(a.record.Failure.Last) ||
-		a.hurried && !f.Limited {
+	if !f.Refused || f.Directory != directory || !a.due(directory, now) {
+		return false
+	}
+
+	isNewer := f.Last.After(a.record.Failure.Last)
+	triesAnyway := a.hurried && !f.Limited
+	if !isNewer || triesAnyway {
 		return false
 	}
 

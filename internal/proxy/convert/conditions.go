@@ -41,8 +41,13 @@ func Path(ignoreCase bool, globs ...string) (model.Condition, bool) {
 // requests have. Drover would match it all the same, and a program that minds the case would not.
 func InOtherCase(c model.Condition) bool {
 	text := strings.Join(c.Patterns, "")
-	return c.On == model.Method && text != strings.ToUpper(text) ||
-		(c.On == model.Host || c.On == model.Scheme) && text != strings.ToLower(text)
+	switch c.On {
+	case model.Method:
+		return text != strings.ToUpper(text)
+	case model.Host, model.Scheme:
+		return text != strings.ToLower(text)
+	}
+	return false
 }
 
 // Not returns the opposite of a condition.
@@ -80,15 +85,17 @@ func impliedBy(list []model.Condition, c model.Condition) bool {
 }
 
 func always(c model.Condition) bool {
-	return c.On == model.Path &&
-		!c.Not &&
-		!c.Regex &&
-		(slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
+	if c.On != model.Path || c.Not || c.Regex {
+		return false
+	}
+	return slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*")
 }
 
 func implies(a, b model.Condition) bool {
+	sameName := a.Name == b.Name || a.On == model.Header && strings.EqualFold(a.Name, b.Name)
+	mayRepeat := a.On == model.Cookie || a.On == model.Header && a.Name != "Host"
 	switch {
-	case a.On != b.On || !strings.EqualFold(a.Name, b.Name) || a.On != model.Header && a.Name != b.Name:
+	case a.On != b.On || !sameName:
 		return false
 	case a.Not && b.Not:
 		return implies(Not(b), Not(a))
@@ -97,11 +104,12 @@ func implies(a, b model.Condition) bool {
 	case a.On == model.Source:
 		return !b.Not && slices.Equal(a.Networks, b.Networks)
 	case len(a.Patterns) == 0 || len(b.Patterns) == 0: // a pattern may match an empty text, but no absent header or cookie
-		return !b.Not && len(b.Patterns) == 0 && (len(a.Patterns) == 0 || a.On == model.Header || a.On == model.Cookie)
+		provesPresence := len(a.Patterns) == 0 || a.On == model.Header || a.On == model.Cookie
+		return !b.Not && len(b.Patterns) == 0 && provesPresence
 	case a.Regex || b.Regex:
 		return a.Regex == b.Regex && !b.Not && b.IgnoreCase == a.IgnoreCase &&
 			!slices.ContainsFunc(a.Patterns, func(p string) bool { return !slices.Contains(b.Patterns, p) })
-	case b.Not && (a.On == model.Cookie || a.On == model.Header && a.Name != "Host"):
+	case b.Not && mayRepeat:
 		return false // there may be several values
 	}
 
@@ -110,10 +118,9 @@ func implies(a, b model.Condition) bool {
 			return false
 		}
 
-		if !b.Not &&
-			(a.IgnoreCase && !b.IgnoreCase || !slices.ContainsFunc(b.Patterns, func(q string) bool {
-				return within(p, q)
-			})) {
+		looserCase := a.IgnoreCase && !b.IgnoreCase
+		coversPattern := func(q string) bool { return within(p, q) }
+		if !b.Not && (looserCase || !slices.ContainsFunc(b.Patterns, coversPattern)) {
 			return false
 		}
 	}
@@ -150,8 +157,9 @@ func disjoint(p, q string) bool {
 		return !strings.HasPrefix(p, head(q)) || !strings.HasSuffix(p, tail(q))
 	}
 
-	return !strings.HasPrefix(head(p), head(q)) && !strings.HasPrefix(head(q), head(p)) ||
-		!strings.HasSuffix(tail(p), tail(q)) && !strings.HasSuffix(tail(q), tail(p))
+	headsDiffer := !strings.HasPrefix(head(p), head(q)) && !strings.HasPrefix(head(q), head(p))
+	tailsDiffer := !strings.HasSuffix(tail(p), tail(q)) && !strings.HasSuffix(tail(q), tail(p))
+	return headsDiffer || tailsDiffer
 }
 
 // MatchesPath reports whether all conditions are on the path, and hold for this one.

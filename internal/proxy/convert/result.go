@@ -105,7 +105,8 @@ func (r *Result) Claim(l model.Listener) error {
 	wild := func(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
 	for _, other := range r.listeners {
 		otherHost, otherPort, _ := net.SplitHostPort(other.Address)
-		if port == otherPort && host != otherHost && (wild(host) || wild(otherHost)) {
+		hostsOverlap := host != otherHost && (wild(host) || wild(otherHost))
+		if port == otherPort && hostsOverlap {
 			return fmt.Errorf("the proxy can't listen on both %s and %s", other.Address, l.Address)
 		}
 	}

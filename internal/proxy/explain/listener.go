@@ -30,7 +30,9 @@ func chooseListener(c *model.Config, table *route.Table, r *route.Request) (stri
 			}
 
 			host, port, _ := net.SplitHostPort(l.Address)
-			if r.Listener != "" || l.TLS != (r.Scheme == "https") || typed != "" && typed != port {
+			otherScheme := l.TLS != (r.Scheme == "https")
+			otherPort := typed != "" && typed != port
+			if r.Listener != "" || otherScheme || otherPort {
 				continue
 			}
 

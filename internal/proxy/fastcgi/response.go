@@ -42,7 +42,9 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 		return r, err
 	}
 
-	if method == "HEAD" || r.Status == 204 || r.Status == 304 || r.Length < 0 && c.end == io.EOF {
+	forbidsBody := method == "HEAD" || r.Status == 204 || r.Status == 304
+	endedAfterHead := r.Length < 0 && c.end == io.EOF
+	if forbidsBody || endedAfterHead {
 		r.Length = 0
 	}
 

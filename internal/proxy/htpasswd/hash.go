@@ -50,7 +50,8 @@ func parseHash(hash string) matcher {
 
 	if kind, text, _ := strings.Cut(hash, "}"); kind == "{SHA" || kind == "{SSHA" {
 		raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
-		if err != nil || len(raw) < sha1.Size || kind == "{SHA" && len(raw) > sha1.Size {
+		unexpectedSalt := kind == "{SHA" && len(raw) > sha1.Size
+		if err != nil || len(raw) < sha1.Size || unexpectedSalt {
 			return nil
 		}
 

@@ -132,7 +132,8 @@ func (b *Body) readChunkLine() error {
 	// Extensions count for no limit on the body's size, so they must not be most of it.
 	b.overhead = max(0, b.overhead+int64(len(raw))-16-2*int64(min(size, 1<<32)))
 
-	tooLong := len(raw) > maxChunkLine || !b.Lenient && (len(digits) > 16 || b.overhead > maxOverhead)
+	overStrictLimits := len(digits) > 16 || b.overhead > maxOverhead // 16 hex digits make 64 bits.
+	tooLong := len(raw) > maxChunkLine || !b.Lenient && overStrictLimits
 	if err != nil || !ended || b.next == endOfData || bytes.IndexByte(line, '\r') >= 0 || tooLong {
 		return malformed("bad line in a chunked body:", string(raw))
 	}

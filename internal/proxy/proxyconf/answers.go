@@ -56,7 +56,8 @@ func checkMediaType(text string) error {
 func (b *block) claimAnswer(l *line) error {
 	s := l.Statement()
 	other := b.answer
-	if other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
+	mayRepeat := s.Keyword() != "redirect" || s.Conditional
+	if other != nil && (other.Keyword() != s.Keyword() || !mayRepeat) {
 		return fmt.Errorf("%s at %s already answers these requests: remove one of them",
 			other.Keyword(), route.Place(other.At, s.At))
 	}
@@ -82,7 +83,8 @@ func readPoolUse(b *block, l *line) (err error) {
 // isOrigin reports whether a text is a scheme and a host, with nothing after them.
 func isOrigin(text string) bool {
 	u, err := url.Parse(text)
-	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && text == u.Scheme+"://"+u.Host
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	return isHTTP && u.Host != "" && text == u.Scheme+"://"+u.Host
 }
 
 // asciiURL returns a URL or its template with the host as clients send it.

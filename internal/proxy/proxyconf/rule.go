@@ -118,8 +118,8 @@ var modifiers = []string{"not", "ignore_case", "--"}
 // unnoticed.
 func readModifiers(c *model.Condition, words []string) (rest []string, err error) {
 	for i, word := range words {
-		afterName := len(rest) == 1 &&
-			(c.On == model.Value || (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "="))
+		isField := c.On == model.Header || c.On == model.Cookie
+		afterName := len(rest) == 1 && (c.On == model.Value || isField && !strings.Contains(rest[0], "="))
 		switch {
 		case !slices.Contains(modifiers, word):
 			rest = append(rest, word)
@@ -201,10 +201,11 @@ func checkPattern(on model.Property, word string) error {
 		return err
 	}
 
+	hasDotSegment := strings.Contains(word+"/", "/../") || strings.Contains(word+"/", "/./")
 	switch {
 	case on == model.Path && (word == "" || !strings.ContainsRune("/*", rune(word[0]))):
 		return errors.New("expected a pattern that begins with / or *, such as /images/* or *.css")
-	case on == model.Path && (strings.Contains(word, "//") || strings.Contains(word+"/", "/../") || strings.Contains(word+"/", "/./")):
+	case on == model.Path && (strings.Contains(word, "//") || hasDotSegment):
 		return errors.New("paths are matched without //, /./ and /../: remove them")
 	case on == model.Scheme && word != "http" && word != "https":
 		return errors.New("expected http or https")

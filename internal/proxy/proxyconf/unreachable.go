@@ -38,10 +38,8 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 // shadows reports whether earlier is sure to match each request that later matches.
 func shadows(earlier, later *model.Rule) bool {
 	return every(earlier.When, func(wide model.Condition) bool {
-		always := wide.On == model.Path &&
-			!wide.Not &&
-			!wide.Regex &&
-			(slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
+		isPathGlob := wide.On == model.Path && !wide.Not && !wide.Regex
+		always := isPathGlob && (slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
 		return always ||
 			slices.ContainsFunc(later.When, func(narrow model.Condition) bool { return implies(narrow, wide) })
 	})
@@ -49,10 +47,13 @@ func shadows(earlier, later *model.Rule) bool {
 
 // implies reports whether wide is sure to hold whenever narrow does.
 func implies(narrow, wide model.Condition) bool {
+	sameSubject := narrow.On == wide.On && narrow.Name == wide.Name
+	plainGlobs := !narrow.Not && !wide.Not && !narrow.Regex && !wide.Regex
+	looserCase := narrow.IgnoreCase && !wide.IgnoreCase
 	switch {
 	case reflect.DeepEqual(narrow, wide):
 		return true
-	case narrow.On != wide.On || narrow.Name != wide.Name || narrow.Not || wide.Not || narrow.Regex || wide.Regex || narrow.IgnoreCase && !wide.IgnoreCase:
+	case !sameSubject || !plainGlobs || looserCase:
 		return false
 	}
 
@@ -86,11 +87,8 @@ func contradicts(s *model.Site, r *model.Rule) bool {
 	for i, a := range all {
 		for _, b := range all[:i] {
 			single := a.On == model.Path || a.On == model.Host || a.On == model.Method || a.On == model.Scheme
-			if single && a.On == b.On && !a.Not && !b.Not && !a.Regex && !b.Regex && every(a.Patterns, func(x string) bool {
-				return every(b.Patterns, func(y string) bool {
-					return disjoint(strings.ToLower(x), strings.ToLower(y))
-				})
-			}) {
+			plainGlobs := !a.Not && !b.Not && !a.Regex && !b.Regex
+			if single && a.On == b.On && plainGlobs && allDisjoint(a.Patterns, b.Patterns) {
 				return true
 			}
 		}
@@ -99,12 +97,24 @@ func contradicts(s *model.Site, r *model.Rule) bool {
 	return false
 }
 
+// allDisjoint reports whether each pattern of a is disjoint from each pattern of b, ignoring case.
+func allDisjoint(a, b []string) bool {
+	return every(a, func(x string) bool {
+		return every(b, func(y string) bool {
+			return disjoint(strings.ToLower(x), strings.ToLower(y))
+		})
+	})
+}
+
 // disjoint reports whether two patterns are sure to match no text in common.
 func disjoint(x, y string) bool {
 	xHead, xTail := literalEnds(x)
 	yHead, yTail := literalEnds(y)
-	return !isPattern(x+y) && x != y || !strings.HasPrefix(xHead, yHead) && !strings.HasPrefix(yHead, xHead) ||
-		!strings.HasSuffix(xTail, yTail) && !strings.HasSuffix(yTail, xTail)
+
+	literalsDiffer := !isPattern(x+y) && x != y
+	headsDiffer := !strings.HasPrefix(xHead, yHead) && !strings.HasPrefix(yHead, xHead)
+	tailsDiffer := !strings.HasSuffix(xTail, yTail) && !strings.HasSuffix(yTail, xTail)
+	return literalsDiffer || headsDiffer || tailsDiffer
 }
 
 func every[T any](list []T, holds func(T) bool) bool {

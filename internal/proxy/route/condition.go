@@ -162,7 +162,10 @@ func (c *condition) mayHold(v *view, path string) bool {
 	case c.holds(v):
 		return true
 	case c.on == model.Value:
-		return c.value.Is("clean_path") && c.holdsFor(path) || c.value.Is("path") && !c.not && c.accepts(path)
+		if c.value.Is("clean_path") && c.holdsFor(path) {
+			return true
+		}
+		return c.value.Is("path") && !c.not && c.accepts(path)
 	case c.on == model.Query:
 		return v.Query != "" && c.mayHoldForQuery(v.Query)
 	case c.on == model.Cookie:

@@ -79,7 +79,10 @@ func networkSet(networks []netip.Prefix) *netipx.IPSet {
 
 // refuses reports whether the guard's networks keep a client out.
 func (g *guard) refuses(client netip.Addr) bool {
-	return g.allow != nil && !g.allow.Contains(client) || g.deny != nil && g.deny.Contains(client)
+	if g.allow != nil && !g.allow.Contains(client) {
+		return true
+	}
+	return g.deny != nil && g.deny.Contains(client)
 }
 
 // apply adds the guard's networks, authentication and rate limit to a match.

@@ -155,7 +155,10 @@ func (p *pattern) match(text string) bool {
 // take returns how many bytes at the start of text the token matches.
 func (t *token) take(text string, fold bool) int {
 	if n := len(t.literal); n > 0 {
-		if len(text) >= n && (text[:n] == t.literal || fold && equalFold(text[:n], t.literal)) {
+		if len(text) < n {
+			return 0
+		}
+		if text[:n] == t.literal || fold && equalFold(text[:n], t.literal) {
 			return n
 		}
 		return 0

@@ -45,13 +45,18 @@ func (a *Actions) replacePrefix(raw, clean string) (string, bool) {
 // cutDecoded returns what follows a decoded prefix in a raw path. Within the prefix, escaped slashes merge too.
 func cutDecoded(raw, prefix string) string {
 	for i := range len(prefix) {
-		for i > 0 && prefix[i-1] == '/' && (raw[0] == '/' || len(raw) >= 3 && equalFold(raw[:3], "%2f")) {
+		for i > 0 && prefix[i-1] == '/' && beginsWithSlash(raw) {
 			raw = cutByte(raw)
 		}
 		raw = cutByte(raw)
 	}
 
 	return raw
+}
+
+// beginsWithSlash reports whether a raw path, which must not be empty, begins with a plain or an escaped slash.
+func beginsWithSlash(raw string) bool {
+	return raw[0] == '/' || len(raw) >= 3 && equalFold(raw[:3], "%2f")
 }
 
 func cutByte(raw string) string {

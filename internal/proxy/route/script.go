@@ -32,7 +32,8 @@ func FastCGIPools(c *model.Config) map[string]bool {
 // compileScript returns nil for actions that neither run a script nor look for one.
 func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *FastCGI, err error) {
 	looksForScript := a.Pool == "" && a.FastCGI != nil && a.TryFiles != nil // by {script_name}, before it reroutes
-	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") && !looksForScript {
+	runsScript := fastCGIPools[a.Pool] || a.Files != nil && a.Files.PHP != ""
+	if !runsScript && !looksForScript {
 		return nil, nil
 	}
 

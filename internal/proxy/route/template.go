@@ -134,10 +134,15 @@ func (t Template) Is(variable string) bool { return len(t.parts) == 1 && t.Uses(
 // Expand returns the template's text for a request.
 func (t Template) Expand(r *Request) string {
 	text := t.expand(r, t.context)
-	if t.local && len(text) > 1 && text[0] == '/' && (text[1] == '/' || text[1] == '\\') {
+	if t.local && isSchemeRelative(text) {
 		text = "/" + strings.TrimLeft(text, `/\`)
 	}
 	return text
+}
+
+// isSchemeRelative reports whether a browser would read a path as //HOST. Browsers take a backslash for a slash.
+func isSchemeRelative(text string) bool {
+	return strings.HasPrefix(text, "//") || strings.HasPrefix(text, `/\`)
 }
 
 func (t Template) expand(r *Request, c context) string {

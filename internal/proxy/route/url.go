@@ -71,7 +71,8 @@ func ParseURL(text string) (Request, error) {
 	r.Host = ASCIIHost(host)
 
 	u, err := url.Parse("//" + r.Host)
-	if err != nil || u.Hostname() == "" || u.User != nil || r.Scheme != "http" && r.Scheme != "https" {
+	isHTTP := r.Scheme == "http" || r.Scheme == "https"
+	if err != nil || u.Hostname() == "" || u.User != nil || !isHTTP {
 		return Request{}, fmt.Errorf("%q: expected a URL such as https://www.example.com/path", text)
 	}
 

@@ -105,7 +105,8 @@ func (f *File) guard(m *route.Match, r *route.Request) error {
 		if err != nil {
 			return err
 		}
-		if m.Site.RunsScripts && f.Kind == Plain && (route.IsSource(f.Name) || route.IsSource(e.Path)) {
+		mayLeakSource := m.Site.RunsScripts && f.Kind == Plain
+		if mayLeakSource && (route.IsSource(f.Name) || route.IsSource(e.Path)) {
 			return fs.ErrNotExist
 		}
 

@@ -48,7 +48,15 @@ func (s *Server) waits(now time.Time) bool { return s.isOut() && now.Before(s.ne
 
 // keptFrom reports whether the server is out, and r is a poor trial: it would have no second chance.
 func (s *Server) keptFrom(r *Request, now time.Time) bool {
-	return s.isOut() && (s.waits(now) || len(r.Tried) > 0 || !r.Repeatable && s.waits(now.Add(-trialWait)))
+	if !s.isOut() {
+		return false
+	}
+	if s.waits(now) || len(r.Tried) > 0 {
+		return true
+	}
+
+	// A request that can't be repeated becomes the trial only after a further trialWait.
+	return !r.Repeatable && s.waits(now.Add(-trialWait))
 }
 
 // Succeed records that the server has begun a good response to a request that it got at the given time.

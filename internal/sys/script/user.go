@@ -143,7 +143,9 @@ func secureAt(path string) error {
 	}
 
 	sticky := s.Mode&unix.S_IFMT == unix.S_IFDIR && s.Mode&unix.S_ISVTX != 0
-	if s.Uid != 0 || s.Mode&unix.S_IWOTH != 0 && !sticky || s.Mode&unix.S_IWGRP != 0 && s.Gid != 0 {
+	othersMayWrite := s.Mode&unix.S_IWOTH != 0 && !sticky
+	nonRootGroupMayWrite := s.Mode&unix.S_IWGRP != 0 && s.Gid != 0
+	if s.Uid != 0 || othersMayWrite || nonRootGroupMayWrite {
 		return fmt.Errorf("%s: %w", path, ErrInsecure)
 	}
 

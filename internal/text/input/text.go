@@ -57,8 +57,8 @@ func joinsLines(line string) bool {
 		case '"':
 			i += strings.IndexByte(line[i+1:], '"') + 1
 		case '\r':
-			if next < utf8.RuneSelf &&
-				(unicode.IsLetter(next) || unicode.IsDigit(next) || strings.ContainsRune("#!}-$@~", next)) {
+			beginsStatement := unicode.IsLetter(next) || unicode.IsDigit(next) || strings.ContainsRune("#!}-$@~", next)
+			if next < utf8.RuneSelf && beginsStatement {
 				return true
 			}
 		}

@@ -36,7 +36,8 @@ func ParseSize(text string) (int64, error) {
 	number, unit, rest := cutTerm(strings.TrimPrefix(text, "+"))
 	size, known := sizeUnits[strings.ToUpper(unit)]
 	n, ok := scale(number, size)
-	if !known || !ok || rest != "" || size == 1 && strings.Contains(number, ".") {
+	fractionOfByte := size == 1 && strings.Contains(number, ".")
+	if !known || !ok || rest != "" || fractionOfByte {
 		return 0, errSize
 	}
 

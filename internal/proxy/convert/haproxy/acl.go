@@ -89,7 +89,8 @@ func join(a *model.Condition, b model.Condition) bool {
 // patterns reads the flags of an ACL, and returns its way of matching and its patterns, those in files included.
 func (s scope) patterns(c *model.Condition, method string, words []string) (_ string, values []string, err error) {
 	for ; strings.HasPrefix(at(words, 0), "-"); words = words[1:] {
-		if values != nil && (words[0] == "-m" || words[0] == "-i" && !c.IgnoreCase) {
+		changesMatching := words[0] == "-m" || words[0] == "-i" && !c.IgnoreCase
+		if values != nil && changesMatching {
 			return "", nil, fmt.Errorf("expected %s before -f", words[0])
 		}
 

@@ -36,7 +36,8 @@ func (s scope) bind(l *line) error {
 		if slices.ContainsFunc(s.site.Listen, same) {
 			continue
 		}
-		if slices.ContainsFunc(s.Config.Sites, func(site model.Site) bool { return slices.ContainsFunc(site.Listen, same) }) {
+		listensThere := func(site model.Site) bool { return slices.ContainsFunc(site.Listen, same) }
+		if slices.ContainsFunc(s.Config.Sites, listensThere) {
 			return errors.New("another frontend has this address")
 		}
 

@@ -183,8 +183,9 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 
 	for _, p := range probes {
 		check := c.connect(s, &p)
+		needsOtherProtocol := s.protocol != "" && (!p.tls || s.protocol == model.FCGI)
 		switch {
-		case c.option == "httpchk" && s.protocol != "" && (!p.tls || s.protocol == model.FCGI) && check.Addr.Port() == s.Port:
+		case c.option == "httpchk" && needsOtherProtocol && check.Addr.Port() == s.Port:
 			err = errors.New("the proxy's HTTP check speaks neither HTTP/2 nor FastCGI, so it only connects")
 		case c.option == "httpchk":
 			p.asHTTP(&check, &c.first)

@@ -28,8 +28,13 @@ var hasDotSegment = model.Condition{
 
 // keepsOut reports whether a step's answer or redirect may be meant to keep requests from the servers.
 func (st *step) keepsOut() bool {
-	return st.is("http-request redirect") && st.word(1) != "use-service" && (st.actions.Answer != nil && st.actions.Answer.Status >= 400 ||
-		st.when.has(func(c model.Condition) bool { return c.On == model.Path && c.Not }))
+	if !st.is("http-request redirect") || st.word(1) == "use-service" {
+		return false
+	}
+
+	answersError := st.actions.Answer != nil && st.actions.Answer.Status >= 400
+	excludesPath := func(c model.Condition) bool { return c.On == model.Path && c.Not }
+	return answersError || st.when.has(excludesPath)
 }
 
 // forbidDotSegments keeps /admin/../public from getting past an answer that HAProxy gives by the raw path. Only guards

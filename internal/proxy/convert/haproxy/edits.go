@@ -52,7 +52,8 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 		e.Value, err = s.template(args[1])
 	}
 
-	if err == nil && e.Value == "" && (e.Op == model.Add || isHost && e.Op == model.Set) {
+	skipIfEmpty := e.Op == model.Add || isHost && e.Op == model.Set
+	if err == nil && e.Value == "" && skipIfEmpty {
 		return nil, nil
 	} else if err != nil || e.Value == "" {
 		e.Op = model.Remove
@@ -129,8 +130,15 @@ func (s scope) setVariable(st *step, verb string, args []string) error {
 	name := at(setter.FindStringSubmatch(verb), 1)
 	value, err := s.sample(strings.Join(args, " "))
 	mayChange := func(l *line) bool {
-		return l.Line.Line < st.Line.Line && (l.word(1) == "allow" || readsHeader(value, l.word(2)) ||
-			ofPath.MatchString(string(value)) && has("set-path* set-uri set-query replace-path* replace-uri", l.word(1)))
+		if l.Line.Line >= st.Line.Line {
+			return false
+		}
+		if l.word(1) == "allow" || readsHeader(value, l.word(2)) {
+			return true
+		}
+
+		rewritesURI := has("set-path* set-uri set-query replace-path* replace-uri", l.word(1))
+		return rewritesURI && ofPath.MatchString(string(value))
 	}
 	if err != nil {
 		return err

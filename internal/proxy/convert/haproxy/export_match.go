@@ -197,7 +197,10 @@ func matchText(fetch string, c model.Condition) string {
 	if !c.Regex {
 		return match(fetch, c.Patterns, c.IgnoreCase)
 	}
-	flags := map[bool]string{false: "(?s)", true: "(?si)"}[c.IgnoreCase]
+	flags := "(?s)"
+	if c.IgnoreCase {
+		flags = "(?si)"
+	}
 	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(flags+"(?:"+strings.Join(c.Patterns, ")|(?:")+")"))
 }
 
@@ -205,7 +208,8 @@ func matchText(fetch string, c model.Condition) string {
 func (e *exporter) guarded(b *block) (all []string) {
 	when := b.When
 	ambiguous := slices.ContainsFunc(when, func(c model.Condition) bool {
-		return c.On == model.Query || c.On == model.Cookie || c.On == model.Header && c.Not && c.Name != "Host"
+		negatedHeader := c.On == model.Header && c.Not && c.Name != "Host"
+		return c.On == model.Query || c.On == model.Cookie || negatedHeader
 	})
 
 	meant := slices.Clone(when)

@@ -248,7 +248,9 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 
 	if len(s.Checks) > 0 {
 		c := s.Checks[0]
-		same := c.Kind == checker.KindTCP && shared == nil || c.HTTP != nil && reflect.DeepEqual(c.HTTP, shared)
+		bothTCP := c.Kind == checker.KindTCP && shared == nil
+		sameHTTP := c.HTTP != nil && reflect.DeepEqual(c.HTTP, shared)
+		same := bothTCP || sameHTTP
 		if (!same || len(s.Checks) > 1) && !agent {
 			e.lacks(s.At, string(c.Kind), "HAProxy has one TCP or HTTP check for a backend: set agent_check, and it asks Drover")
 		}

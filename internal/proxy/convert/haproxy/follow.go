@@ -61,11 +61,15 @@ func (s scope) forbid(l *line, r trail, reason string) {
 // again translates a step anew, if its variables depend on what the earlier rules have changed.
 func (s scope) again(st step) (step, error) {
 	action, _ := st.cutCondition()
-	reads := st.rewriter != nil || st.actions.ReplacePrefix != nil || st.actions.Redirect != nil ||
-		st.phase != responding && (st.actions.RequestHeaders != nil || st.actions.Answer != nil && st.is("http-request"))
-	if !reads ||
-		st.Outcome == convert.Refused && st.actions.RequestHeaders != nil ||
-		!s.before.rewritten() && s.before.Actions.RequestHeaders == nil {
+	changesURL := st.rewriter != nil || st.actions.ReplacePrefix != nil || st.actions.Redirect != nil
+	editsHeaders := st.actions.RequestHeaders != nil
+	answersRequest := st.actions.Answer != nil && st.is("http-request")
+	reads := changesURL || st.phase != responding && (editsHeaders || answersRequest)
+	refusedEdit := st.Outcome == convert.Refused && editsHeaders
+	if !reads || refusedEdit {
+		return st, nil
+	}
+	if !s.before.rewritten() && s.before.Actions.RequestHeaders == nil {
 		return st, nil
 	}
 

@@ -39,7 +39,10 @@ func isPending(c model.Condition) bool { return c.On == password || c.On == rate
 func (st *step) extract(on model.Property, not bool) (words string, ok bool) {
 	for _, term := range st.when {
 		tests := slices.DeleteFunc(slices.Clone(term), func(c model.Condition) bool { return !isPending(c) })
-		if len(tests) != 1 || tests[0].On != on || tests[0].Not != not || words != "" && words != tests[0].Name {
+		if len(tests) != 1 || tests[0].On != on || tests[0].Not != not {
+			return "", false
+		}
+		if words != "" && words != tests[0].Name {
 			return "", false
 		}
 		words = tests[0].Name
@@ -108,8 +111,13 @@ func (s scope) authenticate(st *step, args []string) error {
 // isMember reports whether a user of a userlist is in one of the groups.
 func (s *section) isMember(user *line, groups []string) bool {
 	return slices.ContainsFunc(s.lines, func(l *line) bool {
-		return l.is("group") && slices.Contains(groups, l.word(1)) && (slices.Contains(strings.Split(user.after("groups", ""), ","), l.word(1)) ||
-			slices.Contains(strings.Split(l.after("users", ""), ","), user.word(1)))
+		if !l.is("group") || !slices.Contains(groups, l.word(1)) {
+			return false
+		}
+
+		userNamesGroup := slices.Contains(strings.Split(user.after("groups", ""), ","), l.word(1))
+		groupNamesUser := slices.Contains(strings.Split(l.after("users", ""), ","), user.word(1))
+		return userNamesGroup || groupNamesUser
 	})
 }
 

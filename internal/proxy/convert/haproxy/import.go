@@ -164,8 +164,12 @@ func (im *importer) global(s *section) {
 }
 
 func onlyTLS13(words []string) bool {
-	return slices.Contains(words, "force-tlsv13") || slices.Contains(words, "no-tlsv12") ||
-		slices.Contains(words, "ssl-min-ver") && at(words, slices.Index(words, "ssl-min-ver")+1) == "TLSv1.3"
+	if slices.Contains(words, "force-tlsv13") || slices.Contains(words, "no-tlsv12") {
+		return true
+	}
+
+	i := slices.Index(words, "ssl-min-ver")
+	return i >= 0 && at(words, i+1) == "TLSv1.3"
 }
 
 // path returns a file name as an absolute path.

@@ -85,7 +85,7 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 
 		words, err := split(raw, env)
 		_, unset := errors.AsType[unsetError](err)
-		if err != nil && (!unset || slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl") {
+		if err != nil && (!unset || needsAllWords(words)) {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
 
@@ -144,6 +144,12 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 	}
 
 	return sections, validate(sections)
+}
+
+// needsAllWords reports whether an unset variable in a line fails the whole file. That is so for the head of a
+// section, and for an ACL of fewer than three words.
+func needsAllWords(words []string) bool {
+	return slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl"
 }
 
 // piece matches a quoted text, a comment, or the bare part of a word.

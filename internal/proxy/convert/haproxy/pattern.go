@@ -51,8 +51,8 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	mindsCase := !c.IgnoreCase
 	c.IgnoreCase = c.IgnoreCase || f.lower
 
-	if f.method == "reg" &&
-		(f.isList(c) && strings.ContainsAny(text, "^$") || slices.ContainsFunc(values, needsRegex)) {
+	anchoredInList := f.isList(c) && strings.ContainsAny(text, "^$")
+	if f.method == "reg" && (anchoredInList || slices.ContainsFunc(values, needsRegex)) {
 		return f.matchRegex(c, values)
 	}
 
@@ -62,7 +62,11 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 		}
 	}
 
-	if mindsCase && (f.lower && text != strings.ToLower(text) || !f.lower && convert.InOtherCase(c)) {
+	unusualCase := convert.InOtherCase(c)
+	if f.lower {
+		unusualCase = text != strings.ToLower(text)
+	}
+	if mindsCase && unusualCase {
 		return nil, errors.New("no usual request has this pattern's case: correct it, or add -i")
 	}
 
@@ -100,6 +104,8 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 		value = f.argument + "=" + value
 	}
 
+	dirWithoutPath := f.method == "dir" && c.On != model.Path
+	domWithoutHost := f.method == "dom" && c.Name != "Host" && c.Name != "{sni}"
 	switch {
 	case c.On == model.Source:
 		network, ok := convert.Network(value)
@@ -115,7 +121,7 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 	case f.method == "dom" && c.On == model.Host: // it has no port
 		shape = "%|%.*|*.%|*.%.*"
 		value = strings.Trim(value, ".")
-	case shape == "" || value == "" || f.method == "dir" && c.On != model.Path || f.method == "dom" && c.Name != "Host" && c.Name != "{sni}":
+	case shape == "" || value == "" || dirWithoutPath || domWithoutHost:
 		return fmt.Errorf("the proxy can't match like -m %s here", f.method)
 	case f.method == "dir":
 		value = strings.Trim(value, "/")

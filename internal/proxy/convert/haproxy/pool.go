@@ -53,8 +53,9 @@ func (p *proxy) setBalance(l *line) error {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(l.word(1), ")"), "(")
 	p.pool.Scheduler = model.ConsistentHash
 	p.pool.HashOn = proxyconf.NewPool("").HashOn
+	lacksHTTP := !p.http && has("uri hdr url_param", name)
 	switch {
-	case has("roundrobin static-rr", l.word(1)) || l.word(1) == "" || !p.http && has("uri hdr url_param", name):
+	case has("roundrobin static-rr", l.word(1)) || l.word(1) == "" || lacksHTTP:
 		p.pool.Scheduler = model.RoundRobin
 	case name == "leastconn":
 		p.pool.Scheduler = model.LeastActive
@@ -236,7 +237,8 @@ func (s *server) repeats(other server) bool {
 
 // addServer adds a server, and what its options say about the whole pool.
 func (p *proxy) addServer(pool *model.Pool, l *line, s *server) (err error) {
-	if i := slices.IndexFunc(pool.Servers, func(have model.Server) bool { return have.Address() == s.Address() }); i >= 0 {
+	sameAddress := func(have model.Server) bool { return have.Address() == s.Address() }
+	if i := slices.IndexFunc(pool.Servers, sameAddress); i >= 0 {
 		twin := &pool.Servers[i]
 		if twin.Backup != s.Backup || twin.MaxConn+s.MaxConn > 0 {
 			return errors.New("the backend has this server twice: add up the weights")

@@ -148,8 +148,8 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 		}
 	}
 
-	if (st.deny || st.allow || st.keepsOut()) &&
-		st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
+	controlsAccess := st.deny || st.allow || st.keepsOut()
+	if controlsAccess && st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
 		st.Note("for Drover only a semicolon ends a cookie, so it does not see one after a comma")
 	}
 	if slices.ContainsFunc(action, copiesLastValue) ||

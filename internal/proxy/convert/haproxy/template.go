@@ -155,7 +155,11 @@ func (f *frontend) newMap(of, otherwise model.Template, cases ...model.Case) mod
 	m := model.Map{Of: of, Cases: cases, Default: otherwise}
 	key := fmt.Sprintf("%#v", m)
 	if f.mapNames[key] == "" {
-		kind := map[bool]string{true: "path", false: "text"}[ofPath.MatchString(key)]
+		kind := "text"
+		if ofPath.MatchString(key) {
+			kind = "path"
+		}
+
 		m.Name = fmt.Sprint(kind, len(f.site.Maps)+1)
 		f.site.Maps = append(f.site.Maps, m)
 		f.mapNames[key] = model.Template("{map." + m.Name + "}")

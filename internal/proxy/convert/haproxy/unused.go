@@ -23,6 +23,7 @@ func (im *importer) refuseUnreadable(p *proxy) {
 		scratch := *l
 		scratch.Line = &convert.Line{}
 
+		isDefaultBackend := l == p.fallback && (p.kind() != "backend" || l.section == p.section)
 		switch _, isStep := phaseOf[l.word(0)]; {
 		case l.word(0) == "acl":
 			if name, _, _ := strings.Cut(l.word(2), "("); !has(otherFetches, name) {
@@ -30,7 +31,7 @@ func (im *importer) refuseUnreadable(p *proxy) {
 			}
 		case l.is("server server-template"):
 			_, err = im.readServer(&scratch, slices.Concat(p.template, l.serverOptions()), 1)
-		case l == p.fallback && (p.kind() != "backend" || l.section == p.section) && im.backends[l.word(1)] == nil:
+		case isDefaultBackend && im.backends[l.word(1)] == nil:
 			l.Refuse("no backend has the name %q", l.word(1))
 		case isStep:
 			s.step(&scratch, phaseOf[l.word(0)], nil)

@@ -80,6 +80,7 @@ func isRule(l *line) bool { return has(ruleWords, l.word(0)) }
 
 func (s *section) checkForm(l *line) error {
 	f, args := formOf(l.words)
+	inUnnamedDefaults := s.kind() == "defaults" && s.name() == ""
 	switch {
 	case has(otherSections[s.kind()], l.word(0)):
 	case f == nil && l.err != nil:
@@ -90,7 +91,7 @@ func (s *section) checkForm(l *line) error {
 		return fmt.Errorf("it can't stand in a %s section", s.kind())
 	case s.kind() == "global" && l.word(0) == "log" && l.word(1) == "global":
 		return errors.New("expected a target and a facility in the global section")
-	case s.kind() == "defaults" && s.name() == "" && (isRule(l) || l.word(0) == "acl"):
+	case inUnnamedDefaults && (isRule(l) || l.word(0) == "acl"):
 		return errors.New("give the defaults section a name")
 	case has("default-server server bind", l.word(0)) && slices.ContainsFunc(args, func(word string) bool { return has(ruleWords, word) }):
 		return errors.New("expected a new line before the rule")

@@ -79,7 +79,9 @@ func (sc *script) leave(t test, outer scope) {
 	for _, name := range slices.Sorted(maps.Keys(inner.vars)) {
 		old, had := outer.vars[name]
 		value := inner.vars[name]
-		if !isGroup(name) && name != "" && (!had || value != old) && value != outer.lasting(old) {
+		isVariable := !isGroup(name) && name != ""
+		setInside := !had || value != old
+		if isVariable && setInside && value != outer.lasting(old) {
 			if !slices.Equal(inner.matched.groups, t.pattern.groups) || inner.matched.text != t.pattern.text {
 				value = inner.lasting(value)
 			}

@@ -40,9 +40,10 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 		t.text = words[2]
 	}
 
+	isOneVariable := strings.HasPrefix(t.word, "$") && variable.FindString(t.word) == t.word
 	switch {
 	case len(words) == 2 && t.onFile():
-	case !strings.HasPrefix(t.word, "$") || variable.FindString(t.word) != t.word || len(words) != 1 && len(words) != 3:
+	case !isOneVariable || len(words) != 1 && len(words) != 3:
 		return t, errors.New("expected a variable with =, ~ or ~* and a text, or -f, -d or -e and a file")
 	case len(words) == 3 && (t.op == "~" || t.op == "~*"):
 		t.pattern, err = readPattern(t.text, t.op == "~*")
@@ -111,10 +112,13 @@ func (t test) conditions(groups bool) []model.Condition {
 	c.IgnoreCase = t.pattern.fold && (c.On == model.Header || c.On == model.Query)
 
 	// nginx reads a missing header as an empty one, and minds the case of all texts.
-	plain := c.On != "" && c.On != model.Path && c.Patterns != nil && !slices.Contains(c.Patterns, "") && !slices.Contains(c.Patterns, "*") &&
-		(t.pattern.fold || !convert.InOtherCase(c)) && (!groups || len(t.pattern.groups) < 2)
+	needsText := c.Patterns != nil && !slices.Contains(c.Patterns, "") && !slices.Contains(c.Patterns, "*")
+	caseAgrees := t.pattern.fold || !convert.InOtherCase(c)
+	needsGroups := groups && len(t.pattern.groups) >= 2
+	plain := c.On != "" && c.On != model.Path && needsText && caseAgrees && !needsGroups
+	exactPath := t.op == "=" && c.On == model.Path && strings.HasPrefix(t.text, "/")
 	switch {
-	case plain || t.op == "=" && c.On == model.Path && strings.HasPrefix(t.text, "/"):
+	case plain || exactPath:
 		return []model.Condition{c}
 	case t.op == "~":
 		when := t.pattern.on(t.subject, groups)

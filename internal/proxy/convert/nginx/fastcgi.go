@@ -46,7 +46,8 @@ func (l *location) scriptName(root string) *model.FastCGI {
 		Index: l.settings.use("fastcgi_index").arg(0),
 		Split: l.settings.use("fastcgi_split_path_info").arg(0),
 	}
-	if f.Split == "" && !strings.HasSuffix(l.text, ".php$") && (l.kind != "=" || !strings.HasSuffix(l.text, ".php")) {
+	endsInPHP := strings.HasSuffix(l.text, ".php$") || l.kind == "=" && strings.HasSuffix(l.text, ".php")
+	if f.Split == "" && !endsInPHP {
 		f.Split = wholePath
 	}
 
@@ -67,7 +68,7 @@ func (sv *server) fastCGI(address model.Template, s *scope, a *model.Actions) er
 	}
 
 	a.FastCGI = l.scriptName(root)
-	if p, err := readPattern(a.FastCGI.Split, false); a.FastCGI.Split != "" && (err != nil || p.text != a.FastCGI.Split || len(p.groups) != 3) {
+	if a.FastCGI.Split != "" && !isValidSplit(a.FastCGI.Split) {
 		return errors.New("expected an expression of RE2 with two groups in fastcgi_split_path_info")
 	}
 
@@ -83,6 +84,12 @@ func (sv *server) fastCGI(address model.Template, s *scope, a *model.Actions) er
 	return err
 }
 
+// isValidSplit reports whether an expression needs no translation, and has two capture groups.
+func isValidSplit(expression string) bool {
+	p, err := readPattern(expression, false)
+	return err == nil && p.text == expression && len(p.groups) == 3 // The whole match counts as a group.
+}
+
 // params translates the fastcgi_param lines. Of several with one name, PHP takes the last.
 func (s *scope) params(f *model.FastCGI) error {
 	root, _ := s.root() // localFolder has read it
@@ -96,14 +103,15 @@ func (s *scope) params(f *model.FastCGI) error {
 		f.Params = slices.DeleteFunc(f.Params, func(have model.Param) bool { return have.Name == p.Name })
 		d.Translate()
 
-		if usualParams[p.Name] == d.arg(1) &&
-			d.arg(1) != "" &&
-			(p.Name != "DOCUMENT_ROOT" || path.Clean(string(root)) == f.Root) {
+		hasUsualValue := usualParams[p.Name] == d.arg(1) && d.arg(1) != ""
+		rootDiffers := p.Name == "DOCUMENT_ROOT" && path.Clean(string(root)) != f.Root
+		if hasUsualValue && !rootDiffers {
 			continue
 		}
 
 		value, err := s.expand(d.arg(1))
 		p.Value = s.need(value)
+		sendsEmptyPathInfo := p.Name == "PATH_INFO" && !p.NotEmpty
 		switch {
 		case !httpguts.ValidHeaderFieldName(p.Name):
 			d.Refuse("%q: expected the name of a parameter", p.Name)
@@ -112,7 +120,7 @@ func (s *scope) params(f *model.FastCGI) error {
 		case err != nil:
 			d.Refuse("%v; the parameter is left out", err)
 			f.Params = append(f.Params, model.Param{Name: p.Name, NotEmpty: true})
-		case p.Value != defaults[p.Name] || p.Value == "" || p.Name == "PATH_INFO" && !p.NotEmpty:
+		case p.Value != defaults[p.Name] || p.Value == "" || sendsEmptyPathInfo:
 			f.Params = append(f.Params, p)
 		}
 	}

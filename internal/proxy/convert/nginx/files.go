@@ -88,7 +88,8 @@ func splitRoot(t model.Template) (root string, below model.Template, err error) 
 		rest = route.QuoteTemplate("/"+name) + rest
 	}
 
-	if !path.IsAbs(text) || path.Clean(text) == "/" && rest != cleanPath && strings.Contains(string(rest), "{") {
+	variableAtTop := path.Clean(text) == "/" && rest != cleanPath && strings.Contains(string(rest), "{")
+	if !path.IsAbs(text) || variableAtTop {
 		return "", "", errors.New("expected a path that begins with a fixed folder")
 	}
 
@@ -115,7 +116,9 @@ func (s *scope) localFolder(a *model.Actions) (string, error) {
 	case set.hasAlias() && rest == "" && l.kind != "~" && l.kind != "=":
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/"}
 		info, err := os.Stat(text)
-		if err == nil && !info.IsDir() || err != nil && path.Ext(text) != "" && path.Ext(l.text) != "" {
+		isFile := err == nil && !info.IsDir()
+		looksLikeFile := err != nil && path.Ext(text) != "" && path.Ext(l.text) != ""
+		if isFile || looksLikeFile {
 			a.ReplacePrefix.To += path.Base(text)
 			return path.Dir(text), nil
 		} else if !strings.HasSuffix(l.text, "/") {
@@ -173,8 +176,13 @@ func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
 	set.types(a)
 
 	f.RerouteIndex = moved || a.Rewrite == "" // otherwise the path is no longer one of the site
-	if !f.RerouteIndex && slices.ContainsFunc(set.lists["index"], func(d *directive) bool { return strings.Contains(strings.Join(d.args, " "), ".php") }) &&
-		slices.ContainsFunc(sv.entries, func(e entry) bool { return e.pass != nil }) && (set.rootOf == nil || !set.hasAlias()) {
+
+	namesPHP := func(d *directive) bool { return strings.Contains(strings.Join(d.args, " "), ".php") }
+	hasPass := func(e entry) bool { return e.pass != nil }
+	missesScript := !f.RerouteIndex &&
+		slices.ContainsFunc(set.lists["index"], namesPHP) &&
+		slices.ContainsFunc(sv.entries, hasPass)
+	if missesScript && (set.rootOf == nil || !set.hasAlias()) {
 		set.root.Close("Drover can't run an index below a root with variables")
 		return false
 	}

@@ -45,7 +45,8 @@ func Import(file, text string) (*convert.Result, error) {
 
 	root := &directive{block: top}
 	where := inHTTP
-	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" || d.name == "stream" }) {
+	isMainBlock := func(d *directive) bool { return d.name == "http" || d.name == "events" || d.name == "stream" }
+	if slices.ContainsFunc(top, isMainBlock) {
 		where = inMain
 	}
 

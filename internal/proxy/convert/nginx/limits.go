@@ -85,14 +85,20 @@ func (t *tables) dependsOnURI(key model.Template) bool {
 // which none gives both a value.
 func (t *tables) exclude(a, b model.Template) bool {
 	x, y := t.only(a), t.only(b)
-	return x != nil && y != nil && x.Of == y.Of && (x.Default == "" || y.Default == "") &&
-		slices.EqualFunc(x.Cases, y.Cases, func(c, d model.Case) bool {
-			same := c.Pattern == d.Pattern &&
-				c.Regex == d.Regex &&
-				c.IgnoreCase == d.IgnoreCase &&
-				slices.Equal(c.Networks, d.Networks)
-			return same && (c.Value == "" || d.Value == "")
-		})
+	if x == nil || y == nil || x.Of != y.Of {
+		return false
+	}
+	if x.Default != "" && y.Default != "" {
+		return false
+	}
+
+	return slices.EqualFunc(x.Cases, y.Cases, func(c, d model.Case) bool {
+		same := c.Pattern == d.Pattern &&
+			c.Regex == d.Regex &&
+			c.IgnoreCase == d.IgnoreCase &&
+			slices.Equal(c.Networks, d.Networks)
+		return same && (c.Value == "" || d.Value == "")
+	})
 }
 
 // limited returns a rule for each limit, and one for the requests whose keys are all empty, which nginx does not count.

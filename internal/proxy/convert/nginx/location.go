@@ -87,7 +87,8 @@ func (sv *server) readLocation(l *location, parent settings) {
 	}
 
 	l.nested = sv.readLocations(nested, l.settings)
-	if slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" && n.kind != "~" }) {
+	breaksOrder := func(n *location) bool { return n.kind == "^~" || l.kind == "~" && n.kind != "~" }
+	if slices.ContainsFunc(l.nested, breaksOrder) {
 		l.Close("the proxy can't try the locations in it in the same order")
 		l.settings.closed = true
 		l.nested = nil
@@ -202,7 +203,8 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 		own := slices.Clone(l.path)
 		stops := l.kind == "^~" && len(expressions) > 0
 		for _, longer := range prefixes[:i] {
-			if (stops || l.nested != nil) && longer.text != l.text && strings.HasPrefix(longer.text, l.text) {
+			extendsPrefix := longer.text != l.text && strings.HasPrefix(longer.text, l.text)
+			if (stops || l.nested != nil) && extendsPrefix {
 				own = append(own, convert.Not(longer.path[0]))
 			}
 		}

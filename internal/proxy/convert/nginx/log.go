@@ -52,7 +52,8 @@ func (im *importer) accessLog(http []*directive) {
 			d.Note("Drover logs every request")
 		}
 
-		if i := slices.IndexFunc(http, func(f *directive) bool { return f.name == "log_format" && f.arg(0) == d.arg(1) }); i >= 0 {
+		definesFormat := func(f *directive) bool { return f.name == "log_format" && f.arg(0) == d.arg(1) }
+		if i := slices.IndexFunc(http, definesFormat); i >= 0 {
 			logFormat(http[i], &im.Config.AccessLog)
 		}
 

@@ -96,8 +96,8 @@ func (s *settings) keepsConnections(module string) bool {
 
 	return slices.ContainsFunc(s.lists["proxy_set_header"], func(d *directive) bool {
 		value := strings.ToLower(d.arg(1))
-		return strings.EqualFold(d.arg(0), "Connection") &&
-			(value == "keep-alive" || version == "1.1" && value != "close")
+		keepsOpen := value == "keep-alive" || version == "1.1" && value != "close"
+		return strings.EqualFold(d.arg(0), "Connection") && keepsOpen
 	})
 }
 

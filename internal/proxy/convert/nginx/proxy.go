@@ -195,9 +195,10 @@ func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) erro
 // replacePath translates the path of a URL with variables, which replaces the request's path and query.
 func (sv *server) replacePath(path model.Template, s *scope, a *model.Actions) error {
 	rewritten, hasQuery := strings.CutSuffix(string(a.Rewrite), "{query_suffix}")
+	setsOwnQuery := !hasQuery && strings.Contains(rewritten, "?")
 	switch {
 	case a.Rewrite != "" && (s.vars["uri"] != "" || path == cleanPath+"{query_suffix}"):
-	case a.Rewrite != "" && path == cleanPath && (hasQuery || !strings.Contains(rewritten, "?")):
+	case a.Rewrite != "" && path == cleanPath && !setsOwnQuery:
 		a.Rewrite = model.Template(rewritten)
 	case a.Rewrite != "" && s.moves(path):
 		return errors.New("after a rewrite with break, expected $uri or a path that does not depend on it")
@@ -213,7 +214,11 @@ func (sv *server) locations(s *scope, standard model.Prefix, a *model.Actions) {
 	own := *s
 	if !slices.ContainsFunc(sv.listens, func(l *listen) bool { return l.TLS != sv.listens[0].TLS }) &&
 		len(sv.listens) > 0 {
-		own.define("scheme", map[bool]model.Template{false: "http", true: "https"}[sv.listens[0].TLS])
+		scheme := model.Template("http")
+		if sv.listens[0].TLS {
+			scheme = "https"
+		}
+		own.define("scheme", scheme)
 	}
 
 	for _, d := range s.at.settings.lists["proxy_redirect"] {

@@ -92,10 +92,9 @@ func (l *location) triedName(name model.Template, a *model.Actions) model.Templa
 	}
 
 	text, rest := literal(name)
-	if l.settings.hasAlias() &&
-		a.ReplacePrefix != nil &&
-		text != "" &&
-		(rest == "" || !strings.HasPrefix(text, a.ReplacePrefix.From)) {
+	belowAlias := l.settings.hasAlias() && a.ReplacePrefix != nil
+	dropsPrefix := belowAlias && rest != "" && strings.HasPrefix(text, a.ReplacePrefix.From)
+	if belowAlias && text != "" && !dropsPrefix {
 		return model.Template(strings.TrimSuffix(a.ReplacePrefix.From, "/")) + asPath(name)
 	}
 

@@ -80,10 +80,12 @@ func (sc *script) rewrite(d *directive, ways []way) ([]way, error) {
 	defer sc.match("", pattern{})
 
 	to := d.arg(1)
-	when := p.on(subject, p.usedIn(d) || d.arg(2) == "break" && sc.top.pass != nil && p.usedIn(sc.top.pass))
+	passUsesGroups := func() bool { return sc.top.pass != nil && p.usedIn(sc.top.pass) }
+	needsGroups := p.usedIn(d) || d.arg(2) == "break" && passUsesGroups()
+	when := p.on(subject, needsGroups)
 	whole := strings.Trim(d.arg(0), "^$")
-	if (whole == "(.*)" || whole == "/(.*)" && strings.Count(to, "$1") == strings.Count(to, "/$1")) &&
-		(sc.top.pass == nil || !p.usedIn(sc.top.pass)) {
+	groupIsPath := whole == "(.*)" || whole == "/(.*)" && strings.Count(to, "$1") == strings.Count(to, "/$1")
+	if groupIsPath && !passUsesGroups() {
 		to = strings.ReplaceAll(to, strings.TrimSuffix(whole, "(.*)")+"$1", "${uri}")
 		when = nil
 	}

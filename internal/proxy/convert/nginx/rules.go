@@ -23,9 +23,9 @@ func (sv *server) survey() {
 		sv.rewrites = sv.rewrites || moves
 		sv.movesPaths = sv.movesPaths || moves || d.name == "try_files"
 		sv.hasInternal = sv.hasInternal || d.name == "internal"
-		sv.testsFiles = sv.testsFiles ||
-			d.name == "break" ||
-			d.name == "if" && fileTest.MatchString(strings.Join(d.args, " "))
+
+		isFileTest := d.name == "if" && fileTest.MatchString(strings.Join(d.args, " "))
+		sv.testsFiles = sv.testsFiles || d.name == "break" || isFileTest
 	})
 }
 
@@ -69,8 +69,10 @@ func (sv *server) refuseNewlines() {
 	sv.block.walk(func(d *directive) {
 		kind, _ := d.locationPath()
 		test := strings.Join(d.args, " ")
-		found = found || d.name == "location" && strings.HasPrefix(kind, "~") || d.name == "rewrite" && d.arg(0) != "^" ||
-			d.name == "if" && strings.Contains(test, "~") && !strings.Contains(test, "$http_")
+		regexLocation := d.name == "location" && strings.HasPrefix(kind, "~")
+		regexRewrite := d.name == "rewrite" && d.arg(0) != "^"
+		regexTest := d.name == "if" && strings.Contains(test, "~") && !strings.Contains(test, "$http_")
+		found = found || regexLocation || regexRewrite || regexTest
 	})
 
 	if found {
@@ -101,12 +103,19 @@ func (sv *server) translateLocations() {
 	}
 
 	for _, e := range sv.entries {
-		if sv.doubles &&
-			(e.text == "/" && e.kind != "=" || e.kind == "~" && slices.Contains(sv.top, e.location) && !strings.HasPrefix(e.text, "^/")) {
+		if sv.doubles && sv.allowsAnyStart(e) {
 			e.when = append([]model.Condition{{On: model.Label, Patterns: []string{doubled}}}, e.path...)
 			sv.enter(e, s)
 		}
 	}
+}
+
+// allowsAnyStart reports whether an entry is the prefix /, or a top-level expression that does not begin with ^/.
+func (sv *server) allowsAnyStart(e entry) bool {
+	if e.text == "/" && e.kind != "=" {
+		return true
+	}
+	return e.kind == "~" && slices.Contains(sv.top, e.location) && !strings.HasPrefix(e.text, "^/")
 }
 
 // serverScript translates the script of the server. It returns its variables, and whether a request gets past it.

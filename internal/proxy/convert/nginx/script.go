@@ -169,7 +169,8 @@ func (sc *script) reroute(d *directive, ways []way, to model.Target) {
 // byOrigin calls f with each part of a way, and the kind of label that keeps its access to internal locations as it is.
 func (sc *script) byOrigin(w way, f func(w way, kind string)) {
 	c := w.when
-	if len(c) > 0 && c[0].On == model.Label && strings.HasPrefix(c[0].Patterns[0], tested+"-") || !sc.hasInternal {
+	hasTestedLabel := len(c) > 0 && c[0].On == model.Label && strings.HasPrefix(c[0].Patterns[0], tested+"-")
+	if hasTestedLabel || !sc.hasInternal {
 		f(w, tested)
 		return
 	}

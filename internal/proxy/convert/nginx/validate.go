@@ -192,8 +192,8 @@ func (v *validator) checkValues(d, parent *directive) error {
 
 	case "access_log":
 		format := d.arg(1)
-		if len(d.args) > 1 &&
-			(d.arg(0) == "off" || !v.declared["format "+format] && (v.whole || guardName.MatchString(format))) {
+		unknownFormat := !v.declared["format "+format] && (v.whole || guardName.MatchString(format))
+		if len(d.args) > 1 && (d.arg(0) == "off" || unknownFormat) {
 			return errors.New("expected off, or a file with an earlier log_format, and ;")
 		}
 
@@ -207,7 +207,8 @@ func (v *validator) checkValues(d, parent *directive) error {
 		hasPath := strings.Count(d.arg(0), "/") > 2 &&
 			!strings.Contains(d.arg(0), "$") &&
 			!strings.Contains(d.arg(0), "unix:")
-		if hasPath && (parent.name == "if" || strings.HasPrefix(kind, "~") || strings.HasPrefix(text, "@")) {
+		forbidsPath := parent.name == "if" || strings.HasPrefix(kind, "~") || strings.HasPrefix(text, "@")
+		if hasPath && forbidsPath {
 			return errors.New("expected a URL without a path in this block")
 		}
 	}
@@ -222,9 +223,9 @@ func checkNesting(d, parent *directive) error {
 
 	kind, text := d.locationPath()
 	outerKind, outer := parent.locationPath()
-	if outerKind == "=" ||
-		strings.HasPrefix(outer, "@") ||
-		!strings.HasPrefix(kind, "~") && !strings.HasPrefix(text, outer) {
+	forbidsNesting := outerKind == "=" || strings.HasPrefix(outer, "@")
+	outsidePrefix := !strings.HasPrefix(kind, "~") && !strings.HasPrefix(text, outer)
+	if forbidsNesting || outsidePrefix {
 		return fmt.Errorf("it can't be inside the location of line %d", parent.Line.Line)
 	}
 
