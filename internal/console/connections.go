@@ -61,8 +61,8 @@ func (cs *connections) admit(conn net.Conn) bool {
 	return true
 }
 
-// closeFirst orders connections for eviction: those without a login first, then those of the source with the most
-// connections, then the oldest.
+// closeFirst orders connections for eviction: connections without a login first, then connections from the source with
+// the most connections, then the oldest.
 func (cs *connections) closeFirst(a, b *connection) int {
 	switch {
 	case a.loggedIn == b.loggedIn:

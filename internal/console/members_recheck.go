@@ -84,7 +84,7 @@ func (c *Console) recheckMembers(ctx context.Context) {
 	}
 }
 
-// revokeTokens deletes those of the tokens whose creator has lost their role, and describes what it did. If the shared
+// revokeTokens deletes each of the tokens whose creator has lost their role, and describes what it did. If the shared
 // accounts can't be changed, tokenCaller still refuses the tokens, and the next round tries again.
 func (c *Console) revokeTokens(ctx context.Context, tokens map[string]Token, found map[string]directory.User) (changes []string) {
 	var keys []string

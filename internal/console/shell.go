@@ -138,7 +138,7 @@ func (s Shell) CheckLogin(ctx context.Context, check LoginCheck) (steps []direct
 	return steps, err
 }
 
-// Share merges the console's users and tokens into those of the cluster, and returns them all.
+// Share merges the console's users and tokens into the cluster's accounts, and returns them all.
 func (s Shell) Share(ctx context.Context, r ShareRequest) (list []SharedAccount, err error) {
 	err = s.client.Call(ctx, shareRoute, r, &list)
 	return list, err

@@ -19,7 +19,7 @@ import (
 // ErrNotLoaded means that the kernel has not loaded the ip_vs module.
 var ErrNotLoaded = errors.New("the kernel's ip_vs module is not loaded")
 
-// procNet shows the calling thread's namespace. /proc/net shows that of the main thread.
+// procNet shows the calling thread's namespace. /proc/net shows the main thread's namespace.
 const procNet = "/proc/thread-self/net/"
 
 // Loaded reports whether the kernel has ip_vs, as a loaded module or built in.

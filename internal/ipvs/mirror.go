@@ -172,9 +172,9 @@ func (m *Mirror) remember(c lvs.SyncedConnection) {
 	m.entries[flow{c.Protocol, c.Client, c.Virtual}] = &entry{shared: c, peerEnd: end, ownEnd: end, pass: m.pass}
 }
 
-// Adopt passes the connections of other directors to the kernel, and returns how many. It skips a
-// copy whose last packet is older than that of the entry here. The kernel binds a connection to its
-// server when that appears.
+// Adopt passes the connections of other directors to the kernel, and returns how many. It skips a copy
+// whose last packet is older than the local entry's last packet. The kernel binds a connection to its
+// server when the server appears.
 func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	var news []lvs.SyncedConnection
 	for _, c := range connections {

@@ -20,7 +20,7 @@ const leaveQuiescent = "expire_quiescent_template"
 
 // notes hold what ip_vs can't store.
 type notes struct {
-	Servers    map[string]map[netip.AddrPort]note `json:"servers"`    // those of weight 0, by service
+	Servers    map[string]map[netip.AddrPort]note `json:"servers"`    // the servers of weight 0, by service
 	Overridden map[string]string                  `json:"overridden"` // the operator's values of the sysctls that we have set
 	Waiting    map[string]lvs.ServiceKey          `json:"waiting"`    // the services that make new connections wait
 

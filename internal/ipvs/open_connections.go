@@ -90,8 +90,8 @@ func goesTo(c *lvs.Connection, s *lvs.Service, server netip.AddrPort) bool {
 	return c.Destination.Addr() == server.Addr() && portMatches
 }
 
-// EachConnection calls visit for each connection and persistence template, until it returns false. If k is not nil, it
-// visits only those of that service, or returns lvs.ErrNoService. Forwarding is the server's present method.
+// EachConnection calls visit for each connection and persistence template, until visit returns false. If k is not nil,
+// it visits only the entries of that service, or returns lvs.ErrNoService. Forwarding is the server's present method.
 func (t *Table) EachConnection(k *lvs.ServiceKey, visit func(lvs.Connection) bool) error {
 	services, err := t.candidates(k)
 	if err != nil {
@@ -151,7 +151,7 @@ func (t *Table) server(k lvs.ServiceKey, addr netip.AddrPort) (lvs.ServiceState,
 	return s, lvs.Destination{}, lvs.ErrNoDestination
 }
 
-// connectionsOf returns those of a server's connections that match.
+// connectionsOf returns a server's connections for which match returns true.
 func (t *Table) connectionsOf(k lvs.ServiceKey, server netip.AddrPort, match func(*lvs.Connection) bool) (all []lvs.Connection, err error) {
 	s, _, err := t.server(k, server)
 	if err != nil {
@@ -189,8 +189,8 @@ func (t *Table) CountOpen(k lvs.ServiceKey, server netip.AddrPort) (int, error) 
 	return len(open), err
 }
 
-// Reset removes a server's connections from the table, and returns those that were open. The host answers the next TCP
-// packet of each with RST, and the next UDP packet is scheduled again.
+// Reset removes a server's connections from the table, and returns the connections that were open. The host answers the
+// next TCP packet of each with RST, and the next UDP packet is scheduled again.
 func (t *Table) Reset(k lvs.ServiceKey, server netip.AddrPort) ([]lvs.Connection, error) {
 	return t.expire(k, server, isOpen)
 }

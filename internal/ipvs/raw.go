@@ -54,8 +54,8 @@ func (r *raw) close() error {
 	return r.conn.Close()
 }
 
-// request sends a command with one nested attribute, or none if fill is nil. It calls read for each attribute inside
-// those of the same type in the answers; index counts the answers.
+// request sends a command with one nested attribute, or none if fill is nil. In the answers, it calls read for each
+// attribute inside an attribute of type nest. index counts the answers.
 func (r *raw) request(command uint8, flags netlink.HeaderFlags, nest uint16, fill func(*netlink.AttributeEncoder), read func(index int, a *netlink.AttributeDecoder)) error {
 	if err := r.connect(); err != nil {
 		return err

@@ -45,8 +45,8 @@ func (t *Table) updateWaiting() {
 	}
 }
 
-// waitScript returns the commands for nft that replace the table. The offsets are those of the destination port in the
-// packet that the ICMP message quotes, in bits.
+// waitScript returns the commands for nft that replace the table. The offsets locate the destination port in the packet
+// that the ICMP message quotes, in bits.
 func waitScript(waiting map[string]lvs.ServiceKey) string {
 	script := fmt.Sprintf("add table %s\ndelete table %[1]s\n", waitTable)
 	if len(waiting) == 0 {

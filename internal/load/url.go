@@ -27,7 +27,7 @@ func ParseURL(text string) (*url.URL, error) {
 	return u, nil
 }
 
-// Port returns the URL's port, or that of its scheme.
+// Port returns the URL's port, or its scheme's default port.
 func Port(u *url.URL) string {
 	if u.Scheme == "https" {
 		return cmp.Or(u.Port(), "443")

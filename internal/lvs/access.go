@@ -46,7 +46,7 @@ func (r AccessRule) Scope() int {
 	return scope
 }
 
-// CompareAccess orders rules by source, and those of one source from the least to the most specific.
+// CompareAccess orders rules by source, and rules with the same source from the least to the most specific.
 func CompareAccess(a, b AccessRule) int {
 	return cmp.Or(
 		a.Source.Addr().Compare(b.Source.Addr()), cmp.Compare(a.Source.Bits(), b.Source.Bits()),

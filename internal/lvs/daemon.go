@@ -8,7 +8,7 @@ import (
 // ErrDaemonRuns is returned on starting a sync daemon that is already running.
 var ErrDaemonRuns = errors.New("Daemon has already run") //nolint:staticcheck // ipvsadm's text
 
-// SyncRole is the role of a connection sync daemon. The values are those of IP_VS_STATE_* in linux/ip_vs.h.
+// SyncRole is the role of a connection sync daemon. The values match IP_VS_STATE_* in linux/ip_vs.h.
 type SyncRole uint8
 
 // The roles of a sync daemon; a director can play both.

@@ -2,7 +2,7 @@ package lvs
 
 import "errors"
 
-// The errors of IPVS operations. Their texts are those that ipvsadm prints.
+// The errors of IPVS operations. They have the texts that ipvsadm prints.
 var (
 	ErrServiceExists      = errors.New("Service already exists")                                                      //nolint:staticcheck // ipvsadm's text
 	ErrNoService          = errors.New("No such service")                                                             //nolint:staticcheck // ipvsadm's text

@@ -71,8 +71,8 @@ func (k ServiceKey) String() string {
 	return k.Protocol.String() + " " + k.Addr.String()
 }
 
-// ServiceFlags are the switches of a service; the bit values are those of IP_VS_SVC_F_*
-// in linux/ip_vs.h, which ipvsadm-save and the sync protocol also use.
+// ServiceFlags are the switches of a service; the bit values match IP_VS_SVC_F_* in linux/ip_vs.h, which ipvsadm-save
+// and the sync protocol also use.
 type ServiceFlags uint32
 
 const (
@@ -115,8 +115,8 @@ type Service struct {
 	Stats     Stats
 }
 
-// Forwarding is the way that packets reach a real server. The values are those of
-// IP_VS_CONN_F_* in linux/ip_vs.h. FullNAT has the value that Alibaba's LVS and DPVS use.
+// Forwarding is the way that packets reach a real server. The values match IP_VS_CONN_F_* in linux/ip_vs.h. FullNAT has
+// the value that Alibaba's LVS and DPVS use.
 type Forwarding uint8
 
 // The forwarding methods.
@@ -215,8 +215,8 @@ type ServiceState struct {
 	Destinations []Destination
 }
 
-// State is the state of a connection. TCP's values are those that the sync protocol carries
-// (IP_VS_TCP_S_*, linux/ip_vs.h). For SCTP's, see SCTPStates.
+// State is the state of a connection. TCP's states have the same values as in the sync protocol (IP_VS_TCP_S_*,
+// linux/ip_vs.h). For SCTP's, see SCTPStates.
 type State uint8
 
 // The TCP states.

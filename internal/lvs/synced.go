@@ -26,7 +26,7 @@ type SyncedConnection struct {
 // A Splice holds what the director needs to translate between the two sides of a TCP connection whose handshake the SYN
 // proxy has answered. Sync carries it unchanged.
 type Splice struct {
-	Seq, Timestamp           uint32 // the differences between the server's numbers and those that the client sees
+	Seq, Timestamp           uint32 // the differences between the server's numbers and the numbers that the client sees
 	ClientShift, ServerShift int8   // corrections of the window scale
 	MSS                      uint16 // never 0, except in the zero value
 }

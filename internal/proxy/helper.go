@@ -133,7 +133,7 @@ func (h *helper) below(root, name string) (rights privsep.Rights) {
 	return rights
 }
 
-// commit forgets the oldest configuration. Its error is that of the control socket's ACL.
+// commit forgets the oldest configuration. An error comes from setting the control socket's ACL.
 func (h *helper) commit(context.Context, privsep.None, []*os.File) (none privsep.None, _ error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -39,7 +39,7 @@ type Status struct {
 	bufferFault, passwordFault forward.Fault
 
 	failures []traffic.Failure
-	problems []status.Problem // all, also those that the verdict has no room for
+	problems []status.Problem // every problem, even if the verdict has no room for it
 }
 
 // A ListenerStatus is an address that the proxy listens on.

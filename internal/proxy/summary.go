@@ -75,7 +75,7 @@ func userName() string {
 	return id
 }
 
-// Summaries asks all proxies at once, and returns the summaries of those that run.
+// Summaries queries all proxies at once, and returns the summaries of the running proxies.
 func Summaries(ctx context.Context, clients []*Client) []*Summary {
 	all := make([]*Summary, len(clients))
 	var asking sync.WaitGroup

@@ -64,7 +64,7 @@ func isStale(path string) bool {
 	return errors.Is(err, unix.ECONNREFUSED)
 }
 
-// openToAll changes the mode of a socket. The helper is root, and whoever may write the folder
+// openToAll changes the mode of a socket. The helper is root, and any user who may write to the folder
 // could swap the socket for a link.
 func openToAll(path string) error {
 	file, err := os.OpenFile(path, unix.O_PATH|unix.O_NOFOLLOW, 0)

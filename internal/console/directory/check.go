@@ -38,7 +38,8 @@ func CheckFile(file string) Step {
 	return settingsStep(file, s, err)
 }
 
-// probe returns err if the server is of no use, and missing if it lacks some groups.
+// probe searches for the user base and the configured groups. err means that the server is of no use. If the server
+// works but lacks some groups, missingGroups names them.
 func (c *conn) probe() (missing, err error) {
 	const anything = "(objectClass=*)"
 	if found, err := c.matches(c.base, anything); err != nil {

@@ -108,8 +108,8 @@ func (d *Directory) FindIDs(ctx context.Context, ids ...string) (map[string]User
 	return users, nil
 }
 
-// Verify reports whether password is that of a user who has a role. It never tries another user's password, so the
-// console can't be used to guess those, or to lock their accounts.
+// Verify reports whether password is the user's password. It never tries the password of a user without a role, so the
+// console can't be used to guess such users' passwords, or to lock their accounts.
 func (d *Directory) Verify(ctx context.Context, u User, password string) (right bool, err error) {
 	if u.Role == 0 {
 		return false, nil

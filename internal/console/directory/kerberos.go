@@ -80,8 +80,8 @@ func (d *Directory) Accept(ctx context.Context, token string, from netip.Addr) (
 	return u, nil
 }
 
-// verifyToken decrypts a ticket, and checks its times, addresses and authenticator. It leaves the
-// PAC alone: the library can't read that of MIT 1.20, and groups come from LDAP.
+// verifyToken decrypts a ticket, and checks its times, addresses and authenticator. It leaves the PAC alone: the
+// library can't read the PAC of MIT 1.20, and groups come from LDAP.
 func verifyToken(token string, keys *keytab.Keytab, from netip.Addr) (_ *messages.APReq, err error) {
 	defer func() {
 		if recover() != nil { // the library trusts lengths
@@ -171,7 +171,7 @@ func (s *settings) principals() (string, error) {
 }
 
 // replays remembers authenticators for as long as they are valid. The library's cache lets two parallel copies pass,
-// and forgets those of a fast clock too early.
+// and forgets authenticators from a fast clock too early.
 type replays struct {
 	mu    sync.Mutex // protects what follows
 	seen  map[[sha256.Size]byte]time.Time

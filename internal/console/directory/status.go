@@ -154,6 +154,7 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 	d.probedAt = time.Now()
 	d.mu.Unlock()
 
+	// A probe has two results: whether the server works, and which of the configured groups it lacks.
 	failures := make([]error, len(s.servers))
 	missing := make([]error, len(s.servers))
 	var all sync.WaitGroup
@@ -171,6 +172,7 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 		steps = append(steps, step("server", server, failures[i]))
 	}
 
+	// The first server that works decides whether groups are missing.
 	if i := slices.Index(failures, nil); i >= 0 {
 		d.setProblem(topicGroups, missing[i])
 		steps = append(steps, step("groups", "all exist", missing[i]))

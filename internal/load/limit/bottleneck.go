@@ -34,7 +34,7 @@ type Bottleneck struct {
 	Rate     int       `json:"rate"`               // of the test that showed it
 	Text     string    `json:"text"`
 	Advice   string    `json:"advice"`
-	// OneClient means that the limit is that of one client: many clients would get more from the site.
+	// OneClient means that the limit applies to one client: many clients would get more from the site.
 	OneClient bool `json:"one_client,omitempty"`
 }
 
@@ -107,7 +107,7 @@ func suspectsOf(machines []site.Machine) []site.Machine {
 	return suspects
 }
 
-// blame names the first suspect, and those with the same role and shortage.
+// blame names the first suspect, and the other suspects with the same role and shortage.
 func blame(suspects, all []site.Machine) *Bottleneck {
 	first := suspects[0]
 	b := &Bottleneck{Kind: OnMachine, Role: first.Role, Resource: first.Saturated.Resource}

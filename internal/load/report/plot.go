@@ -87,7 +87,7 @@ func newPlot(title, xName string, xs []float64, y axis, all ...series) plot {
 	return p
 }
 
-// plots returns the plots of a search over its rate, or those of a test over its time.
+// plots returns the plots of the report. Their x axis is the rate for a search, and the time for a test.
 func (r *Report) plots() []plot {
 	var xs, p50, p99, good, failed []float64
 	add := func(x float64, median, tail time.Duration, succeeded, lost float64) {

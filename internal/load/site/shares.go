@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/load"
 )
 
-// serviceFor returns the service that takes connections to the address: that of its port, or else that of all ports. It
-// returns "" if there is neither.
+// serviceFor returns the service that takes connections to the address: the service for its port, or else the service
+// for all ports. It returns "" if there is neither.
 func serviceFor(services []rules.Service, address netip.AddrPort) string {
 	for _, port := range []uint16{address.Port(), 0} {
 		name := "tcp/" + netip.AddrPortFrom(address.Addr(), port).String()
@@ -74,7 +74,7 @@ func (c *counter) read(service rules.Service) {
 	}
 }
 
-// shares returns each server's share, with a note if the director's count is not that of the test.
+// shares returns each server's share, with a note if the director's count differs from the test's count.
 func (c *counter) shares(opened uint64, names map[netip.Addr]string) (shares []load.Share, note string) {
 	shares = []load.Share{}
 	for _, server := range slices.Sorted(maps.Keys(c.gained)) {

@@ -11,13 +11,13 @@ import (
 // A groupVerdict says which sources netfilter denies on a group of interfaces.
 type groupVerdict struct {
 	interfaceGroup
-	sources  nodes // those that can arrive there
+	sources  nodes // the sources that can arrive on the group's interfaces
 	denied   nodes
 	deniedBy []*rule
 }
 
 // accessRules expresses the verdicts as access rules, in which the longest prefix wins. A prefix needs a rule where its
-// verdict differs from that of the next shorter prefix. The first verdict is for any interface.
+// verdict differs from the verdict of the next shorter prefix. The first verdict is for any interface.
 func accessRules(s lvs.ServiceKey, tree *sourceTree, verdicts []groupVerdict) (rules []lvs.AccessRule) {
 	add := func(v *groupVerdict, node int, in string) {
 		r := lvs.AccessRule{

@@ -12,8 +12,8 @@ func destinationOf(r lvs.AccessRule) lvs.AccessRule {
 	return lvs.AccessRule{VIP: r.VIP, Protocol: r.Protocol, Port: r.Port}
 }
 
-// reportStale warns about the present rules that stay in force and contradict the firewall: those
-// that an earlier import made to deny, and those that allow.
+// reportStale warns about the present rules that stay in force and contradict the firewall: deny rules from an earlier
+// import, and allow rules.
 func (im *importer) reportStale(made map[lvs.ServiceKey][]lvs.AccessRule, all []lvs.AccessRule) {
 	imported := map[lvs.AccessRule]bool{}
 	bySource := map[netip.Prefix][]lvs.AccessRule{}

@@ -20,7 +20,7 @@ func (f Finding) String() string {
 // Findings collects findings without duplicates.
 type Findings struct {
 	List  []Finding // the first maxFindings
-	Count int       // including those that are not listed
+	Count int       // including the findings that are not listed
 	seen  map[Finding]bool
 }
 

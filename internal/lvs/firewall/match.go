@@ -94,8 +94,8 @@ func inBoth(a, b lvs.PortRange) lvs.PortRange {
 	return lvs.PortRange{First: max(a.First, b.First), Last: min(a.Last, b.Last)}
 }
 
-// merged sorts port ranges and merges those that overlap or touch. A rule that names a port twice still matches only
-// once.
+// merged sorts port ranges and merges the ranges that overlap or touch. A rule that names a port twice
+// still matches only once.
 func merged(ports []lvs.PortRange) []lvs.PortRange {
 	slices.SortFunc(ports, func(a, b lvs.PortRange) int { return int(a.First) - int(b.First) })
 

@@ -1,6 +1,14 @@
 package firewall
 
 // nftMark reduces an nft expression on the old mark to the form (mark & keep) ^ value.
+//
+// v is nft's decoded JSON, in one of three shapes:
+//
+//	16                          a constant
+//	{"meta": {"key": "mark"}}   the old mark
+//	{"&": [EXPRESSION, 255]}    &, | or ^ of such an expression and one or more constants
+//
+// ok is false for any other shape.
 func nftMark(v any) (keep, value uint32, ok bool) {
 	value, ok = mark.number(str(v))
 	if ok {

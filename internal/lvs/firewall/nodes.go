@@ -34,14 +34,14 @@ func (s nodes) clone() nodes { return nodes{s.offset, slices.Clone(s.words)} }
 // blank returns an empty set with the same window.
 func (s nodes) blank() nodes { return nodes{s.offset, make([]uint64, len(s.words))} }
 
-// add adds o, whose window must be inside that of s.
+// add adds o, whose window must be inside the window of s.
 func (s nodes) add(o nodes) {
 	for i, w := range o.words {
 		s.words[o.offset-s.offset+i] |= w
 	}
 }
 
-// remove removes o, whose window must be inside that of s.
+// remove removes o, whose window must be inside the window of s.
 func (s nodes) remove(o nodes) {
 	for i, w := range o.words {
 		s.words[o.offset-s.offset+i] &^= w

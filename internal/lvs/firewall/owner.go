@@ -22,8 +22,8 @@ var (
 	onlyAccepts = lazy.Compile(`^(-A \S+ -m owner +-j ACCEPT| *(counter( packets \d+ bytes \d+)? )?accept)$`)
 )
 
-// OwnerRule returns the first rule that may stop the sockets of a user while those of root pass. It
-// returns "" if there is none, or if it can't read the rules.
+// OwnerRule returns the first rule that may stop a user's sockets while root's sockets pass. It returns "" if there is
+// none, or if it can't read the rules.
 func OwnerRule(ctx context.Context, uid, gid int) string {
 	if ReadGeneration().Empty {
 		return ""

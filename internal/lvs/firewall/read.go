@@ -23,7 +23,7 @@ type dump struct {
 }
 
 // Read returns the ruleset of the calling thread's network namespace. It runs nft, both variants of iptables-save and
-// ipset, and skips those that are not installed. It fails if there are rules that these programs don't show.
+// ipset, and skips the programs that are not installed. It fails if there are rules that these programs don't show.
 func Read(ctx context.Context) (*Ruleset, error) {
 	d, err := readDump(ctx)
 	if err != nil {

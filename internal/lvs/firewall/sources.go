@@ -78,7 +78,7 @@ func (t *sourceTree) runsOf(v *values) []nodeRun {
 	return runs
 }
 
-// outermost returns the prefixes in order, without those that are inside another.
+// outermost returns the prefixes in order, without any prefix that is inside another.
 func outermost(prefixes []netip.Prefix) (kept []netip.Prefix) {
 	for _, p := range slices.SortedFunc(slices.Values(prefixes), comparePrefixes) {
 		if len(kept) == 0 || !kept[len(kept)-1].Contains(p.Addr()) {

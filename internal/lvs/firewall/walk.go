@@ -109,8 +109,8 @@ func (w *walk) baseChain(c *chain, entering flows, frame nodes) (passed flows) {
 	return w.blurTied(c, passed, frame)
 }
 
-// blurTied forgets the mark around a chain whose order among those of equal priority matters. The
-// kernel's order depends on when they were loaded, which no program shows.
+// blurTied forgets the mark around a chain whose order among the chains of equal priority matters. The kernel's order
+// depends on when they were loaded, which no program shows.
 func (w *walk) blurTied(c *chain, fs flows, frame nodes) (blurred flows) {
 	if !w.tied[c] {
 		return fs
@@ -164,7 +164,7 @@ func (w *walk) chain(c *chain, entering flow, passed *flows, depth int) (returne
 	return returned
 }
 
-// take returns the sources that may match the rule, and removes those that surely do from live.
+// take returns the sources that may match the rule, and removes the sources that surely match from live.
 func (w *walk) take(r *rule, live nodes) nodes {
 	m := w.match(r.conditions, live)
 	if m.may.empty() {

@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// The switches of FULLNAT are those of Alibaba's LVS and of DPVS. The scanner accepts each only
-// where it has a meaning, so that all other command lines get the messages of ipvsadm 1.31.
+// The switches of FULLNAT come from Alibaba's LVS and from DPVS. The scanner accepts each only where it has a meaning,
+// so that all other command lines get the messages of ipvsadm 1.31.
 var (
 	fullNATSwitch = switchSpec{long: "fullnat", short: 'b', apply: forwarding(lvs.FullNAT)}
 	proxySwitches = []switchSpec{

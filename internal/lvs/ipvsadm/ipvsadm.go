@@ -1,6 +1,6 @@
-// Package ipvsadm implements the ipvsadm command over any table of virtual services. Its option grammar, messages, exit
-// statuses and listings are those of ipvsadm 1.31, byte for byte. It also implements the scripts ipvsadm-save and
-// ipvsadm-restore.
+// Package ipvsadm implements the ipvsadm command over any table of virtual services. Its option
+// grammar, messages, exit statuses and listings match ipvsadm 1.31, byte for byte. It also implements
+// the scripts ipvsadm-save and ipvsadm-restore.
 //
 // A command line is parsed into a request (parse.go), which is carried out on a Table (execute.go). An error found
 // before the table is used is a refusal. Exit statuses: 0 done, 1 a listing failed, 2 refused by ipvsadm itself, 255

@@ -30,7 +30,7 @@ type parser struct {
 	ports Ports
 	// protocol selects the port names that -r accepts. A firewall-mark service uses TCP's.
 	protocol lvs.Protocol
-	// family is that of the service, or 0 while none is named.
+	// family is the service's address family, or 0 while no service is named.
 	family     lvs.Family
 	flagsNames string // the argument of -b, whose meaning depends on the scheduler
 }

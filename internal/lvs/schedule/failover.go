@@ -1,7 +1,6 @@
 package schedule
 
-// heaviest returns the usable server with the highest weight among those that pass the filter
-// (fit). Ties go to the first.
+// heaviest returns the usable server with the highest weight that fit accepts. Ties go to the first.
 func heaviest(servers []Server, fit func(Server) bool) (index int, ok bool) {
 	for i, s := range servers {
 		if s.usable() && fit(s) && (!ok || s.Weight > servers[index].Weight) {

@@ -119,7 +119,7 @@ func (l *localityReplicated) Pick(servers []Server, p Packet) (int, bool) {
 // Changed does nothing: each destination keeps its set of servers when the service's server list changes.
 func (l *localityReplicated) Changed(_, _ []Server) {}
 
-// members returns those of the given servers that are in lblcr's set for one destination address, in the set's order.
+// members returns the servers that are in lblcr's set for one destination address, in the set's order.
 func (s *serverSet) members(servers []Server) []Server {
 	var all []Server
 	for _, addr := range s.servers {

@@ -42,7 +42,10 @@ type Packet struct {
 	Client  netip.AddrPort // source
 	Virtual netip.AddrPort // destination
 	At      time.Duration  // its arrival time, on any clock; lblc and lblcr expire entries by it
-	Deleted []Server       // the service's servers in the trash, which lblcr's sets still hold
+
+	// Deleted has the servers that were deleted from the service, but that ip_vs still remembers in its "trash" list.
+	// Only lblcr reads it, because its server sets may still contain such a server.
+	Deleted []Server
 }
 
 // A Scheduler picks servers for one service. The lists that it is given are in the order in which ip_vs

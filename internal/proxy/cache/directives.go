@@ -14,8 +14,8 @@ const longest = (1 << 31) * time.Second
 // unset is the value of a time that no directive sets.
 const unset time.Duration = -1
 
-// directives are those of Cache-Control (RFC 9111, Section 5.2). A list of fields after private or no-cache is ignored,
-// which makes them stricter.
+// directives holds a parsed Cache-Control header (RFC 9111, Section 5.2). A list of fields after private or no-cache is
+// ignored, which makes both directives stricter.
 type directives struct {
 	noStore, noCache, private, public, mustUnderstand, mustRevalidate bool
 	maxAge, sharedMaxAge                                              time.Duration

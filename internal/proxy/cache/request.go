@@ -91,9 +91,9 @@ func (r *Request) variant() string {
 // personal are the variables by which a FastCGI parameter can tell a script more than the URL and the client's address.
 var personal = []string{"auth", "cookie", "group", "header", "label", "map", "sni", "user"}
 
-// isKeyed reports whether a header is part of the key. Those are the headers that change the URL or
-// the method that an application sees, and those that the rule sets. The client's address and a
-// request's ID are not: each request has its own.
+// isKeyed reports whether a header is part of the key. The key has the headers that change the URL or the method that
+// an application sees, and the headers that the rule sets. The client's address and a request's ID are left out: each
+// request has its own.
 func (r *Request) isKeyed(name string) bool {
 	switch name {
 	case "X-Forwarded-For", "X-Real-Ip":

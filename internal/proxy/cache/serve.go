@@ -152,9 +152,9 @@ func (c *Cache) hold(e *entry) *entry {
 	return e
 }
 
-// search returns the latest response that the visitor may get, fresh or not. vary is that of the
-// latest response, which predicts that of the next. pass says that the last one could not be
-// stored. r may be nil.
+// search returns the latest response that the visitor may get, fresh or not. vary has the request headers that the
+// latest response varies by; the next response probably varies by the same names. pass says that the last response
+// could not be stored. r may be nil.
 func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *entry, vary message.Header, pass bool) {
 	if r == nil {
 		return nil, nil, false

@@ -22,7 +22,7 @@ const (
 	longestPoll  = 24 * time.Hour
 )
 
-// A window is when the authority wants a certificate renewed (RFC 9773). That of a revoked one is in the past.
+// A window is when the authority wants a certificate renewed (RFC 9773). A revoked certificate's window is in the past.
 type window struct{ Start, End time.Time }
 
 // renewalInfo is what the authority has last said of a name. It is not stored: each start asks again.

@@ -56,9 +56,9 @@ func Not(c model.Condition) model.Condition {
 	return c
 }
 
-// And returns the conditions of both lists, without those that another implies. It returns false if
-// it can prove that no request meets them all. The last regular expression stays the last, because
-// it supplies the groups.
+// And returns the conditions of both lists, without any condition that another implies. It returns
+// false if it can prove that no request meets them all. The last regular expression stays the last,
+// because it supplies the capture groups.
 func And(a []model.Condition, b ...model.Condition) ([]model.Condition, bool) {
 	all := slices.Clone(a)
 	for _, c := range b {

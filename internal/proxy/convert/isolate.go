@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// reachable returns the rules in the order in which the proxy tries them, without those that an earlier rule hides.
+// reachable returns the rules in the order in which the proxy tries them, without the rules that an earlier rule hides.
 func reachable(rules []model.Rule) (reached []model.Rule) {
 	for _, labelled := range []bool{true, false} {
 		for _, r := range rules {

@@ -45,7 +45,8 @@ func shareActions(s *model.Site) {
 	shareValue(d, all, all, func(a *model.Actions) *string { return &a.Charset })
 }
 
-// shareValue gives the site the value of the last rule that it affects, if all of those set one.
+// shareValue moves a field's value from the last affected rule to the site, if every affected rule sets the field. It
+// clears the field in each rule with the same value.
 func shareValue[T any](site *model.Actions, affected, all []*model.Actions, field func(*model.Actions) *T) {
 	if len(affected) == 0 || slices.ContainsFunc(affected, func(a *model.Actions) bool { return isZero(*field(a)) }) {
 		return

@@ -20,7 +20,7 @@ type Report struct {
 	Listener string `json:"listener"`
 	Site     *Block `json:"site,omitempty"` // its Match is the name that matched
 	Path     string `json:"path,omitempty"` // as the rules see it
-	// Reroutes are the paths and labels that the request got on its way. Path and Rules are those of the last.
+	// Reroutes are the paths and labels that the request got on its way. Path and Rules describe the last reroute.
 	Reroutes []string `json:"reroutes,omitempty"`
 	// Rules are the blocks that were tried. Only the last can have matched; if none has, the site's actions apply.
 	Rules   []Rule   `json:"rules"`

@@ -1,5 +1,5 @@
-// Package fastcgi is a client for the Responder role of FastCGI 1.0, whose responses are those of
-// CGI (RFC 3875, Section 6).
+// Package fastcgi is a client for the Responder role of FastCGI 1.0, whose responses have the format
+// of CGI (RFC 3875, Section 6).
 package fastcgi
 
 import (

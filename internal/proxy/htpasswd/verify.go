@@ -16,7 +16,7 @@ const (
 	longestWait     = 10 * time.Second
 )
 
-// Errors of Verify, besides those of a file that can't be read.
+// Errors returned by Verify. It also fails if the file can't be read.
 var (
 	ErrWrong = errors.New("unknown user or wrong password")
 	ErrBusy  = errors.New("too many passwords wait to be checked")

@@ -8,7 +8,8 @@ import (
 	"strconv"
 )
 
-// The bounds of a chunked body are those of net/http: bytes of a line, and of lines beyond what their data allows.
+// A chunked body has the same limits as in net/http: on the bytes of one chunk line, and on the bytes of all chunk
+// lines beyond what their data allows.
 const (
 	maxChunkLine = 4 << 10
 	maxOverhead  = 16 << 10

@@ -49,7 +49,7 @@ type RequestBody interface {
 	Trailer() Header // once Read has returned io.EOF
 }
 
-// A ResponseWriter takes a response. It adds no header but those of the framing.
+// A ResponseWriter takes a response. It adds only the headers that frame the body.
 type ResponseWriter interface {
 	io.Writer
 	// Header must not change after the final status.

@@ -4,7 +4,7 @@ package model
 type BasicAuth struct {
 	Realm string
 	File  string // as htpasswd writes it
-	Users []User // besides those of File
+	Users []User // besides the users in File
 }
 
 // A User is a name with the hash of its password, in a form that htpasswd writes.

@@ -9,7 +9,7 @@ import (
 // Cache keeps responses in memory.
 type Cache struct {
 	Off bool          // overrides the site's cache
-	TTL time.Duration // for responses that state no lifetime; 0 means that those are not stored
+	TTL time.Duration // for responses that state no lifetime; 0 means that such responses are not stored
 	// Lifetimes replace TTL for their statuses.
 	Lifetimes []Lifetime
 	Key       Template   // what requests must share besides the usual; empty for nothing

@@ -55,7 +55,7 @@ func (f *Files) UploadNames() []string {
 
 // FastCGI says which script a request runs on a pool whose Protocol is FCGI.
 type FastCGI struct {
-	Root  string // the document root; empty means that of the site's Files
+	Root  string // the document root; empty means the root of the site's Files
 	Index string // the script for a path that ends in a slash
 	// Split is a regular expression for the decoded path. Its first two groups are the script's name and PATH_INFO.
 	// Empty means that the script's name ends at the first .php.

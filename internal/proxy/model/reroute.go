@@ -14,9 +14,9 @@ const Internal = "internal"
 // MaxReroutes is how often one request may be rerouted, as in nginx. The next time it gets 500.
 const MaxReroutes = 10
 
-// TryFiles gives a request the path of the first of some names that exists. The rule's other actions then answer it.
+// TryFiles sets a request's path to the first of Names that exists. The rule's other actions then answer the request.
 type TryFiles struct {
-	Root  string     // empty means that of the Files or FastCGI in force
+	Root  string     // empty means the root of the Files or FastCGI in force
 	Names []Template // decoded paths, to which ReplacePrefix applies; one that ends in a slash must be a folder
 	// If no name exists, the request is rerouted to Else, or gets Status.
 	Else   *Target

@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// tcpKeywords are those that mean something without HTTP.
+// tcpKeywords are the keywords that mean something without HTTP.
 var tcpKeywords = []string{"mode", "listen", "certificate", "pool", "allow", "deny", "limit", "exclusive", "timeout", "tunnel_timeout", "source", "host"}
 
 var modeRow = keyword.Of("mode", "http|tcp",

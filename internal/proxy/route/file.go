@@ -17,8 +17,8 @@ type Served struct {
 	Fallback bool
 }
 
-// FileGuards returns the blocks whose guards cover the file that answers a request, apart from those that the match has
-// applied. Each step's Reading is the path of the file that it covers.
+// FileGuards returns the blocks whose guards cover the file that answers a request, apart from the blocks that the
+// match has applied. Each step's Reading is the path of the file that it covers.
 func (m *Match) FileGuards(r *Request, f Served) (steps []GuardStep) {
 	if f.Target == "" && f.Index == "" && !f.Fallback && !m.isIndex(f.Name) {
 		return nil

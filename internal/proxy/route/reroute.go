@@ -21,9 +21,8 @@ func (r *Request) Original() string {
 	return r.uri()
 }
 
-// Reroute gives the request a label, and unless uri is empty, another raw path and query. It
-// reports false for a path that a server could read as one with "..": a part of it may be the
-// client's.
+// Reroute sets the request's label and, unless uri is empty, its raw path and query. It reports false for a path that a
+// server could read as containing "..", because a part of the path may come from the client.
 func (r *Request) Reroute(uri, label string) bool {
 	r.Label = cmp.Or(label, model.Internal)
 	r.Script = Script{}
@@ -67,9 +66,8 @@ func (m *Match) Rewrite(r *Request) bool {
 	return m.Actions.ReplacePrefix == nil || !m.Actions.leavesPrefix(r.Path, m.Path)
 }
 
-// TryFiles gives the request and the match the path of the first name that exists, and adds the
-// guards that name this path. It reports false if there is none. exists gets a decoded path below
-// the root.
+// TryFiles sets the path of the request and the match to the first name that exists, and adds the guards that name this
+// path. It reports false if no name exists. exists gets a decoded path below the root.
 func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks bool) (isFile, isFolder bool)) bool {
 	a := m.Actions
 	if a.Script != nil {

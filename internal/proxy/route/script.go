@@ -83,5 +83,5 @@ func SplitPHP(path string) (name, info string) {
 // sourceName matches PHP's extensions, also with what editors and backups add: x.php5, x.php~, x.php.bak, x.phpold.
 var sourceName = lazy.Compile(`(?is)\.(php[^.]*$|(phps?|phtml?|pht|phar)([^a-z]|$)|inc(~|\.bak|\.old|\.orig)?$)`)
 
-// IsSource reports whether a file's name is that of a PHP script, or of a copy of one.
+// IsSource reports whether a file's name marks it as a PHP script, or as a copy of a script.
 func IsSource(name string) bool { return sourceName.MatchString(path.Base(name)) }

@@ -1,5 +1,5 @@
-// Package slots bounds the number of client connections. At the limit it evicts idle ones, first those of the address
-// that has the most. It knows no protocol: the server says when a connection is busy.
+// Package slots bounds the number of client connections. At the limit it evicts idle connections, beginning with the
+// address that has the most. It knows no protocol: the server says when a connection is busy.
 package slots
 
 import (

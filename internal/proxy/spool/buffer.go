@@ -194,7 +194,7 @@ func (b *Buffer) dropFirst() {
 	b.blocks[0], b.blocks = block{}, b.blocks[1:]
 }
 
-// Close gives all space back. Later reads and writes fail.
+// Close releases the buffer's memory and disk space. Later reads and writes fail.
 func (b *Buffer) Close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

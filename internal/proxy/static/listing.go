@@ -32,7 +32,7 @@ func (t tree) listing(name string) (File, error) {
 	return File{Kind: Listing, Content: folder, opened: folder, Served: route.Served{Name: name}}, nil
 }
 
-// List returns a page with links to the entries of a Listing, apart from those that are never sent.
+// List returns a page with links to the entries of a Listing, apart from the entries that are never sent.
 func (f *File) List(title string, hideSources bool) (string, error) {
 	entries, err := f.opened.ReadDir(mostListed)
 	if err != nil && err != io.EOF {

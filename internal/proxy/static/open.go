@@ -48,7 +48,7 @@ type File struct {
 	Size     int64
 	Modified time.Time
 	PathInfo string            // of a Script
-	Guards   []route.GuardStep // beyond those of the request's match
+	Guards   []route.GuardStep // in addition to the guards of the request's match
 
 	opened *os.File // the content, unless its name is known to have no link
 }

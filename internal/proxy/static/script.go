@@ -60,9 +60,9 @@ func RealRoot(root string) string {
 	return root
 }
 
-// FindScript sets the name and PATH_INFO in r.Script, which has its roots, for a request to a
-// FastCGI pool. It returns the guards of that script beyond those of the match, or an error if the
-// server could run an upload. The script may be on another machine.
+// FindScript sets the name and PATH_INFO in r.Script, which has its roots, for a request to a FastCGI
+// pool. It returns the script's guards that the match has not applied, or an error if the server could
+// run an upload. The script may be on another machine.
 func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 	s := &r.Script
 	local := localName(m, r)
@@ -135,7 +135,7 @@ func passesFile(name string) bool {
 	return false
 }
 
-// guards returns the guards of a file or script, beyond those of the match.
+// guards returns the guards of a file or script that the match has not applied.
 func guards(m *route.Match, r *route.Request, f route.Served, pathInfo string) []route.GuardStep {
 	if !m.Site.GuardsPaths {
 		return nil

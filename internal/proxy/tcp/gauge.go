@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Gauge tells how much a socket takes without blocking. It serves one goroutine at a time.
+// A Gauge measures how many bytes a socket takes without blocking. It serves one goroutine at a time.
 type Gauge struct {
 	raw    syscall.RawConn // nil if the connection is no socket
 	ask    func(fd uintptr)

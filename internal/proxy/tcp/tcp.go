@@ -88,7 +88,8 @@ func (c *Conn) sendThenWait(fd uintptr) bool {
 	return t.n == len(t.data) || !c.send(fd) || t.errno != 0
 }
 
-// run repeats a transfer's step until it is done. Its errors are those of package net: callers look into them.
+// run repeats a transfer's step until it is done. It returns the same errors as package net, because
+// callers inspect them.
 func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, func(uintptr) bool) error) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

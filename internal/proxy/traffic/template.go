@@ -35,7 +35,8 @@ func (f *format) appendLine(b []byte, r *forward.Record) []byte {
 	return append(b, '\n')
 }
 
-// appendVariable also knows those of the request's variables for which Expand would allocate.
+// appendVariable appends a variable's value to b. It expands some of the request's variables itself,
+// because Expand would allocate.
 func (f *format) appendVariable(b []byte, r *forward.Record, part route.Template) []byte {
 	variable, _ := part.Variable()
 	if longer, ok := appendNumber(b, r, variable); ok {

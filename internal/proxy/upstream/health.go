@@ -42,7 +42,7 @@ func (s *Set) report(r checker.Report) {
 	}
 }
 
-// applyReports applies the results of checks until ctx ends. Those that arrive while a pool is evaluated are applied
+// applyReports applies the results of checks until ctx ends. Results that arrive while a pool is evaluated are applied
 // together, or the first checks of a large pool would take quadratic time.
 func (s *Set) applyReports(ctx context.Context) {
 	for {
@@ -86,8 +86,12 @@ func (s *Set) evaluate() {
 }
 
 // evaluatePool computes the health and weight of the given servers, and makes them the pool's in one step.
+// The caller holds s.mu.
 func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 	now := time.Now()
+
+	// Gather each server's checks, override and slow start. A ramp is the part of its weight that a server has
+	// reached, in thousandths. It is 0 outside a slow start, where the whole weight counts.
 	was := pool.State{Quorum: p.quorum, Sorry: p.sorryServes, Servers: make([]pool.ServerState, len(servers))}
 	verdicts := make([]pool.Verdict, len(servers))
 	ramps := make([]int, len(servers))
@@ -107,10 +111,13 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 		ramps[i], server.rampStart = pool.Ramp(now, server.rampStart, server.settings.SlowStart, server.state, verdicts[i].Alive)
 		s.ramping = s.ramping || ramps[i] > 0
 	}
+
+	// pool.Next only tests whether there is a sorry server, so an empty value stands in for the server.
 	p.virtual.Sorry = nil
 	if sorry != nil {
 		p.virtual.Sorry = &config.RealServer{}
 	}
+
 	is, changes := pool.Next(&p.virtual, was, verdicts)
 	if is.Quorum != p.quorum || p.since.IsZero() {
 		p.since = now
@@ -118,6 +125,7 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 	p.quorum = is.Quorum
 	p.sum = is.Sum
 
+	// Publish the result. Requests pick their servers under p.mu, so only this step holds them up.
 	p.mu.Lock()
 	p.setServers(servers, sorry)
 	p.sorryServes = is.Sorry
@@ -135,6 +143,7 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 		server.rise(now)
 		s.ramping = s.ramping || server.rising
 	}
+
 	p.recall()
 	p.dispatch(true)
 	p.mu.Unlock()

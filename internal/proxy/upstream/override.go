@@ -17,7 +17,7 @@ func (p *Pool) id(server string) status.ServerID {
 	return status.ServerID{VirtualServer: p.name, RealServer: server}
 }
 
-// override returns the override that applies to a server: that of its address, or else that of its name.
+// override returns the override that applies to a server. It looks up the server's address first, and then its name.
 func (s *Set) override(server *Server) status.Override {
 	if o, ok := s.overrides[server.pool.id(server.address)]; ok || server.settings.Found {
 		return o

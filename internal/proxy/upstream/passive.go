@@ -117,7 +117,7 @@ func (s *Server) Fail(began time.Time, fault string) {
 		s.tried = now
 		s.doublings = min(s.doublings+1, mostDoublings)
 	case !s.failing():
-	case !p.spares(s): // it must stay although it fails, so those that are out may be better
+	case !p.spares(s): // s must stay although it fails, so the servers that are out may be better
 		for _, other := range p.servers {
 			other.tried = time.Time{}
 			other.early = true

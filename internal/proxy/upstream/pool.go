@@ -58,8 +58,8 @@ type Request struct {
 // Config returns the pool's settings. The caller must not change them.
 func (p *Pool) Config() *model.Pool { return p.settings.Load() }
 
-// Pick returns the server for a request, which the caller must release. While all servers are at
-// their limit, it waits in the pool's queue. The error is ErrNoServer, ErrFull or that of ctx.
+// Pick returns the server for a request, which the caller must release. While all servers are at their limit, it waits
+// in the pool's queue. The error is ErrNoServer, ErrFull or the context's error.
 func (p *Pool) Pick(ctx context.Context, r Request) (*Server, error) {
 	now := time.Now()
 

@@ -1,5 +1,5 @@
 // Package ethtool reads and changes a few settings of the network devices in the calling thread's namespace, as
-// ethtool(8) does. The structures are those of linux/ethtool.h.
+// ethtool(8) does. The structures follow linux/ethtool.h.
 package ethtool
 
 import (

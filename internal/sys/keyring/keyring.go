@@ -19,7 +19,7 @@ const (
 	Retiring = ".retiring"
 )
 
-// Staged returns the values that lie beside the file at path. It leaves out those that read refuses.
+// Staged returns the values that lie beside the file at path. It leaves out the files that read refuses.
 func Staged[T any](path string, read func(path string) (T, error)) (values []T) {
 	for _, ending := range []string{Next, Retiring} {
 		if value, err := read(path + ending); err == nil {

@@ -26,7 +26,7 @@ var (
 	original *unix.SchedAttr // nil until the first Set
 )
 
-// Set gives all threads a level, which new threads inherit. It never goes below the level that the
+// Set applies a level to all threads, and new threads inherit the level. Set never goes below the level that the
 // process was started with.
 func Set(l Level) error {
 	mu.Lock()

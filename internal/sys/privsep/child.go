@@ -48,7 +48,7 @@ func Main(children ...Child) {
 	}
 }
 
-// serve answers calls until the parent ends. Then it cancels those that run, and waits for them.
+// serve answers calls until the parent ends. Then it cancels the running calls, and waits for them.
 func (h Handlers) serve(c *channel) {
 	var running sync.WaitGroup
 	defer running.Wait()

@@ -63,7 +63,7 @@ func OpenDirect(root, name string) (fd int, err error) {
 	}
 }
 
-// findDirect is find for a name without links. It leaves those of the root as they are.
+// findDirect is find for a name without links. It leaves links in the root's own path unresolved.
 func (b below) findDirect() (Entry, error) {
 	if !isDirect(b.Root, b.Name) {
 		return Entry{}, ErrIndirect

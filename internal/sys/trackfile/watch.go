@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Watch calls changed with one of the paths each time that file is closed after writing, replaced
-// or removed, until ctx ends. It misses changes in a folder that is created later, and those that
-// inotify(7) drops, so its user must also poll.
+// Watch calls changed with one of the paths each time that file is closed after writing, replaced or
+// removed, until ctx ends. It misses changes in a folder that is created later, and events that
+// inotify(7) drops, so the caller must also poll.
 func Watch(ctx context.Context, paths []string, changed func(path string)) error {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {

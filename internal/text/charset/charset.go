@@ -16,14 +16,13 @@ import (
 // BOM is the byte-order mark in UTF-8.
 const BOM = "\ufeff"
 
-// NewReader skips a byte-order mark, and converts to UTF-8 if the mark is that of UTF-16. Other text keeps its bytes.
+// NewReader skips a byte-order mark, and converts to UTF-8 if the mark indicates UTF-16. Other text keeps its bytes.
 func NewReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, utf.BOMOverride(transform.Nop))
 }
 
-// Decode returns a file's content without its byte-order mark, converted to UTF-8 if the mark is
-// that of UTF-16. The result form names the encoding that it found, or is empty if the text is
-// unchanged.
+// Decode returns a file's content without its byte-order mark, converted to UTF-8 if the mark indicates UTF-16. The
+// result form names the encoding that it found, or is empty if the text is unchanged.
 func Decode(file string) (text, form string) {
 	if text, ok := strings.CutPrefix(file, BOM); ok {
 		return text, "UTF-8 with a byte-order mark"

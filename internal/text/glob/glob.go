@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxLength is the length of the longest pattern, in bytes. It is that of the longest path.
+// maxLength is the length of the longest pattern, in bytes. A path has the same limit.
 const maxLength = 4096
 
 // A Pattern is a shell pattern in the syntax of path.Match, which fs.Glob and filepath.Glob take too.

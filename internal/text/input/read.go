@@ -96,7 +96,8 @@ func readOpen(file *os.File, limit int) (string, error) {
 	return data.String(), err
 }
 
-// NewReader skips a byte-order mark and converts UTF-16, for a parser that bounds its own input, such as that of JSON.
+// NewReader skips a byte-order mark and converts UTF-16, for a parser that bounds its own input, such
+// as a JSON decoder.
 func NewReader(r io.Reader) io.Reader { return charset.NewReader(r) }
 
 // ReadText reads a file of at most limit bytes, and returns its Text.

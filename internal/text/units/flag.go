@@ -42,8 +42,8 @@ func (f *DurationFlag) String() string {
 // Type returns the name of the value in the help.
 func (f *DurationFlag) Type() string { return "duration" }
 
-// decimal rewrites a whole number such as 0x100 in decimal, and returns any other text as it is.
-// Options that take numbers accept Go's notations, so those that take units do too.
+// decimal rewrites a whole number such as 0x100 in decimal, and returns any other text as it is. Options that take
+// numbers accept Go's notations, so options that take units do too.
 func decimal(text string) string {
 	if n, err := strconv.ParseUint(text, 0, 63); err == nil {
 		return strconv.FormatUint(n, 10)

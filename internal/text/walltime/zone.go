@@ -45,7 +45,7 @@ func zonePackage() string {
 	return "tzdata"
 }
 
-// maxZoneFile is the size of the largest zone file that is read. Those of tzdata have a few kilobytes.
+// maxZoneFile is the size of the largest zone file that is read. The files of tzdata have a few kilobytes.
 const maxZoneFile = 1 << 20
 
 func load(name string) (*time.Location, error) {

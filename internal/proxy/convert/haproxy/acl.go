@@ -19,7 +19,7 @@ type scope struct {
 	*frontend
 	entered    bool  // the proxy acts as the backend
 	response   bool  // the line is a rule for responses
-	fromServer bool  // and only for those of servers
+	fromServer bool  // the rule applies only to responses from servers
 	before     trail // what the earlier rules have done to the request
 }
 
@@ -86,7 +86,7 @@ func join(a *model.Condition, b model.Condition) bool {
 	return true
 }
 
-// patterns reads the flags of an ACL, and returns its way of matching and its patterns, those in files included.
+// patterns reads the flags of an ACL, and returns its way of matching and its patterns, including patterns from files.
 func (s scope) patterns(c *model.Condition, method string, words []string) (_ string, values []string, err error) {
 	for ; strings.HasPrefix(at(words, 0), "-"); words = words[1:] {
 		changesMatching := words[0] == "-m" || words[0] == "-i" && !c.IgnoreCase

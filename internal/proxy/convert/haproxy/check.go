@@ -18,7 +18,7 @@ type check struct {
 	timeout time.Duration
 	first   probe    // as the option describes it
 	probes  []probe  // as the rules do
-	rulesOf *section // a section's rules replace those of its defaults
+	rulesOf *section // a section's rules replace the rules of its defaults
 }
 
 // A probe is one connection of a check.

@@ -95,7 +95,7 @@ func (p *probe) expect(words []string) error {
 	return errUnknown
 }
 
-// keepStatuses removes from the good statuses those that fail a test.
+// keepStatuses removes each status that fails a test from the probe's accepted statuses.
 func (p *probe) keepStatuses(good func(int) bool) error {
 	var kept []checker.StatusRange
 	for status := 100; status <= 599; status++ {

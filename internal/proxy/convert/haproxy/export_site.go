@@ -244,7 +244,8 @@ func (e *exporter) limit(b *block, in string, counter int) {
 	}
 }
 
-// maxBody adds a body limit. That of a rule replaces the site's, which is tested last and with the test raised.
+// maxBody adds a body limit. A rule's limit replaces the site's limit, which comes last. raised is the test that
+// exempts a request with a rule's limit from the site's limit.
 func (e *exporter) maxBody(b *block, in, raised string) {
 	e.lacks(b.At, "max_body", "HAProxy can't count a body, so a request with a body of unknown length gets 411")
 

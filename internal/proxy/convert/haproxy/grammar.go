@@ -22,9 +22,9 @@ const (
 	anything     = "[<word>]..."
 )
 
-// grammar has the keywords that the import translates, ignores or takes for harmless, as HAProxy
-// 2.6 reads them, and those that it translates for older versions. It maps the kinds of sections to
-// usages, and each usage to its keywords. A + stands for the blank in a keyword.
+// grammar has the keywords that the import translates, ignores or takes for harmless, as HAProxy 2.6 reads them, and
+// the keywords that it translates for older versions. It maps the kinds of sections to usages, and each usage to its
+// keywords. A + stands for the blank in a keyword.
 var grammar = map[string]map[string]string{
 	"global": {
 		"": `daemon debug quiet nosplice noepoll nopoll busy-polling insecure-setuid-wanted insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives

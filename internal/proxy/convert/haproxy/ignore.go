@@ -65,7 +65,8 @@ func (l *line) is(keywords string) bool {
 	return has(keywords, at(words, 0)) || has(keywords, at(words, 0)+"+"+at(words, 1))
 }
 
-// needsNoTranslation gives a line of the two tables its outcome, and reports whether it is one.
+// needsNoTranslation reports whether the table invisible or different lists the line. If so, it sets
+// the line's outcome.
 func (l *line) needsNoTranslation() bool {
 	ofLine := func(g group) bool { return !l.unknown && l.is(g.keywords) }
 	if i := slices.IndexFunc(invisible, ofLine); i >= 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// logVariables has the variables of a log format besides those of any template.
+// logVariables has the variables that only a log format may use.
 var logVariables = map[string]model.Template{
 	"t":    "{time_local}",
 	"tr":   "{time_local}",
@@ -31,7 +31,7 @@ var logVariables = map[string]model.Template{
 	"sslc": "{tls_cipher}",
 }
 
-// setLog gives the access log the log-format of the first frontend that has one. A log never refuses a line.
+// setLog sets the access log's format to the log-format of the first frontend that has one. A log never refuses a line.
 func (s scope) setLog() {
 	l, target := s.last("log-format"), s.last("log")
 	if l == nil || l.err != nil || !s.http || target == nil || target.word(0) == "no" {

@@ -57,7 +57,7 @@ func (s *section) last(keyword string) *line {
 	return nil
 }
 
-// all returns the lines of the section after those that it inherits.
+// all returns the lines that the section inherits, followed by its own lines.
 func (s *section) all() []*line {
 	if s.defaults == nil {
 		return s.lines

@@ -21,7 +21,7 @@ type proxy struct {
 	rules          [phases][]*line
 	statsPath      *line
 	fallback       *line            // default_backend
-	options        map[string]*line // those that are on
+	options        map[string]*line // the options that are on
 	compress       bool
 	pages          map[int]model.ErrorPage // by status; the zero page stands for Drover's own
 	maxConn        int
@@ -29,7 +29,7 @@ type proxy struct {
 
 	pool     model.Pool
 	fastCGI  *model.FastCGI
-	servers  [][]string // the words of each server, after those of default-server
+	servers  [][]string // the words of each server, after the words of default-server
 	serverAt []*line
 	template []string // the words of default-server
 	check    check

@@ -38,7 +38,8 @@ func (s scope) editResponse(st *step, verb string, args []string) (err error) {
 	return err
 }
 
-// editors returns the most rules that may change a header of one response: the frontend's, and those of one backend.
+// editors returns the most rules that may change a header of one response: the frontend's rules plus
+// one backend's rules.
 func (s scope) editors(name string) int {
 	count := func(p *proxy) (n int) {
 		for _, l := range p.rules[responding] {

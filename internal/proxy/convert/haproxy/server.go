@@ -14,7 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 )
 
-// A server has the options of a server line. Those in transport belong to Drover's pool.
+// A server has the options of a server line. The options in transport belong to Drover's pool.
 type server struct {
 	model.Server
 	transport

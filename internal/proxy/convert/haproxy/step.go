@@ -71,7 +71,7 @@ func (l *line) accepts() bool {
 	return l.is("tcp-request") && len(action) == 3 && action[2] == "accept"
 }
 
-// responseEdits are the actions that never withhold a response, and optional those that keep no request out.
+// responseEdits are the actions that never withhold a response. optional are the actions that keep no request out.
 const (
 	responseEdits = "set-* add-* del-* replace-* unset-var* sc-* track-* allow cache-store capture strict-mode wait-for-body"
 	optional      = "set-var* cache-use set-timeout"

@@ -150,7 +150,7 @@ func (t *trail) header(name string) (model.Template, error) {
 	return headerVariable(name), nil
 }
 
-// newMap returns the variable of a map of the site. Its name tells whether a rewrite would change its value.
+// newMap returns the variable of a map of the site. The map's name shows whether a rewrite would change its value.
 func (f *frontend) newMap(of, otherwise model.Template, cases ...model.Case) model.Template {
 	m := model.Map{Of: of, Cases: cases, Default: otherwise}
 	key := fmt.Sprintf("%#v", m)

@@ -8,7 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// timeouts are those of a proxy. 0 means that it sets none.
+// timeouts holds a proxy's timeouts. 0 means that a timeout is not set.
 type timeouts struct {
 	connect, client, server, tunnel, queue, request, keepAlive time.Duration
 }
@@ -50,8 +50,8 @@ func (p *proxy) setTimeout(l *line, name, value string) error {
 	return nil
 }
 
-// setTimeouts gives the actions the frontend's timeout for clients, and the backend's for servers,
-// unless a rule has set that.
+// setTimeouts copies to the actions the frontend's timeout for clients and the backend's timeout for servers. A server
+// timeout that a rule has set stays.
 func setTimeouts(a *model.Actions, frontend, backend *proxy) {
 	server := cmp.Or(a.Timeout, backend.server)
 	client := frontend.client

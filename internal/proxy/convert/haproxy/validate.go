@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// validate returns an error for the first line that haproxy -c refuses, also among those that need no translation.
+// validate returns an error for the first line that haproxy -c refuses, even if the line needs no translation.
 func validate(sections []*section) error {
 	taken := map[string]bool{}
 	for _, s := range sections {
@@ -41,7 +41,7 @@ var (
 	roles     = map[string][]string{"frontend": {"frontend"}, "backend": {"backend"}, "listen": {"frontend", "backend"}}
 )
 
-// checkHead checks the first line of a section, and adds its name to those that are taken.
+// checkHead checks the first line of a section, and adds its name to taken.
 func (s *section) checkHead(taken map[string]bool) error {
 	args := s.head.words[1:]
 	if has("frontend listen", s.kind()) && strings.Contains(at(args, 1), ":") { // an address, up to HAProxy 1.5
@@ -110,10 +110,10 @@ func (l *line) forFrontends() bool {
 		l.word(0) == "tcp-request" && has("connection session", l.word(1))
 }
 
-// untranslated are the ACLs that HAProxy has besides those in predefined.
+// untranslated are HAProxy's built-in ACLs that the table predefined lacks.
 const untranslated = "HTTP_1.0 HTTP_1.1 HTTP_2.0 HTTP_3.0 HTTP_CONTENT HTTP_URL_ABS HTTP_URL_SLASH HTTP_URL_STAR RDP_COOKIE REQ_CONTENT"
 
-// checkNames checks the names that a line declares and uses, against those of the section's earlier lines.
+// checkNames checks the names that a line declares and uses. declared has the names from the section's earlier lines.
 func checkNames(l *line, declared map[string]bool) error {
 	_, conditional := phaseOf[l.word(0)]
 	switch key := l.word(0) + " " + l.word(1); {

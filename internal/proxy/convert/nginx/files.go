@@ -36,8 +36,8 @@ func (s *scope) root() (model.Template, error) {
 	return t, err
 }
 
-// installedIn guesses the folder that a relative root starts from: that of a build from source, of
-// nginx.org's packages, or Debian's.
+// installedIn guesses the folder that a relative root starts from: the prefix of a build from source, of nginx.org's
+// packages, or of Debian's packages.
 func installedIn(config, root string) string {
 	for _, prefix := range []string{filepath.Dir(config), config} {
 		if _, err := os.Stat(filepath.Join(prefix, root)); err == nil {
@@ -190,7 +190,8 @@ func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
 	return s.index(set, f)
 }
 
-// shareFiles gives a site the folder of its last rule, if that takes all requests, so that no rule has to repeat it.
+// shareFiles moves the folder of a site's last rule to the site, if the rule takes all requests, so
+// that no rule has to repeat the folder.
 func shareFiles(site *model.Site) {
 	files := site.Default.Files
 	if n := len(site.Rules); n > 0 && !site.Default.Answers() && convert.Implies(nil, site.Rules[n-1].When) {

@@ -36,7 +36,8 @@ type form struct {
 	usage convert.Usage
 }
 
-// withBlock are the directives that open a block, and repeatable those of which a block may have several.
+// withBlock are the directives that open a block. repeatable are the directives that may appear
+// several times in a block.
 var (
 	withBlock  = strings.Fields("events http stream upstream server location if limit_except types map geo split_clients")
 	repeatable = strings.Fields(`upstream server location if types map geo split_clients env load_module thread_pool debug_connection

@@ -16,7 +16,7 @@ import (
 type pattern struct {
 	text, except string
 	fold         bool
-	groups       []string // their names, beginning with that of the whole match
+	groups       []string // the names of the capture groups; index 0 is the whole match
 }
 
 // fewGlobs is how many globs are still easier to read than their expression.

@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// stream translates a stream block into sites that pass connections on. Its upstreams and maps are not those of http.
+// stream translates a stream block into sites that pass connections on. The block shares no upstreams
+// or maps with the http block.
 func (im *importer) stream(block *directive) {
 	im.upstreams = map[string]*upstream{}
 	im.pools = map[poolKey]string{}

@@ -168,7 +168,8 @@ func (s *scope) value(written string) (model.Template, error) {
 	return "", fmt.Errorf("the proxy has no variable like $%s here", name)
 }
 
-// match gives the scope the groups of an expression. As in nginx, earlier groups stay only if they have names.
+// match defines the capture groups of a regular expression as variables of the scope. As in nginx, earlier groups stay
+// only if they have names.
 func (s *scope) match(subject model.Template, p pattern) {
 	vars := map[string]model.Template{}
 	for name, value := range s.vars {
