@@ -31,8 +31,8 @@ func (c *Console) learnVIPs(ctx context.Context) {
 		return
 	}
 
-	routers, err := askList[status.RouterStatus](ctx, c, "/v1/vrrp")
-	routes, bgpErr := askList[status.BGPRoute](ctx, c, "/v1/bgp/routes")
+	routers, err := fetchList[status.RouterStatus](ctx, c, "/v1/vrrp")
+	routes, bgpErr := fetchList[status.BGPRoute](ctx, c, "/v1/bgp/routes")
 	if err = cmp.Or(err, bgpErr); err != nil {
 		c.options.Log.Debug("Can't ask the director for its VIPs", "error", err)
 		return
@@ -54,8 +54,8 @@ func (c *Console) learnVIPs(ctx context.Context) {
 	}
 }
 
-// askList gets a list from the director. It is empty if the director is too old to have it.
-func askList[T any](ctx context.Context, c *Console, path string) (list []T, err error) {
+// fetchList gets a list from the director. It is empty if the director is too old to have it.
+func fetchList[T any](ctx context.Context, c *Console, path string) (list []T, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://director"+path, nil)
 	if err != nil {
 		return nil, err

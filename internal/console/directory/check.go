@@ -40,7 +40,7 @@ func CheckFile(file string) Step {
 
 // probe searches for the user base and the configured groups. err means that the server is of no use. If the server
 // works but lacks some groups, missingGroups names them.
-func (c *conn) probe() (missing, err error) {
+func (c *conn) probe() (missingGroups, err error) {
 	const anything = "(objectClass=*)"
 	if found, err := c.matches(c.base, anything); err != nil {
 		return nil, err
@@ -58,10 +58,10 @@ func (c *conn) probe() (missing, err error) {
 	}
 
 	if len(names) > 0 {
-		missing = fmt.Errorf("the search account finds no group %s", strings.Join(names, "; "))
+		missingGroups = fmt.Errorf("the search account finds no group %s", strings.Join(names, "; "))
 	}
 
-	return missing, nil
+	return missingGroups, nil
 }
 
 // Check goes through a login step by step. Without a name it stops before the user, and without a password before

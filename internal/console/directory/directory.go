@@ -83,7 +83,7 @@ func (d *Directory) Valid(age time.Duration) bool {
 
 // Find looks a user up by name.
 func (d *Directory) Find(ctx context.Context, name string) (u User, err error) {
-	err = d.ask(ctx, func(c *conn) (err error) {
+	err = d.tryServers(ctx, func(c *conn) (err error) {
 		u, err = c.lookUp(c.byName(name))
 		return err
 	})
@@ -93,7 +93,7 @@ func (d *Directory) Find(ctx context.Context, name string) (u User, err error) {
 // FindIDs looks users up by their IDs, and returns a result for each.
 func (d *Directory) FindIDs(ctx context.Context, ids ...string) (map[string]User, error) {
 	users := map[string]User{}
-	err := d.ask(ctx, func(c *conn) (err error) {
+	err := d.tryServers(ctx, func(c *conn) (err error) {
 		for _, id := range ids {
 			if users[id], err = c.lookUp(c.byID(id)); err != nil {
 				return err
@@ -115,7 +115,7 @@ func (d *Directory) Verify(ctx context.Context, u User, password string) (right 
 		return false, nil
 	}
 
-	err = d.ask(ctx, func(c *conn) (err error) {
+	err = d.tryServers(ctx, func(c *conn) (err error) {
 		right, err = c.verify(u, password)
 		return err
 	})
@@ -123,8 +123,8 @@ func (d *Directory) Verify(ctx context.Context, u User, password string) (right 
 	return right, err
 }
 
-// ask calls use for one server after the other, until one answers. Servers that have failed come last.
-func (d *Directory) ask(ctx context.Context, use func(*conn) error) error {
+// tryServers calls use for one server after the other, until one answers. Servers that have failed come last.
+func (d *Directory) tryServers(ctx context.Context, use func(*conn) error) error {
 	s := d.settings.Load()
 	if s == nil {
 		return ErrDown

@@ -156,12 +156,12 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 
 	// A probe has two results: whether the server works, and which of the configured groups it lacks.
 	failures := make([]error, len(s.servers))
-	missing := make([]error, len(s.servers))
+	missingGroups := make([]error, len(s.servers))
 	var all sync.WaitGroup
 	for i, server := range s.servers {
 		all.Go(func() {
 			failures[i] = d.try(ctx, s, server, func(c *conn) (err error) {
-				missing[i], err = c.probe()
+				missingGroups[i], err = c.probe()
 				return err
 			})
 		})
@@ -174,8 +174,8 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 
 	// The first server that works decides whether groups are missing.
 	if i := slices.Index(failures, nil); i >= 0 {
-		d.setProblem(topicGroups, missing[i])
-		steps = append(steps, step("groups", "all exist", missing[i]))
+		d.setProblem(topicGroups, missingGroups[i])
+		steps = append(steps, step("groups", "all exist", missingGroups[i]))
 	}
 
 	var err error

@@ -81,9 +81,9 @@ func (m *Manager) pollRenewals(ctx context.Context, c *Config) {
 	}
 }
 
-// askWindow returns a certificate's window, and the time until the next question. Without ARI, the window is zero.
+// fetchWindow returns a certificate's window, and the time until the next question. Without ARI, the window is zero.
 // golang.org/x/crypto/acme does not know ARI.
-func askWindow(ctx context.Context, ca *authority, leaf *x509.Certificate) (w window, wait time.Duration, err error) {
+func fetchWindow(ctx context.Context, ca *authority, leaf *x509.Certificate) (w window, wait time.Duration, err error) {
 	var directory struct{ RenewalInfo string }
 	if wait, err = ca.get(ctx, ca.directory, &directory); err != nil {
 		return w, wait, err

@@ -91,7 +91,7 @@ func TestAskWindow(t *testing.T) {
 		})
 
 		server := httptest.NewServer(mux)
-		w, wait, err := askWindow(t.Context(), &authority{directory: server.URL + "/dir", http: server.Client()}, leaf)
+		w, wait, err := fetchWindow(t.Context(), &authority{directory: server.URL + "/dir", http: server.Client()}, leaf)
 		server.Close()
 		expect(t, name, fmt.Sprint(w.End.Sub(w.Start), wait, err), row.want)
 	}

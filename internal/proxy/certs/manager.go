@@ -51,7 +51,7 @@ func New(o Options) *Manager {
 
 	m := &Manager{options: o, id: rand.Text(), store: store(o.Folder), wake: make(chan struct{}, 1)}
 	m.order = m.orderByACME
-	m.window = askWindow
+	m.window = fetchWindow
 	m.config.Store(&Config{})
 
 	return m

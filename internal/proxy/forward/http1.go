@@ -54,7 +54,7 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	x.wire = x.appendHead(x.wire[:0], chunked)
 	x.wire = x.appendBody(x.wire, x.in.collected, chunked, x.in.ended)
 	if x.in.ended && x.in.spooled == nil {
-		conn.Ask(x.wire)
+		conn.SendAndWait(x.wire)
 	} else {
 		x.in.stopUpload = x.upload(conn, chunked)
 	}

@@ -41,7 +41,7 @@ type Conn struct {
 	ctx                       context.Context
 	unwatch                   func() bool
 	readTimeout, writeTimeout time.Duration
-	asked                     time.Time // when Ask began to wait, until the next read
+	waitingSince              time.Time // when SendAndWait began to wait, until the next read
 	received                  bool
 	uploading                 atomic.Bool
 	stalled                   atomic.Bool // a write has timed out
@@ -77,17 +77,17 @@ func (c *Conn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Ask is Write for a whole request.
-func (c *Conn) Ask(p []byte) {
+// SendAndWait is Write for a whole request.
+func (c *Conn) SendAndWait(p []byte) {
 	if plain, ok := c.stream.(*tcp.Conn); ok && c.requests > 0 { // a new connection was not probed: its server may have spoken first
-		c.asked = time.Now()
-		_ = plain.SetReadDeadline(c.asked.Add(min(c.readTimeout, WatchAfter)))
-		p = p[plain.Ask(p):]
+		c.waitingSince = time.Now()
+		_ = plain.SetReadDeadline(c.waitingSince.Add(min(c.readTimeout, WatchAfter)))
+		p = p[plain.SendAndWait(p):]
 		if len(p) == 0 {
 			return
 		}
 
-		c.asked = time.Time{}
+		c.waitingSince = time.Time{}
 	}
 
 	_, _ = c.Write(p)
@@ -138,10 +138,10 @@ type source struct{ *Conn }
 
 func (s source) Read(p []byte) (int, error) {
 	c := s.Conn
-	now := c.asked
-	armed := !c.asked.IsZero()
+	now := c.waitingSince
+	armed := !c.waitingSince.IsZero()
 
-	c.asked = (time.Time{})
+	c.waitingSince = (time.Time{})
 	if !armed {
 		now = time.Now()
 	}

@@ -23,10 +23,10 @@ const mostPerCall = 256 << 10
 // A Conn is a net.TCPConn with its own Read and Write.
 type Conn struct {
 	*net.TCPConn
-	raw     syscall.RawConn
-	in, out transfer
-	more    bool // see More
-	ask     func(fd uintptr) (done bool)
+	raw      syscall.RawConn
+	in, out  transfer
+	more     bool // see More
+	sendStep func(fd uintptr) (done bool)
 }
 
 // A transfer is the Read or the Write in progress. It lives in the Conn, so that neither allocates.
@@ -45,7 +45,7 @@ func New(conn *net.TCPConn) *Conn {
 	c.raw, _ = conn.SyscallConn() // fails only for nil
 	c.in.step = c.receive
 	c.out.step = c.send
-	c.ask = c.sendThenWait
+	c.sendStep = c.sendThenWait
 	return c
 }
 
@@ -72,14 +72,14 @@ func (c *Conn) Write(p []byte) (int, error) {
 // More says whether more follows each Write at once. The kernel then keeps a packet that is not full for up to 200 ms.
 func (c *Conn) More(follows bool) { c.more = follows }
 
-// Ask sends as much of a request as the socket takes at once, and returns the count. If that is
+// SendAndWait sends as much of a request as the socket takes at once, and returns the count. If that is
 // all, it waits for the answer or the read deadline. A Read right after a Write would first find
 // nothing. Go's poller forgets what came before the call, so nothing may have come.
-func (c *Conn) Ask(request []byte) int {
+func (c *Conn) SendAndWait(request []byte) int {
 	if raceDetector {
 		return 0
 	}
-	n, _ := c.run(&c.out, "write", request, func(raw syscall.RawConn, _ func(uintptr) bool) error { return raw.Read(c.ask) }) // Write and Read find the error again
+	n, _ := c.run(&c.out, "write", request, func(raw syscall.RawConn, _ func(uintptr) bool) error { return raw.Read(c.sendStep) }) // Write and Read find the error again
 	return n
 }
 

@@ -91,7 +91,7 @@ func TestAsk(t *testing.T) {
 		}()
 
 		c := New(near)
-		_, err := c.Write(request[c.Ask(request):])
+		_, err := c.Write(request[c.SendAndWait(request):])
 		if answer, _ := io.ReadAll(c); string(answer) != "true" || err != nil {
 			t.Errorf("%s: got %q, %v", name, answer, err)
 		}

@@ -30,14 +30,14 @@ func (s *Set) runChecks() {
 	s.runner.Set(checks, s.states)
 }
 
-// report receives the result of a check.
-func (s *Set) report(r checker.Report) {
-	s.reporting.Lock()
-	s.reports = append(s.reports, r)
-	s.reporting.Unlock()
+// queueReport receives the result of a check.
+func (s *Set) queueReport(r checker.Report) {
+	s.pendingMu.Lock()
+	s.pendingReports = append(s.pendingReports, r)
+	s.pendingMu.Unlock()
 
 	select {
-	case s.reported <- struct{}{}:
+	case s.wakeApplier <- struct{}{}:
 	default:
 	}
 }
@@ -49,7 +49,7 @@ func (s *Set) applyReports(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.reported:
+		case <-s.wakeApplier:
 			s.applyQueued()
 		}
 	}
@@ -59,10 +59,10 @@ func (s *Set) applyQueued() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.reporting.Lock()
-	reports := s.reports
-	s.reports = nil
-	s.reporting.Unlock()
+	s.pendingMu.Lock()
+	reports := s.pendingReports
+	s.pendingReports = nil
+	s.pendingMu.Unlock()
 
 	changed := map[*Pool]bool{}
 	for _, r := range reports {

@@ -54,9 +54,9 @@ type Set struct {
 	ramping   bool            // a server may be in slow start
 	started   bool            // Set has been called
 
-	reporting sync.Mutex // protects reports; taken after mu
-	reports   []checker.Report
-	reported  chan struct{} // there are reports
+	pendingMu      sync.Mutex // protects pendingReports; taken after mu
+	pendingReports []checker.Report
+	wakeApplier    chan struct{} // signals applyReports that reports are pending
 }
 
 // New returns a Set without pools.
@@ -78,7 +78,7 @@ func New(o Options) *Set {
 		overrides: map[status.ServerID]status.Override{},
 	}
 
-	s.reported = make(chan struct{}, 1)
+	s.wakeApplier = make(chan struct{}, 1)
 	maps.Copy(s.states, o.Memory.Checks)
 
 	for host, addrs := range o.Memory.Addresses {
@@ -139,7 +139,7 @@ func (s *Set) Set(pools []model.Pool) {
 
 // Run checks the servers and resolves their names until ctx ends.
 func (s *Set) Run(ctx context.Context) {
-	runner := checker.New(s.report)
+	runner := checker.New(s.queueReport)
 	s.mu.Lock()
 	s.runner = runner
 	s.runChecks()

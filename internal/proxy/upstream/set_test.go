@@ -27,7 +27,7 @@ func checked(p model.Pool, delay time.Duration) model.Pool {
 }
 
 func setHealth(s *Set, server *Server, up bool) {
-	s.report(checker.Report{Key: server.keys[0], State: checker.State{Up: up, HasRun: true}})
+	s.queueReport(checker.Report{Key: server.keys[0], State: checker.State{Up: up, HasRun: true}})
 	s.applyQueued()
 }
 

@@ -65,7 +65,7 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 				im.backends[s.name()] = p
 			}
 		default:
-			s.settle("the section counts only where it is used")
+			s.ignoreRest("the section counts only where it is used")
 		}
 	}
 
@@ -83,7 +83,7 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 	}
 
 	for _, s := range sections {
-		s.settle("no request gets this far")
+		s.ignoreRest("no request gets this far")
 	}
 
 	return im.Result, nil
@@ -99,8 +99,8 @@ func (im *importer) find(kinds, name string) *section {
 	return nil
 }
 
-// settle marks the lines of a section that have no outcome as ignored, and refuses the unknown ones.
-func (s *section) settle(reason string) {
+// ignoreRest marks the lines of a section that have no outcome as ignored, and refuses the unknown ones.
+func (s *section) ignoreRest(reason string) {
 	s.head.Ignore(reason)
 
 	for _, l := range s.lines {

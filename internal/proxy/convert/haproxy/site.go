@@ -60,13 +60,13 @@ func (p *proxy) servesOnlyStats() bool {
 func (im *importer) addSites(p *proxy) {
 	switch {
 	case p.disabled:
-		p.settle("the section is disabled")
+		p.ignoreRest("the section is disabled")
 		return
 	case p.binds == nil:
 		return
 	case p.servesOnlyStats():
 		p.head.Note("nothing listens here: " + ownStats)
-		p.settle(ownStats)
+		p.ignoreRest(ownStats)
 		return
 	}
 
