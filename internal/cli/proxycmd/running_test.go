@@ -46,11 +46,11 @@ func TestCommandsActOnProxies(t *testing.T) {
 		{"proxy check --strict " + file, 5, "warning: " + file},
 		{"logs", 0, "The configuration was read: 0 sites, 1 pool: test"},
 	} {
-		var output strings.Builder
-		env := &ui.Env{Stdout: &output, Stderr: &output, Getenv: func(string) string { return "" }}
+		var stdout, stderr strings.Builder
+		env := &ui.Env{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }}
 		status := cli.Run(env, strings.Fields("drover "+test.line))
-		if status != test.status || !strings.Contains(output.String(), test.want) {
-			t.Errorf("%s: status %d, want %d and %q in:\n%s", test.line, status, test.status, test.want, &output)
+		if status != test.status || !strings.Contains(stdout.String()+stderr.String(), test.want) {
+			t.Errorf("%s: status %d, want %d and %q in:\n%s%s", test.line, status, test.status, test.want, &stdout, &stderr)
 		}
 	}
 }
