@@ -94,7 +94,8 @@ func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	c.Services = slices.DeleteFunc(slices.Clone(v.Services), func(k lvs.ServiceKey) bool {
 		return k.Protocol != lvs.TCP
 	})
-	if slices.ContainsFunc(c.Services, func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Services[0].Addr.Port() }) {
+	otherPort := func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Services[0].Addr.Port() }
+	if slices.ContainsFunc(c.Services, otherPort) {
 		c.Services = slices.DeleteFunc(c.Services, func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Port() })
 	}
 

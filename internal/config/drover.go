@@ -104,7 +104,8 @@ func (b *Builder) readWebhook(s *syntax.Statement) {
 	}
 
 	u, err := url.Parse(values[1])
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" {
 		b.Errorf(s, "%q: expected a URL that begins with http:// or https://", MaskURL(values[1]))
 		return
 	}

@@ -54,7 +54,9 @@ func (b *Builder) usableServer(at syntax.Position, keyword string, v *virtualBui
 func (b *Builder) validatePool(v *virtualBuild) bool {
 	for _, k := range v.Services {
 		a := k.Addr.Addr()
-		if k.Mark == 0 && (a.IsUnspecified() || a.IsMulticast() || a == netip.AddrFrom4([4]byte{255, 255, 255, 255})) {
+		broadcast := netip.AddrFrom4([4]byte{255, 255, 255, 255})
+		notOneHost := a.IsUnspecified() || a.IsMulticast() || a == broadcast
+		if k.Mark == 0 && notOneHost {
 			b.Warn(v.At, "virtual_server", "%s: expected the address of one host: clients can't reach this service", k)
 			break // one warning is enough for a whole range
 		}

@@ -200,8 +200,11 @@ func (x *serverIndex) refresh(t *Table) bool {
 // connectsFrom reports whether this director may send to the server from that address by FULLNAT. With ECMP that is any
 // director's, because its owner goes on taking the replies.
 func (x *serverIndex) connectsFrom(d *directorDest, local netip.Addr) bool {
-	return uint8(lvs.FamilyOf(local)) == d.RipFamily &&
-		(d.Ecmp != 0 || x.local[d.Service][local] || mapped(local) == d.Source)
+	if uint8(lvs.FamilyOf(local)) != d.RipFamily {
+		return false
+	}
+
+	return d.Ecmp != 0 || x.local[d.Service][local] || mapped(local) == d.Source
 }
 
 // slotOf returns the row of a synced connection's real server in the dests map, or 0. Among the service's servers with

@@ -87,7 +87,8 @@ func checkDestination(key directorServiceKey, d lvs.Destination) error {
 // checkAddress rejects a server address that is not unicast, as ip_vs does.
 func checkAddress(a netip.Addr) error {
 	broadcast := netip.AddrFrom4([4]byte{255, 255, 255, 255})
-	if a.IsUnspecified() || a.IsMulticast() || a == broadcast || a.Is6() && a.IsLinkLocalUnicast() {
+	linkLocal6 := a.Is6() && a.IsLinkLocalUnicast()
+	if a.IsUnspecified() || a.IsMulticast() || a == broadcast || linkLocal6 {
 		return lvs.ErrInvalidDestination
 	}
 	return nil

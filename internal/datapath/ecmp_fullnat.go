@@ -16,7 +16,8 @@ func (t *Table) CountOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, erro
 	counts := map[netip.Addr]int{}
 	err := t.eachBound(func(_, entry *directorConn, local netip.Addr, now uint32) {
 		lingers := lvs.State(entry.State&stateMask) == lvs.StateTimeWait && int32(now-entry.Seen) < lingerTime
-		if (isOpen(entry) || lingers) && (ours(local) || mapped(local) == t.dests.at(entry.Dest).Source) {
+		inUse := isOpen(entry) || lingers
+		if inUse && (ours(local) || mapped(local) == t.dests.at(entry.Dest).Source) {
 			counts[local]++
 		}
 	})

@@ -19,7 +19,8 @@ func (t *Table) explainService(e *Explanation, q Query) error {
 	}
 
 	e.Service = s
-	if e.Existing != nil || e.Created == nil && !e.Chosen.IsValid() && e.Outcome.Name != "unreachable" {
+	unscheduled := e.Created == nil && !e.Chosen.IsValid() && e.Outcome.Name != "unreachable"
+	if e.Existing != nil || unscheduled {
 		return nil
 	}
 

@@ -51,9 +51,8 @@ func (m *Mirror) now() uint32 { return atomic.LoadUint32(&m.table.control.at(0).
 
 func isHandshake(c *directorConn) bool {
 	state := lvs.State(c.State & stateMask)
-	return c.Family&familyTemplate == 0 &&
-		lvs.Protocol(c.Protocol) == lvs.TCP &&
-		(state == lvs.StateSynRecv || state == lvs.StateSynAck)
+	halfOpen := state == lvs.StateSynRecv || state == lvs.StateSynAck
+	return c.Family&familyTemplate == 0 && lvs.Protocol(c.Protocol) == lvs.TCP && halfOpen
 }
 
 // takesStuck reports whether an entry of an ECMP service is a stuck handshake that this scan has room for. No peer

@@ -138,7 +138,8 @@ func (m *Mirror) emit(index uint32, t *sentState, all bool, f func(lvs.SyncedCon
 	if ecmp != nil && ecmp.Flags&destAvailable == 0 {
 		return false // a new peer would wait for the deleted server
 	}
-	if !isSyncable(c) && (all || !t.sameConnection(c.State)) && (ecmp == nil || !m.takesStuck(c)) {
+	ineligible := !isSyncable(c) && (all || !t.sameConnection(c.State))
+	if ineligible && (ecmp == nil || !m.takesStuck(c)) {
 		return false
 	}
 

@@ -80,8 +80,13 @@ func (t *Table) state(key directorServiceKey, s directorService) (lvs.ServiceSta
 		}
 
 		_, now, err := t.find(keyFrom(key))
-		if err != nil || now.Block == s.Block && now.Id == s.Id && now.Locals == s.Locals {
+		if err != nil {
 			return state, err
+		}
+
+		unchanged := now.Block == s.Block && now.Id == s.Id && now.Locals == s.Locals
+		if unchanged {
+			return state, nil
 		}
 
 		s = now

@@ -142,10 +142,8 @@ func (l *List) missing(latest Listing, limits Limits) (missing []Server) {
 	}
 
 	for _, s := range l.Servers {
-		if s.Refused == "" &&
-			!listed[keyOf(&s)] &&
-			limits.Refuses(s.Endpoint()) == "" &&
-			(latest.Removed == nil || !latest.Removed(s)) {
+		dropped := s.Refused == "" && !listed[keyOf(&s)] && limits.Refuses(s.Endpoint()) == ""
+		if dropped && (latest.Removed == nil || !latest.Removed(s)) {
 			missing = append(missing, s)
 		}
 	}

@@ -73,8 +73,9 @@ func (f findings) note(now time.Time, servers []Server, health Health) findings 
 // claimOf returns the claim of s. serving says whether any server with a weight passes its checks.
 func (f findings) claimOf(s *Server, hasPlace, serving bool) claim {
 	o, failed := f.outages[keyOf(s)]
+	awaitsRetry := failed && serving && f.now.Sub(o.last) < retryAfter
 	switch {
-	case !hasPlace && (s.Drained() || failed && serving && f.now.Sub(o.last) < retryAfter):
+	case !hasPlace && (s.Drained() || awaitsRetry):
 		return hopeless
 	case !hasPlace:
 		return waits

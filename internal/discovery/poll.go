@@ -14,7 +14,13 @@ func Poll(ctx context.Context, read func() (*Listing, time.Duration)) iter.Seq[L
 	return func(yield func(Listing) bool) {
 		for {
 			l, pause := read()
-			if ctx.Err() != nil || l != nil && !yield(*l) || sleep.For(ctx, pause) != nil {
+			if ctx.Err() != nil {
+				return
+			}
+			if l != nil && !yield(*l) {
+				return
+			}
+			if sleep.For(ctx, pause) != nil {
 				return
 			}
 		}

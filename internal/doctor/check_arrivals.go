@@ -55,7 +55,8 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 
 	gap := now.Sub(a.last)
 	starting := a.steady.IsZero() && gap < recently // clients take a moment to find a new director
-	if !a.stopped(now) && !starting && (gap >= a.gap || now.Sub(a.gapAt) > gapMemory) {
+	replacesGap := gap >= a.gap || now.Sub(a.gapAt) > gapMemory
+	if !a.stopped(now) && !starting && replacesGap {
 		a.gap = gap
 		a.gapAt = now
 	}

@@ -83,7 +83,8 @@ func (h *Host) readLoop(bgp *bgpconf.BGP) {
 		// For IPv4 the lookup itself fails on an interface that does not forward.
 		forwards6, _ := sysctl.Get("net/ipv6/conf/all/forwarding")
 		for _, vip := range bgp.VIPs {
-			if h.Holds(vip.Addr) || !n.Carries(vip.Addr) || vip.Addr.Is6() && forwards6 != "1" {
+			forwardingOff := vip.Addr.Is6() && forwards6 != "1"
+			if h.Holds(vip.Addr) || !n.Carries(vip.Addr) || forwardingOff {
 				continue
 			}
 

@@ -155,8 +155,8 @@ func (f *Facts) unenforced(services []lvs.ServiceKey) []status.Problem {
 
 	for _, r := range uncovered(wanted, present, mostTried) {
 		for _, k := range services {
-			if k.Addr.Addr() != r.VIP ||
-				r.Protocol != lvs.ProtocolNone && (k.Protocol != r.Protocol || k.Addr.Port() != r.Port) {
+			otherPort := r.Protocol != lvs.ProtocolNone && (k.Protocol != r.Protocol || k.Addr.Port() != r.Port)
+			if k.Addr.Addr() != r.VIP || otherPort {
 				continue
 			}
 

@@ -54,10 +54,19 @@ func (s settings) words() []string {
 		lvs.FullNAT:     "FNAT",
 	}
 
-	proxy := map[bool]string{true: "proxy_protocol", false: "no proxy_protocol"}
+	proxy := "no proxy_protocol"
+	if s.proxy {
+		proxy = "proxy_protocol"
+	}
+
 	return []string{
-		"lb_kind " + kinds[s.forwarding], fmt.Sprint("port ", s.port), proxy[s.proxy], "lb_algo " + s.scheduler, fmt.Sprint("uthreshold ", s.threshold),
-		fmt.Sprint("mtu ", s.toServer), fmt.Sprint("mtu ", s.toClients),
+		"lb_kind " + kinds[s.forwarding],
+		fmt.Sprint("port ", s.port),
+		proxy,
+		"lb_algo " + s.scheduler,
+		fmt.Sprint("uthreshold ", s.threshold),
+		fmt.Sprint("mtu ", s.toServer),
+		fmt.Sprint("mtu ", s.toClients),
 	}
 }
 

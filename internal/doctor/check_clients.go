@@ -43,9 +43,8 @@ func checkLocalClients(f *Facts) (problems []status.Problem) {
 			code = problem.NATClientOnServerNetwork
 
 			// With one network, near clients are usual, and the servers may have routes for them.
-			if !f.twoNetworks(s) &&
-				!slices.ContainsFunc(stuck, s.unanswered) &&
-				(!s.far.servedAt.After(since) || len(s.far.halfOpen) > 0) {
+			farClientsServed := s.far.servedAt.After(since) && len(s.far.halfOpen) == 0
+			if !f.twoNetworks(s) && !slices.ContainsFunc(stuck, s.unanswered) && !farClientsServed {
 				stuck = nil
 			}
 		}
@@ -127,7 +126,8 @@ func checkPersistence(f *Facts) (problems []status.Problem) {
 				"client" + problem.InChinese: "一个客户端",
 			}
 
-			if at := slices.IndexFunc(f.servers, func(rs *server) bool { return rs.service == s && rs.persistent.IsValid() }); at >= 0 {
+			hasClient := func(rs *server) bool { return rs.service == s && rs.persistent.IsValid() }
+			if at := slices.IndexFunc(f.servers, hasClient); at >= 0 {
 				values["client"] = f.servers[at].persistent.String()
 				values["client"+problem.InChinese] = ""
 			}

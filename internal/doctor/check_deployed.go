@@ -92,7 +92,11 @@ func (f *Facts) openDatabases() (open []string, err error) {
 	for i := range f.Config.VirtualServers {
 		v := &f.Config.VirtualServers[i]
 		for _, k := range v.Services {
-			if f.deployed.isDatabase(k) && (!v.Restricted || !f.IPVS && f.admitsOthers(rules, k, v.Allow)) {
+			if !f.deployed.isDatabase(k) {
+				continue
+			}
+
+			if !v.Restricted || !f.IPVS && f.admitsOthers(rules, k, v.Allow) {
 				open = append(open, k.Addr.String())
 			}
 		}

@@ -16,10 +16,10 @@ func checkMarks(f *Facts) (problems []status.Problem) {
 	for i := range f.Services {
 		s := &f.Services[i]
 		sets := func(r lvs.MarkRule) bool {
-			return r.Value != 0 &&
-				r.Value&r.Mask&^s.Mark == 0 &&
-				(r.Value == s.Mark || r.Mask != ^uint32(0)) &&
-				(r.Family() == 0 || r.Family() == s.Family)
+			setsNoOtherBits := r.Value&r.Mask&^s.Mark == 0
+			canYieldMark := r.Value == s.Mark || r.Mask != ^uint32(0)
+			familyMatches := r.Family() == 0 || r.Family() == s.Family
+			return r.Value != 0 && setsNoOtherBits && canYieldMark && familyMatches
 		}
 		// A program on this host can mark its own packets.
 		if f.IPVS ||

@@ -38,12 +38,14 @@ func tallyOf(samples []sample) (t tally) {
 	}
 
 	for i, v := range samples {
+		mayBeNoise := (v.outcome == unfinished || v.outcome == closedEmpty) && !v.regular
+		nearServed := lastServed >= 0 && v.Began.Sub(samples[lastServed].Began) < 2*answerTime
 		switch {
 		case v.outcome == served && len(t.failures) > 0:
 			t.served = append(t.served, v)
 			t.since = t.since + 1
 		case !v.failed(), (v.outcome == waiting || v.outcome == denied) && i < lastServed:
-		case (v.outcome == unfinished || v.outcome == closedEmpty) && !v.regular && lastServed >= 0 && v.Began.Sub(samples[lastServed].Began) < 2*answerTime:
+		case mayBeNoise && nearServed:
 		default:
 			t.failures = append(t.failures, v)
 			t.since = 0
@@ -64,13 +66,16 @@ func (t *tally) failing() bool {
 		return false
 	}
 
-	if !slices.ContainsFunc(t.failures, func(v sample) bool { return v.outcome != denied || v.Client.Addr() != t.failures[0].Client.Addr() }) {
+	otherFailure := func(v sample) bool {
+		return v.outcome != denied || v.Client.Addr() != t.failures[0].Client.Addr()
+	}
+	if !slices.ContainsFunc(t.failures, otherFailure) {
 		return false // one client asks for what it can't have
 	}
 
-	return served == 0 ||
-		t.regular >= leastFailures && 4*t.regular >= served ||
-		failed >= manyFailures && 3*failed >= served
+	fifthOfRegulars := t.regular >= leastFailures && 4*t.regular >= served
+	quarterOfMany := failed >= manyFailures && 3*failed >= served
+	return served == 0 || fifthOfRegulars || quarterOfMany
 }
 
 // recovered reports whether far more connections in a row were served than between two failures. A stall shows late, so
@@ -199,9 +204,8 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 	}
 
 	anyoneCanCause := slices.Contains([]outcome{unfinished, stuck, repliesLost, closedEmpty, rejected}, last.outcome)
-	if t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause) ||
-		last.outcome == waiting ||
-		last.outcome == denied {
+	weakEvidence := t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause)
+	if weakEvidence || last.outcome == waiting || last.outcome == denied {
 		values[problem.Tentative] = "true"
 	}
 

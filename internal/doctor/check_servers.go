@@ -65,6 +65,7 @@ func (f *Facts) weigh(code status.Code, s *server, values status.Values) status.
 // probedCause returns the cause that a server's probes or its route show, or "".
 func (f *Facts) probedCause(s *server) status.Code {
 	p := s.probed
+	neverProbed := p.at.IsZero() && !f.watched
 	switch {
 	case p.cutOff:
 		return problem.ServerVIPNetmask
@@ -76,7 +77,7 @@ func (f *Facts) probedCause(s *server) status.Code {
 		return ""
 	case f.behindRouter(s):
 		return problem.ServerBehindRouter
-	case f.writtenPort(s) != nil && (s.failures > 0 || p.at.IsZero() && !f.watched):
+	case f.writtenPort(s) != nil && (s.failures > 0 || neverProbed):
 		return problem.PortNotTranslated
 	case p.forwarded == probe.NoTunnel:
 		return problem.TunnelNoEnd
@@ -102,7 +103,8 @@ func (f *Facts) probedCause(s *server) status.Code {
 func (f *Facts) outage(s *server) status.Code {
 	if s.health != nil && len(s.health.Checks) > 0 {
 		passedSince := func(c status.CheckStatus) bool {
-			return c.Up && c.Failures == 0 && (!f.watched || c.At.After(s.failing.Add(c.Took)))
+			isRecent := !f.watched || c.At.After(s.failing.Add(c.Took))
+			return c.Up && c.Failures == 0 && isRecent
 		}
 		if !s.health.Alive ||
 			slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) }) {
@@ -127,8 +129,9 @@ func (f *Facts) outage(s *server) status.Code {
 // let the old ones go on.
 func (f *Facts) acquitted(s *server) bool {
 	const slack = 2 * time.Second
-	served := !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack)) ||
-		s.failures > 0 && s.openedAt.After(s.failing)
+	servedDespiteProbes := !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack))
+	openedSinceFailure := s.failures > 0 && s.openedAt.After(s.failing)
+	served := servedDespiteProbes || openedSinceFailure
 	if !served && !slices.Contains(f.Acquitted, s.key()) {
 		return false
 	}
@@ -216,8 +219,9 @@ func (s *server) looksReal(stuck []handshake) bool {
 	siblingServes := slices.ContainsFunc(*s.siblings, func(other *server) bool {
 		return other != s && other.far.servedAt.After(s.far.servedAt) && other.halfOpen()*outnumber <= len(stuck)
 	})
-	spreads := severalClients ||
-		s.service != nil && s.service.Flags&lvs.Persistent == 0 && slices.Contains(spreadingSchedulers, s.service.Scheduler)
+	schedulerSpreads := s.service != nil && s.service.Flags&lvs.Persistent == 0 &&
+		slices.Contains(spreadingSchedulers, s.service.Scheduler)
+	spreads := severalClients || schedulerSpreads
 	if siblingServes && spreads && len(stuck) >= 2 {
 		return true
 	}

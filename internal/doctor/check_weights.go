@@ -51,7 +51,8 @@ func checkWeights(f *Facts) (problems []status.Problem) {
 			}
 
 			if rs := configured(pool, d); rs != nil {
-				if rs.Weight == 0 || rs.Leaving || rs.Override != nil && rs.Override.Disabled {
+				disabled := rs.Override != nil && rs.Override.Disabled
+				if rs.Weight == 0 || rs.Leaving || disabled {
 					continue
 				}
 				values["name"] = rs.Name

@@ -61,7 +61,9 @@ func (w *clientWatch) update(f *Facts) status.Clients {
 		packets += f.Services[i].Stats.InPkts
 	}
 
-	if w.polled && packets > w.packets || !w.polled && f.Clients() == status.ClientsSeen {
+	packetsGrew := w.polled && packets > w.packets
+	seenAtStart := !w.polled && f.Clients() == status.ClientsSeen
+	if packetsGrew || seenAtStart {
 		w.seenAt = f.At
 	}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/net/vrrp"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
@@ -16,7 +17,11 @@ import (
 // keeps them in any state.
 func (s vipState) leftToPeer() bool {
 	r := s.router
-	return r != nil && (r.State == "BACKUP" || r.State == "FAULT") && r.Base != 255
+	if r == nil || r.Base == vrrp.OwnerPriority {
+		return false
+	}
+
+	return r.State == vrrp.Backup.String() || r.State == vrrp.Failed.String()
 }
 
 // findExposed marks the VIPs that VRRP leaves to another director, but that this host answers ARP
@@ -24,7 +29,11 @@ func (s vipState) leftToPeer() bool {
 // dummy device, or from "ip route add local".
 func (f *Facts) findExposed(answersARP func(vip netip.Addr, device string) bool) {
 	for vip, state := range f.vips {
-		if state.leftToPeer() && vip.Is4() && (f.Host.Holds(vip) || f.Host.routes[vip].local) {
+		if !state.leftToPeer() || !vip.Is4() {
+			continue
+		}
+
+		if f.Host.Holds(vip) || f.Host.routes[vip].local {
 			device := cmp.Or(f.Host.networkOf(vip).Interface, state.instance.Interface)
 			state.exposed = f.Host.links[device].arp && answersARP(vip, device)
 			f.vips[vip] = state

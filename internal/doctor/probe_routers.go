@@ -60,12 +60,15 @@ func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*deli
 		if a := f.arrivals[s.service.ServiceKey.String()]; a != nil && !a.steady.IsZero() {
 			d.packetAt = later(d.packetAt, a.last)
 			d.stopped = d.stopped || a.stopped(f.At)
-		} else if !f.watched &&
-			(s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0 || f.At.Sub(s.history.servedAt) < quietTime) {
-			d.packetAt = f.At
+		} else if !f.watched {
+			handshakesArrive := s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0
+			if handshakesArrive || f.At.Sub(s.history.servedAt) < quietTime {
+				d.packetAt = f.At
+			}
 		}
 
-		d.acquitted = d.acquitted || d.failures > 0 && d.packetAt.Sub(d.failing) > quietTime && !d.everPassed
+		packetsDespiteFailure := d.failures > 0 && d.packetAt.Sub(d.failing) > quietTime
+		d.acquitted = d.acquitted || packetsDespiteFailure && !d.everPassed
 	}
 
 	return all
@@ -166,7 +169,8 @@ func (d *delivery) fail(now time.Time, silent bool) {
 func checkRouters(f *Facts) (problems []status.Problem) {
 	for _, vip := range f.quietVIPs() {
 		d := f.routers[vip]
-		if d.failures == 0 || d.failures == 1 && f.watched || d.acquitted || d.packetAt.Sub(d.failing) > quietTime {
+		unconfirmed := d.failures == 0 || d.failures == 1 && f.watched
+		if unconfirmed || d.acquitted || d.packetAt.Sub(d.failing) > quietTime {
 			continue
 		}
 

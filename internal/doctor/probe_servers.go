@@ -97,7 +97,8 @@ func (f *Facts) nextHopQuery(s *server) (probe.Query, bool) {
 	r, found := f.Host.routes[s.to.Addr()]
 	q := probe.Query{Link: f.Host.links[r.device].Link, Target: cmp.Or(r.gateway, s.to.Addr())}
 	q.Sender = f.sender(r.device, r.source, q.Target)
-	return q, found && q.Sender.IsValid() && f.remote(s) && !f.behindRouter(s) && (f.Host.links[r.device].arp || q.Link.MAC == probe.MAC{})
+	canResolve := f.Host.links[r.device].arp || q.Link.MAC == probe.MAC{}
+	return q, found && q.Sender.IsValid() && f.remote(s) && !f.behindRouter(s) && canResolve
 }
 
 // resolveServers returns the next hop of each server that has one, and starts each result.
@@ -209,8 +210,9 @@ func (f *Facts) twoNetworks(s *server) bool {
 
 // mayHaveWideMask reports whether a server's failing checks could be due to a VIP on lo that covers the director too.
 func (f *Facts) mayHaveWideMask(s *server) bool {
-	return !s.forwarding.Translates() && s.to.Addr().Is4() && (s.failsCheck() || s.down()) &&
-		f.Host.networkOf(s.to.Addr()).Prefix.Contains(s.vip.Addr())
+	holdsIPv4VIP := !s.forwarding.Translates() && s.to.Addr().Is4()
+	unhealthy := s.failsCheck() || s.down()
+	return holdsIPv4VIP && unhealthy && f.Host.networkOf(s.to.Addr()).Prefix.Contains(s.vip.Addr())
 }
 
 // probeServers probes servers, and records the results.

@@ -129,7 +129,8 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	case unfinished, stuck, refused, repliesLost:
 		v.regular = !known.connected.IsZero() && !client.BareSYN
 		onePort := s.service.Mark == 0 && s.vip.Port() != 0
-		counts = v.regular || onePort && !client.BareSYN && (v.outcome != unfinished || v.FromServer.SYNs == 0)
+		mayBeForged := client.BareSYN || v.outcome == unfinished && v.FromServer.SYNs != 0
+		counts = v.regular || onePort && !mayBeForged
 
 	case closedEmpty, stalled, waiting:
 		switch {

@@ -71,8 +71,9 @@ func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
 			h.rightAt = f.At
 		}
 
-		return !probed ||
-			!sleep.Elapsed(h.probedAt, f.At, suspectInterval) && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
+		newlyWrong := wrong && f.At.Sub(h.rightAt) <= suspectInterval
+		isDue := newlyWrong || sleep.Elapsed(h.probedAt, f.At, suspectInterval)
+		return !probed || !isDue
 	})
 
 	slices.SortFunc(due, func(a, b netip.Addr) int {

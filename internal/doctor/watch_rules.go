@@ -33,14 +33,16 @@ type ruleCache struct {
 // reads have failed: one may time out on a busy host.
 func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 	if began := time.Now(); sleep.Elapsed(c.next, began, 0) {
-		switch g := c.generation(); {
+		g := c.generation()
+		rereadDue := (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval
+		switch {
 		case g.Empty:
 			c.seen = g
 			c.ruleset = nil
 			c.err = nil
 			c.failures = 0
 
-		case g != c.seen || c.readAt.IsZero() || c.failures == 1 || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
+		case g != c.seen || c.readAt.IsZero() || c.failures == 1 || rereadDue:
 			c.seen = g
 			c.readAt = began
 			c.ruleset, c.err = c.read(ctx)

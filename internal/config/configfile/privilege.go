@@ -36,7 +36,8 @@ func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 		}
 
 		// A source's server gets the token, and decides where clients are sent.
-		if s.Keyword() == "sorry_page" || n > 2 && parents[2].Keyword() == "discover" || reachesInside(s) {
+		inDiscover := n > 2 && parents[2].Keyword() == "discover"
+		if s.Keyword() == "sorry_page" || inDiscover || reachesInside(s) {
 			return true
 		}
 
@@ -51,9 +52,8 @@ func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 
 // inSites reports whether nested statements, the outermost first, lead into a site or pool of the proxy.
 func inSites(nested []*syntax.Statement) bool {
-	return len(nested) > 1 &&
-		nested[0].Keyword() == "drover" &&
-		(nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
+	inDrover := len(nested) > 1 && nested[0].Keyword() == "drover"
+	return inDrover && (nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
 }
 
 // privilegedInSite reports whether a line of a site names a file, or peers to trust. Its other words that begin with a
@@ -64,9 +64,8 @@ func privilegedInSite(parent, s *syntax.Statement) bool {
 	case "certificate":
 		return !slices.Equal(values, []string{"auto"})
 	case "listen": // an escape can spell any word
-		return slices.Contains(values, "accept_proxy") ||
-			strings.Contains(s.Text, `\`) ||
-			len(values) > 0 && strings.HasPrefix(values[0], "unix:")
+		onUnixSocket := len(values) > 0 && strings.HasPrefix(values[0], "unix:")
+		return slices.Contains(values, "accept_proxy") || strings.Contains(s.Text, `\`) || onUnixSocket
 	case "try_files":
 		return slices.Contains(values, "in") || strings.Contains(s.Text, `\`)
 	case "basic_auth": // an escape can end the realm early
@@ -108,7 +107,8 @@ func isStockRole(parents []*syntax.Statement, block []syntax.Statement, s *synta
 
 	return !slices.ContainsFunc(block, func(other syntax.Statement) bool {
 		word := other.Keyword()
-		return word == "passwd" || word == "password" || word == "tls" || word != "role" && privileged(parents, &other)
+		changesLogin := word == "passwd" || word == "password" || word == "tls"
+		return changesLogin || word != "role" && privileged(parents, &other)
 	})
 }
 

@@ -21,9 +21,9 @@ var (
 // testsSecret reports whether what is compared with a template may be a secret.
 func testsSecret(template string) bool {
 	for _, m := range namedField.FindAllStringSubmatch(template, -1) {
-		if m[1] == "cookie" ||
-			m[1] == "header" && redact.SecretHeader(m[2]) ||
-			m[1] == "query" && redact.Find("?"+m[2]+"=x") != nil {
+		secretHeader := m[1] == "header" && redact.SecretHeader(m[2])
+		secretQuery := m[1] == "query" && redact.Find("?"+m[2]+"=x") != nil
+		if m[1] == "cookie" || secretHeader || secretQuery {
 			return true
 		}
 	}

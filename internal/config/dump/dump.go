@@ -75,7 +75,8 @@ func initialState(c *config.Config, v *config.VirtualServer) config.Running {
 
 	r.Quorum = sum >= v.Quorum+v.Hysteresis
 	for i := range r.Servers {
-		r.Servers[i].Set = r.Servers[i].Alive && (r.Quorum || v.Sorry == nil) || v.RealServers[i].Inhibit
+		serves := r.Servers[i].Alive && (r.Quorum || v.Sorry == nil)
+		r.Servers[i].Set = serves || v.RealServers[i].Inhibit
 	}
 
 	return r

@@ -18,7 +18,8 @@ func (g Given) Add(s *Statement) string {
 	earlier := g[s.Keyword()]
 	g[s.Keyword()] = s
 
-	if earlier == nil || s.Conditional && !earlier.Conditional || sameWords(*earlier, *s) {
+	meantToOverride := earlier != nil && s.Conditional && !earlier.Conditional
+	if earlier == nil || meantToOverride || sameWords(*earlier, *s) {
 		return ""
 	}
 

@@ -15,7 +15,9 @@ type variable struct {
 }
 
 func isNameByte(c byte, first bool) bool {
-	return c == '_' || c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z' || !first && c >= '0' && c <= '9'
+	letter := c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z'
+	digit := c >= '0' && c <= '9'
+	return c == '_' || letter || !first && digit
 }
 
 // nameLength returns the length of the variable name at the start of text.
@@ -168,7 +170,8 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 
 	n := nameLength(text[1:])
 	next, size := utf8.DecodeRuneInString(text[n+1:])
-	if n == 0 || size > 0 && next != ',' && next != ')' && !unicode.IsSpace(next) {
+	endsName := size == 0 || next == ',' || next == ')' || unicode.IsSpace(next)
+	if n == 0 || !endsName {
 		return "", 0, false
 	}
 

@@ -64,8 +64,9 @@ func scanWords(text string, escapes bool) []string {
 	begun := false
 	for i := 0; i < len(text); i++ {
 		c := text[i]
+		mayEscape := c == '\\' && i+1 < len(text)
 		switch {
-		case c == '\\' && i+1 < len(text) && (escapes || text[i+1] == quote && quote != 0):
+		case mayEscape && (escapes || text[i+1] == quote && quote != 0):
 			begun = true
 
 			if escapes {

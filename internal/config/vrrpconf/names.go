@@ -138,7 +138,8 @@ func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
 		if other == i && base == i.Interface {
 			return false
 		}
-		if other.HasVMAC() && other.VRID == i.VRID && (other != i || i.VMAC.Name == "") {
+		sameNumber := other.HasVMAC() && other.VRID == i.VRID
+		if sameNumber && (other != i || i.VMAC.Name == "") {
 			return true
 		}
 	}

@@ -105,7 +105,8 @@ func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 	}
 
 	// ip route wants "via A or B" as "nexthop via A nexthop via B".
-	if word == "nexthop" && rest[0] == "or" || word == "via" && slices.Contains(s.Words, "or") {
+	beginsAlternative := word == "nexthop" && rest[0] == "or" || word == "via" && slices.Contains(s.Words, "or")
+	if beginsAlternative {
 		r.Words = append(r.Words, "nexthop")
 		word = "via"
 	}

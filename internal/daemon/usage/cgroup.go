@@ -73,7 +73,8 @@ func busiest(now, old map[string]groupSample, seconds float64) (most *status.CPU
 
 		l := &status.CPULimit{Group: path, Cores: is.cores, Throttled: share(is.throttled-was.throttled, seconds)}
 		l.Used = max(share(is.used-was.used, is.cores*seconds), l.Throttled) // for cgroups that don't count their use
-		if most == nil || l.Used > most.Used || l.Used == most.Used && l.Group > most.Group {
+		winsTie := most != nil && l.Used == most.Used && l.Group > most.Group
+		if most == nil || l.Used > most.Used || winsTie {
 			most = l
 		}
 	}

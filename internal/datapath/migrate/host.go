@@ -173,11 +173,13 @@ func (h *Machine) Journal() (*Journal, error) {
 	}
 
 	j := &Journal{}
-	switch err := json.Unmarshal(text, j); {
+	err = json.Unmarshal(text, j)
+	knownTarget := j.To == active.BPF || j.To == active.IPVS
+	switch {
 	case j.Format > format:
 		return nil, fmt.Errorf("%s is from a later version\nfinish the move with the version of Drover that began it",
 			h.journalPath())
-	case err != nil || j.Format != format || j.To != active.BPF && j.To != active.IPVS:
+	case err != nil || j.Format != format || !knownTarget:
 		return nil, fmt.Errorf("%s is damaged\n"+`remove it, and see what is left with "drover migrate --dry-run"`, h.journalPath())
 	}
 

@@ -117,7 +117,8 @@ func between(first, last *sample) map[string]Traffic {
 		t.SCTP = t.SCTP || c.Protocol == lvs.SCTP
 
 		was, known := first.flows[id]
-		isNew := !known || was.Destination != c.Destination || isClosing(&was) && !isClosing(&c)
+		reopened := isClosing(&was) && !isClosing(&c)
+		isNew := !known || was.Destination != c.Destination || reopened
 		if isNew && !isHalfOpen(&c) && !mayBeRefused(&c) {
 			t.Handshakes++
 		}

@@ -53,9 +53,11 @@ func (r *routes) keepNeighbor(rip netip.Addr) error {
 	}
 
 	const fixed = unix.NUD_PERMANENT | unix.NUD_NOARP
-	if entry != nil &&
-		(entry.state&fixed != 0 || entry.managed() && (entry.exemptFromGC() || entry.protocol != neighborProtocol)) {
-		return nil
+	if entry != nil {
+		alreadyManaged := entry.managed() && (entry.exemptFromGC() || entry.protocol != neighborProtocol)
+		if entry.state&fixed != 0 || alreadyManaged {
+			return nil
+		}
 	}
 
 	// For an existing entry, the kernel changes only the flags and keeps the state and address.

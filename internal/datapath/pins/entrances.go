@@ -43,9 +43,13 @@ func (d *Devices) Receiver(index int) int { return d.top(d.ByIndex[index]).Attrs
 // CanAttach reports whether an interface is ready for a hook: it is up and has Ethernet headers. A bond also needs a
 // port, which decides between XDP and TC.
 func (d *Devices) CanAttach(index int) bool {
-	return d.HasEthernet(index) &&
-		d.ByIndex[index].Attrs().Flags&net.FlagUp != 0 &&
-		(!d.isBond(index) || len(d.ports[index]) > 0)
+	if !d.HasEthernet(index) {
+		return false
+	}
+
+	up := d.ByIndex[index].Attrs().Flags&net.FlagUp != 0
+	emptyBond := d.isBond(index) && len(d.ports[index]) == 0
+	return up && !emptyBond
 }
 
 // Receiving returns the interfaces that can be the first to receive packets from clients and servers.
@@ -70,7 +74,8 @@ func (d *Devices) Entrances(index int) (indexes []int) {
 	}
 
 	a := device.Attrs()
-	if (device.Type() == "macvlan" || device.Type() == "ipvlan") && a.NetNsID < 0 && a.Flags&net.FlagUp != 0 {
+	hasLocalParent := (device.Type() == "macvlan" || device.Type() == "ipvlan") && a.NetNsID < 0
+	if hasLocalParent && a.Flags&net.FlagUp != 0 {
 		indexes = append(indexes, d.Entrances(a.ParentIndex)...)
 	}
 

@@ -166,5 +166,8 @@ func isVRF(index int, all []netlink.Link) bool {
 
 // IsVirtualMAC reports whether an address is a virtual router's (RFC 9568, Section 7.3).
 func IsVirtualMAC(mac net.HardwareAddr) bool {
-	return len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0}) && (mac[4] == 1 || mac[4] == 2)
+	const ipv4, ipv6 = 1, 2 // the fifth byte
+
+	hasPrefix := len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0})
+	return hasPrefix && (mac[4] == ipv4 || mac[4] == ipv6)
 }

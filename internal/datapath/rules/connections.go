@@ -101,7 +101,8 @@ func matchEndpoint(field, text string) (func(netip.AddrPort) bool, error) {
 // after the given slot. It returns the slot after which the next page starts, or 0 at the end.
 func (m matcher) scan(t active.Table, after uint32, yield func(lvs.Connection) bool) (next uint32, err error) {
 	next, err = t.ScanConnections(datapath.Scan{After: after, Slots: slotsPerPage, Service: m.service}, func(c lvs.Connection) bool {
-		if (m.state == "" && !c.Template || m.state == stateOf(&c)) && m.client(c.Client) && m.server(c.Destination) {
+		stateMatches := m.state == "" && !c.Template || m.state == stateOf(&c)
+		if stateMatches && m.client(c.Client) && m.server(c.Destination) {
 			return yield(c)
 		}
 		return true

@@ -41,7 +41,8 @@ func (n timeoutName) of(t *lvs.ServiceTimeouts) *time.Duration {
 // appliesTo reports whether the timeout is relevant to a service's protocol. A firewall-mark service has all timeouts,
 // and an SCTP service none.
 func (n timeoutName) appliesTo(k lvs.ServiceKey) bool {
-	return k.Mark != 0 || n.udp && k.Protocol == lvs.UDP || !n.udp && k.Protocol == lvs.TCP
+	protocolMatches := n.udp && k.Protocol == lvs.UDP || !n.udp && k.Protocol == lvs.TCP
+	return k.Mark != 0 || protocolMatches
 }
 
 // setTimeout parses value and stores it in the timeout of t with the given name.

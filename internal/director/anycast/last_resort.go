@@ -35,11 +35,12 @@ func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage,
 		was := p.routes[vip.Addr]
 		obstacle := obstacles[vip.Addr]
 		reason := cmp.Or(obstacle, lacking[vip.Addr])
+		everAnnounced := was.Announced || was.Falls > 0
 		switch {
 		case reason == "":
 			continue
 		case obstacle == "": // the mass failure guard or a sorry server keeps the pool, or it has no checks
-		case obstacle == reasonNoQuorum && !p.config.WithdrawWithoutQuorum && (was.Announced || was.Falls > 0):
+		case obstacle == reasonNoQuorum && !p.config.WithdrawWithoutQuorum && everAnnounced:
 		case obstacle == unjoined && was.LastResort: // it has recovered, and waits for sync
 		default:
 			continue

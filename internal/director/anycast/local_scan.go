@@ -19,8 +19,10 @@ func (p *Part) scan(peers map[netipx.IPRange]netip.Addr) {
 	l := &p.local
 	began := time.Now()
 	gone := l.notePeers(peers, began)
-	counts := (p.drain != nil || len(l.routes) > len(l.listed)) && l.gate.joined && !began.Before(l.countFrom)
-	if l.scanning || began.Before(l.scanAt) || !counts && len(gone) == 0 {
+	needsCounts := p.drain != nil || len(l.routes) > len(l.listed)
+	countDue := needsCounts && l.gate.joined && !began.Before(l.countFrom)
+	hasWork := countDue || len(gone) > 0
+	if l.scanning || began.Before(l.scanAt) || !hasWork {
 		return
 	}
 

@@ -39,7 +39,8 @@ func (n *neighbor) close(restarting bool) {
 
 // takes reports whether the neighbor can get a route to the VIP at present.
 func (n *neighbor) takes(vip netip.Addr) bool {
-	return n.Up && n.config.Carries(vip) && (vip.Is4() && n.state.IPv4 || vip.Is6() && n.state.IPv6)
+	hasFamily := vip.Is4() && n.state.IPv4 || vip.Is6() && n.state.IPv6
+	return n.Up && n.config.Carries(vip) && hasFamily
 }
 
 // settingsOf reads a neighbor's password, and returns the settings of its session.

@@ -120,7 +120,8 @@ func (u *usage) due(now time.Time) []offer {
 		}
 
 		paused := u.quiet(now, o.vip) && t.at.Before(until)
-		return !paused && (t.failures == 0 || t.acquitted) && now.Sub(t.at) < routineInterval
+		suspect := t.failures != 0 && !t.acquitted
+		return !paused && !suspect && now.Sub(t.at) < routineInterval
 	})
 
 	slices.SortFunc(due, func(a, b offer) int { return u.trails[a].at.Compare(u.trails[b].at) })
@@ -177,7 +178,11 @@ func (u *usage) unused(now time.Time, s site) (found []status.UnusedRoute) {
 	}
 
 	for o, t := range u.trails {
-		if t.failures >= confirmed && (arrives[o.vip] || u.quiet(now, o.vip) && !t.acquitted) {
+		if t.failures < confirmed {
+			continue
+		}
+
+		if arrives[o.vip] || u.quiet(now, o.vip) && !t.acquitted {
 			blamed[o.vip] = true
 			found = append(found, status.UnusedRoute{
 				VIP:     o.vip,

@@ -22,7 +22,9 @@ func collectServerInfo(gauge func(*prometheus.Desc, float64, ...string), v *stat
 		for i := range v.Servers {
 			rs := &v.Servers[i]
 			server := rs.Address
-			if (key.Mark == 0 || !v.FilePorts) && rs.Forwarding != lvs.Masquerade.String() && rs.Forwarding != lvs.FullNAT.String() { // DR and TUN keep the service's port
+			translates := rs.Forwarding == lvs.Masquerade.String() || rs.Forwarding == lvs.FullNAT.String()
+			keepsFilePort := key.Mark != 0 && v.FilePorts
+			if !translates && !keepsFilePort { // DR and TUN keep the service's port
 				server = netip.AddrPortFrom(server.Addr(), key.Addr.Port())
 			}
 			gauge(serverInfo, 1, v.Name, rs.Name, key.Text(), server.String())

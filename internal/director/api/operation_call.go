@@ -108,8 +108,12 @@ func (o Operation[In, Out]) send(ctx context.Context, d *DataPath, in In) (out O
 // That is so if the director lacks the route, if its version differs from the data path's, or if it
 // denies access (403) to a user who has the capabilities to open the data path directly.
 func directorCannotServe(e *Error) bool {
-	return e.Status == http.StatusNotFound && e.Field == "" || e.Code == CodeOtherVersion ||
-		e.Status == http.StatusForbidden && pins.CheckPrivileges() == nil
+	lacksRoute := e.Status == http.StatusNotFound && e.Field == ""
+	if lacksRoute || e.Code == CodeOtherVersion {
+		return true
+	}
+
+	return e.Status == http.StatusForbidden && pins.CheckPrivileges() == nil
 }
 
 // garbled reports whether JSON text has lost data, because encoding/json has replaced bytes that

@@ -91,7 +91,11 @@ func (o *OverrideRequest) auditText() string {
 		did = append(did, "cleared the override of")
 	}
 	if o.Disabled != nil {
-		did = append(did, map[bool]string{true: "disabled", false: "enabled"}[*o.Disabled])
+		verb := "enabled"
+		if *o.Disabled {
+			verb = "disabled"
+		}
+		did = append(did, verb)
 	}
 	if o.Weight != nil {
 		did = append(did, fmt.Sprintf("gave weight %d to", *o.Weight))

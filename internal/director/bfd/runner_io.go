@@ -56,8 +56,9 @@ func (r *Runner) sessionOf(a arrival, p *Packet) *session {
 			return x.machine.discriminator == p.YourDiscr
 		}
 
-		return x.Neighbour.WithZone("") == d.Source.WithZone("") &&
-			(!x.Source.IsValid() || !d.Destination.IsValid() || x.Source == d.Destination)
+		fromNeighbour := x.Neighbour.WithZone("") == d.Source.WithZone("")
+		toOurAddress := !x.Source.IsValid() || !d.Destination.IsValid() || x.Source == d.Destination
+		return fromNeighbour && toOurAddress
 	})
 	if at < 0 {
 		return nil

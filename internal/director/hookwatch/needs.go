@@ -105,8 +105,12 @@ func (n *needs) unable(h *datapath.Health) map[string]bool {
 	nat := false
 	unhooked := func(name string) bool { return h.Unhooked[name] != nil }
 	for _, x := range n.instances {
-		if len(x.interfaces) > 0 &&
-			(h == nil || h.NoNextHops || x.nat && h.NoNAT || slices.ContainsFunc(x.interfaces, unhooked)) {
+		if len(x.interfaces) == 0 {
+			continue
+		}
+
+		cannotForward := h == nil || h.NoNextHops || x.nat && h.NoNAT
+		if cannotForward || slices.ContainsFunc(x.interfaces, unhooked) {
 			unable[x.name] = true
 			nat = nat || x.nat
 		}

@@ -89,7 +89,8 @@ func (a *agent) take(now time.Time, r wire.Report) {
 	for i := range r.Faults {
 		f := &r.Faults[i]
 		f.Since = now
-		if at := slices.IndexFunc(a.report.Faults, func(o status.Fault) bool { return o.Code == f.Code && o.Subject == f.Subject }); at >= 0 {
+		sameFault := func(o status.Fault) bool { return o.Code == f.Code && o.Subject == f.Subject }
+		if at := slices.IndexFunc(a.report.Faults, sameFault); at >= 0 {
 			f.Since = a.report.Faults[at].Since
 		}
 	}

@@ -49,7 +49,10 @@ func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) 
 
 		for _, service := range v.ClientCheck.Services {
 			plan := planOf(v, v.ClientCheck, service)
-			if at := slices.IndexFunc(old, func(o *clientCheck) bool { return o.service == service && reflect.DeepEqual(o.checkPlan, plan) }); at >= 0 {
+			unchanged := func(o *clientCheck) bool {
+				return o.service == service && reflect.DeepEqual(o.checkPlan, plan)
+			}
+			if at := slices.IndexFunc(old, unchanged); at >= 0 {
 				list = append(list, old[at])
 			} else {
 				list = append(list, &clientCheck{clientcheck.New(plan.settings.Visit, plan.target(), plan.settings.Delay), plan})

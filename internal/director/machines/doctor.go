@@ -101,9 +101,9 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 	for i := range c.VirtualServers {
 		for _, key := range c.VirtualServers[i].Services {
 			port := key.Addr.Port()
-			if key.Protocol == lvs.TCP &&
-				(port == 0 || port == visit.Port()) &&
-				(!vip.IsValid() || vip == key.Addr.Addr()) {
+			portMatches := port == 0 || port == visit.Port()
+			addressMatches := !vip.IsValid() || vip == key.Addr.Addr()
+			if key.Protocol == lvs.TCP && portMatches && addressMatches {
 				settings := c.VirtualServers[i].ClientCheck
 				if settings == nil || settings.URL != visit.URL {
 					settings = &config.ClientCheck{Visit: *visit}

@@ -51,7 +51,8 @@ func wantsProblem(c *config.Config, p *status.Problem) bool {
 		}
 	}
 
-	if i := slices.IndexFunc(c.VRRP.Instances, func(in vrrpconf.Instance) bool { return in.Name == p.Values["instance"] }); i >= 0 {
+	concerned := func(in vrrpconf.Instance) bool { return in.Name == p.Values["instance"] }
+	if i := slices.IndexFunc(c.VRRP.Instances, concerned); i >= 0 {
 		if p.Code == "vrrp_fault" && g.NoEmailFaults {
 			return false
 		}

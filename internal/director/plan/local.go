@@ -74,6 +74,10 @@ func (p *Plan) countLocalLoss(next *config.Config, lost map[flow]int) {
 
 // belongsTo reports whether a service can have opened the flow. A firewall mark may stand for any VIP.
 func (f flow) belongsTo(k lvs.ServiceKey) bool {
-	return k.Mark != 0 ||
-		k.Protocol == f.protocol && k.Addr.Addr() == f.virtual.Addr() && (k.Addr.Port() == 0 || k.Addr == f.virtual)
+	if k.Mark != 0 {
+		return true
+	}
+
+	portMatches := k.Addr.Port() == 0 || k.Addr == f.virtual
+	return k.Protocol == f.protocol && k.Addr.Addr() == f.virtual.Addr() && portMatches
 }

@@ -12,12 +12,17 @@ import (
 // countMovedClients counts the persistent clients that would lose their server because persistence is turned off or its
 // granularity changes. It leaves out clients already counted for a removed server.
 func (c *Change) countMovedClients(old *status.VirtualStatus, live Live) error {
-	if c.oldModel["persistence"] == nil ||
-		c.newModel["persistence"] != nil && c.oldModel["granularity"] == c.newModel["granularity"] {
+	wasPersistent := c.oldModel["persistence"] != nil
+	if !wasPersistent {
 		return nil
 	}
 
-	clients := -c.Persistent
+	staysPersistent := c.newModel["persistence"] != nil
+	if staysPersistent && c.oldModel["granularity"] == c.newModel["granularity"] {
+		return nil
+	}
+
+	clients := 0
 	for _, service := range old.Service {
 		state, err := liveService(service, live)
 		if err != nil {
@@ -29,6 +34,7 @@ func (c *Change) countMovedClients(old *status.VirtualStatus, live Live) error {
 		}
 	}
 
+	clients -= c.Persistent // already counted for removed servers
 	if clients > 0 {
 		c.Persistent += clients
 		c.addDetail("persistence%s", lossText(0, clients))
@@ -62,7 +68,9 @@ func (c *Change) countServerLoss(v *status.VirtualStatus, s *status.ServerStatus
 		}
 
 		for _, d := range state.Destinations {
-			if d.Addr == s.Address || !d.Forwarding.Translates() && d.Addr.Addr() == s.Address.Addr() {
+			// With DR and TUN, the data path has the service's port in place of the server's.
+			matchesWithoutPort := !d.Forwarding.Translates() && d.Addr.Addr() == s.Address.Addr()
+			if d.Addr == s.Address || matchesWithoutPort {
 				connections += int(d.ActiveConns)
 				clients += int(d.PersistConns)
 			}

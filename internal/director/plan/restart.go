@@ -85,7 +85,8 @@ func (r *Restart) predecessor(in *vrrpconf.Instance) (found status.RouterStatus)
 		if s.Name == in.Name {
 			return s
 		}
-		if slices.ContainsFunc(in.VIPs, func(v vrrpconf.VIP) bool { return slices.Contains(s.Addresses, v.Prefix.Addr()) }) {
+		hasVIP := func(v vrrpconf.VIP) bool { return slices.Contains(s.Addresses, v.Prefix.Addr()) }
+		if slices.ContainsFunc(in.VIPs, hasVIP) {
 			found = s
 		}
 	}

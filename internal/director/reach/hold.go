@@ -28,7 +28,8 @@ func (h *hold) update(now time.Time, u *unit, o *status.Outage, master bool) {
 	wait := settleTime + min(u.lag, longestLag)
 	if o == nil {
 		h.ended = true
-		if master || h.outage != nil && !h.outage.GivesWay || now.Sub(h.failedAt) >= wait {
+		neverGaveWay := h.outage != nil && !h.outage.GivesWay
+		if master || neverGaveWay || now.Sub(h.failedAt) >= wait {
 			h.outage = nil
 		}
 		return
@@ -44,7 +45,8 @@ func (h *hold) update(now time.Time, u *unit, o *status.Outage, master bool) {
 		wait = settleTime
 	}
 
-	o.GivesWay = len(u.instances) > 0 && (o.GivesWay || !master || now.Sub(o.Since) >= wait)
+	dueToGiveWay := o.GivesWay || !master || now.Sub(o.Since) >= wait
+	o.GivesWay = len(u.instances) > 0 && dueToGiveWay
 	h.outage = o
 	h.failedAt = now
 	h.ended = false

@@ -103,10 +103,9 @@ func (f *follower) roleFor(v *revision, text string) control.Role {
 		had = f.progress.Before
 	}
 
-	if v.Guarded > had.Number &&
-		v.Replaces[f.machine] == "" &&
-		text != string(v.Text) &&
-		(f.editor.Includes(text) || f.editor.Includes(string(v.Text))) {
+	missedGuarded := v.Guarded > had.Number
+	needsCheck := missedGuarded && v.Replaces[f.machine] == "" && text != string(v.Text)
+	if needsCheck && (f.editor.Includes(text) || f.editor.Includes(string(v.Text))) {
 		return control.Administrator
 	}
 

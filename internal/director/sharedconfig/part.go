@@ -88,7 +88,8 @@ func (p *Part) joined(ctx context.Context) (*worker, *view, error) {
 // sharing is like joined, but returns a nil worker and no error if this director keeps its own file.
 func (p *Part) sharing(ctx context.Context) (*worker, *view, error) {
 	w, v, err := p.joined(ctx)
-	if errors.Is(err, errAlone) || w != nil && v.loaded && !v.Current.has(w.id) {
+	excluded := w != nil && v.loaded && !v.Current.has(w.id)
+	if errors.Is(err, errAlone) || excluded {
 		return nil, nil, nil
 	}
 	if err != nil || !v.loaded {

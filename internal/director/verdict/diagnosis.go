@@ -46,6 +46,6 @@ func isRival(p *status.Problem) bool {
 // repeats reports whether the rival p is what another problem reports.
 func repeats(p, other *status.Problem) bool {
 	sameMachine := p.Code == problem.VIPDuplicate || other.Values["machine"] == p.Values["machine"]
-	return (other.Code == problem.TwoMasters || other.Code == status.AnswersARP && sameMachine) &&
-		slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
+	sameCause := other.Code == problem.TwoMasters || other.Code == status.AnswersARP && sameMachine
+	return sameCause && slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
 }

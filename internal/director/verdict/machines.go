@@ -83,10 +83,10 @@ func (j *judge) peers() {
 // warnings while the peer runs VRRP but is not MASTER, or has neither VRRP nor clients, because
 // they affect no client then. A VIP on that peer does.
 func (j *judge) adopt(peer *status.Peer) {
-	idle := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, func(r status.PeerRouter) bool {
-		return r.State == "MASTER"
-	}) ||
-		len(peer.VRRP) == 0 && peer.Clients == status.ClientsNone && j.Clients == status.ClientsSeen
+	isMaster := func(r status.PeerRouter) bool { return r.State == "MASTER" }
+	standsBy := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, isMaster)
+	lacksClients := len(peer.VRRP) == 0 && peer.Clients == status.ClientsNone && j.Clients == status.ClientsSeen
+	idle := standsBy || lacksClients
 
 	for _, theirs := range peer.Problems {
 		if theirs.Director != "" || !problem.AnyDirector.MayReport(theirs.Code) {

@@ -78,13 +78,14 @@ func (s *server) weight() status.LoadWeight {
 // events returns an event if the server has just been lowered from its full weight, or has that again.
 func (s *server) events(now time.Time, t status.LoadTarget) []status.Event {
 	e := status.Event{Kind: status.KindLoad, VirtualServer: t.ID.VirtualServer, RealServer: t.ID.RealServer}
+	staysFull := s.report.usage == nil || t.Fixed || now.Sub(s.changed) >= restoredAfter
 	switch {
 	case s.level < full && !s.announced:
 		e.State = "LOWERED"
 		e.Level = slog.LevelWarn
 		e.Reason = s.cause.String()
 		e.Message = fmt.Sprintf("Lowering the weight of service %s of VS %s", e.RealServer, e.VirtualServer)
-	case s.level == full && s.announced && (s.report.usage == nil || t.Fixed || now.Sub(s.changed) >= restoredAfter):
+	case s.level == full && s.announced && staysFull:
 		e.State = "RESTORED"
 		e.Level = slog.LevelInfo
 		e.Message = fmt.Sprintf("Service %s of VS %s has its full weight", e.RealServer, e.VirtualServer)

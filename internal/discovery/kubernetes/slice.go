@@ -160,7 +160,8 @@ func (s *service) listing() (l discovery.Listing) {
 	serves := terminating
 
 	names := slices.Sorted(maps.Keys(s.slices))
-	if wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.slices[name].unwanted }); len(wanted) > 0 {
+	unwanted := func(name string) bool { return s.slices[name].unwanted }
+	if wanted := slices.DeleteFunc(slices.Clone(names), unwanted); len(wanted) > 0 {
 		names = wanted
 	}
 

@@ -60,7 +60,10 @@ func decodeYAML(text string, groups *[]*group) error {
 	}
 
 	var more yaml.Node
-	if err := decoder.Decode(&more); len(more.Content) > 0 && more.Content[0].Tag != "!!null" || err != nil && !errors.Is(err, io.EOF) {
+	err = decoder.Decode(&more)
+	hasSecond := len(more.Content) > 0 && more.Content[0].Tag != "!!null"
+	hasBrokenSecond := err != nil && !errors.Is(err, io.EOF)
+	if hasSecond || hasBrokenSecond {
 		return errors.New("expected one YAML document")
 	}
 
@@ -115,11 +118,14 @@ func expanded(n *yaml.Node, anchors map[*yaml.Node]int) int {
 // indicators returns at least the number of YAML's indicators in text.
 func indicators(text string) (n int) {
 	for i, c := range []byte(text) {
-		if c == ',' ||
-			c == '[' ||
-			c == '{' ||
-			(c == '-' || c == ':' || c == '?') && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~') {
+		switch c {
+		case ',', '[', '{':
 			n++
+		case '-', ':', '?':
+			endsWord := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~'
+			if endsWord {
+				n++
+			}
 		}
 	}
 

@@ -172,7 +172,8 @@ func newProvider(host string, port uint16, parameters map[string]string) (p prov
 	}
 
 	disabled, enabled := get("disabled"), get("enabled")
-	if strings.EqualFold(disabled, "true") || disabled == "" && enabled != "" && !strings.EqualFold(enabled, "true") {
+	notEnabled := enabled != "" && !strings.EqualFold(enabled, "true")
+	if strings.EqualFold(disabled, "true") || disabled == "" && notEnabled {
 		p.weight = 0
 	}
 

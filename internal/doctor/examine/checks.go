@@ -154,8 +154,8 @@ func serverOf(rs *config.RealServer, loaded []lvs.Destination, results map[check
 	}
 
 	for _, entry := range loaded { // with DR and TUN, or without a port in the file, the table has the service's port
-		if entry.Addr == d.Addr ||
-			entry.Addr.Addr() == d.Addr.Addr() && (!d.Forwarding.Translates() || d.Addr.Port() == 0) {
+		anyPort := !d.Forwarding.Translates() || d.Addr.Port() == 0
+		if entry.Addr == d.Addr || entry.Addr.Addr() == d.Addr.Addr() && anyPort {
 			s.Weight = max(s.Weight, entry.Weight)
 		}
 	}

@@ -79,7 +79,9 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if s.Config != nil {
 		examineFile(r, h, &s.Director, facts)
 	}
-	if s.IPVS && (o.Snapshot == nil || o.Moving) && (r.Has(IPVS) || r.Has(Keepalived)) {
+	mayMove := o.Snapshot == nil || o.Moving
+	hasRoleToMove := r.Has(IPVS) || r.Has(Keepalived)
+	if s.IPVS && mayMove && hasRoleToMove {
 		examineMove(r, h, &s.Director, facts)
 	}
 

@@ -45,8 +45,8 @@ func examineFile(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 
 // ignored reports whether the daemon skips the line. Other errors are Drover's own, and keepalived may accept the line.
 func ignored(f syntax.Finding, underKeepalived bool) bool {
-	return f.Missing ||
-		f.Severity == syntax.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
+	daemonRejects := !underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword")
+	return f.Missing || f.Severity == syntax.Error && daemonRejects
 }
 
 func interfaceMissing(r *Report, h *host, in *vrrpconf.Instance) {

@@ -43,7 +43,8 @@ func examineMove(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 
 func (r *Report) move(code status.Code, values status.Values) {
 	p := r.describe(code, values)
-	if !slices.ContainsFunc(r.Moving, func(known status.Problem) bool { return known.What == p.What && known.Why == p.Why }) {
+	same := func(known status.Problem) bool { return known.What == p.What && known.Why == p.Why }
+	if !slices.ContainsFunc(r.Moving, same) {
 		r.Moving = append(r.Moving, p)
 	}
 }

@@ -41,7 +41,8 @@ func examineURLs(r *Report, c *config.Config, pools []status.VirtualStatus) {
 		check := failedCheck(&v.Servers[at])
 		where := r.Config
 		if c != nil {
-			if k := slices.IndexFunc(c.VirtualServers, func(o config.VirtualServer) bool { return o.Name == v.Name }); k >= 0 {
+			sameName := func(o config.VirtualServer) bool { return o.Name == v.Name }
+			if k := slices.IndexFunc(c.VirtualServers, sameName); k >= 0 {
 				where = position(c.VirtualServers[k].At)
 			}
 		}
@@ -111,7 +112,8 @@ func examineTable(r *Report, services []lvs.ServiceState, pools []status.Virtual
 		}
 
 		name := s.ServiceKey.String()
-		if i := slices.IndexFunc(pools, func(v status.VirtualStatus) bool { return slices.Contains(v.Services, s.ServiceKey) }); i >= 0 {
+		hasService := func(v status.VirtualStatus) bool { return slices.Contains(v.Services, s.ServiceKey) }
+		if i := slices.IndexFunc(pools, hasService); i >= 0 {
 			name = pools[i].Name
 		}
 

@@ -81,7 +81,8 @@ func newRouter(in *vrrpconf.Instance, h *host, adverts []heard) *router {
 
 	index := h.link(in.Interface).index
 	for _, a := range adverts {
-		if a.index != index && in.Interface != "" ||
+		otherLink := a.index != index && in.Interface != ""
+		if otherLink ||
 			lvs.FamilyOf(a.Source) != in.Family ||
 			a.advert.Priority == 0 ||
 			!r.expected.Concerns(a.advert) {

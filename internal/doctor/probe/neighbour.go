@@ -58,7 +58,8 @@ func (s *Session) Resolve(ctx context.Context, queries []Query) map[Query][]MAC 
 		var open []Query
 		for _, same := range byTarget {
 			for _, q := range same {
-				if len(owners[q]) == 0 && (attempt == 0 || !q.Ours) && s.send(q.frame()) == nil {
+				due := len(owners[q]) == 0 && (attempt == 0 || !q.Ours)
+				if due && s.send(q.frame()) == nil {
 					owners[q] = nil
 					open = append(open, q)
 					s.drain(handle)

@@ -47,6 +47,7 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	}
 
 	w := way{link: best.link, nextHop: vip, plain: !h.hasVIP && best.gateway.IsValid() == byRouter}
+	isVIPOnLink := func(a address) bool { return a.link == w.link && a.prefix.Addr() == vip }
 	if byRouter {
 		best, found = h.routeTo(vip, true)
 		if !found {
@@ -56,14 +57,15 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 		w.nextHop = best.gateway
 	} else if best.gateway.IsValid() {
 		return way{}, errors.New("the VIP is not on its network")
-	} else if slices.ContainsFunc(h.addresses, func(a address) bool { return a.link == w.link && a.prefix.Addr() == vip }) {
+	} else if slices.ContainsFunc(h.addresses, isVIPOnLink) {
 		return way{}, errors.New("it holds the VIP itself")
 	}
 
 	for _, near := range []bool{true, false} {
 		for _, a := range h.addresses {
 			w.source = a.prefix.Addr()
-			if a.link == w.link && w.source != vip && (!near || a.prefix.Contains(w.nextHop)) {
+			usable := a.link == w.link && w.source != vip
+			if usable && (!near || a.prefix.Contains(w.nextHop)) {
 				return w, nil
 			}
 		}
@@ -76,7 +78,8 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 func (h *host) routeTo(vip netip.Addr, needsGateway bool) (best route, found bool) {
 	for _, r := range h.routes {
 		own := r.link == loopback || h.hasVIP && r.to.IsSingleIP()
-		if r.to.Contains(vip) && (r.gateway.IsValid() || !needsGateway && !own) && r.to.Bits() > best.to.Bits() {
+		usable := r.gateway.IsValid() || !needsGateway && !own
+		if r.to.Contains(vip) && usable && r.to.Bits() > best.to.Bits() {
 			best = r
 			found = true
 		}

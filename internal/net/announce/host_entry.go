@@ -163,7 +163,11 @@ func ownIPv6(there map[addressID]entry) (own []netip.Addr) {
 func (a *Lease) deprecateBeside(own []netip.Addr) {
 	addr := a.Prefix.Addr()
 	beside := func(x netip.Addr) bool { return x != addr && a.Prefix.Contains(x) }
-	if addr.Is6() && !a.Expires && (a.Prefix.IsSingleIP() || a.Lifetime > 0 && slices.ContainsFunc(own, beside)) {
+	if !addr.Is6() || a.Expires {
+		return
+	}
+
+	if a.Prefix.IsSingleIP() || a.Lifetime > 0 && slices.ContainsFunc(own, beside) {
 		a.Expires = true
 		a.Preferred = 0
 	}

@@ -96,7 +96,8 @@ func dump(kind, family, header int, keep func(message []byte) bool) ([][]byte, e
 
 		err = m.ExecuteIter(unix.NETLINK_ROUTE, 0, func(message []byte) bool {
 			// A kernel without IPv6 answers a dump of that family with all families.
-			if len(message) >= header && (family == unix.AF_UNSPEC || int(message[0]) == family) && keep(message) {
+			inFamily := len(message) >= header && (family == unix.AF_UNSPEC || int(message[0]) == family)
+			if inFamily && keep(message) {
 				all = append(all, slices.Clone(message))
 			}
 			return true

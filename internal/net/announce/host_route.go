@@ -114,7 +114,8 @@ const cantRun = "run ip: "
 func runBatch(family string, commands [][]string, complaints []string) (complete bool) {
 	var script strings.Builder
 	for _, words := range commands {
-		if slices.ContainsFunc(words, func(w string) bool { return w == "" || strings.ContainsAny(w, " \t\r\n#'\"\\") }) {
+		needsQuotes := func(w string) bool { return w == "" || strings.ContainsAny(w, " \t\r\n#'\"\\") }
+		if slices.ContainsFunc(words, needsQuotes) {
 			return false // a batch would split it differently
 		}
 		script.WriteString(strings.Join(words, " ") + "\n")

@@ -97,10 +97,15 @@ func (h *Host) sweepVMACs(keep []VMAC, links []netlink.Link, names map[int]strin
 func sweepRoutes(family int) error {
 	const protocolAt = 5 // rtm_protocol in struct rtmsg
 	routes, err := dump(unix.RTM_GETROUTE, family, unix.SizeofRtMsg, func(m []byte) bool {
+		if m[protocolAt] == ownProtocol {
+			return true
+		}
+
 		// IPv6 lists routes that differ only in their gateways as one, with the protocol of the
 		// first. The kernel then deletes those with the protocol of the request.
-		return m[protocolAt] == ownProtocol || family == unix.AF_INET6 && attribute(m[unix.SizeofRtMsg:], unix.RTA_MULTIPATH) != nil &&
-			attribute(m[unix.SizeofRtMsg:], rtaNexthopID) == nil
+		attributes := m[unix.SizeofRtMsg:]
+		multipath := family == unix.AF_INET6 && attribute(attributes, unix.RTA_MULTIPATH) != nil
+		return multipath && attribute(attributes, rtaNexthopID) == nil
 	})
 	if err != nil {
 		return fmt.Errorf("list the routes: %w", err)

@@ -135,7 +135,8 @@ func (l *ledger[T]) removed(k *Manager, results []Result, now time.Time) (change
 	var left []*item[T]
 	for i, it := range l.stale {
 		changed = changed || results[i].Changed
-		if results[i].Err != nil && (it.existed || it.leftover && !it.owners[0].replaced) {
+		mayExist := it.existed || it.leftover && !it.owners[0].replaced
+		if results[i].Err != nil && mayExist {
 			k.record(&it.failure, it.owners[0].Name, results[i].Err, now)
 			left = append(left, it)
 		}

@@ -21,19 +21,27 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		return now.Add(reconcileInterval) // without a configuration, we can't tell a leftover from what is wanted
 	}
 
-	k.routesDue = k.options.Kernel.TakeChanges() || k.routesDue || dirty
+	hostChanged := k.options.Kernel.TakeChanges()
+	if hostChanged || dirty {
+		k.routesDue = true
+	}
 
 	filter := k.filter
 	if dirty {
 		before := k.owned()
-		changed = k.plan(desired, now) || changed
+		if k.plan(desired, now) {
+			changed = true
+		}
+
 		k.filter = filterFor(k.owned())
 		filter = filterFor(slices.Concat(before, k.owned()))
 	}
 
 	for _, r := range k.routers {
 		alive := r.owned && k.isAlive(r, now)
-		k.routesDue = k.routesDue || alive && !r.alive
+		if alive && !r.alive {
+			k.routesDue = true // lost routes are restored only while their router is alive
+		}
 		r.alive = alive
 	}
 
@@ -41,10 +49,14 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 	k.sweep(now)
 
 	if len(k.addresses.stale) > 0 {
-		k.addresses.removed(k, k.deleteAddresses(k.addresses.stale), now)
+		results := k.deleteAddresses(k.addresses.stale)
+		k.addresses.removed(k, results, now)
 	}
 
-	changed = k.reconcileVMACs(now) || changed
+	if k.reconcileVMACs(now) {
+		changed = true
+	}
+
 	k.notifyOwnership(changed, now)
 	k.reconcileAddresses(now)
 	k.reconcileRoutes(now)
@@ -113,9 +125,10 @@ func (k *Manager) reconcileVMACs(now time.Time) (changed bool) {
 
 	removed, added := k.options.Kernel.SetVMACs(valuesOf(k.vmacs.stale), valuesOf(due))
 	changed = k.vmacs.removed(k, removed, now)
+	newVMACs := k.vmacs.added(k, due, added, now)
 
 	created := map[string]bool{}
-	for _, it := range k.vmacs.added(k, due, added, now) {
+	for _, it := range newVMACs {
 		created[it.value.Name] = true
 	}
 
@@ -162,7 +175,9 @@ func (k *Manager) reconcileAddresses(now time.Time) {
 		return
 	}
 
-	for _, it := range k.addresses.added(k, due, k.addAddresses(due), now) {
+	results := k.addAddresses(due)
+	toAnnounce := k.addresses.added(k, due, results, now)
+	for _, it := range toAnnounce {
 		k.routesDue = true // routes may depend on the address
 
 		for _, r := range it.owners {
@@ -178,7 +193,7 @@ func (k *Manager) reconcileAddresses(now time.Time) {
 // wanted ones whenever some may be missing. Adding one twice is harmless, because the kernel
 // refuses a duplicate.
 func (k *Manager) reconcileRoutes(now time.Time) {
-	if !k.routesDue && (!k.routes.failing() || now.Sub(k.routesTried) < reconcileInterval/2) {
+	if !k.routesDue && !k.shouldRetryRoutes(now) {
 		return
 	}
 
@@ -193,4 +208,9 @@ func (k *Manager) reconcileRoutes(now time.Time) {
 	removed, added := k.options.Kernel.SetRoutes(valuesOf(k.routes.stale), valuesOf(due))
 	k.routes.removed(k, removed, now)
 	k.routes.added(k, due, added, now)
+}
+
+// shouldRetryRoutes reports whether adding or removing a route has failed, and the pause after that attempt is over.
+func (k *Manager) shouldRetryRoutes(now time.Time) bool {
+	return k.routes.failing() && now.Sub(k.routesTried) >= reconcileInterval/2
 }

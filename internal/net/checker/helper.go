@@ -87,7 +87,12 @@ func HandleChecks(h privsep.Handlers, allowed func() []Allowed) {
 			return nil, privsep.ErrNotNamed
 		}
 
-		conn, err := c.dialFrom(ctx, map[bool]string{false: "tcp", true: "udp"}[r.UDP], c.Bind)
+		network := "tcp"
+		if r.UDP {
+			network = "udp"
+		}
+
+		conn, err := c.dialFrom(ctx, network, c.Bind)
 		if err != nil {
 			return nil, errors.New(reason(err))
 		}

@@ -154,10 +154,8 @@ func (c *Check) readBody(r *bufio.Reader, h *head, s *stream, u *URL, abort func
 		b, whole = h.readLength(r, u.Regex != nil && closes, abort)
 	}
 
-	if whole ||
-		s.err == nil ||
-		errors.Is(s.err, io.EOF) ||
-		c.Kind == KindSSL && !c.HTTP.TLSCompliant && errors.Is(s.err, io.ErrUnexpectedEOF) {
+	toleratedEOF := c.Kind == KindSSL && !c.HTTP.TLSCompliant && errors.Is(s.err, io.ErrUnexpectedEOF)
+	if whole || s.err == nil || errors.Is(s.err, io.EOF) || toleratedEOF {
 		return b, nil
 	}
 

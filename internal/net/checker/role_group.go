@@ -180,7 +180,8 @@ func (r Result) StandsBy() bool {
 
 // ChangesRole reports whether the server answers, and stands by or is handing over to another primary.
 func (r Result) ChangesRole() bool {
-	return r.StandsBy() || r.Final && (r.Reason == replaced || r.Reason == readOnly)
+	handsOver := r.Final && (r.Reason == replaced || r.Reason == readOnly)
+	return r.StandsBy() || handsOver
 }
 
 func (m *roleMember) claimsPrimary() bool { return m.epoch > 0 && m.id == m.primaryID }
@@ -221,7 +222,8 @@ func (m *roleMember) asReader(peers []*roleMember, draining []netip.Addr) error 
 
 	if m == primary {
 		m.fresh = false
-		if slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !slices.Contains(draining, p.address) }) {
+		takesReads := func(p *roleMember) bool { return p.fresh && !slices.Contains(draining, p.address) }
+		if slices.ContainsFunc(peers, takesReads) {
 			return wrongRole(replicaReads)
 		}
 		return nil
@@ -242,7 +244,8 @@ func (m *roleMember) asReader(peers []*roleMember, draining []netip.Addr) error 
 // lag by comparing the servers' replicated heartbeats, which are counters, so no clocks need to
 // agree. Without a primary, the most advanced replicas serve.
 func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
-	if !m.isReplica || primary != nil && primary.writable && m.sourceID != primary.id {
+	otherSource := primary != nil && primary.writable && m.sourceID != primary.id
+	if !m.isReplica || otherSource {
 		return wrongRole("it is not replicating")
 	}
 	if m.differs &&

@@ -39,10 +39,8 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 	}
 
 	report.State = next
-	report.Changed = next.Up != s.Up ||
-		next.Weight != s.Weight ||
-		r.OK && r.SetsWeight != s.Last.SetsWeight ||
-		r.Holds != s.Last.Holds
+	weightChanged := next.Weight != s.Weight || r.OK && r.SetsWeight != s.Last.SetsWeight
+	report.Changed = next.Up != s.Up || weightChanged || r.Holds != s.Last.Holds
 
 	return next, report, retry
 }
@@ -52,5 +50,6 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 // log_all_failures, any failure of a check that was up.
 func shouldReport(was State, r *Report, t *Timing) bool {
 	otherRole := (r.State.Last.Final || was.Last.Final) && r.State.Last.Reason != was.Last.Reason
-	return r.Changed || otherRole || !was.HasRun || r.State.Note != was.Note || !r.State.Last.OK && t.LogAll && was.Up
+	logsFailure := !r.State.Last.OK && t.LogAll && was.Up
+	return r.Changed || otherRole || !was.HasRun || r.State.Note != was.Note || logsFailure
 }

@@ -70,6 +70,7 @@ type Progress struct {
 func (v *Visit) Compile() error {
 	u, err := url.Parse(encoded(v.URL))
 	_, badEscape := errors.AsType[url.EscapeError](err)
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	switch {
 	case len(encoded(v.URL)) > longestURL:
 		return fmt.Errorf("expected a URL of at most %d bytes", longestURL)
@@ -77,7 +78,7 @@ func (v *Visit) Compile() error {
 		return errors.New("expected a URL in UTF-8 without blanks: write %20 for a space")
 	case badEscape:
 		return errors.New("expected two hex digits after each %: write %25 for the sign itself")
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case !isHTTP || u.Hostname() == "":
 		return errors.New("expected a URL such as http://www.example.com/")
 	case encoded(u.Host) != u.Host:
 		return errors.New("expected a host name in ASCII: write its xn-- form")

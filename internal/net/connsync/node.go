@@ -137,7 +137,8 @@ func (n *node) nextTick() time.Time {
 		}
 	}
 
-	if (len(n.stream.queue) > 0 && n.windowOpen() || len(n.resends) > 0) && n.sendAt.Before(at) {
+	canSend := len(n.stream.queue) > 0 && n.windowOpen() || len(n.resends) > 0
+	if canSend && n.sendAt.Before(at) {
 		at = n.sendAt
 	}
 	if !n.taskRunning && n.shouldScan() && n.scanAt.Before(at) {

@@ -198,7 +198,8 @@ func (s *socket) Check() error {
 	}
 
 	var failed error
-	if err := raw.Control(func(fd uintptr) { failed = unix.IoctlIfreq(int(fd), unix.SIOCGIFINDEX, request) }); err != nil {
+	readIndex := func(fd uintptr) { failed = unix.IoctlIfreq(int(fd), unix.SIOCGIFINDEX, request) }
+	if err := raw.Control(readIndex); err != nil {
 		return err
 	}
 

@@ -74,8 +74,9 @@ func (n *node) status(now time.Time) *Status {
 			Local:           o.currentLocal(now),
 		})
 
-		s.Synced = s.Synced ||
-			o.synced && (o.overridesSynced || !o.acceptsOverrides || n.overrides == nil || now.Sub(o.since) > overrideSyncTimeout)
+		awaitsOverrides := !o.overridesSynced && o.acceptsOverrides && n.overrides != nil &&
+			now.Sub(o.since) <= overrideSyncTimeout
+		s.Synced = s.Synced || o.synced && !awaitsOverrides
 	}
 
 	slices.SortFunc(s.Peers, func(a, b PeerStatus) int { return cmp.Compare(a.Address.String(), b.Address.String()) })

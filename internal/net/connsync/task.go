@@ -89,7 +89,8 @@ func (n *node) fullTableDue(now time.Time) bool {
 	}
 
 	for _, o := range n.remotes {
-		if o.verified && (n.changesLost || o.needsOurTable && o.acked >= n.stream.tableEnd) {
+		stillNeedsTable := o.needsOurTable && o.acked >= n.stream.tableEnd
+		if o.verified && (n.changesLost || stillNeedsTable) {
 			return true
 		}
 	}

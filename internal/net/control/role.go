@@ -60,7 +60,9 @@ func (p peer) caller(grants []Grant) Caller {
 	}
 
 	for _, g := range grants {
-		if (g.Group && slices.Contains(p.groups, g.ID)) || (!g.Group && g.ID == p.uid) {
+		namesGroup := g.Group && slices.Contains(p.groups, g.ID)
+		namesUser := !g.Group && g.ID == p.uid
+		if namesGroup || namesUser {
 			c.Role = max(c.Role, min(g.Role, Administrator))
 			c.Delegate = c.Delegate || g.Delegate
 		}

@@ -60,7 +60,8 @@ func (v Version) AtLeast(major, minor, patch int) bool {
 // CheckMySQL returns an error for a MySQL that Drover does not support, and nil for any MariaDB.
 // MySQL 8.0.26 introduced the names with "source" and "replica", which are the only ones in 8.4.
 func (v Version) CheckMySQL() error {
-	if v.Flavor != MySQL || v.Series() == "8.4" || v.Series() == "8.0" && v.Patch >= 26 {
+	supported := v.Series() == "8.4" || v.Series() == "8.0" && v.Patch >= 26
+	if v.Flavor != MySQL || supported {
 		return nil
 	}
 	return fmt.Errorf("this is %s: Drover needs MySQL 8.0 (8.0.26 or later) or 8.4", v)

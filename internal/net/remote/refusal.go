@@ -29,13 +29,14 @@ func explain(err error, to Address, greeting []byte) error {
 	dropped := len(greeting) == 0 ||
 		bytes.HasPrefix(greeting, []byte("Not allowed")) ||
 		bytes.HasPrefix(greeting, []byte("Exceeded MaxStartups"))
+	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 	switch {
 	case errors.Is(err, ErrHostKey), mismatch != nil && mismatch.What == "host key":
 		return ErrHostKey
 	case strings.Contains(err.Error(), "unable to authenticate"), // the library has no error value for either
 		strings.Contains(err.Error(), "Too many authentication failures"):
 		return ErrDenied
-	case dropped && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)):
+	case dropped && closed:
 		return ErrDropped
 	case !isSSH && !dropped:
 		line, _, _ := bytes.Cut(greeting, []byte("\n"))

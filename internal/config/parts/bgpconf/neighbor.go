@@ -28,7 +28,9 @@ type BGPNeighbor struct {
 
 // Carries reports whether the neighbor gets routes of the address's family.
 func (n *BGPNeighbor) Carries(vip netip.Addr) bool {
-	return vip.Is4() == n.Addr.Addr().Is4() || vip.Is4() && n.NextHop4.IsValid() || vip.Is6() && n.NextHop6.IsValid()
+	sameFamily := vip.Is4() == n.Addr.Addr().Is4()
+	hasNextHop := vip.Is4() && n.NextHop4.IsValid() || vip.Is6() && n.NextHop6.IsValid()
+	return sameFamily || hasNextHop
 }
 
 func neighbor(b *builder) *BGPNeighbor { return &b.bgp.Neighbors[len(b.bgp.Neighbors)-1] }

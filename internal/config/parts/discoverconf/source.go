@@ -134,8 +134,9 @@ func storeWord(at func(*builder) *string) func(*builder, *syntax.Statement) {
 func storeURL(at func(*builder) *string) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
 		u, err := url.Parse(strings.Join(s.Values(), " "))
+		isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 		switch {
-		case len(s.Values()) != 1 || err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		case len(s.Values()) != 1 || !isHTTP || u.Hostname() == "":
 			b.Errorf(s, "expected one URL that begins with http:// or https://")
 		case u.User != nil:
 			b.Errorf(s, "expected a URL without a login: use user and password_file")

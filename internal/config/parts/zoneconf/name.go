@@ -149,7 +149,8 @@ func (b *builder) finishName(n *nameBuild) string {
 // siteShare parses a site line of a name.
 func (b *builder) siteShare(n *nameBuild, s *syntax.Statement) (SiteShare, bool) {
 	values := s.Values()
-	if s.HasBlock || len(values) != 1 && (len(values) != 3 || values[1] != "weight") {
+	wellFormed := len(values) == 1 || len(values) == 3 && values[1] == "weight"
+	if s.HasBlock || !wellFormed {
 		b.Errorf(s, "expected the name of a site, and perhaps weight N")
 		return SiteShare{}, false
 	}

@@ -125,7 +125,8 @@ func (b *builder) domainName(s *syntax.Statement, text string) (string, bool) {
 // zoneAddress parses the address of one host, and reports an error for anything else.
 func (b *builder) zoneAddress(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
-	if err != nil || a.Is4In6() || a.Zone() != "" || !a.IsGlobalUnicast() && !a.IsLoopback() {
+	oneHost := a.IsGlobalUnicast() || a.IsLoopback()
+	if err != nil || a.Is4In6() || a.Zone() != "" || !oneHost {
 		b.Errorf(s, "%q: expected the IP address of one host", text)
 		return a, false
 	}

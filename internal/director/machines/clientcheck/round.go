@@ -84,9 +84,9 @@ func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 
 	for _, m := range untried {
 		began := time.Now()
-		if r.walk(ctx, m, true, 1) &&
-			!r.tally.way(way{m.Name, true}).Worked &&
-			(r.counted || time.Since(began) >= r.request.Timeout) {
+		sent := r.walk(ctx, m, true, 1)
+		failed := sent && !r.tally.way(way{m.Name, true}).Worked
+		if failed && (r.counted || time.Since(began) >= r.request.Timeout) {
 			return
 		}
 	}
@@ -96,7 +96,11 @@ func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 func (r *round) missing(m *Sender, visited map[netip.Addr]bool) int {
 	open := 0
 	for _, server := range r.Servers {
-		if !r.settled[server] && !visited[server] && (r.alone(m) || !slices.Contains(m.Addresses, server)) {
+		if r.settled[server] || visited[server] {
+			continue
+		}
+
+		if r.alone(m) || !slices.Contains(m.Addresses, server) {
 			open++
 		}
 	}
@@ -150,11 +154,8 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 				least++
 			}
 
-			arrived = arrived ||
-				o.Stage == checker.Looped ||
-				o.AtHome ||
-				o.Stage.Responded() ||
-				o.server.IsValid() && (counts || state.Worked)
+			reachedServer := o.server.IsValid() && (counts || state.Worked)
+			arrived = arrived || o.Stage == checker.Looped || o.AtHome || o.Stage.Responded() || reachedServer
 		}
 
 		r.publish(func(*status.ClientCheck) {})

@@ -156,8 +156,9 @@ func (t *tally) pass(o *outcome) {
 	}
 
 	for at, f := range t.failures {
+		sameServer := o.server.IsValid() && at.server == o.server
 		switch {
-		case o.server.IsValid() && at.server == o.server && (at.way == o.way || f.Stage.Responded()):
+		case sameServer && (at.way == o.way || f.Stage.Responded()):
 			delete(t.failures, at)
 		case at.way == o.way && !at.server.IsValid():
 			f.passes++
@@ -204,7 +205,8 @@ func (t *tally) keep(s *Site, since time.Time) {
 		return !slices.ContainsFunc(s.Senders, func(m Sender) bool { return m.Name == name })
 	}
 	maps.DeleteFunc(t.failures, func(at target, f *failure) bool {
-		return gone(at.sender) || at.server.IsValid() && !slices.Contains(s.Servers, at.server) || f.last.Before(since)
+		serverGone := at.server.IsValid() && !slices.Contains(s.Servers, at.server)
+		return gone(at.sender) || serverGone || f.last.Before(since)
 	})
 }
 

@@ -61,7 +61,10 @@ func (q *query) parse(msg []byte) bool {
 
 	q.flags = be.Uint16(msg[2:])
 	questions := be.Uint16(msg[4:])
-	if q.flags&flagResponse != 0 || questions > 1 || questions == 1 && !q.readQuestion(msg) {
+	if q.flags&flagResponse != 0 || questions > 1 {
+		return false
+	}
+	if questions == 1 && !q.readQuestion(msg) {
 		return false
 	}
 
