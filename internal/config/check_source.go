@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// CheckVIPs returns the addresses that health checks must not send from: those that move between
-// directors, and those that DR or TUN real servers have too. The map's value is true for the second
-// kind. A NAT service may be on the director's own address, which is neither.
+// CheckVIPs returns the addresses that health checks must not send from: addresses that move between directors, and
+// addresses that DR or TUN real servers have too. The map's value is true for the second kind. A NAT service may be
+// on the director's own address, which is neither.
 func (c *Config) CheckVIPs() map[netip.Addr]bool {
 	onServers := map[netip.Addr]bool{}
 	for vip := range c.VRRP.Owners() {

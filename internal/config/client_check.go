@@ -83,8 +83,8 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 	}
 }
 
-// resolveClientCheck chooses the services that get the request. Of a group with several ports,
-// those with the URL's port do.
+// resolveClientCheck chooses the services that get the request. In a group with several ports, only the services with
+// the URL's port get it.
 func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	c := v.ClientCheck
 	if c == nil {

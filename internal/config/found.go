@@ -69,8 +69,8 @@ type pattern struct {
 	block *Template
 }
 
-// finishPatterns builds the real_server block of each of v's discover blocks, with an address that
-// stands in for those of the found servers.
+// finishPatterns builds the real_server block of each of v's discover blocks, with an address that stands in for the
+// addresses of the found servers.
 func (b *Builder) finishPatterns(v *virtualBuild) {
 	for _, d := range v.Discover {
 		before := len(v.patterns)

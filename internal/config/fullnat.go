@@ -12,7 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
+// The keywords of FULLNAT come from Alibaba's LVS and from DPVS.
 var fullNATRows = keyword.Table[Builder]{
 	parse.Row("laddr_group_name",
 		"the local_address_group for lb_kind FNAT; without it, the source is the director's own address",
@@ -79,7 +79,7 @@ func (v *VirtualServer) FullNATServers() (addrs []netip.Addr) {
 	return addrs
 }
 
-// Destinations returns those of the real servers and the sorry server.
+// Destinations returns the destinations of the real servers and the sorry server.
 func (v *VirtualServer) Destinations() (all []lvs.Destination) {
 	for i := range v.RealServers {
 		all = append(all, v.RealServers[i].Destination)

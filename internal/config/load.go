@@ -1,4 +1,4 @@
-// Package config parses keepalived.conf into a model of the director's configuration. The language is that of
+// Package config parses keepalived.conf into a model of the director's configuration. The language is described in
 // keepalived.conf(5), version 2.2.7.
 package config
 

@@ -18,7 +18,7 @@ type Config struct {
 	Global         Global
 	VirtualServers []VirtualServer
 	Groups         []Group        // all groups in the file, including unused ones
-	Local          []LocalAddress // those in use that no VRRP instance and no static_ipaddress lists
+	Local          []LocalAddress // the local addresses in use that no VRRP instance and no static_ipaddress lists
 	VRRP           vrrpconf.VRRP
 	BFD            []BFD
 	Files          []InitFile      // track files to create when the director starts
@@ -177,8 +177,8 @@ const (
 	FlushServices                    // lvs_flush_on_stop VS: virtual servers, their connections go with them
 )
 
-// Drover holds the block `drover { ... }` of keepalived.conf: director settings that keepalived does not have.
-// Get returns those of the parts.
+// Drover holds the block `drover { ... }` of keepalived.conf: director settings that keepalived does not have. Get
+// returns the settings of the parts.
 type Drover struct {
 	MassFailureGuard  int    // percent of all servers that must fail at once for the guard to act; 0: off
 	MetricsAddress    string // host:port on loopback, or empty

@@ -13,6 +13,8 @@ import (
 // insecure returns the reason why enable_script_security forbids running a program as user, or nil if it may run.
 func (b *Builder) insecure(program, user string) error {
 	g := &b.Config.Global
+
+	// A command that begins with "<" is a shell redirection, so there is no program file to check.
 	if !g.ScriptSecurity || strings.HasPrefix(program, "<") {
 		return nil
 	}

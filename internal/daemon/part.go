@@ -1,6 +1,6 @@
-// Package daemon runs the parts of a daemon: each has its own settings, goroutine and status.
-// Starting, stopping, reloading, events, the socket for commands and the supervisor's watchdog are
-// the same for all. A Daemon runs those of an agent, a Director those of a director.
+// Package daemon runs the parts of a daemon: each has its own settings, goroutine and status. Starting, stopping,
+// reloading, events, the socket for commands and the supervisor's watchdog are the same for all. A Daemon runs an
+// agent's parts, and a Director runs a director's parts.
 package daemon
 
 import (

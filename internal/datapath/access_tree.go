@@ -277,8 +277,8 @@ func upperHalf(a netip.Addr) uint64 {
 }
 
 // chainRules links access rules, sorted by lvs.CompareAccess, in the order in which they are tried: a source prefix's
-// rules, the most specific first, and then those of the enclosing prefix. next[i] is the 1-based number of the rule to
-// try after rules[i], or 0. heads lists each prefix with the rule to try first.
+// rules, the most specific first, and then the rules of the enclosing prefix. next[i] is the 1-based number of the
+// rule to try after rules[i], or 0. heads lists each prefix with the rule to try first.
 func chainRules(rules []lvs.AccessRule) (next []uint32, heads []accessHead) {
 	next = make([]uint32, len(rules))
 	type open struct {

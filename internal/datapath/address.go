@@ -41,7 +41,7 @@ func keyOf(k lvs.ServiceKey) directorServiceKey {
 	}
 }
 
-// isMark reports whether the key is that of a firewall-mark service. Such keys have no protocol.
+// isMark reports whether the key belongs to a firewall-mark service. Such keys have no protocol.
 func (k directorServiceKey) isMark() bool { return k.Protocol == 0 }
 
 // markAddr encodes a firewall mark as an address, as ip_vs does: in network byte order, and for IPv6 in the first four

@@ -51,8 +51,8 @@ type element uint64
 func newElement(slot uint32, weight int32) element { return element(weight)<<32 | element(slot) }
 func (e element) slot() uint32                     { return uint32(e) }
 
-// schedulers maps each scheduler's name to its number in the BPF programs, and to the parameters with which it compares
-// servers. Those are stored in each service's encoded server list.
+// schedulers maps each scheduler's name to its number in the BPF programs, and to the parameters with which it
+// compares servers. The parameters are stored in each service's encoded server list.
 var schedulers = map[string]struct {
 	number     directorScheduler
 	unweighted bool      // any weight but 0 counts as 1

@@ -139,7 +139,7 @@ func configure(row *directorDest, d lvs.Destination) {
 // reports whether the commit resets the server's counters.
 func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
 	if atomic.LoadUint32(&d.Next.Block) == block {
-		// If the commit ends during the copy, d has its settings, and d.Next may have those of the next commit.
+		// If the commit ends during the copy, d has that commit's settings, and d.Next may have the next commit's.
 		row = *d
 		finishReads()
 		if atomic.LoadUint32(&d.Next.Block) == block {
@@ -151,7 +151,7 @@ func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
 	return *d, false
 }
 
-// applyNext overwrites a real server's settings with those that a commit has staged in d.Next.
+// applyNext overwrites a real server's settings with the settings that a commit has staged in d.Next.
 func applyNext(d *directorDest) {
 	d.Forwarding = d.Next.Forwarding
 	d.Weight = d.Next.Weight

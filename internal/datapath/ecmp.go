@@ -30,8 +30,8 @@ func (s *stagedService) sortServers() {
 	})
 }
 
-// withoutIdle returns the list without the servers that stay only to carry connections, and get no buckets. In an ECMP
-// service, those are all of weight 0.
+// withoutIdle returns the list without the servers that stay only to carry connections, and get no buckets. In an
+// ECMP service, that means all servers of weight 0.
 func (v serverList) withoutIdle() serverList {
 	slots := v.slots
 	weights := v.weights

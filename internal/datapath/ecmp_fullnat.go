@@ -9,9 +9,9 @@ import (
 // lingerTime is how long after its last packet a connection in TIME_WAIT may still need a retransmission, in ms.
 const lingerTime = 2000
 
-// CountOwned counts, by local address, the FULLNAT connections of ECMP services whose replies must
-// pass this director. Those are the open ones from an address for which ours is true, or from the
-// director's own.
+// CountOwned counts, by local address, the FULLNAT connections of ECMP services whose replies must pass this
+// director. A connection counts if it is open and comes from an address for which ours is true, or from the
+// director's own address.
 func (t *Table) CountOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, error) {
 	counts := map[netip.Addr]int{}
 	err := t.eachBound(func(_, entry *directorConn, local netip.Addr, now uint32) {

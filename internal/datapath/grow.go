@@ -8,10 +8,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// grow enlarges a group of BPF maps to full size, by upgrading the data path onto larger maps. An
-// open transaction continues afterwards. The caller must hold the lock on the folder of pins. After
-// an error, t refuses further commits, because the programs may already use other maps than those
-// that t has open.
+// grow enlarges a group of BPF maps to full size, by upgrading the data path onto larger maps. An open transaction
+// continues afterwards. The caller must hold the lock on the folder of pins. After an error, t refuses further
+// commits, because the programs may already use maps that t does not have open.
 func (t *Table) grow(group mapGroup) error {
 	if t.grown&group != 0 || t.growErr != nil {
 		return t.growErr

@@ -49,8 +49,8 @@ func readLocalPorts() (directorLocalPorts, error) {
 	return portsBeside(low, high), nil
 }
 
-// portsBeside returns the unprivileged ports outside the ephemeral range. If those are too few, it returns every second
-// port: Linux gives TCP's connect the ports with the parity of low, until they run out.
+// portsBeside returns the unprivileged ports outside the ephemeral range. If there are too few such ports, it returns
+// every second port: Linux gives TCP's connect the ports with the parity of low, until they run out.
 func portsBeside(low, high int) directorLocalPorts {
 	below := max(low-firstLocalPort, 0)
 	next := max(high+1, firstLocalPort)

@@ -56,7 +56,7 @@ func isHandshake(c *directorConn) bool {
 }
 
 // takesStuck reports whether an entry of an ECMP service is a stuck handshake that this scan has room for. No peer
-// could finish that of a splice.
+// could finish the handshake of a spliced connection.
 func (m *Mirror) takesStuck(c *directorConn) bool {
 	if !isHandshake(c) ||
 		c.State&(stateAdopted|stateSpliced) != 0 ||

@@ -132,7 +132,8 @@ func describeRefusal(key directorRefusal) Refusal {
 	return r
 }
 
-// Forwarded returns the number of packets sent on: those with the verdict "forward", minus those that drivers refused.
+// Forwarded returns the number of packets sent on: the packets with the verdict "forward", minus the packets that
+// drivers refused.
 func Forwarded(counters []Counter) uint64 {
 	var given, refused uint64
 	for _, c := range counters {

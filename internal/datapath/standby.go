@@ -34,7 +34,7 @@ func (t *Table) Standby() ([]netip.Addr, error) {
 }
 
 // SetStandby records whether another director holds a VIP. It takes effect with the next packet. On standby, all
-// packets for the VIP pass to the host, even those of connections that began here.
+// packets for the VIP pass to the host, even if they belong to connections that began here.
 func (t *Table) SetStandby(vip netip.Addr, standby bool) error {
 	defer t.reconcileVIPUses()
 	return t.putStandby(VIP{Addr: vip, Standby: standby})

@@ -30,8 +30,8 @@ func sum(m *ebpf.Map, row uint32) (total directorStats, err error) {
 	return total, err
 }
 
-// sumDest returns a server's counters: the sum of the packets that took the programs' full path,
-// and those that took the short path through the per-CPU forwarding caches.
+// sumDest returns a server's counters: the sum of the packets that took the programs' full path, and the packets that
+// took the short path through the per-CPU forwarding caches.
 func (t *Table) sumDest(slot uint32) (directorStats, error) {
 	full, err := t.sumFullPath(slot)
 	if err != nil {

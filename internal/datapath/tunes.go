@@ -286,7 +286,7 @@ func FindTune(name string) (Tune, error) {
 	return Tune{}, &UnknownTuneError{name, nearestTune(name)}
 }
 
-// ParseTune returns the named setting with the parsed value. Errors: those of FindTune, and *TuneRangeError.
+// ParseTune returns the named setting with the parsed value. It returns FindTune's errors, or a *TuneRangeError.
 func ParseTune(name, value string) (Tune, error) {
 	tune, err := FindTune(name)
 	if err != nil {

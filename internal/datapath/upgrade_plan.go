@@ -94,9 +94,8 @@ func (e *LayoutError) Error() string {
 		`or "drover datapath unload" and "drover datapath load", which ends all connections`, e.Map, e.Difference)
 }
 
-// compareMaps compares the running BPF maps with those of the new version (spec), and returns what
-// an upgrade would do with each. The new version's maps come first, sorted by name, and then the
-// maps that it no longer has.
+// compareMaps compares the running BPF maps with the maps of the new version (spec), and returns what an upgrade
+// would do with each. The new version's maps come first, sorted by name, and then the maps that it no longer has.
 func compareMaps(running mapSet, spec *ebpf.CollectionSpec) ([]MapChange, error) {
 	var changes []MapChange
 	for _, name := range slices.Sorted(maps.Keys(spec.Maps)) {

@@ -17,8 +17,8 @@ const (
 
 const ftpPort = 21
 
-// setUses updates the bits that tell the BPF programs which features are in use. It clears the bits
-// of the first argument, and then sets those of the second.
+// setUses updates the bits that tell the BPF programs which features are in use. It clears the bits in mask, and then
+// sets the bits in on.
 func (t *Table) setUses(mask, on uint32) {
 	uses := &t.control.at(0).Uses
 	atomic.StoreUint32(uses, atomic.LoadUint32(uses)&^mask|on) // the lock is held

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// A view holds a data path's open maps. Those that store services and servers are also mapped into memory.
+// A view holds a data path's open maps. The maps that store services and servers are also mapped into memory.
 type view struct {
 	maps       *directorMaps
 	generation os.FileInfo // identifies the pins that were opened; nil: unknown or not pinned

@@ -46,10 +46,10 @@ func (t *Table) reconcileVIPUses() {
 	t.setUses(usesStandby|usesLeases, on)
 }
 
-// MismatchedVIPs returns those of the given VIPs that the data path has in another state: it
-// differs in whether the VIP is on standby, or in whether it has a lease (a time limit on answering
-// for it). It takes no lock and reads only the maps for these two, so it also works with another
-// version's data path. It returns ErrNotLoaded if no data path is loaded.
+// MismatchedVIPs returns each given VIP that the data path has in another state: it differs in whether the VIP is on
+// standby, or in whether it has a lease (a time limit on answering for it). It takes no lock and reads only the maps
+// for these two, so it also works with another version's data path. It returns ErrNotLoaded if no data path is
+// loaded.
 func MismatchedVIPs(vips []VIP) ([]netip.Addr, error) {
 	if v := sharedView(); v != nil {
 		defer v.close() //nolint:errcheck // only read

@@ -31,7 +31,8 @@ type Options struct {
 	Loader   *configfile.Loader // its Begin must have been called
 	Editor   *configfile.Editor // from NewEditor
 	DataPath active.Kind        // --data-path, which overrides the configuration
-	// LoadDataPath is called whenever the data path is not loaded. keepLinks is that of datapath.Options.
+	// LoadDataPath is called whenever the data path is not loaded. keepLinks has the same meaning as in
+	// datapath.Options.
 	LoadDataPath func(c active.Choice, keepLinks bool) error
 	Metrics      string         // HOST:PORT; may be empty
 	PIDFile      string         // may be empty

@@ -4,7 +4,7 @@ import "fmt"
 
 // A decoded record takes far more memory than its shortest text, so MaxBytes alone is no bound.
 const (
-	// MaxRecords is the most records that a source reads, with those that it skips or does not select.
+	// MaxRecords is the most records that a source reads, including the records that it skips or does not select.
 	MaxRecords  = 100_000
 	maxElements = 1_000_000 // in all lists of a JSON text
 	maxString   = 2 << 20   // bytes; an error message may quote it

@@ -17,8 +17,9 @@ type Server = status.FoundServer
 
 // A Registry knows which servers offer a name.
 type Registry interface {
-	// Watch yields the whole list: once it is known, and after each change. It retries after errors, and ends only with
-	// ctx. name is that of the discover block; only the agents need it. A Listing is not modified after it is yielded.
+	// Watch yields the whole list: once it is known, and after each change. It retries after errors, and ends only
+	// with ctx. name is the name of the discover block; only the agents need it. A Listing is not modified after it
+	// is yielded.
 	Watch(ctx context.Context, name string) iter.Seq[Listing]
 }
 
@@ -27,7 +28,8 @@ type Listing struct {
 	Servers []Server
 	// Skipped has a line for each record that names no usable server: which one, and what was expected.
 	Skipped []string
-	// Sampled means that the registry sends a part of its list each time, so Servers has those of several answers.
+	// Sampled means that the registry sends a part of its list each time, so Servers has the servers of several
+	// answers.
 	Sampled bool
 	// Removed reports whether an operator has removed a server that is not listed. The guard lets
 	// such a server go. It may be nil.

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// ranks are the classes of servers. Those of one class serve only while all of the earlier ones are
-// down. A leaving server is in none of them.
+// ranks are the classes of servers. The servers of one class serve only while all servers of the earlier classes are
+// down. A leaving server is in no class.
 var ranks = []status.Fallback{"", status.ToBackups, status.ToDrained}
 
 func rankOf(s *Server) int {

@@ -12,15 +12,15 @@ import (
 const (
 	// longestLeave is how long a leaving server may keep its connections.
 	longestLeave = time.Hour
-	// countEvery is how often they are counted. The first count waits as long, so it sees those
-	// that began just before the leave.
+	// countEvery is how often a leaving server's connections are counted. The first count waits as long, so it sees
+	// the connections that began just before the leave.
 	countEvery = time.Second
 )
 
 func leaves(s Server) bool { return !s.Leaving.IsZero() }
 
-// withLeaving returns next, and as leaving servers those of was that have lost their place and may
-// still have connections. A server that an operator or the block's networks rule out goes at once.
+// withLeaving returns next, plus the leaving servers: the servers in was that have lost their place and may still
+// have connections. A server that an operator or the block's networks rule out goes at once.
 func withLeaving(now time.Time, was, next []Server, latest Listing, limits Limits, health Health) []Server {
 	placed := make(map[netip.AddrPort]bool, len(next))
 	for i := range next {

@@ -67,8 +67,8 @@ func (l *List) Update(now time.Time, latest Listing, limits Limits, health Healt
 	l.chooseFallback(trusted)
 }
 
-// guard returns the next servers. Those that the registry has dropped and that must stay have Held
-// set. It counts working servers, not records, so a list of dead addresses replaces nothing.
+// guard returns the next servers. Servers that the registry has dropped and that must stay have Held set. It counts
+// working servers, not records, so a list of dead addresses replaces nothing.
 func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health) []Server {
 	next := limits.admit(latest.Servers, l.Servers)
 	missing := l.missing(latest, limits)

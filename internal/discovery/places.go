@@ -101,7 +101,7 @@ func (f findings) beyond(places int, servers []*Server, hasPlace map[key]bool) (
 	type bid struct {
 		*Server
 		claim  claim
-		failed time.Time // those that wait take turns
+		failed time.Time // servers that wait take turns
 	}
 
 	serving := slices.ContainsFunc(servers, func(s *Server) bool { return f.up[keyOf(s)] && !s.Drained() })

@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks
-// and DNS over UDP are root's.
+// AdviseWorkers warns if this host's firewall may stop the workers' sockets. The sockets of BFD, checks and DNS over
+// UDP belong to root.
 func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
 	var at syntax.Position
 	bgp := bgpconf.Of(c)

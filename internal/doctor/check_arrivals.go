@@ -76,8 +76,8 @@ func lastServedClient(samples []sample) netip.Addr {
 	return netip.Addr{}
 }
 
-// countArrivals returns the past of each service whose packets this director expects, updated from
-// that of the last poll.
+// countArrivals returns the history of each service whose packets this director expects. It continues the histories
+// of the last poll.
 func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals {
 	all := map[string]*arrivals{}
 	for _, s := range f.servers {

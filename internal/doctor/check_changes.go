@@ -80,8 +80,8 @@ func (u *setUp) difference() (before, after string) {
 	return old[i], now[i]
 }
 
-// setUps returns the set-up of each server that is or was in a service, and notes how it differs
-// from that of the last poll.
+// setUps returns the set-up of each server that is or was in a service, and notes how it differs from the set-up at
+// the last poll.
 func (f *Facts) setUps(before map[placement]setUp) map[placement]setUp {
 	all := make(map[placement]setUp, len(before))
 	for _, s := range f.servers {

@@ -38,7 +38,7 @@ type drops struct {
 	server      *server // any of the service's
 	first, last Incident
 	began       map[netip.AddrPort]time.Time // the first packet of each client's port
-	repeated    map[netip.AddrPort]bool      // those that came again, as only a real client's do
+	repeated    map[netip.AddrPort]bool      // the ports that came again, as only a real client's do
 }
 
 // checkDrops finds the services whose clients the data path itself drops.

@@ -26,9 +26,9 @@ type tally struct {
 	since    int // served connections since the last failure
 }
 
-// tallyOf sums up samples, oldest first. Beside served connections, those that wait may be long
-// polls, and those that are denied may be dead links. Those of new clients that are unfinished may
-// be forged, and those that are closed may be scans.
+// tallyOf sums up samples, oldest first. Some failures don't count while other connections are served: a waiting
+// connection may be a long poll, and a denied request may be a dead link. If the client is new, an unfinished
+// handshake may be forged, and a connection that was closed without data may be a scan.
 func tallyOf(samples []sample) (t tally) {
 	lastServed := -1
 	for i, v := range samples {
@@ -58,8 +58,8 @@ func tallyOf(samples []sample) (t tally) {
 	return t
 }
 
-// failing reports whether enough connections fail for a finding: all of the latest, a fifth of
-// those of regular clients, or a quarter of many.
+// failing reports whether enough connections fail for a finding: all of the latest, a fifth of the regular clients'
+// connections, or a quarter of many.
 func (t *tally) failing() bool {
 	failed, served := len(t.failures), len(t.served)
 	if failed < leastFailures || t.failures[failed-1].Began.Sub(t.failures[0].Began) < leastSpan || t.recovered() {

@@ -203,7 +203,7 @@ func (s *server) mayBeScan(stuck []handshake) bool {
 	return !s.history.servedAt.IsZero() && allStuck && last.Sub(first) < burst
 }
 
-// looksReal reports whether stuck handshakes are those of real clients. A flood does not repeat its SYNs, and the
+// looksReal reports whether stuck handshakes come from real clients. A flood does not repeat its SYNs, and the
 // scheduler spreads it over all servers.
 func (s *server) looksReal(stuck []handshake) bool {
 	const outnumber = 20

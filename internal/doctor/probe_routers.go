@@ -32,8 +32,8 @@ type delivery struct {
 
 func routerKey(vip netip.Addr) string { return "router " + vip.String() }
 
-// deliveries returns an entry for each VIP that this director announces by ARP or NDP, updated from
-// that of the last poll.
+// deliveries returns an entry for each VIP that this director announces by ARP or NDP. It reuses and updates the
+// entries of the last poll.
 func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*delivery {
 	all := map[netip.Addr]*delivery{}
 	for _, s := range f.servers {
@@ -81,9 +81,8 @@ func (f *Facts) quietVIPs() []netip.Addr {
 	})
 }
 
-// dueRouters returns the VIPs whose router a Watch should probe: at first, when their packets
-// pause, and after a failure. A routine probe waits for those of the servers, which open the same
-// sockets.
+// dueRouters returns the VIPs whose router a Watch should probe: at first, when their packets pause, and after a
+// failure. A routine probe waits for the probes of the servers, which open the same sockets.
 func dueRouters(f *Facts, withServers bool) (due []netip.Addr) {
 	for vip, d := range f.routers {
 		quiet := f.At.Sub(d.packetAt) >= quietTime

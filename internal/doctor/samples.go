@@ -34,7 +34,7 @@ type traits struct {
 	web    bool // its clients begin with HTTP or TLS
 }
 
-// greetingPorts are those of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
+// greetingPorts are the ports of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
 var greetingPorts = []uint16{21, 22, 25, 110, 143, 587, 3306}
 
 // traitsOf returns the traits of each VIP and port that has served a sample.

@@ -148,7 +148,7 @@ func (f *Facts) entrances(k lvs.ServiceKey) (found []lvs.ServiceKey) {
 	return found
 }
 
-// listServers fills in f.servers: those in the services, and those that health checks have taken out.
+// listServers fills in f.servers: the servers in the services, and the servers that health checks have taken out.
 func (f *Facts) listServers() {
 	byPath := map[path]*server{}
 	groups := map[lvs.ServiceKey]*[]*server{}

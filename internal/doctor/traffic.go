@@ -45,7 +45,7 @@ type history struct {
 type traffic struct {
 	local, near, far clients
 	clientAt         time.Time        // the last packet of a connection that is not client_check's
-	checks           []netip.AddrPort // the clients of those that are
+	checks           []netip.AddrPort // the clients of client_check's connections
 	entries          int              // its connections, in any state
 	persistent       netip.Addr       // the client of one of its persistence templates
 }

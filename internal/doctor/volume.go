@@ -36,12 +36,12 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 	a.volume.count(a.opened.byClients, now)
 }
 
-// opened counts the connections that a service's clients have opened, without those of client_check.
+// opened counts the connections that a service's clients have opened, without the connections of client_check.
 type opened struct {
 	byClients uint64
 	all       uint64           // the service's counter
 	checks    []netip.AddrPort // the clients of client_check's entries, sorted
-	pending   uint64           // those of them that the counter did not yet include
+	pending   uint64           // how many of client_check's entries the counter did not yet include
 }
 
 func (o *opened) count(all uint64, checks []netip.AddrPort) {

@@ -54,7 +54,7 @@ type Watch struct {
 	setUps    map[placement]setUp
 	arrivals  map[string]*arrivals
 	routers   map[netip.Addr]*delivery
-	packets   uint64                  // of all services, and those that were dropped
+	packets   uint64                  // of all services, and the dropped packets
 	packetAt  time.Time               // when that number last changed
 	since     map[[2]string]time.Time // when each current problem was first seen
 }
@@ -251,7 +251,7 @@ func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 	w.routers = f.routers
 }
 
-// lasting sets the problems' start times, and returns those that have lasted long enough.
+// lasting sets the problems' start times, and returns the problems that have lasted long enough.
 func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status.Problem) {
 	since := map[[2]string]time.Time{}
 	for _, p := range problems {

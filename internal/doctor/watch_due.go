@@ -32,7 +32,7 @@ func (s *server) worthProbing() bool {
 
 func (s *server) down() bool { return s.health != nil && !s.health.Alive && !s.health.Standby }
 
-// dueServers returns the servers whose next probe is due, those in doubt first.
+// dueServers returns the servers whose next probe is due. Servers in doubt come first.
 func dueServers(f *Facts) []*server {
 	var urgent, routine []*server
 	for _, s := range f.servers {

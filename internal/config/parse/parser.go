@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
-// A Parser collects what there is to say about the lines of one file. Its methods parse values, and report those that
-// are invalid. The zero value is ready to use.
+// A Parser collects what there is to say about the lines of one file. Its methods parse values, and report the values
+// that are invalid. The zero value is ready to use.
 type Parser struct {
 	syntax.Report
 	LeftOut    []LeftOut

@@ -81,8 +81,8 @@ func Address(rs *config.RealServer, key lvs.ServiceKey) netip.AddrPort {
 	return withServicePort(rs.Destination, key).Addr
 }
 
-// withServicePort gives a DR or TUN server the port of the service, because those methods don't
-// rewrite packets. It leaves NAT servers and firewall mark services alone.
+// withServicePort gives a DR or TUN server the port of the service, because DR and TUN don't rewrite packets. It
+// leaves NAT servers and firewall mark services alone.
 func withServicePort(d lvs.Destination, key lvs.ServiceKey) lvs.Destination {
 	if key.Mark == 0 && !d.Forwarding.Translates() {
 		d.Addr = netip.AddrPortFrom(d.Addr.Addr(), key.Addr.Port())

@@ -24,7 +24,7 @@ type VIP struct {
 	BroadcastAuto bool         // brd +: the host bits set
 	Scope         int          // rtm_scope: 0 global, 253 link, 254 host, ...
 	Label         string
-	Peer          netip.Prefix // invalid: none; else the address is that of a host, and the peer has the length
+	Peer          netip.Prefix // optional; with a peer, the address is a single host, and Peer has the prefix length
 	Home          bool         // IFA_F_HOMEADDRESS
 	NoDAD         bool         // -nodad
 	ManageTemp    bool         // mngtmpaddr

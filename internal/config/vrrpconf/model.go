@@ -128,12 +128,12 @@ type VMAC struct {
 	At     syntax.Position
 	IPVLAN bool
 	Name   string // empty: chosen automatically
-	MAC    string // empty: that of the VRID, RFC 9568, Section 7.3
+	MAC    string // empty: derived from the VRID, RFC 9568, Section 7.3
 	Addr   netip.Prefix
 	Mode   string // of IPVLAN: bridge, private or vepa
 	Base   bool   // vmac_xmit_base: adverts use the underlying interface
-	// On maps each underlying interface to the name of the VMAC on it: the instance's own interface, and those of
-	// single addresses.
+	// On maps each underlying interface to the name of the VMAC on it: the instance's own interface, and the
+	// interfaces of single addresses.
 	On map[string]string
 }
 

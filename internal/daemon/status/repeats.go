@@ -52,6 +52,9 @@ func (f *RepeatFilter) Repeats(e *Event) bool {
 		return true
 	}
 
+	// A problem that was reported has had its topics deleted, below. So a known topic means that other events
+	// cover the subject, and they report its recovery too, before or after e. The exception is the kinds in
+	// withoutRecovery. A problem of such a kind has only one topic.
 	if e.State == ProblemCleared &&
 		slices.ContainsFunc(topics, known) &&
 		!slices.Contains(withoutRecovery, topics[0].kind) {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// searchEvery is how often the agent looks for cgroups with a CPU quota. It reads those that it
-	// knows with each sample.
+	// searchEvery is how often the agent looks for cgroups with a CPU quota. It reads the known cgroups with each
+	// sample.
 	searchEvery = 10 * time.Second
 	// A search looks at no more than these, so it stays cheap on a large machine. A server's first
 	// process has the lowest PID, and opens its sockets first.
@@ -26,8 +26,8 @@ type quotas struct {
 	container string // the innermost of them that also holds the agent, or ""
 }
 
-// addTo adds the cgroups' counters and the pressure to a sample. If cgroups are named, they count
-// in place of those with a listening program.
+// addTo adds the cgroups' counters and the pressure to a sample. If cgroups are named, they count in place of the
+// cgroups with a listening program.
 func (q *quotas) addTo(s *sample, sys system, named []string) {
 	if s.at.Sub(q.searched) >= searchEvery {
 		*q = sys.search(named)
@@ -84,7 +84,7 @@ func (s system) search(named []string) (q quotas) {
 		}
 
 		serves := slices.ContainsFunc(named, func(n string) bool { return within(n, path) })
-		if named == nil { // a quota at the top is that of our container
+		if named == nil { // a quota at the top belongs to our container
 			serves = path == "/" || slices.ContainsFunc(pids[:min(len(pids), mostProcesses)], func(pid string) bool {
 				return pid != self && s.holds(pid, listening)
 			})

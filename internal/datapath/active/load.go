@@ -125,7 +125,7 @@ func Prefer(k Kind) error {
 }
 
 // Inherited returns the services that a data path holds before a director starts on it, if another program can have
-// added them: those of ip_vs.
+// added them. That is so only for ip_vs.
 func Inherited(k Kind) ([]lvs.ServiceState, error) {
 	if k != IPVS || !ipvs.HasServices() {
 		return nil, nil

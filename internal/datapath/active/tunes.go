@@ -37,7 +37,7 @@ func checkKernelTune(name string) error {
 	return refuseIf(slices.Contains([]string{"batch_rate", "half_open_max", "reschedule_conn"}, name), &NeedsBPFError{name + " needs", "see drover tune list"})
 }
 
-// Tunes returns those of Drover's tunes that this kernel has as sysctls.
+// Tunes returns each of Drover's tunes that this kernel has as a sysctl.
 func (t kernelTable) Tunes() (all []datapath.Tune) {
 	for _, tune := range datapath.DefaultTunes() {
 		var err error

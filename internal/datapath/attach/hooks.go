@@ -136,8 +136,8 @@ const MaxInterfaces = 4096
 // ErrTooManyInterfaces is the reason why an interface beyond MaxInterfaces has no hook.
 var ErrTooManyInterfaces = errors.New("the data path takes at most 4,096 interfaces")
 
-// limited leaves out the interfaces beyond MaxInterfaces, and returns their indexes. Those that are
-// attached stay, and then the oldest.
+// limited leaves out the interfaces beyond MaxInterfaces, and returns their indexes. It prefers to keep the attached
+// interfaces, and then the oldest.
 func (h Hooks) limited(attached Hooks) (next Hooks, excess []int) {
 	added := h.addedTo(attached)
 	over := min(len(h)-MaxInterfaces, len(added))

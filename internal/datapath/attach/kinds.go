@@ -50,7 +50,7 @@ var (
 	}
 )
 
-// hookKinds is in the order of attaching: a program comes before those that send packets to it.
+// hookKinds is in the order of attaching: a program comes before the programs that send packets to it.
 var hookKinds = []hookKind{segmentsHook, handOverHook, egressHook, entryHook, localHook}
 
 func onLoopback(_ Hooks, index int) bool { return index == pins.Loopback.Index }

@@ -125,9 +125,9 @@ func (r roster) missing(devices *pins.Devices) (names []string) {
 	return names
 }
 
-// covered returns the indexes of the roster's interfaces, and of the bridges and bonds that those
-// are ports of. Such a bridge gets its hook through its port. It needs no entry of its own, which
-// would make it count as missing once it is deleted.
+// covered returns the indexes of the roster's interfaces, and of the bridges and bonds that these interfaces are
+// ports of. Such a bridge gets its hook through its port. It needs no entry of its own, which would make it count as
+// missing once it is deleted.
 func (r roster) covered(devices *pins.Devices) map[int]bool {
 	indexes := map[int]bool{}
 	for name := range r.Interfaces {
@@ -139,9 +139,9 @@ func (r roster) covered(devices *pins.Devices) map[int]bool {
 	return indexes
 }
 
-// hooks returns the hook that each interface should have. It starts from the current hooks
-// (attached), and adds the interfaces that the roster lists by name and those that the services use
-// (needed). If the user named no interface, it also adds those with a global address (addressed).
+// hooks returns the hook that each interface should have. It starts from the current hooks (attached), and adds the
+// interfaces that the roster lists by name or that the services use (needed). If the user named no interface, it also
+// adds the interfaces with a global address (addressed).
 func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed []int) Hooks {
 	next := attached.corrected(devices)
 

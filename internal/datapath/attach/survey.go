@@ -39,7 +39,7 @@ type ServicesFunc func() (vips map[netip.Addr]bool, natServers []netip.Addr, err
 
 // Needs holds what a caller asks of a survey.
 type Needs struct {
-	Interfaces []string // they need a hook, besides those that the services use
+	Interfaces []string // these need a hook, besides the interfaces that the services use
 	MayReset   bool     // a card may get XDP although it has a carrier
 }
 
@@ -163,8 +163,8 @@ func (s *Survey) chooseHooks(services ServicesFunc, also []string) error {
 	return nil
 }
 
-// neededBy returns the interfaces that the services need a hook on: those that receive packets for
-// a service's address, and those on which the replies of NAT servers arrive.
+// neededBy returns the interfaces that the services need a hook on: where packets for a service's address arrive, and
+// where the replies of NAT servers arrive.
 func (s *Survey) neededBy(services ServicesFunc, addresses []pins.Address) (needed []int, err error) {
 	vips, servers, err := services()
 	if err != nil {

@@ -45,7 +45,9 @@ func (w *Wiring) Connect() error {
 	}
 
 	for _, kind := range hookKinds {
-		if kind.name == entryHook.name { // an interface that refuses XDP needs this hook instead
+		// XDP is attached between the TC hooks: after the programs that it sends packets to, and before the TC
+		// entry, which an interface needs instead if it refuses XDP.
+		if kind.name == entryHook.name {
 			if err := w.connectXDP(); err != nil {
 				return err
 			}
@@ -80,6 +82,7 @@ func (w *Wiring) connectTC(kind hookKind, i pins.Interface) error {
 			fmt.Sprintf("%s does not work for servers and clients on this host: %v", i.Name, err))
 		return nil
 	case filtered && err == nil:
+		// Unlike a pinned link, a clsact filter does not show other namespaces that this namespace is alive.
 		return pins.KeepWitness(w.Folder.Path())
 	}
 
@@ -102,6 +105,7 @@ func (w *Wiring) connectXDP() error {
 		refusal, refused := errors.AsType[*pins.RefusalError](err)
 		switch {
 		case taken && !i.Asked:
+			// Another program has XDP. The user did not choose that hook, so fall back to TC.
 			w.Hooks[i.Index] = pins.XDPTaken
 		case taken:
 			return err

@@ -23,10 +23,9 @@ var Sysctls = []string{
 	"net/ipv4/conf/lo/route_localnet",
 }
 
-// Configure sets the Sysctls to 1, and saves the earlier values of those that it changes. It acts
-// on the calling thread's network namespace; the caller must hold the data path's lock. The change
-// drops IPv6 default routes learned from routers, so it solicits them again. The warnings name the
-// interfaces where none answered.
+// Configure sets the Sysctls to 1, and saves the earlier values of the sysctls that it changes. It acts on the
+// calling thread's network namespace; the caller must hold the data path's lock. The change drops IPv6 default routes
+// learned from routers, so it solicits them again. The warnings name the interfaces where none answered.
 func Configure(f pins.Folder) (warnings []string, err error) {
 	saved, err := savedSettings(f)
 	if err != nil {

@@ -153,7 +153,7 @@ func (m *Move) toIPVS(kernel, bpf Table, r *Result) error {
 		return err
 	}
 
-	if err := m.Host.EndLeases(); err != nil { // the director renews only those of the current data path
+	if err := m.Host.EndLeases(); err != nil { // the director renews only the leases of the current data path
 		return err
 	}
 

@@ -19,8 +19,8 @@ const (
 	driverENA = "ena"
 	driverGVE = "gve"
 	// Before Linux 6.3, its XDP drops frames above singleBufferMTU, and it checks the MTU only when XDP is attached.
-	// Later versions drop those that land in a buffer from before that moment (mergeable_xdp_get_buf). A quiet queue
-	// takes minutes to use such buffers up.
+	// Later versions drop the frames that land in a buffer from before that moment (mergeable_xdp_get_buf). A quiet
+	// queue takes minutes to use such buffers up.
 	driverVirtio = "virtio_net"
 	// It refuses XDP with SR-IOV, and above ixgbeCPUs.
 	driverIXGBE = "ixgbe"

@@ -62,8 +62,8 @@ func (d *Devices) Receiving() (indexes []int) {
 	return indexes
 }
 
-// Entrances returns the interfaces on which packets for an interface's addresses arrive. Those of a macvlan may arrive
-// on its parent, because Linux answers ARP on both. Those of an ipvlan always do.
+// Entrances returns the interfaces on which packets for an interface's addresses arrive. A macvlan's packets may
+// arrive on its parent, because Linux answers ARP on both. An ipvlan's packets always do.
 func (d *Devices) Entrances(index int) (indexes []int) {
 	device := d.ByIndex[index]
 	if device == nil {

@@ -39,9 +39,9 @@ var ErrNoInterface = errors.New("no interface to attach to: none is up with a gl
 var ErrNoEthernet = errors.New("has no Ethernet header, so Drover can send by it but not receive: " +
 	"choose a network card, bond, bridge, VLAN, macvlan, veth or tap device")
 
-// DirectorInterfaces returns the interfaces to attach to, with only Name and Index set. It uses the
-// named ones, or else those in DROVER_INTERFACE (separated by commas or blanks), or else all that
-// receive packets and have a global address.
+// DirectorInterfaces returns the interfaces to attach to, with only Name and Index set. It uses the named interfaces,
+// or else the interfaces in DROVER_INTERFACE (separated by commas or blanks), or else all that receive packets and
+// have a global address.
 //
 // It fails on the first unknown name, or with ErrNoInterface if it finds none. If a named interface is not Ethernet, it
 // returns ErrNoEthernet together with the other named interfaces.
@@ -78,7 +78,7 @@ func DirectorInterfaces(named []string) ([]Interface, error) {
 	return chosen, nil
 }
 
-// NamesOrDefault returns the given interface names or, if there are none, those in the environment variable
+// NamesOrDefault returns the given interface names or, if there are none, the names in the environment variable
 // DROVER_INTERFACE.
 func NamesOrDefault(named []string) []string {
 	if len(named) > 0 {

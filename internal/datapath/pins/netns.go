@@ -30,7 +30,7 @@ func onOwnThread(f func() error) error {
 }
 
 // liveNamespaces returns the cookies of the network namespaces that a thread is in or a mount keeps alive. It skips
-// those that it may not open.
+// the namespaces that it may not open.
 func liveNamespaces() (map[uint64]bool, error) {
 	// Open all of them before any thread switches namespace: a path such as /proc/1/task/1/ns/net follows its thread.
 	files := namespaceFiles()
@@ -88,7 +88,7 @@ func namespaceFiles() []*os.File {
 	return files
 }
 
-// namespaceMounts returns the mount points of network namespaces, such as those of `ip netns`, from the text of a
+// namespaceMounts returns the mount points of network namespaces, such as `ip netns` creates, from the text of a
 // mountinfo file. Field 4 is the root and field 5 the mount point: see proc_pid_mountinfo(5).
 func namespaceMounts(mountinfo string) []string {
 	var points []string

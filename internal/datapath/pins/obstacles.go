@@ -15,11 +15,11 @@ import (
 // Advice says what keeps an interface at TC, and how it can get XDP.
 type Advice struct {
 	Detail   string   // the driver's own message, and the settings that it objects to
-	Commands []string // those that change these settings
+	Commands []string // the commands that change these settings
 	Then     Hook     // the hook to ask for afterwards, Auto or XDP; empty if the interface can't get XDP
 }
 
-// Remedy returns the commands that give the interface XDP, if any can. The last one is that of the given words.
+// Remedy returns the commands that give the interface XDP, if any can. attach holds the words of the last command.
 func (a Advice) Remedy(attach ...string) []string {
 	if a.Then == "" {
 		return nil

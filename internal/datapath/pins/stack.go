@@ -41,8 +41,8 @@ func (d *Devices) XDPPorts(index int) (all []int) {
 	return all
 }
 
-// Cards returns the network cards by which an interface receives its packets: itself, its ports,
-// and those of its parent.
+// Cards returns the network cards by which an interface receives its packets: itself, its ports, and the cards of its
+// parent.
 func (d *Devices) Cards(index int) (cards []netlink.Link) {
 	device := d.ByIndex[index]
 	if device == nil {

@@ -7,8 +7,8 @@ import (
 )
 
 // WaitForPrograms waits until no packet is still running through a replaced program. Programs run in RCU read-side
-// sections, and membarrier(2) waits for those in progress. Kernels with nohz_full CPUs refuse that call, so it sleeps
-// there.
+// sections, and membarrier(2) waits for the sections in progress. Kernels with nohz_full CPUs refuse that call, so it
+// sleeps there.
 func WaitForPrograms() {
 	const cmdGlobal = 1 // MEMBARRIER_CMD_GLOBAL of linux/membarrier.h
 	if _, _, errno := unix.Syscall(unix.SYS_MEMBARRIER, cmdGlobal, 0, 0); errno != 0 {

@@ -104,8 +104,8 @@ func DeleteAccess(c AccessChoice) (Count, error) {
 	})
 }
 
-// FlushAccess deletes all access rules but those of the director's allow lines. The rate limit on
-// new connections stays.
+// FlushAccess deletes all access rules that don't come from the director's allow lines. The rate limit on new
+// connections stays.
 func FlushAccess() (Count, error) {
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
 		return slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return !r.Configured() }), nil

@@ -13,8 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/active"
 )
 
-// Boot holds the extra lines that "drover save --boot" writes: those that load the data path, set up a real server and
-// add VIPs.
+// Boot holds the extra lines that "drover save --boot" writes. They load the data path, set up a real server and add
+// VIPs.
 type Boot struct {
 	Load       [][]string // the commands that load the data path; nil: none
 	RealServer []string   // the command that sets up a real server; nil: none

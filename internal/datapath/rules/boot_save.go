@@ -113,7 +113,7 @@ func (t *manualTable) Services() ([]lvs.ServiceState, error) {
 	return manual, err
 }
 
-// Standby returns the standby VIPs, except those that belong to virtual routers.
+// Standby returns the standby VIPs, except the VIPs that belong to virtual routers.
 func (t *manualTable) Standby() ([]netip.Addr, error) {
 	vips, err := t.savedTable.Standby()
 	return slices.DeleteFunc(vips, func(a netip.Addr) bool { return slices.Contains(t.routers, a) }), err

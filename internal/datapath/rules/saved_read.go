@@ -21,7 +21,7 @@ type Saved struct {
 	Boot Boot
 
 	name    string
-	text    strings.Builder // with blank lines for those of Boot, so that the others keep their numbers
+	text    strings.Builder // Boot's lines are blank here, so that the other lines keep their numbers
 	rules   int             // lines that are not Boot's
 	lines   []savedLine
 	access  accessSet

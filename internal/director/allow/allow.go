@@ -1,4 +1,4 @@
-// Package allow turns the allow lines of virtual servers into access rules, and keeps those in the BPF data path.
+// Package allow turns the allow lines of virtual servers into access rules, and keeps the rules in the BPF data path.
 package allow
 
 import (
@@ -35,7 +35,7 @@ type Part struct {
 	failed   bool // the last attempt has failed
 }
 
-// Set puts the configuration's rules into effect, and removes those of an earlier one.
+// Set puts the configuration's rules into effect, and removes the rules of an earlier configuration.
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

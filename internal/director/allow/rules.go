@@ -59,8 +59,8 @@ func (s service) rules(manual []lvs.AccessRule) []lvs.AccessRule {
 	return rules
 }
 
-// merge returns the operator's rules among the present ones, with those of the services, sorted by
-// lvs.CompareAccess. Of two rules for the same packets, the operator's stays.
+// merge returns the operator's rules among the present rules, and the services' rules, sorted by lvs.CompareAccess.
+// Of two rules for the same packets, the operator's stays.
 func merge(present []lvs.AccessRule, services []service) []lvs.AccessRule {
 	manual := slices.DeleteFunc(slices.Clone(present), lvs.AccessRule.Configured)
 	all := manual

@@ -26,7 +26,7 @@ const (
 // an outage of the pools, and a reload that removes the address.
 type localState struct {
 	used   bool                        // an announced virtual server uses FULLNAT
-	byVIP  map[netip.Addr][]netip.Addr // those in the file
+	byVIP  map[netip.Addr][]netip.Addr // the local addresses in the file
 	listed map[netip.Addr]bool         // the same
 	gate   syncGate                    // after a reboot, only the peers know our connections
 	routes map[netip.Addr]localRoute   // the listed addresses, and removed ones with connections

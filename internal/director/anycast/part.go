@@ -27,7 +27,7 @@ type Sync interface {
 	PeerAnnounces() bool // another director announces all its VIPs, and none as a last resort
 	SetWithdrawn(bool)
 	SetLocal([]netipx.IPRange)                 // the local addresses that we announce
-	PeersLocal() map[netipx.IPRange]netip.Addr // those of the others, and who announces them
+	PeersLocal() map[netipx.IPRange]netip.Addr // the peers' local addresses, and who announces them
 }
 
 // A Reporter is another part, whose status is a status.Section.
@@ -52,7 +52,7 @@ type Options struct {
 	DrainFile string
 	// InterfaceTo returns the name of the interface that leads to a router, or "".
 	InterfaceTo func(netip.Addr) string
-	// CountOwned and EndOrphans are those of datapath.Table. They read the whole connection table.
+	// CountOwned and EndOrphans are the methods of datapath.Table. They read the whole connection table.
 	CountOwned func(ours func(netip.Addr) bool) (map[netip.Addr]int, error)
 	EndOrphans func(orphaned func(netip.Addr) bool) error
 	// KeepLocal receives the local addresses that a reload has removed, and that are announced for their last

@@ -98,7 +98,7 @@ func (p *Part) attractsClients() bool {
 	})
 }
 
-// attributes returns those of a route that a neighbor gets.
+// attributes returns the BGP attributes of a route that a neighbor gets.
 func (p *Part) attributes(n *neighbor, to netip.Addr, lastResort bool) bgp.Attributes {
 	a := bgp.Attributes{
 		NextHop:     n.config.NextHop6,

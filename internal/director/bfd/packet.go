@@ -104,8 +104,8 @@ func (p *Packet) Marshal() []byte {
 	return b
 }
 
-// Parse decodes a packet. It rejects those that RFC 5880 (Section 6.8.6) discards regardless of the
-// session, and ignores trailing bytes.
+// Parse decodes a packet. It rejects the packets that RFC 5880 (Section 6.8.6) discards regardless of the session,
+// and ignores trailing bytes.
 func Parse(b []byte) (*Packet, error) {
 	if len(b) < packetSize {
 		return nil, fmt.Errorf("%d bytes, expected at least %d", len(b), packetSize)

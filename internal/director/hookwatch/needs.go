@@ -25,7 +25,7 @@ type needs struct {
 // An instance says how a VRRP instance depends on the data path.
 type instance struct {
 	name       string
-	interfaces []string // those of its VIPs that have services; none if it has no such VIP
+	interfaces []string // the interfaces of its VIPs that have services; none if it has no such VIP
 	nat        bool
 }
 
@@ -96,10 +96,9 @@ func (n *needs) entrances(interfaceTo func(netip.Addr) string) []string {
 	return names
 }
 
-// unable returns the VRRP instances whose packets the data path can't forward, and those that must
-// fail over with them: the members of their sync groups and, if NAT is affected, the instances
-// without services, which may hold the real servers' gateway address. The data path's health (h) is
-// nil if none is loaded.
+// unable returns the VRRP instances whose packets the data path can't forward, and the instances that must fail over
+// with them: the members of their sync groups and, if NAT is affected, the instances without services, which may hold
+// the real servers' gateway address. The data path's health (h) is nil if none is loaded.
 func (n *needs) unable(h *datapath.Health) map[string]bool {
 	unable := map[string]bool{}
 	nat := false

@@ -39,7 +39,7 @@ func planOf(v *config.VirtualServer, settings *config.ClientCheck, service lvs.S
 	return checkPlan{*settings, service, v.Restricted, v.Allow, v.Announced}
 }
 
-// clientChecksOf returns the checks of a configuration, and keeps those of old whose settings are the same.
+// clientChecksOf returns the checks of a configuration, and reuses the checks in old whose settings are the same.
 func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) {
 	for i := 0; c != nil && i < len(c.VirtualServers); i++ {
 		v := &c.VirtualServers[i]

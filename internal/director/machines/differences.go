@@ -126,7 +126,7 @@ func comparePools(a, b *status.VirtualStatus) status.Difference {
 	return status.Difference{}
 }
 
-// methodNames maps ipvsadm's names of the forwarding methods to those of keepalived.conf.
+// methodNames maps ipvsadm's names of the forwarding methods to their names in keepalived.conf.
 var methodNames = map[string]string{"Route": "DR", "Masq": "NAT", "FullNat": "FNAT", "Tunnel": "TUN"}
 
 func methodsOf(v *status.VirtualStatus) map[netip.AddrPort]string {

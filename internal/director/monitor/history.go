@@ -122,8 +122,8 @@ func (h *history) ringOf(s Subject, n int) *ring {
 	return r
 }
 
-// dropServer deletes the history of an arbitrary real server, to make room for that of a service or machine. It reports
-// whether it deleted one.
+// dropServer deletes the history of an arbitrary real server, to make room for the history of a service or machine.
+// It reports whether it deleted one.
 func (h *history) dropServer() bool {
 	if h.full { // this step has searched in vain before
 		return false

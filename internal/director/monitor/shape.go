@@ -52,7 +52,7 @@ func shapeOf(t reflect.Type) *shape {
 	return s
 }
 
-// fieldsOf lists the fields of a struct, with those of the structs that it embeds.
+// fieldsOf lists the fields of a struct, including the fields of the structs that it embeds.
 func fieldsOf(t reflect.Type, outer []int) (fields []field) {
 	for f := range t.Fields() {
 		tag := strings.Split(f.Tag.Get("json"), ",")

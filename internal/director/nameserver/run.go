@@ -73,7 +73,8 @@ func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error
 	return r.publish(ctx, now)
 }
 
-// configure starts the checks of a new configuration. Those of the edition in effect go on, so its answers stay right.
+// configure starts the checks of a new configuration. The checks of the edition in effect go on, so its answers stay
+// right.
 func (r *run) configure(c *config.Config, now time.Time) {
 	if r.checks == nil {
 		r.checks = checker.New(func(checker.Report) { r.part.wakeUp() })

@@ -65,7 +65,7 @@ func withoutChecks(zone *zoneconf.Zone) *zoneconf.Zone {
 	return &z
 }
 
-// listen opens the sockets that are missing, closes those of other addresses, and leaves the rest alone.
+// listen opens the sockets that are missing, closes the sockets of other addresses, and leaves the rest alone.
 func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now time.Time) (states []status.ZoneListener) {
 	for at := range s.listeners {
 		if !slices.Contains(addresses, at) {

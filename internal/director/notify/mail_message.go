@@ -66,7 +66,8 @@ func fullHostName() string {
 	return host
 }
 
-// formatMail returns one mail (RFC 5322) that reports a batch of events. Its subject is that of the most severe event.
+// formatMail returns one mail (RFC 5322) that reports a batch of events. Its subject comes from the most severe
+// event.
 func formatMail(g *config.Global, batch []*notice) string {
 	worst := slices.MaxFunc(batch, func(a, b *notice) int { return int(a.Level - b.Level) })
 	title := fmt.Sprintf("[%s] %s", worst.router, subject(&worst.Event))

@@ -30,7 +30,7 @@ type Notifier struct {
 	cancel    context.CancelFunc
 	closing   chan struct{}
 	receivers sync.WaitGroup
-	running   sync.WaitGroup // scripts, including those that no queue waits for any more
+	running   sync.WaitGroup // all scripts, even if no queue waits for them any more
 	overdue   chan struct{}  // semaphore that limits the scripts that run past orderTimeout
 	routers   *keyedQueue    // scripts of virtual routers and sync groups
 	servers   *keyedQueue    // scripts of virtual and real servers

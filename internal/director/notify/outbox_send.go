@@ -81,9 +81,8 @@ func (o *outbox) delivered(n int) {
 	}
 }
 
-// expire gives up on old events after a failed delivery. Of the first n pending events, it drops
-// those that had been queued for at least retryPeriod when the attempt began. It returns how many
-// it dropped.
+// expire gives up on old events after a failed delivery. Of the first n pending events, it drops the events that had
+// been queued for at least retryPeriod when the attempt began. It returns how many it dropped.
 func (o *outbox) expire(n int, began time.Time, err error) (expired int) {
 	for expired < n && began.Sub(o.pending[expired].queued) >= retryPeriod {
 		expired++

@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// needsOptions reports whether a configuration has connections that 0.2.0 skips: those with FULLNAT or the SYN proxy.
+// needsOptions reports whether a configuration has connections that 0.2.0 skips: connections with FULLNAT or the SYN
+// proxy.
 func needsOptions(c *config.Config) bool {
 	return slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool {
 		return v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0

@@ -32,7 +32,7 @@ type Part struct {
 
 	// Only Run uses the rest.
 	paths  paths
-	holds  map[string]*hold // by unit; only those with an outage
+	holds  map[string]*hold // by unit; only the units with an outage
 	cutOff map[string]bool
 }
 

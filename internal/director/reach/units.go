@@ -117,8 +117,8 @@ func (s *site) unitOf(members []string) unit {
 	return u
 }
 
-// returnPath returns the instances that hold a virtual server's local addresses. With NAT, it adds
-// those without services, which may hold the servers' gateway address.
+// returnPath returns the instances that hold a virtual server's local addresses. With NAT, it adds the instances
+// without services, which may hold the servers' gateway address.
 func (s *site) returnPath(v *config.VirtualServer) (names []string) {
 	for _, a := range v.Template.Local.All() {
 		if name := s.owners[a]; name != "" {

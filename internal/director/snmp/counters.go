@@ -91,7 +91,7 @@ func (t *traffic) fill(connections, others, wide, wideRates agentx.Row) {
 	}
 }
 
-// fillVirtual adds a virtual server's counters to its row. Those of a group are the sums of its services.
+// fillVirtual adds a virtual server's counters to its row. The counters of a group are the sums of its services.
 func (c *counterCache) fillVirtual(row agentx.Row, v *config.VirtualServer) agentx.Row {
 	if !c.refresh() {
 		return row

@@ -1,7 +1,7 @@
 // Package snmp is the part of a director that serves keepalived's MIBs through snmpd, and sends its
 // traps. It is read-only.
 //
-// Its OIDs, types and values are those of keepalived, also where that departs from an RFC. test/snmp compares the two.
+// Its OIDs, types and values are keepalived's, even where keepalived departs from an RFC. test/snmp compares the two.
 package snmp
 
 import (
@@ -241,8 +241,8 @@ func (p *Part) untilPing(ctx context.Context, session *agentx.Session, s *config
 	return false, nil
 }
 
-// register checks the session and registers subtrees. It returns those that snmpd has refused, and
-// an error for one of them.
+// register checks the session and registers subtrees. It returns the subtrees that snmpd has refused, and an error
+// for one of them.
 func register(ctx context.Context, session *agentx.Session, subtrees agentx.MIB) (missing agentx.MIB, refusal error) {
 	if err := session.Ping(ctx); err != nil {
 		return subtrees, err

@@ -13,7 +13,8 @@ import (
 
 var active = agentx.Integer(1) // RowStatus
 
-// inRFC2787 reports whether that MIB can show the instance. RFC 6527's shows those of both versions.
+// inRFC2787 reports whether the MIB of RFC 2787 can show the instance. The MIB of RFC 6527 shows instances of both
+// VRRP versions.
 func inRFC2787(in *vrrpconf.Instance) bool {
 	return in.Version == 2 && in.Family == lvs.IPv4 && len(in.VIPs) > 0
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// diagnosis adds the problems that the doctor's checks have found, unless an agent or VRRP has reported the same. Call
-// it after those have been added.
+// diagnosis adds the problems that the doctor's checks have found, unless an agent or VRRP has reported the same.
+// Call it after the agents' and VRRP's problems have been added.
 func (j *judge) diagnosis() {
 	for i := range j.Diagnosis {
 		p := &j.Diagnosis[i]
@@ -28,8 +28,8 @@ func (j *judge) diagnosis() {
 	}
 }
 
-// clientsStillArrive reports whether a director sees clients, and the doctor has no sign that those
-// of some VIPs go to another machine that answers for them.
+// clientsStillArrive reports whether a director sees clients, and the doctor has no sign that the clients of the
+// given VIPs go to another machine that answers for them.
 func (j *judge) clientsStillArrive(vips string) bool {
 	seen := j.Clients == status.ClientsSeen ||
 		slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.Clients == status.ClientsSeen })

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	// unreachable matches the errors of a host that does not even answer ARP, and silence also
-	// those of one that drops packets.
+	// unreachable matches the errors of a host that does not even answer ARP. silence also matches the errors of a
+	// host that drops packets.
 	unreachable = lazy.Compile(`no route to host|host is down`)
 	silence     = lazy.Compile(`no answer|timeout|timed out|` + unreachable.String())
 )

@@ -88,7 +88,8 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 
 // query returns the instances once Consul's index has passed index, or the wait is over. With index 0 it does not wait.
 func (r *Registry) query(ctx context.Context, client *fetch.Client, index uint64, wait time.Duration) ([]byte, http.Header, error) {
-	// No "passing": it would also drop instances with a warning, and break the connections of those that it drops.
+	// No "passing": it would also drop instances with a warning, and break the connections of the instances that it
+	// drops.
 	values := url.Values{}
 	limit := r.timeout
 

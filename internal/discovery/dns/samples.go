@@ -22,7 +22,7 @@ const (
 // their length, while servers drop out and come back.
 type samples struct {
 	seen     map[netip.AddrPort]sighting
-	answers  int       // so far, without those that a cache has repeated
+	answers  int       // so far, without the answers that a cache has repeated
 	length   int       // of the last answer
 	expires  time.Time // its TTL
 	swaps    int

@@ -78,8 +78,8 @@ func parseURL(name string) (p provider, err error) {
 	return p, nil
 }
 
-// parseInstance reads a node's data in Dubbo 3's layout, which is that of Curator's service discovery. If the instance
-// lacks the protocol, the provider has another one.
+// parseInstance reads a node's data in Dubbo 3's layout, which comes from Curator's service discovery. If the
+// instance lacks the protocol, the provider has another protocol.
 func parseInstance(name string, data []byte, wanted string) (p provider, err error) {
 	var instance struct {
 		Name, Address string

@@ -63,7 +63,7 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 		switch {
 		case r.err != nil:
 			l.Skipped = append(l.Skipped, fmt.Sprintf("%s: %v", f.path, r.err))
-			if last := len(l.Skipped) - 1; last >= discovery.MaxSkipped { // keep the text of those that sort first
+			if last := len(l.Skipped) - 1; last >= discovery.MaxSkipped { // keep the text of the skipped records that sort first
 				shown := l.Skipped[:discovery.MaxSkipped]
 				slices.Sort(shown)
 				shown[len(shown)-1] = min(shown[len(shown)-1], l.Skipped[last])

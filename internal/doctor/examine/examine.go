@@ -20,7 +20,7 @@ const Timeout = 8500 * time.Millisecond
 
 // Options say what the caller knows of the director.
 type Options struct {
-	File, ID string           // keepalived.conf and its --config-id; by default those of the running daemon
+	File, ID string           // keepalived.conf and its --config-id; by default what the running daemon uses
 	Snapshot *status.Snapshot // of the running Drover director, or nil
 	Config   *config.Config   // the configuration that this director has loaded, or nil
 	Moving   bool             // fill Report.Moving for a Drover director on ip_vs too

@@ -124,7 +124,7 @@ func moveSysctls(r *Report, get func(name string) (string, error)) {
 	}
 }
 
-// moveFirewall lists the rules that guard or mark packets for the services, and those that translate addresses.
+// moveFirewall lists the rules that guard or mark packets for the services, and the rules that translate addresses.
 func moveFirewall(r *Report, d *doctor.Director, facts *doctor.Facts) {
 	if facts.Firewall == nil {
 		return

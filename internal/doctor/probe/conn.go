@@ -36,7 +36,7 @@ type Conn struct {
 	buffer   []byte
 }
 
-// NewConn reserves a port, and sends nothing. mtu is that of the link.
+// NewConn reserves a port, and sends nothing. mtu is the link's MTU.
 func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*Conn, error) {
 	muted, err := mute(netip.AddrPortFrom(from, 0), to)
 	if err != nil {

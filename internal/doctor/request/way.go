@@ -74,7 +74,7 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	return way{}, errors.New("it has no address of its own on the way to the VIP")
 }
 
-// routeTo returns the most specific route to a VIP, apart from those that lead to this host's own copy of it.
+// routeTo returns the most specific route to a VIP, apart from routes that lead to this host's own copy of the VIP.
 func (h *host) routeTo(vip netip.Addr, needsGateway bool) (best route, found bool) {
 	for _, r := range h.routes {
 		own := r.link == loopback || h.hasVIP && r.to.IsSingleIP()

@@ -137,7 +137,7 @@ func (s *Session) Register(ctx context.Context, t *Subtree) error {
 // A Trap is a notification.
 type Trap struct {
 	OID       OID
-	Variables []Variable // those without a value are left out
+	Variables []Variable // variables without a value are left out
 }
 
 // Notify has the master agent send a trap to its receivers.

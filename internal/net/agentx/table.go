@@ -16,7 +16,7 @@ type indexed struct {
 	row   func() Row
 }
 
-// NewTable returns an empty table. oid is that of its entry, such as ifEntry.
+// NewTable returns an empty table. oid is the OID of the table's entry, such as ifEntry.
 func NewTable(oid OID) *Table { return &Table{oid: oid} }
 
 // Scalars returns the objects below oid as a table, whose one row has the index 0.

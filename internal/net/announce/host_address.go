@@ -175,7 +175,7 @@ func (h *Host) Delete(all []Address) []Result {
 
 // deleteAddresses deletes addresses, and returns the kernel's result for each. During the call it turns on
 // promote_secondaries for the interfaces set in promote: by default, deleting the first address of a subnet also
-// deletes the others, even those that are not ours.
+// deletes the subnet's other addresses, even if they are not ours.
 func deleteAddresses(ids []addressID, promote map[string]bool) []error {
 	for device, needed := range promote {
 		if !needed {
@@ -212,7 +212,8 @@ func ensureSetting(name, value string) (changed bool, err error) {
 }
 
 // Renew implements Kernel. It skips missing addresses, and permanent ones, which another program must have added. If
-// listing the addresses fails partway, it still renews those that were listed, because they would otherwise expire.
+// listing the addresses fails partway, it still renews the addresses that were listed, because they would otherwise
+// expire.
 func (h *Host) Renew(all []Lease) error {
 	there, err := listAddresses()
 	failed := []error{err}

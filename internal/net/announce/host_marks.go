@@ -52,9 +52,8 @@ func readMarks(all map[addressID]entry) {
 	}
 }
 
-// writeMarks lists the added addresses in the file, and drops those that are gone. A failure must
-// not hold up a failover, and only means that a later director takes the addresses for the host's
-// own.
+// writeMarks lists the added addresses in the file, and drops the addresses that are gone. A failure must not hold up
+// a failover, and only means that a later director takes the addresses for the host's own.
 func writeMarks(added []addressID) {
 	if kernelMarks.Load() {
 		return

@@ -107,7 +107,7 @@ func dump(kind, family, header int, keep func(message []byte) bool) ([][]byte, e
 	})
 }
 
-// attribute returns the value of an attribute among those that follow a message's header, or nil.
+// attribute returns the value of an attribute in the list that follows a message's header, or nil.
 func attribute(attributes []byte, kind uint16) []byte {
 	for len(attributes) >= unix.SizeofRtAttr {
 		size := int(binary.NativeEndian.Uint16(attributes))

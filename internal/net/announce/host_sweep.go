@@ -101,8 +101,8 @@ func sweepRoutes(family int) error {
 			return true
 		}
 
-		// IPv6 lists routes that differ only in their gateways as one, with the protocol of the
-		// first. The kernel then deletes those with the protocol of the request.
+		// IPv6 lists routes that differ only in their gateways as one, with the protocol of the first. The kernel
+		// then deletes only the routes with the protocol of the request.
 		attributes := m[unix.SizeofRtMsg:]
 		multipath := family == unix.AF_INET6 && attribute(attributes, unix.RTA_MULTIPATH) != nil
 		return multipath && attribute(attributes, rtaNexthopID) == nil

@@ -73,7 +73,7 @@ func (k *Manager) sinceAdvert(name string, now time.Time) time.Duration {
 	return now.Sub(k.lastAdvert[name])
 }
 
-// addAddresses adds the missing addresses, and registers those with a lifetime for renewal.
+// addAddresses adds the missing addresses, and registers the addresses with a lifetime for renewal.
 func (k *Manager) addAddresses(items []*item[Lease]) []Result {
 	l := &k.leases
 	now := time.Now()

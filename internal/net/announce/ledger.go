@@ -73,7 +73,7 @@ func (l *ledger[T]) discard(key any, value T, owner *router) {
 }
 
 // end finishes rebuilding the list of addresses, VMACs, routes or rules that the kernel should have (see ledger.begin).
-// Afterwards l.stale holds only those to remove, because no virtual router wants them any more.
+// Afterwards l.stale holds only the items to remove, because no virtual router wants them any more.
 func (l *ledger[T]) end() {
 	seen := map[any]bool{}
 	l.stale = slices.DeleteFunc(l.stale, func(it *item[T]) bool {
@@ -86,10 +86,9 @@ func (l *ledger[T]) end() {
 	l.before = nil
 }
 
-// due returns the desired addresses, VMACs, routes or rules to add to the kernel in this
-// reconciliation. New ones are always due. Those that failed, or that must be restored if they
-// disappear, are due only while a virtual router that holds them is alive: it has sent an advert
-// recently, or its addresses never expire.
+// due returns the desired addresses, VMACs, routes or rules to add to the kernel in this reconciliation. New items
+// are always due. Items that failed, or that must be restored if they disappear, are due only while a virtual router
+// that holds them is alive: it has sent an advert recently, or its addresses never expire.
 func (l *ledger[T]) due() (all []*item[T]) {
 	for _, it := range l.wanted {
 		alive := slices.ContainsFunc(it.owners, func(r *router) bool { return r.alive })
@@ -107,8 +106,8 @@ func (l *ledger[T]) failing() bool {
 	return len(l.stale) > 0 || slices.ContainsFunc(l.wanted, func(it *item[T]) bool { return !it.placed })
 }
 
-// added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns
-// those that the kernel did not have before, and the addresses that have a new MAC.
+// added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns the items that the
+// kernel did not have before, and the addresses that have a new MAC.
 func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
 	for i, it := range items {
 		r := results[i]

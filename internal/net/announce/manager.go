@@ -83,10 +83,9 @@ func NewManager(o Options) *Manager {
 	}
 }
 
-// Set replaces the addresses, VMACs, routes and rules of all virtual routers. Those no longer
-// listed are removed from the kernel. Those of a new router, unless Static, are installed only once
-// SetOwned gives the router to this host. Until then, any copies that an earlier process left
-// behind are removed.
+// Set replaces the addresses, VMACs, routes and rules of all virtual routers. Resources that are no longer listed are
+// removed from the kernel. The resources of a new router, unless Static, are installed only once SetOwned gives the
+// router to this host. Until then, any copies that an earlier process left behind are removed.
 func (k *Manager) Set(all []Resources) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -179,7 +178,7 @@ func (k *Manager) Applied() <-chan struct{} {
 	return done
 }
 
-// pass reconciles the kernel, and tells those that have waited since before it began.
+// pass reconciles the kernel, and then wakes the callers of Applied that were waiting before the pass began.
 func (k *Manager) pass(now time.Time) (next time.Time) {
 	k.mu.Lock()
 	waiters := k.waiters

@@ -21,11 +21,14 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		return now.Add(reconcileInterval) // without a configuration, we can't tell a leftover from what is wanted
 	}
 
+	// Routes take long to apply, so reconcileRoutes skips them unless a step sets routesDue, or a retry is due.
 	hostChanged := k.options.Kernel.TakeChanges()
 	if hostChanged || dirty {
 		k.routesDue = true
 	}
 
+	// While addresses change, the no_accept filter covers both the addresses that are about to come and the
+	// addresses that have yet to go. The end of the pass narrows it to k.filter.
 	filter := k.filter
 	if dirty {
 		before := k.owned()
@@ -45,7 +48,7 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		r.alive = alive
 	}
 
-	k.setFilter(filter, now) // covers the addresses that are about to come, and those that have yet to go
+	k.setFilter(filter, now)
 	k.sweep(now)
 
 	if len(k.addresses.stale) > 0 {
@@ -89,8 +92,9 @@ func (k *Manager) sweep(now time.Time) {
 	expiring, err := k.options.Kernel.Sweep(valuesOf(k.addresses.wanted), valuesOf(k.vmacs.wanted))
 	k.record(&k.sweepFailure, "", err, now)
 	k.swept = err == nil
-	k.routesDue = true
 
+	// Sweep removes all of Drover's routes and rules, even if they are wanted, so they must be added again.
+	k.routesDue = true
 	for _, it := range k.routes.wanted {
 		it.placed = false
 	}
@@ -163,7 +167,8 @@ func (k *Manager) notifyOwnership(changed bool, now time.Time) {
 // it adds or that has a new MAC, unless one is already due.
 func (k *Manager) reconcileAddresses(now time.Time) {
 	// An interface that goes down loses its IPv6 addresses that expire, even with
-	// keep_addr_on_down. That is our lease's doing, so no_track does not apply.
+	// keep_addr_on_down. They expire only because we give them a lifetime (Lease.Lifetime), so we restore
+	// them even with no_track.
 	for _, it := range k.addresses.wanted {
 		if !it.tracked && it.value.Prefix.Addr().Is6() && k.options.Kernel.IsDown(it.value.Device) {
 			it.placed = false

@@ -39,8 +39,8 @@ func isVMAC(link netlink.Link) bool {
 	return link.Type() == "macvlan" && len(mac) == 6 && bytes.HasPrefix(mac, []byte{0, 0, 0x5e, 0})
 }
 
-// SetVMACs deletes the VMAC interfaces in the first list, and sets up those in the second. It
-// returns a result for each.
+// SetVMACs deletes the VMAC interfaces in the first list, and sets up the VMACs in the second. It returns a result
+// for each.
 func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
 	remove = h.withRealBases(remove)
 	add = h.withRealBases(add)

@@ -12,8 +12,8 @@ import (
 // MaxPassword is the length in bytes of the longest MD5 password that Linux takes (TCP_MD5SIG_MAXKEYLEN).
 const MaxPassword = 80
 
-// routerID returns the session's BGP identifier. That of an IPv6 session is a hash, in a range that
-// every router accepts.
+// routerID returns the session's BGP identifier. For an IPv6 session, the identifier is a hash, in a range that every
+// router accepts.
 func (s *Settings) routerID() (netip.Addr, error) {
 	if s.RouterID.IsValid() {
 		return s.RouterID, nil

@@ -1,4 +1,4 @@
-// Package checker probes the health of real servers. It has keepalived's checks, and those of ldirectord that
+// Package checker probes the health of real servers. It has keepalived's checks, and the checks of ldirectord that
 // keepalived lacks. It knows nothing of pools: internal/config/pool turns the results into weights.
 package checker
 

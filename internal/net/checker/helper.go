@@ -47,7 +47,8 @@ func (c *Check) dialsAsRoot() bool  { return c.Mark != 0 || c.Interface != "" ||
 // Allowed are the checks that a helper serves.
 type Allowed map[checkID]Check
 
-// Add allows a check. One without an address or a port stands for any, as those of found servers do.
+// Add allows a check. A check without an address or a port stands for any address or port, as the checks of found
+// servers do.
 func (a Allowed) Add(c Check) {
 	if c.probesAsRoot() || c.dialsAsRoot() {
 		a[c.id()] = c

@@ -6,7 +6,7 @@ import "time"
 // silent server. So two attempts must fit into what is left, with time for the transaction.
 const (
 	quickTimeout    = 200 * time.Millisecond
-	quickInterval   = 200 * time.Millisecond // from the start of a probe to that of the next
+	quickInterval   = 200 * time.Millisecond // from the start of a probe to the start of the next
 	longTimeout     = time.Second            // of probes that can't take a server out
 	recoverInterval = 500 * time.Millisecond // between the probes of a server that has failed
 	measureInterval = 10 * time.Second       // between the probes of a server that has never accepted one

@@ -65,8 +65,8 @@ func (m *roleMember) markProbed() {
 	}
 }
 
-// peers returns the MariaDB servers whose replication states are compared with m's: those with the same Role.Group, m
-// included.
+// peers returns the MariaDB servers whose replication states are compared with m's: the servers with the same
+// Role.Group, m included.
 func (g *roleGroups) peers(m *roleMember) []*roleMember {
 	return slices.DeleteFunc(slices.Clone(g.members), func(other *roleMember) bool { return other.Group != m.Group })
 }

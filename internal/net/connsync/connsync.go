@@ -1,5 +1,5 @@
-// Package connsync synchronizes the connection tables of several directors, so that connections survive a failover. It
-// implements two protocols: that of the IPVS sync daemons (see Run), and Drover's own (see Peer).
+// Package connsync synchronizes the connection tables of several directors, so that connections survive a failover.
+// It implements two protocols: the protocol of the IPVS sync daemons (see Run), and Drover's own (see Peer).
 package connsync
 
 import "github.com/drover-lvs/drover/internal/lvs"

@@ -41,14 +41,14 @@ type PeerOptions struct {
 	// Local returns the local addresses of FULLNAT that this director announces by BGP. It may be
 	// nil, and must not block.
 	Local func() []netipx.IPRange
-	// Overrides returns all known overrides, set here or on a peer. OnOverrides receives those that
-	// a peer sends, and must not block. Leave both nil to share no overrides.
+	// Overrides returns all known overrides, set here or on a peer. OnOverrides receives the overrides that a peer
+	// sends, and must not block. Leave both nil to share no overrides.
 	Overrides   func() *Overrides
 	OnOverrides func([]Override)
 }
 
-// A Peer synchronizes this host's connection table with other Drover directors. Each one sends its
-// own changes and adopts those of the others.
+// A Peer synchronizes this host's connection table with other Drover directors. Each director sends its own changes
+// and adopts the changes of the others.
 type Peer struct {
 	options          PeerOptions
 	keys             atomic.Pointer[[][]byte] // from KeyFile; the first signs

@@ -27,7 +27,7 @@ type Field struct {
 	index    []int
 }
 
-// Fields lists the fields of a struct, with those of embedded structs. Other types have none.
+// Fields lists the fields of a struct, including the fields of embedded structs. Other types have none.
 func Fields(t reflect.Type) []Field {
 	if t.Kind() != reflect.Struct {
 		return nil

@@ -31,7 +31,7 @@ func (b *builder) readDNSSource(s *syntax.Statement) {
 	before := b.badEntries
 	parse.Lines(b, "dns of discover", dnsSourceKeywords, s.Block)
 
-	if len(sourceOf(b).DNS.Servers) == 0 && b.badEntries > before { // those of resolv.conf may know other servers by this name
+	if len(sourceOf(b).DNS.Servers) == 0 && b.badEntries > before { // the name servers of resolv.conf may know other servers by this name
 		b.discover.broken = true
 	}
 }

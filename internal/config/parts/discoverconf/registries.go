@@ -46,7 +46,7 @@ type ConsulSource struct {
 	Server     string // a URL
 	Service    string
 	Tags       []string // an instance must have all
-	Datacenter string   // empty means that of the server
+	Datacenter string   // empty means the server's own datacenter
 	HTTPClient
 }
 

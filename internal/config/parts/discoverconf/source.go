@@ -54,7 +54,7 @@ type DNSSource struct {
 	Name     string           // with a final dot
 	Types    []string         // A, AAAA or both; or SRV
 	Families []string         // A, AAAA or both: the records to query for the targets of SRV
-	Servers  []netip.AddrPort // none means those of /etc/resolv.conf
+	Servers  []netip.AddrPort // none means the name servers of /etc/resolv.conf
 	Interval time.Duration    // the longest time between two queries; a lower TTL wins
 }
 
@@ -103,7 +103,7 @@ func readSource(read func(*builder, *syntax.Statement)) func(*builder, *syntax.S
 	}
 }
 
-// maskedLines returns a statement and those in its block as text, with URLs masked.
+// maskedLines returns a statement and the statements in its block as text, with URLs masked.
 func maskedLines(s *syntax.Statement) []string {
 	words := slices.Clone(s.Words)
 	for i, word := range words {

@@ -206,7 +206,7 @@ func (b *builder) readZoneServer(s *syntax.Statement) {
 	}
 }
 
-// addAddresses parses the addresses of a site or a name server, and appends those that are valid and new.
+// addAddresses parses the addresses of a site or a name server, and appends each address that is valid and new.
 func (b *builder) addAddresses(s *syntax.Statement, list []netip.Addr, texts []string) []netip.Addr {
 	for _, text := range texts {
 		a, ok := b.zoneAddress(s, text)

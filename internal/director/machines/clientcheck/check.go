@@ -26,7 +26,7 @@ type Sender struct {
 // A Site is what a round needs to know of the cluster.
 type Site struct {
 	Senders []Sender     // the best first
-	Servers []netip.Addr // those that get new connections
+	Servers []netip.Addr // the servers that get new connections
 	Sticky  bool         // one sender always reaches the same server
 	Shared  bool         // other directors forward the service too
 	Brief   bool         // try a new router only if no other way works
@@ -99,7 +99,7 @@ func (c *Check) Learn(other *status.ClientCheck) {
 	}
 }
 
-// Round sends requests until up to three servers have answered one, and repeats those that fail.
+// Round sends requests until up to three servers have answered one, and repeats the requests that fail.
 func (c *Check) Round(ctx context.Context, s *Site) {
 	r := &round{Check: c, Site: s, settled: map[netip.Addr]bool{}}
 	c.tally.keep(s, c.began.Add(c.delay-max(forgetAfter, 3*c.delay))) // a slow round must not outlast its own failures

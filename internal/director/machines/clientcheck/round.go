@@ -92,7 +92,7 @@ func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 	}
 }
 
-// missing returns how many more servers a sender should reach, apart from those that it has visited.
+// missing returns how many more servers a sender should reach, apart from the servers that it has visited.
 func (r *round) missing(m *Sender, visited map[netip.Addr]bool) int {
 	open := 0
 	for _, server := range r.Servers {
@@ -116,8 +116,8 @@ func (r *round) alone(m *Sender) bool {
 	})
 }
 
-// walk sends requests one way, in batches, until they have reached the servers that are missing and those that have
-// failed. It sends at least the given number, and reports whether any left the sender.
+// walk sends requests one way, in batches, until they have reached the servers that are missing or have failed. It
+// sends at least the given number, and reports whether any left the sender.
 func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (sent bool) {
 	w := way{m.Name, byRouter}
 	began := time.Now()

@@ -61,7 +61,7 @@ func (trie networks) match(client netip.Prefix, among Sites) (site Sites, scope 
 	}
 }
 
-// bytesOf returns an address's bytes, those of IPv4 at the front.
+// bytesOf returns an address's bytes. The four bytes of an IPv4 address are at the front.
 func bytesOf(a netip.Addr) [16]byte {
 	bytes := a.As16()
 	if a.Is4() {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// nameServerTTL is that of the NS records and their addresses, in seconds. They don't depend on health.
+	// nameServerTTL is the TTL of the NS records and their addresses, in seconds. They don't depend on health.
 	nameServerTTL = 3600
 	// toQuestion is a compression pointer to the question's name, so each answer has the case that was asked.
 	toQuestion = 0xc000 | headerSize
