@@ -44,8 +44,8 @@ type Builder struct {
 	sslAt       syntax.Position // of the SSL block
 	sslReported bool            // an error in the SSL block was reported
 
-	marks   map[uint32]bool  // firewall marks that check_via has allocated
-	secured map[string]error // the result of enable_script_security's check, by user and program
+	marks          map[uint32]bool  // firewall marks that check_via has allocated
+	securityErrors map[string]error // the result of enable_script_security's check, by user and program
 
 	// What is resolved at the end of the file.
 	servers       []*virtualBuild

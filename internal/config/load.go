@@ -37,12 +37,12 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	}
 
 	b := &Builder{
-		Config:  &Config{File: file, parts: o.Parts},
-		groups:  map[string]*group{},
-		files:   map[string]*trackFile{},
-		bfds:    map[string]*BFD{},
-		marks:   map[uint32]bool{},
-		secured: map[string]error{},
+		Config:         &Config{File: file, parts: o.Parts},
+		groups:         map[string]*group{},
+		files:          map[string]*trackFile{},
+		bfds:           map[string]*BFD{},
+		marks:          map[uint32]bool{},
+		securityErrors: map[string]error{},
 	}
 
 	b.Findings = findings

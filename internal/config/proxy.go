@@ -101,7 +101,7 @@ func CheckKeywords() (settings, checks []string) { return poolSettings.Names(), 
 // settings of the block around the server, and server its own settings and checks. The address in addr is not valid if
 // the server has a DNS name. global_defs and SSL have no effect on these checks.
 func ReadChecks(pool, server []syntax.Statement, addr netip.AddrPort) ([]checker.Check, []syntax.Finding) {
-	b := &Builder{Config: &Config{Global: defaultGlobal()}, secured: map[string]error{}, real: &realBuild{}}
+	b := &Builder{Config: &Config{Global: defaultGlobal()}, securityErrors: map[string]error{}, real: &realBuild{}}
 	parse.Lines(b, "real_server", poolSettings, pool)
 	around := &virtualBuild{settings: b.real.settings}
 	b.real = &realBuild{addr: addr}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/config/vrrpconf"
-	who "github.com/drover-lvs/drover/internal/sys/script"
+	"github.com/drover-lvs/drover/internal/sys/script"
 )
 
 // insecure returns the reason why enable_script_security forbids running a program as user, or nil if it may run.
@@ -24,15 +24,16 @@ func (b *Builder) insecure(program, user string) error {
 	}
 
 	key := user + " " + program // many servers use the same program
-	known, ok := b.secured[key]
+	reason, ok := b.securityErrors[key]
 	if !ok {
-		if err := who.Secure(program, user); errors.Is(err, who.ErrInsecure) { // a missing program is reported elsewhere
-			known = err
+		// A missing program is reported elsewhere.
+		if err := script.Secure(program, user); errors.Is(err, script.ErrInsecure) {
+			reason = err
 		}
-		b.secured[key] = known
+		b.securityErrors[key] = reason
 	}
 
-	return known
+	return reason
 }
 
 // warnInsecure warns once about each notify, FIFO, startup or shutdown script that enable_script_security forbids.

@@ -172,7 +172,7 @@ func (r *runner) reported() PartStatus {
 
 	if r.asking == nil && r.state != "off" {
 		r.asking = make(chan struct{})
-		go r.ask()
+		go r.fetchStatus()
 	}
 
 	answered := r.asking // concurrent callers share one call
@@ -195,7 +195,7 @@ func (r *runner) reported() PartStatus {
 	return s
 }
 
-func (r *runner) ask() {
+func (r *runner) fetchStatus() {
 	var answer any
 	ok := r.guard("Status", func() { answer = r.part.Status() })
 

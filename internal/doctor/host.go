@@ -20,12 +20,12 @@ type Host struct {
 	Name      string
 	Addresses []Address
 
-	links  map[string]link
-	held   map[netip.Addr]bool
-	onLink map[linkAddress]bool
-	found  map[netip.Addr]route // each route that was looked up, zero if there is none; a hostCache keeps them
-	routes map[netip.Addr]route // to VIPs and real servers; missing if there is none
-	loop   netip.Addr           // the first announced VIP whose packets it would send back to a router
+	links      map[string]link
+	addressSet map[netip.Addr]bool
+	onLink     map[linkAddress]bool
+	found      map[netip.Addr]route // each route that was looked up, zero if there is none; a hostCache keeps them
+	routes     map[netip.Addr]route // to VIPs and real servers; missing if there is none
+	loop       netip.Addr           // the first announced VIP whose packets it would send back to a router
 
 	filtered map[netip.Addr]bool // the VIPs that a firewall rule hides from ARP
 }
@@ -56,8 +56,8 @@ type route struct {
 
 // Holds reports whether the host has the address.
 func (h *Host) Holds(addr netip.Addr) bool {
-	if h.held != nil {
-		return h.held[addr]
+	if h.addressSet != nil {
+		return h.addressSet[addr]
 	}
 	return slices.ContainsFunc(h.Addresses, func(a Address) bool { return a.Prefix.Addr() == addr })
 }
@@ -95,7 +95,7 @@ func (h *Host) defaultRoute(like netip.Addr) route { return h.routes[elsewhere(l
 
 // readHost returns the links and the usable addresses of the calling thread's network namespace.
 func readHost() (Host, error) {
-	h := Host{links: map[string]link{}, held: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
+	h := Host{links: map[string]link{}, addressSet: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
 	h.Name = namespace.Machine()
 	h.onLink = map[linkAddress]bool{}
 	h.found = map[netip.Addr]route{}
@@ -128,7 +128,7 @@ func readHost() (Host, error) {
 		if a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 { // an answer to a probe would make DAD fail
 			bits, _ := a.Mask.Size()
 			h.Addresses = append(h.Addresses, Address{netip.PrefixFrom(addrOf(a.IP), bits), names[a.LinkIndex]})
-			h.held[addrOf(a.IP)] = true
+			h.addressSet[addrOf(a.IP)] = true
 			h.onLink[linkAddress{a.LinkIndex, addrOf(a.IP)}] = true
 		}
 	}

@@ -75,13 +75,13 @@ func (w *Wiring) connectTC(kind hookKind, i pins.Interface) error {
 		hook.After = w.partnerOfXDP(i)
 	}
 
-	filtered, err := pins.AttachTC(hook, w.Folder.Pin(kind.pin(i.Index)))
+	usesClsact, err := pins.AttachTC(hook, w.Folder.Pin(kind.pin(i.Index)))
 	switch {
 	case errors.Is(err, pins.ErrIngressQdisc):
 		w.Warnings = append(w.Warnings,
 			fmt.Sprintf("%s does not work for servers and clients on this host: %v", i.Name, err))
 		return nil
-	case filtered && err == nil:
+	case usesClsact && err == nil:
 		// Unlike a pinned link, a clsact filter does not show other namespaces that this namespace is alive.
 		return pins.KeepWitness(w.Folder.Path())
 	}

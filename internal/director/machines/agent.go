@@ -25,7 +25,7 @@ type agent struct {
 	unused   wire.Unused // the database servers to which this director would send no writes
 }
 
-func (p *Part) askAgent(ctx context.Context, plan plan, a *agent) {
+func (p *Part) pollAgent(ctx context.Context, plan plan, a *agent) {
 	client := trust.NewClient(plan.key, trust.Agent, netip.AddrPortFrom(a.address, plan.AgentPort), wire.MaxReportSize)
 	defer client.Close()
 

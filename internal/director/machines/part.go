@@ -99,11 +99,11 @@ func (p *Part) run(ctx context.Context, c *config.Config) error {
 	defer group.Wait()
 
 	for _, a := range p.agents {
-		group.Go(func() { p.askAgent(ctx, plan, a) })
+		group.Go(func() { p.pollAgent(ctx, plan, a) })
 	}
 
 	for _, d := range p.peers {
-		group.Go(func() { p.askPeer(ctx, plan, d) })
+		group.Go(func() { p.pollPeer(ctx, plan, d) })
 	}
 
 	for _, check := range p.checks {

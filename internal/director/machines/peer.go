@@ -30,7 +30,7 @@ type peer struct {
 	mark     bookmark
 }
 
-func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
+func (p *Part) pollPeer(ctx context.Context, plan plan, d *peer) {
 	client := trust.NewClient(plan.key, trust.Director, netip.AddrPortFrom(d.address, plan.DirectorPort), largestSnapshot)
 	defer client.Close()
 

@@ -69,7 +69,7 @@ func (w *worker) successor(v *view, by control.Caller, text string) *revision {
 // force or rolled it back.
 func (w *worker) change(ctx context.Context, from *view, next *revision, operation, what string) error {
 	ctx = context.WithoutCancel(ctx) // the new configuration may well cut the caller off
-	if _, err := w.ask(ctx, from, next); err != nil {
+	if _, err := w.collectAnswers(ctx, from, next); err != nil {
 		return err
 	}
 
@@ -95,7 +95,7 @@ func (w *worker) change(ctx context.Context, from *view, next *revision, operati
 	})
 	switch {
 	case v.Undone.ID == next.ID:
-		w.settle(ctx)
+		w.awaitDirectors(ctx)
 		return control.Refuse(http.StatusUnprocessableEntity, "rolled back on all directors: "+v.Undone.By.Reason)
 	case v.Current.ID == next.ID && v.Applying:
 		return errInDoubt
@@ -104,9 +104,9 @@ func (w *worker) change(ctx context.Context, from *view, next *revision, operati
 	return nil
 }
 
-// ask proposes a revision, and returns the answers of the directors that are present, by machine ID. It withdraws the
-// proposal if one refuses or stays silent.
-func (w *worker) ask(ctx context.Context, from *view, next *revision) (map[string]answer, error) {
+// collectAnswers proposes a revision, and returns the answers of the directors that are present, by machine ID.
+// It withdraws the proposal if one refuses or stays silent.
+func (w *worker) collectAnswers(ctx context.Context, from *view, next *revision) (map[string]answer, error) {
 	if len(next.Text) > largestText {
 		return nil, errTooLarge
 	}
@@ -147,8 +147,8 @@ func (w *worker) ask(ctx context.Context, from *view, next *revision) (map[strin
 // tally collects the answers to a proposal. Until it is done, the error names a director that has not answered.
 func (w *worker) tally(v *view, next *revision) (answers map[string]answer, done bool, err error) {
 	switch {
-	case v.offline || !v.heard:
-		return nil, v.heard, store.ErrUnavailable
+	case v.offline || !v.storeTried:
+		return nil, v.storeTried, store.ErrUnavailable
 	case v.Proposal == nil || v.Proposal.ID != next.ID:
 		return nil, true, errOvertaken
 	}
@@ -182,8 +182,8 @@ func (w *worker) drop(ctx context.Context, v *revision) {
 	})
 }
 
-// settle waits until the directors that are present have acted on the record.
-func (w *worker) settle(ctx context.Context) {
+// awaitDirectors waits until the directors that are present have acted on the record.
+func (w *worker) awaitDirectors(ctx context.Context) {
 	w.await(ctx, stepTimeout, func(v *view) bool {
 		for _, r := range v.reports {
 			if r.Logged < v.logged() {

@@ -179,7 +179,7 @@ func TestSlowADirectorThatDiesMidwayLeavesAllOrNothing(t *testing.T) {
 				} else {
 					w := a.worker.Load()
 					v, _ := w.look()
-					must.NoError(t, second(w.ask(t.Context(), v, w.successor(v, alice, strings.Replace(a.text(), "rr", "wlc", 1)))))
+					must.NoError(t, second(w.collectAnswers(t.Context(), v, w.successor(v, alice, strings.Replace(a.text(), "rr", "wlc", 1)))))
 				}
 
 				a.kill()

@@ -86,7 +86,7 @@ func (w *worker) decide(ctx context.Context, v *view, decision func(*record) err
 		return decision(r)
 	})
 	if err == nil {
-		w.settle(ctx)
+		w.awaitDirectors(ctx)
 	}
 
 	return err

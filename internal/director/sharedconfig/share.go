@@ -64,7 +64,7 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 		what = "found nothing new to share"
 	case in.DryRun:
 		what = "tried whether the configuration can be shared"
-		_, err = w.ask(ctx, v, next)
+		_, err = w.collectAnswers(ctx, v, next)
 		if err == nil {
 			w.drop(ctx, next)
 		}
@@ -90,7 +90,7 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 	collect := w.successor(v, next.By, "")
 	collect.Collect = true
 
-	answers, err := w.ask(ctx, v, collect)
+	answers, err := w.collectAnswers(ctx, v, collect)
 	if err != nil {
 		return nil, err
 	}

@@ -65,7 +65,7 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 	}
 
 	control.Did(ctx, what)
-	w.settle(ctx)
+	w.awaitDirectors(ctx)
 	return p.status(), nil
 }
 

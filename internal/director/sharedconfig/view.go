@@ -17,14 +17,14 @@ import (
 // A view is what a director knows about the shared configuration at one moment. It is immutable.
 type view struct {
 	*record
-	loaded  bool              // the record has been read, from the disk at least
-	broken  error             // why the newest record can't be used
-	reports map[string]report // of the directors that are present, by machine ID
-	own     report
-	stored  int64 // the serial of this director's report in the store
-	heard   bool  // the store has answered, or failed to
-	offline bool  // there is no quorum
-	asOf    time.Time
+	loaded     bool              // the record has been read, from the disk at least
+	broken     error             // why the newest record can't be used
+	reports    map[string]report // of the directors that are present, by machine ID
+	own        report
+	stored     int64 // the serial of this director's report in the store
+	storeTried bool  // the store has answered, or failed to
+	offline    bool  // there is no quorum
+	asOf       time.Time
 }
 
 // A member is a director's link to its cluster.
@@ -118,7 +118,7 @@ func (m *member) followReports(ctx context.Context) {
 	for state := range m.session.Store().Watch(ctx, reportPrefix) {
 		found := envelopes(m.session, state)
 		m.update(func(v *view) {
-			v.heard = true
+			v.storeTried = true
 			v.offline = state.Err != nil
 			if v.offline {
 				found = nil

@@ -76,7 +76,7 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 		w.since = time.Now()
 	}
 
-	if v.offline || !v.heard {
+	if v.offline || !v.storeTried {
 		return false
 	}
 

@@ -67,7 +67,7 @@ func (r registry) list(ctx context.Context) (l discovery.Listing, ttl time.Durat
 
 // services returns a server for each address of each target (RFC 2782). Those above the lowest priority are backups.
 func (r registry) services(ctx context.Context, res *resolver) (l discovery.Listing, _ error) {
-	reply, err := res.ask(ctx, r.Name, "SRV")
+	reply, err := res.query(ctx, r.Name, "SRV")
 	if err != nil {
 		return l, err
 	}

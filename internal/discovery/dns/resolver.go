@@ -56,9 +56,9 @@ func newResolver(servers []netip.AddrPort, ttl time.Duration) (*resolver, error)
 	return &resolver{servers: servers, ttl: ttl, noTCP: map[netip.AddrPort]bool{}}, nil
 }
 
-// ask returns the first reply that answers the question, perhaps with no record. A name that does
+// query returns the first reply that answers the question, perhaps with no record. A name that does
 // not exist is an error.
-func (r *resolver) ask(ctx context.Context, name, kind string) (*dns.Msg, error) {
+func (r *resolver) query(ctx context.Context, name, kind string) (*dns.Msg, error) {
 	r.mu.Lock()
 	servers := r.servers
 	r.mu.Unlock()
@@ -198,7 +198,7 @@ func (r *resolver) addresses(ctx context.Context, name string, kinds []string, k
 	for _, kind := range kinds {
 		found := addressesIn(r.answers(known, name), kind)
 		if len(found) == 0 {
-			reply, err := r.ask(ctx, name, kind)
+			reply, err := r.query(ctx, name, kind)
 			if err != nil {
 				return nil, err
 			}

@@ -22,8 +22,8 @@ const (
 	protocolAH = 51
 )
 
-// A heard is a VRRP advert that has passed one of the host's interfaces.
-type heard struct {
+// A capturedAdvert is a VRRP advert that has passed one of the host's interfaces.
+type capturedAdvert struct {
 	vrrp.Datagram
 	advert   *vrrp.Advert
 	index    int // of the interface
@@ -51,14 +51,14 @@ var advertFilter = []bpf.Instruction{
 
 // listen returns the adverts that the host sends and receives within listenTime. It sends nothing and joins no group.
 // It sees incoming adverts before the firewall does, and outgoing ones after it.
-func listen(ctx context.Context) ([]heard, error) {
+func listen(ctx context.Context) ([]capturedAdvert, error) {
 	fd, err := openAdvertSocket()
 	if err != nil {
 		return nil, fmt.Errorf("listen to VRRP: %w", err)
 	}
 	defer unix.Close(fd)
 
-	var all []heard
+	var all []capturedAdvert
 	buffer := make([]byte, 1<<16)
 	for end := time.Now().Add(listenTime); time.Now().Before(end) && len(all) < maxAdverts; {
 		if err := ctx.Err(); err != nil {
@@ -118,7 +118,7 @@ func openAdvertSocket() (int, error) {
 }
 
 // parseAdvert parses an IP packet that advertFilter has passed. The result does not refer to the packet's bytes.
-func parseAdvert(packet []byte) (h heard, ok bool) {
+func parseAdvert(packet []byte) (h capturedAdvert, ok bool) {
 	var start int
 	switch {
 	case len(packet) > 21 && packet[0]>>4 == 4:

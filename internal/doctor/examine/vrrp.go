@@ -23,7 +23,7 @@ func watchRouters(ctx context.Context, r *Report, c *vrrpconf.VRRP) (finish func
 		return func() {}
 	}
 
-	var adverts []heard
+	var adverts []capturedAdvert
 	var h *host
 	done := make(chan error, 1)
 	go func() {
@@ -44,7 +44,7 @@ func watchRouters(ctx context.Context, r *Report, c *vrrpconf.VRRP) (finish func
 	}
 }
 
-func examineRouters(r *Report, c *vrrpconf.VRRP, h *host, adverts []heard) {
+func examineRouters(r *Report, c *vrrpconf.VRRP, h *host, adverts []capturedAdvert) {
 	tracks := c.Tracks()
 	for i := range c.Instances {
 		in := &c.Instances[i]
@@ -70,13 +70,13 @@ func examineRouters(r *Report, c *vrrpconf.VRRP, h *host, adverts []heard) {
 type router struct {
 	*vrrpconf.Instance
 	expected vrrp.Expected
-	holds    bool    // the host has its first VIP
-	ours     []heard // in the order of time
-	theirs   map[netip.Addr][]heard
+	holds    bool             // the host has its first VIP
+	ours     []capturedAdvert // in the order of time
+	theirs   map[netip.Addr][]capturedAdvert
 }
 
-func newRouter(in *vrrpconf.Instance, h *host, adverts []heard) *router {
-	r := &router{Instance: in, expected: expectedOf(in), theirs: map[netip.Addr][]heard{}}
+func newRouter(in *vrrpconf.Instance, h *host, adverts []capturedAdvert) *router {
+	r := &router{Instance: in, expected: expectedOf(in), theirs: map[netip.Addr][]capturedAdvert{}}
 	r.holds = len(in.VIPs) > 0 && h.holds(in.VIPs[0].Prefix.Addr())
 
 	index := h.link(in.Interface).index
@@ -149,7 +149,7 @@ func (r *router) examine(report *Report, track *vrrpconf.Track) {
 	}
 }
 
-func (r *router) examinePeer(report *Report, theirs []heard) {
+func (r *router) examinePeer(report *Report, theirs []capturedAdvert) {
 	last := theirs[len(theirs)-1]
 	m := r.expected.Mismatch(&last.Datagram, last.advert)
 	otherGroup := last.Destination.IsMulticast() && (len(r.Peers) > 0 || last.Destination != r.Multicast)
@@ -173,7 +173,7 @@ func (r *router) examinePeer(report *Report, theirs []heard) {
 }
 
 // overlap returns for how long both senders have sent adverts. Around a failover that is close to zero.
-func overlap(a, b []heard) time.Duration {
+func overlap(a, b []capturedAdvert) time.Duration {
 	if len(a) == 0 || len(b) == 0 {
 		return 0
 	}
@@ -182,7 +182,7 @@ func overlap(a, b []heard) time.Duration {
 }
 
 // twoMasters blames the director that should have yielded (RFC 9568, Section 6.4.3).
-func (r *router) twoMasters(report *Report, theirs heard) {
+func (r *router) twoMasters(report *Report, theirs capturedAdvert) {
 	ours := r.ours[len(r.ours)-1]
 	v := status.Values{
 		"peer":    theirs.Source.String(),
@@ -226,7 +226,7 @@ func (r *router) examineTrackers(report *Report, track *vrrpconf.Track) {
 	healthy = min(healthy, vrrp.OwnerPriority-1)
 	if len(r.ours) > 1 &&
 		r.holds &&
-		!slices.ContainsFunc(r.ours, func(a heard) bool { return int(a.advert.Priority) >= healthy }) {
+		!slices.ContainsFunc(r.ours, func(a capturedAdvert) bool { return int(a.advert.Priority) >= healthy }) {
 		report.Add(problem.TrackerTooLight, r.values(status.Values{
 			"priority": strconv.Itoa(int(r.ours[len(r.ours)-1].advert.Priority)),
 			"healthy":  strconv.Itoa(healthy),

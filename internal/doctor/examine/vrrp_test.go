@@ -27,7 +27,7 @@ vrrp_instance VI_1 {
 `
 
 // adverts returns what the host hears of a sender at the given seconds. 192.0.2.1 is the host itself.
-func adverts(t *testing.T, sender string, change func(*vrrp.Advert), seconds ...float64) (all []heard) {
+func adverts(t *testing.T, sender string, change func(*vrrp.Advert), seconds ...float64) (all []capturedAdvert) {
 	a := vrrp.Advert{Version: 2, VRID: 51, Priority: 100, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}}
 	if change != nil {
 		change(&a)
@@ -54,7 +54,9 @@ func TestAdverts(t *testing.T) {
 	otherVIP := func(a *vrrp.Advert) { a.Addresses[0] = addr("192.0.2.200") }
 	ours := adverts(t, "192.0.2.1", nil, 0, 1, 2)
 
-	peer := func(change func(*vrrp.Advert)) []heard { return adverts(t, "192.0.2.2", change, 0.5, 1.5, 2.5) }
+	peer := func(change func(*vrrp.Advert)) []capturedAdvert {
+		return adverts(t, "192.0.2.2", change, 0.5, 1.5, 2.5)
+	}
 	elsewhere := peer(otherVIP)
 	for i := range elsewhere {
 		elsewhere[i].index = 3
@@ -64,7 +66,7 @@ func TestAdverts(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		holds bool
-		heard []heard
+		heard []capturedAdvert
 		want  string
 	}{
 		{"MASTER", true, ours, ""},

@@ -106,9 +106,9 @@ func (l *ledger[T]) failing() bool {
 	return len(l.stale) > 0 || slices.ContainsFunc(l.wanted, func(it *item[T]) bool { return !it.placed })
 }
 
-// added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns the items that the
-// kernel did not have before, and the addresses that have a new MAC.
-func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
+// recordAdded records the results of adding addresses, VMACs, routes or rules to the kernel. It returns the items
+// that the kernel did not have before, and the addresses that have a new MAC.
+func (l *ledger[T]) recordAdded(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
 	for i, it := range items {
 		r := results[i]
 		it.tried = true
@@ -127,10 +127,10 @@ func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now ti
 	return changed
 }
 
-// removed records the results of removing the addresses, VMACs, routes or rules that are no longer
+// recordRemoved records the results of removing the addresses, VMACs, routes or rules that are no longer
 // wanted (l.stale), and reports whether the kernel had any of them. One that can't be removed stays
 // for another attempt, unless the kernel never accepted it, such as a route with a wrong option.
-func (l *ledger[T]) removed(k *Manager, results []Result, now time.Time) (changed bool) {
+func (l *ledger[T]) recordRemoved(k *Manager, results []Result, now time.Time) (changed bool) {
 	var left []*item[T]
 	for i, it := range l.stale {
 		changed = changed || results[i].Changed

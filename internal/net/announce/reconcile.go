@@ -16,28 +16,28 @@ import (
 // changes: after removals, and before new addresses are added. New VMACs exist by then, because the
 // data path needs them to recognize their frames.
 func (k *Manager) reconcile(now time.Time) (next time.Time) {
-	desired, dirty, changed := k.snapshot()
-	if !dirty && k.filter == nil {
+	desired, needsPlan, ownershipChanged := k.snapshot()
+	if !needsPlan && k.filter == nil {
 		return now.Add(reconcileInterval) // without a configuration, we can't tell a leftover from what is wanted
 	}
 
 	// Routes take long to apply, so reconcileRoutes skips them unless a step sets routesDue, or a retry is due.
 	hostChanged := k.options.Kernel.TakeChanges()
-	if hostChanged || dirty {
+	if hostChanged || needsPlan {
 		k.routesDue = true
 	}
 
 	// While addresses change, the no_accept filter covers both the addresses that are about to come and the
 	// addresses that have yet to go. The end of the pass narrows it to k.filter.
-	filter := k.filter
-	if dirty {
+	interimFilter := k.filter
+	if needsPlan {
 		before := k.owned()
 		if k.plan(desired, now) {
-			changed = true
+			ownershipChanged = true
 		}
 
 		k.filter = filterFor(k.owned())
-		filter = filterFor(slices.Concat(before, k.owned()))
+		interimFilter = filterFor(slices.Concat(before, k.owned()))
 	}
 
 	for _, r := range k.routers {
@@ -48,23 +48,23 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		r.alive = alive
 	}
 
-	k.setFilter(filter, now)
+	k.setFilter(interimFilter, now)
 	k.sweep(now)
 
 	if len(k.addresses.stale) > 0 {
 		results := k.deleteAddresses(k.addresses.stale)
-		k.addresses.removed(k, results, now)
+		k.addresses.recordRemoved(k, results, now)
 	}
 
 	if k.reconcileVMACs(now) {
-		changed = true
+		ownershipChanged = true
 	}
 
-	k.notifyOwnership(changed, now)
+	k.notifyOwnership(ownershipChanged, now)
 	k.reconcileAddresses(now)
 	k.reconcileRoutes(now)
 
-	if filter != k.filter {
+	if interimFilter != k.filter {
 		k.setFilter(k.filter, now)
 	}
 
@@ -128,8 +128,8 @@ func (k *Manager) reconcileVMACs(now time.Time) (changed bool) {
 	}
 
 	removed, added := k.options.Kernel.SetVMACs(valuesOf(k.vmacs.stale), valuesOf(due))
-	changed = k.vmacs.removed(k, removed, now)
-	newVMACs := k.vmacs.added(k, due, added, now)
+	changed = k.vmacs.recordRemoved(k, removed, now)
+	newVMACs := k.vmacs.recordAdded(k, due, added, now)
 
 	created := map[string]bool{}
 	for _, it := range newVMACs {
@@ -181,7 +181,7 @@ func (k *Manager) reconcileAddresses(now time.Time) {
 	}
 
 	results := k.addAddresses(due)
-	toAnnounce := k.addresses.added(k, due, results, now)
+	toAnnounce := k.addresses.recordAdded(k, due, results, now)
 	for _, it := range toAnnounce {
 		k.routesDue = true // routes may depend on the address
 
@@ -211,8 +211,8 @@ func (k *Manager) reconcileRoutes(now time.Time) {
 	}
 
 	removed, added := k.options.Kernel.SetRoutes(valuesOf(k.routes.stale), valuesOf(due))
-	k.routes.removed(k, removed, now)
-	k.routes.added(k, due, added, now)
+	k.routes.recordRemoved(k, removed, now)
+	k.routes.recordAdded(k, due, added, now)
 }
 
 // shouldRetryRoutes reports whether adding or removing a route has failed, and the pause after that attempt is over.
