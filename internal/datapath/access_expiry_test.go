@@ -14,6 +14,7 @@ func TestExpiryStays(t *testing.T) {
 			t.Errorf("boot at %v: got %v, want %v", boot, got, want)
 		}
 	}
+
 	if got := expirySecond(want.AddDate(73, 0, 0), want); got != math.MaxInt32 {
 		t.Errorf("73 years: got second %d, which the data path takes for the past", got)
 	}

@@ -18,7 +18,8 @@ func TestAdoptBatches(t *testing.T) {
 	open := m.changes(t, true)[0]
 	r.expireAll()
 	closed, serverless := open, open
-	closed.State, closed.Inactive = lvs.StateFinWait, true
+	closed.State = lvs.StateFinWait
+	closed.Inactive = true
 	serverless.Destination = netip.MustParseAddrPort("198.51.100.251:80")
 
 	type fate struct {
@@ -36,14 +37,18 @@ func TestAdoptBatches(t *testing.T) {
 		{[]lvs.SyncedConnection{open, serverless}, 1, fate{lvs.StateEstablished, true}},
 	}
 	var reports []lvs.SyncedConnection
-	want, adopted := map[uint16]fate{}, 0
+	want := map[uint16]fate{}
+	adopted := 0
 	for i := range 2 * adoptBatch {
-		story, port := stories[i%len(stories)], uint16(1024+i)
+		story := stories[i%len(stories)]
+		port := uint16(1024 + i)
 		for _, c := range story.reports {
 			c.Client = netip.AddrPortFrom(c.Client.Addr(), port)
 			reports = append(reports, c)
 		}
-		want[port], adopted = story.want, adopted+story.adopted
+
+		want[port] = story.want
+		adopted = adopted + story.adopted
 	}
 	if n, err := m.Adopt(reports); n != adopted || err != nil {
 		t.Errorf("adopted %d, %v; want %d", n, err, adopted)

@@ -33,10 +33,14 @@ func oneCPU(b *bench, _ benchLoad) (*bench, benchLoad) {
 
 func asNAT(b *bench, _ benchLoad) (*bench, benchLoad) {
 	nat := *b
-	nat.forward, nat.first, nat.firstClient = byNAT, b.servers, 64
+	nat.forward = byNAT
+	nat.first = b.servers
+	nat.firstClient = 64
 	must.NoError(b.t, b.table.AddService(nat.service(0)))
+
 	for i := range b.servers {
 		must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(i)))
 	}
+
 	return &nat, nat.load()
 }

@@ -104,11 +104,14 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
 
 // complete fills in a case's defaults, and scales it.
 func (c benchCase) complete(o rounds.Options) benchCase {
-	c.flows, c.services = o.Scale(c.flows), o.Scale(c.services)
-	c.servers, c.sched = cmp.Or(c.servers, 4), cmp.Or(c.sched, "rr")
+	c.flows = o.Scale(c.flows)
+	c.services = o.Scale(c.services)
+	c.servers = cmp.Or(c.servers, 4)
+	c.sched = cmp.Or(c.sched, "rr")
 	if c.rules > 0 {
 		c.rules = o.Scale(c.rules)
 	}
+
 	return c
 }
 
@@ -146,22 +149,29 @@ func (c benchCase) outcome(reply bool) string {
 	case c.forward == byTunnel:
 		return "forward tunnel"
 	}
+
 	return "forward route"
 }
 
 // service returns service number i. The packets are for the first.
 func (c benchCase) service(i int) lvs.Service {
 	s := lvs.Service{Scheduler: c.sched}
-	s.Protocol, s.Family, s.Addr = lvs.TCP, lvs.IPv4, nthEndpoint(c.family().vip, c.first+i, 100)
+	s.Protocol = lvs.TCP
+	s.Family = lvs.IPv4
+	s.Addr = nthEndpoint(c.family().vip, c.first+i, 100)
 	if c.ipv6 {
 		s.Family = lvs.IPv6
 	}
 	if c.sched == "mh" {
 		s.Flags = lvs.SchedFlag2 // mh-port: the clients have few addresses
 	}
+
 	if c.persist {
-		s.Flags, s.Timeout, s.Netmask = lvs.Persistent, 300*time.Second, netip.MustParseAddr("255.255.255.255")
+		s.Flags = lvs.Persistent
+		s.Timeout = 300 * time.Second
+		s.Netmask = netip.MustParseAddr("255.255.255.255")
 	}
+
 	return s
 }
 

@@ -25,13 +25,16 @@ func pinToCPU(t *testing.T, cpus ...int) {
 // BPF_PROG_TEST_RUN, and the library would start all its repeats again.
 func threadTime(t *testing.T, f func()) time.Duration {
 	t.Helper()
+
 	var blocked, before unix.Sigset_t
 	blocked.Val[0] = 1<<(unix.SIGURG-1) | 1<<(unix.SIGCHLD-1)
 	must.NoError(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, &before))
 	defer func() { must.NoError(t, unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)) }()
+
 	var begin, end unix.Timespec
 	must.NoError(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &begin))
 	f()
 	must.NoError(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &end))
+
 	return time.Duration(end.Nano() - begin.Nano())
 }

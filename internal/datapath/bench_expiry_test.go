@@ -43,7 +43,9 @@ func TestBenchExpiry(t *testing.T) {
 	turns := min(options.Rounds, expiryRounds)
 	for range turns {
 		longest, quiet, held := b.expire()
-		callback, idle, busy = append(callback, longest), append(idle, quiet), append(busy, held)
+		callback = append(callback, longest)
+		idle = append(idle, quiet)
+		busy = append(busy, held)
 	}
 	table := rounds.Table{
 		Title:   fmt.Sprintf("%d connections expire at once, milliseconds: median (least .. most)", c.flows),
@@ -63,22 +65,27 @@ func TestBenchExpiry(t *testing.T) {
 // the longest stall of the CPU before and during the expiry.
 func (b *bench) expire() (callback, idle, busy float64) {
 	b.t.Helper()
+
 	sweeps, err := mapArray[directorSweep](b.objects.Sweeps)
 	must.NoError(b.t, err)
 	defer func() { must.NoError(b.t, sweeps.close()) }()
+
 	idle = longestHeld(b.t, time.Now().Add(2*time.Second), func() bool { return false })
 	for _, flags := range []string{"S", "A"} {
 		newStream(b.t, b.generator, b.rig, b.benchCase, flags, b.objects.DroverXdp).send(b.flows)
 	}
+
 	if n := b.live(); n < b.flows-b.flows/strays {
 		b.t.Fatalf("%d connections are there, want %d", n, b.flows)
 	}
+
 	atomic.StoreUint32(&sweeps.at(0).Longest, 0)
 	gone := func() bool { return b.live() == 0 }
 	busy = longestHeld(b.t, time.Now().Add(30*time.Second), gone)
 	if !gone() {
 		b.t.Fatal("connections do not expire")
 	}
+
 	return float64(atomic.LoadUint32(&sweeps.at(0).Longest)) / 1e6, idle, busy
 }
 
@@ -92,11 +99,13 @@ func (b *bench) live() int {
 // longestHeld spins at real-time priority, and returns the longest time in which it did not run, in ms.
 func longestHeld(t *testing.T, deadline time.Time, done func() bool) float64 {
 	t.Helper()
+
 	schedule := func(policy, priority uint32) {
 		must.NoError(t, unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0))
 	}
 	schedule(unix.SCHED_FIFO, 1)
 	defer schedule(unix.SCHED_NORMAL, 0)
+
 	var longest time.Duration
 	for time.Now().Before(deadline) && !done() {
 		// The kernel takes the CPU from a thread that leaves others nothing for most of a second
@@ -104,9 +113,12 @@ func longestHeld(t *testing.T, deadline time.Time, done func() bool) float64 {
 		end := time.Now().Add(300 * time.Millisecond)
 		for last := time.Now(); last.Before(end); {
 			now := time.Now()
-			longest, last = max(longest, now.Sub(last)), now
+			longest = max(longest, now.Sub(last))
+			last = now
 		}
+
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	return float64(longest.Nanoseconds()) / 1e6
 }

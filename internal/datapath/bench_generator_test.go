@@ -50,6 +50,7 @@ type stream struct {
 // between flows, so that the CPU can't prefetch the next entry of a table that allocates them in order.
 func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string, to *ebpf.Program) *stream {
 	t.Helper()
+
 	s := &stream{t: t, generator: g, to: to, in: r.front, frame: c.packet(flags).frame(t)}
 	client := c.family().client.As16()
 	s.flows = benchFlows{
@@ -57,13 +58,16 @@ func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string,
 		Count: uint32(c.flows), Stride: 1, Client: binary.BigEndian.Uint32(client[12:]),
 		Port: 1024, Ipv6: c.ipv6, Reply: c.reply, Tunnel: c.forward == byTunnel,
 	}
+
 	words := s.frame[2:] // FIRST4
 	if c.ipv6 {
 		words = s.frame[6:] // FIRST6
 	}
+
 	for i := range len(words) / 8 {
 		s.flows.Words[i] = binary.LittleEndian.Uint64(words[8*i:])
 	}
+
 	if flags != "S" {
 		s.flows.Stride = goldenStride(c.flows)
 	}
@@ -73,6 +77,7 @@ func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string,
 	if c.reply || c.oneArm {
 		s.in = r.back
 	}
+
 	return s
 }
 
@@ -80,17 +85,20 @@ func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string,
 func (c benchCase) packet(flags string) ipPacket {
 	bytes := c.family().client.AsSlice()
 	clear(bytes[len(bytes)-4:])
+
 	client, _ := netip.AddrFromSlice(bytes)
 	p := ipPacket{
 		source: routerMAC, destination: frontMAC, from: netip.AddrPortFrom(client, 0), to: c.service(0).Addr,
 		protocol: lvs.TCP, hops: 64, flags: flags, payload: make([]byte, 6),
 	}
+
 	if c.reply {
 		p.source, p.destination, p.from, p.to = serverMAC(2), backMAC, c.server(0).Addr, p.from
 	}
 	if c.oneArm {
 		p.destination = backMAC
 	}
+
 	return p
 }
 
@@ -113,10 +121,12 @@ func (s *stream) send(packets int) float64 {
 // aim sets the generator up for this stream.
 func (s *stream) aim() {
 	s.t.Helper()
+
 	target := s.generator.XdpTarget
 	if s.to.Type() == ebpf.SchedCLS {
 		target = s.generator.TcTarget
 	}
+
 	must.NoError(s.t, target.Put(uint32(0), s.to))
 	must.NoError(s.t, s.generator.Flows.Set(s.flows))
 }
@@ -124,10 +134,12 @@ func (s *stream) aim() {
 // fire is send for a generator that is set up.
 func (s *stream) fire(packets int) float64 {
 	s.t.Helper()
+
 	generate := s.generator.XdpGenerate
 	if s.to.Type() == ebpf.SchedCLS {
 		generate = s.generator.TcGenerate
 	}
+
 	ns := s.run(generate, packets)
 	must.NoError(s.t, s.generator.Flows.Get(&s.flows))
 	return ns
@@ -136,15 +148,18 @@ func (s *stream) fire(packets int) float64 {
 // run returns the CPU time of one run of a program, in ns.
 func (s *stream) run(p *ebpf.Program, packets int) float64 {
 	s.t.Helper()
+
 	options := ebpf.RunOptions{Data: s.frame, Repeat: uint32(packets)}
 	options.Context = xdpContext{DataEnd: uint32(len(s.frame)), IngressIfindex: uint32(s.in)}
 	if p.Type() == ebpf.SchedCLS {
 		options.Context = skbInput{Ifindex: uint32(s.in)}
 	}
+
 	took := threadTime(s.t, func() {
 		_, err := p.Run(&options)
 		must.NoError(s.t, err)
 	})
+
 	return float64(took.Nanoseconds()) / float64(packets)
 }
 
@@ -157,10 +172,12 @@ func (s *stream) cost(packets int) float64 {
 // generatorCost returns the CPU time of a packet that goes to the floor. The stream does not move on.
 func (s *stream) generatorCost(packets int) float64 {
 	s.t.Helper()
+
 	idle := *s
 	idle.to = s.generator.XdpFloor
 	if s.to.Type() == ebpf.SchedCLS {
 		idle.to = s.generator.TcFloor
 	}
+
 	return idle.send(packets)
 }

@@ -43,6 +43,7 @@ func (b *bench) stream(g *benchObjects, step benchStep) *stream {
 // load opens the case's connections by packets, unless they are to be new, and returns what to measure.
 func (b *bench) load() benchLoad {
 	b.t.Helper()
+
 	b.turn(0)
 	syn := b.stream(b.generator, benchStep{flags: "S"})
 	switch {
@@ -53,17 +54,21 @@ func (b *bench) load() benchLoad {
 	case b.fresh:
 		return syn.costAt
 	}
+
 	syn.send(b.flows)
 	ack := b.stream(b.generator, benchStep{flags: "A"})
 	ack.flows.Stride = 1 // the quickest order
 	ack.send(b.flows)
+
 	s := b.stream(b.generator, benchStep{"A", b.reply})
 	if b.reply && b.forward == byFullNAT {
 		conns, err := b.table.Connections()
 		must.NoError(b.t, err)
 		local := conns[0].Local.Addr().As4()
-		s.flows.Client, s.flows.Port = binary.BigEndian.Uint32(local[:]), conns[0].Local.Port()
+		s.flows.Client = binary.BigEndian.Uint32(local[:])
+		s.flows.Port = conns[0].Local.Port()
 	}
+
 	return s.costAt
 }
 
@@ -80,6 +85,7 @@ func (b *bench) wholeConnections() benchLoad {
 		s.flows.Stride = 1
 		streams = append(streams, s)
 	}
+
 	return func(entry *ebpf.Program, n int) (ns float64) {
 		for left := n; left > 0; left -= inFlight {
 			batch := min(left, inFlight)
@@ -87,6 +93,7 @@ func (b *bench) wholeConnections() benchLoad {
 				ns += s.costAt(entry, batch) * float64(batch) / float64(n)
 			}
 		}
+
 		return ns
 	}
 }
@@ -95,8 +102,10 @@ func (b *bench) wholeConnections() benchLoad {
 func (b *bench) onTwoCPUs(first *stream) benchLoad {
 	second := b.stream(b.second, benchStep{flags: "S"})
 	second.flows.Next = uint32(b.flows / 3)
+
 	return func(entry *ebpf.Program, n int) float64 {
-		first.to, second.to = entry, entry
+		first.to = entry
+		second.to = entry
 		return b.together(first, second, n)
 	}
 }
@@ -112,13 +121,16 @@ func (b *bench) linesOnTwoCPUs(first *stream) func(n int) float64 {
 
 // together sends n packets, half by each stream on its own CPU. The cost is the mean of the two.
 func (b *bench) together(first, second *stream, n int) float64 {
-	streams, shares := [2]*stream{first, second}, [2]int{n / 2, n - n/2}
+	streams := [2]*stream{first, second}
+	shares := [2]int{n / 2, n - n/2}
 	var ns [2]float64
 	var started atomic.Int32
+
 	first.aim()
 	second.aim()
 	pinToCPU(b.t, 0, 1) // onTwoCPUs takes its CPUs from this thread's
 	defer pinToCPU(b.t, 0)
+
 	b.rig.onTwoCPUs(b.t, 0, func(*worker) error {
 		i := started.Add(1) - 1
 		for started.Load() < 2 { //nolint:staticcheck // a sleeping thread would start late
@@ -126,5 +138,6 @@ func (b *bench) together(first, second *stream, n int) float64 {
 		ns[i] = streams[i].fire(max(1, shares[i]))
 		return nil
 	}, func() error { return nil })
+
 	return (ns[0]+ns[1])/2 - first.generatorCost(n)
 }

@@ -19,6 +19,7 @@ func TestBenchMemory(t *testing.T) {
 	if !options.Chosen("memory") {
 		return
 	}
+
 	bytes := func(connections uint32) float64 {
 		spec, err := sizedSpec(connections)
 		must.NoError(t, err)
@@ -26,6 +27,7 @@ func TestBenchMemory(t *testing.T) {
 		must.NoError(t, setConstants(spec, 0))
 		return float64(memoryOf(t, spec, ebpf.MustPossibleCPU()))
 	}
+
 	rest := bytes(minConnections)
 	fmt.Printf("\nmemory: %.1f bytes a connection, %.1f MiB for the rest\n\n",
 		(bytes(DefaultConnections)-rest)/DefaultConnections, rest/(1<<20))

@@ -26,9 +26,11 @@ func TestBenchMirror(t *testing.T) {
 	if !options.Chosen("connection sync") {
 		return
 	}
+
 	r := newRig(t, 1<<20)
 	f := families[0]
 	r.addService(f.service(lvs.TCP, routePort), f.destination(routePort, lvs.DirectRoute, 1))
+
 	m := r.mirror()
 	reported := make([]lvs.SyncedConnection, options.Scale(mirrored))
 	for i := range reported {
@@ -38,23 +40,32 @@ func TestBenchMirror(t *testing.T) {
 			Destination: netip.AddrPortFrom(f.server, routePort), Forwarding: lvs.DirectRoute, State: lvs.StateEstablished, Timeout: 900 * time.Second,
 		}
 	}
+
 	measure := func(what string, n int, do func() error) {
 		t.Helper()
+
 		var each []time.Duration
 		for range n {
 			began := time.Now()
 			must.NoError(t, do())
 			each = append(each, time.Since(began))
 		}
+
 		fmt.Printf("connection sync, %s: %v\n", what, each)
 	}
-	measure("take a million", 1, func() error { _, err := m.Adopt(reported); return err })
+
+	measure("take a million", 1, func() error {
+		_, err := m.Adopt(reported)
+		return err
+	})
+
 	n := 0
 	measure("tell of all", 3, func() error {
 		n = 0
 		m.page(0, math.MaxInt, func(lvs.SyncedConnection) { n++ })
 		return nil
 	})
+
 	measure("look for changes", 9, func() error { return m.Changes(func(lvs.SyncedConnection) { t.Error("a change") }) })
 	fmt.Printf("connection sync: %d connections\n", n)
 }

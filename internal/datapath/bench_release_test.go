@@ -43,38 +43,47 @@ type releasePath struct {
 // entry returns the release's entry program for a hook, and loads it on first use.
 func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *ebpf.Program {
 	t.Helper()
+
 	if r.loaded[hook] != nil {
 		return r.loaded[hook]
 	}
+
 	object, err := exec.Command("git", "show", benchRelease+":internal/datapath/"+hook.object).Output()
 	if err != nil {
 		t.Fatalf("read the programs of %s from git's history (run git fetch --unshallow): %v", benchRelease, err)
 	}
+
 	spec, err := ebpf.LoadCollectionSpecFromReader(bytes.NewReader(object))
 	must.NoError(t, err)
 	spec.Maps[directorMapDevices].Flags = maps.Devices.Flags() // its rows are the same, but only ours can be mapped
+
 	shared := shareMaps(spec, maps).MapReplacements
 	for name, m := range shared {
 		if m.Type() == ebpf.ProgramArray || onLayoutChange[name] == mapCreated && spec.Maps[name].Compatible(m) != nil {
 			delete(shared, name) // an upgrade would not share it either
 		}
 	}
+
 	origin, err := readOrigin(maps.Origins)
 	must.NoError(t, err)
+
 	for name, value := range constantValues(spec, origin.HashSeed, ebpf.MustPossibleCPU()) {
 		if v := spec.Variables[name]; v != nil {
 			must.NoError(t, v.Set(value))
 		}
 	}
+
 	all, err := loader.Load(spec, shared)
 	must.NoError(t, err)
 	r.round.Cleanup(all.Close)
+
 	for stage, name := range releaseStages {
 		if name == "" {
 			name = hook.entry
 		}
 		must.NoError(t, all.Maps[hook.stages].Put(uint32(stage), all.Programs[name]))
 	}
+
 	r.loaded[hook] = all.Programs[hook.entry]
 	return r.loaded[hook]
 }

@@ -32,22 +32,27 @@ type bench struct {
 
 func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *bench {
 	t.Helper()
+
 	b := &bench{benchCase: c, t: t, generator: g}
 	if c.twoCPUs {
 		b.second = loadGenerator(t, capacity)
 	}
+
 	b.rig = newRig(t, capacity)
 	pinToCPU(t, 0)
 	if c.forward == byTunnel || c.forward == byFullNAT {
 		b.table.network = new(nexthop.Resolver) // it knows the director's address towards the servers
 	}
+
 	allowTX(t, b.objects.Devices, c.oneArm)
 	b.tune("half_open_max", "100") // all SYNs come before the first ACK
 	if c.exact {
 		b.tune("batch_rate", "0")
 	}
+
 	must.NoError(t, b.table.setAccessRules(c.accessRules()))
 	must.NoError(t, b.table.Begin())
+
 	for i := range c.services {
 		service := c.service(i)
 		must.NoError(t, b.table.AddService(service))
@@ -55,6 +60,7 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 			must.NoError(t, b.table.AddDestination(service.ServiceKey, c.server(n)))
 		}
 	}
+
 	must.NoError(t, b.table.Commit())
 	return b
 }
@@ -62,12 +68,15 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 // allowTX says whether the two interfaces can use XDP_TX. A device's flags follow its index.
 func allowTX(t *testing.T, devices *ebpf.Map, allow bool) {
 	t.Helper()
+
 	for _, row := range []uint32{1, 2} {
 		device, err := devices.LookupBytes(row)
 		must.NoError(t, err)
-		if device[4] &^= deviceTX; allow {
+		device[4] &^= deviceTX
+		if allow {
 			device[4] |= deviceTX
 		}
+
 		must.NoError(t, devices.Put(row, device))
 	}
 }
@@ -101,13 +110,14 @@ func (c *costs) addRound(bursts costs) {
 	if len(bursts.Lines) > 0 {
 		c.Lines = append(c.Lines, bursts.Line.Median()*bursts.Lines.Over(bursts.Line).Median())
 	}
+
 	c.Packet = append(c.Packet, bursts.Packet.Median())
 	c.Release = append(c.Release, bursts.relative(bursts.Release)...)
 	c.Base = append(c.Base, bursts.relative(bursts.Base)...)
 }
 
-// relative returns a round's value for another contender, if that has run. It compares the bursts of each turn with each
-// other, because the machine's speed changes between turns.
+// relative returns a round's value for another contender, if that has run. It compares the bursts
+// of each turn with each other, because the machine's speed changes between turns.
 func (c costs) relative(other rounds.Values) rounds.Values {
 	if len(other) == 0 {
 		return nil
@@ -118,15 +128,18 @@ func (c costs) relative(other rounds.Values) rounds.Values {
 // round lets the programs take turns, burst by burst.
 func (b *bench) round(release *ebpf.Program, packets int) (c costs) {
 	b.t.Helper()
+
 	load := b.load()
 	contenders := []contender{{b, load, b.entry(), &c.Packet}, {b, load, release, &c.Release}}
 	if b.base != nil {
 		base, baseLoad := b.base(b, load)
 		contenders = append(contenders, contender{base, baseLoad, b.entry(), &c.Base})
 	}
+
 	if b.fresh {
 		packets = max(1, b.flows/benchTurns/len(contenders)/2) * 2 // they share the flows
 	}
+
 	toLines := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.ReadLine)
 	toRedirect := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.OnlyRedirect)
 	linesOnTwo := b.linesOnTwoCPUs(toLines)
@@ -139,11 +152,14 @@ func (b *bench) round(release *ebpf.Program, packets int) (c costs) {
 		if b.second != nil {
 			c.Lines = append(c.Lines, floor+linesOnTwo(packets))
 		}
+
 		for _, one := range contenders {
 			*one.costs = append(*one.costs, floor*float64(b.packetsEach())+one.burst(one.load, one.entry, packets))
 		}
+
 		slices.Reverse(contenders) // new connections fill the table, so the last has the hardest work
 	}
+
 	return c
 }
 
@@ -164,16 +180,20 @@ func (b *bench) warm(load benchLoad, entry *ebpf.Program) {
 	}
 }
 
-// burst returns the cost of a packet or a whole connection beyond the floor, and checks that the packets were forwarded.
+// burst returns the cost of a packet or a whole connection beyond the floor, and checks that the
+// packets were forwarded.
 func (b *bench) burst(load benchLoad, entry *ebpf.Program, n int) float64 {
 	b.t.Helper()
+
 	b.warm(load, entry)
 	before := b.forwarded()
 	b.turn(clockStep)
+
 	ns := load(entry, n)
 	if got, sent := b.forwarded()-before, n*b.packetsEach(); got > sent || got < sent-sent/strays {
 		b.t.Fatalf("%s: %d of %d packets were forwarded; all outcomes: %v", b.benchCase.name, got, sent, b.outcomes())
 	}
+
 	return ns
 }
 

@@ -49,12 +49,14 @@ func targetTable(rows []benchRow) *rounds.Table {
 			target.addTo(table, rows[i].costs)
 		}
 	}
+
 	slowest := slices.MaxFunc(rows, func(a, b benchRow) int {
 		return cmp.Compare(a.Packet.Over(a.Release).Median(), b.Packet.Over(b.Release).Median())
 	})
 	benchTarget{row: slowest.name, limit: mostSlowdown}.addTo(table, slowest.costs)
 	table.Note("The last line is the row with the highest ratio to %s.", benchRelease)
 	table.Note("The floor's gain is that of the cache miss from a second CPU.")
+
 	return table
 }
 
@@ -67,20 +69,25 @@ func (target benchTarget) ratios(c costs) rounds.Values {
 	case floorGain:
 		return c.Base.Over(c.Packet).Over(c.Line.Over(c.Lines))
 	}
+
 	return c.Packet.Over(c.Base)
 }
 
 func (target benchTarget) addTo(table *rounds.Table, c costs) {
 	ratios := target.ratios(c)
 	ratio := math.Round(100*ratios.Median()) / 100 // as it is printed
-	limit, met := fmt.Sprintf("<= %.2f", target.limit), ratio <= target.limit
+	limit := fmt.Sprintf("<= %.2f", target.limit)
+	met := ratio <= target.limit
 	if target.base == floorGain {
-		limit, met = fmt.Sprintf(">= %.2f", target.limit), ratio >= target.limit
+		limit = fmt.Sprintf(">= %.2f", target.limit)
+		met = ratio >= target.limit
 	}
+
 	verdict := "missed"
 	if met {
 		verdict = "met"
 	}
+
 	record := struct {
 		Case   string  `json:"case"`
 		Base   string  `json:"base"`
@@ -88,5 +95,6 @@ func (target benchTarget) addTo(table *rounds.Table, c costs) {
 		Target float64 `json:"target"`
 		Met    bool    `json:"met"`
 	}{target.row, cmp.Or(target.base, benchRelease), ratio, target.limit, met}
+
 	table.Row(record, target.row, record.Base, ratios.Text(2), limit, verdict)
 }

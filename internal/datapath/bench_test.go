@@ -26,22 +26,27 @@ func TestBench(t *testing.T) {
 	for _, group := range benchGroups {
 		rows = append(rows, group.measure(t)...)
 	}
+
 	if len(rows) == 0 {
 		t.Skip("DROVER_BENCH matches no case")
 	}
+
 	table := &rounds.Table{
 		Title:   "CPU time of a packet, in ns: median (least .. most)",
 		Columns: []string{"case", "ns", "times the floor", "times a cache miss", benchRelease + ", ns", "times " + benchRelease},
 	}
+
 	for _, row := range rows {
 		row.addTo(table)
 	}
+
 	first := rows[0]
 	table.Note("The generator's cost is taken off. Times and ratios include the floor.")
 	table.Note("The floor is a program that only returns: %.0f ns.", first.Floor.Median())
 	table.Note("A cache miss is a program that reads one cache line for each flow.")
 	table.Note("A program that only redirects takes %.0f ns.", first.Redirect.Median())
-	table.Note("A whole connection is %d packets by DR, and %d by NAT. With two CPUs, the time is that of each.", len(shortDR), len(shortNAT))
+	table.Note("A whole connection is %d packets by DR, and %d by NAT. With two CPUs, the time is that of each.",
+		len(shortDR), len(shortNAT))
 	must.NoError(t, table.Print(os.Stdout))
 	must.NoError(t, targetTable(rows).Print(os.Stdout))
 }
@@ -51,16 +56,19 @@ func TestBench(t *testing.T) {
 func (g benchGroup) measure(t *testing.T) (rows []benchRow) {
 	options, err := rounds.FromEnvironment(g.rounds)
 	must.NoError(t, err)
+
 	for _, c := range g.cases {
 		if options.Chosen(c.name) {
 			rows = append(rows, benchRow{benchCase: c.complete(options)})
 		}
 	}
+
 	for n := 0; n < options.Rounds && len(rows) > 0; n++ {
 		if !t.Run("round", func(t *testing.T) { g.round(t, rows, options) }) {
 			t.FailNow()
 		}
 	}
+
 	return rows
 }
 
@@ -68,9 +76,11 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 	for _, used := range idleObjects {
 		must.NoError(t, used.close())
 	}
+
 	idleObjects = nil
 	editRigSpec = g.shrinkUnused
 	defer func() { editRigSpec = func(*ebpf.CollectionSpec) {} }()
+
 	generator := loadGenerator(t, g.capacity)
 	release := releasePath{round: t, loaded: map[benchHook]*ebpf.Program{}}
 	for i, row := range rows {
@@ -92,6 +102,7 @@ func (g benchGroup) shrinkUnused(spec *ebpf.CollectionSpec) {
 	if g.fullNAT {
 		used |= groupFullNATMaps
 	}
+
 	for name, m := range growingMaps {
 		if m.group&used == 0 {
 			spec.Maps[name].MaxEntries = 1
@@ -101,15 +112,19 @@ func (g benchGroup) shrinkUnused(spec *ebpf.CollectionSpec) {
 
 func (r benchRow) addTo(table *rounds.Table) {
 	floors := r.floors()
-	overFloor, overMiss := fmt.Sprintf("%.1f", floors.Median()), ""
+	overFloor := fmt.Sprintf("%.1f", floors.Median())
+	overMiss := ""
 	if r.memoryBound() {
-		overFloor, overMiss = "", fmt.Sprintf("%.1f", r.Packet.Over(r.Line).Median())
+		overFloor = ""
+		overMiss = fmt.Sprintf("%.1f", r.Packet.Over(r.Line).Median())
 	}
+
 	release := fmt.Sprintf("%.0f", r.Release.Median())
 	record := struct {
 		Case   string        `json:"case"`
 		Floors rounds.Values `json:"ratio"`
 		costs
 	}{r.name, floors, r.costs}
+
 	table.Row(record, r.name, r.Packet.Text(0), overFloor, overMiss, release, r.Packet.Over(r.Release).Text(2))
 }

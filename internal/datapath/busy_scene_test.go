@@ -43,27 +43,34 @@ var busyWeights = []int32{1, 2, 3, 4}
 
 func newBusyScene(t *testing.T, c busyCase, upper uint32) *busyScene {
 	t.Helper()
+
 	size := uint32(1 << 15)
 	if c.large {
 		size = 1 << 19
 	}
+
 	s := &busyScene{rig: newRig(t, size), cpus: twoCPUs(t), changed: func() {}}
 	if c.protocol == 0 {
 		c.protocol = lvs.TCP
 	}
+
 	s.service = lvs.Service{ServiceKey: families[0].service(c.protocol, schedulePort), Scheduler: c.scheduler, Flags: c.flags}
 	if c.flags&lvs.Persistent != 0 {
 		s.service.ServiceKey = families[1].service(c.protocol, schedulePort) // each client needs an address
-		s.service.Timeout, s.service.Netmask = time.Minute, netip.MustParseAddr("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
+		s.service.Timeout = time.Minute
+		s.service.Netmask = netip.MustParseAddr("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
 	}
+
 	if c.forwarding == lvs.FullNAT {
 		s.service.Local = lvs.NewLocalAddresses(families[0].host(localHost))
 	}
+
 	must.NoError(t, s.table.AddService(s.service))
 	for i, weight := range busyWeights {
 		d := lvs.Destination{Addr: realServer(i, s.service.Family), Forwarding: c.forwarding, Weight: weight, Upper: upper}
 		must.NoError(t, s.table.AddDestination(s.service.ServiceKey, d))
 	}
+
 	s.tune("half_open_max", "100")
 	return s
 }
@@ -103,6 +110,7 @@ func (s *busyScene) ticks(n, each int, flags ...byte) {
 				s.send(flags...)
 			}
 		}
+
 		s.turn(busyTick)
 		s.changed()
 	}
@@ -128,6 +136,7 @@ func linesOf[T any](values []T) []cacheLine {
 func (s *busyScene) countWrites() func() (int, string) {
 	_, row, err := s.table.find(s.service.ServiceKey)
 	must.NoError(s.t, err)
+
 	slots := int(s.table.control.at(0).LastDest) + 1
 	chunks := s.table.head(row.Block).Chunks
 	shared := map[string][]cacheLine{
@@ -137,22 +146,30 @@ func (s *busyScene) countWrites() func() (int, string) {
 		directorMapDestPersistent: linesOf(s.table.destPersistent.first(slots)),
 		directorMapDirtyGroups:    linesOf(s.table.dirty.first(int(row.Id) + 1)),
 	}
-	seen, writes := map[string][]cacheLine{}, map[*cacheLine]int{}
+
+	seen := map[string][]cacheLine{}
+	writes := map[*cacheLine]int{}
+
 	for name, lines := range shared {
 		seen[name] = slices.Clone(lines)
 	}
-	most, where := 0, ""
+
+	most := 0
+	where := ""
 	s.changed = func() {
 		for name, lines := range shared {
 			for i, last := range seen[name] {
 				if line := &lines[i]; *line != last {
 					seen[name][i] = *line
-					if writes[line]++; writes[line] > most {
-						most, where = writes[line], name
+					writes[line]++
+					if writes[line] > most {
+						most = writes[line]
+						where = name
 					}
 				}
 			}
 		}
 	}
+
 	return func() (int, string) { return most, where }
 }

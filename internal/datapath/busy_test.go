@@ -25,7 +25,10 @@ var busyCases = []busyCase{
 	{name: "nq", scheduler: "nq"},
 }
 
-func TestSlowBusyWrites(t *testing.T) { tier.Slow(t); TestBusyWrites(t) }
+func TestSlowBusyWrites(t *testing.T) {
+	tier.Slow(t)
+	TestBusyWrites(t)
+}
 
 // TestBusyWrites counts the writes to lines that all CPUs share, at the lowest rate at which a service is busy.
 func TestBusyWrites(t *testing.T) {
@@ -33,23 +36,30 @@ func TestBusyWrites(t *testing.T) {
 	for _, name := range []string{"lc", "sed", "sh", "dh", "mh", "fo", "ovf", "lblc", "lblcr", "twos"} {
 		cases = append(cases, busyCase{name: name, scheduler: name, forwarding: lvs.DirectRoute})
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			tier.Case(t, c.everyday)
+
 			s := newBusyScene(t, c, 0)
 			if c.scheduler == "ovf" {
 				s.setWeights(1 << 20)
 			}
+
 			writes := s.countWrites()
 			s.ticks(2, busyRate, flagSYN, flagACK, flagRST)
 			if n, _ := writes(); n < s.clients {
 				t.Errorf("before the service is busy: %d writes in %d connections, want one for each", n, s.clients)
 			}
-			writes, s.clients = s.countWrites(), 1<<14
+
+			writes = s.countWrites()
+			s.clients = 1 << 14
 			s.ticks(4, busyRate, flagSYN, flagACK, flagRST)
 			if n, where := writes(); 64*n > s.clients-1<<14 {
-				t.Errorf("%d writes to a line of %s in %d connections, want at most one in 64", n, where, s.clients-1<<14)
+				t.Errorf("%d writes to a line of %s in %d connections, want at most one in 64",
+					n, where, s.clients-1<<14)
 			}
+
 			must.NoError(t, s.audited())
 		})
 	}
@@ -72,14 +82,19 @@ func (s *busyScene) audited() error {
 
 func TestSlowBusyShares(t *testing.T) {
 	tier.Slow(t)
+
 	for _, c := range busyCases {
 		t.Run(c.name, func(t *testing.T) {
 			c.large = true
-			s, ticks := newBusyScene(t, c, 0), 8
+			s := newBusyScene(t, c, 0)
+
+			ticks := 8
 			if !strings.HasSuffix(c.scheduler, "rr") {
 				ticks = 200 // the others are off by up to a tally for each CPU, however long they run
 			}
+
 			s.ticks(ticks, busyRate, flagSYN)
+
 			for i, d := range s.servers() {
 				want := float64(s.clients) * float64(busyWeights[i]) / 10
 				if c.equal {
@@ -93,11 +108,15 @@ func TestSlowBusyShares(t *testing.T) {
 	}
 }
 
-func TestSlowBusyLargePools(t *testing.T) { tier.Slow(t); TestBusyLargePools(t) }
+func TestSlowBusyLargePools(t *testing.T) {
+	tier.Slow(t)
+	TestBusyLargePools(t)
+}
 
 // TestBusyLargePools: wlc keeps to the weights if servers of one weight lie together in the list.
 func TestBusyLargePools(t *testing.T) {
 	type run struct{ servers, weight int }
+
 	for _, test := range []struct {
 		name     string
 		runs     []run
@@ -113,10 +132,12 @@ func TestBusyLargePools(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			tier.Case(t, test.everyday)
+
 			s := newBusyScene(t, busyCase{scheduler: "wlc", protocol: test.protocol}, 0)
 			s.tune("batch_rate", "1")
 			s.setWeights(0)
 			must.NoError(t, s.table.Begin())
+
 			n, sum := 0, 0
 			for _, r := range test.runs {
 				for range r.servers {
@@ -125,12 +146,15 @@ func TestBusyLargePools(t *testing.T) {
 					n, sum = n+1, sum+r.weight
 				}
 			}
+
 			must.NoError(t, s.table.Commit())
 			s.ticks(2, 1, flagSYN)
 			s.ticks(10, 500, flagSYN)
+
 			for _, d := range s.servers() {
 				if want := float64(s.clients*int(d.Weight)) / float64(sum); math.Abs(float64(d.Stats.Conns)-want) > test.slack {
-					t.Fatalf("%v of weight %d has %d connections, want %.0f within %.0f", d.Addr, d.Weight, d.Stats.Conns, want, test.slack)
+					t.Fatalf("%v of weight %d has %d connections, want %.0f within %.0f",
+						d.Addr, d.Weight, d.Stats.Conns, want, test.slack)
 				}
 			}
 		})
@@ -143,12 +167,15 @@ func TestBusySlowServer(t *testing.T) {
 	s.tune("batch_rate", "1")
 	s.setWeights(1)
 	s.ticks(2, 1, flagSYN, flagACK, flagRST)
-	slow, kept := realServer(2, lvs.IPv4), 0
+
+	slow := realServer(2, lvs.IPv4)
+	kept := 0
 	for i := range 4000 {
 		if i%500 == 0 {
 			s.onCPU(i / 500)
 			s.turn(busyTick)
 		}
+
 		f := s.next()
 		if server, _ := s.connect(f); server == slow {
 			kept++
@@ -157,6 +184,7 @@ func TestBusySlowServer(t *testing.T) {
 			s.reset(f)
 		}
 	}
+
 	if kept > 20 { // each weighs as much as 256 closed ones
 		t.Errorf("the slow server has %d of 4000 connections, want at most 20", kept)
 	}
@@ -169,16 +197,20 @@ func TestExactBelowRate(t *testing.T) {
 			t.Run(scheduler+" "+rate, func(t *testing.T) {
 				s := newBusyScene(t, busyCase{scheduler: scheduler}, 0)
 				s.tune("batch_rate", rate)
+
 				for i := range 800 { // 4,000 a second
 					s.onCPU(i / 7 % cpus)
 					server, _ := s.connect(s.next())
-					if all = append(all, server); i%100 == 99 {
+					all = append(all, server)
+					if i%100 == 99 {
 						s.turn(busyTick)
 					}
 				}
 			})
+
 			return all
 		}
+
 		want := picks("0", 1)
 		if diff := cmp.Diff(want, picks("4001", 2), cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", scheduler, diff)
@@ -194,6 +226,7 @@ func TestBusyEnds(t *testing.T) {
 	s := newBusyScene(t, busyCase{scheduler: "lc"}, 0)
 	s.tune("batch_rate", "1")
 	s.ticks(3, 10, flagSYN)
+
 	shared := func() (sum uint64) {
 		for _, n := range s.table.destConns.first(int(s.table.control.at(0).LastDest) + 1) {
 			sum += n.Word
@@ -203,10 +236,13 @@ func TestBusyEnds(t *testing.T) {
 	if shared() == uint64(s.clients) {
 		t.Error("no CPU has a tally: nothing is tested")
 	}
+
 	must.NoError(t, s.audited())
 	s.ticks(400/busyTick, 0)
+
 	for range 4 {
-		if s.send(flagSYN); shared() != uint64(s.clients) {
+		s.send(flagSYN)
+		if shared() != uint64(s.clients) {
 			t.Fatalf("the shared counts add up to %#x, want %d", shared(), s.clients)
 		}
 	}
@@ -215,6 +251,7 @@ func TestBusyEnds(t *testing.T) {
 // TestSlowBusyThresholds: a small threshold holds exactly, and a large one within 400 connections for each CPU.
 func TestSlowBusyThresholds(t *testing.T) {
 	tier.Slow(t)
+
 	large := 4096 * ebpf.MustPossibleCPU()
 	for _, test := range []struct {
 		name, scheduler string
@@ -223,11 +260,14 @@ func TestSlowBusyThresholds(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s := newBusyScene(t, busyCase{scheduler: test.scheduler, large: true}, uint32(test.upper))
 			for _, d := range s.servers()[:3] {
-				d.Upper, d.Weight = 0, 1
+				d.Upper = 0
+				d.Weight = 1
 				must.NoError(t, s.table.EditDestination(s.service.ServiceKey, d))
 			}
+
 			s.ticks(min(100, test.upper/busyRate+4), busyRate, flagSYN)
-			if got := int(s.servers()[3].ActiveConns); got > test.upper+test.slack || got < min(test.upper, s.clients/2)-test.slack {
+			got := int(s.servers()[3].ActiveConns)
+			if got > test.upper+test.slack || got < min(test.upper, s.clients/2)-test.slack {
 				t.Errorf("%d connections, want %d within %d", got, test.upper, test.slack)
 			}
 		})
@@ -259,7 +299,8 @@ func TestOverloadedBelowZero(t *testing.T) {
 	for _, counts := range []int64{0, 7<<32 + 3, -1, -2<<32 + 3} {
 		word := uint64(counts)
 		for _, want := range []bool{false, true, true, false} {
-			if setOverloaded(&word, want); isOverloaded(word) != want || (word == uint64(counts)) == want {
+			setOverloaded(&word, want)
+			if isOverloaded(word) != want || (word == uint64(counts)) == want {
 				t.Errorf("%#x became %#x, want it overloaded: %t", counts, word, want)
 			}
 		}
@@ -272,9 +313,11 @@ func TestCountsBelowZero(t *testing.T) {
 		t.Run(scheduler, func(t *testing.T) {
 			s := newBusyScene(t, busyCase{scheduler: scheduler}, 1<<30)
 			s.tune("batch_rate", "0")
+
 			for _, n := range []int{1, 2, 3, 4} {
 				s.table.destConns.at(uint32(n)).Word = math.MaxUint64 - 5<<32 - 5
 			}
+
 			if _, served := s.connect(s.next()); !served {
 				t.Error("no server takes a connection")
 			}

@@ -22,7 +22,11 @@ import (
 // or leaked.
 func (r *rig) auditControl() (wrong audit) {
 	r.t.Helper()
-	chunks, slots, ids := map[uint32]int{0: 1}, map[uint32]int{0: 1}, map[uint32]int{0: 1}
+
+	chunks := map[uint32]int{0: 1}
+	slots := map[uint32]int{0: 1}
+	ids := map[uint32]int{0: 1}
+
 	vips := map[directorAddr]uint32{}
 	var key directorServiceKey
 	var s directorService
@@ -30,16 +34,20 @@ func (r *rig) auditControl() (wrong audit) {
 	for all.Next(&key, &s) {
 		ids[s.Id]++
 		vips[key.Addr]++
+
 		for i := range r.table.head(s.Block).Chunks {
 			chunks[s.Block+i]++
 		}
+
 		for _, e := range r.table.list(s.Block) {
 			slots[e.slot()]++
 		}
 	}
+
 	for _, slot := range r.table.trash.slots {
 		slots[slot]++
 	}
+
 	for _, c := range []struct {
 		name  string
 		held  map[uint32]int
@@ -59,6 +67,7 @@ func (r *rig) auditControl() (wrong audit) {
 			}
 		}
 	}
+
 	return append(wrong, r.auditStored(slots, vips)...)
 }
 
@@ -88,15 +97,18 @@ func (r *rig) auditStored(slots map[uint32]int, vips map[directorAddr]uint32) (w
 			wrong.addf("slot %d, flags %d, is held %d times", i, d.Flags, slots[uint32(i)])
 		}
 	}
+
 	counted := map[directorAddr]uint32{}
 	var vip directorAddr
 	var n uint32
 	for all := r.objects.Virtuals.Iterate(); all.Next(&vip, &n); {
 		counted[vip] = n
 	}
+
 	if diff := cmp.Diff(vips, counted); diff != "" {
 		wrong.addf("services by VIP (-want +got):\n%s", diff)
 	}
+
 	return wrong
 }
 
@@ -105,6 +117,7 @@ func (r *rig) auditStored(slots map[uint32]int, vips map[directorAddr]uint32) (w
 func TestNothingLeaks(t *testing.T) {
 	r := newRig(t, 64)
 	seed := newSeed()
+
 	random := rand.New(rand.NewPCG(seed, 0))
 	trashed := 0
 	for i := range 6000 {
@@ -114,19 +127,23 @@ func TestNothingLeaks(t *testing.T) {
 		}
 		trashed = max(trashed, len(r.table.trash.slots))
 	}
+
 	if wrong := r.auditControl(); wrong != nil {
 		t.Fatalf("seed %d: %q", seed, wrong)
 	}
 	if len(r.listing()) < 3 || trashed < 5 {
 		t.Errorf("seed %d: %d services, at most %d deleted servers: too few to tell", seed, len(r.listing()), trashed)
 	}
+
 	again, err := newTable(&r.objects.directorMaps)
 	must.NoError(t, err)
 	defer again.unmap() //nolint:errcheck // only read
+
 	must.NoError(t, again.loadState())
 	if diff := cmp.Diff(r.table.trash.slots, again.trash.slots); diff != "" {
 		t.Errorf("seed %d: trash found anew (-kept +found):\n%s", seed, diff)
 	}
+
 	for name, pair := range map[string][2]*allocator{
 		"chunks": {r.table.chunks, again.chunks}, "slots": {r.table.slots, again.slots}, "rows": {r.table.ids, again.ids},
 	} {
@@ -134,6 +151,7 @@ func TestNothingLeaks(t *testing.T) {
 			t.Errorf("seed %d: %s that are given out are others for who opens the table anew", seed, name)
 		}
 	}
+
 	must.NoError(t, r.table.Flush())
 	r.emptyTrash()
 	if wrong := r.auditControl(); wrong != nil || len(r.table.trash.slots) > 0 {
@@ -150,6 +168,7 @@ func (r *rig) command(random *rand.Rand) error {
 	server := lvs.Destination{
 		Addr: realServer(random.IntN(30), lvs.IPv4), Forwarding: lvs.Masquerade, Weight: int32(random.IntN(5)) - 1,
 	}
+
 	scheduler := schedule.Names()[random.IntN(len(schedule.Names()))]
 	switch n := random.IntN(40); {
 	case n < 6:
@@ -165,6 +184,7 @@ func (r *rig) command(random *rand.Rand) error {
 	case n == 32:
 		return r.table.Zero([]*lvs.ServiceKey{nil, &key}[random.IntN(2)])
 	}
+
 	return r.table.EditDestination(key, server)
 }
 
@@ -173,9 +193,11 @@ func TestMostServers(t *testing.T) {
 	r := newRig(t, 64)
 	must.NoError(t, r.table.AddService(with(ruleKey, "wlc")))
 	must.NoError(t, r.table.Begin())
+
 	for i := range maxServers {
 		must.NoError(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:%d", 2+i%200, 8000+i/200))))
 	}
+
 	must.NoError(t, r.table.Commit())
 	before := r.listing()
 	if got := len(before[0].Destinations); got != 8192 {
@@ -196,6 +218,7 @@ func TestMostServers(t *testing.T) {
 func TestManyServices(t *testing.T) {
 	r := newRig(t, 64)
 	begin := time.Now()
+
 	for i := range 2000 {
 		vip := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(100 + i%100)}), uint16(80+i/100))
 		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: vip, Family: lvs.IPv4}
@@ -204,12 +227,15 @@ func TestManyServices(t *testing.T) {
 			must.NoError(t, r.table.AddDestination(key, lvs.Destination{Addr: realServer(n, lvs.IPv4), Weight: 1}))
 		}
 	}
+
 	added := time.Since(begin)
 	servers := 0
 	begin = time.Now()
+
 	for _, s := range r.listing() {
 		servers += len(s.Destinations)
 	}
+
 	t.Logf("added in %v, listed in %v", added, time.Since(begin))
 	if servers != 10_000 {
 		t.Errorf("%d servers are listed, want 10,000", servers)
@@ -217,6 +243,7 @@ func TestManyServices(t *testing.T) {
 	if wrong := r.auditControl(); wrong != nil {
 		t.Errorf("%q", wrong)
 	}
+
 	begin = time.Now()
 	must.NoError(t, r.table.Flush())
 	t.Logf("deleted in %v", time.Since(begin))

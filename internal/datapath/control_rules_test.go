@@ -43,7 +43,10 @@ func at(addr string, f ...func(*lvs.Destination)) lvs.Destination {
 
 func tunnelled(d *lvs.Destination) { d.Forwarding = lvs.Tunnel }
 func negative(d *lvs.Destination)  { d.Weight = -1 }
-func inverted(d *lvs.Destination)  { d.Upper, d.Lower = 1, 2 }
+func inverted(d *lvs.Destination) {
+	d.Upper = 1
+	d.Lower = 2
+}
 
 // errUnsupported is any lvs.UnsupportedError.
 var errUnsupported = errors.New("unsupported")
@@ -55,9 +58,11 @@ func TestRules(t *testing.T) {
 	must.NoError(t, r.table.AddService(with(ruleKey, "rr")))
 	must.NoError(t, r.table.AddService(with(ruleKey6, "rr")))
 	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.10:80")))
+
 	sctp := lvs.ServiceKey{Protocol: lvs.SCTP, Addr: ruleVIP, Family: lvs.IPv4}
 	must.NoError(t, r.table.AddService(with(sctp, "rr")))
 	before := r.listing()
+
 	engine := func(name string) func(*lvs.Service) { return func(s *lvs.Service) { s.PE = name } }
 	marked := lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}
 	c := r.table
@@ -110,6 +115,7 @@ func TestRules(t *testing.T) {
 			t.Errorf("%s: %v, want %v", test.name, test.err, test.want)
 		}
 	}
+
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("refused, and changed all the same (-before +after):\n%s", diff)
 	}
@@ -133,14 +139,19 @@ func TestListOrder(t *testing.T) {
 	later := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.1:80"), Family: lvs.IPv4}
 	must.NoError(t, r.table.AddService(with(ruleKey, "rr")))
 	must.NoError(t, r.table.AddService(with(later, "wlc")))
+
 	for i := range 4 {
 		must.NoError(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:80", 10+i))))
 	}
+
 	must.NoError(t, r.table.EditDestination(ruleKey, at("198.51.100.11:80", func(d *lvs.Destination) {
-		d.Weight, d.Forwarding = 0, lvs.DirectRoute
+		d.Weight = 0
+		d.Forwarding = lvs.DirectRoute
 	})))
+
 	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.12:80")))
 	must.NoError(t, r.table.EditService(with(ruleKey, "sh", func(s *lvs.Service) { s.Flags = lvs.SchedFlag1 })))
+
 	want := []lvs.ServiceState{
 		{
 			Service: with(ruleKey, "sh", func(s *lvs.Service) { s.Flags = lvs.SchedFlag1 }),
@@ -152,6 +163,7 @@ func TestListOrder(t *testing.T) {
 		},
 		{Service: with(later, "wlc")},
 	}
+
 	if diff := cmp.Diff(want, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}

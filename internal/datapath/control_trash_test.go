@@ -27,10 +27,12 @@ type figures struct {
 
 func (r *rig) figures(k lvs.ServiceKey) figures {
 	r.t.Helper()
+
 	s, err := r.table.Service(k)
 	if err != nil || len(s.Destinations) != 1 {
 		r.t.Fatalf("service %v: %+v, %v; want one server", k, s, err)
 	}
+
 	d := s.Destinations[0]
 	return figures{d.ActiveConns, d.InactConns, d.Stats.Conns, d.Stats.InPkts}
 }
@@ -41,6 +43,7 @@ func TestTrash(t *testing.T) {
 	r := newRig(t, 64)
 	otherVIP := ruleKey
 	otherVIP.Addr = netip.MustParseAddrPort("192.0.2.200:80")
+
 	server := at("198.51.100.10:80")
 	for _, test := range []struct {
 		name   string
@@ -107,19 +110,24 @@ func TestTrash(t *testing.T) {
 		must.NoError(t, r.table.Flush())
 		r.emptyTrash()
 		must.NoError(t, addBoth(r.table, ruleKey, server))
+
 		open := r.held(ruleKey)
 		must.NoError(t, test.remove(r.table))
 		if verdict, _ := r.receive(r.front, open.frame(frontMAC, flagACK)); verdict != xdpDrop {
 			t.Errorf("%s: a packet for a deleted server: verdict %d", test.name, verdict)
 		}
+
 		must.NoError(t, test.add(r.table))
 		if got := r.figures(test.key); got != test.want {
 			t.Errorf("%s: figures %+v, want %+v", test.name, got, test.want)
 		}
+
 		verdict, _ := r.receive(r.front, open.frame(frontMAC, flagACK))
 		if goesOn := verdict == xdpRedirect; goesOn != test.goesOn {
-			t.Errorf("%s: the open connection's next packet: verdict %d, want it to go on: %t", test.name, verdict, test.goesOn)
+			t.Errorf("%s: the open connection's next packet: verdict %d, want it to go on: %t",
+				test.name, verdict, test.goesOn)
 		}
+
 		r.expireAll()
 		if wrong := append(r.auditCounts(), r.auditControl()...); wrong != nil {
 			t.Errorf("%s: %q", test.name, wrong)
@@ -141,22 +149,27 @@ func TestTrashIsEmptied(t *testing.T) {
 	must.NoError(t, addBoth(r.table, ruleKey, at("198.51.100.10:80")))
 	r.held(ruleKey)
 	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.10:80")))
+
 	inTrash := func() int {
 		r.table.expireTrash()
 		return len(r.table.trash.slots)
 	}
+
 	pass := func(seconds uint32) {
 		for _, slot := range r.table.trash.slots {
 			r.table.dests.at(slot).Removed -= seconds
 		}
 	}
+
 	var got [3]int
 	pass(trashTime)
 	got[0] = inTrash() // its connections are still there
 	r.expireAll()
+
 	for _, slot := range r.table.trash.slots {
 		r.table.dests.at(slot).Removed = monotonicSeconds()
 	}
+
 	pass(trashTime - 5)
 	got[1] = inTrash() // not yet two minutes
 	pass(5)
@@ -174,10 +187,12 @@ func TestZero(t *testing.T) {
 	r := newRig(t, 64)
 	second := ruleKey
 	second.Addr = netip.MustParseAddrPort("192.0.2.200:80")
+
 	both := []lvs.ServiceKey{ruleKey, second}
 	for _, key := range both {
 		must.NoError(t, addBoth(r.table, key, at("198.51.100.10:80")))
 	}
+
 	held, zeroed := figures{1, 1, 2, 5}, figures{1, 1, 0, 0}
 	for _, test := range []struct {
 		name string
@@ -190,16 +205,20 @@ func TestZero(t *testing.T) {
 	} {
 		r.expireAll()
 		must.NoError(t, r.table.Zero(nil))
+
 		for _, key := range both {
 			r.held(key)
 		}
+
 		if test.name != "none yet" {
 			must.NoError(t, r.table.Zero(test.zero))
 		}
+
 		got := [2]figures{r.figures(ruleKey), r.figures(second)}
 		if got != test.want {
 			t.Errorf("%s: figures of the servers %+v, want %+v", test.name, got, test.want)
 		}
+
 		for i, s := range r.listing() {
 			if s.Stats.Conns != test.want[i].conns || s.Stats.InPkts != test.want[i].packets {
 				t.Errorf("%s: counters of %v %+v, want those of its server", test.name, s.Addr, s.Stats)
@@ -213,12 +232,14 @@ func TestServiceKeepsWhatItCounted(t *testing.T) {
 	r := newRig(t, 64)
 	server := at("198.51.100.10:80")
 	must.NoError(t, addBoth(r.table, ruleKey, server))
+
 	var got [4]uint64
 	count := func() uint64 {
 		s, err := r.table.Service(ruleKey)
 		must.NoError(t, err)
 		return s.Stats.Conns
 	}
+
 	r.held(ruleKey)
 	got[0] = count()
 	must.NoError(t, r.table.DeleteDestination(ruleKey, server.Addr))

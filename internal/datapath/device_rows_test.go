@@ -30,6 +30,7 @@ func TestEveryInterfaceGetsARow(t *testing.T) {
 		for n := range uint32(attach.MaxInterfaces) {
 			rows.reserve(indexOf(n))
 		}
+
 		if len(rows) != attach.MaxInterfaces {
 			t.Errorf("%s: %d interfaces have a row", name, len(rows))
 		}
@@ -51,7 +52,8 @@ func TestFreeRowBeforeOwn(t *testing.T) {
 
 // TestHighRow: the programs find the row that Go would choose, and TC gets all its bits.
 func TestHighRow(t *testing.T) {
-	r, f := newScene(t), families[0]
+	r := newScene(t)
+	f := families[0]
 	ends := r.wire(t, handedToTC)
 
 	want := deviceRows{1: must.Get(readDevices(r.objects.Devices))[1]}
@@ -107,15 +109,16 @@ func TestSoakMostInterfaces(t *testing.T) {
 	}
 
 	links.AddAddress(t, "extra", "203.0.113.1/24")
-	health, status := must.Get(Reconcile()), must.Get(ReadStatus())
+	health := must.Get(Reconcile())
+	status := must.Get(ReadStatus())
 	want := []string{strings.Replace(refusal, "gets", "has", 1)}
 	if diff := cmp.Diff([][]string{want, want}, [][]string{health.Problems(), status.Problems()}); diff != "" {
 		t.Errorf("problems of a repair and of status (-want +got):\n%s", diff)
 	}
 }
 
-// loadMany loads the data path on that many interfaces, as on a director with many VLANs. It then sends a datagram from the
-// first to a NAT server behind each of the others, and the reply back.
+// loadMany loads the data path on that many interfaces, as on a director with many VLANs. It then
+// sends a datagram from the first to a NAT server behind each of the others, and the reply back.
 func loadMany(t *testing.T, count int) {
 	mountedFolder(t)
 	f := families[1]
@@ -152,7 +155,8 @@ func loadMany(t *testing.T, count int) {
 
 	for n, server := range servers {
 		f.server = server
-		request, reply := f.request(lvs.UDP, uint16(1+n)), f.reply(lvs.UDP)
+		request := f.request(lvs.UDP, uint16(1+n))
+		reply := f.reply(lvs.UDP)
 		end := links.Device(t, fmt.Sprint("p", n)).Attrs().Index
 
 		crosses(t, ends, client, request.frame(t), end, f.toServer(request, lvs.Masquerade).frame(t))

@@ -23,7 +23,8 @@ func newECMPScene(t *testing.T, f family, scheduler string, flags lvs.ServiceFla
 
 func (p *persistScene) routed(n int, weight int32) lvs.Destination {
 	d := p.server(n)
-	d.Forwarding, d.Weight = lvs.DirectRoute, weight
+	d.Forwarding = lvs.DirectRoute
+	d.Weight = weight
 	return d
 }
 
@@ -32,6 +33,7 @@ func (p *persistScene) refill(servers ...lvs.Destination) {
 	p.expireAll()
 	must.NoError(p.t, p.table.Flush())
 	must.NoError(p.t, p.table.AddService(p.service))
+
 	for i, d := range servers {
 		if slices.ContainsFunc(servers[:i], func(earlier lvs.Destination) bool { return earlier.Addr == d.Addr }) {
 			must.NoError(p.t, p.table.EditDestination(p.service.ServiceKey, d))
@@ -60,8 +62,8 @@ func (p *persistScene) routes(flags byte) (servers []byte) {
 	return servers
 }
 
-// TestECMPForgetsHistory: the choice depends neither on the order in which servers came, nor on their earlier weights. A
-// server of weight 0 costs no client its connection.
+// TestECMPForgetsHistory: the choice depends neither on the order in which servers came, nor on
+// their earlier weights. A server of weight 0 costs no client its connection.
 func TestECMPForgetsHistory(t *testing.T) {
 	for _, scheduler := range []string{"mh", "sh", "dh", "fo"} {
 		t.Run(scheduler, func(t *testing.T) {
@@ -76,8 +78,8 @@ func TestECMPForgetsHistory(t *testing.T) {
 	}
 }
 
-// TestECMPUnknownPackets: mh sends a packet without a connection where its SYN would have gone. Other schedulers drop it,
-// whatever sloppy_tcp says.
+// TestECMPUnknownPackets: mh sends a packet without a connection where its SYN would have gone.
+// Other schedulers drop it, whatever sloppy_tcp says.
 func TestECMPUnknownPackets(t *testing.T) {
 	for _, f := range families {
 		t.Run(f.name, func(t *testing.T) {
@@ -89,10 +91,16 @@ func TestECMPUnknownPackets(t *testing.T) {
 					request := f.request(lvs.TCP, 80)
 					request.from = p.flowOf(client + 1).from
 					e := f.tooBig
-					e.source, e.destination, e.hops, e.from, e.to, e.mtu = routerMAC, frontMAC, 50, f.router, f.vip, 1280
+					e.source = routerMAC
+					e.destination = frontMAC
+					e.hops = 50
+					e.from = f.router
+					e.to = f.vip
+					e.mtu = 1280
 					e.quote = f.quoteOf(t, turned(request), 8)
 					servers = append(servers, p.routeOf(e.frame(t)))
 				}
+
 				return servers
 			}
 			dropped := map[string]uint64{"drop await": uint64(len(want))}
@@ -120,13 +128,16 @@ func TestECMPHashesNetworks(t *testing.T) {
 		for _, scheduler := range []string{"mh", "sh"} {
 			t.Run(f.name+" "+scheduler, func(t *testing.T) {
 				p := newECMPScene(t, f, scheduler, lvs.Persistent|lvs.SchedFlag2)
-				p.service.Netmask, p.service.PrefixLen = netip.MustParseAddr("255.255.255.0"), 64
+				p.service.Netmask = netip.MustParseAddr("255.255.255.0")
+				p.service.PrefixLen = 64
 				must.NoError(t, p.table.EditService(p.service))
+
 				var servers []byte
 				for client := range 12 {
 					servers = append(servers, p.routeOf(p.flowOf(client+1).frame(frontMAC, flagSYN)))
 					p.expireAll()
 				}
+
 				if servers[0] == 0 || len(slices.Compact(slices.Clone(servers))) != 1 {
 					t.Errorf("one network's clients reach %v", servers)
 				}

@@ -36,7 +36,8 @@ func (r *rig) fallbackStatus(t *testing.T, index int) Interface {
 // wantFallback compares why TC carries an interface's traffic; "" if it does not.
 func (r *rig) wantFallback(t *testing.T, index int, why string) {
 	t.Helper()
-	if got := r.fallbackStatus(t, index); got.EffectiveWhy != why || (got.EffectiveHook == pins.TC) != (why != "") {
+	got := r.fallbackStatus(t, index)
+	if got.EffectiveWhy != why || (got.EffectiveHook == pins.TC) != (why != "") {
 		t.Errorf("status has the hook %q because %q, want TC because %q", got.EffectiveHook, got.EffectiveWhy, why)
 	}
 }
@@ -49,8 +50,8 @@ func (r *rig) judge(t *testing.T, index int, failure directorFailure, errno unix
 	must.NoError(t, err)
 }
 
-// wantSent sends datagrams of one flow to a server behind back, by the full path and then by a lane. A verdict of xdpPass
-// means that TC gets them.
+// wantSent sends datagrams of one flow to a server behind back, by the full path and then by a
+// lane. A verdict of xdpPass means that TC gets them.
 func (r *rig) wantSent(t *testing.T, when string, in int, verdict uint32) {
 	t.Helper()
 	request := families[0].request(lvs.UDP, routePort)
@@ -209,6 +210,7 @@ func TestStuckQueue(t *testing.T) {
 // traceRefusals attaches the tracepoints until the test ends.
 func (r *rig) traceRefusals(t *testing.T) {
 	t.Helper()
+
 	err := traceRefusals(&r.objects.directorMaps, func(_ string, l link.Link) error {
 		t.Cleanup(func() { must.NoError(t, l.Close()) })
 		return nil
@@ -216,6 +218,7 @@ func (r *rig) traceRefusals(t *testing.T) {
 	if errors.Is(err, ebpf.ErrNotSupported) {
 		t.Skip(err)
 	}
+
 	must.NoError(t, err)
 }
 

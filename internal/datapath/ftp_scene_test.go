@@ -22,20 +22,24 @@ type ftpSession struct {
 
 func (r *rig) openFTP(f family, flags lvs.ServiceFlags) ftpSession {
 	r.t.Helper()
+
 	c := &talk{rig: r, request: f.request(lvs.TCP, ftpPort)}
 	c.service = lvs.Service{ServiceKey: f.service(lvs.TCP, ftpPort), Scheduler: "rr", Flags: flags}
 	if flags&lvs.Persistent != 0 {
 		c.service.Timeout = 5 * time.Minute
 	}
+
 	r.addFullNAT(c.service, f.destination(ftpPort, lvs.Masquerade, 1))
 	s := ftpSession{c, f}
 	c.reply = s.fromPort(ftpPort, c.request.from)
 	s.toServer(c.request, tcpSegment{flags: "S"}, ftpPort)
 	s.toClient(c.reply, tcpSegment{flags: "SA"}, ftpPort)
 	s.toServer(c.request, tcpSegment{flags: "A"}, ftpPort)
+
 	other := f
 	other.server = f.server.Next()
 	must.NoError(r.t, r.table.AddDestination(c.service.ServiceKey, other.destination(ftpPort, lvs.Masquerade, 1)))
+
 	return s
 }
 
@@ -61,14 +65,17 @@ func (s ftpSession) toPort(from, to uint16) ipPacket {
 // forwards sends a segment, and returns the data that comes out with the addresses of want.
 func (s ftpSession) forwards(in int, p ipPacket, segment tcpSegment, want ipPacket) string {
 	s.t.Helper()
+
 	frame := s.pass(in, segment.in(s.t, p))
 	if frame == nil {
 		s.t.Fatalf("%v from %v: dropped (outcomes %v)", segment, p.from, s.outcomes())
 	}
+
 	got, out := readSegment(s.t, frame)
 	if out.from != want.from || out.to != want.to || got.seq != segment.seq || got.ack != segment.ack {
 		s.t.Errorf("%v goes from %v to %v, want %v from %v to %v", got, out.from, out.to, segment, want.from, want.to)
 	}
+
 	return got.data
 }
 
@@ -100,6 +107,7 @@ func (s ftpSession) answer(text string) string {
 // passive opens a data connection from the client. Its SYN comes twice.
 func (s ftpSession) passive(from, port uint16) {
 	s.t.Helper()
+
 	p := s.toPort(from, port)
 	s.toServer(p, tcpSegment{flags: "S"}, port)
 	s.toServer(p, tcpSegment{flags: "S"}, port)
@@ -111,6 +119,7 @@ func (s ftpSession) passive(from, port uint16) {
 // active opens a data connection from the server. Its SYN comes twice.
 func (s ftpSession) active(from, port uint16) {
 	s.t.Helper()
+
 	p := s.toPort(port, from)
 	s.toClient(s.fromPort(from, p.from), tcpSegment{flags: "S"}, from)
 	s.toClient(s.fromPort(from, p.from), tcpSegment{flags: "S"}, from)

@@ -45,17 +45,21 @@ func TestFTPReplyShowsVIP(t *testing.T) {
 		{"in a line of another reply", "203.0.113.86", "211-OK\r\n (" + list + ")\r\n211 End\r\n", ""},
 	} {
 		r.subtest(t, row.name, func(t *testing.T) {
-			f, want := families[0], row.want
-			f.vip, f.client = netip.MustParseAddr(row.vip), netip.AddrFrom4([4]byte{203, 0, 113, byte(10 + i)})
+			f := families[0]
+			want := row.want
+			f.vip = netip.MustParseAddr(row.vip)
+			f.client = netip.AddrFrom4([4]byte{203, 0, 113, byte(10 + i)})
 			if want == "" {
 				want = row.sent
 			}
+
 			s := r.openFTP(f, 0)
 			for range 2 {
 				if got := s.answer(row.sent); got != want {
 					t.Errorf("got %q, want %q", got, want)
 				}
 			}
+
 			_, frame := s.runTC(r.borrowed.programsAtTC(t).DroverTc, r.back, tcpSegment{flags: "FA", data: row.sent}.in(t, s.reply))
 			if got, _ := readSegment(t, frame); got.data != want {
 				t.Errorf("at TC, with a FIN: got %q, want %q", got.data, want)
@@ -100,7 +104,8 @@ func TestFTPPortUsedAgain(t *testing.T) {
 		s.toServer(s.toPort(dataPort, ftpDataPort), tcpSegment{flags: "R"}, ftpDataPort)
 
 		must.NoError(t, s.table.EditDestination(s.service.ServiceKey, s.f.destination(ftpPort, lvs.Masquerade, 0)))
-		s.f.server, s.request = s.f.server.Next(), s.toPort(clientPort+1, ftpPort)
+		s.f.server = s.f.server.Next()
+		s.request = s.toPort(clientPort+1, ftpPort)
 		s.toServer(s.request, tcpSegment{flags: "S"}, ftpPort)
 		s.command("PORT 203,0,113,10,200,10\r\n")
 		s.active(ftpDataPort, dataPort)
@@ -131,10 +136,12 @@ func TestFTPPortAnnouncedTwice(t *testing.T) {
 	})
 }
 
-// TestFTPOpensNothingElse: an announcement admits one connection, for a minute, between two addresses that it can't choose.
+// TestFTPOpensNothingElse: an announcement admits one connection, for a minute, between two
+// addresses that it can't choose.
 func TestFTPOpensNothingElse(t *testing.T) {
 	eachFTP(t, 0, func(_ *testing.T, s ftpSession) {
-		client, other := netip.AddrPortFrom(s.f.client, dataPort), netip.AddrPortFrom(s.f.client.Next(), dataPort)
+		client := netip.AddrPortFrom(s.f.client, dataPort)
+		other := netip.AddrPortFrom(s.f.client.Next(), dataPort)
 		s.unexpected("before PORT", s.back, s.fromPort(ftpDataPort, client))
 		s.command("PORT 203,0,113,11,200,10\r\n")
 		s.command(fmt.Sprintf("EPRT |2|%v|51210|\r\n", other.Addr()))
@@ -164,11 +171,13 @@ func TestFTPTransferKeepsControl(t *testing.T) {
 	eachFTP(t, 0, func(_ *testing.T, s ftpSession) {
 		s.answer(epsvReply)
 		s.passive(41000, dataPort)
+
 		for range 4 {
 			s.turn(400_000)
 			s.toServer(s.toPort(41000, dataPort), tcpSegment{flags: "A"}, dataPort)
 			s.turn(1)
 		}
+
 		s.answer("226 Transfer complete.\r\n")
 	})
 }
@@ -177,23 +186,28 @@ func TestFTPTransferKeepsControl(t *testing.T) {
 func TestFTPAdopted(t *testing.T) {
 	r := newScene(t)
 	r.subtest(t, "IPv4", func(t *testing.T) {
-		s, m := r.openFTP(families[0], 0), r.mirror()
+		s := r.openFTP(families[0], 0)
+		m := r.mirror()
 		s.answer(epsvReply)
 		s.passive(41000, dataPort)
 		s.answer(epsvReply)
+
 		sent := m.changes(t, true)
 		s.f.client = s.f.client.Next() // which the peer has not seen
 		for i := range sent {
 			sent[i].Client = netip.AddrPortFrom(s.f.client, sent[i].Client.Port())
 		}
+
 		if n, err := m.Adopt(sent); n != 2 || err != nil {
 			t.Fatalf("adopted %d of %+v: %v", n, sent, err)
 		}
+
 		s.toServer(s.toPort(41000, dataPort), tcpSegment{flags: "A"}, dataPort)
 		s.reply.to = netip.AddrPortFrom(s.f.client, clientPort)
 		if got := s.answer("227 OK (198,51,100,2,200,11)\r\n"); got != "227 OK  (192,0,2,100,200,11)\r\n" {
 			t.Errorf("the client gets %q", got)
 		}
+
 		s.passive(41001, dataPort+1)
 	})
 }

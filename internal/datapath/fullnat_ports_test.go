@@ -43,6 +43,7 @@ func (r *rig) limitPorts(n uint16) {
 // refusesPort checks that a new connection from a port of the client is dropped, and leaves no entry.
 func (r *rig) refusesPort(p fullNATPool, port uint16, outcome string) {
 	r.t.Helper()
+
 	live := r.pool().Live
 	r.counted(map[string]uint64{"drop " + outcome: 1}, func() {
 		r.drops(outcome, r.front, p.front.request(lvs.TCP, p.port).snat(netip.AddrPortFrom(p.front.client, port)).frame(r.t))
@@ -54,7 +55,8 @@ func (r *rig) refusesPort(p fullNATPool, port uint16, outcome string) {
 
 func (r *rig) closeFullNAT(f fullNATFlow) {
 	r.t.Helper()
-	f.request.flags, f.reply.flags = "FA", "FA"
+	f.request.flags = "FA"
+	f.reply.flags = "FA"
 	r.receive(r.back, f.reply.frame(r.t))
 	r.receive(r.front, f.request.frame(r.t))
 }
@@ -67,6 +69,7 @@ func TestPortsRunOut(t *testing.T) {
 	s.Local = s.Local.With(p.back.host(localHost + 1))
 	r.addFullNAT(s, p.server())
 	r.limitPorts(4)
+
 	var flows []fullNATFlow
 	got, want := map[string]bool{}, map[string]bool{}
 	for i, port := range []uint16{1024, 1025, 61000, 61001} {
@@ -76,20 +79,26 @@ func TestPortsRunOut(t *testing.T) {
 			got[f.reply.to.String()], want[netip.AddrPortFrom(addr, port).String()] = true, true
 		}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("local addresses and ports (-want +got):\n%s", diff)
 	}
+
 	r.refusesPort(p, 1, "no_port")
 	r.closeFullNAT(flows[3])
 	r.refusesPort(p, 1, "no_port") // its last packets may be under way
 	r.turn(200)
+
 	closed := flows[3].reply.to
-	if flows[3] = r.openFullNAT(p, lvs.TCP, 1); flows[3].reply.to != closed {
+	flows[3] = r.openFullNAT(p, lvs.TCP, 1)
+	if flows[3].reply.to != closed {
 		t.Errorf("the new connection has %v, want the closed one's %v", flows[3].reply.to, closed)
 	}
+
 	for _, f := range flows {
 		r.wantsAtClient(t, "reply", f, f.reply)
 	}
+
 	if wrong := r.auditCounts(); wrong != nil {
 		t.Error(wrong)
 	}
@@ -100,9 +109,11 @@ func TestPortRests(t *testing.T) {
 	r := newFullNATScene(t)
 	p := fullNATPools[0]
 	r.limitPorts(4)
+
 	closed := r.openFullNAT(p, lvs.TCP, clientPort)
 	r.closeFullNAT(closed)
 	r.turn(30_000)
+
 	for i := range 8 { // a client that reuses its own port frees the local one
 		f := r.openFullNAT(p, lvs.TCP, 1)
 		if f.reply.to == closed.reply.to {
@@ -119,6 +130,7 @@ func TestServerInTimeWait(t *testing.T) {
 	p := fullNATPools[0]
 	syn := p.front.request(lvs.TCP, p.port)
 	r.receive(r.front, syn.frame(t))
+
 	f := r.flowOf(p, syn)
 	r.wantsAtClient(t, "challenge", f, f.reply)
 	f.request.flags = "R"
@@ -137,8 +149,10 @@ func TestOwnAddress(t *testing.T) {
 	r.refusesPort(p, clientPort, "no_source") // this table knows no routes
 	r.table.network = new(nexthop.Resolver)
 	defer r.table.network.Close()
+
 	must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
-	if local := r.openFullNAT(p, lvs.TCP, clientPort).reply.to; local.Addr() != p.back.director() || local.Port() < 61000 {
+	local := r.openFullNAT(p, lvs.TCP, clientPort).reply.to
+	if local.Addr() != p.back.director() || local.Port() < 61000 {
 		t.Errorf("the connection comes from %v, want %v and a port above 60999", local, p.back.director())
 	}
 }
@@ -153,38 +167,48 @@ func TestPortRivals(t *testing.T) {
 	for cpu, p := range pools {
 		p.port = 0 // any
 		s := p.service(lvs.UDP)
-		s.Flags, s.Timeout = lvs.Persistent, time.Second
+		s.Flags = lvs.Persistent
+		s.Timeout = time.Second
 		r.addFullNAT(s, p.back.destination(0, lvs.FullNAT, 1))
+
 		for i := range rounds { // each round has a server port, and so two local ports, of its own
 			frames[cpu][i] = p.front.request(lvs.UDP, uint16(1000+i)).frame(t)
 		}
 	}
+
 	r.limitPorts(ports)
 	var arrived, workers atomic.Int64
 	r.onTwoCPUs(t, 0, func(w *worker) error {
 		defer arrived.Store(4 * rounds) // on an error the other must not wait
+
 		cpu := workers.Add(1) - 1
 		for i, frame := range frames[cpu] {
 			if cpu == 0 {
 				atomic.AddUint32(&r.table.dests.at(1).PortTurn, 1) // so both try the same port first in every second round
 			}
+
 			for arrived.Add(1); arrived.Load() < int64(2*(i+1)); {
 				runtime.Gosched()
 			}
+
 			if verdict, _, err := w.inject(w.front, frame); err != nil || verdict != xdpRedirect {
 				return fmt.Errorf("round %d: verdict %d, %w", i, verdict, err)
 			}
 		}
+
 		return nil
 	}, func() error { return nil })
+
 	all, err := r.table.Connections()
 	must.NoError(t, err)
+
 	tuples := map[[2]netip.AddrPort]bool{}
 	for _, c := range all {
 		if !c.Template {
 			tuples[[2]netip.AddrPort{c.Local, c.Destination}] = true
 		}
 	}
+
 	if len(tuples) != 2*rounds {
 		t.Errorf("%d different tuples, want %d; outcomes %v", len(tuples), 2*rounds, r.outcomes())
 	}

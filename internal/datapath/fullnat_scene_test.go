@@ -46,12 +46,14 @@ func (r *rig) addFullNAT(s lvs.Service, server lvs.Destination) {
 
 func newFullNATScene(t *testing.T) *rig {
 	t.Helper()
+
 	r := newRig(t, 4096)
 	for _, p := range fullNATPools {
 		for _, protocol := range protocols {
 			r.addFullNAT(p.service(protocol), p.server())
 		}
 	}
+
 	return r
 }
 
@@ -75,7 +77,8 @@ func (r *rig) connectionFrom(s ipPacket) lvs.Connection {
 func (r *rig) flowOf(p fullNATPool, request ipPacket) fullNATFlow {
 	r.t.Helper()
 	f := fullNATFlow{p, request, p.back.reply(request.protocol).dnat(r.connectionFrom(request).Local)}
-	f.request.flags, f.reply.flags = "A", "A"
+	f.request.flags = "A"
+	f.reply.flags = "A"
 	return f
 }
 
@@ -125,6 +128,7 @@ func (s ipPacket) headerBytes() int {
 	if s.protocol == lvs.TCP {
 		n += 12
 	}
+
 	return n
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestServicesLocalAddresses: a service's addresses are read back as they were set, survive changes of its servers, and apply to
-// new connections only. Each service counts its own connections.
+// TestServicesLocalAddresses: a service's addresses are read back as they were set, survive changes
+// of its servers, and apply to new connections only. Each service counts its own connections.
 func TestServicesLocalAddresses(t *testing.T) {
 	r := newFullNATScene(t)
 	p := fullNATPools[0]
@@ -24,6 +24,7 @@ func TestServicesLocalAddresses(t *testing.T) {
 	for _, s.Local = range []lvs.LocalAddresses{lvs.NewLocalAddresses(most...), {}, lvs.NewLocalAddresses(p.back.host(9))} {
 		must.NoError(t, r.table.EditService(s))
 		must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
+
 		for _, want := range []lvs.Service{s, other} {
 			if got, err := r.table.Service(want.ServiceKey); err != nil || got.Local != want.Local {
 				t.Errorf("%v has %v, %v; want %v", want.ServiceKey, got.Local, err, want.Local)
@@ -63,14 +64,17 @@ func TestAdoptFullNAT(t *testing.T) {
 			t.Fatalf("%s: adopted %d, %v; want %d", what, n, err, want)
 		}
 	}
+
 	r.eachFullNAT(t, func(t *testing.T, f fullNATFlow) {
 		sent := m.changes(t, true)
 		if len(sent) != 1 || sent[0].Local != f.reply.to || sent[0].Forwarding != lvs.FullNAT {
 			t.Fatalf("sent %+v, want one FULLNAT connection from %v", sent, f.reply.to)
 		}
+
 		c := sent[0]
 		rival, unbound, moved := c, c, c
-		rival.Client, unbound.Local = netip.AddrPortFrom(f.front.client, 1), netip.AddrPort{}
+		rival.Client = netip.AddrPortFrom(f.front.client, 1)
+		unbound.Local = netip.AddrPort{}
 		moved.Local = netip.AddrPortFrom(c.Local.Addr(), 50000)
 		adopts(t, "the port of an open connection of ours", rival, 0)
 		r.expireAll()

@@ -53,9 +53,11 @@ func addLargeLists(t *Table) error {
 // send runs the attached program on a packet for a service.
 func (g *growing) send(service int) {
 	g.t.Helper()
+
 	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(g.entryOn(frontName)))
 	must.NoError(g.t, err)
 	defer program.Close()
+
 	_, err = program.Run(&ebpf.RunOptions{
 		Data:    families[0].request(lvs.TCP, nthService(service).Addr.Port()).frame(g.t),
 		Context: skbInput{Ifindex: uint32(links.Device(g.t, frontName).Attrs().Index)},
@@ -82,22 +84,35 @@ func (g *growing) counted(reader *Table, service int, packets uint64) {
 	}
 }
 
-// TestSlowGrowServers: one transaction adds more servers than fit at first, while packets come and readers have the maps open.
+// TestSlowGrowServers: one transaction adds more servers than fit at first, while packets come and
+// readers have the maps open.
 func TestSlowGrowServers(t *testing.T) {
 	tier.Slow(t)
+
 	g := newGrowing(t)
-	finder, lister, scanner, auditor, mirror := g.reader(), g.reader(), g.reader(), g.reader(), NewMirror()
+	finder := g.reader()
+	lister := g.reader()
+	scanner := g.reader()
+	auditor := g.reader()
+	mirror := NewMirror()
 	defer mirror.Close()
+
 	must.NoError(t, mirror.Changes(func(lvs.SyncedConnection) {}))
 	last := finder.dests.len()/500 + 2
 	must.NoError(t, With(true, func(table *Table) error {
-		table.stop = func(string) { g.send(0); g.sent++ }
+		table.stop = func(string) {
+			g.send(0)
+			g.sent++
+		}
+
 		must.NoError(t, table.Begin())
 		for n := 1; n <= last; n++ {
 			must.NoError(t, addService(table, n, "wlc", 500))
 		}
+
 		return table.Commit()
 	}))
+
 	g.whole("grown")
 	g.send(last)
 	g.counted(finder, last, 1)
@@ -105,6 +120,7 @@ func TestSlowGrowServers(t *testing.T) {
 	if all, err := lister.Services(); err != nil || len(all[len(all)-1].Destinations) != 500 {
 		t.Errorf("the listing misses servers: %v", err)
 	}
+
 	all, err := scanner.Connections()
 	if err != nil || len(all) != 2 || all[0].Destination.Addr() != all[1].Destination.Addr() {
 		t.Fatalf("connections %+v, %v; want two to one address", all, err)
@@ -112,13 +128,16 @@ func TestSlowGrowServers(t *testing.T) {
 	if audited, err := auditor.Audit(); err != nil || audited.Servers != 2 || len(audited.Drifts) > 0 {
 		t.Errorf("audit: %+v, %v", audited, err)
 	}
+
 	reported := lvs.SyncedConnection{
 		Protocol: lvs.TCP, Client: netip.MustParseAddrPort("203.0.113.11:1"), Virtual: nthService(last).Addr,
 		Destination: netip.AddrPortFrom(families[0].server, 1), State: lvs.StateEstablished, Timeout: waitTimeout,
 	}
+
 	if n, err := mirror.Adopt([]lvs.SyncedConnection{reported}); n != 1 || err != nil {
 		t.Errorf("%d connections adopted, %v; want 1", n, err)
 	}
+
 	must.Eventually(t, "a server beyond the first maps has a rate", func() bool {
 		g.send(last)
 		s, err := finder.Service(nthService(last))
@@ -129,17 +148,21 @@ func TestSlowGrowServers(t *testing.T) {
 // TestSlowGrowKilled: a command is killed after it has renamed only some of the larger maps' pins.
 func TestSlowGrowKilled(t *testing.T) {
 	tier.Slow(t)
+
 	g := newGrowing(t)
 	g.send(0)
+
 	func() {
 		defer func() {
 			if p := recover(); p != killed("") {
 				t.Fatalf("not killed: %v", p)
 			}
 		}()
+
 		unlock, err := g.Lock()
 		must.NoError(t, err)
 		defer unlock()
+
 		_, err = upgrader{folder: g.folder, grow: groupServerMaps | groupListMaps, step: func(what string) {
 			if what == "rename next_dest_zero" {
 				panic(killed(""))
@@ -147,6 +170,7 @@ func TestSlowGrowKilled(t *testing.T) {
 		}}.upgrade(g.spec(), true)
 		must.NoError(t, err)
 	}()
+
 	g.send(0)
 	reader := g.reader()
 	g.counted(reader, 0, 2)
@@ -156,11 +180,14 @@ func TestSlowGrowKilled(t *testing.T) {
 	g.counted(reader, largeLists, 1)
 }
 
-// TestSlowGrowOnFirstUse: each group of maps grows when it is needed and not before, and the next upgrade keeps its size.
+// TestSlowGrowOnFirstUse: each group of maps grows when it is needed and not before, and the next
+// upgrade keeps its size.
 func TestSlowGrowOnFirstUse(t *testing.T) {
 	tier.Slow(t)
+
 	g := newGrowing(t)
 	reader := g.reader()
+
 	rules := []lvs.AccessRule{{Source: netip.MustParsePrefix("203.0.113.0/24")}}
 	for _, step := range []struct {
 		name   string
@@ -182,24 +209,29 @@ func TestSlowGrowOnFirstUse(t *testing.T) {
 			t.Errorf("%s: rooms %03b have grown, want %03b", step.name, grown, step.want)
 		}
 	}
+
 	g.send(largeLists)
 	if got, err := reader.AccessRules(); err != nil || len(got) != 1 || got[0].Hits != 1 {
 		t.Errorf("rules %+v, %v; want one with a hit", got, err)
 	}
+
 	g.counted(reader, largeLists, 1)
 }
 
 // TestMemory: beside the connection table a new data path takes 41 MiB at most, and 52 with 64 CPUs.
 func TestMemory(t *testing.T) {
 	need.Root(t)
+
 	for cpus, limit := range map[int]int{2: 41, 8: 41, 64: 52} {
 		spec, err := loadLayouts()
 		must.NoError(t, err)
+
 		for name, g := range growingMaps {
 			if n := spec.Maps[name].MaxEntries; n != g.full && n != 1 {
 				t.Errorf("map %s has %d entries in C, and grows to %d", name, n, g.full)
 			}
 		}
+
 		sizeLRUMaps(spec, cpus)
 		startSmall(spec, cpus)
 		bytes := memoryOf(t, spec, cpus) // with the smallest of connection tables
@@ -213,29 +245,37 @@ func TestMemory(t *testing.T) {
 // memoryOf creates the maps, and returns the bytes that the kernel would account with the given number of CPUs.
 func memoryOf(t *testing.T, spec *ebpf.CollectionSpec, cpus int) (bytes int) {
 	t.Helper()
+
 	for _, s := range spec.Maps {
 		m, err := ebpf.NewMap(s)
 		must.NoError(t, err)
 		info, err := m.Info()
 		must.NoError(t, errors.Join(err, m.Close()))
+
 		memory, _ := info.Memlock()
 		if s.Flags&unix.BPF_F_NO_PREALLOC != 0 {
 			memory = min(memory, 16*uint64(s.MaxEntries)+4096) // its buckets: Linux 6.1 reports an empty hash as full
 		}
-		if bytes += int(memory); s.Type == ebpf.PerCPUArray || s.Type == ebpf.PerCPUHash {
+
+		bytes += int(memory)
+		if s.Type == ebpf.PerCPUArray || s.Type == ebpf.PerCPUHash {
 			bytes += (cpus - ebpf.MustPossibleCPU()) * int(s.ValueSize*s.MaxEntries)
 		}
 	}
+
 	return bytes
 }
 
-// TestNewMapJoinsGrownGroup covers an upgrade from a version that has access rules, but not all of today's maps for them.
+// TestNewMapJoinsGrownGroup covers an upgrade from a version that has access rules, but not all of
+// today's maps for them.
 func TestNewMapJoinsGrownGroup(t *testing.T) {
 	need.Root(t)
+
 	for entries, want := range map[uint32]uint32{1: 1, 2 * maxAccessRules: hitRows} {
 		rules, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: entries})
 		must.NoError(t, err)
 		defer rules.Close()
+
 		spec := &ebpf.CollectionSpec{Maps: map[string]*ebpf.MapSpec{directorMapRuleHits: {MaxEntries: 1}}}
 		changes := []MapChange{{Name: directorMapRuleHits, Action: mapCreated}}
 		mapGroup(0).enlarge(map[string]*ebpf.Map{directorMapAccessRules: rules}, spec, changes)

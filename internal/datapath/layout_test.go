@@ -31,6 +31,7 @@ func described(names ...string) *btf.Struct {
 	for i, name := range names {
 		e.Values = append(e.Values, btf.EnumValue{Name: name, Value: uint64(i)})
 	}
+
 	s := record("number")
 	s.Members = append(s.Members, btf.Member{Name: "kind", Type: &btf.Array{Type: e, Index: u32}})
 	return s
@@ -43,6 +44,7 @@ func TestCompareFields(t *testing.T) {
 			{Name: "rows", Type: &btf.Array{Type: inner, Index: u32, Nelems: 1}, Offset: 64},
 		}}
 	}
+
 	tests := []struct {
 		name         string
 		running, our btf.Type
@@ -72,6 +74,7 @@ func TestCompareFields(t *testing.T) {
 			"kind.K_B is enumerator at 1, in this version enumerator at 0",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := compareFields(fieldsOf(test.running), fieldsOf(test.our))
@@ -89,26 +92,32 @@ func TestLayoutOfThisVersion(t *testing.T) {
 	running, err := d.pinnedMaps()
 	must.NoError(t, err)
 	defer closeMaps(running)
+
 	changes, err := compareMaps(running, d.spec())
 	must.NoError(t, err)
+
 	var others []MapChange
 	for _, c := range changes {
 		if c.Action != mapReused {
 			others = append(others, c)
 		}
 	}
+
 	want := []MapChange{
 		{directorMapOrigins, mapConverted, "it describes this version"},
 		{directorMapStages, mapCreated, "it holds this version's programs"},
 		{directorMapStagesTc, mapCreated, "it holds this version's programs"},
 	}
+
 	if diff := cmp.Diff(want, others); diff != "" {
 		t.Errorf("not reused (-want +got):\n%s", diff)
 	}
+
 	for name, m := range running {
 		if m.Type() == ebpf.RingBuf {
 			continue // it has no elements
 		}
+
 		key, value, err := typesOf(m)
 		must.NoError(t, err)
 		if (key == nil || value == nil) && m.Type() != ebpf.ProgramArray {
@@ -129,12 +138,14 @@ func swap(spec *ebpf.CollectionSpec, name, a, b string) {
 			members[i].Name = a
 		}
 	}
+
 	spec.Maps[name].Value = value
 }
 
 // TestSlowUpgradeRefused: a layout that can't be taken over is named in one line, and nothing is changed.
 func TestSlowUpgradeRefused(t *testing.T) {
 	tier.Slow(t)
+
 	d := install(t)
 	tests := []struct {
 		name    string
@@ -165,25 +176,31 @@ func TestSlowUpgradeRefused(t *testing.T) {
 			s.Maps[directorMapOrigins].Value = origin
 		}, directorMapOrigins, "block_head.others, u32 at 8 in this version, is not there"},
 	}
+
 	before := links.XDPOn(t, frontName)
 	for _, test := range tests {
 		spec := d.spec()
 		test.change(spec)
+
 		_, err := d.run(spec, true, nil)
 		var refused *LayoutError
 		if !errors.As(err, &refused) {
 			t.Errorf("%s: error %v, want a LayoutError", test.name, err)
 			continue
 		}
+
 		if diff := cmp.Diff(LayoutError{test.mapName, test.want}, *refused); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", test.name, diff)
 		}
-		if text := err.Error(); strings.Contains(text, "\n") || !strings.Contains(text, "drover datapath unload") {
+
+		text := err.Error()
+		if strings.Contains(text, "\n") || !strings.Contains(text, "drover datapath unload") {
 			t.Errorf("%s: error %q", test.name, text)
 		}
 		if links.XDPOn(t, frontName) != before {
 			t.Errorf("%s: the program was replaced", test.name)
 		}
 	}
+
 	d.whole("refused")
 }

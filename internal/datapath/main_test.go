@@ -34,9 +34,11 @@ const waitTimeout = 30 * time.Second
 // mountedFolder returns the folder of a new network namespace, on a BPF file system of the test's own.
 func mountedFolder(t *testing.T) folder {
 	t.Helper()
+
 	links.PrivateRun(t)
 	links.Enter(t)
 	must.NoError(t, pins.Mount())
+
 	f, err := ownFolder()
 	must.NoError(t, err)
 	return f

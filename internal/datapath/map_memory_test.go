@@ -18,7 +18,8 @@ const mebibyte = 1 << 20
 func mapBytes(m *ebpf.MapSpec, cpus int) int {
 	const pointer, bucket, elementHead = 8, 16, 48
 	entries := int(m.MaxEntries)
-	key, value := roundUp(int(m.KeySize), 8), roundUp(int(m.ValueSize), 8)
+	key := roundUp(int(m.KeySize), 8)
+	value := roundUp(int(m.ValueSize), 8)
 	buckets := bucket << bits.Len(uint(entries-1))
 
 	switch {
@@ -38,12 +39,14 @@ func mapBytes(m *ebpf.MapSpec, cpus int) int {
 // specFor returns the maps of a new data path on a machine with that many possible CPUs.
 func specFor(t *testing.T, cpus int) *ebpf.CollectionSpec {
 	t.Helper()
+
 	spec, err := loadLayouts()
 	must.NoError(t, err)
 	spec.Maps[directorMapLanes].MaxEntries = lanesFor(DefaultConnections, cpus)
 	spec.Maps[directorMapCpuBatches].MaxEntries = uint32(cpus)
 	sizeLRUMaps(spec, cpus)
 	startSmall(spec, cpus)
+
 	return spec
 }
 
@@ -70,8 +73,9 @@ func TestMapBytes(t *testing.T) {
 	}
 }
 
-// TestMemoryWithManyCPUs: 2,000 servers fit beside the 2,000 that a restore replaces, without the counters for all possible
-// servers. Every other group has grown, apart from the rows that belong to the entries of the connection table.
+// TestMemoryWithManyCPUs: 2,000 servers fit beside the 2,000 that a restore replaces, without the
+// counters for all possible servers. Every other group has grown, apart from the rows that belong
+// to the entries of the connection table.
 func TestMemoryWithManyCPUs(t *testing.T) {
 	const cpus, servers, limit = 256, 2000, 512 * mebibyte
 	spec := specFor(t, cpus)

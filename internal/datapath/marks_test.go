@@ -15,15 +15,18 @@ import (
 // mark returns the mark that the BPF rules give a packet.
 func (r *rig) mark(t fatal, p lvs.MarkedPacket, ifindex int) uint32 {
 	t.Helper()
+
 	m := directorMarked{
 		Source: mapped(p.From.Addr()), Destination: mapped(p.To.Addr()), Sport: bigEndian(p.From.Port()),
 		Dport: bigEndian(p.To.Port()), Protocol: uint8(p.Protocol), Family: uint8(lvs.FamilyOf(p.To.Addr())),
 		Ifindex: uint32(ifindex),
 	}
+
 	mark, err := r.objects.MarkOne.Run(&ebpf.RunOptions{Context: m})
 	if err != nil {
 		t.Fatalf("mark %v: %v", p, err)
 	}
+
 	return mark
 }
 
@@ -34,8 +37,12 @@ func drawAddr(t *rapid.T, family lvs.Family) netip.Addr {
 	if family == lvs.IPv4 {
 		return netip.AddrFrom4([4]byte{203, 0, 113 + c, b})
 	}
+
 	a := netip.MustParseAddr("2001:db8::").As16()
-	a[5], a[8], a[15] = c, c, b
+	a[5] = c
+	a[8] = c
+	a[15] = b
+
 	return netip.AddrFrom16(a)
 }
 
@@ -58,6 +65,7 @@ func drawMarkRule(t *rapid.T) lvs.MarkRule {
 		SourcePorts: rapid.SampledFrom(drawnPorts).Draw(t, "sport"), Ports: rapid.SampledFrom(drawnPorts).Draw(t, "dport"),
 		Interface: rapid.SampledFrom([]string{"", frontName, backName}).Draw(t, "in"),
 	}
+
 	r.Only = r.Family()
 	return r
 }
@@ -70,13 +78,21 @@ func TestMarksAsModelled(t *testing.T) {
 		if err := r.table.SetMarks(rules); err != nil {
 			t.Fatal(err)
 		}
+
 		got, err := r.table.Marks()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(rules, got, cmp.Comparer(func(a, b lvs.MarkRule) bool { a.Hits, b.Hits = 0, 0; return a == b })); len(rules) > 0 && diff != "" {
+
+		diff := cmp.Diff(rules, got, cmp.Comparer(func(a, b lvs.MarkRule) bool {
+			a.Hits = 0
+			b.Hits = 0
+			return a == b
+		}))
+		if len(rules) > 0 && diff != "" {
 			t.Fatalf("the rules as read (-want +got):\n%s", diff)
 		}
+
 		for range 20 {
 			family := rapid.SampledFrom([]lvs.Family{lvs.IPv4, lvs.IPv6}).Draw(t, "family")
 			ports := rapid.SampledFrom([]uint16{1, 20, 80, 81, 443, 65535})
@@ -85,10 +101,14 @@ func TestMarksAsModelled(t *testing.T) {
 				From:     netip.AddrPortFrom(drawAddr(t, family), ports.Draw(t, "sport")),
 				To:       netip.AddrPortFrom(drawAddr(t, family), ports.Draw(t, "dport")),
 			}
+
 			index := r.front
-			if p.Interface = frontName; rapid.Bool().Draw(t, "back") {
-				p.Interface, index = backName, r.back
+			p.Interface = frontName
+			if rapid.Bool().Draw(t, "back") {
+				p.Interface = backName
+				index = r.back
 			}
+
 			if got, want := r.mark(t, p, index), lvs.Mark(rules, p); got != want {
 				t.Fatalf("%v is marked %d, want %d, by %+v", p, got, want, rules)
 			}
@@ -101,6 +121,7 @@ func TestMarksRefused(t *testing.T) {
 	r := newRig(t, 64)
 	fine := lvs.MarkRule{Value: 1, Mask: 0xffffffff, Protocol: lvs.TCP}
 	must.NoError(t, r.table.SetMarks([]lvs.MarkRule{fine}))
+
 	for name, rule := range map[string]lvs.MarkRule{
 		"interface": {Interface: "nosuch"},
 		"families":  {Source: netip.MustParsePrefix("192.0.2.0/24"), Destination: netip.MustParsePrefix("2001:db8::/32")},
@@ -110,6 +131,7 @@ func TestMarksRefused(t *testing.T) {
 			t.Errorf("%s: it was taken", name)
 		}
 	}
+
 	if err := r.table.SetMarks(make([]lvs.MarkRule, maxMarkRules+1)); err == nil {
 		t.Error("too many were taken")
 	}
@@ -128,23 +150,29 @@ func TestMarkedService(t *testing.T) {
 			must.NoError(t, p.table.SetMarks([]lvs.MarkRule{{
 				Value: 7, Mask: 0xffffffff, Destination: netip.PrefixFrom(fam.vip, fam.vip.BitLen()), Ports: lvs.PortRange{First: 80, Last: 443},
 			}}))
+
 			first := p.connect(p.client(1), 80)
 			for _, port := range []uint16{443, 81, 80} {
 				if got := p.connect(p.client(1), port); got != first {
 					t.Errorf("port %d went to %s, want %s", port, got, first)
 				}
 			}
+
 			if other := p.connect(p.client(2), 80); other == first || other == "none" {
 				t.Errorf("another client went to %s", other)
 			}
+
 			p.passes("a port without a mark", p.front, fam.request(lvs.TCP, 444).frame(t))
 			later := fam.request(lvs.UDP, 80).fragments(t, 24)[1]
 			p.drops("a later fragment whose first was not seen", p.front, later)
+
 			key := lvs.ServiceKey{Mark: 7, Family: lvs.FamilyOf(fam.vip)}
 			state, err := p.table.Service(key)
-			if must.NoError(t, err); state.Stats.Conns != 5 || state.ServiceKey != key {
+			must.NoError(t, err)
+			if state.Stats.Conns != 5 || state.ServiceKey != key {
 				t.Errorf("%v counted %d connections, want 5", state.ServiceKey, state.Stats.Conns)
 			}
+
 			must.NoError(t, p.table.SetMarks(nil))
 			p.passes("after the rules are gone", p.front, fam.request(lvs.TCP, 85).frame(t))
 		})

@@ -70,20 +70,27 @@ func TestECMPNewestWins(t *testing.T) {
 func TestECMPTemplatesConverge(t *testing.T) {
 	p := newECMPScene(t, families[0], "mh", lvs.Persistent)
 	m := p.mirror()
+
 	template := func(server int) lvs.SyncedConnection {
 		c := p.report(server, 0, 0)
-		c.Template, c.Inactive, c.Client, c.Timeout = true, false, netip.AddrPortFrom(c.Client.Addr(), 0), time.Minute
+		c.Template = true
+		c.Inactive = false
+		c.Client = netip.AddrPortFrom(c.Client.Addr(), 0)
+		c.Timeout = time.Minute
 		return c
 	}
+
 	replaces := func(first, then lvs.SyncedConnection, pause uint32) bool {
 		p.expireAll()
 		m.adopts(t, first)
 		p.turn(pause)
 		return m.adopts(t, then)
 	}
+
 	if a, b := replaces(template(0), template(1), 0), replaces(template(1), template(0), 0); a == b {
 		t.Errorf("at once: each replaces the other: %v", a)
 	}
+
 	for server := range 2 {
 		if !replaces(template(server), template(1-server), 5000) || replaces(template(server), copyOf(template(1-server)), 5000) {
 			t.Errorf("later: server %d must give way to a new choice, and not to a copy", server)
@@ -97,14 +104,17 @@ func TestECMPChanges(t *testing.T) {
 	m := p.mirror()
 	step := func(what string, seconds uint32, flags byte, all bool, want int) []lvs.SyncedConnection {
 		t.Helper()
+
 		p.turn(seconds * 1000)
 		if flags != 0 {
 			p.routeOf(p.flowOf(1).frame(frontMAC, flags))
 		}
+
 		reported := m.changes(t, all)
 		if len(reported) != want {
 			t.Fatalf("%s: told of %v, want %d", what, reported, want)
 		}
+
 		return reported
 	}
 	m.adopts(t, p.report(0, lvs.StateEstablished, 0))
@@ -128,7 +138,8 @@ func TestECMPChanges(t *testing.T) {
 	step("a flood", 1, 0, false, stuckPerScan)
 }
 
-// TestECMPStranded: while a peer has a server that this director lacks, mh must not send its connections to another one.
+// TestECMPStranded: while a peer has a server that this director lacks, mh must not send its
+// connections to another one.
 func TestECMPStranded(t *testing.T) {
 	p := newECMPScene(t, families[0], "mh", 0)
 	m := p.mirror()
@@ -136,14 +147,18 @@ func TestECMPStranded(t *testing.T) {
 	if m.adopts(t, p.report(3, lvs.StateEstablished, 0)) || m.Stranded() != 1 {
 		t.Fatalf("%d connections are stranded, want 1", m.Stranded())
 	}
+
 	p.drops("without the server", p.front, ack)
 	must.NoError(t, p.table.AddDestination(p.service.ServiceKey, p.routed(3, 0)))
 	m.servers = serverIndex{}
+
 	_, err := m.Adopt(nil)
 	must.NoError(t, err)
 	if p.routeOf(ack) == 0 || p.serverOfClient(p.flowOf(1).from) != p.server(3).Addr || m.Stranded() != 0 {
-		t.Errorf("with the server: %d stranded, and the client reaches %v", m.Stranded(), p.serverOfClient(p.flowOf(1).from))
+		t.Errorf("with the server: %d stranded, and the client reaches %v",
+			m.Stranded(), p.serverOfClient(p.flowOf(1).from))
 	}
+
 	must.NoError(t, p.table.DeleteDestination(p.service.ServiceKey, p.server(3).Addr))
 	if reported := m.changes(t, true); reported != nil {
 		t.Errorf("told of a deleted server's connections: %v", reported)

@@ -17,16 +17,21 @@ import (
 // mirror returns a Mirror over the rig's maps and programs.
 func (r *rig) mirror() *Mirror {
 	r.t.Helper()
+
 	m := NewMirror()
-	m.table, m.adopt, m.checked = r.table, r.objects.AdoptBatch, time.Now().Add(time.Hour)
+	m.table = r.table
+	m.adopt = r.objects.AdoptBatch
+	m.checked = time.Now().Add(time.Hour)
 	must.NoError(r.t, m.attach(1))
 	r.t.Cleanup(func() { must.NoError(r.t, m.conns.close()) })
+
 	return m
 }
 
 // changes returns the connections that Changes reports, sorted. With all, it begins with the whole table.
 func (m *Mirror) changes(t *testing.T, all bool) (reported []lvs.SyncedConnection) {
 	t.Helper()
+
 	add := func(c lvs.SyncedConnection) { reported = append(reported, c) }
 	if all {
 		next, err := m.Page(0, add)
@@ -34,6 +39,7 @@ func (m *Mirror) changes(t *testing.T, all bool) (reported []lvs.SyncedConnectio
 			t.Fatalf("the first page ends at %d: %v", next, err)
 		}
 	}
+
 	must.NoError(t, m.Changes(add))
 	slices.SortFunc(reported, func(a, b lvs.SyncedConnection) int {
 		return a.Virtual.Compare(b.Virtual)*4 + a.Client.Compare(b.Client)*2 + int(a.Protocol) - int(b.Protocol)
@@ -60,22 +66,28 @@ func TestAdopt(t *testing.T) {
 		for forwarding, port := range forwardings {
 			in := r.openConnection(f, p, port)
 			reported := m.changes(t, false)
+
 			want := lvs.SyncedConnection{
 				Protocol: p, Client: in.from, Virtual: in.to, Destination: netip.AddrPortFrom(f.server, port), Forwarding: forwarding,
 				NoOutput: forwarding == lvs.DirectRoute, Inactive: p == lvs.UDP, Timeout: 300 * time.Second,
 			}
+
 			if forwarding == lvs.Masquerade {
 				want.Destination = netip.AddrPortFrom(f.server, serverPort)
 			}
+
 			if p == lvs.TCP {
-				want.State, want.Timeout = lvs.StateEstablished, 900*time.Second
+				want.State = lvs.StateEstablished
+				want.Timeout = 900 * time.Second
 			}
+
 			if diff := cmp.Diff([]lvs.SyncedConnection{want}, reported, cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {
 				t.Fatalf("told of %v (-want +got):\n%s", forwarding, diff)
 			}
 			if again := m.changes(t, false); again != nil {
 				t.Errorf("told again of what has not changed: %v", again)
 			}
+
 			r.expireAll()
 			if n, err := m.Adopt(reported); n != 1 || err != nil {
 				t.Fatalf("adopted %d, %v", n, err)
@@ -86,11 +98,13 @@ func TestAdopt(t *testing.T) {
 			if back := m.changes(t, false); back != nil {
 				t.Errorf("told back: %v", back)
 			}
+
 			if forwarding == lvs.Masquerade { // the server may be the first to send
 				reply := f.reply(p)
 				reply.flags = "A"
 				r.wants("the server's packet", r.back, reply.frame(t), xdpRedirect, f.toClient(reply).frame(t))
 			}
+
 			r.wants("the client's packet", r.front, in.frame(t), xdpRedirect, f.toServer(in, forwarding).frame(t))
 			if ours := m.changes(t, false); len(ours) != 1 {
 				t.Errorf("after a packet others are told of %v", ours)
@@ -101,6 +115,7 @@ func TestAdopt(t *testing.T) {
 			if all := m.changes(t, true); len(all) != 1 {
 				t.Errorf("who asks for all is told of %v", all)
 			}
+
 			r.expireAll()
 		}
 	})
@@ -116,11 +131,13 @@ func TestChangesOf(t *testing.T) {
 	if reported := m.changes(t, false); reported != nil {
 		t.Errorf("told of a half-open one: %v", reported)
 	}
+
 	in.flags = "A"
 	r.receive(r.front, in.frame(t))
 	if reported := m.changes(t, false); len(reported) != 1 {
 		t.Errorf("of an established one: %v", reported)
 	}
+
 	for _, step := range []struct {
 		seconds uint32
 		want    int
@@ -131,11 +148,15 @@ func TestChangesOf(t *testing.T) {
 			t.Errorf("%d seconds later, with packets: %v, want %d", step.seconds, reported, step.want)
 		}
 	}
+
 	in.flags = "FA"
 	r.receive(r.front, in.frame(t))
-	if reported := m.changes(t, false); len(reported) != 1 || reported[0].State != lvs.StateFinWait || !reported[0].Inactive {
+
+	reported := m.changes(t, false)
+	if len(reported) != 1 || reported[0].State != lvs.StateFinWait || !reported[0].Inactive {
 		t.Errorf("when it ends: %v", reported)
 	}
+
 	r.expireAll()
 	if reported := m.changes(t, true); reported != nil {
 		t.Errorf("of one that is over: %v", reported)
@@ -151,10 +172,12 @@ func TestAdoptTemplate(t *testing.T) {
 			clients := []int{1, 2, 3, 4, 5}
 			before := p.servers(80, clients...)
 			reported := m.changes(t, true)
+
 			p.expireAll()
 			if n, err := m.Adopt(reported); n != len(clients) || err != nil {
 				t.Fatalf("adopted %d of %d, %v", n, len(reported), err)
 			}
+
 			p.connect(p.client(99), 80) // the next in turn is another now
 			if diff := cmp.Diff(before, p.servers(80, clients...)); diff != "" {
 				t.Errorf("servers (-before +after):\n%s", diff)
@@ -190,7 +213,9 @@ func TestAdoptWaits(t *testing.T) {
 	must.NoError(t, r.table.AddDestination(key, other))
 	m.servers = serverIndex{}
 	ended := reported[0]
-	ended.Destination, ended.State, ended.Inactive = other.Addr, lvs.StateFinWait, true
+	ended.Destination = other.Addr
+	ended.State = lvs.StateFinWait
+	ended.Inactive = true
 	if n, err := m.Adopt([]lvs.SyncedConnection{ended}); n != 0 || err != nil {
 		t.Errorf("the end of an older connection: adopted %d, %v", n, err)
 	}
@@ -223,12 +248,15 @@ func TestAdoptStale(t *testing.T) {
 	}
 }
 
-// TestSlowChangesOfLargeTable: when the sets are scanned in turns, the next scan still finds a new connection, and a full
-// round finds its close.
+// TestSlowChangesOfLargeTable: when the sets are scanned in turns, the next scan still finds a new
+// connection, and a full round finds its close.
 func TestSlowChangesOfLargeTable(t *testing.T) {
 	tier.Slow(t)
+
 	r := newRig(t, 1024)
-	m, client := r.mirror(), fullService(r, lvs.DirectRoute)
+	m := r.mirror()
+	client := fullService(r, lvs.DirectRoute)
+
 	scan := func(times int) (reported int) {
 		for range times {
 			m.live.Store(maxTurns * entriesPerTurn)
@@ -236,14 +264,17 @@ func TestSlowChangesOfLargeTable(t *testing.T) {
 		}
 		return reported
 	}
+
 	for i := range 20 {
 		r.follow(client(i), flagSYN)
 		halfOpen := scan(1)
 		r.establish(client(i))
+
 		established := scan(1)
 		r.reset(client(i))
 		if closed := scan(maxTurns); halfOpen != 0 || established != 1 || closed != 1 || m.Len() != i+1 {
-			t.Fatalf("connection %d was told %d, %d and %d times, want 0, 1 and 1; Len is %d", i, halfOpen, established, closed, m.Len())
+			t.Fatalf("connection %d was told %d, %d and %d times, want 0, 1 and 1; Len is %d",
+				i, halfOpen, established, closed, m.Len())
 		}
 	}
 }

@@ -17,25 +17,31 @@ import (
 func TestOpenSettles(t *testing.T) {
 	stubPrograms(t)
 	d := install(t)
+
 	reopen := func() {
 		t.Helper()
 		table, err := Open(true)
 		must.NoError(t, err)
 		must.NoError(t, table.Close())
 	}
+
 	settled := func() bool {
 		t.Helper()
+
 		table, err := Open(false)
 		must.NoError(t, err)
 		defer table.Close() //nolint:errcheck // only read
+
 		s, err := d.survey(table.view, attach.Needs{})
 		must.NoError(t, err)
 		return s.inSync()
 	}
+
 	reopen()
 	if !settled() {
 		t.Error("something is left to do after a change")
 	}
+
 	mac := net.HardwareAddr{2, 0, 0, 0, 2, 9}
 	for _, row := range []struct {
 		what   string
@@ -50,6 +56,7 @@ func TestOpenSettles(t *testing.T) {
 		if settled() {
 			t.Errorf("%s: nobody sees it", row.what)
 		}
+
 		reopen()
 		if !settled() {
 			t.Errorf("%s: not put right", row.what)
@@ -60,10 +67,12 @@ func TestOpenSettles(t *testing.T) {
 // TestSlowViewGoesStale: a command opens the maps before it has the lock, and must notice an upgrade in between.
 func TestSlowViewGoesStale(t *testing.T) {
 	tier.Slow(t)
+
 	d := install(t)
 	table, err := Open(false)
 	must.NoError(t, err)
 	defer table.Close()
+
 	before := d.isCurrent(table.view)
 	_, err = Upgrade(true)
 	must.NoError(t, err)

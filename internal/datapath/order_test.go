@@ -19,14 +19,17 @@ import (
 // keepFences sets whether programs are loaded with their fences, until the test ends. Rigs get objects of their own.
 func keepFences(t *testing.T, keep bool) {
 	t.Helper()
-	was, idle := loader.KeepFences, idleObjects
-	loader.KeepFences, idleObjects = keep, nil
+	was := loader.KeepFences
+	idle := idleObjects
+	loader.KeepFences = keep
+	idleObjects = nil
 
 	t.Cleanup(func() {
 		for _, objects := range idleObjects {
 			must.NoError(t, objects.close())
 		}
-		loader.KeepFences, idleObjects = was, idle
+		loader.KeepFences = was
+		idleObjects = idle
 	})
 }
 
@@ -66,8 +69,8 @@ func TestNoFenceOnAMD64(t *testing.T) {
 	}
 }
 
-// TestFencesAreInPlace names the functions that publish or find an entry. No run on amd64 or in an emulator would notice
-// if one of them lost its fence.
+// TestFencesAreInPlace names the functions that publish or find an entry. No run on amd64 or in an
+// emulator would notice if one of them lost its fence.
 func TestFencesAreInPlace(t *testing.T) {
 	spec, err := loadDirector()
 	must.NoError(t, err)

@@ -29,12 +29,14 @@ func TestLayouts(t *testing.T) {
 	if len(maps.Programs) != 0 || len(maps.Maps) != len(whole.Maps) {
 		t.Errorf("%d programs and %d maps, want none and %d", len(maps.Programs), len(maps.Maps), len(whole.Maps))
 	}
+
 	for name, want := range whole.Maps {
 		got := maps.Maps[name]
 		if got == nil {
 			t.Errorf("map %s is not there", name)
 			continue
 		}
+
 		shape := func(m *ebpf.MapSpec) []any {
 			all := []any{m.Type, m.Flags, m.KeySize, m.ValueSize, m.MaxEntries}
 			if m.Key != nil {
@@ -43,8 +45,10 @@ func TestLayouts(t *testing.T) {
 			if m.Value != nil {
 				all = append(all, fieldsOf(m.Value))
 			}
+
 			return all
 		}
+
 		if diff := cmp.Diff(shape(want), shape(got), cmp.AllowUnexported(field{})); diff != "" {
 			t.Errorf("map %s (-whole +without programs):\n%s", name, diff)
 		}

@@ -16,13 +16,18 @@ import (
 // came, quoting its beginning as it was.
 func (f family) answer(t *testing.T, about ipPacket, kind icmpError) icmpError {
 	t.Helper()
-	kind.source, kind.destination = about.destination, about.source
-	kind.from, kind.to = f.vip, about.from.Addr()
+
+	kind.source = about.destination
+	kind.destination = about.source
+	kind.from = f.vip
+	kind.to = about.from.Addr()
 	kind.hops = 64
+
 	quoted := f.quoted
 	if len(about.packet(t)) < f.header+quoted {
 		quoted = 8
 	}
+
 	kind.quote = f.quoteOf(t, about, quoted)
 	return kind
 }
@@ -38,10 +43,14 @@ func TestTimeExceeded(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
-			fresh, known := f.otherClient(p, port), f.request(p, port)
+			fresh := f.otherClient(p, port)
+			known := f.request(p, port)
 			r.receive(r.front, known.frame(t))
+
 			for _, hops := range []uint8{1, 0} {
-				fresh.hops, known.hops = hops, hops
+				fresh.hops = hops
+				known.hops = hops
+
 				r.counted(map[string]uint64{"answer time_exceeded": 2}, func() {
 					r.wants(forwarding.String()+", first packet", r.front, fresh.frame(t),
 						xdpRedirect, f.answer(t, fresh, f.exceeded).frame(t))
@@ -89,6 +98,7 @@ func TestTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
 	must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
 			name := forwarding.String()
@@ -96,6 +106,7 @@ func TestTooBig(t *testing.T) {
 			fits.payload = nil
 			fits.payload = pattern(mtu - len(fits.packet(t)))
 			r.wants(name+", fits", r.front, fits.frame(t), xdpRedirect, f.toServer(fits, forwarding).frame(t))
+
 			in := fits
 			in.payload = pattern(len(fits.payload) + 1)
 			kind := f.tooBig
@@ -113,12 +124,14 @@ func TestReplyTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
 	must.NoError(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		r.receive(r.front, f.request(p, masqPort).frame(t))
 		fits := f.reply(p)
 		fits.payload = nil
 		fits.payload = pattern(mtu - len(fits.packet(t)))
 		r.wants("fits", r.back, fits.frame(t), xdpRedirect, f.toClient(fits).frame(t))
+
 		in := fits
 		in.payload = pattern(len(fits.payload) + 1)
 		kind := f.tooBig
@@ -138,10 +151,12 @@ func TestMTUFollowsTheRoute(t *testing.T) {
 			r.turn(1000)
 			in := f.request(lvs.TCP, routePort)
 			in.payload = pattern(1350)
+
 			want := f.toServer(in, lvs.DirectRoute).frame(t)
 			r.wants("before", r.front, in.frame(t), xdpRedirect, want)
 			must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
 			r.turn(1000)
+
 			kind := f.tooBig
 			kind.mtu = 1300
 			r.wants("after", r.front, in.frame(t), xdpRedirect, f.answer(t, in, kind).frame(t))
@@ -155,6 +170,7 @@ func TestAnswerRate(t *testing.T) {
 	const limit, more = 1000, 7
 	r := newScene(t)
 	onOneCPU(t)
+
 	f := families[0]
 	in := f.request(lvs.UDP, emptyPort).frame(t)
 	flood := func() {
@@ -162,6 +178,7 @@ func TestAnswerRate(t *testing.T) {
 			r.receive(r.front, in)
 		}
 	}
+
 	want := map[string]uint64{"answer unreachable": limit, "drop rate_limit": more}
 	r.counted(want, flood)
 	r.counted(map[string]uint64{"drop rate_limit": 1}, func() { r.drops("the same second", r.front, in) })
@@ -172,14 +189,17 @@ func TestAnswerRate(t *testing.T) {
 // onOneCPU keeps the thread, which the rig has locked, on one CPU.
 func onOneCPU(t *testing.T) {
 	t.Helper()
+
 	var before unix.CPUSet
 	must.NoError(t, unix.SchedGetaffinity(0, &before))
+
 	var one unix.CPUSet
 	for cpu := 0; one.Count() == 0; cpu++ {
 		if before.IsSet(cpu) {
 			one.Set(cpu)
 		}
 	}
+
 	must.NoError(t, unix.SchedSetaffinity(0, &one))
 	t.Cleanup(func() { must.NoError(t, unix.SchedSetaffinity(0, &before)) })
 }

@@ -20,18 +20,22 @@ func (r *rig) atEgress(program *ebpf.Program, frame []byte) []byte {
 	return run.DataOut
 }
 
-// TestFragmentsOfLocalServer: the host fragments a NAT server's reply before Drover sees it. Each fragment gets the VIP.
+// TestFragmentsOfLocalServer: the host fragments a NAT server's reply before Drover sees it. Each
+// fragment gets the VIP.
 func TestFragmentsOfLocalServer(t *testing.T) {
 	r := newRig(t, 4096)
 	r.table.network = new(nexthop.Resolver)
 	defer r.table.network.Close()
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		server := f.destination(serverPort, lvs.Masquerade, 1)
 		server.Addr = netip.AddrPortFrom(f.director(), serverPort)
 		r.addService(f.service(p, masqPort), server)
 		r.receive(r.front, f.request(p, masqPort).frame(t))
+
 		reply := f.reply(p).snat(server.Addr)
 		reply.payload = pattern(300)
+
 		want := reply.snat(netip.AddrPortFrom(f.vip, masqPort)).fragments(t, cuts...)
 		for i, frame := range reply.fragments(t, cuts...) {
 			sameBytes(t, "a fragment", want[i], r.atEgress(r.borrowed.programsAtTC(t).LeaveByInterface, frame))
@@ -44,7 +48,9 @@ func TestFragmentsOfLocalClient(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.datagram(p, masqPort)
-		in.source, in.destination = make([]byte, 6), make([]byte, 6)
+		in.source = make([]byte, 6)
+		in.destination = make([]byte, 6)
+
 		want := f.toServer(in, lvs.Masquerade).fragments(t, cuts...)
 		for i, frame := range in.fragments(t, cuts...) {
 			sameBytes(t, "a fragment", want[i], r.atEgress(r.borrowed.programsAtTC(t).LeaveByLo, frame))

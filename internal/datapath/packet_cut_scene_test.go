@@ -31,28 +31,34 @@ func eachCutScene(t *testing.T, test func(t *testing.T, s cutScene)) {
 
 func newCutScene(t *testing.T, w way) cutScene {
 	t.Helper()
+
 	s := cutScene{newTunnelScene(t), map[string]cable{}}
 	for _, p := range fullNATPools {
 		for _, protocol := range protocols {
 			s.addFullNAT(p.service(protocol), p.server())
 		}
 	}
+
 	s.addService(families[0].service(lvs.SCTP, masqPort), families[0].destination(serverPort, lvs.Masquerade, 1))
 	if w == byTC {
 		s.cables[frontName], s.cables[backName] = s.plugIn(t)
 	} else {
 		s.wire(t, w)
 		attachAtIngress(t, s.borrowed.programsAtTC(t).SendSegment, "lo")
-		s.cables[frontName], s.cables[backName] = newCable(t, frontName+"_peer"), newCable(t, backName+"_peer")
+		s.cables[frontName] = newCable(t, frontName+"_peer")
+		s.cables[backName] = newCable(t, backName+"_peer")
 	}
+
 	for name := range s.cables {
 		must.NoError(t, netlink.LinkSetMTU(links.Device(t, name+"_peer"), wideMTU))
 	}
+
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log("outcomes:", s.outcomes())
 		}
 	})
+
 	return s
 }
 
@@ -76,7 +82,8 @@ func (s cutScene) narrow(t *testing.T, out string, mtu int) narrowing {
 
 // sized returns the packet without DF, and with an IP length.
 func (s ipPacket) sized(length int) ipPacket {
-	s.mayFragment, s.payload = true, pattern(length-s.headerBytes())
+	s.mayFragment = true
+	s.payload = pattern(length - s.headerBytes())
 	return s
 }
 
@@ -93,6 +100,7 @@ func (n narrowing) carries(t *testing.T, want ipPacket, frames ...[]byte) []int 
 // lengths, without a tunnel's headers.
 func (n narrowing) reassembles(t *testing.T, want ipPacket) (lengths []int) {
 	t.Helper()
+
 	data := want.transport(t)
 	got := make([]byte, len(data))
 	for missing := len(data); missing > 0; {
@@ -106,16 +114,19 @@ func (n narrowing) reassembles(t *testing.T, want ipPacket) (lengths []int) {
 		if n.anyID && lengths == nil {
 			want.number = binary.BigEndian.Uint16(frame[ethernetHeader+4:]) - 0xbeef
 		}
+
 		offset, part := fragmentIn(frame)
 		end := min(offset+len(part), len(data))
 		piece := want.frame(t)
 		if len(part) != len(data) {
 			piece = want.fragment(t, data[offset:end], offset, end < len(data))
 		}
+
 		sameBytes(t, fmt.Sprintf("%d bytes at %d of %d", len(part), offset, len(data)), piece, frame)
 		missing -= copy(got[offset:], part)
 		lengths = append(lengths, len(frame)-ethernetHeader)
 	}
+
 	sameBytes(t, "reassembled", data, got)
 	return lengths
 }

@@ -25,12 +25,14 @@ var cutLengths = map[int][]int{
 // cutsAll sends a packet in each length, and in fragments that are too large. after returns it as it must leave.
 func (n narrowing) cutsAll(t *testing.T, in ipPacket, after func(ipPacket) ipPacket) {
 	t.Helper()
+
 	for length, want := range cutLengths {
 		in = in.sized(length)
 		if diff := cmp.Diff(want, n.carries(t, after(in), in.frame(t))); diff != "" {
 			t.Errorf("%d bytes to %v: fragments (-want +got):\n%s", length, in.to, diff)
 		}
 	}
+
 	in = in.sized(4500)
 	n.carries(t, after(in), in.fragments(t, 1480, 64, 1480)...)
 }
@@ -46,11 +48,13 @@ func TestCut(t *testing.T) {
 			for forwarding, port := range forwardings {
 				n.cutsAll(t, f.request(p, port), func(in ipPacket) ipPacket { return f.toServer(in, forwarding) })
 			}
+
 			n.cutsAll(t, flow.request, flow.toServer)
 			n = s.narrow(t, frontName, 1400)
 			n.cutsAll(t, f.reply(p), f.toClient)
 			n.cutsAll(t, flow.reply, flow.toClient)
 		}
+
 		sctp := f.request(lvs.SCTP, masqPort).sized(3000)
 		s.narrow(t, backName, 1400).carries(t, f.toServer(sctp, lvs.Masquerade), sctp.frame(t))
 	})
@@ -64,15 +68,19 @@ func TestCutInTunnels(t *testing.T) {
 			if p.inner.vip.Is6() {
 				return
 			}
+
 			onOneCPU(t)
 			n.overhead = p.overhead()
-			in, most := p.inner.request(lvs.UDP, p.port), n.mtu-n.overhead
+
+			in := p.inner.request(lvs.UDP, p.port)
+			most := n.mtu - n.overhead
 			for length, pieces := range map[int]int{most: 1, most + 1: 2, 4000: 3} {
 				in = in.sized(length)
 				if got := n.carries(t, in.sent(backMAC, serverMAC(p.host)), in.frame(t)); len(got) != pieces {
 					t.Errorf("%d bytes left as %v, want %d packets", length, got, pieces)
 				}
 			}
+
 			in = in.sized(3000)
 			n.carries(t, in.sent(backMAC, serverMAC(p.host)), in.fragments(t, 1480, 1480)...)
 		})
@@ -81,10 +89,14 @@ func TestCutInTunnels(t *testing.T) {
 
 // TestCutWithoutPathDiscovery: with pmtu_disc=0 a tunnel takes a packet of any size, as in ip_vs.
 func TestCutWithoutPathDiscovery(t *testing.T) {
-	s, p := newCutScene(t, byTC), tunnelPools()[0]
+	s := newCutScene(t, byTC)
+	p := tunnelPools()[0]
 	s.tune("pmtu_disc", "0")
-	n, in := s.narrow(t, backName, 1500), p.large(t, 1500)
-	n.overhead, n.anyID = p.overhead(), true
+
+	n := s.narrow(t, backName, 1500)
+	in := p.large(t, 1500)
+	n.overhead = p.overhead()
+	n.anyID = true
 	n.carries(t, in.sent(backMAC, serverMAC(p.host)), in.frame(t))
 }
 
@@ -92,6 +104,7 @@ func TestCutWithoutPathDiscovery(t *testing.T) {
 func TestCutForNAT64(t *testing.T) {
 	eachCutScene(t, func(t *testing.T, s cutScene) {
 		onOneCPU(t)
+
 		for _, p := range protocols {
 			f := s.openFullNAT(nat64Pool, p, clientPort)
 			for _, row := range []struct {
@@ -112,17 +125,22 @@ func TestCutForNAT64(t *testing.T) {
 					t.Errorf("%d bytes for an MTU of %d (-want +got):\n%s", row.length, row.mtu, diff)
 				}
 			}
+
 			in := f.reply.sized(3000)
 			if got := s.narrow(t, frontName, 1500).carries(t, f.toClient(in), in.fragments(t, 1240, 1480)...); slices.Max(got) != 1280 {
 				t.Errorf("fragments left as %v, want at most 1280 bytes", got)
 			}
+
 			// A client's fragments, and its packets of up to 1,280 bytes, have no DF in IPv4.
 			n := s.narrow(t, backName, 1280)
 			in = f.request.sized(3000)
 			n.carries(t, f.toServer(in), in.fragments(t, 1448, 1448)...)
 		}
+
 		f := s.openFullNAT(nat64Pool, lvs.UDP, clientPort)
-		n, in := s.narrow(t, backName, 1000), f.request.sized(1280)
+		n := s.narrow(t, backName, 1000)
+		in := f.request.sized(1280)
+
 		n.anyID = true
 		n.carries(t, f.toServer(in), in.frame(t))
 	})
@@ -161,9 +179,11 @@ func TestCutForNarrowPath(t *testing.T) {
 	leavesAs("after ten minutes", s.openFullNAT(nat64Pool, lvs.UDP, clientPort+2), 1480, 1500)
 }
 
-// TestCutLongest: the kernel adds headers only to packets of under 16 KiB. docs/known-problems.md promises 15,000 bytes.
+// TestCutLongest: the kernel adds headers only to packets of under 16 KiB. docs/known-problems.md
+// promises 15,000 bytes.
 func TestCutLongest(t *testing.T) {
-	s, f := newCutScene(t, byTC), families[0]
+	s := newCutScene(t, byTC)
+	f := families[0]
 	onOneCPU(t)
 	n := s.narrow(t, backName, 1500)
 	for _, name := range []string{frontName, frontName + "_peer"} {
@@ -179,8 +199,10 @@ func TestCutLongest(t *testing.T) {
 
 // TestCutOffloads: the kernel finishes checksums and splits GSO packets before they are cut.
 func TestCutOffloads(t *testing.T) {
-	s, f := newCutScene(t, byTC), families[0]
+	s := newCutScene(t, byTC)
+	f := families[0]
 	onOneCPU(t)
+
 	pools := tunnelPools()
 	pool := pools[slices.IndexFunc(pools, func(p tunnelPool) bool { return p.name == "gue-csum IPv4 in IPv6" })]
 	for _, p := range protocols {
@@ -195,8 +217,10 @@ func TestCutOffloads(t *testing.T) {
 			{backName, pool.overhead(), s.established(f.request(p, pool.port), 0), func(in ipPacket) ipPacket { return in.sent(backMAC, serverMAC(pool.host)) }},
 			{frontName, 0, flow.reply, flow.toClient},
 		} {
-			n, size := s.narrow(t, row.out, 1400), 1500-row.in.headerBytes()
+			n := s.narrow(t, row.out, 1400)
+			size := 1500 - row.in.headerBytes()
 			n.overhead = row.overhead
+
 			for _, length := range []int{1500, 5000} {
 				in := row.in.sized(length)
 				o, frame := in.offloaded(t, size)
@@ -211,19 +235,24 @@ func TestCutOffloads(t *testing.T) {
 
 // TestCutIsCounted: the server counts the packet once. The outcomes count it, and then each piece.
 func TestCutIsCounted(t *testing.T) {
-	s, f := newCutScene(t, byTC), families[0]
-	n, in := s.narrow(t, backName, 1400), f.request(lvs.UDP, routePort).sized(3000)
+	s := newCutScene(t, byTC)
+	f := families[0]
+	n := s.narrow(t, backName, 1400)
+	in := f.request(lvs.UDP, routePort).sized(3000)
 	s.counted(map[string]uint64{"hold cut": 1, "forward route": 1, "forward fragment": 2}, func() {
 		n.carries(t, f.toServer(in, lvs.DirectRoute), in.frame(t))
 	})
+
 	service, err := s.table.Service(f.service(lvs.UDP, routePort))
 	must.NoError(t, err)
 	if got := service.Stats; got.InPkts != 1 || got.InBytes != 3000 {
 		t.Errorf("the service counts %d packets and %d bytes, want 1 and 3000", got.InPkts, got.InBytes)
 	}
+
 	// No fragment can describe data beyond 64 KB.
 	n.from.send(t, offloads{}, in.fragment(t, in.transport(t)[:64], 0, true))
 	n.to.next(t)
+
 	s.counted(map[string]uint64{"hold cut": 1, "drop fragment": 1}, func() {
 		n.from.send(t, offloads{}, in.fragment(t, pattern(1480), 0xffff&^7-1400, true))
 		must.Eventually(t, "the fragment is dropped", func() bool { return s.outcomes()["drop fragment"] > 0 })
@@ -233,7 +262,8 @@ func TestCutIsCounted(t *testing.T) {
 // TestCutKeepsTheCardsSum: a receiver behind veth still uses it. A test run fails if it is wrong.
 func TestCutKeepsTheCardsSum(t *testing.T) {
 	const pieceAt = ethernetHeader + 22 // of struct carrier
-	r, f := newScene(t), families[0]
+	r := newScene(t)
+	f := families[0]
 	for _, length := range []int{1600, 1601} {
 		in := f.request(lvs.UDP, routePort).sized(length)
 		_, carrier := r.receive(r.front, in.frame(t))
@@ -245,6 +275,7 @@ func TestCutKeepsTheCardsSum(t *testing.T) {
 				run.Flags = 0
 				_, err = r.borrowed.programsAtTC(t).SendSegment.Run(&run)
 			}
+
 			must.NoError(t, err)
 			sameBytes(t, "a piece", want, run.DataOut)
 		}

@@ -19,11 +19,13 @@ func TestDetour(t *testing.T) {
 	const size = 1000
 	r := newTunnelScene(t)
 	front, back := r.plugIn(t)
+
 	onOneCPU(t)
 	pools := map[string]tunnelPool{}
 	for _, p := range tunnelPools() {
 		pools[p.name] = p
 	}
+
 	for _, row := range []struct {
 		name, tunnel   string
 		protocol       lvs.Protocol
@@ -56,11 +58,13 @@ func TestJumboHeaderInTunnels(t *testing.T) {
 		if p.inner.vip.Is4() {
 			return
 		}
+
 		in := r.established(p.inner.request(lvs.TCP, p.port), payload)
 		want := r.inTunnel(t, in, size)
 		o, frame := in.offloaded(t, size)
 		at := int(o.ChecksumStart)
 		header := binary.BigEndian.AppendUint32([]byte{unix.IPPROTO_TCP, 0, 0xc2, 4}, uint32(len(frame)-at+8))
+
 		frame[ethernetHeader+6] = unix.IPPROTO_HOPOPTS
 		o.ChecksumStart += uint16(len(header))
 		front.send(t, o, slices.Insert(frame, at, header...))
@@ -73,7 +77,8 @@ func TestJumboHeaderInTunnels(t *testing.T) {
 func TestTunnelInTunnel(t *testing.T) {
 	r := newTunnelScene(t)
 	_, back := r.plugIn(t)
-	f, peer := families[0], links.Device(t, frontName+"_peer").Attrs().Index
+	f := families[0]
+	peer := links.Device(t, frontName+"_peer").Attrs().Index
 	permanent(t, peer, f.vip.String(), frontMAC)
 	must.NoError(t, writeSettings(map[string]string{"net/ipv6/conf/default/disable_ipv6": "1"})) // keeps new devices quiet
 	pools := tunnelPools()
@@ -84,7 +89,8 @@ func TestTunnelInTunnel(t *testing.T) {
 	}
 	must.NoError(t, netlink.LinkAdd(device))
 	must.NoError(t, netlink.LinkSetUp(device))
-	client, in := newCable(t, device.Name), f.request(lvs.TCP, sshPort)
+	client := newCable(t, device.Name)
+	in := f.request(lvs.TCP, sshPort)
 
 	o, frame := in.offloaded(t, len(in.payload))
 	client.send(t, o, frame)

@@ -26,6 +26,7 @@ const (
 // wire attaches the rig's programs, and returns a socket at the far end of each interface.
 func (r *rig) wire(t *testing.T, w way) map[string]int {
 	t.Helper()
+
 	tc := r.borrowed.programsAtTC(t)
 	ends := map[string]int{}
 	for i, name := range []string{frontName, backName} {
@@ -37,14 +38,17 @@ func (r *rig) wire(t *testing.T, w way) map[string]int {
 			attachForTest(t, r.objects.DroverXdp, name)
 			must.NoError(t, r.objects.XdpPorts.Put(index, index))
 		}
+
 		attachAtIngress(t, ingress, name)
 		if w == byXDP {
 			attachForTest(t, links.PassProgram(t, "pass_all"), name+"_peer") // or a veth takes no frames
 		} else {
 			r.flagDevice(t, uint32(i+1), 0)
 		}
+
 		ends[name] = listen(t, name+"_peer")
 	}
+
 	return ends
 }
 
@@ -59,6 +63,7 @@ func (r *rig) flagDevice(t *testing.T, row, flags uint32) {
 // eachWay runs a test with a scene that is wired in each way.
 func eachWay(t *testing.T, test func(t *testing.T, r *rig, ends map[string]int)) {
 	t.Helper()
+
 	for _, w := range []way{byTC, byXDP, handedToTC} {
 		t.Run(string(w), func(t *testing.T) {
 			r := newScene(t)
@@ -81,8 +86,11 @@ func TestEgress(t *testing.T) { eachWay(t, testEgress) }
 
 func testEgress(t *testing.T, r *rig, ends map[string]int) {
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
-		route, masq, exceeded := f.request(p, routePort), f.request(p, masqPort), f.request(p, routePort)
+		route := f.request(p, routePort)
+		masq := f.request(p, masqPort)
+		exceeded := f.request(p, routePort)
 		exceeded.hops = 1
+
 		rows := []struct {
 			name    string
 			arrives string
@@ -95,6 +103,7 @@ func testEgress(t *testing.T, r *rig, ends map[string]int) {
 			{"to the client", backName, f.reply(p).frame(t), frontName, f.toClient(f.reply(p)).frame(t)},
 			{"answer", frontName, exceeded.frame(t), frontName, f.answer(t, exceeded, f.exceeded).frame(t)},
 		}
+
 		for _, row := range rows {
 			must.NoError(t, unix.Send(ends[row.arrives], row.in, 0))
 			must.Eventually(t, row.name+" leaves by "+row.leaves, func() bool { return arrives(t, ends[row.leaves], row.out) })
@@ -119,10 +128,12 @@ func listen(t *testing.T, name string) int {
 // listenOn is listen for an interface's index; 0 stands for all.
 func listenOn(t *testing.T, index int) int {
 	t.Helper()
+
 	all := int(bigEndian(unix.ETH_P_ALL))
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, all)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, unix.Close(fd)) })
+
 	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: index}))
 	return fd
 }
@@ -130,12 +141,14 @@ func listenOn(t *testing.T, index int) int {
 // arrives reads what has arrived, and reports whether the frame was among it.
 func arrives(t *testing.T, fd int, frame []byte) bool {
 	t.Helper()
+
 	buffer := make([]byte, 2048)
 	for {
 		n, err := unix.Read(fd, buffer)
 		if err == unix.EAGAIN {
 			return false
 		}
+
 		must.NoError(t, err)
 		if bytes.Equal(buffer[:n], frame) {
 			return true

@@ -57,7 +57,10 @@ func TestFirstBuffer(t *testing.T) {
 	must.NoError(t, setRules())
 
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
-		route, masq, reply, ssh := f.request(p, routePort), f.request(p, masqPort), f.reply(p), f.request(p, sshPort)
+		route := f.request(p, routePort)
+		masq := f.request(p, masqPort)
+		reply := f.reply(p)
+		ssh := f.request(p, sshPort)
 		refused := f.request(p, emptyPort)
 		established := f.request(p, routePort)
 		established.flags = "A"
@@ -83,11 +86,13 @@ func TestFirstBuffer(t *testing.T) {
 				what := fmt.Sprintf("%s, %d bytes first", row.outcome, first)
 				verdict, out := r.receiveSplit(t, row.by, row.in, first)
 				if verdict != row.verdict || row.out != nil && !bytes.Equal(out, row.out) {
-					t.Errorf("%s: verdict %d, want %d; frame (-want +got):\n%s", what, verdict, row.verdict, cmp.Diff(row.out, out))
+					t.Errorf("%s: verdict %d, want %d; frame (-want +got):\n%s",
+						what, verdict, row.verdict, cmp.Diff(row.out, out))
 				}
 
 				outcomes = r.countedSince(outcomes, map[string]uint64{row.outcome: 1})
 			}
+
 			r.turn(receiptTime) // also renews the allowance of ICMP answers
 		}
 	})
@@ -100,7 +105,8 @@ const receiptTime = 1000
 func TestMissedFrames(t *testing.T) {
 	r := newScene(t)
 	attachAtIngress(t, r.borrowed.programsAtTC(t).TakeFromXdp, frontName)
-	front, back := listen(t, frontName+"_peer"), listen(t, backName+"_peer")
+	front := listen(t, frontName+"_peer")
+	back := listen(t, backName+"_peer")
 
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.request(p, masqPort)
@@ -114,7 +120,8 @@ func TestMissedFrames(t *testing.T) {
 	host := listen(t, frontName)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		before := r.outcomes()["pass not_ours"]
-		ssh, after := f.request(p, sshPort).frame(t), f.request(p, masqPort)
+		ssh := f.request(p, sshPort).frame(t)
+		after := f.request(p, masqPort)
 		must.NoError(t, unix.Send(front, ssh, 0))
 		wantFrames(t, host, ssh)
 
@@ -131,9 +138,11 @@ func TestMissedFrames(t *testing.T) {
 
 // TestNoBorrowedReceipt: a frame that XDP has missed can't reach the host with the receipt of a similar one.
 func TestNoBorrowedReceipt(t *testing.T) {
-	r, f := newScene(t), families[0]
+	r := newScene(t)
+	f := families[0]
 	attachAtIngress(t, r.borrowed.programsAtTC(t).TakeFromXdp, frontName)
-	front, back := listen(t, frontName+"_peer"), listen(t, backName+"_peer")
+	front := listen(t, frontName+"_peer")
+	back := listen(t, backName+"_peer")
 	in := f.request(lvs.UDP, masqPort)
 
 	for name, similar := range map[string][]byte{

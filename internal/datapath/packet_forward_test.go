@@ -18,7 +18,8 @@ var shapes = []struct {
 	{"as it is", func(s ipPacket) ipPacket { return s }},
 	{"no payload", func(s ipPacket) ipPacket { s.payload = nil; return s }},
 	{"one byte, padded by Ethernet", func(s ipPacket) ipPacket {
-		s.payload, s.trailer = []byte{0xa5}, make([]byte, 18)
+		s.payload = []byte{0xa5}
+		s.trailer = make([]byte, 18)
 		return s
 	}},
 	{"odd length", func(s ipPacket) ipPacket { s.payload = pattern(333); return s }},
@@ -79,6 +80,7 @@ func TestUDPChecksum(t *testing.T) {
 		in.noChecksum = true
 		r.wants("to the client", r.back, in.frame(t), xdpRedirect, f.toClient(in).frame(t))
 	})
+
 	for _, f := range families {
 		r.subtest(t, f.name+" zero becomes ones", func(t *testing.T) {
 			in := f.request(lvs.UDP, masqPort)
@@ -129,6 +131,7 @@ func TestOneArm(t *testing.T) {
 	must.NoError(t, r.objects.Devices.Put(uint32(2), directorDevice{
 		Ifindex: uint32(r.back), Mac: macWord(backMAC), Flags: deviceTX | deviceTakes,
 	}))
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.request(p, masqPort)
 		in.destination = backMAC
@@ -148,6 +151,7 @@ func TestReplyOfNewest(t *testing.T) {
 			r.addService(f.service(p, otherPort), f.destination(serverPort, lvs.Masquerade, 1))
 		}
 	}
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for _, port := range []uint16{masqPort, otherPort} {
 			r.receive(r.front, f.request(p, port).frame(t))

@@ -34,12 +34,14 @@ func TestFragments(t *testing.T) {
 			if forwarding == lvs.Masquerade {
 				first = "forward masq_in"
 			}
+
 			for _, when := range []string{"new connection", "known connection"} {
 				r.counted(map[string]uint64{first: 1, "forward fragment": 2}, func() {
 					r.eachFragment(t, forwarding.String()+", "+when, r.front, in, f.toServer(in, forwarding))
 				})
 			}
 		}
+
 		reply := f.reply(p)
 		reply.payload = pattern(300)
 		r.counted(map[string]uint64{"forward masq_out": 1, "forward fragment": 2}, func() {
@@ -55,12 +57,15 @@ func TestLaterFragmentAlone(t *testing.T) {
 		for _, later := range f.datagram(p, routePort).fragments(t, cuts...)[1:] {
 			r.counted(map[string]uint64{"hold fragment": 1}, func() { r.drops("to a VIP", r.front, later) })
 		}
+
 		elsewhere := f.datagram(p, routePort).dnat(netip.AddrPortFrom(f.server, routePort))
 		for _, frame := range elsewhere.fragments(t, cuts...) {
 			r.counted(map[string]uint64{"pass not_ours": 1}, func() { r.passes("elsewhere", r.front, frame) })
 		}
+
 		another := f.datagram(p, routePort)
 		another.destination = serverMAC(9)
+
 		for _, later := range another.fragments(t, cuts...)[1:] {
 			r.counted(map[string]uint64{"pass other_host": 1}, func() { r.passes("for another's MAC", r.front, later) })
 		}
@@ -74,6 +79,7 @@ func TestFragmentOfAnother(t *testing.T) {
 		in := f.datagram(p, masqPort)
 		frames := in.fragments(t, cuts...)
 		r.receive(r.front, frames[0])
+
 		id := map[string]int{"IPv4": 14 + 4, "IPv6": 14 + 40 + 4}[f.name]
 		r.drops("another identification", r.front, changed(frames[1], id, 0x11, 0x22))
 		other := f.otherClient(p, masqPort)
@@ -104,9 +110,11 @@ func TestFragmentOfExpired(t *testing.T) {
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		frames := f.datagram(p, routePort).fragments(t, cuts...)
 		r.receive(r.front, frames[0])
+
 		for range 5 {
 			r.turn(310_000)
 		}
+
 		r.drops("expired", r.front, frames[1])
 		r.receive(r.front, f.otherClient(p, routePort).frame(t)) // may get the same entry
 		r.drops("used again", r.front, frames[1])
@@ -121,15 +129,20 @@ func TestFragmentWithoutHops(t *testing.T) {
 		in := f.datagram(p, routePort)
 		r.receive(r.front, in.fragments(t, cuts...)[0])
 		in.hops = 1
+
 		for i, frame := range in.fragments(t, cuts...) {
 			want := f.exceeded
-			want.source, want.destination, want.hops = frontMAC, routerMAC, 64
-			want.from, want.to = f.vip, f.client
+			want.source = frontMAC
+			want.destination = routerMAC
+			want.hops = 64
+			want.from = f.vip
+			want.to = f.client
 			want.quote = frame[14 : 14+f.header+f.quoted]
 			if i > 0 && f.name == "IPv4" {
 				r.drops("later fragment", r.front, frame)
 				continue
 			}
+
 			r.wants("fragment "+string(rune('1'+i)), r.front, frame, xdpRedirect, want.frame(t))
 		}
 	})
@@ -153,6 +166,7 @@ func TestFragmentFlood(t *testing.T) {
 				}
 			}
 		})
+
 		r.eachFragment(t, "in order, after the flood", r.front, in, f.toServer(in, lvs.DirectRoute))
 	})
 }
@@ -167,9 +181,11 @@ func TestFragmentTooLarge(t *testing.T) {
 			if f.vip.Is4() {
 				frames[2][ethernetHeader+6] |= 0x40 // DF
 			}
+
 			r.receive(port, frames[0])
 			r.counted(map[string]uint64{"drop fragment": 1}, func() { r.drops("the last fragment", port, frames[2]) })
 		}
+
 		tooLarge(r.front, f.request(p, masqPort))
 		tooLarge(r.back, f.reply(p))
 	})

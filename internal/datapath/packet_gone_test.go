@@ -33,9 +33,11 @@ func (c *counts) out(t *testing.T, s ipPacket) []byte {
 func TestServerGone(t *testing.T) {
 	r := newScene(t)
 	r.tune("reschedule_conn", "0")
+
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
-			key, name := f.service(p, port), forwarding.String()
+			key := f.service(p, port)
+			name := forwarding.String()
 			server := f.destination(port, forwarding, 1)
 			if forwarding == lvs.Masquerade {
 				server = f.destination(serverPort, forwarding, 1)
@@ -67,15 +69,18 @@ func TestServerGone(t *testing.T) {
 // wantsCounters compares the counters of a service and of its one server.
 func (r *rig) wantsCounters(what string, key lvs.ServiceKey, service, server lvs.Stats) {
 	r.t.Helper()
+
 	states, err := r.table.Services()
 	must.NoError(r.t, err)
 	type row struct{ Service, Server lvs.Stats }
+
 	var got []row
 	for _, s := range states {
 		if s.ServiceKey == key {
 			got = append(got, row{s.Stats, s.Destinations[0].Stats})
 		}
 	}
+
 	if diff := cmp.Diff([]row{{service, server}}, got); diff != "" {
 		r.t.Errorf("%s: counters (-want +got):\n%s", what, diff)
 	}
@@ -92,15 +97,19 @@ func TestServerGoneForGood(t *testing.T) {
 			server := lvs.Destination{Addr: realServer(1, lvs.IPv4), Forwarding: lvs.Masquerade, Weight: 1}
 			must.NoError(t, r.table.AddService(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.Persistent, Timeout: time.Minute}))
 			must.NoError(t, r.table.AddDestination(key, server))
+
 			f := flow{lvs.TCP, netip.MustParseAddrPort("203.0.113.9:40000"), key.Addr}
 			if _, ok := r.connect(f); !ok {
 				t.Fatal("no connection")
 			}
+
 			r.establish(f)
 			must.NoError(t, r.table.DeleteDestination(key, server.Addr))
+
 			for range 8 {
 				r.turn(1000)
 			}
+
 			left, err := r.table.Connections()
 			must.NoError(t, err)
 			if len(left) != want {

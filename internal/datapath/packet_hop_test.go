@@ -21,21 +21,26 @@ func TestRepliesWithoutNeighbour(t *testing.T) {
 		for i := range 20 {
 			// One connection goes on, and another begins each time.
 			for _, port := range []uint16{clientPort, clientPort + 1 + uint16(i)} {
-				request, reply := f.request(p, masqPort), f.reply(p)
-				request.from, reply.to = netip.AddrPortFrom(client, port), netip.AddrPortFrom(client, port)
+				request := f.request(p, masqPort)
+				reply := f.reply(p)
+				request.from = netip.AddrPortFrom(client, port)
+				reply.to = netip.AddrPortFrom(client, port)
 				if port == clientPort && i > 0 {
-					request.flags, reply.flags = "A", "A"
+					request.flags = "A"
+					reply.flags = "A"
 				}
+
 				r.wants("request", r.front, request.frame(t), xdpRedirect, f.toServer(request, lvs.Masquerade).frame(t))
 				r.wants("reply", r.back, reply.frame(t), xdpRedirect, f.toClient(reply).frame(t))
 			}
+
 			r.turn(7000)
 		}
 	})
 }
 
-// TestUnknownGateway: requests come from one router, and the route to the client names another, which the kernel has not
-// resolved yet. Replies go to the second.
+// TestUnknownGateway: requests come from one router, and the route to the client names another,
+// which the kernel has not resolved yet. Replies go to the second.
 func TestUnknownGateway(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
 		must.NoError(t, writeSettings(map[string]string{ // however slow this machine is
@@ -43,7 +48,8 @@ func TestUnknownGateway(t *testing.T) {
 		}))
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			must.NoError(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.front, IP: f.router.AsSlice()}))
-			request, reply := f.request(p, masqPort), f.reply(p)
+			request := f.request(p, masqPort)
+			reply := f.reply(p)
 			request.source = otherRouterMAC
 			must.NoError(t, unix.Send(ends[frontName], request.frame(t), 0))
 			wantFrames(t, ends[backName], f.toServer(request, lvs.Masquerade).frame(t))
@@ -99,13 +105,16 @@ func TestSilentNeighbour(t *testing.T) {
 				r.receive(r.front, f.request(lvs.UDP, routePort).frame(t))
 			}
 		}
+
 		forget := func() { must.NoError(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()})) }
 		forget()
 		r.counted(map[string]uint64{"forward route": 3}, three)
+
 		for range 2 {
 			r.turn(1000)
 			r.counted(map[string]uint64{"answer ask_neighbour": 1, "drop no_neighbour": 2}, three)
 		}
+
 		permanent(t, r.back, f.server.String(), serverMAC(2))
 		r.counted(map[string]uint64{"forward route": 3}, three)
 		forget() // the earlier silence is not held against it

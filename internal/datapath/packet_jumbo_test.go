@@ -36,6 +36,7 @@ func TestJumboForwarded(t *testing.T) {
 			in := jumbo(t, f.request(p, port))
 			r.wants(forwarding.String(), r.front, in.frame(t), xdpRedirect, f.toServer(in, forwarding).frame(t))
 		}
+
 		reply := jumbo(t, f.reply(p))
 		r.wants("reply", r.back, reply.frame(t), xdpRedirect, f.toClient(reply).frame(t))
 		r.passes("not ours", r.front, jumbo(t, f.request(p, sshPort)).frame(t))
@@ -53,6 +54,7 @@ func TestJumboAnswered(t *testing.T) {
 			in.hops = 1
 			r.wants(forwarding.String()+", time exceeded", r.front, in.frame(t), xdpRedirect, f.answer(t, in, f.exceeded).frame(t))
 		}
+
 		in := jumbo(t, f.request(p, emptyPort))
 		r.wants("unreachable", r.front, in.frame(t), xdpRedirect, f.answer(t, in, f.unreachable).frame(t))
 	})

@@ -100,7 +100,8 @@ func (f family) listenUDP(t *testing.T, port int) int {
 	domain := unix.AF_INET6
 	var address unix.Sockaddr = &unix.SockaddrInet6{Port: port}
 	if f.vip.Is4() {
-		domain, address = unix.AF_INET, &unix.SockaddrInet4{Port: port}
+		domain = unix.AF_INET
+		address = &unix.SockaddrInet4{Port: port}
 	}
 
 	fd, err := unix.Socket(domain, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)

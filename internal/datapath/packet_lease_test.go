@@ -21,11 +21,14 @@ func TestLease(t *testing.T) {
 			asks["neighbour solicitation"] = f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload(append(solicitation, make([]byte, 8)...)))
 		}
 	}
+
 	for what, frame := range asks {
 		for _, f := range families {
 			must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Lasts: time.Minute}}))
 		}
+
 		r.passes(what+" while the lease lasts", r.front, frame)
+
 		for ago, dropped := range map[time.Duration]bool{time.Second: true, 4 * time.Second: true, 5 * time.Second: false} {
 			if !dropped {
 				r.endLeases(ago)
@@ -34,9 +37,11 @@ func TestLease(t *testing.T) {
 				t.Errorf("%s when it ran out %v ago: verdict %d, want a drop", what, ago, verdict)
 			}
 		}
+
 		for _, f := range families {
 			must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip}}))
 		}
+
 		r.passes(what+" without a lease", r.front, frame)
 	}
 }
@@ -53,11 +58,13 @@ func (r *rig) endLeases(ago time.Duration) {
 // later. Leases go by the real clock, so it repeats a run that a busy machine has delayed for longer.
 func (r *rig) verdictAfterLeases(t *testing.T, ago time.Duration, frame []byte) (verdict uint32) {
 	t.Helper()
+
 	must.Eventually(t, "a run that is not delayed", func() bool {
 		begin := time.Now()
 		r.endLeases(ago)
 		verdict, _ = r.receive(r.front, frame)
 		return time.Since(begin) < 400*time.Millisecond
 	})
+
 	return verdict
 }

@@ -25,20 +25,24 @@ func TestThresholds(t *testing.T) {
 			r := newRig(t, 4096)
 			l := limited{rig: r, vip: netip.MustParseAddrPort("192.0.2.100:80")}
 			k := lvs.ServiceKey{Protocol: lvs.TCP, Addr: l.vip, Family: lvs.IPv4}
+
 			server := lvs.Destination{
 				Addr: netip.MustParseAddrPort("198.51.100.2:80"), Forwarding: lvs.DirectRoute, Weight: 1,
 				Upper: test.upper, Lower: test.lower,
 			}
+
 			r.addService(k, server)
 			for l.open = range int(test.upper) {
 				if !l.connect() {
 					t.Fatalf("refused with %d connections, upper threshold %d", l.open, test.upper)
 				}
 			}
+
 			l.open = int(test.upper)
 			if l.connect() {
 				t.Fatalf("it took one more than its upper threshold, %d", test.upper)
 			}
+
 			for ; l.open > 0; l.open-- {
 				l.end()
 				if took, want := l.connect(), l.open-1 <= test.again; took != want {
@@ -95,9 +99,11 @@ func TestThresholdEdited(t *testing.T) {
 			server := lvs.Destination{Addr: netip.MustParseAddrPort("198.51.100.2:80"), Weight: 1, Upper: 2}
 			server.Forwarding = lvs.DirectRoute
 			r.addService(k, server)
+
 			for range 2 {
 				l.connect()
 			}
+
 			server.Upper = test.upper
 			must.NoError(t, r.table.EditDestination(k, server))
 			if got := l.connect(); got != test.takes {

@@ -24,7 +24,8 @@ func TestSharesPacketsWithIPVS(t *testing.T) {
 				must.NoError(t, r.table.Flush())
 				r.passes("a new client without services", r.front, f.otherClient(lvs.TCP, port).frame(t))
 				r.drops("a connection that ip_vs may lack", r.front, ours.frame(t))
-				if left, err := r.table.Connections(); err != nil || len(left) != 1 || left[0].Destination.Addr() != f.server {
+				left, err := r.table.Connections()
+				if err != nil || len(left) != 1 || left[0].Destination.Addr() != f.server {
 					t.Errorf("without services the table has %+v, %v", left, err)
 				}
 

@@ -25,18 +25,25 @@ var frameSeed = flag.Uint64("frame-seed", 0, "seed of TestMutatedFrames; 0: see 
 // corpus has a frame of every kind that the other tests send.
 func corpus(t *testing.T) [][]byte {
 	t.Helper()
+
 	var all [][]byte
 	for _, f := range families {
 		for _, row := range slices.Concat(f.otherFrames(t), f.familyFrames(t), f.malformedFrames(t)) {
 			all = append(all, row.frame)
 		}
+
 		for _, p := range protocols {
 			for _, port := range []uint16{routePort, masqPort, emptyPort, drainedPort, unknownPort} {
-				syn, ack, last := f.request(p, port), f.request(p, port), f.request(p, port)
-				ack.flags, last.hops = "A", 1
+				syn := f.request(p, port)
+				ack := f.request(p, port)
+				last := f.request(p, port)
+				ack.flags = "A"
+				last.hops = 1
 				all = append(all, syn.frame(t), ack.frame(t), last.frame(t))
 			}
-			in, reply := f.datagram(p, masqPort), f.reply(p)
+
+			in := f.datagram(p, masqPort)
+			reply := f.reply(p)
 			all = append(all, reply.frame(t))
 			all = append(all, in.fragments(t, cuts...)...)
 			all = append(all, f.request(p, masqPort).with(longOptions).frame(t))
@@ -45,10 +52,17 @@ func corpus(t *testing.T) [][]byte {
 			reply.payload = in.payload
 			all = append(all, reply.fragments(t, cuts...)...)
 			for _, e := range f.errors() {
-				e.source, e.destination, e.from, e.to, e.hops = routerMAC, frontMAC, f.router, f.vip, 9
+				e.source = routerMAC
+				e.destination = frontMAC
+				e.from = f.router
+				e.to = f.vip
+				e.hops = 9
 				e.quote = f.quoteOf(t, f.toClient(f.reply(p)), 8)
 				all = append(all, e.frame(t))
-				e.source, e.destination, e.from, e.to = serverMAC(2), backMAC, f.server, f.client
+				e.source = serverMAC(2)
+				e.destination = backMAC
+				e.from = f.server
+				e.to = f.client
 				e.quote = f.quoteOf(t, f.toServer(f.request(p, masqPort), lvs.Masquerade), 40)
 				all = append(all, e.frame(t))
 				e.quote = f.toServer(f.request(p, masqPort), lvs.Masquerade).with(shortOptions).quote(t)
@@ -56,6 +70,7 @@ func corpus(t *testing.T) [][]byte {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -97,6 +112,7 @@ func (m mutator) mutate(out []byte) []byte {
 		at := m.IntN(min(len(out), len(tail)))
 		out = append(out[:at], tail[at:]...)
 	}
+
 	return out
 }
 
@@ -108,7 +124,9 @@ func TestMutatedFrames(t *testing.T) {
 	if seed == 0 {
 		seed = newSeed()
 	}
+
 	t.Logf("go test -run %s -frame-seed %d", t.Name(), seed)
+
 	for _, f := range families {
 		for _, p := range protocols {
 			unknown := f.destination(unknownPort, lvs.DirectRoute, 1)
@@ -116,48 +134,59 @@ func TestMutatedFrames(t *testing.T) {
 			r.addService(f.service(p, unknownPort), unknown)
 		}
 	}
+
 	m := mutator{rand.New(rand.NewPCG(seed, 0)), slices.Concat(corpus(t), tunnelCorpus(t))}
 	for _, valid := range m.corpus { // the connections that others are about
 		r.receive(r.front, valid)
 	}
+
 	before := r.verdicts()
 	got := map[string]uint64{}
 	in := make([]byte, 0, mutatedLength)
+
 	frames := mutatedFrames
 	if testing.Short() {
 		frames /= 10
 	}
+
 	for i := range frames {
 		if i%1000 == 0 {
 			r.turn(150) // connections expire meanwhile, and next hops are asked for again
 		}
+
 		frame := m.frame(in)
 		port := r.front
 		if bytes.HasPrefix(frame, backMAC) != (m.IntN(16) == 0) {
 			port = r.back
 		}
+
 		got[r.verdictOf(frame, port)]++
 	}
+
 	want := r.verdicts()
 	for verdict, n := range before {
 		want[verdict] -= n
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("frames by verdict (-counted +given):\n%s", diff)
 	}
 	if n := r.outcomes()["drop internal"] + r.outcomes()["drop resize"]; n != 0 {
 		t.Errorf("%d frames found a defect", n)
 	}
+
 	t.Log(r.outcomes())
 }
 
 // verdictOf returns what the program did with a frame: "pass", "send" or "drop".
 func (r *rig) verdictOf(frame []byte, port int) string {
 	r.t.Helper()
+
 	verdict, out, err := r.run(port, frame, false)
 	if err != nil {
 		r.t.Fatalf("%v, for\n%s", err, hex.Dump(frame))
 	}
+
 	switch verdict {
 	case xdpPass:
 		if r.tc == nil && !bytes.Equal(out[6:12], frame[6:12]) && out[6]&1 != 0 {
@@ -166,12 +195,16 @@ func (r *rig) verdictOf(frame []byte, port int) string {
 		if !bytes.Equal(out, frame) {
 			r.t.Fatalf("passed, but changed:\n%s\n%s", hex.Dump(frame), hex.Dump(out))
 		}
+
 		return "pass"
+
 	case xdpTX, xdpRedirect:
 		return "send"
+
 	case xdpDrop:
 		return "drop"
 	}
+
 	r.t.Fatalf("verdict %d for\n%s", verdict, hex.Dump(frame))
 	return ""
 }
@@ -179,6 +212,7 @@ func (r *rig) verdictOf(frame []byte, port int) string {
 // verdicts adds up the outcomes by what is done with the frame.
 func (r *rig) verdicts() map[string]uint64 {
 	r.t.Helper()
+
 	sums := map[string]uint64{"pass": 0, "send": 0, "drop": 0}
 	for name, n := range r.outcomes() {
 		verdict, _, _ := strings.Cut(name, " ")
@@ -190,7 +224,9 @@ func (r *rig) verdicts() map[string]uint64 {
 		case verdict == verdictHold: // a copy goes on
 			verdict = "drop"
 		}
+
 		sums[verdict] += n
 	}
+
 	return sums
 }

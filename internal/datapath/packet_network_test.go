@@ -24,7 +24,9 @@ func TestForwardingSwitchedOff(t *testing.T) {
 		off := map[string]string{"net/ipv4/ip_forward": "0", "net/ipv6/conf/all/forwarding": "0"}
 		on := map[string]string{"net/ipv4/ip_forward": "1", "net/ipv6/conf/all/forwarding": "1"}
 		must.NoError(t, writeSettings(on))
-		in, out := f.request(p, masqPort), f.reply(p)
+
+		in := f.request(p, masqPort)
+		out := f.reply(p)
 		for _, when := range []string{"on", "off"} {
 			if when == "off" {
 				must.NoError(t, writeSettings(off))
@@ -34,6 +36,7 @@ func TestForwardingSwitchedOff(t *testing.T) {
 					}
 				}
 			}
+
 			r.turn(60_000 / 2) // all hops are old
 			r.wants("request, "+when, r.front, in.frame(t), xdpRedirect, f.toServer(in, lvs.Masquerade).frame(t))
 			r.wants("reply, "+when, r.back, out.frame(t), xdpRedirect, f.toClient(out).frame(t))
@@ -41,9 +44,10 @@ func TestForwardingSwitchedOff(t *testing.T) {
 	})
 }
 
-// TestDirectorsMACChanges: an interface's new MAC (a bond that changes its active port, `ip link set address`) is
-// followed with no command of ours, and without the neighbours, which the kernel forgets with the old MAC. No frame goes
-// to the host meanwhile, which would reset its connection.
+// TestDirectorsMACChanges: an interface's new MAC (a bond that changes its active port,
+// `ip link set address`) is followed with no command of ours, and without the neighbours, which the
+// kernel forgets with the old MAC. No frame goes to the host meanwhile, which would reset its
+// connection.
 func TestDirectorsMACChanges(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
 		mac := net.HardwareAddr{2, 0, 0, 0, 2, 0x70}
@@ -52,16 +56,20 @@ func TestDirectorsMACChanges(t *testing.T) {
 			must.NoError(t, netlink.LinkSetHardwareAddr(links.Device(t, frontName), mac))
 			in := f.request(p, routePort)
 			foreign := in
-			in.destination, foreign.destination = mac, net.HardwareAddr{2, 0, 0, 0, 2, 0x99}
+			in.destination = mac
+			foreign.destination = net.HardwareAddr{2, 0, 0, 0, 2, 0x99}
+
 			before := r.outcomes()["forward route"]
 			for range 3 {
 				must.NoError(t, unix.Send(ends[frontName], foreign.frame(t), 0))
 				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 				wantFrames(t, ends[backName], f.toServer(in, lvs.DirectRoute).frame(t))
 			}
+
 			if n := r.outcomes()["forward route"] - before; n != 3 {
 				t.Errorf("%d frames were forwarded, want 3: those for another machine must pass", n)
 			}
+
 			var stored uint64
 			must.NoError(t, r.objects.IngressMacs.Lookup(uint32(r.front), &stored))
 			if stored != macWord(mac) {
@@ -78,11 +86,14 @@ func TestServerIdleForWeeks(t *testing.T) {
 	f := families[0]
 	in := f.request(lvs.UDP, routePort)
 	moved := net.HardwareAddr{2, 0, 0, 0, 3, 0x77}
+
 	r.wants("first", r.front, in.frame(t), xdpRedirect, f.toServer(in, lvs.DirectRoute).frame(t))
 	permanent(t, r.back, f.server.String(), moved)
+
 	for range 30 {
 		r.turn(24 * 3600 * 1000) // the connection expires at one of them
 	}
+
 	r.wants("weeks later", r.front, in.frame(t), xdpRedirect, in.sent(backMAC, moved).frame(t))
 }
 
@@ -101,6 +112,7 @@ func TestHeaderBehindThePacket(t *testing.T) {
 			} else {
 				binary.BigEndian.PutUint16(ip[4:], uint16(length))
 			}
+
 			r.counted(map[string]uint64{"pass malformed": 1}, func() {
 				r.passes(fmt.Sprintf("%d bytes of %s", length, p), r.front, frame)
 			})

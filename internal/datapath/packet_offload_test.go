@@ -12,7 +12,8 @@ import (
 func (r *rig) established(s ipPacket, payload int) ipPacket {
 	r.t.Helper()
 	r.receive(r.front, s.frame(r.t))
-	s.flags, s.payload = "A", pattern(payload)
+	s.flags = "A"
+	s.payload = pattern(payload)
 	return s
 }
 
@@ -42,11 +43,13 @@ func TestOffloadsInTunnels(t *testing.T) {
 		for _, protocol := range protocols {
 			request := p.inner.request(protocol, p.port)
 			size := 1500 - p.overhead() - request.headers(t)
+
 			most := 0xffff - p.overhead() - request.headers(t) // for the outer header's length field
 			payloads := []int{1, size, 2 * size, 5*size + 7, most, most + 1, most + p.overhead()}
 			if protocol == lvs.TCP {
 				payloads = append(payloads, bigTCP)
 			}
+
 			r.subtest(t, protocol.String(), func(t *testing.T) {
 				onOneCPU(t) // each has its own queue of received frames
 				for _, payload := range payloads {
@@ -77,6 +80,7 @@ func (c cable) wantsInTunnel(t *testing.T, frames [][]byte) {
 
 func (r *rig) wantsSegments(t *testing.T, front, back cable, in ipPacket, size int) {
 	t.Helper()
+
 	want := r.inTunnel(t, in, size)
 	before := r.outcomes()["forward tunnel"]
 	o, frame := in.offloaded(t, size)
@@ -90,9 +94,11 @@ func (r *rig) wantsSegments(t *testing.T, front, back cable, in ipPacket, size i
 // wantsError sends a packet with offloads, and expects an ICMP error that quotes it as it was sent.
 func (f family) wantsError(t *testing.T, c cable, in ipPacket, size int, kind icmpError) {
 	t.Helper()
+
 	o, frame := in.offloaded(t, size)
 	c.send(t, o, frame)
 	in.payload = in.payload[:min(len(in.payload), size)]
+
 	want := f.answer(t, in, kind)
 	want.quote = frame[ethernetHeader:][:len(want.quote)]
 	sameBytes(t, fmt.Sprintf("error %d about %d bytes", kind.kind, len(frame)), want.frame(t), c.next(t))
@@ -104,12 +110,15 @@ func TestOffloadsInErrors(t *testing.T) {
 	front, _ := r.plugIn(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for _, payload := range []int{0, 1, 1000, 60_000} {
-			refused, last := f.request(p, emptyPort), r.established(f.request(p, masqPort), payload)
-			refused.payload, last.hops = last.payload, 1
+			refused := f.request(p, emptyPort)
+			last := r.established(f.request(p, masqPort), payload)
+			refused.payload = last.payload
+			last.hops = 1
 			f.wantsError(t, front, refused, 1000, f.unreachable)
 			f.wantsError(t, front, last, 1000, f.exceeded)
 		}
 	})
+
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		tooBig := p.inner.tooBig
 		tooBig.mtu = uint16(1500 - p.overhead())
@@ -128,6 +137,7 @@ func TestOffloadsInResets(t *testing.T) {
 		r.receive(r.front, in.frame(t))
 		_, err := r.table.Reset(f.service(lvs.TCP, routePort), f.destination(routePort, lvs.DirectRoute, 1).Addr)
 		must.NoError(t, err)
+
 		for _, payload := range []int{0, 1, 60_000, bigTCP} {
 			for _, in.flags = range []string{"A", "F"} {
 				in.payload = pattern(payload)

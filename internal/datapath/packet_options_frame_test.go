@@ -79,7 +79,10 @@ func (o ipOptions) intoFrame(frame []byte) []byte {
 	return slices.Concat(frame[:ethernetHeader], o.into(frame[ethernetHeader:]))
 }
 
-func (s ipPacket) with(o ipOptions) ipPacket { s.options = o; return s }
+func (s ipPacket) with(o ipOptions) ipPacket {
+	s.options = o
+	return s
+}
 
 // quote returns a packet's headers up to the 64 bits that an ICMP error must have.
 func (s ipPacket) quote(t testing.TB) []byte {

@@ -22,7 +22,8 @@ func TestOptionsOnThisHost(t *testing.T) {
 
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.request(p, masqPort).with(longOptions)
-		in.source, in.destination = make([]byte, 6), make([]byte, 6)
+		in.source = make([]byte, 6)
+		in.destination = make([]byte, 6)
 		out := r.atEgress(tc.LeaveByLo, in.frame(t))
 		sameBytes(t, "a local client's", f.toServer(in, lvs.Masquerade).frame(t), out)
 
@@ -44,7 +45,8 @@ func TestOptionsOnThisHost(t *testing.T) {
 func TestOptionsCut(t *testing.T) {
 	eachCutScene(t, func(t *testing.T, s cutScene) {
 		onOneCPU(t)
-		f, pool := families[0], tunnelPools()[0]
+		f := families[0]
+		pool := tunnelPools()[0]
 		n := s.narrow(t, backName, 1400)
 
 		in := f.request(lvs.UDP, masqPort).sized(2740).with(longOptions)
@@ -106,9 +108,11 @@ func TestOptionsWithOffloads(t *testing.T) {
 
 // TestOptionsBeyondFirstBuffer: XDP leaves a frame to TC if the options push the ports out of its first buffer.
 func TestOptionsBeyondFirstBuffer(t *testing.T) {
-	r, f := newScene(t), families[1]
+	r := newScene(t)
+	f := families[1]
 	in := f.request(lvs.TCP, masqPort).with(longOptions)
-	frame, want := in.frame(t), f.toServer(in, lvs.Masquerade).frame(t)
+	frame := in.frame(t)
+	want := f.toServer(in, lvs.Masquerade).frame(t)
 
 	for first := ethernetHeader; first <= len(frame) && !t.Failed(); first++ {
 		r.counted(map[string]uint64{"forward masq_in": 1}, func() {

@@ -42,7 +42,8 @@ func TestOptionsByFullNAT(t *testing.T) {
 			r.wantsAtServer(t, o.name, f, request)
 			r.wantsAtClient(t, o.name, f, reply)
 
-			request.payload, reply.payload = pattern(300), pattern(300)
+			request.payload = pattern(300)
+			reply.payload = pattern(300)
 			r.eachFragment(t, o.name, r.front, request, f.toServer(request))
 			r.eachFragment(t, o.name, r.back, reply, f.toClient(reply))
 		}
@@ -91,7 +92,8 @@ func TestOptionsInFragments(t *testing.T) {
 func TestOptionsAreGuarded(t *testing.T) {
 	r := newScene(t)
 	r.eachOptions(t, func(t *testing.T, f family, p lvs.Protocol, o ipOptions) {
-		known, fresh := f.request(p, routePort).with(o), f.otherClient(p, routePort).with(o)
+		known := f.request(p, routePort).with(o)
+		fresh := f.otherClient(p, routePort).with(o)
 		must.NoError(t, r.table.setAccessRules(nil))
 		r.receive(r.front, known.frame(t))
 
@@ -121,7 +123,8 @@ func TestOptionsAreGuarded(t *testing.T) {
 // addresses, the host decides.
 func TestOptionsRefused(t *testing.T) {
 	r := newScene(t)
-	v4, v6 := families[0].request(lvs.TCP, routePort), families[1].request(lvs.TCP, routePort)
+	v4 := families[0].request(lvs.TCP, routePort)
+	v6 := families[1].request(lvs.TCP, routePort)
 	padding := experiment(unix.IPPROTO_DSTOPTS, 8)
 	atomic := extensionHeader{unix.IPPROTO_FRAGMENT, make([]byte, 6)}
 
@@ -170,7 +173,11 @@ func TestOptionsInErrors(t *testing.T) {
 		sent := f.toClient(reply)
 
 		in := f.unreachable
-		in.source, in.destination, in.hops, in.from, in.to = routerMAC, frontMAC, 50, f.router, f.vip
+		in.source = routerMAC
+		in.destination = frontMAC
+		in.hops = 50
+		in.from = f.router
+		in.to = f.vip
 		in.quote = sent.quote(t)
 
 		want := in.sent(backMAC, serverMAC(2))

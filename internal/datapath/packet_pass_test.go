@@ -43,6 +43,7 @@ func changed(frame []byte, offset int, bytes ...byte) []byte {
 func (f family) otherFrames(t testing.TB) []passing {
 	syn := f.request(lvs.TCP, routePort).frame(t)
 	some := gopacket.Payload(pattern(48))
+
 	return []passing{
 		{"VLAN, the VIP inside", "other", tagged(syn, 0x8100)},
 		{"service VLAN, the VIP inside", "other", tagged(tagged(syn, 0x8100), 0x88a8)},
@@ -65,11 +66,13 @@ func (f family) otherFrames(t testing.TB) []passing {
 
 func arpFrame(t testing.TB) []byte {
 	t.Helper()
+
 	arp := &layers.ARP{
 		AddrType: layers.LinkTypeEthernet, Protocol: layers.EthernetTypeIPv4, HwAddressSize: 6, ProtAddressSize: 4,
 		Operation: layers.ARPRequest, SourceHwAddress: routerMAC, SourceProtAddress: []byte{192, 0, 2, 254},
 		DstHwAddress: make([]byte, 6), DstProtAddress: []byte{192, 0, 2, 100},
 	}
+
 	broadcast := net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 	return slices.Concat(broadcast, routerMAC, []byte{0x08, 0x06}, serialized(t, arp))
 }
@@ -81,6 +84,7 @@ func (f family) familyFrames(t testing.TB) []passing {
 	if f.name == "IPv6" {
 		echo = f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload([]byte{128, 0, 0, 0, 1, 2, 3, 4}))
 		inner := f.rest(t, layers.IPProtocolIPv6, gopacket.Payload(syn.packet(t)))
+
 		return []passing{
 			{"segment routing", "protocol", ipOptions{v6: []extensionHeader{routingHeader(1)}}.intoFrame(inner)},
 			{"echo with extension headers", "protocol", longOptions.intoFrame(echo)},
@@ -88,6 +92,7 @@ func (f family) familyFrames(t testing.TB) []passing {
 			{"neighbour solicitation", "protocol", f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload(append([]byte{135}, make([]byte, 31)...)))},
 		}
 	}
+
 	return []passing{
 		{"ARP for the VIP", "other", arpFrame(t)},
 		{"ARP cut off", "other", arpFrame(t)[:30]},
@@ -100,10 +105,13 @@ func (f family) familyFrames(t testing.TB) []passing {
 
 // malformedFrames have lengths that do not fit: the host refuses and counts them.
 func (f family) malformedFrames(t testing.TB) []passing {
-	syn, udp := f.request(lvs.TCP, routePort).frame(t), f.request(lvs.UDP, routePort)
+	syn := f.request(lvs.TCP, routePort).frame(t)
+	udp := f.request(lvs.UDP, routePort)
 	udp.payload = nil
+
 	length := map[string]int{"IPv4": 16, "IPv6": 18}[f.name]
 	l4 := 14 + f.header
+
 	short := func(frame []byte, n int) []byte { // what is left, with a length that says so
 		total := n - 14
 		if f.name == "IPv6" {
@@ -111,6 +119,7 @@ func (f family) malformedFrames(t testing.TB) []passing {
 		}
 		return changed(frame[:n], length, byte(total>>8), byte(total))
 	}
+
 	return []passing{
 		{"the other family's version", "malformed", changed(syn, 14, syn[14]^0x20)},
 		{"IP header cut off", "malformed", syn[:14+f.header-1]},
@@ -161,16 +170,20 @@ func TestFrameForAnother(t *testing.T) {
 	}
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for _, port := range forwardings {
-			known, fresh := f.request(p, port), f.otherClient(p, port)
+			known := f.request(p, port)
+			fresh := f.otherClient(p, port)
 			r.receive(r.front, known.frame(t))
+
 			for name, mac := range others {
-				known.destination, fresh.destination = mac, mac
+				known.destination = mac
+				fresh.destination = mac
 				r.counted(map[string]uint64{"pass other_host": 2}, func() {
 					r.passes(name+", known", r.front, known.frame(t))
 					r.passes(name+", fresh", r.front, fresh.frame(t))
 				})
 			}
 		}
+
 		reply := f.reply(p)
 		reply.destination = serverMAC(9)
 		r.passes("reply", r.back, reply.frame(t))

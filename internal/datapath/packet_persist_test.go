@@ -23,6 +23,7 @@ type persistScene struct {
 
 func newPersistScene(t *testing.T, fam family, change func(*lvs.Service)) *persistScene {
 	t.Helper()
+
 	p := &persistScene{rig: newRig(t, 4096), family: fam, ports: 1024}
 	p.service = lvs.Service{
 		ServiceKey: fam.service(lvs.TCP, 80), Scheduler: "rr", Flags: lvs.Persistent, Timeout: 360 * time.Second,
@@ -30,10 +31,12 @@ func newPersistScene(t *testing.T, fam family, change func(*lvs.Service)) *persi
 	if change != nil {
 		change(&p.service)
 	}
+
 	must.NoError(t, p.table.AddService(p.service))
 	for n := range 3 {
 		must.NoError(t, p.table.AddDestination(p.service.ServiceKey, p.server(n)))
 	}
+
 	return p
 }
 
@@ -61,6 +64,7 @@ func (p *persistScene) connect(client netip.Addr, port uint16) string {
 	if !ok {
 		return "none"
 	}
+
 	return server.Addr().String()
 }
 
@@ -78,14 +82,17 @@ func TestPersistence(t *testing.T) {
 		t.Run(fam.name, func(t *testing.T) {
 			p := newPersistScene(t, fam, nil)
 			got := p.servers(80, 1, 2, 3)
-			if slices.Sort(slices.Clone(got)); got[0] == got[1] || got[1] == got[2] || got[0] == got[2] {
+			slices.Sort(slices.Clone(got))
+			if got[0] == got[1] || got[1] == got[2] || got[0] == got[2] {
 				t.Fatalf("three clients went to %v, want three servers", got)
 			}
+
 			for range 5 {
 				if again := p.servers(80, 1, 2, 3); !slices.Equal(got, again) {
 					t.Fatalf("their next connections went to %v, want %v", again, got)
 				}
 			}
+
 			p.turn(300_000) // the connections are over, the templates are not
 			p.sweep()
 			if again := p.servers(80, 3, 2, 1); !slices.Equal([]string{got[2], got[1], got[0]}, again) {
@@ -108,6 +115,7 @@ func TestTemplateLife(t *testing.T) {
 	p := newPersistScene(t, families[0], func(s *lvs.Service) { s.Timeout = 30 * time.Second })
 	f := flow{lvs.TCP, netip.AddrPortFrom(p.client(1), 5000), p.service.Addr}
 	p.rig.connect(f)
+
 	for _, step := range []struct {
 		seconds uint32
 		act     func()
@@ -144,18 +152,21 @@ func compact(s string) []string {
 func (r *rig) templates() (all []string) {
 	connections, err := r.table.Connections()
 	must.NoError(r.t, err)
+
 	for _, c := range connections {
 		if c.Template {
 			state := map[lvs.State]string{0: "NONE", 1: "ASSURED"}[c.State]
 			all = append(all, fmt.Sprintf("%s %.0f", state, c.Expires.Seconds()))
 		}
 	}
+
 	return all
 }
 
 // TestTemplateKeys checks which connections share a template for each kind of service, and how the template is listed.
 func TestTemplateKeys(t *testing.T) {
 	type key struct{ Protocol, Client, Virtual, Destination string }
+
 	for _, test := range []struct {
 		name    string
 		family  family
@@ -208,17 +219,21 @@ func TestTemplateKeys(t *testing.T) {
 			for _, port := range test.ports {
 				servers[p.connect(p.client(1), port)] = true
 			}
+
 			if len(servers) != test.servers || servers["none"] {
 				t.Errorf("connections to %v went to %v, want %d servers", test.ports, servers, test.servers)
 			}
+
 			connections, err := p.table.Connections()
 			must.NoError(t, err)
+
 			var got []key
 			for _, c := range connections {
 				if c.Template {
 					got = append(got, key{c.Protocol.String(), c.Client.String(), c.Virtual.String(), c.Destination.String()})
 				}
 			}
+
 			if diff := cmp.Diff([]key{test.want}, got); diff != "" {
 				t.Errorf("templates (-want +got):\n%s", diff)
 			}
@@ -232,6 +247,7 @@ func TestOtherPorts(t *testing.T) {
 	for _, port := range []uint16{22, 80, 1023} {
 		p.passes(fmt.Sprintf("a SYN to port %d", port), p.front, p.family.request(lvs.TCP, port).frame(t))
 	}
+
 	active := p.family.request(lvs.TCP, 50000) // the server's own data connection, seen by accident
 	active.from = netip.AddrPortFrom(p.family.client, 20)
 	p.passes("a SYN from port 20", p.front, active.frame(t))
@@ -246,14 +262,17 @@ func TestTemplateOfDeleted(t *testing.T) {
 	if again := p.connect(p.client(1), 80); again == first || again == "none" {
 		t.Errorf("the client of a deleted server %s went to %s", first, again)
 	}
+
 	connections, err := p.table.Connections()
 	must.NoError(t, err)
+
 	var old int
 	for _, c := range connections {
 		if c.Template && c.Virtual.Port() == 65535 && c.Destination.Port() == 65535 {
 			old++
 		}
 	}
+
 	if old != 1 {
 		t.Errorf("%d templates with port 65535, want 1: %v", old, connections)
 	}
@@ -272,9 +291,11 @@ func TestQuiescent(t *testing.T) {
 			must.NoError(t, p.table.EditDestination(p.service.ServiceKey, d))
 		}
 	}
+
 	if again := p.connect(p.client(1), 80); again != first {
 		t.Errorf("the client went from %s, of weight 0, to %s", first, again)
 	}
+
 	p.table.control.at(0).Tune[directorTuneTUNE_EXPIRE_QUIESCENT_TEMPLATE] = 1
 	if again := p.connect(p.client(1), 80); again == first || again == "none" {
 		t.Errorf("with expire_quiescent_template the client of %s went to %s", first, again)
@@ -288,6 +309,7 @@ func TestOnePacket(t *testing.T) {
 			r := newRig(t, 4096)
 			k := fam.service(lvs.UDP, 53)
 			must.NoError(t, r.table.AddService(lvs.Service{ServiceKey: k, Scheduler: "rr", Flags: lvs.OnePacket}))
+
 			for n := range 2 {
 				addr := fam.server.As16()
 				addr[15] += byte(n)
@@ -295,6 +317,7 @@ func TestOnePacket(t *testing.T) {
 					Addr: netip.AddrPortFrom(netip.AddrFrom16(addr).Unmap(), 5353), Weight: 1, Forwarding: lvs.Masquerade,
 				}))
 			}
+
 			request := fam.request(lvs.UDP, 53)
 			for i := range 6 {
 				mac := serverMAC(byte(3 - i%2))
@@ -303,9 +326,11 @@ func TestOnePacket(t *testing.T) {
 				want := request.sent(backMAC, mac).dnat(netip.AddrPortFrom(netip.AddrFrom16(server).Unmap(), 5353))
 				r.wants(fmt.Sprintf("datagram %d", i), r.front, request.frame(t), xdpRedirect, want.frame(t))
 			}
+
 			if all, err := r.table.Connections(); err != nil || len(all) != 0 {
 				t.Errorf("connections %v, %v: want none", all, err)
 			}
+
 			state, err := r.table.Service(k)
 			must.NoError(t, err)
 			if state.Stats.Conns != 6 || state.Stats.InPkts != 6 {

@@ -29,6 +29,7 @@ func quickFlows(r *rig, random *rand.Rand) (flows []quickFlow) {
 		for _, p := range protocols {
 			gre := f.destination(91, lvs.Tunnel, 1)
 			gre.TunnelType = lvs.GRE
+
 			flows = append(flows,
 				quickFlow{f, f.service(p, routePort), f.destination(routePort, lvs.DirectRoute, 1)},
 				quickFlow{f, f.service(p, masqPort), f.destination(serverPort, lvs.Masquerade, 1)},
@@ -37,31 +38,40 @@ func quickFlows(r *rig, random *rand.Rand) (flows []quickFlow) {
 				quickFlow{f, f.service(p, 91), gre})
 		}
 	}
+
 	flows = slices.Concat(flows, flows)[random.IntN(len(flows)):][:len(flows)] // each half has every way
 	var filling []lvs.Destination
 	for port := range int(r.objects.Lanes.MaxEntries()) - len(flows)/2 {
 		filling = append(filling, families[0].destination(uint16(1+port), lvs.Masquerade, 1))
 	}
+
 	must.NoError(r.t, r.table.Begin())
+
 	for i, f := range flows {
 		if i == len(flows)/2 {
 			r.addService(families[0].service(lvs.TCP, 99), filling...)
 		}
 		r.addService(f.service, f.server)
 	}
+
 	must.NoError(r.t, r.table.Commit())
 	return flows
 }
 
 // packet is mostly an ordinary one, and sometimes at a limit.
 func (f quickFlow) packet(r *rig, random *rand.Rand) (port int, frame []byte) {
-	port, p := r.front, f.request(f.service.Protocol, f.service.Addr.Port())
+	port = r.front
+	p := f.request(f.service.Protocol, f.service.Addr.Port())
 	if f.server.Forwarding == lvs.Masquerade && random.IntN(2) == 0 {
-		port, p = r.back, f.reply(f.service.Protocol)
+		port = r.back
+		p = f.reply(f.service.Protocol)
 	}
+
 	if f.server.Forwarding == lvs.FullNAT && random.IntN(2) == 0 {
-		port, p = r.back, f.reply(p.protocol).snat(f.server.Addr).dnat(netip.AddrPortFrom(f.director(), firstLocalPort))
+		port = r.back
+		p = f.reply(p.protocol).snat(f.server.Addr).dnat(netip.AddrPortFrom(f.director(), firstLocalPort))
 	}
+
 	p.flags = "A"
 	switch random.IntN(24) {
 	case 0:
@@ -79,6 +89,7 @@ func (f quickFlow) packet(r *rig, random *rand.Rand) (port int, frame []byte) {
 		frame[random.IntN(ethernetHeader+f.header+14)] ^= 1 << random.IntN(8)
 		return port, frame
 	}
+
 	return port, p.frame(r.t)
 }
 
@@ -110,6 +121,7 @@ func (f quickFlow) change(r *rig, random *rand.Rand) error {
 	default:
 		r.turn(random.Uint32N(100))
 	}
+
 	return nil
 }
 
@@ -119,27 +131,34 @@ func (r *rig) books() string {
 	must.NoError(r.t, err)
 	conns, err := r.table.Connections()
 	must.NoError(r.t, err)
+
 	lines := []string{fmt.Sprint(r.outcomes())}
 	for _, s := range services {
 		if len(s.Destinations) <= 3 {
 			lines = append(lines, fmt.Sprint(s.Addr, s.Stats, s.Destinations))
 		}
 	}
+
 	for _, c := range conns {
 		lines = append(lines, fmt.Sprint(c))
 	}
+
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")
 }
 
 // playQuick returns all that can be seen of a seeded run, and how many packets took a lane.
 func playQuick(t *testing.T, seed uint64, short bool) (seen []string, inLanes uint64) {
-	r, random := newRig(t, 4096), rand.New(rand.NewPCG(seed, 0))
-	r.table.network, r.linear = new(nexthop.Resolver), true
+	r := newRig(t, 4096)
+	random := rand.New(rand.NewPCG(seed, 0))
+	r.table.network = new(nexthop.Resolver)
+	r.linear = true
+
 	flows := quickFlows(r, random)
 	if !short {
 		r.table.control.at(0).Watch = watchTrace // a trace needs the full path
 	}
+
 	for round := range 1000 {
 		f := flows[random.IntN(len(flows))]
 		for i := range 16 {
@@ -149,17 +168,21 @@ func playQuick(t *testing.T, seed uint64, short bool) (seen []string, inLanes ui
 			if i%8 == 0 {
 				r.limitPorts(1) // so that a FULLNAT reply knows its port
 			}
+
 			port, in := f.packet(r, random)
 			verdict, out := r.receive(port, in)
 			if f.server.Addr.Addr().Is4() && len(out) > len(in) && out[20] == 0 {
 				out[18], out[19], out[24], out[25] = 0, 0, 0, 0 // without DF, an outer header has a random ID
 			}
+
 			seen = append(seen, fmt.Sprintf("%.80x -> %d %.120x", in, verdict, out))
 		}
+
 		if round%20 == 0 {
 			seen = append(seen, r.books())
 		}
 	}
+
 	return seen, r.inLanes()
 }
 
@@ -169,6 +192,7 @@ func TestQuickAsFull(t *testing.T) {
 	if seed == 0 {
 		seed = newSeed()
 	}
+
 	t.Logf("go test -run %s -frame-seed %d", t.Name(), seed)
 	var full, short []string
 	var fullInLanes, shortInLanes uint64
@@ -181,8 +205,10 @@ func TestQuickAsFull(t *testing.T) {
 		return
 	}
 	if fullInLanes != 0 || shortInLanes == 0 {
-		t.Errorf("%d and %d packets took a lane, want none on the full path and some on the short one", fullInLanes, shortInLanes)
+		t.Errorf("%d and %d packets took a lane, want none on the full path and some on the short one",
+			fullInLanes, shortInLanes)
 	}
+
 	for i := range full {
 		if full[i] != short[i] {
 			t.Fatalf("step %d (-full +short):\n%s", i, cmp.Diff(full[i], short[i]))

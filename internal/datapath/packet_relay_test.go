@@ -26,6 +26,7 @@ func (f family) errors() map[string]icmpError {
 			"time exceeded": {kind: 11}, "parameter problem": {kind: 12}, "source quench": {kind: 4},
 		}
 	}
+
 	return map[string]icmpError{
 		"unreachable": {kind: 1, code: 3}, "packet too big": {kind: 2, mtu: 1280},
 		"time exceeded": {kind: 3}, "parameter problem": {kind: 4},
@@ -35,6 +36,7 @@ func (f family) errors() map[string]icmpError {
 // eachError runs f for every kind of error and length of quote.
 func (r *rig) eachError(t *testing.T, f func(name string, fam family, p lvs.Protocol, e icmpError, quote int)) {
 	t.Helper()
+
 	r.each(t, func(_ *testing.T, fam family, p lvs.Protocol) {
 		for kind, e := range fam.errors() {
 			for _, q := range quotes {
@@ -51,8 +53,11 @@ func TestErrorFromOutsideByRoute(t *testing.T) {
 	r.eachError(t, func(name string, f family, p lvs.Protocol, e icmpError, quote int) {
 		request := f.request(p, routePort)
 		r.receive(r.front, request.frame(r.t))
-		e.source, e.destination, e.hops = routerMAC, frontMAC, 50
-		e.from, e.to = f.router, f.vip
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.hops = 50
+		e.from = f.router
+		e.to = f.vip
 		e.quote = f.quoteOf(r.t, turned(request), quote)
 		r.counted(map[string]uint64{"forward icmp": 1}, func() {
 			r.wants(name, r.front, e.frame(r.t), xdpRedirect, e.sent(backMAC, serverMAC(2)).frame(r.t))
@@ -73,9 +78,13 @@ func TestErrorFromOutsideByMasq(t *testing.T) {
 	r.eachError(t, func(name string, f family, p lvs.Protocol, e icmpError, quote int) {
 		r.receive(r.front, f.request(p, masqPort).frame(r.t))
 		reply := f.reply(p)
-		e.source, e.destination, e.hops = routerMAC, frontMAC, 50
-		e.from, e.to = f.router, f.vip
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.hops = 50
+		e.from = f.router
+		e.to = f.vip
 		e.quote = f.quoteOf(r.t, f.toClient(reply), quote)
+
 		want := e.sent(backMAC, serverMAC(2))
 		want.to = f.server
 		want.quote = f.translated(r.t, e.quote, f.toClient(reply).snat(reply.from))
@@ -91,9 +100,12 @@ func TestErrorFromInside(t *testing.T) {
 		request := f.request(p, masqPort)
 		r.receive(r.front, request.frame(r.t))
 		received := f.toServer(request, lvs.Masquerade)
-		e.source, e.destination, e.hops = serverMAC(2), backMAC, 64
+		e.source = serverMAC(2)
+		e.destination = backMAC
+		e.hops = 64
 		e.to = f.client
 		e.quote = f.quoteOf(r.t, received, quote)
+
 		want := e.sent(frontMAC, routerMAC)
 		want.from = f.vip
 		want.quote = f.translated(r.t, e.quote, received.dnat(request.to))
@@ -119,22 +131,47 @@ func TestErrorThatPasses(t *testing.T) {
 		request := f.request(p, routePort)
 		r.receive(r.front, request.frame(t))
 		e := f.unreachable
-		e.source, e.destination, e.hops = routerMAC, frontMAC, 50
-		e.from, e.to = f.router, f.vip
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.hops = 50
+		e.from = f.router
+		e.to = f.vip
 		e.quote = f.quoteOf(t, turned(request), 8)
 		rows := map[string]func(e icmpError) icmpError{
 			"another client's": func(e icmpError) icmpError {
 				e.quote = f.quoteOf(t, turned(f.otherClient(p, routePort)), 8)
 				return e
 			},
-			"a request quoted":  func(e icmpError) icmpError { e.quote = f.quoteOf(t, request, 8); return e },
-			"ports not quoted":  func(e icmpError) icmpError { e.quote = e.quote[:f.header+3]; return e },
-			"header cut off":    func(e icmpError) icmpError { e.quote = e.quote[:f.header-1]; return e },
-			"nothing quoted":    func(e icmpError) icmpError { e.quote = nil; return e },
-			"no hop left":       func(e icmpError) icmpError { e.hops = 1; return e },
-			"for another's MAC": func(e icmpError) icmpError { e.destination = serverMAC(9); return e },
-			"not an error":      func(e icmpError) icmpError { e.kind = 200; return e },
+			"a request quoted": func(e icmpError) icmpError {
+				e.quote = f.quoteOf(t, request, 8)
+				return e
+			},
+			"ports not quoted": func(e icmpError) icmpError {
+				e.quote = e.quote[:f.header+3]
+				return e
+			},
+			"header cut off": func(e icmpError) icmpError {
+				e.quote = e.quote[:f.header-1]
+				return e
+			},
+			"nothing quoted": func(e icmpError) icmpError {
+				e.quote = nil
+				return e
+			},
+			"no hop left": func(e icmpError) icmpError {
+				e.hops = 1
+				return e
+			},
+			"for another's MAC": func(e icmpError) icmpError {
+				e.destination = serverMAC(9)
+				return e
+			},
+			"not an error": func(e icmpError) icmpError {
+				e.kind = 200
+				return e
+			},
 		}
+
 		for name, change := range rows {
 			r.passes(name, r.front, change(e).frame(t))
 		}

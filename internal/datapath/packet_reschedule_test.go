@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// TestReschedule: a proxy reuses a port whose entry leads to a server that has left. With direct routing that entry is in
-// FIN_WAIT, which conn_reuse_mode 1 leaves alone.
+// TestReschedule: a proxy reuses a port whose entry leads to a server that has left. With direct
+// routing that entry is in FIN_WAIT, which conn_reuse_mode 1 leaves alone.
 func TestReschedule(t *testing.T) {
 	const dropped, old, other = 0, 1, 2
 	for _, c := range []struct {
@@ -40,7 +40,8 @@ func TestReschedule(t *testing.T) {
 			}
 			service := lvs.Service{ServiceKey: key, Scheduler: "rr"}
 			if c.persistent {
-				service.Flags, service.Timeout = lvs.Persistent, time.Minute
+				service.Flags = lvs.Persistent
+				service.Timeout = time.Minute
 			}
 			servers := []netip.AddrPort{old: realServer(old, lvs.IPv4), other: realServer(other, lvs.IPv4)}
 			server := func(n int, weight int32) lvs.Destination {
@@ -74,10 +75,12 @@ func TestReschedule(t *testing.T) {
 func (r *rig) serverOfClient(client netip.AddrPort) netip.AddrPort {
 	all, err := r.table.Connections()
 	must.NoError(r.t, err)
+
 	for _, c := range all {
 		if c.Client == client {
 			return c.Destination
 		}
 	}
+
 	return netip.AddrPort{}
 }

@@ -15,20 +15,25 @@ import (
 // resetOf makes the RST that answers a packet, as its sender must get it.
 func resetOf(t *testing.T, s ipPacket) []byte {
 	t.Helper()
+
 	in := s.transport(t)
 	tcp := &layers.TCP{SrcPort: layers.TCPPort(s.to.Port()), DstPort: layers.TCPPort(s.from.Port()), RST: true}
-	sequence, acknowledged := binary.BigEndian.Uint32(in[4:]), binary.BigEndian.Uint32(in[8:])
+	sequence := binary.BigEndian.Uint32(in[4:])
+	acknowledged := binary.BigEndian.Uint32(in[8:])
 	switch flags := in[13]; {
 	case flags&0x10 != 0:
 		tcp.Seq = acknowledged
+
 	default:
-		tcp.ACK, tcp.Ack = true, sequence+uint32(len(s.payload))
+		tcp.ACK = true
+		tcp.Ack = sequence + uint32(len(s.payload))
 		for _, bit := range []byte{0x01, 0x02} { // FIN and SYN take a number each
 			if flags&bit != 0 {
 				tcp.Ack++
 			}
 		}
 	}
+
 	var ip gopacket.SerializableLayer
 	if s.from.Addr().Is4() {
 		v4 := &layers.IPv4{
@@ -45,6 +50,7 @@ func resetOf(t *testing.T, s ipPacket) []byte {
 		must.NoError(t, tcp.SetNetworkLayerForChecksum(v6))
 		ip = v6
 	}
+
 	return append(ethernet(s.destination, s.source, s.from.Addr()), serialized(t, ip, tcp)...)
 }
 
@@ -56,29 +62,36 @@ func TestReset(t *testing.T) {
 			t.Run(fam.name+" "+forwarding.String(), func(t *testing.T) {
 				r := newScene(t)
 				key := fam.service(lvs.TCP, port)
+
 				server := fam.destination(port, forwarding, 1).Addr
 				if forwarding == lvs.Masquerade {
 					server = fam.destination(serverPort, forwarding, 1).Addr
 				}
+
 				syn := fam.request(lvs.TCP, port)
 				established := syn
 				established.flags = "A"
 				r.receive(r.front, syn.frame(t))
 				r.receive(r.front, established.frame(t))
+
 				ended, err := r.table.Reset(key, server)
-				if must.NoError(t, err); len(ended) != 1 {
+				must.NoError(t, err)
+				if len(ended) != 1 {
 					t.Fatalf("reset %v, want one connection", ended)
 				}
+
 				for _, flags := range []string{"A", "FA", "F"} {
 					packet := syn
 					packet.flags = flags
 					r.wants("the client's "+flags, r.front, packet.frame(t), xdpRedirect, resetOf(t, packet))
 				}
+
 				r.wants("a first fragment", r.front, established.fragments(t, 40)[0], xdpRedirect, resetOf(t, established))
 				if forwarding == lvs.Masquerade {
 					reply := fam.reply(lvs.TCP)
 					r.wants("the server's", r.back, reply.frame(t), xdpRedirect, resetOf(t, reply))
 				}
+
 				own := syn
 				own.flags = "R"
 				r.wants("the client's own RST", r.front, own.frame(t), xdpRedirect, fam.toServer(own, forwarding).frame(t))
@@ -96,6 +109,7 @@ func TestResetHalfOpen(t *testing.T) {
 	fam := families[0]
 	syn := fam.request(lvs.TCP, routePort)
 	r.receive(r.front, syn.frame(t))
+
 	_, err := r.table.Reset(fam.service(lvs.TCP, routePort), fam.destination(routePort, lvs.DirectRoute, 1).Addr)
 	must.NoError(t, err)
 	r.wants("the SYN again", r.front, syn.frame(t), xdpRedirect, resetOf(t, syn))
@@ -108,9 +122,11 @@ func TestResetHalfOpen(t *testing.T) {
 func TestResetUDP(t *testing.T) {
 	r := newScene(t)
 	fam := families[0]
-	key, server := fam.service(lvs.UDP, routePort), fam.destination(routePort, lvs.DirectRoute, 1)
+	key := fam.service(lvs.UDP, routePort)
+	server := fam.destination(routePort, lvs.DirectRoute, 1)
 	datagram := fam.request(lvs.UDP, routePort)
 	r.receive(r.front, datagram.frame(t))
+
 	other := server
 	other.Addr = realServer(7, lvs.IPv4)
 	_, err := r.table.Reset(key, server.Addr)
@@ -119,6 +135,7 @@ func TestResetUDP(t *testing.T) {
 	must.NoError(t, r.table.EditDestination(key, server))
 	other.Addr = netip.AddrPortFrom(other.Addr.Addr(), routePort)
 	must.NoError(t, r.table.AddDestination(key, other))
+
 	mac := serverMAC(other.Addr.Addr().As4()[3])
 	r.wants("the next datagram", r.front, datagram.frame(t), xdpRedirect, datagram.sent(backMAC, mac).frame(t))
 }
@@ -139,16 +156,19 @@ func TestGoingOn(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newScene(t)
-			fam, port := families[0], forwardings[test.forwarding]
+			fam := families[0]
+			port := forwardings[test.forwarding]
 			for _, flags := range test.flags {
 				packet := fam.request(lvs.TCP, port)
 				packet.flags = flags
 				r.receive(r.front, packet.frame(t))
 			}
+
 			server := fam.destination(port, test.forwarding, 1).Addr
 			if test.forwarding == lvs.Masquerade {
 				server = fam.destination(serverPort, test.forwarding, 1).Addr
 			}
+
 			going, err := r.table.CountOpen(fam.service(lvs.TCP, port), server)
 			if err != nil || going != test.want {
 				t.Errorf("%v go on, %v: want %d", going, err, test.want)

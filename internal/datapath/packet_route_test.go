@@ -18,11 +18,14 @@ var otherRouterMAC = net.HardwareAddr{2, 0, 0, 0, 2, 0xfd}
 // routeFrom adds a rule for packets from an address, to a table whose default route is a gateway with otherRouterMAC.
 func routeFrom(t *testing.T, from, gateway netip.Addr, index int, narrow func(*netlink.Rule)) {
 	t.Helper()
+
 	const table = 100
 	permanent(t, index, gateway.String(), otherRouterMAC)
 	must.NoError(t, netlink.RouteReplace(&netlink.Route{Table: table, Gw: gateway.AsSlice(), LinkIndex: index}))
+
 	rule := netlink.NewRule()
-	rule.Table, rule.Src = table, netlink.NewIPNet(from.AsSlice())
+	rule.Table = table
+	rule.Src = netlink.NewIPNet(from.AsSlice())
 	narrow(rule)
 	must.NoError(t, netlink.RuleAdd(rule))
 	t.Cleanup(func() { must.NoError(t, netlink.RuleDel(rule)) })
@@ -32,14 +35,18 @@ func routeFrom(t *testing.T, from, gateway netip.Addr, index int, narrow func(*n
 func TestReplyFollowsRules(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
-		request, reply := f.request(p, masqPort), f.reply(p)
+		request := f.request(p, masqPort)
+		reply := f.reply(p)
 		r.wants("request", r.front, request.frame(t), xdpRedirect, f.toServer(request, lvs.Masquerade).frame(t))
+
 		ports := func(source uint16) func(*netlink.Rule) {
 			return func(rule *netlink.Rule) {
 				rule.IPProto = int(p)
-				rule.Sport, rule.Dport = netlink.NewRulePortRange(source, source), netlink.NewRulePortRange(clientPort, clientPort)
+				rule.Sport = netlink.NewRulePortRange(source, source)
+				rule.Dport = netlink.NewRulePortRange(clientPort, clientPort)
 			}
 		}
+
 		for _, row := range []struct {
 			name   string
 			from   netip.Addr
@@ -84,8 +91,11 @@ func TestStaleNeighbour(t *testing.T) {
 		for _, name := range []string{"ipv4/neigh/front", "ipv6/neigh/front", "ipv4/neigh/back", "ipv6/neigh/back"} {
 			must.NoError(t, writeSettings(map[string]string{"net/" + name + "/delay_first_probe_time": "600"}))
 		}
+
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
-			route, masq, reply := f.request(p, routePort), f.request(p, masqPort), f.reply(p)
+			route := f.request(p, routePort)
+			masq := f.request(p, masqPort)
+			reply := f.reply(p)
 			for _, row := range []struct {
 				name, arrives, leaves string
 				index                 int
@@ -100,6 +110,7 @@ func TestStaleNeighbour(t *testing.T) {
 					must.NoError(t, unix.Send(ends[row.arrives], row.in.frame(t), 0))
 					wantFrames(t, ends[row.leaves], row.out.frame(t))
 				}
+
 				send()
 				must.NoError(t, netlink.NeighSet(&netlink.Neigh{
 					LinkIndex: row.index, IP: row.neighbour.AsSlice(), HardwareAddr: row.out.destination, State: unix.NUD_STALE,
@@ -109,19 +120,21 @@ func TestStaleNeighbour(t *testing.T) {
 				if !hasNeighbour(t, row.index, row.neighbour, unix.NUD_STALE) {
 					t.Errorf("%s: a second packet within five seconds went through the kernel", row.name)
 				}
+
 				r.turn(4000)
 				send()
 				if !hasNeighbour(t, row.index, row.neighbour, unix.NUD_DELAY) {
 					t.Errorf("%s: the kernel is not about to probe %s", row.name, row.neighbour)
 				}
+
 				r.turn(5000)
 			}
 		})
 	})
 }
 
-// TestNeighbourWithGroupMAC: a firewall cluster may have a multicast MAC. The packet that goes through the kernel arrives
-// there too.
+// TestNeighbourWithGroupMAC: a firewall cluster may have a multicast MAC. The packet that goes
+// through the kernel arrives there too.
 func TestNeighbourWithGroupMAC(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
 		r.probing = true
@@ -130,6 +143,7 @@ func TestNeighbourWithGroupMAC(t *testing.T) {
 			out := f.toServer(in, lvs.DirectRoute)
 			out.destination = net.HardwareAddr{3, 0, 0, 0, 2, 0x11}
 			permanent(t, r.back, f.server.String(), out.destination)
+
 			for range 2 {
 				r.turn(5000)
 				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))

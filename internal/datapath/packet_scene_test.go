@@ -59,6 +59,7 @@ var forwardings = map[lvs.Forwarding]uint16{lvs.DirectRoute: routePort, lvs.Masq
 // newScene is a rig with the services of every kind, in both families and protocols.
 func newScene(t *testing.T) *rig {
 	t.Helper()
+
 	r := newRig(t, 4096)
 	for _, f := range families {
 		for _, p := range protocols {
@@ -68,6 +69,7 @@ func newScene(t *testing.T) *rig {
 			r.addService(f.service(p, drainedPort), f.destination(drainedPort, lvs.DirectRoute, 0))
 		}
 	}
+
 	return r
 }
 
@@ -123,10 +125,12 @@ func (f family) toClient(s ipPacket) ipPacket {
 // thread is never unlocked, and so ends with the subtest.
 func (r *rig) subtest(t *testing.T, name string, f func(t *testing.T)) {
 	t.Helper()
+
 	here, err := netns.Get()
 	must.NoError(t, err)
 	defer here.Close()
 	defer func(before testing.TB) { r.t = before }(r.t)
+
 	t.Run(name, func(t *testing.T) {
 		runtime.LockOSThread()
 		must.NoError(t, netns.Set(here))
@@ -148,14 +152,17 @@ func (r *rig) each(t *testing.T, f func(t *testing.T, f family, p lvs.Protocol))
 // wants runs the program on a frame, and compares the verdict and the resulting frame with the expected ones.
 func (r *rig) wants(what string, port int, in []byte, verdict uint32, out []byte) {
 	r.t.Helper()
+
 	gotVerdict, got, err := r.run(port, in, !isAnswer(out))
 	if err != nil {
 		r.t.Fatalf("%s: %v", what, err)
 	}
+
 	if gotVerdict != verdict {
 		r.t.Errorf("%s: verdict %d, want %d (outcomes %v)", what, gotVerdict, verdict, r.outcomes())
 		return
 	}
+
 	if !bytes.Equal(out, got) {
 		r.t.Errorf("%s: frame (-want +got):\n%.1500s", what, cmp.Diff(out, got))
 	}

@@ -21,22 +21,27 @@ func TestStandby(t *testing.T) {
 			r.wants("before", r.front, request.frame(t), xdpRedirect, forwarded)
 			must.NoError(t, r.table.SetStandby(f.vip, true))
 			r.passes("a known connection's", r.front, request.frame(t))
+
 			fresh := request
 			fresh.from = netip.AddrPortFrom(f.client, clientPort+1)
 			r.passes("a first packet", r.front, fresh.frame(t))
+
 			for _, fragment := range fresh.fragments(t, 24) {
 				r.passes("a fragment", r.front, fragment)
 			}
+
 			must.NoError(t, r.table.SetStandby(f.vip, false))
 			r.wants("afterwards", r.front, request.frame(t), xdpRedirect, forwarded)
 		}
 	})
+
 	must.NoError(t, r.table.SetStandby(families[0].vip, true))
 	got, err := r.table.Standby()
 	must.NoError(t, err)
 	if diff := cmp.Diff([]netip.Addr{families[0].vip}, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 		t.Errorf("VIPs on standby (-want +got):\n%s", diff)
 	}
+
 	r.wants("another VIP's", r.front, families[1].request(lvs.TCP, routePort).frame(t), xdpRedirect,
 		families[1].toServer(families[1].request(lvs.TCP, routePort), lvs.DirectRoute).frame(t))
 }
@@ -50,7 +55,8 @@ func TestLeaving(t *testing.T) {
 		first := known
 		first.from = netip.AddrPortFrom(f.client, clientPort+1)
 		unknown := first
-		known.flags, unknown.flags = "A", "A"
+		known.flags = "A"
+		unknown.flags = "A"
 
 		must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Standby: true, Leaving: time.Hour}}))
 		stray := r.drops

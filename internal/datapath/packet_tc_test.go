@@ -10,10 +10,11 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowAtTC runs the packet tests again, with rigs whose packets come in by TC. Add a new one here, unless it is about
-// XDP alone, or only about the tables.
+// TestSlowAtTC runs the packet tests again, with rigs whose packets come in by TC. Add a new one
+// here, unless it is about XDP alone, or only about the tables.
 func TestSlowAtTC(t *testing.T) {
 	tier.Slow(t)
+
 	for _, test := range []func(*testing.T){
 		TestTimeExceeded, TestNoServer, TestQuoteOfShortPacket, TestTooBig, TestReplyTooBig, TestMTUFollowsTheRoute,
 		TestAnswerRate,

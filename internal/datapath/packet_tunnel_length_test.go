@@ -15,9 +15,11 @@ func (f family) surplus(frame []byte, bytes ...byte) []byte {
 		binary.BigEndian.PutUint16(ip[4:], uint16(len(ip)-40))
 		return frame
 	}
+
 	binary.BigEndian.PutUint16(ip[2:], uint16(len(ip)))
 	clear(ip[10:12])
 	binary.BigEndian.PutUint16(ip[10:], ^onesSum(ip[:20]))
+
 	return frame
 }
 
@@ -28,10 +30,12 @@ func TestTunnelSumsSurplus(t *testing.T) {
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		in := p.inner.request(lvs.UDP, p.port)
 		in.payload = pattern(64)
+
 		verdict, out := r.receive(r.front, p.inner.surplus(in.frame(t), 1, 2, 3, 4, 5, 6))
 		if verdict != xdpRedirect {
 			t.Fatalf("verdict %d (outcomes %v)", verdict, r.outcomes())
 		}
+
 		maskTunnel(t, out) // checks the sums
 	})
 }

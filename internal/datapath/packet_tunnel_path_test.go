@@ -34,9 +34,13 @@ func (p tunnelPool) large(t testing.TB, bytes int) ipPacket {
 // about returns the ICMP error that a router on the servers' side sends about a tunnelled frame, quoting the given
 // number of bytes.
 func (p tunnelPool) about(e icmpError, sent []byte, quoted int) icmpError {
-	e.source, e.destination, e.hops = serverMAC(250), backMAC, 50
-	e.from, e.to = p.outer.backRouter, p.outer.director()
+	e.source = serverMAC(250)
+	e.destination = backMAC
+	e.hops = 50
+	e.from = p.outer.backRouter
+	e.to = p.outer.director()
 	e.quote = sent[14:min(len(sent), 14+quoted)]
+
 	return e
 }
 
@@ -49,10 +53,15 @@ func (p tunnelPool) narrowError(mtu uint16) icmpError {
 // answerOf returns the director's ICMP error to the client about a request, quoting it with the given TTL.
 func (p tunnelPool) answerOf(t testing.TB, in ipPacket, kind icmpError, hops uint8) []byte {
 	t.Helper()
+
 	in.hops = hops
 	e := kind
-	e.source, e.destination, e.hops = frontMAC, routerMAC, 64
-	e.from, e.to = p.inner.vip, p.inner.client
+	e.source = frontMAC
+	e.destination = routerMAC
+	e.hops = 64
+	e.from = p.inner.vip
+	e.to = p.inner.client
+
 	packet := in.packet(t)
 	e.quote = packet[:min(len(packet), p.inner.header+p.inner.quoted)]
 	return e.frame(t)
@@ -73,10 +82,12 @@ func TestTunnelErrorReachesClient(t *testing.T) {
 			if same {
 				want = e
 			}
+
 			r.counted(map[string]uint64{"forward icmp": 1}, func() {
 				r.wants(kind, r.back, p.about(e, sent, 120).frame(t), xdpRedirect, p.answerOf(t, in, want, in.hops-1))
 			})
 		}
+
 		want := p.inner.tooBig
 		want.mtu = uint16(1400 - p.overhead())
 		r.wants("too big", r.back, p.about(p.narrowError(1400), sent, 120).frame(t),
@@ -89,22 +100,27 @@ func TestTunnelErrorReachesClient(t *testing.T) {
 func TestTunnelPathMTU(t *testing.T) {
 	r := newTunnelScene(t)
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
-		fits, fitted := p.large(t, 1400-p.overhead()), p.large(t, 1500-p.overhead())
+		fits := p.large(t, 1400-p.overhead())
+		fitted := p.large(t, 1500-p.overhead())
 		_, sent := r.receive(r.front, fitted.frame(t))
 		r.counted(map[string]uint64{"drop tunnel_error": 1}, func() {
 			r.drops("short quote", r.back, p.about(p.narrowError(1400), sent, p.outer.header+8).frame(t))
 		})
 		r.turn(250)
+
 		want := p.inner.tooBig
 		want.mtu = uint16(1400 - p.overhead())
+
 		tooBig := func(name string) {
 			t.Helper()
 			r.wants(name, r.front, fitted.frame(t), xdpRedirect, p.answerOf(t, fitted, want, fitted.hops))
 		}
+
 		r.counted(map[string]uint64{"forward tunnel": 1, "answer too_big": 1}, func() {
 			r.receive(r.front, fits.frame(t))
 			tooBig("beyond the path MTU")
 		})
+
 		// A wider one changes nothing, and none is believed that is narrower than any link.
 		r.receive(r.back, p.about(p.narrowError(1450), sent, 120).frame(t))
 		tooBig("a wider path was told of")
@@ -124,6 +140,7 @@ func TestTunnelPathTooNarrow(t *testing.T) {
 		_, sent := r.receive(r.front, fitted.frame(t))
 		r.receive(r.back, p.about(p.narrowError(68), sent, 120).frame(t))
 		r.turn(250)
+
 		least := map[string]int{"IPv4": 552, "IPv6": 1280}[p.outer.name] - p.overhead()
 		want := p.inner.tooBig
 		want.mtu = uint16(least)
@@ -138,11 +155,18 @@ func TestTunnelErrorTooLarge(t *testing.T) {
 		request := p.inner.request(lvs.TCP, p.port)
 		r.receive(r.front, request.frame(t))
 		p.narrow(t)
+
 		e := p.inner.tooBig
-		e.source, e.destination, e.hops = routerMAC, frontMAC, 50
-		e.from, e.to, e.mtu = p.inner.router, p.inner.vip, 1280
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.hops = 50
+		e.from = p.inner.router
+		e.to = p.inner.vip
+		e.mtu = 1280
+
 		reply := turned(request)
 		reply.payload = pattern(1400)
+
 		most := (narrowMTU - p.overhead()) &^ 1
 		for length := most; length <= 1281; length++ { // of even and odd length
 			e.quote = reply.packet(t)[:length-p.inner.header-8]
@@ -164,11 +188,13 @@ func TestTunnelErrorThatPasses(t *testing.T) {
 		r.receive(r.front, p.inner.request(lvs.TCP, p.port).frame(t))
 		others[p.outer.name] = p.host
 	}
+
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		_, sent := r.receive(r.front, p.inner.request(lvs.TCP, p.port).frame(t))
 		destination := map[string]int{"IPv4": 14 + 19, "IPv6": 14 + 39}[p.outer.name]
 		source := destination - map[string]int{"IPv4": 4, "IPv6": 16}[p.outer.name]
 		shim := 14 + p.outer.header
+
 		e := p.narrowError(1400)
 		for name, frame := range map[string][]byte{
 			"another's tunnel":   p.about(e, changed(sent, destination, 200), 120).frame(t),
@@ -179,6 +205,7 @@ func TestTunnelErrorThatPasses(t *testing.T) {
 		} {
 			r.passes(name, r.back, frame)
 		}
+
 		switch p.server.TunnelType {
 		case lvs.GUE:
 			r.passes("a datagram of the host's", r.back, p.about(e, changed(sent, shim+8, 0xff), 120).frame(t))
@@ -188,6 +215,7 @@ func TestTunnelErrorThatPasses(t *testing.T) {
 			r.passes("GRE with a key", r.back, p.about(e, changed(sent, shim, 0x20), 120).frame(t))
 			r.passes("GRE of something else", r.back, p.about(e, changed(sent, shim+2, 0x65), 120).frame(t))
 		}
+
 		elsewhere := p.about(e, sent, 120)
 		elsewhere.destination = serverMAC(9)
 		r.passes("for another's MAC", r.back, elsewhere.frame(t))
@@ -196,6 +224,7 @@ func TestTunnelErrorThatPasses(t *testing.T) {
 				r.drops("another server's", r.back, p.about(e, changed(sent, destination, other), 120).frame(t))
 			})
 		}
+
 		r.counted(map[string]uint64{"drop tunnel_error": 1}, func() {
 			from := shim + p.overhead() - p.outer.header + map[string]int{"IPv4": 20, "IPv6": 40}[p.inner.name]
 			r.drops("another connection", r.back, p.about(e, changed(sent, from, 1, 1), 120).frame(t))
@@ -212,9 +241,11 @@ func TestTunnelAnswers(t *testing.T) {
 		r.counted(map[string]uint64{"answer time_exceeded": 1}, func() {
 			r.wants("no hop left", r.front, last.frame(t), xdpRedirect, p.answerOf(t, last, p.inner.exceeded, 1))
 		})
+
 		service := p.inner.service(lvs.TCP, p.port)
 		_, state, err := r.table.find(service)
 		must.NoError(t, err)
+
 		slot := r.table.list(state.Block)[0].slot()
 		source := r.table.dests.at(slot).Source
 		r.table.dests.at(slot).Source = directorAddr{}
@@ -236,19 +267,23 @@ func TestTunnelEdited(t *testing.T) {
 	first := pools[0] // ipip, IPv4 in IPv4
 	in := first.inner.request(lvs.UDP, first.port)
 	r.receive(r.front, in.frame(t))
+
 	service := first.inner.service(lvs.UDP, first.port)
 	for _, p := range pools {
 		if p.inner.name != first.inner.name || p.outer.name != first.outer.name {
 			continue
 		}
+
 		to := p.server
 		to.Addr = netip.AddrPortFrom(first.server.Addr.Addr(), first.port)
 		must.NoError(t, r.table.EditDestination(service, to))
+
 		_, out := r.receive(r.front, in.frame(t))
 		if want := 14 + len(in.packet(t)) + p.overhead(); len(out) != want {
 			t.Errorf("%s: %d bytes sent, want %d", p.name, len(out), want)
 		}
 	}
+
 	to := first.server
 	to.Forwarding = lvs.DirectRoute
 	must.NoError(t, r.table.EditDestination(service, to))
@@ -267,6 +302,7 @@ func TestTunnelListed(t *testing.T) {
 			t.Errorf("%s: listed %+v, want %+v", p.name, got, p.server)
 		}
 	}
+
 	p := tunnelPools()[1] // an IPv6 server of an IPv4 service
 	r.receive(r.front, p.inner.request(lvs.TCP, p.port).frame(t))
 	all, err := r.table.Connections()
@@ -284,16 +320,19 @@ func TestTunnelJumbo(t *testing.T) {
 	for _, name := range []string{frontName, backName} {
 		must.NoError(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
+
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		for _, protocol := range protocols {
 			for _, noChecksum := range []bool{false, true} {
 				in := p.inner.request(protocol, p.port)
 				in.noChecksum = noChecksum
 				in.payload = pattern(8000)
+
 				verdict, out := r.receive(r.front, in.frame(t))
 				if verdict != xdpRedirect {
 					t.Fatalf("verdict %d (outcomes %v)", verdict, r.outcomes())
 				}
+
 				in.hops--
 				inner := maskTunnel(t, out)[14+p.overhead():]
 				sameBytes(t, protocol.String(), in.packet(t), inner)
@@ -308,6 +347,7 @@ func TestTunnelWithoutEntry(t *testing.T) {
 	for _, f := range families { // takes the client's home entry, which needs no slot
 		r.receive(r.front, f.request(lvs.TCP, routePort).frame(t))
 	}
+
 	r.plug(0)
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		for _, protocol := range protocols {
@@ -327,16 +367,20 @@ func TestTunnelSource(t *testing.T) {
 	p := tunnelPools()[0]
 	_, state, err := r.table.find(p.inner.service(lvs.TCP, p.port))
 	must.NoError(t, err)
+
 	d := r.table.dests.at(r.table.list(state.Block)[0].slot())
 	if want := mapped(p.outer.director()); d.Source != want {
 		t.Fatalf("source %v, want %v", d.Source, want)
 	}
+
 	other := netip.MustParseAddr("198.51.100.251")
 	links.AddAddress(t, backName, other.String()+"/32")
+
 	must.NoError(t, netlink.RouteReplace(&netlink.Route{
 		LinkIndex: r.back, Scope: netlink.SCOPE_LINK, Src: other.AsSlice(),
 		Dst: &net.IPNet{IP: p.server.Addr.Addr().AsSlice(), Mask: net.CIDRMask(32, 32)},
 	}))
+
 	r.table.chunks = nil // as a command finds it
 	must.NoError(t, r.table.loadState())
 	if d.Source != mapped(other) {

@@ -49,14 +49,17 @@ func tunnelPools() []tunnelPool {
 					name: fmt.Sprintf("%s %s in %s", k.name, inner.name, outer.name), inner: inner, outer: outer,
 					switches: k.switches, port: uint16(2000 + len(all)), host: byte(10 + len(all)),
 				}
+
 				p.server = lvs.Destination{
 					Addr: netip.AddrPortFrom(outer.host(p.host), p.port), Forwarding: lvs.Tunnel, Weight: 1,
 					TunnelType: k.kind, TunnelPort: k.port, TunnelFlags: k.flags,
 				}
+
 				all = append(all, p)
 			}
 		}
 	}
+
 	return all
 }
 
@@ -77,9 +80,11 @@ func onesSum(data []byte) uint16 {
 	for i, b := range data {
 		sum += uint32(b) << (8 * (1 - i%2))
 	}
+
 	for sum > 0xffff {
 		sum = sum&0xffff + sum>>16
 	}
+
 	return uint16(sum)
 }
 
@@ -105,6 +110,7 @@ func (p tunnelPool) overhead() int {
 	case strings.HasPrefix(p.name, "gre"):
 		return p.outer.header + 4
 	}
+
 	return p.outer.header
 }
 

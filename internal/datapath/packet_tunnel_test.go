@@ -20,12 +20,16 @@ import (
 // recordedTunnels returns what ip_vs of Linux 6.1 did, step by step, for each pool: testdata/tunnel/record.sh.
 func recordedTunnels(t *testing.T) map[string][]tunnelStep {
 	t.Helper()
+
 	file, err := os.Open("testdata/tunnel/ip_vs-6.1.txt.gz")
 	must.NoError(t, err)
 	defer file.Close()
+
 	text, err := gzip.NewReader(file)
 	must.NoError(t, err)
-	pools, pool := map[string][]tunnelStep{}, ""
+
+	pools := map[string][]tunnelStep{}
+	pool := ""
 	lines := bufio.NewScanner(text)
 	for lines.Scan() {
 		word, rest, _ := strings.Cut(lines.Text(), " ")
@@ -44,6 +48,7 @@ func recordedTunnels(t *testing.T) map[string][]tunnelStep {
 			t.Fatalf("recording: %q", lines.Text())
 		}
 	}
+
 	must.NoError(t, lines.Err())
 	return pools
 }
@@ -59,13 +64,16 @@ func parseWireFrame(t *testing.T, text string) wireFrame {
 // newTunnelScene is a scene with the pools, which take their sources from the kernel.
 func newTunnelScene(t *testing.T) *rig {
 	t.Helper()
+
 	r := newScene(t)
 	r.table.network = new(nexthop.Resolver)
+
 	for _, p := range tunnelPools() {
 		for _, protocol := range protocols {
 			r.addService(p.inner.service(protocol, p.port), p.server)
 		}
 	}
+
 	return r
 }
 
@@ -98,6 +106,7 @@ func tunnelDifference(p tunnelPool, step tunnelStep) (does string, differs bool)
 		}
 		return "sent", true
 	}
+
 	return "", false
 }
 
@@ -115,6 +124,7 @@ func TestTunnelsAsRecorded(t *testing.T) {
 			}
 		})
 	}
+
 	if n := r.outcomes()["drop internal"]; n != 0 {
 		t.Errorf("%d frames found a defect", n)
 	}
@@ -122,12 +132,15 @@ func TestTunnelsAsRecorded(t *testing.T) {
 
 func (r *rig) tunnelStep(t *testing.T, p tunnelPool, step tunnelStep) {
 	t.Helper()
+
 	port := map[string]int{frontName: r.front, backName: r.back}[step.in.port]
 	if strings.HasSuffix(step.name, fmt.Sprintf("MTU of %d", narrowMTU)) {
 		p.narrow(t)
 	}
+
 	r.turn(250) // so that routes and path MTUs are looked at again
 	does, differs := tunnelDifference(p, step)
+
 	sent := does == "sent" || !differs && len(step.out) == 1 && step.out[0].port == backName
 	verdict, out, err := r.run(port, step.in.bytes, sent)
 	if err != nil {
@@ -136,6 +149,7 @@ func (r *rig) tunnelStep(t *testing.T, p tunnelPool, step tunnelStep) {
 	if verdict == xdpPass && didWith(verdict, out) != "cut" && !bytes.Equal(out, step.in.bytes) {
 		t.Errorf("%s: passed, but changed", step.name)
 	}
+
 	if differs {
 		got := didWith(verdict, out)
 		if got != does {
@@ -144,23 +158,29 @@ func (r *rig) tunnelStep(t *testing.T, p tunnelPool, step tunnelStep) {
 		if got == "sent" {
 			maskTunnel(t, out) // for its checksums
 		}
+
 		return
 	}
+
 	if len(step.out) == 0 {
 		if verdict == xdpRedirect {
 			t.Errorf("%s: sent, but ip_vs sent nothing:\n%x", step.name, out)
 		}
 		return
 	}
+
 	if len(step.out) != 1 || verdict != xdpRedirect {
-		t.Errorf("%s: verdict %d, but ip_vs sent %d frames (outcomes %v)", step.name, verdict, len(step.out), r.outcomes())
+		t.Errorf("%s: verdict %d, but ip_vs sent %d frames (outcomes %v)",
+			step.name, verdict, len(step.out), r.outcomes())
 		return
 	}
+
 	want := step.out[0]
 	if want.port == frontName {
 		sameError(t, step.name, want.bytes, out)
 		return
 	}
+
 	sameBytes(t, step.name, maskTunnel(t, want.bytes), maskTunnel(t, out))
 }
 
@@ -186,6 +206,7 @@ func didWith(verdict uint32, out []byte) string {
 	case bytes.HasPrefix(out, routerMAC):
 		return "answered"
 	}
+
 	return "sent"
 }
 
@@ -193,6 +214,7 @@ func didWith(verdict uint32, out []byte) string {
 // may be fragmented, and GUE's source port. Their checksums are checked before.
 func maskTunnel(t testing.TB, frame []byte) []byte {
 	t.Helper()
+
 	frame = bytes.Clone(frame)
 	ip := frame[14:]
 	var pseudo, transport []byte
@@ -205,12 +227,18 @@ func maskTunnel(t testing.TB, frame []byte) []byte {
 		if ip[6]&0x40 == 0 {
 			clear(ip[4:6])
 		}
+
 		clear(ip[10:12])
-		pseudo, protocol, transport = ip[12:20], ip[9], ip[20:]
+		pseudo = ip[12:20]
+		protocol = ip[9]
+		transport = ip[20:]
 	} else {
 		ip = ip[:40+int(binary.BigEndian.Uint16(ip[4:]))]
-		pseudo, protocol, transport = ip[8:40], ip[6], ip[40:]
+		pseudo = ip[8:40]
+		protocol = ip[6]
+		transport = ip[40:]
 	}
+
 	switch {
 	case protocol == 17 && binary.BigEndian.Uint16(transport[6:]) != 0:
 		length := make([]byte, 4)
@@ -219,18 +247,23 @@ func maskTunnel(t testing.TB, frame []byte) []byte {
 		if sum := onesSum(bytes.Join([][]byte{pseudo, length, transport}, nil)); sum != 0xffff {
 			t.Errorf("checksum of GUE: %#x", sum)
 		}
-		transport[6], transport[7] = 1, 1
+
+		transport[6] = 1
+		transport[7] = 1
 		fallthrough
+
 	case protocol == 17:
 		if from := binary.BigEndian.Uint16(transport); from < 32768 {
 			t.Errorf("source port %d of GUE", from)
 		}
 		clear(transport[:2])
+
 	case protocol == 47 && transport[0]&0x80 != 0:
 		if sum := onesSum(transport); sum != 0xffff {
 			t.Errorf("checksum of GRE: %#x", sum)
 		}
 	}
+
 	return frame[:14+len(ip)]
 }
 
@@ -238,12 +271,14 @@ func maskTunnel(t testing.TB, frame []byte) []byte {
 // of the quote. The kernel quotes more, and has another TOS, flow label and identification.
 func sameError(t *testing.T, name string, want, got []byte) {
 	t.Helper()
+
 	if diff := cmp.Diff(errorWords(want), errorWords(got)); diff != "" {
 		t.Errorf("%s: error (-ip_vs +drover):\n%s", name, diff)
 	}
 	if len(want) < len(got) {
 		t.Fatalf("%s: %d bytes, more than ip_vs sends", name, len(got))
 	}
+
 	sameBytes(t, name+": quote", quoteIn(want[:len(got)]), quoteIn(got))
 }
 
@@ -255,17 +290,24 @@ func quoteIn(frame []byte) []byte {
 		quote[7] = 0
 		return quote
 	}
+
 	quote := bytes.Clone(frame[14+20+8:])
-	quote[8], quote[10], quote[11] = 0, 0, 0
+	quote[8] = 0
+	quote[10] = 0
+	quote[11] = 0
+
 	return quote
 }
 
 // errorWords returns the parts of an ICMP error that must be equal.
 func errorWords(frame []byte) []string {
-	at, addresses := 14+20, frame[14+12:14+20]
+	at := 14 + 20
+	addresses := frame[14+12 : 14+20]
 	if frame[14]>>4 == 6 {
-		at, addresses = 14+40, frame[14+8:14+40]
+		at = 14 + 40
+		addresses = frame[14+8 : 14+40]
 	}
+
 	icmp := frame[at:]
 	return []string{
 		hex.EncodeToString(frame[:14]), hex.EncodeToString(addresses), hex.EncodeToString(icmp[:2]),
@@ -277,6 +319,7 @@ func errorWords(frame []byte) []string {
 // and errors from outside and about the tunnel.
 func tunnelCorpus(t *testing.T) [][]byte {
 	t.Helper()
+
 	var all [][]byte
 	recorded := recordedTunnels(t)
 	for _, p := range tunnelPools() {
@@ -286,5 +329,6 @@ func tunnelCorpus(t *testing.T) [][]byte {
 			}
 		}
 	}
+
 	return all
 }

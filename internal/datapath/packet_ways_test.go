@@ -26,6 +26,7 @@ func TestOutWithoutEthernet(t *testing.T) {
 				LinkIndex: links.Device(t, "tun0").Attrs().Index, Dst: netlink.NewIPNet(f.server.AsSlice()),
 			}))
 		}
+
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			for forwarding, port := range forwardings {
 				in := f.request(p, port)
@@ -38,17 +39,21 @@ func TestOutWithoutEthernet(t *testing.T) {
 
 func openTun(t *testing.T, name string) int {
 	t.Helper()
+
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENODEV) {
 		t.Skip("this machine has no tun devices")
 	}
+
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, unix.Close(fd)) })
+
 	request, err := unix.NewIfreq(name)
 	must.NoError(t, err)
 	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 	must.NoError(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
 	must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
+
 	return fd
 }
 
@@ -61,6 +66,7 @@ func TestFirstFragmentLast(t *testing.T) {
 			for _, later := range frames[1:] {
 				r.sendCounted(t, ends[frontName], later, "hold fragment")
 			}
+
 			must.NoError(t, unix.Send(ends[frontName], frames[0], 0))
 			wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).fragments(t, cuts...)...)
 		})
@@ -94,7 +100,8 @@ func TestTagsAtTC(t *testing.T) {
 func TestPriorityTags(t *testing.T) {
 	for name, w := range map[string]way{"at TC": byTC, "at XDP": handedToTC} {
 		t.Run(name, func(t *testing.T) {
-			r, f := newScene(t), families[0]
+			r := newScene(t)
+			f := families[0]
 			ends := r.wire(t, w)
 			in := f.request(lvs.UDP, masqPort)
 			withTags := func(n int) []byte {
@@ -115,10 +122,12 @@ func TestPriorityTags(t *testing.T) {
 func TestMarkFromOutside(t *testing.T) {
 	r := newScene(t)
 	r.flagDevice(t, 2, 0)
+
 	verdict, handed := r.receive(r.front, families[0].request(lvs.TCP, routePort).frame(t))
 	if source := net.HardwareAddr(handed[6:12]); verdict != xdpPass || source[0]&1 == 0 {
 		t.Fatalf("verdict %d and source %s, want it passed with a multicast address", verdict, source)
 	}
+
 	r.counted(map[string]uint64{"drop forged": 1}, func() { r.drops("with the mark", r.front, handed) })
 }
 
@@ -136,19 +145,24 @@ func TestOffloadsByRouteAndNAT(t *testing.T) {
 				sameBytes(t, fmt.Sprintf("segment %d of %d bytes to %s", i, len(in.payload), in.to), segment.frame(t), to.next(t))
 			}
 		}
+
 		payloads := []int{1, size, 5*size + 7, 60_000}
 		if p == lvs.TCP {
 			payloads = append(payloads, bigTCP)
 		}
+
 		for _, payload := range payloads {
 			for forwarding, port := range forwardings {
 				in := r.established(f.request(p, port), payload)
 				carries(front, back, in, f.toServer(in, forwarding))
 			}
+
 			reply := f.reply(p)
-			reply.flags, reply.payload = "A", pattern(payload)
+			reply.flags = "A"
+			reply.payload = pattern(payload)
 			carries(back, front, reply, f.toClient(reply))
 		}
+
 		f.tooBig.mtu = 1500
 		f.wantsError(t, front, r.established(f.request(p, routePort), 10_000), size+1, f.tooBig)
 	})
@@ -156,18 +170,22 @@ func TestOffloadsByRouteAndNAT(t *testing.T) {
 
 // TestJumboHeader: NAT finds TCP behind the hop-by-hop header that BIG TCP gives to IPv6.
 func TestJumboHeader(t *testing.T) {
-	r, f := newScene(t), families[1]
+	r := newScene(t)
+	f := families[1]
 	jumbo := func(s ipPacket) []byte {
 		frame := changed(s.frame(t), ethernetHeader+4, 0, 0, unix.IPPROTO_HOPOPTS)
 		return slices.Insert(frame, ethernetHeader+f.header, unix.IPPROTO_TCP, 0, 0xc2, 4, 0, 1, 0, 0)
 	}
+
 	var skb struct { // struct __sk_buff
 		_       [10]uint32
 		Ifindex uint32
 		_       [33]uint32
 		GSOSize uint32
 	}
-	skb.Ifindex, skb.GSOSize = uint32(r.front), 1440
+
+	skb.Ifindex = uint32(r.front)
+	skb.GSOSize = 1440
 	in := r.established(f.request(lvs.TCP, masqPort), 3000)
 	run := ebpf.RunOptions{Data: jumbo(in), DataOut: make([]byte, 4096), Context: skb}
 	_, err := r.borrowed.programsAtTC(t).DroverTc.Run(&run)

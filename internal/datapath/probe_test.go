@@ -52,6 +52,7 @@ func TestProbeFeatures(t *testing.T) {
 			"Permission denied (you must be root): the kernel does not let this process use B",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := ""
@@ -99,6 +100,7 @@ func TestProbesCoverObjects(t *testing.T) {
 				t.Errorf("map %s: no probe for the type %v with the flags %#x", name, m.Type, m.Flags)
 			}
 		}
+
 		for name, p := range object.Programs {
 			if slices.ContainsFunc(p.Instructions, func(i asm.Instruction) bool { return i.IsKfuncCall() }) {
 				t.Errorf("program %s: no probe for its kfuncs", name)

@@ -21,26 +21,32 @@ import (
 // wantReconciled reconciles, and compares the attached interfaces and what is still wrong.
 func wantReconciled(t *testing.T, when, want string, also ...string) {
 	t.Helper()
+
 	h, err := Reconcile(also...)
 	must.NoError(t, err)
 	status, err := ReadStatus()
 	must.NoError(t, err)
+
 	var words []string
 	for _, i := range status.Interfaces {
 		words = append(words, i.Name+":"+string(i.Hook))
 	}
+
 	for _, name := range h.Missing {
 		words = append(words, "missing:"+name)
 	}
+
 	for name := range h.Unhooked {
 		words = append(words, fmt.Sprintf("unhooked:%s nat:%t", name, h.NoNAT))
 	}
+
 	if got := strings.Join(words, " "); got != want || status.Deleted != len(h.Missing) {
 		t.Fatalf("%s: %q with %d deleted, want %q; problems: %q", when, got, status.Deleted, want, h.Problems())
 	}
 	if len(h.Unhooked) > 0 {
 		return
 	}
+
 	again, err := Reconcile(also...)
 	must.NoError(t, err)
 	if !h.Holds() || len(status.Detached) > 0 || !status.HasPair || len(again.Attached) > 0 {
@@ -74,9 +80,11 @@ func TestReconcile(t *testing.T) {
 	for kind, name := range map[*hookKind]string{&entryHook: "a", &egressHook: "a", &localHook: "lo"} {
 		h, err := Reconcile()
 		must.NoError(t, err)
-		if removeHook(t, f, *kind, name); len(h.links) > 0 && h.Holds() { // before Linux 6.6 hooks are filters
+		removeHook(t, f, *kind, name)
+		if len(h.links) > 0 && h.Holds() { // before Linux 6.6 hooks are filters
 			t.Errorf("nobody misses the hook %q", kind.name)
 		}
+
 		wantReconciled(t, "without the hook "+kind.name, "a:tc")
 	}
 	must.NoError(t, sysctl.Set("net/ipv6/conf/all/forwarding", "0"))
@@ -146,8 +154,10 @@ func TestWaysToNATServers(t *testing.T) {
 	_, err := Load(Options{Interfaces: []string{"a"}, Connections: minConnections})
 	must.NoError(t, err)
 
-	behindBoth, behindTunnel := at("198.51.100.10:80"), at("203.0.113.10:80")
-	behindBoth.Forwarding, behindTunnel.Forwarding = lvs.Masquerade, lvs.Masquerade
+	behindBoth := at("198.51.100.10:80")
+	behindTunnel := at("203.0.113.10:80")
+	behindBoth.Forwarding = lvs.Masquerade
+	behindTunnel.Forwarding = lvs.Masquerade
 	must.NoError(t, With(true, func(table *Table) error {
 		return errors.Join(addBoth(table, ruleKey, behindBoth), table.AddDestination(ruleKey, behindTunnel))
 	}))

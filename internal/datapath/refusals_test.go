@@ -14,8 +14,11 @@ import (
 // refusingScene is wired so that XDP redirects to a veth that takes no frames.
 func refusingScene(t *testing.T, connections uint32) (*rig, map[string]int) {
 	t.Helper()
-	r, f := newRig(t, connections), families[0]
+
+	r := newRig(t, connections)
+	f := families[0]
 	r.addService(f.service(lvs.UDP, routePort), f.destination(routePort, lvs.DirectRoute, 1))
+
 	ends := r.wire(t, handedToTC)
 	r.flagDevice(t, 2, deviceTakes)
 	return r, ends

@@ -23,9 +23,11 @@ func TestTrashIsForgotten(t *testing.T) {
 	r.held(ruleKey)
 	must.NoError(t, r.table.DeleteDestination(ruleKey, server.Addr))
 	r.expireAll()
+
 	for _, slot := range r.table.trash.slots {
 		r.table.dests.at(slot).Removed -= trashTime
 	}
+
 	must.NoError(t, r.table.AddDestination(ruleKey, server))
 	if got := r.figures(ruleKey); got != (figures{}) {
 		t.Errorf("figures %+v, want none", got)
@@ -39,15 +41,18 @@ func TestSwitchesAreSetAgain(t *testing.T) {
 	mountedFolder(t)
 	links.AddVeth(t, frontName, "peer")
 	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "1"}))
+
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})
 	must.NoError(t, err)
 	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "0"}))
+
 	table, err := Open(true)
 	must.NoError(t, err)
 	during, err := sysctl.Get(loopback.Sysctls[0])
 	must.NoError(t, err)
 	must.NoError(t, table.Close())
 	must.NoError(t, Unload())
+
 	after, err := sysctl.Get(loopback.Sysctls[0])
 	must.NoError(t, err)
 	if diff := cmp.Diff([2]string{"1", "0"}, [2]string{during, after}); diff != "" {
@@ -79,7 +84,8 @@ func TestInterfaceMovedAway(t *testing.T) {
 	status, err := ReadStatus()
 	must.NoError(t, err)
 	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric, Hook: pins.TC, Why: pins.VirtualDevice.String()}}
-	want[0].EffectiveHook, want[0].EffectiveWhy = want[0].Hook, want[0].Why
+	want[0].EffectiveHook = want[0].Hook
+	want[0].EffectiveWhy = want[0].Why
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}

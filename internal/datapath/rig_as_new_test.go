@@ -20,6 +20,7 @@ import (
 // TestSlowBorrowedAsNew: objects that an earlier rig has used have the same contents as fresh ones, in every map.
 func TestSlowBorrowedAsNew(t *testing.T) {
 	tier.Slow(t)
+
 	var used *directorObjects
 	t.Run("used", func(t *testing.T) {
 		r := newScene(t)
@@ -41,18 +42,22 @@ func TestSlowBorrowedAsNew(t *testing.T) {
 			must.NoError(t, r.table.setAccessRules(rules))
 		}
 
-		if left := contents(t, used); len(left["services"]) == 0 || len(left["conns"]) == 0 || len(left["dest_stats"]) == 0 {
+		left := contents(t, used)
+		if len(left["services"]) == 0 || len(left["conns"]) == 0 || len(left["dest_stats"]) == 0 {
 			t.Error("the scene left nothing to remove: nothing is tested")
 		}
 	})
+
 	links.Enter(t)
 	again := borrowObjects(t, 4096).directorObjects
 	if again != used {
 		t.Fatal("these were not used before")
 	}
+
 	fresh, err := loadObjects(4096)
 	must.NoError(t, err)
 	defer fresh.Close()
+
 	origin, err := readOrigin(again.Origins) // each load has a seed of its own
 	must.NoError(t, errors.Join(err, writeOrigin(fresh.Origins, origin)))
 	if diff := cmp.Diff(contents(t, fresh), contents(t, again)); diff != "" {
@@ -64,29 +69,35 @@ func TestSlowBorrowedAsNew(t *testing.T) {
 // by element otherwise.
 func contents(t *testing.T, objects *directorObjects) map[string][]string {
 	t.Helper()
+
 	found := map[string][]string{}
 	must.NoError(t, eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
 		add := func(key, value any) { found[name] = append(found[name], fmt.Sprintf("%x: %x", key, value)) }
 		switch kind := (*m).Type(); {
 		case kind == ebpf.RingBuf || kind == ebpf.ProgramArray:
 			return nil
+
 		case (*m).Flags()&unix.BPF_F_MMAPABLE != 0:
 			words, err := mapWords(*m)
 			if err != nil {
 				return err
 			}
+
 			for i, word := range words.elements {
 				if word != 0 {
 					add(i, word)
 				}
 			}
+
 			return words.close()
+
 		case kind == ebpf.PerCPUArray:
 			return eachEntry(*m, make([][]byte, ebpf.MustPossibleCPU()), func(key []byte, value [][]byte) {
 				if !isZero(slices.Concat(value...)) {
 					add(key, value)
 				}
 			})
+
 		default:
 			return eachEntry(*m, []byte(nil), func(key, value []byte) {
 				if kind != ebpf.Array || !isZero(value) {
@@ -95,6 +106,7 @@ func contents(t *testing.T, objects *directorObjects) map[string][]string {
 			})
 		}
 	}))
+
 	return found
 }
 

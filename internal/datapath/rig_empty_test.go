@@ -99,6 +99,7 @@ func mapWords(m *ebpf.Map) (*array[uint64], error) {
 	if err != nil {
 		return nil, fmt.Errorf("map %s into memory: %w", m, err)
 	}
+
 	first := (*uint64)(unsafe.Pointer(unsafe.SliceData(memory)))
 	return &array[uint64]{memory: memory, elements: unsafe.Slice(first, length/8)}, nil
 }
@@ -115,6 +116,7 @@ func emptyMap(m *ebpf.Map) error {
 	case ebpf.Array, ebpf.PerCPUArray:
 		return zeroRows(m, m.MaxEntries())
 	}
+
 	return fmt.Errorf("empty %s: a map of a type that no rig had so far", m)
 }
 
@@ -127,11 +129,13 @@ func deleteAll(m *ebpf.Map) error {
 		}
 		keys = append(keys, append([]byte(nil), key...))
 	}
+
 	for _, key := range keys {
 		if err := m.Delete(key); err != nil {
 			return fmt.Errorf("delete from %s: %w", m, err)
 		}
 	}
+
 	return nil
 }
 
@@ -141,6 +145,7 @@ func readAll(m *ebpf.Map) error {
 		return fmt.Errorf("read %s: %w", m, err)
 	}
 	defer reader.Close()
+
 	reader.SetDeadline(time.Unix(1, 0))
 	for err == nil {
 		_, err = reader.Read()
@@ -148,6 +153,7 @@ func readAll(m *ebpf.Map) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil
 	}
+
 	return fmt.Errorf("read %s: %w", m, err)
 }
 

@@ -56,8 +56,11 @@ func (r *rig) run(ifindex int, frame []byte, summed bool) (verdict uint32, out [
 		}
 		// This kernel makes no socket buffer of such a frame. XDP takes it, so that the test can go on.
 	}
-	options.Flags, options.Context = 0, xdpContext{DataEnd: uint32(len(frame)), IngressIfindex: uint32(ifindex)}
+
+	options.Flags = 0
+	options.Context = xdpContext{DataEnd: uint32(len(frame)), IngressIfindex: uint32(ifindex)}
 	verdict, err = r.objects.DroverXdp.Run(&options)
+
 	return verdict, options.DataOut, err
 }
 
@@ -67,15 +70,21 @@ func (r *rig) runAtTC(options *ebpf.RunOptions, ifindex uint32, summed bool) (ve
 	if summed {
 		sum = unix.BPF_F_TEST_SKB_CHECKSUM_COMPLETE
 	}
+
 	for _, try := range []struct{ linear, flags uint32 }{{shortestSKB, sum}, {0, sum}, {0, 0}} {
 		if r.linear {
 			try.linear = 0
 		}
-		options.Flags, options.Context = try.flags, skbContext{IngressIfindex: ifindex, Ifindex: ifindex, DataEnd: try.linear}
-		if verdict, err = r.tc.DroverTc.Run(options); !errors.Is(err, unix.EINVAL) {
+
+		options.Flags = try.flags
+		options.Context = skbContext{IngressIfindex: ifindex, Ifindex: ifindex, DataEnd: try.linear}
+
+		verdict, err = r.tc.DroverTc.Run(options)
+		if !errors.Is(err, unix.EINVAL) {
 			break
 		}
 	}
+
 	return verdict, err
 }
 

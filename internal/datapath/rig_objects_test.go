@@ -31,6 +31,7 @@ const mostIdle = 7
 // gives them, and a test may change whatever is in the maps; one that changes the programs loads its own.
 func borrowObjects(t *testing.T, connections uint32) *rigObjects {
 	t.Helper()
+
 	i := slices.IndexFunc(idleObjects, func(o *rigObjects) bool { return o.connections == connections })
 	var o *rigObjects
 	if i < 0 {
@@ -40,12 +41,15 @@ func borrowObjects(t *testing.T, connections uint32) *rigObjects {
 		idleObjects = slices.Delete(idleObjects, i, i+1)
 		must.NoError(t, o.reset())
 	}
+
 	t.Cleanup(func() {
-		if idleObjects = append(idleObjects, o); len(idleObjects) > mostIdle {
+		idleObjects = append(idleObjects, o)
+		if len(idleObjects) > mostIdle {
 			must.NoError(t, idleObjects[0].close())
 			idleObjects = slices.Delete(idleObjects, 0, 1)
 		}
 	})
+
 	return o
 }
 
@@ -89,12 +93,14 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 
 func (o *rigObjects) programsAtTC(t *testing.T) *tcPrograms {
 	t.Helper()
+
 	if o.tc == nil {
 		origin, err := readOrigin(o.Origins)
 		must.NoError(t, err)
 		o.tc, err = loadTC(&o.directorMaps, origin.HashSeed)
 		must.NoError(t, err)
 	}
+
 	return o.tc
 }
 
@@ -103,8 +109,10 @@ func (o *rigObjects) close() error {
 	if o.tc != nil {
 		err = o.tc.Close()
 	}
+
 	for _, m := range o.mapped {
 		err = errors.Join(err, m.close())
 	}
+
 	return errors.Join(err, o.dests.close(), o.directorObjects.Close())
 }

@@ -40,6 +40,7 @@ func eachHook(t *testing.T, test func(t *testing.T, s *site)) {
 func newSite(t *testing.T, hook pins.Hook) *site {
 	t.Helper()
 	need.Programs(t, "ip", "ethtool", "nft")
+
 	s := &site{rig: newRig(t, spliceConnections), port: masqPort}
 	s.client = s.machine(t, frontName, routerMAC, hook, func(f family) []netip.Addr { return []netip.Addr{f.router, f.client} })
 	s.server = s.machine(t, backName, serverMAC(2), hook, func(f family) []netip.Addr { return []netip.Addr{f.server} })
@@ -49,8 +50,10 @@ func newSite(t *testing.T, hook pins.Hook) *site {
 	s.server(func() { shell(t, "ip route add default via 198.51.100.1; ip route add default via 2001:db8:3::1") })
 	links.AddAddress(t, backName, families[0].host(localHost).String()+"/32")
 	links.AddAddress(t, backName, families[1].host(localHost).String()+"/128")
+
 	tc := s.borrowed.programsAtTC(t)
 	attachAtIngress(t, tc.SendSegment, "lo")
+
 	for row, name := range []string{frontName, backName} {
 		device := links.Device(t, name)
 		if hook == pins.XDP {
@@ -62,11 +65,13 @@ func newSite(t *testing.T, hook pins.Hook) *site {
 		} else {
 			attachAtIngress(t, tc.DroverTc, name)
 		}
+
 		must.NoError(t, netlink.FilterAdd(&netlink.BpfFilter{
 			FilterAttrs: netlink.FilterAttrs{LinkIndex: device.Attrs().Index, Parent: netlink.HANDLE_MIN_EGRESS, Protocol: unix.ETH_P_ALL},
 			Fd:          tc.LeaveByInterface.FD(), DirectAction: true,
 		}))
 	}
+
 	s.runClock(t)
 	return s
 }
@@ -74,12 +79,16 @@ func newSite(t *testing.T, hook pins.Hook) *site {
 // machine moves the far end of one of the rig's links into a namespace of its own.
 func (s *site) machine(t *testing.T, link string, mac net.HardwareAddr, hook pins.Hook, addresses func(family) []netip.Addr) func(func()) {
 	t.Helper()
-	in, name := links.Other(t), link+"_peer"
+
+	in := links.Other(t)
+	name := link + "_peer"
 	var there netns.NsHandle
 	in(func() { there, _ = netns.Get() })
 	defer there.Close()
+
 	must.NoError(t, netlink.LinkSetHardwareAddr(links.Device(t, name), mac))
 	must.NoError(t, netlink.LinkSetNsFd(links.Device(t, name), int(there)))
+
 	in(func() {
 		must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
 		for i, bits := range []string{"/24", "/64"} {
@@ -87,10 +96,12 @@ func (s *site) machine(t *testing.T, link string, mac net.HardwareAddr, hook pin
 				links.AddAddress(t, name, a.String()+bits)
 			}
 		}
+
 		if hook == pins.XDP {
 			shell(t, "ethtool -K "+name+" tx off")
 		}
 	})
+
 	return in
 }
 
@@ -98,8 +109,11 @@ func (s *site) machine(t *testing.T, link string, mac net.HardwareAddr, hook pin
 func (s *site) runClock(t *testing.T) {
 	check, err := net.ListenUDP("udp4", nil)
 	must.NoError(t, err)
+
 	var running sync.WaitGroup
-	begin, ticker, done := time.Now(), time.NewTicker(20*time.Millisecond), make(chan struct{})
+	begin := time.Now()
+	ticker := time.NewTicker(20 * time.Millisecond)
+	done := make(chan struct{})
 	running.Go(func() {
 		for {
 			select {
@@ -107,10 +121,12 @@ func (s *site) runClock(t *testing.T) {
 				return
 			case <-ticker.C:
 			}
+
 			now := directorTurn{Now: s.now + s.skipped.Load() + uint32(time.Since(begin).Milliseconds())}
 			if _, err := s.objects.TurnTimer.Run(&ebpf.RunOptions{Context: now}); err != nil {
 				t.Errorf("turn the timer: %v", err)
 			}
+
 			_, _ = check.WriteToUDPAddrPort([]byte("ping"), netip.AddrPortFrom(families[0].server, 9)) // the next one follows
 		}
 	})
@@ -141,6 +157,7 @@ func (s *site) addPool(p splicePool, flags lvs.ServiceFlags) netip.AddrPort {
 	if p.forwarding == lvs.FullNAT {
 		service.Local = lvs.NewLocalAddresses(p.back.host(localHost))
 	}
+
 	s.addFullNAT(service, p.back.destination(s.port, p.forwarding, 1))
 	return service.Addr
 }
@@ -148,11 +165,13 @@ func (s *site) addPool(p splicePool, flags lvs.ServiceFlags) netip.AddrPort {
 // serve runs handle for each connection to a port of the server, until the test ends.
 func (s *site) serve(t *testing.T, port uint16, handle func(net.Conn)) {
 	t.Helper()
+
 	var l net.Listener
 	var err error
 	s.server(func() { l, err = net.Listen("tcp", netip.AddrPortFrom(netip.IPv6Unspecified(), port).String()) })
 	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			go func() {
@@ -182,5 +201,6 @@ func tcpInfo(c net.Conn) (info *unix.TCPInfo, err error) {
 	if err := raw.Control(func(fd uintptr) { info, err = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO) }); err != nil {
 		return nil, err
 	}
+
 	return info, err
 }

@@ -61,6 +61,7 @@ type rig struct {
 // 2001:db8:1::/64) is the router 192.0.2.254, 2001:db8:2::fe. Servers .1 to .250 on back are known.
 func newRig(t *testing.T, connections uint32) *rig {
 	t.Helper()
+
 	links.Enter(t)
 	r := &rig{t: t, now: 1_000_000}
 	r.front = rigLink(t, frontName, frontMAC, "192.0.2.1/24", "2001:db8:2::1/64")
@@ -76,24 +77,30 @@ func newRig(t *testing.T, connections uint32) *rig {
 	if atTC(t) {
 		r.tc = r.borrowed.programsAtTC(t)
 	}
+
 	var err error
 	r.table, err = newTable(&r.objects.directorMaps)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, r.table.unmap()) })
+
 	r.describe(1, r.front, frontMAC)
 	r.describe(2, r.back, backMAC)
 	r.turn(0)
+
 	return r
 }
 
 func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) int {
 	t.Helper()
+
 	links.AddVeth(t, name, name+"_peer")
 	link := links.Device(t, name)
 	must.NoError(t, netlink.LinkSetHardwareAddr(link, mac))
+
 	for _, cidr := range cidrs {
 		links.AddAddress(t, name, cidr)
 	}
+
 	return link.Attrs().Index
 }
 
@@ -155,31 +162,36 @@ func (r *rig) describe(row uint32, index int, mac net.HardwareAddr) {
 // turn advances the clock by the given milliseconds, and runs the timer once.
 func (r *rig) turn(milliseconds uint32) {
 	r.t.Helper()
+
 	r.now += milliseconds
 	if !r.probing {
 		r.postponeProbes()
 	}
+
 	code, err := r.objects.TurnTimer.Run(&ebpf.RunOptions{Context: directorTurn{Now: r.now}})
 	if err != nil || int32(code) < 0 {
 		r.t.Fatalf("turn the timer: code %d, %v", int32(code), err)
 	}
 }
 
-// postponeProbes forgets the resolved neighbours. Otherwise each would get one packet in five seconds through the kernel,
-// which a test run can't follow.
+// postponeProbes forgets the resolved neighbours. Otherwise each would get one packet in five
+// seconds through the kernel, which a test run can't follow.
 func (r *rig) postponeProbes() {
 	r.t.Helper()
+
 	var (
 		ticket   uint32
 		question directorQuestion
 		resolved []uint32
 	)
+
 	entries := r.objects.Questions.Iterate()
 	for entries.Next(&ticket, &question) {
 		if question.Answered != 0 {
 			resolved = append(resolved, ticket)
 		}
 	}
+
 	must.NoError(r.t, entries.Err())
 	for _, ticket := range resolved {
 		must.NoError(r.t, r.objects.Questions.Delete(ticket))
@@ -189,13 +201,16 @@ func (r *rig) postponeProbes() {
 // outcomes returns the counters that are not zero, as "verdict name" to value.
 func (r *rig) outcomes() map[string]uint64 {
 	r.t.Helper()
+
 	all, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
 	must.NoError(r.t, err)
+
 	counted := map[string]uint64{}
 	for _, c := range all {
 		if c.Value > 0 {
 			counted[c.Verdict+" "+c.Name] = c.Value
 		}
 	}
+
 	return counted
 }

@@ -38,7 +38,8 @@ func TestRulesFollowInterface(t *testing.T) {
 		links.AddVeth(t, "wan", "wan_peer")
 		notice()
 
-		lan, wan := links.Device(t, "lan"), links.Device(t, "wan")
+		lan := links.Device(t, "lan")
+		wan := links.Device(t, "wan")
 		wantRuleIndexes(t, lan.Attrs().Index, wan.Attrs().Index, wan.Attrs().Index)
 		must.NoError(t, netlink.LinkDel(wan))
 	}

@@ -16,18 +16,22 @@ import (
 // samplesOf returns the samples of a service.
 func (r *rig) samplesOf(k lvs.ServiceKey) (found []lvs.Sample) {
 	r.t.Helper()
+
 	all, err := r.table.Samples()
 	must.NoError(r.t, err)
+
 	for _, s := range all { //nolint:gocritic // a test's few copies
 		if s.Virtual == k.Addr {
 			found = append(found, s)
 		}
 	}
+
 	return found
 }
 
 func (c *talk) wantsSides(when string, client, server lvs.Side) lvs.Sample {
 	c.t.Helper()
+
 	got := c.samplesOf(c.service.ServiceKey)
 	want := []lvs.Sample{{
 		Client: c.request.from, Virtual: c.request.to, Destination: c.server().Addr, Forwarding: c.pool.forwarding, FromClient: client, FromServer: server,
@@ -35,6 +39,7 @@ func (c *talk) wantsSides(when string, client, server lvs.Side) lvs.Sample {
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreTypes(time.Time{}), cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {
 		c.t.Fatalf("%s (-want +got):\n%s", when, diff)
 	}
+
 	return got[0]
 }
 
@@ -44,7 +49,8 @@ func TestSampleFollowsBothSides(t *testing.T) {
 	eachTalk(t, 0, func(t *testing.T, c *talk) {
 		c.turn(1000)
 		c.shake()
-		client, server := lvs.Side{Packets: 1, SYNs: 1}, lvs.Side{Packets: 1, SYNs: 1}
+		client := lvs.Side{Packets: 1, SYNs: 1}
+		server := lvs.Side{Packets: 1, SYNs: 1}
 		c.wantsSides("SYN-ACK", client, server)
 
 		c.turn(50)
@@ -68,7 +74,11 @@ func TestSampleFollowsBothSides(t *testing.T) {
 		c.fromClient(tcpSegment{flags: "FA", seq: clientISN + 1 + uint32(len(get)), ack: uint32(len(answer))}.with(nop, nop, duplicate))
 		c.fromServer(tcpSegment{flags: "R", seq: 1134})
 		c.fromServer(tcpSegment{flags: "R", seq: 1134})
-		client.Packets, client.FIN, client.Gap, server.Packets, server.RST = 4, true, false, 7, true
+		client.Packets = 4
+		client.FIN = true
+		client.Gap = false
+		server.Packets = 7
+		server.RST = true
 		c.wantsSides("closed", client, server)
 	})
 }
@@ -111,9 +121,11 @@ func TestSampleBehindTheSynProxy(t *testing.T) {
 
 // TestOnlyTheSampleLeavesTheShortPath: a server gets one sample in its interval, which is followed for a limited time.
 func TestOnlyTheSampleLeavesTheShortPath(t *testing.T) {
-	r, f := newRig(t, 4096), families[0]
+	r := newRig(t, 4096)
+	f := families[0]
 	key := f.service(lvs.TCP, routePort)
 	r.addService(key, f.destination(routePort, lvs.DirectRoute, 1))
+
 	quick := func(port uint16, flags byte, n int) uint64 {
 		before := r.inLanes()
 		for range n {
@@ -121,6 +133,7 @@ func TestOnlyTheSampleLeavesTheShortPath(t *testing.T) {
 		}
 		return r.inLanes() - before
 	}
+
 	r.turn(1000)
 	quick(1001, flagSYN, 2) // a server's first two packets look up its hop
 	got := []uint64{quick(1002, flagSYN, 1), quick(1002, flagACK, 10), quick(1001, flagACK, 125), quick(1001, flagACK, 10)}
@@ -131,6 +144,7 @@ func TestOnlyTheSampleLeavesTheShortPath(t *testing.T) {
 	if diff := cmp.Diff([]uint64{1, 10, 0, 9, 0, 0, 9}, got); diff != "" {
 		t.Errorf("packets on the short path (-want +got):\n%s", diff)
 	}
+
 	samples := r.samplesOf(key)
 	if len(samples) != 2 || samples[0].Client.Port() != 1001 || !samples[0].Left || !samples[1].Left || !samples[0].FromClient.BareSYN {
 		t.Errorf("want two samples that were left, of bare SYNs, got %+v", samples)

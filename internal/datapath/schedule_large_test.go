@@ -11,7 +11,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// farApart sets a weight for a few servers only: at the ends of groups and of the list, and where mh's share of it begins.
+// farApart sets a weight for a few servers only: at the ends of groups and of the list, and where
+// mh's share of it begins.
 func farApart(position int) int32 {
 	return map[int]int32{127: 1, 1024: 2, 4098: 1, 4099: 3, 6015: 2, 8191: 4}[position]
 }
@@ -23,6 +24,7 @@ func TestScheduleOfMostServers(t *testing.T) {
 
 func TestSlowScheduleOfMostServers(t *testing.T) {
 	tier.Slow(t)
+
 	mixed := func(position int) int32 { return int32(position * 7 % 23) }
 	for _, row := range []struct {
 		name    string
@@ -44,30 +46,40 @@ func scheduleLarge(t *testing.T, servers int, weight func(position int) int32, u
 	r := newRig(t, 1<<12)
 	w := serviceTwin(r, t, lvs.Service{ServiceKey: ruleKey, Scheduler: "fo", Flags: lvs.SchedFlag1 | lvs.SchedFlag2})
 	must.NoError(t, r.table.Begin())
+
 	for n := range servers {
 		s := schedule.Server{Addr: w.address(n)}.Reweigh(weight(servers - 1 - n))
 		must.NoError(t, r.table.AddDestination(ruleKey, lvs.Destination{Addr: s.Addr, Weight: s.Weight, Forwarding: lvs.Masquerade, Upper: upper}))
 		w.servers = append(w.servers, s)
 	}
+
 	must.NoError(t, r.table.Commit())
 	slices.Reverse(w.servers)
 	_, service, err := r.table.find(ruleKey)
 	must.NoError(t, err)
+
 	list := r.table.list(service.Block)
 	w.countless = true // a listing for each connection would take too long
+
 	for _, name := range schedule.Names() {
 		w.reschedule(t, name)
+
 		for i := range connections {
 			for at, e := range list {
-				s, conns := &w.servers[at], r.table.connCounts(e.slot())
-				s.Active, s.Inactive, s.Overloaded = conns.Active, conns.Inactive, r.table.destConns.at(e.slot()).Word&connsOverload != 0
+				s := &w.servers[at]
+				conns := r.table.connCounts(e.slot())
+				s.Active = conns.Active
+				s.Inactive = conns.Inactive
+				s.Overloaded = r.table.destConns.at(e.slot()).Word&connsOverload != 0
 			}
+
 			w.open = nil
 			w.connect(t, netip.AddrFrom4([4]byte{203, 0, 113, byte(i * 31)}))
 			if i%3 != 0 && len(w.open) > 0 {
 				w.establish(w.open[0])
 			}
 		}
+
 		r.expireAll()
 	}
 }

@@ -15,18 +15,23 @@ func TestLeastWithReleasedBlock(t *testing.T) {
 	for i := range 100 {
 		w.add(t, int32(1+i%5))
 	}
+
 	var block uint32
 	for _, s := range r.table.stored {
 		block = s.Block
 	}
+
 	head := r.table.head(block)
 	head.Step, head.Chunks = 0, head.Table+2 // seven groups
+
 	for i, e := range r.table.list(block) {
 		r.table.dests.at(e.slot()).Group = uint32(i / 16)
 	}
+
 	for i := range 400 {
 		w.connect(t, netip.AddrFrom4([4]byte{203, 0, 113, byte(i)}))
 	}
+
 	if head.Servers != 100 {
 		t.Fatalf("the block has %d servers, want 100", head.Servers)
 	}

@@ -14,14 +14,17 @@ const schedulePort = 80
 // is false when the client was told that no server takes connections.
 func (r *rig) connect(f flow) (server netip.AddrPort, ok bool) {
 	r.t.Helper()
+
 	verdict, out := r.receive(r.front, f.frame(frontMAC, flagSYN))
 	if verdict != xdpRedirect {
 		r.t.Fatalf("connection of %v: verdict %d; outcomes %v", f, verdict, r.outcomes())
 	}
+
 	sent, ok := flowOf(out)
 	if ok && sent.from != f.from {
 		r.t.Fatalf("connection of %v became %v", f, sent)
 	}
+
 	return sent.to, ok
 }
 
@@ -45,8 +48,10 @@ func realServer(n int, family lvs.Family) netip.AddrPort {
 	if family == lvs.IPv6 {
 		base = netip.MustParseAddr("2001:db8:3::64")
 	}
+
 	b := base.AsSlice()
 	b[len(b)-1] += byte(n)
 	addr, _ := netip.AddrFromSlice(b)
+
 	return netip.AddrPortFrom(addr, schedulePort)
 }

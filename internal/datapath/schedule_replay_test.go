@@ -33,6 +33,7 @@ type kernelReplay struct {
 
 func (k *kernelReplay) do(t *testing.T, line string) {
 	t.Helper()
+
 	command, rest, _ := strings.Cut(line, " ")
 	args := strings.Fields(rest)
 	switch command {
@@ -68,6 +69,7 @@ func recordedService(args []string) lvs.Service {
 		ServiceKey: lvs.ServiceKey{Protocol: lvs.TCP, Addr: vip, Family: lvs.FamilyOf(vip.Addr())},
 		Scheduler:  args[1],
 	}
+
 	flags := strings.Join(args[2:], "")
 	if strings.Contains(flags, "-fallback") {
 		s.Flags |= lvs.SchedFlag1
@@ -75,6 +77,7 @@ func recordedService(args []string) lvs.Service {
 	if strings.Contains(flags, "-port") {
 		s.Flags |= lvs.SchedFlag2
 	}
+
 	return s
 }
 
@@ -85,14 +88,17 @@ func (k *kernelReplay) server(args []string) lvs.Destination {
 	if k.hashed {
 		d.Addr = k.recordedServer(n)
 	}
+
 	if len(args) > 1 {
 		weight, _ := strconv.Atoi(args[1])
 		d.Weight = int32(weight)
 	}
+
 	if len(args) > 2 {
 		upper, _ := strconv.Atoi(args[2])
 		d.Upper = uint32(upper)
 	}
+
 	return d
 }
 
@@ -106,9 +112,11 @@ func (k *kernelReplay) recordedServer(n int) netip.AddrPort {
 	case vip.As4()[0] == 10:
 		base = netip.MustParseAddr("10.2.0.0")
 	}
+
 	b := base.AsSlice()
 	b[len(b)-1] = byte(n)
 	addr, _ := netip.AddrFromSlice(b)
+
 	return netip.AddrPortFrom(addr, schedulePort)
 }
 
@@ -116,6 +124,7 @@ func (k *kernelReplay) recordedServer(n int) netip.AddrPort {
 // though they were in use. (If the clock moved instead, the held connections would be over.)
 func ageReplicaSets(t *testing.T, sets *ebpf.Map) {
 	t.Helper()
+
 	var key directorLocalityKey
 	var set directorReplicas
 	found := map[directorLocalityKey]directorReplicas{} // first: an update moves its key, and the walk would go in circles
@@ -123,6 +132,7 @@ func ageReplicaSets(t *testing.T, sets *ebpf.Map) {
 	for all.Next(&key, &set) {
 		found[key] = set
 	}
+
 	must.NoError(t, all.Err())
 	for key, set := range found {
 		set.Changed -= uint32((schedule.LocalityExpiration + time.Second).Milliseconds())
@@ -134,6 +144,7 @@ func ageReplicaSets(t *testing.T, sets *ebpf.Map) {
 // when more than N are open.
 func (k *kernelReplay) connections(t *testing.T, how, recorded []string) {
 	t.Helper()
+
 	sources := recordedSources(how[1])
 	port, _ := strconv.Atoi(how[2])
 	window, err := strconv.Atoi(strings.TrimPrefix(how[0], "window"))
@@ -147,24 +158,29 @@ func (k *kernelReplay) connections(t *testing.T, how, recorded []string) {
 			picked = append(picked, "ERR")
 			continue
 		}
+
 		host := server.Addr().AsSlice()
 		number := host[len(host)-1]
 		if !k.hashed {
 			number -= realServer(0, k.service.Family).Addr().AsSlice()[len(host)-1]
 		}
+
 		picked = append(picked, fmt.Sprintf("r%d", number))
 		k.establish(f)
+
 		switch {
 		case how[0] == "closed":
 			k.reset(f)
 		case windowed:
 			k.open = append(k.open, f)
 		}
+
 		if len(k.open) > window {
 			k.reset(k.open[0])
 			k.open = k.open[1:]
 		}
 	}
+
 	if diff := cmp.Diff(recorded, picked); diff != "" {
 		t.Errorf("connect %s (-kernel +programs):\n%s", strings.Join(how, " "), diff)
 	}
@@ -178,11 +194,13 @@ func recordedSources(list string) (all []netip.Addr) {
 		if found {
 			n, _ = strconv.Atoi(count)
 		}
+
 		for addr := netip.MustParseAddr(first); n > 0; n-- {
 			all = append(all, addr)
 			addr = addr.Next()
 		}
 	}
+
 	return all
 }
 
@@ -194,19 +212,24 @@ func usesMaglev(lines []string) bool {
 // replayRecordings replays sections: a name, then lines.
 func replayRecordings(t *testing.T, sections [][]string) {
 	t.Helper()
+
 	r := newRig(t, 1<<15)
 	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
+
 	for host := 2; host < 10; host++ {
 		permanent(t, r.front, fmt.Sprintf("2001:db8:2::%d", host), routerMAC)
 	}
+
 	for _, lines := range sections {
 		k := kernelReplay{rig: r, hashed: usesMaglev(lines)}
 		for _, line := range lines[1:] {
 			k.do(t, line)
 		}
+
 		if t.Failed() {
 			t.Fatalf("in section %q", lines[0])
 		}
+
 		must.NoError(t, r.table.Flush())
 	}
 }
@@ -218,9 +241,11 @@ func TestScheduleAsRecordedWithEdits(t *testing.T) {
 	for _, section := range strings.Split(recording(t, "edits.txt"), "== ")[1:] {
 		sections = append(sections, strings.Split(strings.TrimSpace(section), "\n"))
 	}
+
 	if len(sections) != 115 {
 		t.Fatalf("the recording has %d sections", len(sections))
 	}
+
 	replayRecordings(t, sections)
 }
 
@@ -237,13 +262,16 @@ func TestScheduleAsRecorded(t *testing.T) {
 		if m == nil {
 			t.Fatalf("not a run: %q", line)
 		}
+
 		lines := append([]string{line, "service " + m[6] + ":80 " + m[1] + " " + m[3]}, recordedAdds(m[2])...)
 		how := strings.Replace(m[7], "held", "hold", 1) + " " + strings.Replace(m[4], "..", "+", 1) + " " + m[5]
 		sections = append(sections, append(lines, "connect "+how+": "+m[8]))
 	}
+
 	if len(sections) != 87 {
 		t.Fatalf("the recording has %d runs, want 87", len(sections))
 	}
+
 	replayRecordings(t, append(sections, runsWithEdits(t, edited)...))
 }
 
@@ -251,12 +279,14 @@ func TestScheduleAsRecorded(t *testing.T) {
 // stands in the recording's script, so it is repeated here.
 func runsWithEdits(t *testing.T, text string) (sections [][]string) {
 	t.Helper()
+
 	var answers []string
 	for _, line := range strings.Split(strings.TrimSpace(text), "\n")[1:] {
 		if !strings.HasPrefix(line, "==") {
 			answers = append(answers, line[strings.LastIndex(line, ": ")+1:])
 		}
 	}
+
 	const closed, window = "connect closed 10.1.0.2 20000:", "connect window8 10.1.0.2 20000:"
 	for _, s := range []struct {
 		service, weights string
@@ -275,15 +305,19 @@ func runsWithEdits(t *testing.T, text string) (sections [][]string) {
 		lines := append([]string{s.service, "service " + s.service}, recordedAdds(s.weights)...)
 		for _, step := range s.steps {
 			if strings.HasPrefix(step, "connect") {
-				step, answers = step+" "+answers[0], answers[1:]
+				step = step + " " + answers[0]
+				answers = answers[1:]
 			}
 			lines = append(lines, step)
 		}
+
 		sections = append(sections, lines)
 	}
+
 	if len(answers) > 0 {
 		t.Errorf("%d lines of the recording were not replayed", len(answers))
 	}
+
 	return sections
 }
 
@@ -309,25 +343,31 @@ var recordedMark = regexp.MustCompile(`^(\w+) fwmark w=(\S+) src=(\S+) sport=(\d
 func TestScheduleOfMarksAsRecorded(t *testing.T) {
 	r := newRig(t, 1<<12)
 	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
+
 	lines := strings.Split(strings.TrimSpace(recording(t, "fwmark.txt")), "\n")
 	if len(lines) != 8 {
 		t.Fatalf("the recording has %d runs", len(lines))
 	}
+
 	for i, line := range lines {
 		m := recordedMark.FindStringSubmatch(line)
 		if m == nil {
 			t.Fatalf("not a run: %q", line)
 		}
+
 		mark := uint32(i + 1)
 		rule := lvs.MarkRule{Value: mark, Mask: ^uint32(0), Destination: netip.MustParsePrefix("10.8.0.0/24")}
 		must.NoError(t, r.table.SetMarks([]lvs.MarkRule{rule}))
+
 		k := kernelReplay{rig: r, service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: mark, Family: lvs.IPv4}, Scheduler: m[1]}}
 		must.NoError(t, r.table.AddService(k.service))
+
 		for _, add := range recordedAdds(m[2]) {
 			d := k.server(strings.Fields(add)[1:])
 			d.Addr = netip.AddrPortFrom(d.Addr.Addr(), 0)
 			must.NoError(t, r.table.AddDestination(k.service.ServiceKey, d))
 		}
+
 		port, _ := strconv.Atoi(m[4])
 		recorded := strings.Fields(m[5])
 		var picked []string
@@ -336,16 +376,20 @@ func TestScheduleOfMarksAsRecorded(t *testing.T) {
 				protocol: lvs.TCP, from: netip.AddrPortFrom(netip.MustParseAddr(m[3]), uint16(port+n)),
 				to: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 8, 0, byte(1 + n)}), 80),
 			}
+
 			server, ok := k.connect(f)
 			if !ok {
 				t.Fatalf("%s: connection %d was refused", line, n+1)
 			}
+
 			picked = append(picked, fmt.Sprintf("r%d", server.Addr().As4()[3]-realServer(0, lvs.IPv4).Addr().As4()[3]))
 			k.establish(f)
 		}
+
 		if diff := cmp.Diff(recorded, picked); diff != "" {
 			t.Errorf("%s (-kernel +programs):\n%s", line, diff)
 		}
+
 		must.NoError(t, r.table.Flush())
 	}
 }

@@ -19,22 +19,27 @@ func TestReusedEnds(t *testing.T) {
 	})
 	w.add(t, 1)
 	w.add(t, 1)
+
 	f := flow{protocol: lvs.TCP, from: netip.MustParseAddrPort("203.0.113.1:1024"), to: vip}
 	for n := range 4 {
 		server, ok := r.connect(f)
 		if want := w.servers[n%2].Addr; !ok || server != want {
 			t.Errorf("connection %d went to %v (%t), want %v", n, server, ok, want)
 		}
+
 		r.establish(f)
 		r.reset(f)
 		wantConnections(t, r, 1)
 	}
+
 	for at := range w.servers {
 		w.edit(t, at, 0)
 	}
+
 	if server, ok := r.connect(f); ok {
 		t.Errorf("went to %v, without a server", server)
 	}
+
 	wantConnections(t, r, 0)
 	w.edit(t, 0, 1)
 	r.connect(f)
@@ -44,6 +49,7 @@ func TestReusedEnds(t *testing.T) {
 	if verdict, _ := r.receive(r.front, f.frame(frontMAC, flagSYN)); verdict != xdpPass {
 		t.Errorf("without a service: verdict %d, want %d", verdict, xdpPass)
 	}
+
 	wantConnections(t, r, 0)
 }
 

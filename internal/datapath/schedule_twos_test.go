@@ -20,6 +20,7 @@ func TestTwosByChance(t *testing.T) {
 		{"the first is busy", 0, 4.0 / 9},
 		{"the second is busy", 1, 1.0 / 9},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			r := newRig(t, 1<<12)
@@ -29,9 +30,11 @@ func TestTwosByChance(t *testing.T) {
 			})
 			w.add(t, 1)
 			w.add(t, 1)
+
 			_, row, err := r.table.find(w.service.ServiceKey)
 			must.NoError(t, err)
 			r.table.destConns.at(r.table.list(row.Block)[test.busy].slot()).Word = 1 << 20
+
 			const connections = 900
 			taken := 0
 			for n := range connections {
@@ -44,6 +47,7 @@ func TestTwosByChance(t *testing.T) {
 					taken++
 				}
 			}
+
 			// Six standard deviations of 900 trials are 90 at most: one run in 500 million is outside.
 			if want := test.share * connections; float64(taken) < want-90 || float64(taken) > want+90 {
 				t.Errorf("the busy server took %d of %d connections, want about %.0f", taken, connections, want)

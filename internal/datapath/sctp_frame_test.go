@@ -18,6 +18,7 @@ var chunkTypes = map[string]byte{
 // sctp returns an SCTP packet with the chunks that flags names, joined by "+". Each has the payload as its value.
 func (s ipPacket) sctp(t testing.TB) []byte {
 	t.Helper()
+
 	data := binary.BigEndian.AppendUint16(nil, s.from.Port())
 	data = binary.BigEndian.AppendUint16(data, s.to.Port())
 	data = append(data, 0x12, 0x34, 0x56, 0x78, 0, 0, 0, 0)
@@ -29,15 +30,18 @@ func (s ipPacket) sctp(t testing.TB) []byte {
 		data = binary.BigEndian.AppendUint16(append(data, kind, 0), uint16(4+len(s.payload)))
 		data = append(append(data, s.payload...), make([]byte, -len(s.payload)&3)...)
 	}
+
 	if !s.noChecksum {
 		binary.LittleEndian.PutUint32(data[8:], crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 	}
+
 	return data
 }
 
 // eachSCTP runs f for both families, with services by direct routing and by NAT, and an empty connection table.
 func eachSCTP(t *testing.T, f func(t *testing.T, r *rig, f family)) {
 	t.Helper()
+
 	r := newRig(t, 4096)
 	for _, fam := range families {
 		r.addService(fam.service(lvs.SCTP, routePort), fam.destination(routePort, lvs.DirectRoute, 1))
@@ -47,15 +51,21 @@ func eachSCTP(t *testing.T, f func(t *testing.T, r *rig, f family)) {
 	}
 }
 
-// chunks sends packets that are written as ">INIT <INIT-ACK": from the client to a port of the VIP, and from the server.
+// chunks sends packets that are written as ">INIT <INIT-ACK": from the client to a port of the VIP,
+// and from the server.
 func (r *rig) chunks(f family, port uint16, script string) {
 	r.t.Helper()
+
 	for _, word := range strings.Fields(script) {
-		in, side := f.request(lvs.SCTP, port), r.front
+		in := f.request(lvs.SCTP, port)
+		side := r.front
 		if word[0] == '<' {
-			in, side = f.reply(lvs.SCTP), r.back
+			in = f.reply(lvs.SCTP)
+			side = r.back
 		}
-		in.flags, in.payload = word[1:], pattern(5)
+
+		in.flags = word[1:]
+		in.payload = pattern(5)
 		r.receive(side, in.frame(r.t))
 	}
 }

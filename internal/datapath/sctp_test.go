@@ -21,11 +21,20 @@ func TestSCTPForwarded(t *testing.T) {
 			in := shape(f.reply(lvs.SCTP))
 			r.wants("reply, "+name, r.back, in.frame(t), xdpRedirect, f.toClient(in).frame(t))
 		}
+
 		for _, row := range shapes {
 			both(row.name, row.shape)
 		}
-		both("a length with all low bits", func(s ipPacket) ipPacket { s.payload = pattern(1020 - 16); return s })
-		both("the CRC left to a device", func(s ipPacket) ipPacket { s.noChecksum = true; return s })
+
+		both("a length with all low bits", func(s ipPacket) ipPacket {
+			s.payload = pattern(1020 - 16)
+			return s
+		})
+
+		both("the CRC left to a device", func(s ipPacket) ipPacket {
+			s.noChecksum = true
+			return s
+		})
 	})
 }
 
@@ -34,12 +43,15 @@ func TestSCTPFragments(t *testing.T) {
 	eachSCTP(t, func(t *testing.T, r *rig, f family) {
 		in := f.datagram(lvs.SCTP, masqPort)
 		r.eachFragment(t, "request", r.front, in, f.toServer(in, lvs.Masquerade))
+
 		for _, size := range []int{1 << 11, 1 << 12, 1 << 13, 1 << 14, 1 << 15} {
 			in.payload = pattern(size + 1)
 			r.wants(fmt.Sprint(size, " bytes"), r.front, in.fragments(t, 64)[0], xdpRedirect, f.toServer(in, lvs.Masquerade).fragments(t, 64)[0])
 		}
+
 		reply := f.reply(lvs.SCTP)
-		reply.flags, reply.payload = "HEARTBEAT+DATA", pattern(101)
+		reply.flags = "HEARTBEAT+DATA"
+		reply.payload = pattern(101)
 		r.wants("two chunks", r.back, reply.fragments(t, 160)[0], xdpRedirect, f.toClient(reply).fragments(t, 160)[0])
 	})
 }
@@ -70,13 +82,15 @@ func TestSCTPStates(t *testing.T) {
 		} {
 			r.chunks(f, row.port, row.script)
 			c := r.only()
-			if name := lvs.StateName(c.Protocol, c.State); name != row.state || c.Active != (name == "ESTABLISHED") ||
+			name := lvs.StateName(c.Protocol, c.State)
+			if name != row.state || c.Active != (name == "ESTABLISHED") ||
 				c.Expires != row.seconds*time.Second || c.Expires != lvs.SCTPTimeout(c.State) || r.pool().HalfOpen != row.halfOpen {
 				t.Errorf("%s: %s, %+v, %d half-open; want %+v", row.script, name, c, r.pool().HalfOpen, row)
 			}
 			if wrong := r.auditCounts(); wrong != nil {
 				t.Error(row.script, wrong)
 			}
+
 			r.expireAll()
 		}
 	})
@@ -87,6 +101,7 @@ func TestSCTPWithoutConnection(t *testing.T) {
 		in := f.request(lvs.SCTP, routePort)
 		r.tune("sloppy_tcp", "1")
 		r.tune("sloppy_sctp", "0")
+
 		r.counted(map[string]uint64{"pass no_connection": 2, "pass malformed": 1, "forward route": 1}, func() {
 			in.flags = "DATA"
 			r.passes("DATA", r.front, in.frame(t))
@@ -97,9 +112,11 @@ func TestSCTPWithoutConnection(t *testing.T) {
 			in.flags = "DATA"
 			r.receive(r.front, in.frame(t))
 		})
+
 		if c := r.only(); c.State != lvs.SCTPEstablished {
 			t.Errorf("DATA with sloppy_sctp opens %+v, want it established", c)
 		}
+
 		r.expireAll()
 		r.counted(map[string]uint64{"forward route": 1}, func() { r.chunks(f, routePort, ">COOKIE-ECHO+ABORT") })
 	})
@@ -108,11 +125,19 @@ func TestSCTPWithoutConnection(t *testing.T) {
 func TestSCTPErrorRelayed(t *testing.T) {
 	eachSCTP(t, func(t *testing.T, r *rig, f family) {
 		r.chunks(f, masqPort, ">INIT")
-		reply, e := f.reply(lvs.SCTP), f.tooBig
-		e.source, e.destination, e.hops, e.mtu = routerMAC, frontMAC, 50, 1280
-		e.from, e.to, e.quote = f.router, f.vip, f.quoteOf(t, f.toClient(reply), 8)
+		reply := f.reply(lvs.SCTP)
+		e := f.tooBig
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.hops = 50
+		e.mtu = 1280
+		e.from = f.router
+		e.to = f.vip
+		e.quote = f.quoteOf(t, f.toClient(reply), 8)
+
 		want := e.sent(backMAC, serverMAC(2))
-		want.to, want.quote = f.server, f.translated(t, e.quote, f.toClient(reply).snat(reply.from))
+		want.to = f.server
+		want.quote = f.translated(t, e.quote, f.toClient(reply).snat(reply.from))
 		r.wants("too big", r.front, e.frame(t), xdpRedirect, want.frame(t))
 	})
 }
@@ -124,15 +149,18 @@ func TestSCTPAdopted(t *testing.T) {
 		if early := m.changes(t, false); early != nil {
 			t.Errorf("synced before it is established: %v", early)
 		}
+
 		r.chunks(f, masqPort, "<COOKIE-ACK")
 		reported := m.changes(t, false)
 		r.expireAll()
 		if n, err := m.Adopt(reported); n != 1 || err != nil {
 			t.Fatalf("adopted %d, %v", n, err)
 		}
+
 		in := f.reply(lvs.SCTP)
 		in.flags = "DATA"
 		r.wants("the server's packet", r.back, in.frame(t), xdpRedirect, f.toClient(in).frame(t))
+
 		for _, step := range []struct {
 			script string
 			open   int
@@ -151,6 +179,7 @@ func TestSCTPDenied(t *testing.T) {
 		r.chunks(f, routePort, ">INIT >COOKIE-ECHO")
 		rule := lvs.AccessRule{Deny: true, Source: netip.PrefixFrom(f.client, f.client.BitLen()), VIP: f.vip, Protocol: lvs.SCTP, Port: routePort}
 		must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
+
 		r.counted(map[string]uint64{"drop access": 1, "forward masq_in": 1}, func() {
 			r.chunks(f, routePort, ">DATA")
 			r.chunks(f, masqPort, ">INIT")

@@ -22,15 +22,19 @@ func checkSharing(t *testing.T, f folder) {
 	shares := func() bool { return must.Get(Open(false)).Close() == nil && SharedNamespace() == f.Namespace() }
 	stop := KeepOpen()
 	must.Eventually(t, "a shared view", shares)
-	if stop(); shares() {
+	stop()
+	if shares() {
 		t.Fatal("a view is shared after stop")
 	}
 	defer KeepOpen()()
 	must.Eventually(t, "a shared view", shares)
-	reader, other := must.Get(Open(false)), must.Get(Open(false))
+	reader := must.Get(Open(false))
+	other := must.Get(Open(false))
 	defer reader.Close()
-	if must.NoError(t, errors.Join(other.Close(), other.Close())); reader.view != other.view || reader.sharers.Load() != 1 {
-		t.Fatalf("the readers have the views %p and %p, with %d sharers", reader.view, other.view, reader.sharers.Load())
+	must.NoError(t, errors.Join(other.Close(), other.Close()))
+	if reader.view != other.view || reader.sharers.Load() != 1 {
+		t.Fatalf("the readers have the views %p and %p, with %d sharers",
+			reader.view, other.view, reader.sharers.Load())
 	}
 
 	vip := VIP{Addr: ruleKey.Addr.Addr(), Standby: true}
@@ -61,13 +65,15 @@ func checkSharing(t *testing.T, f folder) {
 			if keys := reader.keys.Load(); keys == nil || first != nil && keys != first {
 				t.Errorf("%s: the map of services was listed again", step.name)
 			}
+
 			first = reader.keys.Load()
 		}
 	}
 
 	h, err := Reconcile()
 	must.NoError(t, err)
-	if pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*")); h.links == nil || len(h.links) == 0 && len(pinned) > 0 || !h.links.Attached() {
+	pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*"))
+	if h.links == nil || len(h.links) == 0 && len(pinned) > 0 || !h.links.Attached() {
 		t.Errorf("Holds polls %v, and the links are %v", h.links, pinned)
 	}
 	must.NoError(t, os.Rename(f.Pin(pins.ReadyPin), f.Pin("away")))
@@ -76,7 +82,8 @@ func checkSharing(t *testing.T, f folder) {
 	}
 	must.NoError(t, os.Rename(f.Pin("away"), f.Pin(pins.ReadyPin)))
 	held := h.Holds()
-	if must.NoError(t, sysctl.Set(loopback.Sysctls[3], "0")); !held || h.Holds() {
+	must.NoError(t, sysctl.Set(loopback.Sysctls[3], "0"))
+	if !held || h.Holds() {
 		t.Errorf("before and after a sysctl is cleared, Holds returns %t and %t", held, h.Holds())
 	}
 

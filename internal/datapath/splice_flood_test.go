@@ -20,6 +20,7 @@ import (
 // and the flood takes no entry. Without the SYN proxy, they don't.
 func TestSlowSynFlood(t *testing.T) {
 	tier.Slow(t)
+
 	const clients, flood = 200, 10 * spliceConnections
 	eachHook(t, func(t *testing.T, s *site) {
 		vip := s.addPool(splicePools[0], lvs.SynProxy)
@@ -27,7 +28,8 @@ func TestSlowSynFlood(t *testing.T) {
 		entries, err := s.table.Connections()
 		must.NoError(t, err)
 		answered := s.outcomes()["answer syn_cookie"]
-		t.Logf("with the SYN proxy: %d of %d at their first try; %d SYNs answered, %d entries", served, clients, answered, len(entries))
+		t.Logf("with the SYN proxy: %d of %d at their first try; %d SYNs answered, %d entries",
+			served, clients, answered, len(entries))
 		if served < clients*99/100 || len(entries) > clients || answered < flood {
 			t.Error("want 99 %, an answer to each SYN, and no entry for the flood")
 		}
@@ -45,9 +47,11 @@ func TestSlowSynFlood(t *testing.T) {
 // among them. It returns how many of those got the server's greeting without sending their SYN twice.
 func (s *site) flood(t *testing.T, vip netip.AddrPort, syns, clients int, timeout time.Duration) int {
 	t.Helper()
+
 	s.serve(t, vip.Port(), func(c net.Conn) { _, _ = io.WriteString(c, greeting) })
 	var wire int
 	s.client(func() { wire = listen(t, frontName+"_peer") })
+
 	sent := 0
 	send := func(n int) {
 		for range n {
@@ -57,6 +61,7 @@ func (s *site) flood(t *testing.T, vip netip.AddrPort, syns, clients int, timeou
 			sent++
 		}
 	}
+
 	send(syns)
 	var served atomic.Int32
 	var running sync.WaitGroup
@@ -68,12 +73,14 @@ func (s *site) flood(t *testing.T, vip netip.AddrPort, syns, clients int, timeou
 				return
 			}
 			defer c.Close()
+
 			info, err := tcpInfo(c)
 			if got, _ := io.ReadAll(c); err == nil && info.Total_retrans == 0 && string(got) == greeting {
 				served.Add(1)
 			}
 		})
 	}
+
 	running.Wait()
 	return int(served.Load())
 }

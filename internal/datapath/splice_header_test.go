@@ -10,20 +10,24 @@ import (
 // shake takes a connection with the PROXY protocol alone up to the client's third ACK.
 func (c *talk) shake() {
 	c.t.Helper()
+
 	want := fullSYN
 	want.seq = c.firstSeq()
 	c.serverGets("SYN", c.fromClient(fullSYN), want)
 	want = c.fullSYNACK()
 	want.ack = clientISN + 1
 	c.clientGets("SYN-ACK", c.fromServer(c.fullSYNACK()), want)
-	c.cookie, c.clock = serverISN, serverClock
+	c.cookie = serverISN
+	c.clock = serverClock
 }
 
 // passesBothWays checks that data passes unchanged, as on an ordinary connection.
 func (c *talk) passesBothWays() {
 	c.t.Helper()
+
 	reply := tcpSegment{flags: "A", seq: 0, ack: clientISN + 1, window: 64, data: "hello"}
 	c.clientGets("reply", c.fromServer(reply), reply)
+
 	for _, data := range []string{"", "GET"} {
 		s := tcpSegment{flags: "A", seq: clientISN + 1, ack: 5, window: 502, data: data}
 		c.serverGets("request", c.fromClient(s), s)
@@ -37,15 +41,19 @@ func TestProxyHeader(t *testing.T) {
 		m.changes(t, false)
 		c.shake()
 		c.serverGets("header", c.fromClient(c.thirdACK()), c.ourACK())
+
 		full := tcpSegment{flags: "A", seq: clientISN + 1, window: 502, data: string(pattern(1440))}
 		c.serverGets("first segment", c.fromClient(full), full)
 		if sent := m.changes(t, false); len(sent) != 0 {
 			t.Errorf("synced before the server has the header: %+v", sent)
 		}
+
 		c.atClient("the header's ACK", c.fromServer(tcpSegment{flags: "A", ack: clientISN + 1}))
-		if sent := m.changes(t, false); len(sent) != 1 || sent[0].Splice != (lvs.Splice{}) || sent[0].State != lvs.StateEstablished {
+		sent := m.changes(t, false)
+		if len(sent) != 1 || sent[0].Splice != (lvs.Splice{}) || sent[0].State != lvs.StateEstablished {
 			t.Errorf("synced %+v, want one ordinary connection", sent)
 		}
+
 		c.passesBothWays()
 	})
 }
@@ -61,6 +69,7 @@ func TestProxyHeaderLost(t *testing.T) {
 				} else {
 					c.open()
 				}
+
 				duplicate := tcpSegment{flags: "A", ack: c.firstSeq() + 1}.with(stamps(serverClock, clientClock))
 				for range 2 {
 					c.serverGets("data", c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, ack: c.cookie + 1, window: 502, data: "GET"}),
@@ -69,6 +78,7 @@ func TestProxyHeaderLost(t *testing.T) {
 					c.clientGets("one more duplicate", c.fromServer(duplicate),
 						tcpSegment{flags: "A", seq: c.cookie + 1, ack: clientISN + 1}.with(stamps(c.clock, clientClock)))
 				}
+
 				c.clientGets("greeting", c.fromServer(tcpSegment{flags: "A", ack: c.firstSeq() + 1, data: "220"}),
 					tcpSegment{flags: "A", seq: c.cookie + 1, ack: clientISN + 1, data: "220"})
 				c.serverGets("the greeting's ACK", c.fromClient(tcpSegment{flags: "A", seq: clientISN + 4, ack: c.cookie + 4, window: 9}),
@@ -86,12 +96,15 @@ func TestProxyHeaderLost(t *testing.T) {
 func TestProxyHeaderAndServerCookies(t *testing.T) {
 	eachTalk(t, lvs.ProxyProtocol, func(t *testing.T, c *talk) {
 		c.shake()
-		data, reset := c.thirdACK(), tcpSegment{flags: "R"}
+		data := c.thirdACK()
+		reset := tcpSegment{flags: "R"}
 		data.data = "GET"
+
 		for range 2 {
 			c.serverGets("data", c.fromClient(data), data)
 			data.seq += 3
 		}
+
 		c.serverGets("header", c.fromServer(reset), c.ourACK())
 		c.noneGets("the second segment's RST", c.fromServer(reset))
 		c.wantsState("SYN_RECV")
@@ -105,8 +118,10 @@ func TestProxyHeaderIsOurs(t *testing.T) {
 		must.NoError(t, c.table.SetTunes(Tune{Name: "sloppy_tcp", Value: 1}))
 		early := tcpSegment{flags: "A", seq: c.firstSeq() + 1, data: "PROXY"}
 		c.passes("without a SYN", c.front, early.in(t, c.request))
+
 		syn, want := fullSYN, fullSYN
-		syn.data, want.seq = "PROXY", c.firstSeq()
+		syn.data = "PROXY"
+		want.seq = c.firstSeq()
 		c.serverGets("SYN with data", c.fromClient(syn), want)
 		c.noneGets("before the SYN-ACK", c.fromClient(early))
 		c.shake()
@@ -124,8 +139,10 @@ func TestProxyHeaderPortReused(t *testing.T) {
 		c.shake()
 		c.fromClient(c.thirdACK())
 		c.passesBothWays()
+
 		syn, want := fullSYN, fullSYN
-		syn.seq, want.seq = 9000, 9000-uint32(len(c.header))
+		syn.seq = 9000
+		want.seq = 9000 - uint32(len(c.header))
 		c.serverGets("a stray SYN", c.fromClient(syn), want)
 		c.passesBothWays()
 		c.shake()
@@ -142,6 +159,7 @@ func TestProxyHeaderRefused(t *testing.T) {
 		if got := quotedSeq(t, c.pool.front, c.pass(c.back, c.errorFromServer(c.pool.back.unreachable, shifted))); got != clientISN {
 			t.Errorf("the error quotes %d, want %d", got, clientISN)
 		}
+
 		c.clientGets("RST", c.fromServer(tcpSegment{flags: "RA", ack: c.firstSeq() + 1}), tcpSegment{flags: "RA", ack: clientISN + 1})
 	})
 }

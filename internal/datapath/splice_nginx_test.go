@@ -17,7 +17,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// startNginx runs nginx on the server. On those ports it expects the PROXY protocol, and answers with the header's addresses.
+// startNginx runs nginx on the server. On those ports it expects the PROXY protocol, and answers
+// with the header's addresses.
 func (s *site) startNginx(t *testing.T, ports []uint16) {
 	t.Helper()
 	need.Programs(t, "nginx")
@@ -57,21 +58,25 @@ func (s *site) askNginx(vip netip.AddrPort) error {
 		return err
 	}
 	defer c.Close()
+
 	request := "GET / HTTP/1.0\r\nCookie: " + strings.Repeat("x", 30_000) + "\r\n\r\n"
 	if _, err := io.WriteString(c, request); err != nil {
 		return err
 	}
+
 	client := c.LocalAddr().(*net.TCPAddr).AddrPort()
 	want := fmt.Sprintf("\r\n\r\n%v %d %v %d %d", client.Addr(), client.Port(), vip.Addr(), vip.Port(), len(request))
 	if got, err := io.ReadAll(c); err != nil || !strings.HasSuffix(string(got), want) {
 		return fmt.Errorf("got %q, want %q at its end: %v", got, want, err)
 	}
+
 	return nil
 }
 
 // TestSlowProxyHeaderAtNginx: nginx reads the client's address, also if the header is lost once or three times.
 func TestSlowProxyHeaderAtNginx(t *testing.T) {
 	tier.Slow(t)
+
 	eachHook(t, func(t *testing.T, s *site) {
 		var ports []uint16
 		var rules []string
@@ -82,15 +87,19 @@ func TestSlowProxyHeaderAtNginx(t *testing.T) {
 					vip := s.addPool(p, flags)
 					ports = append(ports, vip.Port())
 					if lost > 0 { // the header's signature, after a TCP header with timestamps
-						rules = append(rules, fmt.Sprintf("tcp dport %d @th,256,32 0x0d0a0d0a numgen inc mod 1000 < %d counter drop", vip.Port(), lost))
+						rules = append(rules, fmt.Sprintf("tcp dport %d @th,256,32 0x0d0a0d0a numgen inc mod 1000 < %d counter drop",
+							vip.Port(), lost))
 					}
+
 					clients[fmt.Sprintf("%s, flags %x, %d lost", p.name, flags, lost)] = func() error { return s.askNginx(vip) }
 				}
 			}
 		}
+
 		s.startNginx(t, ports)
 		s.server(func() { filter(t, rules) })
 		s.together(t, clients)
+
 		s.server(func() {
 			if rules := shell(t, "nft list ruleset"); strings.Count(rules, "packets 1 ")+strings.Count(rules, "packets 3 ") != 4*len(splicePools) {
 				t.Errorf("not all headers were lost:\n%s", rules)

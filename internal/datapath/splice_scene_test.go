@@ -53,6 +53,7 @@ type talk struct {
 // eachTalk runs test for each pool, with a service that has those flags.
 func eachTalk(t *testing.T, flags lvs.ServiceFlags, test func(t *testing.T, c *talk)) {
 	t.Helper()
+
 	r := newRig(t, spliceConnections)
 	for i, p := range splicePools {
 		r.subtest(t, p.name, func(t *testing.T) {
@@ -61,11 +62,13 @@ func eachTalk(t *testing.T, flags lvs.ServiceFlags, test func(t *testing.T, c *t
 			if p.forwarding == lvs.FullNAT {
 				c.service.Local = lvs.NewLocalAddresses(p.back.host(localHost))
 			}
+
 			r.addFullNAT(c.service, c.server())
 			c.request = p.front.request(lvs.TCP, c.service.Addr.Port())
 			if flags&lvs.ProxyProtocol != 0 {
 				c.header = proxyHeader(c.request.from, c.request.to)
 			}
+
 			test(t, c)
 		})
 	}
@@ -81,7 +84,9 @@ func (c *talk) firstSeq() uint32 { return clientISN - uint32(len(c.header)) }
 // pass runs a frame through the data path, and through TC too if XDP hands it over. It returns nil for a drop.
 func (c *talk) pass(in int, frame []byte) []byte {
 	c.t.Helper()
-	verdict, out := uint32(xdpPass), frame
+
+	verdict := uint32(xdpPass)
+	out := frame
 	if frame[6]&1 == 0 {
 		verdict, out = c.receive(in, frame)
 	}
@@ -94,6 +99,7 @@ func (c *talk) pass(in int, frame []byte) []byte {
 	if verdict != xdpRedirect {
 		c.t.Fatalf("verdict %d (outcomes %v)", verdict, c.outcomes())
 	}
+
 	return out
 }
 
@@ -118,29 +124,35 @@ func (c *talk) fromServer(s tcpSegment) []byte {
 // clone waits for the clone that a SYN-ACK has caused, and sends it down the path.
 func (c *talk) clone() []byte {
 	c.t.Helper()
+
 	frame := make([]byte, 2048)
 	must.Eventually(c.t.(*testing.T), "a clone comes in", func() bool {
 		n, err := unix.Read(c.clones, frame)
 		if errors.Is(err, unix.EAGAIN) || err == nil && !bytes.HasPrefix(frame, backMAC) {
 			return false
 		}
+
 		must.NoError(c.t, err)
 		frame = frame[:n]
 		return true
 	})
+
 	return c.pass(c.back, frame)
 }
 
 // atClient returns the segment of a frame that must be for the client.
 func (c *talk) atClient(what string, frame []byte) tcpSegment {
 	c.t.Helper()
+
 	if frame == nil {
 		c.t.Fatalf("%s: dropped (outcomes %v)", what, c.outcomes())
 	}
+
 	s, p := readSegment(c.t, frame)
 	if p.from != c.request.to || p.to != c.request.from || !bytes.Equal(p.destination, routerMAC) {
 		c.t.Fatalf("%s: %v goes from %v to %v at %v, and not to the client", what, s, p.from, p.to, p.destination)
 	}
+
 	return s
 }
 
@@ -153,13 +165,16 @@ func (c *talk) clientGets(what string, frame []byte, want tcpSegment) {
 
 func (c *talk) serverGets(what string, frame []byte, want tcpSegment) {
 	c.t.Helper()
+
 	if frame == nil {
 		c.t.Fatalf("%s: dropped (outcomes %v)", what, c.outcomes())
 	}
+
 	got, p := readSegment(c.t, frame)
 	if p.to != netip.AddrPortFrom(c.pool.back.server, serverPort) || !bytes.Equal(p.destination, serverMAC(2)) {
 		c.t.Fatalf("%s: %v goes to %v at %v, and not to the server", what, got, p.to, p.destination)
 	}
+
 	c.reply = c.pool.back.reply(lvs.TCP).dnat(p.from)
 	if got.String() != want.String() {
 		c.t.Errorf("%s: the server gets\n%v, want\n%v", what, got, want)
@@ -177,11 +192,13 @@ func (c *talk) noneGets(what string, frame []byte) {
 // state returns the state of the connection, or "none".
 func (c *talk) state() string {
 	c.t.Helper()
+
 	found, err := c.table.connectionOf(Query{Protocol: lvs.TCP, From: c.request.from, To: c.request.to})
 	must.NoError(c.t, err)
 	if found == nil {
 		return "none"
 	}
+
 	return lvs.StateName(lvs.TCP, found.State)
 }
 
@@ -203,11 +220,13 @@ func (c *talk) fullSYNACK() tcpSegment {
 // greet sends a SYN to the SYN proxy, notes the cookie and returns the SYN-ACK.
 func (c *talk) greet(syn tcpSegment) tcpSegment {
 	c.t.Helper()
+
 	answer := c.atClient("SYN-ACK", c.fromClient(syn))
 	c.cookie = answer.seq
 	if data := answer.option(layers.TCPOptionKindTimestamps); data != nil {
 		c.clock = binary.BigEndian.Uint32(data)
 	}
+
 	return answer
 }
 
@@ -245,12 +264,14 @@ func (c *talk) open() {
 // exchange sends data each way on an open connection of the SYN proxy.
 func (c *talk) exchange() {
 	c.t.Helper()
+
 	for range 2 { // the second packet could take the short path
 		c.clientGets("data",
 			c.fromServer(tcpSegment{flags: "A", seq: 0, ack: clientISN + 1, window: 100, data: "hello"}.
 				with(nop, nop, stamps(serverClock+9, clientClock), nop, nop, sack(20, 30))),
 			tcpSegment{flags: "A", seq: c.cookie + 1, ack: clientISN + 1, window: 200, data: "hello"}.
 				with(stamps(c.clock+9, clientClock), sack(20, 30)))
+
 		c.serverGets("data",
 			c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, ack: c.cookie + 6, window: 300, data: "GET"}.
 				with(nop, nop, stamps(clientClock+1, c.clock+9), nop, nop, sack(c.cookie+101, c.cookie+201, c.cookie+51, c.cookie+61))),

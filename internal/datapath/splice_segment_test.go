@@ -51,7 +51,10 @@ func stamps(value, echo uint32) layers.TCPOption {
 	return option(layers.TCPOptionKindTimestamps, numbers(value, echo)...)
 }
 
-func (s tcpSegment) with(options ...layers.TCPOption) tcpSegment { s.options = options; return s }
+func (s tcpSegment) with(options ...layers.TCPOption) tcpSegment {
+	s.options = options
+	return s
+}
 
 // option returns the data of an option, or nil.
 func (s tcpSegment) option(kind layers.TCPOptionKind) []byte {
@@ -71,19 +74,24 @@ func (s tcpSegment) String() string {
 			options = append(options, fmt.Sprintf("%v %x", o.OptionType, o.OptionData))
 		}
 	}
+
 	slices.Sort(options)
-	return fmt.Sprintf("%s seq %d ack %d win %d [%s] %q", s.flags, s.seq, s.ack, s.window, strings.Join(options, ", "), s.data)
+	return fmt.Sprintf("%s seq %d ack %d win %d [%s] %q",
+		s.flags, s.seq, s.ack, s.window, strings.Join(options, ", "), s.data)
 }
 
 // in returns the frame of the segment, with the addresses of a packet.
 func (s tcpSegment) in(t testing.TB, p ipPacket) []byte {
 	t.Helper()
+
 	has := func(flag string) bool { return strings.Contains(s.flags, flag) }
 	ip := p.ip(layers.IPProtocolTCP)
+
 	tcp := &layers.TCP{
 		SrcPort: layers.TCPPort(p.from.Port()), DstPort: layers.TCPPort(p.to.Port()), Seq: s.seq, Ack: s.ack,
 		Window: s.window, Options: s.options, SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"),
 	}
+
 	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)))
 	packet := p.options.into(serialized(t, ip, tcp, gopacket.Payload(s.data)))
 	return append(ethernet(p.source, p.destination, p.from.Addr()), packet...)
@@ -92,27 +100,34 @@ func (s tcpSegment) in(t testing.TB, p ipPacket) []byte {
 // readSegment parses a frame and verifies its checksums. It returns its segment, and a packet with its addresses.
 func readSegment(t testing.TB, frame []byte) (tcpSegment, ipPacket) {
 	t.Helper()
+
 	parsed := gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.Default)
 	tcp, ok := parsed.TransportLayer().(*layers.TCP)
 	if !ok {
 		t.Fatalf("not TCP: %v", parsed)
 	}
+
 	ip := parsed.NetworkLayer()
-	from, to := ip.NetworkFlow().Src().Raw(), ip.NetworkFlow().Dst().Raw()
+	from := ip.NetworkFlow().Src().Raw()
+	to := ip.NetworkFlow().Dst().Raw()
 	segment := slices.Concat(tcp.Contents, tcp.Payload)
+
 	pseudo := slices.Concat(from, to, numbers(uint32(lvs.TCP), uint32(len(segment))))
 	summed := slices.Concat(pseudo, segment, make([]byte, len(segment)%2))
 	if onesSum(summed) != 0xffff || len(from) == net.IPv4len && onesSum(ip.LayerContents()) != 0xffff {
 		t.Errorf("wrong checksum: %v", parsed)
 	}
+
 	s := tcpSegment{seq: tcp.Seq, ack: tcp.Ack, window: tcp.Window, options: tcp.Options, data: string(tcp.Payload)}
 	for i, set := range []bool{tcp.SYN, tcp.FIN, tcp.RST, tcp.ACK} {
 		if set {
 			s.flags += "SFRA"[i : i+1]
 		}
 	}
+
 	source, _ := netip.AddrFromSlice(from)
 	destination, _ := netip.AddrFromSlice(to)
+
 	return s, ipPacket{
 		destination: frame[:6], source: frame[6:12], protocol: lvs.TCP,
 		from: netip.AddrPortFrom(source, uint16(tcp.SrcPort)), to: netip.AddrPortFrom(destination, uint16(tcp.DstPort)),

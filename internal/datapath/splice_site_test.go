@@ -27,7 +27,8 @@ const allTCPOptions = 1 | 2 | 4
 
 const greeting = "220 ready\r\n"
 
-// echo returns a server that reads the PROXY header if it expects one, may greet, and then sends back all that it has got.
+// echo returns a server that reads the PROXY header if it expects one, may greet, and then sends
+// back all that it has got.
 func echo(vip netip.AddrPort, flags lvs.ServiceFlags, greets bool) func(net.Conn) {
 	return func(c net.Conn) {
 		var header []byte
@@ -40,6 +41,7 @@ func echo(vip netip.AddrPort, flags lvs.ServiceFlags, greets bool) func(net.Conn
 		if greets {
 			fmt.Fprint(c, greeting)
 		}
+
 		_, _ = io.Copy(c, io.MultiReader(bytes.NewReader(header), c)) // the client compares it
 	}
 }
@@ -51,26 +53,32 @@ func (s *site) askEcho(vip netip.AddrPort, flags lvs.ServiceFlags, greets bool, 
 		return err
 	}
 	defer c.Close()
+
 	if info, err := tcpInfo(c); err != nil || info.Options&options != options {
 		return fmt.Errorf("the client lacks options: %+v, %v", info, err)
 	}
-	if got := make([]byte, len(greeting)); greets {
+
+	got := make([]byte, len(greeting))
+	if greets {
 		if _, err := io.ReadFull(c, got); err != nil || string(got) != greeting {
 			return fmt.Errorf("the greeting is %q: %v", got, err)
 		}
 	}
+
 	want := pattern(size)
 	go func(data []byte) {
 		if _, err := c.Write(data); err == nil {
 			_ = c.(*net.TCPConn).CloseWrite() // the reader notices a failure
 		}
 	}(want)
+
 	if flags&lvs.ProxyProtocol != 0 {
 		want = append([]byte(proxyHeader(c.LocalAddr().(*net.TCPAddr).AddrPort(), vip)), want...)
 	}
 	if got, err := io.ReadAll(c); err != nil || !bytes.Equal(got, want) {
 		return fmt.Errorf("got %d bytes of %d, beginning %.60q: %v", len(got), len(want), got, err)
 	}
+
 	return nil
 }
 
@@ -103,6 +111,7 @@ var losses = map[string]loss{
 // because most wait for a retransmission.
 func TestSlowSplicedSockets(t *testing.T) {
 	tier.Slow(t)
+
 	eachHook(t, func(t *testing.T, s *site) {
 		s.server(func() { shell(t, "echo 4096 65536 1000000 > /proc/sys/net/ipv4/tcp_rmem") }) // another window scale
 		var atServer, atClient []string
@@ -110,6 +119,7 @@ func TestSlowSplicedSockets(t *testing.T) {
 		add := func(name string, p splicePool, flags lvs.ServiceFlags, l loss, greets bool) {
 			vip := s.addPool(p, flags)
 			s.serve(t, vip.Port(), echo(vip, flags, greets))
+
 			port := strings.NewReplacer("PORT", fmt.Sprint(vip.Port()))
 			if l.atServer != "" {
 				atServer = append(atServer, port.Replace(l.atServer))
@@ -117,8 +127,10 @@ func TestSlowSplicedSockets(t *testing.T) {
 			if l.atClient != "" {
 				atClient = append(atClient, port.Replace(l.atClient))
 			}
+
 			clients[fmt.Sprintf("%s, port %d", name, vip.Port())] = func() error { return s.askEcho(vip, flags, greets, 200_000, allTCPOptions) }
 		}
+
 		for _, p := range splicePools {
 			for mode, flags := range spliceModes {
 				for name, l := range losses {
@@ -132,9 +144,11 @@ func TestSlowSplicedSockets(t *testing.T) {
 				}
 			}
 		}
+
 		s.server(func() { filter(t, atServer) })
 		s.client(func() { filter(t, atClient) })
 		s.together(t, clients)
+
 		for _, in := range []func(func()){s.server, s.client} {
 			in(func() {
 				for line := range strings.Lines(shell(t, "nft list ruleset")) {
@@ -150,6 +164,7 @@ func TestSlowSplicedSockets(t *testing.T) {
 // together runs the clients side by side.
 func (s *site) together(t *testing.T, clients map[string]func() error) {
 	t.Helper()
+
 	var running sync.WaitGroup
 	for name, client := range clients {
 		running.Go(func() {
@@ -158,15 +173,18 @@ func (s *site) together(t *testing.T, clients map[string]func() error) {
 			}
 		})
 	}
+
 	running.Wait()
 	if t.Failed() {
 		t.Log(s.outcomes())
 	}
 }
 
-// TestSlowSplicedOddServers: the server has no TCP options, uses SYN cookies itself, refuses, or is behind a narrow path.
+// TestSlowSplicedOddServers: the server has no TCP options, uses SYN cookies itself, refuses, or is
+// behind a narrow path.
 func TestSlowSplicedOddServers(t *testing.T) {
 	tier.Slow(t)
+
 	const settings = "cd /proc/sys/net/ipv4; "
 	eachHook(t, func(t *testing.T, s *site) {
 		for _, step := range []struct {
@@ -184,14 +202,18 @@ func TestSlowSplicedOddServers(t *testing.T) {
 			for _, p := range splicePools {
 				for mode, flags := range spliceModes {
 					vip := s.addPool(p, flags)
-					// With the greeting, no data overtakes the header on another CPU. A server's cookie would not match then.
+
+					// With the greeting, no data overtakes the header on another CPU. A server's
+					// cookie would not match then.
 					s.serve(t, vip.Port(), echo(vip, flags, true))
 					if strings.Contains(step.name, "narrow") && flags&lvs.SynProxy == 0 {
 						continue // nothing tells the client that the link is narrow
 					}
+
 					clients[step.name+", "+p.name+", "+mode] = func() error { return s.askEcho(vip, flags, true, 300_000, 0) }
 				}
 			}
+
 			s.together(t, clients)
 		}
 
@@ -199,7 +221,8 @@ func TestSlowSplicedOddServers(t *testing.T) {
 		var rejects []string
 		for _, p := range splicePools {
 			for mode, flags := range spliceModes {
-				closed, rejected := s.addPool(p, flags), s.addPool(p, flags)
+				closed := s.addPool(p, flags)
+				rejected := s.addPool(p, flags)
 				rejects = append(rejects, fmt.Sprintf("tcp dport %d reject", rejected.Port()))
 				clients["RST, "+p.name+", "+mode] = func() error { return s.isRefused(closed) }
 				clients["ICMP, "+p.name+", "+mode] = func() error { return s.isRefused(rejected) }
@@ -216,15 +239,18 @@ func TestSlowSplicedOddServers(t *testing.T) {
 // TestSlowSynProxyDeadServer: the server gets five SYNs for a silent client, which is then reset.
 func TestSlowSynProxyDeadServer(t *testing.T) {
 	tier.Slow(t)
+
 	eachHook(t, func(t *testing.T, s *site) {
 		vip := s.addPool(splicePools[len(splicePools)-1], lvs.SynProxy)
 		s.server(func() { filter(t, []string{"tcp flags syn counter drop"}) })
 		refused := make(chan error, 1)
 		go func() { refused <- s.isRefused(vip) }()
+
 		for syns := uint64(1); syns <= 5; syns++ {
 			must.Eventually(t, "the next SYN", func() bool { return s.outcomes()["forward fullnat_in"] >= syns })
 			s.skipped.Add(1000 << (syns - 1))
 		}
+
 		must.NoError(t, <-refused)
 		if got := s.outcomes(); got["forward fullnat_in"] != 5 || got["answer reset"] != 1 {
 			t.Errorf("outcomes %v, want five SYNs and a reset", got)
@@ -242,5 +268,6 @@ func (s *site) isRefused(vip netip.AddrPort) error {
 	if errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ECONNRESET) {
 		return nil
 	}
+
 	return fmt.Errorf("not refused: %v", err)
 }

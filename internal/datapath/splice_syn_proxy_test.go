@@ -20,6 +20,7 @@ func TestSynProxy(t *testing.T) {
 				t.Errorf("the SYN-ACK is\n%v, want\n%v", got, want)
 			}
 		})
+
 		c.wantsState("none")
 		c.open()
 		c.wantsState("ESTABLISHED")
@@ -44,7 +45,10 @@ func TestSynProxyWithoutTimestamps(t *testing.T) {
 			{tcpSegment{}.with(mss(100), option(200), sackOK), tcpSegment{window: 100}.with(mss(536), sackOK)},
 		} {
 			c.request = c.request.snat(withPort(c.request.from, 50000+uint16(i)))
-			row.syn.flags, row.syn.seq, row.want.flags, row.want.seq = "S", clientISN, "S", clientISN
+			row.syn.flags = "S"
+			row.syn.seq = clientISN
+			row.want.flags = "S"
+			row.want.seq = clientISN
 			c.greet(row.syn)
 			c.serverGets("SYN", c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, ack: c.cookie + 1, window: 100}), row.want)
 		}
@@ -64,7 +68,8 @@ func TestSynProxyPlainServer(t *testing.T) {
 
 		tooBig := c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, ack: c.cookie + 1, data: string(pattern(1301))})
 		icmp := tooBig[ethernetHeader+c.pool.front.header:]
-		if mtu := int(binary.BigEndian.Uint16(icmp[6:])); icmp[0] != c.pool.front.tooBig.kind || mtu != 1320+c.pool.front.header {
+		mtu := int(binary.BigEndian.Uint16(icmp[6:]))
+		if icmp[0] != c.pool.front.tooBig.kind || mtu != 1320+c.pool.front.header {
 			t.Errorf("a segment over the server's MSS gets ICMP type %d with MTU %d", icmp[0], mtu)
 		}
 
@@ -80,19 +85,27 @@ func TestSynProxyPlainServer(t *testing.T) {
 func TestSynProxyBadCookies(t *testing.T) {
 	eachTalk(t, lvs.SynProxy, func(t *testing.T, c *talk) {
 		c.greet(fullSYN)
+
 		for what, change := range map[string]func(*tcpSegment){
-			"another cookie":    func(s *tcpSegment) { s.ack += 1000 },
-			"a larger MSS":      func(s *tcpSegment) { s.ack += 1 << 24 },
-			"another scale":     func(s *tcpSegment) { s.ack += 1 << 28 },
-			"after a lost byte": func(s *tcpSegment) { s.seq, s.data = s.seq+1, "ET" },
-			"data in the SYN's": func(s *tcpSegment) { s.seq, s.data = s.seq-1, "x" },
-			"RST":               func(s *tcpSegment) { s.flags = "RA" },
-			"SYN-ACK":           func(s *tcpSegment) { s.flags = "SA" },
+			"another cookie": func(s *tcpSegment) { s.ack += 1000 },
+			"a larger MSS":   func(s *tcpSegment) { s.ack += 1 << 24 },
+			"another scale":  func(s *tcpSegment) { s.ack += 1 << 28 },
+			"after a lost byte": func(s *tcpSegment) {
+				s.seq = s.seq + 1
+				s.data = "ET"
+			},
+			"data in the SYN's": func(s *tcpSegment) {
+				s.seq = s.seq - 1
+				s.data = "x"
+			},
+			"RST":     func(s *tcpSegment) { s.flags = "RA" },
+			"SYN-ACK": func(s *tcpSegment) { s.flags = "SA" },
 		} {
 			s := c.thirdACK()
 			change(&s)
 			c.passes(what, c.front, s.in(t, c.request))
 		}
+
 		c.passes("another port", c.front, c.thirdACK().in(t, c.request.snat(withPort(c.request.from, 50000))))
 		c.wantsState("none")
 		probe := c.thirdACK()
@@ -109,16 +122,20 @@ func TestSynProxyLosses(t *testing.T) {
 			c.noneGets("an ACK at once", c.fromClient(c.thirdACK()))
 			c.noneGets("a late copy of the SYN", c.fromClient(fullSYN))
 		})
+
 		c.turn(200)
 		c.serverGets("SYN again", c.fromClient(c.thirdACK()), c.ourSYN())
 		c.serverGets("an earlier connection's ACK", c.fromServer(tcpSegment{flags: "A", seq: 7, ack: 777}), tcpSegment{flags: "R", seq: 777})
+
 		wrong := c.fullSYNACK()
 		wrong.ack++
 		c.noneGets("a SYN-ACK for another SYN", c.fromServer(wrong))
+
 		for range 2 {
 			c.serverGets("ACK", c.fromServer(c.fullSYNACK()), c.ourACK())
 			c.atClient("window update", c.clone())
 		}
+
 		wrong = c.fullSYNACK()
 		wrong.seq = 12345
 		c.noneGets("a SYN-ACK with another number", c.fromServer(wrong))
@@ -163,11 +180,15 @@ func TestSynProxyPortReused(t *testing.T) {
 		c.open()
 		syn := fullSYN
 		syn.seq = 9000
+
 		next := *c
 		next.greet(syn)
 		c.exchange()
-		ack, want := next.thirdACK(), c.ourSYN()
-		ack.seq, want.seq = 9001, 9000
+
+		ack := next.thirdACK()
+		want := c.ourSYN()
+		ack.seq = 9001
+		want.seq = 9000
 		c.serverGets("SYN", c.fromClient(ack), want)
 		c.wantsState("SYN_RECV")
 	})
@@ -175,17 +196,24 @@ func TestSynProxyPortReused(t *testing.T) {
 
 // errorFromServer returns an ICMP error of the server about a segment that it got.
 func (c *talk) errorFromServer(e icmpError, about tcpSegment) []byte {
-	e.source, e.destination, e.from, e.to, e.hops = serverMAC(2), backMAC, c.reply.from.Addr(), c.reply.to.Addr(), 60
+	e.source = serverMAC(2)
+	e.destination = backMAC
+	e.from = c.reply.from.Addr()
+	e.to = c.reply.to.Addr()
+	e.hops = 60
 	e.quote = about.in(c.t, c.reply.snat(c.reply.to).dnat(c.reply.from))[ethernetHeader:]
+
 	return e.frame(c.t)
 }
 
 // quotedSeq verifies the checksum of an ICMP error, and returns the sequence number that it quotes.
 func quotedSeq(t *testing.T, f family, frame []byte) uint32 {
 	t.Helper()
+
 	if frame == nil {
 		t.Fatal("the error was dropped")
 	}
+
 	icmp := frame[ethernetHeader+f.header:]
 	summed := icmp
 	if f.client.Is6() {
@@ -194,6 +222,7 @@ func quotedSeq(t *testing.T, f family, frame []byte) uint32 {
 	if onesSum(summed) != 0xffff {
 		t.Errorf("the error has a wrong checksum: %x", frame)
 	}
+
 	return binary.BigEndian.Uint32(icmp[8+f.header+4:])
 }
 
@@ -203,11 +232,17 @@ func TestSynProxyErrors(t *testing.T) {
 		c.open()
 		front := c.pool.front
 		e := front.tooBig
-		e.source, e.destination, e.from, e.to, e.hops, e.mtu = routerMAC, frontMAC, front.router, front.vip, 60, 1400
+		e.source = routerMAC
+		e.destination = frontMAC
+		e.from = front.router
+		e.to = front.vip
+		e.hops = 60
+		e.mtu = 1400
 		e.quote = tcpSegment{flags: "A", seq: c.cookie + 501}.in(t, c.request.snat(c.request.to).dnat(c.request.from))[ethernetHeader:]
 		if got := quotedSeq(t, c.pool.back, c.pass(c.front, e.frame(t))); got != 500 {
 			t.Errorf("a router's error quotes %d, want 500", got)
 		}
+
 		tooBig := c.fromServer(tcpSegment{flags: "A", seq: 600, ack: clientISN + 1, data: string(pattern(1490))})
 		if got := quotedSeq(t, c.pool.back, tooBig); got != 600 {
 			t.Errorf("the director's error quotes %d, want 600", got)
@@ -227,12 +262,14 @@ func TestSynProxyAdopted(t *testing.T) {
 		if sent := m.changes(t, false); len(sent) != 0 {
 			t.Errorf("synced before the server answered: %+v", sent)
 		}
+
 		c.fromServer(c.fullSYNACK())
 		sent := m.changes(t, false)
 		want := lvs.Splice{Seq: c.cookie - serverISN, Timestamp: c.clock - serverClock, ServerShift: 1, MSS: 1400}
 		if len(sent) != 1 || sent[0].Splice != want {
 			t.Fatalf("synced %+v, want one connection with %v", sent, want)
 		}
+
 		// The peer has not seen this client's port.
 		c.request = c.request.snat(withPort(c.request.from, 50000))
 		sent[0].Client = c.request.from
@@ -241,13 +278,17 @@ func TestSynProxyAdopted(t *testing.T) {
 			sent[0].Local = withPort(sent[0].Local, sent[0].Local.Port()^1)
 			c.reply.to = sent[0].Local
 		}
+
 		if n, err := m.Adopt(sent); n != 1 || err != nil {
 			t.Fatalf("adopted %d: %v", n, err)
 		}
+
 		c.exchange()
 		m.changes(t, false)
+
 		for _, again := range m.changes(t, true) {
-			if diff := cmp.Diff(want, again.Splice); again.Client == c.request.from && again.Virtual == c.request.to && diff != "" {
+			diff := cmp.Diff(want, again.Splice)
+			if again.Client == c.request.from && again.Virtual == c.request.to && diff != "" {
 				t.Errorf("synced back (-want +got):\n%s", diff)
 			}
 		}

@@ -25,6 +25,7 @@ func framesOf(program asm.Instructions) map[string]*stackFrame {
 			f = &stackFrame{}
 			frames[i.Symbol()] = f
 		}
+
 		switch class := i.OpCode.Class(); {
 		case i.IsFunctionReference():
 			f.calls = append(f.calls, i.Reference())
@@ -37,6 +38,7 @@ func framesOf(program asm.Instructions) map[string]*stackFrame {
 			copied[i.Dst] = i.OpCode.ALUOp() == asm.Mov && i.Src == asm.RFP
 		}
 	}
+
 	return frames
 }
 
@@ -44,9 +46,11 @@ func framesOf(program asm.Instructions) map[string]*stackFrame {
 func deepest(frames map[string]*stackFrame, name string) (bytes int64, chain string) {
 	for _, callee := range frames[name].calls {
 		if below, rest := deepest(frames, callee); below > bytes {
-			bytes, chain = below, " > "+rest
+			bytes = below
+			chain = " > " + rest
 		}
 	}
+
 	return bytes + (max(frames[name].bytes, 1)+31)/32*32, fmt.Sprintf("%s (%d)%s", name, frames[name].bytes, chain)
 }
 
@@ -56,6 +60,7 @@ func TestStack(t *testing.T) {
 	const limit = 448
 	specs, err := Specs()
 	must.NoError(t, err)
+
 	for object, spec := range specs {
 		for name, program := range spec.Programs {
 			if bytes, chain := deepest(framesOf(program.Instructions), name); bytes > limit {

@@ -43,6 +43,7 @@ func (f flow) frame(mac net.HardwareAddr, flags byte) []byte {
 	if f.protocol == lvs.TCP {
 		size = 20
 	}
+
 	at := transportOffset(family)
 	frame := make([]byte, at+size)
 	copy(frame, mac)
@@ -54,6 +55,7 @@ func (f flow) frame(mac net.HardwareAddr, flags byte) []byte {
 		binary.BigEndian.PutUint16(frame[12:], unix.ETH_P_IPV6)
 		putIPv6(frame[14:], f, size)
 	}
+
 	transport := frame[at:]
 	binary.BigEndian.PutUint16(transport, f.from.Port())
 	binary.BigEndian.PutUint16(transport[2:], f.to.Port())
@@ -63,6 +65,7 @@ func (f flow) frame(mac net.HardwareAddr, flags byte) []byte {
 	} else {
 		binary.BigEndian.PutUint16(transport[4:], uint16(size))
 	}
+
 	return frame
 }
 
@@ -86,19 +89,26 @@ func putIPv6(header []byte, f flow, size int) {
 
 // flowOf reads the flow of a TCP or UDP frame; ok is false for others, such as an ICMP error.
 func flowOf(frame []byte) (f flow, ok bool) {
-	family, length := lvs.IPv4, 4
-	addresses, protocol := frame[14+12:], frame[14+9]
+	family := lvs.IPv4
+	length := 4
+	addresses := frame[14+12:]
+	protocol := frame[14+9]
 	if frame[12] == 0x86 {
-		family, length = lvs.IPv6, 16
-		addresses, protocol = frame[14+8:], frame[14+6]
+		family = lvs.IPv6
+		length = 16
+		addresses = frame[14+8:]
+		protocol = frame[14+6]
 	}
+
 	f.protocol = lvs.Protocol(protocol)
 	if f.protocol != lvs.TCP && f.protocol != lvs.UDP {
 		return f, false
 	}
+
 	transport := frame[transportOffset(family):]
 	from, _ := netip.AddrFromSlice(addresses[:length])
 	to, _ := netip.AddrFromSlice(addresses[length : 2*length])
+
 	f.from = netip.AddrPortFrom(from, binary.BigEndian.Uint16(transport))
 	f.to = netip.AddrPortFrom(to, binary.BigEndian.Uint16(transport[2:]))
 	return f, true

@@ -73,6 +73,7 @@ func (m tcpModel) next(state lvs.State, flags byte) lvs.State {
 	case flags&flagACK != 0:
 		return row.ack
 	}
+
 	return cl
 }
 
@@ -89,23 +90,30 @@ type connModel struct {
 // connection where there is none, or one that is over.
 func (c *connModel) fromClient(flags byte) bool {
 	if c.protocol == lvs.UDP {
-		c.lives, c.idle = true, 0
+		c.lives = true
+		c.idle = 0
 		return true
 	}
+
 	if c.lives && flags&flagSYN != 0 && (c.state == tw || c.state == cl) {
 		c.lives = false
 	}
+
 	if !c.lives {
 		if flags&flagSYN == 0 || flags&flagRST != 0 {
 			return false
 		}
-		c.lives, c.state = true, lvs.StateNone
+		c.lives = true
+		c.state = lvs.StateNone
 	}
+
 	table := fromClientModel
 	if c.forwarding != lvs.Masquerade {
 		table = fromClientOnlyModel
 	}
-	c.state, c.idle = table.next(c.state, flags), 0
+
+	c.state = table.next(c.state, flags)
+	c.idle = 0
 	return true
 }
 
@@ -117,6 +125,7 @@ func (c *connModel) fromServer(flags byte) bool {
 	if c.protocol == lvs.TCP {
 		c.state = fromServerModel.next(c.state, flags)
 	}
+
 	c.idle = 0
 	return true
 }

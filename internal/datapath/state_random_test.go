@@ -17,6 +17,7 @@ var stateServer = netip.MustParseAddrPort("198.51.100.10:8080")
 // stateService adds a service with that server; direct routing keeps the service's port.
 func (r *rig) stateService(vip string, p lvs.Protocol, f lvs.Forwarding) (lvs.ServiceKey, netip.AddrPort) {
 	r.t.Helper()
+
 	key := lvs.ServiceKey{Protocol: p, Addr: netip.MustParseAddrPort(vip), Family: lvs.IPv4}
 	server := stateServer
 	if f == lvs.DirectRoute {
@@ -28,6 +29,7 @@ func (r *rig) stateService(vip string, p lvs.Protocol, f lvs.Forwarding) (lvs.Se
 	if err := r.table.AddDestination(key, lvs.Destination{Addr: server, Forwarding: f, Weight: 1}); err != nil {
 		r.t.Fatal(err)
 	}
+
 	return key, server
 }
 
@@ -48,12 +50,14 @@ func (s *stateRun) event(t *rapid.T) {
 			flagSYN, flagACK, flagACK | flagPSH, flagFIN | flagACK, flagRST, flagRST | flagACK, flagSYN | flagACK,
 		}).Draw(t, "usual flags")
 	}
+
 	switch rapid.IntRange(0, 5).Draw(t, "what") {
 	case 0:
 		milliseconds := rapid.SampledFrom([]uint32{1, 1000, 9_999, 10_000, 60_000, 119_999, 120_000, 300_000, 900_000}).
 			Draw(t, "milliseconds")
 		s.turn(milliseconds)
 		s.model.wait(milliseconds)
+
 	case 1, 2:
 		back := flow{protocol: s.flow.protocol, from: s.server, to: s.flow.from}
 		want := uint32(xdpPass)
@@ -63,6 +67,7 @@ func (s *stateRun) event(t *rapid.T) {
 		if got, _ := s.receive(s.back, back.frame(backMAC, flags)); got != want {
 			t.Fatalf("server's packet %#x: verdict %d, want %d", flags, got, want)
 		}
+
 	default:
 		want := uint32(xdpPass)
 		if s.model.fromClient(flags) {
@@ -83,12 +88,14 @@ func (s *stateRun) compare(t *rapid.T) {
 			Protocol: s.flow.protocol, Client: s.flow.from, Virtual: s.flow.to, Destination: s.server,
 			State: s.model.state, Expires: s.model.expires(), Forwarding: s.model.forwarding, Active: s.model.active(),
 		}}
+
 		if s.model.active() {
 			active = 1
 		} else {
 			inactive = 1
 		}
 	}
+
 	got, err := s.table.Connections()
 	if err != nil {
 		t.Fatal(err)
@@ -96,6 +103,7 @@ func (s *stateRun) compare(t *rapid.T) {
 	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.AddrPort{}), cmpopts.EquateEmpty()); diff != "" {
 		t.Fatalf("connections (-want +got):\n%s", diff)
 	}
+
 	service, err := s.table.Service(s.key)
 	if err != nil {
 		t.Fatal(err)
@@ -113,6 +121,7 @@ func TestStates(t *testing.T) {
 	if atTC(t) {
 		events = 10 // the tables are the same at both hooks
 	}
+
 	for _, test := range []struct {
 		vip        string
 		protocol   lvs.Protocol
@@ -131,6 +140,7 @@ func TestStates(t *testing.T) {
 				flow:  flow{test.protocol, netip.MustParseAddrPort("203.0.113.7:1024"), key.Addr},
 				model: connModel{protocol: test.protocol, forwarding: test.forwarding},
 			}
+
 			for range events {
 				s.event(t)
 				s.compare(t)

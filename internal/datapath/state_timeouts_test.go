@@ -61,6 +61,7 @@ func TestSetTimeouts(t *testing.T) {
 		f := flow{test.service.Protocol, client, test.service.Addr}
 		r.clientPackets(f, test.before...)
 		must.NoError(t, r.table.SetTimeouts(test.change))
+
 		var got [2]time.Duration
 		got[0] = r.only().Expires / time.Second
 		r.clientPackets(f, test.next)
@@ -68,10 +69,12 @@ func TestSetTimeouts(t *testing.T) {
 		if diff := cmp.Diff(test.want, got); diff != "" {
 			t.Errorf("%s: seconds to live (-want +got):\n%s", test.name, diff)
 		}
+
 		r.turn(uint32(test.want[1])*1000 - 1)
 		if left := r.only().Expires; left != time.Millisecond {
 			t.Errorf("%s: %v to live, want the last millisecond", test.name, left)
 		}
+
 		r.turn(1)
 		if all, err := r.table.Connections(); err != nil || len(all) != 0 {
 			t.Errorf("%s: connections %v, %v; their time is up", test.name, all, err)
@@ -106,10 +109,12 @@ func TestTimeoutsKept(t *testing.T) {
 			lvs.Timeouts{TCP: 1 * time.Second, TCPFin: 2 * time.Second, UDP: 3 * time.Second},
 		},
 	}
+
 	for _, step := range steps {
 		if err := r.table.SetTimeouts(step.set); !errors.Is(err, step.err) {
 			t.Errorf("%s: error %v, want %v", step.name, err, step.err)
 		}
+
 		got, err := r.table.Timeouts()
 		must.NoError(t, err)
 		if diff := cmp.Diff(step.want, got); diff != "" {
@@ -125,6 +130,7 @@ func TestUsedPort(t *testing.T) {
 	key, _ := r.stateService("192.0.2.101:80", lvs.TCP, lvs.DirectRoute)
 	second := lvs.Destination{Addr: netip.MustParseAddrPort("198.51.100.11:80"), Forwarding: lvs.DirectRoute, Weight: 1}
 	must.NoError(t, r.table.AddDestination(key, second))
+
 	for i, test := range []struct {
 		name    string
 		packets []byte
@@ -141,16 +147,19 @@ func TestUsedPort(t *testing.T) {
 		must.NoError(t, r.table.Zero(nil))
 		f := flow{lvs.TCP, netip.AddrPortFrom(netip.MustParseAddr("203.0.113.7"), uint16(1024+i)), key.Addr}
 		r.clientPackets(f, test.packets...)
+
 		before := r.only()
 		if before.State != test.state {
 			t.Fatalf("%s: the connection is in %s", test.name, lvs.StateName(lvs.TCP, before.State))
 		}
+
 		r.clientPackets(f, flagSYN)
 		after := r.only()
 		service, err := r.table.Service(key)
 		must.NoError(t, err)
 		if moved := after.Destination != before.Destination; moved != test.anew {
-			t.Errorf("%s: from %v to %v, want a new choice: %t", test.name, before.Destination, after.Destination, test.anew)
+			t.Errorf("%s: from %v to %v, want a new choice: %t",
+				test.name, before.Destination, after.Destination, test.anew)
 		}
 		if began := service.Stats.Conns == 2; began != test.anew {
 			t.Errorf("%s: %d connections counted, want a second: %t", test.name, service.Stats.Conns, test.anew)

@@ -10,7 +10,9 @@ import (
 
 // TestFailedServerHasNoBuckets: with quick_probe, a failed server keeps its connections, and no hash refuses its share.
 func TestFailedServerHasNoBuckets(t *testing.T) {
-	r, f, port := newRig(t, 4096), families[0], uint16(100)
+	r := newRig(t, 4096)
+	f := families[0]
+	port := uint16(100)
 	const fallback = lvs.QuickProbe | lvs.SchedFlag1
 	for _, scheduler := range []string{"sh", "mh", "dh"} {
 		for _, row := range []struct {
@@ -21,8 +23,11 @@ func TestFailedServerHasNoBuckets(t *testing.T) {
 			key := f.service(lvs.TCP, port)
 			r.addFullNAT(lvs.Service{ServiceKey: key, Scheduler: scheduler, Flags: row.was}, f.destination(port, lvs.DirectRoute, 1))
 			must.NoError(t, r.table.AddDestination(key, lvs.Destination{Addr: netip.AddrPortFrom(f.host(3), port), Forwarding: lvs.DirectRoute, Weight: 1}))
-			open, next := flow{lvs.TCP, netip.AddrPortFrom(f.client, 30000+port), key.Addr}, flow{lvs.TCP, netip.AddrPortFrom(f.client, 40000+port), key.Addr}
+
+			open := flow{lvs.TCP, netip.AddrPortFrom(f.client, 30000+port), key.Addr}
+			next := flow{lvs.TCP, netip.AddrPortFrom(f.client, 40000+port), key.Addr}
 			r.clientPackets(open, flagSYN, flagACK)
+
 			failed := lvs.Destination{Addr: r.serverOfClient(open.from), Forwarding: lvs.DirectRoute, Failed: true}
 			must.NoError(t, r.table.EditDestination(key, failed))
 			must.NoError(t, r.table.EditService(lvs.Service{ServiceKey: key, Scheduler: scheduler, Flags: row.flags}))

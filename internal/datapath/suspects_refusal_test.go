@@ -43,6 +43,7 @@ func TestRefusalIsHeld(t *testing.T) {
 func TestTunnelRefusalIsHeld(t *testing.T) {
 	r := newRig(t, 4096)
 	r.table.network = new(nexthop.Resolver)
+
 	for _, p := range tunnelPools()[:4] {
 		key := p.inner.service(lvs.TCP, p.port)
 		r.addFullNAT(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.QuickProbe}, p.server)
@@ -61,11 +62,13 @@ func TestSynProxyLeavesServer(t *testing.T) {
 		dead.Addr = netip.AddrPortFrom(c.pool.back.host(3), serverPort)
 		must.NoError(t, c.table.AddDestination(c.service.ServiceKey, dead)) // rr begins with the newest
 		c.greet(fullSYN)
+
 		_, syn := readSegment(t, c.fromClient(c.thirdACK()))
 		c.reply = c.pool.back.reply(lvs.TCP).snat(dead.Addr).dnat(syn.from)
 		c.noneGets("RST", c.fromServer(tcpSegment{flags: "RA", ack: c.firstSeq() + 1}))
 		c.wantsSuspects("RST", lvs.Suspect{Service: c.service.ServiceKey, Server: dead.Addr, Refused: true})
 		must.NoError(t, c.table.DeleteDestination(c.service.ServiceKey, dead.Addr))
+
 		probe := c.thirdACK()
 		probe.seq--
 		c.serverGets("SYN", c.fromClient(probe), c.ourSYN())
@@ -92,17 +95,22 @@ func TestSynProxyRefusedLater(t *testing.T) {
 func TestLocalRefusalIsHeld(t *testing.T) {
 	r := newRig(t, 4096)
 	r.table.network = new(nexthop.Resolver)
-	c, egress := &talk{rig: r}, r.borrowed.programsAtTC(t).LeaveByInterface
+
+	c := &talk{rig: r}
+	egress := r.borrowed.programsAtTC(t).LeaveByInterface
 	for _, f := range families {
-		key, local := f.service(lvs.TCP, masqPort), netip.AddrPortFrom(f.director(), serverPort)
+		key := f.service(lvs.TCP, masqPort)
+		local := netip.AddrPortFrom(f.director(), serverPort)
 		r.addFullNAT(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.QuickProbe}, lvs.Destination{Addr: local, Weight: 1})
 		r.receive(r.front, f.request(lvs.TCP, masqPort).frame(t))
+
 		reset := tcpSegment{flags: "RA"}.in(t, f.reply(lvs.TCP).snat(local))
 		for _, want := range []uint32{xdpDrop, xdpPass} {
 			if verdict, _ := c.runTC(egress, r.front, reset); verdict != want {
 				t.Errorf("%s: verdict %d, want %d", f.name, verdict, want)
 			}
 		}
+
 		r.wantsSuspects(f.name, lvs.Suspect{Service: key, Server: local, Refused: true})
 	}
 }

@@ -13,18 +13,21 @@ import (
 // expireAll lets every connection run out, rest and be freed.
 func (r *rig) expireAll() {
 	r.t.Helper()
+
 	for range 8 {
 		r.endPass(1_000_000)
 		if r.pool().Live == 0 {
 			return
 		}
 	}
+
 	r.t.Fatalf("entries that are never freed: %+v", r.pool())
 }
 
 // endPass moves the clock on, and turns the timer until its pass over the table ends.
 func (r *rig) endPass(milliseconds uint32) {
 	r.t.Helper()
+
 	for r.turn(milliseconds); ; r.turn(0) {
 		var s directorSweep
 		must.NoError(r.t, r.objects.Sweeps.Lookup(uint32(0), &s))
@@ -45,12 +48,14 @@ func (r *rig) emptyTrash() {
 // pool returns the table's counts, without the CPUs' credits.
 func (r *rig) pool() directorPool {
 	r.t.Helper()
+
 	var p directorPool
 	must.NoError(r.t, r.objects.Pool.Lookup(uint32(0), &p))
 	credit, err := totalCredit(r.objects.Credits)
 	must.NoError(r.t, err)
 	p.Live -= uint64(credit.Live)
 	p.HalfOpen -= credit.HalfOpen
+
 	return p
 }
 
@@ -63,9 +68,11 @@ func (a *audit) addf(format string, args ...any) { *a = append(*a, fmt.Sprintf(f
 // entries of one key.
 func (r *rig) auditCounts() (wrong audit) {
 	r.t.Helper()
+
 	conns, err := mapArray[directorConn](r.objects.Conns)
 	must.NoError(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
+
 	var lastSlot uint32 // the highest with a connection
 	recount := map[uint32]uint64{}
 	seen := map[flow]bool{}
@@ -74,12 +81,15 @@ func (r *rig) auditCounts() (wrong audit) {
 		if !live {
 			continue
 		}
+
 		change := uint64(1)
 		if c.State&stateInactive != 0 {
 			change = 1 << 32
 		}
+
 		recount[c.Dest] += change
 		lastSlot = max(lastSlot, c.Dest)
+
 		key := flow{
 			lvs.Protocol(c.Protocol),
 			addrPort(c.Client, c.Cport, c.Family), addrPort(c.Vaddr, c.Vport, c.Family),
@@ -87,8 +97,10 @@ func (r *rig) auditCounts() (wrong audit) {
 		if seen[key] {
 			wrong.addf("two entries of %v", key)
 		}
+
 		seen[key] = true
 	}
+
 	counts := r.table.destConns.first(r.table.destConns.len())
 	for slot := range counts {
 		counted := atomic.LoadUint64(&counts[slot].Word)
@@ -105,11 +117,14 @@ func (r *rig) auditCounts() (wrong audit) {
 				slot, uint32(counted), counted>>32, uint32(want), want>>32)
 		}
 	}
+
 	audited, err := r.table.Audit()
 	must.NoError(r.t, err)
+
 	for _, d := range audited.Drifts {
 		wrong.addf("audit: %+v", d)
 	}
+
 	return wrong
 }
 
@@ -118,15 +133,18 @@ func TestAudit(t *testing.T) {
 	r := newRig(t, 1<<12)
 	s := crewServices()[0]
 	r.serve(s, "rr")
+
 	const opened = 30
 	for i := range opened {
 		r.follow(flow{lvs.TCP, clientOf(lvs.IPv4, 0, uint16(1024+i)), s.key.Addr}, flagSYN)
 	}
+
 	audited, err := r.table.Audit()
 	must.NoError(t, err)
 	if audited.Connections != opened || audited.Servers != len(r.listing()[0].Destinations) || audited.Drifts != nil {
 		t.Errorf("%+v, want %d connections and no drift", audited, opened)
 	}
+
 	_, row, err := r.table.find(s.key)
 	must.NoError(t, err)
 	slot := r.table.list(row.Block)[1].slot()
@@ -147,31 +165,38 @@ func (r *rig) serverAt(slot uint32) netip.AddrPort {
 // auditEmpty looks at a table that all connections have left: no entry, tag or slot is taken, and no spill is counted.
 func (r *rig) auditEmpty() (wrong audit) {
 	r.t.Helper()
+
 	conns, err := mapEntries(&r.objects.directorMaps)
 	must.NoError(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
+
 	if pool := r.pool(); pool.Live != 0 || pool.HalfOpen != 0 {
 		wrong.addf("the pool counts %+v", pool)
 	}
+
 	for i, c := range conns.elements {
 		if life := lifeOf(c.State); life != directorLifeLIFE_FREE {
 			wrong.addf("entry %d has life %d", i, life)
 		}
 	}
+
 	const forever = 0xff * oneSpill // the set of a NAT server
 	for i, word := range conns.sets.elements {
 		if word != 0 && word != forever {
 			wrong.addf("set %d: %#x", i, word)
 		}
 	}
+
 	return append(wrong, r.auditBuckets()...)
 }
 
 func (r *rig) auditBuckets() (wrong audit) {
 	r.t.Helper()
+
 	buckets, err := mapArray[directorBucket](r.objects.Buckets)
 	must.NoError(r.t, err)
 	defer buckets.close() //nolint:errcheck // only read
+
 	for i, b := range buckets.elements {
 		for j, word := range b.Slot {
 			if word != 0 {
@@ -179,5 +204,6 @@ func (r *rig) auditBuckets() (wrong audit) {
 			}
 		}
 	}
+
 	return wrong
 }

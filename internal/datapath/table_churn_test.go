@@ -47,6 +47,7 @@ func (s sourceHashed) right(f flow, mac []byte) bool {
 	if s.forwarding != lvs.DirectRoute {
 		return false
 	}
+
 	other, _ := s.without.LoadOrStore(f, string(mac))
 	return other == string(mac) && slices.ContainsFunc(s.servers, func(server schedule.Server) bool {
 		return bytes.Equal(mac, hostMAC(server.Addr))
@@ -63,6 +64,7 @@ func hashed(s crewService) sourceHashed {
 	for _, server := range s.servers {
 		h.servers = append(h.servers, schedule.Server{Addr: server, Weight: 1})
 	}
+
 	h.model, _ = schedule.New("sh", 0)
 	h.model.Changed(nil, h.servers)
 	return h
@@ -77,13 +79,16 @@ func (w *worker) ask(s sourceHashed, client netip.AddrPort) error {
 	if err != nil {
 		return err
 	}
+
 	switch verdict {
 	case xdpDrop:
 		return nil
+
 	case xdpPass:
 		if f.protocol == lvs.TCP && flags&flagSYN == 0 {
 			return nil
 		}
+
 	case xdpRedirect:
 		sent := f
 		if s.forwarding == lvs.Masquerade {
@@ -93,6 +98,7 @@ func (w *worker) ask(s sourceHashed, client netip.AddrPort) error {
 			return nil
 		}
 	}
+
 	return fmt.Errorf("packet %#x of %v: verdict %d, became %x", flags, f, verdict, out)
 }
 
@@ -104,11 +110,13 @@ func (w *worker) answer(s sourceHashed, client netip.AddrPort) error {
 	if err != nil {
 		return err
 	}
+
 	want := flow{protocol: f.protocol, from: s.key.Addr, to: client}
 	switch got, _ := flowOf(out); {
 	case verdict == xdpPass && got == f, verdict == xdpRedirect && got == want && bytes.Equal(out[:6], routerMAC):
 		return nil
 	}
+
 	return fmt.Errorf("reply %v: verdict %d, became %x", f, verdict, out)
 }
 
@@ -123,16 +131,19 @@ var churnOutcomes = []string{
 // may follow a wrong entry; each second the table is looked through. `make soak` has it run for long.
 func TestSlowTableUnderChurn(t *testing.T) {
 	tier.Slow(t)
+
 	r := newRig(t, 256)
 	r.shortTimeouts()
 	r.now = ^uint32(0) - 30_000 // the clock wraps under way
 	r.turn(0)
+
 	var services []sourceHashed
 	for _, s := range crewServices() {
 		r.serve(s, "sh")
 		services = append(services, hashed(s))
 		r.greet(s)
 	}
+
 	r.expireAll()
 	seed := uint64(time.Now().UnixNano())
 	begin := time.Now()
@@ -143,6 +154,7 @@ func TestSlowTableUnderChurn(t *testing.T) {
 			for time.Now().Before(until) {
 				s := services[w.random.IntN(len(services))]
 				client := w.client(s.key.Family)
+
 				act := w.ask
 				if w.random.IntN(4) == 0 {
 					act = w.answer
@@ -151,29 +163,36 @@ func TestSlowTableUnderChurn(t *testing.T) {
 					return err
 				}
 			}
+
 			return nil
 		}, func() error { return r.pass(200) })
+
 		wrong := r.auditCounts()
 		r.unplug()
 		r.expireAll()
-		if wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty()); wrong != nil {
+		wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty())
+		if wrong != nil {
 			t.Fatalf("seed %d: %q", seed, wrong)
 		}
 	}
+
 	r.checkChurn(t)
 }
 
 // checkChurn: the table was full, its buckets were, and nothing was dropped for any other reason.
 func (r *rig) checkChurn(t *testing.T) {
 	t.Helper()
+
 	outcomes := r.outcomes()
 	t.Logf("outcomes %v; %d evicted", outcomes, r.room().Evicted)
 	if missing := r.missing(churnOutcomes); len(missing) > 0 {
 		t.Errorf("no packet ended as %q", missing)
 	}
+
 	for _, usual := range append(churnOutcomes, "drop contended") {
 		delete(outcomes, usual)
 	}
+
 	if len(outcomes) > 0 {
 		t.Errorf("packets ended otherwise: %v", outcomes)
 	}

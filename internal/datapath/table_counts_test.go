@@ -28,11 +28,13 @@ func countOnTwoCPUs(t *testing.T, batchRate string) {
 	r := newRig(t, 1024)
 	r.tune("batch_rate", batchRate)
 	r.shortTimeouts()
+
 	services := crewServices()
 	for i, s := range services {
 		// With these, two CPUs that begin the same connection choose different servers.
 		r.serve(s, []string{"rr", "wlc", "lc", "wrr"}[i])
 	}
+
 	seed := newSeed()
 	random := rand.New(rand.NewPCG(seed, 2))
 	var turns atomic.Int64
@@ -50,29 +52,37 @@ func countOnTwoCPUs(t *testing.T, batchRate string) {
 				return err
 			}
 		}
+
 		return r.pass(100)
 	})
+
 	last := &worker{rig: r, random: random}
 	for range 1000 { // with the clock at rest, so that some are left
 		must.NoError(t, last.any(services[random.IntN(len(services))]))
 	}
+
 	outcomes := r.outcomes()
 	t.Logf("outcomes %v", outcomes)
+
 	for _, needed := range []string{"forward route", "forward masq_in", "forward masq_out", "drop server_gone"} {
 		if outcomes[needed] == 0 {
 			t.Errorf("no packet ended as %q", needed)
 		}
 	}
+
 	open, err := r.table.Connections()
 	must.NoError(t, err)
 	if len(open) == 0 {
 		t.Error("no connection is left to be recounted")
 	}
+
 	wrong := r.auditCounts()
 	r.expireAll()
-	if wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty()); wrong != nil {
+	wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty())
+	if wrong != nil {
 		t.Errorf("seed %d: %q", seed, wrong)
 	}
+
 	r.emptyTrash()
 	for slot := range r.table.destConns.len() {
 		if word := r.table.destConns.at(uint32(slot)).Word; word != 0 {
@@ -84,10 +94,15 @@ func countOnTwoCPUs(t *testing.T, batchRate string) {
 // any sends one packet of a client or a server, wherever it goes.
 func (w *worker) any(s crewService) error {
 	client := w.client(s.key.Family)
-	f, ifindex, mac := flow{s.key.Protocol, client, s.key.Addr}, w.front, frontMAC
+	f := flow{s.key.Protocol, client, s.key.Addr}
+	ifindex := w.front
+	mac := frontMAC
 	if s.forwarding == lvs.Masquerade && w.random.IntN(3) == 0 {
-		f, ifindex, mac = s.reply(s.servers[w.random.IntN(len(s.servers))], client), w.back, backMAC
+		f = s.reply(s.servers[w.random.IntN(len(s.servers))], client)
+		ifindex = w.back
+		mac = backMAC
 	}
+
 	_, _, err := w.inject(ifindex, f.frame(mac, w.flags()))
 	return err
 }
@@ -98,6 +113,7 @@ func (r *rig) replace(s crewService, random *rand.Rand) error {
 	if err != nil {
 		return err
 	}
+
 	if n := len(state.Destinations); n > 3 {
 		if err := r.table.DeleteDestination(s.key, state.Destinations[random.IntN(n)].Addr); err != nil {
 			return err
@@ -106,9 +122,11 @@ func (r *rig) replace(s crewService, random *rand.Rand) error {
 			return nil
 		}
 	}
+
 	back := lvs.Destination{Addr: s.servers[random.IntN(len(s.servers))], Forwarding: s.forwarding, Weight: 1}
 	if err := r.table.AddDestination(s.key, back); err != nil && err != lvs.ErrDestinationExists { //nolint:errorlint // it comes bare
 		return err
 	}
+
 	return nil
 }

@@ -47,6 +47,7 @@ func crewServices() (all []crewService) {
 			key:        lvs.ServiceKey{Protocol: s.protocol, Addr: vip, Family: family},
 			forwarding: s.forwarding,
 		}
+
 		for n := range 5 {
 			server := realServer(10*i+n, family)
 			if s.forwarding == lvs.DirectRoute {
@@ -54,20 +55,24 @@ func crewServices() (all []crewService) {
 			}
 			service.servers = append(service.servers, server)
 		}
+
 		all = append(all, service)
 	}
+
 	return all
 }
 
 // serve adds a service with its servers, the last of the list first.
 func (r *rig) serve(s crewService, scheduler string) {
 	r.t.Helper()
+
 	err := r.table.AddService(lvs.Service{ServiceKey: s.key, Scheduler: scheduler})
 	for i := len(s.servers) - 1; i >= 0; i-- {
 		err = errors.Join(err, r.table.AddDestination(s.key, lvs.Destination{
 			Addr: s.servers[i], Forwarding: s.forwarding, Weight: 1,
 		}))
 	}
+
 	must.NoError(r.t, err)
 }
 
@@ -84,22 +89,26 @@ func (w *worker) inject(ifindex int, frame []byte) (verdict uint32, out []byte, 
 		Data: frame, DataOut: make([]byte, len(frame)+512),
 		Context: xdpContext{DataEnd: uint32(len(frame)), IngressIfindex: uint32(ifindex)},
 	}
+
 	w.sent++
 	verdict, err = w.objects.DroverXdp.Run(&options)
 	if err == nil && verdict == xdpPass && bytes.HasPrefix(options.DataOut, []byte{0xff, 0xff}) {
 		return xdpRedirect, options.DataOut, w.resolve(options.DataOut)
 	}
+
 	return verdict, options.DataOut, err
 }
 
-// resolve does the kernel's part for a frame that XDP has handed to its neighbour code: it fills in the destination MAC.
-// Each neighbour gets one such frame every five seconds (bpf/forward/question.h).
+// resolve does the kernel's part for a frame that XDP has handed to its neighbour code: it fills in
+// the destination MAC. Each neighbour gets one such frame every five seconds
+// (bpf/forward/question.h).
 func (w *worker) resolve(frame []byte) error {
 	var question directorQuestion
 	ticket := binary.LittleEndian.Uint32(frame[2:]) >> 1
 	if err := w.objects.Questions.Lookup(ticket, &question); err != nil {
 		return fmt.Errorf("look up ticket %#x: %w", ticket, err)
 	}
+
 	copy(frame[:6], binary.LittleEndian.AppendUint64(nil, question.Mac))
 	return nil
 }
@@ -120,14 +129,17 @@ func (w *worker) flags() byte {
 // twoCPUs returns the first two CPUs that this thread may run on; on a machine with one, it twice.
 func twoCPUs(t *testing.T) [2]int {
 	t.Helper()
+
 	var set unix.CPUSet
 	must.NoError(t, unix.SchedGetaffinity(0, &set))
+
 	var cpus []int
 	for cpu := 0; len(cpus) < set.Count(); cpu++ {
 		if set.IsSet(cpu) {
 			cpus = append(cpus, cpu)
 		}
 	}
+
 	return [2]int{cpus[0], cpus[min(1, len(cpus)-1)]}
 }
 
@@ -135,9 +147,11 @@ func twoCPUs(t *testing.T) [2]int {
 // It returns when both have done, or with their errors.
 func (r *rig) onTwoCPUs(t *testing.T, seed uint64, work func(*worker) error, tick func() error) {
 	t.Helper()
+
 	namespace, err := netns.Get()
 	must.NoError(t, err)
 	defer namespace.Close()
+
 	var workers sync.WaitGroup
 	errs := make([]error, 3)
 	for i, cpu := range twoCPUs(t) {
@@ -145,15 +159,18 @@ func (r *rig) onTwoCPUs(t *testing.T, seed uint64, work func(*worker) error, tic
 			runtime.LockOSThread() // for good: the thread ends with the goroutine
 			var one unix.CPUSet
 			one.Set(cpu)
-			if errs[i] = errors.Join(netns.Set(namespace), unix.SchedSetaffinity(0, &one)); errs[i] != nil {
+			errs[i] = errors.Join(netns.Set(namespace), unix.SchedSetaffinity(0, &one))
+			if errs[i] != nil {
 				return
 			}
+
 			w := &worker{rig: r, random: rand.New(rand.NewPCG(seed, uint64(i)))}
 			if err := work(w); err != nil {
 				errs[i] = fmt.Errorf("CPU %d, packet %d: %w", cpu, w.sent, err)
 			}
 		})
 	}
+
 	done := make(chan struct{})
 	var clock sync.WaitGroup
 	clock.Go(func() { errs[2] = tickUntil(done, tick) })
@@ -168,6 +185,7 @@ func (r *rig) onTwoCPUs(t *testing.T, seed uint64, work func(*worker) error, tic
 func tickUntil(done <-chan struct{}, tick func() error) error {
 	ticker := time.NewTicker(time.Millisecond)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-done:
@@ -207,6 +225,7 @@ func clientOf(family lvs.Family, host byte, port uint16) netip.AddrPort {
 		b[15] = 1 + host
 		addr = netip.AddrFrom16(b)
 	}
+
 	return netip.AddrPortFrom(addr, port)
 }
 

@@ -37,9 +37,11 @@ func (r *rig) handshakes(client func(int) flow, first, end int) {
 // auditToTheEnd checks the counts, lets all connections expire, and checks that nothing is left.
 func (r *rig) auditToTheEnd() {
 	r.t.Helper()
+
 	wrong := r.auditCounts()
 	r.expireAll()
-	if wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty()); wrong != nil {
+	wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty())
+	if wrong != nil {
 		r.t.Errorf("%.200q", wrong)
 	}
 }
@@ -74,16 +76,22 @@ func TestWhatGivesWay(t *testing.T) {
 				r.receive(r.back, flow{lvs.TCP, stateServer, client(0).from}.frame(backMAC, row.server))
 				r.turn(25)
 			}
+
 			r.follow(client(0), flagACK) // it pins a closed connection, and must let go of it
 			r.turn(row.idle)
 			if row.pinned { // a frame for another host finds the entry, and stops there
 				r.receive(r.front, client(0).frame(routerMAC, flagACK))
 			}
+
 			r.receive(r.front, client(64).frame(frontMAC, flagSYN))
-			gone, begun, counted := !r.hasConnection(client(0)), r.hasConnection(client(64)), r.room().Evicted == 1
+			gone := !r.hasConnection(client(0))
+			begun := r.hasConnection(client(64))
+			counted := r.room().Evicted == 1
 			if gone != row.evicted || begun != row.evicted || counted != row.evicted {
-				t.Errorf("the old one is gone: %t, the new one there: %t, counted: %t; want all %t", gone, begun, counted, row.evicted)
+				t.Errorf("the old one is gone: %t, the new one there: %t, counted: %t; want all %t",
+					gone, begun, counted, row.evicted)
 			}
+
 			r.auditToTheEnd()
 		})
 	}
@@ -94,22 +102,26 @@ func TestOldestGivesWayFirst(t *testing.T) {
 	r := newRig(t, 1024)
 	client := fullService(r, lvs.Masquerade)
 	r.handshakes(client, 0, 1024)
+
 	closed := []int{700, 3, 1023, 250}
 	for _, i := range closed {
 		r.reset(client(i))
 		r.turn(100)
 	}
+
 	for n, i := range closed {
 		r.handshakes(client, 1024+n, 1025+n)
 		if r.hasConnection(client(i)) {
 			t.Errorf("new connection %d did not evict the oldest", n)
 		}
 	}
+
 	for i := range 1024 + len(closed) {
 		if !slices.Contains(closed, i) {
 			r.bothWays(client(i))
 		}
 	}
+
 	r.auditToTheEnd()
 }
 
@@ -130,6 +142,7 @@ func TestRatesOfTheGuide(t *testing.T) {
 				r.handshakes(client, i, i+1)
 				r.follow(client(i), row.last)
 			}
+
 			if begun := r.listing()[0].Stats.Conns; begun != 4*size {
 				t.Errorf("%d of %d connections got an entry; outcomes %v", begun, 4*size, r.outcomes())
 			}

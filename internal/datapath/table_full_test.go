@@ -14,6 +14,7 @@ import (
 // plug fills all but n slots of every pair of buckets with dummy words.
 func (r *rig) plug(n int) {
 	r.t.Helper()
+
 	r.eachBucket(func(i int, b *directorBucket) {
 		for j := range b.Slot {
 			if i%2 == 1 || j >= n {
@@ -36,9 +37,11 @@ func (r *rig) unplug() {
 
 func (r *rig) eachBucket(f func(i int, b *directorBucket)) {
 	r.t.Helper()
+
 	buckets, err := mapArray[directorBucket](r.objects.Buckets)
 	must.NoError(r.t, err)
 	defer buckets.close() //nolint:errcheck // the memory goes with the maps
+
 	for i := range buckets.elements {
 		f(i, buckets.at(uint32(i)))
 	}
@@ -59,6 +62,7 @@ func TestFullBucketKeepsEstablished(t *testing.T) {
 	r := newRig(t, 256)
 	client := fullService(r, lvs.Masquerade)
 	r.plug(1)
+
 	established := map[flow]bool{}
 	for i := range 1000 {
 		if verdict, _ := r.receive(r.front, client(i).frame(frontMAC, flagSYN)); verdict == xdpRedirect {
@@ -67,20 +71,27 @@ func TestFullBucketKeepsEstablished(t *testing.T) {
 		}
 		r.turn(1)
 	}
+
 	kept := map[flow]bool{}
 	all, err := r.table.Connections()
 	must.NoError(t, err)
+
 	for _, c := range all {
 		kept[flow{c.Protocol, c.Client, c.Virtual}] = true
 	}
+
 	if len(established) == 0 || !maps.Equal(established, kept) {
 		t.Errorf("%d connections were established, %d are there", len(established), len(kept))
 	}
+
 	outcomes := r.outcomes()
 	dropped := outcomes["drop bucket_full"] + outcomes["drop table_full"]
-	if got, want := outcomes["forward masq_in"], uint64(2*len(established)); got != want || dropped != 1000-want/2 {
+	got := outcomes["forward masq_in"]
+	want := uint64(2 * len(established))
+	if got != want || dropped != 1000-want/2 {
 		t.Errorf("outcomes %v, want %d forwarded", outcomes, want)
 	}
+
 	r.unplug()
 	r.expireAll()
 	if wrong := slices.Concat(r.auditCounts(), r.auditEmpty()); wrong != nil {
@@ -101,14 +112,17 @@ func TestFullTable(t *testing.T) {
 			t.Errorf("outcomes after connection %d (-want +got):\n%s", to, diff)
 		}
 	}
+
 	send(0, 64, map[string]uint64{"forward route": 64})
 	send(64, 164, map[string]uint64{"forward route": 64, "forward stateless": 100})
 	all, err := r.table.Connections()
 	must.NoError(t, err)
+
 	ended := 64 - len(all)
 	if ended == 0 {
 		t.Error("no half-open connection gave way")
 	}
+
 	r.turn(1)   // they begin to rest
 	r.turn(999) // not yet
 	send(164, 165, map[string]uint64{"forward route": 64, "forward stateless": 101})

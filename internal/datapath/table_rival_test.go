@@ -21,6 +21,7 @@ const rivalKeys = 20_000
 func TestRivals(t *testing.T) {
 	r := newRig(t, 1<<15)
 	r.tune("half_open_max", "100") // no client finishes its handshake
+
 	services := crewServices()[:2] // by direct routing and NAT
 	for _, s := range services {
 		r.serve(s, "rr")
@@ -29,11 +30,14 @@ func TestRivals(t *testing.T) {
 			r.reset(flow{lvs.TCP, clientOf(lvs.IPv4, 0, 1), s.key.Addr})
 		}
 	}
+
 	r.expireAll()
 	must.NoError(t, r.table.Zero(nil))
+
 	var arrived atomic.Int64
 	r.onTwoCPUs(t, 0, func(w *worker) error {
 		defer arrived.Store(4 * rivalKeys) // on an error the other must not wait
+
 		for i := range rivalKeys {
 			s := services[i%2]
 			f := flow{lvs.TCP, netip.AddrPortFrom(clientOf(lvs.IPv4, 0, 0).Addr(), uint16(i+1024)), s.key.Addr}
@@ -45,20 +49,26 @@ func TestRivals(t *testing.T) {
 				return fmt.Errorf("connection of %v: verdict %d, %w", f, verdict, err)
 			}
 		}
+
 		return nil
 	}, func() error { return nil })
+
 	began := uint64(0)
 	for _, s := range r.listing() {
 		began += s.Stats.Conns
 	}
+
 	open, err := r.table.Connections()
 	must.NoError(t, err)
 	if began != rivalKeys || len(open) != rivalKeys {
-		t.Errorf("%d connections were counted and %d are there, want %d; outcomes %v", began, len(open), rivalKeys, r.outcomes())
+		t.Errorf("%d connections were counted and %d are there, want %d; outcomes %v",
+			began, len(open), rivalKeys, r.outcomes())
 	}
+
 	wrong := r.auditCounts()
 	r.expireAll()
-	if wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty()); wrong != nil {
+	wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty())
+	if wrong != nil {
 		t.Errorf("%.5q", wrong)
 	}
 }

@@ -30,15 +30,18 @@ func TestOnePortToManyVIPs(t *testing.T) {
 		r.follow(flows[i], flagSYN)
 		r.bothWays(flows[i])
 	}
+
 	r.reset(flows[0])
 	r.endPass(10_000)
 	r.endPass(0)
 	r.endPass(1000) // its home is free again
 	r.follow(flows[0], flagSYN)
 	r.bothWays(flows[0])
+
 	for _, f := range flows {
 		r.follow(f, flagACK)
 	}
+
 	r.auditToTheEnd()
 }
 
@@ -75,6 +78,7 @@ func TestInheritedTable(t *testing.T) {
 		r.handshakes(client, open, open+20)
 		open += 20
 		r.table.control.at(0).ColdTable = uint32(open / 20 % 2) // both ways of likely_conn
+
 		for i := range open {
 			r.bothWays(client(i))
 		}

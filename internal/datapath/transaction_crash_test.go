@@ -28,7 +28,8 @@ var crashes = []struct {
 	{"add a server from the trash", func(c *Table) error { return c.AddDestination(ruleKey, at("198.51.100.13:80")) }},
 	{"edit a server", func(c *Table) error {
 		return c.EditDestination(ruleKey, at("198.51.100.10:80", func(d *lvs.Destination) {
-			d.Weight, d.Forwarding = 7, lvs.DirectRoute
+			d.Weight = 7
+			d.Forwarding = lvs.DirectRoute
 		}))
 	}},
 	{"edit two servers of one service", func(c *Table) error {
@@ -55,27 +56,32 @@ func crashBase(c *Table, weight int32) error {
 		err = errors.Join(err, c.AddDestination(ruleKey, at("198.51.100."+host+":80", weighs)),
 			c.AddDestination(ruleKey6, at("[2001:db8:3::"+host+"]:80", weighs)))
 	}
+
 	return err
 }
 
 // crashScene makes crashBase anew, with connections, and a third server in the trash.
 func (r *rig) crashScene(t *testing.T) {
 	t.Helper()
+
 	must.NoError(t, r.table.Flush())
 	r.expireAll()
 	r.emptyTrash()
 	must.NoError(t, crashBase(r.table, 1))
 	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
+
 	for i := range 6 {
 		client := netip.AddrPortFrom(netip.MustParseAddr("203.0.113.7"), uint16(1024+i))
 		r.clientPackets(flow{lvs.TCP, client, ruleVIP}, flagSYN, flagACK)
 	}
+
 	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.13:80")))
 }
 
 // killAt runs commands as one transaction and kills it at a step, or with -1 not. It gives the steps.
 func (r *rig) killAt(t *testing.T, step int, run func(*Table) error) (steps []string) {
 	t.Helper()
+
 	r.table.stop = func(name string) {
 		if len(steps) == step {
 			panic(errKilled)
@@ -88,9 +94,11 @@ func (r *rig) killAt(t *testing.T, step int, run func(*Table) error) (steps []st
 			panic(killed)
 		}
 	}()
+
 	must.NoError(t, r.table.Begin())
 	must.NoError(t, run(r.table))
 	must.NoError(t, r.table.Commit())
+
 	return steps
 }
 
@@ -109,15 +117,18 @@ func TestKilledAtEachStep(t *testing.T) {
 			inForce = inForce || name == "in force"
 			r.crashScene(t)
 			r.killAt(t, step, test.run)
+
 			what := fmt.Sprintf("%s, killed at %d, %q", test.name, step, name)
 			want := before
 			if inForce {
 				want = after
 			}
+
 			r.reopen(t)
 			if diff := cmp.Diff(want, r.listing(), compareAddrs); diff != "" && test.name != "zero" {
 				t.Errorf("%s: services (-want +got):\n%s", what, diff)
 			}
+
 			must.NoError(t, r.table.loadState())
 			if diff := cmp.Diff(want, r.listing(), compareAddrs); diff != "" && test.name != "zero" {
 				t.Errorf("%s: services repaired (-want +got):\n%s", what, diff)
@@ -126,6 +137,7 @@ func TestKilledAtEachStep(t *testing.T) {
 				t.Errorf("%s: %q", what, wrong)
 			}
 		}
+
 		if !inForce {
 			t.Errorf("%s: steps %q: it was never put in force", test.name, steps)
 		}
@@ -142,6 +154,7 @@ func TestKilledAmongServices(t *testing.T) {
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
+
 	must.NoError(t, r.table.loadState())
 	if wrong := r.auditControl(); wrong != nil {
 		t.Errorf("%q", wrong)

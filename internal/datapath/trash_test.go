@@ -35,20 +35,25 @@ func TestTrashAfterNothing(t *testing.T) {
 // in its order once.
 func TestTrashBehindRestless(t *testing.T) {
 	r := newRig(t, 64)
-	restless, gone := at("198.51.100.10:80"), at("198.51.100.11:80")
+	restless := at("198.51.100.10:80")
+	gone := at("198.51.100.11:80")
+
 	must.NoError(t, addBoth(r.table, ruleKey, restless))
 	must.NoError(t, r.table.AddDestination(ruleKey, gone))
 	must.NoError(t, r.table.DeleteDestination(ruleKey, restless.Addr))
 	must.NoError(t, r.table.DeleteDestination(ruleKey, gone.Addr))
+
 	for range 5 {
 		must.NoError(t, r.table.AddDestination(ruleKey, restless))
 		must.NoError(t, r.table.DeleteDestination(ruleKey, restless.Addr))
 	}
+
 	for _, slot := range r.table.trash.slots {
 		if d := r.table.dests.at(slot); d.address() == gone.Addr.Addr() {
 			d.Removed -= trashTime
 		}
 	}
+
 	r.table.expireTrash()
 	if slots, order := len(r.table.trash.slots), len(r.table.trash.order); slots != 1 || order != 1 {
 		t.Errorf("%d servers in the trash, %d in its order, want 1 and 1", slots, order)
@@ -66,19 +71,23 @@ func TestFailedCommitGivesBack(t *testing.T) {
 	must.NoError(t, r.table.AddDestination(ruleNoKey, at("198.51.100.12:80")))
 	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
 	must.NoError(t, r.table.DeleteDestination(ruleKey, ruleServer))
+
 	for range r.table.chunks.available - 4 { // the first block fits, the second does not
 		_, _ = r.table.chunks.take(1)
 	}
+
 	if err := r.table.Commit(); !errors.Is(err, lvs.ErrMemory) {
 		t.Errorf("commit: %v, want %v", err, lvs.ErrMemory)
 	}
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
+
 	must.NoError(t, r.table.EditService(with(ruleKey6, "wlc")))
 	if wrong := append(r.auditControl(), r.auditCounts()...); wrong != nil {
 		t.Errorf("%q", wrong)
 	}
+
 	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
 	s, err := r.table.Service(ruleKey)
 	must.NoError(t, err)

@@ -15,13 +15,16 @@ const (
 // stray sends a segment that a client repeats, and compares its outcome.
 func (p *persistScene) stray(client int, ack uint32, want string) {
 	p.t.Helper()
+
 	request := p.family.request(lvs.TCP, 80).snat(p.flowOf(client).from)
 	p.counted(map[string]uint64{want: 1}, func() {
 		_, out := p.receive(p.front, tcpSegment{flags: "A", seq: 7, ack: ack, data: "GET"}.in(p.t, request))
 		if want != resets {
 			return
 		}
-		if got, back := readSegment(p.t, out); got.String() != (tcpSegment{flags: "R", seq: ack}).String() || back.to != request.from {
+
+		got, back := readSegment(p.t, out)
+		if got.String() != (tcpSegment{flags: "R", seq: ack}).String() || back.to != request.from {
 			p.t.Errorf("%v gets %v, want the client's RST", back.to, got)
 		}
 	})

@@ -14,11 +14,13 @@ type killed string
 // kill begins an upgrade that ends, as by kill -9, after a step.
 func (d *installed) kill(after string) {
 	d.t.Helper()
+
 	defer func() {
 		if p := recover(); p != killed(after) {
 			d.t.Fatalf("not killed after %q: %v", after, p)
 		}
 	}()
+
 	_, err := d.run(d.spec(), true, func(what string) {
 		if what == after {
 			panic(killed(what))
@@ -31,6 +33,7 @@ func (d *installed) kill(after string) {
 // commands that come next mends it.
 func TestSlowUpgradeKilled(t *testing.T) {
 	tier.Slow(t)
+
 	commands := []struct {
 		name string
 		run  func(d *installed) error
@@ -45,6 +48,7 @@ func TestSlowUpgradeKilled(t *testing.T) {
 			if err := table.Close(); err != nil {
 				return err
 			}
+
 			_, err = Upgrade(false) // what was only prepared is left lying until then
 			return err
 		}},
@@ -63,6 +67,7 @@ func TestSlowUpgradeKilled(t *testing.T) {
 			return nil
 		}},
 	}
+
 	d := install(t)
 	steps := []string{
 		"pin stages", "pin all", "hook in back", "timer", "rename next_program_adopt_batch", "rename next_program_drover_xdp",
@@ -77,13 +82,16 @@ func TestSlowUpgradeKilled(t *testing.T) {
 		} else {
 			must.NoError(t, table.Close())
 		}
+
 		if _, err := ReadStatus(); err != nil {
 			t.Errorf("%s: status: %v", when, err)
 		}
+
 		next := commands[i%len(commands)]
 		if err := next.run(d); err != nil {
 			t.Fatalf("%s: %s: %v", when, next.name, err)
 		}
+
 		d.whole(when + ", then " + next.name)
 	}
 }
@@ -91,29 +99,36 @@ func TestSlowUpgradeKilled(t *testing.T) {
 // TestSlowUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface on each hook.
 func TestSlowUpgradeKilledAtEachStep(t *testing.T) {
 	tier.Slow(t)
+
 	d := install(t)
 	d.move(pins.XDP, frontName)
 	d.kill("pin all")
 	d.killAtEachStep(upgrader.resumeUpgrade)
+
 	_, err := Upgrade(false)
 	must.NoError(t, err)
 	d.whole("killed at each step")
 }
 
-// killAtEachStep repeats a change, and ends it after the first step that it has not taken before, until it gets through.
+// killAtEachStep repeats a change, and ends it after the first step that it has not taken before,
+// until it gets through.
 func (d *installed) killAtEachStep(change func(upgrader) error) {
 	d.t.Helper()
+
 	taken := map[string]bool{}
 	try := func() (after any) {
 		defer func() { after = recover() }()
+
 		must.NoError(d.t, change(upgrader{folder: d.folder, step: func(what string) {
 			if !taken[what] {
 				taken[what] = true
 				panic(killed(what))
 			}
 		}}))
+
 		return nil
 	}
+
 	for after := try(); after != nil; after = try() {
 		step, ok := after.(killed)
 		if !ok {
@@ -121,6 +136,7 @@ func (d *installed) killAtEachStep(change func(upgrader) error) {
 		}
 		d.works("killed after " + string(step))
 	}
+
 	if len(taken) == 0 {
 		d.t.Error("it took no step")
 	}

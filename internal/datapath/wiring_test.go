@@ -41,12 +41,16 @@ func TestSlowHooks(t *testing.T) {
 
 func (d *installed) wantHook(name string, want pins.Reason) {
 	d.t.Helper()
+
 	_, attached, err := attach.ReadHooks(d.Folder)
 	must.NoError(d.t, err)
-	got, xdp := attached[links.Device(d.t, name).Attrs().Index], links.XDPOn(d.t, name) != 0
+
+	got := attached[links.Device(d.t, name).Attrs().Index]
+	xdp := links.XDPOn(d.t, name) != 0
 	if got != want || xdp != (want.Hook() == pins.XDP) {
 		d.t.Errorf("%s: %s (%s), runs XDP: %v; want %s (%s)", name, got.Hook(), got, xdp, want.Hook(), want)
 	}
+
 	d.whole(name + " at " + string(want.Hook()))
 }
 
@@ -61,14 +65,17 @@ func (d *installed) wantProblem(text string) {
 
 func (d *installed) moveKilled(why pins.Reason) {
 	d.t.Helper()
+
 	devices, from, err := attach.ReadHooks(d.Folder)
 	must.NoError(d.t, err)
+
 	to := maps.Clone(from)
 	to[links.Device(d.t, frontName).Attrs().Index] = why
 	d.killAtEachStep(func(s upgrader) error {
 		_, err := s.rewire(devices, from, to)
 		return err
 	})
+
 	d.wantHook(frontName, why)
 }
 
@@ -85,10 +92,12 @@ func (d *installed) refusedByDriver() {
 	must.NoError(d.t, netlink.LinkAdd(&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}))
 	loaded, err := Load(Options{Interfaces: []string{"br0"}, Hook: pins.XDP})
 	must.NoError(d.t, err)
+
 	reason, _, _ := strings.Cut(strings.Join(loaded.Warnings, "\n"), " (")
 	if diff := cmp.Diff("br0: the driver refuses XDP", reason); diff != "" {
 		d.t.Errorf("warnings (-want +got):\n%s", diff)
 	}
+
 	must.NoError(d.t, netlink.LinkSetName(links.Device(d.t, "br0"), "renamed"))
 	d.move("")
 	d.wantHook("renamed", pins.DriverRefused)
