@@ -93,7 +93,10 @@ func (c benchCase) packet(flags string) ipPacket {
 	}
 
 	if c.reply {
-		p.source, p.destination, p.from, p.to = serverMAC(2), backMAC, c.server(0).Addr, p.from
+		p.source = serverMAC(2)
+		p.destination = backMAC
+		p.to = p.from
+		p.from = c.server(0).Addr
 	}
 	if c.oneArm {
 		p.destination = backMAC

@@ -76,7 +76,8 @@ func TestPortsRunOut(t *testing.T) {
 		for j, addr := range s.Local.Of(lvs.IPv4) {
 			f := r.openFullNAT(p, lvs.TCP, uint16(clientPort+2*i+j))
 			flows = append(flows, f)
-			got[f.reply.to.String()], want[netip.AddrPortFrom(addr, port).String()] = true, true
+			got[f.reply.to.String()] = true
+			want[netip.AddrPortFrom(addr, port).String()] = true
 		}
 	}
 

@@ -137,7 +137,8 @@ func TestFullNATAnswers(t *testing.T) {
 		out.payload = pattern(outMTU - out.headerBytes())
 		r.wantsAtServer(t, "largest request", f, in)
 		r.wantsAtClient(t, "largest reply", f, out)
-		in.payload, out.payload = append(in.payload, 0), append(out.payload, 0)
+		in.payload = append(in.payload, 0)
+		out.payload = append(out.payload, 0)
 		if f.is64() && in.protocol == lvs.UDP {
 			outMTU -= 8 // the server's fragments get a fragment header
 		}

@@ -21,8 +21,10 @@ func TestLeastWithReleasedBlock(t *testing.T) {
 		block = s.Block
 	}
 
+	// The block gets seven groups.
 	head := r.table.head(block)
-	head.Step, head.Chunks = 0, head.Table+2 // seven groups
+	head.Step = 0
+	head.Chunks = head.Table + 2
 
 	for i, e := range r.table.list(block) {
 		r.table.dests.at(e.slot()).Group = uint32(i / 16)
