@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -192,6 +193,8 @@ func TestBusySlowServer(t *testing.T) {
 
 // TestExactBelowRate: just below batch_rate, and soon after a busy time, two CPUs pick as one that is never busy.
 func TestExactBelowRate(t *testing.T) {
+	need.Root(t)
+
 	for _, scheduler := range []string{"wrr", "wlc"} {
 		picks := func(rate string, cpus int) (all []netip.AddrPort) {
 			t.Run(scheduler+" "+rate, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A quickFlow is a connection to a service with one server.
@@ -188,6 +189,8 @@ func playQuick(t *testing.T, seed uint64, short bool) (seen []string, inLanes ui
 
 // TestQuickAsFull runs the same packets and changes through the short path and the full path, and compares the results.
 func TestQuickAsFull(t *testing.T) {
+	need.Root(t)
+
 	seed := *frameSeed
 	if seed == 0 {
 		seed = newSeed()
