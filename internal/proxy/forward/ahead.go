@@ -15,19 +15,19 @@ import (
 // copySize bytes, so a client that takes 32 MB a second is never slow.
 const (
 	allowedWrite = time.Millisecond
-	patience     = 5 * time.Millisecond
+	maxLag       = 5 * time.Millisecond
 )
 
 // A feed reads a response's body for relay, and frees the server at its end. While the client keeps
 // up, the handler's goroutine reads from the server. When the client is slow, a timer starts a
 // second goroutine that reads ahead into a buffer.
 type feed struct {
-	x       *exchange
-	body    responseBody
-	watches bool // the response may be read ahead
-	timer   *time.Timer
-	lag     time.Duration
-	ahead   bool // the timer has fired
+	x            *exchange
+	body         responseBody
+	mayReadAhead bool // the response may be read ahead
+	timer        *time.Timer
+	lag          time.Duration
+	ahead        bool // the timer has fired
 
 	mu       sync.Mutex // guards the fields below once the timer may fire
 	changed  sync.Cond
@@ -50,7 +50,7 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 	on := x.transfer().BufferResponses
 
 	// gRPC's applications count on flow control.
-	f.watches = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
+	f.mayReadAhead = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
 	f.x = x
 	f.body = body
 
@@ -61,7 +61,7 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 func (f *feed) Read(p []byte) (int, error) {
 	if !f.ahead {
 		n, err := f.body.Read(p)
-		f.note(err)
+		f.recordRead(err)
 		return n, err
 	}
 
@@ -88,8 +88,8 @@ func (f *feed) Read(p []byte) (int, error) {
 	return n + more, f.err
 }
 
-// note takes the result of a read from the server. At the end it frees the server, before the client has the last part.
-func (f *feed) note(err error) {
+// recordRead takes the result of a read from the server. At the end it frees the server, before the client has the last part.
+func (f *feed) recordRead(err error) {
 	f.err = err
 	if err == io.EOF {
 		f.trailer = f.body.Trailer()
@@ -101,8 +101,8 @@ func (f *feed) note(err error) {
 
 // send writes a part to the client, and begins to read ahead if that takes too long.
 func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err error) {
-	if f.watches && !f.ahead && f.err == nil {
-		defer f.unwatch(f.watch())
+	if f.mayReadAhead && !f.ahead && f.err == nil {
+		defer f.stopTimer(f.startTimer())
 	}
 	if len(part) > 0 {
 		_, err = w.Write(part)
@@ -114,8 +114,8 @@ func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err er
 	return err
 }
 
-func (f *feed) watch() (start time.Time) {
-	wait := allowedWrite + patience - f.lag
+func (f *feed) startTimer() (start time.Time) {
+	wait := allowedWrite + maxLag - f.lag
 	if f.timer == nil {
 		f.timer = time.AfterFunc(wait, f.readAhead)
 	} else {
@@ -125,7 +125,7 @@ func (f *feed) watch() (start time.Time) {
 	return time.Now()
 }
 
-func (f *feed) unwatch(start time.Time) {
+func (f *feed) stopTimer(start time.Time) {
 	f.ahead = !f.timer.Stop()
 	f.lag = max(0, f.lag+time.Since(start)-allowedWrite)
 }
@@ -146,7 +146,7 @@ func (f *feed) readAhead() {
 
 			f.mu.Lock()
 			f.rest = part[:n]
-			f.note(err)
+			f.recordRead(err)
 			if err != nil && err != io.EOF {
 				f.body.Abort() // the client still gets what has arrived
 			}

@@ -38,7 +38,7 @@ func (x *exchange) sendError(w message.ResponseWriter, status int, file string) 
 	sendPage(w, status, p)
 }
 
-func (p page) describe(h *message.Header) {
+func (p page) setHeaders(h *message.Header) {
 	h.Update(p.header)
 	h.Set("Content-Type", p.contentType)
 	h.Set("Content-Length", strconv.Itoa(len(p.body)))
@@ -46,7 +46,7 @@ func (p page) describe(h *message.Header) {
 
 func sendPage(w message.ResponseWriter, status int, p page) {
 	if message.HasBody(status) {
-		p.describe(w.Header())
+		p.setHeaders(w.Header())
 	}
 
 	w.WriteHeader(status)

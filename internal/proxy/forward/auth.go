@@ -13,8 +13,8 @@ import (
 
 // An authState is what a request has learned about its client. It outlives reroutes.
 type authState struct {
-	sub      bool // the request is the question of an auth_request
-	verdicts []verdict
+	isSubrequest bool // the request is the question of an auth_request
+	verdicts     []verdict
 }
 
 // A verdict is the answer to one question: a list of users, or the URI of an auth_request.
@@ -38,14 +38,14 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 		v := x.decide(verdict{users: basic.users}, x.checkPassword)
 		v.challenge = basic.challenge
 
-		if !x.obey(v) {
+		if !x.enforce(v) {
 			return false
 		}
 	}
 
 	for _, g := range guards {
 		if g.AuthRequest != nil &&
-			!x.obey(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.askServer)) {
+			!x.enforce(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.checkAuthRequest)) {
 			return false
 		}
 	}
@@ -65,8 +65,8 @@ func (x *exchange) decide(v verdict, ask func(*verdict)) verdict {
 	return x.auth.verdicts[i]
 }
 
-// obey reports whether a verdict admits the request, and otherwise refuses it.
-func (x *exchange) obey(v verdict) bool {
+// enforce reports whether a verdict admits the request, and otherwise refuses it.
+func (x *exchange) enforce(v verdict) bool {
 	switch {
 	case v.refusal == 0:
 		return true

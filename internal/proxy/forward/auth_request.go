@@ -19,9 +19,9 @@ const maxAuthBody = 64 << 10
 
 var errAuthBody = errors.New("the answer's body is too long to wait for")
 
-// askServer sends the question of an auth_request. Templates get the answer's headers also after a
+// checkAuthRequest sends the question of an auth_request. Templates get the answer's headers also after a
 // refusal, because they may name the login page.
-func (x *exchange) askServer(v *verdict) {
+func (x *exchange) checkAuthRequest(v *verdict) {
 	answer := new(authAnswer)
 	x.subrequest(v.uri, answer)
 	x.request.AuthHeader.Update(answer.header)
@@ -49,8 +49,8 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 		}
 	}()
 
-	sub.begin(x.peer, answer, x.question())
-	sub.auth.sub = true
+	sub.begin(x.peer, answer, x.newSubrequest())
+	sub.auth.isSubrequest = true
 	sub.config = x.config
 	sub.trusted = x.trusted
 	sub.request = x.request
@@ -64,9 +64,9 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 	sub.out.finish()
 }
 
-// question returns the client's request as a GET without a body. It has no header that asks for
+// newSubrequest returns the client's request as a GET without a body. It has no header that asks for
 // another status than 2xx.
-func (x *exchange) question() *message.Request {
+func (x *exchange) newSubrequest() *message.Request {
 	r := new(*x.Request)
 	r.Method = http.MethodGet
 	r.Header = slices.Clone(r.Header)

@@ -70,7 +70,7 @@ func (x *exchange) begin(p *peer, w message.Client, r *message.Request) {
 	x.config = p.handler.config.Load()
 	x.peer = p
 	x.timeout = defaultTimeout
-	p.notice(r.Header)
+	p.detectConnectionAuth(r.Header)
 	x.out.x = x
 	x.out.client = w
 	x.in.x = x
@@ -87,7 +87,7 @@ func (x *exchange) end() {
 		x.handler.logFailure(&x.Record)
 	}
 
-	if observe := x.handler.options.Observe; observe != nil && !x.auth.sub {
+	if observe := x.handler.options.Observe; observe != nil && !x.auth.isSubrequest {
 		x.Route = &x.request
 		observe(&x.Record)
 	}
@@ -105,7 +105,7 @@ func (x *exchange) end() {
 
 // serve answers a client's request.
 func (x *exchange) serve(listener string) {
-	wellFormed := x.describe(listener)
+	wellFormed := x.parseRequest(listener)
 	match := x.lookup()
 	if match.Site != nil {
 		x.Site = match.Site.Site
@@ -130,9 +130,9 @@ func (x *exchange) serve(listener string) {
 	x.follow()
 }
 
-// describe fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
+// parseRequest fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
 // HTTP/2 has no request line, so a front lets spaces through.
-func (x *exchange) describe(listener string) bool {
+func (x *exchange) parseRequest(listener string) bool {
 	r := x.Request
 	q := &x.request
 	*q = route.Request{

@@ -87,7 +87,7 @@ func (x *exchange) tryFastCGI() error {
 	x.Connect = time.Since(x.Start)
 	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
 	defer x.endScript(conn)
-	defer afterLeaving(a.r.Context, conn.Abort)()
+	defer afterClientLeft(a.r.Context, conn.Abort)()
 
 	body, size := x.in.whole()
 	if err := conn.Send(x.params(size), body, size); err != nil {
@@ -105,9 +105,9 @@ func (x *exchange) tryFastCGI() error {
 	return nil
 }
 
-// afterLeaving calls f when the client leaves, until stop is called. Most responses come before it
+// afterClientLeft calls f when the client leaves, until stop is called. Most responses come before it
 // begins to watch for that.
-func afterLeaving(ctx context.Context, f func()) (stop func()) {
+func afterClientLeft(ctx context.Context, f func()) (stop func()) {
 	unwatch := make(chan func() bool, 1)
 	timer := time.AfterFunc(http1.WatchAfter, func() { unwatch <- context.AfterFunc(ctx, f) })
 

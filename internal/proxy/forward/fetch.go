@@ -28,7 +28,7 @@ type attempt struct {
 	received bool        // the server has sent something
 	released bool        // its slot is free
 	reused   bool        // the connection has carried a request before
-	judged   bool        // passive health has the result
+	reported bool        // passive health has the result
 	hang     *time.Timer // nil without a hang time
 
 	repeats      int // earlier attempts that reached a server
@@ -104,7 +104,7 @@ func (x *exchange) try() (err error) {
 			a.outcome = upstream.Canceled
 		}
 
-		x.judgeFailure(err)
+		x.reportFailure(err)
 		if !a.released {
 			a.server.Release(a.outcome)
 		}
@@ -135,7 +135,7 @@ func (x *exchange) accept(status int) bool {
 	a := &x.attempt
 	x.FirstByte = time.Since(x.Start)
 	x.ServerStatus = status
-	x.judgeResponse(status)
+	x.reportResponse(status)
 
 	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false

@@ -147,7 +147,7 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 
 	for size := rest.N; written < size && err == nil; {
 		var n int64
-		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
+		rest.N = min(size-written, max(maxPerWrite, w.x.peer.gauge().Room()))
 		n, err = toSocket(w).ReadFrom(rest)
 		if err == nil && rest.N > 0 {
 			return written + n, nil

@@ -21,8 +21,8 @@ func hopByHop(name string) bool {
 	return false
 }
 
-// writtenAnew reports whether the proxy alone decides a request header, as it says where the request ends.
-func writtenAnew(name string) bool {
+// setByProxy reports whether the proxy alone decides a request header, as it says where the request ends.
+func setByProxy(name string) bool {
 	return name == "Content-Length" || name == "Expect" || name == "Trailer" || name == "Transfer-Encoding" ||
 		name == "Connection" || name == "Upgrade"
 }
@@ -31,7 +31,7 @@ func writtenAnew(name string) bool {
 func (x *exchange) passes(name string) bool {
 	for _, c := range []byte(name) {
 		if !isPlainInName(rune(c)) {
-			return x.passesOdd(name)
+			return x.passesUnusualName(name)
 		}
 	}
 	return passesFrom(x.trusted, name)
@@ -41,9 +41,9 @@ func isPlainInName(c rune) bool {
 	return uint32(c|0x20-'a') < 26 || c == '-' || uint32(c-'0') < 10
 }
 
-// passesOdd decides on a name with other characters. PHP and CGI read X_Forwarded_For and X.Forwarded.For as
+// passesUnusualName decides on a name with other characters. PHP and CGI read X_Forwarded_For and X.Forwarded.For as
 // X-Forwarded-For, and a trusted proxy may have let those through.
-func (x *exchange) passesOdd(name string) bool {
+func (x *exchange) passesUnusualName(name string) bool {
 	if all := x.transfer().AllHeaders; all == nil || !*all {
 		return false
 	}
@@ -75,7 +75,7 @@ func passesFrom(trusted bool, name string) bool {
 		return trusted
 	}
 
-	return !hopByHop(name) && !writtenAnew(name) && (trusted || !strings.HasPrefix(name, "X-Forwarded-"))
+	return !hopByHop(name) && !setByProxy(name) && (trusted || !strings.HasPrefix(name, "X-Forwarded-"))
 }
 
 // prepare sets the host, the target and the headers that the server gets.
@@ -111,7 +111,7 @@ func (x *exchange) editRequest() {
 		if edit.Op != model.Add {
 			x.fields.Del(edit.Name)
 		}
-		if edit.Op == model.Remove || writtenAnew(edit.Name) {
+		if edit.Op == model.Remove || setByProxy(edit.Name) {
 			continue
 		}
 

@@ -66,7 +66,7 @@ func (x *exchange) tryHTTP2() error {
 	}
 	defer response.Body.Close()
 	s.response = response
-	s.respond()
+	s.responseStarted()
 	h := a.w.Header()
 	*h = append(*h, message.HeaderOf(response.Header)...)
 	for name := range response.Trailer {

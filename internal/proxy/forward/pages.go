@@ -43,7 +43,7 @@ func onlyBody(p *model.ErrorPage) bool { return p.File != "" && !p.Raw && p.Stat
 
 // findErrorPage returns the index of the error page for a status, or -1.
 func (x *exchange) findErrorPage(status int, fromServer bool) int {
-	if x.actions == nil || x.detour.paged {
+	if x.actions == nil || x.detour.usedErrorPage {
 		return -1
 	}
 	return slices.IndexFunc(x.actions.ErrorPages, func(p model.ErrorPage) bool {

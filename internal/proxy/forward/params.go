@@ -15,8 +15,8 @@ type param struct {
 	value route.Template
 }
 
-// usualParams are those of nginx's fastcgi.conf that a template can express.
-var usualParams = sync.OnceValue(func() (params []param) {
+// defaultParams are those of nginx's fastcgi.conf that a template can express.
+var defaultParams = sync.OnceValue(func() (params []param) {
 	for name, text := range map[string]model.Template{
 		"SCRIPT_FILENAME": "{document_root}{script_name}", "SCRIPT_NAME": "{script_name}", "QUERY_STRING": "{query}",
 		"REQUEST_URI": "{original_uri}", "DOCUMENT_URI": "{clean_path}", "DOCUMENT_ROOT": "{document_root}",
@@ -42,7 +42,7 @@ func (x *exchange) params(size int64) message.Header {
 		addHeaderParam(p, text, &x.fields[i])
 	}
 
-	for _, usual := range usualParams() {
+	for _, usual := range defaultParams() {
 		p.Add(usual.name, usual.value.Expand(q))
 	}
 

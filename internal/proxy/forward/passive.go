@@ -13,7 +13,7 @@ import (
 // but few clients wait so long.
 func (x *exchange) watchHang() {
 	a := &x.attempt
-	a.judged = false
+	a.reported = false
 	a.hang = nil
 
 	if a.pool.Passive == nil || a.pool.Passive.Hang == 0 {
@@ -28,19 +28,19 @@ func (x *exchange) watchHang() {
 	}
 }
 
-// firstJudge reports whether the attempt has yet to be counted for or against its server. It does so once.
-func (a *attempt) firstJudge() bool {
-	first := !a.judged && (a.hang == nil || a.hang.Stop())
-	a.judged = true
+// claimReport reports whether the attempt has yet to be counted for or against its server. It does so once.
+func (a *attempt) claimReport() bool {
+	first := !a.reported && (a.hang == nil || a.hang.Stop())
+	a.reported = true
 	return first
 }
 
-// judgeResponse tells the pool of a response that has begun. How it ends may be up to the client, and does not count.
-func (x *exchange) judgeResponse(status int) {
+// reportResponse tells the pool of a response that has begun. How it ends may be up to the client, and does not count.
+func (x *exchange) reportResponse(status int) {
 	a := &x.attempt
 	began := x.Start.Add(x.Connect)
 	switch {
-	case !a.firstJudge():
+	case !a.claimReport():
 	case a.pool.Passive != nil && slices.Contains(a.pool.Passive.Statuses, status):
 		a.server.Fail(began, "got status "+strconv.Itoa(status))
 	default:
@@ -53,10 +53,10 @@ func (x *exchange) judgeResponse(status int) {
 	}
 }
 
-// judgeFailure tells the pool of an attempt without a response, unless the fault may be the client's.
-func (x *exchange) judgeFailure(err error) {
+// reportFailure tells the pool of an attempt without a response, unless the fault may be the client's.
+func (x *exchange) reportFailure(err error) {
 	a := &x.attempt
-	if !a.firstJudge() {
+	if !a.claimReport() {
 		return
 	}
 

@@ -17,8 +17,8 @@ type private struct {
 
 var lastOwner atomic.Uint64
 
-// notice makes the client's connection private if a request needs that.
-func (p *private) notice(h message.Header) {
+// detectConnectionAuth makes the client's connection private if a request needs that.
+func (p *private) detectConnectionAuth(h message.Header) {
 	for value := range h.Values("Authorization") {
 		scheme, _, _ := strings.Cut(value, " ")
 		if strings.EqualFold(scheme, "NTLM") || strings.EqualFold(scheme, "Negotiate") {

@@ -42,7 +42,7 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	}
 
 	if length == 0 {
-		f.note(io.EOF)
+		f.recordRead(io.EOF)
 	} else if err := x.copyBody(w, length, f); err != nil {
 		x.abort(err)
 	}
@@ -72,7 +72,7 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 		}
 
 		if splices && !f.ahead {
-			err = x.splice(conn, f.watches)
+			err = x.splice(conn, f.mayReadAhead)
 		}
 		if err == io.EOF {
 			return nil
@@ -88,7 +88,7 @@ var splices = make(chan struct{}, 64)
 
 // splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with wary it
 // stops before the client blocks.
-func (x *exchange) splice(conn *http1.Conn, wary bool) error {
+func (x *exchange) splice(conn *http1.Conn, mayReadAhead bool) error {
 	select {
 	case splices <- struct{}{}:
 		defer func() { <-splices }()
@@ -97,7 +97,7 @@ func (x *exchange) splice(conn *http1.Conn, wary bool) error {
 	}
 
 	var gauge *tcp.Gauge
-	if wary {
+	if mayReadAhead {
 		gauge = x.peer.gauge()
 	}
 

@@ -23,14 +23,14 @@ type detour struct {
 	page       *page
 	location   string
 
-	status int            // replaces the next response's; 0 for none
-	kept   message.Header // of the response that gave way
-	count  int
+	status    int            // replaces the next response's; 0 for none
+	inherited message.Header // of the response that gave way
+	count     int
 
-	failing  bool             // the response that begins is an error of the proxy's own
-	paged    bool             // an error page has had its turn
-	final    bool             // the request must reach no server
-	original *message.Request // if Request is a GET in its place
+	failing       bool             // the response that begins is an error of the proxy's own
+	usedErrorPage bool             // an error page has had its turn
+	final         bool             // the request must reach no server
+	original      *message.Request // if Request is a GET in its place
 }
 
 // reroute has the rules looked up again, once the current action has returned. An empty uri keeps the path and query.
@@ -55,14 +55,14 @@ func (x *exchange) divert(status int) bool {
 	}
 
 	if d.failing {
-		d.kept = nil
+		d.inherited = nil
 	} else if d.status != 0 && message.HasBody(status) {
 		x.Status = d.status
 	}
 
-	if d.kept != nil {
-		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.kept.Has(name) })
-		*h = slices.Insert(*h, 0, d.kept...)
+	if d.inherited != nil {
+		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.inherited.Has(name) })
+		*h = slices.Insert(*h, 0, d.inherited...)
 	}
 
 	if x.actions.Charset != "" {
@@ -90,14 +90,14 @@ func (x *exchange) followAccel(h *message.Header) bool {
 		x.detour.asGET = true
 	}
 
-	x.detour.keep(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires")
+	x.detour.inherit(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires")
 	return true
 }
 
 // followErrorPage prepares an error page that is more than another body.
 func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	d := &x.detour
-	if d.paged || x.out.own && !d.failing {
+	if d.usedErrorPage || x.out.own && !d.failing {
 		return false
 	}
 
@@ -123,22 +123,22 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	}
 
 	d.pending = true
-	d.paged = true
+	d.usedErrorPage = true
 	d.status = max(cmp.Or(p.Status, status), 0)
-	d.kept = nil
-	d.keep(h, "Www-Authenticate")
+	d.inherited = nil
+	d.inherit(h, "Www-Authenticate")
 
 	if d.status == x.Status {
-		d.keep(h, "Retry-After", "Allow")
+		d.inherit(h, "Retry-After", "Allow")
 	}
 
 	return true
 }
 
-func (d *detour) keep(h *message.Header, names ...string) {
+func (d *detour) inherit(h *message.Header, names ...string) {
 	kept := slices.Clone(*h)
 	kept.DeleteFunc(func(name string) bool { return !slices.Contains(names, name) })
-	d.kept.Update(kept)
+	d.inherited.Update(kept)
 }
 
 // canResend reports whether another action can still get the request's whole body.
@@ -209,7 +209,7 @@ func (x *exchange) becomeGET() {
 		return name == "Content-Length" ||
 			name == "Content-Type" ||
 			name == "Upgrade" ||
-			x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-"))
+			x.detour.usedErrorPage && (name == "Range" || strings.HasPrefix(name, "If-"))
 	})
 
 	x.detour.original = cmp.Or(x.detour.original, x.Request)

@@ -68,7 +68,7 @@ func (x *exchange) repeatable() bool {
 func (x *exchange) retry(err error) {
 	switch a := &x.attempt; {
 	case a.outcome == upstream.Refused && !x.in.streamed:
-		x.moveOn()
+		x.retryConnect()
 	case !a.pool.retriesAfter(a.failure(err)) || !x.repeatable():
 	case a.outcome == upstream.Lost:
 		x.repeat(a.server.RetryLost)
@@ -77,9 +77,9 @@ func (x *exchange) retry(err error) {
 	}
 }
 
-// moveOn picks another server after a failed connect. Beyond the pool's Retries, it leaves out the
+// retryConnect picks another server after a failed connect. Beyond the pool's Retries, it leaves out the
 // servers that are known to refuse, and it gives up after the rule's timeout.
-func (x *exchange) moveOn() {
+func (x *exchange) retryConnect() {
 	a := &x.attempt
 	if !a.pool.retriesAfter(model.FailedConnect) {
 		return

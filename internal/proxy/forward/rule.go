@@ -15,7 +15,7 @@ import (
 func (x *exchange) lookup() route.Match {
 	match := x.config.table.Lookup(&x.request)
 	if match.Actions != nil {
-		if x.auth.sub {
+		if x.auth.isSubrequest {
 			match.Actions = forSubrequest(*match.Actions)
 		}
 		x.actions = match.Actions
@@ -38,10 +38,10 @@ func (x *exchange) run(match *route.Match) {
 	case !match.Rewrite(&x.request):
 		x.refuse(http.StatusBadRequest)
 	case x.actions.TryFiles == nil:
-		x.act(match)
+		x.runAction(match)
 	case match.TryFiles(&x.request, static.Exists):
 		if x.guard(match) { // the file may have guards of its own
-			x.act(match)
+			x.runAction(match)
 		}
 	case x.actions.TryFiles.Else != nil:
 		x.reroute(x.actions.TriedElse.URI.Expand(&x.request), x.actions.TriedElse.Label)
@@ -53,7 +53,7 @@ func (x *exchange) run(match *route.Match) {
 // guard applies the guards of a match. If it reports false, it has answered the request.
 func (x *exchange) guard(match *route.Match) bool {
 	switch {
-	case x.auth.sub:
+	case x.auth.isSubrequest:
 		return true
 	case match.Forbidden:
 		x.refuse(http.StatusForbidden)
@@ -100,7 +100,7 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	return true
 }
 
-func (x *exchange) act(match *route.Match) {
+func (x *exchange) runAction(match *route.Match) {
 	switch a := x.actions; {
 	case a.Redirect != nil:
 		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))

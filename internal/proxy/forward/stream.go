@@ -19,16 +19,16 @@ import (
 type stream struct {
 	readTimeout, writeTimeout time.Duration
 
-	duplex   bool
-	silence  *time.Timer
-	cancel   context.CancelCauseFunc
-	unwatch  func() bool
-	received atomic.Bool
-	sending  atomic.Bool // the server has yet to take a part of the body, and to answer
-	relaying atomic.Bool // the response has begun, and no Read waits for the server
-	response *http.Response
-	trailer  http.Header // of the request
-	reads    sync.WaitGroup
+	duplex    bool
+	idleTimer *time.Timer
+	cancel    context.CancelCauseFunc
+	unwatch   func() bool
+	received  atomic.Bool
+	sending   atomic.Bool // the server has yet to take a part of the body, and to answer
+	relaying  atomic.Bool // the response has begun, and no Read waits for the server
+	response  *http.Response
+	trailer   http.Header // of the request
+	reads     sync.WaitGroup
 
 	mu          sync.Mutex // guards the fields below, as the Transport's goroutines may outlive the exchange
 	x           *exchange  // nil once the client's body is out of reach
@@ -46,7 +46,7 @@ func newStream(x *exchange) (context.Context, *stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.silence = time.AfterFunc(s.timeout()+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
+	s.idleTimer = time.AfterFunc(s.timeout()+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
 	s.unwatch = context.AfterFunc(client, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -61,7 +61,7 @@ func newStream(x *exchange) (context.Context, *stream) {
 
 // connected runs on the handler's goroutine, before the request is sent.
 func (s *stream) connected(x *exchange) {
-	s.silence.Reset(s.timeout())
+	s.idleTimer.Reset(s.timeout())
 	x.Connect = time.Since(x.Start)
 	ended, _ := x.in.state()
 	x.in.streamed = x.in.streamed || !ended
@@ -74,8 +74,8 @@ func (s *stream) timeout() time.Duration {
 	return s.readTimeout
 }
 
-// respond notes that the response has begun.
-func (s *stream) respond() {
+// responseStarted notes that the response has begun.
+func (s *stream) responseStarted() {
 	s.sending.Store(false)
 	s.relaying.Store(true)
 }
@@ -109,11 +109,11 @@ func (s *stream) end() {
 	s.cancel(nil)
 	s.detach()
 	s.reads.Wait()
-	s.silence.Stop()
+	s.idleTimer.Stop()
 }
 
 func (s *stream) Read(p []byte) (int, error) {
-	s.silence.Reset(s.readTimeout)
+	s.idleTimer.Reset(s.readTimeout)
 	s.relaying.Store(false)
 	defer s.relaying.Store(true)
 	return s.response.Body.Read(p)
@@ -143,16 +143,16 @@ func (u streamUpload) Read(p []byte) (int, error) {
 	if err == io.EOF && !u.whole {
 		return u.s.readClient(p)
 	}
-	u.s.moved(err)
+	u.s.uploadProgressed(err)
 	return n, err
 }
 
-// moved restarts the timeout after a read of the request's body.
-func (s *stream) moved(err error) {
+// uploadProgressed restarts the timeout after a read of the request's body.
+func (s *stream) uploadProgressed(err error) {
 	if err == io.EOF {
 		s.sending.Store(false)
 	}
-	s.silence.Reset(s.timeout())
+	s.idleTimer.Reset(s.timeout())
 }
 
 func (s *stream) readClient(p []byte) (int, error) {
@@ -168,7 +168,7 @@ func (s *stream) readClient(p []byte) (int, error) {
 	defer s.reads.Done()
 
 	n, err := x.in.Read(p)
-	s.moved(err)
+	s.uploadProgressed(err)
 	if err == io.EOF && s.trailer != nil {
 		maps.Copy(s.trailer, x.trailers().Map())
 	}

@@ -65,7 +65,7 @@ func (h *Handler) ServeTCP(c TCPClient) {
 		return
 	}
 
-	x.Err = x.endTLS(c)
+	x.Err = x.terminateTLS(c)
 	if x.Err != nil {
 		x.Status = http.StatusBadRequest
 		return
@@ -89,7 +89,7 @@ func (h *Handler) ServeTCP(c TCPClient) {
 	x.FirstByte = x.Connect                      // or a long connection would count as a slow answer
 	x.timeout = max(x.timeout, minTunnelTimeout) // either side may also pause in reading, or after the other's half-close
 
-	x.BytesIn, x.BytesOut = x.carry(c.Conn, server, nil, nil, func() {
+	x.BytesIn, x.BytesOut = x.runTunnel(c.Conn, server, nil, nil, func() {
 		server.Close()
 		c.Conn.Close()
 	})
@@ -122,9 +122,9 @@ func (x *exchange) guardTCP() (status int) {
 	return http.StatusOK
 }
 
-// endTLS makes the handshake, if there is one. It comes after the guards because it costs much, and
+// terminateTLS makes the handshake, if there is one. It comes after the guards because it costs much, and
 // before a server is picked.
-func (x *exchange) endTLS(c TCPClient) error {
+func (x *exchange) terminateTLS(c TCPClient) error {
 	secure, ok := c.Conn.(*tls.Conn)
 	if !ok {
 		return nil
@@ -165,7 +165,7 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 		}
 
 		a.server.Release(upstream.Refused)
-		x.moveOn()
+		x.retryConnect()
 
 		if a.next == nil {
 			break

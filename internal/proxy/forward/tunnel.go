@@ -67,7 +67,7 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	}
 	head = append(append(head, "\r\n"...), fromServer...)
 
-	in, out := x.carry(client, server, head, fromClient, func() {
+	in, out := x.runTunnel(client, server, head, fromClient, func() {
 		conn.Abort()
 		client.Close()
 	})
@@ -76,9 +76,9 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	return nil
 }
 
-// carry sends each side its first bytes, and then copies in both directions until the connections end. It returns the
+// runTunnel sends each side its first bytes, and then copies in both directions until the connections end. It returns the
 // bytes that it has read from the client and from the server.
-func (x *exchange) carry(client, server net.Conn, toClient, toServer []byte, closeBoth func()) (in, out int64) {
+func (x *exchange) runTunnel(client, server net.Conn, toClient, toServer []byte, closeBoth func()) (in, out int64) {
 	set := x.transfer().Tunnel
 	t := &tunnel{timeout: cmp.Or(set, max(x.timeout, minTunnelTimeout)), close: closeBoth}
 	c := side{client, cmp.Or(set, x.clientRead()), cmp.Or(set, x.clientWrite())}
@@ -103,7 +103,7 @@ type side struct {
 type tunnel struct {
 	timeout    time.Duration
 	close      func()
-	moves      atomic.Uint64 // counts reads in both directions
+	reads      atomic.Uint64 // counts reads in both directions
 	halfClosed atomic.Bool
 }
 
@@ -115,12 +115,12 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 	small := make([]byte, 2<<10)
 	for n := 0; err == nil; total += int64(n) {
 		if n < len(small) {
-			n, err = t.move(to, from, small)
+			n, err = t.copyOnce(to, from, small)
 			continue
 		}
 
 		large := copyBuffers.Get().(*[copySize]byte)
-		n, err = t.move(to, from, large[:])
+		n, err = t.copyOnce(to, from, large[:])
 		copyBuffers.Put(large)
 	}
 
@@ -135,9 +135,9 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 	return total
 }
 
-func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
+func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
 	timeout := t.timeout
-	moves := t.moves.Load()
+	readsBefore := t.reads.Load()
 
 	if t.halfClosed.Load() {
 		timeout = from.readTimeout
@@ -147,13 +147,13 @@ func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
 
 	n, err := from.Read(buffer)
 	if n > 0 {
-		t.moves.Add(1)
+		t.reads.Add(1)
 		if err := to.write(buffer[:n]); err != nil {
 			return n, err
 		}
 	}
 
-	if errors.Is(err, os.ErrDeadlineExceeded) && t.moves.Load() != moves {
+	if errors.Is(err, os.ErrDeadlineExceeded) && t.reads.Load() != readsBefore {
 		return n, nil
 	}
 

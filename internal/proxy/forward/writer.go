@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// mostPerWrite bytes must reach the client within its timeout.
-const mostPerWrite = 128 << 10
+// maxPerWrite bytes must reach the client within its timeout.
+const maxPerWrite = 128 << 10
 
 // A responseWriter is the way of every response to the client, whether it comes from a server, the cache or the proxy.
 // It applies the rule's error pages, header edits, gzip and timeout.
@@ -60,7 +60,7 @@ func (w *responseWriter) WriteHeader(status int) {
 			for _, name := range []string{"Content-Encoding", "Content-Range", "Content-Disposition", "Etag", "Last-Modified", "Trailer"} {
 				h.Del(name)
 			}
-			replacement.describe(h)
+			replacement.setHeaders(h)
 		}
 	}
 
@@ -125,7 +125,7 @@ type toClient struct{ *responseWriter }
 func (w toClient) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && w.err == nil {
 		var n int
-		n, w.err = w.client.Write(p[:min(len(p), mostPerWrite)])
+		n, w.err = w.client.Write(p[:min(len(p), maxPerWrite)])
 		written = written + n
 		p = p[n:]
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// awake is how long a busy connection waits for more with its buffer and its grown stack. Then it sleeps without them.
-const awake = time.Second
+// awakeTime is how long a busy connection waits for more with its buffer and its grown stack. Then it sleeps without them.
+const awakeTime = time.Second
 
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 4<<10) }}
 
@@ -37,13 +37,13 @@ type conn struct {
 	// headTimeout is set while a request's head is read. Its deadline is set only if the head needs another read.
 	headTimeout time.Duration
 
-	since    time.Time // when the wait for the next request began
-	served   bool      // it has had a request
-	lineEnds int       // bytes that may be skipped before the next one
+	waitingSince time.Time // when the wait for the next request began
+	served       bool      // it has had a request
+	lineEnds     int       // bytes that may be skipped before the next one
 }
 
 func (c *conn) start() {
-	defer c.survivePanic()
+	defer c.recoverPanic()
 
 	c.idle.Store(true)
 	c.handler = c.server.settings.Open(c.socket)
@@ -53,7 +53,7 @@ func (c *conn) start() {
 		return
 	}
 
-	c.since = time.Now()
+	c.waitingSince = time.Now()
 	c.takeBuffer()
 
 	switch {
@@ -95,8 +95,8 @@ func (c *conn) allowKeyUpdate() {
 	}
 }
 
-// survivePanic keeps a fault in the reading of one connection from ending all others.
-func (c *conn) survivePanic() {
+// recoverPanic keeps a fault in the reading of one connection from ending all others.
+func (c *conn) recoverPanic() {
 	if p := recover(); p != nil {
 		c.server.logPanic(p)
 		c.socket.Close()
@@ -147,7 +147,7 @@ func (c *conn) sleep() {
 
 //go:noinline
 func (c *conn) wake(arrived bool, err error) {
-	defer c.survivePanic()
+	defer c.recoverPanic()
 
 	c.hasFirst = arrived
 

@@ -19,15 +19,15 @@ type request1 struct {
 	body message.Body
 	out  *bufio.Writer // nil unless there is something to flush
 
-	last     bool // the connection ends after the response
-	lingers  bool // the client may then still be sending
-	chunked  bool // the response is
-	hijacked bool
+	closeAfter bool // the connection ends after the response
+	lingers    bool // the client may then still be sending
+	chunked    bool // the response is
+	hijacked   bool
 
 	mu          sync.Mutex // guards the fields below, and interim responses, against the goroutine that reads the body
-	ended       bool       // the whole request was read
+	bodyEnded   bool       // the whole request was read
 	mayContinue bool       // the client waits for "100 Continue"
-	wanted      bool       // the handler wants to know when the client leaves
+	watchWanted bool       // the handler wants to know when the client leaves
 	watching    chan struct{}
 }
 
@@ -38,21 +38,21 @@ func (x *request1) serve(err error) {
 
 	complete := false
 	if err == nil {
-		if !x.ended {
+		if !x.bodyEnded {
 			_ = c.SetReadDeadline(time.Time{})
 		}
 		complete = c.server.call(c.handler, x, &x.request)
 		x.unwatch()
-	} else if status := refusalOf(err); status != 0 {
+	} else if status := refusalStatus(err); status != 0 {
 		x.request.Version = message.HTTP11
-		x.last = true
+		x.closeAfter = true
 		x.lingers = true
 		complete = true
 		x.refuse(status, err)
 	}
 
 	if !x.hijacked && (!complete || x.finish() != nil || x.Flush() != nil) {
-		x.last = true
+		x.closeAfter = true
 	}
 
 	x.dropWriter()
@@ -60,16 +60,16 @@ func (x *request1) serve(err error) {
 
 func (x *request1) reset() {
 	x.exchange.reset()
-	x.last = false
+	x.closeAfter = false
 	x.lingers = false
 	x.chunked = false
 	x.hijacked = false
-	x.ended = false
+	x.bodyEnded = false
 	x.mayContinue = false
-	x.wanted = false
+	x.watchWanted = false
 }
 
-func (x *request1) CloseAfter() { x.last = true }
+func (x *request1) CloseAfter() { x.closeAfter = true }
 
 func (x *request1) Trailer() message.Header { return x.body.Trailer() }
 
@@ -77,7 +77,7 @@ func (x *request1) Read(p []byte) (int, error) {
 	x.mu.Lock()
 	if x.mayContinue {
 		x.mayContinue = false
-		_, _ = x.conn.write([]byte("HTTP/1.1 100 Continue\r\n\r\n"), usualWriteTimeout) // the read fails too
+		_, _ = x.conn.write([]byte("HTTP/1.1 100 Continue\r\n\r\n"), defaultWriteTimeout) // the read fails too
 	}
 	x.mu.Unlock()
 
@@ -86,10 +86,10 @@ func (x *request1) Read(p []byte) (int, error) {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 
-		x.ended = true
+		x.bodyEnded = true
 		x.startWatching()
 	} else if _, isNetwork := errors.AsType[*net.OpError](err); isNetwork && !isTimeout(err) || errors.Is(err, io.ErrUnexpectedEOF) {
-		x.lifetime.leave()
+		x.lifetime.cancel()
 	}
 
 	return n, err
@@ -99,7 +99,7 @@ func (x *request1) SetReadDeadline(t time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	if !x.ended {
+	if !x.bodyEnded {
 		_ = x.conn.SetReadDeadline(t) // fails only where Read does
 	}
 }
@@ -109,12 +109,12 @@ func (x *request1) watch() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	x.wanted = true
+	x.watchWanted = true
 	x.startWatching()
 }
 
 func (x *request1) startWatching() {
-	if !x.wanted || !x.ended || x.watching != nil || x.hijacked {
+	if !x.watchWanted || !x.bodyEnded || x.watching != nil || x.hijacked {
 		return
 	}
 
@@ -127,7 +127,7 @@ func (x *request1) startWatching() {
 		in := x.conn.in
 		_, err := in.Peek(in.Buffered() + 1)
 		if err != nil && !isTimeout(err) && !errors.Is(err, bufio.ErrBufferFull) {
-			x.lifetime.leave()
+			x.lifetime.cancel()
 		}
 	}()
 }
@@ -136,7 +136,7 @@ func (x *request1) unwatch() {
 	x.mu.Lock()
 	done := x.watching
 	x.watching = nil
-	x.wanted = false
+	x.watchWanted = false
 	x.mu.Unlock()
 
 	if done != nil {

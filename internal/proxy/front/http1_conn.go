@@ -35,7 +35,7 @@ func (x *request1) serveAll() (next func(*conn)) {
 			return next
 		}
 
-		busy = c.served && (busy || time.Since(c.since) < awake)
+		busy = c.served && (busy || time.Since(c.waitingSince) < awakeTime)
 
 		err := x.readHead()
 		c.headTimeout = 0
@@ -48,14 +48,14 @@ func (x *request1) serveAll() (next func(*conn)) {
 		switch {
 		case x.hijacked:
 			return (*conn).dropBuffer
-		case x.last:
+		case x.closeAfter:
 			if x.lingers || c.in.Buffered() > 0 {
 				linger(c.socket)
 			}
 			return (*conn).close
 		}
 
-		c.since = time.Now()
+		c.waitingSince = time.Now()
 		c.served = true
 		c.lineEnds = 0
 		if x.request.Method == http.MethodPost {
@@ -83,7 +83,7 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 	c.idle.Store(false)
 	c.headTimeout = c.server.settings.HeaderTimeout
 	if !c.served {
-		c.headTimeout = max(c.headTimeout-time.Since(c.since), 1)
+		c.headTimeout = max(c.headTimeout-time.Since(c.waitingSince), 1)
 	}
 
 	return nil
@@ -97,7 +97,7 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 
 	c.idle.Store(true)
 
-	if busy && c.awaitUntil(c.since.Add(min(awake, timeout))) {
+	if busy && c.setIdleDeadline(c.waitingSince.Add(min(awakeTime, timeout))) {
 		if _, err := c.in.Peek(1); err == nil {
 			return nil
 		} else if !isTimeout(err) {
@@ -105,15 +105,15 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 		}
 	}
 
-	if c.awaitUntil(c.since.Add(timeout)) {
+	if c.setIdleDeadline(c.waitingSince.Add(timeout)) {
 		return (*conn).sleep
 	}
 
 	return (*conn).close
 }
 
-// awaitUntil sets an idle connection's deadline. It reports false after Shutdown, whose own
+// setIdleDeadline sets an idle connection's deadline. It reports false after Shutdown, whose own
 // deadline it may have replaced.
-func (c *conn) awaitUntil(t time.Time) bool {
+func (c *conn) setIdleDeadline(t time.Time) bool {
 	return c.SetReadDeadline(t) == nil && !c.server.stopping.Load()
 }

@@ -19,8 +19,8 @@ var (
 	errExpect  = errors.New("expected no other expectation than 100-continue")
 )
 
-// refusalOf returns the status for an error of readHead, or 0 if the client has left or is silent.
-func refusalOf(err error) int {
+// refusalStatus returns the status for an error of readHead, or 0 if the client has left or is silent.
+func refusalStatus(err error) int {
 	switch {
 	case errors.Is(err, message.ErrTooLarge):
 		return http.StatusRequestHeaderFieldsTooLarge
@@ -37,7 +37,7 @@ func refusalOf(err error) int {
 	return 0
 }
 
-func bad(what, text string) error {
+func syntaxError(what, text string) error {
 	return message.SyntaxError(fmt.Sprintf("bad %s %.40q", what, text))
 }
 
@@ -89,7 +89,7 @@ func (x *request1) readHead() error {
 	keeps := r.Version == message.HTTP11 ||
 		r.Header.HasToken("Connection", "keep-alive") ||
 		hasWord(r.Header.Get("Connection"), "keep-alive")
-	x.last = x.last || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
+	x.closeAfter = x.closeAfter || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
 	return nil
 }
 
@@ -109,7 +109,7 @@ func parseRequestLine(r *message.Request, line string) (err error) {
 	major, minor, ok := http.ParseHTTPVersion(proto)
 	switch {
 	case !ok || !httpguts.ValidHeaderFieldName(method):
-		return bad("request line", line)
+		return syntaxError("request line", line)
 	case major != 1:
 		return errVersion
 	}
@@ -136,7 +136,7 @@ func hostOf(method, target string) (string, error) {
 
 	u, err := url.ParseRequestURI(absolute)
 	if err != nil {
-		return "", bad("target", target)
+		return "", syntaxError("target", target)
 	}
 
 	return u.Host, nil
@@ -167,7 +167,7 @@ func (x *request1) readFraming() error {
 	r := &x.request
 	if r.Version == message.HTTP10 && r.Header.Has("Transfer-Encoding") {
 		r.Header.Del("Transfer-Encoding")
-		x.last = true
+		x.closeAfter = true
 		x.lingers = true
 	}
 
@@ -185,26 +185,26 @@ func (x *request1) readFraming() error {
 	x.body = message.Body{In: x.conn.in, Left: r.ContentLength}
 	if chunked {
 		for name := range r.Header.Tokens("Trailer") {
-			if isOfFraming(http.CanonicalHeaderKey(name)) {
-				return bad("trailer", name)
+			if isFramingHeader(http.CanonicalHeaderKey(name)) {
+				return syntaxError("trailer", name)
 			}
 		}
 
 		r.Header.Del("Content-Length")
-		x.last = x.last || length >= 0
+		x.closeAfter = x.closeAfter || length >= 0
 		r.ContentLength = -1
 		x.body.Left = 0
 		x.body.Chunked = true
 	}
 
-	x.ended = r.ContentLength == 0
-	if !x.ended {
+	x.bodyEnded = r.ContentLength == 0
+	if !x.bodyEnded {
 		r.Body = x
 	}
 
 	return nil
 }
 
-func isOfFraming(name string) bool {
+func isFramingHeader(name string) bool {
 	return name == "Content-Length" || name == "Transfer-Encoding" || name == "Trailer"
 }

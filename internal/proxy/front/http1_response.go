@@ -48,7 +48,7 @@ func (x *request1) Flush() error {
 	}
 
 	if x.err != nil {
-		x.lifetime.leave()
+		x.lifetime.cancel()
 	}
 
 	return x.err
@@ -94,11 +94,11 @@ func (x *request1) sendInterim(status int) {
 func (x *request1) sendHeader(bool) error {
 	x.mu.Lock()
 	x.mayContinue = false
-	x.lingers = x.lingers || !x.ended
+	x.lingers = x.lingers || !x.bodyEnded
 	x.mu.Unlock()
 	old, unsized := x.request.Version == message.HTTP10, x.length < 0 && x.hasBody()
 	x.chunked = unsized && !old
-	x.last = x.last ||
+	x.closeAfter = x.closeAfter ||
 		x.lingers ||
 		unsized && old ||
 		x.conn.server.stopping.Load() ||
@@ -109,7 +109,7 @@ func (x *request1) sendHeader(bool) error {
 	if x.chunked {
 		b = append(b, "Transfer-Encoding: chunked\r\n"...)
 	}
-	if x.last {
+	if x.closeAfter {
 		b = append(b, "Connection: close\r\n"...)
 	} else if old && !x.header.Has("Connection") {
 		b = append(b, "Connection: keep-alive\r\n"...)
@@ -127,7 +127,7 @@ func (x *request1) appendHead(b []byte, status int) []byte {
 	b = append(append(append(strconv.AppendInt(b, int64(status), 10), ' '), http.StatusText(status)...), "\r\n"...)
 	for i := range x.header {
 		switch f := &x.header[i]; {
-		case f.Name == "Transfer-Encoding", f.Name == "Connection" && x.last:
+		case f.Name == "Transfer-Encoding", f.Name == "Connection" && x.closeAfter:
 		case f.Name == "Content-Length" && !message.HasBody(status), f.Name == "Content-Type" && status == http.StatusNotModified:
 		default:
 			b = appendField(b, f)

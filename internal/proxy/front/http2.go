@@ -26,7 +26,7 @@ const (
 	// connectionWindow never runs out, so a stalled upload holds up no other. The streams' windows bound the memory.
 	connectionWindow = 1 << 30
 
-	lastWrite = time.Second // for the frames that are queued when a connection fails
+	lastWriteTimeout = time.Second // for the frames that are queued when a connection fails
 )
 
 // A session is an HTTP/2 connection. One goroutine reads its frames, and never waits for anything
@@ -35,11 +35,11 @@ type session struct {
 	*conn
 
 	// The reader's own.
-	framer   *frameReader // nil while the connection sleeps
-	decoder  *hpack.Decoder
-	block    headerBlock
-	greeted  bool // the client's first SETTINGS has come
-	received int  // bytes of the connection's window that are used
+	framer      *frameReader // nil while the connection sleeps
+	decoder     *hpack.Decoder
+	block       headerBlock
+	sawSettings bool // the client's first SETTINGS has come
+	received    int  // bytes of the connection's window that are used
 
 	roomSignal, windowSignal chan struct{} // each wakes one stream that waits for the queue, or the connection's window
 	writer                   sync.WaitGroup
@@ -55,7 +55,7 @@ type session struct {
 
 	window           int64 // for our DATA
 	streamWindow     int64 // that each stream begins with
-	grown            int   // streams with a large window for the client's DATA
+	largeWindows     int   // streams with a large window for the client's DATA
 	overhead, resets allowance
 	unwanted
 	output
@@ -77,7 +77,7 @@ var frameReaders = sync.Pool{New: func() any {
 
 // startHTTP2 serves a connection on which this much of the client's preface is still to come.
 func (c *conn) startHTTP2(rest string) {
-	_ = c.SetReadDeadline(c.since.Add(c.server.settings.HeaderTimeout)) // fails only where Read does
+	_ = c.SetReadDeadline(c.waitingSince.Add(c.server.settings.HeaderTimeout)) // fails only where Read does
 	if got, _ := c.in.Peek(len(rest)); !bytes.Equal(got, []byte(rest)) {
 		linger(c.socket)
 		c.close()
@@ -94,7 +94,7 @@ func (c *conn) startHTTP2(rest string) {
 		windowSignal: make(chan struct{}, 1),
 		window:       initialWindow,
 		streamWindow: initialWindow,
-		idleSince:    c.since,
+		idleSince:    c.waitingSince,
 		block:        headerBlock{limit: limit},
 	}
 
@@ -127,14 +127,14 @@ func (c *session) read() {
 	var err error
 	for err == nil {
 		if c.in.Buffered() == 0 {
-			err = c.awaitFor(awake)
+			err = c.setReadTimeout(awakeTime)
 			if err == nil {
 				_, err = c.in.Peek(1)
 			}
 		}
 
 		if isTimeout(err) {
-			err = c.awaitFor(settings.IdleTimeout)
+			err = c.setReadTimeout(settings.IdleTimeout)
 			if err == nil {
 				c.framer.Reader = nil
 				frameReaders.Put(c.framer)
@@ -145,7 +145,7 @@ func (c *session) read() {
 		}
 
 		if err == nil && !c.frameArrived() {
-			err = c.awaitFor(max(settings.IdleTimeout, time.Minute))
+			err = c.setReadTimeout(max(settings.IdleTimeout, time.Minute))
 		}
 		if err == nil {
 			err = c.readFrame()
@@ -160,15 +160,15 @@ func (c *session) frameArrived() bool {
 	return len(b) >= 9 && len(b)-9 >= int(binary.BigEndian.Uint32(b)>>8)
 }
 
-// awaitFor sets the read deadline. A connection without requests ends after the idle timeout, whatever else it sends.
-func (c *session) awaitFor(d time.Duration) error {
+// setReadTimeout sets the read deadline. A connection without requests ends after the idle timeout, whatever else it sends.
+func (c *session) setReadTimeout(d time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	now := time.Now()
 	if c.handlers == 0 && !c.goingAway {
 		timeout := c.server.settings.IdleTimeout
-		if !c.greeted {
+		if !c.sawSettings {
 			timeout = c.server.settings.HeaderTimeout
 		}
 
@@ -203,8 +203,8 @@ func (c *session) goAway(code http2.ErrCode) {
 	}
 }
 
-// settle stops the reader once a connection that goes away has nothing left to do. The caller holds the lock.
-func (c *session) settle() {
+// stopIfDrained stops the reader once a connection that goes away has nothing left to do. The caller holds the lock.
+func (c *session) stopIfDrained() {
 	if c.goingAway && c.handlers == 0 && !c.writing {
 		c.closed = true
 		_ = c.SetReadDeadline(time.Unix(1, 0))
@@ -234,7 +234,7 @@ func (c *session) end(err error) {
 		s.close(errClosed)
 	}
 
-	_ = c.SetWriteDeadline(time.Now().Add(lastWrite))
+	_ = c.SetWriteDeadline(time.Now().Add(lastWriteTimeout))
 	c.mu.Unlock()
 
 	c.writer.Wait()

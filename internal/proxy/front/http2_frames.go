@@ -28,7 +28,7 @@ const (
 	allowedPerSecond = 1000
 	earnedPerFrame   = 4
 	bytesPerEarned   = 256
-	mostEarned       = 1 << 16 // for the frames in a socket's buffer
+	maxEarned        = 1 << 16 // for the frames in a socket's buffer
 )
 
 func (a *allowance) earn(n, most int) { a.left = min(a.left+n, most) }
@@ -55,17 +55,17 @@ func (c *session) readFrame() error {
 	}
 
 	if header.Type == http2.FrameHeaders && c.in.Buffered() < int(header.Length) {
-		if err := c.awaitFor(c.server.settings.HeaderTimeout); err != nil {
+		if err := c.setReadTimeout(c.server.settings.HeaderTimeout); err != nil {
 			return err
 		}
 	}
 
 	frame, err := c.framer.ReadFrameForHeader(header)
-	if !c.greeted && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
+	if !c.sawSettings && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
 		return errProtocol
 	}
 
-	c.greeted = true
+	c.sawSettings = true
 	if f, ok := frame.(*http2.HeadersFrame); ok && err == nil {
 		return c.readHeaders(f)
 	}
@@ -143,7 +143,7 @@ func (c *session) handle(frame http2.Frame) (err error) {
 			cost = 0
 		}
 
-		c.forget(f.StreamID)
+		c.cancelDelayedReset(f.StreamID)
 
 	case *http2.PingFrame:
 		if !f.IsAck() {
@@ -183,7 +183,7 @@ func (c *session) handleData(f *http2.DataFrame) error {
 		return errProtocol
 	case f.StreamID <= c.lastReset:
 		if f.StreamEnded() {
-			c.forget(f.StreamID)
+			c.cancelDelayedReset(f.StreamID)
 		}
 		return nil
 	}
@@ -213,7 +213,7 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 		for _, s := range c.streams {
 			if err := c.charge(1); err != nil {
 				return err
-			} else if !s.widen(c.streamWindow - before) {
+			} else if !s.addWindow(c.streamWindow - before) {
 				return http2.ConnectionError(http2.ErrCodeFlowControl)
 			}
 		}
@@ -229,10 +229,10 @@ func (c *session) handleWindowUpdate(f *http2.WindowUpdateFrame) error {
 		if c.window > maxWindow {
 			return http2.ConnectionError(http2.ErrCodeFlowControl)
 		}
-		c.offer()
+		c.wakeSenders()
 	case c.isIdle(f.StreamID):
 		return errProtocol
-	case s != nil && !s.widen(int64(f.Increment)):
+	case s != nil && !s.addWindow(int64(f.Increment)):
 		return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeFlowControl}
 	}
 

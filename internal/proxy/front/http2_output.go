@@ -80,7 +80,7 @@ func (c *session) run() {
 	for c.frames != nil {
 		batch := c.frames
 		c.frames = nil
-		c.offer()
+		c.wakeSenders()
 
 		for part := range slices.Chunk(batch.Bytes(), 2*frameSize) {
 			c.writePart(part)
@@ -97,13 +97,13 @@ func (c *session) run() {
 		c.allowKeyUpdate()
 	}
 
-	c.settle()
+	c.stopIfDrained()
 }
 
 // writePart unlocks the session meanwhile.
 func (c *session) writePart(p []byte) {
 	if !c.closed {
-		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, usualWriteTimeout, c.longestTimeout))) // fails only where Write does
+		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, defaultWriteTimeout, c.longestTimeout))) // fails only where Write does
 	}
 	c.mu.Unlock()
 	defer c.mu.Lock()
@@ -122,7 +122,7 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 
 	for i := range h {
 		f := &h[i]
-		if !isOfConnection(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
+		if !isConnectionHeader(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
 			c.encode(i+1, f.Name, f.Value)
 		}
 	}

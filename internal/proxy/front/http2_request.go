@@ -43,7 +43,7 @@ func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (con
 	fragment := first.HeaderBlockFragment()
 	ended := first.HeadersEnded()
 	if !ended {
-		if err := c.awaitFor(c.server.settings.HeaderTimeout); err != nil {
+		if err := c.setReadTimeout(c.server.settings.HeaderTimeout); err != nil {
 			return 0, err
 		}
 	}
@@ -84,7 +84,7 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	}
 	s.tooLarge = c.block.tooLarge()
 	isNew := s.id > c.lastID // which only this goroutine changes
-	wellFormed := !loops && (s.tooLarge || !isNew || s.describe(ended))
+	wellFormed := !loops && (s.tooLarge || !isNew || s.parseRequest(ended))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,7 +101,7 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	case !isNew || c.goingAway:
 		continuations += 2
 		c.drop(s.id, initialWindow)
-		c.forget(s.id)
+		c.cancelDelayedReset(s.id)
 	case !wellFormed:
 		return c.refuse(s.id, http2.ErrCodeProtocol)
 	case len(c.streams) == maxStreams || c.handlers == 2*maxStreams: // a reset does not end a handler at once
@@ -116,9 +116,9 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	return c.charge(continuations)
 }
 
-// describe turns the decoded fields into a request. It reports whether that is well formed (RFC
+// parseRequest turns the decoded fields into a request. It reports whether that is well formed (RFC
 // 9113, Sections 8.2 and 8.3).
-func (s *stream) describe(ended bool) bool {
+func (s *stream) parseRequest(ended bool) bool {
 	r := &s.request
 	r.Proto = "HTTP/2.0"
 	r.Version = message.HTTP2
@@ -184,7 +184,7 @@ func canonicalize(h message.Header, text *message.Text) bool {
 		if !ok ||
 			hasUpper(f.Name) ||
 			!message.IsValue(f.Value) ||
-			isOfConnection(name) ||
+			isConnectionHeader(name) ||
 			name == "Te" && f.Value != "trailers" && f.Value != "" {
 			return false
 		}
@@ -211,7 +211,7 @@ func hasUpper(name string) bool {
 	return false
 }
 
-func isOfConnection(name string) bool {
+func isConnectionHeader(name string) bool {
 	return name == "Connection" ||
 		name == "Keep-Alive" ||
 		name == "Proxy-Connection" ||

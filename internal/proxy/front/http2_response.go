@@ -51,7 +51,7 @@ func (s *stream) sendFields(status int, h message.Header, last bool) error {
 		c.resets.earn(resetCost, allowedAtOnce)
 	}
 
-	s.sent(last)
+	s.frameQueued(last)
 	return nil
 }
 
@@ -74,18 +74,18 @@ func (s *stream) sendBody(p []byte, last bool) error {
 		more = n < int64(len(p))
 		_ = c.queue().WriteData(s.id, last && !more, p[:n])
 		p = p[n:]
-		c.overhead.earn(int(n)/bytesPerEarned, mostEarned)
-		s.sent(last && !more)
+		c.overhead.earn(int(n)/bytesPerEarned, maxEarned)
+		s.frameQueued(last && !more)
 	}
 
 	return nil
 }
 
-// sent follows each frame of a response.
-func (s *stream) sent(last bool) {
+// frameQueued follows each frame of a response.
+func (s *stream) frameQueued(last bool) {
 	c := s.session
-	c.overhead.earn(earnedPerFrame, mostEarned)
-	c.offer()
+	c.overhead.earn(earnedPerFrame, maxEarned)
+	c.wakeSenders()
 
 	if last && s.ended {
 		s.close(errReset)
@@ -113,26 +113,26 @@ func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
 			*deadline = time.Now().Add(s.timeout)
 		}
 
-		c.offer()
+		c.wakeSenders()
 		if !s.wait(s.writable, shared, *deadline) && s.closed == nil {
 			c.reset(s.id, http2.ErrCodeInternal, os.ErrDeadlineExceeded)
 		}
 	}
 
-	c.offer()
+	c.wakeSenders()
 	return s.closed
 }
 
-// widen changes the window for our DATA. It reports false if that gets too large. The caller holds the lock.
-func (s *stream) widen(n int64) bool {
+// addWindow changes the window for our DATA. It reports false if that gets too large. The caller holds the lock.
+func (s *stream) addWindow(n int64) bool {
 	s.window += n
 	signal(s.writable)
 	return s.window <= maxWindow
 }
 
-// offer wakes the next stream that waits for what there is. Each passes the turn on, so one byte of
+// wakeSenders wakes the next stream that waits for what there is. Each passes the turn on, so one byte of
 // window doesn't wake them all.
-func (c *session) offer() {
+func (c *session) wakeSenders() {
 	if c.window > 0 {
 		signal(c.windowSignal)
 	}

@@ -19,8 +19,8 @@ import (
 // A few uploads of a connection get a large window, once their handler has begun to read. The
 // others keep the initial one.
 const (
-	largeWindow = 512 << 10
-	maxGrown    = 8
+	largeWindow     = 512 << 10
+	maxLargeWindows = 8
 )
 
 // Errors of a stream's reads and writes.
@@ -44,15 +44,15 @@ type streamState struct {
 	window   int64 // for our DATA
 	closed   error // nil while frames may be sent
 
-	body         bytes.Buffer
-	bodyTrailer  message.Header
-	expected     int64 // bytes that are still to come; negative if the client has not said
-	used         int   // of the window for the client's DATA
-	consumed     int   // of those, the bytes that have left the buffer
-	grown        bool
-	ended        bool // the client has sent all
-	mayContinue  bool
-	readDeadline time.Time
+	body           bytes.Buffer
+	bodyTrailer    message.Header
+	expected       int64 // bytes that are still to come; negative if the client has not said
+	used           int   // of the window for the client's DATA
+	consumed       int   // of those, the bytes that have left the buffer
+	hasLargeWindow bool
+	ended          bool // the client has sent all
+	mayContinue    bool
+	readDeadline   time.Time
 }
 
 func (c *session) newStream(id uint32) *stream {
@@ -87,7 +87,7 @@ func (s *stream) run() {
 	c.handlers--
 	if c.handlers == 0 {
 		c.idleSince = time.Now()
-		c.settle()
+		c.stopIfDrained()
 	}
 	c.mu.Unlock()
 	s.reset()
@@ -101,11 +101,11 @@ func (s *stream) close(cause error) {
 	s.closed = cause
 	s.body = (bytes.Buffer{})
 
-	if s.grown {
-		s.session.grown--
+	if s.hasLargeWindow {
+		s.session.largeWindows--
 	}
 
-	s.lifetime.leave()
+	s.lifetime.cancel()
 	signal(s.readable)
 	signal(s.writable)
 }
@@ -140,7 +140,7 @@ func (s *stream) wait(own, shared chan struct{}, deadline time.Time) bool {
 }
 
 func (s *stream) receiveWindow() int {
-	if s.grown {
+	if s.hasLargeWindow {
 		return largeWindow
 	}
 	return initialWindow
@@ -187,7 +187,7 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	named := map[string]bool{} // only those are kept, as in net/http
 	for name := range s.request.Header.Tokens("Trailer") {
 		name = http.CanonicalHeaderKey(name)
-		if !isOfFraming(name) {
+		if !isFramingHeader(name) {
 			named[name] = true
 		}
 	}
@@ -214,9 +214,9 @@ func (s *stream) consume(n int, mayGrow bool) {
 		return
 	}
 
-	if mayGrow && !s.grown && c.grown < maxGrown {
-		s.grown = true
-		c.grown++
+	if mayGrow && !s.hasLargeWindow && c.largeWindows < maxLargeWindows {
+		s.hasLargeWindow = true
+		c.largeWindows++
 	}
 
 	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+s.receiveWindow()-before))

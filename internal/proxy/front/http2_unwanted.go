@@ -26,7 +26,7 @@ func (c *session) drop(id uint32, window int) {
 // reset sends RST_STREAM, and closes the stream if it is open.
 func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 	_ = c.queue().WriteRSTStream(id, code)
-	c.forget(id)
+	c.cancelDelayedReset(id)
 
 	if s := c.streams[id]; s != nil {
 		c.drop(id, s.receiveWindow())
@@ -61,8 +61,8 @@ func (s *stream) resetSoon() {
 	})
 }
 
-// forget cancels the delayed reset of a stream that has ended.
-func (c *session) forget(id uint32) {
+// cancelDelayedReset cancels the delayed reset of a stream that has ended.
+func (c *session) cancelDelayedReset(id uint32) {
 	if timer := c.delayed[id]; timer != nil {
 		timer.Stop()
 		delete(c.delayed, id)

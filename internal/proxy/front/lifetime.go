@@ -9,18 +9,18 @@ import (
 
 // A lifetime is a request's context. It costs nothing until Done is called.
 type lifetime struct {
-	watch func() // begins to look for the client's leaving; nil if that is always noticed
-	left  atomic.Bool
+	watch    func() // begins to look for the client's leaving; nil if that is always noticed
+	canceled atomic.Bool
 
-	mu     sync.Mutex // guards the fields below
-	inner  context.Context
-	cancel context.CancelFunc
+	mu          sync.Mutex // guards the fields below
+	inner       context.Context
+	cancelInner context.CancelFunc
 }
 
 func (l *lifetime) Deadline() (time.Time, bool) { return time.Time{}, false }
 
 func (l *lifetime) Err() error {
-	if l.left.Load() {
+	if l.canceled.Load() {
 		return context.Canceled
 	}
 	return nil
@@ -31,9 +31,9 @@ func (l *lifetime) Done() <-chan struct{} {
 	defer l.mu.Unlock()
 
 	if l.inner == nil {
-		l.inner, l.cancel = context.WithCancel(context.Background())
-		if l.left.Load() {
-			l.cancel()
+		l.inner, l.cancelInner = context.WithCancel(context.Background())
+		if l.canceled.Load() {
+			l.cancelInner()
 		} else if l.watch != nil {
 			l.watch()
 		}
@@ -54,13 +54,13 @@ func (l *lifetime) Value(key any) any {
 	return l.inner.Value(key)
 }
 
-// leave ends the context.
-func (l *lifetime) leave() {
-	l.left.Store(true)
+// cancel ends the context.
+func (l *lifetime) cancel() {
+	l.canceled.Store(true)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.inner != nil {
-		l.cancel()
+		l.cancelInner()
 	}
 }
 
@@ -70,10 +70,10 @@ func (l *lifetime) reset() {
 	defer l.mu.Unlock()
 
 	if l.inner != nil {
-		l.cancel()
+		l.cancelInner()
 		l.inner = nil
-		l.cancel = nil
+		l.cancelInner = nil
 	}
 
-	l.left.Store(false)
+	l.canceled.Store(false)
 }

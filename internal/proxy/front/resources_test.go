@@ -35,14 +35,14 @@ func (r *rig) holdsBuffer() bool {
 func TestOnlyBusyConnectionsHoldABuffer(t *testing.T) {
 	withRig(t, "HTTP/1", func(t *testing.T, r *rig) {
 		var got []bool
-		for _, pause := range []time.Duration{0, awake / 2, awake / 2, 2 * awake, awake / 2} {
+		for _, pause := range []time.Duration{0, awakeTime / 2, awakeTime / 2, 2 * awakeTime, awakeTime / 2} {
 			time.Sleep(pause)
 			fmt.Fprint(r, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 			must.Get(io.ReadAll(must.Get(http.ReadResponse(r.in, nil)).Body))
 			got = append(got, r.holdsBuffer())
 		}
 
-		time.Sleep(awake)
+		time.Sleep(awakeTime)
 		if diff := cmp.Diff([]bool{false, true, true, false, true, false}, append(got, r.holdsBuffer())); diff != "" {
 			t.Errorf("after each request, and a pause (-want +got):\n%s", diff)
 		}
@@ -54,7 +54,7 @@ func TestOnlyBusyConnectionsHoldABuffer(t *testing.T) {
 		c.finish(t, 1, nil)
 
 		busy := r.holdsBuffer()
-		time.Sleep(awake)
+		time.Sleep(awakeTime)
 		if !busy || r.holdsBuffer() {
 			t.Errorf("after a request: %v; after a pause: %v", busy, r.holdsBuffer())
 		}

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2
+	// maxPending bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2
 	// leaves with its header.
-	maxHeld = 4 << 10
-	// usualWriteTimeout applies until the handler sets its own.
-	usualWriteTimeout = time.Minute
+	maxPending = 4 << 10
+	// defaultWriteTimeout applies until the handler sets its own.
+	defaultWriteTimeout = time.Minute
 )
 
 // A wire is a protocol's way to send a response. With last, nothing follows, not even trailers.
@@ -34,8 +34,8 @@ type exchange struct {
 	status          int
 	length          int64 // that the header states, or -1
 	written         int64
-	held            []byte
-	begun           bool // the wire has the header
+	pending         []byte
+	headerSent      bool // the wire has the header
 	timeout         time.Duration
 	err             error // of the first write that failed
 }
@@ -45,7 +45,7 @@ func (x *exchange) open(c *conn) {
 	x.request.TLS = c.tls
 	x.request.Context = &x.lifetime
 	x.request.Text = &x.text
-	x.timeout = usualWriteTimeout
+	x.timeout = defaultWriteTimeout
 }
 
 // reset wipes the request, and keeps its memory.
@@ -58,8 +58,8 @@ func (x *exchange) reset() {
 	x.trailer = nil
 	x.status = 0
 	x.written = 0
-	x.held = x.held[:0]
-	x.begun = false
+	x.pending = x.pending[:0]
+	x.headerSent = false
 	x.err = nil
 }
 
@@ -96,8 +96,8 @@ func (x *exchange) Write(p []byte) (int, error) {
 	case x.err != nil:
 	case x.length >= 0 && x.written > x.length:
 		x.err = http.ErrContentLength
-	case !x.begun && len(x.held)+len(p) <= maxHeld && (x.length < 0 || x.request.Version == message.HTTP2):
-		x.held = append(x.held, p...)
+	case !x.headerSent && len(x.pending)+len(p) <= maxPending && (x.length < 0 || x.request.Version == message.HTTP2):
+		x.pending = append(x.pending, p...)
 	case x.begin(false) == nil:
 		x.err = x.wire.sendBody(p, false)
 	}
@@ -113,11 +113,11 @@ func (x *exchange) Write(p []byte) (int, error) {
 func (x *exchange) begin(last bool) error {
 	x.WriteHeader(http.StatusOK)
 
-	if !x.begun && x.err == nil {
-		x.begun = true
-		x.err = x.wire.sendHeader(last && len(x.held) == 0)
-		if x.err == nil && len(x.held) > 0 {
-			x.err = x.wire.sendBody(x.held, last)
+	if !x.headerSent && x.err == nil {
+		x.headerSent = true
+		x.err = x.wire.sendHeader(last && len(x.pending) == 0)
+		if x.err == nil && len(x.pending) > 0 {
+			x.err = x.wire.sendBody(x.pending, last)
 		}
 	}
 
@@ -128,7 +128,7 @@ func (x *exchange) begin(last bool) error {
 func (x *exchange) finish() error {
 	x.WriteHeader(http.StatusOK)
 
-	switch whole := !x.begun && x.trailer == nil; {
+	switch whole := !x.headerSent && x.trailer == nil; {
 	case x.hasBody() && x.length >= 0 && x.written != x.length:
 		return http.ErrContentLength
 	case whole:

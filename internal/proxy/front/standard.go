@@ -54,7 +54,7 @@ func NewStandard(s Settings) *Standard {
 			// It takes eight stalled uploads to hold up the others. net/http allows less than 4
 			// MiB, and a frame must fit into a window.
 			MaxReceiveBufferPerStream:     largeWindow,
-			MaxReceiveBufferPerConnection: maxGrown*largeWindow - 1,
+			MaxReceiveBufferPerConnection: maxLargeWindows*largeWindow - 1,
 			MaxReadFrameSize:              largeWindow,
 		},
 	}
@@ -119,11 +119,11 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 
 	conn := r.Context().Value(connKey{}).(*standardConn)
 	c := &standardClient{
-		w:       w,
-		r:       r,
-		control: http.NewResponseController(w),
-		timeout: usualWriteTimeout,
-		last:    mayHaveTwoFramings(r),
+		w:          w,
+		r:          r,
+		control:    http.NewResponseController(w),
+		timeout:    defaultWriteTimeout,
+		closeAfter: mayHaveTwoFramings(r),
 	}
 
 	request := &message.Request{
@@ -147,7 +147,7 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 		request.Header.Add("Trailer", name)
 	}
 
-	c.ended.Store(r.ContentLength == 0)
+	c.bodyEnded.Store(r.ContentLength == 0)
 	if r.ContentLength != 0 {
 		request.Body = c
 	}

@@ -12,30 +12,30 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// unwantedBody is how long net/http may wait for the rest of a body that was not read.
-const unwantedBody = 2 * time.Second
+// unreadBodyTimeout is how long net/http may wait for the rest of a body that was not read.
+const unreadBodyTimeout = 2 * time.Second
 
 // A standardClient is a message.Client on net/http, and the request's body.
 type standardClient struct {
-	w       http.ResponseWriter
-	r       *http.Request
-	control *http.ResponseController
-	header  message.Header
-	timeout time.Duration
-	ended   atomic.Bool // the whole request was read
+	w         http.ResponseWriter
+	r         *http.Request
+	control   *http.ResponseController
+	header    message.Header
+	timeout   time.Duration
+	bodyEnded atomic.Bool // the whole request was read
 
-	last, begun, unread, hijacked bool
+	closeAfter, headerSent, bodyUnread, hijacked bool
 }
 
 func (c *standardClient) Header() *message.Header         { return &c.header }
 func (c *standardClient) SetWriteTimeout(d time.Duration) { c.timeout = d }
-func (c *standardClient) CloseAfter()                     { c.last = true }
+func (c *standardClient) CloseAfter()                     { c.closeAfter = true }
 func (c *standardClient) Trailer() message.Header         { return message.HeaderOf(c.r.Trailer) }
 
 func (c *standardClient) Read(p []byte) (int, error) {
 	n, err := c.r.Body.Read(p)
 	if err == io.EOF {
-		c.ended.Store(true)
+		c.bodyEnded.Store(true)
 	} else if err == nil && c.r.ProtoMajor == 2 {
 		c.SetReadDeadline(time.Time{}) // a stream's deadline also passes between two reads
 	}
@@ -45,7 +45,7 @@ func (c *standardClient) Read(p []byte) (int, error) {
 
 // SetReadDeadline does nothing after the body: net/http then watches the connection, and a deadline would end that.
 func (c *standardClient) SetReadDeadline(t time.Time) {
-	if !c.ended.Load() {
+	if !c.bodyEnded.Load() {
 		_ = c.control.SetReadDeadline(t) // fails only where Read does
 	}
 }
@@ -60,7 +60,7 @@ func (c *standardClient) disarm() {
 }
 
 func (c *standardClient) WriteHeader(status int) {
-	if c.begun {
+	if c.headerSent {
 		return
 	}
 
@@ -80,18 +80,18 @@ func (c *standardClient) WriteHeader(status int) {
 		h[key] = append(h[key], f.Value)
 	}
 
-	c.begun = status >= http.StatusOK
-	if !c.begun {
+	c.headerSent = status >= http.StatusOK
+	if !c.headerSent {
 		c.arm()
 		defer c.disarm()
-	} else if c.last {
+	} else if c.closeAfter {
 		h.Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
 
 	// net/http would read the rest of the body first. Only MaxBytesReader makes it close the
 	// connection gracefully instead.
-	c.unread = c.begun && !c.ended.Load() && c.r.ProtoMajor == 1
-	if c.unread {
+	c.bodyUnread = c.headerSent && !c.bodyEnded.Load() && c.r.ProtoMajor == 1
+	if c.bodyUnread {
 		_, _ = http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
 	}
 
@@ -130,8 +130,8 @@ func (c *standardClient) finish(socket net.Conn) {
 	c.WriteHeader(http.StatusOK)
 	c.arm()
 
-	if c.unread {
-		c.SetReadDeadline(time.Now().Add(unwantedBody))
+	if c.bodyUnread {
+		c.SetReadDeadline(time.Now().Add(unreadBodyTimeout))
 		linger(socket)
 	}
 }
