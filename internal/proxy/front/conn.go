@@ -14,14 +14,21 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// awakeTime is how long a busy connection waits for more with its buffer and its grown stack. Then it sleeps without them.
+// awakeTime is how long a busy connection keeps its buffer and its grown stack while it waits for
+// more bytes. After that time it sleeps without them.
 const awakeTime = time.Second
+
+// plainHTTPResponse answers a client that speaks HTTP without TLS to a listener with TLS.
+const plainHTTPResponse = "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
+
+// longAgo is a deadline in the past. Setting it interrupts a blocked read.
+var longAgo = time.Unix(1, 0)
 
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 4<<10) }}
 
 // A conn is a client's connection. One goroutine reads it at a time.
 type conn struct {
-	net.Conn          // with TLS, if the listener has that
+	net.Conn          // with TLS, if the listener uses TLS
 	socket   net.Conn // as it was accepted
 	server   *Server
 	handler  message.Handler
@@ -32,16 +39,17 @@ type conn struct {
 	removed bool // guarded by the server's lock
 
 	in       *bufio.Reader // nil while the connection sleeps
-	first    [1]byte       // that has woken it
+	first    [1]byte       // the byte that woke the connection
 	hasFirst bool
 	// headTimeout is set while a request's head is read. Its deadline is set only if the head needs another read.
 	headTimeout time.Duration
 
 	waitingSince time.Time // when the wait for the next request began
-	served       bool      // it has had a request
-	lineEnds     int       // bytes that may be skipped before the next one
+	served       bool      // the connection has served a request
+	lineEnds     int       // how many CR or LF bytes may be skipped before the next request
 }
 
+// start serves a new connection in the protocol that TLS has negotiated, or else in HTTP/1.
 func (c *conn) start() {
 	defer c.recoverPanic()
 
@@ -61,19 +69,20 @@ func (c *conn) start() {
 		c.serveHTTP1()
 	case c.tls.NegotiatedProtocol == "h2":
 		c.startHTTP2(preface)
-	default: // an authority has validated a name
+	default:
+		// A certificate authority has validated a name by tls-alpn-01, which needs only the handshake.
 		c.close()
 	}
 }
 
+// handshake puts TLS on the connection, and reports whether that succeeded.
 func (c *conn) handshake(config *tls.Config) bool {
 	secure := tls.Server(c.socket, config)
 	_ = secure.SetDeadline(time.Now().Add(c.server.settings.HeaderTimeout)) // fails only where the handshake does
 
 	err := secure.Handshake()
-	record, ok := errors.AsType[tls.RecordHeaderError](err)
-	if ok && record.Conn != nil && 'A' <= record.RecordHeader[0] && record.RecordHeader[0] <= 'Z' {
-		_, _ = io.WriteString(c.socket, "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n")
+	if isPlainHTTP(err) {
+		_, _ = io.WriteString(c.socket, plainHTTPResponse)
 		linger(c.socket)
 	}
 	if err != nil {
@@ -88,14 +97,27 @@ func (c *conn) handshake(config *tls.Config) bool {
 	return true
 }
 
-// allowKeyUpdate follows a write. A read of TLS may have to write too, and an old deadline would fail the connection.
+// isPlainHTTP reports whether a handshake failed because the client seems to speak HTTP without TLS.
+// A method begins with a capital letter, and a TLS record does not.
+func isPlainHTTP(err error) bool {
+	record, ok := errors.AsType[tls.RecordHeaderError](err)
+	if !ok || record.Conn == nil {
+		return false
+	}
+
+	first := record.RecordHeader[0]
+	return 'A' <= first && first <= 'Z'
+}
+
+// allowKeyUpdate clears the write deadline after a write. A TLS read may have to answer a key
+// update, and an expired deadline would then fail the connection.
 func (c *conn) allowKeyUpdate() {
 	if c.tls != nil {
 		_ = c.SetWriteDeadline(time.Time{})
 	}
 }
 
-// recoverPanic keeps a fault in the reading of one connection from ending all others.
+// recoverPanic closes the connection after a panic, so that the other connections survive. It must be deferred.
 func (c *conn) recoverPanic() {
 	if p := recover(); p != nil {
 		c.server.logPanic(p)
@@ -104,7 +126,7 @@ func (c *conn) recoverPanic() {
 	}
 }
 
-// source is what a conn's buffer reads.
+// A source fills a conn's buffer: first with the byte that woke the connection, and then from the network.
 type source struct{ *conn }
 
 func (s source) Read(p []byte) (int, error) {
@@ -139,20 +161,25 @@ func (c *conn) dropBuffer() {
 // The caller must return.
 func (c *conn) sleep() {
 	c.dropBuffer()
+
 	go func() {
 		n, err := c.Conn.Read(c.first[:])
 		c.wake(n > 0, err)
 	}()
 }
 
+// wake resumes a connection after sleep. It is not inlined, so that the sleeping goroutine's stack stays small.
+//
 //go:noinline
 func (c *conn) wake(arrived bool, err error) {
 	defer c.recoverPanic()
 
 	c.hasFirst = arrived
 
-	switch h2 := c.http2.Load(); {
+	h2 := c.http2.Load()
+	switch {
 	case h2 != nil && (arrived || isTimeout(err)):
+		// Handlers may still be running, so the session decides whether a timeout ends it.
 		c.takeBuffer()
 		h2.read()
 	case h2 != nil:

@@ -21,38 +21,47 @@ type request1 struct {
 
 	closeAfter bool // the connection ends after the response
 	lingers    bool // the client may then still be sending
-	chunked    bool // the response is
+	chunked    bool // the response has chunked encoding
 	hijacked   bool
 
-	mu          sync.Mutex // guards the fields below, and interim responses, against the goroutine that reads the body
-	bodyEnded   bool       // the whole request was read
-	mayContinue bool       // the client waits for "100 Continue"
-	watchWanted bool       // the handler wants to know when the client leaves
-	watching    chan struct{}
+	// mu guards the fields below, and interim responses, against the goroutine that reads the body.
+	mu          sync.Mutex
+	bodyEnded   bool          // the whole request was read
+	mayContinue bool          // the client waits for "100 Continue"
+	watchWanted bool          // the handler wants to know when the client leaves
+	watching    chan struct{} // closed when the watching goroutine ends; nil if there is none
 }
 
-// serve answers a request whose head was read with this result.
-func (x *request1) serve(err error) {
+// serve answers a request, or refuses it if readHead has failed with headErr.
+func (x *request1) serve(headErr error) {
 	c := x.conn
 	x.open(c)
 
 	complete := false
-	if err == nil {
+	if headErr == nil {
+		// The head's deadline must not apply to the body.
 		if !x.bodyEnded {
 			_ = c.SetReadDeadline(time.Time{})
 		}
+
 		complete = c.server.call(c.handler, x, &x.request)
 		x.unwatch()
-	} else if status := refusalStatus(err); status != 0 {
+	} else if status := refusalStatus(headErr); status != 0 {
+		// The rest of the request stays unread, so no other request can follow.
 		x.request.Version = message.HTTP11
 		x.closeAfter = true
 		x.lingers = true
+
+		x.refuse(status, headErr)
 		complete = true
-		x.refuse(status, err)
 	}
 
-	if !x.hijacked && (!complete || x.finish() != nil || x.Flush() != nil) {
-		x.closeAfter = true
+	if !x.hijacked {
+		// In HTTP/1, only closing the connection shows the client that a response is incomplete.
+		sent := complete && x.finish() == nil && x.Flush() == nil
+		if !sent {
+			x.closeAfter = true
+		}
 	}
 
 	x.dropWriter()
@@ -60,6 +69,7 @@ func (x *request1) serve(err error) {
 
 func (x *request1) reset() {
 	x.exchange.reset()
+
 	x.closeAfter = false
 	x.lingers = false
 	x.chunked = false
@@ -73,6 +83,7 @@ func (x *request1) CloseAfter() { x.closeAfter = true }
 
 func (x *request1) Trailer() message.Header { return x.body.Trailer() }
 
+// Read reads the request's body. It first sends "100 Continue" if the client waits for that.
 func (x *request1) Read(p []byte) (int, error) {
 	x.mu.Lock()
 	if x.mayContinue {
@@ -88,13 +99,22 @@ func (x *request1) Read(p []byte) (int, error) {
 
 		x.bodyEnded = true
 		x.startWatching()
-	} else if _, isNetwork := errors.AsType[*net.OpError](err); isNetwork && !isTimeout(err) || errors.Is(err, io.ErrUnexpectedEOF) {
+	} else if isDisconnect(err) {
 		x.lifetime.cancel()
 	}
 
 	return n, err
 }
 
+// isDisconnect reports whether an error from reading a body means that the client has left.
+func isDisconnect(err error) bool {
+	_, isNetwork := errors.AsType[*net.OpError](err)
+	broken := isNetwork && !isTimeout(err)
+
+	return broken || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// SetReadDeadline does nothing after the body has ended, because a deadline would stop watch.
 func (x *request1) SetReadDeadline(t time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -104,7 +124,8 @@ func (x *request1) SetReadDeadline(t time.Time) {
 	}
 }
 
-// watch ends the request's context when the client leaves. Only a read can tell, so that waits for the body's end.
+// watch cancels the request's context when the client leaves. Only a read can detect that, so
+// watching begins once the body has ended.
 func (x *request1) watch() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -113,8 +134,10 @@ func (x *request1) watch() {
 	x.startWatching()
 }
 
+// startWatching starts the goroutine for watch, if it is due. The caller holds the lock.
 func (x *request1) startWatching() {
-	if !x.watchWanted || !x.bodyEnded || x.watching != nil || x.hijacked {
+	due := x.watchWanted && x.bodyEnded && !x.hijacked
+	if !due || x.watching != nil {
 		return
 	}
 
@@ -124,6 +147,8 @@ func (x *request1) startWatching() {
 
 	go func() {
 		defer close(done)
+
+		// Peek leaves a pipelined request in the buffer. A timeout comes from unwatch.
 		in := x.conn.in
 		_, err := in.Peek(in.Buffered() + 1)
 		if err != nil && !isTimeout(err) && !errors.Is(err, bufio.ErrBufferFull) {
@@ -132,6 +157,7 @@ func (x *request1) startWatching() {
 	}()
 }
 
+// unwatch stops the watching goroutine, and waits until it no longer reads the connection.
 func (x *request1) unwatch() {
 	x.mu.Lock()
 	done := x.watching
@@ -140,7 +166,7 @@ func (x *request1) unwatch() {
 	x.mu.Unlock()
 
 	if done != nil {
-		_ = x.conn.SetReadDeadline(time.Unix(1, 0))
+		_ = x.conn.SetReadDeadline(longAgo)
 		<-done
 	}
 }
@@ -152,6 +178,7 @@ func (x *request1) Hijack() (net.Conn, []byte, error) {
 	x.hijacked = true
 	c.server.remove(c)
 
+	// The bytes that followed the request are copied, because the buffer goes back to its pool.
 	early, _ := c.in.Peek(c.in.Buffered())
 	early = bytes.Clone(early)
 	c.dropBuffer()

@@ -13,24 +13,29 @@ func (c *conn) serveHTTP1() {
 	x, _ := c.server.spareRequests.Get().(*request1)
 	if x == nil {
 		x = new(request1)
-		x.wire, x.lifetime.watch = x, x.watch
+		x.wire = x
+		x.lifetime.watch = x.watch
 	}
 
 	x.conn = c
 	next := x.serveAll()
+
+	// The request goes back to its pool first, because next may go on to serve HTTP/2.
 	x.reset()
 	x.conn = nil
 	x.body = message.Body{}
 	c.server.spareRequests.Put(x)
+
 	next(c)
 }
 
-// serveAll returns what becomes of the connection.
+// serveAll answers one request after another. It returns the connection's next step, such as close or sleep.
 func (x *request1) serveAll() (next func(*conn)) {
 	c := x.conn
 
 	// A connection is busy, and waits awake, if it is new or if a request has followed another soon.
-	for busy := !c.served; ; x.reset() {
+	busy := !c.served
+	for {
 		if next := c.awaitRequest(busy); next != nil {
 			return next
 		}
@@ -40,7 +45,8 @@ func (x *request1) serveAll() (next func(*conn)) {
 		err := x.readHead()
 		c.headTimeout = 0
 		if errors.Is(err, errHTTP2) {
-			return func(c *conn) { c.startHTTP2(preface[len(prefaceLine)+2:]) }
+			// readHead has consumed the first line of the preface.
+			return func(c *conn) { c.startHTTP2(preface[len(prefaceLine+"\r\n"):]) }
 		}
 
 		x.serve(err)
@@ -57,38 +63,49 @@ func (x *request1) serveAll() (next func(*conn)) {
 
 		c.waitingSince = time.Now()
 		c.served = true
+
+		// Old clients send an extra line end after the body of a POST (RFC 9112, Section 2.2).
 		c.lineEnds = 0
 		if x.request.Method == http.MethodPost {
-			c.lineEnds = 4 // old clients end its body with a line end too many: RFC 9112, Section 2.2
+			c.lineEnds = len("\r\n\r\n")
 		}
+
+		x.reset()
 	}
 }
 
-// awaitRequest returns nil once a request has begun to arrive, or else what becomes of the connection.
+// awaitRequest returns nil once a request has begun to arrive, or else the connection's next step.
 func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
-	for ; ; c.lineEnds-- {
+	for {
 		if c.in.Buffered() == 0 && !c.hasFirst {
 			if next := c.awaitByte(busy); next != nil {
 				return next
 			}
 		}
 
-		if first, _ := c.in.Peek(1); c.lineEnds == 0 || first[0] != '\r' && first[0] != '\n' {
+		first, _ := c.in.Peek(1)
+		skip := c.lineEnds != 0 && (first[0] == '\r' || first[0] == '\n')
+		if !skip {
 			break
 		}
 
 		_, _ = c.in.Discard(1)
+		c.lineEnds--
 	}
 
 	c.idle.Store(false)
+
 	c.headTimeout = c.server.settings.HeaderTimeout
 	if !c.served {
-		c.headTimeout = max(c.headTimeout-time.Since(c.waitingSince), 1)
+		// The wait for the first request counts against its timeout. Zero would mean no timeout.
+		c.headTimeout = max(c.headTimeout-time.Since(c.waitingSince), time.Nanosecond)
 	}
 
 	return nil
 }
 
+// awaitByte returns nil if a busy connection receives a byte within awakeTime. Otherwise it returns
+// the connection's next step.
 func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 	timeout := c.server.settings.IdleTimeout
 	if !c.served {
@@ -98,9 +115,11 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 	c.idle.Store(true)
 
 	if busy && c.setIdleDeadline(c.waitingSince.Add(min(awakeTime, timeout))) {
-		if _, err := c.in.Peek(1); err == nil {
+		_, err := c.in.Peek(1)
+		if err == nil {
 			return nil
-		} else if !isTimeout(err) {
+		}
+		if !isTimeout(err) {
 			return (*conn).close
 		}
 	}

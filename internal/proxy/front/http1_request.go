@@ -51,6 +51,7 @@ func (x *request1) readHead() error {
 	if err != nil {
 		return err
 	}
+
 	if line == prefaceLine && !c.served && c.tls == nil {
 		return errHTTP2
 	}
@@ -63,16 +64,8 @@ func (x *request1) readHead() error {
 		return err
 	}
 
-	host := r.Header.Get("Host")
-	hosts := r.Header.Count("Host")
-	if hosts > 1 ||
-		hosts == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect ||
-		!httpguts.ValidHostHeader(host) {
-		return message.SyntaxError("expected one Host header with a host's name")
-	}
-
-	if r.Host == "" {
-		r.Host = host
+	if err := setHost(r); err != nil {
+		return err
 	}
 
 	if err := x.readFraming(); err != nil {
@@ -86,14 +79,38 @@ func (x *request1) readHead() error {
 		x.mayContinue = r.Version == message.HTTP11 && r.ContentLength != 0
 	}
 
-	keeps := r.Version == message.HTTP11 ||
-		r.Header.HasToken("Connection", "keep-alive") ||
-		hasWord(r.Header.Get("Connection"), "keep-alive")
-	x.closeAfter = x.closeAfter || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
+	x.closeAfter = x.closeAfter || !keepsAlive(r)
 	return nil
 }
 
-// hasWord looks among the words between commas and blanks, as net/http does.
+// setHost checks the Host header, and makes it the request's host unless the target has named a host.
+func setHost(r *message.Request) error {
+	host := r.Header.Get("Host")
+	count := r.Header.Count("Host")
+
+	missing := count == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect
+	if missing || count > 1 || !httpguts.ValidHostHeader(host) {
+		return message.SyntaxError("expected one Host header with a host's name")
+	}
+
+	if r.Host == "" {
+		r.Host = host
+	}
+
+	return nil
+}
+
+// keepsAlive reports whether another request may follow r on its connection.
+func keepsAlive(r *message.Request) bool {
+	persistent := r.Version == message.HTTP11 ||
+		r.Header.HasToken("Connection", "keep-alive") ||
+		hasWord(r.Header.Get("Connection"), "keep-alive")
+
+	// The bytes that follow a CONNECT may be meant for the tunnel.
+	return persistent && !r.Header.HasToken("Connection", "close") && r.Method != http.MethodConnect
+}
+
+// hasWord reports whether value contains word. Like net/http, it splits at commas and at blanks.
 func hasWord(value, word string) bool {
 	for other := range strings.FieldsFuncSeq(value, func(c rune) bool { return c == ',' || c == ' ' || c == '\t' }) {
 		if message.IsWord(other, word) {
@@ -123,12 +140,13 @@ func parseRequestLine(r *message.Request, line string) (err error) {
 	return err
 }
 
-// hostOf checks a request's target, and returns the host of an absolute one.
+// hostOf checks a request's target. It returns the target's host, which is empty for a path.
 func hostOf(method, target string) (string, error) {
 	if isPath(target) {
 		return "", nil
 	}
 
+	// The target of a CONNECT is HOST:PORT, which parses as a URL only after a scheme.
 	absolute := target
 	if method == http.MethodConnect && !strings.HasPrefix(target, "/") {
 		absolute = "http://" + target
@@ -142,10 +160,12 @@ func hostOf(method, target string) (string, error) {
 	return u.Host, nil
 }
 
-// isPath reports whether a target is a path with good escapes, and perhaps a query.
+// isPath reports whether a target is a path with valid percent escapes, and perhaps a query.
 func isPath(target string) bool {
-	const hex = "0123456789abcdefABCDEF"
-	if target == "" || target[0] != '/' || !message.IsValue(target) || strings.IndexByte(target, '\t') >= 0 {
+	if target == "" || target[0] != '/' {
+		return false
+	}
+	if !message.IsValue(target) || strings.IndexByte(target, '\t') >= 0 {
 		return false
 	}
 
@@ -155,16 +175,22 @@ func isPath(target string) bool {
 		_, path, escaped = strings.Cut(path, "%")
 		if !escaped {
 			return true
-		} else if len(path) < 2 || strings.IndexByte(hex, path[0]) < 0 || strings.IndexByte(hex, path[1]) < 0 {
+		}
+
+		if len(path) < 2 || !isHexDigit(path[0]) || !isHexDigit(path[1]) {
 			return false
 		}
 	}
 }
 
+func isHexDigit(c byte) bool { return strings.IndexByte("0123456789abcdefABCDEF", c) >= 0 }
+
 // readFraming finds where the request ends. If a proxy in front may disagree about that, the
 // request is its connection's last (RFC 9112, Section 6.1).
 func (x *request1) readFraming() error {
 	r := &x.request
+
+	// HTTP/1.0 has no transfer encodings, but the client may send an encoded body all the same.
 	if r.Version == message.HTTP10 && r.Header.Has("Transfer-Encoding") {
 		r.Header.Del("Transfer-Encoding")
 		x.closeAfter = true
@@ -183,6 +209,7 @@ func (x *request1) readFraming() error {
 
 	r.ContentLength = max(length, 0)
 	x.body = message.Body{In: x.conn.in, Left: r.ContentLength}
+
 	if chunked {
 		for name := range r.Header.Tokens("Trailer") {
 			if isFramingHeader(http.CanonicalHeaderKey(name)) {
@@ -190,8 +217,10 @@ func (x *request1) readFraming() error {
 			}
 		}
 
+		// The encoding overrides a length, but a proxy in front may have used the length.
 		r.Header.Del("Content-Length")
 		x.closeAfter = x.closeAfter || length >= 0
+
 		r.ContentLength = -1
 		x.body.Left = 0
 		x.body.Chunked = true

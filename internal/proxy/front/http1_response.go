@@ -12,7 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// A writer holds as much as a TLS record.
+// writers are the buffers for responses. Each is as large as a TLS record.
 var writers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 16<<10) }}
 
 // toClient writes to the connection, within the request's timeout.
@@ -23,9 +23,11 @@ func (w toClient) Write(p []byte) (int, error) { return w.conn.write(p, w.timeou
 func (c *conn) write(p []byte, timeout time.Duration) (int, error) {
 	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // fails only where Write does
 	defer c.allowKeyUpdate()
+
 	return c.Write(p)
 }
 
+// writer returns the response's buffer, which is borrowed until the next Flush.
 func (x *request1) writer() *bufio.Writer {
 	if x.out == nil {
 		x.out = writers.Get().(*bufio.Writer)
@@ -57,11 +59,14 @@ func (x *request1) Flush() error {
 // ReadFrom lets the kernel copy to a plain connection, from a socket or a file.
 func (x *request1) ReadFrom(r io.Reader) (int64, error) {
 	x.WriteHeader(http.StatusOK)
+
+	// Only Write can add chunked encoding, or drop the body.
 	if x.length < 0 || !x.hasBody() {
 		return io.Copy(&x.exchange, r)
 	}
 
-	if socket, ok := x.conn.Conn.(interface{ More(bool) }); ok { // the header shares a packet with what follows
+	// More lets the header share a packet with the start of the body.
+	if socket, ok := x.conn.Conn.(interface{ More(bool) }); ok {
 		socket.More(true)
 		_ = x.Flush() // the error is in x.err
 		socket.More(false)
@@ -88,19 +93,28 @@ func (c *conn) readFrom(r io.Reader) (int64, error) {
 func (x *request1) sendInterim(status int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	_, _ = toClient{x}.Write(append(x.appendHead(nil, status), "\r\n"...)) // the final response fails too
+
+	head := x.appendHead(nil, status)
+	head = append(head, "\r\n"...)
+	_, _ = toClient{x}.Write(head) // the final response fails too
 }
 
 func (x *request1) sendHeader(bool) error {
+	// "100 Continue" must not follow the final header. An unread body ends the connection.
 	x.mu.Lock()
 	x.mayContinue = false
 	x.lingers = x.lingers || !x.bodyEnded
 	x.mu.Unlock()
-	old, unsized := x.request.Version == message.HTTP10, x.length < 0 && x.hasBody()
-	x.chunked = unsized && !old
+
+	// HTTP/1.0 has no chunks, so there a body of unknown length ends with the connection.
+	isHTTP10 := x.request.Version == message.HTTP10
+	unknownLength := x.length < 0 && x.hasBody()
+	endsByClose := unknownLength && isHTTP10
+
+	x.chunked = unknownLength && !isHTTP10
 	x.closeAfter = x.closeAfter ||
 		x.lingers ||
-		unsized && old ||
+		endsByClose ||
 		x.conn.server.stopping.Load() ||
 		x.header.HasToken("Connection", "close")
 
@@ -111,24 +125,36 @@ func (x *request1) sendHeader(bool) error {
 	}
 	if x.closeAfter {
 		b = append(b, "Connection: close\r\n"...)
-	} else if old && !x.header.Has("Connection") {
+	} else if isHTTP10 && !x.header.Has("Connection") {
 		b = append(b, "Connection: keep-alive\r\n"...)
 	}
+
 	_, err := out.Write(append(b, "\r\n"...))
 	return err
 }
 
+// appendHead appends the status line and the header's fields, without the empty line that ends them.
 func (x *request1) appendHead(b []byte, status int) []byte {
-	b = append(b, "HTTP/1.1 "...)
 	if x.request.Version == message.HTTP10 {
-		b[len(b)-2] = '0'
+		b = append(b, "HTTP/1.0 "...)
+	} else {
+		b = append(b, "HTTP/1.1 "...)
 	}
 
-	b = append(append(append(strconv.AppendInt(b, int64(status), 10), ' '), http.StatusText(status)...), "\r\n"...)
+	b = strconv.AppendInt(b, int64(status), 10)
+	b = append(b, ' ')
+	b = append(b, http.StatusText(status)...)
+	b = append(b, "\r\n"...)
+
 	for i := range x.header {
-		switch f := &x.header[i]; {
-		case f.Name == "Transfer-Encoding", f.Name == "Connection" && x.closeAfter:
-		case f.Name == "Content-Length" && !message.HasBody(status), f.Name == "Content-Type" && status == http.StatusNotModified:
+		f := &x.header[i]
+		switch {
+		case f.Name == "Transfer-Encoding",
+			f.Name == "Connection" && x.closeAfter:
+		// sendHeader writes these fields itself.
+		case f.Name == "Content-Length" && !message.HasBody(status),
+			f.Name == "Content-Type" && status == http.StatusNotModified:
+		// There is no body for these fields to describe.
 		default:
 			b = appendField(b, f)
 		}
@@ -137,11 +163,12 @@ func (x *request1) appendHead(b []byte, status int) []byte {
 	return b
 }
 
-// spelled returns a field's name for HTTP/1. Those that net/http and simple clients look for are
-// canonical, as from nginx.
+// spelled returns a field's name for HTTP/1. The names that net/http and simple clients look for
+// are always in canonical form, as nginx sends them.
 func spelled(f *message.Field) string {
 	switch f.Name {
-	case "Content-Length", "Content-Type", "Content-Encoding", "Date", "Trailer", "Connection", "Upgrade", "Transfer-Encoding":
+	case "Content-Length", "Content-Type", "Content-Encoding", "Date",
+		"Trailer", "Connection", "Upgrade", "Transfer-Encoding":
 		return f.Name
 	}
 	return f.Spelled()
@@ -150,17 +177,24 @@ func spelled(f *message.Field) string {
 var withoutLineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 
 func appendField(b []byte, f *message.Field) []byte {
+	// A line end in the value would start another field.
 	value := f.Value
 	if !message.IsValue(value) {
 		value = withoutLineEnds.Replace(value)
 	}
-	return append(append(append(append(b, spelled(f)...), ": "...), message.Trim(value)...), "\r\n"...)
+
+	b = append(b, spelled(f)...)
+	b = append(b, ": "...)
+	b = append(b, message.Trim(value)...)
+	return append(b, "\r\n"...)
 }
 
 func (x *request1) sendBody(p []byte, _ bool) error {
-	out := x.writer() // which remembers an error
+	// The writer remembers its first error, so only the last write is checked.
+	out := x.writer()
 	if x.chunked {
-		_, _ = out.Write(append(strconv.AppendInt(out.AvailableBuffer(), int64(len(p)), 16), "\r\n"...))
+		size := strconv.AppendInt(out.AvailableBuffer(), int64(len(p)), 16)
+		_, _ = out.Write(append(size, "\r\n"...))
 	}
 
 	_, err := out.Write(p)

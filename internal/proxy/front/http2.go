@@ -17,13 +17,16 @@ const (
 	preface     = http2.ClientPreface
 	prefaceLine = "PRI * HTTP/2.0"
 
+	frameHeaderSize = 9 // bytes
+
 	// The protocol's defaults, in bytes.
 	frameSize     = 16 << 10
 	tableSize     = 4 << 10
 	initialWindow = 1<<16 - 1
 	maxWindow     = 1<<31 - 1
 
-	// connectionWindow never runs out, so a stalled upload holds up no other. The streams' windows bound the memory.
+	// connectionWindow never runs out, so a stalled upload blocks no other upload. The streams'
+	// windows bound the memory.
 	connectionWindow = 1 << 30
 
 	lastWriteTimeout = time.Second // for the frames that are queued when a connection fails
@@ -34,27 +37,28 @@ const (
 type session struct {
 	*conn
 
-	// The reader's own.
+	// Only the reading goroutine uses these fields.
 	framer      *frameReader // nil while the connection sleeps
 	decoder     *hpack.Decoder
 	block       headerBlock
 	sawSettings bool // the client's first SETTINGS has come
 	received    int  // bytes of the connection's window that are used
 
-	roomSignal, windowSignal chan struct{} // each wakes one stream that waits for the queue, or the connection's window
-	writer                   sync.WaitGroup
+	roomSignal   chan struct{} // wakes one stream that waits for room in the queue
+	windowSignal chan struct{} // wakes one stream that waits for the connection's window
+	writer       sync.WaitGroup
 
 	mu         sync.Mutex // guards the fields below, and the state of all streams
 	streams    map[uint32]*stream
-	handlers   int // that run, also for streams that were reset
+	handlers   int // running handlers, including the handlers of streams that were reset
 	idleSince  time.Time
 	lastID     uint32 // of the client's latest stream
-	lastServed uint32 // as GOAWAY has said
+	lastServed uint32 // the last stream ID in our GOAWAY
 	goingAway  bool
 	closed     bool
 
 	window           int64 // for our DATA
-	streamWindow     int64 // that each stream begins with
+	streamWindow     int64 // each stream's initial window for our DATA
 	largeWindows     int   // streams with a large window for the client's DATA
 	overhead, resets allowance
 	unwanted
@@ -75,7 +79,7 @@ var frameReaders = sync.Pool{New: func() any {
 	return r
 }}
 
-// startHTTP2 serves a connection on which this much of the client's preface is still to come.
+// startHTTP2 serves an HTTP/2 connection. rest is the part of the client's preface that is still unread.
 func (c *conn) startHTTP2(rest string) {
 	_ = c.SetReadDeadline(c.waitingSince.Add(c.server.settings.HeaderTimeout)) // fails only where Read does
 	if got, _ := c.in.Peek(len(rest)); !bytes.Equal(got, []byte(rest)) {
@@ -103,14 +107,14 @@ func (c *conn) startHTTP2(rest string) {
 	s.encoder = hpack.NewEncoder(&s.encoded)
 
 	s.mu.Lock()
-	_ = s.queue().WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams}, http2.Setting{
-		ID:  http2.SettingMaxHeaderListSize,
-		Val: uint32(limit),
-	})
-
+	_ = s.queue().WriteSettings(
+		http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams},
+		http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: uint32(limit)},
+	)
 	_ = s.queue().WriteWindowUpdate(0, connectionWindow-initialWindow)
 	s.mu.Unlock()
 
+	// Shutdown sets stopping and then looks for sessions. The opposite order here means that no session is missed.
 	c.http2.Store(s)
 	if c.server.stopping.Load() {
 		s.shutdown()
@@ -124,6 +128,7 @@ func (c *session) read() {
 	c.framer = frameReaders.Get().(*frameReader)
 	c.framer.Reader = c.in
 	settings := &c.server.settings
+
 	var err error
 	for err == nil {
 		if c.in.Buffered() == 0 {
@@ -133,17 +138,20 @@ func (c *session) read() {
 			}
 		}
 
+		// The client is quiet, so the connection gives up its buffers and sleeps.
 		if isTimeout(err) {
 			err = c.setReadTimeout(settings.IdleTimeout)
 			if err == nil {
 				c.framer.Reader = nil
 				frameReaders.Put(c.framer)
 				c.framer = nil
+
 				c.sleep()
 				return
 			}
 		}
 
+		// The rest of a frame may take longer than awakeTime.
 		if err == nil && !c.frameArrived() {
 			err = c.setReadTimeout(max(settings.IdleTimeout, time.Minute))
 		}
@@ -155,12 +163,20 @@ func (c *session) read() {
 	c.end(err)
 }
 
+// frameArrived reports whether the buffer has a whole frame.
 func (c *session) frameArrived() bool {
 	b, _ := c.in.Peek(c.in.Buffered())
-	return len(b) >= 9 && len(b)-9 >= int(binary.BigEndian.Uint32(b)>>8)
+	if len(b) < frameHeaderSize {
+		return false
+	}
+
+	// A frame begins with the length of its payload, in 24 bits.
+	length := int(binary.BigEndian.Uint32(b) >> 8)
+	return len(b)-frameHeaderSize >= length
 }
 
-// setReadTimeout sets the read deadline. A connection without requests ends after the idle timeout, whatever else it sends.
+// setReadTimeout sets the read deadline to at most d from now. A connection without requests ends
+// after the idle timeout, whatever other frames it receives.
 func (c *session) setReadTimeout(d time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -179,6 +195,7 @@ func (c *session) setReadTimeout(d time.Duration) error {
 		}
 	}
 
+	// A new deadline would undo stopIfDrained.
 	if c.closed {
 		return errClosed
 	}
@@ -194,26 +211,33 @@ func (c *session) shutdown() {
 
 // goAway sends GOAWAY, after which no new stream is served. The caller holds the lock.
 func (c *session) goAway(code http2.ErrCode) {
-	if !c.closed && (!c.goingAway || code != http2.ErrCodeNo) {
-		if !c.goingAway {
-			c.goingAway = true
-			c.lastServed = c.lastID
-		}
-		_ = c.queue().WriteGoAway(c.lastServed, code, nil)
+	// Only an error is worth a second GOAWAY.
+	redundant := c.goingAway && code == http2.ErrCodeNo
+	if c.closed || redundant {
+		return
 	}
+
+	if !c.goingAway {
+		c.goingAway = true
+		c.lastServed = c.lastID
+	}
+
+	_ = c.queue().WriteGoAway(c.lastServed, code, nil)
 }
 
-// stopIfDrained stops the reader once a connection that goes away has nothing left to do. The caller holds the lock.
+// stopIfDrained stops the reader after GOAWAY, once all handlers have returned and all frames are
+// written. The caller holds the lock.
 func (c *session) stopIfDrained() {
 	if c.goingAway && c.handlers == 0 && !c.writing {
 		c.closed = true
-		_ = c.SetReadDeadline(time.Unix(1, 0))
+		_ = c.SetReadDeadline(longAgo)
 	}
 }
 
 // end closes the connection, for the error that has stopped its reader.
 func (c *session) end(err error) {
 	c.mu.Lock()
+
 	code, violated := errors.AsType[http2.ConnectionError](err)
 	if errors.Is(err, http2.ErrFrameTooLarge) {
 		code = http2.ConnectionError(http2.ErrCodeFrameSize)
@@ -225,6 +249,7 @@ func (c *session) end(err error) {
 		c.goAway(http2.ErrCode(code))
 	}
 
+	// Closing with unread bytes would reset the connection, and the client could lose the GOAWAY.
 	if c.goingAway {
 		linger(c.socket)
 	}
@@ -237,14 +262,16 @@ func (c *session) end(err error) {
 	_ = c.SetWriteDeadline(time.Now().Add(lastWriteTimeout))
 	c.mu.Unlock()
 
+	// The writer needs the lock to finish.
 	c.writer.Wait()
 	c.close()
 }
 
-// logViolation warns of a flood at most once a minute, since a client may only seem to be one.
-// Anyone can cause the other lines.
+// logViolation logs a client's protocol error. A flood gets a warning, at most once a minute, because
+// the client may be legitimate. The rest is logged at debug level, because any client can cause it.
 func (s *Server) logViolation(client net.Addr, code http2.ConnectionError) {
-	if minute := time.Now().Unix() / 60; code == errFlood && s.loggedFlood.Swap(minute) != minute {
+	minute := time.Now().Unix() / 60
+	if code == errFlood && s.loggedFlood.Swap(minute) != minute {
 		s.settings.Log.Warn("Closed an HTTP/2 connection that sent too many frames without content", "client", client)
 	} else {
 		s.settings.Log.Debug("HTTP/2 connection failed", "client", client, "error", code)

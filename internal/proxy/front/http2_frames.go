@@ -8,21 +8,25 @@ import (
 )
 
 const (
-	errProtocol = http2.ConnectionError(http2.ErrCodeProtocol)
-	errFlood    = http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
+	errProtocol    = http2.ConnectionError(http2.ErrCodeProtocol)
+	errFlood       = http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
+	errFlowControl = http2.ConnectionError(http2.ErrCodeFlowControl)
+	errCompression = http2.ConnectionError(http2.ErrCodeCompression)
 )
 
-// An allowance bounds what a client does besides its requests. A connection has one for the streams
-// that end in a reset, and one for all frames that carry no part of a request, whatever their kind.
-// Time refills both. So do responses, because clients answer each frame and each small read, and
-// cancel some downloads.
+// An allowance is a token bucket that bounds what a client does besides its requests. A connection
+// has two: for the streams that end in a reset, and for all frames that carry no part of a request.
+//
+// Time refills both buckets. So do responses, because clients answer each frame and each small read,
+// and cancel some downloads.
 type allowance struct {
 	left     int
 	refilled time.Time
 }
 
-// A frame costs 1.
+// The costs and earnings of an allowance, in tokens. A frame costs one token.
 const (
+	settingsPerToken = 8
 	resetCost        = 2
 	allowedAtOnce    = 2000
 	allowedPerSecond = 1000
@@ -31,17 +35,23 @@ const (
 	maxEarned        = 1 << 16 // for the frames in a socket's buffer
 )
 
-func (a *allowance) earn(n, most int) { a.left = min(a.left+n, most) }
+// earn adds n tokens, up to limit.
+func (a *allowance) earn(n, limit int) { a.left = min(a.left+n, limit) }
 
+// spend takes n tokens. It returns errFlood if there are too few.
 func (a *allowance) spend(n int) error {
 	a.left -= n
+	if a.left >= 0 {
+		return nil
+	}
+
+	// The clock is read only when the tokens have run out.
+	now := time.Now()
+	a.left += int(min(now.Sub(a.refilled).Seconds()*allowedPerSecond, allowedAtOnce))
+	a.refilled = now
+
 	if a.left < 0 {
-		now := time.Now()
-		a.left += int(min(now.Sub(a.refilled).Seconds()*allowedPerSecond, allowedAtOnce))
-		a.refilled = now
-		if a.left < 0 {
-			return errFlood
-		}
+		return errFlood
 	}
 
 	return nil
@@ -61,30 +71,36 @@ func (c *session) readFrame() error {
 	}
 
 	frame, err := c.framer.ReadFrameForHeader(header)
-	if !c.sawSettings && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
+
+	// The client's first frame must be its own SETTINGS.
+	isSettings := header.Type == http2.FrameSettings && !header.Flags.Has(http2.FlagSettingsAck)
+	if !c.sawSettings && !isSettings {
 		return errProtocol
 	}
-
 	c.sawSettings = true
+
 	if f, ok := frame.(*http2.HeadersFrame); ok && err == nil {
 		return c.readHeaders(f)
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if err == nil {
 		err = c.handle(frame)
 	}
 
-	// HEADERS that were not decoded leave the two tables of HPACK apart.
 	failed, ok := errors.AsType[http2.StreamError](err)
-	if ok && header.Type != http2.FrameHeaders && !c.isIdle(failed.StreamID) {
-		return c.refuse(failed.StreamID, failed.Code)
-	} else if ok {
+	if !ok {
+		return err
+	}
+
+	// HEADERS that were not decoded leave the two HPACK tables out of sync, and an idle stream can't be reset.
+	if header.Type == http2.FrameHeaders || c.isIdle(failed.StreamID) {
 		return errProtocol
 	}
 
-	return err
+	return c.refuse(failed.StreamID, failed.Code)
 }
 
 // refuse resets a stream for the client's fault. The caller holds the lock.
@@ -94,15 +110,16 @@ func (c *session) refuse(id uint32, code http2.ErrCode) error {
 	return c.charge(1)
 }
 
-// countReset sends a client with too many to a new connection. Its other streams go on: deadlines
-// may pass in a healthy one.
+// countReset counts a reset stream. After too many resets, GOAWAY sends the client to a new connection.
+// Its other streams go on, because a healthy client also resets streams when their deadlines pass.
 func (c *session) countReset() {
 	if c.resets.spend(resetCost) != nil {
 		c.goAway(http2.ErrCodeNo)
 	}
 }
 
-// charge counts frames against the allowance. It also stops a client that asks for more while it reads nothing.
+// charge counts n frames against the allowance. It also stops a client that causes more and more
+// output while it reads nothing.
 func (c *session) charge(n int) error {
 	if c.queued() > floodQueued {
 		return errFlood
@@ -110,25 +127,28 @@ func (c *session) charge(n int) error {
 	return c.overhead.spend(n)
 }
 
-// isIdle reports whether the client has not opened a stream yet. We open none.
+// isIdle reports whether a stream has not been opened yet. Even IDs belong to the server, which opens no streams.
 func (c *session) isIdle(id uint32) bool { return id > c.lastID || id%2 == 0 }
 
-// handle takes any frame but HEADERS. The caller holds the lock.
+// handle processes any frame but HEADERS, and charges for it. The caller holds the lock.
 func (c *session) handle(frame http2.Frame) (err error) {
 	cost := 1
 	switch f := frame.(type) {
 	case *http2.DataFrame:
-		if size := len(f.Data()); c.streams[f.StreamID] != nil && (size > 0 || f.StreamEnded()) {
+		// DATA is free if it advances a request, or was already allowed when its stream was dropped.
+		size := len(f.Data())
+		advances := size > 0 || f.StreamEnded()
+		if c.streams[f.StreamID] != nil && advances {
 			cost = 0
 		} else if size > 0 && size <= c.dropping {
 			cost = 0
-			c.dropping = c.dropping - size
+			c.dropping -= size
 		}
 
 		err = c.handleData(f)
 
 	case *http2.SettingsFrame:
-		cost += f.NumSettings() / 8
+		cost += f.NumSettings() / settingsPerToken
 		err = c.handleSettings(f)
 
 	case *http2.WindowUpdateFrame:
@@ -137,7 +157,9 @@ func (c *session) handle(frame http2.Frame) (err error) {
 	case *http2.RSTStreamFrame:
 		if c.isIdle(f.StreamID) {
 			return errProtocol
-		} else if s := c.streams[f.StreamID]; s != nil {
+		}
+
+		if s := c.streams[f.StreamID]; s != nil {
 			s.close(errReset)
 			c.countReset()
 			cost = 0
@@ -170,6 +192,7 @@ func (c *session) handle(frame http2.Frame) (err error) {
 }
 
 func (c *session) handleData(f *http2.DataFrame) error {
+	// The connection's window is refilled whether or not a handler reads the data.
 	c.received += int(f.Length)
 	if c.received > connectionWindow/2 {
 		_ = c.queue().WriteWindowUpdate(0, uint32(c.received))
@@ -182,6 +205,7 @@ func (c *session) handleData(f *http2.DataFrame) error {
 	case c.isIdle(f.StreamID):
 		return errProtocol
 	case f.StreamID <= c.lastReset:
+		// The client may have sent the frame before it learned of the reset.
 		if f.StreamEnded() {
 			c.cancelDelayedReset(f.StreamID)
 		}
@@ -209,12 +233,15 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 		}
 	}
 
+	// A new initial window also changes each open stream, and the client pays for that work.
 	if c.streamWindow != before {
 		for _, s := range c.streams {
 			if err := c.charge(1); err != nil {
 				return err
-			} else if !s.addWindow(c.streamWindow - before) {
-				return http2.ConnectionError(http2.ErrCodeFlowControl)
+			}
+
+			if !s.addWindow(c.streamWindow - before) {
+				return errFlowControl
 			}
 		}
 	}
@@ -227,7 +254,7 @@ func (c *session) handleWindowUpdate(f *http2.WindowUpdateFrame) error {
 	case f.StreamID == 0:
 		c.window += int64(f.Increment)
 		if c.window > maxWindow {
-			return http2.ConnectionError(http2.ErrCodeFlowControl)
+			return errFlowControl
 		}
 		c.wakeSenders()
 	case c.isIdle(f.StreamID):

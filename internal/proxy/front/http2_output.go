@@ -2,6 +2,7 @@ package front
 
 import (
 	"bytes"
+	"net/http"
 	"runtime"
 	"slices"
 	"strconv"
@@ -15,18 +16,17 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// The bytes in a connection's queue at which responses wait, and at which the client has asked for
-// too much without reading.
+// The limits of a connection's queue, in bytes.
 const (
-	maxQueued   = 64 << 10
-	floodQueued = 512 << 10
+	maxQueued   = 64 << 10  // responses wait for room
+	floodQueued = 512 << 10 // the client has caused too much output without reading
 )
 
 // output is the sending half of a session. Writing a frame into its memory can't fail.
 type output struct {
 	frames         *frames       // nil if none is queued
-	longestTimeout time.Duration // that a request has had for its writes
-	writing        bool          // the job runs
+	longestTimeout time.Duration // the longest write timeout of any request so far
+	writing        bool          // the job that writes the queue is running
 
 	encoder *hpack.Encoder
 	encoded bytes.Buffer
@@ -53,7 +53,7 @@ func (o *output) queued() int {
 	return o.frames.Len()
 }
 
-// queue returns the Framer for the next frame, and has that written soon. The caller holds the lock.
+// queue returns the Framer for the next frame, and starts the job that writes the queue. The caller holds the lock.
 func (c *session) queue() *http2.Framer {
 	if c.frames == nil {
 		c.frames = spareFrames.Get().(*frames)
@@ -72,12 +72,14 @@ func (c *session) queue() *http2.Framer {
 func (c *session) run() {
 	defer c.writer.Done()
 
-	runtime.Gosched() // the other requests that are ready add their responses first
+	// Other requests that are ready add their responses first, and so share the write.
+	runtime.Gosched()
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	for c.frames != nil {
+		// The streams fill a new queue while this batch is written.
 		batch := c.frames
 		c.frames = nil
 		c.wakeSenders()
@@ -100,29 +102,33 @@ func (c *session) run() {
 	c.stopIfDrained()
 }
 
-// writePart unlocks the session meanwhile.
+// writePart writes to the connection. The caller holds the lock, which is released during the write.
 func (c *session) writePart(p []byte) {
+	// After the session has closed, the short deadline from session.end must stay.
 	if !c.closed {
-		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, defaultWriteTimeout, c.longestTimeout))) // fails only where Write does
+		timeout := max(c.server.settings.IdleTimeout, defaultWriteTimeout, c.longestTimeout)
+		_ = c.SetWriteDeadline(time.Now().Add(timeout)) // fails only where Write does
 	}
+
 	c.mu.Unlock()
 	defer c.mu.Lock()
 
 	if _, err := c.Write(p); err != nil {
-		c.socket.Close() // which the reader notices
+		c.socket.Close() // the reader then fails, and ends the session
 	}
 }
 
-// queueHeaders queues a response's header, or without a status its trailers. The caller holds the lock.
+// queueHeaders queues a response's header, or its trailers if status is 0. The caller holds the lock.
 func (c *session) queueHeaders(id uint32, status int, h message.Header, last bool) {
 	if status != 0 {
 		var digits [3]byte
 		c.encode(0, ":status", string(strconv.AppendInt(digits[:0], int64(status), 10)))
 	}
 
+	allowsLength := status >= http.StatusOK && status != http.StatusNoContent
 	for i := range h {
 		f := &h[i]
-		if !isConnectionHeader(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
+		if !isConnectionHeader(f.Name) && (allowsLength || f.Name != "Content-Length") {
 			c.encode(i+1, f.Name, f.Value)
 		}
 	}
@@ -140,6 +146,7 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 		_ = c.queue().WriteContinuation(id, c.encoded.Len() == 0, part)
 	}
 
+	// One large header must not cost memory for the rest of the connection.
 	c.encoded.Reset()
 	if c.encoded.Cap() > tableSize {
 		c.encoded = bytes.Buffer{}
@@ -148,9 +155,14 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 
 // encode adds a field, unless its value would make the client refuse the response.
 func (o *output) encode(position int, name, value string) {
-	const mostRecent, longestRecent = 32, 512
+	const (
+		maxRecentFields = 32
+		maxRecentSize   = 512 // bytes of a name and its value
+	)
+
+	// If the previous response had the same field at this position, no string is copied.
 	f := &hpack.HeaderField{}
-	if position < mostRecent && len(name)+len(value) <= longestRecent {
+	if position < maxRecentFields && len(name)+len(value) <= maxRecentSize {
 		for len(o.recent) <= position {
 			o.recent = append(o.recent, hpack.HeaderField{})
 		}

@@ -1,6 +1,7 @@
 package front
 
 import (
+	"net/http"
 	"os"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 
 func (s *stream) CloseAfter() { s.session.shutdown() }
 
-// Flush has little to do: whatever is queued gets written.
+// Flush queues the header and the pending bytes. Queued frames are written without a flush.
 func (s *stream) Flush() error { return s.begin(false) }
 
 func (s *stream) sendInterim(status int) {
@@ -32,6 +33,7 @@ func (s *stream) sendTrailer() error {
 	return s.sendFields(0, s.trailer, true)
 }
 
+// sendFields queues a header, or trailers if status is 0, as soon as the queue has room.
 func (s *stream) sendFields(status int, h message.Header, last bool) error {
 	c := s.session
 
@@ -44,10 +46,11 @@ func (s *stream) sendFields(status int, h message.Header, last bool) error {
 	}
 
 	c.longestTimeout = max(c.longestTimeout, s.timeout)
-	s.mayContinue = s.mayContinue && status < 200
+	s.mayContinue = s.mayContinue && status < http.StatusOK
 	c.queueHeaders(s.id, status, h, last)
 
-	if status >= 200 {
+	// Each response pays for one reset, because clients cancel some downloads.
+	if status >= http.StatusOK {
 		c.resets.earn(resetCost, allowedAtOnce)
 	}
 
@@ -68,12 +71,15 @@ func (s *stream) sendBody(p []byte, last bool) error {
 			return err
 		}
 
+		// A window is negative if SETTINGS have shrunk it by more than was left.
 		n := max(0, min(int64(len(p)), frameSize, s.window, c.window))
-		s.window = s.window - n
-		c.window = c.window - n
+		s.window -= n
+		c.window -= n
+
 		more = n < int64(len(p))
 		_ = c.queue().WriteData(s.id, last && !more, p[:n])
 		p = p[n:]
+
 		c.overhead.earn(int(n)/bytesPerEarned, maxEarned)
 		s.frameQueued(last && !more)
 	}
@@ -81,7 +87,8 @@ func (s *stream) sendBody(p []byte, last bool) error {
 	return nil
 }
 
-// frameQueued follows each frame of a response.
+// frameQueued must be called after each frame of a response. After the last frame it closes the
+// stream. The caller holds the lock.
 func (s *stream) frameQueued(last bool) {
 	c := s.session
 	c.overhead.earn(earnedPerFrame, maxEarned)
@@ -101,6 +108,7 @@ func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
 		var shared chan struct{}
 		switch {
 		case needsWindow && s.window <= 0:
+			// The stream's own window is signaled by s.writable.
 		case needsWindow && c.window <= 0:
 			shared = c.windowSignal
 		case c.queued() >= maxQueued:
@@ -113,8 +121,11 @@ func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
 			*deadline = time.Now().Add(s.timeout)
 		}
 
+		// This stream may have taken a signal that it can't use, so it passes the signal on.
 		c.wakeSenders()
-		if !s.wait(s.writable, shared, *deadline) && s.closed == nil {
+
+		signaled := s.wait(s.writable, shared, *deadline)
+		if !signaled && s.closed == nil {
 			c.reset(s.id, http2.ErrCodeInternal, os.ErrDeadlineExceeded)
 		}
 	}
@@ -123,15 +134,16 @@ func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
 	return s.closed
 }
 
-// addWindow changes the window for our DATA. It reports false if that gets too large. The caller holds the lock.
+// addWindow adds n, which may be negative, to the window for our DATA. It reports false if the
+// window gets too large. The caller holds the lock.
 func (s *stream) addWindow(n int64) bool {
 	s.window += n
 	signal(s.writable)
 	return s.window <= maxWindow
 }
 
-// wakeSenders wakes the next stream that waits for what there is. Each passes the turn on, so one byte of
-// window doesn't wake them all.
+// wakeSenders wakes one stream that waits for the connection's window, and one that waits for room
+// in the queue. Each stream wakes the next, so one byte of window doesn't wake them all.
 func (c *session) wakeSenders() {
 	if c.window > 0 {
 		signal(c.windowSignal)

@@ -17,7 +17,7 @@ import (
 )
 
 // A few uploads of a connection get a large window, once their handler has begun to read. The
-// others keep the initial one.
+// other uploads keep the initial window.
 const (
 	largeWindow     = 512 << 10
 	maxLargeWindows = 8
@@ -36,21 +36,22 @@ type stream struct {
 	streamState
 }
 
-// The session's lock guards a streamState once the handler runs.
+// A streamState is the part of a stream that is zeroed between requests. The session's lock guards
+// it once the handler runs.
 type streamState struct {
 	session  *session
 	id       uint32
-	tooLarge bool  // its headers are
+	tooLarge bool  // the request's header is above the limit
 	window   int64 // for our DATA
 	closed   error // nil while frames may be sent
 
 	body           bytes.Buffer
 	bodyTrailer    message.Header
 	expected       int64 // bytes that are still to come; negative if the client has not said
-	used           int   // of the window for the client's DATA
-	consumed       int   // of those, the bytes that have left the buffer
+	used           int   // bytes of the window for the client's DATA
+	consumed       int   // the used bytes that have left the buffer
 	hasLargeWindow bool
-	ended          bool // the client has sent all
+	ended          bool // the client has sent the whole request
 	mayContinue    bool
 	readDeadline   time.Time
 }
@@ -72,44 +73,61 @@ func (c *session) newStream(id uint32) *stream {
 // run answers the request.
 func (s *stream) run() {
 	c := s.session
-	complete := true
-	if s.tooLarge {
-		s.refuse(http.StatusRequestHeaderFieldsTooLarge, message.ErrTooLarge)
-	} else {
-		complete = s.lifetime.Err() == nil && c.server.call(c.handler, s, &s.request)
-	}
-	complete = complete && s.finish() == nil
+	complete := s.respond()
 
 	c.mu.Lock()
 	if !complete && s.closed == nil {
 		c.reset(s.id, http2.ErrCodeInternal, errReset)
 	}
+
 	c.handlers--
 	if c.handlers == 0 {
 		c.idleSince = time.Now()
 		c.stopIfDrained()
 	}
 	c.mu.Unlock()
+
 	s.reset()
 	s.streamState = streamState{}
 	c.server.spareStreams.Put(s)
+}
+
+// respond writes the response, and reports whether it is complete.
+func (s *stream) respond() bool {
+	c := s.session
+
+	switch {
+	case s.tooLarge:
+		s.refuse(http.StatusRequestHeaderFieldsTooLarge, message.ErrTooLarge)
+	case s.lifetime.Err() != nil:
+		// The stream was closed before its handler could start.
+		return false
+	default:
+		if !c.server.call(c.handler, s, &s.request) {
+			return false
+		}
+	}
+
+	return s.finish() == nil
 }
 
 // close ends the stream's reads and writes. The caller holds the lock.
 func (s *stream) close(cause error) {
 	delete(s.session.streams, s.id)
 	s.closed = cause
-	s.body = (bytes.Buffer{})
+	s.body = bytes.Buffer{}
 
 	if s.hasLargeWindow {
 		s.session.largeWindows--
 	}
 
+	// The handler may be blocked in a read or a write.
 	s.lifetime.cancel()
 	signal(s.readable)
 	signal(s.writable)
 }
 
+// signal wakes one goroutine that waits for c, or the next one to wait. It never blocks.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -149,14 +167,18 @@ func (s *stream) receiveWindow() int {
 // receive takes a part of the body. The caller holds the lock.
 func (s *stream) receive(f *http2.DataFrame) error {
 	size := int64(len(f.Data()))
-	code := http2.ErrCodeNo
 	s.used += int(f.Length)
+
+	tooLong := size > s.expected
+	tooShort := f.StreamEnded() && size < s.expected
+
+	code := http2.ErrCodeNo
 	switch {
 	case s.ended:
 		code = http2.ErrCodeStreamClosed
 	case s.used > s.receiveWindow():
 		code = http2.ErrCodeFlowControl
-	case s.expected >= 0 && (size > s.expected || f.StreamEnded() && size < s.expected):
+	case s.expected >= 0 && (tooLong || tooShort):
 		code = http2.ErrCodeProtocol
 	}
 
@@ -165,16 +187,19 @@ func (s *stream) receive(f *http2.DataFrame) error {
 	}
 
 	s.body.Write(f.Data())
-	s.expected = s.expected - size
+	s.expected -= size
 	s.ended = f.StreamEnded()
-	s.consume(int(f.Length)-int(size), false) // the padding
+
+	// Padding uses the window too, but no handler reads it.
+	padding := int(f.Length) - int(size)
+	s.consume(padding, false)
 	signal(s.readable)
 
 	return nil
 }
 
-// receiveTrailer ends the body with the fields of another stream. It returns the client's error.
-// The caller holds the lock.
+// receiveTrailer ends the body with the trailers that were decoded into block. It returns the code
+// of the client's error, or ErrCodeNo. The caller holds the lock.
 func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	trailer := block.request.Header
 	switch {
@@ -184,7 +209,8 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 		return http2.ErrCodeProtocol
 	}
 
-	named := map[string]bool{} // only those are kept, as in net/http
+	// As in net/http, only the trailers that the header has named are passed on.
+	named := map[string]bool{}
 	for name := range s.request.Header.Tokens("Trailer") {
 		name = http.CanonicalHeaderKey(name)
 		if !isFramingHeader(name) {
@@ -192,23 +218,28 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 		}
 	}
 
-	if len(named) > 0 &&
-		slices.ContainsFunc(trailer, func(f message.Field) bool { return !httpguts.ValidTrailerHeader(f.Name) }) {
+	forbidden := func(f message.Field) bool { return !httpguts.ValidTrailerHeader(f.Name) }
+	if len(named) > 0 && slices.ContainsFunc(trailer, forbidden) {
 		return http2.ErrCodeProtocol
 	}
 
 	trailer.DeleteFunc(func(name string) bool { return !named[name] })
 	trimValues(trailer)
-	s.bodyTrailer, s.ended = trailer, true // block is never used again
+
+	// The trailers need no copy, because block never goes back to its pool.
+	s.bodyTrailer = trailer
+	s.ended = true
 	signal(s.readable)
 
 	return http2.ErrCodeNo
 }
 
-// consume lets the client send more.
+// consume gives n bytes of the window back to the client. The caller holds the lock.
 func (s *stream) consume(n int, mayGrow bool) {
 	c := s.session
 	before := s.receiveWindow()
+
+	// Small reads share one WINDOW_UPDATE.
 	s.consumed += n
 	if s.consumed < before/4 || s.ended {
 		return
@@ -219,11 +250,14 @@ func (s *stream) consume(n int, mayGrow bool) {
 		c.largeWindows++
 	}
 
-	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+s.receiveWindow()-before))
-	s.used = s.used - s.consumed
+	growth := s.receiveWindow() - before
+	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+growth))
+
+	s.used -= s.consumed
 	s.consumed = 0
 }
 
+// Read reads the request's body. It first sends "100 Continue" if the client waits for that.
 func (s *stream) Read(p []byte) (int, error) {
 	c := s.session
 
@@ -236,7 +270,10 @@ func (s *stream) Read(p []byte) (int, error) {
 	}
 
 	for s.closed == nil && s.body.Len() == 0 && !s.ended {
-		if deadline := s.readDeadline; !s.wait(s.readable, nil, deadline) && deadline.Equal(s.readDeadline) {
+		// SetReadDeadline may move the deadline during the wait.
+		deadline := s.readDeadline
+		signaled := s.wait(s.readable, nil, deadline)
+		if !signaled && deadline.Equal(s.readDeadline) {
 			return 0, os.ErrDeadlineExceeded
 		}
 	}

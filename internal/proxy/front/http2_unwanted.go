@@ -6,18 +6,18 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// resetDelay is how long an upload goes on after its whole response. curl 7 loses a response that
-// comes together with a reset, and Java 17 reads none until it has sent all.
+// resetDelay is how long an upload may go on after its whole response. curl 7 loses a response that
+// comes together with a reset, and Java 17 reads no response until it has sent the whole request.
 const resetDelay = 200 * time.Millisecond
 
 // unwanted is what a session knows of the uploads that no handler reads. The session's lock guards it.
 type unwanted struct {
 	dropping  int                    // bytes that may still come without cost
-	lastReset uint32                 // the highest such stream; frames for it are ignored
-	delayed   map[uint32]*time.Timer // resets
+	lastReset uint32                 // the highest ID of a dropped stream, whose frames are ignored
+	delayed   map[uint32]*time.Timer // the delayed resets, by stream ID
 }
 
-// drop ignores a stream from now on, whose client may still send this many bytes.
+// drop ignores a stream's further frames. The client may still send window bytes without cost.
 func (c *session) drop(id uint32, window int) {
 	c.lastReset = max(c.lastReset, id)
 	c.dropping = min(c.dropping+window, maxStreams*initialWindow)
@@ -40,13 +40,17 @@ func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 func (s *stream) resetSoon() {
 	c := s.session
 	id := s.id
+
 	if len(c.delayed) >= maxStreams {
 		c.reset(id, http2.ErrCodeNo, errReset)
 		return
-	} else if c.delayed == nil {
+	}
+
+	if c.delayed == nil {
 		c.delayed = map[uint32]*time.Timer{}
 	}
 
+	// More window lets the client finish its upload before the reset.
 	_ = c.queue().WriteWindowUpdate(id, largeWindow)
 	c.drop(id, s.receiveWindow()+largeWindow)
 	s.close(errReset)
@@ -55,6 +59,7 @@ func (s *stream) resetSoon() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 
+		// The reset may have been canceled while this function waited for the lock.
 		if c.delayed[id] != nil {
 			c.reset(id, http2.ErrCodeNo, errReset)
 		}

@@ -9,7 +9,7 @@ import (
 
 // A lifetime is a request's context. It costs nothing until Done is called.
 type lifetime struct {
-	watch    func() // begins to look for the client's leaving; nil if that is always noticed
+	watch    func() // starts to detect that the client leaves; nil if that is always detected
 	canceled atomic.Bool
 
 	mu          sync.Mutex // guards the fields below
@@ -42,7 +42,7 @@ func (l *lifetime) Done() <-chan struct{} {
 	return l.inner.Done()
 }
 
-// Value lets package context find the inner one, so that it needs no goroutine to follow it.
+// Value lets package context find the inner context, so that a derived context needs no goroutine.
 func (l *lifetime) Value(key any) any {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -54,11 +54,13 @@ func (l *lifetime) Value(key any) any {
 	return l.inner.Value(key)
 }
 
-// cancel ends the context.
+// cancel ends the context. It sets the flag first, so that Err is not nil once Done is closed.
 func (l *lifetime) cancel() {
 	l.canceled.Store(true)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.inner != nil {
 		l.cancelInner()
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxPending bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2
-	// leaves with its header.
+	// maxPending is how many bytes of a body may wait for the body's end. A short body thus gets a
+	// Content-Length, and in HTTP/2 is sent together with its header.
 	maxPending = 4 << 10
 	// defaultWriteTimeout applies until the handler sets its own.
 	defaultWriteTimeout = time.Minute
@@ -32,10 +32,10 @@ type exchange struct {
 
 	header, trailer message.Header
 	status          int
-	length          int64 // that the header states, or -1
+	length          int64 // from Content-Length, or -1
 	written         int64
-	pending         []byte
-	headerSent      bool // the wire has the header
+	pending         []byte // the start of the body, until the header is sent
+	headerSent      bool
 	timeout         time.Duration
 	err             error // of the first write that failed
 }
@@ -55,6 +55,7 @@ func (x *exchange) reset() {
 	x.header.Reset()
 	x.request.Header.Reset()
 	x.request = message.Request{Header: x.request.Header}
+
 	x.trailer = nil
 	x.status = 0
 	x.written = 0
@@ -67,9 +68,11 @@ func (x *exchange) Header() *message.Header         { return &x.header }
 func (x *exchange) SetTrailer(h message.Header)     { x.trailer = h }
 func (x *exchange) SetWriteTimeout(d time.Duration) { x.timeout = d }
 
+// WriteHeader sends an interim response at once. It only records a final status, which begin sends.
 func (x *exchange) WriteHeader(status int) {
 	switch {
 	case x.status != 0:
+		// The first final status stands.
 	case status < http.StatusOK:
 		x.wire.sendInterim(status)
 	default:
@@ -94,9 +97,10 @@ func (x *exchange) Write(p []byte) (int, error) {
 	x.written += int64(len(p))
 	switch {
 	case x.err != nil:
+		// An earlier write has failed.
 	case x.length >= 0 && x.written > x.length:
 		x.err = http.ErrContentLength
-	case !x.headerSent && len(x.pending)+len(p) <= maxPending && (x.length < 0 || x.request.Version == message.HTTP2):
+	case x.canDelay(len(p)):
 		x.pending = append(x.pending, p...)
 	case x.begin(false) == nil:
 		x.err = x.wire.sendBody(p, false)
@@ -109,16 +113,27 @@ func (x *exchange) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// begin sends the header and the held bytes.
+// canDelay reports whether n more bytes of the body should wait with the header. See maxPending.
+func (x *exchange) canDelay(n int) bool {
+	if x.headerSent || len(x.pending)+n > maxPending {
+		return false
+	}
+
+	return x.length < 0 || x.request.Version == message.HTTP2
+}
+
+// begin sends the header and the pending bytes, unless it has done so before. If last is set, they
+// are the whole response.
 func (x *exchange) begin(last bool) error {
 	x.WriteHeader(http.StatusOK)
+	if x.headerSent || x.err != nil {
+		return x.err
+	}
 
-	if !x.headerSent && x.err == nil {
-		x.headerSent = true
-		x.err = x.wire.sendHeader(last && len(x.pending) == 0)
-		if x.err == nil && len(x.pending) > 0 {
-			x.err = x.wire.sendBody(x.pending, last)
-		}
+	x.headerSent = true
+	x.err = x.wire.sendHeader(last && len(x.pending) == 0)
+	if x.err == nil && len(x.pending) > 0 {
+		x.err = x.wire.sendBody(x.pending, last)
 	}
 
 	return x.err
@@ -128,17 +143,21 @@ func (x *exchange) begin(last bool) error {
 func (x *exchange) finish() error {
 	x.WriteHeader(http.StatusOK)
 
-	switch whole := !x.headerSent && x.trailer == nil; {
-	case x.hasBody() && x.length >= 0 && x.written != x.length:
+	if x.hasBody() && x.length >= 0 && x.written != x.length {
 		return http.ErrContentLength
-	case whole:
+	}
+
+	// If the whole response is still pending, its length is known.
+	if !x.headerSent && x.trailer == nil {
 		if x.length < 0 && x.hasBody() {
 			x.length = x.written
 			x.header.Add("Content-Length", x.text.Number(x.length, 10))
 		}
 		return x.begin(true)
-	case x.begin(false) != nil:
-		return x.err
+	}
+
+	if err := x.begin(false); err != nil {
+		return err
 	}
 
 	return x.wire.sendTrailer()
@@ -150,5 +169,8 @@ func (x *exchange) refuse(status int, reason error) {
 	x.header.Add("Content-Type", "text/plain; charset=utf-8")
 	x.header.Add("X-Content-Type-Options", "nosniff")
 	x.WriteHeader(status)
-	_, _ = x.Write([]byte(x.text.Number(int64(status), 10) + " " + http.StatusText(status) + ": " + reason.Error() + "\n")) // finish has the error
+
+	code := x.text.Number(int64(status), 10)
+	body := []byte(code + " " + http.StatusText(status) + ": " + reason.Error() + "\n")
+	_, _ = x.Write(body) // finish returns the error
 }

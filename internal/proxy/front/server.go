@@ -1,7 +1,7 @@
 // Package front speaks HTTP/1.1 (RFC 9112) and HTTP/2 (RFC 9113) with the proxy's clients.
 //
-// Server is the usual engine. Standard does the same with net/http, and is the judge of Server's
-// tests. Both accept the same requests, and give them to a message.Handler.
+// Server is the default engine. Standard does the same with net/http, and the tests compare Server
+// with it. Both accept the same requests, and pass them to a message.Handler.
 package front
 
 import (
@@ -58,7 +58,7 @@ type Server struct {
 	settings    Settings
 	open        sync.WaitGroup // the accept loop, and the connections
 	stopping    atomic.Bool
-	loggedFlood atomic.Int64 // the minute
+	loggedFlood atomic.Int64 // when a flood was last logged, in minutes since 1970
 
 	jobs        chan job
 	idleWorkers atomic.Int32
@@ -76,7 +76,13 @@ func New(s Settings) *Server {
 		s.TLS = s.TLS.Clone()
 		s.TLS.DynamicRecordSizingDisabled = true // each small record would be a system call
 	}
-	return &Server{settings: s, jobs: make(chan job), closed: make(chan struct{}), conns: map[*conn]struct{}{}}
+
+	return &Server{
+		settings: s,
+		jobs:     make(chan job),
+		closed:   make(chan struct{}),
+		conns:    map[*conn]struct{}{},
+	}
 }
 
 // Start implements Engine.
@@ -86,19 +92,22 @@ func (s *Server) Start(l net.Listener) {
 			socket, err := l.Accept()
 			if errors.Is(err, net.ErrClosed) {
 				return
-			} else if err != nil {
+			}
+			if err != nil {
 				s.settings.Log.Error("can't accept a connection", "error", err)
 				time.Sleep(acceptPause)
 				continue
 			}
 
-			if c := (&conn{Conn: socket, socket: socket, server: s}); s.add(c) {
+			c := &conn{Conn: socket, socket: socket, server: s}
+			if s.add(c) {
 				go c.start()
 			}
 		}
 	})
 }
 
+// add registers a connection. After Close, it closes the connection and reports false.
 func (s *Server) add(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,6 +122,7 @@ func (s *Server) add(c *conn) bool {
 	return true
 }
 
+// remove unregisters a connection. It is safe to call twice.
 func (s *Server) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +148,8 @@ func (s *Server) Shutdown() {
 		if h2 := c.http2.Load(); h2 != nil {
 			h2.shutdown()
 		} else if c.idle.Load() {
-			_ = c.socket.SetReadDeadline(time.Unix(1, 0)) // its own goroutine closes it, and ends TLS properly
+			// The connection's own goroutine closes it, and ends TLS properly.
+			_ = c.socket.SetReadDeadline(longAgo)
 		}
 	}
 }
@@ -161,7 +172,7 @@ func (s *Server) Close() {
 // A job is an HTTP/2 request, or the writing of a connection's frames.
 type job interface{ run() }
 
-// dispatch runs a job on another goroutine. That is mostly one that has had a job, so its stack need not grow again.
+// dispatch runs a job on another goroutine. It prefers an idle worker, whose stack has already grown.
 func (s *Server) dispatch(j job) {
 	select {
 	case s.jobs <- j:
@@ -170,16 +181,22 @@ func (s *Server) dispatch(j job) {
 	}
 }
 
+// work runs j and then further jobs, until the server is closed or enough other workers are idle.
 func (s *Server) work(j job) {
-	for growStack(0); j != nil; s.idleWorkers.Add(-1) {
+	growStack(0)
+
+	for j != nil {
 		j.run()
 		j = nil
-		if s.idleWorkers.Add(1) <= maxIdleWorkers {
+
+		idle := s.idleWorkers.Add(1)
+		if idle <= maxIdleWorkers {
 			select {
 			case j = <-s.jobs:
 			case <-s.closed:
 			}
 		}
+		s.idleWorkers.Add(-1)
 	}
 }
 
@@ -193,7 +210,7 @@ func growStack(i int) byte {
 	return frame[len(frame)-1-i]
 }
 
-// call reports whether a handler has returned. A panic ends only its request.
+// call runs a handler, and reports whether it returned without a panic. A panic ends only its request.
 func (s *Server) call(h message.Handler, w message.Client, r *message.Request) (returned bool) {
 	defer func() {
 		if p := recover(); p != nil && p != http.ErrAbortHandler { //nolint:errorlint // as net/http compares it

@@ -13,7 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// Standard is the Engine that stands on net/http.
+// Standard is the Engine that uses net/http.
 type Standard struct {
 	server http.Server
 	open   sync.WaitGroup // the accept loop, and the connections
@@ -44,9 +44,9 @@ func NewStandard(s Settings) *Standard {
 			if secure, ok := socket.(*tls.Conn); ok {
 				socket = secure.NetConn()
 			}
-			return context.WithValue(ctx, connKey{}, &standardConn{socket, sync.OnceValue(func() message.Handler {
-				return s.Open(socket)
-			})})
+
+			handler := sync.OnceValue(func() message.Handler { return s.Open(socket) })
+			return context.WithValue(ctx, connKey{}, &standardConn{socket: socket, handler: handler})
 		},
 		HTTP2: &http.HTTP2Config{
 			WriteByteTimeout:     max(s.IdleTimeout, time.Minute),
@@ -70,7 +70,8 @@ func NewStandard(s Settings) *Standard {
 func (e *Standard) Start(l net.Listener) {
 	secure := e.server.TLSConfig != nil
 	e.open.Go(func() {
-		if secure { // both return when the listener is closed, and retry after other errors of accept
+		// Both calls return when the listener is closed, and retry after other errors of Accept.
+		if secure {
 			_ = e.server.ServeTLS(l, "", "")
 		} else {
 			_ = e.server.Serve(l)
@@ -98,11 +99,12 @@ func (e *Standard) Shutdown() {
 // Close implements Engine.
 func (e *Standard) Close() { e.server.Close() }
 
-// A serverLog lowers the level of what net/http says of clients, because anyone can cause those lines.
+// A serverLog lowers net/http's messages about clients to debug level, because any client can cause them.
 type serverLog struct{ slog.Handler }
 
 func (l serverLog) Handle(ctx context.Context, r slog.Record) error {
-	if !strings.Contains(r.Message, "panic serving") && !strings.Contains(r.Message, "Accept error") {
+	serverFault := strings.Contains(r.Message, "panic serving") || strings.Contains(r.Message, "Accept error")
+	if !serverFault {
 		r.Level = slog.LevelDebug
 		if !l.Enabled(ctx, r.Level) {
 			return nil
@@ -112,8 +114,10 @@ func (l serverLog) Handle(ctx context.Context, r slog.Record) error {
 	return l.Handler.Handle(ctx, r)
 }
 
+// serveStandard converts a request of net/http, and passes it to the connection's handler.
 func serveStandard(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor == 2 { // each has a new goroutine
+	// net/http starts a goroutine for each HTTP/2 request.
+	if r.ProtoMajor == 2 {
 		growStack(0)
 	}
 
@@ -139,10 +143,10 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 		Text:          new(message.Text),
 	}
 
-	if len(r.TransferEncoding) > 0 { // net/http has removed these headers
+	// net/http has removed the headers Transfer-Encoding and Trailer.
+	if len(r.TransferEncoding) > 0 {
 		request.Header.Add("Transfer-Encoding", "chunked")
 	}
-
 	for name := range r.Trailer {
 		request.Header.Add("Trailer", name)
 	}
@@ -168,5 +172,7 @@ func mayHaveTwoFramings(r *http.Request) bool {
 	if r.ProtoAtLeast(1, 1) {
 		return len(r.TransferEncoding) > 0
 	}
-	return r.Header["Content-Length"] != nil || r.Method != http.MethodGet && r.Method != http.MethodHead
+
+	mayHaveBody := r.Method != http.MethodGet && r.Method != http.MethodHead
+	return r.Header["Content-Length"] != nil || mayHaveBody
 }

@@ -24,7 +24,10 @@ type standardClient struct {
 	timeout   time.Duration
 	bodyEnded atomic.Bool // the whole request was read
 
-	closeAfter, headerSent, bodyUnread, hijacked bool
+	closeAfter bool // the connection ends after the response
+	headerSent bool // net/http has the final header
+	bodyUnread bool // an HTTP/1 response began before the request's body had ended
+	hijacked   bool
 }
 
 func (c *standardClient) Header() *message.Header         { return &c.header }
@@ -50,9 +53,10 @@ func (c *standardClient) SetReadDeadline(t time.Time) {
 	}
 }
 
+// arm sets the deadline for the next write.
 func (c *standardClient) arm() { _ = c.control.SetWriteDeadline(time.Now().Add(c.timeout)) }
 
-// disarm follows a write. The deadline of a stream would reset it even while nothing is to be sent.
+// disarm clears the deadline after a write. In HTTP/2, it would reset the stream even while nothing is being sent.
 func (c *standardClient) disarm() {
 	if c.r.ProtoMajor == 2 {
 		_ = c.control.SetWriteDeadline(time.Time{})
@@ -66,9 +70,13 @@ func (c *standardClient) WriteHeader(status int) {
 
 	h := c.w.Header()
 	clear(h)
-	h["Content-Type"], h["Date"] = nil, nil // or net/http would add its own
 
-	keys := make(map[string]string, len(c.header)) // one for each name, or its values would lose their order
+	// Without these entries, net/http would add values of its own.
+	h["Content-Type"] = nil
+	h["Date"] = nil
+
+	// All fields of one name get the same spelling, or their values would lose their order.
+	keys := make(map[string]string, len(c.header))
 	for i := range c.header {
 		f := &c.header[i]
 		key := f.Name
@@ -92,7 +100,8 @@ func (c *standardClient) WriteHeader(status int) {
 	// connection gracefully instead.
 	c.bodyUnread = c.headerSent && !c.bodyEnded.Load() && c.r.ProtoMajor == 1
 	if c.bodyUnread {
-		_, _ = http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
+		overLimit := http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0)
+		_, _ = overLimit.Read(make([]byte, 1))
 	}
 
 	c.w.WriteHeader(status)
@@ -100,20 +109,26 @@ func (c *standardClient) WriteHeader(status int) {
 
 func (c *standardClient) Write(p []byte) (int, error) {
 	c.WriteHeader(http.StatusOK)
+
 	c.arm()
 	defer c.disarm()
+
 	return c.w.Write(p)
 }
 
 func (c *standardClient) Flush() error {
 	c.WriteHeader(http.StatusOK)
+
 	c.arm()
 	defer c.disarm()
+
 	return c.control.Flush()
 }
 
 func (c *standardClient) SetTrailer(trailer message.Header) {
-	_ = c.Flush() // or a short body would get a length, which leaves no place for trailers
+	// Without a flush, a short body would get a Content-Length, which rules out trailers.
+	_ = c.Flush()
+
 	for name, values := range trailer.Map() {
 		delete(c.w.Header(), name)
 		c.w.Header()[http.TrailerPrefix+name] = values
@@ -121,7 +136,7 @@ func (c *standardClient) SetTrailer(trailer message.Header) {
 }
 
 // finish prepares for what net/http does after the handler: it sends the rest of the response, and
-// reads that of the request.
+// reads the rest of the request.
 func (c *standardClient) finish(socket net.Conn) {
 	if c.hijacked {
 		return
