@@ -11,7 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/spool"
 )
 
-// A client is slow once its writes have taken patience longer than allowed. A write has up to
+// A client is slow once its writes have exceeded allowedWrite by maxLag in all. A write has up to
 // copySize bytes, so a client that takes 32 MB a second is never slow.
 const (
 	allowedWrite = time.Millisecond
@@ -24,16 +24,16 @@ const (
 type feed struct {
 	x            *exchange
 	body         responseBody
-	mayReadAhead bool // the response may be read ahead
+	mayReadAhead bool
 	timer        *time.Timer
-	lag          time.Duration
-	ahead        bool // the timer has fired
+	lag          time.Duration // how far the client's writes are behind allowedWrite
+	ahead        bool          // the timer has fired
 
 	mu       sync.Mutex // guards the fields below once the timer may fire
 	changed  sync.Cond
 	buffer   *spool.Buffer
-	rest     []byte // follows the buffer's bytes, and has found no room there
-	err      error  // with which the server's body has ended
+	rest     []byte // the next bytes, for which the buffer had no room
+	err      error  // why the server's body has ended
 	trailer  message.Header
 	stopping bool
 	stopped  bool // the second goroutine has ended
@@ -47,12 +47,13 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 		f.changed.L = &f.mu
 	}
 
-	on := x.transfer().BufferResponses
-
-	// gRPC's applications count on flow control.
-	f.mayReadAhead = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
 	f.x = x
 	f.body = body
+
+	// A duplex request is never read ahead, because gRPC applications rely on flow control.
+	setting := x.transfer().BufferResponses
+	enabled := setting == nil || *setting
+	f.mayReadAhead = enabled && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
 
 	return f
 }
@@ -68,10 +69,11 @@ func (f *feed) Read(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	for f.buffer == nil || f.buffer.Len() == 0 && len(f.rest) == 0 && f.err == nil {
+	for !f.readable() {
 		f.changed.Wait()
 	}
 
+	// readAhead may be waiting for the room that this read makes.
 	defer f.changed.Broadcast()
 
 	n, err := f.buffer.Read(p)
@@ -88,7 +90,17 @@ func (f *feed) Read(p []byte) (int, error) {
 	return n + more, f.err
 }
 
-// recordRead takes the result of a read from the server. At the end it frees the server, before the client has the last part.
+// readable reports whether readAhead has bytes or an error for Read. The caller holds the lock.
+func (f *feed) readable() bool {
+	if f.buffer == nil { // readAhead has yet to start
+		return false
+	}
+
+	return f.buffer.Len() != 0 || len(f.rest) != 0 || f.err != nil
+}
+
+// recordRead stores the result of a read from the server. At the body's end it frees the server,
+// before the client has the last part.
 func (f *feed) recordRead(err error) {
 	f.err = err
 	if err == io.EOF {
@@ -102,8 +114,10 @@ func (f *feed) recordRead(err error) {
 // send writes a part to the client, and begins to read ahead if that takes too long.
 func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err error) {
 	if f.mayReadAhead && !f.ahead && f.err == nil {
-		defer f.stopTimer(f.startTimer())
+		start := f.startTimer()
+		defer f.stopTimer(start)
 	}
+
 	if len(part) > 0 {
 		_, err = w.Write(part)
 	}
@@ -114,6 +128,7 @@ func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err er
 	return err
 }
 
+// startTimer schedules readAhead for the moment at which the next write makes the client slow.
 func (f *feed) startTimer() (start time.Time) {
 	wait := allowedWrite + maxLag - f.lag
 	if f.timer == nil {
@@ -125,6 +140,7 @@ func (f *feed) startTimer() (start time.Time) {
 	return time.Now()
 }
 
+// stopTimer records whether the timer has fired during a write, and how late that write was.
 func (f *feed) stopTimer(start time.Time) {
 	f.ahead = !f.timer.Stop()
 	f.lag = max(0, f.lag+time.Since(start)-allowedWrite)
@@ -143,8 +159,8 @@ func (f *feed) readAhead() {
 		if len(f.rest) == 0 {
 			f.mu.Unlock()
 			n, err := f.body.Read(part[:])
-
 			f.mu.Lock()
+
 			f.rest = part[:n]
 			f.recordRead(err)
 			if err != nil && err != io.EOF {
@@ -155,6 +171,8 @@ func (f *feed) readAhead() {
 		n, err := f.buffer.Write(f.rest)
 		f.rest = f.rest[n:]
 		f.changed.Broadcast()
+
+		// If the buffer takes no more, the client has to read first.
 		if err != nil && !f.stopping {
 			if !errors.Is(err, spool.ErrFull) {
 				f.x.handler.logBufferFault(err)
@@ -167,7 +185,7 @@ func (f *feed) readAhead() {
 	f.changed.Broadcast()
 }
 
-// close ends the reading ahead, and waits for that.
+// close stops readAhead, and waits for it to end. A feed that has never read ahead goes back to its pool.
 func (f *feed) close() {
 	if !f.ahead {
 		feeds := &f.x.handler.feeds
@@ -185,11 +203,14 @@ func (f *feed) close() {
 	defer f.mu.Unlock()
 
 	f.stopping = true
-	if f.err == nil { // otherwise the connection may already serve another request
+
+	// After the body's end, the connection may already serve another request.
+	if f.err == nil {
 		f.body.Abort()
 	}
 
-	for f.changed.Broadcast(); !f.stopped; {
+	f.changed.Broadcast()
+	for !f.stopped {
 		f.changed.Wait()
 	}
 

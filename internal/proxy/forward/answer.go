@@ -22,9 +22,9 @@ func (x *exchange) refuse(status int) { x.sendError(&x.out, status, "") }
 
 // sendError sends the page in file, or else the rule's error page, or else the status as text.
 func (x *exchange) sendError(w message.ResponseWriter, status int, file string) {
-	p, ok := x.config.pages[file]
 	x.out.own = true
 
+	p, ok := x.config.pages[file]
 	if !ok {
 		x.detour.failing = true
 		p, ok = x.errorPage(status, false)
@@ -51,10 +51,11 @@ func sendPage(w message.ResponseWriter, status int, p page) {
 
 	w.WriteHeader(status)
 	if message.HasBody(status) && p.body != "" {
-		_, _ = io.WriteString(w, p.body) // the client has left
+		_, _ = io.WriteString(w, p.body) // fails only if the client has left
 	}
 }
 
+// answer sends a rule's fixed response. Without a file or a text, that is the error page for its status.
 func (x *exchange) answer(a *model.Answer) {
 	if a.Close {
 		x.Status = statusClosed
@@ -62,9 +63,10 @@ func (x *exchange) answer(a *model.Answer) {
 	}
 
 	status := cmp.Or(a.Status, http.StatusOK)
+
 	p, ok := x.config.pages[a.File]
 	if !ok && a.Text == "" {
-		x.detour.failing = status >= 300
+		x.detour.failing = status >= http.StatusMultipleChoices
 		p, ok = x.errorPage(status, false)
 	}
 
@@ -90,8 +92,9 @@ func (x *exchange) redirect(location string, status int) {
 	sendPage(&x.out, status, page{contentType: plainText})
 }
 
-// safeLocation returns the expansion of a template, changed where the request's part of it would lead to another host.
-// Browsers drop tabs, read a backslash as a slash, and read two leading slashes as the start of a host name.
+// safeLocation returns location, the expansion of template, changed so that text from the request
+// can't redirect to another host. Browsers drop tabs, read a backslash as a slash, and read two
+// leading slashes as the start of a host name.
 func safeLocation(template model.Template, location string) string {
 	literal, _, hasVariable := strings.Cut(string(template), "{")
 	if !hasVariable {
@@ -106,6 +109,7 @@ func safeLocation(template model.Template, location string) string {
 		}
 	}
 
+	// Two slashes in the template itself name a host on purpose.
 	if strings.HasPrefix(literal, "//") {
 		return location
 	}
@@ -120,7 +124,7 @@ func oneLeadingSlash(path string) string {
 	return path
 }
 
-// addCharset names the encoding of a text that names none. The types are those for which nginx does it.
+// addCharset adds a charset to a Content-Type without parameters, for the same media types as nginx.
 func addCharset(h *message.Header, charset string) {
 	switch media := h.Get("Content-Type"); strings.ToLower(media) {
 	case "text/html", "text/xml", "text/plain", "text/javascript", "application/javascript", "application/rss+xml":

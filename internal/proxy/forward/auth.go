@@ -13,11 +13,11 @@ import (
 
 // An authState is what a request has learned about its client. It outlives reroutes.
 type authState struct {
-	isSubrequest bool // the request is the question of an auth_request
+	isSubrequest bool // the request was made by auth_request
 	verdicts     []verdict
 }
 
-// A verdict is the answer to one question: a list of users, or the URI of an auth_request.
+// A verdict is the result of one check. A list of users or the URI of an auth_request identifies the check.
 type verdict struct {
 	users *htpasswd.List
 	uri   string
@@ -26,8 +26,8 @@ type verdict struct {
 	challenge []string // WWW-Authenticate, for status 401
 }
 
-// authorize applies the guards that ask who the client is. If it reports false, it has answered the
-// request. As in nginx, passwords come first.
+// authorize applies the guards basic_auth and auth_request, in this order, as nginx does. If it
+// reports false, it has answered the request.
 func (x *exchange) authorize(guards ...*model.Guards) bool {
 	for _, g := range guards {
 		if g.BasicAuth == nil {
@@ -44,8 +44,13 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 	}
 
 	for _, g := range guards {
-		if g.AuthRequest != nil &&
-			!x.enforce(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.checkAuthRequest)) {
+		if g.AuthRequest == nil {
+			continue
+		}
+
+		uri := x.config.auth.uris[g.AuthRequest].Expand(&x.request)
+		v := x.decide(verdict{uri: uri}, x.checkAuthRequest)
+		if !x.enforce(v) {
 			return false
 		}
 	}
@@ -53,13 +58,15 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 	return true
 }
 
-// decide has ask complete a verdict, unless the request has had the same question.
-func (x *exchange) decide(v verdict, ask func(*verdict)) verdict {
-	i := slices.IndexFunc(x.auth.verdicts, func(had verdict) bool { return had.users == v.users && had.uri == v.uri })
+// decide calls check to complete v. If the request has had the same check, it returns the earlier verdict.
+func (x *exchange) decide(v verdict, check func(*verdict)) verdict {
+	i := slices.IndexFunc(x.auth.verdicts, func(earlier verdict) bool {
+		return earlier.users == v.users && earlier.uri == v.uri
+	})
 	if i < 0 {
 		i = len(x.auth.verdicts)
 		x.auth.verdicts = append(x.auth.verdicts, v)
-		ask(&x.auth.verdicts[i])
+		check(&x.auth.verdicts[i])
 	}
 
 	return x.auth.verdicts[i]
@@ -84,7 +91,8 @@ func (x *exchange) enforce(v verdict) bool {
 	return false
 }
 
-// checkPassword gives nginx's statuses, also for a file that is missing or can't be read.
+// checkPassword verifies the request's credentials. It refuses with the same statuses as nginx,
+// also if the password file is missing or can't be read.
 func (x *exchange) checkPassword(v *verdict) {
 	name, password, ok := x.request.Credentials()
 	if !ok {

@@ -24,8 +24,8 @@ type basicGuard struct {
 	challenge []string
 }
 
-// Warnings returns what is wrong with the password files. That stops no start, because the files
-// may change at any time. c may be nil.
+// Warnings returns what is wrong with the password files. These problems don't prevent a start,
+// because the files may change at any time. c may be nil.
 func (c *Config) Warnings() []syntax.Finding {
 	if c == nil {
 		return nil
@@ -33,9 +33,11 @@ func (c *Config) Warnings() []syntax.Finding {
 	return c.auth.warnings
 }
 
+// prepare compiles the guards of all sites and rules.
 func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileErrors) {
 	a.basic = map[*model.BasicAuth]basicGuard{}
 	a.uris = map[*model.AuthRequest]route.Template{}
+
 	lists := map[string]*htpasswd.List{}
 	add := func(at syntax.Position, g *model.Guards) {
 		if g.BasicAuth != nil {
@@ -43,10 +45,11 @@ func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileE
 		}
 
 		if g.AuthRequest != nil {
-			var err error
-			if a.uris[g.AuthRequest], err = route.ParseURITemplate(g.AuthRequest.URI); err != nil {
+			uri, err := route.ParseURITemplate(g.AuthRequest.URI)
+			if err != nil {
 				bad = append(bad, model.FileError{At: at, Err: err})
 			}
+			a.uris[g.AuthRequest] = uri
 		}
 	}
 
@@ -65,7 +68,10 @@ func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileE
 	return bad
 }
 
-func (a *authConfig) addBasic(at syntax.Position, b *model.BasicAuth, lists map[string]*htpasswd.List, log *slog.Logger) {
+// addBasic compiles a basic_auth guard. lists has the lists of users that earlier guards have read.
+func (a *authConfig) addBasic(
+	at syntax.Position, b *model.BasicAuth, lists map[string]*htpasswd.List, log *slog.Logger,
+) {
 	key := fmt.Sprintf("%q%q", b.File, b.Users)
 	if lists[key] == nil {
 		lists[key] = htpasswd.NewList(b, func(err error) { log.Warn("basic_auth", "error", err) })
@@ -81,5 +87,5 @@ func (a *authConfig) addBasic(at syntax.Position, b *model.BasicAuth, lists map[
 	}
 
 	realm := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(b.Realm)
-	a.basic[b] = basicGuard{lists[key], []string{`Basic realm="` + realm + `"`}}
+	a.basic[b] = basicGuard{users: lists[key], challenge: []string{`Basic realm="` + realm + `"`}}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
@@ -14,13 +13,13 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// maxAuthBody bytes of an answer's body are read, so that the connection can serve again.
+// maxAuthBody is how many bytes of an answer's body are read, so that the connection can be reused.
 const maxAuthBody = 64 << 10
 
 var errAuthBody = errors.New("the answer's body is too long to wait for")
 
-// checkAuthRequest sends the question of an auth_request. Templates get the answer's headers also after a
-// refusal, because they may name the login page.
+// checkAuthRequest sends the subrequest of an auth_request. Templates get the answer's headers even
+// after a refusal, because the headers may name the login page.
 func (x *exchange) checkAuthRequest(v *verdict) {
 	answer := new(authAnswer)
 	x.subrequest(v.uri, answer)
@@ -28,6 +27,7 @@ func (x *exchange) checkAuthRequest(v *verdict) {
 
 	switch status := answer.status; {
 	case status/100 == 2:
+		// The request is admitted.
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		v.refusal = status
 		v.challenge = slices.Collect(answer.header.Values("Www-Authenticate"))
@@ -42,7 +42,12 @@ func (x *exchange) checkAuthRequest(v *verdict) {
 func (x *exchange) subrequest(uri string, answer *authAnswer) {
 	sub := exchanges.Get().(*exchange)
 	defer sub.end()
-	defer x.peer.server.Store(x.peer.server.Load()) // an NTLM client keeps its own server
+
+	// An NTLM client keeps its own server, whichever server answers the subrequest.
+	server := x.peer.server.Load()
+	defer x.peer.server.Store(server)
+
+	// An aborted subrequest must not abort the client's request.
 	defer func() {
 		if p := recover(); p != nil && p != http.ErrAbortHandler { //nolint:errorlint // as net/http compares it
 			panic(p)
@@ -59,13 +64,14 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 	sub.Path = x.Path
 	sub.User = x.User
 	sub.id = x.id
+
 	sub.reroute(uri, model.Internal)
 	sub.follow()
 	sub.out.finish()
 }
 
-// newSubrequest returns the client's request as a GET without a body. It has no header that asks for
-// another status than 2xx.
+// newSubrequest returns the client's request as a GET without a body. It leaves out the headers
+// that could change the status of a successful response.
 func (x *exchange) newSubrequest() *message.Request {
 	r := new(*x.Request)
 	r.Method = http.MethodGet
@@ -73,8 +79,9 @@ func (x *exchange) newSubrequest() *message.Request {
 	r.Body = nil
 	r.ContentLength = 0
 	r.Version = message.HTTP11 // an aborted answer must not reset an HTTP/1.0 client's connection
+
 	r.Header.DeleteFunc(func(name string) bool {
-		return name == "Content-Length" || name == "Upgrade" || name == "Range" || strings.HasPrefix(name, "If-")
+		return name == "Content-Length" || name == "Upgrade" || isRangeOrCondition(name)
 	})
 
 	return r
@@ -98,7 +105,7 @@ type authAnswer struct {
 func (a *authAnswer) Header() *message.Header { return &a.header }
 
 func (a *authAnswer) WriteHeader(status int) {
-	if status >= 200 {
+	if status >= http.StatusOK {
 		a.status = cmp.Or(a.status, status)
 	}
 }

@@ -19,15 +19,18 @@ var errBodyTooLarge = errors.New("the request's body is above max_body")
 type requestBody struct {
 	x     *exchange
 	limit int64 // 0 for none
+
 	// duplex is set for gRPC, where either side may be silent while the other sends.
-	duplex     bool
-	collected  []byte
-	pooled     *[]byte
+	duplex bool
+
+	collected  []byte        // what was read before a server was picked
+	pooled     *[]byte       // where collected goes back to its pool
 	spooled    *spool.Buffer // has the whole body instead of collected; may be nil
-	streamed   bool          // a server has got bytes that are in neither
+	streamed   bool          // the body was passed on without a copy, so it can't be sent again
 	stopUpload func()        // nil unless a goroutine sends the body to an HTTP/1.1 server
-	// interrupted is set if stop found the client still there. net/http cancels the request's
-	// context after any failed read.
+
+	// interrupted is set if the client was still there when stop was called. The request's context
+	// can't show that, because net/http cancels it after any failed read.
 	interrupted atomic.Bool
 
 	mu      sync.Mutex // guards the fields below while another goroutine reads
@@ -41,13 +44,16 @@ func (b *requestBody) setDeadline(t time.Time) { b.x.out.client.SetReadDeadline(
 
 func (b *requestBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
-	if ended := b.ended; ended || b.stopped {
+	if b.ended {
 		b.mu.Unlock()
-		if ended {
-			return 0, io.EOF
-		}
+		return 0, io.EOF
+	}
+	if b.stopped {
+		b.mu.Unlock()
 		return 0, net.ErrClosed
 	}
+
+	// The deadline is set under the lock, so that it can't replace the deadline of stop.
 	start := time.Now()
 	if !b.duplex {
 		b.setDeadline(start.Add(b.x.clientRead()))
@@ -58,28 +64,34 @@ func (b *requestBody) Read(p []byte) (int, error) {
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.size += int64(n)
 	if b.limit > 0 && b.size > b.limit {
 		n = 0
 		err = errBodyTooLarge
 	}
-	// With net/http, a read that times out cancels the request's context, so stop may have got the lock first.
+
+	// An error that stop has caused is not the client's fault. But with net/http, a read that times
+	// out cancels the request's context, so stop may have got the lock after a real timeout.
 	timedOut := err != nil && !b.duplex && time.Since(start) >= b.x.clientRead()
+	causedByStop := b.stopped && !timedOut
+
 	b.ended = err == io.EOF
-	if !b.ended && (!b.stopped || timedOut) {
+	if !b.ended && !causedByStop {
 		b.err = err
 	}
+
 	return n, err
 }
 
-// state reports whether the whole body was read, and why it cannot be.
+// state reports whether the whole body was read, and returns the error that prevents reading it.
 func (b *requestBody) state() (ended bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.ended, b.err
 }
 
-// stop ends a Read on another goroutine, and all later ones.
+// stop interrupts a Read on another goroutine, and makes all later reads fail.
 func (b *requestBody) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -13,10 +13,11 @@ func (h *Handler) Cache() *cache.Cache { return &h.cache }
 // cacheable reports whether the cache may answer the request.
 func (x *exchange) cacheable() bool {
 	r := x.Request
-	return x.actions.Cache != nil &&
-		(r.Method == http.MethodGet || r.Method == http.MethodHead) &&
-		upgradeOf(r) == "" &&
-		!x.peer.isPrivate()
+	return x.actions.Cache != nil && isGetOrHead(r.Method) && upgradeOf(r) == "" && !x.peer.isPrivate()
+}
+
+func isGetOrHead(method string) bool {
+	return method == http.MethodGet || method == http.MethodHead
 }
 
 // serveCached answers through the cache. Header edits, error pages, gzip and the persistence cookie
@@ -24,6 +25,7 @@ func (x *exchange) cacheable() bool {
 func (x *exchange) serveCached() {
 	x.prepare(x.Request)
 	x.cachedFields = append(x.cachedFields[:0], x.fields...) // a fetch prepares x.fields again
+
 	r := &x.cached
 	*r = cache.Request{
 		Request:      x.Request,
@@ -41,6 +43,7 @@ func (x *exchange) serveCached() {
 		r.OwnCookie = p.Cookie
 	}
 
+	// A script gets the user as REMOTE_USER, so its response may depend on the user.
 	if x.request.Script.Name != "" {
 		r.User = x.User
 	}

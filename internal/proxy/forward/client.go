@@ -6,10 +6,12 @@ import (
 	"strings"
 )
 
-// identifyClient finds the client's address and scheme. Only a trusted proxy can name others than the connection's.
+// identifyClient finds the client's address and scheme. They are the connection's, unless a trusted
+// proxy has forwarded the request.
 func (x *exchange) identifyClient() {
 	q := &x.request
 	header := x.Request.Header
+
 	q.Client = x.peer.remote
 	q.ForwardedFor = x.peer.ip
 	q.Scheme = "http"
@@ -72,5 +74,6 @@ func parseAddrPort(text string) netip.AddrPort {
 		addr, _ := netip.ParseAddr(strings.Trim(text, "[]"))
 		a = netip.AddrPortFrom(addr, 0)
 	}
+
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }

@@ -11,10 +11,12 @@ import (
 )
 
 const (
-	// maxCollected bytes of any body arrive before a server is picked, so that a slow client holds none of its workers.
+	// maxCollected is how many bytes of a body must arrive before a server is picked, so that a slow
+	// client occupies none of the server's workers.
 	maxCollected = 64 << 10
-	// spoolAbove is the size above which a buffered body counts against the proxy's buffers. A form
-	// gets through when they are full.
+
+	// spoolAbove is the size above which a buffered body counts against the proxy's buffers. A small
+	// form thus gets through even when the buffers are full.
 	spoolAbove = 16 << 10
 )
 
@@ -24,8 +26,11 @@ var collectBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // buffered reports whether the server gets the body only when it is whole. FastCGI needs the length first.
 func (b *requestBody) buffered() bool {
-	on := b.x.transfer().BufferRequests
-	return !b.duplex && (on != nil && *on || b.x.attempt.pool.Protocol == model.FCGI)
+	if b.duplex {
+		return false
+	}
+
+	return isOn(b.x.transfer().BufferRequests) || b.x.attempt.pool.Protocol == model.FCGI
 }
 
 // collect reads what must arrive before a server is picked.
@@ -49,16 +54,21 @@ func (b *requestBody) collect() error {
 	}
 
 	for !b.ended {
-		if err := b.fill(spoolAbove); err != nil || b.ended && b.spooled == nil {
+		if err := b.fill(spoolAbove); err != nil {
 			return err
 		}
 
 		if b.spooled == nil {
+			// A small body stays in collected.
+			if b.ended {
+				return nil
+			}
 			b.spooled = store.Request()
 		}
 
 		if _, err := b.spooled.Write(b.collected); err != nil {
-			if store.CheckRequest(b.size) == nil { // else the client has sent too much
+			// A body that could never fit is the client's fault, and not the proxy's.
+			if store.CheckRequest(b.size) == nil {
 				b.x.handler.bufferFault.set(err)
 			}
 			return b.refuse(err)
@@ -70,11 +80,13 @@ func (b *requestBody) collect() error {
 	return nil
 }
 
-// fill reads until collected has more than size bytes. It grows with what arrives, not with what the client announces.
+// fill reads until the body ends or collected has more than size bytes. The memory grows with what
+// arrives, not with what the client announces.
 func (b *requestBody) fill(size int) error {
 	for !b.ended && len(b.collected) <= size {
 		if have := len(b.collected); have == cap(b.collected) {
-			b.collected = append(make([]byte, 0, min(max(4*have, 1<<10+1), size+1)), b.collected...)
+			capacity := min(max(4*have, 1<<10+1), size+1)
+			b.collected = append(make([]byte, 0, capacity), b.collected...)
 		}
 
 		n, err := b.Read(b.collected[len(b.collected):cap(b.collected)])
@@ -87,7 +99,7 @@ func (b *requestBody) fill(size int) error {
 	return nil
 }
 
-// refuse records that the body can't be kept.
+// refuse records that the body can't be buffered.
 func (b *requestBody) refuse(err error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -26,7 +26,7 @@ type Config struct {
 	pools   map[string]*pool
 	auth    authConfig
 
-	needsID bool
+	needsID bool // a template uses {request_id}
 
 	buffers           model.Buffers
 	cacheSize         int64
@@ -73,8 +73,9 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 	}
 
 	for i := range c.Pools {
-		if err := ready.addPool(&c.Pools[i]); err != nil {
-			bad = append(bad, model.FileError{At: c.Pools[i].At, Err: fmt.Errorf("pool %s: %w", c.Pools[i].Name, err)})
+		p := &c.Pools[i]
+		if err := ready.addPool(p); err != nil {
+			bad = append(bad, model.FileError{At: p.At, Err: fmt.Errorf("pool %s: %w", p.Name, err)})
 		}
 	}
 
@@ -93,28 +94,11 @@ func (c *Config) addPool(m *model.Pool) error {
 	}
 
 	if m.TLS != nil {
-		p.tls = &tls.Config{
-			ServerName:         m.TLS.Name,
-			InsecureSkipVerify: m.TLS.Insecure,
-			NextProtos:         []string{"http/1.1"},
-			ClientSessionCache: tls.NewLRUClientSessionCache(0),
+		config, err := newTLSConfig(m)
+		if err != nil {
+			return err
 		}
-
-		if m.Protocol == model.HTTP2 {
-			p.tls.NextProtos = []string{"h2"}
-		}
-
-		if m.TLS.CAFile != "" {
-			roots, err := readFile(m.TLS.CAFile)
-			if err != nil {
-				return fmt.Errorf("read CA file: %w", err)
-			}
-
-			p.tls.RootCAs = x509.NewCertPool()
-			if !p.tls.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
-				return fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
-			}
-		}
+		p.tls = config
 	}
 
 	if m.Protocol == model.HTTP2 {
@@ -126,6 +110,36 @@ func (c *Config) addPool(m *model.Pool) error {
 	return c.readPage(m.SorryPage, false)
 }
 
+// newTLSConfig returns the client's configuration for a pool that uses TLS.
+func newTLSConfig(m *model.Pool) (*tls.Config, error) {
+	config := &tls.Config{
+		ServerName:         m.TLS.Name,
+		InsecureSkipVerify: m.TLS.Insecure,
+		NextProtos:         []string{"http/1.1"},
+		ClientSessionCache: tls.NewLRUClientSessionCache(0),
+	}
+	if m.Protocol == model.HTTP2 {
+		config.NextProtos = []string{"h2"}
+	}
+
+	if m.TLS.CAFile == "" {
+		return config, nil
+	}
+
+	roots, err := readFile(m.TLS.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("read CA file: %w", err)
+	}
+
+	config.RootCAs = x509.NewCertPool()
+	if !config.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
+		return nil, fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
+	}
+
+	return config, nil
+}
+
+// closeIdle closes the idle connections to HTTP/2 servers.
 func (c *Config) closeIdle() {
 	for _, p := range c.pools {
 		if p.http2 != nil {

@@ -55,9 +55,9 @@ func setReuse(t *http.Transport, r model.Reuse) {
 	t.IdleConnTimeout = cmp.Or(r.IdleTimeout, t.IdleConnTimeout)
 }
 
-// proxyHeader returns a PROXY protocol header. Both addresses must be of one family, which those that a trusted proxy
-// names need not be.
+// proxyHeader returns a PROXY protocol header.
 func proxyHeader(version int, client, local netip.AddrPort) string {
+	// Both addresses must be of one family, but a trusted proxy may name a client of the other family.
 	if client.Addr().Is4() != local.Addr().Is4() {
 		unspecified := netip.IPv6Unspecified()
 		if client.Addr().Is4() {
@@ -66,7 +66,10 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 		local = netip.AddrPortFrom(unspecified, local.Port())
 	}
 
-	header := proxyproto.HeaderProxyFromAddrs(byte(version), net.TCPAddrFromAddrPort(client), net.TCPAddrFromAddrPort(local))
+	source := net.TCPAddrFromAddrPort(client)
+	destination := net.TCPAddrFromAddrPort(local)
+	header := proxyproto.HeaderProxyFromAddrs(byte(version), source, destination)
+
 	text, _ := header.Format() // fails only for mixed families
 	return string(text)
 }
@@ -74,7 +77,9 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 // connect opens a connection, within the pool's ConnectTimeout. It goes on when the client leaves, so that its errors
 // are always the server's.
 func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
-	if p.Protocol == model.FCGI && key.Socket != "" && key.Preface == "" && key.TLS == nil {
+	// FastCGI needs a connection for each request, so it first tries a cheaper way to connect.
+	plainUnix := key.Socket != "" && key.Preface == "" && key.TLS == nil
+	if plainUnix && p.Protocol == model.FCGI {
 		if conn, ok := tcp.DialUnix(key.Socket); ok {
 			return conn, nil
 		}
@@ -83,27 +88,12 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(h.closing, cmp.Or(p.ConnectTimeout, defaultConnectTimeout))
 	defer cancel()
 
-	conn, err := h.dial(ctx, &key)
+	socket, err := h.dial(ctx, &key)
 	if err != nil {
 		return nil, connectError{err}
 	}
 
-	socket := conn
-	if key.Preface != "" {
-		_, err = conn.Write([]byte(key.Preface))
-	}
-	if key.TLS != nil && err == nil {
-		config := key.TLS.Clone()
-		config.ServerName = key.Name
-		secure := tls.Client(conn, config)
-		conn = secure
-
-		err = secure.HandshakeContext(ctx)
-		if err == nil && p.http2 != nil && secure.ConnectionState().NegotiatedProtocol != "h2" {
-			err = errors.New("the server does not offer HTTP/2")
-		}
-	}
-
+	conn, err := p.handshake(ctx, socket, &key)
 	if err != nil {
 		socket.Close()
 		return nil, connectError{err}
@@ -112,11 +102,38 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 	return conn, nil
 }
 
+// handshake sends the PROXY protocol header and then starts TLS, each only if key calls for it.
+func (p *pool) handshake(ctx context.Context, socket net.Conn, key *http1.Key) (net.Conn, error) {
+	if key.Preface != "" {
+		if _, err := socket.Write([]byte(key.Preface)); err != nil {
+			return nil, err
+		}
+	}
+
+	if key.TLS == nil {
+		return socket, nil
+	}
+
+	config := key.TLS.Clone()
+	config.ServerName = key.Name
+
+	secure := tls.Client(socket, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		return nil, err
+	}
+
+	if p.http2 != nil && secure.ConnectionState().NegotiatedProtocol != "h2" {
+		return nil, errors.New("the server does not offer HTTP/2")
+	}
+
+	return secure, nil
+}
+
 // backlogPause is the time between two connects to a Unix socket whose backlog is full.
 const backlogPause = 20 * time.Millisecond
 
-// dial connects to a key's server. A full backlog delays a connect by TCP, but fails one to a Unix
-// socket, so dial waits.
+// dial connects to a key's server. A full backlog only delays a TCP connect, but it fails a connect
+// to a Unix socket, so dial then tries again.
 func (h *Handler) dial(ctx context.Context, key *http1.Key) (net.Conn, error) {
 	if key.Socket == "" {
 		return h.options.Dial(ctx, key.Server)

@@ -42,8 +42,8 @@ type exchange struct {
 
 // scratch is the memory that an exchange keeps for the next request.
 type scratch struct {
-	fields       message.Header // that the server gets
-	cachedFields message.Header // the same, for the cache's keys
+	fields       message.Header // the header that the server gets
+	cachedFields message.Header // a copy of fields, for the cache's keys
 	scriptParams message.Header
 	wire         []byte
 	limits       []string // the keys of the rate limits that have counted the request
@@ -56,6 +56,7 @@ func (s *scratch) reset() {
 	s.wire = s.wire[:0]
 	s.limits = s.limits[:0]
 
+	// One large request must not keep its memory in the pool.
 	if cap(s.wire) > 16<<10 {
 		s.wire = nil
 	}
@@ -63,6 +64,7 @@ func (s *scratch) reset() {
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
+// begin prepares an exchange from the pool for a request. The request keeps this configuration to its end.
 func (x *exchange) begin(p *peer, w message.Client, r *message.Request) {
 	x.Request = r
 	x.Start = time.Now()
@@ -70,20 +72,23 @@ func (x *exchange) begin(p *peer, w message.Client, r *message.Request) {
 	x.config = p.handler.config.Load()
 	x.peer = p
 	x.timeout = defaultTimeout
+
 	p.detectConnectionAuth(r.Header)
+
 	x.out.x = x
 	x.out.client = w
 	x.in.x = x
 	x.in.ended = r.ContentLength == 0
 }
 
-// end also runs after abort.
+// end logs and records the request, and returns the exchange to its pool. It also runs after abort.
 func (x *exchange) end() {
 	x.Request = cmp.Or(x.detour.original, x.Request)
 	x.Total = time.Since(x.Start)
-	x.BytesIn = x.BytesIn + x.in.size
+	x.BytesIn += x.in.size
 
-	if x.Err != nil && x.Status != StatusClientLeft && (x.Status >= 500 || x.out.cut) {
+	failed := x.Status >= http.StatusInternalServerError || x.out.cut
+	if failed && x.Err != nil && x.Status != StatusClientLeft {
 		x.handler.logFailure(&x.Record)
 	}
 
@@ -98,6 +103,7 @@ func (x *exchange) end() {
 
 	x.in.release()
 	x.out.releaseGzip()
+
 	x.reset()
 	*x = exchange{scratch: x.scratch}
 	exchanges.Put(x)
@@ -106,6 +112,8 @@ func (x *exchange) end() {
 // serve answers a client's request.
 func (x *exchange) serve(listener string) {
 	wellFormed := x.parseRequest(listener)
+
+	// The lookup comes before any refusal, so that a refused request gets its site's error pages.
 	match := x.lookup()
 	if match.Site != nil {
 		x.Site = match.Site.Site
@@ -121,17 +129,19 @@ func (x *exchange) serve(listener string) {
 	case !wellFormed:
 		refusal = http.StatusBadRequest
 	}
+
+	// An error page must not reroute a refused request to a server.
 	x.detour.final = refusal != 0
 	if x.detour.final {
 		x.refuse(refusal)
 	} else {
 		x.run(&match)
 	}
+
 	x.follow()
 }
 
-// parseRequest fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
-// HTTP/2 has no request line, so a front lets spaces through.
+// parseRequest fills in x.request. It reports whether the request is well formed.
 func (x *exchange) parseRequest(listener string) bool {
 	r := x.Request
 	q := &x.request
@@ -152,6 +162,7 @@ func (x *exchange) parseRequest(listener string) bool {
 	q.Path, q.Query, hasQuery = strings.Cut(r.Target, "?")
 	q.ForceQuery = hasQuery && q.Query == ""
 
+	// An absolute target has a scheme and a host before its path.
 	if _, rest, ok := strings.Cut(q.Path, "://"); ok && q.Path[0] != '/' {
 		_, path, _ := strings.Cut(rest, "/")
 		q.Path = "/" + path
@@ -162,11 +173,26 @@ func (x *exchange) parseRequest(listener string) bool {
 		q.ID = x.ID()
 	}
 
-	// A server would end the path at a #, and so see another path than the guards.
-	return httpguts.ValidHeaderFieldName(r.Method) && httpguts.ValidHostHeader(r.Host) &&
-		!strings.Contains(r.Target, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
+	return isWellFormed(r, q.Path)
 }
 
+// isWellFormed reports whether a request can be written as HTTP/1.1 without changing its meaning.
+func isWellFormed(r *message.Request, path string) bool {
+	switch {
+	case !httpguts.ValidHeaderFieldName(r.Method), !httpguts.ValidHostHeader(r.Host):
+		return false
+	case strings.Contains(r.Target, " "):
+		// HTTP/2 has no request line, so the front lets spaces through.
+		return false
+	case strings.Contains(path, "#"):
+		// A server would end the path there, and so see another path than the guards.
+		return false
+	}
+
+	return path != "*" || r.Method == http.MethodOptions
+}
+
+// clientLeft reports whether the client, and not the proxy, has canceled the request.
 func (x *exchange) clientLeft() bool {
 	return x.Request.Context.Err() != nil && !x.in.interrupted.Load()
 }
@@ -185,7 +211,8 @@ func (x *exchange) abort(err error) {
 		_ = x.out.Flush() // the client gets an error either way
 	}
 
-	if x.Request.Version == message.HTTP10 { // such a body may end with the connection
+	// An HTTP/1.0 body may end with the connection, so an ordinary close would make it look complete.
+	if x.Request.Version == message.HTTP10 {
 		x.peer.reset()
 	}
 

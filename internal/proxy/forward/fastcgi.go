@@ -40,6 +40,7 @@ func (x *exchange) runScript(file *static.File) {
 	x.setScriptRoot()
 	x.request.Script.Name = file.Name
 	x.request.Script.PathInfo = file.PathInfo
+
 	if x.fitsFastCGI() {
 		x.usePool(x.actions.Files.PHP)
 	}
@@ -54,16 +55,17 @@ func (x *exchange) setScriptRoot() {
 	}
 }
 
-// fitsFastCGI refuses a request with a header that no record holds. PHP would hang up, and seem broken.
+// fitsFastCGI reports whether the URI and each header fit into a FastCGI record. Otherwise it refuses
+// the request, because PHP would close the connection and seem broken.
 func (x *exchange) fitsFastCGI() bool {
-	// Only a large header needs the sums for each name.
-	longest := len(x.request.Original())
-	all := 0
+	total := 0
 	for _, f := range x.request.Header {
-		all += len(f.Name) + len(f.Value) + len(", ")
+		total += len(f.Name) + len(f.Value) + len(", ")
 	}
 
-	if all > fastcgi.MaxParam/2 {
+	// Joining the fields of each name allocates, so it is done only for a large header.
+	longest := len(x.request.Original())
+	if total > fastcgi.MaxParam/2 {
 		for name, values := range x.request.Header.Map() {
 			longest = max(longest, len(name)+len(strings.Join(values, ", ")))
 		}
@@ -84,46 +86,64 @@ func (x *exchange) tryFastCGI() error {
 	if err != nil {
 		return err
 	}
+
 	x.Connect = time.Since(x.Start)
 	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
 	defer x.endScript(conn)
-	defer afterClientLeft(a.r.Context, conn.Abort)()
+
+	stopWatching := afterClientLeft(a.r.Context, conn.Abort)
+	defer stopWatching()
 
 	body, size := x.in.whole()
 	if err := conn.Send(x.params(size), body, size); err != nil {
 		return err
 	}
+
 	response, err := conn.ReadResponse(a.r.Method, a.w.Header(), a.r.Text)
 	a.received = conn.Received()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case !x.accept(response.Status):
+	}
+
+	if !x.accept(response.Status) {
 		return errRetryStatus
 	}
+
 	x.relay(response.Status, response.Length, scriptBody{conn})
 	return nil
 }
 
-// afterClientLeft calls f when the client leaves, until stop is called. Most responses come before it
-// begins to watch for that.
+// afterClientLeft calls f when the client leaves, until stop is called. Watching the client costs a
+// goroutine, so it begins only after http1.WatchAfter. Most responses come earlier.
 func afterClientLeft(ctx context.Context, f func()) (stop func()) {
 	unwatch := make(chan func() bool, 1)
 	timer := time.AfterFunc(http1.WatchAfter, func() { unwatch <- context.AfterFunc(ctx, f) })
 
 	return func() {
 		if !timer.Stop() {
-			(<-unwatch)()
+			stopWatching := <-unwatch
+			stopWatching()
 		}
 	}
 }
 
 // endScript closes the connection, and logs the script's errors.
 func (x *exchange) endScript(conn *fastcgi.Conn) {
-	h, host, path, server := x.handler, strings.Clone(x.request.Host), strings.Clone(x.Path), x.ServerName // the script may outlive x
+	// The script may outlive the exchange, whose memory is reused.
+	h := x.handler
+	host := strings.Clone(x.request.Host)
+	path := strings.Clone(x.Path)
+	server := x.ServerName
+
 	conn.Close(func(stderr []byte) {
 		text := strings.TrimSpace(string(stderr))
-		if text != "" && h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
+		if text == "" {
+			return
+		}
+
+		// A fixed address makes all clients share one limit.
+		wait := h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified())
+		if wait == 0 {
 			h.options.Log.Warn("script wrote to stderr", "host", host, "path", path, "server", server, "text", text)
 		}
 	})

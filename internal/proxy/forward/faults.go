@@ -16,7 +16,7 @@ type Fault struct {
 
 type lastFault struct{ fault atomic.Pointer[Fault] }
 
-func (l *lastFault) set(err error) { l.fault.Store(&Fault{time.Now(), err.Error()}) }
+func (l *lastFault) set(err error) { l.fault.Store(&Fault{At: time.Now(), Reason: err.Error()}) }
 
 func (l *lastFault) get() Fault {
 	if f := l.fault.Load(); f != nil {
@@ -36,9 +36,11 @@ func CheckBufferFolder(folder string) error {
 		return nil
 	}
 
-	if info, err := os.Stat(folder); err != nil {
+	info, err := os.Stat(folder)
+	if err != nil {
 		return fmt.Errorf("buffer_folder: %w", err)
-	} else if !info.IsDir() {
+	}
+	if !info.IsDir() {
 		return fmt.Errorf("buffer_folder: %s: expected a folder", folder)
 	}
 

@@ -26,7 +26,7 @@ type attempt struct {
 
 	outcome  upstream.Outcome
 	received bool        // the server has sent something
-	released bool        // its slot is free
+	released bool        // the server's slot is free
 	reused   bool        // the connection has carried a request before
 	reported bool        // passive health has the result
 	hang     *time.Timer // nil without a hang time
@@ -48,6 +48,8 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 	}
 
 	x.prepare(r)
+
+	// A gRPC client may wait for a response before it sends more, so its body is not collected.
 	x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 	if !x.in.duplex {
 		if err := x.in.collect(); err != nil {
@@ -63,18 +65,22 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
 	}
 
+	// A client with a private connection goes back to the server that has authenticated it.
 	if last := x.peer.server.Load(); last != nil && a.pick.Cookie == "" {
 		a.pick.Cookie = last.Cookie()
 	}
 
 	var err error
-	for a.next, err = a.servers.Pick(r.Context, a.pick); a.next != nil; {
+	a.next, err = a.servers.Pick(r.Context, a.pick)
+	for a.next != nil {
 		err = x.try()
 		if err == nil {
 			return
 		}
 
 		w.Header().Reset()
+
+		// After errRetryStatus, accept has already picked the next server.
 		if a.next == nil {
 			x.retry(err)
 		}
@@ -93,22 +99,15 @@ func (x *exchange) try() (err error) {
 	a.next = nil
 	a.received = false
 	a.released = false
+	a.reused = false
 	a.outcome = upstream.Failed
+
 	x.ServerName = a.server.Address()
 	x.ServerStatus = 0
-	a.reused = false
 	x.watchHang()
-	defer func() {
-		failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
-		if _, bodyErr := x.in.state(); failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
-			a.outcome = upstream.Canceled
-		}
 
-		x.reportFailure(err)
-		if !a.released {
-			a.server.Release(a.outcome)
-		}
-	}()
+	// The server must also be released when abort panics.
+	defer func() { x.endAttempt(err) }()
 
 	switch a.pool.Protocol {
 	case model.HTTP2:
@@ -121,6 +120,26 @@ func (x *exchange) try() (err error) {
 
 	a.outcome = outcomeOf(err)
 	return err
+}
+
+// endAttempt reports an attempt's failure, if any, and frees the server's slot if that is still taken.
+func (x *exchange) endAttempt(err error) {
+	a := &x.attempt
+	failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
+	_, bodyErr := x.in.state()
+
+	// A failure on the client's side must not count against the server.
+	if failed {
+		clientFailed := bodyErr != nil || x.out.err != nil || x.clientLeft()
+		if clientFailed {
+			a.outcome = upstream.Canceled
+		}
+	}
+
+	x.reportFailure(err)
+	if !a.released {
+		a.server.Release(a.outcome)
+	}
 }
 
 // release frees the server's slot once the whole response is read. The goroutine that reads ahead may call it.
@@ -137,23 +156,35 @@ func (x *exchange) accept(status int) bool {
 	x.ServerStatus = status
 	x.reportResponse(status)
 
-	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
+	// If no other server can take the request, the client gets this response after all.
+	wantsRetry := slices.Contains(a.pool.RetryOn, status) && x.repeatable()
+	if wantsRetry && x.repeat(a.servers.Retry) {
 		return false
 	}
+
 	if x.peer.isPrivate() {
 		x.peer.server.Store(a.server)
 	}
 
 	if a.pool.Cookie != "" {
-		if value := a.server.Cookie(); value != "" && value != a.pick.Cookie {
-			x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"
-			if x.request.Scheme == "https" {
-				x.out.cookie += "; Secure"
-			}
-		}
+		x.setPersistenceCookie()
 	}
 
 	return true
+}
+
+// setPersistenceCookie binds the client to the attempt's server, unless it is bound to that server already.
+func (x *exchange) setPersistenceCookie() {
+	a := &x.attempt
+	value := a.server.Cookie()
+	if value == "" || value == a.pick.Cookie {
+		return
+	}
+
+	x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"
+	if x.request.Scheme == "https" {
+		x.out.cookie += "; Secure"
+	}
 }
 
 // fail answers a request for which no server has a response.
@@ -161,13 +192,17 @@ func (x *exchange) fail(err error) {
 	a := &x.attempt
 	status := http.StatusBadGateway
 	file := ""
-	switch _, bodyErr := x.in.state(); {
+
+	_, bodyErr := x.in.state()
+	switch {
 	case bodyErr != nil:
 		status = statusOfBody(bodyErr)
 		err = bodyErr
 
-		if status == StatusClientLeft || status == http.StatusBadRequest && x.clientLeft() {
-			// The client may have closed only its half of the connection, and still read.
+		truncated := status == http.StatusBadRequest && x.clientLeft()
+		if truncated || status == StatusClientLeft {
+			// The client may have closed only its half of the connection, and still read. So it gets
+			// status 400, while the record says that it has left.
 			defer func() { x.Status = StatusClientLeft }()
 			status = http.StatusBadRequest
 		}
@@ -175,7 +210,8 @@ func (x *exchange) fail(err error) {
 	case x.clientLeft():
 		x.abort(context.Canceled)
 
-	case a.server == nil || a.outcome == upstream.Refused && a.pool.SorryPage != "":
+	case a.server == nil,
+		a.outcome == upstream.Refused && a.pool.SorryPage != "":
 		status = http.StatusServiceUnavailable
 		a.w.Header().Set("Retry-After", retryAfter)
 		if a.pool != nil {
@@ -213,6 +249,7 @@ func (x *exchange) hashKey(p *pool) string {
 		return p.hashText.Expand(&x.request)
 	}
 
+	// The key is the client's address. Unless the peer is a trusted proxy, that text exists already.
 	if !x.trusted {
 		return x.peer.ip
 	}

@@ -25,8 +25,11 @@ var errShortFile = errors.New("the file has become shorter while it was sent")
 // serveFile answers from a local folder.
 func (x *exchange) serveFile(match *route.Match) {
 	files := x.actions.Files
-	reads := x.request.Method == http.MethodGet || x.request.Method == http.MethodHead
-	if !reads && files.PHP == "" && !files.RerouteIndex && files.NoIndex == "" {
+	reads := isGetOrHead(x.request.Method)
+
+	// Other methods are refused at once, unless the path may lead to a script or to another rule.
+	onlyStatic := files.PHP == "" && !files.RerouteIndex && files.NoIndex == ""
+	if onlyStatic && !reads {
 		x.refuseWrite()
 		return
 	}
@@ -46,6 +49,7 @@ func (x *exchange) serveFile(match *route.Match) {
 	case file.Kind == static.Index:
 		x.reroute(x.withQuery(match.Path+file.Index), "")
 	case !x.passGuards(file.Guards):
+		// A guard has answered.
 	case file.Kind == static.Script:
 		x.runScript(&file)
 	case !reads:
@@ -69,7 +73,9 @@ func (x *exchange) refuseWrite() {
 
 // refuseFile answers a request whose file or script can't be used.
 func (x *exchange) refuseFile(err error) {
-	switch _, noRoot := errors.AsType[static.RootError](err); {
+	_, noRoot := errors.AsType[static.RootError](err)
+
+	switch {
 	case errors.Is(err, fs.ErrPermission) && !noRoot:
 		x.refuse(http.StatusForbidden)
 	case noRoot, errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.EIO):
@@ -92,8 +98,11 @@ func (x *exchange) sendFile(file *static.File) {
 
 	if message.IsConditional(r.Header) {
 		var content io.ReadSeeker = file.Content
-		if size < static.Small && r.Header.Has("Range") { // for several, a goroutine may read on when the descriptor is another file's
-			text, _ := io.ReadAll(io.LimitReader(content, size)) // a short one is noticed
+
+		// With several ranges, a goroutine may still read after the descriptor has been reused for
+		// another file. So a small file is served from a copy.
+		if size < static.Small && r.Header.Has("Range") {
+			text, _ := io.ReadAll(io.LimitReader(content, size)) // ReadFrom notices a short copy
 			content = io.NewSectionReader(bytes.NewReader(text), 0, size)
 		}
 
@@ -101,7 +110,7 @@ func (x *exchange) sendFile(file *static.File) {
 		return
 	}
 
-	if modified.Unix() != 0 { // which stands for unknown
+	if modified.Unix() != 0 { // zero means that the time is unknown
 		var date [len(http.TimeFormat)]byte
 		h.Set("Last-Modified", r.Text.Copy(modified.UTC().AppendFormat(date[:0], http.TimeFormat)))
 	}
@@ -111,7 +120,8 @@ func (x *exchange) sendFile(file *static.File) {
 	x.out.WriteHeader(http.StatusOK)
 
 	if r.Method != http.MethodHead {
-		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the error is in x.out.err
+		content := &io.LimitedReader{R: file.Content, N: size}
+		_, _ = fileWriter{&x.out}.ReadFrom(content) // the error is in x.out.err
 	}
 }
 
@@ -138,6 +148,7 @@ func (w fileWriter) ReadFrom(r io.Reader) (int64, error) {
 	return n, err
 }
 
+// send copies rest to the client. It stops without an error if the file ends early.
 func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 	if rest.N < static.Small || !w.canSplice() {
 		buffer := copyBuffers.Get().(*[copySize]byte)
@@ -145,15 +156,19 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 		return io.CopyBuffer(w.responseWriter, rest, buffer[:])
 	}
 
-	for size := rest.N; written < size && err == nil; {
+	size := rest.N
+	for written < size && err == nil {
+		// Each part has its own timeout. A part may be larger if the socket takes it without blocking.
+		partSize := max(maxPerWrite, w.x.peer.gauge().Room())
+		rest.N = min(size-written, partSize)
+
 		var n int64
-		rest.N = min(size-written, max(maxPerWrite, w.x.peer.gauge().Room()))
 		n, err = toSocket(w).ReadFrom(rest)
 		if err == nil && rest.N > 0 {
 			return written + n, nil
 		}
 
-		written = written + n
+		written += n
 		w.err = err
 	}
 

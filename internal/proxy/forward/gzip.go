@@ -24,15 +24,11 @@ var gzipWriters = sync.Pool{New: func() any {
 
 // startGzip compresses the response if it is text and the client accepts gzip.
 func (w *responseWriter) startGzip(status int, h *message.Header) {
-	if !message.HasBody(status) || status == http.StatusPartialContent || !isText(h.Get("Content-Type")) ||
-		h.Has("Content-Encoding") || h.HasToken("Cache-Control", "no-transform") {
+	if !compressible(status, h) {
 		return
 	}
 
-	if length, err := strconv.Atoi(h.Get("Content-Length")); err == nil && length < minGzip {
-		return
-	}
-
+	// Caches need Vary even if this client gets the response uncompressed.
 	if !h.HasToken("Vary", "Accept-Encoding") {
 		h.Add("Vary", "Accept-Encoding")
 	}
@@ -51,8 +47,9 @@ func (w *responseWriter) startGzip(status int, h *message.Header) {
 	h.Del("Accept-Ranges")
 	h.Set("Content-Encoding", "gzip")
 
+	// The compressed bytes differ, so a strong tag becomes weak (RFC 9110, Section 8.8.1).
 	if tag := h.Get("Etag"); strings.HasPrefix(tag, `"`) {
-		h.Set("Etag", "W/"+tag) // the bytes differ: RFC 9110, Section 8.8.1
+		h.Set("Etag", "W/"+tag)
 	}
 
 	w.gzip = gzipWriters.Get().(*gzip.Writer)
@@ -72,11 +69,28 @@ func (w *responseWriter) releaseGzip() {
 	}
 }
 
+// compressible reports whether a response may be compressed, and is worth compressing.
+func compressible(status int, h *message.Header) bool {
+	switch {
+	case !message.HasBody(status), status == http.StatusPartialContent:
+		return false
+	case !isText(h.Get("Content-Type")):
+		return false
+	case h.Has("Content-Encoding"), h.HasToken("Cache-Control", "no-transform"):
+		return false
+	}
+
+	length, err := strconv.Atoi(h.Get("Content-Length"))
+	tooShort := err == nil && length < minGzip
+	return !tooShort
+}
+
 // isText reports whether a media type is worth compressing. Event streams are not: they would hold
 // a compressor for hours.
 func isText(contentType string) bool {
 	media, _, _ := strings.Cut(contentType, ";")
 	media = strings.ToLower(strings.TrimSpace(media))
+
 	switch media {
 	case "text/event-stream":
 		return false
@@ -92,6 +106,7 @@ func acceptsGzip(h message.Header) bool {
 	for element := range h.Tokens("Accept-Encoding") {
 		coding, parameter, _ := strings.Cut(element, ";")
 		if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
+			// A weight of zero, such as q=0.0, refuses the coding.
 			_, weight, weighted := strings.Cut(parameter, "=")
 			return !weighted || strings.Trim(weight, "0. ") != ""
 		}

@@ -71,13 +71,14 @@ func New(options Options) *Handler {
 func (h *Handler) Set(c *Config) {
 	h.cache.Resize(c.cacheSize)
 	h.buffers.SetLimits(spool.Limits(c.buffers))
+
 	if old := h.config.Swap(c); old != nil {
 		old.closeIdle()
 	}
 }
 
-// Open returns the handler for a client's connection to a listener's address. It answers an upgrade
-// only when that has ended.
+// Open returns the handler for a client's connection to a listener's address. After an upgrade, the
+// handler returns only when the tunnel has ended.
 func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
 	p := newPeer(socket)
 	p.handler = h
@@ -85,6 +86,7 @@ func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
 	return p
 }
 
+// Serve implements message.Handler.
 func (p *peer) Serve(w message.Client, r *message.Request) {
 	x := exchanges.Get().(*exchange)
 	defer x.end()
@@ -108,7 +110,8 @@ func (h *Handler) Close() {
 
 // logFailure logs at most one failed request a second. The access log and the metrics count them all.
 func (h *Handler) logFailure(r *Record) {
-	if now := time.Now().Unix(); h.logged.Swap(now) == now {
+	second := time.Now().Unix()
+	if h.logged.Swap(second) == second {
 		return
 	}
 
@@ -122,7 +125,8 @@ func (h *Handler) logFailure(r *Record) {
 
 // logBufferFault logs, at most once a minute, why a response can't be read ahead.
 func (h *Handler) logBufferFault(err error) {
-	if now := time.Now().Unix() / 60; h.loggedFault.Swap(now) != now {
+	minute := time.Now().Unix() / 60
+	if h.loggedFault.Swap(minute) != minute {
 		h.options.Log.Warn("Responses are not read ahead of slow clients: check buffer_folder", "error", err)
 	}
 }

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"cmp"
+	"net/http"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -21,10 +22,19 @@ func hopByHop(name string) bool {
 	return false
 }
 
-// setByProxy reports whether the proxy alone decides a request header, as it says where the request ends.
+// setByProxy reports whether only the proxy may set a request header, because the header affects
+// where the request ends.
 func setByProxy(name string) bool {
-	return name == "Content-Length" || name == "Expect" || name == "Trailer" || name == "Transfer-Encoding" ||
-		name == "Connection" || name == "Upgrade"
+	switch name {
+	case "Content-Length", "Expect", "Trailer", "Transfer-Encoding", "Connection", "Upgrade":
+		return true
+	}
+	return false
+}
+
+// isRangeOrCondition reports whether a request header can make a server send less than its whole response.
+func isRangeOrCondition(name string) bool {
+	return name == "Range" || strings.HasPrefix(name, "If-")
 }
 
 // passes reports whether a client's header or trailer goes on to the server.
@@ -37,25 +47,32 @@ func (x *exchange) passes(name string) bool {
 	return passesFrom(x.trusted, name)
 }
 
+// isPlainInName reports whether c is an ASCII letter, a hyphen or a digit.
 func isPlainInName(c rune) bool {
-	return uint32(c|0x20-'a') < 26 || c == '-' || uint32(c-'0') < 10
+	lower := c | 0x20
+	return ('a' <= lower && lower <= 'z') || c == '-' || ('0' <= c && c <= '9')
 }
 
-// passesUnusualName decides on a name with other characters. PHP and CGI read X_Forwarded_For and X.Forwarded.For as
-// X-Forwarded-For, and a trusted proxy may have let those through.
+// passesUnusualName is passes for a name with more than letters, digits and hyphens. PHP and CGI read
+// X_Forwarded_For and X.Forwarded.For as X-Forwarded-For. A trusted proxy may have let such a name
+// through, so no peer counts as trusted here.
 func (x *exchange) passesUnusualName(name string) bool {
-	if all := x.transfer().AllHeaders; all == nil || !*all {
+	if !isOn(x.transfer().AllHeaders) {
 		return false
 	}
 
 	twin := textproto.CanonicalMIMEHeaderKey(cgiName(name))
-	return passesFrom(false, twin) &&
-		!slices.ContainsFunc(x.actions.RequestEdits, func(e route.Edit) bool {
-			return strings.EqualFold(cgiName(e.Name), twin)
-		})
+	if !passesFrom(false, twin) {
+		return false
+	}
+
+	// The client must not forge a header that the rule edits, either.
+	return !slices.ContainsFunc(x.actions.RequestEdits, func(e route.Edit) bool {
+		return strings.EqualFold(cgiName(e.Name), twin)
+	})
 }
 
-// cgiName replaces what CGI can't tell from a hyphen.
+// cgiName puts a hyphen in place of each character that CGI can't distinguish from a hyphen.
 func cgiName(name string) string {
 	return strings.Map(func(c rune) rune {
 		if isPlainInName(c) {
@@ -65,9 +82,10 @@ func cgiName(name string) string {
 	}, name)
 }
 
+// passesFrom reports whether a header with a plain name goes on to the server, from a peer that is trusted or not.
 func passesFrom(trusted bool, name string) bool {
 	switch name {
-	case "Host", "X-Forwarded-For", "X-Forwarded-Proto":
+	case "Host", "X-Forwarded-For", "X-Forwarded-Proto": // prepare sets these headers
 		return false
 	case "Proxy": // CGI makes it HTTP_PROXY, which many HTTP clients obey
 		return false
@@ -75,7 +93,11 @@ func passesFrom(trusted bool, name string) bool {
 		return trusted
 	}
 
-	return !hopByHop(name) && !setByProxy(name) && (trusted || !strings.HasPrefix(name, "X-Forwarded-"))
+	if hopByHop(name) || setByProxy(name) {
+		return false
+	}
+
+	return trusted || !strings.HasPrefix(name, "X-Forwarded-")
 }
 
 // prepare sets the host, the target and the headers that the server gets.
@@ -84,7 +106,10 @@ func (x *exchange) prepare(r *message.Request) {
 	x.host = r.Host
 	x.target = x.Request.Target
 	x.fields = x.fields[:0]
-	if x.actions.ReplacePrefix != nil || q.OriginalURI != "" || !strings.HasPrefix(x.target, "/") {
+
+	// The target goes on byte for byte, unless a rule has changed it or it is not a path.
+	rewritten := x.actions.ReplacePrefix != nil || q.OriginalURI != ""
+	if rewritten || !strings.HasPrefix(x.target, "/") {
 		x.target = x.actions.ServerPath(q)
 		if q.Query != "" || q.ForceQuery {
 			x.target += "?" + q.Query
@@ -97,14 +122,21 @@ func (x *exchange) prepare(r *message.Request) {
 			x.fields = append(x.fields, *f)
 		}
 	}
+
 	x.fields.Add("X-Forwarded-For", q.ForwardedFor)
 	x.fields.Add("X-Forwarded-Proto", q.Scheme)
-	if r.Host != "" && (!x.trusted || !r.Header.Has("X-Forwarded-Host")) {
-		x.fields.Add("X-Forwarded-Host", r.Host)
+
+	if r.Host != "" {
+		setByPeer := x.trusted && r.Header.Has("X-Forwarded-Host")
+		if !setByPeer {
+			x.fields.Add("X-Forwarded-Host", r.Host)
+		}
 	}
+
 	x.editRequest()
 }
 
+// editRequest applies the rule's edits to the headers that the server gets.
 func (x *exchange) editRequest() {
 	for i := range x.actions.RequestEdits {
 		edit := &x.actions.RequestEdits[i]
@@ -115,7 +147,8 @@ func (x *exchange) editRequest() {
 			continue
 		}
 
-		switch value := fieldValue(edit.Value.Expand(&x.request)); {
+		value := fieldValue(edit.Value.Expand(&x.request))
+		switch {
 		case edit.Name == "Host":
 			x.host = cmp.Or(value, x.host)
 		case value != "":
@@ -124,14 +157,19 @@ func (x *exchange) editRequest() {
 	}
 }
 
+// editResponse applies the rule's edits to a response's headers. No edit may change where the body ends.
 func (x *exchange) editResponse(h *message.Header, status int) {
 	for i := range x.actions.ResponseEdits {
 		edit := &x.actions.ResponseEdits[i]
-		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" || edit.OnSuccess && status >= 400 {
+		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" {
+			continue
+		}
+		if edit.OnSuccess && status >= http.StatusBadRequest {
 			continue
 		}
 
-		value := fieldValue(edit.Value.Expand(&x.request)) // before the header goes, because the value may use it
+		// The value is expanded first, because it may use the header that it replaces.
+		value := fieldValue(edit.Value.Expand(&x.request))
 		if edit.Op != model.Add {
 			h.Del(edit.Name)
 		}
@@ -165,12 +203,14 @@ func dropHopByHop(h *message.Header) {
 	h.DeleteFunc(func(name string) bool { return hopByHop(name) || named[name] })
 }
 
-// namedByConnection returns the further headers that a message says are about its connection. It is nil for most.
+// namedByConnection returns the headers that Connection declares as hop-by-hop. For most messages it returns nil.
 func namedByConnection(h message.Header) (named map[string]bool) {
 	for token := range h.Tokens("Connection") {
 		if message.IsWord(token, "keep-alive") || message.IsWord(token, "close") {
 			continue
-		} else if named == nil {
+		}
+
+		if named == nil {
 			named = map[string]bool{}
 		}
 		named[textproto.CanonicalMIMEHeaderKey(token)] = true

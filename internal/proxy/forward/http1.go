@@ -10,20 +10,17 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
+// tryHTTP1 sends the request on an idle connection, or else on a new connection.
 func (x *exchange) tryHTTP1() error {
-	a, key := &x.attempt, x.key()
+	a := &x.attempt
+	key := x.key()
 	x.upgrade = upgradeOf(x.Request)
 
 	if conn := x.handler.idle.Get(key); conn != nil {
-		// The server may close an idle connection just as the request is sent. That is no failure of the server.
 		a.reused = true
 
 		err := x.roundTrip(conn)
-		if err == nil ||
-			a.received ||
-			!x.repeatable() ||
-			errors.Is(err, os.ErrDeadlineExceeded) ||
-			a.r.Context.Err() != nil {
+		if err == nil || !x.mayReconnect(err) {
 			return err
 		}
 
@@ -38,9 +35,22 @@ func (x *exchange) tryHTTP1() error {
 	return x.roundTrip(x.handler.idle.NewConn(key, conn))
 }
 
+// mayReconnect reports whether a request that has failed on a reused connection may be sent again on
+// a new connection. A healthy server may close an idle connection just as the request is sent.
+func (x *exchange) mayReconnect(err error) bool {
+	a := &x.attempt
+	if a.received || !x.repeatable() {
+		return false
+	}
+
+	return !errors.Is(err, os.ErrDeadlineExceeded) && a.r.Context.Err() == nil
+}
+
+// roundTrip sends the request on conn, relays the response, and releases conn.
 func (x *exchange) roundTrip(conn *http1.Conn) error {
 	a := &x.attempt
 	x.Connect = time.Since(x.Start)
+
 	conn.Begin(a.r.Context, x.serverRead(), x.serverWrite())
 	defer func() {
 		x.in.endUpload()
@@ -49,11 +59,14 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 		}
 	}()
 
-	// A write error is left to the read: a server may answer, and close, before it has the whole request.
+	// A body of unknown length gets a length if all of it has arrived, unless it has trailers.
 	chunked := x.Request.ContentLength < 0 && (!x.in.ended || x.sendsTrailers())
 	x.wire = x.appendHead(x.wire[:0], chunked)
 	x.wire = x.appendBody(x.wire, x.in.collected, chunked, x.in.ended)
-	if x.in.ended && x.in.spooled == nil {
+
+	// A write error is left to the read: a server may answer, and close, before it has the whole request.
+	inMemory := x.in.ended && x.in.spooled == nil
+	if inMemory {
 		conn.SendAndWait(x.wire)
 	} else {
 		x.in.stopUpload = x.upload(conn, chunked)
@@ -61,17 +74,23 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 
 	response, err := x.readResponse(conn)
 	if err == nil && response.Length > 0 && x.repeatable() {
-		err = conn.AwaitBody() // the header leaves with the first byte, so until then another server can take over
+		// The client gets the header with the body's first byte, so until then another server can take over.
+		err = conn.AwaitBody()
 	}
+
 	a.received = conn.Received()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case !x.accept(response.Status):
+	}
+
+	if !x.accept(response.Status) {
 		return errRetryStatus
-	case response.Status == http.StatusSwitchingProtocols:
+	}
+
+	if response.Status == http.StatusSwitchingProtocols {
 		return x.tunnel(conn)
 	}
+
 	x.relay(response.Status, response.Length, conn)
 	return nil
 }
@@ -81,8 +100,13 @@ func (x *exchange) readResponse(conn *http1.Conn) (http1.Response, error) {
 	a := &x.attempt
 	for range maxInterim {
 		response, err := conn.ReadResponse(a.r.Method, a.w.Header(), a.r.Text)
-		if err != nil || response.Status >= 200 || response.Status == http.StatusSwitchingProtocols {
+		if err != nil {
 			return response, err
+		}
+
+		final := response.Status >= http.StatusOK || response.Status == http.StatusSwitchingProtocols
+		if final {
+			return response, nil
 		}
 
 		if x.direct() {

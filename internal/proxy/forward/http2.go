@@ -23,7 +23,8 @@ type dialKey struct{}
 func newTransport() *http.Transport {
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			conn, err := ctx.Value(dialKey{}).(func() (net.Conn, error))()
+			connect := ctx.Value(dialKey{}).(func() (net.Conn, error))
+			conn, err := connect()
 			if err != nil {
 				return nil, err
 			}
@@ -40,6 +41,7 @@ func newTransport() *http.Transport {
 	return t
 }
 
+// tryHTTP2 sends the request on a new stream, and relays the response.
 func (x *exchange) tryHTTP2() error {
 	a := &x.attempt
 	ctx, s := newStream(x)
@@ -47,8 +49,10 @@ func (x *exchange) tryHTTP2() error {
 
 	var interim interimRelay
 	request := s.request(ctx, x, &interim)
+
 	transport := http.RoundTripper(a.pool.http2)
-	if a.pool.SendProxy != 0 { // the header names one client, so the connection is not shared
+	if a.pool.SendProxy != 0 {
+		// The PROXY protocol header names one client, so the connection is not shared.
 		conn, err := a.pool.http2.NewClientConn(request.Context(), "http", request.URL.Host)
 		if err != nil {
 			return cmp.Or(context.Cause(ctx), err)
@@ -58,6 +62,7 @@ func (x *exchange) tryHTTP2() error {
 		s.connected(x)
 		transport = conn
 	}
+
 	response, err := transport.RoundTrip(request)
 	interim.close()
 	a.received = s.received.Load()
@@ -65,40 +70,54 @@ func (x *exchange) tryHTTP2() error {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	defer response.Body.Close()
+
 	s.response = response
 	s.responseStarted()
+
 	h := a.w.Header()
 	*h = append(*h, message.HeaderOf(response.Header)...)
 	for name := range response.Trailer {
 		h.Add("Trailer", name)
 	}
+
 	if !x.accept(response.StatusCode) {
 		return errRetryStatus
 	}
+
 	length := response.ContentLength
 	if a.r.Method == http.MethodHead || !message.HasBody(response.StatusCode) {
 		length = 0
 	} else if length == 0 && h.Has("Content-Length") {
 		length = 1 // trailers may still follow, and only a read finds them
 	}
+
 	x.relay(response.StatusCode, length, s)
 	return nil
 }
 
-// request returns the attempt's request in the Transport's terms. Its strings are clones, as the Transport keeps some.
+// request converts the attempt's request for the Transport. The strings are cloned, because the
+// Transport may keep them after the exchange has ended.
 func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay) *http.Request {
-	handler, pool, key, r := x.handler, x.attempt.pool, x.key(), x.attempt.r
-	interim.x = x
+	r := x.attempt.r
+
+	// The dialer may outlive the exchange, so it must not use x.
+	handler := x.handler
+	pool := x.attempt.pool
+	key := x.key()
 	ctx = context.WithValue(ctx, dialKey{}, func() (net.Conn, error) { return handler.connect(pool, key) })
+
+	interim.x = x
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn:              func(httptrace.GotConnInfo) { s.connected(x) },
 		GotFirstResponseByte: func() { s.received.Store(true) },
 		Got1xxResponse:       interim.pass,
 	})
 
+	// Opaque passes the path on byte for byte.
 	target := &url.URL{Scheme: "http", Host: key.Host()}
 	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(strings.Clone(x.target), "?")
-	if strings.HasPrefix(target.Opaque, "//") { // which Opaque would take for a host
+	if strings.HasPrefix(target.Opaque, "//") {
+		// In Opaque, two slashes would begin a host's name.
 		target.Path, _ = url.PathUnescape(target.Opaque)
 		target.RawPath = target.Opaque
 		target.Opaque = ""
@@ -124,8 +143,8 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 	return out.WithContext(ctx)
 }
 
-// addBody gives out the client's body. The Transport may read it after the exchange has ended, so
-// what was collected is copied.
+// addBody adds the client's body to out. The collected bytes are copied, because the Transport may
+// read them after the exchange has ended.
 func (s *stream) addBody(x *exchange, out *http.Request) {
 	out.ContentLength = x.attempt.r.ContentLength
 
@@ -143,15 +162,14 @@ func (s *stream) addBody(x *exchange, out *http.Request) {
 	}
 
 	var arrived io.ReaderAt = bytes.NewReader(bytes.Clone(x.in.collected))
-	size := x.in.size
-	whole := x.in.ended
-
 	if x.in.spooled != nil {
 		arrived = x.in.spooled
 	}
 
+	size := x.in.size
+	whole := x.in.ended
 	body := func() (io.ReadCloser, error) {
-		return streamUpload{s, io.NewSectionReader(arrived, 0, size), whole}, nil
+		return streamUpload{s: s, collected: io.NewSectionReader(arrived, 0, size), whole: whole}, nil
 	}
 	out.Body, _ = body()
 

@@ -11,7 +11,8 @@ type inFlight struct {
 	counts map[netip.Prefix]int
 }
 
-// enter counts a request, unless its client is at the limit. It returns what leave takes, or else the zero value.
+// enter counts a request, and returns the network to pass to leave. If the client is at the limit,
+// it counts nothing and returns the zero value.
 func (f *inFlight) enter(client netip.Addr, limit int) (counted netip.Prefix) {
 	network, _ := client.Prefix(min(client.BitLen(), 64)) // one subscriber has a whole /64
 
@@ -36,11 +37,12 @@ func (f *inFlight) leave(counted netip.Prefix) {
 	}
 }
 
-// admit reports whether the request is within max_client_requests. It then counts until end.
+// admit reports whether the request is within max_client_requests. If so, it counts until the exchange ends.
 func (x *exchange) admit() bool {
 	if x.config.maxClientRequests == 0 {
 		return true
 	}
+
 	x.counted = x.handler.inFlight.enter(x.Client.Addr(), x.config.maxClientRequests)
 	return x.counted.IsValid()
 }

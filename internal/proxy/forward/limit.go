@@ -22,9 +22,10 @@ type limiter struct {
 	seed  maphash.Seed
 	epoch time.Time
 	sets  func() *[limiterSets][limiterWays]allowance
-	locks [64]sync.Mutex // each guards the sets whose number leaves its index as the remainder
+	locks [64]sync.Mutex // set n is guarded by locks[n%len(locks)]
 }
 
+// An allowance is the state of one client under one limit.
 type allowance struct {
 	key  uint64
 	full time.Duration // when the client has its whole burst again, since the epoch
@@ -47,38 +48,49 @@ func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.D
 		name    string
 		network [16]byte
 	}
+
 	id := identity{name, client.As16()}
 	if client.Is6() {
 		clear(id.network[8:]) // one subscriber has a whole /64
 	}
+
 	key := maphash.Comparable(l.seed, id)
 	number := key % limiterSets
 	set := &l.sets()[number]
 	lock := &l.locks[number%uint64(len(l.locks))]
+
 	interval := limit.Per / time.Duration(max(limit.Requests, 1))
 	burst := float64(cmp.Or(limit.Burst, limit.Requests))
 
 	lock.Lock()
 	defer lock.Unlock()
-	now := time.Since(l.epoch)
-	entry := &set[0]
-	for i := range set {
-		if set[i].key == key {
-			entry = &set[i]
-			break
-		}
 
-		if set[i].full < entry.full {
-			entry = &set[i]
-		}
-	}
-	if entry.key != key {
-		*entry = allowance{key: key}
-	}
+	now := time.Since(l.epoch)
+	entry := findAllowance(set, key)
+
+	// Each request uses one interval of the burst, and time gives it back.
 	used := max(entry.full-now, 0)
 	if wait := float64(used) - (burst-1)*float64(interval); wait > 0 {
 		return time.Duration(wait)
 	}
+
 	entry.full = now + used + interval
 	return 0
+}
+
+// findAllowance returns the entry for key. A new key replaces the entry that has used the least.
+// The caller holds the set's lock.
+func findAllowance(set *[limiterWays]allowance, key uint64) *allowance {
+	leastUsed := &set[0]
+	for i := range set {
+		if set[i].key == key {
+			return &set[i]
+		}
+		if set[i].full < leastUsed.full {
+			leastUsed = &set[i]
+		}
+	}
+
+	*leastUsed = allowance{key: key}
+	return leastUsed
 }

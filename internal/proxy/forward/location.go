@@ -13,11 +13,13 @@ func (x *exchange) rewriteLocation(h *message.Header) {
 	if x.actions.ReplacePrefix == nil && len(x.actions.Locations) == 0 {
 		return
 	}
+
 	if location := h.Get("Location"); location != "" {
 		h.Set("Location", x.publicLocation(location))
 	}
 }
 
+// publicLocation applies the first of the rule's Locations that matches, or else reverses replace_prefix.
 func (x *exchange) publicLocation(location string) string {
 	for _, p := range x.actions.Locations {
 		if rest, ok := strings.CutPrefix(location, p.From); ok {
@@ -33,22 +35,14 @@ func (x *exchange) publicLocation(location string) string {
 		return location
 	}
 
-	origin := ""
-	path := location
-	if scheme, rest, ok := strings.Cut(location, "://"); ok && (scheme == "http" || scheme == "https") {
-		host, _, _ := strings.Cut(rest, "/")
-		path = rest[len(host):]
-
-		switch route.HostName(host) {
-		case route.HostName(x.Request.Host):
-			origin = scheme + "://" + host
-		case route.HostName(x.host), route.HostName(x.ServerName):
-			origin = x.request.Scheme + "://" + x.Request.Host
-		default:
-			return location
-		}
-	} else if strings.HasPrefix(location, "//") {
+	scheme, host, path, ok := x.splitLocation(location)
+	if !ok {
 		return location
+	}
+
+	origin := ""
+	if scheme != "" {
+		origin = scheme + "://" + host
 	}
 
 	from := escapePath(p.From)
@@ -62,7 +56,10 @@ func (x *exchange) publicLocation(location string) string {
 		return origin + path
 	}
 
-	if strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/") || to == "" && strings.HasSuffix(from, "/") {
+	// The public prefix and the rest must be joined by exactly one slash.
+	losesSlash := strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/")
+	doublesSlash := to == "" && strings.HasSuffix(from, "/")
+	if losesSlash || doublesSlash {
 		from = strings.TrimSuffix(from, "/") + "/"
 		rest = strings.TrimPrefix(rest, "/")
 	}
@@ -70,13 +67,37 @@ func (x *exchange) publicLocation(location string) string {
 	return origin + oneLeadingSlash(from+rest)
 }
 
-// knowsPrefix reports whether the server has put the public prefix into a path itself, as an application does that is
-// told its public URL. It has not if its own paths begin in that way.
+// splitLocation returns a location's scheme and host as the client must see them, and its path. A
+// relative location has only a path. ok is false if the location may lead to another site.
+func (x *exchange) splitLocation(location string) (scheme, host, path string, ok bool) {
+	scheme, rest, hasScheme := strings.Cut(location, "://")
+	absolute := hasScheme && (scheme == "http" || scheme == "https")
+	if !absolute {
+		return "", "", location, !strings.HasPrefix(location, "//")
+	}
+
+	host, _, _ = strings.Cut(rest, "/")
+	path = rest[len(host):]
+
+	switch route.HostName(host) {
+	case route.HostName(x.Request.Host):
+		return scheme, host, path, true
+	case route.HostName(x.host), route.HostName(x.ServerName):
+		return x.request.Scheme, x.Request.Host, path, true
+	}
+
+	return "", "", "", false
+}
+
+// knowsPrefix reports whether the server itself has put the public prefix into a path, as an
+// application does that knows its public URL. It reports false if the server's own paths begin with
+// that prefix too.
 func (x *exchange) knowsPrefix(path, from, to string) bool {
 	below := func(path string) bool {
 		rest, ok := strings.CutPrefix(path, strings.TrimSuffix(from, "/"))
 		return ok && (rest == "" || strings.Contains("/?#", rest[:1]))
 	}
+
 	return below(path) && !below(to) && !below(x.target)
 }
 

@@ -23,14 +23,14 @@ import (
 
 const maxPage = 4 << 20 // bytes of a file that is kept in memory
 
-// A page is a fixed body. One from a raw file has a status and headers too.
+// A page is a fixed body. A page from a raw file has a status and headers too.
 type page struct {
 	body, contentType string
 	status            int
 	header            message.Header
 }
 
-// pageKey returns the key in Config.pages. File names are absolute, so the two kinds never meet.
+// pageKey returns the key in Config.pages. File names are absolute, so no name collides with a raw page's key.
 func pageKey(p *model.ErrorPage) string {
 	if p.Raw {
 		return "raw " + p.File
@@ -46,17 +46,21 @@ func (x *exchange) findErrorPage(status int, fromServer bool) int {
 	if x.actions == nil || x.detour.usedErrorPage {
 		return -1
 	}
+
 	return slices.IndexFunc(x.actions.ErrorPages, func(p model.ErrorPage) bool {
 		return (p.Intercept || !fromServer) && slices.Contains(p.Statuses, status)
 	})
 }
 
-// errorPage returns the page that replaces the body of a response with this status. The other kinds are detours.
+// errorPage returns the page that replaces the body of a response with this status. Error pages that
+// change more than the body are left to followErrorPage.
 func (x *exchange) errorPage(status int, fromServer bool) (page, bool) {
-	if i := x.findErrorPage(status, fromServer); i >= 0 && onlyBody(&x.actions.ErrorPages[i]) {
-		return x.config.pages[x.actions.ErrorPages[i].File], true
+	i := x.findErrorPage(status, fromServer)
+	if i < 0 || !onlyBody(&x.actions.ErrorPages[i]) {
+		return page{}, false
 	}
-	return page{}, false
+
+	return x.config.pages[x.actions.ErrorPages[i].File], true
 }
 
 // readPages reads the pages of the block at a position.
@@ -84,7 +88,8 @@ func (c *Config) readPage(name string, raw bool) error {
 		return nil
 	}
 
-	c.pages[key] = page{} // one error for each file
+	// With this placeholder, a file that can't be read is reported only once.
+	c.pages[key] = page{}
 
 	body, err := readFile(name)
 	if err != nil {
@@ -93,7 +98,8 @@ func (c *Config) readPage(name string, raw bool) error {
 
 	p := page{body: string(body), contentType: cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)}
 	if raw {
-		if p, err = parseResponse(p.body); err != nil {
+		p, err = parseResponse(p.body)
+		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	} else if !utf8.Valid(body) {
@@ -150,7 +156,8 @@ func readFile(name string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() > maxPage {
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() > maxPage {
 		return nil, fmt.Errorf("%s: expected a regular file of at most %d MiB", name, maxPage>>20)
 	}
 

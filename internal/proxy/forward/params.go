@@ -15,16 +15,30 @@ type param struct {
 	value route.Template
 }
 
-// defaultParams are those of nginx's fastcgi.conf that a template can express.
+// defaultParams are the parameters of nginx's fastcgi.conf that a template can express.
 var defaultParams = sync.OnceValue(func() (params []param) {
-	for name, text := range map[string]model.Template{
-		"SCRIPT_FILENAME": "{document_root}{script_name}", "SCRIPT_NAME": "{script_name}", "QUERY_STRING": "{query}",
-		"REQUEST_URI": "{original_uri}", "DOCUMENT_URI": "{clean_path}", "DOCUMENT_ROOT": "{document_root}",
-		"SERVER_PROTOCOL": "{protocol}", "REQUEST_SCHEME": "{scheme}", "GATEWAY_INTERFACE": "CGI/1.1", "SERVER_SOFTWARE": "drover",
-		"REMOTE_ADDR": "{client_ip}", "REMOTE_PORT": "{client_port}", "REMOTE_USER": "{user}",
-		"SERVER_ADDR": "{local_ip}", "SERVER_PORT": "{local_port}", "SERVER_NAME": "{host}", "REDIRECT_STATUS": "200",
-	} {
-		value, _ := route.ParseTemplate(text) // the tests expand each
+	templates := map[string]model.Template{
+		"SCRIPT_FILENAME":   "{document_root}{script_name}",
+		"SCRIPT_NAME":       "{script_name}",
+		"QUERY_STRING":      "{query}",
+		"REQUEST_URI":       "{original_uri}",
+		"DOCUMENT_URI":      "{clean_path}",
+		"DOCUMENT_ROOT":     "{document_root}",
+		"SERVER_PROTOCOL":   "{protocol}",
+		"REQUEST_SCHEME":    "{scheme}",
+		"GATEWAY_INTERFACE": "CGI/1.1",
+		"SERVER_SOFTWARE":   "drover",
+		"REMOTE_ADDR":       "{client_ip}",
+		"REMOTE_PORT":       "{client_port}",
+		"REMOTE_USER":       "{user}",
+		"SERVER_ADDR":       "{local_ip}",
+		"SERVER_PORT":       "{local_port}",
+		"SERVER_NAME":       "{host}",
+		"REDIRECT_STATUS":   "200",
+	}
+
+	for name, text := range templates {
+		value, _ := route.ParseTemplate(text) // the tests expand each template
 		params = append(params, param{name, value})
 	}
 
@@ -42,8 +56,8 @@ func (x *exchange) params(size int64) message.Header {
 		addHeaderParam(p, text, &x.fields[i])
 	}
 
-	for _, usual := range defaultParams() {
-		p.Add(usual.name, usual.value.Expand(q))
+	for _, param := range defaultParams() {
+		p.Add(param.name, param.value.Expand(q))
 	}
 
 	p.Add("REQUEST_METHOD", x.attempt.r.Method)
@@ -55,15 +69,18 @@ func (x *exchange) params(size int64) message.Header {
 		length = text.Number(size, 10)
 		p.Set("HTTP_CONTENT_LENGTH", length)
 	}
-
 	p.Add("CONTENT_LENGTH", length)
-	if name := x.actions.Site.Name; !strings.ContainsAny(name, "*?[") { // unlike Host, it is not the client's choice
+
+	// Unless it is a pattern, the site's name is safer than Host, which the client chooses.
+	if name := x.actions.Site.Name; !strings.ContainsAny(name, "*?[") {
 		p.Set("SERVER_NAME", name)
 	}
 
-	if x.actions.Files != nil { // an index or a fallback has left the path as it was
+	// With "files", the script may be an index or a fallback, which the path does not name.
+	if x.actions.Files != nil {
 		p.Set("DOCUMENT_URI", q.Script.Name+q.Script.PathInfo)
 	}
+
 	if q.Scheme == "https" {
 		p.Add("HTTPS", "on")
 	}
@@ -71,6 +88,7 @@ func (x *exchange) params(size int64) message.Header {
 		p.Add("PATH_INFO", q.Script.PathInfo)
 	}
 
+	// The rule's own parameters come last, so that they override all others.
 	for i, template := range x.actions.Params {
 		own := &x.actions.FastCGI.Params[i]
 		value := template.Expand(q)
@@ -84,7 +102,8 @@ func (x *exchange) params(size int64) message.Header {
 	return *p
 }
 
-// addHeaderParam joins the lines of one header, since PHP keeps only the last parameter of a name.
+// addHeaderParam adds a header as HTTP_NAME. It joins the fields of one name, because PHP keeps only
+// the last parameter of a name.
 func addHeaderParam(p *message.Header, text *message.Text, f *message.Field) {
 	b := append(make([]byte, 0, 64), "HTTP_"...)
 	for _, c := range []byte(f.Name) {
@@ -96,7 +115,8 @@ func addHeaderParam(p *message.Header, text *message.Text, f *message.Field) {
 		b = append(b, c)
 	}
 
-	switch name := text.Copy(b); {
+	name := text.Copy(b)
+	switch {
 	case !p.Has(name):
 		p.Add(name, f.Value)
 	case name == "HTTP_COOKIE":

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -20,40 +21,53 @@ func (x *exchange) watchHang() {
 		return
 	}
 
-	if ended, _ := x.in.state(); ended { // else the server may be waiting for the client
-		server := a.server
-		began := time.Now()
-		after := a.pool.Passive.Hang
-		a.hang = time.AfterFunc(after, func() { server.Fail(began, "hung for "+after.String()) })
+	// During an upload, the server may be waiting for the client.
+	if ended, _ := x.in.state(); !ended {
+		return
 	}
+
+	server := a.server
+	began := time.Now()
+	after := a.pool.Passive.Hang
+	a.hang = time.AfterFunc(after, func() { server.Fail(began, "hung for "+after.String()) })
 }
 
-// claimReport reports whether the attempt has yet to be counted for or against its server. It does so once.
+// claimReport reports whether the caller may count the attempt for or against its server. Only the
+// first caller may, and only if the timer of watchHang has not counted the attempt.
 func (a *attempt) claimReport() bool {
-	first := !a.reported && (a.hang == nil || a.hang.Stop())
+	if a.reported {
+		return false
+	}
+
 	a.reported = true
-	return first
+	return a.hang == nil || a.hang.Stop()
 }
 
-// reportResponse tells the pool of a response that has begun. How it ends may be up to the client, and does not count.
+// reportResponse updates the server's passive health when its response begins. How the response ends
+// may be up to the client, and does not count.
 func (x *exchange) reportResponse(status int) {
 	a := &x.attempt
+	if !a.claimReport() {
+		return
+	}
+
 	began := x.Start.Add(x.Connect)
-	switch {
-	case !a.claimReport():
-	case a.pool.Passive != nil && slices.Contains(a.pool.Passive.Statuses, status):
+	if a.pool.Passive != nil && slices.Contains(a.pool.Passive.Statuses, status) {
 		a.server.Fail(began, "got status "+strconv.Itoa(status))
-	default:
-		a.server.Succeed(began)
+		return
+	}
+
+	a.server.Succeed(began)
+
+	// This server could answer, so the request was not the reason why the earlier servers failed.
+	if status < http.StatusInternalServerError {
 		for _, earlier := range a.pick.Tried {
-			if status < 500 {
-				earlier.Blame()
-			}
+			earlier.Blame()
 		}
 	}
 }
 
-// reportFailure tells the pool of an attempt without a response, unless the fault may be the client's.
+// reportFailure counts an attempt without a response against its server, unless the fault may be the client's.
 func (x *exchange) reportFailure(err error) {
 	a := &x.attempt
 	if !a.claimReport() {
@@ -62,14 +76,18 @@ func (x *exchange) reportFailure(err error) {
 
 	ended, _ := x.in.state()
 	failure := a.failure(err)
+
 	fault := ""
 	switch {
-	case !ended: // the server may have given up on a slow upload
+	case !ended:
+	// The server may have given up on a slow upload.
 	case a.outcome == upstream.Lost && !a.received:
-		if !a.reused { // else the server has only closed an idle connection
+		// With a reused connection, the server may only have closed it as idle.
+		if !a.reused {
 			fault = "got no answer"
 		}
 	case a.pool.Passive == nil:
+		// The faults below count only with passive_check.
 	case a.outcome == upstream.Lost:
 		fault = "broke off"
 	case failure == model.FailedTimeout:

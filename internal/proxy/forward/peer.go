@@ -13,21 +13,23 @@ type peer struct {
 	listener      string
 	socket        net.Conn // without TLS
 	remote, local netip.AddrPort
-	ip            string     // of remote
+	ip            string     // the address of remote, as text
 	room          *tcp.Gauge // nil until it is needed
 	private
 }
 
-// newPeer may wait for a PROXY protocol header.
+// newPeer returns the peer of a connection. It may wait for a PROXY protocol header.
 func newPeer(socket net.Conn) *peer {
 	p := &peer{socket: socket, remote: addrPortOf(socket.RemoteAddr()), local: addrPortOf(socket.LocalAddr())}
 	p.ip = p.remote.Addr().String()
 	return p
 }
 
+// addrPortOf returns a TCP address without its zone or IPv4 mapping, and the zero value for any other address.
 func addrPortOf(addr net.Addr) netip.AddrPort {
-	a, _ := addr.(*net.TCPAddr) // nil has no address
-	return netip.AddrPortFrom(a.AddrPort().Addr().Unmap().WithZone(""), a.AddrPort().Port())
+	tcpAddr, _ := addr.(*net.TCPAddr)
+	a := tcpAddr.AddrPort() // accepts nil
+	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }
 
 // gauge returns the gauge of an HTTP/1 connection.

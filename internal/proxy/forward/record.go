@@ -25,13 +25,13 @@ type Record struct {
 	Path    string         // decoded and cleaned
 
 	Route *route.Request // as templates see it
-	User  string         // whom basic_auth has admitted
+	User  string         // the user that basic_auth has admitted
 
 	Pool         string
 	ServerName   string // IP:PORT or unix:PATH of the last server that was tried; empty if none was
 	ServerStatus int    // of the last server's response; 0 if there was none
 	Retries      int
-	Cache        string // the cache's outcome; empty if it was not asked
+	Cache        string // the cache's outcome; empty if the cache was not used
 
 	Status            int
 	BytesIn, BytesOut int64 // of the bodies; BytesOut is counted after gzip
@@ -51,7 +51,7 @@ func (r *Record) ID() string {
 }
 
 // AppendID appends the request's ID without allocating. If nothing has called ID, it appends a new
-// one, and doesn't keep it.
+// ID, and doesn't store it.
 func (r *Record) AppendID(b []byte) []byte {
 	if r.id != "" {
 		return append(b, r.id...)

@@ -38,6 +38,7 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 
 	w.WriteHeader(status)
 	if x.out.replaced && x.direct() {
+		// An error page or a detour has replaced the response, and no cache needs the body.
 		return
 	}
 
@@ -55,8 +56,9 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 
 // copyBody sends each part as it arrives. The last part is not flushed, so a small response leaves in one packet.
 func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) error {
+	// The header is sent at once, because an event stream's first event may take long.
 	if length < 0 && f.body.Buffered() == 0 {
-		_ = f.send(w, nil, true) // an event stream's first event may be far away
+		_ = f.send(w, nil, true)
 	}
 
 	buffer := copyBuffers.Get().(*[copySize]byte)
@@ -66,28 +68,46 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 	for {
 		n, err := f.Read(buffer[:])
 		length -= int64(n)
-		splices := err == nil && !f.ahead && conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice()
-		if err := f.send(w, buffer[:n], err == nil && length != 0 && (!splices || !conn.MoreArrived())); err != nil {
+
+		more := err == nil
+		canSplice := more && !f.ahead && x.canSplice(conn)
+
+		// A splice that finds bytes at once flushes this part too.
+		flush := more && length != 0
+		if flush && canSplice {
+			flush = !conn.MoreArrived()
+		}
+
+		if err := f.send(w, buffer[:n], flush); err != nil {
 			return err
 		}
 
-		if splices && !f.ahead {
+		// The feed may have begun to read ahead during send.
+		if canSplice && !f.ahead {
 			err = x.splice(conn, f.mayReadAhead)
 		}
+
 		if err == io.EOF {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 	}
+}
+
+// canSplice reports whether the kernel can copy the body from conn to the client. conn is nil unless
+// the server speaks HTTP/1.
+func (x *exchange) canSplice(conn *http1.Conn) bool {
+	return conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice()
 }
 
 // splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and
 // two file descriptors.
 var splices = make(chan struct{}, 64)
 
-// splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with wary it
-// stops before the client blocks.
+// splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with mayReadAhead
+// it stops before the client blocks.
 func (x *exchange) splice(conn *http1.Conn, mayReadAhead bool) error {
 	select {
 	case splices <- struct{}{}:

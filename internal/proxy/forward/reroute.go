@@ -14,7 +14,7 @@ import (
 
 var errLoop = errors.New("the request was rerouted 10 times: look for a loop with \"drover proxy explain\"")
 
-// A detour leads a request to another response than that of its first action.
+// A detour replaces the response of a request's action with another response.
 type detour struct {
 	// What comes once the current action has returned: a reroute, a page or a redirect.
 	pending    bool
@@ -23,14 +23,14 @@ type detour struct {
 	page       *page
 	location   string
 
-	status    int            // replaces the next response's; 0 for none
-	inherited message.Header // of the response that gave way
-	count     int
+	status    int            // replaces the next response's status; 0 for none
+	inherited message.Header // headers that the next response takes from the replaced response
+	count     int            // detours so far
 
 	failing       bool             // the response that begins is an error of the proxy's own
-	usedErrorPage bool             // an error page has had its turn
+	usedErrorPage bool             // an error page has caused a detour, which happens only once
 	final         bool             // the request must reach no server
-	original      *message.Request // if Request is a GET in its place
+	original      *message.Request // the client's request, if becomeGET has replaced it
 }
 
 // reroute has the rules looked up again, once the current action has returned. An empty uri keeps the path and query.
@@ -40,7 +40,8 @@ func (x *exchange) reroute(uri, label string) {
 	x.detour.label = label
 }
 
-// divert reports whether a response that is about to begin gives way to a detour. Otherwise it may change x.Status.
+// divert reports whether a detour replaces the response that is about to begin. Otherwise it applies
+// the status and the headers that earlier detours have left, and the rule's charset.
 func (x *exchange) divert(status int) bool {
 	d := &x.detour
 	h := x.out.Header()
@@ -54,12 +55,14 @@ func (x *exchange) divert(status int) bool {
 		return true
 	}
 
+	// If the detour itself has failed, the client gets that error unchanged.
 	if d.failing {
 		d.inherited = nil
 	} else if d.status != 0 && message.HasBody(status) {
 		x.Status = d.status
 	}
 
+	// Inherited headers win, but the cookies of both responses are sent.
 	if d.inherited != nil {
 		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.inherited.Has(name) })
 		*h = slices.Insert(*h, 0, d.inherited...)
@@ -72,9 +75,10 @@ func (x *exchange) divert(status int) bool {
 	return false
 }
 
-// followAccel prepares the reroute that a server asks for. The headers that stay are those that nginx keeps.
+// followAccel prepares the reroute that a server requests with X-Accel-Redirect, and reports whether
+// there is one. The next response inherits the same headers as in nginx.
 func (x *exchange) followAccel(h *message.Header) bool {
-	if a := x.actions.AccelRedirect; a == nil || !*a || x.out.own {
+	if !isOn(x.actions.AccelRedirect) || x.out.own {
 		return false
 	}
 
@@ -94,10 +98,12 @@ func (x *exchange) followAccel(h *message.Header) bool {
 	return true
 }
 
-// followErrorPage prepares an error page that is more than another body.
+// followErrorPage prepares the detour to an error page that changes more than the body, and reports
+// whether there is one.
 func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	d := &x.detour
-	if d.usedErrorPage || x.out.own && !d.failing {
+	ownAnswer := x.out.own && !d.failing
+	if d.usedErrorPage || ownAnswer {
 		return false
 	}
 
@@ -108,6 +114,7 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 
 	p := &x.actions.ErrorPages[i]
 	to := &x.actions.ErrorTargets[i]
+
 	switch {
 	case p.Redirect != "":
 		d.location = safeLocation(p.Redirect, to.URI.Expand(&x.request))
@@ -115,7 +122,10 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	case p.Reroute == nil:
 		d.page = new(x.config.pages[pageKey(p)])
 		status = cmp.Or(d.page.status, status)
-	case d.final, p.Reroute.URI == "" && !x.canResend():
+	case d.final:
+		return false
+	case p.Reroute.URI == "" && !x.canResend():
+		// Without a URI the request keeps its method, and would need its body again.
 		return false
 	default:
 		x.reroute(to.URI.Expand(&x.request), to.Label)
@@ -124,10 +134,12 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 
 	d.pending = true
 	d.usedErrorPage = true
+
+	// StatusOfTarget is negative. It becomes 0, which leaves the next response's status as it is.
 	d.status = max(cmp.Or(p.Status, status), 0)
+
 	d.inherited = nil
 	d.inherit(h, "Www-Authenticate")
-
 	if d.status == x.Status {
 		d.inherit(h, "Retry-After", "Allow")
 	}
@@ -135,10 +147,11 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	return true
 }
 
+// inherit saves the named headers of h for the next response.
 func (d *detour) inherit(h *message.Header, names ...string) {
-	kept := slices.Clone(*h)
-	kept.DeleteFunc(func(name string) bool { return !slices.Contains(names, name) })
-	d.inherited.Update(kept)
+	fields := slices.Clone(*h)
+	fields.DeleteFunc(func(name string) bool { return !slices.Contains(names, name) })
+	d.inherited.Update(fields)
 }
 
 // canResend reports whether another action can still get the request's whole body.
@@ -149,19 +162,14 @@ func (x *exchange) canResend() bool {
 
 // follow takes the pending detours, until the request has its response.
 func (x *exchange) follow() {
-	for d := &x.detour; d.pending; {
+	d := &x.detour
+	for d.pending {
+		// The detour is cleared before it runs, because it may prepare another detour.
 		next := *d
-		d.pending = false
-		d.asGET = false
-		d.page = nil
-		d.location = ""
-		d.failing = false
-		x.out.Header().Reset()
-		x.Status = 0
-		x.out.own = false
-		x.out.replaced = false
-		x.out.diverted = false
+		d.clearPending()
+		x.out.restart()
 		d.count++
+
 		switch {
 		case next.page != nil:
 			x.out.own = true
@@ -184,10 +192,20 @@ func (x *exchange) follow() {
 	}
 }
 
-// becomeGET turns the request into one that fetches a page. An error page is always sent whole.
+// clearPending forgets the pending detour, but not the status and the headers for its response.
+func (d *detour) clearPending() {
+	d.pending = false
+	d.asGET = false
+	d.page = nil
+	d.location = ""
+	d.failing = false
+}
+
+// becomeGET turns the request into a GET without a body. A HEAD keeps its method.
 func (x *exchange) becomeGET() {
+	// A failed read of the body may have canceled the context, although the client is still there.
 	ctx := x.Request.Context
-	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() { // a failed read has cancelled it, although the client is there
+	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() {
 		ctx = context.WithoutCancel(ctx)
 	}
 
@@ -206,10 +224,13 @@ func (x *exchange) becomeGET() {
 	}
 
 	r.Header.DeleteFunc(func(name string) bool {
-		return name == "Content-Length" ||
-			name == "Content-Type" ||
-			name == "Upgrade" ||
-			x.detour.usedErrorPage && (name == "Range" || strings.HasPrefix(name, "If-"))
+		switch name {
+		case "Content-Length", "Content-Type", "Upgrade":
+			return true
+		}
+
+		// An error page is always sent whole.
+		return x.detour.usedErrorPage && isRangeOrCondition(name)
 	})
 
 	x.detour.original = cmp.Or(x.detour.original, x.Request)

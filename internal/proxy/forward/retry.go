@@ -20,7 +20,10 @@ func outcomeOf(err error) upstream.Outcome {
 		return upstream.Answered
 	case errors.As(err, new(connectError)):
 		return upstream.Refused
-	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF),
+		errors.Is(err, io.ErrUnexpectedEOF),
+		errors.Is(err, syscall.ECONNRESET),
+		errors.Is(err, syscall.EPIPE):
 		return upstream.Lost
 	}
 
@@ -53,26 +56,39 @@ func (p *pool) retriesAfter(f model.Failure) bool {
 
 // repeatable reports whether the request may be sent again although a server may have got it.
 func (x *exchange) repeatable() bool {
+	if x.in.streamed {
+		return false
+	}
+
 	methods := x.attempt.pool.RetryMethods
 	switch x.attempt.r.Method {
 	case http.MethodGet, http.MethodHead:
-		return !x.in.streamed
+		return true
 	case http.MethodPost, http.MethodPatch, "LOCK":
-		return !x.in.streamed && methods == model.AllMethods
+		// These methods are not idempotent.
+		return methods == model.AllMethods
 	default:
-		return !x.in.streamed && methods != ""
+		return methods != ""
 	}
 }
 
 // retry picks the server for another attempt, if that is safe and the pool wants it.
 func (x *exchange) retry(err error) {
-	switch a := &x.attempt; {
-	case a.outcome == upstream.Refused && !x.in.streamed:
+	a := &x.attempt
+
+	// After a failed connect the server has got nothing, so any method is safe.
+	if a.outcome == upstream.Refused && !x.in.streamed {
 		x.retryConnect()
-	case !a.pool.retriesAfter(a.failure(err)) || !x.repeatable():
-	case a.outcome == upstream.Lost:
+		return
+	}
+
+	if !a.pool.retriesAfter(a.failure(err)) || !x.repeatable() {
+		return
+	}
+
+	if a.outcome == upstream.Lost {
 		x.repeat(a.server.RetryLost)
-	default:
+	} else {
 		x.repeat(a.servers.Retry)
 	}
 }
@@ -84,23 +100,36 @@ func (x *exchange) retryConnect() {
 	if !a.pool.retriesAfter(model.FailedConnect) {
 		return
 	}
+
 	if a.firstRefusal.IsZero() {
 		a.firstRefusal = time.Now()
 	}
 
-	if x.Retries < a.pool.Retries || a.pool.Retries > 0 && time.Since(a.firstRefusal) < x.timeout {
-		a.pick.OnlyAccepting = x.Retries >= a.pool.Retries
-		x.pickAnother()
+	beyondRetries := x.Retries >= a.pool.Retries
+	if beyondRetries {
+		keepsTrying := a.pool.Retries > 0 && time.Since(a.firstRefusal) < x.timeout
+		if !keepsTrying {
+			return
+		}
 	}
+
+	a.pick.OnlyAccepting = beyondRetries
+	x.pickAnother()
 }
 
-// repeat picks another server for a request that one has got, if the pool's Retries and the budget allow it. It reports
-// whether there is one.
+// repeat picks another server for a request that has already reached a server, if the pool's Retries
+// and the budget allow it. It reports whether it has picked a server.
 func (x *exchange) repeat(budget func() bool) bool {
 	a := &x.attempt
-	if a.repeats >= a.pool.Retries || a.r.Context.Err() != nil || !budget() {
+	if a.repeats >= a.pool.Retries || a.r.Context.Err() != nil {
 		return false
 	}
+
+	// The budget comes last, because the call spends from it.
+	if !budget() {
+		return false
+	}
+
 	a.repeats++
 	return x.pickAnother()
 }

@@ -18,6 +18,7 @@ func (x *exchange) lookup() route.Match {
 		if x.auth.isSubrequest {
 			match.Actions = forSubrequest(*match.Actions)
 		}
+
 		x.actions = match.Actions
 		x.Rule = match.Actions.Rule
 		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
@@ -29,18 +30,40 @@ func (x *exchange) lookup() route.Match {
 
 // run applies a rule's guards, changes the path as the rule says, and runs its action.
 func (x *exchange) run(match *route.Match) {
-	switch {
-	case match.BadPath:
+	if match.BadPath {
 		x.refuse(http.StatusBadRequest)
-	case match.Site == nil:
+		return
+	}
+	if match.Site == nil {
 		x.refuse(http.StatusNotFound)
-	case !x.guard(match):
-	case !match.Rewrite(&x.request):
+		return
+	}
+
+	if !x.guard(match) {
+		return
+	}
+
+	if !match.Rewrite(&x.request) {
 		x.refuse(http.StatusBadRequest)
-	case x.actions.TryFiles == nil:
-		x.runAction(match)
-	case match.TryFiles(&x.request, static.Exists):
-		if x.guard(match) { // the file may have guards of its own
+		return
+	}
+
+	if x.actions.TryFiles != nil {
+		x.tryFiles(match)
+		return
+	}
+
+	x.runAction(match)
+}
+
+// tryFiles runs the action on the first file of try_files that exists, or else takes the fallback.
+func (x *exchange) tryFiles(match *route.Match) {
+	found := match.TryFiles(&x.request, static.Exists)
+
+	switch {
+	case found:
+		// The file may have guards of its own.
+		if x.guard(match) {
 			x.runAction(match)
 		}
 	case x.actions.TryFiles.Else != nil:
@@ -82,15 +105,18 @@ func (x *exchange) passGuards(steps []route.GuardStep) bool {
 	return x.guard(&match)
 }
 
-// withinLimits counts the request against rate limits, once for each however often it is rerouted.
+// withinLimits reports whether the request is within its rate limits. Each limit counts the request
+// only once, however often it is rerouted.
 func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	for _, limit := range limits {
 		if slices.Contains(x.limits, limit.Key) {
 			continue
 		}
 
-		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr()); wait > 0 {
-			x.out.Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
+		wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr())
+		if wait > 0 {
+			seconds := int((wait + time.Second - 1) / time.Second) // rounded up
+			x.out.Header().Set("Retry-After", strconv.Itoa(seconds))
 			return false
 		}
 
@@ -100,10 +126,12 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	return true
 }
 
+// runAction answers or reroutes a request that has passed its guards.
 func (x *exchange) runAction(match *route.Match) {
 	switch a := x.actions; {
 	case a.Redirect != nil:
-		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))
+		location := safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request))
+		x.redirect(location, cmp.Or(a.Redirect.Status, http.StatusFound))
 	case a.Answer != nil:
 		x.answer(a.Answer)
 	case a.Reroute != nil:
@@ -112,13 +140,21 @@ func (x *exchange) runAction(match *route.Match) {
 		x.serveFile(match)
 	case a.Pool == "":
 		x.refuse(http.StatusNotFound)
-	case x.findScript(match):
-		x.usePool(a.Pool)
+	default:
+		if x.findScript(match) {
+			x.usePool(a.Pool)
+		}
 	}
 }
 
+// usePool answers from a pool, through the cache if possible.
 func (x *exchange) usePool(name string) {
-	x.Pool, x.ServerName, x.Retries, x.Cache = name, "", 0, "" // a rerouted request may have been at another pool
+	// A rerouted request may still have the record of another pool.
+	x.Pool = name
+	x.ServerName = ""
+	x.Retries = 0
+	x.Cache = ""
+
 	if x.cacheable() {
 		x.serveCached()
 	} else {

@@ -21,7 +21,11 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 		host = x.serverHost()
 	}
 
-	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
+	b = append(b, r.Method...)
+	b = append(b, ' ')
+	b = append(b, x.target...)
+	b = append(b, " HTTP/1.1\r\n"...)
+
 	b = appendField(b, "Host", host)
 	for i := range x.fields {
 		b = appendField(b, spelled(&x.fields[i]), x.fields[i].Value)
@@ -38,12 +42,15 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 		for _, name := range x.trailerNames() {
 			b = appendField(b, "Trailer", name)
 		}
-	case length > 0 || r.Header.Has("Content-Length") || r.Method == http.MethodPost || r.Method == http.MethodPut || r.Method == http.MethodPatch:
-		b = append(strconv.AppendInt(append(b, "Content-Length: "...), length, 10), "\r\n"...)
+	case length > 0 || r.Header.Has("Content-Length") || expectsBody(r.Method):
+		b = append(b, "Content-Length: "...)
+		b = strconv.AppendInt(b, length, 10)
+		b = append(b, "\r\n"...)
 	}
 
 	if x.upgrade != "" {
-		b = appendField(appendField(b, "Connection", "Upgrade"), "Upgrade", x.upgrade)
+		b = appendField(b, "Connection", "Upgrade")
+		b = appendField(b, "Upgrade", x.upgrade)
 	} else if x.attempt.pool.Reuse.Off {
 		b = appendField(b, "Connection", "close")
 	}
@@ -51,8 +58,13 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	return append(b, "\r\n"...)
 }
 
+// expectsBody reports whether a method usually has a body, so that even an empty body gets a length.
+func expectsBody(method string) bool {
+	return method == http.MethodPost || method == http.MethodPut || method == http.MethodPatch
+}
+
 // spelled returns a header's name for an HTTP/1.1 server. HTTP/2 and net/http lose the client's
-// spelling. Some names then get that of their standard, because small servers compare it exactly.
+// spelling. Some names are then spelled as in their standard, because small servers compare them exactly.
 func spelled(f *message.Field) string {
 	if f.Spelling != "" {
 		return f.Spelling
@@ -77,7 +89,10 @@ func spelled(f *message.Field) string {
 }
 
 func appendField(b []byte, name, value string) []byte {
-	return append(append(append(append(b, name...), ": "...), value...), "\r\n"...)
+	b = append(b, name...)
+	b = append(b, ": "...)
+	b = append(b, value...)
+	return append(b, "\r\n"...)
 }
 
 // appendBody appends a part of the request's body.
@@ -86,9 +101,12 @@ func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
 		return append(b, part...)
 	}
 
+	// An empty chunk would end the body.
 	if len(part) > 0 {
-		b = append(strconv.AppendInt(b, int64(len(part)), 16), "\r\n"...)
-		b = append(append(b, part...), "\r\n"...)
+		b = strconv.AppendInt(b, int64(len(part)), 16)
+		b = append(b, "\r\n"...)
+		b = append(b, part...)
+		b = append(b, "\r\n"...)
 	}
 
 	if !last {
@@ -103,11 +121,23 @@ func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
 	return append(b, "\r\n"...)
 }
 
-// sendsTrailers reports whether the request keeps its trailers. A buffered one gets a length, which
-// leaves no place for them.
+// sendsTrailers reports whether the server gets the request's trailers. A buffered request gets a
+// Content-Length, which rules out trailers.
 func (x *exchange) sendsTrailers() bool {
-	has := x.Request.Body != nil && (x.Request.Header.Has("Trailer") || x.in.ended && len(x.Request.Body.Trailer()) > 0)
-	return has && x.in.spooled == nil && !x.in.buffered()
+	return x.hasTrailers() && x.in.spooled == nil && !x.in.buffered()
+}
+
+// hasTrailers reports whether the client has announced or sent trailers.
+func (x *exchange) hasTrailers() bool {
+	r := x.Request
+	if r.Body == nil {
+		return false
+	}
+	if r.Header.Has("Trailer") {
+		return true
+	}
+
+	return x.in.ended && len(r.Body.Trailer()) > 0
 }
 
 // trailers returns the client's trailers that may go on, once the body has ended.
@@ -154,36 +184,44 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 		defer close(done)
 		defer conn.EndUpload()
 
-		buffer := copyBuffers.Get().(*[copySize]byte)
-		defer copyBuffers.Put(buffer)
-
-		for part, last := x.wire, false; ; {
-			if _, err := conn.Write(part); err != nil || last {
-				return
-			}
-
-			n, err := rest.Read(buffer[:])
-			last = err == io.EOF
-			if err != nil && !last {
-				conn.Abort() // the server must not take the body for complete
-				return
-			}
-
-			part = buffer[:n]
-			if chunked {
-				x.wire = x.appendBody(x.wire[:0], part, true, last)
-				part = x.wire
-			}
-		}
+		x.writeRequest(conn, rest, chunked)
 	}()
 
 	return func() {
 		select {
 		case <-done:
 		default:
+			// The goroutine may be blocked on the server or on the client.
 			conn.Abort()
 			x.in.stop()
 			<-done
+		}
+	}
+}
+
+// writeRequest writes x.wire and then rest, until rest ends or either side fails.
+func (x *exchange) writeRequest(conn *http1.Conn, rest io.Reader, chunked bool) {
+	buffer := copyBuffers.Get().(*[copySize]byte)
+	defer copyBuffers.Put(buffer)
+
+	part := x.wire
+	last := false
+	for {
+		if _, err := conn.Write(part); err != nil || last {
+			return
+		}
+
+		n, err := rest.Read(buffer[:])
+		last = err == io.EOF
+		if err != nil && !last {
+			conn.Abort() // the server must not take the body for complete
+			return
+		}
+
+		part = buffer[:n]
+		if chunked {
+			x.wire = x.appendBody(x.wire[:0], part, true, last)
+			part = x.wire
 		}
 	}
 }

@@ -40,13 +40,24 @@ type stream struct {
 func newStream(x *exchange) (context.Context, *stream) {
 	client := x.attempt.r.Context
 	ctx, cancel := context.WithCancelCause(context.Background())
-	s := &stream{x: x, readTimeout: x.serverRead(), writeTimeout: x.serverWrite(), duplex: x.in.duplex, cancel: cancel}
+
+	s := &stream{
+		x:            x,
+		readTimeout:  x.serverRead(),
+		writeTimeout: x.serverWrite(),
+		duplex:       x.in.duplex,
+		cancel:       cancel,
+	}
 	s.sending.Store(x.attempt.r.ContentLength != 0 && !s.duplex)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.idleTimer = time.AfterFunc(s.timeout()+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
+	// The first timeout includes the time to connect.
+	connectTimeout := cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout)
+	s.idleTimer = time.AfterFunc(s.timeout()+connectTimeout, s.timeOut)
+
+	// The stream ends with the client's context, unless detach has caused that context's end.
 	s.unwatch = context.AfterFunc(client, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -63,6 +74,8 @@ func newStream(x *exchange) (context.Context, *stream) {
 func (s *stream) connected(x *exchange) {
 	s.idleTimer.Reset(s.timeout())
 	x.Connect = time.Since(x.Start)
+
+	// The Transport will read the rest of the body, which then can't be sent again.
 	ended, _ := x.in.state()
 	x.in.streamed = x.in.streamed || !ended
 }
@@ -80,9 +93,11 @@ func (s *stream) responseStarted() {
 	s.relaying.Store(true)
 }
 
+// timeOut cancels an idle stream, unless the stream waits for the client, which has its own timeouts.
 func (s *stream) timeOut() {
 	s.mu.Lock()
-	waitsForClient := s.reading && !s.duplex || s.relaying.Load() // the client has its own timeouts
+	waitsForBody := s.reading && !s.duplex
+	waitsForClient := waitsForBody || s.relaying.Load()
 	s.mu.Unlock()
 
 	if !waitsForClient {
@@ -91,7 +106,7 @@ func (s *stream) timeOut() {
 	}
 }
 
-// detach ends the Transport's read of the client's body, and refuses further ones.
+// detach ends the Transport's read of the client's body, and refuses further reads.
 func (s *stream) detach() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,6 +119,7 @@ func (s *stream) detach() {
 	s.x = nil
 }
 
+// end cancels the stream. It waits for the reads of the client's body, because they use the exchange.
 func (s *stream) end() {
 	s.unwatch()
 	s.cancel(nil)
@@ -116,6 +132,7 @@ func (s *stream) Read(p []byte) (int, error) {
 	s.idleTimer.Reset(s.readTimeout)
 	s.relaying.Store(false)
 	defer s.relaying.Store(true)
+
 	return s.response.Body.Read(p)
 }
 
@@ -143,6 +160,7 @@ func (u streamUpload) Read(p []byte) (int, error) {
 	if err == io.EOF && !u.whole {
 		return u.s.readClient(p)
 	}
+
 	u.s.uploadProgressed(err)
 	return n, err
 }
@@ -155,6 +173,7 @@ func (s *stream) uploadProgressed(err error) {
 	s.idleTimer.Reset(s.timeout())
 }
 
+// readClient reads the client's body on the Transport's goroutine. It fails after detach.
 func (s *stream) readClient(p []byte) (int, error) {
 	s.mu.Lock()
 	x := s.x
@@ -162,6 +181,7 @@ func (s *stream) readClient(p []byte) (int, error) {
 		s.mu.Unlock()
 		return 0, net.ErrClosed
 	}
+
 	s.reading = true
 	s.reads.Add(1)
 	s.mu.Unlock()
@@ -172,9 +192,11 @@ func (s *stream) readClient(p []byte) (int, error) {
 	if err == io.EOF && s.trailer != nil {
 		maps.Copy(s.trailer, x.trailers().Map())
 	}
+
 	s.mu.Lock()
 	s.reading = false
 	s.mu.Unlock()
+
 	return n, err
 }
 

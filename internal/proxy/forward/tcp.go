@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
@@ -83,11 +82,16 @@ func (h *Handler) ServeTCP(c TCPClient) {
 	defer server.Close()
 
 	x.attempt.server.Connected()
-	defer x.attempt.server.Release(upstream.Canceled) // the end of an old connection says nothing of the server's health
 
+	// The end of an old connection says nothing of the server's health.
+	defer x.attempt.server.Release(upstream.Canceled)
+
+	// Without FirstByte, a long connection would count as a slow answer.
 	x.Connect = time.Since(x.Start)
-	x.FirstByte = x.Connect                      // or a long connection would count as a slow answer
-	x.timeout = max(x.timeout, minTunnelTimeout) // either side may also pause in reading, or after the other's half-close
+	x.FirstByte = x.Connect
+
+	// Either side may also pause in reading, or after the other side's half-close.
+	x.timeout = max(x.timeout, minTunnelTimeout)
 
 	x.BytesIn, x.BytesOut = x.runTunnel(c.Conn, server, nil, nil, func() {
 		server.Close()
@@ -110,9 +114,7 @@ func (x *exchange) guardTCP() (status int) {
 	switch {
 	case match.Forbidden:
 		return http.StatusForbidden
-	case !x.admit() || slices.ContainsFunc(match.Limits, func(l *route.Limit) bool {
-		return x.handler.limiter.take(l.Key, l.Limit, x.Client.Addr()) > 0
-	}):
+	case !x.admit() || !x.withinTCPLimits(match.Limits):
 		return http.StatusTooManyRequests
 	case x.actions.Pool == "":
 		return http.StatusNotFound
@@ -122,8 +124,20 @@ func (x *exchange) guardTCP() (status int) {
 	return http.StatusOK
 }
 
-// terminateTLS makes the handshake, if there is one. It comes after the guards because it costs much, and
-// before a server is picked.
+// withinTCPLimits counts the connection against each rate limit, and reports false as soon as a limit refuses it.
+func (x *exchange) withinTCPLimits(limits []*route.Limit) bool {
+	for _, limit := range limits {
+		wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr())
+		if wait > 0 {
+			return false
+		}
+	}
+
+	return true
+}
+
+// terminateTLS makes the handshake, if TLS ends at the proxy. The handshake is expensive, so it comes
+// after the guards. It comes before a server is picked.
 func (x *exchange) terminateTLS(c TCPClient) error {
 	secure, ok := c.Conn.(*tls.Conn)
 	if !ok {
@@ -138,7 +152,7 @@ func (x *exchange) terminateTLS(c TCPClient) error {
 	return err
 }
 
-// connectTCP tries the pool's servers until one accepts. The caller must release that one.
+// connectTCP tries the pool's servers until a server accepts. The caller must release that server.
 func (x *exchange) connectTCP() (conn net.Conn, err error) {
 	a := &x.attempt
 	*a = attempt{r: x.Request, pool: x.config.pools[x.Pool], servers: x.handler.options.Pools.Pool(x.Pool)}
@@ -148,7 +162,8 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 
 	a.pick.Key = x.Client.Addr().String()
 
-	for a.next, err = a.servers.Pick(x.handler.closing, a.pick); a.next != nil; x.Retries++ {
+	a.next, err = a.servers.Pick(x.handler.closing, a.pick)
+	for a.next != nil {
 		a.server = a.next
 		a.next = nil
 		x.ServerName = a.server.Address()
@@ -167,8 +182,8 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 		a.server.Release(upstream.Refused)
 		x.retryConnect()
 
-		if a.next == nil {
-			break
+		if a.next != nil {
+			x.Retries++
 		}
 	}
 

@@ -22,15 +22,16 @@ import (
 // minTunnelTimeout lets a WebSocket without pings stay open under the default timeout.
 const minTunnelTimeout = time.Hour
 
-// upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). Those that carry further HTTP
-// requests are refused, because those requests would pass no guard.
+// upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). It returns ""
+// if a protocol carries further HTTP requests, because these requests would pass no guard.
 func upgradeOf(r *message.Request) string {
 	if r.Version != message.HTTP11 || r.ContentLength != 0 || !r.Header.HasToken("Connection", "upgrade") {
 		return ""
 	}
 
 	protocols := r.Header.Join("Upgrade", ", ")
-	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), func(r rune) bool { return !httpguts.IsTokenRune(r) }) {
+	isSeparator := func(c rune) bool { return !httpguts.IsTokenRune(c) }
+	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), isSeparator) {
 		if strings.HasPrefix(word, "h2") || word == "http" || word == "tls" {
 			return ""
 		}
@@ -43,16 +44,21 @@ func upgradeOf(r *message.Request) string {
 func (x *exchange) tunnel(conn *http1.Conn) error {
 	h := x.out.Header()
 	protocol := h.Get("Upgrade")
-	if x.upgrade == "" || protocol == "" || !httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol) {
+	requested := x.upgrade != "" && protocol != "" && httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol)
+	if !requested {
 		return fmt.Errorf("the server switched to %.40q, which the client did not ask for", protocol)
 	}
+
 	x.handler.tunnels.Add(1)
 	defer x.handler.tunnels.Add(-1)
-	client, fromClient, err := x.out.client.(message.Hijacker).Hijack() // as all of HTTP/1.1 are
+
+	// Only an HTTP/1.1 client can upgrade, and each such client is a Hijacker.
+	client, fromClient, err := x.out.client.(message.Hijacker).Hijack()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	x.Status = http.StatusSwitchingProtocols
 	x.out.hijacked = true
 	server, fromServer := conn.Hijack()
@@ -61,30 +67,38 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	x.out.edit(h, http.StatusSwitchingProtocols)
 	h.Del("Content-Length")
 	h.Update(message.Header{{Name: "Connection", Value: "Upgrade"}, {Name: "Upgrade", Value: protocol}})
+
 	head := []byte("HTTP/1.1 101 Switching Protocols\r\n")
 	for _, f := range *h {
 		head = appendField(head, f.Spelled(), f.Value)
 	}
-	head = append(append(head, "\r\n"...), fromServer...)
+	head = append(head, "\r\n"...)
+	head = append(head, fromServer...)
 
 	in, out := x.runTunnel(client, server, head, fromClient, func() {
 		conn.Abort()
 		client.Close()
 	})
+
 	x.BytesIn = int64(len(fromClient)) + in
 	x.BytesOut = int64(len(fromServer)) + out
 	return nil
 }
 
-// runTunnel sends each side its first bytes, and then copies in both directions until the connections end. It returns the
-// bytes that it has read from the client and from the server.
+// runTunnel sends each side its first bytes, and then copies in both directions until the
+// connections end. It returns how many bytes it has read from the client and from the server.
 func (x *exchange) runTunnel(client, server net.Conn, toClient, toServer []byte, closeBoth func()) (in, out int64) {
-	set := x.transfer().Tunnel
-	t := &tunnel{timeout: cmp.Or(set, max(x.timeout, minTunnelTimeout)), close: closeBoth}
-	c := side{client, cmp.Or(set, x.clientRead()), cmp.Or(set, x.clientWrite())}
-	s := side{server, cmp.Or(set, x.serverRead()), cmp.Or(set, x.serverWrite())}
-	defer context.AfterFunc(x.handler.closing, t.close)()
-	defer x.attempt.server.AfterDown(t.close)()
+	// The rule's tunnel timeout, if it has one, replaces all other timeouts.
+	override := x.transfer().Tunnel
+	t := &tunnel{timeout: cmp.Or(override, max(x.timeout, minTunnelTimeout)), close: closeBoth}
+	c := side{client, cmp.Or(override, x.clientRead()), cmp.Or(override, x.clientWrite())}
+	s := side{server, cmp.Or(override, x.serverRead()), cmp.Or(override, x.serverWrite())}
+
+	unwatchHandler := context.AfterFunc(x.handler.closing, t.close)
+	defer unwatchHandler()
+
+	unwatchServer := x.attempt.server.AfterDown(t.close)
+	defer unwatchServer()
 
 	received := make(chan int64)
 	go func() { received <- t.copy(s, c, toServer) }()
@@ -113,32 +127,36 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 
 	// A quiet connection waits with a small buffer, and a busy one borrows a large one.
 	small := make([]byte, 2<<10)
-	for n := 0; err == nil; total += int64(n) {
+	n := 0
+	for err == nil {
 		if n < len(small) {
 			n, err = t.copyOnce(to, from, small)
-			continue
+		} else {
+			large := copyBuffers.Get().(*[copySize]byte)
+			n, err = t.copyOnce(to, from, large[:])
+			copyBuffers.Put(large)
 		}
 
-		large := copyBuffers.Get().(*[copySize]byte)
-		n, err = t.copyOnce(to, from, large[:])
-		copyBuffers.Put(large)
+		total += int64(n)
 	}
 
-	half, ok := to.Conn.(interface{ CloseWrite() error })
-	if err != io.EOF || !ok || half.CloseWrite() != nil {
+	// A clean end is passed on as a half-close. Anything else ends both directions.
+	if err != io.EOF || !to.closeWrite() {
 		t.close()
 		return total
 	}
 
+	// The other direction may be blocked in a read, with the deadline of an open tunnel.
 	t.halfClosed.Store(true)
 	_ = to.SetReadDeadline(time.Now().Add(to.readTimeout))
 	return total
 }
 
+// copyOnce passes on the bytes of one read.
 func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
-	timeout := t.timeout
 	readsBefore := t.reads.Load()
 
+	timeout := t.timeout
 	if t.halfClosed.Load() {
 		timeout = from.readTimeout
 	}
@@ -153,6 +171,7 @@ func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
 		}
 	}
 
+	// A timeout does not count if the other direction has been active meanwhile.
 	if errors.Is(err, os.ErrDeadlineExceeded) && t.reads.Load() != readsBefore {
 		return n, nil
 	}
@@ -160,10 +179,17 @@ func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
 	return n, err
 }
 
+// closeWrite closes the sending half of the connection, and reports whether that was possible.
+func (s side) closeWrite() bool {
+	half, ok := s.Conn.(interface{ CloseWrite() error })
+	return ok && half.CloseWrite() == nil
+}
+
 func (s side) write(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
+
 	_ = s.SetWriteDeadline(time.Now().Add(s.writeTimeout))
 	_, err := s.Write(p)
 	return err

@@ -11,11 +11,16 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// maxPerWrite bytes must reach the client within its timeout.
+// maxPerWrite is how many bytes a client must take within one write timeout.
 const maxPerWrite = 128 << 10
 
-// A responseWriter is the way of every response to the client, whether it comes from a server, the cache or the proxy.
-// It applies the rule's error pages, header edits, gzip and timeout.
+// bodyHeaders describe a server's body, and are wrong for an error page that replaces the body.
+var bodyHeaders = []string{
+	"Content-Encoding", "Content-Range", "Content-Disposition", "Etag", "Last-Modified", "Trailer",
+}
+
+// A responseWriter sends every response to the client, whether it comes from a server, the cache or
+// the proxy. It applies the rule's error pages, header edits, gzip and timeout.
 type responseWriter struct {
 	x      *exchange
 	client message.Client
@@ -37,11 +42,12 @@ func (w *responseWriter) SetTrailer(h message.Header) {
 	w.client.SetTrailer(h)
 }
 
+// WriteHeader begins the final response, unless a detour replaces it. It ignores interim statuses and further calls.
 func (w *responseWriter) WriteHeader(status int) {
 	x := w.x
 	h := w.Header()
 
-	if x.Status != 0 || status < 200 {
+	if x.Status != 0 || status < http.StatusOK {
 		return
 	}
 
@@ -52,12 +58,14 @@ func (w *responseWriter) WriteHeader(status int) {
 		return
 	}
 
-	status = x.Status // an error page may have another
+	// An error page may have changed the status.
+	status = x.Status
+
 	var replacement page
 	if !w.own {
 		replacement, w.replaced = x.errorPage(status, true)
 		if w.replaced {
-			for _, name := range []string{"Content-Encoding", "Content-Range", "Content-Disposition", "Etag", "Last-Modified", "Trailer"} {
+			for _, name := range bodyHeaders {
 				h.Del(name)
 			}
 			replacement.setHeaders(h)
@@ -69,7 +77,7 @@ func (w *responseWriter) WriteHeader(status int) {
 	}
 
 	w.edit(h, status)
-	if x.actions != nil && x.actions.Compress != nil && *x.actions.Compress && !w.replaced {
+	if x.actions != nil && isOn(x.actions.Compress) && !w.replaced {
 		w.startGzip(status, h)
 	}
 
@@ -81,6 +89,16 @@ func (w *responseWriter) WriteHeader(status int) {
 	}
 }
 
+// restart forgets a response that was not sent, so that a detour can begin its own response.
+func (w *responseWriter) restart() {
+	w.Header().Reset()
+	w.x.Status = 0
+	w.own = false
+	w.replaced = false
+	w.diverted = false
+}
+
+// edit applies the rule to a response's headers, and lets the cache drop what the response makes stale.
 func (w *responseWriter) edit(h *message.Header, status int) {
 	if w.x.actions == nil {
 		return
@@ -88,7 +106,9 @@ func (w *responseWriter) edit(h *message.Header, status int) {
 
 	if !w.own {
 		w.x.rewriteLocation(h)
-		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, *h) // also where this rule has no cache
+
+		// Another rule may have cached the page, even if this rule has no cache.
+		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, *h)
 	}
 
 	w.x.editResponse(h, status)
@@ -99,11 +119,14 @@ func (w *responseWriter) edit(h *message.Header, status int) {
 
 // interim passes on a 1xx response, whose headers are in Header.
 func (w *responseWriter) interim(status int) {
-	if status != http.StatusContinue && w.x.Request.Version != message.HTTP10 {
-		dropHopByHop(w.Header())
-		w.client.SetWriteTimeout(w.x.clientWrite())
-		w.client.WriteHeader(status)
+	// The front sends "100 Continue" itself, and HTTP/1.0 has no interim responses.
+	if status == http.StatusContinue || w.x.Request.Version == message.HTTP10 {
+		return
 	}
+
+	dropHopByHop(w.Header())
+	w.client.SetWriteTimeout(w.x.clientWrite())
+	w.client.WriteHeader(status)
 }
 
 func (w *responseWriter) Write(p []byte) (int, error) {
@@ -126,7 +149,7 @@ func (w toClient) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && w.err == nil {
 		var n int
 		n, w.err = w.client.Write(p[:min(len(p), maxPerWrite)])
-		written = written + n
+		written += n
 		p = p[n:]
 	}
 
@@ -140,6 +163,7 @@ func (w *responseWriter) Flush() error {
 	if w.diverted {
 		return nil
 	}
+
 	if w.gzip != nil {
 		_ = w.gzip.Flush() // the error is in w.err
 	}
