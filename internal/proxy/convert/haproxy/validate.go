@@ -9,21 +9,104 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// validate returns an error for the first line that haproxy -c refuses, even if the line needs no translation.
+// validate returns an error for the first line that "haproxy -c" would refuse. It also checks the
+// lines that need no translation.
 func validate(sections []*section) error {
-	taken := map[string]bool{}
+	taken := map[proxyName]bool{}
 	for _, s := range sections {
-		if err := s.checkHead(taken); err != nil {
+		if err := s.checkHead(); err != nil {
 			return s.head.invalid(err)
 		}
 
-		declared := map[string]bool{}
-		for _, l := range s.lines {
-			err := s.checkForm(l)
-			if err == nil && has(alsoDefaults, s.kind()) {
-				err = checkNames(l, declared)
+		if err := s.claimRoles(taken); err != nil {
+			return s.head.invalid(err)
+		}
+
+		if err := s.checkLines(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// invalid adds the line's position and keyword to err.
+func (l *line) invalid(err error) error {
+	return fmt.Errorf("%s:%d: %q: %w", l.File, l.Line.Line, l.Keyword, err)
+}
+
+var validName = lazy.Compile(`^[\w.:-]+$`)
+
+// checkHead checks the arguments in the first line of a section.
+func (s *section) checkHead() error {
+	args := s.head.words[1:]
+
+	// Up to HAProxy 1.5, an address could follow the name.
+	if has("frontend listen", s.kind()) && strings.Contains(at(args, 1), ":") {
+		args = slices.Concat(args[:1], args[2:])
+	}
+
+	switch {
+	case len(args) == 0 && has("global defaults traces crt-store", s.kind()):
+	// These sections need no name.
+	case s.kind() == "global":
+		return errors.New("expected no arguments")
+	case len(args) != 1 || !validName.MatchString(args[0]):
+		return errors.New("expected one name of letters, digits and .:-_")
+	}
+
+	return nil
+}
+
+// roles lists what each kind of section acts as.
+var roles = map[string][]string{
+	"frontend": {"frontend"},
+	"backend":  {"backend"},
+	"listen":   {"frontend", "backend"},
+}
+
+// A proxyName must be unique in a configuration. A frontend and a backend may have the same name.
+type proxyName struct{ role, name string }
+
+// claimRoles adds the section's name to taken, for each of its roles. If the section inherits rules,
+// it also reserves its defaults for that role.
+func (s *section) claimRoles(taken map[proxyName]bool) error {
+	inheritsRules := s.defaults != nil && slices.ContainsFunc(s.defaults.lines, isRule)
+
+	for _, role := range roles[s.kind()] {
+		name := proxyName{role, s.name()}
+		if taken[name] {
+			return fmt.Errorf("an earlier %s has this name", role)
+		}
+		taken[name] = true
+
+		if inheritsRules {
+			if s.defaults.role != "" && s.defaults.role != role {
+				return errors.New("frontends and backends can't share defaults that have rules")
 			}
-			if err != nil {
+			s.defaults.role = role
+		}
+	}
+
+	return nil
+}
+
+// checkLines checks the lines below a section's first line.
+func (s *section) checkLines() error {
+	declaresNames := has(alsoDefaults, s.kind())
+	names := sectionNames{
+		acls:           map[string]bool{},
+		servers:        map[string]bool{},
+		usedPredefined: map[string]bool{},
+	}
+
+	for _, l := range s.lines {
+		if err := s.checkForm(l); err != nil {
+			return l.invalid(err)
+		}
+
+		if declaresNames {
+			if err := names.check(l); err != nil {
 				return l.invalid(err)
 			}
 		}
@@ -32,72 +115,72 @@ func validate(sections []*section) error {
 	return nil
 }
 
-func (l *line) invalid(err error) error {
-	return fmt.Errorf("%s:%d: %q: %w", l.File, l.Line.Line, l.Keyword, err)
+const ruleWords = "http-request http-response http-after-response tcp-request"
+
+func isRuleWord(word string) bool { return has(ruleWords, word) }
+
+func isRule(l *line) bool { return isRuleWord(l.word(0)) }
+
+// checkForm checks a line against the grammar. An unknown keyword is not an error: the line is only
+// marked, so that the import can go on.
+func (s *section) checkForm(l *line) error {
+	if has(otherSections[s.kind()], l.word(0)) {
+		return nil
+	}
+
+	f, args := formOf(l.words)
+	if f == nil {
+		if l.err != nil {
+			l.Refuse("%v", l.err)
+		} else {
+			l.unknown = true
+		}
+		return nil
+	}
+
+	if err := s.checkPlacement(l, f); err != nil {
+		return err
+	}
+
+	return s.checkArguments(l, f, args)
 }
 
-var (
-	validName = lazy.Compile(`^[\w.:-]+$`)
-	roles     = map[string][]string{"frontend": {"frontend"}, "backend": {"backend"}, "listen": {"frontend", "backend"}}
-)
+// checkPlacement checks that the section may contain a line of the form f.
+func (s *section) checkPlacement(l *line, f *form) error {
+	kind := s.kind()
+	keyword := l.word(0)
 
-// checkHead checks the first line of a section, and adds its name to taken.
-func (s *section) checkHead(taken map[string]bool) error {
-	args := s.head.words[1:]
-	if has("frontend listen", s.kind()) && strings.Contains(at(args, 1), ":") { // an address, up to HAProxy 1.5
-		args = slices.Concat(args[:1], args[2:])
+	frontendRuleInBackend := kind == "backend" && keyword == "tcp-request" && l.forFrontends()
+	if !has(f.sections, kind) || frontendRuleInBackend {
+		return fmt.Errorf("it can't stand in a %s section", kind)
 	}
 
-	switch {
-	case len(args) == 0 && has("global defaults traces crt-store", s.kind()):
-	case s.kind() == "global":
-		return errors.New("expected no arguments")
-	case len(args) != 1 || !validName.MatchString(args[0]):
-		return errors.New("expected one name of letters, digits and .:-_")
+	if kind == "global" && keyword == "log" && l.word(1) == "global" {
+		return errors.New("expected a target and a facility in the global section")
 	}
 
-	for _, role := range roles[s.kind()] {
-		if taken[role+" "+s.name()] {
-			return fmt.Errorf("an earlier %s has this name", role)
-		}
-
-		taken[role+" "+s.name()] = true
-
-		if d := s.defaults; d != nil && slices.ContainsFunc(d.lines, isRule) {
-			if d.role != "" && d.role != role {
-				return errors.New("frontends and backends can't share defaults that have rules")
-			}
-			d.role = role
-		}
+	unnamedDefaults := kind == "defaults" && s.name() == ""
+	if unnamedDefaults && (isRule(l) || keyword == "acl") {
+		return errors.New("give the defaults section a name")
 	}
 
 	return nil
 }
 
-const ruleWords = "http-request http-response http-after-response tcp-request"
-
-func isRule(l *line) bool { return has(ruleWords, l.word(0)) }
-
-func (s *section) checkForm(l *line) error {
-	f, args := formOf(l.words)
-	inUnnamedDefaults := s.kind() == "defaults" && s.name() == ""
-	switch {
-	case has(otherSections[s.kind()], l.word(0)):
-	case f == nil && l.err != nil:
-		l.Refuse("%v", l.err)
-	case f == nil:
-		l.unknown = true
-	case !has(f.sections, s.kind()), s.kind() == "backend" && l.forFrontends() && l.word(0) == "tcp-request":
-		return fmt.Errorf("it can't stand in a %s section", s.kind())
-	case s.kind() == "global" && l.word(0) == "log" && l.word(1) == "global":
-		return errors.New("expected a target and a facility in the global section")
-	case inUnnamedDefaults && (isRule(l) || l.word(0) == "acl"):
-		return errors.New("give the defaults section a name")
-	case has("default-server server bind", l.word(0)) && slices.ContainsFunc(args, func(word string) bool { return has(ruleWords, word) }):
+// checkArguments checks the arguments of a line of the form f.
+func (s *section) checkArguments(l *line, f *form, args []string) error {
+	takesOptions := has("default-server server bind", l.word(0))
+	if takesOptions && slices.ContainsFunc(args, isRuleWord) {
 		return errors.New("expected a new line before the rule")
-	case has("use_backend default_backend", l.word(0)) && has("backend listen", s.kind()) && l.word(1) == s.name():
+	}
+
+	picksBackend := has("use_backend default_backend", l.word(0))
+	namesItself := has("backend listen", s.kind()) && l.word(1) == s.name()
+	if picksBackend && namesItself {
 		return errors.New("expected the name of another backend")
-	case l.err == nil && !f.usage.Allows(args):
+	}
+
+	if l.err == nil && !f.usage.Allows(args) {
 		return fmt.Errorf("expected %s", f.usage.Text)
 	}
 
@@ -106,41 +189,79 @@ func (s *section) checkForm(l *line) error {
 
 // forFrontends reports whether a rule has no effect in a proxy that acts as the backend.
 func (l *line) forFrontends() bool {
-	return has("use_backend monitor-uri", l.word(0)) ||
-		l.word(0) == "tcp-request" && has("connection session", l.word(1))
+	if l.word(0) == "tcp-request" {
+		return has("connection session", l.word(1))
+	}
+	return has("use_backend monitor-uri", l.word(0))
 }
 
 // untranslated are HAProxy's built-in ACLs that the table predefined lacks.
-const untranslated = "HTTP_1.0 HTTP_1.1 HTTP_2.0 HTTP_3.0 HTTP_CONTENT HTTP_URL_ABS HTTP_URL_SLASH HTTP_URL_STAR RDP_COOKIE REQ_CONTENT"
+const untranslated = "HTTP_1.0 HTTP_1.1 HTTP_2.0 HTTP_3.0 HTTP_CONTENT HTTP_URL_ABS HTTP_URL_SLASH HTTP_URL_STAR " +
+	"RDP_COOKIE REQ_CONTENT"
 
-// checkNames checks the names that a line declares and uses. declared has the names from the section's earlier lines.
-func checkNames(l *line, declared map[string]bool) error {
-	_, conditional := phaseOf[l.word(0)]
-	switch key := l.word(0) + " " + l.word(1); {
-	case l.word(0) == "acl" && isOr(l.word(1)):
-		return errors.New("this name is an operator: choose another")
+// sectionNames has the names in the lines of a section that have been checked so far.
+type sectionNames struct {
+	acls           map[string]bool
+	servers        map[string]bool
+	usedPredefined map[string]bool // the predefined ACLs that conditions have used
+}
 
-	case l.word(0) == "server" && declared[key] && l.err == nil && !slices.Contains(l.words, "id"):
-		return errors.New("an earlier server has this name")
+// check checks and records the names that the section's next line declares or uses.
+func (n *sectionNames) check(l *line) error {
+	name := l.word(1)
 
-	case has("acl server", l.word(0)):
-		l.extends = declared["predefined "+l.word(1)]
-		declared[key] = true
-
-	case (conditional || key == "stats admin" || key == "stats http-request") && l.err == nil:
-		_, condition := l.cutCondition()
-		terms, err := parseCondition(condition)
-		for _, o := range slices.Concat(terms...) {
-			if o.name == "" || declared["acl "+o.name] {
-				continue
-			} else if predefined[o.name] == "" && !has(untranslated, o.name) {
-				return fmt.Errorf("no earlier ACL of the section has the name %q", o.name)
-			}
-			declared["predefined "+o.name] = true
+	switch l.word(0) {
+	case "acl":
+		if isOr(name) {
+			return errors.New("this name is an operator: choose another")
 		}
 
-		return err
+		l.extends = n.usedPredefined[name]
+		n.acls[name] = true
+
+	case "server":
+		// A server may repeat a name if it has an ID.
+		if n.servers[name] && l.err == nil && !slices.Contains(l.words, "id") {
+			return errors.New("an earlier server has this name")
+		}
+
+		n.servers[name] = true
+
+	default:
+		if l.takesCondition() && l.err == nil {
+			return n.checkCondition(l)
+		}
 	}
 
 	return nil
+}
+
+// checkCondition checks that each ACL in a line's condition is predefined, or declared by an earlier line.
+func (n *sectionNames) checkCondition(l *line) error {
+	_, condition := l.cutCondition()
+	terms, syntaxErr := parseCondition(condition)
+
+	for _, operand := range slices.Concat(terms...) {
+		name := operand.name
+		if name == "" || n.acls[name] {
+			continue
+		}
+
+		isPredefined := predefined[name] != "" || has(untranslated, name)
+		if !isPredefined {
+			return fmt.Errorf("no earlier ACL of the section has the name %q", name)
+		}
+
+		n.usedPredefined[name] = true
+	}
+
+	return syntaxErr
+}
+
+// takesCondition reports whether a line may end in "if" or "unless" and a condition.
+func (l *line) takesCondition() bool {
+	if _, ok := phaseOf[l.word(0)]; ok {
+		return true
+	}
+	return l.word(0) == "stats" && has("admin http-request", l.word(1))
 }
