@@ -18,11 +18,12 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// Separate starts the helper of a proxy that root has started, and makes o use it. Start then turns
-// this whole process into the user, before it accepts a connection. source goes to the helper's
-// load function. Call stop last.
+// Separate starts the privileged helper of a proxy that root has started, and makes o use it. Start
+// later drops this whole process to user, before it accepts a connection. source is passed to the
+// helper's load function. Call stop after the proxy has ended.
 func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], source S, user privsep.User) (stop func(), err error) {
-	h, err := helper.Start(HelperSettings[S]{source, helperOptions{o.Socket, o.State, o.Command, user.UID, o.Predecessor != nil}})
+	options := helperOptions{o.Socket, o.State, o.Command, user.UID, o.Predecessor != nil}
+	h, err := helper.Start(HelperSettings[S]{source, options})
 	if err != nil {
 		return nil, err
 	}
@@ -43,18 +44,23 @@ func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], sourc
 	return h.Close, nil
 }
 
-// dropRoot does nothing without a helper.
+// dropRoot switches the process to the proxy's user, and warns of files to which that user has too
+// little or too much access. It does nothing without a helper.
 func (o *Options) dropRoot() error {
 	if o.helper == nil {
 		return nil
 	}
+
+	// Go reads the CA certificates only once, and these files may be readable only by root.
 	if os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != "" {
-		_, _ = x509.SystemCertPool() // Go reads them once, and they may be root's
+		_, _ = x509.SystemCertPool()
 	}
 
-	if warning, err := privsep.Drop(o.user); err != nil {
+	warning, err := privsep.Drop(o.user)
+	if err != nil {
 		return err
-	} else if warning != "" {
+	}
+	if warning != "" {
 		o.Log.Warn("The proxy " + warning)
 		return nil
 	}
@@ -84,7 +90,7 @@ func systemFiles() map[string]uint32 {
 }
 
 // CheckWithoutRoot returns notes on the files that a proxy may be unable to use once it has dropped
-// root. They stand in line 1 of file.
+// root. Each note is reported at line 1 of file, which is the configuration file.
 func CheckWithoutRoot(file string, c *model.Config) (notes []syntax.Finding) {
 	note := func(path string, cure any) {
 		reason := fmt.Sprintf("a proxy that root starts may be unable to use %s: %v", path, cure)

@@ -51,7 +51,8 @@ var variables = map[string]model.Template{
 	"ssl_early_data":            "",
 }
 
-// families are the beginnings of the names that end in the name of a header, a cookie or a parameter.
+// families maps the prefix of a variable such as $http_accept or $cookie_id to the kind of
+// placeholder that replaces it. The rest of the variable's name is a header, a cookie or a parameter.
 var families = map[string]string{
 	"http_":          "header",
 	"sent_http_":     "response",
@@ -60,14 +61,14 @@ var families = map[string]string{
 	"arg_":           "query",
 }
 
-// derived are the variables that a map makes from another.
+// derived are the variables that have no placeholder, each with a map that computes its value.
 var derived = map[string]model.Map{
 	"https":    {Of: "{scheme}", Cases: []model.Case{{Pattern: "https", Value: "on"}}},
 	"is_args":  {Of: "{query}", Cases: []model.Case{{Pattern: "?*", Value: "?"}}},
 	"and_args": {Of: "{query}", Cases: []model.Case{{Pattern: "?*", Value: "&{query}"}}},
 }
 
-// variableName returns the name in $name or ${name}. Its case does not count.
+// variableName returns the name in $name or ${name}, in lower case because nginx ignores the case.
 func variableName(text string) string { return strings.ToLower(strings.Trim(text, "${}")) }
 
 // builtIn returns the template of a variable that has the same meaning everywhere.
@@ -94,12 +95,14 @@ func isBuiltIn(text string) bool {
 	return variables[name] != "" || name == "limit_rate" || strings.HasPrefix(name, "http_")
 }
 
-// A scope has the variables at one place in a server. Its methods copy what they change.
+// A scope has the variables at one point in a server block. Its methods replace vars instead of
+// changing it, so copies of a scope don't affect each other.
 type scope struct {
 	*tables
 	at   *location
 	vars map[string]model.Template
-	// The expression whose groups {1} to {9} stand for, and the text that it has matched.
+
+	// {1} to {9} stand for the capture groups of the regular expression matched, applied to subject.
 	matched pattern
 	subject model.Template
 }
@@ -109,16 +112,18 @@ func (s *scope) define(name string, value model.Template) {
 	s.vars[name] = value
 }
 
-// template translates a text with variables for the result.
+// template translates a text with variables, and marks the maps that it uses as needed in the output.
 func (s *scope) template(text string) (model.Template, error) {
 	if !httpguts.ValidHeaderFieldValue(text) {
 		return "", fmt.Errorf("%q has a control character", text)
 	}
+
 	t, err := s.expand(text)
 	return s.need(t), err
 }
 
-// expand translates a text that may never reach the result.
+// expand translates a text with variables. Unlike template, it marks no map as needed, because the
+// text may never reach the output.
 func (s *scope) expand(text string) (out model.Template, err error) {
 	for {
 		at := variable.FindStringIndex(text)
@@ -127,12 +132,13 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 		}
 
 		written := strings.Trim(text[at[0]:at[1]], "${}")
-		out = out + route.QuoteTemplate(text[:at[0]])
+		out += route.QuoteTemplate(text[:at[0]])
 		text = text[at[1]:]
 
+		// The pair $is_args$args has a placeholder of its own.
 		next := variable.FindString(text)
 		if written == "is_args" && strings.HasPrefix(text, next) && variables[variableName(next)] == "{query}" {
-			out = out + "{query_suffix}"
+			out += "{query_suffix}"
 			text = text[len(next):]
 			continue
 		}
@@ -147,6 +153,7 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 	}
 }
 
+// value returns the template for a variable, whose name is spelled as in the file.
 func (s *scope) value(written string) (model.Template, error) {
 	name := strings.ToLower(written)
 	if value, ok := s.vars[name]; ok {
@@ -159,7 +166,8 @@ func (s *scope) value(written string) (model.Template, error) {
 		return value, nil
 	} else if m, ok := derived[name]; ok {
 		return s.add(name, m, nil), nil
-	} else if own, ok := strings.CutPrefix(written, "cookie_"); ok && own != "" { // Drover minds its case
+	} else if own, ok := strings.CutPrefix(written, "cookie_"); ok && own != "" {
+		// Drover's cookie names are case-sensitive, so the name keeps its spelling.
 		return model.Template("{cookie." + own + "}"), nil
 	} else if value, ok := builtIn(name); ok {
 		return value, nil
@@ -168,8 +176,8 @@ func (s *scope) value(written string) (model.Template, error) {
 	return "", fmt.Errorf("the proxy has no variable like $%s here", name)
 }
 
-// match defines the capture groups of a regular expression as variables of the scope. As in nginx, earlier groups stay
-// only if they have names.
+// match defines a variable for each capture group of the regular expression p, applied to subject.
+// As in nginx, the numbered groups of an earlier expression are dropped, and its named groups stay.
 func (s *scope) match(subject model.Template, p pattern) {
 	vars := map[string]model.Template{}
 	for name, value := range s.vars {
@@ -182,7 +190,8 @@ func (s *scope) match(subject model.Template, p pattern) {
 		vars[strconv.Itoa(i)] = ""
 		if i < len(p.groups) {
 			group := model.Template(fmt.Sprintf("{%d}", i))
-			vars[strconv.Itoa(i)], vars[strings.ToLower(p.groups[i])] = group, group
+			vars[strconv.Itoa(i)] = group
+			vars[strings.ToLower(p.groups[i])] = group
 		}
 	}
 
@@ -191,7 +200,8 @@ func (s *scope) match(subject model.Template, p pattern) {
 	s.matched = p
 }
 
-// lasting returns a template that keeps its meaning under another expression: a map stands for each group.
+// lasting returns t in a form that keeps its value after another regular expression has matched.
+// Each capture group in t is replaced by a map that repeats the current match.
 func (s *scope) lasting(t model.Template) model.Template {
 	return model.Template(placeholder.ReplaceAllStringFunc(string(t), func(text string) string {
 		if !isGroup(text[1 : len(text)-1]) {
