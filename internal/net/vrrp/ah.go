@@ -13,26 +13,42 @@ import (
 // adverts under auth_type AH.
 const protocolAH = 51
 
+// The layout of an IPv4 header without options (RFC 791, Section 3.1).
 const (
-	ipHeaderSize = 20
-	ttlOffset    = 8
-	ahSize       = 24 // with an ICV of 96 bits
-	icvSize      = 12
-	icvOffset    = ipHeaderSize + ahSize - icvSize
+	ipHeaderSize       = 20
+	ipVersionAndLength = 0x45 // the first byte: version 4, and five words of 32 bits
+	ttlOffset          = 8
+	ipChecksumOffset   = 10
+)
+
+// The layout of the Authentication Header, which follows the IP header.
+const (
+	ahSize        = 24           // with an ICV of 96 bits
+	ahLengthField = ahSize/4 - 2 // in words of 32 bits, without the first two
+	icvSize       = 12
+	icvOffset     = ipHeaderSize + ahSize - icvSize
 )
 
 // wrapAH returns a complete IPv4 datagram that carries the advert behind an Authentication Header,
 // signed with HMAC-MD5-96 (RFC 2403). The SPI is the source address, as in keepalived.
-func wrapAH(advert []byte, source, to netip.Addr, sequence uint32, password [authSize]byte, ttl byte, withTTL bool) []byte {
-	id := uint16(sequence) | 1 // the kernel would replace an ID of 0, and invalidate the ICV
+func wrapAH(
+	advert []byte, source, to netip.Addr, sequence uint32, password [authSize]byte, ttl byte, withTTL bool,
+) []byte {
 	ah := make([]byte, ahSize)
 	ah[0] = Protocol
-	ah[1] = ahSize/4 - 2
+	ah[1] = ahLengthField
 	copy(ah[4:], source.AsSlice())
 	binary.BigEndian.PutUint32(ah[8:], sequence)
 
-	b := append(append(ipv4Header(protocolAH, ahSize+len(advert), id, source, to), ah...), advert...)
+	// The kernel would replace an ID of 0, and so invalidate the ICV.
+	id := uint16(sequence) | 1
+
+	b := ipv4Header(protocolAH, ahSize+len(advert), id, source, to)
 	b[ttlOffset] = ttl
+	b = append(b, ah...)
+	b = append(b, advert...)
+
+	// The ICV comes last, because it covers the whole datagram.
 	copy(b[icvOffset:], icv(b, password, withTTL))
 
 	return b
@@ -41,13 +57,13 @@ func wrapAH(advert []byte, source, to netip.Addr, sequence uint32, password [aut
 // ahDatagrams returns the AH datagrams that carry an advert to one address. Drover 0.1.0 includes
 // the TTL in the ICV for unicast too. A peer that does so gets both forms, so that a pair can be
 // upgraded one director at a time.
-func (x *router) ahDatagrams(advert []byte, source, to netip.Addr) (all [][]byte) {
-	ttl := byte(cmp.Or(x.TTL, maxTTL))
-	if to.IsMulticast() || x.includesTTL[to] {
-		all = append(all, wrapAH(advert, source, to, x.next(), x.Password, ttl, true))
+func (vr *router) ahDatagrams(advert []byte, source, to netip.Addr) (all [][]byte) {
+	ttl := byte(cmp.Or(vr.TTL, maxTTL))
+	if to.IsMulticast() || vr.includesTTL[to] {
+		all = append(all, wrapAH(advert, source, to, vr.nextSequence(), vr.Password, ttl, true))
 	}
 	if !to.IsMulticast() {
-		all = append(all, wrapAH(advert, source, to, x.next(), x.Password, ttl, false))
+		all = append(all, wrapAH(advert, source, to, vr.nextSequence(), vr.Password, ttl, false))
 	}
 
 	return all
@@ -63,7 +79,7 @@ func icv(datagram []byte, password [authSize]byte, withTTL bool) []byte {
 
 	b[1] = 0      // type of service
 	clear(b[6:8]) // flags and offset
-	clear(b[10:12])
+	clear(b[ipChecksumOffset : ipChecksumOffset+2])
 	clear(b[icvOffset : icvOffset+icvSize])
 
 	mac := hmac.New(md5.New, password[:])
@@ -73,14 +89,16 @@ func icv(datagram []byte, password [authSize]byte, withTTL bool) []byte {
 
 // unwrapAH returns the advert inside an AH datagram, or nil if it holds none. It does not verify the ICV.
 func unwrapAH(datagram []byte) []byte {
-	if len(datagram) < ipHeaderSize+ahSize ||
-		datagram[0] != 0x45 ||
-		datagram[ipHeaderSize] != Protocol ||
-		datagram[ipHeaderSize+1] != ahSize/4-2 {
+	if len(datagram) < ipHeaderSize+ahSize || datagram[0] != ipVersionAndLength {
 		return nil
 	}
 
-	return datagram[ipHeaderSize+ahSize:]
+	ah := datagram[ipHeaderSize:]
+	if ah[0] != Protocol || ah[1] != ahLengthField {
+		return nil
+	}
+
+	return ah[ahSize:]
 }
 
 // An ahSequence is the AH counter that protects against replayed adverts. All routers share one count: a new master
@@ -90,7 +108,7 @@ type ahSequence struct {
 	includesTTL map[netip.Addr]bool // by sender: whether the ICV of its last advert covered the TTL
 }
 
-func (s *ahSequence) next() uint32 {
+func (s *ahSequence) nextSequence() uint32 {
 	s.last++
 	return s.last
 }
@@ -103,16 +121,20 @@ func (s *ahSequence) check(d *Datagram, password [authSize]byte) error {
 		return &ParseError{FaultAuth, fmt.Sprintf("SPI %x: expected the source address", spi)}
 	}
 
+	// Only a unicast advert may leave the TTL out of its ICV.
 	sent := d.AH[icvOffset : icvOffset+icvSize]
 	withTTL := hmac.Equal(icv(d.AH, password, true), sent)
-	if !withTTL && (d.Destination.IsMulticast() || !hmac.Equal(icv(d.AH, password, false), sent)) {
+	authentic := withTTL
+	if !authentic && !d.Destination.IsMulticast() {
+		authentic = hmac.Equal(icv(d.AH, password, false), sent)
+	}
+	if !authentic {
 		return &ParseError{FaultAuth, "another password, or the advert was changed on the way"}
 	}
 
 	if s.includesTTL == nil {
 		s.includesTTL = map[netip.Addr]bool{}
 	}
-
 	s.includesTTL[d.Source] = withTTL
 
 	n := binary.BigEndian.Uint32(ah[8:])

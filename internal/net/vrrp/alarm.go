@@ -15,7 +15,7 @@ const (
 	SplitBrain     Problem = "split_brain"     // two routers are MASTER
 	NoMaster       Problem = "no_master"       // no router has the VIPs, and none is about to take over
 	OtherAddresses Problem = "other_addresses" // the MASTER advertises other VIPs than are configured here
-	DataPath       Problem = "data_path"       // the data path disagrees about who has the VIPs; raised by package failover
+	DataPath       Problem = "data_path"       // the data path has a wrong state for a VIP; see package failover
 )
 
 // Problems lists every kind of inconsistency between VRRP routers that raises an alarm, such as split brain.
@@ -53,30 +53,33 @@ type sender struct {
 // maxSenders limits the memory that forged adverts can use.
 const maxSenders = 16
 
-// observe records another router's advert, even a rejected one. The string refused says why it was rejected, and the
-// string addresses says how its list of VIPs differs from ours. Each is empty if there is no such fault.
-func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused, addresses string, mismatch Mismatch) {
-	s := w.senders[source]
-	if a.Priority == 0 {
-		delete(w.senders, source)
+// observe records another router's advert, even a rejected advert. The string refused says why it was rejected, and
+// addressError says how its list of VIPs differs from ours. Each is empty if there is no such fault.
+func (d *detector) observe(
+	now time.Time, source netip.Addr, a *Advert, refused, addressError string, mismatch Mismatch,
+) {
+	if a.Priority == resignPriority {
+		delete(d.senders, source)
 		return
 	}
 
-	w.lastAdvert = now
-	if s == nil && len(w.senders) >= maxSenders {
+	d.lastAdvert = now
+
+	s := d.senders[source]
+	if s == nil && len(d.senders) >= maxSenders {
 		return
 	}
 
 	if s == nil || now.Sub(s.last) > s.timeout() {
 		s = &sender{first: now}
-		w.senders[source] = s
+		d.senders[source] = s
 	}
 
 	s.last = now
 	s.interval = a.Interval
 	s.priority = a.Priority
 	s.refused = refused
-	s.addressError = addresses
+	s.addressError = addressError
 	s.mismatch = mismatch
 }
 
@@ -91,25 +94,27 @@ func splitBrainGrace(interval time.Duration) time.Duration {
 
 // evaluate returns the alarms that have begun or ended since the last call. The time since is when
 // state machine m entered its current state. linkDown means that no adverts can be received.
-func (w *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown bool) []Alarm {
-	for addr, s := range w.senders {
+func (d *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown bool) []Alarm {
+	for addr, s := range d.senders {
 		if now.Sub(s.last) > s.timeout() {
-			delete(w.senders, addr)
+			delete(d.senders, addr)
 		}
 	}
 
 	var changed []Alarm
 	for _, p := range Problems {
-		what, advice := w.diagnose(p, now, m, since, linkDown)
-		was, is := w.raised[p]
+		what, advice := d.diagnose(p, now, m, since, linkDown)
+		alarm, raised := d.raised[p]
+
 		switch {
-		case what != "" && !is:
-			w.raised[p] = Alarm{Problem: p, Since: now, What: what, Advice: advice}
-			changed = append(changed, w.raised[p])
-		case what == "" && is:
-			delete(w.raised, p)
-			was.Over = true
-			changed = append(changed, was)
+		case what != "" && !raised:
+			alarm = Alarm{Problem: p, Since: now, What: what, Advice: advice}
+			d.raised[p] = alarm
+			changed = append(changed, alarm)
+		case what == "" && raised:
+			delete(d.raised, p)
+			alarm.Over = true
+			changed = append(changed, alarm)
 		}
 	}
 
@@ -117,33 +122,60 @@ func (w *detector) evaluate(now time.Time, m *Machine, since time.Time, linkDown
 }
 
 // diagnose returns a description of problem p and advice on it, or empty strings if the problem is absent.
-func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Time, linkDown bool) (what, advice string) {
-	switch {
-	case m.state == Init:
+func (d *detector) diagnose(
+	p Problem, now time.Time, m *Machine, since time.Time, linkDown bool,
+) (what, advice string) {
+	if m.state == Init {
+		return "", ""
+	}
 
-	case p == SplitBrain:
-		return w.splitBrain(m, since)
+	switch p {
+	case SplitBrain:
+		return d.splitBrain(m, since)
+	case NoMaster:
+		return d.noMaster(now, m, since, linkDown)
+	case OtherAddresses:
+		return d.otherAddresses()
+	}
 
-	case p == NoMaster:
-		if was, is := w.raised[p]; is && m.state != Master && !w.lastAdvert.After(was.Since) {
-			return was.What, was.Advice // stays raised until some router is MASTER
+	return "", ""
+}
+
+// noMaster looks for a silence so long that some router should have taken over.
+func (d *detector) noMaster(now time.Time, m *Machine, since time.Time, linkDown bool) (what, advice string) {
+	if m.state == Master {
+		return "", ""
+	}
+
+	// The alarm stays raised until some router is MASTER.
+	if alarm, raised := d.raised[NoMaster]; raised && !d.lastAdvert.After(alarm.Since) {
+		return alarm.What, alarm.Advice
+	}
+
+	silence := now.Sub(latest(d.lastAdvert, since))
+	if linkDown || silence <= 2*m.downInterval()+time.Second {
+		return "", ""
+	}
+
+	advice = "this host is in " + m.state.String() +
+		", and no other sends adverts: check drover vrrp here and on the others"
+	return "nobody is MASTER: no host has the VIPs", advice
+}
+
+// otherAddresses looks for a MASTER whose adverts we accept, although they list different VIPs.
+func (d *detector) otherAddresses() (what, advice string) {
+	for _, addr := range d.senderAddrs() {
+		s := d.senders[addr]
+		if s.addressError == "" || s.refused != "" {
+			continue
 		}
 
-		silent := now.Sub(latest(w.lastAdvert, since))
-		if m.state != Master && !linkDown && silent > 2*m.downInterval()+time.Second {
-			return "nobody is MASTER: no host has the VIPs", "this host is in " + m.state.String() + ", and no other sends adverts: check drover vrrp here and on the others"
+		advice = "make virtual_ipaddress the same on all directors"
+		if s.mismatch.Foreign {
+			advice = "if it belongs to another cluster, give ours another virtual_router_id; otherwise " + advice
 		}
 
-	case p == OtherAddresses:
-		for _, addr := range w.sorted() {
-			if s := w.senders[addr]; s.addressError != "" && s.refused == "" {
-				advice = "make virtual_ipaddress the same on all directors"
-				if s.mismatch.Foreign {
-					advice = "if it belongs to another cluster, give ours another virtual_router_id; otherwise " + advice
-				}
-				return fmt.Sprintf("%s is MASTER with different addresses: %s", addr, s.addressError), advice
-			}
-		}
+		return fmt.Sprintf("%s is MASTER with different addresses: %s", addr, s.addressError), advice
 	}
 
 	return "", ""
@@ -151,32 +183,42 @@ func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Tim
 
 // splitBrain looks for two routers that have both been MASTER for longer than splitBrainGrace: this
 // host and another, or two others.
-func (w *detector) splitBrain(m *Machine, since time.Time) (what, advice string) {
-	all := w.sorted()
+func (d *detector) splitBrain(m *Machine, since time.Time) (what, advice string) {
+	all := d.senderAddrs()
 	for i, addr := range all {
-		s := w.senders[addr]
-		if m.state == Master &&
-			s.last.Sub(latest(s.first, since)) >= splitBrainGrace(max(s.interval, m.settings.Interval)) {
+		s := d.senders[addr]
+
+		overlap := s.last.Sub(latest(s.first, since))
+		if m.state == Master && overlap >= splitBrainGrace(max(s.interval, m.settings.Interval)) {
 			advice = "the other one does not receive our adverts: look for a firewall or a switch that drops them"
 			if s.refused != "" {
 				advice = "its adverts are refused here: " + s.refused
 			}
+
 			return fmt.Sprintf("two are MASTER, this host and %s (priority %d)", addr, s.priority), advice
 		}
 
-		for _, other := range all[:i] {
-			o := w.senders[other]
-			end := s.last
-			if o.last.Before(end) {
-				end = o.last
-			}
-			if end.Sub(latest(s.first, o.first)) >= splitBrainGrace(max(s.interval, o.interval)) {
-				return fmt.Sprintf("two are MASTER, %s (priority %d) and %s (priority %d)", other, o.priority, addr, s.priority), "they do not receive each other's adverts, or refuse them"
+		for _, peerAddr := range all[:i] {
+			peer := d.senders[peerAddr]
+			if s.overlap(peer) >= splitBrainGrace(max(s.interval, peer.interval)) {
+				what = fmt.Sprintf("two are MASTER, %s (priority %d) and %s (priority %d)",
+					peerAddr, peer.priority, addr, s.priority)
+				return what, "they do not receive each other's adverts, or refuse them"
 			}
 		}
 	}
 
 	return "", ""
+}
+
+// overlap returns how long both senders have been MASTER at the same time.
+func (s *sender) overlap(peer *sender) time.Duration {
+	end := s.last
+	if peer.last.Before(end) {
+		end = peer.last
+	}
+
+	return end.Sub(latest(s.first, peer.first))
 }
 
 func latest(a, b time.Time) time.Time {
@@ -186,19 +228,21 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-func (w *detector) sorted() []netip.Addr {
-	all := make([]netip.Addr, 0, len(w.senders))
-	for addr := range w.senders {
+func (d *detector) senderAddrs() []netip.Addr {
+	all := make([]netip.Addr, 0, len(d.senders))
+	for addr := range d.senders {
 		all = append(all, addr)
 	}
+
 	slices.SortFunc(all, netip.Addr.Compare)
 	return all
 }
 
-// cause returns the mismatch of the first sender that explains problem p. A peer's goes before another cluster's.
-func (w *detector) cause(p Problem) (found Mismatch) {
-	for _, addr := range w.sorted() {
-		switch m := w.senders[addr].mismatch; {
+// cause returns the mismatch of the first sender that explains problem p. It prefers a peer to a router of another
+// cluster.
+func (d *detector) cause(p Problem) (found Mismatch) {
+	for _, addr := range d.senderAddrs() {
+		switch m := d.senders[addr].mismatch; {
 		case m.Setting == "":
 		case p == SplitBrain && !m.Foreign:
 			return m
@@ -211,11 +255,11 @@ func (w *detector) cause(p Problem) (found Mismatch) {
 }
 
 // list returns the active alarms.
-func (w *detector) list() []Alarm {
+func (d *detector) list() []Alarm {
 	var all []Alarm
 	for _, p := range Problems {
-		if a, ok := w.raised[p]; ok {
-			a.Mismatch = w.cause(p)
+		if a, ok := d.raised[p]; ok {
+			a.Mismatch = d.cause(p)
 			all = append(all, a)
 		}
 	}

@@ -26,16 +26,17 @@ func (g *Group) membersOf(m *Machine) []*Machine {
 	return g.members
 }
 
-// has reports whether the given predicate is true for any member of the sync group. It returns false for a nil Group.
-func (g *Group) has(is func(*Machine) bool) bool {
-	return g != nil && slices.ContainsFunc(g.members, is)
+// has reports whether match is true for any member of the sync group. It returns false for a nil Group.
+func (g *Group) has(match func(*Machine) bool) bool {
+	return g != nil && slices.ContainsFunc(g.members, match)
 }
 
 // allReady reports whether every member is MASTER or ready to become it. An address owner always is, unless it follows
 // another MASTER.
 func (g *Group) allReady() bool {
 	return !g.has(func(m *Machine) bool {
-		return m.state != Master && !m.ready && (m.priority != OwnerPriority || m.state == Backup || m.waiting)
+		readyAsOwner := m.priority == OwnerPriority && m.state != Backup && !m.waiting
+		return m.state != Master && !m.ready && !readyAsOwner
 	})
 }
 
@@ -46,7 +47,10 @@ func (g *Group) align(now time.Time) {
 		return
 	}
 
-	if g.has(func(m *Machine) bool { return m.state == Backup && now.Sub(m.lastAdvert.At) < m.downInterval() }) {
+	followsPeer := func(m *Machine) bool {
+		return m.state == Backup && now.Sub(m.lastAdvert.At) < m.downInterval()
+	}
+	if g.has(followsPeer) {
 		g.stepDownOthers(nil, now)
 		return
 	}
@@ -58,7 +62,7 @@ func (g *Group) align(now time.Time) {
 	}
 }
 
-// stepDownOthers makes the other members leave MASTER after one has. They send priority 0, so that
+// stepDownOthers makes the members other than from leave MASTER. They send priority 0, so that
 // their backups take over without waiting for a timeout.
 func (g *Group) stepDownOthers(from *Machine, now time.Time) {
 	if g == nil {
@@ -67,10 +71,7 @@ func (g *Group) stepDownOthers(from *Machine, now time.Time) {
 
 	for _, m := range g.members {
 		if m != from && m.state == Master {
-			m.send(0)
-			m.become(Backup, "another member of its sync group has stepped down")
-			m.lastAdvert.Interval = m.settings.Interval
-			m.due = now.Add(m.downInterval())
+			m.resign(now, "another member of its sync group has stepped down")
 		}
 	}
 }

@@ -51,19 +51,20 @@ func (r *Runner) Update(in Inputs) { r.loop.Do(func() { r.apply(in, false) }) }
 func (r *Runner) apply(in Inputs, reloaded bool) {
 	maps.Copy(r.links, in.Links)
 
-	for _, x := range r.routers {
-		if _, changed := in.Links[x.Interface]; changed || reloaded {
-			r.checkLink(x)
+	for _, vr := range r.routers {
+		if _, changed := in.Links[vr.Interface]; changed || reloaded {
+			r.checkLink(vr)
 		}
 
-		if t, changed := in.Tracked[x.Name]; changed {
-			x.tracked = t
-			r.setPriority(x, t.Priority)
+		if t, changed := in.Tracked[vr.Name]; changed {
+			vr.tracked = t
+			r.setPriority(vr, t.Priority)
 		}
 
-		x.collectFaults()
+		vr.collectFaults()
 	}
 
+	// A member's fault affects its whole sync group, so no state changes until all faults are collected.
 	now := time.Now()
 	r.applyFaults(now)
 
@@ -78,45 +79,49 @@ func (r *Runner) apply(in Inputs, reloaded bool) {
 	r.closeUnused()
 }
 
-func (r *Runner) setPriority(x *router, priority int) {
-	was := x.machine.Priority()
-	state := x.machine.State()
-	x.machine.SetPriority(priority)
+// setPriority sets a router's effective priority, and reports it if it has changed.
+func (r *Runner) setPriority(vr *router, priority int) {
+	previous := vr.machine.Priority()
+	vr.machine.SetPriority(priority)
 
-	if now := x.machine.Priority(); now != was {
-		r.options.OnChange(Change{
-			At:       time.Now(),
-			Name:     x.Name,
-			From:     state,
-			To:       state,
-			Priority: now,
-			Notice:   NewPriority,
-			Why:      fmt.Sprintf("from %d to %d", was, now),
-		})
+	current := vr.machine.Priority()
+	if current == previous {
+		return
 	}
+
+	state := vr.machine.State()
+	r.options.OnChange(Change{
+		At:       time.Now(),
+		Name:     vr.Name,
+		From:     state,
+		To:       state,
+		Priority: current,
+		Notice:   NewPriority,
+		Why:      fmt.Sprintf("from %d to %d", previous, current),
+	})
 }
 
-func (x *router) collectFaults() {
-	x.faults = nil
-	if x.linkFault != "" {
-		x.faults = append(x.faults, charset.Readable(x.linkFault))
+// collectFaults combines the faults of the router's interface and trackers. It causes no state transition.
+func (vr *router) collectFaults() {
+	vr.faults = nil
+	if vr.linkFault != "" {
+		vr.faults = append(vr.faults, charset.Readable(vr.linkFault))
 	}
-
-	for _, reason := range x.tracked.Faults {
-		x.faults = append(x.faults, charset.Readable(reason))
+	for _, reason := range vr.tracked.Faults {
+		vr.faults = append(vr.faults, charset.Readable(reason))
 	}
+	slices.Sort(vr.faults)
 
-	slices.Sort(x.faults)
-	x.machine.failed = len(x.faults) > 0
-	x.machine.waiting = x.tracked.Waiting
+	vr.machine.failed = len(vr.faults) > 0
+	vr.machine.waiting = vr.tracked.Waiting
 }
 
 // groupFaults returns one fault of each sync group that has any.
 func (r *Runner) groupFaults() map[string]string {
 	ofGroup := map[string]string{}
-	for _, x := range r.routers {
-		if x.SyncGroup != "" && len(x.faults) > 0 {
-			ofGroup[x.SyncGroup] = x.faults[0]
+	for _, vr := range r.routers {
+		if vr.SyncGroup != "" && len(vr.faults) > 0 {
+			ofGroup[vr.SyncGroup] = vr.faults[0]
 		}
 	}
 
@@ -127,15 +132,17 @@ func (r *Runner) groupFaults() map[string]string {
 // group.
 func (r *Runner) applyFaults(now time.Time) {
 	ofGroup := r.groupFaults()
-	for _, x := range r.routers {
-		why := ofGroup[x.SyncGroup]
-		if len(x.faults) > 0 {
-			why = x.faults[0]
-		}
-		if why != "" && x.machine.canStart() && !now.Before(r.startAt) {
-			x.machine.become(Failed, why)
+	for _, vr := range r.routers {
+		why := ofGroup[vr.SyncGroup]
+		if len(vr.faults) > 0 {
+			why = vr.faults[0]
 		}
 
-		x.machine.applyFault(now, cmp.Or(why, "the fault is over"))
+		// Start would enter FAULT too, but it doesn't know the reason.
+		if why != "" && vr.machine.canStart() && !now.Before(r.startAt) {
+			vr.machine.become(Failed, why)
+		}
+
+		vr.machine.applyFault(now, cmp.Or(why, "the fault is over"))
 	}
 }

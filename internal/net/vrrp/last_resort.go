@@ -1,9 +1,6 @@
 package vrrp
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // LastResort is a value for SetPriority. The router then holds the VIPs only while no other router will.
 //
@@ -41,14 +38,13 @@ func (m *Machine) isOffering(now time.Time) bool { return now.Before(m.offer.end
 // sometimes offers the VIPs to the backups instead: it sends priority 0, and then stays silent for
 // a while.
 func (m *Machine) sendPeriodic(now time.Time) {
-	members := m.group.membersOf(m)
-	if m.lastResort &&
-		!now.Before(m.offer.next) &&
-		!slices.ContainsFunc(members, func(x *Machine) bool { return !x.lastResort }) {
-		makeOffer(members, now)
+	hasNormalMember := m.group.has(func(member *Machine) bool { return !member.lastResort })
+	if m.lastResort && !hasNormalMember && !now.Before(m.offer.next) {
+		makeOffer(m.group.membersOf(m), now)
 	}
 
 	if m.isOffering(now) {
+		// The router keeps its VIPs during the silence, so their leases must not expire.
 		m.actions = append(m.actions, Action{Kind: Renew})
 	} else {
 		m.send(uint8(m.priority))
@@ -66,6 +62,6 @@ func makeOffer(members []*Machine, now time.Time) {
 
 	for _, m := range members {
 		m.offer = offer{ends: now.Add(silence), next: now.Add(silence + advertsBetweenOffers*interval)}
-		m.send(0)
+		m.send(resignPriority)
 	}
 }

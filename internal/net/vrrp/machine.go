@@ -21,6 +21,9 @@ func (s State) String() string { return [...]string{"INIT", "BACKUP", "MASTER", 
 // OwnerPriority is the priority of the router that owns the addresses (RFC 9568, Section 5.2.4).
 const OwnerPriority = 255
 
+// resignPriority is the priority of the advert by which a MASTER gives up its role (RFC 9568, Section 5.2.4).
+const resignPriority = 0
+
 // Settings configures a Machine.
 type Settings struct {
 	Version      int
@@ -76,7 +79,7 @@ type Machine struct {
 	due            time.Time // as MASTER, the next advert; as BACKUP, the takeover
 	ready          bool      // it would be MASTER if the rest of its group were ready
 	masterResigned bool      // the master has sent priority 0
-	behind         bool      // we lack the master's connections, so don't preempt it
+	syncBehind     bool      // we lack the master's connections, so don't preempt it
 	extraWait      bool      // after a stall, we have already waited for one more advert
 	preemptSince   time.Time // when lower-priority adverts began, or zero
 	preempting     bool      // it has ignored the last advert, whose priority was lower
@@ -126,6 +129,7 @@ func (s *Settings) skewUnit(interval time.Duration) time.Duration {
 	return interval
 }
 
+// downInterval returns how long a backup waits for an advert before it takes over.
 func (m *Machine) downInterval() time.Duration {
 	return time.Duration(m.settings.DownAdverts)*m.lastAdvert.Interval + m.skew()
 }
@@ -144,11 +148,14 @@ func (m *Machine) Start(now time.Time) {
 	switch {
 	case m.isFailed():
 		m.become(Failed, "it starts with a fault")
+
 	case m.group.has((*Machine).isMaster):
 		m.takeOver(now, "its sync group is MASTER")
+
 	case m.priority == OwnerPriority:
 		m.ready = true
 		m.tryMaster(now, "it owns the addresses")
+
 	default:
 		m.become(Backup, "it begins")
 		m.due = now.Add(m.downInterval())
@@ -167,40 +174,47 @@ func (m *Machine) Receive(now time.Time, a *Advert, source netip.Addr) {
 		m.receiveAsMaster(now, a, source)
 	}
 
-	if a.Priority > 0 {
+	if a.Priority != resignPriority {
 		m.lastAdvert = LastAdvert{source, a.Priority, m.lastAdvert.Interval, now}
 	}
 }
 
 func (m *Machine) receiveAsBackup(now time.Time, a *Advert) {
-	if a.Priority == 0 && m.lastResort { // it may be an offer, which is for other routers
+	switch {
+	case a.Priority == resignPriority && m.lastResort:
+		// The advert may be an offer, which is meant for routers that are not a last resort.
 		m.follow(now, a)
-		return
-	}
 
-	if a.Priority == 0 {
+	case a.Priority == resignPriority:
 		m.masterResigned = true
 		m.due = now.Add(m.skew())
-		return
-	}
 
-	if int(a.Priority) >= m.priority {
+	case int(a.Priority) >= m.priority:
 		m.preemptSince = time.Time{}
-	} else {
+		m.follow(now, a)
+
+	default:
 		if m.preemptSince.IsZero() {
 			m.preemptSince = now
 		}
 
-		if !m.behind &&
-			!m.settings.NoPreempt &&
-			!m.handover.inEffect(now) &&
-			now.Sub(m.preemptSince) >= m.settings.PreemptDelay {
+		if m.mayPreempt(now) {
+			// Ignore the advert, so that the down timer expires and this router takes over.
 			m.preempting = true
-			return // ignore the advert, so that our timer expires and we preempt
+			return
 		}
+
+		m.follow(now, a)
+	}
+}
+
+// mayPreempt reports whether a backup may take over from a master of lower priority.
+func (m *Machine) mayPreempt(now time.Time) bool {
+	if m.syncBehind || m.settings.NoPreempt || m.handover.inEffect(now) {
+		return false
 	}
 
-	m.follow(now, a)
+	return now.Sub(m.preemptSince) >= m.settings.PreemptDelay
 }
 
 // follow accepts the sender of an advert as master, and restarts the down timer.
@@ -217,28 +231,38 @@ func (m *Machine) follow(now time.Time, a *Advert) {
 }
 
 func (m *Machine) receiveAsMaster(now time.Time, a *Advert, source netip.Addr) {
-	higher := int(a.Priority) > m.priority || int(a.Priority) == m.priority && m.settings.Source.Less(source)
+	peerWinsTie := int(a.Priority) == m.priority && m.settings.Source.Less(source)
+	peerWins := int(a.Priority) > m.priority || peerWinsTie
+	stalled := now.Sub(m.due) > time.Duration(m.settings.DownAdverts-1)*m.settings.Interval
+
 	switch {
-	case a.Priority == 0: // the backups have received it too, and would take over
+	case a.Priority == resignPriority:
+		// The backups have received this advert too, and would take over.
 		m.advertise(now)
 
-	case higher, m.isOffering(now):
+	case peerWins:
 		// A last advert makes the winner send gratuitous ARP again: after a split brain, the
-		// neighbours point at this host. The whole group steps down, so each member sends one.
+		// neighbours point at this host. The whole group steps down, so each member sends an advert.
 		for _, member := range m.group.membersOf(m) {
-			if member.state == Master && member.settings.HigherSend && higher { // on a tie it would unseat the taker of an offer
+			if member.state == Master && member.settings.HigherSend {
 				member.send(uint8(member.priority))
 			}
 		}
+
 		m.stepDown(now, a, "an advert of higher priority")
 
-	case now.Sub(m.due) > time.Duration(m.settings.DownAdverts-1)*m.settings.Interval:
+	case m.isOffering(now):
+		// The peer has accepted the offer. It gets no last advert, which would win the tie and unseat it.
+		m.stepDown(now, a, "an advert of higher priority")
+
+	case stalled:
 		// This process stalled for so long that another router took over. Taking the VIPs back at
 		// once could make them flap if it stalls again, so it must first run as a backup for a
 		// whole down interval.
 		m.stepDown(now, a, "this host was delayed, and another has taken over")
 
 	default:
+		// The peer must step down, but it may have drawn the VIPs' traffic to itself.
 		if !m.settings.LowerNoAdvert {
 			m.advertise(now)
 		}
@@ -246,6 +270,17 @@ func (m *Machine) receiveAsMaster(now time.Time, a *Advert, source netip.Addr) {
 	}
 }
 
+// resign makes a MASTER a BACKUP, and invites the other routers to take over. If none does within the down interval,
+// this router becomes MASTER again.
+func (m *Machine) resign(now time.Time, why string) {
+	m.send(resignPriority)
+	m.become(Backup, why)
+
+	m.lastAdvert.Interval = m.settings.Interval
+	m.due = now.Add(m.downInterval())
+}
+
+// stepDown makes a MASTER follow the sender of an advert. The rest of its sync group resigns.
 func (m *Machine) stepDown(now time.Time, a *Advert, why string) {
 	m.become(Backup, why)
 	m.follow(now, a)
@@ -267,17 +302,18 @@ func (m *Machine) Tick(now time.Time) {
 			return
 		}
 
-		m.ready = true
-
 		why := "no advert in time"
 		if m.masterResigned {
 			why = "the master has stepped down"
 		}
 
+		m.ready = true
 		m.tryMaster(now, why)
 
 	case Master:
 		m.sendPeriodic(now)
+
+		// Count from the due time, so that the adverts don't drift. After a stall, skip the missed adverts.
 		m.due = m.due.Add(m.settings.Interval)
 		if m.due.Before(now) {
 			m.due = now.Add(m.settings.Interval)
@@ -288,9 +324,11 @@ func (m *Machine) Tick(now time.Time) {
 // tryMaster makes the whole group MASTER if every member is ready. Otherwise it tries again after one interval.
 func (m *Machine) tryMaster(now time.Time, why string) {
 	if !m.group.allReady() {
-		if m.state != Backup { // an owner that starts, or whose fault is over
+		// The router may be an address owner that starts, or whose fault is over.
+		if m.state != Backup {
 			m.become(Backup, "its group is not ready")
 		}
+
 		m.due = now.Add(m.lastAdvert.Interval + m.settings.Interval/256)
 		return
 	}
@@ -303,12 +341,18 @@ func (m *Machine) tryMaster(now time.Time, why string) {
 }
 
 func (m *Machine) takeOver(now time.Time, why string) {
-	m.lastAdvert.Interval = m.settings.Interval // our own interval applies from now on
-	m.advertise(now)                            // first, so that other backups don't take over too
+	// A MASTER goes by its own interval, not by the interval of the previous master.
+	m.lastAdvert.Interval = m.settings.Interval
+
+	// The advert comes first, so that other backups don't take over too.
+	m.advertise(now)
+
+	// The reason depends on flags that the transition resets.
 	m.reason = m.takeOverReason()
 	m.become(Master, why)
 }
 
+// advertise sends an advert at once, which ends any offer, and restarts the advert timer.
 func (m *Machine) advertise(now time.Time) {
 	m.offer.ends = time.Time{}
 	m.send(uint8(m.priority))
@@ -319,9 +363,11 @@ func (m *Machine) send(priority uint8) {
 	m.actions = append(m.actions, Action{Kind: Send, Priority: priority})
 }
 
+// become enters state s, and forgets what the machine has observed in its previous state.
 func (m *Machine) become(s State, why string) {
 	m.actions = append(m.actions, Action{Kind: Become, From: m.state, To: s, Why: why})
 	m.state = s
+
 	m.preemptSince = time.Time{}
 	m.extraWait = false
 	m.masterResigned = false
@@ -344,7 +390,7 @@ func (m *Machine) SetPriority(priority int) {
 
 // SetBehind sets whether connection sync has yet to copy the master's connections to this host. While that is so, the
 // machine puts off preempting a lower-priority master.
-func (m *Machine) SetBehind(behind bool) { m.behind = behind }
+func (m *Machine) SetBehind(behind bool) { m.syncBehind = behind }
 
 func (m *Machine) isFailed() bool {
 	return m.failed || m.group.has(func(m *Machine) bool { return m.failed })
@@ -354,17 +400,26 @@ func (m *Machine) isMaster() bool { return m.state == Master }
 
 // applyFault moves the machine into or out of FAULT, by its own faults and those of its sync group.
 func (m *Machine) applyFault(now time.Time, why string) {
-	switch failed := m.isFailed(); {
-	case m.state == Init, failed == (m.state == Failed):
+	failed := m.isFailed()
+	inFault := m.state == Failed
+	if m.state == Init || failed == inFault {
+		return
+	}
+
+	switch {
 	case failed:
 		if m.state == Master {
-			m.send(0)
+			m.send(resignPriority)
 		}
 		m.become(Failed, why)
-	case m.isWaiting(): // the fault may not be over
+
+	case m.isWaiting():
+		// A tracker has no result yet, so the fault may not be over.
+
 	case m.priority == OwnerPriority:
 		m.ready = true
 		m.tryMaster(now, why)
+
 	default:
 		m.lastAdvert.Interval = m.settings.Interval
 		m.become(Backup, why)
@@ -375,22 +430,25 @@ func (m *Machine) applyFault(now time.Time, why string) {
 // Stop shuts the virtual router down. A master sends priority 0, so that a backup takes over after only its skew time.
 func (m *Machine) Stop() {
 	if m.state == Master {
-		m.send(0)
+		m.send(resignPriority)
 	}
+
 	m.actions = append(m.actions, Action{Kind: Become, From: m.state, To: Init, Why: "stopped"})
 	m.state = Init
 	m.due = time.Time{}
 }
 
 // reconfigure applies the settings from a reload. The timers keep running, and what the trackers have added to or taken
-// from the old priority is applied to the new one.
+// from the old priority is applied to the new priority.
 func (m *Machine) reconfigure(s Settings) {
 	added := m.priority - m.settings.Priority
 	m.settings = s
+
 	m.priority = s.Priority
 	if s.Priority != OwnerPriority {
 		m.priority = min(max(s.Priority+added, 1), OwnerPriority-1)
 	}
+
 	if m.state == Master {
 		m.lastAdvert.Interval = s.Interval
 	}

@@ -33,11 +33,14 @@ func (e *Expected) Mismatch(d *Datagram, a *Advert) Mismatch {
 	differs := func(setting, ours, theirs string) Mismatch {
 		return Mismatch{Sender: d.Source, Setting: setting, Ours: ours, Theirs: theirs}
 	}
+
 	switch {
 	case a.VRID != e.VRID:
 		return differs("virtual_router_id", strconv.Itoa(int(e.VRID)), strconv.Itoa(int(a.VRID)))
 	case len(a.Addresses) > 0 && len(e.Addresses) > 0 && !e.sharesVIP(a):
-		m := differs("virtual_ipaddress", e.Addresses[len(e.Addresses)-1].String(), a.Addresses[len(a.Addresses)-1].String())
+		ours := e.Addresses[len(e.Addresses)-1]
+		theirs := a.Addresses[len(a.Addresses)-1]
+		m := differs("virtual_ipaddress", ours.String(), theirs.String())
 		m.Foreign = true
 		return m
 	case a.Version != e.Version:

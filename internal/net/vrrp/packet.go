@@ -25,13 +25,14 @@ const (
 )
 
 const (
-	typeAdvert    = 1
-	headerSize    = 8
-	authSize      = 8 // version 2 has this field even without authentication
-	centisecond   = 10 * time.Millisecond
-	maxInterval3  = 4095 * centisecond // 12 bits
-	versionShift  = 4
-	intervalMask3 = 0x0fff
+	typeAdvert     = 1
+	headerSize     = 8
+	checksumOffset = 6
+	authSize       = 8 // version 2 has this field even without authentication
+	centisecond    = 10 * time.Millisecond
+	maxInterval3   = 4095 * centisecond // 12 bits
+	versionShift   = 4
+	intervalMask3  = 0x0fff
 )
 
 // An Advert is a VRRP ADVERTISEMENT packet.
@@ -54,6 +55,7 @@ func (a *Advert) Marshal(source, destination netip.Addr, pseudo bool) []byte {
 	b[1] = a.VRID
 	b[2] = a.Priority
 	b[3] = byte(len(a.Addresses))
+
 	if a.Version == 2 {
 		b[4] = byte(a.Auth)
 		b[5] = byte(a.Interval / time.Second)
@@ -72,7 +74,7 @@ func (a *Advert) Marshal(source, destination netip.Addr, pseudo bool) []byte {
 		}
 
 		b = append(b, password[:]...)
-		binary.BigEndian.PutUint16(b[6:], checksum(b, 0))
+		binary.BigEndian.PutUint16(b[checksumOffset:], checksum(b, 0))
 		return b
 	}
 
@@ -81,7 +83,7 @@ func (a *Advert) Marshal(source, destination netip.Addr, pseudo bool) []byte {
 		sum = pseudoSum(source, destination, len(b))
 	}
 
-	binary.BigEndian.PutUint16(b[6:], checksum(b, sum))
+	binary.BigEndian.PutUint16(b[checksumOffset:], checksum(b, sum))
 	return b
 }
 
@@ -105,15 +107,16 @@ func Parse(b []byte, size int) (*Advert, error) {
 		return nil, &ParseError{FaultVersion, fmt.Sprintf("version %d", a.Version)}
 	}
 
-	want := headerSize + int(b[3])*size
+	count := int(b[3])
+	want := headerSize + count*size
 	if a.Version == 2 {
 		want += authSize
 	}
 	if len(b) < want {
-		return nil, &ParseError{FaultLength, fmt.Sprintf("%d bytes, expected %d for %d addresses", len(b), want, b[3])}
+		return nil, &ParseError{FaultLength, fmt.Sprintf("%d bytes, expected %d for %d addresses", len(b), want, count)}
 	}
 
-	for i := range int(b[3]) {
+	for i := range count {
 		addr, _ := netip.AddrFromSlice(b[headerSize+i*size : headerSize+(i+1)*size])
 		a.Addresses = append(a.Addresses, addr)
 	}
@@ -150,7 +153,6 @@ func checksum(b []byte, sum uint32) uint16 {
 	for ; len(b) >= 2; b = b[2:] {
 		sum += uint32(binary.BigEndian.Uint16(b))
 	}
-
 	if len(b) == 1 {
 		sum += uint32(b[0]) << 8
 	}

@@ -17,6 +17,9 @@ type Datagram struct {
 	AH                  []byte // the whole IP datagram if it had an Authentication Header; otherwise nil
 }
 
+// parse decodes the datagram's advert, whose addresses have the family of the datagram's source.
+func (d *Datagram) parse() (*Advert, error) { return Parse(d.Payload, d.Source.BitLen()/8) }
+
 // Expected holds the values that a virtual router requires of received adverts.
 type Expected struct {
 	VRID      uint8
@@ -66,18 +69,31 @@ func isWarning(f Fault) bool { return f == FaultAddressList }
 // authentication, interval, type, checksum, unicast or multicast, source, addresses. Any error is a *ParseError.
 // FaultAddressList is only a warning, so the advert is returned along with it.
 func (e *Expected) Check(d *Datagram) (*Advert, error) {
-	a, err := Parse(d.Payload, d.Source.BitLen()/8)
+	a, err := d.parse()
 	if err != nil {
+		// Parse checks both the length and the version, but keepalived checks the TTL between the two.
 		var fault *ParseError
-		if errors.As(err, &fault) && fault.Kind != FaultLength && len(e.Peers) == 0 && d.TTL >= 0 && d.TTL != maxTTL {
+		lengthOK := errors.As(err, &fault) && fault.Kind != FaultLength
+		routedMulticast := len(e.Peers) == 0 && d.TTL >= 0 && d.TTL != maxTTL
+		if lengthOK && routedMulticast {
 			return nil, wrongTTL(d.TTL, maxTTL, maxTTL)
 		}
+
 		return nil, err
 	}
 
-	for _, check := range []func(*Datagram, *Advert) error{
-		e.checkTTL, e.checkVersion, e.checkAuth, e.checkInterval, checkType, e.checkChecksum, e.checkCast, e.checkSource, e.checkAddresses,
-	} {
+	checks := []func(*Datagram, *Advert) error{
+		e.checkTTL,
+		e.checkVersion,
+		e.checkAuth,
+		e.checkInterval,
+		checkType,
+		e.checkChecksum,
+		e.checkCast,
+		e.checkSource,
+		e.checkAddresses,
+	}
+	for _, check := range checks {
 		if err := check(d, a); err != nil {
 			var fault *ParseError
 			if errors.As(err, &fault) && isWarning(fault.Kind) {
@@ -97,14 +113,24 @@ func wrongTTL(got, low, high int) error {
 	return &ParseError{FaultTTL, fmt.Sprintf("TTL %d, expected %d to %d", got, low, high)}
 }
 
+// peer returns the unicast peer with the given address, or nil.
+func (e *Expected) peer(addr netip.Addr) *Peer {
+	for i := range e.Peers {
+		if e.Peers[i].Addr == addr {
+			return &e.Peers[i]
+		}
+	}
+
+	return nil
+}
+
 func (e *Expected) checkTTL(d *Datagram, _ *Advert) error {
 	low, high := maxTTL, maxTTL
-	if len(e.Peers) > 0 {
+	if peer := e.peer(d.Source); peer != nil {
+		low, high = peer.MinTTL, peer.MaxTTL
+	} else if len(e.Peers) > 0 {
+		// An unknown unicast sender is left to checkSource.
 		low = 0
-		high = maxTTL
-		if i := slices.IndexFunc(e.Peers, func(p Peer) bool { return p.Addr == d.Source }); i >= 0 {
-			low, high = e.Peers[i].MinTTL, e.Peers[i].MaxTTL
-		}
 	}
 
 	if d.TTL >= 0 && (d.TTL < low || d.TTL > high) {
@@ -124,6 +150,7 @@ func (e *Expected) checkVersion(_ *Datagram, a *Advert) error {
 func (e *Expected) checkAuth(d *Datagram, a *Advert) error {
 	switch {
 	case a.Version != 2:
+		// Version 3 has no authentication.
 	case a.Auth != AuthNone && a.Auth != AuthPass && a.Auth != AuthAH:
 		return &ParseError{FaultAuthType, fmt.Sprintf("authentication type %d", a.Auth)}
 	case a.Auth != e.Auth:
@@ -151,7 +178,7 @@ func (t AuthType) String() string {
 }
 
 // checkInterval requires a version 2 advert to have our interval. In version 3, a backup adopts its
-// master's, so only 0 is refused.
+// master's interval, so only 0 is refused.
 func (e *Expected) checkInterval(_ *Datagram, a *Advert) error {
 	if a.Version == 2 && a.Interval != e.Interval {
 		return &ParseError{FaultInterval, fmt.Sprintf("an advert each %v, expected each %v", a.Interval, e.Interval)}
@@ -177,31 +204,33 @@ func (e *Expected) checkChecksum(d *Datagram, a *Advert) error {
 	return nil
 }
 
+// checkCast requires unicast adverts if there are unicast peers, and multicast adverts otherwise.
 func (e *Expected) checkCast(d *Datagram, _ *Advert) error {
-	if unicast := len(e.Peers) > 0; d.Destination.IsValid() && unicast == d.Destination.IsMulticast() {
-		expected := "multicast"
-		if unicast {
-			expected = "unicast"
-		}
-		return &ParseError{FaultCast, fmt.Sprintf("sent to %s, expected it by %s", d.Destination, expected)}
+	wantMulticast := len(e.Peers) == 0
+	if !d.Destination.IsValid() || d.Destination.IsMulticast() == wantMulticast {
+		return nil
 	}
 
-	return nil
+	expected := "unicast"
+	if wantMulticast {
+		expected = "multicast"
+	}
+
+	return &ParseError{FaultCast, fmt.Sprintf("sent to %s, expected it by %s", d.Destination, expected)}
 }
 
 func (e *Expected) checkSource(d *Datagram, _ *Advert) error {
-	if e.CheckSource &&
-		len(e.Peers) > 0 &&
-		!slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Addr == d.Source }) {
+	if e.CheckSource && len(e.Peers) > 0 && e.peer(d.Source) == nil {
 		return &ParseError{FaultSource, fmt.Sprintf("%s is not a unicast_peer", d.Source)}
 	}
 	return nil
 }
 
 func (e *Expected) checkAddresses(_ *Datagram, a *Advert) error {
-	if e.SkipAddresses || a.Priority == 0 {
+	if e.SkipAddresses || a.Priority == resignPriority {
 		return nil
 	}
+
 	if len(a.Addresses) != len(e.Addresses) {
 		return &ParseError{FaultAddressList, fmt.Sprintf("%d addresses, expected %d",
 			len(a.Addresses), len(e.Addresses))}

@@ -60,7 +60,7 @@ type Notice string
 // The values of Notice.
 const (
 	NewPriority   Notice = "PRIORITY"     // trackers have changed the priority; Why has the old and new value
-	Unchanged     Notice = "UNCHANGED"    // Restate reports the state of a router or a sync group; keepalived has no word for it
+	Unchanged     Notice = "UNCHANGED"    // Restate reports a state; keepalived has no word for this notice
 	LowerPriority Notice = "RX_LOWER_PRI" // a MASTER has received a lower-priority advert
 )
 
@@ -96,8 +96,10 @@ type Options struct {
 	// wait before they take over. It may be nil.
 	RenewLease func(name string, lasts time.Duration)
 	OnChange   func(Change)
-	OnInvalid  func(name string, kind Fault, sender netip.Addr) // is called for each faulty advert; it may be nil
-	Log        func(name, text string)                          // for warnings that are not a Change; name may be empty
+	// OnInvalid is called for each faulty advert. It may be nil.
+	OnInvalid func(name string, kind Fault, sender netip.Addr)
+	// Log receives the warnings that are not a Change. The name may be empty.
+	Log func(name, text string)
 }
 
 // A Runner runs virtual routers: it sends and receives their adverts, and drives their timers. The
@@ -128,14 +130,17 @@ type SocketKey struct {
 	TTL    int  // of unicast adverts; 0 means 255
 }
 
+// A socket is an open Conn. Its pointer distinguishes it from an earlier socket with the same key.
 type socket struct{ conn Conn }
 
+// An arrival is a datagram, with the socket that has received it.
 type arrival struct {
-	key    SocketKey
-	socket *socket
-	d      *Datagram
+	key      SocketKey
+	socket   *socket
+	datagram *Datagram
 }
 
+// A router is a running virtual router: its configuration, its state machine, and what the Runner has observed.
 type router struct {
 	Instance
 	machine    *Machine
@@ -154,19 +159,26 @@ type router struct {
 }
 
 // sendSocket returns the key of the socket on which the router sends its adverts.
-func (x *router) sendSocket() SocketKey {
-	return SocketKey{x.Interface, x.index, x.IPv6, x.Auth == AuthAH, x.MAC, x.TTL}
+func (vr *router) sendSocket() SocketKey {
+	return SocketKey{
+		Device: vr.Interface,
+		Index:  vr.index,
+		IPv6:   vr.IPv6,
+		AH:     vr.Auth == AuthAH,
+		MAC:    vr.MAC,
+		TTL:    vr.TTL,
+	}
 }
 
-// socketKeys returns the keys of all sockets that the router needs, with the sending one last. With
+// socketKeys returns the keys of all sockets that the router needs, with the sending socket last. With
 // auth_type AH it also listens for plain adverts, to detect peers that don't use AH.
-func (x *router) socketKeys() []SocketKey {
-	all := []SocketKey{{Device: x.Interface, Index: x.index, IPv6: x.IPv6}}
-	if x.Auth == AuthAH {
-		all = append(all, SocketKey{Device: x.Interface, Index: x.index, AH: true})
+func (vr *router) socketKeys() []SocketKey {
+	all := []SocketKey{{Device: vr.Interface, Index: vr.index, IPv6: vr.IPv6}}
+	if vr.Auth == AuthAH {
+		all = append(all, SocketKey{Device: vr.Interface, Index: vr.index, AH: true})
 	}
-	if x.MAC != (MAC{}) || x.TTL != 0 {
-		all = append(all, x.sendSocket())
+	if vr.MAC != (MAC{}) || vr.TTL != 0 {
+		all = append(all, vr.sendSocket())
 	}
 
 	return all
@@ -182,6 +194,7 @@ func newRouter(i *Instance) *router {
 	}
 }
 
+// A syncGroup is a Group with its name, and with the state that was last reported for it.
 type syncGroup struct {
 	*Group
 	name  string
@@ -204,8 +217,11 @@ func NewRunner(o Options) *Runner {
 func (r *Runner) Run(ctx context.Context) {
 	r.alarmsDue = time.Now().Add(alarmInterval)
 	r.loop.Run(ctx, loop.Handlers[arrival]{Due: r.nextDue, Receive: r.receive, Tick: r.tick})
+
+	// The sockets must stay open until each MASTER has sent its last advert.
 	r.stop(r.routers)
 	r.updateGroups()
+
 	r.routers = nil
 	r.closeUnused()
 }
@@ -217,28 +233,31 @@ const stallThreshold = 20 * time.Millisecond // see loop.New
 const alarmInterval = time.Second
 
 // checkAlarms reports each alarm of a virtual router that has begun or ended.
-func (r *Runner) checkAlarms(x *router) {
+func (r *Runner) checkAlarms(vr *router) {
 	now := time.Now()
-	for _, a := range x.detector.evaluate(now, x.machine, x.since, x.linkFault != "" || x.tracked.Deaf) {
+	linkDown := vr.linkFault != "" || vr.tracked.Deaf
+
+	for _, a := range vr.detector.evaluate(now, vr.machine, vr.since, linkDown) {
 		r.options.OnChange(Change{
 			At:       now,
-			Name:     x.Name,
-			From:     x.machine.State(),
-			To:       x.machine.State(),
-			Priority: x.machine.Priority(),
+			Name:     vr.Name,
+			From:     vr.machine.State(),
+			To:       vr.machine.State(),
+			Priority: vr.machine.Priority(),
 			Why:      a.Advice,
 			Alarm:    &a,
 		})
 	}
 }
 
+// nextDue returns when the earliest timer expires.
 func (r *Runner) nextDue() time.Time {
 	next := r.alarmsDue
-	for _, x := range r.routers {
-		if x.machine.canStart() {
+	for _, vr := range r.routers {
+		if vr.machine.canStart() {
 			next = loop.Earlier(next, r.startAt)
 		}
-		next = loop.Earlier(next, x.machine.Due())
+		next = loop.Earlier(next, vr.machine.Due())
 	}
 
 	return next
@@ -246,16 +265,16 @@ func (r *Runner) nextDue() time.Time {
 
 func (r *Runner) tick(now time.Time) {
 	r.startPending(now)
-	for _, x := range r.routers {
-		x.machine.Tick(now)
+	for _, vr := range r.routers {
+		vr.machine.Tick(now)
 	}
 
 	r.runActions()
 
 	if !now.Before(r.alarmsDue) {
 		r.alarmsDue = now.Add(alarmInterval)
-		for _, x := range r.routers {
-			r.checkAlarms(x)
+		for _, vr := range r.routers {
+			r.checkAlarms(vr)
 		}
 	}
 }
@@ -263,21 +282,21 @@ func (r *Runner) tick(now time.Time) {
 // runActions does what the virtual routers' state machines have asked for, such as sending an advert or reporting a new
 // state.
 func (r *Runner) runActions() {
-	for _, x := range r.routers {
-		for _, action := range x.machine.TakeActions() {
+	for _, vr := range r.routers {
+		for _, action := range vr.machine.TakeActions() {
 			switch action.Kind {
 			case Send:
-				x.resigned = action.Priority == 0
-				r.send(x, action.Priority)
+				vr.resigned = action.Priority == resignPriority
+				r.send(vr, action.Priority)
 			case Announce:
-				r.options.Reannounce(x.Name)
-				r.noticeLowerPriority(x)
+				r.options.Reannounce(vr.Name)
+				r.noticeLowerPriority(vr)
 			case Renew:
 				if r.options.RenewLease != nil {
-					r.options.RenewLease(x.Name, x.machine.downInterval())
+					r.options.RenewLease(vr.Name, vr.machine.downInterval())
 				}
 			case Become:
-				r.become(x, action)
+				r.become(vr, action)
 			}
 		}
 	}
@@ -286,6 +305,7 @@ func (r *Runner) runActions() {
 	r.updateGroups()
 }
 
+// flushOwned passes the collected changes of ownership to SetOwned, in one call.
 func (r *Runner) flushOwned() {
 	if len(r.owned) > 0 {
 		r.options.SetOwned(r.owned)
@@ -297,57 +317,59 @@ func (r *Runner) flushOwned() {
 // report runs notify scripts.
 const lowerNoticeInterval = time.Second
 
-func (r *Runner) noticeLowerPriority(x *router) {
-	if time.Since(x.lastLowerNotice) >= lowerNoticeInterval {
-		x.lastLowerNotice = time.Now()
-		r.options.OnChange(Change{
-			At:       x.lastLowerNotice,
-			Name:     x.Name,
-			From:     Master,
-			To:       Master,
-			Priority: x.machine.Priority(),
-			Notice:   LowerPriority,
-		})
+func (r *Runner) noticeLowerPriority(vr *router) {
+	if time.Since(vr.lastLowerNotice) < lowerNoticeInterval {
+		return
 	}
+
+	vr.lastLowerNotice = time.Now()
+	r.options.OnChange(Change{
+		At:       vr.lastLowerNotice,
+		Name:     vr.Name,
+		From:     Master,
+		To:       Master,
+		Priority: vr.machine.Priority(),
+		Notice:   LowerPriority,
+	})
 }
 
-func (r *Runner) become(x *router, action Action) {
-	x.since = time.Now()
+// become counts and reports a router's state transition. The VIPs follow with the next flushOwned.
+func (r *Runner) become(vr *router, action Action) {
+	vr.since = time.Now()
 
 	var vacancy time.Duration
 	if action.To == Master {
-		x.stats.BecameMaster++
+		vr.stats.BecameMaster++
 	} else if action.From == Master {
-		x.stats.ReleasedMaster++
-		if x.resigned {
-			vacancy = x.skewUnit(x.Settings.Interval)
+		vr.stats.ReleasedMaster++
+		if vr.resigned {
+			vacancy = vr.skewUnit(vr.Settings.Interval)
 		}
 	}
 
-	r.owned[x.Name] = action.To == Master
+	r.owned[vr.Name] = action.To == Master
 
-	// During the fault, a unicast MASTER may have lost our MAC address. It asks only once a second,
+	// During the fault, a unicast MASTER may have lost our MAC address. It retries only once a second,
 	// and until it has an answer we get no adverts, and could take over.
-	if action.From == Failed &&
-		action.To == Backup &&
-		len(x.Peers) > 0 &&
-		x.Interface != "" &&
-		r.options.AnnounceSource != nil {
-		r.options.AnnounceSource(x.Interface, r.source(x))
+	recovered := action.From == Failed && action.To == Backup
+	unicastOnLink := len(vr.Peers) > 0 && vr.Interface != ""
+	if recovered && unicastOnLink && r.options.AnnounceSource != nil {
+		r.options.AnnounceSource(vr.Interface, r.source(vr))
 	}
 
 	r.options.OnChange(Change{
-		At:       x.since,
-		Name:     x.Name,
+		At:       vr.since,
+		Name:     vr.Name,
 		From:     action.From,
 		To:       action.To,
-		Priority: x.machine.Priority(),
+		Priority: vr.machine.Priority(),
 		Why:      action.Why,
-		Deleted:  x.deleted,
+		Deleted:  vr.deleted,
 		Vacancy:  vacancy,
 	})
 }
 
+// updateGroups reports each sync group whose state has changed.
 func (r *Runner) updateGroups() {
 	for _, g := range r.groups {
 		if state := g.State(); state != g.state {
@@ -369,31 +391,37 @@ func (r *Runner) StatusAndClear() []Status { return r.status(true) }
 func (r *Runner) status(clearStats bool) []Status {
 	var all []Status
 	r.loop.Do(func() {
-		for _, x := range r.routers {
-			s := Status{
-				Instance:   x.Instance,
-				State:      x.machine.State(),
-				Since:      x.since,
-				Priority:   x.machine.Priority(),
-				Faults:     slices.Clone(x.faults),
-				Alarms:     x.detector.list(),
-				LastAdvert: x.machine.LastAdvert(),
-				Reason:     x.machine.reason,
-				Stats:      x.stats,
-			}
-			s.Stats.Faults = maps.Clone(x.stats.Faults)
-			s.Source = r.source(x)
-			s.Interface = charset.Readable(x.Interface)
-			if x.machine.handover.inEffect(time.Now()) {
-				s.Handover = x.machine.handover
-			}
-			all = append(all, s)
-
+		for _, vr := range r.routers {
+			all = append(all, r.statusOf(vr))
 			if clearStats {
-				x.stats = Stats{}
+				vr.stats = Stats{}
 			}
 		}
 	})
 
 	return all
+}
+
+func (r *Runner) statusOf(vr *router) Status {
+	s := Status{
+		Instance:   vr.Instance,
+		State:      vr.machine.State(),
+		Since:      vr.since,
+		Priority:   vr.machine.Priority(),
+		Faults:     slices.Clone(vr.faults),
+		Alarms:     vr.detector.list(),
+		LastAdvert: vr.machine.LastAdvert(),
+		Reason:     vr.machine.reason,
+		Stats:      vr.stats,
+	}
+
+	s.Stats.Faults = maps.Clone(vr.stats.Faults)
+	s.Source = r.source(vr)
+	s.Interface = charset.Readable(vr.Interface)
+
+	if vr.machine.handover.inEffect(time.Now()) {
+		s.Handover = vr.machine.handover
+	}
+
+	return s
 }

@@ -9,99 +9,118 @@ import (
 )
 
 // send sends an advert to the multicast group, or to each unicast peer.
-func (r *Runner) send(x *router, priority uint8) {
-	if r.options.RenewLease != nil && priority > 0 { // even if sending fails, this host is still MASTER
-		defer r.options.RenewLease(x.Name, x.machine.downInterval())
+func (r *Runner) send(vr *router, priority uint8) {
+	// Even if sending fails, this host is still MASTER, and needs its leases.
+	if r.options.RenewLease != nil && priority != resignPriority {
+		defer r.options.RenewLease(vr.Name, vr.machine.downInterval())
 	}
 
-	w := r.sockets[x.sendSocket()]
-	source := r.source(x)
-	if w == nil || !source.IsValid() {
+	sock := r.sockets[vr.sendSocket()]
+	source := r.source(vr)
+	if sock == nil || !source.IsValid() {
 		return
 	}
 
 	a := Advert{
-		Version:   x.Settings.Version,
-		VRID:      x.VRID,
+		Version:   vr.Settings.Version,
+		VRID:      vr.VRID,
 		Priority:  priority,
-		Interval:  x.Settings.Interval,
-		Addresses: x.Addresses,
-		Auth:      x.Auth,
-		Password:  x.Password,
+		Interval:  vr.Settings.Interval,
+		Addresses: vr.Addresses,
+		Auth:      vr.Auth,
+		Password:  vr.Password,
 	}
 
-	to := []netip.Addr{x.Instance.Group}
-	if len(x.Peers) > 0 {
-		to = nil
-		for _, p := range x.Peers {
-			to = append(to, p.Addr)
-		}
-	}
-
-	for _, addr := range to {
-		datagrams := [][]byte{a.Marshal(source, addr, !x.NoPseudo)}
-		if x.Auth == AuthAH {
-			datagrams = x.ahDatagrams(datagrams[0], source, addr)
+	for _, addr := range vr.destinations() {
+		advert := a.Marshal(source, addr, !vr.NoPseudo)
+		datagrams := [][]byte{advert}
+		if vr.Auth == AuthAH {
+			datagrams = vr.ahDatagrams(advert, source, addr)
 		}
 
 		for _, datagram := range datagrams {
-			if err := w.conn.Send(datagram, source, addr); err != nil {
-				r.warn(x, "send", fmt.Sprintf("can't send an advert to %s: %v", addr, err))
+			if err := sock.conn.Send(datagram, source, addr); err != nil {
+				r.warn(vr, "send", fmt.Sprintf("can't send an advert to %s: %v", addr, err))
 			}
 		}
 	}
 
-	x.stats.Sent++
-	if priority == 0 {
-		x.stats.ZeroSent++
+	vr.stats.Sent++
+	if priority == resignPriority {
+		vr.stats.ZeroSent++
 	}
 }
 
-// source returns the source address of a virtual router's adverts.
-func (r *Runner) source(x *router) netip.Addr {
-	if x.Source.IsValid() {
-		return x.Source
+// destinations returns the router's unicast peers, or else its multicast group.
+func (vr *router) destinations() []netip.Addr {
+	if len(vr.Peers) == 0 {
+		return []netip.Addr{vr.Group}
 	}
 
-	link := r.links[x.Interface]
-	if x.IPv6 {
+	var addrs []netip.Addr
+	for _, p := range vr.Peers {
+		addrs = append(addrs, p.Addr)
+	}
+
+	return addrs
+}
+
+// source returns the source address of a virtual router's adverts.
+func (r *Runner) source(vr *router) netip.Addr {
+	if vr.Source.IsValid() {
+		return vr.Source
+	}
+
+	link := r.links[vr.Interface]
+	if vr.IPv6 {
 		return link.IPv6
 	}
 
 	return link.IPv4
 }
 
+// receive passes a datagram to the virtual routers that it is meant for.
 func (r *Runner) receive(a arrival) {
-	if r.sockets[a.key] != a.socket || a.key.TTL != 0 || len(a.d.Payload) < headerSize {
-		return // for example, from a socket that has since been closed
+	// A socket with a TTL of its own is only for sending: the interface's ordinary socket gets the same adverts.
+	sendOnly := a.key.TTL != 0
+	closed := r.sockets[a.key] != a.socket
+	if closed || sendOnly || len(a.datagram.Payload) < headerSize {
+		return
 	}
 
-	vrid := a.d.Payload[1]
-	var here, known []*router
-	for _, x := range r.routers {
+	vrid := a.datagram.Payload[1]
+	var onInterface, addressed []*router
+	for _, vr := range r.routers {
 		switch {
-		case x.IPv6 != a.key.IPv6, a.key.AH && x.Auth != AuthAH:
-		case x.Interface == "": // its socket receives every advert that reaches the host
-			if x.VRID == vrid && x.Source == a.d.Destination {
-				if a.key.Device != "" {
-					return // that socket has a copy
-				}
-				known = append(known, x)
+		case vr.IPv6 != a.key.IPv6, a.key.AH && vr.Auth != AuthAH:
+			// The router does not use this kind of socket.
+
+		case vr.Interface == "":
+			if vr.VRID != vrid || vr.Source != a.datagram.Destination {
+				continue
 			}
-		case x.Interface == a.key.Device:
-			here = append(here, x)
-			if x.VRID == vrid {
-				known = append(known, x)
+
+			// The router's own socket receives every advert that reaches the host, so it has a copy.
+			if a.key.Device != "" {
+				return
+			}
+
+			addressed = append(addressed, vr)
+
+		case vr.Interface == a.key.Device:
+			onInterface = append(onInterface, vr)
+			if vr.VRID == vrid {
+				addressed = append(addressed, vr)
 			}
 		}
 	}
 
-	for _, x := range known {
-		r.receiveFor(x, a.d)
+	for _, vr := range addressed {
+		r.receiveFor(vr, a.datagram)
 	}
 
-	if len(known) == 0 {
-		r.receiveUnknown(here, a.d)
+	if len(addressed) == 0 {
+		r.receiveUnknown(onInterface, a.datagram)
 	}
 
 	r.runActions()
@@ -109,78 +128,89 @@ func (r *Runner) receive(a arrival) {
 
 // receiveUnknown counts an advert whose VRID no virtual router on the interface has. If it lists one of our VIPs, its
 // sender probably has the wrong virtual_router_id, so the alarm detector sees it too.
-func (r *Runner) receiveUnknown(here []*router, d *Datagram) {
+func (r *Runner) receiveUnknown(onInterface []*router, d *Datagram) {
 	vrid := d.Payload[1]
-	a, err := Parse(d.Payload, d.Source.BitLen()/8)
-	for _, x := range here {
-		if d.Source == r.source(x) {
+	a, err := d.parse()
+
+	for _, vr := range onInterface {
+		if d.Source == r.source(vr) {
 			return
 		}
 
-		x.stats.count(FaultVRID)
-		if err == nil &&
-			slices.ContainsFunc(a.Addresses, func(vip netip.Addr) bool { return slices.Contains(x.Addresses, vip) }) {
-			x.detector.observe(d.At, d.Source, a, fmt.Sprintf("it has virtual_router_id %d, ours is %d", vrid, x.VRID), "", x.Mismatch(d, a))
-			r.checkAlarms(x)
+		vr.stats.count(FaultVRID)
+
+		isOurs := func(vip netip.Addr) bool { return slices.Contains(vr.Addresses, vip) }
+		if err == nil && slices.ContainsFunc(a.Addresses, isOurs) {
+			refused := fmt.Sprintf("it has virtual_router_id %d, ours is %d", vrid, vr.VRID)
+			vr.detector.observe(d.At, d.Source, a, refused, "", vr.Mismatch(d, a))
+			r.checkAlarms(vr)
 		}
 	}
 
-	if len(here) > 0 {
-		r.logUnknown(fmt.Sprintf("%s: received an advert for virtual router %d from %s; this host has no such virtual router",
-			here[0].Interface, vrid, d.Source))
+	if len(onInterface) > 0 {
+		r.logUnknown(fmt.Sprintf(
+			"%s: received an advert for virtual router %d from %s; this host has no such virtual router",
+			onInterface[0].Interface, vrid, d.Source))
 	}
 }
 
-func (r *Runner) receiveFor(x *router, d *Datagram) {
-	if d.Source == r.source(x) {
-		return // our own advert, sent to us by unicast
+// receiveFor validates and counts an advert with the router's VRID, and passes it to the state machine.
+func (r *Runner) receiveFor(vr *router, d *Datagram) {
+	// Our own advert comes back if this host is among its unicast peers.
+	if d.Source == r.source(vr) {
+		return
 	}
 
-	a, err := x.check(d)
+	// An advert with a wrong list of addresses is accepted, and has an error too.
+	a, err := vr.check(d)
 	if a != nil {
-		x.stats.Received++
+		vr.stats.Received++
 	}
 
 	var fault *ParseError
 	if errors.As(err, &fault) {
-		x.stats.count(fault.Kind)
+		vr.stats.count(fault.Kind)
 		if r.options.OnInvalid != nil {
-			r.options.OnInvalid(x.Name, fault.Kind, d.Source)
+			r.options.OnInvalid(vr.Name, fault.Kind, d.Source)
 		}
-		r.warn(x, fault.Kind, fmt.Sprintf("advert from %s: %s: %s", d.Source, fault.Kind, fault.Reason))
+		r.warn(vr, fault.Kind, fmt.Sprintf("advert from %s: %s: %s", d.Source, fault.Kind, fault.Reason))
 	}
 
-	r.observe(x, d, a, fault)
-	if a == nil || x.IgnoreAdverts && x.machine.Priority() == OwnerPriority {
+	r.observe(vr, d, a, fault)
+
+	ignored := vr.IgnoreAdverts && vr.machine.Priority() == OwnerPriority
+	if a == nil || ignored {
 		return
 	}
-	if a.Priority == 0 {
-		x.stats.ZeroReceived++
-	}
-	if x.machine.State() == Master && a.Priority > 0 {
-		r.warn(x, "master", fmt.Sprintf("%s is MASTER too, with priority %d; ours is %d",
-			d.Source, a.Priority, x.machine.Priority()))
+
+	if a.Priority == resignPriority {
+		vr.stats.ZeroReceived++
+	} else if vr.machine.State() == Master {
+		r.warn(vr, "master", fmt.Sprintf("%s is MASTER too, with priority %d; ours is %d",
+			d.Source, a.Priority, vr.machine.Priority()))
 	}
 
-	x.machine.SetBehind(r.options.Behind != nil && r.options.Behind(d.At.Sub(x.since)))
-	x.machine.Receive(d.At, a, d.Source)
+	behind := r.options.Behind != nil && r.options.Behind(d.At.Sub(vr.since))
+	vr.machine.SetBehind(behind)
+	vr.machine.Receive(d.At, a, d.Source)
 }
 
-func (x *router) check(d *Datagram) (*Advert, error) {
+// check is Expected.Check, preceded by the verification of any Authentication Header.
+func (vr *router) check(d *Datagram) (*Advert, error) {
 	if d.AH != nil {
-		if err := x.ahSequence.check(d, x.Password); err != nil {
+		if err := vr.ahSequence.check(d, vr.Password); err != nil {
 			return nil, err
 		}
 	}
-	return x.Check(d)
+	return vr.Check(d)
 }
 
 // observe passes an advert to the alarm detector. That includes a rejected advert, if it comes from a router on this
 // segment that may believe itself MASTER.
-func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
-	refused, addresses := "", ""
+func (r *Runner) observe(vr *router, d *Datagram, a *Advert, fault *ParseError) {
+	var refused, addressError string
 	if a != nil && fault != nil {
-		addresses = fault.Reason
+		addressError = fault.Reason
 	}
 
 	if a == nil {
@@ -188,8 +218,7 @@ func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
 			return
 		}
 
-		size := d.Source.BitLen() / 8
-		a, _ = Parse(d.Payload, size)
+		a, _ = d.parse()
 		if a == nil {
 			return
 		}
@@ -197,26 +226,31 @@ func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
 		refused = fmt.Sprintf("%s: %s", fault.Kind, fault.Reason)
 	}
 
-	x.detector.observe(d.At, d.Source, a, refused, addresses, x.Mismatch(d, a))
-	r.checkAlarms(x)
+	vr.detector.observe(d.At, d.Source, a, refused, addressError, vr.Mismatch(d, a))
+	r.checkAlarms(vr)
 }
 
 // warnInterval is the minimum time between two warnings of the same kind for a virtual router.
 const warnInterval = 30 * time.Second
 
-func (r *Runner) warn(x *router, kind Fault, text string) {
-	if time.Since(x.lastWarned[kind]) < warnInterval {
+func (r *Runner) warn(vr *router, kind Fault, text string) {
+	if time.Since(vr.lastWarned[kind]) < warnInterval {
 		return
 	}
-	x.lastWarned[kind] = time.Now()
-	r.options.Log(x.Name, text)
+
+	vr.lastWarned[kind] = time.Now()
+	r.options.Log(vr.Name, text)
 }
+
+// maxLoggedUnknown limits the memory that adverts of foreign virtual routers can use.
+const maxLoggedUnknown = 1000
 
 // logUnknown logs each foreign virtual router only once, since it is normal for a segment to have some.
 func (r *Runner) logUnknown(text string) {
-	if r.loggedUnknown[text] || len(r.loggedUnknown) > 1000 {
+	if r.loggedUnknown[text] || len(r.loggedUnknown) > maxLoggedUnknown {
 		return
 	}
+
 	r.loggedUnknown[text] = true
 	r.options.Log("", text)
 }

@@ -11,49 +11,57 @@ import (
 // interface, VRID, family and version are unchanged.
 func (r *Runner) Set(instances []Instance, in Inputs) {
 	r.loop.Do(func() {
-		before := r.routers
-		old := make(map[identity]*router, len(before))
-		for _, x := range before {
-			old[x.identity()] = x
+		removed := r.replaceRouters(instances)
+		for _, vr := range removed {
+			vr.deleted = true
 		}
 
-		r.routers = nil
-		kept := map[*router]bool{}
-		for _, i := range instances {
-			i.Expected.Version = i.Settings.Version
-			i.Expected.Interval = i.Settings.Interval
-
-			x := old[i.identity()]
-			if x == nil || kept[x] {
-				x = newRouter(&i)
-			} else {
-				x.Instance = i
-				kept[x] = true
-				x.machine.reconfigure(i.Settings)
-			}
-
-			r.routers = append(r.routers, x)
-		}
-
-		gone := slices.DeleteFunc(before, func(x *router) bool { return kept[x] })
-		for _, x := range gone {
-			x.deleted = true
-		}
-
-		r.stop(gone)
+		// The removed routers resign first, because apply closes their sockets.
+		r.stop(removed)
 		r.regroup()
 		r.apply(in, true)
 	})
 }
 
+// replaceRouters gives each instance a router, and returns the routers that are left over. It reuses a running router
+// that has the instance's identity.
+func (r *Runner) replaceRouters(instances []Instance) (removed []*router) {
+	previous := r.routers
+	byIdentity := make(map[identity]*router, len(previous))
+	for _, vr := range previous {
+		byIdentity[vr.identity()] = vr
+	}
+
+	r.routers = nil
+	reused := map[*router]bool{}
+	for _, i := range instances {
+		i.Expected.Version = i.Settings.Version
+		i.Expected.Interval = i.Settings.Interval
+
+		vr := byIdentity[i.identity()]
+		if vr == nil || reused[vr] {
+			vr = newRouter(&i)
+		} else {
+			vr.Instance = i
+			vr.machine.reconfigure(i.Settings)
+			reused[vr] = true
+		}
+
+		r.routers = append(r.routers, vr)
+	}
+
+	return slices.DeleteFunc(previous, func(vr *router) bool { return reused[vr] })
+}
+
 // Restate reports the states that have not changed since the given time, as keepalived does with
-// fifo_write_vrrp_states_on_reload: those of the sync groups, and then those of the routers in BACKUP or FAULT.
+// fifo_write_vrrp_states_on_reload. It reports the sync groups, and then the routers in BACKUP or FAULT.
 func (r *Runner) Restate(since time.Time) {
 	r.loop.Do(func() {
-		changed := func(x *router) bool { return !x.since.Before(since) }
+		changed := func(vr *router) bool { return !vr.since.Before(since) }
+
 		for _, g := range r.groups {
-			if g.state != Init &&
-				!slices.ContainsFunc(r.routers, func(x *router) bool { return x.SyncGroup == g.name && changed(x) }) {
+			isChangedMember := func(vr *router) bool { return vr.SyncGroup == g.name && changed(vr) }
+			if g.state != Init && !slices.ContainsFunc(r.routers, isChangedMember) {
 				r.options.OnChange(Change{
 					At:     since,
 					Name:   g.name,
@@ -65,14 +73,15 @@ func (r *Runner) Restate(since time.Time) {
 			}
 		}
 
-		for _, x := range r.routers {
-			if state := x.machine.State(); (state == Backup || state == Failed) && !changed(x) {
+		for _, vr := range r.routers {
+			state := vr.machine.State()
+			if (state == Backup || state == Failed) && !changed(vr) {
 				r.options.OnChange(Change{
 					At:       since,
-					Name:     x.Name,
+					Name:     vr.Name,
 					From:     state,
 					To:       state,
-					Priority: x.machine.Priority(),
+					Priority: vr.machine.Priority(),
 					Notice:   Unchanged,
 				})
 			}
@@ -97,9 +106,9 @@ func (r *Runner) DelayStart(d time.Duration) { r.loop.Do(func() { r.startAt = ti
 
 // startPending starts the routers that are still in Init, once the startup delay has passed.
 func (r *Runner) startPending(now time.Time) {
-	for _, x := range r.routers {
-		if !now.Before(r.startAt) && x.machine.canStart() {
-			x.machine.Start(now)
+	for _, vr := range r.routers {
+		if !now.Before(r.startAt) && vr.machine.canStart() {
+			vr.machine.Start(now)
 		}
 	}
 }
@@ -112,33 +121,37 @@ func (r *Runner) regroup() {
 	}
 
 	members := map[string][]*Machine{}
-	for _, x := range r.routers {
-		x.machine.group = nil
-		if x.SyncGroup != "" {
-			members[x.SyncGroup] = append(members[x.SyncGroup], x.machine)
+	for _, vr := range r.routers {
+		vr.machine.group = nil
+		if vr.SyncGroup != "" {
+			members[vr.SyncGroup] = append(members[vr.SyncGroup], vr.machine)
 		}
 	}
 
 	r.groups = nil
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		g := &syncGroup{NewGroup(members[name]...), name, states[name]}
-		if g.state == Init && !g.has(func(m *Machine) bool { return m.state != Master }) {
-			g.state = Master // as in keepalived, grouping MASTERs runs no script
+		g := &syncGroup{Group: NewGroup(members[name]...), name: name, state: states[name]}
+
+		// As in keepalived, grouping MASTERs is no transition, and runs no script.
+		allMaster := !g.has(func(m *Machine) bool { return m.state != Master })
+		if g.state == Init && allMaster {
+			g.state = Master
 		}
+
 		r.groups = append(r.groups, g)
 	}
 }
 
 // stop shuts down the given virtual routers and releases their VIPs.
-func (r *Runner) stop(gone []*router) {
-	for _, x := range gone {
-		x.machine.Stop()
+func (r *Runner) stop(routers []*router) {
+	for _, vr := range routers {
+		vr.machine.Stop()
 
-		for _, action := range x.machine.TakeActions() {
+		for _, action := range vr.machine.TakeActions() {
 			if action.Kind == Send {
-				r.send(x, action.Priority)
+				r.send(vr, action.Priority)
 			} else {
-				r.become(x, action)
+				r.become(vr, action)
 			}
 		}
 	}

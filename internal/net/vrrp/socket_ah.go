@@ -20,45 +20,47 @@ type AHSocket struct {
 }
 
 // ListenAH opens an AHSocket on an interface. It joins no multicast group.
-func ListenAH(ctx context.Context, at SocketKey) (*AHSocket, error) {
-	on, conn, err := listenOn(ctx, at, fmt.Sprintf("ip4:%d", protocolAH), "0.0.0.0")
+func ListenAH(ctx context.Context, key SocketKey) (*AHSocket, error) {
+	device, conn, err := listenOn(ctx, key, fmt.Sprintf("ip4:%d", protocolAH), "0.0.0.0")
 	if err != nil {
-		return nil, fmt.Errorf("VRRP with auth_type AH on %s: %w", at.where(), err)
+		return nil, fmt.Errorf("VRRP with auth_type AH on %s: %w", key.where(), err)
 	}
 
 	raw, err := ipv4.NewRawConn(conn)
 	if err == nil {
-		err = errors.Join(raw.SetMulticastInterface(on), raw.SetMulticastLoopback(false))
+		err = errors.Join(raw.SetMulticastInterface(device), raw.SetMulticastLoopback(false))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("VRRP with auth_type AH on %s: %w", at.where(), err), conn.Close())
+		return nil, errors.Join(fmt.Errorf("VRRP with auth_type AH on %s: %w", key.where(), err), conn.Close())
 	}
 
-	return &AHSocket{on, raw}, nil
+	return &AHSocket{device, raw}, nil
 }
 
 // Join joins a multicast group. Joining twice is not an error.
-func (w *AHSocket) Join(group netip.Addr) error {
-	if err := w.raw.JoinGroup(w.device, &net.IPAddr{IP: group.AsSlice()}); !errors.Is(err, unix.EADDRINUSE) {
-		return err
+func (s *AHSocket) Join(group netip.Addr) error {
+	err := s.raw.JoinGroup(s.device, &net.IPAddr{IP: group.AsSlice()})
+	if errors.Is(err, unix.EADDRINUSE) {
+		return nil
 	}
-	return nil
+
+	return err
 }
 
 // Send sends a complete IP datagram. It ignores the address arguments, since the header has them.
-func (w *AHSocket) Send(datagram []byte, _, _ netip.Addr) error {
+func (s *AHSocket) Send(datagram []byte, _, _ netip.Addr) error {
 	header, err := ipv4.ParseHeader(datagram)
 	if err != nil {
 		return err
 	}
-	return w.raw.WriteTo(header, datagram[header.Len:], nil)
+	return s.raw.WriteTo(header, datagram[header.Len:], nil)
 }
 
 // Receive waits for the next AH datagram that carries an advert. It returns net.ErrClosed after Close.
-func (w *AHSocket) Receive() (*Datagram, error) {
+func (s *AHSocket) Receive() (*Datagram, error) {
 	for {
 		buffer := make([]byte, maxDatagramSize)
-		header, payload, _, err := w.raw.ReadFrom(buffer)
+		header, payload, _, err := s.raw.ReadFrom(buffer)
 		if err != nil {
 			return nil, err
 		}
@@ -78,4 +80,4 @@ func (w *AHSocket) Receive() (*Datagram, error) {
 }
 
 // Close closes the socket, and unblocks Receive.
-func (w *AHSocket) Close() error { return w.raw.Close() }
+func (s *AHSocket) Close() error { return s.raw.Close() }

@@ -9,36 +9,34 @@ type Handover struct {
 	Until  time.Time
 }
 
-func (s Handover) inEffect(now time.Time) bool {
-	return s.Active && (s.Until.IsZero() || now.Before(s.Until))
+func (h Handover) inEffect(now time.Time) bool {
+	return h.Active && (h.Until.IsZero() || now.Before(h.Until))
 }
 
 // Yield applies an operator's request to leave the VIPs to another router: each MASTER in this
 // machine's sync group resigns. The zero Handover cancels the request. If no other router takes
-// over within the master down interval, this one becomes MASTER again.
-func (m *Machine) Yield(now time.Time, s Handover, why string) {
+// over within the master down interval, this router becomes MASTER again.
+func (m *Machine) Yield(now time.Time, h Handover, why string) {
 	for _, member := range m.group.membersOf(m) {
-		member.handover = s
+		member.handover = h
 
-		if member.state == Master && s.inEffect(now) {
-			member.send(0)
-			member.become(Backup, why)
-			member.lastAdvert.Interval = member.settings.Interval
-			member.due = now.Add(member.downInterval())
+		if member.state == Master && h.inEffect(now) {
+			member.resign(now, why)
 		}
 	}
 }
 
 // Yield makes the named virtual router and its sync group leave their VIPs to another router, for
-// as long as the operator's request s is in effect. If no other router takes over, they become
+// as long as the operator's request h is in effect. If no other router takes over, they become
 // MASTER again. The zero Handover cancels the request.
-func (r *Runner) Yield(name string, s Handover, why string) {
+func (r *Runner) Yield(name string, h Handover, why string) {
 	r.loop.Do(func() {
-		for _, x := range r.routers {
-			if x.Name == name {
-				x.machine.Yield(time.Now(), s, why)
+		for _, vr := range r.routers {
+			if vr.Name == name {
+				vr.machine.Yield(time.Now(), h, why)
 			}
 		}
+
 		r.runActions()
 	})
 }
