@@ -19,17 +19,22 @@ func (d *Director) useKnownResults() (events []status.Event) {
 
 			var alpha, failed bool
 			for j, key := range p.checks[i] {
-				if result := d.checkStates[key]; result.HasRun && rs.Checks[j].Kind != checker.KindFile {
-					alpha = alpha || rs.Checks[j].StartDown
-					failed = failed || !result.Up
+				check := &rs.Checks[j]
+				result := d.checkStates[key]
+				if !result.HasRun || check.Kind == checker.KindFile {
+					continue
 				}
+
+				alpha = alpha || check.StartDown
+				failed = failed || !result.Up
 			}
 
 			if failed {
 				events = append(events, d.notAddedEvent(p, i))
 			}
 
-			state.Known = failed || alpha && d.alive(p, i)
+			comesUp := alpha && d.alive(p, i)
+			state.Known = failed || comesUp
 		}
 	}
 

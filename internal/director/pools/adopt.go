@@ -7,7 +7,7 @@ import (
 
 // adopt takes over the configured services that the data path already has, as keepalived or a killed director has left
 // them. Their configured servers count as added by this director. A check without a stored result starts with what the
-// table shows, so that no working server leaves its pool, and no failed one returns, before its first check.
+// table shows, so that no working server leaves its pool, and no failed server returns, before its first check.
 func (d *Director) adopt(stored *storedState) {
 	if d.options.Inherited == nil {
 		return
@@ -26,6 +26,7 @@ func (d *Director) adopt(stored *storedState) {
 	serves := map[checker.Key]bool{}
 	adopted := 0
 	for _, p := range d.pools {
+		// The form of the ports comes first, because adoptService finds the servers by their addresses.
 		p.filePorts = hasFilePorts(p.vs, func(key lvs.ServiceKey) []destinationAddr {
 			if servers, ok := found[key]; ok {
 				return addresses(servers)
@@ -34,12 +35,15 @@ func (d *Director) adopt(stored *storedState) {
 		})
 
 		for _, key := range p.vs.Services {
-			if servers := found[key]; len(servers) > 0 {
-				if _, known := d.managed[key]; !known {
-					adopted++
-				}
-				d.adoptService(p, key, servers, serves)
+			servers := found[key]
+			if len(servers) == 0 {
+				continue
 			}
+
+			if _, known := d.managed[key]; !known {
+				adopted++
+			}
+			d.adoptService(p, key, servers, serves)
 		}
 	}
 
@@ -55,16 +59,24 @@ func (d *Director) adopt(stored *storedState) {
 }
 
 // adoptService claims a service's configured servers, and records for their checks whether they take connections.
-func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.Destination, serves map[checker.Key]bool) {
+func (d *Director) adoptService(
+	p *poolState, key lvs.ServiceKey, servers []lvs.Destination, serves map[checker.Key]bool,
+) {
 	listed := byAddress(servers)
-	ours := setOf(d.managed[key])
+	managed := setOf(d.managed[key])
+
 	claim := func(addr destinationAddr) (serving bool) {
 		server := listed[addr]
-		if server != nil && !ours[addr] {
-			d.managed[key] = append(d.managed[key], addr)
-			ours[addr] = true
+		if server == nil {
+			return false
 		}
-		return server != nil && server.Weight > 0
+
+		if !managed[addr] {
+			d.managed[key] = append(d.managed[key], addr)
+			managed[addr] = true
+		}
+
+		return server.Weight > 0
 	}
 
 	if p.vs.Sorry != nil {
@@ -74,10 +86,17 @@ func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.
 	for i := range p.vs.RealServers {
 		rs := &p.vs.RealServers[i]
 		serving := claim(p.address(rs, key))
+
+		// If the configured weight is 0, the table does not show whether the server was healthy.
+		if rs.Destination.Weight <= 0 {
+			continue
+		}
+
 		for j, check := range p.checks[i] {
-			// Files and BFD report at once, and only a database can say which role it has. A weight of 0 shows nothing.
+			// Files and BFD report at once, and only a database can say which role it has.
 			c := &rs.Checks[j]
-			if c.Kind != checker.KindFile && c.Kind != checker.KindBFD && c.Role() == nil && rs.Destination.Weight > 0 {
+			reportsAtOnce := c.Kind == checker.KindFile || c.Kind == checker.KindBFD
+			if !reportsAtOnce && c.Role() == nil {
 				serves[check] = serves[check] || serving
 			}
 		}

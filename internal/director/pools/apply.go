@@ -12,7 +12,7 @@ import (
 )
 
 // Services and servers that the data path refuses are retried, in case space has been freed. The
-// delay doubles as long as the same ones are refused.
+// delay doubles as long as the same entries are refused.
 const (
 	minRetryDelay = 2 * time.Second
 	maxRetryDelay = time.Minute
@@ -23,33 +23,39 @@ const (
 // reported, and retried later. If the update fails as a whole, the data path keeps its old
 // services.
 func (d *Director) apply(pools []*poolState) {
+	// After a failure, any pool may be out of date.
 	if d.dataPathErr != nil {
-		pools = d.pools // after a failure, any pool may be out of date
+		pools = d.pools
 	}
 
 	var desired []lvs.ServiceState
 	written := map[lvs.ServiceKey][]lvs.Destination{}
-	same := true
+	upToDate := true
 	for _, p := range pools {
 		services := append(p.services(), pool.CheckServices(p.vs)...)
 		unchanged := equalServices(p.desired, services)
+
+		// The servers of an unchanged pool keep what an operator has done to them: see update.
 		if unchanged && d.dataPathErr == nil {
 			for i := range p.applied {
 				written[p.applied[i].ServiceKey] = p.applied[i].Destinations
 			}
 		}
 
-		same = same && unchanged && len(p.refused) == 0
+		if !unchanged || len(p.refused) > 0 {
+			upToDate = false
+		}
+
 		p.desired = services
 		desired = append(desired, services...)
 	}
 
 	gone := d.staleServices()
-	if same && len(gone) == 0 && d.dataPathErr == nil {
+	if upToDate && len(gone) == 0 && d.dataPathErr == nil {
 		return
 	}
 
-	c, err := d.update(desired, gone, written)
+	u, err := d.update(desired, gone, written)
 	if err != nil {
 		d.dataPathFailed(err)
 		return
@@ -60,13 +66,13 @@ func (d *Director) apply(pools []*poolState) {
 		d.host.Log.Info("the data path has all changes again")
 	}
 
-	was := d.leftOut()
+	previous := d.leftOut()
 	for _, p := range pools {
-		p.recordUpdate(c)
+		p.recordUpdate(u)
 	}
 
-	d.managed = c.managed
-	d.reportRefused(was)
+	d.managed = u.managed
+	d.reportRefused(previous)
 }
 
 // staleServices returns the services that this director added and that no pool has any more.
@@ -88,9 +94,12 @@ func (d *Director) staleServices() map[lvs.ServiceKey][]destinationAddr {
 	return gone
 }
 
+// dataPathFailed records that an update has failed as a whole, and schedules a retry. It reports each error only once.
 func (d *Director) dataPathFailed(err error) {
-	if d.dataPathErr == nil || d.dataPathErr.Error() != err.Error() {
-		d.host.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying", "error", err)
+	isNew := d.dataPathErr == nil || d.dataPathErr.Error() != err.Error()
+	if isNew {
+		d.host.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying",
+			"error", err)
 		d.emit(status.Unlogged, status.Event{
 			Kind:    status.KindDataPath,
 			State:   "FAILED",
@@ -118,19 +127,24 @@ func addresses(list []lvs.Destination) []destinationAddr {
 
 // sameServer reports whether two real servers have the same settings. It ignores counters.
 func sameServer(a, b *lvs.Destination) bool {
-	return a.Addr == b.Addr && a.Forwarding == b.Forwarding && a.Weight == b.Weight && a.Upper == b.Upper && a.Lower == b.Lower &&
-		a.Drain == b.Drain && a.Failed == b.Failed && a.TunnelType == b.TunnelType && a.TunnelPort == b.TunnelPort && a.TunnelFlags == b.TunnelFlags
+	sameLimits := a.Weight == b.Weight && a.Upper == b.Upper && a.Lower == b.Lower
+	sameState := a.Drain == b.Drain && a.Failed == b.Failed
+	sameTunnel := a.TunnelType == b.TunnelType && a.TunnelPort == b.TunnelPort && a.TunnelFlags == b.TunnelFlags
+
+	return a.Addr == b.Addr && a.Forwarding == b.Forwarding && sameLimits && sameState && sameTunnel
 }
 
 // sameService reports whether two services have the same settings. It ignores counters.
 func sameService(a, b *lvs.Service) bool {
-	return a.ServiceKey == b.ServiceKey && a.Scheduler == b.Scheduler && a.Flags == b.Flags && a.Timeout == b.Timeout &&
-		a.PE == b.PE && a.Local == b.Local && mask(a) == mask(b)
+	sameScheduling := a.Scheduler == b.Scheduler && a.Flags == b.Flags
+	samePersistence := a.Timeout == b.Timeout && a.PE == b.PE && persistenceMask(a) == persistenceMask(b)
+
+	return a.ServiceKey == b.ServiceKey && a.Local == b.Local && sameScheduling && samePersistence
 }
 
-// mask returns the persistence mask of s as a prefix length, or 0 if s is not persistent. An unset mask means a single
-// host.
-func mask(s *lvs.Service) int {
+// persistenceMask returns the persistence mask of s as a prefix length, or 0 if s is not persistent.
+// An unset mask means a single host.
+func persistenceMask(s *lvs.Service) int {
 	if s.Flags&lvs.Persistent == 0 {
 		return 0
 	}
@@ -156,10 +170,11 @@ func mask(s *lvs.Service) int {
 	return bits
 }
 
+// equalServices reports whether two lists have the same services and servers, in the same order.
 func equalServices(a, b []lvs.ServiceState) bool {
+	equalServers := func(a, b lvs.Destination) bool { return sameServer(&a, &b) }
+
 	return slices.EqualFunc(a, b, func(a, b lvs.ServiceState) bool {
-		return sameService(&a.Service, &b.Service) && slices.EqualFunc(a.Destinations, b.Destinations, func(a, b lvs.Destination) bool {
-			return sameServer(&a, &b)
-		})
+		return sameService(&a.Service, &b.Service) && slices.EqualFunc(a.Destinations, b.Destinations, equalServers)
 	})
 }

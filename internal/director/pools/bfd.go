@@ -14,27 +14,33 @@ func (d *Director) SetBFDState(session string, reached bool, why string, at time
 	if !reached {
 		result.Reason = why
 	}
-	_ = d.do(context.Background(), func() { d.handleBFD(session, result) }) // fails only after shutdown, when results no longer matter
+
+	// The call fails only after shutdown, when results no longer matter.
+	_ = d.do(context.Background(), func() { d.handleBFD(session, result) })
 }
 
 func (d *Director) handleBFD(session string, result checker.Result) {
 	for key, refs := range d.byCheck {
-		at := refs[0]
-		check := &d.pools[at.pool].vs.RealServers[at.server].Checks[at.check]
-		was := d.checkStates[key]
-		if check.BFD == nil || check.BFD.Name != session || was.HasRun && was.Up == result.OK {
+		check := d.checkAt(refs[0])
+		if check.BFD == nil || check.BFD.Name != session {
 			continue
 		}
 
-		next := checker.State{Up: result.OK, HasRun: true, Since: was.Since, Last: result}
+		previous := d.checkStates[key]
+		changed := previous.Up != result.OK
+		if previous.HasRun && !changed {
+			continue
+		}
+
+		next := checker.State{Up: result.OK, HasRun: true, Since: previous.Since, Last: result}
 		if !result.OK {
 			next.Failures = 1
 		}
-		if next.Up != was.Up {
+		if changed {
 			next.Since = result.At
 		}
 
-		d.handleReport(checker.Report{Key: key, State: next, Changed: next.Up != was.Up})
+		d.handleReport(checker.Report{Key: key, State: next, Changed: changed})
 	}
 
 	d.reconcile()

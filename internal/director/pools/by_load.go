@@ -32,7 +32,6 @@ func (p *poolState) loadTargets() []status.LoadTarget {
 			Address: p.vs.RealServers[i].Destination.Addr.Addr(),
 			Fixed:   p.verdicts[i].Override.Weight != nil,
 		}
-
 		if s.Alive && !p.state.Sorry {
 			targets[i].Weight = s.Weight
 		}
@@ -41,8 +40,8 @@ func (p *poolState) loadTargets() []status.LoadTarget {
 	return targets
 }
 
-// SetLoadWeights sets how much of its weight each server keeps, and keeps the map. A server that is
-// not in it has its full weight. Unlike overrides, these weights are neither stored nor sent to
+// SetLoadWeights sets how much of its weight each server keeps. The caller must not change the map afterwards. A server
+// that is not in the map has its full weight. Unlike overrides, these weights are neither stored nor sent to
 // other directors.
 func (d *Director) SetLoadWeights(ctx context.Context, weights map[status.ServerID]status.LoadWeight) error {
 	return d.do(ctx, func() {
@@ -52,7 +51,9 @@ func (d *Director) SetLoadWeights(ctx context.Context, weights map[status.Server
 			}
 
 			for i := range p.vs.RealServers {
-				p.dirty = p.dirty || weights[p.id(i)].Percent != p.byLoad[p.id(i)].Percent
+				if id := p.id(i); weights[id].Percent != p.byLoad[id].Percent {
+					p.dirty = true
+				}
 			}
 
 			p.byLoad = weights
@@ -96,7 +97,6 @@ func (p *poolState) addLoadWeights(servers []status.ServerStatus) {
 		w.Percent = percents[i]
 		w.Base = p.state.Servers[i].Weight
 		w.Full = p.state.Servers[i].Weight * scale
-
 		if w.Percent == 100 {
 			w.Cause = nil
 		}

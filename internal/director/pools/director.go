@@ -37,28 +37,34 @@ type Director struct {
 	onRepair      func()
 
 	// Only the loop's goroutine may use the remaining fields.
-	checks       *checker.Runner
-	config       *config.Config
-	pools        []*poolState
-	byCheck      map[checker.Key][]checkRef
-	checkStates  map[checker.Key]checker.State
-	overrides    map[status.ServerID]overrideEntry    // including cleared ones
-	unknown      unknownFields                        // from the state file, preserved for a later version
-	managed      map[lvs.ServiceKey][]destinationAddr // the services and servers that we added to the data path
-	restored     storedState                          // the previous director's state, until the first configuration is applied
-	leaving      []netip.Addr                         // see SetLeaving
-	stoodBy      map[status.ServerID]time.Time        // see dateFailures
-	holding      pool.GuardState
-	dataPathErr  error         // why the last update of the data path failed, or nil
-	retryAt      time.Time     // when to retry a failed update or refused entries
-	retryDelay   time.Duration // current backoff for retryAt
-	verifiedAt   time.Time     // when repair last checked that the services exist
-	added        int           // virtual servers added by the last reload
-	removed      int
-	unsaved      bool
-	saver        saver
+	checks      *checker.Runner
+	config      *config.Config
+	pools       []*poolState
+	byCheck     map[checker.Key][]checkRef
+	checkStates map[checker.Key]checker.State
+
+	overrides   map[status.ServerID]overrideEntry // including the cleared overrides
+	leaving     []netip.Addr                      // see SetLeaving
+	lastStandby map[status.ServerID]time.Time     // see dateFailures
+	guardState  pool.GuardState                   // of the mass failure guard
+
+	// These fields describe the data path.
+	managed     map[lvs.ServiceKey][]destinationAddr // the services and servers that we added
+	dataPathErr error                                // why the last update failed, or nil
+	retryAt     time.Time                            // when to retry a failed update or refused entries
+	retryDelay  time.Duration                        // current backoff for retryAt
+	verifiedAt  time.Time                            // when repair last checked that the services exist
+
+	// These fields describe the state file.
+	restored storedState   // the previous director's state, until the first configuration is applied
+	unknown  unknownFields // preserved for a later version
+	unsaved  bool          // the file is out of date
+	saver    saver
+	saveErr  error
+
+	added        int // virtual servers that the last reload added
+	removed      int // virtual servers that it removed
 	warnedNoSync bool
-	saveError    error
 	startedAt    time.Time
 }
 
@@ -97,10 +103,14 @@ func (d *Director) Run(ctx context.Context) error {
 	d.start(<-d.configs)
 	d.updateSuspended()
 	d.startChecks()
+
 	d.loop()
+
 	d.quick.replace(nil)
 	close(d.done)
-	<-ctx.Done() // let VRRP give up the VIPs before the services are removed
+
+	// Let VRRP give up the VIPs before the services are removed.
+	<-ctx.Done()
 	d.stop()
 
 	return nil
@@ -119,14 +129,20 @@ func (d *Director) report(r checker.Report) {
 // status.ErrEnded if the loop has stopped.
 func (d *Director) do(ctx context.Context, f func()) error {
 	finished := make(chan struct{})
+	request := func() {
+		defer close(finished)
+		f()
+	}
+
 	select {
-	case d.requests <- func() { defer close(finished); f() }:
+	case d.requests <- request:
 	case <-d.done:
 		return status.ErrEnded
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 
+	// From here on ctx no longer counts, because f may be writing to the caller's variables.
 	select {
 	case <-finished:
 		return nil
@@ -140,7 +156,9 @@ func (d *Director) do(ctx context.Context, f func()) error {
 const tickInterval = time.Second
 
 func (d *Director) loop() {
-	for tick := sleep.Tick(tickInterval); ; {
+	tick := sleep.Tick(tickInterval)
+
+	for {
 		select {
 		case <-d.host.Stopping:
 			return
@@ -171,28 +189,32 @@ func (d *Director) handleReports(r checker.Report) {
 	for range len(d.reports) {
 		d.handleReport(<-d.reports)
 	}
+
 	d.reconcile()
 }
 
 func (d *Director) handleReport(r checker.Report) {
 	refs := d.byCheck[r.Key]
 	if len(refs) == 0 {
-		return // the check was removed while its report was queued
+		// The check was removed while its report was queued.
+		return
 	}
 
-	was := d.checkStates[r.Key]
+	previous := d.checkStates[r.Key]
 	d.checkStates[r.Key] = r.State
 
-	for _, at := range refs {
-		p := d.pools[at.pool]
-		d.emitCheck(p, at, was, r)
+	for _, ref := range refs {
+		p := d.pools[ref.pool]
+		d.emitCheck(p, ref, previous, r)
 		if !r.State.Up {
-			d.emitStaysDown(p, at)
+			d.emitStaysDown(p, ref)
 		}
-		p.dirty = p.dirty || r.Changed
-	}
 
-	d.unsaved = d.unsaved || r.Changed
+		if r.Changed {
+			p.dirty = true
+			d.unsaved = true
+		}
+	}
 }
 
 // tick does the periodic work: it expires overrides, advances slow start, retries and repairs the
@@ -201,28 +223,32 @@ func (d *Director) tick() {
 	now := d.options.Now()
 	d.expireOverrides(now)
 
+	retryDue := !now.Before(d.retryAt)
 	for _, p := range d.pools {
-		p.dirty = p.dirty || p.ramping || p.waits || p.recovering || p.state.SorryDrains
+		retriesRefused := retryDue && len(p.refused) > 0
+		if retriesRefused || p.changesWithTime() {
+			p.dirty = true
+		}
 	}
 
-	if d.holding.Active() {
+	retriesUpdate := retryDue && d.dataPathErr != nil
+	if retriesUpdate || d.guardState.Active() {
 		d.markAllDirty()
-	}
-	if d.dataPathErr != nil && !now.Before(d.retryAt) {
-		d.markAllDirty()
-	}
-
-	for _, p := range d.pools {
-		p.dirty = p.dirty || len(p.refused) > 0 && !now.Before(d.retryAt)
 	}
 
 	d.repair(now)
+
 	if d.updateSuspended() {
 		d.startChecks()
 	}
 
 	d.reconcile()
 	d.save()
+}
+
+// checkAt returns the configuration of the check that ref locates.
+func (d *Director) checkAt(ref checkRef) *checker.Check {
+	return &d.pools[ref.pool].vs.RealServers[ref.server].Checks[ref.check]
 }
 
 func (d *Director) markAllDirty() {

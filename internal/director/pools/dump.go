@@ -51,7 +51,6 @@ func (d *Director) running(p *poolState, states map[checker.Key]checker.State) c
 			Weight: p.state.Servers[i].Weight,
 			Set:    p.inDataPath(i),
 		}
-
 		for _, key := range p.checks[i] {
 			s.Checks = append(s.Checks, d.checkState(key, states))
 		}
@@ -65,11 +64,16 @@ func (d *Director) running(p *poolState, states map[checker.Key]checker.State) c
 // inDataPath reports whether a real server is in the data path. With DR and TUN it compares only addresses, because the
 // server has the service's port there.
 func (p *poolState) inDataPath(server int) bool {
-	to := p.vs.RealServers[server].Destination
+	configured := p.vs.RealServers[server].Destination
+	isServer := func(d lvs.Destination) bool {
+		if configured.Forwarding.Translates() {
+			return d.Addr == configured.Addr
+		}
+		return d.Addr.Addr() == configured.Addr.Addr()
+	}
+
 	return slices.ContainsFunc(p.applied, func(s lvs.ServiceState) bool {
-		return slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool {
-			return d.Addr == to.Addr || !to.Forwarding.Translates() && d.Addr.Addr() == to.Addr.Addr()
-		})
+		return slices.ContainsFunc(s.Destinations, isServer)
 	})
 }
 

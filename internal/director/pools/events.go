@@ -18,30 +18,32 @@ func (d *Director) emit(level slog.Level, e status.Event) {
 }
 
 // emitCheck emits an event when a check comes up, goes down, or fails a probe.
-func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r checker.Report) {
-	rs := &p.vs.RealServers[at.server]
-	check := &rs.Checks[at.check]
+func (d *Director) emitCheck(p *poolState, ref checkRef, previous checker.State, r checker.Report) {
+	rs := &p.vs.RealServers[ref.server]
+	check := &rs.Checks[ref.check]
 
 	e := status.Event{
 		Kind:          status.KindCheck,
 		VirtualServer: p.vs.Name,
 		RealServer:    rs.Name,
 		Reason:        r.State.Last.Reason,
+		Standby:       r.State.Last.ChangesRole(),
 	}
 
-	e.Standby = r.State.Last.ChangesRole()
+	if r.State.Note != previous.Note {
+		message := fmt.Sprintf("%s on service %s: %s", check.Keyword(), rs.Name, r.State.Note)
+		d.host.Log.Info(message, "service", p.vs.Name, "rs", rs.Name)
+	}
+
 	level := slog.LevelInfo
-
-	if r.State.Note != was.Note {
-		d.host.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Keyword(), rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
-	}
+	isNewState := r.State.Up != previous.Up || !previous.HasRun
 
 	switch {
-	case r.State.Up && (!was.Up || !was.HasRun):
+	case isNewState && r.State.Up:
 		e.State = "UP"
 		e.Message = successMessage(check, rs, p.vs)
 
-	case !r.State.Up && (was.Up || !was.HasRun):
+	case isNewState:
 		e.State = "DOWN"
 		e.Message = failureMessage(check, rs, p.vs)
 		level = slog.LevelWarn
@@ -59,7 +61,8 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 		e.Message = failureMessage(check, rs, p.vs) + "."
 
 	default:
-		return // only the weight changed, which emitChange reports
+		// Only the weight has changed, which emitChange reports.
+		return
 	}
 
 	d.emit(level, e)
@@ -67,25 +70,26 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 
 // emitStaysDown emits a DOWN event when a new server with alpha first fails a check. The server was never up, but
 // keepalived runs its notify_down. A database with another role has not failed.
-func (d *Director) emitStaysDown(p *poolState, at checkRef) {
-	rs := &p.vs.RealServers[at.server]
-	if !p.undecided[at.server] || !rs.Checks[at.check].StartDown || rs.HasRole() {
+func (d *Director) emitStaysDown(p *poolState, ref checkRef) {
+	rs := &p.vs.RealServers[ref.server]
+	if !p.undecided[ref.server] || !rs.Checks[ref.check].StartDown || rs.HasRole() {
 		return
 	}
-	p.undecided[at.server] = false
-	d.host.Emit(d.notAddedEvent(p, at.server))
+
+	p.undecided[ref.server] = false
+	d.host.Emit(d.notAddedEvent(p, ref.server))
 }
 
 // emitStarted implements rs_init_notifies: it reports each server that is up at the start, or when
-// a reload adds it, unless one of the changes does.
+// a reload adds it, unless changes already reports that server.
 func (d *Director) emitStarted(p *poolState, changes []pool.Change) {
 	for i, started := range p.started {
 		p.started[i] = true
+		if started || !d.config.Global.NotifyAtStart || !p.state.Servers[i].Alive {
+			continue
+		}
 
-		if started ||
-			!d.config.Global.NotifyAtStart ||
-			!p.state.Servers[i].Alive ||
-			slices.Contains(changes, pool.Change{Kind: pool.ServerUp, Server: i}) {
+		if slices.Contains(changes, pool.Change{Kind: pool.ServerUp, Server: i}) {
 			continue
 		}
 
@@ -101,6 +105,7 @@ func (d *Director) emitStarted(p *poolState, changes []pool.Change) {
 	}
 }
 
+// notAddedEvent returns the DOWN event of a server that has failed before it was ever in its pool.
 func (d *Director) notAddedEvent(p *poolState, server int) status.Event {
 	rs := &p.vs.RealServers[server]
 	return status.Event{
@@ -160,15 +165,21 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 	case pool.ServerUp:
 		e.Kind = status.KindServer
 		e.State = "UP"
-		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
 		e.Reason = ""
+		e.Message = fmt.Sprintf("Adding service %s to VS %s", e.RealServer, e.VirtualServer)
+		if e.Origin.Real.Inhibit {
+			e.Message = fmt.Sprintf("Enabling service %s of VS %s", e.RealServer, e.VirtualServer)
+		}
 
 	case pool.ServerDown:
 		e.Kind = status.KindServer
 		e.State = "DOWN"
 		level = slog.LevelWarn
 		e.Standby = d.failsOnlyBy(checker.Result.ChangesRole, p, c.Server, nil)
-		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
+		e.Message = fmt.Sprintf("Removing service %s from VS %s", e.RealServer, e.VirtualServer)
+		if e.Origin.Real.Inhibit {
+			e.Message = fmt.Sprintf("Disabling service %s of VS %s", e.RealServer, e.VirtualServer)
+		}
 
 	case pool.WeightChanged:
 		e.Kind = status.KindWeight
@@ -197,15 +208,19 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 		e.Message = fmt.Sprintf("Starting with quorum down %d+%d=%d > %d for VS %s",
 			c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 
-	case pool.SorryIn, pool.SorryOut:
+	case pool.SorryIn:
 		e.Kind = status.KindSorry
-		e.State = either(c.Kind == pool.SorryIn, "UP", "DOWN")
+		e.State = "UP"
 		e.RealServer = p.vs.Sorry.Name
+		verb := either(p.vs.Sorry.Inhibit, "Enabling", "Adding")
+		e.Message = fmt.Sprintf("%s sorry server %s to VS %s", verb, e.RealServer, e.VirtualServer)
 
-		in := either(p.vs.Sorry.Inhibit, "Enabling", "Adding")
-		out := either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
-		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s",
-			either(c.Kind == pool.SorryIn, in, out), e.RealServer, either(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
+	case pool.SorryOut:
+		e.Kind = status.KindSorry
+		e.State = "DOWN"
+		e.RealServer = p.vs.Sorry.Name
+		verb := either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
+		e.Message = fmt.Sprintf("%s sorry server %s from VS %s", verb, e.RealServer, e.VirtualServer)
 	}
 
 	d.emit(level, e)
@@ -216,23 +231,28 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 // when it fails in a new way.
 func (d *Director) downReason(p *poolState, server int, states map[checker.Key]checker.State) string {
 	for j, key := range p.checks[server] {
-		if state := d.checkStates[key]; !state.Up && state.Last.Reason != "" {
-			if latest := states[key]; !latest.Up && latest.Last.Reason != "" {
-				state = latest
-			}
-
-			if state.Last.Final { // the server works, but has another role
-				return state.Last.Reason
-			}
-
-			return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Keyword(), state.Last.Reason)
+		state := d.checkStates[key]
+		if state.Up || state.Last.Reason == "" {
+			continue
 		}
+
+		if latest := states[key]; !latest.Up && latest.Last.Reason != "" {
+			state = latest
+		}
+
+		// A final result means that the server works, but has another role.
+		if state.Last.Final {
+			return state.Last.Reason
+		}
+
+		return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Keyword(), state.Last.Reason)
 	}
 
 	return p.probeReason(server)
 }
 
-func (d *Director) emitGuard(held bool) {
+// emitGuard emits the event for the start or the end of the mass failure guard.
+func (d *Director) emitGuard(active bool) {
 	e := status.Event{
 		Kind:    status.KindGuard,
 		State:   "RELEASED",
@@ -240,10 +260,11 @@ func (d *Director) emitGuard(held bool) {
 	}
 
 	level := slog.LevelInfo
-	if held {
+	if active {
 		e.State = "HOLDING"
 		level = slog.LevelError
-		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: the fault may be in this director's own network, so the pools stay unchanged",
+		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: "+
+			"the fault may be in this director's own network, so the pools stay unchanged",
 			d.config.Drover.MassFailureGuard, guardWindow)
 	}
 

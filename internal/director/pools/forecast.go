@@ -2,7 +2,6 @@ package pools
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -11,10 +10,12 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// Foresee returns the state in which each pool would settle on this host. It always reads the files
+// Foresee returns the state that each pool would reach on this host. It always reads the files
 // of FILE_CHECK, and takes the state of a BFD session from bfd. With run, it also runs the other
 // checks until each has a verdict, or ctx ends. It ignores overrides and the servers of registries.
-func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session string) *status.NeighbourStatus) []status.PoolForecast {
+func Foresee(
+	ctx context.Context, c *config.Config, run bool, bfd func(session string) *status.NeighbourStatus,
+) []status.PoolForecast {
 	var states map[*checker.Check]checker.State
 	if run {
 		states = tryChecks(ctx, c)
@@ -58,7 +59,9 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 		for j := range vs.RealServers[i].Checks {
 			check := &vs.RealServers[i].Checks[j]
 			state := stateOf(check)
-			if !state.HasRun || state.Last.Final { // a database's role shows only after several probes of all its servers
+
+			// A database's role shows only after several probes of all its servers.
+			if !state.HasRun || state.Last.Final {
 				servers[i].Untried = true
 				continue
 			}
@@ -70,7 +73,8 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 		}
 	}
 
-	next, _ := pool.Next(vs, pool.State{Quorum: true, Servers: make([]pool.ServerState, len(servers))}, verdicts)
+	initial := pool.State{Quorum: true, Servers: make([]pool.ServerState, len(servers))}
+	next, _ := pool.Next(vs, initial, verdicts)
 	for i, s := range next.Servers {
 		if s.Alive && s.Weight == 0 && vs.RealServers[i].Destination.Weight > 0 {
 			servers[i].Out = "its checks set its weight to 0"
@@ -81,11 +85,11 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 }
 
 // The first probes are spread, so that a large pool does not get them all at once. Programs get
-// much more room: too many at once would make each other time out, and the running director's too.
+// much more room: too many at once would time out, and so would the running director's programs.
 const (
 	probeSpacing   = 500 * time.Microsecond
 	programSpacing = 150 * time.Millisecond
-	longestSpread  = 40 * time.Second
+	maxSpread      = 40 * time.Second
 )
 
 // spread sets the time within which each check first runs. It is never longer than the check's interval.
@@ -103,23 +107,23 @@ func spread(checks []checker.Check) {
 		if c.Misc != nil {
 			needed = time.Duration(len(programs)-1) * programSpacing
 		}
-		c.Warmup = min(needed, c.Delay, longestSpread)
+		c.Warmup = min(needed, c.Delay, maxSpread)
 	}
 }
 
 // tryChecks runs the checks until each has passed, or has failed with all its retries. It returns
-// the states of those that have done so when ctx ends.
+// the states of the checks that have done so when ctx ends.
 func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker.State {
 	originals := runnableChecks(c)
 	checks := make([]checker.Check, len(originals))
-	known := map[checker.Key]checker.State{}
-	waiting := map[checker.Key][]*checker.Check{}
-
 	for i, original := range originals {
 		checks[i] = *original
 	}
-
 	spread(checks)
+
+	// Each check starts as up, so that it is down only after all its retries have failed.
+	known := map[checker.Key]checker.State{}
+	waiting := map[checker.Key][]*checker.Check{}
 	for i, original := range originals {
 		key := checks[i].Key()
 		known[key] = checker.State{Up: true, HasRun: true}
@@ -131,6 +135,7 @@ func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker
 
 	runner.SetVIPs(c.CheckVIPs())
 	runner.Set(checks, known)
+
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 
@@ -138,39 +143,46 @@ func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker
 	for len(waiting) > 0 && ctx.Err() == nil {
 		<-ticker.C
 
-		for key, same := range waiting {
-			if state, _ := runner.State(key); state.Last.OK || !state.Up {
-				for _, check := range same {
-					states[check] = state
-				}
-				delete(waiting, key)
+		for key, identical := range waiting {
+			state, _ := runner.State(key)
+			undecided := state.Up && !state.Last.OK
+			if undecided {
+				continue
 			}
+
+			for _, check := range identical {
+				states[check] = state
+			}
+			delete(waiting, key)
 		}
 	}
 
 	return states
 }
 
-// runnableChecks returns the checks that probe a server. It leaves out those of a pool that
-// ha_suspend would pause, and those with check_via, which need the director's marks in the data
-// path.
+// runnableChecks returns the checks that probe a server. It leaves out the pools that ha_suspend would pause, and the
+// checks with check_via, which need the director's marks in the data path.
 func runnableChecks(c *config.Config) (all []*checker.Check) {
-	here, _ := hostAddresses() // without them, ha_suspend pauses all
+	// If the addresses can't be listed, this host counts as having no VIP.
+	local, _ := hostAddresses()
+
 	for i := range c.VirtualServers {
 		vs := &c.VirtualServers[i]
-		if vs.HASuspend && !hasLocalVIP(vs, here) {
+		if vs.HASuspend && !hasLocalVIP(vs, local) {
 			continue
 		}
 
 		for j := range vs.RealServers {
 			rs := &vs.RealServers[j]
 			for k := range rs.Checks {
-				if rs.ViaMark == 0 || rs.Checks[k].Mark != rs.ViaMark {
-					all = append(all, &rs.Checks[k])
+				check := &rs.Checks[k]
+				needsMark := rs.ViaMark != 0 && check.Mark == rs.ViaMark
+				if !needsMark && check.File == nil && check.BFD == nil {
+					all = append(all, check)
 				}
 			}
 		}
 	}
 
-	return slices.DeleteFunc(all, func(c *checker.Check) bool { return c.File != nil || c.BFD != nil })
+	return all
 }

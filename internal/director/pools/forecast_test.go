@@ -66,7 +66,7 @@ func TestForesee(t *testing.T) {
 func TestSpread(t *testing.T) {
 	t.Parallel()
 
-	for programs, want := range map[int]time.Duration{1: 0, 11: 1500 * time.Millisecond, 1000: longestSpread} {
+	for programs, want := range map[int]time.Duration{1: 0, 11: 1500 * time.Millisecond, 1000: maxSpread} {
 		checks := []checker.Check{{Timing: checker.Timing{Delay: time.Minute}}, {Timing: checker.Timing{Delay: time.Millisecond}}}
 		for i := range programs {
 			checks = append(checks, checker.Check{Timing: checker.Timing{Delay: time.Minute}, Misc: &checker.Misc{Command: []string{fmt.Sprint(i)}}})

@@ -13,22 +13,24 @@ type ConnectionCounter interface {
 	CountOpen(lvs.ServiceKey, netip.AddrPort) (int, error)
 }
 
-// A server's counter of inactive connections has both closed and half-open ones. Only a walk
-// through all connections can tell them apart. Beyond these limits, the server counts as used until
-// those connections expire.
+// A server's counter of inactive connections includes both closed and half-open connections. Only a walk
+// through all connections can distinguish them. Beyond these limits, the server counts as used until
+// its inactive connections expire.
 const (
-	mostWalks  = 8      // in one call
-	mostToWalk = 50_000 // connections of the service
+	maxWalks             = 8      // in one call
+	maxConnectionsToWalk = 50_000 // connections of the service
 )
 
-// Leavers has the leaving servers of each service: the address in the data path, and the one that
+// Leavers has the leaving servers of each service. It maps the address in the data path to the address that
 // the registry has listed.
 type Leavers map[lvs.ServiceKey]map[netip.AddrPort]netip.AddrPort
 
 // FoundLeavers returns the leaving servers of a discover block.
 func (d *Director) FoundLeavers(name string) Leavers {
 	all := Leavers{}
-	_ = d.do(context.Background(), func() { // it fails only after shutdown
+
+	// The call fails only after shutdown.
+	_ = d.do(context.Background(), func() {
 		for _, p := range d.pools {
 			for i := range p.vs.RealServers {
 				rs := &p.vs.RealServers[i]
@@ -70,7 +72,9 @@ func (l Leavers) InUse(t ConnectionCounter) (map[netip.AddrPort]bool, error) {
 				continue
 			}
 
-			if d.ActiveConns == 0 && key.Protocol != lvs.UDP && total <= mostToWalk && walks < mostWalks {
+			mayAllBeClosed := d.ActiveConns == 0 && key.Protocol != lvs.UDP
+			canWalk := total <= maxConnectionsToWalk && walks < maxWalks
+			if mayAllBeClosed && canWalk {
 				walks++
 				if open, err := t.CountOpen(key, d.Addr); err == nil && open == 0 {
 					continue

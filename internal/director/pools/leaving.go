@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// SetLeaving sets the machines that have asked to be drained, in the order in which they asked.
-// Each pool drains those that it can spare. Unlike an override, the list is neither stored nor sent
+// SetLeaving sets the machines that have requested a drain, in the order of their requests.
+// Each pool drains the machines that it can spare. Unlike an override, the list is neither stored nor sent
 // to other directors.
 func (d *Director) SetLeaving(ctx context.Context, machines []netip.Addr) error {
 	return d.do(ctx, func() {
@@ -18,10 +18,7 @@ func (d *Director) SetLeaving(ctx context.Context, machines []netip.Addr) error 
 		d.leaving = slices.Clone(machines)
 		d.checks.SetDraining(machines)
 
-		for _, p := range d.pools {
-			p.dirty = true
-		}
-
+		d.markAllDirty()
 		d.reconcile()
 	})
 }

@@ -9,8 +9,9 @@ import (
 // undoManualChanges reverts changes made with ipvsadm to the configured services. Servers that were added or drained by
 // hand stay as they are.
 func (d *Director) undoManualChanges() {
+	// After a failure, the next attempt writes everything anyway.
 	if d.dataPathErr != nil || len(d.pools) == 0 {
-		return // after a failure, the next try writes everything
+		return
 	}
 
 	changed, err := d.manualChanges()
@@ -28,7 +29,7 @@ func (d *Director) undoManualChanges() {
 	}
 }
 
-// manualChanges finds the services that someone else, such as ipvsadm, has changed in the data
+// manualChanges finds the services that another program, such as ipvsadm, has changed in the data
 // path. It returns the state to which each must be restored.
 func (d *Director) manualChanges() (changed []lvs.ServiceState, err error) {
 	t, err := d.options.Open()
@@ -44,8 +45,8 @@ func (d *Director) manualChanges() (changed []lvs.ServiceState, err error) {
 				return nil, err
 			}
 
-			if want, differs := restoredService(want, &actual); differs {
-				changed = append(changed, want)
+			if restored, differs := restoredService(want, &actual); differs {
+				changed = append(changed, restored)
 			}
 		}
 	}
@@ -53,20 +54,28 @@ func (d *Director) manualChanges() (changed []lvs.ServiceState, err error) {
 	return changed, nil
 }
 
+// restoredService returns the service to write in place of actual, and whether the two differ. A server that was
+// drained by hand stays as it is.
 func restoredService(want lvs.ServiceState, actual *lvs.ServiceState) (_ lvs.ServiceState, differs bool) {
 	differs = !sameService(&want.Service, &actual.Service)
 	want.Destinations = slices.Clone(want.Destinations)
+
 	listed := byAddress(actual.Destinations)
 	for i, server := range want.Destinations {
-		is := listed[server.Addr]
-		if is != nil {
-			server.Failed = is.Failed // ip_vs does not store it
+		current := listed[server.Addr]
+		if current == nil {
+			differs = true
+			continue
 		}
 
-		switch {
-		case is != nil && is.Drain:
-			want.Destinations[i] = *is
-		case is == nil || !sameServer(&server, is):
+		if current.Drain {
+			want.Destinations[i] = *current
+			continue
+		}
+
+		// ip_vs does not store Failed, so a difference there means nothing.
+		server.Failed = current.Failed
+		if !sameServer(&server, current) {
 			differs = true
 		}
 	}

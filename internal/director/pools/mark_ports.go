@@ -13,7 +13,7 @@ import (
 // pool keeps the form that it finds at the start.
 
 // hasFilePorts reports whether a pool's fwmark services list servers with the port in the file, and
-// none of those without. listed returns the servers that a service has in the data path.
+// no such server with port 0. listed returns the servers that a service has in the data path.
 func hasFilePorts(vs *config.VirtualServer, listed func(lvs.ServiceKey) []destinationAddr) (found bool) {
 	for _, key := range vs.Services {
 		if key.Mark == 0 {
@@ -22,11 +22,16 @@ func hasFilePorts(vs *config.VirtualServer, listed func(lvs.ServiceKey) []destin
 
 		servers := setOf(listed(key))
 		for _, d := range vs.Destinations() {
-			if bare := withoutPort(&d); bare != d.Addr {
-				if servers[bare] {
-					return false
-				}
-				found = found || servers[d.Addr]
+			bare := withoutPort(&d)
+			if bare == d.Addr {
+				continue
+			}
+
+			if servers[bare] {
+				return false
+			}
+			if servers[d.Addr] {
+				found = true
 			}
 		}
 	}
@@ -34,6 +39,7 @@ func hasFilePorts(vs *config.VirtualServer, listed func(lvs.ServiceKey) []destin
 	return found
 }
 
+// withoutPort returns a server's address with port 0, unless its forwarding method translates ports.
 func withoutPort(d *lvs.Destination) destinationAddr {
 	if d.Forwarding.Translates() {
 		return d.Addr
@@ -50,7 +56,7 @@ func (p *poolState) address(rs *config.RealServer, key lvs.ServiceKey) destinati
 }
 
 // dropMarkPorts removes the ports of the DR and TUN servers in a group's fwmark services. Of
-// servers that differed only in their port, the one with the greatest weight stays.
+// servers that differed only in their port, the server with the greatest weight stays.
 func (p *poolState) dropMarkPorts(services []lvs.ServiceState) {
 	for i := range services {
 		if services[i].Mark == 0 || p.vs.Group == "" || p.filePorts {
@@ -58,14 +64,14 @@ func (p *poolState) dropMarkPorts(services []lvs.ServiceState) {
 		}
 
 		var servers []lvs.Destination
-		places := map[destinationAddr]int{}
+		indexes := map[destinationAddr]int{}
 		for _, d := range services[i].Destinations {
 			d.Addr = withoutPort(&d)
-			if at, known := places[d.Addr]; !known {
-				places[d.Addr] = len(servers)
+			if j, known := indexes[d.Addr]; !known {
+				indexes[d.Addr] = len(servers)
 				servers = append(servers, d)
-			} else if d.Weight > servers[at].Weight {
-				servers[at] = d
+			} else if d.Weight > servers[j].Weight {
+				servers[j] = d
 			}
 		}
 

@@ -16,12 +16,12 @@ func (d *Director) notifyOmega() {
 
 		for i := range p.vs.RealServers {
 			if p.state.Servers[i].Alive {
-				p.dismissed++
+				p.omegaDown++
 				d.emitChange(p, pool.Change{Kind: pool.ServerDown, Server: i})
 			}
 		}
 
-		// As in keepalived, also if the quorum is already lost.
+		// As in keepalived, the event is emitted even if the quorum is already lost.
 		d.emitChange(p, pool.Change{
 			Kind:       pool.QuorumDown,
 			Server:     -1,
@@ -38,7 +38,8 @@ func (d *Director) notifyOmega() {
 // start's first reconcile.
 func (d *Director) undoOmega(stored *storedState, inherited []pool.State) {
 	for n, p := range d.pools {
-		if !p.vs.Omega && !slices.Contains(stored.Omega, p.vs.Name) { // 0.3.0 stores no such list
+		// The state file of 0.3.0 has no list of pools with omega, so the configuration counts too.
+		if !p.vs.Omega && !slices.Contains(stored.Omega, p.vs.Name) {
 			continue
 		}
 
@@ -46,8 +47,10 @@ func (d *Director) undoOmega(stored *storedState, inherited []pool.State) {
 			alpha := slices.ContainsFunc(p.vs.RealServers[i].Checks, func(c checker.Check) bool {
 				return c.StartDown && c.Kind != checker.KindFile
 			})
-			// emitStarted has already reported it with rs_init_notifies.
-			if alpha && !d.config.Global.NotifyAtStart && inherited[n].Servers[i].Alive && p.state.Servers[i].Alive {
+			stayedUp := inherited[n].Servers[i].Alive && p.state.Servers[i].Alive
+
+			// With rs_init_notifies, emitStarted has already reported the server.
+			if alpha && stayedUp && !d.config.Global.NotifyAtStart {
 				d.emitChange(p, pool.Change{Kind: pool.ServerUp, Server: i})
 			}
 		}

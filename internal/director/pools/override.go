@@ -10,19 +10,20 @@ import (
 )
 
 // Override edits the override of each real server that matches q, and returns the IDs of those
-// servers. change receives the current override and returns the new one; an empty result clears it.
+// servers. change receives the current override and returns the new override; an empty result clears it.
 // If nothing matches, the error wraps status.ErrNoVirtualServer or status.ErrNoServer.
-func (d *Director) Override(ctx context.Context, q status.ServerQuery, cause status.Cause, change func(status.Override) status.Override) ([]status.ServerID, error) {
+func (d *Director) Override(
+	ctx context.Context, q status.ServerQuery, cause status.Cause, change func(status.Override) status.Override,
+) ([]status.ServerID, error) {
 	var found []status.ServerID
-	virtual := false
+	virtualFound := false
 	err := d.do(ctx, func() {
 		for _, p := range d.pools {
 			if !q.MatchesVirtual(p.vs) {
 				continue
 			}
 
-			virtual = true
-
+			virtualFound = true
 			for i := range p.vs.RealServers {
 				if q.Matches(&p.vs.RealServers[i]) {
 					found = append(found, p.id(i))
@@ -36,29 +37,33 @@ func (d *Director) Override(ctx context.Context, q status.ServerQuery, cause sta
 		d.save()
 	})
 
+	// The caller should get its answer only when the override would survive a restart.
 	d.waitSaved(ctx)
 
 	switch {
 	case err != nil || len(found) > 0:
 		return found, err
-	case !virtual && q.VirtualServer != "":
+	case !virtualFound && q.VirtualServer != "":
 		return nil, fmt.Errorf("%s: %w", q.VirtualServer, status.ErrNoVirtualServer)
 	}
 
 	return nil, fmt.Errorf("%s: %w", q.RealServer, status.ErrNoServer)
 }
 
-func (d *Director) override(p *poolState, server int, cause status.Cause, change func(status.Override) status.Override) {
+// override edits the override of one real server. The caller must reconcile, share and save the result.
+func (d *Director) override(
+	p *poolState, server int, cause status.Cause, change func(status.Override) status.Override,
+) {
 	id := p.id(server)
-	was := d.overrides[id]
-	is := overrideEntry{change(was.Override), was.unknown}
-	is.By = cause.By
-	is.Reason = cause.Reason
-	is.Drained = is.Disabled && (cause.Drain || is.Drained)
+	previous := d.overrides[id]
+	next := overrideEntry{change(previous.Override), previous.unknown}
+	next.By = cause.By
+	next.Reason = cause.Reason
+	next.Drained = next.Disabled && (cause.Drain || next.Drained)
 
-	// The new override must win even if the old one came from a director whose clock is ahead.
-	is.At = later(d.options.Now(), was.At.Add(1))
-	is.Director = ""
+	// The new override must win even if the old override came from a director whose clock is ahead.
+	next.At = later(d.options.Now(), previous.At.Add(1))
+	next.Director = ""
 
 	e := status.Event{
 		Kind:          status.KindOverride,
@@ -70,49 +75,51 @@ func (d *Director) override(p *poolState, server int, cause status.Cause, change
 	}
 
 	e.State = "SET"
-	e.Message = fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.LogText())
-	if is.Empty() {
-		is.unknown = nil
-		is.Until = time.Time{}
+	e.Message = fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, next.LogText())
+	if next.Empty() {
+		next.unknown = nil
+		next.Until = time.Time{}
 		e.State = "CLEARED"
 		e.Message = fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s",
-			id.RealServer, id.VirtualServer, was.LogText())
+			id.RealServer, id.VirtualServer, previous.LogText())
 	}
 
-	d.overrides[id] = is
+	d.overrides[id] = next
 	p.dirty = true
 	d.unsaved = true
 
-	if !is.Empty() || !was.Empty() {
+	if !next.Empty() || !previous.Empty() {
 		d.emit(slog.LevelInfo, e)
 		d.warnNoSync()
 	}
 }
 
-// expireOverrides clears the overrides that have expired, and shares that with other directors.
+// expireOverrides clears the overrides that have expired, and sends the result to other directors.
 func (d *Director) expireOverrides(now time.Time) {
 	ended := false
-	for id, w := range d.overrides {
-		if w.Empty() || !w.Expired(now) {
+	for id, o := range d.overrides {
+		if o.Empty() || !o.Expired(now) {
 			continue
 		}
 
 		ended = true
-		d.overrides[id] = overrideEntry{Override: w.Cleared()}
+		d.overrides[id] = overrideEntry{Override: o.Cleared()}
 
 		d.emit(slog.LevelInfo, status.Event{
 			Kind:          status.KindOverride,
 			State:         "EXPIRED",
 			VirtualServer: id.VirtualServer,
 			RealServer:    id.RealServer,
-			Reason:        w.Reason,
+			Reason:        o.Reason,
 			Message: fmt.Sprintf("Override of service %s of VS %s has expired, it was: %s",
-				id.RealServer, id.VirtualServer, w.LogText()),
+				id.RealServer, id.VirtualServer, o.LogText()),
 		})
 
 		d.unsaved = true
 		for _, p := range d.pools {
-			p.dirty = p.dirty || p.vs.Name == id.VirtualServer
+			if p.vs.Name == id.VirtualServer {
+				p.dirty = true
+			}
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,8 +29,9 @@ const overrideRetention = 30 * 24 * time.Hour
 // pruneOverrides deletes overrides older than overrideRetention that are cleared, or whose server
 // is no longer configured.
 func (d *Director) pruneOverrides(now time.Time, configured func(status.ServerID) bool) {
-	for id, w := range d.overrides {
-		if now.Sub(later(w.At, w.Until)) > overrideRetention && (w.Empty() || !configured(id)) {
+	for id, o := range d.overrides {
+		isOld := now.Sub(later(o.At, o.Until)) > overrideRetention
+		if isOld && (o.Empty() || !configured(id)) {
 			delete(d.overrides, id)
 		}
 	}
@@ -53,19 +55,20 @@ func (d *Director) shareOverrides() {
 	}
 
 	list := make([]connsync.Override, 0, len(d.overrides))
-	for id, w := range d.overrides {
-		w.Director = cmp.Or(w.Director, d.config.Global.RouterID)
-		if len(w.Reason) > maxReasonSize {
-			w.Reason = strings.ToValidUTF8(w.Reason[:maxReasonSize], "") + "..."
+	for id, o := range d.overrides {
+		o.Director = cmp.Or(o.Director, d.config.Global.RouterID)
+		if len(o.Reason) > maxReasonSize {
+			o.Reason = strings.ToValidUTF8(o.Reason[:maxReasonSize], "") + "..."
 		}
 
-		text, err := json.Marshal(storedOverride{id, w.Override, w.unknown})
+		text, err := json.Marshal(storedOverride{id, o.Override, o.unknown})
 		if err != nil {
 			d.host.Log.Error("can't send an override to other directors", "rs", id.RealServer, "error", err)
 			continue
 		}
 
-		list = append(list, connsync.Override{Key: id.VirtualServer + "\n" + id.RealServer, Updated: w.At, Value: text})
+		key := id.VirtualServer + "\n" + id.RealServer
+		list = append(list, connsync.Override{Key: key, Updated: o.At, Value: text})
 	}
 
 	d.sendOverrides(connsync.NewOverrides(list))
@@ -80,31 +83,30 @@ func (d *Director) ReceiveOverrides(overrides []connsync.Override) {
 	}
 }
 
-// mergeOverrides applies each override from a peer that is newer than the local one for the same server.
+// mergeOverrides applies each override from a peer that is newer than the local override of the same server.
 func (d *Director) mergeOverrides(overrides []connsync.Override) {
 	now := d.options.Now()
 	changed := false
 	for _, received := range overrides {
-		var w storedOverride
-		if err := json.Unmarshal(received.Value, &w); err != nil {
+		var o storedOverride
+		if err := json.Unmarshal(received.Value, &o); err != nil {
 			d.host.Log.Warn("another director sent an override that can't be read", "about", received.Key, "error", err)
 			continue
 		}
 
-		was := d.overrides[w.ServerID]
-		if !received.Updated.After(was.At) {
+		previous := d.overrides[o.ServerID]
+		if !received.Updated.After(previous.At) {
 			continue
 		}
 
-		w.At = received.Updated
-		changed = true
-
-		if w.Expired(now) {
-			w.Override = w.Cleared()
+		o.At = received.Updated
+		if o.Expired(now) {
+			o.Override = o.Cleared()
 		}
 
-		d.overrides[w.ServerID] = overrideEntry{w.Override, w.unknown}
-		d.notePeerOverride(w, was)
+		d.overrides[o.ServerID] = overrideEntry{o.Override, o.unknown}
+		d.notePeerOverride(o, previous)
+		changed = true
 	}
 
 	if !changed {
@@ -117,38 +119,38 @@ func (d *Director) mergeOverrides(overrides []connsync.Override) {
 	d.save()
 }
 
-func (d *Director) notePeerOverride(w storedOverride, was overrideEntry) {
-	for _, p := range d.pools {
-		if p.vs.Name != w.VirtualServer {
-			continue
-		}
-
-		p.dirty = true
-		if w.Empty() && was.Empty() {
-			return
-		}
-
-		e := status.Event{
-			Kind:          status.KindOverride,
-			VirtualServer: w.VirtualServer,
-			RealServer:    w.RealServer,
-			Reason:        w.Reason,
-			By:            w.By,
-			From:          w.Director,
-			State:         "SET",
-		}
-
-		e.Message = fmt.Sprintf("Override of service %s of VS %s, set on %s: %s",
-			w.RealServer, w.VirtualServer, w.Director, w.Text())
-		if w.Empty() {
-			e.State = "CLEARED"
-			e.Message = fmt.Sprintf("Override of service %s of VS %s was cleared on %s, it was: %s",
-				w.RealServer, w.VirtualServer, w.Director, was.Text())
-		}
-
-		d.emit(slog.LevelInfo, e)
+// notePeerOverride marks the pool of a peer's override as dirty, and emits the override's event.
+func (d *Director) notePeerOverride(o storedOverride, previous overrideEntry) {
+	i := slices.IndexFunc(d.pools, func(p *poolState) bool { return p.vs.Name == o.VirtualServer })
+	if i < 0 {
 		return
 	}
+
+	d.pools[i].dirty = true
+
+	if o.Empty() && previous.Empty() {
+		return
+	}
+
+	e := status.Event{
+		Kind:          status.KindOverride,
+		VirtualServer: o.VirtualServer,
+		RealServer:    o.RealServer,
+		Reason:        o.Reason,
+		By:            o.By,
+		From:          o.Director,
+		State:         "SET",
+	}
+
+	e.Message = fmt.Sprintf("Override of service %s of VS %s, set on %s: %s",
+		o.RealServer, o.VirtualServer, o.Director, o.Text())
+	if o.Empty() {
+		e.State = "CLEARED"
+		e.Message = fmt.Sprintf("Override of service %s of VS %s was cleared on %s, it was: %s",
+			o.RealServer, o.VirtualServer, o.Director, previous.Text())
+	}
+
+	d.emit(slog.LevelInfo, e)
 }
 
 // warnNoSync warns once that overrides stay local, if VRRP is configured without connection_sync.
@@ -156,6 +158,7 @@ func (d *Director) warnNoSync() {
 	if d.warnedNoSync || len(d.config.VRRP.Instances) == 0 || syncconf.Of(d.config) != nil {
 		return
 	}
+
 	d.warnedNoSync = true
 	d.host.Log.Warn("without connection_sync, this override applies only here: set it on the other directors, too")
 }
@@ -168,7 +171,7 @@ func (d *Director) Share(overrides func(*connsync.Overrides), unserved func(int)
 }
 
 // shareUnserved publishes the number of virtual servers without quorum, from which other directors
-// judge whether this one could take over.
+// judge whether this director could take over.
 func (d *Director) shareUnserved() {
 	if d.sendUnserved == nil {
 		return

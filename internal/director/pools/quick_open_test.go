@@ -51,7 +51,11 @@ func TestQuickProbeBreaksQuorum(t *testing.T) {
 		s := newProbedScene(t, func(*config.RealServer) {}, 11, 12)
 		defer s.end()
 
-		s.reloadWith(func(vs *config.VirtualServer) { vs.Quorum, vs.Sorry = 2, &virtual(1, 19).RealServers[0] })
+		s.reloadWith(func(vs *config.VirtualServer) {
+			vs.Quorum = 2
+			vs.Sorry = &virtual(1, 19).RealServers[0]
+		})
+
 		const (
 			serving = probedPool + " 198.51.100.11:80=1 198.51.100.12:80=1"
 			sorry   = probedPool + " 198.51.100.11:80=0 198.51.100.12:80=0 198.51.100.19:80=1"

@@ -21,7 +21,7 @@ type serviceServer struct {
 }
 
 // quickProbes connects the data path's reports to the probes of quick_probe. Reports and probes bypass the loop, which
-// hears only of servers that fail or recover. Servers with the same endpoint share a probe.
+// wakes only for servers that fail or recover. Servers with the same endpoint share a probe.
 type quickProbes struct {
 	changed  chan struct{} // a probe's failure has changed
 	byServer atomic.Pointer[map[serviceServer]*checker.QuickProbe]
@@ -59,8 +59,8 @@ func (d *Director) Collect(out chan<- prometheus.Metric) {
 	d.quick.outcomes.Collect(out)
 }
 
-// showCounters exports every series, at 0 if it is new. Otherwise Prometheus's increase() would miss the first failure.
-func (q *quickProbes) showCounters() {
+// initCounters exports every series, at 0 if it is new. Otherwise Prometheus's increase() would miss the first failure.
+func (q *quickProbes) initCounters() {
 	q.reports.WithLabelValues("refused")
 	q.reports.WithLabelValues("unanswered")
 	for _, o := range []checker.Outcome{checker.Accepted, checker.Refused, checker.Silent, checker.Inconclusive} {
@@ -86,6 +86,7 @@ func (d *Director) startQuickProbes() {
 			if !to.Addr.IsValid() {
 				continue
 			}
+
 			if byEndpoint[to] == nil {
 				byEndpoint[to] = d.quickProbe(to, checked)
 			}
@@ -97,37 +98,40 @@ func (d *Director) startQuickProbes() {
 		}
 	}
 
+	// The reader of the reports needs byServer, so it starts last.
 	q.byServer.Store(&byServer)
 	q.replace(byEndpoint)
 
 	if len(byEndpoint) > 0 && q.stopReading == nil {
-		q.showCounters()
+		q.initCounters()
+
 		var ctx context.Context
 		ctx, q.stopReading = context.WithCancel(context.Background())
 		go d.readSuspects(ctx)
 	}
 }
 
-// quickProbe returns the running probe of an endpoint, or a new one.
+// quickProbe returns the running probe of an endpoint, or a new probe. checked means that a health check connects to
+// the same endpoint.
 func (d *Director) quickProbe(to checker.Endpoint, checked bool) *checker.QuickProbe {
 	q := d.quick
-	connect := d.options.Connect
-
 	if running := q.byEndpoint[to]; running != nil {
 		return running
 	}
 
+	connect := d.options.Connect
 	if connect == nil {
 		connect = d.checks.Connect
 	}
 
-	warns := !checked
+	// Without a health check, only the first conclusive probe shows whether the director can reach the endpoint.
+	untested := !checked
 	counted := func(ctx context.Context, to checker.Endpoint, timeout time.Duration) (checker.Outcome, string) {
 		outcome, reason := connect(ctx, to, timeout)
 		q.outcomes.WithLabelValues(string(outcome)).Inc()
 
-		if warns && outcome != checker.Inconclusive {
-			warns = false
+		if untested && outcome != checker.Inconclusive {
+			untested = false
 			if outcome != checker.Accepted {
 				d.host.Log.Warn("quick_probe ignores a server until it accepts a connection from the director",
 					"server", to.Addr, "reason", reason)
@@ -162,18 +166,19 @@ func (q *quickProbes) replace(byEndpoint map[checker.Endpoint]*checker.QuickProb
 
 // readSuspects passes the data path's reports to the probes until ctx ends. It logs each new error once.
 func (d *Director) readSuspects(ctx context.Context) {
-	last := ""
+	lastError := ""
 	for {
 		err := d.options.Suspects(ctx, d.quick.suspect)
 		switch {
 		case err == nil:
-			last = ""
-		case err.Error() == last:
+			lastError = ""
+		case err.Error() == lastError:
+			// This error is already in the log.
 		case errors.Is(err, lvs.ErrNeedsBPF):
-			last = err.Error()
+			lastError = err.Error()
 			d.host.Log.Warn("quick_probe has no effect on ip_vs: only the health checks take servers out")
 		default:
-			last = err.Error()
+			lastError = err.Error()
 			d.host.Log.Error("quick_probe gets no reports from the data path, and keeps trying", "error", err)
 		}
 
@@ -183,9 +188,14 @@ func (d *Director) readSuspects(ctx context.Context) {
 	}
 }
 
+// suspect passes a report of the data path to the server's probe.
 func (q *quickProbes) suspect(s lvs.Suspect) {
-	if probe := (*q.byServer.Load())[serviceServer{s.Service, s.Server}]; probe != nil {
-		q.reports.WithLabelValues(either(s.Refused, "refused", "unanswered")).Inc()
-		probe.Suspect()
+	byServer := *q.byServer.Load()
+	probe := byServer[serviceServer{s.Service, s.Server}]
+	if probe == nil {
+		return
 	}
+
+	q.reports.WithLabelValues(either(s.Refused, "refused", "unanswered")).Inc()
+	probe.Suspect()
 }

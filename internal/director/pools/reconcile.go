@@ -13,7 +13,7 @@ const guardWindow = 30 * time.Second
 
 // reconcile recomputes the dirty pools from check results and overrides, updates the data path, and
 // emits events for what changed. It emits the given events of a reload first.
-func (d *Director) reconcile(first ...status.Event) {
+func (d *Director) reconcile(reloadEvents ...status.Event) {
 	var dirty []*poolState
 	for _, p := range d.pools {
 		if p.dirty {
@@ -30,7 +30,8 @@ func (d *Director) reconcile(first ...status.Event) {
 		p.updateVerdicts(now, d.checkStates, d.overrides)
 	}
 
-	if d.guard(now) {
+	// The guard overrules the health checks, so it runs after the verdicts and before the pools follow them.
+	if d.applyGuard(now) {
 		dirty = d.pools
 	}
 
@@ -38,9 +39,10 @@ func (d *Director) reconcile(first ...status.Event) {
 	for i, p := range dirty {
 		d.applyQuickProbes(p, now)
 		pool.MarkLeaving(p.vs, p.verdicts, d.leaving)
-		was := p.state
-		p.state, changes[i] = pool.Next(p.vs, was, p.verdicts)
-		p.drainSorry(was, now)
+
+		previous := p.state
+		p.state, changes[i] = pool.Next(p.vs, previous, p.verdicts)
+		p.drainSorry(previous, now)
 		p.updateWait(now)
 		p.dirty = false
 	}
@@ -49,7 +51,7 @@ func (d *Director) reconcile(first ...status.Event) {
 	d.apply(dirty)
 	d.shareUnserved()
 
-	for _, e := range first {
+	for _, e := range reloadEvents {
 		d.host.Emit(e)
 	}
 
@@ -70,43 +72,45 @@ func (d *Director) reconcile(first ...status.Event) {
 	d.unsaved = true
 }
 
-// guard runs the mass failure guard, which keeps servers in their pools when most of them fail at
+// applyGuard runs the mass failure guard, which keeps servers in their pools when most of them fail at
 // once. It returns true if the guard is active or has just ended; all pools must then be
 // recomputed.
-func (d *Director) guard(now time.Time) (toggled bool) {
+func (d *Director) applyGuard(now time.Time) (affectsAll bool) {
 	guard := pool.Guard{Percent: d.config.Drover.MassFailureGuard, Window: guardWindow}
 	if guard.Percent == 0 {
 		return false
 	}
 
-	var seen []pool.Observation
+	// Servers with a role are left out: the guard must never keep a former database primary in a pool.
+	var observations []pool.Observation
 	for _, p := range d.pools {
 		for i := range p.verdicts {
-			if !p.vs.RealServers[i].HasRole() { // the guard must never keep a former database primary in a pool
-				seen = append(seen, pool.Observation{Alive: d.alive(p, i), Since: p.since[i]})
+			if !p.vs.RealServers[i].HasRole() {
+				observations = append(observations, pool.Observation{Alive: d.alive(p, i), Since: p.since[i]})
 			}
 		}
 	}
 
-	was := d.holding
-	d.holding = guard.Evaluate(now, was, seen)
+	previous := d.guardState
+	d.guardState = guard.Evaluate(now, previous, observations)
 
+	// Evaluate has edited the observations. Copy them back in the order in which they were collected.
 	n := 0
 	for _, p := range d.pools {
 		for i := range p.verdicts {
 			if !p.vs.RealServers[i].HasRole() {
-				p.verdicts[i].Alive = seen[n].Alive
+				p.verdicts[i].Alive = observations[n].Alive
 				n++
 			}
 		}
 	}
 
-	toggled = was.Active() != d.holding.Active()
+	toggled := previous.Active() != d.guardState.Active()
 	if toggled {
-		d.emitGuard(d.holding.Active())
+		d.emitGuard(d.guardState.Active())
 	}
 
-	return toggled || d.holding.Active()
+	return toggled || d.guardState.Active()
 }
 
 // alive reports whether all health checks of a real server are up. It ignores the mass failure guard, which may keep a

@@ -14,17 +14,22 @@ import (
 
 // recordUpdate records the outcome of a data path update for this pool: which services are in
 // effect, and which services and servers the data path refused.
-func (p *poolState) recordUpdate(c *update) {
+func (p *poolState) recordUpdate(u *update) {
 	applied := make([]lvs.ServiceState, 0, len(p.desired))
 	p.refused = nil
 	for i := range p.desired {
 		key := p.desired[i].ServiceKey
-		p.refused = append(p.refused, p.leftOut(key, c.refused[key])...)
+		p.refused = append(p.refused, p.leftOut(key, u.refused[key])...)
 
-		if is, ok := c.applied[key]; ok {
-			applied = append(applied, is)
-		} else if j := slices.IndexFunc(p.applied, func(s lvs.ServiceState) bool { return s.ServiceKey == key }); j >= 0 {
-			applied = append(applied, p.applied[j]) // the old version of the service stays
+		if service, ok := u.applied[key]; ok {
+			applied = append(applied, service)
+			continue
+		}
+
+		// The service was refused, so any old version of it stays in the data path.
+		old := slices.IndexFunc(p.applied, func(s lvs.ServiceState) bool { return s.ServiceKey == key })
+		if old >= 0 {
+			applied = append(applied, p.applied[old])
 		}
 	}
 
@@ -35,10 +40,14 @@ func (p *poolState) recordUpdate(c *update) {
 func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []status.LeftOut) {
 	for _, r := range refused {
 		l := status.LeftOut{VirtualServer: p.vs.Name, Reason: refusalReason(r)}
-		if errors.Is(r.err, lvs.ErrMemory) && !r.server.IsValid() && p.vs.Template.Local.Len() > 0 {
-			l.Reason = fmt.Sprintf("no room: the data path can have %d different groups of local addresses, and %d services",
+
+		noRoomForService := errors.Is(r.err, lvs.ErrMemory) && !r.server.IsValid()
+		if noRoomForService && p.vs.Template.Local.Len() > 0 {
+			l.Reason = fmt.Sprintf(
+				"no room: the data path can have %d different groups of local addresses, and %d services",
 				lvs.MaxLocalSets, lvs.MaxServices)
 		}
+
 		if len(p.vs.Services) > 1 {
 			l.Service = key.Text()
 		}
@@ -60,9 +69,9 @@ func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []statu
 
 // refusalReason explains a refusal in terms of the configuration.
 func refusalReason(r refusal) string {
-	server := r.server.IsValid()
+	isServer := r.server.IsValid()
 	switch {
-	case errors.Is(r.err, lvs.ErrMemory) && server:
+	case errors.Is(r.err, lvs.ErrMemory) && isServer:
 		return fmt.Sprintf("no room: a service can have %d real servers, and the whole data path %d",
 			lvs.MaxServers, lvs.MaxTotalServers)
 	case errors.Is(r.err, lvs.ErrMemory):
@@ -70,7 +79,8 @@ func refusalReason(r refusal) string {
 	case errors.Is(r.err, lvs.ErrInvalidDestination):
 		return "expected the address of a single host, of the same family as the service"
 	case errors.Is(r.err, lvs.ErrNoScheduler):
-		return "the data path lacks its scheduler: on ip_vs, install the kernel's module ip_vs_SCHEDULER, or choose another lvs_sched"
+		return "the data path lacks its scheduler: " +
+			"on ip_vs, install the kernel's module ip_vs_SCHEDULER, or choose another lvs_sched"
 	case errors.Is(r.err, lvs.ErrDestinationExists):
 		return "the service already has a server with this address"
 	}
@@ -117,11 +127,11 @@ func (d *Director) applySummary() string {
 const maxRefusalEvents = 10
 
 // reportRefused emits an event for each service or real server that the data path has newly refused to add or edit, and
-// schedules a retry. The argument lists those that were refused before. It also emits an event when no refusal is left.
-func (d *Director) reportRefused(was []status.LeftOut) {
-	is := d.leftOut()
-	if len(is) == 0 {
-		if len(was) > 0 {
+// schedules a retry. The argument lists the earlier refusals. It also emits an event when no refusal is left.
+func (d *Director) reportRefused(previous []status.LeftOut) {
+	current := d.leftOut()
+	if len(current) == 0 {
+		if len(previous) > 0 {
 			d.emit(slog.LevelInfo, status.Event{
 				Kind:    status.KindDataPath,
 				State:   "COMPLETE",
@@ -133,16 +143,17 @@ func (d *Director) reportRefused(was []status.LeftOut) {
 	}
 
 	known := map[status.LeftOut]bool{}
-	for _, l := range was {
+	for _, l := range previous {
 		known[l] = true
 	}
 
-	fresh := slices.DeleteFunc(slices.Clone(is), func(l status.LeftOut) bool { return known[l] })
+	fresh := slices.DeleteFunc(slices.Clone(current), func(l status.LeftOut) bool { return known[l] })
+
+	// Back off while the same entries are refused.
 	d.retryDelay = min(2*d.retryDelay, maxRetryDelay)
 	if len(fresh) > 0 || d.retryDelay == 0 {
 		d.retryDelay = minRetryDelay
 	}
-
 	d.retryAt = d.options.Now().Add(d.retryDelay)
 
 	for i, l := range fresh {

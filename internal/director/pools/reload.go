@@ -16,7 +16,8 @@ import (
 func (d *Director) Set(c *config.Config) {
 	select {
 	case d.configs <- c:
-		_ = d.do(context.Background(), func() {}) // runs only after the loop has finished with c
+		// The loop takes this empty request only after it has finished with c.
+		_ = d.do(context.Background(), func() {})
 	case <-d.done:
 	}
 }
@@ -25,46 +26,52 @@ var _ daemon.Summarizer = (*Director)(nil)
 
 // Summary describes the last reload, and returns how many virtual servers it added and removed.
 func (d *Director) Summary() (message string, added, removed int) {
-	_ = d.do(context.Background(), func() { // after shutdown, the results stay zero
+	// The call fails only after shutdown, and the results then stay zero.
+	_ = d.do(context.Background(), func() {
 		added, removed = d.added, d.removed
 		message = fmt.Sprintf("%s: %s, %d new, %d gone",
 			d.applySummary(), english.Count(len(d.pools), "virtual server"), added, removed)
 	})
+
 	return message, added, removed
 }
 
+// reload replaces the running configuration.
 func (d *Director) reload(c *config.Config) {
-	was := map[string]bool{}
+	previous := map[string]bool{}
 	for _, p := range d.pools {
-		was[p.vs.Name] = true
+		previous[p.vs.Name] = true
 	}
 
+	// The events of removed servers need the old pools, which useConfig replaces.
 	removals := removalEvents(d.pools, c)
 	d.useConfig(c)
 
 	d.added = 0
 	for _, p := range d.pools {
-		if !was[p.vs.Name] {
+		if !previous[p.vs.Name] {
 			d.added++
 		}
-		delete(was, p.vs.Name)
+		delete(previous, p.vs.Name)
 	}
+	d.removed = len(previous)
 
-	d.removed = len(was)
 	d.setTimeouts()
 	d.updateSuspended()
 	d.startChecks()
-	d.reconcile(append(removals, d.useKnownResults()...)...)
+
+	additions := d.useKnownResults()
+	d.reconcile(append(removals, additions...)...)
 	d.undoManualChanges()
 	d.save()
 }
 
-// useConfig builds the pools of a new configuration. Virtual and real servers inherit the state of those with the same
-// name.
+// useConfig builds the pools of a new configuration. Each virtual or real server inherits the state of its predecessor
+// with the same name.
 func (d *Director) useConfig(c *config.Config) {
-	was := map[string]*poolState{}
+	previous := map[string]*poolState{}
 	for _, p := range d.pools {
-		was[p.vs.Name] = p
+		previous[p.vs.Name] = p
 	}
 
 	d.config = c
@@ -77,7 +84,7 @@ func (d *Director) useConfig(c *config.Config) {
 		p := newPoolState(&c.VirtualServers[i])
 		pools[i] = p
 
-		old := was[p.vs.Name]
+		old := previous[p.vs.Name]
 		if old != nil {
 			p.inherit(old)
 		} else {
@@ -97,9 +104,12 @@ func (d *Director) useConfig(c *config.Config) {
 	}
 
 	d.pruneOverrides(d.options.Now(), func(id status.ServerID) bool { return ids[id] })
+
 	d.pools = pools
 	d.checkStates = known
 	d.unsaved = true
+
+	// Only the first configuration inherits from the state file.
 	d.restored = storedState{}
 }
 
@@ -107,14 +117,16 @@ func (d *Director) useConfig(c *config.Config) {
 func (p *poolState) inherit(old *poolState) {
 	p.state.Quorum = old.state.Quorum
 	p.state.Sorry = old.state.Sorry && sameSorryServer(old.vs, p.vs)
+	p.state.Probed = old.state.Probed
+	p.suspended = old.suspended && p.vs.HASuspend
+
 	p.desired = old.desired
 	p.applied = old.applied
 	p.refused = old.refused
-	p.suspended = old.suspended && p.vs.HASuspend
+	p.filePorts = old.filePorts
+
 	p.removals = old.removals
 	p.returns = old.returns
-	p.filePorts = old.filePorts
-	p.state.Probed = old.state.Probed
 
 	if sameSorryServer(old.vs, p.vs) {
 		p.sorryUntil = old.sorryUntil
@@ -153,21 +165,22 @@ func (d *Director) initialCheckState(p, old *poolState, server, check int) check
 		return state
 	}
 
-	c := &p.vs.RealServers[server].Checks[check]
+	rs := &p.vs.RealServers[server]
+	c := &rs.Checks[check]
 	if c.Kind == checker.KindFile {
 		return checker.FileState(c, d.options.Now())
 	}
 
-	if state := d.checkStates[old.sameDynamicScript(&p.vs.RealServers[server], c)]; state.HasRun {
+	oldKey := old.sameDynamicScript(rs, c)
+	if state := d.checkStates[oldKey]; state.HasRun {
 		return state
 	}
 
-	state := checker.State{Up: !c.StartDown}
-	if standing := p.state.Servers[server]; standing.Known {
-		state.Up = standing.Alive || standing.Probed
+	if previous := p.state.Servers[server]; previous.Known {
+		return checker.State{Up: previous.Alive || previous.Probed}
 	}
 
-	return state
+	return checker.State{Up: !c.StartDown}
 }
 
 // sameDynamicScript returns the key of the check by which the pool, which may be nil, runs the same
@@ -180,11 +193,15 @@ func (p *poolState) sameDynamicScript(rs *config.RealServer, c *checker.Check) c
 	}
 
 	for i := range p.vs.RealServers {
-		if was := &p.vs.RealServers[i]; was.Name == rs.Name {
-			for j := range was.Checks {
-				if isDynamic(&was.Checks[j]) && slices.Equal(was.Checks[j].Misc.Command, c.Misc.Command) {
-					return p.checks[i][j]
-				}
+		server := &p.vs.RealServers[i]
+		if server.Name != rs.Name {
+			continue
+		}
+
+		for j := range server.Checks {
+			check := &server.Checks[j]
+			if isDynamic(check) && slices.Equal(check.Misc.Command, c.Misc.Command) {
+				return p.checks[i][j]
 			}
 		}
 	}
@@ -195,14 +212,15 @@ func (p *poolState) sameDynamicScript(rs *config.RealServer, c *checker.Check) c
 // startChecks starts the configured health checks and stops all others. It skips BFD checks, and
 // checks that only suspended pools use.
 func (d *Director) startChecks() {
+	inActivePool := func(ref checkRef) bool { return !d.pools[ref.pool].suspended }
+
 	checks := make([]checker.Check, 0, len(d.byCheck))
 	for _, refs := range d.byCheck {
-		if !slices.ContainsFunc(refs, func(at checkRef) bool { return !d.pools[at.pool].suspended }) {
+		if !slices.ContainsFunc(refs, inActivePool) {
 			continue
 		}
 
-		at := refs[0]
-		check := &d.pools[at.pool].vs.RealServers[at.server].Checks[at.check]
+		check := d.checkAt(refs[0])
 		if check.Kind != checker.KindBFD {
 			checks = append(checks, *check)
 		}

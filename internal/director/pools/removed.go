@@ -12,16 +12,16 @@ const removedReason = "removed from the configuration"
 
 // removalEvents returns a DOWN event for each live server that a new configuration no longer has,
 // and for each such virtual server that had its quorum. As in keepalived, they run the old
-// notify_down and quorum_down scripts, with or without omega, so that these can undo what the up
+// notify_down and quorum_down scripts, with or without omega, so that the scripts can undo what the up
 // scripts did. A serving sorry server gets an event too, if it is removed or replaced.
 func removalEvents(pools []*poolState, c *config.Config) []status.Event {
-	kept := map[status.ServerID]bool{}
+	configured := map[status.ServerID]bool{}
 	virtuals := map[string]*config.VirtualServer{}
 	for i := range c.VirtualServers {
 		vs := &c.VirtualServers[i]
 		virtuals[vs.Name] = vs
 		for j := range vs.RealServers {
-			kept[status.ServerID{VirtualServer: vs.Name, RealServer: vs.RealServers[j].Name}] = true
+			configured[status.ServerID{VirtualServer: vs.Name, RealServer: vs.RealServers[j].Name}] = true
 		}
 	}
 
@@ -37,8 +37,9 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 
 		for i := range p.vs.RealServers {
 			rs := &p.vs.RealServers[i]
-			if p.state.Servers[i].Alive && !kept[p.id(i)] {
+			if p.state.Servers[i].Alive && !configured[p.id(i)] {
 				down.Origin.Alive--
+
 				e := down
 				e.Kind = status.KindServer
 				e.RealServer = rs.Name
@@ -49,7 +50,8 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 		}
 
 		next := virtuals[p.vs.Name]
-		if p.state.Sorry && (next == nil || !sameSorryServer(p.vs, next)) {
+		keepsSorry := next != nil && sameSorryServer(p.vs, next)
+		if p.state.Sorry && !keepsSorry {
 			e := down
 			e.Kind = status.KindSorry
 			e.RealServer = p.vs.Sorry.Name

@@ -25,37 +25,47 @@ func (d *Director) repair(now time.Time) {
 
 	d.verifiedAt = now
 
-	for _, p := range d.pools {
-		if len(p.applied) == 0 {
-			continue
-		}
-
-		if _, err := d.options.Lookup(p.applied[0].ServiceKey); errors.Is(err, lvs.ErrNoService) {
-			d.emit(slog.LevelWarn, status.Event{
-				Kind:    status.KindDataPath,
-				State:   "GONE",
-				Message: "Services are missing from the data path: adding them again",
-			})
-
-			for _, p := range d.pools {
-				p.desired = nil
-				p.applied = nil
-			}
-
-			d.managed = map[lvs.ServiceKey][]destinationAddr{}
-			d.markAllDirty()
-			d.reconcile()
-
-			if d.onRepair != nil {
-				d.onRepair()
-			}
-		}
-
-		break // checking one service is enough
+	if d.lostServices() {
+		d.restoreServices()
 	}
 
 	if d.lostECMP() {
 		d.undoManualChanges()
+	}
+}
+
+// lostServices reports whether the services have disappeared from the data path. It looks up only the first service.
+func (d *Director) lostServices() bool {
+	for _, p := range d.pools {
+		if len(p.applied) > 0 {
+			_, err := d.options.Lookup(p.applied[0].ServiceKey)
+			return errors.Is(err, lvs.ErrNoService)
+		}
+	}
+
+	return false
+}
+
+// restoreServices writes all services to a data path that has lost them.
+func (d *Director) restoreServices() {
+	d.emit(slog.LevelWarn, status.Event{
+		Kind:    status.KindDataPath,
+		State:   "GONE",
+		Message: "Services are missing from the data path: adding them again",
+	})
+
+	// Forget what was written, or apply would find nothing to do.
+	for _, p := range d.pools {
+		p.desired = nil
+		p.applied = nil
+	}
+	d.managed = map[lvs.ServiceKey][]destinationAddr{}
+
+	d.markAllDirty()
+	d.reconcile()
+
+	if d.onRepair != nil {
+		d.onRepair()
 	}
 }
 

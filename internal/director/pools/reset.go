@@ -14,7 +14,12 @@ func (d *Director) resetClients(p *poolState, change pool.Change) {
 	for i, key := range p.checks[change.Server] {
 		role := rs.Checks[i].Role()
 		state := d.checkStates[key]
-		if role == nil || state.Up || !role.Writer && state.Last.Final {
+		if role == nil || state.Up {
+			continue
+		}
+
+		readerAnswers := !role.Writer && state.Last.Final
+		if readerAnswers {
 			continue
 		}
 

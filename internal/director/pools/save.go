@@ -24,8 +24,10 @@ func (d *Director) save() {
 		return
 	}
 
+	// Only the loop may read the state, so it is encoded here. An error takes the same path as a failed write.
 	text, err := d.marshalState()
 	d.unsaved = false
+
 	d.saver.writing = true
 	d.saver.waiting = append(d.saver.waiting, d.saver.waitingNext...)
 	d.saver.waitingNext = nil
@@ -41,21 +43,24 @@ func (d *Director) save() {
 // finishSave handles the result of a write and releases its waiters. A failed write is retried at the next tick.
 func (d *Director) finishSave(err error) {
 	switch {
-	case err != nil && d.saveError == nil:
-		d.host.Log.Error("can't write the state file: after a restart, new overrides and check results are lost", "error", err)
-	case err == nil && d.saveError != nil:
+	case err != nil && d.saveErr == nil:
+		d.host.Log.Error("can't write the state file: after a restart, new overrides and check results are lost",
+			"error", err)
+	case err == nil && d.saveErr != nil:
 		d.host.Log.Info("the state file is written again")
 	}
 
 	d.saver.writing = false
-	d.saveError = err
-	d.unsaved = d.unsaved || err != nil
-
-	for _, w := range d.saver.waiting {
-		close(w)
+	d.saveErr = err
+	if err != nil {
+		d.unsaved = true
 	}
 
+	for _, waiter := range d.saver.waiting {
+		close(waiter)
+	}
 	d.saver.waiting = nil
+
 	if len(d.saver.waitingNext) > 0 && err == nil {
 		d.save()
 	}
@@ -77,15 +82,16 @@ func (d *Director) saveNow() {
 
 // waitSaved waits until the current state has been written or the write has failed, for at most saveTimeout.
 func (d *Director) waitSaved(ctx context.Context) {
-	w := make(chan struct{})
+	saved := make(chan struct{})
 	err := d.do(ctx, func() {
 		switch {
 		case d.saver.writing && d.unsaved:
-			d.saver.waitingNext = append(d.saver.waitingNext, w)
+			// The write in progress lacks the latest changes.
+			d.saver.waitingNext = append(d.saver.waitingNext, saved)
 		case d.saver.writing:
-			d.saver.waiting = append(d.saver.waiting, w)
+			d.saver.waiting = append(d.saver.waiting, saved)
 		default:
-			close(w)
+			close(saved)
 		}
 	})
 	if err != nil {
@@ -96,7 +102,7 @@ func (d *Director) waitSaved(ctx context.Context) {
 	defer timer.Stop()
 
 	select {
-	case <-w:
+	case <-saved:
 	case <-timer.C:
 	case <-ctx.Done():
 	case <-d.done:

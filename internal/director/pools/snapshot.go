@@ -9,17 +9,20 @@ import (
 
 // Status returns the pools' section of the status snapshot, with the latest result of each check.
 func (d *Director) Status() (section any) {
-	_ = d.do(context.Background(), func() { section = d.section() }) // after shutdown, section stays nil
+	// The call fails only after shutdown, and section then stays nil.
+	_ = d.do(context.Background(), func() { section = d.section() })
 	return section
 }
 
+// section copies all that the snapshot needs, because the function that it returns runs outside the loop.
 func (d *Director) section() status.Section {
-	holding := d.holding.Active()
+	holding := d.guardState.Active()
 	checks := len(d.byCheck)
 
 	leftOut := d.invalidEntries()
-	var pathError, stateFileError string
 	refused := d.leftOut()
+
+	var pathError, stateFileError string
 	if d.dataPathErr != nil {
 		pathError = d.dataPathErr.Error()
 	} else if len(refused) > 0 {
@@ -27,17 +30,18 @@ func (d *Director) section() status.Section {
 		leftOut = append(leftOut, refused...)
 	}
 
-	if d.saveError != nil {
-		stateFileError = d.saveError.Error()
+	if d.saveErr != nil {
+		stateFileError = d.saveErr.Error()
 	}
 
-	states := d.checks.States() // includes results that did not change a check's state
+	// Unlike d.checkStates, these states include the results that changed nothing.
+	states := d.checks.States()
 	virtuals := make([]status.VirtualStatus, len(d.pools))
 	for i, p := range d.pools {
 		virtuals[i] = d.virtualStatus(p, states)
 	}
-
 	d.dateFailures(virtuals)
+
 	return func(s *status.Snapshot) {
 		s.VirtualServers = virtuals
 		s.LeftOut = leftOut
@@ -98,17 +102,19 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 		Standby:    d.isStandby(p, i, states),
 	}
 
+	// The weight is the server's weight in the data path, in the first service of its pool.
 	if len(p.applied) > 0 {
-		at := p.address(rs, p.applied[0].ServiceKey)
-		for i := range p.applied[0].Destinations {
-			if dest := &p.applied[0].Destinations[i]; dest.Addr == at {
+		service := &p.applied[0]
+		addr := p.address(rs, service.ServiceKey)
+		for j := range service.Destinations {
+			if dest := &service.Destinations[j]; dest.Addr == addr {
 				s.Weight = dest.Weight
 			}
 		}
 	}
 
-	if w := d.overrides[p.id(i)]; !w.Empty() {
-		s.Override = &w.Override
+	if o := d.overrides[p.id(i)]; !o.Empty() {
+		s.Override = &o.Override
 	}
 
 	for j := range rs.Checks {

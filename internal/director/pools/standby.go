@@ -17,12 +17,15 @@ func (d *Director) isStandby(p *poolState, server int, states map[checker.Key]ch
 }
 
 // failsOnlyBy reports whether a server is out of its pool, and the last result of each failing check is harmless.
-func (d *Director) failsOnlyBy(harmless func(checker.Result) bool, p *poolState, server int, states map[checker.Key]checker.State) bool {
+func (d *Director) failsOnlyBy(
+	harmless func(checker.Result) bool, p *poolState, server int, states map[checker.Key]checker.State,
+) bool {
 	for _, key := range p.checks[server] {
 		if state := d.checkState(key, states); !state.Up && !harmless(state.Last) {
 			return false
 		}
 	}
+
 	return !p.state.Servers[server].Alive && p.probeReason(server) == ""
 }
 
@@ -33,10 +36,12 @@ func (d *Director) awaitsPrimary(p *poolState) bool {
 			return false
 		}
 	}
+
 	return roleOf(p.vs) == "writer"
 }
 
-// disabledDatabases returns where the checks with a role reach the servers that are disabled or have weight 0.
+// disabledDatabases returns the database servers that are disabled or have weight 0, by the addresses that their role
+// checks connect to.
 func (p *poolState) disabledDatabases() (disabled []netip.Addr) {
 	for i, server := range p.state.Servers {
 		checks := p.vs.RealServers[i].Checks
@@ -61,14 +66,14 @@ func (d *Director) dateFailures(virtuals []status.VirtualStatus) {
 			id := status.ServerID{VirtualServer: virtuals[i].Name, RealServer: rs.Name}
 			if rs.Standby {
 				seen[id] = d.options.Now()
-			} else if at, stoodBy := d.stoodBy[id]; stoodBy && !rs.Alive {
+			} else if at, stoodBy := d.lastStandby[id]; stoodBy && !rs.Alive {
 				seen[id] = at
 				rs.Since = later(rs.Since, at)
 			}
 		}
 	}
 
-	d.stoodBy = seen
+	d.lastStandby = seen
 }
 
 // roleOf returns "writer" or "reader" for a virtual server that follows a database's replication, and otherwise "".

@@ -24,21 +24,26 @@ func (d *Director) start(c *config.Config) {
 	for _, line := range warnings {
 		d.host.Log.Warn(line)
 	}
-	if err != nil { // don't overwrite a file that we can't read
+	if err != nil {
+		// A file that we can't read must not be overwritten.
 		d.host.Log.Error("can't read the state file: this director will not save its state", "error", err)
 		d.options.Store.writeErr = err
-		d.saveError = err
+		d.saveErr = err
 	}
 
 	stored.renameOverrides(c)
 	d.restore(stored)
+
+	// useConfig reads the files of FILE_CHECK, so they get their initial values first.
 	d.initFiles(c)
 	d.useConfig(c)
 
-	if !c.Global.Flush {
+	if c.Global.Flush {
+		if err := d.flush(); err != nil {
+			d.dataPathFailed(err)
+		}
+	} else {
 		d.adopt(&stored)
-	} else if err := d.flush(); err != nil {
-		d.dataPathFailed(err)
 	}
 
 	d.setTimeouts()
@@ -51,7 +56,10 @@ func (d *Director) start(c *config.Config) {
 	d.reconcile()
 	d.undoOmega(&stored, inherited)
 	d.shareOverrides()
-	d.save() // "drover save --boot" tells our services from typed ones by the file
+
+	// "drover save --boot" needs the state file to distinguish our services from services that were added by hand.
+	d.save()
+
 	d.host.Log.Info("the director has started",
 		"config", c.File, "virtual_servers", len(d.pools), "checks", len(d.byCheck))
 }
@@ -79,7 +87,8 @@ func (d *Director) initFiles(c *config.Config) {
 			mode = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 		}
 
-		file, err := os.OpenFile(f.Path, mode|syscall.O_NONBLOCK, 0o644) // a FIFO must not block the start
+		// With O_NONBLOCK, a FIFO can't block the start.
+		file, err := os.OpenFile(f.Path, mode|syscall.O_NONBLOCK, 0o644)
 		if errors.Is(err, fs.ErrExist) {
 			continue
 		}
@@ -93,11 +102,13 @@ func (d *Director) initFiles(c *config.Config) {
 	}
 }
 
+// flush removes all services from the data path, whichever program has added them.
 func (d *Director) flush() error {
 	t, err := d.options.Open()
 	if err != nil {
 		return err
 	}
+
 	d.managed = map[lvs.ServiceKey][]destinationAddr{}
 	return joinClose(t.Flush(), t)
 }

@@ -27,7 +27,7 @@ type poolState struct {
 	started   []bool      // each server that this process has reconciled before
 	ramping   bool        // at least one server is in slow start
 	checks    [][]checker.Key
-	dismissed int  // live servers that omega has reported as down
+	omegaDown int  // live servers that omega has reported as down
 	dirty     bool // the verdicts may have changed, or the data path is out of date
 	// suspended means that ha_suspend has paused the pool's checks: see updateSuspended.
 	suspended bool
@@ -83,29 +83,40 @@ func (p *poolState) alive() (n int) {
 			n++
 		}
 	}
-	return n - p.dismissed
+	return n - p.omegaDown
+}
+
+// changesWithTime reports whether the pool's state can change without a report from a health check.
+func (p *poolState) changesWithTime() bool {
+	return p.ramping || p.waits || p.recovering || p.state.SorryDrains
 }
 
 // updateVerdicts recomputes each real server's pool.Verdict (whether it is alive, and what changes its weight) from its
 // checks, its override and slow start.
-func (p *poolState) updateVerdicts(now time.Time, states map[checker.Key]checker.State, overrides map[status.ServerID]overrideEntry) {
+func (p *poolState) updateVerdicts(
+	now time.Time, states map[checker.Key]checker.State, overrides map[status.ServerID]overrideEntry,
+) {
 	p.ramping = false
 	for i := range p.verdicts {
+		rs := &p.vs.RealServers[i]
+		previous := p.state.Servers[i]
 		o := overrides[p.id(i)]
 		v := pool.Verdict{Alive: true, Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight}}
+
 		var since time.Time
 		for j, key := range p.checks[i] {
 			state := states[key]
-			if state.Since.After(since) {
-				since = state.Since
-			}
-			v.AddCheck(&p.vs.RealServers[i].Checks[j], state)
+			since = later(since, state.Since)
+			v.AddCheck(&rs.Checks[j], state)
+		}
+
+		v.Ramp, p.rampStart[i] = pool.Ramp(now, p.rampStart[i], rs.SlowStart, previous, v.Alive)
+		if v.Ramp > 0 {
+			p.ramping = true
 		}
 
 		p.since[i] = since
-		p.undecided[i] = !v.Alive && (p.undecided[i] || !p.state.Servers[i].Known)
-		v.Ramp, p.rampStart[i] = pool.Ramp(now, p.rampStart[i], p.vs.RealServers[i].SlowStart, p.state.Servers[i], v.Alive)
-		p.ramping = p.ramping || v.Ramp > 0
+		p.undecided[i] = !v.Alive && (p.undecided[i] || !previous.Known)
 		p.verdicts[i] = v
 	}
 }

@@ -12,8 +12,9 @@ import (
 // lvs_flush_on_stop is set.
 func (d *Director) stop() {
 	d.notifyOmega()
+
 	if d.config.Global.FlushOnStop != config.FlushNothing {
-		if err := d.clear(); err != nil {
+		if err := d.removeManaged(); err != nil {
 			d.host.Log.Error("the services stay in the data path", "error", err)
 		}
 	}
@@ -22,11 +23,12 @@ func (d *Director) stop() {
 	d.host.Log.Info("the director has stopped", "ran", d.options.Now().Sub(d.startedAt).Round(time.Second))
 }
 
-// clear removes all services that this director added from the data path.
-func (d *Director) clear() error {
+// removeManaged removes all services that this director added from the data path.
+func (d *Director) removeManaged() error {
 	if err := removeAll(d.options.Open, d.managed); err != nil {
 		return err
 	}
+
 	d.managed = map[lvs.ServiceKey][]destinationAddr{}
 	return nil
 }
@@ -49,9 +51,12 @@ func removeAll(open func() (Table, error), gone map[lvs.ServiceKey][]destination
 	return joinClose(t.Commit(), t)
 }
 
+// joinClose closes t. It returns err, or else the error of Close.
 func joinClose(err error, t Table) error {
-	if closing := t.Close(); err == nil && closing != nil {
-		return fmt.Errorf("close the table: %w", closing)
+	closeErr := t.Close()
+	if err == nil && closeErr != nil {
+		return fmt.Errorf("close the table: %w", closeErr)
 	}
+
 	return err
 }

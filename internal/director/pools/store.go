@@ -18,7 +18,7 @@ type Store struct {
 	Namespace uint64
 	// LegacyPaths are where earlier versions stored the state of this network namespace.
 	LegacyPaths []string
-	// LegacyGlob matches the legacy files of all network namespaces, including this one's from
+	// LegacyGlob matches the legacy files of all network namespaces, including this namespace's files from
 	// boots when it had another cookie.
 	LegacyGlob string
 	// Host means that this is the machine's initial network namespace, which has the lowest cookie.
@@ -33,23 +33,28 @@ const previousSuffix = ".before"
 // read returns the stored state, or a zero state if there is none. served holds the names of the
 // configured virtual servers, by which read recognizes a file that an earlier version wrote for
 // this director under another path. The warnings are for the log. read fails only if it needs to
-// move a file, such as an unreadable one, and can't.
-func (s Store) read(served map[string]bool) (k storedState, warnings []string, err error) {
+// move a file, such as an unreadable file, and can't.
+func (s Store) read(served map[string]bool) (stored storedState, warnings []string, err error) {
 	if s.Path == "" {
-		return k, nil, nil
+		return stored, nil, nil
 	}
 
 	for _, path := range s.candidatePaths() {
-		k, found, more, err := s.open(path)
+		stored, found, more, err := s.open(path)
 		warnings = append(warnings, more...)
 		if err != nil {
 			return storedState{}, warnings, err
 		}
 
+		if !found {
+			continue
+		}
+
 		// A legacy name contains a cookie, which may have belonged to another network namespace
-		// before a reboot. Only the host's is stable.
-		if found && (path == s.Path || k.Boot == s.Boot || s.Host && k.countMatches(served) > 0) {
-			return s.dropStale(k), warnings, nil
+		// before a reboot. Only the host's cookie is stable.
+		matchesHost := s.Host && stored.countMatches(served) > 0
+		if path == s.Path || stored.Boot == s.Boot || matchesHost {
+			return s.dropStale(stored), warnings, nil
 		}
 	}
 
@@ -62,65 +67,71 @@ func (s Store) read(served map[string]bool) (k storedState, warnings []string, e
 		return storedState{}, warnings, nil
 	}
 
-	if err := os.Rename(path, s.Path); err != nil { // so that no other director claims it
+	// Move the file, so that no other director claims it.
+	if err := os.Rename(path, s.Path); err != nil {
 		return storedState{}, warnings, err
 	}
+	warnings = append(warnings, fmt.Sprintf("moved the state file %s to %s", path, s.Path))
 
-	k, _, more, err = s.open(s.Path)
-	return s.dropStale(k), append(append(warnings, fmt.Sprintf("moved the state file %s to %s", path, s.Path)), more...), err
+	stored, _, more, err = s.open(s.Path)
+	warnings = append(warnings, more...)
+
+	return s.dropStale(stored), warnings, err
 }
 
-// dropStale returns the stored state k unchanged, unless it comes from another boot or network
+// dropStale returns the stored state unchanged, unless it comes from another boot or network
 // namespace. Then it keeps only the overrides, and the JSON fields that a later version added.
-func (s Store) dropStale(k storedState) storedState {
-	other := k.Namespace != 0 && s.Namespace != 0 && k.Namespace != s.Namespace
-	if k.Boot != s.Boot || other {
+func (s Store) dropStale(stored storedState) storedState {
+	otherNamespace := stored.Namespace != 0 && s.Namespace != 0 && stored.Namespace != s.Namespace
+	if stored.Boot != s.Boot || otherNamespace {
 		return storedState{
 			Version:   stateVersion,
 			Boot:      s.Boot,
 			Namespace: s.Namespace,
-			Overrides: k.Overrides,
-			Cleared:   k.Cleared,
-			unknown:   k.unknown,
+			Overrides: stored.Overrides,
+			Cleared:   stored.Cleared,
+			unknown:   stored.unknown,
 		}
 	}
 
-	return k
+	return stored
 }
 
 // open reads a state file, and falls back to the previous copy if it is missing or damaged. An unreadable file is moved
 // aside, so that it is never overwritten.
-func (s Store) open(path string) (k storedState, found bool, warnings []string, err error) {
-	k, err = readStateFile(path)
+func (s Store) open(path string) (stored storedState, found bool, warnings []string, err error) {
+	stored, err = readStateFile(path)
+	if err == nil {
+		return stored, true, nil, nil
+	}
+
 	if errors.Is(err, fs.ErrNotExist) {
-		k, err = readStateFile(path + previousSuffix)
+		stored, err = readStateFile(path + previousSuffix)
 		if err == nil {
-			return k, true, []string{path + " is missing: using the previous state file"}, nil
+			return stored, true, []string{path + " is missing: using the previous state file"}, nil
 		}
 		return storedState{}, false, nil, nil
 	}
 
-	if err == nil {
-		return k, true, nil, nil
-	}
-
-	aside, failed := moveAside(path)
-	if failed != nil {
+	aside, moveErr := moveAside(path)
+	if moveErr != nil {
 		return storedState{}, false, nil, fmt.Errorf("the state file %s can't be read (%w) or moved away: %w",
-			path, err, failed)
+			path, err, moveErr)
 	}
 
-	what := fmt.Sprintf("the state file %s can't be read (%v) and was moved to %s; ", path, err, aside)
-	if newer := (*newerVersionError)(nil); errors.As(err, &newer) && newer.readable {
-		return k, true, []string{what + "its overrides stay in force"}, nil
+	prefix := fmt.Sprintf("the state file %s can't be read (%v) and was moved to %s; ", path, err, aside)
+
+	var newer *newerVersionError
+	if errors.As(err, &newer) && newer.readable {
+		return stored, true, []string{prefix + "its overrides stay in force"}, nil
 	}
 
-	k, err = readStateFile(path + previousSuffix)
+	stored, err = readStateFile(path + previousSuffix)
 	if err == nil {
-		return k, true, []string{what + "using the previous one"}, nil
+		return stored, true, []string{prefix + "using the previous one"}, nil
 	}
 
-	return storedState{}, false, []string{what + "there is no previous one"}, nil
+	return storedState{}, false, []string{prefix + "there is no previous one"}, nil
 }
 
 // A newerVersionError means that the state file has a later format version than this program supports.
@@ -133,36 +144,39 @@ func (e *newerVersionError) Error() string {
 	return fmt.Sprintf("it has version %d, this program supports up to %d", e.version, stateVersion)
 }
 
-func readStateFile(path string) (k storedState, err error) {
+// readStateFile decodes a state file. Of a file in a later format, it returns the overrides and a *newerVersionError.
+func readStateFile(path string) (stored storedState, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return k, err
+		return stored, err
 	}
 
 	var head struct{ Version int }
 	if err := json.Unmarshal(text, &head); err != nil {
-		return k, fmt.Errorf("damaged: %w", err)
+		return stored, fmt.Errorf("damaged: %w", err)
 	}
 
 	if head.Version > stateVersion {
 		var overrides struct{ Overrides, Cleared []storedOverride }
 		err := json.Unmarshal(text, &overrides)
-		return storedState{Version: stateVersion, Overrides: overrides.Overrides, Cleared: overrides.Cleared}, &newerVersionError{head.Version, err == nil}
+		stored = storedState{Version: stateVersion, Overrides: overrides.Overrides, Cleared: overrides.Cleared}
+		return stored, &newerVersionError{version: head.Version, readable: err == nil}
 	}
 
 	if head.Version < stateVersion {
-		return k, errors.New("damaged: it has no version")
+		return stored, errors.New("damaged: it has no version")
 	}
 
-	if err := json.Unmarshal(text, &k); err != nil {
+	if err := json.Unmarshal(text, &stored); err != nil {
 		return storedState{}, fmt.Errorf("damaged: %w", err)
 	}
 
-	return k, nil
+	return stored, nil
 }
 
 // moveAside renames a file to the first unused name PATH.aside-N, and returns that name.
 func moveAside(path string) (aside string, err error) {
+	// Unlike a rename, a link never replaces an existing file.
 	for n := 1; ; n++ {
 		aside = fmt.Sprintf("%s.aside-%d", path, n)
 		err = os.Link(path, aside)
@@ -171,7 +185,8 @@ func moveAside(path string) (aside string, err error) {
 		}
 	}
 
-	if err != nil { // the file system may not support hard links
+	if err != nil {
+		// The file system may not support hard links.
 		return aside, os.Rename(path, aside)
 	}
 
@@ -187,7 +202,31 @@ func (s Store) write(text []byte) error {
 	}
 
 	fresh := s.Path + ".new"
-	f, err := os.OpenFile(fresh, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err := writeSynced(fresh, text); err != nil {
+		return err
+	}
+
+	previous := s.Path + previousSuffix
+	if err := os.Remove(previous); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	// A link leaves the state file in place until the new file replaces it.
+	if err := os.Link(s.Path, previous); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		// The file system may not support hard links.
+		_ = os.Rename(s.Path, previous)
+	}
+
+	if err := os.Rename(fresh, s.Path); err != nil {
+		return err
+	}
+
+	return syncDir(filepath.Dir(s.Path))
+}
+
+// writeSynced writes a file and flushes it to the disk. It removes a file that it could not complete.
+func writeSynced(path string, text []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
@@ -198,22 +237,10 @@ func (s Store) write(text []byte) error {
 	}
 
 	if err := errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(fresh))
+		return errors.Join(err, os.Remove(path))
 	}
 
-	if err := os.Remove(s.Path + previousSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-
-	if err := os.Link(s.Path, s.Path+previousSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		_ = os.Rename(s.Path, s.Path+previousSuffix) // the file system may not support hard links
-	}
-
-	if err := os.Rename(fresh, s.Path); err != nil {
-		return err
-	}
-
-	return syncDir(filepath.Dir(s.Path))
+	return nil
 }
 
 // syncDir flushes a directory, so that renames in it survive a power cut.

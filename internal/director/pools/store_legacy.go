@@ -11,7 +11,7 @@ import (
 )
 
 // candidatePaths returns the paths that may hold this network namespace's state: the current path,
-// and those that earlier versions use. The most recently written comes first, because an earlier
+// and the paths that earlier versions use. The most recently written comes first, because an earlier
 // version may have run since, in a downgrade.
 func (s Store) candidatePaths() []string {
 	written := func(path string) (at time.Time) {
@@ -30,8 +30,8 @@ func (s Store) candidatePaths() []string {
 
 // countMatches returns how many virtual servers of the stored state are still configured. served
 // holds the configured names.
-func (k *storedState) countMatches(served map[string]bool) (n int) {
-	for name := range k.Pools {
+func (s *storedState) countMatches(served map[string]bool) (n int) {
+	for name := range s.Pools {
 		if served[name] {
 			n++
 		}
@@ -44,38 +44,51 @@ func (k *storedState) countMatches(served map[string]bool) (n int) {
 // we take the file with the most configured virtual servers (served), and prefer the latest boot.
 // It returns "" if nothing matches or the match is ambiguous.
 func (s Store) findLegacy(served map[string]bool) (path string, warnings []string) {
-	paths, _ := filepath.Glob(s.LegacyGlob) // fails only for a malformed pattern
-	var best []string
-	var boot string
-	var at time.Time
-	most := 0
+	// Glob fails only for a malformed pattern.
+	paths, _ := filepath.Glob(s.LegacyGlob)
+
+	var (
+		best        []string
+		bestBoot    string
+		bestTime    time.Time
+		bestMatches int
+	)
 	for _, p := range paths {
 		info, err := os.Stat(p)
-		k, failed := readStateFile(p)
-		if err != nil || failed != nil || k.Boot == s.Boot || cookieIn(p) == 0 {
+		if err != nil {
 			continue
 		}
 
-		n := k.countMatches(served)
+		stored, err := readStateFile(p)
+		if err != nil || stored.Boot == s.Boot || cookieIn(p) == 0 {
+			continue
+		}
+
+		matches := stored.countMatches(served)
 		switch {
-		case n == 0 || n < most:
-		case n == most && k.Boot == boot:
+		case matches == 0 || matches < bestMatches:
+			continue
+		case matches == bestMatches && stored.Boot == bestBoot:
 			best = append(best, p)
-		case n > most || info.ModTime().After(at):
+		case matches > bestMatches || info.ModTime().After(bestTime):
 			best = []string{p}
-			boot = k.Boot
-			at = info.ModTime()
-			most = n
+			bestBoot = stored.Boot
+			bestTime = info.ModTime()
+			bestMatches = matches
 		}
 	}
 
-	slices.SortFunc(best, func(a, b string) int { return int(cookieIn(a)) - int(cookieIn(b)) })
-	if len(best) > 1 && !s.Host {
-		return "", []string{fmt.Sprintf("overrides from an earlier version may be lost: it is unclear which of %s belongs to this director; stop the director, and move the right file to %s",
-			strings.Join(best, " and "), s.Path)}
-	}
 	if len(best) == 0 {
 		return "", nil
+	}
+
+	// Only the host can choose among several files, because its namespace has the lowest cookie.
+	slices.SortFunc(best, func(a, b string) int { return int(cookieIn(a)) - int(cookieIn(b)) })
+	if len(best) > 1 && !s.Host {
+		warning := fmt.Sprintf("overrides from an earlier version may be lost: "+
+			"it is unclear which of %s belongs to this director; stop the director, and move the right file to %s",
+			strings.Join(best, " and "), s.Path)
+		return "", []string{warning}
 	}
 
 	return best[0], nil

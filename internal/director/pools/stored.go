@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/pool"
@@ -12,7 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// storedState is the content of the state file. A later version may add fields, which this one
+// storedState is the content of the state file. A later version may add fields, which this version
 // preserves. A version that changes the meaning of a field must increase Version, and must keep the
 // overrides readable in their present form.
 type storedState struct {
@@ -25,7 +26,7 @@ type storedState struct {
 	Omega     []string               `json:"omega,omitempty"` // virtual servers that a stop notifies as down
 	Managed   []managedService       `json:"managed"`
 	Overrides []storedOverride       `json:"overrides"`
-	Cleared   []storedOverride       `json:"cleared,omitempty"` // cleared overrides, which peers may still have to learn of
+	Cleared   []storedOverride       `json:"cleared,omitempty"` // overrides that peers may not have cleared yet
 
 	unknown unknownFields
 }
@@ -56,38 +57,38 @@ type storedOverride struct {
 }
 
 // UnmarshalJSON decodes the state and preserves unknown fields.
-func (k *storedState) UnmarshalJSON(b []byte) error {
+func (s *storedState) UnmarshalJSON(b []byte) error {
 	type plain storedState
-	return unmarshalWithUnknown(b, (*plain)(k), &k.unknown)
+	return unmarshalWithUnknown(b, (*plain)(s), &s.unknown)
 }
 
 // MarshalJSON encodes the state, including the preserved unknown fields.
-func (k storedState) MarshalJSON() ([]byte, error) {
+func (s storedState) MarshalJSON() ([]byte, error) {
 	type plain storedState
-	return marshalWithUnknown(plain(k), k.unknown)
+	return marshalWithUnknown(plain(s), s.unknown)
 }
 
 // UnmarshalJSON decodes the override and preserves unknown fields.
-func (w *storedOverride) UnmarshalJSON(b []byte) error {
+func (o *storedOverride) UnmarshalJSON(b []byte) error {
 	type plain storedOverride
-	return unmarshalWithUnknown(b, (*plain)(w), &w.unknown)
+	return unmarshalWithUnknown(b, (*plain)(o), &o.unknown)
 }
 
 // MarshalJSON encodes the override, including the preserved unknown fields.
-func (w storedOverride) MarshalJSON() ([]byte, error) {
+func (o storedOverride) MarshalJSON() ([]byte, error) {
 	type plain storedOverride
-	return marshalWithUnknown(plain(w), w.unknown)
+	return marshalWithUnknown(plain(o), o.unknown)
 }
 
-// hash returns a short ID for a check. The key itself is long, because it holds all of the check's settings.
-func hash(key checker.Key) string {
+// checkID returns a short ID for a check. The key itself is long, because it holds all of the check's settings.
+func checkID(key checker.Key) string {
 	sum := sha256.Sum256([]byte(key))
 	return hex.EncodeToString(sum[:16])
 }
 
 // marshalState returns the current state as the JSON of the state file.
 func (d *Director) marshalState() ([]byte, error) {
-	k := storedState{
+	stored := storedState{
 		Version:   stateVersion,
 		Boot:      d.options.Store.Boot,
 		Namespace: d.options.Store.Namespace,
@@ -99,55 +100,61 @@ func (d *Director) marshalState() ([]byte, error) {
 	}
 
 	for key, s := range d.checkStates {
-		k.Checks[hash(key)] = storedCheck{s.Up, s.HasRun, s.Failures, s.Weight, s.Last.SetsWeight, s.Since, s.Last.Reason}
+		stored.Checks[checkID(key)] = storedCheck{
+			Up:         s.Up,
+			HasRun:     s.HasRun,
+			Failures:   s.Failures,
+			Weight:     s.Weight,
+			SetsWeight: s.Last.SetsWeight,
+			Since:      s.Since,
+			Reason:     s.Last.Reason,
+		}
 	}
 
 	for _, p := range d.pools {
-		k.Pools[p.vs.Name] = p.state
+		stored.Pools[p.vs.Name] = p.state
 		if p.vs.Omega {
-			k.Omega = append(k.Omega, p.vs.Name)
+			stored.Omega = append(stored.Omega, p.vs.Name)
 		}
 
 		for i := range p.vs.RealServers {
-			k.Servers[p.vs.Name] = append(k.Servers[p.vs.Name], p.vs.RealServers[i].Name)
+			stored.Servers[p.vs.Name] = append(stored.Servers[p.vs.Name], p.vs.RealServers[i].Name)
 		}
 	}
 
 	for key, servers := range d.managed {
-		k.Managed = append(k.Managed, managedService{key, servers})
+		stored.Managed = append(stored.Managed, managedService{key, servers})
 	}
 
-	for id, w := range d.overrides {
-		if w.Empty() {
-			k.Cleared = append(k.Cleared, storedOverride{id, w.Override, w.unknown})
+	for id, o := range d.overrides {
+		if o.Empty() {
+			stored.Cleared = append(stored.Cleared, storedOverride{id, o.Override, o.unknown})
 		} else {
-			k.Overrides = append(k.Overrides, storedOverride{id, w.Override, w.unknown})
+			stored.Overrides = append(stored.Overrides, storedOverride{id, o.Override, o.unknown})
 		}
 	}
 
-	return json.Marshal(k)
+	return json.Marshal(stored)
 }
 
 // restore loads the previous director's state. The first configuration then inherits from it, as it
-// would from the old one in a reload.
-func (d *Director) restore(k storedState) {
-	d.restored = k
-	d.unknown = k.unknown
+// would from the old configuration in a reload.
+func (d *Director) restore(stored storedState) {
+	d.restored = stored
+	d.unknown = stored.unknown
 
-	for _, list := range [][]storedOverride{k.Overrides, k.Cleared} {
-		for _, w := range list {
-			d.overrides[w.ServerID] = overrideEntry{w.Override, w.unknown}
-		}
+	for _, o := range slices.Concat(stored.Overrides, stored.Cleared) {
+		d.overrides[o.ServerID] = overrideEntry{o.Override, o.unknown}
 	}
 
-	for _, m := range k.Managed {
+	for _, m := range stored.Managed {
 		d.managed[m.Service] = m.Servers
 	}
 }
 
 // checkState returns the stored state of a check, and whether there is one.
-func (k *storedState) checkState(key checker.Key) (checker.State, bool) {
-	c, ok := k.Checks[hash(key)]
+func (s *storedState) checkState(key checker.Key) (checker.State, bool) {
+	c, ok := s.Checks[checkID(key)]
 	return checker.State{
 		Up:       c.Up,
 		HasRun:   c.HasRun,
@@ -159,8 +166,8 @@ func (k *storedState) checkState(key checker.Key) (checker.State, bool) {
 }
 
 // inheritStored copies the pool's quorum and server states from the state file, matching by name.
-func (p *poolState) inheritStored(k *storedState) {
-	state, ok := k.Pools[p.vs.Name]
+func (p *poolState) inheritStored(stored *storedState) {
+	state, ok := stored.Pools[p.vs.Name]
 	if !ok {
 		return
 	}
@@ -168,28 +175,28 @@ func (p *poolState) inheritStored(k *storedState) {
 	p.state.Quorum = state.Quorum
 	p.state.Sorry = state.Sorry && p.vs.Sorry != nil
 
-	standing := map[string]pool.ServerState{}
-	for i, name := range k.Servers[p.vs.Name] {
+	byName := map[string]pool.ServerState{}
+	for i, name := range stored.Servers[p.vs.Name] {
 		if i < len(state.Servers) {
-			standing[name] = state.Servers[i]
+			byName[name] = state.Servers[i]
 		}
 	}
 
 	for i := range p.vs.RealServers {
-		p.state.Servers[i] = standing[p.vs.RealServers[i].Name]
+		p.state.Servers[i] = byName[p.vs.RealServers[i].Name]
 	}
 }
 
 // Clear removes the services that a stopped director left in the data path, and returns their
 // number. Overrides and check results stay in the state file.
 func Clear(s Store, open func() (Table, error)) (int, error) {
-	k, _, err := s.read(nil)
-	if err != nil || len(k.Managed) == 0 {
+	stored, _, err := s.read(nil)
+	if err != nil || len(stored.Managed) == 0 {
 		return 0, err
 	}
 
 	gone := map[lvs.ServiceKey][]destinationAddr{}
-	for _, m := range k.Managed {
+	for _, m := range stored.Managed {
 		gone[m.Service] = m.Servers
 	}
 
@@ -197,11 +204,11 @@ func Clear(s Store, open func() (Table, error)) (int, error) {
 		return 0, err
 	}
 
-	k.Managed = nil
-	k.Pools = nil
-	k.Servers = nil
+	stored.Managed = nil
+	stored.Pools = nil
+	stored.Servers = nil
 
-	text, err := json.Marshal(k)
+	text, err := json.Marshal(stored)
 	if err != nil {
 		return len(gone), err
 	}

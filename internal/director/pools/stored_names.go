@@ -12,7 +12,7 @@ func oldName(c *config.Config, name string) string { return string([]rune(c.Writ
 
 // renameOverrides moves overrides stored under a virtual server's 0.1.0 name (see oldName) to its current name. Several
 // virtual servers can share an old name; if the real server doesn't identify one of them, the override is left alone.
-func (k *storedState) renameOverrides(c *config.Config) {
+func (s *storedState) renameOverrides(c *config.Config) {
 	names := map[status.ServerID][]string{}
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
@@ -24,14 +24,20 @@ func (k *storedState) renameOverrides(c *config.Config) {
 	}
 
 	known := map[status.ServerID]bool{}
-	for _, w := range slices.Concat(k.Overrides, k.Cleared) {
-		known[w.ServerID] = true
+	for _, o := range slices.Concat(s.Overrides, s.Cleared) {
+		known[o.ServerID] = true
 	}
 
-	for i, w := range k.Overrides {
-		to := names[w.ServerID]
-		if len(to) == 1 && !known[status.ServerID{VirtualServer: to[0], RealServer: w.RealServer}] {
-			k.Overrides[i].VirtualServer = to[0]
+	for i, o := range s.Overrides {
+		candidates := names[o.ServerID]
+		if len(candidates) != 1 {
+			continue
+		}
+
+		// An override that is already stored under the current name wins.
+		renamed := status.ServerID{VirtualServer: candidates[0], RealServer: o.RealServer}
+		if !known[renamed] {
+			s.Overrides[i].VirtualServer = renamed.VirtualServer
 		}
 	}
 }

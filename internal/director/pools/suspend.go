@@ -17,59 +17,66 @@ func hostAddresses() (map[netip.Addr]bool, error) {
 		return nil, fmt.Errorf("list the addresses of this host: %w", err)
 	}
 
-	here := map[netip.Addr]bool{}
+	local := map[netip.Addr]bool{}
 	for _, a := range all {
 		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
-			here[prefix.Addr().Unmap()] = true
+			local[prefix.Addr().Unmap()] = true
 		}
 	}
 
-	return here, nil
+	return local, nil
 }
 
 // updateSuspended implements ha_suspend: a virtual server's checks run only while one of its VIPs is on this host.
 // Suspended servers keep their last state. It reports whether any pool was suspended or resumed.
 func (d *Director) updateSuspended() (changed bool) {
-	var here map[netip.Addr]bool
+	var local map[netip.Addr]bool
 	for _, p := range d.pools {
 		if !p.vs.HASuspend {
 			continue
 		}
 
-		if here == nil {
+		// This function runs at every tick, so it lists the addresses only if a pool needs them.
+		if local == nil {
 			var err error
-			if here, err = d.options.Addresses(); err != nil {
-				d.host.Log.Error("ha_suspend: can't read this host's addresses, so no check is suspended or resumed", "error", err)
+			local, err = d.options.Addresses()
+			if err != nil {
+				d.host.Log.Error("ha_suspend: can't read this host's addresses, so no check is suspended or resumed",
+					"error", err)
 				return changed
 			}
 		}
 
-		if suspended := !hasLocalVIP(p.vs, here); suspended != p.suspended {
+		if suspended := !hasLocalVIP(p.vs, local); suspended != p.suspended {
 			p.suspended = suspended
 			changed = true
-
-			e := status.Event{
-				Kind:          status.KindCheck,
-				VirtualServer: p.vs.Name,
-				State:         "RESUMED",
-				Message:       "Activating the checks of VS " + p.vs.Name + ": its address is here",
-			}
-
-			if suspended {
-				e.State = "SUSPENDED"
-				e.Message = "Suspending the checks of VS " + p.vs.Name + ": none of its addresses is on this host"
-			}
-
-			d.emit(slog.LevelInfo, e)
+			d.emitSuspended(p)
 		}
 	}
 
 	return changed
 }
 
-func hasLocalVIP(v *config.VirtualServer, here map[netip.Addr]bool) bool {
+// emitSuspended emits the event for a pool whose checks were suspended or resumed.
+func (d *Director) emitSuspended(p *poolState) {
+	e := status.Event{
+		Kind:          status.KindCheck,
+		VirtualServer: p.vs.Name,
+		State:         "RESUMED",
+		Message:       "Activating the checks of VS " + p.vs.Name + ": its address is here",
+	}
+	if p.suspended {
+		e.State = "SUSPENDED"
+		e.Message = "Suspending the checks of VS " + p.vs.Name + ": none of its addresses is on this host"
+	}
+
+	d.emit(slog.LevelInfo, e)
+}
+
+// hasLocalVIP reports whether this host has a VIP of the virtual server. A fwmark service has no VIP, and always counts.
+func hasLocalVIP(v *config.VirtualServer, local map[netip.Addr]bool) bool {
 	for _, k := range v.Services {
-		if k.Mark != 0 || here[k.Addr.Addr()] {
+		if k.Mark != 0 || local[k.Addr.Addr()] {
 			return true
 		}
 	}

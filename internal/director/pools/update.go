@@ -15,7 +15,7 @@ type update struct {
 	before  map[lvs.ServiceKey][]destinationAddr // the services and servers that we managed before the update
 	managed map[lvs.ServiceKey][]destinationAddr // and after it
 	written map[lvs.ServiceKey][]lvs.Destination // see Director.update
-	applied map[lvs.ServiceKey]lvs.ServiceState  // what the table now holds of each desired service; rejected services are absent
+	applied map[lvs.ServiceKey]lvs.ServiceState  // the desired services as the table holds them, unless refused
 	refused map[lvs.ServiceKey][]refusal
 	splits  int // extra transactions used because the data path was full
 }
@@ -30,22 +30,24 @@ type refusal struct {
 // into a full data path. Services that are left after that count as refused, without an attempt.
 const maxSplits = 64
 
-// update writes the desired services to the data path, and removes the obsolete ones (gone). It
+// update writes the desired services to the data path, and removes the obsolete services (gone). It
 // returns an error only if the data path can't be changed at all. The result lists the individual
 // services and servers that the data path rejected.
 //
 // written has the servers that earlier updates have written, of the services whose pools have not changed since. Those
 // servers keep what "drover drain" or ipvsadm has done to them.
 func (d *Director) update(
-	desired []lvs.ServiceState, gone map[lvs.ServiceKey][]destinationAddr, written map[lvs.ServiceKey][]lvs.Destination,
-) (c *update, err error) {
+	desired []lvs.ServiceState,
+	gone map[lvs.ServiceKey][]destinationAddr,
+	written map[lvs.ServiceKey][]lvs.Destination,
+) (u *update, err error) {
 	t, err := d.options.Open()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = joinClose(err, t) }()
 
-	c = &update{
+	u = &update{
 		table:   t,
 		before:  d.managed,
 		managed: maps.Clone(d.managed),
@@ -54,43 +56,45 @@ func (d *Director) update(
 		refused: map[lvs.ServiceKey][]refusal{},
 	}
 
-	full, err := c.commit(desired, gone)
+	full, err := u.commit(desired, gone)
 	if !full {
-		return c, err
+		return u, err
 	}
 
-	if _, err := c.commit(nil, gone); err != nil {
+	// The data path is full. Free the space of the obsolete services, and then find out what fits.
+	if _, err := u.commit(nil, gone); err != nil {
 		return nil, err
 	}
 
-	// Existing services go first, so that a new one can't take the space that their changes need.
-	slices.SortStableFunc(desired, func(a, b lvs.ServiceState) int { return c.isNew(&a) - c.isNew(&b) })
-	return c, c.bisect(desired)
+	// Existing services go first, so that a new service can't take the space that their changes need.
+	slices.SortStableFunc(desired, func(a, b lvs.ServiceState) int { return u.rank(&a) - u.rank(&b) })
+	return u, u.bisect(desired)
 }
 
-func (c *update) isNew(s *lvs.ServiceState) int {
-	if _, known := c.before[s.ServiceKey]; known {
+// rank returns 0 for a service that we managed before the update, and 1 for a new service.
+func (u *update) rank(s *lvs.ServiceState) int {
+	if _, known := u.before[s.ServiceKey]; known {
 		return 0
 	}
 	return 1
 }
 
 // bisect commits as many of the services as fit into a full data path, by splitting the list in half recursively.
-func (c *update) bisect(desired []lvs.ServiceState) error {
-	if len(desired) == 1 || c.splits >= maxSplits {
+func (u *update) bisect(desired []lvs.ServiceState) error {
+	if len(desired) == 1 || u.splits >= maxSplits {
 		for i := range desired {
-			c.refused[desired[i].ServiceKey] = []refusal{{err: lvs.ErrMemory}}
+			u.refused[desired[i].ServiceKey] = []refusal{{err: lvs.ErrMemory}}
 		}
 		return nil
 	}
 
 	middle := len(desired) / 2
 	for _, half := range [][]lvs.ServiceState{desired[:middle], desired[middle:]} {
-		c.splits++
+		u.splits++
 
-		full, err := c.commit(half, nil)
+		full, err := u.commit(half, nil)
 		if full {
-			err = c.bisect(half)
+			err = u.bisect(half)
 		}
 		if err != nil {
 			return err
@@ -101,40 +105,43 @@ func (c *update) bisect(desired []lvs.ServiceState) error {
 }
 
 // commit applies the changes in one transaction. If they don't all fit, nothing changes and full is true.
-func (c *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]destinationAddr) (full bool, err error) {
-	if err := c.table.Begin(); err != nil {
+func (u *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]destinationAddr) (full bool, err error) {
+	if err := u.table.Begin(); err != nil {
 		return false, err
 	}
 
-	if err := removeServices(c.table, gone); err != nil {
+	if err := removeServices(u.table, gone); err != nil {
 		return false, err
 	}
 
-	is := make([]lvs.ServiceState, len(desired))
+	applied := make([]lvs.ServiceState, len(desired))
 	refused := make([][]refusal, len(desired))
 	for i := range desired {
-		if is[i], refused[i], err = c.putService(&desired[i]); err != nil {
+		applied[i], refused[i], err = u.putService(&desired[i])
+		if err != nil {
 			return false, fmt.Errorf("%s: %w", desired[i].ServiceKey, err)
 		}
 	}
 
-	if err := c.table.Commit(); err != nil {
+	if err := u.table.Commit(); err != nil {
 		return errors.Is(err, lvs.ErrMemory), err
 	}
 
+	// Nothing is recorded before the commit, because a transaction that does not fit is tried again in parts.
 	for key := range gone {
-		delete(c.managed, key)
+		delete(u.managed, key)
 	}
 
 	for i := range desired {
 		key := desired[i].ServiceKey
 		if len(refused[i]) > 0 {
-			c.refused[key] = refused[i]
+			u.refused[key] = refused[i]
 		}
 
-		if is[i].ServiceKey == key { // otherwise the service was refused
-			c.applied[key] = is[i]
-			c.managed[key] = addresses(is[i].Destinations)
+		// A service that could not be added has the zero key.
+		if applied[i].ServiceKey == key {
+			u.applied[key] = applied[i]
+			u.managed[key] = addresses(applied[i].Destinations)
 		}
 	}
 
@@ -151,74 +158,103 @@ func removeServices(t Table, gone map[lvs.ServiceKey][]destinationAddr) error {
 	return nil
 }
 
+// refusalErrors are the errors by which the data path rejects a single service or server.
+var refusalErrors = []error{
+	lvs.ErrInvalidDestination,
+	lvs.ErrRange,
+	lvs.ErrMemory,
+	lvs.ErrNoScheduler,
+	lvs.ErrServiceExists,
+	lvs.ErrDestinationExists,
+	lvs.ErrNeedsBPF,
+}
+
 // isRefusal reports whether err rejects just one service or server and leaves the table unchanged.
 // Any other error means that the data path can't be changed.
 func isRefusal(err error) bool {
-	missing := (*lvs.UnsupportedError)(nil)
-	return errors.As(err, &missing) || slices.ContainsFunc([]error{
-		lvs.ErrInvalidDestination, lvs.ErrRange, lvs.ErrMemory, lvs.ErrNoScheduler, lvs.ErrServiceExists, lvs.ErrDestinationExists,
-		lvs.ErrNeedsBPF,
-	}, func(target error) bool { return errors.Is(err, target) })
+	var unsupported *lvs.UnsupportedError
+	if errors.As(err, &unsupported) {
+		return true
+	}
+
+	return slices.ContainsFunc(refusalErrors, func(target error) bool { return errors.Is(err, target) })
 }
 
 // putService adds or edits a service (want) and its real servers. It returns the service as the
 // data path then holds it, and the changes that the data path rejected. It deletes only servers
 // that this director added earlier, so servers added with ipvsadm stay.
-func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refused []refusal, err error) {
-	t := c.table
+func (u *update) putService(want *lvs.ServiceState) (applied lvs.ServiceState, refused []refusal, err error) {
+	t := u.table
+	applied.Service = want.Service
+
 	actual, err := t.Service(want.ServiceKey)
-	is.Service = want.Service
 	switch {
 	case isNoService(err):
 		err = t.AddService(want.Service)
 		if isRefusal(err) {
 			return lvs.ServiceState{}, []refusal{{err: err}}, nil
 		}
+
 	case err == nil && !sameService(&actual.Service, &want.Service):
 		err = t.EditService(want.Service)
 		if isRefusal(err) {
-			is.Service = actual.Service
+			// The service keeps its old settings, but its servers are still updated.
+			applied.Service = actual.Service
 			refused = []refusal{{err: err}}
 			err = nil
 		}
 	}
 	if err != nil {
-		return is, nil, err
-	}
-	listed := byAddress(actual.Destinations)
-	obsolete := setOf(c.before[want.ServiceKey])
-	for _, d := range want.Destinations {
-		delete(obsolete, d.Addr)
-	}
-	for _, d := range actual.Destinations {
-		if obsolete[d.Addr] {
-			if err := t.DeleteDestination(want.ServiceKey, d.Addr); err != nil {
-				return is, nil, fmt.Errorf("server %s: %w", d.Addr, err)
-			}
-		}
+		return applied, nil, err
 	}
 
-	written := byAddress(c.written[want.ServiceKey])
+	if err := u.deleteObsolete(want, &actual); err != nil {
+		return applied, nil, err
+	}
+
+	listed := byAddress(actual.Destinations)
+	written := byAddress(u.written[want.ServiceKey])
 	for _, d := range want.Destinations {
+		// Writing such a server again would undo a drain or an edit by hand.
 		alreadyWritten := written[d.Addr] != nil && sameServer(written[d.Addr], &d)
 		if alreadyWritten && listed[d.Addr] != nil {
-			is.Destinations = append(is.Destinations, d)
+			applied.Destinations = append(applied.Destinations, d)
 			continue
 		}
 
 		server, err := putServer(t, want.ServiceKey, listed[d.Addr], d)
 		if isRefusal(err) {
 			refused = append(refused, refusal{d.Addr, err})
-			err = nil
+		} else if err != nil {
+			return applied, nil, fmt.Errorf("server %s: %w", d.Addr, err)
 		}
-		if err != nil {
-			return is, nil, fmt.Errorf("server %s: %w", d.Addr, err)
-		}
+
 		if server != nil {
-			is.Destinations = append(is.Destinations, *server)
+			applied.Destinations = append(applied.Destinations, *server)
 		}
 	}
-	return is, refused, nil
+
+	return applied, refused, nil
+}
+
+// deleteObsolete deletes the servers of a service that this director has added, and that it no longer wants.
+func (u *update) deleteObsolete(want, actual *lvs.ServiceState) error {
+	obsolete := setOf(u.before[want.ServiceKey])
+	for _, d := range want.Destinations {
+		delete(obsolete, d.Addr)
+	}
+
+	for _, d := range actual.Destinations {
+		if !obsolete[d.Addr] {
+			continue
+		}
+
+		if err := u.table.DeleteDestination(want.ServiceKey, d.Addr); err != nil {
+			return fmt.Errorf("server %s: %w", d.Addr, err)
+		}
+	}
+
+	return nil
 }
 
 // putServer edits a real server, or adds it if actual is nil, and returns it as the table now holds
@@ -242,7 +278,7 @@ func putServer(t Table, key lvs.ServiceKey, actual *lvs.Destination, want lvs.De
 	return &want, nil
 }
 
-// byAddress indexes a service's servers, which are too many to search for each one.
+// byAddress indexes a service's servers, which may be too many for a linear search.
 func byAddress(servers []lvs.Destination) map[destinationAddr]*lvs.Destination {
 	index := make(map[destinationAddr]*lvs.Destination, len(servers))
 	for i := range servers {

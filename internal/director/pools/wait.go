@@ -28,7 +28,8 @@ func maxWait(v *config.VirtualServer) (longest time.Duration) {
 // max_wait.
 func (p *poolState) updateWait(now time.Time) {
 	limit := maxWait(p.vs)
-	if limit == 0 || slices.ContainsFunc(p.verdicts, func(v pool.Verdict) bool { return v.Alive && !v.Holds }) {
+	takesConnections := func(v pool.Verdict) bool { return v.Alive && !v.Holds }
+	if limit == 0 || slices.ContainsFunc(p.verdicts, takesConnections) {
 		p.waits = false
 		p.waitingSince = time.Time{}
 		return
@@ -41,21 +42,23 @@ func (p *poolState) updateWait(now time.Time) {
 	p.waits = now.Sub(p.waitingSince) < limit
 }
 
-// services returns the services that the data path should hold for a pool, without those of its checks.
+// services returns the services that the data path should hold for a pool, without the services of its checks.
 func (p *poolState) services() []lvs.ServiceState {
 	services := pool.Services(p.vs, p.weighted(), p.verdicts)
 	p.dropMarkPorts(services)
 	if p.waits {
 		pool.Wait(p.vs, p.state, services)
 	}
+
 	return services
 }
 
-// appliedHolds returns the checks whose primary has asked for a hold, once the data path has applied it.
+// appliedHolds returns the checks whose primary has requested a hold, once the data path has applied the hold.
 func (d *Director) appliedHolds(p *poolState) []checker.Key {
 	if !p.waits || d.dataPathErr != nil || len(p.refused) > 0 {
 		return nil
 	}
+
 	return slices.DeleteFunc(slices.Concat(p.checks...), func(key checker.Key) bool {
 		return !d.checkStates[key].Last.Holds
 	})
