@@ -40,54 +40,58 @@ type vipState struct {
 
 // updateDataPath tells the data path which VIPs are active here and which are on standby. Package
 // announce, which adds and removes the addresses, calls it on each change, and once a second.
-func (r *Manager) updateDataPath(all []announce.Ownership, changed bool) {
-	vips := r.vipsOf(all)
-	if r.path.Balance == nil || len(vips) == 0 {
+func (m *Manager) updateDataPath(all []announce.Ownership, changed bool) {
+	vips := m.vipsOf(all)
+	if m.path.Balance == nil || len(vips) == 0 {
 		return
 	}
 
-	b := &r.vipState
-	own := map[string]bool{}
+	state := &m.vipState
+	master := map[string]bool{}
 	tookOver := false
-	for _, h := range all {
-		own[h.Name] = h.Owned && h.Name != staticName
-		tookOver = tookOver || own[h.Name] && !b.master[h.Name]
+	for _, o := range all {
+		master[o.Name] = o.Owned && o.Name != staticName
+		tookOver = tookOver || master[o.Name] && !state.master[o.Name]
 	}
+	state.master = master
 
-	b.master = own
+	// Peers may still have connections to sync, which must not be reset once the VIPs are active.
 	if tookOver {
-		r.await()
+		m.awaitSync()
 	}
 
-	mismatched, err := r.path.Balance(vips, changed)
+	mismatched, err := m.path.Balance(vips, changed)
 	if err == nil {
-		b.sent = slices.DeleteFunc(slices.Clone(vips), func(v VIP) bool { return !v.Standby && v.Lasts == 0 })
+		isDefault := func(v VIP) bool { return !v.Standby && v.Lasts == 0 }
+		state.sent = slices.DeleteFunc(slices.Clone(vips), isDefault)
 	}
 
-	r.logDataPath(mismatched, err)
-	r.updateAlarms(vips, mismatched, err)
+	m.logDataPath(mismatched, err)
+	m.updateAlarms(vips, mismatched, err)
 }
 
 // vipsOf returns the state that each VIP should have in the data path: active here, or on standby.
 // A VIP that no virtual router has any more is reset to the default state.
-func (r *Manager) vipsOf(all []announce.Ownership) []VIP {
+func (m *Manager) vipsOf(all []announce.Ownership) []VIP {
+	// Each of the three steps overwrites the step before: default, standby, active.
 	vips := map[netip.Addr]VIP{}
-	for _, v := range r.vipState.sent {
+	for _, v := range m.vipState.sent {
 		vips[v.Addr] = VIP{Addr: v.Addr}
 	}
 
-	r.mu.Lock()
-	for addr := range r.vips {
-		vips[addr] = VIP{Addr: addr, Standby: true, Leaving: max(time.Until(r.leaving[addr]), 0)}
+	m.mu.Lock()
+	for addr := range m.vips {
+		vips[addr] = VIP{Addr: addr, Standby: true, Leaving: max(time.Until(m.leaving[addr]), 0)}
 	}
-	r.mu.Unlock()
+	m.mu.Unlock()
 
-	for _, h := range all {
-		if !h.Owned || h.Name == staticName {
+	for _, o := range all {
+		if !o.Owned || o.Name == staticName {
 			continue
 		}
-		for _, a := range h.Addresses {
-			vips[a.Prefix.Addr()] = VIP{Addr: a.Prefix.Addr(), Lasts: h.Lasts}
+
+		for _, a := range o.Addresses {
+			vips[a.Prefix.Addr()] = VIP{Addr: a.Prefix.Addr(), Lasts: o.Lasts}
 		}
 	}
 
@@ -96,17 +100,18 @@ func (r *Manager) vipsOf(all []announce.Ownership) []VIP {
 
 // logDataPath logs the result of a data path update: a new error, the recovery from one, or a
 // mismatch that was corrected.
-func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
-	was := r.vipState.lastError
-	log := r.host.Log
-	r.vipState.lastError = ""
+func (m *Manager) logDataPath(mismatched []netip.Addr, err error) {
+	previous := m.vipState.lastError
+	log := m.host.Log
+	m.vipState.lastError = ""
+
 	switch {
 	case err != nil:
-		r.vipState.lastError = err.Error()
-		if r.vipState.lastError != was {
+		m.vipState.lastError = err.Error()
+		if m.vipState.lastError != previous {
 			log.Error("can't tell the data path which VIPs to balance: trying again every second", "error", err)
 		}
-	case was != "":
+	case previous != "":
 		log.Info("the data path knows again which VIPs to balance")
 	case len(mismatched) > 0:
 		log.Warn("the data path had a wrong state for VIPs, and was corrected", "vips", joinAddrs(mismatched))
@@ -114,7 +119,7 @@ func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
 }
 
 // VIPsAtStart returns the VIPs of a configuration's virtual routers, all on standby, as they are
-// until one becomes MASTER.
+// until their router becomes MASTER.
 func VIPsAtStart(c *config.Config) (vips []VIP) {
 	_, resources := routersOf(c, nil)
 	for i := range resources {

@@ -28,26 +28,29 @@ type linkState struct {
 // delay ends.
 func (d *delays) debounce(name string, link vrrp.Link, now time.Time) (effective vrrp.Link, until time.Time) {
 	i := slices.IndexFunc(d.all, func(x vrrpconf.InterfaceDelay) bool { return x.Name == name })
-	was, known := d.links[name]
-	if i >= 0 && known && was.link.Up != link.Up && was.link.Index == link.Index && link.Reason != vrrp.LinkGone {
+	previous, known := d.links[name]
+
+	// An interface that was deleted or created again gets no delay.
+	sameDevice := known && previous.link.Index == link.Index && link.Reason != vrrp.LinkGone
+	if i >= 0 && sameDevice && previous.link.Up != link.Up {
 		delay := d.all[i].Down
 		if link.Up {
 			delay = d.all[i].Up
 		}
-		if was.since.IsZero() {
-			was.since = now
+
+		if previous.since.IsZero() {
+			previous.since = now
 		}
 
-		if now.Sub(was.since) < delay {
-			d.links[name] = was
-			return was.link, was.since.Add(delay)
+		if now.Sub(previous.since) < delay {
+			d.links[name] = previous
+			return previous.link, previous.since.Add(delay)
 		}
 	}
 
 	if d.links == nil {
 		d.links = map[string]linkState{}
 	}
-
 	d.links[name] = linkState{link: link}
 	return link, time.Time{}
 }

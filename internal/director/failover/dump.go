@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// dumped is a virtual router in keepalived's JSON dump, with the same field names and order.
-type dumped struct {
+// dumpedRouter is a virtual router in keepalived's JSON dump, with the same field names and order.
+type dumpedRouter struct {
 	Data  dumpedData  `json:"data"`
 	Stats dumpedStats `json:"stats"`
 }
@@ -87,35 +87,40 @@ type dumpedStats struct {
 }
 
 // WriteJSON writes keepalived's JSON dump (SIGRTMIN+2), for the exporters that read it.
-func (r *Manager) WriteJSON(w io.Writer) error {
-	all := []dumped{}
-	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
-		all = append(all, dumped{dataOf(c, in, s, scripts), statsOf(&s.Stats)})
+func (m *Manager) WriteJSON(w io.Writer) error {
+	all := []dumpedRouter{}
+	routers := m.runner.Status()
+	m.forEachInstance(routers, func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
+		all = append(all, dumpedRouter{dataOf(c, in, s, scripts), statsOf(&s.Stats)})
 	})
+
 	return json.NewEncoder(w).Encode(all)
 }
 
 // forEachInstance calls f with each virtual router's configuration, status and tracked script commands.
-func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *vrrpconf.Instance, *vrrp.Status, []string)) {
-	r.mu.Lock()
-	c := r.config
-	instances := r.instances
-	r.mu.Unlock()
+func (m *Manager) forEachInstance(
+	states []vrrp.Status, f func(*config.Config, *vrrpconf.Instance, *vrrp.Status, []string),
+) {
+	m.mu.Lock()
+	c := m.config
+	instances := m.instances
+	m.mu.Unlock()
 
 	for i := range states {
 		at := slices.IndexFunc(instances, func(in vrrpconf.Instance) bool { return in.Name == states[i].Name })
 		if at >= 0 {
-			f(c, &instances[at], &states[i], r.trackers.programs(&instances[at]))
+			f(c, &instances[at], &states[i], m.trackers.scriptCommands(&instances[at]))
 		}
 	}
 }
 
+// dataOf returns a virtual router's settings and state, as keepalived's dumps show them.
 func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) dumpedData {
 	d := dumpedData{
 		Name:              in.Name,
-		DontTrackPrimary:  number(in.DontTrackDevice),
-		SkipCheckAddr:     number(in.SkipCheckAddr),
-		Strict:            number(in.Strict),
+		DontTrackPrimary:  boolToInt(in.DontTrackDevice),
+		SkipCheckAddr:     boolToInt(in.SkipCheckAddr),
+		Strict:            boolToInt(in.Strict),
 		Interface:         in.Interface,
 		LastTransition:    float64(s.Since.UnixMicro()) / 1e6,
 		GARPDelay:         in.GARP.Delay.Seconds(),
@@ -124,8 +129,8 @@ func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []s
 		GARPRefreshRepeat: in.GARP.RefreshRepeat,
 		GARPLowerDelay:    in.GARP.LowerDelay.Seconds(),
 		GARPLowerRepeat:   in.GARP.LowerRepeat,
-		LowerNoAdvert:     number(in.LowerNoAdvert),
-		HigherSend:        number(in.HigherSend),
+		LowerNoAdvert:     boolToInt(in.LowerNoAdvert),
+		HigherSend:        boolToInt(in.HigherSend),
 		VRID:              in.VRID,
 		BasePriority:      in.Priority,
 		Priority:          s.Priority,
@@ -133,7 +138,7 @@ func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []s
 		Promote:           in.Promote,
 		Advert:            in.Advert.Seconds(),
 		MasterAdvert:      s.LastAdvert.Interval.Seconds(),
-		Accept:            number(!in.NoAccept),
+		Accept:            boolToInt(!in.NoAccept),
 		NoPreempt:         in.NoPreempt,
 		PreemptDelay:      in.PreemptDelay.Seconds(),
 		State:             int(s.State),
@@ -165,22 +170,24 @@ func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []s
 	d.Script = n.Any.Quoted()
 	d.ScriptLower = n.LowerPriority.Quoted()
 
-	h := resourcesOf(in, c)
+	res := resourcesOf(in, c)
 	if in.HasIPVLAN() {
-		h.VMACs = append(h.VMACs, ipvlanOf(in))
+		res.VMACs = append(res.VMACs, ipvlanOf(in))
 	}
 
-	if i := slices.IndexFunc(h.VMACs, func(v announce.VMAC) bool { return v.Base == in.Interface }); i >= 0 {
-		d.VMACInterface = h.VMACs[i].Name
-		d.Interface = h.VMACs[i].Name
+	if i := slices.IndexFunc(res.VMACs, func(v announce.VMAC) bool { return v.Base == in.Interface }); i >= 0 {
+		d.VMACInterface = res.VMACs[i].Name
+		d.Interface = res.VMACs[i].Name
 	}
 
+	// resourcesOf lists the addresses in this order too.
 	for i, v := range slices.Concat(in.VIPs, in.Excluded) {
-		to := &d.VIPs
-		if i >= len(in.VIPs) {
-			to = &d.Excluded
+		text := vipText(&res, &v, &res.Addresses[i], s.State == vrrp.Master)
+		if i < len(in.VIPs) {
+			d.VIPs = append(d.VIPs, text)
+		} else {
+			d.Excluded = append(d.Excluded, text)
 		}
-		*to = append(*to, vipText(&h, &v, &h.Addresses[i], s.State == vrrp.Master))
 	}
 
 	for i := range in.Routes {
@@ -198,7 +205,7 @@ func dataOf(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []s
 	return d
 }
 
-func number(yes bool) int {
+func boolToInt(yes bool) int {
 	if yes {
 		return 1
 	}
@@ -225,21 +232,24 @@ func statsOf(s *vrrp.Stats) dumpedStats {
 }
 
 // WriteStats writes keepalived's dump of VRRP statistics (SIGUSR2).
-func (r *Manager) WriteStats(w io.Writer) error { return r.writeStats(w, r.runner.Status()) }
+func (m *Manager) WriteStats(w io.Writer) error { return m.writeStats(w, m.runner.Status()) }
 
 // WriteAndClearStats is WriteStats, and resets the statistics (STATS_CLEAR).
-func (r *Manager) WriteAndClearStats(w io.Writer) error {
-	return r.writeStats(w, r.runner.StatusAndClear())
+func (m *Manager) WriteAndClearStats(w io.Writer) error {
+	return m.writeStats(w, m.runner.StatusAndClear())
 }
 
-func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
+func (m *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 	var out strings.Builder
-	r.forEachInstance(states, func(_ *config.Config, in *vrrpconf.Instance, s *vrrp.Status, _ []string) {
+	m.forEachInstance(states, func(_ *config.Config, in *vrrpconf.Instance, s *vrrp.Status, _ []string) {
 		n := statsOf(&s.Stats)
-		fmt.Fprintf(&out, "VRRP Instance: %s\n  Advertisements:\n    Received: %d\n    Sent: %d\n  Became master: %d\n  Released master: %d\n",
-			in.Name, n.Received, n.Sent, n.BecameMaster, n.ReleasedMaster)
-		fmt.Fprintf(&out, "  Packet Errors:\n    Length: %d\n    TTL: %d\n    Invalid Type: %d\n    Advertisement Interval: %d\n    Address List: %d\n",
-			n.Length, n.TTL, n.Type, n.Interval, n.AddressList)
+
+		fmt.Fprintf(&out, "VRRP Instance: %s\n", in.Name)
+		fmt.Fprintf(&out, "  Advertisements:\n    Received: %d\n    Sent: %d\n", n.Received, n.Sent)
+		fmt.Fprintf(&out, "  Became master: %d\n  Released master: %d\n", n.BecameMaster, n.ReleasedMaster)
+		fmt.Fprintf(&out, "  Packet Errors:\n    Length: %d\n    TTL: %d\n", n.Length, n.TTL)
+		fmt.Fprintf(&out, "    Invalid Type: %d\n    Advertisement Interval: %d\n    Address List: %d\n",
+			n.Type, n.Interval, n.AddressList)
 		fmt.Fprintf(&out, "  Authentication Errors:\n    Invalid Type: %d\n    Type Mismatch: %d\n    Failure: %d\n",
 			n.AuthType, n.AuthMismatch, n.AuthFailure)
 		fmt.Fprintf(&out, "  Priority Zero:\n    Received: %d\n    Sent: %d\n", n.ZeroReceived, n.ZeroSent)
@@ -250,12 +260,12 @@ func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 }
 
 // WriteData writes keepalived's data dump (SIGUSR1): the global definitions, the virtual routers and their scripts.
-func (r *Manager) WriteData(w io.Writer) error {
+func (m *Manager) WriteData(w io.Writer) error {
 	var out strings.Builder
 
-	r.mu.Lock()
-	c := r.config
-	r.mu.Unlock()
+	m.mu.Lock()
+	c := m.config
+	m.mu.Unlock()
 
 	if c != nil {
 		if err := dump.Global(&out, c); err != nil {
@@ -266,7 +276,8 @@ func (r *Manager) WriteData(w io.Writer) error {
 	out.WriteString("------< VRRP Topology >------\n")
 
 	states := map[string]vrrp.State{}
-	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
+	routers := m.runner.Status()
+	m.forEachInstance(routers, func(c *config.Config, in *vrrpconf.Instance, s *vrrp.Status, scripts []string) {
 		d := dataOf(c, in, s, scripts)
 		writeTopology(&out, in, s, &d, s.SyncGroup)
 		states[in.Name] = s.State
@@ -276,7 +287,8 @@ func (r *Manager) WriteData(w io.Writer) error {
 		writeGroups(&out, c.VRRP.Groups, states)
 	}
 
-	r.trackers.write(&out)
+	m.trackers.writeScripts(&out)
+
 	_, err := io.WriteString(w, out.String())
 	return err
 }
@@ -295,14 +307,16 @@ func DumpConfig(w io.Writer, c *config.Config) error {
 		writeTopology(&out, in, &s, &d, s.SyncGroup)
 	}
 
-	(&trackers{config: c}).write(&out)
+	idle := &trackers{config: c}
+	idle.writeScripts(&out)
+
 	_, err := io.WriteString(w, out.String())
 	return err
 }
 
-// write writes the section of the data dump that lists each vrrp_script. A running director leaves
-// out those that it never runs, as keepalived does: an exporter would report them as failed.
-func (t *trackers) write(out *strings.Builder) {
+// writeScripts writes the section of the data dump that lists each vrrp_script. A running director leaves
+// out the scripts that it never runs, as keepalived does: an exporter would report them as failed.
+func (t *trackers) writeScripts(out *strings.Builder) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -315,18 +329,26 @@ func (t *trackers) write(out *strings.Builder) {
 	for _, s := range t.config.VRRP.Scripts {
 		state := t.scripts[s.Name]
 		if t.scripts == nil {
+			// DumpConfig has no states, and lists every script.
 			state = &scriptState{}
 		} else if state == nil {
 			continue
 		}
 
-		fmt.Fprintf(out, " VRRP Script = %s\n   Command = %s\n   Interval = %v sec\n   Timeout = %v sec\n   Weight = %d\n   Rise = %d\n   Fall = %d\n   Status = %s\n   State = %s\n",
-			s.Name, s.Script.Quoted(), s.Interval.Seconds(), s.Timeout.Seconds(), s.Weight, s.Rise, s.Fall, word(state.healthy, "GOOD", "BAD"), word(state.running > 0, "running", "idle"))
+		fmt.Fprintf(out, " VRRP Script = %s\n", s.Name)
+		fmt.Fprintf(out, "   Command = %s\n", s.Script.Quoted())
+		fmt.Fprintf(out, "   Interval = %v sec\n", s.Interval.Seconds())
+		fmt.Fprintf(out, "   Timeout = %v sec\n", s.Timeout.Seconds())
+		fmt.Fprintf(out, "   Weight = %d\n", s.Weight)
+		fmt.Fprintf(out, "   Rise = %d\n", s.Rise)
+		fmt.Fprintf(out, "   Fall = %d\n", s.Fall)
+		fmt.Fprintf(out, "   Status = %s\n", either(state.healthy, "GOOD", "BAD"))
+		fmt.Fprintf(out, "   State = %s\n", either(state.running > 0, "running", "idle"))
 	}
 }
 
-// programs returns the commands of the scripts that an instance tracks, quoted as in keepalived's dumps.
-func (t *trackers) programs(in *vrrpconf.Instance) []string {
+// scriptCommands returns the commands of the scripts that an instance tracks, quoted as in keepalived's dumps.
+func (t *trackers) scriptCommands(in *vrrpconf.Instance) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 

@@ -14,7 +14,7 @@ import (
 // scriptLines returns the name, the status and the state of each script in the data dump, which exporters read.
 func scriptLines(t *trackers) (lines []string) {
 	var out strings.Builder
-	t.write(&out)
+	t.writeScripts(&out)
 	for _, m := range regexp.MustCompile(`(?s)VRRP Script = (\w+).*?Status = (\w+)\s+State = (\w+)`).FindAllStringSubmatch(out.String(), -1) {
 		lines = append(lines, strings.Join(m[1:], " "))
 	}

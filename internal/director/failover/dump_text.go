@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,9 +11,20 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
-// onInterface returns an address's interface name as in keepalived's dumps, where a VMAC is NAME@PARENT.
-func onInterface(h *announce.Resources, a *announce.Address) string {
-	for _, v := range h.VMACs {
+// These tables say how keepalived's dumps write address scopes, routing tables and types of authentication.
+var (
+	scopeNames   = map[int]string{0: "global", 200: "site", 253: "link", 254: "host"}
+	tableNumbers = map[string]string{"main": "254", "default": "253", "local": "255"}
+	authNames    = map[vrrp.AuthType]string{
+		vrrp.AuthNone: "none",
+		vrrp.AuthPass: "SIMPLE_PASSWORD",
+		vrrp.AuthAH:   "IPSEC_AH",
+	}
+)
+
+// interfaceText returns an address's interface name as in keepalived's dumps, where a VMAC is NAME@PARENT.
+func interfaceText(res *announce.Resources, a *announce.Address) string {
+	for _, v := range res.VMACs {
 		if v.Name == a.Device {
 			return v.Name + "@" + v.Base
 		}
@@ -21,7 +33,7 @@ func onInterface(h *announce.Resources, a *announce.Address) string {
 }
 
 // vipText formats a VIP as in keepalived's dumps.
-func vipText(h *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bool) string {
+func vipText(res *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bool) string {
 	text := v.Prefix.String()
 	if v.Prefix.IsSingleIP() {
 		text = v.Prefix.Addr().String()
@@ -30,12 +42,12 @@ func vipText(h *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bo
 		text += " brd " + a.Broadcast.String()
 	}
 
-	text += " dev " + onInterface(h, a)
+	text += " dev " + interfaceText(res, a)
 	if v.UseVMAC {
 		text += " use_vmac"
 	}
 
-	text += " scope " + map[int]string{0: "global", 200: "site", 253: "link", 254: "host"}[v.Scope]
+	text += " scope " + scopeNames[v.Scope]
 	if v.Label != "" {
 		text += " label " + v.Label
 	}
@@ -43,12 +55,12 @@ func vipText(h *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bo
 		text += " peer " + v.Peer.String()
 	}
 	if v.Prefix.Addr().Is6() {
-		text += word(v.Prefix.IsSingleIP(), " deprecated", " preferred_lft forever")
+		text += either(v.Prefix.IsSingleIP(), " deprecated", " preferred_lft forever")
 	}
 
 	if set {
 		text += " set"
-		if h.NoAccept {
+		if res.NoAccept {
 			text += " nftable_set"
 		}
 	}
@@ -58,11 +70,9 @@ func vipText(h *announce.Resources, v *vrrpconf.VIP, a *announce.Address, set bo
 
 // routeText formats a route as in keepalived's dumps. It covers only the common options.
 func routeText(r *vrrpconf.Route) string {
-	how := "prepend "
-	family := word(r.To.Addr().Is6(), "inet6", "inet")
-
+	verb := "prepend "
 	if r.Type != "unicast" {
-		how = "add " + r.Type + " "
+		verb = "add " + r.Type + " "
 	}
 
 	to := r.To.String()
@@ -70,8 +80,9 @@ func routeText(r *vrrpconf.Route) string {
 		to = "default"
 	}
 
-	text := how + to
+	text := verb + to
 	if via := wordAfter(r.Words, "via"); via != "" {
+		family := either(r.To.Addr().Is6(), "inet6", "inet")
 		text += " via " + family + " " + via
 	}
 
@@ -97,27 +108,20 @@ func routeText(r *vrrpconf.Route) string {
 
 // ruleText formats a rule as in keepalived's dumps.
 func ruleText(r *vrrpconf.Rule) string {
-	from := wordAfter(r.Words, "from")
-	if from == "" {
-		from = "all"
-	}
-
-	text := "from " + from
+	text := "from " + cmp.Or(wordAfter(r.Words, "from"), "all")
 	if to := wordAfter(r.Words, "to"); to != "" {
 		text += " to " + to
 	}
 
 	text += fmt.Sprintf(" priority %d tos 0x0 protocol 18", r.Preference)
 	if table := wordAfter(r.Words, "table", "lookup"); table != "" {
-		if number, ok := map[string]string{"main": "254", "default": "253", "local": "255"}[table]; ok {
-			table = number
-		}
-		text += " lookup " + table
+		text += " lookup " + cmp.Or(tableNumbers[table], table)
 	}
 
 	return text
 }
 
+// wordAfter returns the value of the first option in words that has any of the given names, or "".
 func wordAfter(words []string, names ...string) string {
 	for i, word := range words[:max(len(words)-1, 0)] {
 		if slices.Contains(names, word) {
@@ -130,6 +134,7 @@ func wordAfter(words []string, names ...string) string {
 // writeTopology writes one virtual router as in keepalived's data dump (SIGUSR1).
 func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, d *dumpedData, group string) {
 	line := func(format string, args ...any) { fmt.Fprintf(out, "   "+format+"\n", args...) }
+
 	fmt.Fprintf(out, " VRRP Instance = %s\n", in.Name)
 	line("VRRP Version = %d", in.Version)
 
@@ -149,18 +154,19 @@ func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, 
 		line("Number of interface and track script faults = %d", len(s.Faults))
 		line("Last transition = %.6f (%s)", d.LastTransition, s.Since.Format("Mon Jan _2 15:04:05.000000 2006"))
 	} else {
-		line("Wantstate = %s", word(in.Master, "MASTER", "BACKUP"))
+		line("Wantstate = %s", either(in.Master, "MASTER", "BACKUP"))
 	}
 
 	if d.VMACInterface != "" {
-		line("Interface = %s, %s on %s%s",
-			d.VMACInterface, word(in.HasIPVLAN(), "ipvlan", "vmac"), in.Interface, word(in.VMAC.Base, ", xmit base i/f", ""))
+		kind := either(in.HasIPVLAN(), "ipvlan", "vmac")
+		xmitBase := either(in.VMAC.Base, ", xmit base i/f", "")
+		line("Interface = %s, %s on %s%s", d.VMACInterface, kind, in.Interface, xmitBase)
 	} else {
 		line("Interface = %s", in.Interface)
 	}
 
 	if s.Source.IsValid() {
-		line("Using src_ip = %s%s", s.Source, word(in.Source.IsValid(), " (from configuration)", ""))
+		line("Using src_ip = %s%s", s.Source, either(in.Source.IsValid(), " (from configuration)", ""))
 	}
 	if len(in.Peers) == 0 && in.Multicast.Is4() {
 		line("Multicast address %s", in.Multicast)
@@ -183,18 +189,22 @@ func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, 
 		line("Total priority = %d", s.Priority)
 	}
 
-	line("Advert interval = %v %s",
-		word(in.Version == 2, fmt.Sprint(in.Advert.Seconds()), fmt.Sprint(in.Advert.Milliseconds())), word(in.Version == 2, "sec", "milli-sec"))
-	line("Accept = %s", word(d.Accept == 1, "enabled", "disabled"))
-	line("Preempt = %s", word(!in.NoPreempt, "enabled", "disabled"))
+	if in.Version == 2 {
+		line("Advert interval = %v sec", in.Advert.Seconds())
+	} else {
+		line("Advert interval = %v milli-sec", in.Advert.Milliseconds())
+	}
+
+	line("Accept = %s", either(d.Accept == 1, "enabled", "disabled"))
+	line("Preempt = %s", either(!in.NoPreempt, "enabled", "disabled"))
 
 	if in.PreemptDelay > 0 {
 		line("Preempt delay = %v secs", in.PreemptDelay.Seconds())
 	}
 
-	line("Promote_secondaries = %s", word(in.Promote, "enabled", "disabled"))
+	line("Promote_secondaries = %s", either(in.Promote, "enabled", "disabled"))
 	if in.Version == 2 {
-		line("Authentication type = %s", map[int]string{0: "none", 1: "SIMPLE_PASSWORD", 2: "IPSEC_AH"}[d.AuthType])
+		line("Authentication type = %s", authNames[vrrp.AuthType(d.AuthType)])
 	}
 
 	writeList(out, fmt.Sprintf("Virtual IP (%d)", len(d.VIPs)), d.VIPs)
@@ -210,11 +220,11 @@ func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, 
 
 	writeList(out, "Virtual Routes ", d.Routes)
 	writeList(out, "Virtual Rules ", d.Rules)
-	line("Using smtp notification = %s", word(in.SMTPAlert, "yes", "no"))
-	line("Notify deleted = %s", word(in.Notify.ReportDeleted, "Deleted", "Fault"))
+	line("Using smtp notification = %s", either(in.SMTPAlert, "yes", "no"))
+	line("Notify deleted = %s", either(in.Notify.ReportDeleted, "Deleted", "Fault"))
 }
 
-// writeGroups writes the sync groups as in keepalived's data dump. states has those of the instances.
+// writeGroups writes the sync groups as in keepalived's data dump. states has the state of each instance.
 func writeGroups(out *strings.Builder, groups []vrrpconf.SyncGroup, states map[string]vrrp.State) {
 	if len(groups) > 0 {
 		out.WriteString("------< VRRP Sync groups >------\n")
@@ -222,14 +232,15 @@ func writeGroups(out *strings.Builder, groups []vrrpconf.SyncGroup, states map[s
 
 	for i := range groups {
 		g := &groups[i]
-		fmt.Fprintf(out, " VRRP Sync Group = %s, %s\n",
-			g.Name, vrrp.GroupState(g.Members, func(name string) vrrp.State { return states[name] }))
+		state := vrrp.GroupState(g.Members, func(name string) vrrp.State { return states[name] })
+
+		fmt.Fprintf(out, " VRRP Sync Group = %s, %s\n", g.Name, state)
 		writeList(out, "VRRP member instances ", g.Members)
 	}
 }
 
-// word chooses between two texts: it returns a if the condition (yes) is true, and b otherwise.
-func word(yes bool, a, b string) string {
+// either chooses between two texts: it returns a if the condition (yes) is true, and b otherwise.
+func either(yes bool, a, b string) string {
 	if yes {
 		return a
 	}

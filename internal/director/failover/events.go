@@ -14,11 +14,11 @@ import (
 )
 
 // queueChange queues a change for emitChanges. It never blocks, because its caller may have an advert due.
-func (r *Manager) queueChange(c vrrp.Change) {
+func (m *Manager) queueChange(c vrrp.Change) {
 	select {
-	case r.changes <- c:
+	case m.changes <- c:
 	default:
-		r.host.Log.Error("the director was too busy to report a change of a virtual router",
+		m.host.Log.Error("the director was too busy to report a change of a virtual router",
 			"instance", c.Name, "state", c.To)
 	}
 }
@@ -26,22 +26,24 @@ func (r *Manager) queueChange(c vrrp.Change) {
 // applyTimeout is how long an event waits for the kernel.
 const applyTimeout = 5 * time.Second
 
-// emitChanges publishes queued changes until ctx ends. Run publishes those left over. Each waits
+// emitChanges publishes queued changes until ctx ends. Run publishes the changes left over. Each change waits
 // for the channel from applied, because notify_master may start a program that binds to a VIP.
-func (r *Manager) emitChanges(ctx context.Context, applied func() <-chan struct{}) {
+func (m *Manager) emitChanges(ctx context.Context, applied func() <-chan struct{}) {
 	for ctx.Err() == nil {
 		select {
-		case c := <-r.changes:
-			more := len(r.changes)
+		case c := <-m.changes:
+			// One wait covers the changes that are already queued, but no change that arrives during the wait.
+			queued := len(m.changes)
+
 			select {
 			case <-applied():
 			case <-time.After(applyTimeout):
 			case <-ctx.Done():
 			}
 
-			r.emit(c)
-			for range more {
-				r.emit(<-r.changes)
+			m.emit(c)
+			for range queued {
+				m.emit(<-m.changes)
 			}
 
 		case <-ctx.Done():
@@ -51,30 +53,31 @@ func (r *Manager) emitChanges(ctx context.Context, applied func() <-chan struct{
 
 // applied returns a channel that is closed when the host's addresses and routes match the changes
 // that are queued so far.
-func (r *Manager) applied() <-chan struct{} {
-	r.runner.Wait() // it reports a change before it calls SetOwned
-	return r.announcer.Applied()
+func (m *Manager) applied() <-chan struct{} {
+	// The runner reports a change before it calls SetOwned, so the announcer may not know the change yet.
+	m.runner.Wait()
+	return m.announcer.Applied()
 }
 
 // emit publishes a change as an event with keepalived's wording, and passes state transitions to connection sync.
-func (r *Manager) emit(c vrrp.Change) {
-	r.mu.Lock()
-	now := &r.config.VRRP
-	before := r.oldInstances
-	r.mu.Unlock()
+func (m *Manager) emit(c vrrp.Change) {
+	m.mu.Lock()
+	current := &m.config.VRRP
+	oldInstances := m.oldInstances
+	m.mu.Unlock()
 
 	switch {
 	case c.Alarm != nil:
-		r.host.Emit(alarmEvent(c, findInstance(now.Instances, c.Name)))
+		m.host.Emit(alarmEvent(c, findInstance(current.Instances, c.Name)))
 	case c.Notice == vrrp.Unchanged:
-		e := stateEvent(c, now, before)
+		e := stateEvent(c, current, oldInstances)
 		e.Restated = true
-		r.host.Emit(e)
+		m.host.Emit(e)
 	case c.Notice != "":
-		r.host.Emit(noticeEvent(c, findInstance(now.Instances, c.Name)))
+		m.host.Emit(noticeEvent(c, findInstance(current.Instances, c.Name)))
 	default:
-		r.sync.Changed(c)
-		r.host.Emit(stateEvent(c, now, before))
+		m.sync.Changed(c)
+		m.host.Emit(stateEvent(c, current, oldInstances))
 	}
 }
 
@@ -87,7 +90,9 @@ func findInstance(instances []vrrpconf.Instance, name string) *vrrpconf.Instance
 	return nil
 }
 
-func stateEvent(c vrrp.Change, now *vrrpconf.VRRP, before []vrrpconf.Instance) status.Event {
+// stateEvent returns the event for the state of a virtual router or a sync group. It looks for a deleted router among
+// the instances from before the last reload.
+func stateEvent(c vrrp.Change, current *vrrpconf.VRRP, oldInstances []vrrpconf.Instance) status.Event {
 	e := status.Event{
 		Kind:     status.KindVRRP,
 		State:    c.To.String(),
@@ -100,12 +105,12 @@ func stateEvent(c vrrp.Change, now *vrrpconf.VRRP, before []vrrpconf.Instance) s
 		e.Kind = status.KindVRRPGroup
 		e.Priority = 0
 		e.Message = fmt.Sprintf("VRRP_Group(%s) Syncing instances to %s state", c.Name, e.State)
-		if i := slices.IndexFunc(now.Groups, func(g vrrpconf.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
-			e.Origin.Group = &now.Groups[i]
+		if i := slices.IndexFunc(current.Groups, func(g vrrpconf.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
+			e.Origin.Group = &current.Groups[i]
 		}
 	} else {
 		e.Message = fmt.Sprintf("(%s) Entering %s STATE", c.Name, e.State)
-		e.Origin.Instance = findInstance(now.Instances, c.Name)
+		e.Origin.Instance = findInstance(current.Instances, c.Name)
 	}
 
 	switch c.To {
@@ -115,14 +120,17 @@ func stateEvent(c vrrp.Change, now *vrrpconf.VRRP, before []vrrpconf.Instance) s
 	case vrrp.Init:
 		e.State = "STOP"
 		e.Message = fmt.Sprintf("(%s) Stopped", c.Name)
-		if was := findInstance(before, c.Name); c.Deleted && was != nil {
-			deleted := *was
-			deleted.Notify.Fault = nil // keepalived tells only the generic script and the FIFO of this FAULT
+
+		if previous := findInstance(oldInstances, c.Name); c.Deleted && previous != nil {
+			// keepalived reports this FAULT only to the generic script and the FIFO.
+			deleted := *previous
+			deleted.Notify.Fault = nil
+
 			e.State = "FAULT"
 			e.Message = fmt.Sprintf("(%s) Deleted", c.Name)
 			e.Origin.Instance = &deleted
 
-			if was.Notify.ReportDeleted {
+			if previous.Notify.ReportDeleted {
 				e.State = "DELETED"
 			}
 		}
@@ -134,7 +142,8 @@ func stateEvent(c vrrp.Change, now *vrrpconf.VRRP, before []vrrpconf.Instance) s
 // noticeEvent returns the event for VRRP news that leaves a virtual router's state unchanged: its
 // effective priority has changed, or it has received an advert of lower priority.
 func noticeEvent(c vrrp.Change, in *vrrpconf.Instance) status.Event {
-	state := vrrp.Backup // keepalived's word for every state but MASTER
+	// keepalived calls every state but MASTER "BACKUP" here.
+	state := vrrp.Backup
 	if c.To == vrrp.Master {
 		state = c.To
 	}

@@ -18,7 +18,7 @@ type mover struct {
 	}
 }
 
-// GiveUp hands a virtual router over to another director, and waits until that has taken over. The
+// GiveUp hands a virtual router over to another director, and waits until that director has taken over. The
 // handover lasts until the given time or, if that is zero, until TakeBack. After an error, this
 // director resumes its normal role.
 func (m mover) GiveUp(ctx context.Context, instance string, until time.Time, cause status.Cause) (*status.Move, error) {
@@ -33,6 +33,7 @@ func (m mover) GiveUp(ctx context.Context, instance string, until time.Time, cau
 	begin := time.Now()
 	m.routers.Yield(instance, vrrp.Handover{Active: true, Until: until}, "given up by "+cause.By)
 
+	// Only a MASTER sends adverts, so a new advert proves the takeover.
 	r, err = m.waitUntil(ctx, instance, func(r *vrrp.Status) bool {
 		return r.State != vrrp.Backup || r.LastAdvert.At.After(begin)
 	})
@@ -99,13 +100,15 @@ func (m mover) waitUntil(ctx context.Context, instance string, done func(*vrrp.S
 	ticker := time.NewTicker(movePollInterval)
 	defer ticker.Stop()
 
-	for begin := time.Now(); ; {
+	begin := time.Now()
+	for {
 		r, err := m.find(instance)
 		if err != nil || done(r) {
 			return r, err
 		}
 
-		if limit := r.PreemptDelay + moveAdverts*r.Settings.Interval + moveSlack; time.Since(begin) > limit {
+		limit := r.PreemptDelay + moveAdverts*r.Settings.Interval + moveSlack
+		if time.Since(begin) > limit {
 			return nil, fmt.Errorf("%s is still %s after %v", instance, r.State, limit)
 		}
 

@@ -14,13 +14,16 @@ import (
 
 // routersOf returns the settings of each virtual router, and what it holds as MASTER. local is the
 // result of placeLocal.
-func routersOf(c *config.Config, local map[string][]announce.Address) (instances []vrrp.Instance, resources []announce.Resources) {
+func routersOf(
+	c *config.Config, local map[string][]announce.Address,
+) (instances []vrrp.Instance, resources []announce.Resources) {
 	for i := range c.VRRP.Instances {
 		in := &c.VRRP.Instances[i]
-		held := resourcesOf(in, c)
-		held.Addresses = append(held.Addresses, local[in.Name]...)
+		res := resourcesOf(in, c)
+		res.Addresses = append(res.Addresses, local[in.Name]...)
+
 		instances = append(instances, instanceOf(in, c))
-		resources = append(resources, held)
+		resources = append(resources, res)
 	}
 
 	return instances, resources
@@ -28,7 +31,7 @@ func routersOf(c *config.Config, local map[string][]announce.Address) (instances
 
 // instanceOf converts a vrrp_instance to the settings of a virtual router. Except in strict mode,
 // it makes a MASTER send one more advert before it yields to a higher priority. After a network
-// partition, that advert tells the winner that there were two MASTERs, so the winner announces the
+// partition, that advert shows the winner that there were two MASTERs, so the winner announces the
 // VIPs again.
 func instanceOf(in *vrrpconf.Instance, c *config.Config) vrrp.Instance {
 	out := vrrp.Instance{
@@ -110,15 +113,20 @@ func servicesAt(c *config.Config, vip netip.Addr) []announce.Service {
 
 // resourcesOf returns the addresses, routes, rules and VMACs that a virtual router has while it is MASTER.
 func resourcesOf(in *vrrpconf.Instance, c *config.Config) announce.Resources {
-	h := announce.Resources{Name: in.Name, Timing: announce.Timing{
-		Repeat:        in.GARP.Repeat,
-		Delay:         in.GARP.Delay,
-		Refresh:       in.GARP.Refresh,
-		RefreshRepeat: in.GARP.RefreshRepeat,
-		LowerRepeat:   in.GARP.LowerRepeat,
-		LowerDelay:    in.GARP.LowerDelay,
-		Extra:         in.GARP.ExtraInterface,
-	}, NoAccept: in.NoAccept && in.Priority != vrrp.OwnerPriority, Lasts: leaseOf(in)}
+	res := announce.Resources{
+		Name:     in.Name,
+		NoAccept: in.NoAccept && in.Priority != vrrp.OwnerPriority,
+		Lasts:    leaseOf(in),
+		Timing: announce.Timing{
+			Repeat:        in.GARP.Repeat,
+			Delay:         in.GARP.Delay,
+			Refresh:       in.GARP.Refresh,
+			RefreshRepeat: in.GARP.RefreshRepeat,
+			LowerRepeat:   in.GARP.LowerRepeat,
+			LowerDelay:    in.GARP.LowerDelay,
+			Extra:         in.GARP.ExtraInterface,
+		},
+	}
 
 	for _, v := range slices.Concat(in.VIPs, in.Excluded) {
 		a := addressOf(&v)
@@ -127,18 +135,20 @@ func resourcesOf(in *vrrpconf.Instance, c *config.Config) announce.Resources {
 		}
 
 		if in.OnVMAC(&v) {
-			a.Device = addVMAC(&h, in, a.Device)
+			a.Device = addVMAC(&res, in, a.Device)
 			a.Metric = metricOn(a.Device, in.Routes)
 		}
 
-		a.Extra = v.Device != "" && v.Device != in.Interface && (in.GARP.ExtraAll || a.Device != v.Device)
-		h.Addresses = append(h.Addresses, a)
+		onOtherInterface := v.Device != "" && v.Device != in.Interface
+		movedToVMAC := a.Device != v.Device
+		a.Extra = onOtherInterface && (in.GARP.ExtraAll || movedToVMAC)
+		res.Addresses = append(res.Addresses, a)
 
-		if h.NoAccept {
-			h.Services = append(h.Services, servicesAt(c, v.Prefix.Addr())...)
+		if res.NoAccept {
+			res.Services = append(res.Services, servicesAt(c, v.Prefix.Addr())...)
 		}
 	}
 
-	h.Routes = routesOf(in.Routes, in.Rules)
-	return h
+	res.Routes = routesOf(in.Routes, in.Rules)
+	return res
 }

@@ -12,8 +12,15 @@ import (
 
 var errSharesParent = errors.New("use_vmac needs the same parent, which can't have both kinds")
 
-func hasVMACOn(h *announce.Resources, base string) bool {
-	return slices.ContainsFunc(h.VMACs, func(v announce.VMAC) bool { return v.Base == base })
+// hasVMACOn reports whether any virtual router has a VMAC on the parent interface base.
+func hasVMACOn(resources []announce.Resources, base string) bool {
+	for i := range resources {
+		if slices.ContainsFunc(resources[i].VMACs, func(v announce.VMAC) bool { return v.Base == base }) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // ipvlanOf returns the interface of an instance with use_ipvlan.
@@ -27,13 +34,19 @@ func ipvlanOf(in *vrrpconf.Instance) announce.VMAC {
 }
 
 // addIPVLANs implements use_ipvlan. It adds each interface and its address to static, because a
-// BACKUP has them too. held has the resources of each instance; as in keepalived, a VIP goes on the
+// BACKUP has them too. resources has an entry for each instance; as in keepalived, a VIP goes on the
 // interface only if its dev says so. If try says that the host can't have the interface, its
 // addresses go on the parent, which has the same MAC address.
 //
 // Adverts use the parent in any case. So the parent gets the address if unicast adverts are sent to
 // it, or track_src_ip watches it.
-func addIPVLANs(instances []vrrpconf.Instance, held []announce.Resources, static *announce.Resources, try func(*announce.VMAC) error, log *slog.Logger) {
+func addIPVLANs(
+	instances []vrrpconf.Instance,
+	resources []announce.Resources,
+	static *announce.Resources,
+	try func(*announce.VMAC) error,
+	log *slog.Logger,
+) {
 	for i := range instances {
 		in := &instances[i]
 		if !in.HasIPVLAN() {
@@ -42,7 +55,7 @@ func addIPVLANs(instances []vrrpconf.Instance, held []announce.Resources, static
 
 		link := ipvlanOf(in)
 		err := errSharesParent
-		if !slices.ContainsFunc(held, func(h announce.Resources) bool { return hasVMACOn(&h, in.Interface) }) {
+		if !hasVMACOn(resources, in.Interface) {
 			err = try(&link)
 		}
 
@@ -53,11 +66,12 @@ func addIPVLANs(instances []vrrpconf.Instance, held []announce.Resources, static
 		} else {
 			device = in.Interface
 			metric = 0
-			log.Warn("can't create the interface of use_ipvlan: its addresses go on "+device, "instance", in.Name, "error", err)
+			log.Warn("can't create the interface of use_ipvlan: its addresses go on "+device,
+				"instance", in.Name, "error", err)
 		}
 
-		for n := range held[i].Addresses {
-			if a := &held[i].Addresses[n]; a.Device == link.Name {
+		for n := range resources[i].Addresses {
+			if a := &resources[i].Addresses[n]; a.Device == link.Name {
 				a.Device = device
 				a.Metric = metric
 				a.Extra = false

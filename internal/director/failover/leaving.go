@@ -14,16 +14,16 @@ const announceTime = 700 * time.Millisecond
 
 // noteLeaving records until when clients may still send here, if a virtual router has ceased to be
 // MASTER. The runner calls it before the VIPs go on standby.
-func (r *Manager) noteLeaving(c vrrp.Change) {
+func (m *Manager) noteLeaving(c vrrp.Change) {
 	if c.Group || c.From != vrrp.Master || c.To == vrrp.Master {
 		return
 	}
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 
-	maps.DeleteFunc(r.leaving, func(_ netip.Addr, until time.Time) bool { return until.Before(c.At) })
-	for _, vip := range r.vipsByName[c.Name] {
-		r.leaving[vip] = c.At.Add(c.Vacancy + announceTime)
+	maps.DeleteFunc(m.leaving, func(_ netip.Addr, until time.Time) bool { return until.Before(c.At) })
+	for _, vip := range m.vipsByName[c.Name] {
+		m.leaving[vip] = c.At.Add(c.Vacancy + announceTime)
 	}
 }

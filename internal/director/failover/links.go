@@ -16,24 +16,27 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
+// anyInterface is the index under which hostLinks lists the addresses of all interfaces.
+const anyInterface = 0
+
 // hostLinks has the last complete lists of the host's interfaces and addresses. Each is nil until it has been read.
 type hostLinks struct {
 	links     map[string]*netlink.LinkAttrs
-	addresses map[int][]netip.Addr // by interface index; 0 has those of all interfaces
+	addresses map[int][]netip.Addr // by interface index, or anyInterface
 }
 
 // read reloads the host's list of interfaces, of addresses, or both, as selected by the argument. A
 // list that can't be read keeps its previous content.
 func (h *hostLinks) read(kinds rtnl.Kind) error {
-	var errs [2]error
+	var linkErr, addressErr error
 	if kinds&rtnl.Link != 0 {
-		errs[0] = h.setLinks(rtnl.Links())
+		linkErr = h.setLinks(rtnl.Links())
 	}
 	if kinds&rtnl.Address != 0 {
-		errs[1] = h.setAddresses(rtnl.Addresses(nil, netlink.FAMILY_ALL))
+		addressErr = h.setAddresses(rtnl.Addresses(nil, netlink.FAMILY_ALL))
 	}
 
-	return errors.Join(errs[:]...)
+	return errors.Join(linkErr, addressErr)
 }
 
 func (h *hostLinks) setLinks(all []netlink.Link, err error) error {
@@ -61,9 +64,10 @@ func (h *hostLinks) setAddresses(all []netlink.Addr, err error) error {
 	h.addresses = map[int][]netip.Addr{}
 	for _, a := range all {
 		addr, ok := netip.AddrFromSlice(a.IP)
-		if ok && a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 {
+		usable := a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0
+		if ok && usable {
 			h.addresses[a.LinkIndex] = append(h.addresses[a.LinkIndex], addr.Unmap())
-			h.addresses[0] = append(h.addresses[0], addr.Unmap())
+			h.addresses[anyInterface] = append(h.addresses[anyInterface], addr.Unmap())
 		}
 	}
 
@@ -78,7 +82,7 @@ func (h *hostLinks) link(name string, vips map[netip.Addr]bool) vrrp.Link {
 	case h.links == nil || h.addresses == nil:
 		return vrrp.Link{Reason: "could not be read yet"}
 	case name == "":
-		l.Up = true
+		l = vrrp.Link{Index: anyInterface, Up: true}
 	case a == nil:
 		return vrrp.Link{Reason: vrrp.LinkGone}
 	case a.Flags&net.FlagUp == 0:
@@ -113,8 +117,10 @@ const linksAndAddresses = rtnl.Link | rtnl.Address
 func (t *trackers) setLinks() {
 	t.delays.all = t.config.VRRP.Delays
 	if len(t.tracks) > 0 {
-		t.failed("the interfaces", t.host.read(linksAndAddresses))
+		err := t.host.read(linksAndAddresses)
+		t.readFailed("the interfaces", err)
 	}
+
 	t.debounceLinks()
 }
 
@@ -144,30 +150,39 @@ func (t *trackers) followLinks(ctx context.Context) {
 	t.mu.Lock()
 	host := t.host
 	vips := t.vips
-	none := len(t.tracks) == 0
+	unused := len(t.tracks) == 0
 	t.mu.Unlock()
 
-	if none {
+	if unused {
 		return
 	}
 
-	// VIPs are not part of a Link, and each renewal of a lease is reported.
+	// Ignore the VIPs: they are not part of a Link, and the kernel reports each renewal of their leases.
 	w, err := rtnl.Watch(linksAndAddresses, func(c rtnl.Change) bool { return vips[c.Addr] })
 	if err != nil {
 		t.log.Warn("no notices from the kernel: interfaces are polled instead", "error", err)
 	}
 	defer w.Close()
 
-	for stale := linksAndAddresses; ; stale |= w.Take() {
-		var next time.Time
+	// The first round reads everything, because the host may have changed before the watch began.
+	stale := linksAndAddresses
+	for {
+		// host is a copy, so it is read without the lock.
 		err := host.read(stale)
+
+		var next time.Time
 		t.update(func() {
-			if ctx.Err() == nil { // else a reload has read newer lists
-				t.host = host
-				t.failed("the interfaces", err)
-				next = t.debounceLinks()
+			if ctx.Err() != nil {
+				// A reload has read newer lists.
+				return
 			}
+
+			t.host = host
+			t.readFailed("the interfaces", err)
+			next = t.debounceLinks()
 		})
+
+		// After an error, or without notices from the kernel, the same lists are read again soon.
 		if err == nil && w != nil {
 			stale = 0
 		} else {
@@ -185,5 +200,7 @@ func (t *trackers) followLinks(ctx context.Context) {
 		case <-w.Changed():
 		case <-due:
 		}
+
+		stale |= w.Take()
 	}
 }

@@ -13,22 +13,23 @@ const loopback = "lo"
 
 // localAddresses returns the local addresses of FULLNAT to put on interfaces, by the name of their
 // virtual router, or under staticName. The kernel then answers ARP and NDP for them.
-func (r *Manager) localAddresses(c *config.Config) map[string][]announce.Address {
+func (m *Manager) localAddresses(c *config.Config) map[string][]announce.Address {
 	if len(c.Local) == 0 {
 		return nil
 	}
 
 	own, err := announce.OwnAddresses()
-	if err != nil { // without the list, we could take the host's own address away from a BACKUP
-		r.host.Log.Error("the local addresses of FULLNAT stay as they are: reload to try again", "error", err)
-		return r.local
+	if err != nil {
+		// Without the list, we could take the host's own address away from a BACKUP.
+		m.host.Log.Error("the local addresses of FULLNAT stay as they are: reload to try again", "error", err)
+		return m.local
 	}
 
-	r.local = placeLocal(c, own)
-	return r.local
+	m.local = placeLocal(c, own)
+	return m.local
 }
 
-// placeLocal chooses an interface for each local address. It skips those that are the host's own.
+// placeLocal chooses an interface for each local address. It skips the host's own addresses.
 func placeLocal(c *config.Config, own []announce.OwnAddress) map[string][]announce.Address {
 	networks := networksOf(c, own)
 	placed := map[string][]announce.Address{}
@@ -51,7 +52,7 @@ func placeLocal(c *config.Config, own []announce.OwnAddress) map[string][]announ
 	return placed
 }
 
-// networksOf returns the host's own addresses and those that the file adds, the narrowest network first.
+// networksOf returns the host's own addresses and the addresses that the file adds, the narrowest network first.
 func networksOf(c *config.Config, own []announce.OwnAddress) []announce.OwnAddress {
 	all := slices.Clone(own)
 	for _, a := range staticOf(&c.VRRP).Addresses {
@@ -68,6 +69,7 @@ func networksOf(c *config.Config, own []announce.OwnAddress) []announce.OwnAddre
 	slices.SortStableFunc(all, func(a, b announce.OwnAddress) int {
 		return cmp.Or(cmp.Compare(b.Prefix.Bits(), a.Prefix.Bits()), cmp.Compare(a.Device, b.Device))
 	})
+
 	return all
 }
 

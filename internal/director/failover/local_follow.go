@@ -22,7 +22,7 @@ type localMover struct {
 	config    *config.Config
 	resources []announce.Resources
 	needed    []netip.Addr       // see KeepLocal
-	removed   []announce.Address // those of them that an earlier configuration has placed
+	removed   []announce.Address // the needed addresses that only an earlier configuration has placed
 }
 
 func newLocalMover(announcer *announce.Manager) *localMover {
@@ -56,6 +56,7 @@ func (m *localMover) run(ctx context.Context, warn func(msg string, args ...any)
 		case <-ctx.Done():
 			return
 		case <-m.reloaded:
+			// The Watcher's filter has the addresses of the old configuration.
 			w.Close()
 			w = nil
 		case <-w.Changed():
@@ -63,13 +64,15 @@ func (m *localMover) run(ctx context.Context, warn func(msg string, args ...any)
 		}
 
 		var err error
-		if w, err = m.follow(w); err != nil {
+		w, err = m.follow(w)
+		if err != nil {
 			warn("FULLNAT's local addresses stay on lo: reload to try again", "error", err)
 		}
 	}
 }
 
-// follow moves what can leave lo. It returns a Watcher, w if there is one, while any local address is still there.
+// follow moves the addresses that can leave lo. If any local address was on lo, it returns w, or a new Watcher if w is
+// nil. Otherwise it closes w.
 func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -82,16 +85,11 @@ func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 		return nil, nil
 	}
 
+	// The watch begins before the addresses are listed, so that no change is missed.
 	if w == nil {
-		ours := map[netip.Addr]bool{} // each renewal of their leases is reported
-		for i := range m.resources {
-			for _, a := range m.resources[i].Addresses {
-				ours[a.Prefix.Addr()] = true
-			}
-		}
-
 		var err error
-		if w, err = rtnl.Watch(rtnl.Address, func(c rtnl.Change) bool { return c.Deleted || ours[c.Addr] }); err != nil {
+		w, err = m.watch()
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -104,6 +102,19 @@ func (m *localMover) follow(w *rtnl.Watcher) (*rtnl.Watcher, error) {
 	return w, err
 }
 
+// watch returns a Watcher for addresses that the host gains. It ignores our own addresses, because the kernel reports
+// each renewal of their leases.
+func (m *localMover) watch() (*rtnl.Watcher, error) {
+	ours := map[netip.Addr]bool{}
+	for i := range m.resources {
+		for _, a := range m.resources[i].Addresses {
+			ours[a.Prefix.Addr()] = true
+		}
+	}
+
+	return rtnl.Watch(rtnl.Address, func(c rtnl.Change) bool { return c.Deleted || ours[c.Addr] })
+}
+
 // indexOnLoopback returns the index in Config.Local of a local address that is on lo, or -1.
 func (m *localMover) indexOnLoopback(a announce.Address) int {
 	if a.Device != loopback {
@@ -112,11 +123,13 @@ func (m *localMover) indexOnLoopback(a announce.Address) int {
 	return slices.IndexFunc(m.config.Local, func(l config.LocalAddress) bool { return l.Addr == a.Prefix.Addr() })
 }
 
+// move chooses an interface again for each local address on lo, and passes any change to the announcer.
 func (m *localMover) move(networks []announce.OwnAddress) {
 	resources := slices.Clone(m.resources)
 	moved := false
 	for i := range resources {
-		addresses := slices.Clone(resources[i].Addresses) // the announcer reads the old ones
+		// The announcer still reads the old slice.
+		addresses := slices.Clone(resources[i].Addresses)
 		for j, a := range addresses {
 			if at := m.indexOnLoopback(a); at >= 0 {
 				addresses[j].Device = deviceFor(m.config.Local[at], networks)

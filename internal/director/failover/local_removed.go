@@ -10,13 +10,14 @@ import (
 // KeepLocal names the local addresses that connections still need, although the configuration no longer has them. They
 // stay on their interfaces, because servers on that network reply only while ARP or NDP is answered. Call it before
 // the Set that removes them.
-func (r *Manager) KeepLocal(needed []netip.Addr) { r.placer.keep(needed) }
+func (m *Manager) KeepLocal(needed []netip.Addr) { m.localMover.setNeeded(needed) }
 
-func (m *localMover) keep(needed []netip.Addr) {
+func (m *localMover) setNeeded(needed []netip.Addr) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	m.needed = needed
+
 	before := len(m.removed)
 	m.removed = m.stillNeeded(m.removed)
 	if len(m.removed) != before {
@@ -25,25 +26,27 @@ func (m *localMover) keep(needed []netip.Addr) {
 }
 
 // stillNeeded returns the addresses that connections need, and that no resource of the configuration has.
-func (m *localMover) stillNeeded(addresses []announce.Address) (kept []announce.Address) {
+func (m *localMover) stillNeeded(addresses []announce.Address) (needed []announce.Address) {
 	for _, a := range addresses {
 		if slices.Contains(m.needed, a.Prefix.Addr()) && !m.configured(a.Prefix.Addr()) {
-			kept = append(kept, a)
+			needed = append(needed, a)
 		}
 	}
-	return kept
+	return needed
 }
 
 func (m *localMover) configured(addr netip.Addr) bool {
+	hasAddr := func(a announce.Address) bool { return a.Prefix.Addr() == addr }
+
 	for i := range m.resources {
-		if slices.ContainsFunc(m.resources[i].Addresses, func(a announce.Address) bool { return a.Prefix.Addr() == addr }) {
+		if slices.ContainsFunc(m.resources[i].Addresses, hasAddr) {
 			return true
 		}
 	}
 	return false
 }
 
-// staticAddresses returns the addresses that the host holds in any state of VRRP, the removed ones included.
+// staticAddresses returns the addresses that the host holds in any state of VRRP, including the removed addresses.
 func (m *localMover) staticAddresses() []announce.Address {
 	for i := range m.resources {
 		if m.resources[i].Name == staticName {

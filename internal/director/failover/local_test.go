@@ -106,12 +106,12 @@ func TestRemovedLocalAddressStaysWhileNeeded(t *testing.T) {
 		h.start()
 		h.await("at first", held, "198.51.100.200/32 198.51.100.201/32")
 
-		m.keep([]netip.Addr{busy})
+		m.setNeeded([]netip.Addr{busy})
 		reload()
 		reload(fresh)
 		h.await("after two reloads", held, "198.51.100.200/32 198.51.100.202/32")
 
-		m.keep(nil)
+		m.setNeeded(nil)
 		h.await("after its last connection", held, "198.51.100.202/32")
 	})
 }

@@ -23,16 +23,16 @@ type Manager struct {
 	// OnInvalid is called for each faulty advert, and must not block. Set it before Run.
 	OnInvalid func(instance string, kind vrrp.Fault, sender netip.Addr)
 
-	host      daemon.DirectorHost
-	path      DataPath
-	sync      Sync
-	changes   chan vrrp.Change
-	runner    *vrrp.Runner
-	announcer *announce.Manager
-	trackers  *trackers
-	vipState  vipState
-	local     map[string][]announce.Address // of the last Set
-	placer    *localMover
+	host       daemon.DirectorHost
+	path       DataPath
+	sync       Sync
+	changes    chan vrrp.Change
+	runner     *vrrp.Runner
+	announcer  *announce.Manager
+	trackers   *trackers
+	vipState   vipState
+	local      map[string][]announce.Address // of the last Set
+	localMover *localMover
 
 	mu           sync.Mutex // protects what follows
 	config       *config.Config
@@ -46,7 +46,7 @@ type Manager struct {
 
 // New returns a Manager, which is a vital part of the director.
 func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, neighbours Neighbours) *Manager {
-	r := &Manager{
+	m := &Manager{
 		host:    host,
 		path:    path,
 		sync:    connSync,
@@ -54,39 +54,30 @@ func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, ne
 		leaving: map[netip.Addr]time.Time{},
 	}
 
-	r.announcer = announce.NewManager(announce.Options{
+	m.announcer = announce.NewManager(announce.Options{
 		Kernel:      &announce.Host{},
-		OnOwnership: r.updateDataPath,
+		OnOwnership: m.updateDataPath,
 		Log:         func(text string) { host.Log.Error(text) },
 	})
+	m.localMover = newLocalMover(m.announcer)
 
-	r.placer = newLocalMover(r.announcer)
-	r.runner = vrrp.NewRunner(vrrp.Options{
-		Open: func(at vrrp.SocketKey) (vrrp.Conn, error) {
-			switch {
-			case at.MAC != vrrp.MAC{}:
-				return vrrp.ListenVMAC(at)
-			case at.AH:
-				return vrrp.ListenAH(context.Background(), at)
-			}
-
-			return vrrp.Listen(context.Background(), at)
-		},
-		SetOwned: r.announcer.SetOwned,
+	m.runner = vrrp.NewRunner(vrrp.Options{
+		Open:     openSocket,
+		SetOwned: m.announcer.SetOwned,
 		Reannounce: func(name string) {
-			r.await()
-			r.announcer.Reannounce(name)
+			m.awaitSync()
+			m.announcer.Reannounce(name)
 		},
-		AnnounceSource: r.announcer.AnnounceOnce,
+		AnnounceSource: m.announcer.AnnounceOnce,
 		Behind:         connSync.Behind,
-		RenewLease:     r.renewLeases,
+		RenewLease:     m.renewLeases,
 		OnChange: func(c vrrp.Change) {
-			r.noteLeaving(c)
-			r.queueChange(c)
+			m.noteLeaving(c)
+			m.queueChange(c)
 		},
 		OnInvalid: func(name string, kind vrrp.Fault, sender netip.Addr) {
-			if r.OnInvalid != nil {
-				r.OnInvalid(name, kind, sender)
+			if m.OnInvalid != nil {
+				m.OnInvalid(name, kind, sender)
 			}
 		},
 		Log: func(name, text string) {
@@ -97,102 +88,130 @@ func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, ne
 		},
 	})
 
-	r.mover = mover{r.runner}
-	r.trackers = newTrackers(r.runner, host.Log)
-	neighbours.Follow(r.trackers.queueBFDChange)
-	pools.AfterRepair(r.announcer.Refresh)
+	m.mover = mover{m.runner}
+	m.trackers = newTrackers(m.runner, host.Log)
 
-	return r
+	neighbours.Follow(m.trackers.queueBFDChange)
+	pools.AfterRepair(m.announcer.Refresh)
+
+	return m
 }
 
-func (r *Manager) await() {
-	if r.path.Await != nil && r.sync.HasPeers() {
-		r.path.Await()
+// openSocket opens the kind of VRRP socket that key describes.
+func openSocket(key vrrp.SocketKey) (vrrp.Conn, error) {
+	switch {
+	case key.MAC != vrrp.MAC{}:
+		return vrrp.ListenVMAC(key)
+	case key.AH:
+		return vrrp.ListenAH(context.Background(), key)
+	}
+
+	return vrrp.Listen(context.Background(), key)
+}
+
+// awaitSync keeps the data path from resetting the connections that a peer is about to sync. It does not block.
+func (m *Manager) awaitSync() {
+	if m.path.Await != nil && m.sync.HasPeers() {
+		m.path.Await()
 	}
 }
 
 // Run runs the virtual routers until ctx ends. Each MASTER then resigns and removes its addresses.
-func (r *Manager) Run(ctx context.Context) error {
+func (m *Manager) Run(ctx context.Context) error {
 	// Addresses are removed after the priority 0 adverts are sent, so the announcer must outlive the runner.
-	announcing, end := context.WithCancel(context.WithoutCancel(ctx))
+	announcerCtx, stopAnnouncer := context.WithCancel(context.WithoutCancel(ctx))
+
 	var announcer, others sync.WaitGroup
-	announcer.Go(func() { r.announcer.Run(announcing) })
-	others.Go(func() { r.trackers.run(ctx) })
-	others.Go(func() { r.placer.run(ctx, r.host.Log.Warn) })
-	others.Go(func() { r.emitChanges(ctx, r.applied) })
-	r.runner.Run(ctx)
-	end()
+	announcer.Go(func() { m.announcer.Run(announcerCtx) })
+	others.Go(func() { m.trackers.run(ctx) })
+	others.Go(func() { m.localMover.run(ctx, m.host.Log.Warn) })
+	others.Go(func() { m.emitChanges(ctx, m.applied) })
+
+	m.runner.Run(ctx)
+
+	stopAnnouncer()
 	announcer.Wait()
 	others.Wait()
 
-	for range len(r.changes) { // last, so that notify_stop scripts find the addresses gone
-		r.emit(<-r.changes)
+	// The remaining events come last, so that notify_stop scripts find the addresses gone.
+	for range len(m.changes) {
+		m.emit(<-m.changes)
 	}
 
 	return nil
 }
 
 // Set applies a configuration. Virtual routers that it doesn't change keep running undisturbed.
-func (r *Manager) Set(c *config.Config) {
+func (m *Manager) Set(c *config.Config) {
 	began := time.Now()
-	local := r.localAddresses(c)
-	r.mu.Lock()
-	first := r.config == nil
-	r.config, r.instances, r.oldInstances = c, c.VRRP.Instances, r.instances
-	r.vips = map[netip.Addr]bool{}
-	r.vipsByName = map[string][]netip.Addr{}
+	local := m.localAddresses(c)
+
+	m.mu.Lock()
+	first := m.config == nil
+	m.config = c
+	m.oldInstances = m.instances
+	m.instances = c.VRRP.Instances
+
+	// The trackers read the old map of VIPs without this lock, so it is replaced and not cleared.
+	m.vips = map[netip.Addr]bool{}
+	m.vipsByName = map[string][]netip.Addr{}
 	instances, resources := routersOf(c, local)
 	for i := range resources {
-		held := &resources[i]
-		for _, vip := range held.Addresses {
-			r.vips[vip.Prefix.Addr()] = true
-			r.vipsByName[held.Name] = append(r.vipsByName[held.Name], vip.Prefix.Addr())
+		res := &resources[i]
+		for _, vip := range res.Addresses {
+			m.vips[vip.Prefix.Addr()] = true
+			m.vipsByName[res.Name] = append(m.vipsByName[res.Name], vip.Prefix.Addr())
 		}
 	}
-	vips := r.vips
-	r.mu.Unlock()
+	vips := m.vips
+	m.mu.Unlock()
 
 	if first {
-		r.runner.DelayStart(c.Global.StartupDelay)
+		m.runner.DelayStart(c.Global.StartupDelay)
 	}
-	r.announcer.SetRateLimits(rateLimitsOf(&c.VRRP))
+
+	m.announcer.SetRateLimits(rateLimitsOf(&c.VRRP))
+
 	static := staticOf(&c.VRRP)
 	static.Addresses = append(static.Addresses, local[staticName]...)
-	addIPVLANs(c.VRRP.Instances, resources, &static, announce.TryIPVLAN, r.host.Log)
+	addIPVLANs(c.VRRP.Instances, resources, &static, announce.TryIPVLAN, m.host.Log)
 	resources = append(resources, static)
-	r.trackers.set(c, vips, func(in vrrp.Inputs) {
+
+	m.trackers.set(c, vips, func(in vrrp.Inputs) {
 		// A MASTER that this reload restarts or puts into FAULT must not get the new file's VIPs,
 		// not even for a moment.
-		r.announcer.Batch(func() {
-			r.placer.set(c, resources)
-			r.announcer.SetOwned(map[string]bool{staticName: true})
-			r.runner.Set(instances, in)
+		m.announcer.Batch(func() {
+			m.localMover.set(c, resources)
+			m.announcer.SetOwned(map[string]bool{staticName: true})
+			m.runner.Set(instances, in)
 		})
 	})
+
 	if c.Global.RestateOnReload {
-		r.runner.Restate(began)
+		m.runner.Restate(began)
 	}
 }
 
 // renewLeases extends a MASTER's leases on its VIPs, in the kernel and in the data path. It is
 // called after each advert.
-func (r *Manager) renewLeases(name string, lasts time.Duration) {
-	r.announcer.AdvertSent(name)
-	if r.path.Renew == nil {
+func (m *Manager) renewLeases(name string, lasts time.Duration) {
+	m.announcer.AdvertSent(name)
+	if m.path.Renew == nil {
 		return
 	}
 
-	r.mu.Lock()
-	vips := r.vipsByName[name]
-	failed := r.renewFailed
-	r.mu.Unlock()
+	m.mu.Lock()
+	vips := m.vipsByName[name]
+	failed := m.renewFailed
+	m.mu.Unlock()
 
-	err := r.path.Renew(vips, lasts)
+	err := m.path.Renew(vips, lasts)
 	if err != nil && !failed {
-		r.host.Log.Warn("can't renew this director's lease in the data path: if the director dies, the data path goes on answering ARP for its VIPs", "error", err)
+		m.host.Log.Warn("can't renew this director's lease in the data path: "+
+			"if the director dies, the data path goes on answering ARP for its VIPs", "error", err)
 	}
 
-	r.mu.Lock()
-	r.renewFailed = err != nil
-	r.mu.Unlock()
+	m.mu.Lock()
+	m.renewFailed = err != nil
+	m.mu.Unlock()
 }

@@ -16,7 +16,7 @@ type DataPath struct {
 	// Renew extends the leases of VIPs. It is nil if leases are not used.
 	Renew func(vips []netip.Addr, lasts time.Duration) error
 	// Await makes the data path briefly drop packets of unknown connections instead of resetting them, since a peer may
-	// be about to sync those. It is called before this host announces addresses, and must not block.
+	// be about to sync the connections. It is called before this host announces addresses, and must not block.
 	Await func()
 }
 

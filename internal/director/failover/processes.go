@@ -16,10 +16,11 @@ import (
 type process struct {
 	pid  int
 	name string   // as in /proc/PID/comm
-	args []string // its command line, if that was asked for
+	args []string // its command line, if the caller needs it
 }
 
-// listProcesses returns all processes except zombies. Command lines are optional, because reading one may swap it in.
+// listProcesses returns all processes except zombies. Command lines are optional, because reading them may swap
+// processes in.
 func listProcesses(withArguments bool) ([]process, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -37,7 +38,8 @@ func listProcesses(withArguments bool) ([]process, error) {
 		switch {
 		case err == nil:
 			all = append(all, p)
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ESRCH), errors.Is(err, fs.ErrPermission): // ended, or hidden
+		case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ESRCH), errors.Is(err, fs.ErrPermission):
+			// The process has ended, or is hidden from us.
 		default:
 			return nil, err
 		}
@@ -54,7 +56,8 @@ func readProcess(pid int, withArguments bool) (process, error) {
 		return process{}, err
 	}
 
-	_, rest, _ := strings.Cut(string(text), "(") // "PID (NAME) STATE ...", where NAME may have brackets too
+	// The file reads "PID (NAME) STATE ...", where NAME may have brackets too. The states Z and X mean zombie and dead.
+	_, rest, _ := strings.Cut(string(text), "(")
 	end := strings.LastIndex(rest, ") ")
 	if end < 0 || strings.HasPrefix(rest[end:], ") Z") || strings.HasPrefix(rest[end:], ") X") {
 		return process{}, unix.ESRCH
@@ -85,18 +88,27 @@ func awaitExit(ctx context.Context, pids []int, deadline time.Time) {
 	for _, pid := range pids[:min(len(pids), maxAwaited)] {
 		fd, err := unix.PidfdOpen(pid, 0)
 		if errors.Is(err, unix.ESRCH) {
+			// The process has already exited.
 			cancel()
 		}
 		if err != nil {
-			continue // the deadline remains
+			// The deadline still ends the wait.
+			continue
 		}
 
-		_ = unix.SetNonblock(fd, true) // PIDFD_NONBLOCK needs Linux 5.10
+		// PidfdOpen could do this with PIDFD_NONBLOCK, but only since Linux 5.10.
+		_ = unix.SetNonblock(fd, true)
 		file := os.NewFile(uintptr(fd), "pidfd")
 		defer file.Close()
 
 		go func() {
-			if conn, err := file.SyscallConn(); err == nil && conn.Read(hasExited) == nil {
+			conn, err := file.SyscallConn()
+			if err != nil {
+				return
+			}
+
+			// Read blocks until the process exits. It fails when the file is closed.
+			if err := conn.Read(hasExited); err == nil {
 				cancel()
 			}
 		}()

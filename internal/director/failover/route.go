@@ -32,7 +32,6 @@ func routesOf(routes []vrrpconf.Route, rules []vrrpconf.Rule) (all []announce.Ro
 			Protocol: r.Protocol,
 			NoTrack:  r.NoTrack,
 		}
-
 		if r.Assigned {
 			rule.Priority = strconv.Itoa(r.Preference)
 		}

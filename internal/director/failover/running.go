@@ -6,9 +6,9 @@ import (
 )
 
 // Running returns the state of the virtual routers and their trackers.
-func (r *Manager) Running() *config.RunningVRRP {
-	running := r.trackers.running()
-	for _, s := range r.runner.Status() {
+func (m *Manager) Running() *config.RunningVRRP {
+	running := m.trackers.running()
+	for _, s := range m.runner.Status() {
 		running.Routers[s.Name] = &s
 	}
 	return running

@@ -9,19 +9,19 @@ import (
 )
 
 // staticName names the resources that this host always holds: static_ipaddress, static_routes and
-// static_rules. If someone removes them, they are restored.
+// static_rules. If another program removes them, they are restored.
 const staticName = "static configuration"
 
 func staticOf(v *vrrpconf.VRRP) announce.Resources {
-	h := announce.Resources{Name: staticName, Static: true, Routes: routesOf(v.StaticRoutes, v.StaticRules)}
+	res := announce.Resources{Name: staticName, Static: true, Routes: routesOf(v.StaticRoutes, v.StaticRules)}
 	for i := range v.StaticAddresses {
 		a := addressOf(&v.StaticAddresses[i])
 		a.Device = v.StaticDevice(&v.StaticAddresses[i])
 		a.Static = true
-		h.Addresses = append(h.Addresses, a)
+		res.Addresses = append(res.Addresses, a)
 	}
 
-	return h
+	return res
 }
 
 // setupErrors converts the failures of package announce to change the host's network, such as
@@ -49,13 +49,17 @@ func addressOf(v *vrrpconf.VIP) announce.Address {
 		NoTrack:   v.NoTrack,
 	}
 
-	for _, f := range []struct {
-		set  bool
-		flag int
-	}{{v.Home, unix.IFA_F_HOMEADDRESS}, {v.ManageTemp, unix.IFA_F_MANAGETEMPADDR}, {v.NoPrefixRoute, unix.IFA_F_NOPREFIXROUTE}, {v.AutoJoin, unix.IFA_F_MCAUTOJOIN}} {
-		if f.set {
-			a.Flags |= f.flag
-		}
+	if v.Home {
+		a.Flags |= unix.IFA_F_HOMEADDRESS
+	}
+	if v.ManageTemp {
+		a.Flags |= unix.IFA_F_MANAGETEMPADDR
+	}
+	if v.NoPrefixRoute {
+		a.Flags |= unix.IFA_F_NOPREFIXROUTE
+	}
+	if v.AutoJoin {
+		a.Flags |= unix.IFA_F_MCAUTOJOIN
 	}
 
 	if v.Preferred != nil && *v.Preferred >= 0 {

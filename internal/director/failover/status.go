@@ -9,20 +9,21 @@ import (
 )
 
 // Status returns the VRRP section of the status snapshot.
-func (r *Manager) Status() any {
+func (m *Manager) Status() any {
 	var all []status.RouterStatus
-	for _, s := range r.vipState.withAlarms(r.runner.Status()) {
-		all = append(all, routerStatus(&s))
-		all[len(all)-1].FailingScripts = r.trackers.failingScripts(s.Name)
+	for _, s := range m.vipState.withAlarms(m.runner.Status()) {
+		router := routerStatus(&s)
+		router.FailingScripts = m.trackers.failingScripts(s.Name)
+		all = append(all, router)
 	}
 
-	failed := setupErrors(r.announcer.Problems())
-	unread := r.trackers.unreadFiles()
+	failed := setupErrors(m.announcer.Problems())
+	unread := m.trackers.unreadFiles()
 
 	return status.Section(func(s *status.Snapshot) {
 		s.VRRP = all
 		s.SetupErrors = failed
-		s.LeftOut = slices.Concat(s.LeftOut, unread) // the pools have set theirs
+		s.LeftOut = slices.Concat(s.LeftOut, unread) // the pools have already added their entries
 		s.Unsynced = len(all) > 0 && len(s.VirtualServers) > 0 && s.Sync == nil
 	})
 }

@@ -13,6 +13,15 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
+// The kinds of tracker. Messages show these words, and "track_" before a word makes its keyword.
+const (
+	kindInterface = "interface"
+	kindScript    = "script"
+	kindFile      = "file"
+	kindProcess   = "process"
+	kindBFD       = "bfd"
+)
+
 // A trackState is the state of a tracked interface, script, file, process or BFD session.
 type trackState struct {
 	healthy bool
@@ -68,11 +77,14 @@ func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vr
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	// End the goroutines of the old configuration. The signal on t.reloaded makes run start new goroutines.
 	t.stop()
+
 	t.config = c
 	t.tracks = c.VRRP.Tracks()
 	t.vips = vips
 	t.read()
+
 	t.sent = t.inputs()
 	apply(t.sent)
 
@@ -82,7 +94,7 @@ func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vr
 	}
 }
 
-// read reads the states of a new configuration's trackers, apart from those that take time.
+// read reads the states of a new configuration's trackers, apart from the states that take time.
 func (t *trackers) read() {
 	t.setLinks()
 	t.setScripts()
@@ -98,18 +110,19 @@ func (t *trackers) update(change func()) {
 
 	change()
 
-	now := t.inputs()
-	news := vrrp.Inputs{
-		Links:   changedSince(t.sent.Links, now.Links),
-		Tracked: changedSince(t.sent.Tracked, now.Tracked),
+	current := t.inputs()
+	changed := vrrp.Inputs{
+		Links:   changedSince(t.sent.Links, current.Links),
+		Tracked: changedSince(t.sent.Tracked, current.Tracked),
 	}
 
-	t.sent = now
-	if len(news.Links)+len(news.Tracked) > 0 {
-		t.runner.Update(news)
+	t.sent = current
+	if len(changed.Links)+len(changed.Tracked) > 0 {
+		t.runner.Update(changed)
 	}
 }
 
+// inputs returns the states of all interfaces and the results of all trackers. The caller must hold t.mu.
 func (t *trackers) inputs() vrrp.Inputs {
 	in := vrrp.Inputs{Links: t.links, Tracked: make(map[string]vrrp.Tracked, len(t.tracks))}
 	for i := range t.config.VRRP.Instances {
@@ -119,10 +132,11 @@ func (t *trackers) inputs() vrrp.Inputs {
 	return in
 }
 
-func changedSince[V any](before, now map[string]V) map[string]V {
+// changedSince returns the entries of current that before lacks, or has with another value.
+func changedSince[V any](before, current map[string]V) map[string]V {
 	changed := map[string]V{}
-	for name, value := range now {
-		if was, ok := before[name]; !ok || !reflect.DeepEqual(was, value) {
+	for name, value := range current {
+		if previous, ok := before[name]; !ok || !reflect.DeepEqual(previous, value) {
 			changed[name] = value
 		}
 	}
@@ -151,12 +165,14 @@ func (t *trackers) run(ctx context.Context) {
 	}
 }
 
+// follow starts the goroutines that watch the current configuration's trackers.
 func (t *trackers) follow(ctx context.Context, running *sync.WaitGroup) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	t.stop()
 	ctx, t.stop = context.WithCancel(ctx)
+
 	t.runScripts(ctx, running)
 	running.Go(func() { t.followLinks(ctx) })
 	running.Go(func() { t.followFiles(ctx) })
@@ -176,14 +192,15 @@ func (t *trackers) used(list func(*vrrpconf.Track) []vrrpconf.Tracked) map[strin
 	return names
 }
 
-// failed reports whether reading a tracked object has failed, that is, whether err is not nil. It
+// readFailed reports whether reading a tracked object has failed, that is, whether err is not nil. It
 // logs the error with the object's name (what), unless the previous read of that object had the
 // same error.
-func (t *trackers) failed(what string, err error) bool {
+func (t *trackers) readFailed(what string, err error) bool {
 	if err == nil {
 		delete(t.failures, what)
 		return false
 	}
+
 	if t.failures[what] != err.Error() {
 		t.failures[what] = err.Error()
 		t.log.Warn("can't read "+what+": virtual routers go by the last known state", "error", err)

@@ -17,6 +17,7 @@ import (
 func (t *trackers) setFiles() {
 	before := t.files
 	t.files = map[string]trackState{}
+
 	used := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Files })
 	for _, f := range t.config.VRRP.Files {
 		if !used[f.Name] {
@@ -52,7 +53,12 @@ func (t *trackers) readFiles(closed string) {
 		}
 
 		value, err := trackfile.Read(f.Path)
-		if t.failed("track_file "+f.Name, err) || value.Empty && f.Path != closed {
+		if t.readFailed("track_file "+f.Name, err) {
+			continue
+		}
+
+		mayBeIncomplete := value.Empty && f.Path != closed
+		if mayBeIncomplete {
 			continue
 		}
 
@@ -72,10 +78,12 @@ func (t *trackers) unreadFiles() (all []status.LeftOut) {
 	defer t.mu.Unlock()
 
 	for _, f := range t.config.VRRP.Files {
-		if _, used := t.files[f.Name]; used && t.failures["track_file "+f.Name] != "" {
+		_, used := t.files[f.Name]
+		failure := t.failures["track_file "+f.Name]
+		if used && failure != "" {
 			all = append(all, status.LeftOut{
 				Where:  t.config.File,
-				Reason: "track_file " + f.Name + ": " + t.failures["track_file "+f.Name],
+				Reason: "track_file " + f.Name + ": " + failure,
 			})
 		}
 	}
@@ -100,6 +108,7 @@ func (t *trackers) followFiles(ctx context.Context) {
 	}
 
 	read := func(closed string) { t.update(func() { t.readFiles(closed) }) }
+
 	var watching sync.WaitGroup
 	defer watching.Wait()
 

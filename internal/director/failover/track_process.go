@@ -12,14 +12,18 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/loop"
 )
 
-// setProcesses applies a configuration's track_process blocks. It keeps the states of those that
+// setProcesses applies a configuration's track_process blocks. It keeps the states of the blocks that
 // are still in use, and then counts the running processes that match each block.
 func (t *trackers) setProcesses() {
 	before := t.processes
 	t.processes = map[string]trackState{}
-	for name := range t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Processes }) {
+
+	used := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Processes })
+	for name := range used {
 		s, known := before[name]
-		s.unknown = s.unknown || !known
+		if !known {
+			s.unknown = true
+		}
 		t.processes[name] = s
 	}
 
@@ -37,28 +41,33 @@ func (t *trackers) needsArguments() bool {
 // on exits.
 func (t *trackers) followProcesses(ctx context.Context) {
 	t.mu.Lock()
-	none := len(t.processes) == 0
+	unused := len(t.processes) == 0
 	withArguments := t.needsArguments()
 	t.mu.Unlock()
 
-	if none {
+	if unused {
 		return
 	}
 
 	for ctx.Err() == nil {
-		var needed []int
 		next := time.Now().Add(pollInterval)
 		all, err := listProcesses(withArguments)
+
+		var needed []int
 		t.update(func() {
 			if ctx.Err() != nil {
-				return // the list may not suit the new configuration
+				// The list may not suit the new configuration.
+				return
 			}
 
 			needed = t.countProcesses(all, err)
+			if err != nil {
+				return
+			}
+
+			// Count again as soon as a delayed change is due.
 			for _, s := range t.processes {
-				if err == nil {
-					next = loop.Earlier(next, s.until)
-				}
+				next = loop.Earlier(next, s.until)
 			}
 		})
 
@@ -68,9 +77,9 @@ func (t *trackers) followProcesses(ctx context.Context) {
 
 // countProcesses updates the tracked processes' states from the result of listProcesses. It returns
 // the PIDs to watch for an exit: for each tracker, at most as many as its quorum requires. While
-// those all run, no quorum can be lost.
+// all these processes run, no quorum can be lost.
 func (t *trackers) countProcesses(all []process, err error) (needed []int) {
-	if t.failed("the processes", err) {
+	if t.readFailed("the processes", err) {
 		return nil
 	}
 
@@ -92,8 +101,13 @@ func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 			}
 		}
 
-		healthy := n >= p.Quorum && (p.QuorumMax < 0 || n <= p.QuorumMax)
-		t.updateProcess(p, trackState{healthy: healthy, number: n, reason: fmt.Sprintf("%d of %s run", n, p.Command[0])}, time.Now())
+		tooMany := p.QuorumMax >= 0 && n > p.QuorumMax
+		state := trackState{
+			healthy: n >= p.Quorum && !tooMany,
+			number:  n,
+			reason:  fmt.Sprintf("%d of %s run", n, p.Command[0]),
+		}
+		t.updateProcess(p, state, time.Now())
 	}
 
 	return needed
@@ -103,17 +117,19 @@ func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 // for fork_delay if the number of processes rose, and for terminate_delay if it fell. If only a
 // reload has changed the quorum, there is no delay, as in keepalived.
 func (t *trackers) updateProcess(p *vrrpconf.TrackProcess, s trackState, now time.Time) {
-	was, known := t.processes[p.Name]
-	if known && !was.unknown && was.healthy != s.healthy && was.number != s.number {
+	previous, known := t.processes[p.Name]
+	hadResult := known && !previous.unknown
+	if hadResult && previous.healthy != s.healthy && previous.number != s.number {
 		delay := p.TerminateDelay
-		if s.number > was.number {
+		if s.number > previous.number {
 			delay = p.ForkDelay
 		}
-		if was.until.IsZero() {
-			was.until = now.Add(delay)
+
+		if previous.until.IsZero() {
+			previous.until = now.Add(delay)
 		}
-		if now.Before(was.until) {
-			s = was
+		if now.Before(previous.until) {
+			s = previous
 		}
 	}
 
@@ -134,19 +150,25 @@ func byName(p *vrrpconf.TrackProcess) bool {
 		!strings.Contains(p.Command[0], "/")
 }
 
-// matches reports whether the running process is one that p tracks.
+// matches reports whether p tracks the running process.
 func matches(p *vrrpconf.TrackProcess, running process) bool {
 	program := p.Command[0]
 	if byName(p) {
 		return running.name == program
 	}
-	if len(running.args) == 0 ||
-		running.args[0] != program && (p.FullCommand || filepath.Base(running.args[0]) != program) {
+
+	if len(running.args) == 0 {
+		return false
+	}
+
+	samePath := running.args[0] == program
+	sameName := !p.FullCommand && filepath.Base(running.args[0]) == program
+	if !samePath && !sameName {
 		return false
 	}
 
 	want, have := p.Command[1:], running.args[1:]
-	switch last := len(want) - 1; {
+	switch {
 	case p.Match == "exact":
 		return slices.Equal(want, have)
 	case len(want) == 0:
@@ -154,6 +176,7 @@ func matches(p *vrrpconf.TrackProcess, running process) bool {
 	case len(have) < len(want):
 		return false
 	case p.Match == "initial":
+		last := len(want) - 1
 		return slices.Equal(want[:last], have[:last]) && strings.HasPrefix(have[last], want[last])
 	}
 

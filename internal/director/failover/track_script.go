@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -17,24 +16,29 @@ type scriptState struct {
 	healthy bool
 	unknown bool // it has not run yet
 	running int  // its runs at this moment; at a reload, two can overlap
-	count   int  // consecutive results that contradict healthy
+	streak  int  // consecutive results that contradict healthy
 	why     string
 }
 
-// setScripts keeps the states of the scripts that are still tracked, and adds the new ones.
+// setScripts keeps the states of the scripts that are still tracked, and adds the new scripts.
 // init_fail applies only when the director starts: a reload that adds a script must not cost a
 // MASTER its VIPs.
 func (t *trackers) setScripts() {
 	before := t.scripts
+	isReload := before != nil
 	t.scripts = map[string]*scriptState{}
+
 	used := t.used(func(track *vrrpconf.Track) []vrrpconf.Tracked { return track.Scripts })
 	for _, s := range t.config.VRRP.Scripts {
-		if used[s.Name] {
-			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{
-				unknown: !s.InitFail || before != nil,
-				why:     "it has not run yet",
-			})
+		if !used[s.Name] {
+			continue
 		}
+
+		state := before[s.Name]
+		if state == nil {
+			state = &scriptState{unknown: !s.InitFail || isReload, why: "it has not run yet"}
+		}
+		t.scripts[s.Name] = state
 	}
 }
 
@@ -78,22 +82,30 @@ func (t *trackers) runScriptOnce(ctx context.Context, s *vrrpconf.TrackScript, g
 
 	healthy, why := tryScript(ctx, s, g)
 	if ctx.Err() != nil {
-		return // we killed it, so the result means nothing
+		// We have killed the script, so its result means nothing.
+		return
 	}
 
 	t.mu.Lock()
 	state := t.scripts[s.Name]
-	changed := state != nil && state.record(healthy, why, s.Rise, s.Fall)
+	changed := false
+	if state != nil {
+		changed = state.record(healthy, why, s.Rise, s.Fall)
+	}
 	t.mu.Unlock()
 
-	if changed {
-		if healthy {
-			t.log.Info("VRRP_Script(" + s.Name + ") succeeded")
-		} else {
-			t.log.Warn("VRRP_Script("+s.Name+") failed", "exit", why)
-		}
-		t.update(func() {})
+	if !changed {
+		return
 	}
+
+	if healthy {
+		t.log.Info("VRRP_Script(" + s.Name + ") succeeded")
+	} else {
+		t.log.Warn("VRRP_Script("+s.Name+") failed", "exit", why)
+	}
+
+	// The state is already recorded, so update only has to pass it to the virtual routers.
+	t.update(func() {})
 }
 
 // tryScript runs a script once, and says how it has ended.
@@ -113,7 +125,8 @@ func tryScript(ctx context.Context, s *vrrpconf.TrackScript, g *config.Global) (
 		return false, err.Error()
 	}
 
-	return exit.Status == 0 && exit.Signal == "" && !exit.TimedOut, exit.String()
+	healthy = exit.Status == 0 && exit.Signal == "" && !exit.TimedOut
+	return healthy, exit.String()
 }
 
 // record counts a script's result, and reports whether its health has changed. That takes rise
@@ -127,7 +140,7 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 	}
 
 	if healthy == s.healthy {
-		s.count = 0
+		s.streak = 0
 		return false
 	}
 
@@ -136,13 +149,13 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 		needed = rise
 	}
 
-	s.count++
-	if s.count < needed {
+	s.streak++
+	if s.streak < needed {
 		return false
 	}
 
 	s.healthy = healthy
-	s.count = 0
+	s.streak = 0
 	s.why = why
 
 	return true
@@ -159,7 +172,9 @@ func (t *trackers) failingScripts(instance string) (failing []status.FailingScri
 
 	for _, tracked := range t.tracks[instance].Scripts {
 		s := t.scripts[tracked.Name]
-		if s != nil && !s.healthy && !s.unknown && tracked.Weight != 0 && !tracked.Reverse {
+		fails := s != nil && !s.healthy && !s.unknown
+		lowersPriority := tracked.Weight != 0 && !tracked.Reverse
+		if fails && lowersPriority {
 			failing = append(failing, status.FailingScript{Name: tracked.Name, Weight: tracked.Weight, Reason: s.why})
 		}
 	}

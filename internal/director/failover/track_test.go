@@ -68,7 +68,7 @@ func TestScript(t *testing.T) {
 		got := ""
 		for _, result := range c.results {
 			c.state.record(result == '+', "exit status 1", 2, 3)
-			got += word(c.state.healthy, "+", "-")
+			got += either(c.state.healthy, "+", "-")
 		}
 
 		if got != c.want {

@@ -20,28 +20,32 @@ func (t *trackers) evaluate(in *vrrpconf.Instance) vrrp.Tracked {
 	}
 
 	for _, list := range listsOf(t.tracks[in.Name]) {
-		for _, tracked := range list.of {
+		for _, tracked := range list.tracked {
 			s := t.stateOf(list.kind, tracked.Name)
 			if s.unknown {
-				result.Waiting = result.Waiting || tracked.Weight == 0
+				// A tracker without a weight may yet cause a fault, so the router waits for its result.
+				if tracked.Weight == 0 {
+					result.Waiting = true
+				}
 				continue
 			}
 
 			change, failed := weigh(list.kind, &tracked, s)
 			result.Priority += change
-
 			if failed {
 				result.Faults = append(result.Faults, fmt.Sprintf("%s %s: %s", list.kind, tracked.Name, s.reason))
 			}
 		}
 	}
 
-	result.Priority = min(max(result.Priority, 1), vrrp.OwnerPriority-1)
-	if t.unable[in.Name] || t.cutOff[in.Name] {
+	switch {
+	case in.Priority == vrrp.OwnerPriority:
+		result.Priority = vrrp.OwnerPriority
+	case t.unable[in.Name] || t.cutOff[in.Name]:
 		result.Priority = vrrp.LastResort
-	}
-	if in.Priority == vrrp.OwnerPriority {
-		result.Priority = in.Priority
+	default:
+		// Weights must not produce the two priorities that have a special meaning.
+		result.Priority = min(max(result.Priority, 1), vrrp.OwnerPriority-1)
 	}
 
 	return result
@@ -49,27 +53,33 @@ func (t *trackers) evaluate(in *vrrpconf.Instance) vrrp.Tracked {
 
 // A trackList is the trackers of one kind.
 type trackList struct {
-	kind string
-	of   []vrrpconf.Tracked
+	kind    string
+	tracked []vrrpconf.Tracked
 }
 
 func listsOf(t *vrrpconf.Track) [5]trackList {
-	return [5]trackList{{"interface", t.Interfaces}, {"script", t.Scripts}, {"file", t.Files}, {"process", t.Processes}, {"bfd", t.BFD}}
+	return [5]trackList{
+		{kindInterface, t.Interfaces},
+		{kindScript, t.Scripts},
+		{kindFile, t.Files},
+		{kindProcess, t.Processes},
+		{kindBFD, t.BFD},
+	}
 }
 
 func (t *trackers) stateOf(kind, name string) trackState {
 	switch kind {
-	case "interface":
+	case kindInterface:
 		if link := t.links[name]; !link.Up {
 			return trackState{reason: link.Reason}
 		}
 		return trackState{healthy: true, reason: "is up"}
-	case "script":
+	case kindScript:
 		s := t.scripts[name]
 		return trackState{healthy: s.healthy, unknown: s.unknown, reason: s.why}
-	case "file":
+	case kindFile:
 		return t.files[name]
-	case "process":
+	case kindProcess:
 		return t.processes[name]
 	}
 
@@ -85,8 +95,8 @@ func (t *trackers) stateOf(kind, name string) trackState {
 const maxFileChange = 253
 
 // weigh returns what a tracker adds to the priority, or whether it causes a fault. A positive weight applies while the
-// tracker is healthy, and a negative one while it is not; reverse changes the sign of what is added. With weight 0 an
-// unhealthy tracker causes a fault, or with reverse a healthy one.
+// tracker is healthy, and a negative weight while it is not; reverse changes the sign of what is added. With weight 0
+// an unhealthy tracker causes a fault, or with reverse a healthy tracker.
 func weigh(kind string, tracked *vrrpconf.Tracked, s trackState) (change int, failed bool) {
 	change = tracked.Weight
 	if tracked.Reverse {
@@ -96,9 +106,9 @@ func weigh(kind string, tracked *vrrpconf.Tracked, s trackState) (change int, fa
 	switch {
 	case tracked.Weight == 0:
 		return 0, s.healthy == tracked.Reverse
-	case kind == "file" && change*s.number < -maxFileChange:
+	case kind == kindFile && change*s.number < -maxFileChange:
 		return 0, true
-	case kind == "file":
+	case kind == kindFile:
 		return min(change*s.number, maxFileChange), false
 	case s.healthy == (tracked.Weight > 0):
 		return change, false

@@ -9,11 +9,11 @@ import (
 )
 
 // addVMAC adds the virtual router's VMAC (a macvlan on the parent interface "base") to the
-// resources h, unless they have it already. It returns the VMAC's name.
-func addVMAC(h *announce.Resources, in *vrrpconf.Instance, base string) string {
+// resources, unless they have it already. It returns the VMAC's name.
+func addVMAC(res *announce.Resources, in *vrrpconf.Instance, base string) string {
 	v := announce.VMAC{Name: in.VMAC.On[base], Base: base, MAC: in.VirtualMAC(), IPv6: in.Family == lvs.IPv6}
-	if !slices.Contains(h.VMACs, v) {
-		h.VMACs = append(h.VMACs, v)
+	if !slices.Contains(res.VMACs, v) {
+		res.VMACs = append(res.VMACs, v)
 	}
 	return v.Name
 }
