@@ -2,34 +2,11 @@ package vrrp
 
 import (
 	"context"
-	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/loop"
-	"github.com/drover-lvs/drover/internal/text/charset"
 )
-
-// An Instance is the configuration of one virtual router.
-type Instance struct {
-	Name      string
-	Interface string // may be empty with Peers and Source: adverts then follow the routing table
-	IPv6      bool   // the address family of its adverts and of all VIPs in them
-	Settings
-	Expected
-	MAC       MAC        // source MAC of adverts; zero means the interface's own
-	Group     netip.Addr // multicast destination of adverts, unless Peers is set
-	NoPseudo  bool       // omit the pseudo header from the checksum (v3_checksum_as_v2)
-	SyncGroup string     // empty if it has none
-	Untracked bool       // it may be MASTER while its interface is down (dont_track_primary)
-	// TTL applies to unicast adverts; 0 means 255. TrackSource puts the router into FAULT while the
-	// interface lacks Source.
-	TTL         int
-	TrackSource bool
-	// IgnoreAdverts makes the address owner ignore all adverts (owner_ignore_adverts).
-	IgnoreAdverts bool
-}
 
 // A Conn sends and receives adverts on one interface. Socket, AHSocket and VMACSocket implement it.
 type Conn interface {
@@ -63,20 +40,6 @@ const (
 	Unchanged     Notice = "UNCHANGED"    // Restate reports a state; keepalived has no word for this notice
 	LowerPriority Notice = "RX_LOWER_PRI" // a MASTER has received a lower-priority advert
 )
-
-// Status is a snapshot of a virtual router.
-type Status struct {
-	Instance
-	State      State
-	Since      time.Time
-	Priority   int      // effective priority, including tracker weights
-	Faults     []string // why it is in FAULT
-	Alarms     []Alarm
-	Handover   Handover // zero unless a handover is in effect
-	LastAdvert LastAdvert
-	Reason     Reason // why it last became MASTER
-	Stats      Stats
-}
 
 // Options holds a Runner's dependencies and callbacks. None of the functions may block.
 type Options struct {
@@ -138,60 +101,6 @@ type arrival struct {
 	key      SocketKey
 	socket   *socket
 	datagram *Datagram
-}
-
-// A router is a running virtual router: its configuration, its state machine, and what the Runner has observed.
-type router struct {
-	Instance
-	machine    *Machine
-	index      int      // of its interface
-	linkFault  string   // why its own interface is not usable
-	faults     []string // the reasons for all its faults, sorted
-	deleted    bool     // by a reload
-	resigned   bool     // its last advert had priority 0
-	tracked    Tracked
-	stats      Stats
-	since      time.Time
-	lastWarned map[Fault]time.Time
-	detector   detector
-	ahSequence
-	lastLowerNotice time.Time
-}
-
-// sendSocket returns the key of the socket on which the router sends its adverts.
-func (vr *router) sendSocket() SocketKey {
-	return SocketKey{
-		Device: vr.Interface,
-		Index:  vr.index,
-		IPv6:   vr.IPv6,
-		AH:     vr.Auth == AuthAH,
-		MAC:    vr.MAC,
-		TTL:    vr.TTL,
-	}
-}
-
-// socketKeys returns the keys of all sockets that the router needs, with the sending socket last. With
-// auth_type AH it also listens for plain adverts, to detect peers that don't use AH.
-func (vr *router) socketKeys() []SocketKey {
-	all := []SocketKey{{Device: vr.Interface, Index: vr.index, IPv6: vr.IPv6}}
-	if vr.Auth == AuthAH {
-		all = append(all, SocketKey{Device: vr.Interface, Index: vr.index, AH: true})
-	}
-	if vr.MAC != (MAC{}) || vr.TTL != 0 {
-		all = append(all, vr.sendSocket())
-	}
-
-	return all
-}
-
-func newRouter(i *Instance) *router {
-	return &router{
-		Instance:   *i,
-		machine:    NewMachine(i.Settings),
-		lastWarned: map[Fault]time.Time{},
-		since:      time.Now(),
-		detector:   detector{senders: map[netip.Addr]*sender{}, raised: map[Problem]Alarm{}},
-	}
 }
 
 // A syncGroup is a Group with its name, and with the state that was last reported for it.
@@ -279,149 +188,5 @@ func (r *Runner) tick(now time.Time) {
 	}
 }
 
-// runActions does what the virtual routers' state machines have asked for, such as sending an advert or reporting a new
-// state.
-func (r *Runner) runActions() {
-	for _, vr := range r.routers {
-		for _, action := range vr.machine.TakeActions() {
-			switch action.Kind {
-			case Send:
-				vr.resigned = action.Priority == resignPriority
-				r.send(vr, action.Priority)
-			case Announce:
-				r.options.Reannounce(vr.Name)
-				r.noticeLowerPriority(vr)
-			case Renew:
-				if r.options.RenewLease != nil {
-					r.options.RenewLease(vr.Name, vr.machine.downInterval())
-				}
-			case Become:
-				r.become(vr, action)
-			}
-		}
-	}
-
-	r.flushOwned()
-	r.updateGroups()
-}
-
-// flushOwned passes the collected changes of ownership to SetOwned, in one call.
-func (r *Runner) flushOwned() {
-	if len(r.owned) > 0 {
-		r.options.SetOwned(r.owned)
-		r.owned = map[string]bool{}
-	}
-}
-
-// lowerNoticeInterval limits how often a MASTER reports a lower-priority advert, because each
-// report runs notify scripts.
-const lowerNoticeInterval = time.Second
-
-func (r *Runner) noticeLowerPriority(vr *router) {
-	if time.Since(vr.lastLowerNotice) < lowerNoticeInterval {
-		return
-	}
-
-	vr.lastLowerNotice = time.Now()
-	r.options.OnChange(Change{
-		At:       vr.lastLowerNotice,
-		Name:     vr.Name,
-		From:     Master,
-		To:       Master,
-		Priority: vr.machine.Priority(),
-		Notice:   LowerPriority,
-	})
-}
-
-// become counts and reports a router's state transition. The VIPs follow with the next flushOwned.
-func (r *Runner) become(vr *router, action Action) {
-	vr.since = time.Now()
-
-	var vacancy time.Duration
-	if action.To == Master {
-		vr.stats.BecameMaster++
-	} else if action.From == Master {
-		vr.stats.ReleasedMaster++
-		if vr.resigned {
-			vacancy = vr.skewUnit(vr.Settings.Interval)
-		}
-	}
-
-	r.owned[vr.Name] = action.To == Master
-
-	// During the fault, a unicast MASTER may have lost our MAC address. It retries only once a second,
-	// and until it has an answer we get no adverts, and could take over.
-	recovered := action.From == Failed && action.To == Backup
-	unicastOnLink := len(vr.Peers) > 0 && vr.Interface != ""
-	if recovered && unicastOnLink && r.options.AnnounceSource != nil {
-		r.options.AnnounceSource(vr.Interface, r.source(vr))
-	}
-
-	r.options.OnChange(Change{
-		At:       vr.since,
-		Name:     vr.Name,
-		From:     action.From,
-		To:       action.To,
-		Priority: vr.machine.Priority(),
-		Why:      action.Why,
-		Deleted:  vr.deleted,
-		Vacancy:  vacancy,
-	})
-}
-
-// updateGroups reports each sync group whose state has changed.
-func (r *Runner) updateGroups() {
-	for _, g := range r.groups {
-		if state := g.State(); state != g.state {
-			r.options.OnChange(Change{At: time.Now(), Name: g.name, Group: true, From: g.state, To: state})
-			g.state = state
-		}
-	}
-}
-
 // Wait returns when the Runner has finished what it is doing, callbacks included.
 func (r *Runner) Wait() { r.loop.Do(func() {}) }
-
-// Status returns a snapshot of each virtual router, in the order given to Set.
-func (r *Runner) Status() []Status { return r.status(false) }
-
-// StatusAndClear is Status, and resets the counters in the same step.
-func (r *Runner) StatusAndClear() []Status { return r.status(true) }
-
-func (r *Runner) status(clearStats bool) []Status {
-	var all []Status
-	r.loop.Do(func() {
-		for _, vr := range r.routers {
-			all = append(all, r.statusOf(vr))
-			if clearStats {
-				vr.stats = Stats{}
-			}
-		}
-	})
-
-	return all
-}
-
-func (r *Runner) statusOf(vr *router) Status {
-	s := Status{
-		Instance:   vr.Instance,
-		State:      vr.machine.State(),
-		Since:      vr.since,
-		Priority:   vr.machine.Priority(),
-		Faults:     slices.Clone(vr.faults),
-		Alarms:     vr.detector.list(),
-		LastAdvert: vr.machine.LastAdvert(),
-		Reason:     vr.machine.reason,
-		Stats:      vr.stats,
-	}
-
-	s.Stats.Faults = maps.Clone(vr.stats.Faults)
-	s.Source = r.source(vr)
-	s.Interface = charset.Readable(vr.Interface)
-
-	if vr.machine.handover.inEffect(time.Now()) {
-		s.Handover = vr.machine.handover
-	}
-
-	return s
-}

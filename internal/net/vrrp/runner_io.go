@@ -51,20 +51,6 @@ func (r *Runner) send(vr *router, priority uint8) {
 	}
 }
 
-// destinations returns the router's unicast peers, or else its multicast group.
-func (vr *router) destinations() []netip.Addr {
-	if len(vr.Peers) == 0 {
-		return []netip.Addr{vr.Group}
-	}
-
-	var addrs []netip.Addr
-	for _, p := range vr.Peers {
-		addrs = append(addrs, p.Addr)
-	}
-
-	return addrs
-}
-
 // source returns the source address of a virtual router's adverts.
 func (r *Runner) source(vr *router) netip.Addr {
 	if vr.Source.IsValid() {
@@ -193,16 +179,6 @@ func (r *Runner) receiveFor(vr *router, d *Datagram) {
 	behind := r.options.Behind != nil && r.options.Behind(d.At.Sub(vr.since))
 	vr.machine.SetBehind(behind)
 	vr.machine.Receive(d.At, a, d.Source)
-}
-
-// check is Expected.Check, preceded by the verification of any Authentication Header.
-func (vr *router) check(d *Datagram) (*Advert, error) {
-	if d.AH != nil {
-		if err := vr.ahSequence.check(d, vr.Password); err != nil {
-			return nil, err
-		}
-	}
-	return vr.Check(d)
 }
 
 // observe passes an advert to the alarm detector. That includes a rejected advert, if it comes from a router on this
