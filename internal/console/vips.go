@@ -14,10 +14,6 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// ownerPriority is the VRRP priority of the address owner: the machine whose real addresses the
-// virtual router uses (RFC 9568, Section 5.2.4).
-const ownerPriority = 255
-
 // onVIP reports whether a client has connected to a VIP. VIPs face the site's visitors, who should not see a login
 // page.
 func (c *Console) onVIP(conn net.Conn) bool {
@@ -40,7 +36,7 @@ func (c *Console) learnVIPs(ctx context.Context) {
 
 	var vips []netip.Addr
 	for i := range routers {
-		if routers[i].Base != ownerPriority {
+		if !routers[i].IsOwner() {
 			vips = append(vips, routers[i].Addresses...)
 		}
 	}

@@ -34,7 +34,7 @@ func TestLearnsVIPs(t *testing.T) {
 func TestNoAnswerOnAVIP(t *testing.T) {
 	t.Parallel()
 
-	for priority, answers := range map[int]bool{100: false, ownerPriority: true} {
+	for priority, answers := range map[int]bool{100: false, 255: true} {
 		s := newStillSite(t, answer("GET /v1/vrrp", fmt.Sprintf(`[{"addresses":["127.0.0.1"],"priority_configured":%d}]`, priority)))
 		s.learnVIPs(t.Context())
 		s.learnVIPs(t.Context())

@@ -12,7 +12,7 @@ func checkFailover(f *Facts) (problems []status.Problem) {
 	for i := range f.Routers {
 		r := &f.Routers[i]
 		for _, script := range r.FailingScripts {
-			if r.State == "MASTER" {
+			if r.State == status.StateMaster {
 				problems = append(problems, f.describe(problem.TrackScriptFailing, status.Values{
 					"instance": r.Name,
 					"script":   script.Name,

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
-	"github.com/drover-lvs/drover/internal/net/vrrp"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
@@ -17,11 +17,11 @@ import (
 // keeps them in any state.
 func (s vipState) leftToPeer() bool {
 	r := s.router
-	if r == nil || r.Base == vrrp.OwnerPriority {
+	if r == nil || r.IsOwner() {
 		return false
 	}
 
-	return r.State == vrrp.Backup.String() || r.State == vrrp.Failed.String()
+	return r.State == status.StateBackup || r.State == status.StateFault
 }
 
 // findExposed marks the VIPs that VRRP leaves to another director, but that this host answers ARP

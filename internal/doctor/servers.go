@@ -94,11 +94,11 @@ func (f *Facts) classifyVIPs() {
 					v.configured = true
 					v.standby = !f.Host.Holds(a.Prefix.Addr())
 
-					if v.router == nil || v.router.State != "MASTER" { // several instances may share it
+					if v.router == nil || v.router.State != status.StateMaster { // several instances may share it
 						v.router = routers[in.Name]
 					}
 
-					v.standby = v.standby || v.router != nil && v.router.State != "MASTER"
+					v.standby = v.standby || v.router != nil && v.router.State != status.StateMaster
 				})
 			}
 		}

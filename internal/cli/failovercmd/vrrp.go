@@ -55,7 +55,12 @@ func newVRRPCommand(env *ui.Env) *cobra.Command {
 	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
-var stateStyles = map[string]ui.Style{"MASTER": ui.Green, "BACKUP": ui.Plain, "FAULT": ui.Red, "INIT": ui.Yellow}
+var stateStyles = map[string]ui.Style{
+	status.StateMaster: ui.Green,
+	status.StateBackup: ui.Plain,
+	status.StateFault:  ui.Red,
+	status.StateInit:   ui.Yellow,
+}
 
 func drawRouters(p *ui.Printer, s *status.Snapshot) error {
 	if len(s.VRRP) == 0 {

@@ -27,7 +27,7 @@ func (s *Snapshot) Unready() (reasons []string) {
 	}
 
 	for _, r := range s.VRRP {
-		if r.State != "MASTER" && r.State != "BACKUP" {
+		if r.State != StateMaster && r.State != StateBackup {
 			reasons = append(reasons, strings.Join(slices.Concat([]string{r.Name + " is in " + r.State}, r.Faults), ": "))
 		}
 	}

@@ -69,7 +69,10 @@ func (f *RepeatFilter) Repeats(e *Event) bool {
 }
 
 // goodStates are the values of Event.State that mean that the event's subject is not failing.
-var goodStates = []string{"UP", "MASTER", "BACKUP", "STOP", "OVER", "DONE", "COMPLETE", "RELEASED", "CLEARED", "EXPIRED", "ANSWERS", "SERVING"}
+var goodStates = []string{
+	StateMaster, StateBackup, StateStop,
+	"UP", "OVER", "DONE", "COMPLETE", "RELEASED", "CLEARED", "EXPIRED", "ANSWERS", "SERVING",
+}
 
 // withoutRecovery lists the kinds of event that report a failure, but never the recovery from it.
 var withoutRecovery = []Kind{KindPart, KindDataPath}

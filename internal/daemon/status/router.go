@@ -7,6 +7,20 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
+// The states of a virtual router in RouterStatus.State and Event.State, as vrrp.State prints them.
+const (
+	StateInit   = "INIT"
+	StateBackup = "BACKUP"
+	StateMaster = "MASTER"
+	StateFault  = "FAULT"
+)
+
+// The states that only the last Event of a virtual router has.
+const (
+	StateStop    = "STOP"
+	StateDeleted = "DELETED" // a reload has removed a router that has notify_deleted
+)
+
 // A RouterStatus is the status of a VRRP virtual router.
 type RouterStatus struct {
 	Name       string            `json:"name"`
@@ -29,6 +43,9 @@ type RouterStatus struct {
 	// FailingScripts lists the tracked scripts that fail, and only lower the priority.
 	FailingScripts []FailingScript `json:"failing_scripts,omitempty"`
 }
+
+// IsOwner reports whether this host is the address owner: the machine whose real addresses the virtual router uses.
+func (r *RouterStatus) IsOwner() bool { return r.Base == vrrp.OwnerPriority }
 
 // A FailingScript is a tracked vrrp_script with a weight that fails.
 type FailingScript struct {

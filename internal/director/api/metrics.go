@@ -107,7 +107,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
 		labels := []string{r.Name, r.Interface, strconv.Itoa(int(r.VRID))}
-		for _, state := range []string{"INIT", "BACKUP", "MASTER", "FAULT"} {
+		for _, state := range []string{status.StateInit, status.StateBackup, status.StateMaster, status.StateFault} {
 			gauge(routerState, boolValue(r.State == state), append(slices.Clone(labels), strings.ToLower(state))...)
 		}
 

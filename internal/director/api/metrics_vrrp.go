@@ -18,7 +18,8 @@ var addressMaster = metric("vrrp_address_master", "For each VIP, 1 if its virtua
 func collectRouterAddresses(gauge func(*prometheus.Desc, float64, ...string), r *status.RouterStatus, labels []string) {
 	for _, vip := range slices.Compact(slices.SortedFunc(slices.Values(r.Addresses), netip.Addr.Compare)) {
 		if !vip.IsLinkLocalUnicast() {
-			gauge(addressMaster, boolValue(r.State == "MASTER"), append(slices.Clone(labels), vip.String())...)
+			isMaster := r.State == status.StateMaster
+			gauge(addressMaster, boolValue(isMaster), append(slices.Clone(labels), vip.String())...)
 		}
 	}
 }

@@ -50,7 +50,12 @@ func (s sink) nodeExporter(services []lvs.ServiceState) {
 var (
 	keepalivedUp = describe("keepalived_up", "1 while the director runs.")
 	vrrpState    = describe("keepalived_vrrp_state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT.", "iname", "intf", "vrid", "ip_address")
-	stateNumbers = map[string]float64{"INIT": 0, "BACKUP": 1, "MASTER": 2, "FAULT": 3}
+	stateNumbers = map[string]float64{
+		status.StateInit:   0,
+		status.StateBackup: 1,
+		status.StateMaster: 2,
+		status.StateFault:  3,
+	}
 	// vrrpCounters maps keepalived-exporter's counter names to the keys of status.RouterStatus.Counters.
 	vrrpCounters = map[string]string{
 		"advertisements_received":        "received",

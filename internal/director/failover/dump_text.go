@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/vrrpconf"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -154,7 +155,7 @@ func writeTopology(out *strings.Builder, in *vrrpconf.Instance, s *vrrp.Status, 
 		line("Number of interface and track script faults = %d", len(s.Faults))
 		line("Last transition = %.6f (%s)", d.LastTransition, s.Since.Format("Mon Jan _2 15:04:05.000000 2006"))
 	} else {
-		line("Wantstate = %s", either(in.Master, "MASTER", "BACKUP"))
+		line("Wantstate = %s", either(in.Master, status.StateMaster, status.StateBackup))
 	}
 
 	if d.VMACInterface != "" {

@@ -118,7 +118,7 @@ func stateEvent(c vrrp.Change, current *vrrpconf.VRRP, oldInstances []vrrpconf.I
 		e.Level = slog.LevelWarn
 
 	case vrrp.Init:
-		e.State = "STOP"
+		e.State = status.StateStop
 		e.Message = fmt.Sprintf("(%s) Stopped", c.Name)
 
 		if previous := findInstance(oldInstances, c.Name); c.Deleted && previous != nil {
@@ -126,12 +126,12 @@ func stateEvent(c vrrp.Change, current *vrrpconf.VRRP, oldInstances []vrrpconf.I
 			deleted := *previous
 			deleted.Notify.Fault = nil
 
-			e.State = "FAULT"
+			e.State = status.StateFault
 			e.Message = fmt.Sprintf("(%s) Deleted", c.Name)
 			e.Origin.Instance = &deleted
 
 			if previous.Notify.ReportDeleted {
-				e.State = "DELETED"
+				e.State = status.StateDeleted
 			}
 		}
 	}

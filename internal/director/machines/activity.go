@@ -66,7 +66,7 @@ func flowsOf(services []lvs.ServiceState, routers []status.RouterStatus) map[str
 	standby := map[netip.Addr]bool{}
 	for i := range routers {
 		for _, vip := range routers[i].Addresses {
-			standby[vip] = routers[i].State != "MASTER"
+			standby[vip] = routers[i].State != status.StateMaster
 		}
 	}
 

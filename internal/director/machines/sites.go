@@ -120,7 +120,7 @@ func modeOf(servers []lvs.Destination) string {
 func roleFor(s *status.Snapshot, vip netip.Addr) (forwards, shared bool) {
 	for i := range s.VRRP {
 		if slices.Contains(s.VRRP[i].Addresses, vip) {
-			return s.VRRP[i].State == "MASTER", false
+			return s.VRRP[i].State == status.StateMaster, false
 		}
 	}
 	return true, len(s.Peers) > 0

@@ -20,7 +20,7 @@ func (n *Notifier) sendMail(e status.Event) {
 
 // wantsMail applies smtp_alert and no_email_faults to an event.
 func wantsMail(c *config.Config, e *status.Event) bool {
-	muted := c.Global.NoEmailFaults && e.State == "FAULT"
+	muted := c.Global.NoEmailFaults && e.State == status.StateFault
 	from := e.Origin
 	switch e.Kind {
 	case status.KindServer:

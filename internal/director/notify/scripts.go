@@ -57,7 +57,14 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	}
 
 	global := n.config.Global
-	if s := map[string]*syntax.Script{"MASTER": notify.Master, "BACKUP": notify.Backup, "FAULT": notify.Fault, "STOP": notify.Stop, "DELETED": notify.Deleted}[e.State]; s != nil {
+	byState := map[string]*syntax.Script{
+		status.StateMaster:  notify.Master,
+		status.StateBackup:  notify.Backup,
+		status.StateFault:   notify.Fault,
+		status.StateStop:    notify.Stop,
+		status.StateDeleted: notify.Deleted,
+	}
+	if s := byState[e.State]; s != nil {
 		n.enqueueKeyed(n.routers, kind+" "+e.Instance, func(ctx context.Context) { n.run(ctx, s, &global) })
 	}
 

@@ -103,12 +103,12 @@ func (r *Restart) router(in *vrrpconf.Instance, f *status.RouterForecast) {
 		if r.runs {
 			harm = Flawed // the instance is new, so it loses nothing
 		}
-	case "FAULT":
+	case status.StateFault:
 		harm = Flawed
 		result = ", as it is now"
-	case "MASTER":
+	case status.StateMaster:
 		result = " and lose its VIPs"
-	case "BACKUP":
+	case status.StateBackup:
 		result = " and could not take over"
 	}
 
@@ -120,11 +120,14 @@ func (r *Restart) router(in *vrrpconf.Instance, f *status.RouterForecast) {
 		return
 	}
 
-	switch peer := now.LastAdvert; {
-	case now.State == "MASTER" && peer != nil && f.Priority < int(peer.Priority) && int(peer.Priority) <= now.Priority:
+	peer := now.LastAdvert
+	fallsBelowPeer := peer != nil && f.Priority < int(peer.Priority) && int(peer.Priority) <= now.Priority
+
+	switch {
+	case now.State == status.StateMaster && fallsBelowPeer:
 		r.Add(Loses, in.At, "vrrp_instance", "%s would have priority %d, not %d as now, and lose its VIPs to %s, which has %d",
 			in.Name, f.Priority, now.Priority, peer.From, peer.Priority)
-	case now.State == "FAULT":
+	case now.State == status.StateFault:
 		r.Add(Harmless, in.At, "vrrp_instance", "%s would leave FAULT, with priority %d", in.Name, f.Priority)
 	case now.State != "" && f.Priority != now.Priority:
 		r.Add(Flawed, in.At, "vrrp_instance", "%s would have priority %d, not %d as now, so its VIPs may move",
@@ -214,7 +217,7 @@ func (r *Restart) Dropped(c *config.Config) {
 	for i := range r.now.VRRP {
 		now := &r.now.VRRP[i]
 		j := slices.IndexFunc(now.Addresses, func(a netip.Addr) bool { return owners[a] == "" })
-		if j >= 0 && now.State != "FAULT" {
+		if j >= 0 && now.State != status.StateFault {
 			r.Add(Loses, at, "", "the running director has the VIP %s, and this file lacks it: if you mean that, reload first",
 				now.Addresses[j])
 		}

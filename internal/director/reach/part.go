@@ -178,7 +178,7 @@ func (p *Part) readSources() (pools map[string]*status.VirtualStatus, masters ma
 	}
 
 	for i := range s.VRRP {
-		masters[s.VRRP[i].Name] = s.VRRP[i].State == "MASTER"
+		masters[s.VRRP[i].Name] = s.VRRP[i].State == status.StateMaster
 	}
 
 	return pools, masters

@@ -19,7 +19,13 @@ type trapMaker struct {
 }
 
 // trapStates are the values of VrrpState.
-var trapStates = map[string]int{"BACKUP": 1, "MASTER": 2, "FAULT": 3, "STOP": 5, "DELETED": 6}
+var trapStates = map[string]int{
+	status.StateBackup:  1,
+	status.StateMaster:  2,
+	status.StateFault:   3,
+	status.StateStop:    5,
+	status.StateDeleted: 6,
+}
 
 // authErrors are the values of vrrpTrapAuthErrorType.
 var authErrors = map[vrrp.Fault]int{vrrp.FaultAuthType: 1, vrrp.FaultAuthMatch: 2, vrrp.FaultAuth: 3}

@@ -109,7 +109,7 @@ func (j *judge) routers() {
 			j.alarm(r, &a)
 		}
 
-		if r.State == "FAULT" {
+		if r.State == status.StateFault {
 			j.add(problem.RouterFault, r.Since, routerValues(r, strings.Join(r.Faults, ", ")))
 		}
 		if r.Handover != nil {
@@ -140,9 +140,9 @@ func (j *judge) compare(r *status.RouterStatus) {
 
 		switch {
 		case peer.LastSeen.Sub(since) < settling: // the peer's response may predate a takeover
-		case r.State == "MASTER":
+		case r.State == status.StateMaster:
 			j.add(problem.TwoMasters, since, routerValues(r, "this host and "+peer.Name))
-		case r.State == "FAULT":
+		case r.State == status.StateFault:
 			faulty++
 		}
 	}

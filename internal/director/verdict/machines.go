@@ -83,7 +83,7 @@ func (j *judge) peers() {
 // warnings while the peer runs VRRP but is not MASTER, or has neither VRRP nor clients, because
 // they affect no client then. A VIP on that peer does.
 func (j *judge) adopt(peer *status.Peer) {
-	isMaster := func(r status.PeerRouter) bool { return r.State == "MASTER" }
+	isMaster := func(r status.PeerRouter) bool { return r.State == status.StateMaster }
 	standsBy := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, isMaster)
 	lacksClients := len(peer.VRRP) == 0 && peer.Clients == status.ClientsNone && j.Clients == status.ClientsSeen
 	idle := standsBy || lacksClients

@@ -63,7 +63,7 @@ func (j *judge) outages() {
 func (j *judge) tookOver(r *status.RouterStatus) bool {
 	const adverts = 2 // a MASTER that had died would have been silent for longer
 	last := r.LastAdvert
-	return r.State == "MASTER" && r.Priority > 1 && j.At.Sub(r.Since) < takeoverMemory &&
+	return r.State == status.StateMaster && r.Priority > 1 && j.At.Sub(r.Since) < takeoverMemory &&
 		last != nil && last.Priority == 1 && r.Since.Sub(last.At).Seconds() < adverts*r.Advert+1
 }
 
