@@ -16,7 +16,7 @@ const (
 	BGPLocalShared status.Code = "bgp_local_shared"
 )
 
-var _ = extend(SyncAlone, []Kind{
+var bgpSessions = []Kind{
 	{
 		BGPSilent, status.Critical, AnyDirector,
 		Text{"$director announces no VIP", "$reason", `run "drover bgp status" on $director`},
@@ -62,4 +62,4 @@ var _ = extend(SyncAlone, []Kind{
 		Text{"$director is drained, and announces no VIP", "$reason", `to end that, run "drover bgp resume" on $director`},
 		Text{"$director 已手动摘除，不通告任何 VIP", "$reason", `如需恢复，请在 $director 上运行 "drover bgp resume"`},
 	},
-})
+}

@@ -29,7 +29,7 @@ const (
 	showRouteChinese = `请在 $machine 上运行 "show bgp $family unicast $vip"（FRR）或 "birdc show route all for $vip"`
 )
 
-var _ = extend(SyncAlone, []Kind{{
+var bgpRoutes = []Kind{{
 	BGPNoRoute, status.Warning, AnyDirector,
 	Text{"The router $machine has no route to $vip, although $director announces it", "its policy may drop the route, it can't use the next hop, or it is a route server that forwards nothing", showRoute},
 	Text{"$director 已通告 $vip，但路由器 $machine 没有这条路由", "可能是其策略丢弃了该路由、下一跳不可用，或者它只是不转发报文的路由服务器", showRouteChinese},
@@ -45,7 +45,7 @@ var _ = extend(SyncAlone, []Kind{{
 	BGPTranslates, status.Warning, AnyDirector,
 	Text{"$director uses NAT for $server of the announced $service", "a connection breaks if its packets or replies pass another director", `run "drover reload" on $director, which restores the file's method`},
 	Text{"$director 对已通告的 $service 的服务器 $server 使用了 NAT", "请求或响应一旦经过其他调度器，连接就会中断", `请在 $director 上运行 "drover reload"，恢复配置文件中的转发模式`},
-}})
+}}
 
 var _ = withEvidence(map[status.Code]Evidence{
 	BGPTranslates: {"ipvsadm lists it as $method", "ipvsadm 显示其转发模式为 $method"},

@@ -26,7 +26,7 @@ const (
 	thenRetryChinese = `请改正后在 $machine 上运行 "drover proxy reload"，或等待 $retry 自动重试`
 )
 
-var _ = extend("", []Kind{
+var proxyCertificates = []Kind{
 	{
 		ProxyCertificateExpired, status.Critical, Here,
 		Text{"The certificate $name expired on $date", "browsers refuse it", renewIt},
@@ -92,4 +92,4 @@ var _ = extend("", []Kind{
 		Text{"The proxy can't share certificates with $peer", "$reason", "check that its proxy runs, with the same key and acme block as on $machine"},
 		Text{"代理无法与 $peer 同步证书", "$reason", "请确认对方的代理正在运行，且密钥和 acme 配置与 $machine 相同"},
 	},
-})
+}

@@ -20,13 +20,13 @@ const (
 	PersistenceOneClient     status.Code = "persistence_one_client"
 )
 
-var _ = extend(TwoMasters, []Kind{{
+var vrrpFiltered = []Kind{{
 	VRRPFiltered, status.Critical, AnyDirector,
 	Text{"The firewall drops the adverts of $instance, so two directors are MASTER", "$rule denies VRRP", "allow IP protocol 112 from the other directors on $director"},
 	Text{"防火墙丢弃了 $instance 的通告，两台调度器都成了 MASTER", "$rule 拒绝了 VRRP", "请在 $director 上放行来自其他调度器的 IP 协议 112"},
-}})
+}}
 
-var _ = extend(ServiceDown, []Kind{{
+var vipDelivery = []Kind{{
 	VIPNotHeld, status.Critical, AnyDirector,
 	Text{"No director has the VIP $vip", "a virtual service adds no address, so no packet arrives", `on $director, add "$vip" to virtual_ipaddress, or run "$command"`},
 	Text{"没有调度器持有 VIP $vip", "虚拟服务不会添加地址，所以收不到报文", `请在 $director 上把 "$vip" 加入 virtual_ipaddress，或运行 "$command"`},
@@ -46,15 +46,15 @@ var _ = extend(ServiceDown, []Kind{{
 	MarkUnset, status.Critical, AnyDirector,
 	Text{"The service of firewall mark $mark gets no packets", "Drover runs before netfilter, and none of its own rules sets that mark", `run "$command" or "drover mark add" on $director`},
 	Text{"防火墙标记 $mark 的服务收不到报文", "Drover 先于 netfilter 运行，而它自己没有设置该标记的规则", `请在 $director 上运行 "$command" 或 "drover mark add"`},
-}})
+}}
 
-var _ = extend(PartFailed, []Kind{{
+var verdictIncomplete = []Kind{{
 	VerdictIncomplete, status.Warning, AnyDirector,
 	Text{"The director can't check what its clients get", "$reason", "remove that cause on $director; until then, the verdict may miss problems"},
 	Text{"调度器无法检查客户端是否得到服务", "$reason", "请在 $director 上排除该原因；在此之前，结论可能遗漏问题"},
-}})
+}}
 
-var _ = extend(QuorumLost, []Kind{{
+var directorPitfalls = []Kind{{
 	NATClientOnServerNetwork, status.Warning, AnyDirector,
 	Text{"Clients in $network can't use $service", "the NAT servers are on that network, and reply to them directly", "on $director, use DR for those clients, or route the servers' replies to them through the director"},
 	Text{"$network 中的客户端无法使用 $service", "NAT 服务器就在这个网段，会直接回复它们", "请在 $director 上对这些客户端改用 DR，或让服务器经调度器回复它们"},
@@ -82,7 +82,7 @@ var _ = extend(QuorumLost, []Kind{{
 	PersistenceOneClient, status.Notice, Here,
 	Text{"All connections of $service go to one server", "they come from one client, and persistence keeps it there for $timeout s", "test from several addresses, or remove persistence_timeout on $director"},
 	Text{"$service 的连接都去了同一台服务器", "它们来自同一个客户端，会话保持让它在 $timeout 秒内固定在那里", "请从多个地址测试，或在 $director 上去掉 persistence_timeout"},
-}})
+}}
 
 var _ = withCauses(map[status.Code][]Cause{TunnelICMPFiltered: {CauseRouter, CauseClient}})
 

@@ -30,7 +30,7 @@ const (
 	ClientFails           status.Code = "client_fails"
 )
 
-var _ = extend(QuorumLost, []Kind{{
+var clientOutcomes = []Kind{{
 	GatewaySilent, status.Critical, AnyDirector,
 	Text{"The router $router does not answer, and no packet comes for $vip", "it is off, has lost that address, or $interface is cut off from it", `run "ping $router" on $director and on another machine of that network`},
 	Text{"路由器 $router 没有响应，也没有发往 $vip 的报文到达", "它已关机或丢失了这个地址，或者 $interface 与它不通", `请在 $director 和同网段的另一台机器上运行 "ping $router"`},
@@ -126,7 +126,7 @@ var _ = extend(QuorumLost, []Kind{{
 	OnlyDeniedClients, status.Notice, Here,
 	Text{"Access rules have denied all who came to a service", "$service has had no other client", `if $client should get in, run "drover acl list" on $director`},
 	Text{"有服务的全部访问者都被访问规则拒绝", "$service 还没有其他客户端", `如果应当放行 $client，请在 $director 上运行 "drover acl list"`},
-}})
+}}
 
 var _ = withCauses(map[status.Code][]Cause{
 	GatewaySilent:         {CauseRouter, "director_link"},

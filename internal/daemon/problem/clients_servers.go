@@ -21,7 +21,7 @@ const (
 	UDPUnproven         status.Code = "udp_unproven"
 )
 
-var _ = extend(ServiceDown, []Kind{{
+var serverDelivery = []Kind{{
 	ServerLacksVIP, status.Critical, AnyDirector,
 	Text{"$server does not answer for the VIP $vip", "it lacks the VIP, or its firewall drops the packets", `run "$check" on $machine`},
 	Text{"$server 不响应发往 VIP $vip 的报文", "它没有这个 VIP，或者报文被它的防火墙丢弃", `请在 $machine 上运行 "$check"`},
@@ -81,7 +81,7 @@ var _ = extend(ServiceDown, []Kind{{
 	UDPUnproven, status.Notice, Here,
 	Text{"Probes can't show that $server serves UDP at $service", "they use TCP, and need a reply: a one-way service or a firewall explains their failure, and so does a missing VIP or gateway", `if its clients get no replies that they need, run "$check" on $machine`},
 	Text{"探测无法证实 $server 在 $service 上提供 UDP 服务", "探测使用 TCP 且需要响应：单向服务或防火墙会使它失败，缺少 VIP 或网关也会", `如果客户端收不到应有的响应，请在 $machine 上运行 "$check"`},
-}})
+}}
 
 var _ = withCauses(map[status.Code][]Cause{
 	UDPUnproven:         {"one_way", CauseServerFirewall, CauseNoVIP, CauseServerRoute},

@@ -11,7 +11,7 @@ const (
 	ServicesDiffer status.Code = "services_differ"
 )
 
-var _ = extend(status.DatabaseStopped, []Kind{
+var machinesOff = []Kind{
 	{
 		PrimaryOff, status.Critical, Here,
 		Text{"$machine is off", "it was the primary, so the database takes no writes", `start it, or run "drover mariadb failover" on $survivor`},
@@ -22,9 +22,9 @@ var _ = extend(status.DatabaseStopped, []Kind{
 		Text{"$machine is off or cut off", "$reason", "check its power and its network"},
 		Text{"$machine 已宕机或失联", "$reason", "请检查它的电源和网络"},
 	},
-})
+}
 
-var _ = extend(SyncAlone, []Kind{
+var directorsDiffer = []Kind{
 	{
 		ServiceMissing, status.Warning, Here,
 		Text{"$lacking lacks the service $service", "only $having has it, so it works only while $having is MASTER", `make the files the same, and run "drover reload" on $lacking`},
@@ -40,6 +40,6 @@ var _ = extend(SyncAlone, []Kind{
 		Text{"$director and $peer differ in $service", "$setting is $here on $director and $there on $peer", `make the files the same, and run "drover reload" on each director`},
 		Text{"$director 与 $peer 的 $service 配置不一致", "$setting 在 $director 上是 $here，在 $peer 上是 $there", `请统一两边的配置，再在每台调度器上运行 "drover reload"`},
 	},
-})
+}
 
 var _ = withCauses(map[status.Code][]Cause{MachineOff: {CauseServerOff, "network"}})

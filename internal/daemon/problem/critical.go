@@ -2,13 +2,17 @@ package problem
 
 import "github.com/drover-lvs/drover/internal/daemon/status"
 
-// critical lists the problems that affect clients.
-var critical = []Kind{
+// This file has the problems that affect clients.
+
+var noMaster = []Kind{
 	{
 		NoMaster, status.Critical, Here,
 		Text{"No director is MASTER of $instance", "nobody holds $vip", `run "drover vrrp $instance" on each director`},
 		Text{"$instance 没有 MASTER", "没有调度器持有 $vip", `请在每台调度器上运行 "drover vrrp $instance"`},
 	},
+}
+
+var directorFailures = []Kind{
 	{
 		TwoMasters, status.Critical, AnyDirector,
 		Text{"Two directors are MASTER of $instance", "$reason", "check that VRRP gets through between them, and that their settings match"},
@@ -39,16 +43,25 @@ var critical = []Kind{
 		Text{"The director can't set up its host's network", "$reason", "check the interface and the line of the configuration"},
 		Text{"调度器无法配置本机网络", "$reason", "请检查网卡和对应的配置行"},
 	},
+}
+
+var massFailure = []Kind{
 	{
 		MassFailure, status.Critical, AnyDirector,
 		Text{"Most real servers fail at once, so the pools stay unchanged", "", "check the director's own network first"},
 		Text{"多数真实服务器同时故障，服务器池保持不变", "", "请先检查调度器自身的网络"},
 	},
+}
+
+var databaseStopped = []Kind{
 	{
 		status.DatabaseStopped, status.Critical, Agent,
 		Text{"The database takes no writes", "$reason", "$advice"},
 		Text{"数据库无法写入", "$reason", "$advice"},
 	},
+}
+
+var serviceOutages = []Kind{
 	{
 		ServiceDown, status.Critical, AnyDirector,
 		Text{"$service has no real server left", "$server is down ($reason)", `run "drover checks --why $address" on $director`},
@@ -69,6 +82,9 @@ var critical = []Kind{
 		Text{"$service sends no client to a real server", "their weights add up to $weight, and it needs $quorum", "enable or add a server, or raise a weight"},
 		Text{"$service 不再向真实服务器转发", "权重之和为 $weight，至少需要 $quorum", "请启用或添加服务器，或调高权重"},
 	},
+}
+
+var answersARP = []Kind{
 	{
 		status.AnswersARP, status.Critical, Agent,
 		Text{"$machine answers ARP for the VIP $vip", "clients can bypass the director", `run "$command" on $machine`},

@@ -10,7 +10,7 @@ const (
 	FoundForgotten status.Code = "found_forgotten"
 )
 
-var _ = extend(SyncAlone, []Kind{
+var discoveredServers = []Kind{
 	{
 		DiscoverStale, status.Warning, Here,
 		Text{"$director can't follow the servers of discover $name", "$reason", `it goes on with the last list; run "drover cluster status" on $director`},
@@ -31,4 +31,4 @@ var _ = extend(SyncAlone, []Kind{
 		Text{"$server in discover $name seems forgotten", "its agent has been silent for over 24 hours", `start it, or run "drover server forget $address" on $director`},
 		Text{"discover $name 中的 $server 似乎已被遗忘", "它的 agent 已超过 24 小时没有消息", `请启动它，或在 $director 上运行 "drover server forget $address"`},
 	},
-})
+}

@@ -17,7 +17,7 @@ const (
 	Incomplete       status.Code = "examination_incomplete"
 )
 
-var _ = extend(ServiceDown, []Kind{
+var directorSetup = []Kind{
 	{
 		DaemonStopped, status.Critical, Here,
 		Text{"Nothing runs $file on $machine", "no health check runs, and no VIP moves here", `run "$command" on $machine; if it fails, read "$journal"`},
@@ -48,9 +48,9 @@ var _ = extend(ServiceDown, []Kind{
 		Text{"Passive FTP transfers through $service fail", "with NAT, ip_vs needs the module ip_vs_ftp for them", `run "$command" on $machine, and add the module to /etc/modules-load.d`},
 		Text{"经 $service 的被动模式 FTP 传输会失败", "NAT 模式下 ip_vs 需要 ip_vs_ftp 模块", `请在 $machine 上运行 "$command"，并把该模块写入 /etc/modules-load.d`},
 	},
-})
+}
 
-var _ = extend(ServerDown, []Kind{
+var doctorRemarks = []Kind{
 	{
 		CheckFails, status.Warning, Here,
 		Text{"$server fails its health check", "$reason", "check that the program on $address runs, and that $machine can reach it"},
@@ -76,7 +76,7 @@ var _ = extend(ServerDown, []Kind{
 		Text{"The line at $at may not do what you meant", "$reason", `run "drover config check $file" on $machine`},
 		Text{"$at 这一行的效果可能与预期不符", "$reason", `请在 $machine 上运行 "drover config check $file"`},
 	},
-})
+}
 
 var _ = withEvidence(map[status.Code]Evidence{
 	DaemonStopped:    {"neither keepalived nor a Drover director runs in this network namespace", "当前网络命名空间里既没有 keepalived，也没有 Drover 调度器进程"},

@@ -15,7 +15,7 @@ const (
 	MoveKeyword  status.Code = "move_keyword"
 )
 
-var _ = extend("", []Kind{
+var moveObstacles = []Kind{
 	{
 		MoveKernel, status.Notice, Here,
 		Text{"Linux $release can't run Drover's BPF data path", "", "Drover will use ip_vs here; BPF needs Linux 6.1 or later"},
@@ -61,4 +61,4 @@ var _ = extend("", []Kind{
 		Text{"$keyword at $at works differently or not at all", "$reason", "check that the site does not depend on it"},
 		Text{"$at 处的 $keyword 行为不同或不起作用", "$reason", "请确认站点不依赖它"},
 	},
-})
+}

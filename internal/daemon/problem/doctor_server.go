@@ -16,7 +16,7 @@ const (
 	NoRouteBack         status.Code = "no_route_back"
 )
 
-var _ = extend(status.AnswersARP, []Kind{
+var serverSetup = []Kind{
 	{
 		VIPMissing, status.Critical, Here,
 		Text{"The clients that are sent to $machine hang", "it lacks the VIP $vip, so it drops their packets", `run "$command" on $machine`},
@@ -73,7 +73,7 @@ var _ = extend(status.AnswersARP, []Kind{
 		Text{"$machine can't answer clients in other networks", "it has no $family default route", `run "$command" on $machine, with your router's address for GATEWAY`},
 		Text{"$machine 无法响应其他网段的客户端", "本机没有 $family 默认路由", `请在 $machine 上运行 "$command"，把 GATEWAY 换成路由器的地址`},
 	},
-})
+}
 
 var _ = withEvidence(map[status.Code]Evidence{
 	VIPMissing:          {"no interface has $vip", "所有网卡上都没有 $vip"},

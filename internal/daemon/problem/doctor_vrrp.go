@@ -42,7 +42,7 @@ func MismatchValues(m vrrp.Mismatch, vrid uint8) status.Values {
 	return v
 }
 
-var _ = extend(NoMaster, []Kind{
+var vrrpSetup = []Kind{
 	{
 		InterfaceMissing, status.Critical, Here,
 		Text{"$instance can't hold its VIPs", "$machine has no interface $interface", `on $machine, write "interface $better" in the block at $at, and run "$reload"`},
@@ -84,9 +84,9 @@ var _ = extend(NoMaster, []Kind{
 		Text{"Clients can't reach the services on $vip", "with vrrp_strict, keepalived drops all packets for the VIP before ip_vs sees them", `on $machine, remove vrrp_strict from $file, and run "systemctl restart keepalived"`},
 		Text{"客户端访问不到 $vip 上的服务", "启用 vrrp_strict 后，keepalived 会在 ip_vs 之前丢弃所有发往 VIP 的报文", `请在 $machine 上从 $file 中删除 vrrp_strict，再运行 "systemctl restart keepalived"`},
 	},
-})
+}
 
-var _ = extend(RouterFault, []Kind{
+var vrrpPitfalls = []Kind{
 	{
 		TrackerTooLight, status.Warning, Here,
 		Text{"A tracker of $instance fails, but $machine stays MASTER", "its weight is too small for a failover, or no other director can take over", `on $machine, give it a weight beyond the gap between the priorities, or weight 0, and run "$reload"`},
@@ -97,7 +97,7 @@ var _ = extend(RouterFault, []Kind{
 		Text{"$vip answers no ping, and no program on $machine gets its packets", "vrrp_strict turns on no_accept", `on $machine, remove vrrp_strict from $file (write no_accept if you want that), and run "$reload"`},
 		Text{"$vip 不响应 ping，$machine 上的程序也收不到发往它的报文", "vrrp_strict 会开启 no_accept", `请在 $machine 上从 $file 中删除 vrrp_strict（确有需要可改写 no_accept），再运行 "$reload"`},
 	},
-})
+}
 
 var _ = withEvidence(map[status.Code]Evidence{
 	InterfaceMissing: {"its interfaces are $interfaces", "本机的网卡有 $interfaces"},

@@ -12,7 +12,7 @@ const (
 	SynProxyOff             status.Code = "syn_proxy_off"
 )
 
-var _ = extend(QuorumLost, []Kind{{
+var localAddresses = []Kind{{
 	LocalAddressMissing, status.Critical, AnyDirector,
 	Text{"The servers of $service can't reply to $local", "$director does not have this local address, so it answers no ARP or NDP for it", `run "$command" on $director`},
 	Text{"$service 的服务器无法响应 $local", "$director 没有这个本地地址，不会应答它的 ARP 或 NDP", `请在 $director 上运行 "$command"`},
@@ -28,9 +28,9 @@ var _ = extend(QuorumLost, []Kind{{
 	LocalAddressUnusable, status.Critical, AnyDirector,
 	Text{"$service can't use $local as a local address", "it is the gateway or the broadcast address of $network", "remove it from the service's local addresses on $director"},
 	Text{"$service 不能把 $local 用作本地地址", "它是 $network 的网关或广播地址", "请在 $director 上把它从该服务的本地地址中删除"},
-}})
+}}
 
-var _ = extend(NATFTP, []Kind{{
+var fullNATWarnings = []Kind{{
 	LocalPortsShared, status.Warning, AnyDirector,
 	Text{"Connections through $service may collide with the director's own", "both come from $local, and ip_local_port_range leaves FULLNAT too few ports of its own", `give the service other local addresses, or run "$command" on $director, which applies when the service next changes`},
 	Text{"经 $service 的连接可能与调度器自己的连接冲突", "两者的源地址都是 $local，而 ip_local_port_range 留给 FULLNAT 的端口太少", `请给该服务配置其他本地地址，或在 $director 上运行 "$command"，该设置在服务下次变更时生效`},
@@ -38,7 +38,7 @@ var _ = extend(NATFTP, []Kind{{
 	SynProxyOff, status.Warning, AnyDirector,
 	Text{"The SYN proxy of $service is off", "$server uses DR or TUN, so its replies don't pass the director", "on $director, use NAT or FULLNAT for all servers of the service"},
 	Text{"$service 的 SYN 代理没有生效", "$server 使用 DR 或 TUN，它的响应不经过调度器", "请在 $director 上让该服务的所有服务器都使用 NAT 或 FULLNAT"},
-}})
+}}
 
 var _ = withCauses(map[status.Code][]Cause{LocalAddressUnreachable: {CauseServerFirewall, CauseServerRoute, CauseRouter, CauseDirector}})
 

@@ -17,7 +17,7 @@ const (
 
 var _ = withCauses(map[status.Code][]Cause{SyncSkips: {CausePeerVersion, CausePeerConfig}})
 
-var _ = extend(SyncAlone, []Kind{{
+var fullNATLimits = []Kind{{
 	LocalPortsReused, status.Warning, AnyDirector,
 	Text{"FULLNAT reuses its ports to $server within a minute", "a connection hangs if the server has the port in TIME_WAIT and tcp_rfc1337=1, and else may need a second SYN", "add addresses to the local_address_group of $service on $director"},
 	Text{"FULLNAT 在一分钟内复用了到 $server 的端口", "如果服务器上该端口仍处于 TIME_WAIT，tcp_rfc1337=1 时连接会卡住，否则可能要重发 SYN", "请在 $director 上给 $service 的 local_address_group 增加地址"},
@@ -29,7 +29,7 @@ var _ = extend(SyncAlone, []Kind{{
 	SyncPeerOld, status.Notice, Here,
 	Text{"$address runs 0.3.0 or earlier", "before 0.3.0, a director leaves out FULLNAT services and ignores syn_proxy", `run "drover version" on $address, and upgrade it`},
 	Text{"$address 的版本不高于 0.3.0", "0.3.0 之前的调度器会跳过 FULLNAT 服务，并忽略 syn_proxy", `请在 $address 上运行 "drover version"，并升级`},
-}})
+}}
 
 var _ = withEvidence(map[status.Code]Evidence{
 	LocalPortsReused: {"it got more than $ports connections in a minute, one for each port", "一分钟内的连接数超过了端口总数 $ports"},

@@ -19,13 +19,13 @@ const (
 
 var _ = withCauses(map[status.Code][]Cause{PeerGaveWay: {CauseDirectorCutOff, CauseDataPath, CauseTracker}})
 
-var _ = extend(MassFailure, []Kind{{
+var serverLinkDead = []Kind{{
 	ServerLinkDead, status.Critical, AnyDirector,
 	Text{"$director has lost its link $interface to the real servers", "$reason", `run "ip link show $interface" on $director, and check the cable and the switch`},
 	Text{"$director 通往真实服务器的链路 $interface 已中断", "$reason", `请在 $director 上运行 "ip link show $interface"，并检查网线和交换机`},
-}})
+}}
 
-var _ = extend(RouterFault, []Kind{{
+var givingWay = []Kind{{
 	GivesWay, status.Warning, AnyDirector,
 	Text{"$director gives way: it holds $instance only while no other director can serve", "$reason", `compare "drover checks" on $director and on the other directors`},
 	Text{"$director 主动让位：仅在其他调度器都无法服务时才持有 $instance", "$reason", `请对比 $director 和其他调度器上 "drover checks" 的结果`},
@@ -37,4 +37,4 @@ var _ = extend(RouterFault, []Kind{{
 	BGPLastResort, status.Warning, AnyDirector,
 	Text{"$director gives way: it announces $vip only as a last resort", "$reason", `compare "drover checks" on $director and on the other directors`},
 	Text{"$director 主动让位：仅以最低优先级通告 $vip", "$reason", `请对比 $director 和其他调度器上 "drover checks" 的结果`},
-}})
+}}

@@ -14,7 +14,7 @@ const (
 	checkLoginChinese = `请在 $director 上运行 "drover console check-login"`
 )
 
-var _ = extend(PartFailed, []Kind{{
+var loginDirectories = []Kind{{
 	DirectoryDown, status.Warning, AnyDirector,
 	Text{"Only local users can log in to the console", "it can't use any server of its directory ($servers)", checkLogin},
 	Text{"只有本地用户能登录控制台", "目录服务器全部不可用（$servers）", checkLoginChinese},
@@ -26,4 +26,4 @@ var _ = extend(PartFailed, []Kind{{
 	DirectorySettings, status.Warning, AnyDirector,
 	Text{"Logins to the console by directory may fail", "logins.conf, one of its groups or the keytab is faulty", checkLogin},
 	Text{"通过目录登录控制台可能失败", "logins.conf、其中的某个组或 keytab 有误", checkLoginChinese},
-}})
+}}

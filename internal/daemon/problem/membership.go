@@ -22,7 +22,7 @@ const (
 	ClusterDiskFails      status.Code = "cluster_disk_fails"
 )
 
-var _ = extend("", []Kind{
+var clusterMembership = []Kind{
 	{
 		ClusterMoved, status.Warning, Here,
 		Text{"$machine takes no part in the cluster", "it lacks its address, $address", `if it has moved, run "drover cluster move" on $machine; on a copy, run "drover cluster leave --force"`},
@@ -106,4 +106,4 @@ var _ = extend("", []Kind{
 		Text{"The voter $machine has a slow disk", "fsync takes $time, which can cost etcd its leader", "put its cluster folder on a faster disk"},
 		Text{"投票成员 $machine 的磁盘太慢", "fsync 耗时 $time，可能导致 etcd 丢失 leader", "请把它的集群目录放到更快的磁盘上"},
 	},
-})
+}

@@ -3,7 +3,8 @@ package problem
 import "github.com/drover-lvs/drover/internal/daemon/status"
 
 // The notices are states that are worth knowing, and probably intended.
-var _ = extend("", []Kind{
+
+var drainNotices = []Kind{
 	{
 		ServerLeaving, status.Notice, Here,
 		Text{"$server takes no new connections", "its agent asked for a drain", `to end that, start the agent or run "drover agent drain --cancel" on $machine`},
@@ -24,6 +25,9 @@ var _ = extend("", []Kind{
 		Text{"$instance was moved to another director by hand", "", `to end that, run "drover failover $instance --back" on $director`},
 		Text{"$instance 已手动切到另一台调度器", "", `如需切回，请在 $director 上运行 "drover failover $instance --back"`},
 	},
+}
+
+var setupNotices = []Kind{
 	{
 		status.SettingsDrifted, status.Notice, Agent,
 		Text{"The agent of $machine had to repair its settings", "$reason", "find what changes them"},
@@ -44,4 +48,4 @@ var _ = extend("", []Kind{
 		Text{"No agent answers on $count of $total real servers", "", `see "drover machines" on $director`},
 		Text{"$total 台真实服务器中有 $count 台没有 agent 应答", "", `请在 $director 上查看 "drover machines"`},
 	},
-})
+}

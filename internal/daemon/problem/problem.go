@@ -41,21 +41,6 @@ func (s Source) MayReport(code status.Code) bool {
 	return known && k.From == s
 }
 
-// An extension is a table that another file of this package has added.
-type extension struct {
-	before status.Code
-	kinds  []Kind
-}
-
-var extensions []extension
-
-// extend adds kinds to the table, ahead of the code before, or at the end if before is empty. A file calls it as
-// "var _ = extend(...)".
-func extend(before status.Code, kinds []Kind) bool {
-	extensions = append(extensions, extension{before, kinds})
-	return true
-}
-
 // Evidence has the templates for what was observed. A code without them shows its value $evidence.
 type Evidence struct{ English, Chinese string }
 
@@ -70,15 +55,7 @@ func withEvidence(templates map[status.Code]Evidence) bool {
 // All returns every kind in the order of display: the worst first, and a cause before its effect. Callers must not
 // change the result.
 var All = sync.OnceValue(func() []Kind {
-	kinds := slices.Concat(critical, warnings, agentWarnings)
-	for _, e := range extensions {
-		at := slices.IndexFunc(kinds, func(k Kind) bool { return k.Code == e.before })
-		if at < 0 {
-			at = len(kinds)
-		}
-		kinds = slices.Insert(kinds, at, e.kinds...)
-	}
-
+	kinds := slices.Concat(catalogue...)
 	slices.SortStableFunc(kinds, func(a, b Kind) int { return compareLevels(a.Level, b.Level) })
 	return kinds
 })

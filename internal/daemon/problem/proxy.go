@@ -24,7 +24,7 @@ const (
 	ProxyAddressAbsent   status.Code = "proxy_address_absent"
 )
 
-var _ = extend("", []Kind{
+var proxyOperation = []Kind{
 	{
 		ProxyPoolDown, status.Critical, Here,
 		Text{"The pool $pool has no server that can answer", "its requests fail", `run "drover proxy status" on $machine`},
@@ -118,4 +118,4 @@ var _ = extend("", []Kind{
 		Text{"The proxy listens on $address, which $machine doesn't have", "", "unless it is a VIP that another node holds, correct the listen line"},
 		Text{"代理监听的 $address 不在 $machine 上", "", "若它不是其他节点持有的 VIP，请改正 listen 配置"},
 	},
-})
+}

@@ -20,7 +20,7 @@ func OfProxy(code status.Code) bool {
 	return known && strings.HasPrefix(string(code), "proxy_")
 }
 
-var _ = extend("", []Kind{
+var proxyTraffic = []Kind{
 	{
 		ProxySiteFailing, status.Critical, Here,
 		Text{"Most requests for the site $site fail", "$errors of $requests in the last minute got a status of 5xx", `run "drover proxy sites" on $machine, and read the servers' logs`},
@@ -41,4 +41,4 @@ var _ = extend("", []Kind{
 		Text{"The proxy $name doesn't let $user read its status", "", `add api_user $user administer delegate to its drover block, and run "drover proxy reload" on $machine`},
 		Text{"代理 $name 不允许 $user 读取状态", "", `请在它的 drover 块中加入 api_user $user administer delegate，再在 $machine 上运行 "drover proxy reload"`},
 	},
-})
+}

@@ -17,7 +17,7 @@ const (
 	RegistryRefused status.Code = "registry_refused"
 )
 
-var _ = extend(SyncAlone, []Kind{
+var registries = []Kind{
 	{
 		RegistryStale, status.Warning, Here,
 		Text{"discover $name can't follow its source, $source", "$reason", "the last list stays in force; repair the source, or its settings in the discover block"},
@@ -43,7 +43,7 @@ var _ = extend(SyncAlone, []Kind{
 		Text{"discover $name refuses records of $source: $count", "$reason", `correct the records or the block; "drover status" on $director lists them`},
 		Text{"discover $name 拒绝了 $source 中的 $count 条记录", "$reason", `请更正这些记录或该配置块；在 $director 上运行 "drover status" 可以查看`},
 	},
-})
+}
 
 // registryGrace is how long a registry may be away, or the guard may hold servers, before that is a
 // problem. An election in the registry takes less, and so do the first checks of new servers.

@@ -14,7 +14,7 @@ const (
 // CauseDirector stands for a director's addresses, rules or forwarding.
 const CauseDirector Cause = "director"
 
-var _ = extend(QuorumLost, []Kind{{
+var requestFailures = []Kind{{
 	RequestWrong, status.Critical, AnyDirector,
 	Text{"$url returns $result through $via", "$fits", "see the logs of the web server and the application on $place$hint"},
 	Text{"经 $via 访问 $url，返回$result", "$fits", "请查看 $place 上 Web 服务器和应用程序的日志$hint"},
@@ -40,7 +40,7 @@ var _ = extend(QuorumLost, []Kind{{
 	RequestNotSent, status.Notice, Here,
 	Text{"The client_check of $service is not sent", "$reason", "it needs another director or an agent that can reach the VIP, and a machines block on $director"},
 	Text{"$service 的 client_check 未能发出", "$reason", "需要另一台能访问 VIP 的调度器或 agent，并且 $director 上要有 machines 块"},
-}})
+}}
 
 // IsRequestFailure reports whether a code stands for failed requests. During one outage, one such
 // code may replace another.

@@ -11,7 +11,7 @@ const (
 	SharedConfigLeftOut status.Code = "shared_config_left_out"
 )
 
-var _ = extend(ServiceMissing, []Kind{
+var sharedConfig = []Kind{
 	{
 		SharedConfigRefused, status.Warning, Here,
 		Text{"$machine can't use the shared configuration, and runs an older one", "$reason", `correct that, then run "drover config take" on $machine`},
@@ -46,4 +46,4 @@ var _ = extend(ServiceMissing, []Kind{
 		Text{"$machine keeps its own configuration", "the other directors share theirs", `run "drover config share" on $machine`},
 		Text{"$machine 仍在使用自己的配置", "其他调度器已在共享配置", `请在 $machine 上运行 "drover config share"`},
 	},
-})
+}

@@ -2,8 +2,9 @@ package problem
 
 import "github.com/drover-lvs/drover/internal/daemon/status"
 
-// warnings lists the warnings about directors, pools and contact between machines.
-var warnings = []Kind{
+// This file has the warnings about directors, pools and contact between machines.
+
+var hostWarnings = []Kind{
 	{
 		NoDefaultRoute, status.Warning, AnyDirector,
 		Text{"The director has no $family default route", "it drops the replies of NAT servers", "add the route again"},
@@ -30,11 +31,17 @@ var warnings = []Kind{
 		Text{"$server asks to be drained, but stays in $service", "the pool can't spare it", "bring another server back before it stops"},
 		Text{"$server 请求排空，但仍留在 $service 中", "服务器池不能没有它", "请在它停机前恢复另一台服务器"},
 	},
+}
+
+var serverDown = []Kind{
 	{
 		ServerDown, status.Warning, AnyDirector,
 		Text{"$server is down", "$reason", `run "drover checks --why $address" on $director`},
 		Text{"$server 故障", "$reason", `请在 $director 上运行 "drover checks --why $address"`},
 	},
+}
+
+var lostRedundancy = []Kind{
 	{
 		QuorumLost, status.Warning, AnyDirector,
 		Text{"$service has lost its quorum", "the weights add up to $weight, and the quorum is $quorum", "bring a server back"},
@@ -45,6 +52,9 @@ var warnings = []Kind{
 		Text{"The director $machine is silent", "$reason", "check that it runs and can be reached"},
 		Text{"调度器 $machine 失联", "$reason", "请检查它是否在运行、网络是否可达"},
 	},
+}
+
+var failoverRisks = []Kind{
 	{
 		RouterFault, status.Warning, AnyDirector,
 		Text{"$instance is in FAULT and can't take over", "$reason", `run "drover vrrp $instance" on $director`},
@@ -70,6 +80,9 @@ var warnings = []Kind{
 		Text{"The database is at risk", "$reason", "$advice"},
 		Text{"数据库有风险", "$reason", "$advice"},
 	},
+}
+
+var directorWarnings = []Kind{
 	{
 		PartFailed, status.Warning, AnyDirector,
 		Text{"The director's part $part has failed", "$reason", `see "drover logs" on $director`},
@@ -90,6 +103,9 @@ var warnings = []Kind{
 		Text{"The state file can't be written, so a restart loses new overrides", "$reason", "check the disk"},
 		Text{"状态文件无法写入，重启会丢失新的手动调整", "$reason", "请检查磁盘"},
 	},
+}
+
+var peerContact = []Kind{
 	{
 		SyncAlone, status.Warning, Here,
 		Text{"Connection sync hears no other director", "a failover would break open connections", `run "drover sync" on each director`},

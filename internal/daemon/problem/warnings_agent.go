@@ -2,7 +2,8 @@ package problem
 
 import "github.com/drover-lvs/drover/internal/daemon/status"
 
-// agentWarnings lists the warnings about a real server's resources, files and backups.
+// This file has the warnings about a real server's resources, files and backups.
+
 var agentWarnings = []Kind{
 	{
 		status.DiskFull, status.Warning, Agent,
@@ -29,6 +30,9 @@ var agentWarnings = []Kind{
 		Text{"Old backups or files on $machine don't expire", "a retention in $file is in doubt", `run "drover agent check" on $machine`},
 		Text{"$machine 上的旧备份或旧文件不会过期", "$file 中的保留设置有疑问", `请在 $machine 上运行 "drover agent check"`},
 	},
+}
+
+var agentStalls = []Kind{
 	{
 		status.AgentPartFailed, status.Warning, Agent,
 		Text{"The agent's part $part has failed on $machine", "$reason", `run "drover agent status" on $machine`},
@@ -59,6 +63,9 @@ var agentWarnings = []Kind{
 		Text{"File sync undid changes to $tree on $machine", "$count in all, the last to $path", `make changes on the origin, or make the tree "shared"`},
 		Text{"$machine 上对 $tree 的改动已被撤销", "共 $count 处，最近是 $path", `请在源站上修改，或改用 "shared"`},
 	},
+}
+
+var filesAndBackups = []Kind{
 	{
 		status.FilesConflict, status.Warning, Agent,
 		Text{"Files of $tree on $machine lost a conflict", "$count in all, the last is $path", `run "drover files trash $tree" on $machine`},

@@ -12,7 +12,7 @@ const (
 	DNSSiteDisabled  status.Code = "dns_site_disabled"
 )
 
-var _ = extend("", []Kind{
+var dnsZone = []Kind{
 	{
 		DNSNotListening, status.Critical, Here,
 		Text{"$director answers no DNS queries at $address", "$reason", `see "ss -lntup" on $director; the director tries again each second`},
@@ -43,4 +43,4 @@ var _ = extend("", []Kind{
 		Text{"Site $site is disabled", "$reason", `remove that file on $director to bring it back`},
 		Text{"站点 $site 已停用", "$reason", `在 $director 上删除该文件即可恢复`},
 	},
-})
+}
