@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
@@ -42,8 +41,10 @@ func TestRivals(t *testing.T) {
 			s := services[i%2]
 			f := flow{lvs.TCP, netip.AddrPortFrom(clientOf(lvs.IPv4, 0, 0).Addr(), uint16(i+1024)), s.key.Addr}
 			frame := f.frame(frontMAC, flagSYN)
-			arrived.Add(1)
-			spinUntil(&arrived, int64(2*(i+1)))
+
+			for arrived.Add(1); arrived.Load() < int64(2*(i+1)); {
+				runtime.Gosched()
+			}
 
 			if verdict, _, err := w.inject(w.front, frame); err != nil || verdict == xdpPass {
 				return fmt.Errorf("connection of %v: verdict %d, %w", f, verdict, err)
@@ -70,18 +71,5 @@ func TestRivals(t *testing.T) {
 	wrong = slices.Concat(wrong, r.auditCounts(), r.auditEmpty())
 	if wrong != nil {
 		t.Errorf("%.5q", wrong)
-	}
-}
-
-// spinUntil waits for another CPU to raise a counter. It yields only if that CPU is late, because
-// a goroutine that is locked to its thread takes longer to yield than to send a packet.
-func spinUntil(counter *atomic.Int64, want int64) {
-	const late = 100 * time.Microsecond
-
-	begin := time.Now()
-	for counter.Load() < want {
-		if time.Since(begin) > late {
-			runtime.Gosched()
-		}
 	}
 }
