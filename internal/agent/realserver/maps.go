@@ -17,8 +17,11 @@ func fill(maps *serverMaps, cfg Config, own []netip.Addr, sizes limits) error {
 	settings := serverLimits{Mss4: sizes.v4, Mss6: sizes.v6}
 	if len(cfg.Sources) > 0 {
 		settings.CheckSources = 1
-	} else if err := maps.Settings.Put(uint32(0), settings); err != nil { // stop checking sources before their list is emptied
-		return fmt.Errorf("write the settings: %w", err)
+	} else {
+		// The program must stop checking sources before their list is emptied.
+		if err := maps.Settings.Put(uint32(0), settings); err != nil {
+			return fmt.Errorf("write the settings: %w", err)
+		}
 	}
 
 	return errors.Join(
@@ -181,6 +184,9 @@ func readCounters(maps *serverMaps) ([]Counter, error) {
 	all := make([]Counter, 0, len(counters))
 	for _, described := range counters {
 		c := described.Counter
+
+		// In the enum, OUTCOMES ends the rows of the first map. The later outcomes are in a second map,
+		// whose row 0 is HOLD_FRAGMENT.
 		m := maps.Outcomes
 		row := described.outcome
 		if row > serverOutcomeOUTCOMES {

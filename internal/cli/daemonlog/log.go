@@ -24,7 +24,7 @@ type Options struct {
 }
 
 // Open returns a daemon's logger: text on a terminal or with -l, and JSON otherwise. A reader that stalls or goes away
-// neither blocks nor ends the daemon. Until closeLog is called, env.stderr goes through the same queue.
+// neither blocks nor ends the daemon. Until closeLog is called, env.Stderr goes through the same queue.
 func Open(env *ui.Env, f Options) (logger *slog.Logger, closeLog func()) {
 	// Go exits on SIGPIPE from stdout or stderr, and on the SIGHUP of a closed terminal. We catch
 	// these signals rather than ignore them, because scripts would inherit an ignored signal.
@@ -37,13 +37,17 @@ func Open(env *ui.Env, f Options) (logger *slog.Logger, closeLog func()) {
 	})
 	logger = slog.New(format(queue))
 	env.Stderr = queue
+
+	stderrAfterClose := stderr
 	file, isFile := stderr.(*os.File)
 	if isFile && logging.IsJournal(file, env.Getenv("JOURNAL_STREAM")) {
 		logger = slog.New(logging.NewJournalHandler(queue, format))
-		stderr = &logging.JournalWriter{Out: stderr, Level: slog.LevelError} // for the error that cli.Run prints
+		// The journal needs a level for the error that cli.Run prints.
+		stderrAfterClose = &logging.JournalWriter{Out: stderr, Level: slog.LevelError}
 	}
+
 	return logger, func() {
-		env.Stderr = stderr
+		env.Stderr = stderrAfterClose
 		if !queue.Close(logFlushTimeout) {
 			env.Stderr = io.Discard // main must still exit
 		}

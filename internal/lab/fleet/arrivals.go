@@ -43,7 +43,12 @@ const (
 func (f *Fleet) Arrive(perSecond int, services ...netip.AddrPort) *Arrivals {
 	a := &Arrivals{stop: make(chan struct{}), count: Count{Served: map[string]int{}, Broken: map[string]int{}}}
 	a.running.Go(func() {
-		if err := f.Do(lab.Client, func() error { a.run(time.Second/time.Duration(perSecond), services); return nil }); err != nil {
+		err := f.Do(lab.Client, func() error {
+			interval := time.Second / time.Duration(perSecond)
+			a.run(interval, services)
+			return nil
+		})
+		if err != nil {
 			a.record("", err)
 		}
 	})
@@ -79,7 +84,8 @@ func (a *Arrivals) run(interval time.Duration, services []netip.AddrPort) {
 	}
 }
 
-// connect starts a handshake, for which the first write waits. net.Dial would block the thread meanwhile.
+// connect starts a TCP handshake and returns at once; the first write waits for the handshake to finish.
+// net.Dial would block the one thread that opens all connections.
 func connect(at netip.AddrPort) (*os.File, error) {
 	family := unix.AF_INET6
 	to := unix.Sockaddr(&unix.SockaddrInet6{Addr: at.Addr().As16(), Port: int(at.Port())})

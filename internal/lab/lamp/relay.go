@@ -16,7 +16,10 @@ func (s Site) relaySteps() []Step {
 	// The shop is the default site. Its pictures need a name of their own, and browsers resolve *.localhost
 	// to loopback.
 	const chapter, uploads = "Open the shop to this machine's browser", "uploads.localhost"
-	address := strings.TrimSuffix(strings.Replace(s.SiteURL(), "http://127.0.0.1", uploads, 1), "/")
+
+	// Turn http://127.0.0.1:PORT/ into uploads.localhost:PORT.
+	address := strings.Replace(s.SiteURL(), "http://127.0.0.1", uploads, 1)
+	address = strings.TrimSuffix(address, "/")
 
 	return []Step{
 		{Chapter: chapter, Nodes: servers, Commands: s.alias("shop", "uploads", uploads)},
@@ -27,7 +30,10 @@ func (s Site) relaySteps() []Step {
 // alias returns the commands that give another name to the virtual hosts of a site whose names begin with prefix.
 func (s Site) alias(site, prefix, name string) string {
 	if s.Config.Server == lab.Nginx {
-		return "sed -i 's/server_name \\(" + prefix + "[^;]*\\)/server_name \\1 " + name + "/' /etc/nginx/conf.d/" + site + ".conf\nsystemctl reload nginx"
+		appendName := `s/server_name \(` + prefix + `[^;]*\)/server_name \1 ` + name + "/"
+		return "sed -i '" + appendName + "' /etc/nginx/conf.d/" + site + ".conf\nsystemctl reload nginx"
 	}
-	return "sed -i '/ServerName " + prefix + "/a\\    ServerAlias " + name + "' /etc/apache2/sites-available/" + site + ".conf\nsystemctl reload apache2"
+
+	addAliasLine := "/ServerName " + prefix + `/a\    ServerAlias ` + name
+	return "sed -i '" + addAliasLine + "' /etc/apache2/sites-available/" + site + ".conf\nsystemctl reload apache2"
 }

@@ -47,16 +47,24 @@ func (e event) begins() bool {
 }
 
 // committed returns the second in which the transaction that e begins was committed on the primary.
-// The header's time is that of its last statement's start, but MySQL adds the commit's.
+// The header only says when the last statement started. MySQL's GTID events also carry the time of the commit.
 func (e event) committed() time.Time {
-	const at, size, originalFollows = 42, 7, 1 << 55
-	if e.kind != mysqlGTIDEvent && e.kind != anonymousGTIDEvent || len(e.body) <= at+2*size {
+	// The body has this server's commit time in microseconds. If its top bit is set, the primary's time follows.
+	const (
+		at              = 42 // the offset of the first time in the body
+		size            = 7  // bytes in each time
+		mask            = 1<<(8*size) - 1
+		originalFollows = 1 << (8*size - 1)
+	)
+
+	mayHaveCommitTime := e.kind == mysqlGTIDEvent || e.kind == anonymousGTIDEvent
+	if !mayHaveCommitTime || len(e.body) <= at+2*size {
 		return e.time
 	}
 
-	micros := little.Uint64(e.body[at:]) << 8 >> 8
+	micros := little.Uint64(e.body[at:]) & mask
 	if micros&originalFollows != 0 {
-		micros = little.Uint64(e.body[at+size:]) << 8 >> 8
+		micros = little.Uint64(e.body[at+size:]) & mask
 	}
 	if micros == 0 { // the primary is older than MySQL 8.0
 		return e.time
@@ -92,7 +100,10 @@ func scan(path string, visit func(event) bool) (offset int64, err error) {
 		if err != nil {
 			return offset, io.ErrUnexpectedEOF
 		}
-		if !visit(event{offset, time.Unix(int64(little.Uint32(head)), 0).UTC(), head[4], body}) {
+
+		seconds := int64(little.Uint32(head))
+		e := event{offset: offset, time: time.Unix(seconds, 0).UTC(), kind: head[4], body: body}
+		if !visit(e) {
 			return offset, nil
 		}
 
@@ -109,7 +120,8 @@ func scan(path string, visit func(event) bool) (offset int64, err error) {
 func Describe(path, timeline string, server uint32) (*Log, error) {
 	l := &Log{Server: server, Begins: GTIDs{}}
 	_, err := scan(path, func(e event) bool {
-		if l.Created.IsZero() {
+		isFirstEvent := l.Created.IsZero()
+		if isFirstEvent {
 			l.Created = e.time
 			return true
 		}
